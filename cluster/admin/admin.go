@@ -19,18 +19,18 @@ import (
 // Admin runs operations with one client. It is not safe for concurrent use.
 type Admin struct {
 	Client *client.Client
-	// Addrs are the addresses that Client was given.
+	// Addrs are the server addresses that Client was created with.
 	Addrs []string
-	// Wait is the deadline that the caller gives an operation. Without a leader, a listing uses the
-	// state of one node after half of it.
+	// Wait is the caller's timeout for an operation. If the cluster has no leader, a listing falls
+	// back to one node's local state after half of this time.
 	Wait time.Duration
-	// Out takes results and notices. Only Listing works without it.
+	// Out receives results and notices. It may be nil only for calls to Listing.
 	Out Output
-	// Format is that of tables; "" leaves the choice to Out.
+	// Format is the output format of tables. If it is empty, Out chooses the format.
 	Format string
 }
 
-// Output takes the results of an operation, as text or as tables, and its notices.
+// An Output receives the notices and the results of an operation, as text or as tables.
 type Output interface {
 	io.Writer
 	Table(t listing.Table, format string) error
@@ -41,19 +41,19 @@ type Output interface {
 	UsesColor() bool
 }
 
-// These errors end an operation that has already written the details to its Output.
+// These errors are returned by operations that have already written the details to their Output.
 var (
 	// ErrProblems means that a check found problems.
 	ErrProblems = errors.New("damaged")
-	// ErrNoMatch means that a search selected no line.
-	ErrNoMatch = errors.New("no line was selected")
+	// ErrNoMatch means that a search found no matching lines.
+	ErrNoMatch = errors.New("no lines matched")
 	// ErrIncomplete means that some servers or files were not searched.
-	ErrIncomplete = errkind.Unavailable.New("not all was searched")
+	ErrIncomplete = errkind.Unavailable.New("the search was incomplete")
 	// ErrNoSuchFile means that a glob matched no log file on any server.
-	ErrNoSuchFile = errkind.NotFound.New("a pattern fits no file")
+	ErrNoSuchFile = errkind.NotFound.New("a file pattern matched no files")
 )
 
-// Listing returns a system table of the cluster. It is an engine.ClusterListing.
+// Listing returns the named system table of the cluster. It is an engine.ClusterListing.
 func (a *Admin) Listing(ctx context.Context, what string) (listing.Table, error) {
 	switch what {
 	case "NODES":
@@ -70,7 +70,8 @@ func (a *Admin) Listing(ctx context.Context, what string) (listing.Table, error)
 	return listTasks(ctx, a.Client, 0)
 }
 
-// Propose appends an entry to the Raft log, and returns a refusal as an error.
+// Propose appends an entry to the Raft log. It returns an error if the state machine rejects the
+// entry.
 func Propose(ctx context.Context, c *client.Client, e state.Entry) error {
 	o, err := c.Propose(ctx, e)
 	return errors.Join(err, o.Err)
@@ -80,7 +81,8 @@ func (a *Admin) readNodes(ctx context.Context) (resp *api.ReadResponse, stale, e
 	return a.read(ctx, &api.ReadRequest{What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}})
 }
 
-// read asks for something of the state, for a listing. stale is why it is of one node's copy.
+// read reads part of the cluster state for a listing. If the leader cannot be queried, read falls
+// back to one node's local state and returns the original error as stale.
 func (a *Admin) read(ctx context.Context, req *api.ReadRequest) (resp *api.ReadResponse, stale, err error) {
 	brief, cancel := context.WithTimeout(ctx, a.Wait/2)
 	defer cancel()
@@ -88,19 +90,20 @@ func (a *Admin) read(ctx context.Context, req *api.ReadRequest) (resp *api.ReadR
 	if err == nil || errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrUnreachable) {
 		return resp, nil, err
 	}
-	// Without a majority the copy of the node that answers is the best answer.
+	// Without a quorum, the local state of the responding node is the best available.
 	req.Local = true
 	resp, lerr := a.Client.Read(ctx, req)
 	if lerr != nil {
 		return nil, nil, lerr
 	}
 	if a.Out != nil {
-		a.Out.Noticef("What follows is the copy of one node, at entry %d of the log, and may be old.", resp.GetIndex())
+		a.Out.Noticef("showing one node's local state as of Raft log entry %d, which may be stale", resp.GetIndex())
 	}
 	return resp, err, nil
 }
 
-// show shows a listing, even beside an error that names its missing part: the command has failed then.
+// show writes a listing and returns err. A partial listing is still written when err describes the
+// missing part.
 func (a *Admin) show(t listing.Table, err error) error {
 	if len(t.Schema) == 0 {
 		return err

@@ -18,12 +18,12 @@ import (
 
 // PauseJob pauses a continuous job.
 func (a *Admin) PauseJob(ctx context.Context, name string) error {
-	return a.controlJob(ctx, name, "PAUSE", "is paused")
+	return a.controlJob(ctx, name, "PAUSE", "paused")
 }
 
 // ResumeJob resumes a continuous job.
 func (a *Admin) ResumeJob(ctx context.Context, name string) error {
-	return a.controlJob(ctx, name, "RESUME", "goes on")
+	return a.controlJob(ctx, name, "RESUME", "resumed")
 }
 
 func (a *Admin) controlJob(ctx context.Context, name, action, done string) error {
@@ -38,7 +38,7 @@ func (a *Admin) controlJob(ctx context.Context, name, action, done string) error
 // DropJob deletes a continuous job. With drain, the job first writes its pending results.
 func (a *Admin) DropJob(ctx context.Context, name string, drain bool) error {
 	if !drain {
-		return a.controlJob(ctx, name, "DROP", "was dropped")
+		return a.controlJob(ctx, name, "DROP", "dropped")
 	}
 	jobs := queryclient.ContinuousJobs{Client: a.Client}
 	job, err := jobs.ChangeState(ctx, "DRAIN", name)
@@ -48,11 +48,12 @@ func (a *Admin) DropJob(ctx context.Context, name string, drain bool) error {
 	if err := jobs.WaitDrained(ctx, job.GetId()); err != nil {
 		return err
 	}
-	a.Out.Noticef("job %s has written what it held, and was dropped", job.GetName())
+	a.Out.Noticef("job %s drained and dropped", job.GetName())
 	return nil
 }
 
-// explainMissingJob also looks for a query of that number.
+// explainMissingJob replaces state.ErrNoJob with a more helpful error, which points out if name is
+// the ID of a query. Other errors are returned unchanged.
 func (a *Admin) explainMissingJob(ctx context.Context, name string, err error) error {
 	if !errors.Is(err, state.ErrNoJob) {
 		return err
@@ -60,13 +61,14 @@ func (a *Admin) explainMissingJob(ctx context.Context, name string, err error) e
 	if id, bad := jobID(name); bad == nil {
 		resp, err := a.Client.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{Id: id}}})
 		if err == nil && len(resp.GetJobs()) > 0 {
-			return fmt.Errorf("job %d is a query, no continuous job; 'rainsql job cancel %d' ends it", id, id)
+			return fmt.Errorf("job %d is a query, not a continuous job; run 'rainsql job cancel %d' to cancel it", id, id)
 		}
 	}
-	return fmt.Errorf("no continuous job %q in the cluster; 'rainsql jobs' lists those that it has", name)
+	return fmt.Errorf("continuous job %q does not exist; run 'rainsql jobs' to list jobs", name)
 }
 
-// addContinuous adds the continuous jobs to a list. silent are servers that did not tell how far theirs are.
+// addContinuous appends the continuous jobs to t. The returned error names any servers that did not
+// report the progress of their jobs.
 func addContinuous(ctx context.Context, c *client.Client, t *listing.Table) (silent error) {
 	resp, err := queryclient.ContinuousJobs{Client: c}.List(ctx)
 	if err != nil {
@@ -84,12 +86,13 @@ func addContinuous(ctx context.Context, c *client.Client, t *listing.Table) (sil
 		)
 	}
 	if list := resp.GetSilent(); len(list) > 0 {
-		return errors.New("no answer from " + strings.Join(list, ", ") + ": how far the continuous jobs are that they run is not in the list")
+		return errors.New("no response from " + strings.Join(list, ", ") + ": the progress of the continuous jobs running there is not shown")
 	}
 	return nil
 }
 
-// continuousStatus is the status of a continuous job and, if it stands still by itself, until when.
+// continuousStatus returns the status of a continuous job, followed by the time until its next
+// retry if it is backing off.
 func continuousStatus(j *api.StreamInfo, now int64) string {
 	if j.GetRetryMicros() == 0 {
 		return j.GetStatus()
@@ -98,7 +101,7 @@ func continuousStatus(j *api.StreamInfo, now int64) string {
 	return fmt.Sprintf("%s: next try in %v", j.GetStatus(), left.Round(time.Second))
 }
 
-// showContinuous is `rainsql job show` of a continuous job.
+// showContinuous implements `rainsql job show` for a continuous job.
 func (a *Admin) showContinuous(j *api.StreamInfo, resp *api.ListStreamsResponse) error {
 	var stale error
 	if resp.GetNote() != "" {
@@ -136,11 +139,11 @@ func (a *Admin) showContinuous(j *api.StreamInfo, resp *api.ListStreamsResponse)
 		line("files", "%d", p.GetFiles())
 		untimed := ""
 		if p.GetUntimed() > 0 {
-			untimed = fmt.Sprintf(" + %d without a time", p.GetUntimed())
+			untimed = fmt.Sprintf(" + %d without a timestamp", p.GetUntimed())
 		}
 		line("rows", "%d read = %d used + %d filtered + %d late%s + %d skipped", p.GetRead(), p.GetUsed(), p.GetFiltered(), p.GetLate(), untimed, p.GetSkipped())
 		if p.GetAhead() > 0 {
-			line("ahead", "%s dated after the clock, up to %s: no window closes by them", human.Count(p.GetAhead(), "row"), formatMicros(p.GetFurthestMicros()))
+			line("ahead", "%s with future timestamps, up to %s; such rows do not close windows", human.Count(p.GetAhead(), "row"), formatMicros(p.GetFurthestMicros()))
 		}
 	}
 	if j.GetReason() != "" {
@@ -151,7 +154,7 @@ func (a *Admin) showContinuous(j *api.StreamInfo, resp *api.ListStreamsResponse)
 		line("failed", "%s%s: %s", formatMicros(j.GetFailedMicros()), where, j.GetReason())
 	}
 	if j.GetFailures() > 0 {
-		line("failures", "%d in a row", j.GetFailures())
+		line("failures", "%d consecutive", j.GetFailures())
 	}
 	at("next try", j.GetRetryMicros())
 	line("query", "%s", j.GetText())
@@ -159,7 +162,7 @@ func (a *Admin) showContinuous(j *api.StreamInfo, resp *api.ListStreamsResponse)
 		return err
 	}
 	if list := resp.GetSilent(); len(list) > 0 {
-		a.Out.Noticef("how far it is only node %s knows, which does not answer", list[0])
+		a.Out.Noticef("progress is unavailable because node %s, which runs the job, is not responding", list[0])
 	}
 	return stale
 }
@@ -168,7 +171,7 @@ func formatMicros(micros int64) string {
 	return time.UnixMicro(micros).UTC().Format("2006-01-02T15:04:05.999999Z")
 }
 
-// continuousTable has one row, with all that is known of a continuous job.
+// continuousTable returns the details of a continuous job as a table with one row.
 func continuousTable(j *api.StreamInfo) listing.Table {
 	t := listing.NewTextTable("name", "status", "driver", "waits")
 	for _, name := range []string{"epoch", "lag_bytes"} {

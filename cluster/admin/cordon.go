@@ -16,16 +16,17 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// contactWait bounds the wait of `rainsql drain` for a cluster that does not answer, as other commands wait by default.
+// contactWait is how long `rainsql drain` waits for an unresponsive cluster. It matches the default
+// timeout of other commands.
 const contactWait = 10 * time.Second
 
-// Cordon keeps new work away from a node.
+// Cordon stops the cluster from scheduling new work on a node.
 func (a *Admin) Cordon(ctx context.Context, name string) error {
 	n, err := a.setCordon(ctx, name, state.NoNewWork)
 	if err != nil {
 		return err
 	}
-	a.Out.Noticef("%s gets no new work, until 'rainsql uncordon %s'", n.GetName(), name)
+	a.Out.Noticef("%s is cordoned and will get no new work until you run 'rainsql uncordon %s'", n.GetName(), name)
 	return nil
 }
 
@@ -35,7 +36,7 @@ func (a *Admin) Uncordon(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	a.Out.Noticef("%s gets work", n.GetName())
+	a.Out.Noticef("%s is accepting work", n.GetName())
 	return nil
 }
 
@@ -51,7 +52,7 @@ func (a *Admin) setCordon(ctx context.Context, name string, cordon state.Cordon)
 	}
 	another := slices.ContainsFunc(resp.GetNodes(), func(n *api.NodeInfo) bool { return state.ID(n.GetId()) != id && acceptsWork(n) })
 	if cordon != state.NoCordon && !another {
-		return nil, fmt.Errorf("%s stays as it is: no other node would take its work, as 'rainsql nodes' shows", name)
+		return nil, fmt.Errorf("cannot cordon %s: no other node can take over its work; see 'rainsql nodes'", name)
 	}
 	if err := Propose(ctx, a.Client, cordon.SettingEntry(id)); err != nil {
 		return nil, err
@@ -61,22 +62,22 @@ func (a *Admin) setCordon(ctx context.Context, name string, cordon state.Cordon)
 	}
 	i := slices.IndexFunc(resp.GetNodes(), func(n *api.NodeInfo) bool { return state.ID(n.GetId()) == id })
 	if i < 0 {
-		return nil, fmt.Errorf("%s has left", name)
+		return nil, fmt.Errorf("%s has left the cluster", name)
 	}
 	if n := resp.GetNodes()[i]; cordon == state.NoCordon || n.GetCordons() {
 		return n, nil
 	}
-	return nil, fmt.Errorf("%s is cordoned, but goes on getting work: the node that leads runs an earlier version of rainsql, which knows no cordons. Upgrade that one", name)
+	return nil, fmt.Errorf("%s is cordoned but will still get work, because the leader runs an older version of rainsql that does not support cordons; upgrade the leader", name)
 }
 
 func acceptsWork(n *api.NodeInfo) bool {
 	return n.GetStatus() == state.Active.String() && n.GetAlive() && n.GetCordon() == ""
 }
 
-// drainEvery is how often drain looks whether a node still has work.
+// drainEvery is how often Drain checks whether the node still has work.
 const drainEvery = 250 * time.Millisecond
 
-// Drain cordons a node, moves its work to others, and waits until it has none.
+// Drain cordons a node, moves its work to other nodes, and waits until the node is idle.
 func (a *Admin) Drain(ctx context.Context, name string) error {
 	first, cancel := context.WithTimeout(ctx, contactWait)
 	defer cancel()
@@ -89,27 +90,28 @@ func (a *Admin) Drain(ctx context.Context, name string) error {
 		now, alone, err := workOf(ctx, a.Client, n)
 		switch {
 		case err == nil && len(now) == 0 && alone:
-			a.Out.Noticef("%s has no work any more, but leads, as no other node has a vote: while its server is stopped, nothing can be changed", n.GetName())
+			a.Out.Noticef("%s is drained, but remains the leader because it is the only voter; the cluster cannot accept writes while this server is stopped", n.GetName())
 			return nil
 		case err == nil && len(now) == 0:
-			a.Out.Noticef("%s has no work any more: its server can be stopped. 'rainsql uncordon %s' gives it work again", n.GetName(), name)
+			a.Out.Noticef("%s is drained and can be stopped; run 'rainsql uncordon %s' to let it accept work again", n.GetName(), name)
 			return nil
 		case err == nil:
 			left = now
 		case ctx.Err() == nil:
 			return err
 		case left == nil:
-			return errors.Join(errkind.Unavailable.Errorf("%s is cordoned, but what it still does is not known", n.GetName()), err)
+			return errors.Join(errkind.Unavailable.Errorf("%s is cordoned, but its remaining work could not be determined", n.GetName()), err)
 		}
 		select {
 		case <-time.After(drainEvery):
 		case <-ctx.Done():
-			return errkind.Unavailable.Errorf("%s gets no new work, but after %v (--wait) it still has:\n  %s", n.GetName(), a.Wait, strings.Join(left, "\n  "))
+			return errkind.Unavailable.Errorf("%s is cordoned, but after %v (--wait) it still has:\n  %s", n.GetName(), a.Wait, strings.Join(left, "\n  "))
 		}
 	}
 }
 
-// workOf lists what a node does beside serving files. No other node can take the lead from one that is the only voter.
+// workOf describes the work that a node is doing, apart from serving files. Leadership does not
+// count as work if the node is the only voter, because no other node could take over.
 func workOf(ctx context.Context, c *client.Client, n *api.NodeInfo) (work []string, isOnlyVoter bool, err error) {
 	resp, err := c.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}})
 	if err != nil {
@@ -118,7 +120,7 @@ func workOf(ctx context.Context, c *client.Client, n *api.NodeInfo) (work []stri
 	if resp.GetLeader() == idText(n.GetId()) {
 		isOnlyVoter = !slices.ContainsFunc(resp.GetNodes(), func(o *api.NodeInfo) bool { return o.GetVoter() && !bytes.Equal(o.GetId(), n.GetId()) })
 		if !isOnlyVoter {
-			work = append(work, "the leadership")
+			work = append(work, "Raft leadership")
 		}
 	}
 	if resp, err = c.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{}}}); err != nil {
@@ -130,7 +132,7 @@ func workOf(ctx context.Context, c *client.Client, n *api.NodeInfo) (work []stri
 	}
 	for _, j := range continuous.GetJobs() {
 		if j.GetDriver() == n.GetName() {
-			work = append(work, "the continuous job "+j.GetName())
+			work = append(work, "continuous job "+j.GetName())
 		}
 	}
 	known := map[uint64]bool{}
@@ -138,7 +140,8 @@ func workOf(ctx context.Context, c *client.Client, n *api.NodeInfo) (work []stri
 		if j.GetEndedMicros() != 0 {
 			continue
 		}
-		// Its slots count as soon as the log has them: the tasks may only be about to begin.
+		// A query counts as soon as the Raft log assigns it slots, even if its tasks have not
+		// started.
 		full, err := c.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{Id: j.GetId()}}})
 		if err != nil {
 			return nil, false, err
@@ -146,15 +149,15 @@ func workOf(ctx context.Context, c *client.Client, n *api.NodeInfo) (work []stri
 		if slices.ContainsFunc(full.GetJobs(), func(j *api.JobInfo) bool { return j.GetEndedMicros() == 0 && takesPart(j, n) }) {
 			known[j.GetId()] = true
 			age := time.Duration(resp.GetNowMicros()-j.GetSubmittedMicros()) * time.Microsecond
-			work = append(work, fmt.Sprintf("query %d, since %v: %s", j.GetId(), age.Round(time.Second), j.GetText()))
+			work = append(work, fmt.Sprintf("query %d, running for %v: %s", j.GetId(), age.Round(time.Second), j.GetText()))
 		}
 	}
-	tasks, err := RunningTasks(ctx, c, 0) // epochs of continuous jobs are not among the queries
+	tasks, err := RunningTasks(ctx, c, 0) // the query list omits epochs of continuous jobs
 	if err != nil {
 		return nil, false, err
 	}
 	if slices.Contains(tasks.GetSilent(), n.GetName()) {
-		work = append(work, "perhaps tasks: it does not answer")
+		work = append(work, "an unknown number of tasks (the node is not responding)")
 	}
 	for _, t := range tasks.GetTasks() {
 		if bytes.Equal(t.GetNode(), n.GetId()) && !known[t.GetJob()] {
@@ -165,7 +168,7 @@ func workOf(ctx context.Context, c *client.Client, n *api.NodeInfo) (work []stri
 	return work, isOnlyVoter, nil
 }
 
-// takesPart reports whether a query has slots on a node, or goes by way of it.
+// takesPart reports whether a query has slots on n or uses n as its gateway.
 func takesPart(j *api.JobInfo, n *api.NodeInfo) bool {
 	return bytes.Equal(j.GetGateway(), n.GetId()) ||
 		slices.ContainsFunc(j.GetPlaces(), func(p *api.NodeSlots) bool { return p.GetNode() == n.GetName() && p.GetSlots() > 0 })

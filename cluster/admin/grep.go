@@ -43,7 +43,8 @@ func (a *Admin) Grep(ctx context.Context, r *api.GrepRequest) error {
 	return nil
 }
 
-// grepOnAnyServer has a server search, and another if it does not answer, but not once there is something of an answer.
+// grepOnAnyServer sends the search to one server. It fails over to another server only if no part
+// of the response has arrived.
 func grepOnAnyServer(ctx context.Context, c *client.Client, out *grepOutput) error {
 	var failed error
 	err := c.Call(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) error {
@@ -56,7 +57,7 @@ func grepOnAnyServer(ctx context.Context, c *client.Client, out *grepOutput) err
 	return errors.Join(err, failed)
 }
 
-// grepOutput writes what servers answer.
+// grepOutput writes the search results from the servers.
 type grepOutput struct {
 	req     *api.GrepRequest
 	out     Output
@@ -65,7 +66,7 @@ type grepOutput struct {
 	total   int64
 	files   *patternCheck
 	missing bool
-	more    bool // the next line goes on with the last one
+	more    bool // the next line continues the previous line
 	buf     []byte
 }
 
@@ -100,7 +101,7 @@ func (o *grepOutput) add(resp *api.GrepResponse) error {
 	return nil
 }
 
-// plain writes lines that are no more than text.
+// plain writes the response's plain lines, which have no line numbers or context.
 func (o *grepOutput) plain(resp *api.GrepResponse) error {
 	before := o.text(resp.GetNode() + ":" + resp.GetFile() + ":")
 	for text := resp.GetPlain(); len(text) > 0; {

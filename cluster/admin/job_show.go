@@ -20,11 +20,11 @@ import (
 
 // JobDetail selects what ShowJob lists.
 type JobDetail struct {
-	Tasks  bool // instead of stages
-	Stages bool // of the last epoch of a continuous job
+	Tasks  bool // list tasks instead of stages
+	Stages bool // list the stages of a continuous job's last epoch
 }
 
-// ShowJob shows a job, given by name or id, and the progress of its stages.
+// ShowJob shows a job, identified by name or ID, and the progress of its stages.
 func (a *Admin) ShowJob(ctx context.Context, job string, detail JobDetail) error {
 	one, list, err := queryclient.ContinuousJobs{Client: a.Client}.Find(ctx, job)
 	if err == nil && detail.Stages {
@@ -68,7 +68,7 @@ func (a *Admin) ShowJob(ctx context.Context, job string, detail JobDetail) error
 	return a.show(t, stale)
 }
 
-// fetchStages asks for a job, and for what its stages did.
+// fetchStages requests a job's details and the statistics of its stages.
 func fetchStages(ctx context.Context, c *client.Client, id uint64) (resp *api.ShowResponse, err error) {
 	err = c.Call(ctx, false, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 		resp, err = api.NewJobsClient(conn).Show(ctx, &api.ShowRequest{Job: id})
@@ -89,7 +89,8 @@ func (a *Admin) showLastEpoch(ctx context.Context, id uint64) error {
 	return a.show(stagesTable(resp), nil)
 }
 
-// describe writes the log's record of a job, a line each, and its text.
+// describe writes the job's record from the Raft log, one field per line, followed by the query
+// text.
 func (a *Admin) describe(resp *api.ShowResponse) error {
 	j := resp.GetJob()
 	var sb strings.Builder
@@ -110,7 +111,7 @@ func (a *Admin) describe(resp *api.ShowResponse) error {
 	line("seconds", "%s", seconds(jobTime(j, resp.GetNowMicros())))
 	attempts := fmt.Sprint(j.GetAttempts())
 	if j.GetAttempt() != 0 {
-		attempts += fmt.Sprintf("; the last is attempt %d", j.GetAttempt())
+		attempts += fmt.Sprintf(" (latest is attempt %d)", j.GetAttempt())
 	}
 	line("attempts", "%s", attempts)
 	line("width", "%d", j.GetWidth())
@@ -134,7 +135,7 @@ func (a *Admin) describe(resp *api.ShowResponse) error {
 	return a.writeText(sb.String())
 }
 
-// stagesTable has a row for each stage.
+// stagesTable returns a table with one row per stage.
 func stagesTable(resp *api.ShowResponse) listing.Table {
 	var t listing.Table
 	t.Column("stage", types.INT)
@@ -175,7 +176,7 @@ func stagesTable(resp *api.ShowResponse) listing.Table {
 	return t
 }
 
-// ratioText returns NULL if the total is 0.
+// ratioText formats part/total, or returns nil (NULL) if total is 0.
 func ratioText(part, total float64) any {
 	if total == 0 {
 		return nil
@@ -183,7 +184,7 @@ func ratioText(part, total float64) any {
 	return fmt.Sprintf("%.2f", part/total)
 }
 
-// showTasksTable has a row for each task of a job.
+// showTasksTable returns a table with one row per task of a job.
 func showTasksTable(resp *api.ShowResponse) listing.Table {
 	t := listing.NewTextTable("id")
 	t.Column("stage", types.INT)
@@ -203,7 +204,7 @@ func showTasksTable(resp *api.ShowResponse) listing.Table {
 			if d.GetBeganMicros() != 0 {
 				since = time.UnixMicro(d.GetBeganMicros())
 			}
-			what := "stopped" // with its attempt
+			what := "stopped" // the task was stopped along with its attempt
 			switch {
 			case d.GetOver() && !d.GetFailed():
 				what = "ended"
@@ -222,22 +223,23 @@ func showTasksTable(resp *api.ShowResponse) listing.Table {
 	return t
 }
 
-// taskColumns adds the columns for the figures of a task.
+// taskColumns adds the columns for task statistics.
 func taskColumns(t *listing.Table) {
 	for _, name := range []string{"rows_in", "rows_out", "bytes"} {
 		t.Column(name, types.INT)
 	}
 }
 
-// TaskID returns the name of a task: its job, stage and number.
+// TaskID returns the ID of a task, in the form JOB.STAGE.TASK.
 func TaskID(job uint64, d *api.TaskProgress) string {
 	return fmt.Sprintf("%d.%d.%d", job, d.GetStage(), d.GetTask())
 }
 
-// missingAnswersError is for a listing that lacks the part of some nodes: it is shown all the same, and the command has failed.
+// missingAnswersError returns an error that names the unresponsive nodes, or nil if there are none.
+// The partial listing is still shown, but the command fails.
 func missingAnswersError(nodes []string) error {
 	if len(nodes) == 0 {
 		return nil
 	}
-	return errors.New("no answer from " + strings.Join(nodes, ", ") + ": what runs there is not in the list")
+	return errors.New("no response from " + strings.Join(nodes, ", ") + ": tasks running there are not listed")
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/internal/listing"
 )
 
-// jobsTable has the columns of `rainsql jobs`.
+// jobsTable returns an empty table with the columns of `rainsql jobs`.
 func jobsTable() listing.Table {
 	var t listing.Table
 	t.Column("id", types.INT)
@@ -37,13 +37,14 @@ func jobsTable() listing.Table {
 	return t
 }
 
-// Jobs lists the jobs and queries or, unless epochsOf is "", the last epochs of that continuous job.
+// Jobs lists continuous jobs and queries. If epochsOf is not empty, it instead lists the latest
+// epochs of the continuous job with that name.
 func (a *Admin) Jobs(ctx context.Context, epochsOf string) error {
 	return a.show(a.listJobs(ctx, epochsOf))
 }
 
 func (a *Admin) listJobs(ctx context.Context, epochsOf string) (listing.Table, error) {
-	var of uint64 // the job whose epochs are asked for
+	var of uint64 // ID of the job whose epochs are listed; 0 if none
 	if epochsOf != "" {
 		one, _, err := queryclient.ContinuousJobs{Client: a.Client}.Find(ctx, epochsOf)
 		if err != nil {
@@ -72,7 +73,7 @@ func (a *Admin) listJobs(ctx context.Context, epochsOf string) (listing.Table, e
 	return t, stale
 }
 
-// jobTime is how long a job has taken, with the time that it waited.
+// jobTime returns the elapsed time of a job, including the time spent in the queue.
 func jobTime(j *api.JobInfo, now int64) time.Duration {
 	if end := j.GetEndedMicros(); end != 0 {
 		now = end
@@ -80,25 +81,25 @@ func jobTime(j *api.JobInfo, now int64) time.Duration {
 	return time.Duration(max(0, now-j.GetSubmittedMicros())) * time.Microsecond
 }
 
-// seconds is a time in a listing.
+// seconds formats a duration as seconds for a listing.
 func seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', 3, 64) }
 
-// jobID reads the id of a job.
+// jobID parses a job ID.
 func jobID(word string) (uint64, error) {
 	id, err := strconv.ParseUint(word, 10, 64)
 	if err != nil || id == 0 {
-		return 0, errkind.Usage.Errorf("%q: a job is named by its number; 'rainsql jobs' lists them", word)
+		return 0, errkind.Usage.Errorf("invalid job ID %q: expected a number; run 'rainsql jobs' to list jobs", word)
 	}
 	return id, nil
 }
 
 func unknownJobError(id uint64) error {
-	return fmt.Errorf("no job %d in the cluster; 'rainsql jobs' lists those that it knows", id)
+	return fmt.Errorf("job %d does not exist; run 'rainsql jobs' to list jobs", id)
 }
 
-// jobStillRunsError is the error for a continuous job that was not cancelled.
+// jobStillRunsError returns the error for an attempt to cancel a continuous job.
 func jobStillRunsError(j *api.StreamInfo) error {
-	return fmt.Errorf("job %s is continuous, and goes on: 'rainsql job drop %s' ends it, 'rainsql job pause %s' has it stand still", j.GetName(), j.GetName(), j.GetName())
+	return fmt.Errorf("cannot cancel continuous job %s; use 'rainsql job drop %s' to delete it or 'rainsql job pause %s' to pause it", j.GetName(), j.GetName(), j.GetName())
 }
 
 // CancelJob cancels a query.
@@ -127,11 +128,11 @@ func (a *Admin) CancelJob(ctx context.Context, job string) error {
 		}
 		return unknownJobError(id)
 	case j.GetStatus() == state.Cancelled.String():
-		a.Out.Noticef("job %d was cancelled already: %s", id, j.GetReason())
+		a.Out.Noticef("job %d was already cancelled: %s", id, j.GetReason())
 	case j.GetStatus() == state.Failed.String():
-		return fmt.Errorf("job %d has ended already, it failed: %s", id, j.GetReason())
+		return fmt.Errorf("job %d has already failed: %s", id, j.GetReason())
 	default:
-		return fmt.Errorf("job %d has ended already: it is %s", id, j.GetStatus())
+		return fmt.Errorf("job %d has already finished with status %s", id, j.GetStatus())
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/api"
 )
 
-// Lead transfers the Raft leadership to a node.
+// Lead transfers Raft leadership to the named node.
 func (a *Admin) Lead(ctx context.Context, name string) error {
 	nodes := &api.ReadRequest{What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}}
 	resp, err := a.Client.Read(ctx, nodes)
@@ -32,28 +32,28 @@ func (a *Admin) Lead(ctx context.Context, name string) error {
 	})
 	switch {
 	case earlier:
-		return fmt.Errorf("the node that was asked runs an earlier version of rainsql, which cannot choose the leader: name another with --connect, or upgrade it")
+		return fmt.Errorf("the server runs an older version of rainsql that cannot transfer leadership; use --connect to choose another server, or upgrade this one")
 	case err != nil:
 		return err
 	case answer.GetRefusal() != "":
-		return fmt.Errorf("%s cannot lead: %s", name, answer.GetRefusal())
+		return fmt.Errorf("cannot transfer leadership to %s: %s", name, answer.GetRefusal())
 	case answer.GetLeads():
-		a.Out.Noticef("%s leads already", name)
+		a.Out.Noticef("%s is already the leader", name)
 		return nil
 	}
 	for {
-		resp, err := a.Client.Read(ctx, nodes) // once the new leader is ready
+		resp, err := a.Client.Read(ctx, nodes) // blocks until the new leader is ready
 		switch {
 		case err != nil:
 			return err
 		case resp.GetLeader() == id.String():
-			a.Out.Noticef("%s leads", name)
+			a.Out.Noticef("%s is now the leader", name)
 			return nil
 		}
 		select {
 		case <-time.After(50 * time.Millisecond):
 		case <-ctx.Done():
-			return fmt.Errorf("%s was told to lead, but another node was elected: try again", name)
+			return fmt.Errorf("leadership transfer to %s failed because another node was elected; try again", name)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func (a *Admin) Logs(ctx context.Context, r *api.OwnRequest) error {
 		return receiveAll(ctx, stream, &failed, func(resp *api.OwnResponse) error {
 			if why := resp.GetError(); why != "" {
 				missing = true
-				a.Out.Noticef("%s", resp.GetNode()+" is missing: "+why)
+				a.Out.Noticef("%s", resp.GetNode()+" is missing from the output: "+why)
 			}
 			knows = knows || resp.GetWatched()
 			check.markMatched(resp.GetFits())
@@ -56,7 +56,7 @@ func (a *Admin) Logs(ctx context.Context, r *api.OwnRequest) error {
 	case err != nil:
 		return err
 	case !knows:
-		a.Out.Noticef("only the servers' own logs are shown: the version of the one that was asked knows no others")
+		a.Out.Noticef("showing only server logs: the connected server runs an older version that cannot show watched files")
 		return ErrIncomplete
 	}
 	misnamed := len(r.Files) > 0 && check.reportUnmatched(a.Out, missing)
@@ -75,7 +75,8 @@ type logFormat struct {
 	color bool
 }
 
-// line is a line for people: time, level, server, message, and the fields in their order.
+// line formats a log line for display: time, level, server, message, and then the fields in their
+// original order.
 func (lf logFormat) line(l *api.OwnLine) string {
 	if l.GetFile() != "" {
 		return lf.formatWatchedLine(l)
@@ -84,7 +85,8 @@ func (lf logFormat) line(l *api.OwnLine) string {
 	return lf.formatLine(l, level, text)
 }
 
-// jsonText is an object for people: its level in capitals, and its message with the other fields in their order.
+// jsonText formats a JSON log record for display. It returns the level in uppercase, and the
+// message followed by the other fields in their original order.
 func jsonText(object []byte) (level, text string) {
 	msg := ""
 	var fields strings.Builder
@@ -112,7 +114,8 @@ func jsonText(object []byte) (level, text string) {
 	return level, msg + fields.String()
 }
 
-// formatWatchedLine formats a line of a file that a server watches: time, level, server, file, and the rest as it is written.
+// formatWatchedLine formats a line from a watched file: time, level, server, file name, and then
+// the rest of the line.
 func (lf logFormat) formatWatchedLine(l *api.OwnLine) string {
 	all := string(l.GetText())
 	first, _, _ := strings.Cut(all, "\n")
@@ -150,7 +153,7 @@ func receiveAll[T any](ctx context.Context, stream grpc.ServerStreamingClient[T]
 		case errors.Is(err, io.EOF):
 			return nil
 		case status.Code(err) == codes.Unimplemented:
-			return status.Error(codes.FailedPrecondition, "the server's version cannot do that yet")
+			return status.Error(codes.FailedPrecondition, "the server runs an older version that does not support this command")
 		case err != nil && begun:
 			*failed = errors.New(status.Convert(err).Message())
 			return nil
@@ -159,7 +162,7 @@ func receiveAll[T any](ctx context.Context, stream grpc.ServerStreamingClient[T]
 		}
 		client.StayWithNode(ctx)
 		if *failed = handle(resp); *failed != nil {
-			return nil //nolint:nilerr // nor for output that cannot be written
+			return nil //nolint:nilerr // returning the write error would retry on another server
 		}
 	}
 }

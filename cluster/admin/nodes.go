@@ -56,7 +56,8 @@ func (a *Admin) listNodes(ctx context.Context) (listing.Table, error) {
 	return t, stale
 }
 
-// workText returns whether a node gets work, or the kind of its cordon.
+// workText returns "yes" or "no" to show whether a node accepts work, or the kind of cordon if the
+// node is active but cordoned.
 func workText(n *api.NodeInfo) string {
 	switch {
 	case n.GetStatus() != state.Active.String():
@@ -67,7 +68,8 @@ func workText(n *api.NodeInfo) string {
 	return "yes"
 }
 
-// Suspects lists the nodes that are dead in gossip but not yet in the Raft log.
+// Suspects lists the nodes that gossip considers dead but that the Raft log has not yet marked as
+// down.
 func (a *Admin) Suspects(ctx context.Context) error {
 	resp, err := a.Client.Status(ctx)
 	if err != nil {
@@ -114,7 +116,8 @@ func (a *Admin) listRing(ctx context.Context) (listing.Table, error) {
 	return t, stale
 }
 
-// Leave removes a node permanently; for "", the one node that the client is connected to.
+// Leave permanently removes a node from the cluster. If name is empty, it removes the node that the
+// client is connected to.
 func (a *Admin) Leave(ctx context.Context, name string) error {
 	resp, err := a.Client.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}})
 	if err != nil {
@@ -122,8 +125,8 @@ func (a *Admin) Leave(ctx context.Context, name string) error {
 	}
 	var id state.ID
 	if name == "" {
-		if len(a.Addrs) > 1 { // any of them may answer
-			return errkind.Usage.Errorf("several nodes are named by --connect or $RAINSQL_CONNECT: write 'rainsql leave NODE'")
+		if len(a.Addrs) > 1 { // the client could be connected to any of them
+			return errkind.Usage.Errorf("--connect or $RAINSQL_CONNECT lists more than one node; use 'rainsql leave NODE' to specify which to remove")
 		}
 		who, err := a.Client.Status(ctx)
 		if err != nil {
@@ -136,19 +139,19 @@ func (a *Admin) Leave(ctx context.Context, name string) error {
 	if err := Propose(ctx, a.Client, state.Entry{Kind: state.Leave, Node: id}); err != nil {
 		return err
 	}
-	for _, n := range resp.GetNodes() { // its cordon would stay among the settings for good
+	for _, n := range resp.GetNodes() { // clear the cordon, or it would stay in the settings forever
 		if state.ID(n.GetId()) == id && n.GetCordon() != "" {
 			if err := Propose(ctx, a.Client, state.NoCordon.SettingEntry(id)); err != nil {
 				return err
 			}
 		}
 	}
-	a.Out.Noticef("node %s is leaving; its server ends by itself, if it runs", id.Short())
+	a.Out.Noticef("node %s is leaving the cluster; its server will shut down if it is running", id.Short())
 	return nil
 }
 
-// FindNode returns the node with a name or id prefix. If several have the name, living prefers the
-// one that is not down.
+// FindNode returns the ID of the node whose name or ID prefix is text. If several nodes match and
+// living is true, it prefers the node that is not down.
 func FindNode(nodes []*api.NodeInfo, text string, living bool) (state.ID, error) {
 	var live, down []state.ID
 	gone := false
@@ -171,11 +174,11 @@ func FindNode(nodes []*api.NodeInfo, text string, living bool) (state.ID, error)
 	case len(live) == 0 && len(down) == 1:
 		return down[0], nil
 	case len(live)+len(down) == 0 && gone:
-		return state.ID{}, fmt.Errorf("%s has left already", text)
+		return state.ID{}, fmt.Errorf("%s has already left the cluster", text)
 	case len(live)+len(down) == 0:
-		return state.ID{}, fmt.Errorf("no node is called %q; 'rainsql nodes' lists them", text)
+		return state.ID{}, fmt.Errorf("node %q does not exist; run 'rainsql nodes' to list nodes", text)
 	}
-	return state.ID{}, fmt.Errorf("several nodes are called %q; name one by its id, which 'rainsql nodes' tells", text)
+	return state.ID{}, fmt.Errorf("more than one node matches %q; specify the node by its ID, as shown by 'rainsql nodes'", text)
 }
 
 func idText(b []byte) string {

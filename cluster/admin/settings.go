@@ -29,15 +29,15 @@ func listSettings(ctx context.Context, c *client.Client) (listing.Table, error) 
 		return listing.Table{}, err
 	}
 	if len(resp.GetSettings()) == 0 {
-		return listing.Table{}, errors.New("the node that leads runs an earlier version of rainsql, which does not list settings: upgrade it")
+		return listing.Table{}, errors.New("the leader runs an older version of rainsql that cannot list settings; upgrade it")
 	}
-	says := map[string]string{}
+	descriptions := map[string]string{}
 	for _, s := range state.SettingInfos() {
-		says[s.Name] = s.Description
+		descriptions[s.Name] = s.Description
 	}
 	t := listing.NewTextTable("name", "value", "description")
 	for _, s := range resp.GetSettings() {
-		t.Add(s.GetName(), nullIfEmpty(s.GetValue()), says[s.GetName()])
+		t.Add(s.GetName(), nullIfEmpty(s.GetValue()), descriptions[s.GetName()])
 	}
 	return t, nil
 }

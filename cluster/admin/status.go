@@ -15,13 +15,15 @@ import (
 	"github.com/rainsql/rainsql/internal/listing"
 )
 
-// minFreeShare is the free disk space below which a node is listed.
-const minFreeShare = 1 << 30
+// minFreeBytes is the free disk space, in bytes, below which Status reports a problem.
+const minFreeBytes = 1 << 30
 
-// problem is something that is wrong with a cluster.
+// A problem is one row of `rainsql status`: the affected component, the symptom and a suggested
+// fix.
 type problem struct{ about, what, help string }
 
-// Status checks the health of the cluster. It returns ErrProblems if it has listed any.
+// Status checks the health of the cluster. If it finds problems, it lists them and returns
+// ErrProblems.
 func (a *Admin) Status(ctx context.Context) error {
 	resp, stale, err := a.readNodes(ctx)
 	if err != nil {
@@ -29,22 +31,22 @@ func (a *Admin) Status(ctx context.Context) error {
 	}
 	found := nodeProblems(resp.GetNodes())
 	if stale != nil {
-		found = append([]problem{{"cluster", "has no leader, so nothing can be changed", "start enough of its voting nodes: most of them must run"}}, found...)
+		found = append([]problem{{"cluster", "has no leader and cannot accept writes", "restore quorum by starting a majority of the voting nodes"}}, found...)
 	}
 	usage, err := files.NewClusterStore(a.Client).ServerUsage(ctx)
 	if err != nil {
-		found = append(found, problem{"files", "cannot be counted: " + err.Error(), "try again once there is a leader"})
+		found = append(found, problem{"files", "cannot get storage usage: " + err.Error(), "retry once the cluster has a leader"})
 	}
 	found = append(found, storeProblems(usage.GetServers())...)
 	found = append(found, certificateProblems(usage.GetServers(), time.Now())...)
 	jobs, err := queryclient.ContinuousJobs{Client: a.Client}.List(ctx)
 	if err != nil && stale == nil {
-		found = append(found, problem{"jobs", "cannot be listed: " + err.Error(), "try again"})
+		found = append(found, problem{"jobs", "cannot list jobs: " + err.Error(), "try again"})
 	}
 	found = append(found, jobProblems(jobs.GetJobs())...)
 	defer a.showNotices(ctx, resp.GetNodes(), usage.GetServers(), jobs.GetJobs())
 	if len(found) == 0 && a.Format == "" {
-		_, err := fmt.Fprintf(a.Out, "well: %s, %s of %s, %s%s\n", human.Count(int64(len(usage.GetServers())), "node"),
+		_, err := fmt.Fprintf(a.Out, "healthy: %s, %s (%s), %s%s\n", human.Count(int64(len(usage.GetServers())), "node"),
 			human.Count(usage.GetFiles(), "file"), human.Bytes(usage.GetBytes()), human.Count(int64(len(jobs.GetJobs())), "continuous job"), toleranceText(resp.GetNodes(), replicas(ctx, a.Client)))
 		return err
 	}
@@ -58,37 +60,39 @@ func (a *Admin) Status(ctx context.Context) error {
 	return ErrProblems
 }
 
-// nodeProblems are those of nodes as the log and gossip have them.
+// nodeProblems returns the node problems that are visible in the Raft log and in gossip.
 func nodeProblems(nodes []*api.NodeInfo) (found []problem) {
 	if cordonsText(nodes) != "" && !slices.ContainsFunc(nodes, acceptsWork) {
-		found = append(found, problem{"cluster", "runs no queries: all nodes that could are cordoned", "rainsql uncordon, for one of them"})
+		found = append(found, problem{"cluster", "cannot run queries: all available nodes are cordoned", "uncordon at least one node: rainsql uncordon NODE"})
 	}
 	for _, n := range nodes {
 		switch status := n.GetStatus(); {
 		case status == state.Down.String():
 			found = append(found, problem{
-				n.GetName(), fmt.Sprintf("is down since %s; its blocks have a copy less until it is back, or %s", time.UnixMicro(n.GetSinceMicros()).UTC().Format(time.DateTime), removalText(n)),
-				"start it again; if it is lost for good: rainsql leave " + nameForCommand(nodes, n),
+				n.GetName(), fmt.Sprintf("down since %s; its blocks are missing one replica until it returns or %s", time.UnixMicro(n.GetSinceMicros()).UTC().Format(time.DateTime), removalText(n)),
+				"restart the node, or if it is permanently lost, run: rainsql leave " + nameForCommand(nodes, n),
 			})
 		case status == state.Active.String() && !n.GetAlive():
-			found = append(found, problem{n.GetName(), "does not answer", "look at its machine and its network"})
+			found = append(found, problem{n.GetName(), "not responding", "check its host and network connection"})
 		}
 	}
 	return found
 }
 
-// removalText tells when a node that is down is removed, and others get copies of its blocks.
+// removalText describes when a down node will be removed, at which point its blocks are replicated
+// to other nodes.
 func removalText(n *api.NodeInfo) string {
 	switch at := n.GetRemovalMicros(); {
 	case at > 0:
 		return "is removed at " + time.UnixMicro(at).UTC().Format(time.TimeOnly)
 	case at < 0:
-		return "is removed by hand, as --evict-after is negative"
+		return "is removed manually (--evict-after is negative)"
 	}
 	return "is removed after --evict-after (10 minutes by default)"
 }
 
-// nameForCommand is how a command names a node: by its id if another one has its name, as after a lost disk.
+// nameForCommand returns the argument that identifies n in a suggested command: its name, or its ID
+// if another node has the same name, as happens after a disk is lost.
 func nameForCommand(nodes []*api.NodeInfo, n *api.NodeInfo) string {
 	if slices.ContainsFunc(nodes, func(o *api.NodeInfo) bool {
 		return o.GetName() == n.GetName() && o.GetStatus() != state.Evicted.String() && !slices.Equal(o.GetId(), n.GetId())
@@ -98,46 +102,47 @@ func nameForCommand(nodes []*api.NodeInfo, n *api.NodeInfo) string {
 	return n.GetName()
 }
 
-// certificateWarning is how long before its end a node's certificate is listed.
+// certificateWarning is how long before a certificate expires that Status starts reporting it.
 const certificateWarning = 14 * 24 * time.Hour
 
-// certificateProblems are the nodes whose certificates end soon.
+// certificateProblems returns a problem for each node whose certificate expires soon.
 func certificateProblems(nodes []*api.ServerUsage, now time.Time) (found []problem) {
 	for _, n := range nodes {
 		ends := n.GetUsage().GetCertificateEndsMicros()
 		if at := time.UnixMicro(ends).UTC(); ends != 0 && at.Sub(now) < certificateWarning {
-			found = append(found, problem{n.GetName(), "its certificate ends on " + at.Format(time.DateTime), "make another: rainsql cert node " + n.GetName()})
+			found = append(found, problem{n.GetName(), "certificate expires on " + at.Format(time.DateTime), "issue a new certificate: rainsql cert node " + n.GetName()})
 		}
 	}
 	return found
 }
 
-// storeProblems are those of the nodes' disks and blocks.
+// storeProblems returns the problems with the nodes' disk space and blocks.
 func storeProblems(nodes []*api.ServerUsage) (found []problem) {
 	for _, n := range nodes {
 		u := n.GetUsage()
 		if u == nil {
-			continue // it is down, or does not answer: see above
+			continue // unreachable nodes are reported by nodeProblems
 		}
-		if free := u.GetFreeBytes(); free >= 0 && free < minFreeShare {
-			found = append(found, problem{n.GetName(), human.Bytes(free) + " are free on its disk", "make room, or add a node"})
+		if free := u.GetFreeBytes(); free >= 0 && free < minFreeBytes {
+			found = append(found, problem{n.GetName(), human.Bytes(free) + " of disk space left", "free up disk space or add a node"})
 		}
 		if u.GetLost() > 0 {
-			found = append(found, problem{n.GetName(), human.Count(u.GetLost(), "block") + " that it should have are on no node", "their files: rainsql fs check; to remove one: rainsql fs rm NAME"})
+			found = append(found, problem{n.GetName(), human.Count(u.GetLost(), "block") + " lost, with no replica on any node", "list the affected files with 'rainsql fs check'; remove them with 'rainsql fs rm NAME'"})
 		}
 		if coming := u.GetMissing() - u.GetLost(); coming > 0 {
-			found = append(found, problem{n.GetName(), human.Count(coming, "block") + " that it should have are not there yet", "wait: it fetches them; at once: rainsql fs check --repair"})
+			found = append(found, problem{n.GetName(), human.Count(coming, "block") + " not yet replicated to this node", "wait for replication to finish, or run 'rainsql fs check --repair' to repair now"})
 		}
 	}
 	return found
 }
 
-// jobProblems are those of continuous jobs that fail, or lose most of their rows.
+// jobProblems returns the problems of continuous jobs that are failing, conflict with another job,
+// or drop most of their rows as late.
 func jobProblems(jobs []*api.StreamInfo) (found []problem) {
 	for _, j := range jobs {
 		if strings.HasPrefix(j.GetStatus(), "failing") {
 			why, _, _ := strings.Cut(j.GetReason(), "\n")
-			found = append(found, problem{j.GetName(), "fails, and is tried again: " + why, "rainsql job show " + j.GetName()})
+			found = append(found, problem{j.GetName(), "failing and being retried: " + why, "rainsql job show " + j.GetName()})
 		}
 		for _, clash := range j.GetClashes() {
 			what, help, _ := strings.Cut(clash, ": ")
@@ -145,8 +150,8 @@ func jobProblems(jobs []*api.StreamInfo) (found []problem) {
 		}
 		if p := j.GetProgress(); 2*p.GetRecentLate() > p.GetRecentRead() {
 			found = append(found, problem{
-				j.GetName(), fmt.Sprintf("most of its last rows were late, %d of %d: their windows had closed", p.GetRecentLate(), p.GetRecentRead()),
-				"give it a longer WATERMARK, and LATE INTO to keep such rows",
+				j.GetName(), fmt.Sprintf("most of the recent rows (%d of %d) arrived late, after their windows had closed", p.GetRecentLate(), p.GetRecentRead()),
+				"increase the WATERMARK delay, and use LATE INTO to keep late rows",
 			})
 		}
 	}

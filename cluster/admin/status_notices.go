@@ -15,14 +15,15 @@ import (
 	"github.com/rainsql/rainsql/internal/human"
 )
 
-// showNotices writes what is worth knowing of a cluster, but no problem.
+// showNotices reports conditions that are worth knowing about but do not make the cluster
+// unhealthy.
 func (a *Admin) showNotices(ctx context.Context, nodes []*api.NodeInfo, usage []*api.ServerUsage, jobs []*api.StreamInfo) {
 	queries := &api.ReadResponse{}
-	if resp, _, err := a.read(ctx, &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{}}}); err == nil { // a notice is not worth an error
+	if resp, _, err := a.read(ctx, &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{}}}); err == nil { // notices are best effort
 		queries = resp
 	}
 	for _, text := range []string{
-		versionsText(nodes), cordonsText(nodes), zonesText(nodes), votersText(nodes), replacedCopiesText(usage),
+		versionsText(nodes), cordonsText(nodes), zonesText(nodes), votersText(nodes), replacedReplicasText(usage),
 		queuedText(queries.GetJobs(), queries.GetNowMicros()), waitingJobsText(jobs), aheadText(jobs, time.Now()),
 	} {
 		if text != "" {
@@ -31,7 +32,7 @@ func (a *Admin) showNotices(ctx context.Context, nodes []*api.NodeInfo, usage []
 	}
 }
 
-// replicas returns how many copies are kept of each block.
+// replicas returns the number of replicas that the cluster keeps of each block.
 func replicas(ctx context.Context, c *client.Client) int {
 	resp, err := c.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Settings{Settings: &api.Nothing{}}})
 	if err != nil {
@@ -47,7 +48,8 @@ func replicas(ctx context.Context, c *client.Client) int {
 	return state.DefaultReplicas
 }
 
-// toleranceText tells how many nodes of a cluster that is well may fail without loss: most voters must be left, and a copy of each block.
+// toleranceText describes how many node failures a healthy cluster can tolerate while keeping a
+// quorum of voters and at least one replica of each block.
 func toleranceText(nodes []*api.NodeInfo, replicas int) string {
 	voters, active := 0, 0
 	for _, n := range nodes {
@@ -62,14 +64,14 @@ func toleranceText(nodes []*api.NodeInfo, replicas int) string {
 	case n < 1:
 		return ""
 	case n == 1:
-		return "; any one of them may fail"
+		return "; can tolerate 1 node failure"
 	default:
-		return fmt.Sprintf("; any %d of them may fail", n)
+		return fmt.Sprintf("; can tolerate %d node failures", n)
 	}
 }
 
-// replacedCopiesText names the nodes whose disks have damaged copies of blocks.
-func replacedCopiesText(nodes []*api.ServerUsage) string {
+// replacedReplicasText lists the nodes that have found and replaced damaged replicas.
+func replacedReplicasText(nodes []*api.ServerUsage) string {
 	var parts []string
 	for _, n := range nodes {
 		if bad := n.GetUsage().GetBad(); bad > 0 {
@@ -79,13 +81,13 @@ func replacedCopiesText(nodes []*api.ServerUsage) string {
 	if len(parts) == 0 {
 		return ""
 	}
-	return "damaged copies of blocks that nodes have replaced since they were started, as their disks may be failing: " + strings.Join(parts, ", ")
+	return "damaged replicas replaced since startup, by node (these disks may be failing): " + strings.Join(parts, ", ")
 }
 
-// longWait is how long a query must have waited for slots to be worth a notice.
+// longWait is how long a query must wait for slots before it is reported in a notice.
 const longWait = 10 * time.Second
 
-// queuedText tells how many queries wait for slots.
+// queuedText describes the queries that have been waiting for slots for at least longWait.
 func queuedText(jobs []*api.JobInfo, now int64) string {
 	var waiting, longest int64
 	for _, j := range jobs {
@@ -96,10 +98,10 @@ func queuedText(jobs []*api.JobInfo, now int64) string {
 	if waiting == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s waiting for slots, up to %v; 'rainsql jobs' lists those that have them", human.Count(waiting, "query"), (time.Duration(longest) * time.Microsecond).Round(time.Second))
+	return fmt.Sprintf("%s waiting for slots (longest wait %v); run 'rainsql jobs' to see which jobs hold the slots", human.Count(waiting, "query"), (time.Duration(longest) * time.Microsecond).Round(time.Second))
 }
 
-// waitingJobsText names the continuous jobs that wait, and for what.
+// waitingJobsText lists the continuous jobs that are waiting, with the reason for each.
 func waitingJobsText(jobs []*api.StreamInfo) string {
 	var parts []string
 	for _, j := range jobs {
@@ -112,11 +114,12 @@ func waitingJobsText(jobs []*api.StreamInfo) string {
 		return ""
 	}
 	slices.Sort(parts)
-	return "continuous jobs that wait: " + strings.Join(parts, ", ")
+	return "waiting continuous jobs: " + strings.Join(parts, ", ")
 }
 
-// versionsText tells which versions the nodes run, if these differ. It is no problem, or a script that upgrades one node after the other, each once all is well, would
-// never end.
+// versionsText lists the versions that the nodes run, if there is more than one. Mixed versions are
+// a notice rather than a problem, because a rolling upgrade that waits for a healthy status after
+// each node would otherwise never finish.
 func versionsText(nodes []*api.NodeInfo) string {
 	by := map[string][]string{}
 	for _, n := range nodes {
@@ -132,10 +135,10 @@ func versionsText(nodes []*api.NodeInfo) string {
 		slices.Sort(by[version])
 		parts = append(parts, fmt.Sprintf("%s on %s", version, strings.Join(by[version], ", ")))
 	}
-	return "nodes run different versions, as they should only during an upgrade: " + strings.Join(parts, "; ")
+	return "nodes are running different versions, which is expected only during an upgrade: " + strings.Join(parts, "; ")
 }
 
-// cordonsText names the nodes that get no work because of a cordon, which is easily forgotten.
+// cordonsText lists the cordoned nodes, because it is easy to forget to uncordon them.
 func cordonsText(nodes []*api.NodeInfo) string {
 	var names []string
 	for _, n := range nodes {
@@ -147,10 +150,11 @@ func cordonsText(nodes []*api.NodeInfo) string {
 		return ""
 	}
 	slices.Sort(names)
-	return "nodes that get no work until 'rainsql uncordon': " + strings.Join(names, ", ")
+	return "cordoned nodes, which get no new work until you run 'rainsql uncordon': " + strings.Join(names, ", ")
 }
 
-// zonesText names the nodes without a zone, if others have one: two copies of a block may be lost with such a node and a zone.
+// zonesText lists the nodes that have no zone, if other nodes have one. Such a node may be in the
+// same zone as another replica, so one zone failure could take out two replicas of a block.
 func zonesText(nodes []*api.NodeInfo) string {
 	var without []string
 	zoned := false
@@ -166,10 +170,11 @@ func zonesText(nodes []*api.NodeInfo) string {
 		return ""
 	}
 	slices.Sort(without)
-	return "nodes without a zone, unlike the others: " + strings.Join(without, ", ") + "; start them with --zone"
+	return "some nodes have a zone, but these do not: " + strings.Join(without, ", ") + "; restart them with --zone"
 }
 
-// votersText names the nodes whose loss would stop all changes, where there are several nodes.
+// votersText warns if a cluster with several nodes would lose its quorum after one more voter
+// fails.
 func votersText(nodes []*api.NodeInfo) string {
 	var voters []string
 	running, members := 0, 0
@@ -189,12 +194,13 @@ func votersText(nodes []*api.NodeInfo) string {
 	}
 	slices.Sort(voters)
 	if len(voters) == 1 {
-		return "the cluster takes no changes if " + voters[0] + " is lost, its only voter: start a third node"
+		return "the cluster will lose quorum and stop accepting writes if its only voter, " + voters[0] + ", fails; add a third node"
 	}
-	return "the cluster takes no changes if one more of its voters is lost: " + strings.Join(voters, ", ")
+	return "the cluster will lose quorum and stop accepting writes if one more voter fails; voters: " + strings.Join(voters, ", ")
 }
 
-// aheadText names the continuous jobs that keep windows open for rows dated after the clock.
+// aheadText lists the continuous jobs that are keeping windows open for rows with future
+// timestamps.
 func aheadText(jobs []*api.StreamInfo, now time.Time) string {
 	var names []string
 	for _, j := range jobs {
@@ -206,5 +212,5 @@ func aheadText(jobs []*api.StreamInfo, now time.Time) string {
 		return ""
 	}
 	slices.Sort(names)
-	return "jobs with rows dated after the clock, by which no window closes: " + strings.Join(names, ", ")
+	return "jobs that have read rows with future timestamps, which do not close windows: " + strings.Join(names, ", ")
 }

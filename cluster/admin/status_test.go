@@ -42,7 +42,7 @@ func TestZonesText(t *testing.T) {
 	n3, gone := &api.NodeInfo{Name: "n3", Status: "active"}, &api.NodeInfo{Name: "n4", Status: "evicted"}
 	for _, c := range []struct {
 		nodes []*api.NodeInfo
-		names string // "": nothing is said
+		names string // empty if no notice is expected
 	}{{[]*api.NodeInfo{n3, gone}, ""}, {[]*api.NodeInfo{n1, n2, gone}, ""}, {[]*api.NodeInfo{n3, n1, n2}, "n3"}} {
 		if got := zonesText(c.nodes); (got != "") != (c.names != "") || !strings.Contains(got, ": "+c.names) && c.names != "" {
 			t.Errorf("%q, which should name %q", got, c.names)
@@ -69,7 +69,8 @@ func TestVotersText(t *testing.T) {
 	}
 }
 
-// TestNodesOfOneName: a node that lost its disk came back as another one of its name, and the command must name the lost one.
+// TestNodesOfOneName checks that the suggested command identifies the lost node when a node has
+// lost its disk and rejoined under the same name.
 func TestNodesOfOneName(t *testing.T) {
 	lost := &api.NodeInfo{Id: make([]byte, 16), Name: "n2", Status: "down", SinceMicros: 1}
 	lost.Id[0] = 7
@@ -105,14 +106,14 @@ func TestToleranceText(t *testing.T) {
 	for _, c := range []struct {
 		voters, others, replicas int
 		want                     string
-	}{{1, 0, 3, ""}, {1, 1, 3, ""}, {3, 0, 3, "; any one of them may fail"}, {5, 4, 3, "; any 2 of them may fail"}, {5, 0, 2, "; any one of them may fail"}, {5, 0, 1, ""}} {
+	}{{1, 0, 3, ""}, {1, 1, 3, ""}, {3, 0, 3, "; can tolerate 1 node failure"}, {5, 4, 3, "; any 2 of them may fail"}, {5, 0, 2, "; can tolerate 1 node failure"}, {5, 0, 1, ""}} {
 		if got := toleranceText(voters(c.voters, c.others), c.replicas); got != c.want {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}
 }
 
-// TestWaitingText: what waits, and copies that were replaced, are named, and are no problem.
+// TestWaitingText checks the notices for queued queries, waiting jobs and replaced replicas.
 func TestWaitingText(t *testing.T) {
 	now := int64(100e6)
 	jobs := []*api.JobInfo{{Status: "queued", SubmittedMicros: now - 5e6}, {Status: "queued", SubmittedMicros: now - 65e6}, {Status: "queued", SubmittedMicros: now - 20e6}, {Status: "running"}}
@@ -124,15 +125,15 @@ func TestWaitingText(t *testing.T) {
 		t.Error(got)
 	}
 	usage := []*api.ServerUsage{{Name: "n1", Usage: &api.UsageResponse{Bad: 2}}, {Name: "n2"}}
-	if got := replacedCopiesText(usage); !strings.HasSuffix(got, ": n1 2") {
+	if got := replacedReplicasText(usage); !strings.HasSuffix(got, ": n1 2") {
 		t.Error(got)
 	}
-	if queuedText(nil, now)+waitingJobsText(nil)+replacedCopiesText(nil) != "" {
+	if queuedText(nil, now)+waitingJobsText(nil)+replacedReplicasText(nil) != "" {
 		t.Error("something is said of nothing")
 	}
 }
 
-// TestContinuousStatus: of a job that is held back it is told for how long.
+// TestContinuousStatus checks that the status of a failing job shows the time until its next retry.
 func TestContinuousStatus(t *testing.T) {
 	for want, j := range map[string]*api.StreamInfo{
 		"running":                 {Status: "running"},

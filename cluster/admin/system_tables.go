@@ -20,38 +20,40 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// maxListedBlocks bounds system.blocks: a table of the system travels with the plan of its query.
+// maxListedBlocks limits the size of system.blocks, because the rows of a system table are embedded
+// in the query plan.
 const maxListedBlocks = 100_000
 
-// blockAt is a place in a file.
+// blockAt identifies a block by its file and offset.
 type blockAt struct {
 	file   string
 	offset int64
 }
 
-// blockRow is a block of a file with the servers that hold it.
+// A blockRow is a block of a file and the servers that hold a replica of it.
 type blockRow struct {
 	blockAt
 	block *api.Block
 	nodes []string
 }
 
-// listBlocks is system.blocks: the blocks of all files, and which servers hold a copy.
+// listBlocks returns system.blocks, which lists the blocks of all files and the servers that hold
+// their replicas.
 func listBlocks(ctx context.Context, c *client.Client) (listing.Table, error) {
 	t := listing.NewTextTable("file")
-	t.Column("start", types.INT) // offset is a word of the language
+	t.Column("start", types.INT) // "offset" is a reserved word
 	t.Column("bytes", types.INT)
 	t.Column("block", types.STRING)
 	t.Column("copies", types.INT)
 	t.Column("nodes", types.STRING)
 	store := files.NewClusterStore(c)
-	defer store.Close() //nolint:errcheck // only read
+	defer store.Close() //nolint:errcheck // nothing was written
 	all, err := store.ServerUsage(ctx)
 	if err != nil {
 		return listing.Table{}, err
 	}
 	if all.GetBlocks() > maxListedBlocks {
-		return listing.Table{}, fmt.Errorf("the store has %d blocks, more than the %d that a table of the system can have; 'rainsql fs check' looks at all, 'fs locate' at those of a file", all.GetBlocks(), maxListedBlocks)
+		return listing.Table{}, fmt.Errorf("the store has %d blocks, but a system table is limited to %d rows; use 'rainsql fs check' to check all blocks, or 'rainsql fs locate' to list the blocks of one file", all.GetBlocks(), maxListedBlocks)
 	}
 	at := map[blockAt]*blockRow{}
 	var silent []string
@@ -91,12 +93,13 @@ func listBlocks(ctx context.Context, c *client.Client) (listing.Table, error) {
 		t.Add(r.file, r.offset, r.block.GetLength(), namespace.BlockID(r.block.GetId()), len(r.nodes), strings.Join(r.nodes, " "))
 	}
 	if len(silent) > 0 {
-		return t, fmt.Errorf("no answer from %s: the copies there are not counted", strings.Join(silent, ", "))
+		return t, fmt.Errorf("no response from %s: replicas stored there are not counted", strings.Join(silent, ", "))
 	}
 	return t, nil
 }
 
-// lostBlocks adds the blocks that no server holds: those of files of which fewer were found than there are.
+// lostBlocks adds the blocks that no server holds. It looks up only the files for which fewer
+// blocks were found than expected.
 func lostBlocks(ctx context.Context, store *files.ClusterStore, at map[blockAt]*blockRow) error {
 	found := map[string]int{}
 	for key := range at {
@@ -123,7 +126,7 @@ func lostBlocks(ctx context.Context, store *files.ClusterStore, at map[blockAt]*
 	return nil
 }
 
-// listMetrics is system.metrics: what /metrics of each server has.
+// listMetrics returns system.metrics, which contains the /metrics page of every server.
 func listMetrics(ctx context.Context, c *client.Client) (listing.Table, error) {
 	t := listing.NewTextTable("node", "name", "label", "of")
 	t.Column("value", types.FLOAT)
@@ -147,12 +150,13 @@ func listMetrics(ctx context.Context, c *client.Client) (listing.Table, error) {
 		}
 	}
 	if len(silent) > 0 {
-		return t, fmt.Errorf("no answer from %s", strings.Join(silent, ", "))
+		return t, fmt.Errorf("no response from %s", strings.Join(silent, ", "))
 	}
 	return t, nil
 }
 
-// readMetric reads a line of a page that a server wrote: NAME VALUE or NAME{LABEL="OF"} VALUE. label and of are nil where there is none.
+// readMetric parses a line of a metrics page, either NAME VALUE or NAME{LABEL="OF"} VALUE. The
+// results label and of are nil if the line has no label.
 func readMetric(line string) (name string, label, of any, value float64, ok bool) {
 	end := strings.LastIndexByte(line, ' ')
 	if end < 0 || line[0] == '#' {

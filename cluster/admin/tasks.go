@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/internal/listing"
 )
 
-// tasksTable has the columns of `rainsql tasks`.
+// tasksTable returns an empty table with the columns of `rainsql tasks`.
 func tasksTable() listing.Table {
 	t := listing.NewTextTable("id")
 	for _, name := range []string{"job", "attempt", "stage", "task"} {
@@ -31,7 +31,7 @@ func tasksTable() listing.Table {
 	return t
 }
 
-// Tasks lists the running tasks of a job, or for "" those of all jobs.
+// Tasks lists the running tasks of a job, or of all jobs if job is empty.
 func (a *Admin) Tasks(ctx context.Context, job string) error {
 	var id uint64
 	if job != "" {
@@ -50,7 +50,7 @@ func (a *Admin) Tasks(ctx context.Context, job string) error {
 	return a.show(listTasks(ctx, a.Client, id))
 }
 
-// listTasks lists the tasks that run now, of a job or, for 0, of all.
+// listTasks lists the running tasks of a job, or of all jobs if job is 0.
 func listTasks(ctx context.Context, c *client.Client, job uint64) (listing.Table, error) {
 	resp, err := RunningTasks(ctx, c, job)
 	if err != nil {
@@ -67,7 +67,7 @@ func listTasks(ctx context.Context, c *client.Client, job uint64) (listing.Table
 	return t, missingAnswersError(resp.GetSilent())
 }
 
-// RunningTasks returns the running tasks of a job, or for 0 those of all jobs.
+// RunningTasks returns the running tasks of a job, or of all jobs if job is 0.
 func RunningTasks(ctx context.Context, c *client.Client, job uint64) (resp *api.TasksResponse, err error) {
 	err = c.Call(ctx, false, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 		resp, err = api.NewJobsClient(conn).Tasks(ctx, &api.TasksRequest{Job: job})
@@ -76,7 +76,7 @@ func RunningTasks(ctx context.Context, c *client.Client, job uint64) (resp *api.
 	return resp, err
 }
 
-// parseTask reads the id of a task.
+// parseTask parses a task ID.
 func parseTask(word string) (*api.KillRequest, error) {
 	parts := strings.Split(word, ".")
 	var n [3]uint64
@@ -86,7 +86,7 @@ func parseTask(word string) (*api.KillRequest, error) {
 			n[i], err = strconv.ParseUint(parts[i], 10, 63)
 		}
 		if err != nil || len(parts) != len(n) {
-			return nil, errkind.Usage.Errorf("%q: a task is named JOB.STAGE.TASK, such as 17.2.0; 'rainsql tasks' lists them", word)
+			return nil, errkind.Usage.Errorf("invalid task ID %q: expected JOB.STAGE.TASK, such as 17.2.0; run 'rainsql tasks' to list tasks", word)
 		}
 	}
 	return &api.KillRequest{Job: n[0], Stage: int64(n[1]), Task: int64(n[2])}, nil
@@ -107,16 +107,16 @@ func (a *Admin) KillTask(ctx context.Context, task string) error {
 	case err != nil:
 		return err
 	case resp.GetRefusal() != "":
-		return fmt.Errorf("nothing was killed: %s", resp.GetRefusal())
+		return fmt.Errorf("cannot kill the task: %s", resp.GetRefusal())
 	}
-	a.Out.Noticef("task %s was killed on %s, and with it attempt %d of job %d", task, resp.GetNode(), resp.GetAttempt(), req.GetJob())
+	a.Out.Noticef("killed task %s on %s, which aborts attempt %d of job %d", task, resp.GetNode(), resp.GetAttempt(), req.GetJob())
 	return a.reportReaction(ctx, req.GetJob(), resp.GetAttempt())
 }
 
-// maxReactionTime bounds the wait for the next attempt of a job, which may have to wait for slots.
+// maxReactionTime limits how long to wait for a job's next attempt, which may be queued for slots.
 const maxReactionTime = 5 * time.Second
 
-// reportReaction reports the job's reaction to the end of a killed attempt.
+// reportReaction reports what happens to a job after one of its attempts is killed.
 func (a *Admin) reportReaction(ctx context.Context, job, attempt uint64) error {
 	for until := time.Now().Add(maxReactionTime); ; {
 		resp, err := a.Client.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{Id: job}}})
@@ -130,19 +130,19 @@ func (a *Admin) reportReaction(ctx context.Context, job, attempt uint64) error {
 		late := time.Now().After(until)
 		switch {
 		case j.GetStatus() == state.Failed.String():
-			a.Out.Noticef("job %d has failed by that: %s", job, j.GetReason())
+			a.Out.Noticef("job %d failed as a result: %s", job, j.GetReason())
 			return nil
 		case j.GetStatus() == state.Queued.String() && late:
-			a.Out.Noticef("job %d waits for slots for another", job)
+			a.Out.Noticef("job %d is waiting for slots to start another attempt", job)
 			return nil
 		case j.GetEndedMicros() != 0 && j.GetAttempt() == attempt:
-			a.Out.Noticef("job %d is %s all the same: it was about to end", job, j.GetStatus())
+			a.Out.Noticef("job %d was about to finish, and ended with status %s anyway", job, j.GetStatus())
 			return nil
 		case j.GetAttempt() != attempt:
-			a.Out.Noticef("job %d goes on in attempt %d", job, j.GetAttempt())
+			a.Out.Noticef("job %d is retrying with attempt %d", job, j.GetAttempt())
 			return nil
 		case late:
-			a.Out.Noticef("the log does not tell yet what becomes of job %d: rainsql job show %d", job, job)
+			a.Out.Noticef("the outcome of job %d is not known yet; check with 'rainsql job show %d'", job, job)
 			return nil
 		}
 		select {

@@ -26,8 +26,8 @@ func (a *Admin) AddToken(ctx context.Context, name, role string) error {
 	if e, ok := state.LoginKeys(name, keys.Encode(hash)); ok && err == nil {
 		err = Propose(ctx, a.Client, e)
 	}
-	if err != nil { // it is a whole token
-		a.Out.Noticef("clients of PostgreSQL will send this token by TLS as it is: %v", err)
+	if err != nil { // the token is still valid without its SCRAM keys
+		a.Out.Noticef("cannot set up SCRAM authentication, so PostgreSQL clients will send this token as a plain password over TLS: %v", err)
 	}
 	_, err = fmt.Fprintln(a.Out, secret)
 	return err

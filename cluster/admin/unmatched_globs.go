@@ -6,39 +6,40 @@ import (
 	"github.com/rainsql/rainsql/cluster/logs"
 )
 
-// patternCheck finds the patterns for files that fit none, on whatever server.
+// patternCheck tracks which file patterns have not matched a file on any server.
 type patternCheck struct {
-	patterns []string // that have fitted none so far
+	patterns []string // patterns that have not matched yet
 	given    bool
-	any      bool // there was a file
+	any      bool // at least one file was seen
 }
 
 func newFileCheck(patterns []string) *patternCheck {
 	return &patternCheck{patterns: slices.Clone(patterns), given: len(patterns) > 0}
 }
 
-// has notes a file of a server.
+// has records that a server has a file with the given path.
 func (c *patternCheck) has(path string) {
 	c.any = true
 	c.patterns = slices.DeleteFunc(c.patterns, func(p string) bool { return logs.MatchesFile(p, path) })
 }
 
-// markMatched notes patterns that match files of a server.
+// markMatched records that the given patterns matched files on a server.
 func (c *patternCheck) markMatched(patterns []string) {
 	c.patterns = slices.DeleteFunc(c.patterns, func(p string) bool { return slices.Contains(patterns, p) })
 }
 
-// reportUnmatched names the patterns that fitted no file, and reports whether there are any. missing: some servers did not say which files they have.
+// reportUnmatched writes a notice for each pattern that matched no file, and reports whether it
+// wrote any notices. If missing is true, some servers did not list their files.
 func (c *patternCheck) reportUnmatched(out Output, missing bool) bool {
-	where := "no server has such a file"
+	where := "no matching file on any server"
 	if missing {
-		where = "no server that answered has such a file"
+		where = "no matching file on any server that responded"
 	}
 	for _, p := range c.patterns {
 		out.Noticef("%s: %s", p, where)
 	}
 	if !c.given && !c.any && !missing {
-		out.Noticef("no server has a file to search: see --watch-logs")
+		out.Noticef("no server has any log files to search; see --watch-logs")
 		return true
 	}
 	return len(c.patterns) > 0

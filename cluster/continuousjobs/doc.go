@@ -1,48 +1,73 @@
-// Package continuousjobs keeps continuous jobs running on a cluster. Each server has a supervisor, which runs the loops of the jobs that
-// the log gives to this server, and a service, through which clients list and change jobs. Package schedule decides which server
-// drives which job; a LoopFunc has the loop. docs/CLUSTER.md has the whole.
+// Package continuousjobs keeps continuous jobs running on a cluster. Each server has a
+// [Supervisor], which runs the loops of the jobs that the Raft log assigns to the server, and a
+// [Service], through which clients list and change jobs. Package schedule decides which server
+// drives each job, and a [LoopFunc] implements the loop. See docs/CLUSTER.md for an overview.
 //
 // # How a job runs
 //
-//   - The loop looks for new input, runs an epoch, and begins again. Servers get it as a function (continuousjobs.LoopFunc),
-//     so the cluster knows no language. Frontier and state lie in the store in system/jobs/ID/.
-//   - The driver of a job is the server that runs its loop (cluster/continuousjobs). An error or panic of a loop is a
-//     failure of its job alone.
-//   - The leader gives drivers (schedule.NextDriver): to jobs without one the server with the fewest, then to jobs of a
-//     server that leaves. A server that has been active for ten seconds also takes jobs from one with two more, one at a
-//     time.
+//   - The loop checks for new input, runs an epoch, and repeats. It is passed to the server as a
+//     LoopFunc, so the cluster does not depend on the query language. The frontier and the state
+//     are kept in the store under system/jobs/ID/.
+//   - The driver of a job is the server that runs its loop. An error or panic in a loop fails only
+//     that job.
+//   - The leader assigns drivers (schedule.NextDriver). It first assigns each job without a driver
+//     to the server with the fewest jobs, and then moves jobs off servers that are leaving. A
+//     server that has been active for ten seconds also takes over jobs, one at a time, from any
+//     server that has at least two more.
 //
-// The server that the client asks proposes StreamCreate, StreamWant (the job is to run, to pause, or to drain: write what is
-// open, and end), StreamReplace (another text) and StreamDrop. The leader proposes StreamDrive, which makes a server the
-// driver, and whose index is the term. The driver of this term proposes StreamFail and StreamEnd.
+// # Raft entries
 //
-// A job that would write the file of another job, or follow a table that another job keeps up to date, is refused. The asked
-// server reads the files of all jobs from their texts (planner/jobfiles), as the state machine knows no language, and
-// proposes StreamAdmit with the index of the state that it compared. The state machine refuses the entry if another job has
-// changed since; then the jobs are compared again. So of two clients at once one gets the file. While some server runs a
-// version without StreamAdmit, the others propose StreamCreate and StreamReplace, which have no such guard.
+// The server that receives a client's request proposes StreamCreate, StreamWant (run, pause, or
+// drain, which writes the open windows and ends the job), StreamReplace (a new query) or
+// StreamDrop. The leader proposes StreamDrive, which makes a server the driver. The index of that
+// entry is the driver's term. The driver of the current term proposes StreamFail and StreamEnd.
 //
-// The log has each job's text and parameters (256 KB a job and 32 MB for all 1,000, since they are in every snapshot), its
-// settings, user, driver, term and failures, and whether its creator may run programs. Only its driver knows its progress,
-// which rainsql jobs asks. A name has up to 128 letters, digits, _, - and ..
+// A job is rejected if it would write to the same file as another job, or follow another job's
+// updating result. Because the state machine cannot parse queries, the server that receives the
+// request extracts the files from the queries of all jobs (planner/jobfiles). It then proposes
+// StreamAdmit with the index of the state that it checked. If another job has changed since that
+// index, the state machine rejects the entry and the server repeats the check. As a result, only
+// one of two concurrent clients can claim a file. While any server runs a version without
+// StreamAdmit, the others propose StreamCreate and StreamReplace, which do not have this
+// protection.
 //
-//   - the driver goes down or restarts: the entry that says so ends its epochs, and the leader gives the job to another
-//     server
-//   - the driver is cut off and does not know it: its epochs cannot commit, because the log has another driver
-//   - the leader goes down: jobs go on; what needs a driver waits for the next leader
-//   - a loop fails: it is tried again after 1 s, 2 s, 4 s … 5 minutes, on another server if there is one, for ever; from 1 s
-//     again once it ran for as long as it had been held back. job resume tries at once
-//   - drivers go down one after another, each within a minute: from the third on the job is held back in the same way
-//   - a job is paused, or resumed while it drains: its driver is taken away; the epoch under way comes to nothing
+// The Raft log stores each job's query, parameters, settings, user, driver, term and failures, and
+// whether its creator may run programs. Queries and parameters are part of every snapshot, so they
+// are limited to 256 KB per job and 32 MB in total, for at most 1,000 jobs. Progress is known only
+// to the driver, from which 'rainsql jobs' requests it. A job name has up to 128 letters, digits,
+// underscores, hyphens and periods.
 //
-// One entry an epoch. The JobCommit of an epoch also begins the next one, at the same gateway in the same slots
-// (cluster/queryjobs/next_epochs.go). With Ticks, three jobs on three servers made 1.5 entries an epoch, 50 ms apart
-// (TestEpochEntries). After a minute an epoch is submitted anew, so that new servers get a part. One whose graph does not
-// come within ten seconds is ended. An idle job makes no entries.
+// # Failures
 //
-// Epochs get slots beside those of queries and wait for none. A small one runs on the driver. rainsql jobs --epochs NAME
-// lists the last four of a job; other lists leave them out.
+//   - If the driver goes down or restarts, the entry that records this also ends its epochs, and
+//     the leader reassigns the job.
+//   - If the driver is partitioned from the cluster without noticing, its epochs cannot commit,
+//     because the log names another driver.
+//   - If the leader goes down, jobs keep running. Jobs that need a driver wait for the next leader.
+//   - If a loop fails, it is retried indefinitely, on another server if possible. The backoff
+//     starts at 1 s and doubles up to 5 minutes. It is reset once the loop has run for as long as
+//     the last delay. 'rainsql job resume' retries immediately.
+//   - If successive drivers each go down within a minute, the same backoff applies, starting with
+//     the third driver.
+//   - If a job is paused, or resumed while draining, its driver is unassigned and the epoch in
+//     progress is discarded.
 //
-// Versions. An entry of a new kind is proposed only once every server says that it reads it (StatusResponse.entries), since
-// a server that cannot stops. Snapshots keep their former format (3) until there is a first continuous job.
+// # Epochs
+//
+// An epoch normally needs one Raft entry, because its JobCommit also starts the next epoch on the
+// same gateway and in the same slots (cluster/queryjobs/next_epochs.go). Including Tick entries,
+// three jobs on three servers with epochs 50 ms apart used 1.5 entries per epoch
+// (TestEpochEntries). After a minute, the next epoch is submitted from scratch so that new servers
+// can take part. An epoch is ended if its graph does not arrive within ten seconds. An idle job
+// writes no entries.
+//
+// Epochs get their slots in addition to the slots of queries, and are never queued. A small epoch
+// runs on the driver. 'rainsql jobs --epochs NAME' lists the last four epochs of a job; other
+// listings omit epochs.
+//
+// # Mixed versions
+//
+// A server stops if it cannot decode an entry, so a new kind of entry is proposed only after every
+// server reports that it supports the kind (StatusResponse.entries). Snapshots keep the previous
+// format (3) until the first continuous job is created.
 package continuousjobs

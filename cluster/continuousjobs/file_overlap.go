@@ -10,33 +10,35 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// overlapReason returns why a job with files of its own cannot run beside another with theirs; "": it can.
+// overlapReason returns the reason why a job with the files own conflicts with the job named other,
+// which has the files theirs. It returns "" if there is no conflict.
 func overlapReason(own JobFiles, other string, theirs JobFiles) string {
 	for _, path := range own.Writes {
 		for _, their := range theirs.Writes {
 			if isSameOrInside(path, their) {
-				return fmt.Sprintf("both write '%s': name another file, or write all rows in one job with UNION ALL", longerPath(path, their))
+				return fmt.Sprintf("both jobs write to '%s'; choose another file, or combine the jobs with UNION ALL", longerPath(path, their))
 			}
 		}
 	}
 	for _, path := range own.Follows {
 		for _, table := range theirs.Replaces {
 			if isFollowed(path, table) {
-				return fmt.Sprintf("'%s' is a table that job %s writes anew for each change, and FOLLOW would count all its rows each time: JOIN it instead, which reads it as it is, or write the second AGGREGATE into job %[2]s", table, other)
+				return fmt.Sprintf("'%s' is rewritten by job %s on every change, so FOLLOW would count all of its rows each time; use JOIN to read its current contents, or move the second AGGREGATE into job %[2]s", table, other)
 			}
 		}
 	}
 	for _, table := range own.Replaces {
 		for _, path := range theirs.Follows {
 			if isFollowed(path, table) {
-				return fmt.Sprintf("'%s' would be a table that is written anew for each change, and job %s, which follows it, would count all its rows each time: name another file", table, other)
+				return fmt.Sprintf("'%s' would be rewritten on every change, so job %s, which follows it, would count all of its rows each time; choose another file", table, other)
 			}
 		}
 	}
 	return ""
 }
 
-// isSameOrInside reports whether two targets are one file, or one is a folder that the other is in.
+// isSameOrInside reports whether two targets are the same file, or one is a directory that contains
+// the other.
 func isSameOrInside(a, b string) bool {
 	return a == b || strings.HasSuffix(a, "/") && strings.HasPrefix(b, a) || strings.HasSuffix(b, "/") && strings.HasPrefix(a, b)
 }
@@ -48,7 +50,7 @@ func longerPath(a, b string) string {
 	return b
 }
 
-// isFollowed reports whether a path that is followed, which may be a pattern, takes in a target.
+// isFollowed reports whether a followed path, which may be a glob, includes target.
 func isFollowed(path, target string) bool {
 	if isSameOrInside(path, target) {
 		return true
@@ -57,8 +59,8 @@ func isFollowed(path, target string) bool {
 	return found && err == nil
 }
 
-// findOverlap returns the first job beside which another spec cannot run. An overlap that the replaced job had already is no reason to refuse its
-// successor.
+// findOverlap returns the first job that conflicts with spec, and the reason. If spec replaces the
+// job before, conflicts that before already had are ignored.
 func (s *Supervisor) findOverlap(now *state.State, spec state.ContinuousJobSpec, before *state.ContinuousJob) (other, reason string) {
 	if s.cfg.ParseFiles == nil {
 		return "", ""
@@ -79,7 +81,8 @@ func (s *Supervisor) findOverlap(now *state.State, spec state.ContinuousJobSpec,
 	return "", ""
 }
 
-// addOverlaps notes in a list of all jobs which of them write one another's files: earlier versions allowed that.
+// addOverlaps annotates a list of all jobs with their file conflicts, which earlier versions did
+// not reject.
 func (s *Supervisor) addOverlaps(now *state.State, list []*api.StreamInfo) {
 	if s.cfg.ParseFiles == nil {
 		return
@@ -94,7 +97,7 @@ func (s *Supervisor) addOverlaps(now *state.State, list []*api.StreamInfo) {
 	for i, m := range list {
 		for j, other := range list[:i] {
 			if why := overlapReason(files[i], other.GetName(), files[j]); why != "" {
-				m.Clashes = append(m.Clashes, "cannot run beside job "+other.GetName()+": "+why)
+				m.Clashes = append(m.Clashes, "conflicts with job "+other.GetName()+": "+why)
 			}
 		}
 	}

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestClash: two jobs that write one file, or of which one follows the table that the other keeps up to date, do not run beside one another.
+// TestClash checks that two jobs conflict if they write to the same file, or if one follows the
+// other's updating result.
 func TestClash(t *testing.T) {
 	writes := func(paths ...string) JobFiles { return JobFiles{Writes: paths} }
 	table := JobFiles{Writes: []string{"d/t.csv"}, Replaces: []string{"d/t.csv"}}

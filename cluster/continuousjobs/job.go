@@ -9,58 +9,64 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// LoopFunc drives one continuous query on this server until ctx ends, until it is drained, or until it fails. It returns nil only for a job that was
-// drained. An error is a failure, unless ctx has ended, and the job is begun anew after a while, here or elsewhere. It must return soon after ctx
-// ends: its successor waits for that, and so does a server that stops.
-type LoopFunc func(ctx context.Context, job Job, tell func(Status)) error
+// A LoopFunc runs one continuous query on this server until ctx is canceled, the job is drained, or
+// the query fails. It returns nil only if the job was drained. Unless ctx was canceled, an error
+// counts as a failure, and the job is restarted after a delay, possibly on another server. A
+// LoopFunc must return promptly when ctx is canceled, because the job's next loop and server
+// shutdown both wait for it.
+type LoopFunc func(ctx context.Context, job Job, report func(Status)) error
 
-// Job is a continuous job, as its loop gets it. Its maps must not be changed.
+// A Job is a continuous job as passed to its loop. Its maps must not be modified.
 type Job struct {
 	ID               uint64
 	Name             string
-	Text             string // the whole pipeline, as CREATE JOB had it
+	Text             string // the full pipeline from CREATE JOB
 	Params, Settings map[string]string
-	// Folder is the folder in the store for the loop's frontier and state. The entry that drops the job removes all files in it.
+	// Folder is the directory in the store that holds the loop's frontier and state. Dropping the
+	// job removes all files in it.
 	Folder string
 	// Drain is closed when the loop should write its open windows and return nil.
 	Drain <-chan struct{}
 
-	// Store is the store as this server sees it. The server closes it.
+	// Store is this server's handle to the file store. The server is responsible for closing it.
 	Store *sdfs.Store
-	// RunQuery runs the graph of an epoch, as queryclient.NewRunner does for others. It returns an error as soon as another server drives the job, and
-	// no file that it wrote appears then.
+	// RunQuery runs the graph of an epoch, like the runner from queryclient.NewRunner. It returns
+	// an error as soon as the job is assigned to another server, in which case none of the epoch's
+	// files are committed.
 	RunQuery QueryFunc
-	// CountSlots is how many slots all active servers have now.
+	// CountSlots returns the current number of slots on all active servers.
 	CountSlots func() int
-	// NewFileWatcher returns a function that waits until the names of the store may have changed since its last call. It is for one goroutine.
+	// NewFileWatcher returns a function that blocks until the store's namespace may have changed
+	// since the previous call. The function is not safe for concurrent use.
 	NewFileWatcher func() func(ctx context.Context) error
 }
 
-// JobFiles are the files that a continuous job names.
+// JobFiles lists the files that a continuous job refers to.
 type JobFiles struct {
-	Follows  []string // patterns among them
-	Writes   []string // a folder ends with a slash
-	Replaces []string // those of Writes that each epoch replaces
+	Follows  []string // may include globs
+	Writes   []string // directories end with a slash
+	Replaces []string // subset of Writes that every epoch replaces
 
-	RunsProgram bool // the text has TRANSFORM USING EXEC
+	RunsProgram bool // the query uses TRANSFORM USING EXEC
 }
 
 // QueryFunc runs a graph on the cluster.
 type QueryFunc = func(context.Context, *dag.Graph, *task.Runtime, *task.Stats) (*task.Report, error)
 
-// Status is the progress of a loop. The loop sends it after each epoch and now and then; counts are of the job's whole life.
+// Status is the progress of a loop, which reports it after each epoch and periodically in between.
+// Counters cover the entire lifetime of the job.
 type Status struct {
 	Epoch      uint64
-	LagBytes   int64 // bytes that are not read yet
+	LagBytes   int64 // input bytes not yet read
 	LagTime    time.Duration
-	Watermark  time.Time // zero: there is none
-	StateBytes int64     // bytes
-	// Rows by their outcomes: Read is the sum of the others.
+	Watermark  time.Time // zero if there is no watermark
+	StateBytes int64
+	// Row counts by outcome. Read is the sum of the other counts.
 	Read, Used, Filtered, Late, Untimed, Skipped int64
 
-	FutureRows             int64     // rows with a time too far after the server's clock to move the watermark
-	LatestFuture           time.Time // the latest of those times
-	RecentRead, RecentLate int64     // of the last rows
+	FutureRows             int64     // rows too far in the future to advance the watermark
+	LatestFuture           time.Time // latest timestamp among FutureRows
+	RecentRead, RecentLate int64     // counts over the most recent rows
 	Files                  int
-	WaitReason             string // why the loop waits, such as for a full sink; "": it does not
+	WaitReason             string // why the loop is blocked, such as a full sink; "" if it is not
 }

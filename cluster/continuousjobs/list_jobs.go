@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// answerTimeout bounds the wait for another server's answer about its loops.
+// answerTimeout limits how long to wait for another server to respond.
 const answerTimeout = time.Second
 
 // List implements api.StreamsServer.
@@ -47,7 +47,8 @@ func (s *Service) List(ctx context.Context, req *api.ListStreamsRequest) (*api.L
 	return resp, nil
 }
 
-// findJob finds a job by the id or the name that the request has or, if none has that name, by the id that the name is.
+// findJob looks up the job with the ID or name in req. If no job has that name, it tries the name
+// as a numeric ID.
 func findJob(s *state.State, req *api.ListStreamsRequest) (*state.ContinuousJob, bool) {
 	if req.GetId() != 0 {
 		return s.ContinuousJob(req.GetId())
@@ -62,7 +63,7 @@ func findJob(s *state.State, req *api.ListStreamsRequest) (*state.ContinuousJob,
 	return s.ContinuousJob(id)
 }
 
-// addProgress adds the progress of the loops, from the servers that run them.
+// addProgress fetches the progress of each job from its driver and adds it to resp.
 func (s *Service) addProgress(ctx context.Context, now *state.State, resp *api.ListStreamsResponse) {
 	drivers := map[state.ID]bool{}
 	for _, m := range resp.GetJobs() {
@@ -72,7 +73,7 @@ func (s *Service) addProgress(ctx context.Context, now *state.State, resp *api.L
 	}
 	var mu sync.Mutex
 	var asking sync.WaitGroup
-	told := map[uint64]*api.StreamProgress{}
+	progress := map[uint64]*api.StreamProgress{}
 	for id := range drivers {
 		asking.Go(func() {
 			list, err := s.fetchProgress(ctx, now, id)
@@ -82,7 +83,7 @@ func (s *Service) addProgress(ctx context.Context, now *state.State, resp *api.L
 				resp.Silent = append(resp.Silent, report.NodeName(now, id))
 			}
 			for _, m := range list {
-				told[m.GetId()] = m.GetProgress()
+				progress[m.GetId()] = m.GetProgress()
 			}
 		})
 	}
@@ -92,7 +93,7 @@ func (s *Service) addProgress(ctx context.Context, now *state.State, resp *api.L
 		if m.GetDriver() == "" {
 			continue
 		}
-		m.Progress = told[m.GetId()]
+		m.Progress = progress[m.GetId()]
 		if why := m.GetProgress().GetWait(); why != "" && m.GetStatus() == statusRunning {
 			m.Status, m.Wait = statusWaiting, why
 		}
@@ -117,7 +118,7 @@ func (s *Service) fetchProgress(ctx context.Context, now *state.State, id state.
 	return resp.GetJobs(), err
 }
 
-// The statuses of a continuous job for clients.
+// Statuses of a continuous job, as shown to clients.
 const (
 	statusRunning  = "running"
 	statusWaiting  = "waiting"
@@ -126,7 +127,7 @@ const (
 	statusPaused   = "paused"
 )
 
-// jobInfo returns a job from the log, without its parameters.
+// jobInfo converts a job from the replicated state to its API form, without its parameters.
 func jobInfo(s *state.State, job *state.ContinuousJob) *api.StreamInfo {
 	m := &api.StreamInfo{
 		Id: job.ID, Name: job.Spec.Name, Status: statusRunning, User: job.Spec.User, Text: job.Spec.Text, CreatedMicros: job.Created,
@@ -146,26 +147,26 @@ func jobInfo(s *state.State, job *state.ContinuousJob) *api.StreamInfo {
 	case job.Retry > report.CurrentLogTime(s):
 		m.Status, m.RetryMicros = statusFailing, job.Retry
 	default:
-		m.Status, m.Wait = statusWaiting, "no server has taken it yet"
+		m.Status, m.Wait = statusWaiting, "not yet assigned to a server"
 	}
 	return m
 }
 
-// fullJobInfo returns a job with everything that the log has.
+// fullJobInfo is like jobInfo but includes the job's parameters, settings and privileges.
 func fullJobInfo(s *state.State, job *state.ContinuousJob) *api.StreamInfo {
 	m := jobInfo(s, job)
 	m.Params, m.Settings, m.WithoutAdmin = job.Spec.Params, job.Spec.Settings, !job.Spec.Programs
 	return m
 }
 
-// LoopStatus is the last status of a job's loop on this server.
+// LoopStatus is the latest status of a job's loop on this server.
 type LoopStatus struct {
-	Job        *state.ContinuousJob // as it was when the loop began
-	ReportedAt time.Time            // zero: it has sent none yet
+	Job        *state.ContinuousJob // the job as of the start of the loop
+	ReportedAt time.Time            // zero if the loop has not reported yet
 	Last       Status
 }
 
-// LoopStatuses returns the status of each loop that runs here, by the ids of their jobs.
+// LoopStatuses returns the status of each loop on this server, sorted by job ID.
 func (s *Supervisor) LoopStatuses() []LoopStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -4,33 +4,34 @@ import (
 	"github.com/rainsql/rainsql/cluster/exposition"
 )
 
-// loopGauges are the metrics of loops, each with a sample for each job that this server drives.
+// loopGauges are the per-job gauges. Each has one sample for every job that this server drives.
 var loopGauges = []struct {
 	name, help string
 	of         func(Status) float64
 }{
-	{"epoch", "Epochs that a continuous job of this node has committed.", func(s Status) float64 { return float64(s.Epoch) }},
-	{"lag_bytes", "Bytes of its input that a continuous job of this node has not read yet.", func(s Status) float64 { return float64(s.LagBytes) }},
-	{"lag_seconds", "How far a continuous job of this node is behind its input.", func(s Status) float64 { return s.LagTime.Seconds() }},
-	{"state_bytes", "Size of the state of a continuous job of this node.", func(s Status) float64 { return float64(s.StateBytes) }},
+	{"epoch", "Number of epochs committed by a continuous job on this node.", func(s Status) float64 { return float64(s.Epoch) }},
+	{"lag_bytes", "Input bytes not yet read by a continuous job on this node.", func(s Status) float64 { return float64(s.LagBytes) }},
+	{"lag_seconds", "Time by which a continuous job on this node lags behind its input.", func(s Status) float64 { return s.LagTime.Seconds() }},
+	{"state_bytes", "Size of the state of a continuous job on this node.", func(s Status) float64 { return float64(s.StateBytes) }},
 }
 
-// loopCounters are counts of rows.
+// loopCounters are the per-job row counters.
 var loopCounters = []struct {
 	name, help string
 	of         func(Status) int64
 }{
-	{"read", "Rows that a continuous job of this node has read: used, filtered, late, untimed and skipped ones.", func(s Status) int64 { return s.Read }},
-	{"used", "Rows that went into the results of a continuous job of this node.", func(s Status) int64 { return s.Used }},
-	{"filtered", "Rows that a continuous job of this node has dropped by its filters.", func(s Status) int64 { return s.Filtered }},
-	{"late", "Rows that came to a continuous job of this node after their windows had closed.", func(s Status) int64 { return s.Late }},
-	{"untimed", "Rows without a time, which are in no window of a continuous job of this node.", func(s Status) int64 { return s.Untimed }},
-	{"ahead", "Rows of a continuous job of this node with a time too far after its clock to move the watermark.", func(s Status) int64 { return s.FutureRows }},
-	{"skipped", "Rows that a continuous job of this node could not read.", func(s Status) int64 { return s.Skipped }},
+	{"read", "Rows read by a continuous job on this node, including used, filtered, late, untimed and skipped rows.", func(s Status) int64 { return s.Read }},
+	{"used", "Rows that contributed to the results of a continuous job on this node.", func(s Status) int64 { return s.Used }},
+	{"filtered", "Rows dropped by the filters of a continuous job on this node.", func(s Status) int64 { return s.Filtered }},
+	{"late", "Rows that reached a continuous job on this node after their windows had closed.", func(s Status) int64 { return s.Late }},
+	{"untimed", "Rows that a continuous job on this node could not assign to a window because they have no timestamp.", func(s Status) int64 { return s.Untimed }},
+	{"ahead", "Rows read by a continuous job on this node whose timestamps are too far in the future to advance the watermark.", func(s Status) int64 { return s.FutureRows }},
+	{"skipped", "Rows that a continuous job on this node skipped because it could not read them.", func(s Status) int64 { return s.Skipped }},
 }
 
-// WriteMetrics writes the metrics of continuous jobs: how many there are and how often each has failed, by the log, and the progress of those that
-// this server drives. A cluster that never had one has none of these metrics.
+// WriteMetrics writes the metrics for continuous jobs: job and failure counts from the replicated
+// state, and the progress of the jobs that this server drives. It writes nothing if the cluster has
+// never had a continuous job.
 func (s *Supervisor) WriteMetrics(p *exposition.Page) {
 	now := s.cfg.Log.State()
 	if !now.HadContinuousJobs() {
@@ -47,11 +48,11 @@ func (s *Supervisor) WriteMetrics(p *exposition.Page) {
 	for _, status := range []string{statusRunning, statusWaiting, statusFailing, statusDraining, statusPaused} {
 		jobs = append(jobs, exposition.Sample{Label: status, Value: float64(count[status])})
 	}
-	p.Gauges("rainsql_streams", "Continuous jobs in the log by status.", "status", jobs)
-	p.Gauges("rainsql_stream_failures", "Failures of a continuous job one after another.", "job", failures)
-	told := s.LoopStatuses()
+	p.Gauges("rainsql_streams", "Number of continuous jobs in the cluster, by status.", "status", jobs)
+	p.Gauges("rainsql_stream_failures", "Consecutive failures of a continuous job.", "job", failures)
+	statuses := s.LoopStatuses()
 	samples := func(of func(Status) float64, has func(Status) bool) (list []exposition.Sample) {
-		for _, t := range told {
+		for _, t := range statuses {
 			if !t.ReportedAt.IsZero() && has(t.Last) {
 				list = append(list, exposition.Sample{Label: t.Job.Spec.Name, Value: of(t.Last)})
 			}
@@ -63,7 +64,7 @@ func (s *Supervisor) WriteMetrics(p *exposition.Page) {
 		p.Gauges("rainsql_stream_"+g.name, g.help, "job", samples(g.of, always))
 	}
 	p.Gauges(
-		"rainsql_stream_watermark_seconds", "Watermark of a continuous job of this node, in seconds since 1970.", "job",
+		"rainsql_stream_watermark_seconds", "Watermark of a continuous job on this node, in seconds since the Unix epoch.", "job",
 		samples(func(s Status) float64 { return float64(s.Watermark.UnixMicro()) / 1e6 }, func(s Status) bool { return !s.Watermark.IsZero() }),
 	)
 	for _, c := range loopCounters {

@@ -9,14 +9,16 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// RestoredFolder returns the folder in which a restored cluster finds the state of the job of a name, until that is created.
+// RestoredFolder returns the directory that holds the restored state of the named job until the job
+// is created.
 func RestoredFolder(name string) string { return "system/jobs/restored/" + name + "/" }
 
-// AdoptRestoredState moves the state that was restored for a job into the job's folder, so that its first epoch goes on from there. progress is the name of the file
-// that makes the state complete: it comes last, so after a crash another call goes on.
+// AdoptRestoredState moves a job's restored state into the job's directory, so that the first epoch
+// resumes from that state. The file named by progress marks the state as complete. It is moved
+// last, so that another call can finish the move after a crash.
 func AdoptRestoredState(ctx context.Context, job Job, progress string) error {
 	if _, err := job.Store.Stat(ctx, job.Folder+progress); !errors.Is(err, sdfs.ErrNotFound) {
-		return err // it has run
+		return err // nil if the job has already run
 	}
 	from := RestoredFolder(job.Name)
 	list, err := job.Store.List(ctx, from+"**")

@@ -25,10 +25,11 @@ type Service struct {
 	api.UnimplementedStreamsServer
 	Supervisor *Supervisor
 	Dial       func(addr string) (grpc.ClientConnInterface, error)
-	// RequireRole returns an error if the caller of a service does not have the needed role, and UserName returns the caller's name.
+	// RequireRole returns an error if the caller does not have the required role. UserName returns
+	// the caller's name.
 	RequireRole func(ctx context.Context, need identity.Role) error
 	UserName    func(ctx context.Context) string
-	// Audit notes what a client has done.
+	// Audit records a client's action in the audit log.
 	Audit func(ctx context.Context, action string, fields ...zap.Field)
 }
 
@@ -42,7 +43,7 @@ func (s *Service) Create(ctx context.Context, req *api.CreateStreamRequest) (*ap
 		Programs: !req.GetWithoutAdmin() && s.RequireRole(ctx, identity.Admin) == nil,
 	}
 	if len(req.GetKey()) != len(state.ID{}) {
-		return nil, status.Error(codes.InvalidArgument, "the key of a request has 16 bytes")
+		return nil, status.Error(codes.InvalidArgument, "the request key must be 16 bytes long")
 	}
 	if err := state.CheckContinuousJob(spec); err != nil {
 		return &api.CreateStreamResponse{Refusal: client.EncodeRefusal(err)}, nil
@@ -71,7 +72,7 @@ func (s *Service) Create(ctx context.Context, req *api.CreateStreamRequest) (*ap
 	return resp, nil
 }
 
-// checkCreatorMayRun refuses a job whose epochs would all be refused for its creator's role.
+// checkCreatorMayRun rejects a job if its creator lacks the role needed to run its epochs.
 func (s *Service) checkCreatorMayRun(spec state.ContinuousJobSpec) error {
 	parse := s.Supervisor.cfg.ParseFiles
 	if spec.Programs || parse == nil {
@@ -79,7 +80,7 @@ func (s *Service) checkCreatorMayRun(spec state.ContinuousJobSpec) error {
 	}
 	files := parse(spec.Text, spec.Params)
 	if files.RunsProgram {
-		return status.Errorf(codes.PermissionDenied, "job %s runs a program, which needs the role admin", spec.Name)
+		return status.Errorf(codes.PermissionDenied, "job %s runs a program, which requires the admin role", spec.Name)
 	}
 	if i := slices.IndexFunc(files.Writes, state.IsProtected); i >= 0 {
 		return queryjobs.ProtectedFileError(files.Writes[i])
@@ -87,11 +88,14 @@ func (s *Service) checkCreatorMayRun(spec state.ContinuousJobSpec) error {
 	return nil
 }
 
-// maxComparisons is how often a new job is compared with the others, if these change meanwhile.
+// maxComparisons limits how many times a new job is checked for conflicts when other jobs keep
+// changing concurrently.
 const maxComparisons = 10
 
-// admitJob proposes an entry that creates a job or, with replace, has the one of its name go on with another text. It refuses a job whose files are in the way of
-// another's. The state machine refuses the entry if another job has changed since that was found out, and they are compared again.
+// admitJob proposes an entry that creates a job or, if replace is true, replaces the query of the
+// existing job with that name. It rejects a job whose files conflict with those of another job. If
+// another job changes after the conflict check, the state machine rejects the entry and admitJob
+// repeats the check.
 func (s *Service) admitJob(ctx context.Context, create state.Entry, replace bool) (e state.Entry, now *state.State, refused, err error) {
 	cfg := s.Supervisor.cfg
 	for try := 1; ; try++ {
@@ -107,9 +111,9 @@ func (s *Service) admitJob(ctx context.Context, create state.Entry, replace bool
 		if why := s.unsupportedReason(ctx, e.Kind); why != "" {
 			return e, before, &state.Refusal{Reason: errOldServers, Name: e.Spec.Name, Detail: why}, nil
 		}
-		if !known || e.Stream != 0 { // else it is refused for its name, or was created by an earlier try
+		if !known || e.Stream != 0 { // otherwise the name is taken, possibly by an earlier try of this request
 			if other, why := s.Supervisor.findOverlap(before, e.Spec, job); why != "" {
-				return e, before, &state.Refusal{Reason: fmt.Errorf("it cannot run beside job %s", other), Name: e.Spec.Name, Detail: why}, nil
+				return e, before, &state.Refusal{Reason: fmt.Errorf("conflicts with job %s", other), Name: e.Spec.Name, Detail: why}, nil
 			}
 			if cfg.ParseFiles != nil && s.unsupportedReason(ctx, state.StreamAdmit) == "" {
 				e.Kind, e.Since = state.StreamAdmit, before.Index()
@@ -122,9 +126,10 @@ func (s *Service) admitJob(ctx context.Context, create state.Entry, replace bool
 	}
 }
 
-var errOldServers = errors.New("not all servers can keep such a job yet")
+var errOldServers = errors.New("some servers do not support this kind of job yet")
 
-// unsupportedReason returns why an entry cannot be proposed yet: a server of an earlier version would stop at it.
+// unsupportedReason returns the reason why an entry of the given kind cannot be proposed yet, or ""
+// if it can. A server running an older version would stop on an entry that it cannot decode.
 func (s *Service) unsupportedReason(ctx context.Context, kind state.Kind) string {
 	now := s.Supervisor.cfg.Log.State()
 	if kind == state.StreamCreate && now.HadContinuousJobs() {
@@ -142,10 +147,10 @@ func (s *Service) unsupportedReason(ctx context.Context, kind state.Kind) string
 			cancel()
 		}
 		if err != nil {
-			return fmt.Sprintf("all servers must be asked what their version knows, and node %s does not answer: %s", n.Name, status.Convert(err).Message())
+			return fmt.Sprintf("cannot check that all servers support this feature because node %s is not responding: %s", n.Name, status.Convert(err).Message())
 		}
 		if kind == state.StreamCreate && !resp.GetStreams() || kind != state.StreamCreate && state.Kind(resp.GetEntries()) < kind {
-			return fmt.Sprintf("node %s runs rainsql %s, which does not know this: start it with the version of the others first", n.Name, resp.GetVersion())
+			return fmt.Sprintf("node %s runs rainsql %s, which does not support this feature; upgrade it to the same version as the other nodes", n.Name, resp.GetVersion())
 		}
 	}
 	return ""
@@ -176,7 +181,7 @@ func (s *Service) Control(ctx context.Context, req *api.ControlStreamRequest) (*
 	case api.StreamAction_DROP:
 		e.Kind = state.StreamDrop
 	default:
-		return nil, status.Errorf(codes.InvalidArgument, "there is no action %d", req.GetAction())
+		return nil, status.Errorf(codes.InvalidArgument, "unknown action %d", req.GetAction())
 	}
 	after, refused, err := s.propose(ctx, e)
 	if err != nil {
@@ -191,14 +196,15 @@ func (s *Service) Control(ctx context.Context, req *api.ControlStreamRequest) (*
 	return &api.ControlStreamResponse{Refusal: client.EncodeRefusal(refused), Job: fullJobInfo(now, job)}, nil
 }
 
-// propose puts an entry into the log, and returns the state with it, or the refusal.
+// propose appends an entry to the Raft log. It returns the state after the entry is applied, and
+// the state machine's rejection, if any.
 func (s *Service) propose(ctx context.Context, e state.Entry) (now *state.State, refused, err error) {
 	o, err := s.Supervisor.cfg.Client.Propose(ctx, e)
 	if err == nil {
 		now, err = s.Supervisor.cfg.Log.WaitApplied(ctx, o.Index)
 	}
 	if err != nil {
-		return nil, nil, status.Error(codes.Aborted, err.Error()) // asked again it does no harm
+		return nil, nil, status.Error(codes.Aborted, err.Error()) // safe to retry
 	}
 	return now, o.Err, nil
 }

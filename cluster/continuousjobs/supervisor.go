@@ -15,43 +15,44 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Log is the replicated state as this server has it.
+// Log provides this server's view of the replicated state.
 type Log interface {
 	State() *state.State
-	// Watch returns the state, and a channel that is closed as soon as there is a newer one.
+	// Watch returns the current state and a channel that is closed when the state changes.
 	Watch() (*state.State, <-chan struct{})
 	WaitApplied(ctx context.Context, index uint64) (*state.State, error)
 }
 
-// Config is the part of a server that its supervisor needs.
+// Config holds the dependencies of a Supervisor.
 type Config struct {
 	Self     state.Holder
 	Log      Log
-	Client   *client.Client // of the cluster, by way of this server
-	RunLoop  LoopFunc       // nil: jobs that are given to the server fail, and go to others
+	Client   *client.Client // connects to the cluster through this server
+	RunLoop  LoopFunc       // if nil, jobs assigned here fail and move to other servers
 	Store    *sdfs.Store
-	RunQuery func(job uint64) QueryFunc // for epochs of a job
+	RunQuery func(job uint64) QueryFunc // returns the function that runs a job's epochs
 	Logger   *zap.Logger
-	// ParseFiles reads from the text of a job which files it names. Without it jobs are not compared.
+	// ParseFiles returns the files that a job's query refers to. If it is nil, jobs are not checked
+	// for conflicts.
 	ParseFiles func(text string, params map[string]string) JobFiles
 }
 
-// Supervisor runs the loops of the jobs that this server drives. All methods may be called concurrently.
+// A Supervisor runs the loops of the jobs that this server drives. It is safe for concurrent use.
 type Supervisor struct {
 	cfg    Config
-	ctx    context.Context // of all loops
+	ctx    context.Context // parent context of all loops
 	cancel context.CancelFunc
 	work   sync.WaitGroup
 
 	mu    sync.Mutex
-	loops map[uint64]*loop // by job
+	loops map[uint64]*loop // keyed by job ID
 }
 
-// Start starts a supervisor. Close must follow.
+// Start starts a supervisor. The caller must call Close.
 func Start(cfg Config) *Supervisor {
 	if cfg.RunLoop == nil {
 		cfg.RunLoop = func(context.Context, Job, func(Status)) error {
-			return errors.New("this server takes no continuous jobs")
+			return errors.New("this server does not run continuous jobs")
 		}
 	}
 	s := &Supervisor{cfg: cfg, loops: map[uint64]*loop{}}
@@ -60,12 +61,13 @@ func Start(cfg Config) *Supervisor {
 	return s
 }
 
-// handOverTimeout bounds how long a stopping server waits for others to take its jobs. A leader of version 8c8329c or before gives them away only once the
-// server is down.
+// handOverTimeout limits how long a stopping server waits for other servers to take over its jobs.
+// A leader running version 8c8329c or earlier reassigns them only after the server is down.
 const handOverTimeout = 2 * time.Second
 
-// HandOver waits until the leader has given the jobs of this server to others, if there are any. The leader does so since the server has announced its stop. The
-// loops go on until then.
+// HandOver waits until the leader has reassigned this server's jobs, unless no other server can
+// take them. The leader starts reassigning them when the server announces its shutdown. The loops
+// keep running in the meantime.
 func (s *Supervisor) HandOver(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
 	defer cancel()
@@ -82,7 +84,7 @@ func (s *Supervisor) HandOver(ctx context.Context) {
 	}
 }
 
-// hasOwnJobs reports whether the log has any job on this server.
+// hasOwnJobs reports whether any job is assigned to this server.
 func (s *Supervisor) hasOwnJobs(st *state.State) bool {
 	for job := range st.ContinuousJobs() {
 		if job.Driver == s.cfg.Self {
@@ -102,13 +104,15 @@ func (s *Supervisor) hasOtherDrivers(st *state.State) bool {
 	return false
 }
 
-// CancelLoops ends all loops, and does not wait for them.
+// CancelLoops cancels all loops without waiting for them to return.
 func (s *Supervisor) CancelLoops() { s.cancel() }
 
-// closeTimeout bounds how long a stopping server waits for its loops: their commits are refused once another server drives their jobs.
+// closeTimeout limits how long a stopping server waits for its loops. Abandoning them is safe,
+// because their commits are rejected once their jobs are reassigned.
 const closeTimeout = 10 * time.Second
 
-// Close ends all loops and waits for them. The leader gives the jobs to other servers once this one is down in the log.
+// Close cancels all loops and waits for them to return. The leader reassigns their jobs once this
+// server is marked as down.
 func (s *Supervisor) Close() {
 	s.cancel()
 	ended := make(chan struct{})
@@ -121,11 +125,12 @@ func (s *Supervisor) Close() {
 	select {
 	case <-ended:
 	case <-late.C:
-		s.cfg.Logger.Error("loops of continuous jobs do not end though they were told to; the server stops without them")
+		s.cfg.Logger.Error("timed out waiting for continuous jobs to stop; shutting down anyway")
 	}
 }
 
-// watchLog follows the log. It wakes with each entry, and does nothing unless that is about continuous jobs.
+// watchLog watches the replicated state and updates the loops whenever an entry changes the
+// continuous jobs.
 func (s *Supervisor) watchLog() {
 	var last *state.State
 	for s.ctx.Err() == nil {
@@ -141,7 +146,8 @@ func (s *Supervisor) watchLog() {
 	}
 }
 
-// updateLoops starts the loops of the jobs that the log gives to this server, and ends others.
+// updateLoops starts a loop for each job that is assigned to this server, and cancels all other
+// loops.
 func (s *Supervisor) updateLoops(st *state.State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -168,7 +174,8 @@ func (s *Supervisor) updateLoops(st *state.State) {
 	}
 }
 
-// startLoop starts a loop, once the one before it of the same job has ended. It is called with the lock held.
+// startLoop starts a loop, which first waits for the job's previous loop to end. The caller must
+// hold s.mu.
 func (s *Supervisor) startLoop(job *state.ContinuousJob, before *loop) *loop {
 	l := &loop{s: s, job: job, drain: make(chan struct{}), done: make(chan struct{})}
 	l.ctx, l.cancel = context.WithCancel(s.ctx)
@@ -185,7 +192,8 @@ func (s *Supervisor) startLoop(job *state.ContinuousJob, before *loop) *loop {
 	return l
 }
 
-// removeEnded takes an ended loop out of the list, unless the log here does not have the end yet: then it would be begun again.
+// removeEnded removes a finished loop from s.loops. If the local state still assigns the job to
+// this server, the loop is kept so that updateLoops does not restart it.
 func (s *Supervisor) removeEnded(l *loop) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -195,22 +203,22 @@ func (s *Supervisor) removeEnded(l *loop) {
 	}
 }
 
-// loop is one run of a job's loop.
+// A loop is one run of a job on this server.
 type loop struct {
 	s         *Supervisor
-	job       *state.ContinuousJob // as it was when the server became its driver
-	ctx       context.Context      // ends when the server is not the driver any more
+	job       *state.ContinuousJob // the job as of its assignment to this server
+	ctx       context.Context      // canceled when this server is no longer the driver
 	cancel    context.CancelFunc
 	drain     chan struct{}
 	drainOnce sync.Once
 	done      chan struct{}
 
-	revoked bool // the log has given the job to another server, or to none; guarded by the supervisor's lock, as the next
+	revoked bool // the job is no longer assigned here; revoked and ended are guarded by s.mu
 	ended   bool
 
 	mu         sync.Mutex
 	status     Status
-	reportedAt time.Time // when; zero: never yet
+	reportedAt time.Time // time of the last status report; zero if none
 }
 
 func (l *loop) setStatus(st Status) {
@@ -219,16 +227,16 @@ func (l *loop) setStatus(st Status) {
 	l.status, l.reportedAt = st, time.Now()
 }
 
-// run runs the loop, and puts its end into the log.
+// run runs the loop and records its outcome in the Raft log.
 func (l *loop) run() {
 	if l.ctx.Err() != nil {
 		return
 	}
 	log := l.s.cfg.Logger.With(zap.Uint64("job", l.job.ID), zap.String("name", l.job.Spec.Name), zap.Uint64("term", l.job.Term))
-	log.Info("the loop of a continuous job begins")
+	log.Info("continuous job started")
 	err := l.runRecovered(log)
 	if l.ctx.Err() != nil {
-		log.Info("the loop of a continuous job is not wanted here any more", zap.Error(err))
+		log.Info("continuous job stopped on this server", zap.Error(err))
 		return
 	}
 	e := state.Entry{Kind: state.StreamEnd, Stream: l.job.ID, Attempt: l.job.Term}
@@ -236,17 +244,18 @@ func (l *loop) run() {
 	case <-l.drain:
 	default:
 		if err == nil {
-			err = errors.New("its loop has ended though nobody asked it to; this is a bug, please report it")
+			err = errors.New("the job's loop exited unexpectedly; this is a bug, please report it")
 		}
 	}
 	if err != nil {
 		e.Kind, e.Value = state.StreamFail, state.Truncate(err.Error())
 	}
-	log.Info("the loop of a continuous job has ended", zap.Error(err))
+	log.Info("continuous job ended", zap.Error(err))
 	l.proposeEnd(e, log)
 }
 
-// runRecovered runs the loop; a panic in it is a failure of the job, not of the server.
+// runRecovered runs the loop, converting a panic into an error so that it fails the job instead of
+// crashing the server.
 func (l *loop) runRecovered(log *zap.Logger) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -262,7 +271,7 @@ func (l *loop) runRecovered(log *zap.Logger) (err error) {
 	}, l.setStatus)
 }
 
-// newFileWatcher makes Job.NewFileWatcher.
+// newFileWatcher implements Job.NewFileWatcher.
 func newFileWatcher(log Log) func(context.Context) error {
 	var last *namespace.State
 	return func(ctx context.Context) error {
@@ -283,17 +292,18 @@ func newFileWatcher(log Log) func(context.Context) error {
 
 const reportRetryDelay = time.Second
 
-// proposeEnd puts the end of the loop into the log. Until it has, the job stays with this server, and does not run.
+// proposeEnd records the end of the loop in the Raft log, retrying as needed. Until it succeeds,
+// the job remains assigned to this server but does not run.
 func (l *loop) proposeEnd(e state.Entry, log *zap.Logger) {
 	for l.ctx.Err() == nil {
 		o, err := l.s.cfg.Client.Propose(l.ctx, e)
 		if err == nil {
 			if o.Err != nil {
-				log.Info("the end of a loop came too late", zap.Error(o.Err))
+				log.Info("the end of a continuous job was rejected as outdated", zap.Error(o.Err))
 			}
 			return
 		}
-		log.Warn("the end of a loop is not in the log yet", zap.Error(err))
+		log.Warn("cannot record the end of a continuous job in the Raft log; retrying", zap.Error(err))
 		select {
 		case <-time.After(reportRetryDelay):
 		case <-l.ctx.Done():
@@ -301,7 +311,7 @@ func (l *loop) proposeEnd(e state.Entry, log *zap.Logger) {
 	}
 }
 
-// countSlots returns how many slots the active servers have.
+// countSlots returns the total number of slots on active servers.
 func countSlots(s *state.State) (n int) {
 	for m := range s.Nodes() {
 		if m.Status == state.Active {

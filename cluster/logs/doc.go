@@ -1,13 +1,16 @@
-// Package logs searches the log files of servers, each where they are.
+// Package logs searches the log files of the servers in a cluster. Each server searches its own
+// files.
 //
 // # What is searched
 //
-//   - Each server keeps nine files of 64 MB of its own log in logs/. Warnings of one cause are written once a minute, with
-//     their number as repeated.
-//   - --since and --until go by the time in a line, or else in the lines above it, whatever the order in a file. They leave
-//     out lines with no time above them, and files that were last written more than a day before --since.
-//   - logs sorts with 32 MB on each server: lines that are further from their place in a file come late. It cuts lines after
-//     1 MB. The command shows the shipped lines of a lost server.
-//   - grep shows lines of any length whole; beyond a megabyte, -o looks at each part by itself, and -w, \b, \< and \> have
-//     no effect.
+//   - Each server keeps its own log in logs/, in up to nine files of 64 MB. Warnings with the same
+//     cause are written once a minute, with their count in the field "repeated".
+//   - --since and --until use the timestamp of each line or, if it has none, of the nearest
+//     preceding line that has one. Lines need not be in order. Lines before the first timestamp are
+//     skipped, as are files that were last modified more than a day before --since.
+//   - 'rainsql logs' sorts with a 32 MB buffer on each server, so lines that are further out of
+//     order than that appear late. It truncates lines at 1 MB. For a server that is down or
+//     removed, it shows the shipped logs.
+//   - 'rainsql grep' prints lines of any length in full. For lines longer than 1 MB, -o searches
+//     each chunk separately, and -w, \b, \< and \> have no effect.
 package logs

@@ -18,35 +18,35 @@ import (
 	"github.com/rainsql/rainsql/connect/follow"
 )
 
-// A logFile is a file with lines of a log.
+// A logFile is one file of a log.
 type logFile struct {
 	path    string
-	own     bool // it belongs to the server's own log
+	own     bool // the file is part of the server's own log
 	written time.Time
 	open    func() (io.ReadCloser, error)
 }
 
-// rotatedLog is the files of one log, through its rotations, the oldest first. It gives its entries in order of time, as far as they fit into its
-// memory.
+// A rotatedLog reads the live and rotated files of one log, oldest first. It returns entries in
+// time order, to the extent that its buffer allows reordering.
 type rotatedLog struct {
-	path  string // of the live file
-	own   bool   // it is the server's own log
+	path  string // path of the live file
+	own   bool   // this is the server's own log
 	files []logFile
 
 	selector  entrySelector
 	in        io.ReadCloser
 	text      *bufio.Reader
 	longLine  []byte
-	skipAfter int64  // so many bytes are to be read before others can be left out
-	matches   bool   // the last line of these matches
-	buffered  byTime // entries that an older one may follow
+	skipAfter int64  // bytes to read before skipping is possible again
+	matches   bool   // the last line within skipAfter matches the search
+	buffered  byTime // entries held back in case an older entry follows
 	bytes     int
-	room      int
+	maxBytes  int
 	number    int
 	onError   func(path string, err error) error
 }
 
-// groupByLog sorts files by the logs that they belong to.
+// groupByLog groups files by the log that they belong to.
 func groupByLog(files []logFile) []*rotatedLog {
 	slices.SortStableFunc(files, func(a, b logFile) int { return follow.ByAge(a.path, b.path) })
 	there := map[string]bool{}
@@ -71,7 +71,7 @@ func groupByLog(files []logFile) []*rotatedLog {
 	return list
 }
 
-// logFiles returns the files of the server's own log, and those that it was told to watch.
+// logFiles returns the files of the server's own log and the files that it watches.
 func (s *Service) logFiles(selected []string) (list []logFile) {
 	for _, path := range FindFiles(s.allPatterns(), nil) {
 		if !matchesAny(selected, path) {
@@ -79,14 +79,15 @@ func (s *Service) logFiles(selected []string) (list []logFile) {
 		}
 		info, err := os.Stat(path)
 		if err != nil {
-			continue // it was removed just now
+			continue // the file was just removed
 		}
 		list = append(list, logFile{path: path, own: s.belongsToOwnLog(path), written: info.ModTime(), open: func() (io.ReadCloser, error) { return openAt(path, 0) }})
 	}
 	return list
 }
 
-// matchesAny reports whether one of some patterns fits a file, or the live file of its log. Without any, all are wanted.
+// matchesAny reports whether any pattern matches the file or the live file of its log. An empty
+// list of patterns matches every file.
 func matchesAny(patterns []string, path string) bool {
 	return len(patterns) == 0 || slices.ContainsFunc(patterns, func(p string) bool { return MatchesFile(p, path) || MatchesFile(p, follow.UnrotatedName(path)) })
 }
@@ -103,17 +104,18 @@ func (s *Service) belongsToOwnLog(path string) bool {
 	return own
 }
 
-// Memory for entries of a request on one server, and what each log has at least.
+// Limits for one request on one server: total buffer size, minimum buffer size per log, and number
+// of logs.
 const (
 	totalBufferBytes = 32 << 20
 	minBufferBytes   = 64 << 10
 	maxLogs          = 2000
 )
 
-// sendMerged sends the entries of several logs in order of time.
+// sendMerged sends the entries of several logs in time order.
 func sendMerged(ctx context.Context, chains []*rotatedLog, sel entryFilter, failed func(path string, err error) error, send func(*api.OwnResponse) error) error {
 	if len(chains) > maxLogs {
-		return errors.New("there are more than 2000 logs: name files")
+		return errors.New("too many logs (more than 2000); specify which files to read")
 	}
 	var next byFirstEntry
 	defer func() {
@@ -122,7 +124,7 @@ func sendMerged(ctx context.Context, chains []*rotatedLog, sel entryFilter, fail
 		}
 	}()
 	for _, c := range chains {
-		c.room, c.onError = max(totalBufferBytes/len(chains), minBufferBytes), failed
+		c.maxBytes, c.onError = max(totalBufferBytes/len(chains), minBufferBytes), failed
 		c.selector = entrySelector{entryFilter: sel, file: c.path, send: c.bufferEntry}
 		if c.own {
 			c.selector.file = ""
@@ -155,7 +157,7 @@ func sendMerged(ctx context.Context, chains []*rotatedLog, sel entryFilter, fail
 	return out.flush()
 }
 
-// lineBatch sends many lines at once.
+// lineBatch collects lines so that they can be sent in one message.
 type lineBatch struct {
 	send  func(*api.OwnResponse) error
 	lines []*api.OwnLine
@@ -179,7 +181,7 @@ func (b *lineBatch) flush() error {
 	return b.send(resp)
 }
 
-// bufferEntry takes an entry from the selector.
+// bufferEntry adds an entry from the selector to the sort buffer.
 func (c *rotatedLog) bufferEntry(l *api.OwnLine) error {
 	c.number++
 	w := bufferedEntry{line: l, number: c.number}
@@ -188,9 +190,9 @@ func (c *rotatedLog) bufferEntry(l *api.OwnLine) error {
 	return nil
 }
 
-// fillBuffer reads on until the room is taken, or all is read.
+// fillBuffer reads entries until the buffer is full or all files have been read.
 func (c *rotatedLog) fillBuffer(ctx context.Context) error {
-	for lines := 0; c.bytes < c.room && (c.text != nil || len(c.files) > 0); lines++ {
+	for lines := 0; c.bytes < c.maxBytes && (c.text != nil || len(c.files) > 0); lines++ {
 		if lines%1024 == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -210,7 +212,7 @@ func (c *rotatedLog) fillBuffer(ctx context.Context) error {
 			c.text, c.skipAfter = bufio.NewReaderSize(c.in, 256<<10), 0
 		}
 		if c.skipAfter <= 0 {
-			_, _ = c.text.Peek(1) // an error comes again
+			_, _ = c.text.Peek(1) // the next read returns any error again
 			ahead, _ := c.text.Peek(c.text.Buffered())
 			if whole := bytes.LastIndexByte(ahead, '\n') + 1; whole > 0 {
 				out, in, matches := c.selector.findSkippable(ahead[:whole])
@@ -246,13 +248,14 @@ func (c *rotatedLog) fillBuffer(ctx context.Context) error {
 
 func (c *rotatedLog) close() {
 	if c.in != nil {
-		_ = c.in.Close() // only read
+		_ = c.in.Close() // the file is read-only
 	}
 	c.in, c.text = nil, nil
 }
 
-// readLine reads a line without its end. long is memory for lines that do not fit into the reader's. size is what the line takes in the file; omitted is
-// how many of its bytes are left out.
+// readLine reads a line and strips its line ending. It uses long as scratch space for lines that
+// exceed the reader's buffer. It also returns the size of the line in the file and the number of
+// bytes that were truncated.
 func readLine(in *bufio.Reader, long *[]byte) (line []byte, size int64, omitted int, err error) {
 	*long = (*long)[:0]
 	for {
@@ -264,8 +267,8 @@ func readLine(in *bufio.Reader, long *[]byte) (line []byte, size int64, omitted 
 		if !errors.Is(err, bufio.ErrBufferFull) && len(*long) == 0 {
 			return trimCR(part), size, 0, err
 		}
-		room := min(len(part), maxLineBytes-len(*long))
-		*long, omitted = append(*long, part[:room]...), omitted+len(part)-room
+		keep := min(len(part), maxLineBytes-len(*long))
+		*long, omitted = append(*long, part[:keep]...), omitted+len(part)-keep
 		if !errors.Is(err, bufio.ErrBufferFull) {
 			return trimCR(*long), size, omitted, err
 		}
@@ -279,10 +282,10 @@ func trimCR(line []byte) []byte {
 	return line
 }
 
-// bufferedEntry is an entry that waits for its turn.
+// A bufferedEntry is an entry in the sort buffer.
 type bufferedEntry struct {
 	line   *api.OwnLine
-	number int // those of one time stay in order
+	number int // sequence number; keeps the sort stable
 }
 
 func (w bufferedEntry) size() int { return len(w.line.GetText()) + 200 }
@@ -303,7 +306,7 @@ func (b *byTime) Pop() any {
 	return last
 }
 
-// byFirstEntry orders chains by their first entries.
+// byFirstEntry is a heap of logs, ordered by the time of their earliest buffered entry.
 type byFirstEntry []*rotatedLog
 
 func (b byFirstEntry) time(i int) int64 {

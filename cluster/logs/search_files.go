@@ -20,11 +20,11 @@ import (
 	"github.com/rainsql/rainsql/internal/grep"
 )
 
-// checkPatterns refuses patterns that cannot match files.
+// checkPatterns returns an error if any pattern is not a valid glob.
 func checkPatterns(list []string) error {
 	for _, p := range list {
 		if p == "" || !doublestar.ValidatePathPattern(p) {
-			return fmt.Errorf("%q is no pattern for files: close its [ and {", p)
+			return fmt.Errorf("invalid file pattern %q: check for an unclosed [ or {", p)
 		}
 	}
 	return nil
@@ -35,17 +35,18 @@ func escapePattern(path string) string {
 	return strings.NewReplacer("*", "\\*", "?", "\\?", "[", "\\[", "{", "\\{", "\\", "\\\\").Replace(path)
 }
 
-// OwnPattern returns the pattern for the files of a server's own log.
-func OwnPattern(folder string) string { return filepath.Join(escapePattern(folder), "rainsql*.log") }
+// OwnPattern returns a glob that matches the files of a server's own log in dir.
+func OwnPattern(dir string) string { return filepath.Join(escapePattern(dir), "rainsql*.log") }
 
-// CheckPattern refuses a pattern that cannot match files.
+// CheckPattern returns an error if p is not a valid glob.
 func CheckPattern(p string) error { return checkPatterns([]string{p}) }
 
-// FindFiles returns the regular files that patterns match now, by path; if patterns are selected, only files whose name or path matches one of those.
+// FindFiles returns the sorted paths of the regular files that match patterns. If selected is not
+// empty, it returns only the files whose name or path also matches a glob in selected.
 func FindFiles(patterns, selected []string) []string {
 	var found []string
 	for _, p := range patterns {
-		paths, _ := doublestar.FilepathGlob(p, doublestar.WithFilesOnly(), doublestar.WithNoHidden()) // a bad pattern was refused at the start
+		paths, _ := doublestar.FilepathGlob(p, doublestar.WithFilesOnly(), doublestar.WithNoHidden()) // patterns were validated at startup
 		found = append(found, paths...)
 	}
 	slices.Sort(found)
@@ -88,7 +89,8 @@ func (s *Service) searchFiles(ctx context.Context, pattern *grep.Regexp, req *ap
 	return ctx.Err()
 }
 
-// errorWithoutPath returns an error's text without the path, which stands before it anyway.
+// errorWithoutPath returns the message of err without the file path, which the caller already
+// prints.
 func errorWithoutPath(err error) string {
 	if of := (*os.PathError)(nil); errors.As(err, &of) {
 		return of.Err.Error()
@@ -115,11 +117,12 @@ func searchFile(ctx context.Context, m *grep.Matcher, req *api.GrepRequest, path
 	if err != nil {
 		return 0, err
 	}
-	defer in.Close() //nolint:errcheck // only read
+	defer in.Close() //nolint:errcheck // nothing was written
 	return grep.Search(ctx, m, o, in, open, b.add)
 }
 
-// openAt opens a file, unpacked if need be, from an offset of its content.
+// openAt opens a file, decompressing it if necessary, and skips to offset off in the uncompressed
+// data.
 func openAt(path string, off int64) (_ io.ReadCloser, err error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -127,7 +130,7 @@ func openAt(path string, off int64) (_ io.ReadCloser, err error) {
 	}
 	defer func() {
 		if err != nil {
-			_ = f.Close() // only read
+			_ = f.Close() // the file is read-only
 		}
 	}()
 	head := make([]byte, 6)
@@ -140,18 +143,18 @@ func openAt(path string, off int64) (_ io.ReadCloser, err error) {
 		_, err := f.Seek(off, io.SeekStart)
 		return f, err
 	}
-	packed := &decompressedFile{file: f}
-	if packed.Reader, packed.stop, err = compress.Reader(bufio.NewReaderSize(f, 256<<10), kind, 1); err != nil {
+	decompressed := &decompressedFile{file: f}
+	if decompressed.Reader, decompressed.stop, err = compress.Reader(bufio.NewReaderSize(f, 256<<10), kind, 1); err != nil {
 		return nil, err
 	}
-	if _, err := io.CopyN(io.Discard, packed, off); err != nil {
-		packed.stop()
+	if _, err := io.CopyN(io.Discard, decompressed, off); err != nil {
+		decompressed.stop()
 		return nil, err
 	}
-	return packed, nil
+	return decompressed, nil
 }
 
-// decompressedFile is the content of a packed file.
+// decompressedFile reads the uncompressed contents of a compressed file.
 type decompressedFile struct {
 	io.Reader
 	file *os.File
@@ -163,33 +166,33 @@ func (u *decompressedFile) Close() error {
 	return u.file.Close()
 }
 
-// lineGatherer gathers lines of a file, so that a message has many.
+// lineGatherer batches the lines of a file into messages.
 type lineGatherer struct {
 	file  string
 	send  func(*api.GrepResponse) error
-	plain bool // lines are text alone
+	plain bool // lines need no numbers or context markers
 
 	mu    sync.Mutex
-	text  []byte // lines before the others
+	text  []byte // plain lines, which precede those in lines
 	lines []*api.LogLine
-	more  bool // the next line goes on with the last one
+	more  bool // the next line continues the previous line
 	bytes int
-	err   error // of send
+	err   error // error returned by send
 }
 
-// Lines are sent when there are so many bytes of them, or after some time.
+// A batch of lines is sent when it reaches batchBytes, or after batchTime.
 const (
 	batchBytes = 64 << 10
 	batchTime  = 100 * time.Millisecond
 )
 
-// add takes a line from a search.
+// add adds a line from the search results to the batch.
 func (b *lineGatherer) add(l grep.Line) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	goesOn := b.more
+	continues := b.more
 	b.more = l.More
-	if b.plain && !l.More && !goesOn && len(b.lines) == 0 {
+	if b.plain && !l.More && !continues && len(b.lines) == 0 {
 		b.text = append(append(b.text, l.Text...), '\n')
 		if len(b.text) >= batchBytes {
 			b.flush()
@@ -210,7 +213,7 @@ func (b *lineGatherer) flush() {
 	}
 }
 
-// flushPeriodically sends lines that wait, until stop is called.
+// flushPeriodically sends pending lines every batchTime until stop is called.
 func (b *lineGatherer) flushPeriodically(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var loop sync.WaitGroup

@@ -12,69 +12,74 @@ import (
 	"github.com/rainsql/rainsql/internal/logline"
 )
 
-// logFileEntry is a line of a watched log that has a time, with the lines below it that have none: a stack trace is one.
+// A logFileEntry is a timestamped line of a log, together with any following lines that have no
+// timestamp, such as a stack trace.
 type logFileEntry struct {
 	at         time.Time
-	text       []byte // whole lines, without the last end
+	text       []byte // complete lines, without the final newline
 	lines      int
-	selected   bool // it was selected, or a part of it that came before
-	partlySent bool // text before sent has been given
+	selected   bool // this entry or an earlier part of it was selected
+	partlySent bool // text[:sent] has already been sent
 	sent       int
 }
 
-// Limits of an entry. A longer line is cut; more lines are entries of their own, with the same time.
+// Size limits for entries. A longer line is truncated. A longer entry is split into several entries
+// with the same timestamp.
 const (
 	maxLineBytes  = 1 << 20
 	maxEntryBytes = 1 << 20
 )
 
-// entryFilter says which entries are given.
+// An entryFilter specifies which entries to return.
 type entryFilter struct {
 	timeWindow
-	level         int           // the least, by its place in levelOrder; 0: all, also those without one
-	pattern       *grep.Matcher // nil: all
-	search        *grep.Matcher // matches a line of each entry that is selected; nil: it may be any
-	job           uint64        // only lines of the server's own log about it; 0: all
-	before, after int           // entries beside each that is selected
+	level         int           // minimum level, as an index into levelOrder; 0 matches all
+	pattern       *grep.Matcher // nil matches all entries
+	search        *grep.Matcher // prefilter that matches a line of every selected entry; may be nil
+	job           uint64        // if nonzero, match only server log lines about this job
+	before, after int           // number of context entries around each match
 }
 
 var levelOrder = []string{"", "trace", "debug", "info", "warn", "error", "fatal"}
 
-// entrySelector puts the lines of a log together to entries, and gives those that are selected.
+// An entrySelector groups the lines of a log into entries and sends the entries that match its
+// filter.
 type entrySelector struct {
 	entryFilter
-	file string // "": the server's own log, which is JSON
+	file string // empty for the server's own log, which is JSON
 	send func(*api.OwnLine) error
 
-	at        time.Time // of the last line that had a time
+	at        time.Time // most recent timestamp seen
 	current   *logFileEntry
-	context   []*logFileEntry // the last ones that were not given
-	bytes     int             // of their texts
-	afterLeft int             // so many of the next are given in any case
-	matched   bool            // the last entry has a line that matches
+	context   []*logFileEntry // recent unsent entries, kept as leading context
+	bytes     int             // total text size of context
+	afterLeft int             // entries still to send as trailing context
+	matched   bool            // the current entry has a matching line
 
-	passes bool   // the last entry is out of the window
-	spare  []byte // memory for the text of the next entry
+	outsideWindow bool   // the current entry is outside the time window
+	spare         []byte // reusable buffer for the next entry's text
 }
 
-// findSkippable looks for the next entry that may be selected, in whole lines, if no more is needed than that. So many bytes can be left out, and so many behind them are to be added;
-// matches says whether the last of these lines does.
+// findSkippable uses the prefilter to find the next entry that might be selected in lines, which
+// must hold complete lines. The caller can skip the first out bytes, and must pass the following in
+// bytes to add. The result matches reports whether the last of those lines matches. Nothing is
+// skipped while a selected entry or its trailing context is being read.
 func (s *entrySelector) findSkippable(lines []byte) (out, in int, matches bool) {
 	if s.search == nil || s.afterLeft > 0 || s.matched || s.current != nil && s.current.selected {
 		return 0, 0, s.matched
 	}
 	from, to := s.search.Next(lines)
-	if matches = from >= 0; !matches { // lines that come later may belong to the last entry
+	if matches = from >= 0; !matches { // keep the last entry, which later lines may continue
 		from, to = bytes.LastIndexByte(lines[:len(lines)-1], '\n')+1, len(lines)-1
 	}
-	for needed := s.before + 1; ; { // entries: the one that was found, and those before it
+	for needed := s.before + 1; ; { // the entry found, plus its leading context
 		end := from + bytes.IndexByte(lines[from:], '\n')
 		if t, ok := logline.Time(lines[from:end], s.near); ok {
 			in := s.inWindow(t)
 			if in || s.before == 0 {
 				needed--
 			}
-			if needed == 0 || matches && !in && needed == s.before+1 { // an entry out of the window needs none before it
+			if needed == 0 || matches && !in && needed == s.before+1 { // an entry outside the window needs no leading context
 				break
 			}
 		}
@@ -89,10 +94,11 @@ func (s *entrySelector) findSkippable(lines []byte) (out, in int, matches bool) 
 	return from, to + 1 - from, matches
 }
 
-// add takes a line without its end. cut is how many of its bytes are missing.
+// add processes one line, without its line ending. cut is the number of bytes that were truncated
+// from the line.
 func (s *entrySelector) add(line []byte, cut int) error {
 	if s.file == "" && (len(line) < 2 || line[0] != '{' || line[len(line)-1] != '}') {
-		return nil // the server ended while it wrote
+		return nil // partial line left by a server crash
 	}
 	t, ok := logline.Time(line, s.near)
 	if ok {
@@ -107,7 +113,7 @@ func (s *entrySelector) add(line []byte, cut int) error {
 			s.current = &logFileEntry{at: s.at, selected: true}
 		}
 	}
-	if s.passes = ok && !s.inWindow(t) || !ok && s.passes && s.current == nil; s.passes { // nothing is made of what is not wanted
+	if s.outsideWindow = ok && !s.inWindow(t) || !ok && s.outsideWindow && s.current == nil; s.outsideWindow { // don't build entries outside the window
 		return nil
 	}
 	if s.current == nil {
@@ -119,12 +125,13 @@ func (s *entrySelector) add(line []byte, cut int) error {
 	}
 	s.current.text = append(s.current.text, line...)
 	if cut > 0 {
-		s.current.text = fmt.Appendf(s.current.text, "… (%d bytes more)", cut)
+		s.current.text = fmt.Appendf(s.current.text, "… (%d more bytes)", cut)
 	}
 	return nil
 }
 
-// flush gives what there is of the last entry. More lines of it may come.
+// flush sends the lines read so far of the current entry, if it is wanted. More lines may be added
+// to the entry later.
 func (s *entrySelector) flush() error {
 	switch e := s.current; {
 	case e == nil:
@@ -137,7 +144,7 @@ func (s *entrySelector) flush() error {
 	return nil
 }
 
-// sendContext gives an entry that stands behind a selected one.
+// sendContext sends an entry as trailing context of a selected entry.
 func (s *entrySelector) sendContext(e *logFileEntry) error {
 	if !e.partlySent {
 		s.afterLeft--
@@ -145,7 +152,8 @@ func (s *entrySelector) sendContext(e *logFileEntry) error {
 	return s.write(e)
 }
 
-// endEntry gives the last entry, or keeps it for the next that is selected.
+// endEntry finishes the current entry, and either sends it or keeps it as leading context for the
+// next selected entry.
 func (s *entrySelector) endEntry() error {
 	e := s.current
 	s.current = nil
@@ -169,14 +177,15 @@ func (s *entrySelector) endEntry() error {
 	return nil
 }
 
-// maxContextBytes bounds the bytes of entries that are kept before a selected one.
+// maxContextBytes limits the total size of the entries kept as leading context.
 const maxContextBytes = 4 << 20
 
 func (s *entrySelector) inWindow(at time.Time) bool {
 	return s.timeWindow.isUnbounded() || !at.IsZero() && s.contains(at)
 }
 
-// isSelected reports whether an entry is asked for itself, not for its neighbours.
+// isSelected reports whether an entry itself matches the filter, as opposed to being context for
+// another entry.
 func (s *entrySelector) isSelected(e *logFileEntry) bool {
 	if e.selected || !s.inWindow(e.at) {
 		return e.selected
@@ -195,7 +204,8 @@ func (s *entrySelector) isSelected(e *logFileEntry) bool {
 	return s.level == 0 || slices.Index(levelOrder, entryLevel(e.text)) >= s.level
 }
 
-// entryLevel is the level of an entry: that of its first line, or of the second if the first has none, as java.util.logging writes it.
+// entryLevel returns the log level on an entry's first line. It falls back to the second line,
+// where java.util.logging writes the level.
 func entryLevel(text []byte) string {
 	first, rest, more := bytes.Cut(text, []byte{'\n'})
 	level := logline.Level(first)
@@ -206,7 +216,7 @@ func entryLevel(text []byte) string {
 	return level
 }
 
-// sendSelected gives a selected entry, and those kept before it.
+// sendSelected sends a selected entry, preceded by its leading context.
 func (s *entrySelector) sendSelected(e *logFileEntry) error {
 	for _, k := range s.context {
 		if err := s.write(k); err != nil {
@@ -223,7 +233,7 @@ func (s *entrySelector) write(e *logFileEntry) error {
 		if len(text) == 0 {
 			return nil
 		}
-		text = text[1:] // the end of the line before
+		text = text[1:] // skip the previous line's newline
 	}
 	e.partlySent, e.sent = true, len(e.text)
 	at := e.at

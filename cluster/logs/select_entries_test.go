@@ -16,7 +16,8 @@ import (
 	"github.com/rainsql/rainsql/internal/grep"
 )
 
-// TestSkip: entries are the same whether lines are left out that need not be read one by one, or none are.
+// TestSkip checks that skipping lines with the prefilter does not change which entries are
+// selected.
 func TestSkip(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(3, 4))
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)

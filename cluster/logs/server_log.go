@@ -28,7 +28,7 @@ type lineFilter struct {
 	job     uint64
 	since   time.Time
 	until   time.Time
-	pattern *grep.Matcher // nil: all
+	pattern *grep.Matcher // nil matches all lines
 }
 
 func newLineFilter(req *api.OwnRequest) (*lineFilter, error) {
@@ -49,7 +49,8 @@ func newLineFilter(req *api.OwnRequest) (*lineFilter, error) {
 	return w, nil
 }
 
-// matchLine returns the time of a line, with its end, and whether it is wanted.
+// matchLine returns the timestamp of a line and reports whether the line matches the filter. The
+// text must include the newline.
 func (w *lineFilter) matchLine(text []byte) (time.Time, bool) {
 	var l struct {
 		Level zapcore.Level `json:"level"`
@@ -103,7 +104,7 @@ func (s *Service) Own(req *api.OwnRequest, stream grpc.ServerStreamingServer[api
 	return forwardAll(ctx, answers, stream.Send)
 }
 
-// fetchOwn sends the lines of one server to a channel, and closes it after them.
+// fetchOwn sends the log lines of one server to a channel, and then closes the channel.
 func (s *Service) fetchOwn(ctx context.Context, req *api.OwnRequest, n *state.Node, to chan<- *api.OwnResponse) {
 	defer close(to)
 	knows := !req.GetWatched()
@@ -137,7 +138,7 @@ func (s *Service) fetchOwn(ctx context.Context, req *api.OwnRequest, n *state.No
 		return s.sendOwn(ctx, want, req.GetFollow(), send)
 	})
 	if err == nil && !knows {
-		err = status.Error(codes.Unimplemented, "its version shows only its own log yet")
+		err = status.Error(codes.Unimplemented, "the server runs an older version that can show only its own log")
 	}
 	if err != nil && ctx.Err() == nil {
 		if n.Status == state.Down || n.Status == state.Evicted {
@@ -145,13 +146,14 @@ func (s *Service) fetchOwn(ctx context.Context, req *api.OwnRequest, n *state.No
 				return
 			}
 		}
-		_ = send(&api.OwnResponse{Node: n.Name, Error: status.Convert(err).Message()}) // it fails when the client has gone
+		_ = send(&api.OwnResponse{Node: n.Name, Error: status.Convert(err).Message()}) // fails only if the client has disconnected
 	}
 }
 
-// mergeByTime sends the lines of several servers in order of time, until each server has ended or has sent all lines that its log had.
+// mergeByTime sends the lines of several servers in time order, until each server has either
+// finished or reached the current end of its log.
 func mergeByTime(from []chan *api.OwnResponse, send func(*api.OwnResponse) error) error {
-	heads := make([][]*api.OwnLine, len(from)) // the lines at hand of each
+	heads := make([][]*api.OwnLine, len(from)) // pending lines from each server
 	over := make([]bool, len(from))
 	var out []*api.OwnLine
 	for {
@@ -187,7 +189,7 @@ func mergeByTime(from []chan *api.OwnResponse, send func(*api.OwnResponse) error
 	}
 }
 
-// forwardAll sends the lines of several servers as they come.
+// forwardAll sends the lines of several servers as they arrive.
 func forwardAll(ctx context.Context, from []chan *api.OwnResponse, send func(*api.OwnResponse) error) error {
 	all := make(chan *api.OwnResponse)
 	for _, c := range from {
@@ -215,7 +217,8 @@ func forwardAll(ctx context.Context, from []chan *api.OwnResponse, send func(*ap
 // pollInterval is how often a log is checked for new lines.
 const pollInterval = 200 * time.Millisecond
 
-// sendOwn sends lines of this server's log: from the full files, in the order of their names, which are times, and from the current one.
+// sendOwn sends the matching lines of this server's log. It reads the rotated files first, in the
+// order of the timestamps in their names, and then the current file.
 func (s *Service) sendOwn(ctx context.Context, want *lineFilter, follow bool, send func(*api.OwnResponse) error) error {
 	old, err := filepath.Glob(filepath.Join(escapePattern(s.OwnLog), "*-*.log"))
 	if err != nil {
@@ -224,7 +227,7 @@ func (s *Service) sendOwn(ctx context.Context, want *lineFilter, follow bool, se
 	slices.Sort(old)
 	r := &filteredReader{want: want, send: send}
 	for _, path := range old {
-		if info, err := os.Stat(path); err != nil || info.ModTime().Before(want.since) { // it was removed, or is older
+		if info, err := os.Stat(path); err != nil || info.ModTime().Before(want.since) { // the file was removed or is too old
 			continue
 		}
 		if err := r.readFile(ctx, path); err != nil {
@@ -234,11 +237,11 @@ func (s *Service) sendOwn(ctx context.Context, want *lineFilter, follow bool, se
 	var f *os.File
 	defer func() {
 		if f != nil {
-			_ = f.Close() // only read
+			_ = f.Close() // the file is read-only
 		}
 	}()
 	path := filepath.Join(s.OwnLog, "rainsql.log")
-	for told := false; ; {
+	for caughtUp := false; ; {
 		if f == nil {
 			if f, err = os.Open(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 				return err
@@ -256,8 +259,8 @@ func (s *Service) sendOwn(ctx context.Context, want *lineFilter, follow bool, se
 			if err := r.read(ctx, f); err != nil {
 				return err
 			}
-			if now != nil && !os.SameFile(now, mine) { // it was full before it was read to its end just now
-				_ = f.Close() // only read
+			if now != nil && !os.SameFile(now, mine) { // the file was rotated and has now been read to the end
+				_ = f.Close() // the file is read-only
 				f, r.rest = nil, nil
 				continue
 			}
@@ -265,8 +268,8 @@ func (s *Service) sendOwn(ctx context.Context, want *lineFilter, follow bool, se
 		if !follow {
 			return nil
 		}
-		if !told {
-			told, want.since = true, time.Time{} // what is added is new, whatever the clock says
+		if !caughtUp {
+			caughtUp, want.since = true, time.Time{} // send all new lines, regardless of their timestamps
 			if err := send(&api.OwnResponse{Now: true}); err != nil {
 				return err
 			}
@@ -279,11 +282,11 @@ func (s *Service) sendOwn(ctx context.Context, want *lineFilter, follow bool, se
 	}
 }
 
-// filteredReader sends the wanted lines of files.
+// filteredReader reads files and sends the lines that match a filter.
 type filteredReader struct {
 	want *lineFilter
 	send func(*api.OwnResponse) error
-	rest []byte // a line that is not whole yet
+	rest []byte // incomplete last line
 }
 
 func (r *filteredReader) readFile(ctx context.Context, path string) error {
@@ -294,12 +297,12 @@ func (r *filteredReader) readFile(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	defer f.Close() //nolint:errcheck // only read
+	defer f.Close() //nolint:errcheck // nothing was written
 	r.rest = nil
 	return r.read(ctx, f)
 }
 
-// read sends the lines from where a file is to its end.
+// read sends the matching lines from the current offset of f to its end.
 func (r *filteredReader) read(ctx context.Context, f *os.File) error {
 	buf := make([]byte, 64<<10)
 	for {

@@ -20,24 +20,26 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// Service searches for clients, and for other servers. It implements api.LogsServer.
+// Service searches logs on behalf of clients and other servers. It implements api.LogsServer.
 type Service struct {
 	api.UnimplementedLogsServer
-	// Self and Name are this server's. Patterns match the files that it shows: no request gets others.
+	// Self and Name identify this server. Patterns match the files that it exposes; requests cannot
+	// read any other files.
 	Self        state.ID
 	Name        string
 	Patterns    []string
-	OwnLog      string        // the folder of its own log
-	Files       *sdfs.Store   // where the lines are that were shipped
-	MetricsPage func() []byte // its metrics
+	OwnLog      string        // directory of the server's own log
+	Files       *sdfs.Store   // store that holds the shipped logs
+	MetricsPage func() []byte // returns this server's metrics
 	State       func() *state.State
 	Dial        func(addr string) (grpc.ClientConnInterface, error)
 	Pinger      *wire.Pinger
-	// RequireRole returns an error if the caller does not have the needed role.
+	// RequireRole returns an error if the caller does not have the required role.
 	RequireRole func(ctx context.Context, need identity.Role) error
 }
 
-// A server that has been silent for so long, and then does not answer a question either, is given up.
+// A request to another server is abandoned if the server is silent for pingAfter and then does not
+// respond to a ping within silenceTimeout.
 const (
 	pingAfter      = 2 * time.Second
 	silenceTimeout = 3 * time.Second
@@ -69,7 +71,7 @@ func (s *Service) Grep(req *api.GrepRequest, stream grpc.ServerStreamingServer[a
 	defer cancel()
 	answers := make([]chan *api.GrepResponse, len(nodes))
 	for i, n := range nodes {
-		answers[i] = make(chan *api.GrepResponse, 8) // a server whose turn has not come waits with more
+		answers[i] = make(chan *api.GrepResponse, 8) // limits how far later servers can read ahead
 		go s.searchNode(ctx, pattern, req, n, answers[i])
 	}
 	for _, of := range answers {
@@ -82,7 +84,9 @@ func (s *Service) Grep(req *api.GrepRequest, stream grpc.ServerStreamingServer[a
 	return ctx.Err()
 }
 
-// selectNodes returns the servers to ask, by name: all that have not left, or those with the given names. With left it includes servers that have left, unless another has the name now.
+// selectNodes returns the servers to query, sorted by name. If names is not empty, it returns only
+// those servers. Removed servers are included only if left is true and no other server has taken
+// their name.
 func (s *Service) selectNodes(names []string, left bool) ([]*state.Node, error) {
 	var list, gone []*state.Node
 	for n := range s.State().Nodes() {
@@ -101,14 +105,15 @@ func (s *Service) selectNodes(names []string, left bool) ([]*state.Node, error) 
 	}
 	for _, name := range names {
 		if !slices.ContainsFunc(list, func(n *state.Node) bool { return n.Name == name }) {
-			return nil, status.Errorf(codes.InvalidArgument, "there is no server %q; 'rainsql nodes' lists them", name)
+			return nil, status.Errorf(codes.InvalidArgument, "server %q does not exist; run 'rainsql nodes' to list servers", name)
 		}
 	}
 	slices.SortFunc(list, func(a, b *state.Node) int { return cmp.Compare(a.Name, b.Name) })
 	return list, nil
 }
 
-// searchNode has one server search, and closes the channel after its answers. If it could not search, the last answer has the error.
+// searchNode runs the search on one server, sends the responses to a channel, and closes the
+// channel. If the search fails, the last response carries the error.
 func (s *Service) searchNode(ctx context.Context, pattern *grep.Regexp, req *api.GrepRequest, n *state.Node, to chan<- *api.GrepResponse) {
 	defer close(to)
 	send := func(resp *api.GrepResponse) error {
@@ -122,7 +127,7 @@ func (s *Service) searchNode(ctx context.Context, pattern *grep.Regexp, req *api
 	}
 	err := s.searchOneNode(ctx, pattern, req, n, send)
 	if err != nil && ctx.Err() == nil {
-		_ = send(&api.GrepResponse{Error: status.Convert(err).Message()}) // it fails when the client has gone
+		_ = send(&api.GrepResponse{Error: status.Convert(err).Message()}) // fails only if the client has disconnected
 	}
 }
 
@@ -136,13 +141,13 @@ func (s *Service) searchOneNode(ctx context.Context, pattern *grep.Regexp, req *
 	}, func() error { return s.searchFiles(ctx, pattern, req, send) })
 }
 
-// callNode asks another server, or this one by local. The error names the server.
+// callNode calls local if n is this server, and otherwise calls remote with a client for n.
 func (s *Service) callNode(ctx context.Context, n *state.Node, remote func(context.Context, api.LogsClient) error, local func() error) error {
 	if n.ID == s.Self {
 		return local()
 	}
 	if n.Status == state.Down || n.Status == state.Evicted {
-		return status.Error(codes.Unavailable, "it is down")
+		return status.Error(codes.Unavailable, "the server is down")
 	}
 	conn, err := s.Dial(n.Addr)
 	if err != nil {
@@ -153,14 +158,14 @@ func (s *Service) callNode(ctx context.Context, n *state.Node, remote func(conte
 	err = remote(asked, api.NewLogsClient(conn))
 	switch {
 	case err != nil && asked.Err() != nil && ctx.Err() == nil:
-		return status.Error(codes.Unavailable, "it does not answer")
+		return status.Error(codes.Unavailable, "it is not responding")
 	case status.Code(err) == codes.Unimplemented:
-		return status.Error(codes.Unimplemented, "its version cannot do that yet")
+		return status.Error(codes.Unimplemented, "the server runs an older version that does not support this request")
 	}
 	return err
 }
 
-// receiveAll passes on the messages of a stream, to its end.
+// receiveAll calls to for each message until the stream ends.
 func receiveAll[T any](stream grpc.ServerStreamingClient[T], err error, to func(*T) error) error {
 	for err == nil {
 		var resp *T

@@ -17,7 +17,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// sendShipped sends the shipped lines of a server that cannot be asked. found is false if there are none.
+// sendShipped sends the shipped log lines of an unavailable server, and reports whether the server
+// has any shipped logs.
 func (s *Service) sendShipped(ctx context.Context, node string, req *api.OwnRequest, send func(*api.OwnResponse) error) (found bool, err error) {
 	sel, err := newSelection(req)
 	if err != nil {
@@ -48,7 +49,7 @@ func (s *Service) sendShipped(ctx context.Context, node string, req *api.OwnRequ
 			return found, err
 		}
 	}
-	slices.SortFunc(files, func(a, b shippedlogs.File) int { // in the order in which they were filled
+	slices.SortFunc(files, func(a, b shippedlogs.File) int { // sort in the order in which the files were written
 		return cmp.Or(a.From.Compare(b.From), cmp.Compare(a.Span, b.Span), cmp.Compare(a.Log, b.Log))
 	})
 	var list []logFile
@@ -59,20 +60,20 @@ func (s *Service) sendShipped(ctx context.Context, node string, req *api.OwnRequ
 		sel.job = job
 	}
 	return found, sendMerged(ctx, groupByLog(list), sel, func(path string, err error) error {
-		if errors.Is(err, sdfs.ErrNotFound) { // it was too old just now
+		if errors.Is(err, sdfs.ErrNotFound) { // the file has just expired
 			return nil
 		}
 		return err
 	}, send)
 }
 
-// isOwnLog reports whether the path of a shipped log is that of a server's own.
+// isOwnLog reports whether a shipped log is a server's own log, based on its path.
 func isOwnLog(log string) bool {
 	own, _ := path.Match("rainsql*.log", path.Base(log))
 	return own && path.Base(path.Dir(log)) == "logs"
 }
 
-// openShipped opens a file of shipped lines as the log that it was.
+// openShipped opens a shipped log file and converts it back to its original format.
 func (s *Service) openShipped(ctx context.Context, of shippedlogs.File) (io.ReadCloser, error) {
 	f, err := s.Files.OpenFile(ctx, of.Name())
 	if err != nil {
@@ -81,10 +82,10 @@ func (s *Service) openShipped(ctx context.Context, of shippedlogs.File) (io.Read
 	return &shippedLogReader{rows: bufio.NewReaderSize(io.NewSectionReader(f, 0, f.Size()), 256<<10), Closer: f, own: isOwnLog(of.Log)}, nil
 }
 
-// shippedLogReader gives rows as the lines that they were.
+// shippedLogReader converts the rows of a shipped log back to the original log lines.
 type shippedLogReader struct {
 	io.Closer
-	own  bool // all lines are JSON
+	own  bool // this is a server's own log, so all lines are JSON
 	rows *bufio.Reader
 	text []byte
 	err  error
@@ -106,14 +107,14 @@ func (l *shippedLogReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// originalLine returns a row as the line that it was in the server's log.
+// originalLine reconstructs the original log line from a shipped row.
 func originalLine(row []byte, isJSON bool) []byte {
 	r, ok := shippedlogs.ParseRow(row)
 	if !ok {
 		return nil
 	}
 	if _, ok := logline.Time(r.Message, time.Unix(0, 0)); !isJSON && len(r.Fields) == 0 && (ok || len(r.Level) == 0) {
-		return r.Message // it was text
+		return r.Message // the original line was plain text
 	}
 	text := logline.AppendText([]byte(`{"level":`), r.Level)
 	text = logline.AppendText(append(text, `,"time":`...), r.Time)

@@ -7,14 +7,14 @@ import (
 	"github.com/rainsql/rainsql/internal/logline"
 )
 
-// A window selects lines by their times. The lines of a file need not be in order of them: a machine's clock may have been wrong, and a central log has
-// the lines of many.
+// A timeWindow selects lines by timestamp. The lines of a file need not be in time order, because a
+// clock may have been wrong, or the file may collect lines from many machines.
 type timeWindow struct {
-	since, until time.Time // both belong to it; zero: it has no such end
-	near         time.Time // completes times without a year: when the file was last written
+	since, until time.Time // inclusive bounds; zero means unbounded
+	near         time.Time // file modification time, used to infer a missing year
 }
 
-// timeFromMicros is a time of a request; 0 stands for none.
+// timeFromMicros converts a timestamp in a request to a time.Time. It returns the zero time for 0.
 func timeFromMicros(micros int64) time.Time {
 	if micros == 0 {
 		return time.Time{}
@@ -22,21 +22,23 @@ func timeFromMicros(micros int64) time.Time {
 	return time.UnixMicro(micros)
 }
 
-// isUnbounded reports whether no line is left out.
+// isUnbounded reports whether the window includes every line.
 func (w timeWindow) isUnbounded() bool { return w.since.IsZero() && w.until.IsZero() }
 
-// contains reports whether a time belongs to the window.
+// contains reports whether t is within the window.
 func (w timeWindow) contains(t time.Time) bool {
 	return !t.Before(w.since) && (w.until.IsZero() || !t.After(w.until))
 }
 
-// containsLine reports whether a line belongs to the window. known is false if it has no time.
+// containsLine reports whether a line is within the window. known is false if the line has no
+// timestamp.
 func (w timeWindow) containsLine(line []byte) (in, known bool) {
 	t, ok := logline.Time(line, w.near)
 	return ok && w.contains(t), ok
 }
 
-// maxClockSkew is how far the clocks of those who write to a file may be ahead of its machine's, by mistake or as they write the time of another zone.
+// maxClockSkew is how far the timestamps in a file may be ahead of the local clock, because the
+// writer's clock is wrong or uses another time zone.
 const maxClockSkew = 24 * time.Hour
 
 // isTooOld reports whether a file was last written so long before the window that it need not be read.

@@ -54,7 +54,8 @@ func (s *Service) patternsMatchingHere(patterns []string) (list []string) {
 	return list
 }
 
-// sendWatched sends the lines of this server's own log and of the files that it watches, in order of their times, and then, if asked for, what is added.
+// sendWatched sends the lines of this server's own log and its watched files in time order. If the
+// request sets Follow, it then sends new lines as they are appended.
 func (s *Service) sendWatched(ctx context.Context, req *api.OwnRequest, send func(*api.OwnResponse) error) error {
 	sel, err := newSelection(req)
 	if err != nil {
@@ -75,7 +76,7 @@ func (s *Service) sendWatched(ctx context.Context, req *api.OwnRequest, send fun
 	tails, err := s.openTails(ctx, req.GetFiles(), !req.GetAdded(), failed)
 	defer func() {
 		for _, t := range tails {
-			_ = t.follower.Close() // only read
+			_ = t.follower.Close() // the files are read-only
 		}
 	}()
 	if err != nil {
@@ -83,7 +84,7 @@ func (s *Service) sendWatched(ctx context.Context, req *api.OwnRequest, send fun
 	}
 	var files []logFile
 	if !req.GetAdded() {
-		files = slices.DeleteFunc(s.logFiles(req.GetFiles()), func(f logFile) bool { return !isPacked(f.path) })
+		files = slices.DeleteFunc(s.logFiles(req.GetFiles()), func(f logFile) bool { return !isCompressed(f.path) })
 	}
 	for _, t := range tails {
 		files = append(files, t.before...)
@@ -94,9 +95,9 @@ func (s *Service) sendWatched(ctx context.Context, req *api.OwnRequest, send fun
 	if err := send(&api.OwnResponse{Now: true}); err != nil {
 		return err
 	}
-	sel.timeWindow = timeWindow{} // what is added is new, whatever its clock says
+	sel.timeWindow = timeWindow{} // send all new lines, regardless of their timestamps
 	var work sync.WaitGroup
-	var one sync.Mutex // for send and the matcher
+	var one sync.Mutex // guards send and the matcher
 	errs := make([]error, len(tails))
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -110,33 +111,35 @@ func (s *Service) sendWatched(ctx context.Context, req *api.OwnRequest, send fun
 	return errors.Join(errs...)
 }
 
-// A tail follows the files of a pattern.
+// A logTail follows the files that match one pattern.
 type logTail struct {
-	own      bool // they are the server's own log
+	own      bool // the files are the server's own log
 	follower *follow.Follower
 	wanted   func(path string) bool
-	before   []logFile // what the files had at first
+	before   []logFile // file contents from before tailing started
 	readers  map[uint64]*entrySelector
 	failed   func(path string, err error) error
 }
 
-func isPacked(path string) bool {
+func isCompressed(path string) bool {
 	ext := filepath.Ext(path)
 	return ext == ".gz" || ext == ".zst"
 }
 
-// maxOpenFiles is how many files a tail holds open at most.
+// maxOpenFiles is the maximum number of files that a logTail keeps open.
 const maxOpenFiles = 256
 
-// openTails begins to follow the files at their ends, or from the start. It always has the server's own log from the start.
+// openTails starts following the selected files at their current ends. If fromStart is true, it
+// also records their existing contents in logTail.before. The existing contents of the server's own
+// log are always recorded.
 func (s *Service) openTails(ctx context.Context, selected []string, fromStart bool, failed func(string, error) error) (list []*logTail, err error) {
 	patterns := s.allPatterns()
 	for i, pattern := range patterns {
 		t := &logTail{own: i == 0, failed: failed, readers: map[uint64]*entrySelector{}, wanted: func(path string) bool {
-			return !isPacked(path) && matchesAny(selected, path) &&
+			return !isCompressed(path) && matchesAny(selected, path) &&
 				!slices.ContainsFunc(patterns[:i], func(p string) bool { ok, _ := doublestar.PathMatch(p, path); return ok })
 		}}
-		if t.follower, err = follow.New(pattern, follow.Options{Whole: isPacked, Open: maxOpenFiles}); err != nil {
+		if t.follower, err = follow.New(pattern, follow.Options{Whole: isCompressed, Open: maxOpenFiles}); err != nil {
 			return list, err
 		}
 		list = append(list, t)
@@ -160,7 +163,7 @@ func (s *Service) openTails(ctx context.Context, selected []string, fromStart bo
 	return list, nil
 }
 
-// lastLineEnd is where the last whole line of a file ends.
+// lastLineEnd returns the offset just past the last complete line of a file.
 func lastLineEnd(in io.ReaderAt, size int64) int64 {
 	buf := make([]byte, 64<<10)
 	for end := size; end > 0; {
@@ -179,7 +182,7 @@ func lastLineEnd(in io.ReaderAt, size int64) int64 {
 	return 0
 }
 
-// run sends what is added until the context ends.
+// run sends newly appended lines until ctx is canceled.
 func (t *logTail) run(ctx context.Context, sending *sync.Mutex, sel entryFilter, send func(*api.OwnResponse) error) error {
 	for {
 		found, err := t.follower.FindChanges(ctx)
@@ -217,7 +220,7 @@ func (t *logTail) read(f follow.File, sending *sync.Mutex, sel entryFilter, send
 	r.send, r.near = out.add, time.Now()
 	in, err := f.Open()
 	if err == nil {
-		defer in.Close() //nolint:errcheck // only read
+		defer in.Close() //nolint:errcheck // nothing was written
 		text := bufio.NewReaderSize(io.NewSectionReader(in, f.From, f.Size-f.From), 64<<10)
 		at := f.From
 		var long []byte

@@ -18,7 +18,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/wire"
 )
 
-// TestAccess calls every method of the file store, of queries and of continuous jobs with every role: those that are not enough are refused, all others are not.
+// TestAccess calls every file store, query and continuous job method with every role, and checks
+// that only the insufficient roles are rejected.
 func TestAccess(t *testing.T) {
 	t.Parallel()
 	needs := map[string]identity.Role{
@@ -83,7 +84,7 @@ func TestAccess(t *testing.T) {
 	}
 }
 
-// methods are ways to call each method of a service with an empty request.
+// methods returns, for each method of a service, a function that calls it with an empty request.
 func methods(service *grpc.ServiceDesc) map[string]func(context.Context, grpc.ClientConnInterface) error {
 	calls := map[string]func(context.Context, grpc.ClientConnInterface) error{}
 	for _, m := range service.Methods {

@@ -8,12 +8,13 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// zoneRetryDelay is how long a node waits until it tries again to tell its zone.
+// zoneRetryDelay is the delay between attempts to announce the node's zone.
 const zoneRetryDelay = 5 * time.Second
 
-// announceZone has the log note this node's zone, once it has the node and all others can read the entry.
+// announceZone records this node's zone in the Raft log, once the node is a member and all other
+// nodes support the entry.
 func (n *Node) announceZone() {
-	complaint := ""
+	lastWarning := ""
 	for {
 		s, changed := n.coord.Watch()
 		var again <-chan time.Time
@@ -23,12 +24,12 @@ func (n *Node) announceZone() {
 			}
 			err := n.proposeNewKind(s, state.Entry{Kind: state.Zone, Node: n.self.id, Incarnation: n.self.incarnation, Zone: n.cfg.Zone}, s.HasZones())
 			if err == nil {
-				n.log.Info("told the cluster the zone", zap.String("zone", n.cfg.Zone))
+				n.log.Info("announced this node's zone", zap.String("zone", n.cfg.Zone))
 				return
 			}
-			if text := err.Error(); text != complaint {
-				complaint = text
-				n.log.Warn("the cluster was not told the zone yet: copies are placed without it", zap.String("zone", n.cfg.Zone), zap.Error(err))
+			if text := err.Error(); text != lastWarning {
+				lastWarning = text
+				n.log.Warn("cannot announce this node's zone yet; replica placement ignores the zone until then", zap.String("zone", n.cfg.Zone), zap.Error(err))
 			}
 			changed, again = nil, time.After(zoneRetryDelay)
 		}

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// audit writes a line into this server's log: which client removed, replaced or granted something. It is written at every log level, by the server that the client asked.
+// audit records in this server's log that a client removed, replaced or granted something. The
+// server that received the request writes the record, regardless of the log level.
 func (n *Node) audit(ctx context.Context, action string, fields ...zap.Field) {
 	who, _ := ctx.Value(callerKey{}).(identity.Peer)
 	n.auditAs(ctx, who.Name, action, fields...)
@@ -22,18 +23,20 @@ func (n *Node) auditAs(ctx context.Context, user, action string, fields ...zap.F
 	n.cfg.Audit.Info("audit", append([]zap.Field{zap.String("user", user), zap.String("from", n.originOf(ctx)), zap.String("action", action)}, fields...)...)
 }
 
-// maxAuditedFiles bounds the names in a line; the number of the others is there.
+// maxAuditedFiles limits the number of file names in an audit record. Any further files are only
+// counted.
 const maxAuditedFiles = 1000
 
-// auditEntry writes the lines for an entry that has taken effect. before is the state before it.
+// auditEntry writes the audit records for an applied entry. before is the state before the entry
+// was applied.
 func (n *Node) auditEntry(ctx context.Context, before *state.State, e state.Entry) {
 	switch e.Kind {
 	case state.Files:
-		if !isHousekeeping(ctx) { // servers replace their own files all the time
+		if !isHousekeeping(ctx) { // servers routinely replace their own files
 			n.auditFiles(ctx, userName(ctx), before, e.Files)
 		}
 	case state.JobCommit:
-		if j, ok := before.Job(e.Job); ok && j.EpochOf == 0 { // each epoch of a continuous job replaces files
+		if j, ok := before.Job(e.Job); ok && j.EpochOf == 0 { // skip epochs, which routinely replace files
 			n.auditFiles(ctx, j.User, before, e.Files)
 		}
 	case state.TokenAdd:
@@ -53,7 +56,7 @@ func (n *Node) auditEntry(ctx context.Context, before *state.State, e state.Entr
 	}
 }
 
-// Audited changes of files, in the order of their lines.
+// Audit actions for file changes, in the order in which they are logged.
 const (
 	removeFiles  = "remove files"
 	renameFiles  = "rename files"
@@ -66,7 +69,7 @@ const (
 // data are audited for all files, and other changes for protected files.
 func auditedAction(before *state.State, change namespace.Entry) string {
 	if file, ok := state.StreamStateFile(change.Name); ok && change.Kind != namespace.Rename {
-		// A continuous query replaces its state in every epoch, and empties its outbox subfolder.
+		// A continuous query replaces its state and empties its outbox subdirectory in every epoch.
 		if change.Kind != namespace.Remove || strings.Contains(file, "/") {
 			return ""
 		}
@@ -87,7 +90,7 @@ func auditedAction(before *state.State, change namespace.Entry) string {
 	return createFiles
 }
 
-// auditFiles writes a line for each kind of audited change in an entry.
+// auditFiles writes one audit record for each kind of audited change in an entry.
 func (n *Node) auditFiles(ctx context.Context, user string, before *state.State, e namespace.Entry) {
 	parts := e.List
 	if e.Kind != namespace.Commit {

@@ -16,7 +16,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestAudit: what takes something away or changes it is noted once, and nothing else is.
+// TestAudit checks that destructive and privileged changes are audited exactly once, and that other
+// changes are not audited.
 func TestAudit(t *testing.T) {
 	t.Parallel()
 	lines, seen := observer.New(zapcore.DebugLevel)
@@ -35,10 +36,10 @@ func TestAudit(t *testing.T) {
 	both := state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Commit, List: []namespace.Entry{{Kind: namespace.Replace, Name: "a"}, {Kind: namespace.Remove, Name: "c"}, {Kind: namespace.Replace, Name: "d"}}}}
 	for _, step := range []struct {
 		entry state.Entry
-		want  string // the lines, with their own fields
+		want  string // expected audit records and their fields
 	}{
 		{file(namespace.Create, "a", ""), ""},
-		{file(namespace.Replace, "b", ""), ""}, // there was none
+		{file(namespace.Replace, "b", ""), ""}, // the file did not exist yet
 		{file(namespace.Replace, "b", ""), "replace files [b]"},
 		{file(namespace.Rename, "b", "c"), "rename files [b to c]"},
 		{both, "remove files [c], replace files [a]"},

@@ -22,14 +22,16 @@ import (
 	"github.com/rainsql/rainsql/internal/connlimit"
 )
 
-// callerKey is the context's key for the caller, and tokenKey that for the state.Token that identifies it; without a token a certificate does.
+// callerKey is the context key for the caller's identity. tokenKey is the context key for the
+// caller's state.Token, which is absent if the caller was identified by a certificate.
 type (
 	callerKey struct{}
 	tokenKey  struct{}
 )
 
-// authorize identifies the caller and checks the method's least role. It runs before the request is
-// read, so that a caller without that role cannot fill the memory.
+// authorize authenticates the caller and checks that it has the minimum role for the method. It
+// runs before the request is read, so that an unauthorized caller cannot exhaust the server's
+// memory.
 func (n *Node) authorize(ctx context.Context, call *tap.Info) (context.Context, error) {
 	if n.stateDiffers.Load() && readsState(call.FullMethodName) {
 		return nil, status.Error(codes.Aborted, errStateDiffers.Error())
@@ -39,18 +41,18 @@ func (n *Node) authorize(ctx context.Context, call *tap.Info) (context.Context, 
 		return nil, status.Error(codes.Unauthenticated, err.Error())
 	}
 	if who.Role == identity.None {
-		return nil, status.Error(codes.Unauthenticated, "this needs a client certificate, or a token that is known here")
+		return nil, status.Error(codes.Unauthenticated, "authentication required: provide a client certificate or a valid token")
 	}
 	if p, ok := grpcpeer.FromContext(ctx); ok && who.Role == identity.Node {
 		connlimit.Exempt(p.LocalAddr)
 	} else if ok {
 		if err := connlimit.MarkAuthenticated(p.LocalAddr); err != nil {
-			return nil, status.Error(codes.Aborted, err.Error()) // another server may have room
+			return nil, status.Error(codes.Aborted, err.Error()) // another server may have capacity
 		}
 	}
 	required, known := leastRole(call.FullMethodName)
 	if !known {
-		return nil, status.Error(codes.Unimplemented, "no such method") // later releases probe with new methods
+		return nil, status.Error(codes.Unimplemented, "no such method") // later releases probe for new methods
 	}
 	ctx = context.WithValue(ctx, callerKey{}, who)
 	if err := requireRole(ctx, required); err != nil {
@@ -62,7 +64,7 @@ func (n *Node) authorize(ctx context.Context, call *tap.Info) (context.Context, 
 	return ctx, nil
 }
 
-// readsState reports whether a method answers from this node's copy of the state.
+// readsState reports whether a method is served from this node's copy of the state.
 func readsState(method string) bool {
 	for _, service := range []string{api.Files_ServiceDesc.ServiceName, api.Jobs_ServiceDesc.ServiceName, api.Streams_ServiceDesc.ServiceName, api.Coordinator_ServiceDesc.ServiceName} {
 		if strings.HasPrefix(method, "/"+service+"/") {
@@ -72,7 +74,8 @@ func readsState(method string) bool {
 	return false
 }
 
-// checkNotRevoked returns an error if the token that let the caller in was revoked since.
+// checkNotRevoked returns an error if the caller's token has been revoked since the call was
+// authorized.
 func checkNotRevoked(ctx context.Context, s *state.State) error {
 	had, ok := ctx.Value(tokenKey{}).(state.Token)
 	if !ok {
@@ -81,10 +84,11 @@ func checkNotRevoked(ctx context.Context, s *state.State) error {
 	if has, ok := s.Token(had.Name); ok && has.Hash == had.Hash {
 		return nil
 	}
-	return fmt.Errorf("the token %s of its client was taken back", had.Name)
+	return fmt.Errorf("the client's token %s was revoked", had.Name)
 }
 
-// identifyCaller returns the caller of a call, and the token that gives it its role, if there is one. Without certificates every caller counts as a node.
+// identifyCaller returns the caller's identity and the token that grants its role, if any. In a
+// cluster without certificates, every caller has the node role.
 func (n *Node) identifyCaller(ctx context.Context) (who identity.Peer, token *state.Token, err error) {
 	if n.cfg.Certs == nil {
 		return identity.Peer{Name: "anyone", Role: identity.Node}, nil, nil
@@ -109,8 +113,8 @@ func (n *Node) identifyCaller(ctx context.Context) (who identity.Peer, token *st
 	return who, token, nil
 }
 
-// findToken looks up a token, or a ticket that represents one. The role is None if the cluster does
-// not have it, and an error means that the text is malformed.
+// findToken looks up a token, or a ticket that represents one. It returns the role None if the
+// token is unknown, and an error if the text is malformed.
 func (n *Node) findToken(text string) (token state.Token, role identity.Role, err error) {
 	hash, isTicket := n.cfg.Certs.ReadTicket(text)
 	if !isTicket {
@@ -119,7 +123,7 @@ func (n *Node) findToken(text string) (token state.Token, role identity.Role, er
 		}
 	}
 	for t := range n.coord.State().Tokens() {
-		if t.Hash != hash { // timing reveals nothing: these are hashes of the secrets
+		if t.Hash != hash { // need not be constant time, because these are hashes
 			continue
 		}
 		if has, err := identity.ParseRole(t.Role); err == nil && role < has {
@@ -129,16 +133,16 @@ func (n *Node) findToken(text string) (token state.Token, role identity.Role, er
 	return token, role, nil
 }
 
-// requireRole returns an error if the caller of a service does not have the needed role.
+// requireRole returns an error if the caller does not have the required role.
 func requireRole(ctx context.Context, required identity.Role) error {
 	who, _ := ctx.Value(callerKey{}).(identity.Peer)
 	if who.Role.Allows(required) {
 		return nil
 	}
-	return status.Errorf(codes.PermissionDenied, "this needs the role %s, and %s has %s", required, who.Name, who.Role)
+	return status.Errorf(codes.PermissionDenied, "the %s role is required, but %s has the %s role", required, who.Name, who.Role)
 }
 
-// requireAccessTo returns an error if the caller may not change one of the files.
+// requireAccessTo returns an error if the caller is not allowed to modify all of the named files.
 func requireAccessTo(ctx context.Context, names ...string) error {
 	if i := slices.IndexFunc(names, state.IsProtected); i >= 0 && requireRole(ctx, identity.Admin) != nil {
 		return queryjobs.ProtectedFileError(names[i])
@@ -146,7 +150,8 @@ func requireAccessTo(ctx context.Context, names ...string) error {
 	return nil
 }
 
-// convertPanic turns a panic in a call into its error: one bad request must not end the server for all.
+// convertPanic converts a panic in an RPC into an error, so that one bad request cannot crash the
+// server.
 func (n *Node) convertPanic(method string, err *error) {
 	if v := recover(); v != nil {
 		n.log.Error("internal error", zap.String("call", method), zap.Any("reason", v), zap.Stack("stack"))

@@ -7,18 +7,19 @@ import (
 )
 
 const (
-	certsInterval = time.Minute         // the folder of certificates is read again
-	certsWarning  = 30 * 24 * time.Hour // before its certificate ends, a node says so, once a day
+	certsInterval = time.Minute         // how often the certificate directory is reloaded
+	certsWarning  = 30 * 24 * time.Hour // how long before expiry the daily warnings start
 )
 
-// renewCerts takes a new certificate as soon as there is one, and warns of the end of the old.
+// renewCerts periodically reloads the node's certificate, and logs a warning when it is about to
+// expire.
 func (n *Node) renewCerts() {
 	var warned time.Time
-	complaint := ""
+	lastWarning := ""
 	for {
 		if left := time.Until(n.cfg.Certs.ExpiresAt()); left < certsWarning && time.Since(warned) > 24*time.Hour {
 			warned = time.Now()
-			n.log.Warn("this node's certificate ends soon: make another with 'rainsql cert node' and put it in its place", zap.Duration("in", left.Round(time.Minute)))
+			n.log.Warn("this node's certificate expires soon; issue a new one with 'rainsql cert node' and replace the files", zap.Duration("in", left.Round(time.Minute)))
 		}
 		select {
 		case <-n.ctx.Done():
@@ -27,14 +28,14 @@ func (n *Node) renewCerts() {
 		}
 		renewed, err := n.cfg.Certs.Renew(time.Now())
 		switch {
-		case err != nil && err.Error() != complaint:
-			complaint = err.Error()
-			n.log.Warn("the node goes on with the certificate that it has", zap.Error(err))
+		case err != nil && err.Error() != lastWarning:
+			lastWarning = err.Error()
+			n.log.Warn("cannot reload the certificate; continuing with the current one", zap.Error(err))
 		case err == nil:
-			complaint = ""
+			lastWarning = ""
 		}
 		if renewed {
-			n.log.Info("has a new certificate", zap.Time("until", n.cfg.Certs.ExpiresAt()))
+			n.log.Info("loaded a new certificate", zap.Time("until", n.cfg.Certs.ExpiresAt()))
 		}
 	}
 }

@@ -12,39 +12,42 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// connectionHints are the advice for a failed connection, by a part of the error's text. Those with certs are for nodes that have certificates.
+// connectionHints maps substrings of connection errors to advice. Entries with certs set apply to
+// nodes that have certificates, and the others to nodes that do not.
 var connectionHints = []struct {
-	certs     bool
-	says, way string
+	certs             bool
+	substring, advice string
 }{
-	{false, "error reading server preface", "it speaks TLS, and this node has no certificates: make some with 'rainsql cert node' where the cluster's authority is, and name their folder with --certs"},
-	{true, "first record does not look like a TLS handshake", "it has no certificates, and this node has: start all nodes of a cluster with certificates, or none"},
-	{true, "signed by unknown authority", "its certificate is of another authority: make this node's with 'rainsql cert node' where the cluster's authority is"},
-	{true, "unknown certificate authority", "this node's certificate is of another authority: make it with 'rainsql cert node' where the cluster's authority is"},
+	{false, "error reading server preface", "the other node uses TLS, but this node has no certificates; run 'rainsql cert node' on the machine that has the cluster's certificate authority, and pass the resulting directory with --certs"},
+	{true, "first record does not look like a TLS handshake", "this node uses TLS, but the other node has no certificates; either all nodes of a cluster must use certificates, or none"},
+	{true, "signed by unknown authority", "the other node's certificate is signed by a different authority; issue this node's certificate with 'rainsql cert node' on the machine that has the cluster's certificate authority"},
+	{true, "unknown certificate authority", "this node's certificate is signed by a different authority; reissue it with 'rainsql cert node' on the machine that has the cluster's certificate authority"},
 }
 
-// connectionAdvice returns the advice for the text of a failed call to another node, or else the text.
+// connectionAdvice returns advice for the error message of a failed call to another node, or the
+// message itself if no hint applies.
 func (n *Node) connectionAdvice(text string) string {
 	for _, h := range connectionHints {
-		if h.certs == (n.cfg.Certs != nil) && strings.Contains(text, h.says) {
-			return h.way
+		if h.certs == (n.cfg.Certs != nil) && strings.Contains(text, h.substring) {
+			return h.advice
 		}
 	}
 	return text
 }
 
-// Times of checkJoinAddresses.
+// Intervals for checkJoinAddresses.
 const (
 	joinCheckInterval     = time.Second
-	slowJoinCheckInterval = 10 * time.Second // once this node is in a cluster
-	foundingTime          = 5 * time.Second  // a node may need this long to begin a cluster
+	slowJoinCheckInterval = 10 * time.Second // used once this node is in a cluster
+	foundingTime          = 5 * time.Second  // time allowed for another node to bootstrap a cluster
 )
 
-// checkJoinAddresses checks the nodes that --join names, and logs once what is wrong with them: they are in another cluster than this node, which --join does not
-// change, or none of them has begun one. It ends when it has logged that, or when all are in this node's cluster.
+// checkJoinAddresses polls the nodes listed in --join, and logs an error once for each of two
+// misconfigurations: a listed node belongs to a different cluster than this node, or none of the
+// listed nodes has bootstrapped a cluster. It returns when there is nothing left to check.
 func (n *Node) checkJoinAddresses() {
 	ask := slices.DeleteFunc(slices.Clone(n.cfg.Join), func(addr string) bool { return addr == n.addr })
-	var since time.Time // when it was first found that none is in a cluster
+	var since time.Time // when all listed nodes were first seen without a cluster
 	for wait := joinCheckInterval; len(ask) > 0; {
 		select {
 		case <-n.ctx.Done():
@@ -68,8 +71,7 @@ func (n *Node) checkJoinAddresses() {
 				return false
 			}
 			if !mine.IsZero() && its != mine {
-				n.log.Error("--join names a node of another cluster, and is ignored: this node's data directory is of a cluster already. "+
-					"To have it join that one, start it with --data naming an empty folder; to keep it where it is, take --join away",
+				n.log.Error("ignoring a --join address in a different cluster, because this node's data directory already belongs to a cluster; to join the other cluster, set --data to an empty directory; otherwise, remove --join",
 					zap.String("join", addr), zap.String("its_cluster", its.Short()), zap.String("this_cluster", mine.Short()))
 			}
 			return !mine.IsZero()
@@ -82,14 +84,15 @@ func (n *Node) checkJoinAddresses() {
 		case since.IsZero():
 			since = time.Now()
 		case time.Since(since) >= foundingTime:
-			n.log.Error("there is no cluster to join: none of the nodes that --join names is in one, and a node with --join begins none. Start one of them without --join",
+			n.log.Error("no cluster to join: none of the nodes in --join belongs to a cluster, and a node started with --join never bootstraps one; start one of them without --join",
 				zap.Strings("join", n.cfg.Join))
 			return
 		}
 	}
 }
 
-// fetchClusterID asks a node for its cluster, a zero id if it has none yet, and whether it has any entry of a cluster's log.
+// fetchClusterID returns the cluster ID of the node at addr, which is zero if the node has none
+// yet. begun reports whether the node's Raft log has any entries.
 func (n *Node) fetchClusterID(addr string) (id state.ID, begun, ok bool) {
 	conn, err := n.pool.Get(addr)
 	if err != nil {

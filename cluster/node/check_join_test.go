@@ -14,8 +14,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/identity"
 )
 
-// noted boots a node whose log is looked at.
-func noted(t *testing.T, dir, listen string, certs *identity.Bundle, join ...string) (*Node, *observer.ObservedLogs) {
+// bootObserved starts a node and captures its log messages.
+func bootObserved(t *testing.T, dir, listen string, certs *identity.Bundle, join ...string) (*Node, *observer.ObservedLogs) {
 	t.Helper()
 	core, logs := observer.New(zap.WarnLevel)
 	n, err := Start(Config{
@@ -28,8 +28,8 @@ func noted(t *testing.T, dir, listen string, certs *identity.Bundle, join ...str
 	return n, logs
 }
 
-// says waits for a line that has some words, and tells how often it is there.
-func says(t *testing.T, logs *observer.ObservedLogs, words string) int {
+// waitForLog waits for a log message that contains words, and returns the number of such messages.
+func waitForLog(t *testing.T, logs *observer.ObservedLogs, words string) int {
 	t.Helper()
 	count := func() (n int) {
 		for _, line := range logs.All() {
@@ -49,7 +49,8 @@ func says(t *testing.T, logs *observer.ObservedLogs, words string) int {
 	return count()
 }
 
-// TestJoinLater: a node that began a cluster of its own and is told to join another one says that it does not, and how it would.
+// TestJoinLater checks that a node with its own cluster ignores a --join address in another
+// cluster, and logs how to join that cluster.
 func TestJoinLater(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
@@ -62,14 +63,15 @@ func TestJoinLater(t *testing.T) {
 		return one && two
 	})
 	stop(t, n2)
-	n2, logs := noted(t, filepath.Join(root, "n2"), "127.0.0.1:0", nil, n1.Addr())
+	n2, logs := bootObserved(t, filepath.Join(root, "n2"), "127.0.0.1:0", nil, n1.Addr())
 	defer stop(t, n2)
-	if n := says(t, logs, "--data naming an empty folder"); n != 1 {
+	if n := waitForLog(t, logs, "--data naming an empty folder"); n != 1 {
 		t.Errorf("it says so %d times", n)
 	}
 }
 
-// TestAllJoin: of nodes that all join nobody begins a cluster, and they say so.
+// TestAllJoin checks that when every node is started with --join, the nodes log that there is no
+// cluster to join.
 func TestAllJoin(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
@@ -80,14 +82,15 @@ func TestAllJoin(t *testing.T) {
 	defer silent.Close()
 	n1 := boot(t, filepath.Join(root, "n1"), nil, silent.Addr().String())
 	defer stop(t, n1)
-	n2, logs := noted(t, filepath.Join(root, "n2"), "127.0.0.1:0", nil, n1.Addr())
+	n2, logs := bootObserved(t, filepath.Join(root, "n2"), "127.0.0.1:0", nil, n1.Addr())
 	defer stop(t, n2)
-	if n := says(t, logs, "Start one of them without --join"); n != 1 {
+	if n := waitForLog(t, logs, "Start one of them without --join"); n != 1 {
 		t.Errorf("it says so %d times", n)
 	}
 }
 
-// TestJoinCertificates: a node without certificates that is to join a cluster with some, or the other way round, says what it needs.
+// TestJoinCertificates checks the advice that is logged when a joining node's certificates do not
+// match the cluster's.
 func TestJoinCertificates(t *testing.T) {
 	t.Parallel()
 	root, ca := t.TempDir(), t.TempDir()
@@ -121,8 +124,8 @@ func TestJoinCertificates(t *testing.T) {
 		{"n4", load(ca, "n4"), plain, "with certificates, or none"},
 		{"n5", load(other, "n5"), secure, "of another authority"},
 	} {
-		n, logs := noted(t, filepath.Join(root, tc.name), "127.0.0.1:0", tc.certs, tc.join.Addr())
-		says(t, logs, tc.words)
+		n, logs := bootObserved(t, filepath.Join(root, tc.name), "127.0.0.1:0", tc.certs, tc.join.Addr())
+		waitForLog(t, logs, tc.words)
 		stop(t, n)
 	}
 }

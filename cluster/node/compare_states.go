@@ -18,16 +18,20 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// Servers apply the same entries, and so have the same state. One whose memory or disk has changed a bit has another, and would give other answers or remove
-// files that the others have. So each compares the checksum of its copy with those of others, about once a minute while there are changes.
+// All servers apply the same entries, so they should have the same state. If memory or disk
+// corruption changes one server's copy, that server could return wrong results or delete files that
+// are still in use. To detect this, each server compares the checksum of its state with those of
+// other servers, about once a minute while the state is changing.
 
-// compareInterval is how often a node looks for a new checksum. The others have theirs of the same entry by the next time.
+// compareInterval is how often a node checks for a new state checksum. A checksum is compared one
+// interval later, by which time the other nodes have reached the same entry.
 const compareInterval = 5 * time.Second
 
-// errStateDiffers is why a node does not serve while it replaces its copy of the state.
-var errStateDiffers = errors.New("its copy of the cluster's state is damaged, and being replaced")
+// errStateDiffers is returned to clients while a node is replacing its copy of the state.
+var errStateDiffers = errors.New("this server's copy of the cluster state is damaged and is being replaced")
 
-// compareStates compares the checksums of this node with those of others, until the node stops.
+// compareStates compares this node's state checksums with those of other nodes until the node
+// stops.
 func (n *Node) compareStates() {
 	var compared uint64
 	for {
@@ -46,12 +50,13 @@ func (n *Node) compareStates() {
 			continue
 		}
 		if err := n.resolveDifference(latest); err != nil {
-			n.log.Error("this server's copy of the cluster's state differs from others", zap.Uint64("entry", latest.Index), zap.Error(err))
+			n.log.Error("this server's copy of the cluster state differs from that of other servers", zap.Uint64("entry", latest.Index), zap.Error(err))
 		}
 	}
 }
 
-// someOtherNodes returns some living nodes: the leader, and others at random.
+// someOtherNodes returns up to most other live nodes, starting with the leader and then in random
+// order.
 func (n *Node) someOtherNodes(most int) (list []*state.Node) {
 	leader, _ := n.coord.Leader()
 	for other := range n.coord.State().Nodes() {
@@ -68,7 +73,7 @@ func (n *Node) someOtherNodes(most int) (list []*state.Node) {
 	return list[:min(len(list), most)]
 }
 
-// agreesOnState reports whether no node has another checksum for the same entry.
+// agreesOnState reports whether none of the nodes has a different checksum for the same entry.
 func (n *Node) agreesOnState(own coordinator.StateChecksum, nodes []*state.Node) bool {
 	for sum := range n.checksumsAt(own.Index, nodes) {
 		if sum != own.Sum {
@@ -78,7 +83,9 @@ func (n *Node) agreesOnState(own coordinator.StateChecksum, nodes []*state.Node)
 	return true
 }
 
-// checksumsAt asks nodes for the checksums of their states after an entry, and returns the nodes that have each. Nodes of another version may write a state otherwise, and do not count.
+// checksumsAt requests each node's state checksum as of the given entry, and groups the nodes by
+// checksum. Nodes that run another version are ignored, because they may encode the state
+// differently.
 func (n *Node) checksumsAt(index uint64, nodes []*state.Node) map[uint64][]*state.Node {
 	ctx, cancel := context.WithTimeout(n.ctx, forwardTime)
 	defer cancel()
@@ -108,7 +115,9 @@ func (n *Node) checksumsAt(index uint64, nodes []*state.Node) map[uint64][]*stat
 	return having
 }
 
-// resolveDifference asks all nodes. If most have another state than this one, its own is replaced; if most have the same, another node's is wrong, and that one finds out itself.
+// resolveDifference compares checksums with all nodes, and replaces the local state if a majority
+// agrees on a different one. If the majority agrees with this node, the damaged node will detect
+// the difference itself.
 func (n *Node) resolveDifference(own coordinator.StateChecksum) error {
 	having := n.checksumsAt(own.Index, n.someOtherNodes(maxAddresses))
 	total := 1
@@ -123,12 +132,13 @@ func (n *Node) resolveDifference(own coordinator.StateChecksum) error {
 			return n.replaceState(nodes)
 		}
 	}
-	return errors.New("no majority has the same, so it cannot be said whose is damaged: compare 'rainsql fs ls' at each server, and replace the server that lacks files or has others")
+	return errors.New("cannot determine which copy is damaged because no majority agrees; compare the output of 'rainsql fs ls' on each server, and replace the server with missing or extra files")
 }
 
-// replaceState takes the state of one of the nodes. Until it has that, this node serves no clients.
+// replaceState replaces the local state with a copy from one of the given nodes. This node rejects
+// client requests until the copy is complete.
 func (n *Node) replaceState(nodes []*state.Node) error {
-	n.log.Error("this server's copy of the cluster's state is damaged, as most others have the same and this one another; it takes a whole copy from them")
+	n.log.Error("this server's copy of the cluster state is damaged (it differs from the majority); fetching a full copy from another server")
 	n.stateDiffers.Store(true)
 	for n.ctx.Err() == nil {
 		err := n.coord.HandOver(n.ctx)
@@ -137,10 +147,10 @@ func (n *Node) replaceState(nodes []*state.Node) error {
 		}
 		if err == nil {
 			n.stateDiffers.Store(false)
-			n.log.Info("the copy of the cluster's state is replaced")
+			n.log.Info("replaced this server's copy of the cluster state")
 			return nil
 		}
-		n.log.Warn("the copy of the cluster's state is not replaced yet", zap.Error(err))
+		n.log.Warn("cannot replace this server's copy of the cluster state; retrying", zap.Error(err))
 		select {
 		case <-n.ctx.Done():
 		case <-time.After(compareInterval):
@@ -162,12 +172,12 @@ func (n *Node) copyStateFrom(other *state.Node) error {
 	}
 	copied, err := state.Restore(&stateReader{stream: stream})
 	if err != nil {
-		return fmt.Errorf("the copy of %s: %w", other.Name, err)
+		return fmt.Errorf("cannot copy the state from %s: %w", other.Name, err)
 	}
 	return n.coord.ReplaceState(copied)
 }
 
-// stateReader reads a snapshot that comes in parts.
+// stateReader reads a snapshot that arrives in chunks.
 type stateReader struct {
 	stream grpc.ServerStreamingClient[api.StateData]
 	rest   []byte
@@ -177,7 +187,7 @@ func (r *stateReader) Read(p []byte) (int, error) {
 	for len(r.rest) == 0 {
 		part, err := r.stream.Recv()
 		if err != nil {
-			return 0, err // io.EOF at the end
+			return 0, err // io.EOF at the end of the stream
 		}
 		r.rest = part.GetData()
 	}
@@ -186,7 +196,7 @@ func (r *stateReader) Read(p []byte) (int, error) {
 	return k, nil
 }
 
-// CopyState is described in the .proto file.
+// CopyState implements api.CoordinatorServer.
 func (s *coordinatorService) CopyState(_ *api.CopyStateRequest, stream grpc.ServerStreamingServer[api.StateData]) error {
 	if err := requireRole(stream.Context(), identity.Node); err != nil {
 		return err
@@ -198,13 +208,13 @@ func (s *coordinatorService) CopyState(_ *api.CopyStateRequest, stream grpc.Serv
 	return w.flush()
 }
 
-// stateWriter sends a snapshot in parts of some size.
+// stateWriter sends a snapshot in chunks of about statePartBytes.
 type stateWriter struct {
 	stream grpc.ServerStreamingServer[api.StateData]
 	data   []byte
 }
 
-// statePartBytes is the size of a part, below the 4 MB that gRPC takes by default.
+// statePartBytes is the chunk size. It must stay below gRPC's default message limit of 4 MB.
 const statePartBytes = 1 << 20
 
 func (w *stateWriter) Write(p []byte) (int, error) {
@@ -222,7 +232,7 @@ func (w *stateWriter) Write(p []byte) (int, error) {
 
 func (w *stateWriter) flush() error {
 	data := w.data
-	w.data = nil // gRPC may still read what it was given
+	w.data = nil // gRPC may still be reading the old buffer
 	return w.stream.Send(&api.StateData{Data: data})
 }
 

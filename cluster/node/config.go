@@ -32,104 +32,130 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// Config is the configuration of a node. Dir is needed; of everything else the zero value means the default.
+// Config is the configuration of a node. Dir is required. For all other fields, the zero value
+// selects the default.
 type Config struct {
-	// Dir is the data directory, held by one process at a time.
+	// Dir is the data directory. Only one process can use it at a time.
 	Dir string
-	// Name is the node's name for people, unique in the cluster. Default the host's name.
+	// Name is the node's human-readable name, which must be unique in the cluster. It defaults to
+	// the hostname.
 	Name string
 
-	// Listen, GossipListen and HTTPListen are host:port; port 0 is one that is free. Default
-	// 127.0.0.1:7400, and the ports behind it on the same host.
+	// Listen, GossipListen and HTTPListen are host:port addresses, where port 0 selects a free
+	// port. Listen defaults to 127.0.0.1:7400, and the others default to the next two ports on the
+	// same host.
 	Listen, GossipListen, HTTPListen string
-	// Advertise and GossipAdvertise are the addresses that other nodes are told, host or host:port. Default the one that
-	// is listened on; if that is every address, a private one of this machine.
+	// Advertise and GossipAdvertise are the addresses announced to other nodes, as host or
+	// host:port. They default to the listen addresses, or to a private IP address of this machine
+	// if the node listens on all interfaces.
 	Advertise, GossipAdvertise string
-	// Join are addresses of other nodes. A new node without any begins a cluster of its own, one with
-	// some never does.
+	// Join lists the addresses of other nodes. A new node bootstraps its own cluster only if Join
+	// is empty.
 	Join []string
-	// Recover has a node that is left of a cluster go on alone, in a new cluster, when a majority was lost for good. It does so once for a Dir.
+	// Recover makes a surviving node continue alone, as a new cluster, after quorum has been
+	// permanently lost. It takes effect only once per data directory.
 	Recover bool
 
-	// Certs encrypt and authenticate everything; nil: neither.
+	// Certs are used to encrypt and authenticate all traffic. If Certs is nil, traffic is neither
+	// encrypted nor authenticated.
 	Certs *identity.Bundle
-	// Insecure allows listening beyond loopback without Certs.
+	// Insecure allows the node to listen on non-loopback addresses without Certs.
 	Insecure bool
-	// PrivateFiles lets every client append any file of this machine that the node may read, if there are no Certs. Without it, the file must be
-	// readable for every user of the machine. With Certs only admins may append files of the machine, and any that the node may read.
+	// PrivateFiles lets any client append any local file that the node can read. It applies only
+	// without Certs, where by default the file must be world-readable. With Certs, only admins can
+	// append local files, and they can append any file that the node can read.
 	PrivateFiles bool
 
-	// Voters is the most nodes that vote: 1, 3 or 5. Default 5.
+	// Voters is the maximum number of voting nodes: 1, 3 or 5. The default is 5.
 	Voters int
-	// Profile is that of gossip. Default lan.
+	// Profile names the gossip timing profile. The default is "lan".
 	Profile string
-	// DownAfter is how long a node must be dead in gossip until it is marked down in the log. Default 5 s.
+	// DownAfter is how long gossip must consider a node dead before the Raft log marks it as down.
+	// The default is 5 s.
 	DownAfter time.Duration
-	// EvictAfter is how long a node must be down until its data is given to others. Default 10 min; negative: never.
+	// EvictAfter is how long a node must be down before it is evicted and its data is replicated
+	// elsewhere. The default is 10 minutes. A negative value disables eviction.
 	EvictAfter time.Duration
-	// Drain is how long a stopping node waits for requests under way. Default 30 s.
+	// Drain is how long a stopping node waits for in-flight requests. The default is 30 s.
 	Drain time.Duration
-	// ReserveBytes is the disk space kept back for the coordinator's log on a full disk. Default 64 MB.
+	// ReserveBytes is the disk space reserved so that the Raft log can still be written when the
+	// disk fills up. The default is 64 MB.
 	ReserveBytes int64
-	// MinFreeBytes is how much room the disk must have for new blocks of files. Default 256 MB.
+	// MinFreeBytes is the free disk space required to accept new blocks. The default is 256 MB.
 	MinFreeBytes int64
-	// RepairBytes bounds the bytes a second that the node gets of the blocks that it lacks. Default 128 MB.
+	// RepairBytes limits the rate at which the node fetches missing blocks, in bytes per second.
+	// The default is 128 MB.
 	RepairBytes int64
-	// Replicas is how many copies of each block a cluster that this node founds keeps. Default 3.
+	// Replicas is the number of replicas of each block. It applies only if this node bootstraps the
+	// cluster. The default is 3.
 	Replicas int
-	// Zone is what may be lost as a whole together with this node, such as a rack or a building: the copies of a block are spread over the zones. Default: none.
+	// Zone is the node's failure domain, such as a rack or a building. The replicas of a block are
+	// spread across zones. By default a node has no zone.
 	Zone string
-	// Slots is how many tasks of each stage of queries the node runs at once. Default four times its cores: a task waits much of its time.
+	// Slots is the number of tasks per query stage that the node runs concurrently. The default is
+	// four times the number of cores, because tasks spend much of their time waiting.
 	Slots int
-	// Memory bounds the bytes that all queries hold here together. Default: without limit.
+	// Memory limits the total memory of all queries on this node, in bytes. By default there is no
+	// limit.
 	Memory int64
-	// Governor enforces Memory for the whole process. nil: only what queries account for is limited.
+	// Governor enforces Memory for the whole process. If it is nil, the limit applies only to
+	// memory that queries account for.
 	Governor *governor.Governor
-	// QueryMemory bounds those of one query, which may ask for less. Default: without limit.
+	// QueryMemory limits the memory of a single query, which may request a lower limit. By default
+	// there is no limit.
 	QueryMemory int64
-	// QueryTime is how long one query may run, but for continuous ones. Default: without limit.
+	// QueryTime limits the running time of a query. It does not apply to continuous queries. By
+	// default there is no limit.
 	QueryTime time.Duration
-	// Opener opens what queries read and write, on a file store. Without it the node runs none.
+	// Opener returns the opener for a query's inputs and outputs in the file store. If it is nil,
+	// the node does not run queries.
 	Opener func(*sdfs.Store, *dag.Graph) queryjobs.Opener
-	// Streams runs the loops of continuous jobs. Without it the node takes none.
+	// Streams runs the loops of continuous jobs. If it is nil, the node does not run continuous
+	// jobs.
 	Streams continuousjobs.LoopFunc
-	// StreamFiles reads from the text of a continuous job which files it names. Without it two jobs may write one file.
+	// StreamFiles returns the files that a continuous job's query refers to. If it is nil, nothing
+	// prevents two jobs from writing to the same file.
 	StreamFiles func(text string, params map[string]string) continuousjobs.JobFiles
-	// ServeClients takes over the listener of HTTPListen once the node can run queries. It returns the
-	// handler for the requests that the node does not serve itself, and the HTTP connections. conf is nil
-	// without certificates. If tlsOptional is set, which it is on loopback, clients may connect without TLS.
+	// ServeClients takes over the HTTPListen listener once the node can run queries. It returns a
+	// handler for the requests that the node does not serve itself, and a listener that yields the
+	// HTTP connections. conf is nil if the node has no certificates. tlsOptional is true on
+	// loopback addresses, where clients may connect without TLS.
 	ServeClients func(n *Node, l net.Listener, conf *tls.Config, tlsOptional bool) (http.Handler, net.Listener)
 	// PublicMetrics serves /metrics without a token.
 	PublicMetrics bool
-	// Timing is that of the coordinator.
+	// Timing holds the coordinator's timing parameters.
 	Timing coordinator.Timing
 
-	// Logs are patterns of the log files that clients may search. Default those of the node itself.
+	// Logs lists globs for the log files that clients may search. The default is the node's own
+	// log.
 	Logs    []string
-	ownLogs string // the folder of the node's own log, as an absolute path
-	// ShipLogs has the node bring these and its own log into the store.
+	ownLogs string // absolute path of the node's log directory
+	// ShipLogs makes the node copy its own log and the files in Logs to the store.
 	ShipLogs bool
-	// KeepLogs says how long the store keeps the lines of each of Logs, by the pattern, and under "" those of all others. Default: for ever.
+	// KeepLogs maps each pattern in Logs to its retention policy in the store. The key "" applies
+	// to all other logs. By default, logs are kept forever.
 	KeepLogs map[string]ship.Retention
-	// LogBacklog is the Backlog of ship.Config. Default: without limit.
+	// LogBacklog sets ship.Config.MaxBacklog. By default there is no limit.
 	LogBacklog int64
 
-	// Version is the program's.
+	// Version is the version of the rainsql binary.
 	Version string
-	// Now is the machine's clock, which may be wrong. Default time.Now.
+	// Now returns the time on the local clock, which may be wrong. The default is time.Now.
 	Now func() time.Time
 
-	// Logger takes the node's log. Default: nowhere.
+	// Logger receives the node's log messages. By default they are discarded.
 	Logger *zap.Logger
-	// Audit takes the lines about what clients removed, replaced or granted. Default: Logger.
+	// Audit receives the audit records of what clients removed, replaced or granted. The default is
+	// Logger.
 	Audit *zap.Logger
-	// LogLevel is the lowest level of Logger. The node changes it as the cluster's setting log_level says. nil: it has one for good.
+	// LogLevel is the minimum level of Logger. The node adjusts it to follow the cluster setting
+	// log_level. If it is nil, the level is fixed.
 	LogLevel *zap.AtomicLevel
-	// OnFatal is called with an error that the node cannot survive. It should end the process, and not wait for
-	// requests under way. Default: a panic.
+	// OnFatal is called with an unrecoverable error. It should exit the process without waiting for
+	// in-flight requests. The default is to panic.
 	OnFatal func(error)
 
-	// Seams for tests: the memory of batches, the disk, the network, and the place of raft's log.
+	// Test hooks that replace the batch allocator, the disk, the network and the Raft log storage.
 	Alloc  memory.Allocator
 	FS     vfs.FS
 	Net    Network
@@ -140,11 +166,11 @@ type Config struct {
 type Network interface {
 	Listen(addr string) (net.Listener, error)
 	Dial(ctx context.Context, network, addr string) (net.Conn, error)
-	// Gossip gives a transport, and the address that it listens on.
+	// Gossip returns a gossip transport and the address that it listens on.
 	Gossip(addr string) (memberlist.NodeAwareTransport, string, error)
 }
 
-// osNetwork is the real one.
+// osNetwork implements Network using the operating system's network.
 type osNetwork struct {
 	dialer net.Dialer
 	logger *zap.Logger
@@ -165,12 +191,12 @@ func (n osNetwork) Gossip(addr string) (memberlist.NodeAwareTransport, string, e
 	return t, net.JoinHostPort(host, strconv.Itoa(t.GetAutoBindPort())), nil
 }
 
-// ConfigError is a mistake in a Config, found before anything was done.
+// A ConfigError reports an invalid Config. It is returned before the node changes anything.
 type ConfigError struct{ err error }
 
 func (e *ConfigError) Error() string { return e.err.Error() }
 
-// Unwrap gives the reason.
+// Unwrap returns the underlying error.
 func (e *ConfigError) Unwrap() error { return e.err }
 
 func (c Config) withDefaults() (Config, error) {
@@ -196,7 +222,7 @@ func (c Config) withDefaults() (Config, error) {
 			next = port + 1 + i
 		}
 		if *addr == "" && next > 65535 {
-			return c, fmt.Errorf("%s: the ports of gossip and HTTP are the two behind it, and there are none: name them, too", c.Listen)
+			return c, fmt.Errorf("%s: the gossip and HTTP ports default to the next two ports, which are out of range; specify them explicitly", c.Listen)
 		}
 		text(addr, net.JoinHostPort(host, strconv.Itoa(next)))
 		if _, _, err := splitPort(*addr); err != nil {
@@ -207,7 +233,7 @@ func (c Config) withDefaults() (Config, error) {
 	span(&c.EvictAfter, 10*time.Minute)
 	span(&c.Drain, 30*time.Second)
 	if c.DownAfter < 0 || c.Drain < 0 {
-		return c, fmt.Errorf("--down-after %v, --drain %v: a time is not negative", c.DownAfter, c.Drain)
+		return c, fmt.Errorf("--down-after (%v) and --drain (%v) must not be negative", c.DownAfter, c.Drain)
 	}
 	c.EvictAfter = max(c.EvictAfter, 0)
 	if _, err := members.FindTimingProfile(c.Profile); err != nil {
@@ -217,27 +243,27 @@ func (c Config) withDefaults() (Config, error) {
 		c.Voters = 5
 	}
 	if c.Voters != 1 && c.Voters != 3 && c.Voters != 5 {
-		return c, fmt.Errorf("%d voters: 1, 3 or 5 may vote (an even number stands no more losses than the odd one below it)", c.Voters)
+		return c, fmt.Errorf("invalid number of voters %d: must be 1, 3 or 5 (an even number tolerates no more failures than the odd number below it)", c.Voters)
 	}
 	if c.Replicas == 0 {
 		c.Replicas = state.DefaultReplicas
 	}
 	if c.Replicas < 1 || c.Replicas > state.MaxReplicas {
-		return c, fmt.Errorf("%d replicas: 1 to %d copies can be kept of a block", c.Replicas, state.MaxReplicas)
+		return c, fmt.Errorf("invalid number of replicas %d: must be between 1 and %d", c.Replicas, state.MaxReplicas)
 	}
 	if c.Name != "" {
 		if err := state.CheckName(c.Name); err != nil {
-			return c, fmt.Errorf("the node's name: %w", err)
+			return c, fmt.Errorf("invalid node name: %w", err)
 		}
 	}
 	if err := state.CheckZone(c.Zone); err != nil {
-		return c, fmt.Errorf("the node's zone: %w", err)
+		return c, fmt.Errorf("invalid zone: %w", err)
 	}
 	if c.Slots == 0 {
 		c.Slots = 4 * processors.Count()
 	}
 	if c.Slots < 0 {
-		return c, fmt.Errorf("--slots %d: at least one task is run at once", c.Slots)
+		return c, fmt.Errorf("invalid --slots %d: must be at least 1", c.Slots)
 	}
 	if err := c.logDefaults(); err != nil {
 		return c, err
@@ -278,7 +304,8 @@ func (c Config) withDefaults() (Config, error) {
 	return c, c.checkExposure()
 }
 
-// checkExposure refuses to listen beyond loopback without certificates, unless Insecure allows it.
+// checkExposure returns an error if the node would listen on a non-loopback address without
+// certificates, unless Insecure is set.
 func (c Config) checkExposure() error {
 	if c.Certs != nil || c.Insecure {
 		return nil
@@ -286,26 +313,27 @@ func (c Config) checkExposure() error {
 	for _, addr := range []string{c.Listen, c.GossipListen, c.HTTPListen} {
 		host, _, _ := splitPort(addr)
 		if ip, err := netip.ParseAddr(host); host != "localhost" && (err != nil || !ip.IsLoopback()) {
-			return fmt.Errorf("listening on %s without certificates would let anyone in: make some with 'rainsql cert' and name their folder with --certs, or say --insecure where the network is trusted", addr)
+			return fmt.Errorf("listening on %s without certificates would allow unauthenticated access; create certificates with 'rainsql cert' and pass their directory with --certs, or use --insecure on a trusted network", addr)
 		}
 	}
 	return nil
 }
 
-// splitPort takes host:port apart; an empty host is every address.
+// splitPort splits a host:port address. An empty host means all interfaces.
 func splitPort(addr string) (string, int, error) {
 	host, text, err := net.SplitHostPort(addr)
 	if err != nil {
-		return "", 0, fmt.Errorf("%q is no address: write HOST:PORT", addr)
+		return "", 0, fmt.Errorf("invalid address %q: expected HOST:PORT", addr)
 	}
 	port, err := strconv.ParseUint(text, 10, 16)
 	if err != nil {
-		return "", 0, fmt.Errorf("%q: the port is a number up to 65535", addr)
+		return "", 0, fmt.Errorf("invalid address %q: the port must be a number from 0 to 65535", addr)
 	}
 	return host, int(port), nil
 }
 
-// advertisedAddress returns the address that other nodes are told: the configured one, or the one that the listener is bound to.
+// advertisedAddress returns the address to announce to other nodes. It uses the configured address
+// if there is one, and otherwise derives it from the listener's bound address.
 func advertisedAddress(configured, bound string) (string, error) {
 	host, port, err := net.SplitHostPort(bound)
 	if err != nil {
@@ -322,7 +350,7 @@ func advertisedAddress(configured, bound string) (string, error) {
 	}
 	private, err := sockaddr.GetPrivateIP()
 	if err != nil || private == "" {
-		return "", fmt.Errorf("listening on %s, it is not clear where others reach it: say so with --advertise", bound)
+		return "", fmt.Errorf("cannot determine which address to advertise when listening on %s; specify it with --advertise", bound)
 	}
 	return net.JoinHostPort(private, port), nil
 }

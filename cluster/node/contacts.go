@@ -13,20 +13,24 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// maxContacts is how many nodes a node asks in place of all: with many nodes, each would have a connection to each other after a loss of power.
+// maxContacts limits how many nodes a node contacts at a time. Without a limit, every node of a
+// large cluster would connect to every other node after a power failure.
 const maxContacts = 10
 
-// contactRotation is how often the choice of those changes, in case that they do not run.
+// contactRotation is how often a node chooses new contacts, in case the current ones are not
+// running.
 const contactRotation = 10 * time.Second
 
-// limitContacts returns the first address of a long list, which may be the leader's, those of --join, and some others. They stay the same for a while.
+// limitContacts shortens list to maxContacts addresses. It keeps the first address, which may be
+// the leader's, and prefers the addresses from --join. The choice of other addresses changes every
+// contactRotation.
 func (n *Node) limitContacts(list []string) []string {
 	if len(list) <= maxContacts {
 		return list
 	}
 	turn := time.Now().Truncate(contactRotation).Unix()
 	rank := func(addr string) uint64 {
-		if slices.Contains(n.cfg.Join, addr) { // all others may have moved
+		if slices.Contains(n.cfg.Join, addr) { // all other nodes may have changed their addresses
 			return 0
 		}
 		return xxh3.HashString(fmt.Sprint(turn, n.addr, addr))
@@ -35,8 +39,9 @@ func (n *Node) limitContacts(list []string) []string {
 	return list[:maxContacts]
 }
 
-// contactAddresses returns the addresses of nodes that may let this one in: only its own if it leads, else those of the leader, the log, the nodes
-// that it has met, the members that it saved, and --join. Of many it returns some.
+// contactAddresses returns the addresses of nodes that may be able to admit this node. If this node
+// is the leader, it returns only its own address. Otherwise it draws on the leader, the Raft log,
+// the address book, the saved peers and --join, and returns at most maxContacts addresses.
 func (n *Node) contactAddresses() []string {
 	var list []string
 	add := func(addr string) {
@@ -69,11 +74,13 @@ func (n *Node) contactAddresses() []string {
 	return n.limitContacts(list)
 }
 
-// contactInterval is how often a node looks for members of the log that gossip has lost. serf itself calls failed members again, but
-// not those that it has given up, or never met.
+// contactInterval is how often a node looks for cluster members that are missing from gossip. Serf
+// reconnects to failed members by itself, but not to members that it has given up on or has never
+// seen.
 const contactInterval = 5 * time.Second
 
-// maintainContact has gossip call the members of the log that it lacks, and finds out about an eviction that did not reach this node's log.
+// maintainContact reconnects gossip to missing cluster members. It also detects when this node has
+// been evicted but has not received the log entry.
 func (n *Node) maintainContact() {
 	for {
 		select {
@@ -99,13 +106,14 @@ func (n *Node) maintainContact() {
 		if n.coord.Info().Leader.IsZero() {
 			n.exchangeAddresses()
 			n.checkOwnMembership(n.contactAddresses())
-		} else if len(gone) > 0 { // it may have gone on in another cluster
+		} else if len(gone) > 0 { // a missing node may have recovered into a new cluster
 			n.checkOwnMembership(gone[rand.N(len(gone)):][:1])
 		}
 	}
 }
 
-// gossipWith makes contact with nodes by gossip. It is no error if some of them do not run.
+// gossipWith contacts up to three of the given nodes through gossip. It is not an error if they are
+// not running.
 func (n *Node) gossipWith(addrs []string) {
 	m := n.gossipMembers()
 	if m == nil {
@@ -118,6 +126,6 @@ func (n *Node) gossipWith(addrs []string) {
 	}
 	rand.Shuffle(len(addrs), func(i, j int) { addrs[i], addrs[j] = addrs[j], addrs[i] })
 	if _, err := m.Join(addrs[:min(len(addrs), 3)]); err != nil {
-		n.log.Debug("gossip has reached none of those it called", zap.Error(err))
+		n.log.Debug("gossip could not reach any of the contacted nodes", zap.Error(err))
 	}
 }

@@ -8,12 +8,14 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// diskCheckInterval is how often a node looks whether its disk has room for new blocks: writers wait for the log to say that it has not.
+// diskCheckInterval is how often a node checks whether its disk has space for new blocks. It is
+// short because writers wait until the Raft log records that the disk is full.
 const diskCheckInterval = time.Second
 
-// watchDiskSpace tells the cluster when this node's disk has no room for new blocks any more, and when it has again.
+// watchDiskSpace reports to the cluster when this node's disk becomes too full for new blocks, and
+// when space is available again.
 func (n *Node) watchDiskSpace() {
-	complaint := ""
+	lastWarning := ""
 	for {
 		select {
 		case <-n.ctx.Done():
@@ -23,26 +25,28 @@ func (n *Node) watchDiskSpace() {
 		full := n.store.local.CheckFull()
 		n.store.full.Store(&full)
 		if full == nil && !n.coord.IsDiskFull() {
-			regainReserve(n.cfg.FS, n.cfg.ReserveBytes) // there was no room for it as the node started
+			regainReserve(n.cfg.FS, n.cfg.ReserveBytes) // in case there was no space for the reserve at startup
 		}
 		s := n.coord.State()
 		me, known := s.Node(n.self.id)
 		if !known || me.Incarnation != n.self.incarnation || me.Status == state.Evicted || me.DiskFull == (full != nil) {
-			complaint = ""
+			lastWarning = ""
 			continue
 		}
-		// A node with room again was full before, so that all nodes can read the entry.
+		// If space is available again, an earlier entry reported the disk as full, so all nodes
+		// support this kind of entry.
 		err := n.proposeNewKind(s, state.Entry{Kind: state.Room, Node: n.self.id, Incarnation: n.self.incarnation, Full: full != nil}, full == nil)
 		if err == nil {
-			n.log.Info("told the cluster whether the disk has room for new blocks", zap.Bool("room", full == nil), zap.Error(full))
-		} else if text := err.Error(); text != complaint {
-			complaint = text
-			n.log.Warn("the cluster was not told whether the disk has room for new blocks", zap.Bool("room", full == nil), zap.Error(err))
+			n.log.Info("reported a change in disk space for new blocks to the cluster", zap.Bool("room", full == nil), zap.Error(full))
+		} else if text := err.Error(); text != lastWarning {
+			lastWarning = text
+			n.log.Warn("cannot report a change in disk space for new blocks to the cluster", zap.Bool("room", full == nil), zap.Error(err))
 		}
 	}
 }
 
-// DiskFullError is why the node's disk takes no new blocks, or nil. It may be a second old.
+// DiskFullError returns the reason why the node's disk cannot accept new blocks, or nil. The result
+// may be up to a second out of date.
 func (n *Node) DiskFullError() error {
 	if full := n.store.full.Load(); full != nil {
 		return *full

@@ -1,45 +1,59 @@
-// Package node is one server of a cluster: it puts identity, gossip, coordinator and services together,
-// starts them in order and stops them in the reverse one. docs/CLUSTER.md has the whole.
+// Package node implements one server of a cluster. It combines the node's identity, gossip, the
+// coordinator and the services, starts them in order, and stops them in reverse order. See
+// docs/CLUSTER.md for an overview.
 //
-// # Known limits of a cluster
+// # Known limitations
 //
-//   - A broken connection does not hasten suspicion.
-//   - An expression that fails on rows from another server is reported without file and line.
-//   - Without a majority, a restarted server answers local reads from its whole log, which may have changes that were never
-//     committed: raft-boltdb does not keep what was.
-//   - If half of the voters' clocks are wrong, or too few answer, the leader's own counts. A client takes the time from the
-//     first server it asks, which may be wrong.
-//   - A server that lags honours a revoked token until the log reaches it.
-//   - Small batches are not joined for a link, and dictionaries in links are not on the query's account.
-//   - A job whose client reads slowly keeps its slots.
-//   - If several servers write a file by TEE and a LIMIT has enough rows, scans that feed only the LIMIT are read to their
-//     ends.
+//   - A broken connection does not speed up failure detection.
+//   - If an expression fails on rows that came from another server, the error does not include the
+//     file and line.
+//   - Without a quorum, a restarted server serves local reads from its entire log, which may
+//     include uncommitted changes, because raft-boltdb does not persist the commit index.
+//   - If half of the voters have wrong clocks, or too few voters respond, the leader's clock is
+//     used. A client takes the time from the first server that it contacts, whose clock may be
+//     wrong.
+//   - A lagging server accepts a revoked token until it applies the revocation.
+//   - Small batches are not coalesced before they are sent over a link, and dictionaries in links
+//     do not count toward the query's memory.
+//   - A job keeps its slots while its client is reading slowly.
+//   - If several servers write a file with TEE, scans that feed only a LIMIT run to completion even
+//     after the LIMIT has enough rows.
 //
 // # Identity
 //
-// node.json in the data folder has the server's id (128 random bits, made once), the cluster's id, the incarnation, whether
-// the server began the cluster, and whether there was ever anything in its log. The incarnation is raised and fsynced at
-// each start, before anything is sent. node.copy.json is read if the disk has changed it. A wiped disk has no id, so it is a new server, whatever its name. peers.json has the
-// addresses of the last committed members, so a restarted server finds its cluster without --join.
+// The file node.json in the data directory holds the server's ID (128 random bits, generated once),
+// the cluster ID, the incarnation, whether the server bootstrapped the cluster, and whether its
+// Raft log has ever had entries. The incarnation is incremented and fsynced at every start, before
+// anything is sent. If node.json is damaged, node.copy.json is read instead. A server whose disk
+// was wiped has no ID, so it is a new server regardless of its name. The file peers.json holds the
+// addresses of the last committed members, so that a restarted server can find its cluster without
+// --join.
 //
-// # Start and stop
+// # Startup and shutdown
 //
-// Start: lock, identity, log files, state, listeners, gossip, join, coordinator, services, ready. A step that fails undoes
-// those before it, and says which it was.
+// The startup order is: lock, identity, log files, state, listeners, gossip, join, coordinator,
+// services, ready. If a step fails, the earlier steps are undone and the error names the step.
 //
-// Stop (SIGTERM), within --drain:
+// Shutdown (SIGTERM) completes within --drain:
 //
-//  1. Not ready. Gossip tells the others, so the server gets no new task, and its continuous jobs go to others.
-//  2. No new queries or parts. Those under way may end; the rest goes on by way of other servers, as if this one were lost.
-//  3. File store, leadership to another voter, other requests, gossip, services, raft, files, lock.
+//  1. The server stops reporting itself as ready and announces the shutdown through gossip. It gets
+//     no new tasks, and its continuous jobs move to other servers.
+//  2. The server rejects new queries and parts. Those in progress may finish, and any that do not
+//     are retried through other servers, as if this one had failed.
+//  3. The server closes the file store, transfers leadership to another voter, finishes other
+//     requests, and then stops gossip, the services and Raft. Finally it closes its files and
+//     releases the lock.
 //
-// /healthz tells whether the process works, /readyz whether it would do a request now: it knows a leader and has applied the
-// log to within a second of it.
+// /healthz reports whether the process is alive. /readyz reports whether the server can serve
+// requests, which requires that it is an active member and has heard from the leader in the last
+// ten seconds.
 //
 // # Recovery
 //
-// With --recover a server goes on alone. It asks the others for five seconds, and refuses if a majority can be had, or if
-// another server that is left has more of the log. With few files the server is ready 7 s after the start, with 200,000
-// after 17 s (two cores, the five seconds among them). The flag works once for a folder: later starts only warn that it is
-// still there. To recover a second time, after another loss, remove recovery.json from the folder first.
+// With --recover, a server continues alone. It first polls the other servers for five seconds, and
+// refuses to recover if a quorum is available or if another surviving server has a longer log. On
+// two cores, the server is ready 7 s after startup with a few files and 17 s after startup with
+// 200,000 files, including the five seconds of polling. The flag takes effect once per data
+// directory, and later starts only warn that it is still set. To recover again after another loss
+// of quorum, first remove recovery.json from the directory.
 package node

@@ -24,22 +24,23 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// fileStore is this node's part in the file store.
+// fileStore holds this node's components of the file store.
 type fileStore struct {
 	local   *blocks.LocalStore
 	blocks  *blocks.ReplicatedStore
-	pins    *files.RemovalHorizon // of readers, while this node leads
-	client  *client.Client        // of the cluster, by way of this node
+	pins    *files.RemovalHorizon // tracks readers' pins while this node is the leader
+	client  *client.Client        // connects to the cluster through this node
 	files   *sdfs.Store
-	backend *files.Backend // of files
+	backend *files.Backend // backend of the files field
 	upkeep  *upkeep.Upkeep
 
-	full atomic.Pointer[error] // why the disk takes no new blocks, as of the last look
+	full atomic.Pointer[error] // why the disk rejects new blocks, as of the last check
 
-	started atomic.Pointer[upkeep.Upkeep] // upkeep, for calls that may come before it is started
+	started atomic.Pointer[upkeep.Upkeep] // same as upkeep, but safe to read before it has started
 }
 
-// wakeUpkeep has the upkeep look, if it is there: a copy was found damaged, or is missing.
+// wakeUpkeep triggers an upkeep pass after a replica is found to be damaged or missing. It does
+// nothing if upkeep has not started.
 func (s *fileStore) wakeUpkeep() {
 	if u := s.started.Load(); u != nil {
 		u.Wake()
@@ -50,13 +51,13 @@ func (n *Node) selfAsHolder() state.Holder {
 	return state.Holder{Node: n.self.id, Incarnation: n.self.incarnation}
 }
 
-// openBlocks opens the block store. Nothing may be written to it before there is a coordinator.
+// openBlocks opens the block store. Nothing may be written to it until the coordinator is open.
 func (n *Node) openBlocks() (err error) {
 	s := &n.store
 	s.local, err = blocks.OpenLocal(n.ctx, blocks.LocalConfig{
 		FS: n.cfg.FS, Self: n.selfAsHolder(), Log: nodeLog{n}, MinFreeBytes: n.cfg.MinFreeBytes,
 		OnDamaged: func(id namespace.BlockID) {
-			n.log.Warn("a copy of a block is damaged, and was taken out of use", zap.Stringer("block", id))
+			n.log.Warn("found a damaged block replica and took it out of service", zap.Stringer("block", id))
 			s.wakeUpkeep()
 		},
 	})
@@ -66,7 +67,7 @@ func (n *Node) openBlocks() (err error) {
 	return err
 }
 
-// nodeLog is the node's coordinator, once it is there.
+// nodeLog delegates to the node's coordinator, which may be opened after the nodeLog is created.
 type nodeLog struct{ n *Node }
 
 func (l nodeLog) State() *state.State { return l.n.coord.State() }
@@ -75,7 +76,7 @@ func (l nodeLog) WaitApplied(ctx context.Context, index uint64) (*state.State, e
 	return l.n.coord.WaitApplied(ctx, index)
 }
 
-// startStore offers the services of the file store.
+// startStore starts the file store and registers its services.
 func (n *Node) startStore(dialer wire.Dialer) {
 	s := &n.store
 	s.blocks = blocks.NewReplicatedStore(blocks.ReplicatedConfig{
@@ -87,7 +88,7 @@ func (n *Node) startStore(dialer wire.Dialer) {
 	s.backend = own
 	s.files = sdfs.NewStore(own, sdfs.BlockSizes{Block: blocks.MaxBlock, Small: files.ClientBlockSizes.Small, MergeRun: files.ClientBlockSizes.MergeRun})
 	n.stop.push(func() error { s.close(); return nil })
-	n.stop.push(func() error { s.client.Close(); return nil }) // a killed node tells no other node
+	n.stop.push(func() error { s.client.Close(); return nil }) // closed first, so that a killed node sends nothing
 	service := files.NewService(storeCluster{n}, s.blocks, own, s.files)
 	n.stop.push(func() error { service.Close(); return nil })
 	s.upkeep = upkeep.Start(upkeep.Config{
@@ -99,32 +100,34 @@ func (n *Node) startStore(dialer wire.Dialer) {
 	})
 	s.started.Store(s.upkeep)
 	n.stop.push(func() error { s.upkeep.Close(); return nil })
-	api.RegisterBlocksServer(n.server, &blocks.Service{Store: s.blocks, FreeableBlocks: s.pins.FreeableBlocks, ReplicationStatus: s.replicationStatus, CertificateEnds: n.certificateEnds})
+	api.RegisterBlocksServer(n.server, &blocks.Service{Store: s.blocks, FreeableBlocks: s.pins.FreeableBlocks, ReplicationStatus: s.replicationStatus, CertificateEnds: n.certificateExpiry})
 	api.RegisterFilesServer(n.server, service)
 }
 
-// hasCompleteLog reports whether the node's copy of the log is complete, but for the last moments.
+// hasCompleteLog reports whether the node's copy of the Raft log is up to date, except possibly for
+// the most recent entries.
 func (n *Node) hasCompleteLog() bool {
 	info := n.coord.Info()
 	return n.coord.IsCaughtUp() && !n.coord.State().Cluster().IsZero() && !info.Leader.IsZero() && info.LastContact < contactInterval
 }
 
-// Blocks returns the store in which this node writes and reads the blocks of files.
+// Blocks returns the node's replicated block store.
 func (n *Node) Blocks() *blocks.ReplicatedStore { return n.store.blocks }
 
-// Upkeep returns the upkeep of this node's blocks in the background.
+// Upkeep returns the background process that maintains this node's blocks.
 func (n *Node) Upkeep() *upkeep.Upkeep { return n.store.upkeep }
 
-// close ends the store's lease and closes its files; an entry that was proposed by then counts.
-func (s *fileStore) close() { _ = s.files.Close() } // the only error: it was closed before
+// close ends the store's lease and closes its files. Entries that were already proposed still take
+// effect.
+func (s *fileStore) close() { _ = s.files.Close() } // fails only if already closed
 
-// replicationStatus returns the numbers of the upkeep that blocks.Service gives.
+// replicationStatus returns the upkeep statistics that blocks.Service reports.
 func (s *fileStore) replicationStatus() (missing, lost int64, index uint64) {
 	st := s.upkeep.Status()
 	return int64(st.Missing), int64(st.Lost), st.Index
 }
 
-// fetchFreeable asks the leader which blocks no reader can need any more.
+// fetchFreeable asks the leader which of the blocks are no longer needed by any reader.
 func (n *Node) fetchFreeable(ctx context.Context, ids []namespace.BlockID, index uint64) ([]bool, error) {
 	may, err := n.store.pins.FreeableBlocks(ctx, ids, index)
 	var elsewhere *coordinator.NotLeaderError
@@ -143,7 +146,8 @@ func (n *Node) fetchFreeable(ctx context.Context, ids []namespace.BlockID, index
 	return resp.GetMay(), err
 }
 
-// reportDrained tells the cluster that other nodes have all of this node's blocks, too.
+// reportDrained records in the Raft log that all of this node's blocks have been replicated to
+// other nodes.
 func (n *Node) reportDrained(ctx context.Context) error {
 	o, err := n.propose(ctx, state.Entry{Kind: state.Drained, Node: n.self.id, Incarnation: n.self.incarnation}, false)
 	if err == nil {
@@ -152,7 +156,8 @@ func (n *Node) reportDrained(ctx context.Context) error {
 	return err
 }
 
-// mayOwnBlocks reports whether the node may own blocks: it did before, or has all that will belong to it.
+// mayOwnBlocks reports whether the node may own blocks, either because it is already on the ring or
+// because it has copied all the blocks that it will own.
 func (n *Node) mayOwnBlocks(me *state.Node) bool {
 	if me.OnRing {
 		return true
@@ -210,7 +215,8 @@ func (c storeCluster) AuditAppend(ctx context.Context, name string) {
 	}
 }
 
-// MayReadPrivate implements files.Cluster: without certificates everyone is an admin.
+// MayReadPrivate implements files.Cluster. Without certificates every client is an admin, so
+// reading private files also requires PrivateFiles.
 func (c storeCluster) MayReadPrivate() bool { return c.n.cfg.Certs != nil || c.n.cfg.PrivateFiles }
 
 // Pin implements files.Cluster.
@@ -218,7 +224,7 @@ func (c storeCluster) Pin(ctx context.Context, req *api.PinRequest) (*api.PinRes
 	n := c.n
 	index, err := n.store.pins.Pin(ctx, req)
 	if err == nil && req.GetForwarded() {
-		n.coord.NotifyFollowers() // the asking node waits for that index
+		n.coord.NotifyFollowers() // the forwarding node is waiting for this index
 	}
 	var elsewhere *coordinator.NotLeaderError
 	if !errors.As(err, &elsewhere) || elsewhere.Addr == "" || req.GetForwarded() {
@@ -232,22 +238,23 @@ func (c storeCluster) Pin(ctx context.Context, req *api.PinRequest) (*api.PinRes
 	defer cancel()
 	resp, err := api.NewFilesClient(conn).Pin(ctx, &api.PinRequest{Session: req.GetSession(), Index: req.GetIndex(), End: req.GetEnd(), Count: req.GetCount(), Forwarded: true})
 	if err != nil && status.Code(err) != codes.Aborted {
-		err = status.Errorf(codes.Aborted, "node %s, which leads as far as is known here, does not answer: %s", elsewhere.Leader.Short(), status.Convert(err).Message())
+		err = status.Errorf(codes.Aborted, "the last known leader, node %s, is not responding: %s", elsewhere.Leader.Short(), status.Convert(err).Message())
 	}
 	return resp, err
 }
 
-// readState returns a state that has all changes which were acknowledged before the call.
+// readState returns a state that includes all changes acknowledged before the call.
 func (n *Node) readState(ctx context.Context) (*state.State, error) {
-	latest, err := storeCluster{n}.Pin(ctx, &api.PinRequest{End: true}) // without a session: it pins nothing
+	latest, err := storeCluster{n}.Pin(ctx, &api.PinRequest{End: true}) // pins nothing, because there is no session
 	if err != nil {
 		return nil, err
 	}
 	return n.coord.WaitApplied(ctx, latest.GetIndex())
 }
 
-// certificateEnds returns the time at which the node's certificate ends; the zero time: it has none.
-func (n *Node) certificateEnds() time.Time {
+// certificateExpiry returns the expiry time of the node's certificate, or the zero time if it has
+// none.
+func (n *Node) certificateExpiry() time.Time {
 	if n.cfg.Certs == nil {
 		return time.Time{}
 	}

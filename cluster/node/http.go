@@ -21,7 +21,7 @@ import (
 // httpRoute is an endpoint that the node itself serves on its HTTP port.
 type httpRoute struct {
 	pattern      string
-	role         identity.Role // None: no token is needed
+	role         identity.Role // None if no token is required
 	loopbackOnly bool
 	handler      http.HandlerFunc
 }
@@ -41,7 +41,8 @@ func (n *Node) httpRoutes() []httpRoute {
 	}
 }
 
-// HTTPRoutes returns the patterns that the node serves itself, without those of Config.ServeClients.
+// HTTPRoutes returns the patterns that the node serves itself, excluding those of
+// Config.ServeClients.
 func (n *Node) HTTPRoutes() (patterns []string) {
 	for _, route := range n.httpRoutes() {
 		patterns = append(patterns, route.pattern)
@@ -49,7 +50,7 @@ func (n *Node) HTTPRoutes() (patterns []string) {
 	return patterns
 }
 
-// GRPCMethods returns the full names of all methods of the cluster port.
+// GRPCMethods returns the full names of all methods served on the cluster port.
 func (n *Node) GRPCMethods() (names []string) {
 	for service, info := range n.server.GetServiceInfo() {
 		for _, method := range info.Methods {
@@ -59,27 +60,27 @@ func (n *Node) GRPCMethods() (names []string) {
 	return names
 }
 
-// guard returns the handler of a route with its access checks.
+// guard wraps a route's handler with its access checks.
 func (n *Node) guard(route httpRoute) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 {
-			w.Header().Set("Connection", "close") // or net/http would read the body before it responds
+			w.Header().Set("Connection", "close") // otherwise net/http reads the body before responding
 		}
 		token := httpauth.Token(r)
 		who, _ := n.Caller(token)
 		switch {
 		case route.loopbackOnly && !isLoopback(r.RemoteAddr):
-			http.Error(w, "profiles are for this machine only", http.StatusForbidden)
+			http.Error(w, "profiles are available only from localhost", http.StatusForbidden)
 		case who.Role.Allows(route.role):
 			if who.Role != identity.None && token != "" {
-				_ = connlimit.MarkAuthenticated(httpauth.LocalAddr(r)) // at the limit, monitoring must still work
+				_ = connlimit.MarkAuthenticated(httpauth.LocalAddr(r)) // monitoring must work even at the connection limit
 			}
 			route.handler(w, r)
 		case token == "":
 			w.Header().Set("WWW-Authenticate", httpauth.Challenge)
-			http.Error(w, "a token is needed: send the header Authorization: Bearer TOKEN", http.StatusUnauthorized)
+			http.Error(w, "a token is required; send the header Authorization: Bearer TOKEN", http.StatusUnauthorized)
 		default:
-			http.Error(w, fmt.Sprintf("not allowed: this needs a valid token with the role %s", route.role), http.StatusForbidden)
+			http.Error(w, fmt.Sprintf("permission denied: a valid token with the %s role is required", route.role), http.StatusForbidden)
 		}
 	}
 }
@@ -89,7 +90,7 @@ func (n *Node) serveReadiness(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "not ready: "+why, http.StatusServiceUnavailable)
 		return
 	}
-	if full := n.DiskFullError(); full != nil { // it still reads, and passes on writes
+	if full := n.DiskFullError(); full != nil { // the node can still serve reads and forward writes
 		_, _ = fmt.Fprintln(w, "ready, but:", full)
 		return
 	}
@@ -101,8 +102,8 @@ func (n *Node) serveMetrics(w http.ResponseWriter, _ *http.Request) {
 	_, _ = w.Write(n.metricsPage().Bytes())
 }
 
-// startHTTP serves health checks, metrics, profiles and Config.ServeClients. With certificates it speaks
-// TLS, which is mandatory unless the port is on loopback.
+// startHTTP serves health checks, metrics, profiles and Config.ServeClients. If the node has
+// certificates, TLS is required except on loopback addresses.
 func (n *Node) startHTTP(l net.Listener) {
 	mux := http.NewServeMux()
 	for _, route := range n.httpRoutes() {
@@ -131,7 +132,7 @@ func (n *Node) startHTTP(l net.Listener) {
 	}
 	n.serving.Go(func() {
 		if err := n.web.Serve(l); !errors.Is(err, http.ErrServerClosed) && n.ctx.Err() == nil {
-			n.reportEnd(fmt.Errorf("serving http: %w", err))
+			n.reportEnd(fmt.Errorf("serving HTTP: %w", err))
 		}
 	})
 	n.stop.push(n.web.Close)

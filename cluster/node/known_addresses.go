@@ -14,23 +14,25 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// nodeAddress is the address of a node in one of its starts, from the node itself.
+// nodeAddress is the address that a node reported for one of its incarnations.
 type nodeAddress struct {
 	incarnation uint64
 	addr        string
 }
 
-// maxAddresses bounds the nodes in meetings: a cluster is smaller.
+// maxAddresses limits the size of the address book. It is larger than any real cluster.
 const maxAddresses = 10_000
 
-// addressBook are the addresses of the nodes that this node has met since its start. If all nodes start at new addresses at once, the log has only
-// the old ones, and no node can read a newer log before some have met. Meetings are not written to disk.
+// An addressBook holds the addresses of the nodes that this node has learned about since it
+// started. If all nodes restart with new addresses, the Raft log has only the old ones, and it
+// cannot be updated until enough nodes have found each other. The address book is not persisted.
 type addressBook struct {
 	mu        sync.Mutex
 	addresses map[state.ID]nodeAddress
 }
 
-// record remembers where a node was in its latest start.
+// record stores a node's address, unless an address for the same or a later incarnation is already
+// known.
 func (m *addressBook) record(id state.ID, at nodeAddress) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -50,7 +52,8 @@ func (m *addressBook) all() map[state.ID]nodeAddress {
 	return maps.Clone(m.addresses)
 }
 
-// latestAddress returns the address at which a node was met, if that was in a later start than the log has; else "".
+// latestAddress returns a node's address from the address book if it is from a later incarnation
+// than the one in the Raft log. Otherwise it returns "".
 func (n *Node) latestAddress(id state.ID) string {
 	n.addresses.mu.Lock()
 	m, met := n.addresses.addresses[id]
@@ -64,24 +67,25 @@ func (n *Node) latestAddress(id state.ID) string {
 	return m.addr
 }
 
-// exchangeTimeout bounds how long exchangeAddresses waits for the answers.
+// exchangeTimeout limits how long exchangeAddresses waits for responses.
 const exchangeTimeout = 2 * time.Second
 
-// exchangeAddresses sends this node's address to nodes that may run, and learns their addresses and those of the nodes that they have met. These pass on what
-// they were told, so in a large cluster a few rounds reach all.
+// exchangeAddresses sends this node's address to its contacts, and learns their addresses and the
+// addresses that they know. Because nodes pass on what they learn, a few rounds reach every node of
+// a large cluster.
 func (n *Node) exchangeAddresses() {
 	ctx, cancel := context.WithTimeout(n.ctx, exchangeTimeout)
 	defer cancel()
 	cluster := n.clusterID()
 	req := &api.MeetRequest{Cluster: cluster[:], Self: n.ownAddress()}
 	n.callContacts(func(c api.NodeClient) {
-		if resp, err := c.Meet(ctx, req); err == nil { // else it is not there
+		if resp, err := c.Meet(ctx, req); err == nil { // ignore unreachable nodes
 			n.recordAddresses(resp.GetNodes())
 		}
 	})
 }
 
-// callContacts calls all nodes of contactAddresses at once, and returns when the calls have ended.
+// callContacts calls all nodes in contactAddresses concurrently and waits for the calls to return.
 func (n *Node) callContacts(call func(api.NodeClient)) {
 	var all sync.WaitGroup
 	for _, addr := range n.contactAddresses() {
@@ -97,14 +101,14 @@ func (n *Node) callContacts(call func(api.NodeClient)) {
 	all.Wait()
 }
 
-// clusterID is zero if the node is in no cluster yet.
+// clusterID returns the ID of the node's cluster, or zero if it has not joined one yet.
 func (n *Node) clusterID() state.ID {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.self.cluster
 }
 
-// ownAddress returns this node's own address and start.
+// ownAddress returns this node's address and incarnation.
 func (n *Node) ownAddress() *api.Meeting {
 	return &api.Meeting{Id: n.self.id[:], Incarnation: n.self.incarnation, Addr: n.addr}
 }
@@ -117,8 +121,10 @@ func (n *Node) recordAddresses(list []*api.Meeting) {
 	}
 }
 
-// isCredible reports whether a meeting is credible: the node is a member, or in raft's configuration if this node's copy of the log does not have it,
-// and it was not started a million times since. So made-up meetings neither fill the memory nor last.
+// isCredible reports whether a reported address should be recorded. The node must be a member or,
+// if the local state does not know it, part of the Raft configuration. A member's incarnation must
+// also be at most a million ahead of the known one. These checks keep bogus reports from exhausting
+// memory or persisting.
 func (n *Node) isCredible(id state.ID, incarnation uint64) bool {
 	if node, known := n.coord.State().Node(id); known {
 		return node.Status != state.Evicted && incarnation <= node.Incarnation+1_000_000
@@ -126,14 +132,14 @@ func (n *Node) isCredible(id state.ID, incarnation uint64) bool {
 	return n.coord.IsConfigured(id)
 }
 
-// Meet is described in the .proto file.
+// Meet implements api.NodeServer.
 func (s *nodeService) Meet(ctx context.Context, req *api.MeetRequest) (*api.MeetResponse, error) {
 	if err := requireRole(ctx, identity.Node); err != nil {
 		return nil, err
 	}
 	n := s.n
 	if cluster := n.clusterID(); cluster.IsZero() || parseID(req.GetCluster()) != cluster {
-		return nil, status.Error(codes.FailedPrecondition, "this is a server of another cluster")
+		return nil, status.Error(codes.FailedPrecondition, "this server belongs to a different cluster")
 	}
 	n.recordAddresses([]*api.Meeting{req.GetSelf()})
 	resp := &api.MeetResponse{Nodes: []*api.Meeting{n.ownAddress()}}

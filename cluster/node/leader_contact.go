@@ -9,27 +9,30 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// Times without a leader. A new one leads within 1.3 to 2.6 s of the loss of the old.
+// Timeouts for losing contact with the leader. A new leader takes over 1.3 to 2.6 s after the old
+// one fails.
 const (
-	contactCheckInterval = 250 * time.Millisecond // how often a node looks whether it hears one
-	pingAfter            = 500 * time.Millisecond // until it asks the others whether they are there
-	cutOffAfter          = 3 * time.Second        // until it takes itself for cut off
+	contactCheckInterval = 250 * time.Millisecond // how often to check for contact with the leader
+	pingAfter            = 500 * time.Millisecond // silence after which the node pings the voters
+	cutOffAfter          = 3 * time.Second        // silence after which the node considers itself cut off
 )
 
-// errCutOff ends the waits for the cluster.
-var errCutOff = errors.New("this server has lost the others")
+// errCutOff cancels operations that are waiting for the cluster when this node is cut off.
+var errCutOff = errors.New("this server has lost contact with the cluster")
 
-// leaderContact is a node's contact with the cluster. Work that only the cluster can finish waits under its context. The zero value is not to be used.
+// leaderContact tracks whether a node is in contact with the cluster. Operations that depend on the
+// cluster wait on its context. Use newLeaderContact to create one.
 type leaderContact struct {
-	hasLeader func() bool // whether the node hears a leader at the moment
+	hasLeader func() bool // reports whether the node is hearing from a leader
 
 	mu       sync.Mutex
-	ctx      context.Context // ends when the node is cut off
+	ctx      context.Context // canceled when the node is cut off
 	cancel   context.CancelCauseFunc
-	ledSince time.Time // since when the node has had a leader, without a gap of abandonedAfter; zero: it has none
+	ledSince time.Time // start of the current period with a leader, ignoring gaps shorter than abandonedAfter; zero if there is no leader
 }
 
-// recordLeader notes for how long the node has been without a leader; hadOne tells whether it has had one since its start.
+// recordLeader updates ledSince, given how long the node has been without a leader and whether it
+// has had one since startup.
 func (c *leaderContact) recordLeader(without time.Duration, hadOne bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -41,7 +44,8 @@ func (c *leaderContact) recordLeader(without time.Duration, hadOne bool) {
 	}
 }
 
-// hadLeaderFor returns for how long the node has had a leader, without a gap of abandonedAfter.
+// hadLeaderFor returns how long the node has continuously had a leader, ignoring gaps shorter than
+// abandonedAfter.
 func (c *leaderContact) hadLeaderFor() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -57,17 +61,18 @@ func newLeaderContact(led func() bool) *leaderContact {
 	return c
 }
 
-// connectedContext returns a context that ends when the node is cut off, or has ended if it is. There is a new one once the node hears a leader again.
+// connectedContext returns a context that is canceled while the node is cut off. A new context is
+// created once the node hears from a leader again.
 func (c *leaderContact) connectedContext() context.Context {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.ctx.Err() != nil && c.hasLeader() { // which the next look would find
+	if c.ctx.Err() != nil && c.hasLeader() { // don't wait for the next periodic check
 		c.ctx, c.cancel = context.WithCancelCause(context.Background())
 	}
 	return c.ctx
 }
 
-// setCutOff notes whether the node is cut off.
+// setCutOff records whether the node is cut off.
 func (c *leaderContact) setCutOff(isCutOff bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -79,13 +84,13 @@ func (c *leaderContact) setCutOff(isCutOff bool) {
 	}
 }
 
-// hasLeader tells whether the node hears a leader.
+// hasLeader reports whether the node has recently heard from a leader.
 func (n *Node) hasLeader() bool { return n.coord.TimeWithoutLeader() < pingAfter }
 
-// watchLeader looks whether the node hears a leader.
+// watchLeader monitors contact with the leader and detects when the node is cut off.
 func (n *Node) watchLeader() {
 	hears := true
-	var alone time.Duration // for how long the leader was not heard, or did not answer; counted in looks, so that a process that was paused does not take itself for cut off when it resumes
+	var alone time.Duration // Time without two-way contact with the leader. It is counted in check intervals, so that a paused process does not consider itself cut off when it resumes.
 	for {
 		select {
 		case <-n.ctx.Done():
@@ -96,7 +101,7 @@ func (n *Node) watchLeader() {
 		before := hears
 		hears = n.hasLeader()
 		_, leader := n.coord.Leader()
-		answers := n.pinger.SilentFor(leader) < pingAfter // a leader may be heard and not hear this node
+		answers := n.pinger.SilentFor(leader) < pingAfter // the network may have failed in one direction only
 		if hears && (answers || !before) {
 			alone = 0
 		} else {
@@ -106,7 +111,7 @@ func (n *Node) watchLeader() {
 		if alone == 0 {
 			continue
 		}
-		voters := n.coord.Info().Voters // the others may be many, and do not elect a leader
+		voters := n.coord.Info().Voters // non-voters can be numerous and do not elect the leader
 		for other := range n.coord.State().Nodes() {
 			if other.ID != n.self.id && other.Status == state.Active && voters[other.ID] {
 				n.pinger.Ping(other.Addr)
@@ -115,19 +120,21 @@ func (n *Node) watchLeader() {
 	}
 }
 
-// isReachable reports whether a node is alive in gossip and answers calls: gossip takes long to notice that all other nodes are gone.
+// isReachable reports whether a node is alive in gossip and responds to RPCs. Gossip alone is slow
+// to notice when all other nodes have failed.
 func (n *Node) isReachable(id state.ID, incarnation uint64) bool {
 	other, ok := n.coord.State().Node(id)
 	return n.isAlive(id, incarnation) && (!ok || n.pinger.SilentFor(other.Addr) < pingAfter)
 }
 
-// canGetWork reports whether a node may be given work: it is alive and, if this node leads, answers its heartbeats.
+// canGetWork reports whether a node can be assigned work. It must be alive and, if this node is the
+// leader, responding to heartbeats.
 func (n *Node) canGetWork(id state.ID, incarnation uint64) bool {
 	return n.isAlive(id, incarnation) && n.coord.AnswersHeartbeats(id)
 }
 
-// forwardContext returns the context for a request that is forwarded to the leader. It ends after forwardTime, or as soon as this node does not
-// take the other for the leader any more.
+// forwardContext returns the context for a request that is forwarded to the leader. It is canceled
+// after forwardTime, or as soon as this node sees the leader change.
 func (n *Node) forwardContext(ctx context.Context, leader state.ID, addr string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, forwardTime)
 	timer := time.AfterFunc(contactCheckInterval, func() {

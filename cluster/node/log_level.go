@@ -7,10 +7,10 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// logLevel has the level of a node's log follow the cluster's setting.
+// logLevel keeps a node's log level in sync with the cluster setting.
 type logLevel struct {
-	level      *zap.AtomicLevel // nil: it does not change
-	configured zapcore.Level    // without the setting
+	level      *zap.AtomicLevel // nil if the level is fixed
+	configured zapcore.Level    // level to use when the setting is absent
 	log        *zap.Logger
 }
 
@@ -22,7 +22,8 @@ func newLogLevel(level *zap.AtomicLevel, log *zap.Logger) *logLevel {
 	return l
 }
 
-// apply sets the level as a state has it. A level that only a later version knows counts as none.
+// apply sets the log level from the setting in s. It ignores unknown levels, which a later version
+// may have set.
 func (l *logLevel) apply(s *state.State) {
 	if l.level == nil {
 		return
@@ -34,8 +35,8 @@ func (l *logLevel) apply(s *state.State) {
 		}
 	}
 	if was := l.level.Level(); want != was {
-		l.level.SetLevel(min(want, zapcore.InfoLevel)) // so that the next line is not lost
-		l.log.Info("the log has another level", zap.Stringer("lowest", want), zap.Stringer("before", was))
+		l.level.SetLevel(min(want, zapcore.InfoLevel)) // make sure that the next message is logged
+		l.log.Info("log level changed", zap.Stringer("lowest", want), zap.Stringer("before", was))
 		l.level.SetLevel(want)
 	}
 }

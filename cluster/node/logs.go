@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// logDefaults checks the options for logs. Patterns become absolute.
+// logDefaults validates the log options, applies their defaults, and makes the patterns absolute.
 func (c *Config) logDefaults() (err error) {
 	if c.ownLogs, err = filepath.Abs(filepath.Join(c.Dir, "logs")); err != nil {
 		return err
@@ -41,25 +41,25 @@ func (c *Config) logDefaults() (err error) {
 			return err
 		}
 		if !slices.Contains(c.Logs, abs) {
-			return fmt.Errorf("--keep-logs: %s is no pattern of --watch-logs", p)
+			return fmt.Errorf("--keep-logs: %s is not one of the --watch-logs patterns", p)
 		}
 		c.KeepLogs[abs] = keep
 	}
 	if len(c.KeepLogs) > 0 && !c.ShipLogs {
-		return errors.New("--keep-logs is for logs in the store, which --ship-logs brings there")
+		return errors.New("--keep-logs requires --ship-logs, because it applies only to logs in the store")
 	}
 	return nil
 }
 
-// logSets are the files that the node ships: its own log and those that it was told to watch.
+// logSets returns the sets of files that the node ships: its own log and the watched logs.
 func (c *Config) logSets() []ship.Set {
 	var sets []ship.Set
 	for _, p := range append([]string{logs.OwnPattern(c.ownLogs)}, c.Logs...) {
 		if slices.ContainsFunc(sets, func(s ship.Set) bool { return s.Pattern == p }) {
 			continue
 		}
-		keep, said := c.KeepLogs[p]
-		if !said {
+		keep, found := c.KeepLogs[p]
+		if !found {
 			keep = c.KeepLogs[""]
 		}
 		sets = append(sets, ship.Set{Pattern: p, Keep: keep})
@@ -67,7 +67,7 @@ func (c *Config) logSets() []ship.Set {
 	return sets
 }
 
-// registerLogs offers the search of logs.
+// registerLogs registers the log search service.
 func (n *Node) registerLogs() {
 	api.RegisterLogsServer(n.server, &logs.Service{
 		Self: n.self.id, Name: n.cfg.Name, Patterns: n.cfg.Logs, OwnLog: n.cfg.ownLogs, State: func() *state.State { return n.coord.State() }, Dial: n.dial, Pinger: n.pinger, RequireRole: requireRole, Files: n.store.files,
@@ -75,7 +75,7 @@ func (n *Node) registerLogs() {
 	})
 }
 
-// startShipping brings logs into the store, if the node is to.
+// startShipping starts copying logs to the store if ShipLogs is set.
 func (n *Node) startShipping() error {
 	if !n.cfg.ShipLogs {
 		return nil
@@ -88,7 +88,7 @@ func (n *Node) startShipping() error {
 	return nil
 }
 
-// isRunning reports whether the node with an id is alive in gossip.
+// isRunning reports whether the node with the given ID is alive in gossip.
 func (n *Node) isRunning(id string) bool {
 	for m := range n.coord.State().Nodes() {
 		if m.ID.String() == id {

@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/logs"
 )
 
-// TestRelativeDataFolder: the node's own log has one path, or its lines would be shown twice, as those of a file that it watches.
+// TestRelativeDataFolder checks that the node's own log has a single absolute path. Otherwise it
+// would also be treated as a watched file, and its lines would appear twice.
 func TestRelativeDataFolder(t *testing.T) {
 	t.Chdir(t.TempDir())
 	cfg, err := Config{Dir: "data", Listen: "127.0.0.1:0"}.withDefaults()

@@ -16,18 +16,20 @@ import (
 	"github.com/rainsql/rainsql/cluster/wire"
 )
 
-// majorityWait is how long the other servers are asked before a majority counts as lost. A new leader stands within 2.6 s.
+// majorityWait is how long to poll the other servers before concluding that quorum is lost. A new
+// leader is elected within 2.6 s.
 const majorityWait = 5 * time.Second
 
-// checkMajorityLost returns an error if the cluster has not lost a majority: it has a leader, or would have one if this server were started as before. It is also an
-// error if another server that is left has more of the log.
+// checkMajorityLost returns an error if recovery is unnecessary, because the cluster has a leader
+// or would have one if this server started normally. It also returns an error if another surviving
+// server has a longer log.
 func (n *Node) checkMajorityLost(stores coordinator.Stores, me nodeIdentity) error {
 	voters, last, err := coordinator.ReadVoters(stores)
 	if err != nil {
 		return err
 	}
 	if _, votes := voters[me.id]; votes && len(voters) == 1 && stores.Damage == nil {
-		return errors.New("the cluster is not lost: this server is the only one that votes. Start it without --recover")
+		return errors.New("the cluster has not lost quorum: this server is the only voter; start it without --recover")
 	}
 	d := wire.Dialer{Net: n.cfg.Net.Dial}
 	if n.cfg.Certs != nil {
@@ -43,7 +45,7 @@ func (n *Node) checkMajorityLost(stores coordinator.Stores, me nodeIdentity) err
 	addrs = slices.DeleteFunc(slices.Compact(addrs), func(a string) bool { return a == "" || a == n.cfg.Listen })
 	for end := time.Now().Add(majorityWait); len(addrs) > 0 && time.Now().Before(end); time.Sleep(contactCheckInterval) {
 		if leads := q.ask(n.ctx, addrs); leads != "" {
-			return fmt.Errorf("the cluster is not lost: %s answers, and knows its leader. Start this server without --recover", leads)
+			return fmt.Errorf("the cluster has not lost quorum: %s is responding and has a leader; start this server without --recover", leads)
 		}
 		votes := 0
 		for id := range voters {
@@ -52,29 +54,30 @@ func (n *Node) checkMajorityLost(stores coordinator.Stores, me nodeIdentity) err
 			}
 		}
 		if votes > len(voters)/2 && len(q.answered) > 0 {
-			return fmt.Errorf("the cluster is not lost: with this server, those that answer are a majority (%s). Start it without --recover", q.names())
+			return fmt.Errorf("the cluster has not lost quorum: this server and the responding servers (%s) form a majority; start it without --recover", q.names())
 		}
 	}
 	for _, s := range q.answered {
 		if s.GetLastIndex() > last {
-			return fmt.Errorf("%s is left, too, and has more of the log: %d entries, and this server %d. Start that one with --recover, or stop it if it is to be given up",
+			return fmt.Errorf("%s also survived and has a longer Raft log (%d entries, compared to %d on this server); run --recover on that server instead, or stop it if you want to discard its data",
 				s.GetName(), s.GetLastIndex(), last)
 		}
 	}
 	return nil
 }
 
-// clusterInquiry asks the other servers of a cluster whether it still works.
+// clusterInquiry polls the other servers to find out whether the cluster is still working.
 type clusterInquiry struct {
 	pool    *wire.Pool
 	cluster state.ID
 
 	mu            sync.Mutex
-	leaderKnownAt string                           // the address of a server that knows a leader
-	answered      map[state.ID]*api.StatusResponse // the servers that have answered
+	leaderKnownAt string                           // address of a server that has a leader
+	answered      map[state.ID]*api.StatusResponse // responses received so far, by server
 }
 
-// ask asks all, and returns the address of one that knows a leader, or "".
+// ask polls all addresses and returns the address of a server that has a leader, or "" if there is
+// none.
 func (q *clusterInquiry) ask(ctx context.Context, addrs []string) string {
 	ctx, cancel := context.WithTimeout(ctx, forwardTime)
 	defer cancel()
@@ -86,7 +89,8 @@ func (q *clusterInquiry) ask(ctx context.Context, addrs []string) string {
 	return q.leaderKnownAt
 }
 
-// askOne notes the answer of a server. One that is of another cluster counts as none.
+// askOne polls one server and records its response. It ignores servers that belong to a different
+// cluster.
 func (q *clusterInquiry) askOne(ctx context.Context, addr string) {
 	conn, err := q.pool.Get(addr)
 	if err != nil {
@@ -100,7 +104,7 @@ func (q *clusterInquiry) askOne(ctx context.Context, addr string) {
 		return
 	}
 	if _, err := api.NewNodeClient(conn).Meet(ctx, &api.MeetRequest{Cluster: q.cluster[:]}); err != nil {
-		return // without a leader, Status may not know the cluster
+		return // Meet checks the cluster ID, which Status may not know without a leader
 	}
 	if s, err := api.NewNodeClient(conn).Status(ctx, &api.StatusRequest{}); err == nil {
 		q.mu.Lock()

@@ -18,7 +18,7 @@ import (
 	"github.com/rainsql/rainsql/internal/syserror"
 )
 
-// startGossip joins the cluster's gossip, once the cluster is known.
+// startGossip starts gossip for the given cluster, unless it is already running.
 func (n *Node) startGossip(cluster state.ID) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -47,7 +47,8 @@ func (n *Node) closeGossip() error {
 	return n.transport.Shutdown()
 }
 
-// gossipMembers is the node's view of the members, nil before it is in a cluster.
+// gossipMembers returns the node's gossip view of the cluster, or nil if the node has not joined a
+// cluster yet.
 func (n *Node) gossipMembers() *members.Members {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -60,13 +61,13 @@ func (n *Node) isAlive(id state.ID, incarnation uint64) bool {
 	return id == n.self.id || m != nil && m.IsAlive(id, incarnation)
 }
 
-// isStopping tells whether a node has said that it stops, or has stopped.
+// isStopping reports whether a node has announced its shutdown or has stopped.
 func (n *Node) isStopping(id state.ID, incarnation uint64) bool {
 	m := n.gossipMembers()
 	return m != nil && m.IsStopping(id, incarnation)
 }
 
-// fetchStatus asks a node for its Standing.
+// fetchStatus requests the status of the node at addr.
 func (n *Node) fetchStatus(ctx context.Context, addr string) (coordinator.NodeStatus, error) {
 	conn, err := n.pool.Get(addr)
 	if err != nil {
@@ -76,32 +77,35 @@ func (n *Node) fetchStatus(ctx context.Context, addr string) (coordinator.NodeSt
 	return coordinator.NodeStatus{LastIndex: resp.GetLastIndex(), Clock: time.UnixMicro(resp.GetClockMicros()), Ready: resp.GetReady()}, err
 }
 
-// refusesConnections reports whether a machine refuses connections at an address, so that no process listens there.
+// refusesConnections reports whether connections to addr are refused, which means that no process
+// is listening there.
 func (n *Node) refusesConnections(ctx context.Context, addr string) bool {
 	conn, err := n.cfg.Net.Dial(ctx, "tcp", addr)
 	if err == nil {
-		_ = conn.Close() // only dialled
+		_ = conn.Close() // nothing was written
 	}
 	return syserror.IsRefused(err)
 }
 
-// joinRetryDelay returns the wait before the next attempt to join. It is random, so that nodes that start together do not ask
-// together.
+// joinRetryDelay returns the delay before the next attempt to join. It includes jitter so that
+// nodes that start together do not retry in lockstep.
 func joinRetryDelay() time.Duration { return 200*time.Millisecond + rand.N(300*time.Millisecond) }
 
-// joinProgressInterval is how often a node that joins looks whether it can go on: its steps are short, and a user waits for them.
+// joinProgressInterval is how often a joining node checks whether it can take the next step. It is
+// short because the steps are quick and a user is waiting.
 const joinProgressInterval = 10 * time.Millisecond
 
-// joinCluster tells the cluster of this start until the log has it and counts the node. It does so again if the node is not
-// counted any more, as after it was marked down before it was ready.
+// joinCluster retries joining until the Raft log records this incarnation as an active member. It
+// rejoins if the node loses that status, for example when it is marked as down before becoming
+// ready.
 func (n *Node) joinCluster() {
-	complaint := ""
+	lastWarning := ""
 	for n.ctx.Err() == nil {
 		_, changed := n.coord.Watch()
 		before := n.joinProgress()
 		err := n.takeJoinStep()
 		if err == nil {
-			complaint = ""
+			lastWarning = ""
 			select {
 			case <-changed:
 			case <-n.ctx.Done():
@@ -110,27 +114,27 @@ func (n *Node) joinCluster() {
 		}
 		var refusal *state.Refusal
 		if errors.As(err, &refusal) && errors.Is(err, state.ErrEvicted) {
-			n.reportEnd(fmt.Errorf("the cluster does not take this node: %w", err))
+			n.reportEnd(fmt.Errorf("the cluster rejected this node: %w", err))
 			return
 		}
 		if errors.As(err, &refusal) && errors.Is(err, state.ErrOutdated) {
 			n.endAsOutdated()
 			return
 		}
-		if text := err.Error(); text != complaint && !errors.Is(err, errWaitingForLog) {
-			complaint = text
-			n.log.Warn("has not joined yet, and goes on trying", zap.Error(err))
+		if text := err.Error(); text != lastWarning && !errors.Is(err, errWaitingForLog) {
+			lastWarning = text
+			n.log.Warn("cannot join the cluster yet; retrying", zap.Error(err))
 		}
 		n.waitForJoinProgress(before)
 	}
 }
 
-// joinProgress is what the next step of joining depends on.
+// joinProgress holds the conditions that the next join step depends on.
 type joinProgress struct {
 	leads       bool
-	incarnation uint64 // that the log has of this node; 0: none
+	incarnation uint64 // this node's incarnation in the Raft log; 0 if absent
 	status      state.NodeStatus
-	ownsBlocks  bool // or may
+	ownsBlocks  bool // the node owns blocks or is ready to own them
 }
 
 func (n *Node) joinProgress() joinProgress {
@@ -141,7 +145,7 @@ func (n *Node) joinProgress() joinProgress {
 	return p
 }
 
-// waitForJoinProgress waits until a further step may be possible, and no longer than until the last one should be tried again.
+// waitForJoinProgress waits until the join conditions change or it is time to retry the last step.
 func (n *Node) waitForJoinProgress(before joinProgress) {
 	again := time.After(joinRetryDelay())
 	look := time.NewTicker(joinProgressInterval)
@@ -157,10 +161,11 @@ func (n *Node) waitForJoinProgress(before joinProgress) {
 	}
 }
 
-// errWaitingForLog means that the next step has to wait for the log.
-var errWaitingForLog = errors.New("waiting for the log")
+// errWaitingForLog means that the next join step must wait for a Raft log entry.
+var errWaitingForLog = errors.New("waiting for the Raft log")
 
-// takeJoinStep takes the next step of: found the cluster, join it, be ready.
+// takeJoinStep performs the next step of joining: bootstrapping the cluster, requesting to join, or
+// reporting that the node is ready.
 func (n *Node) takeJoinStep() error {
 	ctx, cancel := context.WithTimeout(n.ctx, 10*time.Second)
 	defer cancel()
@@ -173,7 +178,7 @@ func (n *Node) takeJoinStep() error {
 		s = n.coord.State()
 	}
 	if n.self.founder && s.Cluster().IsZero() {
-		return errWaitingForLog // only the founder can make its id
+		return errWaitingForLog // only the founder can create the cluster ID
 	}
 	if n.self.founder && n.coord.IsLeader() && s.Replicas() != n.cfg.Replicas {
 		if err := n.setReplicas(ctx, s); err != nil {
@@ -198,13 +203,14 @@ func (n *Node) takeJoinStep() error {
 		}
 		return errWaitingForLog
 	}
-	if n.gossipMembers() == nil { // the log has come before the answer to the Join, or without one
+	if n.gossipMembers() == nil { // the log entry arrived before the Join response, or the response was lost
 		return n.enterCluster(s.Cluster(), nil)
 	}
 	return nil
 }
 
-// setReplicas gives a new cluster the number of copies that its founder was told. Later it is changed as a setting.
+// setReplicas applies the founder's configured replica count to a new cluster. After that, the
+// count is changed through the cluster setting.
 func (n *Node) setReplicas(ctx context.Context, s *state.State) error {
 	if _, set := s.Setting(state.ReplicasSetting); set || n.cfg.Replicas == state.DefaultReplicas {
 		return nil
@@ -213,7 +219,7 @@ func (n *Node) setReplicas(ctx context.Context, s *state.State) error {
 	return errors.Join(err, res.Err)
 }
 
-// requestJoin asks one node after the other to be let in.
+// requestJoin sends a join request to each contact in turn until one accepts it.
 func (n *Node) requestJoin(ctx context.Context) error {
 	req := &api.JoinRequest{
 		Id: n.self.id[:], Name: n.cfg.Name, Incarnation: n.self.incarnation, Addr: n.addr, Gossip: n.gossip, Http: n.http, Slots: int64(n.cfg.Slots),
@@ -222,7 +228,7 @@ func (n *Node) requestJoin(ctx context.Context) error {
 		req.Cluster = n.self.cluster[:]
 	}
 	if n.coord.IsOnlyVoter() && !n.coord.IsLeader() {
-		return errWaitingForLog // nobody else can let it in
+		return errWaitingForLog // no other node can admit this one
 	}
 	var last error
 	for _, addr := range n.contactAddresses() {
@@ -232,7 +238,7 @@ func (n *Node) requestJoin(ctx context.Context) error {
 			if errors.As(err, &refusal) && !errors.Is(err, state.ErrCluster) {
 				return err
 			}
-			if refusal != nil { // its own cluster may be elsewhere, unless it has become that one
+			if refusal != nil { // check whether this node's cluster was recovered into that one
 				n.checkOwnMembership([]string{addr})
 			}
 			last = fmt.Errorf("%s: %s", addr, n.connectionAdvice(status.Convert(err).Message()))
@@ -241,7 +247,7 @@ func (n *Node) requestJoin(ctx context.Context) error {
 		return n.acceptJoin(resp)
 	}
 	if last == nil {
-		last = errors.New("no address of another node is known: name one with --join")
+		last = errors.New("no other node's address is known; specify one with --join")
 	}
 	return last
 }
@@ -263,7 +269,7 @@ func (n *Node) askToJoin(ctx context.Context, addr string, req *api.JoinRequest)
 	return resp, err
 }
 
-// acceptJoin takes the answer of the cluster that let this node in.
+// acceptJoin handles the response to a successful join request.
 func (n *Node) acceptJoin(resp *api.JoinResponse) error {
 	if err := n.enterCluster(parseID(resp.GetCluster()), decodePeers(resp.GetNodes(), n.self.id)); err != nil {
 		return err
@@ -272,7 +278,8 @@ func (n *Node) acceptJoin(resp *api.JoinResponse) error {
 	return errWaitingForLog
 }
 
-// enterCluster makes the node a member of a cluster, if it is none yet. It saves the peers if there are any; else followLog does so later.
+// enterCluster records that the node is a member of the cluster, if it is not one already, and
+// starts gossip. If peers is empty, saveMembers saves the peers later.
 func (n *Node) enterCluster(cluster state.ID, peers []peer) error {
 	n.mu.Lock()
 	fresh := n.self.cluster.IsZero()
@@ -291,13 +298,14 @@ func (n *Node) enterCluster(cluster state.ID, peers []peer) error {
 	return n.startGossip(cluster)
 }
 
-// memberSaveInterval is how long after a change the members are compared with those that were saved: of many nodes that takes longer than an entry.
+// memberSaveInterval is the delay between a state change and the comparison of the members with the
+// saved list. In a large cluster, the comparison is too slow to run for every entry.
 const memberSaveInterval = time.Second
 
-// saveMembers keeps the other members' addresses in the folder, for the next start.
+// saveMembers saves the addresses of the other members in the data directory for the next startup.
 func (n *Node) saveMembers() {
 	var before *state.State
-	var saved uint64 // hash of the members
+	var saved uint64 // hash of the saved members
 	_, changed := n.coord.Watch()
 	for {
 		select {
@@ -312,14 +320,14 @@ func (n *Node) saveMembers() {
 		}
 		var s *state.State
 		s, changed = n.coord.Watch()
-		// The members of an old snapshot must not replace the newer ones that were saved since.
+		// Don't overwrite the saved members with older ones from a snapshot.
 		if before != nil && s.SameMembers(before) || s.Cluster().IsZero() || !n.coord.IsCaughtUp() {
 			continue
 		}
 		before = s
 		if list, hash := otherMembers(s, n.self.id); hash != saved {
 			if err := n.savePeers(list); err != nil {
-				n.log.Warn("the other nodes' addresses were not written down", zap.Error(err))
+				n.log.Warn("cannot save the addresses of the other nodes", zap.Error(err))
 			}
 			n.closeOldConnections(s)
 			saved = hash
@@ -327,7 +335,8 @@ func (n *Node) saveMembers() {
 	}
 }
 
-// followLog acts on changes of the log: it takes its level from there, and ends a node that has left.
+// followLog reacts to changes in the replicated state. It updates the log level, reconnects to
+// restarted nodes, and stops this node if it has left the cluster.
 func (n *Node) followLog() {
 	level := newLogLevel(n.cfg.LogLevel, n.log)
 	previous := state.New()
@@ -354,7 +363,8 @@ func (n *Node) followLog() {
 	}
 }
 
-// recordLogged saves, once, that the log has entries: the node must not start again without them.
+// recordLogged persists the fact that the Raft log has entries, so that the node cannot later
+// restart with an empty log.
 func (n *Node) recordLogged() error {
 	n.mu.Lock()
 	noted := n.self.logged
@@ -365,7 +375,7 @@ func (n *Node) recordLogged() error {
 	return n.updateIdentity(func(me *nodeIdentity) { me.logged = true })
 }
 
-// updateIdentity changes the node's identity, in its folder too.
+// updateIdentity changes the node's identity and saves it in the data directory.
 func (n *Node) updateIdentity(change func(*nodeIdentity)) error {
 	n.filesMu.Lock()
 	defer n.filesMu.Unlock()
@@ -376,20 +386,20 @@ func (n *Node) updateIdentity(change func(*nodeIdentity)) error {
 	return me.save(n.cfg.FS)
 }
 
-// endAfterLeaving ends the node after it has left the cluster. A node that left in an earlier incarnation should not have been started,
-// and ends with an error.
+// endAfterLeaving stops the node after it has left the cluster. If it left in an earlier
+// incarnation, it should not have been restarted, so it stops with an error.
 func (n *Node) endAfterLeaving(incarnation uint64) {
 	if incarnation < n.self.incarnation {
-		n.reportEnd(fmt.Errorf("the cluster does not take this node: %w", &state.Refusal{Reason: state.ErrEvicted, Name: n.cfg.Name}))
+		n.reportEnd(fmt.Errorf("the cluster rejected this node: %w", &state.Refusal{Reason: state.ErrEvicted, Name: n.cfg.Name}))
 		return
 	}
-	n.log.Info("has left the cluster")
+	n.log.Info("this node has left the cluster")
 	n.reportEnd(nil)
 }
 
-// reconnectToRestarted ends the reconnect backoff for nodes that have started between two states.
-// During a backoff, calls fail with the error of the last dial, so queries would blame a healthy
-// node and lose an attempt.
+// reconnectToRestarted resets the reconnect backoff for nodes that started or restarted between the
+// two states. During a backoff, calls fail with the last dial error, so queries would blame a
+// healthy node and waste an attempt.
 func (n *Node) reconnectToRestarted(before, after *state.State) {
 	if after.SameMembers(before) {
 		return
@@ -402,7 +412,8 @@ func (n *Node) reconnectToRestarted(before, after *state.State) {
 	}
 }
 
-// closeOldConnections closes those to nodes that are gone.
+// closeOldConnections closes the connections to addresses that no longer belong to a cluster
+// member.
 func (n *Node) closeOldConnections(s *state.State) {
 	keep := map[string]bool{}
 	for _, addr := range n.cfg.Join {
@@ -417,7 +428,7 @@ func (n *Node) closeOldConnections(s *state.State) {
 	n.queries.links.CloseOthers(keep)
 }
 
-// propose gives an entry to the leader, wherever that is.
+// propose proposes an entry, forwarding it to the leader if necessary.
 func (n *Node) propose(ctx context.Context, e state.Entry, forwarded bool) (entryOutcome, error) {
 	res, index, err := n.coord.Propose(ctx, e)
 	var elsewhere *coordinator.NotLeaderError
@@ -437,7 +448,7 @@ func (n *Node) propose(ctx context.Context, e state.Entry, forwarded bool) (entr
 	defer cancel()
 	resp, err := api.NewCoordinatorClient(conn).Propose(ctx, &api.ProposeRequest{Entry: data, Forwarded: true})
 	if err != nil {
-		return entryOutcome{}, err // a status, with the code that the leader gave
+		return entryOutcome{}, err // a gRPC status with the leader's code
 	}
 	return decodeOutcome(resp), nil
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/rainsql/rainsql/cluster/link"
 )
 
-// leastRole returns the lowest role that may call a method of the cluster port. It is checked
-// before the request is read. A handler demands more where that depends on the request. A method
-// that is not listed cannot be called.
+// leastRole returns the minimum role required to call a method on the cluster port. The role is
+// checked before the request is read, and a handler may require a higher role depending on the
+// request. Methods that are not listed cannot be called.
 func leastRole(method string) (role identity.Role, known bool) {
 	switch method {
 	case api.Coordinator_Propose_FullMethodName, // see requiredRole
@@ -23,7 +23,7 @@ func leastRole(method string) (role identity.Role, known bool) {
 		api.Files_Locate_FullMethodName,
 		api.Files_Usage_FullMethodName,
 		api.Files_Held_FullMethodName,
-		api.Jobs_Run_FullMethodName, // the plan decides
+		api.Jobs_Run_FullMethodName, // the plan may require a higher role
 		api.Jobs_Show_FullMethodName,
 		api.Jobs_Tasks_FullMethodName,
 		api.Logs_Grep_FullMethodName,

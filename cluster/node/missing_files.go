@@ -10,10 +10,11 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// missingName is the list, in the data directory, of files that a recovery has left incomplete.
+// missingName is the file in the data directory that lists the files left incomplete by a recovery.
 const missingName = "missing-files.csv"
 
-// writeMissingFiles writes down, once after a recovery, of which files this server does not have all blocks.
+// writeMissingFiles lists the files for which this server is missing blocks. It runs once after a
+// recovery.
 func (n *Node) writeMissingFiles() {
 	disk := n.cfg.FS
 	var r recoveryRecord
@@ -25,7 +26,7 @@ func (n *Node) writeMissingFiles() {
 	}
 	var list bytes.Buffer
 	out := csv.NewWriter(&list)
-	_ = out.Write([]string{"name", "bytes", "missing_bytes"}) // to memory
+	_ = out.Write([]string{"name", "bytes", "missing_bytes"}) // writing to a buffer cannot fail
 	files, lost := 0, int64(0)
 	for name, f := range n.coord.State().Files().Files("") {
 		missing := int64(0)
@@ -49,6 +50,6 @@ func (n *Node) writeMissingFiles() {
 	if files > 0 || err != nil {
 		log = n.log.Warn
 	}
-	log("after the recovery, files of which this server does not have all blocks", zap.Int("files", files), zap.Int64("missing_bytes", lost),
+	log("checked for files with missing blocks after recovery", zap.Int("files", files), zap.Int64("missing_bytes", lost),
 		zap.String("list", disk.Path(missingName)), zap.Error(err))
 }

@@ -11,7 +11,9 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// proposeNewKind proposes an entry of a kind that earlier versions cannot read. It asks the other nodes whether they can, unless the log has had such entries.
+// proposeNewKind proposes a kind of entry that earlier versions cannot decode. It first checks that
+// all other nodes support the kind, unless had indicates that the log already contains such
+// entries.
 func (n *Node) proposeNewKind(s *state.State, e state.Entry, had bool) error {
 	ctx, cancel := context.WithTimeout(n.ctx, 10*time.Second)
 	defer cancel()
@@ -27,7 +29,8 @@ func (n *Node) proposeNewKind(s *state.State, e state.Entry, had bool) error {
 	return err
 }
 
-// checkAllCanRead returns an error if a node cannot read a kind of entry: a node of an earlier version would stop at the entry.
+// checkAllCanRead returns an error unless all other nodes support the given kind of entry. A node
+// running an earlier version would stop on the entry.
 func (n *Node) checkAllCanRead(ctx context.Context, s *state.State, kind state.Kind) error {
 	for other := range s.Nodes() {
 		if other.Status == state.Evicted || other.ID == n.self.id {
@@ -41,10 +44,10 @@ func (n *Node) checkAllCanRead(ctx context.Context, s *state.State, kind state.K
 			cancel()
 		}
 		if err != nil {
-			return fmt.Errorf("node %s does not say what its version reads: %s", other.Name, status.Convert(err).Message())
+			return fmt.Errorf("cannot check which features node %s supports: %s", other.Name, status.Convert(err).Message())
 		}
 		if state.Kind(resp.GetEntries()) < kind {
-			return fmt.Errorf("node %s runs rainsql %s, which does not know this: start it with the version of the others", other.Name, resp.GetVersion())
+			return fmt.Errorf("node %s runs rainsql %s, which does not support this feature; upgrade it to the same version as the other nodes", other.Name, resp.GetVersion())
 		}
 	}
 	return nil

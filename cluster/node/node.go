@@ -29,22 +29,22 @@ import (
 	"github.com/rainsql/rainsql/internal/connlimit"
 )
 
-// Node is a running server. All methods may be called concurrently.
+// A Node is a running server. It is safe for concurrent use.
 type Node struct {
 	cfg     Config
 	log     *zap.Logger
-	addr    string // where others reach it
+	addr    string // advertised address
 	gossip  string
 	http    string
 	profile members.TimingProfile
 
 	pool    *wire.Pool
-	pinger  *wire.Pinger // of the other nodes
+	pinger  *wire.Pinger // checks that other nodes are responding
 	contact *leaderContact
 	coord   *coordinator.Coordinator
 	store   fileStore
 	queries queryServices
-	shipper *ship.Shipper // nil: logs stay where they are
+	shipper *ship.Shipper // nil if logs are not shipped
 	server  *grpc.Server
 	web     *http.Server
 	metrics metrics
@@ -52,27 +52,27 @@ type Node struct {
 	mu        sync.Mutex
 	self      nodeIdentity
 	members   *members.Members              // nil until the cluster is known
-	transport memberlist.NodeAwareTransport // given to members then
+	transport memberlist.NodeAwareTransport // handed over to members when gossip starts
 	draining  bool
-	endDrain  context.CancelFunc // while it drains: ends its waits
+	endDrain  context.CancelFunc // cancels the waits of a drain in progress
 
 	addresses addressBook
 	versions  programVersions
 
-	stateDiffers atomic.Bool // this node's copy of the state is damaged, and being replaced
+	stateDiffers atomic.Bool // the local state is damaged and is being replaced
 
 	ctx     context.Context
 	cancel  context.CancelFunc
-	work    sync.WaitGroup // the loops of membership
-	serving sync.WaitGroup // the servers, which end with their listeners
+	work    sync.WaitGroup // membership goroutines
+	serving sync.WaitGroup // server goroutines, which exit when their listeners close
 	filesMu sync.Mutex
 	stop    undoStack
 	err     error
 	done    chan struct{}
-	ended   chan error // the node should stop by itself: it has left, or its listener failed
+	ended   chan error // signals that the node has left the cluster or failed
 }
 
-// undoStack has the functions that undo the steps of the start; unwind calls them in reverse order.
+// An undoStack holds the functions that undo the startup steps. unwind calls them in reverse order.
 type undoStack []func() error
 
 func (s *undoStack) push(undo func() error) { *s = append(*s, undo) }
@@ -86,8 +86,8 @@ func (s *undoStack) unwind() error {
 	return errors.Join(errs...)
 }
 
-// Start starts a node. When it returns, the node listens; Ready tells when it is part of a cluster. A
-// step that fails undoes the ones before it.
+// Start starts a node. The node is listening when Start returns; use Ready to find out when it has
+// joined a cluster. If a startup step fails, the earlier steps are undone.
 func Start(cfg Config) (*Node, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -100,9 +100,9 @@ func Start(cfg Config) (*Node, error) {
 		what string
 		do   func() error
 	}{
-		{"taking the data directory", n.startFiles},
+		{"opening the data directory", n.startFiles},
 		{"recovering", n.recoverCluster},
-		{"taking the data directory", n.startIdentity},
+		{"opening the data directory", n.startIdentity},
 		{"listening", n.startListening},
 		{"starting the coordinator", n.startCoordinator},
 		{"joining the cluster", n.startMembership},
@@ -132,14 +132,14 @@ func (n *Node) startFiles() error {
 	if n.cfg.Name == "" {
 		host, err := os.Hostname()
 		if err != nil {
-			return fmt.Errorf("the host has no name (%w): give the node one with --name", err)
+			return fmt.Errorf("cannot determine the hostname (%w); specify a node name with --name", err)
 		}
 		n.cfg.Name, _, _ = strings.Cut(host, ".")
 	}
 	return nil
 }
 
-// startIdentity reads who the node is, and counts this start.
+// startIdentity loads the node's identity and increments its incarnation.
 func (n *Node) startIdentity() (err error) {
 	disk := n.cfg.FS
 	if n.self, err = loadIdentity(disk, len(n.cfg.Join) == 0); err != nil {
@@ -149,7 +149,7 @@ func (n *Node) startIdentity() (err error) {
 		return err
 	}
 	if err := ensureReserve(disk, n.cfg.ReserveBytes); err != nil {
-		n.log.Warn("there is no room for the disk reserve; a full disk will stop the node", zap.Error(err))
+		n.log.Warn("not enough space for the disk reserve; the node will stop if the disk fills up", zap.Error(err))
 	}
 	return nil
 }
@@ -179,11 +179,11 @@ func (n *Node) startListening() error {
 		return fmt.Errorf("gossip: %w", err)
 	}
 	n.stop.push(n.closeGossip)
-	said := n.cfg.GossipAdvertise
-	if host, _, err := net.SplitHostPort(n.addr); said == "" && n.cfg.Advertise != "" && err == nil {
-		said = host
+	gossipAdvertise := n.cfg.GossipAdvertise
+	if host, _, err := net.SplitHostPort(n.addr); gossipAdvertise == "" && n.cfg.Advertise != "" && err == nil {
+		gossipAdvertise = host
 	}
-	if n.gossip, err = advertisedAddress(said, bound); err != nil {
+	if n.gossip, err = advertisedAddress(gossipAdvertise, bound); err != nil {
 		return err
 	}
 	if n.gossip, err = resolveHost(n.gossip); err != nil {
@@ -194,7 +194,7 @@ func (n *Node) startListening() error {
 		return fmt.Errorf("http: %w", err)
 	}
 	n.http = web.Addr().String()
-	n.stop.push(func() error { // the HTTP server closes it, once there is one
+	n.stop.push(func() error { // the HTTP server may already have closed the listener
 		if err := web.Close(); !errors.Is(err, net.ErrClosed) {
 			return err
 		}
@@ -210,10 +210,10 @@ func (n *Node) startListening() error {
 	if err != nil {
 		return err
 	}
-	if err := n.self.checkLog(n.cfg.FS, stores); err != nil { // before raft is there to vote
+	if err := n.self.checkLog(n.cfg.FS, stores); err != nil { // must happen before Raft starts and can vote
 		return errors.Join(err, stores.Close())
 	}
-	if err := n.openBlocks(); err != nil { // this may take a while, and a node that takes no requests yet must not lead
+	if err := n.openBlocks(); err != nil { // can be slow, so do it before the node can become the leader
 		return errors.Join(err, stores.Close())
 	}
 	n.coord, err = coordinator.Open(coordinator.Config{
@@ -242,7 +242,8 @@ func (n *Node) startListening() error {
 	return nil
 }
 
-// resolveHost returns an address with an IP as its host: gossip sends it around, and takes no names.
+// resolveHost replaces the host in addr with its IP address, because gossip does not accept
+// hostnames.
 func resolveHost(addr string) (string, error) {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -255,7 +256,7 @@ func resolveHost(addr string) (string, error) {
 	return net.JoinHostPort(ip.String(), port), nil
 }
 
-// withReserve has the log's store give up the reserve when the disk is full.
+// withReserve makes the Raft log store release the disk reserve when the disk is full.
 func (n *Node) withReserve(open func() (coordinator.Stores, error)) func() (coordinator.Stores, error) {
 	return func() (coordinator.Stores, error) {
 		s, err := open()
@@ -269,7 +270,7 @@ func (n *Node) withReserve(open func() (coordinator.Stores, error)) func() (coor
 
 func (n *Node) startCoordinator() error {
 	if len(n.cfg.Join) > 0 && n.self.cluster.IsZero() {
-		n.self.founder = false // an earlier start, without --join, did not get to found a cluster
+		n.self.founder = false // an earlier start without --join never finished bootstrapping
 	}
 	if !n.self.founder || !n.self.cluster.IsZero() {
 		return nil
@@ -304,11 +305,11 @@ func (n *Node) startMembership() error {
 	return nil
 }
 
-// requireNodeCertificate lets servers of the cluster speak raft.
+// requireNodeCertificate restricts Raft connections to peers with a node certificate.
 func requireNodeCertificate(conn *tls.Conn) error {
 	p, err := identity.PeerOf(conn.ConnectionState())
 	if err == nil && p.Role != identity.Node {
-		err = fmt.Errorf("%s is no server", p.Name)
+		err = fmt.Errorf("%s does not have a node certificate", p.Name)
 	}
 	if err == nil {
 		connlimit.Exempt(conn.LocalAddr())
@@ -316,25 +317,26 @@ func requireNodeCertificate(conn *tls.Conn) error {
 	return err
 }
 
-// ID is the node's id.
+// ID returns the node's ID.
 func (n *Node) ID() state.ID { return n.self.id }
 
-// Addr is where others reach the node's services.
+// Addr returns the advertised address of the node's services.
 func (n *Node) Addr() string { return n.addr }
 
-// Name is that of the configuration, or of the host.
+// Name returns the node's configured name, which defaults to the hostname.
 func (n *Node) Name() string { return n.cfg.Name }
 
-// Gossip is where others reach its gossip.
+// Gossip returns the node's advertised gossip address.
 func (n *Node) Gossip() string { return n.gossip }
 
-// HTTP is the address of health, metrics and profiles.
+// HTTP returns the address that serves health checks, metrics and profiles.
 func (n *Node) HTTP() string { return n.http }
 
-// Coordinator is the node's part in the replicated state.
+// Coordinator returns the node's coordinator, which maintains the replicated state.
 func (n *Node) Coordinator() *coordinator.Coordinator { return n.coord }
 
-// Ended tells, once, that the node should be stopped and why; nil: it has left the cluster, as it was told to.
+// Ended returns a channel that receives one value when the node should be stopped. The value is the
+// reason, or nil if the node has left the cluster as requested.
 func (n *Node) Ended() <-chan error { return n.ended }
 
 func (n *Node) reportEnd(err error) {
@@ -344,7 +346,7 @@ func (n *Node) reportEnd(err error) {
 	}
 }
 
-// Ready tells whether the node would do a request now, and if not, why.
+// Ready reports whether the node can serve requests and, if not, why.
 func (n *Node) Ready() (bool, string) {
 	n.mu.Lock()
 	draining := n.draining
@@ -353,19 +355,19 @@ func (n *Node) Ready() (bool, string) {
 	me, known := n.coord.State().Node(n.self.id)
 	switch {
 	case draining:
-		return false, "it is stopping"
+		return false, "the node is stopping"
 	case n.stateDiffers.Load():
 		return false, errStateDiffers.Error()
 	case info.Leader.IsZero():
-		return false, "no leader is known"
+		return false, "the node has no leader"
 	case !known || me.Incarnation != n.self.incarnation:
-		return false, "it has not joined yet"
+		return false, "the node has not joined the cluster yet"
 	case me.Status != state.Active:
-		return false, "it is " + me.Status.String()
+		return false, "the node is " + me.Status.String()
 	case n.coord.IsDiskFull():
-		return false, "its disk is full, and the reserve for the log is given up: make room"
+		return false, "the disk is full and the reserve for the Raft log has been released; free up disk space"
 	case info.LastContact > 10*time.Second:
-		return false, fmt.Sprintf("the leader was last heard %v ago", info.LastContact.Round(time.Second))
+		return false, fmt.Sprintf("last contact with the leader was %v ago", info.LastContact.Round(time.Second))
 	}
 	return true, ""
 }
@@ -387,8 +389,9 @@ func (n *Node) WaitReady(ctx context.Context) error {
 	}
 }
 
-// Stop drains the node: it takes no new queries or parts of them, and work under way may end within Drain. Continuous jobs and leadership go to other nodes.
-// The node stays a member. A second call, or the end of ctx, stops waiting.
+// Stop drains and stops the node. The node rejects new queries and parts, and waits up to
+// Config.Drain for running work to finish. Continuous jobs and leadership move to other nodes. The
+// node remains a member of the cluster. Calling Stop again or canceling ctx cuts the wait short.
 func (n *Node) Stop(ctx context.Context) error {
 	n.mu.Lock()
 	first := !n.draining
@@ -405,20 +408,20 @@ func (n *Node) Stop(ctx context.Context) error {
 		return n.err
 	}
 	defer context.AfterFunc(ctx, func() {
-		n.queries.gateway.ReleaseJobs() // before its streams end, or it would take the clients for gone
+		n.queries.gateway.ReleaseJobs() // do this first, or closed streams would look like lost clients
 		n.server.Stop()
 	})()
 	n.drain(ctx)
 	if n.shipper != nil {
-		n.shipper.Close() // it uses the store
+		n.shipper.Close() // the shipper uses the store
 	}
 	n.store.close()
 	if err := n.coord.HandOver(ctx); err != nil {
-		n.log.Warn("leadership was not handed over", zap.Error(err))
+		n.log.Warn("cannot transfer leadership", zap.Error(err))
 	}
 	if m := n.gossipMembers(); m != nil {
 		if err := m.Leave(); err != nil {
-			n.log.Info("the others were not told of the stop", zap.Error(err))
+			n.log.Info("cannot notify other nodes that this node has stopped", zap.Error(err))
 		}
 	}
 	n.err = n.stop.unwind()
@@ -428,26 +431,28 @@ func (n *Node) Stop(ctx context.Context) error {
 	return n.err
 }
 
-// drain gives this node's work for queries to other nodes, or ends it, within Drain. The rest of that time is for other requests.
+// drain hands off or ends this node's query work within Config.Drain. Any remaining time is left
+// for other requests.
 func (n *Node) drain(ctx context.Context) {
 	until := time.Now().Add(n.cfg.Drain)
 	ctx, cancel := context.WithDeadline(ctx, until)
 	defer cancel()
 	if m := n.gossipMembers(); m != nil {
 		if err := m.AnnounceStop(); err != nil {
-			n.log.Info("the others were not told that the node stops", zap.Error(err))
+			n.log.Info("cannot notify other nodes that this node is stopping", zap.Error(err))
 		}
 	}
 	q := &n.queries
 	q.streams.HandOver(ctx)
-	q.streams.Close() // its loops use the store, and the gateway
+	q.streams.Close() // the loops use the store and the gateway
 	q.gateway.StopAccepting()
 	q.worker.Drain(ctx)
 	q.gateway.Drain(ctx)
 	n.cfg.Drain = min(n.cfg.Drain, max(time.Until(until), time.Second))
 }
 
-// Kill stops at once, as a killed process would: it tells no other node, and waits for nothing.
+// Kill stops the node immediately, as if its process had been killed. It does not notify other
+// nodes or wait for work to finish.
 func (n *Node) Kill() {
 	n.mu.Lock()
 	n.draining = true
@@ -456,7 +461,7 @@ func (n *Node) Kill() {
 	n.queries.streams.CancelLoops()
 	n.queries.gateway.ReleaseJobs()
 	n.server.Stop()
-	_ = n.stop.unwind() // no caller is left to get the errors
+	_ = n.stop.unwind() // there is no caller to report errors to
 	n.serving.Wait()
 	close(n.done)
 }

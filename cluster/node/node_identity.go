@@ -14,41 +14,42 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// Names in the data directory.
+// File names in the data directory.
 const (
 	lockName     = "LOCK"
 	identityName = "node.json"
-	identityCopy = "node.copy.json" // is read if the disk has changed the other
+	identityCopy = "node.copy.json" // read if node.json is damaged
 	peersName    = "peers.json"
 	reserveName  = "reserve"
 	logName      = "raft/log.db"
 )
 
-// maxFileBytes bounds the small files of the data directory.
+// maxFileBytes limits the size of the small metadata files in the data directory.
 const maxFileBytes = 4 << 20
 
-// identityFile is the identity of a data directory, as node.json has it.
+// identityFile is the format of node.json.
 type identityFile struct {
 	Format      int    `json:"format"`
 	ID          string `json:"id"`
-	Cluster     string `json:"cluster,omitempty"` // empty until it is in one
+	Cluster     string `json:"cluster,omitempty"` // empty until the node joins a cluster
 	Incarnation uint64 `json:"incarnation"`
-	Founder     bool   `json:"founder,omitempty"` // it began the cluster
-	Logged      bool   `json:"logged,omitempty"`  // there has been something in the coordinator's log
+	Founder     bool   `json:"founder,omitempty"` // the node bootstrapped the cluster
+	Logged      bool   `json:"logged,omitempty"`  // the Raft log has had at least one entry
 
-	Mistaken []string `json:"mistaken_recoveries,omitempty"` // clusters that were recovered from this one though it had its majority
+	Mistaken []string `json:"mistaken_recoveries,omitempty"` // clusters recovered from this one while it still had quorum
 
-	Checksum string `json:"checksum,omitempty"` // of the others; those of earlier versions have none
+	Checksum string `json:"checksum,omitempty"` // covers the other fields; empty in files from earlier versions
 }
 
 // checksum returns the checksum of the other fields.
 func (f identityFile) checksum() string {
 	f.Checksum = ""
-	data, _ := json.Marshal(f) // never fails
+	data, _ := json.Marshal(f) // cannot fail
 	return fmt.Sprintf("%08x", crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)))
 }
 
-// readIdentity reads the identity of a data directory. If node.json is damaged, its copy counts: that may be of the start before, so one start more is counted.
+// readIdentity reads the identity stored in a data directory. If node.json is damaged, it reads the
+// copy instead and increments the incarnation, because the copy may be from the previous start.
 func readIdentity(disk vfs.FS) (f identityFile, found bool, err error) {
 	if f, found, err = readIdentityFile(disk, identityName); err == nil {
 		return f, found, nil
@@ -62,22 +63,23 @@ func readIdentity(disk vfs.FS) (f identityFile, found bool, err error) {
 
 func readIdentityFile(disk vfs.FS, name string) (f identityFile, found bool, err error) {
 	if found, err = readJSON(disk, name, &f); err == nil && f.Checksum != "" && f.Checksum != f.checksum() {
-		err = fmt.Errorf("%s is damaged: its checksum differs; %s", disk.Path(name), missingFileAdvice)
+		err = fmt.Errorf("%s is damaged: checksum mismatch; %s", disk.Path(name), missingFileAdvice)
 	}
 	return f, found, err
 }
 
-// nodeIdentity is this node's identity, in this start.
+// nodeIdentity is the identity of the current incarnation of this node.
 type nodeIdentity struct {
 	id          state.ID
-	cluster     state.ID // zero until it is in one
+	cluster     state.ID // zero until the node joins a cluster
 	incarnation uint64
 	founder     bool
 	logged      bool
-	mistaken    []state.ID // see identityFile
+	mistaken    []state.ID // see identityFile.Mistaken
 }
 
-// peer is another member, as the log had it last: a restarted node finds its cluster by these.
+// A peer is the last known record of another member. A restarted node uses its saved peers to find
+// the cluster.
 type peer struct {
 	ID     string `json:"id"`
 	Name   string `json:"name"`
@@ -85,8 +87,9 @@ type peer struct {
 	Gossip string `json:"gossip"`
 }
 
-// loadIdentity reads the identity of the data directory, or gives it a new one, and counts this start. The count is durable before
-// anything is sent, so that no two starts are taken for one.
+// loadIdentity reads the identity from the data directory, or creates a new one, and increments the
+// incarnation. The incarnation is made durable before anything is sent, so that two starts never
+// share an incarnation.
 func loadIdentity(disk vfs.FS, founder bool) (nodeIdentity, error) {
 	if err := refuseEmbedded(disk); err != nil {
 		return nodeIdentity{}, err
@@ -103,22 +106,22 @@ func loadIdentity(disk vfs.FS, founder bool) (nodeIdentity, error) {
 		me.incarnation++
 	} else {
 		if _, err := disk.Stat(logName); err == nil {
-			return nodeIdentity{}, fmt.Errorf("%s is missing, though %s is there: nobody can say whose log that is; %s", disk.Path(identityName), disk.Path(logName), missingFileAdvice)
+			return nodeIdentity{}, fmt.Errorf("%s is missing, so the owner of the Raft log %s is unknown; %s", disk.Path(identityName), disk.Path(logName), missingFileAdvice)
 		}
 		me.founder = founder
-		_, _ = rand.Read(me.id[:]) // never fails
+		_, _ = rand.Read(me.id[:]) // cannot fail
 	}
 	return me, me.save(disk)
 }
 
-// identity returns the identity in the file, as of the start before.
+// identity returns the identity stored in the file, with the incarnation of the previous start.
 func (f identityFile) identity(disk vfs.FS) (nodeIdentity, error) {
 	me := nodeIdentity{incarnation: f.Incarnation, founder: f.Founder, logged: f.Logged}
 	if f.Format > 1 {
-		return nodeIdentity{}, fmt.Errorf("%s has format %d, this program reads 1: a newer rainsql wrote it", disk.Path(identityName), f.Format)
+		return nodeIdentity{}, fmt.Errorf("%s was written by a newer version of rainsql: it has format %d, but this version supports only format 1", disk.Path(identityName), f.Format)
 	}
 	if f.Format < 1 {
-		return nodeIdentity{}, fmt.Errorf("%s is damaged: it has no format; %s", disk.Path(identityName), missingFileAdvice)
+		return nodeIdentity{}, fmt.Errorf("%s is damaged: missing format version; %s", disk.Path(identityName), missingFileAdvice)
 	}
 	var err error
 	if me.id, err = state.ParseID(f.ID); err == nil && f.Cluster != "" {
@@ -134,10 +137,11 @@ func (f identityFile) identity(disk vfs.FS) (nodeIdentity, error) {
 	return me, nil
 }
 
-// missingFileAdvice is the advice for a data directory that has lost a file.
-const missingFileAdvice = "bring it back from a copy of the same start, or give the server an empty folder with --data, where it is a new node, and have the old one leave with 'rainsql leave'"
+// missingFileAdvice explains what to do when a file in the data directory is missing or damaged.
+const missingFileAdvice = "restore the file from a copy made since the server last started, or set --data to an empty directory to start as a new node and remove the old node with 'rainsql leave'"
 
-// checkLog refuses a node whose log is gone: it would vote as if it had never acknowledged the entries.
+// checkLog returns an error if the node's Raft log is damaged or lost. Such a node would vote as if
+// it had never acknowledged the lost entries.
 func (s nodeIdentity) checkLog(disk vfs.FS, stores coordinator.Stores) error {
 	if stores.Damage != nil {
 		return s.damagedLogError(disk, stores)
@@ -148,14 +152,15 @@ func (s nodeIdentity) checkLog(disk vfs.FS, stores coordinator.Stores) error {
 	if blank, err := stores.IsBlank(); err != nil || !blank {
 		return err
 	}
-	return fmt.Errorf("%s is missing or empty, and this node has acknowledged what was in it; %s", disk.Path(logName), missingFileAdvice)
+	return fmt.Errorf("%s is missing or empty, but this node has acknowledged entries that were stored in it; %s", disk.Path(logName), missingFileAdvice)
 }
 
-// damagedLogError returns the error for a log with a damaged entry, with the way to go on.
+// damagedLogError returns the error for a Raft log with a damaged entry, including advice on how to
+// recover.
 func (s nodeIdentity) damagedLogError(disk vfs.FS, stores coordinator.Stores) error {
-	advice := "give the server an empty folder with --data, where it is a new node, and have the old one leave with 'rainsql leave'"
+	advice := "set --data to an empty directory to start as a new node, and remove the old node with 'rainsql leave'"
 	if voters, _, err := coordinator.ReadVoters(stores); err == nil && len(voters) == 1 && voters[s.id] != "" {
-		advice = "no other server has the whole log. Bring the folder back from a copy, or start the server once with --recover: it goes on with the entries before"
+		advice = "no other server has the complete log; restore the data directory from a copy, or start the server once with --recover to continue from the entries before the damage"
 	}
 	return fmt.Errorf("%s: %w; %s", disk.Path(logName), stores.Damage, advice)
 }
@@ -172,10 +177,11 @@ func (s nodeIdentity) save(disk vfs.FS) error {
 	return errors.Join(writeJSON(disk, identityName, f), writeJSON(disk, identityCopy, f))
 }
 
-// refuseEmbedded refuses the folder of an embedded store: the files of two programs in one folder would be confusing.
+// refuseEmbedded returns an error if the directory holds an embedded store, because mixing its
+// files with a server's would be confusing.
 func refuseEmbedded(disk vfs.FS) error {
 	if _, err := disk.Stat("FORMAT"); err == nil {
-		return fmt.Errorf("%s holds an embedded file store; give the server a folder of its own with --data", disk.Path(""))
+		return fmt.Errorf("%s contains an embedded file store; use --data to give the server a separate directory", disk.Path(""))
 	}
 	return nil
 }
@@ -205,21 +211,22 @@ func writeJSON(disk vfs.FS, name string, v any) error {
 	return disk.SyncDir("")
 }
 
-// ensureReserve holds back disk space for the coordinator's log.
+// ensureReserve reserves disk space for the Raft log.
 func ensureReserve(disk vfs.FS, size int64) error {
 	e, err := disk.Stat(reserveName)
 	if err == nil && e.Size == size {
 		return nil
 	}
-	text := mathrand.NewChaCha8([32]byte([]byte("rainsql server's reserve of disk"))) // no disk compresses it
+	text := mathrand.NewChaCha8([32]byte([]byte("rainsql server's reserve of disk"))) // random data, so that the file system cannot compress it
 	return vfs.WriteFrom(disk, reserveName, text, size)
 }
 
-// regainReserve makes the reserve again if the disk has room for it and a bit more, and reports whether it did.
+// regainReserve recreates the reserve if the disk has enough space for it plus a margin, and
+// reports whether the reserve now exists.
 func regainReserve(disk vfs.FS, size int64) bool {
 	free := vfs.Free(disk)
 	return (free < 0 || free >= size+size/8) && ensureReserve(disk, size) == nil
 }
 
-// releaseReserve gives up the reserve, and reports whether there was one.
+// releaseReserve deletes the reserve file and reports whether it existed.
 func releaseReserve(disk vfs.FS) bool { return disk.Remove(reserveName) == nil }

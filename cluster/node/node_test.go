@@ -25,7 +25,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// boot starts a node on free ports of loopback.
+// boot starts a node on free loopback ports.
 func boot(t *testing.T, dir string, certs *identity.Bundle, join ...string) *Node {
 	t.Helper()
 	return bootAt(t, dir, "127.0.0.1:0", certs, join...)
@@ -51,7 +51,7 @@ func stop(t *testing.T, n *Node) {
 	}
 }
 
-// until waits for something that must come, however slow the machine is.
+// until polls until ok returns true. It has no timeout, so that it works on slow machines.
 func until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	for !ok() {
@@ -78,8 +78,8 @@ func create(name string) state.Entry {
 	return state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Create, Name: name}}
 }
 
-// TestThreeNodes: three nodes find each other and vote, a change through any is seen by all, one that is
-// started again on its directory needs no --join, one that leaves is gone for good.
+// TestThreeNodes checks that three nodes form a cluster, that a change made through any node is
+// visible on all, that a restarted node needs no --join, and that a removed node cannot return.
 func TestThreeNodes(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
@@ -124,8 +124,9 @@ func TestThreeNodes(t *testing.T) {
 	}
 
 	stop(t, n3)
-	// At its old address: raft 1.8 reads the peer without its lock (updateLastAppended) as another one is noted, which the race detector
-	// finds now and then. TestMoved has the other case.
+	// Restart at the old address. Raft 1.8 reads the peer without holding its lock
+	// (updateLastAppended) while an address change is applied, which occasionally trips the race
+	// detector. TestMoved covers a changed address.
 	n3 = bootAt(t, filepath.Join(root, "n3"), n3.Addr(), nil)
 	until(t, "n3 is back", func() bool { ready, _ := n3.Ready(); return ready })
 	if _, ok := n3.Coordinator().State().Files().Get("f2"); !ok || n3.self.incarnation != 2 {
@@ -152,8 +153,8 @@ func TestThreeNodes(t *testing.T) {
 	stop(t, n1)
 }
 
-// TestCertificates: with certificates everything is encrypted, and what a client may do is what its
-// certificate or token says.
+// TestCertificates checks that a cluster with certificates requires TLS and enforces the role of
+// each client's certificate or token.
 func TestCertificates(t *testing.T) {
 	t.Parallel()
 	ca := t.TempDir()
@@ -241,7 +242,7 @@ func TestCertificates(t *testing.T) {
 	}
 }
 
-// TestRefusedConfigurations names what is wrong and what to do.
+// TestRefusedConfigurations checks that errors for invalid configurations explain how to fix them.
 func TestRefusedConfigurations(t *testing.T) {
 	for want, cfg := range map[string]Config{
 		"rainsql cert": {Listen: "0.0.0.0:0"},
@@ -260,7 +261,7 @@ func TestRefusedConfigurations(t *testing.T) {
 	}
 }
 
-// TestPanicOfCall: a panic in a call is an error of that call.
+// TestPanicOfCall checks that a panic in an RPC handler is returned as an error.
 func TestPanicOfCall(t *testing.T) {
 	n := &Node{log: zap.NewNop()}
 	_, err := n.recoverCall(t.Context(), nil, &grpc.UnaryServerInfo{FullMethod: "/a/B"}, func(context.Context, any) (any, error) {

@@ -9,18 +9,19 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// programVersions are the versions of the other nodes' programs, as they said themselves. One start of a node runs one program, so each start is asked once.
-// The zero value has none.
+// programVersions caches the rainsql versions that other nodes have reported. A node's version
+// cannot change without a restart, so each incarnation is queried only once. The zero value is an
+// empty cache.
 type programVersions struct {
 	mu sync.Mutex
 	of map[state.Holder]string
 }
 
-// versionTime bounds the wait for the nodes that have not said their version yet.
+// versionTime limits how long to wait for nodes to report their versions.
 const versionTime = 500 * time.Millisecond
 
-// nodeVersions returns the versions of the nodes in a state. Those that are not alive, or do not answer in time, have none. With ask false only those
-// that are known are given.
+// nodeVersions returns the versions of the nodes in s. If a version is not cached and ask is true,
+// it is requested from the node. Nodes that are dead or do not respond in time are omitted.
 func (n *Node) nodeVersions(ctx context.Context, s *state.State, ask bool) map[state.Holder]string {
 	ctx, cancel := context.WithTimeout(ctx, versionTime)
 	defer cancel()
@@ -53,7 +54,7 @@ func (n *Node) nodeVersions(ctx context.Context, s *state.State, ask bool) map[s
 		}
 	}
 	asked.Wait()
-	if ask { // now has no starts that are over
+	if ask { // replacing the cache drops old incarnations
 		v.mu.Lock()
 		v.of = now
 		v.mu.Unlock()

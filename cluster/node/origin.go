@@ -10,17 +10,18 @@ import (
 	"github.com/rainsql/rainsql/cluster/identity"
 )
 
-// A server calls itself on behalf of its clients, and for its own housekeeping. These gRPC headers
-// let the audit log distinguish the two, and name the client.
+// A server calls itself both on behalf of its clients and for its own housekeeping. These gRPC
+// headers let the audit log distinguish the two cases and identify the client.
 const (
-	// originHeader has the client's address, a space, and a signature that only servers can make.
+	// originHeader contains the client's address, a space, and a signature that only servers can
+	// create.
 	originHeader = "rainsql-origin"
-	// housekeepingHeader marks the calls of a server's own store client.
+	// housekeepingHeader marks calls from a server's own store client.
 	housekeepingHeader = "rainsql-server"
 )
 
-// OnBehalfOf returns a context whose calls to the cluster are audited as coming from a client's
-// network address.
+// OnBehalfOf returns a context whose calls to the cluster are attributed to the client address addr
+// in the audit log.
 func (n *Node) OnBehalfOf(ctx context.Context, addr string) context.Context {
 	md, _ := metadata.FromOutgoingContext(ctx)
 	md = metadata.Join(md)
@@ -28,7 +29,7 @@ func (n *Node) OnBehalfOf(ctx context.Context, addr string) context.Context {
 	return metadata.NewOutgoingContext(ctx, md)
 }
 
-// onBehalfOfCaller is OnBehalfOf for the caller of the gRPC call that ctx belongs to.
+// onBehalfOfCaller calls OnBehalfOf with the origin of the incoming gRPC call in ctx.
 func (n *Node) onBehalfOfCaller(ctx context.Context) context.Context {
 	return n.OnBehalfOf(ctx, n.originOf(ctx))
 }
@@ -46,8 +47,8 @@ func (n *Node) originOf(ctx context.Context) string {
 	return ""
 }
 
-// isHousekeeping reports whether a server makes a call for itself. The role is not enough to
-// decide: without certificates every client has the node role.
+// isHousekeeping reports whether a server is making a call on its own behalf. Checking the role is
+// not enough, because every client has the node role in a cluster without certificates.
 func isHousekeeping(ctx context.Context) bool {
 	return requireRole(ctx, identity.Node) == nil && len(metadata.ValueFromIncomingContext(ctx, housekeepingHeader)) > 0
 }

@@ -13,8 +13,10 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// checkOwnMembership asks other nodes, one after the other until one answers, whether this one is still a member, and ends it if not. It does not get the
-// log any more if it was evicted while it was away, or if another server has started on a copy of its folder.
+// checkOwnMembership asks the first responsive node in addrs whether this node is still a member,
+// and stops this node if it is not. The check is needed because a node no longer receives the Raft
+// log if it was evicted while offline, or if another server was started from a copy of its data
+// directory.
 func (n *Node) checkOwnMembership(addrs []string) {
 	ctx, cancel := context.WithTimeout(n.ctx, contactInterval)
 	defer cancel()
@@ -31,7 +33,8 @@ func (n *Node) checkOwnMembership(addrs []string) {
 	}
 }
 
-// readNodes asks a node for the nodes of its cluster; with local it answers from its own copy.
+// readNodes requests the list of cluster members from the node at addr. If local is true, that node
+// responds from its local state.
 func (n *Node) readNodes(ctx context.Context, addr string, local bool) (*api.ReadResponse, error) {
 	conn, err := n.pool.Get(addr)
 	if err != nil {
@@ -40,7 +43,8 @@ func (n *Node) readNodes(ctx context.Context, addr string, local bool) (*api.Rea
 	return api.NewCoordinatorClient(conn).Read(ctx, &api.ReadRequest{Local: local, What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}})
 }
 
-// checkRecordOfSelf ends this node if the answer of another has it as evicted, or started anew.
+// checkRecordOfSelf stops this node if resp shows that it was evicted, was superseded by a later
+// incarnation, or was excluded from a recovery.
 func (n *Node) checkRecordOfSelf(ctx context.Context, addr string, resp *api.ReadResponse) {
 	if err := n.recoveredWithoutSelf(ctx, addr, resp); err != nil {
 		n.reportEnd(err)
@@ -66,17 +70,19 @@ func (n *Node) recordOfSelf(resp *api.ReadResponse) *api.NodeInfo {
 	return resp.GetNodes()[i]
 }
 
-// endAsOutdated ends a node of which there has been a later start.
+// endAsOutdated stops this node because a later incarnation of it exists.
 func (n *Node) endAsOutdated() {
-	n.reportEnd(fmt.Errorf("another server runs on a copy of this one's data directory, or this is a copy of long ago: %w",
+	n.reportEnd(fmt.Errorf("another server is running from a copy of this data directory, or this directory is an outdated copy: %w",
 		&state.Refusal{Reason: state.ErrOutdated, Name: n.cfg.Name}))
 }
 
-// abandonedAfter is how long a cluster must have been without a leader to count as lost.
+// abandonedAfter is how long a cluster must be without a leader before it is considered lost.
 const abandonedAfter = time.Minute
 
-// recoveredWithoutSelf returns an error if the node that answered is of a cluster that was recovered from this node's after its majority was lost: changes here
-// would be made in a cluster that was given up. If this cluster has had a leader all the time since before that, the recovery was a mistake, and it goes on.
+// recoveredWithoutSelf returns an error if the responding node belongs to a cluster that was
+// recovered from this node's cluster after a loss of quorum. Any writes on this node would then go
+// to an abandoned cluster. If this node's cluster has had a leader continuously since before the
+// recovery, the recovery was a mistake and this node keeps running.
 func (n *Node) recoveredWithoutSelf(ctx context.Context, addr string, resp *api.ReadResponse) error {
 	theirs, mine, me := parseID(resp.GetCluster()), n.clusterID(), n.recordOfSelf(resp)
 	if me == nil || mine.IsZero() || theirs.IsZero() || theirs == mine || n.isMistakenRecovery(theirs) {
@@ -84,25 +90,27 @@ func (n *Node) recoveredWithoutSelf(ctx context.Context, addr string, resp *api.
 	}
 	since := time.Duration(resp.GetNowMicros()-me.GetSinceMicros()) * time.Microsecond
 	if n.clusterHadLeaderFor(ctx) <= since {
-		return fmt.Errorf("this server's cluster has lost its majority, and was recovered without it, at %s. To have it join that cluster with its blocks, remove %s, %s and raft from its folder, and start it with --join %[1]s",
+		return fmt.Errorf("this server's cluster lost quorum and was recovered at %s without this server; to join the recovered cluster and keep this server's blocks, remove %s, %s and raft from the data directory and restart with --join %[1]s",
 			addr, identityName, peersName)
 	}
-	n.log.Error("two clusters take changes, as a server of this one was started with --recover though the majority was not lost. Decide for one: stop that server, and have it join this cluster with an empty folder",
+	n.log.Error("split brain: two clusters are accepting writes because a server was started with --recover while this cluster still had quorum; to keep this cluster, stop that server and rejoin it with an empty data directory",
 		zap.String("recovered", addr), zap.String("its_cluster", theirs.Short()), zap.String("this_cluster", mine.Short()))
 	if err := n.updateIdentity(func(me *nodeIdentity) { me.mistaken = append(slices.Clone(me.mistaken), theirs) }); err != nil {
-		n.log.Warn("the mistaken recovery was not written down", zap.Error(err))
+		n.log.Warn("cannot save the record of the mistaken recovery", zap.Error(err))
 	}
 	return nil
 }
 
-// isMistakenRecovery reports whether this node has found before that a cluster was recovered by mistake.
+// isMistakenRecovery reports whether this node has already determined that the given cluster was
+// recovered by mistake.
 func (n *Node) isMistakenRecovery(cluster state.ID) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.Contains(n.self.mistaken, cluster)
 }
 
-// clusterHadLeaderFor returns for how long this node's cluster has had a leader, by those of its servers that answer. The others may have been started since.
+// clusterHadLeaderFor returns the longest time for which any responding server of this cluster has
+// continuously had a leader. It queries other servers because some may have restarted recently.
 func (n *Node) clusterHadLeaderFor(ctx context.Context) time.Duration {
 	ctx, cancel := context.WithTimeout(ctx, forwardTime)
 	defer cancel()
@@ -120,11 +128,13 @@ func (n *Node) clusterHadLeaderFor(ctx context.Context) time.Duration {
 	return longest
 }
 
-// startCheckTime bounds the wait for other servers before this one takes requests.
+// startCheckTime limits how long a starting server waits for other servers before it accepts
+// requests.
 const startCheckTime = time.Second
 
-// checkNotRecovered returns an error if a server that answers is of a cluster that was recovered without this one. It comes before this server takes requests, so
-// that no client sees the cluster that was given up.
+// checkNotRecovered returns an error if any responding server belongs to a cluster that was
+// recovered without this server. It runs before this server accepts requests, so that clients never
+// see the abandoned cluster.
 func (n *Node) checkNotRecovered() error {
 	if n.clusterID().IsZero() {
 		return nil
@@ -147,7 +157,7 @@ func (n *Node) checkNotRecovered() error {
 			if err == nil {
 				err = n.recoveredWithoutSelf(ctx, addr, resp)
 			} else {
-				err = nil // it does not run, or cannot tell
+				err = nil // ignore servers that are down or cannot respond
 			}
 			if err != nil {
 				select {

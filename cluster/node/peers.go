@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// otherMembers returns the other members in a state, and a hash of them.
+// otherMembers returns the members of s other than self, and a hash of the list.
 func otherMembers(s *state.State, self state.ID) ([]peer, uint64) {
 	h := fnv.New64a()
 	var list []peer
@@ -20,7 +20,7 @@ func otherMembers(s *state.State, self state.ID) ([]peer, uint64) {
 		p := peer{ID: m.ID.String(), Name: m.Name, Addr: m.Addr, Gossip: m.Gossip}
 		list = append(list, p)
 		for _, part := range []string{p.ID, p.Addr, p.Gossip, "\n"} {
-			_, _ = h.Write([]byte(part)) // never fails
+			_, _ = h.Write([]byte(part)) // cannot fail
 		}
 	}
 	return list, h.Sum64()
@@ -55,7 +55,7 @@ func (n *Node) savePeers(list []peer) error {
 func (n *Node) loadPeers() []peer {
 	var list []peer
 	if _, err := readJSON(n.cfg.FS, peersName, &list); err != nil {
-		n.log.Warn("the other nodes' addresses cannot be read; those given with --join are used", zap.Error(err))
+		n.log.Warn("cannot read the saved addresses of other nodes; using the addresses from --join", zap.Error(err))
 	}
 	return list
 }

@@ -15,15 +15,15 @@ import (
 	"github.com/rainsql/rainsql/exec/exchange/frame"
 )
 
-// queryServices is this node's part in running queries.
+// queryServices holds the components of this node that run queries.
 type queryServices struct {
 	worker  *queryjobs.Worker
 	gateway *queryjobs.Gateway
-	links   *wire.Pool // for batches, apart from the connections for control
+	links   *wire.Pool // connections for batches, separate from control traffic
 	streams *continuousjobs.Supervisor
 }
 
-// startQueries offers the services of queries.
+// startQueries starts and registers the query services.
 func (n *Node) startQueries(dialer wire.Dialer) {
 	q := &n.queries
 	q.links = wire.NewPool(dialer, frame.DialOptions()...)
@@ -63,7 +63,6 @@ func (n *Node) Gateway() *queryjobs.Gateway { return n.queries.gateway }
 // Streams returns the supervisor, which runs the loops of this node's continuous jobs.
 func (n *Node) Streams() *continuousjobs.Supervisor { return n.queries.streams }
 
-// userName returns the caller's name.
 func userName(ctx context.Context) string {
 	who, _ := ctx.Value(callerKey{}).(identity.Peer)
 	return who.Name

@@ -13,29 +13,29 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// recoveryName is the record of a recovery in the data directory.
+// recoveryName is the file in the data directory that records a recovery.
 const recoveryName = "recovery.json"
 
-// recoveryRecord tells how a server became a cluster of its own after a majority was lost. It is written before anything is changed, so that a start
-// after a crash can end what was begun.
+// A recoveryRecord describes how a server became a new cluster after a loss of quorum. It is
+// written before anything else changes, so that the recovery can be completed after a crash.
 type recoveryRecord struct {
 	Format  int          `json:"format"`
 	At      time.Time    `json:"at"`
-	ID      string       `json:"id"` // of the server since then
+	ID      string       `json:"id"` // the server's new ID
 	Cluster string       `json:"cluster"`
-	Before  identityFile `json:"before"` // node.json as it was
+	Before  identityFile `json:"before"` // contents of node.json before the recovery
 	Entry   uint64       `json:"last_entry"`
-	Time    time.Time    `json:"last_time"` // of that entry, about
+	Time    time.Time    `json:"last_time"` // approximate time of the last entry
 	Lost    []peer       `json:"given_up"`
 	Note    string       `json:"note"`
 }
 
-// recoveryNote is for who reads the record.
-const recoveryNote = "What the cluster acknowledged after last_time may be missing here. Changes that were under way then may have taken effect, " +
-	"though no client was told. " + missingName + " lists the files of which this server does not have all blocks."
+// recoveryNote explains the recovery record to an operator who reads it.
+const recoveryNote = "Changes that the cluster acknowledged after last_time may be missing. Changes that were in progress at that time may have been applied without being acknowledged. " + missingName + " lists the files for which this server is missing blocks."
 
-// recoverCluster makes this server a cluster of its own if Config.Recover asks for it, and ends a recovery that a crash has cut short. A folder is
-// recovered once, so the flag may stay where it is.
+// recoverCluster turns this server into a new single-node cluster if Config.Recover is set, and
+// completes a recovery that was interrupted by a crash. A data directory is recovered only once, so
+// it is safe to leave the flag set.
 func (n *Node) recoverCluster() error {
 	f, found, err := readIdentity(n.cfg.FS)
 	if err != nil {
@@ -43,7 +43,7 @@ func (n *Node) recoverCluster() error {
 	}
 	if !found || f.Cluster == "" {
 		if n.cfg.Recover {
-			return fmt.Errorf("%s is not of a cluster's server, so there is nothing to recover: name the data folder of a server that is left", n.cfg.FS.Path(""))
+			return fmt.Errorf("nothing to recover: %s does not belong to a cluster member; specify the data directory of a surviving server", n.cfg.FS.Path(""))
 		}
 		return nil
 	}
@@ -52,11 +52,11 @@ func (n *Node) recoverCluster() error {
 		if n.cfg.Recover {
 			return err
 		}
-		n.log.Warn("the record of a recovery cannot be read, and is ignored", zap.Error(err))
+		n.log.Warn("ignoring an unreadable recovery record", zap.Error(err))
 	}
 	if r.ID == f.ID {
 		if n.cfg.Recover {
-			n.log.Warn("--recover does nothing, since this server was recovered before. Take the flag away. If a majority has been lost once more, remove the record and start again",
+			n.log.Warn("ignoring --recover because this server has already been recovered; remove the flag or, if quorum was lost again, delete the recovery record and restart",
 				zap.Time("recovered", r.At), zap.String("record", n.cfg.FS.Path(recoveryName)))
 		}
 		return nil
@@ -75,8 +75,10 @@ func (n *Node) recoverCluster() error {
 	return errors.Join(n.recoverFrom(stores, f, r), stores.Close())
 }
 
-// recoverFrom changes the log in the stores, and then the identity. r is the record of a recovery that was begun, if one was. The log's snapshot decides: without
-// it the server starts as before, and with it the next start does the rest.
+// recoverFrom rewrites the Raft log in stores and then the node's identity. r is the record of an
+// interrupted recovery, if any. The new snapshot is the commit point. After a crash before the
+// snapshot is written, the server starts with its old identity; after a later crash, the next start
+// completes the recovery.
 func (n *Node) recoverFrom(stores coordinator.Stores, f identityFile, r recoveryRecord) error {
 	me, err := f.identity(n.cfg.FS)
 	if err != nil {
@@ -104,7 +106,7 @@ func (n *Node) recoverFrom(stores coordinator.Stores, f identityFile, r recovery
 	}
 	err = coordinator.MakeOnlyVoter(stores, now.id, n.cfg.Listen, func(s *state.State) (*state.State, error) {
 		if s.Cluster().IsZero() {
-			return nil, errors.New("the log of this server has nothing of the cluster yet, so there is nothing to recover")
+			return nil, errors.New("nothing to recover: this server's Raft log has no cluster state yet")
 		}
 		r.Entry, r.Time = s.Index(), time.UnixMicro(s.Time()).UTC()
 		r.Lost, _ = otherMembers(s, me.id)
@@ -124,7 +126,7 @@ func (n *Node) recoverFrom(stores coordinator.Stores, f identityFile, r recovery
 		names[i] = p.Name
 	}
 	slices.Sort(names)
-	n.log.Warn("this server goes on alone, in a new cluster. The others are given up, and can join it only anew. Changes that they acknowledged after the last entry of this server's log are lost",
+	n.log.Warn("recovered as a new single-node cluster; the other servers were abandoned and can rejoin only as new nodes; any changes acknowledged after the last entry in this server's Raft log are lost",
 		zap.Strings("given_up", names), zap.Uint64("last_entry", r.Entry), zap.Time("last_time", r.Time), zap.String("record", n.cfg.FS.Path(recoveryName)))
 	return nil
 }

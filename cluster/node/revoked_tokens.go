@@ -14,10 +14,11 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// revocationCheckInterval is how often the token of a call that lasts is looked up again.
+// revocationCheckInterval is how often the token of a long-running call is rechecked.
 const revocationCheckInterval = 500 * time.Millisecond
 
-// endRevokedStreams ends streams, such as a followed log, soon after the token was taken back that let the caller in. Queries check their tokens themselves.
+// endRevokedStreams ends a streaming call, such as a followed log, soon after the caller's token is
+// revoked. It skips queries, which check their own tokens.
 func (n *Node) endRevokedStreams(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
 	if _, ok := stream.Context().Value(tokenKey{}).(state.Token); !ok || strings.HasPrefix(info.FullMethod, "/"+api.Jobs_ServiceDesc.ServiceName+"/") {
 		return handler(srv, stream)
@@ -45,7 +46,7 @@ func (n *Node) endRevokedStreams(srv any, stream grpc.ServerStream, info *grpc.S
 	return err
 }
 
-// revocableStream is a stream whose context also ends when its token is taken back.
+// A revocableStream is a stream whose context is also canceled when the caller's token is revoked.
 type revocableStream struct {
 	grpc.ServerStream
 	ctx context.Context
@@ -62,11 +63,11 @@ func (s revocableStream) SendMsg(m any) error {
 	return s.ServerStream.SendMsg(m)
 }
 
-// tokenSpreadTime bounds the wait for servers that do not answer.
+// tokenSpreadTime limits how long waitUntilAllApplied waits for unresponsive servers.
 const tokenSpreadTime = 3 * time.Second
 
-// waitUntilAllApplied waits until all servers that are alive have applied an entry. So a new token works at once wherever it is used first, and one that was taken
-// back works nowhere any more.
+// waitUntilAllApplied waits until all live servers have applied the entry at index. This ensures
+// that a new token works immediately on every server, and that a revoked token works on none.
 func (n *Node) waitUntilAllApplied(ctx context.Context, index uint64) {
 	ctx, cancel := context.WithTimeout(ctx, tokenSpreadTime)
 	defer cancel()
@@ -89,6 +90,6 @@ func (n *Node) waitUntilAllApplied(ctx context.Context, index uint64) {
 			}
 		})
 	}
-	_, _ = n.coord.WaitApplied(ctx, index) // the change is made, whether or not all have it
+	_, _ = n.coord.WaitApplied(ctx, index) // the change is committed even if the wait fails
 	all.Wait()
 }

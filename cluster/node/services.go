@@ -21,29 +21,30 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// coordinatorService answers for the cluster.
+// coordinatorService serves RPCs about the whole cluster.
 type coordinatorService struct {
 	api.UnimplementedCoordinatorServer
 	n *Node
 }
 
-// nodeService answers for this node.
+// nodeService serves RPCs about this node.
 type nodeService struct {
 	api.UnimplementedNodeServer
 	n *Node
 }
 
-// forwardTime bounds how long a node waits for the leader on behalf of a client: a leader that has stopped is replaced soon,
-// and the client tries again.
+// forwardTime limits how long a node waits for the leader on behalf of a client. It can be short
+// because a failed leader is replaced quickly and the client retries.
 const forwardTime = 2 * time.Second
 
-// encodeError turns an error into a status of gRPC, whose code tells whether the request may have been applied.
+// encodeError converts an error to a gRPC status whose code indicates whether the request may have
+// been applied.
 func encodeError(err error) error {
 	if err == nil {
 		return nil
 	}
 	if _, ok := status.FromError(err); ok {
-		return err // the leader's own
+		return err // already a status from the leader
 	}
 	code := codes.Internal
 	switch {
@@ -63,7 +64,7 @@ func encodeError(err error) error {
 	return status.Error(code, err.Error())
 }
 
-// entryOutcome is the result of an entry, in the form of the wire.
+// entryOutcome is the result of applying an entry, in the form used in RPC responses.
 type entryOutcome struct {
 	index    uint64
 	repeated bool
@@ -99,7 +100,7 @@ func (o entryOutcome) response() *api.ProposeResponse {
 	return resp
 }
 
-// decodeRefusal is the refusal that a status of Join carries, or nil.
+// decodeRefusal returns the rejection carried in the status of a failed Join call, or nil.
 func decodeRefusal(err error) error {
 	for _, d := range status.Convert(err).Details() {
 		if r, ok := d.(*api.Refusal); ok {
@@ -109,7 +110,7 @@ func decodeRefusal(err error) error {
 	return nil
 }
 
-// Propose is described in the .proto file, as are the others.
+// Propose implements api.CoordinatorServer.
 func (s *coordinatorService) Propose(ctx context.Context, req *api.ProposeRequest) (*api.ProposeResponse, error) {
 	e, err := state.Decode(req.GetEntry())
 	if err != nil {
@@ -122,7 +123,7 @@ func (s *coordinatorService) Propose(ctx context.Context, req *api.ProposeReques
 		return nil, err
 	}
 	if e.Kind == state.TokenAdd && s.n.cfg.Certs == nil {
-		return nil, status.Error(codes.FailedPrecondition, "tokens need certificates: without them everyone may do everything (rainsql cert)")
+		return nil, status.Error(codes.FailedPrecondition, "tokens require certificates, because a cluster without them has no access control; see 'rainsql cert'")
 	}
 	before := s.n.coord.State()
 	o, err := s.n.propose(ctx, e, req.GetForwarded())
@@ -138,7 +139,7 @@ func (s *coordinatorService) Propose(ctx context.Context, req *api.ProposeReques
 	return o.response(), nil
 }
 
-// requiredRole returns the role that may propose an entry.
+// requiredRole returns the minimum role required to propose an entry.
 func requiredRole(e state.Entry) identity.Role {
 	if e.RecordsBackup() {
 		return identity.Read
@@ -164,7 +165,7 @@ func (s *coordinatorService) Read(ctx context.Context, req *api.ReadRequest) (*a
 	copied := n.coord.State()
 	if leader, _ := n.coord.Leader(); req.GetLocal() && req.GetWhat() != nil && leader.IsZero() && !n.coord.IsCaughtUp() {
 		var err error
-		if copied, err = n.coord.Unconfirmed(); err != nil { // without a leader, nothing but the last snapshot is ever applied
+		if copied, err = n.coord.Unconfirmed(); err != nil { // without a leader, only the last snapshot gets applied
 			return nil, encodeError(err)
 		}
 	}
@@ -181,8 +182,8 @@ func (s *coordinatorService) Read(ctx context.Context, req *api.ReadRequest) (*a
 			ctx, cancel := n.forwardContext(ctx, elsewhere.Leader, elsewhere.Addr)
 			defer cancel()
 			resp, err := api.NewCoordinatorClient(conn).Read(ctx, req)
-			if err != nil && status.Code(err) != codes.Aborted { // a failed read changed nothing
-				err = status.Errorf(codes.Aborted, "node %s, which leads as far as is known here, does not answer: %s", elsewhere.Leader.Short(), status.Convert(err).Message())
+			if err != nil && status.Code(err) != codes.Aborted { // a failed read is always safe to retry
+				err = status.Errorf(codes.Aborted, "the last known leader, node %s, is not responding: %s", elsewhere.Leader.Short(), status.Convert(err).Message())
 			}
 			return resp, err
 		}
@@ -193,7 +194,7 @@ func (s *coordinatorService) Read(ctx context.Context, req *api.ReadRequest) (*a
 	return n.readResponse(ctx, copied, req), nil
 }
 
-// readResponse returns the part of a state that a read asks for.
+// readResponse returns the part of s that req requests.
 func (n *Node) readResponse(ctx context.Context, s *state.State, req *api.ReadRequest) *api.ReadResponse {
 	leader, _ := n.coord.Leader()
 	cluster := s.Cluster()
@@ -249,7 +250,9 @@ func (n *Node) nodeInfos(s *state.State) []*api.NodeInfo {
 	return list
 }
 
-// removalMicros returns about when a node that is down is removed, as far as this node would do it if it leads; -1: never.
+// removalMicros estimates when a down node will be removed, assuming that the leader has the same
+// EvictAfter as this node. It returns 0 if the node is not down, and -1 if it will never be removed
+// automatically.
 func (n *Node) removalMicros(m *state.Node) int64 {
 	switch {
 	case m.Status != state.Down:
@@ -276,10 +279,10 @@ func (s *coordinatorService) Join(ctx context.Context, req *api.JoinRequest) (*a
 	return resp, encodeError(err)
 }
 
-// admitNode has the leader let a node in, wherever that is.
+// admitNode adds a node to the cluster, forwarding the request to the leader if necessary.
 func (n *Node) admitNode(ctx context.Context, req *api.JoinRequest) (*api.JoinResponse, error) {
 	if n.coord.IsLeader() && n.coord.State().Cluster().IsZero() {
-		return nil, fmt.Errorf("%w: it is only being founded", coordinator.ErrUnavailable)
+		return nil, fmt.Errorf("%w: the cluster is still bootstrapping", coordinator.ErrUnavailable)
 	}
 	id := parseID(req.GetId())
 	e := state.Entry{
@@ -306,7 +309,7 @@ func (n *Node) admitNode(ctx context.Context, req *api.JoinRequest) (*api.JoinRe
 	if res.Err != nil {
 		return nil, res.Err
 	}
-	n.coord.WakeLeader() // raft is to send it the log
+	n.coord.WakeLeader() // start replicating the log to the new node
 	s := n.coord.State()
 	cluster := s.Cluster()
 	return &api.JoinResponse{Cluster: cluster[:], Index: index, Nodes: n.nodeInfos(s)}, nil
@@ -356,6 +359,6 @@ func parseID(b []byte) state.ID {
 }
 
 func randomID() (id [16]byte) {
-	_, _ = rand.Read(id[:]) // never fails
+	_, _ = rand.Read(id[:]) // cannot fail
 	return id
 }

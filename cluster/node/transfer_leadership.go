@@ -31,7 +31,7 @@ func (s *coordinatorService) Lead(ctx context.Context, req *api.LeadRequest) (*a
 	}
 	resp, err := api.NewCoordinatorClient(conn).Lead(ctx, &api.LeadRequest{Node: req.GetNode(), Forwarded: true})
 	if status.Code(err) == codes.Unimplemented {
-		return nil, status.Errorf(codes.FailedPrecondition, "node %s leads, and its version of rainsql cannot choose who leads after it: upgrade that node. When its server is stopped, another leads", elsewhere.Leader.Short())
+		return nil, status.Errorf(codes.FailedPrecondition, "the leader, node %s, runs an older version of rainsql that cannot transfer leadership to a specific node; upgrade it, or stop it so that another node is elected", elsewhere.Leader.Short())
 	}
 	return resp, err
 }

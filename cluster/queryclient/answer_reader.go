@@ -18,33 +18,35 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// A query cannot begin anew once its rows were handed out. So the first of them are held back until there are so many, or so much time has passed:
-// most answers are whole by then, and a server that dies before their end costs a further attempt, not the answer.
+// A query cannot be retried once rows have been delivered to the caller, so the first rows are
+// buffered until they reach holdBytes or holdTime has passed. Most results are complete by then, so
+// a server failure usually causes a retry instead of an error.
 const (
 	holdBytes = 64 << 10
 	holdTime  = 250 * time.Millisecond
 )
 
-// answerReader is the answer of one server to a query.
+// answerReader reads one server's response to a query.
 type answerReader struct {
 	q        *query
 	requests *requestSender
 	messages <-chan receivedMessage
 
-	dec      *frame.Decoder
-	piece    []byte           // of a frame whose end is to come
-	heldRows [][]byte         // frames that are not handed out yet
-	bytes    int              // of them
-	holdOver <-chan time.Time // when they are
+	dec          *frame.Decoder
+	partialFrame []byte           // incomplete frame
+	heldRows     [][]byte         // frames not yet delivered to the caller
+	bytes        int              // total size of heldRows
+	holdOver     <-chan time.Time // fires when heldRows must be delivered
 }
 
-// receivedMessage is a message, or the error that came in its place.
+// receivedMessage is the result of one Recv call.
 type receivedMessage struct {
 	m   *api.RunResponse
 	err error
 }
 
-// receiveMessages passes on the messages of a stream until it ends, or ctx, its context, does. Then it closes the channel.
+// receiveMessages forwards the messages of a stream to a channel until the stream ends or its
+// context ctx is canceled. It then closes the channel.
 func receiveMessages(ctx context.Context, stream grpc.BidiStreamingClient[api.RunRequest, api.RunResponse], to chan<- receivedMessage) {
 	defer close(to)
 	for {
@@ -76,13 +78,13 @@ func (a *answerReader) handleMessages(ctx context.Context) error {
 			case !ok:
 				return ctx.Err()
 			case errors.Is(h.err, io.EOF):
-				return status.Error(codes.Aborted, "the server has ended its answer too soon")
+				return status.Error(codes.Aborted, "the server ended its response unexpectedly")
 			case h.err != nil:
 				return h.err
 			}
 			over, err = a.handleMessage(ctx, h.m)
 		case <-a.holdOver:
-			err = a.handOutRows(ctx)
+			err = a.deliverRows(ctx)
 		}
 		switch {
 		case over:
@@ -94,13 +96,14 @@ func (a *answerReader) handleMessages(ctx context.Context) error {
 	}
 }
 
-// handleMessage handles a message. over reports that it was the last: the query is settled, or another server is to be asked.
+// handleMessage handles one message. over reports whether it was the last one, in which case the
+// query has either finished or must be retried on another server.
 func (a *answerReader) handleMessage(ctx context.Context, m *api.RunResponse) (over bool, err error) {
 	switch what := m.GetWhat().(type) {
 	case *api.RunResponse_Begun:
 		a.q.hasBegun = true
 		if a.q.rows > 0 {
-			return true, a.q.setResult(errors.New("the server begins the query anew though rows of it were handed out"))
+			return true, a.q.setResult(errors.New("the server restarted the query after rows had already been returned"))
 		}
 		if len(a.q.rt.Validate) > 0 && !what.Begun.GetValidated() {
 			return false, errNotValidated
@@ -115,7 +118,7 @@ func (a *answerReader) handleMessage(ctx context.Context, m *api.RunResponse) (o
 		a.q.setProgress(what.Progress)
 	case *api.RunResponse_Over:
 		if what.Over.GetStatus() == "done" {
-			if err := a.handOutRows(ctx); err != nil {
+			if err := a.deliverRows(ctx); err != nil {
 				return true, a.q.setResult(err)
 			}
 		}
@@ -124,34 +127,35 @@ func (a *answerReader) handleMessage(ctx context.Context, m *api.RunResponse) (o
 	return false, nil
 }
 
-// errNotValidated ends a query whose server is of an earlier version.
-var errNotValidated = &jobError{"the server does not validate files that planning had in a cache", dag.ErrChanged}
+// errNotValidated is returned when the server runs an earlier version that cannot validate files.
+var errNotValidated = &jobError{"the server cannot validate the cached file metadata used to plan the query", dag.ErrChanged}
 
-// beginAttempt is called at the begin of an attempt. No rows of the one before were handed out.
+// beginAttempt resets the reader for a new attempt. No rows from the previous attempt have been
+// delivered.
 func (a *answerReader) beginAttempt() (err error) {
 	if a.dec != nil {
 		a.dec.Release()
 	}
-	a.piece, a.heldRows, a.bytes, a.holdOver = nil, nil, 0, nil
+	a.partialFrame, a.heldRows, a.bytes, a.holdOver = nil, nil, 0, nil
 	a.dec, err = frame.NewDecoder(a.q.rt.Env.Alloc, queryjobs.ColumnTypes(a.q.graph.Schema))
 	return err
 }
 
-var errRows = errors.New("the server sends rows that are none")
+var errRows = errors.New("the server sent malformed rows")
 
-// addRows takes a piece of a frame of rows.
+// addRows handles one chunk of a frame of rows.
 func (a *answerReader) addRows(ctx context.Context, m *api.Rows) error {
-	if len(a.piece)+len(m.GetFrame()) > frame.MaxBytes || a.dec == nil {
+	if len(a.partialFrame)+len(m.GetFrame()) > frame.MaxBytes || a.dec == nil {
 		return errRows
 	}
-	a.piece = append(a.piece, m.GetFrame()...)
+	a.partialFrame = append(a.partialFrame, m.GetFrame()...)
 	if m.GetMore() {
 		return nil
 	}
-	a.heldRows, a.bytes = append(a.heldRows, a.piece), a.bytes+len(a.piece)
-	a.piece = nil
+	a.heldRows, a.bytes = append(a.heldRows, a.partialFrame), a.bytes+len(a.partialFrame)
+	a.partialFrame = nil
 	if a.q.rows > 0 || a.bytes >= holdBytes {
-		return a.handOutRows(ctx)
+		return a.deliverRows(ctx)
 	}
 	if a.holdOver == nil {
 		a.holdOver = time.After(holdTime)
@@ -159,8 +163,8 @@ func (a *answerReader) addRows(ctx context.Context, m *api.Rows) error {
 	return nil
 }
 
-// handOutRows hands out the rows that are held.
-func (a *answerReader) handOutRows(ctx context.Context) error {
+// deliverRows passes the buffered rows to the caller.
+func (a *answerReader) deliverRows(ctx context.Context) error {
 	if len(a.heldRows) > 0 {
 		client.StayWithNode(ctx)
 	}
@@ -177,7 +181,8 @@ func (a *answerReader) handOutRows(ctx context.Context) error {
 	return nil
 }
 
-// waitForEnd waits for the end of a job that this client has ended, so that its slots are free when it goes.
+// waitForEnd waits for the server to finish a job that this client has canceled, so that the job's
+// slots are free before the client exits.
 func (a *answerReader) waitForEnd(cause error) error {
 	for h := range a.messages {
 		if h.err != nil || h.m.GetOver() != nil {
@@ -187,7 +192,7 @@ func (a *answerReader) waitForEnd(cause error) error {
 	return a.q.setResult(cause)
 }
 
-// takeRows hands rows to the caller of the query.
+// takeRows decodes a frame and passes its rows to the caller of the query.
 func (q *query) takeRows(ctx context.Context, dec *frame.Decoder, data []byte) (op.Flow, error) {
 	f := frame.FromBytes(data)
 	defer f.Release()

@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestEarlierServer: a server that does not validate files has its answer dropped, and the query is planned again.
+// TestEarlierServer checks that if a server does not validate files, its result is discarded and
+// the query is replanned.
 func TestEarlierServer(t *testing.T) {
 	a := &answerReader{q: &query{rt: &task.Runtime{Validate: []dag.InputFile{{Name: "a.csv"}}}}}
 	begun := &api.RunResponse{What: &api.RunResponse_Begun{Begun: &api.JobBegun{Job: 1, Attempt: 1}}}
@@ -24,15 +25,15 @@ func TestEarlierServer(t *testing.T) {
 	}
 }
 
-// TestResubmitted: a query whose job had no effect is submitted again, five times at most. One that a stopping server of the first release fails is submitted
-// until that server is gone.
+// TestResubmitted checks that a query whose job had no effect is resubmitted at most five times,
+// and that a query failed by the shutdown of an older server is resubmitted until shutdownTimeout.
 func TestResubmitted(t *testing.T) {
 	const stopping = "signs.csv: the file store is closed"
 	for name, tc := range map[string]struct {
 		status, reason string
 		rows           int64
-		tries          int    // a second apart, until the query ends
-		want           string // its error then
+		tries          int    // expected number of tries, one second apart
+		want           string // expected final error
 	}{
 		"its servers crash":               {status: queryjobs.StatusCannotRetry, reason: "n2 is gone", tries: 6, want: "n2 is gone"},
 		"a server stops":                  {status: "failed", reason: stopping, tries: 31, want: stopping},

@@ -16,29 +16,32 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// ContinuousJobs manages the continuous jobs of a cluster, for its clients. The client stays the caller's. In a refusal errors.Is finds the
-// reason of package state.
+// ContinuousJobs is a client for managing the continuous jobs of a cluster. The caller retains
+// ownership of Client. If the cluster rejects a request, the error wraps the corresponding error
+// from package state.
 type ContinuousJobs struct{ Client *client.Client }
 
-// Create creates a job. It is an error if there is one of that name.
+// Create creates a job. It returns an error if a job with that name already exists.
 func (c ContinuousJobs) Create(ctx context.Context, name, text string, params, settings map[string]string) error {
 	_, err := c.create(ctx, &api.CreateStreamRequest{Name: name, Text: text, Params: params, Settings: settings})
 	return err
 }
 
-// CreateWithoutAdmin is Create for a job that gets only the rights of the role write, whoever creates it.
+// CreateWithoutAdmin is like Create, but the job runs with only the write role, even if its creator
+// is an admin.
 func (c ContinuousJobs) CreateWithoutAdmin(ctx context.Context, name, text string, params, settings map[string]string) error {
 	_, err := c.create(ctx, &api.CreateStreamRequest{Name: name, Text: text, Params: params, Settings: settings, WithoutAdmin: true})
 	return err
 }
 
-// Replace changes the text, parameters and settings of the job of a name, which goes on. If there is none, it is created.
+// Replace changes the query, parameters and settings of the named job, which keeps running. It
+// creates the job if it does not exist.
 func (c ContinuousJobs) Replace(ctx context.Context, name, text string, params, settings map[string]string) error {
 	_, err := c.create(ctx, &api.CreateStreamRequest{Name: name, Text: text, Params: params, Settings: settings, Replace: true})
 	return err
 }
 
-// Folder returns the folder in the store of the job of a name; "": there is none.
+// Folder returns the named job's directory in the store, or "" if the job does not exist.
 func (c ContinuousJobs) Folder(ctx context.Context, name string) (string, error) {
 	job, _, err := c.Find(ctx, name)
 	if errors.Is(err, state.ErrNoJob) {
@@ -50,7 +53,8 @@ func (c ContinuousJobs) Folder(ctx context.Context, name string) (string, error)
 	return state.ContinuousJobFolder(job.GetId()), nil
 }
 
-// Ensure creates a job, unless there is one of that name with the same text, parameters and settings. created reports whether there was none.
+// Ensure creates a job unless one with the same name, query, parameters and settings already
+// exists. It reports whether it created the job.
 func (c ContinuousJobs) Ensure(ctx context.Context, name, text string, params, settings map[string]string) (created bool, err error) {
 	existed, err := c.create(ctx, &api.CreateStreamRequest{Name: name, Text: text, Params: params, Settings: settings, Same: true})
 	return err == nil && !existed, err
@@ -58,15 +62,15 @@ func (c ContinuousJobs) Ensure(ctx context.Context, name, text string, params, s
 
 func (c ContinuousJobs) create(ctx context.Context, req *api.CreateStreamRequest) (existed bool, err error) {
 	if err := state.CheckContinuousJob(state.ContinuousJobSpec{Name: req.GetName(), Text: req.GetText(), Params: req.GetParams(), Settings: req.GetSettings()}); err != nil {
-		return false, err // a request may be too large to be sent
+		return false, err // checked here because the request may be too large to send
 	}
 	req.Key = make([]byte, len(state.ID{}))
-	_, _ = rand.Read(req.Key) // never fails
+	_, _ = rand.Read(req.Key) // cannot fail
 	var resp *api.CreateStreamResponse
 	err = c.Client.Call(ctx, false, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 		resp, err = api.NewStreamsClient(conn).Create(ctx, req)
 		if status.Code(err) == codes.Unimplemented {
-			resp, err = &api.CreateStreamResponse{Refusal: &api.Refusal{Reason: "the server that was asked runs an earlier rainsql, which knows no continuous jobs", Name: req.GetName()}}, nil
+			resp, err = &api.CreateStreamResponse{Refusal: &api.Refusal{Reason: "the server runs an older version of rainsql that does not support continuous jobs", Name: req.GetName()}}, nil
 		}
 		return err
 	})
@@ -76,23 +80,24 @@ func (c ContinuousJobs) create(ctx context.Context, req *api.CreateStreamRequest
 	return resp.GetExisted(), err
 }
 
-// actions are the actions of Control.
+// actions maps the action names that Control accepts to their API values.
 var actions = map[string]api.StreamAction{
 	"PAUSE": api.StreamAction_PAUSE, "RESUME": api.StreamAction_RESUME, "DROP": api.StreamAction_DROP, "DRAIN": api.StreamAction_DRAIN,
 }
 
-// Control changes the state of a job, which is named by its name or its id: PAUSE, RESUME, DROP, or DRAIN, after which it writes its open windows and is
-// dropped. WaitDrained waits for that.
+// Control applies an action to the job with the given name or ID. The action is PAUSE, RESUME, DROP
+// or DRAIN. A draining job writes its open windows and is then dropped; use WaitDrained to wait for
+// this.
 func (c ContinuousJobs) Control(ctx context.Context, action, name string) error {
 	_, err := c.ChangeState(ctx, action, name)
 	return err
 }
 
-// ChangeState is Control, and returns the job after it.
+// ChangeState is like Control but also returns the updated job.
 func (c ContinuousJobs) ChangeState(ctx context.Context, action, name string) (*api.StreamInfo, error) {
 	what, ok := actions[action]
 	if !ok {
-		return nil, fmt.Errorf("%q is nothing to do with a job: use PAUSE, RESUME, DROP or DRAIN", action)
+		return nil, fmt.Errorf("unknown job action %q; use PAUSE, RESUME, DROP or DRAIN", action)
 	}
 	job, _, err := c.Find(ctx, name)
 	if err != nil {
@@ -109,36 +114,38 @@ func (c ContinuousJobs) ChangeState(ctx context.Context, action, name string) (*
 		err = client.DecodeRefusal(resp.GetRefusal())
 	}
 	if errors.Is(err, state.ErrNoJob) && tries > 1 && (what == api.StreamAction_DROP || what == api.StreamAction_DRAIN) {
-		return job, nil // an earlier try was done, and its answer lost
+		return job, nil // an earlier try succeeded, but its response was lost
 	}
 	return resp.GetJob(), err
 }
 
-// drainPollInterval is how often WaitDrained asks.
+// drainPollInterval is how often WaitDrained polls the job.
 const drainPollInterval = 200 * time.Millisecond
 
-// WaitDrained waits until a draining job has ended. It returns an error if the job is to go on instead.
+// WaitDrained waits until a draining job has ended. It returns an error if the job is paused or
+// resumed instead.
 func (c ContinuousJobs) WaitDrained(ctx context.Context, id uint64) error {
 	for {
 		resp, err := c.list(ctx, &api.ListStreamsRequest{Id: id})
 		switch {
 		case err != nil:
 			return err
-		case resp.GetNote() != "": // without a leader nothing ends
+		case resp.GetNote() != "": // no job can end without a leader, so keep waiting
 		case len(resp.GetJobs()) == 0:
 			return nil
 		case !resp.GetJobs()[0].GetDrains():
-			return fmt.Errorf("job %s does not end: it was paused, or told to go on", resp.GetJobs()[0].GetName())
+			return fmt.Errorf("job %s is no longer draining: it was paused or resumed", resp.GetJobs()[0].GetName())
 		}
 		select {
 		case <-time.After(drainPollInterval):
 		case <-ctx.Done():
-			return fmt.Errorf("the job has not ended yet; it goes on writing what is open: %w", context.Cause(ctx))
+			return fmt.Errorf("the job has not finished draining and is still writing its open windows: %w", context.Cause(ctx))
 		}
 	}
 }
 
-// Tables returns the files that jobs write anew in each epoch, with the name of the job.
+// Tables returns a map from each file that is rewritten in every epoch to the name of the job that
+// writes it.
 func (c ContinuousJobs) Tables(ctx context.Context) (map[string]string, error) {
 	resp, err := c.List(ctx)
 	tables := map[string]string{}
@@ -150,12 +157,13 @@ func (c ContinuousJobs) Tables(ctx context.Context) (map[string]string, error) {
 	return tables, err
 }
 
-// List returns all jobs, with the beginnings of their texts.
+// List returns all jobs, with their queries truncated.
 func (c ContinuousJobs) List(ctx context.Context) (*api.ListStreamsResponse, error) {
 	return c.list(ctx, &api.ListStreamsRequest{})
 }
 
-// Find returns a job in full, by its name or its id, and the answer that had it.
+// Find returns the full details of the job with the given name or ID, along with the server's
+// response.
 func (c ContinuousJobs) Find(ctx context.Context, name string) (*api.StreamInfo, *api.ListStreamsResponse, error) {
 	if err := state.CheckContinuousJobName(name); err != nil {
 		return nil, nil, err
@@ -173,7 +181,7 @@ func (c ContinuousJobs) Find(ctx context.Context, name string) (*api.StreamInfo,
 func (c ContinuousJobs) list(ctx context.Context, req *api.ListStreamsRequest) (resp *api.ListStreamsResponse, err error) {
 	err = c.Client.Call(ctx, false, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 		resp, err = api.NewStreamsClient(conn).List(ctx, req)
-		if status.Code(err) == codes.Unimplemented { // a server of an earlier version has none
+		if status.Code(err) == codes.Unimplemented { // older servers have no continuous jobs
 			return nil
 		}
 		return err

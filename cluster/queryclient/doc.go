@@ -1,8 +1,10 @@
-// Package queryclient runs graphs on a cluster for programs that are not servers of it. docs/CLUSTER.md has the rules.
+// Package queryclient lets programs outside a cluster run stage graphs on it. See docs/CLUSTER.md
+// for details.
 //
-// # Files of a query
+// # Input files
 //
-// The graph names files by id, generation and size (dag.Input), so all workers read the bytes that planning saw. If a file
-// was replaced meanwhile (dag.ErrChanged), the client plans anew, five times at most, unless it has rows already or the
-// query runs programs.
+// The graph identifies files by ID, generation and size (dag.Input), so all workers read the same
+// bytes that the planner saw. If a file has been replaced since planning (dag.ErrChanged), the
+// client plans the query again, at most five times. It does not replan if rows have already been
+// returned or if the query runs programs.
 package queryclient

@@ -22,12 +22,14 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// NewRunner runs graphs as jobs of a cluster, as task.RunGraph does in this process. The client stays the caller's.
+// NewRunner returns a function that runs graphs as jobs on a cluster. It is the distributed
+// equivalent of task.RunGraph. The caller retains ownership of cl.
 func NewRunner(cl *client.Client) func(context.Context, *dag.Graph, *task.Runtime, *task.Stats) (*task.Report, error) {
 	return NewEpochRunner(cl, 0)
 }
 
-// NewEpochRunner does what NewRunner does, for graphs that are epochs of a continuous job. The client is that of the server that drives it, and asks no other server.
+// NewEpochRunner is like NewRunner, but for the epochs of a continuous job. cl must connect only to
+// the server that drives the job.
 func NewEpochRunner(cl *client.Client, job uint64) func(context.Context, *dag.Graph, *task.Runtime, *task.Stats) (*task.Report, error) {
 	return func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
 		data, err := dag.Encode(g)
@@ -35,18 +37,18 @@ func NewEpochRunner(cl *client.Client, job uint64) func(context.Context, *dag.Gr
 			return nil, err
 		}
 		q := &query{graph: g, data: data, rt: rt, stats: stats, continuous: job}
-		_, _ = rand.Read(q.key[:]) // never fails
+		_, _ = rand.Read(q.key[:]) // cannot fail
 		err = cl.Call(ctx, true, q.runOn)
 		if q.settled {
 			err = q.err
-		} else if q.hasBegun && len(g.Targets()) > 0 { // its files may have been committed
+		} else if q.hasBegun && len(g.Targets()) > 0 { // the job may have committed its files
 			err = errkind.OutcomeUnknown.Wrap(err)
 		}
 		return q.report, err
 	}
 }
 
-// query is a job, from its client's view.
+// query is the client-side state of a job.
 type query struct {
 	graph *dag.Graph
 	data  []byte
@@ -54,29 +56,30 @@ type query struct {
 	stats *task.Stats
 	key   [16]byte
 
-	continuous uint64 // the job whose epoch it is; 0: none
+	continuous uint64 // ID of the continuous job if this is an epoch; otherwise 0
 
-	rows          int64     // that were handed out
-	resubmissions int       // times that the query was submitted as another job
-	serverStops   time.Time // since when it fails because a server of an earlier version stops
-	hasBegun      bool      // a server has accepted it as a job
-	settled       bool      // no other server need be asked
-	err           error     // then
+	rows          int64     // rows delivered to the caller
+	resubmissions int       // times the query was resubmitted as a new job
+	serverStops   time.Time // time of the first failure caused by an older server shutting down
+	hasBegun      bool      // a server has accepted the query as a job
+	settled       bool      // the outcome is final, so don't try another server
+	err           error     // the outcome, valid once settled is true
 	report        *task.Report
 }
 
-// setResult notes the result of the query.
+// setResult records the final outcome of the query. It always returns nil.
 func (q *query) setResult(err error) error {
 	q.settled, q.err = true, err
 	return nil
 }
 
-// cancelTimeout is how long a server may take to end a job that is not wanted any more.
+// cancelTimeout is how long to wait for a server to end a canceled job.
 const cancelTimeout = time.Second
 
-// runOn has one server run the job. It returns an error if another may be asked.
+// runOn runs the job on one server. It returns an error only if the job may be retried on another
+// server.
 func (q *query) runOn(outer context.Context, conn grpc.ClientConnInterface) error {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(outer)) // the server is told why the job ends, before the stream does
+	ctx, cancel := context.WithCancel(context.WithoutCancel(outer)) // keep the stream open to send the reason for canceling
 	var receiving sync.WaitGroup
 	defer receiving.Wait()
 	defer cancel()
@@ -84,26 +87,26 @@ func (q *query) runOn(outer context.Context, conn grpc.ClientConnInterface) erro
 	if err != nil {
 		return err
 	}
-	asks := &requestSender{stream: stream, sending: make(chan struct{}, 1)}
-	sent := q.submit(asks)
+	sender := &requestSender{stream: stream, sending: make(chan struct{}, 1)}
+	sent := q.submit(sender)
 	ended := make(chan struct{})
 	defer close(ended)
 	stop := context.AfterFunc(outer, func() {
-		if client.IsSilenced(outer) { // another server will be asked
+		if client.IsSilenced(outer) { // the query will be retried on another server
 			cancel()
 			return
 		}
-		patience := time.AfterFunc(cancelTimeout, cancel) // also if it does not read its messages
-		defer patience.Stop()
+		timer := time.AfterFunc(cancelTimeout, cancel) // in case the server is not reading messages
+		defer timer.Stop()
 		<-sent
-		_ = asks.Send(&api.RunRequest{What: &api.RunRequest_Cancel{Cancel: context.Cause(outer).Error()}})
+		_ = sender.Send(&api.RunRequest{What: &api.RunRequest_Cancel{Cancel: context.Cause(outer).Error()}})
 		<-ended
 	})
-	said := make(chan receivedMessage)
-	receiving.Go(func() { receiveMessages(ctx, stream, said) })
-	a := &answerReader{q: q, requests: asks, messages: said}
+	received := make(chan receivedMessage)
+	receiving.Go(func() { receiveMessages(ctx, stream, received) })
+	a := &answerReader{q: q, requests: sender, messages: received}
 	err = a.handleMessages(ctx)
-	if !stop() && outer.Err() != nil && !client.IsSilenced(outer) && (!q.settled || q.err != nil) { // unless it was done all the same
+	if !stop() && outer.Err() != nil && !client.IsSilenced(outer) && (!q.settled || q.err != nil) { // interrupted before the query succeeded
 		return q.setResult(q.interruptedError(context.Cause(outer)))
 	}
 	if err != nil && q.rows > 0 && !q.settled {
@@ -112,15 +115,17 @@ func (q *query) runOn(outer context.Context, conn grpc.ClientConnInterface) erro
 	return err
 }
 
-// interruptedError returns the error of a query that its client has ended. If no server has confirmed that, its files may yet appear.
+// interruptedError returns the error for a query that the client interrupted. If no server has
+// confirmed the cancellation, the error warns that the query's files may still be written.
 func (q *query) interruptedError(cause error) error {
 	if list := q.graph.Targets(); !q.settled && len(list) > 0 {
-		return fmt.Errorf("%w; no server has answered, so %s may have been written, or may yet be", cause, strings.Join(list, ", "))
+		return fmt.Errorf("%w; no server confirmed the cancellation, so %s may have been written or may still be written", cause, strings.Join(list, ", "))
 	}
 	return cause
 }
 
-// submit sends the job in the background; the server's answer tells of an error.
+// submit sends the job in the background. Send errors are ignored, because they also surface when
+// the response is read.
 func (q *query) submit(stream *requestSender) (sent chan struct{}) {
 	sent = make(chan struct{})
 	run := &api.Run{
@@ -143,13 +148,14 @@ func (q *query) submit(stream *requestSender) (sent chan struct{}) {
 	return sent
 }
 
-// requestSender sends the messages to the server, for several goroutines: gRPC takes from one at a time.
+// requestSender serializes the messages sent to the server, because a gRPC stream does not allow
+// concurrent sends.
 type requestSender struct {
 	stream  grpc.BidiStreamingClient[api.RunRequest, api.RunResponse]
-	sending chan struct{} // has a value while a message is sent
+	sending chan struct{} // semaphore held during a send
 }
 
-// Send sends a message, unless the stream ends before it can.
+// Send sends a message, or returns an error if the stream ends first.
 func (a *requestSender) Send(m *api.RunRequest) error {
 	select {
 	case a.sending <- struct{}{}:
@@ -165,7 +171,7 @@ func (q *query) setProgress(m *api.Progress) {
 	q.rt.Env.Memory.SetRemoteUsage(m.GetMemory(), m.GetPeak(), m.GetSpilled())
 }
 
-// handleEnd handles the job's end.
+// handleEnd handles the job's final message.
 func (q *query) handleEnd(m *api.JobOver) error {
 	if m.GetProgress() != nil {
 		q.setProgress(m.GetProgress())
@@ -177,7 +183,7 @@ func (q *query) handleEnd(m *api.JobOver) error {
 		}
 		return q.setResult(nil)
 	case q.rows == 0 && q.mayResubmit(m):
-		_, _ = rand.Read(q.key[:]) // never fails
+		_, _ = rand.Read(q.key[:]) // cannot fail
 		return status.Error(codes.Aborted, m.GetReason())
 	case m.GetStatus() == "cancelled", m.GetStatus() == queryjobs.StatusClientGone:
 		return q.setResult(errkind.Canceled.Errorf("the job was cancelled: %s", m.GetReason()))
@@ -189,13 +195,17 @@ func (q *query) handleEnd(m *api.JobOver) error {
 	return q.setResult(errkind.Kind(m.GetErrorKind()).New(m.GetReason()))
 }
 
-// maxResubmissions bounds how often a query is submitted as a new job: the query may be what makes its servers crash.
+// maxResubmissions limits how many times a query is resubmitted as a new job, in case the query
+// itself is crashing the servers.
 const maxResubmissions = 5
 
-// shutdownTimeout is how long a server of an earlier version may fail queries while it stops. They fail within milliseconds, so their number says nothing.
+// shutdownTimeout is how long to keep resubmitting a query that fails because an older server is
+// shutting down. Such failures take only milliseconds, so they are limited by time instead of by
+// count.
 const shutdownTimeout = 30 * time.Second
 
-// mayResubmit reports whether the query is submitted as a new job after one that ended so.
+// mayResubmit reports whether the query should be resubmitted as a new job, given how its last job
+// ended.
 func (q *query) mayResubmit(end *api.JobOver) bool {
 	if queryjobs.IsShutdownFailure(end.GetStatus(), end.GetReason()) {
 		if q.serverStops.IsZero() {
@@ -207,12 +217,13 @@ func (q *query) mayResubmit(end *api.JobOver) bool {
 	return q.hadNoEffect(end.GetStatus()) && q.resubmissions <= maxResubmissions
 }
 
-// hadNoEffect reports whether a job that ended so has had no effect, and will have none, but for rows that were not handed out.
+// hadNoEffect reports whether a job that ended with the given status is guaranteed to have no
+// effect, other than producing undelivered rows.
 func (q *query) hadNoEffect(status string) bool {
 	return status == queryjobs.StatusClientGone || status == queryjobs.StatusCannotRetry || status == queryjobs.StatusResultLost && len(q.graph.Targets()) == 0
 }
 
-// jobError is the message of a server, with a cause that callers look for.
+// jobError is an error message from a server, with a cause that callers can test with errors.Is.
 type jobError struct {
 	reason string
 	cause  error
@@ -221,7 +232,7 @@ type jobError struct {
 func (e *jobError) Error() string { return e.reason }
 func (e *jobError) Unwrap() error { return e.cause }
 
-// buildReport adds up what the servers have measured.
+// buildReport combines the statistics from all servers into a report.
 func buildReport(g *dag.Graph, end *api.JobOver) *task.Report {
 	r := task.NewReport(g)
 	for _, t := range end.GetTasks() {

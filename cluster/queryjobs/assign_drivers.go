@@ -11,13 +11,14 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// idleCheck is when, and by which state, no continuous job needed another driver.
+// idleCheck records the time and state at which no continuous job needed a new driver.
 type idleCheck struct {
 	at time.Time
 	st *state.State
 }
 
-// assignDriver gives a driver to the next continuous job that needs one, and reports whether it did.
+// assignDriver assigns a driver to the next continuous job that needs one, and reports whether it
+// did so.
 func (s *Scheduler) assignDriver(ctx context.Context, st *state.State) bool {
 	if l := s.lastIdleCheck; l.st != nil && st.HasSameContinuousJobs(l.st) && st.SameMembers(l.st) && time.Since(l.at) < pollInterval {
 		return false
@@ -49,9 +50,9 @@ func (s *Scheduler) proposeDriver(ctx context.Context, step schedule.DriverStep)
 		err = res.Err
 	}
 	if err != nil {
-		s.logger.Info("a continuous job was not given to a server", zap.Uint64("job", step.Stream), zap.Error(err))
+		s.logger.Info("cannot assign a continuous job to a server", zap.Uint64("job", step.Stream), zap.Error(err))
 		return false
 	}
-	s.logger.Info("a continuous job has a driver", zap.Uint64("job", step.Stream), zap.String("node", step.Driver.Node.Short()))
+	s.logger.Info("assigned a continuous job to a server", zap.Uint64("job", step.Stream), zap.String("node", step.Driver.Node.Short()))
 	return true
 }

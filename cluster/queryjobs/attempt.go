@@ -22,34 +22,35 @@ import (
 	"github.com/rainsql/rainsql/exec/task"
 )
 
-// attempt is one attempt of a job, with a part on each server that has a task of it. When it is closed all parts end.
+// An attempt is one execution of a job. It has a part on each server that runs any of the job's
+// tasks. Closing the attempt ends all of its parts.
 type attempt struct {
 	gatewayJob *gatewayJob
-	job        *state.Job // as it was when the attempt began
+	job        *state.Job // the job as of the start of the attempt
 	placement  *taskPlacement
 
-	ctx        context.Context // of the parts
+	ctx        context.Context // parent context of the parts
 	cancel     context.CancelCauseFunc
 	events     chan partEvent
 	background sync.WaitGroup
 
-	seenAlive    map[state.Holder]bool // servers that were alive in gossip at some time since the attempt began; of run
-	filesChanged bool                  // it has failed, since a file has changed since the planning; of run
-	denied       bool                  // its commit was refused for lack of rights; of run
+	seenAlive    map[state.Holder]bool // servers seen alive in gossip during this attempt; owned by run
+	filesChanged bool                  // failed because a file changed after planning; owned by run
+	denied       bool                  // the commit failed with permission denied; owned by run
 
 	mu         sync.Mutex
 	parts      map[state.ID]*partProgress
 	faulty     []state.Holder
-	superseded bool          // the log has another attempt for the job
-	result     *resultSender // nil: the part with the result has not begun
+	superseded bool          // the Raft log has a newer attempt for the job
+	result     *resultSender // nil until the part that produces the result starts
 }
 
 type partProgress struct {
 	progress *api.Progress
-	end      *api.PartOver // nil: it runs
+	end      *api.PartOver // nil while the part is running
 }
 
-// partEvent is a message of a part, or the error that ended its stream.
+// A partEvent is a message from a part, or the error that ended the part's stream.
 type partEvent struct {
 	server  state.ID
 	message *api.PartResponse
@@ -62,30 +63,31 @@ func newAttempt(r *gatewayJob, j *state.Job) *attempt {
 	return a
 }
 
-// close ends all parts. Of those here it waits for the end.
+// close cancels all parts and waits for the local ones to finish.
 func (a *attempt) close() {
 	a.cancel(errors.New("the attempt has ended"))
 	a.background.Wait()
 }
 
-// resultRows returns the sender of the result; nil: no row was made.
+// resultRows returns the result sender, or nil if the attempt has not started producing a result.
 func (a *attempt) resultRows() *resultSender {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.result
 }
 
-// abandonResult drops the rows that the client has not got. It follows close.
+// abandonResult discards the rows that have not been sent to the client. It must be called after
+// close.
 func (a *attempt) abandonResult() {
 	if w := a.resultRows(); w != nil {
 		w.abandon()
 	}
 }
 
-// run begins the parts and waits until all are done, or one has failed.
+// run starts the parts and waits until all of them finish or one fails.
 func (a *attempt) run() *api.PartOver {
 	s := a.gatewayJob.gateway.cfg.Log.State()
-	a.mu.Lock() // others look at it from now on
+	a.mu.Lock() // other goroutines may read a.parts from now on
 	for _, id := range a.placement.servers() {
 		a.parts[id] = &partProgress{progress: &api.Progress{}}
 	}
@@ -93,7 +95,7 @@ func (a *attempt) run() *api.PartOver {
 	for id := range a.parts {
 		n, ok := s.Node(id)
 		if !ok {
-			return a.recordFault(id, errors.New("it is not in the cluster any more"))
+			return a.recordFault(id, errors.New("the server is no longer in the cluster"))
 		}
 		if id == a.gatewayJob.gateway.cfg.Self.Node {
 			a.background.Go(func() { a.runLocalPart() })
@@ -103,13 +105,13 @@ func (a *attempt) run() *api.PartOver {
 	}
 	tick := time.NewTicker(progressInterval)
 	defer tick.Stop()
-	var first *api.PartOver // the first failure of a part in its surroundings; the server at fault may tell more of it
+	var first *api.PartOver // first infrastructure failure; the faulty server may report details
 	var by state.ID
-	patience := make(<-chan time.Time)
-	var sated <-chan time.Time // ends the wait for parts whose rows are not needed any more
+	faultTimeout := make(<-chan time.Time)
+	var outputTimeout <-chan time.Time // timeout for parts whose rows are no longer needed
 	enough := a.gatewayJob.enoughRows
 	if len(a.gatewayJob.graph.Targets()) > 0 {
-		enough = nil // what is written is wanted as a whole
+		enough = nil // files must be written in full
 	}
 	for {
 		jobs, changed := a.gatewayJob.log.watchJob(a.job.ID)
@@ -127,8 +129,8 @@ func (a *attempt) run() *api.PartOver {
 		case e := <-a.events:
 			end := a.recordEvent(e)
 			switch {
-			case end == nil && sated == nil && e.message.GetOver() != nil && a.hasAllOutput():
-				sated = time.After(faultReportTime) // most are about to end, and send their measurements
+			case end == nil && outputTimeout == nil && e.message.GetOver() != nil && a.hasAllOutput():
+				outputTimeout = time.After(faultReportTime) // wait briefly for the remaining parts' statistics
 			case end == nil:
 			case end.GetEnd() != api.PartEnd_SURROUNDINGS || e.err != nil || by == e.server:
 				return a.attributeFailure(e.server, end)
@@ -140,13 +142,13 @@ func (a *attempt) run() *api.PartOver {
 				if a.hasPartEnded(by) {
 					return a.attributeFailure(e.server, end)
 				}
-				patience = time.After(faultReportTime)
+				faultTimeout = time.After(faultReportTime)
 			}
-		case <-patience:
+		case <-faultTimeout:
 			return a.attributeFailure(by, first)
-		case <-sated:
+		case <-outputTimeout:
 			return &api.PartOver{}
-		case <-enough: // no further row need come for the tasks to learn of it
+		case <-enough: // stop now, since tasks would notice only at their next row
 			return &api.PartOver{}
 		case <-changed:
 		case <-moved:
@@ -160,7 +162,8 @@ func (a *attempt) run() *api.PartOver {
 	}
 }
 
-// faultReportTime is how long a server may take to report its own failure after another server has noticed it.
+// faultReportTime is how long to wait for a server to report its own failure after another server
+// has reported it.
 const faultReportTime = 300 * time.Millisecond
 
 func (a *attempt) hasPartEnded(id state.ID) bool {
@@ -170,7 +173,8 @@ func (a *attempt) hasPartEnded(id state.ID) bool {
 	return p == nil || p.end != nil
 }
 
-// recordEvent updates the progress of a part. It returns an end if that may be the attempt's.
+// recordEvent updates the progress of a part. It returns a non-nil outcome if the event may end the
+// attempt.
 func (a *attempt) recordEvent(e partEvent) *api.PartOver {
 	a.mu.Lock()
 	p := a.parts[e.server]
@@ -178,18 +182,18 @@ func (a *attempt) recordEvent(e partEvent) *api.PartOver {
 	if m := e.message.GetProgress(); m != nil {
 		p.progress = m
 	}
-	if over := correctShutdownFailure(e.message.GetOver()); over != nil && was == nil { // it ends once
+	if over := correctShutdownFailure(e.message.GetOver()); over != nil && was == nil { // only the first outcome counts
 		p.end = over
 		p.progress = over.GetProgress()
 	}
-	done := true // all parts have done theirs
+	done := true // whether all parts have finished successfully
 	for _, p := range a.parts {
 		done = done && p.end != nil && p.end.GetEnd() == api.PartEnd_DONE
 	}
 	a.mu.Unlock()
 	switch over := e.message.GetOver(); {
 	case e.err != nil:
-		return &api.PartOver{End: api.PartEnd_SURROUNDINGS, Reason: status.Convert(e.err).Message()} // also of one that had done its part: others may need its splits, and the blocks that it wrote
+		return &api.PartOver{End: api.PartEnd_SURROUNDINGS, Reason: status.Convert(e.err).Message()} // Losing a server fails the attempt even if its part has finished, because other parts may need its splits or the blocks that it wrote.
 	case over == nil || was != nil:
 		return nil
 	case over.GetEnd() != api.PartEnd_DONE:
@@ -214,9 +218,10 @@ func (a *attempt) hasAllOutput() bool {
 	return true
 }
 
-// attributeFailure finds the server at fault for the failure of a part, and names it in the attempt's end.
+// attributeFailure determines which server caused a part to fail, and names that server in the
+// returned outcome.
 func (a *attempt) attributeFailure(server state.ID, end *api.PartOver) *api.PartOver {
-	if end.GetEnd() != api.PartEnd_SURROUNDINGS { // the fault is the query's, or no server's
+	if end.GetEnd() != api.PartEnd_SURROUNDINGS { // no server is to blame
 		return end
 	}
 	id, err := parseNodeID(end.GetPeer())
@@ -225,12 +230,12 @@ func (a *attempt) attributeFailure(server state.ID, end *api.PartOver) *api.Part
 	}
 	why := a.recordFault(id, errors.New(end.GetReason()))
 	if id != server {
-		why.Reason += fmt.Sprintf(" (says %s)", a.nodeName(server))
+		why.Reason += fmt.Sprintf(" (reported by %s)", a.nodeName(server))
 	}
 	return why
 }
 
-// recordFault adds a server to those at fault, and returns the end of the attempt that it caused.
+// recordFault marks a server as faulty and returns the resulting outcome of the attempt.
 func (a *attempt) recordFault(id state.ID, err error) *api.PartOver {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -249,27 +254,29 @@ func (a *attempt) nodeName(id state.ID) string {
 	return id.Short()
 }
 
-// detectLostServer returns a server that has ended, or seems dead, since the attempt began.
+// detectLostServer returns the ID of a server that has stopped or appears to have died since the
+// attempt started, and an error that describes the failure.
 func (a *attempt) detectLostServer(s *state.State) (state.ID, error) {
 	for _, h := range a.job.Slots {
 		n, ok := s.Node(h.Node)
 		switch {
 		case !ok || n.Status == state.Down || n.Status == state.Evicted:
-			return h.Node, errors.New("it is down")
+			return h.Node, errors.New("the server is down")
 		case n.Incarnation != h.Incarnation:
-			return h.Node, errors.New("it was started anew")
+			return h.Node, errors.New("the server was restarted")
 		case a.gatewayJob.gateway.cfg.IsAlive(h.Node, h.Incarnation):
 			a.seenAlive[h] = true
 		case a.seenAlive[h] && a.gatewayJob.gateway.cfg.IsStopping(h.Node, h.Incarnation):
-			return h.Node, errors.New("it was stopped")
-		case a.seenAlive[h]: // else this server may not have met it yet
-			return h.Node, errors.New("it is held dead")
+			return h.Node, errors.New("the server was stopped")
+		case a.seenAlive[h]: // if never seen alive, gossip may not know the server yet
+			return h.Node, errors.New("the server is presumed dead")
 		}
 	}
 	return state.ID{}, nil
 }
 
-// serversToAvoid returns the servers that made the attempt fail, and those that do not answer: the next attempt would fail there, too.
+// serversToAvoid returns the servers that the next attempt should not use: those that caused this
+// attempt to fail and those that are not responding.
 func (a *attempt) serversToAvoid() []state.Holder {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -299,7 +306,7 @@ func (a *attempt) totalProgress() *api.Progress {
 	return report.SumProgress(list)
 }
 
-// meters returns the measurements of all parts.
+// meters returns the operator statistics of all parts.
 func (a *attempt) meters() []*api.Meter {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -339,7 +346,8 @@ func (a *attempt) partSpec() *api.Part {
 	return spec
 }
 
-// beginRemotePart begins the part of a server. One of an earlier version does not know how to run a part of an unlogged job.
+// beginRemotePart opens the stream for a part on another server. Unlogged jobs use a separate RPC,
+// which older servers do not implement.
 func (a *attempt) beginRemotePart(ctx context.Context, conn grpc.ClientConnInterface) (grpc.BidiStreamingClient[api.PartRequest, api.PartResponse], error) {
 	begin := api.NewWorkersClient(conn).Run
 	if isUnlogged(a.job.ID) {
@@ -348,21 +356,21 @@ func (a *attempt) beginRemotePart(ctx context.Context, conn grpc.ClientConnInter
 	return begin(ctx, grpc.WaitForReady(false))
 }
 
-// A part reports its progress four times a second. If it is silent for pingAfter, its server is asked for an answer; a server that gives none for
-// silenceTimeout is lost.
+// A part reports its progress four times a second. If it is silent for pingAfter, its server is
+// pinged. A server that does not respond within silenceTimeout is considered failed.
 const (
 	pingAfter      = time.Second
 	silenceTimeout = 2 * time.Second
 )
 
 func (a *attempt) runRemotePart(id state.ID, addr string) {
-	var heard atomic.Int64 // when the part last said something, ns
+	var heard atomic.Int64 // time of the part's last message, in Unix nanoseconds
 	quiet := pingAfter
 	if a.gatewayJob.gateway.cfg.Pinger.SilentFor(addr) >= silenceTimeout {
-		quiet = 2 * progressInterval // the server has not answered lately; if it is back, a message of its part comes sooner than its next answer
+		quiet = 2 * progressInterval // The server has been unresponsive. If it has recovered, a message from its part will arrive sooner than the next ping response.
 	}
 	ctx, stop := wire.WithSilenceGuard(a.ctx, quiet, func() bool {
-		if time.Since(time.Unix(0, heard.Load())) < pingAfter || a.gatewayJob.sentRows.Load() > 0 { // no other attempt could follow
+		if time.Since(time.Unix(0, heard.Load())) < pingAfter || a.gatewayJob.sentRows.Load() > 0 { // keep waiting once rows are sent, since a retry is impossible
 			return false
 		}
 		a.gatewayJob.gateway.cfg.Pinger.Ping(addr)
@@ -378,7 +386,7 @@ func (a *attempt) runRemotePart(id state.ID, addr string) {
 		if err != nil {
 			return err
 		}
-		if err := stream.Send(&api.PartRequest{What: &api.PartRequest_Part{Part: a.partSpec()}}); err == nil { // else Recv tells why
+		if err := stream.Send(&api.PartRequest{What: &api.PartRequest_Part{Part: a.partSpec()}}); err == nil { // on failure, Recv returns the reason
 			_ = SendGraph(a.gatewayJob.encodedGraph, func(piece []byte) error {
 				return stream.Send(&api.PartRequest{What: &api.PartRequest_Graph{Graph: piece}})
 			})
@@ -402,17 +410,17 @@ func (a *attempt) runRemotePart(id state.ID, addr string) {
 			}
 		}
 	case errors.Is(err, io.EOF):
-		err = errors.New("it has ended its part too soon")
+		err = errors.New("the server ended its part unexpectedly")
 	case wire.IsSilenced(ctx):
 		err = wire.ErrSilent
 	}
-	_ = a.sendEvent(partEvent{server: id, err: err}) // fails if the attempt is closed
+	_ = a.sendEvent(partEvent{server: id, err: err}) // fails only if the attempt is closed
 }
 
 func (a *attempt) runLocalPart() {
 	id := a.gatewayJob.gateway.cfg.Self.Node
 	s := &localSession{attempt: a, pending: []*api.PartRequest{{What: &api.PartRequest_Part{Part: a.partSpec()}}}}
-	_ = SendGraph(a.gatewayJob.encodedGraph, func(piece []byte) error { // gives no error itself
+	_ = SendGraph(a.gatewayJob.encodedGraph, func(piece []byte) error { // the callback never fails
 		s.pending = append(s.pending, &api.PartRequest{What: &api.PartRequest_Graph{Graph: piece}})
 		return nil
 	})
@@ -424,34 +432,35 @@ func (a *attempt) runLocalPart() {
 		err = a.runLocalTasks(s, rows)
 	}
 	if err == nil {
-		err = errors.New("its part has ended too soon")
+		err = errors.New("the part ended unexpectedly")
 	}
 	_ = a.sendEvent(partEvent{server: id, err: err})
 }
 
-// runLocalTasks turns a panic into an error of the query: the server goes on.
+// runLocalTasks runs the local part. It converts a panic into a query error so that the server
+// keeps running.
 func (a *attempt) runLocalTasks(s partSession, rows *resultSender) (err error) {
 	defer rows.close()
 	defer func() {
 		if v := recover(); v != nil {
 			err = task.PanicError(v)
 			a.gatewayJob.gateway.cfg.Logger.Error("internal error", zap.Uint64("job", a.job.ID), zap.Any("reason", v), zap.Stack("stack"))
-			_ = s.Send(&api.PartResponse{What: &api.PartResponse_Over{Over: classifyPartError(err)}}) // fails if the attempt is closed
+			_ = s.Send(&api.PartResponse{What: &api.PartResponse_Over{Over: classifyPartError(err)}}) // fails only if the attempt is closed
 		}
 	}()
 	return a.gatewayJob.gateway.worker.RunPart(s, rows.sendBatch)
 }
 
-// localSession is a session within a process.
+// localSession is an in-process partSession.
 type localSession struct {
 	attempt *attempt
 	pending []*api.PartRequest
 }
 
-// Context implements session.
+// Context implements partSession.
 func (s *localSession) Context() context.Context { return s.attempt.ctx }
 
-// Recv implements session.
+// Recv implements partSession.
 func (s *localSession) Recv() (*api.PartRequest, error) {
 	if len(s.pending) == 0 {
 		<-s.attempt.ctx.Done()
@@ -462,7 +471,7 @@ func (s *localSession) Recv() (*api.PartRequest, error) {
 	return m, nil
 }
 
-// Send implements session.
+// Send implements partSession.
 func (s *localSession) Send(m *api.PartResponse) error {
 	return s.attempt.sendEvent(partEvent{server: s.attempt.gatewayJob.gateway.cfg.Self.Node, message: m})
 }

@@ -15,20 +15,22 @@ type attemptSummary struct {
 	tasks   int
 }
 
-// A gateway remembers at most so many jobs that it ran, and so many tasks of all of them together.
+// Limits on a gateway's history: the number of jobs, and the total number of tasks across those
+// jobs.
 const (
 	maxRememberedJobs  = 100
 	maxRememberedTasks = 20000
 )
 
-// attemptHistory has the attempts that run at a gateway now, and the outline of the last attempt of each job that it ran. The zero value has none.
+// attemptHistory holds the attempts running on a gateway, and a summary of the last attempt of each
+// recent job. The zero value is an empty history.
 type attemptHistory struct {
 	mu       sync.Mutex
-	running  map[uint64]*attempt        // by job
-	finished map[uint64]*attemptSummary // the last epoch of a continuous job, by the id of that job
-	order    []uint64                   // of the jobs in over, in which their attempts ended
-	tasks    int                        // in over
-	failed   uint64                     // attempts that failed in their surroundings
+	running  map[uint64]*attempt        // keyed by job ID
+	finished map[uint64]*attemptSummary // keyed by job ID; epochs use their continuous job's ID
+	order    []uint64                   // keys of finished, oldest first
+	tasks    int                        // total number of tasks in finished
+	failed   uint64                     // number of attempts that failed because of a server or link
 }
 
 func (r *attemptHistory) recordStart(a *attempt) {
@@ -40,11 +42,12 @@ func (r *attemptHistory) recordStart(a *attempt) {
 	r.running[a.job.ID] = a
 }
 
-// recordEnd stores the summary of an attempt. failed means that a server or link failed, and not the query.
+// recordEnd stores the summary of an attempt. failed indicates a server or link failure, as opposed
+// to an error in the query.
 func (r *attemptHistory) recordEnd(a *attempt, failed bool) {
 	job := a.job.ID
 	if a.job.EpochOf != 0 {
-		job = a.job.EpochOf // its epochs would push out all others
+		job = a.job.EpochOf // keep only the last epoch, or epochs would evict other jobs
 	}
 	r.addSummary(job, a.summary())
 	r.mu.Lock()
@@ -57,7 +60,7 @@ func (r *attemptHistory) recordEnd(a *attempt, failed bool) {
 	}
 }
 
-// addSummary stores a summary, and removes the oldest if they are too many.
+// addSummary stores a summary and evicts the oldest summaries if a limit is exceeded.
 func (r *attemptHistory) addSummary(job uint64, o *attemptSummary) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -78,7 +81,8 @@ func (r *attemptHistory) removeSummary(job uint64) {
 	}
 }
 
-// findSummary returns the tasks of a job; nil: they are not known any more.
+// findSummary returns the summary of a job's latest attempt, or nil if the job is not in the
+// history.
 func (r *attemptHistory) findSummary(job uint64) *attemptSummary {
 	r.mu.Lock()
 	a, o := r.running[job], r.finished[job]
@@ -89,16 +93,18 @@ func (r *attemptHistory) findSummary(job uint64) *attemptSummary {
 	return o
 }
 
-// newDurationHistogram has bounds from queries that look at one small file to those that take an hour.
+// newDurationHistogram returns a histogram with buckets for query durations from 5 ms to one hour.
 func newDurationHistogram() *exposition.Histogram {
 	return exposition.NewHistogram(0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 1800, 3600)
 }
 
-// QueryDurations has the times, in seconds, of the queries that were done at this gateway: from when they came until their clients were told. Waits
-// for slots and for a client that reads slowly are part of them. Epochs of continuous jobs are not counted.
+// QueryDurations returns the durations, in seconds, of the queries that this gateway has completed,
+// measured from arrival until the client is notified. They include time spent waiting for slots and
+// for slow clients. Epochs of continuous jobs are not counted.
 func (g *Gateway) QueryDurations() *exposition.Histogram { return g.durations }
 
-// FailedAttempts counts the attempts that failed by a lost server or link, and not by the query.
+// FailedAttempts returns the number of attempts that failed because of a server or link failure, as
+// opposed to an error in the query.
 func (g *Gateway) FailedAttempts() uint64 {
 	g.history.mu.Lock()
 	defer g.history.mu.Unlock()

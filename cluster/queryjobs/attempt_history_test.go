@@ -2,7 +2,8 @@ package queryjobs
 
 import "testing"
 
-// TestRecentIsBounded: a gateway remembers the last hundred jobs, and fewer if they have many tasks; of a job it knows the last attempt.
+// TestRecentIsBounded checks that a gateway keeps the last attempt of its last 100 jobs, or of
+// fewer jobs if they have many tasks.
 func TestRecentIsBounded(t *testing.T) {
 	r := attemptHistory{running: map[uint64]*attempt{}, finished: map[uint64]*attemptSummary{}}
 	keep := func(job uint64, tasks int) {
@@ -22,7 +23,7 @@ func TestRecentIsBounded(t *testing.T) {
 	if len(r.finished) != maxRememberedJobs || r.findSummary(149) != nil || r.findSummary(150) == nil || r.findSummary(249).tasks != 4 {
 		t.Errorf("%d jobs of 250", len(r.finished))
 	}
-	keep(150, 5) // another attempt: the youngest now
+	keep(150, 5) // a new attempt makes this job the most recent
 	keep(250, 3)
 	if r.findSummary(151) != nil || r.findSummary(150) == nil {
 		t.Error("the job with the latest attempt was forgotten, or the one with the oldest was not")
@@ -37,7 +38,8 @@ func TestRecentIsBounded(t *testing.T) {
 	}
 }
 
-// TestRunningAttempts: a job has the attempt that began last, until that ends. One that ends late does not end its successor.
+// TestRunningAttempts checks that the history tracks a job's latest attempt, even if an earlier
+// attempt ends after it has started.
 func TestRunningAttempts(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1, 2)
 	h, first, next := &r.gateway.history, r.attempt, newAttempt(r.gatewayJob, r.job(t))

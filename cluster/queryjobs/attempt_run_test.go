@@ -21,15 +21,16 @@ import (
 	"github.com/rainsql/rainsql/cluster/wire"
 )
 
-// scriptedPart is a server that runs a part: it sends these messages, each after a time, and then err. Without err it goes on.
+// scriptedPart is a fake worker that sends each message after its delay and then returns err. If
+// err is nil, the part keeps running.
 type scriptedPart struct {
 	grpc.ClientConnInterface
 	grpc.ClientStream
 	messages []timedMessage
 	err      error
 	dialErr  error
-	refusal  error           // of the call
-	ctx      context.Context // of the stream
+	refusal  error           // error returned by NewStream
+	ctx      context.Context // stream context
 	sent     []*api.PartRequest
 	method   string
 }
@@ -69,8 +70,8 @@ func (s *scriptedPart) RecvMsg(m any) error {
 	return nil
 }
 
-// TestAttemptRuns: an attempt on two other servers ends when both have done their parts or one has failed, and names the server at fault, which others may notice
-// sooner than this one.
+// TestAttemptRuns checks that an attempt on two remote servers ends when both parts finish or one
+// fails. The outcome must name the faulty server, even if another server noticed the failure first.
 func TestAttemptRuns(t *testing.T) {
 	second := nodeOf(2).Node
 	done := func(after time.Duration) timedMessage { return timedMessage{after, &api.PartOver{}} }
@@ -81,11 +82,11 @@ func TestAttemptRuns(t *testing.T) {
 	const lost = api.PartEnd_SURROUNDINGS
 	for name, tc := range map[string]struct {
 		n2, n3  scriptedPart
-		act     func(t *testing.T, r *recordedJob) // after 50 ms
-		want    string                             // how it ends
+		act     func(t *testing.T, r *recordedJob) // called after 50 ms
+		want    string                             // expected outcome
 		takes   time.Duration
 		faulty  []state.Holder
-		between string // what the client is told
+		between string // expected messages to the client
 	}{
 		"both done":        {n2: scriptedPart{messages: []timedMessage{done(10 * ms)}}, n3: scriptedPart{messages: []timedMessage{done(20 * ms)}}, want: "DONE", takes: 20 * ms},
 		"the query fails":  {n2: scriptedPart{messages: []timedMessage{ends(10*ms, api.PartEnd_QUERY, "division by zero", nil)}}, want: "QUERY division by zero", takes: 10 * ms},
@@ -94,21 +95,21 @@ func TestAttemptRuns(t *testing.T) {
 		"the link breaks":  {n3: scriptedPart{messages: []timedMessage{done(10 * ms)}, err: errors.New("broken")}, want: "SURROUNDINGS n3: broken", takes: 10 * ms, faulty: []state.Holder{nodeOf(3)}},
 		"it ends too soon": {n2: scriptedPart{err: io.EOF}, want: "SURROUNDINGS n2: it has ended its part too soon", faulty: []state.Holder{nodeOf(2)}},
 		"one notices another": {
-			n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it does not answer", second[:])}}, want: "SURROUNDINGS n2: it does not answer", takes: 310 * ms, faulty: []state.Holder{nodeOf(2)}, between: "client: 0 rows so far",
+			n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it is not responding", second[:])}}, want: "SURROUNDINGS n2: it does not answer", takes: 310 * ms, faulty: []state.Holder{nodeOf(2)}, between: "client: 0 rows so far",
 		},
 		"the other tells why": {
-			n2: scriptedPart{messages: []timedMessage{ends(30*ms, lost, "it is stopping", nil)}}, n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it does not answer", second[:])}},
+			n2: scriptedPart{messages: []timedMessage{ends(30*ms, lost, "it is stopping", nil)}}, n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it is not responding", second[:])}},
 			want: "SURROUNDINGS n2: it is stopping", takes: 30 * ms, faulty: []state.Holder{nodeOf(2)},
 		},
 		"the other was done": {
-			n2: scriptedPart{messages: []timedMessage{{0, &api.Progress{}}, ends(5*ms, api.PartEnd_DONE, "", nil)}}, n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it does not answer", second[:])}},
+			n2: scriptedPart{messages: []timedMessage{{0, &api.Progress{}}, ends(5*ms, api.PartEnd_DONE, "", nil)}}, n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it is not responding", second[:])}},
 			want: "SURROUNDINGS n2: it does not answer (says n3)", takes: 10 * ms, faulty: []state.Holder{nodeOf(2)},
 		},
 		"the query's fault after all": {
-			n2: scriptedPart{messages: []timedMessage{ends(30*ms, api.PartEnd_QUERY, "division by zero", nil)}}, n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it does not answer", second[:])}},
+			n2: scriptedPart{messages: []timedMessage{ends(30*ms, api.PartEnd_QUERY, "division by zero", nil)}}, n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it is not responding", second[:])}},
 			want: "QUERY division by zero", takes: 30 * ms,
 		},
-		"all is written": { // by n2; what n3 has read is not needed any more
+		"all is written": { // n2 has written the output, so n3's rows are not needed
 			n2: scriptedPart{messages: []timedMessage{done(10 * ms)}}, n3: scriptedPart{messages: []timedMessage{{20 * ms, &api.Progress{Rows: 7}}}}, want: "DONE", takes: 310 * ms, between: "client: 7 rows so far",
 		},
 		"still written": {n2: scriptedPart{messages: []timedMessage{done(900 * ms)}}, n3: scriptedPart{messages: []timedMessage{done(10 * ms)}}, want: "DONE", takes: 900 * ms, between: strings.Repeat("client: 0 rows so far\n", 2) + "client: 0 rows so far"},
@@ -118,7 +119,7 @@ func TestAttemptRuns(t *testing.T) {
 			time.Sleep(ms)
 			r.record.must(t, state.Entry{Kind: state.Evict, Node: second})
 		}, want: "SURROUNDINGS n2: it is down", takes: 51 * ms, faulty: []state.Holder{nodeOf(2)}},
-		"enough rows": {act: func(_ *testing.T, r *recordedJob) { close(r.enoughRows) }, n2: scriptedPart{messages: []timedMessage{ends(90*ms, api.PartEnd_QUERY, "no", nil)}}, want: "QUERY no", takes: 90 * ms}, // a file is wanted as a whole
+		"enough rows": {act: func(_ *testing.T, r *recordedJob) { close(r.enoughRows) }, n2: scriptedPart{messages: []timedMessage{ends(90*ms, api.PartEnd_QUERY, "no", nil)}}, want: "QUERY no", takes: 90 * ms}, // files must be written in full
 		"overtaken": {act: func(t *testing.T, r *recordedJob) {
 			r.record.must(t, state.Entry{Kind: state.JobFail, Job: r.id, Attempt: r.attempt.job.Attempt, Value: "lost"})
 		}, want: "SURROUNDINGS attempt 9 of job 8 is not under way any more: it is queued", takes: 50 * ms},
@@ -166,7 +167,8 @@ func TestAttemptRuns(t *testing.T) {
 	}
 }
 
-// TestServersToAvoid: the next attempt avoids the servers at fault, each once, and those that do not answer.
+// TestServersToAvoid checks that the next attempt avoids faulty and unresponsive servers, and lists
+// each only once.
 func TestServersToAvoid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := recordJob(t, fileGraph(), 2, 3, 2, 1)
@@ -185,11 +187,11 @@ func TestServersToAvoid(t *testing.T) {
 		if got := r.attempt.serversToAvoid(); !slices.Equal(got, []state.Holder{nodeOf(2), nodeOf(3)}) {
 			t.Errorf("after their silence: %v", got)
 		}
-		time.Sleep(5 * time.Second) // until the questions are given up
+		time.Sleep(5 * time.Second) // let the pending pings time out
 	})
 }
 
-// silentConn leads to a server that does not answer.
+// silentConn is a connection to a server that never responds.
 type silentConn struct{ grpc.ClientConnInterface }
 
 func (silentConn) Invoke(ctx context.Context, _ string, _, _ any, _ ...grpc.CallOption) error {
@@ -197,7 +199,8 @@ func (silentConn) Invoke(ctx context.Context, _ string, _, _ any, _ ...grpc.Call
 	return status.FromContextError(ctx.Err()).Err()
 }
 
-// TestAttemptOnOtherServersIsReleased: a gateway that is cut off gives up an attempt whose tasks all run on other servers.
+// TestAttemptOnOtherServersIsReleased checks that a gateway that is cut off releases an attempt
+// whose tasks all run on other servers.
 func TestAttemptOnOtherServersIsReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := recordJob(t, fileGraph(), 2, 3)

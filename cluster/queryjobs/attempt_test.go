@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// TestAttemptTakes: an attempt has done its work when all parts have done theirs, and not when all have ended.
+// TestAttemptTakes checks that an attempt succeeds only when all of its parts have succeeded, not
+// merely ended.
 func TestAttemptTakes(t *testing.T) {
 	a, b, c := state.ID{1}, state.ID{2}, state.ID{3}
 	over := func(server state.ID, end api.PartEnd) partEvent {
@@ -22,12 +23,12 @@ func TestAttemptTakes(t *testing.T) {
 	)
 	for name, tc := range map[string]struct {
 		events []partEvent
-		want   api.PartEnd // after the last
+		want   api.PartEnd // outcome after the last event
 	}{
 		"two of three":                  {[]partEvent{over(a, done), over(b, done)}, runs},
 		"all":                           {[]partEvent{over(a, done), over(b, done), over(c, done)}, done},
 		"one fails":                     {[]partEvent{over(a, done), over(b, bad)}, bad},
-		"one fails, and the others end": {[]partEvent{over(b, lost), over(a, done), over(c, done)}, runs}, // who is to blame is still waited for
+		"one fails, and the others end": {[]partEvent{over(b, lost), over(a, done), over(c, done)}, runs}, // still waiting to learn which server is at fault
 		"one is lost that had done its": {[]partEvent{over(a, done), {server: a, err: errors.New("broken")}}, lost},
 		"one tells twice":               {[]partEvent{over(a, done), over(a, done), over(b, done)}, runs},
 		"one fails twice":               {[]partEvent{over(a, bad), over(a, bad)}, runs},

@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// Cancel implements api.JobsServer. The log of the job has the end: the job's gateway and its workers see it there.
+// Cancel implements api.JobsServer. It records the cancellation in the job's log, where the job's
+// gateway and workers observe it.
 func (g *Gateway) Cancel(ctx context.Context, req *api.CancelRequest) (*api.CancelResponse, error) {
 	if err := g.gatewayCfg.RequireRole(ctx, identity.Write); err != nil {
 		return nil, err
@@ -31,14 +32,14 @@ func (g *Gateway) Cancel(ctx context.Context, req *api.CancelRequest) (*api.Canc
 			return forward(ctx, owner, err, api.JobsClient.Cancel, &api.CancelRequest{Job: req.GetJob(), ForwardedFor: user})
 		}
 	}
-	reason := fmt.Sprintf("%s ended it with 'rainsql job cancel'", user)
+	reason := fmt.Sprintf("%s ran 'rainsql job cancel'", user)
 	if job := g.cancelPlanning(req.GetJob(), reason); job != nil {
 		return &api.CancelResponse{Ended: true, Job: job}, nil
 	}
 	o, err := log.propose(ctx, state.Entry{Kind: state.JobEnd, Job: req.GetJob(), Outcome: state.Cancelled, Value: reason})
 	switch {
 	case err != nil:
-		return nil, status.Error(codes.Aborted, err.Error()) // asked again it does no harm
+		return nil, status.Error(codes.Aborted, err.Error()) // safe to retry
 	case errors.Is(o.Err, state.ErrNoJob):
 		return &api.CancelResponse{}, nil
 	case o.Err != nil && !errors.Is(o.Err, state.ErrJobOver):
@@ -53,7 +54,7 @@ func (g *Gateway) Cancel(ctx context.Context, req *api.CancelRequest) (*api.Canc
 		resp.Job = report.JobInfo(s, j)
 	}
 	if resp.GetEnded() {
-		g.cfg.Logger.Info("a job was cancelled", zap.Uint64("job", req.GetJob()), zap.String("reason", reason))
+		g.cfg.Logger.Info("job cancelled", zap.Uint64("job", req.GetJob()), zap.String("reason", reason))
 	}
 	return resp, nil
 }

@@ -7,10 +7,11 @@ import (
 	"github.com/rainsql/rainsql/cluster/api"
 )
 
-// A client may stop reading for as long as it likes, and only the end of its stream ends a Send that waits for it. So each Send has a goroutine of its own, and
-// its caller waits no longer than it wants to.
+// A client may stop reading indefinitely, and a blocked Send returns only when the stream ends.
+// Each Send therefore runs in its own goroutine, so that the caller can stop waiting for it.
 
-// send sends a message to the client, after the earlier ones. The end of ctx ends the wait, and a message on its way may still arrive.
+// send sends a message to the client after any earlier messages. If ctx is canceled, send returns
+// early, but the message may still be delivered.
 func (r *gatewayJob) send(ctx context.Context, m *api.RunResponse) error {
 	select {
 	case r.sendLock <- struct{}{}:
@@ -31,11 +32,12 @@ func (r *gatewayJob) send(ctx context.Context, m *api.RunResponse) error {
 	}
 }
 
-// trySend sends the client a message that it can do without, unless another is on its way. It does not wait.
+// trySend sends an optional message to the client without blocking. It drops the message if another
+// send is in progress.
 func (r *gatewayJob) trySend(m func() *api.RunResponse) {
 	select {
 	case r.sendLock <- struct{}{}:
-		go r.sendToStream(m(), make(chan error, 1)) // a client that is gone is noticed by receiveMessages
+		go r.sendToStream(m(), make(chan error, 1)) // receiveMessages detects a disconnected client
 	default:
 	}
 }
@@ -45,7 +47,8 @@ func (r *gatewayJob) sendToStream(m *api.RunResponse, sent chan<- error) {
 	sent <- r.stream.Send(m)
 }
 
-// sendEnd sends the end of the job to the client. It waits until the client reads, or is gone, or has come again by another stream, or the server stops.
+// sendEnd sends the job's final message to the client. It blocks until the client reads the
+// message, disconnects or reconnects on another stream, or until the server stops.
 func (r *gatewayJob) sendEnd(m *api.JobOver) error {
 	ctx, cancel := context.WithCancelCause(r.stream.Context())
 	defer cancel(nil)

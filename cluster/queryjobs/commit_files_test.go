@@ -22,15 +22,15 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/memnet"
 )
 
-// leaderService answers calls to the cluster by a log in memory.
+// leaderService is a fake leader backed by an in-memory log.
 type leaderService struct {
 	api.UnimplementedCoordinatorServer
 	api.UnimplementedNodeServer
 	log *changingLog
 }
 
-// emptyFolders has no files.
-type emptyFolders struct{ api.UnimplementedFilesServer }
+// emptyFileService is a fake file service with no files.
+type emptyFileService struct{ api.UnimplementedFilesServer }
 
 func (s leaderService) Status(context.Context, *api.StatusRequest) (*api.StatusResponse, error) {
 	return &api.StatusResponse{NowMicros: time.Now().UnixMicro()}, nil
@@ -40,7 +40,7 @@ func (s leaderService) Read(context.Context, *api.ReadRequest) (*api.ReadRespons
 	return &api.ReadResponse{Index: s.log.State().Index()}, nil
 }
 
-func (emptyFolders) Names(*api.NamesRequest, grpc.ServerStreamingServer[api.NamesResponse]) error {
+func (emptyFileService) Names(*api.NamesRequest, grpc.ServerStreamingServer[api.NamesResponse]) error {
 	return nil
 }
 
@@ -59,7 +59,7 @@ func (s leaderService) Propose(ctx context.Context, req *api.ProposeRequest) (*a
 	return resp, err
 }
 
-// connectLeader returns a client of a cluster whose log is in memory.
+// connectLeader returns a client for a fake cluster backed by log.
 func connectLeader(t *testing.T, log *changingLog) *client.Client {
 	t.Helper()
 	network := memnet.New(1)
@@ -72,7 +72,7 @@ func connectLeader(t *testing.T, log *changingLog) *client.Client {
 	service := leaderService{log: log}
 	api.RegisterCoordinatorServer(s, service)
 	api.RegisterNodeServer(s, service)
-	api.RegisterFilesServer(s, emptyFolders{})
+	api.RegisterFilesServer(s, emptyFileService{})
 	go func() { _ = s.Serve(l) }()
 	cl := client.New(client.Config{Addrs: []string{l.Addr().String()}, RetryTimeout: time.Second, Dialer: wire.Dialer{Net: func(ctx context.Context, _, addr string) (net.Conn, error) { return host.Dial(ctx, addr) }}})
 	t.Cleanup(func() {
@@ -83,7 +83,8 @@ func connectLeader(t *testing.T, log *changingLog) *client.Client {
 	return cl
 }
 
-// TestCommitFiles: the files of all parts appear with the end of the job, or the client learns why not.
+// TestCommitFiles checks that the files of all parts are committed together with the job, and that
+// the client receives the reason if the commit fails.
 func TestCommitFiles(t *testing.T) {
 	refuse := func(err error, times int) func(state.Entry) (client.Outcome, error) {
 		return func(e state.Entry) (client.Outcome, error) {

@@ -1,70 +1,91 @@
-// Package queryjobs runs queries on a cluster. A server is a worker, for parts of attempts that other servers run, and a gateway, for
-// clients whose jobs it runs. Package schedule decides which jobs get slots; docs/CLUSTER.md has the whole.
+// Package queryjobs runs queries on a cluster. Each server acts as a gateway, which coordinates the
+// jobs of its clients, and as a worker, which runs parts of jobs for the gateways. Package schedule
+// decides which jobs get slots. See docs/CLUSTER.md for an overview.
 //
 // # Jobs and attempts
 //
-// A job that writes is in the cluster's log, since its files and its end are one change. Other jobs are in the memory of their
-// gateway (memoryLog), with the same entries:
+// A job that writes is recorded in the Raft log, because its files must be committed atomically
+// with its completion. Other jobs are recorded only in their gateway's memory (memoryLog), using
+// the same entries:
 //
-//   - JobSubmit: the gateway; begins a job under its client's key, a random number; under a known key it gives the job to
-//     another gateway
-//   - JobAttempt: the leader; queued to running, with the server of each slot. Its index is the attempt's number
-//   - JobFail: the gateway; a server or link failed: queued again, avoiding the servers at fault in the last attempts.
-//     Failed after five within a minute, or twenty in all
-//   - JobCommit: the gateway; makes all files of the attempt visible in one step, and the job done
-//   - JobEnd: the gateway, or the server asked to cancel; done, failed or cancelled, with the reason
+//   - JobSubmit is proposed by the gateway. It creates a job under a random key chosen by the
+//     client. If the key is already known, it moves the job to the new gateway.
+//   - JobAttempt is proposed by the leader. It moves a job from queued to running and assigns a
+//     server to each slot. The index of the entry is the attempt number.
+//   - JobFail is proposed by the gateway when a server or link fails. It requeues the job, which
+//     then avoids the servers that caused recent attempts to fail. The job fails after five failed
+//     attempts within a minute, or twenty in total.
+//   - JobCommit is proposed by the gateway. It atomically makes all of the attempt's files visible
+//     and marks the job as done.
+//   - JobEnd is proposed by the gateway, or by the server that receives a cancellation. It marks
+//     the job as done, failed or cancelled, with a reason.
 //
-// All but the first are refused unless the attempt is the current one, so late messages change nothing and repeated ones
-// count once. Links, requests for splits and parts name their attempt too, and a server ends a part when the log has a newer
-// one. The log has no graphs, which would swell it. It remembers the last thousand ended jobs, and for two minutes up to ten
-// thousand: a client that was cut off and asks again in that time does not have its job done twice.
+// All entries except JobSubmit are rejected unless they refer to the current attempt, so late
+// messages have no effect and duplicates apply only once. Links, split requests and parts also
+// carry their attempt number, and a server ends a part when the log has a newer attempt. Graphs are
+// not stored in the log, because they are too large. The log retains the last 1,000 finished jobs,
+// and up to 10,000 for two minutes, so that a client that reconnects within that time does not run
+// its job twice.
 //
-// An error of the query ends the job. A lost server, a broken link or a failed commit makes another attempt, from the
-// beginning. A task that fails by the query leaves its links open and silent, so that the gateway hears the error before
-// complaints about links.
+// An error in the query ends the job. A failed server, a broken link or a failed commit starts a
+// new attempt from the beginning. A task that fails with a query error leaves its links open and
+// idle, so that the gateway receives that error before any link errors.
 //
-// What is lost, and what happens then:
+// # Failures
 //
-//   - a worker: the next attempt avoids it. One that hangs is given up after three seconds; once rows were handed out, when
-//     gossip holds it dead. If its machine refuses connections, it counts as down within half a second
-//   - a worker that wakes after a stop: its parts end; nothing names what it wrote
-//   - the leader: nothing, unless it ran tasks or was a gateway. Jobs wait for the next leader to begin or end
-//   - the gateway: the client asks another server under the same key: the job gets another attempt, or is found done; one that
-//     writes nothing begins anew. If rows had been handed out, the query fails and says so. So the client holds the first rows back, up to 64 KB or 250 ms,
-//     in which most queries end
-//   - the gateway's way to the others: after three seconds it hands the query back. An attempt that needs no other server
-//     goes on
-//   - the client: the job is cancelled, and its slots are free within a second. If the gateway dies too, the leader ends the
-//     job after ten seconds; a client that asks later begins a new job
+//   - If a worker fails, the next attempt avoids it. A hung worker is abandoned after three seconds
+//     or, if rows have already been sent, when gossip declares it dead. If its host refuses
+//     connections, it is considered down within half a second.
+//   - If a worker resumes after being suspended, its parts end, and the blocks that it wrote are
+//     never referenced.
+//   - If the leader fails, running jobs are unaffected unless it was running their tasks or was
+//     their gateway. Jobs wait for the next leader before they can start or finish.
+//   - If the gateway fails, the client retries on another server with the same key. The job then
+//     gets another attempt, or is found to be done already. A job that writes nothing restarts from
+//     scratch. If rows have already been delivered, the query fails with an error that says so. To
+//     make this rare, the client buffers the first rows for up to 64 KB or 250 ms, which is enough
+//     for most queries to finish.
+//   - If the gateway is cut off from the other servers, it returns the query to the client after
+//     three seconds. An attempt that needs no other server continues.
+//   - If the client disconnects, the job is cancelled and its slots are freed within a second. If
+//     the gateway also fails, the leader ends the job after ten seconds, and a client that retries
+//     later starts a new job.
 //
 // # Writing results
 //
-// A sink task writes blocks under its server's lease and tells the gateway when it ends. One JobCommit makes all files
-// visible, or is refused: the attempt is not current, a lease has ended, or too few servers hold a block.
+// A sink task writes blocks under its server's lease and reports them to the gateway when it
+// finishes. A single JobCommit makes all files visible. The commit is rejected if the attempt is no
+// longer current, a lease has expired, or a block has too few replicas.
 //
-// Text (csv, tsv, jsonl, text; not compressed) is written to the store by as many tasks as the last stage has. One task
-// writes other formats, sorted rows, and rows that by estimate fill no more than a split (planner/dag/build_sink.go).
+// Uncompressed text formats (csv, tsv, jsonl and text) are written to the store in parallel by all
+// tasks of the last stage. A single task writes other formats, sorted rows, and results that are
+// estimated to fit in one split (planner/dag/build_sink.go).
 //
-//   - Rows in file order: each process writes one piece for each run of splits that it was given, and no task waits for
-//     another (connect/write/ordered.go). Other rows: one piece for each task, or for each process if they take less than
-//     256 KB.
-//   - The gateway joins the pieces in order (sdfs.Store.CombineOutputs). The first has the header, and what the file must be
-//     at the commit, so that two queries cannot both write a header.
-//   - All is one log entry of 1 MB, some 30,000 blocks; beyond that the query fails. So one task writes the rows of more
-//     than 100,000 splits.
+//   - When rows are in file order, each process writes one chunk for each consecutive run of splits
+//     that it was assigned, and no task waits for another (connect/write/ordered.go). Otherwise
+//     there is one chunk per task, or one per process if the rows take less than 256 KB.
+//   - The gateway concatenates the chunks in order (sdfs.Store.CombineOutputs). The first chunk
+//     holds the header and the expected state of the file at commit time, so that two queries
+//     cannot both write a header.
+//   - The whole commit must fit in one 1 MB log entry, which is about 30,000 blocks, or the query
+//     fails. For this reason, a single task writes the rows if there are more than 100,000 splits.
 //
-// Folders. For INTO 'dir/' each task writes a file, in any format. If others change the folder between the gateway's list
-// and the entry, the commit is made anew; files that they add under other names stay.
+// With INTO 'dir/', each task writes its own file, in any format. If the directory changes between
+// the gateway's listing and the commit, the commit is retried. Files that other writers add under
+// different names are kept.
 //
-// # Limits of a query
+// # Query limits
 //
-// memory_limit counts on each worker; a query that exceeds it is not tried elsewhere. row_limit counts at the gateway,
-// time_limit at the client. A resultqueue has the rows that a slow client has not read. When it is full it stops the result's
-// task, and by credits all that feeds it; the query's slots are free meanwhile.
+// memory_limit applies on each worker, and a query that exceeds it is not retried elsewhere.
+// row_limit is enforced by the gateway, and time_limit by the client. Rows that a slow client has
+// not read yet are held in a queue (package resultqueue). When the queue is full, it blocks the
+// task that produces the result, and credit-based flow control blocks the upstream tasks. The
+// query's slots are released while it is blocked.
 //
-// # Memory of a server
+// # Server memory
 //
-// Parts charge their operators to the budget of the process, and gateways their plans. Package governor
-// adds what no account covers. A gateway asks it to admit each attempt once that has slots. Workers do
-// not wait for admission, because two queries could then wait for each other on different servers.
+// Parts charge their operators to the process's memory budget, and gateways charge their plans to
+// it. Package governor adds the memory that no account covers. A gateway asks the governor to admit
+// each attempt once the attempt has slots. Workers do not wait for admission, because two queries
+// could then deadlock on different servers.
 package queryjobs

@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// Drain has the worker take no more parts, and waits until those that it has have ended. When ctx ends it ends the rest: their gateways are told why, and make
-// another attempt elsewhere.
+// Drain stops the worker from accepting parts and waits for the running parts to finish. If ctx is
+// canceled first, it cancels the remaining parts, whose gateways then retry on other servers.
 func (w *Worker) Drain(ctx context.Context) {
 	w.mu.Lock()
 	w.closed = true
@@ -21,7 +21,8 @@ func (w *Worker) Drain(ctx context.Context) {
 	}
 }
 
-// waitFor waits for a group to which nothing is added any more. It returns false if ctx ends first.
+// waitFor waits for a WaitGroup that is no longer being added to. It returns false if ctx is
+// canceled first.
 func waitFor(ctx context.Context, group *sync.WaitGroup) bool {
 	done := make(chan struct{})
 	go func() {

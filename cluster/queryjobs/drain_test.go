@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// TestStoppedReleased: a released server that is stopped takes it for a fault of the queries that it runs. It is none.
+// TestStoppedReleased checks that the shutdown errors of older releases, which they report as query
+// errors, are reclassified as server failures.
 func TestStoppedReleased(t *testing.T) {
 	for reason, want := range map[string]api.PartEnd{
 		"base.csv: read failed: the file store is closed": api.PartEnd_SURROUNDINGS,
@@ -25,7 +26,8 @@ func TestStoppedReleased(t *testing.T) {
 	}
 }
 
-// TestLostServer: an attempt fails as soon as one of its servers is gone, and says whether that was stopped.
+// TestLostServer checks that an attempt fails as soon as one of its servers is lost, and that the
+// error distinguishes a shutdown from a crash.
 func TestLostServer(t *testing.T) {
 	h := state.Holder{Node: state.ID{1}, Incarnation: 1}
 	s, res := state.Apply(state.New(), 1, state.Entry{Kind: state.Found, Cluster: state.ID{9}})
@@ -40,12 +42,12 @@ func TestLostServer(t *testing.T) {
 		want         string
 	}{
 		{true, false, ""},
-		{true, true, ""}, // it does what it has begun
+		{true, true, ""}, // a stopping server still finishes its work
 		{false, true, "it was stopped"},
-		{false, false, "it is held dead"},
+		{false, false, "the server is presumed dead"},
 	} {
-		says := func(yes bool) func(state.ID, uint64) bool { return func(state.ID, uint64) bool { return yes } }
-		g := &Gateway{cfg: Config{IsAlive: says(tc.alive), IsStopping: says(tc.stops)}}
+		always := func(yes bool) func(state.ID, uint64) bool { return func(state.ID, uint64) bool { return yes } }
+		g := &Gateway{cfg: Config{IsAlive: always(tc.alive), IsStopping: always(tc.stops)}}
 		a := &attempt{gatewayJob: &gatewayJob{gateway: g}, job: &state.Job{Slots: []state.Holder{h}}, seenAlive: map[state.Holder]bool{h: true}}
 		got := ""
 		if _, err := a.detectLostServer(s); err != nil {

@@ -20,17 +20,19 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// errRetry means that another attempt is to be made.
-var errRetry = errors.New("another attempt")
+// errRetry signals that the job needs another attempt.
+var errRetry = errors.New("the job must be retried")
 
-// finishTimeout bounds the wait for the log after the client has gone.
+// finishTimeout limits how long to wait for the log after the client has disconnected.
 const finishTimeout = 30 * time.Second
 
-// detachedContext returns a context that outlives the client. It ends with the server, or when the server is cut off from the others.
+// detachedContext returns a context that outlives the client. It is canceled when the server stops
+// or finishTimeout passes. If no rows have been sent, it is also canceled when the server is cut
+// off from the cluster.
 func (r *gatewayJob) detachedContext() (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.ctx), finishTimeout)
 	stop, stopToo := context.AfterFunc(r.gateway.ctx, cancel), func() bool { return true }
-	if r.sentRows.Load() == 0 { // else no other server can end the job, and the contact may be back in time
+	if r.sentRows.Load() == 0 { // Once rows have been sent, no other server can finish the job, so keep waiting in case contact is restored.
 		stopToo = context.AfterFunc(r.gateway.gatewayCfg.ConnectedContext(), cancel)
 	}
 	return ctx, func() {
@@ -40,20 +42,21 @@ func (r *gatewayJob) detachedContext() (context.Context, context.CancelFunc) {
 	}
 }
 
-// finishAttempt puts the result of an attempt into the log, and tells the client if the job has ended.
+// finishAttempt records the outcome of an attempt in the log, and notifies the client if the job
+// has ended.
 func (r *gatewayJob) finishAttempt(a *attempt, end *api.PartOver) error {
 	ctx, cancel := r.detachedContext()
 	defer cancel()
 	e := state.Entry{Kind: state.JobEnd, Job: r.id, Attempt: a.job.Attempt, Outcome: state.Failed, Value: end.GetReason()}
 	if end.GetEnd() != api.PartEnd_DONE && a.hasAllOutput() {
-		end = &api.PartOver{} // the failure of a task whose rows were not needed any more does not count
+		end = &api.PartOver{} // ignore failures of tasks whose rows are no longer needed
 	}
 	if end.GetEnd() == api.PartEnd_DONE {
 		return r.completeJob(ctx, a)
 	}
 	r.failure = errkind.Kind(end.GetErrorKind())
 	a.filesChanged = end.GetEnd() == api.PartEnd_CHANGED
-	a.close() // before the check for rows that were handed out: what runs of the attempt might still hand out some
+	a.close() // Close before checking whether rows were sent, because a running attempt could still send some.
 	a.abandonResult()
 	if end.GetEnd() == api.PartEnd_SURROUNDINGS {
 		if !r.failure.IsServerFault() {
@@ -63,16 +66,17 @@ func (r *gatewayJob) finishAttempt(a *attempt, end *api.PartOver) error {
 		case cause != nil:
 			return cause
 		case a.isSuperseded():
-			r.gateway.cfg.Logger.Info("an attempt of a job was overtaken", zap.Uint64("job", r.id), zap.Uint64("attempt", a.job.Attempt), zap.String("reason", end.GetReason()))
-			return errRetry // waitForSlots finds out what the job is now
+			r.gateway.cfg.Logger.Info("job attempt was superseded", zap.Uint64("job", r.id), zap.Uint64("attempt", a.job.Attempt), zap.String("reason", end.GetReason()))
+			return errRetry // waitForSlots will look up the job's current state
 		}
 		r.retryIfPossible(&e, a)
 	}
-	r.gateway.cfg.Logger.Info("an attempt of a job failed", zap.Uint64("job", r.id), zap.Uint64("attempt", a.job.Attempt), zap.String("reason", e.Value), zap.Bool("again", e.Kind == state.JobFail))
+	r.gateway.cfg.Logger.Info("job attempt failed", zap.Uint64("job", r.id), zap.Uint64("attempt", a.job.Attempt), zap.String("reason", e.Value), zap.Bool("again", e.Kind == state.JobFail))
 	return r.proposeEnd(ctx, e, a)
 }
 
-// retryIfPossible makes an entry end only the attempt and not the job, unless rows were handed out.
+// retryIfPossible changes e to fail only the attempt instead of the whole job, unless rows have
+// already been sent.
 func (r *gatewayJob) retryIfPossible(e *state.Entry, a *attempt) {
 	if r.sentRows.Load() > 0 {
 		e.Value += rowsSentNote
@@ -81,8 +85,10 @@ func (r *gatewayJob) retryIfPossible(e *state.Entry, a *attempt) {
 	}
 }
 
-// proposeEnd puts the result of an attempt into the log and, if the job has ended with it, tells the client. Else, or if the entry was refused since
-// the job has changed, it returns errRetry once the log here has the entry, and waitForSlots finds out what the job is now.
+// proposeEnd records the outcome of an attempt in the log, and notifies the client if that ends the
+// job. If the job continues, or the entry is rejected because the job has changed, proposeEnd waits
+// until the entry is applied locally and returns errRetry. waitForSlots then looks up the job's
+// current state.
 func (r *gatewayJob) proposeEnd(ctx context.Context, e state.Entry, a *attempt) error {
 	reason := e.Value
 	e.Value = state.Truncate(reason)
@@ -96,7 +102,7 @@ func (r *gatewayJob) proposeEnd(ctx context.Context, e state.Entry, a *attempt) 
 	return r.waitThenRetry(ctx, o.Index)
 }
 
-// waitThenRetry waits until the log here has an entry, and returns errRetry.
+// waitThenRetry waits until the entry at index is applied locally, and returns errRetry.
 func (r *gatewayJob) waitThenRetry(ctx context.Context, index uint64) error {
 	if _, err := r.log.WaitApplied(ctx, index); err != nil {
 		return status.Error(codes.Aborted, err.Error())
@@ -104,7 +110,8 @@ func (r *gatewayJob) waitThenRetry(ctx context.Context, index uint64) error {
 	return errRetry
 }
 
-// failWithoutRetry ends a job that cannot begin anew, for rows were handed out, unless another gateway has it by now.
+// failWithoutRetry fails a job that cannot be retried because rows have already been sent. It has
+// no effect if another gateway has taken over the job.
 func (r *gatewayJob) failWithoutRetry() error {
 	ctx, cancel := r.detachedContext()
 	defer cancel()
@@ -112,7 +119,7 @@ func (r *gatewayJob) failWithoutRetry() error {
 	return r.proposeEnd(ctx, e, r.lastAttempt)
 }
 
-// completeJob ends a job whose parts have all done theirs.
+// completeJob completes a job whose parts have all succeeded.
 func (r *gatewayJob) completeJob(ctx context.Context, a *attempt) error {
 	done := &state.Job{Status: state.Done}
 	e := state.Entry{Job: r.id, Attempt: a.job.Attempt}
@@ -125,7 +132,7 @@ func (r *gatewayJob) completeJob(ctx context.Context, a *attempt) error {
 		}
 		e.Kind = state.JobCommit
 		if r.continuous != 0 {
-			_, _ = rand.Read(e.Key[:]) // never fails
+			_, _ = rand.Read(e.Key[:]) // cannot fail
 		}
 		index, err := r.commitFiles(ctx, e, list)
 		switch {
@@ -133,32 +140,34 @@ func (r *gatewayJob) completeJob(ctx context.Context, a *attempt) error {
 			r.gateway.nextEpochs.recordBegun(r.continuous, index)
 			return r.reportEnd(done, a)
 		case errors.Is(err, state.ErrJobOver) || errors.Is(err, state.ErrAttempt) || errors.Is(err, state.ErrNoJob):
-			return r.waitThenRetry(ctx, index) // it may have been this entry, sent before
+			return r.waitThenRetry(ctx, index) // an earlier send of this entry may have ended the job
 		case isOutcomeUnknown(ctx, err):
 			return status.Error(codes.Aborted, err.Error())
 		}
 		e = state.Entry{Kind: state.JobEnd, Job: r.id, Attempt: a.job.Attempt, Outcome: state.Failed, Value: err.Error()}
-		a.filesChanged = errors.Is(err, namespace.ErrConflict) // as where two queries begin a file
+		a.filesChanged = errors.Is(err, namespace.ErrConflict) // for example, two queries created the same file
 		r.failure = errkind.Of(err)
 		a.denied = errors.Is(err, client.ErrDenied)
-		if errors.Is(err, namespace.ErrLeaseEnded) { // of a server that did nothing for long
+		if errors.Is(err, namespace.ErrLeaseEnded) { // a server stalled for so long that its lease expired
 			r.retryIfPossible(&e, a)
 		}
 		return r.proposeEnd(ctx, e, a)
 	}
-	m, told := r.endMessage(done, a), make(chan error, 1)
+	m, sendErr := r.endMessage(done, a), make(chan error, 1)
 	r.keepResult(a, m)
-	go func() { told <- r.sendDone(m, a) }() // the client need not wait for the log, nor other jobs for the slots until the client reads
+	go func() { sendErr <- r.sendDone(m, a) }() // Send concurrently, so that the client does not wait for the log, and other jobs do not wait for slots while the client reads.
 	e.Kind, e.Outcome = state.JobEnd, state.Done
 	if _, err := r.log.propose(ctx, e); err != nil {
-		r.gateway.cfg.Logger.Warn("the end of a job is not in the log", zap.Uint64("job", r.id), zap.Error(err))
+		r.gateway.cfg.Logger.Warn("cannot record the end of a job in the log", zap.Uint64("job", r.id), zap.Error(err))
 	}
 	a.close()
-	return <-told
+	return <-sendErr
 }
 
-// isOutcomeUnknown reports whether the outcome of a change is unknown, or the change failed for the moment: a client that asks again by the job's key learns more. ctx is
-// that of the change. If it has not ended, the cluster has refused the change, as when a disk is full, and would refuse it again.
+// isOutcomeUnknown reports whether a change has an unknown outcome or failed only temporarily, in
+// which case the client can learn more by retrying with the job's key. ctx is the context of the
+// change. If it is still live, ErrUnavailable means that the cluster rejected the change and would
+// do so again, for example because a disk is full.
 func isOutcomeUnknown(ctx context.Context, err error) bool {
 	if errors.Is(err, client.ErrUnavailable) && !errors.Is(err, client.ErrClock) && ctx.Err() == nil {
 		return false
@@ -171,7 +180,7 @@ func isOutcomeUnknown(ctx context.Context, err error) bool {
 	return false
 }
 
-// commitFiles makes the files of all parts visible, in one step, and the job done.
+// commitFiles atomically makes the files of all parts visible and marks the job as done.
 func (r *gatewayJob) commitFiles(ctx context.Context, e state.Entry, list []*api.WrittenFile) (index uint64, err error) {
 	written, disown, err := adoptBlocks(r.gateway.cfg.Backend, list)
 	defer disown()
@@ -189,21 +198,22 @@ func (r *gatewayJob) commitFiles(ctx context.Context, e state.Entry, list []*api
 		if err := r.gateway.checkProtectedFiles(ctx, r.continuous, state.ChangedFiles(whole)); err != nil {
 			return 0, fmt.Errorf("%w: %s", client.ErrDenied, status.Convert(err).Message())
 		}
-		if index, err := r.gateway.cfg.Backend.ProposeWithin(ctx, e, whole); try == maxCommits || !isFolderChanged(written, err) {
+		if index, err := r.gateway.cfg.Backend.ProposeWithin(ctx, e, whole); try == maxCommits || !isDirChanged(written, err) {
 			return index, err
 		}
 	}
 }
 
-// reportLoggedEnd tells the client that the job has ended as the log has it.
+// reportLoggedEnd sends the client the job's outcome as recorded in the log.
 func (r *gatewayJob) reportLoggedEnd(j *state.Job) error {
 	if a := r.lastAttempt; a != nil && j.Status == state.Done && j.Attempt == a.job.Attempt {
-		return r.reportEnd(j, a) // it was done here: the client has all rows
+		return r.reportEnd(j, a) // the job finished on this gateway, so no rows were lost
 	}
 	return r.reportEnd(j, nil)
 }
 
-// reportEnd tells the client that the job has ended; a is the attempt that ended it, if it ran at this gateway.
+// reportEnd notifies the client that the job has ended. a is the final attempt, or nil if that
+// attempt did not run on this gateway.
 func (r *gatewayJob) reportEnd(j *state.Job, a *attempt) error {
 	m := r.endMessage(j, a)
 	if a != nil && j.Status == state.Done {
@@ -212,7 +222,7 @@ func (r *gatewayJob) reportEnd(j *state.Job, a *attempt) error {
 	return r.sendEnd(m)
 }
 
-// sendDone sends the end of a job that is done, behind the rows of its result.
+// sendDone sends the final message of a successful job after its remaining result rows.
 func (r *gatewayJob) sendDone(m *api.JobOver, a *attempt) error {
 	if w := a.resultRows(); w != nil {
 		if err := w.finish(); err != nil {
@@ -250,9 +260,9 @@ func (r *gatewayJob) endMessage(j *state.Job, a *attempt) *api.JobOver {
 		m.Status = StatusClientGone
 	} else if j.Status == state.Done && r.graph.ReturnsRows() {
 		m.ErrorKind = string(errkind.OutcomeUnknown)
-		m.Status, m.Reason = StatusResultLost, "the query was done, and the server that had its rows is gone"
-		if list := r.graph.Targets(); len(list) > 0 { // a client that asks again may need to know
-			m.Reason += "; it has written " + strings.Join(list, ", ")
+		m.Status, m.Reason = StatusResultLost, "the query completed, but the server that held its result rows is no longer available"
+		if list := r.graph.Targets(); len(list) > 0 { // a retrying client may need to know what was written
+			m.Reason += "; the query wrote " + strings.Join(list, ", ")
 		}
 	} else if list := r.graph.Targets(); len(list) > 0 && j.Status == state.Done {
 		m.Progress = &api.Progress{Written: []*api.Written{{Path: strings.Join(list, ", "), Rows: j.Rows}}}
@@ -260,27 +270,28 @@ func (r *gatewayJob) endMessage(j *state.Job, a *attempt) *api.JobOver {
 	return m
 }
 
-// States of a job that a client may be told, beside those in the log. The first two are for a client that asks for the job again.
-// After all but the first, the job has had no effect, and will have none.
+// Job statuses that a client may receive in addition to those in the log. The first two are sent to
+// clients that retry a job. All except the first mean that the job has had no effect and will have
+// none.
 const (
-	StatusResultLost   = "lost"    // another gateway has done it, and its rows are gone
-	StatusClientGone   = "unasked" // it was ended, since its client seemed to be gone
-	StatusFilesChanged = "changed" // it has failed: a file that it reads or writes has changed since the query was planned
-	StatusDenied       = "denied"  // it has failed: its user may not change one of the files that it wrote
-	StatusCannotRetry  = "spent"   // it has failed in its surroundings after rows were sent, and gets no further attempt: a client that has passed on none of them may submit it anew
+	StatusResultLost   = "lost"    // the job finished on another gateway, and its rows are lost
+	StatusClientGone   = "unasked" // the job was ended because its client seemed to be gone
+	StatusFilesChanged = "changed" // a file that the job uses changed after planning
+	StatusDenied       = "denied"  // the user may not modify one of the job's output files
+	StatusCannotRetry  = "spent"   // A server or link failed after rows were sent, so the job is not retried. A client that has not delivered any of the rows may resubmit the query.
 )
 
-// stopJob ends this gateway's work on a job that has not ended by itself.
+// stopJob stops this gateway's work on a job that has not finished.
 func (r *gatewayJob) stopJob(cause error) error {
 	var by *cancelError
 	switch {
 	case r.gateway.ctx.Err() != nil && !errors.As(cause, &by):
-		return status.Error(codes.Aborted, errStopping.Error()) // streams end when the server does, and that is not the client's doing
+		return status.Error(codes.Aborted, errStopping.Error()) // the stream closed because of shutdown, not the client
 	case errors.As(cause, &by), errors.Is(cause, errClientGone):
-	case errors.Is(cause, context.Canceled): // the error of a stream that has ended
+	case errors.Is(cause, context.Canceled): // the client's stream was closed
 		cause = errClientGone
 	case errors.Is(cause, errStopping), errors.Is(cause, errTakenOver), errors.Is(cause, errCutOff):
-		return status.Error(codes.Aborted, cause.Error()) // by way of another server the job goes on
+		return status.Error(codes.Aborted, cause.Error()) // the job can continue through another server
 	default:
 		return cause
 	}
@@ -294,7 +305,7 @@ func (r *gatewayJob) stopJob(cause error) error {
 	if errors.Is(o.Err, state.ErrAttempt) {
 		return status.Error(codes.Aborted, errTakenOver.Error())
 	}
-	if errors.Is(o.Err, state.ErrJobOver) { // it was sooner
+	if errors.Is(o.Err, state.ErrJobOver) { // the job had already ended
 		if s, err := r.log.WaitApplied(ctx, o.Index); err == nil {
 			if j, ok := s.Job(r.id); ok {
 				return r.reportLoggedEnd(j)

@@ -17,19 +17,20 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestUnsettled: a client is to ask again where it may learn more, and not where it would be refused for ever.
+// TestUnsettled checks that clients retry only after errors for which a retry could succeed or
+// reveal the outcome.
 func TestUnsettled(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	because := func(kind error) error { return fmt.Errorf("%w: %w", kind, errors.New("n1 says why")) }
 	for _, tc := range []struct {
-		ctx  context.Context // of a case
+		ctx  context.Context
 		err  error
 		want bool
 	}{
-		{t.Context(), because(client.ErrUnavailable), false}, // a disk is full
+		{t.Context(), because(client.ErrUnavailable), false}, // for example, a full disk
 		{t.Context(), fmt.Errorf("%w; %w", because(client.ErrUnavailable), client.ErrClock), true},
-		{ended, because(client.ErrUnavailable), true}, // there was no leader for so long
+		{ended, because(client.ErrUnavailable), true}, // timed out waiting for a leader
 		{t.Context(), because(client.ErrUnknown), true},
 		{ended, because(client.ErrUnreachable), true},
 		{t.Context(), because(sdfs.ErrUnknown), true},
@@ -43,8 +44,8 @@ func TestUnsettled(t *testing.T) {
 	}
 }
 
-// TestFinishAttempt: what becomes of a job follows from how its attempt has ended, and from what the log says to that. The log, the client and the server's own log
-// are told the same.
+// TestFinishAttempt checks the job's outcome for each combination of attempt outcome and log
+// response. The job log, the client and the server log must agree.
 func TestFinishAttempt(t *testing.T) {
 	const (
 		again = `server: {"message":"an attempt of a job failed","job":8,"attempt":9,"reason":"%s","again":%t}`
@@ -105,7 +106,8 @@ func TestFinishAttempt(t *testing.T) {
 	}
 }
 
-// TestStopJob: a job that its client, or a user, wants no more ends. Another server goes on with the others.
+// TestStopJob checks that a job ends if its client or a user cancels it, and is left for another
+// server in all other cases.
 func TestStopJob(t *testing.T) {
 	refuse := func(err error) func(t *testing.T, r *recordedJob) {
 		return func(_ *testing.T, r *recordedJob) {
@@ -124,14 +126,14 @@ func TestStopJob(t *testing.T) {
 		"client gone":      {errClientGone, nil, []string{"client: unasked: its client is gone", `log: end cancelled "its client is gone" n1`}},
 		"stream ended":     {fmt.Errorf("recv: %w", context.Canceled), nil, []string{"client: unasked: its client is gone", `log: end cancelled "its client is gone" n1`}},
 		"server stops":     {errStopping, nil, []string{aborted + "the server is stopping"}},
-		"taken over":       {errTakenOver, nil, []string{aborted + "the job is in other hands"}},
-		"cut off":          {errCutOff, nil, []string{aborted + "the server that was asked has lost the others"}},
+		"taken over":       {errTakenOver, nil, []string{aborted + "the job was taken over by another connection or server"}},
+		"cut off":          {errCutOff, nil, []string{aborted + "the server has lost contact with the cluster"}},
 		"other error":      {errNoAnswer, nil, []string{"error: no answer"}},
 		"server has ended": {errClientGone, stopped, []string{aborted + "the server is stopping"}},
 		"silent log": {byUser, func(_ *testing.T, r *recordedJob) {
 			r.record.answer = func(state.Entry) (client.Outcome, error) { return client.Outcome{}, errNoAnswer }
 		}, []string{`log: end cancelled "bob ended it" n1`, aborted + "no answer"}},
-		"another gateway's": {byUser, refuse(state.ErrAttempt), []string{`log: end cancelled "bob ended it" n1`, aborted + "the job is in other hands"}},
+		"another gateway's": {byUser, refuse(state.ErrAttempt), []string{`log: end cancelled "bob ended it" n1`, aborted + "the job was taken over by another connection or server"}},
 		"ended before": {byUser, func(t *testing.T, r *recordedJob) {
 			r.record.must(t, state.Entry{Kind: state.JobEnd, Job: r.id, Attempt: r.attempt.job.Attempt, Outcome: state.Failed, Value: "division by zero"})
 		}, []string{"client: failed: division by zero", `log: end cancelled "bob ended it" n1`}},
@@ -146,7 +148,8 @@ func TestStopJob(t *testing.T) {
 	}
 }
 
-// TestReportLoggedEnd: a client that asks again learns how its job ended, and whether it may ask for another.
+// TestReportLoggedEnd checks that a retrying client learns how its job ended and whether it may
+// resubmit the query.
 func TestReportLoggedEnd(t *testing.T) {
 	both := graphInto(&dag.Sink{Path: "out.csv"})
 	both.Stages = append(both.Stages, &dag.Stage{ID: 2, Tasks: 1, Ops: []dag.Op{{Spec: &dag.Result{}}}})
@@ -176,14 +179,15 @@ func TestReportLoggedEnd(t *testing.T) {
 	}
 }
 
-// countDurations reports whether the time of a query was counted.
+// countDurations reports whether a query duration was recorded.
 func countDurations(g *Gateway) bool {
 	var p exposition.Page
 	p.Histogram("seconds", "", g.QueryDurations())
 	return strings.Contains(string(p.Bytes()), "seconds_count 1")
 }
 
-// TestDetachedContext: the end of a job is told when its client is gone, too, but not by a server that stops, or that others take for lost.
+// TestDetachedContext checks that the context survives a client disconnect, but is canceled if the
+// server stops, or is cut off before sending rows.
 func TestDetachedContext(t *testing.T) {
 	for name, tc := range map[string]struct {
 		sent        int64
@@ -218,7 +222,8 @@ func TestDetachedContext(t *testing.T) {
 	}
 }
 
-// TestChangedFilesOfCancelledJob: a client is told to plan again only if its job has failed.
+// TestChangedFilesOfCancelledJob checks that a client is asked to replan only if its job failed,
+// and not if it was cancelled.
 func TestChangedFilesOfCancelledJob(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	r.attempt.filesChanged = true
@@ -229,7 +234,8 @@ func TestChangedFilesOfCancelledJob(t *testing.T) {
 	}
 }
 
-// TestCancelOnStoppingServer: a job that a user has ended is over by the log, though its server stops. The client may not learn it.
+// TestCancelOnStoppingServer checks that a user's cancellation is recorded in the log even if the
+// server is stopping. The client may not be notified.
 func TestCancelOnStoppingServer(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1, 2)
 	r.gateway.cancel(errStopping)

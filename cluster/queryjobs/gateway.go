@@ -24,24 +24,29 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// GatewayConfig is the configuration of a gateway that its worker does not have.
+// GatewayConfig holds the gateway settings that are not part of the worker's Config.
 type GatewayConfig struct {
-	Client *client.Client // of the cluster, by way of this server
-	// ConnectedContext returns a context that ends when this server is cut off from the others.
+	Client *client.Client // connects to the cluster through this server
+	// ConnectedContext returns a context that is canceled when this server is cut off from the
+	// cluster.
 	ConnectedContext func() context.Context
-	// ReadState returns a state that has all changes which were acknowledged before the call.
+	// ReadState returns a state that includes all changes acknowledged before the call.
 	ReadState func(ctx context.Context) (*state.State, error)
-	// RequireRole returns an error if the caller of a service does not have the needed role, and UserName returns the caller's name.
+	// RequireRole returns an error if the caller does not have the required role. UserName returns
+	// the caller's name.
 	RequireRole func(ctx context.Context, need identity.Role) error
 	UserName    func(ctx context.Context) string
-	// CheckAccess returns an error if the caller has lost its access since it was let in, by a later state. nil: it never does.
+	// CheckAccess returns an error if the caller's access has been revoked as of state s. If it is
+	// nil, access is never rechecked.
 	CheckAccess func(ctx context.Context, s *state.State) error
-	// OnBehalfOfCaller returns a context in which changes are audited with the caller's address. nil: they are not.
+	// OnBehalfOfCaller returns a context whose changes are attributed to the caller's address in
+	// the audit log. It may be nil.
 	OnBehalfOfCaller func(ctx context.Context) context.Context
 }
 
-// Gateway runs the jobs of clients: it has the leader give them slots, begins their attempts on the workers, and passes rows on. It
-// implements api.JobsServer. No server needs its memory when it is gone: the log has the rest.
+// A Gateway runs jobs for clients. It obtains slots for them, starts their attempts on the workers,
+// and forwards the result rows. It implements api.JobsServer. Other servers do not depend on its
+// in-memory state, because everything needed after a failure is in the Raft log.
 type Gateway struct {
 	api.UnimplementedJobsServer
 	cfg         Config
@@ -57,18 +62,19 @@ type Gateway struct {
 	history     attemptHistory
 	nextEpochs  nextEpochs
 	planning    planningQueries
-	durations   *exposition.Histogram // seconds of queries that were done here
+	durations   *exposition.Histogram // durations of completed queries, in seconds
 
-	ctx        context.Context // of all jobs
+	ctx        context.Context // parent context of all jobs
 	cancel     context.CancelCauseFunc
-	stopping   chan struct{} // closed once it takes no more jobs
+	stopping   chan struct{} // closed when the gateway stops accepting jobs
 	mu         sync.Mutex
 	closed     bool
-	activeJobs sync.WaitGroup // that run here
-	background sync.WaitGroup // all else
+	activeJobs sync.WaitGroup // jobs running on this gateway
+	background sync.WaitGroup // all other goroutines
 }
 
-// NewGateway is a gateway that runs its own parts on a worker. Close must follow, before the worker's.
+// NewGateway returns a gateway that runs its local parts on w. The caller must close the gateway
+// before closing w.
 func NewGateway(w *Worker, gatewayCfg GatewayConfig) *Gateway {
 	g := &Gateway{cfg: w.cfg, gatewayCfg: gatewayCfg, worker: w, stopping: make(chan struct{}), durations: newDurationHistogram()}
 	g.logged, g.unlogged = replicatedLog{w.cfg.Log, gatewayCfg.Client}, newMemoryLog(w.cfg)
@@ -78,12 +84,13 @@ func NewGateway(w *Worker, gatewayCfg GatewayConfig) *Gateway {
 	g.slotUse = &slotUse{gateway: g}
 	g.unlogged.others = g.slotUse.others
 	g.ctx, g.cancel = context.WithCancelCause(context.Background())
-	g.background.Go(g.giveFreedSlots)
+	g.background.Go(g.assignFreedSlots)
 	g.background.Go(g.endOrphanedJobs)
 	return g
 }
 
-// StopAccepting refuses new jobs, and begins no more attempts: jobs that wait for one go on by way of other servers.
+// StopAccepting makes the gateway reject new jobs and stop starting attempts. Jobs that are waiting
+// for an attempt continue through other servers.
 func (g *Gateway) StopAccepting() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -99,7 +106,8 @@ func (g *Gateway) isStopping() bool {
 	return g.closed
 }
 
-// Drain accepts no more jobs, and waits until the attempts that run have ended. When ctx ends it releases the rest.
+// Drain stops accepting jobs and waits for the running attempts to finish. If ctx is canceled
+// first, it releases the remaining jobs.
 func (g *Gateway) Drain(ctx context.Context) {
 	g.StopAccepting()
 	if !waitFor(ctx, &g.activeJobs) {
@@ -107,20 +115,21 @@ func (g *Gateway) Drain(ctx context.Context) {
 	}
 }
 
-// ReleaseJobs stops working on all jobs at once. They are not cancelled, but other servers go on with them.
+// ReleaseJobs immediately stops work on all jobs. The jobs are not cancelled, so they can continue
+// through other servers.
 func (g *Gateway) ReleaseJobs() {
 	g.StopAccepting()
 	g.cancel(errStopping)
 }
 
-// Close releases all jobs, and waits until nothing is done for them any more.
+// Close releases all jobs and waits for the gateway's goroutines to exit.
 func (g *Gateway) Close() {
 	g.ReleaseJobs()
 	g.activeJobs.Wait()
 	g.background.Wait()
 }
 
-// tryBeginJob counts a job as active, unless the gateway is closed.
+// tryBeginJob registers an active job. It returns false if the gateway is closed.
 func (g *Gateway) tryBeginJob() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -140,43 +149,45 @@ type gatewayJob struct {
 	encodedGraph []byte
 	log          jobLog
 	id           uint64
-	continuous   uint64 // the continuous job whose epoch it is; 0: none
+	continuous   uint64 // ID of the continuous job if this is an epoch; otherwise 0
 
-	ctx    context.Context // of the job: it ends when the client wants no more of it
+	ctx    context.Context // canceled when the client no longer wants the job
 	cancel context.CancelCauseFunc
 
-	sendLock    chan struct{} // holds something while something is sent to the client
+	sendLock    chan struct{} // semaphore held while sending to the client
 	enoughRows  chan struct{} // closed once the client wants no more rows
-	closeEnough sync.Once     // closes it
+	closeEnough sync.Once     // guards closing enoughRows
 	sentRows    atomic.Int64
-	localOnly   atomic.Bool // an attempt runs, all of it here
-	repeatable  bool        // its result may be kept
-	validated   bool        // the files that its planning had in a cache are current
+	localOnly   atomic.Bool // the current attempt runs entirely on this server
+	repeatable  bool        // the result may be cached
+	validated   bool        // the cached file metadata used for planning is current
 
 	submittedAt time.Time
-	lastAttempt *attempt     // that ran here; nil: none did yet
-	failure     errkind.Kind // of that attempt
+	lastAttempt *attempt     // latest attempt on this gateway; nil if none
+	failure     errkind.Kind // error kind of lastAttempt
 }
 
-// Why a job ends before its time.
+// Reasons for ending a job early. The text of errClientGone is part of the protocol; see
+// released_messages.go.
 var (
 	errClientGone  = errors.New("its client is gone")
-	errTakenOver   = errors.New("the job is in other hands")
-	errCutOff      = errors.New("the server that was asked has lost the others")
-	errCannotRetry = errors.New("the attempt was overtaken")
-	errCordoned    = errors.New("the node takes no queries, as it is cordoned: ask another, or end that with 'rainsql uncordon'")
+	errTakenOver   = errors.New("the job was taken over by another connection or server")
+	errCutOff      = errors.New("the server has lost contact with the cluster")
+	errCannotRetry = errors.New("the attempt was superseded")
+	errCordoned    = errors.New("the node is cordoned and does not accept queries; connect to another node, or run 'rainsql uncordon'")
 )
 
-// forgottenJob stands for a job that the log does not have any more: the log keeps all jobs that have not ended.
-var forgottenJob = &state.Job{Status: state.Failed, Reason: "the job has ended, and what became of it is not known any more"}
+// forgottenJob is a placeholder for a job that is no longer in the log. Such a job must have ended,
+// because the log keeps all unfinished jobs.
+var forgottenJob = &state.Job{Status: state.Failed, Reason: "the job has ended, but its outcome is no longer recorded"}
 
-// cancelError is the reason with which a client, or another user, ended a job.
+// A cancelError holds the reason that a client or another user gave for canceling a job.
 type cancelError struct{ reason string }
 
 func (e *cancelError) Error() string { return e.reason }
 
-// decodedGraphFactor is about how many times its wire size a graph takes in memory: the gateway and
-// its worker each keep it encoded and decoded.
+// decodedGraphFactor is the approximate ratio of a graph's memory use to its encoded size. The
+// gateway and its worker each keep both the encoded and the decoded form.
 const decodedGraphFactor = 6
 
 // Run implements api.JobsServer.
@@ -203,7 +214,7 @@ func (g *Gateway) Run(stream grpc.BidiStreamingServer[api.RunRequest, api.RunRes
 	}
 	r := &gatewayJob{gateway: g, log: g.unlogged, stream: stream, spec: submit.GetRun(), continuous: submit.GetStream(), encodedGraph: data, submittedAt: time.Now(), sendLock: make(chan struct{}, 1), enoughRows: make(chan struct{})}
 	known := r.findResult()
-	if known == nil { // else the graph has run before, and the role read is enough for it
+	if known == nil { // a graph with a cached result was already checked and needs only the read role
 		if r.graph, err = decodeGraph(data); err != nil {
 			return err
 		}
@@ -214,7 +225,7 @@ func (g *Gateway) Run(stream grpc.BidiStreamingServer[api.RunRequest, api.RunRes
 	}
 	key, err := parseNodeID(submit.GetKey())
 	if err != nil {
-		return status.Error(codes.InvalidArgument, "a job's key has 16 bytes")
+		return status.Error(codes.InvalidArgument, "the job key must be 16 bytes long")
 	}
 	if r.continuous == 0 && g.cfg.Log.State().Cordon(g.cfg.Self.Node) != state.NoCordon {
 		return status.Error(codes.Aborted, errCordoned.Error())
@@ -236,7 +247,7 @@ func (g *Gateway) Run(stream grpc.BidiStreamingServer[api.RunRequest, api.RunRes
 		defer endShared()
 	}
 	if known != nil {
-		return r.sendKnown(known)
+		return r.sendCached(known)
 	}
 	leave, err := g.registry.register(r.ctx, key, r)
 	if err != nil {
@@ -261,7 +272,8 @@ func (g *Gateway) Run(stream grpc.BidiStreamingServer[api.RunRequest, api.RunRes
 	return r.runAttempts()
 }
 
-// chooseLog returns where a job is recorded. Only a job that writes, or is an epoch, needs the cluster's agreement.
+// chooseLog returns the log in which to record a job. Only epochs and jobs that write need the Raft
+// log.
 func (g *Gateway) chooseLog(continuous uint64, graph *dag.Graph) jobLog {
 	if continuous != 0 || len(graph.Targets()) > 0 {
 		return g.logged
@@ -269,21 +281,22 @@ func (g *Gateway) chooseLog(continuous uint64, graph *dag.Graph) jobLog {
 	return g.unlogged
 }
 
-// endUnlogged ends a job that this gateway alone knows, unless it has ended. A client that asks again begins another.
+// endUnlogged ends an unlogged job if it is still open. A client that retries will start a new job.
 func (r *gatewayJob) endUnlogged() {
 	if isUnlogged(r.id) {
-		_, _ = r.gateway.unlogged.propose(r.ctx, state.Entry{Kind: state.JobEnd, Job: r.id, Outcome: state.Cancelled, Value: errClientGone.Error()}) // refused if it has ended
+		_, _ = r.gateway.unlogged.propose(r.ctx, state.Entry{Kind: state.JobEnd, Job: r.id, Outcome: state.Cancelled, Value: errClientGone.Error()}) // rejected if the job has already ended
 	}
 }
 
-// releaseOnCutOff lets another server go on with the job. It leaves alone an attempt that needs no other server, or that cannot begin anew.
+// releaseOnCutOff releases the job so that it can continue through another server. It does nothing
+// if the attempt is entirely local or has already sent rows.
 func (r *gatewayJob) releaseOnCutOff() {
 	if !r.localOnly.Load() && r.sentRows.Load() == 0 {
 		r.cancel(errCutOff)
 	}
 }
 
-// receiveMessages handles the client's messages until it is gone.
+// receiveMessages handles the client's messages until the client disconnects.
 func (r *gatewayJob) receiveMessages() {
 	for {
 		m, err := r.stream.Recv()
@@ -300,7 +313,7 @@ func (r *gatewayJob) receiveMessages() {
 	}
 }
 
-// watchAccess ends the job when its client has lost its access.
+// watchAccess cancels the job if its client's access is revoked.
 func (r *gatewayJob) watchAccess() {
 	for {
 		s, changed := r.gateway.cfg.Log.Watch()
@@ -316,7 +329,7 @@ func (r *gatewayJob) watchAccess() {
 	}
 }
 
-// submit puts the job into the log.
+// submit records the job in its log.
 func (r *gatewayJob) submit(key state.ID, text string) error {
 	user := r.gateway.gatewayCfg.UserName(r.stream.Context())
 	if job, ok := r.gateway.cfg.Log.State().ContinuousJob(r.continuous); ok {
@@ -333,7 +346,7 @@ func (r *gatewayJob) submit(key state.ID, text string) error {
 	case err != nil && isOutcomeUnknown(r.ctx, err):
 		return status.Error(codes.Aborted, err.Error())
 	case err != nil:
-		return status.Error(codes.ResourceExhausted, err.Error()) // asked again it would be refused again
+		return status.Error(codes.ResourceExhausted, err.Error()) // a retry would also be rejected
 	case o.Err != nil:
 		return status.Error(codes.ResourceExhausted, o.Err.Error())
 	}
@@ -343,15 +356,15 @@ func (r *gatewayJob) submit(key state.ID, text string) error {
 	}
 	j, ok := s.JobByKey(key)
 	if !ok {
-		return status.Error(codes.Aborted, "the job was forgotten before it began")
+		return status.Error(codes.Aborted, "the job was removed from the log before it started")
 	}
 	r.id = j.ID
 	return nil
 }
 
-// submitUnlogged notes the job in memory. A client that asks again under its key gets another job.
+// submitUnlogged records the job in memory. A client that retries with the same key gets a new job.
 func (r *gatewayJob) submitUnlogged(e state.Entry) error {
-	_, _ = rand.Read(e.Key[:]) // never fails
+	_, _ = rand.Read(e.Key[:]) // cannot fail
 	if e.Width > 1 {
 		r.gateway.slotUse.refresh(r.ctx)
 	}
@@ -363,8 +376,8 @@ func (r *gatewayJob) submitUnlogged(e state.Entry) error {
 	return nil
 }
 
-// giveFreedSlots gives waiting jobs the slots that have become free elsewhere.
-func (g *Gateway) giveFreedSlots() {
+// assignFreedSlots periodically assigns slots that other servers have freed to waiting jobs.
+func (g *Gateway) assignFreedSlots() {
 	for {
 		select {
 		case <-g.ctx.Done():
@@ -378,7 +391,7 @@ func (g *Gateway) giveFreedSlots() {
 	}
 }
 
-// runAttempts runs attempts until the job has ended, and tells the client.
+// runAttempts runs attempts until the job ends, and reports the outcome to the client.
 func (r *gatewayJob) runAttempts() error {
 	defer r.abandonLastResult()
 	for {
@@ -402,14 +415,15 @@ func (r *gatewayJob) runAttempts() error {
 	}
 }
 
-// abandonLastResult drops the rows of the last attempt that were not sent. They are kept while the log may tell that the attempt has done the job.
+// abandonLastResult discards the unsent rows of the last attempt. They must be kept as long as the
+// log could still show that the attempt completed the job.
 func (r *gatewayJob) abandonLastResult() {
 	if r.lastAttempt != nil {
 		r.lastAttempt.abandonResult()
 	}
 }
 
-// runAttempt runs the attempt that the log has for the job, and finishes it.
+// runAttempt runs the job's current attempt and records its outcome.
 func (r *gatewayJob) runAttempt(j *state.Job) error {
 	release, err := r.gateway.cfg.Governor.Admit(r.ctx)
 	if errors.As(err, new(*op.ExhaustedError)) {
@@ -450,9 +464,10 @@ func encodeNodes(slots []state.Holder) (list [][]byte) {
 	return list
 }
 
-// waitForSlots waits until the job has slots, or has ended. No attempt begins once rows were handed out: they would be handed out again.
+// waitForSlots waits until the job has slots or has ended. It returns errCannotRetry if rows have
+// already been sent, because a new attempt would send them again.
 func (r *gatewayJob) waitForSlots() (*state.Job, error) {
-	told := false
+	notified := false
 	for {
 		s, changed := r.log.watchJob(r.id)
 		j, ok := s.Job(r.id)
@@ -463,12 +478,12 @@ func (r *gatewayJob) waitForSlots() (*state.Job, error) {
 			return nil, errTakenOver
 		case r.sentRows.Load() > 0 && !j.Status.HasEnded():
 			return nil, errCannotRetry
-		case j.Status == state.Running && r.gateway.isStopping(): // its own worker takes no part of another attempt
+		case j.Status == state.Running && r.gateway.isStopping(): // the local worker would reject the new attempt's part
 			return nil, errStopping
 		case j.Status != state.Queued:
 			return j, nil
-		case !told:
-			told = true
+		case !notified:
+			notified = true
 			if err := r.send(r.ctx, r.begunMessage(&api.JobBegun{Job: j.ID})); err != nil {
 				return nil, err
 			}

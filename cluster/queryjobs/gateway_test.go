@@ -44,16 +44,16 @@ func graphOf(t *testing.T, query string) *dag.Graph {
 	return g
 }
 
-// asking is a client that asks for a job by a key that is none.
-type asking struct {
+// invalidKeyClient is a fake client that submits a job with an invalid key.
+type invalidKeyClient struct {
 	grpc.BidiStreamingServer[api.RunRequest, api.RunResponse]
-	ctx  context.Context // of the stream
+	ctx  context.Context // stream context
 	rest []*api.RunRequest
 }
 
-func (a *asking) Context() context.Context { return a.ctx }
+func (a *invalidKeyClient) Context() context.Context { return a.ctx }
 
-func (a *asking) Recv() (*api.RunRequest, error) {
+func (a *invalidKeyClient) Recv() (*api.RunRequest, error) {
 	if len(a.rest) == 0 {
 		return nil, io.EOF
 	}
@@ -62,13 +62,13 @@ func (a *asking) Recv() (*api.RunRequest, error) {
 	return m, nil
 }
 
-// TestRunRefused: what a client may not run, and what nobody can, is refused before anything is done about it.
+// TestRunRefused checks that unauthorized and invalid graphs are rejected before any work is done.
 func TestRunRefused(t *testing.T) {
 	wide := graphOf(t, "AGGREGATE count(*) AS c BY n")
 	for _, st := range wide.Stages[:len(wide.Stages)-1] {
-		st.Tasks = 1 << 12 // which a stage may have
+		st.Tasks = 1 << 12 // within the limit for a single stage
 	}
-	const key = "a job's key has 16 bytes" // what is looked at next
+	const key = "the job key must be 16 bytes long" // the error from the next check, if the graph is accepted
 	for name, tc := range map[string]struct {
 		g    *dag.Graph
 		role identity.Role
@@ -91,7 +91,7 @@ func TestRunRefused(t *testing.T) {
 			}
 			return nil
 		}}}
-		s := &asking{ctx: t.Context(), rest: []*api.RunRequest{{What: &api.RunRequest_Submit{Submit: &api.Submit{Run: &api.Run{GraphBytes: int64(len(data))}}}}}}
+		s := &invalidKeyClient{ctx: t.Context(), rest: []*api.RunRequest{{What: &api.RunRequest_Submit{Submit: &api.Submit{Run: &api.Run{GraphBytes: int64(len(data))}}}}}}
 		_ = SendGraph(data, func(piece []byte) error {
 			s.rest = append(s.rest, &api.RunRequest{What: &api.RunRequest_Graph{Graph: piece}})
 			return nil

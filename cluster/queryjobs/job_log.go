@@ -7,15 +7,17 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// jobLog records what becomes of a gateway's jobs.
+// A jobLog records the state changes of a gateway's jobs.
 type jobLog interface {
-	// watchJob returns a state, and a channel that is closed as soon as the job may have changed since.
+	// watchJob returns the current state and a channel that is closed when the job may have
+	// changed.
 	watchJob(id uint64) (*state.State, <-chan struct{})
 	WaitApplied(ctx context.Context, index uint64) (*state.State, error)
 	propose(ctx context.Context, e state.Entry) (client.Outcome, error)
 }
 
-// replicatedLog is the cluster's log. It has the jobs that write, since their files and their ends are one change, and the epochs of continuous jobs.
+// replicatedLog is the jobLog backed by Raft. It records the epochs of continuous jobs, and jobs
+// that write, whose files must be committed atomically with their completion.
 type replicatedLog struct {
 	Log
 	client *client.Client

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// jobRegistry are the jobs that a gateway runs, by their clients' keys. A client that has lost its stream may ask again before the gateway has noticed: then the
-// earlier job ends.
+// jobRegistry tracks a gateway's running jobs by client key. A client that loses its stream may
+// retry before the gateway notices, in which case the earlier gatewayJob is canceled.
 type jobRegistry struct {
 	mu   sync.Mutex
 	jobs map[state.ID]registeredJob
@@ -18,10 +18,11 @@ type jobRegistry struct {
 
 type registeredJob struct {
 	job  *gatewayJob
-	done chan struct{} // closed once it has ended
+	done chan struct{} // closed when the job has ended
 }
 
-// register adds a job, once the one before under its key has ended. leave must follow if there is no error.
+// register adds a job, after canceling and waiting for any earlier job with the same key. If it
+// succeeds, the caller must call leave.
 func (s *jobRegistry) register(ctx context.Context, key state.ID, r *gatewayJob) (leave func(), err error) {
 	for {
 		s.mu.Lock()
@@ -57,11 +58,12 @@ func (s *jobRegistry) hasJob(key state.ID) bool {
 	return ok
 }
 
-// orphanCheckInterval is how often a gateway looks for jobs that are its own by the log, and that it does not run.
+// orphanCheckInterval is how often a gateway looks for jobs that the log assigns to it but that it
+// is not running.
 const orphanCheckInterval = 2 * time.Second
 
-// endOrphanedJobs ends jobs of this gateway whose clients have not asked for them for some time: such as those whose end did not get into the log
-// when their clients went.
+// endOrphanedJobs ends this gateway's jobs that have had no client for some time. This happens, for
+// example, when a client disconnects and the cancellation cannot be recorded in the log.
 func (g *Gateway) endOrphanedJobs() {
 	type seen struct {
 		since    time.Time
@@ -82,7 +84,7 @@ func (g *Gateway) endOrphanedJobs() {
 				continue
 			}
 			one, known := before[j.ID]
-			if !known || one.attempts != j.Attempts { // its client comes again and again
+			if !known || one.attempts != j.Attempts { // a new attempt means that the client is still retrying
 				one = seen{time.Now(), j.Attempts}
 			}
 			alone[j.ID] = one
@@ -90,7 +92,7 @@ func (g *Gateway) endOrphanedJobs() {
 				continue
 			}
 			ctx, cancel := context.WithTimeout(g.ctx, finishTimeout)
-			// The next round sees the result in the log.
+			// If this fails, the next round tries again.
 			_, _ = g.gatewayCfg.Client.Propose(ctx, state.Entry{Kind: state.JobEnd, Job: j.ID, Outcome: state.Cancelled, Value: errClientGone.Error(), Servers: []state.Holder{g.cfg.Self}})
 			cancel()
 		}

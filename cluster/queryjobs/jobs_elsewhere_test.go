@@ -13,13 +13,14 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// TestJobsElsewhere: a query of n1 whose tasks run on two servers is seen, and ended, by way of n2, too. n3 does not answer.
+// TestJobsElsewhere checks that a query submitted to n1 and running on two servers can also be
+// inspected and cancelled through n2. n3 does not respond.
 func TestJobsElsewhere(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 3)
 	other := connectServers(t, r)
 	r.gateway.gatewayCfg.Client = connectLeader(t, r.record)
 	other.gatewayCfg.Client = r.gateway.gatewayCfg.Client
-	r.setDead(1) // so that n2 has the slot, and n1, as the gateway, the result
+	r.setDead(1) // put the slot on n2; n1 runs only the result task
 	key := make([]byte, 16)
 	key[0] = 5
 	asked := requestOf(&api.Run{}, key, planQuery(t, "FROM range(1000000000000) JOIN range(1000000000000) AS b ON range.value = b.value"))
@@ -72,7 +73,7 @@ silent: n3`
 		}
 		return text
 	}
-	// A job of n3, which does not answer, and one of n2, whose tasks it does not know.
+	// Add one job on n3, which does not respond, and one on n2, which has no record of its tasks.
 	var logged []uint64
 	for n := byte(2); n <= 3; n++ {
 		logged = append(logged, r.record.must(t, state.Entry{Kind: state.JobSubmit, Key: state.ID{20 + n}, Name: "ann", Width: 1, Servers: []state.Holder{nodeOf(n)}}))
@@ -118,7 +119,8 @@ client: cancelled: ann ended it with 'rainsql job cancel'
 	}
 }
 
-// TestShowContinuousJob: the tasks of a continuous job are asked of its driver, if it has one.
+// TestShowContinuousJob checks that the tasks of a continuous job are requested from its driver, if
+// it has one.
 func TestShowContinuousJob(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	r.gateway.gatewayCfg.Client = connectLeader(t, r.record)
@@ -132,7 +134,8 @@ func TestShowContinuousJob(t *testing.T) {
 	}
 }
 
-// TestCancelIsNotSeen: a server that has not applied the end of a job asks its caller to try again.
+// TestCancelIsNotSeen checks that Cancel returns a retryable error if the server cannot apply the
+// cancellation locally.
 func TestCancelIsNotSeen(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	r.gateway.logged.client = connectLeader(t, r.record)

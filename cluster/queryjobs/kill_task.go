@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// Kill implements api.JobsServer. The servers of the attempt know which of them runs a task: it asks one after the other.
+// Kill implements api.JobsServer. Only the servers in the attempt know where the task runs, so it
+// queries them in turn.
 func (g *Gateway) Kill(ctx context.Context, req *api.KillRequest) (*api.KillResponse, error) {
 	if err := g.gatewayCfg.RequireRole(ctx, identity.Admin); err != nil {
 		return nil, err
@@ -37,13 +38,13 @@ func (g *Gateway) Kill(ctx context.Context, req *api.KillRequest) (*api.KillResp
 	j, ok := s.Job(req.GetJob())
 	switch {
 	case !ok && note != "":
-		return refuse("no job %d is known; %s", req.GetJob(), note)
+		return refuse("job %d was not found; %s", req.GetJob(), note)
 	case !ok:
-		return refuse("there is no job %d", req.GetJob())
+		return refuse("job %d does not exist", req.GetJob())
 	case j.Status != state.Running:
-		return refuse("job %d does not run: it is %s", j.ID, j.Status)
+		return refuse("job %d is not running (status: %s)", j.ID, j.Status)
 	}
-	ask := &api.KillTaskRequest{Task: req, Attempt: j.Attempt, By: fmt.Sprintf("%s killed its task %s with 'rainsql task kill'", user, taskName(req))}
+	ask := &api.KillTaskRequest{Task: req, Attempt: j.Attempt, By: fmt.Sprintf("%s killed task %s with 'rainsql task kill'", user, taskName(req))}
 	silent := ""
 	queue := []state.ID{j.Gateway.Node}
 	for _, h := range j.Slots {
@@ -60,7 +61,7 @@ func (g *Gateway) Kill(ctx context.Context, req *api.KillRequest) (*api.KillResp
 		resp, err := g.killTaskOn(ctx, s, id, ask)
 		switch at, aerr := parseNodeID(resp.GetNode()); {
 		case err != nil:
-			silent = fmt.Sprintf("; %s does not answer: %s", report.NodeName(s, id), status.Convert(err).Message())
+			silent = fmt.Sprintf("; %s is not responding: %s", report.NodeName(s, id), status.Convert(err).Message())
 		case resp.GetRefusal() != "":
 			return refuse("%s", resp.GetRefusal())
 		case aerr == nil && at == id:
@@ -68,10 +69,10 @@ func (g *Gateway) Kill(ctx context.Context, req *api.KillRequest) (*api.KillResp
 		case aerr == nil && !asked[at]:
 			queue = []state.ID{at}
 		case aerr == nil:
-			return refuse("%s, which runs the task, could not be told%s", report.NodeName(s, at), silent)
+			return refuse("cannot reach %s, which runs the task%s", report.NodeName(s, at), silent)
 		}
 	}
-	return refuse("attempt %d of job %d is not under way on any of its servers: it begins or ends just now%s", j.Attempt, j.ID, silent)
+	return refuse("attempt %d of job %d is not running on any of its servers; it may be just starting or finishing%s", j.Attempt, j.ID, silent)
 }
 
 func taskName(req *api.KillRequest) string {
@@ -84,7 +85,7 @@ func (g *Gateway) killTaskOn(ctx context.Context, s *state.State, id state.ID, r
 	}
 	n, ok := s.Node(id)
 	if !ok {
-		return nil, errors.New("it is not in the cluster any more")
+		return nil, errors.New("the server is no longer in the cluster")
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
@@ -95,7 +96,8 @@ func (g *Gateway) killTaskOn(ctx context.Context, s *state.State, id state.ID, r
 	return api.NewWorkersClient(conn).Kill(ctx, req)
 }
 
-// killTask ends a task, if it is here, and with it the attempt: as if this server were lost to it.
+// killTask fails a task if it runs on this server. The whole attempt fails as if this server had
+// been lost.
 func (w *Worker) killTask(req *api.KillTaskRequest) *api.KillTaskResponse {
 	w.mu.Lock()
 	p := w.parts[req.GetAttempt()]
@@ -109,9 +111,9 @@ func (w *Worker) killTask(req *api.KillTaskRequest) *api.KillTaskResponse {
 	case p == nil || p.job != name.GetJob():
 		return &api.KillTaskResponse{}
 	case stage < 0 || stage >= int64(len(p.graph.Stages)):
-		return refuse("job %d has no stage %d: the last is %d", p.job, stage, len(p.graph.Stages)-1)
+		return refuse("job %d has no stage %d; its last stage is %d", p.job, stage, len(p.graph.Stages)-1)
 	case index < 0 || index >= int64(p.graph.Stages[stage].Tasks):
-		return refuse("stage %d of job %d has no task %d: the last is %d", stage, p.job, index, p.graph.Stages[stage].Tasks-1)
+		return refuse("stage %d of job %d has no task %d; its last task is %d", stage, p.job, index, p.graph.Stages[stage].Tasks-1)
 	}
 	at := p.placement.serverOf(int(stage), int(index))
 	if at != w.cfg.Self.Node {
@@ -119,10 +121,10 @@ func (w *Worker) killTask(req *api.KillTaskRequest) *api.KillTaskResponse {
 	}
 	for _, c := range p.taskProgress() {
 		if c.GetStage() == stage && c.GetTask() == index && c.GetOver() {
-			return refuse("task %s has done its work", taskName(name))
+			return refuse("task %s has already finished", taskName(name))
 		}
 	}
-	w.cfg.Logger.Warn("a task is killed", zap.String("task", taskName(name)), zap.Uint64("attempt", p.attempt), zap.String("reason", req.GetBy()))
+	w.cfg.Logger.Warn("killing a task", zap.String("task", taskName(name)), zap.Uint64("attempt", p.attempt), zap.String("reason", req.GetBy()))
 	p.failTasks(&peerError{at, errors.New(req.GetBy())})
 	return &api.KillTaskResponse{Node: at[:]}
 }

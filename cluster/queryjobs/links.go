@@ -19,13 +19,14 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// linkKey identifies a link by its edge and the server that receives.
+// linkKey identifies a link by its edge and its receiving server.
 type linkKey struct {
 	edge int
 	to   state.ID
 }
 
-// remoteConsumer returns the output of a producer here to a consumer elsewhere. All pairs of an edge that have the same two servers share a link.
+// remoteConsumer returns the output from a local producer to a remote consumer. All task pairs on
+// the same edge between the same two servers share one link.
 func (p *part) remoteConsumer(edge, producer, consumer int) exchange.RemoteOutput {
 	_, e, _ := p.placement.findEdge(edge)
 	key := linkKey{edge, p.placement.serverOf(e.To, consumer)}
@@ -54,7 +55,8 @@ func (p *part) openLink(key linkKey, e dag.Edge) (*link.Sender, error) {
 	return link.OpenSender(p.ctx, conn, key.to, h, le, p.failTasks)
 }
 
-// abortLinks closes the links without an end when a task has failed: other servers must not take the end of its output for the end of its rows.
+// abortLinks suppresses the end-of-stream marker on all links after a task has failed, so that
+// other servers do not mistake truncated output for complete output.
 func (p *part) abortLinks(error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -66,7 +68,7 @@ func (p *part) abortLinks(error) {
 func (p *part) linkConfig(e dag.Edge) link.Edge {
 	return link.Edge{
 		Types: edgeTypes(p.graph.Stages[e.To], e.ID), Credit: exchange.Credit(e.Kind), Allocator: p.worker.framePool,
-		SendsError: func(err error) bool { return p.classifyError(err).GetEnd() == api.PartEnd_QUERY }, // else another attempt may do better
+		SendsError: func(err error) bool { return p.classifyError(err).GetEnd() == api.PartEnd_QUERY }, // other errors may succeed on retry
 	}
 }
 
@@ -83,12 +85,13 @@ func edgeTypes(st *dag.Stage, edge int) []types.Type {
 func (w *Worker) connectTo(id state.ID, dial func(string) (grpc.ClientConnInterface, error)) (grpc.ClientConnInterface, error) {
 	n, ok := w.cfg.Log.State().Node(id)
 	if !ok {
-		return nil, status.Errorf(codes.Unavailable, "node %s is not in the cluster any more", id.Short())
+		return nil, status.Errorf(codes.Unavailable, "node %s is no longer in the cluster", id.Short())
 	}
 	return dial(n.Addr)
 }
 
-// ReceiveBatches receives the batches of another server's producers for consumers here; see link.Register.
+// ReceiveBatches receives batches from another server's producers for local consumers. See
+// link.Register.
 func (w *Worker) ReceiveBatches(h link.Header, stream grpc.ServerStream) error {
 	p, err := w.waitForPart(stream.Context(), h.Job, h.Attempt)
 	if err != nil {
@@ -101,7 +104,7 @@ func (w *Worker) ReceiveBatches(h link.Header, stream grpc.ServerStream) error {
 		pairs = p.placement.taskPairs(from, e, h.From, w.cfg.Self.Node)
 	}
 	if len(pairs) == 0 {
-		return status.Errorf(codes.InvalidArgument, "edge %d has no way from node %s to this one", h.Edge, h.From.Short())
+		return status.Errorf(codes.InvalidArgument, "edge %d has no connections from node %s to this node", h.Edge, h.From.Short())
 	}
 	err = link.Serve(p.ctx, stream, h, p.linkConfig(e), p.running, pairs)
 	if err != nil {
@@ -110,7 +113,7 @@ func (w *Worker) ReceiveBatches(h link.Header, stream grpc.ServerStream) error {
 	return err
 }
 
-// remoteSplits returns the splits of a scan that another server hands out.
+// remoteSplits returns the splits of a scan that is coordinated by another server.
 func (p *part) remoteSplits(host state.ID, stage, at int, list []connect.Split) task.Splits {
 	wrong := func(err error) error { return &peerError{host, err} }
 	conn, err := p.worker.connectTo(host, p.worker.cfg.Dial)
@@ -121,7 +124,7 @@ func (p *part) remoteSplits(host state.ID, stage, at int, list []connect.Split) 
 	return splits.NewRemoteSplits(p.splitHost(), conn, name, list, wrong)
 }
 
-// failedConsumer stands for a consumer on a server that cannot be reached.
+// failedConsumer is a placeholder for a consumer on an unreachable server.
 type failedConsumer struct{ err error }
 
 func (w failedConsumer) Send(_ context.Context, m exchange.Message) (op.Flow, error) {
@@ -131,7 +134,7 @@ func (w failedConsumer) Send(_ context.Context, m exchange.Message) (op.Flow, er
 func (failedConsumer) Stopped() bool { return false }
 func (failedConsumer) Done()         {}
 
-// failedSplits stands for the splits of a server that cannot be reached.
+// failedSplits is a placeholder for the splits of an unreachable server.
 type failedSplits struct{ err error }
 
 func (s failedSplits) Take(context.Context, int) (task.TakenSplits, error) {

@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// Tasks implements api.JobsServer. It takes the list of servers from this server's own copy of the log, and asks each for its tasks.
+// Tasks implements api.JobsServer. It requests the tasks from every server in the local copy of the
+// state.
 func (g *Gateway) Tasks(ctx context.Context, req *api.TasksRequest) (*api.TasksResponse, error) {
 	if err := g.gatewayCfg.RequireRole(ctx, identity.Read); err != nil {
 		return nil, err
@@ -62,7 +63,8 @@ func (g *Gateway) fetchTasksFrom(ctx context.Context, n *state.Node, job uint64)
 	return resp.GetTasks(), err
 }
 
-// runningTasks returns the tasks that run here, of one job or, for 0, of all.
+// runningTasks returns the tasks of a job that are running on this server, or the tasks of all jobs
+// if job is 0.
 func (w *Worker) runningTasks(job uint64) []*api.TaskInfo {
 	var parts []*part
 	w.mu.Lock()

@@ -11,26 +11,29 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// memoryLog has the unlogged jobs of a gateway: they write nothing, so the cluster's log need not know them. If the gateway is lost so are they, and their clients ask
-// another one. The entries follow the rules of package state, and package schedule gives the slots, so that a job is the same wherever it is recorded.
+// A memoryLog records a gateway's unlogged jobs, which write nothing and so do not need the Raft
+// log. If the gateway fails, these jobs are lost and their clients retry on another server. Entries
+// are applied by package state and slots are assigned by package schedule, so a job behaves the
+// same in either log.
 type memoryLog struct {
-	cluster    Log                 // has the servers, and the jobs that write
-	others     func() []*state.Job // those of other gateways that have slots
+	cluster    Log                 // source of the servers and the logged jobs
+	others     func() []*state.Job // returns other gateways' jobs that hold slots
 	isAlive    func(id state.ID, incarnation uint64) bool
 	isStopping func(id state.ID, incarnation uint64) bool
-	owner      uint64 // the part of each id that tells the gateway
+	owner      uint64 // the bits of each ID that identify this gateway
 
 	mu       sync.Mutex
 	s        *state.State
 	lastID   uint64
-	watchers map[uint64]chan struct{} // by job
-	earlier  map[state.Holder]bool    // servers whose version knows only the jobs of the cluster's log
-	idle     map[uint64]bool          // jobs that wait for their clients to read: their slots are free
+	watchers map[uint64]chan struct{} // keyed by job ID
+	earlier  map[state.Holder]bool    // servers too old to run unlogged jobs
+	idle     map[uint64]bool          // jobs blocked on a slow client; their slots count as free
 	low      map[uint64]bool          // jobs with low priority
 }
 
-// Ids of unlogged jobs follow from the time in ms and the gateway, so that they are unique without an agreement. All are larger than the indexes of a log, and
-// small enough for a JSON number.
+// The ID of an unlogged job is derived from the time in milliseconds and the gateway, so it is
+// unique without coordination. These IDs are larger than any Raft index but small enough for a JSON
+// number.
 const (
 	ownerBits       = 10
 	firstUnloggedID = uint64(1) << 40
@@ -38,16 +41,17 @@ const (
 
 var unloggedIDEpoch = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// nextUnloggedID returns the id after last.
+// nextUnloggedID returns a new ID that is greater than last.
 func nextUnloggedID(last uint64, now time.Time, owner uint64) uint64 {
-	ms := firstUnloggedID>>ownerBits + uint64(max(0, now.Sub(unloggedIDEpoch).Milliseconds())) // a clock may be far behind
+	ms := firstUnloggedID>>ownerBits + uint64(max(0, now.Sub(unloggedIDEpoch).Milliseconds())) // the clock may be earlier than the epoch
 	return max(ms, last>>ownerBits+1)<<ownerBits | owner
 }
 
-// isUnlogged reports whether a job, or an attempt, is in a memoryLog and not in the cluster's log.
+// isUnlogged reports whether a job or attempt ID belongs to a memoryLog rather than the Raft log.
 func isUnlogged(id uint64) bool { return id >= firstUnloggedID }
 
-// ownerOf returns the part of an id that tells the gateway. Several servers may have the same.
+// ownerOf returns the bits of a job ID that identify the given gateway. They are not necessarily
+// unique among servers.
 func ownerOf(node state.ID) uint64 { return binary.BigEndian.Uint64(node[8:]) & (1<<ownerBits - 1) }
 
 func newMemoryLog(cfg Config) *memoryLog {
@@ -57,14 +61,14 @@ func newMemoryLog(cfg Config) *memoryLog {
 	}
 }
 
-// state returns the jobs, with the servers as the cluster's log has them now.
+// state returns the state of the unlogged jobs, combined with the current cluster membership.
 func (l *memoryLog) state() *state.State {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.current()
 }
 
-// current is state, with the lock held.
+// current is like state, but the caller must hold l.mu.
 func (l *memoryLog) current() *state.State {
 	if s := l.cluster.State(); !l.s.SameMembers(s) {
 		l.s = l.s.WithMembers(s)
@@ -77,7 +81,7 @@ func (l *memoryLog) watchJob(id uint64) (*state.State, <-chan struct{}) {
 	defer l.mu.Unlock()
 	s := l.current()
 	if j, ok := s.Job(id); !ok || j.Status.HasEnded() {
-		return s, nil // it does not change any more
+		return s, nil // the job will not change again
 	}
 	if l.watchers[id] == nil {
 		l.watchers[id] = make(chan struct{})
@@ -85,14 +89,15 @@ func (l *memoryLog) watchJob(id uint64) (*state.State, <-chan struct{}) {
 	return s, l.watchers[id]
 }
 
-// WaitApplied returns the state: each entry is applied as soon as it has an index.
+// WaitApplied returns the current state immediately, because entries are applied synchronously.
 func (l *memoryLog) WaitApplied(context.Context, uint64) (*state.State, error) { return l.state(), nil }
 
 func (l *memoryLog) propose(_ context.Context, e state.Entry) (client.Outcome, error) {
 	return l.record(e, false), nil
 }
 
-// record applies an entry, and gives slots if it has freed or asked for some. A new job may have low priority.
+// record applies an entry and then assigns any available slots. If low is true, the job that the
+// entry creates has low priority.
 func (l *memoryLog) record(e state.Entry, low bool) client.Outcome {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -102,12 +107,12 @@ func (l *memoryLog) record(e state.Entry, low bool) client.Outcome {
 		l.low[index] = true
 	}
 	if res.Err == nil {
-		l.giveSlots()
+		l.assignSlots()
 	}
 	return client.Outcome{Index: index, Err: res.Err}
 }
 
-// newID returns an id that no job of this log has or will get.
+// newID allocates an ID that no job in this log will ever use.
 func (l *memoryLog) newID() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -115,7 +120,7 @@ func (l *memoryLog) newID() uint64 {
 	return l.lastID
 }
 
-// apply applies an entry. Called with the lock held.
+// apply applies an entry. The caller must hold l.mu.
 func (l *memoryLog) apply(e state.Entry) (state.Result, uint64) {
 	now := time.Now()
 	e.Time = now.UnixMicro()
@@ -134,8 +139,8 @@ func (l *memoryLog) apply(e state.Entry) (state.Result, uint64) {
 	return res, index
 }
 
-// giveSlots begins the jobs whose turn it is. Called with the lock held.
-func (l *memoryLog) giveSlots() {
+// assignSlots starts the queued jobs that the scheduler selects. The caller must hold l.mu.
+func (l *memoryLog) assignSlots() {
 	for {
 		v, waiting := l.buildView()
 		if !waiting {
@@ -151,7 +156,7 @@ func (l *memoryLog) giveSlots() {
 	}
 }
 
-// buildView returns what scheduling needs to know, and whether a job waits.
+// buildView returns the scheduler's input and reports whether any job is queued.
 func (l *memoryLog) buildView() (v schedule.JobView, waiting bool) {
 	for j := range l.s.OpenJobs() {
 		waiting = waiting || j.Status == state.Queued
@@ -188,12 +193,12 @@ func (l *memoryLog) hasWaitingJob() bool {
 	return false
 }
 
-// scheduleAgain gives slots that have become free by what this log does not record.
+// scheduleAgain assigns slots that were freed by events outside this log.
 func (l *memoryLog) scheduleAgain() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.current()
-	l.giveSlots()
+	l.assignSlots()
 }
 
 // runningJobs returns the jobs whose slots are in use.
@@ -208,7 +213,7 @@ func (l *memoryLog) runningJobs() (list []*state.Job) {
 	return list
 }
 
-// setIdle notes that a job waits for its client to read, or no longer does.
+// setIdle records whether a job is blocked waiting for its client to read.
 func (l *memoryLog) setIdle(job uint64, idle bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -219,11 +224,11 @@ func (l *memoryLog) setIdle(job uint64, idle bool) {
 	if j, ok := l.s.Job(job); ok && !j.Status.HasEnded() {
 		l.idle[job] = true
 		l.current()
-		l.giveSlots()
+		l.assignSlots()
 	}
 }
 
-// recordEarlierVersion notes that a server does not run such jobs.
+// recordEarlierVersion records that a server is too old to run unlogged jobs.
 func (l *memoryLog) recordEarlierVersion(h state.Holder) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -10,14 +10,14 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// fixedLog is a cluster that does not change.
+// fixedLog is a Log whose state never changes.
 type fixedLog struct{ s *state.State }
 
 func (l fixedLog) State() *state.State                                       { return l.s }
 func (l fixedLog) Watch() (*state.State, <-chan struct{})                    { return l.s, nil }
 func (l fixedLog) WaitApplied(context.Context, uint64) (*state.State, error) { return l.s, nil }
 
-// memoryLogOf returns the log of a gateway whose cluster is one server with two slots.
+// memoryLogOf returns a memoryLog for a cluster of one server with two slots.
 func memoryLogOf(t *testing.T) (*memoryLog, state.Holder) {
 	self := state.Holder{Node: state.ID{7, 15: 9}, Incarnation: 1}
 	s := state.New()
@@ -36,7 +36,8 @@ func memoryLogOf(t *testing.T) (*memoryLog, state.Holder) {
 	return newMemoryLog(Config{Self: self, Log: fixedLog{s}, IsAlive: yes, IsStopping: no}), self
 }
 
-// TestMemoryLog: a job that waits begins when another ends, or waits for its client, and who watches it is told. Nothing is left of those that have ended.
+// TestMemoryLog checks that a queued job starts when another job ends or blocks on its client, that
+// watchers are notified, and that finished jobs leave no state behind.
 func TestMemoryLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, self := memoryLogOf(t)
@@ -87,7 +88,7 @@ func TestMemoryLog(t *testing.T) {
 	})
 }
 
-// TestUnloggedIDs: ids rise whatever the clock does.
+// TestUnloggedIDs checks that IDs keep increasing even if the clock jumps.
 func TestUnloggedIDs(t *testing.T) {
 	last := uint64(0)
 	for _, at := range []time.Time{{}, time.Unix(0, 0), unloggedIDEpoch.AddDate(2, 0, 0), unloggedIDEpoch.AddDate(1, 0, 0), unloggedIDEpoch.AddDate(200, 0, 0)} {
@@ -101,7 +102,8 @@ func TestUnloggedIDs(t *testing.T) {
 	}
 }
 
-// TestSlotsThatOthersSee: a job whose client does not read has no slots in use, and one that has ended is not remembered as such.
+// TestSlotsThatOthersSee checks that a job blocked on its client does not count as using slots, and
+// that finished jobs are not tracked as idle.
 func TestSlotsThatOthersSee(t *testing.T) {
 	g := aloneGateway(t, identity.Node)
 	l, job := g.unlogged, submitJob(t, g, 1, 1)
@@ -117,7 +119,8 @@ func TestSlotsThatOthersSee(t *testing.T) {
 	}
 }
 
-// TestNoSlotsOnEarlierVersion: a server that cannot run unlogged jobs gets none.
+// TestNoSlotsOnEarlierVersion checks that unlogged jobs are not assigned to a server that is too
+// old to run them.
 func TestNoSlotsOnEarlierVersion(t *testing.T) {
 	g := aloneGateway(t, identity.Node)
 	g.unlogged.recordEarlierVersion(g.cfg.Self)

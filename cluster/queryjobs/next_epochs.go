@@ -9,21 +9,22 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// nextEpochs are the epochs of this gateway's continuous jobs that the log began when it committed the ones before, and whose graphs have not come
-// yet. The zero value has none. An epoch that is forgotten does no harm: endOrphanedJobs ends it.
+// nextEpochs tracks the epochs that were started by the commit of the previous epoch and are
+// waiting for their graphs. The zero value is ready to use. Losing track of an epoch is harmless,
+// because endOrphanedJobs ends it.
 type nextEpochs struct {
 	mu     sync.Mutex
-	chains map[uint64]epochChain // by continuous job
+	chains map[uint64]epochChain // keyed by continuous job ID
 }
 
-// epochChain is the state of the epochs of a continuous job.
+// epochChain tracks the epochs of one continuous job.
 type epochChain struct {
-	waiting uint64   // the id of the one that waits for its graph; 0: none does
-	lastKey state.ID // the last client's key that took such an epoch: the log has another for it
-	lastID  uint64   // of that one
+	waiting uint64   // ID of the epoch that is waiting for its graph; 0 if none
+	lastKey state.ID // client key that last took an epoch; differs from the logged key
+	lastID  uint64   // ID of the epoch taken with lastKey
 }
 
-// recordBegun notes that an epoch was begun.
+// recordBegun records that an epoch has started and is waiting for its graph.
 func (n *nextEpochs) recordBegun(continuous, id uint64) {
 	if continuous == 0 {
 		return
@@ -38,7 +39,8 @@ func (n *nextEpochs) recordBegun(continuous, id uint64) {
 	n.chains[continuous] = t
 }
 
-// takeEpoch returns the epoch for a client's key; 0: there is none. A client that retries gets the same one, since that may have been committed.
+// takeEpoch returns the ID of the epoch for a client's key, or 0 if there is none. A retry with the
+// same key gets the same epoch, because that epoch may already have been committed.
 func (n *nextEpochs) takeEpoch(continuous uint64, key state.ID) (id uint64, isRetry bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -50,7 +52,7 @@ func (n *nextEpochs) takeEpoch(continuous uint64, key state.ID) (id uint64, isRe
 	return t.waiting, false
 }
 
-// dropRemovedJobs drops those of continuous jobs that are gone.
+// dropRemovedJobs removes the entries of continuous jobs that no longer exist.
 func (n *nextEpochs) dropRemovedJobs(s *state.State) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -61,7 +63,8 @@ func (n *nextEpochs) dropRemovedJobs(s *state.State) {
 	}
 }
 
-// adoptNextEpoch goes on with the epoch that the log has begun for this job, if there is one. leave must follow if there is no error.
+// adoptNextEpoch attaches this job to the epoch that the log has already started for it, if any. If
+// it returns no error, the caller must call leave.
 func (r *gatewayJob) adoptNextEpoch(key state.ID) (leave func(), ready bool, err error) {
 	leave = func() {}
 	id, again := r.gateway.nextEpochs.takeEpoch(r.continuous, key)
@@ -74,7 +77,7 @@ func (r *gatewayJob) adoptNextEpoch(key state.ID) (leave func(), ready bool, err
 	}
 	j, ok := s.Job(id)
 	if !again && (!ok || j.Status.HasEnded() || j.EpochOf != r.continuous || j.Gateway != r.gateway.cfg.Self) {
-		r.gateway.nextEpochs.dropJob(r.continuous) // it has not been asked for in a while, or the slots are to be given anew
+		r.gateway.nextEpochs.dropJob(r.continuous) // the epoch timed out, or its slots must be reassigned
 		return leave, false, nil
 	}
 	if ok {
@@ -82,11 +85,12 @@ func (r *gatewayJob) adoptNextEpoch(key state.ID) (leave func(), ready bool, err
 			return nil, false, status.FromContextError(err).Err()
 		}
 	}
-	r.id = id // if it is over, runAttempts reports its end
+	r.id = id // if the epoch has ended, runAttempts reports the outcome
 	return leave, true, nil
 }
 
-// dropJob forgets which epoch a client had: the log knows the one that it submits now by its key.
+// dropJob discards the epoch state of a continuous job. The log identifies the next submitted epoch
+// by the client's key.
 func (n *nextEpochs) dropJob(continuous uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

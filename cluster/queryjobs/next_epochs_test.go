@@ -6,7 +6,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// TestNextEpochs: an epoch that the log has begun is given to one key, and to that again if its client retries.
+// TestNextEpochs checks that a pre-started epoch is assigned to a single key, and that a retry with
+// that key gets the same epoch.
 func TestNextEpochs(t *testing.T) {
 	var n nextEpochs
 	take := func(continuous uint64, key byte, want uint64, retry bool) {

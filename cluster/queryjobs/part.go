@@ -30,8 +30,8 @@ import (
 
 type scanKey struct{ stage, op int }
 
-// part is the tasks of an attempt that run on this server. It lives as long as its session: when its own tasks have ended, other servers may
-// still ask it for splits, or send it batches.
+// A part is the set of an attempt's tasks that run on this server. It lives as long as its session,
+// because other servers may still request splits or send batches after its own tasks have finished.
 type part struct {
 	worker       *Worker
 	job, attempt uint64
@@ -40,15 +40,15 @@ type part struct {
 	graph        *dag.Graph
 	placement    *taskPlacement
 
-	ctx       context.Context // of the part
+	ctx       context.Context // canceled when the part ends
 	cancel    context.CancelCauseFunc
-	taskCtx   context.Context         // within ctx, of the tasks
-	failTasks context.CancelCauseFunc // ends the tasks
+	taskCtx   context.Context         // child of ctx that the tasks run under
+	failTasks context.CancelCauseFunc // cancels taskCtx
 
-	timeLimit    time.Duration // that the tasks may take; 0: without limit
+	timeLimit    time.Duration // time limit for the tasks; 0 means no limit
 	sawGatewayUp bool          // owned by watchAttempt
 
-	ready   chan struct{} // closed once running is there
+	ready   chan struct{} // closed once the running field is set
 	running *task.Running
 	stats   task.Stats
 	memory  *op.Memory
@@ -58,10 +58,11 @@ type part struct {
 	splitters   map[scanKey]*splits.Splitter
 	links       map[linkKey]*link.Sender
 	closing     bool
-	remoteCalls sync.WaitGroup // calls of other servers
+	remoteCalls sync.WaitGroup // in-flight calls from other servers
 }
 
-// beginRemoteCall waits until the part serves other servers; endRemoteCall must follow if there is no error.
+// beginRemoteCall waits until the part is ready to serve other servers. If it succeeds, the caller
+// must call endRemoteCall.
 func (p *part) beginRemoteCall(ctx context.Context) error {
 	p.mu.Lock()
 	closing := p.closing
@@ -83,12 +84,13 @@ func (p *part) beginRemoteCall(ctx context.Context) error {
 }
 
 func (p *part) endedError() error {
-	return status.Errorf(codes.Aborted, "attempt %d of job %d has ended here", p.attempt, p.job)
+	return status.Errorf(codes.Aborted, "attempt %d of job %d has already ended on this server", p.attempt, p.job)
 }
 
 func (p *part) endRemoteCall() { p.remoteCalls.Done() }
 
-// runInBackground runs something that ends with the part. It returns false if the part has ended.
+// runInBackground runs f in a goroutine that the part waits for when it closes. It returns false if
+// the part is already closing.
 func (p *part) runInBackground(f func()) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -103,10 +105,10 @@ const progressInterval = 250 * time.Millisecond
 
 // serve runs the part and reports its progress until the session ends.
 func (p *part) serve(s partSession, result operators.RowReceiver) error {
-	defer p.worker.removePart(p) // in any case
+	defer p.worker.removePart(p)
 	opener := p.worker.cfg.Opener(p.worker.cfg.Store, p.graph)
 	var over *api.PartOver
-	var written []namespace.Block // given up in the end: those that an entry names by then stay
+	var written []namespace.Block // released on return; committed blocks are kept
 	defer func() { p.releaseBlocks(written) }()
 	defer p.close(opener)
 	done := make(chan error, 1)
@@ -141,29 +143,31 @@ func (p *part) serve(s partSession, result operators.RowReceiver) error {
 	return nil
 }
 
-// A task takes memory besides the rows that its operators hold: buffers and a stack, and for each way to another task a queue. Usual queries have up to 64
-// tasks a stage, and these are not counted.
+// Besides the rows that its operators hold, a task uses memory for buffers, a stack, and a queue
+// for each connection to another task. This overhead is not charged to typical queries, which have
+// at most 64 tasks per stage.
 const (
-	taskBytes = 64 << 10
-	wayBytes  = 320
-	freeTasks = 4 * state.MaxSlots
-	freeWays  = freeTasks * state.MaxSlots
+	taskBytes       = 64 << 10
+	connectionBytes = 320
+	freeTasks       = 4 * state.MaxSlots
+	freeConnections = freeTasks * state.MaxSlots
 )
 
-// holdTasks adds the memory of very many tasks to that of the query.
+// holdTasks charges the per-task overhead to the query if it has an unusually large number of
+// tasks.
 func (p *part) holdTasks() error {
-	tasks, ways := p.placement.countTasks(p.worker.cfg.Self.Node)
-	if tasks <= freeTasks && ways <= freeWays {
+	tasks, connections := p.placement.countTasks(p.worker.cfg.Self.Node)
+	if tasks <= freeTasks && connections <= freeConnections {
 		return nil
 	}
-	if err := p.memory.Account("exchange").Set(tasks*taskBytes + ways*wayBytes); err != nil {
-		return fmt.Errorf("%w; %d tasks take that: SET parallelism = %d is as fast", err, tasks, state.MaxSlots)
+	if err := p.memory.Account("exchange").Set(tasks*taskBytes + connections*connectionBytes); err != nil {
+		return fmt.Errorf("%w; this memory is the overhead of %d tasks, and SET parallelism = %d would be just as fast", err, tasks, state.MaxSlots)
 	}
 	return nil
 }
 
 func (p *part) runTasks(opener Opener, result operators.RowReceiver) (err error) {
-	defer func() { // tasks do so themselves; this is for the code before and after them
+	defer func() { // tasks recover their own panics; this covers setup and commit
 		if v := recover(); v != nil {
 			err = task.PanicError(v)
 		}
@@ -206,18 +210,19 @@ func (p *part) runTasks(opener Opener, result operators.RowReceiver) (err error)
 	return r.Commit(p.taskCtx)
 }
 
-// timeLimitError is the error of a query that takes longer than a server allows. The server is not at fault: another would allow no more.
+// timeLimitError reports that a query exceeded the server's time limit. It is not retried, because
+// another server would not allow more time.
 type timeLimitError time.Duration
 
 func (o timeLimitError) Error() string {
-	return fmt.Sprintf("the query ran longer than --query-time = %v, the most that a server gives one", time.Duration(o))
+	return fmt.Sprintf("the query exceeded the server's time limit (--query-time = %v)", time.Duration(o))
 }
 
 // ErrorKind implements errkind.Classified.
 func (o timeLimitError) ErrorKind() errkind.Kind { return errkind.TimeLimit }
 
-// watchAttempt ends the part when the log has another attempt for the job or, for an unlogged job,
-// when its gateway goes down.
+// watchAttempt cancels the part when its attempt is superseded or, for an unlogged job, when its
+// gateway goes down.
 func (p *part) watchAttempt() {
 	for {
 		s, changed := p.worker.cfg.Log.Watch()
@@ -233,11 +238,11 @@ func (p *part) watchAttempt() {
 	}
 }
 
-// checkCurrent returns why the part is obsolete in state s. Only watchAttempt calls it.
+// checkCurrent returns an error if the part is obsolete in state s. Only watchAttempt calls it.
 //
-// A gateway that has just joined or restarted can be missing or down in this worker's copy of the
-// log, which may lag. So only a change from up to down counts. If the gateway really was down from
-// the start, the part ends when its stream breaks.
+// This worker's copy of the log may lag, so a gateway that has just joined or restarted can appear
+// to be missing or down. Only a transition from up to down therefore counts. If the gateway really
+// was down from the start, the part ends when its stream breaks.
 func (p *part) checkCurrent(s *state.State) error {
 	if !isUnlogged(p.attempt) {
 		_, err := checkCurrentAttempt(s, p.job, p.attempt)
@@ -252,19 +257,19 @@ func (p *part) checkCurrent(s *state.State) error {
 	return nil
 }
 
-// close ends all exchange with other servers, and frees everything.
+// close stops all communication with other servers and releases the part's resources.
 func (p *part) close(opener Opener) {
 	p.cancel(nil)
 	p.mu.Lock()
 	p.closing = true
-	ways := p.links
+	links := p.links
 	p.mu.Unlock()
 	p.remoteCalls.Wait()
 	for _, s := range p.splitters {
 		s.RememberCounts()
 	}
-	var closed sync.WaitGroup // each may have to be patient with its peer
-	for _, o := range ways {
+	var closed sync.WaitGroup // close concurrently, since each link may wait for its peer
+	for _, o := range links {
 		closed.Go(func() { p.worker.logEndError(o.Close()) })
 	}
 	closed.Wait()
@@ -276,7 +281,8 @@ func (p *part) close(opener Opener) {
 	p.turns.Close()
 }
 
-// openSplits returns the splits of a scan, which the server of the first task of its stage hands out.
+// openSplits returns the splits of a scan. They are assigned by the server that runs the first task
+// of the scan's stage.
 func (p *part) openSplits(stage, at int, list []connect.Split, counted bool) task.Splits {
 	host := p.placement.serverOf(stage, 0)
 	if host != p.worker.cfg.Self.Node {
@@ -297,16 +303,16 @@ func (p *part) splitHost() splits.PartHost {
 	return splits.PartHost{Ctx: p.ctx, Self: p.worker.cfg.Self.Node, RunInBackground: p.runInBackground, EndedError: p.endedError, FailTasks: p.failTasks}
 }
 
-// findSplitter finds the splitter of a scan whose splits this server hands out.
+// findSplitter returns the splitter of a scan whose splits are assigned by this server.
 func (p *part) findSplitter(ctx context.Context, name *api.ScanName) (*splits.Splitter, error) {
 	p.mu.Lock()
 	s := p.splitters[scanKey{int(name.GetStage()), int(name.GetOp())}]
 	p.mu.Unlock()
 	switch {
 	case s == nil:
-		return nil, status.Errorf(codes.InvalidArgument, "operator %d of stage %d is no scan whose splits this server hands out", name.GetOp(), name.GetStage())
+		return nil, status.Errorf(codes.InvalidArgument, "operator %d of stage %d is not a scan coordinated by this server", name.GetOp(), name.GetStage())
 	case int64(s.Len()) != name.GetCount():
-		return nil, status.Errorf(codes.FailedPrecondition, "a source has %d splits on one server and %d on another: it changed while it was read; run the query again", s.Len(), name.GetCount())
+		return nil, status.Errorf(codes.FailedPrecondition, "a source changed while it was being read (it has %d splits on one server and %d on another); run the query again", s.Len(), name.GetCount())
 	}
 	return s, ctx.Err()
 }
@@ -318,7 +324,7 @@ func (p *part) currentProgress() *api.Progress {
 	return m
 }
 
-// meters returns the part's measurements, if it was to make any.
+// meters returns the part's operator and edge statistics, or nil if none were collected.
 func (p *part) meters() []*api.Meter {
 	if p.running == nil || p.running.Report() == nil {
 		return nil

@@ -21,7 +21,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// peerError means that another server has failed in its part.
+// A peerError is a failure caused by another server.
 type peerError struct {
 	peer state.ID
 	err  error
@@ -30,10 +30,12 @@ type peerError struct {
 func (e *peerError) Error() string { return status.Convert(e.err).Message() }
 func (e *peerError) Unwrap() error { return e.err }
 
-// maxReasonBytes is how much of the text of an error travels: one that is longer than a message would be taken for a broken connection.
+// maxReasonBytes limits the length of an error message that is sent to another server. Exceeding
+// the RPC message size would look like a broken connection.
 const maxReasonBytes = 64 << 10
 
-// classifyPartError decides what an error of a part means for its job: the query has failed, as it would on any server, or only this attempt of it.
+// classifyPartError determines whether a part's error fails the whole query, because it would recur
+// on any server, or only the current attempt.
 func classifyPartError(err error) *api.PartOver {
 	if err == nil {
 		return &api.PartOver{}
@@ -43,13 +45,13 @@ func classifyPartError(err error) *api.PartOver {
 		over.Reason = strings.ToValidUTF8(over.GetReason()[:maxReasonBytes], "") + "…"
 	}
 	var peer *peerError
-	var way *link.Error
+	var linkErr *link.Error
 	switch {
-	case errors.As(err, new(*op.ExhaustedError)), errors.As(err, new(timeLimitError)): // another server would not give it more, whatever else ended with it
+	case errors.As(err, new(*op.ExhaustedError)), errors.As(err, new(timeLimitError)): // another server would hit the same limit, so never retry
 	case errors.As(err, &peer):
 		over.End, over.Peer = api.PartEnd_SURROUNDINGS, peer.peer[:]
-	case errors.As(err, &way):
-		over.End, over.Peer = api.PartEnd_SURROUNDINGS, way.Peer[:]
+	case errors.As(err, &linkErr):
+		over.End, over.Peer = api.PartEnd_SURROUNDINGS, linkErr.Peer[:]
 	case errors.As(err, new(*task.InternalError)):
 		over.End = api.PartEnd_INTERNAL
 	case errors.Is(err, dag.ErrChanged), errors.Is(err, connect.ErrGuess):
@@ -60,9 +62,9 @@ func classifyPartError(err error) *api.PartOver {
 	return over
 }
 
-// classifyError is classifyPartError for a running part. Tasks report the cause of a cancellation
-// as their error, and a part is never cancelled because of its query. So that cause fails only the
-// attempt, whatever its type.
+// classifyError is like classifyPartError, but for a running part. Tasks return the cause of a
+// cancellation as their error, and a part is never canceled because of a query error. The
+// cancellation cause therefore fails only the attempt, whatever its type.
 func (p *part) classifyError(err error) *api.PartOver {
 	over := classifyPartError(err)
 	if cause := context.Cause(p.ctx); cause != nil && over.GetEnd() == api.PartEnd_QUERY && errors.Is(err, cause) {
@@ -71,7 +73,8 @@ func (p *part) classifyError(err error) *api.PartOver {
 	return over
 }
 
-// isTransient reports whether an error comes from the present state of the cluster, and not from the query.
+// isTransient reports whether an error was caused by a temporary condition of the cluster rather
+// than by the query.
 func isTransient(err error) bool {
 	for _, e := range []error{blocks.ErrTooFewCopies, client.ErrUnreachable, client.ErrUnavailable, client.ErrUnknown, sdfs.ErrClosed, errStopping, context.Canceled, context.DeadlineExceeded} {
 		if errors.Is(err, e) {

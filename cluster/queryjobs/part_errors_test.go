@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestVerdictOfLimits: a query that passes a server's limit is not tried again, whatever ends along with it.
+// TestVerdictOfLimits checks that a query that exceeds a server's limit is not retried, even if
+// other errors occur with it.
 func TestVerdictOfLimits(t *testing.T) {
 	for _, limit := range []error{&op.ExhaustedError{Operator: "replace", Holds: 2, Limit: 1}, timeLimitError(time.Hour)} {
 		for _, err := range []error{limit, errors.Join(limit, context.Canceled), errors.Join(&peerError{err: context.Canceled}, limit), &peerError{err: limit}} {
@@ -25,7 +26,7 @@ func TestVerdictOfLimits(t *testing.T) {
 	}
 }
 
-// TestErrorsOnLinks: a link passes on the errors of the query itself, and none after which another attempt may succeed.
+// TestErrorsOnLinks checks that links forward query errors, but not errors that a retry could fix.
 func TestErrorsOnLinks(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	p := &part{worker: r.gateway.worker, graph: r.graph, ctx: t.Context()}

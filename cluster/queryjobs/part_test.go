@@ -13,10 +13,11 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// TestMemoryOfManyTasks: the tasks of a part count as memory of the query only if they, or the ways between them, are very many.
+// TestMemoryOfManyTasks checks that task overhead is charged to the query only if there are very
+// many tasks or connections between them.
 func TestMemoryOfManyTasks(t *testing.T) {
 	for _, tc := range []struct {
-		from, to int // tasks of two stages
+		from, to int // task counts of the two stages
 		fits     bool
 	}{{freeTasks - 1, 1, true}, {freeTasks, 1, false}, {freeTasks / 2, freeTasks / 2, true}} {
 		g := fileGraph()
@@ -29,7 +30,8 @@ func TestMemoryOfManyTasks(t *testing.T) {
 	}
 }
 
-// TestWaysToOtherServers: few tasks on this server may have very many ways to those on others, which count as memory.
+// TestWaysToOtherServers checks that connections to remote tasks are charged as memory, even if
+// there are few local tasks.
 func TestWaysToOtherServers(t *testing.T) {
 	g := fileGraph()
 	g.Stages[0].Tasks, g.Stages[1].Tasks = freeTasks, freeTasks
@@ -42,7 +44,8 @@ func TestWaysToOtherServers(t *testing.T) {
 	}
 }
 
-// TestProgressOfUnknownTasks: figures of tasks that the graph does not have are left out.
+// TestProgressOfUnknownTasks checks that progress reports for tasks that are not in the graph are
+// ignored.
 func TestProgressOfUnknownTasks(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1, 2)
 	r.attempt.parts[nodeOf(2).Node].progress.Tasks = []*api.TaskProgress{
@@ -59,7 +62,8 @@ func TestProgressOfUnknownTasks(t *testing.T) {
 	}
 }
 
-// TestSplitsOfUnknownScan: a request for the splits of an operator that hands out none is refused, and does not keep the part from closing.
+// TestSplitsOfUnknownScan checks that a split request for an operator without splits is rejected
+// and does not keep the part from closing.
 func TestSplitsOfUnknownScan(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	w := r.gateway.worker

@@ -12,17 +12,18 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// checkPermission returns an error if the caller may not run a graph. An epoch of a continuous job
-// comes from a server, which has every role, so the role of the job's creator counts.
+// checkPermission returns an error if the caller is not allowed to run a graph. Epochs of a
+// continuous job are submitted by a server, which has every role, so they are checked against the
+// role of the job's creator.
 func (g *Gateway) checkPermission(ctx context.Context, continuous uint64, graph *dag.Graph) error {
 	need := requiredRole(graph)
 	if continuous != 0 {
 		job, ok := g.cfg.Log.State().ContinuousJob(continuous)
 		switch {
 		case !ok:
-			return status.Errorf(codes.FailedPrecondition, "there is no continuous job %d", continuous)
+			return status.Errorf(codes.FailedPrecondition, "continuous job %d does not exist", continuous)
 		case need == identity.Admin && !job.Spec.Programs:
-			return status.Errorf(codes.PermissionDenied, "running a program needs the role admin, which the job's creator did not have")
+			return status.Errorf(codes.PermissionDenied, "running a program requires the admin role, which the job's creator did not have")
 		}
 		need = identity.Node
 	}
@@ -32,7 +33,8 @@ func (g *Gateway) checkPermission(ctx context.Context, continuous uint64, graph 
 	return g.checkProtectedFiles(ctx, continuous, graph.Targets())
 }
 
-// requiredRole returns the role that may run a graph. A program can do what the server can, and read its keys.
+// requiredRole returns the minimum role required to run a graph. Running a program requires the
+// admin role, because the program has the server's privileges and can read its keys.
 func requiredRole(g *dag.Graph) identity.Role {
 	for _, st := range g.Stages {
 		for _, o := range st.Ops {
@@ -47,9 +49,9 @@ func requiredRole(g *dag.Graph) identity.Role {
 	return identity.Read
 }
 
-// checkProtectedFiles returns an error if a query changes a system file without the admin role. It
-// runs for the targets of a graph, and again at the commit, since partition values in a target are
-// known only then.
+// checkProtectedFiles returns an error if a query would modify a system file without the admin
+// role. It is called for the targets of a graph and again at commit time, when the partition values
+// in the paths are known.
 func (g *Gateway) checkProtectedFiles(ctx context.Context, continuous uint64, names []string) error {
 	for _, name := range names {
 		if !state.IsProtected(name) {
@@ -67,7 +69,8 @@ func (g *Gateway) checkProtectedFiles(ctx context.Context, continuous uint64, na
 	return nil
 }
 
-// ProtectedFileError refuses a change of a file for which state.IsProtected is true.
+// ProtectedFileError returns the error for an unauthorized change to a protected file (see
+// state.IsProtected).
 func ProtectedFileError(name string) error {
-	return status.Errorf(codes.PermissionDenied, "changing %q needs the role admin: %s is reserved for rainsql's own files", name, state.SystemFolder)
+	return status.Errorf(codes.PermissionDenied, "changing %q requires the admin role: %s is reserved for rainsql's internal files", name, state.SystemFolder)
 }

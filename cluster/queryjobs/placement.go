@@ -8,17 +8,18 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// taskPlacement maps the tasks of a graph to servers. Every server finds the same one, from the graph and from the slots that
-// the log has for the attempt.
+// A taskPlacement maps the tasks of a graph to servers. Every server computes the same placement
+// from the graph and the attempt's slots.
 type taskPlacement struct {
 	graph     *dag.Graph
 	slots     []state.ID
 	gateway   state.ID
-	firstSlot []int // by stage: the slot of its first task; the others follow in turn; -1: it runs at the gateway
+	firstSlot []int // For each stage, the slot of its first task, or -1 if the stage runs on the gateway. The remaining tasks are assigned round-robin.
 }
 
-// newPlacement places a graph. Task i of a stage is in the same slot as task i of any other, and stages joined by a forward edge are together task by
-// task. Stages of one task are spread over the slots, and stages that end in rows for the caller run at the gateway.
+// newPlacement assigns the tasks of a graph to slots. Task i has the same slot in every multi-task
+// stage, and stages connected by a forward edge are colocated task by task. Single-task stages are
+// spread across the slots, and stages that return rows to the caller run on the gateway.
 func newPlacement(g *dag.Graph, slots []state.Holder, gateway state.ID) *taskPlacement {
 	p := &taskPlacement{graph: g, gateway: gateway, firstSlot: make([]int, len(g.Stages))}
 	for _, h := range slots {
@@ -47,7 +48,8 @@ func newPlacement(g *dag.Graph, slots []state.Holder, gateway state.ID) *taskPla
 	return p
 }
 
-// forwardGroups gives stages joined by forward edges the same number, that of the first of them.
+// forwardGroups groups the stages that are connected by forward edges. It maps each stage to the
+// lowest stage ID in its group.
 func forwardGroups(g *dag.Graph) []int {
 	group := make([]int, len(g.Stages))
 	for i := range group {
@@ -98,7 +100,8 @@ func (p *taskPlacement) serversOf(st *dag.Stage) []state.ID {
 	return list
 }
 
-// taskPairs returns the pairs of an edge whose producer is on one server and whose consumer is on another.
+// taskPairs returns the task pairs of an edge whose producer runs on the server producers and whose
+// consumer runs on the server consumers.
 func (p *taskPlacement) taskPairs(from *dag.Stage, e dag.Edge, producers, consumers state.ID) []link.Pair {
 	var list []link.Pair
 	for i := range from.Tasks {
@@ -114,8 +117,9 @@ func (p *taskPlacement) taskPairs(from *dag.Stage, e dag.Edge, producers, consum
 	return list
 }
 
-// countTasks returns how many tasks a server has, and how many ways from a task to another begin or end there.
-func (p *taskPlacement) countTasks(server state.ID) (tasks, ways int64) {
+// countTasks returns the number of tasks on a server, and the number of task-to-task connections
+// that start or end there.
+func (p *taskPlacement) countTasks(server state.ID) (tasks, connections int64) {
 	here := func(st *dag.Stage) (n int64) {
 		for i := range st.Tasks {
 			if p.serverOf(st.ID, i) == server {
@@ -129,17 +133,17 @@ func (p *taskPlacement) countTasks(server state.ID) (tasks, ways int64) {
 		tasks += from
 		for _, e := range st.Outputs {
 			if e.Kind == dag.Forward {
-				continue // a task has one
+				continue // forward edges have only one connection per task
 			}
 			to := p.graph.Stages[e.To]
 			into := here(to)
-			ways += from*int64(to.Tasks) + into*int64(st.Tasks) - from*into
+			connections += from*int64(to.Tasks) + into*int64(st.Tasks) - from*into
 		}
 	}
-	return tasks, ways
+	return tasks, connections
 }
 
-// findEdge finds an edge and the stage that it comes from.
+// findEdge returns the edge with the given ID and its source stage.
 func (p *taskPlacement) findEdge(id int) (from *dag.Stage, e dag.Edge, ok bool) {
 	for _, st := range p.graph.Stages {
 		for _, e := range st.Outputs {
@@ -151,7 +155,8 @@ func (p *taskPlacement) findEdge(id int) (from *dag.Stage, e dag.Edge, ok bool) 
 	return nil, dag.Edge{}, false
 }
 
-// slotsNeeded returns how many slots a graph can use: the most tasks of a stage.
+// slotsNeeded returns the number of slots that a graph can use, which is the task count of its
+// widest stage, up to state.MaxSlots.
 func slotsNeeded(g *dag.Graph) int {
 	n := 1
 	for _, st := range g.Stages {

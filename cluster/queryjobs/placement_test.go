@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestCountTasks compares the tasks and ways of each server with a count of the pairs of tasks.
+// TestCountTasks compares countTasks with a brute-force count of each server's tasks and task
+// pairs.
 func TestCountTasks(t *testing.T) {
 	servers := []state.ID{{1}, {2}, {3}}
 	var slots []state.Holder
@@ -48,7 +49,8 @@ func TestCountTasks(t *testing.T) {
 	}
 }
 
-// TestPlacement: tasks go round the slots, those joined by forward edges are together, single ones are spread, and rows for the caller come from the gateway.
+// TestPlacement checks that tasks are assigned round-robin, forward edges are colocated,
+// single-task stages are spread out, and the result runs on the gateway.
 func TestPlacement(t *testing.T) {
 	a, b, c, gateway := state.ID{1}, state.ID{2}, state.ID{3}, state.ID{9}
 	distinct, result := []dag.Op{{Spec: &dag.Distinct{}}}, []dag.Op{{Spec: &dag.Result{}}}

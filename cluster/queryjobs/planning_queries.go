@@ -14,12 +14,12 @@ import (
 // StatusPlanning is the status of a query that a server is still parsing or planning.
 const StatusPlanning = "planning"
 
-// minListedPlanning is how long planning must take to be listed. Otherwise SHOW JOBS, which reads
-// the list while it is planned, would show itself.
+// minListedPlanning is how long a query must be in planning before it is listed. Without this
+// delay, SHOW JOBS would list itself, because it reads the jobs during planning.
 const minListedPlanning = 200 * time.Millisecond
 
-// planningQueries are the queries that this server plans for its HTTP, PostgreSQL and Flight SQL
-// clients. They are not jobs yet, but can be listed and cancelled like jobs.
+// planningQueries tracks the queries that this server is planning for its HTTP, PostgreSQL and
+// Flight SQL clients. They are not jobs yet, but they can be listed and cancelled like jobs.
 type planningQueries struct {
 	mu   sync.Mutex
 	byID map[uint64]*planningQuery
@@ -31,8 +31,8 @@ type planningQuery struct {
 	cancel     context.CancelCauseFunc
 }
 
-// BeginPlanning lists a query as being planned until end is called. The returned context ends when
-// the query is cancelled or planning exceeds the server's time limit.
+// BeginPlanning lists a query as being planned until end is called. The returned context is
+// canceled if the query is cancelled or planning exceeds the server's time limit.
 func (g *Gateway) BeginPlanning(ctx context.Context, user, text string) (_ context.Context, end func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stopTimer := func() bool { return true }
@@ -55,7 +55,8 @@ func (g *Gateway) BeginPlanning(ctx context.Context, user, text string) (_ conte
 	}
 }
 
-// planningJobs returns the query with an id in full or, for 0, all with shortened texts.
+// planningJobs returns the query being planned whose ID is only. If only is 0, it returns all
+// queries being planned, with their text truncated.
 func (g *Gateway) planningJobs(only uint64) (list []*api.JobInfo) {
 	self := g.cfg.Self.Node
 	g.planning.mu.Lock()
@@ -77,7 +78,8 @@ func (g *Gateway) planningJobs(only uint64) (list []*api.JobInfo) {
 	return list
 }
 
-// cancelPlanning ends the planning of a query. It returns nil if there is none with that id.
+// cancelPlanning cancels the planning of a query. It returns nil if no query with that ID is being
+// planned.
 func (g *Gateway) cancelPlanning(id uint64, reason string) *api.JobInfo {
 	list := g.planningJobs(id)
 	g.planning.mu.Lock()

@@ -20,7 +20,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// planQuery returns the wire form of a query's graph.
+// planQuery returns the encoded graph of a query.
 func planQuery(t *testing.T, query string) []byte {
 	t.Helper()
 	var data []byte
@@ -36,20 +36,21 @@ func planQuery(t *testing.T, query string) []byte {
 	return data
 }
 
-// requestOf returns what a client sends to have a graph run.
+// requestOf returns the messages that a client sends to run a graph.
 func requestOf(run *api.Run, key, graph []byte) []*api.RunRequest {
 	run.GraphBytes = int64(len(graph))
 	return []*api.RunRequest{{What: &api.RunRequest_Submit{Submit: &api.Submit{Run: run, Key: key}}}, {What: &api.RunRequest_Graph{Graph: graph}}}
 }
 
-// runQuery has a server run a query as a client asks for it, and returns what the client and the log were told.
+// runQuery sends the client messages to the gateway, and returns a transcript of what the client
+// and the logs received.
 func runQuery(t *testing.T, r *recordedJob, messages ...*api.RunRequest) string {
 	t.Helper()
 	s := &waitingClient{recordedStream: r.client, messages: messages}
 	return r.outcome(r.gateway.Run(s))
 }
 
-// waitingClient says what it has to say, and then waits for the end.
+// waitingClient is a fake client that sends its messages and then waits for the stream to end.
 type waitingClient struct {
 	*recordedStream
 	messages []*api.RunRequest
@@ -64,15 +65,15 @@ func (s *waitingClient) Recv() (*api.RunRequest, error) {
 	return m, nil
 }
 
-var meterCount = regexp.MustCompile(`\d+ meters`) // it depends on how far the tasks have come
+var meterCount = regexp.MustCompile(`\d+ meters`) // the count depends on how far the tasks got
 
-var jobNumber = regexp.MustCompile(`\d{14}`) // of a job, or an attempt, that is in no log
+var jobNumber = regexp.MustCompile(`\d{14}`) // matches the ID of an unlogged job or attempt
 
 const begun = "client: attempt N in 1 slots\n"
 
 const failure = `server: {"message":"an attempt of a job failed","job":N,"attempt":N,"reason":"?","again":false}`
 
-// TestRunQuery: a whole query on one server.
+// TestRunQuery runs complete queries on a single server.
 func TestRunQuery(t *testing.T) {
 	key := make([]byte, 16)
 	key[0] = 5
@@ -91,7 +92,7 @@ func TestRunQuery(t *testing.T) {
 		want     []string
 	}{
 		"rows":            {nil, ask, []string{"client: attempt N in 1 slots", "client: done", "client: rows"}},
-		"the same again":  {func(t *testing.T, r *recordedJob) { runQuery(t, r, ask...) }, ask, []string{"client: attempt 1 in 0 slots", "client: done", "client: rows"}}, // from memory
+		"the same again":  {func(t *testing.T, r *recordedJob) { runQuery(t, r, ask...) }, ask, []string{"client: attempt 1 in 0 slots", "client: done", "client: rows"}}, // served from the result cache
 		"again, measured": {func(t *testing.T, r *recordedJob) { runQuery(t, r, ask...) }, measure, []string{"client: attempt N in 1 slots", "client: done; 2 meters; 1 tasks", "client: rows"}},
 		"fails":           {nil, requestOf(&api.Run{}, key, bad), []string{"client: attempt N in 1 slots", "client: failed: " + notInt, strings.ReplaceAll(failure, "?", strings.ReplaceAll(notInt, `"`, `\"`))}},
 		"row limit":       {nil, requestOf(&api.Run{RowLimit: 3}, key, rows), []string{"client: attempt N in 1 slots", "client: failed: " + tooMany, strings.ReplaceAll(failure, "?", tooMany)}},
@@ -119,7 +120,7 @@ func TestRunQuery(t *testing.T) {
 		r.gateway.gatewayCfg.ReadState = func(context.Context) (*state.State, error) { return r.record.State(), nil }
 		got := jobNumber.ReplaceAllString(runQuery(t, r, tc.messages...), "N")
 		want := strings.Join(tc.want, "\n")
-		if len(tc.messages) > 2 { // by then the client may have got some rows, or the attempt has not begun
+		if len(tc.messages) > 2 { // depending on timing, rows may have been sent or the attempt may not have started
 			got = strings.ReplaceAll(got, "\nclient: rows", "")
 			got, want = strings.TrimPrefix(got, begun), strings.TrimPrefix(want, begun)
 		}
@@ -129,13 +130,14 @@ func TestRunQuery(t *testing.T) {
 	}
 }
 
-// TestRunOnTwoServers: one side of a join is read on another server, which sends its rows. An error there is the query's.
+// TestRunOnTwoServers runs a join with one input on another server, and checks that an error on
+// that server is reported as a query error.
 func TestRunOnTwoServers(t *testing.T) {
 	key := make([]byte, 16)
 	key[0] = 5
 	r := recordJob(t, rowsGraph(), 3)
 	connectServers(t, r)
-	r.setDead(1) // so that n2 has the slot, and n1, as the gateway, the result
+	r.setDead(1) // put the slot on n2; n1 runs only the result task
 	const notInt = `column "value": cannot read 'x0' as INT; TRY_CAST makes it NULL`
 	for query, want := range map[string][]string{
 		"FROM range(1000) JOIN range(1000) AS b ON range.value = b.value":                                                  {"client: done; meters; 2 tasks", "client: rows"},
@@ -149,16 +151,17 @@ func TestRunOnTwoServers(t *testing.T) {
 	}
 }
 
-// TestClientDoesNotTakeResult: a result from memory that does not reach its client ends the stream at once, and is not counted.
+// TestClientDoesNotTakeResult checks that a failure to send a cached result ends the stream
+// immediately and records no query duration.
 func TestClientDoesNotTakeResult(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	r.client.err = errNoAnswer
-	if err := r.sendKnown(&cachedResult{end: &api.JobOver{Status: "done"}}); status.Code(err) != codes.Aborted || countDurations(r.gateway) {
+	if err := r.sendCached(&cachedResult{end: &api.JobOver{Status: "done"}}); status.Code(err) != codes.Aborted || countDurations(r.gateway) {
 		t.Error(r.outcome(err))
 	}
 }
 
-// TestSubmissionFails: a query that writes does not run if the log does not take it.
+// TestSubmissionFails checks that a query that writes does not run if the log rejects it.
 func TestSubmissionFails(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 2)
 	r.gateway.logged.client = connectLeader(t, r.record)
@@ -171,7 +174,8 @@ func TestSubmissionFails(t *testing.T) {
 	}
 }
 
-// TestClientIsGoneBeforeAttempt: an attempt of which the client cannot be told does not begin.
+// TestClientIsGoneBeforeAttempt checks that an attempt does not start if the client cannot be
+// notified.
 func TestClientIsGoneBeforeAttempt(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 2)
 	r.client.err = errNoAnswer

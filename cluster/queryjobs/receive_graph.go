@@ -10,10 +10,11 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// graphMessageBytes is how much of a graph one message has: graphs may be larger than messages are.
+// graphMessageBytes is the chunk size for sending a graph, which may exceed the maximum message
+// size.
 const graphMessageBytes = 1 << 20
 
-// SendGraph sends the wire form of a graph piece by piece.
+// SendGraph sends an encoded graph in chunks.
 func SendGraph(data []byte, send func(piece []byte) error) error {
 	for len(data) > 0 {
 		n := min(len(data), graphMessageBytes)
@@ -25,7 +26,7 @@ func SendGraph(data []byte, send func(piece []byte) error) error {
 	return nil
 }
 
-// receiveGraph reads a graph whose size was announced.
+// receiveGraph receives and decodes a graph with the given encoded size.
 func receiveGraph(size int64, next func() ([]byte, error)) (*dag.Graph, error) {
 	data, err := receiveEncodedGraph(size, next)
 	if err != nil {
@@ -34,19 +35,19 @@ func receiveGraph(size int64, next func() ([]byte, error)) (*dag.Graph, error) {
 	return decodeGraph(data)
 }
 
-// receiveEncodedGraph reads the wire form of a graph.
+// receiveEncodedGraph receives an encoded graph of the given size.
 func receiveEncodedGraph(size int64, next func() ([]byte, error)) ([]byte, error) {
 	if size <= 0 || size > dag.MaxWireBytes {
-		return nil, status.Errorf(codes.InvalidArgument, "a graph of %d bytes: it has 1 to %d", size, dag.MaxWireBytes)
+		return nil, status.Errorf(codes.InvalidArgument, "invalid graph size %d: must be between 1 and %d bytes", size, dag.MaxWireBytes)
 	}
-	var data []byte // grows with the pieces: the announced size may be wrong
+	var data []byte // not preallocated, because the declared size may be wrong
 	for int64(len(data)) < size {
 		piece, err := next()
 		if err != nil {
 			return nil, err
 		}
 		if len(piece) == 0 || int64(len(data)+len(piece)) > size {
-			return nil, status.Error(codes.InvalidArgument, "a graph that is not as long as it was said to be")
+			return nil, status.Error(codes.InvalidArgument, "the graph does not match its declared size")
 		}
 		data = append(data, piece...)
 	}
@@ -62,36 +63,41 @@ func decodeGraph(data []byte) (*dag.Graph, error) {
 		err = checkSize(g)
 	}
 	if err != nil {
+		// Clients match the prefix of this message; see engine/released_messages.go.
 		return nil, status.Error(codes.InvalidArgument, fmt.Sprintf("not a graph: %v", err))
 	}
 	return g, nil
 }
 
-// Bounds of a graph, for servers that only plan with it. A job has 64 slots: so many tasks of a stage are of use.
+// Limits on the size of a graph, which protect the servers that process it. They are generous,
+// since a job has at most 64 slots and gains nothing from more tasks per stage.
 const (
 	maxTasks     = 1 << 16
-	maxTaskPairs = 1 << 22 // from a task to another, over all edges
+	maxTaskPairs = 1 << 22 // task-to-task connections across all edges
 )
 
-// checkSize refuses a graph of a few bytes that is a great many tasks.
+// checkSize rejects a graph that expands to too many tasks, which is possible even if its encoding
+// is small.
 func checkSize(g *dag.Graph) error {
-	tasks, ways := 0, 0
+	tasks, connections := 0, 0
 	for _, st := range g.Stages {
 		tasks += st.Tasks
 		for _, e := range st.Outputs {
-			ways += st.Tasks * g.Stages[e.To].Tasks
+			connections += st.Tasks * g.Stages[e.To].Tasks
 		}
 	}
-	if tasks > maxTasks || ways > maxTaskPairs {
-		return fmt.Errorf("it has %d tasks with %d ways between them, and %d with %d are the most: run it with less parallelism", tasks, ways, maxTasks, maxTaskPairs)
+	if tasks > maxTasks || connections > maxTaskPairs {
+		return fmt.Errorf("the plan has %d tasks and %d connections between them, but the limits are %d and %d; reduce the parallelism", tasks, connections, maxTasks, maxTaskPairs)
 	}
 	return nil
 }
 
-// maxSplits bounds the splits of a scan: each server makes a list of all of them.
+// maxSplits limits the number of splits in a scan, because every server builds a list of all of
+// them.
 const maxSplits = 1 << 20
 
-// effectiveSplitBytes is the size of splits: the requested one or, where a source would have too many, a larger one. It is the same on all servers.
+// effectiveSplitBytes returns the requested split size, increased if necessary to keep each source
+// within maxSplits. The result is the same on all servers.
 func effectiveSplitBytes(g *dag.Graph, requested int64) int64 {
 	if requested <= 0 {
 		return requested

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestBounded: a graph that is too large to be looked at is refused, whatever it says of itself.
+// TestBounded checks that graphs with too many tasks or connections are rejected.
 func TestBounded(t *testing.T) {
 	for _, tc := range []struct {
 		stages, tasks int
@@ -28,7 +28,7 @@ func TestBounded(t *testing.T) {
 	}
 }
 
-// TestRoleOf: a query that only reads is for who may only read, and one that runs programs for who may do anything.
+// TestRoleOf checks the roles required to read, to write and to run programs.
 func TestRoleOf(t *testing.T) {
 	for _, tc := range []struct {
 		specs []dag.Spec
@@ -48,7 +48,8 @@ func TestRoleOf(t *testing.T) {
 	}
 }
 
-// TestSplitBytes: splits are as they were asked for, unless there were too many.
+// TestSplitBytes checks that the requested split size is used unless it would produce too many
+// splits.
 func TestSplitBytes(t *testing.T) {
 	for _, tc := range []struct {
 		asked int64

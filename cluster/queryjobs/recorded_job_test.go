@@ -23,15 +23,15 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// changingLog is a log in memory. It refuses, or does not answer, as a test says.
+// changingLog is an in-memory log that tests can configure to reject proposals or fail.
 type changingLog struct {
 	mu      sync.Mutex
 	s       *state.State
 	changed chan struct{}
 
-	tell    func(what string)                           // is told of each proposal
-	answer  func(e state.Entry) (client.Outcome, error) // in place of applying an entry; nil: all are applied
-	waitErr error                                       // of WaitApplied
+	onEvent func(what string)                           // called for each proposal
+	answer  func(e state.Entry) (client.Outcome, error) // if not nil, called instead of applying an entry
+	waitErr error                                       // error returned by WaitApplied
 }
 
 func (l *changingLog) State() *state.State { s, _ := l.Watch(); return s }
@@ -91,7 +91,7 @@ func (l *changingLog) propose(_ context.Context, e state.Entry) (client.Outcome,
 	for _, h := range e.Servers {
 		text += " n" + fmt.Sprint(h.Node[0])
 	}
-	l.tell(text)
+	l.onEvent(text)
 	if l.answer != nil {
 		return l.answer(e)
 	}
@@ -99,12 +99,12 @@ func (l *changingLog) propose(_ context.Context, e state.Entry) (client.Outcome,
 	return client.Outcome{Index: index, Err: err}, nil
 }
 
-// recordedStream is the client of a job. It reads all, and says nothing.
+// recordedStream is a fake client that records every message it receives and sends nothing.
 type recordedStream struct {
 	grpc.BidiStreamingServer[api.RunRequest, api.RunResponse]
-	ctx  context.Context // of the stream
-	tell func(what string)
-	err  error // of Send
+	ctx     context.Context // stream context
+	onEvent func(what string)
+	err     error // error returned by Send
 }
 
 func (s *recordedStream) Context() context.Context { return s.ctx }
@@ -117,11 +117,11 @@ func (s *recordedStream) Recv() (*api.RunRequest, error) {
 func (s *recordedStream) Send(m *api.RunResponse) error {
 	switch what := m.GetWhat().(type) {
 	case *api.RunResponse_Begun:
-		s.tell(fmt.Sprintf("client: attempt %d in %d slots", what.Begun.GetAttempt(), len(what.Begun.GetSlots())))
+		s.onEvent(fmt.Sprintf("client: attempt %d in %d slots", what.Begun.GetAttempt(), len(what.Begun.GetSlots())))
 	case *api.RunResponse_Progress:
-		s.tell(fmt.Sprintf("client: %d rows so far", what.Progress.GetRows()))
+		s.onEvent(fmt.Sprintf("client: %d rows so far", what.Progress.GetRows()))
 	case *api.RunResponse_Rows:
-		s.tell("client: rows")
+		s.onEvent("client: rows")
 	case *api.RunResponse_Over:
 		text := "client: " + what.Over.GetStatus()
 		if why := what.Over.GetReason(); why != "" {
@@ -139,45 +139,48 @@ func (s *recordedStream) Send(m *api.RunResponse) error {
 		if n := len(what.Over.GetTasks()); n > 0 {
 			text += fmt.Sprintf("; %d tasks", n)
 		}
-		s.tell(text)
+		s.onEvent(text)
 	}
 	return s.err
 }
 
-// recordedJob is a job of n1 whose attempt runs on two of three servers. All that it tells its log, its client and the server's own log is recorded.
+// recordedJob is a job on n1 whose attempt runs on two of three servers. It records everything that
+// the job sends to its job log, its client and the server log.
 type recordedJob struct {
 	*gatewayJob
 	record  *changingLog
 	client  *recordedStream
 	attempt *attempt
-	cutOff  func()        // from the other servers
-	alive   map[byte]bool // servers, by the first byte of their ids
+	cutOff  func()        // cuts n1 off from the other servers
+	alive   map[byte]bool // keyed by the first byte of the server ID
 
-	mu   sync.Mutex
-	told []string
+	mu     sync.Mutex
+	events []string
 }
 
-func (r *recordedJob) tell(what string) {
+func (r *recordedJob) addEvent(what string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.told = append(r.told, what)
+	r.events = append(r.events, what)
 }
 
-// outcome returns what was told, in the order of the alphabet, as the log and the client are told at the same time, and the error that came out.
+// outcome returns the recorded events, followed by err. The events are sorted because the log and
+// the client are notified concurrently.
 func (r *recordedJob) outcome(err error) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	list := slices.Sorted(slices.Values(r.told))
+	list := slices.Sorted(slices.Values(r.events))
 	if err != nil {
 		list = append(list, "error: "+err.Error())
 	}
-	r.told = nil
+	r.events = nil
 	return strings.Join(list, "\n")
 }
 
 func nodeOf(n byte) state.Holder { return state.Holder{Node: state.ID{n}, Incarnation: 1} }
 
-// rowsGraph reads in two tasks, on both servers, and gives the rows to the client. fileGraph writes them.
+// rowsGraph returns a graph that reads with two tasks and returns the rows to the client. fileGraph
+// writes the rows to a file instead.
 func rowsGraph() *dag.Graph { return graphInto(&dag.Result{}) }
 func fileGraph() *dag.Graph { return graphInto(&dag.Sink{Path: "out.csv"}) }
 
@@ -188,18 +191,18 @@ func graphInto(last dag.Spec) *dag.Graph {
 	}}
 }
 
-// recordJob submits a job, and begins an attempt on two servers. Neither does anything by itself.
+// recordJob submits a job and starts an attempt on the given servers, without running any tasks.
 func recordJob(t *testing.T, g *dag.Graph, on ...byte) *recordedJob {
 	t.Helper()
 	r := &recordedJob{alive: map[byte]bool{1: true, 2: true, 3: true}}
-	log := &changingLog{s: state.New(), changed: make(chan struct{}), tell: r.tell}
+	log := &changingLog{s: state.New(), changed: make(chan struct{}), onEvent: r.addEvent}
 	log.must(t, state.Entry{Kind: state.Found, Cluster: state.ID{9}})
 	for n := byte(1); n <= 3; n++ {
 		name := fmt.Sprint("n", n)
 		log.must(t, state.Entry{Kind: state.Join, Node: nodeOf(n).Node, Incarnation: 1, Name: name, Addr: name + ":1", Gossip: name + ":2", HTTP: name + ":3", Slots: 2})
 		log.must(t, state.Entry{Kind: state.Ready, Node: nodeOf(n).Node, Incarnation: 1})
 	}
-	logger := zap.New(zapcore.NewCore(zapcore.NewJSONEncoder(zapcore.EncoderConfig{MessageKey: "message", LineEnding: " "}), lineWriter(r.tell), zap.InfoLevel))
+	logger := zap.New(zapcore.NewCore(zapcore.NewJSONEncoder(zapcore.EncoderConfig{MessageKey: "message", LineEnding: " "}), lineWriter(r.addEvent), zap.InfoLevel))
 	isAlive := func(id state.ID, _ uint64) bool { r.mu.Lock(); defer r.mu.Unlock(); return r.alive[id[0]] }
 	w := NewWorker(Config{Self: nodeOf(1), Log: log, IsAlive: isAlive, IsStopping: func(state.ID, uint64) bool { return false }, Alloc: memory.DefaultAllocator, Logger: logger, Dial: func(string) (grpc.ClientConnInterface, error) { return nil, errNoAnswer }})
 	connected, cutOff := context.WithCancel(t.Context())
@@ -212,7 +215,7 @@ func recordJob(t *testing.T, g *dag.Graph, on ...byte) *recordedJob {
 		gateway.Close()
 		w.Close()
 	})
-	r.record, r.client = log, &recordedStream{ctx: t.Context(), tell: r.tell}
+	r.record, r.client = log, &recordedStream{ctx: t.Context(), onEvent: r.addEvent}
 	r.gatewayJob = &gatewayJob{gateway: gateway, log: log, stream: r.client, spec: &api.Run{}, graph: g, sendLock: make(chan struct{}, 1), enoughRows: make(chan struct{})}
 	r.ctx, r.cancel = context.WithCancelCause(t.Context())
 	r.id = log.must(t, state.Entry{Kind: state.JobSubmit, Key: state.ID{7}, Name: "ann", Width: 2, Servers: []state.Holder{nodeOf(1)}})
@@ -234,7 +237,7 @@ func (r *recordedJob) beginAttempt(t *testing.T, on ...byte) {
 	}
 }
 
-// setDead has gossip take a server for dead.
+// setDead makes gossip report a server as dead.
 func (r *recordedJob) setDead(n byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -250,7 +253,7 @@ func (r *recordedJob) job(t *testing.T) *state.Job {
 	return j
 }
 
-// lineWriter gives each line of a server's log to a function.
+// lineWriter adapts a function to receive the lines of a server log.
 type lineWriter func(line string)
 
 func (f lineWriter) Write(line []byte) (int, error) {

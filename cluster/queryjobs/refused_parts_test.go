@@ -15,9 +15,9 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// scriptedSession is a session of a part that gets these requests, and then an error.
+// scriptedSession is a fake partSession that returns the given requests and then an error.
 type scriptedSession struct {
-	ctx      context.Context // of the session
+	ctx      context.Context // session context
 	requests []*api.PartRequest
 }
 
@@ -33,7 +33,7 @@ func (s *scriptedSession) Recv() (*api.PartRequest, error) {
 	return m, nil
 }
 
-// TestPartRequests: a server refuses a part that it cannot run as it is asked to, and says why.
+// TestPartRequests checks the errors that a worker returns for invalid part requests.
 func TestPartRequests(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1, 2)
 	w := r.gateway.worker
@@ -51,14 +51,14 @@ func TestPartRequests(t *testing.T) {
 	const refused, failed = "rpc error: code = InvalidArgument desc = ", "rpc error: code = FailedPrecondition desc = "
 	for name, tc := range map[string]struct {
 		part   *api.Part
-		pieces [][]byte // of the graph
-		behind bool     // the log is
+		pieces [][]byte // chunks of the encoded graph
+		behind bool     // the worker's log is lagging
 		want   string
 	}{
 		"nothing":            {nil, nil, false, "unexpected EOF"},
 		"no graph":           {part(8, 9, gateway[:], nil), nil, false, "unexpected EOF"},
 		"half a graph":       {part(8, 9, gateway[:], nil), [][]byte{graph[:5]}, false, "unexpected EOF"},
-		"more than a graph":  {part(8, 9, gateway[:], nil), [][]byte{graph[:5], graph}, false, refused + "a graph that is not as long as it was said to be"},
+		"more than a graph":  {part(8, 9, gateway[:], nil), [][]byte{graph[:5], graph}, false, refused + "the graph does not match its declared size"},
 		"no size":            {&api.Part{}, nil, false, refused + "a graph of 0 bytes: it has 1 to 67108864"},
 		"too large":          {&api.Part{Run: &api.Run{GraphBytes: dag.MaxWireBytes + 1}}, nil, false, refused + "a graph of 67108865 bytes: it has 1 to 67108864"},
 		"as large as may be": {&api.Part{Run: &api.Run{GraphBytes: dag.MaxWireBytes}}, nil, false, "unexpected EOF"},
@@ -92,7 +92,8 @@ func TestPartRequests(t *testing.T) {
 	}
 }
 
-// TestWaitForPart: a call about a part that has not begun waits for it, as long as it may begin.
+// TestWaitForPart checks that a request for a part that has not started waits for as long as the
+// part could still start.
 func TestWaitForPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := recordJob(t, rowsGraph(), 1, 2)
@@ -113,7 +114,8 @@ func TestWaitForPart(t *testing.T) {
 	})
 }
 
-// TestPartGoesOn: a part runs as long as its attempt is the job's or, if no log has the job, as long as the gateway is in the cluster.
+// TestPartGoesOn checks that a part keeps running while its attempt is current or, for an unlogged
+// job, while its gateway is up.
 func TestPartGoesOn(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1, 2)
 	ofLog, own := &part{job: 8, attempt: 9, gateway: nodeOf(2).Node}, &part{job: firstUnloggedID, attempt: firstUnloggedID + 1, gateway: nodeOf(2).Node}
@@ -127,7 +129,7 @@ func TestPartGoesOn(t *testing.T) {
 	const gone = "the server that runs the job is gone"
 	check(ofLog, "")
 	check(own, "")
-	check(unknown, "") // this server may not have applied the entry by which the gateway joined
+	check(unknown, "") // this server may not have applied the gateway's Join entry yet
 	r.record.must(t, state.Entry{Kind: state.MarkDown, Node: nodeOf(2).Node, Incarnation: 1})
 	check(own, gone)
 	r.record.must(t, state.Entry{Kind: state.Evict, Node: nodeOf(2).Node})
@@ -139,7 +141,8 @@ func TestPartGoesOn(t *testing.T) {
 	}
 }
 
-// TestCancelledPartIsRetried: whatever cancels a part, the query is not at fault.
+// TestCancelledPartIsRetried checks that the cancellation of a part is never classified as a query
+// error.
 func TestCancelledPartIsRetried(t *testing.T) {
 	divisionByZero := errors.New("division by zero")
 	for _, cause := range []error{errors.New(gatewayGoneReason), errCutOff, errTakenOver, io.EOF} {
@@ -155,7 +158,8 @@ func TestCancelledPartIsRetried(t *testing.T) {
 	}
 }
 
-// TestAdoptNextEpoch: an epoch that the log has begun is gone on with, unless it is another's by now.
+// TestAdoptNextEpoch checks that a pre-started epoch is adopted unless it has ended or been
+// reassigned.
 func TestAdoptNextEpoch(t *testing.T) {
 	for name, tc := range map[string]struct {
 		prepare func(r *recordedJob, epoch uint64)

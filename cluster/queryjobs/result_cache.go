@@ -16,34 +16,35 @@ import (
 	"github.com/rainsql/rainsql/internal/lru"
 )
 
-// Bounds of the results that a gateway keeps, in bytes.
+// Size limits for a gateway's result cache, in bytes.
 const (
-	maxCachedResult  = 256 << 10 // of one
-	maxCachedResults = 64 << 20  // of all
+	maxCachedResult  = 256 << 10 // per result
+	maxCachedResults = 64 << 20  // in total
 )
 
-// resultCache has small results of the latest queries, for equal ones that come later, as from a dashboard. A graph names its files by generation and size, so
-// a result is found only while they are as they were. Safe for concurrent use.
+// A resultCache holds the small results of recent queries, so that repeated queries, such as those
+// from a dashboard, need not run again. A graph identifies its files by generation and size, so a
+// cached result is used only while the files are unchanged. It is safe for concurrent use.
 type resultCache struct {
 	lru *lru.Cache[resultKey, *cachedResult]
 
 	mu     sync.Mutex
 	reused uint64
 
-	underWay map[resultKey]chan struct{} // closed when the first query with the key has ended
+	inFlight map[resultKey]chan struct{} // closed when the first query with the key finishes
 }
 
-// resultKey is a hash of all that a result follows from.
+// A resultKey is a hash of everything that determines a result.
 type resultKey [sha256.Size]byte
 
-// cachedResult is a result as it was sent. It is immutable.
+// A cachedResult is a result in the form in which it was sent. It is immutable.
 type cachedResult struct {
 	frames []resultqueue.Frame
 	end    *api.JobOver
 }
 
 func (r *cachedResult) size() int {
-	n := 1 << 10 // about what the rest takes
+	n := 1 << 10 // approximate fixed overhead
 	for _, f := range r.frames {
 		n += len(f.Data)
 	}
@@ -51,7 +52,7 @@ func (r *cachedResult) size() int {
 }
 
 func newResultCache(maxBytes int) *resultCache {
-	return &resultCache{lru: lru.New[resultKey, *cachedResult](int64(maxBytes)), underWay: map[resultKey]chan struct{}{}}
+	return &resultCache{lru: lru.New[resultKey, *cachedResult](int64(maxBytes)), inFlight: map[resultKey]chan struct{}{}}
 }
 
 func (c *resultCache) find(k resultKey) *cachedResult {
@@ -64,24 +65,26 @@ func (c *resultCache) find(k resultKey) *cachedResult {
 	return r
 }
 
-// maxSharedWait is how long a query waits for another that is the same. A small one has ended by then.
+// maxSharedWait is how long a query waits for the result of an identical running query. It is long
+// enough for a small query to finish.
 const maxSharedWait = 250 * time.Millisecond
 
-// begin notes that a query runs whose result may be kept. If another with the same key runs, it waits a while for that one first. end must follow.
+// begin registers a running query with a cacheable result. If a query with the same key is already
+// running, begin instead waits up to maxSharedWait for it to finish. The caller must call end.
 func (c *resultCache) begin(ctx context.Context, k resultKey) (end func()) {
 	c.mu.Lock()
-	first := c.underWay[k]
+	first := c.inFlight[k]
 	own := make(chan struct{})
 	if first == nil {
-		c.underWay[k] = own
+		c.inFlight[k] = own
 	}
 	c.mu.Unlock()
 	if first != nil {
-		patience := time.NewTimer(maxSharedWait)
-		defer patience.Stop()
+		timer := time.NewTimer(maxSharedWait)
+		defer timer.Stop()
 		select {
 		case <-first:
-		case <-patience.C:
+		case <-timer.C:
 		case <-ctx.Done():
 		}
 		return func() {}
@@ -89,26 +92,27 @@ func (c *resultCache) begin(ctx context.Context, k resultKey) (end func()) {
 	return func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		delete(c.underWay, k)
+		delete(c.inFlight, k)
 		close(own)
 	}
 }
 
 func (c *resultCache) add(k resultKey, r *cachedResult) { c.lru.Add(k, r, int64(r.size())) }
 
-// ReusedResults counts the queries that were answered by the result of an earlier one.
+// ReusedResults returns the number of queries that were served from the result cache.
 func (g *Gateway) ReusedResults() uint64 {
 	g.results.mu.Lock()
 	defer g.results.mu.Unlock()
 	return g.results.reused
 }
 
-// resultKey returns what the job's result is known by. Its time is no part of that: a query that depends on it is not kept.
+// resultKey returns the cache key of the job's result. The key excludes the current time, because
+// queries that depend on the time are not cached.
 func (r *gatewayJob) resultKey() resultKey {
 	return sha256.Sum256(binary.LittleEndian.AppendUint64(r.encodedGraph[:len(r.encodedGraph):len(r.encodedGraph)], uint64(r.spec.GetRowLimit())))
 }
 
-// findResult returns the result of an earlier query that was the same; nil: there is none.
+// findResult returns the cached result of an identical earlier query, or nil.
 func (r *gatewayJob) findResult() *cachedResult {
 	if r.continuous != 0 || r.spec.GetMeasure() {
 		return nil
@@ -116,7 +120,8 @@ func (r *gatewayJob) findResult() *cachedResult {
 	return r.gateway.results.find(r.resultKey())
 }
 
-// shareResult waits a while for another query that is the same, and returns its result; nil: the job is to run. end must follow when the job has ended.
+// shareResult waits briefly for an identical running query and returns its result, or nil if this
+// job must run. The caller must call end when the job has ended.
 func (r *gatewayJob) shareResult() (known *cachedResult, end func()) {
 	if r.log != r.gateway.unlogged || r.spec.GetMeasure() || !r.graph.IsRepeatable() {
 		return nil, func() {}
@@ -127,8 +132,9 @@ func (r *gatewayJob) shareResult() (known *cachedResult, end func()) {
 	return r.gateway.results.find(key), end
 }
 
-// sendKnown sends a result. A client that does not read holds up neither the server's end nor another server that it asks.
-func (r *gatewayJob) sendKnown(known *cachedResult) error {
+// sendCached sends a cached result. A client that stops reading does not block server shutdown or
+// its own retry on another server.
+func (r *gatewayJob) sendCached(known *cachedResult) error {
 	messages := []*api.RunResponse{r.begunMessage(&api.JobBegun{Attempt: 1})}
 	for _, f := range known.frames {
 		messages = append(messages, &api.RunResponse{What: &api.RunResponse_Rows{Rows: &api.Rows{Frame: f.Data}}})
@@ -142,7 +148,7 @@ func (r *gatewayJob) sendKnown(known *cachedResult) error {
 	return r.sendEnd(known.end)
 }
 
-// keepResult keeps the result of an attempt whose rows were all sent, if it is small and would be the same again.
+// keepResult caches the result of an attempt if the result is complete, small and repeatable.
 func (r *gatewayJob) keepResult(a *attempt, end *api.JobOver) {
 	w := a.resultRows()
 	if w == nil || w.kept == nil || !r.repeatable {

@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/queryjobs/resultqueue"
 )
 
-// TestResultCache: the latest results stay, as far as there is room.
+// TestResultCache checks that the most recently used results are kept, up to the size limit.
 func TestResultCache(t *testing.T) {
 	c := newResultCache(maxCachedResults)
 	result := func() *cachedResult {
@@ -18,7 +18,7 @@ func TestResultCache(t *testing.T) {
 	most := maxCachedResults / result().size()
 	for i := range most + 10 {
 		c.add(resultKey{byte(i), byte(i >> 8)}, result())
-		c.add(resultKey{byte(i), byte(i >> 8)}, result()) // another client has had the same
+		c.add(resultKey{byte(i), byte(i >> 8)}, result()) // as if a second client had run the same query
 		if c.find(resultKey{}) == nil {
 			t.Fatal("what was used last is gone")
 		}
@@ -28,7 +28,8 @@ func TestResultCache(t *testing.T) {
 	}
 }
 
-// TestSharedResult: a query waits for another that is the same, but not for long.
+// TestSharedResult checks that a query waits for an identical running query, but only up to
+// maxSharedWait.
 func TestSharedResult(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newResultCache(maxCachedResults)
@@ -49,13 +50,14 @@ func TestSharedResult(t *testing.T) {
 		synctest.Wait()
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if len(c.underWay) != 0 {
+		if len(c.inFlight) != 0 {
 			t.Error("something is left")
 		}
 	})
 }
 
-// TestEpochsAreNotCached: only a plain query is answered from memory. An epoch of a continuous job and a measured query always run.
+// TestEpochsAreNotCached checks that epochs and queries that collect statistics are never served
+// from the result cache.
 func TestEpochsAreNotCached(t *testing.T) {
 	g := &Gateway{results: newResultCache(maxCachedResults)}
 	plain := &gatewayJob{gateway: g}

@@ -17,21 +17,22 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// resultLimits bound the rows that clients have not read yet.
+// resultLimits limits the buffering of rows that clients have not read yet.
 var resultLimits = resultqueue.Limits{Memory: 1 << 20, Disk: 1 << 30, TotalDisk: 8 << 30, StallDelay: time.Second}
 
-// resultSender makes frames of the rows of an attempt's result and, in the background, sends them to the client.
+// A resultSender encodes an attempt's result rows as frames and sends them to the client in the
+// background.
 type resultSender struct {
 	job      *gatewayJob
 	encoder  *frame.Encoder
 	queue    *resultqueue.Queue
-	madeRows atomic.Int64        // whether the client has read them or not
-	kept     []resultqueue.Frame // all frames; nil: they are too many for the cache
-	keptSize int                 // of them in bytes
+	madeRows atomic.Int64        // rows produced, including those not yet read
+	kept     []resultqueue.Frame // all frames so far; nil once they are too large to cache
+	keptSize int                 // total size of the frames in bytes
 
-	ctx    context.Context // of what is sent
+	ctx    context.Context // canceled to stop sending
 	cancel context.CancelFunc
-	result chan error // of sendQueued; nil: all rows were sent
+	result chan error // result of sendQueued; nil means that all rows were sent
 }
 
 func newResultSender(r *gatewayJob) (*resultSender, error) {
@@ -46,12 +47,13 @@ func newResultSender(r *gatewayJob) (*resultSender, error) {
 	return w, nil
 }
 
-// sendQueued sends the rows to the client until their end. Then it closes the queue, so that no task waits for room in it.
+// sendQueued sends queued rows to the client until there are no more. It then closes the queue, so
+// that no task stays blocked on it.
 func (w *resultSender) sendQueued() error {
 	defer w.closeQueue()
 	for {
 		f, err := w.queue.Take(w.ctx)
-		if err != nil && !errors.Is(err, io.EOF) && w.ctx.Err() == nil { // the disk has lost some
+		if err != nil && !errors.Is(err, io.EOF) && w.ctx.Err() == nil { // spilled rows could not be read back from disk
 			w.job.cancel(&cancelError{err.Error()})
 		}
 		if err == nil {
@@ -71,7 +73,7 @@ func (w *resultSender) sendQueued() error {
 	}
 }
 
-// finish waits until the client has got all rows, or wants no more.
+// finish waits until the client has received all rows or wants no more.
 func (w *resultSender) finish() error {
 	w.queue.End()
 	err := <-w.result
@@ -79,7 +81,7 @@ func (w *resultSender) finish() error {
 	return err
 }
 
-// abandon ends the sending, and drops the rows that were not sent.
+// abandon stops sending and discards the unsent rows.
 func (w *resultSender) abandon() {
 	w.cancel()
 	w.result <- <-w.result
@@ -87,7 +89,7 @@ func (w *resultSender) abandon() {
 
 func (w *resultSender) closeQueue() {
 	if err := w.queue.Close(); err != nil {
-		w.job.gateway.cfg.Logger.Debug("the end of a result", zap.Error(err))
+		w.job.gateway.cfg.Logger.Debug("cannot close a result queue", zap.Error(err))
 	}
 }
 
@@ -104,7 +106,7 @@ func (w *resultSender) sendRows(f resultqueue.Frame) error {
 	return nil
 }
 
-// StoredResults returns how many bytes of results are on this server's disk until their clients read them.
+// StoredResults returns the size in bytes of the unread results on this server's disk.
 func (g *Gateway) StoredResults() int64 { return g.resultSpace.Used() }
 
 // ColumnTypes returns the types of the columns of a result.
@@ -120,7 +122,7 @@ func (w *resultSender) close() { w.encoder.Release() }
 
 const rowsMessageBytes = 1 << 20
 
-// sendBatch implements operators.RowReceiver. It waits while the client does not read and the queue is full.
+// sendBatch implements operators.RowReceiver. It blocks while the queue is full.
 func (w *resultSender) sendBatch(ctx context.Context, cols []arrow.Array, n int) (op.Flow, error) {
 	select {
 	case <-w.job.enoughRows:
@@ -135,7 +137,7 @@ func (w *resultSender) sendBatch(ctx context.Context, cols []arrow.Array, n int)
 	return op.More, nil
 }
 
-// keep notes a frame for the cache of results.
+// keep retains a frame for the result cache.
 func (w *resultSender) keep(f resultqueue.Frame) {
 	if w.keptSize += len(f.Data); w.keptSize > maxCachedResult {
 		w.kept = nil
@@ -145,7 +147,8 @@ func (w *resultSender) keep(f resultqueue.Frame) {
 	}
 }
 
-// sendFrame makes one frame of a batch: wide rows come a few at a time, since no limit counts the memory of a frame.
+// sendFrame encodes a batch as one frame and queues it. Batches of wide rows must be split first,
+// because frames do not count toward any memory limit.
 func (w *resultSender) sendFrame(ctx context.Context, b *op.Batch) (op.Flow, error) {
 	f, err := w.encoder.Encode(frame.Message{Kind: frame.Batch, Split: -1, Batch: b})
 	if err != nil {

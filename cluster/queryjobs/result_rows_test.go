@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// frames is a client that measures the frames it gets.
+// frames is a fake client that records the sizes of the frames it receives.
 type frames struct {
 	grpc.BidiStreamingServer[api.RunRequest, api.RunResponse]
 	sizes []int
@@ -33,7 +33,7 @@ func (f *frames) Send(m *api.RunResponse) error {
 	return nil
 }
 
-// TestWideRows: rows for a client are copied into frames, of which each has a few if they are long.
+// TestWideRows checks that a batch of wide rows is split into several frames of limited size.
 func TestWideRows(t *testing.T) {
 	const count = 40
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -72,10 +72,10 @@ func TestWideRows(t *testing.T) {
 	}
 }
 
-// heldStream is a client that reads nothing until it is let go.
+// heldStream is a fake client that does not read until it is released.
 type heldStream struct {
 	grpc.BidiStreamingServer[api.RunRequest, api.RunResponse]
-	reached, letGo chan struct{}
+	reached, release chan struct{}
 }
 
 func (s *heldStream) Send(*api.RunResponse) error {
@@ -83,11 +83,12 @@ func (s *heldStream) Send(*api.RunResponse) error {
 	case s.reached <- struct{}{}:
 	default:
 	}
-	<-s.letGo
+	<-s.release
 	return nil
 }
 
-// TestEnoughRows: a task that waits for room in the queue goes on when the client wants no more rows.
+// TestEnoughRows checks that a task blocked on a full queue resumes when the client wants no more
+// rows.
 func TestEnoughRows(t *testing.T) {
 	mem := memory.DefaultAllocator
 	b := array.NewBuilder(mem, types.STRING.Arrow()).(*array.StringViewBuilder)
@@ -97,7 +98,7 @@ func TestEnoughRows(t *testing.T) {
 	}
 	column := b.NewArray()
 	defer column.Release()
-	client := &heldStream{reached: make(chan struct{}, 1), letGo: make(chan struct{})}
+	client := &heldStream{reached: make(chan struct{}, 1), release: make(chan struct{})}
 	r := &gatewayJob{
 		ctx: t.Context(), gateway: &Gateway{cfg: Config{Alloc: mem, Logger: zap.NewNop()}, unlogged: newMemoryLog(Config{}), resultSpace: resultqueue.NewSpace(resultqueue.Limits{Memory: 1})}, stream: client,
 		graph: &dag.Graph{Schema: types.Schema{{Name: "t", Type: types.STRING}}}, sendLock: make(chan struct{}, 1), enoughRows: make(chan struct{}),
@@ -110,7 +111,7 @@ func TestEnoughRows(t *testing.T) {
 	go func() {
 		<-client.reached
 		close(r.enoughRows)
-		close(client.letGo)
+		close(client.release)
 	}()
 	if flow, err := w.sendBatch(t.Context(), []arrow.Array{column}, 40); flow != op.Enough || err != nil {
 		t.Error(flow, err)

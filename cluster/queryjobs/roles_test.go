@@ -13,19 +13,21 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestReadingNeedsRole: a caller without the role to read learns nothing of jobs and tasks, and is not asked for a graph.
+// TestReadingNeedsRole checks that a caller without the read role cannot see jobs or tasks, and is
+// rejected before its graph is read.
 func TestReadingNeedsRole(t *testing.T) {
 	g := aloneGateway(t, identity.Read)
 	_, tasks := g.Tasks(t.Context(), &api.TasksRequest{})
 	_, show := g.Show(t.Context(), &api.ShowRequest{Forwarded: true})
-	for name, err := range map[string]error{"tasks": tasks, "show": show, "run": g.Run(&asking{ctx: t.Context()})} {
+	for name, err := range map[string]error{"tasks": tasks, "show": show, "run": g.Run(&invalidKeyClient{ctx: t.Context()})} {
 		if err == nil || err.Error() != "denied" {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
-// TestProgramsOfContinuousJobs: an epoch runs programs only if the creator of its job may.
+// TestProgramsOfContinuousJobs checks that an epoch can run programs only if the job's creator was
+// allowed to.
 func TestProgramsOfContinuousJobs(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	for i, want := range []codes.Code{codes.PermissionDenied, codes.OK} {

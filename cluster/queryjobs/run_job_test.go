@@ -17,7 +17,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// TestWaitForSlots: a job waits until it has slots or has ended, and no longer than this server may run it.
+// TestWaitForSlots checks that a job waits until it has slots, has ended, or can no longer run on
+// this server.
 func TestWaitForSlots(t *testing.T) {
 	retry := func(t *testing.T, r *recordedJob) {
 		r.record.must(t, state.Entry{Kind: state.JobFail, Job: r.id, Attempt: r.attempt.job.Attempt})
@@ -33,7 +34,7 @@ func TestWaitForSlots(t *testing.T) {
 	type steps []func(t *testing.T, r *recordedJob)
 	const waits = "client: attempt 0 in 0 slots\n"
 	for name, tc := range map[string]struct {
-		before, then steps // then comes while it waits
+		before, then steps // steps to run before and during the wait
 		want         string
 	}{
 		"runs":                    {nil, nil, "attempt 9 is running"},
@@ -79,7 +80,8 @@ func TestWaitForSlots(t *testing.T) {
 	}
 }
 
-// TestSubmit: a job is in the log before it begins. Where it may be by way of another server, the client is to ask there.
+// TestSubmit checks that a job is recorded in the log before it starts, and that the error is
+// retryable if another server could succeed.
 func TestSubmit(t *testing.T) {
 	const submit, aborted, exhausted = "log: submit \"FROM t\" n1\n", "error: rpc error: code = Aborted desc = ", "error: rpc error: code = ResourceExhausted desc = "
 	for name, tc := range map[string]struct {
@@ -92,7 +94,7 @@ func TestSubmit(t *testing.T) {
 		"not taken":  {func(state.Entry) (client.Outcome, error) { return client.Outcome{}, errNoAnswer }, nil, submit + exhausted + "no answer"},
 		"refused":    {func(state.Entry) (client.Outcome, error) { return client.Outcome{Err: state.ErrEntry}, nil }, nil, submit + exhausted + state.ErrEntry.Error()},
 		"log behind": {nil, errNoAnswer, submit + aborted + "no answer"},
-		"forgotten":  {func(state.Entry) (client.Outcome, error) { return client.Outcome{Index: 9}, nil }, nil, submit + aborted + "the job was forgotten before it began"},
+		"forgotten":  {func(state.Entry) (client.Outcome, error) { return client.Outcome{Index: 9}, nil }, nil, submit + aborted + "the job was removed from the log before it started"},
 	} {
 		r := recordJob(t, fileGraph(), 1, 2)
 		r.record.answer, r.record.waitErr, r.id = tc.answer, tc.waitErr, 0
@@ -105,19 +107,19 @@ func TestSubmit(t *testing.T) {
 	if err := r.submit(state.ID{8}, "FROM t"); err != nil || !isUnlogged(r.id) || r.outcome(nil) != "" {
 		t.Errorf("a job that writes nothing: %d, %v", r.id, err)
 	}
-	r.continuous = 5 // which there is not
+	r.continuous = 5 // a continuous job that does not exist
 	if got := r.outcome(r.submit(state.ID{8}, "FROM t")); !strings.HasPrefix(got, exhausted) {
 		t.Errorf("a job that is refused: %q", got)
 	}
 }
 
-// talking is a client that says something before it is gone.
-type talking struct {
+// scriptedClient is a fake client that sends its messages and then disconnects.
+type scriptedClient struct {
 	*recordedStream
 	messages []*api.RunRequest
 }
 
-func (s *talking) Recv() (*api.RunRequest, error) {
+func (s *scriptedClient) Recv() (*api.RunRequest, error) {
 	if len(s.messages) == 0 {
 		return nil, io.EOF
 	}
@@ -126,12 +128,13 @@ func (s *talking) Recv() (*api.RunRequest, error) {
 	return m, nil
 }
 
-// TestClientMessages: a client may say that it has enough rows, or that it wants no more of the job. When it is gone or loses its access the job ends.
+// TestClientMessages checks the handling of a client's Enough and Cancel messages, and that the job
+// ends if the client disconnects or loses access.
 func TestClientMessages(t *testing.T) {
 	enough, stop := &api.RunRequest{What: &api.RunRequest_Enough{}}, &api.RunRequest{What: &api.RunRequest_Cancel{Cancel: "ann pressed ^C"}}
 	for want, messages := range map[string][]*api.RunRequest{"its client is gone": {enough, enough}, "ann pressed ^C": {enough, stop}} {
 		r := recordJob(t, rowsGraph(), 1, 2)
-		r.stream = &talking{r.client, messages}
+		r.stream = &scriptedClient{r.client, messages}
 		r.receiveMessages()
 		<-r.enoughRows
 		if got := context.Cause(r.ctx); got == nil || got.Error() != want {
@@ -165,7 +168,8 @@ func TestClientMessages(t *testing.T) {
 	}
 }
 
-// TestRunAttempts: after the loss of a server the job gets another attempt, without that server, and its end is told once.
+// TestRunAttempts checks that a job is retried without a failed server, and that its outcome is
+// reported only once.
 func TestRunAttempts(t *testing.T) {
 	const begun = "client: attempt %d in 2 slots\n"
 	lostLine := func(attempt int) string {
@@ -173,10 +177,10 @@ func TestRunAttempts(t *testing.T) {
 	}
 	bad := scriptedPart{messages: []timedMessage{{0, &api.PartOver{End: api.PartEnd_QUERY, Reason: "division by zero"}}}}
 	for name, tc := range map[string]struct {
-		n3     []scriptedPart // in each attempt
-		cancel error          // after a second
+		n3     []scriptedPart // behavior of n3 in each attempt
+		cancel error          // if not nil, cancels the job after about a second
 		want   string
-		failed uint64 // attempts
+		failed uint64 // expected number of failed attempts
 	}{
 		"the query fails": {[]scriptedPart{bad}, nil, fmt.Sprintf(begun, 9) + "client: failed: division by zero\nlog: end failed \"division by zero\"\n" + strings.ReplaceAll(strings.ReplaceAll(lostLine(9), "n3: broken", "division by zero"), "true", "false"), 0},
 		"a server is lost": {[]scriptedPart{{err: errors.New("broken")}, bad}, nil, "client: attempt 0 in 0 slots\n" + fmt.Sprintf(begun+begun, 11, 9) +
@@ -194,7 +198,7 @@ func TestRunAttempts(t *testing.T) {
 				attempt++
 				return &tc.n3[attempt], nil
 			}
-			go func() { // the leader
+			go func() { // simulate the leader
 				for r.ctx.Err() == nil {
 					s, changed := r.record.Watch()
 					if j, _ := s.Job(r.id); j.Status == state.Queued {

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// Leader is the coordinator, where this server leads.
+// Leader is the part of the coordinator that the scheduler uses while this server is the leader.
 type Leader interface {
 	Log
 	IsLeader() bool
@@ -19,21 +19,22 @@ type Leader interface {
 	Propose(ctx context.Context, e state.Entry) (state.Result, uint64, error)
 }
 
-// Scheduler gives slots to jobs, and drivers to continuous ones, while this server leads.
+// A Scheduler assigns slots to jobs and drivers to continuous jobs while this server is the leader.
 type Scheduler struct {
 	leader        Leader
 	isAlive       func(id state.ID, incarnation uint64) bool
 	isStopping    func(id state.ID, incarnation uint64) bool
-	unlogged      func(ctx context.Context) []*state.Job // the jobs that have slots and are not in the log
+	unlogged      func(ctx context.Context) []*state.Job // returns the unlogged jobs that hold slots
 	logger        *zap.Logger
-	orphaned      map[uint64]time.Time // jobs whose gateway is gone
+	orphaned      map[uint64]time.Time // when each job's gateway was first found to be down
 	lastIdleCheck idleCheck
 
 	cancel context.CancelFunc
 	work   sync.WaitGroup
 }
 
-// NewScheduler starts a scheduler. alive reports whether a server is alive, and stopping whether it has said that it stops. Close must follow.
+// NewScheduler starts a scheduler. alive reports whether a server is alive, and stopping reports
+// whether it has announced its shutdown. The caller must call Close.
 func NewScheduler(l Leader, alive, stopping func(state.ID, uint64) bool, unlogged func(context.Context) []*state.Job, logger *zap.Logger) *Scheduler {
 	s := &Scheduler{leader: l, isAlive: alive, isStopping: stopping, unlogged: unlogged, logger: logger, orphaned: map[uint64]time.Time{}}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -42,17 +43,18 @@ func NewScheduler(l Leader, alive, stopping func(state.ID, uint64) bool, unlogge
 	return s
 }
 
-// Close stops it. What it has proposed counts.
+// Close stops the scheduler. Entries that it has already proposed still take effect.
 func (s *Scheduler) Close() {
 	s.cancel()
 	s.work.Wait()
 }
 
-// pollInterval is how often the scheduler runs without news in the log: gossip may have some.
+// pollInterval is how often the scheduler runs when the log is idle, in order to pick up changes in
+// gossip.
 const pollInterval = 500 * time.Millisecond
 
 func (s *Scheduler) run(ctx context.Context) {
-	news := false // that the followers have not heard of
+	news := false // there are commits that the followers don't know about yet
 	for ctx.Err() == nil {
 		st, changed := s.leader.Watch()
 		switch {
@@ -63,7 +65,7 @@ func (s *Scheduler) run(ctx context.Context) {
 			news = true
 			continue
 		case news:
-			s.leader.NotifyFollowers() // the gateway and the workers of an attempt wait for it
+			s.leader.NotifyFollowers() // gateways and workers are waiting for the commit
 			news = false
 		}
 		select {
@@ -74,7 +76,8 @@ func (s *Scheduler) run(ctx context.Context) {
 	}
 }
 
-// advanceJob gives slots to the next job or ends one without a gateway, and reports whether it did either.
+// advanceJob assigns slots to the next job, or ends a job that has lost its gateway. It reports
+// whether it did either.
 func (s *Scheduler) advanceJob(ctx context.Context, st *state.State) bool {
 	step, ok := schedule.Next(s.buildView(ctx, st))
 	if !ok {
@@ -89,16 +92,16 @@ func (s *Scheduler) advanceJob(ctx context.Context, st *state.State) bool {
 		err = res.Err
 	}
 	if err != nil {
-		s.logger.Info("a step of a job came to nothing", zap.Uint64("job", step.Job), zap.Error(err))
+		s.logger.Info("cannot apply a scheduling decision", zap.Uint64("job", step.Job), zap.Error(err))
 		return false
 	}
-	s.logger.Debug("a step of a job", zap.Uint64("job", step.Job), zap.Int("slots", len(step.Slots)), zap.String("end", step.Reason))
+	s.logger.Debug("applied a scheduling decision", zap.Uint64("job", step.Job), zap.Int("slots", len(step.Slots)), zap.String("end", step.Reason))
 	return true
 }
 
 func (s *Scheduler) buildView(ctx context.Context, st *state.State) schedule.JobView {
 	before := s.orphaned
-	s.orphaned = map[uint64]time.Time{} // anew, so that none is left of a job that was forgotten meanwhile
+	s.orphaned = map[uint64]time.Time{} // rebuilt each time to drop jobs that have left the log
 	v := schedule.JobView{Now: time.Now(), Dead: map[state.ID]bool{}, Cordoned: map[state.ID]bool{}, GatewayLost: s.orphaned, UserSlots: st.UserSlots}
 	for n := range st.Nodes() {
 		v.Nodes = append(v.Nodes, n)

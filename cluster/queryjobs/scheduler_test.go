@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// refusingLeader is a leader whose proposals come to nothing.
+// refusingLeader is a fake leader that returns a fixed result for every proposal.
 type refusingLeader struct {
 	Leader
 	refusal, err error
@@ -21,7 +21,8 @@ func (l refusingLeader) Propose(context.Context, state.Entry) (state.Result, uin
 	return state.Result{Err: l.refusal}, 0, l.err
 }
 
-// TestFailedStepIsNoProgress: after a proposal that has failed the scheduler waits, and does not propose it again at once.
+// TestFailedStepIsNoProgress checks that the scheduler waits after a failed proposal instead of
+// retrying immediately.
 func TestFailedStepIsNoProgress(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	r.record.must(t, state.Entry{Kind: state.JobSubmit, Key: state.ID{8}, Name: "ann", Width: 1, Servers: []state.Holder{nodeOf(1)}})
@@ -34,7 +35,8 @@ func TestFailedStepIsNoProgress(t *testing.T) {
 	}
 }
 
-// TestUnloggedJobsInView: the scheduler asks the servers for their unlogged jobs only while a query that needs several slots waits.
+// TestUnloggedJobsInView checks that the scheduler requests the unlogged jobs only while a query
+// that needs several slots is queued.
 func TestUnloggedJobsInView(t *testing.T) {
 	for width, want := range map[int]bool{1: false, 2: true} {
 		r := recordJob(t, rowsGraph(), 1)
@@ -48,7 +50,8 @@ func TestUnloggedJobsInView(t *testing.T) {
 	}
 }
 
-// TestDriverOnNewServer: a continuous job that has no server gets one as soon as one joins, without a pause.
+// TestDriverOnNewServer checks that a continuous job without a driver gets one as soon as a server
+// joins.
 func TestDriverOnNewServer(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	r.record.must(t, state.Entry{Kind: state.StreamCreate, Key: state.ID{3}, Spec: state.ContinuousJobSpec{Name: "hot", User: "ann", Text: "FROM t FOLLOW"}})

@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// answerTimeout bounds the wait for another server's answer about jobs: the caller wants those of the others, too.
+// answerTimeout limits how long to wait for another server's job information, so that one slow
+// server does not hold up the whole response.
 const answerTimeout = time.Second
 
 // Show implements api.JobsServer.
@@ -31,7 +32,7 @@ func (g *Gateway) Show(ctx context.Context, req *api.ShowRequest) (*api.ShowResp
 		list, old = g.UnloggedJobs(ctx, req.GetJob()), ""
 	}
 	if len(list) == 0 && isUnlogged(req.GetJob()) {
-		old = "a query that wrote nothing is known only to the server that ran it, until that is stopped"
+		old = "a read-only query is recorded only on the server that ran it, and only until that server stops"
 	}
 	if job, ok := s.ContinuousJob(req.GetJob()); ok && len(list) == 0 && job.Driver != (state.Holder{}) {
 		driver := &api.JobInfo{Id: job.ID, Gateway: job.Driver.Node[:], GatewayName: report.NodeName(s, job.Driver.Node), Attempts: 1}
@@ -50,7 +51,8 @@ func (g *Gateway) Show(ctx context.Context, req *api.ShowRequest) (*api.ShowResp
 	return resp, nil
 }
 
-// LatestState returns a state with all changes that were acknowledged before. If no leader answers, it returns this server's copy, and a note that says so.
+// LatestState returns a state that includes all changes acknowledged before the call. If the leader
+// does not respond, it returns this server's local state and a note that the state may be stale.
 func LatestState(ctx context.Context, cl *client.Client, log Log, self state.ID) (s *state.State, note string) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
@@ -60,12 +62,12 @@ func LatestState(ctx context.Context, cl *client.Client, log Log, self state.ID)
 	}
 	if err != nil {
 		s = log.State()
-		note = fmt.Sprintf("this is the copy of node %s, at entry %d of the log, and may be old: %v", report.NodeName(s, self), s.Index(), err)
+		note = fmt.Sprintf("using the local state of node %s as of Raft log entry %d, which may be stale: %v", report.NodeName(s, self), s.Index(), err)
 	}
 	return s, note
 }
 
-// localTasksOf returns what this server remembers of the tasks of a job.
+// localTasksOf returns the tasks of a job from this gateway's history.
 func (g *Gateway) localTasksOf(job uint64) *api.ShowResponse {
 	resp := &api.ShowResponse{}
 	if o := g.history.findSummary(job); o != nil {
@@ -74,7 +76,8 @@ func (g *Gateway) localTasksOf(job uint64) *api.ShowResponse {
 	return resp
 }
 
-// fetchTasks asks a job's gateway for the tasks of the job, or returns a note that says why there are none.
+// fetchTasks requests a job's tasks from its gateway. If they are unavailable, it returns a note
+// that explains why.
 func (g *Gateway) fetchTasks(ctx context.Context, s *state.State, j *api.JobInfo) (resp *api.ShowResponse, note string) {
 	id, name := state.ID(j.GetGateway()), j.GetGatewayName()
 	switch n, known := s.Node(id); {
@@ -83,7 +86,7 @@ func (g *Gateway) fetchTasks(ctx context.Context, s *state.State, j *api.JobInfo
 	case id == g.cfg.Self.Node:
 		resp = g.localTasksOf(j.GetId())
 	case !known || n.Status == state.Down || n.Status == state.Evicted:
-		return &api.ShowResponse{}, fmt.Sprintf("what its tasks did is known to node %s only, which is not there any more", name)
+		return &api.ShowResponse{}, fmt.Sprintf("task details are unavailable: they are kept only on node %s, which is down or has been removed", name)
 	default:
 		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 		defer cancel()
@@ -92,11 +95,11 @@ func (g *Gateway) fetchTasks(ctx context.Context, s *state.State, j *api.JobInfo
 			resp, err = api.NewJobsClient(conn).Show(ctx, &api.ShowRequest{Job: j.GetId(), Forwarded: true})
 		}
 		if err != nil {
-			return &api.ShowResponse{}, fmt.Sprintf("what its tasks did is known to node %s only, which does not answer: %s", name, status.Convert(err).Message())
+			return &api.ShowResponse{}, fmt.Sprintf("task details are unavailable: they are kept only on node %s, which is not responding: %s", name, status.Convert(err).Message())
 		}
 	}
 	if len(resp.GetStages()) == 0 {
-		return &api.ShowResponse{}, fmt.Sprintf("what its tasks did is not known any more: node %s remembers the last %d jobs that it ran, until it is stopped", name, maxRememberedJobs)
+		return &api.ShowResponse{}, fmt.Sprintf("task details are no longer available: node %s keeps them only for its last %d jobs, and not across restarts", name, maxRememberedJobs)
 	}
 	return resp, ""
 }

@@ -14,29 +14,31 @@ import (
 )
 
 const (
-	// slotUseAge is how old the figures of other gateways may be.
+	// slotUseAge is how long the slot usage of other gateways is cached.
 	slotUseAge = 50 * time.Millisecond
-	// slotUseTimeout bounds the wait for their answers.
+	// slotUseTimeout limits how long to wait for other gateways to respond.
 	slotUseTimeout = 200 * time.Millisecond
-	// maxAskedGateways bounds how many gateways are asked. With more servers than that slots are seldom short.
+	// maxAskedGateways limits how many gateways are queried. Larger clusters rarely run short of
+	// slots.
 	maxAskedGateways = 64
 )
 
-// slotUse knows the slots that the unlogged jobs of all gateways have, as far as these have told lately. Safe for concurrent use.
+// slotUse caches the slots held by the unlogged jobs of other gateways. It is safe for concurrent
+// use.
 type slotUse struct {
 	gateway *Gateway
 
 	mu   sync.Mutex
 	at   time.Time
-	jobs []*state.Job // of the other gateways: their users and slots
+	jobs []*state.Job // only the users and slots of the jobs are filled in
 }
 
-// refresh asks the other gateways, unless their figures are new.
+// refresh queries the other gateways, unless the cached data is still fresh.
 func (u *slotUse) refresh(ctx context.Context) {
 	u.mu.Lock()
 	isNew := time.Since(u.at) < slotUseAge
 	if !isNew {
-		u.at = time.Now() // others need not ask as well
+		u.at = time.Now() // keep concurrent callers from refreshing too
 	}
 	u.mu.Unlock()
 	if isNew {
@@ -77,7 +79,7 @@ func (u *slotUse) refresh(ctx context.Context) {
 	u.jobs = jobs
 }
 
-// others returns the jobs of the other gateways, for a view of scheduling.
+// others returns the cached jobs of the other gateways.
 func (u *slotUse) others() []*state.Job {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -107,7 +109,8 @@ func (s *WorkersService) SlotUse(context.Context, *api.SlotUseRequest) (*api.Slo
 	return resp, nil
 }
 
-// UnloggedSlots returns the unlogged jobs that have slots, of all gateways, for the scheduler of the leader.
+// UnloggedSlots returns the unlogged jobs of all gateways that hold slots. The leader's scheduler
+// uses it.
 func (g *Gateway) UnloggedSlots(ctx context.Context) []*state.Job {
 	g.slotUse.refresh(ctx)
 	return append(g.unlogged.runningJobs(), g.slotUse.others()...)

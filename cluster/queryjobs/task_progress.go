@@ -33,7 +33,7 @@ func encodeTaskCount(c task.TaskCount) *api.TaskProgress {
 	return m
 }
 
-// stageTitles describes the stages of a graph, each on a short line.
+// stageTitles returns a short one-line description of each stage of a graph.
 func stageTitles(g *dag.Graph) []string {
 	labels := dag.DescribeOperators(g)
 	list := make([]string, len(g.Stages))

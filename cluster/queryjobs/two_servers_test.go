@@ -20,7 +20,8 @@ import (
 
 func openPlaces(s *sdfs.Store, g *dag.Graph) Opener { return places.NewWorkerOpener(s, g, true) }
 
-// connectServers has the server of a job, n1, and another, n2, serve each other. It returns the gateway of n2.
+// connectServers connects the job's server, n1, to a second server, n2, and returns the gateway of
+// n2.
 func connectServers(t *testing.T, r *recordedJob) *Gateway {
 	t.Helper()
 	network := memnet.New(1)
@@ -42,7 +43,7 @@ func connectServers(t *testing.T, r *recordedJob) *Gateway {
 		}
 		cfg.DialLinks = func(addr string) (grpc.ClientConnInterface, error) { return links.Get(addr) }
 	}
-	r.setDead(3) // so that no slots are given there
+	r.setDead(3) // keep jobs off n3
 	join(&r.gateway.cfg)
 	join(&r.gateway.worker.cfg)
 	cfg := r.gateway.cfg

@@ -15,10 +15,11 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// maxListedJobs is how many of its latest unlogged jobs a server lists.
+// maxListedJobs is the number of recent unlogged jobs that a server lists.
 const maxListedJobs = 500
 
-// UnloggedJobs returns the jobs that are in no log, of all servers: one in full, or for 0 the latest, as report.JobInfos does.
+// UnloggedJobs collects unlogged jobs from all servers. Like report.JobInfos, it returns the full
+// details of the job with the given ID, or the most recent jobs if id is 0.
 func (g *Gateway) UnloggedJobs(ctx context.Context, id uint64) []*api.JobInfo {
 	if id != 0 && !isUnlogged(id) {
 		return nil
@@ -42,7 +43,8 @@ func (g *Gateway) UnloggedJobs(ctx context.Context, id uint64) []*api.JobInfo {
 	return all
 }
 
-// fetchUnloggedJobs returns the unlogged jobs of one server. One that does not answer has none that could go on.
+// fetchUnloggedJobs returns the unlogged jobs of one server. It returns nil if the server does not
+// respond, since its jobs could not be making progress.
 func (g *Gateway) fetchUnloggedJobs(ctx context.Context, n *state.Node, id uint64) []*api.JobInfo {
 	if n.ID == g.cfg.Self.Node {
 		return g.localUnloggedJobs(id)
@@ -53,11 +55,11 @@ func (g *Gateway) fetchUnloggedJobs(ctx context.Context, n *state.Node, id uint6
 	if err != nil {
 		return nil
 	}
-	resp, _ := api.NewWorkersClient(conn).Jobs(ctx, &api.JobsRequest{Id: id}) // an earlier version has none
+	resp, _ := api.NewWorkersClient(conn).Jobs(ctx, &api.JobsRequest{Id: id}) // older versions have no unlogged jobs
 	return resp.GetJobs()
 }
 
-// Unlogged returns the jobs that only this server knows.
+// Unlogged returns the state of this gateway's unlogged jobs.
 func (g *Gateway) Unlogged() *state.State { return g.unlogged.state() }
 
 func (g *Gateway) localUnloggedJobs(id uint64) []*api.JobInfo {
@@ -78,7 +80,8 @@ func (s *WorkersService) Jobs(_ context.Context, req *api.JobsRequest) (*api.Job
 	return &api.JobsResponse{Jobs: s.Gateway.localUnloggedJobs(req.GetId())}, nil
 }
 
-// findOwner returns the connection to the server that has an unlogged job; nil: it is this one, or there is no such job.
+// findOwner returns a connection to the server that owns an unlogged job. It returns nil if this
+// server is the owner or the job does not exist.
 func (g *Gateway) findOwner(ctx context.Context, job uint64) (grpc.ClientConnInterface, error) {
 	list := g.UnloggedJobs(ctx, job)
 	if len(list) == 0 || state.ID(list[0].GetGateway()) == g.cfg.Self.Node {
@@ -91,7 +94,7 @@ func (g *Gateway) findOwner(ctx context.Context, job uint64) (grpc.ClientConnInt
 	return g.cfg.Dial(n.Addr)
 }
 
-// forward passes a request on to the server that has the job.
+// forward sends a request to the server that owns the job. err is the error from findOwner, if any.
 func forward[Req, Resp any](ctx context.Context, to grpc.ClientConnInterface, err error, call func(api.JobsClient, context.Context, Req, ...grpc.CallOption) (Resp, error), req Req) (resp Resp, _ error) {
 	if err != nil {
 		return resp, status.Error(codes.Aborted, err.Error())
@@ -99,7 +102,8 @@ func forward[Req, Resp any](ctx context.Context, to grpc.ClientConnInterface, er
 	return call(api.NewJobsClient(to), ctx, req)
 }
 
-// requestingUser returns the user that wants a job changed. Only a server may name another.
+// requestingUser returns the user who is requesting a change to a job. Only a server may act on
+// behalf of another user.
 func (g *Gateway) requestingUser(ctx context.Context, forwardedFor string) (string, error) {
 	if forwardedFor == "" {
 		return g.gatewayCfg.UserName(ctx), nil

@@ -20,7 +20,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// aloneGateway is the gateway of a cluster of one server with two slots. Its caller is ann, who may do all but what denied says.
+// aloneGateway returns the gateway of a cluster of one server with two slots. The caller is always
+// ann, who passes every role check except the one for denied.
 func aloneGateway(t *testing.T, denied identity.Role) *Gateway {
 	l, self := memoryLogOf(t)
 	yes := func(state.ID, uint64) bool { return true }
@@ -38,7 +39,7 @@ func aloneGateway(t *testing.T, denied identity.Role) *Gateway {
 	}}
 }
 
-// submitJob returns the id of a new job. It runs if there are slots for it.
+// submitJob submits a job and returns its ID. The job starts if slots are available.
 func submitJob(t *testing.T, g *Gateway, key, width int) uint64 {
 	t.Helper()
 	o := g.unlogged.record(state.Entry{Kind: state.JobSubmit, Key: state.ID{byte(key), byte(key >> 8), 1}, Width: width, Servers: []state.Holder{g.cfg.Self}, Name: "bob"}, false)
@@ -48,7 +49,8 @@ func submitJob(t *testing.T, g *Gateway, key, width int) uint64 {
 	return o.Index
 }
 
-// TestKill: a task is killed where it runs, and why it cannot be is said otherwise.
+// TestKill checks that a running task can be killed, and that the response explains why other tasks
+// cannot.
 func TestKill(t *testing.T) {
 	g := aloneGateway(t, identity.Node)
 	job, waiting := submitJob(t, g, 1, 2), submitJob(t, g, 2, 2)
@@ -72,7 +74,7 @@ func TestKill(t *testing.T) {
 		{job, 0, 1, none + fmt.Sprintf("; %s does not answer: it is not in the cluster any more", lost.Short())},
 		{job, 2, 0, fmt.Sprintf("job %d has no stage 2: the last is 1", job)}, {job, -1, 0, fmt.Sprintf("job %d has no stage -1: the last is 1", job)},
 		{job, 0, 3, fmt.Sprintf("stage 0 of job %d has no task 3: the last is 2", job)}, {job, 1, -1, fmt.Sprintf("stage 1 of job %d has no task -1: the last is 0", job)},
-		{waiting, 0, 0, fmt.Sprintf("job %d does not run: it is queued", waiting)}, {waiting + 1<<ownerBits, 0, 0, fmt.Sprintf("there is no job %d", waiting+1<<ownerBits)},
+		{waiting, 0, 0, fmt.Sprintf("job %d does not run: it is queued", waiting)}, {waiting + 1<<ownerBits, 0, 0, fmt.Sprintf("job %d does not exist", waiting+1<<ownerBits)},
 	} {
 		killed = nil
 		resp, err := g.Kill(t.Context(), &api.KillRequest{Job: tt.job, Stage: tt.stage, Task: tt.task})
@@ -98,7 +100,8 @@ func TestKill(t *testing.T) {
 	delete(g.worker.parts, p.attempt)
 }
 
-// TestCancelUnlogged: a job ends once, and says who ended it.
+// TestCancelUnlogged checks that an unlogged job is cancelled only once and records who cancelled
+// it.
 func TestCancelUnlogged(t *testing.T) {
 	g := aloneGateway(t, identity.Node)
 	job := submitJob(t, g, 1, 1)
@@ -119,7 +122,8 @@ func TestCancelUnlogged(t *testing.T) {
 	}
 }
 
-// TestListOfUnloggedJobs has those that run, and the latest of the others.
+// TestListOfUnloggedJobs checks that the list contains the running jobs and the most recently
+// finished ones.
 func TestListOfUnloggedJobs(t *testing.T) {
 	g := aloneGateway(t, identity.Node)
 	running := submitJob(t, g, 1, 1)
@@ -159,7 +163,8 @@ func TestListOfUnloggedJobs(t *testing.T) {
 	}
 }
 
-// TestIsFolderChanged: a commit is made anew only if another has changed a folder that it writes.
+// TestIsFolderChanged checks that a commit is retried only if another writer has changed one of its
+// target directories.
 func TestIsFolderChanged(t *testing.T) {
 	list := []sdfs.WriterOutput{{}, {Folder: sdfs.Folder{Name: "/sales/"}}}
 	for _, tt := range []struct {
@@ -169,7 +174,7 @@ func TestIsFolderChanged(t *testing.T) {
 		{&namespace.Refusal{Reason: namespace.ErrExists, Name: "/sales/1.csv"}, true}, {fmt.Errorf("no: %w", &namespace.Refusal{Reason: namespace.ErrConflict, Name: "/sales/"}), true}, {&namespace.Refusal{Reason: namespace.ErrNotFound, Name: "/sales/1.csv"}, true},
 		{&namespace.Refusal{Reason: namespace.ErrExists, Name: "/other.csv"}, false}, {&namespace.Refusal{Reason: namespace.ErrExists, Name: "/sal"}, false}, {&namespace.Refusal{Reason: namespace.ErrName, Name: "/sales/1.csv"}, false}, {errors.New("/sales/1.csv"), false}, {nil, false},
 	} {
-		if got := isFolderChanged(list, tt.err); got != tt.want {
+		if got := isDirChanged(list, tt.err); got != tt.want {
 			t.Errorf("%v: %v", tt.err, got)
 		}
 	}

@@ -16,7 +16,8 @@ import (
 	"github.com/rainsql/rainsql/exec/exchange"
 )
 
-// TestEvictedServerIsNotAsked: lists of jobs, tasks and slots leave out a server that was evicted, and a job of it says so.
+// TestEvictedServerIsNotAsked checks that listings of jobs, tasks and slots skip an evicted server,
+// and that the details of its jobs are reported as unavailable.
 func TestEvictedServerIsNotAsked(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	g := r.gateway
@@ -43,7 +44,8 @@ func TestEvictedServerIsNotAsked(t *testing.T) {
 	}
 }
 
-// TestServerCannotBeDialled: rows, splits and requests for a server that cannot be dialled fail with that error.
+// TestServerCannotBeDialled checks that sending rows or requests to an unreachable server fails
+// with the dial error.
 func TestServerCannotBeDialled(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	w := &Worker{cfg: r.gateway.cfg}
@@ -62,7 +64,8 @@ func TestServerCannotBeDialled(t *testing.T) {
 	}
 }
 
-// TestOwnerStopsAnswering: a request for a job whose server has just listed it, and then cannot be dialled, is aborted, so that it may be repeated.
+// TestOwnerStopsAnswering checks that a request fails with a retryable error if the job's owner
+// becomes unreachable just after listing the job.
 func TestOwnerStopsAnswering(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 3)
 	owner := connectServers(t, r)

@@ -9,11 +9,13 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// validateTimeout bounds the wait for the leader. A client whose files are not validated in time opens them, and knows what to do without a leader.
+// validateTimeout limits how long validation waits for the leader. After a timeout, the client
+// opens the files itself, which also handles the case of no leader.
 const validateTimeout = 3 * time.Second
 
-// validateFiles reports whether files, which planning had in a cache, are the current versions: as of now, so that a query sees all that was acknowledged before
-// it began.
+// validateFiles reports whether the cached file versions used for planning are still current. It
+// checks against the latest state, so that a query sees every change acknowledged before it
+// started.
 func (r *gatewayJob) validateFiles(files []*api.File) bool {
 	if len(files) == 0 {
 		return true
@@ -38,13 +40,14 @@ func (g *Gateway) readState() (*state.State, error) {
 	return g.gatewayCfg.ReadState(ctx)
 }
 
-// sharedReads reads the latest state for many callers at once. Safe for concurrent use.
+// sharedReads lets concurrent callers share one read of the latest state. It is safe for concurrent
+// use.
 type sharedReads struct {
 	read  func() (*state.State, error)
-	start func(work func()) // begins a goroutine
+	start func(work func()) // starts a goroutine
 
 	mu      sync.Mutex
-	next    *sharedRead // has not begun; nil: no caller waits for it
+	next    *sharedRead // the pending read; nil if no caller is waiting for one
 	reading bool
 }
 
@@ -54,7 +57,8 @@ type sharedRead struct {
 	err   error
 }
 
-// join returns the result of a read that begins after the call: one that is under way may miss the latest changes.
+// join returns the result of a read that starts after the call. A read that is already in progress
+// could miss the latest changes.
 func (s *sharedReads) join(ctx context.Context) (*state.State, error) {
 	s.mu.Lock()
 	if s.next == nil {
@@ -74,7 +78,7 @@ func (s *sharedReads) join(ctx context.Context) (*state.State, error) {
 	}
 }
 
-// run reads until no caller waits.
+// run performs reads until no callers are waiting.
 func (s *sharedReads) run() {
 	for {
 		s.mu.Lock()

@@ -12,12 +12,12 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestSharedReads: callers share a read, but none that began before the call.
+// TestSharedReads checks that callers share reads, but never a read that started before their call.
 func TestSharedReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var work sync.WaitGroup
 		reads := 0
-		var began sync.Map // by state: when it was read
+		var began sync.Map // maps each state to the time at which it was read
 		s := sharedReads{start: work.Go, read: func() (*state.State, error) {
 			reads++
 			one := &state.State{}
@@ -52,7 +52,8 @@ func TestSharedReads(t *testing.T) {
 	})
 }
 
-// TestValidationWithoutLeader: files count as changed if the state of now cannot be read.
+// TestValidationWithoutLeader checks that files are treated as changed if the latest state cannot
+// be read.
 func TestValidationWithoutLeader(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	r.gateway.gatewayCfg.ReadState = func(context.Context) (*state.State, error) { return nil, errNoAnswer }
@@ -61,7 +62,8 @@ func TestValidationWithoutLeader(t *testing.T) {
 	}
 }
 
-// TestValidationOfFiles: a file is as planned only with the same id, generation and size. One that was removed and made again has another id.
+// TestValidationOfFiles checks that a file is valid only if its ID, generation and size all match.
+// A file that is deleted and recreated gets a new ID.
 func TestValidationOfFiles(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	r.gateway.gatewayCfg.ReadState = func(context.Context) (*state.State, error) { return r.record.State(), nil }

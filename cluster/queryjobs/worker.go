@@ -31,66 +31,68 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Log is the replicated state as this server has it.
+// Log provides this server's view of the replicated state.
 type Log interface {
 	State() *state.State
-	// Watch returns the state, and a channel that is closed as soon as there is a newer one.
+	// Watch returns the current state and a channel that is closed when the state changes.
 	Watch() (*state.State, <-chan struct{})
 	WaitApplied(ctx context.Context, index uint64) (*state.State, error)
 }
 
-// Opener opens the inputs and outputs of a graph, on a worker. The files that its sinks wrote wait until an entry names them.
+// An Opener opens the inputs and outputs of a graph on a worker. Files written by sinks are not
+// visible until a log entry commits them.
 type Opener interface {
 	task.Opener
-	// TakeWriters gives the files that sinks have finished. They are the caller's.
+	// TakeWriters returns the files that sinks have finished writing, and transfers their ownership
+	// to the caller.
 	TakeWriters() []*sdfs.Writer
-	// Abort gives up the files that were not taken.
+	// Abort discards the files that were not taken.
 	Abort() error
 }
 
-// Config is the part of a server that its worker and gateway need.
+// Config holds the dependencies and settings shared by a server's worker and gateway.
 type Config struct {
 	Self       state.Holder
 	Log        Log
-	IsAlive    func(id state.ID, incarnation uint64) bool // as gossip has it
-	IsStopping func(id state.ID, incarnation uint64) bool // whether it has said that it stops
+	IsAlive    func(id state.ID, incarnation uint64) bool // according to gossip
+	IsStopping func(id state.ID, incarnation uint64) bool // whether the node has announced its shutdown
 
-	Pinger *wire.Pinger // of the other servers; nil: one that is silent is waited for
-	// Dial gives the way to another server for calls, DialLinks that for batches.
+	Pinger *wire.Pinger // detects hung servers; if nil, calls wait indefinitely
+	// Dial connects to another server for RPCs, and DialLinks connects for sending batches.
 	Dial, DialLinks func(addr string) (grpc.ClientConnInterface, error)
 
-	Store   *sdfs.Store // of the cluster, as this server sees it
+	Store   *sdfs.Store // this server's handle to the file store
 	Backend *files.Backend
 	Opener  func(*sdfs.Store, *dag.Graph) Opener
-	Owners  func(namespace.Block) []state.ID // the servers on which a block belongs; nil: not known
+	Owners  func(namespace.Block) []state.ID // returns the servers that should hold a block; may be nil
 
-	QueryTimeout time.Duration      // an attempt that lasts longer fails its query, unless that is an epoch; 0: without limit
-	QueryMemory  int64              // bytes that the tasks of one query may hold here at most, whatever it asks for; 0: without limit
-	TotalMemory  int64              // bytes that all of them may hold together; 0: without limit
-	Governor     *governor.Governor // of the process, whose budget replaces TotalMemory; may be nil
-	Alloc        memory.Allocator   // of batches
+	QueryTimeout time.Duration      // time limit per attempt, except for epochs; 0 means no limit
+	QueryMemory  int64              // hard per-query limit on this server, in bytes; 0 means no limit
+	TotalMemory  int64              // limit for all queries, in bytes; 0 means no limit
+	Governor     *governor.Governor // if not nil, its process-wide budget replaces TotalMemory
+	Alloc        memory.Allocator   // allocator for batches
 	Logger       *zap.Logger
 }
 
-// Worker runs the parts of attempts that are this server's. All methods may be called concurrently.
+// A Worker runs this server's parts of job attempts. It is safe for concurrent use.
 type Worker struct {
 	cfg        Config
 	framePool  *recycle.Pool
 	countCache *splits.CountCache
-	memory     *op.Memory  // of all parts
-	turns      *turns.Pool // likewise
+	memory     *op.Memory  // memory budget shared by all parts
+	turns      *turns.Pool // CPU slots shared by all parts
 
 	mu        sync.Mutex
-	parts     map[uint64]*part // by attempt
-	partAdded chan struct{}    // closed when there is one more
+	parts     map[uint64]*part // keyed by attempt
+	partAdded chan struct{}    // closed and replaced when a part is added
 	closed    bool
 	running   sync.WaitGroup
 }
 
-// framePoolBytes is how much memory for frames is kept for the next ones.
+// framePoolBytes is how much frame memory is kept for reuse.
 const framePoolBytes = 64 << 20
 
-// NewWorker is a worker. Close must follow.
+// NewWorker returns a new worker. The caller must call Close.
 func NewWorker(cfg Config) *Worker {
 	budget := cfg.Governor.Memory()
 	if budget == nil {
@@ -102,10 +104,10 @@ func NewWorker(cfg Config) *Worker {
 	}
 }
 
-// errStopping is why parts end when the server does.
+// errStopping is the cause with which work is canceled when the server stops.
 var errStopping = errors.New("the server is stopping")
 
-// Close ends all parts, and waits until they have.
+// Close cancels all parts and waits for them to finish.
 func (w *Worker) Close() {
 	w.mu.Lock()
 	w.closed = true
@@ -125,17 +127,19 @@ func (w *Worker) RunningParts() int {
 
 func (w *Worker) UsedMemory() int64 { return w.memory.Used() }
 
-// partSession connects a part with the server that runs its attempt. It ends with the attempt.
+// A partSession connects a part to the gateway that coordinates its attempt. It ends when the
+// attempt ends.
 type partSession interface {
 	Context() context.Context
 	Recv() (*api.PartRequest, error)
 	Send(*api.PartResponse) error
 }
 
-// logCatchUpTimeout bounds how long a server that is behind in the log is waited for.
+// logCatchUpTimeout limits how long to wait for this server to catch up with the Raft log.
 const logCatchUpTimeout = 10 * time.Second
 
-// RunPart runs a part until its session ends. result gets the rows for the client, if the part has that task.
+// RunPart runs a part until its session ends. If the part includes the result task, result receives
+// the rows for the client.
 func (w *Worker) RunPart(s partSession, result operators.RowReceiver) error {
 	first, err := s.Recv()
 	if err != nil {
@@ -153,7 +157,7 @@ func (w *Worker) RunPart(s partSession, result operators.RowReceiver) error {
 	if err != nil {
 		return err
 	}
-	go func() { // ends with the session
+	go func() { // exits when the session ends
 		for {
 			if _, err := s.Recv(); err != nil {
 				p.cancel(errors.New("the attempt has ended"))
@@ -164,7 +168,8 @@ func (w *Worker) RunPart(s partSession, result operators.RowReceiver) error {
 	return p.serve(s, result)
 }
 
-// findJob returns the job of a part, if the part is of its current attempt. An unlogged job is as its gateway says.
+// findJob returns a part's job, or an error if the part does not belong to the job's current
+// attempt. For an unlogged job, it trusts the gateway's description.
 func (w *Worker) findJob(ctx context.Context, spec *api.Part, gateway state.ID) (*state.Job, error) {
 	if isUnlogged(spec.GetAttempt()) {
 		return unloggedJob(spec, gateway)
@@ -173,14 +178,14 @@ func (w *Worker) findJob(ctx context.Context, spec *api.Part, gateway state.ID) 
 	defer cancel()
 	st, err := w.cfg.Log.WaitApplied(fresh, spec.GetAttempt())
 	if err != nil {
-		return nil, status.Error(codes.Aborted, "this server is behind in the log")
+		return nil, status.Error(codes.Aborted, "this server has not caught up with the log")
 	}
 	j, err := checkCurrentAttempt(st, spec.GetJob(), spec.GetAttempt())
 	if err != nil {
 		return nil, err
 	}
 	if gateway != j.Gateway.Node {
-		return nil, status.Errorf(codes.FailedPrecondition, "job %d is another gateway's", j.ID)
+		return nil, status.Errorf(codes.FailedPrecondition, "job %d belongs to another gateway", j.ID)
 	}
 	return j, nil
 }
@@ -188,7 +193,7 @@ func (w *Worker) findJob(ctx context.Context, spec *api.Part, gateway state.ID) 
 func unloggedJob(spec *api.Part, gateway state.ID) (*state.Job, error) {
 	j := &state.Job{ID: spec.GetJob(), Attempt: spec.GetAttempt(), Gateway: state.Holder{Node: gateway}}
 	if n := len(spec.GetSlots()); n == 0 || n > state.MaxSlots {
-		return nil, status.Errorf(codes.InvalidArgument, "an attempt in %d slots", n)
+		return nil, status.Errorf(codes.InvalidArgument, "invalid number of slots for an attempt: %d", n)
 	}
 	for _, b := range spec.GetSlots() {
 		id, err := parseNodeID(b)
@@ -200,7 +205,7 @@ func unloggedJob(spec *api.Part, gateway state.ID) (*state.Job, error) {
 	return j, nil
 }
 
-// newPart makes a part, if it is of the current attempt of its job.
+// newPart creates and registers a part, provided that it belongs to the job's current attempt.
 func (w *Worker) newPart(ctx context.Context, spec *api.Part, g *dag.Graph) (*part, error) {
 	gateway, err := parseNodeID(spec.GetGateway())
 	if err != nil {
@@ -214,7 +219,7 @@ func (w *Worker) newPart(ctx context.Context, spec *api.Part, g *dag.Graph) (*pa
 		worker: w, job: spec.GetJob(), attempt: spec.GetAttempt(), gateway: gateway, spec: spec.GetRun(), graph: g, placement: newPlacement(g, j.Slots, gateway),
 		ready: make(chan struct{}), splitters: map[scanKey]*splits.Splitter{}, links: map[linkKey]*link.Sender{},
 	}
-	if j.EpochOf == 0 { // the first epoch of a job may have years to read
+	if j.EpochOf == 0 { // epochs are exempt, since the first may have a huge backlog
 		p.timeLimit = w.cfg.QueryTimeout
 	}
 	p.turns = w.turns.NewShare(spec.GetUser(), p.spec.GetLowPriority())
@@ -227,7 +232,7 @@ func (w *Worker) newPart(ctx context.Context, spec *api.Part, g *dag.Graph) (*pa
 	case w.closed:
 		err = status.Error(codes.Unavailable, errStopping.Error())
 	case w.parts[p.attempt] != nil:
-		err = status.Errorf(codes.AlreadyExists, "attempt %d runs here already", p.attempt)
+		err = status.Errorf(codes.AlreadyExists, "attempt %d is already running on this server", p.attempt)
 	}
 	if err != nil {
 		p.cancel(nil)
@@ -248,43 +253,43 @@ func (w *Worker) removePart(p *part) {
 	w.running.Done()
 }
 
-// logEndError logs an error from the end of a part: there is no caller to get it.
+// logEndError logs an error from closing a part, which has no caller to return it to.
 func (w *Worker) logEndError(err error) {
 	if err != nil {
-		w.cfg.Logger.Debug("the end of a part", zap.Error(err))
+		w.cfg.Logger.Debug("cannot close a part", zap.Error(err))
 	}
 }
 
-// checkCurrentAttempt returns a job if an attempt is the one under way.
+// checkCurrentAttempt returns the job, or an error if attempt is not its running attempt.
 func checkCurrentAttempt(s *state.State, job, attempt uint64) (*state.Job, error) {
 	j, ok := s.Job(job)
 	switch {
 	case !ok:
-		return nil, status.Errorf(codes.FailedPrecondition, "there is no job %d", job)
+		return nil, status.Errorf(codes.FailedPrecondition, "job %d does not exist", job)
 	case j.Status != state.Running || j.Attempt != attempt:
-		return nil, status.Errorf(codes.FailedPrecondition, "attempt %d of job %d is not under way any more: %s", attempt, job, describeStatus(j))
+		return nil, status.Errorf(codes.FailedPrecondition, "attempt %d of job %d is no longer running: %s", attempt, job, describeStatus(j))
 	}
 	return j, nil
 }
 
 func describeStatus(j *state.Job) string {
 	if j.Status == state.Running {
-		return fmt.Sprintf("attempt %d is", j.Attempt)
+		return fmt.Sprintf("the current attempt is %d", j.Attempt)
 	}
-	return "it is " + j.Status.String()
+	return "the job is " + j.Status.String()
 }
 
 func parseNodeID(b []byte) (state.ID, error) {
 	if len(b) != len(state.ID{}) {
-		return state.ID{}, status.Errorf(codes.InvalidArgument, "a server's id of %d bytes", len(b))
+		return state.ID{}, status.Errorf(codes.InvalidArgument, "invalid server ID length: %d bytes", len(b))
 	}
 	return state.ID(b), nil
 }
 
-// waitForPart waits for the part of an attempt: other servers may ask before the gateway has begun it here. It returns an error once the part cannot
-// begin any more.
+// waitForPart waits for an attempt's local part to start, because requests from other servers may
+// arrive before the gateway's. It returns an error if the part can no longer start.
 func (w *Worker) waitForPart(ctx context.Context, job, attempt uint64) (*part, error) {
-	fresh, cancel := context.WithTimeout(ctx, logCatchUpTimeout) // until it begins: then it may have many files to open
+	fresh, cancel := context.WithTimeout(ctx, logCatchUpTimeout) // covers only the start, since opening files may take longer
 	defer cancel()
 	for {
 		w.mu.Lock()
@@ -303,7 +308,7 @@ func (w *Worker) waitForPart(ctx context.Context, job, attempt uint64) (*part, e
 		case <-changed:
 		case <-moved:
 		case <-fresh.Done():
-			return nil, status.Errorf(codes.Aborted, "attempt %d of job %d has not begun here", attempt, job)
+			return nil, status.Errorf(codes.Aborted, "attempt %d of job %d has not started on this server", attempt, job)
 		}
 	}
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/queryjobs/splits"
 )
 
-// WorkersService lets other servers use a worker, and ask a gateway for its jobs. The methods are described in the .proto file.
+// WorkersService exposes a server's worker and its gateway's jobs to other servers. It implements
+// api.WorkersServer.
 type WorkersService struct {
 	api.UnimplementedWorkersServer
 	Worker  *Worker
@@ -26,7 +27,8 @@ func (s *WorkersService) RunUnlogged(stream grpc.BidiStreamingServer[api.PartReq
 	return s.Worker.RunPart(stream, nil)
 }
 
-// findSplitter finds the splitter that a request is about. leave must follow if there is no error.
+// findSplitter returns the splitter for a scan. If it succeeds, the caller must call the returned
+// function when done.
 func (s *WorkersService) findSplitter(ctx context.Context, name *api.ScanName) (*splits.Splitter, func(), error) {
 	p, err := s.Worker.waitForPart(ctx, name.GetJob(), name.GetAttempt())
 	if err != nil {

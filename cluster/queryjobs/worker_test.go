@@ -11,14 +11,15 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// still is a log that does not go on.
-type still struct{ s *state.State }
+// staticLog is a Log that never advances.
+type staticLog struct{ s *state.State }
 
-func (l still) State() *state.State                                       { return l.s }
-func (l still) Watch() (*state.State, <-chan struct{})                    { return l.s, nil }
-func (l still) WaitApplied(context.Context, uint64) (*state.State, error) { return l.s, nil }
+func (l staticLog) State() *state.State                                       { return l.s }
+func (l staticLog) Watch() (*state.State, <-chan struct{})                    { return l.s, nil }
+func (l staticLog) WaitApplied(context.Context, uint64) (*state.State, error) { return l.s, nil }
 
-// TestPartRefused: a server runs a part of the attempt that its log has, for the gateway that it has.
+// TestPartRefused checks that a worker accepts a part only if its attempt and gateway match the
+// worker's log.
 func TestPartRefused(t *testing.T) {
 	gateway, other := state.ID{1}, state.ID{2}
 	slots := []state.Holder{{Node: gateway, Incarnation: 1}, {Node: other, Incarnation: 1}}
@@ -34,7 +35,7 @@ func TestPartRefused(t *testing.T) {
 	old := do(state.Entry{Kind: state.JobAttempt, Job: job, Servers: slots})
 	do(state.Entry{Kind: state.JobFail, Job: job, Attempt: old})
 	now := do(state.Entry{Kind: state.JobAttempt, Job: job, Servers: slots})
-	w := NewWorker(Config{Log: still{s}, Alloc: memory.DefaultAllocator})
+	w := NewWorker(Config{Log: staticLog{s}, Alloc: memory.DefaultAllocator})
 	g := graphOf(t, "AGGREGATE count(*) AS c")
 	for name, tc := range map[string]struct {
 		attempt uint64

@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// detachFiles returns the blocks that the part's sinks wrote, and a description of the files for another server.
+// detachFiles finishes the files that the part's sinks wrote. It returns their blocks, and a
+// message that describes the files to the gateway.
 func (p *part) detachFiles(opener Opener) ([]namespace.Block, *api.PartOver, error) {
 	over := &api.PartOver{}
 	writers := opener.TakeWriters()
@@ -46,7 +47,8 @@ func (p *part) detachFiles(opener Opener) ([]namespace.Block, *api.PartOver, err
 	return all, over, nil
 }
 
-// releaseBlocks lets go of blocks, in the background: those that an entry names by then stay, and the lease of the others ends.
+// releaseBlocks releases a part's blocks in the background. The blocks are kept if the attempt was
+// committed, and freed otherwise.
 func (p *part) releaseBlocks(list []namespace.Block) {
 	if len(list) == 0 {
 		return
@@ -64,10 +66,11 @@ func (p *part) releaseBlocks(list []namespace.Block) {
 	})
 }
 
-// commitWait is how long the log here may be behind the gateway's when a part ends.
+// commitWait is how long a finished part waits for the local log to catch up with the gateway's.
 const commitWait = 500 * time.Millisecond
 
-// isCommitted reports whether an entry names the files of this part. It waits for the log, but not long.
+// isCommitted reports whether this part's files were committed. It waits up to commitWait for the
+// outcome to appear in the log.
 func (p *part) isCommitted() bool {
 	late := time.After(commitWait)
 	for {
@@ -84,11 +87,13 @@ func (p *part) isCommitted() bool {
 	}
 }
 
-// maxCommits bounds how often a commit is made anew because others have changed a folder meanwhile: each time one of them was sooner.
+// maxCommits limits how many times a commit is tried when concurrent writers keep changing its
+// directory. Each retry means that another writer succeeded.
 const maxCommits = 30
 
-// isFolderChanged reports whether a commit was refused because the files of a folder have changed since it was prepared.
-func isFolderChanged(list []sdfs.WriterOutput, err error) bool {
+// isDirChanged reports whether a commit was rejected because the files in a target directory
+// changed after it was prepared.
+func isDirChanged(list []sdfs.WriterOutput, err error) bool {
 	var refused *namespace.Refusal
 	if !errors.As(err, &refused) || !slices.Contains([]error{namespace.ErrExists, namespace.ErrNotFound, namespace.ErrConflict}, refused.Reason) {
 		return false
@@ -98,7 +103,8 @@ func isFolderChanged(list []sdfs.WriterOutput, err error) bool {
 	})
 }
 
-// adoptBlocks lets this server's store name the blocks that parts wrote; they stay the parts'. disown must follow, whether any of them was named or not.
+// adoptBlocks allows this server's store to commit the blocks that the parts wrote. The parts still
+// own the blocks. The caller must call disown, whether or not the commit succeeds.
 func adoptBlocks(b *files.Backend, list []*api.WrittenFile) (all []sdfs.WriterOutput, disown func(), err error) {
 	var ids []namespace.BlockID
 	disown = func() { b.ForgetAdopted(ids) }

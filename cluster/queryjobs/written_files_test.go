@@ -9,13 +9,13 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// growing is a log that has a newer state whenever somebody waits for one.
-type growing struct {
-	still
+// advancingLog is a Log that advances to its next state on every call to Watch.
+type advancingLog struct {
+	staticLog
 	later []*state.State
 }
 
-func (l *growing) Watch() (*state.State, <-chan struct{}) {
+func (l *advancingLog) Watch() (*state.State, <-chan struct{}) {
 	s := l.s
 	if len(l.later) == 0 {
 		return s, nil
@@ -26,7 +26,7 @@ func (l *growing) Watch() (*state.State, <-chan struct{}) {
 	return s, changed
 }
 
-// TestBlocksOfAttempts: only the blocks of an attempt that has done the job stay, those of others are given up.
+// TestBlocksOfAttempts checks that only the blocks of the attempt that completed the job are kept.
 func TestBlocksOfAttempts(t *testing.T) {
 	states := []*state.State{state.New()}
 	do := func(e state.Entry) uint64 {
@@ -50,9 +50,9 @@ func TestBlocksOfAttempts(t *testing.T) {
 	for attempt, want := range map[uint64]bool{failed: false, done: true, last: false} {
 		for from := range states {
 			if states[from].Index() < attempt {
-				continue // the part has begun since
+				continue // the part cannot have started yet
 			}
-			log := &growing{still{states[from]}, states[from+1:]}
+			log := &advancingLog{staticLog{states[from]}, states[from+1:]}
 			p := &part{worker: NewWorker(Config{Log: log}), job: jobOf[attempt], attempt: attempt}
 			if got := p.isCommitted(); got != want {
 				t.Errorf("attempt %d, whose part ends at entry %d: %v, not %v", attempt, states[from].Index(), got, want)
@@ -61,7 +61,8 @@ func TestBlocksOfAttempts(t *testing.T) {
 	}
 }
 
-// TestBlockOfUnknownHolder: a file of a part is refused if a holder of one of its blocks has no valid id.
+// TestBlockOfUnknownHolder checks that a part's file is rejected if one of its blocks has a holder
+// with an invalid ID.
 func TestBlockOfUnknownHolder(t *testing.T) {
 	entry, err := namespace.Encode(namespace.Entry{Kind: namespace.Replace, Name: "out.csv"})
 	if err != nil {

@@ -1,22 +1,30 @@
-// Package schedule decides, for the leader of a cluster, which jobs get slots, on which servers, and which jobs have lost
-// the server that ran them. Gateways decide the same for the jobs that are not in the log. It is a pure function of their view,
-// one step at a time, so that its tests need neither clock nor network. A new leader continues where the last one stopped: the
-// log has all that counts.
+// Package schedule makes the leader's scheduling decisions: which jobs get slots, on which servers,
+// and which jobs have lost their gateway. Gateways use the same logic for jobs that are not in the
+// Raft log. Each decision is a pure function of a view of the cluster, so the tests need no clock
+// or network. A new leader continues where the previous one stopped, because all essential state is
+// in the log.
 //
 // # Rules
 //
-// A slot runs one task of each stage, so a job uses at most as many slots as its widest stage has tasks, up to 64. A server
-// has four a core (--slots), since tasks wait much of their time. The client plans a fourth of all slots, one for each core,
-// so several queries run side by side.
+// A slot runs one task of each stage, so a job uses at most as many slots as its widest stage has
+// tasks, up to 64. By default a server has four slots per core (--slots), because tasks spend much
+// of their time waiting. The client plans for a quarter of all slots, or one per core, so that
+// several queries can run concurrently.
 //
-// A job of one task is small, and begins at once: on the server that its client asks if that has room, and beside the slots
-// if all are taken. A server runs as many such jobs beside its slots as it has slots.
+// Each server also has as many overflow slots as regular slots. A job with a single task is small
+// and starts immediately, in an overflow slot if all regular slots are taken. It runs on its
+// gateway if that server has capacity.
 //
-// The next large job is one of the user with the fewest slots, if the setting user_slots allows more; a user's jobs
-// begin in the order of submission. None overtakes that next one, or a large job might never begin. It begins when as many
-// slots are free as it can use, or as its share (all slots by the number of jobs that wait or run). It then gets all free slots
-// that it can use, each on the server with most left. If all are taken, a user without any slot gets up to that share beside
-// the slots, and so does a job that has waited for three seconds. With fewer slots than tasks, a slot runs several tasks of a stage. A new server is used from the next attempt on.
+// The next large job comes from the user who holds the fewest slots, among the users below their
+// user_slots limit. Each user's jobs start in the order of submission. No other large job may
+// overtake the next one, which could otherwise starve. The job starts when the free slots reach
+// either the number that it can use or its fair share, which is the total number of slots divided
+// by the number of queued and running jobs. It then gets all the free slots that it can use, each
+// taken from the server with the most free slots. If too few slots are free, a job gets up to its
+// fair share in overflow slots, provided that its user holds no slots or it has waited for three
+// seconds. If a job has fewer slots than tasks, a slot runs several tasks of a stage. A server that
+// has just joined is used only by new attempts.
 //
-// Task i of each stage is in slot i, and the result's task is at the gateway (cluster/queryjobs/placement.go).
+// Task i of each stage runs in slot i, and the result task runs on the gateway
+// (cluster/queryjobs/placement.go).
 package schedule

@@ -8,26 +8,29 @@ import (
 
 // DriverView is the leader's view of continuous jobs.
 type DriverView struct {
-	Now     int64 // µs, as log time has it
+	Now     int64 // log time in microseconds
 	Nodes   []*state.Node
 	Streams []*state.ContinuousJob
-	// Dead are servers that are dead in gossip, whatever the log has of them: they get no job.
+	// Dead holds the servers that gossip considers dead, regardless of their status in the log.
+	// They get no new jobs.
 	Dead map[state.ID]bool
-	// Stopping are servers that have announced that they stop, or were drained: they get no job, and theirs go to others.
+	// Stopping holds the servers that have announced their shutdown or are being drained. They get
+	// no new jobs, and their jobs are moved to other servers.
 	Stopping map[state.ID]bool
-	// Cordoned are servers that get no job, and keep theirs.
+	// Cordoned holds the servers that get no new jobs but keep their current ones.
 	Cordoned map[state.ID]bool
 }
 
-// DriverStep gives a continuous job to a server.
+// A DriverStep assigns a continuous job to a server.
 type DriverStep struct {
 	Stream  uint64
-	Changed uint64 // of the job, as the view had it
+	Changed uint64 // the job's Changed index in the view
 	Driver  state.Holder
 }
 
-// SettledTime is how long a server must have been active before it takes jobs from others: when all are started anew the first has all jobs
-// for a moment, and an unstable server should have none.
+// SettledTime is how long a server must be active before it takes over jobs from other servers.
+// Rebalancing is needed because the first server to restart briefly gets all jobs, and the delay
+// keeps jobs off unstable servers.
 const SettledTime = 10 * time.Second
 
 // driverCandidate is a server that can drive jobs.
@@ -48,8 +51,9 @@ func (d *driverCandidate) comesBefore(o *driverCandidate) bool {
 	return string(d.node.ID[:]) < string(o.node.ID[:])
 }
 
-// NextDriver returns the next job that should have another driver, and false if there is none: first those that have none and are due, then those of
-// servers that leave or stop, then one of the server that has most, if another has two fewer.
+// NextDriver returns the next driver assignment, or false if none is needed. It first assigns jobs
+// that have no driver and are due to run, and jobs on servers that are leaving or stopping.
+// Otherwise it moves a job off the busiest server, if another server has at least two fewer jobs.
 func NextDriver(v DriverView) (DriverStep, bool) {
 	var list []*driverCandidate
 	at := map[state.Holder]*driverCandidate{}
@@ -85,7 +89,8 @@ func newDriverStep(st *state.ContinuousJob, to *driverCandidate) DriverStep {
 	return DriverStep{Stream: st.ID, Changed: st.Changed, Driver: to.holder}
 }
 
-// leastLoaded returns the server with the fewest jobs, and not the one that made the job fail if there is another.
+// leastLoaded returns the server with the fewest jobs. It avoids last, the server on which the job
+// last failed, unless there is no other.
 func leastLoaded(list []*driverCandidate, last state.Holder) *driverCandidate {
 	var best *driverCandidate
 	for _, d := range list {
@@ -96,7 +101,7 @@ func leastLoaded(list []*driverCandidate, last state.Holder) *driverCandidate {
 	return best
 }
 
-// rebalance takes a job from the server that has most.
+// rebalance moves a job from the busiest server to the least busy one.
 func rebalance(v DriverView, list []*driverCandidate) (DriverStep, bool) {
 	var least, most *driverCandidate
 	for _, d := range list {

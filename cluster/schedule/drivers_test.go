@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// settle has the leader do all that is to be done about continuous jobs, and gives how many steps that took.
+// settle applies driver assignments until none are needed, and returns the number of steps.
 func settle(t *testing.T, v *DriverView) (steps int) {
 	t.Helper()
 	for {
@@ -33,7 +33,7 @@ func settle(t *testing.T, v *DriverView) (steps int) {
 	}
 }
 
-// loads are how many jobs each server has.
+// loads formats the number of jobs on each server, followed by the number of unassigned jobs.
 func loads(v DriverView) string {
 	count := map[state.ID]int{}
 	for _, st := range v.Streams {
@@ -46,7 +46,8 @@ func loads(v DriverView) string {
 	return text + fmt.Sprint(count[state.ID{}])
 }
 
-// TestDrivers: jobs are spread evenly, go at once from a server that is gone or leaves, and to one that has been there for a while.
+// TestDrivers checks that jobs are spread evenly, move immediately off servers that fail or leave,
+// and are rebalanced only to settled servers.
 func TestDrivers(t *testing.T) {
 	const settled = int64(SettledTime / 1000)
 	node := func(n byte, status state.NodeStatus) *state.Node {
@@ -79,7 +80,7 @@ func TestDrivers(t *testing.T) {
 	v.Dead[state.ID{4}] = true
 	want("gossip holds one dead, the log does not yet", 0, "67 0 67 66 0")
 
-	for i, st := range v.Streams { // as the log does when the server is down
+	for i, st := range v.Streams { // simulate the log marking the server as down
 		if st.Driver.Node == (state.ID{4}) {
 			with := *st
 			with.Driver, with.Retry = state.Holder{}, v.Now+int64(i%2)
@@ -105,7 +106,8 @@ func TestDrivers(t *testing.T) {
 	want("one is being stopped", 100, "0 0 200 0 0")
 }
 
-// TestCordonedDriver: a cordoned server keeps its jobs, with the tasks of their epochs, and gets no other; a drained one has none.
+// TestCordonedDriver checks that a cordoned server keeps its jobs and their epochs but gets no new
+// jobs, and that a drained server keeps none.
 func TestCordonedDriver(t *testing.T) {
 	v := DriverView{Now: 1 << 50, Cordoned: map[state.ID]bool{}, Stopping: map[state.ID]bool{}}
 	for n := range byte(3) {
@@ -142,7 +144,8 @@ func TestCordonedDriver(t *testing.T) {
 	}
 }
 
-// TestDriverAvoided: a job that has failed goes to another server, if there is one, and is not given back to even the load.
+// TestDriverAvoided checks that a failed job moves to another server if possible, and that
+// rebalancing does not move it back.
 func TestDriverAvoided(t *testing.T) {
 	first, second := state.Holder{Node: state.ID{1}, Incarnation: 1}, state.Holder{Node: state.ID{2}, Incarnation: 1}
 	nodes := []*state.Node{{ID: first.Node, Incarnation: 1, Status: state.Active, Slots: 1}, {ID: second.Node, Incarnation: 1, Status: state.Active, Slots: 1}}
@@ -163,7 +166,8 @@ func TestDriverAvoided(t *testing.T) {
 	}
 }
 
-// TestEpochSlots: an epoch has slots at once though queries have or wait for all, of the server that drives it first, and takes none from them.
+// TestEpochSlots checks that an epoch gets slots immediately, preferably on its driver, and neither
+// waits for queries nor takes slots from them.
 func TestEpochSlots(t *testing.T) {
 	var nodes []*state.Node
 	for n := range byte(3) {

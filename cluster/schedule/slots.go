@@ -8,42 +8,49 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// GatewayWait is how long a job whose gateway is gone waits for its client to come by way of another server.
+// GatewayWait is how long a job that has lost its gateway waits for its client to reconnect through
+// another server.
 const GatewayWait = 10 * time.Second
 
-// ClientGoneReason is the reason with which a job is ended then.
+// ClientGoneReason is the reason recorded for a job whose client did not reconnect within
+// GatewayWait. Servers compare this text, so it must not change.
 const ClientGoneReason = "the server that ran it is gone, and its client has not come back by way of another"
 
-// maxWait is how long a job waits for slots until one beside them will do.
+// maxWait is how long a job waits for regular slots before it may use overflow slots.
 const maxWait = 3 * time.Second
 
 // JobView is the leader's view of jobs and servers.
 type JobView struct {
 	Now   time.Time
 	Nodes []*state.Node
-	Jobs  []*state.Job // in the order in which they were submitted
-	// Dead are servers that are dead in gossip, whatever the log has of them, or that have announced that they stop.
+	Jobs  []*state.Job // in order of submission
+	// Dead holds the servers that have announced their shutdown or that gossip considers dead,
+	// regardless of their status in the log.
 	Dead map[state.ID]bool
-	// Cordoned are servers that get no tasks, but for epochs of the continuous jobs that they drive.
+	// Cordoned holds the servers that get no tasks, except for the epochs of continuous jobs that
+	// they drive.
 	Cordoned map[state.ID]bool
-	// GatewayLost has the time since when the leader has found a job's gateway gone.
+	// GatewayLost maps each job that has lost its gateway to the time when the leader first
+	// noticed.
 	GatewayLost map[uint64]time.Time
-	// UserSlots returns how many slots a user's jobs may have; 0: any number. nil: there are no limits.
+	// UserSlots returns the maximum number of slots for a user's jobs, or 0 for no limit. If it is
+	// nil, there are no limits.
 	UserSlots func(user string) int
-	// Low are jobs that begin after all others.
+	// Low holds the low-priority jobs, which start after all others.
 	Low map[uint64]bool
 
-	besideSlots bool // the places beside the slots count, too
+	useOverflow bool // count overflow slots as well as regular slots
 }
 
-// JobStep begins an attempt of a job in some slots or, if there are none, ends the job.
+// A JobStep starts an attempt of a job in the given slots. If Slots is empty, it ends the job
+// instead.
 type JobStep struct {
 	Job    uint64
 	Slots  []state.Holder
-	Reason string // of the end
+	Reason string // why the job is being ended
 }
 
-// Next returns the next step, and false if there is nothing to do.
+// Next returns the next scheduling step, or false if there is nothing to do.
 func Next(v JobView) (JobStep, bool) {
 	for _, j := range v.Jobs {
 		since, lost := v.GatewayLost[j.ID]
@@ -54,13 +61,14 @@ func Next(v JobView) (JobStep, bool) {
 	return nextAttempt(v)
 }
 
-// IsGatewayGone reports whether a job's gateway is gone, or was started anew since the job was submitted.
+// IsGatewayGone reports whether a job's gateway is down, has been removed, or has restarted since
+// the job was submitted.
 func IsGatewayGone(s *state.State, j *state.Job) bool {
 	n, ok := s.Node(j.Gateway.Node)
 	return !ok || n.Incarnation != j.Gateway.Incarnation || n.Status == state.Down || n.Status == state.Evicted
 }
 
-// nextAttempt gives slots to an epoch, a small job, or the job whose turn it is.
+// nextAttempt assigns slots to an epoch, a small job, or the next large job.
 func nextAttempt(v JobView) (JobStep, bool) {
 	var next *state.Job
 	under := 0
@@ -96,11 +104,12 @@ func nextAttempt(v JobView) (JobStep, bool) {
 		return JobStep{}, false
 	}
 	free, all := v.freeSlots(next)
-	// All that it can use, or its share if other jobs run or wait: to wait for more would help none of them.
+	// Require all the slots that the job can use, or only its fair share if other jobs are running
+	// or queued. Waiting for more would not help any of them.
 	most := min(next.Width, v.slotsLeft(next.User, slotsOf[next.User]))
 	need := min(most, max(1, all/under))
 	if countFree(free) < need && (slotsOf[next.User] == 0 || v.Now.UnixMicro()-next.Submitted >= maxWait.Microseconds()) {
-		v.besideSlots = true
+		v.useOverflow = true
 		free, _ = v.freeSlots(next)
 		need = 1
 		most = min(most, max(1, all/under))
@@ -119,7 +128,7 @@ func countFree(list []serverWithSlots) (sum int) {
 	return sum
 }
 
-// slotsLeft returns how many more slots a user may have.
+// slotsLeft returns how many more slots a user is allowed.
 func (v JobView) slotsLeft(user string, used int) int {
 	if v.UserSlots == nil {
 		return state.MaxSlots
@@ -131,7 +140,7 @@ func (v JobView) slotsLeft(user string, used int) int {
 	return max(0, limit-used)
 }
 
-// slotsByUser returns how many slots the jobs of each user have.
+// slotsByUser returns the number of slots held by each user's jobs.
 func (v JobView) slotsByUser() map[string]int {
 	count := map[string]int{}
 	for _, j := range v.Jobs {
@@ -142,11 +151,11 @@ func (v JobView) slotsByUser() map[string]int {
 	return count
 }
 
-// beginSmall gives a job of one task its slot, or a place beside the slots.
+// beginSmall assigns a regular or overflow slot to a single-task job.
 func (v JobView) beginSmall(j *state.Job) (JobStep, bool) {
-	beside := v
-	beside.besideSlots = true
-	list, _ := beside.freeSlots(j)
+	overflow := v
+	overflow.useOverflow = true
+	list, _ := overflow.freeSlots(j)
 	if len(list) == 0 {
 		return JobStep{}, false
 	}
@@ -156,8 +165,9 @@ func (v JobView) beginSmall(j *state.Job) (JobStep, bool) {
 	return JobStep{Job: j.ID, Slots: chooseSlots(list, 1)}, true
 }
 
-// nextEpochStep gives an epoch of a continuous job its slots, beside those of queries: it is short, and must not wait for long ones. The server that drives
-// the job comes first, so that a small epoch runs there.
+// nextEpochStep assigns slots to an epoch of a continuous job. It ignores the slots that queries
+// hold, because an epoch is short and must not wait for long queries. The job's driver is
+// preferred, so that a small epoch runs locally.
 func (v JobView) nextEpochStep(j *state.Job) (JobStep, bool) {
 	if _, lost := v.GatewayLost[j.ID]; lost || j.Status != state.Queued {
 		return JobStep{}, false
@@ -186,8 +196,9 @@ type serverWithSlots struct {
 	joined uint64
 }
 
-// freeSlots returns the servers that can take a job, each with its free slots, and how many slots they have in all. Servers that the job avoids
-// do not count: it would wait for ever for slots that it must not get.
+// freeSlots returns the servers that have free slots for a job, and the total number of slots, free
+// or not, that the job could use. Servers that the job avoids are excluded from the total, or the
+// job would wait forever for slots that it cannot get.
 func (v JobView) freeSlots(j *state.Job) (list []serverWithSlots, all int) {
 	used := map[state.Holder]int{}
 	for _, other := range v.Jobs {
@@ -199,7 +210,7 @@ func (v JobView) freeSlots(j *state.Job) (list []serverWithSlots, all int) {
 	}
 	var avoided []serverWithSlots
 	avoidedAll := 0
-	others := false // servers that it does not avoid, with room or without
+	others := false // whether any server is not avoided, even if it is full
 	for _, n := range v.Nodes {
 		if n.Status != state.Active || v.Dead[n.ID] || v.Cordoned[n.ID] && !(j.EpochOf != 0 && j.Gateway.Node == n.ID) {
 			continue
@@ -212,11 +223,11 @@ func (v JobView) freeSlots(j *state.Job) (list []serverWithSlots, all int) {
 			all += n.Slots
 		}
 		others = others || !avoid && n.Slots > 0
-		room := n.Slots
-		if v.besideSlots {
-			room *= 2
+		capacity := n.Slots
+		if v.useOverflow {
+			capacity *= 2
 		}
-		switch w.free = room - used[w.holder]; {
+		switch w.free = capacity - used[w.holder]; {
 		case w.free <= 0:
 		case avoid:
 			avoided = append(avoided, w)
@@ -225,7 +236,7 @@ func (v JobView) freeSlots(j *state.Job) (list []serverWithSlots, all int) {
 		}
 	}
 	if !others {
-		list, all = avoided, avoidedAll // there is no other server: the failure may have been chance
+		list, all = avoided, avoidedAll // no alternative, and the failure may have been transient
 	}
 	slices.SortFunc(list, func(a, b serverWithSlots) int {
 		return cmp.Or(cmp.Compare(a.joined, b.joined), slices.Compare(a.holder.Node[:], b.holder.Node[:]))
@@ -233,7 +244,8 @@ func (v JobView) freeSlots(j *state.Job) (list []serverWithSlots, all int) {
 	return list, all
 }
 
-// chooseSlots takes n slots, each from the server that has most left; so neighbours in the list are on different servers.
+// chooseSlots picks n slots, each from the server with the most free slots, so that adjacent slots
+// tend to be on different servers.
 func chooseSlots(list []serverWithSlots, n int) []state.Holder {
 	var slots []state.Holder
 	for range n {

@@ -41,7 +41,7 @@ func of(user string, j *state.Job) *state.Job {
 	return j
 }
 
-// TestNext: expectations worked by hand from the package comment, "Rules".
+// TestNext checks the rules described in the package comment.
 func TestNext(t *testing.T) {
 	three := []*state.Node{node(1, 2, state.Active), node(2, 2, state.Active), node(3, 2, state.Active)}
 	avoiding := queued(10, 2)

@@ -15,17 +15,17 @@ import (
 	"github.com/rainsql/rainsql/internal/shippedlogs"
 )
 
-// batch is lines on their way to the store, with the read positions after them.
+// batch is a set of lines to be written to the store, with the read positions after them.
 type batch struct {
-	files          map[string][]byte // rows by the file that they go to
-	position       []byte            // the position in the form of its file
-	number         uint64            // as position has it
-	mayBeCommitted bool              // it may have been committed
+	files          map[string][]byte // rows by destination file
+	position       []byte            // encoded contents of the position file
+	number         uint64            // same as position.Batch
+	mayBeCommitted bool              // a commit was attempted, and its outcome is unknown
 
-	lines, read int64 // and how many bytes of the logs they are
+	lines, read int64 // number of lines, and bytes read from the logs
 }
 
-// A batch is full when it has so many bytes, or goes to so many files.
+// A batch is full when it reaches either of these limits.
 const (
 	batchBytes = 4 << 20
 	batchFiles = 1000
@@ -33,21 +33,22 @@ const (
 
 func (b *batch) isFull() bool { return b.read >= batchBytes || len(b.files) >= batchFiles }
 
-// fileBytes is how much a file of the store holds before later lines go to one of a shorter span: a search for some minutes then reads little else.
+// fileBytes is the size at which a stored file is full. Later lines go to a file with a shorter
+// time span, so that searching a few minutes reads little unrelated data.
 const fileBytes = 16 << 20
 
-// targetFile is the file of the last line: most lines go to the same.
+// targetFile caches the destination of the previous line, since most lines go to the same file.
 type targetFile struct {
 	file shippedlogs.File
 	name string
 }
 
-// nextBatch makes a batch of the new lines; nil: there is no whole line.
+// nextBatch builds a batch from new lines. It returns nil if there is no complete line.
 func (l *setShipper) nextBatch(ctx context.Context) (*batch, error) {
 	b := &batch{files: map[string][]byte{}}
 	now := time.Now()
 	l.waiting = false
-	logs := map[string]bool{} // of which a file is not through: the next waits
+	logs := map[string]bool{} // logs with an unfinished file, whose later files must wait
 	for _, src := range l.sources {
 		if b.isFull() {
 			break
@@ -65,9 +66,9 @@ func (l *setShipper) nextBatch(ctx context.Context) (*batch, error) {
 		case err == nil:
 		case errors.Is(err, follow.ErrTruncated), errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission):
 			src.close()
-			src.file.Size = src.offset // it is found again if there is something to read
+			src.file.Size = src.offset // the follower reports the file again if it has more data
 		case errors.As(err, &damaged):
-			l.log.Warn("a packed log is damaged: the rest of it is not shipped", zap.String("file", src.file.Name), zap.Error(err))
+			l.log.Warn("a compressed log is damaged; skipping the rest of it", zap.String("file", src.file.Name), zap.Error(err))
 			src.skipRest()
 		default:
 			return nil, err
@@ -82,7 +83,7 @@ func (l *setShipper) nextBatch(ctx context.Context) (*batch, error) {
 	return b, l.addPosition(b)
 }
 
-// addLines adds the whole lines of a log, until there are no more or the batch is full.
+// addLines adds complete lines from src to b, until there are no more or the batch is full.
 func (l *setShipper) addLines(ctx context.Context, src *source, b *batch, now time.Time) error {
 	at := l.position.Logs[src.file.ID]
 	defer func() { l.position.Logs[src.file.ID] = at }()
@@ -105,7 +106,7 @@ func (l *setShipper) addLines(ctx context.Context, src *source, b *batch, now ti
 				src.skipRest()
 			} else {
 				src.close()
-				src.file.Size = src.offset // half a line: it is found again when the file has grown
+				src.file.Size = src.offset // partial line; it is read again when the file grows
 			}
 			return nil
 		}
@@ -138,7 +139,8 @@ func (l *setShipper) addLines(ctx context.Context, src *source, b *batch, now ti
 	return nil
 }
 
-// lineTime returns the time of a line: its own if that is credible, else that of the line before.
+// lineTime returns a line's own timestamp if it is plausible, and otherwise the timestamp of the
+// previous line.
 func (p *logPosition) lineTime(written, now time.Time) time.Time {
 	if written.After(now.Add(24*time.Hour)) || written.Year() < 1990 {
 		written = time.Time{}
@@ -154,7 +156,8 @@ func (p *logPosition) lineTime(written, now time.Time) time.Time {
 	return written
 }
 
-// targetFor returns the file for a line: that of its day until it is full, then that of its hour, then that of its ten minutes.
+// targetFor returns the destination file for a line. It uses the daily file until that is full,
+// then the hourly file, and then the ten-minute file.
 func (l *setShipper) targetFor(ctx context.Context, log string, at time.Time) (t targetFile) {
 	l.loadSizes(ctx, shippedlogs.LogFolder(l.shipper.cfg.Node, log))
 	for _, span := range shippedlogs.Spans {
@@ -167,22 +170,23 @@ func (l *setShipper) targetFor(ctx context.Context, log string, at time.Time) (t
 	return t
 }
 
-// maxKnownSizes bounds how many sizes of files are remembered.
+// maxKnownSizes limits the number of cached file sizes.
 const maxKnownSizes = 100_000
 
-// loadSizes learns the sizes of a log's files, once. If the store does not answer, they count as new, and grow larger than they should.
-func (l *setShipper) loadSizes(ctx context.Context, folder string) {
-	if _, known := l.sizes[folder]; known {
+// loadSizes caches the sizes of a log's stored files. If the store does not respond, the files are
+// treated as empty and may grow beyond fileBytes.
+func (l *setShipper) loadSizes(ctx context.Context, dir string) {
+	if _, known := l.sizes[dir]; known {
 		return
 	}
 	if len(l.sizes) > maxKnownSizes {
 		clear(l.sizes)
 	}
-	found, err := l.shipper.cfg.Files.List(ctx, folder+"*")
+	found, err := l.shipper.cfg.Files.List(ctx, dir+"*")
 	if err != nil {
 		return
 	}
-	l.sizes[folder] = 0
+	l.sizes[dir] = 0
 	for _, info := range found {
 		l.sizes[info.Name] = info.Size
 	}

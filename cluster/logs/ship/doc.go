@@ -1,17 +1,21 @@
-// Package ship brings a server's log lines into the file store, each once: its own log and the files that it was told to watch. Package
-// shipped defines how the lines are stored.
+// Package ship copies log lines into the file store exactly once, from a server's own log and from
+// the files that it is configured to watch. Package shippedlogs defines how the lines are stored.
 //
-// The files of one pattern are a set. Each set has a loop, which follows its files and cuts new text into batches of whole lines. It commits
-// each batch together with the read positions of the files, in one step. After any crash the loop continues from there.
+// The files that match one pattern form a set. Each set has a loop that follows its files and
+// splits new data into batches of complete lines. Each batch is committed atomically with the
+// files' read positions, from which the loop resumes after a crash.
 //
-// Lines are lost where they cannot be read any more: a file was truncated or removed while the server was down, or is rotated by copy and
-// truncate, which loses what is written between the two.
+// Lines are lost only if they can no longer be read. This happens if a file is truncated or removed
+// while the server is down, or if it is rotated by copy and truncate, which loses the lines written
+// between the two steps.
 //
-// # Where lines lie
+// # Storage layout
 //
-// Lines lie in system/logs/NODE/PATH/, in files by day, or by hour and ten minutes for busy logs; positions are in
-// system/shipping/. A server writes one batch a second at most. Servers that ship logs also delete lines beyond --keep-logs,
-// even those of lost servers; the cluster's time counts, not a machine's clock. If several patterns match, the first
-// applies; the server's own log is always first. After a pattern is changed, its files are shipped again from the start.
-// Every client with the role read can read the lines, so watch no file that is secret.
+// Lines are stored in system/logs/NODE/PATH/, in daily files, or in hourly and ten-minute files for
+// busy logs. Positions are stored in system/shipping/. A server writes at most one batch per
+// second. Servers that ship logs also enforce --keep-logs, including for the logs of lost servers,
+// based on the cluster's time rather than the local clock. If several patterns match a file, the
+// first one applies, and the server's own log always comes first. If a pattern changes, its files
+// are shipped again from the start. Any client with the read role can read the lines, so do not
+// watch files that contain secrets.
 package ship

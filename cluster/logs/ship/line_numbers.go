@@ -21,9 +21,11 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// The files of a log, one after the other through its rotations, have one path and one sequence of numbers in the store.
+// In the store, all rotations of a log share one path and one sequence of line numbers.
 
-// logPath returns the path of the log that a file belongs to: the path of the live file where the file was rotated from that, else its own. It must be among those of the set.
+// logPath returns the path of the log that a file belongs to. For a rotated file, this is the path
+// of the live file, provided that the live file is in the same set. Otherwise, it is the file's own
+// path.
 func (l *setShipper) logPath(f follow.File, at logPosition) string {
 	if at.Log != "" {
 		return at.Log
@@ -42,13 +44,15 @@ func (l *setShipper) logPath(f follow.File, at logPosition) string {
 	return own
 }
 
-// Times for which the first lines of a file wait for the rest of older files of its log, and between the tries. Packed files are listed late, and so is half a line at the end of a file.
+// Timeout and polling interval for a new file that waits for older files of its log to finish. The
+// wait is needed because compressed files and partial last lines are listed late.
 const (
 	maxNumberWait      = 10 * time.Second
 	numberPollInterval = 100 * time.Millisecond
 )
 
-// prepareNumbering finds the last number of a source's lines, and reports whether further ones can be numbered: those before them are.
+// prepareNumbering determines the last line number of a source's log. It reports whether the
+// source's lines can be numbered, which requires that all earlier lines have been numbered.
 func (l *setShipper) prepareNumbering(ctx context.Context, src *source, now time.Time) bool {
 	n, known := l.position.Numbers[src.log]
 	at := l.position.Logs[src.file.ID]
@@ -63,7 +67,7 @@ func (l *setShipper) prepareNumbering(ctx context.Context, src *source, now time
 	last, err := lastNumber(ctx, l.shipper.cfg.Files, shippedlogs.LogFolder(l.shipper.cfg.Node, src.log), known)
 	if err != nil {
 		if ctx.Err() == nil {
-			l.log.Warn("a log waits to be shipped: the store does not tell the number of its last line", zap.String("log", src.log), zap.Error(err))
+			l.log.Warn("log shipping is delayed: cannot read the last line number from the store", zap.String("log", src.log), zap.Error(err))
 		}
 		return false
 	}
@@ -72,15 +76,17 @@ func (l *setShipper) prepareNumbering(ctx context.Context, src *source, now time
 }
 
 const (
-	maxScannedBytes = 1 << 30 // bytes of a log whose rows are all read for their highest number
-	minRowBytes     = 60      // bytes that a row has at least
+	maxScannedBytes = 1 << 30 // largest log that is fully scanned for its highest line number
+	minRowBytes     = 60      // minimum size of a row
 	tailBytes       = 64 << 10
 )
 
-// lastNumber returns the highest number of the lines that the store has of a log, 0 if there are none. In each file the last row has the highest, unless an earlier release has
-// written them: it began anew after each rotation. Of very large logs the result is then no less than the highest.
-func lastNumber(ctx context.Context, store *sdfs.Store, folder string, restarted bool) (last int64, err error) {
-	files, err := store.List(ctx, folder+"*")
+// lastNumber returns the highest line number that the store has for a log, or 0 if it has no lines.
+// The last row of each file normally has the highest number. Earlier releases restarted the
+// numbering after each rotation, so if restarted is set, all rows are scanned, or an upper bound is
+// returned for a very large log.
+func lastNumber(ctx context.Context, store *sdfs.Store, dir string, restarted bool) (last int64, err error) {
+	files, err := store.List(ctx, dir+"*")
 	if err != nil {
 		return 0, err
 	}
@@ -97,7 +103,7 @@ func lastNumber(ctx context.Context, store *sdfs.Store, folder string, restarted
 			from = max(info.Size-tailBytes, 0)
 		}
 		n, err := highestNumber(ctx, store, info.Name, from)
-		for ; err == nil && n == 0 && from > 0; n, err = highestNumber(ctx, store, info.Name, from) { // the last row is longer
+		for ; err == nil && n == 0 && from > 0; n, err = highestNumber(ctx, store, info.Name, from) { // the last row is longer than the range that was read
 			from = max(info.Size-8*(info.Size-from), 0)
 		}
 		if err != nil {
@@ -108,7 +114,8 @@ func lastNumber(ctx context.Context, store *sdfs.Store, folder string, restarted
 	return last, nil
 }
 
-// highestNumber returns the highest number of the rows of a file that begin behind a place, or at its beginning; 0: there are none.
+// highestNumber returns the highest line number among the rows of a file that start after offset
+// from, or among all rows if from is 0. It returns 0 if there are no such rows.
 func highestNumber(ctx context.Context, store *sdfs.Store, name string, from int64) (highest int64, err error) {
 	f, err := store.OpenFile(ctx, name)
 	if err != nil {
@@ -116,7 +123,7 @@ func highestNumber(ctx context.Context, store *sdfs.Store, name string, from int
 	}
 	defer f.Close() //nolint:errcheck // only read
 	in := bufio.NewReaderSize(io.NewSectionReader(f, from, f.Size()-from), tailBytes)
-	for begins := from == 0; ; { // else the rest of a row comes first
+	for begins := from == 0; ; { // at other offsets, skip the partial first row
 		part, err := in.ReadSlice('\n')
 		if begins {
 			highest = max(highest, lineNumber(part))
@@ -131,10 +138,10 @@ func highestNumber(ctx context.Context, store *sdfs.Store, name string, from int
 	}
 }
 
-// lineNumber returns the number of the line that a row has.
+// lineNumber extracts the line number from a row.
 func lineNumber(row []byte) int64 {
-	_, rest, _ := bytes.Cut(row, []byte(`"line":`)) // it stands before all that a line may say
+	_, rest, _ := bytes.Cut(row, []byte(`"line":`)) // this key precedes any content from the line itself
 	digits := len(rest) - len(bytes.TrimLeft(rest, "0123456789"))
-	n, _ := strconv.ParseInt(string(rest[:digits]), 10, 64) // no number: 0
+	n, _ := strconv.ParseInt(string(rest[:digits]), 10, 64) // 0 if there is no number
 	return n
 }

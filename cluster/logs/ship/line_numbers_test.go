@@ -23,14 +23,15 @@ func (s *scene) pack(name, text string) {
 	s.write(name, b.String())
 }
 
-// TestHistory: files that were rotated before the first start belong to the live file, the oldest first. Others keep their names.
+// TestHistory checks that files rotated before the first start are attributed to the live file,
+// oldest first, and that other files keep their names.
 func TestHistory(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "*")
 	s.pack("app.log.2.gz", "one\n")
 	s.write("app.log.1", "two\n")
 	s.write("app.log", "three\n")
-	s.write("web.log-20261221", "one\n") // its live file comes later
+	s.write("web.log-20261221", "one\n") // the live file is created later
 	s.pack("db-2026-12-20.log.gz", "one\n")
 	s.write("db-2026-12-21.log", "two\n")
 	s.write("db.log", "three\n")
@@ -47,7 +48,8 @@ func TestHistory(t *testing.T) {
 	s.until(append(want, "web.log:2:two")...)
 }
 
-// TestNumbersFromStore: numbers go on after those in the store if the position does not tell them any more.
+// TestNumbersFromStore checks that numbering continues from the stored lines if the position is
+// lost.
 func TestNumbersFromStore(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "*.log")
@@ -57,10 +59,11 @@ func TestNumbersFromStore(t *testing.T) {
 	sh.Close()
 	s.must(s.store.Remove(s.Context(), (&setShipper{shipper: sh}).positionPath()))
 	s.start()
-	s.until("a.log:1:one", "a.log:2:two", "a.log:3:one", "a.log:4:two") // it is shipped again
+	s.until("a.log:1:one", "a.log:2:two", "a.log:3:one", "a.log:4:two") // the file is shipped again
 }
 
-// TestEarlierPosition goes on from the position of a release that numbered the lines of each file from 1.
+// TestEarlierPosition checks that shipping resumes from a position written by a release that
+// numbered each file from 1.
 func TestEarlierPosition(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "*")
@@ -70,7 +73,7 @@ func TestEarlierPosition(t *testing.T) {
 	s.write("a.log", "one\n")
 	l := s.loop()
 	s.must(l.findNewText(t.Context()))
-	for _, src := range l.sources { // under their own names, as it was
+	for _, src := range l.sources { // use each file's own name, as that release did
 		src.log = shippedlogs.LogPath(src.file.Name)
 		l.position.Numbers[src.log] = 0
 	}

@@ -14,37 +14,39 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// position has the read positions of a set's files: a file of the store that each batch replaces.
+// position holds the read positions of a set's files. It is kept in a stored file that each batch
+// replaces.
 type position struct {
-	Format  int    // 1
-	Node    string // the id of the server that wrote it
-	Batch   uint64 // a random number, by which its writer recognises it
+	Format  int    // positionFormat
+	Node    string // ID of the server that wrote the position
+	Batch   uint64 // random batch ID, so the writer can recognize its own commit
 	Pattern string
-	Keep    Retention // for the servers that clean up when this one is gone
+	Keep    Retention // lets other servers clean up if this server is lost
 	Follow  follow.State
-	Logs    map[uint64]logPosition // by follow.File.ID
-	// Numbers are those of the last lines of logs, by their paths. Earlier releases had none: -1 stands for one that the store must tell.
+	Logs    map[uint64]logPosition // keyed by follow.File.ID
+	// Numbers maps each log path to its last line number. Earlier releases did not record these,
+	// and -1 means that the number must be read from the store.
 	Numbers map[string]int64
 }
 
-// logPosition is the part of a log's position that package follow does not know.
+// logPosition is the part of a file's position that package follow does not track.
 type logPosition struct {
-	Log      string `json:",omitempty"` // the path of the log that the file belongs to, as the store has it
-	Lines    int64  // the number of the last line that was shipped
-	Last     int64  `json:",omitempty"` // the time of the last one that had a time, µs
-	Unpacked int64  `json:",omitempty"` // of a packed file that is not through: bytes of its content
+	Log      string `json:",omitempty"` // path in the store of the log that the file belongs to
+	Lines    int64  // number of the last shipped line
+	Last     int64  `json:",omitempty"` // last line timestamp seen, in microseconds
+	Unpacked int64  `json:",omitempty"` // decompressed bytes read from an unfinished compressed file
 }
 
 const positionFormat = 1
 
 // errOtherShipper means that another server has written the position.
-var errOtherShipper = errors.New("another server of this name has shipped logs meanwhile")
+var errOtherShipper = errors.New("another server with the same name has shipped logs in the meantime")
 
 func (l *setShipper) positionPath() string {
 	return shippedlogs.Position(l.shipper.cfg.Node, l.set().Pattern)
 }
 
-// loadPosition reads the position; version 0: there is none.
+// loadPosition reads the position and its file version. The version is 0 if no position exists.
 func (l *setShipper) loadPosition(ctx context.Context) (position, uint64, error) {
 	p, version, err := readPosition(ctx, l.shipper.cfg.Files, l.positionPath())
 	if errors.Is(err, sdfs.ErrNotFound) {
@@ -64,10 +66,10 @@ func readPosition(ctx context.Context, store *sdfs.Store, path string) (p positi
 		return p, 0, err
 	}
 	if err := json.Unmarshal(text, &p); err != nil {
-		return p, 0, fmt.Errorf("%s cannot be read: %w", path, err)
+		return p, 0, fmt.Errorf("cannot read %s: %w", path, err)
 	}
 	if p.Format != positionFormat {
-		return p, 0, fmt.Errorf("%s was written by a later rainsql, in format %d", path, p.Format)
+		return p, 0, fmt.Errorf("%s was written by a newer version of rainsql (format %d)", path, p.Format)
 	}
 	if p.Logs == nil {
 		p.Logs = map[uint64]logPosition{}
@@ -84,13 +86,13 @@ func readPosition(ctx context.Context, store *sdfs.Store, path string) (p positi
 	return p, f.Info().Version, nil
 }
 
-// addPosition puts the read positions into a batch.
+// addPosition adds the current read positions to a batch.
 func (l *setShipper) addPosition(b *batch) error {
 	b.number = rand.Uint64()
 	p := &l.position
 	p.Format, p.Node, p.Batch, p.Pattern, p.Keep = positionFormat, l.shipper.cfg.Self, b.number, l.set().Pattern, l.set().Keep
 	p.Follow = l.follower.State()
-	known, numbers := make(map[uint64]logPosition, len(p.Follow.Files)), map[string]int64{} // the store has the numbers of others
+	known, numbers := make(map[uint64]logPosition, len(p.Follow.Files)), map[string]int64{} // numbers of dropped logs can be recovered from the store
 	for _, f := range p.Follow.Files {
 		if log, ok := p.Logs[f.ID]; ok {
 			known[f.ID] = log
@@ -105,8 +107,9 @@ func (l *setShipper) addPosition(b *batch) error {
 	return err
 }
 
-// commit brings the current batch into the store, with its position, in one step. After an error the batch stays, and may have been committed: the
-// next call finds out. errOtherShipper means that it never will be.
+// commit atomically commits the pending batch and its position. After an error, the batch stays
+// pending and may or may not have been committed, which the next call determines. errOtherShipper
+// means that the batch can never be committed.
 func (l *setShipper) commit(ctx context.Context) error {
 	b, store := l.pending, l.shipper.cfg.Files
 	if b.mayBeCommitted {
@@ -129,7 +132,7 @@ func (l *setShipper) commit(ctx context.Context) error {
 	}
 	if err != nil {
 		for _, w := range writers {
-			_ = w.Abort() // those that Commit took do nothing any more
+			_ = w.Abort() // a no-op for writers that Commit consumed
 		}
 		return err
 	}
@@ -149,7 +152,8 @@ func (l *setShipper) recordCommitted(version uint64) {
 	l.skipRemoved()
 }
 
-// writeBatch writes the rows and the position to the store, where they are then durable. The caller commits the writers, or aborts them.
+// writeBatch durably writes the rows and the position to the store. The caller must commit or abort
+// the returned writers.
 func (l *setShipper) writeBatch(ctx context.Context, b *batch) (list []*sdfs.Writer, err error) {
 	w, err := l.shipper.cfg.Files.Create(ctx, l.positionPath(), sdfs.Replace)
 	if err != nil {
@@ -181,5 +185,6 @@ func (l *setShipper) writeBatch(ctx context.Context, b *batch) (list []*sdfs.Wri
 	return list, errors.Join(errs...)
 }
 
-// parallelWrites is how many files of a batch are written side by side: each waits for its disks.
+// parallelWrites is the number of files of a batch that are written concurrently, to overlap their
+// disk waits.
 const parallelWrites = 16

@@ -17,23 +17,24 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// retentionInterval is about how often lines are removed that are too old, or too many.
+// retentionInterval is the average interval between retention passes.
 const retentionInterval = 10 * time.Minute
 
-// runRetention removes lines that are not to be kept any more.
+// runRetention periodically removes lines that exceed the retention limits.
 func (s *Shipper) runRetention(ctx context.Context) {
 	for {
-		_ = backoff.Sleep(ctx, retentionInterval/2+rand.N(retentionInterval)) // servers that were started together do not look together
+		_ = backoff.Sleep(ctx, retentionInterval/2+rand.N(retentionInterval)) // jitter spreads out servers that started together
 		if ctx.Err() != nil {
 			return
 		}
 		if err := s.removeExpired(ctx, s.cfg.Now()); err != nil && ctx.Err() == nil {
-			s.cfg.Logger.Warn("old lines of logs were not removed from the store", zap.Error(err))
+			s.cfg.Logger.Warn("cannot remove expired log lines from the store", zap.Error(err))
 		}
 	}
 }
 
-// removeExpired removes lines of this server, and of servers that are gone: the last position of such a server has its limits.
+// removeExpired removes the expired lines of this server and of servers that are no longer alive.
+// For those servers, the limits come from their last stored position.
 func (s *Shipper) removeExpired(ctx context.Context, now time.Time) error {
 	sets := map[string][]Set{s.cfg.Node: s.cfg.Sets}
 	positions, err := s.cfg.Files.List(ctx, shippedlogs.Positions+"**")
@@ -68,8 +69,8 @@ func (s *Shipper) removeExpired(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// expiredFiles returns the files whose lines are older than their set keeps them, or more. A log of no set, whose pattern was given up, is kept like
-// the logs of the last set.
+// expiredFiles returns the files that exceed the age or size limit of their set. A log that no
+// longer matches any pattern uses the limits of the last set.
 func expiredFiles(files []sdfs.FileInfo, sets map[string][]Set, now time.Time) (names []string) {
 	type file struct {
 		shippedlogs.File
@@ -101,7 +102,7 @@ func expiredFiles(files []sdfs.FileInfo, sets map[string][]Set, now time.Time) (
 			return cmp.Or(b.End().Compare(a.End()), cmp.Compare(a.FileInfo.Name, b.FileInfo.Name))
 		})
 		var sum int64
-		for i, f := range list { // the newest first, of which one always stays
+		for i, f := range list { // newest first; the size limit always keeps one file
 			sum += f.Size
 			if keep.Age > 0 && f.End().Before(now.Add(-keep.Age)) || keep.Bytes > 0 && sum > keep.Bytes && i > 0 {
 				names = append(names, f.FileInfo.Name)

@@ -18,29 +18,30 @@ import (
 	"github.com/rainsql/rainsql/internal/human"
 )
 
-// setShipper ships the files of one set. Only its own goroutine uses it, except for backlog.
+// setShipper ships the files of one set. Except for backlog, its fields are used only by its own
+// goroutine.
 type setShipper struct {
 	shipper *Shipper
-	index   int // of its set in the configuration
+	index   int // index into Config.Sets
 	log     *zap.Logger
 
 	backlog atomic.Int64
 
 	follower *follow.Follower
 	position position
-	version  uint64 // of the file with at
+	version  uint64 // version of the position file
 	sources  []*source
-	sizes    map[string]int64 // of the files in the store that lines may go to, by name; "" behind a log's folder: they are known
-	pending  *batch           // that may not have been committed
-	waiting  bool             // a source waits for something else than new lines
+	sizes    map[string]int64 // sizes of destination files by name; a key for a log's directory marks its sizes as loaded
+	pending  *batch           // batch that may not be committed yet
+	waiting  bool             // a source is waiting for something other than new lines
 }
 
 func (l *setShipper) set() Set { return l.shipper.cfg.Sets[l.index] }
 
-// openFiles is how many files a set holds open at most.
+// openFiles is the maximum number of open files per set.
 const openFiles = 256
 
-// Pauses after something has failed.
+// Minimum and maximum backoff after a failure.
 const (
 	shortPause = time.Second
 	longPause  = 15 * time.Second
@@ -48,7 +49,7 @@ const (
 
 func (l *setShipper) run(ctx context.Context) {
 	if l.shipper.cfg.WaitReady(ctx) != nil {
-		return // it is to end
+		return // shutting down
 	}
 	for retry := 0; ctx.Err() == nil; retry++ {
 		begun, err := l.resume(ctx)
@@ -57,7 +58,7 @@ func (l *setShipper) run(ctx context.Context) {
 			err = l.shipBatches(ctx)
 		}
 		if ctx.Err() == nil {
-			l.log.Warn("logs are not shipped for a moment", zap.Error(err))
+			l.log.Warn("log shipping is temporarily interrupted", zap.Error(err))
 			_ = backoff.Sleep(ctx, backoff.Exponential(retry, shortPause, longPause))
 		}
 	}
@@ -69,12 +70,12 @@ func (l *setShipper) closeSources() {
 		src.close()
 	}
 	if l.follower != nil {
-		_ = l.follower.Close() // only read
+		_ = l.follower.Close() // read-only
 	}
 	l.follower, l.sources, l.pending = nil, nil, nil
 }
 
-// resume continues from the position in the store.
+// resume resumes shipping from the stored position, and reports whether it succeeded.
 func (l *setShipper) resume(ctx context.Context) (bool, error) {
 	l.closeSources()
 	at, version, err := l.loadPosition(ctx)
@@ -82,15 +83,15 @@ func (l *setShipper) resume(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	if at.Node != "" && at.Node != l.shipper.cfg.Self && l.shipper.cfg.IsAlive(at.Node) {
-		return false, fmt.Errorf("the server %s, which has the same name, ships its logs under it; give this one another with --name", at.Node)
+		return false, fmt.Errorf("server %s is already shipping logs under the same name; choose another name with --name", at.Node)
 	}
 	o := follow.Options{
 		Whole: func(name string) bool { return compressionSuffix(name) != "" }, Quiet: l.shipper.cfg.Quiet, Open: openFiles,
-		Notice: func(err error) { l.log.Warn("a log cannot be shipped", zap.Error(err)) },
+		Notice: func(err error) { l.log.Warn("cannot ship a log", zap.Error(err)) },
 		Truncated: func(name string, unread int64) {
 			l.shipper.counts.truncated.Add(1)
 			l.shipper.counts.lost.Add(unread)
-			l.log.Warn("a log was truncated: lines written just before may not have been shipped; rotate it by renaming", zap.String("file", name), zap.Int64("lost_bytes", unread))
+			l.log.Warn("a log was truncated, so its most recent lines may not have been shipped; rotate it by renaming instead", zap.String("file", name), zap.Int64("lost_bytes", unread))
 		},
 	}
 	l.follower, err = follow.Resume(l.set().Pattern, at.Follow, o)
@@ -98,16 +99,19 @@ func (l *setShipper) resume(ctx context.Context) (bool, error) {
 	return err == nil, err
 }
 
-// pauseFactor is how much longer the loop pauses than it has worked on a full batch, so that queries have the machine; but it pauses no longer than Interval.
+// pauseFactor is the ratio of idle time to work time after a full batch, which leaves the CPU to
+// queries. The pause never exceeds Config.Interval.
 const pauseFactor = 5
 
-// maxBusyWait is how long a batch waits for queries: at 4 MB in that time the loop keeps up with a log of ten thousand lines a second. busyPollInterval is how often it checks.
+// maxBusyWait is how long a batch yields to running queries, and busyPollInterval is how often it
+// checks for them. At 4 MB per wait, shipping still keeps up with 10,000 lines per second.
 const (
 	maxBusyWait      = 2 * time.Second
 	busyPollInterval = 50 * time.Millisecond
 )
 
-// shipBatches runs until an error. If only the store cannot be reached it goes on, and keeps removed files open.
+// shipBatches ships batches until an error occurs. If the store is merely unreachable, it keeps
+// retrying and holds removed files open.
 func (l *setShipper) shipBatches(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if err := l.findNewText(ctx); err != nil {
@@ -126,16 +130,16 @@ func (l *setShipper) shipBatches(ctx context.Context) error {
 			if l.waiting {
 				wait = numberPollInterval
 			}
-			_ = l.follower.Wait(ctx, wait) // the loop sees the end
+			_ = l.follower.Wait(ctx, wait) // the loop condition checks ctx
 			continue
 		}
-		full, position := l.pending.isFull(), time.Duration(len(l.pending.position)) // that of thousands of files is large, and written with each batch: 1 MB a second at most
+		full, position := l.pending.isFull(), time.Duration(len(l.pending.position)) // each batch rewrites the position, which is large for thousands of files, so limit it to 1 MB/s
 		switch err := l.commit(ctx); {
 		case errors.Is(err, errOtherShipper):
 			return err
 		case err != nil:
 			if ctx.Err() == nil {
-				l.log.Warn("logs wait to be shipped: the store does not take them", zap.Int64("backlog_bytes", l.backlog.Load()), zap.Error(err))
+				l.log.Warn("log shipping is delayed: cannot write to the store", zap.Int64("backlog_bytes", l.backlog.Load()), zap.Error(err))
 			}
 			_ = backoff.Sleep(ctx, shortPause)
 			continue
@@ -152,7 +156,7 @@ func (l *setShipper) shipBatches(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// findNewText finds new text in the files.
+// findNewText adds the files that have new data to l.sources.
 func (l *setShipper) findNewText(ctx context.Context) error {
 	found, err := l.follower.FindChanges(ctx)
 	if err != nil {
@@ -165,12 +169,12 @@ func (l *setShipper) findNewText(ctx context.Context) error {
 		}
 		l.addSource(f)
 	}
-	slices.SortFunc(l.sources, func(a, b *source) int { return cmp.Compare(a.file.ID, b.file.ID) }) // a log's older files first
+	slices.SortFunc(l.sources, func(a, b *source) int { return cmp.Compare(a.file.ID, b.file.ID) }) // older files of a log come first
 	l.skipRemoved()
 	return nil
 }
 
-// belongsToEarlierSet reports whether a file belongs to a set before this one.
+// belongsToEarlierSet reports whether a file matches the pattern of an earlier set.
 func (l *setShipper) belongsToEarlierSet(name string) bool {
 	for _, s := range l.shipper.cfg.Sets[:l.index] {
 		if ok, _ := doublestar.PathMatch(s.Pattern, name); ok {
@@ -180,7 +184,7 @@ func (l *setShipper) belongsToEarlierSet(name string) bool {
 	return false
 }
 
-// addSource adds a file with new text after those found before.
+// addSource appends a file with new data to l.sources, or updates its existing source.
 func (l *setShipper) addSource(f follow.File) {
 	for _, src := range l.sources {
 		if src.file.ID == f.ID {
@@ -194,7 +198,8 @@ func (l *setShipper) addSource(f follow.File) {
 	l.sources = append(l.sources, &source{file: f, offset: f.From, log: at.Log, foundAt: time.Now()})
 }
 
-// skipRemoved skips removed files, the oldest first, if more bytes wait than may, and counts those that wait.
+// skipRemoved updates the backlog size. If removed files exceed the backlog limit, it skips them,
+// oldest first.
 func (l *setShipper) skipRemoved() {
 	var all, removed int64
 	if l.pending != nil {
@@ -214,7 +219,7 @@ func (l *setShipper) skipRemoved() {
 		}
 		if left := src.file.Size - src.offset; src.file.Removed && left > 0 {
 			l.shipper.counts.lost.Add(left)
-			l.log.Error("lines of a removed log are lost: more waits to be shipped than may", zap.String("file", src.file.Name), zap.Int64("lost_bytes", left))
+			l.log.Error("lines of a removed log were lost because the shipping backlog exceeds its limit", zap.String("file", src.file.Name), zap.Int64("lost_bytes", left))
 			src.skipRest()
 			l.follower.Read(src.file.ID, src.offset)
 			all, removed = all-left, removed-left
@@ -222,15 +227,15 @@ func (l *setShipper) skipRemoved() {
 	}
 	l.backlog.Store(all)
 	if limit > 0 && all > limit {
-		l.log.Warn("more logs wait to be shipped than should", zap.String("backlog", human.Bytes(all)), zap.String("limit", human.Bytes(limit)))
+		l.log.Warn("the log shipping backlog exceeds its limit", zap.String("backlog", human.Bytes(all)), zap.String("limit", human.Bytes(limit)))
 	}
 }
 
-// compressionSuffix is the ending of a compressed file's name, or "".
+// compressionSuffix returns the extension of a compressed file, or "" for any other file.
 func compressionSuffix(name string) string {
-	for _, ending := range []string{".gz", ".zst"} {
-		if strings.HasSuffix(name, ending) {
-			return ending
+	for _, ext := range []string{".gz", ".zst"} {
+		if strings.HasSuffix(name, ext) {
+			return ext
 		}
 	}
 	return ""

@@ -12,43 +12,47 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// Config is the configuration of a Shipper.
+// Config configures a Shipper.
 type Config struct {
-	Node  string // the server's name, under which its lines are filed
-	Self  string // its id
-	Sets  []Set  // a file that several match belongs to the first
+	Node  string // the server's name, under which its lines are stored
+	Self  string // the server's ID
+	Sets  []Set  // a file belongs to the first set that matches it
 	Files *sdfs.Store
-	// WaitReady waits until the store can be written to. Default: it always can.
+	// WaitReady blocks until the store is writable. The default returns immediately.
 	WaitReady func(ctx context.Context) error
-	// IsBusy reports whether queries run here: then the next batch after a full one waits, for two seconds at most. Default: none do.
+	// IsBusy reports whether queries are running on this server. If so, the batch after a full
+	// batch is delayed by up to two seconds. The default returns false.
 	IsBusy func() bool
-	// IsAlive reports whether the server with an id runs: of two with one name the later does not ship while the other runs.
+	// IsAlive reports whether the server with the given ID is running. If two servers have the same
+	// name, the second does not ship while the first is running.
 	IsAlive func(id string) bool
-	// MaxBacklog bounds the bytes that wait. Beyond it, files that were removed from disk are given up: they take space that no listing shows.
+	// MaxBacklog limits the number of bytes waiting to be shipped. Beyond this limit, files that
+	// were removed from disk are abandoned, because keeping them open uses disk space that no
+	// directory listing shows.
 	MaxBacklog int64
 	Logger     *zap.Logger
-	// Now is the time by which lines are too old to be kept. It may lag, but must not be ahead: the machine's clock may jump a year ahead, and all lines
-	// would go. Default time.Now.
+	// Now returns the time that is used for retention. It may lag but must never be ahead, because
+	// a clock that jumped a year ahead would expire all lines. The default is time.Now.
 	Now func() time.Time
 
-	// Interval is how long after a batch the next one comes at the earliest, unless that was full. Default 1 s: a batch is an entry of the
-	// cluster's log. Quiet is as follow.Options has it.
+	// Interval is the minimum delay after a batch that was not full. Each batch is an entry in the
+	// Raft log, so the default is 1s. For Quiet, see follow.Options.
 	Interval, Quiet time.Duration
 }
 
-// Set is the files that a pattern matches.
+// A Set is the set of files that match one pattern.
 type Set struct {
 	Pattern string
 	Keep    Retention
 }
 
-// Retention limits how long the lines of a set stay in the store. Zero is without limit.
+// Retention limits how long the lines of a set stay in the store. Zero values mean no limit.
 type Retention struct {
 	Age   time.Duration `json:",omitempty"`
-	Bytes int64         `json:",omitempty"` // of one server
+	Bytes int64         `json:",omitempty"` // per server
 }
 
-// Shipper ships until it is closed.
+// A Shipper ships logs in the background until it is closed.
 type Shipper struct {
 	cfg    Config
 	loops  []*setShipper
@@ -57,12 +61,12 @@ type Shipper struct {
 	counts counts
 }
 
-// counts are the figures since the start.
+// counts holds the counters since startup.
 type counts struct {
 	lines, bytes, lost, truncated, expired atomic.Int64
 }
 
-// Start starts to ship. Close must follow, before the store's.
+// Start starts shipping logs. The caller must close the Shipper before closing the store.
 func Start(cfg Config) *Shipper {
 	if cfg.Interval == 0 {
 		cfg.Interval = time.Second
@@ -88,13 +92,13 @@ func Start(cfg Config) *Shipper {
 	return s
 }
 
-// Close ends shipping. The next start ships the rest.
+// Close stops shipping. Any remaining lines are shipped after the next start.
 func (s *Shipper) Close() {
 	s.cancel()
 	s.work.Wait()
 }
 
-// Backlog returns how many bytes of the files wait, as of the last look.
+// Backlog returns the number of bytes waiting to be shipped, as of the last scan.
 func (s *Shipper) Backlog() (sum int64) {
 	for _, l := range s.loops {
 		sum += l.backlog.Load()
@@ -102,14 +106,14 @@ func (s *Shipper) Backlog() (sum int64) {
 	return sum
 }
 
-// WriteMetrics writes the metrics of shipping.
+// WriteMetrics writes the log shipping metrics.
 func (s *Shipper) WriteMetrics(p *exposition.Page) {
 	c := &s.counts
-	p.Counter("rainsql_logs_shipped_lines_total", "Lines of logs that this node has brought into the store.", float64(c.lines.Load()))
-	p.Counter("rainsql_logs_shipped_bytes_total", "Bytes of these lines in their files.", float64(c.bytes.Load()))
-	p.Gauge("rainsql_logs_backlog_bytes", "Bytes of logs that wait to be shipped.", float64(s.Backlog()))
-	p.Gauge("rainsql_logs_backlog_limit_bytes", "Bytes that may wait before logs removed from disk are given up.", float64(s.cfg.MaxBacklog))
-	p.Counter("rainsql_logs_lost_bytes_total", "Bytes of logs that could not be shipped any more.", float64(c.lost.Load()))
-	p.Counter("rainsql_logs_truncated_total", "Times that a log was truncated, which may lose lines: rotate by renaming.", float64(c.truncated.Load()))
-	p.Counter("rainsql_logs_expired_lines_total", "Lines that were not shipped because they are older than the store keeps them.", float64(c.expired.Load()))
+	p.Counter("rainsql_logs_shipped_lines_total", "Log lines that this node has shipped to the store.", float64(c.lines.Load()))
+	p.Counter("rainsql_logs_shipped_bytes_total", "Size of the shipped log lines in their source files, in bytes.", float64(c.bytes.Load()))
+	p.Gauge("rainsql_logs_backlog_bytes", "Bytes of logs waiting to be shipped.", float64(s.Backlog()))
+	p.Gauge("rainsql_logs_backlog_limit_bytes", "Backlog size in bytes above which logs that were removed from disk are abandoned.", float64(s.cfg.MaxBacklog))
+	p.Counter("rainsql_logs_lost_bytes_total", "Bytes of logs that were lost before they could be shipped.", float64(c.lost.Load()))
+	p.Counter("rainsql_logs_truncated_total", "Number of log truncations, which can lose lines. Rotate logs by renaming instead.", float64(c.truncated.Load()))
+	p.Counter("rainsql_logs_expired_lines_total", "Lines that were not shipped because they are older than the retention period.", float64(c.expired.Load()))
 }

@@ -26,15 +26,15 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const deadline = time.Minute // for what must happen, on a machine that is busy
+const deadline = time.Minute // generous timeout for busy machines
 
-// scene is a folder of logs, and a store for them.
+// scene is a directory of logs and a store to ship them to.
 type scene struct {
 	*testing.T
 	dir   string
 	store *sdfs.Store
 	sets  []Set
-	keep  int64 // the backlog's limit
+	keep  int64 // backlog limit
 	now   func() time.Time
 }
 
@@ -71,7 +71,7 @@ func (s *scene) start() *Shipper {
 	return sh
 }
 
-// loop is one that the test takes step by step.
+// loop returns a setShipper that the test drives step by step.
 func (s *scene) loop() *setShipper {
 	s.Helper()
 	l := &setShipper{shipper: &Shipper{cfg: s.config()}, log: zap.NewNop()}
@@ -94,7 +94,7 @@ func (s *scene) rename(from, to string) {
 	s.must(os.Rename(filepath.Join(s.dir, from), filepath.Join(s.dir, to)))
 }
 
-// shipped are the messages that the store has, each behind the name of its log and its number, sorted.
+// shipped returns the stored lines in the form log:number:message, sorted.
 func (s *scene) shipped() []string {
 	s.Helper()
 	files, err := s.store.List(s.Context(), shippedlogs.Folder+"**")
@@ -126,7 +126,7 @@ func (s *scene) shipped() []string {
 	return list
 }
 
-// until waits for the store to have some lines, and no others.
+// until waits until the store contains exactly the given lines.
 func (s *scene) until(want ...string) {
 	s.Helper()
 	slices.Sort(want)
@@ -142,7 +142,8 @@ func (s *scene) until(want ...string) {
 	s.Fatalf("the store has %.2000q\nand not %.2000q", got, want)
 }
 
-// TestLines: half a line waits, the last one of a file that is gone does not; equal lines are two, and each is numbered as in its file.
+// TestLines checks that a partial line is held back unless its file is gone, that duplicate lines
+// are kept, and that lines are numbered in file order.
 func TestLines(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "*.log", "a.*")
@@ -157,7 +158,8 @@ func TestLines(t *testing.T) {
 	s.until("a.log:1:one", "a.log:2:one", "a.log:3:", "a.log:4:half", "a.log:5:end", "a.log:6:next")
 }
 
-// TestRestarted: a log is written and rotated while the shipper ends and begins again and again. Its lines are numbered through.
+// TestRestarted checks that lines are numbered consecutively when a log is written and rotated
+// while the shipper restarts repeatedly.
 func TestRestarted(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "app.log*")
@@ -190,7 +192,8 @@ func TestRestarted(t *testing.T) {
 	}
 }
 
-// TestCommitUnknown: a commit of which it is not known whether it took effect counts once, whatever became of it.
+// TestCommitUnknown checks that a batch is shipped exactly once when the outcome of its commit is
+// unknown.
 func TestCommitUnknown(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "a.log")
@@ -222,7 +225,7 @@ func TestCommitUnknown(t *testing.T) {
 	t.Logf("%d of 200 commits were cut off", cut)
 }
 
-// TestTwoShip: of two that ship the same, one finds that the other has.
+// TestTwoShip checks that when two shippers ship the same lines, the second detects the conflict.
 func TestTwoShip(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "a.log")
@@ -244,7 +247,8 @@ func TestTwoShip(t *testing.T) {
 	s.until("a.log:1:one")
 }
 
-// TestPacked: packed logs are shipped unpacked, and not again when a log that was shipped is packed.
+// TestPacked checks that compressed logs are decompressed, and that a shipped log is not shipped
+// again after it is compressed.
 func TestPacked(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "a.log*")
@@ -266,11 +270,12 @@ func TestPacked(t *testing.T) {
 	pack("a.log.1.gz", "new\n")
 	s.must(os.Remove(filepath.Join(s.dir, "a.log.1")))
 	s.write("a.log", "newest\n")
-	time.Sleep(500 * time.Millisecond) // in which the copy would be read
+	time.Sleep(500 * time.Millisecond) // long enough for the compressed copy to be read
 	s.until(append(want, "a.log:5:newer", "a.log:6:newest")...)
 }
 
-// TestPackedResumed: a packed log that takes several batches is gone on with where the last one that was committed ends.
+// TestPackedResumed checks that a compressed log spanning several batches resumes after the last
+// committed batch.
 func TestPackedResumed(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "a.log*")
@@ -318,7 +323,7 @@ func atoi(t *testing.T, text string) int {
 	return n
 }
 
-// TestTold: what is lost by copy and truncate, and by too large a backlog, is counted.
+// TestTold checks that data lost to copy and truncate, or to the backlog limit, is counted.
 func TestTold(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "*.log")
@@ -346,7 +351,8 @@ func TestTold(t *testing.T) {
 	}
 }
 
-// TestClockAhead: the machine's clock is a year ahead of the cluster's. Nothing is too old for that.
+// TestClockAhead checks that no lines expire when the machine's clock is a year ahead of the
+// cluster's.
 func TestClockAhead(t *testing.T) {
 	s := newScene(t, "*.log")
 	s.sets[0].Keep.Age = 30 * 24 * time.Hour
@@ -375,7 +381,7 @@ func TestSurplus(t *testing.T) {
 		"n2": {{Pattern: "/a/*"}},
 	}
 	files := []sdfs.FileInfo{
-		file("n1", "/a/x", 0, 1), file("n1", "/a/x", 2, 1), file("n1", "/a/x", 3, 1), // the third has ended two and a half days ago
+		file("n1", "/a/x", 0, 1), file("n1", "/a/x", 2, 1), file("n1", "/a/x", 3, 1), // the third file ended two and a half days ago
 		file("n1", "/b/x", 0, 20), file("n1", "/b/x", 1, 1), file("n1", "/b/y", 0, 1),
 		file("n2", "/a/x", 900, 1), file("n3", "/a/x", 900, 1),
 	}

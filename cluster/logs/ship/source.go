@@ -13,26 +13,27 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// maxLineBytes bounds the shipped part of a line. The rest of it is skipped.
+// maxLineBytes is the maximum length of a shipped line. Longer lines are truncated.
 const maxLineBytes = 1 << 20
 
-// source is a log that may have lines to ship.
+// source is a log file that may have lines to ship.
 type source struct {
 	file    follow.File
-	log     string    // the path of the log that it belongs to
-	foundAt time.Time // when it was found
-	offset  int64     // where the next line begins; of a packed file 0 until it is through
+	log     string // path of the log that the file belongs to
+	foundAt time.Time
+	offset  int64 // start of the next line; 0 for a compressed file until it is finished
 
-	in   scan.Input // the file, while it is read
+	in   scan.Input // the open file, or nil
 	text *bufio.Reader
-	stop func() // frees what unpacking takes
-	long []byte // a line that does not fit into the reader's buffer
+	stop func() // releases the decompressor
+	long []byte // holds a line that exceeds the reader's buffer
 }
 
-// open prepares text to read on from the next line. In a packed file so many unpacked bytes come before that.
+// open positions s.text at the next line. For a compressed file, unpacked is the number of
+// decompressed bytes to skip.
 func (s *source) open(unpacked int64) error {
 	if s.text != nil && compressionSuffix(s.file.Name) != "" {
-		return nil // it goes on where it was
+		return nil // continue where the last read stopped
 	}
 	s.close()
 	in, err := s.file.Open()
@@ -60,21 +61,22 @@ func (s *source) open(unpacked int64) error {
 	return nil
 }
 
-// writtenAt returns when the lines that come next may have been written, for times without a year.
+// writtenAt estimates when the next lines were written, to complete timestamps that have no year.
 func (s *source) writtenAt(now time.Time) time.Time {
-	if info, err := os.Stat(s.file.Name); err == nil && info.ModTime().Before(now) { // after a rotation another file has the name, which was written later
+	if info, err := os.Stat(s.file.Name); err == nil && info.ModTime().Before(now) { // after a rotation, this is a newer file with the same name
 		return info.ModTime()
 	}
 	return now
 }
 
-// damagedFileError is the error of a damaged packed file: another try would not help.
+// damagedFileError is the error for a corrupt compressed file. Retrying would not help.
 type damagedFileError struct{ error }
 
 func (d *damagedFileError) Unwrap() error { return d.error }
 
-// nextLine returns the next line without its end, valid until the next call, and how many bytes it takes. At the end of the file, where a line
-// may go on later, the error is io.EOF.
+// nextLine returns the next line without its line ending, and the number of bytes consumed. The
+// line is valid until the next call. It returns io.EOF at the end of the file, including at a
+// partial line that may be completed later.
 func (s *source) nextLine() (line []byte, size int64, err error) {
 	s.long = s.long[:0]
 	for {
@@ -102,7 +104,7 @@ func (s *source) nextLine() (line []byte, size int64, err error) {
 	}
 }
 
-// skipRest skips the rest.
+// skipRest closes the source and skips its remaining data.
 func (s *source) skipRest() {
 	s.close()
 	s.offset = s.file.Size
@@ -113,7 +115,7 @@ func (s *source) close() {
 		s.stop()
 	}
 	if s.in != nil {
-		_ = s.in.Close() // only read
+		_ = s.in.Close() // read-only
 	}
 	s.in, s.text, s.stop = nil, nil, nil
 }

@@ -1,9 +1,11 @@
-// Package report puts jobs and their progress into the form in which users and other servers get them.
+// Package report converts jobs and their progress to the messages that users and other servers
+// receive.
 //
-// # What is remembered
+// # Job history
 //
-//   - The server that the client asked remembers the tasks of its last hundred jobs until it stops; afterwards job show has
-//     less, and says so. Times are by each server's clock.
+// A gateway keeps the task details of its last 100 jobs until it stops. After that, the job show
+// command prints fewer details and says so. Times come from each server's own clock.
 //
-// Without a leader nodes, jobs and job show show one server's copy, say so, and exit with 1.
+// Without a leader, the nodes, jobs and job show commands print one server's copy of the state with
+// a warning, and exit with status 1.
 package report

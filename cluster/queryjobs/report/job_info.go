@@ -10,8 +10,9 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// JobInfos returns jobs in the form of the wire, in the order in which they were submitted: one in full, or all, with texts cut to a line. So two
-// thousand fit into a message. Epochs are listed only if the query asks for those of one continuous job.
+// JobInfos returns either one job in full, or all jobs in submission order. In a list, strings are
+// shortened to one line so that 2,000 jobs fit in a message. Epochs are listed only if query
+// selects a continuous job.
 func JobInfos(s *state.State, query *api.JobQuery) []*api.JobInfo {
 	if id := query.GetId(); id != 0 {
 		j, ok := s.Job(id)
@@ -32,7 +33,7 @@ func JobInfos(s *state.State, query *api.JobQuery) []*api.JobInfo {
 	return list
 }
 
-// JobInfo returns a job in full, for the wire.
+// JobInfo converts a job to its wire format, with all details.
 func JobInfo(s *state.State, j *state.Job) *api.JobInfo {
 	m := &api.JobInfo{
 		Id: j.ID, Status: j.Status.String(), User: j.User, Text: j.Text,
@@ -54,7 +55,7 @@ func JobInfo(s *state.State, j *state.Job) *api.JobInfo {
 	return m
 }
 
-// waitReason returns why a job waits for slots.
+// waitReason explains why a job is waiting for slots.
 func waitReason(s *state.State, j *state.Job) string {
 	used, before := 0, 0
 	for other := range s.OpenJobs() {
@@ -66,10 +67,10 @@ func waitReason(s *state.State, j *state.Job) string {
 			before++
 		}
 	}
-	return fmt.Sprintf("waits for slots: other queries have %d, and %d wait longer", used, before)
+	return fmt.Sprintf("waiting for slots: %d in use by other queries, %d queued ahead", used, before)
 }
 
-// NodeName returns a server's name, or its id if the state does not have it any more.
+// NodeName returns a server's name, or its short ID if the server is no longer in the state.
 func NodeName(s *state.State, id state.ID) string {
 	if n, ok := s.Node(id); ok {
 		return n.Name
@@ -77,15 +78,16 @@ func NodeName(s *state.State, id state.ID) string {
 	return id.Short()
 }
 
-// CurrentLogTime returns the time in µs with which the times in a state are compared: the clock's or, if later, the log's.
+// CurrentLogTime returns the time in microseconds to compare with timestamps in s. It is the later
+// of the local clock and the log's time.
 func CurrentLogTime(s *state.State) int64 { return max(time.Now().UnixMicro(), s.Time()) }
 
-// shortBytes is how much of a text a line of a list has.
+// shortBytes is the maximum length of a shortened string.
 const shortBytes = 200
 
-// Shorten returns the beginning of a text, on one line.
+// Shorten collapses text to one line and truncates it.
 func Shorten(text string) string {
-	line := text[:min(len(text), 4*shortBytes)] // what is behind that would be cut anyway
+	line := text[:min(len(text), 4*shortBytes)] // anything beyond this would be truncated anyway
 	line = strings.Join(strings.Fields(strings.ToValidUTF8(line, "")), " ")
 	if len(line) <= shortBytes {
 		if len(text) > 4*shortBytes {

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// TestInfosFit: the list of as many jobs as a cluster knows is a message of a tenth of what one may have, whatever their texts; one alone is there in full.
+// TestInfosFit checks that the longest possible job list uses at most a tenth of the message size
+// limit, even with long queries, and that a single job is returned in full.
 func TestInfosFit(t *testing.T) {
 	s := state.New()
 	index := uint64(0)
@@ -69,7 +70,8 @@ func TestBrief(t *testing.T) {
 	}
 }
 
-// TestInfoOfSlots: a job that runs tells where, and one that waits tells for whom.
+// TestInfoOfSlots checks that a running job reports its servers and that a queued job reports what
+// it is waiting for.
 func TestInfoOfSlots(t *testing.T) {
 	s := state.New()
 	do := func(e state.Entry) uint64 {

@@ -5,7 +5,7 @@ import (
 	"github.com/rainsql/rainsql/exec/task"
 )
 
-// EncodeProgress returns the progress of a query in the form of the wire.
+// EncodeProgress converts a query's progress to its wire format.
 func EncodeProgress(s task.Snapshot) *api.Progress {
 	m := &api.Progress{
 		Bytes: s.Bytes, Rows: s.Rows, Made: s.Made, Skipped: s.Skipped, Nulled: s.Nulled, Pruned: s.Pruned, Covered: s.Covered, Total: s.Total, Endless: s.Endless,
@@ -17,7 +17,7 @@ func EncodeProgress(s task.Snapshot) *api.Progress {
 	return m
 }
 
-// DecodeProgress reads the progress of a query off the wire.
+// DecodeProgress converts a query's progress from its wire format.
 func DecodeProgress(m *api.Progress) task.Snapshot {
 	s := task.Snapshot{
 		Bytes: m.GetBytes(), Rows: m.GetRows(), Made: m.GetMade(), Skipped: m.GetSkipped(), Nulled: m.GetNulled(), Pruned: m.GetPruned(),
@@ -29,7 +29,8 @@ func DecodeProgress(m *api.Progress) task.Snapshot {
 	return s
 }
 
-// SumProgress adds up the progress of parts. The peak of all together is at most the sum of their peaks.
+// SumProgress adds up the progress of parts. The resulting peak memory is the sum of the peaks,
+// which is an upper bound.
 func SumProgress(parts []*api.Progress) *api.Progress {
 	var all task.Snapshot
 	var held, peak, spilled int64

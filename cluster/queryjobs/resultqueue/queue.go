@@ -1,5 +1,6 @@
-// Package resultqueue keeps the rows that a client has not read yet, so that its query can end. A client that reads steadily needs little memory and no
-// disk. Behind one that has stopped reading, the rows go to a temporary file.
+// Package resultqueue buffers the rows that a client has not read yet, so that its query can
+// finish. A client that reads steadily needs little memory and no disk space. If a client stops
+// reading, the rows are spilled to a temporary file.
 package resultqueue
 
 import (
@@ -14,15 +15,15 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// Limits bounds what the queues of a server hold.
+// Limits limits the size of a server's queues.
 type Limits struct {
-	Memory     int64         // bytes of one queue in memory; a queue takes one frame in any case
-	Disk       int64         // bytes of one queue on disk
-	TotalDisk  int64         // bytes of all of them on disk
-	StallDelay time.Duration // how long the client must have read nothing until rows go to disk
+	Memory     int64         // bytes in memory per queue; one frame is always allowed
+	Disk       int64         // bytes on disk per queue
+	TotalDisk  int64         // bytes on disk for all queues
+	StallDelay time.Duration // how long a client must be idle before rows are spilled
 }
 
-// Space is the disk space that all queues of a server share. Safe for concurrent use.
+// Space is the disk budget that all queues of a server share. It is safe for concurrent use.
 type Space struct {
 	limits Limits
 
@@ -30,10 +31,10 @@ type Space struct {
 	used int64
 }
 
-// NewSpace returns the space for some limits.
+// NewSpace returns a Space with the given limits.
 func NewSpace(l Limits) *Space { return &Space{limits: l} }
 
-// Used returns how many bytes are on disk.
+// Used returns the number of bytes on disk.
 func (s *Space) Used() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,43 +57,44 @@ func (s *Space) release(n int64) {
 	s.used -= n
 }
 
-// Frame is some rows of a result, as they are sent.
+// A Frame is an encoded batch of result rows.
 type Frame struct {
 	Data []byte
 	Rows int64
 }
 
-// storedFrame is a frame in the file.
+// storedFrame is the location of a frame in the spill file.
 type storedFrame struct {
 	at, length, rows int64
 }
 
-// Queue is the rows of one result, in order. One goroutine puts, and another takes.
+// Queue is a FIFO queue of the frames of one result. It supports one producer and one consumer
+// goroutine.
 type Queue struct {
 	space     *Space
-	onBlocked func(blocked bool) // told when Put begins to wait for the client, and when it goes on
+	onBlocked func(blocked bool) // called when Put blocks on the client and when it resumes
 
 	mu       sync.Mutex
 	changed  chan struct{} // closed at the next change
 	memory   []Frame
-	bytes    int64         // in memory
-	stored   []storedFrame // all later than those in memory
+	bytes    int64         // total size of the frames in memory
+	stored   []storedFrame // spilled frames, all later than those in memory
 	file     *os.File
-	end      int64 // of the file
-	diskLost bool  // the disk has failed: Put waits for the client from then on
-	ended    bool  // no more is put
+	end      int64 // size of the file
+	diskLost bool  // spilling failed, so Put now waits for the client
+	ended    bool  // End was called
 	closed   bool
 	taken    time.Time // when the client last took a frame
 }
 
-// New returns an empty queue. Close must follow.
+// New returns an empty queue. The caller must call Close.
 func New(s *Space, onBlocked func(bool)) *Queue {
 	return &Queue{space: s, onBlocked: onBlocked, changed: make(chan struct{}), taken: time.Now()}
 }
 
-var errClosed = errors.New("the result is not wanted any more")
+var errClosed = errors.New("the result is no longer needed")
 
-// Put appends a frame. It waits while there is no room for it.
+// Put appends a frame, blocking while the queue is full.
 func (q *Queue) Put(ctx context.Context, f Frame) error {
 	blocked := false
 	defer func() {
@@ -122,8 +124,8 @@ func (q *Queue) Put(ctx context.Context, f Frame) error {
 	}
 }
 
-// tryPut appends a frame if there is room. Else it returns a channel that is closed at the next change, and after what time the disk may be used; 0: it
-// may not.
+// tryPut appends a frame if there is space. Otherwise, it returns a channel that is closed at the
+// next change, and the time until spilling is allowed, which is 0 if spilling is not possible.
 func (q *Queue) tryPut(f Frame) (done bool, changed <-chan struct{}, patience time.Duration, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -146,7 +148,7 @@ func (q *Queue) tryPut(f Frame) (done bool, changed <-chan struct{}, patience ti
 	return true, nil, 0, nil
 }
 
-// store appends a frame to the file, if the limits and the disk allow it. Called with the lock held.
+// store appends a frame to the spill file and reports whether it succeeded. q.mu must be held.
 func (q *Queue) store(f Frame) bool {
 	size := int64(len(f.Data))
 	if q.diskLost || q.end+size > q.space.limits.Disk || !q.space.reserve(size) {
@@ -171,13 +173,13 @@ func (q *Queue) store(f Frame) bool {
 	return true
 }
 
-// signal wakes the goroutines that wait for a change. Called with the lock held.
+// signal wakes all goroutines that are waiting for a change. q.mu must be held.
 func (q *Queue) signal() {
 	close(q.changed)
 	q.changed = make(chan struct{})
 }
 
-// End notes that no more is put: Take returns io.EOF after the last frame.
+// End marks the end of the result. Take returns io.EOF after the last frame.
 func (q *Queue) End() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -185,7 +187,7 @@ func (q *Queue) End() {
 	q.signal()
 }
 
-// Take removes the first frame. It waits for one.
+// Take removes and returns the first frame, blocking until one is available.
 func (q *Queue) Take(ctx context.Context) (Frame, error) {
 	for {
 		q.mu.Lock()
@@ -210,7 +212,7 @@ func (q *Queue) Take(ctx context.Context) (Frame, error) {
 	}
 }
 
-// first removes the first frame, if there is one. Called with the lock held.
+// first removes and returns the first frame, if any. q.mu must be held.
 func (q *Queue) first() (f Frame, found bool, err error) {
 	switch {
 	case q.closed:
@@ -236,14 +238,14 @@ func (q *Queue) first() (f Frame, found bool, err error) {
 	return f, true, err
 }
 
-// emptyFile gives the space of the file back. Called with the lock held.
+// emptyFile truncates the spill file and releases its space. q.mu must be held.
 func (q *Queue) emptyFile() error {
 	q.space.release(q.end)
 	q.stored, q.end = nil, 0
 	return q.file.Truncate(0)
 }
 
-// Close drops what was not taken. Put and Take fail from then on.
+// Close discards the remaining frames. Subsequent calls to Put and Take fail.
 func (q *Queue) Close() error {
 	q.mu.Lock()
 	defer q.mu.Unlock()

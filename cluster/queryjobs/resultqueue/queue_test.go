@@ -20,7 +20,8 @@ func frameOf(n, size int) Frame {
 	return Frame{Data: bytes.Repeat([]byte{byte(n)}, size), Rows: int64(n)}
 }
 
-// TestStoppedReader: what a client does not read takes memory first, then disk after a while, then nothing: the query waits, and says so.
+// TestStoppedReader checks that unread rows fill memory first and spill after a delay, and that Put
+// then blocks and reports it.
 func TestStoppedReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		space := NewSpace(limits)
@@ -55,7 +56,7 @@ func TestStoppedReader(t *testing.T) {
 	})
 }
 
-// TestSteadyReader: a client that reads now and then needs no disk, however slow it is.
+// TestSteadyReader checks that a slow client that keeps reading never causes a spill.
 func TestSteadyReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		space := NewSpace(limits)
@@ -84,7 +85,8 @@ func TestSteadyReader(t *testing.T) {
 	})
 }
 
-// TestSharedDisk: queues share the disk, and what one gives back another can use.
+// TestSharedDisk checks that queues share the disk budget and can reuse space that another queue
+// has released.
 func TestSharedDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		space := NewSpace(limits)
@@ -118,7 +120,8 @@ func TestSharedDisk(t *testing.T) {
 	})
 }
 
-// TestOrder: whatever the pace of both sides, frames come in order and whole. One that is larger than memory may be goes alone.
+// TestOrder checks that frames arrive intact and in order at any pace of producer and consumer,
+// including frames larger than the memory limit.
 func TestOrder(t *testing.T) {
 	for seed := range uint64(50) {
 		synctest.Test(t, func(t *testing.T) {
@@ -159,7 +162,8 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// TestFailedDisk: if the temporary file cannot be made or written, the query waits for the client and loses nothing. Rows that cannot be read back are an error.
+// TestFailedDisk checks that the query waits for the client and loses no rows if the temporary file
+// cannot be created or written, and that a read failure is an error.
 func TestFailedDisk(t *testing.T) {
 	for name, fail := range map[string]func(t *testing.T, q *Queue){
 		"made":    func(t *testing.T, _ *Queue) { t.Setenv("TMPDIR", t.TempDir()+"/missing") },
@@ -213,7 +217,8 @@ func closedFile(t *testing.T) *os.File {
 	return f
 }
 
-// TestBehindDisk: once rows are on disk, the next follow them there at once, even if the client has begun to read again.
+// TestBehindDisk checks that once rows are on disk, later rows are spilled immediately, even if the
+// client has resumed reading.
 func TestBehindDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		space := NewSpace(limits)

@@ -2,15 +2,17 @@ package splits
 
 import "math/bits"
 
-// countAssignment assigns each split of a scan to a server that counts it ahead of its reader. Where splits are not handed out in turn, a reader that
-// is ahead would wait long for the counts of the splits that were passed over.
+// countAssignment assigns each split of a scan to a server that counts it in advance. When splits
+// are assigned out of order, a reader would otherwise wait a long time for the counts of earlier
+// splits that were skipped.
 type countAssignment struct {
 	order    *splitOrder
-	server   []int // by split: the server
-	assigned []int // by server: the splits before this one were assigned
+	server   []int // counting server for each split
+	assigned []int // per server, the end of the splits assigned so far
 }
 
-// splitsPerCounter is how many splits in a row that are near the same servers are counted by the same: as many as a block has.
+// splitsPerCounter is the number of consecutive splits with the same local servers that one server
+// counts. It equals the number of splits in a block.
 const splitsPerCounter = 64
 
 func newCountAssignment(o *splitOrder) *countAssignment {
@@ -27,7 +29,7 @@ func newCountAssignment(o *splitOrder) *countAssignment {
 	return c
 }
 
-// leastBusyServer returns the candidate with the least to do.
+// leastBusyServer returns the candidate with the least work.
 func leastBusyServer(busy []int, candidates uint64) int {
 	best := -1
 	for n := candidates; n != 0; n &= n - 1 {
@@ -38,7 +40,8 @@ func leastBusyServer(busy []int, candidates uint64) int {
 	return max(best, 0)
 }
 
-// takeAssigned returns the splits that a server is to count now: its share of the window, without those that it has had or that are being read.
+// takeAssigned returns the splits that a server should count now. These are its share of the
+// window, excluding splits that it was already given or that are being read.
 func (c *countAssignment) takeAssigned(server int) []int {
 	var list []int
 	end := c.order.windowEnd()

@@ -9,27 +9,31 @@ import (
 	"github.com/rainsql/rainsql/internal/lru"
 )
 
-// CountCache keeps the counts of the splits of files, so that not every query counts them again. It is safe for concurrent use.
+// CountCache caches the counts of file splits, so that each query does not have to recount them. It
+// is safe for concurrent use.
 //
-// The store has no counts beside its blocks: a block of 64 MB is read as 128 splits, whose readers would have to share theirs all the same.
+// Storing counts with the blocks would not be enough, because a 64 MB block is read as 128 splits,
+// whose readers would still have to share their counts.
 type CountCache struct {
 	mu  sync.Mutex // makes put atomic
 	lru *lru.Cache[countKey, []connect.SplitCounts]
 }
 
-// countKey identifies the counts of the first splits of a file. Rows that are appended change only the last split, which is not counted.
+// countKey identifies the counts of a file's splits. Appending rows changes only the last split,
+// which is not cached.
 type countKey struct {
 	file, generation uint64
 	name             string // a renamed file may be read in another format
-	length           int64  // of each split
-	options          string // what quotes are depends on them, too
-	lines            bool   // they were counted, too
+	length           int64  // length of each split
+	options          string // scan options, which determine what counts as a quote
+	lines            bool   // lines were counted too
 }
 
-// maxCachedSplits bounds how many splits are remembered: 16 MB, for a terabyte.
+// maxCachedSplits limits the number of cached splits. The cache then uses 16 MB and covers a
+// terabyte of data.
 const maxCachedSplits = 1 << 20
 
-// NewCountCache returns a cache for the counts of a million splits.
+// NewCountCache returns a cache that holds the counts of about a million splits.
 func NewCountCache() *CountCache {
 	return &CountCache{lru: lru.New[countKey, []connect.SplitCounts](maxCachedSplits)}
 }
@@ -39,7 +43,7 @@ func (t *CountCache) get(of countKey) []connect.SplitCounts {
 	return list
 }
 
-// put keeps a list, unless a longer one is there.
+// put caches list, unless a longer list is already cached.
 func (t *CountCache) put(of countKey, list []connect.SplitCounts) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -61,9 +65,9 @@ func (s *Splitter) RememberCounts() {
 	s.eachFile(func(of countKey, first, last int) { s.cache.put(of, s.Counts(first, last)) })
 }
 
-// eachFile calls f with each file of several splits: its first one and its last.
+// eachFile calls f with the first and last split of each file that has more than one split.
 func (s *Splitter) eachFile(f func(of countKey, first, last int)) {
-	if !s.remembers || s.input == nil {
+	if !s.cachesCounts || s.input == nil {
 		return
 	}
 	lines := slices.ContainsFunc(s.scan.Columns, func(c connect.Column) bool { return c.Pseudo == connect.PseudoLine })

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestTallies: what was counted of a file's splits is known to the next scan that cuts it in the same way and takes the same for quotes, and to no other.
+// TestTallies checks that cached counts are reused only by scans with the same splits and the same
+// quoting options.
 func TestTallies(t *testing.T) {
 	all := NewCountCache()
 	scan := &dag.Scan{Path: "t.csv", Options: connect.Options{Format: "csv"}}
@@ -21,8 +22,9 @@ func TestTallies(t *testing.T) {
 		}
 		return list
 	}
-	from := int64(0) // where the file is read from
-	// known runs a scan of a file, which learns what the first splits hold, and tells of which splits that was known before.
+	from := int64(0) // offset at which the scan starts
+	// known runs a scan that publishes the counts of the first learn splits, and returns which
+	// splits already had counts.
 	known := func(generation uint64, name string, s dag.Scan, splits []connect.Split, learn int) (list []bool) {
 		g := &dag.Graph{Inputs: []dag.Input{{Path: "t.csv", Files: []dag.InputFile{{Name: name, ID: 1, Generation: generation, From: from}}}}}
 		at := &dag.Stage{Tasks: 1, Ops: []dag.Op{{Spec: &s}}}
@@ -49,9 +51,9 @@ func TestTallies(t *testing.T) {
 		learn      int
 		want       []bool
 	}{
-		{1, "t.csv", *scan, splitsOf(10, 4), 2, []bool{false, false, false, true}}, // nobody needs what the last holds
+		{1, "t.csv", *scan, splitsOf(10, 4), 2, []bool{false, false, false, true}}, // the last split's counts are never needed
 		{1, "t.csv", *scan, splitsOf(10, 4), 0, []bool{true, true, false, true}},
-		{1, "t.csv", *scan, splitsOf(10, 6), 5, []bool{true, true, false, false, false, true}}, // it has grown
+		{1, "t.csv", *scan, splitsOf(10, 6), 5, []bool{true, true, false, false, false, true}}, // the file has grown
 		{1, "t.csv", *scan, splitsOf(10, 6), 0, []bool{true, true, true, true, true, true}},
 		{2, "t.csv", *scan, splitsOf(10, 4), 0, []bool{false, false, false, true}},
 		{1, "t.csv", *scan, splitsOf(9, 4), 0, []bool{false, false, false, true}},
@@ -63,7 +65,7 @@ func TestTallies(t *testing.T) {
 			t.Errorf("%d: %v, want %v", i, got, tc.want)
 		}
 	}
-	from = 5 // its splits begin elsewhere than those of the whole file
+	from = 5 // a slice has different split boundaries from the whole file
 	for range 2 {
 		if got := known(1, "t.csv", *scan, splitsOf(10, 4), 2); !slices.Equal(got, []bool{false, false, false, true}) {
 			t.Errorf("a slice: %v", got)
@@ -71,7 +73,7 @@ func TestTallies(t *testing.T) {
 	}
 	from = 0
 	elsewhere := *scan
-	elsewhere.Path = "of another system.csv" // which is no input of the graph
+	elsewhere.Path = "of another system.csv" // not an input of the graph
 	for range 2 {
 		if got := known(1, "t.csv", elsewhere, splitsOf(10, 4), 2); !slices.Equal(got, []bool{false, false, false, true}) {
 			t.Errorf("no file of the store: %v", got)
@@ -79,7 +81,7 @@ func TestTallies(t *testing.T) {
 	}
 }
 
-// TestTalliesBound: what was used last stays.
+// TestTalliesBound checks that the cache keeps the most recently used entries.
 func TestTalliesBound(t *testing.T) {
 	all := NewCountCache()
 	list := make([]connect.SplitCounts, maxCachedSplits/4)
@@ -100,7 +102,8 @@ func TestTalliesBound(t *testing.T) {
 	}
 }
 
-// TestTalliesOfFolder: of each file of a folder all but the last split is known to the next scan.
+// TestTalliesOfFolder checks that for each file in a directory, the counts of all but the last
+// split are cached.
 func TestTalliesOfFolder(t *testing.T) {
 	cache := NewCountCache()
 	g := &dag.Graph{Inputs: []dag.Input{{Path: "d/", Files: []dag.InputFile{{Name: "d/a", ID: 1}, {Name: "d/one split", ID: 2}, {Name: "d/b", ID: 3}}}}, Stages: []*dag.Stage{{Tasks: 1, Ops: []dag.Op{{Spec: &dag.Scan{Path: "d/"}}}}}}

@@ -1,20 +1,28 @@
-// Package splits hands out the splits of a scan to the servers of an attempt, each preferably those whose bytes it has, and shares the counts of quotes and
-// lines that the readers of csv need.
+// Package splits assigns the splits of a scan to the servers of an attempt, preferring servers that
+// store the data locally. It also shares the counts of quotes and lines that CSV readers need.
 //
-// # Handing out
+// # Assignment
 //
-// Every worker of a scan opens the source and finds the same splits. The server of the stage's first task, the splitter,
-// hands them out in runs, which get shorter towards the end. It also finds the earliest of several errors, by reading the
-// splits before it again (exec/task/row_error.go).
+// Every worker of a scan opens the source and computes the same splits. The splitter, which runs on
+// the server of the stage's first task, assigns them in batches that get smaller toward the end. If
+// several splits fail, it also finds the earliest error by rereading the preceding splits
+// (exec/task/row_error.go).
 //
-// Locality (cluster/queryjobs/splits/split_order.go). A server gets splits in the order of the source, but first those whose
-// blocks it owns, within a window of at most 1,024 splits or sixteen blocks. With ten servers and three copies, 84 % of
-// 1,000 splits are read locally and 98 % of 10,000; a random order reads 30 %. Splits are handed out in plain order where
-// file order matters, programs may stop reading, or all servers have everything.
+// # Locality
 //
-// CSV. A reader needs the parity of the quotes before its split, and for _line the number of lines. It counts its own split,
-// tells the splitter, and asks for the sum before it (connect.Counts). Counts of a million splits are remembered for later
-// queries (cluster/queryjobs/splits/count_cache.go). Where splits are not handed out in order, a server near a split counts
-// it ahead from its own disk (cluster/queryjobs/splits/count_assignment.go); after three seconds the waiting server reads
-// it. Files without quotes, and other formats, need no counts.
+// A server receives splits in source order, but prefers splits whose blocks it owns, within a
+// window of at most 1,024 splits or 16 blocks (cluster/queryjobs/splits/split_order.go). With ten
+// servers and three replicas, 84% of 1,000 splits and 98% of 10,000 splits are read locally,
+// compared with 30% in random order. Splits are assigned strictly in order if file order matters,
+// if an external program may stop reading, or if all servers have all the data.
+//
+// # CSV
+//
+// A CSV reader needs the parity of the quotes before its split and, for _line, the number of
+// preceding lines. It counts its own split, reports the counts to the splitter, and requests the
+// sum for all earlier splits (connect.Counts). The counts of a million splits are cached for later
+// queries (cluster/queryjobs/splits/count_cache.go). If splits are assigned out of order, a server
+// that stores a split counts it in advance (cluster/queryjobs/splits/count_assignment.go). After
+// waiting three seconds for a count, a server reads the split itself. Files without quotes and
+// other formats need no counts.
 package splits

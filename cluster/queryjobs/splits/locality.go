@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// newScanOrder returns the order in which a scan's splits are handed out.
+// newScanOrder returns the order in which a scan's splits are assigned.
 func newScanOrder(of Scan, in *dag.Input) *splitOrder {
 	if len(of.Readers) < 2 || len(of.Readers) > 64 || of.Owners == nil || needsPlainOrder(of.Graph, of.Stage) {
 		return newSplitOrder(len(of.Readers), make([]uint64, len(of.Splits)), 0)
@@ -25,8 +25,9 @@ func newScanOrder(of Scan, in *dag.Input) *splitOrder {
 	return newSplitOrder(len(of.Readers), localServers(in, of.Files, of.Splits, bits), windowSize(of.Splits))
 }
 
-// needsPlainOrder reports whether the rows of a stage are needed in the order of its splits, or a program reads them, which may stop at any time. Then the
-// splits are handed out in order, so that no task waits for one that was passed over.
+// needsPlainOrder reports whether a stage's rows are needed in split order, or are read by an
+// external program that may stop at any time. In these cases splits are assigned in order, so that
+// no task waits for a split that was skipped.
 func needsPlainOrder(g *dag.Graph, st *dag.Stage) bool {
 	for _, o := range st.Ops {
 		if _, ok := o.Spec.(*dag.Exec); ok {
@@ -41,8 +42,9 @@ func needsPlainOrder(g *dag.Graph, st *dag.Stage) bool {
 	return false
 }
 
-// localServers returns, as bits, the servers that have the bytes of each split, at least those in its middle. If a file is not the one any more that the
-// graph reads, its splits are near no server.
+// localServers returns, for each split, a bitmask of the servers that store the block at the
+// split's midpoint. If a file has been replaced since planning, its splits are not local to any
+// server.
 func localServers(in *dag.Input, files *namespace.State, splits []connect.Split, bits func(namespace.Block) uint64) []uint64 {
 	near := make([]uint64, len(splits))
 	if in == nil {
@@ -63,7 +65,7 @@ func localServers(in *dag.Input, files *namespace.State, splits []connect.Split,
 	return near
 }
 
-// fileFinder tells which file of an input a split is of.
+// fileFinder returns a function that maps a split to its input file.
 func fileFinder(in *dag.Input) func(connect.Split) (dag.InputFile, bool) {
 	byName := map[string]dag.InputFile{}
 	for _, f := range in.Files {
@@ -78,7 +80,7 @@ func fileFinder(in *dag.Input) func(connect.Split) (dag.InputFile, bool) {
 	}
 }
 
-// localServersOfFile is localServers for the splits of one file.
+// localServersOfFile is like localServers for the splits of one file.
 func localServersOfFile(blocks iter.Seq2[int64, namespace.Block], splits []connect.Split, localServers []uint64, bits func(namespace.Block) uint64) {
 	i := 0
 	for start, b := range blocks {
@@ -92,7 +94,7 @@ func localServersOfFile(blocks iter.Seq2[int64, namespace.Block], splits []conne
 	}
 }
 
-// windowSize returns among how many splits a server looks for one that is near.
+// windowSize returns the number of splits that a server searches for a local one.
 func windowSize(splits []connect.Split) int {
 	var size int64
 	for _, s := range splits {

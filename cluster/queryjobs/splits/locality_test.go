@@ -14,7 +14,7 @@ import (
 	ringplace "github.com/rainsql/rainsql/sdfs/placement"
 )
 
-// TestNear: of a file of a cluster's most splits are read where the ring has their bytes.
+// TestNear checks that most splits of a stored file are read by a server that owns their blocks.
 func TestNear(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(3, 4))
 	members := make([]ringplace.Member, 10)
@@ -81,7 +81,8 @@ func TestWindow(t *testing.T) {
 	}
 }
 
-// TestInTurn: where the order of rows matters, or a program may stop reading, splits come in turn.
+// TestInTurn checks that splits are assigned in order if row order matters or an external program
+// may stop reading.
 func TestInTurn(t *testing.T) {
 	graph := func(kinds ...dag.Kind) *dag.Graph {
 		g := &dag.Graph{}
@@ -107,8 +108,9 @@ func TestInTurn(t *testing.T) {
 	}
 }
 
-// TestScanOrder: a split is near the servers that own the block in its middle, if the file is still the one that was planned. Where the order of rows
-// matters, or nothing is known of the owners, no server prefers any.
+// TestScanOrder checks that a split is local to the owners of the block at its midpoint, unless the
+// file has changed since planning. Locality is ignored if row order matters or the owners are
+// unknown.
 func TestScanOrder(t *testing.T) {
 	files := namespace.New()
 	do := func(e namespace.Entry) {
@@ -134,7 +136,7 @@ func TestScanOrder(t *testing.T) {
 	do(namespace.Entry{Kind: namespace.Replace, Name: "d/replaced", Lease: 1, Blocks: []namespace.Block{block(1)}})
 	do(namespace.Entry{Kind: namespace.Remove, Name: "d/made anew"})
 	do(namespace.Entry{Kind: namespace.Create, Name: "d/made anew", Lease: 1, Blocks: []namespace.Block{block(1)}})
-	in.Files[3].Generation = 1 // as the new file has it
+	in.Files[3].Generation = 1 // same generation as the new file
 	do(namespace.Entry{Kind: namespace.Remove, Name: "d/removed"})
 	var splits []connect.Split
 	for _, name := range []string{"d/a", "d/a", "d/a", "d/b", "d/replaced", "d/made anew", "d/removed", "d/unplanned", "d/b"} {
@@ -162,8 +164,8 @@ func TestScanOrder(t *testing.T) {
 	for name, tc := range map[string]struct {
 		stages  []*dag.Stage
 		readers int
-		unknown bool     // the owners are
-		near    []uint64 // nil: any server takes any split
+		unknown bool     // the owners are unknown
+		near    []uint64 // nil if any server may take any split
 	}{
 		"two servers":        {[]*dag.Stage{stage(dag.Gather, 1, scan), {}}, 2, false, []uint64{3, 2, 2, 1, any, any, any, any, 1}},
 		"64 servers":         {[]*dag.Stage{stage(dag.Forward, 1, scan), {}}, 64, false, []uint64{3, 2, 2, last | 1, any, any, any, any, last | 1}},
@@ -189,7 +191,7 @@ func TestScanOrder(t *testing.T) {
 	}
 }
 
-// TestWindowSize: a server looks among a thousand splits, or as many as sixteen large blocks have.
+// TestWindowSize checks that the window is limited to 1,024 splits or 16 maximum-size blocks.
 func TestWindowSize(t *testing.T) {
 	for _, tc := range []struct {
 		splits, length int64

@@ -12,12 +12,15 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// The server that hands out the splits of a scan also adds up their counts of quotes and lines; docs/CLUSTER.md has the rules.
+// The server that assigns the splits of a scan also sums their counts of quotes and lines. See the
+// package documentation.
 
-// countTimeout is how long a request waits for counts before the reader has to ask again, and so knows that the server is there.
+// countTimeout is how long a request waits for counts. The reader then retries, which confirms that
+// the server is still alive.
 const countTimeout = 10 * time.Second
 
-// HandleCount stores what another server has counted, and answers with the sum before a split if it asks for one.
+// HandleCount records the counts from another server. If requested, it responds with the sum of the
+// counts before a split.
 func (s *Splitter) HandleCount(ctx context.Context, req *api.CountRequest) (*api.CountResponse, error) {
 	for _, t := range req.GetTallies() {
 		if t.GetWithdrawn() {
@@ -34,7 +37,7 @@ func (s *Splitter) HandleCount(ctx context.Context, req *api.CountRequest) (*api
 
 func (s *Splitter) sumBefore(ctx context.Context, split int64) (*api.CountResponse, error) {
 	if split < 0 || split >= int64(len(s.splits)) {
-		return nil, status.Errorf(codes.InvalidArgument, "split %d of %d", split, len(s.splits))
+		return nil, status.Errorf(codes.InvalidArgument, "split %d is out of range: the scan has %d splits", split, len(s.splits))
 	}
 	wait, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
@@ -51,14 +54,14 @@ func (s *Splitter) sumBefore(ctx context.Context, split int64) (*api.CountRespon
 	return &api.CountResponse{Known: true, Quotes: t.Quotes, Lines: t.Lines, Upto: int64(upto)}, nil
 }
 
-// remoteCounts are the counts, as known here, of a scan whose splits another server hands out.
+// remoteCounts is the local view of the counts of a scan whose splitter is on another server.
 type remoteCounts struct {
 	remoteScan
 	splits []connect.Split
 
 	mu          sync.Mutex
-	countedHere map[int]connect.SplitCounts // counted here
-	sums        map[int]knownSum            // sums that the other server has given
+	countedHere map[int]connect.SplitCounts // counts computed on this server
+	sums        map[int]knownSum            // sums received from the splitter
 	unsent      []*api.Tally
 	sending     bool
 }
@@ -66,13 +69,14 @@ type remoteCounts struct {
 // knownSum is the sum of the counts before a split.
 type knownSum struct {
 	connect.SplitCounts
-	counted bool // the other server has the count of the split itself, too
+	counted bool // the splitter also has the counts of the split itself
 }
 
-// maxKnownSums bounds the counts that are kept: only recent ones are asked for.
+// maxKnownSums limits the number of counts that are kept. Only recent counts are needed.
 const maxKnownSums = 4096
 
-// batchDelay is how long a count waits for others to be sent with it: a call costs more than to count a split.
+// batchDelay is how long counts are batched before they are sent, because an RPC costs more than
+// counting a split.
 const batchDelay = 2 * time.Millisecond
 
 // Publish implements connect.Counts.
@@ -99,7 +103,7 @@ func (r *remoteCounts) Withdraw(split int) {
 	r.queueTallies(&api.Tally{Split: int64(split), Withdrawn: true})
 }
 
-// queueTallies sends tallies to the other server soon, together with all that gather by then.
+// queueTallies queues tallies to be sent to the splitter in the next batch.
 func (r *remoteCounts) queueTallies(list ...*api.Tally) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -121,7 +125,7 @@ func (r *remoteCounts) sendTallies() {
 			return
 		}
 		if _, err := r.callCount(r.Ctx, &api.CountRequest{Scan: r.name, Tallies: list}); err != nil {
-			r.FailTasks(err) // other servers wait for the counts
+			r.FailTasks(err) // other servers are waiting for these counts
 			return
 		}
 	}
@@ -143,13 +147,13 @@ func (r *remoteCounts) Before(ctx context.Context, split int) (connect.SplitCoun
 			return sum, split, nil
 		}
 		r.mu.Lock()
-		list := r.unsent // else the answer could be about a split that was counted here since
+		list := r.unsent // send these now, so the response accounts for local counts
 		r.unsent = nil
 		r.mu.Unlock()
 		before := int64(at)
 		resp, err := r.callCount(ctx, &api.CountRequest{Scan: r.name, Tallies: list, Before: &before})
 		if err != nil {
-			r.queueTallies(list...) // other servers wait for them, even if no reader here does
+			r.queueTallies(list...) // other servers may still be waiting for these counts
 			return connect.SplitCounts{}, 0, err
 		}
 		if !resp.GetKnown() {
@@ -158,7 +162,7 @@ func (r *remoteCounts) Before(ctx context.Context, split int) (connect.SplitCoun
 		t := connect.SplitCounts{Quotes: resp.GetQuotes(), Lines: resp.GetLines()}
 		if upto := int(resp.GetUpto()); upto != at {
 			if upto < r.splits[at].First || upto > at {
-				return t, 0, r.translateError(ctx, status.Errorf(codes.Internal, "it adds up the splits before %d in place of those before %d", upto, at))
+				return t, 0, r.translateError(ctx, status.Errorf(codes.Internal, "returned the sum before split %d instead of split %d", upto, at))
 			}
 			return t, upto, nil
 		}
@@ -166,7 +170,8 @@ func (r *remoteCounts) Before(ctx context.Context, split int) (connect.SplitCoun
 	}
 }
 
-// sumKnown adds up the counts of a file's splits before one, as far as they are known here. If one is missing, at is the split whose sum must be asked for.
+// sumKnown sums the locally known counts of the splits before split in the same file. If a count is
+// missing, known is false and at is the split whose sum must be requested.
 func (r *remoteCounts) sumKnown(split int) (at int, sum connect.SplitCounts, known bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

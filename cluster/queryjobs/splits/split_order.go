@@ -2,26 +2,28 @@ package splits
 
 import "slices"
 
-// splitOrder decides which split of a scan a server gets next. Each server gets splits in the order of the source, but those whose bytes it has
-// before others. It is pure, and used by one goroutine at a time. While all servers ask for more, there is always one that can take the first free
-// split, since a server passes over none of its local splits.
+// splitOrder decides which split of a scan each server gets next. A server receives splits in
+// source order, but prefers local ones. As long as all servers keep requesting splits, some server
+// can take the first free split, because no server skips a local split. splitOrder performs no I/O
+// and is not safe for concurrent use.
 type splitOrder struct {
-	local     []uint64 // by split: the servers to which it is near, as bits
+	local     []uint64 // per split, a bitmask of the servers that store it
 	window    int
-	next      []int // by server: the split after the last that it took
+	next      []int // per server, the split after the last one taken
 	taken     []bool
-	firstFree int // free split
-	free      int // free splits
+	firstFree int // index of the first unassigned split
+	free      int // number of unassigned splits
 }
 
-// A server prefers a near split within a window after the first free one. The window narrows towards the end, so that no server is left with many
-// splits that others have passed over.
+// A server prefers a local split within a window after the first free split. The window narrows
+// toward the end, so that no server is left with many splits that the others skipped.
 const (
 	windowSplits = 1024
-	windowBytes  = 16 << 26 // of the largest blocks
+	windowBytes  = 16 << 26 // 16 blocks of the maximum size
 )
 
-// newSplitOrder makes the order for some servers, 64 at most. A split that is local to none of them counts as local to all.
+// newSplitOrder returns an order for up to 64 servers. A split that is not local to any server is
+// treated as local to all.
 func newSplitOrder(servers int, localServers []uint64, window int) *splitOrder {
 	o := &splitOrder{local: localServers, window: window, next: make([]int, servers), taken: make([]bool, len(localServers)), free: len(localServers)}
 	for i, n := range localServers {
@@ -35,13 +37,14 @@ func newSplitOrder(servers int, localServers []uint64, window int) *splitOrder {
 	return o
 }
 
-// isAllLocal reports that all splits are near all servers, so that there is nothing to prefer.
+// isAllLocal reports whether every split is local to every server, in which case locality is
+// irrelevant.
 func (o *splitOrder) isAllLocal() bool {
 	all := uint64(1)<<len(o.next) - 1
 	return !slices.ContainsFunc(o.local, func(n uint64) bool { return n&all != all })
 }
 
-// takeNext gives a server the next split, -1 if there is none for it any more.
+// takeNext assigns the next split to a server. It returns -1 if none is left for that server.
 func (o *splitOrder) takeNext(server int) int {
 	mine := uint64(1) << server
 	end := o.windowEnd()

@@ -18,58 +18,61 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Splits of a scan are handed out by one server: that of the first task of its stage. The others ask it for some at a time.
+// The server that runs the first task of a stage assigns the splits of the stage's scans. The other
+// servers request splits from it in batches.
 
-// maxPerRequest bounds how many splits a server takes at once; it takes fewer as fewer are left, so that none ends long after the others.
+// maxPerRequest is the maximum number of splits per request. Batches shrink as fewer splits remain,
+// so that all servers finish at about the same time.
 const maxPerRequest = 16
 
-// PartHost is the part of an attempt that runs on this server, as the splits of its scans see it.
+// PartHost connects the splits of a scan to the local part of an attempt.
 type PartHost struct {
-	Ctx             context.Context   // of the part
+	Ctx             context.Context   // the part's context
 	Self            state.ID          // this server
-	RunInBackground func(func()) bool // runs something beside the tasks, which ends with the part; false: the part has ended
-	EndedError      func() error      // the error of a call that comes after its end
-	FailTasks       func(error)       // ends the tasks
+	RunInBackground func(func()) bool // runs a function alongside the tasks; returns false if the part has ended
+	EndedError      func() error      // returns the error for a call after the part has ended
+	FailTasks       func(error)       // fails the part's tasks
 }
 
-// Scan is a scan whose splits this server hands out.
+// Scan describes a scan whose splits this server assigns.
 type Scan struct {
 	Graph       *dag.Graph
 	Stage       *dag.Stage
-	Op          int // of the stage
+	Op          int // index into Stage.Ops
 	Splits      []connect.Split
-	NeedsCounts bool       // readers need the counts of the splits before theirs
-	Readers     []state.ID // the servers with tasks of the stage, in a fixed order
+	NeedsCounts bool       // readers need the counts of earlier splits
+	Readers     []state.ID // servers that run tasks of the stage, in a fixed order
 
 	Files  *namespace.State
-	Owners func(namespace.Block) []state.ID // the servers on which a block belongs; nil: not known
+	Owners func(namespace.Block) []state.ID // returns the owners of a block; nil if unknown
 	Cache  *CountCache
 }
 
-// Splitter hands out the splits of a scan to all servers, and adds up what they hold.
+// A Splitter assigns the splits of a scan to all servers, and sums their counts.
 type Splitter struct {
 	*task.SplitCoordinator
 	PartHost
-	scan      *dag.Scan
-	input     *dag.Input // what the scan reads
-	splits    []connect.Split
-	cache     *CountCache
-	remembers bool // readers need the counts of the splits before theirs, and a later scan will cut the files alike
-	tasks     int
-	readers   []state.ID
+	scan         *dag.Scan
+	input        *dag.Input // the scan's input
+	splits       []connect.Split
+	cache        *CountCache
+	cachesCounts bool // counts are needed and can be reused by later scans
+	tasks        int
+	readers      []state.ID
 
 	mu         sync.Mutex
 	splitOrder *splitOrder
-	assignment *countAssignment // nil: no server counts ahead
+	assignment *countAssignment // nil if splits are not counted in advance
 }
 
-// NewSplitter hands out the splits of a scan on this server. RememberCounts follows when the part of the attempt ends.
+// NewSplitter returns a splitter for a scan on this server. The caller must call RememberCounts
+// when the part ends.
 func NewSplitter(h PartHost, of Scan) *Splitter {
 	scan := of.Stage.Ops[of.Op].Spec.(*dag.Scan)
 	in := of.Graph.Input(scan.Path)
 	s := &Splitter{
 		SplitCoordinator: task.NewSplitCoordinator(of.Splits), PartHost: h, scan: scan, input: in, splits: of.Splits, cache: of.Cache,
-		remembers: of.NeedsCounts && !readsSlices(in), tasks: of.Stage.Tasks, readers: of.Readers,
+		cachesCounts: of.NeedsCounts && !readsSlices(in), tasks: of.Stage.Tasks, readers: of.Readers,
 	}
 	s.loadCounts()
 	s.splitOrder = newScanOrder(of, in)
@@ -79,10 +82,11 @@ func NewSplitter(h PartHost, of Scan) *Splitter {
 	return s
 }
 
-// Len is how many splits the scan has.
+// Len returns the number of splits in the scan.
 func (s *Splitter) Len() int { return len(s.splits) }
 
-// readsSlices tells whether a scan reads slices of files. Their splits begin elsewhere than those of whole files, and are read once.
+// readsSlices reports whether a scan reads slices of files. The splits of a slice have different
+// boundaries from those of the whole file, and are read only once.
 func readsSlices(in *dag.Input) bool {
 	return in != nil && slices.ContainsFunc(in.Files, func(f dag.InputFile) bool { return f.From > 0 })
 }
@@ -95,7 +99,7 @@ func (s *Splitter) Take(context.Context, int) (task.TakenSplits, error) {
 func (s *Splitter) takeFor(server state.ID, maxSplits int) (taken task.TakenSplits, err error) {
 	reader := slices.Index(s.readers, server)
 	if reader < 0 {
-		return taken, status.Errorf(codes.InvalidArgument, "node %s has no task of the stage whose splits it asks for", server.Short())
+		return taken, status.Errorf(codes.InvalidArgument, "node %s requested splits for a stage in which it has no task", server.Short())
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -114,7 +118,7 @@ func (s *Splitter) takeFor(server state.ID, maxSplits int) (taken task.TakenSpli
 	return taken, nil
 }
 
-// HandleTake answers another server that asks for splits.
+// HandleTake handles another server's request for splits.
 func (s *Splitter) HandleTake(server state.ID, req *api.TakeRequest) (*api.TakeResponse, error) {
 	for _, at := range req.GetEnded() {
 		s.End(int(at))
@@ -132,48 +136,49 @@ func (s *Splitter) HandleTake(server state.ID, req *api.TakeRequest) (*api.TakeR
 	return resp, nil
 }
 
-// HandleLeft answers another server that asks which splits have not ended.
+// HandleLeft handles another server's request for the unfinished splits.
 func (s *Splitter) HandleLeft(ctx context.Context, req *api.LeftRequest) (*api.LeftResponse, error) {
 	left, err := s.UnclaimedBefore(ctx, int(min(req.GetBefore(), int64(len(s.splits)))))
 	return &api.LeftResponse{Splits: convertInts[int64](left)}, err
 }
 
-// remoteScan is a scan whose splits another server hands out.
+// remoteScan is a scan whose splitter is on another server.
 type remoteScan struct {
 	PartHost
 	conn  grpc.ClientConnInterface
 	name  *api.ScanName
-	blame func(error) error // says that the fault is the other server's
+	blame func(error) error // attributes an error to the splitter's server
 }
 
 func (r *remoteScan) translateError(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil && ctx.Err() != context.DeadlineExceeded {
 		return cause
 	}
-	if status.Code(err) == codes.FailedPrecondition { // the sources differ: no server is at fault
+	if status.Code(err) == codes.FailedPrecondition { // the sources differ, which is not a server failure
 		return fmt.Errorf("%s", status.Convert(err).Message())
 	}
 	return r.blame(err)
 }
 
-// remoteSplits are the splits of a scan that another server hands out.
+// remoteSplits fetches the splits of a scan from a splitter on another server.
 type remoteSplits struct {
 	remoteCounts
 
-	requestLock chan struct{} // holds one while the other server is asked
+	requestLock chan struct{} // semaphore held during a request
 	mu          sync.Mutex
-	leftover    task.TakenSplits // taken for a task that had ended by then
-	unreported  []int64          // not reported yet
-	exhausted   bool             // no more will come
+	leftover    task.TakenSplits // splits fetched for a task that ended in the meantime
+	unreported  []int64          // finished splits not yet reported
+	exhausted   bool             // the splitter has no more splits
 }
 
-// NewRemoteSplits returns the splits of a scan that another server hands out, by way of a connection to it. wrong says that an error is that server's fault.
-func NewRemoteSplits(h PartHost, conn grpc.ClientConnInterface, name *api.ScanName, splits []connect.Split, wrong func(error) error) task.Splits {
-	return &remoteSplits{requestLock: make(chan struct{}, 1), remoteCounts: remoteCounts{remoteScan: remoteScan{PartHost: h, conn: conn, name: name, blame: wrong}, splits: splits}}
+// NewRemoteSplits returns the splits of a scan whose splitter is on the server at conn. blame
+// attributes an error to that server.
+func NewRemoteSplits(h PartHost, conn grpc.ClientConnInterface, name *api.ScanName, splits []connect.Split, blame func(error) error) task.Splits {
+	return &remoteSplits{requestLock: make(chan struct{}, 1), remoteCounts: remoteCounts{remoteScan: remoteScan{PartHost: h, conn: conn, name: name, blame: blame}, splits: splits}}
 }
 
-// Take implements task.Splits. The other server relies on the counts of the splits that it hands out. So the end of a task does not
-// end the request, and the next task gets its splits.
+// Take implements task.Splits. The splitter expects counts for every split that it assigns. The
+// request therefore continues if the task ends, and its splits go to the next task.
 func (r *remoteSplits) Take(ctx context.Context, maxSplits int) (task.TakenSplits, error) {
 	select {
 	case r.requestLock <- struct{}{}:
@@ -199,7 +204,7 @@ func (r *remoteSplits) Take(ctx context.Context, maxSplits int) (task.TakenSplit
 		case asked <- answer{got, err}:
 		case <-ctx.Done():
 			if err != nil {
-				r.FailTasks(err) // splits may be lost that were handed out, and other servers wait for their counts
+				r.FailTasks(err) // assigned splits may be lost while other servers wait for their counts
 			}
 			r.keepForNextTask(got)
 		}
@@ -214,7 +219,8 @@ func (r *remoteSplits) Take(ctx context.Context, maxSplits int) (task.TakenSplit
 	}
 }
 
-// keepForNextTask stores splits whose task has ended for the next one, and withdraws them from counting: there may be no next task.
+// keepForNextTask saves the splits of an ended task for the next task. It withdraws them from
+// counting, because there may be no next task.
 func (r *remoteSplits) keepForNextTask(taken task.TakenSplits) {
 	r.mu.Lock()
 	r.leftover.Splits = append(r.leftover.Splits, taken.Splits...)
@@ -229,14 +235,14 @@ func (r *remoteSplits) requestSplits(maxSplits int) (taken task.TakenSplits, err
 	ended := r.unreported
 	r.unreported = nil
 	r.mu.Unlock()
-	ctx := r.Ctx // the other part may have thousands of files to open first; if its server is lost the attempt ends
+	ctx := r.Ctx // no timeout, since the splitter may have to open thousands of files first; losing its server ends the attempt
 	resp, err := api.NewWorkersClient(r.conn).Take(ctx, &api.TakeRequest{Scan: r.name, Ended: ended, Most: int64(maxSplits), Node: r.Self[:]})
 	if err != nil {
 		return taken, r.translateError(ctx, err)
 	}
 	for _, at := range append(resp.GetSplits(), resp.GetCount()...) {
 		if at < 0 || at >= r.name.GetCount() {
-			return taken, r.blame(fmt.Errorf("it hands out split %d of %d", at, r.name.GetCount()))
+			return taken, r.blame(fmt.Errorf("assigned split %d, but the scan has %d splits", at, r.name.GetCount()))
 		}
 	}
 	for _, t := range resp.GetBefore() {
@@ -257,7 +263,7 @@ func convertInts[To, From int | int64](list []From) []To {
 	return out
 }
 
-// End implements task.Splits. The other server learns of it with the next request.
+// End implements task.Splits. The split is reported to the splitter with the next request.
 func (r *remoteSplits) End(split int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
