@@ -4,15 +4,15 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// blockOrigin has the lease or the entry by which a block is here.
+// blockOrigin records the lease or log entry under which a block was stored on this server.
 type blockOrigin struct {
-	lease       uint64 // 0: an entry named it
-	index       uint64 // of the log, by which lease or entry are there
-	pendingPuts int    // puts of it that are under way
+	lease       uint64 // 0 if a log entry references the block
+	index       uint64 // log index at which the lease or entry exists
+	pendingPuts int    // number of puts in progress
 }
 
-// recordOrigin stores the origin of blocks before they are written. So no block is ever here without an origin, which could be taken for garbage.
-// endPuts must follow, once for each.
+// recordOrigin records the origin of blocks before they are written, because a block without an
+// origin could be mistaken for garbage. The caller must call endPuts once for each block.
 func (l *LocalStore) recordOrigin(h WriteHeader, ids ...namespace.BlockID) {
 	s := blockOrigin{lease: h.Lease, index: max(h.Index, l.cfg.Log.State().Index())}
 	l.mu.Lock()
@@ -23,8 +23,9 @@ func (l *LocalStore) recordOrigin(h WriteHeader, ids ...namespace.BlockID) {
 	}
 }
 
-// endPuts counts puts as ended. If a block is not here and no other put of it is under way, its origin is forgotten. If it is here, the origin stays
-// even if this put has failed: an earlier one has not.
+// endPuts marks puts as finished. It drops the origin of a block that is not stored locally and has
+// no other put in progress. A stored block keeps its origin even if this put failed, because an
+// earlier put succeeded.
 func (l *LocalStore) endPuts(ids ...namespace.BlockID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -36,8 +37,8 @@ func (l *LocalStore) endPuts(ids ...namespace.BlockID) {
 	}
 }
 
-// forgetIfAbsent forgets the origin of a block that is not here, and is not being put. Called with the lock held, so that no put can begin
-// between the check and the change.
+// forgetIfAbsent drops the origin of a block that is neither stored nor being written. l.mu must be
+// held, so that no put can start between the check and the deletion.
 func (l *LocalStore) forgetIfAbsent(id namespace.BlockID, s blockOrigin) {
 	if s.pendingPuts > 0 {
 		return
@@ -47,7 +48,8 @@ func (l *LocalStore) forgetIfAbsent(id namespace.BlockID, s blockOrigin) {
 	}
 }
 
-// forgetOrigins forgets the origin of blocks that are about to be given up. It returns those that may be: not a block that is being put once more.
+// forgetOrigins drops the origins of blocks that are about to be freed, and returns the blocks that
+// are safe to free. Blocks that are being written again are excluded.
 func (l *LocalStore) forgetOrigins(ids ...namespace.BlockID) []namespace.BlockID {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -61,8 +63,9 @@ func (l *LocalStore) forgetOrigins(ids ...namespace.BlockID) []namespace.BlockID
 	return may
 }
 
-// Origin returns the origin of a block: its lease, 0 if an entry named it, and the index of the log by which that was so. It is not
-// known of blocks from before this server's start.
+// Origin returns the lease under which a block was written (0 if a log entry references the block)
+// and the log index at which that was true. The origin is unknown for blocks written before this
+// server started.
 func (l *LocalStore) Origin(id namespace.BlockID) (lease, index uint64, known bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -70,7 +73,7 @@ func (l *LocalStore) Origin(id namespace.BlockID) (lease, index uint64, known bo
 	return s.lease, s.index, known
 }
 
-// MarkNamed records that an entry names a block.
+// MarkNamed records that a log entry references a block.
 func (l *LocalStore) MarkNamed(id namespace.BlockID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

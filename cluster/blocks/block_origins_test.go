@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestStaged: how a block came is known while it is here, or may come to be, and not for longer.
+// TestStaged checks that a block's origin is known exactly while the block is stored or being
+// written.
 func TestStaged(t *testing.T) {
 	const lease = 7
 	begin := func(t *testing.T, l *LocalStore, b namespace.Block, data []byte) *LocalWriter {
@@ -64,7 +65,7 @@ func TestStaged(t *testing.T) {
 		"aborted while another is under way": {large, func(t *testing.T, l *LocalStore, _ *disks.Disk, b namespace.Block, data []byte) {
 			first, second := begin(t, l, b, data), begin(t, l, b, data)
 			_ = first.Abort()
-			_ = first.Abort() // does nothing
+			_ = first.Abort() // no-op
 			if _, _, known := l.Origin(b.ID); !known {
 				t.Error("what is about to be there has no lease")
 			}
@@ -100,7 +101,7 @@ func TestStaged(t *testing.T) {
 			}
 		}, false},
 		"small, with another that has other content": {small, func(t *testing.T, l *LocalStore, _ *disks.Disk, b namespace.Block, data []byte) {
-			other, more := of(small)
+			other, more := randomBlock(small)
 			put(t, l, other, more)
 			short := namespace.Block{ID: other.ID, Length: 1, CRC: checksum(more[:1])}
 			if l.PutSmall(t.Context(), WriteHeader{Lease: lease}, append(one(b, data), one(short, more[:1])...)) == nil {
@@ -122,7 +123,7 @@ func TestStaged(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			disk := disks.New()
 			l := open(t, disk, 1, nil).local
-			b, data := of(tc.size)
+			b, data := randomBlock(tc.size)
 			tc.run(t, l, disk, b, data)
 			got, _, known := l.Origin(b.ID)
 			if l.Has(b) != tc.here || known != tc.here || known && got != lease || !tc.here && len(l.origins) > 0 {

@@ -24,20 +24,20 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// still is a log that does not go on.
-type still struct{ s *state.State }
+// staticLog is a log that never advances.
+type staticLog struct{ s *state.State }
 
-func (l still) State() *state.State { return l.s }
+func (l staticLog) State() *state.State { return l.s }
 
-func (l still) WaitApplied(_ context.Context, index uint64) (*state.State, error) {
+func (l staticLog) WaitApplied(_ context.Context, index uint64) (*state.State, error) {
 	if index > l.s.Index() {
 		return nil, errors.New("it will not come")
 	}
 	return l.s, nil
 }
 
-// twoServers is a log with the servers 1 and 2, of which the second came into the ring at index 5.
-func twoServers(t *testing.T) still {
+// twoServers returns a log with servers 1 and 2. Server 2 joined the ring at index 5.
+func twoServers(t *testing.T) staticLog {
 	t.Helper()
 	s := state.New()
 	for i, e := range []state.Entry{
@@ -51,7 +51,7 @@ func twoServers(t *testing.T) still {
 			t.Fatal(r.Err)
 		}
 	}
-	return still{s}
+	return staticLog{s}
 }
 
 // open opens the block store of a server on a disk.
@@ -65,7 +65,7 @@ func open(t *testing.T, disk *disks.Disk, n byte, dial Dial) *ReplicatedStore {
 	return NewReplicatedStore(ReplicatedConfig{Local: local, Placements: &PlacementCache{}, Dial: dial, Logger: zap.NewNop()})
 }
 
-// served is the connection to a server's block store.
+// served starts a gRPC server for p and returns a Dial that connects to it.
 func served(t *testing.T, p *ReplicatedStore) Dial {
 	t.Helper()
 	lis, err := net.Listen("tcp", "127.0.0.1:0")
@@ -84,8 +84,8 @@ func served(t *testing.T, p *ReplicatedStore) Dial {
 	return func(string) (grpc.ClientConnInterface, error) { return conn, nil }
 }
 
-// of gives a block of so many bytes, and these.
-func of(n int) (namespace.Block, []byte) {
+// randomBlock returns a block of n random bytes, and its data.
+func randomBlock(n int) (namespace.Block, []byte) {
 	data := make([]byte, n)
 	_, _ = rand.NewChaCha8([32]byte{byte(n)}).Read(data)
 	return namespace.Block{ID: block.NewID(), Length: uint32(n), CRC: checksum(data)}, data
@@ -118,11 +118,12 @@ const (
 	large = 4*block.Chunk + 10
 )
 
-// TestPutRefused: a server stores nothing that is not what the block says.
+// TestPutRefused checks that a server rejects data that does not match the block's length or
+// checksum.
 func TestPutRefused(t *testing.T) {
 	l := open(t, disks.New(), 1, nil).local
 	for _, n := range []int{small, large} {
-		b, data := of(n)
+		b, data := randomBlock(n)
 		for what, wrong := range map[string]namespace.Block{
 			"checksum": {ID: b.ID, Length: b.Length, CRC: b.CRC ^ 1},
 			"length":   {ID: b.ID, Length: b.Length - 1, CRC: b.CRC},
@@ -132,15 +133,15 @@ func TestPutRefused(t *testing.T) {
 			}
 		}
 	}
-	good, data := of(small)
-	bad, _ := of(small)
+	good, data := randomBlock(small)
+	bad, _ := randomBlock(small)
 	err := l.PutSmall(t.Context(), WriteHeader{}, []SmallBlock{{Block: good, Data: data}, {Block: bad, Data: data[1:]}})
 	if err == nil || l.store.Len() > 0 {
 		t.Errorf("one of two is wrong: %v, and %d are there", err, l.store.Len())
 	}
 }
 
-// TestPowerLost: what a server has said to have is there after a loss of power at that moment.
+// TestPowerLost checks that an acknowledged block survives an immediate power loss.
 func TestPowerLost(t *testing.T) {
 	for name, store := range map[string]func(t *testing.T, p, other *ReplicatedStore, b namespace.Block, data []byte) error{
 		"written": func(t *testing.T, p, _ *ReplicatedStore, b namespace.Block, data []byte) error {
@@ -158,7 +159,7 @@ func TestPowerLost(t *testing.T) {
 			unnamed(t, p.local, b, data)
 			resp, err := (&Service{Store: p}).Have(t.Context(), &api.HaveRequest{Read: true, Blocks: []*api.Block{EncodeBlock(b)}})
 			if err == nil && !resp.GetHave()[0] {
-				err = errors.New("it is not there")
+				err = errors.New("not defined")
 			}
 			return err
 		},
@@ -167,7 +168,7 @@ func TestPowerLost(t *testing.T) {
 			disk := disks.New()
 			other := open(t, disks.New(), 2, nil)
 			p := open(t, disk, 1, served(t, other))
-			b, data := of(n)
+			b, data := randomBlock(n)
 			if err := store(t, p, other, b, data); err != nil {
 				t.Fatal(name, err)
 			}
@@ -183,7 +184,8 @@ func TestPowerLost(t *testing.T) {
 	}
 }
 
-// unnamed stores a block as a LocalWriter does that is stopped before the name of a large one is durable.
+// unnamed stores a block like a LocalWriter that stops before a large block's directory entry is
+// durable.
 func unnamed(t *testing.T, l *LocalStore, b namespace.Block, data []byte) {
 	t.Helper()
 	if len(data) <= block.MaxSmall {
@@ -202,21 +204,22 @@ func unnamed(t *testing.T, l *LocalStore, b namespace.Block, data []byte) {
 	}
 }
 
-// TestHave: a server says to have what is whole on its disk, by which ring, and nothing by a log that it has not.
+// TestHave checks that a server reports its intact blocks and its ring epoch, and fails if its log
+// is behind the request.
 func TestHave(t *testing.T) {
 	disk := disks.New()
 	p := open(t, disk, 1, nil)
 	s := &Service{Store: p}
 	var list []*api.Block
 	for _, n := range []int{small, large} {
-		whole, data := of(n)
-		flipped, more := of(n + 1)
-		absent, _ := of(n)
+		whole, data := randomBlock(n)
+		flipped, more := randomBlock(n + 1)
+		absent, _ := randomBlock(n)
 		put(t, p.local, whole, data)
 		put(t, p.local, flipped, more)
 		list = append(list, EncodeBlock(whole), EncodeBlock(flipped), EncodeBlock(absent))
 		if n == small {
-			for _, name := range disk.Files() { // the flipped one is the last in its segment
+			for _, name := range disk.Files() { // the block to corrupt is the last in its segment
 				if e, err := disk.Stat(name); err == nil && strings.HasPrefix(name, "segments/") {
 					_ = disk.FlipBit(name, 8*(e.Size-100))
 				}
@@ -227,7 +230,7 @@ func TestHave(t *testing.T) {
 	}
 	for _, step := range []struct {
 		req  *api.HaveRequest
-		want []bool // of each size: a whole one, a flipped one, one that is not there
+		want []bool // for each size: an intact, a corrupted and a missing block
 	}{
 		{&api.HaveRequest{}, []bool{true, true, false}},
 		{&api.HaveRequest{Read: true, Epoch: 5, Index: 6}, []bool{true, false, false}},
@@ -249,14 +252,15 @@ func TestHave(t *testing.T) {
 	}
 }
 
-// TestWrongQuestion: who asks for a block that is here, with another checksum or length, gets an error, and the copy stays in use.
+// TestWrongQuestion checks that requesting a stored block with the wrong checksum or length fails
+// without quarantining the replica.
 func TestWrongQuestion(t *testing.T) {
 	dial := served(t, open(t, disks.New(), 2, nil))
 	for _, n := range []int{small, large} {
-		b, data := of(n)
+		b, data := randomBlock(n)
 		disk := disks.New()
 		put(t, open(t, disk, 1, nil).local, b, data)
-		p := open(t, disk.Restart(true, 0), 1, dial) // has nothing in memory
+		p := open(t, disk.Restart(true, 0), 1, dial) // starts with empty caches
 		for what, wrong := range map[string]namespace.Block{
 			"checksum": {ID: b.ID, Length: b.Length, CRC: b.CRC ^ 1},
 			"length":   {ID: b.ID, Length: b.Length - 1, CRC: b.CRC},
@@ -288,7 +292,7 @@ func TestWrongQuestion(t *testing.T) {
 	}
 }
 
-// answer is a server's answer to a GetRequest.
+// answer is a fake response stream for a GetRequest.
 type answer struct {
 	grpc.ClientStream
 	list []*api.BlockData
@@ -303,11 +307,12 @@ func (a *answer) Recv() (*api.BlockData, error) {
 	return m, nil
 }
 
-// TestLiar: whatever a server gives in place of a block, what is passed on is the block as far as it goes, and an error follows.
+// TestLiar checks that when a server returns bad data, the reader receives only a correct prefix of
+// the block, followed by an error.
 func TestLiar(t *testing.T) {
 	const c = block.Chunk
-	little, short := of(small)
-	b, data := of(large)
+	little, short := randomBlock(small)
+	b, data := randomBlock(large)
 	sums := func(data []byte) *api.BlockData {
 		m := &api.BlockData{}
 		for part := range slices.Chunk(data, c) {
@@ -325,8 +330,8 @@ func TestLiar(t *testing.T) {
 		b        namespace.Block
 		from, to int64
 		said     []*api.BlockData
-		good     int64 // bytes that are passed on
-		whole    bool  // and these are all
+		good     int64 // number of bytes passed to the sink
+		whole    bool  // the read succeeds
 	}{
 		{"the block", b, 0, large, []*api.BlockData{sums(data), part(data)}, large, true},
 		{"the block, bit by bit", b, 0, large, []*api.BlockData{sums(data), part(data[:2*c]), {}, part(data[2*c : 4*c]), part(data[4*c:])}, large, true},

@@ -14,8 +14,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// QuarantineIfDamaged reads a whole block from disk, by its id alone. A copy that does not match the checksums in its disk file is taken out of use, and
-// the error is a *block.CorruptError.
+// QuarantineIfDamaged reads an entire block from disk, given only its ID. If the replica does not
+// match the checksums in its disk file, it is quarantined and the error is a *block.CorruptError.
 func (l *LocalStore) QuarantineIfDamaged(ctx context.Context, id namespace.BlockID) (b namespace.Block, found bool, err error) {
 	b, found, err = l.store.QuarantineIfDamaged(ctx, id)
 	var corrupt *block.CorruptError
@@ -25,14 +25,15 @@ func (l *LocalStore) QuarantineIfDamaged(ctx context.Context, id namespace.Block
 	return b, found, err
 }
 
-// damageLog records the copies that were found damaged: the last ones, and the number of all. It is safe for concurrent use.
+// damageLog records the most recent damaged replicas and their total count. It is safe for
+// concurrent use.
 type damageLog struct {
 	mu     sync.Mutex
 	total  int64
 	recent []*block.CorruptError
 }
 
-// maxDamages is how many are remembered.
+// maxDamages is the number of errors that a damageLog retains.
 const maxDamages = 1000
 
 func (d *damageLog) add(e *block.CorruptError) {
@@ -50,7 +51,7 @@ func (d *damageLog) count() int64 {
 	return d.total
 }
 
-// since returns the damages after the first n, and the number of all.
+// since returns the errors recorded after the first n, and the total count.
 func (d *damageLog) since(n int64) ([]*block.CorruptError, int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -66,12 +67,12 @@ func (s *Service) Check(req *api.CheckRequest, stream grpc.ServerStreamingServer
 	usage := l.store.Usage()
 	resp := &api.CheckResponse{Total: usage.DiskBytes}
 	var whole []namespace.Block
-	told := time.Now()
-	known := l.damages.count() // readers find damage, too, which this check then does not
+	lastSent := time.Now()
+	known := l.damages.count() // includes damage that readers find before this check does
 	if req.Bad != nil {
 		known = min(known, req.GetBad())
 	}
-	tell := func() error {
+	sendProgress := func() error {
 		var found []*block.CorruptError
 		found, known = l.damages.since(known)
 		for _, e := range found {
@@ -80,10 +81,10 @@ func (s *Service) Check(req *api.CheckRequest, stream grpc.ServerStreamingServer
 		resp.Whole = namespace.PackBlocks(whole)
 		err := stream.Send(resp)
 		resp = &api.CheckResponse{Done: resp.GetDone(), Total: max(resp.GetTotal(), resp.GetDone())}
-		whole, told = whole[:0], time.Now()
+		whole, lastSent = whole[:0], time.Now()
 		return err
 	}
-	if err := tell(); err != nil {
+	if err := sendProgress(); err != nil {
 		return err
 	}
 	for id := range l.store.IDs(req.GetFrom(), req.GetTo()) {
@@ -94,17 +95,17 @@ func (s *Service) Check(req *api.CheckRequest, stream grpc.ServerStreamingServer
 		var corrupt *block.CorruptError
 		switch {
 		case errors.As(err, &corrupt):
-		case err != nil: // the disk does not give it
+		case err != nil: // disk read error
 			resp.Faults = append(resp.Faults, &api.Fault{Block: id[:], Reason: err.Error()})
 		case here:
 			whole = append(whole, b)
 			resp.Done += int64(b.Length)
 		}
-		if len(whole) >= blocksPerMessage || l.damages.count()-known >= maxDamages/2 || len(resp.GetFaults()) >= maxDamages || time.Since(told) >= progressInterval {
-			if err := tell(); err != nil {
+		if len(whole) >= blocksPerMessage || l.damages.count()-known >= maxDamages/2 || len(resp.GetFaults()) >= maxDamages || time.Since(lastSent) >= progressInterval {
+			if err := sendProgress(); err != nil {
 				return err
 			}
 		}
 	}
-	return tell()
+	return sendProgress()
 }

@@ -8,29 +8,31 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// chunkKey is a chunk of a block; a small block is one.
+// chunkKey identifies a chunk of a block. A small block is a single chunk.
 type chunkKey struct {
 	id    namespace.BlockID
 	chunk int
 }
 
-// chunkCache keeps data from other servers, bounded in bytes. It is safe for concurrent use.
+// chunkCache is a size-bounded cache of data read from other servers. It is safe for concurrent
+// use.
 type chunkCache struct{ *lru.Cache[chunkKey, []byte] }
 
 func newChunkCache(maxBytes int64) *chunkCache {
 	return &chunkCache{lru.New[chunkKey, []byte](maxBytes)}
 }
 
-// add keeps data, which must not change any more.
+// add caches data. The caller must not modify data afterward.
 func (c *chunkCache) add(k chunkKey, data []byte) { c.ForceAdd(k, data, int64(len(data))) }
 
-// rangeReader gives a part of a block, which begins and ends at chunks, to sink, piece by piece.
+// A rangeReader reads a chunk-aligned range of a block and passes it to sink in parts.
 type rangeReader func(from, to int64, sink func(at int64, part []byte) error) error
 
-// readThrough fills dst with a block's bytes from off on: from the cache, or by way of get.
+// readThrough fills dst with a block's bytes starting at off. It calls get for data that is not
+// cached.
 func (c *chunkCache) readThrough(b namespace.Block, off int64, dst []byte, willReread bool, get rangeReader) error {
 	if off < 0 || off+int64(len(dst)) > int64(b.Length) {
-		return fmt.Errorf("bytes %d to %d of a block of %d", off, off+int64(len(dst)), b.Length)
+		return fmt.Errorf("cannot read bytes %d to %d of a %d-byte block", off, off+int64(len(dst)), b.Length)
 	}
 	for len(dst) > 0 {
 		n, err := c.readRun(b, off, dst, willReread, get)
@@ -42,7 +44,8 @@ func (c *chunkCache) readThrough(b namespace.Block, off int64, dst []byte, willR
 	return nil
 }
 
-// readRun reads a run of whole chunks into dst, or a chunk by way of memory.
+// readRun reads either a run of whole chunks directly into dst, or a single chunk through the
+// cache.
 func (c *chunkCache) readRun(b namespace.Block, off int64, dst []byte, willReread bool, get rangeReader) (int, error) {
 	size := int64(block.Chunk)
 	if b.Length <= block.MaxSmall {

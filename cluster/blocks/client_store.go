@@ -20,38 +20,38 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// ClientStore writes and reads blocks by way of any server, for clients that are not servers. It checks the data itself. All methods may be called
-// concurrently.
+// ClientStore reads and writes blocks through any server, for clients outside the cluster. It
+// verifies checksums itself. It is safe for concurrent use.
 type ClientStore struct {
 	call      CallAnyServer
 	maxBlock  int64
-	readFrom  []byte // the server whose copies it reads; empty: any
+	readFrom  []byte // the only server to read from; empty means any
 	checksums checksumCache
 	cache     *chunkCache
 }
 
-// CallAnyServer calls one server after the other until one answers; an unbounded call may take as long as it likes.
+// CallAnyServer tries each server in turn until one responds. An unbounded call has no timeout.
 type CallAnyServer func(ctx context.Context, unbounded bool, call func(context.Context, grpc.ClientConnInterface) error) error
 
-// NewClientStore returns a store whose blocks have blockBytes at most, and stay in memory until they are stored. It caches up to cacheBytes of data
-// that is read in small pieces.
+// NewClientStore returns a store that writes blocks of at most blockBytes and buffers each block in
+// memory until it is stored. It caches up to cacheBytes of data from small reads.
 func NewClientStore(call CallAnyServer, blockBytes, cacheBytes int64) *ClientStore {
 	return &ClientStore{call: call, maxBlock: blockBytes, checksums: newChecksumCache(), cache: newChunkCache(cacheBytes)}
 }
 
-// ReadingOnlyFrom returns a store that reads the copies of one server only.
+// ReadingOnlyFrom returns a store that reads only the replicas on the given server.
 func (g *ClientStore) ReadingOnlyFrom(node state.ID) *ClientStore {
 	from := NewClientStore(g.call, g.maxBlock, g.cache.Capacity())
 	from.readFrom = node[:]
 	return from
 }
 
-// minLossReports is how many servers must report that a block has no copy before that is believed: a server that is cut off from the others does not
-// know.
+// minLossReports is the number of servers that must report a block as lost before the client
+// believes it. A single server may be partitioned from the others.
 const minLossReports = 3
 
-// Read fills dst with a block's bytes from off on; see ReplicatedStore.Read. Where there is no copy that is whole the error is a
-// *block.CorruptError.
+// Read fills dst with a block's bytes starting at off; see ReplicatedStore.Read. If no intact
+// replica exists, the error is a *block.CorruptError.
 func (g *ClientStore) Read(ctx context.Context, b namespace.Block, off int64, dst []byte, willReread bool) error {
 	return g.cache.readThrough(b, off, dst, willReread, func(from, to int64, sink func(at int64, part []byte) error) error {
 		at, lost := from, 0
@@ -73,7 +73,7 @@ func (g *ClientStore) Read(ctx context.Context, b namespace.Block, off int64, ds
 				}
 			}
 			if err != nil && status.Code(err) == codes.Unknown && ctx.Err() == nil {
-				return status.Error(codes.Aborted, err.Error()) // another server may do better
+				return status.Error(codes.Aborted, err.Error()) // retry on another server
 			}
 			return err
 		})
@@ -87,23 +87,24 @@ func (g *ClientStore) Read(ctx context.Context, b namespace.Block, off int64, ds
 	})
 }
 
-// CacheSmall caches the bytes of a small block for Read, if they match its checksum. data must not change any more.
+// CacheSmall caches the data of a small block for Read if it matches the block's checksum. The
+// caller must not modify data afterward.
 func (g *ClientStore) CacheSmall(b namespace.Block, data []byte) {
 	if len(data) == int(b.Length) && len(data) <= block.MaxSmall && checksum(data) == b.CRC {
 		g.cache.add(chunkKey{b.ID, 0}, data)
 	}
 }
 
-// StoredBlock is a block and the servers that have it.
+// StoredBlock is a block and the servers that store it.
 type StoredBlock struct {
 	Block   namespace.Block
 	Holders []state.Holder
 }
 
-// maxParallelPuts is how many small blocks are on their way to servers at once.
+// maxParallelPuts limits the number of small blocks that are sent concurrently.
 const maxParallelPuts = 8
 
-// PutSmall stores small blocks, and gives them in the order of data.
+// PutSmall stores small blocks and returns them in the same order as data.
 func (g *ClientStore) PutSmall(ctx context.Context, h WriteHeader, data [][]byte) ([]StoredBlock, error) {
 	list := make([]StoredBlock, len(data))
 	calls, ctx := errgroup.WithContext(ctx)
@@ -121,7 +122,7 @@ func (g *ClientStore) PutSmall(ctx context.Context, h WriteHeader, data [][]byte
 	return list, calls.Wait()
 }
 
-// EnsureCopies has enough servers store a block that some had; see ReplicatedStore.EnsureCopies.
+// EnsureCopies replicates an existing block to enough servers; see ReplicatedStore.EnsureCopies.
 func (g *ClientStore) EnsureCopies(ctx context.Context, h WriteHeader, b namespace.Block, holders []state.Holder) ([]state.Holder, error) {
 	req := &api.EnsureRequest{Head: encodeHeader(h), Block: EncodeBlock(b)}
 	for _, n := range holders {
@@ -138,7 +139,7 @@ func (g *ClientStore) EnsureCopies(ctx context.Context, h WriteHeader, b namespa
 	return DecodeHolders(resp.GetHolders())
 }
 
-// DecodeHolders reads the holders of a block off the wire.
+// DecodeHolders converts the holders of a block from their wire format.
 func DecodeHolders(list []*api.PutResponse) ([]state.Holder, error) {
 	holders := make([]state.Holder, len(list))
 	for i, m := range list {
@@ -150,12 +151,13 @@ func DecodeHolders(list []*api.PutResponse) ([]state.Holder, error) {
 	return holders, nil
 }
 
-// NewBlock begins a large block.
+// NewBlock starts writing a large block.
 func (g *ClientStore) NewBlock(ctx context.Context, h WriteHeader) (BlockWriter, error) {
 	return g.newBlock(ctx, h), nil
 }
 
-// BlockWriter writes a block and returns the servers that have it. It is used by one goroutine.
+// A BlockWriter writes a block and returns the servers that store it. It is not safe for concurrent
+// use.
 type BlockWriter interface {
 	Write(p []byte) (int, error)
 	Remaining() int64
@@ -171,7 +173,8 @@ func (g *ClientStore) newBlock(ctx context.Context, h WriteHeader) *clientWriter
 	return w
 }
 
-// clientWriter sends a block to a server while it is written, and keeps it to send it to another should that one fail.
+// clientWriter streams a block to a server as it is written. It also buffers the block, so that it
+// can resend it to another server after a failure.
 type clientWriter struct {
 	store  *ClientStore
 	head   WriteHeader
@@ -185,17 +188,17 @@ type clientWriter struct {
 	crc      uint32
 	complete bool
 
-	resp *api.StageResponse // once done
+	resp *api.StageResponse // valid after done is closed
 	err  error
 }
 
-// Remaining is how many bytes the block still takes.
+// Remaining returns the number of bytes that still fit in the block.
 func (w *clientWriter) Remaining() int64 { return w.store.maxBlock - w.size }
 
-// Write adds bytes, at most Remaining of them.
+// Write appends p to the block. len(p) must not exceed Remaining.
 func (w *clientWriter) Write(p []byte) (int, error) {
 	if int64(len(p)) > w.Remaining() {
-		return 0, fmt.Errorf("%d bytes more than the block takes", int64(len(p))-w.Remaining())
+		return 0, fmt.Errorf("write exceeds the block size by %d bytes", int64(len(p))-w.Remaining())
 	}
 	select {
 	case <-w.done:
@@ -213,7 +216,7 @@ func (w *clientWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// waitForPart returns a part once it is there; nil: there are no more.
+// waitForPart blocks until part i is available. It returns nil if there are no more parts.
 func (w *clientWriter) waitForPart(ctx context.Context, i int) ([]byte, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -240,10 +243,11 @@ func (w *clientWriter) run(ctx context.Context) {
 	defer close(w.done)
 	defer w.cancel()
 	w.err = w.store.call(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
-		// part checks this ctx. A context above it ends first: a goroutine that was woken by that one's end would go back to sleep.
+		// waitForPart checks this ctx, so wake it when this ctx is canceled. A parent context is
+		// canceled slightly earlier, and a goroutine woken by the parent would go back to sleep.
 		stop := context.AfterFunc(ctx, w.wake)
 		defer stop()
-		id := block.NewID() // a server that was given up may still be storing the last id's block
+		id := block.NewID() // an abandoned server may still be writing the previous ID
 		stream, err := api.NewFilesClient(conn).Stage(ctx)
 		if err != nil {
 			return err
@@ -253,7 +257,7 @@ func (w *clientWriter) run(ctx context.Context) {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			_ = err // the server says why it took no more
+			_ = err // CloseAndRecv returns the server's error
 		}
 		w.resp, err = stream.CloseAndRecv()
 		return err
@@ -278,7 +282,7 @@ func (w *clientWriter) send(ctx context.Context, stream grpc.ClientStreamingClie
 	}
 }
 
-// Finish completes the block and returns the servers that have it.
+// Finish completes the block and returns the servers that store it.
 func (w *clientWriter) Finish() (namespace.Block, []state.Holder, error) {
 	w.mu.Lock()
 	w.complete = true
@@ -290,7 +294,7 @@ func (w *clientWriter) Finish() (namespace.Block, []state.Holder, error) {
 	}
 	b, err := DecodeBlock(w.resp.GetBlock())
 	if err == nil && (int64(b.Length) != w.size || b.CRC != w.crc) {
-		err = errors.New("the server stored something else than the block")
+		err = errors.New("the block stored by the server does not match the data that was sent")
 	}
 	if err != nil {
 		return b, nil, err
@@ -299,7 +303,7 @@ func (w *clientWriter) Finish() (namespace.Block, []state.Holder, error) {
 	return b, holders, err
 }
 
-// Abort gives the block up.
+// Abort discards the block.
 func (w *clientWriter) Abort() {
 	w.cancel()
 	<-w.done

@@ -10,18 +10,19 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// fullServers are the servers that have lately refused a block for lack of room. Writers ask others first: a large block is not kept here while it is
-// sent, and is lost if all its servers refuse it. The zero value has none. It is safe for concurrent use.
+// fullServers tracks the servers that recently rejected a block for lack of space. Writers try
+// other servers first, because a large block is not buffered while it is sent and is lost if all
+// its targets reject it. The zero value is an empty set. It is safe for concurrent use.
 type fullServers struct {
 	mu        sync.Mutex
 	refusedAt map[state.ID]time.Time
 }
 
-// fullServerPause is how long a server is passed over that had no room.
+// fullServerPause is how long writers avoid a server after it runs out of space.
 const fullServerPause = 10 * time.Second
 
-// writeCandidates returns the active servers to which a block at some position may go, in the order in which they are asked: those that have no room,
-// or do not answer, come last.
+// writeCandidates returns the active servers that may store a block at pos, in order of preference.
+// Full and unresponsive servers come last.
 func (p *ReplicatedStore) writeCandidates(v *Placement, pos uint64) iter.Seq[state.ID] {
 	return func(yield func(state.ID) bool) {
 		var full []state.ID
@@ -36,11 +37,12 @@ func (p *ReplicatedStore) writeCandidates(v *Placement, pos uint64) iter.Seq[sta
 	}
 }
 
-// fullWait is how long a writer waits for the log to mark servers as full, if only full ones lack a copy of its block: then
-// fewer copies are asked for.
+// fullWait is how long a writer waits for servers to be marked full in the log when only full
+// servers lack its block. Once they are marked, fewer replicas are required.
 const fullWait = 5 * time.Second
 
-// membershipWait returns how long a writer waits for the members to change, after an error with a block that some servers have.
+// membershipWait returns how long a writer should wait for a membership change after err, given the
+// number of servers that already hold the block.
 func (p *ReplicatedStore) membershipWait(err error, holders int) time.Duration {
 	switch {
 	case !errors.Is(err, ErrTooFewCopies):

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestFullPassedOver: of two servers, one of which has each block, one has no room. It is asked once.
+// TestFullPassedOver checks that a full server is tried only once. The cluster has two servers and
+// one replica per block.
 func TestFullPassedOver(t *testing.T) {
 	log := twoServers(t)
 	log.s, _ = state.Apply(log.s, log.s.Index()+1, state.Entry{Kind: state.Set, Name: state.ReplicasSetting, Value: "1"})
@@ -31,7 +32,7 @@ func TestFullPassedOver(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, data := of(large)
+		_, data := randomBlock(large)
 		if _, err = w.Write(data); err == nil {
 			_, _, err = w.Finish()
 		} else {

@@ -9,17 +9,17 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Bounds of the small blocks that wait for the disk: neither a slow disk nor a great many writers may fill a server's
-// memory.
+// Limits on small blocks waiting to be written, so that neither a slow disk nor many writers can
+// exhaust a server's memory.
 const (
-	maxQueuedBytes  = 64 << 20 // bytes that were sent here; more are refused
-	maxWritingBytes = 16 << 20 // of these, those that the store has: no more than it writes at once, and next
+	maxQueuedBytes  = 64 << 20 // total queued bytes; further writes are rejected
+	maxWritingBytes = 16 << 20 // bytes passed to the store: its current and next batch
 )
 
-// errBusy means that the disk is behind with the blocks sent before.
-var errBusy = errors.New("the disk does not keep up")
+// errBusy is returned when too many blocks are already waiting for the disk.
+var errBusy = errors.New("the disk cannot keep up")
 
-// SmallBlock is a small block with its bytes.
+// SmallBlock is a small block and its data.
 type SmallBlock struct {
 	Block namespace.Block
 	Data  []byte
@@ -32,14 +32,14 @@ func totalSize(small []SmallBlock) (n int64) {
 	return n
 }
 
-// PutSmall stores small blocks; they are durable when it returns. If more than 64 MB wait for the disk it fails at once. If ctx ends
-// first, blocks that the store does not have yet are given up. The store may have written the others, or may do so yet: their data must
-// not change afterwards.
+// PutSmall durably stores small blocks. It fails immediately if more than 64 MB are waiting for the
+// disk. If ctx is canceled, blocks not yet passed to the underlying store are dropped. The other
+// blocks may still be written, so the caller must not modify their data afterward.
 func (l *LocalStore) PutSmall(ctx context.Context, h WriteHeader, small []SmallBlock) error {
 	size := totalSize(small)
 	if now := l.queuedBytes.Add(size); now > maxQueuedBytes && now > size {
 		l.queuedBytes.Add(-size)
-		return fmt.Errorf("%w: %d MB of small blocks wait to be written", errBusy, now>>20)
+		return fmt.Errorf("%w: %d MB of small blocks are waiting to be written", errBusy, now>>20)
 	}
 	list, err := l.prepareSmall(ctx, h, small)
 	weight := min(size, maxWritingBytes)
@@ -56,7 +56,7 @@ func (l *LocalStore) PutSmall(ctx context.Context, h WriteHeader, small []SmallB
 	}
 	l.recordOrigin(h, ids...)
 	done := make(chan error, 1)
-	go func() { // what the store has is written in any case, and counts until then
+	go func() { // the write completes even if ctx is canceled
 		_, err := l.store.PutAll(context.WithoutCancel(ctx), list)
 		l.endPuts(ids...)
 		l.writeLimit.Release(weight)
@@ -71,7 +71,8 @@ func (l *LocalStore) PutSmall(ctx context.Context, h WriteHeader, small []SmallB
 	}
 }
 
-// prepareSmall admits the write, checks each block's length and checksum, and returns the blocks in the store's form.
+// prepareSmall admits the write, verifies each block's length and checksum, and converts the blocks
+// for the underlying store.
 func (l *LocalStore) prepareSmall(ctx context.Context, h WriteHeader, small []SmallBlock) ([]block.SmallBlock, error) {
 	if err := l.admitWrite(ctx, h); err != nil {
 		return nil, err
@@ -79,7 +80,7 @@ func (l *LocalStore) prepareSmall(ctx context.Context, h WriteHeader, small []Sm
 	list := make([]block.SmallBlock, len(small))
 	for i, s := range small {
 		if sum := checksum(s.Data); sum != s.Block.CRC || len(s.Data) != int(s.Block.Length) {
-			return nil, fmt.Errorf("block %s came with checksum %08x, and has %08x", s.Block.ID, s.Block.CRC, sum)
+			return nil, fmt.Errorf("checksum mismatch for block %s: expected %08x, got %08x", s.Block.ID, s.Block.CRC, sum)
 		}
 		list[i] = block.SmallBlock{ID: s.Block.ID, Data: s.Data}
 	}

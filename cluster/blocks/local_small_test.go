@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// hanging is a disk whose fsyncs of small blocks wait.
+// hanging is a disk that blocks fsyncs of small blocks.
 type hanging struct {
 	vfs.FS
 	until chan struct{}
@@ -37,7 +37,8 @@ func (f hangingFile) Sync() error {
 	return f.File.Sync()
 }
 
-// TestQueued: what waits for a disk that hangs is bounded, what nobody waits for any more is not written, and once the disk goes on all is as before.
+// TestQueued checks that the queue for a hung disk is bounded, that canceled writes are dropped,
+// and that the store recovers when the disk resumes.
 func TestQueued(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := hanging{disks.New(), make(chan struct{})}
@@ -47,7 +48,7 @@ func TestQueued(t *testing.T) {
 		}
 		defer l.Close()
 		const size = 4 * block.MaxSmall
-		like, data := of(block.MaxSmall)
+		like, data := randomBlock(block.MaxSmall)
 		put := func(ctx context.Context) error {
 			group := make([]SmallBlock, 4)
 			for i := range group {

@@ -18,60 +18,62 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// LocalConfig is the configuration of a server's block store. Zero values mean the defaults.
+// LocalConfig configures a server's block store. Zero values select the defaults.
 type LocalConfig struct {
 	FS   vfs.FS
 	Self state.Holder
 	Log  Log
 
-	CacheBytes  int64 // of data that is read from disk in small pieces; default 64 MB
-	MemoryBytes int64 // of small blocks written lately; default 64 MB
-	// MinFreeBytes is how much room the disk must have for new blocks to be taken: the coordinator's log is on the same disk. Default 256 MB.
+	CacheBytes  int64 // cache for small disk reads; default 64 MB
+	MemoryBytes int64 // memory for recently written small blocks; default 64 MB
+	// MinFreeBytes is the free disk space required to accept new blocks. It reserves space for the
+	// Raft log, which is on the same disk. The default is 256 MB.
 	MinFreeBytes int64
 
-	// OnDamaged is called for a block whose copy here was found damaged, and taken out of use. It must not wait.
+	// OnDamaged is called when a damaged local replica is quarantined. It must not block.
 	OnDamaged func(namespace.BlockID)
-	// Now is the clock. Default time.Now.
+	// Now returns the current time. The default is time.Now.
 	Now func() time.Time
 }
 
-// LocalStore is the block store of this server. All methods may be called concurrently.
+// LocalStore is this server's block store. It is safe for concurrent use.
 type LocalStore struct {
 	cfg     LocalConfig
 	store   *block.Store
-	damages damageLog // copies found damaged since the start
+	damages damageLog // damaged replicas found since startup
 
-	confirmLock sync.RWMutex // held for reading while others are told what is here, for writing while copies are given up that belong elsewhere
+	confirmLock sync.RWMutex // read-locked to confirm replicas to other servers; write-locked to free replicas that belong elsewhere
 
-	refusedAt atomic.Int64 // when a write found no room, in ns since 1970; 0: none has
-	wasFull   bool         // as CheckFull said last
+	refusedAt atomic.Int64 // Unix ns of the last out-of-space error; 0 if none
+	wasFull   bool         // last result of CheckFull
 
-	queuedBytes atomic.Int64        // bytes of small blocks that were sent here and are not written yet
-	writeLimit  *semaphore.Weighted // bounds those of them that the store has
+	queuedBytes atomic.Int64        // bytes of small blocks received but not yet written
+	writeLimit  *semaphore.Weighted // limits the queued bytes passed to store
 
 	mu      sync.Mutex
-	origins map[namespace.BlockID]blockOrigin // the origin of the blocks that are here, or on their way
+	origins map[namespace.BlockID]blockOrigin // origins of stored and incoming blocks
 }
 
-// Errors that errors.Is finds in those of block stores, here and on other servers.
+// Errors returned by local and remote block stores. Test for them with errors.Is.
 var (
-	// ErrFull means that a server's disk has no room for new blocks.
-	ErrFull = errkind.DiskFull.New("the disk has no room for new blocks")
-	// ErrNoCopy means that all servers were asked for a block, and none has a copy that is whole.
-	ErrNoCopy = errkind.Storage.New("no server has a copy that is whole")
-	// ErrNoAnswer means that none of those that answered has a copy that is whole, and others did not answer.
-	ErrNoAnswer = errkind.Unavailable.New("servers that may have a copy do not answer")
-	// ErrTooFewCopies means that fewer servers than must have a block could store it.
+	// ErrFull means that a server's disk has no space for new blocks.
+	ErrFull = errkind.DiskFull.New("the disk has no space for new blocks")
+	// ErrNoCopy means that every server was queried for a block and none has an intact replica.
+	ErrNoCopy = errkind.Storage.New("no server has an intact replica")
+	// ErrNoAnswer means that no responding server has an intact replica, and that some servers did
+	// not respond.
+	ErrNoAnswer = errkind.Unavailable.New("servers that may have a replica are not responding")
+	// ErrTooFewCopies means that a block could not be stored on the required number of servers.
 	ErrTooFewCopies = errkind.Unavailable.New("too few servers could store a block")
 )
 
-// MaxBlock is the most bytes of a block.
+// MaxBlock is the maximum size of a block in bytes.
 const MaxBlock = namespace.MaxBlock
 
-// segmentBytes is how large a disk file of small blocks gets.
+// segmentBytes is the maximum size of a disk file of small blocks.
 const segmentBytes = 64 << 20
 
-// OpenLocal opens the block store of a data directory, or makes one there.
+// OpenLocal opens the block store in a data directory, creating it if necessary.
 func OpenLocal(ctx context.Context, cfg LocalConfig) (*LocalStore, error) {
 	const mb = 1 << 20
 	for _, d := range []struct {
@@ -111,16 +113,17 @@ func OpenLocal(ctx context.Context, cfg LocalConfig) (*LocalStore, error) {
 	return l, nil
 }
 
-// removeTrashAndDamaged makes room on a full disk. If that does not help, the write fails.
+// removeTrashAndDamaged frees space on a full disk. Errors are ignored, because the write fails
+// anyway if no space was freed.
 func (l *LocalStore) removeTrashAndDamaged() {
 	_ = l.store.EmptyTrash()
 	_ = l.store.RemoveDamaged()
 }
 
-// reportDamage notes a damaged copy that was taken out of use.
+// reportDamage records that a damaged replica was quarantined.
 func (l *LocalStore) reportDamage(e *block.CorruptError) {
 	if e.Path == "" {
-		return // it was given up meanwhile
+		return // the block was freed concurrently
 	}
 	l.damages.add(e)
 	l.cfg.OnDamaged(e.Block)
@@ -129,35 +132,38 @@ func (l *LocalStore) reportDamage(e *block.CorruptError) {
 // Close closes the store.
 func (l *LocalStore) Close() error { return l.store.Close() }
 
-// Err is why nothing can be written any more, or nil.
+// Err returns the error that prevents further writes, or nil.
 func (l *LocalStore) Err() error { return l.store.Err() }
 
-// Has reports whether a copy of a block is here. It does not look at the disk.
+// Has reports whether this server has a replica of b. It does not access the disk.
 func (l *LocalStore) Has(b namespace.Block) bool {
 	length, ok := l.store.Has(b.ID)
 	return ok && length == b.Length
 }
 
-// checkSpace returns an error if there is no room for new blocks.
+// checkSpace returns an error if there is no space for new blocks.
 func (l *LocalStore) checkSpace() error { return l.checkFreeBytes(l.cfg.MinFreeBytes) }
 
-// checkFreeBytes returns an error if so many bytes are not free, and cannot be made so.
+// checkFreeBytes returns an error if the requested space is not available, even after emptying the
+// trash.
 func (l *LocalStore) checkFreeBytes(bytes int64) error {
 	free := vfs.Free(l.cfg.FS)
 	if free >= 0 && free < bytes {
 		l.removeTrashAndDamaged()
 		if free = vfs.Free(l.cfg.FS); free < bytes {
-			return fmt.Errorf("%w (%d MB are free, and %d MB are kept for the log)", ErrFull, free>>20, l.cfg.MinFreeBytes>>20)
+			return fmt.Errorf("%w (%d MB free, %d MB reserved for the log)", ErrFull, free>>20, l.cfg.MinFreeBytes>>20)
 		}
 	}
 	return nil
 }
 
-// fullAfterRefusal is how long a disk counts as full after a write has found no room though there seemed to be some.
+// fullAfterRefusal is how long a disk is considered full after a write ran out of space, even if
+// the disk reports free space.
 const fullAfterRefusal = time.Minute
 
-// CheckFull returns why the disk takes no new blocks, or nil. A disk that was full must have a quarter more free than one that was not: else each
-// block that comes and goes would change the answer. It is for one goroutine.
+// CheckFull returns an error if the disk cannot accept new blocks. A disk that was full needs 25%
+// more free space to recover, so that the result does not flap with each block. CheckFull must not
+// be called concurrently.
 func (l *LocalStore) CheckFull() error {
 	need := l.cfg.MinFreeBytes
 	if l.wasFull {
@@ -165,13 +171,13 @@ func (l *LocalStore) CheckFull() error {
 	}
 	err := l.checkFreeBytes(need)
 	if at := l.refusedAt.Load(); err == nil && at != 0 && l.cfg.Now().Sub(time.Unix(0, at)) < fullAfterRefusal {
-		err = fmt.Errorf("%w: a write has found none", ErrFull)
+		err = fmt.Errorf("%w: a recent write ran out of space", ErrFull)
 	}
 	l.wasFull = err != nil
 	return err
 }
 
-// translateDiskError marks errors of a full disk.
+// translateDiskError wraps out-of-space errors in ErrFull.
 func (l *LocalStore) translateDiskError(err error) error {
 	if vfs.IsNoSpace(err) && !errors.Is(err, ErrFull) {
 		l.refusedAt.Store(l.cfg.Now().UnixNano())
@@ -180,33 +186,34 @@ func (l *LocalStore) translateDiskError(err error) error {
 	return err
 }
 
-// WriteHeader names the lease, the log and the ring under which a block is written.
+// WriteHeader identifies the lease, log index and ring epoch under which a block is written.
 type WriteHeader struct {
-	Lease uint64 // keeps the block until an entry names it; 0: one does
-	Index uint64 // of the log, at which the lease is open
-	Epoch uint64 // of the ring that the writer uses
+	Lease uint64 // protects the block until it is committed; 0 if already committed
+	Index uint64 // log index at which the lease is open
+	Epoch uint64 // ring epoch used by the writer
 }
 
-// admitWrite waits until this server's log is as new as the writer's, and returns an error if there is no room.
+// admitWrite waits until this server's log has caught up with the writer's. It returns an error if
+// the disk is full.
 func (l *LocalStore) admitWrite(ctx context.Context, h WriteHeader) error {
 	if l.cfg.Log.State().Index() < h.Index {
 		ctx, cancel := context.WithTimeout(ctx, admitTimeout)
 		defer cancel()
 		if _, err := l.cfg.Log.WaitApplied(ctx, h.Index); err != nil {
-			return fmt.Errorf("this server is behind in the log: %w", err)
+			return fmt.Errorf("this server has not caught up with the log: %w", err)
 		}
 	}
 	return l.checkSpace()
 }
 
-// admitTimeout is how long a writer waits for a server that is behind in the log.
+// admitTimeout is how long a writer waits for a server to catch up with the log.
 const admitTimeout = 2 * time.Second
 
-// IDs gives all blocks that are here, in ascending order; see block.Store.IDs.
+// IDs returns the IDs of all local blocks in ascending order; see block.Store.IDs.
 func (l *LocalStore) IDs() iter.Seq[namespace.BlockID] { return l.store.IDs(0, 0) }
 
-// ReclaimSpace gives space back to the disk: blocks that were given up before a time, and disk files of small blocks most of which are not
-// needed any more.
+// ReclaimSpace deletes blocks that were freed before the given time, and compacts segments that
+// contain mostly dead blocks.
 func (l *LocalStore) ReclaimSpace(ctx context.Context, before time.Time) error {
 	err := l.store.EmptyTrashBefore(before)
 	if terr := l.store.DropUnusedSegment(); err == nil {
@@ -221,7 +228,7 @@ func (l *LocalStore) ReclaimSpace(ctx context.Context, before time.Time) error {
 	return err
 }
 
-// NewBlock begins a large block.
+// NewBlock starts writing a large block.
 func (l *LocalStore) NewBlock(ctx context.Context, h WriteHeader, id namespace.BlockID) (*LocalWriter, error) {
 	if err := l.admitWrite(ctx, h); err != nil {
 		return nil, err
@@ -235,7 +242,8 @@ func (l *LocalStore) NewBlock(ctx context.Context, h WriteHeader, id namespace.B
 	return &LocalWriter{store: l, file: w, id: id}, nil
 }
 
-// LocalWriter writes a block to this server's disk. Finish or Abort must follow. It is used by one goroutine.
+// A LocalWriter writes a block to this server's disk. The caller must call Finish or Abort. It is
+// not safe for concurrent use.
 type LocalWriter struct {
 	store *LocalStore
 	file  *block.LargeBlockWriter
@@ -250,18 +258,18 @@ func (w *LocalWriter) endPut() {
 	}
 }
 
-// Write adds bytes. After an error only Abort may follow.
+// Write appends p to the block. After an error, only Abort may be called.
 func (w *LocalWriter) Write(p []byte) (int, error) {
 	n, err := w.file.Write(p)
 	return n, w.store.translateDiskError(err)
 }
 
-// Finish makes the block durable, if it is the one that is wanted.
+// Finish verifies that the block matches want and makes it durable.
 func (w *LocalWriter) Finish(want namespace.Block) error {
 	defer w.endPut()
 	_, err := w.file.FinishIf(func(got namespace.Block) error {
 		if got != want {
-			return fmt.Errorf("block %s came with %d bytes and checksum %08x, not with %d and %08x", want.ID, got.Length, got.CRC, want.Length, want.CRC)
+			return fmt.Errorf("block %s was received with %d bytes and checksum %08x, expected %d bytes and checksum %08x", want.ID, got.Length, got.CRC, want.Length, want.CRC)
 		}
 		return nil
 	})
@@ -271,14 +279,15 @@ func (w *LocalWriter) Finish(want namespace.Block) error {
 	return w.store.translateDiskError(err)
 }
 
-// Abort gives the block up.
+// Abort discards the block.
 func (w *LocalWriter) Abort() error {
 	defer w.endPut()
 	return w.file.Abort()
 }
 
-// Read fills p with a block's bytes from off on; each is checked. A copy that does not match the checksums in its disk file is taken
-// out of use, and the error is a *block.CorruptError. A copy that only does not match b stays: the caller is wrong.
+// Read fills p with a block's bytes starting at off, verifying their checksums. A replica that does
+// not match the checksums in its disk file is quarantined, and the error is a *block.CorruptError.
+// A replica that only differs from b is kept, because in that case b is wrong.
 func (l *LocalStore) Read(ctx context.Context, b namespace.Block, off int64, p []byte, willReread bool) error {
 	err := l.store.Read(b, off, p, willReread)
 	var corrupt *block.CorruptError
@@ -298,7 +307,8 @@ func (l *LocalStore) ChunkChecksums(ctx context.Context, b namespace.Block) ([]u
 	return sums, err
 }
 
-// QuarantineIfDifferent reads a whole block from disk. A copy that does not match b is taken out of use, so b must come from the namespace.
+// QuarantineIfDifferent reads an entire block from disk and quarantines the replica if it does not
+// match b. b must therefore come from the namespace.
 func (l *LocalStore) QuarantineIfDifferent(ctx context.Context, b namespace.Block) error {
 	err := l.store.QuarantineIfDifferent(ctx, b)
 	var corrupt *block.CorruptError
@@ -312,10 +322,11 @@ func (l *LocalStore) recheckDamaged(ctx context.Context, b namespace.Block) erro
 	if _, _, err := l.QuarantineIfDamaged(ctx, b.ID); ctx.Err() != nil {
 		return err
 	}
-	return nil // the caller has the error already
+	return nil // the caller already has the error
 }
 
-// LockCopies begins or ends an answer by which another server may give up its own copies.
+// LockCopies acquires or releases the lock that keeps FreeIf from removing replicas. Hold it while
+// confirming replicas to another server, which may then delete its own.
 func (l *LocalStore) LockCopies(lock bool) {
 	if lock {
 		l.confirmLock.RLock()
@@ -324,7 +335,8 @@ func (l *LocalStore) LockCopies(lock bool) {
 	}
 }
 
-// FreeIf removes copies that belong elsewhere, if mayFree allows it while no other server is being told that they are here.
+// FreeIf removes replicas that belong elsewhere if mayFree returns true. It never runs while
+// replicas are being confirmed to another server.
 func (l *LocalStore) FreeIf(mayFree func() bool, ids ...namespace.BlockID) (bool, error) {
 	l.confirmLock.Lock()
 	defer l.confirmLock.Unlock()
@@ -334,7 +346,8 @@ func (l *LocalStore) FreeIf(mayFree func() bool, ids ...namespace.BlockID) (bool
 	return true, l.Free(ids...)
 }
 
-// Free removes copies, but of blocks that are just being put once more. The bytes of large ones are in the trash for a while.
+// Free removes replicas, except for blocks that are being written again. Large blocks stay in the
+// trash for a while.
 func (l *LocalStore) Free(ids ...namespace.BlockID) error {
 	return l.store.Free(l.forgetOrigins(ids...)...)
 }

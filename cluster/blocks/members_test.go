@@ -15,28 +15,29 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// moving is a log that goes on.
-type moving struct {
+// mutableLog is a log that a test can advance.
+type mutableLog struct {
 	mu sync.Mutex
 	s  *state.State
 }
 
-func (m *moving) State() *state.State {
+func (m *mutableLog) State() *state.State {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.s
 }
 
-func (m *moving) WaitApplied(ctx context.Context, index uint64) (*state.State, error) {
-	return still{m.State()}.WaitApplied(ctx, index)
+func (m *mutableLog) WaitApplied(ctx context.Context, index uint64) (*state.State, error) {
+	return staticLog{m.State()}.WaitApplied(ctx, index)
 }
 
-// TestMembersChange: a writer that finds too few servers goes on as soon as the log holds the dead one down, be that while it writes or
-// later. Where that does not come it asks again now and then, for the server may only have stalled, and gives up at last.
+// TestMembersChange checks that a writer with too few servers proceeds as soon as the dead server
+// is marked down, during or after the write. Otherwise, the writer retries periodically in case the
+// server has only stalled, and eventually gives up.
 func TestMembersChange(t *testing.T) {
 	for name, tc := range map[string]struct {
-		after time.Duration // after the writer has found out, that the log does; below 0: never
-		wait  time.Duration // at most
+		after time.Duration // delay from the failure to MarkDown; negative means never
+		wait  time.Duration // maximum wait
 		ok    bool
 	}{
 		"meanwhile": {0, 0, true},
@@ -45,7 +46,7 @@ func TestMembersChange(t *testing.T) {
 	} {
 		for _, n := range []int{small, large} {
 			synctest.Test(t, func(t *testing.T) {
-				log := &moving{s: twoServers(t).s}
+				log := &mutableLog{s: twoServers(t).s}
 				down := func() {
 					log.mu.Lock()
 					defer log.mu.Unlock()
@@ -67,7 +68,7 @@ func TestMembersChange(t *testing.T) {
 					return nil, errors.New("it is dead")
 				}
 				p := NewReplicatedStore(ReplicatedConfig{Local: local, Placements: &PlacementCache{}, Dial: dial, Logger: zap.NewNop()})
-				_, data := of(n)
+				_, data := randomBlock(n)
 				began := time.Now()
 				if n == small {
 					_, _, err = p.PutSmall(t.Context(), WriteHeader{}, [][]byte{data})

@@ -14,19 +14,19 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// messageBytes is how many bytes of a block one message carries: a whole number of chunks.
+// messageBytes is the number of block bytes per message. It is a multiple of the chunk size.
 const messageBytes = 8 * block.Chunk
 
-// EncodeBlock returns a block in the form of the wire.
+// EncodeBlock converts a block to its wire format.
 func EncodeBlock(b namespace.Block) *api.Block {
 	return &api.Block{Id: b.ID[:], Length: b.Length, Crc: b.CRC}
 }
 
-// DecodeBlock reads a block off the wire.
+// DecodeBlock converts a block from its wire format.
 func DecodeBlock(m *api.Block) (namespace.Block, error) {
 	b := namespace.Block{Length: m.GetLength(), CRC: m.GetCrc()}
 	if copy(b.ID[:], m.GetId()) != len(b.ID) || len(m.GetId()) != len(b.ID) || b.Length == 0 || b.Length > namespace.MaxBlock {
-		return b, status.Errorf(codes.InvalidArgument, "not a block: an id of %d bytes, and %d bytes of content", len(m.GetId()), m.GetLength())
+		return b, status.Errorf(codes.InvalidArgument, "invalid block: %d-byte ID, %d bytes of content", len(m.GetId()), m.GetLength())
 	}
 	return b, nil
 }
@@ -35,7 +35,7 @@ func encodeHeader(h WriteHeader) *api.PutHead {
 	return &api.PutHead{Lease: h.Lease, Index: h.Index, Epoch: h.Epoch}
 }
 
-// DecodeHeader reads a header off the wire.
+// DecodeHeader converts a header from its wire format.
 func DecodeHeader(m *api.PutHead) WriteHeader {
 	return WriteHeader{Lease: m.GetLease(), Index: m.GetIndex(), Epoch: m.GetEpoch()}
 }
@@ -43,12 +43,12 @@ func DecodeHeader(m *api.PutHead) WriteHeader {
 func decodeHolder(node []byte, incarnation uint64) (state.Holder, error) {
 	h := state.Holder{Incarnation: incarnation}
 	if copy(h.Node[:], node) != len(h.Node) {
-		return h, errors.New("the answer does not say from which server it is")
+		return h, errors.New("the response does not identify its server")
 	}
 	return h, nil
 }
 
-// EncodeError turns an error into a status of gRPC.
+// EncodeError converts an error to a gRPC status.
 func EncodeError(err error) error {
 	if err == nil {
 		return nil
@@ -75,7 +75,7 @@ func EncodeError(err error) error {
 	return status.Error(code, err.Error())
 }
 
-// decodeError turns a status into an error of this package.
+// decodeError converts a gRPC status to one of this package's errors.
 func decodeError(err error) error {
 	if err == nil {
 		return nil
@@ -89,12 +89,12 @@ func decodeError(err error) error {
 	case codes.NotFound, codes.DataLoss:
 		return &noCopyError{text}
 	case codes.PermissionDenied, codes.Unauthenticated, codes.InvalidArgument:
-		return err // no other server will do it either
+		return err // any other server would reject the request too
 	}
 	return errors.New(text)
 }
 
-// remoteError is an error in another server's words.
+// remoteError is an error received from another server.
 type remoteError struct {
 	text string
 	is   error
@@ -103,12 +103,13 @@ type remoteError struct {
 func (e *remoteError) Error() string { return e.text }
 func (e *remoteError) Unwrap() error { return e.is }
 
-// noCopyError means that a server does not have a block, or that its copy is damaged.
+// noCopyError means that a server's replica of a block is missing or damaged.
 type noCopyError struct{ text string }
 
 func (e *noCopyError) Error() string { return e.text }
 
-// isNoCopy reports whether an error means that a server has no whole copy, rather than that it did not answer.
+// isNoCopy reports whether err means that a server has no intact replica, as opposed to not
+// responding.
 func isNoCopy(err error) bool {
 	var loss *noCopyError
 	var corrupt *block.CorruptError

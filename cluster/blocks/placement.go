@@ -20,16 +20,17 @@ type Log interface {
 // Dial returns the connection to an address. The caller must not close it.
 type Dial func(addr string) (grpc.ClientConnInterface, error)
 
-// Placement is the placement of blocks by some state.
+// Placement is the block placement for one cluster state.
 type Placement struct {
 	*placement.Map
 	state *state.State
 }
 
-// RequiredCopies is how many active servers must have a block before an entry may name it.
+// RequiredCopies returns the number of active servers that must store a block before a log entry
+// may reference it.
 func (v *Placement) RequiredCopies() int { return v.state.RequiredCopies() }
 
-// Addr returns the address of a server, "" if it is not known.
+// Addr returns the address of a server, or "" if it is unknown.
 func (v *Placement) Addr(id state.ID) string {
 	n, ok := v.state.Node(id)
 	if !ok || n.Status == state.Evicted {
@@ -46,28 +47,29 @@ func (v *Placement) Name(id state.ID) string {
 	return id.Short()
 }
 
-// position is where a block belongs on the ring.
+// position returns a block's position on the ring.
 func position(b namespace.Block) uint64 { return placement.Position(b.ID) }
 
-// isFull reports whether a server has said that its disk has no room.
+// isFull reports whether a server has reported that its disk is full.
 func (v *Placement) isFull(id state.ID) bool {
 	n, ok := v.state.Node(id)
 	return ok && n.DiskFull
 }
 
-// isActive reports whether a server is active in the start that is given.
+// isActive reports whether a server is active in the given incarnation.
 func (v *Placement) isActive(h state.Holder) bool {
 	n, ok := v.state.Node(h.Node)
 	return ok && n.Status == state.Active && n.Incarnation == h.Incarnation
 }
 
-// PlacementCache makes placements of states, and keeps the last. It is safe for concurrent use.
+// PlacementCache builds placements from states and caches the most recent one. It is safe for
+// concurrent use.
 type PlacementCache struct {
 	mu   sync.Mutex
 	last *Placement
 }
 
-// PlacementOf returns the placement by a state.
+// PlacementOf returns the placement for s.
 func (v *PlacementCache) PlacementOf(s *state.State) *Placement {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -85,7 +87,7 @@ func (v *PlacementCache) PlacementOf(s *state.State) *Placement {
 	return view
 }
 
-// PlacementMembers are the servers as placement sees them.
+// PlacementMembers converts the nodes of s to placement members.
 func PlacementMembers(s *state.State) []placement.Member {
 	var list []placement.Member
 	for n := range s.Nodes() {

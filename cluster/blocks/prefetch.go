@@ -15,13 +15,15 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// A file that grows by small appends has a block for each. To ask for one after the other costs a call each, which takes longer than the
-// bytes: so the next ones are asked for together, and wait in the cache.
+// A file that grows by small appends has one block per append. Fetching these blocks one at a time
+// costs an RPC each, which takes longer than transferring the data. Upcoming blocks are therefore
+// fetched in batches and cached.
 
-// maxPerRequest is how many blocks one request asks for.
+// maxPerRequest is the maximum number of blocks in one request.
 const maxPerRequest = 1024
 
-// Prefetch caches the small blocks of a list that are not cached yet, for Read. Those that do not come are left to Read, which tells why.
+// Prefetch loads the uncached small blocks in list into the cache for Read, unless the first now
+// blocks are already cached. It ignores failures, which Read reports later.
 func (g *ClientStore) Prefetch(ctx context.Context, list []namespace.Block, now int) {
 	if len(g.readFrom) > 0 || len(g.cache.missing(list[:now])) == 0 {
 		return
@@ -31,19 +33,21 @@ func (g *ClientStore) Prefetch(ctx context.Context, list []namespace.Block, now 
 		got, fault := 0, error(nil)
 		err := g.call(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 			got, fault = receiveMany(ctx, api.NewFilesClient(conn).Read, nil, part, g.cache)
-			return nil // Read asks the other servers
+			return nil // Read will try the other servers
 		})
 		if err != nil || fault != nil || got < len(part) {
-			return // by a server of an earlier version, if there is no error
+			return // a short response without an error comes from an older server
 		}
 		list = list[got:]
 	}
 }
 
-// maxParallelPrefetches is how many servers are asked for small blocks at once.
+// maxParallelPrefetches limits the number of servers that are queried for small blocks
+// concurrently.
 const maxParallelPrefetches = 8
 
-// Prefetch is that of ClientStore, for the blocks that are not on this server. Each server is asked for those of which it has the nearest copy.
+// Prefetch is like ClientStore.Prefetch, but skips blocks stored on this server. Each block is
+// requested from the server with the nearest replica.
 func (p *ReplicatedStore) Prefetch(ctx context.Context, list []namespace.Block, now int) {
 	if len(p.missing(list[:now])) == 0 {
 		return
@@ -79,15 +83,15 @@ func (p *ReplicatedStore) Prefetch(ctx context.Context, list []namespace.Block, 
 			return nil
 		})
 	}
-	_ = calls.Wait() // what has not come is left to Read, which asks other servers, too
+	_ = calls.Wait() // Read fetches any missing blocks, trying other servers
 }
 
-// missing returns the small blocks of a list that are neither on this server nor cached.
+// missing returns the small blocks in list that are neither stored locally nor cached.
 func (p *ReplicatedStore) missing(list []namespace.Block) []namespace.Block {
 	return slices.DeleteFunc(p.cache.missing(list), p.local.Has)
 }
 
-// missing returns the small blocks of a list that are not cached.
+// missing returns the small blocks in list that are not cached.
 func (c *chunkCache) missing(list []namespace.Block) []namespace.Block {
 	var out []namespace.Block
 	for _, b := range list {
@@ -98,7 +102,8 @@ func (c *chunkCache) missing(list []namespace.Block) []namespace.Block {
 	return out
 }
 
-// receiveMany asks a server for small blocks, and caches those that come and match their checksums. It returns how many there were.
+// receiveMany requests small blocks from a server and caches the ones that match their checksums.
+// It returns the number of blocks cached.
 func receiveMany(ctx context.Context, call getRangeCall, node []byte, list []namespace.Block, to *chunkCache) (got int, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -132,10 +137,10 @@ func receiveMany(ctx context.Context, call getRangeCall, node []byte, list []nam
 	return got, nil
 }
 
-// decodeSmall reads the further blocks of a GetRequest.
+// decodeSmall decodes the additional blocks of a GetRequest.
 func decodeSmall(more []*api.Block) ([]namespace.Block, error) {
 	if len(more) > maxPerRequest {
-		return nil, status.Errorf(codes.InvalidArgument, "%d blocks at once, %d are the most", len(more), maxPerRequest)
+		return nil, status.Errorf(codes.InvalidArgument, "too many blocks in one request: %d (the limit is %d)", len(more), maxPerRequest)
 	}
 	list := make([]namespace.Block, len(more))
 	for i, m := range more {
@@ -144,14 +149,14 @@ func decodeSmall(more []*api.Block) ([]namespace.Block, error) {
 			return nil, err
 		}
 		if b.Length > block.MaxSmall {
-			return nil, status.Errorf(codes.InvalidArgument, "a block of %d bytes is not small", b.Length)
+			return nil, status.Errorf(codes.InvalidArgument, "a block of %d bytes exceeds the size limit for small blocks", b.Length)
 		}
 		list[i] = b
 	}
 	return list, nil
 }
 
-// serveMore sends the further blocks of a GetRequest, up to one that cannot be read.
+// serveMore sends the additional blocks of a GetRequest, stopping at the first unreadable block.
 func serveMore(more []*api.Block, stream grpc.ServerStreamingServer[api.BlockData], read func(b namespace.Block, to []byte) error) error {
 	list, err := decodeSmall(more)
 	if err != nil {
@@ -163,7 +168,7 @@ func serveMore(more []*api.Block, stream grpc.ServerStreamingServer[api.BlockDat
 			if err := stream.Send(&api.BlockData{Data: data}); err != nil {
 				return err
 			}
-			data = nil // the message may still be on its way
+			data = nil // gRPC may still be using the buffer
 		}
 		n := len(data)
 		data = append(data, make([]byte, b.Length)...)

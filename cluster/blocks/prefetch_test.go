@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// countedCalls counts the calls that go over a connection.
+// countedCalls counts the calls on a connection.
 type countedCalls struct {
 	grpc.ClientConnInterface
 	n atomic.Int64
@@ -25,7 +25,8 @@ func (c *countedCalls) NewStream(ctx context.Context, d *grpc.StreamDesc, method
 	return c.ClientConnInterface.NewStream(ctx, d, method, opts...)
 }
 
-// Many small blocks come with one call, and a Read then finds them. One that the server has not ends the answer.
+// TestPrefetch checks that many small blocks are fetched in one call and then read from the cache,
+// and that a missing block ends the response.
 func TestPrefetch(t *testing.T) {
 	there := open(t, disks.New(), 2, nil)
 	conn, err := served(t, there)("")
@@ -38,12 +39,12 @@ func TestPrefetch(t *testing.T) {
 	var list []namespace.Block
 	var want [][]byte
 	for i := range 300 {
-		b, data := of(1 + i*10) // 450 KB together, in two messages
+		b, data := randomBlock(1 + i*10) // 450 KB in total, sent in two messages
 		put(t, there.local, b, data)
 		list, want = append(list, b), append(want, data)
 	}
-	gap, _ := of(5)
-	large, data := of(large)
+	gap, _ := randomBlock(5)
+	large, data := randomBlock(large)
 	put(t, there.local, large, data)
 	all := append(append(list[:200:200], gap, large), list[200:]...)
 	expect := func(what string, n int64) {
@@ -68,11 +69,12 @@ func TestPrefetch(t *testing.T) {
 	expect("behind the gap", 100)
 }
 
-// Blocks whose bytes are not those of the namespace are not cached, nor is a request taken that asks for too much.
+// TestPrefetchChecks checks that blocks with a wrong checksum are not cached and that oversized
+// requests are rejected.
 func TestPrefetchChecks(t *testing.T) {
-	a, data := of(100)
-	b, other := of(200)
-	c, last := of(300)
+	a, data := randomBlock(100)
+	b, other := randomBlock(200)
+	c, last := randomBlock(300)
 	other[7] ^= 1
 	call := func(context.Context, *api.GetRequest, ...grpc.CallOption) (grpc.ServerStreamingClient[api.BlockData], error) {
 		all := bytes.Join([][]byte{data, other, last}, nil)

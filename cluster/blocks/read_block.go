@@ -17,8 +17,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Read fills dst with a block's bytes from off on, from the first copy that is intact: this server's or another's. Every byte is checked against the
-// checksum that the namespace has. Data from other servers is cached if willReread is set.
+// Read fills dst with a block's bytes starting at off, using the first intact replica, local or
+// remote. All data is verified against the checksum in the namespace. Remote data is cached if
+// willReread is set.
 func (p *ReplicatedStore) Read(ctx context.Context, b namespace.Block, off int64, dst []byte, willReread bool) error {
 	if p.local.Has(b) && p.local.Read(ctx, b, off, dst, willReread) == nil {
 		return nil
@@ -29,8 +30,9 @@ func (p *ReplicatedStore) Read(ctx context.Context, b namespace.Block, off int64
 	})
 }
 
-// ReadRange gives the part [from, to) of a block, which begins and ends at chunks, to sink, piece by piece and in order, each
-// checked. sink may use a piece only during the call. It returns the servers that it asked in vain.
+// ReadRange reads the chunk-aligned range [from, to) of a block and passes it to sink in order, in
+// verified parts. sink must not retain a part. ReadRange returns the servers that failed to provide
+// the data.
 func (p *ReplicatedStore) ReadRange(ctx context.Context, b namespace.Block, from, to int64, sink func(at int64, part []byte) error) ([]state.ID, error) {
 	v := p.Placement()
 	return p.readFromServers(ctx, v, b, nodeIDs(v.Readers(position(b), p.self.Node)), from, to, sink)
@@ -44,11 +46,11 @@ func nodeIDs(list [][16]byte) []state.ID {
 	return ids
 }
 
-// readFromServers asks some servers, and then, as a last resort, all others.
+// readFromServers tries the given servers first, and then all other servers as a last resort.
 func (p *ReplicatedStore) readFromServers(ctx context.Context, v *Placement, b namespace.Block, ask []state.ID, from, to int64, sink func(at int64, part []byte) error) (failed []state.ID, err error) {
 	var said []string
 	asked := map[state.ID]bool{}
-	away := false // a server that may have a copy has not answered
+	away := false // a server that may have a replica did not respond
 	at, patience, slow := from, p.slowAfter, false
 	try := func(id state.ID) (bool, error) {
 		if asked[id] || at >= to {
@@ -76,8 +78,9 @@ func (p *ReplicatedStore) readFromServers(ctx context.Context, v *Placement, b n
 		said = append(said, fmt.Sprintf("%s: %v", v.Name(id), err))
 		return false, nil
 	}
-	// When all fail, the ring may have changed, or a copy may be on its way. So there is a second round, with the servers of then, and with
-	// more patience: a slow one may have the last copy.
+	// If all servers fail, the ring may have changed or a replica may be in transit. The second
+	// round uses the current membership and a longer timeout, since a slow server may have the last
+	// replica.
 	for range 2 {
 		list := slices.Clone(ask)
 		for n := range v.state.Nodes() {
@@ -96,16 +99,16 @@ func (p *ReplicatedStore) readFromServers(ctx context.Context, v *Placement, b n
 		}
 		if !p.waitForServerList(ctx) {
 			away = true
-			said = append(said, "this server does not know yet which others there are")
+			said = append(said, "this server does not yet know all members of the cluster")
 		}
 		again := p.Placement()
 		if again == v && !slow && away {
-			break // servers that do not answer will not do so in a moment; if all did, the block may have moved to one that had been asked already
+			break // Unresponsive servers will not recover this quickly. If all responded, the block may have moved to one that was already queried.
 		}
 		v, patience, away = again, 5*p.slowAfter, false
 		clear(asked)
 	}
-	p.logger.Warn("a block cannot be read", zap.Stringer("block", b.ID), zap.Strings("said", said))
+	p.logger.Warn("cannot read block", zap.Stringer("block", b.ID), zap.Strings("said", said))
 	kind := ErrNoCopy
 	if away {
 		kind = ErrNoAnswer
@@ -113,7 +116,7 @@ func (p *ReplicatedStore) readFromServers(ctx context.Context, v *Placement, b n
 	return failed, fmt.Errorf("block %s: %w: %s", b.ID, kind, strings.Join(said, "; "))
 }
 
-// sortSilentLast gives servers in their order, and those that do not answer behind the others.
+// sortSilentLast returns list with the unresponsive servers moved to the end.
 func (p *ReplicatedStore) sortSilentLast(v *Placement, list []state.ID) []state.ID {
 	var first, silent []state.ID
 	for _, id := range list {
@@ -126,7 +129,8 @@ func (p *ReplicatedStore) sortSilentLast(v *Placement, list []state.ID) []state.
 	return append(first, silent...)
 }
 
-// waitForServerList waits for a moment until this server's copy of the log has all servers, and tells whether it has.
+// waitForServerList waits briefly until this server's copy of the log includes all servers, and
+// reports whether it does.
 func (p *ReplicatedStore) waitForServerList(ctx context.Context) bool {
 	for end := time.Now().Add(p.slowAfter); !p.hasAllServers(); {
 		if !time.Now().Before(end) {
@@ -142,16 +146,17 @@ func (p *ReplicatedStore) waitForServerList(ctx context.Context) bool {
 }
 
 // errSlow means that a server has sent nothing for too long.
-var errSlow = errors.New("it has not answered")
+var errSlow = errors.New("no response")
 
-// getWithTimeout is get, unless a server says nothing for too long, or is not there.
+// getWithTimeout is like getFrom, but fails if the server is unreachable or sends nothing for too
+// long.
 func (p *ReplicatedStore) getWithTimeout(ctx context.Context, v *Placement, id state.ID, b namespace.Block, from, to int64, patience time.Duration, sink func([]byte) error) (int64, error) {
 	slow := fmt.Errorf("%w for %v", errSlow, patience)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	alarm := time.AfterFunc(patience, func() { cancel(slow) })
 	defer alarm.Stop()
-	var got atomic.Bool // data has come: more of it may fill the line, so that no answer passes
+	var got atomic.Bool // data has arrived and may saturate the link, delaying pings
 	if id != p.self.Node {
 		var stop func()
 		ctx, stop = wire.WithSilenceGuard(ctx, pingAfter, func() bool {
@@ -165,7 +170,7 @@ func (p *ReplicatedStore) getWithTimeout(ctx context.Context, v *Placement, id s
 	}
 	n, err := p.getFrom(ctx, v, id, b, from, to, func(part []byte) error {
 		got.Store(true)
-		alarm.Stop() // the time that sink takes is not the server's
+		alarm.Stop() // do not count time spent in sink against the server
 		err := sink(part)
 		alarm.Reset(patience)
 		return err
@@ -174,13 +179,13 @@ func (p *ReplicatedStore) getWithTimeout(ctx context.Context, v *Placement, id s
 		err = wire.ErrSilent
 	}
 	if err != nil && errors.Is(context.Cause(ctx), slow) {
-		p.pinger.Ping(v.Addr(id)) // so that the next reader need not wait if it is gone
+		p.pinger.Ping(v.Addr(id)) // spare the next reader the wait if the server is down
 		err = slow
 	}
 	return n, err
 }
 
-// Owners are the servers on which a block belongs, by this server's log.
+// Owners returns the servers that should store a block, according to this server's log.
 func (p *ReplicatedStore) Owners(b namespace.Block) []state.ID {
 	return nodeIDs(p.Placement().Owners(position(b)))
 }
@@ -189,7 +194,8 @@ func isOwner(v *Placement, b namespace.Block, id state.ID) bool {
 	return slices.Contains(v.Owners(position(b)), [16]byte(id))
 }
 
-// ChunkChecksums returns the checksums of a large block's chunks, which make up that of the block.
+// ChunkChecksums returns the checksums of a large block's chunks, which combine to the block's
+// checksum.
 func (p *ReplicatedStore) ChunkChecksums(ctx context.Context, b namespace.Block) ([]uint32, error) {
 	if sums, ok := p.checksums.Get(b.ID); ok {
 		return sums, nil
@@ -205,27 +211,30 @@ func (p *ReplicatedStore) ChunkChecksums(ctx context.Context, b namespace.Block)
 		return nil, err
 	}
 	sums, ok := p.checksums.Get(b.ID)
-	if !ok { // it was read from this server, which had it by then
+	if !ok { // the block arrived in the meantime and was read locally
 		return p.local.ChunkChecksums(ctx, b)
 	}
 	return sums, nil
 }
 
-// FetchCopy copies a block to this server's disk, from the servers that are given or, if there are none, from those that may have it. If a copy is
-// here already, FetchCopy reads it. A whole copy that does not match b is an error, and stays: the caller may be wrong. A damaged copy is taken out
-// of use and replaced. A copy that cannot be read from the disk is an error.
+// FetchCopy copies a block to this server's disk from the given servers or, if from is empty, from
+// any server that may have it.
+//
+// If a local replica already exists, FetchCopy verifies it. A damaged replica is quarantined and
+// replaced. An intact replica that does not match b is an error, but is kept because b may be
+// wrong. A disk read error is returned to the caller.
 func (p *ReplicatedStore) FetchCopy(ctx context.Context, h WriteHeader, b namespace.Block, from []state.ID) error {
 	if p.local.Has(b) {
-		got, here, err := p.local.QuarantineIfDamaged(ctx, b.ID) // its name may not have been durable yet
+		got, here, err := p.local.QuarantineIfDamaged(ctx, b.ID) // the directory entry may not be durable yet
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case err == nil && here && got == b:
 			return nil
 		case err == nil && here:
-			return fmt.Errorf("block %s is here, with checksum %08x and not %08x", b.ID, got.CRC, b.CRC)
-		case err != nil && !isNoCopy(err): // it is still in use, and may be whole or not
-			return fmt.Errorf("block %s is here, and cannot be examined: %w", b.ID, err)
+			return fmt.Errorf("block %s already exists with checksum %08x, expected %08x", b.ID, got.CRC, b.CRC)
+		case err != nil && !isNoCopy(err): // the replica is still in use and may or may not be intact
+			return fmt.Errorf("block %s already exists but cannot be verified: %w", b.ID, err)
 		}
 	}
 	v := p.Placement()

@@ -15,14 +15,14 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// replicaTarget is a server on which a block is being written. It is used by one goroutine.
+// replicaTarget is a server to which a block is being written. It is not safe for concurrent use.
 type replicaTarget interface {
-	send(p []byte) error // keeps no reference to p
+	send(p []byte) error // does not retain p
 	finish(b namespace.Block) (state.Holder, error)
 	abort()
 }
 
-// openReplica begins a block on a server, this one or another.
+// openReplica starts writing a block on a local or remote server.
 func (p *ReplicatedStore) openReplica(ctx context.Context, v *Placement, id state.ID, h WriteHeader, blk namespace.BlockID) (replicaTarget, error) {
 	if id == p.self.Node {
 		w, err := p.local.NewBlock(ctx, h, blk)
@@ -44,7 +44,7 @@ func (p *ReplicatedStore) openReplica(ctx context.Context, v *Placement, id stat
 	return &remoteTarget{node: id, stream: stream, cancel: cancel}, nil
 }
 
-// ConnectTo returns the connection to a server; it stays the pool's.
+// ConnectTo returns a connection to a server. The pool owns the connection.
 func (p *ReplicatedStore) ConnectTo(v *Placement, id state.ID) (grpc.ClientConnInterface, error) {
 	addr := v.Addr(id)
 	if addr == "" {
@@ -53,7 +53,7 @@ func (p *ReplicatedStore) ConnectTo(v *Placement, id state.ID) (grpc.ClientConnI
 	return p.dial(addr)
 }
 
-// clientFor returns the client of another server's block store.
+// clientFor returns a client for another server's block store.
 func (p *ReplicatedStore) clientFor(v *Placement, id state.ID) (api.BlocksClient, error) {
 	conn, err := p.ConnectTo(v, id)
 	if err != nil {
@@ -74,7 +74,7 @@ func (t *localTarget) send(p []byte) error {
 
 func (t *localTarget) finish(b namespace.Block) (state.Holder, error) { return t.self, t.w.Finish(b) }
 
-func (t *localTarget) abort() { _ = t.w.Abort() } // what is left goes at the next start
+func (t *localTarget) abort() { _ = t.w.Abort() } // leftovers are removed at the next startup
 
 type remoteTarget struct {
 	node   state.ID
@@ -109,11 +109,12 @@ func (t *remoteTarget) finish(b namespace.Block) (state.Holder, error) {
 	return checkHolder(t.node, resp)
 }
 
-// checkHolder returns the holder that an answer names. If another server has the address meanwhile, that is an error.
+// checkHolder returns the holder named in a response. It returns an error if a different server now
+// uses the expected server's address.
 func checkHolder(expected state.ID, resp *api.PutResponse) (state.Holder, error) {
 	h, err := decodeHolder(resp.GetNode(), resp.GetIncarnation())
 	if err == nil && h.Node != expected {
-		return state.Holder{}, fmt.Errorf("another server has its address: %s", h.Node.Short())
+		return state.Holder{}, fmt.Errorf("the address now belongs to another server: %s", h.Node.Short())
 	}
 	return h, err
 }
@@ -140,7 +141,7 @@ func (p *ReplicatedStore) putSmall(ctx context.Context, v *Placement, id state.I
 	return checkHolder(id, resp)
 }
 
-// requestFetch has a server get a block from those that have it.
+// requestFetch asks a server to fetch a block from the servers in from.
 func (p *ReplicatedStore) requestFetch(ctx context.Context, v *Placement, id state.ID, h WriteHeader, b namespace.Block, from []state.ID) (state.Holder, error) {
 	if id == p.self.Node {
 		return p.self, p.FetchCopy(ctx, h, b, from)
@@ -160,8 +161,8 @@ func (p *ReplicatedStore) requestFetch(ctx context.Context, v *Placement, id sta
 	return checkHolder(id, resp)
 }
 
-// getFrom reads the part [from, to) of a block, which begins and ends at chunks, from a server, and gives it to sink piece by
-// piece, each of whole chunks and checked. done counts the bytes that sink has taken.
+// getFrom reads the chunk-aligned range [from, to) of a block from one server and passes it to sink
+// in verified parts of whole chunks. done is the number of bytes that sink accepted.
 func (p *ReplicatedStore) getFrom(ctx context.Context, v *Placement, id state.ID, b namespace.Block, from, to int64, sink func([]byte) error) (done int64, err error) {
 	if id == p.self.Node {
 		return p.getLocal(ctx, b, from, to, sink)
@@ -171,28 +172,29 @@ func (p *ReplicatedStore) getFrom(ctx context.Context, v *Placement, id state.ID
 		return 0, err
 	}
 	call := func(ctx context.Context, req *api.GetRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[api.BlockData], error) {
-		req.Node = id[:] // another server may have its address meanwhile
+		req.Node = id[:] // the address may now belong to another server
 		return conn.Get(ctx, req, opts...)
 	}
 	return p.checksums.receiveRange(ctx, call, b, from, to, sink)
 }
 
-// checksumCache has the checksums of the chunks of large blocks, which were checked against those of the blocks. It is safe for concurrent use.
+// checksumCache caches the chunk checksums of large blocks after they have been verified against
+// the block's checksum. It is safe for concurrent use.
 type checksumCache struct {
 	*lru.Cache[namespace.BlockID, []uint32]
 }
 
-// maxCachedChecksums bounds the blocks whose chunks' checksums are kept: 4 KB for each at most.
+// maxCachedChecksums limits the number of blocks in a checksumCache. Each uses at most 4 KB.
 const maxCachedChecksums = 4096
 
 func newChecksumCache() checksumCache {
 	return checksumCache{lru.New[namespace.BlockID, []uint32](maxCachedChecksums)}
 }
 
-// getRangeCall asks a server for a part of a block.
+// getRangeCall requests a range of a block from a server.
 type getRangeCall func(context.Context, *api.GetRequest, ...grpc.CallOption) (grpc.ServerStreamingClient[api.BlockData], error)
 
-// receiveRange asks for a part of a block, and gives the data to sink, checked.
+// receiveRange requests a range of a block and passes the verified data to sink.
 func (c checksumCache) receiveRange(ctx context.Context, call getRangeCall, b namespace.Block, from, to int64, sink func([]byte) error) (done int64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -211,7 +213,7 @@ func (c checksumCache) receiveRange(ctx context.Context, call getRangeCall, b na
 		}
 		if s := m.GetSums(); len(s) > 0 {
 			if !block.MatchesChecksums(b, s) {
-				return done, &noCopyError{"the checksums of its chunks are not those of the block"}
+				return done, &noCopyError{"the chunk checksums do not match the block's checksum"}
 			}
 			list = s
 			c.Add(b.ID, s, 1)
@@ -230,7 +232,7 @@ func (c checksumCache) receiveRange(ctx context.Context, call getRangeCall, b na
 	return done, nil
 }
 
-// sinkError is an error of the reader, not of the server that is read from.
+// sinkError wraps an error from the sink, to distinguish it from a server error.
 type sinkError struct{ err error }
 
 func (e *sinkError) Error() string { return e.err.Error() }
@@ -252,36 +254,37 @@ func (p *ReplicatedStore) getLocal(ctx context.Context, b namespace.Block, from,
 	return done, nil
 }
 
-// checkPiece returns an error if a piece is not the block's data at an offset: whole chunks that match their sums, or all of a small
-// block.
+// checkPiece verifies data that was received for offset off of a block. The data must be either
+// whole chunks that match sums, or an entire small block.
 func checkPiece(b namespace.Block, sums []uint32, off, to int64, data []byte) error {
 	end := off + int64(len(data))
 	switch {
 	case end > to:
-		return fmt.Errorf("it gave %d bytes too many", end-to)
+		return fmt.Errorf("received %d bytes more than requested", end-to)
 	case b.Length <= block.MaxSmall && (off != 0 || end != int64(b.Length)):
-		return errors.New("it gave a part of a small block")
+		return errors.New("received only part of a small block")
 	case b.Length <= block.MaxSmall:
 		if checksum(data) != b.CRC {
-			return errors.New("what it gave does not match the block's checksum")
+			return errors.New("received data does not match the block's checksum")
 		}
 		return nil
 	case sums == nil:
-		return errors.New("it gave no checksums")
+		return errors.New("received no checksums")
 	case off%block.Chunk != 0 || end%block.Chunk != 0 && end != int64(b.Length):
-		return errors.New("it gave a part of a chunk")
+		return errors.New("received a partial chunk")
 	}
 	for i := int64(0); i < int64(len(data)); i += block.Chunk {
 		chunk := int((off + i) / block.Chunk)
 		if checksum(data[i:min(i+block.Chunk, int64(len(data)))]) != sums[chunk] {
-			return fmt.Errorf("what it gave does not match the checksum of chunk %d", chunk)
+			return fmt.Errorf("received data does not match the checksum of chunk %d", chunk)
 		}
 	}
 	return nil
 }
 
-// QueryBlocks asks a server which of some blocks it has; with read, only those count that it has just read whole from its disk. An error means
-// that it does not answer, or has a later ring than the view's.
+// QueryBlocks asks a server which of the blocks in list it has. If read is set, the server counts
+// only the blocks that it can read intact from disk. QueryBlocks returns an error if the server
+// does not respond or has a newer ring than v.
 func (p *ReplicatedStore) QueryBlocks(ctx context.Context, v *Placement, id state.ID, list []namespace.Block, read bool) ([]bool, error) {
 	conn, err := p.clientFor(v, id)
 	if err != nil {
@@ -296,9 +299,9 @@ func (p *ReplicatedStore) QueryBlocks(ctx context.Context, v *Placement, id stat
 	case err != nil:
 		return nil, decodeError(err)
 	case len(resp.GetHave()) != len(list) || string(resp.GetNode()) != string(id[:]):
-		return nil, errors.New("another server answered, or not about all of them")
+		return nil, errors.New("the response is incomplete or came from another server")
 	case resp.GetEpoch() != v.Epoch():
-		return nil, fmt.Errorf("it goes by epoch %d of the ring, this server by %d", resp.GetEpoch(), v.Epoch())
+		return nil, fmt.Errorf("the peer uses ring epoch %d, but this server uses %d", resp.GetEpoch(), v.Epoch())
 	}
 	return resp.GetHave(), nil
 }

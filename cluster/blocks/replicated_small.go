@@ -16,17 +16,18 @@ import (
 	"github.com/rainsql/rainsql/sdfs/placement"
 )
 
-// maxMessageBytes bounds the bytes of small blocks that one message takes.
+// maxMessageBytes limits the total size of the small blocks in one message.
 const maxMessageBytes = 1 << 20
 
-// PutSmall stores small blocks together: all at one place of the ring, drawn anew each time, so that each of their servers writes
-// and syncs them at once. It returns the blocks in the order of data, and the servers that have them: as many as are needed, or the error
-// matches ErrTooFewCopies. It keeps no reference to data.
+// PutSmall stores small blocks as a group at one random ring position, so that each server can
+// write and sync them together. It returns the blocks in the same order as data, and the servers
+// that store them. If too few servers do, the error matches ErrTooFewCopies. PutSmall does not
+// retain data.
 func (p *ReplicatedStore) PutSmall(ctx context.Context, h WriteHeader, data [][]byte) ([]namespace.Block, []state.Holder, error) {
 	pos := placement.Position(block.NewID())
 	small := make([]SmallBlock, len(data))
 	blocks := make([]namespace.Block, len(data))
-	copied := slices.Concat(data...) // servers that are slow may still be sent it when the caller has it back
+	copied := slices.Concat(data...) // sends to slow servers may outlive this call
 	for i, d := range data {
 		d, copied = copied[:len(d):len(d)], copied[len(d):]
 		id := block.NewID()
@@ -38,7 +39,7 @@ func (p *ReplicatedStore) PutSmall(ctx context.Context, h WriteHeader, data [][]
 	holders, err := p.putGroup(ctx, h, pos, small)
 	for began := time.Now(); err != nil && p.waitForChange(ctx, before, began.Add(p.membershipWait(err, len(holders)))); {
 		before = p.log.State()
-		holders, err = p.putGroup(ctx, h, pos, small) // those that have them already write nothing
+		holders, err = p.putGroup(ctx, h, pos, small) // servers that already have the blocks write nothing
 	}
 	if err != nil {
 		return nil, nil, err
@@ -46,30 +47,31 @@ func (p *ReplicatedStore) PutSmall(ctx context.Context, h WriteHeader, data [][]
 	return blocks, holders, err
 }
 
-// smallGroup is small blocks on their way to the servers that should have them. It is used by one goroutine.
+// smallGroup is a group of small blocks being sent to their servers. It is not safe for concurrent
+// use.
 type smallGroup struct {
 	store     *ReplicatedStore
 	placement *Placement
 	head      WriteHeader
 	small     []SmallBlock
-	targets   []state.ID       // not asked yet
-	skipped   []state.ID       // passed over: they are late with other groups, or silent
-	inFlight  int              // asked, and have not answered
-	answers   chan groupAnswer // has room for all
+	targets   []state.ID       // servers not tried yet
+	skipped   []state.ID       // servers skipped as slow or unresponsive
+	inFlight  int              // number of requests awaiting a response
+	answers   chan groupAnswer // buffered to hold all responses
 }
 
-// groupAnswer is a server's answer about a group.
+// groupAnswer is a server's response to the write of a group.
 type groupAnswer struct {
 	node   state.ID
 	holder state.Holder
 	err    error
 }
 
-// slowGroupFactor is how long late servers may go on to store a group that is complete, as a multiple of ReplicatedConfig.SlowAfter: a copy that comes a bit late
-// is as good as another.
+// slowGroupFactor is how long slow servers may keep writing a group that already has enough
+// replicas, as a multiple of ReplicatedConfig.SlowAfter. A slightly late replica is still useful.
 const slowGroupFactor = 4
 
-// putGroup sends a group to the servers that should have it, and to further ones in place of those that fail or are slow.
+// putGroup sends a group to its owners, substituting other servers for those that fail or are slow.
 func (p *ReplicatedStore) putGroup(ctx context.Context, h WriteHeader, pos uint64, small []SmallBlock) ([]state.Holder, error) {
 	v := p.Placement()
 	h.Epoch = v.Epoch()
@@ -83,12 +85,14 @@ func (p *ReplicatedStore) putGroup(ctx context.Context, h WriteHeader, pos uint6
 	if g.inFlight == 0 || err != nil {
 		cancel()
 	} else {
-		time.AfterFunc(slowGroupFactor*p.slowAfter, cancel) // ctx may be that of the server: a target that never answers would keep the group for ever
+		time.AfterFunc(slowGroupFactor*p.slowAfter, cancel) // ctx may be long-lived, so a hung target could hold the group forever
 	}
 	return holders, err
 }
 
-// storeReplicas stores the group on as many servers as needed. Others may be under way when it returns. With an error that matches ErrTooFewCopies it returns the servers that have it.
+// storeReplicas stores the group on the required number of servers. Additional writes may still be
+// in progress when it returns. If the error matches ErrTooFewCopies, it still returns the servers
+// that stored the group.
 func (g *smallGroup) storeReplicas(ctx context.Context) ([]state.Holder, error) {
 	needed := g.placement.RequiredCopies()
 	for range needed {
@@ -98,7 +102,7 @@ func (g *smallGroup) storeReplicas(ctx context.Context) ([]state.Holder, error) 
 	defer slow.Stop()
 	var holders []state.Holder
 	var complaints []string
-	full := true // all that failed had no room
+	full := true // all failures so far were for lack of space
 	for len(holders) < needed && g.inFlight > 0 {
 		select {
 		case a := <-g.answers:
@@ -113,7 +117,7 @@ func (g *smallGroup) storeReplicas(ctx context.Context) ([]state.Holder, error) 
 			}
 			complaints = append(complaints, fmt.Sprintf("%s: %v", g.placement.Name(a.node), a.err))
 			g.sendToNext(ctx)
-		case <-slow.C: // those that have not answered may yet; meanwhile as many others are asked
+		case <-slow.C: // keep waiting for slow servers, but also try as many others
 			for range needed - len(holders) {
 				g.sendToNext(ctx)
 			}
@@ -129,12 +133,13 @@ func (g *smallGroup) storeReplicas(ctx context.Context) ([]state.Holder, error) 
 		return holders, errkind.DiskFull.Errorf("%w: %w", ErrTooFewCopies, &remoteError{strings.Join(complaints, "; "), ErrFull})
 	}
 	if len(holders) < needed {
-		return holders, fmt.Errorf("%w: %d of %d have it: %s", ErrTooFewCopies, len(holders), needed, strings.Join(complaints, "; "))
+		return holders, fmt.Errorf("%w: stored %d of %d replicas: %s", ErrTooFewCopies, len(holders), needed, strings.Join(complaints, "; "))
 	}
 	return holders, nil
 }
 
-// sendToNext sends the group to one more server, if there is one: one that is late or silent only where there is no other.
+// sendToNext sends the group to one more server, if any is left. Slow and unresponsive servers are
+// a last resort.
 func (g *smallGroup) sendToNext(ctx context.Context) {
 	for ; len(g.targets) > 0; g.targets = g.targets[1:] {
 		id := g.targets[0]
@@ -166,7 +171,8 @@ func (g *smallGroup) sendTo(ctx context.Context, id state.ID, end func(error)) {
 	}()
 }
 
-// putMessages stores a group on a server, in as many messages as it takes: all on that server, in one start of it.
+// putMessages stores a group on one server, using as many messages as necessary. All messages must
+// reach the same incarnation of that server.
 func (p *ReplicatedStore) putMessages(ctx context.Context, v *Placement, id state.ID, h WriteHeader, small []SmallBlock) (state.Holder, error) {
 	var holder state.Holder
 	for first := true; len(small) > 0; first = false {
@@ -179,8 +185,8 @@ func (p *ReplicatedStore) putMessages(ctx context.Context, v *Placement, id stat
 		switch {
 		case err != nil:
 			return state.Holder{}, err
-		case !first && who != holder: // its disk may be another, without what came before
-			return state.Holder{}, errors.New("it was started anew meanwhile")
+		case !first && who != holder: // a restarted server may have lost the earlier blocks
+			return state.Holder{}, errors.New("the server restarted during the write")
 		}
 		holder, small = who, small[n:]
 	}

@@ -20,18 +20,19 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// peers is a cluster of which server 1 is real and the others answer to PutSmall as a test has it.
+// peers is a cluster in which server 1 is real and the test scripts the other servers' responses to
+// PutSmall.
 type peers struct {
 	*ReplicatedStore
 	answer func(ctx context.Context, n byte, req *api.PutSmallRequest) (state.Holder, error)
 
 	mu    sync.Mutex
-	under map[byte]int // messages on their way to each
+	under map[byte]int // messages in flight to each server
 	most  map[byte]int
 	asked map[byte]int
 }
 
-// newPeers is a cluster of n servers, of which three must have each block.
+// newPeers returns a cluster of n servers that requires three replicas per block.
 func newPeers(t *testing.T, n byte) *peers {
 	t.Helper()
 	s := state.New()
@@ -48,7 +49,7 @@ func newPeers(t *testing.T, n byte) *peers {
 	}
 	c := &peers{under: map[byte]int{}, most: map[byte]int{}, asked: map[byte]int{}}
 	c.answer = func(_ context.Context, n byte, _ *api.PutSmallRequest) (state.Holder, error) { return holder(n), nil }
-	local, err := OpenLocal(t.Context(), LocalConfig{FS: disks.New(), Self: holder(1), Log: still{s}})
+	local, err := OpenLocal(t.Context(), LocalConfig{FS: disks.New(), Self: holder(1), Log: staticLog{s}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +61,7 @@ func newPeers(t *testing.T, n byte) *peers {
 
 func holder(n byte) state.Holder { return state.Holder{Node: state.ID{n}, Incarnation: 1} }
 
-// conn is the connection to one of them.
+// conn is a fake connection to one peer.
 type conn struct {
 	c *peers
 	n byte
@@ -94,7 +95,8 @@ func (c *peers) count(n byte) (under, most, asked int) {
 	return c.under[n], c.most[n], c.asked[n]
 }
 
-// appends stores groups, four at a time, for so long, and gives how many there were and how many had to wait for a server that is slow.
+// appends stores groups from four goroutines for the given duration. It returns the total number of
+// groups and the number that waited for a slow server.
 func (c *peers) appends(t *testing.T, long time.Duration) (all, waited int) {
 	var mu sync.Mutex
 	var lanes sync.WaitGroup
@@ -119,12 +121,13 @@ func (c *peers) appends(t *testing.T, long time.Duration) (all, waited int) {
 	return all, waited
 }
 
-// TestSlowServer: however long a server takes, little is left under way to it, and few wait for it; and once it is fast, it is asked as before.
+// TestSlowServer checks that a slow server has few writes in flight and delays few writers, and
+// that it is used normally again once it recovers.
 func TestSlowServer(t *testing.T) {
 	for name, tc := range map[string]struct {
-		takes time.Duration // 0: for ever
-		ends  time.Duration // after which nothing may be under way
-		every time.Duration // how often it is tried whether it is still slow, at most
+		takes time.Duration // 0 means forever
+		ends  time.Duration // time after which no write may be in flight
+		every time.Duration // minimum interval between probes of the slow server
 	}{
 		"it takes long":     {20 * time.Second, 8 * time.Second, 10 * time.Second},
 		"it never answers":  {0, 8 * time.Second, 10 * time.Second},
@@ -150,11 +153,11 @@ func TestSlowServer(t *testing.T) {
 					return healthy(ctx, n, req)
 				}
 				long := time.Minute
-				if race.Enabled { // which makes it take a minute indeed
+				if race.Enabled { // the race detector makes this take a minute of real time
 					long /= 4
 				}
 				all, waited := c.appends(t, long)
-				// It gets four groups before it is late, and then one at a time.
+				// The server receives four groups before it is marked slow, and then one at a time.
 				if _, most, _ := c.count(4); most > 4 || waited > 4+int(long/tc.every) || all < int(long/(15*time.Millisecond)) {
 					t.Errorf("%d groups at once, %d of %d waited", most, waited, all)
 				}
@@ -174,7 +177,8 @@ func TestSlowServer(t *testing.T) {
 	}
 }
 
-// TestSlowServerNeeded: a server that is late with other groups is asked all the same where there are not enough others.
+// TestSlowServerNeeded checks that a slow server is still used if there are not enough other
+// servers.
 func TestSlowServerNeeded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newPeers(t, 4)
@@ -191,7 +195,7 @@ func TestSlowServerNeeded(t *testing.T) {
 		var work sync.WaitGroup
 		for i := range 8 {
 			work.Go(func() {
-				time.Sleep(time.Duration(i) * 3 * time.Second) // most of them while it is late with others
+				time.Sleep(time.Duration(i) * 3 * time.Second) // most groups start while the server is marked slow
 				began := time.Now()
 				_, holders, err := c.PutSmall(t.Context(), WriteHeader{}, [][]byte{{1}})
 				if took := time.Since(began); err != nil || len(holders) != 3 || took > 21*time.Second {
@@ -203,7 +207,8 @@ func TestSlowServerNeeded(t *testing.T) {
 	})
 }
 
-// TestLateCopy: a server that answers a bit late has the group, though others were asked in its stead.
+// TestLateCopy checks that a slightly late server still stores the group, even though other servers
+// were substituted for it.
 func TestLateCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newPeers(t, 5)
@@ -231,10 +236,11 @@ func TestLateCopy(t *testing.T) {
 	})
 }
 
-// TestOtherServer: no server is named for blocks that another, or its own earlier start, has taken.
+// TestOtherServer checks that a server is not reported as the holder of blocks that another server
+// or an earlier incarnation stored.
 func TestOtherServer(t *testing.T) {
 	for name, tc := range map[string]struct {
-		first, later state.Holder // who answers to the first message, and to those after it
+		first, later state.Holder // responders to the first and the later messages
 		why          string
 	}{
 		"the server":                {holder(2), holder(2), ""},
@@ -254,7 +260,7 @@ func TestOtherServer(t *testing.T) {
 			}
 			var group []SmallBlock
 			for range 9 { // three messages
-				b, data := of(block.MaxSmall)
+				b, data := randomBlock(block.MaxSmall)
 				group = append(group, SmallBlock{Block: b, Data: data})
 			}
 			h, err := c.putMessages(t.Context(), c.Placement(), state.ID{2}, WriteHeader{}, group)

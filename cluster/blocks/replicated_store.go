@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// ReplicatedStore writes and reads blocks wherever in the cluster they belong. All methods may be called concurrently.
+// ReplicatedStore reads and writes blocks across the cluster. It is safe for concurrent use.
 type ReplicatedStore struct {
 	self             state.Holder
 	local            *LocalStore
@@ -27,33 +27,38 @@ type ReplicatedStore struct {
 	logger           *zap.Logger
 
 	checksums     checksumCache
-	cache         *chunkCache           // of blocks that are elsewhere
+	cache         *chunkCache           // data of remote blocks
 	hasAllServers func() bool           // see ReplicatedConfig.HasAllServers
-	onMissing     func(namespace.Block) // called for blocks that belong here and are missing
+	onMissing     func(namespace.Block) // called for missing blocks that this server owns
 }
 
-// ReplicatedConfig is the configuration of a ReplicatedStore.
+// ReplicatedConfig configures a ReplicatedStore.
 type ReplicatedConfig struct {
 	Local      *LocalStore
 	Placements *PlacementCache
 	Dial       Dial
-	Pinger     *wire.Pinger // of the other servers; nil: one that is silent is given up when it is slow
-	// ConnectedContext returns a context that ends when this server is cut off from the others: then it waits for no change of the members. nil: it never
-	// is.
+	Pinger     *wire.Pinger // pings other servers; if nil, only SlowAfter detects silent servers
+	// ConnectedContext returns a context that is canceled when this server is partitioned from the
+	// others, which stops any wait for a membership change. If nil, the server is always considered
+	// connected.
 	ConnectedContext func() context.Context
-	// SlowAfter is for how long a server may keep a writer or a reader waiting until another is asked in its stead. Default 2 s.
+	// SlowAfter is how long a reader or writer waits for a server before trying another. The
+	// default is 2s.
 	SlowAfter time.Duration
-	// CacheBytes bounds the memory for data that is read from other servers in small pieces. Default DefaultCacheBytes.
+	// CacheBytes limits the cache for small reads from other servers. The default is
+	// DefaultCacheBytes.
 	CacheBytes int64
-	// HasAllServers reports whether this server's copy of the log has all servers: a server that has just been started, or is cut off, cannot find that no
-	// server has a block. Default: it always has.
+	// HasAllServers reports whether this server's copy of the log includes all servers. A server
+	// that has just started or is partitioned cannot conclude that a block is lost. The default
+	// always returns true.
 	HasAllServers func() bool
-	// OnMissing is called for a block that had to be read elsewhere though it belongs here. It must not wait.
+	// OnMissing is called when a block that this server owns had to be read from another server. It
+	// must not block.
 	OnMissing func(namespace.Block)
 	Logger    *zap.Logger
 }
 
-// NewReplicatedStore returns the store of the server whose own blocks are given.
+// NewReplicatedStore returns a replicated store on top of the local store cfg.Local.
 func NewReplicatedStore(cfg ReplicatedConfig) *ReplicatedStore {
 	if cfg.SlowAfter <= 0 {
 		cfg.SlowAfter = 2 * time.Second
@@ -76,13 +81,15 @@ func NewReplicatedStore(cfg ReplicatedConfig) *ReplicatedStore {
 	}
 }
 
-// A server that has not answered a writer for pingAfter is asked whether it is there; without an answer for silenceTimeout it is given up, and passed over.
+// A server that has not responded to a writer within pingAfter is pinged. If it stays silent for
+// silenceTimeout, the request is abandoned and later requests skip the server.
 const (
 	pingAfter      = 500 * time.Millisecond
 	silenceTimeout = time.Second
 )
 
-// checkSilent reports whether a server does not answer. It pings a silent one again, to notice when it does.
+// checkSilent reports whether a server is unresponsive. If so, it pings the server again to detect
+// recovery.
 func (p *ReplicatedStore) checkSilent(v *Placement, id state.ID) bool {
 	addr := v.Addr(id)
 	if id == p.self.Node || p.pinger.SilentFor(addr) < silenceTimeout {
@@ -105,16 +112,16 @@ func (p *ReplicatedStore) callUnlessSilent(ctx context.Context, v *Placement, id
 	return h, err
 }
 
-// Placement returns the placement of blocks by this server's log.
+// Placement returns the current block placement according to this server's log.
 func (p *ReplicatedStore) Placement() *Placement { return p.PlacementOf(p.log.State()) }
 
-// PlacementOf returns the placement of blocks by some state.
+// PlacementOf returns the block placement for s.
 func (p *ReplicatedStore) PlacementOf(s *state.State) *Placement { return p.placements.PlacementOf(s) }
 
-// State returns this server's copy of the log's state.
+// State returns this server's copy of the replicated state.
 func (p *ReplicatedStore) State() *state.State { return p.log.State() }
 
-// Self is this server.
+// Self returns this server's ID and incarnation.
 func (p *ReplicatedStore) Self() state.Holder { return p.self }
 
 // Local returns this server's own block store.
@@ -124,5 +131,5 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 func checksum(data []byte) uint32 { return crc32.Checksum(data, castagnoli) }
 
-// DefaultCacheBytes is the size of a store's cache of small reads.
+// DefaultCacheBytes is the default size of a store's cache for small reads.
 const DefaultCacheBytes = 64 << 20

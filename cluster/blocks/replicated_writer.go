@@ -17,19 +17,20 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// ReplicatedWriter writes one large block to as many servers as it should be on. A server that fails, or keeps it waiting, is given up;
-// when the block is complete, others get it in its stead from those that have it. It is used by one goroutine.
+// A ReplicatedWriter writes one large block to the required number of servers. It abandons any
+// server that fails or stalls. Once the block is complete, replacement servers fetch it from the
+// servers that succeeded. It is not safe for concurrent use.
 type ReplicatedWriter struct {
 	store    *ReplicatedStore
-	ctx      context.Context // of the whole block: Write is an io.Writer's
+	ctx      context.Context // stored because io.Writer takes no context
 	head     WriteHeader
 	blk      namespace.Block
 	buf      *sharedPiece
 	replicas []*replicaWriter
-	done     chan *replicaWriter // lanes that have ended
+	done     chan *replicaWriter // receives each replica writer when it finishes
 }
 
-// sharedPiece is a part of a block on its way to several servers.
+// sharedPiece is a reference-counted part of a block that is being sent to several servers.
 type sharedPiece struct {
 	data  []byte
 	users atomic.Int32
@@ -44,23 +45,24 @@ func (c *sharedPiece) release() {
 	}
 }
 
-// replicaWriter sends a block to one server. Its goroutine sends what is in the queue, and then, told how the block ends, finishes.
+// replicaWriter sends a block to one server. Its goroutine drains queue and then finishes the block
+// that it receives on end.
 type replicaWriter struct {
 	node   state.ID
 	queue  chan *sharedPiece
-	end    chan namespace.Block // has room for one; closed without: the block is given up
+	end    chan namespace.Block // capacity 1; closed without a value to abort
 	done   chan struct{}
 	cancel context.CancelFunc
-	gaveUp bool // given up: it kept the writer waiting
+	gaveUp bool // abandoned because it stalled the writer
 
-	holder state.Holder // once done
+	holder state.Holder // valid after done is closed
 	err    error
 }
 
-// queueLength is how many pieces may wait for one server: 4 MB.
+// queueLength is the number of parts that may be queued for one server, 4 MB in total.
 const queueLength = 8
 
-// NewBlock begins a block under a lease.
+// NewBlock starts writing a block under a lease.
 func (p *ReplicatedStore) NewBlock(ctx context.Context, h WriteHeader) (*ReplicatedWriter, error) {
 	v := p.Placement()
 	h.Epoch = v.Epoch()
@@ -72,7 +74,7 @@ func (p *ReplicatedStore) NewBlock(ctx context.Context, h WriteHeader) (*Replica
 		w.replicas = append(w.replicas, p.newReplicaWriter(ctx, v, id, h, w.blk.ID, w.done))
 	}
 	if len(w.replicas) == 0 {
-		return nil, fmt.Errorf("%w: none is active", ErrTooFewCopies)
+		return nil, fmt.Errorf("%w: no server is active", ErrTooFewCopies)
 	}
 	return w, nil
 }
@@ -83,7 +85,7 @@ func (p *ReplicatedStore) newReplicaWriter(ctx context.Context, v *Placement, id
 	go func() {
 		l.run(ctx, p, v, h, blk)
 		close(l.done)
-		done <- l // has room for all
+		done <- l // buffered, so this never blocks
 	}()
 	return l
 }
@@ -113,7 +115,7 @@ func (l *replicaWriter) run(ctx context.Context, p *ReplicatedStore, v *Placemen
 	l.err = err
 }
 
-// Remaining is how many bytes the block still takes.
+// Remaining returns the number of bytes that still fit in the block.
 func (w *ReplicatedWriter) Remaining() int64 {
 	n := int64(namespace.MaxBlock) - int64(w.blk.Length)
 	if w.buf != nil {
@@ -122,10 +124,10 @@ func (w *ReplicatedWriter) Remaining() int64 {
 	return n
 }
 
-// Write adds bytes, at most Remaining of them.
+// Write appends p to the block. len(p) must not exceed Remaining.
 func (w *ReplicatedWriter) Write(p []byte) (int, error) {
 	if int64(len(p)) > w.Remaining() {
-		return 0, fmt.Errorf("%d bytes more than the block takes", int64(len(p))-w.Remaining())
+		return 0, fmt.Errorf("write exceeds the block size by %d bytes", int64(len(p))-w.Remaining())
 	}
 	for n := len(p); ; {
 		if len(p) == 0 {
@@ -145,7 +147,7 @@ func (w *ReplicatedWriter) Write(p []byte) (int, error) {
 	}
 }
 
-// flush sends what was gathered to all servers that are still in.
+// flush sends the buffered data to all remaining servers.
 func (w *ReplicatedWriter) flush() error {
 	c := w.buf
 	w.buf = nil
@@ -174,7 +176,7 @@ func (w *ReplicatedWriter) flush() error {
 		select {
 		case l.queue <- c:
 		case <-slow.C:
-			slow.Reset(time.Millisecond) // the time is over for the others, too
+			slow.Reset(time.Millisecond) // the timeout has expired for the other servers too
 			l.gaveUp = true
 			l.cancel()
 			c.release()
@@ -186,7 +188,7 @@ func (w *ReplicatedWriter) flush() error {
 	return w.checkReplicasLeft()
 }
 
-// checkReplicasLeft returns an error if no server is left that takes the block.
+// checkReplicasLeft returns an error if all servers have failed or been abandoned.
 func (w *ReplicatedWriter) checkReplicasLeft() error {
 	for _, l := range w.replicas {
 		select {
@@ -210,13 +212,14 @@ func (w *ReplicatedWriter) errorSummary() string {
 				said = append(said, fmt.Sprintf("%s: %v", v.Name(l.node), l.err))
 			}
 		default:
-			said = append(said, fmt.Sprintf("%s: it has not answered for %v", v.Name(l.node), w.store.slowAfter))
+			said = append(said, fmt.Sprintf("%s: no response for %v", v.Name(l.node), w.store.slowAfter))
 		}
 	}
 	return strings.Join(said, "; ")
 }
 
-// Finish completes the block and returns the servers that have it: as many as are needed, or the error matches ErrTooFewCopies.
+// Finish completes the block and returns the servers that store it. If too few servers do, the
+// error matches ErrTooFewCopies.
 func (w *ReplicatedWriter) Finish() (namespace.Block, []state.Holder, error) {
 	err := w.flush()
 	w.endReplicas(err == nil)
@@ -238,7 +241,8 @@ func (w *ReplicatedWriter) Finish() (namespace.Block, []state.Holder, error) {
 	return w.blk, holders, err
 }
 
-// collectHolders waits for the servers; once one has the block, no longer than slow in all, since others can get it from there.
+// collectHolders waits for the servers to finish. If at least one has the block, it waits no longer
+// than slowAfter in total, since other servers can fetch the block from that one.
 func (w *ReplicatedWriter) collectHolders() ([]state.Holder, error) {
 	var holders []state.Holder
 	patience := time.NewTimer(w.store.slowAfter)
@@ -276,7 +280,7 @@ func (w *ReplicatedWriter) triedServers() map[state.ID]bool {
 	return tried
 }
 
-// endReplicas ends the writing to all servers, which then finish the block or give it up.
+// endReplicas signals all replica writers to finish or abort the block.
 func (w *ReplicatedWriter) endReplicas(finish bool) {
 	for _, l := range w.replicas {
 		close(l.queue)
@@ -289,7 +293,7 @@ func (w *ReplicatedWriter) endReplicas(finish bool) {
 	}
 }
 
-// Abort gives the block up.
+// Abort discards the block.
 func (w *ReplicatedWriter) Abort() {
 	if w.buf != nil {
 		w.buf.users.Store(1)
@@ -299,7 +303,8 @@ func (w *ReplicatedWriter) Abort() {
 	w.endReplicas(false)
 }
 
-// addReplicas has further servers get a block from those that have it, until enough active ones do.
+// addReplicas asks more servers to fetch a block from its holders until enough active servers store
+// it.
 func (p *ReplicatedStore) addReplicas(ctx context.Context, h WriteHeader, b namespace.Block, holders []state.Holder, tried map[state.ID]bool) ([]state.Holder, error) {
 	v := p.Placement()
 	var from []state.ID
@@ -333,8 +338,8 @@ func (p *ReplicatedStore) addReplicas(ctx context.Context, h WriteHeader, b name
 	if good >= v.RequiredCopies() {
 		return holders, nil
 	}
-	err := fmt.Errorf("%w: %d of %d have it", ErrTooFewCopies, good, v.RequiredCopies())
-	if len(errs) > 0 { // else the others were too slow
+	err := fmt.Errorf("%w: stored %d of %d replicas", ErrTooFewCopies, good, v.RequiredCopies())
+	if len(errs) > 0 { // errs is empty if the other servers were just too slow
 		err = fmt.Errorf("%w: %w", err, errors.Join(errs...))
 	}
 	if errors.Is(err, ErrFull) {
@@ -343,11 +348,13 @@ func (p *ReplicatedStore) addReplicas(ctx context.Context, h WriteHeader, b name
 	return holders, err
 }
 
-// memberChangeWait is how long a writer waits for further copies if only some servers have its block. By then dead servers are down in the log, so that
-// fewer copies are asked for, and servers that only stalled are awake.
+// memberChangeWait is how long a writer keeps trying to replicate an under-replicated block. By
+// then, dead servers have been marked down, which lowers the required number of replicas, and
+// stalled servers have recovered.
 const memberChangeWait = 20 * time.Second
 
-// ensureWithRetry repeats EnsureCopies: if the writer gave up, it would have to write the whole block again.
+// ensureWithRetry retries EnsureCopies, because giving up would force the writer to write the
+// entire block again.
 func (p *ReplicatedStore) ensureWithRetry(ctx context.Context, h WriteHeader, b namespace.Block, holders []state.Holder, previous *state.State, cause error, wait time.Duration) ([]state.Holder, error) {
 	err := cause
 	for end := time.Now().Add(wait); errors.Is(err, ErrTooFewCopies) && p.waitForChange(ctx, previous, end); {
@@ -357,7 +364,8 @@ func (p *ReplicatedStore) ensureWithRetry(ctx context.Context, h WriteHeader, b 
 	return holders, err
 }
 
-// waitForChange waits until the members have changed, or slow servers have had as much time again. It returns false if there was no time for that.
+// waitForChange waits until the membership changes or slowAfter elapses. It returns false if the
+// deadline end passes or the wait is canceled first.
 func (p *ReplicatedStore) waitForChange(ctx context.Context, previous *state.State, end time.Time) bool {
 	again := time.Now().Add(p.slowAfter)
 	for time.Now().Before(end) {
@@ -367,7 +375,7 @@ func (p *ReplicatedStore) waitForChange(ctx context.Context, previous *state.Sta
 		select {
 		case <-ctx.Done():
 			return false
-		case <-p.connectedContext().Done(): // a server that is cut off hears of no change
+		case <-p.connectedContext().Done(): // a partitioned server cannot observe membership changes
 			return false
 		case <-time.After(100 * time.Millisecond):
 		}
@@ -375,23 +383,23 @@ func (p *ReplicatedStore) waitForChange(ctx context.Context, previous *state.Sta
 	return false
 }
 
-// fetchWithTimeout is fetch, for a writer that waits: a server that is slow is passed over.
+// fetchWithTimeout is like requestFetch, but gives up on a slow server because a writer is waiting.
 func (p *ReplicatedStore) fetchWithTimeout(ctx context.Context, v *Placement, id state.ID, h WriteHeader, b namespace.Block, from []state.ID) (state.Holder, error) {
-	const rate = 4 << 20 // bytes a second that it must do
+	const rate = 4 << 20 // minimum transfer rate in bytes per second
 	ctx, cancel := context.WithTimeout(ctx, p.slowAfter+time.Duration(b.Length)*time.Second/rate)
 	defer cancel()
 	return p.callUnlessSilent(ctx, v, id, func(ctx context.Context) (state.Holder, error) { return p.requestFetch(ctx, v, id, h, b, from) })
 }
 
-// EnsureCopies makes sure that enough active servers have a block that some had, after servers have gone or joined, and returns
-// them. Servers of earlier starts do not count.
+// EnsureCopies replicates an existing block to enough active servers after a membership change, and
+// returns those servers. Holders from earlier incarnations do not count.
 func (p *ReplicatedStore) EnsureCopies(ctx context.Context, h WriteHeader, b namespace.Block, holders []state.Holder) ([]state.Holder, error) {
 	v := p.Placement()
 	active := slices.DeleteFunc(slices.Clone(holders), func(n state.Holder) bool { return !v.isActive(n) })
 	return p.addReplicas(ctx, h, b, active, map[state.ID]bool{})
 }
 
-// EnsureAllCopies is EnsureCopies for blocks that the same servers have.
+// EnsureAllCopies is like EnsureCopies for several blocks that have the same holders.
 func (p *ReplicatedStore) EnsureAllCopies(ctx context.Context, h WriteHeader, list []namespace.Block, holders []state.Holder) ([]state.Holder, error) {
 	var common []state.Holder
 	for i, b := range list {

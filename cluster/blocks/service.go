@@ -17,17 +17,19 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Service gives this server's blocks to the others. The code that registers it must check the callers. The methods are described in
-// the .proto file.
+// Service serves this server's blocks to other servers. The code that registers it must authorize
+// callers. The methods are documented in the .proto file.
 type Service struct {
 	api.UnimplementedBlocksServer
 	Store *ReplicatedStore
-	// ReplicationStatus returns how many blocks that should be here are not, how many of these no server has, and by which index of the log they were counted; nil: they
-	// are not counted.
+	// ReplicationStatus returns the number of blocks missing from this server, how many of those
+	// exist on no server, and the log index at which they were counted. It may be nil.
 	ReplicationStatus func() (missing, lost int64, index uint64)
-	// CertificateEnds returns the time at which the server's certificate ends; nil, or the zero time: it has none.
+	// CertificateEnds returns the expiration time of the server's certificate. If it is nil or
+	// returns the zero time, the server has no certificate.
 	CertificateEnds func() time.Time
-	// FreeableBlocks returns, if this server leads, which blocks no entry and no reader can need any more.
+	// FreeableBlocks reports which blocks can no longer be needed by any log entry or reader. It
+	// works only on the leader.
 	FreeableBlocks func(ctx context.Context, ids []namespace.BlockID, index uint64) ([]bool, error)
 }
 
@@ -59,7 +61,7 @@ func (s *Service) put(stream grpc.ClientStreamingServer[api.PutRequest, api.PutR
 	}
 	end, err := ReceiveBlock(stream, w)
 	if err == nil && end.ID != id {
-		err = status.Error(codes.InvalidArgument, "another block ends than began")
+		err = status.Error(codes.InvalidArgument, "the block ID changed during the upload")
 	}
 	if err != nil {
 		return errors.Join(err, w.Abort())
@@ -67,14 +69,15 @@ func (s *Service) put(stream grpc.ClientStreamingServer[api.PutRequest, api.PutR
 	return w.Finish(end)
 }
 
-// ReceiveBlock writes the data of a block to w, and returns the block that it must make up.
+// ReceiveBlock copies a block's data from stream to w, and returns the block that the data is
+// expected to match.
 func ReceiveBlock(stream interface {
 	Recv() (*api.PutRequest, error)
 }, w io.Writer) (namespace.Block, error) {
 	for {
 		m, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
-			return namespace.Block{}, status.Error(codes.InvalidArgument, "the block does not end")
+			return namespace.Block{}, status.Error(codes.InvalidArgument, "the stream ended before the end of the block")
 		}
 		if err != nil {
 			return namespace.Block{}, err
@@ -90,7 +93,7 @@ func ReceiveBlock(stream interface {
 
 func parseBlockID(b []byte) (namespace.BlockID, error) {
 	if len(b) != 16 {
-		return namespace.BlockID{}, status.Errorf(codes.InvalidArgument, "an id of %d bytes", len(b))
+		return namespace.BlockID{}, status.Errorf(codes.InvalidArgument, "invalid ID length: %d bytes", len(b))
 	}
 	return namespace.BlockID(b), nil
 }
@@ -114,11 +117,11 @@ func (s *Service) PutSmall(ctx context.Context, req *api.PutSmallRequest) (*api.
 // Get implements api.BlocksServer.
 func (s *Service) Get(req *api.GetRequest, stream grpc.ServerStreamingServer[api.BlockData]) error {
 	if asked := req.GetNode(); len(asked) > 0 && !bytes.Equal(asked, s.Store.self.Node[:]) {
-		return status.Error(codes.Unavailable, "another server has its address: "+s.Store.self.Node.Short())
+		return status.Error(codes.Unavailable, "the address now belongs to another server: "+s.Store.self.Node.Short())
 	}
 	err := s.Store.serveRange(req, stream, func(b namespace.Block, from, to int64, sink func([]byte) error) error {
 		if !s.Store.local.Has(b) {
-			return status.Errorf(codes.NotFound, "block %s is not here", b.ID)
+			return status.Errorf(codes.NotFound, "block %s is not on this server", b.ID)
 		}
 		_, err := s.Store.getLocal(stream.Context(), b, from, to, sink)
 		return err
@@ -128,13 +131,13 @@ func (s *Service) Get(req *api.GetRequest, stream grpc.ServerStreamingServer[api
 	}
 	return serveMore(req.GetMore(), stream, func(b namespace.Block, p []byte) error {
 		if !s.Store.local.Has(b) {
-			return &noCopyError{"it is not here"}
+			return &noCopyError{"the block is not on this server"}
 		}
 		return s.Store.local.Read(stream.Context(), b, 0, p, false)
 	})
 }
 
-// serveRange answers a GetRequest with the data from read.
+// serveRange responds to a GetRequest with data from read.
 func (p *ReplicatedStore) serveRange(req *api.GetRequest, stream grpc.ServerStreamingServer[api.BlockData],
 	read func(b namespace.Block, from, to int64, sink func([]byte) error) error,
 	sums func(context.Context, namespace.Block) ([]uint32, error),
@@ -146,7 +149,7 @@ func (p *ReplicatedStore) serveRange(req *api.GetRequest, stream grpc.ServerStre
 	from, to := int64(req.GetFrom()), int64(req.GetTo())
 	if from >= to || to > int64(b.Length) || from%block.Chunk != 0 || to%block.Chunk != 0 && to != int64(b.Length) ||
 		b.Length <= block.MaxSmall && (from != 0 || to != int64(b.Length)) {
-		return status.Errorf(codes.InvalidArgument, "bytes %d to %d of a block of %d", from, to, b.Length)
+		return status.Errorf(codes.InvalidArgument, "cannot read bytes %d to %d of a %d-byte block", from, to, b.Length)
 	}
 	if req.GetSums() && b.Length > block.MaxSmall {
 		list, err := sums(stream.Context(), b)
@@ -160,8 +163,8 @@ func (p *ReplicatedStore) serveRange(req *api.GetRequest, stream grpc.ServerStre
 	return read(b, from, to, func(part []byte) error { return stream.Send(&api.BlockData{Data: part}) })
 }
 
-// ServeBlock answers a GetRequest with a block from wherever there is a copy that is whole, or from the server that it names. The error is a
-// status.
+// ServeBlock responds to a GetRequest with data from any intact replica, or from the server named
+// in the request. The error is a gRPC status.
 func (p *ReplicatedStore) ServeBlock(req *api.GetRequest, stream grpc.ServerStreamingServer[api.BlockData]) error {
 	if len(req.GetNode()) > 0 {
 		return p.serveFromServer(req, stream)
@@ -211,10 +214,10 @@ func (s *Service) Have(ctx context.Context, req *api.HaveRequest) (*api.HaveResp
 		defer cancel()
 		var err error
 		if st, err = p.log.WaitApplied(wait, index); err != nil {
-			return nil, status.Error(codes.Aborted, "this server is behind in the log")
+			return nil, status.Error(codes.Aborted, "this server has not caught up with the log")
 		}
 	}
-	if req.GetRead() { // the asker may give up its copy because of this answer
+	if req.GetRead() { // the caller may delete its replica based on this response
 		p.local.LockCopies(true)
 		defer p.local.LockCopies(false)
 	}

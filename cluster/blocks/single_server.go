@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// serveFromServer answers a GetRequest with the copy of the server that it names, and with no other.
+// serveFromServer responds to a GetRequest using only the replica on the server named in the
+// request.
 func (p *ReplicatedStore) serveFromServer(req *api.GetRequest, stream grpc.ServerStreamingServer[api.BlockData]) error {
 	id, err := parseBlockID(req.GetNode())
 	if err != nil {
@@ -26,7 +27,7 @@ func (p *ReplicatedStore) serveFromServer(req *api.GetRequest, stream grpc.Serve
 	}, s.checksums))
 }
 
-// singleServer reads blocks from one server only.
+// singleServer reads blocks from only one server.
 type singleServer struct {
 	store     *ReplicatedStore
 	placement *Placement
@@ -35,20 +36,21 @@ type singleServer struct {
 
 func (s *singleServer) read(ctx context.Context, b namespace.Block, from, to int64, sink func([]byte) error) error {
 	if s.node == s.store.self.Node && !s.store.local.Has(b) {
-		return status.Errorf(codes.NotFound, "block %s is not here", b.ID)
+		return status.Errorf(codes.NotFound, "block %s is not on this server", b.ID)
 	}
 	_, err := s.store.getWithTimeout(ctx, s.placement, s.node, b, from, to, 5*s.store.slowAfter, sink)
 	return err
 }
 
-// checksums returns the checksums of a large block's chunks. They may come from any server: the block's own checksum proves them.
+// checksums returns the checksums of a large block's chunks. They may come from any server, because
+// they are verified against the block's checksum.
 func (s *singleServer) checksums(ctx context.Context, b namespace.Block) ([]uint32, error) {
 	if sums, ok := s.store.checksums.Get(b.ID); ok {
 		return sums, nil
 	}
 	if s.node == s.store.self.Node {
 		if !s.store.local.Has(b) {
-			return nil, status.Errorf(codes.NotFound, "block %s is not here", b.ID)
+			return nil, status.Errorf(codes.NotFound, "block %s is not on this server", b.ID)
 		}
 		return s.store.local.ChunkChecksums(ctx, b)
 	}
@@ -57,7 +59,7 @@ func (s *singleServer) checksums(ctx context.Context, b namespace.Block) ([]uint
 	}
 	sums, ok := s.store.checksums.Get(b.ID)
 	if !ok {
-		return nil, errors.New("it gave no checksums")
+		return nil, errors.New("received no checksums")
 	}
 	return sums, nil
 }

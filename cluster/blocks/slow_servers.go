@@ -7,21 +7,23 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// slowServers are the servers that are late with small blocks: alive, with a disk that takes seconds. Such a server gets one group at a time, until
-// it stores one in time. Writers skip it meanwhile, so that neither they nor the memory for their unfinished groups depend on how slow it is. The
-// zero value has none. It is safe for concurrent use.
+// slowServers tracks servers that are alive but take seconds to store small blocks. A slow server
+// receives one group at a time until it stores a group in time. Writers skip it in the meantime, so
+// that their latency and memory use do not depend on how slow it is. The zero value is an empty
+// set. It is safe for concurrent use.
 type slowServers struct {
 	mu    sync.Mutex
-	peers map[state.ID]*peerState // of which something is known
+	peers map[state.ID]*peerState // servers that are slow or have groups in flight
 }
 
 type peerState struct {
-	inFlight int  // groups on their way to it
-	isSlow   bool // a group has taken too long, and none has been in time since
+	inFlight int  // number of groups being sent
+	isSlow   bool // set by a late group, cleared by a timely one
 }
 
-// beginSend counts a group as sent to a server, which is slow if it takes longer than limit. It returns false if the server should be skipped. end must
-// follow.
+// beginSend records that a group is being sent to a server, and marks the server as slow if the
+// send takes longer than limit. It returns false if the server should be skipped. Otherwise, the
+// caller must call end.
 func (l *slowServers) beginSend(id state.ID, limit time.Duration, evenIfSlow bool) (end func(error), ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -47,7 +49,7 @@ func (l *slowServers) beginSend(id state.ID, limit time.Duration, evenIfSlow boo
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		one.inFlight--
-		if inTime && err == nil { // an error says nothing of the disk
+		if inTime && err == nil { // an error does not indicate the disk's speed
 			one.isSlow = false
 		}
 		if one.inFlight == 0 && !one.isSlow {

@@ -32,7 +32,7 @@ func (s *Service) Usage(context.Context, *api.UsageRequest) (*api.UsageResponse,
 	return resp, nil
 }
 
-// blocksPerMessage is how many blocks one message of a listing has.
+// blocksPerMessage is the maximum number of blocks in one message of a listing.
 const blocksPerMessage = 16 << 10
 
 // List implements api.BlocksServer.
@@ -46,7 +46,7 @@ func (s *Service) List(_ *api.ListRequest, stream grpc.ServerStreamingServer[api
 	for id := range s.Store.local.IDs() {
 		length, ok := s.Store.local.store.Has(id)
 		if !ok {
-			continue // it has gone meanwhile
+			continue // freed concurrently
 		}
 		if list = append(list, namespace.Block{ID: id, Length: length}); len(list) == blocksPerMessage {
 			if err := send(); err != nil {

@@ -32,7 +32,7 @@ func (s *Service) StageLocal(req *api.StageLocalRequest, stream grpc.ServerStrea
 	v := s.blocks.Placement()
 	if id != s.blocks.Self().Node {
 		if req.GetForwarded() {
-			return status.Errorf(codes.Aborted, "this is %s, not %s", v.Name(s.blocks.Self().Node), v.Name(id))
+			return status.Errorf(codes.Aborted, "the request reached server %s instead of %s", v.Name(s.blocks.Self().Node), v.Name(id))
 		}
 		if err := s.forwardStage(ctx, v, id, req, stream); err != nil {
 			return status.Errorf(codes.Aborted, "%s: %s", v.Name(id), status.Convert(err).Message())
@@ -49,7 +49,7 @@ func (s *Service) StageLocal(req *api.StageLocalRequest, stream grpc.ServerStrea
 	return blocks.EncodeError(err)
 }
 
-// forwardStage passes a request on to the server that it names.
+// forwardStage forwards a request to the server that it names.
 func (s *Service) forwardStage(ctx context.Context, v *blocks.Placement, id state.ID, req *api.StageLocalRequest, to grpc.ServerStreamingServer[api.StageLocalResponse]) error {
 	conn, err := s.blocks.ConnectTo(v, id)
 	if err != nil {
@@ -76,7 +76,7 @@ func (s *Service) forwardStage(ctx context.Context, v *blocks.Placement, id stat
 	}
 }
 
-// localFileError is a fault of a file on this server's own disk: another try would find the same.
+// localFileError is an error reading a file on this server's disk. Retrying would not help.
 type localFileError struct {
 	path string
 	err  error
@@ -90,7 +90,8 @@ func (e *localFileError) Error() string {
 	return fmt.Sprintf("%s: %v", e.path, e.err)
 }
 
-// stageFile stores a file of this server's disk, as long as it is when it is opened, and reports each block.
+// stageFile stores a local file as blocks and calls report for each block. It reads up to the size
+// that the file had when it was opened.
 func (s *Service) stageFile(ctx context.Context, h blocks.WriteHeader, path string, report func(*api.StageResponse) error) error {
 	open := openPublic
 	if s.cluster.MayReadPrivate() {
@@ -100,7 +101,7 @@ func (s *Service) stageFile(ctx context.Context, h blocks.WriteHeader, path stri
 	if err != nil {
 		return &localFileError{path, err}
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // read-only
 	in := io.NewSectionReader(f, 0, size)
 	for left := size; left > 0; {
 		n := min(left, blocks.MaxBlock)
@@ -108,7 +109,7 @@ func (s *Service) stageFile(ctx context.Context, h blocks.WriteHeader, path stri
 		if err := copyExactly(ctx, st, in, n); err != nil {
 			st.abort()
 			if errors.Is(err, io.ErrUnexpectedEOF) {
-				err = &localFileError{path, errors.New("it became shorter while it was read")}
+				err = &localFileError{path, errors.New("the file was truncated while it was being read")}
 			}
 			return err
 		}
@@ -124,15 +125,16 @@ func (s *Service) stageFile(ctx context.Context, h blocks.WriteHeader, path stri
 	return nil
 }
 
-// readWithoutWait opens files for reading, without a wait for the other end of a pipe.
+// readWithoutWait opens a file for reading without blocking on a pipe that has no writer.
 const readWithoutWait = os.O_RDONLY | syscall.O_NONBLOCK
 
-var errIrregular = errors.New("it is not a regular file")
+var errIrregular = errors.New("not a regular file")
 
-// openAny opens any file that this server may read.
+// openAny opens any file that this server has permission to read.
 func openAny(path string) (*os.File, error) { return os.OpenFile(path, readWithoutWait, 0) }
 
-// openRegular opens a file on a disk. It refuses pipes and devices, which could keep a server waiting for ever.
+// openRegular opens a regular file and returns its size. It rejects pipes and devices, which could
+// block the server forever.
 func openRegular(path string, open func(string) (*os.File, error)) (*os.File, int64, error) {
 	f, err := open(path)
 	if err != nil {
@@ -143,13 +145,13 @@ func openRegular(path string, open func(string) (*os.File, error)) (*os.File, in
 		err = errIrregular
 	}
 	if err != nil {
-		_ = f.Close() // only opened
+		_ = f.Close() // nothing was written
 		return nil, 0, err
 	}
 	return f, info.Size(), nil
 }
 
-// copyExactly writes n bytes of in.
+// copyExactly copies exactly n bytes from in to w.
 func copyExactly(ctx context.Context, w io.Writer, in io.Reader, n int64) error {
 	buf := make([]byte, min(n, 1<<20))
 	for n > 0 && ctx.Err() == nil {

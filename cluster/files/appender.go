@@ -18,36 +18,39 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// groupAppender groups appends: those that arrive while others are on their way to the disks form the next group, which is
-// stored at one place of the ring and named by one entry. Each append takes effect, or not, by itself. raft writes the entries that wait at the leader in
-// one go; to batch them there once more is not worth it: with 256 writers the servers wait for fsyncs, and use a fifth of a core.
+// groupAppender implements group commit for appends. Appends that arrive while others are being
+// written form the next group, which is stored at one ring position and committed by one log entry.
+// Each append succeeds or fails independently.
+//
+// Raft already batches the entries that are waiting at the leader, so batching them again there is
+// not worthwhile. With 256 writers, the servers are limited by fsync and use a fifth of a core.
 type groupAppender struct {
 	cluster Cluster
 	blocks  *blocks.ReplicatedStore
 	leases  *leaseManager
 	queue   *batchqueue.Queue[*pendingAppend]
-	ctx     context.Context // of all groups: an append may leave its group
+	ctx     context.Context // shared by all groups, which outlive canceled appends
 	cancel  context.CancelFunc
 	work    sync.WaitGroup
 }
 
-// pendingAppend is an append under way.
+// pendingAppend is an append in progress.
 type pendingAppend struct {
-	ctx  context.Context // of the call: once it has ended, nothing waits for the append
+	ctx  context.Context // the caller's context; if canceled, nobody awaits the result
 	req  *api.AppendRequest
 	blk  namespace.Block
-	done chan appendResult // has room for the answer
+	done chan appendResult // buffered, so sending never blocks
 }
 
 type appendResult struct {
 	resp *api.ProposeResponse
-	err  error // a status
+	err  error // a gRPC status
 }
 
-// parallelGroups is how many groups are under way at once.
+// parallelGroups is the number of groups that are written concurrently.
 const parallelGroups = 4
 
-// maxGroupBytes and maxNameBytes bound a group: the bytes stored, and those of its entry.
+// maxGroupBytes and maxNameBytes limit the size of a group's data and of its log entry.
 const (
 	maxGroupBytes = 4 << 20
 	maxNameBytes  = 512 << 10
@@ -68,9 +71,10 @@ func (a *groupAppender) close() {
 	a.work.Wait()
 }
 
-// append waits for a place in a group, and for the append's result.
+// append queues an append for the next group and waits for its result.
 func (a *groupAppender) append(ctx context.Context, req *api.AppendRequest) (*api.ProposeResponse, error) {
-	// In its group it would have all refused.
+	// Reject a timestamp that is too far ahead here, because the leader would reject the entire
+	// group.
 	if now := max(a.cluster.Now().UnixMicro(), a.cluster.State().Time()); req.GetTimeMicros() > now+coordinator.ClockSlack {
 		return nil, status.Error(codes.InvalidArgument, coordinator.ErrClock.Error())
 	}
@@ -86,7 +90,7 @@ func (a *groupAppender) append(ctx context.Context, req *api.AppendRequest) (*ap
 	}
 }
 
-// sizeInGroup returns the size of an append in its group, of maxGroupBytes in all.
+// sizeInGroup returns how much an append counts against maxGroupBytes.
 func sizeInGroup(add *pendingAppend) int {
 	return len(add.req.GetData()) + (300+len(add.req.GetName()))*(maxGroupBytes/maxNameBytes)
 }
@@ -108,7 +112,8 @@ func (a *groupAppender) storeGroups() {
 	}
 }
 
-// storeGroup stores a group and has it named. It returns the appends that were not answered, with a status for them.
+// storeGroup stores and commits a group. It returns the appends that still need a response, and the
+// gRPC status to send them.
 func (a *groupAppender) storeGroup(batch []*pendingAppend) ([]*pendingAppend, error) {
 	head, err := a.leases.acquire(a.ctx)
 	if err != nil {
@@ -124,7 +129,7 @@ func (a *groupAppender) storeGroup(batch []*pendingAppend) ([]*pendingAppend, er
 		if errors.Is(err, blocks.ErrFull) {
 			return batch, blocks.EncodeError(err)
 		}
-		return batch, status.Error(codes.Aborted, err.Error()) // nothing was named: it may be tried elsewhere
+		return batch, status.Error(codes.Aborted, err.Error()) // nothing was committed, so it is safe to retry elsewhere
 	}
 	for i, add := range batch {
 		add.blk = list[i]
@@ -132,10 +137,12 @@ func (a *groupAppender) storeGroup(batch []*pendingAppend) ([]*pendingAppend, er
 	return a.nameGroup(batch, head, holders)
 }
 
-// nameTries is how often servers may come and go between the storing of a group and its entry.
+// nameTries limits the attempts to commit a group when the membership keeps changing after it was
+// stored.
 const nameTries = 4
 
-// nameGroup proposes the entry of a group and answers. It returns the appends that were not answered, with a status for them.
+// nameGroup proposes a group's log entry and responds to its appends. It returns the appends that
+// still need a response, and the gRPC status to send them.
 func (a *groupAppender) nameGroup(batch []*pendingAppend, head blocks.WriteHeader, holders []state.Holder) ([]*pendingAppend, error) {
 	for range nameTries {
 		resp, err := a.cluster.Propose(a.ctx, a.batchEntry(batch, head.Lease, holders))
@@ -143,7 +150,7 @@ func (a *groupAppender) nameGroup(batch []*pendingAppend, head blocks.WriteHeade
 			return batch, err
 		}
 		if len(resp.GetBatch()) != len(batch) {
-			return batch, status.Error(codes.Unavailable, "the leader has not said what came of each append")
+			return batch, status.Error(codes.Unavailable, "the leader did not return a result for each append")
 		}
 		var rest []*pendingAppend
 		for i, one := range resp.GetBatch() {
@@ -154,7 +161,7 @@ func (a *groupAppender) nameGroup(batch []*pendingAppend, head blocks.WriteHeade
 			}
 			if errors.Is(refusal, namespace.ErrLeaseEnded) {
 				a.leases.removeLease(head.Lease)
-				batch[i].done <- appendResult{err: status.Error(codes.Aborted, "the server's lease has ended")} // it may be sent again
+				batch[i].done <- appendResult{err: status.Error(codes.Aborted, "the server's lease has ended")} // safe to retry
 				continue
 			}
 			one.Index = resp.GetIndex()

@@ -19,11 +19,12 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// answers is a cluster whose leader gives these answers to batches, one after the other, and then none.
+// answers is a fake cluster whose leader responds to successive batches with the responses in list,
+// until they run out.
 type answers struct {
 	*leader
 	list  []*api.ProposeResponse
-	sizes []int // of the batches
+	sizes []int // size of each proposed batch
 }
 
 func (c *answers) Propose(_ context.Context, e state.Entry) (*api.ProposeResponse, error) {
@@ -44,8 +45,8 @@ func (*answers) StateWithoutLeader() (*state.State, error)                      
 func (*answers) Now() time.Time                                                 { return time.Now() }
 func (*answers) MayReadPrivate() bool                                           { return true }
 
-// TestAppender: whatever the leader says of a group, each append of it is answered once, whether or not somebody waits, and the end is
-// not waited for in vain.
+// TestAppender checks that each append in a group gets exactly one response, whatever the leader
+// returns and whether or not a caller is waiting, and that close does not hang.
 func TestAppender(t *testing.T) {
 	refused := func(cause error) *api.ProposeResponse {
 		return &api.ProposeResponse{Refusal: client.EncodeRefusal(cause)}
@@ -94,7 +95,7 @@ func TestAppender(t *testing.T) {
 					group[i] = &pendingAppend{ctx: t.Context(), req: req, done: make(chan appendResult, 1)}
 				}
 				a.queue.Put(group...)
-				synctest.Wait() // each has its answer, which nobody has taken; a goroutine that hangs is the bubble's deadlock
+				synctest.Wait() // all responses are now buffered; synctest reports a hung goroutine as a deadlock
 				a.close()
 				for i, add := range group {
 					select {
@@ -120,7 +121,8 @@ func TestAppender(t *testing.T) {
 	}
 }
 
-// TestAppendAhead: an append whose clock is far ahead is refused before it can have its whole group refused.
+// TestAppendAhead checks that an append with a timestamp far in the future is rejected before it
+// can fail its entire group.
 func TestAppendAhead(t *testing.T) {
 	l := newLeader(t, namespace.Block{ID: namespace.BlockID{7}, Length: 1})
 	a := &groupAppender{cluster: &answers{leader: l}}

@@ -16,30 +16,31 @@ import (
 	"github.com/rainsql/rainsql/sdfs/ring"
 )
 
-// askTimeout bounds the wait for a server's answer to a small question.
+// askTimeout is the timeout for a small request to another server.
 const askTimeout = 3 * time.Second
 
-// latestState returns a state with all changes that were acknowledged before.
+// latestState returns a state that includes all changes acknowledged before the call.
 func (s *Service) latestState(ctx context.Context) (*state.State, error) {
-	pin, err := s.cluster.Pin(ctx, &api.PinRequest{Session: rand.Uint64(), End: true}) // for the index alone
+	pin, err := s.cluster.Pin(ctx, &api.PinRequest{Session: rand.Uint64(), End: true}) // only to get the index
 	if err != nil {
 		return nil, err
 	}
 	return s.waitApplied(ctx, pin.GetIndex())
 }
 
-// waitApplied waits for an index of the log, but not long: another server may be further.
+// waitApplied waits for this server to apply a log index. The wait is short, because the client can
+// retry on a server that is further ahead.
 func (s *Service) waitApplied(ctx context.Context, index uint64) (*state.State, error) {
 	wait, cancel := context.WithTimeout(ctx, logWait)
 	defer cancel()
 	st, err := s.cluster.WaitApplied(wait, index)
 	if err != nil {
-		return nil, status.Errorf(codes.Aborted, "this server is behind in the log: %v", err)
+		return nil, status.Errorf(codes.Aborted, "this server has not caught up with the log: %v", err)
 	}
 	return st, nil
 }
 
-// reachableServers returns the servers that may answer: all but those that are down in the log or gone.
+// reachableServers returns all servers that are neither down nor evicted.
 func reachableServers(st *state.State) []*state.Node {
 	var list []*state.Node
 	for n := range st.Nodes() {
@@ -50,7 +51,7 @@ func reachableServers(st *state.State) []*state.Node {
 	return list
 }
 
-// forEachServer asks servers, all at once, and waits for them.
+// forEachServer calls ask concurrently for each server and waits for the calls to return.
 func forEachServer(nodes []*state.Node, ask func(i int, n *state.Node)) {
 	var work sync.WaitGroup
 	for i, n := range nodes {
@@ -59,7 +60,7 @@ func forEachServer(nodes []*state.Node, ask func(i int, n *state.Node)) {
 	work.Wait()
 }
 
-// blocksClient is the block store of a server.
+// blocksClient returns a client for a server's block store.
 func (s *Service) blocksClient(v *blocks.Placement, id state.ID) (api.BlocksClient, error) {
 	conn, err := s.blocks.ConnectTo(v, id)
 	if err != nil {
@@ -68,7 +69,8 @@ func (s *Service) blocksClient(v *blocks.Placement, id state.ID) (api.BlocksClie
 	return api.NewBlocksClient(conn), nil
 }
 
-// nextPositions returns the first position of each of some servers on the ring, from a place on. Servers that are not on the ring have none.
+// nextPositions returns the first ring position of each of the given servers, searching from at.
+// Servers that are not on the ring are omitted.
 func nextPositions(r *ring.Ring, at uint64, of []state.ID) map[state.ID]uint64 {
 	next := map[state.ID]uint64{}
 	for i, first := range r.NodesFrom(at) {

@@ -22,7 +22,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// BlockStore is where a Backend writes and reads blocks: a server's own blocks.ReplicatedStore, or a blocks.ClientStore.
+// BlockStore is the storage in which a Backend reads and writes blocks: a blocks.ReplicatedStore on
+// a server, or a blocks.ClientStore on a client.
 type BlockStore interface {
 	NewBlock(ctx context.Context, h blocks.WriteHeader) (blocks.BlockWriter, error)
 	PutSmall(ctx context.Context, h blocks.WriteHeader, data [][]byte) ([]blocks.StoredBlock, error)
@@ -30,48 +31,53 @@ type BlockStore interface {
 	EnsureCopies(ctx context.Context, h blocks.WriteHeader, b namespace.Block, holders []state.Holder) ([]state.Holder, error)
 }
 
-// Backend is the file store of a cluster for one client. It implements sdfs.Backend.
+// Backend is one client's access to a cluster's file store. It implements sdfs.Backend.
 type Backend struct {
 	cl      *client.Client
 	blocks  BlockStore
 	leases  *leaseManager
 	pins    *pinManager
-	cache   *manifestCache     // nil: each open asks the cluster
-	onStale func(at time.Time) // nil: the leader's log alone will do
+	cache   *manifestCache     // if nil, every open queries the cluster
+	onStale func(at time.Time) // if nil, stale reads are not allowed
 
 	mu      sync.Mutex
 	unnamed map[namespace.BlockID]unnamedBlock
 }
 
-// unnamedBlock is a block that no entry names yet.
+// unnamedBlock is a block that no log entry references yet.
 type unnamedBlock struct {
 	head    blocks.WriteHeader
 	holders []state.Holder
-	adopted bool // another store has written it, and has its lease
+	adopted bool // written by another store, which owns the lease
 }
 
-// ClientBlockBytes is the size of the blocks that a client writes: it holds two of them in memory.
+// ClientBlockBytes is the size of the blocks that a client writes. A client buffers two blocks in
+// memory.
 const ClientBlockBytes = 16 << 20
 
-// ClientBlockSizes are the sizes of the blocks that a client writes.
+// ClientBlockSizes are the block sizes that a client uses.
 var ClientBlockSizes = sdfs.BlockSizes{Block: ClientBlockBytes, Small: 256 << 10, MergeRun: 256}
 
-// OpenStore returns the file store of a cluster, by way of any of its servers. The client stays the caller's, and must outlive the store.
+// OpenStore returns a cluster's file store, accessed through any of its servers. The caller retains
+// ownership of the client, which must outlive the store.
 func OpenStore(cl *client.Client) *sdfs.Store { return NewClusterStore(cl).Store }
 
-// NewBackend returns a Backend that changes names by way of a client, which stays the caller's.
+// NewBackend returns a Backend that modifies the namespace through cl. The caller retains ownership
+// of cl.
 func NewBackend(cl *client.Client, b BlockStore) *Backend {
 	return &Backend{cl: cl, blocks: b, leases: newLeases(cl), pins: newPins(cl), unnamed: map[namespace.BlockID]unnamedBlock{}}
 }
 
-// NewServerBackend returns the Backend of a server itself. Its leases end when the server is down in the log. The client stays the caller's.
+// NewServerBackend returns a Backend for a server's own use. Its leases end when the server is
+// marked down. The caller retains ownership of cl.
 func NewServerBackend(cl *client.Client, p *blocks.ReplicatedStore) *Backend {
 	b := NewBackend(cl, serverBlocks{p})
 	b.leases.owner, b.leases.state = p.Self(), p.State
 	return b
 }
 
-// CheckWritable implements sdfs.Backend. A write finds out by itself.
+// CheckWritable implements sdfs.Backend. It always succeeds, and the write itself reports any
+// problem.
 func (b *Backend) CheckWritable() error { return nil }
 
 // ExplainError implements sdfs.Backend.
@@ -112,7 +118,7 @@ func (b *Backend) List(ctx context.Context, prefix, pattern string) (list []sdfs
 		b.reportCopyTime(copied)
 		return list, err
 	}
-	resp, err := b.cl.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Files{Files: prefix}}) // of a server of an earlier version
+	resp, err := b.cl.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Files{Files: prefix}}) // fallback for older servers
 	if err != nil {
 		return nil, err
 	}
@@ -164,21 +170,23 @@ func (b *Backend) Open(ctx context.Context, name string) (sdfs.Content, error) {
 	return sdfs.Content{File: m.file, Release: func() { b.pins.removePin(pin) }}, nil
 }
 
-// reportCopyTime tells the time of a server's copy of the log, in µs, if an answer was by one.
+// reportCopyTime calls onStale if a response was served from a server's local copy of the log. at
+// is the time of that copy in microseconds, or 0 for an up-to-date response.
 func (b *Backend) reportCopyTime(at int64) {
 	if at != 0 && b.onStale != nil {
 		b.onStale(time.UnixMicro(at).UTC())
 	}
 }
 
-// OpenLastGeneration implements sdfs.Backend. Its pin is for the index of the known version, so that blocks that were given up since are not removed.
+// OpenLastGeneration implements sdfs.Backend. It pins the index of the known version, so that
+// blocks released since then are not deleted.
 func (b *Backend) OpenLastGeneration(ctx context.Context, l sdfs.LastGeneration) (sdfs.Content, error) {
 	pin, request := b.pins.addPin(l.Version)
 	m, err := b.open(ctx, pin, &api.OpenRequest{Name: l.Name, Pin: request, Id: l.ID, Generation: l.Generation})
 	if err != nil {
 		return sdfs.Content{}, err
 	}
-	if m.file.ID != l.ID || m.file.Generation != l.Generation { // the server is of an earlier version, and has sent the current version
+	if m.file.ID != l.ID || m.file.Generation != l.Generation { // an older server returns the current version instead
 		b.pins.removePin(pin)
 		return sdfs.Content{}, notFound(l.Name)
 	}
@@ -188,7 +196,7 @@ func (b *Backend) OpenLastGeneration(ctx context.Context, l sdfs.LastGeneration)
 	return sdfs.Content{File: m.file, Release: func() { b.pins.removePin(pin) }}, nil
 }
 
-// open opens a file. Its pin ends if that fails.
+// open opens a file, and removes the pin if that fails.
 func (b *Backend) open(ctx context.Context, pinID uint64, req *api.OpenRequest) (*manifest, error) {
 	var m *manifest
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
@@ -206,8 +214,8 @@ func (b *Backend) open(ctx context.Context, pinID uint64, req *api.OpenRequest) 
 	return m, err
 }
 
-// openTimeout bounds the opening of a file: half of the time for which a new leader keeps all blocks, since pins that it does not know yet
-// may protect them.
+// openTimeout is the timeout for opening a file. It is half the time for which a new leader retains
+// all blocks in case they are protected by pins that it has not seen yet.
 const openTimeout = PinDuration / 2
 
 // NewBlock implements sdfs.Backend.
@@ -247,7 +255,8 @@ func (w *blockWriter) Abort() error {
 // Release implements sdfs.BlockWriter.
 func (w *blockWriter) Release() error { return w.Abort() }
 
-// recordWritten notes a block that was written under a lease, or gives the lease back after an error.
+// recordWritten records a block that was written under a lease. If err is not nil, it releases the
+// lease instead.
 func (b *Backend) recordWritten(blk namespace.Block, h blocks.WriteHeader, holders []state.Holder, err error) {
 	if err != nil {
 		b.leases.releaseUnnamed(h.Lease)
@@ -284,7 +293,7 @@ func (b *Backend) PutSmall(ctx context.Context, data [][]byte) ([]namespace.Bloc
 	return list, nil
 }
 
-// SyncBlocks implements sdfs.Backend: blocks are durable as they are finished.
+// SyncBlocks implements sdfs.Backend. It does nothing, because finished blocks are already durable.
 func (b *Backend) SyncBlocks(context.Context) error { return nil }
 
 // Read implements sdfs.Backend.
@@ -299,10 +308,11 @@ func (b *Backend) Prefetch(ctx context.Context, list []namespace.Block, now int)
 	}
 }
 
-// Free implements sdfs.Backend. The servers give up the blocks once the lease has ended, which it does as soon as it has no users.
+// Free implements sdfs.Backend. The lease is closed as soon as it has no users, and the servers
+// then delete the blocks.
 func (b *Backend) Free(ids []namespace.BlockID) { b.endLeaseUses(ids, b.leases.releaseUnnamed) }
 
-// ReleaseNamed is Free for blocks that an entry has named.
+// ReleaseNamed is like Free for blocks that have been committed.
 func (b *Backend) ReleaseNamed(ids []namespace.BlockID) { b.endLeaseUses(ids, b.leases.release) }
 
 func (b *Backend) endLeaseUses(ids []namespace.BlockID, use func(lease uint64)) {
@@ -316,20 +326,21 @@ func (b *Backend) endLeaseUses(ids []namespace.BlockID, use func(lease uint64)) 
 	}
 }
 
-// Propose implements sdfs.Backend. If too few of the servers that have a block are active any more, others get it, and the entry
-// is proposed again.
+// Propose implements sdfs.Backend. If too few of a block's holders are still active, it replicates
+// the block to other servers and proposes the entry again.
 func (b *Backend) Propose(ctx context.Context, e namespace.Entry) error {
 	_, err := b.ProposeWithin(ctx, state.Entry{Kind: state.Files}, e)
 	if ids := idsOf(blocksOf(e)); err == nil {
 		b.ReleaseNamed(ids)
 	} else {
-		b.Free(ids) // if the entry is under way still, it is applied before the lease ends, or refused
+		b.Free(ids) // an entry still in flight is either applied before the lease ends or rejected
 	}
 	return err
 }
 
-// ProposeWithin is Propose within an entry that does more than to change names. After a refusal, too, it returns the index of the entry. The blocks stay
-// the caller's: ReleaseNamed or Free must follow, or ForgetAdopted.
+// ProposeWithin is like Propose, but embeds the namespace change in an enclosing entry. It returns
+// the entry's index even if the entry is rejected. The caller still owns the blocks, and must call
+// ReleaseNamed, Free or ForgetAdopted.
 func (b *Backend) ProposeWithin(ctx context.Context, enclosing state.Entry, e namespace.Entry) (index uint64, err error) {
 	list := blocksOf(e)
 	change, err := b.cl.Begin(ctx)
@@ -350,11 +361,11 @@ func (b *Backend) ProposeWithin(ctx context.Context, enclosing state.Entry, e na
 		o, err := change.Propose(ctx, enclosing)
 		switch {
 		case errors.Is(err, client.ErrTooLarge):
-			return 0, fmt.Errorf("changing %d files with %d new blocks at once: %w", max(1, len(e.List)), len(list), err)
+			return 0, fmt.Errorf("changing %d files with %d new blocks in one commit: %w", max(1, len(e.List)), len(list), err)
 		case err != nil:
 			return 0, err
 		case errors.Is(o.Err, namespace.ErrHolders):
-			if err := b.ensureCopies(ctx, list, try); err != nil { // a try before that was not answered may be under way still
+			if err := b.ensureCopies(ctx, list, try); err != nil { // an earlier unacknowledged attempt may still be in flight
 				return 0, fmt.Errorf("%w: %w: %w", sdfs.ErrUnknown, o.Err, err)
 			}
 			continue
@@ -363,14 +374,14 @@ func (b *Backend) ProposeWithin(ctx context.Context, enclosing state.Entry, e na
 	}
 }
 
-// WrittenBlock is a block that a store has written and no entry names yet.
+// WrittenBlock is a block that has been written but not yet committed.
 type WrittenBlock struct {
 	Block   namespace.Block
-	Head    blocks.WriteHeader // under which it was written
+	Head    blocks.WriteHeader // header under which the block was written
 	Holders []state.Holder
 }
 
-// WrittenBlocks describes blocks that this store has written.
+// WrittenBlocks returns the headers and holders of blocks that this store has written.
 func (b *Backend) WrittenBlocks(list []namespace.Block) ([]WrittenBlock, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -385,7 +396,8 @@ func (b *Backend) WrittenBlocks(list []namespace.Block) ([]WrittenBlock, error) 
 	return all, nil
 }
 
-// AdoptBlock lets this store name, with ProposeWithin, a block whose lease stays with the store that has written it. ForgetAdopted must follow.
+// AdoptBlock allows this store to commit, with ProposeWithin, a block that another store wrote. The
+// other store keeps the lease. The caller must call ForgetAdopted.
 func (b *Backend) AdoptBlock(s WrittenBlock) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -394,7 +406,7 @@ func (b *Backend) AdoptBlock(s WrittenBlock) {
 	}
 }
 
-// ForgetAdopted forgets blocks that were adopted.
+// ForgetAdopted discards the records of adopted blocks.
 func (b *Backend) ForgetAdopted(ids []namespace.BlockID) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -421,7 +433,7 @@ func idsOf(list []namespace.Block) []namespace.BlockID {
 	return ids
 }
 
-// holdersOf returns the servers that have blocks, and the leases under which they were written.
+// holdersOf returns the leases under which the blocks were written, and the servers that hold them.
 func (b *Backend) holdersOf(list []namespace.Block) (leases []uint64, holders state.BlockHolders, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -449,13 +461,14 @@ func (b *Backend) holdersOf(list []namespace.Block) (leases []uint64, holders st
 	return leases, holders, nil
 }
 
-// maxProposals is how often servers may come and go between the storing of blocks and their entry.
+// maxProposals limits the attempts to commit blocks when the membership keeps changing after they
+// were stored.
 const maxProposals = 8
 
-// ensureCopies has enough servers store each block. It waits longer with each try.
+// ensureCopies replicates each block to enough servers, after a backoff that grows with try.
 func (b *Backend) ensureCopies(ctx context.Context, list []namespace.Block, try int) error {
 	if try == maxProposals {
-		return errors.New("servers come and go too fast")
+		return errors.New("the cluster membership is changing too quickly")
 	}
 	if backoff.Sleep(ctx, backoff.Exponential(try, 10*time.Millisecond, 2*time.Second)) != nil {
 		return ctx.Err()
@@ -490,7 +503,7 @@ func (b *Backend) Append(ctx context.Context, name string, data []byte) error {
 	return o.Err
 }
 
-// Close implements sdfs.Backend: it ends the lease and the pins.
+// Close implements sdfs.Backend. It releases all leases and pins.
 func (b *Backend) Close() error {
 	b.pins.close()
 	b.leases.closeAll()

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestHeld: an entry names each lease under which its blocks were written, and for each block who has it.
+// TestHeld checks that an entry lists every lease under which its blocks were written, and the
+// holders of each block.
 func TestHeld(t *testing.T) {
 	b := &Backend{unnamed: map[namespace.BlockID]unnamedBlock{}}
 	one, two, three := state.Holder{Node: state.ID{1}}, state.Holder{Node: state.ID{2}}, state.Holder{Node: state.ID{3}}

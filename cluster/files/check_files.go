@@ -20,20 +20,23 @@ import (
 	"github.com/rainsql/rainsql/sdfs/placement"
 )
 
-// blocksPerRange is about how many blocks are compared at once with the servers' reports, at some 50 bytes each.
+// blocksPerRange is the approximate number of blocks that are checked at a time. Each uses about 50
+// bytes of memory.
 const blocksPerRange = 1 << 20
 
-// checkSilenceLimit is how long a server that checks may send nothing. Reading one block from a slow disk takes a while.
+// checkSilenceLimit is how long a server may be silent during a check. It is long because reading
+// one block from a slow disk can take a while.
 const checkSilenceLimit = time.Minute
 
 // Check implements api.FilesServer.
 //
-// It goes through the ring in one part or several. For each part it takes the blocks that files name, has all servers read their copies,
-// and compares the two. A block that seems to lack copies may have changed or moved meanwhile: it is checked again, by the
-// newest state, before it is reported.
+// It processes the ring in one or more ranges. For each range, it collects the blocks that files
+// reference, asks all servers to read their replicas, and compares the results. A block that
+// appears under-replicated may have been deleted or moved in the meantime, so it is rechecked
+// against the latest state before it is reported.
 func (s *Service) Check(req *api.FilesCheckRequest, stream grpc.ServerStreamingServer[api.FilesCheckResponse]) error {
 	ctx := stream.Context()
-	if err := s.cluster.RequireRole(ctx, identity.Write); err != nil { // it has every disk read, and copies taken out of use
+	if err := s.cluster.RequireRole(ctx, identity.Write); err != nil { // a check reads every disk and quarantines replicas
 		return err
 	}
 	st, err := s.latestState(ctx)
@@ -43,7 +46,7 @@ func (s *Service) Check(req *api.FilesCheckRequest, stream grpc.ServerStreamingS
 	c := &filesCheck{s: s, repair: req.GetRepair(), stream: stream, report: &api.FilesCheckReport{}, silent: map[state.ID]string{}}
 	count, _ := st.Files().Size()
 	parts := uint64(1 + count/blocksPerRange)
-	step := math.MaxUint64/parts + 1 // 0, the whole ring, for one part
+	step := math.MaxUint64/parts + 1 // overflows to 0, the whole ring, if parts is 1
 	for i := range parts {
 		from, to := i*step, (i+1)*step
 		if i == parts-1 {
@@ -56,21 +59,21 @@ func (s *Service) Check(req *api.FilesCheckRequest, stream grpc.ServerStreamingS
 	return stream.Send(c.finalMessage())
 }
 
-// filesCheck is one check of stored files.
+// filesCheck holds the state of one Check call.
 type filesCheck struct {
 	s      *Service
 	repair bool
 	stream grpc.ServerStreamingServer[api.FilesCheckResponse]
 	report *api.FilesCheckReport
-	silent map[state.ID]string // servers that stopped answering, and their names
+	silent map[state.ID]string // names of the servers that stopped responding
 
-	mu         sync.Mutex // guards what follows, while servers report
+	mu         sync.Mutex // guards the following fields while servers report
 	done       map[state.ID]int64
 	total      map[state.ID]int64
 	reportedAt time.Time
 }
 
-// checkRange checks the blocks in (from, to] of the ring.
+// checkRange checks the blocks in the ring range (from, to].
 func (c *filesCheck) checkRange(ctx context.Context, from, to uint64) error {
 	st, err := c.s.latestState(ctx)
 	if err != nil {
@@ -79,7 +82,8 @@ func (c *filesCheck) checkRange(ctx context.Context, from, to uint64) error {
 	p := &ringRangeCheck{filesCheck: c, state: st, view: c.s.blocks.PlacementOf(st), nodes: reachableServers(st), from: from, to: to}
 	p.nodes = slices.DeleteFunc(p.nodes, func(n *state.Node) bool { return c.silent[n.ID] != "" })
 	p.gatherBlocks()
-	// The first server to find damage gets the block from the others. These then find theirs, maybe before they are asked.
+	// Fetch the damage counts first. A server that finds a damaged replica fetches the block from
+	// the others, which may then detect their own damage before their check starts.
 	known := make([]*int64, len(p.nodes))
 	forEachServer(p.nodes, func(i int, n *state.Node) { known[i] = p.fetchKnownDamages(ctx, n) })
 	errs := make([]error, len(p.nodes))
@@ -90,7 +94,7 @@ func (c *filesCheck) checkRange(ctx context.Context, from, to uint64) error {
 	for i, n := range p.nodes {
 		if errs[i] != nil {
 			c.silent[n.ID] = n.Name
-			faults := []*api.FileFault{{Node: n.Name, Reason: "the server does not answer; its copies are not counted: " + status.Convert(errs[i]).Message()}}
+			faults := []*api.FileFault{{Node: n.Name, Reason: "the server is not responding, so its replicas are not counted: " + status.Convert(errs[i]).Message()}}
 			if err := c.stream.Send(&api.FilesCheckResponse{Faults: faults}); err != nil {
 				return err
 			}
@@ -109,7 +113,7 @@ func (c *filesCheck) checkRange(ctx context.Context, from, to uint64) error {
 	return nil
 }
 
-// finalMessage returns the last message.
+// finalMessage returns the last response, which contains the report.
 func (c *filesCheck) finalMessage() *api.FilesCheckResponse {
 	st := c.s.cluster.State()
 	c.report.Files = int64(st.Files().Len())
@@ -143,10 +147,10 @@ func (c *filesCheck) reportProgress(id state.ID, base int64, resp *api.CheckResp
 		msg.Done += c.done[id]
 		msg.Total += c.total[id]
 	}
-	_ = c.stream.Send(msg) // the next send that matters says the same
+	_ = c.stream.Send(msg) // a later send reports the same error
 }
 
-// ringRangeCheck is the check of a part of the ring.
+// ringRangeCheck holds the state of the check of one ring range.
 type ringRangeCheck struct {
 	*filesCheck
 	state    *state.State
@@ -154,32 +158,32 @@ type ringRangeCheck struct {
 	nodes    []*state.Node
 	from, to uint64
 
-	names  []string // of files
+	names  []string // file names
 	blocks []namedBlock
-	words  int      // of whole, for each block
-	whole  []uint64 // a bit for each server that has a whole copy
+	words  int      // number of words in whole per block
+	whole  []uint64 // per block, a bitmap of the servers with an intact replica
 	bad    []damagedCopy
 }
 
-// namedBlock is a block that a file names.
+// namedBlock is a block and the file that references it.
 type namedBlock struct {
 	namespace.Block
 	file int // index into names
 }
 
-// damagedCopy is a damaged copy.
+// damagedCopy is a damaged replica on one server.
 type damagedCopy struct {
 	block int // index into blocks
 	node  *state.Node
 	fault *api.Fault
 }
 
-// gatherBlocks takes the blocks that files name in the part of the ring, in the order of their ids.
+// gatherBlocks collects the referenced blocks in the ring range, sorted by ID.
 func (p *ringRangeCheck) gatherBlocks() {
 	for name, f := range p.state.Files().Files("") {
 		file := len(p.names)
 		for _, b := range f.Blocks.All() {
-			if at := placement.Position(b.ID); at-p.from-1 > p.to-p.from-1 { // modulo 2^64, as the ring is
+			if at := placement.Position(b.ID); at-p.from-1 > p.to-p.from-1 { // the ring wraps modulo 2^64
 				continue
 			}
 			p.blocks = append(p.blocks, namedBlock{b, file})
@@ -203,7 +207,8 @@ func (p *ringRangeCheck) isWhole(block, node int) bool {
 	return p.whole[block*p.words+node/64]&(1<<(node%64)) != 0
 }
 
-// fetchKnownDamages returns how many copies a server has found damaged so far; nil: it does not say.
+// fetchKnownDamages returns the number of damaged replicas that a server has found so far, or nil
+// if it does not respond.
 func (p *ringRangeCheck) fetchKnownDamages(ctx context.Context, n *state.Node) *int64 {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -219,7 +224,8 @@ func (p *ringRangeCheck) fetchKnownDamages(ctx context.Context, n *state.Node) *
 	return &bad
 }
 
-// checkServer has a server read its copies, and report the damage that it did not know at first.
+// checkServer asks a server to read its replicas and report any damage beyond the first
+// knownDamage.
 func (p *ringRangeCheck) checkServer(ctx context.Context, i int, n *state.Node, knownDamage *int64) error {
 	store, err := p.s.blocksClient(p.view, n.ID)
 	if err != nil {
@@ -254,7 +260,7 @@ func (p *ringRangeCheck) checkServer(ctx context.Context, i int, n *state.Node, 
 	}
 }
 
-// recordReport records the report of a server.
+// recordReport records the intact and damaged replicas that a server reported.
 func (p *ringRangeCheck) recordReport(i int, n *state.Node, intact []namespace.Block, faults []*api.Fault) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -264,8 +270,8 @@ func (p *ringRangeCheck) recordReport(i int, n *state.Node, intact []namespace.B
 		case !named:
 			p.report.Orphans++
 			continue
-		case p.blocks[k].Block != b: // no damage would do that, but another block of this id
-			p.bad = append(p.bad, damagedCopy{k, n, &api.Fault{Reason: "it is another block than the file names"}})
+		case p.blocks[k].Block != b: // not corruption, but a different block with the same ID
+			p.bad = append(p.bad, damagedCopy{k, n, &api.Fault{Reason: "the block differs from the one that the file references"}})
 			continue
 		}
 		p.markWhole(k, i)

@@ -16,8 +16,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// ClusterStore is the file store of a cluster by way of any of its servers, with the methods that only a store on servers has. All methods may be
-// called concurrently.
+// ClusterStore is a cluster's file store, accessed through any of its servers. It extends
+// sdfs.Store with cluster-specific methods. It is safe for concurrent use.
 type ClusterStore struct {
 	*sdfs.Store
 	cl      *client.Client
@@ -25,12 +25,13 @@ type ClusterStore struct {
 	backend *Backend
 }
 
-// NewClusterStore leaves the client to the caller; it must outlive the store.
+// NewClusterStore returns a store that uses cl. The caller retains ownership of cl, which must
+// outlive the store.
 func NewClusterStore(cl *client.Client) *ClusterStore {
 	return NewClusterStoreWithCache(cl, blocks.DefaultCacheBytes)
 }
 
-// NewClusterStoreWithCache is NewClusterStore with a given size for the cache of small reads.
+// NewClusterStoreWithCache is like NewClusterStore, but sets the size of the cache for small reads.
 func NewClusterStoreWithCache(cl *client.Client, cacheBytes int64) *ClusterStore {
 	g := blocks.NewClientStore(cl.Call, ClientBlockBytes, cacheBytes)
 	b := NewBackend(cl, g)
@@ -38,15 +39,16 @@ func NewClusterStoreWithCache(cl *client.Client, cacheBytes int64) *ClusterStore
 	return &ClusterStore{Store: sdfs.NewStore(b, ClientBlockSizes), cl: cl, blocks: g, backend: b}
 }
 
-// ReadingOnlyFrom returns the store with the copies of one server alone. It must be closed like any store. While there is no leader, files are found by
-// the log of a server that answers, and onStaleNames is called with the time of that log's end.
+// ReadingOnlyFrom returns a store that reads only the replicas on one server. The caller must close
+// it. While there is no leader, files are looked up in the log of any responding server, and
+// onStaleNames is called with the time of that log's last entry.
 func (r *ClusterStore) ReadingOnlyFrom(node state.ID, onStaleNames func(at time.Time)) *sdfs.Store {
 	b := NewBackend(r.cl, r.blocks.ReadingOnlyFrom(node))
 	b.onStale = onStaleNames
 	return sdfs.NewStore(b, ClientBlockSizes)
 }
 
-// Locate returns the servers that have the blocks of a file, and those on which they belong.
+// Locate returns the servers that store each block of a file, and the servers that should.
 func (r *ClusterStore) Locate(ctx context.Context, name string) ([]*api.LocateResponse, error) {
 	if err := sdfs.CheckName(name); err != nil {
 		return nil, err
@@ -70,7 +72,7 @@ func (r *ClusterStore) Locate(ctx context.Context, name string) ([]*api.LocateRe
 	return list, err
 }
 
-// receiveAll passes each message of an answer to handle.
+// receiveAll calls handle for each message of a response stream.
 func receiveAll[M any](stream grpc.ServerStreamingClient[M], err error, handle func(*M)) error {
 	for err == nil {
 		var m *M
@@ -84,7 +86,7 @@ func receiveAll[M any](stream grpc.ServerStreamingClient[M], err error, handle f
 	return err
 }
 
-// ServerUsage returns the sizes of the files and of each server's store.
+// ServerUsage returns the total size of the files and the disk usage of each server.
 func (r *ClusterStore) ServerUsage(ctx context.Context) (resp *api.FilesUsageResponse, err error) {
 	err = r.cl.Call(ctx, false, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 		resp, err = api.NewFilesClient(conn).Usage(ctx, &api.FilesUsageRequest{})
@@ -93,7 +95,7 @@ func (r *ClusterStore) ServerUsage(ctx context.Context) (resp *api.FilesUsageRes
 	return resp, err
 }
 
-// HeldBlocks lists the blocks that a server holds, in the order of their ids.
+// HeldBlocks lists the blocks on a server, sorted by ID.
 func (r *ClusterStore) HeldBlocks(ctx context.Context, node state.ID) (list []*api.HeldBlock, err error) {
 	err = r.cl.Call(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		list = nil
@@ -103,7 +105,8 @@ func (r *ClusterStore) HeldBlocks(ctx context.Context, node state.ID) (list []*a
 	return list, err
 }
 
-// Merge puts the small blocks of a file together, on a server, and returns how many blocks it had before and has now.
+// Merge asks a server to merge the small blocks of a file, and returns the number of blocks before
+// and after.
 func (r *ClusterStore) Merge(ctx context.Context, name string) (before, after int64, err error) {
 	if err := sdfs.CheckName(name); err != nil {
 		return 0, 0, err
@@ -119,8 +122,9 @@ func (r *ClusterStore) Merge(ctx context.Context, name string) (before, after in
 	return resp.GetBefore(), resp.GetAfter(), err
 }
 
-// Check has all servers read all their copies, and returns the faults; with repair it has them get the missing copies. progress gets
-// the bytes that were read, and about how many there are. If the server that was asked fails, another begins anew.
+// Check asks all servers to verify all their replicas, and returns the problems found. If repair is
+// set, missing replicas are restored. progress receives the number of bytes read and the estimated
+// total. If the coordinating server fails, another server restarts the check.
 func (r *ClusterStore) Check(ctx context.Context, repair bool, progress func(done, total int64)) (faults []*api.FileFault, report *api.FilesCheckReport, err error) {
 	err = r.cl.Call(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		faults, report = nil, nil
@@ -133,12 +137,13 @@ func (r *ClusterStore) Check(ctx context.Context, repair bool, progress func(don
 		})
 	})
 	if err == nil && report == nil {
-		err = errors.New("the server did not end its report")
+		err = errors.New("the server's report is incomplete")
 	}
 	return faults, report, err
 }
 
-// AppendLocal has a server append a file of its own disk to a file of the store, in one step, and returns its size.
+// AppendLocal atomically appends a file on a server's disk to a file in the store, and returns the
+// number of bytes appended.
 func (r *ClusterStore) AppendLocal(ctx context.Context, node state.ID, path, name string) (int64, error) {
 	if err := sdfs.CheckName(name); err != nil {
 		return 0, err
@@ -147,8 +152,8 @@ func (r *ClusterStore) AppendLocal(ctx context.Context, node state.ID, path, nam
 	return size, r.backend.ExplainError(err)
 }
 
-// appendLocal has the server store the file under the lease of this store, and then names the blocks itself: so the file is appended
-// once, even if a step on the way is repeated.
+// appendLocal asks the server to store the file under this store's lease, and then commits the
+// blocks itself. The file is therefore appended exactly once, even if a step is retried.
 func (b *Backend) appendLocal(ctx context.Context, node state.ID, path, name string) (int64, error) {
 	h, err := b.leases.acquire(ctx)
 	if err != nil {
@@ -185,7 +190,7 @@ func (b *Backend) appendLocal(ctx context.Context, node state.ID, path, name str
 		e.Blocks = append(e.Blocks, blk)
 		size += int64(blk.Length)
 	}
-	if len(parts) == 0 { // an empty file makes one, and changes none
+	if len(parts) == 0 { // appending an empty file only creates a missing destination
 		if _, err := b.Stat(ctx, name); !errors.Is(err, sdfs.ErrNotFound) {
 			return 0, err
 		}
@@ -193,7 +198,7 @@ func (b *Backend) appendLocal(ctx context.Context, node state.ID, path, name str
 	return size, b.Propose(ctx, e)
 }
 
-// recordStaged notes a block that a server has stored under a lease of this store.
+// recordStaged records a block that a server stored under one of this store's leases.
 func (b *Backend) recordStaged(m *api.StageResponse, h blocks.WriteHeader) (namespace.Block, error) {
 	blk, err := blocks.DecodeBlock(m.GetBlock())
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs/placement"
 )
 
-// heldPerMessage is how many blocks one message has.
+// heldPerMessage is the maximum number of blocks in one message.
 const heldPerMessage = 1000
 
 // Held implements api.FilesServer.
@@ -36,7 +36,7 @@ func (s *Service) Held(req *api.HeldRequest, stream grpc.ServerStreamingServer[a
 	if err != nil {
 		return status.Errorf(codes.Aborted, "%s: %s", s.blocks.Placement().Name(id), status.Convert(err).Message())
 	}
-	st, err := s.latestState(ctx) // after the list, so that a block of it that is named by then is found
+	st, err := s.latestState(ctx) // read after listing, to find blocks committed in the meantime
 	if err != nil {
 		return err
 	}
@@ -59,12 +59,12 @@ func (s *Service) Held(req *api.HeldRequest, stream grpc.ServerStreamingServer[a
 
 func parseNodeID(b []byte) (state.ID, error) {
 	if len(b) != len(state.ID{}) {
-		return state.ID{}, status.Errorf(codes.InvalidArgument, "a server's id of %d bytes", len(b))
+		return state.ID{}, status.Errorf(codes.InvalidArgument, "invalid server ID length: %d bytes", len(b))
 	}
 	return state.ID(b), nil
 }
 
-// listBlocks asks a server for all blocks that it has, in the order of their ids.
+// listBlocks returns all blocks on a server, sorted by ID.
 func (s *Service) listBlocks(ctx context.Context, id state.ID) ([]namespace.Block, error) {
 	store, err := s.blocksClient(s.blocks.Placement(), id)
 	if err != nil {
@@ -93,13 +93,13 @@ func (s *Service) listBlocks(ctx context.Context, id state.ID) ([]namespace.Bloc
 	}
 }
 
-// filePosition is the place of a block in a file.
+// filePosition is the location of a block in a file.
 type filePosition struct {
-	name string // empty: no file names the block
+	name string // empty if no file references the block
 	off  int64
 }
 
-// findFiles finds the files of blocks, which are in the order of their ids.
+// findFiles returns the file and offset of each block in list, which must be sorted by ID.
 func findFiles(files *namespace.State, list []namespace.Block) []filePosition {
 	found := make([]filePosition, len(list))
 	for name, f := range files.Files("") {

@@ -16,43 +16,44 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Times of a lease.
+// Lease durations.
 const (
-	leaseTime  = 30 * time.Minute // for which it is opened and renewed
-	leaseRenew = 10 * time.Minute // how often
-	leaseTurn  = time.Minute      // how long new blocks are written under the same, or a little longer; and how long an unused one is kept
-	leaseWait  = 10 * time.Second // how long a writer waits for one
+	leaseTime     = 30 * time.Minute // lifetime after opening or renewal
+	leaseRenew    = 10 * time.Minute // renewal interval
+	leaseRotation = time.Minute      // approximate time that a lease is used for new blocks, or kept while idle
+	leaseWait     = 10 * time.Second // timeout for opening a lease
 )
 
-// leaseManager give a store the right to commit blocks: a block is not garbage while the lease is open under which it was written.
-// The store takes a lease when it first writes and a new one now and then, and ends each that it does not use: so blocks that were never named do
-// not wait for the end of the store. It is safe for concurrent use.
+// leaseManager manages the leases under which a store writes blocks. A block is not garbage
+// collected while its lease is open. The store opens a lease on its first write, rotates it
+// periodically, and closes unused leases, so that abandoned blocks are collected before the store
+// is closed. It is safe for concurrent use.
 type leaseManager struct {
 	cl     *client.Client
-	owner  state.Holder        // the server that has them; zero: none
-	state  func() *state.State // as the server knows it; nil where there is none
-	ctx    context.Context     // of the renewals
+	owner  state.Holder        // server that owns the leases; zero for a client
+	state  func() *state.State // returns the server's state; nil for a client
+	ctx    context.Context     // context for renewals
 	cancel context.CancelFunc
 	work   sync.WaitGroup
 
-	opening chan struct{} // has a value while a lease is being opened
+	opening chan struct{} // semaphore held while opening a lease
 
 	mu      sync.Mutex
-	current uint64 // under which the next block is written; 0: none
+	current uint64 // lease for new blocks; 0 if none
 	open    map[uint64]*lease
-	renews  bool // renew runs
+	renews  bool // renewAll is running
 
-	expiredSignal chan struct{} // has a value while there is a lease to be ended
+	expiredSignal chan struct{} // signaled when a lease should be closed
 }
 
 // lease is an open lease.
 type lease struct {
-	index   uint64 // of the log, where it was opened
+	index   uint64 // log index at which the lease was opened
 	since   time.Time
-	used    time.Time // when it was last taken
+	used    time.Time // time of the last acquire
 	renewed time.Time
-	users   int  // blocks, or groups of them, that may yet be named
-	expired bool // it is to be ended once it has no users: it is old, or a write under it failed
+	users   int  // number of blocks or groups that may still be committed
+	expired bool // close once unused, because it is old or a write failed
 }
 
 func newLeases(cl *client.Client) *leaseManager {
@@ -61,7 +62,8 @@ func newLeases(cl *client.Client) *leaseManager {
 	return l
 }
 
-// acquire returns a lease to write under, and opens one if need be. give must follow once the blocks are named, or never will be.
+// acquire returns a lease to write under, opening one if necessary. The caller must call release or
+// releaseUnnamed once the blocks are committed or abandoned.
 func (l *leaseManager) acquire(ctx context.Context) (blocks.WriteHeader, error) {
 	if h, ok := l.acquireCurrent(); ok {
 		return h, nil
@@ -72,7 +74,7 @@ func (l *leaseManager) acquire(ctx context.Context) (blocks.WriteHeader, error) 
 	case <-ctx.Done():
 		return blocks.WriteHeader{}, ctx.Err()
 	}
-	if h, ok := l.acquireCurrent(); ok { // another goroutine has opened it
+	if h, ok := l.acquireCurrent(); ok { // another goroutine opened a lease
 		return h, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, leaseWait)
@@ -90,9 +92,9 @@ func (l *leaseManager) acquire(ctx context.Context) (blocks.WriteHeader, error) 
 	return h, nil
 }
 
-// openNew opens a lease, which is in use and becomes the current one.
+// openNew opens a lease with one user and makes it the current lease.
 func (l *leaseManager) openNew(ctx context.Context) (blocks.WriteHeader, error) {
-	id := rand.Uint64() | 1 // not 0
+	id := rand.Uint64() | 1 // must be nonzero
 	index, err := l.propose(ctx, namespace.LeaseOpen, id)
 	if err != nil {
 		return blocks.WriteHeader{}, err
@@ -100,7 +102,8 @@ func (l *leaseManager) openNew(ctx context.Context) (blocks.WriteHeader, error) 
 	return l.addLease(id, index), nil
 }
 
-// addLease notes a lease that was opened. It is in use from the start, as renew closes idle ones.
+// addLease records a newly opened lease. The lease starts with one user, because renewAll closes
+// idle leases.
 func (l *leaseManager) addLease(id, index uint64) blocks.WriteHeader {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -116,7 +119,7 @@ func (l *leaseManager) acquireCurrent() (blocks.WriteHeader, bool) {
 	if !ok || l.hasEndedInLog(l.current, one) {
 		return blocks.WriteHeader{}, false
 	}
-	if time.Since(one.since) >= leaseTurn {
+	if time.Since(one.since) >= leaseRotation {
 		l.wake()
 	}
 	one.used = time.Now()
@@ -124,7 +127,8 @@ func (l *leaseManager) acquireCurrent() (blocks.WriteHeader, bool) {
 	return blocks.WriteHeader{Lease: l.current, Index: one.index}, true
 }
 
-// hasEndedInLog reports whether the log has ended a lease, as after its server was down, or was suspended for long.
+// hasEndedInLog reports whether a lease has ended according to the log, for example because its
+// server was down or suspended for a long time.
 func (l *leaseManager) hasEndedInLog(id uint64, one *lease) bool {
 	if l.state == nil {
 		return false
@@ -133,7 +137,7 @@ func (l *leaseManager) hasEndedInLog(id uint64, one *lease) bool {
 	return s.Index() >= one.index && !s.Files().IsLeaseOpen(id)
 }
 
-// release ends a use of a lease.
+// release releases one use of a lease.
 func (l *leaseManager) release(id uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -146,7 +150,8 @@ func (l *leaseManager) release(id uint64) {
 	}
 }
 
-// releaseUnnamed ends a use whose blocks will not be named. They are garbage once the lease has ended, which is soon.
+// releaseUnnamed releases a use whose blocks will never be committed. It marks the lease as
+// expired, so that the blocks are collected soon.
 func (l *leaseManager) releaseUnnamed(id uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -166,7 +171,7 @@ func (l *leaseManager) wake() {
 	}
 }
 
-// addUse adds a use of a lease that is in use.
+// addUse adds a user to a lease that is already in use.
 func (l *leaseManager) addUse(id uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -175,7 +180,7 @@ func (l *leaseManager) addUse(id uint64) {
 	}
 }
 
-// removeLease notes that a lease has ended: the next writer takes another.
+// removeLease drops a lease that has ended, so that the next writer opens a new one.
 func (l *leaseManager) removeLease(id uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -200,12 +205,13 @@ func (l *leaseManager) propose(ctx context.Context, kind namespace.Kind, id uint
 	return o.Index, nil
 }
 
-// expiredWait is the wait for further spent leases before they are ended: so there is a new lease at most that often.
+// expiredWait is the delay before expired leases are closed. It batches them and limits the rate at
+// which new leases are opened.
 const expiredWait = time.Second
 
-// renewAll keeps the leases open that are in use, and closes the others.
+// renewAll renews the leases that are in use and closes the others.
 func (l *leaseManager) renewAll() {
-	every := time.NewTicker(leaseTurn)
+	every := time.NewTicker(leaseRotation)
 	defer every.Stop()
 	for {
 		select {
@@ -233,7 +239,7 @@ func (l *leaseManager) renewAll() {
 	}
 }
 
-// isRenewalDue tells whether it is time to renew a lease.
+// isRenewalDue reports whether a lease needs to be renewed.
 func (l *leaseManager) isRenewalDue(id uint64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -241,7 +247,7 @@ func (l *leaseManager) isRenewalDue(id uint64) bool {
 	return ok && time.Since(one.renewed) >= leaseRenew
 }
 
-// renewLease renews a lease. If it cannot, the next round tries again.
+// renewLease renews a lease. A failed renewal is retried in the next round.
 func (l *leaseManager) renewLease(id uint64) {
 	_, err := l.propose(l.ctx, namespace.LeaseRenew, id)
 	l.mu.Lock()
@@ -253,14 +259,14 @@ func (l *leaseManager) renewLease(id uint64) {
 	}
 }
 
-// closeLease ends an unused lease. If it cannot, renewAll does later.
+// closeLease closes an unused lease. If that fails, renewAll retries later.
 func (l *leaseManager) closeLease(id uint64) {
 	if _, err := l.propose(l.ctx, namespace.LeaseClose, id); err == nil || errors.Is(err, namespace.ErrLeaseEnded) {
 		l.removeLease(id)
 	}
 }
 
-// replaceCurrent replaces the current lease by a new one, if it is to be ended.
+// replaceCurrent replaces the current lease with a new one if it has expired.
 func (l *leaseManager) replaceCurrent() {
 	select {
 	case l.opening <- struct{}{}:
@@ -275,7 +281,7 @@ func (l *leaseManager) replaceCurrent() {
 	defer cancel()
 	if h, err := l.openNew(ctx); err == nil {
 		l.release(h.Lease)
-	} // else the current one stays, until the next turn
+	} // on failure, keep the current lease until the next round
 }
 
 // expireCurrent marks the current lease as expired if it is old or was lost, and reports whether it did.
@@ -286,11 +292,11 @@ func (l *leaseManager) expireCurrent() bool {
 	if !ok {
 		return false
 	}
-	one.expired = one.expired || time.Since(one.since) >= leaseTurn
+	one.expired = one.expired || time.Since(one.since) >= leaseRotation
 	return one.expired
 }
 
-// idleExpiredLeases returns the expired leases without users, and makes sure that they get none.
+// idleExpiredLeases returns the expired leases that have no users and can no longer be acquired.
 func (l *leaseManager) idleExpiredLeases() []uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -309,12 +315,12 @@ func (l *leaseManager) openLeases() []uint64 {
 	return slices.Sorted(maps.Keys(l.open))
 }
 
-// retireIfIdle reports whether a lease has no users, and makes sure that it gets none.
+// retireIfIdle reports whether a lease is idle and, if so, prevents it from being acquired again.
 func (l *leaseManager) retireIfIdle(id uint64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	one, ok := l.open[id]
-	if !ok || one.users > 0 || id == l.current && time.Since(one.used) < leaseTurn {
+	if !ok || one.users > 0 || id == l.current && time.Since(one.used) < leaseRotation {
 		return false
 	}
 	if l.current == id {
@@ -323,8 +329,8 @@ func (l *leaseManager) retireIfIdle(id uint64) bool {
 	return true
 }
 
-// closeTimeout bounds the wait for the end of the leases. With a leader it takes milliseconds. Without one a program that has
-// waited in vain should end: the leases end by themselves.
+// closeTimeout is the timeout for closing the leases, which takes milliseconds if there is a
+// leader. Without a leader, the client should exit promptly, and the leases expire on their own.
 const closeTimeout = time.Second
 
 func (l *leaseManager) closeAll() {

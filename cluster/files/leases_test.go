@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/blocks"
 )
 
-// TestLeaseBegins: whenever the renewal looks at a lease, it finds one that was just opened in use, until whoever opened it is done and for a while
-// after that.
+// TestLeaseBegins checks that a newly opened lease is not considered idle until some time after its
+// first user releases it.
 func TestLeaseBegins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLeases(nil)

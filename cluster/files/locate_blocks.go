@@ -14,16 +14,16 @@ import (
 	"github.com/rainsql/rainsql/sdfs/placement"
 )
 
-// The states of a copy of a block on a server.
+// States of a block's replica on a server.
 const (
 	CopyHere    = "here"
-	CopyMissing = "missing"  // it belongs there
-	CopyUnknown = "unknown"  // it belongs there, and the server does not answer
-	CopyExtra   = "stand-in" // it is there and belongs elsewhere
+	CopyMissing = "missing"  // the server should have a replica, but does not
+	CopyUnknown = "unknown"  // the server should have a replica, but is not responding
+	CopyExtra   = "stand-in" // the server has a replica that belongs elsewhere
 )
 
-// blocksPerQuestion is about how many blocks servers are asked at once.
-const blocksPerQuestion = 4096
+// blocksPerQuery is the maximum number of blocks in one query to a server.
+const blocksPerQuery = 4096
 
 // Locate implements api.FilesServer.
 func (s *Service) Locate(req *api.LocateRequest, stream grpc.ServerStreamingServer[api.LocateResponse]) error {
@@ -57,7 +57,7 @@ func (s *Service) Locate(req *api.LocateRequest, stream grpc.ServerStreamingServ
 		return ctx.Err()
 	}
 	for _, b := range f.Blocks.All() {
-		if list = append(list, b); len(list) == blocksPerQuestion {
+		if list = append(list, b); len(list) == blocksPerQuery {
 			if err := send(); err != nil {
 				return err
 			}
@@ -66,27 +66,27 @@ func (s *Service) Locate(req *api.LocateRequest, stream grpc.ServerStreamingServ
 	return send()
 }
 
-// blockLocator finds the servers that have blocks.
+// blockLocator finds the servers that store blocks.
 type blockLocator struct {
 	s      *Service
 	view   *blocks.Placement
 	nodes  []*state.Node
-	silent map[state.ID]bool // did not answer, and are not asked again
+	silent map[state.ID]bool // servers that did not respond and are not queried again
 }
 
-// locate finds the servers that have each of some blocks.
+// locate returns the replicas of each block in list.
 func (l *blockLocator) locate(ctx context.Context, list []namespace.Block) []*api.LocateResponse {
 	if len(list) == 0 {
 		return nil
 	}
-	answers := make([][]bool, len(l.nodes)) // nil: no answer
+	answers := make([][]bool, len(l.nodes)) // nil if the server did not respond
 	forEachServer(l.nodes, func(i int, n *state.Node) {
 		if l.silent[n.ID] {
 			return
 		}
 		ask, cancel := context.WithTimeout(ctx, askTimeout)
 		defer cancel()
-		answers[i], _ = l.s.blocks.QueryBlocks(ask, l.view, n.ID, list, false) // no answer is one, too
+		answers[i], _ = l.s.blocks.QueryBlocks(ask, l.view, n.ID, list, false) // an error leaves the response nil
 	})
 	has := map[state.ID][]bool{}
 	for i, n := range l.nodes {
@@ -104,7 +104,8 @@ func (l *blockLocator) locate(ctx context.Context, list []namespace.Block) []*ap
 	return found
 }
 
-// copies lists the copies of a block: first those of its owners in their order, whether they are there or not, then others.
+// copies lists the replicas of a block. All owners come first, in order, whether or not they have a
+// replica, followed by any other holders.
 func (l *blockLocator) copies(b namespace.Block, has func(state.ID) (here, known bool)) *api.LocateResponse {
 	at := placement.Position(b.ID)
 	var owners []state.ID

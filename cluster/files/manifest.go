@@ -11,17 +11,18 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// manifest is the content of a file, as of an index.
+// manifest is a file's metadata and block list as of a log index.
 type manifest struct {
 	index    uint64
-	file     *namespace.File // nil: there is no such file
-	copyTime int64           // µs, the age of the log that it is by; 0: it is by the leader's
+	file     *namespace.File // nil if the file does not exist
+	copyTime int64           // time of the stale log that was read, in microseconds; 0 if up to date
 }
 
-// blocksPerMessage is how many blocks one message of a manifest has: 24 bytes each.
+// blocksPerMessage is the maximum number of blocks in one message of a manifest. Each takes 24
+// bytes.
 const blocksPerMessage = 16 << 10
 
-// receiveManifest opens a file on a server.
+// receiveManifest opens a file on a server and receives its manifest.
 func receiveManifest(ctx context.Context, conn grpc.ClientConnInterface, req *api.OpenRequest) (*manifest, error) {
 	stream, err := api.NewFilesClient(conn).Open(ctx, req)
 	if err != nil {
@@ -52,12 +53,13 @@ func receiveManifest(ctx context.Context, conn grpc.ClientConnInterface, req *ap
 	return &m, nil
 }
 
-// decodeFile is a file without its blocks.
+// decodeFile converts a file's metadata from its wire format. The result has no blocks.
 func decodeFile(f *api.File) *namespace.File {
 	return &namespace.File{ID: f.GetId(), Generation: f.GetGeneration(), Version: f.GetVersion(), Created: f.GetCreatedMicros(), Modified: f.GetModifiedMicros()}
 }
 
-// sendManifest gives a file to a client. first is the first message, without the file.
+// sendManifest streams a file's manifest to a client. first is the first message, to which
+// sendManifest adds the file.
 func sendManifest(stream grpc.ServerStreamingServer[api.OpenResponse], first *api.OpenResponse, name string, f *namespace.File) error {
 	first.File = EncodeFile(name, f)
 	list := make([]namespace.Block, 0, min(blocksPerMessage, f.Blocks.Len()))
@@ -75,7 +77,7 @@ func sendManifest(stream grpc.ServerStreamingServer[api.OpenResponse], first *ap
 	return stream.Send(first)
 }
 
-// EncodeFile returns a file in the form of the wire.
+// EncodeFile converts a file's metadata to its wire format.
 func EncodeFile(name string, f *namespace.File) *api.File {
 	return &api.File{
 		Name: name, Id: f.ID, Generation: f.Generation, Version: f.Version, Bytes: f.Blocks.Size(), Blocks: int64(f.Blocks.Len()),

@@ -9,14 +9,17 @@ import (
 )
 
 const (
-	// maxCachedBlocks bounds the blocks of all cached manifests. Each takes some 30 bytes.
+	// maxCachedBlocks limits the total number of blocks in cached manifests. Each takes about 30
+	// bytes.
 	maxCachedBlocks = 64 << 10
-	// manifestAge is how long a manifest is used without an open that asks the cluster. The blocks of an older one have more likely been removed.
+	// manifestAge is how long a cached manifest is used before it is fetched again. The blocks of
+	// older manifests are more likely to have been deleted.
 	manifestAge = 30 * time.Second
 )
 
-// manifestCache has the manifests of files that were opened lately. A file that changes from one open to the next is not given out, since validating its old
-// version would be in vain. Safe for concurrent use; nil caches nothing.
+// manifestCache caches the manifests of recently opened files. It does not return a file that
+// changed between the last two opens, because that version would probably fail validation. It is
+// safe for concurrent use. A nil cache stores nothing.
 type manifestCache struct {
 	lru *lru.Cache[string, cachedManifest]
 }
@@ -24,14 +27,14 @@ type manifestCache struct {
 type cachedManifest struct {
 	file   *namespace.File // immutable
 	at     time.Time
-	stable bool // two opens in a row have found it
+	stable bool // two consecutive opens returned this version
 }
 
 func newManifestCache() *manifestCache {
 	return &manifestCache{lru.New[string, cachedManifest](maxCachedBlocks)}
 }
 
-// cost is the size of a manifest in blocks; the rest of it takes about as much as some.
+// cost returns the size of a manifest in blocks, including a fixed overhead for its metadata.
 func (m cachedManifest) cost() int { return 8 + m.file.Blocks.Len() }
 
 func (c *manifestCache) add(name string, f *namespace.File) {

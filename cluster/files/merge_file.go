@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Merge implements api.FilesServer. This server reads and writes the blocks, so that they do not travel to the client and back.
+// Merge implements api.FilesServer. The merge runs on this server to avoid sending the blocks to
+// the client and back.
 func (s *Service) Merge(ctx context.Context, req *api.MergeRequest) (*api.MergeResponse, error) {
 	if err := s.cluster.RequireRole(ctx, identity.Write); err != nil {
 		return nil, err
@@ -41,7 +42,7 @@ func (s *Service) Merge(ctx context.Context, req *api.MergeRequest) (*api.MergeR
 		if st := blocks.EncodeError(err); status.Code(st) != codes.Internal {
 			return nil, st
 		}
-		return nil, status.Error(codes.Aborted, err.Error()) // merging again does no harm
+		return nil, status.Error(codes.Aborted, err.Error()) // a merge is safe to retry
 	}
 	return &api.MergeResponse{Before: int64(before.Blocks), After: int64(after.Blocks)}, nil
 }

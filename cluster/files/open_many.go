@@ -15,13 +15,13 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Bounds of an OpenMany.
+// Limits for OpenMany.
 const (
-	maxOpened       = 4096     // of a request
-	maxInlineBytes  = 64 << 10 // bytes of a file that comes whole
-	maxListedBlocks = 64       // of a file whose blocks are told
-	maxMessageBytes = 1 << 20  // bytes, about
-	eachFileCost    = 128      // bytes of a message, about, beside names and data
+	maxOpened       = 4096     // files per request
+	maxInlineBytes  = 64 << 10 // largest file whose contents are included
+	maxListedBlocks = 64       // most blocks that are listed for a file
+	maxMessageBytes = 1 << 20  // approximate message size
+	eachFileCost    = 128      // approximate overhead in bytes per file
 )
 
 // OpenMany implements api.FilesServer.
@@ -31,7 +31,7 @@ func (s *Service) OpenMany(req *api.OpenManyRequest, stream grpc.ServerStreaming
 		return err
 	}
 	if len(req.GetNames()) > maxOpened {
-		return status.Errorf(codes.InvalidArgument, "%d files at once, %d are the most", len(req.GetNames()), maxOpened)
+		return status.Errorf(codes.InvalidArgument, "too many files in one request: %d (the limit is %d)", len(req.GetNames()), maxOpened)
 	}
 	pin, err := s.cluster.Pin(ctx, req.GetPin())
 	if err != nil {
@@ -73,7 +73,8 @@ func blocksOfFile(f *namespace.File) []namespace.Block {
 	return list
 }
 
-// readLocalBlocks reads blocks that are on this server; nil: one is not, or cannot be read. The client asks for each then.
+// readLocalBlocks returns the concatenated data of blocks on this server. It returns nil if any
+// block is missing or unreadable, and the client then fetches the blocks individually.
 func (s *Service) readLocalBlocks(ctx context.Context, list []namespace.Block) []byte {
 	var data []byte
 	for _, b := range list {
@@ -102,7 +103,7 @@ func (b *Backend) OpenMany(ctx context.Context, names []string) ([]sdfs.Content,
 		found = nil
 		stream, err := api.NewFilesClient(conn).OpenMany(ctx, &api.OpenManyRequest{Names: names, Pin: request, Data: keeps})
 		err = receiveAll(stream, err, func(resp *api.OpenManyResponse) { found, index = append(found, resp.GetFiles()...), resp.GetIndex() })
-		if status.Code(err) == codes.Unimplemented { // by a server of an earlier version
+		if status.Code(err) == codes.Unimplemented { // an older server
 			found, err = make([]*api.OpenedFile, len(names)), nil
 		}
 		return err
@@ -111,7 +112,7 @@ func (b *Backend) OpenMany(ctx context.Context, names []string) ([]sdfs.Content,
 		return nil, err
 	}
 	if len(found) != len(names) {
-		return nil, status.Errorf(codes.Internal, "%d files were asked for, and %d came", len(names), len(found))
+		return nil, status.Errorf(codes.Internal, "requested %d files but received %d", len(names), len(found))
 	}
 	list := make([]sdfs.Content, len(names))
 	for i, f := range found {
@@ -133,7 +134,7 @@ func (b *Backend) OpenMany(ctx context.Context, names []string) ([]sdfs.Content,
 	return list, nil
 }
 
-// blockCache keeps the bytes of blocks that have come before they were asked for.
+// blockCache caches block data that arrived before it was requested.
 type blockCache interface {
 	CacheSmall(b namespace.Block, data []byte)
 }

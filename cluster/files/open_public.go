@@ -10,34 +10,35 @@ import (
 	"syscall"
 )
 
-// errPrivate is the refusal of a private file by a server without certificates.
-var errPrivate = errors.New("not everyone on that machine may read it, and without certificates the node cannot tell who asks: let others read the file and search its folders, or start the node with --allow-private-files")
+// errPrivate is returned when a server without certificates is asked to read a private file.
+var errPrivate = errors.New("the file is not world-readable, and the node cannot authenticate callers without certificates: make the file readable and its directories searchable by others, or start the node with --allow-private-files")
 
-// Permissions of users who are neither a file's owner nor of its group.
+// Permission bits for users other than the file's owner and group.
 const (
 	othersRead   fs.FileMode = 0o004
 	othersSearch fs.FileMode = 0o001
 )
 
-// maxLinks bounds the symbolic links of a path, as the kernel does.
+// maxLinks limits the number of symbolic links followed in a path, as the kernel does.
 const maxLinks = 40
 
-// openPublic opens a file that every user of this machine may read: others can search all folders on the way to it, those of symbolic links
-// too, and can read the file. Each folder is opened from within the one before it, and compared with the one that was
-// checked, so that it cannot be replaced meanwhile.
+// openPublic opens a file only if every user of this machine may read it. The file must be
+// world-readable, and all directories on the path, including those reached through symbolic links,
+// must be world-searchable. To prevent races, each directory is opened relative to its parent and
+// compared with the directory that was checked.
 func openPublic(path string) (*os.File, error) {
 	if runtime.GOOS == "windows" {
-		return nil, errPrivate // package os does not tell who may read a file there
+		return nil, errPrivate // package os does not expose Windows ACLs
 	}
 	if !filepath.IsAbs(path) {
 		here, err := os.Getwd()
 		if err != nil {
 			return nil, err
 		}
-		path = here + string(filepath.Separator) + path // not cleaned: .. depends on the links before it
+		path = here + string(filepath.Separator) + path // not cleaned, because ".." depends on preceding symlinks
 	}
 	top := filepath.VolumeName(path) + string(filepath.Separator)
-	way, err := openFolder(nil, nil, top) // the folders from top on
+	way, err := openDir(nil, nil, top) // open directories, starting at the root
 	defer func() { closeAll(way) }()
 	if err != nil {
 		return nil, err
@@ -73,7 +74,7 @@ func openPublic(path string) (*os.File, error) {
 			}
 			rest = append(pathSteps(to), rest...)
 		case info.IsDir():
-			if way, err = openFolder(way, info, name); err != nil {
+			if way, err = openDir(way, info, name); err != nil {
 				return nil, err
 			}
 		case len(rest) > 0:
@@ -85,7 +86,8 @@ func openPublic(path string) (*os.File, error) {
 	return nil, errIrregular
 }
 
-// pathSteps returns the steps of a path. "." is none, but ".." is one: the folder above another depends on the links that led there.
+// pathSteps splits a path into its components. It drops "." but keeps "..", whose meaning depends
+// on the symbolic links before it.
 func pathSteps(path string) []string {
 	var list []string
 	for p := range strings.SplitSeq(filepath.ToSlash(path), "/") {
@@ -96,8 +98,9 @@ func pathSteps(path string) []string {
 	return list
 }
 
-// openFolder opens the folder name within the last of parents, where it was seen as info, and appends it to them. The first parent is the root.
-func openFolder(parents []*os.Root, info fs.FileInfo, name string) ([]*os.Root, error) {
+// openDir opens a subdirectory of the last directory in parents, verifies that it still matches
+// info, and appends it to parents. The first parent is the root.
+func openDir(parents []*os.Root, info fs.FileInfo, name string) ([]*os.Root, error) {
 	var next *os.Root
 	var err error
 	if info == nil {
@@ -123,17 +126,18 @@ func openFolder(parents []*os.Root, info fs.FileInfo, name string) ([]*os.Root, 
 	return parents, err
 }
 
-var errReplaced = errors.New("it was replaced while it was opened")
+var errReplaced = errors.New("the file was replaced while it was being opened")
 
-// openChecked opens a file of a folder that was seen there as info.
-func openChecked(folder *os.Root, name string, info fs.FileInfo) (*os.File, error) {
+// openChecked opens the file name in dir and verifies that it is world-readable and still matches
+// info.
+func openChecked(dir *os.Root, name string, info fs.FileInfo) (*os.File, error) {
 	switch {
 	case info.Mode()&othersRead == 0:
 		return nil, errPrivate
 	case !info.Mode().IsRegular():
 		return nil, errIrregular
 	}
-	f, err := folder.OpenFile(name, readWithoutWait, 0)
+	f, err := dir.OpenFile(name, readWithoutWait, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -146,14 +150,14 @@ func openChecked(folder *os.Root, name string, info fs.FileInfo) (*os.File, erro
 		err = errPrivate
 	}
 	if err != nil {
-		_ = f.Close() // only opened
+		_ = f.Close() // nothing was written
 		return nil, err
 	}
 	return f, nil
 }
 
-func closeAll(folders []*os.Root) {
-	for _, r := range folders {
-		_ = r.Close() // only searched
+func closeAll(dirs []*os.Root) {
+	for _, r := range dirs {
+		_ = r.Close() // nothing was written
 	}
 }

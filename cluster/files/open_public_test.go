@@ -12,9 +12,9 @@ import (
 	"testing"
 )
 
-// TestOpenPublic: only what everyone on the machine may read is opened, by whatever way.
+// TestOpenPublic checks that only world-readable files can be opened, whatever path leads to them.
 func TestOpenPublic(t *testing.T) {
-	top, err := os.MkdirTemp("", "public") // the folders of t.TempDir are private
+	top, err := os.MkdirTemp("", "public") // t.TempDir creates private directories
 	if err != nil {
 		t.Fatal(err)
 	}

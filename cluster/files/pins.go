@@ -12,32 +12,32 @@ import (
 	"github.com/rainsql/rainsql/cluster/client"
 )
 
-// Times of a pin.
+// Pin durations.
 const (
-	PinDuration = time.Minute // how long the leader keeps one that is not renewed
+	PinDuration = time.Minute // how long the leader keeps a pin that is not renewed
 	pinRenew    = 20 * time.Second
 )
 
-// pinManager tells the leader at which index of the log the oldest open file was opened: blocks that were given up later are not removed from the disks
-// while it is open.
+// pinManager reports to the leader the log index at which the oldest open file was opened. Blocks
+// released after that index are not deleted while the file is open.
 type pinManager struct {
 	cl      *client.Client
 	session uint64
-	ctx     context.Context // of the renewals
+	ctx     context.Context // context for renewals
 	cancel  context.CancelFunc
 	work    sync.WaitGroup
 
 	mu       sync.Mutex
 	next     uint64
-	count    uint64 // of requests
-	latest   uint64 // the highest index known here
+	count    uint64 // number of requests so far
+	latest   uint64 // highest known log index
 	open     map[uint64]pinnedFile
-	renewing bool // renew runs
+	renewing bool // renewPins is running
 }
 
-// pinnedFile is a file that is open, or being opened.
+// pinnedFile is a file that is open or being opened.
 type pinnedFile struct {
-	index   uint64 // at which it was opened, or a lower bound of that; 0: not known
+	index   uint64 // log index of the open, or a lower bound; 0 if unknown
 	settled bool
 }
 
@@ -47,13 +47,14 @@ func newPins(cl *client.Client) *pinManager {
 	return p
 }
 
-// addPin notes that a file is being opened, and returns the request for the leader that goes with it. at is the index of an earlier version of the file; 0: the current one.
+// addPin records that a file is being opened, and returns the pin's ID and the request to send to
+// the leader. at is the log index of an earlier version of the file, or 0 for the current version.
 func (p *pinManager) addPin(at uint64) (uint64, *api.PinRequest) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.next++
 	if at == 0 {
-		at = p.latest // it will see a state no older than that
+		at = p.latest // the open will see a state at least this recent
 	}
 	p.open[p.next] = pinnedFile{index: at}
 	if !p.renewing {
@@ -63,13 +64,13 @@ func (p *pinManager) addPin(at uint64) (uint64, *api.PinRequest) {
 	return p.next, p.request()
 }
 
-// request returns the next request for the leader. Called with the lock held.
+// request returns the next request for the leader. p.mu must be held.
 func (p *pinManager) request() *api.PinRequest {
 	p.count++
 	return &api.PinRequest{Session: p.session, Count: p.count, Index: p.lowestIndex(), End: len(p.open) == 0}
 }
 
-// setIndex notes the index at which a file was opened.
+// setIndex records the log index at which a file was opened.
 func (p *pinManager) setIndex(pin, index uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -83,8 +84,9 @@ func (p *pinManager) removePin(pin uint64) {
 	delete(p.open, pin)
 }
 
-// lowestIndex returns the lowest index at which a file is open. 0: a file is being opened whose index is not known here yet; the leader then keeps the one that it
-// has. Called with the lock held.
+// lowestIndex returns the lowest log index of any open file. It returns 0 if a file is being opened
+// and its index is not yet known, in which case the leader keeps its current pin. p.mu must be
+// held.
 func (p *pinManager) lowestIndex() uint64 {
 	low := uint64(0)
 	for _, o := range p.open {
@@ -98,7 +100,7 @@ func (p *pinManager) lowestIndex() uint64 {
 	return low
 }
 
-// renewPins repeats the request while a file is open.
+// renewPins renews the pin periodically while any file is open.
 func (p *pinManager) renewPins() {
 	for {
 		select {
@@ -120,7 +122,7 @@ func (p *pinManager) renewPins() {
 func (p *pinManager) sendRequest(ctx context.Context, request *api.PinRequest) {
 	ctx, cancel := context.WithTimeout(ctx, pinRenew/2)
 	defer cancel()
-	_ = p.cl.Call(ctx, false, func(ctx context.Context, conn grpc.ClientConnInterface) error { // else the next renewal does it
+	_ = p.cl.Call(ctx, false, func(ctx context.Context, conn grpc.ClientConnInterface) error { // on failure, the next renewal retries
 		_, err := api.NewFilesClient(conn).Pin(ctx, request)
 		return err
 	})
@@ -134,7 +136,7 @@ func (p *pinManager) close() {
 	clear(p.open)
 	request := p.request()
 	p.mu.Unlock()
-	if alive { // else the leader would forget it later
+	if alive { // release the pin now rather than let it expire
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 		p.sendRequest(ctx, request)

@@ -11,63 +11,66 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Leader reads a state with all changes that were acknowledged before, if this server leads; else the error names the leader.
+// Leader provides linearizable reads of the state. If this server is not the leader, Read returns
+// an error that names the leader.
 type Leader interface {
 	State() *state.State
 	Read(ctx context.Context) (*state.State, error)
-	// Term is the term in which this server leads; 0: it does not.
+	// Term returns the current term if this server is the leader, and 0 otherwise.
 	Term() uint64
 }
 
-// RemovalHorizon is the index of the log up to which given-up blocks may be removed from the disks: later ones may still be
-// read. The leader keeps it, in memory. A new leader permits nothing for as long as a pin lasts: in that time all
-// readers renew theirs. It is safe for concurrent use.
+// RemovalHorizon tracks the log index up to which released blocks may be deleted from disk. Blocks
+// released later may still have readers. The leader keeps the horizon in memory, so a new leader
+// allows no deletions for PinDuration, during which all readers renew their pins. It is safe for
+// concurrent use.
 type RemovalHorizon struct {
 	leader Leader
 
 	mu    sync.Mutex
 	term  uint64
-	since time.Time // of the term, as far as is known here
-	swept time.Time // when pins that are over were last forgotten
+	since time.Time // when the current term was first observed
+	swept time.Time // when expired pins were last removed
 	pins  map[uint64]sessionPin
 }
 
 // sessionPin is a session's pin.
 type sessionPin struct {
 	index uint64
-	count uint64 // of the session's requests, the latest
-	ended bool   // it holds nothing: it is only remembered
+	count uint64 // sequence number of the session's latest request
+	ended bool   // released, and kept only to detect stale requests
 	until time.Time
 }
 
-// NewRemovalHorizon makes a horizon. It is in use while this server leads.
+// NewRemovalHorizon returns a horizon that is active whenever this server is the leader.
 func NewRemovalHorizon(l Leader) *RemovalHorizon {
 	return &RemovalHorizon{leader: l, pins: map[uint64]sessionPin{}}
 }
 
-// Pin notes a reader's pin and gives an index as of now. The pin is noted first: what is read afterwards is no older.
+// Pin records a reader's pin and returns an up-to-date log index. The pin is recorded first, so
+// that the state read afterward is at least as recent as the pin.
 func (h *RemovalHorizon) Pin(ctx context.Context, req *api.PinRequest) (uint64, error) {
 	h.recordPin(req)
 	s, err := h.leader.Read(ctx)
 	if err != nil {
 		return 0, err
 	}
-	return s.Changed(), nil // followers have most likely not applied the last entry yet, but they have this one
+	return s.Changed(), nil // followers are more likely to have applied this than the last entry
 }
 
 func (h *RemovalHorizon) recordPin(req *api.PinRequest) {
 	now := h.leader.State().Index()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if !h.checkTerm() || req.GetEnd() && req.GetCount() == 0 { // a session without a pin asks for the index alone
+	if !h.checkTerm() || req.GetEnd() && req.GetCount() == 0 { // a session without a pin only wants the index
 		return
 	}
 	p, known := h.pins[req.GetSession()]
 	switch {
 	case known && req.GetCount() <= p.count:
-		return // a later request has overtaken it
+		return // superseded by a later request
 	case req.GetIndex() != 0:
-		p.index = req.GetIndex() // may be later than before: older files were closed
+		p.index = req.GetIndex() // advances when older files are closed
 	case !known || p.ended || time.Now().After(p.until):
 		p.index = now
 	}
@@ -79,18 +82,20 @@ func (h *RemovalHorizon) recordPin(req *api.PinRequest) {
 	}
 }
 
-// removeExpired forgets the pins that are over. A pin that has ended is kept as long as any other: an older request may still
-// arrive, and must not be noted as if it were new. Called with the lock held.
+// removeExpired deletes expired pins. A released pin is kept until it expires, so that a delayed
+// older request is not mistaken for a new one. h.mu must be held.
 func (h *RemovalHorizon) removeExpired() {
 	h.swept = time.Now()
 	maps.DeleteFunc(h.pins, func(_ uint64, p sessionPin) bool { return h.swept.After(p.until) })
 }
 
-// FreeableBlocks returns, if this server leads, which blocks may be removed that no entry names in the state at an index: no entry names them in
-// the latest state either, and no reader has a state from before. The caller makes sure that the leases have ended under which they were
-// written: an ended lease stays so.
+// FreeableBlocks reports which of the given blocks may be deleted. The blocks must be unreferenced
+// in the state at index. A block may be deleted if it is also unreferenced in the latest state and
+// no reader has pinned a state before index. The caller must ensure that the blocks' leases have
+// ended; an ended lease never reopens. FreeableBlocks works only on the leader.
 func (h *RemovalHorizon) FreeableBlocks(ctx context.Context, ids []namespace.BlockID, index uint64) ([]bool, error) {
-	// The pins come first: if this server were stopped between the two, they would be over, and it might not lead any more.
+	// Read the pins before confirming leadership. In the opposite order, a pause between the two
+	// steps could let the pins expire after this server had lost leadership.
 	low := h.lowestPin(h.leader.State().Index())
 	s, err := h.leader.Read(ctx)
 	if err != nil {
@@ -114,7 +119,8 @@ func (h *RemovalHorizon) FreeableBlocks(ctx context.Context, ids []namespace.Blo
 	return may, nil
 }
 
-// checkTerm reports whether this server leads, and removes all pins in a new term. Called with the lock held.
+// checkTerm reports whether this server is the leader, and discards all pins if the term has
+// changed. h.mu must be held.
 func (h *RemovalHorizon) checkTerm() bool {
 	term := h.leader.Term()
 	if term != h.term {
@@ -124,7 +130,7 @@ func (h *RemovalHorizon) checkTerm() bool {
 	return term != 0
 }
 
-// lowestPin returns the index up to which given-up blocks may be removed; 0: none may.
+// lowestPin returns the log index up to which released blocks may be deleted, or 0 if none may be.
 func (h *RemovalHorizon) lowestPin(now uint64) uint64 {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -13,12 +13,12 @@ import (
 
 var self = state.Holder{Node: state.ID{1}, Incarnation: 1}
 
-// leader is a server that leads as a test has it.
+// leader is a fake leader that the test controls.
 type leader struct {
 	t         *testing.T
 	s         *state.State
 	term      uint64
-	confirmed func() // what happens after a majority has said that it leads
+	confirmed func() // called after a majority confirms leadership
 }
 
 func (l *leader) State() *state.State { return l.s }
@@ -44,7 +44,7 @@ func (l *leader) do(entries ...state.Entry) {
 	}
 }
 
-// names is an entry that names a block.
+// names returns an entry that creates a file with one block.
 func names(file string, b namespace.Block) state.Entry {
 	return state.Entry{
 		Kind: state.Files, Held: state.BlockHolders{Nodes: []state.Holder{self}, Blocks: [][]int{{0}}},
@@ -54,7 +54,8 @@ func names(file string, b namespace.Block) state.Entry {
 
 func inStore(e namespace.Entry) state.Entry { return state.Entry{Kind: state.Files, Files: e} }
 
-// newLeader leads a cluster of one server since long; lease 5 is open, and file f has a block from index 5 on, and is removed at 6.
+// newLeader returns the leader of a single-server cluster. Lease 5 is open, and file f is created
+// with block b at index 5 and removed at index 6.
 func newLeader(t *testing.T, b namespace.Block) *leader {
 	t.Helper()
 	l := &leader{t: t, s: state.New(), term: 1}
@@ -69,8 +70,8 @@ func newLeader(t *testing.T, b namespace.Block) *leader {
 	return l
 }
 
-// TestMayFree asks about a block that by the state at index 6 no entry names any more: whether it may go is a matter of who reads and
-// who leads.
+// TestMayFree checks how readers and leader changes determine whether a block that is unreferenced
+// at index 6 may be deleted.
 func TestMayFree(t *testing.T) {
 	b := namespace.Block{ID: namespace.BlockID{7}, Length: 1}
 	tick := state.Entry{Kind: state.Set, Name: "x", Value: "y"}
@@ -129,13 +130,14 @@ func TestMayFree(t *testing.T) {
 		{"it has not led for long", func(l *leader, pin func(uint64, uint64, bool)) { l.term = 0; pin(1, 6, false); time.Sleep(PinDuration) }, false},
 		{"it was deposed, and leads again", func(l *leader, pin func(uint64, uint64, bool)) {
 			l.term = 0
-			pin(1, 5, false) // which it must forget
+			pin(1, 5, false) // must be ignored
 			l.term = 3
 			pin(1, 6, false)
 			time.Sleep(PinDuration)
 		}, true},
 		{"it was deposed, and leads again since now", func(l *leader, pin func(uint64, uint64, bool)) { l.term = 0; pin(1, 5, false); l.term = 3 }, false},
-		// The reader renews with the next leader. A majority had said that this one leads, before it was stopped.
+		// The leader is paused after a majority confirmed it. Meanwhile, the reader renews its pin
+		// with the next leader.
 		{"it was stopped while it judged", func(l *leader, pin func(uint64, uint64, bool)) {
 			pin(1, 5, false)
 			l.confirmed = func() { time.Sleep(2 * PinDuration) }
@@ -150,7 +152,7 @@ func TestMayFree(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
-				h.lowestPin(0) // the term begins
+				h.lowestPin(0) // start the term
 				time.Sleep(PinDuration)
 				tc.script(l, pin)
 				may, err := h.FreeableBlocks(t.Context(), []namespace.BlockID{b.ID, {8}}, 6)
@@ -162,7 +164,8 @@ func TestMayFree(t *testing.T) {
 	}
 }
 
-// TestPins opens files whose answers come late: what the leader is told is never later than what is open.
+// TestPins checks that the index reported to the leader never exceeds the index of an open file,
+// even if responses are delayed.
 func TestPins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLeader(t, namespace.Block{ID: namespace.BlockID{7}, Length: 1})
@@ -170,10 +173,10 @@ func TestPins(t *testing.T) {
 		h.lowestPin(0)
 		time.Sleep(PinDuration)
 		p := newPins(nil)
-		p.renewing = true // and renewed by the test
+		p.renewing = true // the test sends the renewals itself
 		step := func(what string, req *api.PinRequest, tells, pinned uint64) uint64 {
 			t.Helper()
-			l.confirmed = func() { l.do(state.Entry{Kind: state.Set, Name: "x", Value: what}) } // the log goes on meanwhile
+			l.confirmed = func() { l.do(state.Entry{Kind: state.Set, Name: "x", Value: what}) } // the log advances concurrently
 			at, err := h.Pin(t.Context(), req)
 			if err != nil || req.GetIndex() != tells || h.lowestPin(l.s.Index()) != pinned {
 				t.Errorf("%s: it tells %d, pinned is %d, %v; want %d, %d", what, req.GetIndex(), h.lowestPin(l.s.Index()), err, tells, pinned)
@@ -195,7 +198,7 @@ func TestPins(t *testing.T) {
 		step("a renewal", renewal(), 6, 6)
 		p.removePin(a)
 		step("the first is closed", renewal(), 7, 7)
-		c, _ := p.addPin(0) // lost on the way
+		c, _ := p.addPin(0) // this request is lost
 		p.removePin(b)
 		step("the third has no answer; it will be no earlier than the second", renewal(), 7, 7)
 		p.removePin(c)
@@ -210,7 +213,8 @@ func TestPins(t *testing.T) {
 	})
 }
 
-// TestPinsEnd: of readers that came and went nothing is left, even where nobody ever asks what may go; and an index costs nothing to ask for.
+// TestPinsEnd checks that the pins of departed readers are removed even if FreeableBlocks is never
+// called, and that requesting only the index stores nothing.
 func TestPinsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := NewRemovalHorizon(newLeader(t, namespace.Block{ID: namespace.BlockID{7}, Length: 1}))
@@ -224,7 +228,7 @@ func TestPinsEnd(t *testing.T) {
 		most := 0
 		for began := time.Now(); time.Since(began) < time.Hour; time.Sleep(time.Second) {
 			pin(session, 1, false)
-			if session%2 == 0 { // the others die
+			if session%2 == 0 { // the other readers die without releasing their pins
 				pin(session, 2, true)
 			}
 			session++
@@ -238,7 +242,7 @@ func TestPinsEnd(t *testing.T) {
 		if len(h.pins) != before {
 			t.Error("who asked for the index alone is remembered")
 		}
-		pin(session, 2, true) // which overtook
+		pin(session, 2, true) // overtakes the next request
 		pin(session, 1, false)
 		if p := h.pins[session]; !p.ended || p.count != 2 {
 			t.Errorf("an opening that was overtaken by the end left %+v", p)
@@ -246,7 +250,8 @@ func TestPinsEnd(t *testing.T) {
 	})
 }
 
-// TestSweep: the leader judges a message by what it remembers before it forgets what is over.
+// TestSweep checks that the leader compares a request with the recorded pin before it removes
+// expired pins.
 func TestSweep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := NewRemovalHorizon(newLeader(t, namespace.Block{ID: namespace.BlockID{7}, Length: 1}))
@@ -255,10 +260,10 @@ func TestSweep(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		pin(1, 1, false) // looks through them
+		pin(1, 1, false) // triggers a sweep
 		time.Sleep(PinDuration / 2)
 		pin(2, 3, true)
-		time.Sleep(PinDuration + 1) // it is over, and time to look again
+		time.Sleep(PinDuration + 1) // the pin has expired, and a sweep is due
 		pin(2, 2, false)
 		if p := h.pins[2]; !p.ended || p.count != 3 {
 			t.Errorf("an end was forgotten for the message that it had overtaken: %+v", p)

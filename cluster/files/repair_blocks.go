@@ -18,18 +18,18 @@ import (
 	"github.com/rainsql/rainsql/sdfs/placement"
 )
 
-// weakBlock is a block of which too few copies were found.
+// weakBlock is an under-replicated block.
 type weakBlock struct {
-	block     int        // index into the part's blocks
-	whole     []state.ID // the servers with a whole copy
+	block     int        // index into ringRangeCheck.blocks
+	whole     []state.ID // servers with an intact replica
 	needed    int
-	repairErr error // why there are no more, if that was tried
+	repairErr error // error from a failed repair
 }
 
-// lacksCopies reports whether the block still lacks copies.
+// lacksCopies reports whether the block is still under-replicated.
 func (u *weakBlock) lacksCopies() bool { return len(u.whole) < u.needed }
 
-// reportAndRepair reports the damage, and repairs it if it is to.
+// reportAndRepair returns the problems found, after repairing them if requested.
 func (p *ringRangeCheck) reportAndRepair(ctx context.Context) ([]*api.FileFault, error) {
 	list := p.weakBlocks()
 	list, err := p.recheck(ctx, list)
@@ -64,7 +64,7 @@ func (p *ringRangeCheck) reportAndRepair(ctx context.Context) ([]*api.FileFault,
 	return faults, ctx.Err()
 }
 
-// damageStillNamed returns the damaged copies of blocks that files still name.
+// damageStillNamed returns the damaged replicas of blocks that are still referenced by a file.
 func (p *ringRangeCheck) damageStillNamed(ctx context.Context) ([]damagedCopy, error) {
 	if len(p.bad) == 0 {
 		return nil, nil
@@ -86,7 +86,7 @@ func (p *ringRangeCheck) damageStillNamed(ctx context.Context) ([]damagedCopy, e
 	}), nil
 }
 
-// weakBlocks are the blocks of which servers reported too few whole copies.
+// weakBlocks returns the blocks for which the servers reported too few intact replicas.
 func (p *ringRangeCheck) weakBlocks() []*weakBlock {
 	var list []*weakBlock
 	needed := p.view.RequiredCopies()
@@ -104,14 +104,14 @@ func (p *ringRangeCheck) weakBlocks() []*weakBlock {
 	return list
 }
 
-// How often, and after which pause, a block that seems to lack copies is checked again: the first check may miss a copy that moves from one
-// server to another.
+// Number of rechecks for a block that appears under-replicated, and the delay between them. The
+// first check can miss a replica that is moving between servers.
 const (
 	recheckTries = 3
 	recheckPause = time.Second
 )
 
-// recheck returns the blocks that files still name, and that still have too few copies.
+// recheck returns the blocks that are still referenced and still under-replicated.
 func (p *ringRangeCheck) recheck(ctx context.Context, list []*weakBlock) ([]*weakBlock, error) {
 	for look := range recheckTries {
 		if len(list) == 0 {
@@ -147,7 +147,7 @@ func (p *ringRangeCheck) stillNamed(st *state.State, list []*weakBlock) []*weakB
 			continue
 		}
 		u := list[i]
-		if k := p.blocks[u.block].file; p.names[k] != at.name { // it has another name by now
+		if k := p.blocks[u.block].file; p.names[k] != at.name { // the file was renamed
 			p.names = append(p.names, at.name)
 			p.blocks[u.block].file = len(p.names) - 1
 		}
@@ -156,7 +156,8 @@ func (p *ringRangeCheck) stillNamed(st *state.State, list []*weakBlock) []*weakB
 	return left
 }
 
-// countCopies asks all servers for whole copies. They need not read again what they have read during the check.
+// countCopies queries all servers for intact replicas. Replicas that were already verified during
+// the check are not read again.
 func (p *ringRangeCheck) countCopies(ctx context.Context, st *state.State, list []*weakBlock) {
 	view := p.s.blocks.PlacementOf(st)
 	for _, u := range list {
@@ -169,7 +170,7 @@ func (p *ringRangeCheck) countCopies(ctx context.Context, st *state.State, list 
 		}
 		i := slices.IndexFunc(p.nodes, func(m *state.Node) bool { return m.ID == n.ID })
 		var known, fresh []*weakBlock
-		for some := range slices.Chunk(list, blocksPerQuestion) {
+		for some := range slices.Chunk(list, blocksPerQuery) {
 			for _, u := range p.heldBy(ctx, view, n.ID, some, false) {
 				if i >= 0 && p.isWhole(u.block, i) {
 					known = append(known, u)
@@ -178,7 +179,7 @@ func (p *ringRangeCheck) countCopies(ctx context.Context, st *state.State, list 
 				}
 			}
 		}
-		for some := range slices.Chunk(fresh, 16) { // each may be of 64 MB
+		for some := range slices.Chunk(fresh, 16) { // each block may be 64 MB
 			known = append(known, p.heldBy(ctx, view, n.ID, some, true)...)
 		}
 		mu.Lock()
@@ -189,7 +190,7 @@ func (p *ringRangeCheck) countCopies(ctx context.Context, st *state.State, list 
 	})
 }
 
-// heldBy returns the blocks that a server has; one that does not answer has none.
+// heldBy returns the blocks in list that a server has, or nil if the server does not respond.
 func (p *ringRangeCheck) heldBy(ctx context.Context, v *blocks.Placement, id state.ID, list []*weakBlock, read bool) []*weakBlock {
 	ask := make([]namespace.Block, len(list))
 	for i, u := range list {
@@ -214,18 +215,18 @@ func (p *ringRangeCheck) heldBy(ctx context.Context, v *blocks.Placement, id sta
 	return has
 }
 
-// faultsOf reports the files with too few copies: once for all blocks of a file with the same fault.
+// faultsOf describes the under-replicated blocks, grouped by file and problem.
 func (p *ringRangeCheck) faultsOf(list []*weakBlock, copiesBefore map[int]int) []*api.FileFault {
 	type kind struct {
 		file        int
 		had, needed int
-		mended      bool
+		repaired    bool
 		complaint   string
 	}
 	blocksOf := map[kind][]int{}
 	var order []kind
 	for _, u := range list {
-		k := kind{file: p.blocks[u.block].file, had: copiesBefore[u.block], needed: u.needed, mended: !u.lacksCopies()}
+		k := kind{file: p.blocks[u.block].file, had: copiesBefore[u.block], needed: u.needed, repaired: !u.lacksCopies()}
 		if u.repairErr != nil {
 			k.complaint = u.repairErr.Error()
 		}
@@ -237,7 +238,7 @@ func (p *ringRangeCheck) faultsOf(list []*weakBlock, copiesBefore map[int]int) [
 	var faults []*api.FileFault
 	for _, k := range order {
 		blocks := blocksOf[k]
-		f := &api.FileFault{File: p.names[k.file], Repaired: k.mended}
+		f := &api.FileFault{File: p.names[k.file], Repaired: k.repaired}
 		what := "it has"
 		if len(blocks) == 1 {
 			id := p.blocks[blocks[0]].ID
@@ -247,14 +248,14 @@ func (p *ringRangeCheck) faultsOf(list []*weakBlock, copiesBefore map[int]int) [
 		}
 		switch {
 		case k.had > 0:
-			f.Reason = fmt.Sprintf("%s %d whole copies of %d", what, k.had, k.needed)
+			f.Reason = fmt.Sprintf("%s %d intact replicas out of %d", what, k.had, k.needed)
 			if k.had == 1 {
-				f.Reason = fmt.Sprintf("%s 1 whole copy of %d", what, k.needed)
+				f.Reason = fmt.Sprintf("%s 1 intact replica out of %d", what, k.needed)
 			}
 		case len(p.silent) > 0 || p.hasDownServers():
-			f.Reason = what + " no whole copy on the servers that answer"
+			f.Reason = what + " no intact replica on any responding server"
 		default:
-			f.Reason = what + " no whole copy any more"
+			f.Reason = what + " no intact replica left"
 		}
 		if k.complaint != "" {
 			f.Reason += "; " + k.complaint
@@ -264,7 +265,7 @@ func (p *ringRangeCheck) faultsOf(list []*weakBlock, copiesBefore map[int]int) [
 	return faults
 }
 
-// hasDownServers reports whether servers are down in the log that may come back.
+// hasDownServers reports whether any server is marked down and may still come back.
 func (p *ringRangeCheck) hasDownServers() bool {
 	for n := range p.state.Nodes() {
 		if n.Status == state.Down {
@@ -274,13 +275,14 @@ func (p *ringRangeCheck) hasDownServers() bool {
 	return false
 }
 
-// Bounds of repairs.
+// Limits for repairs.
 const (
 	parallelRepairs = 4
-	repairTimeout   = 64 * time.Second // for one block: 64 MB at 1 MB a second
+	repairTimeout   = 64 * time.Second // per block: 64 MB at 1 MB/s
 )
 
-// repairBlocks has servers get the missing copies: the owners, then those that stand in for them.
+// repairBlocks asks servers to fetch the missing replicas, trying the owners first and then their
+// substitutes.
 func (p *ringRangeCheck) repairBlocks(ctx context.Context, list []*weakBlock) {
 	queue := make(chan *weakBlock)
 	var work sync.WaitGroup
@@ -333,13 +335,13 @@ func (p *ringRangeCheck) repairBlock(ctx context.Context, u *weakBlock) {
 	}
 }
 
-// verifyCopy has a server read its new copy from its disk.
+// verifyCopy asks a server to read its new replica back from disk.
 func (p *ringRangeCheck) verifyCopy(ctx context.Context, v *blocks.Placement, id state.ID, b namespace.Block) error {
 	ctx, cancel := context.WithTimeout(ctx, checkSilenceLimit)
 	defer cancel()
 	has, err := p.s.blocks.QueryBlocks(ctx, v, id, []namespace.Block{b}, true)
 	if err == nil && !has[0] {
-		err = errors.New("it cannot read the copy that it got")
+		err = errors.New("the server cannot read its new replica")
 	}
 	return err
 }

@@ -20,29 +20,33 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Cluster is the part of a server that its file store needs.
+// Cluster is the interface that the file store needs from its server.
 type Cluster interface {
 	blocks.Log
-	// Propose has the leader apply an entry, wherever it is, and returns the result, or a status from which the client knows whether
-	// it may have been applied.
+	// Propose sends an entry to the leader and returns the result. An error is a gRPC status that
+	// indicates whether the entry may have been applied.
 	Propose(ctx context.Context, e state.Entry) (*api.ProposeResponse, error)
-	// Pin has the leader note a pin, and returns an index at which all changes are applied that were acknowledged before.
+	// Pin records a pin on the leader, and returns a log index that covers all previously
+	// acknowledged changes.
 	Pin(ctx context.Context, req *api.PinRequest) (*api.PinResponse, error)
-	// StateWithoutLeader returns the state by this server's own log if the server hears no leader, and nil as long as there may be one.
+	// StateWithoutLeader returns the state according to this server's own log if it cannot reach a
+	// leader. It returns nil as long as there may be a leader.
 	StateWithoutLeader() (*state.State, error)
-	// Now returns the time by this server's clock.
+	// Now returns this server's local time.
 	Now() time.Time
-	// RequireRole returns an error if the caller of a service does not have the needed role.
+	// RequireRole returns an error if the caller does not have the required role.
 	RequireRole(ctx context.Context, need identity.Role) error
-	// RequireAccessTo returns an error if the caller may not change a file, although it may write others.
+	// RequireAccessTo returns an error if the caller may not modify this particular file, even with
+	// the write role.
 	RequireAccessTo(ctx context.Context, name string) error
-	// AuditAppend records that the caller has appended to a file, if appends to it are audited.
+	// AuditAppend records the caller's append to a file, if that file is audited.
 	AuditAppend(ctx context.Context, name string)
-	// MayReadPrivate reports whether an admin may have the server read files of its disk that not every user of the machine may read.
+	// MayReadPrivate reports whether an admin may ask the server to read local files that are not
+	// world-readable.
 	MayReadPrivate() bool
 }
 
-// Service gives clients the file store, on a server. The methods are described in the .proto file.
+// Service serves the file store to clients. The methods are documented in the .proto file.
 type Service struct {
 	api.UnimplementedFilesServer
 	cluster  Cluster
@@ -51,13 +55,13 @@ type Service struct {
 	appender *groupAppender
 }
 
-// NewService makes the service of a server. store merges files for clients; backend, which belongs to it, has the lease under which appends are written.
-// Close must follow.
+// NewService returns a server's file service. store is used to merge files for clients. backend
+// must be the backend of store, and provides the leases for appends. The caller must call Close.
 func NewService(c Cluster, blockStore *blocks.ReplicatedStore, backend *Backend, store *sdfs.Store) *Service {
 	return &Service{cluster: c, blocks: blockStore, ownStore: store, appender: newAppender(c, blockStore, backend.leases)}
 }
 
-// Close ends the appends that are under way.
+// Close cancels the appends that are in progress.
 func (s *Service) Close() { s.appender.close() }
 
 // Stage implements api.FilesServer.
@@ -72,7 +76,7 @@ func (s *Service) Stage(stream grpc.ClientStreamingServer[api.PutRequest, api.St
 	return stream.SendAndClose(EncodeStaged(b, holders))
 }
 
-// EncodeStaged returns a block and its holders in the form of the wire.
+// EncodeStaged converts a block and its holders to their wire format.
 func EncodeStaged(b namespace.Block, holders []state.Holder) *api.StageResponse {
 	resp := &api.StageResponse{Block: blocks.EncodeBlock(b)}
 	for _, n := range holders {
@@ -81,7 +85,8 @@ func EncodeStaged(b namespace.Block, holders []state.Holder) *api.StageResponse 
 	return resp
 }
 
-// stage stores a block that a client sends: a small one once all of it is there.
+// stage stores a block that a client sends. A small block is stored only after all its data has
+// arrived.
 func (s *Service) stage(stream grpc.ClientStreamingServer[api.PutRequest, api.StageResponse]) (namespace.Block, []state.Holder, error) {
 	first, err := stream.Recv()
 	if err != nil {
@@ -95,15 +100,16 @@ func (s *Service) stage(stream grpc.ClientStreamingServer[api.PutRequest, api.St
 	}
 	b, holders, err := st.finish()
 	if err == nil && (b.Length != want.Length || b.CRC != want.CRC) {
-		err = status.Errorf(codes.InvalidArgument, "the block came with %d bytes and checksum %08x, not with %d and %08x", b.Length, b.CRC, want.Length, want.CRC)
+		err = status.Errorf(codes.InvalidArgument, "the block was received with %d bytes and checksum %08x, expected %d bytes and checksum %08x", b.Length, b.CRC, want.Length, want.CRC)
 	}
 	return b, holders, err
 }
 
-// blockReceiver writes a block that may turn out to be small.
+// blockReceiver writes a block of unknown size, buffering it for as long as it may be a small
+// block.
 type blockReceiver struct {
 	s     *Service
-	ctx   context.Context // of the call
+	ctx   context.Context // the RPC's context
 	head  blocks.WriteHeader
 	small []byte
 	w     *blocks.ReplicatedWriter
@@ -137,7 +143,7 @@ func (t *blockReceiver) finish() (namespace.Block, []state.Holder, error) {
 		return t.w.Finish()
 	}
 	if len(t.small) == 0 {
-		return namespace.Block{}, nil, status.Error(codes.InvalidArgument, "an empty block")
+		return namespace.Block{}, nil, status.Error(codes.InvalidArgument, "the block is empty")
 	}
 	list, holders, err := t.s.blocks.PutSmall(t.ctx, t.head, [][]byte{t.small})
 	if err != nil {
@@ -171,7 +177,7 @@ func (s *Service) Append(ctx context.Context, req *api.AppendRequest) (*api.Prop
 		return nil, err
 	}
 	if n := len(req.GetData()); n == 0 || n > ClientBlockSizes.Small {
-		return nil, status.Errorf(codes.InvalidArgument, "an append of %d bytes: 1 to %d are allowed", n, ClientBlockSizes.Small)
+		return nil, status.Errorf(codes.InvalidArgument, "invalid append size %d: must be between 1 and %d bytes", n, ClientBlockSizes.Small)
 	}
 	if err := s.cluster.RequireAccessTo(ctx, req.GetName()); err != nil {
 		return nil, err
@@ -207,7 +213,8 @@ func (s *Service) Open(req *api.OpenRequest, stream grpc.ServerStreamingServer[a
 	return sendManifest(stream, &api.OpenResponse{Index: pin.GetIndex()}, req.GetName(), f)
 }
 
-// stateWithoutLeader returns the state by this server's own log if there is no leader; else the error that the leader's gave.
+// stateWithoutLeader returns the state according to this server's own log if there is no leader.
+// Otherwise, it returns the error noLeader.
 func (s *Service) stateWithoutLeader(noLeader error) (*state.State, error) {
 	st, err := s.cluster.StateWithoutLeader()
 	if st == nil && err == nil {
@@ -216,11 +223,12 @@ func (s *Service) stateWithoutLeader(noLeader error) (*state.State, error) {
 	return st, err
 }
 
-// copyTimestamp is the time of a copy of the names, in µs and never 0.
+// copyTimestamp returns the time of a local copy of the state in microseconds. It never returns 0.
 func copyTimestamp(st *state.State) int64 { return max(1, st.Time()) }
 
-// openCopy opens a file by this server's own log, if there is no leader and the client is content with that; else it returns the error of the pin. Blocks need
-// no pin then, since only a leader permits their removal.
+// openCopy opens a file using this server's own log, if there is no leader and the client accepts
+// stale reads. Otherwise, it returns the error unpinned. No pin is needed, because only a leader
+// can allow blocks to be deleted.
 func (s *Service) openCopy(req *api.OpenRequest, stream grpc.ServerStreamingServer[api.OpenResponse], unpinned error) error {
 	if !req.GetCopy() {
 		return unpinned
@@ -236,7 +244,7 @@ func (s *Service) openCopy(req *api.OpenRequest, stream grpc.ServerStreamingServ
 	return sendManifest(stream, &api.OpenResponse{Index: st.Index(), CopyMicros: copyTimestamp(st)}, req.GetName(), f)
 }
 
-// namesPerMessage is how many files one message describes.
+// namesPerMessage is the maximum number of files in one message.
 const namesPerMessage = 4096
 
 // Names implements api.FilesServer.
@@ -273,7 +281,7 @@ func (s *Service) Names(req *api.NamesRequest, stream grpc.ServerStreamingServer
 	return stream.Send(resp)
 }
 
-// logWait is how long a reader waits for a server that is behind in the log.
+// logWait is how long a reader waits for a server to catch up with the log.
 const logWait = 2 * time.Second
 
 // Pin implements api.FilesServer.
@@ -296,7 +304,7 @@ func (s *Service) Read(req *api.GetRequest, stream grpc.ServerStreamingServer[ap
 	return err
 }
 
-// serverBlocks writes and reads blocks from a server itself.
+// serverBlocks adapts a server's ReplicatedStore to the BlockStore interface.
 type serverBlocks struct{ *blocks.ReplicatedStore }
 
 func (o serverBlocks) NewBlock(ctx context.Context, h blocks.WriteHeader) (blocks.BlockWriter, error) {

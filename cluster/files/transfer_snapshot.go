@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// snapshotMessageBytes is how many bytes of a snapshot one message has.
+// snapshotMessageBytes is the number of snapshot bytes per message.
 const snapshotMessageBytes = 256 << 10
 
 // Whole implements api.FilesServer.
@@ -52,11 +52,11 @@ func (s snapshotSender) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// snapshotReceiver reads what a snapshotSender has sent.
+// snapshotReceiver reads the data sent by a snapshotSender.
 type snapshotReceiver struct {
 	stream grpc.ServerStreamingClient[api.WholeResponse]
 	left   []byte
-	began  func(index uint64) // of the pin, with the first message
+	began  func(index uint64) // called with the pin's index on the first message
 }
 
 func (r *snapshotReceiver) Read(p []byte) (int, error) {
@@ -82,7 +82,7 @@ func (b *Backend) Snapshot(ctx context.Context) (sdfs.Snapshot, error) {
 	var whole sdfs.Snapshot
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	late := time.AfterFunc(openTimeout, cancel) // as Open, until the pin is known
+	late := time.AfterFunc(openTimeout, cancel) // same timeout as Open, until the pin's index is known
 	defer late.Stop()
 	err := b.cl.Call(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		stream, err := api.NewFilesClient(conn).Whole(ctx, &api.WholeRequest{Pin: request})
@@ -99,7 +99,7 @@ func (b *Backend) Snapshot(ctx context.Context) (sdfs.Snapshot, error) {
 		return err
 	})
 	if err == nil && whole.Files == nil {
-		err = errors.New("the server is of an earlier version, which cannot list the blocks of all files: upgrade it first")
+		err = errors.New("the server runs an older version that cannot list the blocks of all files: upgrade it first")
 	}
 	if err != nil {
 		b.pins.removePin(pin)

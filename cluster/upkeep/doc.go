@@ -1,32 +1,39 @@
-// Package upkeep keeps a server's blocks as they should be, in the background. It fetches missing blocks, gives up those that
-// belong elsewhere and those that no file names any more, and reads all of them once in a while. Every server follows the log and so knows
-// by itself which blocks it should have; it asks other servers for theirs only before it gives up a copy. docs/STORE.md has
-// the rules.
+// Package upkeep maintains a server's blocks in the background. It fetches missing blocks, deletes
+// blocks that belong elsewhere or that no file references, and periodically scrubs all blocks.
+// Every server follows the log and can compute which blocks it should have, so it queries other
+// servers only before deleting a replica. docs/STORE.md describes the rules.
 //
-// # Removing copies
+// # Removing replicas
 //
-// A server removes a copy that belongs elsewhere when no server joins or leaves, and each owner has just read its own copy
-// from disk in the same epoch. While a server answers such a question it removes nothing itself, so two servers cannot rely
-// on each other's copy. A server that leaves goes through all its blocks the same way first.
+// A server deletes a replica that belongs elsewhere only if no server is joining or leaving, and
+// each owner has just read its own replica from disk in the same epoch. A server deletes nothing
+// while it responds to such a query, so two servers cannot each rely on the other's replica. A
+// leaving server first verifies all its blocks in the same way.
 //
-// It removes a copy that no file names when the lease it came under has ended (for blocks found at the start: all leases
-// that were open then), and the leader confirms that no entry names the block and no pin is older.
+// A server deletes an unreferenced replica once the replica's lease has ended and the leader
+// confirms that no entry references the block and that no pin is older. For blocks found at
+// startup, all leases that were open at that time must have ended.
 //
-// A pin is the lowest index at which a session has a file open. The leader keeps it in memory for a minute, and readers
-// renew it every twenty seconds; a new leader permits no removal for a minute. A reader that is cut off for longer may find
-// blocks gone, and one that reads for an hour keeps all that was removed in that hour.
+// A pin is the lowest log index at which a session has a file open. The leader keeps pins in memory
+// for a minute, and readers renew them every 20 seconds. A new leader allows no deletions for a
+// minute. A reader that is disconnected for longer may find its blocks deleted, and a reader that
+// takes an hour retains all blocks that were released during that hour.
 //
-// Removed blocks lie in the trash for a while. Small ones go when their segment is compacted: once it is full, or has 8 MB
-// of which less than an eighth is wanted.
+// Deleted blocks stay in the trash for a while. Small blocks are reclaimed when their segment is
+// compacted, which happens once it is full, or once it reaches 8 MB and less than an eighth of it
+// is live.
 //
 // # Repair
 //
-// Each server compares what it has with what it should have: when members change or a copy was bad, else every five seconds
-// while the log changes, with at most a twentieth of a core. It gets what it lacks at --repair-mb a second. It reads all its
-// blocks once a day, at 16 MB a second at most.
+// Each server compares the blocks that it has with those that it should have. It does so when the
+// membership changes or a replica is damaged, and otherwise every five seconds while the log is
+// changing, using at most 5% of a core. It fetches missing blocks at --repair-mb MB per second. It
+// scrubs all its blocks once a day, at no more than 16 MB per second.
 //
-// A disk with less than --min-free-mb free takes no new blocks, because the log is on it. Its server says so in the log
-// within a second (Room), and then counts as down: with one full disk of three, two copies do, but never fewer than two for
-// that reason. With a quarter more free it takes blocks again. Until all servers run a version that reads Room, it is not
-// written, and one full disk of three stops writes.
+// A disk with less than --min-free-mb free accepts no new blocks, because it also holds the log.
+// The server records this in the log within a second (a Room entry), and then counts as down for
+// writes. With one full disk out of three, two replicas suffice, but full disks never reduce the
+// requirement below two. The disk accepts blocks again once it has 25% more free space than the
+// minimum. Room entries are not written until all servers support them, and until then one full
+// disk out of three blocks all writes.
 package upkeep

@@ -13,11 +13,12 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// parallelFetches is how many blocks are got at once.
+// parallelFetches is the number of blocks that are fetched concurrently.
 const parallelFetches = 4
 
-// fetchMissing fetches the missing blocks, as fast as it may, and returns how many are left. It stops when the members change, since other blocks may be
-// more urgent then, or at a Wake after wakeFrom.
+// fetchMissing fetches the missing blocks, subject to the rate limit, and returns the number still
+// missing. It stops early if the membership changes, since other blocks may then be more urgent, or
+// if Wake is called after wakeFrom.
 func (u *Upkeep) fetchMissing(f *inventory, wakeFrom time.Time) int {
 	ask := u.lost.withoutLost(f.state, f.missing)
 	f.lost = len(f.missing) - len(ask)
@@ -69,22 +70,22 @@ func (u *Upkeep) fetchMissing(f *inventory, wakeFrom time.Time) int {
 	u.lost.recordLost(gone, time.Since(began))
 	was := u.full
 	if u.full = full; full && was && got == 0 {
-		return len(f.missing) // it is in the log of the last time
+		return len(f.missing) // already logged in the previous round
 	}
 	if first != nil && u.ctx.Err() == nil {
-		u.cfg.Logger.Warn("blocks that belong here were not got", zap.Int("blocks", len(f.missing)-got), zap.NamedError("first", first))
+		u.cfg.Logger.Warn("cannot fetch some missing blocks", zap.Int("blocks", len(f.missing)-got), zap.NamedError("first", first))
 	}
-	u.cfg.Logger.Info("got blocks that belong here", zap.Int("blocks", got), zap.Int64("bytes", bytes), zap.Int("left", len(f.missing)-got),
+	u.cfg.Logger.Info("fetched missing blocks", zap.Int("blocks", got), zap.Int64("bytes", bytes), zap.Int("left", len(f.missing)-got),
 		zap.Duration("took", time.Since(began)))
 	return len(f.missing) - got
 }
 
-// isOvertaken reports whether something is more urgent than the missing blocks of a state.
+// isOvertaken reports whether fetching the missing blocks of s should stop for more urgent work.
 func (u *Upkeep) isOvertaken(s *state.State, wakeFrom time.Time) bool {
 	return u.ctx.Err() != nil || !u.cfg.Log.State().SameMembers(s) || len(u.wake) > 0 && time.Now().After(wakeFrom)
 }
 
-// fetchTimeout bounds the getting of one block: 64 MB at 1 MB a second.
+// fetchTimeout is the timeout for fetching one block. It allows for 64 MB at 1 MB/s.
 const fetchTimeout = 64 * time.Second
 
 func (u *Upkeep) fetchBlock(b namespace.Block) error {
@@ -94,7 +95,7 @@ func (u *Upkeep) fetchBlock(b namespace.Block) error {
 		return err
 	}
 	err := u.cfg.Store.FetchCopy(ctx, blocks.WriteHeader{}, b, nil)
-	if errors.Is(err, blocks.ErrNoCopy) { // terabytes may be lost, and hold up what others have
+	if errors.Is(err, blocks.ErrNoCopy) { // terabytes of lost blocks must not delay recoverable ones
 		u.repairPace.refund(int64(b.Length))
 	}
 	return err

@@ -12,19 +12,20 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// garbage records blocks that no entry names. Only the goroutine of the rounds uses it.
+// garbage tracks unreferenced blocks. It is used only by the goroutine that runs the rounds.
 type garbage struct {
-	// openAtStart were open when this server was started: blocks from before that may have been written under one of
-	// them.
+	// openAtStart holds the leases that were open when this server started. Blocks found at startup
+	// may have been written under any of them.
 	openAtStart  map[uint64]bool
-	unnamedSince map[namespace.BlockID]uint64 // index at which it was first found that no entry names it any more, or ever will
+	unnamedSince map[namespace.BlockID]uint64 // index at which each block was first found to be garbage
 }
 
-// maxFreed is about how many blocks the leader is asked at once.
+// maxFreed is the maximum number of blocks in one request to the leader.
 const maxFreed = 16 << 10
 
-// collectGarbage gives up blocks that no entry names or can name, and that are not being read: the lease under which they were written has ended,
-// and the leader agrees. It reports whether blocks are left that may go later.
+// collectGarbage deletes blocks that are unreferenced, can no longer be committed because their
+// lease has ended, and have no readers according to the leader. It reports whether any blocks
+// remain that may become collectable later.
 func (u *Upkeep) collectGarbage(f *inventory) bool {
 	g := &u.garbage
 	open := map[uint64]bool{}
@@ -59,7 +60,8 @@ func (u *Upkeep) collectGarbage(f *inventory) bool {
 	return !u.askToFree(here) || waiting
 }
 
-// askToFree asks the leader about blocks, those found by the same state together, and gives up those that it permits. It reports whether that was all.
+// askToFree asks the leader which blocks may be deleted, grouped by the index at which they became
+// garbage, and deletes them. It reports whether all blocks were deleted.
 func (u *Upkeep) askToFree(copies map[namespace.BlockID]uint64) bool {
 	byIndex := map[uint64][]namespace.BlockID{}
 	for id, index := range copies {
@@ -72,10 +74,10 @@ func (u *Upkeep) askToFree(copies map[namespace.BlockID]uint64) bool {
 			may, err := u.cfg.MayFree(ctx, ids, index)
 			cancel()
 			if err == nil && len(may) != len(ids) {
-				err = errors.New("it was not told about all of them")
+				err = errors.New("the response does not cover all requested blocks")
 			}
 			if err != nil {
-				u.cfg.Logger.Debug("the leader did not say which blocks may go", zap.Error(err))
+				u.cfg.Logger.Debug("cannot ask the leader which blocks may be removed", zap.Error(err))
 				return false
 			}
 			var drop []namespace.BlockID
@@ -85,9 +87,9 @@ func (u *Upkeep) askToFree(copies map[namespace.BlockID]uint64) bool {
 					delete(copies, ids[i])
 				}
 			}
-			u.freeBlocks("blocks that nobody names", drop)
+			u.freeBlocks("unreferenced blocks", drop)
 			if all = all && len(drop) == len(ids); len(drop) == 0 {
-				return false // an older state is still being read, and so may be the newer ones
+				return false // a pin on this state also covers all newer states
 			}
 		}
 	}
@@ -96,6 +98,6 @@ func (u *Upkeep) askToFree(copies map[namespace.BlockID]uint64) bool {
 
 func (u *Upkeep) reclaimSpace() {
 	if err := u.local.ReclaimSpace(u.ctx, time.Now().Add(-u.cfg.TrashTime)); err != nil && u.ctx.Err() == nil {
-		u.cfg.Logger.Warn("space was not given back to the disk", zap.Error(err))
+		u.cfg.Logger.Warn("cannot reclaim disk space", zap.Error(err))
 	}
 }

@@ -9,17 +9,18 @@ import (
 	"github.com/rainsql/rainsql/sdfs/placement"
 )
 
-// inventory has this server's blocks, compared with a state.
+// inventory is the result of comparing this server's blocks with a state.
 type inventory struct {
 	state   *state.State
 	view    *blocks.Placement
-	held    map[namespace.BlockID]namespace.Block // named by an entry, and here
-	missing []namespace.Block                     // belong here, and are not
-	surplus []namespace.Block                     // are here, and belong elsewhere
-	lost    int                                   // of the missing, that no server has
+	held    map[namespace.BlockID]namespace.Block // referenced blocks that are stored locally
+	missing []namespace.Block                     // owned by this server but not stored locally
+	surplus []namespace.Block                     // stored locally but owned by other servers
+	lost    int                                   // number of missing blocks that no server has
 }
 
-// takeInventory compares the blocks that are here with those that belong here, in the current ring or the future one.
+// takeInventory compares the local blocks with the blocks that this server owns in the current or
+// future ring.
 func (u *Upkeep) takeInventory(s *state.State) *inventory {
 	f := &inventory{state: s, view: u.cfg.Store.PlacementOf(s), held: map[namespace.BlockID]namespace.Block{}}
 	me := [16]byte(u.cfg.Self.Node)

@@ -7,15 +7,16 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// lostBlocks are the missing blocks that no server had when all were asked. After a recovery there may be hundreds of thousands for ever, so they are not asked for at
-// each round, but when the members have changed, and now and then. It is for one goroutine.
+// lostBlocks tracks the missing blocks that no server had when all were queried. After a recovery,
+// hundreds of thousands of blocks may be permanently lost, so they are retried only occasionally or
+// after a membership change, rather than in every round. It is not safe for concurrent use.
 type lostBlocks struct {
-	state   *state.State // with the members that were asked; nil: none were
+	state   *state.State // state whose members were queried, or nil
 	ids     map[namespace.BlockID]bool
-	retryAt time.Time // when they are asked for though the members are the same
+	retryAt time.Time // when to retry even if the membership is unchanged
 }
 
-// withoutLost returns a list without the blocks that need not be asked for now.
+// withoutLost returns list without the lost blocks that are not yet due for a retry.
 func (l *lostBlocks) withoutLost(s *state.State, list []namespace.Block) []namespace.Block {
 	if l.state == nil || !l.state.SameMembers(s) || !time.Now().Before(l.retryAt) {
 		*l = lostBlocks{state: s, ids: map[namespace.BlockID]bool{}}
@@ -30,7 +31,8 @@ func (l *lostBlocks) withoutLost(s *state.State, list []namespace.Block) []names
 	return ask
 }
 
-// recordLost notes the blocks that no server has, after so much time. They are asked for again when twenty times that has passed.
+// recordLost records blocks that no server has. They are retried after 20 times the duration of the
+// search.
 func (l *lostBlocks) recordLost(ids []namespace.BlockID, took time.Duration) {
 	for _, id := range ids {
 		l.ids[id] = true

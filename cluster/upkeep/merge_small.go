@@ -11,22 +11,23 @@ import (
 	"github.com/rainsql/rainsql/sdfs/placement"
 )
 
-// mergeThreshold is the number of blocks from which on a file is checked for small ones that are worth being merged.
+// mergeThreshold is the number of blocks at which a file becomes a candidate for merging.
 const mergeThreshold = 256
 
-// Bounds of a merge of one file, and how long one that failed is left alone.
+// Timeout for merging one file, and the delay before a failed merge is retried.
 const (
 	mergeTimeout    = time.Hour
 	mergeRetryDelay = 10 * time.Minute
 )
 
-// mergeResult is the result of the last try to merge a file.
+// mergeResult is the result of the last attempt to merge a file.
 type mergeResult struct {
-	blocks int       // that it had
-	failed time.Time // zero: it did not
+	blocks int       // number of blocks that the file had
+	failed time.Time // time of the failure; zero on success
 }
 
-// isFutile reports whether another try would merge nothing, now that the file has n blocks.
+// isFutile reports whether another attempt would be pointless, given that the file now has n
+// blocks.
 func (m mergeResult) isFutile(n int) bool {
 	if !m.failed.IsZero() {
 		return time.Since(m.failed) < mergeRetryDelay
@@ -34,9 +35,10 @@ func (m mergeResult) isFutile(n int) bool {
 	return m.blocks <= n && n < m.blocks+mergeThreshold
 }
 
-// mergeAll merges the files of one state after the other, in a goroutine of its own: it may take long.
+// mergeAll merges the files of each state that it receives. It runs in its own goroutine, because
+// merging can take a long time.
 func (u *Upkeep) mergeAll() {
-	tried := map[uint64]mergeResult{} // by file id
+	tried := map[uint64]mergeResult{} // keyed by file ID
 	for {
 		select {
 		case <-u.ctx.Done():
@@ -47,11 +49,11 @@ func (u *Upkeep) mergeAll() {
 	}
 }
 
-// mergeFiles merges the small blocks of the files whose first block has this server as its first target: so one server takes care of each
-// file.
+// mergeFiles merges the small blocks of the files that this server is responsible for. The
+// responsible server is the first write target of a file's first block.
 func (u *Upkeep) mergeFiles(s *state.State, tried map[uint64]mergeResult) {
 	if len(tried) > 10_000 {
-		clear(tried) // of files that may be gone; of the others it is found anew that there is nothing to merge
+		clear(tried) // drops deleted files; the others are just checked again
 	}
 	v := u.cfg.Store.PlacementOf(s)
 	for name, f := range s.Files().Files("") {
@@ -59,15 +61,15 @@ func (u *Upkeep) mergeFiles(s *state.State, tried map[uint64]mergeResult) {
 		if n < mergeThreshold || f.Blocks.Size()/int64(n) > 256<<10 || u.ctx.Err() != nil {
 			continue
 		}
-		var sees state.ID
+		var responsible state.ID
 		for _, b := range f.Blocks.All() {
 			targets := slices.Collect(first(v.WriteTargets(placement.Position(b.ID))))
 			if len(targets) > 0 {
-				sees = targets[0]
+				responsible = targets[0]
 			}
 			break
 		}
-		if sees != u.cfg.Self.Node {
+		if responsible != u.cfg.Self.Node {
 			continue
 		}
 		if last, known := tried[f.ID]; known && last.isFutile(n) {
@@ -77,7 +79,7 @@ func (u *Upkeep) mergeFiles(s *state.State, tried map[uint64]mergeResult) {
 	}
 }
 
-// merge merges the small blocks of a file that has so many blocks.
+// merge merges the small blocks of a file that currently has n blocks.
 func (u *Upkeep) merge(name string, n int) mergeResult {
 	ctx, cancel := context.WithTimeout(u.ctx, mergeTimeout)
 	defer cancel()
@@ -86,12 +88,12 @@ func (u *Upkeep) merge(name string, n int) mergeResult {
 		return mergeResult{blocks: n}
 	}
 	if u.ctx.Err() == nil {
-		u.cfg.Logger.Info("small blocks were not merged", zap.String("file", name), zap.Error(err))
+		u.cfg.Logger.Info("cannot merge small blocks", zap.String("file", name), zap.Error(err))
 	}
 	return mergeResult{blocks: n, failed: time.Now()}
 }
 
-// first is the first of a sequence.
+// first returns a sequence of only the first element of seq.
 func first[T any](seq func(func(T) bool)) func(func(T) bool) {
 	return func(yield func(T) bool) {
 		for v := range seq {

@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// rateLimiter bounds the bytes a second of something. It is safe for concurrent use.
+// rateLimiter limits a rate in bytes per second. It is safe for concurrent use.
 type rateLimiter struct {
-	rate float64 // bytes a second
+	rate float64 // bytes per second
 
 	mu   sync.Mutex
-	next time.Time // when what was let through has passed
+	next time.Time // earliest time at which more bytes may pass
 }
 
 func newRateLimiter(rate int64) *rateLimiter { return &rateLimiter{rate: float64(rate)} }
 
-// refund takes back what was let through, as it did not pass.
+// refund returns n reserved bytes that were not transferred.
 func (p *rateLimiter) refund(n int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -27,7 +27,7 @@ func (p *rateLimiter) duration(n int64) time.Duration {
 	return time.Duration(float64(n) / p.rate * float64(time.Second))
 }
 
-// wait waits until n more bytes may pass.
+// wait blocks until n more bytes may be transferred.
 func (p *rateLimiter) wait(ctx context.Context, n int64) error {
 	p.mu.Lock()
 	now := time.Now()

@@ -12,22 +12,22 @@ import (
 	"github.com/rainsql/rainsql/sdfs/placement"
 )
 
-// Bounds of a question to another server about what it has: it may have to read all of it from its disk.
+// Limits for one block query to another server, which may have to read all the blocks from disk.
 const (
 	maxAsked      = 1000
 	maxAskedBytes = 256 << 20
 	askTimeout    = time.Minute
 )
 
-// removeSurplus removes copies that belong elsewhere, if all owners have the block: each has read its copy from its disk, in this epoch. It reports
-// whether such copies are left.
+// removeSurplus deletes replicas that belong elsewhere, after every owner has read its own replica
+// from disk in the current epoch. It reports whether any surplus replicas remain.
 func (u *Upkeep) removeSurplus(f *inventory) bool {
-	if f.view.Ring() != f.view.FutureRing() { // joining servers may still need the copies, and leaving ones need to see them elsewhere
+	if f.view.Ring() != f.view.FutureRing() { // joining and leaving servers may still rely on these replicas
 		return len(f.surplus) > 0
 	}
 	owners := func(b namespace.Block) []state.ID { return u.withoutSelf(f.view.Owners(placement.Position(b.ID))) }
 	gone := 0
-	for part := range slices.Chunk(f.surplus, maxAsked) { // so that little time passes between the answers and the removal
+	for part := range slices.Chunk(f.surplus, maxAsked) { // keep the time between confirmation and deletion short
 		var drop []namespace.BlockID
 		for _, b := range u.confirmedBlocks(f, part, owners, f.view.Copies()) {
 			drop = append(drop, b.ID)
@@ -37,9 +37,9 @@ func (u *Upkeep) removeSurplus(f *inventory) bool {
 		}
 		done, err := u.local.FreeIf(func() bool { return u.cfg.Log.State().SameMembers(f.state) }, drop...)
 		if !done {
-			return true // the members have changed: servers that had the blocks may be about to go
+			return true // the membership changed, so the confirmed holders may be leaving
 		}
-		u.cfg.Logger.Info("gave up blocks that belong elsewhere", zap.Int("blocks", len(drop)), zap.Error(err))
+		u.cfg.Logger.Info("removed blocks that belong on other servers", zap.Int("blocks", len(drop)), zap.Error(err))
 		for _, id := range drop {
 			delete(f.held, id)
 		}
@@ -58,7 +58,8 @@ func (u *Upkeep) withoutSelf(list [][16]byte) []state.ID {
 	return ids
 }
 
-// drainIfLeaving tells the cluster, if this server leaves, that the future owners have all its blocks. It reports whether they do not yet.
+// drainIfLeaving reports to the cluster once the future owners have all the blocks of this server,
+// if it is leaving. It returns true while the handoff is incomplete.
 func (u *Upkeep) drainIfLeaving(f *inventory) bool {
 	me, known := f.state.Node(u.cfg.Self.Node)
 	if !known || me.Status != state.Leaving || me.Drained {
@@ -81,27 +82,28 @@ func (u *Upkeep) drainIfLeaving(f *inventory) bool {
 		u.elsewhere.confirmed[b.ID] = true
 	}
 	if len(done) < len(list) || !u.cfg.Log.State().SameMembers(f.state) {
-		u.cfg.Logger.Info("leaves, and waits until others have its blocks", zap.Int("left", len(list)-len(done)))
+		u.cfg.Logger.Info("leaving; waiting for other servers to fetch this server's blocks", zap.Int("left", len(list)-len(done)))
 		return true
 	}
 	ctx, cancel := context.WithTimeout(u.ctx, askTimeout)
 	defer cancel()
 	if err := u.cfg.ReportDrained(ctx); err != nil {
-		u.cfg.Logger.Warn("the cluster was not told that all blocks are elsewhere", zap.Error(err))
+		u.cfg.Logger.Warn("cannot report to the cluster that all blocks have been handed off", zap.Error(err))
 		return true
 	}
-	u.cfg.Logger.Info("leaves, and all its blocks are elsewhere")
+	u.cfg.Logger.Info("leaving; all blocks have been handed off")
 	return false
 }
 
-// drainedBlocks has the blocks that a leaving server has found at their future owners, while the members are the same.
+// drainedBlocks records the blocks that a leaving server has confirmed on their future owners. It
+// is valid until the membership changes.
 type drainedBlocks struct {
 	state     *state.State
 	confirmed map[namespace.BlockID]bool
 }
 
-// confirmedBlocks returns the blocks that enough of their owners have read from their disks. The owners are asked to read only blocks that
-// enough of them claim to have.
+// confirmedBlocks returns the blocks that at least minOwners owners have verified on disk. To save
+// I/O, owners read only the blocks that enough of them claim to have.
 func (u *Upkeep) confirmedBlocks(f *inventory, list []namespace.Block, owners func(namespace.Block) []state.ID, minOwners int) []namespace.Block {
 	for _, read := range []bool{false, true} {
 		have := map[namespace.BlockID]int{}
@@ -119,7 +121,8 @@ func (u *Upkeep) confirmedBlocks(f *inventory, list []namespace.Block, owners fu
 	return list
 }
 
-// countHolders asks a server about blocks, some at a time, and counts those that it has.
+// countHolders queries a server for blocks in batches, and increments holders for each block that
+// it has.
 func (u *Upkeep) countHolders(f *inventory, id state.ID, list []namespace.Block, verify bool, holders map[namespace.BlockID]int) {
 	if n, ok := f.state.Node(id); !ok || n.Status == state.Down {
 		return
@@ -130,14 +133,14 @@ func (u *Upkeep) countHolders(f *inventory, id state.ID, list []namespace.Block,
 			bytes += int64(list[n].Length)
 			n++
 		}
-		if verify && u.repairPace.wait(u.ctx, bytes) != nil { // it costs the other's disk as much
+		if verify && u.repairPace.wait(u.ctx, bytes) != nil { // verification reads as much data as a repair
 			return
 		}
 		ctx, cancel := context.WithTimeout(u.ctx, askTimeout)
 		got, err := u.cfg.Store.QueryBlocks(ctx, f.view, id, list[:n], verify)
 		cancel()
 		if err != nil {
-			u.cfg.Logger.Info("a server did not say which blocks it has", zap.String("server", f.view.Name(id)), zap.Error(err))
+			u.cfg.Logger.Info("cannot query a server for its blocks", zap.String("server", f.view.Name(id)), zap.Error(err))
 			return
 		}
 		for i, ok := range got {
@@ -149,7 +152,8 @@ func (u *Upkeep) countHolders(f *inventory, id state.ID, list []namespace.Block,
 	}
 }
 
-// freeBlocks removes blocks. It logs no more than errors unless details are asked for: each batch of shipped logs leaves some, and must not cause the next.
+// freeBlocks deletes blocks. Success is logged only at debug level, because shipping a log line
+// creates garbage blocks, which would cause another log line.
 func (u *Upkeep) freeBlocks(what string, ids []namespace.BlockID) {
 	if len(ids) == 0 {
 		return
@@ -159,5 +163,5 @@ func (u *Upkeep) freeBlocks(what string, ids []namespace.BlockID) {
 	if err != nil {
 		level = zap.WarnLevel
 	}
-	u.cfg.Logger.Log(level, "gave up "+what, zap.Int("blocks", len(ids)), zap.Error(err))
+	u.cfg.Logger.Log(level, "removed "+what, zap.Int("blocks", len(ids)), zap.Error(err))
 }

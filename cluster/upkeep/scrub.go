@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// scrubAll reads all blocks that are here, slowly, and then again: damage on the disk is found before the last copy is
-// needed.
+// scrubAll slowly and repeatedly reads all local blocks, to detect disk corruption while other
+// replicas still exist.
 func (u *Upkeep) scrubAll() {
 	for {
 		began := time.Now()
@@ -25,7 +25,7 @@ func (u *Upkeep) scrubAll() {
 				continue
 			}
 			bytes += int64(b.Length)
-			err := u.local.QuarantineIfDifferent(u.ctx, b) // takes a copy that is not whole out of use, and has another got
+			err := u.local.QuarantineIfDifferent(u.ctx, b) // quarantines a damaged replica and triggers a repair
 			if err != nil && u.ctx.Err() == nil {
 				bad++
 				if first == nil {
@@ -35,13 +35,13 @@ func (u *Upkeep) scrubAll() {
 		}
 		if bytes > 0 {
 			if bad > 0 {
-				u.cfg.Logger.Warn("copies of blocks are not whole", zap.Int("blocks", bad), zap.NamedError("first", first))
+				u.cfg.Logger.Warn("found damaged block replicas", zap.Int("blocks", bad), zap.NamedError("first", first))
 			}
-			u.cfg.Logger.Info("read all blocks to check them", zap.Int64("bytes", bytes), zap.Int("bad", bad), zap.Duration("took", time.Since(began)))
+			u.cfg.Logger.Info("finished scrubbing all blocks", zap.Int64("bytes", bytes), zap.Int("bad", bad), zap.Duration("took", time.Since(began)))
 		}
 		rest := u.cfg.ScrubEvery - time.Since(began)
 		if bytes == 0 {
-			rest = min(rest, time.Minute) // nothing was here yet
+			rest = min(rest, time.Minute) // there were no blocks yet
 		}
 		if !u.sleep(max(rest, time.Second)) {
 			return

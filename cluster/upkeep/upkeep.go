@@ -19,71 +19,75 @@ import (
 type Log interface {
 	blocks.Log
 	Watch() (*state.State, <-chan struct{})
-	// IsCaughtUp tells whether the copy has all that the server knew before it was started.
+	// IsCaughtUp reports whether the state includes everything that the server knew before it
+	// restarted.
 	IsCaughtUp() bool
 }
 
-// Config has the places and the pace of an upkeep. Zero values mean the defaults.
+// Config configures an Upkeep. Zero values select the defaults.
 type Config struct {
 	Self  state.Holder
 	Log   Log
 	Store *blocks.ReplicatedStore
-	// MayFree asks the leader about blocks that no entry names in the state at an index: which of them no entry and no reader can need any more.
+	// MayFree asks the leader which blocks can no longer be needed by any entry or reader. The
+	// blocks must be unreferenced in the state at index.
 	MayFree func(ctx context.Context, ids []namespace.BlockID, index uint64) ([]bool, error)
-	// ReportDrained tells the cluster that other servers have all the blocks of this one, which leaves.
+	// ReportDrained reports to the cluster that this leaving server has handed off all its blocks.
 	ReportDrained func(ctx context.Context) error
-	// Fatal is called, once, when the disk has failed a write, so that its content is unknown: the process must end, and finds out
-	// when it is started anew.
+	// Fatal is called once if a disk write fails and leaves the disk's contents unknown. The
+	// process must exit, and recovers the actual contents when it restarts.
 	Fatal func(error)
-	// Merge puts the small blocks of a file together; nil: they stay.
+	// Merge merges the small blocks of a file. If nil, files are not merged.
 	Merge func(ctx context.Context, name string) error
 
-	// Interval is the least time between two rounds, while the log changes. Default 5 s.
+	// Interval is the minimum time between rounds while the log is changing. The default is 5s.
 	Interval time.Duration
-	// RepairBytes bounds the bytes a second that are got from others. Default 128 MB.
+	// RepairBytes limits the rate of fetching blocks, in bytes per second. The default is 128 MB.
 	RepairBytes int64
-	// ScrubBytes bounds the bytes a second that are read only to check them. Default 16 MB.
+	// ScrubBytes limits the rate of scrubbing, in bytes per second. The default is 16 MB.
 	ScrubBytes int64
-	// ScrubEvery is how often all blocks are read, if that is fast enough for it. Default a day.
+	// ScrubEvery is how often all blocks are scrubbed, if ScrubBytes allows it. The default is one
+	// day.
 	ScrubEvery time.Duration
-	// TrashTime is for how long large blocks that were given up can still be brought back by hand. Default an hour.
+	// TrashTime is how long deleted large blocks can still be restored manually. The default is one
+	// hour.
 	TrashTime time.Duration
 
 	Logger *zap.Logger
 }
 
-// Upkeep is the upkeep of one server. All methods may be called concurrently.
+// Upkeep maintains the blocks of one server. It is safe for concurrent use.
 type Upkeep struct {
 	cfg        Config
 	local      *blocks.LocalStore
 	repairPace *rateLimiter
 	scrubPace  *rateLimiter
 
-	ctx             context.Context // of the work in the background
+	ctx             context.Context // context for background work
 	cancel          context.CancelFunc
 	work            sync.WaitGroup
 	wake            chan struct{}
-	initialCopyDone chan struct{} // closed once the server has had what belongs to it
+	initialCopyDone chan struct{} // closed once the server has fetched the blocks that it owns
 	merges          chan *state.State
 
-	// Only the goroutine that makes the rounds uses these:
+	// The following fields are used only by the goroutine that runs the rounds.
 	failed     bool
-	full       bool             // the disk had no room for the missing blocks, the last time
-	roundTimes [3]time.Duration // of the last few inventories
+	full       bool             // the last fetch of missing blocks ran out of disk space
+	roundTimes [3]time.Duration // durations of the most recent inventories
 	garbage    garbage
 	elsewhere  drainedBlocks
 	lost       lostBlocks
 
-	fetched atomic.Int64 // bytes, since the start
+	fetched atomic.Int64 // bytes fetched since startup
 
 	mu        sync.Mutex
-	held      map[namespace.BlockID]namespace.Block // named by an entry and here, as of the last round
-	missing   int                                   // that should be here and could not be got
-	lostCount int                                   // of these, that no server has
-	index     uint64                                // of the state of the last round
+	held      map[namespace.BlockID]namespace.Block // referenced local blocks, as of the last round
+	missing   int                                   // number of owned blocks that could not be fetched
+	lostCount int                                   // number of missing blocks that no server has
+	index     uint64                                // log index of the last round
 }
 
-// Start begins the upkeep of a server. Close must follow.
+// Start starts maintaining a server's blocks. The caller must call Close.
 func Start(cfg Config) *Upkeep {
 	def := func(n *int64, d int64) {
 		if *n <= 0 {
@@ -114,13 +118,13 @@ func Start(cfg Config) *Upkeep {
 	return u
 }
 
-// Close ends the upkeep.
+// Close stops the background work and waits for it to finish.
 func (u *Upkeep) Close() {
 	u.cancel()
 	u.work.Wait()
 }
 
-// Wake starts a round at once: something is missing here that should not be.
+// Wake starts a round immediately. Call it when a block is unexpectedly missing.
 func (u *Upkeep) Wake() {
 	select {
 	case u.wake <- struct{}{}:
@@ -128,17 +132,17 @@ func (u *Upkeep) Wake() {
 	}
 }
 
-// InitialCopyDone is closed once this server has had all the blocks that belong to it, by some state since it was started, as far as
-// any other server has them.
+// InitialCopyDone returns a channel that is closed once this server, since starting, has had all
+// the blocks that it owns, except those that no server has.
 func (u *Upkeep) InitialCopyDone() <-chan struct{} { return u.initialCopyDone }
 
 // Status is the result of the last round.
 type Status struct {
-	Index   uint64 // of the state it was by
-	Held    int    // blocks that an entry names and that are here
-	Missing int    // that should be here, and could not be got
-	Lost    int    // of these, that no server has
-	Fetched int64  // bytes of blocks got from others since the start
+	Index   uint64 // log index that the round used
+	Held    int    // number of referenced local blocks
+	Missing int    // number of owned blocks that could not be fetched
+	Lost    int    // number of missing blocks that no server has
+	Fetched int64  // bytes fetched from other servers since startup
 }
 
 func (u *Upkeep) Status() Status {
@@ -147,11 +151,11 @@ func (u *Upkeep) Status() Status {
 	return Status{Index: u.index, Held: len(u.held), Missing: u.missing, Lost: u.lostCount, Fetched: u.fetched.Load()}
 }
 
-// run repeats the rounds: at once when the members have changed or after a Wake, now and then while the log
-// changes, and after a while if something is left to be done.
+// run executes rounds until the Upkeep is closed. A round starts immediately after a membership
+// change or Wake, and periodically while the log is changing or work remains.
 func (u *Upkeep) run() {
 	var last *state.State
-	again := false // something was left undone
+	again := false // the last round left work unfinished
 	for {
 		s, changed := u.cfg.Log.Watch()
 		wait := time.Duration(0)
@@ -163,9 +167,9 @@ func (u *Upkeep) run() {
 		}
 		if wait > 0 {
 			if s.Index() != last.Index() {
-				changed = nil // it has: but not too often
+				changed = nil // the log has already changed, so wait for the interval
 			} else if !again {
-				wait = 12 * wait // time passes for leases, pins and the trash
+				wait = 12 * wait // idle, but leases, pins and trash still expire
 			}
 			t := time.NewTimer(wait)
 			select {
@@ -197,13 +201,15 @@ func (u *Upkeep) run() {
 	}
 }
 
-// ringPause returns the shortest time between two placements: it grows with the members, as the work does, and as many of them change together.
+// ringPause returns the minimum time between two placement computations. It grows with the number
+// of members, because the computation gets more expensive and more members change together.
 func ringPause(s *state.State) time.Duration {
 	return time.Duration(s.NodeCount()) * 100 * time.Microsecond
 }
 
-// minPause returns the shortest time between two rounds, even after a Wake, so that the search takes at most a twentieth of one core. It goes by the
-// quickest of the last few rounds, for a machine that hangs for a moment is no reason to rest for a minute.
+// minPause returns the minimum time between two rounds, even after Wake, so that inventories use at
+// most 5% of a core. It is based on the fastest recent round, so that a brief stall of the machine
+// does not cause a long pause.
 func (u *Upkeep) minPause() time.Duration { return min(20*slices.Min(u.roundTimes[:]), time.Minute) }
 
 func (u *Upkeep) sleep(d time.Duration) bool {
@@ -217,28 +223,30 @@ func (u *Upkeep) sleep(d time.Duration) bool {
 	}
 }
 
-// runRound compares the blocks that are here with those that should be, and acts on the difference. It reports whether something is left to be done.
+// runRound compares the local blocks with the blocks that this server should have, and reconciles
+// the difference. It reports whether work remains.
 func (u *Upkeep) runRound(s *state.State) bool {
 	began := time.Now()
 	if err := u.local.Err(); err != nil && !u.failed {
 		u.failed = true
-		u.cfg.Fatal(fmt.Errorf("the disk of blocks: %w", err))
+		u.cfg.Fatal(fmt.Errorf("the block store's disk has failed: %w", err))
 	}
 	f := u.takeInventory(s)
 	u.roundTimes = [...]time.Duration{u.roundTimes[1], u.roundTimes[2], time.Since(began)}
 	undone := u.removeSurplus(f)
 	undone = u.collectGarbage(f) || undone
-	u.reclaimSpace() // a full disk may have room for the blocks that get fetches
+	u.reclaimSpace() // may free space for the blocks that are fetched next
 	left := u.fetchMissing(f, time.Now().Add(u.minPause()))
 	me, known := s.Node(u.cfg.Self.Node)
-	// By states before this server joined, or in which it is down, nothing belongs to it. Blocks that no server has do not keep it from joining.
+	// Ignore states from before this server joined or in which it is down, because it owns nothing
+	// in them. Blocks that no server has do not prevent it from joining.
 	if known && me.Incarnation == u.cfg.Self.Incarnation && me.Status != state.Down && left == f.lost {
 		u.markInitialCopyDone()
 	}
 	undone = u.drainIfLeaving(f) || left > 0 || undone
 	select {
 	case u.merges <- s:
-	default: // one is under way, and another waits
+	default: // one merge is running and another is queued
 	}
 	u.recordStatus(f, left)
 	return undone

@@ -25,7 +25,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// copied is a server's copy of the log, which a test moves on.
+// copied is a server's copy of the log, which the test advances.
 type copied struct {
 	s     *state.State
 	looks atomic.Int32
@@ -64,7 +64,7 @@ func about(kind state.Kind, n byte) state.Entry {
 
 func inStore(e namespace.Entry) state.Entry { return state.Entry{Kind: state.Files, Files: e} }
 
-// create is an entry that names a block, under lease 5.
+// create returns an entry that creates a file with one block, under lease 5.
 func create(b namespace.Block, holders ...state.Holder) state.Entry {
 	e := inStore(namespace.Entry{Kind: namespace.Create, Name: "f", Lease: 5, Blocks: []namespace.Block{b}})
 	e.Held = state.BlockHolders{Nodes: holders, Blocks: [][]int{{}}}
@@ -97,8 +97,8 @@ func (d *disk) upkeep(cfg Config) *Upkeep {
 	return u
 }
 
-// of gives a block and its content: small, or with a disk file of its own.
-func of(n int) (namespace.Block, []byte) {
+// zeroBlock returns a block of n zero bytes, and its data.
+func zeroBlock(n int) (namespace.Block, []byte) {
 	data := make([]byte, n)
 	return namespace.Block{ID: block.NewID(), Length: uint32(n), CRC: crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli))}, data
 }
@@ -123,23 +123,24 @@ func (d *disk) put(t *testing.T, h blocks.WriteHeader, b namespace.Block, data [
 	}
 }
 
-// TestCollect looks at a block again and again while the log goes on. It came under a lease at index 4, where that was opened.
+// TestCollect runs garbage collection repeatedly while the log advances. The block was written at
+// index 4, where its lease was opened.
 func TestCollect(t *testing.T) {
 	tick := state.Entry{Kind: state.Set, Name: "x", Value: "y"}
 	ended := inStore(namespace.Entry{Kind: namespace.LeaseClose, Lease: 5})
 	another := inStore(namespace.Entry{Kind: namespace.LeaseOpen, Lease: 6, Until: 1000})
 	removed := inStore(namespace.Entry{Kind: namespace.Remove, Name: "f"})
-	b, data := of(1000)
+	b, data := zeroBlock(1000)
 	named := create(b, server(1))
 	type looks [][]state.Entry
 	for _, tc := range []struct {
-		name  string
-		lease uint64 // 0: it was got for an entry
-		late  int    // so much later than the log's state before the looks is that by which it came
-		anew  bool   // the server was started again since
-		deny  int    // so many times the leader says no
-		looks looks
-		want  string // what comes of each look: gone or not, whether time may settle something, by which index the leader was asked
+		name      string
+		lease     uint64 // 0 if the block was fetched for a committed entry
+		late      int    // how far the block's index is ahead of the initial state
+		restarted bool   // the server has restarted since the write
+		deny      int    // number of times that the leader denies the deletion
+		looks     looks
+		want      string // per round: whether the block is gone, whether work remains, and the index sent to the leader
 	}{
 		{"its lease is open", 5, 0, false, 0, looks{{tick}, {another}}, "waits, waits"},
 		{"its lease has ended", 5, 0, false, 0, looks{{ended}}, "gone 5"},
@@ -171,7 +172,7 @@ func TestCollect(t *testing.T) {
 			}
 			d.put(t, blocks.WriteHeader{Lease: tc.lease, Index: 4}, b, data)
 			log.s = before
-			if tc.anew {
+			if tc.restarted {
 				d = open(t, d.Restart(true, 0), 1, log, nil)
 			}
 			asked, denials := "", tc.deny
@@ -204,18 +205,18 @@ func TestCollect(t *testing.T) {
 	}
 }
 
-// TestElsewhere: server 1 has a copy that belongs on 2 and 3, and gives it up, or leaves, only if both have read theirs from their disks
-// just now, by the same ring.
+// TestElsewhere gives server 1 a replica that belongs on servers 2 and 3. Server 1 may delete it or
+// finish leaving only if both owners have just verified their replicas under the same ring.
 func TestElsewhere(t *testing.T) {
 	type cluster struct {
 		me, two, three *disk
 		b              namespace.Block
-		before         *state.State // the members changed last
+		before         *state.State // state before the last membership change
 	}
 	for _, tc := range []struct {
 		name   string
 		before func(t *testing.T, c *cluster)
-		after  []state.Entry // that come while server 1 looks
+		after  []state.Entry // entries applied during server 1's round
 		want   bool
 	}{
 		{"both have it", func(*testing.T, *cluster) {}, nil, true},
@@ -241,7 +242,7 @@ func TestElsewhere(t *testing.T) {
 				}
 				s.do(t, inStore(namespace.Entry{Kind: namespace.LeaseOpen, Lease: 5, Until: 1000}))
 				c := &cluster{before: s.s}
-				s.do(t, about(state.Join, 5), about(state.MarkDown, 5), about(state.Leave, 5)) // the ring is the same
+				s.do(t, about(state.Join, 5), about(state.MarkDown, 5), about(state.Leave, 5)) // leaves the ring unchanged
 				if leaves {
 					s.do(t, about(state.Leave, 1))
 				}
@@ -249,8 +250,8 @@ func TestElsewhere(t *testing.T) {
 				conns := serve(t, services)
 				c.me = open(t, disks.New(), 1, &copied{}, func(addr string) (grpc.ClientConnInterface, error) { return conns[addr], nil })
 				var data []byte
-				for v := c.me.placed.PlacementOf(s.s); ; { // one that belongs on 2 and 3
-					c.b, data = of(300_000)
+				for v := c.me.placed.PlacementOf(s.s); ; { // find a block that belongs on servers 2 and 3
+					c.b, data = zeroBlock(300_000)
 					if !slices.Contains(v.Owners(block.Position(c.b.ID)), [16]byte{1}) {
 						break
 					}
@@ -285,7 +286,8 @@ func TestElsewhere(t *testing.T) {
 	}
 }
 
-// TestNothingGivenUp: while somebody joins or leaves, nobody gives anything up, whatever others say to have.
+// TestNothingGivenUp checks that no surplus replica is deleted while a server is joining or
+// leaving, whatever other servers report.
 func TestNothingGivenUp(t *testing.T) {
 	for name, moves := range map[string][]state.Entry{
 		"somebody joins":     {about(state.Join, 4)},
@@ -300,7 +302,7 @@ func TestNothingGivenUp(t *testing.T) {
 			return nil, errors.New("nobody is there")
 		})
 		u := d.upkeep(Config{})
-		b, data := of(1000)
+		b, data := zeroBlock(1000)
 		d.put(t, blocks.WriteHeader{}, b, data)
 		f := u.takeInventory(log.s)
 		f.surplus = []namespace.Block{b}
@@ -314,13 +316,14 @@ func TestNothingGivenUp(t *testing.T) {
 	}
 }
 
-// TestFilled: a newcomer is filled once it has what belongs to it by a state in which it is to get something, not by one of before.
+// TestFilled checks that a new server finishes its initial copy only when it has its blocks
+// according to a state that includes it.
 func TestFilled(t *testing.T) {
 	log := &copied{s: state.New()}
-	b, data := of(1000)
+	b, data := zeroBlock(1000)
 	log.do(t, state.Entry{Kind: state.Found, Cluster: state.ID{9}}, about(state.Join, 2), about(state.Ready, 2),
 		inStore(namespace.Entry{Kind: namespace.LeaseOpen, Lease: 5, Until: 1000}), create(b, server(2)))
-	d := open(t, disks.New(), 1, log, func(string) (grpc.ClientConnInterface, error) { return nil, errors.New("it does not answer") })
+	d := open(t, disks.New(), 1, log, func(string) (grpc.ClientConnInterface, error) { return nil, errors.New("it is not responding") })
 	u := d.upkeep(Config{MayFree: func(context.Context, []namespace.BlockID, uint64) ([]bool, error) {
 		return nil, errors.New("nobody leads")
 	}})
@@ -340,14 +343,14 @@ func TestFilled(t *testing.T) {
 	}
 	look("before it has joined", false)
 	log.do(t, about(state.Join, 1), about(state.MarkDown, 1))
-	look("it is held dead", false)
+	look("the server is presumed dead", false)
 	log.do(t, about(state.MarkUp, 1))
 	look("it has not got its block", false)
 	d.put(t, blocks.WriteHeader{}, b, data)
 	look("it has its block", true)
 }
 
-// serve has the block stores answer on loopback, those that are there by the time of each call.
+// serve serves the block stores on loopback. Each store is looked up at the time of the call.
 func serve(t *testing.T, stores map[string]**disk) map[string]grpc.ClientConnInterface {
 	t.Helper()
 	conns := map[string]grpc.ClientConnInterface{}
@@ -393,7 +396,8 @@ func flip(t *testing.T, d *disk, b namespace.Block) {
 	}
 }
 
-// TestPokedWhileMerging: a merge that takes long keeps the upkeep from nothing, and fails in the end; after a while it is tried again.
+// TestPokedWhileMerging checks that a hung merge does not block other upkeep, eventually times out,
+// and is retried later.
 func TestPokedWhileMerging(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &copied{s: state.New()}
@@ -403,7 +407,7 @@ func TestPokedWhileMerging(t *testing.T) {
 		e := inStore(namespace.Entry{Kind: namespace.Create, Name: "f", Lease: 5})
 		e.Held.Nodes = []state.Holder{server(1)}
 		for range 300 {
-			b, data := of(1000)
+			b, data := zeroBlock(1000)
 			d.put(t, blocks.WriteHeader{Lease: 5, Index: 4}, b, data)
 			e.Files.Blocks = append(e.Files.Blocks, b)
 			e.Held.Blocks = append(e.Held.Blocks, []int{0})
@@ -424,7 +428,7 @@ func TestPokedWhileMerging(t *testing.T) {
 		for range 50 {
 			before := l.looks.Load()
 			u.Wake()
-			time.Sleep(time.Minute) // the longest rest
+			time.Sleep(time.Minute) // the maximum pause between rounds
 			if merges.Load() != 1 || l.looks.Load() == before {
 				t.Fatalf("%d merges, and %d looks in the minute after a poke", merges.Load(), l.looks.Load()-before)
 			}
