@@ -10,14 +10,15 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// raftAddress returns the address that raft has for a node, with the id that it must find there: without the id, an empty disk at the
-// address of a voter would be taken for that voter. The id also keeps two nodes from having one address in raft's
-// configuration, which raft refuses.
+// raftAddress returns a node's Raft address, which includes the node ID expected at that address.
+// Without the ID, a node with an empty disk at a voter's address would be mistaken for that voter.
+// The ID also keeps two nodes from having the same address in the Raft configuration, which Raft
+// rejects.
 func raftAddress(id state.ID, addr string) raft.ServerAddress {
 	return raft.ServerAddress(id.String() + "@" + addr)
 }
 
-// plainAddress returns the host:port in an address of raftAddress.
+// plainAddress extracts host:port from an address built by raftAddress.
 func plainAddress(addr raft.ServerAddress) string {
 	_, plain, found := strings.Cut(string(addr), "@")
 	if !found {
@@ -26,15 +27,17 @@ func plainAddress(addr raft.ServerAddress) string {
 	return plain
 }
 
-// ServerAddr returns a node's address for raft. The address at which the node was met comes first, if its start is later than the log's; then that of
-// the applied state, once it has all that was in this node's log at its start; else that of raft's configuration, which is the log's latest.
+// ServerAddr returns a node's Raft address. It uses the first of these that is available:
+//  1. The address at which the node was last seen, if that incarnation is newer than the log's.
+//  2. The address in the applied state, once this node has applied the log that it started with.
+//  3. The address in the latest Raft configuration.
 func (c *Coordinator) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	node, err := state.ParseID(string(id))
 	if err != nil {
 		return "", err
 	}
 	if !c.started.Load() {
-		return "", errors.New("the coordinator is being opened") // raft goes by its configuration
+		return "", errors.New("the coordinator is still starting") // Raft falls back to its configuration
 	}
 	if addr := c.cfg.MetAddress(node); addr != "" {
 		return raftAddress(node, addr), nil
@@ -50,12 +53,12 @@ func (c *Coordinator) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 		}
 	}
 	if node == c.cfg.ID {
-		return raftAddress(node, c.cfg.Addr), nil // nothing told this node of its admission yet
+		return raftAddress(node, c.cfg.Addr), nil // this node has not yet learned that it was admitted
 	}
-	return "", errors.New("its address is not known")
+	return "", errors.New("the node's address is unknown")
 }
 
-// appliedAddr returns a node's address by this node's copy of the state; "" if it has none.
+// appliedAddr returns a node's address in the applied state, or "" if the node is unknown.
 func (c *Coordinator) appliedAddr(id state.ID) string {
 	if node, ok := c.machine.current().Node(id); ok {
 		return node.Addr
@@ -63,22 +66,22 @@ func (c *Coordinator) appliedAddr(id state.ID) string {
 	return ""
 }
 
-// IsConfigured reports whether a node is in raft's configuration, which is the log's latest.
+// IsConfigured reports whether a node is in the latest Raft configuration.
 func (c *Coordinator) IsConfigured(id state.ID) bool {
 	return slices.ContainsFunc(c.servers(), func(s raft.Server) bool { return s.ID == raft.ServerID(id.String()) })
 }
 
-// IsOnlyVoter reports whether this node is the only voter, so that it will lead by itself.
+// IsOnlyVoter reports whether this node is the only voter and can therefore elect itself.
 func (c *Coordinator) IsOnlyVoter() bool {
 	voters := c.Info().Voters
 	return len(voters) == 1 && voters[c.cfg.ID]
 }
 
-// IsCaughtUp tells whether this node has applied all that was in its log as it started: before that, its copy of the state may be a
-// snapshot of long ago.
+// IsCaughtUp reports whether this node has applied all entries that were in its log at startup.
+// Until then, its state may be an old snapshot.
 func (c *Coordinator) IsCaughtUp() bool { return c.machine.current().Index() >= c.lastAtOpen }
 
-// servers are raft's configuration.
+// servers returns the servers in the Raft configuration.
 func (c *Coordinator) servers() []raft.Server {
 	return c.raft.GetConfiguration().Configuration().Servers
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestAdmissible: an entry has the time of its client, unless that is far ahead, or now; of a batch each part has.
+// TestAdmissible checks that an entry keeps its client's time unless that is too far ahead, and
+// gets the current time if it has no client. The same applies to each part of a batch.
 func TestAdmissible(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		now := time.Now().UnixMicro()
@@ -23,7 +24,7 @@ func TestAdmissible(t *testing.T) {
 			name  string
 			entry state.Entry
 			skew  int64
-			want  []int64 // times of its parts; nil: it is refused
+			want  []int64 // expected time of each part; nil if rejected
 		}{
 			{"behind", of(1, now-1e9), 0, []int64{now - 1e9}},
 			{"as far ahead as may be", of(1, now+ClockSlack), 0, []int64{now + ClockSlack}},
@@ -48,7 +49,7 @@ func TestAdmissible(t *testing.T) {
 				}
 			}
 		}
-		c.machine.state, _ = state.Apply(state.New(), 1, of(0, now+1e9)) // log time does not go back
+		c.machine.state, _ = state.Apply(state.New(), 1, of(0, now+1e9)) // log time never decreases
 		for at, ok := range map[int64]bool{now + 1e9 + ClockSlack: true, now + 1e9 + ClockSlack + 1: false} {
 			if e := of(1, at); (c.checkAdmissible(&e) == nil) != ok {
 				t.Errorf("%d ahead of log time: it is %v that it is admitted", at-now-1e9, !ok)
@@ -57,7 +58,8 @@ func TestAdmissible(t *testing.T) {
 	})
 }
 
-// TestFullDisk: what needs room is refused where there is none, and what makes some is not.
+// TestFullDisk checks that a full disk rejects entries that need space and accepts entries that
+// free it.
 func TestFullDisk(t *testing.T) {
 	c := &Coordinator{machine: newMachine(nil, nil, nil)}
 	c.diskFull.Store(true)

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// stuck is a state machine that does not get on.
+// stuck is a state machine that blocks in Apply.
 type stuck struct{ entered, leave chan struct{} }
 
 func (s stuck) Apply(*raft.Log) any {
@@ -20,7 +20,8 @@ func (s stuck) Apply(*raft.Log) any {
 func (stuck) Snapshot() (raft.FSMSnapshot, error) { return nil, errors.ErrUnsupported }
 func (stuck) Restore(io.ReadCloser) error         { return errors.ErrUnsupported }
 
-// TestAnswerEnds: who waits for an entry behind which nothing gets on is let go once the node has ended, and no goroutine stays.
+// TestAnswerEnds checks that a caller waiting for a blocked entry returns when the node shuts down,
+// without leaking a goroutine.
 func TestAnswerEnds(t *testing.T) {
 	conf := raft.DefaultConfig()
 	conf.LocalID, conf.LogOutput = "a", io.Discard

@@ -11,13 +11,15 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
-// checkedLog keeps entries, term and vote on disk, each with a checksum. bbolt and raft trust what they read, and a changed bit would give this server
-// another state than the others have. Entries of earlier versions have no checksum, and are read as they are.
+// checkedLog stores log entries, the term and the vote on disk, each with a checksum. bbolt and
+// Raft trust what they read, so a flipped bit would make this server's state diverge. Entries
+// written by earlier versions have no checksum and are not verified.
 type checkedLog struct{ *raftboltdb.BoltStore }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// entryChecksum returns the checksum of an entry, as it is stored in its Extensions, which have no other use here. Earlier versions ignore them.
+// entryChecksum returns the checksum of an entry. The checksum is stored in the otherwise unused
+// Extensions field, which earlier versions ignore.
 func entryChecksum(l *raft.Log) []byte {
 	head := binary.BigEndian.AppendUint64(nil, l.Index)
 	head = binary.BigEndian.AppendUint64(head, l.Term)
@@ -32,19 +34,19 @@ func (s checkedLog) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log
 func (s checkedLog) StoreLogs(logs []*raft.Log) error {
 	with := make([]*raft.Log, len(logs))
 	for i, l := range logs {
-		entry := *l // others read the caller's meanwhile
+		entry := *l // copy, because the caller's entry is read concurrently
 		entry.Extensions = entryChecksum(l)
 		with[i] = &entry
 	}
 	return s.BoltStore.StoreLogs(with)
 }
 
-// errChecksum means that something is not as it was written.
-var errChecksum = errors.New("its checksum differs")
+// errChecksum means that stored data does not match its checksum.
+var errChecksum = errors.New("checksum mismatch")
 
-// GetLog implements raft.LogStore. The error for an entry that is not as it was written is a *DamagedEntryError.
+// GetLog implements raft.LogStore. It returns a *DamagedEntryError for a corrupt entry.
 func (s checkedLog) GetLog(index uint64, l *raft.Log) error {
-	*l = raft.Log{} // the decoder leaves fields that an entry lacks
+	*l = raft.Log{} // the decoder does not reset absent fields
 	err := s.BoltStore.GetLog(index, l)
 	if errors.Is(err, raft.ErrLogNotFound) {
 		return err
@@ -59,7 +61,7 @@ func (s checkedLog) GetLog(index uint64, l *raft.Log) error {
 	return nil
 }
 
-// checkEntry compares an entry with its checksum, if it has one.
+// checkEntry verifies an entry's checksum, if it has one.
 func checkEntry(index uint64, l *raft.Log) error {
 	if l.Index != index || len(l.Extensions) > 0 && !bytes.Equal(l.Extensions, entryChecksum(l)) {
 		return errChecksum
@@ -67,7 +69,7 @@ func checkEntry(index uint64, l *raft.Log) error {
 	return nil
 }
 
-// DamagedEntryError means that an entry of a server's log cannot be read, or is not as it was written.
+// DamagedEntryError means that an entry in a server's log is unreadable or corrupt.
 type DamagedEntryError struct {
 	Entry uint64
 	Cause error
@@ -79,7 +81,8 @@ func (e *DamagedEntryError) Error() string {
 
 func (e *DamagedEntryError) Unwrap() error { return e.Cause }
 
-// checksumMark stands between a value of the stable store and its checksum. Values of earlier versions end with neither.
+// checksumMark separates a value in the stable store from its checksum. Values written by earlier
+// versions have neither a mark nor a checksum.
 const checksumMark = 0
 
 // Set implements raft.StableStore.
@@ -101,13 +104,13 @@ func (s checkedLog) Get(key []byte) ([]byte, error) {
 	return withoutChecksum(key, stored)
 }
 
-// checksumBytes is how many bytes the mark and the checksum have.
+// checksumBytes is the combined size of the mark and the checksum.
 const checksumBytes = 5
 
 func withoutChecksum(key, stored []byte) ([]byte, error) {
 	n := len(stored) - checksumBytes
 	if n < 0 || binary.BigEndian.Uint32(stored[n+1:]) != valueChecksum(key, stored[:n]) {
-		return nil, fmt.Errorf("%s of the coordinator: %w", key, errChecksum)
+		return nil, fmt.Errorf("coordinator key %s: %w", key, errChecksum)
 	}
 	return stored[:n], nil
 }
@@ -120,14 +123,14 @@ func (s checkedLog) SetUint64(key []byte, val uint64) error {
 // GetUint64 implements raft.StableStore.
 func (s checkedLog) GetUint64(key []byte) (uint64, error) {
 	val, err := s.BoltStore.Get(key)
-	if err == nil && len(val) != 8 { // that of an earlier version has 8
+	if err == nil && len(val) != 8 { // earlier versions wrote 8 bytes without a checksum
 		val, err = withoutChecksum(key, val)
 	}
 	if err != nil {
 		return 0, err
 	}
 	if len(val) != 8 {
-		return 0, fmt.Errorf("%s of the coordinator: %w", key, errChecksum)
+		return 0, fmt.Errorf("coordinator key %s: %w", key, errChecksum)
 	}
 	return binary.BigEndian.Uint64(val), nil
 }

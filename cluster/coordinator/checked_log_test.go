@@ -15,7 +15,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// replaceBytes changes all copies of a text in a file: bbolt keeps older copies of pages.
+// replaceBytes replaces every occurrence of a string in a file, because bbolt keeps old copies of
+// pages.
 func replaceBytes(t *testing.T, path, old, with string) {
 	t.Helper()
 	data, err := os.ReadFile(path)
@@ -55,7 +56,7 @@ func storeEntries(t *testing.T, s Stores, from, to uint64) {
 	}
 }
 
-// storeSnapshot makes a snapshot of the state after an entry.
+// storeSnapshot stores a snapshot at the given index and returns its ID.
 func storeSnapshot(t *testing.T, s Stores, index uint64) string {
 	t.Helper()
 	_, transport := raft.NewInmemTransport("")
@@ -73,7 +74,8 @@ func storeSnapshot(t *testing.T, s Stores, index uint64) string {
 	return sink.ID()
 }
 
-// TestChangedEntry: a log that ends before a changed entry, unless a snapshot has the entry.
+// TestChangedEntry checks that the log ends before a corrupt entry, unless a snapshot covers that
+// entry.
 func TestChangedEntry(t *testing.T) {
 	for _, test := range []struct {
 		snapshot, damaged uint64
@@ -107,7 +109,8 @@ func TestChangedEntry(t *testing.T) {
 	}
 }
 
-// TestEarlierLog: what earlier versions wrote, without checksums, is read as it is.
+// TestEarlierLog checks that a log without checksums, as written by earlier versions, is still
+// readable.
 func TestEarlierLog(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "log.db")
@@ -138,7 +141,8 @@ func TestEarlierLog(t *testing.T) {
 	}
 }
 
-// TestEarlierVersionReadsTerm: a server can go back to the version before.
+// TestEarlierVersionReadsTerm checks that the previous version can read the store after a
+// downgrade.
 func TestEarlierVersionReadsTerm(t *testing.T) {
 	dir := t.TempDir()
 	s := openStores(t, dir)
@@ -163,7 +167,8 @@ func TestEarlierVersionReadsTerm(t *testing.T) {
 	}
 }
 
-// TestChangedVote: a changed term or vote is an error: by it a server could vote twice.
+// TestChangedVote checks that a corrupt term or vote is an error, since it could make a server vote
+// twice.
 func TestChangedVote(t *testing.T) {
 	dir := t.TempDir()
 	s := openStores(t, dir)
@@ -183,8 +188,8 @@ func TestChangedVote(t *testing.T) {
 	}
 }
 
-// TestChangedSnapshot: the list still has a snapshot whose description is damaged, so that the server does not start from an older one unaware, and
-// opening it is an error.
+// TestChangedSnapshot checks that a snapshot with damaged metadata is still listed but fails to
+// open, so that the server does not silently start from an older snapshot.
 func TestChangedSnapshot(t *testing.T) {
 	for _, change := range [][2]string{{`"Index":20`, `"Index":10`}, {"host:7400", "host:7500"}, {"{", "["}} {
 		dir := t.TempDir()
@@ -203,7 +208,8 @@ func TestChangedSnapshot(t *testing.T) {
 	}
 }
 
-// TestChangedBytes changes one byte anywhere in a log: it is refused, or ends before the damage and says so, or has all entries that no snapshot has.
+// TestChangedBytes corrupts a random byte of a log. The log must fail to open, report the damage,
+// or contain all entries that no snapshot covers.
 func TestChangedBytes(t *testing.T) {
 	dir := t.TempDir()
 	s := openStores(t, dir)
@@ -220,7 +226,7 @@ func TestChangedBytes(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(4, 4))
 	outcomes := map[string]int{}
 	for range 150 {
-		dir := t.TempDir() // where bbolt panics it keeps its lock
+		dir := t.TempDir() // bbolt keeps its file lock after a panic
 		if err := os.CopyFS(filepath.Join(dir, "snapshots", id), os.DirFS(filepath.Join(filepath.Dir(s.Snapshots.(checkedSnapshots).dir), "snapshots", id))); err != nil {
 			t.Fatal(err)
 		}
@@ -235,7 +241,7 @@ func TestChangedBytes(t *testing.T) {
 	t.Log(outcomes)
 }
 
-// checkChangedLog opens a log of 300 entries, of which a snapshot has 200, and returns what came of that.
+// checkChangedLog opens a log of 300 entries with a snapshot at entry 200, and returns the outcome.
 func checkChangedLog(t *testing.T, dir, change string) string {
 	t.Helper()
 	s, err := OpenStores(dir, zap.NewNop())

@@ -15,14 +15,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// checkedSnapshots are the snapshots in a folder. raft has a checksum for the state of each, but none for the file that describes it, and passes over a
-// snapshot of which it cannot read that file: the server would start from an older one, without entries that it has acknowledged.
+// checkedSnapshots is a snapshot store that also checksums each snapshot's metadata file. Raft
+// checksums only the state, and skips a snapshot whose metadata is unreadable. The server would
+// then start from an older snapshot and lose entries that it has acknowledged.
 type checkedSnapshots struct {
 	raft.SnapshotStore
 	dir string
 }
 
-// Names in the folder of a snapshot.
+// File names in a snapshot directory.
 const (
 	snapshotMeta     = "meta.json"
 	snapshotMetaSum  = "meta.crc32c"
@@ -38,7 +39,8 @@ func (s checkedSnapshots) Create(version raft.SnapshotVersion, index, term uint6
 	return &checkedSink{SnapshotSink: sink, dir: filepath.Join(s.dir, sink.ID())}, nil
 }
 
-// checkedSink writes the checksum after the snapshot is complete. One without a checksum, as after a crash between the two, is taken as it is.
+// checkedSink writes the metadata checksum once the snapshot is complete. A crash between the two
+// steps leaves a snapshot without a checksum, which is accepted unverified.
 type checkedSink struct {
 	raft.SnapshotSink
 	dir string
@@ -51,7 +53,7 @@ func (s *checkedSink) Close() error {
 	}
 	sum, err := fileChecksum(filepath.Join(s.dir, snapshotMeta))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // it was closed before, and there have been newer ones since
+		return nil // already closed and replaced by newer snapshots
 	}
 	if err == nil {
 		err = os.WriteFile(filepath.Join(s.dir, snapshotMetaSum), []byte(sum), 0o600)
@@ -64,7 +66,8 @@ func fileChecksum(path string) (string, error) {
 	return fmt.Sprintf("%08x\n", crc32.Checksum(data, castagnoli)), err
 }
 
-// List implements raft.SnapshotStore. It also has the snapshots that are damaged, with what their names tell: Open returns their errors.
+// List implements raft.SnapshotStore. It includes damaged snapshots, with metadata parsed from
+// their names, so that Open can report the damage.
 func (s checkedSnapshots) List() ([]*raft.SnapshotMeta, error) {
 	list, err := s.SnapshotStore.List()
 	if err != nil {
@@ -92,7 +95,7 @@ func (s checkedSnapshots) List() ([]*raft.SnapshotMeta, error) {
 		}
 		all = append(all, meta)
 	}
-	slices.SortFunc(all, func(a, b *raft.SnapshotMeta) int { // the newest comes first, as in raft's own list
+	slices.SortFunc(all, func(a, b *raft.SnapshotMeta) int { // newest first, as in Raft's own list
 		return -compareSnapshots(a, b)
 	})
 	return all[:min(len(all), snapshotsKept)], nil
@@ -107,7 +110,7 @@ func compareSnapshots(a, b *raft.SnapshotMeta) int {
 	return strings.Compare(a.ID, b.ID)
 }
 
-// parseSnapshotName returns what the name of a snapshot's folder tells: TERM-INDEX-TIME.
+// parseSnapshotName parses the name of a snapshot directory, which has the form TERM-INDEX-TIME.
 func parseSnapshotName(name string) (*raft.SnapshotMeta, bool) {
 	parts := strings.Split(name, "-")
 	if len(parts) != 3 {
@@ -125,12 +128,12 @@ func (s checkedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, er
 	}
 	meta, r, err := s.SnapshotStore.Open(id)
 	if named, ok := parseSnapshotName(id); err == nil && ok && (meta.ID != id || meta.Index != named.Index || meta.Term != named.Term) {
-		return nil, nil, errors.Join(fmt.Errorf("%s of the snapshot %s: %w", snapshotMeta, id, errChecksum), r.Close())
+		return nil, nil, errors.Join(fmt.Errorf("%s of snapshot %s: %w", snapshotMeta, id, errChecksum), r.Close())
 	}
 	return meta, r, err
 }
 
-// checkMeta compares the description of a snapshot with its checksum, if it has one.
+// checkMeta verifies the checksum of a snapshot's metadata, if it has one.
 func (s checkedSnapshots) checkMeta(id string) error {
 	dir := filepath.Join(s.dir, id)
 	want, err := os.ReadFile(filepath.Join(dir, snapshotMetaSum))
@@ -142,7 +145,7 @@ func (s checkedSnapshots) checkMeta(id string) error {
 	}
 	sum, err := fileChecksum(filepath.Join(dir, snapshotMeta))
 	if err == nil && sum != string(want) {
-		err = fmt.Errorf("%s of the snapshot %s: %w", snapshotMeta, id, errChecksum)
+		err = fmt.Errorf("%s of snapshot %s: %w", snapshotMeta, id, errChecksum)
 	}
 	return err
 }

@@ -10,20 +10,22 @@ import (
 	"go.uber.org/zap"
 )
 
-// ClockSlack bounds, in µs, how far a request's time may be ahead of the leader's, and how far the leader's clock may be off
-// those of most voters. Log time never goes back, so a clock that is a year ahead would end all leases.
+// ClockSlack is the maximum clock skew in microseconds. It limits how far a request's time may be
+// ahead of the leader's, and how far the leader's clock may differ from the majority of voters. Log
+// time never decreases, so a clock that is a year ahead would expire all leases.
 const ClockSlack = 60 * 1e6
 
-// clockCheckInterval is how often a leader compares its clock.
+// clockCheckInterval is how often the leader compares its clock with those of the other voters.
 const clockCheckInterval = time.Minute
 
-// correctClock compares this node's clock with those of the other voters, until most agree with it or all have answered. If it is far off the
-// majority's, the cluster uses the majority's time. If there is no majority for any time, the clock goes on as it did.
+// correctClock compares this node's clock with those of the other voters until a majority agrees
+// with it or all have responded. If the clock is far from the majority's, the cluster uses the
+// majority's time. If no majority agrees on a time, the clock is left unchanged.
 func (c *Coordinator) correctClock() {
 	ctx, cancel := context.WithTimeout(c.ctx, c.cfg.Timing.Heartbeat)
 	defer cancel()
 	var asked sync.WaitGroup
-	told := make(chan time.Duration)
+	responses := make(chan time.Duration)
 	voters := 0
 	for _, s := range c.servers() {
 		if s.Suffrage != raft.Voter {
@@ -31,12 +33,12 @@ func (c *Coordinator) correctClock() {
 		}
 		voters++
 		if s.ID != serverID(c.cfg.ID) {
-			asked.Go(func() { c.fetchClockOffset(ctx, plainAddress(s.Address), told) })
+			asked.Go(func() { c.fetchClockOffset(ctx, plainAddress(s.Address), responses) })
 		}
 	}
-	go func() { asked.Wait(); close(told) }()
+	go func() { asked.Wait(); close(responses) }()
 	offsets, agree := []time.Duration{0}, 1
-	for offset := range told {
+	for offset := range responses {
 		offsets = append(offsets, offset)
 		if offset.Abs() <= ClockSlack*time.Microsecond {
 			agree++
@@ -48,23 +50,24 @@ func (c *Coordinator) correctClock() {
 	}
 	by := medianCorrection(offsets)
 	if 2*len(offsets) <= voters || by == 0 && 2*agree <= voters {
-		return // too few answers to find the wrong clock
+		return // too few responses to determine which clock is wrong
 	}
 	if was := c.clock.set(c.cfg.Now(), by); by != 0 && was == 0 {
-		c.cfg.Logger.Error("this node's clock is wrong; while it leads, the cluster goes by those of most voters", zap.Duration("they_are_ahead_by", by))
+		c.cfg.Logger.Error("this node's clock is wrong; using the time of the majority of voters while this node is the leader", zap.Duration("they_are_ahead_by", by))
 	}
 }
 
-// clock is the time that a leader gives to entries. Between two comparisons it goes on by the machine's monotonic clock, whatever becomes
-// of the other: log time never goes back, so a jump of an hour would end all leases.
+// clock provides the timestamps that the leader assigns to entries. Between comparisons, it
+// advances with the monotonic clock and ignores the wall clock. Log time never decreases, so a wall
+// clock jump of an hour would expire all leases.
 type clock struct {
 	mu         sync.Mutex
 	micros     int64
-	read       time.Time // when it was so late
+	read       time.Time // when micros was set
 	correction time.Duration
 }
 
-// set sets the clock to a time that is to be corrected, and returns the last correction.
+// set sets the clock to now plus correction, and returns the previous correction.
 func (c *clock) set(now time.Time, correction time.Duration) (previous time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -73,14 +76,15 @@ func (c *clock) set(now time.Time, correction time.Duration) (previous time.Dura
 	return previous
 }
 
-// now returns the time in µs.
+// now returns the time in microseconds.
 func (c *clock) now() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.micros + time.Since(c.read).Microseconds()
 }
 
-// fetchClockOffset sends how far another node's clock is ahead of this one's, unless ctx ends first.
+// fetchClockOffset measures how far another node's clock is ahead of this node's, and sends the
+// result on offset unless ctx is canceled first.
 func (c *Coordinator) fetchClockOffset(ctx context.Context, addr string, offset chan<- time.Duration) {
 	began := c.cfg.Now()
 	standing, err := c.cfg.FetchStatus(ctx, addr)
@@ -96,7 +100,8 @@ func (c *Coordinator) fetchClockOffset(ctx context.Context, addr string, offset 
 // medianCorrection returns the time to add to this node's clock: the median of all offsets, or 0 if that is within ClockSlack.
 func medianCorrection(offsets []time.Duration) time.Duration {
 	slices.Sort(offsets)
-	// Of an even number the middle one nearer to 0 counts: it takes a majority to find the leader's clock wrong.
+	// With an even number of offsets, use the middle one that is closer to 0, because only a
+	// majority may overrule the leader's clock.
 	low, high := offsets[(len(offsets)-1)/2], offsets[len(offsets)/2]
 	by := low
 	if high.Abs() < low.Abs() {

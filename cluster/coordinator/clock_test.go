@@ -15,8 +15,8 @@ func TestCorrection(t *testing.T) {
 		{[]time.Duration{0, s, -s}, 0},
 		{[]time.Duration{0, -year, -year - s}, -year}, // the leader is a year ahead
 		{[]time.Duration{0, year, year + s, year, year + 2*s}, year},
-		{[]time.Duration{0, year, s}, 0}, // another is
-		{[]time.Duration{0, year}, 0},    // who knows
+		{[]time.Duration{0, year, s}, 0}, // another voter is a year ahead
+		{[]time.Duration{0, year}, 0},    // no majority
 		{[]time.Duration{0, year, year, year + s}, year},
 	} {
 		if got := medianCorrection(tc.offsets); got != tc.want {

@@ -10,58 +10,61 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// Config is the configuration of a coordinator.
+// Config configures a Coordinator.
 type Config struct {
 	ID     state.ID
-	Addr   string // of this node, where others reach it
+	Addr   string // address at which other nodes reach this node
 	Layer  raft.StreamLayer
 	Stores Stores
 	Timing Timing
 
-	Voters     int           // the most that vote: 1, 3 or 5
-	DownAfter  time.Duration // a node that is dead in gossip for this long is marked down in the log
-	EvictAfter time.Duration // a node that is down for this long is evicted; 0: never
+	Voters     int           // maximum number of voters: 1, 3 or 5
+	DownAfter  time.Duration // how long a node must be dead in gossip to be marked down
+	EvictAfter time.Duration // how long a node must be down to be evicted; 0 means never
 
-	// MetAddress returns the address of a node whose latest start this node has met and the log does not have yet, else "". It is called from any
-	// goroutine.
+	// MetAddress returns a node's address if this node has seen a newer incarnation of it than the
+	// log has, and "" otherwise. It must be safe for concurrent use.
 	MetAddress func(state.ID) string
 	// IsAlive reports whether this incarnation of a node is alive in gossip.
 	IsAlive func(id state.ID, incarnation uint64) bool
-	// IsReachable reports whether a voter can be reached, as far as this node knows; nil: IsAlive is used.
+	// IsReachable reports whether a voter appears reachable from this node. If nil, IsAlive is
+	// used.
 	IsReachable func(id state.ID, incarnation uint64) bool
-	// RefusesConnections reports whether a machine refuses connections at an address, so that no process listens there; nil: not known.
+	// RefusesConnections reports whether connections to addr are refused, which means that no
+	// process is listening there. It may be nil.
 	RefusesConnections func(ctx context.Context, addr string) bool
-	// FetchStatus asks a node for its status.
+	// FetchStatus requests a node's status.
 	FetchStatus func(ctx context.Context, addr string) (NodeStatus, error)
-	// OnFatal is called once, with an error that the coordinator cannot survive: the process must end. Nothing that
-	// the coordinator does after that counts.
+	// OnFatal is called once, with an unrecoverable error, after which the process must exit.
+	// Nothing that the coordinator does afterward is valid.
 	OnFatal func(error)
 
-	// Now is this node's clock; nil: time.Now.
+	// Now returns this node's time. If nil, time.Now is used.
 	Now func() time.Time
 
 	Logger *zap.Logger
 }
 
-// NodeStatus is the state of a node that a leader asks for.
+// NodeStatus is the status that the leader requests from a node.
 type NodeStatus struct {
-	LastIndex uint64    // index of the last entry in its log
-	Clock     time.Time // by its own
-	Ready     bool      // it accepts requests; a node whose log has no room does not
+	LastIndex uint64    // index of the last entry in the node's log
+	Clock     time.Time // the node's own time
+	Ready     bool      // accepts requests; false if its log is out of space
 }
 
-// Timing are the times of the protocol; zero values mean the defaults.
+// Timing holds the protocol's timeouts and intervals. Zero values select the defaults.
 type Timing struct {
-	// Heartbeat is for how long a follower waits for the leader before it asks for votes, and half of
-	// it how long a leader goes on without a majority. Default 1 s: a killed leader is
-	// replaced within 1.3 to 2.6 s.
+	// Heartbeat is how long a follower waits for the leader before starting an election. A leader
+	// steps down after half this time without a majority. With the default of 1s, a killed leader
+	// is replaced within 1.3 to 2.6 seconds.
 	Heartbeat time.Duration
-	// Write is the longest that a write of the log may take before the process ends: raft would go on
-	// to lead with a dead disk. Default 4 s: a new leader stands within ten seconds of the disk's hanging.
+	// Write is the maximum duration of a log write. A slower write terminates the process, because
+	// Raft would otherwise keep leading with a dead disk. With the default of 4s, a new leader is
+	// elected within ten seconds after the disk hangs.
 	Write time.Duration
-	// Tick is how often the leader looks at the members. Default 500 ms.
+	// Tick is how often the leader checks the members. The default is 500ms.
 	Tick time.Duration
-	// RPC bounds a message of raft. Default 5 s.
+	// RPC is the timeout for a Raft message. The default is 5s.
 	RPC time.Duration
 }
 
@@ -83,9 +86,9 @@ func (c Config) raft() *raft.Config {
 	rc.HeartbeatTimeout, rc.ElectionTimeout = c.Timing.Heartbeat, c.Timing.Heartbeat
 	rc.LeaderLeaseTimeout = c.Timing.Heartbeat / 2
 	rc.CommitTimeout = min(rc.CommitTimeout, c.Timing.Heartbeat/20)
-	rc.ShutdownOnRemove = false // an evicted node finds out by itself, and says so
-	// Without a buffer no entry is left in it, unanswered, when raft ends. Entries that wait at the channel are taken together all the
-	// same, and share an fsync.
+	rc.ShutdownOnRemove = false // an evicted node detects and reports its eviction itself
+	// Use an unbuffered channel, so that no entry is left without a response when Raft shuts down.
+	// Entries that are blocked on the channel are still batched and share an fsync.
 	rc.BatchApplyCh = false
 	rc.NoLegacyTelemetry = true
 	return rc

@@ -9,25 +9,28 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// confirmingTransport is raft's transport. For each other node it records when the latest call began by whose answer the node accepted this one as leader.
+// confirmingTransport is a Raft transport that records, for each peer, the start time of the latest
+// call whose response accepted this node as the leader.
 //
-// raft's VerifyLeader counts every answer that arrives after it was called, even an answer to an older
-// call: a leader that was paused would trust the old answers in its sockets.
+// Raft's VerifyLeader counts every response that arrives after it is called, even responses to
+// older calls. A leader that was paused would therefore trust stale responses in its socket
+// buffers.
 type confirmingTransport struct {
 	*splitTransport
 
 	mu       sync.Mutex
 	term     uint64
-	accepted map[raft.ServerID]time.Time // of the latest call in the term that the node accepted
+	accepted map[raft.ServerID]time.Time // start of each node's latest accepted call in term
 
-	leads   func(term uint64, id raft.ServerID) bool // whether this node leads in a term, and still sends entries to a node
-	done    <-chan struct{}                          // this node is stopping
-	delayed map[raft.ServerID]chan struct{}          // closed when the node answers
+	leads   func(term uint64, id raft.ServerID) bool // reports whether this node leads in term and replicates to id
+	done    <-chan struct{}                          // closed when this node is stopping
+	delayed map[raft.ServerID]chan struct{}          // closed when the node responds
 }
 
-// AppendEntries is described at raft.Transport.
+// AppendEntries implements raft.Transport.
 func (t *confirmingTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	// After the call raft takes args.Entries for sent, and sends the rest in the next call: 64 large entries would not arrive within the timeout of one.
+	// Limit the size of the call, because 64 large entries would not arrive within one timeout.
+	// Raft treats only args.Entries as sent, and sends the rest in the next call.
 	args.Entries = args.Entries[:entriesWithinLimit(args.Entries)]
 	began := time.Now()
 	err := t.NetworkTransport.AppendEntries(id, target, args, resp)
@@ -40,7 +43,7 @@ func (t *confirmingTransport) AppendEntries(id raft.ServerID, target raft.Server
 	return err
 }
 
-// InstallSnapshot is described at raft.Transport.
+// InstallSnapshot implements raft.Transport.
 func (t *confirmingTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	err := t.NetworkTransport.InstallSnapshot(id, target, args, resp, data)
 	if err != nil {
@@ -49,16 +52,19 @@ func (t *confirmingTransport) InstallSnapshot(id raft.ServerID, target raft.Serv
 	return err
 }
 
-// isHeartbeat tells raft's heartbeats from the calls that bring a node's log up to date: each node gets both, from two goroutines.
+// isHeartbeat reports whether a call is a heartbeat rather than log replication. Raft sends both
+// kinds to each node, from separate goroutines.
 func isHeartbeat(args *raft.AppendEntriesRequest) bool {
 	return len(args.Entries) == 0 && args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0
 }
 
-// delayCheckInterval is how often a held call checks whether this node still sends entries to the other.
+// delayCheckInterval is how often a delayed call checks whether this node still replicates to the
+// peer.
 const delayCheckInterval = time.Second
 
-// waitForHeartbeatAnswer holds back the error of a failed call until the node answers heartbeats. raft pauses after each failed call, up to ten seconds
-// in the end. A node that comes back during a pause would get no entries until its end, and its clients would wait.
+// waitForHeartbeatAnswer delays the error of a failed call until the node responds to a heartbeat.
+// Raft backs off for up to ten seconds after failed calls. A node that came back during the backoff
+// would receive no entries until it ended, and its clients would have to wait.
 func (t *confirmingTransport) waitForHeartbeatAnswer(id raft.ServerID, term uint64) {
 	if t.leads == nil {
 		return
@@ -77,13 +83,14 @@ func (t *confirmingTransport) waitForHeartbeatAnswer(id raft.ServerID, term uint
 	}
 }
 
-// sendsEntriesTo reports whether this node leads in a term and sends its entries to another node.
+// sendsEntriesTo reports whether this node is the leader in the given term and replicates its log
+// to id.
 func (c *Coordinator) sendsEntriesTo(term uint64, id raft.ServerID) bool {
 	return c.started.Load() && c.raft.State() == raft.Leader && c.raft.CurrentTerm() == term &&
 		slices.ContainsFunc(c.servers(), func(s raft.Server) bool { return s.ID == id })
 }
 
-// nextAnswer returns a channel that is closed at a node's next answer.
+// nextAnswer returns a channel that is closed when the node next responds.
 func (t *confirmingTransport) nextAnswer(id raft.ServerID) chan struct{} {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -114,7 +121,8 @@ func (t *confirmingTransport) recordAccepted(id raft.ServerID, term uint64, bega
 	}
 }
 
-// lastAccepted returns when the latest call of a term began that a node has accepted; zero if there is none.
+// lastAccepted returns the start time of the latest call that a node accepted in the given term, or
+// the zero time if there is none.
 func (t *confirmingTransport) lastAccepted(id raft.ServerID, term uint64) time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -124,8 +132,8 @@ func (t *confirmingTransport) lastAccepted(id raft.ServerID, term uint64) time.T
 	return t.accepted[id]
 }
 
-// hasMajoritySince reports whether a majority of the voters, self among them, has accepted this node as the leader of a term, in answer
-// to calls that began at the given time or later.
+// hasMajoritySince reports whether a majority of voters, including self, accepted this node as the
+// leader of term in response to calls that started at or after the given time.
 func (t *confirmingTransport) hasMajoritySince(self raft.ServerID, term uint64, at time.Time, servers []raft.Server) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -7,7 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// TestConfirm: answers count for reads that came before their calls began, in the same term.
+// TestConfirm checks that a response confirms a read only if its call started after the read and in
+// the same term.
 func TestConfirm(t *testing.T) {
 	servers := []raft.Server{{ID: "me"}, {ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "d"}, {ID: "x", Suffrage: raft.Nonvoter}}
 	at := time.Now()
@@ -21,12 +22,12 @@ func TestConfirm(t *testing.T) {
 	}{
 		{"a", 7, before, false},
 		{"b", 7, before, false},
-		{"x", 7, after, false}, // has no vote
+		{"x", 7, after, false}, // not a voter
 		{"a", 7, after, false},
-		{"a", 7, after, false}, // once is enough
-		{"c", 6, after, false}, // of another term
+		{"a", 7, after, false}, // a duplicate does not count twice
+		{"c", 6, after, false}, // wrong term
 		{"c", 7, at, true},
-		{"c", 7, before, true}, // an older answer that comes late takes nothing back
+		{"c", 7, before, true}, // a late response to an older call has no effect
 	} {
 		c.recordAccepted(step.id, step.term, step.began)
 		if got := c.hasMajoritySince("me", 7, at, servers); got != step.want {

@@ -19,8 +19,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Coordinator is this node's part in the replicated state machine. All methods may be called
-// concurrently.
+// Coordinator is this node's instance of the replicated state machine. It is safe for concurrent
+// use.
 type Coordinator struct {
 	cfg        Config
 	raft       *raft.Raft
@@ -28,18 +28,18 @@ type Coordinator struct {
 	machine    *stateMachine
 	watchdog   *diskWatchdog
 	clock      clock
-	diskFull   atomic.Bool // the reserve was given up for the log
-	canYield   atomic.Bool // another voter can lead in this node's place
-	started    atomic.Bool // raft is there
+	diskFull   atomic.Bool // the disk reserve was released to make space for the log
+	canYield   atomic.Bool // another voter can take over as leader
+	started    atomic.Bool // the raft field is set
 	opened     time.Time
-	lastAtOpen uint64 // index of the last entry in the log as it was opened
+	lastAtOpen uint64 // last log index at startup
 	inFlight   *semaphore.Weighted
 
-	leadingSince  atomic.Int64  // since when this node has led, ns
-	readyTerm     atomic.Uint64 // the term in which this node leads and has applied all of the terms before; 0: none
+	leadingSince  atomic.Int64  // Unix ns at which this node became leader
+	readyTerm     atomic.Uint64 // term in which this node leads and has applied all earlier terms, or 0
 	reads         *batchqueue.Queue[chan error]
 	wake          chan struct{}
-	spreadRequest chan struct{} // has a value while runNotifier has work
+	notifyRequest chan struct{} // signals runNotifier
 	refusals      refusals
 	unconfirmed   unconfirmed
 	checksums     stateChecksums
@@ -47,11 +47,11 @@ type Coordinator struct {
 	ctx       context.Context
 	cancel    context.CancelFunc
 	work      sync.WaitGroup
-	raftEnded chan struct{} // closed when raft has ended
+	raftEnded chan struct{} // closed when Raft has shut down
 }
 
-// Open starts this node's part from the content of its stores. It follows the leader; in a new cluster
-// it does nothing before Bootstrap. The coordinator owns the stores from now on.
+// Open starts a coordinator from the contents of its stores, and takes ownership of them. The
+// coordinator starts as a follower. In a new cluster, it is idle until Bootstrap is called.
 func Open(cfg Config) (*Coordinator, error) {
 	cfg.Timing = cfg.Timing.withDefaults()
 	if cfg.IsReachable == nil {
@@ -60,7 +60,7 @@ func Open(cfg Config) (*Coordinator, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	c := &Coordinator{cfg: cfg, opened: time.Now(), reads: batchqueue.NewQueue[chan error](), wake: make(chan struct{}, 1), spreadRequest: make(chan struct{}, 1), inFlight: semaphore.NewWeighted(maxInFlightBytes), raftEnded: make(chan struct{}), checksums: stateChecksums{wake: make(chan struct{}, 1)}}
+	c := &Coordinator{cfg: cfg, opened: time.Now(), reads: batchqueue.NewQueue[chan error](), wake: make(chan struct{}, 1), notifyRequest: make(chan struct{}, 1), inFlight: semaphore.NewWeighted(maxInFlightBytes), raftEnded: make(chan struct{}), checksums: stateChecksums{wake: make(chan struct{}, 1)}}
 	c.clock.set(cfg.Now(), 0)
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.watchdog = newWatchdog(cfg.Timing.Write, c.releaseReserve, cfg.OnFatal)
@@ -103,13 +103,13 @@ func Open(cfg Config) (*Coordinator, error) {
 	return c, nil
 }
 
-// State is this node's copy, which may be behind.
+// State returns this node's copy of the state, which may be stale.
 func (c *Coordinator) State() *state.State { return c.machine.current() }
 
-// Watch returns this node's copy, and a channel that is closed as soon as there is a newer one.
+// Watch returns this node's copy of the state, and a channel that is closed when the state changes.
 func (c *Coordinator) Watch() (*state.State, <-chan struct{}) { return c.machine.watch() }
 
-// WaitApplied waits until this node has applied an entry, and gives its copy then.
+// WaitApplied waits until this node has applied the entry at index, and returns the current state.
 func (c *Coordinator) WaitApplied(ctx context.Context, index uint64) (*state.State, error) {
 	for {
 		s, changed := c.machine.watch()
@@ -130,9 +130,9 @@ func (c *Coordinator) closedError() error {
 	return fmt.Errorf("%w: the node is stopping", ErrUnavailable)
 }
 
-// Propose makes an entry durable and applies it. It works only on the leader; elsewhere the error is a
-// *NotLeaderError. A refused entry is not an error: the refusal is in the result. The index is the
-// entry's in the log.
+// Propose commits and applies an entry, and returns its result and log index. On a node that is not
+// the leader, it returns a *NotLeaderError. If the state machine rejects the entry, the refusal is
+// reported in the result rather than as an error.
 func (c *Coordinator) Propose(ctx context.Context, e state.Entry) (state.Result, uint64, error) {
 	term := c.readyTerm.Load()
 	if term == 0 {
@@ -146,21 +146,22 @@ func (c *Coordinator) Propose(ctx context.Context, e state.Entry) (state.Result,
 		return state.Result{}, 0, err
 	}
 	if err := c.inFlight.Acquire(ctx, int64(len(data))); err != nil {
-		return state.Result{}, 0, fmt.Errorf("%w: too much is under way: %w", ErrUnavailable, err)
+		return state.Result{}, 0, fmt.Errorf("%w: too many changes are in progress: %w", ErrUnavailable, err)
 	}
 	defer c.inFlight.Release(int64(len(data)))
 	return c.apply(ctx, data)
 }
 
-// maxInFlightBytes bounds the entries, in bytes, that are proposed and not yet applied: a batch of raft's must reach a slow disk within the time
-// that a write may take.
+// maxInFlightBytes limits the total size of entries that are proposed but not yet applied. A Raft
+// batch must be small enough for a slow disk to write within Timing.Write.
 const maxInFlightBytes = 8 << 20
 
-// encode returns the bytes of an entry, and checks that they can be decoded: an entry that cannot would end every node.
+// encode encodes an entry and verifies that it can be decoded, because an undecodable entry would
+// stop every node.
 func encode(e state.Entry) ([]byte, error) {
 	data, err := state.Encode(e)
 	if err == nil && len(data) > state.MaxEntry {
-		err = fmt.Errorf("%w: it has %d bytes, and %d are the most", state.ErrEntry, len(data), state.MaxEntry)
+		err = fmt.Errorf("%w: the entry is %d bytes, but the limit is %d", state.ErrEntry, len(data), state.MaxEntry)
 	}
 	if err == nil {
 		_, err = state.Decode(data)
@@ -168,12 +169,13 @@ func encode(e state.Entry) ([]byte, error) {
 	return data, err
 }
 
-// checkAdmissible refuses an entry while the disk is full, unless it makes room, and an entry whose time is too far ahead. An entry without
-// a client is never repeated, and gets its time here.
+// checkAdmissible rejects an entry whose time is too far ahead. While the disk is full, it also
+// rejects entries that do not free space. An entry without a client is never retried, so its time
+// is assigned here.
 func (c *Coordinator) checkAdmissible(e *state.Entry) error {
 	if c.diskFull.Load() && !freesSpace(*e) {
 		if c.canYield.Load() {
-			return fmt.Errorf("%w: its leader's disk is full, and another is to lead", ErrUnavailable)
+			return fmt.Errorf("%w: the leader's disk is full, and another node is about to take over", ErrUnavailable)
 		}
 		return ErrNoSpace
 	}
@@ -203,7 +205,8 @@ func checkTime(e *state.Entry, now int64) error {
 	return nil
 }
 
-// freesSpace reports whether a full disk must not stop an entry: it removes something, or concerns the nodes.
+// freesSpace reports whether an entry is allowed on a full disk because it removes data or changes
+// the membership.
 func freesSpace(e state.Entry) bool {
 	if e.Kind == state.Batch {
 		return !slices.ContainsFunc(e.Batch, func(part state.Entry) bool { return !freesSpace(part) })
@@ -216,7 +219,7 @@ func freesSpace(e state.Entry) bool {
 		parts = []namespace.Entry{e.Files}
 	}
 	for _, p := range parts {
-		if p.Kind != namespace.Remove && p.Kind != namespace.LeaseClose { // what was written under a lease is garbage after it
+		if p.Kind != namespace.Remove && p.Kind != namespace.LeaseClose { // closing a lease turns its uncommitted blocks into garbage
 			return false
 		}
 	}
@@ -240,17 +243,19 @@ func (c *Coordinator) apply(ctx context.Context, data []byte) (state.Result, uin
 	case <-ctx.Done():
 		return state.Result{}, 0, fmt.Errorf("%w: %w", ErrUnknown, ctx.Err())
 	case <-c.raftEnded:
-		return state.Result{}, 0, fmt.Errorf("%w: the node is ending", ErrUnknown)
+		return state.Result{}, 0, fmt.Errorf("%w: the node is shutting down", ErrUnknown)
 	}
 	a, ok := f.Response().(applyResult)
 	if !ok {
-		return state.Result{}, 0, fmt.Errorf("%w: the node is ending", ErrUnknown)
+		return state.Result{}, 0, fmt.Errorf("%w: the node is shutting down", ErrUnknown)
 	}
 	return a.res, a.index, nil
 }
 
-// awaitInBackground waits for a future of raft in the background, until raft has ended: some are never answered then (an entry that waits for the state machine,
-// say). raft's futures have a channel for its end, which raft sets only in some of them; only Error reads it.
+// awaitInBackground waits for a Raft future in a goroutine. Some futures never complete once Raft
+// shuts down, such as an entry that is waiting for the state machine. Futures have a shutdown
+// channel for this case, but Raft sets it on only some of them, so it is set here if missing. Only
+// the Error method reads that channel.
 func (c *Coordinator) awaitInBackground(f raft.Future) <-chan error {
 	if v := reflect.ValueOf(f); v.Kind() == reflect.Pointer && v.Elem().Kind() == reflect.Struct {
 		if end := v.Elem().FieldByName("ShutdownCh"); end.CanSet() && end.Type() == reflect.TypeFor[chan struct{}]() && end.IsNil() {
@@ -262,7 +267,7 @@ func (c *Coordinator) awaitInBackground(f raft.Future) <-chan error {
 	return done
 }
 
-// await waits for a future of raft, or until raft has ended.
+// await waits until a Raft future completes or Raft shuts down.
 func (c *Coordinator) await(f raft.Future) error {
 	select {
 	case err := <-c.awaitInBackground(f):
@@ -272,7 +277,8 @@ func (c *Coordinator) await(f raft.Future) error {
 	}
 }
 
-// translateRaftError turns an error of raft into one that tells whether the request may still be applied.
+// translateRaftError converts a Raft error to one that indicates whether the request may still be
+// applied.
 func (c *Coordinator) translateRaftError(err error) error {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader):
@@ -283,7 +289,8 @@ func (c *Coordinator) translateRaftError(err error) error {
 	return fmt.Errorf("%w: %w", ErrUnknown, err)
 }
 
-// Leader returns the leader that this node knows of, and its address; a zero id if there is none.
+// Leader returns the ID and address of the leader known to this node. The ID is zero if no leader
+// is known.
 func (c *Coordinator) Leader() (state.ID, string) {
 	addr, server := c.raft.LeaderWithID()
 	id, err := state.ParseID(string(server))
@@ -299,19 +306,20 @@ func (c *Coordinator) Leader() (state.ID, string) {
 	return id, plainAddress(addr)
 }
 
-// IsDiskFull reports whether the disk is full. A leader then accepts only entries that make room.
+// IsDiskFull reports whether the disk is full. A leader with a full disk accepts only entries that
+// free space.
 func (c *Coordinator) IsDiskFull() bool { return c.diskFull.Load() }
 
-// IsLeader reports whether this node leads, and is ready to.
+// IsLeader reports whether this node is the leader and is ready to serve requests.
 func (c *Coordinator) IsLeader() bool { return c.readyTerm.Load() != 0 }
 
-// Term returns the term in which this node leads, and is ready to; 0 if there is none.
+// Term returns the current term if this node is a ready leader, and 0 otherwise.
 func (c *Coordinator) Term() uint64 { return c.readyTerm.Load() }
 
-// notLeaderError returns an error that names the leader, or the reason why there is none.
+// notLeaderError returns an error that names the leader or explains why there is none.
 func (c *Coordinator) notLeaderError() error {
 	id, addr := c.Leader()
-	if id == c.cfg.ID { // leading, but not ready yet
+	if id == c.cfg.ID { // elected, but not ready yet
 		return &NotLeaderError{Why: " that is ready yet"}
 	}
 	if !id.IsZero() {
@@ -333,13 +341,13 @@ func (c *Coordinator) notLeaderError() error {
 	}
 	why := ""
 	if voters > 0 {
-		why = fmt.Sprintf("; %d of %d voters must agree on one, and %d can be reached from here", voters/2+1, voters, reached)
+		why = fmt.Sprintf("; an election needs %d of %d voters, and this node can reach %d", voters/2+1, voters, reached)
 	}
 	return &NotLeaderError{Why: why}
 }
 
-// Read returns a state with all changes that were acknowledged anywhere before the call. It works only on the
-// leader; elsewhere the error is a *NotLeaderError.
+// Read returns a state that includes every change acknowledged before the call. On a node that is
+// not the leader, it returns a *NotLeaderError.
 func (c *Coordinator) Read(ctx context.Context) (*state.State, error) {
 	done := make(chan error, 1)
 	if c.readyTerm.Load() == 0 {
@@ -359,8 +367,9 @@ func (c *Coordinator) Read(ctx context.Context) (*state.State, error) {
 	}
 }
 
-// verifyReads has a majority confirm that this node leads, once for all waiting reads. Changes acknowledged
-// in this term were applied here first; those of earlier terms were applied before the term was ready.
+// verifyReads confirms leadership with a majority, once for each batch of waiting reads. That is
+// sufficient because this node applies changes of the current term before acknowledging them, and
+// applied those of earlier terms before it became ready.
 func (c *Coordinator) verifyReads() {
 	const most = 1 << 16
 	for {
@@ -375,8 +384,8 @@ func (c *Coordinator) verifyReads() {
 	}
 }
 
-// verifyTries bounds how often a majority is asked to confirm the leader, until a majority has answered calls that began late enough.
-// Two tries do, unless calls fail.
+// verifyTries limits the attempts to confirm leadership with calls that started after the read. Two
+// attempts suffice unless calls fail.
 const verifyTries = 5
 
 func (c *Coordinator) verifyLeadership() error {
@@ -389,17 +398,18 @@ func (c *Coordinator) verifyLeadership() error {
 		if err := c.await(c.raft.VerifyLeader()); err != nil {
 			return fmt.Errorf("%w: %w", ErrUnavailable, err)
 		}
-		if c.raft.CurrentTerm() != term { // led, lost it, leads again
+		if c.raft.CurrentTerm() != term { // lost and regained leadership
 			return c.notLeaderError()
 		}
 		if c.transport.hasMajoritySince(serverID(c.cfg.ID), term, began, c.servers()) {
 			return nil
 		}
 	}
-	return fmt.Errorf("%w: a majority has not confirmed in time that this node leads", ErrUnavailable)
+	return fmt.Errorf("%w: timed out waiting for a majority to confirm that this node is the leader", ErrUnavailable)
 }
 
-// TimeWithoutLeader returns how long this node has not heard from a leader; 0 while it leads.
+// TimeWithoutLeader returns the time since this node last heard from a leader, or 0 if it is the
+// leader.
 func (c *Coordinator) TimeWithoutLeader() time.Duration {
 	if c.raft.State() == raft.Leader {
 		return 0
@@ -411,15 +421,18 @@ func (c *Coordinator) TimeWithoutLeader() time.Duration {
 	return time.Since(heard)
 }
 
-// HadLeaderSinceStart reports whether this node has led, or had contact with a leader, since its start.
+// HadLeaderSinceStart reports whether this node has been the leader or heard from one since it
+// started.
 func (c *Coordinator) HadLeaderSinceStart() bool {
 	return c.leadingSince.Load() != 0 || !c.raft.LastContact().Before(c.opened)
 }
 
-// heartbeatSilence is how long a node may leave the leader's heartbeats unanswered, ten a second, until AnswersHeartbeats is false.
+// heartbeatSilence is how long a node may miss heartbeats before AnswersHeartbeats returns false.
+// The leader sends ten heartbeats per second.
 const heartbeatSilence = 1500 * time.Millisecond
 
-// AnswersHeartbeats reports whether a node answers this leader's heartbeats: these fail sooner than gossip notices a dead node. If this node does not lead it is always true.
+// AnswersHeartbeats reports whether a node is responding to this leader's heartbeats, which detect
+// a dead node sooner than gossip does. It always returns true if this node is not the leader.
 func (c *Coordinator) AnswersHeartbeats(id state.ID) bool {
 	term := c.readyTerm.Load()
 	if term == 0 || id == c.cfg.ID {
@@ -432,16 +445,16 @@ func (c *Coordinator) AnswersHeartbeats(id state.ID) bool {
 	return time.Since(last) < heartbeatSilence
 }
 
-// Info is the state of a coordinator.
+// Info describes the Raft status of a coordinator.
 type Info struct {
 	State                            string // leader, follower, candidate or shutdown
 	Leader                           state.ID
 	Term, LastIndex, Commit, Applied uint64
-	LastContact                      time.Duration // since the leader was last heard; 0 for the leader
+	LastContact                      time.Duration // time since the last contact with the leader; 0 on the leader
 	Voters                           map[state.ID]bool
 }
 
-// Info returns the state of the coordinator.
+// Info returns the coordinator's Raft status.
 func (c *Coordinator) Info() Info {
 	info := Info{
 		Term: c.raft.CurrentTerm(), LastIndex: c.raft.LastIndex(), Commit: c.raft.CommitIndex(), Applied: c.machine.current().Index(),
@@ -461,7 +474,7 @@ func (c *Coordinator) Info() Info {
 	return info
 }
 
-// Snapshot writes the state now, so that older entries of the log may go.
+// Snapshot takes a snapshot immediately, so that older log entries can be deleted.
 func (c *Coordinator) Snapshot() error {
 	err := c.await(c.raft.Snapshot())
 	if errors.Is(err, raft.ErrNothingNewToSnapshot) {
@@ -470,12 +483,13 @@ func (c *Coordinator) Snapshot() error {
 	return err
 }
 
-// Close ends this node's part. An entry that was proposed and not answered may still be applied.
+// Close shuts down the coordinator. Proposals that have not received a response may still be
+// applied.
 func (c *Coordinator) Close() error {
 	c.cancel()
 	c.readyTerm.Store(0)
 	c.reads.Close()
-	// A running raft answers everything that waits for it, but not if its disk hangs.
+	// While Raft is running, it completes all pending requests, unless its disk hangs.
 	idle := make(chan struct{})
 	go func() { c.work.Wait(); close(idle) }()
 	select {
@@ -484,7 +498,8 @@ func (c *Coordinator) Close() error {
 	case <-time.After(2 * c.cfg.Timing.Heartbeat):
 	}
 	ended := c.raft.Shutdown()
-	// Entries that could not be written must not be acknowledged: the transport closes before their writers go on.
+	// Close the transport before releasing blocked writers, so that unwritten entries are never
+	// acknowledged.
 	err := c.transport.Close()
 	c.watchdog.releaseWriters()
 	err = errors.Join(ended.Error(), err)

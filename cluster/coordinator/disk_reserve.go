@@ -9,22 +9,23 @@ import (
 	"github.com/rainsql/rainsql/cluster/supervise"
 )
 
-// releaseReserve removes the disk reserve, and reports whether there was one. The goroutine that writes the log calls it.
+// releaseReserve deletes the disk reserve and reports whether it existed. It is called by the
+// goroutine that writes the log.
 func (c *Coordinator) releaseReserve() bool {
 	given := c.cfg.Stores.ReleaseReserve != nil && c.cfg.Stores.ReleaseReserve()
 	if given {
-		c.canYield.Store(c.started.Load() && len(c.Info().Voters) > 1) // until markFullDisks knows
+		c.canYield.Store(c.started.Load() && len(c.Info().Voters) > 1) // an estimate until markFullDisks runs
 		c.diskFull.Store(true)
-		c.cfg.Logger.Error("the disk is full: the reserve was given up for the coordinator's log; remove files, or make room on the disk")
-		c.WakeLeader() // another is to lead
+		c.cfg.Logger.Error("the disk is full, and the reserve for the coordinator's log has been released; remove files or free up disk space")
+		c.WakeLeader() // hand over leadership
 	}
 	return given
 }
 
-// reserveRetryInterval is how often a node whose disk was full looks whether there is room again.
+// reserveRetryInterval is how often a node with a full disk checks for free space.
 const reserveRetryInterval = 2 * time.Second
 
-// regainReserve takes the reserve back as soon as there is room for it.
+// regainReserve restores the disk reserve as soon as there is enough space.
 func (c *Coordinator) regainReserve() {
 	for {
 		select {
@@ -34,13 +35,13 @@ func (c *Coordinator) regainReserve() {
 		}
 		if c.diskFull.Load() && c.cfg.Stores.RestoreReserve() {
 			c.diskFull.Store(false)
-			c.cfg.Logger.Info("the disk has room again")
+			c.cfg.Logger.Info("the disk has free space again")
 		}
 	}
 }
 
-// markFullDisks marks the voters whose disks are full, if this node's disk is: only then does it matter. A voter that does not answer as ready counts
-// as full.
+// markFullDisks records which voters have full disks. This matters only if this node's own disk is
+// full, so it does nothing otherwise. A voter that does not report being ready counts as full.
 func (c *Coordinator) markFullDisks(v *supervise.View) {
 	v.Full = map[state.ID]bool{}
 	me, known := c.machine.current().Node(c.cfg.ID)
@@ -71,6 +72,6 @@ func (c *Coordinator) markFullDisks(v *supervise.View) {
 	}
 	asked.Wait()
 	if could := c.canYield.Swap(others > 0); could && others == 0 {
-		c.cfg.Logger.Warn("the disk is full, and no other voter can lead")
+		c.cfg.Logger.Warn("the disk is full, and no other voter can take over as leader")
 	}
 }

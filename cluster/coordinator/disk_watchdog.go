@@ -12,16 +12,17 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// diskWatchdog times each write of log and term. raft 1.8 would go on to lead with a disk that hangs, and
-// retry what failed; both have lost data elsewhere. So a write that takes too long or fails ends the
-// process: fatal is called, and all writers wait until releaseWriters.
+// diskWatchdog monitors each write of the log and the term. Raft 1.8 keeps leading with a hung disk
+// and retries failed writes, both of which have caused data loss in other systems. A write that
+// fails or takes too long therefore terminates the process: the watchdog calls fatal and blocks all
+// writers until releaseWriters is called.
 type diskWatchdog struct {
 	limit     time.Duration
 	fatal     func(error)
 	freeSpace func() bool
 
 	once     sync.Once
-	failed   chan struct{} // closed as fatal is called
+	failed   chan struct{} // closed when fatal is called
 	released chan struct{} // closed by releaseWriters
 }
 
@@ -29,7 +30,8 @@ func newWatchdog(limit time.Duration, makeRoom func() bool, fatal func(error)) *
 	return &diskWatchdog{limit: limit, fatal: fatal, freeSpace: makeRoom, failed: make(chan struct{}), released: make(chan struct{})}
 }
 
-// releaseWriters lets waiting writers end; it is called when they can acknowledge nothing any more.
+// releaseWriters unblocks waiting writers. Call it only when they can no longer acknowledge
+// anything.
 func (w *diskWatchdog) releaseWriters() { close(w.released) }
 
 func (w *diskWatchdog) fail(err error) {
@@ -48,11 +50,12 @@ func (w *diskWatchdog) hasFailed() bool {
 	}
 }
 
-// limitSteps is the number of waits that the limit is divided into.
+// limitSteps is the number of intervals into which the time limit is divided.
 const limitSteps = 8
 
-// startTimer calls late when the limit is over, unless it is stopped before. A process that was paused finds all of its timers over
-// when it resumes, and would blame the disk. So the limit is divided into short waits, and a pause takes only one of them.
+// startTimer calls expired after the time limit unless stop is called first. When a paused process
+// resumes, all its timers have expired, which would look like a hung disk. The limit is therefore
+// divided into short intervals, so that a pause consumes only one of them.
 func (w *diskWatchdog) startTimer(expired func()) (stop func()) {
 	var mu sync.Mutex
 	var timer *time.Timer
@@ -76,7 +79,7 @@ func (w *diskWatchdog) startTimer(expired func()) (stop func()) {
 	}
 }
 
-// write does one write under watch.
+// write performs one monitored write.
 func (w *diskWatchdog) write(operation string, do func() error) error {
 	began := time.Now()
 	err := w.writeWithinLimit(operation, do)
@@ -84,7 +87,7 @@ func (w *diskWatchdog) write(operation string, do func() error) error {
 		err = w.writeWithinLimit(operation, do)
 	}
 	if err != nil && !w.hasFailed() {
-		w.fail(fmt.Errorf("writing the %s of the coordinator has failed after %v: %w", operation, time.Since(began).Round(time.Millisecond), err))
+		w.fail(fmt.Errorf("writing the coordinator's %s failed after %v: %w", operation, time.Since(began).Round(time.Millisecond), err))
 	}
 	if w.hasFailed() {
 		<-w.released
@@ -93,24 +96,24 @@ func (w *diskWatchdog) write(operation string, do func() error) error {
 	return nil
 }
 
-var errDiskFailed = errors.New("the coordinator's disk is given up")
+var errDiskFailed = errors.New("the coordinator's disk has failed")
 
 func (w *diskWatchdog) writeWithinLimit(operation string, do func() error) error {
 	stop := w.startTimer(func() {
-		w.fail(fmt.Errorf("writing the %s of the coordinator has taken longer than %v: the disk hangs", operation, w.limit))
+		w.fail(fmt.Errorf("writing the coordinator's %s took longer than %v: the disk is not responding", operation, w.limit))
 	})
 	defer stop()
 	return do()
 }
 
-// isDiskFull reports whether a write found no room, and may be tried again. An fsync that finds no room is never tried
-// again.
+// isDiskFull reports whether a write ran out of space and may be retried. A failed fsync is never
+// retried.
 func isDiskFull(err error) bool {
 	var path *fs.PathError
 	return errors.As(err, &path) && path.Op == "write" && vfs.IsNoSpace(err)
 }
 
-// watchedStable is the store of term and vote. Its writes are watched.
+// watchedStable stores the term and the vote, with writes monitored by the watchdog.
 type watchedStable struct {
 	raft.StableStore
 	watchdog *diskWatchdog
@@ -123,7 +126,7 @@ func (s watchedStable) Set(key, val []byte) error {
 func (s watchedStable) SetUint64(key []byte, val uint64) error {
 	err := s.watchdog.write("term", func() error { return s.StableStore.SetUint64(key, val) })
 	if errors.Is(err, errDiskFailed) && string(key) == currentTerm {
-		return nil // raft would panic; a term without a vote or an entry, which do fail, promises nothing
+		return nil // Raft would panic on an error. This is safe because later writes of votes and entries still fail.
 	}
 	return err
 }

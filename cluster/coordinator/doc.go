@@ -1,79 +1,103 @@
-// Package coordinator runs the cluster's state machine under hashicorp/raft: entries are proposed to
-// the leader, committed by a majority of voters and applied by every server in the same order. The
-// leader also supervises the members (package supervise). docs/CLUSTER.md has the protocol.
+// Package coordinator runs the cluster's state machine on hashicorp/raft. Entries are proposed to
+// the leader, committed by a majority of voters, and applied by every server in the same order. The
+// leader also supervises the members (see package supervise). docs/CLUSTER.md describes the
+// protocol.
 //
 // # Entries
 //
-//   - An entry is a version byte and strict CBOR, 1 MB at most; the leader has 8 MB under way, so that a batch reaches a
-//     slow disk in time.
-//   - A server that cannot decode an entry stops, with the reason and the version that wrote it: skipping it would make
-//     another state machine. So the proposer first decodes what it has encoded.
-//   - Each entry carries time, client and sequence (sdfs/dedup recognises repeated ones). Log time never goes back, so one
-//     wrong clock would end all leases: the leader refuses times more than a minute ahead, and goes by the clocks of most
-//     voters if its own is far off. Clients take the time from the cluster.
+//   - An entry is a version byte followed by strict CBOR, at most 1 MB in total. The leader keeps
+//     at most 8 MB in flight, so that a slow disk can write a batch in time.
+//   - A server that cannot decode an entry stops and reports the reason and the version that wrote
+//     the entry, because skipping it would make the state diverge. The proposer therefore verifies
+//     that it can decode its own encoding.
+//   - Each entry carries a time, a client ID and a sequence number, which sdfs/dedup uses to detect
+//     retries. Log time never decreases, so a single wrong clock could expire all leases. The
+//     leader rejects times more than a minute ahead, and uses the time of the majority of voters if
+//     its own clock is far off. Clients get the time from the cluster.
 //
 // # Voters
 //
-// One with up to two servers, three from three on, five from five on, at most --voters (with three voters, two of five
-// servers could not be lost at once). The leader makes one change at a time, each after the last has committed, when the new
-// voter's log is within 1,000 entries of its own. In this order:
+// A cluster has one voter with up to two servers, three voters with three or four servers, and five
+// voters with five or more, up to the limit set by --voters. (With only three voters, a cluster of
+// five could not survive every loss of two servers.) The leader makes one change at a time and
+// waits for it to commit. It promotes a server only when that server's log is within 1,000 entries
+// of its own. The rules, in order of priority, are:
 //
-//  1. Never take a vote away if the remaining live voters would be no majority.
-//  2. A voter that is down keeps its vote until the oldest active non-voter has taken its place.
-//  3. Add voters. Then take the vote of the youngest of too many.
+//  1. Never demote a voter if the remaining live voters would not be a majority.
+//  2. A voter that is down keeps its vote until the oldest active non-voter has replaced it.
+//  3. Add missing voters first. Then, if there are too many, demote the youngest.
 //
-// After a failed step that server is left alone for some seconds, so it holds up no other. A leader hands leadership over
-// before it loses its vote.
+// If a step fails, its server is skipped for a few seconds so that it does not block other steps. A
+// leader transfers leadership before it is demoted.
 //
 // # Reads
 //
-// A linearizable read costs no entry: a new leader passes a Barrier before it answers, and each group of reads then needs
-// only a majority's word that it still leads. Followers hear of a commit with the next message, or within 0.1 s. Where
-// others wait for it (an attempt, opening a file), the leader adds a Tick at once.
+// A linearizable read does not write to the log. A new leader completes a Barrier before serving
+// reads, and after that each batch of reads only needs a majority to confirm its leadership.
+// Followers learn of a commit with the next message, or within 0.1 s. When other nodes are waiting
+// for a commit, for example to start an attempt or open a file, the leader immediately appends a
+// Tick.
 //
 // # Snapshots
 //
-// Snapshots do not stop the log, as the state is immutable. The last two are kept, and the log from the older on.
-// A server takes one after 4,096 entries, or more if it has many files, which bounds the time of a restart.
+// Snapshots do not block the log, because the state is immutable. A server keeps the last two
+// snapshots and the log since the older one. It takes a snapshot every 4,096 entries, or less often
+// if it has many files, which bounds the restart time.
 //
-// # Safeguards around raft
+// # Safeguards around Raft
 //
-// hashicorp/raft leaves these to its user. Each answers a failure that a test or an experiment has shown; do not remove
-// them.
+// hashicorp/raft leaves the following problems to its users. Each safeguard prevents a failure that
+// was observed in a test or an experiment, so do not remove them.
 //
-//   - raft trusts addresses, so an empty disk at a voter's address would vote in its place: addresses are id@host:port, and
-//     a connection begins with the id that is meant (cluster/coordinator/addresses.go, cluster/wire/protocol_mux.go)
-//   - a stopped leader that wakes finds old answers in its sockets, which VerifyLeader counts: a read waits for answers to
-//     calls that began after it (cluster/coordinator/confirming_transport.go)
-//   - raft goes on leading with a disk that hangs or fails: if a write fails or takes 4 s (for each 8 MB), the process ends
-//     with status 1 and a reason on standard error (cluster/coordinator/disk_watchdog.go)
-//   - raft waits for the server's log file, which may lie on the same disk: lines go through a bounded queue that drops and
-//     counts (cluster/logging/queue.go)
-//   - a snapshot has old addresses: raft's configuration counts until the log of the start is applied. Servers without a
-//     leader tell each other where they are (cluster/node/known_addresses.go)
-//   - raft and bbolt trust the bytes that they read: entries, votes and the descriptions of snapshots have checksums
-//     (cluster/coordinator/checked_log.go, checked_snapshots.go), and the states of servers are compared (state_checksums.go)
-//   - dates count hours without power: eviction goes by how long this leader itself has held a server dead
-//   - some futures are never answered when raft ends: all are waited for through Coordinator.await
+//   - Raft trusts addresses, so a server with an empty disk at a voter's address would vote in its
+//     place. Addresses therefore have the form id@host:port, and each connection starts with the
+//     expected ID (cluster/coordinator/addresses.go, cluster/wire/protocol_mux.go).
+//   - A paused leader finds stale responses in its sockets when it resumes, and VerifyLeader counts
+//     them. A read therefore waits for responses to calls that started after the read
+//     (cluster/coordinator/confirming_transport.go).
+//   - Raft keeps leading when its disk hangs or fails. If a write fails or takes more than 4 s per
+//     8 MB, the process prints the reason to standard error and exits with status 1
+//     (cluster/coordinator/disk_watchdog.go).
+//   - Raft blocks on writes to the server's log file, which may be on the same disk. Log lines
+//     therefore go through a bounded queue that drops and counts any overflow
+//     (cluster/logging/queue.go).
+//   - A snapshot contains old addresses. The Raft configuration takes precedence until the node has
+//     applied the log that it started with, and servers without a leader exchange their addresses
+//     directly (cluster/node/known_addresses.go).
+//   - Raft and bbolt trust the bytes that they read. Entries, votes and snapshot metadata therefore
+//     have checksums (cluster/coordinator/checked_log.go, checked_snapshots.go), and servers
+//     compare their states (state_checksums.go).
+//   - Timestamps include time during which the cluster was powered off. Eviction is therefore based
+//     on how long the current leader has itself seen a server as dead.
+//   - Some futures never complete when Raft shuts down, so all waits go through Coordinator.await.
 //
-// Only the leader's one goroutine changes raft's configuration, as raft.GetConfiguration tells no index in 1.8.
+// Only one goroutine on the leader changes the Raft configuration, because raft.GetConfiguration
+// does not return an index in version 1.8.
 //
-// # Crashes and disks
+// # Crashes and disk failures
 //
-// Log and term (raft/log.db) are on disk before an append is answered, blocks before their entry is proposed. Snapshots,
-// node.json and peers.json are written beside, fsynced and renamed.
+// The log and the term (raft/log.db) are on disk before an append is acknowledged, and blocks are
+// on disk before their entry is proposed. Snapshots, node.json and peers.json are written to a
+// temporary name, fsynced and renamed.
 //
-//   - crash before node.json is renamed: the next start makes another id; nothing has seen the first
-//   - crash after Join was sent: the restart sends Join with a higher incarnation, which replaces the addresses
-//   - the newest snapshot is damaged: the server starts from the one before it and the log. If the log lacks a part of that,
-//     it does not start, and says what to do
-//   - a damaged entry: dropped with those before it if the newest snapshot has it, else the server does not start. One that is the
-//     only voter can be recovered with the entries before
-//   - full disk: a reserve of 64 MB is given up, so that entries which remove files still commit. A leader hands over to the
-//     oldest ready voter that has room; without one it refuses what adds and takes what removes
-//   - a stopped leader wakes: its term is over, so others refuse what it sends
-//   - all lose power: each server comes back with its log, and the first majority elects
-//   - a majority is lost for good: one server goes on alone under a new id, in a new cluster that begins with its whole log
-//     as a snapshot (State.WithOnlyServer). So lost servers that come back may elect a leader, but cannot reach it. The
-//     snapshot decides: after a crash before it, the server starts as before; after a later one, any start ends the recovery
+//   - After a crash before node.json is renamed, the next start generates a new ID. No other server
+//     has seen the first one.
+//   - After a crash following a Join, the restarted server sends Join with a higher incarnation,
+//     which replaces its addresses.
+//   - If the newest snapshot is damaged, the server starts from the previous snapshot and the log.
+//     If the log is incomplete, the server refuses to start and explains what to do.
+//   - If a damaged entry is covered by the newest snapshot, it is dropped along with all earlier
+//     entries. Otherwise, the server refuses to start. A sole voter can be recovered from the
+//     entries before the damage.
+//   - When the disk is full, a 64 MB reserve is released so that entries that remove files can
+//     still commit. A leader transfers leadership to the oldest ready voter with free space. If
+//     there is none, it accepts only entries that remove data.
+//   - When a paused leader resumes, its term is over, so the other servers reject its messages.
+//   - If all servers lose power, each restarts from its log, and the first majority elects a
+//     leader.
+//   - If a majority is permanently lost, one server continues alone under a new ID, in a new
+//     cluster whose first snapshot contains its entire log (State.WithOnlyServer). Lost servers
+//     that come back may elect a leader, but cannot reach the recovered server. The snapshot is the
+//     commit point: after a crash before it, the server starts as before, and after a later crash,
+//     the next start completes the recovery.
 package coordinator

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// HandOver gives leadership to another voter, if this node leads and there is one.
+// HandOver transfers leadership to another voter. It does nothing if this node is not the leader or
+// is the only voter.
 func (c *Coordinator) HandOver(ctx context.Context) error {
 	if c.raft.State() != raft.Leader || len(c.Info().Voters) < 2 {
 		return nil
@@ -17,8 +18,9 @@ func (c *Coordinator) HandOver(ctx context.Context) error {
 	return c.waitForTransfer(ctx, c.raft.LeadershipTransfer())
 }
 
-// HandOverTo gives leadership to a node, or returns the reason why that cannot lead. It works only on the leader; elsewhere the error is a *NotLeaderError. When it
-// returns, the node may not have been elected yet. If it is this one, nothing happens.
+// HandOverTo transfers leadership to the given node, or returns the reason why that node cannot
+// lead. The node may not have been elected yet when HandOverTo returns. Transferring to the current
+// leader is a no-op. On a node that is not the leader, HandOverTo returns a *NotLeaderError.
 func (c *Coordinator) HandOverTo(ctx context.Context, to state.ID) (refusal string, err error) {
 	if !c.IsLeader() {
 		return "", c.notLeaderError()
@@ -34,11 +36,11 @@ func (c *Coordinator) HandOverTo(ctx context.Context, to state.ID) (refusal stri
 	case n.Status != state.Active:
 		return "it is " + n.Status.String(), nil
 	case !c.cfg.IsAlive(to, n.Incarnation) || !c.AnswersHeartbeats(to):
-		return "it does not answer", nil
+		return "it is not responding", nil
 	case !c.Info().Voters[to]:
-		return "it has no vote", nil
+		return "it is not a voter", nil
 	case s.Cordon(to) == state.NoWork:
-		return "it was drained; 'rainsql uncordon' ends that", nil
+		return "it is drained; run 'rainsql uncordon' first", nil
 	case n.DiskFull:
 		return "its disk is full", nil
 	}

@@ -12,10 +12,12 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// MakeOnlyVoter makes one node the only voter of the log in a server's stores, before a coordinator is opened on them. change gets the state with
-// every entry of the log, also those of which it is not known whether they were committed, and returns the state to go on from. Until the snapshot of
-// that is complete, an error or a crash leaves the stores as they were; after that IsOnlyVoter reports true, and MakeOnlyVoter must be repeated if it
-// has not returned.
+// MakeOnlyVoter rewrites a server's stores so that node is the only voter. It must be called before
+// a coordinator is opened on them. change receives the state after all log entries, including
+// possibly uncommitted ones, and returns the state to continue from.
+//
+// An error or crash before the new snapshot is complete leaves the stores unchanged. After that
+// point, IsOnlyVoter reports true, and an interrupted MakeOnlyVoter must be called again.
 func MakeOnlyVoter(stores Stores, node state.ID, addr string, change func(*state.State) (*state.State, error), logger *zap.Logger) error {
 	if done, err := IsOnlyVoter(stores, node); err != nil {
 		return err
@@ -25,14 +27,14 @@ func MakeOnlyVoter(stores Stores, node state.ID, addr string, change func(*state
 	rc := Config{ID: node, Timing: Timing{}.withDefaults()}.raft()
 	rc.Logger = logging.NewRaftLogger(logger)
 	m := &logReplayer{state: state.New(), change: change}
-	_, transport := raft.NewInmemTransport("") // only encodes addresses
+	_, transport := raft.NewInmemTransport("") // used only to encode addresses
 	sole := raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Voter, ID: serverID(node), Address: raftAddress(node, addr)}}}
 	snaps := nextIndexStore{&snapshotStore{SnapshotStore: stores.Snapshots, log: stores.Log}}
 	err := raft.RecoverCluster(rc, m, stores.Log, stores.Stable, snaps, transport, sole)
 	return errors.Join(m.err, err)
 }
 
-// IsOnlyVoter reports whether the newest snapshot has a node as the only server of the cluster.
+// IsOnlyVoter reports whether node is the only server in the newest snapshot's configuration.
 func IsOnlyVoter(stores Stores, node state.ID) (bool, error) {
 	list, err := stores.Snapshots.List()
 	if err != nil || len(list) == 0 {
@@ -42,7 +44,8 @@ func IsOnlyVoter(stores Stores, node state.ID) (bool, error) {
 	return len(servers) == 1 && servers[0].ID == serverID(node), nil
 }
 
-// clearLog removes the whole log: its entries are in the snapshot, and some have the configuration of before.
+// clearLog deletes the entire log. The snapshot covers its entries, and some of them contain the
+// old configuration.
 func clearLog(stores Stores) error {
 	first, err := stores.Log.FirstIndex()
 	if err != nil || first == 0 {
@@ -55,19 +58,20 @@ func clearLog(stores Stores) error {
 	return stores.Log.DeleteRange(first, last)
 }
 
-// nextIndexStore gives a snapshot the index after the log's last entry, which is that of the changed state. So it is newer than any other, too, one with the whole log
-// among them.
+// nextIndexStore assigns a snapshot the index after the last log entry, which is the index of the
+// changed state. This also makes the snapshot newer than any other, even one that covers the entire
+// log.
 type nextIndexStore struct{ raft.SnapshotStore }
 
 func (n nextIndexStore) Create(version raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
 	return n.SnapshotStore.Create(version, index+1, term, conf, confIndex, trans)
 }
 
-// logReplayer is a state machine that only collects what the stores have, and changes it at the end.
+// logReplayer is a state machine that replays the contents of the stores and then applies change.
 type logReplayer struct {
 	state  *state.State
 	change func(*state.State) (*state.State, error)
-	err    error // the first
+	err    error // first error
 }
 
 // Apply implements raft.FSM.
@@ -77,7 +81,7 @@ func (r *logReplayer) Apply(l *raft.Log) any {
 	}
 	e, err := state.Decode(l.Data)
 	if err != nil {
-		r.err = fmt.Errorf("entry %d of the coordinator's log cannot be read: %w", l.Index, err)
+		r.err = fmt.Errorf("cannot decode entry %d of the coordinator's log: %w", l.Index, err)
 		return nil
 	}
 	r.state, _ = state.Apply(r.state, l.Index, e)
@@ -105,14 +109,15 @@ func (r *logReplayer) Snapshot() (raft.FSMSnapshot, error) {
 	return snapshot{s}, nil
 }
 
-// ReadVoters returns the nodes that vote by the log in a server's stores, with their addresses, and the index of its last entry. No coordinator may be open on them.
+// ReadVoters returns the voters recorded in a server's stores, with their addresses, and the index
+// of the last log entry. The stores must not be in use by a coordinator.
 func ReadVoters(stores Stores) (voters map[state.ID]string, last uint64, err error) {
 	list, err := stores.Snapshots.List()
 	if err != nil {
 		return nil, 0, err
 	}
 	var conf raft.Configuration
-	for i := len(list) - 1; i >= 0; i-- { // a damaged one has no configuration
+	for i := len(list) - 1; i >= 0; i-- { // a damaged snapshot has no configuration
 		if last = list[i].Index; len(list[i].Configuration.Servers) > 0 {
 			conf = list[i].Configuration
 		}

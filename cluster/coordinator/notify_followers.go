@@ -1,27 +1,29 @@
 package coordinator
 
-// NotifyFollowers makes the followers of this node, if it leads, apply the last change at once. A follower learns that an entry is committed with the
-// next entry, or after up to a tenth of a second (raft's CommitTimeout): this is for changes that other nodes wait for. It does not wait, and costs
-// an empty entry, unless the change has had one.
+// NotifyFollowers makes the followers apply the latest change immediately, if this node is the
+// leader. Followers otherwise learn of a commit with the next entry or after up to 100ms (Raft's
+// CommitTimeout), so call it after changes that other nodes are waiting for. It does not block, and
+// appends at most one empty entry per change.
 func (c *Coordinator) NotifyFollowers() {
 	select {
-	case c.spreadRequest <- struct{}{}:
+	case c.notifyRequest <- struct{}{}:
 	default:
 	}
 }
 
 func (c *Coordinator) runNotifier() {
-	told := uint64(0) // the last change after which an empty entry was sent
+	notified := uint64(0) // last change that was followed by an empty entry
 	for {
 		select {
-		case <-c.spreadRequest:
+		case <-c.notifyRequest:
 		case <-c.ctx.Done():
 			return
 		}
-		// A later entry in the log is not enough: it may have been sent together with the change, before a majority had both.
-		if changed := c.machine.current().Changed(); c.IsLeader() && changed != told {
-			c.proposeEmpty("followers hear later of a change")
-			told = changed
+		// A later entry in the log is not sufficient, because it may have been sent together with
+		// the change, before either was committed.
+		if changed := c.machine.current().Changed(); c.IsLeader() && changed != notified {
+			c.proposeEmpty("cannot notify followers of a change")
+			notified = changed
 		}
 	}
 }

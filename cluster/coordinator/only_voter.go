@@ -7,13 +7,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Bootstrap makes a cluster of this node alone. It is called once in the life of a cluster.
+// Bootstrap creates a cluster with this node as its only member. It is called once in the lifetime
+// of a cluster.
 func (c *Coordinator) Bootstrap() error {
 	err := c.await(c.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{
 		{Suffrage: raft.Voter, ID: serverID(c.cfg.ID), Address: raftAddress(c.cfg.ID, c.cfg.Addr)},
 	}}))
 	if errors.Is(err, raft.ErrCantBootstrap) {
-		return nil // it was, before a crash
+		return nil // already bootstrapped before a crash
 	}
 	if err != nil {
 		return err
@@ -21,7 +22,8 @@ func (c *Coordinator) Bootstrap() error {
 	return c.electSelf()
 }
 
-// electSelf has the only voter lead at once: it would wait for the heartbeat of another leader, and none can come. Raft ends that wait when its time is made shorter.
+// electSelf makes the only voter start an election immediately, instead of waiting for a heartbeat
+// that cannot arrive. Raft ends that wait when the heartbeat timeout is reduced.
 func (c *Coordinator) electSelf() error {
 	usual := c.raft.ReloadableConfig()
 	shorter := usual

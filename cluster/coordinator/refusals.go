@@ -10,23 +10,25 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// refusals are the nodes whose machine refuses connections at the node's address: their process has ended, even if gossip still
-// reports them alive. The leader asks a machine when heartbeats to its node fail.
+// refusals tracks nodes whose addresses refuse connections. The process of such a node has exited,
+// even if gossip still reports it as alive. The leader probes a node's address when heartbeats to
+// the node fail.
 type refusals struct {
 	mu    sync.Mutex
 	since map[state.ID]refusal
 }
 
-// refusal records when a node was first and last found to refuse.
+// refusal records the first and last time that a node refused a connection.
 type refusal struct {
 	incarnation uint64
 	first, last time.Time
 }
 
-// refusalValidity is how long a refusal counts: while heartbeats fail, the node is asked again sooner than that.
+// refusalValidity is how long a refusal remains valid. While heartbeats fail, the node is probed
+// more often than this.
 const refusalValidity = 1500 * time.Millisecond
 
-// record notes whether a node refused.
+// record stores the result of probing a node.
 func (r *refusals) record(id state.ID, incarnation uint64, refused bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -46,7 +48,7 @@ func (r *refusals) record(id state.ID, incarnation uint64, refused bool) {
 	}
 }
 
-// refusedSince returns since when an incarnation of a node has refused, if it does.
+// refusedSince reports whether an incarnation of a node is refusing connections, and since when.
 func (r *refusals) refusedSince(id state.ID, incarnation uint64) (time.Time, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -54,10 +56,10 @@ func (r *refusals) refusedSince(id state.ID, incarnation uint64) (time.Time, boo
 	return one.first, ok && one.incarnation == incarnation && time.Since(one.last) < refusalValidity
 }
 
-// dialTimeout bounds the wait for a machine: a running one answers at once.
+// dialTimeout is the timeout for a probe. A running machine responds immediately.
 const dialTimeout = 300 * time.Millisecond
 
-// watchHeartbeats asks the machines of nodes to which raft's heartbeats fail, until the coordinator ends.
+// watchHeartbeats probes the nodes whose Raft heartbeats fail, until the coordinator is closed.
 func (c *Coordinator) watchHeartbeats() {
 	failed := make(chan raft.Observation, 64)
 	o := raft.NewObserver(failed, false, func(o *raft.Observation) bool {
@@ -92,7 +94,7 @@ func (c *Coordinator) watchHeartbeats() {
 						defer func() { <-asking }()
 						c.checkRefusal(n)
 					})
-				default: // the next heartbeat fails too
+				default: // probe after the next failed heartbeat instead
 				}
 			}
 		}

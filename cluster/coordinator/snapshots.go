@@ -14,22 +14,25 @@ import (
 	"go.uber.org/zap"
 )
 
-// snapshotStore is a server's snapshot store. If the newest snapshot is damaged, the server starts from the one before it, or from none, and the log. So the log is
-// kept from the last but one on (spare). The server does not start if the log ends before the damaged snapshot: it would have lost entries that it acknowledged.
+// snapshotStore is a server's snapshot store. If the newest snapshot is damaged, the server starts
+// from the previous snapshot, if any, and the log. The log is therefore retained back to the
+// previous snapshot. If the log ends before the damaged snapshot, the server refuses to start,
+// because it would lose acknowledged entries.
 type snapshotStore struct {
 	raft.SnapshotStore
 	log raft.LogStore
 
 	mu      sync.Mutex
 	started bool
-	hidden  bool   // none could be read
-	tried   uint64 // index of the newest that was opened
+	hidden  bool   // no snapshot was readable, so List returns none
+	tried   uint64 // index of the newest snapshot that was opened
 	tries   int
 }
 
-// lastDeletable returns the last entry that may be deleted: that of the last but one snapshot, 0 if there is none.
+// lastDeletable returns the last log index that may be deleted. This is the index of the second
+// newest snapshot, or 0 if there is none.
 func (s *snapshotStore) lastDeletable() uint64 {
-	list, err := s.SnapshotStore.List() // the newest comes first
+	list, err := s.SnapshotStore.List() // newest first
 	if err != nil || len(list) < 2 {
 		return 0
 	}
@@ -47,7 +50,8 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 	return s.SnapshotStore.List()
 }
 
-// Open implements raft.SnapshotStore. raft opens an older one as it starts only if it could not read the newer.
+// Open implements raft.SnapshotStore. At startup, Raft opens an older snapshot only if it could not
+// read the newer one.
 func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -74,12 +78,13 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 func (s *snapshotStore) checkLogReachesSnapshot() error {
 	last, err := s.log.LastIndex()
 	if err == nil && last < s.tried {
-		err = fmt.Errorf("the log ends with entry %d, and the snapshot that is damaged had %d", last, s.tried)
+		err = fmt.Errorf("the log ends at entry %d, but the damaged snapshot covered entries up to %d", last, s.tried)
 	}
 	return err
 }
 
-// markStarted notes that raft has started, from the state at some index. Newer snapshots are damaged, and dropped: they would take the place of readable ones.
+// markStarted records that Raft has started from the snapshot at index. Any newer snapshots are
+// damaged, and are deleted so that they do not displace readable ones.
 func (s *snapshotStore) markStarted(index uint64, drop func(id string) error, logger *zap.Logger) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -93,10 +98,10 @@ func (s *snapshotStore) markStarted(index uint64, drop func(id string) error, lo
 			err = errors.Join(err, drop(snap.ID))
 		}
 	}
-	logger.Error("a snapshot of the coordinator's was damaged, and is dropped: the server has started from what came before it, and the log", zap.Uint64("index", s.tried), zap.Error(err))
+	logger.Error("dropped a damaged coordinator snapshot; started from the previous state and the log", zap.Uint64("index", s.tried), zap.Error(err))
 }
 
-// startRaft starts raft from the content of the stores.
+// startRaft starts Raft from the contents of the stores.
 func startRaft(rc *raft.Config, machine raft.FSM, log watchedLog, stable raft.StableStore, snaps *snapshotStore, transport raft.Transport) (r *raft.Raft, err error) {
 	r, err = newRaftOrError(rc, machine, log, stable, snaps, transport)
 	if err == nil || snaps.tries < 2 && !strings.Contains(err.Error(), "failed to load any existing snapshots") { //nolint:errortext // raft's error has no type
@@ -108,10 +113,10 @@ func startRaft(rc *raft.Config, machine raft.FSM, log watchedLog, stable raft.St
 			return r, nil
 		}
 	}
-	return nil, fmt.Errorf("its newest snapshot is damaged, and the log has not all that it needs in its place (%w): give the server an empty folder with --data, where it is a new node, and have the old one leave with 'rainsql leave'; where no other server has its data, the folder must come from a backup", err)
+	return nil, fmt.Errorf("the newest snapshot is damaged, and the log is not complete enough to replace it (%w): start the server as a new node with an empty --data directory, and remove the old node with 'rainsql leave'; if no other server has its data, restore the directory from a backup", err)
 }
 
-// newRaftOrError makes an error of the panic with which raft answers a gap in the log.
+// newRaftOrError calls raft.NewRaft, and converts its panic on a gap in the log to an error.
 func newRaftOrError(rc *raft.Config, machine raft.FSM, log watchedLog, stable raft.StableStore, snaps *snapshotStore, transport raft.Transport) (r *raft.Raft, err error) {
 	defer func() {
 		p := recover()
@@ -125,7 +130,8 @@ func newRaftOrError(rc *raft.Config, machine raft.FSM, log watchedLog, stable ra
 	return raft.NewRaft(rc, machine, log, stable, snaps, transport)
 }
 
-// loadedIndex returns the index of raft's latest snapshot: at first the one that it started from.
+// loadedIndex returns the index of Raft's latest snapshot. Right after startup, this is the
+// snapshot that Raft started from.
 func loadedIndex(r *raft.Raft) (index uint64) {
 	index, _ = strconv.ParseUint(r.Stats()["last_snapshot_index"], 10, 64) // always a number
 	return index
@@ -135,13 +141,14 @@ const (
 	snapshotCheckInterval = 2 * time.Second
 	snapshotRetryInterval = time.Minute
 	minSnapshotEntries    = 4096
-	// filesPerEntry is about how many files a snapshot writes in the time that replaying one entry takes.
+	// filesPerEntry is roughly the number of files that a snapshot can write in the time it takes
+	// to replay one entry.
 	filesPerEntry = 16
 )
 
-// takeSnapshots bounds the entries that a restart must replay. Raft's own check runs only every two to
-// four minutes, so a busy server would collect a long log, and one that restarts more often would never
-// take a snapshot.
+// takeSnapshots limits the number of entries that a restart must replay. Raft's own check runs only
+// every two to four minutes, so a busy server would accumulate a long log, and a server that
+// restarts more often than that would never take a snapshot.
 func (c *Coordinator) takeSnapshots() {
 	covered := loadedIndex(c.raft)
 	for wait := snapshotCheckInterval; ; {
@@ -158,7 +165,7 @@ func (c *Coordinator) takeSnapshots() {
 		}
 		// Raft may have taken a snapshot itself, or received one from the leader.
 		if covered = loadedIndex(c.raft); s.Index() >= covered+threshold && c.Snapshot() != nil {
-			wait = snapshotRetryInterval // raft has logged the error
+			wait = snapshotRetryInterval // Raft has logged the error
 		}
 	}
 }

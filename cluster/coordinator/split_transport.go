@@ -10,13 +10,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// splitTransport sends through one raft transport and receives through another.
+// splitTransport sends through one Raft transport and receives through another.
 //
-// A transport pools idle connections by peer, each with a 256 KB buffer, and never drops those of a peer
-// that has left. Its only remedy, CloseStreams, also closes the connections on which it receives, which
-// would fail the next heartbeat or vote. On a transport that only sends, it has no such effect.
+// A transport pools idle connections per peer, each with a 256 KB buffer, and never drops the
+// connections to a peer that has left. The only way to drop them, CloseStreams, also closes
+// incoming connections, which would fail the next heartbeat or vote. On a send-only transport,
+// CloseStreams is harmless.
 type splitTransport struct {
-	*raft.NetworkTransport // sends
+	*raft.NetworkTransport // the sending transport
 	receiver               *raft.NetworkTransport
 }
 
@@ -39,7 +40,8 @@ func (t *splitTransport) Close() error {
 	return errors.Join(t.NetworkTransport.Close(), t.receiver.Close())
 }
 
-// dialOnlyLayer accepts no connections, and does not own the layer that it dials through.
+// dialOnlyLayer is a stream layer that never accepts connections. It does not own the underlying
+// layer.
 type dialOnlyLayer struct {
 	raft.StreamLayer
 	closed    chan struct{}
@@ -58,8 +60,8 @@ func (l *dialOnlyLayer) Close() error {
 	return nil
 }
 
-// closeConnectionsToRemovedPeers empties the pool of idle connections after a peer has left the
-// configuration. Followers need that too, because they connect to all voters in an election.
+// closeConnectionsToRemovedPeers empties the pool of idle connections after a peer leaves the
+// configuration. It also runs on followers, because they connect to all voters during an election.
 func (c *Coordinator) closeConnectionsToRemovedPeers() {
 	const interval = 5 * time.Second
 	tick := time.NewTicker(interval)

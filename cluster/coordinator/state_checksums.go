@@ -9,21 +9,22 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// StateChecksum is the checksum of the state after an entry. Servers of one version have the same for the same entry, unless one has a damaged state.
+// StateChecksum is the checksum of the state at a log index. Servers of the same version compute
+// the same checksum at the same index unless a state is damaged.
 type StateChecksum struct{ Index, Sum uint64 }
 
-// checksumsKept is how many are kept, for servers that are behind.
+// checksumsKept is the number of recent checksums retained for comparison with lagging servers.
 const checksumsKept = 4
 
-// stateChecksums computes the checksums in the background: a state is immutable.
+// stateChecksums computes checksums in the background, which is safe because states are immutable.
 type stateChecksums struct {
 	mu     sync.Mutex
 	recent []StateChecksum
-	next   *state.State  // whose checksum is due; nil: none
-	wake   chan struct{} // has a value if next is set
+	next   *state.State  // next state to checksum, or nil
+	wake   chan struct{} // signaled when next is set
 }
 
-// request has the checksum of a state computed, in place of one that still waits.
+// request schedules a checksum of s, replacing any pending request.
 func (c *stateChecksums) request(s *state.State) {
 	c.mu.Lock()
 	c.next = s
@@ -49,21 +50,21 @@ func (c *stateChecksums) add(sum StateChecksum) {
 	c.recent = c.recent[max(0, len(c.recent)-checksumsKept):]
 }
 
-// forget drops the checksums of a state that was replaced.
+// forget discards all checksums after the state has been replaced.
 func (c *stateChecksums) forget() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.recent, c.next = nil, nil
 }
 
-// StateChecksums returns the latest checksums of this node's copies, the newest last.
+// StateChecksums returns this node's most recent state checksums, oldest first.
 func (c *Coordinator) StateChecksums() []StateChecksum {
 	c.checksums.mu.Lock()
 	defer c.checksums.mu.Unlock()
 	return slices.Clone(c.checksums.recent)
 }
 
-// computeChecksums computes the checksums that are due, until the coordinator ends.
+// computeChecksums computes the requested checksums until the coordinator is closed.
 func (c *Coordinator) computeChecksums() {
 	for {
 		select {
@@ -73,11 +74,11 @@ func (c *Coordinator) computeChecksums() {
 		}
 		s := c.checksums.takeNext()
 		if s == nil || s.Index() < c.lastAtOpen {
-			continue // the log is read once more after a start
+			continue // still replaying the log after startup
 		}
 		sum, err := s.Checksum()
 		if err != nil {
-			c.cfg.Logger.Warn("the checksum of the state was not computed", zap.Error(err))
+			c.cfg.Logger.Warn("cannot compute the state checksum", zap.Error(err))
 			continue
 		}
 		c.checksums.add(StateChecksum{Index: s.Index(), Sum: sum})
@@ -90,14 +91,15 @@ func (c *Coordinator) hasUncheckedChanges() bool {
 	return len(recent) == 0 || recent[len(recent)-1].Index < c.machine.current().Changed()
 }
 
-// ReplaceState takes the copy of another node in place of a damaged one, and writes a snapshot of it. Entries that were applied here since that copy are applied to it.
+// ReplaceState replaces a damaged state with a copy from another node, and takes a snapshot.
+// Entries that this node has applied since the copy was made are reapplied to it.
 func (c *Coordinator) ReplaceState(copied *state.State) error {
 	if err := c.machine.replace(copied, c.cfg.Stores.Log); err != nil {
 		return err
 	}
 	c.checksums.forget()
-	if err := c.Snapshot(); err != nil { // after a restart from the older one the difference is found again
-		c.cfg.Logger.Warn("the replaced state was not written as a snapshot", zap.Error(err))
+	if err := c.Snapshot(); err != nil { // a restart from the old snapshot detects the mismatch again
+		c.cfg.Logger.Warn("cannot take a snapshot of the replaced state", zap.Error(err))
 	}
 	return nil
 }

@@ -12,17 +12,17 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// stateMachine is the state machine as raft drives it. Its state is immutable, so that readers and
-// snapshots hold up nothing.
+// stateMachine implements raft.FSM. Its state is immutable, so readers and snapshots never block
+// it.
 type stateMachine struct {
 	watchdog *diskWatchdog
-	open     *atomic.Bool       // raft runs: a snapshot that cannot be restored now has come from the leader
-	onDue    func(*state.State) // is called with each state whose checksum is due
+	open     *atomic.Bool       // Raft is running, so any snapshot to restore came from the leader
+	onDue    func(*state.State) // called with each state whose checksum is due
 
-	applying sync.Mutex // held by what makes the next state from the current one
+	applying sync.Mutex // held while computing the next state
 	mu       sync.Mutex
 	state    *state.State
-	changed  chan struct{} // closed at the next change; nil: nothing waits for it
+	changed  chan struct{} // closed at the next change; nil if there are no waiters
 }
 
 // applyResult is the state machine's response to an entry.
@@ -35,14 +35,13 @@ func newMachine(dog *diskWatchdog, isOpen *atomic.Bool, onDue func(*state.State)
 	return &stateMachine{watchdog: dog, open: isOpen, onDue: onDue, state: state.New()}
 }
 
-// current returns the current state.
 func (m *stateMachine) current() *state.State {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.state
 }
 
-// watch returns the state, and a channel that is closed when there is a newer one.
+// watch returns the current state and a channel that is closed when it changes.
 func (m *stateMachine) watch() (*state.State, <-chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -62,15 +61,15 @@ func (m *stateMachine) set(s *state.State) {
 	}
 }
 
-// Apply is called by one goroutine of raft. It must not skip an entry that it cannot decode: this
-// node's state would differ from the others'.
+// Apply implements raft.FSM and is called from a single goroutine. It must not skip an entry that
+// it cannot decode, because this node's state would diverge.
 func (m *stateMachine) Apply(l *raft.Log) any {
 	e, err := state.Decode(l.Data)
 	if err != nil {
-		m.watchdog.fail(fmt.Errorf("entry %d of the coordinator's log cannot be read; run the version of rainsql that the leader runs: %w", l.Index, err))
+		m.watchdog.fail(fmt.Errorf("cannot decode entry %d of the coordinator's log; run the same rainsql version as the leader: %w", l.Index, err))
 	}
 	if m.watchdog.hasFailed() {
-		<-m.watchdog.released // nothing may be applied behind it
+		<-m.watchdog.released // no later entry may be applied
 		return nil
 	}
 	m.applying.Lock()
@@ -84,13 +83,14 @@ func (m *stateMachine) Apply(l *raft.Log) any {
 	return applyResult{index: l.Index, res: res}
 }
 
-// replace takes another copy of the state. If that is older, the entries after it are applied once more, from the log.
+// replace installs another copy of the state. If the copy is older, the entries after it are
+// reapplied from the log.
 func (m *stateMachine) replace(copied *state.State, log raft.LogStore) error {
 	m.applying.Lock()
 	defer m.applying.Unlock()
 	last := m.current().Index()
 	if first, err := log.FirstIndex(); err != nil || copied.Index() < last && copied.Index()+1 < first {
-		return errors.Join(fmt.Errorf("the log begins with entry %d, after entry %d of the copy", first, copied.Index()), err)
+		return errors.Join(fmt.Errorf("the log starts at entry %d, but the copied state ends at entry %d", first, copied.Index()), err)
 	}
 	next, err := applyLogged(copied, log, copied.Index()+1, last)
 	if err != nil {
@@ -100,7 +100,7 @@ func (m *stateMachine) replace(copied *state.State, log raft.LogStore) error {
 	return nil
 }
 
-// applyLogged returns the state after the entries of a log from first to last.
+// applyLogged applies the log entries from first to last to s, and returns the resulting state.
 func applyLogged(s *state.State, log raft.LogStore, first, last uint64) (*state.State, error) {
 	for i := first; i <= last; i++ {
 		var l raft.Log
@@ -124,8 +124,8 @@ func (m *stateMachine) Snapshot() (raft.FSMSnapshot, error) { return snapshot{m.
 func (m *stateMachine) Restore(r io.ReadCloser) error {
 	s, err := state.Restore(r)
 	if err != nil {
-		if m.open.Load() { // raft would fetch it again for ever; as it starts, it takes the snapshot before
-			m.watchdog.fail(fmt.Errorf("a snapshot of the coordinator's cannot be read; run the version of rainsql that the leader runs: %w", err))
+		if m.open.Load() { // Raft would refetch it forever. At startup, it falls back to the previous snapshot.
+			m.watchdog.fail(fmt.Errorf("cannot read a coordinator snapshot; run the same rainsql version as the leader: %w", err))
 		}
 		return err
 	}
@@ -139,7 +139,7 @@ type snapshot struct{ state *state.State }
 
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
 	if err := s.state.Snapshot(sink); err != nil {
-		_ = sink.Cancel() // the first error counts
+		_ = sink.Cancel() // return the first error
 		return err
 	}
 	return sink.Close()

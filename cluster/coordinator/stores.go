@@ -19,28 +19,30 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// Stores is raft's storage on a disk. Close is called last.
+// Stores is Raft's on-disk storage. Close must be called last.
 type Stores struct {
 	Log       raft.LogStore
 	Stable    raft.StableStore
 	Snapshots raft.SnapshotStore
 	Close     func() error
-	// ReleaseReserve gives up the disk space that is reserved for a full disk, and reports whether there was any;
-	// nil: there is none.
+	// ReleaseReserve releases the space that is reserved for when the disk fills up, and reports
+	// whether any was reserved. It may be nil.
 	ReleaseReserve func() bool
-	// RestoreReserve reserves the space again, and reports whether the disk had room for it; nil: it never has.
+	// RestoreReserve reserves the space again, and reports whether it succeeded. It may be nil.
 	RestoreReserve func() bool
-	// DropSnapshot removes a snapshot that cannot be read; nil: it stays.
+	// DropSnapshot deletes an unreadable snapshot. If nil, such snapshots are kept.
 	DropSnapshot func(id string) error
-	// Damage is a damaged entry that no snapshot has. Log ends before it then, and only a recovery may go on from that.
+	// Damage describes a damaged entry that no snapshot covers. If it is set, Log ends before that
+	// entry, and the stores may be used only for recovery.
 	Damage *DamagedEntryError
 }
 
-// currentTerm is the key of raft's term in its stable store: every node that was ever part of a log has one.
+// currentTerm is the key of the Raft term in the stable store. Every node that has ever been part
+// of a cluster has a term.
 const currentTerm = "CurrentTerm"
 
-// IsBlank reports whether there never was a log here, or it is lost. Snapshots do not count: later acknowledgements and votes are
-// in the log alone.
+// IsBlank reports whether the log never existed or has been lost. It ignores snapshots, because
+// later acknowledgments and votes are recorded only in the log.
 func (s Stores) IsBlank() (bool, error) {
 	term, err := s.Stable.GetUint64([]byte(currentTerm))
 	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
@@ -49,10 +51,11 @@ func (s Stores) IsBlank() (bool, error) {
 	return term == 0, err
 }
 
-// snapshotsKept is how many snapshots are kept: the one before the last, too, in case the last cannot be read.
+// snapshotsKept is the number of snapshots retained. The older one is a fallback in case the newest
+// is unreadable.
 const snapshotsKept = 2
 
-// OpenStores opens the log, term and snapshots in a folder, which is made if need be.
+// OpenStores opens the log, the term and the snapshots in dir, creating the directory if necessary.
 func OpenStores(dir string, logger *zap.Logger) (Stores, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return Stores{}, err
@@ -64,7 +67,7 @@ func OpenStores(dir string, logger *zap.Logger) (Stores, error) {
 	path, snapshots := filepath.Join(dir, "log.db"), checkedSnapshots{files, filepath.Join(dir, "snapshots")}
 	damage, err := repairLog(path, snapshots, logger)
 	if err != nil {
-		return Stores{}, fmt.Errorf("reading the coordinator's log, %s: %w", path, err)
+		return Stores{}, fmt.Errorf("reading the coordinator's log %s: %w", path, err)
 	}
 	db, err := openLog(path)
 	if err != nil {
@@ -82,13 +85,13 @@ func OpenStores(dir string, logger *zap.Logger) (Stores, error) {
 	return stores, nil
 }
 
-// isReadable reports whether a snapshot is as it was written.
+// isReadable reports whether a snapshot is intact.
 func isReadable(snapshots raft.SnapshotStore, id string) bool {
 	_, r, err := snapshots.Open(id)
 	return err == nil && r.Close() == nil
 }
 
-// shortenedLog is a log without the entries after last.
+// shortenedLog is a view of a log that hides the entries after last.
 type shortenedLog struct {
 	raft.LogStore
 	last uint64
@@ -112,7 +115,8 @@ func (l shortenedLog) FirstIndex() (uint64, error) {
 	return first, err
 }
 
-// DeleteRange implements raft.LogStore. It deletes the entries after last with it.
+// DeleteRange implements raft.LogStore. Deleting the last visible entry also deletes the hidden
+// entries.
 func (l shortenedLog) DeleteRange(first, last uint64) error {
 	if last >= l.last {
 		last = math.MaxUint64
@@ -120,12 +124,13 @@ func (l shortenedLog) DeleteRange(first, last uint64) error {
 	return l.LogStore.DeleteRange(first, last)
 }
 
-// openLog opens the log and reads its ends. bbolt maps the file, and panics or faults where it is damaged or cut off.
+// openLog opens the log and reads its first and last index. bbolt memory-maps the file, and panics
+// or faults if it is damaged or truncated.
 func openLog(path string) (s checkedLog, err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%s is damaged (%v): give the server an empty folder with --data, where it is a new node, and have the old one leave with 'rainsql leave'", path, p)
+			err = fmt.Errorf("%s is damaged (%v): start the server as a new node with an empty --data directory, and remove the old node with 'rainsql leave'", path, p)
 		}
 	}()
 	db, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{Timeout: time.Second, PreLoadFreelist: true}})

@@ -11,7 +11,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// TestDamagedLog: a log that was cut off or overwritten is an error that says so, or is read; it is never a panic.
+// TestDamagedLog checks that opening a truncated or overwritten log either succeeds or returns an
+// error that names the file, but never panics.
 func TestDamagedLog(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "raft")
 	s, err := OpenStores(dir, zap.NewNop())
@@ -33,7 +34,8 @@ func TestDamagedLog(t *testing.T) {
 	refused := 0
 	open := func(data []byte) {
 		t.Helper()
-		// A folder for each: where bbolt panics it keeps its lock, as long as the process lasts.
+		// Use a new directory each time, because after a panic bbolt keeps its file lock until the
+		// process exits.
 		dir := t.TempDir()
 		if err := os.WriteFile(filepath.Join(dir, "log.db"), data, 0o600); err != nil {
 			t.Fatal(err)
@@ -44,7 +46,7 @@ func TestDamagedLog(t *testing.T) {
 		} else if refused++; !strings.Contains(err.Error(), "log.db") {
 			t.Errorf("%v does not say which file", err)
 		}
-		_ = err // a log of which only unread pages are damaged may open, and close
+		_ = err // the log may open if only unread pages are damaged
 	}
 	for size := 1; size < len(whole); size += 4096 {
 		open(whole[:size-1])

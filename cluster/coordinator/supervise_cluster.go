@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/supervise"
 )
 
-// WakeLeader has the leader check the members at once.
+// WakeLeader makes the leader check the members immediately.
 func (c *Coordinator) WakeLeader() {
 	select {
 	case c.wake <- struct{}{}:
@@ -20,7 +20,7 @@ func (c *Coordinator) WakeLeader() {
 	}
 }
 
-// runLeader does the leader's work whenever this node leads.
+// runLeader calls runTerm whenever this node becomes the leader.
 func (c *Coordinator) runLeader() {
 	for {
 		select {
@@ -34,19 +34,19 @@ func (c *Coordinator) runLeader() {
 	}
 }
 
-// runTerm does the leader's work for as long as this node leads.
+// runTerm performs the leader's duties until this node loses leadership.
 func (c *Coordinator) runTerm() {
 	defer c.readyTerm.Store(0)
 	term := c.raft.CurrentTerm()
-	c.cfg.Logger.Info("leads now", zap.Uint64("term", term))
-	defer c.cfg.Logger.Info("does not lead any more", zap.Uint64("term", term))
-	for c.await(c.raft.Barrier(0)) != nil { // until all of earlier terms is applied here
+	c.cfg.Logger.Info("became the leader", zap.Uint64("term", term))
+	defer c.cfg.Logger.Info("no longer the leader", zap.Uint64("term", term))
+	for c.await(c.raft.Barrier(0)) != nil { // wait until all entries of earlier terms are applied
 		if c.raft.State() != raft.Leader || !c.sleepUntilWoken(c.cfg.Timing.Tick/5) {
 			return
 		}
 	}
 	if c.raft.CurrentTerm() != term {
-		return // the channel has more news
+		return // LeaderCh has another notification pending
 	}
 	c.correctClock()
 	c.leadingSince.Store(time.Now().UnixNano())
@@ -68,23 +68,26 @@ func (c *Coordinator) runTerm() {
 	}
 }
 
-// advanceLogTime advances log time when no other entry does, so that leases end, and checksums of the state are taken after its last change.
+// advanceLogTime advances the log's time when the log is idle, so that leases expire and the state
+// is checksummed after its last change.
 func (c *Coordinator) advanceLogTime() {
 	s, now := c.machine.current(), c.clock.now()
 	if s.Files().NextLeaseEnd() > now && !(s.IsChecksumDue(now) && c.hasUncheckedChanges()) {
 		return
 	}
-	c.proposeEmpty("log time was not moved on")
+	c.proposeEmpty("cannot advance the log time")
 }
 
-// proposeEmpty proposes an empty entry, which only advances log time; otherwise is logged on failure.
+// proposeEmpty proposes an empty entry, which only advances the log's time. If that fails, it logs
+// onFailure.
 func (c *Coordinator) proposeEmpty(onFailure string) {
 	if _, _, err := c.Propose(c.ctx, state.Entry{Kind: state.Tick}); err != nil {
 		c.cfg.Logger.Debug(onFailure, zap.Error(err))
 	}
 }
 
-// sleepUntilWoken sleeps for d at most; it returns false when the coordinator ends.
+// sleepUntilWoken sleeps for d or until WakeLeader is called. It returns false if the coordinator
+// is closed.
 func (c *Coordinator) sleepUntilWoken(d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -97,22 +100,23 @@ func (c *Coordinator) sleepUntilWoken(d time.Duration) bool {
 	return true
 }
 
-// deadSince records since when an incarnation of a node has been dead in gossip.
+// deadSince records when gossip first reported an incarnation of a node as dead.
 type deadSince struct {
 	incarnation uint64
 	since       time.Time
 }
 
-// leaderMemory is a leader's memory while it leads.
+// leaderMemory is the state that a leader keeps for the duration of its term.
 type leaderMemory struct {
 	dead   map[state.ID]deadSince
-	failed map[state.ID]time.Time // when a step about the node last failed
+	failed map[state.ID]time.Time // time of the last failed step for each node
 }
 
-// failedStepPause is how long a node is left alone after a failed step, so that others have their turn.
+// failedStepPause is how long a node is skipped after a failed step, so that steps for other nodes
+// can run.
 const failedStepPause = 5 * time.Second
 
-// superviseOnce reports whether there was a step to take.
+// superviseOnce executes the next supervision step, if any, and reports whether a step succeeded.
 func (c *Coordinator) superviseOnce(m leaderMemory) bool {
 	v := c.buildView(m)
 	step, ok := supervise.Next(v)
@@ -133,7 +137,7 @@ func (c *Coordinator) superviseOnce(m leaderMemory) bool {
 	return err == nil
 }
 
-// buildView collects what supervise.Next decides by.
+// buildView collects the input for supervise.Next.
 func (c *Coordinator) buildView(m leaderMemory) supervise.View {
 	dead := m.dead
 	v := supervise.View{
@@ -170,8 +174,8 @@ func (c *Coordinator) buildView(m leaderMemory) supervise.View {
 	return v
 }
 
-// maxEntriesBehind is how many entries a node may be behind when it gets a vote: until it has them it
-// cannot help a majority.
+// maxEntriesBehind is how far a node may lag when it is promoted to voter. It cannot contribute to
+// a majority until it catches up.
 const maxEntriesBehind = 1000
 
 func (c *Coordinator) isTooFarBehind(step supervise.Step) bool {
@@ -181,8 +185,9 @@ func (c *Coordinator) isTooFarBehind(step supervise.Step) bool {
 	return err != nil || s.LastIndex+maxEntriesBehind < c.raft.LastIndex()
 }
 
-// executeStep relies on leading: only the leader can change raft's configuration, so the step still fits. raft does not tell the index of its
-// configuration, by which a change could be tied to the one in the view.
+// executeStep executes a supervision step. Raft does not expose the index of its configuration, so
+// the change cannot be made conditional on the configuration in v. The step is still valid because
+// only the leader can change the configuration.
 func (c *Coordinator) executeStep(step supervise.Step, v supervise.View) error {
 	id, addr, patience := serverID(step.Node), raftAddress(step.Node, step.Addr), c.cfg.Timing.RPC
 	switch step.Kind {
@@ -208,8 +213,10 @@ func (c *Coordinator) executeStep(step supervise.Step, v supervise.View) error {
 	return errors.Join(err, res.Err)
 }
 
-// waitForPromotion waits until a new voter counts. The voter may acknowledge the entry that makes it one before the leader itself has noted the new configuration
-// (commitment.setConfiguration comes after dispatchLogs). raft then ignores it until it acknowledges another entry: if none came for a while, promoted adds one.
+// waitForPromotion waits until a promotion commits. The new voter may acknowledge the promotion
+// entry before the leader has switched to the new configuration (commitment.setConfiguration runs
+// after dispatchLogs). Raft then ignores the voter until it acknowledges another entry, so
+// waitForPromotion appends one if the promotion stalls.
 func (c *Coordinator) waitForPromotion(f raft.Future) error {
 	done, late := c.awaitInBackground(f), time.NewTimer(c.cfg.Timing.Heartbeat)
 	defer late.Stop()
@@ -218,7 +225,7 @@ func (c *Coordinator) waitForPromotion(f raft.Future) error {
 		case err := <-done:
 			return err
 		case <-late.C:
-			c.work.Go(func() { c.proposeEmpty("a voter's answer was not asked for once more") }) // it waits for the voter, too
+			c.work.Go(func() { c.proposeEmpty("cannot propose an entry to complete a voter's promotion") }) // this proposal also blocks on the new voter
 		case <-c.raftEnded:
 			return raft.ErrRaftShutdown
 		}

@@ -6,16 +6,18 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// unconfirmed is the last answer of Unconfirmed: a log may have thousands of entries beyond the applied state.
+// unconfirmed caches the last result of Unconfirmed, because the log may have thousands of entries
+// beyond the applied state.
 type unconfirmed struct {
 	mu   sync.Mutex
-	from *state.State // the applied state that it began with
-	last uint64       // entry of the log
+	from *state.State // applied state from which s was computed
+	last uint64       // last log index included in s
 	s    *state.State
 }
 
-// Unconfirmed returns the state after every entry of this node's log, also those of which it does not know whether they were committed. It is for reading what
-// there is while there is no leader: a node that was restarted then has applied nothing but its last snapshot.
+// Unconfirmed returns the state after all entries in this node's log, including possibly
+// uncommitted ones. It supports best-effort reads while there is no leader, when a restarted node
+// has applied only its last snapshot.
 func (c *Coordinator) Unconfirmed() (*state.State, error) {
 	u, log := &c.unconfirmed, c.cfg.Stores.Log
 	u.mu.Lock()

@@ -16,16 +16,17 @@ import (
 	"go.uber.org/zap"
 )
 
-// Buckets of raft-boltdb.
+// Bucket names used by raft-boltdb.
 var (
 	logBucket  = []byte("logs")
 	voteBucket = []byte("conf")
 )
 
-// logFile is the file of a log that no coordinator has open. Its pages are read and never changed: bbolt trusts them, and panics where they are damaged.
+// logFile is a read-only handle to a log file that no coordinator has open. bbolt trusts the file's
+// pages, and panics if they are damaged.
 type logFile struct{ db *bbolt.DB }
 
-// openLogFile returns nil if there is no file.
+// openLogFile opens the log file at path. It returns nil if the file is missing or empty.
 func openLogFile(path string) (*logFile, error) {
 	if info, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
 		return nil, nil
@@ -37,7 +38,7 @@ func openLogFile(path string) (*logFile, error) {
 	return &logFile{db}, nil
 }
 
-// guard makes an error of a panic or fault in bbolt.
+// guard calls do and converts a bbolt panic or memory fault to an error.
 func guard(do func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
@@ -48,7 +49,8 @@ func guard(do func() error) (err error) {
 	return do()
 }
 
-// findDamage reads the entries from one on, the first if that is 0, and returns the first that is damaged or missing, and the last entry otherwise.
+// findDamage scans the entries starting at from, or at the first entry if from is 0. It returns the
+// first damaged or missing entry or, if all are intact, the last index.
 func (f *logFile) findDamage(from uint64) (last uint64, damage *DamagedEntryError) {
 	next := from
 	err := guard(func() error {
@@ -70,7 +72,7 @@ func (f *logFile) findDamage(from uint64) (last uint64, damage *DamagedEntryErro
 				if next == 0 {
 					next = index
 				}
-				if index != next || b.Get(key) == nil { // a page above may be damaged, by which entries are found
+				if index != next || b.Get(key) == nil { // a damaged branch page can break lookups by key
 					return errors.New("it is missing")
 				}
 				var l raft.Log
@@ -91,12 +93,12 @@ func (f *logFile) findDamage(from uint64) (last uint64, damage *DamagedEntryErro
 	return max(next, 1) - 1, nil
 }
 
-// copyFrom writes the entries from one on, and the vote, into a new file.
+// copyFrom copies the vote and the entries starting at first to a new file.
 func (f *logFile) copyFrom(first uint64, path string) (err error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	to, err := raftboltdb.New(raftboltdb.Options{Path: path}) // makes the buckets
+	to, err := raftboltdb.New(raftboltdb.Options{Path: path}) // creates the buckets
 	if err != nil {
 		return err
 	}
@@ -126,8 +128,9 @@ func (f *logFile) copyFrom(first uint64, path string) (err error) {
 	})
 }
 
-// repairLog reads the whole log at a path before it is opened for writing. If entries are damaged that the newest snapshot has, the log is written anew without them and
-// those before. If the snapshot lacks one, the log is left as it is, and the damage returned.
+// repairLog verifies the entire log at path before it is opened for writing. If all damaged entries
+// are covered by the newest snapshot, the log is rewritten to start after them. Otherwise, the log
+// is left unchanged and the damage is returned.
 func repairLog(path string, snapshots raft.SnapshotStore, logger *zap.Logger) (*DamagedEntryError, error) {
 	f, err := openLogFile(path)
 	if err != nil || f == nil {
@@ -137,7 +140,7 @@ func repairLog(path string, snapshots raft.SnapshotStore, logger *zap.Logger) (*
 	if err != nil {
 		return nil, errors.Join(err, f.db.Close())
 	}
-	covered := uint64(0) // by a snapshot that can be read
+	covered := uint64(0) // last index covered by a readable snapshot
 	var damage, first *DamagedEntryError
 	last, damage := f.findDamage(0)
 	if damage != nil && len(list) > 0 && isReadable(snapshots, list[0].ID) {
@@ -148,7 +151,7 @@ func repairLog(path string, snapshots raft.SnapshotStore, logger *zap.Logger) (*
 		last, damage = f.findDamage(damage.Entry + 1)
 	}
 	if damage == nil && first != nil && last <= first.Entry {
-		damage = first // it cannot be said whether there were others after it
+		damage = first // later entries may have been lost too
 	}
 	if damage != nil || first == nil {
 		return damage, f.db.Close()
@@ -157,6 +160,6 @@ func repairLog(path string, snapshots raft.SnapshotStore, logger *zap.Logger) (*
 	if err := errors.Join(f.copyFrom(first.Entry+1, rewritten), f.db.Close()); err != nil {
 		return first, nil //nolint:nilerr // it stays as it is
 	}
-	logger.Warn("entries of the log were damaged, and are removed with those before: the newest snapshot has them", zap.Uint64("up_to", first.Entry), zap.Error(first.Cause))
+	logger.Warn("truncated the log up to a damaged entry that the newest snapshot covers", zap.Uint64("up_to", first.Entry), zap.Error(first.Cause))
 	return nil, os.Rename(rewritten, path)
 }

@@ -7,18 +7,20 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// watchedLog is a log whose writes are watched. A large write or deletion takes long even on a healthy disk. So it is done in pieces, each of which has the time
-// of a write. After a crash between two pieces the log has only a part of the change, and is still valid.
+// watchedLog is a log whose writes are monitored by the watchdog. Large writes and deletions are
+// slow even on a healthy disk, so they are split into batches that each get the full time limit. A
+// crash between batches leaves a valid log with only part of the change.
 type watchedLog struct {
 	raft.LogStore
 	watchdog      *diskWatchdog
-	lastDeletable func() uint64 // the last entry that may be deleted as older than a snapshot; nil: any may
+	lastDeletable func() uint64 // returns the last entry that compaction may delete; nil means no limit
 }
 
-// maxBatchBytes is how many bytes of entries travel in one call, and are written at once.
+// maxBatchBytes limits the total size of the entries in one RPC or disk write.
 const maxBatchBytes = 8 << 20
 
-// entriesWithinLimit returns how many of the first entries have maxBatchBytes together, at most; at least one.
+// entriesWithinLimit returns the number of leading entries that fit in maxBatchBytes. The first
+// entry always counts as fitting.
 func entriesWithinLimit(logs []*raft.Log) int {
 	size := 0
 	for i, l := range logs {
@@ -42,7 +44,8 @@ func (l watchedLog) StoreLogs(logs []*raft.Log) error {
 	return nil
 }
 
-// GetLog ends the process at a damaged entry. raft would panic if it had to apply it, and go on without telling if another server needed it.
+// GetLog terminates the process if the entry is damaged. Raft would panic if it had to apply the
+// entry, and would silently continue if another server needed it.
 func (l watchedLog) GetLog(index uint64, log *raft.Log) error {
 	err := l.LogStore.GetLog(index, log)
 	var damage *DamagedEntryError
@@ -53,16 +56,18 @@ func (l watchedLog) GetLog(index uint64, log *raft.Log) error {
 	return err
 }
 
-// firstDeletion is how many entries are deleted first, before it is known how long that takes.
+// firstDeletion is the size of the first batch of a deletion. Later batch sizes adapt to the
+// measured speed.
 const firstDeletion = 64
 
-// DeleteRange deletes entries at either end of the log, from that end on, so that what is left has no gap.
+// DeleteRange deletes entries from either end of the log, working inward so that the remaining log
+// never has a gap.
 func (l watchedLog) DeleteRange(first, last uint64) error {
 	end, err := l.LastIndex()
 	if err != nil {
 		return err
 	}
-	newest := last >= end // others have taken their place
+	newest := last >= end // truncating entries that are being replaced
 	if !newest && l.lastDeletable != nil {
 		last = min(last, l.lastDeletable())
 	}

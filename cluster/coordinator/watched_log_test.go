@@ -14,7 +14,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// slowLog is a log on a disk that takes a millisecond for each entry that is deleted, and a second for each 4 MB that are written. It looks for gaps.
+// slowLog simulates a disk that takes a millisecond per deleted entry and a second per 4 MB
+// written. It also checks for gaps in the log.
 type slowLog struct {
 	raft.LogStore
 	t *testing.T
@@ -39,7 +40,8 @@ func (l slowLog) StoreLogs(logs []*raft.Log) error {
 	return l.LogStore.StoreLogs(logs)
 }
 
-// TestPieces: what takes a healthy disk longer than a write may take is done in pieces, from the end that goes.
+// TestPieces checks that operations that would exceed the write limit on a healthy disk are split
+// into batches, starting from the end that is being deleted.
 func TestPieces(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dog := newWatchdog(4*time.Second, nil, func(err error) { t.Error(err) })
@@ -59,7 +61,7 @@ func TestPieces(t *testing.T) {
 		}{
 			{func() error { return log.StoreLogs(all) }, 1, 20_000},
 			{func() error { return log.DeleteRange(1, 9_000) }, 9_001, 20_000},
-			{func() error { return log.DeleteRange(9_001, 19_000) }, 18_001, 20_000}, // the older snapshot needs the rest
+			{func() error { return log.DeleteRange(9_001, 19_000) }, 18_001, 20_000}, // the older snapshot needs the remaining entries
 		} {
 			if err := step.what(); err != nil {
 				t.Fatal(err)
@@ -70,7 +72,7 @@ func TestPieces(t *testing.T) {
 				t.Errorf("the log has %d to %d, not %d to %d", first, last, step.first, step.last)
 			}
 		}
-		if err := log.DeleteRange(18_500, 20_000); err != nil { // another leader has others
+		if err := log.DeleteRange(18_500, 20_000); err != nil { // overwritten by a new leader
 			t.Fatal(err)
 		}
 		if last, _ := log.LastIndex(); last != 18_499 {
@@ -79,7 +81,7 @@ func TestPieces(t *testing.T) {
 	})
 }
 
-// TestFitting: a call takes 8 MB of entries, and one at least.
+// TestFitting checks that a batch holds up to 8 MB of entries, but always at least one entry.
 func TestFitting(t *testing.T) {
 	of := func(sizes ...int) (logs []*raft.Log) {
 		for _, n := range sizes {
@@ -98,7 +100,7 @@ func TestFitting(t *testing.T) {
 	}
 }
 
-// counter counts the entries that it is given.
+// counter is a state machine that counts applied entries.
 type counter struct{ n uint64 }
 
 func (c *counter) Apply(*raft.Log) any { c.n++; return c.n }
@@ -116,12 +118,13 @@ func (c *counter) Persist(sink raft.SnapshotSink) error {
 
 func (*counter) Release() {}
 
-// TestDamagedSnapshot: a server whose newest snapshots are damaged starts from what came before them and the log, with the same state; where the log
-// has not all of that, an error says what to do.
+// TestDamagedSnapshot checks that a server with damaged snapshots recovers the same state from
+// older snapshots and the log. If the log is incomplete, the error explains what to do.
 func TestDamagedSnapshot(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "raft")
 	const each = 100
-	// run starts raft on the folder, adds entries and makes a snapshot. It gives the state.
+	// run starts Raft in dir, adds entries, takes a snapshot, and returns the number of applied
+	// entries.
 	run := func(add int, cut uint64) (uint64, error) {
 		t.Helper()
 		stores, err := OpenStores(dir, zap.NewNop())
@@ -184,7 +187,7 @@ func TestDamagedSnapshot(t *testing.T) {
 		}
 	}
 	expect(each)
-	damage(1) // the only one: the log has all from its beginning
+	damage(1) // the only snapshot; the log is still complete
 	expect(0)
 	expect(each)
 	expect(each)

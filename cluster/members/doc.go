@@ -1,24 +1,27 @@
-// Package members lists the servers that gossip sees (SWIM, by hashicorp/serf), each with its node. Gossip only
-// suspects: the coordinator's log decides that a node is down or gone.
+// Package members tracks which servers are alive, using SWIM gossip (hashicorp/serf). Gossip only
+// raises suspicions. A node is marked down or evicted through the coordinator's log.
 //
-// Each start of a node is a member of its own, named by the node's id and incarnation, so that two starts
-// are never taken for one.
+// Each incarnation of a node is a separate member, named by the node's ID and incarnation number,
+// so that two runs of a node are never confused.
 //
-// # Detection
+// # Failure detection
 //
-// Gossip is serf's. A member's name is id and incarnation, so each start is a member of its own. The cluster's id labels the
-// gossip ring, so two clusters on one network do not mix. A cluster has one --profile; cluster/members/timing_profile.go
-// explains the times of each. A server that was never met counts as dead from when the leader first missed it.
+// Gossip is labeled with the cluster's ID, so that two clusters on one network do not mix. All
+// servers of a cluster use the same --profile; cluster/members/timing_profile.go explains the
+// timings. A server that has never been seen counts as dead from the time that the leader first
+// missed it.
 //
-// Seconds until a dead server is first noticed, median and worst (make detection, November 2026: two cores, ten servers on
-// loopback, five of them killed or stopped one after the other; busy: one process a core computes all the time). The log has
-// it 5.0 to 5.3 s later, with --down-after of 5 s. Killed; stopped:
+// The table shows the median and worst time in seconds until a dead server is first noticed. It was
+// measured with make detection in November 2026, on two cores with ten servers on loopback, five of
+// which were killed or stopped in turn. "Busy" means one CPU-bound process per core. With
+// --down-after 5s, the log marks the server down 5.0 to 5.3 s later.
 //
-//   - lan, idle: 6.8, 7.5; 5.7, 6.3
-//   - lan, busy: 5.7, 6.0; 5.9, 9.2
-//   - local, idle: 4.9, 7.0; 4.8, 5.5
-//   - local, busy: 4.6, 5.9; 5.1, 6.3
+//	profile  load  killed    stopped
+//	lan      idle  6.8, 7.5  5.7, 6.3
+//	lan      busy  5.7, 6.0  5.9, 9.2
+//	local    idle  4.9, 7.0  4.8, 5.5
+//	local    busy  4.6, 5.9  5.1, 6.3
 //
-// No server was wrongly held dead, not even those paused for 2 s. Machines that are starved further were not measured. After
-// the loss of a leader, another leads within 1.3 to 2.6 s, by raft.
+// There were no false positives, even for servers that were paused for 2 s. More heavily loaded
+// machines were not measured. After the leader fails, Raft elects a new one within 1.3 to 2.6 s.
 package members

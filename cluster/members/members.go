@@ -16,34 +16,34 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// Config identifies a node to gossip.
+// Config configures a node's gossip.
 type Config struct {
 	ID          state.ID
 	Incarnation uint64
 	Cluster     state.ID // nodes of other clusters are ignored
 	Profile     TimingProfile
 	Transport   memberlist.NodeAwareTransport // closed by Close
-	Advertise   string                        // host:port by which others reach the transport
-	Key         []byte                        // 32 bytes that encrypt all gossip; nil: in the clear
-	// OnChange is called when a member has come or gone; it must not wait.
+	Advertise   string                        // host:port at which other nodes reach the transport
+	Key         []byte                        // 32-byte encryption key; nil disables encryption
+	// OnChange is called when a member joins, leaves or fails. It must not block.
 	OnChange func()
 	Logger   *zap.Logger
 }
 
-// Members is the view of one node. All methods may be called concurrently.
+// Members is one node's view of the cluster's membership. It is safe for concurrent use.
 type Members struct {
 	serf   *serf.Serf
 	events chan serf.Event
 	work   sync.WaitGroup
 	stop   chan struct{}
 
-	joining chan struct{} // has a value while Join runs
+	joining chan struct{} // semaphore held during Join
 
 	mu    sync.Mutex
 	known map[member]memberState
 }
 
-// member is one start of a node.
+// member is one incarnation of a node.
 type member struct {
 	id          state.ID
 	incarnation uint64
@@ -51,14 +51,15 @@ type member struct {
 
 type memberState struct {
 	alive bool
-	since time.Time // it changed
-	stops bool      // it has said that it stops
+	since time.Time // time of the last change to alive
+	stops bool      // the member has announced that it is stopping
 }
 
-// stopping is the name of the event by which a start of a node announces that it stops. Nodes that do not know it pass it on.
+// stopping is the name of the user event with which a node announces its shutdown. Nodes that do
+// not recognize the event still forward it.
 const stopping = "stops"
 
-// Start starts gossip. It joins no other node yet.
+// Start starts gossip without joining any other node.
 func Start(cfg Config) (*Members, error) {
 	m := &Members{events: make(chan serf.Event, 1024), known: map[member]memberState{}, stop: make(chan struct{}), joining: make(chan struct{}, 1)}
 	mc := cfg.Profile.memberlist()
@@ -77,8 +78,9 @@ func Start(cfg Config) (*Members, error) {
 	sc.Logger, sc.LogOutput = mc.Logger, nil
 	sc.EventCh = m.events
 	sc.ReconnectInterval = cfg.Profile.Reconnect
-	// A start that is over does not come back: the node's next start has a name of its own. During a partition serf goes on to
-	// call it; much later, the others join by the log's addresses.
+	// A terminated incarnation never returns, because the next one has a different name. During a
+	// partition, serf keeps trying to reconnect until this timeout. After that, nodes rejoin using
+	// the addresses in the log.
 	sc.ReconnectTimeout, sc.TombstoneTimeout = time.Hour, time.Hour
 	sc.LeavePropagateDelay = cfg.Profile.GossipInterval * 3
 	sc.EnableNameConflictResolution = false
@@ -91,29 +93,32 @@ func Start(cfg Config) (*Members, error) {
 	return m, nil
 }
 
-// Join makes contact with any of some addresses, and returns how many answered. Calls wait for each other.
+// Join contacts the given addresses and returns the number that responded. Concurrent calls are
+// serialized.
 func (m *Members) Join(addrs []string) (int, error) {
-	// serf has a mutex for that, but a wait for a mutex stops the scripted time of testing/synctest.
+	// serf has its own mutex for this, but blocking on a mutex stops the fake clock of
+	// testing/synctest.
 	m.joining <- struct{}{}
 	defer func() { <-m.joining }()
 	return m.serf.Join(addrs, true)
 }
 
-// IsAlive reports whether an incarnation of a node has been met and is alive.
+// IsAlive reports whether an incarnation of a node has been seen and is alive.
 func (m *Members) IsAlive(id state.ID, incarnation uint64) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.known[member{id, incarnation}].alive
 }
 
-// ChangedAt returns when the result of IsAlive last changed; zero if the incarnation was never met.
+// ChangedAt returns when the result of IsAlive last changed, or the zero time if the incarnation
+// has never been seen.
 func (m *Members) ChangedAt(id state.ID, incarnation uint64) time.Time {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.known[member{id, incarnation}].since
 }
 
-// Count returns how many members are alive, this one among them.
+// Count returns the number of live members, including this one.
 func (m *Members) Count() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -126,22 +131,23 @@ func (m *Members) Count() int {
 	return n
 }
 
-// IsStopping reports whether an incarnation of a node has announced that it stops, or has left.
+// IsStopping reports whether an incarnation of a node has announced its shutdown or has left.
 func (m *Members) IsStopping(id state.ID, incarnation uint64) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.known[member{id, incarnation}].stops
 }
 
-// AnnounceStop announces that this start is about to stop: it finishes its work, and should get nothing new.
+// AnnounceStop announces that this node is shutting down. It will finish its current work, and
+// should not be assigned more.
 func (m *Members) AnnounceStop() error {
 	return m.serf.UserEvent(stopping, []byte(m.serf.LocalMember().Name), false)
 }
 
-// Leave announces that this start is over, so that the others need not find out.
+// Leave announces that this incarnation has ended, so that other nodes do not have to detect it.
 func (m *Members) Leave() error { return m.serf.Leave() }
 
-// Close ends gossip.
+// Close stops gossip.
 func (m *Members) Close() error {
 	err := m.serf.Shutdown()
 	close(m.stop)

@@ -10,47 +10,49 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// TimingProfile has the times by which nodes check whether others are alive. A cluster has one profile.
+// TimingProfile holds the timings for failure detection. All nodes of a cluster use the same
+// profile.
 //
-// A node that answers no probe is suspected; it counts as dead after
+// A node that fails a probe becomes suspect. If enough other nodes confirm the suspicion, it is
+// declared dead after
 //
 //	SuspicionMult · max(1, log10 of the number of nodes) · ProbeInterval
 //
-// once enough others confirm it, and up to SuspicionMax times that if they do not. A node that finds
-// itself slow (its probes are late) waits longer, up to eight times (Lifeguard).
+// Without confirmation, this takes up to SuspicionMax times as long. A node that detects that it is
+// slow itself, because its probes are late, waits up to eight times as long (Lifeguard).
 type TimingProfile struct {
 	Name string
 
-	ProbeInterval time.Duration // each node probes one other that often
-	ProbeTimeout  time.Duration // then three others are asked to, over their own links
+	ProbeInterval time.Duration // how often each node probes one other node
+	ProbeTimeout  time.Duration // after this, three other nodes probe indirectly
 	SuspicionMult int
 	SuspicionMax  int
 
-	GossipInterval   time.Duration // news goes to three nodes that often
-	PushPullInterval time.Duration // two nodes exchange their whole state that often
-	DeadTime         time.Duration // that long gossip still goes to the dead, so that they can defend themselves
-	Reconnect        time.Duration // that often one failed node is called: how a partition heals
+	GossipInterval   time.Duration // how often updates are sent to three nodes
+	PushPullInterval time.Duration // how often two nodes exchange their full state
+	DeadTime         time.Duration // how long dead nodes still receive gossip, so they can refute it
+	Reconnect        time.Duration // how often one failed node is retried, which heals partitions
 }
 
-// profiles by name.
+// profiles maps names to timing profiles.
 var profiles = map[string]TimingProfile{
-	// Machines on a network: patient enough for a pause of some seconds.
+	// For machines on a network. It tolerates pauses of a few seconds.
 	"lan": {
 		Name: "lan", ProbeInterval: time.Second, ProbeTimeout: 500 * time.Millisecond, SuspicionMult: 4, SuspicionMax: 6,
 		GossipInterval: 200 * time.Millisecond, PushPullInterval: 30 * time.Second, DeadTime: 30 * time.Second, Reconnect: 10 * time.Second,
 	},
-	// Nodes on one machine.
+	// For nodes on a single machine.
 	"local": {
 		Name: "local", ProbeInterval: time.Second, ProbeTimeout: 200 * time.Millisecond, SuspicionMult: 3, SuspicionMax: 6,
 		GossipInterval: 100 * time.Millisecond, PushPullInterval: 15 * time.Second, DeadTime: 15 * time.Second, Reconnect: 5 * time.Second,
 	},
 }
 
-// FindTimingProfile gives the profile of a name.
+// FindTimingProfile returns the profile with the given name.
 func FindTimingProfile(name string) (TimingProfile, error) {
 	p, ok := profiles[name]
 	if !ok {
-		return TimingProfile{}, fmt.Errorf("there is no gossip profile %q: use %s", name, strings.Join(slices.Sorted(maps.Keys(profiles)), " or "))
+		return TimingProfile{}, fmt.Errorf("unknown gossip profile %q: use %s", name, strings.Join(slices.Sorted(maps.Keys(profiles)), " or "))
 	}
 	return p, nil
 }

@@ -11,12 +11,12 @@ import (
 	"github.com/rainsql/rainsql/cluster/logging"
 )
 
-// Listen makes the transport of gossip on a real network, UDP and TCP on one port. Port 0 is one that is free;
-// Port tells which.
+// Listen creates a gossip transport that uses UDP and TCP on the same port. Port 0 selects a free
+// port.
 func Listen(addr string, logger *zap.Logger) (*memberlist.NetTransport, error) {
 	host, port, ok := splitAddr(addr)
 	if !ok {
-		return nil, fmt.Errorf("%q is no address for gossip: write HOST:PORT", addr)
+		return nil, fmt.Errorf("invalid gossip address %q: use HOST:PORT", addr)
 	}
 	ip, err := net.ResolveIPAddr("ip", host)
 	if err != nil {
@@ -27,7 +27,7 @@ func Listen(addr string, logger *zap.Logger) (*memberlist.NetTransport, error) {
 	})
 }
 
-// splitAddr takes host and port apart; the host stays as it is.
+// splitAddr splits an address into host and port, without resolving the host.
 func splitAddr(addr string) (host string, port int, ok bool) {
 	host, text, err := net.SplitHostPort(addr)
 	if err != nil {

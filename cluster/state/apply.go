@@ -8,31 +8,31 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Bounds of an entry.
+// Limits for entries.
 const (
-	MaxName     = 64  // bytes of the name of a node, token or setting
-	MaxAddr     = 255 // bytes of an address
+	MaxName     = 64  // bytes in the name of a node, token or setting
+	MaxAddr     = 255 // bytes in an address
 	MaxValue    = 4096
-	MaxEntry    = 1 << 20 // bytes of an entry as Encode gives it; the proposer checks
+	MaxEntry    = 1 << 20 // bytes in an encoded entry; checked by the proposer
 	maxTokens   = 10_000
 	maxSettings = 10_000
-	maxTime     = 1 << 61 // µs
+	maxTime     = 1 << 61 // microseconds
 )
 
-// Result is the result of an entry.
+// Result is the outcome of applying an entry.
 type Result struct {
 	Err      error // a *Refusal, or nil
-	Repeated bool  // the entry was applied before, with this Err; it changed nothing now
+	Repeated bool  // a duplicate that changed nothing; Err is the original result
 	Files    namespace.Result
-	Batch    []Result // of each of a batch
+	Batch    []Result // one result per entry of a batch
 }
 
-// Apply gives the state after one more entry. It is pure and total: whatever the entry, the
-// result is a state, and a refusal leaves all but index and log time as it was. index must exceed
-// that of s; else s itself comes back.
+// Apply returns the state after applying e to s. It is a pure function that accepts any entry. A
+// rejected entry changes only the index and the log time. If index is not greater than the index of
+// s, Apply returns s unchanged.
 func Apply(s *State, index uint64, e Entry) (*State, Result) {
 	if index <= s.index {
-		return s, Result{Err: &Refusal{Reason: ErrEntry, Detail: fmt.Sprintf("entry %d after %d", index, s.index)}}
+		return s, Result{Err: &Refusal{Reason: ErrEntry, Detail: fmt.Sprintf("log index %d does not follow %d", index, s.index)}}
 	}
 	next := *s
 	next.index = index
@@ -56,7 +56,7 @@ func Apply(s *State, index uint64, e Entry) (*State, Result) {
 	case Batch:
 		return &next, Result{Batch: next.applyFiles(e.Batch)}
 	}
-	remembered := e.Client != 0 && e.Kind != JobCommit // the job itself shows whether it was applied
+	remembered := e.Client != 0 && e.Kind != JobCommit // the job's own status deduplicates a JobCommit
 	if remembered {
 		switch code, verdict := next.retries.Lookup(e.Client, e.Seq, e.Time, next.logTime); verdict {
 		case dedup.Stale:
@@ -80,7 +80,7 @@ func Apply(s *State, index uint64, e Entry) (*State, Result) {
 	return &next, Result{Err: err}
 }
 
-// applyFiles applies entries of the namespace.
+// applyFiles applies namespace entries.
 func (s *State) applyFiles(entries []Entry) []Result {
 	parts := make([]namespace.Entry, len(entries))
 	for i, e := range entries {
@@ -98,7 +98,7 @@ func (s *State) applyFiles(entries []Entry) []Result {
 	return results
 }
 
-// apply changes s, a copy of its own; after a refusal s is thrown away.
+// apply modifies s in place. s must be a private copy, which the caller discards on error.
 func (s *State) apply(e Entry) error {
 	switch e.Kind {
 	case Tick:
@@ -130,7 +130,7 @@ func (s *State) apply(e Entry) error {
 	return &Refusal{Reason: ErrEntry, Detail: fmt.Sprintf("unknown kind %d", e.Kind)}
 }
 
-// applyNamed changes settings and tokens.
+// applyNamed applies an entry that changes a setting or token.
 func (s *State) applyNamed(e Entry) error {
 	if err := CheckName(e.Name); err != nil {
 		return err
@@ -139,10 +139,10 @@ func (s *State) applyNamed(e Entry) error {
 	switch e.Kind {
 	case Set:
 		if n, err := strconv.Atoi(e.Value); e.Name == ReplicasSetting && (err != nil || n < 1 || n > MaxReplicas) {
-			return &Refusal{Reason: ErrEntry, Name: e.Name, Detail: fmt.Sprintf("1 to %d copies can be kept of a block", MaxReplicas)}
+			return &Refusal{Reason: ErrEntry, Name: e.Name, Detail: fmt.Sprintf("the number of replicas must be between 1 and %d", MaxReplicas)}
 		}
 		if len(e.Value) > MaxValue || s.settings.Len() >= maxSettings {
-			return &Refusal{Reason: ErrEntry, Name: e.Name, Detail: "too long a value, or too many settings"}
+			return &Refusal{Reason: ErrEntry, Name: e.Name, Detail: "the value is too long, or there are too many settings"}
 		}
 		if e.Value == "" {
 			s.settings = s.settings.Without([]byte(e.Name))
@@ -155,7 +155,7 @@ func (s *State) applyNamed(e Entry) error {
 		case exists:
 			return &Refusal{Reason: ErrToken, Name: e.Name}
 		case e.Value != "read" && e.Value != "write" && e.Value != "admin":
-			return &Refusal{Reason: ErrEntry, Name: e.Name, Detail: "a token's role is read, write or admin"}
+			return &Refusal{Reason: ErrEntry, Name: e.Name, Detail: "a token's role must be read, write or admin"}
 		case s.tokens.Len() >= maxTokens:
 			return &Refusal{Reason: ErrEntry, Name: e.Name, Detail: "too many tokens"}
 		default:
@@ -170,15 +170,16 @@ func (s *State) applyNamed(e Entry) error {
 	return nil
 }
 
-// CheckName accepts names of nodes, tokens and settings that need no quotes anywhere.
+// CheckName returns an error unless name is a valid name for a node, token or setting. Valid names
+// never need quoting.
 func CheckName(name string) error {
 	if !isPlainName(name, MaxName) {
-		return &Refusal{Reason: ErrEntry, Name: fmt.Sprintf("%.70s", name), Detail: fmt.Sprintf("a name is 1 to %d letters, digits, '-', '_' and '.'", MaxName)}
+		return &Refusal{Reason: ErrEntry, Name: fmt.Sprintf("%.70s", name), Detail: fmt.Sprintf("a name must consist of 1 to %d letters, digits, '-', '_' or '.'", MaxName)}
 	}
 	return nil
 }
 
-// CheckZone accepts such names and "", which is no zone.
+// CheckZone is like CheckName, but also accepts "", which means no zone.
 func CheckZone(name string) error {
 	if name == "" {
 		return nil

@@ -8,20 +8,21 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// BlockHolders has the nodes with the blocks of an entry of the namespace. It is checked as the entry is applied: a node that has
-// lost its disk since and come back as another, or was only started anew, does not count.
+// BlockHolders lists the nodes that store the blocks of a namespace entry. It is checked when the
+// entry is applied. A node that has since restarted, or lost its disk and rejoined under a new ID,
+// does not count.
 type BlockHolders struct {
 	Nodes  []Holder
-	Blocks [][]int // for each block of the entry, those of its parts one after another, the nodes that have it, as places in Nodes
+	Blocks [][]int // for each block of the entry and its parts, in order, the indexes in Nodes of its holders
 }
 
-// Holder is a node in one of its starts.
+// Holder identifies one incarnation of a node.
 type Holder struct {
 	Node        ID
 	Incarnation uint64
 }
 
-// holderBytes is the size of a holder in the log.
+// holderBytes is the encoded size of a Holder.
 const holderBytes = 16 + 8
 
 func (h BlockHolders) encode() (nodes, blocks []byte) {
@@ -37,7 +38,7 @@ func (h BlockHolders) encode() (nodes, blocks []byte) {
 	return nodes, blocks
 }
 
-// encodeHolders returns the bytes of some servers, in the form of a list of holders.
+// encodeHolders encodes a list of holders.
 func encodeHolders(list ...Holder) []byte {
 	b, _ := BlockHolders{Nodes: list}.encode()
 	return b
@@ -45,10 +46,10 @@ func encodeHolders(list ...Holder) []byte {
 
 func decodeHolders(nodes, blocks []byte) (BlockHolders, error) {
 	bad := func(reason string) (BlockHolders, error) {
-		return BlockHolders{}, fmt.Errorf("%w: holders: %s", ErrEntry, reason)
+		return BlockHolders{}, fmt.Errorf("%w: invalid holders: %s", ErrEntry, reason)
 	}
 	if len(nodes)%holderBytes != 0 {
-		return bad("their list is cut short")
+		return bad("the list is truncated")
 	}
 	var h BlockHolders
 	for ; len(nodes) > 0; nodes = nodes[holderBytes:] {
@@ -56,7 +57,7 @@ func decodeHolders(nodes, blocks []byte) (BlockHolders, error) {
 	}
 	number := func() (int, bool) {
 		v, n := binary.Uvarint(blocks)
-		if n <= 0 || n > 1 && blocks[n-1] == 0 { // only as it is written
+		if n <= 0 || n > 1 && blocks[n-1] == 0 { // accept only the canonical encoding
 			return 0, false
 		}
 		blocks = blocks[n:]
@@ -65,12 +66,12 @@ func decodeHolders(nodes, blocks []byte) (BlockHolders, error) {
 	for len(blocks) > 0 {
 		count, ok := number()
 		if !ok || count > len(h.Nodes) || count > len(blocks) {
-			return bad("more than there are")
+			return bad("the count is out of range")
 		}
 		list := make([]int, count)
 		for i := range list {
 			if list[i], ok = number(); !ok || list[i] >= len(h.Nodes) {
-				return bad("one that is not listed")
+				return bad("a node index is out of range")
 			}
 		}
 		h.Blocks = append(h.Blocks, list)
@@ -78,16 +79,16 @@ func decodeHolders(nodes, blocks []byte) (BlockHolders, error) {
 	return h, nil
 }
 
-// DefaultReplicas is how many copies of a block there are unless a setting says otherwise.
+// DefaultReplicas is the default number of replicas per block.
 const DefaultReplicas = 3
 
-// MaxReplicas is the most copies of a block that there may be.
+// MaxReplicas is the maximum number of replicas per block.
 const MaxReplicas = 9
 
-// ReplicasSetting is the setting with the number of copies of a block.
+// ReplicasSetting is the name of the setting for the number of replicas per block.
 const ReplicasSetting = "replicas"
 
-// Replicas returns how many copies of a block there should be.
+// Replicas returns the configured number of replicas per block.
 func (s *State) Replicas() int {
 	text, _ := s.settings.Get([]byte(ReplicasSetting))
 	if n, err := strconv.Atoi(text); err == nil && n >= 1 && n <= MaxReplicas {
@@ -96,9 +97,10 @@ func (s *State) Replicas() int {
 	return DefaultReplicas
 }
 
-// RequiredCopies returns how many active nodes must have a block before an entry may name it. Nodes that are just being started anew count,
-// too: after a power loss of all there would else be only one or two copies of the first new blocks. Nodes with full disks do not, since they
-// cannot take new blocks; but a block is never on a single disk for that reason.
+// RequiredCopies returns the number of active nodes that must store a block before an entry may
+// reference it. Restarting nodes are counted, because otherwise the first blocks written after a
+// cluster-wide power loss would have only one or two replicas. Nodes with full disks are not
+// counted, but full disks never reduce the requirement below minCopies.
 func (s *State) RequiredCopies() int {
 	count, room := 0, 0
 	for n := range s.Nodes() {
@@ -112,15 +114,17 @@ func (s *State) RequiredCopies() int {
 	return max(1, min(s.Replicas(), max(room, min(count, minCopies))))
 }
 
-// minCopies is how many copies of a block there must be if enough nodes run, however many disks are full.
+// minCopies is the minimum number of replicas if enough nodes are running, no matter how many disks
+// are full.
 const minCopies = 2
 
-// HasEnoughCopies reports whether so many holders of a block would be enough if the disks of all other nodes were full.
+// HasEnoughCopies reports whether the given number of holders would be enough if the disks of all
+// other nodes were full.
 func (s *State) HasEnoughCopies(holders int) bool {
 	return holders >= min(s.RequiredCopies(), minCopies)
 }
 
-// checkHolders refuses an entry if too few active nodes have one of its blocks.
+// checkHolders rejects an entry if any of its blocks is stored on too few active nodes.
 func (s *State) checkHolders(e Entry) error {
 	var blocks []namespace.Block
 	for _, part := range append([]namespace.Entry{e.Files}, e.Files.List...) {
@@ -133,7 +137,7 @@ func (s *State) checkHolders(e Entry) error {
 		return &Refusal{Reason: namespace.ErrHolders, Name: e.Files.Name, Detail: detail}
 	}
 	if len(e.Held.Blocks) != len(blocks) {
-		return refuse(fmt.Sprintf("the entry tells of %d of its %d blocks who has them", len(e.Held.Blocks), len(blocks)))
+		return refuse(fmt.Sprintf("the entry lists holders for %d of its %d blocks", len(e.Held.Blocks), len(blocks)))
 	}
 	counts := make([]bool, len(e.Held.Nodes))
 	seen := map[ID]bool{}
@@ -151,7 +155,7 @@ func (s *State) checkHolders(e Entry) error {
 			}
 		}
 		if len(had) < needed {
-			return refuse(fmt.Sprintf("block %s: %d of %d", blocks[i].ID, len(had), needed))
+			return refuse(fmt.Sprintf("block %s has %d of %d required replicas", blocks[i].ID, len(had), needed))
 		}
 	}
 	return nil

@@ -10,68 +10,70 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// ContinuousJob is a query that does not end, as the log knows it. It is immutable. docs/CLUSTER.md has the rules.
+// ContinuousJob is the replicated record of a continuous job. It is immutable. docs/CLUSTER.md
+// describes its life cycle.
 type ContinuousJob struct {
 	ID      uint64 // index of the entry that created it
-	Key     ID     // of the request that did: if that comes again it is the same job
+	Key     ID     // key of the creating request, for deduplication
 	Spec    ContinuousJobSpec
-	Created int64 // log time, µs, as are those below
+	Created int64 // log time in microseconds, like all times in this struct
 
 	Wanted  WantedJobState
-	Driver  Holder // the server that runs its loop, in one of its starts; zero: none
-	Term    uint64 // index of the entry that made it the driver, or the last one
-	Since   int64  // of that entry
-	Changed uint64 // index of the last entry about the job
+	Driver  Holder // server incarnation that runs the epoch loop; zero if none
+	Term    uint64 // index of the entry that assigned the latest driver
+	Since   int64  // time at which the latest driver was assigned
+	Changed uint64 // index of the last entry that changed the job
 
-	Failures int    // of its loop, one after another
-	Lost     int    // drivers that went down soon after they got it, one after another
-	Failed   int64  // when the last of either was; 0: none was
-	Retry    int64  // no driver before that time
-	Last     Holder // that failed: others are tried first
-	Reason   string // of the last failure
+	Failures int    // consecutive failures of the epoch loop
+	Lost     int    // consecutive drivers that went down soon after assignment
+	Failed   int64  // time of the last failure or loss; 0 if none
+	Retry    int64  // earliest time at which to assign a new driver
+	Last     Holder // driver that failed last; other servers are preferred
+	Reason   string // reason for the last failure
 }
 
-// ContinuousJobSpec is the creator's description of a continuous job. Its maps must not be changed.
+// ContinuousJobSpec is the definition of a continuous job. Its maps must not be modified.
 type ContinuousJobSpec struct {
 	Name             string
 	User             string
-	Text             string // of the pipeline, all of it
+	Text             string // full text of the pipeline
 	Params, Settings map[string]string
-	Programs         bool // it has the rights of an admin: it may run programs and change system files
+	Programs         bool // has admin rights to run programs and change system files
 }
 
-// WantedJobState is the state in which a continuous job should be. The numbers are part of the log's format.
+// WantedJobState is the desired state of a continuous job. The values are part of the log format.
 type WantedJobState uint8
 
-// The states in which a continuous job may be wanted.
+// Desired states of a continuous job.
 const (
 	Run   WantedJobState = 1
 	Pause WantedJobState = 2
-	Drain WantedJobState = 3 // write what is open, and end
+	Drain WantedJobState = 3 // flush pending results, then end
 )
 
-// Bounds of continuous jobs.
+// Limits for continuous jobs.
 const (
-	MaxStreamName  = 128       // bytes
-	MaxStreamBytes = 256 << 10 // of text, parameters and settings of one
+	MaxStreamName  = 128       // length in bytes
+	MaxStreamBytes = 256 << 10 // text, parameters and settings of one job
 	maxStreams     = 1000
-	allStreamBytes = 32 << 20 // of all: they are in every snapshot
-	keptEpochs     = 4        // that ended last, of each: their clients may ask again
+	allStreamBytes = 32 << 20 // total for all jobs, since every snapshot includes them
+	keptEpochs     = 4        // finished epochs kept per job, for retried requests
 
 	minRetryDelay   = int64(time.Second / time.Microsecond)
 	maxRetryDelay   = int64(5 * time.Minute / time.Microsecond)
 	soonLost        = int64(time.Minute / time.Microsecond)
-	leaseTime       = int64(time.Minute / time.Microsecond) // then the leader gives slots anew: servers come and go
-	toleratedLosses = 2                                     // drivers that may be lost soon after their start before the next one waits: the job may be what makes its servers crash
+	leaseTime       = int64(time.Minute / time.Microsecond) // after this, the leader reassigns slots to reflect membership changes
+	toleratedLosses = 2                                     // drivers that may be lost early before backoff starts, in case the job crashes its servers
 )
 
-// ContinuousJobFolder is the folder of a continuous job's files in the store. They go with it.
+// ContinuousJobFolder returns the directory in the store that holds a continuous job's files. The
+// files are removed with the job.
 func ContinuousJobFolder(id uint64) string { return fmt.Sprintf("system/jobs/%d/", id) }
 
-// ContinuousJob finds a continuous job.
+// ContinuousJob returns the continuous job with the given ID.
 func (s *State) ContinuousJob(id uint64) (*ContinuousJob, bool) { return s.streams.Get(jobKey(id)) }
 
-// ContinuousJobByName finds a continuous job by its name.
+// ContinuousJobByName returns the continuous job with the given name.
 func (s *State) ContinuousJobByName(name string) (*ContinuousJob, bool) {
 	for st := range s.ContinuousJobs() {
 		if st.Spec.Name == name {
@@ -81,28 +83,31 @@ func (s *State) ContinuousJobByName(name string) (*ContinuousJob, bool) {
 	return nil, false
 }
 
-// ContinuousJobs yields the continuous jobs in the order in which they were created.
+// ContinuousJobs yields the continuous jobs in creation order.
 func (s *State) ContinuousJobs() iter.Seq[*ContinuousJob] { return s.streams.Values() }
 
-// HasSameContinuousJobs reports whether continuous jobs are those of another state. It may give false though they are.
+// HasSameContinuousJobs reports whether s and other have the same continuous jobs. It may return
+// false negatives.
 func (s *State) HasSameContinuousJobs(other *State) bool { return s.streams == other.streams }
 
-// HadContinuousJobs reports whether the log has ever had a continuous job: all servers that follow it can read such entries.
+// HadContinuousJobs reports whether the log has ever contained a continuous job. If so, all servers
+// that follow the log can decode such entries.
 func (s *State) HadContinuousJobs() bool { return s.streamed }
 
 // NeedsDriver reports whether a continuous job should have a driver.
 func (st *ContinuousJob) NeedsDriver() bool { return st.Wanted == Run || st.Wanted == Drain }
 
-// isDriver tells whether a server, in one of its starts, is the driver of a continuous job.
+// isDriver reports whether a server incarnation is the driver of a continuous job.
 func (s *State) isDriver(id uint64, h Holder) bool {
 	st, ok := s.ContinuousJob(id)
 	return ok && st.Driver == h
 }
 
-// ConsecutiveFailures returns how many failures there were one after another. The first lost drivers do not count: machines go down.
+// ConsecutiveFailures returns the number of consecutive failures. The first few lost drivers are
+// not counted, because machines fail for unrelated reasons.
 func (st *ContinuousJob) ConsecutiveFailures() int { return max(st.Failures, st.Lost-toleratedLosses) }
 
-// applyContinuousJob changes what the log says of a continuous job.
+// applyContinuousJob applies an entry that changes a continuous job.
 func (s *State) applyContinuousJob(e Entry) error {
 	s.streamed = true
 	if e.Kind == StreamAdmit {
@@ -126,12 +131,12 @@ func (s *State) applyContinuousJob(e Entry) error {
 	switch e.Kind {
 	case StreamWant:
 		if e.Wanted < Run || e.Wanted > Drain {
-			return refuse(ErrEntry, fmt.Sprintf("%d is nothing that a job can do", e.Wanted))
+			return refuse(ErrEntry, fmt.Sprintf("invalid job state %d", e.Wanted))
 		}
 		if e.Wanted == Pause || e.Wanted == Run && old.Wanted != Run {
-			s.releaseDriver(&st, jobStateChangedReason) // a loop that drains goes no further: another one begins
+			s.releaseDriver(&st, jobStateChangedReason) // a draining loop cannot resume, so start a new one
 		}
-		if e.Wanted != Pause { // a job that was asked for runs at once
+		if e.Wanted != Pause { // an explicit request clears the backoff
 			st.Failures, st.Lost, st.Retry = 0, 0, 0
 		}
 		st.Wanted = e.Wanted
@@ -147,9 +152,9 @@ func (s *State) applyContinuousJob(e Entry) error {
 	case StreamDrive:
 		switch {
 		case len(e.Servers) != 1:
-			return refuse(ErrEntry, "a job has one driver")
+			return refuse(ErrEntry, "a job must have exactly one driver")
 		case e.Attempt != old.Changed || !old.NeedsDriver():
-			return refuse(ErrAttempt, "the job has changed since")
+			return refuse(ErrAttempt, "the job has changed in the meantime")
 		}
 		s.releaseDriver(&st, driverChangedReason)
 		st.Driver, st.Term, st.Since = e.Servers[0], s.index, s.logTime
@@ -158,14 +163,14 @@ func (s *State) applyContinuousJob(e Entry) error {
 			return refuse(ErrAttempt, driverChangedReason)
 		}
 		if e.Kind == StreamEnd && old.Wanted != Drain {
-			return refuse(ErrAttempt, "it is not to end any more")
+			return refuse(ErrAttempt, "the job is no longer being drained")
 		}
 		if e.Kind == StreamEnd {
 			s.dropContinuousJob(old)
 			return nil
 		}
 		if s.logTime-old.Since >= retryDelay(old.Failures) {
-			st.Failures = 0 // it has run well for as long as it had been held back
+			st.Failures = 0 // the job ran for at least as long as its last backoff
 		}
 		st.Failures++
 		st.Failed, st.Retry, st.Last, st.Reason = s.logTime, s.logTime+retryDelay(st.Failures), old.Driver, Truncate(e.Value)
@@ -175,17 +180,18 @@ func (s *State) applyContinuousJob(e Entry) error {
 	return nil
 }
 
-// retryDelay returns how long a job is held back after so many failures, µs.
+// retryDelay returns the backoff in microseconds after the given number of failures.
 func retryDelay(failures int) int64 {
 	return min(minRetryDelay<<min(max(failures, 1)-1, 20), maxRetryDelay)
 }
 
-// resolveAdmission returns the entry that a StreamAdmit is, unless another job has changed since its proposer looked. The proposer knows what jobs read and write, and
-// the state machine does not.
+// resolveAdmission converts a StreamAdmit to a StreamCreate or StreamReplace. It fails if another
+// job has changed since the proposer checked for conflicts. Only the proposer can do that check,
+// because the state machine does not know what jobs read and write.
 func (s *State) resolveAdmission(e Entry) (Entry, error) {
 	for other := range s.ContinuousJobs() {
 		if other.ID != e.Stream && other.Changed > e.Since && !other.wasCreatedBy(e) {
-			return e, &Refusal{Reason: ErrAttempt, Name: e.Spec.Name, Detail: "job " + other.Spec.Name + " has changed meanwhile: try again"}
+			return e, &Refusal{Reason: ErrAttempt, Name: e.Spec.Name, Detail: "job " + other.Spec.Name + " has changed in the meantime: try again"}
 		}
 	}
 	if e.Kind = StreamReplace; e.Stream == 0 {
@@ -194,14 +200,14 @@ func (s *State) resolveAdmission(e Entry) (Entry, error) {
 	return e, nil
 }
 
-// wasCreatedBy reports whether a request is the one that created the job.
+// wasCreatedBy reports whether e is the request that created the job.
 func (st *ContinuousJob) wasCreatedBy(e Entry) bool {
 	return st.Key == e.Key && st.Spec.Name == e.Spec.Name
 }
 
 func (s *State) createContinuousJob(e Entry) error {
 	if e.Key.IsZero() {
-		return &Refusal{Reason: ErrEntry, Name: e.Spec.Name, Detail: "a job has a key"}
+		return &Refusal{Reason: ErrEntry, Name: e.Spec.Name, Detail: "a job must have a key"}
 	}
 	for other := range s.ContinuousJobs() {
 		if other.wasCreatedBy(e) {
@@ -215,7 +221,8 @@ func (s *State) createContinuousJob(e Entry) error {
 	return nil
 }
 
-// admitSpec refuses a continuous job that does not fit beside the others; old is the one that it replaces, or nil.
+// admitSpec rejects a spec that is invalid, has a duplicate name, or exceeds the cluster's limits.
+// old is the job that it replaces, or nil.
 func (s *State) admitSpec(spec ContinuousJobSpec, old *ContinuousJob) error {
 	refuse := func(reason error, detail string) error {
 		return &Refusal{Reason: reason, Name: spec.Name, Detail: detail}
@@ -235,9 +242,9 @@ func (s *State) admitSpec(spec ContinuousJobSpec, old *ContinuousJob) error {
 	}
 	switch {
 	case old == nil && s.streams.Len() >= maxStreams:
-		return refuse(ErrStreams, fmt.Sprintf("%d are the most; drop one that is not needed", maxStreams))
+		return refuse(ErrStreams, fmt.Sprintf("the limit is %d; drop a job that is no longer needed", maxStreams))
 	case bytes > allStreamBytes:
-		return refuse(ErrStreams, fmt.Sprintf("their texts would have more than %d MB; drop one that is not needed", allStreamBytes>>20))
+		return refuse(ErrStreams, fmt.Sprintf("their definitions would exceed %d MB in total; drop a job that is no longer needed", allStreamBytes>>20))
 	}
 	return nil
 }
@@ -252,39 +259,40 @@ func (p ContinuousJobSpec) bytes() int {
 	return n
 }
 
-// CheckContinuousJob refuses a spec that no continuous job can have.
+// CheckContinuousJob returns an error if p is not a valid continuous job.
 func CheckContinuousJob(p ContinuousJobSpec) error {
 	if err := CheckContinuousJobName(p.Name); err != nil {
 		return err
 	}
 	refuse := func(detail string) error { return &Refusal{Reason: ErrJobSpec, Name: p.Name, Detail: detail} }
 	if strings.TrimSpace(p.Text) == "" {
-		return refuse("it has no pipeline")
+		return refuse("the pipeline is empty")
 	}
 	for _, m := range []map[string]string{{"text": p.Text}, p.Params, p.Settings} {
 		for k, v := range m {
 			if !utf8.ValidString(k) || !utf8.ValidString(v) {
-				return refuse(fmt.Sprintf("%q is no UTF-8", k))
+				return refuse(fmt.Sprintf("%q is not valid UTF-8", k))
 			}
 		}
 	}
 	if n := p.bytes(); n > MaxStreamBytes {
-		return refuse(fmt.Sprintf("its text and parameters have %d KB, and %d KB are the most; put long lists into a file and JOIN it", (n+1023)>>10, MaxStreamBytes>>10))
+		return refuse(fmt.Sprintf("the query and its parameters are %d KB, but the limit is %d KB; put long lists in a file and JOIN it", (n+1023)>>10, MaxStreamBytes>>10))
 	}
 	return nil
 }
 
-// CheckContinuousJobName accepts names of continuous jobs.
+// CheckContinuousJobName returns an error unless name is a valid name for a continuous job.
 func CheckContinuousJobName(name string) error {
 	if !isPlainName(name, MaxStreamName) {
-		return &Refusal{Reason: ErrJobSpec, Name: fmt.Sprintf("%.140s", name), Detail: fmt.Sprintf("its name is to be 1 to %d letters, digits, '-', '_' and '.'", MaxStreamName)}
+		return &Refusal{Reason: ErrJobSpec, Name: fmt.Sprintf("%.140s", name), Detail: fmt.Sprintf("the name must consist of 1 to %d letters, digits, '-', '_' or '.'", MaxStreamName)}
 	}
 	return nil
 }
 
 func (s *State) putContinuousJob(st *ContinuousJob) { s.streams = s.streams.With(jobKey(st.ID), st) }
 
-// releaseDriver takes the driver from a job, and ends the epoch that it runs: the epoch's results are refused from now on.
+// releaseDriver unassigns a job's driver and cancels its running epoch, whose results can then no
+// longer be committed.
 func (s *State) releaseDriver(st *ContinuousJob, reason string) {
 	st.Driver = Holder{}
 	for j := range s.OpenJobs() {
@@ -295,7 +303,7 @@ func (s *State) releaseDriver(st *ContinuousJob, reason string) {
 	}
 }
 
-// releaseLostDrivers takes the jobs from servers that are down or gone, or were started anew since.
+// releaseLostDrivers unassigns the jobs of servers that are down, evicted or restarted.
 func (s *State) releaseLostDrivers() {
 	for old := range s.ContinuousJobs() {
 		if old.Driver == (Holder{}) {
@@ -320,7 +328,7 @@ func (s *State) releaseLostDrivers() {
 	}
 }
 
-// dropContinuousJob forgets a job, its epochs and its files.
+// dropContinuousJob removes a job, its epochs and its files.
 func (s *State) dropContinuousJob(st *ContinuousJob) {
 	for j := range s.Jobs() {
 		if j.EpochOf == st.ID {
@@ -339,7 +347,8 @@ func (s *State) dropContinuousJob(st *ContinuousJob) {
 	}
 }
 
-// beginNextEpoch begins the epoch after one that was just committed, in the same slots: it is ready when its graph comes, and needs no entry of its own.
+// beginNextEpoch starts the next epoch in the slots of the epoch that was just committed. The new
+// epoch needs no log entry, and can run as soon as its stage graph arrives.
 func (s *State) beginNextEpoch(previous *Job, key ID) {
 	if _, known := s.jobKeys.Get(key[:]); known || s.logTime-previous.Leased >= leaseTime {
 		return
@@ -352,11 +361,12 @@ func (s *State) beginNextEpoch(previous *Job, key ID) {
 	s.putJob(j)
 }
 
-// recordEpochEnd notes that an epoch has ended, and forgets the first of those of its job if there are many. Other jobs are remembered apart.
+// recordEpochEnd records a finished epoch, and drops the job's oldest epochs beyond keptEpochs.
+// Ordinary jobs are retained separately.
 func (s *State) recordEpochEnd(j *Job) {
 	key := jobKey(j.EpochOf)
 	old, _ := s.epochs.Get(key)
-	list := make([]uint64, 0, len(old)+1) // in the order of their ids, so that a restored state has the same
+	list := make([]uint64, 0, len(old)+1) // sorted by ID, so that a restored state is identical
 	at := 0
 	for at < len(old) && old[at] < j.ID {
 		at++

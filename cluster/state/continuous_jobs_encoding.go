@@ -11,11 +11,11 @@ import (
 	"github.com/rainsql/rainsql/internal/strictcbor"
 )
 
-// specItem is a ContinuousJobSpec in the log and in snapshots.
+// specItem is the encoding of a ContinuousJobSpec in the log and in snapshots.
 type specItem struct {
 	_                struct{} `cbor:",toarray"`
 	Name, User, Text string
-	Params, Settings []string // name, value, name, value, …, by name
+	Params, Settings []string // alternating names and values, sorted by name
 	Programs         bool
 }
 
@@ -50,7 +50,7 @@ func (i specItem) spec() (p ContinuousJobSpec, err error) {
 	return p, nil
 }
 
-// encodeSpec gives the bytes of a spec within an entry.
+// encodeSpec encodes a spec for use in an entry.
 func encodeSpec(p ContinuousJobSpec) ([]byte, error) { return strictcbor.Enc.Marshal(p.item()) }
 
 func decodeSpec(data []byte) (ContinuousJobSpec, error) {
@@ -61,7 +61,8 @@ func decodeSpec(data []byte) (ContinuousJobSpec, error) {
 	return item.spec()
 }
 
-// Behind the rest of a snapshot of format 4 stand the continuous jobs, and which jobs are epochs of them.
+// Starting with format 4, a snapshot also contains the continuous jobs and the list of their
+// epochs.
 type (
 	streamsItem struct {
 		_       struct{} `cbor:",toarray"`
@@ -75,7 +76,7 @@ type (
 		Spec           specItem
 		Created        int64
 		Wanted         WantedJobState
-		Driver         []byte // as BlockHolders packs holders; none: there is none
+		Driver         []byte // encoded like BlockHolders.Nodes; empty if there is no driver
 		Term           uint64
 		Since          int64
 		Changed        uint64
@@ -104,7 +105,7 @@ func decodeHolder(data []byte) (Holder, error) {
 		return Holder{}, err
 	}
 	if len(h.Nodes) > 1 {
-		return Holder{}, errors.New("several servers where one is meant")
+		return Holder{}, errors.New("expected one server, found several")
 	}
 	return h.Nodes[0], nil
 }
@@ -146,7 +147,7 @@ func (s *State) restoreContinuousJobs(dec *cbor.Decoder) error {
 			return err
 		}
 		if item.ID == 0 || item.ID > item.Changed || item.Term > item.Changed || item.Changed > s.index || item.Wanted < Run || item.Wanted > Drain || item.Failures < 0 || item.Lost < 0 {
-			return errors.New("a continuous job's numbers do not add up")
+			return errors.New("inconsistent continuous job record")
 		}
 		s.putContinuousJob(&ContinuousJob{
 			ID: item.ID, Key: item.Key, Spec: spec, Created: item.Created, Wanted: item.Wanted, Driver: driver, Term: item.Term, Since: item.Since,
@@ -161,7 +162,7 @@ func (s *State) restoreContinuousJobs(dec *cbor.Decoder) error {
 		j, ok := s.Job(item.Job)
 		_, known := s.ContinuousJob(item.Stream)
 		if !ok || !known || j.EpochOf != 0 {
-			return errors.New("an epoch's numbers do not add up")
+			return errors.New("inconsistent epoch record")
 		}
 		epoch := *j
 		epoch.EpochOf, epoch.Leased = item.Stream, item.Leased

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// streaming is a cluster of three servers with a continuous job, which the first one drives.
+// streaming returns a cluster of three servers with a continuous job driven by the first server.
 func streaming(t *testing.T) (c *cluster, job uint64) {
 	c = newCluster(t)
 	for n := byte(1); n <= 3; n++ {
@@ -43,12 +43,13 @@ func (c *cluster) drive(job uint64, server byte) {
 	}
 }
 
-// epoch begins one by way of a server, and gives why not.
+// epoch submits an epoch through a server and returns any error.
 func (c *cluster) epoch(job uint64, key, server byte) error {
 	return c.do(Entry{Kind: JobSubmit, Key: id(key), Width: 1, Servers: on(server), Stream: job}).Err
 }
 
-// TestStream follows the comment of package continuousjobs: who may say what of a job, and what comes of it.
+// TestStream checks the life cycle of a continuous job, as described in the documentation of
+// package continuousjobs.
 func TestStream(t *testing.T) {
 	c, job := streaming(t)
 	if st := c.stream(job); st.Driver != on(1)[0] || st.Term != c.index || st.Wanted != Run || st.Spec.Params["b"] != "2" {
@@ -71,7 +72,7 @@ func TestStream(t *testing.T) {
 	refused(ErrAttempt, Entry{Kind: StreamDrive, Stream: job, Attempt: term - 1, Servers: on(2)})
 	refused(ErrEntry, Entry{Kind: StreamDrive, Stream: job, Attempt: term})
 	refused(ErrAttempt, Entry{Kind: StreamFail, Stream: job, Attempt: term - 1})
-	refused(ErrAttempt, Entry{Kind: StreamEnd, Stream: job, Attempt: term}) // it is not to end
+	refused(ErrAttempt, Entry{Kind: StreamEnd, Stream: job, Attempt: term}) // the job is not being drained
 	if err := c.create("hot", 7); err != nil {
 		t.Error("the same request once more:", err)
 	}
@@ -92,7 +93,7 @@ func TestStream(t *testing.T) {
 	c.do(Entry{Kind: StreamWant, Stream: job, Wanted: Drain})
 	c.drive(job, 3)
 	term = c.stream(job).Term
-	c.do(Entry{Kind: StreamWant, Stream: job, Wanted: Run}) // it has thought better of it, and another loop is to begin
+	c.do(Entry{Kind: StreamWant, Stream: job, Wanted: Run}) // cancels the drain, so a new loop must start
 	refused(ErrAttempt, Entry{Kind: StreamEnd, Stream: job, Attempt: term})
 	if c.stream(job).Driver != (Holder{}) {
 		t.Error("the loop that drained goes on")
@@ -116,7 +117,8 @@ func TestStream(t *testing.T) {
 	}
 }
 
-// TestStreamAdmit: of two jobs that were compared with the same state, one gets in, and the other is to be compared again.
+// TestStreamAdmit checks that if two jobs were checked against the same state, only the first is
+// admitted.
 func TestStreamAdmit(t *testing.T) {
 	c, hot := streaming(t)
 	admit := func(stream uint64, name string, key byte, since uint64) error {
@@ -155,8 +157,8 @@ func TestStreamAdmit(t *testing.T) {
 	}
 }
 
-// TestStreamFails: a job is held back for a second, then for twice as long each time, for five minutes at most; after it ran for as long as it was
-// held back it is a second again. RESUME has it tried at once.
+// TestStreamFails checks that the backoff starts at one second and doubles up to five minutes. It
+// resets after the job has run for as long as its backoff, and RESUME clears it.
 func TestStreamFails(t *testing.T) {
 	c, job := streaming(t)
 	now := int64(1e12)
@@ -185,8 +187,8 @@ func TestStreamFails(t *testing.T) {
 	}
 }
 
-// TestStreamLost: a driver that goes down has no jobs, and another may have them at once. A job whose drivers go down soon, one after another, is held
-// back all the same.
+// TestStreamLost checks that the job of a lost driver can be reassigned immediately, but backs off
+// if several drivers in a row are lost early.
 func TestStreamLost(t *testing.T) {
 	c, job := streaming(t)
 	if err := c.epoch(job, 20, 1); err != nil {
@@ -215,7 +217,8 @@ func TestStreamLost(t *testing.T) {
 	}
 }
 
-// TestStreamEpochs: epochs push no query out of those that are remembered, and of each job a few are.
+// TestStreamEpochs checks that epochs do not displace ordinary jobs from the history, and that a
+// few epochs are kept per job.
 func TestStreamEpochs(t *testing.T) {
 	c, job := streaming(t)
 	c.submit(1, 1)
@@ -232,7 +235,7 @@ func TestStreamEpochs(t *testing.T) {
 	}
 }
 
-// TestStreamBounds: what is too much for the log is refused, and nothing else.
+// TestStreamBounds checks the exact limits on continuous jobs.
 func TestStreamBounds(t *testing.T) {
 	c := newCluster(t)
 	text := func(name string, bytes int) error {
@@ -251,7 +254,7 @@ func TestStreamBounds(t *testing.T) {
 		}
 	}
 	n := 0
-	for ; text(fmt.Sprint("long", n), MaxStreamBytes) == nil; n++ { // with the one above
+	for ; text(fmt.Sprint("long", n), MaxStreamBytes) == nil; n++ { // the job created above also counts
 	}
 	if n != allStreamBytes/MaxStreamBytes-2 {
 		t.Errorf("%d long ones are taken", n)
@@ -266,7 +269,8 @@ func TestStreamBounds(t *testing.T) {
 	}
 }
 
-// TestStreamSnapshot: all comes back as it was, and goes on the same. Without a continuous job a snapshot is what the version before reads.
+// TestStreamSnapshot checks that continuous jobs survive a snapshot and restore, and that a
+// snapshot without them uses the previous format.
 func TestStreamSnapshot(t *testing.T) {
 	format := func(s *State) (data []byte) {
 		t.Helper()
@@ -282,7 +286,7 @@ func TestStreamSnapshot(t *testing.T) {
 	c, job := streaming(t)
 	c.submit(1, 1)
 	c.do(Entry{Kind: JobEnd, Job: c.index, Outcome: Done})
-	for key := range byte(6) { // the fourth is still under way
+	for key := range byte(6) { // the fourth epoch stays open
 		if err := c.epoch(job, 20+key, 1); err != nil {
 			t.Fatal(err)
 		}
@@ -324,8 +328,9 @@ func TestStreamSnapshot(t *testing.T) {
 	}
 }
 
-// TestNextEpoch: an epoch that is committed begins the next one in its slots, for a minute; one that was not committed, or whose job has another driver, does
-// not. A snapshot gives the same back.
+// TestNextEpoch checks that committing an epoch starts the next one in the same slots for up to a
+// minute, unless the commit fails or the driver has changed. It also checks that a snapshot
+// preserves this state.
 func TestNextEpoch(t *testing.T) {
 	c, job := streaming(t)
 	if err := c.epoch(job, 20, 1); err != nil {
@@ -382,7 +387,8 @@ func TestNextEpoch(t *testing.T) {
 	}
 }
 
-// TestStreamReplaced: a job that gets another text goes on under its id with its files, and its driver begins anew.
+// TestStreamReplaced checks that replacing a job's query keeps its ID and files but releases its
+// driver.
 func TestStreamReplaced(t *testing.T) {
 	c, job := streaming(t)
 	c.do(Entry{Kind: Files, Files: namespace.Entry{Kind: namespace.Create, Name: ContinuousJobFolder(job) + "frontier"}})

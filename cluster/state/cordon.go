@@ -2,31 +2,33 @@ package state
 
 import "strings"
 
-// Cordon says which work is kept from a node that is active all the same: its blocks stay, and are served.
+// A Cordon specifies which work is kept off an active node. The node still stores and serves its
+// blocks.
 //
-// It is a setting, not a field of the node: servers of earlier versions keep settings that they do not know, and would stop at an entry that they do not.
+// It is a setting rather than a field of Node for compatibility. Older servers preserve unknown
+// settings, but stop at an unknown kind of entry.
 type Cordon string
 
-// The values of the setting. A later version may have others, which keep new work away, too.
+// Cordon values. Later versions may add more, and any unknown value also blocks new work.
 const (
-	NoCordon  Cordon = ""         // the node gets work
-	NoNewWork Cordon = "cordoned" // it gets no new tasks of queries and no continuous jobs, and keeps those that it has
-	NoWork    Cordon = "drained"  // its continuous jobs and leadership go to others, too
+	NoCordon  Cordon = ""         // the node accepts work
+	NoNewWork Cordon = "cordoned" // no new tasks or continuous jobs; existing ones keep running
+	NoWork    Cordon = "drained"  // also moves continuous jobs and leadership to other nodes
 )
 
-// cordonPrefix is how the names of the settings begin. The id of a node follows.
+// cordonPrefix followed by a node ID is the name of that node's cordon setting.
 const cordonPrefix = "cordoned."
 
-// SettingEntry returns the entry that gives the cordon to a node.
+// SettingEntry returns the entry that applies the cordon to a node.
 func (c Cordon) SettingEntry(node ID) Entry {
 	return Entry{Kind: Set, Name: cordonPrefix + node.String(), Value: string(c)}
 }
 
-// Cordon returns what is kept from a node.
+// Cordon returns a node's cordon.
 func (s *State) Cordon(node ID) Cordon {
 	value, _ := s.Setting(cordonPrefix + node.String())
 	return Cordon(value)
 }
 
-// IsCordon reports whether a setting is the cordon of a node.
+// IsCordon reports whether a setting name is that of a node's cordon.
 func IsCordon(setting string) bool { return strings.HasPrefix(setting, cordonPrefix) }

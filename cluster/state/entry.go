@@ -7,96 +7,99 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Kind is the kind of an entry. The numbers are part of the log's format.
+// Kind is the type of an entry. The values are part of the log format.
 type Kind uint8
 
-// The kinds of entry.
+// Entry kinds.
 const (
-	Found       Kind = 1 // gives a new cluster its id
-	Join        Kind = 2 // lets a node in as pending, or brings its next incarnation and its addresses
+	Found       Kind = 1 // assigns a new cluster its ID
+	Join        Kind = 2 // adds a pending node, or updates its incarnation and addresses
 	Ready       Kind = 3 // pending to active
 	Leave       Kind = 4 // pending or active to leaving; down to evicted
 	MarkDown    Kind = 5 // pending, active or leaving to down
-	MarkUp      Kind = 6 // down to the status before, in the same incarnation
+	MarkUp      Kind = 6 // down to the previous status, in the same incarnation
 	Evict       Kind = 7 // leaving or down to evicted
-	Set         Kind = 8 // gives a setting a value; "" takes it away
+	Set         Kind = 8 // changes a setting; an empty value removes it
 	TokenAdd    Kind = 9
 	TokenRemove Kind = 10
-	Files       Kind = 11 // an entry of the namespace
-	Batch       Kind = 12 // several of these, each of which takes effect, or is refused, by itself
-	Drained     Kind = 13 // of a node that is leaving: its blocks are elsewhere
-	Tick        Kind = 14 // advances log time, by which leases end
-	JobSubmit   Kind = 15 // begins a job, or gives it to another gateway
-	JobAttempt  Kind = 16 // queued to running, in some slots
-	JobFail     Kind = 17 // an attempt failed in its surroundings: queued again, or failed
-	JobEnd      Kind = 18 // done, failed or cancelled
-	JobCommit   Kind = 19 // makes the files of the attempt visible, and the job done
+	Files       Kind = 11 // changes the namespace
+	Batch       Kind = 12 // several Files entries that succeed or fail independently
+	Drained     Kind = 13 // a leaving node has handed off all its blocks
+	Tick        Kind = 14 // advances log time, which expires leases
+	JobSubmit   Kind = 15 // creates a job, or moves it to another gateway
+	JobAttempt  Kind = 16 // queued to running, in the given slots
+	JobFail     Kind = 17 // an attempt failed for external reasons; requeues or fails the job
+	JobEnd      Kind = 18 // ends a job as done, failed or canceled
+	JobCommit   Kind = 19 // commits the attempt's files and marks the job as done
 
-	// Of continuous jobs. All have a field that servers without such jobs do not know: those stop, instead of going on as another state machine.
+	// Entries for continuous jobs. Each has a field that older servers do not know, so that those
+	// servers stop instead of diverging.
 	StreamCreate Kind = 20
-	StreamWant   Kind = 21 // runs, pauses or drains one
-	StreamDrop   Kind = 22 // forgets one, with its files
-	StreamDrive  Kind = 23 // gives one to a server
-	StreamFail   Kind = 24 // its driver has failed: it is tried again after a while
-	StreamEnd    Kind = 25 // its driver has drained it: it is forgotten, with its files
+	StreamWant   Kind = 21 // runs, pauses or drains a job
+	StreamDrop   Kind = 22 // removes a job and its files
+	StreamDrive  Kind = 23 // assigns a job to a driver
+	StreamFail   Kind = 24 // the driver failed; the job is retried after a backoff
+	StreamEnd    Kind = 25 // the driver has drained the job; removes it and its files
 
-	StreamReplace Kind = 26 // gives one another text, parameters and settings, and it goes on with these
+	StreamReplace Kind = 26 // replaces a job's query, parameters and settings
 
-	Room Kind = 27 // of a node: whether its disk has room for new blocks. It has a field that earlier versions do not know
-	Zone Kind = 28 // of a node: its zone. So has this
+	Room Kind = 27 // reports whether a node's disk is full; uses a new field
+	Zone Kind = 28 // sets a node's zone; uses a new field
 
-	// StreamAdmit is StreamReplace or, if it names no job, StreamCreate, unless another job has changed since its files were compared with those of the others.
-	// It has a field of its own, too.
+	// StreamAdmit is a conditional StreamReplace, or StreamCreate if it names no job. It is
+	// rejected if another job has changed since the proposer checked the jobs' files for conflicts.
+	// It also uses a new field.
 	StreamAdmit Kind = 29
 
-	// Latest is the highest kind that this version reads. A server that cannot read a kind must stop, instead of going on as another state machine. So a new
-	// kind comes with a field of its own, and is proposed only when all servers have said that they can read it.
+	// Latest is the highest kind that this version can decode. A server must stop at an unknown
+	// kind, or its state would diverge. Every new kind therefore uses a new field, and is proposed
+	// only after all servers have reported that they support it.
 	Latest = StreamAdmit
 )
 
-// changesContinuousJob reports whether an entry is about an existing continuous job.
+// changesContinuousJob reports whether entries of this kind modify an existing continuous job.
 func (k Kind) changesContinuousJob() bool { return k >= StreamWant && k <= StreamReplace }
 
-var errNoStream = fmt.Errorf("%w: it names no continuous job", ErrEntry)
+var errNoStream = fmt.Errorf("%w: missing continuous job ID", ErrEntry)
 
-// Entry is one atomic change. Fields that its kind does not name are ignored. It is plain
-// data; once proposed it must not be changed.
+// An Entry is one atomic change. Fields that do not apply to its kind are ignored. An entry is
+// plain data, and must not be modified after it is proposed.
 type Entry struct {
 	Kind   Kind
-	Time   int64  // the proposer's clock, µs since 1970; a repeated request keeps the time it had
-	Client uint64 // with Seq recognises a repeated request; 0: this one will not be repeated
-	Seq    uint64 // from 1, rising; below the oldest of the client under way + dedup.Window
+	Time   int64  // proposer's clock in Unix microseconds; unchanged on retries
+	Client uint64 // identifies retries together with Seq; 0 if never retried
+	Seq    uint64 // increases from 1; within dedup.Window of the client's oldest request in flight
 
-	Cluster     ID     // Found; Join: the cluster that the node was in before, if any
-	Node        ID     // Join to Evict; Files: the server that opens a lease, if a server does
-	Incarnation uint64 // of the node, Join, Ready, MarkDown, MarkUp, Files
-	Name        string // of the node, setting or token; the user whose job it is
-	Addr        string // Join
+	Cluster     ID     // Found: the new ID; Join: the node's previous cluster, if any
+	Node        ID     // Join to Evict: the node; Files: the server that opens a lease, if any
+	Incarnation uint64 // incarnation of Node, for Join, Ready, MarkDown, MarkUp and Files
+	Name        string // name of the node, setting or token, or the job's user
+	Addr        string // used by Join
 	Gossip      string
 	HTTP        string
 
-	Value string   // of the setting, or the token's role; text of a query, or why a job or attempt ended
-	Hash  [32]byte // of the token's secret
+	Value string   // setting value, token role, query text, or reason why a job or attempt ended
+	Hash  [32]byte // hash of the token's secret
 
-	Files namespace.Entry // its Time, Client and Seq count, not those above; of JobCommit those above do
-	Held  BlockHolders    // where its blocks are; of a batch: the nodes for those of its entries that name none
-	Batch []Entry         // of kind Files
+	Files namespace.Entry // its Time, Client and Seq replace the entry's, except in JobCommit
+	Held  BlockHolders    // holders of the blocks; in a batch, the default node list for its entries
+	Batch []Entry         // entries of kind Files
 
-	Key     ID       // of the job, JobSubmit; JobCommit of an epoch: of the one that follows it at once, if one is to
-	Job     uint64   // JobAttempt to JobCommit
-	Attempt uint64   // JobFail to JobCommit; 0 in JobEnd: any. StreamDrive: ContinuousJob.Changed as the leader saw it; StreamFail, StreamEnd: ContinuousJob.Term
-	Servers []Holder // the gateway, in JobEnd the only one that may end the job; the slots; the servers that made an attempt fail
-	Width   int      // JobSubmit
-	Rows    int64    // JobEnd, JobCommit
+	Key     ID       // JobSubmit: the job's key; JobCommit of an epoch: the next epoch's key, if any
+	Job     uint64   // job ID, for JobAttempt to JobCommit
+	Attempt uint64   // JobFail to JobCommit: the attempt (0 in JobEnd matches any). StreamDrive: the expected ContinuousJob.Changed. StreamFail, StreamEnd: ContinuousJob.Term.
+	Servers []Holder // JobSubmit: the gateway. JobEnd: the only gateway that may end the job. JobAttempt: the slots. JobFail: the servers that caused the failure.
+	Width   int      // used by JobSubmit
+	Rows    int64    // used by JobEnd and JobCommit
 	Outcome JobStatus
-	Slots   int    // of the node, Join
-	Full    bool   // Room: there is none
-	Zone    string // Zone; "": none
+	Slots   int    // Join: the node's number of slots
+	Full    bool   // Room: the disk is full
+	Zone    string // Zone: the node's zone, or "" for none
 
-	Stream uint64            // the continuous job, StreamWant to StreamReplace; JobSubmit: the one whose epoch the job is, if it is an epoch
-	Wanted WantedJobState    // StreamWant
-	Spec   ContinuousJobSpec // StreamCreate, beside Key; StreamReplace; StreamAdmit
-	Since  uint64            // StreamAdmit: index of the state that was compared with
+	Stream uint64            // StreamWant to StreamReplace: the continuous job; JobSubmit of an epoch: its continuous job
+	Wanted WantedJobState    // used by StreamWant
+	Spec   ContinuousJobSpec // used by StreamCreate (with Key), StreamReplace and StreamAdmit
+	Since  uint64            // StreamAdmit: index of the state that was checked for conflicts
 }
 
 // version is the first byte of every entry.
@@ -130,30 +133,30 @@ type encodedEntry struct {
 	Outcome JobStatus `cbor:"24,keyasint,omitempty"`
 	Slots   int       `cbor:"25,keyasint,omitempty"`
 
-	Stream uint64         `cbor:"26,keyasint,omitempty"`
-	Wanted WantedJobState `cbor:"27,keyasint,omitempty"`
-	Spec   []byte         `cbor:"28,keyasint,omitempty"`
-	Anew   []byte         `cbor:"29,keyasint,omitempty"` // Entry.Spec of StreamReplace
+	Stream  uint64         `cbor:"26,keyasint,omitempty"`
+	Wanted  WantedJobState `cbor:"27,keyasint,omitempty"`
+	Spec    []byte         `cbor:"28,keyasint,omitempty"`
+	NewSpec []byte         `cbor:"29,keyasint,omitempty"` // Entry.Spec for StreamReplace
 
 	Room uint8    `cbor:"30,keyasint,omitempty"` // roomLeft or roomNone
-	Zone []string `cbor:"31,keyasint,omitempty"` // one, so that the field is there if it is empty
+	Zone []string `cbor:"31,keyasint,omitempty"` // one element, so that an empty zone is still encoded
 
 	Since uint64 `cbor:"32,keyasint,omitempty"`
 }
 
-// The values of the field Room. None is 0, so that an entry of the kind always has the field.
+// Values of the Room field. Both are nonzero, so that the field is always encoded in a Room entry.
 const (
 	roomLeft = 1
 	roomNone = 2
 )
 
 var (
-	errRoom  = fmt.Errorf("%w: it does not say whether there is room", ErrEntry)
-	errAdmit = fmt.Errorf("%w: it does not say with which jobs it was compared", ErrEntry)
-	errZone  = fmt.Errorf("%w: it does not say which zone", ErrEntry)
+	errRoom  = fmt.Errorf("%w: missing or unexpected disk space field", ErrEntry)
+	errAdmit = fmt.Errorf("%w: missing or unexpected conflict check index", ErrEntry)
+	errZone  = fmt.Errorf("%w: missing or unexpected zone field", ErrEntry)
 )
 
-// Encode gives the bytes of an entry for the log.
+// Encode encodes an entry for the log.
 func Encode(e Entry) ([]byte, error) {
 	w, err := encodeEntry(e)
 	if err != nil {
@@ -211,7 +214,7 @@ func encodeEntry(e Entry) (encodedEntry, error) {
 		}
 	case StreamReplace:
 		var err error
-		if w.Anew, err = encodeSpec(e.Spec); err != nil {
+		if w.NewSpec, err = encodeSpec(e.Spec); err != nil {
 			return encodedEntry{}, err
 		}
 	case Batch:
@@ -227,11 +230,11 @@ func encodeEntry(e Entry) (encodedEntry, error) {
 	return w, nil
 }
 
-// Decode reads an entry from the log. It accepts nothing but what Encode can write, up to the
-// order of fields, and allocates in proportion to data.
+// Decode decodes an entry from the log. It accepts only what Encode can produce, except for the
+// order of fields. Its allocations are proportional to len(data).
 func Decode(data []byte) (Entry, error) {
 	if len(data) == 0 || data[0] != version {
-		return Entry{}, fmt.Errorf("%w: its version is not %d: a newer rainsql wrote it", ErrEntry, version)
+		return Entry{}, fmt.Errorf("%w: the format version is not %d, so a newer version of rainsql wrote it", ErrEntry, version)
 	}
 	var w encodedEntry
 	if err := strictcbor.Dec.Unmarshal(data[1:], &w); err != nil {
@@ -240,7 +243,7 @@ func Decode(data []byte) (Entry, error) {
 	return decodeEntry(w, nil)
 }
 
-// decodeEntry reads an entry; holders are those of the batch it is in.
+// decodeEntry converts an encoded entry. holders is the node list of the enclosing batch, if any.
 func decodeEntry(w encodedEntry, holders []byte) (Entry, error) {
 	e := Entry{
 		Kind: w.Kind, Time: w.Time, Client: w.Client, Seq: w.Seq, Incarnation: w.Incarnation,
@@ -249,7 +252,7 @@ func decodeEntry(w encodedEntry, holders []byte) (Entry, error) {
 	}
 	for _, part := range []struct{ to, from []byte }{{e.Cluster[:], w.Cluster}, {e.Node[:], w.Node}, {e.Hash[:], w.Hash}, {e.Key[:], w.Key}} {
 		if len(part.from) != 0 && copy(part.to, part.from) != len(part.from) {
-			return Entry{}, fmt.Errorf("%w: an id is too long", ErrEntry)
+			return Entry{}, fmt.Errorf("%w: an ID is too long", ErrEntry)
 		}
 	}
 	servers, err := decodeHolders(w.Servers, nil)
@@ -271,7 +274,7 @@ func decodeEntry(w encodedEntry, holders []byte) (Entry, error) {
 			return Entry{}, err
 		}
 	case StreamReplace:
-		if e.Spec, err = decodeSpec(w.Anew); err != nil {
+		if e.Spec, err = decodeSpec(w.NewSpec); err != nil {
 			return Entry{}, err
 		}
 	}
@@ -293,11 +296,11 @@ func decodeEntry(w encodedEntry, holders []byte) (Entry, error) {
 		e.Zone = w.Zone[0]
 	}
 	if len(w.Batch) > 0 && w.Kind != Batch {
-		return Entry{}, fmt.Errorf("%w: a list in what is no batch", ErrEntry)
+		return Entry{}, fmt.Errorf("%w: only a batch may contain other entries", ErrEntry)
 	}
 	for _, p := range w.Batch {
 		if p.Kind != Files {
-			return Entry{}, fmt.Errorf("%w: a batch holds entries of the namespace only", ErrEntry)
+			return Entry{}, fmt.Errorf("%w: a batch may contain only namespace entries", ErrEntry)
 		}
 		part, err := decodeEntry(p, w.Holders)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// The reasons for which an entry is refused, beside those of package namespace. A refusal
+// Reasons for rejecting an entry, in addition to those in package namespace. A rejected entry
 // changes nothing.
 var (
 	ErrNoNode   = errkind.NotFound.New("no such node in the cluster")
@@ -30,11 +30,12 @@ var (
 	ErrStale    = namespace.ErrStale
 )
 
-// reasons lists the reasons by the number they have in snapshots and on the wire; 0 stands for
-// success. Those of a namespace entry are not among them: that remembers its own.
+// reasons lists the reasons by their code in snapshots and on the wire. Code 0 means success.
+// Package namespace records the reasons for its own entries separately.
 var reasons = []error{nil, ErrEntry, ErrStale, ErrNoNode, ErrNameUsed, ErrEvicted, ErrOutdated, ErrStatus, ErrCluster, ErrNoToken, ErrToken, ErrNoJob, ErrJobOver, ErrAttempt, ErrJobs, ErrJobName, ErrStreams, ErrJobSpec}
 
-// Refusal is the error of a refused entry, from the cluster or from its namespace; errors.Is finds its reason.
+// Refusal is the error for an entry that the cluster state or its namespace rejected. Use errors.Is
+// to test its reason.
 type Refusal = namespace.Refusal
 
 func reasonCode(err error) uint8 {
@@ -46,5 +47,5 @@ func reasonCode(err error) uint8 {
 	return 0
 }
 
-// Reasons lists the reasons of refusals.
+// Reasons returns all reasons for which this package rejects entries.
 func Reasons() []error { return slices.Clone(reasons[1:]) }

@@ -10,35 +10,36 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Job is a query that a cluster runs, as the log knows it. It is immutable. docs/CLUSTER.md has the rules.
+// Job is the replicated record of a query that the cluster runs. It is immutable. docs/CLUSTER.md
+// describes its life cycle.
 type Job struct {
-	ID      uint64 // index of the entry that began it
-	Key     ID     // its client's name for it: a repeated request gets the same job
+	ID      uint64 // index of the entry that created the job
+	Key     ID     // chosen by the client, so that a retry finds the same job
 	User    string
-	Text    string // of the query, or the beginning of it
-	Width   int    // slots that it can use
-	Gateway Holder // the server that its client asks, in one of its starts: it runs the attempts
-	EpochOf uint64 // the continuous job whose epoch it is; 0: none
-	Leased  int64  // log time since which epochs have had these slots, one after another
+	Text    string // query text, possibly truncated
+	Width   int    // number of slots that the job can use
+	Gateway Holder // server incarnation that serves the client and runs the attempts
+	EpochOf uint64 // for an epoch, the ID of its continuous job; otherwise 0
+	Leased  int64  // log time since which consecutive epochs have held these slots
 
 	Status   JobStatus
-	Attempt  uint64   // index of the entry that began the attempt under way, or the last; 0: there was none
-	Attempts int      // how many there were
-	Slots    []Holder // of the attempt under way: the servers that run it, one for each slot
-	Failed   []int64  // log times of attempts that failed in their surroundings, the latest of them
-	Avoid    []Holder // servers that made the last attempt fail
+	Attempt  uint64   // index of the entry that started the latest attempt; 0 if none
+	Attempts int      // number of attempts so far
+	Slots    []Holder // server for each slot of the running attempt
+	Failed   []int64  // log times of the most recent external failures
+	Avoid    []Holder // servers that caused the last attempt to fail
 
-	Submitted, Began, Ended int64  // log times, µs; 0: not yet
-	Reason                  string // why it failed or was cancelled; of one that runs, why its last attempt failed
-	Rows                    int64  // that it gave or wrote, once it is done
+	Submitted, Began, Ended int64  // log times in microseconds; 0 if not reached yet
+	Reason                  string // why the job, or its last attempt, failed or was canceled
+	Rows                    int64  // rows returned or written, once the job is done
 }
 
-// JobStatus is the status of a job. The numbers are part of the log's format.
+// JobStatus is the status of a job. The values are part of the log format.
 type JobStatus uint8
 
-// The statuses of a job.
+// Job statuses.
 const (
-	Queued    JobStatus = 1 // waits for slots
+	Queued    JobStatus = 1 // waiting for slots
 	Running   JobStatus = 2
 	Done      JobStatus = 3
 	Failed    JobStatus = 4
@@ -54,27 +55,27 @@ func (s JobStatus) String() string {
 	return jobStatusNames[s]
 }
 
-// HasEnded tells whether the job has ended.
+// HasEnded reports whether the status is final.
 func (s JobStatus) HasEnded() bool { return s >= Done }
 
-// Bounds of jobs.
+// Limits for jobs.
 const (
-	MaxSlots          = 64     // of a job
-	MaxText           = 4096   // bytes that are kept of a query, and of a reason
-	maxOpenJobs       = 1000   // jobs that have not ended
-	maxEndedJobs      = 1000   // that have, and are remembered
-	maxEndedAtPeak    = 10_000 // at most, where many end in a short time: see endedJobSpan
-	maxRecentFailures = 5      // attempts that may fail in their surroundings, within failedSpan
+	MaxSlots          = 64     // slots per job
+	MaxText           = 4096   // bytes stored of a query or a reason
+	maxOpenJobs       = 1000   // queued and running jobs
+	maxEndedJobs      = 1000   // finished jobs that are retained
+	maxEndedAtPeak    = 10_000 // hard limit on finished jobs within endedJobSpan
+	maxRecentFailures = 5      // external failures allowed within failedSpan
 	failedSpan        = int64(time.Minute / time.Microsecond)
-	maxAttempts       = 20                                        // attempts in all: the job may be what makes its servers crash
-	endedJobSpan      = int64(2 * time.Minute / time.Microsecond) // for so long more than maxEndedJobs are remembered
+	maxAttempts       = 20                                        // total attempts, in case the job crashes its servers
+	endedJobSpan      = int64(2 * time.Minute / time.Microsecond) // how long jobs beyond maxEndedJobs are retained
 	maxAvoided        = MaxSlots
 )
 
-// Job finds a job.
+// Job returns the job with the given ID.
 func (s *State) Job(id uint64) (*Job, bool) { return s.jobs.Get(jobKey(id)) }
 
-// JobByKey finds a job by its client's name for it.
+// JobByKey returns the job with the given client-chosen key.
 func (s *State) JobByKey(key ID) (*Job, bool) {
 	id, ok := s.jobKeys.Get(key[:])
 	if !ok {
@@ -83,15 +84,15 @@ func (s *State) JobByKey(key ID) (*Job, bool) {
 	return s.Job(id)
 }
 
-// Jobs yields the jobs in the order in which they were submitted.
+// Jobs yields the jobs in submission order.
 func (s *State) Jobs() iter.Seq[*Job] { return s.jobs.Values() }
 
-// OpenJobs yields the jobs that have not ended, in the order in which they were submitted.
+// OpenJobs yields the queued and running jobs in submission order.
 func (s *State) OpenJobs() iter.Seq[*Job] { return s.jobsOpen.Values() }
 
 func jobKey(id uint64) []byte { return binary.BigEndian.AppendUint64(nil, id) }
 
-// applyJob changes what the log says of a job.
+// applyJob applies an entry that changes a job.
 func (s *State) applyJob(e Entry) error {
 	if e.Kind == JobSubmit {
 		return s.submitJob(e)
@@ -106,9 +107,9 @@ func (s *State) applyJob(e Entry) error {
 	case old.Status.HasEnded():
 		return refuse(ErrJobOver, "it is "+old.Status.String())
 	case e.Kind == JobEnd && len(e.Servers) == 1 && e.Servers[0] != old.Gateway:
-		return refuse(ErrAttempt, "another server runs it now")
+		return refuse(ErrAttempt, "the job has moved to another server")
 	case e.Kind == JobAttempt && old.Status != Queued:
-		return refuse(ErrAttempt, "it is running")
+		return refuse(ErrAttempt, "the job is already running")
 	case e.Kind != JobAttempt && e.Attempt != 0 && (old.Status != Running || e.Attempt != old.Attempt):
 		return refuse(ErrAttempt, "")
 	}
@@ -116,7 +117,7 @@ func (s *State) applyJob(e Entry) error {
 	switch e.Kind {
 	case JobAttempt:
 		if len(e.Servers) == 0 || len(e.Servers) > MaxSlots {
-			return refuse(ErrEntry, fmt.Sprintf("an attempt in %d slots", len(e.Servers)))
+			return refuse(ErrEntry, fmt.Sprintf("invalid number of slots for an attempt: %d", len(e.Servers)))
 		}
 		j.Status, j.Attempt, j.Slots = Running, s.index, e.Servers
 		if j.EpochOf != 0 {
@@ -142,7 +143,7 @@ func (s *State) applyJob(e Entry) error {
 		}
 	case JobEnd:
 		if !e.Outcome.HasEnded() || e.Outcome > Cancelled {
-			return refuse(ErrEntry, e.Outcome.String()+" is no end")
+			return refuse(ErrEntry, e.Outcome.String()+" is not a final status")
 		}
 		s.endJob(&j, e.Outcome, e.Value, e.Rows)
 		return nil
@@ -164,8 +165,10 @@ func (s *State) applyJob(e Entry) error {
 	return nil
 }
 
-// serversToAvoid returns the servers that the next attempt of a job should do without: those that made this attempt fail and, as long as there are others, those that
-// made the ones shortly before it fail. Else attempts would alternate between two dead servers, and all be used up before these are noticed.
+// serversToAvoid returns the servers that a job's next attempt should avoid. These are the servers
+// that caused this attempt to fail and, if other servers remain, those that caused recent failures.
+// Otherwise, the job could use up its attempts alternating between two dead servers before either
+// is detected.
 func (s *State) serversToAvoid(j *Job, suspects []Holder) []Holder {
 	suspects = suspects[:min(len(suspects), maxAvoided)]
 	if n := len(j.Failed); n == 0 || s.logTime-j.Failed[n-1] >= failedSpan {
@@ -185,27 +188,27 @@ func (s *State) serversToAvoid(j *Job, suspects []Holder) []Holder {
 	return suspects
 }
 
-// submitJob begins a job, or gives one to another gateway.
+// submitJob creates a job, or moves an existing job to another gateway.
 func (s *State) submitJob(e Entry) error {
 	refuse := func(reason error, detail string) error { return &Refusal{Reason: reason, Detail: detail} }
 	if e.Key.IsZero() || len(e.Servers) != 1 || e.Width < 1 {
-		return refuse(ErrEntry, "a job has a key, a gateway and a width")
+		return refuse(ErrEntry, "a job must have a key, a gateway and a width")
 	}
 	old, known := s.JobByKey(e.Key)
 	switch {
 	case known && old.Status.HasEnded():
-		return nil // the client will see its end
+		return nil // the client will see the job's outcome
 	case e.Stream != 0 && !s.isDriver(e.Stream, e.Servers[0]):
-		return refuse(ErrAttempt, "another server drives the continuous job whose epoch it is")
+		return refuse(ErrAttempt, "another server now drives the continuous job of this epoch")
 	case known && old.Attempts >= maxAttempts:
 		j := *old
 		s.endJob(&j, Failed, fmt.Sprintf(gatewayLostFormat, j.Attempts), 0)
 		return nil
 	case known:
 		j := *old
-		j.Gateway, j.Status, j.Slots = e.Servers[0], Queued, nil // an earlier attempt is void
+		j.Gateway, j.Status, j.Slots = e.Servers[0], Queued, nil // invalidates any earlier attempt
 		if old.Gateway != j.Gateway {
-			j.Avoid = []Holder{old.Gateway} // its client could not reach that one
+			j.Avoid = []Holder{old.Gateway} // the client could not reach the old gateway
 		}
 		s.putJob(&j)
 		return nil
@@ -221,13 +224,14 @@ func (s *State) submitJob(e Entry) error {
 	return nil
 }
 
-// Truncate returns the beginning of a text, as much as the log keeps. The proposer cuts, too, as an entry must not be too long.
+// Truncate shortens text to the length that the log stores. Proposers also call it, to keep entries
+// within the size limit.
 func Truncate(text string) string {
 	if len(text) <= MaxText {
 		return text
 	}
 	n := MaxText
-	for n > 0 && text[n]&0xC0 == 0x80 { // not within a character
+	for n > 0 && text[n]&0xC0 == 0x80 { // do not split a UTF-8 sequence
 		n--
 	}
 	return text[:n]
@@ -242,8 +246,10 @@ func (s *State) putJob(j *Job) {
 	}
 }
 
-// endJob ends j, and forgets the jobs that ended first if there are too many. The order of submission does not count, as an early job may have ended last: its
-// client, if it asked again, would have it begun anew. So would a client that was cut off for a while, so jobs are kept for some time.
+// endJob ends j and, if too many finished jobs are retained, drops those that ended first. A job
+// that is dropped too early would run again if its client retried. Jobs are therefore dropped by
+// end time rather than submission order, and are kept long enough for a briefly disconnected
+// client.
 func (s *State) endJob(j *Job, status JobStatus, reason string, rows int64) {
 	j.Status, j.Slots, j.Avoid, j.Ended, j.Reason, j.Rows = status, nil, nil, s.logTime, Truncate(reason), rows
 	s.putJob(j)
@@ -262,7 +268,7 @@ func (s *State) endJob(j *Job, status JobStatus, reason string, rows int64) {
 	s.jobsOver = s.jobsOver.With(endedKey(j), j)
 }
 
-// endedKey orders jobs that have ended by when they did, and those of one moment by their ids.
+// endedKey orders finished jobs by end time and then by ID.
 func endedKey(j *Job) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(j.Ended)), j.ID)
 }

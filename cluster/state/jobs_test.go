@@ -30,7 +30,7 @@ func (c *cluster) job(key byte) *Job {
 	return j
 }
 
-// attempt begins one, and gives its number.
+// attempt starts an attempt and returns its ID.
 func (c *cluster) attempt(key byte, nodes ...byte) uint64 {
 	c.t.Helper()
 	if res := c.do(Entry{Kind: JobAttempt, Job: c.job(key).ID, Servers: on(nodes...)}); res.Err != nil {
@@ -46,7 +46,7 @@ func (c *cluster) want(key byte, status JobStatus, slots int, reason string) {
 	}
 }
 
-// TestJob follows the comment of package queryjobs, "Jobs and attempts".
+// TestJob checks the life cycle of a job, as described in the documentation of package queryjobs.
 func TestJob(t *testing.T) {
 	c := newCluster(t)
 	c.submit(1, 1)
@@ -72,19 +72,19 @@ func TestJob(t *testing.T) {
 	refused(Entry{Kind: JobEnd, Job: id1, Attempt: first - 1, Outcome: Done}, ErrAttempt)
 	refused(Entry{Kind: JobEnd, Job: id1, Outcome: Running}, ErrEntry)
 	refused(Entry{Kind: JobEnd, Job: 999, Outcome: Done}, ErrNoJob)
-	c.submit(1, 1) // who asks again at the same gateway has it begin anew
+	c.submit(1, 1) // resubmitting to the same gateway restarts the job
 	c.want(1, Queued, 0, "")
 	if j := c.job(1); len(j.Avoid) != 0 {
 		t.Errorf("the next attempt avoids %v", j.Avoid)
 	}
 	first = c.attempt(1, 2, 3, 2)
-	c.submit(1, 2) // at another it takes the job over
+	c.submit(1, 2) // another gateway takes the job over
 	c.want(1, Queued, 0, "")
 	if j := c.job(1); len(j.Avoid) != 1 || j.Avoid[0] != on(1)[0] {
 		t.Errorf("the next attempt avoids %v", j.Avoid)
 	}
 	refused(Entry{Kind: JobEnd, Job: id1, Attempt: first, Outcome: Done}, ErrAttempt)
-	refused(Entry{Kind: JobEnd, Job: id1, Outcome: Cancelled, Servers: on(1)}, ErrAttempt) // the gateway that was
+	refused(Entry{Kind: JobEnd, Job: id1, Outcome: Cancelled, Servers: on(1)}, ErrAttempt) // the previous gateway
 	refused(Entry{Kind: JobAttempt, Job: id1}, ErrEntry)
 	second := c.attempt(1, 3)
 	c.do(Entry{Kind: JobFail, Job: id1, Attempt: second, Value: "n3 is down", Servers: on(3)})
@@ -106,10 +106,11 @@ func TestJob(t *testing.T) {
 	c.want(2, Cancelled, 0, "not wanted")
 }
 
-// TestJobFails: the fifth attempt that fails within a minute of the first of them is the last, and in any case the twentieth.
+// TestJobFails checks that a job fails after five failed attempts within a minute, or after 20 in
+// total.
 func TestJobFails(t *testing.T) {
 	for _, tc := range []struct {
-		apart int64 // seconds
+		apart int64 // seconds between failures
 		fails int
 		want  JobStatus
 	}{{1, 4, Queued}, {1, 5, Failed}, {14, 5, Failed}, {16, 19, Queued}, {16, 20, Failed}} {
@@ -121,7 +122,7 @@ func TestJobFails(t *testing.T) {
 		}
 		c.want(1, tc.want, 0, "broken")
 	}
-	c := newCluster(t) // so it is where each of them took its gateway along
+	c := newCluster(t) // the limit also applies if each attempt loses its gateway
 	for i := range 20 {
 		c.submit(1, byte(1+i%3))
 		c.attempt(1, 2)
@@ -131,7 +132,8 @@ func TestJobFails(t *testing.T) {
 	c.want(1, Failed, 0, "its gateway was lost")
 }
 
-// TestJobCommit: what the current attempt wrote appears as the job ends; what another wrote never does.
+// TestJobCommit checks that only the current attempt can commit, and that its files appear when the
+// job ends.
 func TestJobCommit(t *testing.T) {
 	c := newCluster(t)
 	c.join(1, 1)
@@ -175,7 +177,8 @@ func TestJobCommit(t *testing.T) {
 	}
 }
 
-// TestJobAvoids: what fails by one server after another, of which nobody knows yet that they are gone, is left to the others while there are any.
+// TestJobAvoids checks that a job avoids all servers that recently made it fail, as long as other
+// servers remain.
 func TestJobAvoids(t *testing.T) {
 	c := newCluster(t)
 	for n := byte(1); n <= 3; n++ {
@@ -190,7 +193,7 @@ func TestJobAvoids(t *testing.T) {
 	}{
 		{2, 1, on(2)},
 		{3, 2, on(3, 2)},
-		{1, 3, on(1)}, // or there would be none
+		{1, 3, on(1)}, // otherwise no server would remain
 		{2, 3 + failedSpan, on(2)},
 	} {
 		c.do(Entry{Kind: JobFail, Job: c.job(1).ID, Attempt: c.attempt(1, 1, 2, 3), Servers: on(step.by), Time: step.at})
@@ -200,7 +203,8 @@ func TestJobAvoids(t *testing.T) {
 	}
 }
 
-// TestJobsForgotten: a thousand that ended are remembered, and those that have not are never forgotten.
+// TestJobsForgotten checks that 1,000 finished jobs are retained, and that unfinished jobs are
+// never dropped.
 func TestJobsForgotten(t *testing.T) {
 	c := newCluster(t)
 	submit := func(n int) Result {
@@ -217,7 +221,7 @@ func TestJobsForgotten(t *testing.T) {
 			first = j.ID
 		}
 	}
-	if count != maxEndedJobs+1 || first != 2+1+2*5 { // founded, submitted 0, and five pairs of entries
+	if count != maxEndedJobs+1 || first != 2+1+2*5 { // Found, the submission of job 0, and five pairs of entries
 		t.Errorf("%d jobs, the oldest that ended is %d", count, first)
 	}
 	if _, ok := c.s.JobByKey(ID{0: 1, 15: 1}); ok {
@@ -230,7 +234,8 @@ func TestJobsForgotten(t *testing.T) {
 	}
 }
 
-// TestJobsKept: of jobs that end quickly, one after another, more are remembered, for as long as a client may be cut off.
+// TestJobsKept checks that more jobs are retained when many end quickly, for as long as a client
+// might be disconnected.
 func TestJobsKept(t *testing.T) {
 	c := newCluster(t)
 	count := func(from, to int, each int64) (n int) {
@@ -254,8 +259,8 @@ func TestJobsKept(t *testing.T) {
 	}
 }
 
-// TestJobsForgottenByEnd: a job that was submitted before a thousand others and ends after them is the last to be forgotten: its client may ask what
-// became of it, and must not have it done twice.
+// TestJobsForgottenByEnd checks that a job that was submitted first but ends last is also dropped
+// last. Its client may still ask for the outcome, and must not run the job twice.
 func TestJobsForgottenByEnd(t *testing.T) {
 	c := newCluster(t)
 	c.submit(1, 1)
@@ -267,7 +272,7 @@ func TestJobsForgottenByEnd(t *testing.T) {
 	for n := range maxEndedJobs {
 		end(n + 1)
 	}
-	c.do(Entry{Kind: JobEnd, Job: c.job(1).ID, Outcome: Cancelled, Value: "not wanted"}) // no later in log time than the one before it
+	c.do(Entry{Kind: JobEnd, Job: c.job(1).ID, Outcome: Cancelled, Value: "not wanted"}) // same log time as the previous job
 	c.want(1, Cancelled, 0, "not wanted")
 	c.submit(1, 2)
 	c.want(1, Cancelled, 0, "not wanted")
@@ -282,7 +287,7 @@ func TestJobsForgottenByEnd(t *testing.T) {
 	}
 }
 
-// TestJobsSnapshot: jobs and slots come back as they were.
+// TestJobsSnapshot checks that jobs and slots survive a snapshot and restore.
 func TestJobsSnapshot(t *testing.T) {
 	c := newCluster(t)
 	c.do(Entry{Kind: Join, Node: id(1), Incarnation: 1, Name: "n1", Addr: "h:1", Slots: 8})

@@ -6,7 +6,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// recordLeaseOwner notes the server that has just opened a lease, if a server did, and forgets the servers of ended leases.
+// recordLeaseOwner records the server that opened a lease, if any, and drops the owners of ended
+// leases.
 func (s *State) recordLeaseOwner(e Entry) {
 	if e.Files.Kind != namespace.LeaseOpen || e.Node.IsZero() {
 		return
@@ -21,8 +22,8 @@ func (s *State) recordLeaseOwner(e Entry) {
 	s.owners = txn.Map()
 }
 
-// endLostLeases ends the leases of servers that are down or gone, or were started anew since: no entry will name the blocks written under them, and
-// these need not wait for the lease's time.
+// endLostLeases ends the leases of servers that are down, evicted or restarted. Their blocks will
+// never be committed, so there is no need to wait for the leases to expire.
 func (s *State) endLostLeases() {
 	var ended []namespace.Entry
 	owners := s.owners
@@ -33,7 +34,7 @@ func (s *State) endLostLeases() {
 		}
 	}
 	if len(ended) > 0 {
-		s.files, _ = namespace.ApplyAll(s.files, s.index, ended, nil) // a lease that has ended by itself is refused, which does no harm
+		s.files, _ = namespace.ApplyAll(s.files, s.index, ended, nil) // closing an expired lease fails harmlessly
 		s.owners = owners
 	}
 }

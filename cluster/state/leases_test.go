@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestLeasesOfServers: the leases of a server end with it, or with its start, and nobody else's do; a snapshot does not change that.
+// TestLeasesOfServers checks that a server's leases, and no others, end when it goes down or
+// restarts, including after a restore from a snapshot.
 func TestLeasesOfServers(t *testing.T) {
 	for name, tc := range map[string]struct {
 		then Entry

@@ -2,10 +2,10 @@ package state
 
 import "fmt"
 
-// maxNodeSlots is how many slots a node has at most.
+// maxNodeSlots is the maximum number of slots per node.
 const maxNodeSlots = 1 << 12
 
-// applyNode changes what the log says of a node.
+// applyNode applies an entry that changes a node.
 func (s *State) applyNode(e Entry) error {
 	old, known := s.Node(e.Node)
 	if e.Kind == Join {
@@ -35,7 +35,7 @@ func (s *State) applyNode(e Entry) error {
 	case Leave:
 		switch {
 		case s.isLastActive(old):
-			return refuse(ErrStatus, "it is the last node that is active")
+			return refuse(ErrStatus, "it is the last active node")
 		case old.Status == Down:
 			to = Evicted
 		default:
@@ -69,7 +69,7 @@ func (s *State) applyNode(e Entry) error {
 		to = Evicted
 	}
 	if to == Active && leaves {
-		to = Leaving // it still leaves after it was down, or started anew
+		to = Leaving // keep leaving after an outage or restart
 	}
 	if to == old.Status && drained == old.Drained && full == old.DiskFull && zone == old.Zone {
 		return nil
@@ -101,11 +101,11 @@ func (s *State) join(e Entry, old *Node, known bool) error {
 	}
 	switch {
 	case e.Node.IsZero() || e.Incarnation == 0 || e.Addr == "":
-		return refuse(ErrEntry, "a node has an id, an incarnation and an address")
+		return refuse(ErrEntry, "a node must have an ID, an incarnation and an address")
 	case s.cluster.IsZero():
-		return refuse(ErrStatus, "the cluster has no id yet")
+		return refuse(ErrStatus, "the cluster has no ID yet")
 	case !e.Cluster.IsZero() && e.Cluster != s.cluster:
-		return refuse(ErrCluster, fmt.Sprintf("its data directory is of %s, this is %s", e.Cluster.Short(), s.cluster.Short()))
+		return refuse(ErrCluster, fmt.Sprintf("its data directory belongs to cluster %s, but this is cluster %s", e.Cluster.Short(), s.cluster.Short()))
 	case known && old.Status == Evicted:
 		return refuse(ErrEvicted, "")
 	case known && e.Incarnation < old.Incarnation:
@@ -113,25 +113,25 @@ func (s *State) join(e Entry, old *Node, known bool) error {
 	}
 	for other := range s.nodesNamed(e.Name) {
 		if other.ID != e.Node && other.Status != Down && other.Status != Evicted {
-			return refuse(ErrNameUsed, fmt.Sprintf("it is the %s node %s; choose another name, or have that one leave", other.Status, other.ID.Short()))
+			return refuse(ErrNameUsed, fmt.Sprintf("the name is used by the %s node %s; choose another name, or remove that node first", other.Status, other.ID.Short()))
 		}
 	}
 	n := Node{ID: e.Node, Status: Pending, Joined: s.index, Since: s.logTime}
 	if known {
 		n = *old
 		if e.Incarnation > old.Incarnation && old.Status != Leaving && old.Status != Pending {
-			n.Status, n.Since = Pending, s.logTime // until it has caught up; the ring is as it was
+			n.Status, n.Since = Pending, s.logTime // until it catches up; the ring is unchanged
 		}
 	}
 	if e.Incarnation > n.Incarnation {
-		n.Drained = false // it is to look again
+		n.Drained = false // the new incarnation must verify the handoff again
 	}
 	n.Name, n.Incarnation, n.Addr, n.Gossip, n.HTTP, n.Slots = e.Name, e.Incarnation, e.Addr, e.Gossip, e.HTTP, max(0, min(e.Slots, maxNodeSlots))
 	s.putNode(old, &n)
 	return nil
 }
 
-// putNode replaces old, the record of a node, or nil, by n.
+// putNode replaces the node record old, which may be nil, with n.
 func (s *State) putNode(old, n *Node) {
 	if (old != nil && old.OnRing) != n.OnRing || old != nil && old.Zone != n.Zone {
 		s.epoch = s.index
@@ -146,7 +146,7 @@ func (s *State) putNode(old, n *Node) {
 	s.names = s.names.With(nameKey(n.Name, n.ID), n.ID)
 }
 
-// isLastActive reports whether no other node would be left to go on.
+// isLastActive reports whether no node other than n is active.
 func (s *State) isLastActive(n *Node) bool {
 	for other := range s.Nodes() {
 		if other.ID != n.ID && other.Status == Active {

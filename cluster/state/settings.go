@@ -8,10 +8,12 @@ import (
 	"time"
 )
 
-// LogLevelSetting is the setting with the lowest level that all nodes log; without it each goes by its own flag.
+// LogLevelSetting is the name of the setting for the minimum log level of all nodes. If it is
+// unset, each node uses its own flag.
 const LogLevelSetting = "log_level"
 
-// lastBackupSetting is the setting with the time of the last complete backup, in µs since 1970. Clients record it; it is not for users to change.
+// lastBackupSetting is the name of the setting that holds the time of the last complete backup, in
+// Unix microseconds. Clients record it, and users cannot set it.
 const lastBackupSetting = "last_backup"
 
 // RecordBackup returns the entry that records a complete backup.
@@ -19,10 +21,11 @@ func RecordBackup(at time.Time) Entry {
 	return Entry{Kind: Set, Name: lastBackupSetting, Value: strconv.FormatInt(at.UnixMicro(), 10)}
 }
 
-// RecordsBackup reports whether an entry records a backup, which whoever may read all files may do.
+// RecordsBackup reports whether e records a backup. Any client that may read all files may propose
+// such an entry.
 func (e Entry) RecordsBackup() bool { return e.Kind == Set && e.Name == lastBackupSetting }
 
-// LastBackup returns the time of the last complete backup; zero: none was recorded.
+// LastBackup returns the time of the last complete backup, or the zero time if none was recorded.
 func (s *State) LastBackup() time.Time {
 	value, _ := s.Setting(lastBackupSetting)
 	micros, err := strconv.ParseInt(value, 10, 64)
@@ -34,40 +37,42 @@ func (s *State) LastBackup() time.Time {
 
 const scramPrefix = "scram."
 
-// LoginKeys returns the entry that keeps what checks a token by SCRAM; "" takes it away. ok is false where the name of the token is too long for it. The
-// setting is read by servers alone.
+// LoginKeys returns the entry that stores a token's SCRAM keys, or removes them if keys is empty.
+// ok is false if the token's name is too long for the setting. Only servers read this setting.
 func LoginKeys(token, keys string) (e Entry, ok bool) {
 	e = Entry{Kind: Set, Name: scramPrefix + token, Value: keys}
 	return e, CheckName(e.Name) == nil
 }
 
-// KeepsLoginKeys reports whether an entry is one of LoginKeys.
+// KeepsLoginKeys reports whether e was created by LoginKeys.
 func (e Entry) KeepsLoginKeys() bool { return e.Kind == Set && strings.HasPrefix(e.Name, scramPrefix) }
 
-// LoginKeys returns what checks a token by SCRAM, or "".
+// LoginKeys returns a token's encoded SCRAM keys, or "" if it has none.
 func (s *State) LoginKeys(token string) string {
 	keys, _ := s.Setting(scramPrefix + token)
 	return keys
 }
 
-// SettingInfo describes a setting that users may change. The log takes any name, since later versions have more: so the names are checked before that.
+// SettingInfo describes a setting that users may change. The log accepts any name, because later
+// versions may add settings, so names are validated before an entry is proposed.
 type SettingInfo struct {
 	Name        string
-	Default     string // the value that it is set to for its default; "" takes the setting away
+	Default     string // value that restores the default; "" removes the setting
 	Description string
 	check       func(value string) error
 }
 
-// SettingInfos lists the settings that users may change, by name.
+// SettingInfos returns the settings that users may change, sorted by name.
 func SettingInfos() []SettingInfo {
 	return []SettingInfo{
-		{LogLevelSetting, "", "lowest level logged by all nodes: debug, info, warn or error; by default each goes by its --log-level", checkLevel},
-		{ReplicasSetting, strconv.Itoa(DefaultReplicas), fmt.Sprintf("copies of each block of files, 1 to %d", MaxReplicas), checkReplicas},
-		{UserSlotsSetting, "", "slots that the queries of one user have at most, such as 8, or 8,ann=16,read=4 with users and roles; by default all", checkUserSlots},
+		{LogLevelSetting, "", "minimum log level for all nodes: debug, info, warn or error; by default each node uses its --log-level", checkLevel},
+		{ReplicasSetting, strconv.Itoa(DefaultReplicas), fmt.Sprintf("number of replicas of each block, 1 to %d", MaxReplicas), checkReplicas},
+		{UserSlotsSetting, "", "maximum slots for one user's queries, such as 8, or 8,ann=16,read=4 with limits for users and roles; unlimited by default", checkUserSlots},
 	}
 }
 
-// ChangeSetting returns the entry that gives a setting a value, as which "default" stands for its default.
+// ChangeSetting validates a setting and returns the entry that changes it. The value "default"
+// restores the default.
 func ChangeSetting(name, value string) (Entry, error) {
 	var names []string
 	for _, s := range SettingInfos() {
@@ -80,19 +85,19 @@ func ChangeSetting(name, value string) (Entry, error) {
 		}
 		return Entry{Kind: Set, Name: name, Value: value}, s.check(value)
 	}
-	return Entry{}, fmt.Errorf("there is no setting %q; there are %s", name, strings.Join(names, " and "))
+	return Entry{}, fmt.Errorf("unknown setting %q; the available settings are %s", name, strings.Join(names, ", "))
 }
 
 func checkLevel(value string) error {
 	if !slices.Contains([]string{"debug", "info", "warn", "error"}, value) {
-		return fmt.Errorf("%s is debug, info, warn or error, not %q", LogLevelSetting, value)
+		return fmt.Errorf("%s must be debug, info, warn or error, not %q", LogLevelSetting, value)
 	}
 	return nil
 }
 
 func checkReplicas(value string) error {
 	if n, err := strconv.Atoi(value); err != nil || n < 1 || n > MaxReplicas {
-		return fmt.Errorf("%s is a number from 1 to %d, not %q", ReplicasSetting, MaxReplicas, value)
+		return fmt.Errorf("%s must be a number from 1 to %d, not %q", ReplicasSetting, MaxReplicas, value)
 	}
 	return nil
 }

@@ -13,13 +13,19 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// snapshotFormat is the version of a snapshot's format. Format 1 had no jobs and no slots; format 2 had no servers of
-// leases; format 3 has no continuous jobs, and is written as long as there was none: servers that do not know them can read it. Format 5 has the nodes with full disks, and is written as long as there are any.
-// Format 6 has the zones of nodes, and is written as long as there are any.
+// snapshotFormat is the newest snapshot format. Each format adds data to the previous one:
+//   - Format 2 adds jobs and slots.
+//   - Format 3 adds lease owners.
+//   - Format 4 adds continuous jobs, and is required once any has existed.
+//   - Format 5 adds nodes with full disks, and is required while there are any.
+//   - Format 6 adds zones, and is required while any node has one.
+//
+// Snapshot writes the lowest sufficient format, starting at 3, so that older servers can read it.
 const snapshotFormat = 6
 
 // A snapshot is a sequence of CBOR items: a header, the nodes, the tokens, the settings, the
-// clients, a second header, the slots of nodes, the jobs, the servers of leases, the nodes with full disks, the zones, the continuous jobs; the snapshot of the namespace comes last.
+// clients, a second header, the nodes' slots, the jobs, the lease owners, the nodes with full
+// disks, the zones, and the continuous jobs. The namespace's snapshot comes last.
 type (
 	headerItem struct {
 		_        struct{} `cbor:",toarray"`
@@ -92,7 +98,7 @@ type (
 		Key                     ID
 		User, Text              string
 		Width                   int
-		Gateway                 []byte // as BlockHolders packs holders, as are those below
+		Gateway                 []byte // encoded like BlockHolders.Nodes, as are Slots and Avoid
 		Status                  JobStatus
 		Attempt                 uint64
 		Attempts                int
@@ -105,7 +111,7 @@ type (
 	}
 )
 
-// Snapshot writes the whole state. s is immutable, so this may take any time.
+// Snapshot writes the entire state to w. s is immutable, so a slow snapshot blocks nothing.
 func (s *State) Snapshot(w io.Writer) error {
 	enc := strictcbor.Enc.NewEncoder(w)
 	var full []ID
@@ -189,9 +195,10 @@ func (s *State) writeJobs(put func(item any)) {
 	}
 }
 
-var errSnapshot = errors.New("not a snapshot of a cluster")
+var errSnapshot = errors.New("invalid cluster snapshot")
 
-// Restore reads what Snapshot wrote. It allocates in proportion to what r holds.
+// Restore reads a state written by Snapshot. Its allocations are proportional to the size of the
+// input.
 func Restore(r io.Reader) (*State, error) {
 	dec := strictcbor.Dec.NewDecoder(r)
 	s, err := restore(dec)
@@ -202,7 +209,7 @@ func Restore(r io.Reader) (*State, error) {
 		return nil, fmt.Errorf("%w: %w", errSnapshot, err)
 	}
 	if s.files.Index() > s.index {
-		return nil, fmt.Errorf("%w: its files are ahead of it", errSnapshot)
+		return nil, fmt.Errorf("%w: the namespace is newer than the cluster state", errSnapshot)
 	}
 	return s, nil
 }
@@ -213,12 +220,12 @@ func restore(dec *cbor.Decoder) (*State, error) {
 		return nil, err
 	}
 	if h.Format < 1 || h.Format > snapshotFormat {
-		return nil, fmt.Errorf("format %d, this program reads 1 to %d", h.Format, snapshotFormat)
+		return nil, fmt.Errorf("unsupported format %d: this version of rainsql reads formats 1 to %d", h.Format, snapshotFormat)
 	}
 	s := New()
 	s.index, s.changed, s.logTime, s.cluster, s.epoch = h.Index, h.Index, h.LogTime, h.Cluster, h.Epoch
 	if s.logTime < 0 || s.logTime > maxTime || s.epoch > s.index {
-		return nil, errors.New("its numbers do not add up")
+		return nil, errors.New("inconsistent header")
 	}
 	for range h.Nodes {
 		var n nodeItem
@@ -226,7 +233,7 @@ func restore(dec *cbor.Decoder) (*State, error) {
 			return nil, err
 		}
 		if n.Status < Pending || n.Status > Evicted || n.ID.IsZero() {
-			return nil, errors.New("a node's numbers do not add up")
+			return nil, errors.New("inconsistent node record")
 		}
 		s.nodes = s.nodes.With(n.ID[:], &Node{
 			ID: n.ID, Name: n.Name, Status: n.Status, AskedToLeave: n.Leaves, Drained: n.Drained, OnRing: n.Ring, Incarnation: n.Incarnation,
@@ -269,7 +276,7 @@ func restore(dec *cbor.Decoder) (*State, error) {
 	return s, err
 }
 
-// restoreFull reads the nodes with full disks, and whether continuous jobs follow.
+// restoreFull reads the list of nodes with full disks, and reports whether continuous jobs follow.
 func (s *State) restoreFull(dec *cbor.Decoder) (streamed bool, err error) {
 	var item fullItem
 	if err := dec.Decode(&item); err != nil {
@@ -278,7 +285,7 @@ func (s *State) restoreFull(dec *cbor.Decoder) (streamed bool, err error) {
 	for _, id := range item.Nodes {
 		n, ok := s.Node(id)
 		if !ok {
-			return false, errors.New("a disk is full of a node that there is not")
+			return false, errors.New("an unknown node is marked as full")
 		}
 		with := *n
 		with.DiskFull = true
@@ -295,7 +302,7 @@ func (s *State) restoreZones(dec *cbor.Decoder) error {
 	for _, item := range zones {
 		n, ok := s.Node(item.Node)
 		if !ok || item.Zone == "" || CheckZone(item.Zone) != nil {
-			return errors.New("a node's zone does not add up")
+			return errors.New("inconsistent zone record")
 		}
 		with := *n
 		with.Zone = item.Zone
@@ -316,7 +323,7 @@ func (s *State) restoreJobs(dec *cbor.Decoder) error {
 		}
 		n, ok := s.Node(item.Node)
 		if !ok || item.Slots < 1 || item.Slots > maxNodeSlots {
-			return errors.New("a node's slots do not add up")
+			return errors.New("inconsistent slot record")
 		}
 		with := *n
 		with.Slots = item.Slots
@@ -338,7 +345,7 @@ func (s *State) restoreJobs(dec *cbor.Decoder) error {
 			return err
 		}
 		if j.ID == 0 || j.ID > s.index || j.Attempt > s.index || j.Key.IsZero() || j.Status < Queued || j.Status > Cancelled || len(gateway.Nodes) != 1 || len(slots.Nodes) > MaxSlots {
-			return errors.New("a job's numbers do not add up")
+			return errors.New("inconsistent job record")
 		}
 		j.Gateway, j.Slots, j.Avoid = gateway.Nodes[0], slots.Nodes, avoid.Nodes
 		s.jobKeys = s.jobKeys.With(j.Key[:], j.ID)

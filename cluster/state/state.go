@@ -1,7 +1,7 @@
-// Package state is the replicated state machine of a cluster: its nodes, tokens, settings,
-// files and jobs. It is pure: it knows no disk, no network and no clock. Applying the same
-// entries in the same order gives the same state on every node. What the entries mean is
-// in docs/CLUSTER.md.
+// Package state is the replicated state machine of a cluster, covering its nodes, tokens, settings,
+// files and jobs. It is deterministic and uses no disk, network or clock, so applying the same
+// entries in the same order produces the same state on every node. docs/CLUSTER.md explains the
+// entries.
 package state
 
 import (
@@ -14,65 +14,65 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// State is a cluster after some entry. It is immutable, and may be read concurrently.
+// State is the state of a cluster at one log index. It is immutable and safe for concurrent use.
 type State struct {
 	index    uint64
-	changed  uint64 // index of the last entry that was no Tick; not in snapshots
-	logTime  int64  // µs, the latest of the entries' times
+	changed  uint64 // index of the last entry other than a Tick; not in snapshots
+	logTime  int64  // latest time of any entry, in microseconds
 	cluster  ID
 	epoch    uint64
-	nodes    persistent.Map[*Node]  // by id
-	names    persistent.Map[ID]     // the nodes' ids, by name and id
-	tokens   persistent.Map[Token]  // by name
-	settings persistent.Map[string] // by name
+	nodes    persistent.Map[*Node]  // keyed by ID
+	names    persistent.Map[ID]     // node IDs, keyed by name and ID
+	tokens   persistent.Map[Token]  // keyed by name
+	settings persistent.Map[string] // keyed by name
 	retries  dedup.Table
 	files    *namespace.State
-	owners   persistent.Map[Holder] // the servers that have leases
-	jobs     persistent.Map[*Job]   // by id
-	jobsOpen persistent.Map[*Job]   // of them, those that have not ended
-	jobKeys  persistent.Map[uint64] // their ids, by key
-	jobsOver persistent.Map[*Job]   // of them, those that have ended and are no epochs, by the time of their end
+	owners   persistent.Map[Holder] // owning server of each lease
+	jobs     persistent.Map[*Job]   // keyed by ID
+	jobsOpen persistent.Map[*Job]   // queued and running jobs
+	jobKeys  persistent.Map[uint64] // job IDs by key
+	jobsOver persistent.Map[*Job]   // finished jobs other than epochs, by end time
 
-	streams  persistent.Map[*ContinuousJob] // by id
-	streamed bool                           // there has been one
-	epochs   persistent.Map[[]uint64]       // of each, those that have ended and are remembered: ids of jobs, rising
+	streams  persistent.Map[*ContinuousJob] // keyed by ID
+	streamed bool                           // a continuous job has existed at some point
+	epochs   persistent.Map[[]uint64]       // per continuous job, the sorted IDs of retained finished epochs
 }
 
-// ID names a node or a cluster: 128 random bits, never reused.
+// An ID identifies a node or a cluster. It consists of 128 random bits and is never reused.
 type ID [16]byte
 
-// String is the id in full, 32 hexadecimal digits.
+// String returns the full ID as 32 hexadecimal digits.
 func (id ID) String() string { return hex.EncodeToString(id[:]) }
 
-// Short is enough of the id to tell it from others in a listing.
+// Short returns a prefix of the ID that is long enough to be distinctive in a listing.
 func (id ID) Short() string { return hex.EncodeToString(id[:4]) }
 
-// IsZero tells whether there is no id.
+// IsZero reports whether the ID is unset.
 func (id ID) IsZero() bool { return id == ID{} }
 
-// ParseID reads what String writes.
+// ParseID parses an ID in the format of ID.String.
 func ParseID(text string) (ID, error) {
 	var id ID
-	if len(text) != 2*len(id) { // more would be written beyond it
-		return ID{}, fmt.Errorf("%.40q is no id of 32 hexadecimal digits", text)
+	if len(text) != 2*len(id) { // a longer input would overflow id
+		return ID{}, fmt.Errorf("invalid ID %.40q: expected 32 hexadecimal digits", text)
 	}
 	if _, err := hex.Decode(id[:], []byte(text)); err != nil {
-		return ID{}, fmt.Errorf("%.40q is no id of 32 hexadecimal digits", text)
+		return ID{}, fmt.Errorf("invalid ID %.40q: expected 32 hexadecimal digits", text)
 	}
 	return id, nil
 }
 
-// NodeStatus is the status of a node in the log. The numbers are part of the log's format.
+// NodeStatus is the status of a node in the log. The values are part of the log format.
 type NodeStatus uint8
 
-// The statuses. A node that gossip suspects has no status of its own: the suspicion is only the
-// observer's.
+// Node statuses. There is no status for a node that gossip suspects, because suspicion is local to
+// each observer.
 const (
-	Pending NodeStatus = 1 // has joined and follows the log; is not counted yet
+	Pending NodeStatus = 1 // has joined and follows the log, but is not counted yet
 	Active  NodeStatus = 2
-	Leaving NodeStatus = 3 // gets no new work, and goes when its blocks are elsewhere
-	Down    NodeStatus = 4 // dead, by the leader's judgement; the ring is as it was
-	Evicted NodeStatus = 5 // never comes back under this id
+	Leaving NodeStatus = 3 // gets no new work, and is evicted once its blocks are handed off
+	Down    NodeStatus = 4 // declared dead by the leader; the ring is unchanged
+	Evicted NodeStatus = 5 // can never rejoin under this ID
 )
 
 var statusNames = []string{"", "pending", "active", "leaving", "down", "evicted"}
@@ -84,66 +84,68 @@ func (s NodeStatus) String() string {
 	return statusNames[s]
 }
 
-// Node is a server as the log knows it. It is immutable.
+// Node is the replicated record of a server. It is immutable.
 type Node struct {
 	ID           ID
-	Name         string // its user's name for it; unique among those that are neither down nor evicted
+	Name         string // user-assigned; unique among nodes that are neither down nor evicted
 	Status       NodeStatus
-	AskedToLeave bool   // it was asked to leave, whatever its status
-	Drained      bool   // it leaves, and its blocks are elsewhere
-	OnRing       bool   // it owns positions of the ring: it has been active, and is not evicted
-	Incarnation  uint64 // counts its starts
-	Addr         string // host:port where it is reached by gRPC
+	AskedToLeave bool   // stays set regardless of Status
+	Drained      bool   // the node is leaving and has handed off its blocks
+	OnRing       bool   // owns ring positions, because it has been active and is not evicted
+	Incarnation  uint64 // incremented at each start
+	Addr         string // host:port of the gRPC endpoint
 	Gossip       string
 	HTTP         string
-	DiskFull     bool   // its disk has no room for new blocks, as it said last
-	Zone         string // the copies of a block are spread over the zones; "": it has said none
-	Slots        int    // tasks of each stage of queries that it takes at once; 0: it does not say
-	Joined       uint64 // index of the entry that let it in
-	Since        int64  // log time of its status, µs
+	DiskFull     bool   // the node last reported that its disk is full
+	Zone         string // replicas are spread across zones; "" if unset
+	Slots        int    // concurrent tasks per query stage; 0 if not reported
+	Joined       uint64 // index of the entry that added the node
+	Since        int64  // log time of the last status change, in microseconds
 }
 
-// Token is a client's secret, as far as the cluster knows it.
+// Token is the replicated record of a client's token. It holds only a hash of the secret.
 type Token struct {
 	Name string
 	Role string // read, write or admin
 	Hash [32]byte
-	Made int64 // log time, µs
+	Made int64 // creation time in microseconds of log time
 }
 
-// New is the state before the first entry.
+// New returns the empty state, before the first entry.
 func New() *State {
 	return &State{files: namespace.New()}
 }
 
-// Index is that of the last entry applied; 0: none.
+// Index returns the index of the last applied entry, or 0 if there is none.
 func (s *State) Index() uint64 { return s.index }
 
-// Changed returns the index of the last entry that did more than to advance log time: a copy with that entry has everything that can be read. It is Index at most.
+// Changed returns the index of the last entry that did more than advance the log time. A state that
+// includes that entry is up to date for reads. Changed is never greater than Index.
 func (s *State) Changed() uint64 { return s.changed }
 
-// Time is the log time in µs since 1970.
+// Time returns the log time in Unix microseconds.
 func (s *State) Time() int64 { return s.logTime }
 
-// Cluster is the id of the cluster; zero before its first entry.
+// Cluster returns the cluster's ID, which is zero before the first entry.
 func (s *State) Cluster() ID { return s.cluster }
 
-// Epoch is the index of the last entry that changed which nodes are in the ring, or their zones: where blocks belong.
+// Epoch returns the index of the last entry that changed block placement, that is, the ring's nodes
+// or their zones.
 func (s *State) Epoch() uint64 { return s.epoch }
 
-// Files is the namespace of the file store.
+// Files returns the namespace of the file store.
 func (s *State) Files() *namespace.State { return s.files }
 
-// Node finds a node, evicted ones too.
+// Node returns the node with the given ID, even if it is evicted.
 func (s *State) Node(id ID) (*Node, bool) { return s.nodes.Get(id[:]) }
 
-// Nodes yields the nodes in the order of their ids, evicted ones too.
+// Nodes yields all nodes, including evicted ones, sorted by ID.
 func (s *State) Nodes() iter.Seq[*Node] { return s.nodes.Values() }
 
-// NodeCount returns how many nodes there are, evicted ones too.
+// NodeCount returns the number of nodes, including evicted ones.
 func (s *State) NodeCount() int { return s.nodes.Len() }
 
-// nodesNamed yields the nodes of a name.
+// nodesNamed yields the nodes with the given name.
 func (s *State) nodesNamed(name string) iter.Seq[*Node] {
 	return func(yield func(*Node) bool) {
 		for _, id := range s.names.Prefix(nameKey(name, ID{})[:len(name)+1]) {
@@ -154,25 +156,26 @@ func (s *State) nodesNamed(name string) iter.Seq[*Node] {
 	}
 }
 
-// nameKey is the key of a node in names. A name has no zero byte.
+// nameKey returns a node's key in State.names. Names cannot contain a zero byte.
 func nameKey(name string, id ID) []byte { return append(append([]byte(name), 0), id[:]...) }
 
-// Setting gives a setting, if it has a value.
+// Setting returns the value of a setting, and whether it is set.
 func (s *State) Setting(name string) (string, bool) { return s.settings.Get([]byte(name)) }
 
-// SameMembers reports whether nodes and settings are those of another state. It may give false though they are.
+// SameMembers reports whether s and other have the same nodes and settings. It may return false
+// negatives.
 func (s *State) SameMembers(other *State) bool {
 	return s.nodes == other.nodes && s.settings == other.settings && s.epoch == other.epoch
 }
 
-// WithMembers returns the state with the nodes and settings of another.
+// WithMembers returns a copy of s with the nodes and settings of another state.
 func (s *State) WithMembers(of *State) *State {
 	next := *s
 	next.cluster, next.epoch, next.nodes, next.names, next.settings = of.cluster, of.epoch, of.nodes, of.names, of.settings
 	return &next
 }
 
-// HasZones reports whether a node has a zone.
+// HasZones reports whether any node has a zone.
 func (s *State) HasZones() bool {
 	for n := range s.Nodes() {
 		if n.Zone != "" {
@@ -182,13 +185,13 @@ func (s *State) HasZones() bool {
 	return false
 }
 
-// Token gives a token, if there is one of that name.
+// Token returns the token with the given name.
 func (s *State) Token(name string) (Token, bool) { return s.tokens.Get([]byte(name)) }
 
-// Tokens yields the tokens in the order of their names.
+// Tokens yields the tokens, sorted by name.
 func (s *State) Tokens() iter.Seq[Token] { return s.tokens.Values() }
 
-// Settings yields the settings in the order of their names.
+// Settings yields the settings, sorted by name.
 func (s *State) Settings() iter.Seq2[string, string] {
 	return func(yield func(string, string) bool) {
 		for k, v := range s.settings.All() {

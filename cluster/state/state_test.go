@@ -12,7 +12,7 @@ import (
 
 func id(n byte) ID { return ID{15: n} }
 
-// cluster is a state that is changed by scripts.
+// cluster is a state to which a test applies entries.
 type cluster struct {
 	t     *testing.T
 	s     *State
@@ -48,15 +48,15 @@ func (c *cluster) join(n byte, incarnation uint64) Result {
 	return c.do(Entry{Kind: Join, Node: id(n), Incarnation: incarnation, Name: fmt.Sprint("n", n), Addr: "h:1", Gossip: "h:2"})
 }
 
-// TestNodes follows docs/CLUSTER.md, "Servers": what each entry makes of each status, and whether the
-// ring changes.
+// TestNodes checks the status transitions described in docs/CLUSTER.md, and their effect on the
+// ring.
 func TestNodes(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
-		script []Entry // about node 1, in incarnation 1 unless said
+		script []Entry // entries for node 1, in incarnation 1 by default
 		want   NodeStatus
 		ring   bool
-		err    error // of the last
+		err    error // result of the last entry
 	}{
 		{"joins", nil, Pending, false, nil},
 		{"is ready", []Entry{{Kind: Ready}}, Active, true, nil},
@@ -136,7 +136,7 @@ func TestJoinRefuses(t *testing.T) {
 	}
 }
 
-// TestRetries: an entry that is repeated is applied once, even when others came between.
+// TestRetries checks that a retried entry is applied once, even if other entries came in between.
 func TestRetries(t *testing.T) {
 	c := newCluster(t)
 	one := Entry{Kind: Set, Name: "x", Value: "1", Client: 5, Seq: 1, Time: 1000}
@@ -163,7 +163,7 @@ func TestRetries(t *testing.T) {
 	}
 }
 
-// TestSnapshot: what is restored is the same, to the byte, and goes on the same.
+// TestSnapshot checks that a restored state is byte-for-byte identical and behaves the same.
 func TestSnapshot(t *testing.T) {
 	c := newCluster(t)
 	c.join(1, 1)
@@ -196,7 +196,8 @@ func TestSnapshot(t *testing.T) {
 	}
 }
 
-// FuzzDecode: whatever bytes come, Decode gives an error or an entry that can be applied and written again.
+// FuzzDecode checks that Decode returns either an error or an entry that can be applied and encoded
+// again.
 func FuzzDecode(f *testing.F) {
 	for _, e := range []Entry{
 		{Kind: Found, Cluster: id(1)}, {Kind: Join, Node: id(2), Incarnation: 1, Name: "n", Addr: "a:1"},
@@ -226,8 +227,9 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// TestHolders: an entry is refused unless, as it is applied, min(replicas, active) of the nodes that it names for each block are
-// active in that incarnation. A repeated request is answered as the first time, whoever has died since.
+// TestHolders checks that an entry is rejected unless each block has min(replicas, active nodes)
+// holders that are still active in the same incarnation. A retry gets the original result, even if
+// holders have died since.
 func TestHolders(t *testing.T) {
 	c := newCluster(t)
 	for n := byte(1); n <= 4; n++ {
@@ -289,7 +291,8 @@ func TestHolders(t *testing.T) {
 	}
 }
 
-// TestNeeded: as many copies as there are nodes for, those included that are only being started anew.
+// TestNeeded checks that the required number of replicas follows the number of nodes, including
+// restarting ones.
 func TestNeeded(t *testing.T) {
 	c := newCluster(t)
 	needed := func(want int, when string) {
@@ -314,7 +317,8 @@ func TestNeeded(t *testing.T) {
 	needed(2, "one leaves")
 }
 
-// TestFull: a node whose disk is full counts like one that is down, but for that a block is never on a single disk because of it.
+// TestFull checks that a node with a full disk counts as down, except that it never reduces a block
+// to a single replica.
 func TestFull(t *testing.T) {
 	c := newCluster(t)
 	needed := func(want int, when string) {
@@ -369,8 +373,8 @@ func TestFull(t *testing.T) {
 	}
 }
 
-// TestZone: a node's zone is in the snapshot, changes where blocks belong, and is forgotten with the node: then earlier versions can read the
-// snapshot again.
+// TestZone checks that a node's zone is saved in snapshots, changes block placement, and is cleared
+// on eviction, after which older versions can read the snapshot again.
 func TestZone(t *testing.T) {
 	c := newCluster(t)
 	for n := byte(1); n <= 3; n++ {
@@ -420,7 +424,8 @@ func TestZone(t *testing.T) {
 	}
 }
 
-// TestBatch: the entries of a batch stand or fall each by itself, in their order, at one index.
+// TestBatch checks that the entries of a batch are applied in order at one index, and succeed or
+// fail independently.
 func TestBatch(t *testing.T) {
 	c := newCluster(t)
 	part := func(kind namespace.Kind, name string, seq uint64) Entry {

@@ -6,20 +6,22 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// SystemFolder holds the files that rainsql itself keeps in the store, such as shipped logs and the
-// checkpoints of jobs.
+// SystemFolder is the directory for rainsql's own files in the store, such as shipped logs and job
+// checkpoints.
 const SystemFolder = "system/"
 
-// streamFolder has a subfolder for each continuous query that a client runs. The client writes it.
-const streamFolder = SystemFolder + "streams/"
+// streamDir has a subdirectory for each continuous query that a client runs. Clients may write to
+// it.
+const streamDir = SystemFolder + "streams/"
 
-// StreamStateFile returns the name of a file within the folder of a client's continuous query.
+// StreamStateFile reports whether name is in the directory of a client's continuous query, and
+// returns the name relative to that directory.
 func StreamStateFile(name string) (file string, ok bool) {
-	rest, ok := strings.CutPrefix(name, streamFolder)
+	rest, ok := strings.CutPrefix(name, streamDir)
 	if !ok {
 		return "", false
 	}
-	query, file, _ := strings.Cut(rest, "/") // fs rm -r also names the folder itself
+	query, file, _ := strings.Cut(rest, "/") // fs rm -r also passes the directory itself
 	const hashDigits = 16
 	isHash := len(query) == hashDigits && strings.Trim(query, "0123456789abcdef") == ""
 	return file, isHash || strings.HasPrefix(query, "session-")

@@ -6,11 +6,12 @@ import (
 	"strings"
 )
 
-// UserSlotsSetting is the setting with how many slots the queries of one user have at most.
+// UserSlotsSetting is the name of the setting that limits the slots used by one user's queries.
 const UserSlotsSetting = "user_slots"
 
-// UserSlots returns how many slots the queries of a user may have at once; 0: any number. A limit for the user by name counts before one for the role, and
-// that before the one for all.
+// UserSlots returns the number of slots that a user's queries may use concurrently, or 0 if there
+// is no limit. A limit for the user takes precedence over one for the role, which takes precedence
+// over the general limit.
 func (s *State) UserSlots(user string) int {
 	value, set := s.Setting(UserSlotsSetting)
 	if !set {
@@ -18,7 +19,7 @@ func (s *State) UserSlots(user string) int {
 	}
 	limits, err := parseUserSlots(value)
 	if err != nil {
-		return 0 // a later version may know more
+		return 0 // possibly the syntax of a later version
 	}
 	if n, ok := limits[user]; ok {
 		return n
@@ -31,7 +32,8 @@ func (s *State) UserSlots(user string) int {
 	return limits[""]
 }
 
-// parseUserSlots reads "4", "ann=8,read=2" or both, as in "4,ann=8". The limit for all has no name.
+// parseUserSlots parses a value such as "4", "ann=8,read=2" or "4,ann=8". The general limit has the
+// key "".
 func parseUserSlots(value string) (map[string]int, error) {
 	limits := map[string]int{}
 	for part := range strings.SplitSeq(value, ",") {
@@ -41,7 +43,7 @@ func parseUserSlots(value string) (map[string]int, error) {
 		}
 		n, err := strconv.Atoi(strings.TrimSpace(number))
 		if err != nil || n < 1 || named && who == "" {
-			return nil, fmt.Errorf("%s is a number such as 8, for users or roles name=number, or several of these such as 8,ann=16,read=4; not %q", UserSlotsSetting, value)
+			return nil, fmt.Errorf("%s must be a number such as 8, name=number for a user or role, or a list of these such as 8,ann=16,read=4, not %q", UserSlotsSetting, value)
 		}
 		limits[strings.TrimSpace(who)] = n
 	}

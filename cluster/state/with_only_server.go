@@ -1,8 +1,10 @@
 package state
 
-// WithOnlyServer returns the state in which one server goes on after a majority was lost for good. The cluster has a new id, and the server another one than
-// before, which takes its place on the ring: the lost servers, if they come back, can neither reach the server by its former id nor join. All former ids
-// are evicted, so their leases end, and their continuous jobs wait for a driver. The state counts as one entry more, which no log has, of the time at in µs.
+// WithOnlyServer returns the state from which one server continues after a majority is permanently
+// lost. The cluster gets a new ID, and so does the server, which is placed on the ring. If the lost
+// servers come back, they can neither reach the server by its old ID nor join. All old IDs are
+// evicted, which ends their leases and unassigns their continuous jobs. The result counts as one
+// additional entry, which is in no log, with the time at in microseconds.
 func (s *State) WithOnlyServer(cluster, before, now ID, at int64) *State {
 	next := *s
 	next.index++
@@ -22,7 +24,7 @@ func (s *State) WithOnlyServer(cluster, before, now ID, at int64) *State {
 		nodes.Set(n.ID[:], &n)
 	}
 	heir.ID, heir.Status, heir.Since, heir.Joined = now, Pending, next.logTime, next.index
-	heir.OnRing, heir.AskedToLeave, heir.Drained = true, false, false // it need not fetch what no server has
+	heir.OnRing, heir.AskedToLeave, heir.Drained = true, false, false // no need to wait for blocks that no server has
 	nodes.Set(now[:], &heir)
 	next.nodes = nodes.Map()
 	next.names = next.names.With(nameKey(heir.Name, now), now)

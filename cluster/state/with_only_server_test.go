@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestAlone: whatever the log last said of three servers, the third goes on in their place, under another id.
+// TestAlone checks that the third of three servers can continue alone under a new ID, whatever
+// their previous statuses.
 func TestAlone(t *testing.T) {
 	for name, script := range map[string][]Entry{
 		"all are active":         nil,
@@ -64,7 +65,7 @@ func TestAlone(t *testing.T) {
 				t.Errorf("%+v", st)
 			}
 			c.want(20, Cancelled, 0, "its driver was lost")
-			c.want(30, Queued, 0, "") // the leader ends it unless its client asks again
+			c.want(30, Queued, 0, "") // the leader ends the job unless its client retries
 
 			var b bytes.Buffer
 			if err := c.s.Snapshot(&b); err != nil {
@@ -93,7 +94,7 @@ func TestAlone(t *testing.T) {
 	}
 }
 
-// TestAloneUnknown: a server that the log does not have yet takes a place of its own.
+// TestAloneUnknown checks that a server that is not yet in the log is still placed on the ring.
 func TestAloneUnknown(t *testing.T) {
 	c := newCluster(t)
 	c.join(1, 1)

@@ -1,6 +1,6 @@
-// Package supervise decides, for the leader of a cluster, which members enter raft, which of them
-// vote, which are marked down and which are evicted. It is a pure function of the leader's view,
-// one step at a time, so that its tests need neither clock nor network.
+// Package supervise makes the leader's membership decisions: which nodes join the Raft
+// configuration, which vote, and which are marked down or evicted. It computes one step at a time
+// as a pure function of the leader's view, so its tests need no clock or network.
 package supervise
 
 import (
@@ -16,58 +16,62 @@ type View struct {
 	Now     time.Time
 	Self    state.ID
 	Nodes   []*state.Node
-	Servers []Server               // raft's configuration
-	Dead    map[state.ID]time.Time // since when a node's incarnation has been dead in gossip
-	// Refused has the time since when a node's machine has refused connections: its process has ended.
+	Servers []Server               // the Raft configuration
+	Dead    map[state.ID]time.Time // when gossip first reported each node as dead
+	// Refused records since when each node has refused connections, which means that its process
+	// has exited.
 	Refused map[state.ID]time.Time
-	// Behind are the nodes that are too far behind in the log to get a vote, or do not answer.
+	// Behind contains the nodes that are too far behind in the log to become voters, or that do not
+	// respond.
 	Behind map[state.ID]bool
-	// Full are nodes whose disks are full. Of others than Self it matters only where Self is among them.
+	// Full contains the nodes whose disks are full. Other nodes matter only if Self is full.
 	Full map[state.ID]bool
-	// Drained are nodes that should not lead if another can.
+	// Drained contains the nodes that should not lead if another node can.
 	Drained map[state.ID]bool
-	// Skip are nodes about which a step failed a moment ago: others have their turn.
+	// Skip contains the nodes for which a step failed recently, so that steps for other nodes can
+	// run.
 	Skip map[state.ID]bool
 
-	Voters     int           // the most that vote
-	DownAfter  time.Duration // of being dead in gossip, until a node is down
-	EvictAfter time.Duration // on top of that, until a node that is down is evicted
+	Voters     int           // maximum number of voters
+	DownAfter  time.Duration // how long a node must be dead in gossip to be marked down
+	EvictAfter time.Duration // additional time until a node that is down is evicted
 }
 
-// RefusedAfter is how long a node must have refused until it is down: its process has certainly ended, but may just be starting anew.
+// RefusedAfter is how long a node must refuse connections before it is marked down. Its process has
+// certainly exited, but may be restarting.
 const RefusedAfter = 500 * time.Millisecond
 
-// Server is a member of raft's configuration.
+// Server is a member of the Raft configuration.
 type Server struct {
 	ID    state.ID
 	Addr  string
 	Voter bool
 }
 
-// StepKind is the kind of a step.
+// StepKind is the type of a Step.
 type StepKind int
 
-// The steps.
+// Step kinds.
 const (
-	MarkDown StepKind = iota + 1 // propose that the node is down
-	MarkUp                       // propose that it is not down
-	Evict                        // propose that it goes for good
-	Admit                        // have raft send it the log, or learn its new address
-	Promote                      // give it a vote
-	Demote                       // take its vote away
-	Remove                       // have raft forget it
-	Handover                     // give leadership to it
+	MarkDown StepKind = iota + 1 // propose marking the node down
+	MarkUp                       // propose marking the node up
+	Evict                        // propose evicting the node
+	Admit                        // add the node to Raft, or update its address
+	Promote                      // make the node a voter
+	Demote                       // make the node a non-voter
+	Remove                       // remove the node from Raft
+	Handover                     // transfer leadership to the node
 )
 
-// Step is one thing to do.
+// A Step is one action for the leader to take.
 type Step struct {
 	Kind StepKind
 	Node state.ID
-	Addr string // of the node
+	Addr string // the node's address
 }
 
-// Next returns the next step, and false if there is none. Steps are done one at a time,
-// each after the one before has committed.
+// Next returns the next step, or false if there is nothing to do. Each step must commit before the
+// next one is executed.
 func Next(v View) (Step, bool) {
 	for _, rule := range []func(View) (Step, bool){nextLiveness, nextLeader, nextAdmission, nextVoter, nextRemoval} {
 		if step, ok := rule(v); ok {
@@ -77,12 +81,12 @@ func Next(v View) (Step, bool) {
 	return Step{}, false
 }
 
-// nextLiveness brings the log in line with gossip.
+// nextLiveness reconciles the statuses in the log with gossip.
 func nextLiveness(v View) (Step, bool) {
 	for _, n := range v.Nodes {
 		since, dead := v.Dead[n.ID]
 		gone, refused := v.Refused[n.ID]
-		silent := v.Now.Sub(since) // by the leader's own clock, while it led: a power loss of all does not count
+		silent := v.Now.Sub(since) // counts only this leader's term, so a cluster-wide outage is excluded
 		switch {
 		case n.Status == state.Evicted || n.ID == v.Self || v.Skip[n.ID]:
 		case n.Status != state.Down && dead && silent >= v.DownAfter:
@@ -98,12 +102,13 @@ func nextLiveness(v View) (Step, bool) {
 	return Step{}, false
 }
 
-// isLastActive reports whether no other node is active: then none could take over its data.
+// isLastActive reports whether no other node is active, in which case none could take over the data
+// of n.
 func isLastActive(v View, n *state.Node) bool {
 	return !slices.ContainsFunc(v.Nodes, func(o *state.Node) bool { return o.ID != n.ID && o.Status == state.Active })
 }
 
-// nextAdmission adds every member of the log to raft, by its present address.
+// nextAdmission adds each node in the log to Raft at its current address.
 func nextAdmission(v View) (Step, bool) {
 	for _, n := range v.Nodes {
 		if n.Status == state.Evicted || v.Skip[n.ID] {
@@ -113,7 +118,7 @@ func nextAdmission(v View) (Step, bool) {
 		if !known || s.Addr != n.Addr {
 			step := Step{Kind: Admit, Node: n.ID, Addr: n.Addr}
 			if known && s.Voter {
-				step.Kind = Promote // raft would take the vote away otherwise
+				step.Kind = Promote // update the address and keep the vote
 			}
 			return step, true
 		}
@@ -121,8 +126,8 @@ func nextAdmission(v View) (Step, bool) {
 	return Step{}, false
 }
 
-// nextRemoval removes leaving nodes whose data is elsewhere: first from raft's voters, which nextVoter has done, then
-// from the cluster, then from raft.
+// nextRemoval removes leaving nodes that have handed off their data. After nextVoter has demoted
+// such a node, it is evicted from the cluster and then removed from Raft.
 func nextRemoval(v View) (Step, bool) {
 	for _, n := range v.Nodes {
 		s, known := v.server(n.ID)
@@ -134,7 +139,7 @@ func nextRemoval(v View) (Step, bool) {
 			return Step{Kind: Remove, Node: n.ID}, true
 		}
 	}
-	for _, s := range v.Servers { // that the log does not have
+	for _, s := range v.Servers { // also remove servers that are not in the log
 		if _, ok := v.node(s.ID); !ok && !s.Voter && s.ID != v.Self && !v.Skip[s.ID] {
 			return Step{Kind: Remove, Node: s.ID}, true
 		}
@@ -158,7 +163,7 @@ func (v View) node(id state.ID) (*state.Node, bool) {
 	return v.Nodes[i], true
 }
 
-// byAge orders nodes by the time at which they joined.
+// byAge orders nodes by when they joined, oldest first.
 func byAge(a, b *state.Node) int {
 	return cmp.Or(cmp.Compare(a.Joined, b.Joined), slices.Compare(a.ID[:], b.ID[:]))
 }

@@ -11,9 +11,18 @@ import (
 
 var epoch = time.UnixMicro(1e15)
 
-// parse reads a cluster, a word a node: its number, then a letter for its status (p a l d e), V for a vote, n
-// for a place in raft without one, D if what it had is elsewhere, x if SWIM holds it dead, X if it has for an hour, r, R or Q if it refuses for 0.1, 1 or 6 s, b if it is behind, m if its address has
-// changed, s if a step about it has failed. The leader is the one with '*'.
+// parse builds a View from one word per node. A word consists of the node's number, a letter for
+// its status (p, a, l, d or e), and any of these flags:
+//
+//   - leader
+//     V        voter
+//     n        non-voter in the Raft configuration
+//     D        has handed off its blocks
+//     x, X     dead in gossip, recently or for an hour
+//     r, R, Q  refusing connections for 0.1, 1 or 6 s
+//     b        behind in the log
+//     m        address has changed
+//     s        a recent step for the node failed
 func parse(t *testing.T, text string, voters int) View {
 	t.Helper()
 	v := View{Now: epoch, Dead: map[state.ID]time.Time{}, Refused: map[state.ID]time.Time{}, Behind: map[state.ID]bool{}, Skip: map[state.ID]bool{}, Voters: voters, DownAfter: 5 * time.Second, EvictAfter: time.Minute}
@@ -63,7 +72,7 @@ func TestNext(t *testing.T) {
 		{"1aV*", 5, "-"},
 		{"1aV* 2p", 5, "admit 2"},
 		{"1aV* 2pn", 5, "-"},
-		{"1aV* 2an", 5, "-"}, // two voters would stand the loss of neither
+		{"1aV* 2an", 5, "-"}, // two voters could not tolerate any failure
 		{"1aV* 2an 3an", 5, "promote 2"},
 		{"1aV* 2anb 3an", 5, "promote 3"},
 		{"1aV* 2aV 3an", 5, "promote 3"},
@@ -76,11 +85,11 @@ func TestNext(t *testing.T) {
 		{"1aV* 2aV 3aVr", 5, "-"},
 		{"1aV* 2aV 3aVR", 5, "mark down 3"},
 		{"1aV* 2aV 3dVR", 5, "-"},
-		{"1aV* 2aV 3dVQ", 5, "-"},             // nor is it evicted
-		{"1aV* 2aV 3dVR 4an", 5, "-"},         // it may just be starting anew, and keeps its vote
-		{"1aV* 2aV 3dVQ 4an", 5, "promote 4"}, // not for longer
+		{"1aV* 2aV 3dVQ", 5, "-"},             // not evicted either
+		{"1aV* 2aV 3dVR 4an", 5, "-"},         // may be restarting, so it keeps its vote
+		{"1aV* 2aV 3dVQ 4an", 5, "promote 4"}, // too long for a restart
 		{"1aV* 2aV 3dV", 5, "mark up 3"},
-		{"1aV* 2aV 3dVx", 5, "-"}, // keeps its vote until another takes its place
+		{"1aV* 2aV 3dVx", 5, "-"}, // keeps its vote until it is replaced
 		{"1aV* 2aV 3dVx 4an", 5, "promote 4"},
 		{"1aV* 2aV 3dVx 4aV", 5, "demote 3"},
 		{"1aV* 2aV 3dV", 5, "mark up 3"},
@@ -88,20 +97,20 @@ func TestNext(t *testing.T) {
 		{"1aV* 2aV 3aVm", 5, "promote 3"},
 		{"1aV* 2aV 3anm", 5, "admit 3"},
 		{"1aV* 2aV 3aV 4p 5en", 5, "admit 4"},
-		{"1aV* 2aV 3aV 4ps 5en", 5, "remove 5"}, // what fails does not hold up the rest
+		{"1aV* 2aV 3aV 4ps 5en", 5, "remove 5"}, // a failed step does not block other steps
 		{"1aV* 2aV 3dVxs 4aV 5en", 5, "remove 5"},
 		{"1aV* 2aV 3eV", 5, "demote 3"},
-		{"1aV* 2aV 3en", 5, "demote 2"}, // two servers are left: one votes
+		{"1aV* 2aV 3en", 5, "demote 2"}, // two servers remain, so only one votes
 		{"1aV* 2an 3en", 5, "remove 3"},
 		{"1aV* 2aV 3lV", 5, "demote 3"},
 		{"1aV* 2aV 3ln", 5, "demote 2"},
-		{"1aV* 2an 3ln", 5, "-"}, // it has something yet
+		{"1aV* 2an 3ln", 5, "-"}, // has not handed off its blocks yet
 		{"1aV* 2an 3lnD", 5, "evict 3"},
 		{"1lV* 2aV 3aV", 5, "hand over 2"},
 		{"1lV* 2an", 5, "promote 2"},
-		{"1aV* 2aV 3aV 4dnx 5an", 5, "-"}, // of four that can vote, three do
+		{"1aV* 2aV 3aV 4dnx 5an", 5, "-"}, // three of the four eligible nodes vote
 		{"1aV* 2aV 3aV 4dnx 5aV", 5, "demote 5"},
-		{"1aV* 2aV 3aV 4dVx 5dVx", 5, "-"}, // three of five go on
+		{"1aV* 2aV 3aV 4dVx 5dVx", 5, "-"}, // three of five voters are still a majority
 		{"1aV* 2aV 3aV 4dVx 5dVx 6an", 5, "promote 6"},
 	} {
 		got := "-"
@@ -114,8 +123,8 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// TestFullLeader: a leader whose disk is full gives way to the oldest voter that is alive and has room, and to nobody where there is none. Likewise one that
-// was drained.
+// TestFullLeader checks that a full or drained leader transfers leadership to the oldest live voter
+// with free space, and keeps it if there is none.
 func TestFullLeader(t *testing.T) {
 	v := View{Now: time.Now(), Self: state.ID{1}, Voters: 3, DownAfter: time.Second}
 	for n := byte(1); n <= 3; n++ {

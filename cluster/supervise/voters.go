@@ -6,8 +6,9 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// votersWanted returns how many of so many servers should vote: an odd number, since an even one survives
-// the loss of no more, and of two servers one, since two would survive the loss of neither.
+// votersWanted returns the desired number of voters for a number of servers. The result is always
+// odd, because an even number tolerates no additional failures. In particular, two servers have one
+// voter, because two voters could not tolerate any failure.
 func votersWanted(servers, maxVoters int) int {
 	n := 1
 	for _, k := range []int{3, 5} {
@@ -18,18 +19,19 @@ func votersWanted(servers, maxVoters int) int {
 	return n
 }
 
-// nextVoter gives or takes a vote. It never takes one if the live voters that are left would be
-// no majority.
+// nextVoter promotes or demotes a node. It never demotes a voter if the remaining live voters would
+// not be a majority.
 func nextVoter(v View) (Step, bool) {
-	var fit, spare []*state.Node // active and alive: with a vote, without
-	var unfit []*state.Node      // with a vote: down, leaving or evicted
-	var unsure int               // with a vote: dead in gossip or pending, but not down yet
-	var strangers []state.ID     // with a vote, and not in the log
+	var fit, spare []*state.Node // healthy voters and healthy non-voters
+	var unfit []*state.Node      // voters that are down, leaving or evicted
+	var unsure int               // voters that are pending or dead in gossip, but not yet down
+	var strangers []state.ID     // voters that are not in the log
 	servers := 0
 	for _, n := range v.Nodes {
 		s, known := v.server(n.ID)
 		_, dead := v.Dead[n.ID]
-		// A node that is down and has no vote cannot get one: to count it could make the votes an even number.
+		// A non-voter that is down cannot be promoted, so counting it could result in an even
+		// number of voters.
 		if n.Status == state.Evicted || n.Status == state.Leaving || (n.Status == state.Down || dead) && !(known && s.Voter) {
 			continue
 		}
@@ -70,7 +72,7 @@ func nextVoter(v View) (Step, bool) {
 	case len(strangers) > 0 && mayLose(len(fit)) && !v.Skip[strangers[0]]:
 		return Step{Kind: Demote, Node: strangers[0]}, true
 	}
-	// A node that is down keeps its vote until another node has one instead: it may come back.
+	// A node that is down keeps its vote until it has been replaced, because it may come back.
 	for _, n := range unfit {
 		switch {
 		case v.Skip[n.ID]:
@@ -93,8 +95,9 @@ func nextVoter(v View) (Step, bool) {
 	return Step{}, false
 }
 
-// nextLeader has a leader with a full disk hand over to the oldest voter with room: the log of a leader grows first, and a leader without
-// room for it takes no changes. A drained leader hands over, too, but not to one that would have to do the same.
+// nextLeader transfers leadership from a leader with a full disk to the oldest voter with free
+// space, because a leader that cannot append to its log accepts no changes. A drained leader also
+// transfers leadership, but not to another drained node.
 func nextLeader(v View) (Step, bool) {
 	if !v.Full[v.Self] && !v.Drained[v.Self] {
 		return Step{}, false
@@ -121,7 +124,8 @@ func nextLeader(v View) (Step, bool) {
 	return Step{Kind: Handover, Node: n.ID, Addr: n.Addr}, true
 }
 
-// isRestarting reports whether a node is down only because it has refused connections, and not for long: it may just be starting anew, and keeps its vote.
+// isRestarting reports whether a node is down only because it recently started refusing
+// connections. Such a node may be restarting, so it keeps its vote.
 func (v View) isRestarting(n *state.Node) bool {
 	gone, refused := v.Refused[n.ID]
 	return refused && v.Now.Sub(gone) < v.DownAfter
