@@ -17,11 +17,11 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// callUntilAnswered calls one node after the other until one answers.
+// callUntilAnswered tries each node in turn until one responds.
 func (c *Client) callUntilAnswered(ctx context.Context, changes, unbounded bool, call func(context.Context, grpc.ClientConnInterface) error) (mayHaveTakenEffect bool, err error) {
 	end := func(kind, cause error) (bool, error) {
 		if changes && mayHaveTakenEffect {
-			kind = ErrUnknown // the last answer says nothing about earlier calls
+			kind = ErrUnknown // an earlier call may still have taken effect
 		}
 		return mayHaveTakenEffect, fmt.Errorf("%w: %w", kind, cause)
 	}
@@ -30,16 +30,16 @@ func (c *Client) callUntilAnswered(ctx context.Context, changes, unbounded bool,
 		ctx, cancel = context.WithTimeout(ctx, c.cfg.RetryTimeout)
 		defer cancel()
 	}
-	var failing time.Time // since when a long call has made no progress
+	var failing time.Time // time since which an unbounded call has made no progress
 	reached := false
-	losses := 0 // calls that were given up since the node was silent
+	losses := 0 // calls abandoned because the node was silent
 	last := wire.ErrSilent
 	for round := 0; ; round++ {
 		var denied error
 		accepted := false
 		for _, addr := range c.addressOrder() {
-			if accepted && c.pulse.SilentFor(addr) > 0 || c.isLost(addr, answerTimeout) {
-				continue // other nodes answer: no wait for one that may be gone
+			if accepted && c.pinger.SilentFor(addr) > 0 || c.isLost(addr, answerTimeout) {
+				continue // other nodes respond, so skip a node that may be down
 			}
 			conn, err := c.pool.Get(addr)
 			if err != nil {
@@ -55,12 +55,12 @@ func (c *Client) callUntilAnswered(ctx context.Context, changes, unbounded bool,
 				losses++
 			}
 			if failing.IsZero() && !seen.got.Load() && time.Since(began) <= c.cfg.NodeTimeout {
-				failing = began // it never went well
+				failing = began // the call made no progress at all
 			} else if failing.IsZero() || seen.got.Load() || seen.sent.Load() && !seen.answered.Load() && time.Since(began) > c.cfg.NodeTimeout {
-				failing = time.Now() // until now there was progress: a node took the data, until the connection broke
+				failing = time.Now() // the call made progress until the connection broke
 			}
 			why := errors.New(status.Convert(err).Message())
-			if !reached { // the answer of a node that could not do it tells more than the silence of another
+			if !reached { // prefer a node's error response to another node's silence
 				last = fmt.Errorf("%s: %w", addr, why)
 			}
 			switch status.Code(err) {
@@ -70,9 +70,9 @@ func (c *Client) callUntilAnswered(ctx context.Context, changes, unbounded bool,
 				last = fmt.Errorf("%s: %w", addr, why)
 			case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Unknown, codes.Internal:
 				mayHaveTakenEffect = mayHaveTakenEffect || seen.sent.Load() && !isLeaderUnreachable(err)
-				c.pingAll() // calls that fail at once do not tell for how long nodes are silent
+				c.pingAll() // immediate failures do not show how long a node has been silent
 			case codes.PermissionDenied, codes.Unauthenticated:
-				denied = why // here: a node that lags does not know a new token yet
+				denied = why // a lagging node may not know a new token yet
 			default:
 				if status.Code(err) == codes.InvalidArgument && !(changes && mayHaveTakenEffect) && !isClockAhead(err) {
 					return false, &rejectedError{why}
@@ -101,14 +101,15 @@ func (c *Client) callUntilAnswered(ctx context.Context, changes, unbounded bool,
 	}
 }
 
-// rejectedError is the answer to an invalid request. It matches ErrUnavailable, which promises that
-// nothing was changed.
+// rejectedError is the error for an invalid request. It matches ErrUnavailable, which guarantees
+// that nothing was changed.
 type rejectedError struct{ error }
 
 func (*rejectedError) Unwrap() error           { return ErrUnavailable }
 func (*rejectedError) ErrorKind() errkind.Kind { return errkind.InvalidArgument }
 
-// retryPause returns the wait before all nodes are asked once more: short for a few seconds, in which there should be a new leader.
+// retryPause returns the delay before the next round of calls. The delay is short for the first few
+// seconds, during which a new leader should be elected.
 func retryPause(round int) time.Duration {
 	if round < 20 {
 		return backoff.Exponential(round, 50*time.Millisecond, 250*time.Millisecond)
@@ -116,7 +117,7 @@ func retryPause(round int) time.Duration {
 	return time.Second
 }
 
-// callNode calls one node, and returns the trace of the call.
+// callNode calls one node and returns the progress that the call made.
 func (c *Client) callNode(ctx context.Context, addr string, conn grpc.ClientConnInterface, unbounded bool, silentCalls int, call func(context.Context, grpc.ClientConnInterface) error) (*callProgress, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -137,20 +138,21 @@ func (c *Client) callNode(ctx context.Context, addr string, conn grpc.ClientConn
 
 // callProgress records the progress of a call.
 type callProgress struct {
-	sent     atomic.Bool // it has left
-	got      atomic.Bool // something of an answer has come
-	answered atomic.Bool // the node has ended it, or begun to answer
+	sent     atomic.Bool // the request was sent
+	got      atomic.Bool // part of a response was received
+	answered atomic.Bool // the node ended the call or started to respond
 
-	last   atomic.Int64 // when something came, ns; 0: nothing has
+	last   atomic.Int64 // Unix ns of the last receive; 0 if none
 	stays  atomic.Bool  // see StayWithNode
-	silent bool         // it was given up since the node did not answer; set at its end
+	silent bool         // abandoned because the node was silent; set when the call ends
 }
 
-// progressKey is the context's key for the *trace of a call.
+// progressKey is the context key for a call's *callProgress.
 type progressKey struct{}
 
-// progressHandler sees calls leave and answers come. The texts of gRPC's errors do not tell: "connection error" may mean a connection that
-// broke, or one that was never made.
+// progressHandler records when requests are sent and responses arrive. gRPC's error messages are
+// ambiguous: "connection error" can mean either that a connection broke or that it was never
+// established.
 type progressHandler struct{}
 
 func (progressHandler) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context   { return ctx }

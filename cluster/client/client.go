@@ -1,5 +1,5 @@
-// Package client talks to a cluster from outside. It sends a request to any node and repeats it until
-// a node answers or the caller's deadline passes; a repeated request takes effect once.
+// Package client is a client for a cluster. It sends a request to any node and retries until a node
+// responds or the caller's deadline passes. A retried request takes effect at most once.
 package client
 
 import (
@@ -18,56 +18,61 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// Errors that errors.Is finds in those of a client.
+// Errors returned by a Client. Test for them with errors.Is.
 var (
-	// ErrUnreachable means that no node answered.
+	// ErrUnreachable means that no node responded.
 	ErrUnreachable = errkind.Unreachable.New("the cluster cannot be reached")
-	// ErrUnavailable means that nodes answered, but none could do it; nothing was changed.
-	ErrUnavailable = errkind.Unavailable.New("the cluster cannot do it now")
-	// ErrTooLarge means that the log does not take an entry of that size, now or later; nothing was changed.
+	// ErrUnavailable means that nodes responded but none could serve the request. Nothing was
+	// changed.
+	ErrUnavailable = errkind.Unavailable.New("the cluster is currently unavailable")
+	// ErrTooLarge means that the entry exceeds the log's size limit, so retrying will not help.
+	// Nothing was changed.
 	ErrTooLarge = errkind.InvalidArgument.New("the change is too large")
-	// ErrUnknown means that a change was sent and its result is not known: it may or may not take effect.
+	// ErrUnknown means that a change was sent but its outcome is unknown. It may or may not take
+	// effect.
 	ErrUnknown = errkind.OutcomeUnknown.New("the change may or may not have taken effect")
-	// ErrClock is found beside ErrUnavailable if the leader refuses the time of the nodes that the client knows: by way of others it may work.
-	ErrClock = errors.New("by another node it may be done")
-	// ErrDenied means that the client may not do it.
+	// ErrClock accompanies ErrUnavailable if the leader rejects the time that the client obtained
+	// from its nodes. The request may succeed through other nodes.
+	ErrClock = errors.New("try connecting to another node")
+	// ErrDenied means that the client is not authorized to make the request.
 	ErrDenied = errkind.Denied.New("not allowed")
 )
 
-// Config names the nodes of a cluster, and identifies the client.
+// Config specifies the nodes of a cluster and the client's credentials.
 type Config struct {
-	Addrs       []string // host:port of some nodes
+	Addrs       []string // host:port of one or more nodes
 	Dialer      wire.Dialer
-	Token       string        // sent along, if there is a certificate to send it by
-	NodeTimeout time.Duration // bounds the wait for one node; default 5 s
-	// RetryTimeout is how long a call is tried while every node fails; 0: as long as its context lasts. For a long call the time counts from
-	// the last progress.
+	Token       string        // sent only over TLS
+	NodeTimeout time.Duration // timeout for one node; default 5s
+	// RetryTimeout is how long a call is retried while all nodes fail. If it is 0, the call is
+	// retried until its context is canceled. For an unbounded call, the time is measured from the
+	// last progress.
 	RetryTimeout time.Duration
 	// Headers are sent with every call.
 	Headers map[string]string
-	// StreamWindow is how many bytes of one answer may be buffered unread; 0: wire's default, which
-	// suits a network with latency.
+	// StreamWindow is the number of unread bytes that may be buffered per response. If it is 0, the
+	// default of package wire is used, which suits high-latency networks.
 	StreamWindow int32
 }
 
-// Client is one client of a cluster; the cluster tells it from others by a random number. All methods may be
-// called concurrently. Close must follow.
+// Client is a client of a cluster, identified by a random ID. It is safe for concurrent use. The
+// caller must call Close.
 type Client struct {
 	cfg  Config
 	id   uint64
 	pool *wire.Pool
 
-	pulse *wire.Pinger // of the nodes
+	pinger *wire.Pinger // pings the nodes
 
 	window sequenceWindow
 
 	mu          sync.Mutex
-	addrs       []string      // the one that answered last is first
-	clockOffset time.Duration // of the cluster's clock before ours
-	clockKnown  bool          // ahead is known
+	addrs       []string      // the node that responded most recently comes first
+	clockOffset time.Duration // how far the cluster's clock is ahead of the local clock
+	clockKnown  bool          // clockOffset is valid
 }
 
-// New makes a client. It connects when it is first used.
+// New returns a client. The client connects on first use.
 func New(cfg Config) *Client {
 	if cfg.NodeTimeout <= 0 {
 		cfg.NodeTimeout = 5 * time.Second
@@ -85,11 +90,11 @@ func New(cfg Config) *Client {
 	c := &Client{
 		cfg: cfg, id: rand.Uint64() | 1, addrs: slices.Clone(cfg.Addrs), pool: wire.NewPool(cfg.Dialer, opts...),
 	}
-	c.pulse = wire.NewPinger(func(addr string) (grpc.ClientConnInterface, error) { return c.pool.Get(addr) })
+	c.pinger = wire.NewPinger(func(addr string) (grpc.ClientConnInterface, error) { return c.pool.Get(addr) })
 	return c
 }
 
-// bearerToken sends a token with each call, and only over an encrypted connection.
+// bearerToken sends a token with each call. It requires an encrypted connection.
 type bearerToken string
 
 func (b bearerToken) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
@@ -100,7 +105,7 @@ func (bearerToken) RequireTransportSecurity() bool { return true }
 
 var _ credentials.PerRPCCredentials = bearerToken("")
 
-// fixedHeaders adds headers without secrets to each call.
+// fixedHeaders adds non-secret headers to each call.
 type fixedHeaders map[string]string
 
 func (h fixedHeaders) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
@@ -109,10 +114,11 @@ func (h fixedHeaders) GetRequestMetadata(context.Context, ...string) (map[string
 
 func (fixedHeaders) RequireTransportSecurity() bool { return false }
 
-// Close ends all connections.
+// Close closes all connections.
 func (c *Client) Close() { c.pool.Close() }
 
-// clusterMicros returns the cluster's time, in µs, by which it judges the age of a request. A node is asked for it once.
+// clusterMicros returns the cluster's time in microseconds, which the cluster uses to determine the
+// age of a request. The first call fetches the clock offset from a node.
 func (c *Client) clusterMicros(ctx context.Context) (int64, error) {
 	c.mu.Lock()
 	ahead, timed := c.clockOffset, c.clockKnown
@@ -130,7 +136,8 @@ func (c *Client) clusterMicros(ctx context.Context) (int64, error) {
 	return time.Now().Add(ahead).UnixMicro(), nil
 }
 
-// forgetTime has the time asked for anew, and of another node: the clock of the last one may be wrong.
+// forgetTime discards the clock offset and rotates the addresses, so that the time is next fetched
+// from a different node. The previous node's clock may be wrong.
 func (c *Client) forgetTime() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -138,20 +145,20 @@ func (c *Client) forgetTime() {
 	c.addrs = slices.Concat(c.addrs[1:], c.addrs[:1])
 }
 
-// Now returns the cluster's time, as far as the client knows it.
+// Now returns the client's estimate of the cluster's time.
 func (c *Client) Now(ctx context.Context) (time.Time, error) {
 	at, err := c.clusterMicros(ctx)
 	return time.UnixMicro(at), err
 }
 
-// Call calls one node after the other until one answers. It is for calls that change nothing in the log. An unbounded call may take longer than the
-// usual wait for a node: it ends by itself.
+// Call tries each node in turn until one responds. Use it only for calls that do not write to the
+// log. An unbounded call is not subject to Config.NodeTimeout.
 func (c *Client) Call(ctx context.Context, unbounded bool, call func(context.Context, grpc.ClientConnInterface) error) error {
 	_, err := c.callUntilAnswered(ctx, false, unbounded, call)
 	return err
 }
 
-// Read asks for something of the state; see api.ReadRequest.
+// Read queries the replicated state; see api.ReadRequest.
 func (c *Client) Read(ctx context.Context, req *api.ReadRequest) (resp *api.ReadResponse, err error) {
 	_, err = c.callUntilAnswered(ctx, false, false, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 		resp, err = api.NewCoordinatorClient(conn).Read(ctx, req)
@@ -160,7 +167,7 @@ func (c *Client) Read(ctx context.Context, req *api.ReadRequest) (resp *api.Read
 	return resp, err
 }
 
-// Status asks for the status of one node, the first that answers.
+// Status returns the status of the first node that responds.
 func (c *Client) Status(ctx context.Context) (resp *api.StatusResponse, err error) {
 	_, err = c.callUntilAnswered(ctx, false, false, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 		resp, err = api.NewNodeClient(conn).Status(ctx, &api.StatusRequest{})
@@ -175,11 +182,11 @@ func (c *Client) addresses() []string {
 	return slices.Clone(c.addrs)
 }
 
-// addressOrder returns the order in which nodes are asked: those that do not answer come last.
+// addressOrder returns the order in which to try the nodes. Unresponsive nodes come last.
 func (c *Client) addressOrder() []string {
 	var silent []string
 	list := slices.DeleteFunc(c.addresses(), func(addr string) bool {
-		lost := c.pulse.SilentFor(addr) >= answerTimeout
+		lost := c.pinger.SilentFor(addr) >= answerTimeout
 		if lost {
 			silent = append(silent, addr)
 		}
@@ -188,7 +195,7 @@ func (c *Client) addressOrder() []string {
 	return append(list, silent...)
 }
 
-// moveToFront puts the node that answered first.
+// moveToFront makes addr the first address to try.
 func (c *Client) moveToFront(addr string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -20,22 +20,22 @@ import (
 	"github.com/rainsql/rainsql/sdfs/dedup"
 )
 
-// propose gives up after the patience of a caller.
+// propose proposes a Set entry with the default test timeout.
 func propose(c *Client, name string) (Outcome, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	return c.Propose(ctx, set(name))
 }
 
-// TestAnswers: what a caller is told of what nodes answered. Nothing was changed but where the error is
-// ErrUnknown or nil.
+// TestAnswers checks the error that the caller gets for each combination of node responses. Unless
+// the error is nil or ErrUnknown, nothing was changed.
 func TestAnswers(t *testing.T) {
 	type nodes = []*node
 	once := func(n int) [2]int { return [2]int{n, 0} }
 	for name, test := range map[string]struct {
 		nodes nodes
 		want  error
-		calls []int // of Propose, where it is known
+		calls []int // expected Propose calls per node, if deterministic
 	}{
 		"done":                                 {nodes{{propose: done}}, nil, []int{1}},
 		"nobody":                               {nodes{{}, {}}, ErrUnreachable, nil},
@@ -57,7 +57,7 @@ func TestAnswers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster(t, func(t *testing.T, c *Client) {
-				c.clockKnown = true // the time is not what this is about
+				c.clockKnown = true // skip fetching the cluster time
 				if _, err := propose(c, "a"); !errors.Is(err, test.want) {
 					t.Errorf("%v, want %v", err, test.want)
 				}
@@ -71,7 +71,8 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// TestReadsAreNeverUnknown: what was lost of a read changed nothing.
+// TestReadsAreNeverUnknown checks that a failed read never returns ErrUnknown, since a read changes
+// nothing.
 func TestReadsAreNeverUnknown(t *testing.T) {
 	cluster(t, func(t *testing.T, c *Client) {
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -82,7 +83,7 @@ func TestReadsAreNeverUnknown(t *testing.T) {
 	}, &node{propose: done})
 }
 
-// parting is a connection that breaks once its server has said goodbye.
+// parting is a connection that breaks after its server sends GOAWAY.
 type parting struct{ net.Conn }
 
 func (p parting) Write(b []byte) (int, error) {
@@ -93,11 +94,11 @@ func (p parting) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// goAway is HTTP/2's frame that says so.
+// goAway is an HTTP/2 GOAWAY frame.
 var goAway = append([]byte{0, 0, 15, 7, 0, 0, 0, 0, 0, 0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0}, "goodbye"...)
 
-// TestGoAway: a request is with a node that says goodbye and goes. gRPC's error names a "connection error",
-// and yet it was sent.
+// TestGoAway checks the outcome when a node receives a request, sends GOAWAY and exits. gRPC
+// reports a "connection error" even though the request was sent.
 func TestGoAway(t *testing.T) {
 	var conn net.Conn
 	n := &node{wrap: func(c net.Conn) net.Conn { conn = parting{c}; return conn }}
@@ -109,7 +110,7 @@ func TestGoAway(t *testing.T) {
 	}
 	cluster(t, func(t *testing.T, c *Client) {
 		c.clockKnown = true
-		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond) // for one attempt
+		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond) // allows only one attempt
 		defer cancel()
 		_, err := c.Propose(ctx, set("a"))
 		if !errors.Is(err, ErrUnknown) || !strings.Contains(err.Error(), "connection error: desc") || !strings.Contains(err.Error(), "received prior goaway") {
@@ -118,7 +119,7 @@ func TestGoAway(t *testing.T) {
 	}, n)
 }
 
-// TestClosed: a client that is closed while a change is under way does not know what comes of it.
+// TestClosed checks that closing the client during a change results in ErrUnknown.
 func TestClosed(t *testing.T) {
 	asked := make(chan *Client, 1)
 	n := &node{propose: func(ctx context.Context, _ int, _ state.Entry) (*api.ProposeResponse, error) {
@@ -135,8 +136,8 @@ func TestClosed(t *testing.T) {
 	}, n)
 }
 
-// TestWindow: a change that is slow is applied however many others there are meanwhile; those wait once
-// the cluster would forget what it has to know of the slow one.
+// TestWindow checks that a slow change is applied no matter how many others are submitted in the
+// meantime. The other changes wait rather than push it out of the deduplication window.
 func TestWindow(t *testing.T) {
 	m := &machine{state: state.New()}
 	var slow chan struct{}
@@ -152,7 +153,7 @@ func TestWindow(t *testing.T) {
 				t.Error(name, o, err)
 			}
 		}
-		slow = make(chan struct{}) // in scripted time
+		slow = make(chan struct{}) // must be created inside the synctest bubble
 		var work sync.WaitGroup
 		work.Go(func() { change("slow") })
 		synctest.Wait()
@@ -188,16 +189,16 @@ func TestWindow(t *testing.T) {
 	}, n)
 }
 
-// TestClock: a change that comes to nothing because a clock was set is tried again at the right time, once;
-// but never if an earlier attempt may have been applied.
+// TestClock checks that a change rejected because of a clock jump is retried once with the correct
+// time, unless an earlier attempt may have been applied.
 func TestClock(t *testing.T) {
-	type calls = [2]int // of Propose and of Status, the first proposal of all among them
+	type calls = [2]int // Propose and Status calls, including the initial proposal
 	for name, test := range map[string]struct {
-		then  answer // nil: what the machine says
+		then  answer // nil means the state machine responds
 		ahead time.Duration
 		want  error
 		calls calls
-		after calls // one more proposal
+		after calls // call counts after one more proposal
 	}{
 		"set back":                     {ahead: -5 * time.Minute, calls: calls{3, 2}, after: calls{4, 2}},
 		"set forward":                  {ahead: 11 * time.Minute, calls: calls{3, 2}, after: calls{4, 2}},
@@ -236,7 +237,7 @@ func TestClock(t *testing.T) {
 	}
 }
 
-// twice gives one answer to the second proposal of all, and then the other.
+// twice returns an answer that treats the second proposal differently from all the others.
 func twice(one, others answer) answer {
 	return func(ctx context.Context, n int, e state.Entry) (*api.ProposeResponse, error) {
 		if n == 1 {
@@ -246,7 +247,8 @@ func twice(one, others answer) answer {
 	}
 }
 
-// TestWrongClockOfOne: where the node that told the time has a wrong clock, another one is asked.
+// TestWrongClockOfOne checks that the client fetches the time from another node if the first node's
+// clock is wrong.
 func TestWrongClockOfOne(t *testing.T) {
 	m := &machine{}
 	wrong := &node{propose: m.apply, clock: func() time.Time { return m.now().Add(time.Hour) }}
@@ -262,7 +264,8 @@ func TestWrongClockOfOne(t *testing.T) {
 	}, wrong, right)
 }
 
-// TestClockText: the client knows the coordinator's reason by its text, and does not know the coordinator.
+// TestClockText checks that clockAhead matches coordinator.ErrClock. The client recognizes that
+// error by its text, because it does not import the coordinator.
 func TestClockText(t *testing.T) {
 	if coordinator.ErrClock.Error() != clockAhead {
 		t.Error(clockAhead)

@@ -8,8 +8,9 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// Discover learns the addresses of the other nodes from any node, so that calls go on if the configured nodes are gone. Those come first
-// all the same: the addresses that nodes use among themselves may not be reached from here.
+// Discover fetches the addresses of the other nodes, so that calls still succeed if the configured
+// nodes go down. The configured nodes are still tried first, because the cluster's internal
+// addresses may be unreachable from the client.
 func (c *Client) Discover(ctx context.Context) error {
 	resp, err := c.Read(ctx, &api.ReadRequest{Local: true, What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}})
 	if err != nil {

@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// TestDiscover: the addresses of nodes that run come behind those that were given, once each.
+// TestDiscover checks that the addresses of running nodes are appended to the configured addresses
+// without duplicates.
 func TestDiscover(t *testing.T) {
 	n := &node{propose: done, read: &api.ReadResponse{Nodes: []*api.NodeInfo{
 		{Addr: "n0", Status: "active"}, {Addr: "n1", Status: "active"}, {Addr: "n2", Status: "evicted"}, {Addr: "n3", Status: "leaving"}, {Addr: "n4", Status: "down"},
@@ -29,7 +30,8 @@ func TestDiscover(t *testing.T) {
 	}, n)
 }
 
-// TestWait: a call is given up after so long without an answer; that of a long call counts from where it broke off.
+// TestWait checks that a call fails after RetryTimeout without a response. For an unbounded call,
+// the timeout starts when the call is interrupted.
 func TestWait(t *testing.T) {
 	cluster(t, func(t *testing.T, c *Client) {
 		c.cfg.RetryTimeout = 5 * time.Second
@@ -59,7 +61,8 @@ func TestWait(t *testing.T) {
 	}, &node{})
 }
 
-// TestSlowRefusals: a node that takes its time to say that it cannot is not one that takes what it is sent: the caller is told in the end.
+// TestSlowRefusals checks that a slow rejection does not count as progress, so that the call
+// eventually fails.
 func TestSlowRefusals(t *testing.T) {
 	refuse := func(context.Context, int, state.Entry) (*api.ProposeResponse, error) {
 		time.Sleep(3 * time.Second) // longer than Config.NodeTimeout

@@ -20,35 +20,36 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// patience is the time of a caller, which is scripted and costs nothing.
+// patience is the caller's timeout, in simulated time.
 const patience = 20 * time.Second
 
-// answer is what a node makes of a proposal, the n-th that it gets, from 0.
+// An answer computes a node's response to its nth proposal, counting from 0.
 type answer func(ctx context.Context, n int, e state.Entry) (*api.ProposeResponse, error)
 
-// node is one server that a client may be told of. The zero value listens to nobody.
+// node is a fake server. The zero value does not accept connections.
 type node struct {
 	api.UnimplementedCoordinatorServer
 	api.UnimplementedNodeServer
 
 	propose answer
-	read    *api.ReadResponse            // default: an error
-	silent  bool                         // connecting to it hangs
-	clock   func() time.Time             // default: ours
-	wrap    func(conn net.Conn) net.Conn // what it accepts
+	read    *api.ReadResponse            // if nil, Read returns an error
+	silent  bool                         // connection attempts hang
+	clock   func() time.Time             // defaults to the local clock
+	wrap    func(conn net.Conn) net.Conn // wraps accepted connections
 
 	listener *bufconn.Listener
 
 	mu       sync.Mutex
-	proposed int // how often it was asked for what
+	proposed int // number of Propose calls
 	timed    int
 }
 
-// cluster runs a test with a client of some nodes, n0 and so on, in scripted time.
+// cluster runs test in simulated time with a client of the given nodes, which are named n0, n1 and
+// so on.
 func cluster(t *testing.T, test func(*testing.T, *Client), nodes ...*node) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		cfg := Config{NodeTimeout: time.Second} // shorter than gRPC tries to connect
+		cfg := Config{NodeTimeout: time.Second} // shorter than gRPC's connect timeout
 		cfg.Dialer.Net = func(ctx context.Context, _, addr string) (net.Conn, error) { return dial(ctx, nodes, addr) }
 		for i, n := range nodes {
 			cfg.Addrs = append(cfg.Addrs, fmt.Sprint("n", i))
@@ -88,7 +89,7 @@ func (n *node) start(t *testing.T) {
 	t.Cleanup(s.Stop)
 }
 
-// wrapped is a listener whose connections are looked at on the way.
+// wrapped is a listener that wraps each accepted connection.
 type wrapped struct {
 	net.Listener
 	wrap func(net.Conn) net.Conn
@@ -135,21 +136,21 @@ func (n *node) Read(context.Context, *api.ReadRequest) (*api.ReadResponse, error
 	return nil, status.Error(codes.Unavailable, "it may be anything")
 }
 
-// calls is how often a node was asked to change something, and for the time.
+// calls returns the number of Propose and Status calls that the node has received.
 func (n *node) calls() [2]int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return [2]int{n.proposed, n.timed}
 }
 
-// does answers everything alike, with success where there is no message.
+// does returns an answer that always responds with the given status.
 func does(code codes.Code, message string) answer {
 	return func(context.Context, int, state.Entry) (*api.ProposeResponse, error) {
 		return &api.ProposeResponse{}, status.Error(code, message)
 	}
 }
 
-// first answers the first proposal otherwise than the others.
+// first returns an answer that treats the first proposal differently from all later ones.
 func first(one, others answer) answer {
 	return func(ctx context.Context, n int, e state.Entry) (*api.ProposeResponse, error) {
 		if n == 0 {
@@ -159,15 +160,15 @@ func first(one, others answer) answer {
 	}
 }
 
-// What nodes say.
+// Canned node responses.
 var (
 	done     = does(codes.OK, "")
-	lost     = does(codes.Unavailable, coordinator.ErrUnknown.Error()) // it is in a log, perhaps
+	lost     = does(codes.Unavailable, coordinator.ErrUnknown.Error()) // the entry may be in the log
 	leaves   = does(codes.Aborted, "there is no leader")
 	full     = does(codes.ResourceExhausted, coordinator.ErrNoSpace.Error())
 	stranger = does(codes.Unauthenticated, "no such token")
 	early    = does(codes.InvalidArgument, coordinator.ErrClock.Error()+" (5m0s)")
-	cut      = does(codes.Unavailable, `connection error: desc = "transport: Error while dialing: connection refused"`) // to the leader
+	cut      = does(codes.Unavailable, `connection error: desc = "transport: Error while dialing: connection refused"`) // the leader is unreachable
 	stale    = refuses(state.ErrStale)
 )
 
@@ -179,11 +180,11 @@ func refuses(reason error) answer {
 
 func set(name string) state.Entry { return state.Entry{Kind: state.Set, Name: name, Value: "on"} }
 
-// machine is a leader without a log: the state machine, and the clock that it judges by.
+// machine is a fake leader that has a state machine and a clock, but no log.
 type machine struct {
 	mu    sync.Mutex
 	state *state.State
-	ahead time.Duration // of ours
+	ahead time.Duration // offset from the local clock
 }
 
 func (m *machine) now() time.Time {
@@ -192,7 +193,7 @@ func (m *machine) now() time.Time {
 	return time.Now().Add(m.ahead)
 }
 
-// apply does what cluster/coordinator does.
+// apply handles a proposal like cluster/coordinator.
 func (m *machine) apply(_ context.Context, _ int, e state.Entry) (*api.ProposeResponse, error) {
 	if now := m.now(); e.Time > now.Add(time.Minute).UnixMicro() {
 		return nil, status.Error(codes.InvalidArgument, coordinator.ErrClock.Error())
@@ -209,7 +210,7 @@ func (m *machine) apply(_ context.Context, _ int, e state.Entry) (*api.ProposeRe
 	return resp, nil
 }
 
-// set moves the cluster's clock, that of its log too.
+// set changes the cluster's clock and advances the log's time to match.
 func (m *machine) set(ahead time.Duration) {
 	m.mu.Lock()
 	m.ahead = ahead

@@ -13,24 +13,25 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Released servers identify a few answers only by their text. These texts are part of the protocol:
-// do not reword them.
+// Released servers identify a few responses only by their text. These strings are part of the
+// protocol: do not reword them.
 
 // clockAhead is the text of coordinator.ErrClock.
 const clockAhead = "the clock of who sent the request is too far ahead of the cluster's"
 
-// isClockAhead reports whether the leader refused a request because its time is too far ahead.
+// isClockAhead reports whether the leader rejected a request because its time is too far ahead.
 func isClockAhead(err error) bool {
 	return status.Code(err) == codes.InvalidArgument && strings.Contains(status.Convert(err).Message(), clockAhead)
 }
 
-// noConnection are the beginnings of gRPC's messages for failures to connect.
+// noConnection lists the prefixes of gRPC's messages for failed connection attempts.
 var noConnection = []string{
 	`connection error: desc = "transport: Error while dialing`,
 	`connection error: desc = "transport: authentication handshake failed`,
 }
 
-// isLeaderUnreachable reports whether the node that was asked could not connect to the leader: it passes on gRPC's error.
+// isLeaderUnreachable reports whether the contacted node could not connect to the leader, in which
+// case it forwards gRPC's error.
 func isLeaderUnreachable(err error) bool {
 	return status.Code(err) == codes.Unavailable && slices.ContainsFunc(noConnection, func(begins string) bool {
 		return strings.HasPrefix(status.Convert(err).Message(), begins)
@@ -65,7 +66,7 @@ var refusalReasons = map[error]string{
 	state.ErrStreams:        "too many continuous jobs",
 }
 
-// EncodeRefusal returns err as the refusal in a response. It returns nil if err is nil.
+// EncodeRefusal converts err to a refusal for a response. It returns nil if err is nil.
 func EncodeRefusal(err error) *api.Refusal {
 	if err == nil {
 		return nil
@@ -81,7 +82,7 @@ func EncodeRefusal(err error) *api.Refusal {
 	return encoded
 }
 
-// DecodeRefusal returns the refusal in a response, or nil.
+// DecodeRefusal converts the refusal in a response to an error. It returns nil if r is nil.
 func DecodeRefusal(r *api.Refusal) error {
 	if r == nil {
 		return nil

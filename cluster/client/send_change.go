@@ -15,14 +15,15 @@ import (
 
 // Outcome is the result of a change.
 type Outcome struct {
-	Index    uint64 // of the log, at which it was applied
-	Repeated bool   // an earlier try had been applied
-	Err      error  // it was refused: errors.Is finds the reason of package state or namespace
+	Index    uint64 // log index at which the change was applied
+	Repeated bool   // an earlier attempt had already been applied
+	Err      error  // the refusal, if any; wraps an error of package state or namespace
 	File     *api.File
 }
 
-// Propose has the cluster apply an entry, once however often it has to be sent. The client sets its
-// time, client and sequence. The error means that no answer came; a refusal is in the outcome.
+// Propose submits an entry to the cluster, which applies it once no matter how often it is resent.
+// The client sets the entry's time, client ID and sequence number. An error means that no response
+// was received; a refusal is reported in the Outcome.
 func (c *Client) Propose(ctx context.Context, e state.Entry) (Outcome, error) {
 	change, err := c.Begin(ctx)
 	if err != nil {
@@ -32,23 +33,24 @@ func (c *Client) Propose(ctx context.Context, e state.Entry) (Outcome, error) {
 	return change.Propose(ctx, e)
 }
 
-// Change is one change that takes effect once, however often it is sent. It is used by one goroutine. End must follow.
+// A Change is a request that takes effect once, no matter how often it is sent. It is not safe for
+// concurrent use. The caller must call End.
 type Change struct {
 	client *Client
 	seq    uint64
-	at     int64 // 0: it was not sent yet
+	at     int64 // timestamp; 0 if not sent yet
 }
 
-// Stamp identifies a change for the cluster.
+// A Stamp identifies a change to the cluster.
 type Stamp struct {
 	Client, Seq uint64
-	Time        int64 // the cluster's, µs
+	Time        int64 // cluster time in microseconds
 }
 
-// stampBytes is more than a Stamp adds to an entry.
+// stampBytes is an upper bound on the size that a Stamp adds to an entry.
 const stampBytes = 64
 
-// Begin begins a change. It waits if too many others are under way.
+// Begin starts a change. It blocks while too many other changes are in progress.
 func (c *Client) Begin(ctx context.Context) (*Change, error) {
 	seq, err := c.window.acquire(ctx)
 	if err != nil {
@@ -57,23 +59,25 @@ func (c *Client) Begin(ctx context.Context) (*Change, error) {
 	return &Change{client: c, seq: seq}, nil
 }
 
-// End ends the change: it must not be sent again.
+// End releases the change, which must not be sent again.
 func (h *Change) End() { h.client.window.release(h.seq) }
 
-// checkSize returns an error if the log can never take an entry: a repeated request would be of no use.
+// checkSize returns an error if an entry is too large for the log, in which case retrying is
+// pointless.
 func checkSize(e state.Entry) error {
 	data, err := state.Encode(e)
 	if err != nil {
 		return err
 	}
 	if len(data) > state.MaxEntry-stampBytes {
-		return fmt.Errorf("%w: its entry in the log would have %d KB, and %d are the most", ErrTooLarge, len(data)>>10, state.MaxEntry>>10)
+		return fmt.Errorf("%w: its log entry would be %d KB, but the limit is %d KB", ErrTooLarge, len(data)>>10, state.MaxEntry>>10)
 	}
 	return nil
 }
 
-// Propose sends an entry, as Client.Propose does. It may be sent again with other blocks or another lease as long as
-// it was refused for those: such refusals are not remembered.
+// Propose sends an entry, like Client.Propose. If the entry is rejected because of its blocks or
+// its lease, it may be sent again with different ones, because the cluster does not record such
+// refusals.
 func (h *Change) Propose(ctx context.Context, e state.Entry) (Outcome, error) {
 	if err := checkSize(e); err != nil {
 		return Outcome{}, err
@@ -92,7 +96,7 @@ func (h *Change) Propose(ctx context.Context, e state.Entry) (Outcome, error) {
 	})
 }
 
-// Send sends the change with a call of the caller's, to one node after the other.
+// Send sends the change using call, trying each node in turn.
 func (h *Change) Send(ctx context.Context, call func(context.Context, grpc.ClientConnInterface, Stamp) (*api.ProposeResponse, error)) (Outcome, error) {
 	o, again, err := h.sendOnce(ctx, call)
 	if again {
@@ -102,8 +106,9 @@ func (h *Change) Send(ctx context.Context, call func(context.Context, grpc.Clien
 	return o, err
 }
 
-// sendOnce sends the change with the cluster's time, as far as it is known. retry reports that only its time was refused: one of the two clocks was set
-// since, and the cluster's is asked for anew.
+// sendOnce sends the change, stamped with the estimated cluster time. retry reports that only the
+// timestamp was rejected. In that case one of the clocks has been changed, and the next attempt
+// fetches the cluster's time again.
 func (h *Change) sendOnce(ctx context.Context, call func(context.Context, grpc.ClientConnInterface, Stamp) (*api.ProposeResponse, error)) (o Outcome, retry bool, err error) {
 	c, fresh := h.client, h.at == 0
 	if fresh {
@@ -127,7 +132,7 @@ func (h *Change) sendOnce(ctx context.Context, call func(context.Context, grpc.C
 		return Outcome{}, ahead && !maybe, err
 	}
 	refusal := DecodeRefusal(resp.GetRefusal())
-	if errors.Is(refusal, state.ErrStale) { // too old to tell whether it was applied before, unless none can have been
+	if errors.Is(refusal, state.ErrStale) { // too old to deduplicate, so retry only if no attempt can have been applied
 		c.forgetTime()
 		return Outcome{}, !maybe, fmt.Errorf("%w: %w", ErrUnknown, refusal)
 	}

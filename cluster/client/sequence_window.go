@@ -8,17 +8,18 @@ import (
 	"github.com/rainsql/rainsql/sdfs/dedup"
 )
 
-// sequenceWindow gives out the sequence numbers of a client. The cluster remembers the results of the last dedup.Window
-// of them. A slow change that so many others have passed would be refused as stale though it was never
-// applied: so no number may run that far ahead of the oldest one under way.
+// sequenceWindow allocates a client's sequence numbers. The cluster keeps the results of only the
+// last dedup.Window requests, and would reject a slow change as stale if that many others overtook
+// it. The window therefore keeps new numbers within dedup.Window of the oldest change in flight.
 type sequenceWindow struct {
 	mu       sync.Mutex
 	last     uint64
-	inFlight []uint64      // those under way, rising
-	advanced chan struct{} // closed when the oldest of them ends; nil: nothing waits for it
+	inFlight []uint64      // numbers in use, in ascending order
+	advanced chan struct{} // closed when the oldest number is released; nil if there are no waiters
 }
 
-// acquire waits until there is a number that is not too far ahead of the oldest under way. release must follow.
+// acquire blocks until a sequence number within the window is available. The caller must call
+// release.
 func (w *sequenceWindow) acquire(ctx context.Context) (uint64, error) {
 	for {
 		seq, moved := w.nextNumber()
@@ -33,7 +34,7 @@ func (w *sequenceWindow) acquire(ctx context.Context) (uint64, error) {
 	}
 }
 
-// nextNumber returns a number, or a channel to wait for.
+// nextNumber returns a sequence number, or a channel to wait on if the window is full.
 func (w *sequenceWindow) nextNumber() (uint64, <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

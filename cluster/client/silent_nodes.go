@@ -8,35 +8,37 @@ import (
 	"github.com/rainsql/rainsql/cluster/wire"
 )
 
-// A silent node is given up for another that answers. If none does, the call ends after Config.RetryTimeout.
+// A call to a silent node is abandoned if another node responds. If no node responds, the call
+// fails after Config.RetryTimeout.
 const (
-	pingAfter     = 500 * time.Millisecond // of silence, until nodes are asked for an answer
-	answerTimeout = time.Second            // that they have for it
+	pingAfter     = 500 * time.Millisecond // silence after which the nodes are pinged
+	answerTimeout = time.Second            // time allowed for a response to a ping
 )
 
-// pingAll asks all nodes at once for an answer.
+// pingAll pings all nodes concurrently.
 func (c *Client) pingAll() {
 	if list := c.addresses(); len(list) > 1 {
 		for _, addr := range list {
-			c.pulse.Ping(addr)
+			c.pinger.Ping(addr)
 		}
 	}
 }
 
-// isLost reports whether a node has been silent for some time while another answers.
+// isLost reports whether a node has been silent for the given duration while another node responds.
 func (c *Client) isLost(addr string, patience time.Duration) bool {
-	return c.pulse.SilentFor(addr) >= patience && slices.ContainsFunc(c.addresses(), func(other string) bool {
-		return c.pulse.HasAnswered(other) && c.pulse.SilentFor(other) < pingAfter
+	return c.pinger.SilentFor(addr) >= patience && slices.ContainsFunc(c.addresses(), func(other string) bool {
+		return c.pinger.HasAnswered(other) && c.pinger.SilentFor(other) < pingAfter
 	})
 }
 
-// isCutOff reports whether no node has answered for as long as a call is tried.
+// isCutOff reports whether all nodes have been silent for Config.RetryTimeout.
 func (c *Client) isCutOff() bool {
-	return c.cfg.RetryTimeout > 0 && !slices.ContainsFunc(c.addresses(), func(addr string) bool { return c.pulse.SilentFor(addr) < c.cfg.RetryTimeout })
+	return c.cfg.RetryTimeout > 0 && !slices.ContainsFunc(c.addresses(), func(addr string) bool { return c.pinger.SilentFor(addr) < c.cfg.RetryTimeout })
 }
 
-// withSilenceGuard returns the context of a call, which ends once the node is gone. An unbounded call that was sent is given up later, and later each
-// time: its data may fill a slow line, so that no answer passes, and to begin anew costs more.
+// withSilenceGuard returns a context for a call that is canceled if the node stops responding. An
+// unbounded call that has already been sent gets a longer timeout, which grows with each attempt.
+// Its data may saturate a slow link and delay pings, and restarting it is expensive.
 func (c *Client) withSilenceGuard(ctx context.Context, addr string, t *callProgress, unbounded bool, silentCalls int) (context.Context, func()) {
 	if len(c.addresses()) < 2 {
 		return ctx, func() {}
@@ -57,10 +59,12 @@ func (c *Client) withSilenceGuard(ctx context.Context, addr string, t *callProgr
 	})
 }
 
-// IsSilenced reports whether the context of a call has ended because its node does not answer: another will be asked.
+// IsSilenced reports whether a call's context was canceled because its node stopped responding. The
+// client then tries another node.
 func IsSilenced(ctx context.Context) bool { return wire.IsSilenced(ctx) }
 
-// StayWithNode keeps a call with its node as long as any node answers: it could not begin anew with another. ctx is the call's context, or one within it.
+// StayWithNode pins a call to its node for as long as any node responds. Use it for calls that
+// cannot be restarted on another node. ctx must be the call's context or derived from it.
 func StayWithNode(ctx context.Context) {
 	if t, ok := ctx.Value(progressKey{}).(*callProgress); ok {
 		t.stays.Store(true)

@@ -1,7 +1,7 @@
-// Package exposition writes metrics as the text that Prometheus reads.
+// Package exposition writes metrics in the Prometheus text format.
 //
-// Prometheus's own library does work when it is loaded, and every query of a program that links it
-// would pay for that. The tests read the output with Prometheus's own parser.
+// The Prometheus client library does work during initialization, which would slow down every run of
+// the binary. The tests check the output with the official Prometheus parser.
 package exposition
 
 import (
@@ -13,49 +13,49 @@ import (
 // ContentType is the content type of Page.Bytes.
 const ContentType = "text/plain; version=0.0.4; charset=utf-8"
 
-// Page is one answer to a scrape. The zero value is empty.
+// A Page is the response to one scrape. The zero value is an empty page.
 type Page struct{ buf bytes.Buffer }
 
-// Sample is one value of a metric that has several, told apart by a label.
+// A Sample is one value of a labeled metric.
 type Sample struct {
 	Label string // the label's value
 	Value float64
 }
 
-// Bytes returns all that was written. The page owns the bytes.
+// Bytes returns the contents of the page. The slice aliases the page's buffer.
 func (p *Page) Bytes() []byte { return p.buf.Bytes() }
 
-// Gauge writes a value that rises and falls.
+// Gauge writes a gauge metric.
 func (p *Page) Gauge(name, help string, value float64) {
 	p.writeHeader(name, "gauge", help)
 	p.writeLine(name, "", "", value)
 }
 
-// Gauges writes values that rise and fall, one for each value of a label.
+// Gauges writes a gauge metric with one sample per label value.
 func (p *Page) Gauges(name, help, label string, samples []Sample) {
 	p.writeHeader(name, "gauge", help)
 	p.writeLines(name, label, samples)
 }
 
-// Counter writes a count that only rises.
+// Counter writes a counter metric.
 func (p *Page) Counter(name, help string, value float64) {
 	p.writeHeader(name, "counter", help)
 	p.writeLine(name, "", "", value)
 }
 
-// Counters writes counts that only rise, one for each value of a label.
+// Counters writes a counter metric with one sample per label value.
 func (p *Page) Counters(name, help, label string, samples []Sample) {
 	p.writeHeader(name, "counter", help)
 	p.writeLines(name, label, samples)
 }
 
-// Escapes for characters that would end a help or a label too early.
+// Escapers for help text and label values.
 var (
 	helpText  = strings.NewReplacer(`\`, `\\`, "\n", `\n`)
 	labelText = strings.NewReplacer(`\`, `\\`, "\n", `\n`, `"`, `\"`)
 )
 
-// writeHeader names a metric, before its values.
+// writeHeader writes the HELP and TYPE lines of a metric.
 func (p *Page) writeHeader(name, kind, help string) {
 	p.buf.WriteString("# HELP " + name + " " + helpText.Replace(help) + "\n# TYPE " + name + " " + kind + "\n")
 }
@@ -66,13 +66,13 @@ func (p *Page) writeLines(name, label string, samples []Sample) {
 	}
 }
 
-// writeLine writes a value; without a label if that is "".
+// writeLine writes one sample. The label is omitted if it is empty.
 func (p *Page) writeLine(name, label, of string, value float64) {
 	p.buf.WriteString(name)
 	if label != "" {
 		p.buf.WriteString("{" + label + `="` + labelText.Replace(of) + `"}`)
 	}
 	p.buf.WriteByte(' ')
-	p.buf.Write(strconv.AppendFloat(p.buf.AvailableBuffer(), value, 'g', -1, 64)) // +Inf and NaN are Go's words, too
+	p.buf.Write(strconv.AppendFloat(p.buf.AvailableBuffer(), value, 'g', -1, 64)) // Go formats +Inf and NaN as Prometheus expects
 	p.buf.WriteByte('\n')
 }

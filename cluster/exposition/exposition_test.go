@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// read reads a page as Prometheus does.
+// read parses a page with the Prometheus parser.
 func read(t *testing.T, p *Page) map[string]*dto.MetricFamily {
 	t.Helper()
 	parser := expfmt.NewTextParser(model.LegacyValidation)
@@ -23,7 +23,8 @@ func read(t *testing.T, p *Page) map[string]*dto.MetricFamily {
 	return families
 }
 
-// TestRead: what was written is read again, whatever stands in it.
+// TestRead checks that metrics round-trip through the Prometheus parser, including special
+// characters and values.
 func TestRead(t *testing.T) {
 	const odd = "a \\ b\n\"c\"\\n {d} é 温"
 	samples := []Sample{{"plain", 1}, {odd, math.Inf(1)}, {"", 1e-300}, {"nan", math.NaN()}, {"most", math.MaxUint64}}
@@ -50,7 +51,8 @@ func TestRead(t *testing.T) {
 	}
 }
 
-// TestHistogram: a value that is a bound counts at it, and what is above all only in +Inf.
+// TestHistogram checks that bucket bounds are inclusive, and that values above all bounds are
+// counted only in +Inf.
 func TestHistogram(t *testing.T) {
 	h := NewHistogram(0.1, 1, 10)
 	for _, v := range []float64{0, 0.1, 0.5, 1, 1.5, 10, 11, 100} {
@@ -69,7 +71,7 @@ func TestHistogram(t *testing.T) {
 	}
 }
 
-// TestRuntime: the runtime and the process are told of under their usual names.
+// TestRuntime checks that runtime and process metrics use their standard names.
 func TestRuntime(t *testing.T) {
 	runtime.GC()
 	var p Page

@@ -6,21 +6,21 @@ import (
 	"sync"
 )
 
-// Histogram counts values by size, such as how long something took. It is safe for concurrent use.
+// A Histogram counts observations, such as durations, in buckets. It is safe for concurrent use.
 type Histogram struct {
-	bounds []float64 // rising; a value is counted at the first that it does not exceed
+	bounds []float64 // inclusive upper bounds, in ascending order
 
 	mu     sync.Mutex
-	counts []uint64 // one more, for values above all bounds
+	counts []uint64 // one per bound, plus one for +Inf
 	sum    float64
 }
 
-// NewHistogram makes a histogram with rising bounds.
+// NewHistogram returns a histogram with the given bucket bounds, which must be in ascending order.
 func NewHistogram(bounds ...float64) *Histogram {
 	return &Histogram{bounds: bounds, counts: make([]uint64, len(bounds)+1)}
 }
 
-// Observe counts a value.
+// Observe adds a value to the histogram.
 func (h *Histogram) Observe(value float64) {
 	i, _ := slices.BinarySearch(h.bounds, value)
 	h.mu.Lock()
@@ -29,7 +29,7 @@ func (h *Histogram) Observe(value float64) {
 	h.sum += value
 }
 
-// Histogram writes how many values there were up to each bound, and the sum and number of all.
+// Histogram writes the cumulative bucket counts, the sum and the count of h.
 func (p *Page) Histogram(name, help string, h *Histogram) {
 	h.mu.Lock()
 	counts, sum := slices.Clone(h.counts), h.sum

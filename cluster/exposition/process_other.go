@@ -2,5 +2,5 @@
 
 package exposition
 
-// writeProcess writes nothing: only Linux tells of a process in files.
+// writeProcess does nothing, because process metrics are read from /proc, which requires Linux.
 func (p *Page) writeProcess() {}

@@ -15,18 +15,20 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// Bundle has the certificates and secrets of one node or client. It may be used concurrently; only Renew changes it.
+// A Bundle holds the certificates and secrets of one node or client. It is safe for concurrent use,
+// and only Renew modifies it.
 type Bundle struct {
-	dir    string // "" for TrustOnly
+	dir    string // empty if created by TrustOnly
 	roots  *x509.CertPool
-	own    atomic.Pointer[tls.Certificate] // nil: no certificate, only the authorities to trust
+	own    atomic.Pointer[tls.Certificate] // nil if the bundle has only CA certificates
 	peer   Peer
 	gossip []byte
-	clock  func() time.Time // for the expiry of certificates; tests have others
+	clock  func() time.Time // time for expiry checks; overridden in tests
 }
 
-// Load reads the folder of a node or a client. now is the time by which expiry is judged. It refuses secrets that others can
-// read, certificates that are not valid now or not of the authority beside them, and keys of others.
+// Load reads the certificate directory of a node or client. It rejects secrets that other users can
+// read, certificates that are not valid at now or were not issued by the CA in the directory, and
+// keys that do not match their certificate.
 func Load(dir string, now time.Time) (*Bundle, error) {
 	disk := vfs.OS(dir)
 	name := nodeFile
@@ -36,7 +38,7 @@ func Load(dir string, now time.Time) (*Bundle, error) {
 		_, err = disk.Stat(name)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s holds neither %s nor %s: make it with 'rainsql cert node NAME' or 'rainsql cert client NAME'", dir, nodeFile, clientFile)
+		return nil, fmt.Errorf("%s contains neither %s nor %s: create one with 'rainsql cert node NAME' or 'rainsql cert client NAME'", dir, nodeFile, clientFile)
 	}
 	if err != nil {
 		return nil, err
@@ -56,17 +58,17 @@ func Load(dir string, now time.Time) (*Bundle, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if isNode != (b.peer.Role == Node) {
-		return nil, fmt.Errorf("%s has the name of another kind of certificate: leave files the names that 'rainsql cert' gives them", path)
+		return nil, fmt.Errorf("%s contains the wrong kind of certificate for its file name: do not rename the files that 'rainsql cert' writes", path)
 	}
 	if now.After(leaf.NotAfter) {
-		return nil, fmt.Errorf("%s ended at %s, and here it is %s: move the folder away and make another with '%s', or set the clock",
+		return nil, fmt.Errorf("%s expired at %s, and the current time is %s: move the directory aside and create a new one with '%s', or correct the clock",
 			path, formatTime(leaf.NotAfter), formatTime(now), b.peer.command())
 	}
 	if now.Before(leaf.NotBefore) {
-		return nil, fmt.Errorf("%s holds only from %s on, and here it is %s: set the clock", path, formatTime(leaf.NotBefore), formatTime(now))
+		return nil, fmt.Errorf("%s is not valid until %s, and the current time is %s: correct the clock", path, formatTime(leaf.NotBefore), formatTime(now))
 	}
 	if _, err := leaf.Verify(x509.VerifyOptions{Roots: b.roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, CurrentTime: now}); err != nil {
-		return nil, fmt.Errorf("%s is not of the authority in %s (%w): make both anew with '%s'", path, disk.Path(caFile), err, b.peer.command())
+		return nil, fmt.Errorf("%s was not issued by the authority in %s (%w): recreate both with '%s'", path, disk.Path(caFile), err, b.peer.command())
 	}
 	if isNode {
 		if b.gossip, err = readGossip(disk); err != nil {
@@ -76,10 +78,10 @@ func Load(dir string, now time.Time) (*Bundle, error) {
 	return b, nil
 }
 
-// explainMissingFile adds advice to the error of a missing file.
+// explainMissingFile adds a hint to the error for a missing file.
 func explainMissingFile(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: copy the whole folder again from where 'rainsql cert' wrote it", err)
+		return fmt.Errorf("%w: copy the entire directory again from where 'rainsql cert' wrote it", err)
 	}
 	return err
 }
@@ -101,7 +103,8 @@ func readPair(disk vfs.FS, name string) (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// TrustOnly is for clients that have only the certificate of the authority, a file ca.pem, and a token.
+// TrustOnly returns a bundle that contains only the CA certificates in the file at path. It is for
+// clients that authenticate with a token.
 func TrustOnly(path string) (*Bundle, error) {
 	dir, name := filepath.Split(path)
 	list, err := readAuthorities(vfs.OS(dir), name)
@@ -115,10 +118,11 @@ func TrustOnly(path string) (*Bundle, error) {
 	return b, nil
 }
 
-// Peer returns the owner of the bundle; it has no role if the bundle is from TrustOnly.
+// Peer returns the owner of the bundle. For a bundle from TrustOnly, the role is None.
 func (b *Bundle) Peer() Peer { return b.peer }
 
-// ExpiresAt returns when the certificate ends; zero for a bundle from TrustOnly.
+// ExpiresAt returns the certificate's expiration time, or the zero time for a bundle from
+// TrustOnly.
 func (b *Bundle) ExpiresAt() time.Time {
 	if own := b.own.Load(); own != nil {
 		return own.Leaf.NotAfter
@@ -126,28 +130,30 @@ func (b *Bundle) ExpiresAt() time.Time {
 	return time.Time{}
 }
 
-// Renew reads the folder again, and reports whether there is another certificate of the same node or client. New
-// connections get it, and existing ones stay. After an error all is as before.
+// Renew reloads the directory and reports whether it contains a new certificate for the same node
+// or client. New connections use the new certificate, and existing connections are unaffected. On
+// error, the bundle is unchanged.
 func (b *Bundle) Renew(now time.Time) (bool, error) {
 	next, err := Load(b.dir, now)
 	switch {
 	case err != nil:
 		return false, err
 	case next.peer != b.peer:
-		return false, fmt.Errorf("the certificate in %s is now that of %s, not of %s: start anew with it", b.dir, next.peer.Name, b.peer.Name)
+		return false, fmt.Errorf("the certificate in %s now belongs to %s instead of %s: restart to use it", b.dir, next.peer.Name, b.peer.Name)
 	case !next.roots.Equal(b.roots) || !bytes.Equal(next.gossip, b.gossip):
-		return false, fmt.Errorf("the authority in %s is another now: start anew with it", b.dir)
+		return false, fmt.Errorf("the certificate authority in %s has changed: restart to use it", b.dir)
 	}
 	own := next.own.Load()
 	return !b.own.Swap(own).Leaf.Equal(own.Leaf), nil
 }
 
-// GossipKey is the secret of the gossip ring, nil for a client.
+// GossipKey returns the gossip encryption key, or nil for a client.
 func (b *Bundle) GossipKey() []byte { return slices.Clone(b.gossip) }
 
-// ServerTLS returns a server's configuration. It accepts clients without a certificate, and those with one of the authority, which PeerOf
-// identifies, but no other certificate. Sessions are not resumed: connections last, and each new one has to prove its identity. The
-// configuration is the caller's to change.
+// ServerTLS returns a TLS configuration for a server, which the caller may modify. It accepts
+// clients that present either no certificate or one issued by the CA; use PeerOf to identify them.
+// Session resumption is disabled, because connections are long-lived and each new one must
+// authenticate.
 func (b *Bundle) ServerTLS() *tls.Config {
 	return b.withCertificate(&tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"}, Time: b.clock,
@@ -155,17 +161,17 @@ func (b *Bundle) ServerTLS() *tls.Config {
 	})
 }
 
-// ClientTLS returns the configuration of a client that talks to nodes of the authority only. It is the caller's to change. The name of the host is not
-// compared: the authority is the cluster's own and gives certificates of nodes to nodes alone, and their addresses
-// change.
+// ClientTLS returns a TLS configuration for a client, which the caller may modify. It accepts only
+// node certificates issued by the CA. Host names are not verified, because node addresses change
+// and the cluster's private CA issues node certificates only to nodes.
 func (b *Bundle) ClientTLS() *tls.Config { return b.withCertificate(b.AnonymousClientTLS()) }
 
-// AnonymousClientTLS is ClientTLS for a client that presents no certificate.
+// AnonymousClientTLS is like ClientTLS, but presents no client certificate.
 func (b *Bundle) AnonymousClientTLS() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"}, Time: b.clock,
-		// What Go would verify has the host's name in it. VerifyConnection does the rest, and unlike
-		// VerifyPeerCertificate does so for resumed sessions too.
+		// Go's default verification includes the host name, so VerifyConnection replaces it. Unlike
+		// VerifyPeerCertificate, VerifyConnection also runs for resumed sessions.
 		InsecureSkipVerify: true,
 		VerifyConnection:   b.verifyNode,
 	}
@@ -178,7 +184,7 @@ func (b *Bundle) withCertificate(conf *tls.Config) *tls.Config {
 			if own := b.own.Load(); asked.SupportsCertificate(own) == nil {
 				return own, nil
 			}
-			return &tls.Certificate{}, nil // the server wants one of another authority
+			return &tls.Certificate{}, nil // the server requires a certificate from another CA
 		}
 	}
 	return conf
@@ -186,7 +192,7 @@ func (b *Bundle) withCertificate(conf *tls.Config) *tls.Config {
 
 func (b *Bundle) verifyNode(cs tls.ConnectionState) error {
 	if len(cs.PeerCertificates) == 0 {
-		return errors.New("the other side shows no certificate")
+		return errors.New("the peer presented no certificate")
 	}
 	leaf := cs.PeerCertificates[0]
 	rest := x509.NewCertPool()
@@ -196,16 +202,17 @@ func (b *Bundle) verifyNode(cs tls.ConnectionState) error {
 	if _, err := leaf.Verify(x509.VerifyOptions{
 		Roots: b.roots, Intermediates: rest, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, CurrentTime: b.clock(),
 	}); err != nil {
-		return fmt.Errorf("the other side is no node of this cluster: %w", err)
+		return fmt.Errorf("the peer is not a node of this cluster: %w", err)
 	}
 	if p, err := parsePeer(leaf.URIs); err != nil || p.Role != Node {
-		return fmt.Errorf("the other side is no node of this cluster: its certificate is that of %.70q", leaf.Subject.CommonName)
+		return fmt.Errorf("the peer is not a node of this cluster: its certificate belongs to %.70q", leaf.Subject.CommonName)
 	}
 	return nil
 }
 
-// PeerOf returns the client of a server's connection, with no role if it has no certificate. The connection must use
-// ServerTLS. A certificate that does not name its owner is an error.
+// PeerOf identifies the client of a connection that was accepted with ServerTLS. A client without a
+// certificate has the role None. PeerOf returns an error if the certificate does not name its
+// owner.
 func PeerOf(cs tls.ConnectionState) (Peer, error) {
 	if len(cs.VerifiedChains) == 0 {
 		return Peer{}, nil

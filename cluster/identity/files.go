@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// Files of the folders of an authority, a node and a client.
+// File names in the directories of a CA, a node and a client.
 const (
 	caFile     = "ca.pem"
 	caKeyFile  = "ca.key"
@@ -24,7 +24,7 @@ const (
 	clientFile = "client.pem"
 )
 
-// maxFileBytes bounds what is read of one of them, in bytes.
+// maxFileBytes limits the size of a certificate or key file.
 const maxFileBytes = 1 << 20
 
 const gossipBytes = 32
@@ -34,22 +34,23 @@ type file struct {
 	data []byte
 }
 
-// keyFile is the file of a certificate's key.
+// keyFile returns the name of the key file for a certificate file.
 func keyFile(cert string) string { return strings.TrimSuffix(cert, ".pem") + ".key" }
 
-// writeNewFolder makes a folder of files that only their owner may read, in their order, so that no file has its name without
-// its content. It never replaces an existing file, and after an error it leaves none of the new ones.
-func writeNewFolder(dir string, files []file) (err error) {
+// writeNewDir creates a directory of files that only the owner can read. It writes the files in
+// order, each one atomically. It never replaces an existing file, and on error it removes the files
+// that it has written.
+func writeNewDir(dir string, files []file) (err error) {
 	disk := vfs.OS(dir)
 	if err := disk.Mkdir(""); err != nil {
 		return err
 	}
-	// One of any kind: a folder is of one owner.
+	// Check for files of every kind, because a directory belongs to a single identity.
 	for _, name := range []string{caFile, caKeyFile, gossipFile, nodeFile, keyFile(nodeFile), clientFile, keyFile(clientFile)} {
 		if there, err := exists(disk, name); err != nil {
 			return err
 		} else if there {
-			return fmt.Errorf("%s is there already and is never replaced: name another folder, or move this one away", disk.Path(name))
+			return fmt.Errorf("%s already exists and will not be overwritten: choose another directory, or move this one aside", disk.Path(name))
 		}
 	}
 	for i, f := range files {
@@ -63,7 +64,7 @@ func writeNewFolder(dir string, files []file) (err error) {
 	}
 	if err != nil {
 		for _, f := range files {
-			_ = disk.Remove(f.name) // the error says more
+			_ = disk.Remove(f.name) // return the original error
 		}
 	}
 	return err
@@ -84,8 +85,8 @@ func readSecret(disk vfs.FS, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if info.Mode().Perm()&0o077 != 0 && runtime.GOOS != "windows" { // where the mode says nothing
-		return nil, fmt.Errorf("%s can be read by others (mode %#o): chmod 600 %s", path, info.Mode().Perm(), path)
+	if info.Mode().Perm()&0o077 != 0 && runtime.GOOS != "windows" { // the mode is meaningless on Windows
+		return nil, fmt.Errorf("%s is readable by others (mode %#o): chmod 600 %s", path, info.Mode().Perm(), path)
 	}
 	return vfs.ReadFile(disk, name, maxFileBytes)
 }
@@ -97,14 +98,14 @@ func readGossip(disk vfs.FS) ([]byte, error) {
 	}
 	key, err := base64.StdEncoding.DecodeString(strings.TrimSpace(string(text)))
 	if err != nil || len(key) != gossipBytes {
-		return nil, fmt.Errorf("%s is no key of %d bytes in base64: copy it again from the authority's folder", disk.Path(gossipFile), gossipBytes)
+		return nil, fmt.Errorf("%s is not a %d-byte key in base64: copy it again from the authority's directory", disk.Path(gossipFile), gossipBytes)
 	}
 	return key, nil
 }
 
 func gossipText(key []byte) []byte { return []byte(base64.StdEncoding.EncodeToString(key) + "\n") }
 
-// readAuthorities reads the certificates of one authority or, while one follows another, of several.
+// readAuthorities reads the CA certificates in a file. There are several during a CA rotation.
 func readAuthorities(disk vfs.FS, name string) ([]*x509.Certificate, error) {
 	data, err := vfs.ReadFile(disk, name, maxFileBytes)
 	if err != nil {
@@ -119,16 +120,16 @@ func readAuthorities(disk vfs.FS, name string) ([]*x509.Certificate, error) {
 		}
 		c, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w: copy it again from the authority's folder", path, err)
+			return nil, fmt.Errorf("%s: %w: copy it again from the authority's directory", path, err)
 		}
-		// A node's own certificate among the roots would be trusted as it is.
+		// A leaf certificate among the roots would be trusted without verification.
 		if !c.IsCA || !c.BasicConstraintsValid {
-			return nil, fmt.Errorf("%s is the certificate of %q, not of an authority: use the %s that 'rainsql cert' writes", path, c.Subject.CommonName, caFile)
+			return nil, fmt.Errorf("%s is the certificate of %q, not a CA certificate: use the %s that 'rainsql cert' writes", path, c.Subject.CommonName, caFile)
 		}
 		list = append(list, c)
 	}
 	if len(list) == 0 || strings.Contains(string(data), "-----BEGIN") {
-		return nil, fmt.Errorf("%s is no whole certificate in PEM: copy it again from the authority's folder", path)
+		return nil, fmt.Errorf("%s is not a complete PEM certificate: copy it again from the authority's directory", path)
 	}
 	return list, nil
 }
@@ -144,7 +145,7 @@ func certPEM(certs ...*x509.Certificate) []byte {
 func keyPEM(key *ecdsa.PrivateKey) []byte {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		panic(err) // only for kinds of key that are not ours
+		panic(err) // fails only for unsupported key types
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
 }

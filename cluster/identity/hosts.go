@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// CheckHost accepts the address of a node if a certificate can have it: an IP address or a DNS name.
+// CheckHost returns an error unless host is an IP address or DNS name that can appear in a
+// certificate.
 func CheckHost(host string) error {
 	if net.ParseIP(host) != nil {
 		return nil
@@ -19,9 +20,9 @@ func CheckHost(host string) error {
 			ok = ok && (letterOrDigit(c) || c == '-' || c == '_')
 		}
 	}
-	// A last label of digits is an address with a mistake in it.
+	// An all-numeric last label indicates a mistyped IP address.
 	if !ok || strings.Trim(labels[len(labels)-1], "0123456789") == "" {
-		return fmt.Errorf("%.260q is no host: use a DNS name or an IP address, without a port", host)
+		return fmt.Errorf("%.260q is not a valid host: use a DNS name or an IP address, without a port", host)
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// newCA makes an authority with a node and clients.
+// newCA creates a CA with certificates for a node and two clients.
 func newCA(t *testing.T) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "certs")
@@ -49,17 +49,18 @@ func trusting(t *testing.T, dir string) *Bundle {
 	return b
 }
 
-// at is the bundle at another time.
+// at returns a copy of b whose clock is fixed at now.
 func at(b *Bundle, now time.Time) *Bundle {
 	moved := &Bundle{roots: b.roots, peer: b.peer, gossip: b.gossip, clock: func() time.Time { return now }}
 	moved.own.Store(b.own.Load())
 	return moved
 }
 
-// greet shakes hands over loopback: what the server knows then, and what either side says against it.
+// greet performs a TLS handshake over loopback. It returns the server's connection state and the
+// errors from both sides.
 func greet(t *testing.T, server, client *tls.Config) (tls.ConnectionState, error) {
 	t.Helper()
-	// net.Pipe has no buffers, and either side may write first.
+	// Use TCP, because net.Pipe is unbuffered and either side may write first.
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	defer l.Close()
@@ -74,7 +75,7 @@ func greet(t *testing.T, server, client *tls.Config) (tls.ConnectionState, error
 	s, c := tls.Server(a, server), tls.Client(b, client)
 	done := make(chan error, 1)
 	go func() {
-		_, err := c.Read(make([]byte, 1)) // of TLS 1.3 the client learns only by reading that it was refused
+		_, err := c.Read(make([]byte, 1)) // in TLS 1.3, the client sees a rejection only when it reads
 		done <- err
 	}()
 	if err = s.Handshake(); err == nil {
@@ -87,10 +88,10 @@ func TestHandshakes(t *testing.T) {
 	ours, theirs := newCA(t), newCA(t)
 	node, admin := load(t, ours, "n1"), load(t, ours, "admin")
 
-	// A client's certificate that could be a server's but for the name in it.
+	// A client certificate that would be valid for a server except for its URI.
 	must(t, issue(ours, filepath.Join(ours, "mallory"), Peer{"mallory", Admin},
 		&x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}, time.Now()))
-	// A node that trusts two authorities, as while one follows another.
+	// A node that trusts two CAs, as during a CA rotation.
 	both := newCA(t)
 	theirPEM, err := os.ReadFile(filepath.Join(theirs, "ca.pem"))
 	must(t, err)
@@ -105,7 +106,7 @@ func TestHandshakes(t *testing.T) {
 		name           string
 		server, client *tls.Config
 		want           Peer
-		refusal        string // what one side says
+		refusal        string // expected error from either side
 	}{
 		{"node to node", node.ServerTLS(), node.ClientTLS(), Peer{"n1", Node}, ""},
 		{"reader", node.ServerTLS(), load(t, ours, "read").ClientTLS(), Peer{"ann", Read}, ""},
@@ -137,14 +138,16 @@ func TestHandshakes(t *testing.T) {
 	}
 }
 
-// blind is a client that talks to anyone, so that it is the server that has to refuse it.
+// blind returns a client configuration that accepts any server, so that only the server can reject
+// the handshake.
 func (b *Bundle) blind() *tls.Config {
 	conf := b.ClientTLS()
 	conf.VerifyConnection = nil
 	return conf
 }
 
-// Our servers resume nothing; a client that resumes elsewhere judges again.
+// TestResumption checks that servers never resume sessions, and that a client verifies the server
+// again if a session is resumed.
 func TestResumption(t *testing.T) {
 	dir := newCA(t)
 	node, admin := load(t, dir, "n1"), load(t, dir, "admin")
@@ -152,7 +155,7 @@ func TestResumption(t *testing.T) {
 	resuming.SessionTicketsDisabled = false
 	cached := func(b *Bundle, cache tls.ClientSessionCache) *tls.Config {
 		conf := b.ClientTLS()
-		conf.ClientSessionCache, conf.ServerName = cache, "n1" // what the cache goes by
+		conf.ClientSessionCache, conf.ServerName = cache, "n1" // the session cache key
 		return conf
 	}
 	for _, c := range []struct {
@@ -184,10 +187,10 @@ func TestLoadRefuses(t *testing.T) {
 	client := read(dir, "admin", "client.pem")
 	for _, c := range []struct {
 		name, file string
-		data       []byte // nil: the file is gone
+		data       []byte // nil means the file is deleted
 		mode       os.FileMode
 		now        time.Time
-		want       string // in the error, after the file's path
+		want       string // expected in the error, along with the file's path
 	}{
 		{name: "expired", file: "node.pem", now: time.Now().Add(2 * validLeaf), want: "make another with 'rainsql cert node n1'"},
 		{name: "not yet valid", file: "node.pem", now: time.Now().Add(-2 * backdated), want: "set the clock"},
@@ -230,12 +233,13 @@ func TestLoadRefuses(t *testing.T) {
 			t.Errorf("%s: want %q of %s, got %v", c.name, c.want, c.file, err)
 		}
 	}
-	// A client's pair under a node's name would lack the gossip secret, and be no node to anyone.
+	// A client's certificate and key renamed as a node's would lack the gossip key, and no peer
+	// would accept them as a node.
 	to := t.TempDir()
 	for name, data := range map[string][]byte{"ca.pem": read(dir, "ca.pem"), "node.pem": client, "node.key": read(dir, "admin", "client.key")} {
 		must(t, os.WriteFile(filepath.Join(to, name), data, 0o600))
 	}
-	if _, err := Load(to, time.Now()); err == nil || !strings.Contains(err.Error(), "another kind") {
+	if _, err := Load(to, time.Now()); err == nil || !strings.Contains(err.Error(), "wrong kind") {
 		t.Errorf("a client was loaded as a node: %v", err)
 	}
 }
@@ -264,7 +268,8 @@ func TestIssueNeverReplaces(t *testing.T) {
 		t.Errorf("others can read what was made:\n%s", before)
 	}
 
-	// What is left of an authority is not replaced either, and its key gives no certificates of another.
+	// An incomplete CA is not overwritten either, and its key cannot issue certificates for another
+	// CA.
 	must(t, os.Rename(filepath.Join(dir, "ca.pem"), filepath.Join(dir, "ca.pem.away")))
 	key, err := os.ReadFile(filepath.Join(dir, "ca.key"))
 	must(t, err)
@@ -282,7 +287,7 @@ func TestIssueNeverReplaces(t *testing.T) {
 	}
 }
 
-// snapshot is names, modes and contents below a folder.
+// snapshot returns the names, modes and contents of all files under dir.
 func snapshot(t *testing.T, dir string) string {
 	t.Helper()
 	var sb strings.Builder
@@ -318,7 +323,7 @@ func TestIssued(t *testing.T) {
 		t.Errorf("%v until %v", node.Peer(), node.ExpiresAt())
 	}
 
-	// Nothing outlives its authority, and an authority that has ended gives no more.
+	// No certificate outlives its CA, and an expired CA cannot issue certificates.
 	client := &x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
 	late := filepath.Join(dir, "late")
 	must(t, issue(dir, late, Peer{"late", Read}, client, ca.cert.NotAfter.Add(-time.Hour)))
@@ -330,7 +335,8 @@ func TestIssued(t *testing.T) {
 	}
 }
 
-// TestRenew: a new certificate in the folder is shown from then on; one of somebody else, or of another authority, is not.
+// TestRenew checks that a renewed certificate is used for new connections, and that a certificate
+// for another identity or from another CA is rejected.
 func TestRenew(t *testing.T) {
 	dir := newCA(t)
 	node, admin := load(t, dir, "n1"), load(t, dir, "admin")

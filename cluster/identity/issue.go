@@ -18,18 +18,18 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// How long certificates hold.
+// Certificate lifetimes.
 const (
 	validCA   = 10 * 365 * 24 * time.Hour
 	validLeaf = 365 * 24 * time.Hour
-	backdated = time.Hour // clocks differ
+	backdated = time.Hour // allows for clock skew
 )
 
-// CreateCA makes a certificate authority in a folder: its certificate, its key, and the secret that
-// encrypts gossip. It never replaces one, nor any part of one.
+// CreateCA creates a certificate authority in dir, consisting of a certificate, its key, and the
+// gossip encryption key. It never overwrites an existing CA or any of its files.
 func CreateCA(dir string) error {
 	if there, err := exists(vfs.OS(dir), caFile); err == nil && there {
-		return fmt.Errorf("%s holds a certificate authority already; a new one would shut out every certificate it has given", dir)
+		return fmt.Errorf("%s already contains a certificate authority; replacing it would invalidate every certificate that it has issued", dir)
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -45,15 +45,16 @@ func CreateCA(dir string) error {
 	}
 	secret := make([]byte, gossipBytes)
 	_, _ = rand.Read(secret) // never fails
-	return writeNewFolder(dir, []file{
+	return writeNewDir(dir, []file{
 		{gossipFile, gossipText(secret)},
 		{caKeyFile, keyPEM(key)},
-		{caFile, certPEM(cert)}, // last: without it there is no authority
+		{caFile, certPEM(cert)}, // written last, because it marks the CA as complete
 	})
 }
 
-// IssueNode makes a folder with the files that one server needs. hosts are further names and addresses of it, for
-// browsers and Prometheus. It never replaces existing files.
+// IssueNode creates a directory with the files that a server needs. hosts lists additional names
+// and addresses of the server, for browsers and Prometheus. IssueNode never overwrites existing
+// files.
 func IssueNode(caDir, outDir, name string, hosts []string) error {
 	cert := &x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
 	for _, h := range append([]string{"localhost", "127.0.0.1", "::1"}, hosts...) {
@@ -69,8 +70,8 @@ func IssueNode(caDir, outDir, name string, hosts []string) error {
 	return issue(caDir, outDir, Peer{Name: name, Role: Node}, cert, time.Now())
 }
 
-// IssueClient makes a folder with the files that a client needs; role is Read, Write or Admin. It never replaces existing
-// files.
+// IssueClient creates a directory with the files that a client needs. role must be Read, Write or
+// Admin. IssueClient never overwrites existing files.
 func IssueClient(caDir, outDir, name string, role Role) error {
 	if _, err := ParseRole(role.String()); err != nil {
 		return err
@@ -88,7 +89,7 @@ func issue(caDir, outDir string, peer Peer, cert *x509.Certificate, now time.Tim
 		return err
 	}
 	if !now.Before(ca.cert.NotAfter) {
-		return fmt.Errorf("the authority in %s ended at %s: make another in a new folder with 'rainsql cert ca', and new certificates of all nodes and clients", caDir, formatTime(ca.cert.NotAfter))
+		return fmt.Errorf("the authority in %s expired at %s: create a new one in another directory with 'rainsql cert ca', and reissue the certificates of all nodes and clients", caDir, formatTime(ca.cert.NotAfter))
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -97,7 +98,7 @@ func issue(caDir, outDir string, peer Peer, cert *x509.Certificate, now time.Tim
 	cert.SerialNumber, cert.Subject = newSerialNumber(), pkix.Name{CommonName: peer.Name}
 	cert.NotBefore, cert.NotAfter = now.Add(-backdated), now.Add(validLeaf)
 	if cert.NotAfter.After(ca.cert.NotAfter) {
-		cert.NotAfter = ca.cert.NotAfter // so that the certificate itself says when it ends
+		cert.NotAfter = ca.cert.NotAfter // so that the certificate shows its effective expiry
 	}
 	cert.KeyUsage, cert.BasicConstraintsValid = x509.KeyUsageDigitalSignature, true
 	cert.URIs = []*url.URL{peer.uri()}
@@ -108,13 +109,13 @@ func issue(caDir, outDir string, peer Peer, cert *x509.Certificate, now time.Tim
 	if peer.Role == Node {
 		name, files = nodeFile, append(files, file{gossipFile, gossipText(ca.gossip)})
 	}
-	return writeNewFolder(outDir, append(files, file{keyFile(name), keyPEM(key)}, file{name, certPEM(cert)}))
+	return writeNewDir(outDir, append(files, file{keyFile(name), keyPEM(key)}, file{name, certPEM(cert)}))
 }
 
-// authority is the folder of 'rainsql cert ca'.
+// authority is the contents of the directory that 'rainsql cert ca' creates.
 type authority struct {
-	cert   *x509.Certificate   // whose key is key
-	all    []*x509.Certificate // the authorities that nodes and clients trust
+	cert   *x509.Certificate   // the certificate that matches key
+	all    []*x509.Certificate // all CA certificates that nodes and clients trust
 	key    *ecdsa.PrivateKey
 	gossip []byte
 }
@@ -124,7 +125,7 @@ func loadAuthority(dir string) (authority, error) {
 	disk := vfs.OS(dir)
 	list, err := readAuthorities(disk, caFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		return ca, fmt.Errorf("%s holds no certificate authority (%w): name the folder of one with --dir, or make one with 'rainsql cert ca --dir %s'", dir, err, dir)
+		return ca, fmt.Errorf("%s contains no certificate authority (%w): specify its directory with --dir, or create one with 'rainsql cert ca --dir %s'", dir, err, dir)
 	}
 	if err != nil {
 		return ca, err
@@ -139,7 +140,7 @@ func loadAuthority(dir string) (authority, error) {
 		}
 	}
 	if ca.cert == nil {
-		return ca, fmt.Errorf("%s is not the key of %s: bring both back from where 'rainsql cert ca' wrote them", disk.Path(caKeyFile), disk.Path(caFile))
+		return ca, fmt.Errorf("%s is not the key of %s: restore both from where 'rainsql cert ca' wrote them", disk.Path(caKeyFile), disk.Path(caFile))
 	}
 	if ca.gossip, err = readGossip(disk); err != nil {
 		return ca, explainMissingKey(err)
@@ -147,10 +148,11 @@ func loadAuthority(dir string) (authority, error) {
 	return ca, nil
 }
 
-// explainMissingKey adds advice to the error of a secret that is missing: it is only where certificates are made.
+// explainMissingKey adds a hint to the error for a missing secret, which exists only in the CA's
+// own directory.
 func explainMissingKey(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: certificates are made only in the folder that 'rainsql cert ca' wrote", err)
+		return fmt.Errorf("%w: certificates can be issued only from the directory that 'rainsql cert ca' created", err)
 	}
 	return err
 }
@@ -162,17 +164,17 @@ func readCAKey(disk vfs.FS) (*ecdsa.PrivateKey, error) {
 	}
 	block, _ := pem.Decode(data)
 	if block == nil {
-		return nil, fmt.Errorf("%s is no whole key in PEM: bring it back from where 'rainsql cert ca' wrote it", disk.Path(caKeyFile))
+		return nil, fmt.Errorf("%s is not a complete PEM key: restore it from where 'rainsql cert ca' wrote it", disk.Path(caKeyFile))
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	ec, ok := key.(*ecdsa.PrivateKey)
 	if err != nil || !ok {
-		return nil, fmt.Errorf("%s is no key that 'rainsql cert ca' makes", disk.Path(caKeyFile))
+		return nil, fmt.Errorf("%s is not a key generated by 'rainsql cert ca'", disk.Path(caKeyFile))
 	}
 	return ec, nil
 }
 
-// sign makes a certificate for a key, with that of its parent.
+// sign creates a certificate for key, signed with parentKey.
 func sign(cert, parent *x509.Certificate, key, parentKey *ecdsa.PrivateKey) (*x509.Certificate, error) {
 	der, err := x509.CreateCertificate(rand.Reader, cert, parent, key.Public(), parentKey)
 	if err != nil {
@@ -184,7 +186,7 @@ func sign(cert, parent *x509.Certificate, key, parentKey *ecdsa.PrivateKey) (*x5
 func newSerialNumber() *big.Int {
 	var bits [16]byte
 	_, _ = rand.Read(bits[:]) // never fails
-	bits[0] &= 0x7f           // positive in 16 bytes
+	bits[0] &= 0x7f           // keep the number positive within 16 bytes
 	return new(big.Int).SetBytes(bits[:])
 }
 

@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// Role is a set of rights. Each role includes the ones before it.
+// A Role is a set of permissions. Each role includes all lower roles.
 type Role uint8
 
-// The roles. Node is a server of the cluster.
+// The roles, from lowest to highest. Node is the role of the cluster's servers.
 const (
 	None Role = iota
 	Read
@@ -29,26 +29,26 @@ func (r Role) String() string {
 	return roleNames[r]
 }
 
-// Allows reports whether the role includes the one that is needed. A value that is no role allows nothing.
+// Allows reports whether r includes the required role. An invalid role allows nothing.
 func (r Role) Allows(required Role) bool { return r >= required && r <= Node }
 
-// ParseRole reads the role that a user gives a client: read, write or admin.
+// ParseRole parses a client role: read, write or admin.
 func ParseRole(text string) (Role, error) {
 	for _, r := range []Role{Read, Write, Admin} {
 		if r.String() == text {
 			return r, nil
 		}
 	}
-	return None, fmt.Errorf("there is no role %q: use read, write or admin", text)
+	return None, fmt.Errorf("unknown role %q: use read, write or admin", text)
 }
 
-// Peer is the other end of a connection.
+// Peer identifies the other end of a connection.
 type Peer struct {
 	Name string
 	Role Role
 }
 
-// uri returns the URI by which a certificate names its owner.
+// uri returns the URI that identifies the peer in its certificate.
 func (p Peer) uri() *url.URL {
 	if p.Role == Node {
 		return &url.URL{Scheme: "rainsql", Host: "node", Path: "/" + p.Name}
@@ -56,7 +56,7 @@ func (p Peer) uri() *url.URL {
 	return &url.URL{Scheme: "rainsql", Host: "client", Path: "/" + p.Role.String() + "/" + p.Name}
 }
 
-// command returns the command that makes the peer's certificate.
+// command returns the command that issues the peer's certificate.
 func (p Peer) command() string {
 	if p.Role == Node {
 		return "rainsql cert node " + p.Name
@@ -64,9 +64,10 @@ func (p Peer) command() string {
 	return "rainsql cert client " + p.Name + " --role " + p.Role.String()
 }
 
-var errNoOwner = errors.New("the certificate does not say whose it is: 'rainsql cert' makes those that do")
+var errNoOwner = errors.New("the certificate does not identify its owner: use one issued by 'rainsql cert'")
 
-// parsePeer reads the one URI of ours. It refuses two, as only one could be true.
+// parsePeer parses the rainsql URI of a certificate. There must be exactly one, because several
+// would be ambiguous.
 func parsePeer(uris []*url.URL) (Peer, error) {
 	ours := slices.DeleteFunc(slices.Clone(uris), func(u *url.URL) bool { return u.Scheme != "rainsql" })
 	if len(ours) != 1 {
@@ -87,14 +88,15 @@ func parsePeer(uris []*url.URL) (Peer, error) {
 	return p, nil
 }
 
-// CheckName accepts names of nodes and clients that are safe in files, listings and URIs.
+// CheckName returns an error unless a node or client name is safe to use in file names, listings
+// and URIs.
 func CheckName(name string) error {
 	ok := len(name) > 0 && len(name) <= 64 && name[0] != '.' && name[0] != '-'
 	for _, c := range name {
 		ok = ok && (letterOrDigit(c) || c == '-' || c == '_' || c == '.')
 	}
 	if !ok {
-		return fmt.Errorf("%.70q is no name: use 1 to 64 letters, digits, '-', '_' and '.', the first no '-' or '.'", name)
+		return fmt.Errorf("%.70q is not a valid name: use 1 to 64 letters, digits, '-', '_' or '.', not starting with '-' or '.'", name)
 	}
 	return nil
 }

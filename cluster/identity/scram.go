@@ -10,15 +10,17 @@ import (
 	"strings"
 )
 
-// ScramKeys let a server check a token that its client does not send, by SCRAM-SHA-256 (RFC 5802 and 7677). They do not tell the token.
+// ScramKeys let a server verify a token with SCRAM-SHA-256 (RFC 5802 and 7677) without the client
+// sending it. The token cannot be recovered from the keys.
 type ScramKeys struct{ Salt, StoredKey, ServerKey []byte }
 
-// ScramIterations is how often a token is hashed for its keys. Tokens are random, so more would only cost time.
+// ScramIterations is the PBKDF2 iteration count. Tokens are random, so more iterations would only
+// cost time.
 const ScramIterations = 4096
 
 const saltBytes = 16
 
-// NewScramKeys makes the keys of a token.
+// NewScramKeys derives the SCRAM keys for a token.
 func NewScramKeys(secret string) (ScramKeys, error) {
 	salt := make([]byte, saltBytes)
 	_, _ = rand.Read(salt) // never fails
@@ -42,12 +44,12 @@ func sumHMAC(key []byte, text string) []byte {
 	return mac.Sum(nil)
 }
 
-// Encode returns the keys as a text that belongs to the token of a hash.
+// Encode returns the keys as a string that is bound to the token with the given hash.
 func (k ScramKeys) Encode(token [32]byte) string {
 	return base64.RawStdEncoding.EncodeToString(bytes.Join([][]byte{token[:saltBytes], k.Salt, k.StoredKey, k.ServerKey}, nil))
 }
 
-// DecodeScramKeys reads what Encode wrote. ok is false for the keys of another token.
+// DecodeScramKeys parses the output of Encode. ok is false if the keys belong to another token.
 func DecodeScramKeys(text string, token [32]byte) (k ScramKeys, ok bool) {
 	all, err := base64.RawStdEncoding.DecodeString(text)
 	if err != nil || len(all) != 2*saltBytes+2*sha256.Size || !bytes.Equal(all[:saltBytes], token[:saltBytes]) {
@@ -59,13 +61,14 @@ func DecodeScramKeys(text string, token [32]byte) (k ScramKeys, ok bool) {
 
 const ticketPrefix = "rst1_"
 
-// Ticket returns what a server sends in place of a token that it has checked without learning it. Only servers can make one: they share the secret of
-// gossip. It holds as long as the token.
+// Ticket returns a credential that a server sends in place of a token that it has verified but
+// never seen. Only servers can create tickets, because tickets are signed with the gossip key. A
+// ticket is valid for as long as its token.
 func (b *Bundle) Ticket(token [32]byte) string {
 	return ticketPrefix + base64.RawURLEncoding.EncodeToString(append(token[:], b.signTicket(token[:])...))
 }
 
-// ReadTicket returns the hash of the token that a ticket stands for.
+// ReadTicket verifies a ticket and returns the hash of its token.
 func (b *Bundle) ReadTicket(text string) (token [32]byte, ok bool) {
 	text, ok = strings.CutPrefix(text, ticketPrefix)
 	all, err := base64.RawURLEncoding.DecodeString(text)
@@ -80,8 +83,8 @@ func (b *Bundle) signTicket(token []byte) []byte {
 	return sumHMAC(sumHMAC(b.gossip, "rainsql login ticket"), string(token))
 }
 
-// SignOrigin returns the signature with which a server vouches for the network address of a client.
-// Without certificates (a nil bundle) there is nothing to prove, and it is empty.
+// SignOrigin returns a signature with which a server vouches for a client's network address. It
+// returns "" for a nil bundle, because a cluster without certificates has no authentication.
 func (b *Bundle) SignOrigin(addr string) string {
 	if b == nil {
 		return ""
@@ -89,7 +92,7 @@ func (b *Bundle) SignOrigin(addr string) string {
 	return base64.RawURLEncoding.EncodeToString(sumHMAC(sumHMAC(b.gossip, "rainsql request origin"), addr))
 }
 
-// VerifyOrigin reports whether a server of the cluster made the signature for the address.
+// VerifyOrigin reports whether signature was created for addr by a server of the cluster.
 func (b *Bundle) VerifyOrigin(addr, signature string) bool {
 	return hmac.Equal([]byte(signature), []byte(b.SignOrigin(addr)))
 }

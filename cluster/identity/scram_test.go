@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// The login of RFC 7677, section 3, has these keys: its proof is checked with the first, and its last message signed with the second.
+// TestScramKeys checks the keys against the example in RFC 7677, section 3. The stored key verifies
+// the client's proof, and the server key signs the final message.
 func TestScramKeys(t *testing.T) {
 	salt, err := base64.StdEncoding.DecodeString("W22ZaJ0SNY7soEsUEjb6gQ==")
 	if err != nil {

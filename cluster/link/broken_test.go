@@ -16,7 +16,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestBroken cuts the connections in the midst of it: both ends say so, and nothing is left.
+// TestBroken cuts the connections mid-transfer and checks that both ends report an error and
+// nothing leaks.
 func TestBroken(t *testing.T) {
 	for _, from := range []string{"wire", "server"} {
 		t.Run(from, func(t *testing.T) {
@@ -86,7 +87,7 @@ func TestBroken(t *testing.T) {
 	}
 }
 
-// TestNobody: a node that does not answer.
+// TestNobody checks the error for a node that is not listening.
 func TestNobody(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 2, 1, 2, types.INT)
 	_ = w.processes[0].listener.Close()

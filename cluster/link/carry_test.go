@@ -33,7 +33,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// childEnv makes this test binary the consumers' process of BenchmarkCarry.
+// childEnv makes the test binary act as the consumer process of BenchmarkCarry.
 const childEnv = "RAINSQL_LINK_CHILD"
 
 func TestMain(m *testing.M) {
@@ -47,7 +47,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// benchTasks are the producers, and as many consumers.
+// benchTasks is the number of producers, and also the number of consumers.
 const benchTasks = 2
 
 var (
@@ -55,7 +55,7 @@ var (
 	benchSpec  = dag.Edge{Kind: dag.Rebalance}
 )
 
-// child runs consumers until its stdin ends.
+// child runs consumers until its standard input is closed.
 func child() error {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -106,7 +106,7 @@ func consume(h Header, stream grpc.ServerStream) error {
 	return err
 }
 
-// cpuTime is what this process has used of the processors.
+// cpuTime returns the CPU time that this process has used.
 func cpuTime(b *testing.B) time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
@@ -115,7 +115,8 @@ func cpuTime(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkCarry has producers send batches of 1 MB of numbers to consumers in another process over TCP, as frame.BenchmarkLoopback does without links.
+// BenchmarkCarry sends 1 MB batches of numbers to consumers in another process over TCP.
+// frame.BenchmarkLoopback measures the same transfer without links.
 func BenchmarkCarry(b *testing.B) {
 	for _, rows := range []int{1 << 15, 1 << 12, 1 << 8} {
 		b.Run(fmt.Sprintf("rows=%d", rows), func(b *testing.B) { benchCarry(b, rows) })
@@ -203,7 +204,7 @@ func benchCarry(b *testing.B, rows int) {
 		})
 	}
 	work.Wait()
-	if err := o.Close(); err != nil && !errors.Is(err, io.EOF) { // which waits until all was received
+	if err := o.Close(); err != nil && !errors.Is(err, io.EOF) { // Close waits until everything is received
 		b.Fatal(err)
 	}
 	total := float64(stats.Bytes.Load() - sent)

@@ -8,14 +8,14 @@ import (
 	"github.com/rainsql/rainsql/exec/exchange/frame"
 )
 
-// creditSender has the messages for the producers' end: credit, and consumers that want no more.
+// creditSender sends Credit and Enough messages back to the producers' end of a link.
 type creditSender struct {
 	pairs []Pair
-	wake  chan struct{} // has a value if there is something to send
+	wake  chan struct{} // signaled when there is something to send
 
 	mu   sync.Mutex
-	owed []owedMessages // by pair
-	list []int          // the pairs to which something is owed
+	owed []owedMessages // indexed by pair
+	list []int          // pairs with pending messages
 }
 
 type owedMessages struct {
@@ -28,7 +28,7 @@ func newCreditSender(pairs []Pair) *creditSender {
 	return &creditSender{pairs: pairs, wake: make(chan struct{}, 1), owed: make([]owedMessages, len(pairs))}
 }
 
-// addCredit is called by a consumer's goroutine for each message that it takes.
+// addCredit is called by a consumer for each message that it consumes.
 func (b *creditSender) addCredit(i int) {
 	b.mu.Lock()
 	b.owed[i].credit++
@@ -57,7 +57,7 @@ func (b *creditSender) enqueue(i int) {
 	}
 }
 
-// sendOwed sends the peer what is owed, until done is closed or the stream has ended.
+// sendOwed sends pending messages to the peer until done is closed or the stream ends.
 func (b *creditSender) sendOwed(stream grpc.ServerStream, done chan struct{}) {
 	for {
 		select {
@@ -70,7 +70,7 @@ func (b *creditSender) sendOwed(stream grpc.ServerStream, done chan struct{}) {
 		for _, i := range b.list {
 			o := &b.owed[i]
 			m := frame.Message{Producer: b.pairs[i].Producer, Consumer: b.pairs[i].Consumer, Kind: frame.Credit, Split: o.credit}
-			if o.enough { // a consumer that wants no more gives no credit
+			if o.enough { // a stopped consumer grants no credit
 				m.Kind = frame.Enough
 			}
 			messages = append(messages, m)
@@ -86,12 +86,12 @@ func (b *creditSender) sendOwed(stream grpc.ServerStream, done chan struct{}) {
 			}
 			f, err := new(frame.Encoder).Encode(m)
 			if err != nil {
-				panic("a frame of credit: " + err.Error())
+				panic("cannot encode a credit frame: " + err.Error())
 			}
 			err = stream.SendMsg(f)
 			f.Release()
 			if err != nil {
-				return // the receiving end finds out
+				return // the receive loop sees the same failure
 			}
 		}
 	}

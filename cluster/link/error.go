@@ -10,10 +10,12 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// Error means that a link broke, or that its peer broke the protocol. The query is not to blame.
+// Error means that a link broke or that its peer violated the protocol. It does not indicate a
+// problem with the query.
 //
-// Its status code tells more. Aborted: the peer's part of the attempt ended, and the peer reports the reason itself. InvalidArgument and
-// DataLoss: one of the ends is wrong. Any other: the connection is gone.
+// The gRPC status code identifies the cause. Aborted means that the peer's part of the attempt
+// ended, and the peer reports the reason itself. InvalidArgument and DataLoss mean that one end
+// violated the protocol. Any other code means that the connection was lost.
 type Error struct {
 	Peer state.ID
 	Err  error
@@ -22,16 +24,16 @@ type Error struct {
 
 // Error implements error.
 func (e *Error) Error() string {
-	return fmt.Sprintf("the link with node %s: %v", e.Peer.Short(), e.Err)
+	return fmt.Sprintf("link with node %s: %v", e.Peer.Short(), e.Err)
 }
 
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
-// GRPCStatus is how the error travels to the other end.
+// GRPCStatus returns the status that is sent to the other end.
 func (e *Error) GRPCStatus() *status.Status { return status.New(e.code, e.Error()) }
 
-// connectionError is the error of a stream that failed.
+// connectionError returns the error for a failed stream.
 func connectionError(peer state.ID, err error) error {
 	code := codes.Unavailable
 	if s, ok := status.FromError(err); ok && s.Code() != codes.OK {
@@ -41,7 +43,7 @@ func connectionError(peer state.ID, err error) error {
 	return &Error{Peer: peer, Err: err, code: code}
 }
 
-// protocolError is the error of a peer that does not keep to the protocol.
+// protocolError returns the error for a protocol violation by the peer.
 func protocolError(peer state.ID, code codes.Code, format string, args ...any) error {
 	return &Error{Peer: peer, Err: fmt.Errorf(format, args...), code: code}
 }

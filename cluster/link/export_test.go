@@ -7,12 +7,12 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 )
 
-// What tests outside of the package need, which may import what imports it.
+// Exported for the external test package, which imports packages that depend on this one.
 var (
 	ServerOptions = serverOptions
 	NewListener   = newListener
 	Node          = node
 )
 
-// Connect makes a connection to a server that listens on l.
+// Connect connects to a server that listens on l.
 func Connect(t testing.TB, l *bufconn.Listener) *grpc.ClientConn { return connect(t, l, &wires{}) }

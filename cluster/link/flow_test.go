@@ -21,7 +21,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// soon waits for a goroutine.
+// soon waits for done to be closed, and fails the test after a timeout.
 func soon(t *testing.T, what string, done <-chan struct{}) {
 	t.Helper()
 	select {
@@ -31,7 +31,8 @@ func soon(t *testing.T, what string, done <-chan struct{}) {
 	}
 }
 
-// TestSlow: of four consumers behind one link, one takes nothing. The others get all of theirs, and then it does.
+// TestSlow checks that a stalled consumer does not block the other three on the same link, and
+// receives its own batches when it resumes.
 func TestSlow(t *testing.T) {
 	const rounds = 200
 	w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 8, 2, types.INT) // producer 0 is in process 0, consumers 1, 3, 5, 7 in process 1
@@ -90,7 +91,8 @@ func TestSlow(t *testing.T) {
 	}
 }
 
-// TestEnough: a consumer that walks away ends its producer, which waits for credit, and no other.
+// TestEnough checks that a consumer that stops unblocks the producer waiting for its credit,
+// without affecting other pairs.
 func TestEnough(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 4, 2, types.INT)
 	p, q := w.processes[0], w.processes[1]
@@ -138,7 +140,7 @@ func TestEnough(t *testing.T) {
 	}
 }
 
-// TestEnoughAtOnce: a consumer may walk away before its producer here has its way.
+// TestEnoughAtOnce checks that a consumer may stop before PairSender is called for its pair.
 func TestEnoughAtOnce(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 4, 2, types.INT)
 	p, q := w.processes[0], w.processes[1]
@@ -167,7 +169,8 @@ func TestEnoughAtOnce(t *testing.T) {
 	}
 }
 
-// TestLarge: a batch of 20 MB comes in several, and a row of 100 MB as one, over a server that takes messages of 2 MB.
+// TestLarge checks that a 20 MB batch is split and that a 100 MB row arrives whole, although the
+// server limits messages to 2 MB.
 func TestLarge(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.BySplit}, 2, 1, 2, types.INT, types.STRING)
 	p, q := w.processes[1], w.processes[0]
@@ -245,7 +248,8 @@ func TestLarge(t *testing.T) {
 	}
 }
 
-// TestSilent: a part that fails says nothing, least of all that its producers have sent everything, and breaks no link before it is closed.
+// TestSilent checks that a failing part does not report its producers as done, and keeps its links
+// open until it is closed.
 func TestSilent(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 4, 1, 2, types.INT)
 	p, q := w.processes[1], w.processes[0]
@@ -282,12 +286,13 @@ func TestSilent(t *testing.T) {
 	if e := (*Error)(nil); !errors.As(served[0], &e) || e.Peer != node(1) || e.Error() != "the link with node 00000000: its producers' end is gone" {
 		t.Errorf("served %v", served)
 	}
-	if len(p.told) > 0 {
-		t.Errorf("told of its own failure: %v", p.told)
+	if len(p.failures) > 0 {
+		t.Errorf("told of its own failure: %v", p.failures)
 	}
 }
 
-// TestCancelled: when the consumers' part ends, all of both ends return, and the producers' end is told that it is not the link that is broken.
+// TestCancelled checks that both ends return when the consumers' part is canceled, and that the
+// sender sees Aborted rather than a broken link.
 func TestCancelled(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Broadcast}, 4, 2, 2, types.INT)
 	p, q := w.processes[0], w.processes[1]
@@ -322,9 +327,10 @@ func TestCancelled(t *testing.T) {
 	}
 }
 
-// TestStalled: a peer that reads nothing holds up neither the end of a producer nor that of the part.
+// TestStalled checks that a peer that never reads cannot keep a producer or its part from
+// finishing.
 func TestStalled(t *testing.T) {
-	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // for its allocator
+	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // only for its allocator
 	l := newListener()
 	s := grpc.NewServer(append(serverOptions(), grpc.UnknownServiceHandler(func(_ any, st grpc.ServerStream) error {
 		<-st.Context().Done()
@@ -373,12 +379,13 @@ func TestStalled(t *testing.T) {
 	}
 }
 
-// TestAllThere: when all has come it does not matter how the stream ends, or the part.
+// TestAllThere checks that once all messages have arrived, it does not matter how the stream or the
+// part ends.
 func TestAllThere(t *testing.T) {
 	for _, end := range []string{"part", "stream"} {
 		w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 2, 2, types.INT)
 		st := hostile(t, w, Header{Job: 1, Attempt: 2, Edge: theEdge, From: node(0)})
-		if err := st.SendMsg(said(t, frame.Message{Kind: frame.Close, Producer: 0, Consumer: 1})); err != nil {
+		if err := st.SendMsg(encodeFrame(t, frame.Message{Kind: frame.Close, Producer: 0, Consumer: 1})); err != nil {
 			t.Fatal(err)
 		}
 		for w.processes[1].received.Frames.Load() < 1 {

@@ -22,29 +22,31 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// parts runs graphs in n parts that know each other by links alone, as an attempt would: task i of a stage is in part (first task's + i) % n.
+// parts returns a function that runs a graph in n parts connected only by links, like a distributed
+// attempt. Task i of a stage runs in part (base + i) % n, where base is the part of the stage's
+// first task.
 func parts(t testing.TB, n int) func(context.Context, *dag.Graph, *task.Runtime, *task.Stats) (*task.Report, error) {
 	return func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
 		return nil, attempt(ctx, t, g, rt, stats, n)
 	}
 }
 
-// cut is a graph in parts.
+// cut is a graph that is split into parts.
 type cut struct {
 	t       testing.TB
 	ctx     context.Context
 	n       int
-	base    []int // by stage: the part of its first task
+	base    []int // part of each stage's first task
 	graph   *dag.Graph
 	edges   map[int]dag.Edge
-	from    map[int]*dag.Stage // the producers of an edge
+	from    map[int]*dag.Stage // producing stage of each edge
 	types   map[int][]types.Type
 	running []*task.Running
 	ready   chan struct{}
 	splits  map[[2]int]task.Splits
 
 	mu     sync.Mutex
-	broken []error // links
+	broken []error // errors of broken links
 	links  int
 }
 
@@ -68,7 +70,7 @@ func attempt(outer context.Context, t testing.TB, g *dag.Graph, rt *task.Runtime
 			}
 		}
 	}
-	for again := true; again; { // stages joined by a forward edge are together
+	for again := true; again; { // colocate stages that are joined by a forward edge
 		again = false
 		for id, e := range c.edges {
 			if from := c.from[id].ID; e.Kind == dag.Forward && c.base[from] != c.base[e.To] {
@@ -211,7 +213,7 @@ func (c *cut) serve(k int, h Header, stream grpc.ServerStream, rt *task.Runtime)
 	return err
 }
 
-// TestQueries runs queries in three parts, whose results are those of one.
+// TestQueries checks that queries return the same results in three parts as in one.
 func TestQueries(t *testing.T) {
 	var rows strings.Builder
 	rows.WriteString("id,name,town,amount,day\n")
@@ -253,7 +255,7 @@ var queries = []string{
 	"FROM sales FILTER id < 0 AGGREGATE count(*) AS n, max(name) AS m",
 }
 
-// TestFailingQuery: what fails a part is the error of the query, and no link's.
+// TestFailingQuery checks that a failing part reports the query's error rather than a link error.
 func TestFailingQuery(t *testing.T) {
 	var rows strings.Builder
 	rows.WriteString("id\n")

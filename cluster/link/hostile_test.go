@@ -26,7 +26,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// raw is a codec of a peer that sends whatever it likes.
+// raw is a codec that lets a test peer send arbitrary bytes.
 type raw struct{}
 
 func (raw) Name() string { return frame.CodecName }
@@ -40,8 +40,8 @@ func (raw) Unmarshal(data mem.BufferSlice, v any) error {
 	return nil
 }
 
-// said is the bytes of a frame.
-func said(t testing.TB, m frame.Message, ts ...types.Type) []byte {
+// encodeFrame returns the encoded frame for m.
+func encodeFrame(t testing.TB, m frame.Message, ts ...types.Type) []byte {
 	t.Helper()
 	e, err := frame.NewEncoder(memory.DefaultAllocator, ts)
 	if err != nil {
@@ -60,15 +60,16 @@ func ints(values ...int64) *op.Batch {
 	return exchangetest.NumberBatch(memory.DefaultAllocator, -1, values...)
 }
 
-// TestHostileProducers: whatever comes, Serve says what is wrong and who is to blame.
+// TestHostileProducers checks that Serve reports each protocol violation and names the offending
+// peer.
 func TestHostileProducers(t *testing.T) {
-	// Node 0 has producers 0 and 2, this one consumers 1 and 3.
+	// Node 0 has producers 0 and 2, and this node has consumers 1 and 3.
 	m := func(kind frame.Kind, producer, consumer int) []byte {
 		b := frame.Message{Kind: kind, Producer: producer, Consumer: consumer, Split: 1}
 		if kind == frame.Batch {
 			b.Batch = ints(1, 2, 3)
 		}
-		return said(t, b, types.INT)
+		return encodeFrame(t, b, types.INT)
 	}
 	random := make([]byte, 5000)
 	for i := range random {
@@ -78,9 +79,9 @@ func TestHostileProducers(t *testing.T) {
 	for range 100 {
 		flood = append(flood, m(frame.EndSplit, 0, 1))
 	}
-	announced := said(t, frame.Message{Kind: frame.EndSplit, Split: 100 << 20})
+	announced := encodeFrame(t, frame.Message{Kind: frame.EndSplit, Split: 100 << 20})
 	announced[3] = byte(frame.Enough) + 1
-	texts := said(t, frame.Message{Kind: frame.Batch, Batch: &op.Batch{Rows: 3, Cols: []arrow.Array{ints(1, 2, 3).Cols[0], ints(1, 2, 3).Cols[0]}}}, types.INT, types.INT)
+	texts := encodeFrame(t, frame.Message{Kind: frame.Batch, Batch: &op.Batch{Rows: 3, Cols: []arrow.Array{ints(1, 2, 3).Cols[0], ints(1, 2, 3).Cols[0]}}}, types.INT, types.INT)
 	for name, tc := range map[string]struct {
 		list [][]byte
 		code codes.Code
@@ -101,7 +102,7 @@ func TestHostileProducers(t *testing.T) {
 		"ends at once":         {nil, codes.InvalidArgument, "it ends before 4 of its 4 producers do"},
 		"ends early":           {[][]byte{m(frame.Close, 0, 1), m(frame.Batch, 2, 1), m(frame.Close, 0, 3)}, codes.InvalidArgument, "it ends before 2 of its 4 producers do"},
 		"credit":               {[][]byte{m(frame.Credit, 0, 1)}, codes.InvalidArgument, "credit comes over it"},
-		"half a frame":         {[][]byte{announced, make([]byte, frame.MaxMessage)}, codes.DataLoss, "it ends within a frame"},
+		"half a frame":         {[][]byte{announced, make([]byte, frame.MaxMessage)}, codes.DataLoss, "the stream ended in the middle of a frame"},
 		"a short piece":        {[][]byte{announced, make([]byte, 1000)}, codes.DataLoss, "frame: a message of 1000 bytes where 1572864 of a frame are to come"},
 		"a frame in a frame":   {[][]byte{announced, announced}, codes.DataLoss, "frame: a message of 32 bytes where 1572864 of a frame are to come"},
 	} {
@@ -126,7 +127,7 @@ func TestHostileProducers(t *testing.T) {
 	}
 }
 
-// hostile opens a stream to process 1.
+// hostile opens a raw stream to process 1.
 func hostile(t *testing.T, w *world, h Header) grpc.ClientStream {
 	t.Helper()
 	return opened(t, w, h.metadata()...)
@@ -144,7 +145,7 @@ func opened(t *testing.T, w *world, pairs ...string) grpc.ClientStream {
 	return st
 }
 
-// drained is how a stream ends.
+// drained reads a stream to the end and returns its final error.
 func drained(st grpc.ClientStream) error {
 	for {
 		var b []byte
@@ -154,12 +155,12 @@ func drained(st grpc.ClientStream) error {
 	}
 }
 
-// TestTwice: a second link for the same ways is refused, and the first goes on.
+// TestTwice checks that a second link for the same pairs is rejected without affecting the first.
 func TestTwice(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 2, 2, types.INT)
 	h := Header{Job: 1, Attempt: 2, Edge: theEdge, From: node(0)}
 	first := hostile(t, w, h)
-	if err := first.SendMsg(said(t, frame.Message{Kind: frame.EndSplit, Producer: 0, Consumer: 1, Split: 9})); err != nil {
+	if err := first.SendMsg(encodeFrame(t, frame.Message{Kind: frame.EndSplit, Producer: 0, Consumer: 1, Split: 9})); err != nil {
 		t.Fatal(err)
 	}
 	q := w.processes[1]
@@ -169,7 +170,7 @@ func TestTwice(t *testing.T) {
 	if err := drained(hostile(t, w, h)); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "edge 7 has no way from task 0 to task 1, or has another link for it") {
 		t.Errorf("err = %v", err)
 	}
-	if err := first.SendMsg(said(t, frame.Message{Kind: frame.Close, Producer: 0, Consumer: 1})); err != nil {
+	if err := first.SendMsg(encodeFrame(t, frame.Message{Kind: frame.Close, Producer: 0, Consumer: 1})); err != nil {
 		t.Error(err)
 	}
 	_ = first.CloseSend()
@@ -206,7 +207,7 @@ func TestMetadata(t *testing.T) {
 		`rainsql-edge cannot be ""`:                        with(keyEdge, ""),
 		"there must be one rainsql-from":                   with(keyFrom),
 		`"node" is no id of 32 hexadecimal digits`:         with(keyFrom, "node"),
-		"no node has the id of zeros":                      with(keyFrom, strings.Repeat("0", 32)),
+		"the node ID is zero":                              with(keyFrom, strings.Repeat("0", 32)),
 		"is no id of 32 hexadecimal digits":                with(keyFrom, strings.Repeat("0", 5000)),
 	} {
 		if err := drained(opened(t, w, pairs...)); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), want) {
@@ -218,7 +219,8 @@ func TestMetadata(t *testing.T) {
 	}
 }
 
-// TestAuthorised: who decides about links sees the method, before anything is read.
+// TestAuthorised checks that an interceptor can reject a link by its method name before anything is
+// read.
 func TestAuthorised(t *testing.T) {
 	l := newListener()
 	s := grpc.NewServer(append(serverOptions(), grpc.StreamInterceptor(func(_ any, _ grpc.ServerStream, info *grpc.StreamServerInfo, _ grpc.StreamHandler) error {
@@ -242,14 +244,15 @@ func TestAuthorised(t *testing.T) {
 	}
 }
 
-// TestHostileConsumers: whatever comes back, the producers' end says what is wrong and who is to blame.
+// TestHostileConsumers checks that the sender reports each protocol violation and names the
+// offending peer.
 func TestHostileConsumers(t *testing.T) {
 	back := func(kind frame.Kind, producer, consumer, n int) []byte {
 		m := frame.Message{Kind: kind, Producer: producer, Consumer: consumer, Split: n}
 		if kind == frame.Batch {
 			m.Batch = &op.Batch{Rows: 1000}
 		}
-		return said(t, m)
+		return encodeFrame(t, m)
 	}
 	random := make([]byte, 500)
 	for i := range random {
@@ -270,11 +273,11 @@ func TestHostileConsumers(t *testing.T) {
 		"enough of none":  {[][]byte{back(frame.Enough, 5, 5, -1)}, codes.InvalidArgument, "enough comes back for task 5 to task 5, which it does not have"},
 		"a batch":         {[][]byte{back(frame.Batch, 0, 0, -1)}, codes.InvalidArgument, "a batch comes back over it"},
 		"an end":          {[][]byte{back(frame.Close, 0, 0, -1)}, codes.InvalidArgument, "the end comes back over it"},
-		"an end at once":  {nil, codes.InvalidArgument, "it was ended before all was sent"},
-		"enough twice":    {[][]byte{back(frame.Enough, 0, 0, -1), back(frame.Enough, 0, 0, -1)}, codes.InvalidArgument, "it was ended before all was sent"},
+		"an end at once":  {nil, codes.InvalidArgument, "the receiver closed the link before everything was sent"},
+		"enough twice":    {[][]byte{back(frame.Enough, 0, 0, -1), back(frame.Enough, 0, 0, -1)}, codes.InvalidArgument, "the receiver closed the link before everything was sent"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // for its allocator
+			w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // only for its allocator
 			sentAll := make(chan struct{})
 			l := newListener()
 			s := grpc.NewServer(append(serverOptions(), grpc.ForceServerCodecV2(raw{}), grpc.UnknownServiceHandler(func(_ any, st grpc.ServerStream) error {
@@ -306,7 +309,7 @@ func TestHostileConsumers(t *testing.T) {
 			if e := (*Error)(nil); !errors.As(got, &e) || e.Peer != node(4) || status.Code(got) != tc.code || !strings.Contains(e.Error(), tc.want) {
 				t.Errorf("told %v", got)
 			}
-			for range 5 { // there may be credit for some
+			for range 5 { // a few sends may still have credit
 				_, err = other.Send(t.Context(), exchange.Message{Split: 1})
 			}
 			if err != got { //nolint:errorlint // the same
@@ -324,7 +327,8 @@ func TestHostileConsumers(t *testing.T) {
 	}
 }
 
-// TestBadBatch: a batch that cannot be sent is the query's fault, not the link's.
+// TestBadBatch checks that a batch that cannot be encoded causes a query error rather than a link
+// error.
 func TestBadBatch(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 2, 1, 2, types.INT)
 	p := w.processes[1]
@@ -341,12 +345,12 @@ func TestBadBatch(t *testing.T) {
 	if again := p.outs[0].Close(); again != err { //nolint:errorlint // the same
 		t.Errorf("closing gives %v", again)
 	}
-	if len(p.told) > 0 {
-		t.Errorf("told %v", p.told)
+	if len(p.failures) > 0 {
+		t.Errorf("told %v", p.failures)
 	}
 }
 
-// TestLeft: a link that is closed with ways that are not done.
+// TestLeft checks the error from closing a link that has unfinished pairs.
 func TestLeft(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 2, 1, 2, types.INT)
 	p := w.processes[1]
@@ -361,7 +365,7 @@ func TestLeft(t *testing.T) {
 	if _, err := p.outs[0].PairSender(0, 0).Send(ctx, exchange.Message{Split: 1}); err == nil {
 		t.Error("something is sent")
 	}
-	if len(p.told) > 0 {
-		t.Error(fmt.Sprint(p.told))
+	if len(p.failures) > 0 {
+		t.Error(fmt.Sprint(p.failures))
 	}
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestKinds: an edge of any kind gives every consumer the same over links as within a process, in the same order where it has one.
+// TestKinds checks that for each kind of edge, consumers receive the same rows over links as within
+// one process, and in the same order if the edge is ordered.
 func TestKinds(t *testing.T) {
 	exchangetest.CheckSameAcrossProcesses(t, []int{2, 3}, func(t *testing.T, k exchangetest.Kind, processes, wants int) [][]string {
 		w := newWorld(t, k.Edge, exchangetest.Producers, k.Consumers, processes, types.INT)
@@ -33,7 +34,8 @@ func TestKinds(t *testing.T) {
 	})
 }
 
-// end closes all links, in peace, and checks that all that was sent has come: at least something, if some must.
+// end closes all links gracefully and checks that everything sent was received. If some is true, at
+// least one frame must have been sent.
 func (w *world) end(some bool) {
 	w.t.Helper()
 	for _, p := range w.processes {
@@ -45,7 +47,7 @@ func (w *world) end(some bool) {
 	var sent, received int64
 	for _, p := range w.processes {
 		sent, received = sent+p.sent.Bytes.Load(), received+p.received.Bytes.Load()
-		if err := errors.Join(append(p.told, p.served...)...); err != nil {
+		if err := errors.Join(append(p.failures, p.served...)...); err != nil {
 			w.t.Errorf("process %d: %v", p.k, err)
 		}
 	}

@@ -18,11 +18,12 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// keeper is a connection of one stream that gives nothing back of what is sent. It ends, with an error, once the context of the stream has ended.
+// keeper is a fake single-stream connection that never releases the buffers sent on it. The stream
+// fails with err when its context is canceled.
 type keeper struct {
 	grpc.ClientConnInterface
 	grpc.ClientStream
-	ctx  context.Context // of the stream
+	ctx  context.Context // the stream's context
 	err  error
 	kept []mem.BufferSlice
 }
@@ -43,8 +44,9 @@ func (k *keeper) RecvMsg(any) error {
 	return k.err
 }
 
-// TestForgotten: what gRPC has of a stream that the peer ended is freed though the stream has been cancelled since. What it has of one that was
-// ended here is not, until gRPC gives it back: it may be written yet.
+// TestForgotten checks that buffers held by gRPC are freed if the peer ended the stream, even if
+// the stream was later canceled locally. If the stream was ended locally, the buffers are kept
+// until gRPC releases them, because they may still be written.
 func TestForgotten(t *testing.T) {
 	for _, tc := range []struct {
 		err   error

@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// The service has one method: a link.
+// Names of the gRPC service and its only method.
 const (
 	Service = "rainsql.cluster.v1.Links"
 	Carry   = "/" + Service + "/Carry"
@@ -25,21 +25,22 @@ const (
 
 var carry = grpc.StreamDesc{StreamName: "Carry", ServerStreams: true, ClientStreams: true}
 
-// Header names the attempt, the edge and the producers of a link. It travels as metadata of the stream.
+// Header identifies the attempt, edge and producing node of a link. It is sent as stream metadata.
 type Header struct {
 	Job, Attempt uint64
 	Edge         int
 	From         state.ID // the producers' node
 }
 
-// Edge is an edge as the plan has it, and the means of one end of a link. Both ends know the same types and credit.
+// Edge describes an edge of the plan, and the resources of one end of a link. Both ends must agree
+// on the types and the credit.
 type Edge struct {
 	Types      []types.Type
-	Credit     int              // see exchange.Credit; the consumers' end does not need it
-	Allocator  memory.Allocator // of frames: best a recycle.Pool
+	Credit     int              // see exchange.Credit; not needed by the consumers' end
+	Allocator  memory.Allocator // allocates frames; preferably a recycle.Pool
 	Stats      *Stats           // may be nil
-	SendsError func(error) bool // for OpenSender: whether an error that a producer met in a split may go to its consumer as text; nil: none may
-	Pairs      []Pair           // for OpenSender: the pairs whose senders will be requested, as messages for them may come back before that; Serve has its own
+	SendsError func(error) bool // for OpenSender: reports whether a producer's error in a split may be sent to its consumer as text; nil means never
+	Pairs      []Pair           // for OpenSender: all pairs, since their messages may arrive before PairSender is called
 }
 
 // Pair is a producer and a consumer of an edge.
@@ -78,7 +79,7 @@ func parseHeader(md metadata.MD) (h Header, err error) {
 		return h, err
 	}
 	if h.From, err = state.ParseID(from); err == nil && h.From.IsZero() {
-		err = errors.New("no node has the id of zeros")
+		err = errors.New("the node ID is zero")
 	}
 	return h, err
 }
@@ -87,7 +88,7 @@ func value(md metadata.MD, key string) (string, error) {
 	if v := md.Get(key); len(v) == 1 {
 		return v[0], nil
 	}
-	return "", fmt.Errorf("there must be one %s", key)
+	return "", fmt.Errorf("expected exactly one %s", key)
 }
 
 func number(md metadata.MD, key string, maxValue uint64) (uint64, error) {
@@ -97,20 +98,21 @@ func number(md metadata.MD, key string, maxValue uint64) (uint64, error) {
 	}
 	n, err := strconv.ParseUint(v, 10, 64)
 	if err != nil || n > maxValue || strconv.FormatUint(n, 10) != v {
-		return 0, fmt.Errorf("%s cannot be %.40q", key, v)
+		return 0, fmt.Errorf("invalid value for %s: %.40q", key, v)
 	}
 	return n, nil
 }
 
-// Register makes a server take links: it hands each to handler, which finds the part that it is for and calls Serve. The server's
-// interceptors, which see the method Carry, decide which callers may open links.
+// Register registers the link service on s. handler is called for each incoming link, and must find
+// the link's part and call Serve. The server's interceptors authorize callers, using the method
+// name Carry.
 func Register(s grpc.ServiceRegistrar, handler func(Header, grpc.ServerStream) error) {
 	desc := carry
 	desc.Handler = func(_ any, stream grpc.ServerStream) error {
 		md, _ := metadata.FromIncomingContext(stream.Context())
 		h, err := parseHeader(md)
 		if err != nil {
-			return status.Errorf(codes.InvalidArgument, "a link: %v", err)
+			return status.Errorf(codes.InvalidArgument, "invalid link header: %v", err)
 		}
 		return handler(h, stream)
 	}

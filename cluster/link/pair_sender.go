@@ -9,15 +9,16 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// targetFrameBytes is about how much travels in one frame; a row that is longer travels as it is.
+// targetFrameBytes is the approximate size of a frame. A larger row is sent in a single frame.
 const targetFrameBytes = 1 << 20
 
-// pairSender carries the messages of a pair. The producer's goroutine uses it; its Sender adds credit, and closes enough.
+// pairSender sends the messages of one pair. It is used by the producer's goroutine, while the
+// Sender adds credit and closes enough.
 type pairSender struct {
 	out    *Sender
 	pair   Pair
-	credit chan struct{} // has a value for each message that the consumer has room for
-	enough chan struct{} // closed once the consumer wants no more
+	credit chan struct{} // one token per message that the consumer can accept
+	enough chan struct{} // closed when the consumer stops
 	once   sync.Once
 }
 
@@ -29,7 +30,7 @@ func (w *pairSender) Send(ctx context.Context, m exchange.Message) (op.Flow, err
 		}
 		return w.send(ctx, frame.Message{Kind: frame.Error, Split: m.Split, Text: m.Err.Error()})
 	}
-	if m.Batch == nil { // a consumer that gathers by split needs to know where its producers are, whether a split begins there or ends
+	if m.Batch == nil { // split boundary, needed by consumers that gather by split
 		return w.send(ctx, frame.Message{Kind: frame.EndSplit, Split: m.Split})
 	}
 	defer m.Batch.Release()
@@ -53,7 +54,8 @@ func (w *pairSender) send(ctx context.Context, m frame.Message) (op.Flow, error)
 	return op.More, nil
 }
 
-// takeCredit takes one credit. Enough, with or without an error, means that there is nothing to be sent.
+// takeCredit waits for one credit. A result of Enough, with or without an error, means that nothing
+// should be sent.
 func (w *pairSender) takeCredit(ctx context.Context) (op.Flow, error) {
 	if w.Stopped() {
 		return op.Enough, nil
@@ -70,7 +72,7 @@ func (w *pairSender) takeCredit(ctx context.Context) (op.Flow, error) {
 	defer exchange.StartWaitTimer(ctx)()
 	defer w.out.edge.Stats.startWait()()
 	opened := w.out.opened
-	var credit chan struct{} // once it is opened
+	var credit chan struct{} // nil until the stream is open
 	for {
 		select {
 		case <-opened:

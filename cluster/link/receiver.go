@@ -13,9 +13,11 @@ import (
 	"github.com/rainsql/rainsql/exec/exchange/frame"
 )
 
-// Part is the part of a graph whose consumers a link leads to: a task.Running.
+// Part is the local part of a graph, whose consumers receive from a link. It is implemented by
+// task.Running.
 type Part interface {
-	// Inlet gives, once, the way in of a producer elsewhere to a consumer here; nil: there is none.
+	// Inlet returns the inlet from a remote producer to a local consumer. It returns nil if the
+	// inlet does not exist or was already returned.
 	Inlet(edge, producer, consumer int, taken func()) *exchange.Inlet
 }
 
@@ -24,7 +26,7 @@ type receiver struct {
 	head   Header
 	edge   Edge
 	inlets map[Pair]*inlet
-	open   int // inlets whose producers are not done
+	open   int // number of inlets whose producers are not done
 	credit *creditSender
 }
 
@@ -33,10 +35,13 @@ type inlet struct {
 	ended bool
 }
 
-// Serve is the consumers' end of a link: it hands the messages to the inlets of a part, until all producers are done. pairs are all pairs that the edge
-// has from that node to here. It returns sooner when ctx, the part's context, ends, or with an *Error when the stream breaks or the peer breaks
-// the protocol. The handler of the stream must return what Serve returns: until then a goroutine may wait on the stream, which uses neither the part
-// nor earlier messages.
+// Serve runs the consumers' end of a link, passing messages to the inlets of part until all
+// producers are done. pairs lists the edge's pairs from the sending node to this node. Serve
+// returns early if ctx, the part's context, is canceled. It returns an *Error if the stream breaks
+// or the peer violates the protocol.
+//
+// The stream's handler must return the result of Serve. Until it does, a goroutine may stay blocked
+// on the stream, but that goroutine uses neither the part nor earlier messages.
 func Serve(ctx context.Context, stream grpc.ServerStream, h Header, e Edge, part Part, pairs []Pair) error {
 	dec, err := frame.NewDecoder(e.Allocator, e.Types)
 	if err != nil {
@@ -48,7 +53,7 @@ func Serve(ctx context.Context, stream grpc.ServerStream, h Header, e Edge, part
 	for i, p := range pairs {
 		in := part.Inlet(h.Edge, p.Producer, p.Consumer, func() { s.credit.addCredit(i) })
 		if in == nil || s.inlets[p] != nil {
-			return protocolError(h.From, codes.InvalidArgument, "edge %d has no way from %s, or has another link for it", h.Edge, p)
+			return protocolError(h.From, codes.InvalidArgument, "edge %d has no channel from %s, or another link already serves it", h.Edge, p)
 		}
 		s.inlets[p] = &inlet{Inlet: in}
 		stopped[in.Stopped()] = append(stopped[in.Stopped()], i)
@@ -68,14 +73,15 @@ func Serve(ctx context.Context, stream grpc.ServerStream, h Header, e Edge, part
 	return s.serve(ctx, dec, receive(stream, done))
 }
 
-// receivedFrame is a message, or the end of the stream.
+// receivedFrame is a message, or the error that ended the stream.
 type receivedFrame struct {
 	frame.ReceivedMessage
 	err error
 }
 
-// receive hands over the messages of a stream until it ends or done is closed. The wait for a message ends only when the stream's handler
-// returns, so until then the goroutine holds no memory but gRPC's.
+// receive delivers the messages of a stream on a channel until the stream ends or done is closed. A
+// pending RecvMsg is interrupted only when the stream's handler returns, so the goroutine holds no
+// memory other than gRPC's while it waits.
 func receive(stream grpc.ServerStream, done chan struct{}) <-chan receivedFrame {
 	arrivals := make(chan receivedFrame)
 	go func() {
@@ -103,7 +109,7 @@ func (s *receiver) serve(ctx context.Context, dec *frame.Decoder, arrivals <-cha
 		select {
 		case a := <-arrivals:
 			if errors.Is(a.err, io.EOF) && frames.Pending() {
-				return protocolError(s.head.From, codes.DataLoss, "it ends within a frame")
+				return protocolError(s.head.From, codes.DataLoss, "the stream ended in the middle of a frame")
 			}
 			if a.err != nil {
 				return s.endError(ctx, a.err)
@@ -123,7 +129,7 @@ func (s *receiver) serve(ctx context.Context, dec *frame.Decoder, arrivals <-cha
 	}
 }
 
-// handleFrame takes a frame over.
+// handleFrame decodes and handles a frame, taking ownership of it.
 func (s *receiver) handleFrame(dec *frame.Decoder, f *frame.Frame) error {
 	defer f.Release()
 	s.edge.Stats.addFrame(f.Len())
@@ -134,7 +140,8 @@ func (s *receiver) handleFrame(dec *frame.Decoder, f *frame.Frame) error {
 	return s.handleMessage(m)
 }
 
-// endError returns the error for the end of the part or of the stream: none if all producers are done.
+// endError returns the error to report when the part or the stream ends. It returns nil if all
+// producers are done.
 func (s *receiver) endError(ctx context.Context, err error) error {
 	if s.open == 0 {
 		return nil
@@ -143,27 +150,27 @@ func (s *receiver) endError(ctx context.Context, err error) error {
 		return partEndedError{context.Cause(ctx)}
 	}
 	if !errors.Is(err, io.EOF) {
-		if status.Code(err) == codes.Canceled { // which is all that gRPC says
-			return &Error{Peer: s.head.From, Err: errors.New("its producers' end is gone"), code: codes.Canceled}
+		if status.Code(err) == codes.Canceled { // gRPC provides no further detail
+			return &Error{Peer: s.head.From, Err: errors.New("the sender disconnected"), code: codes.Canceled}
 		}
 		return connectionError(s.head.From, err)
 	}
-	return protocolError(s.head.From, codes.InvalidArgument, "it ends before %d of its %d producers do", s.open, len(s.inlets))
+	return protocolError(s.head.From, codes.InvalidArgument, "the stream ended with %d of %d producers unfinished", s.open, len(s.inlets))
 }
 
-// handleMessage hands a message on.
+// handleMessage validates a message and passes it to its inlet.
 func (s *receiver) handleMessage(m frame.Message) error {
 	pair := Pair{m.Producer, m.Consumer}
 	in := s.inlets[pair]
 	switch {
 	case m.Kind != frame.Batch && m.Kind != frame.EndSplit && m.Kind != frame.Error && m.Kind != frame.Close:
-		return protocolError(s.head.From, codes.InvalidArgument, "%s comes over it", m.Kind)
+		return protocolError(s.head.From, codes.InvalidArgument, "unexpected message from the sender: %s", m.Kind)
 	case in == nil:
 		exchange.Message{Batch: m.Batch}.Release()
-		return protocolError(s.head.From, codes.InvalidArgument, "%s comes from %s, which edge %d does not have here", m.Kind, pair, s.head.Edge)
+		return protocolError(s.head.From, codes.InvalidArgument, "received %s from %s, which is not part of edge %d on this node", m.Kind, pair, s.head.Edge)
 	case in.ended:
 		exchange.Message{Batch: m.Batch}.Release()
-		return protocolError(s.head.From, codes.InvalidArgument, "%s comes from %s after its end", m.Kind, pair)
+		return protocolError(s.head.From, codes.InvalidArgument, "received %s from %s after the producer finished", m.Kind, pair)
 	case m.Kind == frame.Close:
 		in.ended = true
 		s.open--
@@ -180,10 +187,10 @@ func (s *receiver) handleMessage(m frame.Message) error {
 	return nil
 }
 
-// partEndedError is the error of a part that has ended.
+// partEndedError wraps the error that ended the local part.
 type partEndedError struct{ error }
 
 func (e partEndedError) Unwrap() error { return e.error }
 
-// GRPCStatus tells the other end that there is nothing wrong with the link.
+// GRPCStatus returns Aborted, to indicate that the link itself did not fail.
 func (e partEndedError) GRPCStatus() *status.Status { return status.New(codes.Aborted, e.Error()) }

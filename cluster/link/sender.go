@@ -23,35 +23,38 @@ type Sender struct {
 	peer       state.ID
 	edge       Edge
 	fail       func(error)
-	outer      context.Context // of the part
-	ctx        context.Context // of the link, within outer
+	outer      context.Context // the part's context
+	ctx        context.Context // the link's context, derived from outer
 	cancelLink context.CancelCauseFunc
 
-	opened      chan struct{} // closed once there is a stream
+	opened      chan struct{} // closed once the stream is open
 	stream      grpc.ClientStream
-	err         error // of run: why the stream has ended; nil: all was sent and received
-	endedByPeer bool  // the peer or the connection ended the stream: nothing reads it any more
+	err         error // result of run; nil if everything was delivered
+	endedByPeer bool  // the peer or the connection ended the stream
 
-	sending chan struct{} // has a value while a frame is made and sent, so that frames are sent in the order in which they are made
+	sending chan struct{} // semaphore that keeps frames in encoding order
 	enc     *frame.Encoder
 	flight  frame.SentFrames
 
 	mu           sync.Mutex
 	senders      map[Pair]*pairSender
-	stoppedEarly map[Pair]bool // their consumers wanted no more before the ways were given
-	openPairs    int           // ways that are not done
-	done         []Pair        // ways whose end is not reported to the peer yet
-	reporting    bool          // tell runs
-	ended        bool          // the peer has been told of all, or is about to be
+	stoppedEarly map[Pair]bool // pairs whose consumers stopped before PairSender was called
+	openPairs    int           // number of pairs that are not done
+	done         []Pair        // finished pairs not yet reported to the peer
+	reporting    bool          // reportDone is running
+	ended        bool          // all pairs have been or are being reported as done
 	muted        bool
 
 	work  sync.WaitGroup
 	close sync.Once
 }
 
-// OpenSender makes a link to a node over conn, and does not wait for it. Close must follow. ctx is that of the attempt here: its end breaks the link off, and the
-// peer takes that for a broken connection. So a part that fails calls MuteDone first. fail is called, once at most, when the link breaks, and must
-// not wait; Send returns the same *Error.
+// OpenSender opens a link to a node over conn, without waiting for the stream to be established.
+// The caller must call Close.
+//
+// ctx is the context of the local part. Canceling it aborts the link, which the peer sees as a
+// broken connection, so a failing part must call MuteDone first. fail is called at most once, when
+// the link breaks, and must not block. Send returns the same *Error.
 func OpenSender(ctx context.Context, conn grpc.ClientConnInterface, to state.ID, h Header, e Edge, fail func(error)) (*Sender, error) {
 	enc, err := frame.NewEncoder(e.Allocator, e.Types)
 	if err != nil {
@@ -68,20 +71,22 @@ func OpenSender(ctx context.Context, conn grpc.ClientConnInterface, to state.ID,
 	return o, nil
 }
 
-// cancelStream ends the stream when the link ends, but not while a frame is handed to gRPC, which would forget to give it back (where loopyWriter gets data for a
-// stream that is gone). A peer that takes nothing cannot hold that up for long.
+// cancelStream cancels the stream when the link ends. It waits briefly for any frame that is being
+// passed to gRPC, because gRPC leaks a buffer when loopyWriter receives data for a closed stream.
+// The timeout keeps a stalled peer from delaying the cancellation.
 func (o *Sender) cancelStream(cancel func()) {
 	<-o.ctx.Done()
 	defer cancel()
 	t := time.NewTimer(patience)
 	defer t.Stop()
 	select {
-	case o.sending <- struct{}{}: // and nothing is sent any more
+	case o.sending <- struct{}{}: // never released, so nothing more is sent
 	case <-t.C:
 	}
 }
 
-// PairSender returns the sender of a producer here to a consumer there. All must be requested before any of them is done.
+// PairSender returns the output from a local producer to a remote consumer. It must be called for
+// all pairs before any of them is done.
 func (o *Sender) PairSender(producer, consumer int) exchange.RemoteOutput {
 	w := &pairSender{out: o, pair: Pair{producer, consumer}, credit: make(chan struct{}, o.edge.Credit), enough: make(chan struct{})}
 	for range o.edge.Credit {
@@ -97,7 +102,7 @@ func (o *Sender) PairSender(producer, consumer int) exchange.RemoteOutput {
 	return w
 }
 
-// run opens the stream, and handles the peer's messages until it ends.
+// run opens the stream and handles the peer's messages until the stream ends.
 func (o *Sender) run(ctx context.Context, conn grpc.ClientConnInterface) {
 	err := o.receiveMessages(ctx, conn)
 	if o.err = o.endReason(err); o.err != nil {
@@ -115,9 +120,9 @@ var (
 	errLeft  = errors.New("the link was closed before its producers had sent everything")
 )
 
-// endReason returns why the stream has ended; err is the stream's own error.
+// endReason returns the reason why the stream ended, given the stream's own error.
 func (o *Sender) endReason(err error) error {
-	if o.ctx.Err() != nil { // it was ended here, or the part has ended
+	if o.ctx.Err() != nil { // canceled locally, or the part has ended
 		return context.Cause(o.ctx)
 	}
 	if !errors.Is(err, io.EOF) {
@@ -129,12 +134,12 @@ func (o *Sender) endReason(err error) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if !o.ended {
-		return protocolError(o.peer, codes.InvalidArgument, "it was ended before all was sent")
+		return protocolError(o.peer, codes.InvalidArgument, "the receiver closed the link before everything was sent")
 	}
 	return nil
 }
 
-// maxCreditMessage bounds the bytes of a message from the consumers' end.
+// maxCreditMessage is the maximum size in bytes of a message from the consumers' end.
 const maxCreditMessage = 1 << 10
 
 func (o *Sender) receiveMessages(ctx context.Context, conn grpc.ClientConnInterface) error {
@@ -167,13 +172,14 @@ func (o *Sender) receiveMessages(ctx context.Context, conn grpc.ClientConnInterf
 	}
 }
 
-// isEndedByPeer reports whether the peer or the connection ended a stream, and not this end, by the error of RecvMsg: that is the error of the first to end it.
-// The end of ctx, the stream's context, is no proof: it may have come later.
+// isEndedByPeer reports whether the peer or the connection, rather than this end, terminated a
+// stream. err is the error from RecvMsg, which reflects whichever side ended the stream first. The
+// state of the stream's context alone is inconclusive, because it may have been canceled later.
 func isEndedByPeer(ctx context.Context, err error) bool {
 	switch status.Code(err) {
 	case codes.Canceled:
 		return ctx.Err() == nil
-	case codes.Internal, codes.ResourceExhausted: // so says gRPC of a message that it does not take
+	case codes.Internal, codes.ResourceExhausted: // gRPC rejected a message locally
 		return false
 	default:
 		return true
@@ -192,11 +198,11 @@ func (o *Sender) handleMessage(m frame.Message) error {
 	switch {
 	case m.Kind != frame.Credit && m.Kind != frame.Enough:
 		exchange.Message{Batch: m.Batch}.Release()
-		return protocolError(o.peer, codes.InvalidArgument, "%s comes back over it", m.Kind)
+		return protocolError(o.peer, codes.InvalidArgument, "unexpected message from the receiver: %s", m.Kind)
 	case early:
 		return nil
 	case w == nil:
-		return protocolError(o.peer, codes.InvalidArgument, "%s comes back for %s, which it does not have", m.Kind, pair)
+		return protocolError(o.peer, codes.InvalidArgument, "received %s for %s, which is not part of this link", m.Kind, pair)
 	case m.Kind == frame.Enough:
 		w.once.Do(func() { close(w.enough) })
 		return nil
@@ -205,13 +211,14 @@ func (o *Sender) handleMessage(m frame.Message) error {
 		select {
 		case w.credit <- struct{}{}:
 		default:
-			return protocolError(o.peer, codes.InvalidArgument, "more credit comes back for %s than was used", pair)
+			return protocolError(o.peer, codes.InvalidArgument, "received more credit for %s than was used", pair)
 		}
 	}
 	return nil
 }
 
-// send makes a frame and sends it. An error that is not the link's is the batch's.
+// send encodes and sends a frame. It returns either the link's error or an error from encoding the
+// batch.
 func (o *Sender) send(m frame.Message) error {
 	select {
 	case o.sending <- struct{}{}:
@@ -219,7 +226,7 @@ func (o *Sender) send(m frame.Message) error {
 		return context.Cause(o.ctx)
 	}
 	defer func() { <-o.sending }()
-	if o.ctx.Err() != nil { // nothing may be handed to gRPC any more, see cancelStream
+	if o.ctx.Err() != nil { // gRPC must not receive any more frames; see cancelStream
 		return context.Cause(o.ctx)
 	}
 	f, err := o.enc.Encode(m)
@@ -237,11 +244,11 @@ func (o *Sender) send(m frame.Message) error {
 	if !errors.Is(err, io.EOF) {
 		o.cancelLink(connectionError(o.peer, err))
 	}
-	<-o.ctx.Done() // as the end of the stream is noticed
+	<-o.ctx.Done() // wait for run to observe the end of the stream
 	return context.Cause(o.ctx)
 }
 
-// markDone records that a pair is done, and has the peer told.
+// markDone records that a pair is done and notifies the peer asynchronously.
 func (o *Sender) markDone(pair Pair) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -253,8 +260,9 @@ func (o *Sender) markDone(pair Pair) {
 	}
 }
 
-// MuteDone is called when a part has failed, before any of its tasks ends its outputs. From then on the peer is not told of producers that are done:
-// it could not tell those that have sent everything from those that failed. The link stays, so that the reason of the failure is known before the
+// MuteDone stops the sender from reporting finished producers, because the peer could not
+// distinguish them from failed ones. A part that fails must call it before any of its tasks close
+// their outputs. The link stays open, so that the cause of the failure is reported before the
 // part's links break.
 func (o *Sender) MuteDone() {
 	o.mu.Lock()
@@ -262,7 +270,8 @@ func (o *Sender) MuteDone() {
 	o.muted = true
 }
 
-// reportDone tells the peer of ways that are done, in a goroutine of its own: sending may wait for the network.
+// reportDone notifies the peer of finished pairs. It runs in its own goroutine, because sending may
+// block on the network.
 func (o *Sender) reportDone() {
 	select {
 	case <-o.opened:
@@ -296,14 +305,15 @@ func (o *Sender) reportDone() {
 	}
 }
 
-// Patience with gRPC when a stream has ended: until frames that were on their way are written, or given back.
+// How long to wait for gRPC to write or release in-flight frames after a stream ends.
 const (
-	patience     = 200 * time.Millisecond
-	patienceOver = 100 * time.Millisecond
+	patience             = 200 * time.Millisecond
+	patienceAfterPeerEnd = 100 * time.Millisecond
 )
 
-// Close waits until the peer has received all that was sent, unless ctx ends before. It breaks off a link that is silent, or that has ways which are not done.
-// The error is the link's, or the reason why it was broken off. The ways must not be used any more. It is idempotent.
+// Close waits until the peer has received everything that was sent, or until the part's context is
+// canceled. It aborts a link that is muted or has unfinished pairs. It returns the link's error or
+// the reason for the abort. The pair senders must not be used afterward. Close is idempotent.
 func (o *Sender) Close() error {
 	o.close.Do(func() {
 		o.mu.Lock()
@@ -319,13 +329,14 @@ func (o *Sender) Close() error {
 	return o.err
 }
 
-// waitForFrames waits for the frames that gRPC still has. If the peer or the connection ended the stream, gRPC does not give its frames back, and does not read them any
-// more. If the stream was ended here, its frames wait for the system to take more bytes. If that lasts, they are left to the garbage collector: memory that is
-// used for something else could still be sent to the peer.
+// waitForFrames waits for gRPC to release in-flight frames. If the peer or the connection ended the
+// stream, gRPC neither releases nor reads them, so they can be freed. If the stream was canceled
+// locally, the frames may still be queued for the socket. After a timeout, they are left to the
+// garbage collector, because reusing their memory could send unrelated data to the peer.
 func (o *Sender) waitForFrames() {
 	if !o.endedByPeer {
 		o.flight.Wait(patience)
-	} else if !o.flight.Wait(patienceOver) {
+	} else if !o.flight.Wait(patienceAfterPeerEnd) {
 		o.flight.Free()
 	}
 }

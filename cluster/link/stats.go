@@ -5,11 +5,12 @@ import (
 	"time"
 )
 
-// Stats counts what passed an end of a link. It may be read while the link is in use, and shared by several.
+// Stats counts the traffic at one end of a link. It may be read while the link is in use, and may
+// be shared by several links.
 type Stats struct {
-	Frames atomic.Int64 // sent by a Sender, received by Serve: batches, ends of splits and of producers
-	Bytes  atomic.Int64 // of those
-	Waited atomic.Int64 // nanoseconds that the producers of a Sender waited for credit, all together
+	Frames atomic.Int64 // frames sent or received: batches, ends of splits, and ends of producers
+	Bytes  atomic.Int64 // total size of the frames
+	Waited atomic.Int64 // total nanoseconds that producers waited for credit
 }
 
 func (s *Stats) addFrame(bytes int) {

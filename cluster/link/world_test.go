@@ -31,7 +31,8 @@ func node(k int) state.ID {
 	return id
 }
 
-// world is some processes with an edge between their tasks: task i is in process i % n.
+// world is a set of simulated processes with one edge between their tasks. Task i runs in process i
+// % n.
 type world struct {
 	t         *testing.T
 	mem       *memory.CheckedAllocator
@@ -39,10 +40,10 @@ type world struct {
 	producers int
 	consumers int
 	processes []*process
-	ready     chan struct{} // closed once all edges are there
+	ready     chan struct{} // closed once all edges exist
 }
 
-// process has its own server and connections.
+// process is a simulated process with its own server and connections.
 type process struct {
 	w        *world
 	k        int
@@ -52,24 +53,24 @@ type process struct {
 	listener *bufconn.Listener
 	server   *grpc.Server
 	conns    map[int]*grpc.ClientConn
-	wires    wires // of conns
+	wires    wires // underlying connections of conns
 	outs     map[int]*Sender
 	sent     Stats
 	received Stats
 
-	mu     sync.Mutex
-	told   []error // by fail
-	served []error // by Serve, when it returned
+	mu       sync.Mutex
+	failures []error // errors passed to fail
+	served   []error // errors returned by Serve
 }
 
-// options are those of a node: what it takes of a message is bounded.
+// serverOptions returns the same options that a node uses, including its message size limit.
 func serverOptions() []grpc.ServerOption {
 	return append(frame.ServerOptions(), grpc.MaxRecvMsgSize(wire.MaxRequest), grpc.WaitForHandlers(true))
 }
 
 func newListener() *bufconn.Listener { return bufconn.Listen(1 << 20) }
 
-// wires are connections to be cut.
+// wires is a set of connections that a test can cut.
 type wires struct {
 	mu   sync.Mutex
 	list []net.Conn
@@ -83,7 +84,7 @@ func (w *wires) cut() {
 	}
 }
 
-// connect makes a connection to a server that listens on l.
+// connect connects to a server that listens on l.
 func connect(t testing.TB, l *bufconn.Listener, w *wires) *grpc.ClientConn {
 	t.Helper()
 	conn, err := grpc.NewClient("passthrough:///node", append(frame.DialOptions(),
@@ -131,7 +132,7 @@ func newWorld(t *testing.T, spec dag.Edge, producers, consumers, n int, ts ...ty
 	return w
 }
 
-// senders makes those of all producers.
+// senders returns the senders of all producers.
 func (w *world) senders() []exchange.Sender {
 	var list []exchange.Sender
 	for i := range w.producers {
@@ -142,7 +143,7 @@ func (w *world) senders() []exchange.Sender {
 
 func (w *world) at(task int) int { return task % len(w.processes) }
 
-// pairs are those from a process to another.
+// pairs returns the pairs from one process to another.
 func (w *world) pairs(from state.ID, to int) (list []Pair) {
 	for i := range w.producers {
 		for k := range w.consumers {
@@ -176,7 +177,7 @@ func (p *process) away(producer, consumer int) exchange.RemoteOutput {
 func (p *process) fail(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.told = append(p.told, err)
+	p.failures = append(p.failures, err)
 }
 
 // Inlet implements Part.
@@ -199,23 +200,24 @@ func (p *process) handle(h Header, stream grpc.ServerStream) error {
 	return err
 }
 
-// errors are those that fail was told and those that Serve gave, once there are so many.
+// errors waits until the given numbers of errors have been passed to fail and returned by Serve,
+// and returns both lists.
 func (p *process) errors(told, served int) ([]error, []error) {
 	p.w.t.Helper()
 	for range 1000 {
 		p.mu.Lock()
-		a, b := slices.Clone(p.told), slices.Clone(p.served)
+		a, b := slices.Clone(p.failures), slices.Clone(p.served)
 		p.mu.Unlock()
 		if len(a) >= told && len(b) >= served {
 			return a, b
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
-	p.w.t.Fatalf("process %d: not %d told and %d served errors, but %v and %v", p.k, told, served, p.told, p.served)
+	p.w.t.Fatalf("process %d: not %d told and %d served errors, but %v and %v", p.k, told, served, p.failures, p.served)
 	return nil, nil
 }
 
-// closeOuts gives the first error of the links.
+// closeOuts closes all outgoing links and returns the first error.
 func (p *process) closeOuts() (first error) {
 	for _, o := range p.outs {
 		if err := o.Close(); err != nil && first == nil {
@@ -225,7 +227,7 @@ func (p *process) closeOuts() (first error) {
 	return first
 }
 
-// close ends everything, and finds what is left.
+// close shuts everything down and checks for leaked memory.
 func (w *world) close() {
 	for _, p := range w.processes {
 		p.cancel(context.Canceled)
@@ -245,7 +247,8 @@ func (w *world) close() {
 	freed(w.t, w.mem)
 }
 
-// freed waits for goroutines that hold a frame until they find that its stream has ended.
+// freed checks that all memory is released, after waiting for goroutines that hold a frame to
+// notice that their stream has ended.
 func freed(t testing.TB, mem *memory.CheckedAllocator) {
 	t.Helper()
 	for wait := 0; mem.CurrentAlloc() > 0 && wait < 200; wait++ {

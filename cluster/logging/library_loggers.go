@@ -1,5 +1,5 @@
-// Package logging writes the messages of a cluster's libraries to the node's own log: raft's
-// hclog, serf's and memberlist's standard log.
+// Package logging implements a node's own log. It also adapts the loggers of Raft (hclog) and of
+// serf and memberlist (package log) to write to it.
 package logging
 
 import (
@@ -12,7 +12,7 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// NewRaftLogger returns a logger for raft that writes into to.
+// NewRaftLogger returns a Raft logger that writes to the given logger.
 func NewRaftLogger(to *zap.Logger) hclog.Logger {
 	l := hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard, Level: hclog.Info})
 	l.RegisterSink(hclogSink{to.Sugar()})
@@ -21,8 +21,8 @@ func NewRaftLogger(to *zap.Logger) hclog.Logger {
 
 type hclogSink struct{ to *zap.SugaredLogger }
 
-// Accept lowers the level of messages about everyday events in the cluster's protocols: an operator
-// reads our own lines for those.
+// Accept lowers each message by one level. Most describe routine protocol events, which the server
+// also logs in its own words.
 func (s hclogSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	switch level {
 	case hclog.Error:
@@ -34,12 +34,12 @@ func (s hclogSink) Accept(_ string, level hclog.Level, msg string, args ...any) 
 	}
 }
 
-// NewSerfLogger returns a logger for serf and memberlist that writes into to.
+// NewSerfLogger returns a logger for serf and memberlist that writes to the given logger.
 func NewSerfLogger(to *zap.Logger) *log.Logger { return log.New(lineWriter{to}, "", 0) }
 
 type lineWriter struct{ to *zap.Logger }
 
-// Write gets one line such as "[WARN] memberlist: Refuting a suspect message".
+// Write logs one line, such as "[WARN] memberlist: Refuting a suspect message".
 func (l lineWriter) Write(p []byte) (int, error) {
 	level, text := zapcore.DebugLevel, bytes.TrimSpace(p)
 	if rest, ok := bytes.CutPrefix(text, []byte("[")); ok {

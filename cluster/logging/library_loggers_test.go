@@ -17,15 +17,16 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// TestMain finds what is left running, but for what tidies up behind the log file, which has no end.
+// TestMain checks for leaked goroutines, except for lumberjack's cleanup goroutine, which never
+// exits.
 func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("gopkg.in/natefinch/lumberjack%2ev2.(*Logger).millRun"))
 }
 
-// disk is written to while it works.
+// disk is a fake writer that can hang or fail.
 type disk struct {
-	works chan struct{} // closed: it does
-	fails int           // so many writes
+	works chan struct{} // writes block until this is closed
+	fails int           // number of writes that fail
 	bytes.Buffer
 }
 
@@ -42,8 +43,8 @@ func (d *disk) Write(p []byte) (int, error) {
 
 func missing(lost int) []byte { return fmt.Appendf(nil, "%d missing\n", lost) }
 
-// TestHang: who logs never waits for a disk that hangs. What is too much is lost, and a line says how much
-// once the disk works again.
+// TestHang checks that logging never blocks on a hung disk. Excess lines are dropped, and a notice
+// reports their number once the disk recovers.
 func TestHang(t *testing.T) {
 	for name, test := range map[string]struct{ length, kept int }{
 		"many lines": {20, maxLines},
@@ -66,7 +67,7 @@ func TestHang(t *testing.T) {
 					}
 				}
 				q.Write([]byte("first\n"))
-				synctest.Wait() // it hangs there
+				synctest.Wait() // the writer is now blocked on the first line
 				const lost = 10
 				for i := range test.kept + lost {
 					write(i)
@@ -96,7 +97,7 @@ func TestHang(t *testing.T) {
 	}
 }
 
-// TestFail: lines that a full disk refuses are counted too.
+// TestFail checks that lines rejected by a full disk are also counted as lost.
 func TestFail(t *testing.T) {
 	for name, test := range map[string]struct {
 		fails int
@@ -115,7 +116,7 @@ func TestFail(t *testing.T) {
 				q := newQueue(d, missing, nil)
 				for i := range 3 {
 					fmt.Fprintln(q, i)
-					synctest.Wait() // it hangs with the first
+					synctest.Wait() // the writer is blocked on the first line
 				}
 				close(d.works)
 				if err := q.Close(t.Context()); !errors.Is(err, test.err) || d.String() != test.want {
@@ -126,7 +127,8 @@ func TestFail(t *testing.T) {
 	}
 }
 
-// TestCloseHangs: no end of a server waits for a disk that hangs, nor keeps its console from having all.
+// TestCloseHangs checks that a hung disk neither blocks shutdown nor keeps the console from being
+// flushed.
 func TestCloseHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hung, fine := &disk{works: make(chan struct{})}, &disk{works: make(chan struct{})}
@@ -148,11 +150,11 @@ func TestCloseHangs(t *testing.T) {
 		if err := out.file.Close(context.Background()); err != nil || ends != 1 || hung.String() != "a\nb\n" {
 			t.Errorf("in the end %q, %v", hung.String(), err)
 		}
-		fmt.Fprintln(out.file, "c") // is lost
+		fmt.Fprintln(out.file, "c") // this line is dropped
 	})
 }
 
-// TestOpen: what is logged is in the file, though nobody reads the console.
+// TestOpen checks that lines reach the file even if nothing reads the console.
 func TestOpen(t *testing.T) {
 	r, console, err := os.Pipe()
 	if err != nil {
@@ -179,7 +181,7 @@ func TestOpen(t *testing.T) {
 	}
 }
 
-// TestNotice: the line that stands for others looks as they do.
+// TestNotice checks that the notice about dropped lines has the same format as other lines.
 func TestNotice(t *testing.T) {
 	conf := zap.NewProductionEncoderConfig()
 	if line := string(newLossNotice(zapcore.NewJSONEncoder(conf))(7)); !strings.HasPrefix(line, `{"level":"warn"`) || !strings.HasSuffix(line, `"lines":7}`+"\n") {

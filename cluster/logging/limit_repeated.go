@@ -12,16 +12,18 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// LimitRepeated returns a core that writes a warning at once, and further ones of the same cause once a minute: the last of them, with their number
-// as "repeated". Errors, and lines with an error, count as warnings here. The cause is the text and the fields, without numbers that change each
-// time.
+// LimitRepeated returns a core that rate-limits repeated warnings. The first warning is written
+// immediately. After that, the latest warning with the same cause is written once a minute, with
+// the number of occurrences in the field "repeated". Errors and lines with an error field are
+// treated as warnings. The cause consists of the message and its fields, ignoring numbers that
+// vary.
 func LimitRepeated(core zapcore.Core) zapcore.Core {
 	return &repeatLimiter{Core: core, recent: &recentWarnings{list: map[string]*recentWarning{}}}
 }
 
 type repeatLimiter struct {
 	zapcore.Core
-	with   string // the cause in the logger's own fields
+	with   string // the part of the cause from fields added by With
 	recent *recentWarnings
 }
 
@@ -41,7 +43,7 @@ func (r *repeatLimiter) Check(e zapcore.Entry, to *zapcore.CheckedEntry) *zapcor
 // Write implements zapcore.Core.
 func (r *repeatLimiter) Write(e zapcore.Entry, fields []zapcore.Field) error {
 	write := func(more ...zapcore.Field) {
-		if to := r.Core.Check(e, nil); to != nil { // of several cores some may not take it
+		if to := r.Core.Check(e, nil); to != nil { // in a tee, only some cores may accept the entry
 			to.Write(slices.Concat(fields, more)...)
 		}
 	}
@@ -55,7 +57,7 @@ func (r *repeatLimiter) Write(e zapcore.Entry, fields []zapcore.Field) error {
 
 func isError(f zapcore.Field) bool { return f.Type == zapcore.ErrorType }
 
-// causeOf returns the part of a complaint's fields that identifies its cause.
+// causeOf returns the part of a warning's fields that identifies its cause.
 func causeOf(fields []zapcore.Field) string {
 	var text strings.Builder
 	for _, f := range fields {
@@ -71,26 +73,27 @@ func causeOf(fields []zapcore.Field) string {
 	return text.String()
 }
 
-// variableParts matches the parts that differ between errors of the same cause: the port of a caller, and times.
+// variableParts matches the text that differs between errors with the same cause: client ports and
+// durations.
 var variableParts = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\d+->|\b(\d+(\.\d+)?(h|m|s|ms|µs|ns))+\b`) })
 
 func withoutVariableParts(text string) string { return variableParts().ReplaceAllString(text, "") }
 
-// recentWarnings are those of the last minute. They are safe for concurrent use.
+// recentWarnings tracks the warnings of the last minute. It is safe for concurrent use.
 type recentWarnings struct {
 	mu   sync.Mutex
 	list map[string]*recentWarning
 }
 
-// recentWarning is a cause about which was written less than a minute ago.
+// recentWarning is a cause that was logged less than a minute ago.
 type recentWarning struct {
-	more int                    // complaints since then
-	last func(...zapcore.Field) // writes the last of them
+	more int                    // number of warnings suppressed since then
+	last func(...zapcore.Field) // writes the latest suppressed warning
 }
 
 const (
 	minute    = time.Minute
-	maxCauses = 1000 // further ones are written as they come
+	maxCauses = 1000 // additional causes are not rate-limited
 )
 
 func (c *recentWarnings) write(cause string, write func(...zapcore.Field)) {
@@ -110,7 +113,7 @@ func (c *recentWarnings) write(cause string, write func(...zapcore.Field)) {
 	}
 }
 
-// endMinute is called at the end of a cause's minute.
+// endMinute writes the summary for a cause at the end of its minute.
 func (c *recentWarnings) endMinute(cause string) {
 	c.mu.Lock()
 	one := c.list[cause]

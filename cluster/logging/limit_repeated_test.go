@@ -13,24 +13,25 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 )
 
-// TestRarely: what a server complains of again and again is written at once, and then once a minute with the number of times; other lines are as they were.
+// TestRarely checks that a repeated warning is written immediately and then once a minute with a
+// count, and that other lines are unaffected.
 func TestRarely(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		core, seen := observer.New(zapcore.InfoLevel)
 		log := zap.New(core, zap.WrapCore(LimitRepeated)).With(zap.String("a", "b"))
 		raft := NewRaftLogger(log)
 		began := time.Now()
-		for i := range 250 { // two a second
+		for i := range 250 { // two per second
 			for _, peer := range []string{"n2", "n3"} {
 				raft.Error("failed to heartbeat to", "peer", peer, "backoff time", time.Duration(i), "error", fmt.Errorf("read 10.0.0.1:%d->%s: i/o timeout after %dms", 40000+i, peer, i))
 			}
-			log.Info("a server did not say which blocks it has", zap.String("server", "n2"), zap.Error(errors.New("gone")))
+			log.Info("cannot query a server for its blocks", zap.String("server", "n2"), zap.Error(errors.New("gone")))
 			if i%50 == 0 {
 				log.Info("leads now", zap.Int("term", 7))
 			}
 			time.Sleep(500 * time.Millisecond)
 			if i == 0 {
-				time.Sleep(100 * time.Millisecond) // to be in step with no minute
+				time.Sleep(100 * time.Millisecond) // avoid coinciding with the minute timer
 			}
 		}
 		time.Sleep(5 * time.Minute)

@@ -13,16 +13,18 @@ import (
 	"gopkg.in/natefinch/lumberjack.v2"
 )
 
-// Files of a node's log: the one being written, and older ones beside it.
+// Name and rotation limits of a node's log file.
 const (
 	fileName  = "rainsql.log"
 	fileMB    = 64
 	filesKept = 8
 )
 
-// OpenLog opens a node's log: JSON lines into a file of dir that is followed by another when it is full, and the
-// more important ones readable on console. Logging never waits for either, even if it hangs: lines that cannot be written
-// are lost when there are too many. The level may change while it is open; audit writes lines into the same file at every level. Close ends the log, within seconds.
+// OpenLog opens a node's log. It writes JSON lines to a rotating file in dir, and lines of level
+// Info and above to console in a readable format. Logging never blocks, even if an output hangs;
+// lines are dropped when too many are queued. The level may change while the log is open. The audit
+// logger writes to the same file regardless of the level. Closing file flushes the log and returns
+// within a few seconds.
 func OpenLog(dir string, level zapcore.LevelEnabler, console *os.File) (logger, audit *zap.Logger, file io.Closer, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, nil, nil, err
@@ -47,12 +49,12 @@ func OpenLog(dir string, level zapcore.LevelEnabler, console *os.File) (logger, 
 	return zap.New(zapcore.NewTee(cores...)), zap.New(zapcore.NewCore(json, out.file, zapcore.DebugLevel)), out, nil
 }
 
-// newLossNotice returns the function that makes the line about lost lines.
+// newLossNotice returns a function that formats the notice about dropped lines.
 func newLossNotice(enc zapcore.Encoder) func(lost int) []byte {
 	return func(lost int) []byte {
-		e := zapcore.Entry{Level: zapcore.WarnLevel, Time: time.Now(), Message: "lines of the log are missing here: it could not be written for a while"}
+		e := zapcore.Entry{Level: zapcore.WarnLevel, Time: time.Now(), Message: "log lines were dropped here because the log could not be written for a while"}
 		line, err := enc.EncodeEntry(e, []zapcore.Field{zap.Int("lines", lost)})
-		if err != nil { // never: there is nothing in it that cannot be encoded
+		if err != nil { // unreachable, since the entry is always encodable
 			return nil
 		}
 		defer line.Free()
@@ -60,16 +62,16 @@ func newLossNotice(enc zapcore.Encoder) func(lost int) []byte {
 	}
 }
 
-// outputs are the queues of a log.
+// outputs holds the queues of a log.
 type outputs struct{ file, console *queue }
 
-// Close writes what is left, if it can.
+// Close flushes the remaining lines, with a timeout.
 func (o outputs) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), closeWait)
 	defer cancel()
 	err := o.file.Close(ctx)
 	if o.console != nil {
-		_ = o.console.Close(ctx) // the console may hang, and the error has nowhere else to go
+		_ = o.console.Close(ctx) // the console may hang, and there is nowhere to report the error
 	}
 	return err
 }

@@ -13,7 +13,8 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// TestFileHangs: who logs does not wait for a file that nobody can write to, such as a pipe without a reader.
+// TestFileHangs checks that logging does not block on an unwritable file, such as a pipe without a
+// reader.
 func TestFileHangs(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, fileName)

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// Bounds of the lines that wait to be written, and of the wait for them. As many lines again may be on their way.
+// Limits on the queued lines, and timeouts for flushing them. The writer goroutine may hold up to
+// the same number of lines in addition.
 const (
 	maxLines  = 4096
 	maxBytes  = 4 << 20
@@ -18,29 +19,30 @@ const (
 	closeWait = 2 * time.Second
 )
 
-var errNotWritten = errors.New("the log cannot be written now")
+var errNotWritten = errors.New("the log is currently not writable")
 
-// queue is a zapcore.WriteSyncer that writes in a goroutine of its own: a disk that hangs must not stop the goroutines that log,
-// raft's leader among them. Lines that find it full are lost, and a line tells how many.
+// queue is a zapcore.WriteSyncer that writes from a separate goroutine, so that a hung disk cannot
+// block goroutines that log, including the Raft leader's. When the queue is full, lines are dropped
+// and a notice reports how many.
 type queue struct {
 	to     io.Writer
-	notice func(lost int) []byte // makes the line about lost ones
+	notice func(lost int) []byte // formats the notice about dropped lines
 	end    func() error          // called after the last line; may be nil
 
 	mu       sync.Mutex
 	lines    [][]byte
-	size     int           // of lines, in bytes
-	lost     int           // lines after those
-	in, out  uint64        // how many lines were taken on, and how many of them are dealt with
-	progress chan struct{} // closed when out has grown
+	size     int           // total bytes in lines
+	lost     int           // number of lines dropped after the queued ones
+	in, out  uint64        // total lines accepted and processed
+	progress chan struct{} // closed when out increases
 	closed   bool
 
-	wake   chan struct{} // holds one if there is something to do
+	wake   chan struct{} // signaled when there is work
 	ended  chan struct{}
-	failed error // once ended: what is not written, and why
+	failed error // final error; valid after ended is closed
 }
 
-// newQueue makes a queue that writes into to. Close must follow.
+// newQueue returns a queue that writes to the given writer. The caller must call Close.
 func newQueue(to io.Writer, notice func(lost int) []byte, end func() error) *queue {
 	q := &queue{
 		to: to, notice: notice, end: end,
@@ -50,11 +52,12 @@ func newQueue(to io.Writer, notice func(lost int) []byte, end func() error) *que
 	return q
 }
 
-// Write takes a copy of a line on, or loses it. It never waits.
+// Write queues a copy of line, or drops it if the queue is full. It never blocks.
 func (q *queue) Write(line []byte) (int, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	// After a loss no line is taken until all others are on their way: so the notice stands where lines are missing.
+	// After a drop, keep dropping until the writer takes the queued lines, so that the notice
+	// appears exactly at the gap.
 	if q.closed || q.lost > 0 || len(q.lines) >= maxLines || q.size+len(line) > maxBytes {
 		q.lost++
 	} else {
@@ -66,7 +69,7 @@ func (q *queue) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// wakeWriter wakes the goroutine, now or when it is through with what it has.
+// wakeWriter signals the writer goroutine without blocking.
 func (q *queue) wakeWriter() {
 	select {
 	case q.wake <- struct{}{}:
@@ -81,7 +84,7 @@ func (q *queue) run() {
 	write := func(line []byte) bool {
 		_, err := q.to.Write(line)
 		if err != nil {
-			why = err // such as of a full disk: it may pass
+			why = err // may be temporary, such as a full disk
 		}
 		return err == nil
 	}
@@ -98,7 +101,7 @@ func (q *queue) run() {
 		q.addProgress(len(lines))
 		if closed {
 			if lost > 0 {
-				q.failed = fmt.Errorf("%d lines of the log are lost: %w", lost, why)
+				q.failed = fmt.Errorf("%d log lines were lost: %w", lost, why)
 			}
 			if q.end != nil {
 				q.failed = errors.Join(q.failed, q.end())
@@ -108,7 +111,7 @@ func (q *queue) run() {
 	}
 }
 
-// takeLines returns all lines that wait, and how many after them are lost.
+// takeLines returns all queued lines and the number of lines dropped after them.
 func (q *queue) takeLines() (lines [][]byte, lost int, closed bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -125,7 +128,7 @@ func (q *queue) addProgress(n int) {
 	q.progress = make(chan struct{})
 }
 
-// Sync waits for the lines that were taken before, but not for long.
+// Sync waits up to syncWait for the queued lines to be written.
 func (q *queue) Sync() error {
 	q.mu.Lock()
 	upTo := q.in
@@ -142,7 +145,8 @@ func (q *queue) Sync() error {
 	return nil
 }
 
-// progressSince returns a channel to wait for until the first lines are dealt with, or nil.
+// progressSince returns a channel to wait on, or nil if the given number of lines has been
+// processed.
 func (q *queue) progressSince(first uint64) <-chan struct{} {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -152,7 +156,7 @@ func (q *queue) progressSince(first uint64) <-chan struct{} {
 	return q.progress
 }
 
-// Close waits for all lines that were taken, as long as ctx lasts. Later ones are lost.
+// Close waits until all queued lines are written or ctx is canceled. Later lines are dropped.
 func (q *queue) Close(ctx context.Context) error {
 	q.mu.Lock()
 	q.closed = true

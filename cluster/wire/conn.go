@@ -13,12 +13,13 @@ import (
 	"github.com/rainsql/rainsql/cluster/api"
 )
 
-// streamsPerConn is how many streams share a connection: fewer than a server takes on one (NewServer), so that no call waits for another
-// to end.
+// streamsPerConn is the maximum number of streams per connection. It is below the server's limit
+// (see NewServer), so that no call has to wait for another to finish.
 const streamsPerConn = 100
 
-// Conn has the connections to a node: one for short calls, and as many as needed for streams and calls with
-// much data. So data on its way delays no control call, and a stream that is not read blocks no other call. It is safe for concurrent use.
+// Conn manages the connections to a node: one for short control calls, and as many as needed for
+// streams and bulk data. Bulk data therefore never delays control calls, and an unread stream never
+// blocks other calls. It is safe for concurrent use.
 type Conn struct {
 	d    Dialer
 	addr string
@@ -27,14 +28,14 @@ type Conn struct {
 	control *grpc.ClientConn
 
 	mu     sync.Mutex
-	data   []*dataConn // the first stays as long as the Conn, the others as long as they have streams
+	data   []*dataConn // the first is permanent; the others are closed when idle
 	closed bool
 }
 
 // dataConn is a connection for streams.
 type dataConn struct {
 	*grpc.ClientConn
-	streams int // on it, or about to be
+	streams int // number of active or starting streams
 }
 
 func newConn(d Dialer, addr string, opts []grpc.DialOption) (*Conn, error) {
@@ -52,7 +53,7 @@ func (c *Conn) connect(options ...grpc.DialOption) (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
-// Invoke makes a call with one answer.
+// Invoke performs a unary call.
 func (c *Conn) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
 	if !dataCalls[method] {
 		return c.control.Invoke(ctx, method, args, reply, opts...)
@@ -65,23 +66,25 @@ func (c *Conn) Invoke(ctx context.Context, method string, args, reply any, opts 
 	return conn.Invoke(ctx, method, args, reply, opts...)
 }
 
-// dataCalls are the calls that carry much data, or wait for data to be written: they go with the streams.
+// dataCalls are the unary calls that carry bulk data or wait for disk writes. They use the data
+// connections.
 var dataCalls = map[string]bool{
 	api.Blocks_PutSmall_FullMethodName: true, api.Blocks_Fetch_FullMethodName: true, api.Blocks_Have_FullMethodName: true,
 	api.Files_Ensure_FullMethodName: true, api.Files_Append_FullMethodName: true, api.Files_Merge_FullMethodName: true,
 }
 
-// NewStream begins a stream.
+// NewStream starts a stream on a data connection.
 func (c *Conn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
 	conn, err := c.acquireDataConn()
 	if err != nil {
 		return nil, err
 	}
-	defer c.releaseDataConn(conn) // by now gRPC has counted the stream itself
+	defer c.releaseDataConn(conn) // by then, streamCounter has counted the stream
 	return conn.NewStream(ctx, desc, method, opts...)
 }
 
-// acquireDataConn counts a stream on the first connection that has room for it.
+// acquireDataConn reserves a stream on the first connection with spare capacity, adding a
+// connection if necessary.
 func (c *Conn) acquireDataConn() (*dataConn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -103,14 +106,14 @@ func (c *Conn) acquireDataConn() (*dataConn, error) {
 	return conn, nil
 }
 
-// releaseDataConn takes a stream off the count.
+// releaseDataConn releases a stream's reservation.
 func (c *Conn) releaseDataConn(conn *dataConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	conn.streams--
 	if i := slices.Index(c.data, conn); conn.streams == 0 && i > 0 {
 		c.data = slices.Delete(c.data, i, i+1)
-		go func() { _ = conn.Close() }() // not from within gRPC's own goroutine; it says only that it was closed before
+		go func() { _ = conn.Close() }() // must not run on gRPC's goroutine; fails only if already closed
 	}
 }
 
@@ -130,13 +133,14 @@ func (c *Conn) close() {
 	list := c.data
 	c.data = nil
 	c.mu.Unlock()
-	_ = c.control.Close() // they say only that they were closed before
+	_ = c.control.Close() // fails only if already closed
 	for _, conn := range list {
 		_ = conn.Close()
 	}
 }
 
-// streamCounter counts the streams of a connection: gRPC reports the end of each, whatever its user does with it.
+// streamCounter counts the streams of a connection. gRPC reports the end of every stream,
+// regardless of how the caller uses it.
 type streamCounter struct {
 	c    *Conn
 	conn *dataConn

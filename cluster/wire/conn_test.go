@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 )
 
-// TestConn: as many connections as the streams take, and no more once they have ended.
+// TestConn checks that connections are added as streams need them, and closed when the streams end.
 func TestConn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		listener := bufconn.Listen(1 << 16)

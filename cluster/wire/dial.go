@@ -18,26 +18,29 @@ import (
 	"google.golang.org/grpc/keepalive"
 )
 
-// Bounds of messages, in bytes: of an answer, and of a request, which has an entry of the log at most.
+// Size limits in bytes for responses and requests. A request contains at most one log entry.
 const (
 	MaxMessage = 16 << 20
 	MaxRequest = 2 << 20
 )
 
-// Bytes that may be on their way to a client, of one call and of all. They are fixed: otherwise gRPC measures the connection with each answer, which takes both
-// ends as long as a small answer does.
+// Flow control windows in bytes, per call and per connection. They are fixed, because gRPC would
+// otherwise probe the bandwidth with each response, which costs both ends as much as a small
+// response.
 const (
 	callWindow = 4 << 20
 	connWindow = 16 << 20
 )
 
-// Keepalive of both ends: a server refuses more frequent pings than it is configured for.
+// Keepalive settings. Both ends share them, because a server rejects pings that are more frequent
+// than it allows.
 const (
 	pingEvery = 10 * time.Second
 	pingWait  = 5 * time.Second
 )
 
-// Dialer makes connections. Net is the network, as net.Dialer has it; TLS nil means without.
+// A Dialer creates connections. Net has the signature of net.Dialer.DialContext. If TLS is nil,
+// connections are unencrypted.
 type Dialer struct {
 	Net func(ctx context.Context, network, addr string) (net.Conn, error)
 	TLS *tls.Config
@@ -50,7 +53,7 @@ func (d Dialer) net() func(ctx context.Context, network, addr string) (net.Conn,
 	return (&net.Dialer{}).DialContext
 }
 
-// GRPC makes a connection for gRPC calls; it is dialled when it is first used. The caller closes it.
+// GRPC returns a gRPC connection that is dialed on first use. The caller must close it.
 func (d Dialer) GRPC(addr string, options ...grpc.DialOption) (*grpc.ClientConn, error) {
 	creds := insecure.NewCredentials()
 	if d.TLS != nil {
@@ -63,7 +66,7 @@ func (d Dialer) GRPC(addr string, options ...grpc.DialOption) (*grpc.ClientConn,
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: pingEvery, Timeout: pingWait, PermitWithoutStream: true}),
 		grpc.WithInitialWindowSize(callWindow), grpc.WithInitialConnWindowSize(connWindow),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(MaxMessage), grpc.MaxCallSendMsgSize(MaxRequest)),
-		// A node that comes back is to be found soon: not gRPC's two minutes.
+		// Reconnect to a restarted node quickly. gRPC's default backoff grows to two minutes.
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
 			MinConnectTimeout: 3 * time.Second,
@@ -73,7 +76,8 @@ func (d Dialer) GRPC(addr string, options ...grpc.DialOption) (*grpc.ClientConn,
 	return grpc.NewClient("passthrough:///"+addr, opts...)
 }
 
-// Raft connects to the raft of a node, by its id and address. Another node at that address closes the connection.
+// Raft opens a Raft connection to the node with the given ID and address. If a different node is at
+// that address, it closes the connection.
 func (d Dialer) Raft(node [16]byte, addr string, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
@@ -99,19 +103,20 @@ func (d Dialer) Raft(node [16]byte, addr string, timeout time.Duration) (net.Con
 	return conn, nil
 }
 
-// RaftLayer listens and dials for raft's transport.
+// RaftLayer is the stream layer for the Raft transport.
 type RaftLayer struct {
 	net.Listener
 	Dialer Dialer
 }
 
-// Dial connects to another node's raft. The address is its id in hexadecimal, "@" and host:port.
+// Dial opens a Raft connection to another node. addr has the form id@host:port, with the ID in
+// hexadecimal.
 func (l RaftLayer) Dial(addr raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	id, at, _ := strings.Cut(string(addr), "@")
 	var node [16]byte
 	raw, err := hex.DecodeString(id)
 	if err != nil || copy(node[:], raw) != len(node) || len(raw) != len(node) {
-		return nil, fmt.Errorf("%q is no address of a node's raft", addr)
+		return nil, fmt.Errorf("invalid Raft address %q", addr)
 	}
 	return l.Dialer.Raft(node, at, timeout)
 }

@@ -1,26 +1,34 @@
-// Package wire connects the servers and clients of a cluster: it has the one port that speaks
-// gRPC and raft, with TLS or without, and the connections to other nodes.
+// Package wire connects the servers and clients of a cluster. It implements the port that serves
+// both gRPC and Raft, with or without TLS, and the connections to other nodes.
 //
 // # Messages
 //
-// One TCP port speaks gRPC and raft (RAFT and the 16 bytes of a server's id; under TLS only for certificates of servers).
-// Gossip (UDP and TCP) and HTTP have ports of their own.
+// One TCP port serves gRPC and Raft. A Raft connection starts with "RAFT" and the 16-byte ID of the
+// target server, and under TLS it requires a node certificate. Gossip (UDP and TCP) and HTTP have
+// separate ports.
 //
-// A request may go to any server, which forwards it once to the leader and waits 2 s for one. The answer is the result, not
-// leader with its address, unavailable, or unknown: the entry may have been applied. The client repeats the request with the
-// same client and sequence until its deadline, which settles that. If it gives up and any of its tries may have reached a
-// log, it says so.
+// A request may be sent to any server, which forwards it to the leader at most once and waits up to
+// 2 s for a leader to exist. The response is the result, "not leader" with the leader's address,
+// "unavailable", or "unknown", which means that the entry may have been applied. The client
+// resolves an unknown outcome by retrying with the same client ID and sequence number until its
+// deadline. If it gives up and any attempt may have reached a log, it reports the outcome as
+// unknown.
 //
-// A request has 2 MB at most, an answer 16 MB, a connection 250 calls at once. Streams have connections of their own, 100 on
-// each (wire.Conn), so they hold up no vote or entry.
+// Requests are limited to 2 MB, responses to 16 MB, and connections to 250 concurrent calls.
+// Streams use separate connections with up to 100 streams each (see Conn), so they never delay
+// votes or log entries.
 //
-// Lost servers. gRPC takes 15 s to notice a machine that is gone without a sign. So whoever waits for a server's answer asks
-// after 0.5 s whether it is there, and gives it up after 1 s (wire.Pinger). A gateway gives up a part of a query after 2 s,
-// unless rows were handed out. A client gives up a server only if another has answered, and long calls (a query, an upload)
-// after 2 s, then 4 s, 8 s …
+// # Unresponsive servers
 //
-// A server without a leader for 3 s takes itself for cut off and hands its clients' queries back, so that they ask another.
-// The leader gives no task to a server that leaves heartbeats unanswered for 1.5 s. With the leader and another of five
-// servers gone at once, writes took 3.9 s at most and queries 4.2 s (go test -v -count 12 -run TestLostServersHoldUpNobody
-// ./test/clusters, in scripted time).
+// gRPC takes 15 s to detect a machine that has silently disappeared. A caller therefore pings a
+// server after waiting 0.5 s for a response, and gives up if the ping is unanswered for 1 s (see
+// Pinger). A gateway abandons a part of a query after 2 s, unless rows have already been returned.
+// A client abandons a server only if another one responds. For long calls such as queries and
+// uploads, it waits 2 s, then 4 s, 8 s, and so on.
+//
+// A server that has had no leader for 3 s considers itself partitioned, and rejects its clients'
+// queries so that they try another server. The leader assigns no tasks to a server that has missed
+// heartbeats for 1.5 s. When the leader and one other of five servers failed simultaneously, writes
+// took at most 3.9 s and queries 4.2 s of simulated time (go test -v -count 12 -run
+// TestLostServersHoldUpNobody ./test/clusters).
 package wire

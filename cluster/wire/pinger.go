@@ -13,11 +13,12 @@ import (
 	"github.com/rainsql/rainsql/cluster/api"
 )
 
-// ErrSilent ends a call to a server that does not answer at all.
-var ErrSilent = errors.New("it does not answer")
+// ErrSilent is the cause with which a call to an unresponsive server is canceled.
+var ErrSilent = errors.New("it is not responding")
 
-// Pinger finds servers that do not answer. A machine, or the way to it, may be lost without a sign: gRPC takes a quarter of a minute to find out, and
-// gossip some seconds. Only servers that a caller waits for are asked. All methods may be called concurrently; a nil Pinger knows nothing.
+// A Pinger detects unresponsive servers. A machine or its network path can fail silently, which
+// takes gRPC 15 seconds and gossip several seconds to detect. Only servers that a caller is waiting
+// for are pinged. It is safe for concurrent use. A nil Pinger never reports a server as silent.
 type Pinger struct {
 	conn func(addr string) (grpc.ClientConnInterface, error)
 
@@ -25,30 +26,30 @@ type Pinger struct {
 	peers map[string]*peerState
 }
 
-// peerState is the state of a server.
+// peerState is the ping state of one server.
 type peerState struct {
-	asking     bool          // it is being asked
-	question   int           // number of the last question
-	silent     time.Duration // for how long it has been without an answer; 0: it has answered
-	gaveUpAt   time.Time     // when the last wait for an answer was given up
-	answeredAt time.Time     // when it last answered
+	pinging    bool          // a ping is in progress
+	pingSeq    int           // sequence number of the last ping
+	silent     time.Duration // time without a response; 0 if the server responded
+	gaveUpAt   time.Time     // when the last ping ended
+	answeredAt time.Time     // time of the last response
 }
 
-// Times of questions.
+// Ping timings.
 const (
-	pingInterval   = 500 * time.Millisecond // a server that answers is not asked more often
-	pingTimeout    = 5 * time.Second        // bounds the wait for an answer
-	answerValidity = 3 * time.Second        // how long an answer counts, or a silence
-	silenceStep    = 100 * time.Millisecond // silence is counted in waits so short, so that a process that was paused does not take the others for silent when it resumes
+	pingInterval   = 500 * time.Millisecond // minimum interval between pings of a responsive server
+	pingTimeout    = 5 * time.Second        // timeout for one ping
+	answerValidity = 3 * time.Second        // how long the result of a ping remains valid
+	silenceStep    = 100 * time.Millisecond // silence is counted in short steps, so that a paused process does not blame its peers
 	guardInterval  = 250 * time.Millisecond // how often a long call is checked
 )
 
-// NewPinger makes a Pinger that asks over the connections of conn, and does not close them.
+// NewPinger returns a Pinger that uses the connections returned by conn. It does not close them.
 func NewPinger(conn func(addr string) (grpc.ClientConnInterface, error)) *Pinger {
 	return &Pinger{conn: conn, peers: map[string]*peerState{}}
 }
 
-// Ping asks a server for an answer, in the background.
+// Ping pings a server in the background.
 func (p *Pinger) Ping(addr string) {
 	if p == nil {
 		return
@@ -61,38 +62,38 @@ func (p *Pinger) Ping(addr string) {
 		p.peers[addr] = one
 	}
 	now := time.Now()
-	if one.asking || now.Sub(one.answeredAt) < pingInterval {
+	if one.pinging || now.Sub(one.answeredAt) < pingInterval {
 		return
 	}
 	if one.silent == 0 || now.Sub(one.gaveUpAt) > answerValidity {
 		one.silent = 1
 	}
-	one.asking = true
-	one.question++
-	nth := one.question
+	one.pinging = true
+	one.pingSeq++
+	nth := one.pingSeq
 	time.AfterFunc(silenceStep, func() { p.countSilence(one, nth) })
 	go func() {
 		there := p.isAnswering(addr)
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		one.asking, one.gaveUpAt = false, time.Now()
+		one.pinging, one.gaveUpAt = false, time.Now()
 		if there {
 			one.silent, one.answeredAt = 0, one.gaveUpAt
 		}
 	}()
 }
 
-// countSilence counts the silence of a server while it is asked a question.
+// countSilence accumulates a server's silence while the given ping is in progress.
 func (p *Pinger) countSilence(server *peerState, question int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if server.asking && server.question == question {
+	if server.pinging && server.pingSeq == question {
 		server.silent += silenceStep
 		time.AfterFunc(silenceStep, func() { p.countSilence(server, question) })
 	}
 }
 
-// isAnswering reports whether a server answers. A refusal is an answer, too.
+// isAnswering reports whether a server responds. An error response counts as a response.
 func (p *Pinger) isAnswering(addr string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), pingTimeout)
 	defer cancel()
@@ -102,10 +103,11 @@ func (p *Pinger) isAnswering(addr string) bool {
 	}
 	_, err = api.NewCoordinatorClient(conn).Read(ctx, &api.ReadRequest{Local: true}, grpc.WaitForReady(true))
 	code := status.Code(err)
-	return code != codes.DeadlineExceeded && code != codes.Canceled && code != codes.Unavailable // the last is a connection that broke
+	return code != codes.DeadlineExceeded && code != codes.Canceled && code != codes.Unavailable // Unavailable means that the connection broke
 }
 
-// SilentFor returns how long a server has been asked without an answer; 0: it has answered, or was not asked lately.
+// SilentFor returns how long a server has failed to respond to pings. It returns 0 if the server
+// has responded or was not pinged recently.
 func (p *Pinger) SilentFor(addr string) time.Duration {
 	if p == nil {
 		return 0
@@ -113,13 +115,13 @@ func (p *Pinger) SilentFor(addr string) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	one := p.peers[addr]
-	if one == nil || !one.asking && time.Since(one.gaveUpAt) > answerValidity {
+	if one == nil || !one.pinging && time.Since(one.gaveUpAt) > answerValidity {
 		return 0
 	}
 	return one.silent
 }
 
-// HasAnswered reports whether a server has answered lately.
+// HasAnswered reports whether a server has responded to a recent ping.
 func (p *Pinger) HasAnswered(addr string) bool {
 	if p == nil {
 		return false
@@ -130,8 +132,8 @@ func (p *Pinger) HasAnswered(addr string) bool {
 	return one != nil && time.Since(one.answeredAt) < answerValidity
 }
 
-// WithSilenceGuard returns a context for a call to a server. Once the call takes longer than maxSilence, isLost is asked now and then: when it returns
-// true, the context ends with ErrSilent. stop must follow.
+// WithSilenceGuard returns a context for a call to a server. After maxSilence, it polls isLost and
+// cancels the context with ErrSilent if isLost returns true. The caller must call stop.
 func WithSilenceGuard(ctx context.Context, maxSilence time.Duration, isLost func() bool) (guarded context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(maxSilence, func() {
@@ -152,7 +154,8 @@ func WithSilenceGuard(ctx context.Context, maxSilence time.Duration, isLost func
 	}
 }
 
-// Guard is WithSilenceGuard for a server that counts as lost when it has not answered for patience.
+// Guard is like WithSilenceGuard, but considers the server lost once it has not responded to pings
+// for patience.
 func (p *Pinger) Guard(ctx context.Context, addr string, quiet, patience time.Duration) (guarded context.Context, stop func()) {
 	if p == nil {
 		return ctx, func() {}
@@ -163,5 +166,5 @@ func (p *Pinger) Guard(ctx context.Context, addr string, quiet, patience time.Du
 	})
 }
 
-// IsSilenced reports whether a context has ended because of a server's silence.
+// IsSilenced reports whether ctx was canceled because a server stopped responding.
 func IsSilenced(ctx context.Context) bool { return errors.Is(context.Cause(ctx), ErrSilent) }

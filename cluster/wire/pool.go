@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc"
 )
 
-// Pool keeps the gRPC connections to each node. It is safe for concurrent use.
+// A Pool holds the gRPC connections to each node. It is safe for concurrent use.
 type Pool struct {
 	d    Dialer
 	opts []grpc.DialOption
@@ -17,12 +17,12 @@ type Pool struct {
 	closed bool
 }
 
-// NewPool is an empty pool.
+// NewPool returns an empty pool.
 func NewPool(d Dialer, opts ...grpc.DialOption) *Pool {
 	return &Pool{d: d, opts: opts, conns: map[string]*Conn{}}
 }
 
-// Get returns the connection to an address. It stays the pool's.
+// Get returns the connection to an address. The pool owns the connection.
 func (p *Pool) Get(addr string) (*Conn, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -40,7 +40,7 @@ func (p *Pool) Get(addr string) (*Conn, error) {
 	return c, nil
 }
 
-// Reconnect makes the failed connections to an address, if there are any, dial again at once.
+// Reconnect makes any failed connections to an address redial immediately.
 func (p *Pool) Reconnect(addr string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -49,7 +49,7 @@ func (p *Pool) Reconnect(addr string) {
 	}
 }
 
-// CloseOthers closes the connections to all but the addresses named.
+// CloseOthers closes the connections to all addresses that are not in addrs.
 func (p *Pool) CloseOthers(addrs map[string]bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -61,7 +61,7 @@ func (p *Pool) CloseOthers(addrs map[string]bool) {
 	}
 }
 
-// Close closes all connections; no more are made.
+// Close closes all connections and prevents new ones.
 func (p *Pool) Close() {
 	p.mu.Lock()
 	p.closed = true

@@ -11,19 +11,19 @@ import (
 	"time"
 )
 
-// raftPreface begins each connection of raft; the 16 bytes of the id of the node that is meant follow. A connection of gRPC
-// begins with HTTP/2's "PRI ".
+// raftPreface starts every Raft connection, and is followed by the 16-byte ID of the target node. A
+// gRPC connection starts with HTTP/2's "PRI ".
 const raftPreface = "RAFT"
 
-// handshakeTimeout bounds how long a new connection may take to identify its protocol.
+// handshakeTimeout is how long a new connection may take to identify its protocol.
 const handshakeTimeout = 10 * time.Second
 
-// Mux serves two protocols on one listener. The first bytes of a connection tell its protocol,
-// after the TLS handshake if there is one.
+// A Mux serves gRPC and Raft on one listener. It identifies the protocol by the first bytes of a
+// connection, after the TLS handshake if there is one.
 type Mux struct {
 	l     net.Listener
 	self  [16]byte
-	tls   *tls.Config // nil: without
+	tls   *tls.Config // nil disables TLS
 	allow func(*tls.Conn) error
 
 	grpc, raft *protocolListener
@@ -33,9 +33,9 @@ type Mux struct {
 	work   sync.WaitGroup
 }
 
-// NewMux serves l until Close. self is the id of this node: a connection for the raft of another node at this address is refused.
-// With a TLS configuration every connection begins with its handshake; allow then decides, by the certificates of the
-// handshake, which connections may be raft's.
+// NewMux returns a Mux that serves l until it is closed. self is this node's ID, and Raft
+// connections for any other ID are rejected. If conf is not nil, every connection starts with a TLS
+// handshake, and allow checks the peer's certificate to decide whether it may use Raft.
 func NewMux(l net.Listener, self [16]byte, conf *tls.Config, allow func(*tls.Conn) error) *Mux {
 	m := &Mux{l: l, self: self, tls: conf, allow: allow}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
@@ -44,13 +44,15 @@ func NewMux(l net.Listener, self [16]byte, conf *tls.Config, allow func(*tls.Con
 	return m
 }
 
-// GRPC and Raft are the listeners of the two protocols. Closing one refuses its connections from then on.
+// GRPC returns the listener for gRPC connections. After it is closed, such connections are
+// rejected.
 func (m *Mux) GRPC() net.Listener { return m.grpc }
 
-// Raft is described at GRPC.
+// Raft returns the listener for Raft connections. After it is closed, such connections are
+// rejected.
 func (m *Mux) Raft() net.Listener { return m.raft }
 
-// Close stops listening, and waits for connections that have not identified their protocol.
+// Close stops listening and waits for pending handshakes to end.
 func (m *Mux) Close() error {
 	m.cancel()
 	err := m.l.Close()
@@ -70,7 +72,7 @@ func (m *Mux) accept() {
 			}
 			return
 		}
-		if err != nil { // such as too many open files: it may pass
+		if err != nil { // may be temporary, such as too many open files
 			select {
 			case <-m.ctx.Done():
 				return
@@ -90,7 +92,7 @@ func (m *Mux) handshake(conn net.Conn) {
 	}
 }
 
-// classify returns the listener for a connection; nil if there is none.
+// classify returns the listener for a connection's protocol, or nil if the connection is rejected.
 func (m *Mux) classify(conn net.Conn) (*protocolListener, net.Conn) {
 	if conn.SetDeadline(time.Now().Add(handshakeTimeout)) != nil {
 		return nil, nil
@@ -108,7 +110,7 @@ func (m *Mux) classify(conn net.Conn) (*protocolListener, net.Conn) {
 	if err != nil {
 		return nil, nil
 	}
-	to := m.grpc // gRPC refuses all other protocols
+	to := m.grpc // gRPC rejects any other protocol
 	if string(first) == raftPreface {
 		if secure != nil && m.allow != nil && m.allow(secure) != nil || !m.isForThisNode(r) {
 			return nil, nil
@@ -121,17 +123,17 @@ func (m *Mux) classify(conn net.Conn) (*protocolListener, net.Conn) {
 	return to, &peekedConn{Conn: conn, secure: secure, r: r}
 }
 
-// isForThisNode reads a preface of raft, and reports whether it names this node.
+// isForThisNode reads a Raft preface and reports whether it names this node.
 func (m *Mux) isForThisNode(r *bufio.Reader) bool {
 	var preface [len(raftPreface) + 16]byte
 	_, err := io.ReadFull(r, preface[:])
 	return err == nil && [16]byte(preface[len(raftPreface):]) == m.self
 }
 
-// peekedConn is a connection whose first bytes were read ahead.
+// peekedConn is a connection whose first bytes are buffered.
 type peekedConn struct {
 	net.Conn
-	secure *tls.Conn // or nil
+	secure *tls.Conn // nil without TLS
 	r      *bufio.Reader
 }
 
@@ -141,12 +143,12 @@ func (p *peekedConn) Read(b []byte) (int, error) {
 	}
 	n, err := p.r.Read(b)
 	if p.r.Buffered() == 0 {
-		p.r = nil // after the bytes read ahead, so small a buffer is of no use
+		p.r = nil // drop the tiny buffer once it is drained
 	}
 	return n, err
 }
 
-// protocolListener is the listener of one protocol.
+// protocolListener is the listener for one protocol.
 type protocolListener struct {
 	m      *Mux
 	conns  chan net.Conn

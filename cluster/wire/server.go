@@ -11,8 +11,8 @@ import (
 	"google.golang.org/grpc/keepalive"
 )
 
-// NewServer makes a gRPC server for a Mux. The Mux has done TLS already, and the result of its handshake is
-// in the context of each call, as credentials.TLSInfo.
+// NewServer returns a gRPC server for use with a Mux. The Mux performs the TLS handshake, and its
+// result is available in each call's context as a credentials.TLSInfo.
 func NewServer(opts ...grpc.ServerOption) *grpc.Server {
 	return grpc.NewServer(append([]grpc.ServerOption{
 		grpc.Creds(muxCredentials{}),
@@ -26,7 +26,8 @@ func NewServer(opts ...grpc.ServerOption) *grpc.Server {
 	}, opts...)...)
 }
 
-// muxCredentials are the credentials of connections whose handshake a Mux has done.
+// muxCredentials are the transport credentials for connections whose handshake a Mux has already
+// performed.
 type muxCredentials struct{}
 
 func (muxCredentials) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
@@ -41,7 +42,7 @@ func (muxCredentials) ServerHandshake(conn net.Conn) (net.Conn, credentials.Auth
 }
 
 func (muxCredentials) ClientHandshake(context.Context, string, net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	return nil, nil, errors.New("these are credentials of a server")
+	return nil, nil, errors.New("server credentials cannot be used by a client")
 }
 
 func (muxCredentials) Info() credentials.ProtocolInfo {
@@ -56,14 +57,15 @@ type plainInfo struct{ credentials.CommonAuthInfo }
 
 func (plainInfo) AuthType() string { return "none" }
 
-// StopServer ends a server: it takes no new calls, and those under way may end within grace.
+// StopServer stops a server from accepting new calls, and waits up to grace for running calls to
+// finish.
 func StopServer(s *grpc.Server, grace time.Duration) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		s.GracefulStop()
 	}()
-	t := time.AfterFunc(grace, s.Stop) // which ends GracefulStop too
+	t := time.AfterFunc(grace, s.Stop) // Stop also makes GracefulStop return
 	defer t.Stop()
 	<-done
 }

@@ -17,7 +17,7 @@ import (
 // position holds the read positions of a set's files. It is kept in a stored file that each batch
 // replaces.
 type position struct {
-	Format  int    // positionFormat
+	Format  int    // always positionFormat
 	Node    string // ID of the server that wrote the position
 	Batch   uint64 // random batch ID, so the writer can recognize its own commit
 	Pattern string

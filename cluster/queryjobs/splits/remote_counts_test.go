@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/exec/task"
 )
 
-// adder is a server that adds up counts.
+// adder is a fake connection to a server that sums counts.
 type adder struct {
 	grpc.ClientConnInterface
 	counts *task.SplitCoordinator
@@ -28,15 +28,16 @@ func (a adder) Invoke(ctx context.Context, _ string, req, resp any, _ ...grpc.Ca
 	return err
 }
 
-// TestCountedHere: of four splits the second was counted here, which the server that adds up may not know yet, and the
-// third by nobody. Whoever asks for the sum before the fourth is to count the third, not the second once more.
+// TestCountedHere uses four splits. The second was counted locally, which the splitter may not know
+// yet, and the third was not counted. A reader that needs the sum before the fourth must count the
+// third, and not recount the second.
 func TestCountedHere(t *testing.T) {
 	splits := make([]connect.Split, 4)
 	counts := task.NewSplitCoordinator(splits)
 	counts.Publish(0, connect.SplitCounts{Quotes: 3})
 	counts.Withdraw(1)
 	counts.Withdraw(2)
-	idle := PartHost{RunInBackground: func(func()) bool { return false }} // runs nothing beside its tasks, so counts are not told for their own sake
+	idle := PartHost{RunInBackground: func(func()) bool { return false }} // no background work, so counts are sent only with requests
 	r := remoteCounts{remoteScan: remoteScan{PartHost: idle, conn: adder{counts: counts}}, splits: splits}
 	r.Publish(1, connect.SplitCounts{Quotes: 4})
 	if sum, upto, err := r.Before(t.Context(), 3); err != nil || sum.Quotes != 7 || upto != 2 {

@@ -23,7 +23,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// replies answers the calls of a server.
+// replies is a fake connection that handles calls with a function.
 type replies func(ctx context.Context, req proto.Message) (proto.Message, error)
 
 func (f replies) Invoke(ctx context.Context, _ string, req, resp any, _ ...grpc.CallOption) error {
@@ -38,7 +38,8 @@ func (f replies) NewStream(context.Context, *grpc.StreamDesc, string, ...grpc.Ca
 	panic("no stream is needed")
 }
 
-// remoteOf returns splits that another server hands out, which answers as f says. failed gets the errors that end the tasks, and work what runs beside them.
+// remoteOf returns remote splits whose splitter is simulated by f. Errors that fail the tasks are
+// appended to failed, and background work runs in work.
 func remoteOf(t *testing.T, splits []connect.Split, work *sync.WaitGroup, failed *[]string, f replies) *remoteSplits {
 	host := PartHost{Ctx: t.Context(), Self: state.ID{1}, EndedError: func() error { return errors.New("the part has ended") }, FailTasks: func(err error) { *failed = append(*failed, err.Error()) }}
 	host.RunInBackground = func(f func()) bool {
@@ -51,7 +52,8 @@ func remoteOf(t *testing.T, splits []connect.Split, work *sync.WaitGroup, failed
 	return NewRemoteSplits(host, f, &api.ScanName{Count: int64(len(splits))}, splits, blame).(*remoteSplits)
 }
 
-// TestFailedCalls: if a call to the server that hands out splits fails, so does the task that needs the answer, with an error that names the server.
+// TestFailedCalls checks that a failed call to the splitter fails the calling task with an error
+// that names the server.
 func TestFailedCalls(t *testing.T) {
 	broken := status.Error(codes.Unavailable, "broken")
 	ended, end := context.WithCancelCause(t.Context())
@@ -59,12 +61,12 @@ func TestFailedCalls(t *testing.T) {
 	late, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
 	for _, tc := range []struct {
-		ctx  context.Context // of the call
+		ctx  context.Context // the call's context
 		err  error
 		want string
 	}{
 		{t.Context(), broken, "n2: broken"},
-		{t.Context(), status.Error(codes.FailedPrecondition, "the file has changed"), "the file has changed"}, // no server is to be avoided for it
+		{t.Context(), status.Error(codes.FailedPrecondition, "the file has changed"), "the file has changed"}, // not attributed to the server
 		{ended, broken, "killed"},
 		{late, broken, "n2: broken"},
 	} {
@@ -91,7 +93,8 @@ func TestFailedCalls(t *testing.T) {
 	}
 }
 
-// TestFailedCallsBeside: where no task waits for the answer of a failed call, all tasks end, since other servers wait for counts that they will not get.
+// TestFailedCallsBeside checks that a failed background call fails all tasks, because other servers
+// would wait forever for its counts.
 func TestFailedCallsBeside(t *testing.T) {
 	for name, f := range map[string]func(t *testing.T, r *remoteSplits){
 		"counts": func(_ *testing.T, r *remoteSplits) { r.Publish(1, connect.SplitCounts{Quotes: 1}) },
@@ -117,7 +120,8 @@ func TestFailedCallsBeside(t *testing.T) {
 	}
 }
 
-// TestTakeRemote: a server asks until it gets no more splits, and reports with each request what has ended. It accepts no split that the scan does not have.
+// TestTakeRemote checks that a server requests splits until none are left, reports finished splits
+// with each request, and rejects out-of-range splits.
 func TestTakeRemote(t *testing.T) {
 	var work sync.WaitGroup
 	var failed, asked []string
@@ -162,7 +166,8 @@ func TestTakeRemote(t *testing.T) {
 	}
 }
 
-// TestBeforeRemote: what is known here of a file's splits is added up here, for the rest the other server is asked. Its answer has to be about splits of the file.
+// TestBeforeRemote checks that locally known counts are summed locally and the rest are requested
+// from the splitter, whose response must refer to the same file.
 func TestBeforeRemote(t *testing.T) {
 	splits := make([]connect.Split, 8)
 	for i := 3; i < len(splits); i++ {
@@ -170,11 +175,11 @@ func TestBeforeRemote(t *testing.T) {
 	}
 	type answer struct{ quotes, upto int64 }
 	for name, tc := range map[string]struct {
-		counted []int // here: one quote and ten lines each
+		counted []int // counted locally, with one quote and ten lines each
 		before  int
-		answers []answer // of the other server, in turn
+		answers []answer // the splitter's responses, in order
 		want    string
-		asked   string // before which splits the other server adds up
+		asked   string // splits for which a sum was requested
 	}{
 		"the first of its file":       {[]int{0, 1, 2}, 3, nil, "{0 0} before 3", "[]"},
 		"all counted here":            {[]int{2, 3, 4, 5}, 6, nil, "{3 30} before 6", "[]"},
@@ -183,7 +188,7 @@ func TestBeforeRemote(t *testing.T) {
 		"up to the one before":        {[]int{5}, 6, []answer{{2, 4}}, "{2 4} before 4", "[5]"},
 		"of the file before":          {nil, 5, []answer{{2, 2}}, "n2: it adds up the splits before 2 in place of those before 5", "[5]"},
 		"beyond what it is asked for": {nil, 5, []answer{{2, 6}}, "n2: it adds up the splits before 6 in place of those before 5", "[5]"},
-		"asked again":                 {nil, 5, []answer{{-1, 0}, {2, 5}}, "{2 4} before 5", "[5 5]"}, // it does not know yet
+		"asked again":                 {nil, 5, []answer{{-1, 0}, {2, 5}}, "{2 4} before 5", "[5 5]"}, // the splitter does not know the sum at first
 	} {
 		var failed []string
 		var asked []int64
@@ -207,7 +212,7 @@ func TestBeforeRemote(t *testing.T) {
 	}
 }
 
-// TestKnownBound: a server does not keep the counts of all splits that it ever read.
+// TestKnownBound checks that the number of counts that a server keeps is bounded.
 func TestKnownBound(t *testing.T) {
 	r := remoteOf(t, nil, nil, nil, nil)
 	for i := range 3 * maxKnownSums {
@@ -219,7 +224,8 @@ func TestKnownBound(t *testing.T) {
 	}
 }
 
-// TestAnswers: a server answers those with tasks of the stage, about splits that there are.
+// TestAnswers checks that the splitter rejects requests from servers without a task in the stage,
+// and requests for nonexistent splits.
 func TestAnswers(t *testing.T) {
 	here, there := state.ID{1}, state.ID{2}
 	g := &dag.Graph{Inputs: []dag.Input{{Path: "t.csv"}}, Stages: []*dag.Stage{{Tasks: 2, Ops: []dag.Op{{Spec: &dag.Scan{Path: "t.csv"}}}}}}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// turns are when servers are ready for their next split.
+// turns is a heap of the times at which servers are ready for their next split.
 type turns []turn
 
 type turn struct {
@@ -25,15 +25,15 @@ func (q *turns) Pop() any {
 	return x
 }
 
-// scanned is a scan whose blocks lie on some of the servers that there are, at random.
+// scanned is a simulated scan whose blocks are placed on random servers.
 type scanned struct {
 	splits, block, copies int
-	servers, of           int // as many of them read
+	servers, of           int // number of servers that read, and total number
 	window                int
-	slow                  float64 // how much slower the first server is
+	slow                  float64 // slowdown factor of the first server
 }
 
-// nearTo is the servers to which each split is near.
+// nearTo returns the bitmask of local servers for each split.
 func (s scanned) nearTo(rnd *rand.Rand) []uint64 {
 	near := make([]uint64, s.splits)
 	for i := range near {
@@ -50,8 +50,9 @@ func (s scanned) nearTo(rnd *rand.Rand) []uint64 {
 	return near
 }
 
-// run hands the splits out to servers of which each takes as long for one as for any other, more or less. It tells how many of them were near
-// those that read them, how much longer it took than it had to, and how far ahead of the first that nobody had a split was taken.
+// run simulates the scan, with each server taking roughly constant time per split. It returns the
+// fraction of splits read locally, the duration relative to the optimum, and the furthest that any
+// split was taken ahead of the first free split.
 func (s scanned) run(t *testing.T, rnd *rand.Rand) (local, length float64, lead int) {
 	t.Helper()
 	near := s.nearTo(rnd)
@@ -94,13 +95,14 @@ func (s scanned) run(t *testing.T, rnd *rand.Rand) (local, length float64, lead 
 	return float64(here) / float64(s.splits), end / (float64(s.splits) / power), lead
 }
 
-// TestOrder: most splits are read where their bytes are; every server gets its splits in order, and everybody has something to do to the end.
+// TestOrder checks that most splits are read locally, that each server gets its splits in order,
+// and that all servers stay busy until the end.
 func TestOrder(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		scanned scanned
-		local   float64 // at least
-		length  float64 // at most
+		local   float64 // minimum fraction of local reads
+		length  float64 // maximum relative duration
 	}{
 		{"in order", scanned{1000, 64, 3, 10, 10, 0, 0}, 0.25, 1.03},
 		{"ten servers", scanned{1000, 64, 3, 10, 10, windowSplits, 0}, 0.8, 1.05},
@@ -137,7 +139,8 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// TestOrderLeavesNothing: whatever servers stop asking, at whatever time, the others get all that is not near to those alone.
+// TestOrderLeavesNothing checks that when servers stop requesting splits, the remaining servers
+// still get all their local splits.
 func TestOrderLeavesNothing(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(7, 7))
 	for range 300 {
@@ -145,7 +148,7 @@ func TestOrderLeavesNothing(t *testing.T) {
 		s.servers = 1 + rnd.IntN(s.of)
 		near := s.nearTo(rnd)
 		o := newSplitOrder(s.servers, near, s.window)
-		ends := make([]int, s.servers) // after how many splits they stop; the first never does
+		ends := make([]int, s.servers) // number of splits after which each server stops; the first never stops
 		for i := range ends {
 			ends[i] = rnd.IntN(200)
 		}
@@ -166,7 +169,8 @@ func TestOrderLeavesNothing(t *testing.T) {
 	}
 }
 
-// TestCounters: every split of the window is counted by one server that is near it, unless it is read by then, and all have as much to do.
+// TestCounters checks that each split in the window is counted by exactly one local server unless
+// it is already being read, and that the load is balanced.
 func TestCounters(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(5, 6))
 	s := scanned{splits: 5000, block: 64, copies: 3, servers: 10, of: 10}
@@ -197,7 +201,7 @@ func TestCounters(t *testing.T) {
 				if at := o.takeNext(server); at >= 0 {
 					left--
 					if counts[at] == 0 {
-						counts[at]++ // by its reader
+						counts[at]++ // counted by its reader
 					}
 				}
 			}
@@ -215,13 +219,14 @@ func TestCounters(t *testing.T) {
 	}
 }
 
-// TestOrderByHand: a server gets the first split near it within the window, else the first free one.
+// TestOrderByHand checks that a server gets the first local split within the window, or else the
+// first free split.
 func TestOrderByHand(t *testing.T) {
-	const a, b, both = 1, 2, 3 // the servers that are near
+	const a, b, both = 1, 2, 3 // bitmasks of local servers
 	for name, tc := range map[string]struct {
 		near  []uint64
-		takes []int // the server of each turn
-		want  []int // what it gets
+		takes []int // the server that makes each request
+		want  []int // expected split for each request
 	}{
 		"at the window's end":     {[]uint64{b, b, a, b, b, b, b, b}, []int{0, 0, 1}, []int{2, 3, 0}},
 		"behind the window":       {[]uint64{b, b, b, a, b, b, b, b}, []int{0, 0, 0}, []int{0, 3, 4}},
@@ -240,7 +245,7 @@ func TestOrderByHand(t *testing.T) {
 	}
 }
 
-// TestCountAssignment: a block's splits are counted by one server, which is the least busy of those near it.
+// TestCountAssignment checks that the splits of a block are counted by the least busy local server.
 func TestCountAssignment(t *testing.T) {
 	var near []uint64
 	var want []int

@@ -16,11 +16,11 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// toSplitter passes the calls of one server to the splitter of another.
+// toSplitter is a fake connection that passes calls directly to a splitter.
 type toSplitter struct {
 	grpc.ClientConnInterface
 	splitter *Splitter
-	taking   func() // called before splits are handed out
+	taking   func() // called before splits are assigned
 }
 
 func (c toSplitter) Invoke(ctx context.Context, _ string, req, resp any, _ ...grpc.CallOption) error {
@@ -41,7 +41,8 @@ func (c toSplitter) Invoke(ctx context.Context, _ string, req, resp any, _ ...gr
 	return err
 }
 
-// TestSplitsOfEndedTask: the splits that come for a task which has ended by then go to the next task, and meanwhile nobody waits for what they hold.
+// TestSplitsOfEndedTask checks that splits fetched for a task that has ended go to the next task,
+// and that no reader waits for their counts in the meantime.
 func TestSplitsOfEndedTask(t *testing.T) {
 	here, there := state.ID{1}, state.ID{2}
 	splits := make([]connect.Split, 40)
