@@ -1,3 +1,3 @@
-// Package api is the messages and services of a cluster: cluster.proto, and the code that
-// `make generate` writes from it.
+// Package api defines the cluster's gRPC messages and services. `make generate` generates the Go
+// code from the .proto files.
 package api
