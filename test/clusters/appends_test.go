@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/files"
 )
 
-// TestAppendsToNewFile: of two queries that begin a file, both to append to it, one wins; the other must not put a header in its middle.
+// TestAppendsToNewFile runs two queries that concurrently create the same file in append mode. The
+// query that loses the race must not write a second header into the middle of the file.
 func TestAppendsToNewFile(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)

@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestBackup backs up a cluster while files are written, in pairs that are equal in every version, and restores the backup to another one.
+// TestBackup backs up a cluster during writes and restores the backup to another cluster. The files
+// are written in identical pairs, so an inconsistent backup shows up as a mismatch.
 func TestBackup(t *testing.T) {
 	dir := t.TempDir()
 	servers(t, 3, func(t *testing.T, c *Cluster) {
@@ -74,7 +75,7 @@ func TestBackup(t *testing.T) {
 	})
 }
 
-// pair appends to two files in one step.
+// pair atomically appends the same data to two files.
 func pair(ctx context.Context, s *sdfs.Store, name string, data []byte) {
 	var list []*sdfs.Writer
 	for _, part := range []string{"/a", "/b"} {
@@ -85,8 +86,8 @@ func pair(ctx context.Context, s *sdfs.Store, name string, data []byte) {
 		if err != nil {
 			return
 		}
-		defer w.Abort() //nolint:errcheck // after the commit it does nothing
+		defer w.Abort() //nolint:errcheck // no-op after Commit
 		list = append(list, w)
 	}
-	_ = s.Commit(ctx, list...) // at the end of the test it fails
+	_ = s.Commit(ctx, list...) // expected to fail when the test ends
 }

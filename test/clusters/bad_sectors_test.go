@@ -15,11 +15,12 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// sectors has a disk give an error for what it holds of blocks now: of small ones all, of large ones their data, and of every
-// other one what stands behind it, too. A file that is moved away takes its bad sectors with it.
+// sectors simulates bad sectors under the blocks that are currently on the disk. All reads of small
+// blocks fail. For large blocks, reads of the data fail, and reads of the footer also fail for
+// every second block. The errors stop once a file is renamed.
 func (s *Server) sectors(t *testing.T, why error) {
 	t.Helper()
-	const footer = 4096 // longer than any
+	const footer = 4096 // upper bound on the size of a footer
 	least := map[string]int{}
 	for _, name := range s.Disk().Files() {
 		switch {
@@ -49,8 +50,8 @@ func (c *Cluster) threeEach(t *testing.T) {
 	})
 }
 
-// TestBadSectors: the disks of one and of two of five servers cannot read what they hold: what is read is what was written, and
-// within a minute three copies are good again.
+// TestBadSectors injects read errors on one or two of five servers. Reads must return the correct
+// data, and every block must have three good replicas again within a minute.
 func TestBadSectors(t *testing.T) {
 	for _, bad := range []int{1, 2} {
 		t.Run(fmt.Sprint("bad=", bad), func(t *testing.T) {
@@ -61,7 +62,7 @@ func TestBadSectors(t *testing.T) {
 				for _, server := range c.Servers[:bad] {
 					server.sectors(t, syscall.EIO)
 				}
-				for i := range c.Servers { // by way of each: it reads its own copies first
+				for i := range c.Servers { // use every server, since each prefers its local replicas
 					one := files.OpenStore(c.Client(i))
 					readsAll(t, one, want)
 					if err := one.Close(); err != nil {
@@ -75,13 +76,14 @@ func TestBadSectors(t *testing.T) {
 	}
 }
 
-// TestScrubBadSectors: that a disk cannot read what it holds is found and mended though nobody reads it.
+// TestScrubBadSectors checks that the scrubber finds and repairs unreadable blocks that no client
+// reads.
 func TestScrubBadSectors(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		r := files.NewClusterStore(c.Client())
 		defer r.Close()
 		bad, _ := badHolder(t, c, r, syscall.EIO)
-		time.Sleep(3 * time.Minute) // what came after the start is read first after a minute
+		time.Sleep(3 * time.Minute) // new blocks are first scrubbed after a minute
 		if least, most, _ := c.copies(t); least != 3 || most != 3 {
 			t.Errorf("%d to %d whole copies", least, most)
 		}
@@ -91,12 +93,13 @@ func TestScrubBadSectors(t *testing.T) {
 	})
 }
 
-// kept is what a server keeps of what it found damaged.
+// kept returns the damaged files that the server has quarantined.
 func kept(s *Server) []string {
 	return slices.DeleteFunc(s.Disk().Files(), func(name string) bool { return !strings.HasPrefix(name, "bad/") })
 }
 
-// badHolder puts a large and a small file, and has one of the servers that have the large one fail to read what it holds.
+// badHolder writes a large and a small file, then injects read errors on one of the servers that
+// hold the large file.
 func badHolder(t *testing.T, c *Cluster, r *files.ClusterStore, why error) (bad *Server, others []*Server) {
 	t.Helper()
 	put(t, r.Store, "big", random(1, 2<<20))
@@ -110,7 +113,7 @@ func badHolder(t *testing.T, c *Cluster, r *files.ClusterStore, why error) (bad 
 	return have[0], have[1:]
 }
 
-// TestCheckBadSectors: a check finds what a disk cannot read, and mends it.
+// TestCheckBadSectors checks that a store check finds and repairs unreadable blocks.
 func TestCheckBadSectors(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		r := files.NewClusterStore(c.Client(0))
@@ -123,7 +126,7 @@ func TestCheckBadSectors(t *testing.T) {
 				t.Errorf("not mended: %v", f)
 			}
 			found = found || f.GetNode() == bad.Name && f.GetFile() == "big" && strings.Contains(f.GetPath(), "blocks/") &&
-				strings.Contains(f.GetReason(), "the disk cannot read it: input/output error")
+				strings.Contains(f.GetReason(), "disk read error: input/output error")
 		}
 		if !found {
 			t.Errorf("it is not said of %s: %v", bad.Name, faults)
@@ -137,7 +140,8 @@ func TestCheckBadSectors(t *testing.T) {
 	})
 }
 
-// TestCheckUnreadableDisk: a disk takes what a repair writes and cannot read it either: that is no repair, and another server stands in.
+// TestCheckUnreadableDisk uses a disk that accepts a repaired block but cannot read it back. The
+// write must not count as a repair, and another server must take over the replica.
 func TestCheckUnreadableDisk(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		r := files.NewClusterStore(c.Client(0))
@@ -159,14 +163,14 @@ func TestCheckUnreadableDisk(t *testing.T) {
 	})
 }
 
-// TestNoSuccessUnread: of a copy that cannot be examined nobody says that it is there.
+// TestNoSuccessUnread checks that a replica that cannot be verified is never reported as present.
 func TestNoSuccessUnread(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		r := files.NewClusterStore(c.Client(0))
 		defer r.Close()
 		bad, _ := badHolder(t, c, r, syscall.ENOMEM)
 		n := 0
-		for _, f := range c.Leader().Node().Coordinator().State().Files().Files("") { // a follower may not have heard yet of what was put
+		for _, f := range c.Leader().Node().Coordinator().State().Files().Files("") { // a follower may not have applied the writes yet
 			for _, b := range f.Blocks.All() {
 				if local := bad.Node().Blocks().Local(); !local.Has(b) {
 					continue
@@ -186,7 +190,7 @@ func TestNoSuccessUnread(t *testing.T) {
 		if faults, _ := checked(t, r, true); len(faults) == 0 {
 			t.Error("nothing is said of it")
 		}
-		if least, _, _ := c.copies(t); least < 3 { // another server stands in
+		if least, _, _ := c.copies(t); least < 3 { // another server takes over the replica
 			t.Errorf("after the repair there are %d whole copies", least)
 		}
 		bad.Disk().SetHook(nil)
@@ -194,7 +198,8 @@ func TestNoSuccessUnread(t *testing.T) {
 	})
 }
 
-// TestLeaveWithBadSectors: a server leaves though another that has the same block cannot read it, and then its own disk fails to.
+// TestLeaveWithBadSectors checks that a server can leave when a replica of one of its blocks is
+// unreadable, either on another server or on its own disk.
 func TestLeaveWithBadSectors(t *testing.T) {
 	for _, own := range []bool{false, true} {
 		t.Run(fmt.Sprint("own=", own), func(t *testing.T) {
@@ -227,7 +232,8 @@ func TestLeaveWithBadSectors(t *testing.T) {
 	}
 }
 
-// TestStartWithBadSectors: a server starts though its disk cannot read what it holds, and gets it from others.
+// TestStartWithBadSectors checks that a server with unreadable blocks starts and fetches them from
+// other servers.
 func TestStartWithBadSectors(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client())

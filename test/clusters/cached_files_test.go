@@ -22,7 +22,7 @@ import (
 	"github.com/rainsql/rainsql/terminal/render"
 )
 
-// csvResult is a result as text.
+// csvResult is a result handler that collects the output as CSV.
 type csvResult struct{ bytes.Buffer }
 
 func (r *csvResult) Rows(s types.Schema) (connect.Sink, error) {
@@ -32,13 +32,13 @@ func (r *csvResult) Text(text string) error { _, err := r.WriteString(text); ret
 func (r *csvResult) Notice(text string)     { r.WriteString("notice: " + text + "\n") }
 func (*csvResult) Done(engine.Summary)      {}
 
-// reader is a user whose client caches what it has opened.
+// A reader is a user whose client caches the files that it has opened.
 type reader struct {
 	engine    *engine.Engine
 	session   *engine.Session
 	close     func() error
-	validated atomic.Int64 // graphs that were planned with cached files, and ran
-	refused   atomic.Int64 // those whose files had changed
+	validated atomic.Int64 // graphs planned from cached files that ran
+	refused   atomic.Int64 // graphs rejected because a cached file had changed
 }
 
 func newReader(c *Cluster, server int) *reader {
@@ -60,7 +60,7 @@ func newReader(c *Cluster, server int) *reader {
 	return r
 }
 
-// ask returns a query's answer, or the first line of its error.
+// ask runs a query and returns its result, or the first line of its error.
 func (r *reader) ask(t *testing.T, query string) string {
 	h := &csvResult{}
 	if err := r.session.Run(t.Context(), "test", query, h); err != nil {
@@ -70,7 +70,8 @@ func (r *reader) ask(t *testing.T, query string) string {
 	return h.String()
 }
 
-// TestCachedFiles: planning takes files from a cache, and yet each query sees what another client has written, added, renamed or removed before it began.
+// TestCachedFiles checks that a query planned from cached files still sees every write, creation,
+// rename and removal that another client made before the query started.
 func TestCachedFiles(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		other := files.OpenStore(c.Client())
@@ -106,9 +107,9 @@ func TestCachedFiles(t *testing.T) {
 			{"replaced by as many bytes", write("a.csv", "n,word\n5,x\n2,z\n", sdfs.Replace), map[string]string{all: "n,word\n2,z\n5,x\n", sum: "s\n7\n", text: "word\nz\n"}},
 			{"longer", write("a.csv", "3,w\n", sdfs.Append), map[string]string{all: "n,word\n2,z\n3,w\n5,x\n", sum: "s\n10\n", text: "word\nz\n"}},
 			{"other columns", write("a.csv", "word,n\nv,2\n", sdfs.Replace), map[string]string{all: "word,n\nv,2\n", sum: "s\n2\n", text: "word\nv\n"}},
-			{"one column less", write("a.csv", "n,m\n2,3\n", sdfs.Replace), map[string]string{all: "n,m\n2,3\n", sum: "s\n2\n", text: `error: test:1:8: no column "word" in a.csv`}},
+			{"one column less", write("a.csv", "n,m\n2,3\n", sdfs.Replace), map[string]string{all: "n,m\n2,3\n", sum: "s\n2\n", text: `error: test:1:8: column "word" does not exist in a.csv`}},
 			{"text for numbers", write("a.csv", "n,word\none,u\n", sdfs.Replace), map[string]string{all: "n,word\none,u\n", sum: "error: test:1:24: sum"}},
-			{"removed", func() error { return other.Remove(t.Context(), "a.csv") }, map[string]string{all: `error: test:1:6: no file "a.csv" in SDFS`, sum: `error: test:1:6: no file "a.csv" in SDFS`}},
+			{"removed", func() error { return other.Remove(t.Context(), "a.csv") }, map[string]string{all: `error: test:1:6: file "a.csv" does not exist in the file store`, sum: `error: test:1:6: file "a.csv" does not exist in the file store`}},
 			{"made anew", write("a.csv", "n,word\n1,x\n2,y\n", sdfs.MustNotExist), map[string]string{all: "n,word\n1,x\n2,y\n", sum: "s\n3\n", text: "word\ny\n"}},
 			{"another file of the name", func() error {
 				if err := write("b.csv", "n,word\n2,b\n", sdfs.Replace)(); err != nil {
@@ -130,7 +131,7 @@ func TestCachedFiles(t *testing.T) {
 			if err := step.change(); err != nil {
 				t.Fatalf("%s: %v", step.what, err)
 			}
-			for range 4 { // the third finds the file in the cache
+			for range 4 { // the third run hits the cache
 				for query, want := range step.want {
 					for i, u := range users {
 						if got := u.ask(t, query); got != want && !(strings.HasPrefix(want, "error: ") && strings.HasPrefix(got, want)) {
@@ -148,7 +149,8 @@ func TestCachedFiles(t *testing.T) {
 	})
 }
 
-// TestCachedFilesWhileWriting: queries with cached files see each change that was acknowledged before they began, while others write without a pause.
+// TestCachedFilesWhileWriting checks that, under continuous writes, a query with cached files sees
+// every change that was acknowledged before it started.
 func TestCachedFilesWhileWriting(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		other := files.OpenStore(c.Client())
@@ -192,7 +194,8 @@ func scan(answer string, n *int64) error {
 	return err
 }
 
-// TestRandomResultsAreNotCached: a query with random() runs each time, though its file is the same.
+// TestRandomResultsAreNotCached checks that a query that calls random() is re-executed even if its
+// input is unchanged.
 func TestRandomResultsAreNotCached(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client())

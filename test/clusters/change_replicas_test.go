@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// TestReplicasChange: of each block there are as many copies as the setting says, soon after it was changed, and the files stay whole.
+// TestReplicasChange checks that the number of replicas converges soon after the setting changes
+// and that the files stay intact.
 func TestReplicasChange(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client())

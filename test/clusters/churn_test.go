@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/history"
 )
 
-// leave has a server leave, and waits until it is gone.
+// leave asks a server to leave the cluster and waits until it has been removed.
 func (c *Cluster) leave(ctx context.Context, cl *client.Client, s *Server) error {
 	id := s.Node().ID()
 	o, err := cl.Propose(ctx, state.Entry{Kind: state.Leave, Node: id})
@@ -41,12 +41,13 @@ func (c *Cluster) leave(ctx context.Context, cl *client.Client, s *Server) error
 	}
 }
 
-// TestChurn: servers join and leave all the time while files are written, appended to and read. No file is ever
-// unreadable, and at the end there are as many copies of each block as should be, and no others.
+// TestChurn adds and removes servers continuously while files are written, appended to and read.
+// Every file must stay readable, and at the end each block must have exactly the configured number
+// of replicas.
 func TestChurn(t *testing.T) {
 	long(t)
 	five(t, func(t *testing.T, c *Cluster) {
-		cl := c.Client(0, 1) // the two that stay
+		cl := c.Client(0, 1) // these two servers never leave
 		s := files.OpenStore(cl)
 		defer s.Close()
 		want := filesOf(t, s, 5, 12)
@@ -63,7 +64,7 @@ func TestChurn(t *testing.T) {
 			})
 		}
 		var mu sync.Mutex
-		work.Go(func() { // puts and reads
+		work.Go(func() { // write new files and read them back
 			one := files.OpenStore(c.Client(0, 1))
 			defer one.Close()
 			for i := 0; ctx.Err() == nil; i++ {
@@ -88,7 +89,7 @@ func TestChurn(t *testing.T) {
 			}
 		})
 		var moved float64
-		var ideal float64 // bytes that must move: what a newcomer has to have, and what one that leaves had
+		var ideal float64 // minimum bytes to move for all joins and departures
 		share := func() float64 {
 			_, bytes := c.Leader().Node().Coordinator().State().Files().Size()
 			return float64(bytes) * 3
@@ -99,7 +100,7 @@ func TestChurn(t *testing.T) {
 			c.WaitUntil("it is active", 2*time.Minute, func() bool { ready, _ := extra.Node().Ready(); return ready })
 			ideal += share() / 6
 			time.Sleep(2 * time.Second)
-			gone := c.Servers[2+i] // the oldest but two
+			gone := c.Servers[2+i] // the oldest server apart from the two permanent ones
 			if err := c.leave(ctx, cl, gone); err != nil {
 				t.Fatal(err)
 			}
@@ -131,7 +132,7 @@ func TestChurn(t *testing.T) {
 	})
 }
 
-// strays counts the copies that no entry names.
+// strays counts the replicas that no file references.
 func (c *Cluster) strays() int {
 	named := map[namespace.BlockID]bool{}
 	for _, f := range c.Leader().Node().Coordinator().State().Files().Files("") {

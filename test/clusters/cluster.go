@@ -1,6 +1,7 @@
-// Package clusters is whole clusters for tests: servers in one process, on a network in memory and in
-// the time of a testing/synctest bubble, and faults for them: killed and frozen servers, cut and lossy
-// links, disks that hang or fail. A minute of a cluster takes a fraction of a second.
+// Package clusters runs complete clusters for tests. The servers run in one process, on an
+// in-memory network, and use the fake clock of a testing/synctest bubble, so a simulated minute
+// takes a fraction of a second. Tests can kill and freeze servers, cut links or make them lossy,
+// and make disks hang or fail.
 package clusters
 
 import (
@@ -36,52 +37,54 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// port is where every server listens; gossip and HTTP are behind it.
+// port is the cluster port of every server. Gossip and HTTP use the ports that follow it.
 const port = 7400
 
-// Cluster is some servers and the network between them. It is for one bubble; Close must follow.
+// A Cluster is a set of servers and the network that connects them. It must be used within a single
+// synctest bubble, and the caller must call Close.
 type Cluster struct {
 	Net     *memnet.Network
 	Servers []*Server
 
 	t       testing.TB
-	outside *memnet.Host // where clients are
+	outside *memnet.Host // host that clients run on
 
-	mu      sync.Mutex // guards the list of servers while it grows, and what follows
+	mu      sync.Mutex // guards appends to Servers and the fields below
 	clients []*client.Client
-	loops   func(*Server) continuousjobs.LoopFunc // nil: there are none
+	loops   func(*Server) continuousjobs.LoopFunc // nil until SetLoops is called
 }
 
-// Server is one machine: its disk outlives its process.
+// A Server is a simulated machine. Its disk persists across restarts of the server process.
 type Server struct {
 	Name string
 	Host *memnet.Host
 
 	c             *Cluster
 	join          []string
-	recovers      bool        // it is started with --recover
-	zone          string      // as --zone says
-	cutsDeletions atomic.Bool // a removal from the coordinator's log stops halfway
+	recovers      bool        // start with --recover
+	zone          string      // value of --zone
+	cutsDeletions atomic.Bool // makes Raft log deletions stop halfway
 	disk          *disks.Disk
-	alloc         *memory.CheckedAllocator // of batches
-	syncDelay     atomic.Int64             // how long an fsync of small blocks takes
-	listDelay     atomic.Int64             // and a list of the large ones
-	scanDelay     atomic.Int64             // and a batch of rows that a query reads
-	openDelay     atomic.Int64             // and the opening of a source
-	logOnDisk     atomic.Bool              // the coordinator's log needs room on the disk
-	logRate       atomic.Int64             // bytes a second that it is written at; 0: at once
-	clockAhead    atomic.Int64             // how far the machine's clock is ahead
+	alloc         *memory.CheckedAllocator // allocator for batches
+	syncDelay     atomic.Int64             // latency of an fsync of small blocks
+	listDelay     atomic.Int64             // latency of listing the large blocks
+	scanDelay     atomic.Int64             // latency of reading one batch in a query
+	openDelay     atomic.Int64             // latency of opening a source
+	logOnDisk     atomic.Bool              // Raft log writes fail when the disk is full
+	logRate       atomic.Int64             // Raft log bytes per second; 0 means unlimited
+	clockAhead    atomic.Int64             // offset of the machine's clock
 	log           *raft.InmemStore
 	snaps         *raft.InmemSnapshotStore
 
 	mu      sync.Mutex
-	node    *node.Node // nil while there is no process
+	node    *node.Node // nil while the server is not running
 	gate    *gate
-	exitErr error          // the error with which the process ended itself
-	killed  sync.WaitGroup // processes that are being killed: the next waits for their locks
+	exitErr error          // fatal error that made the server exit
+	killed  sync.WaitGroup // kills in progress; a restart waits for their locks
 }
 
-// New starts n servers and waits until all are ready and as many vote as should.
+// New starts n servers and waits until all of them are ready and the cluster has the expected
+// number of voters.
 func New(t testing.TB, n int) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, Net: memnet.New(1)}
@@ -94,7 +97,7 @@ func New(t testing.TB, n int) *Cluster {
 	return c
 }
 
-// Add is one more machine, with an empty disk and nothing running.
+// Add adds a machine with an empty disk. It does not start the server.
 func (c *Cluster) Add(name string) *Server {
 	s := &Server{Name: name, Host: c.Net.Host(name), c: c, disk: disks.New(), alloc: memory.NewCheckedAllocator(memory.DefaultAllocator), log: raft.NewInmemStore(), snaps: raft.NewInmemSnapshotStore()}
 	if len(c.Servers) > 0 {
@@ -116,10 +119,10 @@ func (s *Server) Start() {
 	}
 }
 
-// queryTime is the longest that a query runs.
+// queryTime is the maximum duration of a query.
 const queryTime = 30 * time.Minute
 
-// TryStart tells why the server does not start, if so.
+// TryStart is like Start but returns an error if the server fails to start.
 func (s *Server) TryStart() error {
 	s.killed.Wait()
 	g := &gate{open: make(chan struct{})}
@@ -128,7 +131,7 @@ func (s *Server) TryStart() error {
 		Alloc: s.alloc, Slots: 4, QueryTime: queryTime,
 		Now: func() time.Time { return time.Now().Add(time.Duration(s.clockAhead.Load())) },
 		FS:  slowFS{s.disk, &s.syncDelay, &s.listDelay}, Net: network{s.Host.Process()}, OnFatal: s.fatal,
-		PrivateFiles: true, // folders of tests are private
+		PrivateFiles: true, // test directories are private
 		Stores: func() (coordinator.Stores, error) {
 			return coordinator.Stores{Log: gatedLog{s.log, g, s.logDisk, &s.cutsDeletions}, Stable: gatedStable{s.log, g}, Snapshots: s.snaps, Close: func() error { return nil }}, nil
 		},
@@ -137,7 +140,7 @@ func (s *Server) TryStart() error {
 	cfg.Opener = func(f *sdfs.Store, g *dag.Graph) queryjobs.Opener {
 		return slowOpener{open(f, g), &s.scanDelay, &s.openDelay}
 	}
-	cfg.Streams, cfg.StreamFiles = s.loop, nil // the tests' jobs are functions, and their texts mean nothing
+	cfg.Streams, cfg.StreamFiles = s.loop, nil // test jobs are Go functions; their query text is ignored
 	n, err := node.Start(cfg)
 	if err != nil {
 		return err
@@ -148,14 +151,15 @@ func (s *Server) TryStart() error {
 	return nil
 }
 
-// SetLoops has the servers run continuous jobs by a function that is made for each of them. It comes before the first job.
+// SetLoops sets the function that creates each server's loop for continuous jobs. It must be called
+// before the first job is created.
 func (c *Cluster) SetLoops(of func(*Server) continuousjobs.LoopFunc) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.loops = of
 }
 
-// loop is how the server runs continuous jobs.
+// loop runs a continuous job with the loop function configured by SetLoops.
 func (s *Server) loop(ctx context.Context, job continuousjobs.Job, tell func(continuousjobs.Status)) error {
 	s.c.mu.Lock()
 	of := s.c.loops
@@ -166,11 +170,11 @@ func (s *Server) loop(ctx context.Context, job continuousjobs.Job, tell func(con
 	return of(s)(ctx, job, tell)
 }
 
-// fatal is the end of the process by its own hand.
+// fatal simulates the server process exiting after a fatal error.
 func (s *Server) fatal(err error) {
 	s.mu.Lock()
 	s.exitErr = err
-	s.killed.Add(1) // before its death can be seen
+	s.killed.Add(1) // must happen before the exit is observable
 	s.mu.Unlock()
 	go func() {
 		defer s.killed.Done()
@@ -178,7 +182,7 @@ func (s *Server) fatal(err error) {
 	}()
 }
 
-// Kill ends the server as kill -9 does.
+// Kill terminates the server abruptly, like kill -9.
 func (s *Server) Kill() {
 	s.mu.Lock()
 	n, g := s.node, s.gate
@@ -196,7 +200,7 @@ func (s *Server) Kill() {
 	n.Kill()
 }
 
-// Stop ends the server as SIGTERM does.
+// Stop shuts the server down gracefully, like SIGTERM.
 func (s *Server) Stop() {
 	s.mu.Lock()
 	n, g := s.node, s.gate
@@ -211,7 +215,8 @@ func (s *Server) Stop() {
 	g.release()
 }
 
-// PowerOff ends the server by a loss of power: seed decides which unsynced data is lost. The coordinator's log counts as synced.
+// PowerOff simulates a power failure. The seed determines which unsynced data is lost. The Raft log
+// is treated as synced.
 func (s *Server) PowerOff(seed uint64) {
 	s.disk.Stop()
 	s.Kill()
@@ -219,7 +224,7 @@ func (s *Server) PowerOff(seed uint64) {
 	s.disk = s.disk.Restart(false, seed|1)
 }
 
-// Wipe gives the machine, whose server does not run, an empty disk.
+// Wipe replaces the machine's disk with an empty one. The server must not be running.
 func (s *Server) Wipe() {
 	s.killed.Wait()
 	s.disk, s.log, s.snaps = disks.New(), raft.NewInmemStore(), raft.NewInmemSnapshotStore()
@@ -230,36 +235,36 @@ func (s *Server) Wipe() {
 	}
 }
 
-// Disk is the machine's disk as it is now, but for the coordinator's log.
+// Disk returns the machine's current disk. The Raft log is not stored on it.
 func (s *Server) Disk() *disks.Disk { return s.disk }
 
-// Node is the running server, or nil.
+// Node returns the running node, or nil if the server is stopped.
 func (s *Server) Node() *node.Node {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.node
 }
 
-// ExitError is why the server ended itself, if it did.
+// ExitError returns the fatal error that made the server exit, if any.
 func (s *Server) ExitError() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.exitErr
 }
 
-// SetClock sets how far the machine's clock is ahead of the right time.
+// SetClock sets how far the machine's clock runs ahead of the true time.
 func (s *Server) SetClock(ahead time.Duration) { s.clockAhead.Store(int64(ahead)) }
 
-// HangDisk has every write of the coordinator's log wait until the server is killed.
+// HangDisk makes every Raft log write block until the server is killed.
 func (s *Server) HangDisk() { s.gate.hang() }
 
-// LogOnDisk has the coordinator's log find no room from now on where the disk has none.
+// LogOnDisk makes subsequent Raft log writes fail with ENOSPC whenever the disk is full.
 func (s *Server) LogOnDisk() { s.logOnDisk.Store(true) }
 
-// SlowLog has the coordinator's log be written at so many bytes a second from now on.
+// SlowLog limits subsequent Raft log writes to rate bytes per second.
 func (s *Server) SlowLog(rate int64) { s.logRate.Store(rate) }
 
-// logDisk is the effect of the disk on writes of the log.
+// logDisk applies the simulated disk's rate limit and capacity to a Raft log write.
 func (s *Server) logDisk(logs []*raft.Log) error {
 	if rate := s.logRate.Load(); rate > 0 {
 		size := int64(0)
@@ -274,10 +279,10 @@ func (s *Server) logDisk(logs []*raft.Log) error {
 	return nil
 }
 
-// FailDisk has every write of the coordinator's log fail.
+// FailDisk makes every Raft log write fail with err.
 func (s *Server) FailDisk(err error) { s.gate.fail(err) }
 
-// Hosts are the machines of some servers, by their place.
+// Hosts returns the network hosts of the servers with the given indexes.
 func (c *Cluster) Hosts(which ...int) []*memnet.Host {
 	var list []*memnet.Host
 	for _, i := range which {
@@ -286,7 +291,7 @@ func (c *Cluster) Hosts(which ...int) []*memnet.Host {
 	return list
 }
 
-// Leader is the server that leads and is ready to, or nil.
+// Leader returns the current leader, or nil if no server is ready to act as leader.
 func (c *Cluster) Leader() *Server {
 	for _, s := range c.Servers {
 		if n := s.Node(); n != nil && n.Coordinator().IsLeader() {
@@ -296,7 +301,8 @@ func (c *Cluster) Leader() *Server {
 	return nil
 }
 
-// WaitReady waits until every running server is ready and the votes are where they should be.
+// WaitReady waits until every running server is ready and the cluster has a leader and the expected
+// number of voters.
 func (c *Cluster) WaitReady() {
 	c.t.Helper()
 	c.WaitUntil("the cluster has settled", 2*time.Minute, func() bool {
@@ -316,7 +322,8 @@ func (c *Cluster) WaitReady() {
 	})
 }
 
-// WaitUntil waits, in the bubble's time, for something that must come.
+// WaitUntil polls ok until it returns true and returns the simulated time that elapsed. It fails
+// the test after timeout.
 func (c *Cluster) WaitUntil(what string, timeout time.Duration, ok func() bool) time.Duration {
 	c.t.Helper()
 	began := time.Now()
@@ -324,12 +331,13 @@ func (c *Cluster) WaitUntil(what string, timeout time.Duration, ok func() bool) 
 		if time.Since(began) > timeout {
 			c.t.Fatalf("after %v: not yet: %s", timeout, what)
 		}
-		time.Sleep(max(20*time.Millisecond, timeout/2000)) // hours in a bubble cost only the work done in them
+		time.Sleep(max(20*time.Millisecond, timeout/2000)) // poll less often in long waits to save CPU
 	}
 	return time.Since(began)
 }
 
-// Client is a client that knows the addresses of some servers, by their place; none: of all.
+// Client returns a client for the servers with the given indexes, or for all servers if no index is
+// given.
 func (c *Cluster) Client(which ...int) *client.Client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -344,7 +352,7 @@ func (c *Cluster) Client(which ...int) *client.Client {
 	return cl
 }
 
-// separateClient is a client on a machine of its own, which may be killed.
+// A separateClient is a client that runs on its own host, so that a test can kill it.
 type separateClient struct {
 	client *client.Client
 	host   *memnet.Host
@@ -352,7 +360,7 @@ type separateClient struct {
 
 var lostClients atomic.Int64
 
-// lostClient is a client of one server, on a machine of its own.
+// lostClient returns a client that runs on its own host and connects to a single server.
 func (c *Cluster) lostClient(server int) separateClient {
 	h := c.Net.Host(fmt.Sprintf("client %d of %s", lostClients.Add(1), c.Servers[server].Name))
 	return separateClient{host: h, client: client.New(client.Config{
@@ -369,7 +377,8 @@ func contains(list []int, n int) bool {
 	return false
 }
 
-// Close ends everything.
+// Close shuts down all clients, servers and the network, and checks for diverged state and leaked
+// memory.
 func (c *Cluster) Close() {
 	c.compareStates()
 	for _, cl := range c.clients {
@@ -382,10 +391,11 @@ func (c *Cluster) Close() {
 	for _, s := range c.Servers {
 		s.alloc.AssertSize(c.t, 0)
 	}
-	time.Sleep(time.Minute) // of the bubble: timers of the libraries end the goroutines that they wake
+	time.Sleep(time.Minute) // let library timers fire so that their goroutines exit
 }
 
-// compareStates fails if servers of a cluster have other states after the same entry.
+// compareStates fails the test if two servers of a cluster have different states at the same log
+// index.
 func (c *Cluster) compareStates() {
 	type entry struct {
 		cluster string
@@ -412,7 +422,8 @@ func (c *Cluster) compareStates() {
 	}
 }
 
-// network is a process's, as a node wants it: goroutines of one that was killed cannot dial as its successor.
+// network adapts a memnet.Process for use by a node. It is tied to one process so that the
+// goroutines of a killed server cannot dial on behalf of the restarted server.
 type network struct{ process *memnet.Process }
 
 func (n network) Listen(addr string) (net.Listener, error) {

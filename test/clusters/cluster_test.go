@@ -19,7 +19,7 @@ func create(name string) state.Entry {
 	return state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Create, Name: name}}
 }
 
-// commit has the cluster create a file, and gives how long that took.
+// commit creates a file on the cluster and returns how long that took.
 func commit(t *testing.T, cl *client.Client, name string) time.Duration {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -31,7 +31,7 @@ func commit(t *testing.T, cl *client.Client, name string) time.Duration {
 	return time.Since(began)
 }
 
-// expect reads that files f0 to f(n-1) are there and no others.
+// expect checks that the cluster has exactly n files whose names start with "f".
 func expect(t *testing.T, cl *client.Client, n int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -42,7 +42,7 @@ func expect(t *testing.T, cl *client.Client, n int) {
 	}
 }
 
-// long leaves out a test that takes five seconds and more of a processor, unless all are wanted.
+// long skips the test in short mode. Use it for tests that need five seconds of CPU time or more.
 func long(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
@@ -50,13 +50,14 @@ func long(t *testing.T) {
 	}
 }
 
-// five is a test on five servers.
+// five runs test on a five-server cluster.
 func five(t *testing.T, test func(t *testing.T, c *Cluster)) {
 	t.Helper()
 	servers(t, 5, test)
 }
 
-// servers is a test on n servers. One that lasts for hours of theirs needs no more than it must have: their heartbeats are what it costs.
+// servers runs test on a cluster of n servers. A test that simulates hours should use as few
+// servers as possible, because heartbeats dominate its cost.
 func servers(t *testing.T, n int, test func(t *testing.T, c *Cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -66,8 +67,8 @@ func servers(t *testing.T, n int, test func(t *testing.T, c *Cluster)) {
 	})
 }
 
-// TestKillTwo: kill -9 of any two of five, the leader among them: the rest commit within seconds; kill -9
-// of all: every committed entry is there.
+// TestKillTwo kills two of five servers, including the leader, and checks that the others commit
+// within seconds. It then kills all servers and checks that no committed entry is lost.
 func TestKillTwo(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		cl := c.Client()
@@ -101,10 +102,12 @@ func TestKillTwo(t *testing.T) {
 	})
 }
 
-// TestPartition: three go on, two refuse with the reason, and it heals by itself.
+// TestPartition splits five servers into a majority and a minority. The majority must keep working,
+// the minority must reject requests with a reason, and the cluster must recover when the partition
+// heals.
 func TestPartition(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
-		two, three := []int{}, []int{} // the leader is among the two: the worse case
+		two, three := []int{}, []int{} // worst case: the leader is in the minority
 		for i, s := range c.Servers {
 			if s == c.Leader() {
 				two = append(two, i)
@@ -144,7 +147,7 @@ func TestPartition(t *testing.T) {
 	})
 }
 
-// TestOneWayLoss: a follower that is not heard, or does not hear, costs at most one change of leader.
+// TestOneWayLoss checks that a follower with one-way packet loss causes at most one leader change.
 func TestOneWayLoss(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		leader := c.Leader()
@@ -170,7 +173,8 @@ func TestOneWayLoss(t *testing.T) {
 	})
 }
 
-// TestHungDisk: a leader whose disk hangs, or fails, ends itself, and another stands within ten seconds.
+// TestHungDisk checks that a leader exits if its disk hangs or fails, and that a new leader takes
+// over within ten seconds.
 func TestHungDisk(t *testing.T) {
 	for name, hurt := range map[string]func(*Server){
 		"hangs": (*Server).HangDisk,
@@ -194,8 +198,9 @@ func TestHungDisk(t *testing.T) {
 	}
 }
 
-// TestFifty: fifty servers join, a fifth of them are killed and come back, some leave for good, and each time all settle:
-// five vote, and everyone sees everyone.
+// TestFifty starts fifty servers, kills and restarts ten of them, and then removes some
+// permanently. After each step, the cluster must converge to five voters and a consistent view of
+// its membership.
 func TestFifty(t *testing.T) {
 	if testing.Short() || race.Enabled {
 		t.Skip("fifty servers in one process take some seconds, and half a minute under the race detector")
@@ -225,7 +230,8 @@ func TestFifty(t *testing.T) {
 			t.Logf("%d nodes after %v", n, took)
 		}
 		agree(50)
-		// Ten at once, two of the five voters and the leader among them: three would be the majority.
+		// Kill ten servers, including the leader. Only two of them are voters, because killing
+		// three of the five would lose the quorum.
 		voters := c.Leader().Node().Coordinator().Info().Voters
 		killed := []*Server{c.Leader()}
 		for _, voter := range []bool{true, false} {

@@ -19,21 +19,22 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// counting is a loop for tests. An epoch replaces the job's frontier at the version that it read, and makes a file with its number: that is one entry, so
-// that two drivers can never both have an epoch.
+// counting is a fake loop for continuous jobs. Each epoch replaces the job's frontier, conditional
+// on the version that it read, and creates a file named after the epoch number. Both changes are in
+// one log entry, so two drivers can never commit the same epoch.
 type counting struct {
 	c     *Cluster
 	every time.Duration
-	roams bool // epochs go by way of any server, not only the one that runs the loop
+	roams bool // commit through any server, not only the driver
 
-	overtaken atomic.Int64 // epochs that another driver had before
+	overtaken atomic.Int64 // number of epochs that another driver committed first
 
 	mu      sync.Mutex
-	runs    map[string]int // of each job, how many loops began
-	at      map[string]int // of each job, how many run now
-	most    int            // of one job, at once
+	runs    map[string]int // number of loops started, by job
+	at      map[string]int // number of loops currently running, by job
+	most    int            // maximum number of concurrent loops for one job
 	drained map[string]int
-	by      map[string]string // of each job, the server whose loop began last
+	by      map[string]string // server that started the latest loop, by job
 	fail    func(job string, epoch uint64) error
 }
 
@@ -61,7 +62,7 @@ func (l *counting) begin(s *Server, job string) (end func()) {
 	}
 }
 
-// failing gives what an epoch ends with.
+// failing returns the error injected for an epoch, if any.
 func (l *counting) failing(job string, epoch uint64) error {
 	l.mu.Lock()
 	fail := l.fail
@@ -78,14 +79,14 @@ func (l *counting) fails(f func(job string, epoch uint64) error) {
 	l.fail = f
 }
 
-// driver is the server whose loop of a job began last.
+// driver returns the name of the server that most recently started the job's loop.
 func (l *counting) driver(job string) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.by[job]
 }
 
-// running is how many loops of a job run now, and began how many ever did.
+// running returns the number of loops that are currently running for the job.
 func (l *counting) running(job string) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -115,7 +116,7 @@ func (l *counting) run(ctx context.Context, s *Server, job continuousjobs.Job, t
 		case <-time.After(l.every):
 		}
 		epoch, err := l.epoch(ctx, cl, job)
-		if errors.Is(err, namespace.ErrConflict) || errors.Is(err, namespace.ErrExists) { // another driver has it
+		if errors.Is(err, namespace.ErrConflict) || errors.Is(err, namespace.ErrExists) { // another driver committed this epoch
 			l.overtaken.Add(1)
 			continue
 		}
@@ -132,7 +133,7 @@ func (l *counting) run(ctx context.Context, s *Server, job continuousjobs.Job, t
 	}
 }
 
-// epoch commits the next one, if no other driver has.
+// epoch commits the next epoch, unless another driver commits it first.
 func (l *counting) epoch(ctx context.Context, cl *client.Client, job continuousjobs.Job) (uint64, error) {
 	name := job.Folder + "frontier"
 	resp, err := cl.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_File{File: name}})
@@ -153,7 +154,7 @@ func (l *counting) epoch(ctx context.Context, cl *client.Client, job continuousj
 	return epoch, errors.Join(err, o.Err)
 }
 
-// clientOf is a client of one server, which its caller closes.
+// clientOf returns a client that connects only to s. The caller must close it.
 func (c *Cluster) clientOf(s *Server) *client.Client {
 	for i, other := range c.Servers {
 		if other == s {
@@ -163,7 +164,8 @@ func (c *Cluster) clientOf(s *Server) *client.Client {
 	panic("no such server")
 }
 
-// epochs gives how many epochs of a job were committed, and fails if one is missing.
+// epochs returns the number of epochs that the job has committed. It fails the test if there is a
+// gap.
 func (c *Cluster) epochs(job string) int {
 	c.t.Helper()
 	var s *state.State
@@ -181,8 +183,8 @@ func (c *Cluster) epochs(job string) int {
 	return n
 }
 
-// goes waits until a job has committed some more epochs.
-func (c *Cluster) goes(job string, most time.Duration) time.Duration {
+// waitProgress waits until the job has committed three more epochs.
+func (c *Cluster) waitProgress(job string, most time.Duration) time.Duration {
 	c.t.Helper()
 	n := c.epochs(job)
 	return c.WaitUntil(job+" goes on", most, func() bool { return c.epochs(job) >= n+3 })
@@ -198,10 +200,11 @@ func (c *Cluster) server(name string) *Server {
 	return nil
 }
 
-// pipeline is the text of a job whose loop does not read it.
+// pipeline is a placeholder query for jobs that run a fake loop.
 const pipeline = "FROM 'a' FOLLOW INTO 'b'"
 
-// TestContinuousJob: a job runs until it is dropped, is told of, paused, resumed and drained, and leaves nothing behind.
+// TestContinuousJob covers the life cycle of a job: creating, inspecting, pausing, resuming,
+// draining and dropping it. A dropped job must leave nothing behind.
 func TestContinuousJob(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		l := c.counting(50 * time.Millisecond)
@@ -216,7 +219,7 @@ func TestContinuousJob(t *testing.T) {
 		if err := jobs.Create(ctx, "hot", pipeline, map[string]string{"x": "1"}, map[string]string{"parallelism": "2"}); err != nil {
 			t.Fatal(err)
 		}
-		c.goes("hot", time.Second)
+		c.waitProgress("hot", time.Second)
 		time.Sleep(100 * time.Millisecond)
 		one, _, err := jobs.Find(ctx, "hot")
 		if err != nil || one.GetStatus() != "running" || one.GetText() != pipeline || one.GetParams()["x"] != "1" || one.GetSettings()["parallelism"] != "2" || one.GetUser() != "anyone" ||
@@ -247,7 +250,7 @@ func TestContinuousJob(t *testing.T) {
 			t.Errorf("%d epochs after %d: %v, %v", c.epochs("hot"), n, one, err)
 		}
 		do("RESUME")
-		c.goes("hot", time.Second)
+		c.waitProgress("hot", time.Second)
 		do("DRAIN")
 		if err := jobs.WaitDrained(ctx, one.GetId()); err != nil {
 			t.Error(err)
@@ -270,15 +273,16 @@ func TestContinuousJob(t *testing.T) {
 	})
 }
 
-// killDriver ends the server that drives a job, and tells its name.
+// killDriver kills the server that drives the job and returns that server.
 func (c *Cluster) killDriver(l *counting, job string) *Server {
 	s := c.server(l.driver(job))
 	s.Kill()
 	return s
 }
 
-// TestContinuousFaults: a job outlives its driver, the leader, the server by way of which it was created, and a restart of all. No epoch is missing or
-// committed twice; the servers that are left go on within seconds.
+// TestContinuousFaults checks that a job survives the loss of its driver, the leader and the server
+// that created it, as well as a full cluster restart. The job must resume within seconds, with no
+// missing or duplicate epochs.
 func TestContinuousFaults(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		l := c.counting(250 * time.Millisecond)
@@ -291,7 +295,7 @@ func TestContinuousFaults(t *testing.T) {
 			t.Helper()
 			began := time.Now()
 			for i := range 5 {
-				c.goes(fmt.Sprint("job", i), most)
+				c.waitProgress(fmt.Sprint("job", i), most)
 			}
 			t.Logf("%s: all go on after %v", when, time.Since(began))
 		}
@@ -317,7 +321,7 @@ func TestContinuousFaults(t *testing.T) {
 		}
 		c.WaitReady()
 		all("all were started anew", 10*time.Second)
-		time.Sleep(time.Minute) // they are spread again
+		time.Sleep(time.Minute) // wait for the jobs to be rebalanced
 		resp, err := (queryclient.ContinuousJobs{Client: c.Client()}).List(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -337,8 +341,8 @@ func TestContinuousFaults(t *testing.T) {
 	})
 }
 
-// TestContinuousTwice: a driver that hears nothing of the others does not know that it was replaced, and goes on beside its successor for a while. Each
-// epoch is committed once, and the old one ends when it hears of the new one.
+// TestContinuousTwice isolates a driver so that it keeps running alongside its replacement. Each
+// epoch must be committed exactly once, and the old driver must stop when it learns of the new one.
 func TestContinuousTwice(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		l := c.counting(50 * time.Millisecond)
@@ -346,7 +350,7 @@ func TestContinuousTwice(t *testing.T) {
 		if err := (queryclient.ContinuousJobs{Client: c.Client()}).Create(t.Context(), "hot", pipeline, nil, nil); err != nil {
 			t.Fatal(err)
 		}
-		c.goes("hot", 5*time.Second)
+		c.waitProgress("hot", 5*time.Second)
 		old := c.server(l.driver("hot"))
 		for _, s := range c.Servers {
 			if s != old {
@@ -356,19 +360,19 @@ func TestContinuousTwice(t *testing.T) {
 		}
 		c.WaitUntil("two drive it", time.Minute, func() bool { return l.running("hot") == 2 })
 		for range 20 {
-			c.goes("hot", 10*time.Second)
+			c.waitProgress("hot", 10*time.Second)
 		}
 		if l.running("hot") != 2 || l.overtaken.Load() == 0 {
 			t.Errorf("%d loops run, %d epochs were overtaken", l.running("hot"), l.overtaken.Load())
 		}
 		c.Net.Heal()
 		c.WaitUntil("one is left", time.Minute, func() bool { return l.running("hot") == 1 })
-		c.goes("hot", 10*time.Second)
+		c.waitProgress("hot", 10*time.Second)
 	})
 }
 
-// TestContinuousFailures: a loop that fails or panics is tried again after growing pauses, on one server after another, and goes on when it can. A server
-// does not suffer.
+// TestContinuousFailures checks that a loop that fails or panics is retried on other servers with
+// exponential backoff, and resumes when the failure clears. The servers must be unaffected.
 func TestContinuousFailures(t *testing.T) {
 	long(t)
 	three(t, func(t *testing.T, c *Cluster) {
@@ -385,7 +389,7 @@ func TestContinuousFailures(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		time.Sleep(65 * time.Second) // tries after 0, 1, 3, 7, 15, 31 and 63 seconds
+		time.Sleep(65 * time.Second) // attempts at 0, 1, 3, 7, 15, 31 and 63 seconds
 		for name, reason := range map[string]string{"fails": "bad.csv:7: no number", "panics": "internal error: no such thing"} {
 			one, _, err := jobs.Find(t.Context(), name)
 			if err != nil || one.GetStatus() != "failing" || one.GetFailures() != 7 || !strings.HasPrefix(one.GetReason(), reason) || one.GetRetryMicros() <= time.Now().UnixMicro() || l.began(name) != 7 {
@@ -396,14 +400,15 @@ func TestContinuousFailures(t *testing.T) {
 		if err := jobs.Control(t.Context(), "RESUME", "fails"); err != nil {
 			t.Fatal(err)
 		}
-		c.goes("fails", time.Second)
-		if took := c.goes("panics", 2*time.Minute); took < 50*time.Second {
+		c.waitProgress("fails", time.Second)
+		if took := c.waitProgress("panics", 2*time.Minute); took < 50*time.Second {
 			t.Errorf("it was tried again after %v", took)
 		}
 	})
 }
 
-// TestContinuousMany: two hundred jobs run, spread over all servers. Once they have nothing to do, nothing is written to the log.
+// TestContinuousMany checks that 200 jobs are spread over all servers and that idle jobs write
+// nothing to the Raft log.
 func TestContinuousMany(t *testing.T) {
 	long(t)
 	three(t, func(t *testing.T, c *Cluster) {

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// cordon sets the cordon of a server, which the answer to the change has.
+// cordon sets the cordon state of a server and waits for the change to commit.
 func (c *Cluster) cordon(cl *client.Client, s *Server, cordon state.Cordon) {
 	c.t.Helper()
 	if o, err := cl.Propose(c.t.Context(), cordon.SettingEntry(s.Node().ID())); err != nil || o.Err != nil {
@@ -21,8 +21,8 @@ func (c *Cluster) cordon(cl *client.Client, s *Server, cordon state.Cordon) {
 	}
 }
 
-// spread runs a query that can use all slots, by way of the first server that a client knows and does not turn it away, and gives that server and how many slots the
-// query had on each.
+// spread runs a query that is large enough to use all slots. It returns the gateway, which is the
+// first of the client's servers to accept the query, and the number of slots used on each server.
 func spread(t *testing.T, c *Cluster, cl *client.Client) (gateway string, slots map[string]int64) {
 	t.Helper()
 	c.slowScans(100 * time.Millisecond)
@@ -53,19 +53,21 @@ func spread(t *testing.T, c *Cluster, cl *client.Client) (gateway string, slots 
 	return resp.GetJobs()[0].GetGatewayName(), slots
 }
 
-// TestDrain: a server that leads, drives a continuous job and is asked by clients is cordoned, and then drained. A query under way there ends well, others go
-// elsewhere though its address is the first that their client has, and its blocks are read. Restarted it still gets no work, until that is ended.
+// TestDrain cordons and then drains a server that is the leader, drives a continuous job and serves
+// clients. A query already running there must finish, new queries must go elsewhere even if the
+// client lists that server first, and the server's blocks must stay readable. The cordon must
+// persist across a restart until it is lifted.
 func TestDrain(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
 		loops := c.counting(50 * time.Millisecond)
 		s, job := c.Leader(), ""
-		place := c.place(s)
-		for _, name := range []string{"a", "b", "c"} { // each server has one
+		place := c.indexOf(s)
+		for _, name := range []string{"a", "b", "c"} { // one job per server
 			if err := (queryclient.ContinuousJobs{Client: c.Client()}).Create(t.Context(), name, pipeline, nil, nil); err != nil {
 				t.Fatal(err)
 			}
-			c.goes(name, time.Minute)
+			c.waitProgress(name, time.Minute)
 			if loops.driver(name) == s.Name {
 				job = name
 			}
@@ -83,7 +85,7 @@ func TestDrain(t *testing.T) {
 		if gateway, slots := spread(t, c, cl); gateway == s.Name || slots[s.Name] != 0 || len(slots) != 2 {
 			t.Errorf("with a cordon: by way of %s, %v", gateway, slots)
 		}
-		c.goes(job, time.Second)
+		c.waitProgress(job, time.Second)
 		if loops.driver(job) != s.Name || c.Leader() != s {
 			t.Error("a cordoned server has lost what it had")
 		}
@@ -93,7 +95,7 @@ func TestDrain(t *testing.T) {
 		c.WaitUntil("others have its work", 3*time.Second, func() bool {
 			return loops.driver(job) != s.Name && loops.running(job) == 1 && c.Leader() != nil && c.Leader() != s && s.Node().Worker().RunningParts() == 0
 		})
-		c.goes(job, time.Second)
+		c.waitProgress(job, time.Second)
 		store := files.OpenStore(c.Client(place))
 		defer store.Close()
 		put(t, store, "more.csv", []byte("n\n1\n"))
@@ -105,7 +107,7 @@ func TestDrain(t *testing.T) {
 		s.Start()
 		c.WaitReady()
 		c.untilAlive(s)
-		time.Sleep(time.Minute) // it would have had its share by then
+		time.Sleep(time.Minute) // long enough for jobs to be rebalanced
 		if loops.driver(job) == s.Name || c.Leader() == s {
 			t.Error("a restart has ended the cordon")
 		}

@@ -13,11 +13,11 @@ import (
 	"github.com/rainsql/rainsql/cluster/files"
 )
 
-// quotedRows is how many rows quotedFile has.
+// quotedRows is the number of rows in quotedFile.
 const quotedRows = 6000
 
-// quotedFile is rows whose text is in quotes, with what can go wrong there: lines that end, of both kinds, what would be rows of its own if one took the
-// inside for the outside, quotes that are doubled, and a field that is longer than several splits.
+// quotedFile returns a CSV file with difficult quoted fields: embedded LF and CRLF line endings,
+// content that looks like rows, doubled quotes, and a field that spans several splits.
 func quotedFile() (text []byte, sum int64) {
 	var b bytes.Buffer
 	b.WriteString("n,text\r\n")
@@ -41,7 +41,7 @@ func quotedFile() (text []byte, sum int64) {
 
 const quotedQuery = "FROM 'quoted.csv' AGGREGATE count(*) AS c, sum(n) AS s, sum(_line) AS l"
 
-// quotedAnswer is what that gives.
+// quotedAnswer returns the expected result of quotedQuery.
 func quotedAnswer(text []byte, sum int64) string {
 	line, lines, quoted := int64(1), int64(0), false
 	begin := true
@@ -61,8 +61,9 @@ func quotedAnswer(text []byte, sum int64) string {
 	return fmt.Sprintf("c,s,l\n%d,%d,%d\n", quotedRows, sum, lines)
 }
 
-// TestQuotesLoseServer: servers that count quotes for each other are killed, frozen or cut off, at any time of the counting: what comes is right, and
-// nobody waits for counts that went with a server.
+// TestQuotesLoseServer kills, freezes or isolates a server at various points while the servers
+// count quotes for each other. The result must be correct, and no server may wait forever for
+// counts from the failed server.
 func TestQuotesLoseServer(t *testing.T) {
 	text, sum := quotedFile()
 	want := quotedAnswer(text, sum)
@@ -78,7 +79,7 @@ func TestQuotesLoseServer(t *testing.T) {
 				c.slowScans(20 * time.Millisecond)
 				cl := c.Client()
 				for round := range 4 {
-					Put(t, s, "quoted.csv", text) // what was counted of one before is no use
+					Put(t, s, "quoted.csv", text) // rewrite the file to invalidate cached quote counts
 					out := fmt.Sprintf("out%d.csv", round)
 					h := newRows()
 					close(h.gate)
@@ -112,7 +113,7 @@ func TestQuotesLoseServer(t *testing.T) {
 	}
 }
 
-// numbersOf are the first fields of rows, in the order in which they stand.
+// numbersOf returns the first field of each row, in file order.
 func numbersOf(text []byte) (list []string) {
 	quoted, from := false, 0
 	for i, c := range text {
@@ -128,8 +129,9 @@ func numbersOf(text []byte) (list []string) {
 	return list
 }
 
-// TestQuotesOfChangedFile: a file whose quotes are counted is appended to, replaced or removed meanwhile: what is read and written is what it was, or
-// the query fails and says why; after a kill, too.
+// TestQuotesOfChangedFile appends to, replaces or removes a file while its quotes are being
+// counted, with and without killing a server. The query must either see the original contents or
+// fail with a clear error.
 func TestQuotesOfChangedFile(t *testing.T) {
 	text, sum := quotedFile()
 	want := quotedAnswer(text, sum)
@@ -174,8 +176,8 @@ func TestQuotesOfChangedFile(t *testing.T) {
 	})
 }
 
-// TestQuotesRemembered: what servers have counted of a file serves the next query, too, but for no more of the file than it is about, and for no other
-// file of that name.
+// TestQuotesRemembered checks that cached quote counts are reused by later queries, but only for
+// the range that they cover and never for a different file with the same name.
 func TestQuotesRemembered(t *testing.T) {
 	text, _ := quotedFile()
 	half := bytes.Index(text, []byte("\n3000,")) + 1
@@ -202,14 +204,15 @@ func TestQuotesRemembered(t *testing.T) {
 			t.Fatal(err)
 		}
 		check(text)
-		moved := slices.Concat([]byte("n,text\n9,"), bytes.Repeat([]byte("x"), 30_000), text[bytes.IndexByte(text, '\n'):]) // so that other splits begin in quotes
+		moved := slices.Concat([]byte("n,text\n9,"), bytes.Repeat([]byte("x"), 30_000), text[bytes.IndexByte(text, '\n'):]) // shift the data so that different splits start inside quotes
 		Put(t, s, "quoted.csv", moved)
 		check(moved)
 	})
 }
 
-// TestQuotesOfManyJobs: jobs that count the same file at once, some of which end before they have read it all, some so slow that nobody waits for them
-// any more, all come to their ends and to the right answers.
+// TestQuotesOfManyJobs runs concurrent jobs that count the quotes of the same file. Some jobs stop
+// early, and some are so slow that the others stop waiting for them. All jobs must finish with the
+// correct result.
 func TestQuotesOfManyJobs(t *testing.T) {
 	long(t)
 	text, sum := quotedFile()
@@ -219,7 +222,7 @@ func TestQuotesOfManyJobs(t *testing.T) {
 		defer s.Close()
 		put(t, s, "more/short.csv", []byte("n,text\n0,\"a\nb\"\n"))
 		for _, slow := range []time.Duration{0, 50 * time.Millisecond, 2 * time.Second} {
-			Put(t, s, "quoted.csv", text) // what was counted of one before is no use
+			Put(t, s, "quoted.csv", text) // rewrite the file to invalidate cached quote counts
 			Put(t, s, "more/quoted.csv", text)
 			c.slowScans(slow)
 			c.Servers[2].SlowScan(5 * slow)

@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/memnet"
 )
 
-// first is a client on some machine, as the program has them, that asks one server before the others.
+// first returns a client on host h that tries the given server before the others. The client is
+// configured like the one in the rainsql binary.
 func (c *Cluster) first(h *memnet.Host, server int, others ...int) *client.Client {
 	cfg := client.Config{RetryTimeout: 10 * time.Second, Dialer: wire.Dialer{Net: network{h.Process()}.Dial}}
 	for _, i := range append([]int{server}, others...) {
@@ -27,9 +28,9 @@ func (c *Cluster) first(h *memnet.Host, server int, others ...int) *client.Clien
 	return cl
 }
 
-// apart gives the places of the leader, and of the other servers.
+// apart returns the index of the leader and the indexes of the other servers.
 func (c *Cluster) apart() (leader int, others []int) {
-	leader = c.place(c.Leader())
+	leader = c.indexOf(c.Leader())
 	for i := range c.Servers {
 		if i != leader {
 			others = append(others, i)
@@ -38,7 +39,8 @@ func (c *Cluster) apart() (leader int, others []int) {
 	return leader, others
 }
 
-// isolate cuts a server off from the others; with hears it still hears them. Clients reach all.
+// isolate blocks traffic between a server and its peers. If hears is true, only its outgoing
+// traffic is blocked. Clients can still reach every server.
 func (c *Cluster) isolate(lost int, hears bool) {
 	for _, s := range c.Servers {
 		if s != c.Servers[lost] {
@@ -50,8 +52,8 @@ func (c *Cluster) isolate(lost int, hears bool) {
 	}
 }
 
-// TestGatewayCutOff: a server is cut off from the others, but not from its clients: the queries that it runs for them, be they under way or new, go on by way of
-// another one.
+// TestGatewayCutOff isolates a gateway from the other servers but not from its clients. Both
+// running and new queries must fail over to another server.
 func TestGatewayCutOff(t *testing.T) {
 	long(t)
 	for _, tc := range []struct{ leads, hears bool }{{}, {leads: true}, {hears: true}} {
@@ -89,12 +91,13 @@ func TestGatewayCutOff(t *testing.T) {
 	}
 }
 
-// TestLostServersHoldUpNobody: the leader and another server are gone without a sign, and clients know them. What they ask for takes no longer than a new leader does,
-// and some time to find out who is there.
+// TestLostServersHoldUpNobody makes the leader and one other server silently unreachable while
+// clients still list them. Requests must take no longer than a leader election plus the time to
+// find a live server.
 func TestLostServersHoldUpNobody(t *testing.T) {
 	for _, tc := range []struct {
 		name string
-		know func(leader int, others []int) []int // in the order in which the client asks them
+		know func(leader int, others []int) []int // server indexes in the order that the client tries them
 	}{
 		{"the client asks one that is there", func(l int, o []int) []int { return []int{o[1], l, o[0], o[2], o[3]} }},
 		{"the client asks the leader", func(l int, o []int) []int { return []int{l, o[0], o[1], o[2], o[3]} }},
@@ -164,13 +167,14 @@ func TestLostServersHoldUpNobody(t *testing.T) {
 	}
 }
 
-// TestWritesWithoutOthers: a client reaches one server alone, and that one nobody. What it writes fails when its time is over, and it is told that nobody is there.
+// TestWritesWithoutOthers uses a client that can reach only one server, which is itself isolated.
+// Writes must time out with an error that says that the other servers are unreachable.
 func TestWritesWithoutOthers(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		_, others := c.apart()
 		h := c.Net.Host("beside")
 		for _, s := range c.Servers {
-			s.SlowSync(200 * time.Millisecond) // so that some of what is written is on its way
+			s.SlowSync(200 * time.Millisecond) // keep some writes in flight
 		}
 		l := newLoad(t)
 		for i := range 6 {
@@ -204,7 +208,7 @@ func TestWritesWithoutOthers(t *testing.T) {
 			})
 		}
 		time.Sleep(time.Second)
-		c.Net.Partition(append(c.Hosts(others[0]), h), append(c.Hosts(append(others[1:], c.place(c.Leader()))...), c.outside))
+		c.Net.Partition(append(c.Hosts(others[0]), h), append(c.Hosts(append(others[1:], c.indexOf(c.Leader()))...), c.outside))
 		l.work.Wait()
 		c.Net.Heal()
 	})

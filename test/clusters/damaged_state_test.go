@@ -8,7 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// changeLogged changes a text in the entries of a server's log, which has no checksums here, as those of earlier versions.
+// changeLogged replaces a string in the entries of a server's Raft log. The log has no checksums
+// here, like the logs written by earlier versions.
 func (s *Server) changeLogged(old, with string) {
 	s.c.t.Helper()
 	first, _ := s.log.FirstIndex()
@@ -37,7 +38,8 @@ func (s *Server) hasFile(name string) bool {
 	return ok
 }
 
-// TestDamagedState: a server whose log was changed has another state than the others. It notices, and takes a whole copy from them, also if it leads.
+// TestDamagedState corrupts a server's log so that its state diverges. The server must detect this
+// and fetch a full copy of the state from its peers, even if it is the leader.
 func TestDamagedState(t *testing.T) {
 	for _, leads := range []bool{false, true} {
 		three(t, func(t *testing.T, c *Cluster) {

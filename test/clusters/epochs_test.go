@@ -18,7 +18,8 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// queries is a loop whose epochs are queries: each reads a number, replaces it by the next, and appends that to a file.
+// queries returns a loop that runs one query per epoch. The query increments a stored counter and
+// appends the new value to a file.
 func queries(epochs *atomic.Int64) continuousjobs.LoopFunc {
 	return func(ctx context.Context, job continuousjobs.Job, tell func(continuousjobs.Status)) error {
 		for n := uint64(1); ; n++ {
@@ -43,8 +44,9 @@ func queries(epochs *atomic.Int64) continuousjobs.LoopFunc {
 	}
 }
 
-// TestEpochs: epochs that are queries are committed once and in turn, whichever server is killed and whatever is asked of the job meanwhile. No list
-// of queries has them, but the one that asks for them has the last.
+// TestEpochs checks that epochs that run queries are committed exactly once and in order while
+// servers are killed and control actions are applied to the job. Epochs are hidden from the query
+// list, except that a request for epochs returns the latest one.
 func TestEpochs(t *testing.T) {
 	for seed := range *histories {
 		five(t, func(t *testing.T, c *Cluster) {
@@ -111,8 +113,8 @@ func TestEpochs(t *testing.T) {
 	}
 }
 
-// TestEpochEntries: an epoch is one entry of the log, beside those that only have others hear of it, and follows the one before it without delay, also where
-// the driver does not lead.
+// TestEpochEntries checks that an epoch needs one log entry, plus any entries that only propagate
+// its commit. Epochs must run back to back even if the driver is not the leader.
 func TestEpochEntries(t *testing.T) {
 	long(t)
 	three(t, func(t *testing.T, c *Cluster) {
@@ -150,7 +152,8 @@ func TestEpochEntries(t *testing.T) {
 	})
 }
 
-// TestEpochAsked: an epoch whose client hears nothing of its commit, since the leader is lost at that moment, is committed once.
+// TestEpochAsked checks that an epoch is committed exactly once if the leader fails before
+// acknowledging the commit.
 func TestEpochAsked(t *testing.T) {
 	long(t)
 	five(t, func(t *testing.T, c *Cluster) {

@@ -18,8 +18,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestAppends: four writers append a hundred lines to one file while servers are killed and cut off: each line is there
-// once, and in its writer's order.
+// TestAppends has four writers append a total of 100 lines to one file while servers are killed and
+// partitioned. Each line must appear exactly once, and each writer's lines must be in order.
 func TestAppends(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		l := history.NewLines()
@@ -58,7 +58,7 @@ func TestAppends(t *testing.T) {
 	})
 }
 
-// filesOf writes some files, large and small, and gives what they hold.
+// filesOf writes a mix of large and small files and returns their contents by name.
 func filesOf(t *testing.T, s *sdfs.Store, seed uint64, count int) map[string][]byte {
 	t.Helper()
 	want := map[string][]byte{}
@@ -84,7 +84,8 @@ func readsAll(t *testing.T, s *sdfs.Store, want map[string][]byte) {
 	}
 }
 
-// copies counts the whole copies of each block of all files on the servers that run, as their disks have it.
+// copies counts the intact replicas of every block on the disks of the running servers. It returns
+// the lowest and highest replica counts and the number of blocks.
 func (c *Cluster) copies(t *testing.T) (least, most, blocks int) {
 	t.Helper()
 	leader := c.Leader().Node().Coordinator().State()
@@ -99,7 +100,7 @@ func (c *Cluster) copies(t *testing.T) (least, most, blocks int) {
 					continue
 				}
 				if me, _ := leader.Node(node.ID()); me.Status == state.Evicted {
-					continue // it may not know yet that it has left
+					continue // the server may not know yet that it was removed
 				}
 				if node.Blocks().Local().Has(b) && node.Blocks().Local().QuarantineIfDifferent(t.Context(), b) == nil {
 					n++
@@ -111,7 +112,8 @@ func (c *Cluster) copies(t *testing.T) (least, most, blocks int) {
 	return least, most, blocks
 }
 
-// TestAllKilled: all servers are killed, or lose power, and nothing acknowledged is lost.
+// TestAllKilled checks that no acknowledged write is lost when all servers are killed or lose
+// power.
 func TestAllKilled(t *testing.T) {
 	for _, power := range []bool{false, true} {
 		t.Run(fmt.Sprint("power=", power), func(t *testing.T) {
@@ -148,8 +150,9 @@ func TestAllKilled(t *testing.T) {
 	}
 }
 
-// TestFlippedBits: one bit is flipped, or the file cut, in one and in two of three copies of every block: what is
-// read is what was written, and within a minute three copies are good again.
+// TestFlippedBits corrupts one or two of the three replicas of every block by flipping bits or
+// truncating files. Reads must return the correct data, and every block must have three good
+// replicas again within a minute.
 func TestFlippedBits(t *testing.T) {
 	for _, bad := range []int{1, 2} {
 		t.Run(fmt.Sprint("bad=", bad), func(t *testing.T) {
@@ -178,7 +181,7 @@ func TestFlippedBits(t *testing.T) {
 						}
 					}
 				}
-				for i := range c.Servers { // by way of each: it reads its own copies first
+				for i := range c.Servers { // use every server, since each prefers its local replicas
 					one := files.OpenStore(c.Client(i))
 					readsAll(t, one, want)
 					if err := one.Close(); err != nil {
@@ -203,8 +206,8 @@ func cut(disk *disks.Disk, name string, size int64) error {
 	return errors.Join(f.Truncate(size), f.Close())
 }
 
-// TestWiped: a server whose disk is empty comes back as a new one and gets what belongs to it, and the old one is
-// forgotten.
+// TestWiped checks that a server with a wiped disk rejoins under a new identity and receives its
+// share of the blocks, and that the old identity is removed.
 func TestWiped(t *testing.T) {
 	long(t)
 	five(t, func(t *testing.T, c *Cluster) {
@@ -236,8 +239,8 @@ func TestWiped(t *testing.T) {
 	})
 }
 
-// TestFullDisk: the disk of one server has no room. What is written goes to others, what is read is read, and with room again it
-// gets what belongs to it.
+// TestFullDisk fills one server's disk. Writes must go to other servers, reads must keep working,
+// and the server must receive its blocks once it has space again.
 func TestFullDisk(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client())
@@ -255,7 +258,7 @@ func TestFullDisk(t *testing.T) {
 		}
 		want["log"] = []byte("abcdefghijklmnopqrst")
 		readsAll(t, s, want)
-		through := files.OpenStore(c.Client(2)) // by way of the one that is full
+		through := files.OpenStore(c.Client(2)) // use the full server as the gateway
 		defer through.Close()
 		put(t, through, "through", []byte("it"))
 		readsAll(t, through, want)
@@ -271,7 +274,8 @@ func TestFullDisk(t *testing.T) {
 	})
 }
 
-// TestFailingDisk: a server whose disk fails to sync blocks ends itself, and what is written meanwhile goes to others.
+// TestFailingDisk checks that a server exits if it cannot sync blocks, and that writes go to other
+// servers.
 func TestFailingDisk(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client())

@@ -11,14 +11,13 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// random is bytes that depend on a seed only.
+// random returns n pseudorandom bytes determined by seed.
 func random(seed uint64, n int) []byte {
 	data := make([]byte, n)
 	_, _ = rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8)}).Read(data)
 	return data
 }
 
-// put writes a file.
 func put(t *testing.T, s *sdfs.Store, name string, data []byte) {
 	t.Helper()
 	w, err := s.Create(t.Context(), name, sdfs.MustNotExist)
@@ -33,7 +32,6 @@ func put(t *testing.T, s *sdfs.Store, name string, data []byte) {
 	}
 }
 
-// get reads a file.
 func get(t *testing.T, s *sdfs.Store, name string) []byte {
 	t.Helper()
 	f, err := s.OpenFile(t.Context(), name)
@@ -48,7 +46,8 @@ func get(t *testing.T, s *sdfs.Store, name string) []byte {
 	return data
 }
 
-// TestFiles: what is put by way of one server is read by way of another, and after any two are killed.
+// TestFiles checks that files written through one server can be read through another, even after
+// any two servers are killed.
 func TestFiles(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client(0))

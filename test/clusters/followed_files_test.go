@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// drives is the loop of a server as the program has it.
+// drives returns a loop that runs continuous jobs with the real engine, as the rainsql binary does.
 func drives(*Server) continuousjobs.LoopFunc {
 	return func(ctx context.Context, job continuousjobs.Job, _ func(continuousjobs.Status)) error {
 		e := engine.New(engine.Config{Files: job.Store, Remote: true, Run: job.RunQuery, Parallelism: 2})
@@ -26,8 +26,8 @@ func drives(*Server) continuousjobs.LoopFunc {
 	}
 }
 
-// TestFollowedFiles: a job reads each row once that a file of the store has ever had since it was found, however soon the file is replaced, renamed or
-// removed behind the row.
+// TestFollowedFiles checks that once a job has discovered a file, it reads every row exactly once,
+// even if the file is replaced, renamed or removed right after the row is written.
 func TestFollowedFiles(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		c.SetLoops(drives)
@@ -44,7 +44,7 @@ func TestFollowedFiles(t *testing.T) {
 			want = append(want, fmt.Sprint("row ", 1000+len(want)))
 			return []byte(want[len(want)-1] + "\n")
 		}
-		since := map[string]time.Time{} // that there is a file
+		since := map[string]time.Time{} // creation time of each existing file
 		for i := range 400 {
 			name := fmt.Sprintf("in/%d.log", random.IntN(3))
 			var err error
@@ -53,12 +53,12 @@ func TestFollowedFiles(t *testing.T) {
 				since[name] = time.Now()
 				do = 5
 			} else if time.Since(at) < 200*time.Millisecond {
-				do = 5 // it may not be found yet
+				do = 5 // the job may not have discovered the file yet
 			}
 			switch do {
 			case 0, 6:
 				var before []byte
-				if do > 0 { // a log that grows elsewhere is put in its place again
+				if do > 0 { // simulate uploading a longer version of the same log
 					before = get(t, s, name)
 				}
 				var w *sdfs.Writer

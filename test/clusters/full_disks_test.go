@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/files"
 )
 
-// wide puts a file of some megabytes.
+// wide writes a CSV file of a few megabytes and returns its contents.
 func wide(t *testing.T, c *Cluster) []byte {
 	t.Helper()
 	var b bytes.Buffer
@@ -24,8 +24,9 @@ func wide(t *testing.T, c *Cluster) []byte {
 	return b.Bytes()
 }
 
-// TestDisksFillUp: while queries write, the disk of a server becomes full: they go on by way of others. Once all are full a query fails, says so, and
-// leaves nothing; with room again the next is done.
+// TestDisksFillUp checks that queries keep writing to other servers when one disk fills up. When
+// all disks are full, a query must fail with a clear error and leave no output. Queries must
+// succeed again once there is space.
 func TestDisksFillUp(t *testing.T) {
 	skipHours(t)
 	five(t, func(t *testing.T, c *Cluster) {

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// skipHours leaves a test out of the race detector's run that waits for the end of leases. What else it does, others do there.
+// skipHours skips a test that waits for leases to expire if the race detector is enabled. Other
+// tests cover the remaining code paths under the race detector.
 func skipHours(t *testing.T) {
 	t.Helper()
 	if race.Enabled {
@@ -20,7 +21,8 @@ func skipHours(t *testing.T) {
 	}
 }
 
-// TestRemoved: the blocks of a removed file go from all disks, but not while somebody reads it, whoever leads.
+// TestRemoved checks that the blocks of a removed file are deleted from all disks, but not while a
+// reader has the file open, even across a leader change.
 func TestRemoved(t *testing.T) {
 	skipHours(t)
 	five(t, func(t *testing.T, c *Cluster) {
@@ -41,7 +43,7 @@ func TestRemoved(t *testing.T) {
 			}
 		}
 		time.Sleep(3 * time.Minute)
-		c.Leader().Kill() // the pins are in its memory
+		c.Leader().Kill() // pins are kept only in the leader's memory
 		time.Sleep(3 * time.Minute)
 		got, err := io.ReadAll(io.NewSectionReader(f, 0, f.Size()))
 		if err != nil || !bytes.Equal(got, want) {
@@ -60,7 +62,8 @@ func TestRemoved(t *testing.T) {
 	})
 }
 
-// TestAbandoned: what a writer wrote that has vanished goes once its lease has ended.
+// TestAbandoned checks that the blocks of a writer that disappears are deleted after its lease
+// expires.
 func TestAbandoned(t *testing.T) {
 	long(t)
 	skipHours(t)
@@ -78,7 +81,7 @@ func TestAbandoned(t *testing.T) {
 		if c.strays() == 0 {
 			t.Fatal("nothing was written yet")
 		}
-		cl.Close() // it can tell nobody
+		cl.Close() // the writer can no longer reach the cluster
 		took := c.WaitUntil("no disk has anything", 2*time.Hour, func() bool { return c.strays() == 0 })
 		t.Logf("gone after %v", took)
 		_ = w.Abort()
@@ -86,7 +89,8 @@ func TestAbandoned(t *testing.T) {
 	})
 }
 
-// TestMergedInBackground: many small appends become few blocks, and what is read stays the same.
+// TestMergedInBackground checks that many small appends are merged into a few blocks without
+// changing the contents.
 func TestMergedInBackground(t *testing.T) {
 	servers(t, 3, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client())

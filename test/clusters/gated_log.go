@@ -8,12 +8,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// gate lets writes through, or not.
+// A gate controls whether writes succeed, block or fail.
 type gate struct {
 	mu   sync.Mutex
 	hung bool
 	err  error
-	open chan struct{} // closed when the process is gone
+	open chan struct{} // closed when the process exits
 	once sync.Once
 }
 
@@ -49,7 +49,7 @@ func (g *gate) pass() error {
 	return err
 }
 
-// gatedLog is a log whose writes pass a gate.
+// A gatedLog is a Raft log store whose writes are controlled by a gate.
 type gatedLog struct {
 	raft.LogStore
 	g    *gate
@@ -73,7 +73,7 @@ func (l gatedLog) StoreLogs(logs []*raft.Log) error {
 	return l.LogStore.StoreLogs(logs)
 }
 
-// gatedStable is term and vote, likewise.
+// A gatedStable is a Raft stable store (term and vote) whose writes are controlled by a gate.
 type gatedStable struct {
 	raft.StableStore
 	g *gate

@@ -13,11 +13,12 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/history"
 )
 
-// histories is how many TestLinearizable and TestEpochs make, each with faults of its own; make chaos asks for many.
-var histories = flag.Uint64("histories", 1, "how many histories to check")
+// histories is the number of random fault histories that TestLinearizable and TestEpochs check.
+// "make chaos" sets it to a large value.
+var histories = flag.Uint64("histories", 1, "number of random histories to check")
 
-// TestLinearizable: clients create, replace, remove and look at a few files through any server, while servers are
-// killed and links are cut at random. What they saw must fit one order of events.
+// TestLinearizable has clients create, replace, remove and read a few files through all servers
+// while servers are killed and links are cut at random. The observed history must be linearizable.
 func TestLinearizable(t *testing.T) {
 	for seed := range *histories {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { linearizable(t, seed) })
@@ -47,7 +48,8 @@ func linearizable(t *testing.T, seed uint64) {
 	})
 }
 
-// hurt kills servers and cuts links at random, and mends it all again, for a minute or two.
+// hurt repeatedly kills random servers or partitions the network and then restores the cluster. It
+// runs for one to two minutes.
 func hurt(c *Cluster, seed uint64) {
 	rnd := rand.New(rand.NewPCG(seed, 2))
 	for range 12 {
@@ -84,7 +86,7 @@ func hurt(c *Cluster, seed uint64) {
 	}
 }
 
-// TestLinearizableAppends: clients append to files and read them through any server, likewise.
+// TestLinearizableAppends checks that appends and reads are linearizable under random faults.
 func TestLinearizableAppends(t *testing.T) {
 	long(t)
 	for seed := range *histories {

@@ -21,7 +21,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// holders are the servers that have a copy of a block, as Locate tells it.
+// holders returns the servers that hold a replica of a block, according to a Locate response.
 func holders(c *Cluster, at *api.LocateResponse) []*Server {
 	var list []*Server
 	for _, copy := range at.GetCopies() {
@@ -34,7 +34,7 @@ func holders(c *Cluster, at *api.LocateResponse) []*Server {
 	return list
 }
 
-// damage flips a bit of a server's copy of a large block.
+// damage flips a bit in a server's replica of a large block.
 func damage(t *testing.T, s *Server, at *api.LocateResponse) {
 	t.Helper()
 	if err := s.Disk().FlipBit("blocks/"+namespace.BlockID(at.GetBlock().GetId()).String(), 8*100_000+3); err != nil {
@@ -42,7 +42,7 @@ func damage(t *testing.T, s *Server, at *api.LocateResponse) {
 	}
 }
 
-// states counts the copies of a block by what is with them.
+// states counts the replicas of a block by state.
 func states(at *api.LocateResponse) map[string]int {
 	n := map[string]int{}
 	for _, c := range at.GetCopies() {
@@ -51,7 +51,8 @@ func states(at *api.LocateResponse) map[string]int {
 	return n
 }
 
-// TestLocate: every block is at its three owners, in the order of the ring; of a server that is dead nobody knows.
+// TestLocate checks that Locate reports every block on its three owners in ring order, and that it
+// reports the replica on a dead server as unknown.
 func TestLocate(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		r := files.NewClusterStore(c.Client())
@@ -97,7 +98,7 @@ func TestLocate(t *testing.T) {
 	})
 }
 
-// TestHeld: what servers hold, together, is what the files are made of, three times.
+// TestHeld checks that the blocks held by all servers add up to three replicas of every file.
 func TestHeld(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		r := files.NewClusterStore(c.Client(2))
@@ -139,7 +140,7 @@ func TestHeld(t *testing.T) {
 	})
 }
 
-// checked runs a check.
+// checked runs a store check and returns its results.
 func checked(t *testing.T, r *files.ClusterStore, repair bool) ([]*api.FileFault, *api.FilesCheckReport) {
 	t.Helper()
 	faults, report, err := r.Check(t.Context(), repair, func(done, total int64) {
@@ -153,8 +154,9 @@ func checked(t *testing.T, r *files.ClusterStore, repair bool) ([]*api.FileFault
 	return faults, report
 }
 
-// TestCheck: damage to one and to two copies of three is found, named and mended, damage to all of them is told; a check finds no fault in
-// a store that is well, and what is read is always right.
+// TestCheck checks that damage to one or two of three replicas is reported and repaired, and that
+// damage to all three is reported. A healthy store must have no findings, and reads must never
+// return wrong data.
 func TestCheck(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		r := files.NewClusterStore(c.Client(0))
@@ -216,7 +218,8 @@ func TestCheck(t *testing.T) {
 	})
 }
 
-// TestCheckWhileChanging: files that come, grow, are merged and go while a check runs are no faults.
+// TestCheckWhileChanging checks that creating, appending to, merging and removing files during a
+// store check causes no false positives.
 func TestCheckWhileChanging(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		r := files.NewClusterStore(c.Client(0))
@@ -248,7 +251,8 @@ func TestCheckWhileChanging(t *testing.T) {
 	})
 }
 
-// TestCheckWhileMoving: blocks that move to a server that joins, and away from one that leaves, are no faults.
+// TestCheckWhileMoving checks that rebalancing blocks for a joining or leaving server causes no
+// false positives in a store check.
 func TestCheckWhileMoving(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		r := files.NewClusterStore(c.Client())
@@ -274,7 +278,8 @@ func TestCheckWhileMoving(t *testing.T) {
 	})
 }
 
-// TestCheckWithoutServer: while a server is dead the copies that are left are counted, and a repair has others stand in.
+// TestCheckWithoutServer checks that a store check counts only the replicas on live servers, and
+// that a repair replaces the missing replica on another server.
 func TestCheckWithoutServer(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		r := files.NewClusterStore(c.Client())
@@ -285,9 +290,9 @@ func TestCheckWithoutServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		holders(c, list[0])[0].Kill()
-		time.Sleep(30 * time.Second) // now the log says so
+		time.Sleep(30 * time.Second) // wait until the server is marked as down
 		faults, _ := checked(t, r, false)
-		if len(faults) != 1 || faults[0].GetReason() != "it has 2 whole copies of 3" || faults[0].GetRepaired() {
+		if len(faults) != 1 || faults[0].GetReason() != "it has 2 intact replicas out of 3" || faults[0].GetRepaired() {
 			t.Errorf("%v", faults)
 		}
 		if faults, _ = checked(t, r, true); len(faults) != 1 || !faults[0].GetRepaired() {
@@ -299,7 +304,7 @@ func TestCheckWithoutServer(t *testing.T) {
 	})
 }
 
-// TestFrom: what a server gives is its own copy, or nothing.
+// TestFrom checks that a read from a specific server returns that server's own replica or fails.
 func TestFrom(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		r := files.NewClusterStore(c.Client(3))
@@ -346,7 +351,8 @@ func copyFrom(t *testing.T, r *files.ClusterStore, s *Server, name string, to *b
 	})
 }
 
-// TestAppendLocal: servers append files of their own disks, each whole, all at once.
+// TestAppendLocal has all servers concurrently append files from their local disks. Each append
+// must be atomic.
 func TestAppendLocal(t *testing.T) {
 	dir := t.TempDir()
 	five(t, func(t *testing.T, c *Cluster) {
@@ -375,7 +381,7 @@ func TestAppendLocal(t *testing.T) {
 		if len(got) != len(slices.Concat(parts...)) {
 			t.Errorf("%d bytes", len(got))
 		}
-		for path, want := range map[string]string{dir: "n3: " + dir + ": it is not a regular file", dir + "/none": "n3: " + dir + "/none: no such file or directory"} {
+		for path, want := range map[string]string{dir: "n3: " + dir + ": not a regular file", dir + "/none": "n3: " + dir + "/none: no such file or directory"} {
 			if _, err := r.AppendLocal(t.Context(), c.Servers[2].Node().ID(), path, "all"); err == nil || err.Error() != want {
 				t.Errorf("%s: %v", path, err)
 			}
@@ -392,7 +398,7 @@ func TestAppendLocal(t *testing.T) {
 	})
 }
 
-// TestRemoteMerge: a server merges for a client.
+// TestRemoteMerge checks that a server merges a file's blocks at a client's request.
 func TestRemoteMerge(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		r := files.NewClusterStore(c.Client(4))
@@ -412,7 +418,8 @@ func TestRemoteMerge(t *testing.T) {
 	})
 }
 
-// TestTransferSurvivesServer: a client that was told of one server goes on by way of the others when that is killed, in the midst of a file.
+// TestTransferSurvivesServer checks that a client configured with one address fails over to the
+// discovered servers if that server is killed in the middle of a transfer.
 func TestTransferSurvivesServer(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		cl := c.Client(0)

@@ -18,14 +18,15 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// sumQuery is over what numbers writes; it gives its one row at its end.
+// sumQuery aggregates the file written by numbers. It returns its single row only after reading all
+// of the input.
 const (
 	numbersRows = 20000
 	sumQuery    = "FROM 'numbers.csv'\nAGGREGATE count(*) AS n, sum(n) AS s"
 	sumAnswer   = "n,s\n20000,199990000\n"
 )
 
-// numbers writes a file of rows, by way of a server.
+// numbers writes numbers.csv through the first server and returns its size.
 func numbers(t *testing.T, c *Cluster) (bytes int64) {
 	t.Helper()
 	s := files.OpenStore(c.Client(0))
@@ -39,14 +40,14 @@ func numbers(t *testing.T, c *Cluster) (bytes int64) {
 	return int64(text.Len())
 }
 
-// slowScans has queries take their time on all servers: every batch of rows so long.
+// slowScans delays every batch that a query reads on any server by d.
 func (c *Cluster) slowScans(d time.Duration) {
 	for _, s := range c.Servers {
 		s.SlowScan(d)
 	}
 }
 
-// answer is what came of a query.
+// An answer is the outcome of a query.
 type answer struct {
 	rows string
 	err  error
@@ -54,12 +55,14 @@ type answer struct {
 
 var askedSums atomic.Int64
 
-// freshSumQuery returns a query with the answer of sumQuery that no server has answered before.
+// freshSumQuery returns a unique variant of sumQuery that has the same result but cannot be served
+// from a cache.
 func freshSumQuery() string {
 	return strings.Replace(sumQuery, "AGGREGATE", fmt.Sprintf("FILTER n > -%d AGGREGATE", askedSums.Add(1)), 1)
 }
 
-// ask runs a query of some width by way of a server; the answer comes later.
+// ask starts a query with the given parallelism through a server and returns a channel that
+// receives the outcome.
 func ask(t *testing.T, c *Cluster, server, width int, src string) <-chan answer {
 	passTime()
 	cl := c.Client(server)
@@ -74,10 +77,12 @@ func ask(t *testing.T, c *Cluster, server, width int, src string) <-chan answer 
 	return ch
 }
 
-// passTime lets the clock go on, so that the next job is listed behind those before it: simulated time may stand still from one to the next.
+// passTime advances the clock so that the next job sorts after earlier ones. Simulated time might
+// not otherwise advance between two submissions.
 func passTime() { time.Sleep(time.Millisecond) }
 
-// want waits for the answer of a query.
+// want checks that the query returned the given rows and that its error contains err. An empty err
+// means that no error is expected.
 func (a answer) want(t *testing.T, rows, err string) {
 	t.Helper()
 	if a.rows != rows || (err == "") != (a.err == nil) || a.err != nil && !strings.Contains(a.err.Error(), err) {
@@ -85,7 +90,6 @@ func (a answer) want(t *testing.T, rows, err string) {
 	}
 }
 
-// listJobs gives all jobs, as a client is told.
 func listJobs(t *testing.T, cl *client.Client) []*api.JobInfo {
 	t.Helper()
 	resp, err := cl.Read(t.Context(), &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{}}})
@@ -95,7 +99,8 @@ func listJobs(t *testing.T, cl *client.Client) []*api.JobInfo {
 	return resp.GetJobs()
 }
 
-// until waits until the jobs of the cluster have such statuses, in the order in which they were submitted, and gives them.
+// until waits until the cluster's jobs, in submission order, have the given statuses, and returns
+// the jobs.
 func (c *Cluster) until(cl *client.Client, statuses ...string) (list []*api.JobInfo) {
 	c.t.Helper()
 	c.WaitUntil("the jobs are "+strings.Join(statuses, ", "), time.Minute, func() bool {
@@ -113,7 +118,7 @@ func (c *Cluster) until(cl *client.Client, statuses ...string) (list []*api.JobI
 	return list
 }
 
-// call asks one server after the other for something about jobs.
+// call invokes a method of the Jobs service, trying each of the client's servers in turn.
 func call[T any](t *testing.T, cl *client.Client, method func(context.Context, api.JobsClient) (T, error)) (resp T) {
 	t.Helper()
 	err := cl.Call(t.Context(), false, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
@@ -133,7 +138,7 @@ func cancelJob(t *testing.T, cl *client.Client, id uint64) *api.CancelResponse {
 	})
 }
 
-// idle waits until no server runs anything of a query.
+// idle waits until no server is running any part of a query.
 func (c *Cluster) idle() {
 	c.t.Helper()
 	c.WaitUntil("no part runs", 5*time.Second, func() bool {
@@ -150,7 +155,8 @@ func (c *Cluster) idle() {
 	})
 }
 
-// TestJobsListed: a job that has all slots runs, the next one waits for them; both are listed by any server, with what became of them.
+// TestJobsListed checks that a job is queued while another job holds all slots, and that any server
+// lists both jobs with their outcomes.
 func TestJobsListed(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -179,14 +185,14 @@ func TestJobsListed(t *testing.T) {
 	})
 }
 
-// TestJobFileReplaced: of two jobs that wait for slots the files are replaced meanwhile. They are planned again, and read what is there now; what was
-// planned first is listed as failed, with the reason.
+// TestJobFileReplaced replaces the input file of two queued jobs. The jobs must be replanned and
+// read the new contents, and the original plans must be listed as failed with a reason.
 func TestJobFileReplaced(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
 		s := files.OpenStore(c.Client(0))
 		defer s.Close()
-		put(t, s, "small.csv", []byte("a\n"+strings.Repeat("1\n", 20_000))) // of two tasks, so that they wait
+		put(t, s, "small.csv", []byte("a\n"+strings.Repeat("1\n", 20_000))) // large enough for two tasks, so that the jobs are queued
 		c.slowScans(300 * time.Millisecond)
 		cl := c.Client(2)
 		first := ask(t, c, 0, 12, sumQuery)
@@ -206,14 +212,15 @@ func TestJobFileReplaced(t *testing.T) {
 			t.Errorf("it wrote %q", got)
 		}
 		for _, j := range c.until(cl, "done", "failed", "failed", "done", "done")[1:3] {
-			if j.GetReason() != "small.csv: was replaced while the query began; run it again" {
+			if j.GetReason() != "small.csv: was replaced while the query was starting; run it again" {
 				t.Errorf("%v", j)
 			}
 		}
 	})
 }
 
-// TestJobCancelled: a job that runs and one that waits are ended by way of another server, and their clients are told by whom.
+// TestJobCancelled cancels a running job and a queued job through another server. The clients'
+// errors must say who canceled them.
 func TestJobCancelled(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -224,7 +231,7 @@ func TestJobCancelled(t *testing.T) {
 		second := ask(t, c, 1, 12, sumQuery+" INTO 'out.csv'")
 		list := c.until(cl, "running", "queued")
 		began := time.Now()
-		for _, i := range []int{1, 0} { // the second first: it would run when the first has ended
+		for _, i := range []int{1, 0} { // cancel the queued job first, or it would start running
 			resp := cancelJob(t, cl, list[i].GetId())
 			if !resp.GetEnded() || resp.GetJob().GetStatus() != "cancelled" || resp.GetJob().GetReason() != "anyone ended it with 'rainsql job cancel'" {
 				t.Errorf("%v", resp)
@@ -265,8 +272,9 @@ func runningTasks(t *testing.T, cl *client.Client, id uint64) *api.TasksResponse
 	})
 }
 
-// TestJobShown: of a job that runs any server tells the stages and the tasks with what they have done so far; of one that is done, that they
-// read the rows of the file, each once, and all of its bytes. A server that knows nothing of the tasks says why.
+// TestJobShown checks that any server can report the stages, tasks and progress of a running job.
+// For a finished job, the totals must match the rows and bytes of the input file. A server that has
+// no task details must explain why.
 func TestJobShown(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		size := numbers(t, c)
@@ -329,7 +337,7 @@ func TestJobShown(t *testing.T) {
 		}
 		c.Servers[0].Start()
 		c.WaitReady()
-		c.WaitUntil("a gateway that was started anew tells that it knows nothing", 5*time.Second, func() bool { // the others dial again once a second
+		c.WaitUntil("a gateway that was started anew tells that it knows nothing", 5*time.Second, func() bool { // peers reconnect once per second
 			resp = showJob(t, cl, id)
 			return strings.Contains(resp.GetNote(), "not known any more")
 		})
@@ -345,7 +353,8 @@ func TestJobShown(t *testing.T) {
 	})
 }
 
-// check holds the stages of sumQuery to what they must be, and gives what its scans have read.
+// check verifies the stages of sumQuery and returns the number of rows and bytes that its scans
+// read.
 func check(t *testing.T, resp *api.ShowResponse, tasks int) (rows, bytes int64) {
 	t.Helper()
 	scan, result := resp.GetStages()[0], resp.GetStages()[1]
@@ -368,8 +377,9 @@ func check(t *testing.T, resp *api.ShowResponse, tasks int) (rows, bytes int64) 
 	return rows, bytes
 }
 
-// TestTaskKilled: a task that is killed by way of another server ends its attempt; another gives the right answer, without that server. What is
-// no task that runs is not killed.
+// TestTaskKilled kills a task through another server. The attempt must end, and a new attempt must
+// produce the correct result without the task's server. Killing a task that is not running must
+// have no effect.
 func TestTaskKilled(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -385,7 +395,7 @@ func TestTaskKilled(t *testing.T) {
 		time.Sleep(time.Second)
 		task := runningTasks(t, cl, first.GetId()).GetTasks()[1]
 		for want, resp := range map[string]*api.KillResponse{
-			"there is no job 12345":         kill(12345, 0, 0),
+			"job 12345 does not exist":      kill(12345, 0, 0),
 			"has no stage 7: the last is 1": kill(first.GetId(), 7, 0),
 			"has no task 6: the last is 5":  kill(first.GetId(), 0, 6),
 		} {
@@ -402,7 +412,7 @@ func TestTaskKilled(t *testing.T) {
 			second = listJobs(t, cl)[0]
 			return second.GetStatus() == "running" && second.GetAttempts() == 2
 		})
-		if want := fmt.Sprintf("%s: anyone killed its task %d.0.1 with 'rainsql task kill'", resp.GetNode(), first.GetId()); second.GetReason() != want {
+		if want := fmt.Sprintf("%s: anyone killed task %d.0.1 with 'rainsql task kill'", resp.GetNode(), first.GetId()); second.GetReason() != want {
 			t.Errorf("the reason is %q, not %q", second.GetReason(), want)
 		}
 		for _, p := range showJob(t, cl, first.GetId()).GetJob().GetPlaces() {

@@ -17,7 +17,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestJobLimits: a query past a limit, or with a fault in its rows, ends everywhere, and the reason is in the log.
+// TestJobLimits checks that a query that exceeds a limit or hits a bad row stops on all servers,
+// and that the reason is recorded in the Raft log.
 func TestJobLimits(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -27,7 +28,7 @@ func TestJobLimits(t *testing.T) {
 		cfg := engine.Config{Parallelism: 6, SplitBytes: 5000, Files: s, Remote: true, Run: queryclient.NewRunner(cl)}
 		for _, tc := range []struct{ src, status, reason string }{
 			{"SET row_limit = 100; FROM 'numbers.csv'", "failed", "more than row_limit = 100 rows"},
-			{"SET row_limit = 10; FROM 'numbers.csv' FILTER n < 11 TEE INTO 'x.csv'", "failed", "more than row_limit = 10 rows"}, // all of them in one batch
+			{"SET row_limit = 10; FROM 'numbers.csv' FILTER n < 11 TEE INTO 'x.csv'", "failed", "more than row_limit = 10 rows"}, // all rows are in one batch
 			{"SET memory_limit = '20KB'; FROM 'numbers.csv' AGGREGATE list(n) AS all", "failed", "more than memory_limit = 20KB"},
 			{"SET memory_limit = '100MB'; FROM 'numbers.csv' TRANSFORM length(replace(repeat('x', 10000000), 'x', repeat('y', 10000000))) AS n", "failed", "memory_limit = 100MB: its replace holds 100.0TB"},
 			{"FROM 'numbers.csv' TRANSFORM 10 // (n - 15000) AS x INTO 'x.csv'", "failed", "numbers.csv:15002: division by zero"},
@@ -55,7 +56,8 @@ func TestJobLimits(t *testing.T) {
 	})
 }
 
-// TestJobTooLong: a query that is longer than an entry of the log may be runs, and one whose commit would be longer fails, at once, and says why.
+// TestJobTooLong checks that a query can be longer than the maximum size of a log entry. A query
+// whose commit exceeds that size must fail immediately with a clear error.
 func TestJobTooLong(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -81,7 +83,8 @@ func TestJobTooLong(t *testing.T) {
 	})
 }
 
-// TestJobEndsByTime: no query runs longer than the servers allow, whatever it asks for. It is not tried on another, which would allow no more.
+// TestJobEndsByTime checks that --query-time overrides a longer time_limit. The query must not be
+// retried on another server, which would apply the same limit.
 func TestJobEndsByTime(t *testing.T) {
 	long(t)
 	three(t, func(t *testing.T, c *Cluster) {
@@ -101,7 +104,8 @@ func TestJobEndsByTime(t *testing.T) {
 	})
 }
 
-// TestJobPanics: a fault of a server in what it does for a query, be it the gateway or another, ends neither the server nor what it does for others.
+// TestJobPanics checks that a panic in a query, on the gateway or on a worker, does not crash the
+// server or affect other queries.
 func TestJobPanics(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -117,7 +121,8 @@ func TestJobPanics(t *testing.T) {
 	})
 }
 
-// TestJobsLeaveNothing: after queries that were done, failed, cancelled and hit by kills, no block is left that no file names, once leases have ended.
+// TestJobsLeaveNothing runs queries that succeed, fail, are canceled or lose a server. No
+// unreferenced block may remain after their leases expire.
 func TestJobsLeaveNothing(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -139,7 +144,7 @@ func TestJobsLeaveNothing(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		c.slowScans(time.Second) // so that it surely runs yet
+		c.slowScans(time.Second) // keep the query running until it is canceled
 		for range 3 {
 			done := asking(c, c.Client(1), t.Context(), into+"'never.csv'", newRows())
 			c.WaitUntil("it runs", time.Minute, func() bool { return last(t, cl).GetStatus() == "running" })
@@ -169,7 +174,8 @@ func TestJobsLeaveNothing(t *testing.T) {
 	})
 }
 
-// TestJobsWhileMembersChange: queries go on while servers join and leave, and the newcomers run them too.
+// TestJobsWhileMembersChange checks that queries keep working while servers join and leave, and
+// that new servers take part in them.
 func TestJobsWhileMembersChange(t *testing.T) {
 	long(t)
 	three(t, func(t *testing.T, c *Cluster) {

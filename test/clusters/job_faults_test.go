@@ -22,8 +22,9 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// asking asks a query by way of a client, which may know several servers.
-func asking(c *Cluster, cl *client.Client, ctx context.Context, src string, h engine.Handler) <-chan error { // the cluster is whose method it would be
+// asking starts a query through cl, which may be configured with several servers, and returns a
+// channel that receives its error.
+func asking(c *Cluster, cl *client.Client, ctx context.Context, src string, h engine.Handler) <-chan error {
 	passTime()
 	ch := make(chan error, 1)
 	go func() {
@@ -36,10 +37,10 @@ func asking(c *Cluster, cl *client.Client, ctx context.Context, src string, h en
 	return ch
 }
 
-// rows is a handler that counts rows, and waits before it takes any.
+// rows is a result handler that counts rows. It blocks until its gate is opened.
 type rows struct {
-	gate chan struct{} // closed: it goes on
-	seen chan struct{} // closed once there are some
+	gate chan struct{} // close to unblock the handler
+	seen chan struct{} // closed when the first rows arrive
 	n    int64
 }
 
@@ -61,7 +62,8 @@ func (*rows) Commit() error { return nil }
 func (*rows) Abort() error  { return nil }
 func (*rows) Bytes() int64  { return 0 }
 
-// last is the latest job; nil, which has no status, while the server that knows it does not answer.
+// last returns the most recent job. It returns nil, whose status is empty, while the server that
+// knows the job is not responding.
 func last(t *testing.T, cl *client.Client) *api.JobInfo {
 	t.Helper()
 	list := listJobs(t, cl)
@@ -71,8 +73,9 @@ func last(t *testing.T, cl *client.Client) *api.JobInfo {
 	return list[len(list)-1]
 }
 
-// untilAlive waits until gossip has told all servers that a server runs, and that one that the others do, which may be later than it is ready: before, a job
-// is given no slots on it, or needs another attempt.
+// untilAlive waits until gossip shows the started server and all other servers as alive to each
+// other. This can happen after the server reports ready. Until then, a job may get no slots on the
+// server or may need a second attempt.
 func (c *Cluster) untilAlive(started *Server) {
 	c.t.Helper()
 	nodes := &api.ReadRequest{Local: true, What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}}
@@ -96,8 +99,8 @@ func (c *Cluster) untilAlive(started *Server) {
 	})
 }
 
-// TestJobLosesServer: a query whose worker, gateway or leader is killed, frozen or cut off gives the right answer, in another attempt, and
-// nothing of the one before is left.
+// TestJobLosesServer kills, freezes or isolates a query's worker, gateway or leader. A new attempt
+// must return the correct result, and the failed attempt must leave nothing behind.
 func TestJobLosesServer(t *testing.T) {
 	for name, tc := range map[string]struct {
 		victim func(c *Cluster) int // the gateway is server 0
@@ -110,7 +113,7 @@ func TestJobLosesServer(t *testing.T) {
 		"a worker is frozen":    {notLeader(1, 2), frozen, thawed, 20 * time.Second},
 		"the gateway is frozen": {func(*Cluster) int { return 0 }, frozen, thawed, 40 * time.Second},
 		"a worker is cut off":   {notLeader(1, 2), cutOff, healed, 20 * time.Second},
-		"the leader is killed":  {func(c *Cluster) int { return c.place(c.Leader()) }, killed, started, 8 * time.Second},
+		"the leader is killed":  {func(c *Cluster) int { return c.indexOf(c.Leader()) }, killed, started, 8 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			three(t, func(t *testing.T, c *Cluster) {
@@ -123,7 +126,7 @@ func TestJobLosesServer(t *testing.T) {
 				began := time.Now()
 				done := asking(c, ordered, t.Context(), sumQuery+" INTO 'out.csv' (mode = 'append')", h)
 				c.until(cl, "running")
-				time.Sleep(200 * time.Millisecond) // of some 500 that it takes, more or less
+				time.Sleep(200 * time.Millisecond) // the query takes about 500 ms
 				at := tc.victim(c)
 				s := c.Servers[at]
 				tc.hurt(c, s)
@@ -170,8 +173,8 @@ func notLeader(which ...int) func(*Cluster) int {
 	}
 }
 
-// place is the index of a server.
-func (c *Cluster) place(s *Server) int {
+// indexOf returns the index of s in c.Servers, or -1.
+func (c *Cluster) indexOf(s *Server) int {
 	for i, other := range c.Servers {
 		if other == s {
 			return i
@@ -192,10 +195,11 @@ func cutOff(c *Cluster, s *Server) {
 			rest = append(rest, i)
 		}
 	}
-	c.Net.Partition(append(c.Hosts(rest...), c.outside), c.Hosts(c.place(s)))
+	c.Net.Partition(append(c.Hosts(rest...), c.outside), c.Hosts(c.indexOf(s)))
 }
 
-// TestJobLosesClient: a client that is killed, or only stops, frees its slots within a second; its files never appear.
+// TestJobLosesClient checks that if a client is killed or cancels its query, the slots are released
+// within a second and no output file appears.
 func TestJobLosesClient(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -238,7 +242,8 @@ func TestJobLosesClient(t *testing.T) {
 	})
 }
 
-// TestJobLosesBoth: a job whose gateway and client are gone is ended by the leader, and its slots are others'.
+// TestJobLosesBoth checks that the leader cancels a job and releases its slots after both its
+// gateway and its client fail.
 func TestJobLosesBoth(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -263,7 +268,8 @@ func TestJobLosesBoth(t *testing.T) {
 	})
 }
 
-// TestSlowReader: a client that does not read holds up its own query only, and that goes on when it reads.
+// TestSlowReader checks that a client that stops reading blocks only its own query, and that the
+// query resumes when the client reads again.
 func TestSlowReader(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -299,8 +305,9 @@ func TestSlowReader(t *testing.T) {
 	})
 }
 
-// TestJobAskedAgain: who asks for a job once more, by way of another server, is told what became of it: a file that it wrote is there, once; rows
-// that it gave beside are gone. A query that writes nothing runs once more.
+// TestJobAskedAgain resubmits a finished job through another server, which must report the original
+// outcome. An output file is written only once, and any rows that the job also returned are
+// reported as lost. A read-only query is simply run again.
 func TestJobAskedAgain(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -339,7 +346,7 @@ func TestJobAskedAgain(t *testing.T) {
 	})
 }
 
-// runRaw runs a graph under a key, and gives what the server says at its end.
+// runRaw submits a graph with the given key and returns the server's final message.
 func runRaw(t *testing.T, cl *client.Client, key, graph []byte) (over *api.JobOver) {
 	t.Helper()
 	err := cl.Call(t.Context(), true, func(ctx context.Context, conn grpc.ClientConnInterface) error {
@@ -369,7 +376,8 @@ func runRaw(t *testing.T, cl *client.Client, key, graph []byte) (over *api.JobOv
 	return over
 }
 
-// TestJobWithoutMajority: a client that goes while nothing can be put into the log leaves a job there, which its gateway ends later.
+// TestJobWithoutMajority cancels a query while its gateway cannot write to the Raft log. The
+// gateway must end the job after connectivity is restored.
 func TestJobWithoutMajority(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -384,7 +392,7 @@ func TestJobWithoutMajority(t *testing.T) {
 		c.Net.Unblock(c.Servers[at].Host, c.outside)
 		cancel(errors.New("interrupted"))
 		<-done
-		time.Sleep(40 * time.Second) // longer than the gateway tries
+		time.Sleep(40 * time.Second) // longer than the gateway's retry timeout
 		c.Net.Heal()
 		c.WaitReady()
 		c.until(cl, "cancelled")

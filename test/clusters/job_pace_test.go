@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// few is a handler that wants no more rows once it has some.
+// few is a result handler that returns ErrEnough after the first batch.
 type few struct{ *rows }
 
 func (f few) Rows(types.Schema) (connect.Sink, error) { return f, nil }
@@ -22,7 +22,8 @@ func (f few) Write(cols []arrow.Array, n int) error {
 	return connect.ErrEnough
 }
 
-// TestEnoughRows: a query whose client wants no more rows ends at once, not when the next would come.
+// TestEnoughRows checks that a query stops as soon as its client has enough rows, without waiting
+// for the next batch.
 func TestEnoughRows(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -38,7 +39,8 @@ func TestEnoughRows(t *testing.T) {
 	})
 }
 
-// TestSlowOpen: a server may take long to open the files of a query. The others wait for it.
+// TestSlowOpen checks that the other servers wait for a server that is slow to open a query's
+// files.
 func TestSlowOpen(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -53,7 +55,8 @@ func TestSlowOpen(t *testing.T) {
 	})
 }
 
-// TestEnoughBeforeFault: a bad row is no error of who has enough of the rows before it, whichever server has met it, and one of who has not.
+// TestEnoughBeforeFault checks that a bad row fails a query only if the query needs to read that
+// far, regardless of which server encounters the row.
 func TestEnoughBeforeFault(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client(0))

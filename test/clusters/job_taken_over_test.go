@@ -19,17 +19,17 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/memnet"
 )
 
-// teeQuery hands out rows and writes a file.
+// teeQuery both returns rows and writes a file.
 const teeQuery = "FROM 'numbers.csv' TEE INTO 'tee.csv' AGGREGATE count(*) AS n"
 
-// jobAt is the latest job as a server's log has it; nil: there is none.
+// jobAt returns the most recent job in a server's replicated state, or nil if there are no jobs.
 func jobAt(s *Server) (j *state.Job) {
 	for j = range s.Node().Coordinator().State().Jobs() {
 	}
 	return j
 }
 
-// propose has the cluster apply an entry.
+// propose commits an entry and fails the test on error.
 func propose(t *testing.T, cl *client.Client, e state.Entry) {
 	t.Helper()
 	if o, err := cl.Propose(t.Context(), e); err != nil || o.Err != nil {
@@ -37,7 +37,7 @@ func propose(t *testing.T, cl *client.Client, e state.Entry) {
 	}
 }
 
-// alone asks a query that one slot runs.
+// alone runs a query with a single slot.
 func alone(ctx context.Context, cl *client.Client, src string, h engine.Handler) error {
 	s := files.OpenStore(cl)
 	defer s.Close()
@@ -45,22 +45,24 @@ func alone(ctx context.Context, cl *client.Client, src string, h engine.Handler)
 	return errors.Join(e.NewSession(nil).Run(ctx, "test.rql", src, h), e.Close())
 }
 
-// tee has a gateway run teeQuery, and holds back what the leader sends it when the row is handed out and the file all but written: it learns nothing of the
-// log, nor of what comes of its commit.
+// tee starts teeQuery on a gateway. After the row has been returned and just before the file is
+// committed, it blocks traffic from the leader to the gateway. The gateway then sees neither new
+// log entries nor the outcome of its commit.
 func tee(t *testing.T, c *Cluster) (gateway *Server, cl *client.Client, done <-chan error) {
 	t.Helper()
 	numbers(t, c)
-	gateway = c.Servers[0] // of servers that have as much room it gets the task
+	gateway = c.Servers[0] // gets the task if all servers have equal capacity
 	gateway.Kill()
 	gateway.Start()
 	c.WaitReady()
 	leader := c.Leader()
-	cl = c.Client(c.place(leader))
+	cl = c.Client(c.indexOf(leader))
 	to := c.Client(0)
-	if err := alone(t.Context(), to, sumQuery+" INTO 'before.csv'", newRows()); err != nil { // from now on it has a lease to write under
+	if err := alone(t.Context(), to, sumQuery+" INTO 'before.csv'", newRows()); err != nil { // makes the gateway acquire a write lease
 		t.Fatal(err)
 	}
-	// Rows of text wait at the client while a guess about their file may turn out wrong: those of Arrow do not.
+	// Use an Arrow file. The client holds back rows from a text file while an inferred schema could
+	// still turn out to be wrong.
 	if err := alone(t.Context(), to, "FROM 'numbers.csv' INTO 'numbers.arrow'", newRows()); err != nil {
 		t.Fatal(err)
 	}
@@ -69,18 +71,19 @@ func tee(t *testing.T, c *Cluster) (gateway *Server, cl *client.Client, done <-c
 	ch := make(chan error, 1)
 	go func() { ch <- alone(t.Context(), to, strings.Replace(teeQuery, "numbers.csv", "numbers.arrow", 1), h) }()
 	<-h.seen
-	time.Sleep(1650 * time.Millisecond) // and it was sent 250 ms before: the others have the file, the gateway's disk is on it, and it does not miss the leader before it commits
+	time.Sleep(1650 * time.Millisecond) // The row was sent 250 ms before it was seen. At this point the other servers have the file and the gateway is still syncing it. The gateway will commit before it notices that the leader is unreachable.
 	c.Net.Block(leader.Host, gateway.Host)
 	return gateway, cl, ch
 }
 
-// TestTeeOvertaken: the commit of a query that hands out rows and writes a file comes too late for its attempt. The query fails, and says why: nothing of
-// it is begun anew, though the job is still this gateway's.
+// TestTeeOvertaken delays the commit of a query that returns rows and writes a file until its
+// attempt has been superseded. The query must fail with a clear error instead of restarting, even
+// though the gateway still owns the job.
 func TestTeeOvertaken(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		gateway, cl, done := tee(t, c)
 		c.Net.Block(gateway.Host, c.Leader().Host)
-		time.Sleep(5 * time.Second) // it would commit by now
+		time.Sleep(5 * time.Second) // long enough for the gateway to try to commit
 		j := jobAt(c.Leader())
 		propose(t, cl, state.Entry{Kind: state.JobSubmit, Key: j.Key, Width: 1, Servers: []state.Holder{j.Gateway}})
 		c.Net.Heal()
@@ -104,8 +107,9 @@ func TestTeeOvertaken(t *testing.T) {
 	})
 }
 
-// TestTeeUnanswered: the commit of such a query may reach the log, and neither the answer nor the log the gateway. Asked again the cluster refuses then: the
-// job is over. So it is, and the query is done, whichever way it went.
+// TestTeeUnanswered covers a commit that may reach the log while the gateway receives neither the
+// response nor the log entry. The cluster then rejects a retry because the job has already ended.
+// The query must succeed in either case.
 func TestTeeUnanswered(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		_, cl, done := tee(t, c)
@@ -120,7 +124,8 @@ func TestTeeUnanswered(t *testing.T) {
 	})
 }
 
-// TestTakenOverAfterRows: a gateway that has sent rows does not end a job that another has by now: its client may have got none of them.
+// TestTakenOverAfterRows checks that a gateway that has sent rows does not end a job that another
+// gateway has taken over, because the client may not have received any of those rows.
 func TestTakenOverAfterRows(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -146,7 +151,8 @@ func TestTakenOverAfterRows(t *testing.T) {
 	})
 }
 
-// TestClientCutOff: a gateway hears no more of its client, which lives, and ends the job. The client has its answer by way of another server, once.
+// TestClientCutOff isolates a live client from its gateway, which then ends the job. The client
+// must get its result exactly once through another server.
 func TestClientCutOff(t *testing.T) {
 	for _, src := range []string{sumQuery, sumQuery + " INTO 'out.csv' (mode = 'append')"} {
 		three(t, func(t *testing.T, c *Cluster) {
@@ -185,7 +191,8 @@ func TestClientCutOff(t *testing.T) {
 	}
 }
 
-// TestClientAlone: a client that hears none of its servers any more ends a query under way after the time for which it tries.
+// TestClientAlone checks that a client that loses contact with all servers fails its running query
+// after the retry timeout.
 func TestClientAlone(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -197,7 +204,7 @@ func TestClientAlone(t *testing.T) {
 		c.slowScans(time.Hour)
 		done := asking(c, client, t.Context(), sumQuery, newOpenRows())
 		c.until(c.Client(), "running")
-		time.Sleep(time.Minute) // a long query is no silence
+		time.Sleep(time.Minute) // a slow query must not be mistaken for a lost connection
 		c.Net.Partition([]*memnet.Host{cut}, c.Hosts(0, 1, 2))
 		began := time.Now()
 		err := <-done
@@ -210,7 +217,8 @@ func TestClientAlone(t *testing.T) {
 	})
 }
 
-// TestCancelledAfterRows: whose query was ended by another is told so, not to run it again, though rows of it were handed out.
+// TestCancelledAfterRows cancels a query that has already returned rows. The error must report the
+// cancellation instead of suggesting a retry.
 func TestCancelledAfterRows(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -227,7 +235,8 @@ func TestCancelledAfterRows(t *testing.T) {
 	})
 }
 
-// TestSlowReaderCancelled: a query whose client does not read leaves nothing when somebody ends it, and its client is told so when it reads again.
+// TestSlowReaderCancelled cancels a query whose client has stopped reading. The query must release
+// its resources, and the client must see the cancellation when it reads again.
 func TestSlowReaderCancelled(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -235,7 +244,7 @@ func TestSlowReaderCancelled(t *testing.T) {
 		h := newRows()
 		done := asking(c, c.Client(1), t.Context(), "FROM 'numbers.csv' AS a JOIN 'numbers.csv' AS b ON a.word = b.word AND a.n < 200", h)
 		<-h.seen
-		time.Sleep(500 * time.Millisecond) // later the rest of the result goes to disk, and the query is done
+		time.Sleep(500 * time.Millisecond) // any longer and the query would spool its result and finish
 		cancelJob(t, cl, last(t, cl).GetId())
 		c.idle()
 		close(h.gate)
@@ -245,7 +254,8 @@ func TestSlowReaderCancelled(t *testing.T) {
 	})
 }
 
-// TestInterruptFrozen: whoever interrupts a query waits for no server that does not even take it.
+// TestInterruptFrozen checks that interrupting a query does not wait for a frozen server that never
+// accepted it.
 func TestInterruptFrozen(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -269,15 +279,16 @@ func TestInterruptFrozen(t *testing.T) {
 	})
 }
 
-// newOpenRows is newRows that waits for nothing.
+// newOpenRows is like newRows, but the handler never blocks.
 func newOpenRows() *rows {
 	h := newRows()
 	close(h.gate)
 	return h
 }
 
-// TestServerDiesAfterRows: a gateway or another server is killed when the whole answer was sent, and not yet that it is whole. The query is run anew, and
-// nobody sees a row twice: the client has not handed it out.
+// TestServerDiesAfterRows kills the gateway or a worker after all rows have been sent but before
+// the end of the result. The query must be rerun without duplicate rows, which is possible because
+// the client has not yet delivered any.
 func TestServerDiesAfterRows(t *testing.T) {
 	for victim := range 2 {
 		three(t, func(t *testing.T, c *Cluster) {

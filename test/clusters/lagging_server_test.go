@@ -8,12 +8,14 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// TestBehindLargeEntries: a server whose disk is slow was away while a hundred entries of nearly a megabyte came. It gets them in calls that it can write in time.
+// TestBehindLargeEntries restarts a server with a slow disk after it missed 100 entries of nearly a
+// megabyte each. The leader must send them in batches that are small enough to write before the RPC
+// times out.
 func TestBehindLargeEntries(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		leader, away := c.Leader(), followers(c)[0]
 		away.Kill()
-		large := state.Entry{Kind: state.Set, Name: "x", Value: strings.Repeat("x", 900_000)} // is refused, and is in the log
+		large := state.Entry{Kind: state.Set, Name: "x", Value: strings.Repeat("x", 900_000)} // rejected, but still appended to the log
 		var last uint64
 		for range 100 {
 			_, index, err := leader.Node().Coordinator().Propose(t.Context(), large)
@@ -36,14 +38,15 @@ func TestBehindLargeEntries(t *testing.T) {
 	})
 }
 
-// TestBackSoon: a server that comes back has what it missed within a second of its start, also after a while in which raft has come to wait ten seconds between two attempts to send it the log.
+// TestBackSoon checks that a restarted server catches up within a second, even if it was down long
+// enough for Raft's replication backoff to reach ten seconds.
 func TestBackSoon(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		away := followers(c)[0]
 		for _, long := range []time.Duration{15 * time.Second, 8 * time.Minute} {
 			away.Kill()
 			time.Sleep(long)
-			_, last, err := c.Leader().Node().Coordinator().Propose(t.Context(), state.Entry{Kind: state.Set, Name: "x"}) // is refused, and is in the log
+			_, last, err := c.Leader().Node().Coordinator().Propose(t.Context(), state.Entry{Kind: state.Set, Name: "x"}) // rejected, but still appended to the log
 			if err != nil {
 				t.Fatal(err)
 			}

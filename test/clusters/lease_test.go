@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestTwoLeases: a writer whose first block's lease has ended, and whose second block has another, is told that its file came to nothing.
+// TestTwoLeases checks that a write fails if the lease of its first block has ended, even though
+// its second block was written under a new lease.
 func TestTwoLeases(t *testing.T) {
 	long(t)
 	five(t, func(t *testing.T, c *Cluster) {
@@ -36,7 +37,7 @@ func TestTwoLeases(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		time.Sleep(11 * time.Minute) // the writer has tried to renew it: the second block has another
+		time.Sleep(11 * time.Minute) // renewal fails, so the second block gets a new lease
 		if _, err = w.Write(data[files.ClientBlockBytes:]); err == nil {
 			err = w.Commit(t.Context())
 		}
@@ -46,8 +47,8 @@ func TestTwoLeases(t *testing.T) {
 	})
 }
 
-// TestDeadWriterLeavesNothing: what a server wrote that was killed for good is garbage as soon as the others hold it dead, while they go on writing
-// under leases of their own.
+// TestDeadWriterLeavesNothing checks that the uncommitted blocks of a killed server become garbage
+// as soon as it is declared dead, while the other servers keep writing under their own leases.
 func TestDeadWriterLeavesNothing(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -74,11 +75,12 @@ func TestDeadWriterLeavesNothing(t *testing.T) {
 	})
 }
 
-// TestLeaseOfWhoWasHeldDead: a server that was held dead for a while, so that the log has ended its lease, writes under another as soon as it is back.
+// TestLeaseOfWhoWasHeldDead checks that a server whose lease ended while it was considered dead
+// acquires a new lease as soon as it returns.
 func TestLeaseOfWhoWasHeldDead(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
-		c.slowScans(100 * time.Millisecond) // so that each server has some rows to write
+		c.slowScans(100 * time.Millisecond) // make sure that every server writes some rows
 		into := "FROM 'numbers.csv' TRANSFORM n, word INTO 'out/' (format = 'csv')"
 		(<-ask(t, c, 0, 12, into)).want(t, "", "")
 		leases := func() []uint64 { return c.Leader().Node().Coordinator().State().Files().Leases() }
@@ -87,31 +89,31 @@ func TestLeaseOfWhoWasHeldDead(t *testing.T) {
 		if after := leases(); len(before) != 3 || !slices.Equal(after, before) {
 			t.Errorf("the leases are %d, and %d five seconds after a query that was done", before, after)
 		}
-		frozen := c.Servers[(c.place(c.Leader())+1)%3]
+		frozen := c.Servers[(c.indexOf(c.Leader())+1)%3]
 		frozen.Host.Freeze()
 		node := frozen.Node().ID()
 		status := func() state.NodeStatus {
 			n, _ := c.Leader().Node().Coordinator().State().Node(node)
 			return n.Status
 		}
-		c.WaitUntil("it is held dead", time.Minute, func() bool { return status() == state.Down })
+		c.WaitUntil("the server is presumed dead", time.Minute, func() bool { return status() == state.Down })
 		frozen.Host.Thaw()
 		c.WaitUntil("it is active again", time.Minute, func() bool { return c.Leader() != nil && status() == state.Active })
 		c.untilAlive(frozen)
-		cl := c.Client(c.place(frozen))
-		(<-ask(t, c, c.place(frozen), 12, into)).want(t, "", "")
+		cl := c.Client(c.indexOf(frozen))
+		(<-ask(t, c, c.indexOf(frozen), 12, into)).want(t, "", "")
 		if j := last(t, cl); j.GetStatus() != "done" || j.GetAttempts() != 1 {
 			t.Errorf("it took %d attempts: %v", j.GetAttempts(), j)
 		}
 	})
 }
 
-// TestFailedSinkLeavesNothing: what a query wrote that failed is garbage at once.
+// TestFailedSinkLeavesNothing checks that the output of a failed query becomes garbage immediately.
 func TestFailedSinkLeavesNothing(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
 		(<-ask(t, c, 0, 6, sumQuery)).want(t, sumAnswer, "")
-		time.Sleep(files.PinDuration) // a leader has nothing given up before, counted from the first file that is opened
+		time.Sleep(files.PinDuration) // a leader deletes nothing for this long after the first open
 		c.slowScans(30 * time.Millisecond)
 		failed := ask(t, c, 0, 6, "FROM 'numbers.csv' TRANSFORM n, word, 1 // (n - 19000) AS m INTO 'out.csv'")
 		c.WaitUntil("it has written something", time.Minute, func() bool { return c.strays() > 0 })
@@ -120,7 +122,8 @@ func TestFailedSinkLeavesNothing(t *testing.T) {
 	})
 }
 
-// TestReplacedOften: of a file that is replaced all the time the disks keep the contents of the last minutes, no more.
+// TestReplacedOften checks that the disks retain only the last few minutes' versions of a
+// frequently replaced file.
 func TestReplacedOften(t *testing.T) {
 	long(t)
 	three(t, func(t *testing.T, c *Cluster) {
@@ -147,7 +150,8 @@ func TestReplacedOften(t *testing.T) {
 	})
 }
 
-// TestReadyWhenFilled: a server that joins is active no sooner than it has what belongs to it.
+// TestReadyWhenFilled checks that a joining server does not become active until it has all of the
+// blocks that it owns.
 func TestReadyWhenFilled(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client())
@@ -155,7 +159,7 @@ func TestReadyWhenFilled(t *testing.T) {
 		filesOf(t, s, 1, 12)
 		x := c.Add("x")
 		x.Start()
-		x.Disk().SetCapacity(x.Disk().Used() + 1000) // no room for blocks
+		x.Disk().SetCapacity(x.Disk().Used() + 1000) // no space for blocks
 		id := x.Node().ID()
 		var st *state.State
 		active := func() bool {

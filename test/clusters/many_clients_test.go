@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// TestManyClients: many ask at the same time. Some read slowly, stop reading, give up, or are killed while they read. Those who read to the end have every
-// row, and when all are gone nothing is left of their queries: no slot, no memory, no row on disk, no goroutine.
+// TestManyClients runs many concurrent clients, some of which read slowly, stall, cancel or are
+// killed. Clients that read to the end must get every row. Afterward, no slots, memory, spooled
+// rows or goroutines may be leaked.
 func TestManyClients(t *testing.T) {
 	clients, span := 120, 10*time.Minute
 	if testing.Short() {
@@ -20,7 +21,7 @@ func TestManyClients(t *testing.T) {
 	}
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
-		for range 5 { // until servers have all connections to each other
+		for range 5 { // establish all connections between the servers
 			for i := range c.Servers {
 				(<-ask(t, c, i, 12, freshSumQuery())).want(t, sumAnswer, "")
 			}
@@ -57,7 +58,7 @@ func TestManyClients(t *testing.T) {
 					left += fmt.Sprintf("%s has %d bytes of results; ", s.Name, n)
 				}
 			}
-			if now := runtime.NumGoroutine(); now > before+10 { // connections come and go
+			if now := runtime.NumGoroutine(); now > before+10 { // the number of connections fluctuates
 				left += fmt.Sprintf("%d goroutines, %d before", now, before)
 			}
 			return left == ""
@@ -65,7 +66,7 @@ func TestManyClients(t *testing.T) {
 	})
 }
 
-// useOnce is one query of a client, which may behave badly.
+// useOnce runs one query from a client that may randomly misbehave.
 func (c *Cluster) useOnce(t *testing.T, rnd *rand.Rand, server int) {
 	t.Helper()
 	one := c.lostClient(server)
@@ -79,7 +80,7 @@ func (c *Cluster) useOnce(t *testing.T, rnd *rand.Rand, server int) {
 		if err := <-asking(c, one.client, ctx, freshSumQuery(), h); err != nil || h.n != 1 {
 			t.Errorf("%d rows, %v", h.n, err)
 		}
-	case 3: // reads slowly
+	case 3: // slow reader
 		h := newRows()
 		done := asking(c, one.client, ctx, large, h)
 		<-h.seen
@@ -88,7 +89,7 @@ func (c *Cluster) useOnce(t *testing.T, rnd *rand.Rand, server int) {
 		if err := <-done; err != nil || h.n < 10*numbersRows/7-10 {
 			t.Errorf("%d rows, %v", h.n, err)
 		}
-	case 4: // gives up
+	case 4: // client cancels
 		h := newRows()
 		done := asking(c, one.client, ctx, large, h)
 		<-h.seen
@@ -96,7 +97,7 @@ func (c *Cluster) useOnce(t *testing.T, rnd *rand.Rand, server int) {
 		cancel(errors.New("interrupted"))
 		close(h.gate)
 		<-done
-	case 5: // is killed
+	case 5: // client is killed
 		h := newRows()
 		done := asking(c, one.client, ctx, large, h)
 		<-h.seen

@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestManyFiles: more files than one message has are listed, opened and removed, all of one moment.
+// TestManyFiles lists, opens and removes more files than fit in one message. Each operation must
+// see a consistent snapshot.
 func TestManyFiles(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		cl := c.Client()
@@ -40,7 +41,7 @@ func TestManyFiles(t *testing.T) {
 		if err != nil || opened[1] != nil {
 			t.Fatal(opened, err)
 		}
-		if err := s.Remove(t.Context(), "small", "large"); err != nil { // they stay while they are open
+		if err := s.Remove(t.Context(), "small", "large"); err != nil { // open files remain readable
 			t.Fatal(err)
 		}
 		for i, size := range []int64{10, 0, 0, 3 << 20} {

@@ -9,15 +9,15 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestManyWriters: a program that has more files open for writing than a server takes streams of one connection still reads,
-// and writes them.
+// TestManyWriters checks that a client can still read and write when it has more files open for
+// writing than the server allows streams per connection.
 func TestManyWriters(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client(0))
 		defer s.Close()
 		want := random(1, 1<<20)
 		put(t, s, "in", want)
-		data := random(2, 257<<10) // no small block
+		data := random(2, 257<<10) // too large for a small block
 		var open []*sdfs.Writer
 		for i := range 260 {
 			w, err := s.Create(t.Context(), fmt.Sprint("out/", i), sdfs.Replace)

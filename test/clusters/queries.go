@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// Queries runs a test, in a bubble, with the file store of a cluster of n servers and an engine whose queries run there.
+// Queries starts a cluster of n servers in a synctest bubble. It calls test with the cluster's file
+// store and an engine configuration that runs queries on the cluster.
 func Queries(t *testing.T, n int, test func(t *testing.T, s *sdfs.Store, cfg engine.Config)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -28,7 +29,7 @@ func Queries(t *testing.T, n int, test func(t *testing.T, s *sdfs.Store, cfg eng
 	})
 }
 
-// Put makes a file of a store.
+// Put creates or replaces a file in the store.
 func Put(t testing.TB, s *sdfs.Store, name string, data []byte) {
 	t.Helper()
 	w, err := s.Create(context.Background(), name, sdfs.Replace)

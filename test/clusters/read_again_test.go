@@ -12,8 +12,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestReadAnew: all servers are started anew, and each is asked at once for every block. None says that one is lost: a server without its state waits for it, or
-// says that it does not know. One that finds no leader does not say so either.
+// TestReadAnew restarts all servers and immediately requests every block from each of them. No
+// server may report a block as lost. A server that has not loaded its state or cannot find a leader
+// must wait or report that it does not know.
 func TestReadAnew(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client())

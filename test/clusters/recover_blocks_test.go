@@ -13,8 +13,9 @@ import (
 	"github.com/rainsql/rainsql/cluster/files"
 )
 
-// anew has a server's folder forget its cluster, and keep its blocks.
-func (s *Server) anew(join *Server) {
+// forgetCluster erases a server's identity and Raft state but keeps its blocks. The server will
+// join the given server when it starts.
+func (s *Server) forgetCluster(join *Server) {
 	s.c.t.Helper()
 	s.killed.Wait()
 	s.log, s.snaps, s.join = raft.NewInmemStore(), raft.NewInmemSnapshotStore(), []string{join.addr()}
@@ -25,8 +26,9 @@ func (s *Server) anew(join *Server) {
 	}
 }
 
-// TestLostBlocks: three of five servers are lost, and with them all copies of some blocks that the recovered server needs. It lists the files. The last of the five
-// joins it with its blocks, and then only those are missing that neither has.
+// TestLostBlocks loses three of five servers, and with them every replica of some blocks. The
+// recovered server must list the affected files. After the other survivor joins with its blocks,
+// only the blocks that neither server holds may be missing.
 func TestLostBlocks(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client())
@@ -82,7 +84,7 @@ func TestLostBlocks(t *testing.T) {
 			t.Errorf("check: %v, %v", faults, err)
 		}
 
-		other.anew(left)
+		other.forgetCluster(left)
 		other.Start()
 		t.Logf("the other is ready after %v", c.WaitUntil("the other is ready", 2*time.Minute, func() bool { ready, _ := other.Node().Ready(); return ready }))
 		c.WaitUntil("they have each other's blocks", 2*time.Minute, func() bool { return missing() == other.Node().Upkeep().Status().Missing })

@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// copied is a server's coordinator on disk, as a copy.
+// copied returns a copy of a server's Raft log and snapshots.
 func copied(t *testing.T, log *raft.InmemStore, snaps *raft.InmemSnapshotStore) (*raft.InmemStore, *raft.InmemSnapshotStore) {
 	t.Helper()
 	fatal := func(err error) {
@@ -22,7 +22,7 @@ func copied(t *testing.T, log *raft.InmemStore, snaps *raft.InmemSnapshotStore) 
 		}
 	}
 	toLog, toSnaps := raft.NewInmemStore(), raft.NewInmemSnapshotStore()
-	first, _ := log.FirstIndex() // it has no errors
+	first, _ := log.FirstIndex() // the in-memory store never fails
 	last, _ := log.LastIndex()
 	for i := first; i > 0 && i <= last; i++ {
 		var l raft.Log
@@ -30,7 +30,7 @@ func copied(t *testing.T, log *raft.InmemStore, snaps *raft.InmemSnapshotStore) 
 		fatal(toLog.StoreLog(&l))
 	}
 	for _, key := range []string{"CurrentTerm", "LastVoteTerm"} {
-		n, _ := log.GetUint64([]byte(key)) // 0: there is none
+		n, _ := log.GetUint64([]byte(key)) // 0 if the key is not set
 		fatal(toLog.SetUint64([]byte(key), n))
 	}
 	list, err := snaps.List()
@@ -47,8 +47,9 @@ func copied(t *testing.T, log *raft.InmemStore, snaps *raft.InmemSnapshotStore) 
 	return toLog, toSnaps
 }
 
-// TestRecoveryCrash: the server is stopped at each write of a recovery, and the power is lost. Then it starts as before or as recovered, without --recover, and
-// with it goes on alone with all its files.
+// TestRecoveryCrash simulates a power failure at each write of a recovery. Without --recover, the
+// server must then start in either its old or its recovered state. With --recover, it must run
+// alone with all of its files.
 func TestRecoveryCrash(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		want := map[string][]byte{"a": []byte("small"), "b": random(1, 1<<20)}
@@ -60,7 +61,7 @@ func TestRecoveryCrash(t *testing.T) {
 		left := c.Servers[2]
 		id := left.Node().ID()
 		if _, err := left.Node().Coordinator().WaitApplied(t.Context(), c.Leader().Node().Coordinator().Info().Applied); err != nil {
-			t.Fatal(err) // the two others are enough to write a file
+			t.Fatal(err) // the other two servers form a quorum without this one
 		}
 		for _, s := range c.Servers {
 			s.Kill()
@@ -71,7 +72,7 @@ func TestRecoveryCrash(t *testing.T) {
 		for n := 1; ; n++ {
 			left.disk = disk.Restart(true, 0)
 			left.log, left.snaps = copied(t, log, snaps)
-			at, stopped := 0, atomic.Bool{} // the server may go on in the background
+			at, stopped := 0, atomic.Bool{} // the server may still be running in the background
 			left.disk.SetHook(func(op disks.Op) disks.Fault {
 				if !op.Mutates() || op.Path != "" && !strings.Contains(op.Path, ".json") && !strings.Contains(op.Path, ".csv") {
 					return disks.Fault{}
@@ -83,7 +84,7 @@ func TestRecoveryCrash(t *testing.T) {
 				stopped.Store(true)
 				return disks.Fault{Stop: true, Done: n%2 == 0}
 			})
-			left.cutsDeletions.Store(n == 1) // the log is stopped in place of the disk
+			left.cutsDeletions.Store(n == 1) // interrupt the Raft log instead of the disk
 			left.recovers = true
 			err := left.TryStart()
 			if err == nil && !stopped.Load() {

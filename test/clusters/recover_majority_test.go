@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// recoverAlone starts a server that is left with --recover, and waits until it is ready.
+// recoverAlone starts a surviving server with --recover and waits until it is ready.
 func (s *Server) recoverAlone() time.Duration {
 	s.c.t.Helper()
 	began := time.Now()
@@ -26,7 +26,7 @@ func (s *Server) recoverAlone() time.Duration {
 	return time.Since(began)
 }
 
-// record reads a file of the server's data folder.
+// record returns the contents of a file in the server's data directory.
 func (s *Server) record(name string) string {
 	s.c.t.Helper()
 	text, err := vfs.ReadFile(s.disk, name, 1<<20)
@@ -36,7 +36,7 @@ func (s *Server) record(name string) string {
 	return string(text)
 }
 
-// same fails if a file has not the given content.
+// same checks that the files have the expected contents.
 func same(t *testing.T, s *sdfs.Store, want map[string][]byte) {
 	t.Helper()
 	for name, data := range want {
@@ -46,8 +46,9 @@ func same(t *testing.T, s *sdfs.Store, want map[string][]byte) {
 	}
 }
 
-// TestLostMajority: two of three servers are lost for good. The third goes on with everything that it holds, takes changes, and lets new servers in. When the
-// lost ones come back after all, they end and disturb nobody, also while the recovered server restarts with its former flags.
+// TestLostMajority permanently loses two of three servers. The survivor must recover with all of
+// its data, accept writes and admit new servers. If the lost servers do return, they must exit
+// without disrupting the cluster, even while the recovered server restarts with its original flags.
 func TestLostMajority(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		l := c.counting(50 * time.Millisecond)
@@ -65,7 +66,7 @@ func TestLostMajority(t *testing.T) {
 			}
 		}
 		before.Close()
-		c.goes("hot", time.Second)
+		c.waitProgress("hot", time.Second)
 		time.Sleep(10 * time.Second)
 		lost, left := c.Servers[:2], c.Servers[2]
 		for _, s := range c.Servers {
@@ -78,7 +79,7 @@ func TestLostMajority(t *testing.T) {
 		same(t, s, want)
 		put(t, s, "new", []byte("new"))
 		want["new"] = []byte("new")
-		t.Logf("the continuous job goes on after %v", c.goes("hot", 20*time.Second))
+		t.Logf("the continuous job goes on after %v", c.waitProgress("hot", 20*time.Second))
 		if d := l.driver("hot"); d != left.Name {
 			t.Error("it is driven by", d)
 		}
@@ -118,7 +119,7 @@ func TestLostMajority(t *testing.T) {
 			ready, _ := left.Node().Ready()
 			return ready
 		})
-		c.goes("hot", 20*time.Second)
+		c.waitProgress("hot", 20*time.Second)
 		now := left.Node().Coordinator().State()
 		if left.Node().ID() != id || now.Cluster() != cluster {
 			t.Error("it was recovered once more")

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// refuses fails unless the server does not start with --recover, for a reason.
+// refuses checks that starting the server with --recover fails with an error that contains why.
 func (s *Server) refuses(why string) {
 	s.c.t.Helper()
 	s.recovers = true
@@ -17,7 +17,8 @@ func (s *Server) refuses(why string) {
 	}
 }
 
-// TestRecoveryRefused: a server is not recovered while its cluster could go on, or another one has more of the log, and neither is an empty folder.
+// TestRecoveryRefused checks that recovery is rejected if the cluster still has a quorum, if
+// another server has a longer log, or if the data directory is empty.
 func TestRecoveryRefused(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		commit(t, c.Client(), "f0")

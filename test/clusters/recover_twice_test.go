@@ -7,8 +7,10 @@ import (
 	"github.com/rainsql/rainsql/cluster/files"
 )
 
-// TestRecoveredTwice: of two servers, the one that votes is lost, and the other is recovered. When it loses a majority once more, --recover does nothing until the
-// record of the first time is removed: else a flag that was left in place would split a cluster whose servers all restart.
+// TestRecoveredTwice loses the only voter of two servers and recovers the other server. If the
+// cluster loses its majority again, --recover must have no effect until the record of the first
+// recovery is removed. Otherwise, a forgotten flag would split the cluster when all servers
+// restart.
 func TestRecoveredTwice(t *testing.T) {
 	servers(t, 2, func(t *testing.T, c *Cluster) {
 		want := map[string][]byte{"a": random(1, 1<<20)}

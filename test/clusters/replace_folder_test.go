@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestFoldersAtOnce: of queries that end at once and write into the same folder, all that append have their files in it, and of those that replace it
-// one has.
+// TestFoldersAtOnce runs queries that commit to the same directory concurrently. In append mode,
+// the files of every query must be present. In replace mode, only one query's files may remain.
 func TestFoldersAtOnce(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)

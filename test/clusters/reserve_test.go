@@ -14,8 +14,10 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestOneOfThreeFull: of three servers one has no room. Writes go on with two copies, large and small, by way of any server, and all say who is full; with room
-// again the third gets what it lacks. Two that are full stop what is written, for there would be one copy, and that is said.
+// TestOneOfThreeFull fills the disk of one of three servers. Large and small writes through any
+// server must continue with two replicas, and every server must report which disk is full. The full
+// server must catch up once it has space. With two full disks, writes must fail with a clear error,
+// because only one replica would be stored.
 func TestOneOfThreeFull(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		r := files.NewClusterStore(c.Client())
@@ -76,8 +78,9 @@ func TestOneOfThreeFull(t *testing.T) {
 	})
 }
 
-// TestFullLeader: the leader's log finds no room. Another leads within moments, and nobody who writes is refused. With room again the server is as good as
-// any, without a new start.
+// TestFullLeader fills the disk that holds the leader's log. Another server must take over quickly
+// without any write being rejected. The old leader must recover without a restart once it has
+// space.
 func TestFullLeader(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		cl, n := c.Client(), 0
@@ -118,7 +121,8 @@ func TestFullLeader(t *testing.T) {
 	})
 }
 
-// TestFullAlone: a server that nobody can replace refuses what adds while its log has no room, and takes it as soon as there is some.
+// TestFullAlone checks that a single server rejects entries that add data while its log has no
+// space, and accepts them as soon as space is available.
 func TestFullAlone(t *testing.T) {
 	one(t, func(t *testing.T, c *Cluster) {
 		cl := c.Client()
@@ -128,7 +132,7 @@ func TestFullAlone(t *testing.T) {
 		s.Disk().SetCapacity(s.Disk().Used())
 		time.Sleep(time.Second)
 		add := state.Entry{Kind: state.Set, Name: "a", Value: "b"}
-		_, _, _ = s.Node().Coordinator().Propose(t.Context(), add) // finds out
+		_, _, _ = s.Node().Coordinator().Propose(t.Context(), add) // makes the server notice that the disk is full
 		_, _, err := s.Node().Coordinator().Propose(t.Context(), add)
 		if !errors.Is(err, coordinator.ErrNoSpace) {
 			t.Errorf("%v, not that there is no room", err)
@@ -141,7 +145,7 @@ func TestFullAlone(t *testing.T) {
 	})
 }
 
-// one is a test on one server.
+// one runs test on a single-server cluster.
 func one(t *testing.T, test func(t *testing.T, c *Cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -151,7 +155,8 @@ func one(t *testing.T, test func(t *testing.T, c *Cluster)) {
 	})
 }
 
-// TestReserveLater: a server that was started without room for its reserve keeps one as soon as there is some.
+// TestReserveLater checks that a server that started without space for its reserve file creates the
+// file as soon as space is available.
 func TestReserveLater(t *testing.T) {
 	one(t, func(t *testing.T, c *Cluster) {
 		s := c.Servers[0]

@@ -14,14 +14,14 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// answered runs a query by way of a client.
+// answered runs a query through cl and returns its result.
 func answered(t *testing.T, cl *client.Client, src string) (string, error) {
 	s := files.OpenStore(cl)
 	defer s.Close()
 	return enginetest.Run(t, engine.Config{Parallelism: 6, SplitBytes: 10000, Files: s, Remote: true, Run: queryclient.NewRunner(cl)}, nil, "test.rql", src)
 }
 
-// load is what clients do again and again, until it is ended.
+// A load is a set of client operations that repeat until the load is stopped.
 type load struct {
 	t    *testing.T
 	over chan struct{}
@@ -36,7 +36,7 @@ func newLoad(t *testing.T) *load {
 	return &load{t: t, over: make(chan struct{}), slowest: map[string]time.Duration{}, done: map[string]int{}}
 }
 
-// repeat does something until the load ends. None of it may fail.
+// repeat calls do in a loop until the load is stopped. Any error fails the test.
 func (l *load) repeat(what string, do func(n int) error) {
 	l.work.Go(func() {
 		for n := 0; ; n++ {
@@ -51,7 +51,7 @@ func (l *load) repeat(what string, do func(n int) error) {
 			if err != nil {
 				l.t.Errorf("%s %d, after %v: %v", what, n, took, err)
 			}
-			time.Sleep(10 * time.Millisecond) // in a bubble some of it takes no time
+			time.Sleep(10 * time.Millisecond) // some operations take no simulated time
 			l.mu.Lock()
 			l.slowest[what] = max(l.slowest[what], took)
 			l.done[what]++
@@ -66,7 +66,8 @@ func (l *load) end() {
 	l.t.Logf("done %v, slowest %v", l.done, l.slowest)
 }
 
-// queries has some clients ask, each of which begins with another server, and others write.
+// queries starts several clients that run queries, each preferring a different server, and two
+// clients that write.
 func (l *load) queries(c *Cluster) {
 	for i := range 4 {
 		cl := c.Client()
@@ -92,7 +93,7 @@ func (l *load) queries(c *Cluster) {
 	})
 }
 
-// wrote holds that what the load has written is there, once.
+// wrote checks that every write of the load was applied exactly once.
 func (l *load) wrote(c *Cluster) {
 	l.t.Helper()
 	s := files.OpenStore(c.Client())
@@ -109,8 +110,9 @@ func (l *load) wrote(c *Cluster) {
 	}
 }
 
-// TestRollingRestart: servers are stopped and started one after the other, as the manual says, while clients ask and write: nothing fails, and a continuous job
-// goes on, without a pause for the drivers that it has lost.
+// TestRollingRestart restarts the servers one at a time, as the manual describes, while clients
+// query and write. No request may fail, and a continuous job must keep running without backing off
+// when its driver stops.
 func TestRollingRestart(t *testing.T) {
 	long(t)
 	three(t, func(t *testing.T, c *Cluster) {
@@ -127,7 +129,7 @@ func TestRollingRestart(t *testing.T) {
 			for _, s := range c.Servers {
 				time.Sleep(time.Duration(170*(round+1)) * time.Millisecond)
 				s.Stop()
-				if took := c.goes("hot", time.Minute); took > 2*time.Second {
+				if took := c.waitProgress("hot", time.Minute); took > 2*time.Second {
 					t.Errorf("the continuous job stood still for %v", took)
 				}
 				s.Start()
@@ -142,12 +144,13 @@ func TestRollingRestart(t *testing.T) {
 	})
 }
 
-// TestStopLongQuery: a query that takes longer than a server waits as it stops goes on without that server, be it the gateway or another.
+// TestStopLongQuery checks that a query that outlasts the drain timeout of a stopping server
+// continues without that server, whether it is the gateway or a worker.
 func TestStopLongQuery(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
 		for i := range 2 {
-			c.slowScans(2 * time.Second) // longer than a server drains
+			c.slowScans(2 * time.Second) // longer than the drain timeout
 			h := newOpenRows()
 			done := asking(c, c.Client(), t.Context(), sumQuery, h)
 			c.WaitUntil("it runs", time.Minute, func() bool {
@@ -164,7 +167,8 @@ func TestStopLongQuery(t *testing.T) {
 				t.Errorf("server %d was stopped: %d rows, %v", i, h.n, err)
 			}
 			c.WaitUntil("the log has its end", time.Second, func() bool { return last(t, c.Client(2)).GetStatus() == "done" })
-			// After the loss of the gateway, another one starts a new job. After the loss of a worker, one more attempt follows.
+			// If the gateway is lost, another gateway starts a new job. If a worker is lost, the
+			// same job makes a second attempt.
 			if j := last(t, c.Client(2)); j.GetAttempts() != int64(i+1) {
 				t.Errorf("server %d was stopped: %v", i, j)
 			}

@@ -19,9 +19,10 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/memnet"
 )
 
-var scale = flag.Int("scale", 0, "how many servers the measurement of scale has (0: it is left out)")
+var scale = flag.Int("scale", 0, "number of servers for TestScale (0 skips the test)")
 
-// startWhole starts n servers that have been a cluster before, as after a loss of power: to let in one after the other would take hours of computing.
+// startWhole starts n servers from a prebuilt cluster state, as if after a power failure. Joining
+// them one at a time would take hours of CPU time.
 func startWhole(t *testing.T, n int) *Cluster {
 	c := &Cluster{t: t, Net: memnet.New(1)}
 	c.outside = c.Net.Host("client")
@@ -78,7 +79,8 @@ func startWhole(t *testing.T, n int) *Cluster {
 	return c
 }
 
-// TestScale measures what many servers cost, and how soon they notice that one is lost.
+// TestScale measures the resource usage of a large cluster and the time that it takes to detect a
+// failed server.
 func TestScale(t *testing.T) {
 	if *scale == 0 {
 		t.Skip("make scale runs it")

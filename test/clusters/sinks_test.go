@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// everyThird is what of numbers a query writes that filters.
+// everyThird returns the rows of numbers.csv that thirdQuery selects.
 func everyThird(s *strings.Builder) string {
 	s.WriteString("n,word\n")
 	for i := 0; i < numbersRows; i += 3 {
@@ -26,7 +26,7 @@ func everyThird(s *strings.Builder) string {
 
 const thirdQuery = "FROM 'numbers.csv' FILTER n % 3 = 0 TEE INTO 'parts/' (format = 'csv') INTO 'third.csv'"
 
-// thirds checks what it has written.
+// thirds verifies the files written by thirdQuery.
 func thirds(t *testing.T, s *sdfs.Store) {
 	t.Helper()
 	var want strings.Builder
@@ -52,7 +52,8 @@ func thirds(t *testing.T, s *sdfs.Store) {
 	}
 }
 
-// TestSinks: tasks of three servers write a file, in order, and the parts of a folder, all in one step; what was there before goes with its blocks.
+// TestSinks has tasks on three servers write an ordered file and a directory of parts in one atomic
+// commit. The replaced files and their blocks must be deleted.
 func TestSinks(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -71,7 +72,7 @@ func TestSinks(t *testing.T) {
 			t.Error(list, err)
 		}
 		(<-ask(t, c, 1, 6, "FROM 'third.csv' FILTER n = 0 INTO 'third.csv' (mode = 'append'); FROM 'third.csv' AGGREGATE count(*) AS c, sum(n) AS s")).want(t, "c,s\n6668,66663333\n", "")
-		(<-ask(t, c, 1, 6, "FROM 'third.csv' FILTER n < 9 TRANSFORM n INTO 'parts/' (mode = 'error')")).want(t, "", "parts/: has files already")
+		(<-ask(t, c, 1, 6, "FROM 'third.csv' FILTER n < 9 TRANSFORM n INTO 'parts/' (mode = 'error')")).want(t, "", "parts/: directory is not empty")
 		(<-ask(t, c, 1, 6, "FROM 'numbers.csv' TEE INTO 'never.csv' TRANSFORM 1 // (n - 15000) AS n INTO 'parts/'")).want(t, "", "division by zero")
 		if _, err := s.Stat(t.Context(), "never.csv"); err == nil {
 			t.Error("a file of a query that failed")
@@ -82,7 +83,8 @@ func TestSinks(t *testing.T) {
 	})
 }
 
-// TestSinksOfTwoAttempts: an attempt that has failed leaves nothing in what the next one writes.
+// TestSinksOfTwoAttempts checks that output from a failed attempt does not leak into the output of
+// the next attempt.
 func TestSinksOfTwoAttempts(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -109,8 +111,10 @@ func TestSinksOfTwoAttempts(t *testing.T) {
 	})
 }
 
-// TestSinksLoseServer: whoever is lost while tasks of all servers write, and whenever, a file has all rows, in order, once, and so has a folder; a
-// frozen server that wakes adds nothing. What attempts that failed wrote is gone later.
+// TestSinksLoseServer fails a server at various points while all servers are writing. The output
+// file must contain every row exactly once and in order, and the output directory must also contain
+// every row exactly once. A frozen server must not add rows when it resumes, and the blocks of
+// failed attempts must eventually be deleted.
 func TestSinksLoseServer(t *testing.T) {
 	for name, tc := range map[string]struct {
 		victim     func(c *Cluster) int // the gateway is server 0
@@ -124,7 +128,7 @@ func TestSinksLoseServer(t *testing.T) {
 			c.Net.Block(c.outside, s.Host)
 			c.Net.Block(s.Host, c.outside)
 		}, healed},
-		"leader killed": {func(c *Cluster) int { return c.place(c.Leader()) }, killed, started},
+		"leader killed": {func(c *Cluster) int { return c.indexOf(c.Leader()) }, killed, started},
 	} {
 		t.Run(name, func(t *testing.T) {
 			three(t, func(t *testing.T, c *Cluster) {
@@ -165,7 +169,7 @@ func TestSinksLoseServer(t *testing.T) {
 				}
 				c.idle()
 				if race.Enabled {
-					return // hours of heartbeats
+					return // hours of heartbeats are too slow with the race detector
 				}
 				c.WaitUntil("what attempts left is on no disk", 4*time.Hour, func() bool { return c.Leader() != nil && c.strays() == 0 })
 			})
@@ -173,7 +177,7 @@ func TestSinksLoseServer(t *testing.T) {
 	}
 }
 
-// latest is the job that was submitted last, as far as any server knows.
+// latest returns the most recently submitted job that any server knows about.
 func latest(c *Cluster) (last *state.Job, ok bool) {
 	for _, s := range c.Servers {
 		n := s.Node()

@@ -12,17 +12,19 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// SlowSync has every fsync of small blocks take so long from now on, on a machine whose disk is alive otherwise.
+// SlowSync delays every subsequent fsync of small blocks by d. Other disk operations are
+// unaffected.
 func (s *Server) SlowSync(d time.Duration) { s.syncDelay.Store(int64(d)) }
 
-// SlowList has the folder of large blocks take so long to be listed from now on, as one does that has millions of them.
+// SlowList delays every subsequent listing of the directory of large blocks by d, as if it held
+// millions of blocks.
 func (s *Server) SlowList(d time.Duration) { s.listDelay.Store(int64(d)) }
 
-// slowFS is a disk that takes its time.
+// A slowFS is a file system that adds latency to some operations.
 type slowFS struct {
 	vfs.FS
-	sync *atomic.Int64 // how long an fsync of small blocks takes
-	list *atomic.Int64 // how long the list of large ones takes
+	sync *atomic.Int64 // latency of an fsync of small blocks
+	list *atomic.Int64 // latency of listing the large blocks
 }
 
 // Free implements vfs.FreeSpaceFS.
@@ -69,17 +71,18 @@ func (f slowFile) Sync() error {
 	return f.File.Sync()
 }
 
-// SlowScan has each batch of rows that queries read on the machine take so long from now on.
+// SlowScan delays every subsequent batch that a query reads on this server by d.
 func (s *Server) SlowScan(d time.Duration) { s.scanDelay.Store(int64(d)) }
 
-// SlowOpen has queries take so long on the machine to open a source from now on, as they do to open thousands of files.
+// SlowOpen makes queries on this server wait for d before opening a source, as if it had thousands
+// of files.
 func (s *Server) SlowOpen(d time.Duration) { s.openDelay.Store(int64(d)) }
 
-// slowOpener opens sources that take their time.
+// A slowOpener adds latency to opening and reading sources.
 type slowOpener struct {
 	queryjobs.Opener
-	scan *atomic.Int64 // how long a batch takes
-	open *atomic.Int64 // how long it takes to open a source
+	scan *atomic.Int64 // delay per batch
+	open *atomic.Int64 // delay per opened source
 }
 
 // OpenSource implements task.Opener.
@@ -96,7 +99,8 @@ func (o slowOpener) OpenSource(ctx context.Context, path string, opts connect.Op
 	return slow, nil
 }
 
-// slowCounting is a slowSource whose splits are counted: each takes as long as a batch.
+// slowCounting is a slowSource that supports counting splits. Counting a split has the same delay
+// as reading a batch.
 type slowCounting struct {
 	connect.CountingSource
 	slowSource
@@ -119,7 +123,7 @@ func (o slowOpener) Abort() error {
 	return o.Opener.Abort()
 }
 
-// faulty in place of a time has the end of each part of a query panic.
+// faulty is a special scan delay that makes each part of a query panic during cleanup.
 const faulty = -1
 
 type slowSource struct {
@@ -137,7 +141,7 @@ func (s slowSource) Open(ctx context.Context, sp connect.Split, scan connect.Sca
 
 type slowReader struct {
 	connect.Reader
-	ctx  context.Context // of the reader, as Open was given it
+	ctx  context.Context // context passed to Open
 	scan *atomic.Int64
 }
 

@@ -12,11 +12,11 @@ import (
 	"github.com/rainsql/rainsql/cluster/files"
 )
 
-// TestSlowStart: a server that takes minutes to open its blocks keeps nobody waiting, were it the first to be started after a loss of
-// power of all.
+// TestSlowStart checks that a server that takes minutes to open its blocks does not delay the
+// cluster, even if it is the first to start after a power failure.
 func TestSlowStart(t *testing.T) {
 	long(t)
-	for range 3 { // who is elected is a matter of chance
+	for range 3 { // repeat because the election outcome is random
 		five(t, func(t *testing.T, c *Cluster) {
 			s := files.OpenStore(c.Client())
 			defer s.Close()
@@ -43,15 +43,16 @@ func TestSlowStart(t *testing.T) {
 	}
 }
 
-// onTheWay is how many groups of small blocks are on their way to a server.
+// onTheWay returns the number of in-flight writes of groups of small blocks.
 func onTheWay() int {
 	var b bytes.Buffer
 	_ = pprof.Lookup("goroutine").WriteTo(&b, 2)
 	return strings.Count(b.String(), "blocks.(*Placed).putMessages(")
 }
 
-// TestSlowDisk: one server of five takes 20 seconds for an fsync of small blocks. Those who append go on at once but for a few, nothing piles
-// up at the healthy servers, and once the disk is fast again all that belongs there is there.
+// TestSlowDisk makes an fsync of small blocks take 20 seconds on one of five servers. Most appends
+// must not be delayed, no backlog may build up on the healthy servers, and the slow server must
+// receive all of its blocks once its disk recovers.
 func TestSlowDisk(t *testing.T) {
 	long(t)
 	five(t, func(t *testing.T, c *Cluster) {
@@ -83,7 +84,7 @@ func TestSlowDisk(t *testing.T) {
 			most = max(most, onTheWay())
 		}
 		t.Logf("%d appends, %d of them waited; %d groups on their way at most", all.Load(), waited.Load(), most)
-		if most > 6*4 { // those that each healthy server had sent before it knew, and what is not late
+		if most > 6*4 { // Allow for the groups that each healthy server sent before it noticed the slow disk, plus those that are not yet overdue.
 			t.Errorf("%d groups are on their way", most)
 		}
 		if n := waited.Load(); n > all.Load()/10 {

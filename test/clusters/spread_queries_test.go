@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// TestSpread: followers apply the last change when the leader is asked for that, well before they would hear of it by themselves; once there is nothing new,
-// the log does not grow by it.
+// TestSpread checks that NotifyFollowers makes followers apply the latest change well before they
+// otherwise would. It must not append to the log if nothing has changed.
 func TestSpread(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		leader := c.Leader()
@@ -41,16 +41,17 @@ func TestSpread(t *testing.T) {
 	})
 }
 
-// TestSmallQuery: a query waits nowhere for what raft does now and then, in scripted time, in which nothing else takes any.
+// TestSmallQuery checks that a query never waits for one of Raft's periodic timers. In simulated
+// time, nothing else can delay it.
 func TestSmallQuery(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
 		for i, s := range c.Servers {
 			for range 5 {
-				time.Sleep(time.Second) // to be in step with nothing
+				time.Sleep(time.Second) // avoid staying in phase with any timer
 				began := time.Now()
 				(<-ask(t, c, i, 3, sumQuery)).want(t, sumAnswer, "")
-				(<-ask(t, c, i, 3, sumQuery)).want(t, sumAnswer, "") // whose files are opened just behind the end of the other
+				(<-ask(t, c, i, 3, sumQuery)).want(t, sumAnswer, "") // opens its files right after the previous query ends
 				if took := time.Since(began); took > 20*time.Millisecond {
 					t.Errorf("by way of %s it took %v", s.Name, took)
 				}

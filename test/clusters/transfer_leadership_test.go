@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// lead asks a node to have another lead.
+// lead requests a transfer of leadership to the node with the given ID.
 func lead(t *testing.T, cl *client.Client, id state.ID) (resp *api.LeadResponse) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
@@ -29,7 +29,8 @@ func lead(t *testing.T, cl *client.Client, id state.ID) (resp *api.LeadResponse)
 	return resp
 }
 
-// TestLead: of four servers three vote. Each of these leads when it is told to, by way of any server, while a client writes; the others are refused with the reason.
+// TestLead transfers leadership to each of the three voters in a four-server cluster, through any
+// server, while a client writes. A transfer to an ineligible server must be rejected with a reason.
 func TestLead(t *testing.T) {
 	servers(t, 4, func(t *testing.T, c *Cluster) {
 		l := newLoad(t)
@@ -48,7 +49,7 @@ func TestLead(t *testing.T) {
 				t.Errorf("%s: %v", s.Name, resp)
 			}
 			c.WaitUntil(s.Name+" leads", time.Second, func() bool { return c.Leader() == s })
-			time.Sleep(200 * time.Millisecond) // for some appends by way of it
+			time.Sleep(200 * time.Millisecond) // let some appends go through the new leader
 		}
 		l.end()
 		if slowest := l.slowest["append"]; slowest > time.Second {
@@ -60,17 +61,17 @@ func TestLead(t *testing.T) {
 				t.Errorf("%v, not %s", resp, why)
 			}
 		}
-		refused(fourth.Node().ID(), "it has no vote")
+		refused(fourth.Node().ID(), "it is not a voter")
 		refused(state.ID{1}, "it is not in the cluster")
 		for _, other := range c.Servers[1:] {
 			if other != c.Leader() && other != fourth {
 				id := other.Node().ID()
 				c.cordon(c.Client(0), other, state.NoWork)
-				refused(id, "it was drained; 'rainsql uncordon' ends that")
+				refused(id, "it is drained; run 'rainsql uncordon' first")
 				c.cordon(c.Client(0), other, state.NoCordon)
 				other.Host.Freeze()
-				time.Sleep(2 * time.Second) // without its heartbeats
-				refused(id, "it does not answer")
+				time.Sleep(2 * time.Second) // long enough to miss heartbeats
+				refused(id, "it is not responding")
 				c.WaitUntil("the log has it down", time.Minute, func() bool {
 					n, _ := c.Leader().Node().Coordinator().State().Node(id)
 					return n.Status == state.Down

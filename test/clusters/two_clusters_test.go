@@ -10,8 +10,9 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/memnet"
 )
 
-// TestOnlyVoterComesBack: of two servers the only voter is lost, and the other one recovered. The voter could lead alone when it comes back; it ends before it takes
-// a change, also if it finds the recovered server only later.
+// TestOnlyVoterComesBack loses the only voter of two servers and recovers the other server. When
+// the old voter returns, it has a quorum by itself. It must still exit before accepting a change,
+// even if it discovers the recovered server only later.
 func TestOnlyVoterComesBack(t *testing.T) {
 	for _, meetsLater := range []bool{false, true} {
 		three(t, func(t *testing.T, c *Cluster) {
@@ -54,8 +55,8 @@ func TestOnlyVoterComesBack(t *testing.T) {
 	}
 }
 
-// TestMistakenRecovery: a server that is only cut off is recovered by mistake. The majority goes on when it meets that cluster, also when its servers are started
-// again one by one.
+// TestMistakenRecovery recovers a server that was only partitioned. The original majority must keep
+// running when it encounters the recovered cluster, including during a rolling restart.
 func TestMistakenRecovery(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		time.Sleep(5 * time.Minute)

@@ -14,12 +14,13 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// wipe gives the machine an empty disk.
+// wipe replaces the machine's disk with an empty one.
 func (s *Server) wipe() {
 	s.disk, s.log, s.snaps = disks.New(), raft.NewInmemStore(), raft.NewInmemSnapshotStore()
 }
 
-// followers are all but the leader, the first server last: it is the one that has no --join.
+// followers returns all servers except the leader. The first server comes last, because it has no
+// --join address.
 func followers(c *Cluster) []*Server {
 	var list []*Server
 	for _, s := range c.Servers[1:] {
@@ -33,7 +34,7 @@ func followers(c *Cluster) []*Server {
 	return list
 }
 
-// three is a test on three servers.
+// three runs test on a three-server cluster.
 func three(t *testing.T, test func(t *testing.T, c *Cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -43,15 +44,16 @@ func three(t *testing.T, test func(t *testing.T, c *Cluster)) {
 	})
 }
 
-// TestWipedVoterHasNoVote: of three servers one is away while a change is acknowledged by the two others; then one of these
-// loses its disk, and comes back empty at its address. It and the one that was away are no majority.
+// TestWipedVoterHasNoVote commits a change while one of three servers is down. One of the other two
+// servers then loses its disk and restarts at the same address. The wiped server and the server
+// that missed the change must not form a quorum.
 func TestWipedVoterHasNoVote(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		leader, wiped, away := c.Leader(), followers(c)[0], followers(c)[1]
 		away.Kill()
 		commit(t, c.Client(), "f0")
 		wiped.Kill()
-		leader.Kill() // its disk stays whole
+		leader.Kill() // the leader's disk stays intact
 		wiped.wipe()
 		wiped.join = []string{away.addr()}
 		wiped.Start()
@@ -65,7 +67,8 @@ func TestWipedVoterHasNoVote(t *testing.T) {
 	})
 }
 
-// A restart replays the log since the last snapshot, so a burst of changes must lead to one within seconds.
+// A restart replays the log from the last snapshot, so a burst of changes must trigger a snapshot
+// within seconds.
 func TestSnapshotFollowsManyChanges(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		client := c.Client()
@@ -81,11 +84,11 @@ func TestSnapshotFollowsManyChanges(t *testing.T) {
 	})
 }
 
-// TestLostLog: a server that has lost its log, and nothing else, does not start: it would vote as if it had never acknowledged
-// what was in it.
+// TestLostLog checks that a server that has lost only its Raft log fails to start. Otherwise, it
+// would vote as if it had never acknowledged those entries.
 func TestLostLog(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
-		time.Sleep(20 * time.Second) // until what concerns the nodes is done, which a snapshot must not meet
+		time.Sleep(20 * time.Second) // let membership changes finish before taking a snapshot
 		commit(t, c.Client(), "f0")
 		time.Sleep(time.Second)
 		s := followers(c)[0]
@@ -108,8 +111,8 @@ func TestLostLog(t *testing.T) {
 	})
 }
 
-// TestWipedDiskIsANewNode: a server that comes back with an empty disk, at its address and under its name, takes its own place
-// when the old one is evicted.
+// TestWipedDiskIsANewNode restarts a server with an empty disk but the same name and address. It
+// must join as a new node and replace the old one after the eviction.
 func TestWipedDiskIsANewNode(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		commit(t, c.Client(), "f0")
@@ -132,8 +135,9 @@ func TestWipedDiskIsANewNode(t *testing.T) {
 	})
 }
 
-// skipMoves leaves tests out of the race detector's run in which addresses change: raft reads a peer's id there without its lock, while it writes the new
-// address (hashicorp/raft#681 and #471, not mended in any release). The id is the same before and after.
+// skipMoves skips a test that changes server addresses if the race detector is enabled. The raft
+// package reads a peer's ID without a lock while it writes the new address (hashicorp/raft#681 and
+// #471, not fixed in any release). The race is harmless because the ID does not change.
 func skipMoves(t *testing.T) {
 	t.Helper()
 	if race.Enabled {
@@ -141,14 +145,14 @@ func skipMoves(t *testing.T) {
 	}
 }
 
-// TestMoved: every server gets another address, one after the other, and then all start anew from snapshots that know only
-// the old ones.
+// TestMoved changes the address of each server in turn, and then restarts all servers from
+// snapshots that contain only the old addresses.
 func TestMoved(t *testing.T) {
 	skipMoves(t)
 	three(t, func(t *testing.T, c *Cluster) {
 		time.Sleep(20 * time.Second)
 		commit(t, c.Client(), "f0")
-		time.Sleep(time.Second) // until all have it
+		time.Sleep(time.Second) // wait until all servers have the entry
 		for _, s := range c.Servers {
 			if err := s.Node().Coordinator().Snapshot(); err != nil {
 				t.Fatal(err)
@@ -172,8 +176,9 @@ func TestMoved(t *testing.T) {
 	})
 }
 
-// TestAllMoved: all servers are started at other addresses at once, which nobody can read off a log that nobody can read. Each but the first
-// is told where the first is now, as --join does.
+// TestAllMoved restarts all servers at new addresses simultaneously, so there is no quorum to
+// record the new addresses in the log. The other servers are given the first server's new address,
+// as with --join.
 func TestAllMoved(t *testing.T) {
 	skipMoves(t)
 	five(t, func(t *testing.T, c *Cluster) {
@@ -204,8 +209,9 @@ func TestAllMoved(t *testing.T) {
 	})
 }
 
-// TestPowerCut: two of five are down when the power fails for an hour, and start some seconds after the others. Nobody had
-// them in sight for that hour, so nobody gives their places away.
+// TestPowerCut simulates a one-hour power failure that starts while two of five servers are down.
+// Those two start a few seconds after the others. They must not be evicted, because the hour in
+// which the whole cluster was off does not count as their downtime.
 func TestPowerCut(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		commit(t, c.Client(), "f0")

@@ -11,8 +11,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestFromUnled: without a majority, the copies of a server that is left can be read, by its own log, also after it was restarted. The reader is told how
-// old that is. Other reads are refused still, and with a leader nobody is told anything.
+// TestFromUnled checks that, without a quorum, a surviving server's replicas can be read using its
+// local log, even after a restart. The reader must be notified of how stale the data may be.
+// Ordinary reads must still fail, and there must be no notice while a leader exists.
 func TestFromUnled(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		want := map[string][]byte{"big": random(1, 3<<20), "small": []byte("small")}

@@ -12,8 +12,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestWrongClocks: under load, two of three clocks jump by an hour, one ahead and one back, whoever leads. No append that was acknowledged is lost or doubled,
-// a file that takes long to write keeps its blocks, and what no file names goes.
+// TestWrongClocks moves one of three clocks an hour forward and another an hour back under load,
+// regardless of which server leads. No acknowledged append may be lost or duplicated, a slow write
+// must keep its blocks, and unreferenced blocks must still be deleted.
 func TestWrongClocks(t *testing.T) {
 	servers(t, 3, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client(0))

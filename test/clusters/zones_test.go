@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// zonesOf counts, of each block that a file has, the copies and the zones that they are in.
+// zonesOf returns, for each block in use, the number of replicas and the set of zones that hold
+// them.
 func zonesOf(t *testing.T, c *Cluster) (copies map[namespace.BlockID]int, zones map[namespace.BlockID]map[string]bool) {
 	t.Helper()
 	copies, zones = map[namespace.BlockID]int{}, map[namespace.BlockID]map[string]bool{}
@@ -30,8 +31,8 @@ func zonesOf(t *testing.T, c *Cluster) (copies map[namespace.BlockID]int, zones 
 	return copies, zones
 }
 
-// TestZones: the servers of a cluster that has files are given zones, one restart after the other. Then the three copies of each block are in three
-// zones, and no file is lost with all servers of a zone.
+// TestZones assigns zones to the servers of a nonempty cluster in a rolling restart. The three
+// replicas of each block must end up in three zones, so that losing a whole zone loses no file.
 func TestZones(t *testing.T) {
 	servers(t, 6, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client())

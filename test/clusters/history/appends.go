@@ -16,14 +16,15 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// Appends has the clients' appends to a few files and reads of them. It is safe for concurrent use.
+// Appends records a history of appends to and reads of a few files. It is safe for concurrent use.
 type Appends struct {
 	mu    sync.Mutex
 	ops   []porcupine.Operation
 	wrong []error
 }
 
-// appendOrRead is an append of a token to a file, or, without one, a read of it; content is the content read.
+// An appendOrRead appends a token to a file, or reads the file if the token is empty. Its result is
+// a content.
 type appendOrRead struct{ file, token string }
 
 type content struct {
@@ -38,8 +39,9 @@ func (content) open(in any) any {
 	return content{unknown: true}
 }
 
-// appendModel is the store's promise for a file: it has all appends to it, in one order. At the end that order is known, from
-// the final content of the files (final), so that no other needs to be tried: the state is how much of it there is.
+// appendModel specifies that a file contains all of its appends in a single order. The final
+// contents of the files reveal that order, so the checker does not need to try any other. The state
+// is the length of the prefix of the final contents written so far.
 func appendModel(final map[string]string) porcupine.Model {
 	return porcupine.Model{
 		Partition: func(history []porcupine.Operation) [][]porcupine.Operation {
@@ -62,14 +64,15 @@ func appendModel(final map[string]string) porcupine.Model {
 			case a.token == "":
 				return c.text == whole[:n], s
 			case !strings.Contains(" "+whole, " "+a.token):
-				return c.unknown, s // it never took effect
+				return c.unknown, s // the append never took effect
 			}
 			return strings.HasPrefix(whole[n:], a.token), n + len(a.token)
 		},
 	}
 }
 
-// Finish has a client read the files once all appends have ended, and returns their content.
+// Finish reads the files and returns their contents. It must be called after all appends have
+// finished.
 func (h *Appends) Finish(ctx context.Context, s *sdfs.Store) (map[string]string, error) {
 	final := map[string]string{}
 	for i := range appendedFiles {
@@ -83,10 +86,11 @@ func (h *Appends) Finish(ctx context.Context, s *sdfs.Store) (map[string]string,
 	return final, nil
 }
 
-// appendedFiles is to how many files clients append.
+// appendedFiles is the number of files that clients append to.
 const appendedFiles = 2
 
-// Work has one client append and look until ctx ends, some of it with little patience.
+// Work runs one client that appends and reads until ctx is done. Some operations use short
+// timeouts.
 func (h *Appends) Work(ctx context.Context, s *sdfs.Store, id int, seed uint64) {
 	rnd := rand.New(rand.NewPCG(seed, uint64(id)))
 	for i := 0; ctx.Err() == nil; i++ {
@@ -130,16 +134,16 @@ func askAppends(ctx context.Context, s *sdfs.Store, in appendOrRead) (c content,
 		case errors.Is(err, sdfs.ErrUnknown):
 			return content{unknown: true}, true, nil
 		}
-		return c, false, nil // nothing was changed
+		return c, false, nil // the append had no effect
 	}
 	f, err := s.OpenFile(ctx, in.file)
 	if errors.Is(err, sdfs.ErrNotFound) {
 		return c, true, nil
 	}
 	if err != nil {
-		return c, false, nil // a failed read says nothing
+		return c, false, nil // a failed read provides no information
 	}
-	defer f.Close() //nolint:errcheck // only read
+	defer f.Close() //nolint:errcheck // read-only
 	var text strings.Builder
 	if _, err := io.Copy(&text, io.NewSectionReader(f, 0, f.Size())); err != nil {
 		return c, false, fmt.Errorf("an open file could not be read: %w", err)
@@ -147,7 +151,7 @@ func askAppends(ctx context.Context, s *sdfs.Store, in appendOrRead) (c content,
 	return content{text: text.String()}, true, nil
 }
 
-// Count returns how many operations have a result, and how many have an unknown outcome.
+// Count returns the number of recorded operations and the number whose outcome is unknown.
 func (h *Appends) Count() (all, unknown int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -159,7 +163,8 @@ func (h *Appends) Count() (all, unknown int) {
 	return len(h.ops), unknown
 }
 
-// Check returns the fault of the history, after which the files have the content from Finish.
+// Check returns an error if the history is not linearizable. The final argument is the result of
+// Finish.
 func (h *Appends) Check(final map[string]string) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

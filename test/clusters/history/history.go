@@ -1,5 +1,6 @@
-// Package history has clients change and read a few files of a cluster, names and contents, records their requests and the answers,
-// and checks with porcupine that the record is linearizable: that it fits one order of events.
+// Package history runs clients that modify and read the names and contents of a few files on a
+// cluster. It records their requests and responses and uses porcupine to check that the history is
+// linearizable.
 package history
 
 import (
@@ -23,29 +24,30 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// History has the operations and their answers. It is safe for concurrent use.
+// A History records namespace operations and their results. It is safe for concurrent use.
 type History struct {
 	mu    sync.Mutex
 	ops   []porcupine.Operation
-	wrong []error // answers that no cluster may give
+	wrong []error // responses that are never valid
 }
 
-// files is how many names clients share.
+// files is the number of file names that the clients share.
 const files = 3
 
-// call is an operation on one file, and answer its result.
+// A call is an operation on one file. Its result is an answer.
 type call struct {
-	kind namespace.Kind // 0: look
+	kind namespace.Kind // 0 for a read
 	name string
 }
 
 type answer struct {
-	unknown    bool // it may have been applied, then or later
+	unknown    bool // the change may have been applied or may be applied later
 	err        error
-	generation uint64 // that look found; 0: no file
+	generation uint64 // generation that a read returned; 0 if the file is missing
 }
 
-// open is the answer to a call that is under way: of a look there is none.
+// open returns the result to assume for a call that is still in progress, or nil if the call is a
+// read.
 func (answer) open(in any) any {
 	if in.(call).kind == 0 {
 		return nil
@@ -53,7 +55,8 @@ func (answer) open(in any) any {
 	return answer{unknown: true}
 }
 
-// model is the namespace's promise for one name: its generation, 0 for none.
+// model specifies the behavior of one name in the namespace. The state is the file's generation, or
+// 0 if the file does not exist.
 var model = porcupine.Model{
 	Partition: func(history []porcupine.Operation) [][]porcupine.Operation {
 		byName := map[string][]porcupine.Operation{}
@@ -89,9 +92,9 @@ var model = porcupine.Model{
 	},
 }
 
-// Work has one client, id of its own, do random operations by seed until ctx ends: it creates, replaces, removes and reads, some
-// of it with little patience, so that there are outcomes that it does not know. Each seed has files of its own: no history
-// finds the files of another.
+// Work runs one client that randomly creates, replaces, removes and reads files until ctx is done.
+// Each client needs a unique id. Some operations use short timeouts so that their outcome is
+// unknown. File names include the seed, so histories with different seeds do not interfere.
 func (h *History) Work(ctx context.Context, cl *client.Client, id int, seed uint64) {
 	rnd := rand.New(rand.NewPCG(seed, uint64(id)))
 	kinds := []namespace.Kind{0, 0, namespace.Create, namespace.Replace, namespace.Remove}
@@ -105,7 +108,8 @@ func (h *History) Work(ctx context.Context, cl *client.Client, id int, seed uint
 	}
 }
 
-// do does an operation, which the end of Work does not cut short, and notes it if it says anything.
+// do runs an operation and records it if the result is informative. Canceling the context of Work
+// does not interrupt the operation.
 func (h *History) do(cl *client.Client, id int, in call, patience time.Duration) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -131,7 +135,7 @@ func ask(ctx context.Context, cl *client.Client, in call) (a answer, says bool, 
 		for _, f := range resp.GetFiles() {
 			a.generation = f.GetGeneration()
 		}
-		return a, err == nil, nil // a failed read says nothing
+		return a, err == nil, nil // a failed read provides no information
 	}
 	o, err := cl.Propose(ctx, state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: in.kind, Name: in.name}})
 	switch {
@@ -145,7 +149,7 @@ func ask(ctx context.Context, cl *client.Client, in call) (a answer, says bool, 
 	return a, false, err
 }
 
-// Count returns how many operations have a result, and how many have an unknown outcome.
+// Count returns the number of recorded operations and the number whose outcome is unknown.
 func (h *History) Count() (all, unknown int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -157,7 +161,8 @@ func (h *History) Count() (all, unknown int) {
 	return len(h.ops), unknown
 }
 
-// Check returns the fault of the history. It gives up after some minutes of looking for an order.
+// Check returns an error if the history is not linearizable, or if no valid order is found within
+// five minutes.
 func (h *History) Check() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -177,7 +182,9 @@ func checkLinearizable(m porcupine.Model, ops []porcupine.Operation) error {
 	return nil
 }
 
-// explainMisfit lists the operations up to the first answer that fits no order, a line each: when it was asked and answered, by which client, what, and the answer.
+// explainMisfit lists the operations up to the first response that makes the history
+// non-linearizable. Each line shows the call and return times, the client, the request and the
+// response.
 func explainMisfit(m porcupine.Model, ops []porcupine.Operation) string {
 	for _, part := range m.Partition(ops) {
 		slices.SortFunc(part, func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) })
@@ -198,7 +205,8 @@ func explainMisfit(m porcupine.Model, ops []porcupine.Operation) string {
 	return ""
 }
 
-// answered is the history when the n-th answer has come: before the answered operations stand the changes under way, which may have taken effect.
+// answered returns the history as of the nth response. Changes that were still in progress, and so
+// may have taken effect, come before the completed operations.
 func answered(part []porcupine.Operation, n int) (list []porcupine.Operation) {
 	for _, op := range part[n:] {
 		if out := op.Output.(interface{ open(in any) any }).open(op.Input); out != nil && op.Call < part[n-1].Return {

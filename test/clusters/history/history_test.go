@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestMisfit: a look that misses a file names itself as what does not fit, though a change is under way.
+// TestMisfit checks that a read that misses an existing file is reported as the violation, even
+// though another change is in progress.
 func TestMisfit(t *testing.T) {
 	create, look, remove := call{namespace.Create, "a"}, call{0, "a"}, call{namespace.Remove, "a"}
 	h := &History{ops: []porcupine.Operation{
@@ -25,7 +26,7 @@ func TestMisfit(t *testing.T) {
 	if lines := strings.Split(err.Error(), "\n"); !strings.Contains(lines[len(lines)-1], "client 3") {
 		t.Error(err)
 	}
-	h.ops[2].Return = 65 // the removal may come first
+	h.ops[2].Return = 65 // now the removal can be ordered before the read
 	if err := h.Check(); err != nil {
 		t.Error(err)
 	}

@@ -10,18 +10,18 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// Lines has the lines that writers appended to a file, one each time, and the outcomes. It is safe for concurrent use.
+// Lines records the outcomes of single-line appends to a file. It is safe for concurrent use.
 type Lines struct {
 	mu      sync.Mutex
-	done    map[string]bool // acknowledged
+	done    map[string]bool // acknowledged lines
 	unknown map[string]bool
 }
 
-// NewLines is no lines.
+// NewLines returns an empty Lines.
 func NewLines() *Lines { return &Lines{done: map[string]bool{}, unknown: map[string]bool{}} }
 
-// Write has a writer append count lines, one after the other; pause is called before each. An append that fails
-// ends it.
+// Write appends count lines sequentially on behalf of one writer, calling pause before each append.
+// It stops at the first append that definitely fails.
 func (l *Lines) Write(ctx context.Context, s *sdfs.Store, name string, writer, count int, pause func()) error {
 	for i := range count {
 		pause()
@@ -42,15 +42,16 @@ func (l *Lines) Write(ctx context.Context, s *sdfs.Store, name string, writer, c
 	return nil
 }
 
-// Count returns how many were acknowledged, and how many have an unknown outcome.
+// Count returns the number of acknowledged lines and the number of lines whose outcome is unknown.
 func (l *Lines) Count() (done, unknown int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(l.done), len(l.unknown)
 }
 
-// Check finds the faults of a file: each acknowledged line must be there once, no other but those whose outcome is
-// not known, and the lines of each writer in its order.
+// Check verifies the contents of the file. Every acknowledged line must appear exactly once, any
+// other line must be from an append with an unknown outcome, and each writer's lines must be in
+// order.
 func (l *Lines) Check(content string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

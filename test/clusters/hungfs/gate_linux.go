@@ -12,8 +12,9 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// gate is called before each change of a file; frees means that it needs no space. It waits while the file system hangs,
-// and returns the error with which to fail, if there is one.
+// gate is called before every modification of a file. The frees argument indicates that the
+// operation needs no disk space. gate blocks while the file system is hung and returns the injected
+// error, if any.
 func (f *FS) gate(ctx context.Context, frees bool) syscall.Errno {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -33,8 +34,7 @@ func (f *FS) gate(ctx context.Context, frees bool) syscall.Errno {
 		select {
 		case <-changed:
 		case <-time.After(100 * time.Millisecond):
-			// Asked again and again, since the kernel tells of the first signal only,
-			// which may be a harmless one.
+			// Poll, because the kernel reports only the first signal, which may be a harmless one.
 			dead = killed(ctx)
 		}
 		f.mu.Lock()
@@ -45,7 +45,8 @@ func (f *FS) gate(ctx context.Context, frees bool) syscall.Errno {
 	}
 }
 
-// killed tells whether the thread that asks has been killed, which it will notice once it is answered.
+// killed reports whether the calling thread has a pending SIGKILL. The thread cannot exit until its
+// request is answered.
 func killed(ctx context.Context) bool {
 	caller, ok := fuse.FromContext(ctx)
 	if !ok || caller.Pid == 0 {

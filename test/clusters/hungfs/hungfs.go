@@ -1,9 +1,9 @@
-// Package hungfs is a folder as a file system of its own, which can be told to hang or
-// to fail: the disk that stops answering, or is full, below a real process.
+// Package hungfs mounts a directory as a FUSE file system that can be made to hang or fail. It
+// simulates an unresponsive or full disk for a real process.
 //
-// Use it from another process than the one that mounted it, as a child is. In the
-// process that serves it a page fault of a mapped file (bbolt) can meet the stop
-// of the garbage collector, and then both wait for ever. Plain reads and writes are safe.
+// Access the file system from a different process than the one that mounted it, such as a child
+// process. In the serving process, a page fault on a memory-mapped file (as used by bbolt) can
+// deadlock with a garbage collector pause. Plain reads and writes are safe.
 //
-// It is Linux only, and needs root or CAP_SYS_ADMIN.
+// The package works only on Linux and requires root or CAP_SYS_ADMIN.
 package hungfs

@@ -20,7 +20,7 @@ import (
 	"go.uber.org/goleak"
 )
 
-// The test runs itself as the process that uses the disk.
+// TestMain lets the test binary run as the child process that uses the disk.
 func TestMain(m *testing.M) {
 	if role := os.Getenv("HUNGFS_CHILD"); role != "" {
 		child(role, os.Getenv("HUNGFS_FILE"))
@@ -37,7 +37,7 @@ func child(role, file string) {
 		}
 	}
 	switch role {
-	case "bolt": // commits for ever
+	case "bolt": // commit in an endless loop
 		db, err := bbolt.Open(file, 0o600, &bbolt.Options{Timeout: 200 * time.Millisecond})
 		fail(err)
 		fmt.Println("open")
@@ -52,7 +52,7 @@ func child(role, file string) {
 			fmt.Println("committed", i)
 			time.Sleep(time.Millisecond)
 		}
-	case "check": // reads all of it
+	case "check": // verify the whole database
 		db, err := bbolt.Open(file, 0o600, &bbolt.Options{Timeout: time.Second})
 		fail(err)
 		fail(db.View(func(tx *bbolt.Tx) error {
@@ -63,7 +63,7 @@ func child(role, file string) {
 			return nil
 		}))
 		fail(db.Close())
-	case "exit": // ends while a write hangs
+	case "exit": // exit while a write is blocked
 		f, err := os.Create(file)
 		fail(err)
 		fmt.Println("open")
@@ -83,7 +83,7 @@ func child(role, file string) {
 	}
 }
 
-// proc is a child and what it prints.
+// A proc is a child process and its output.
 type proc struct {
 	*exec.Cmd
 	in    io.WriteCloser
@@ -123,7 +123,7 @@ func run(t *testing.T, role, file string) *proc {
 	return p
 }
 
-// line waits for the next one that begins with prefix.
+// line waits for the next output line that starts with prefix.
 func (p *proc) line(t *testing.T, prefix string) string {
 	t.Helper()
 	limit := time.After(20 * time.Second)
@@ -157,7 +157,8 @@ func (p *proc) silent(t *testing.T) {
 	}
 }
 
-// ended waits for the process to end and gives its exit status, -1 for a signal.
+// ended waits for the process to exit and returns its exit status, or -1 if it was killed by a
+// signal.
 func (p *proc) ended(t *testing.T) int {
 	t.Helper()
 	done := make(chan struct{})
@@ -194,7 +195,7 @@ func mount(t *testing.T) *FS {
 	return f
 }
 
-// stuck waits until an operation hangs.
+// stuck waits until an operation is blocked.
 func (f *FS) stuck(t *testing.T) {
 	t.Helper()
 	for range 1000 {
@@ -212,7 +213,7 @@ func TestBolt(t *testing.T) {
 	p := run(t, "bolt", file)
 	p.line(t, "committed 5")
 
-	// Its lock holds others off.
+	// The database's file lock must exclude other processes.
 	other := run(t, "bolt", file)
 	if s := <-other.lines; s != "error: timeout" {
 		t.Fatal("a second process:", s)
@@ -225,7 +226,7 @@ func TestBolt(t *testing.T) {
 	f.Hang(false)
 	p.line(t, "committed")
 
-	// Killed while it hangs: it ends all the same, and what was committed is there.
+	// A process that is killed while blocked must still exit, and its committed data must survive.
 	f.Hang(true)
 	f.stuck(t)
 	p.silent(t)
@@ -240,7 +241,7 @@ func TestBolt(t *testing.T) {
 		t.Fatal("exit status", code)
 	}
 
-	// A full disk, then room again.
+	// Fill the disk, then free the space again.
 	p = run(t, "bolt", file)
 	p.line(t, "committed")
 	f.Fail(syscall.ENOSPC)
@@ -257,7 +258,8 @@ func TestBolt(t *testing.T) {
 	check.line(t, "keys")
 }
 
-// A process can exit while one of its writes hangs, which is not done then.
+// TestExit checks that a process can exit while one of its writes is blocked, and that the write is
+// discarded.
 func TestExit(t *testing.T) {
 	f := mount(t)
 	file := filepath.Join(f.Path(), "file")
@@ -267,7 +269,7 @@ func TestExit(t *testing.T) {
 	_, _ = p.in.Write([]byte("\n"))
 	f.stuck(t)
 	p.silent(t)
-	// Reading goes on.
+	// Reads must still work.
 	if got, err := os.ReadFile(file); err != nil || string(got) != "x" {
 		t.Fatalf("%q, %v", got, err)
 	}
@@ -327,7 +329,7 @@ func TestFail(t *testing.T) {
 	if err := open.Truncate(3); err != nil {
 		t.Error(err)
 	}
-	// What hangs fails, too.
+	// An operation that is already blocked must also fail.
 	f.Fail(0)
 	f.Hang(true)
 	done := make(chan error)
@@ -351,7 +353,7 @@ func TestFail(t *testing.T) {
 	_ = dir.Close()
 }
 
-// Unmount takes it away from a process that hangs in it.
+// TestUnmount checks that Unmount succeeds while a process is blocked in the file system.
 func TestUnmount(t *testing.T) {
 	f := mount(t)
 	p := run(t, "bolt", filepath.Join(f.Path(), "log.db"))
@@ -368,7 +370,7 @@ func TestUnmount(t *testing.T) {
 	if err := f.Unmount(); err != nil {
 		t.Fatal("again:", err)
 	}
-	// With a process that still holds a file, and does nothing.
+	// Unmount must also succeed while an idle process holds a file open.
 	f = mount(t)
 	p = run(t, "fsync", filepath.Join(f.Path(), "file"))
 	p.line(t, "open")

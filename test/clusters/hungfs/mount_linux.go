@@ -25,10 +25,10 @@ type FS struct {
 	errno   syscall.Errno
 	gone    bool
 	held    int
-	changed chan struct{} // closed, and made anew, when hang, errno or gone changes
+	changed chan struct{} // closed and replaced when hang, errno or gone changes
 }
 
-// Available returns why Mount cannot work here, or nil.
+// Available returns nil if Mount can work on this machine, or an error that explains why it cannot.
 func Available() error {
 	fd, err := unix.Open("/dev/fuse", unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -46,8 +46,9 @@ func Available() error {
 	return nil
 }
 
-// Mount shows the folder backing at the folder at; both are made if need be. While it is mounted the content
-// must be changed through at alone, since the kernel keeps pages and names of it. Unmount it.
+// Mount mounts the directory backing at the mount point at, creating both directories if necessary.
+// While the file system is mounted, its contents must be modified only through the mount point,
+// because the kernel caches pages and names. The caller must call Unmount.
 func Mount(backing, at string) (*FS, error) {
 	backing, err := filepath.Abs(backing)
 	if err != nil {
@@ -62,8 +63,8 @@ func Mount(backing, at string) (*FS, error) {
 		}
 	}
 	sweep()
-	// Mounted here instead of by DirectMount of go-fuse, which lets children inherit the
-	// device: they would keep the mount waiting for a server that has ended.
+	// Avoid go-fuse's DirectMount, which lets child processes inherit the device. They would keep
+	// the mount waiting for a server that has exited.
 	dev, err := unix.Open("/dev/fuse", unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, &os.PathError{Op: "open", Path: "/dev/fuse", Err: err}
@@ -78,7 +79,8 @@ func Mount(backing, at string) (*FS, error) {
 	if err == nil {
 		f.server, err = fs.Mount(fmt.Sprintf("/dev/fd/%d", dev), &node{LoopbackNode: root.(*fs.LoopbackNode), fs: f}, &fs.Options{
 			MountOptions: fuse.MountOptions{
-				// With it the kernel would write to the backing files past us.
+				// With passthrough, the kernel would bypass this server and write directly to the
+				// backing files.
 				DisabledCapabilities: fuse.CAP_PASSTHROUGH,
 				IgnoreSecurityLabels: true,
 			},
@@ -94,7 +96,7 @@ func Mount(backing, at string) (*FS, error) {
 	return f, nil
 }
 
-// sweep takes away what processes that were killed left mounted.
+// sweep removes stale mounts left behind by killed processes.
 func sweep() {
 	mounts, err := os.ReadFile("/proc/self/mounts")
 	if err != nil {
@@ -106,13 +108,14 @@ func sweep() {
 			continue
 		}
 		if _, err := os.Stat(parts[1]); errors.Is(err, unix.ENOTCONN) {
-			_ = unix.Unmount(parts[1], unix.MNT_DETACH) // another may do the same
+			_ = unix.Unmount(parts[1], unix.MNT_DETACH) // another process may unmount it first
 		}
 	}
 }
 
-// endPolls has the kernel ask once whether our files can be polled, and learn that they cannot. It would
-// ask when this process first opens one, with a thread that Go does not know to be waiting. go-fuse has a file for that.
+// endPolls triggers the kernel's one-time check for poll support, using a special file that go-fuse
+// provides. Otherwise, the check would happen when this process first opens a file, and would block
+// a thread without the Go runtime's knowledge.
 func (f *FS) endPolls() error {
 	fd, err := unix.Open(filepath.Join(f.at, ".go-fuse-epoll-hack"), unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -122,29 +125,31 @@ func (f *FS) endPolls() error {
 	return errors.Join(err, unix.Close(fd))
 }
 
-// Path is where it is mounted.
+// Path returns the mount point.
 func (f *FS) Path() string { return f.at }
 
-// Hang makes all operations wait from now on that change files or make them durable: writes, fsyncs, creating, renaming,
-// removing. Reading goes on. Hang(false) lets them go on.
+// Hang(true) blocks all operations that modify files or make them durable: writes, fsyncs,
+// creations, renames and removals. Reads are unaffected. Hang(false) resumes the blocked
+// operations.
 //
-// A thread that waits cannot be interrupted, as with a disk, but unlike
-// there it ends soon if its process exits or is killed; its operation is not done.
+// As with a real disk, a blocked thread cannot be interrupted. Unlike with a real disk, the thread
+// ends promptly if its process exits or is killed, and its operation is not performed.
 func (f *FS) Hang(hung bool) { f.change(func() { f.hang = hung }) }
 
-// Fail has the same operations fail with errno, those that wait included, but for removing and truncating, which a full
-// disk (ENOSPC) lets through. 0 ends it.
+// Fail makes the operations that Hang affects fail with errno, including any that are currently
+// blocked. Removals and truncations still succeed, as they do on a full disk. Fail(0) clears the
+// error.
 func (f *FS) Fail(errno syscall.Errno) { f.change(func() { f.errno = errno }) }
 
-// Held is how many operations hang.
+// Held returns the number of blocked operations.
 func (f *FS) Held() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.held
 }
 
-// Unmount fails what waits with EIO and takes the file system away, from processes that still use it
-// too. It may be called again.
+// Unmount fails blocked operations with EIO and unmounts the file system, even if processes are
+// still using it. It is safe to call more than once.
 func (f *FS) Unmount() error {
 	f.mu.Lock()
 	gone := f.gone
@@ -154,17 +159,17 @@ func (f *FS) Unmount() error {
 	}
 	f.change(func() { f.gone = true })
 	var err error
-	for range 20 { // those just answered have still to close their files
+	for range 20 { // give unblocked processes time to close their files
 		if err = unix.Unmount(f.at, 0); !errors.Is(err, unix.EBUSY) {
 			break
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
 	if err != nil {
-		// MNT_FORCE ends the connection even where it says that the mount is busy.
+		// MNT_FORCE aborts the FUSE connection even if the call reports that the mount is busy.
 		_ = unix.Unmount(f.at, unix.MNT_FORCE)
 		if err = unix.Unmount(f.at, unix.MNT_DETACH); errors.Is(err, unix.EINVAL) {
-			err = nil // the one before did it
+			err = nil // the forced unmount already succeeded
 		}
 	}
 	if err != nil {

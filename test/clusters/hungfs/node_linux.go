@@ -8,7 +8,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// node is a file or folder of the backing one, whose changes pass the gate.
+// A node is a file or directory in the backing directory. Its modifications go through FS.gate.
 type node struct {
 	*fs.LoopbackNode
 	fs *FS
@@ -40,8 +40,8 @@ func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, s
 // OpendirHandle implements fs.NodeOpendirHandler.
 func (n *node) OpendirHandle(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
 	h, flags, errno := n.LoopbackNode.OpendirHandle(ctx, flags)
-	if d, ok := h.(folder); ok {
-		h = &dirHandle{folder: d, fs: n.fs}
+	if d, ok := h.(loopbackDir); ok {
+		h = &dirHandle{loopbackDir: d, fs: n.fs}
 	}
 	return h, flags, errno
 }
@@ -130,7 +130,8 @@ func (n *node) Setattr(ctx context.Context, h fs.FileHandle, in *fuse.SetAttrIn,
 	return n.LoopbackNode.Setattr(ctx, h, in, out)
 }
 
-// CopyFileRange implements fs.NodeCopyFileRanger. Without it the kernel reads and writes.
+// CopyFileRange implements fs.NodeCopyFileRanger. It returns ENOSYS so that the kernel falls back
+// to reads and writes.
 func (n *node) CopyFileRange(context.Context, fs.FileHandle, uint64, *fs.Inode, fs.FileHandle, uint64, uint64, uint64) (uint32, syscall.Errno) {
 	return 0, syscall.ENOSYS
 }
@@ -173,20 +174,21 @@ func (h *handle) Allocate(ctx context.Context, off, size uint64, mode uint32) sy
 	return h.LoopbackFile.Allocate(ctx, off, size, mode)
 }
 
-// PassthroughFd implements fs.FilePassthroughFder: nothing may pass us.
+// PassthroughFd implements fs.FilePassthroughFder. It disables passthrough so that no I/O bypasses
+// the gate.
 func (h *handle) PassthroughFd() (int, bool) { return -1, false }
 
-// folder has the methods of the loopback's open folders.
-type folder interface {
+// loopbackDir is the set of methods that a loopback directory handle implements.
+type loopbackDir interface {
 	fs.FileReaddirenter
 	fs.FileSeekdirer
 	fs.FileReleasedirer
 	fs.FileFsyncdirer
 }
 
-// dirHandle is an open folder.
+// dirHandle is an open directory.
 type dirHandle struct {
-	folder
+	loopbackDir
 	fs *FS
 }
 
@@ -195,5 +197,5 @@ func (d *dirHandle) Fsyncdir(ctx context.Context, flags uint32) syscall.Errno {
 	if errno := d.fs.gate(ctx, false); errno != 0 {
 		return errno
 	}
-	return d.folder.Fsyncdir(ctx, flags)
+	return d.loopbackDir.Fsyncdir(ctx, flags)
 }

@@ -10,16 +10,17 @@ import (
 	"time"
 )
 
-// conn is one end of a connection. As those of package net it may be used concurrently: writes
-// do not mix, Close ends the calls that wait. The network's lock guards it.
+// A conn is one end of a connection. Like the connections of package net, it is safe for concurrent
+// use: writes are not interleaved, and Close unblocks pending calls. Its fields are guarded by the
+// network's lock.
 type conn struct {
 	proc          *Process
 	local, remote *net.TCPAddr
-	cond          *sync.Cond // for readers and writers alike
+	cond          *sync.Cond // shared by readers and writers
 	in, out       *pipe
 	closed        bool
 	finished      bool // CloseWrite was called
-	writing       bool // a flag, since a bubble's clock stands still while a mutex is waited for
+	writing       bool // not a mutex, since waiting for one stops the synctest clock
 	read, write   deadline
 }
 
@@ -95,7 +96,8 @@ func (c *conn) Write(b []byte) (int, error) {
 	}
 }
 
-// CloseWrite has the other end read io.EOF after the data written; reading goes on.
+// CloseWrite shuts down the writing side. The peer reads the remaining data and then io.EOF. This
+// end can still read.
 func (c *conn) CloseWrite() error {
 	n := c.proc.host.net
 	n.mu.Lock()
@@ -111,7 +113,7 @@ func (c *conn) CloseWrite() error {
 	return nil
 }
 
-// Close implements net.Conn. Written data still arrives.
+// Close implements net.Conn. Data that was already written is still delivered.
 func (c *conn) Close() error {
 	n := c.proc.host.net
 	n.mu.Lock()
@@ -123,7 +125,8 @@ func (c *conn) Close() error {
 	return nil
 }
 
-// end closes this end under the lock and tells the other one by last.
+// end closes this end of the connection and sends last to the peer. The network's lock must be
+// held.
 func (c *conn) end(last segment) {
 	if c.closed {
 		return

@@ -5,14 +5,15 @@ import (
 	"time"
 )
 
-// deadline is one of a conn's; the network's lock guards it.
+// A deadline is the read or write deadline of a connection. It is guarded by the network's lock.
 type deadline struct {
 	passed bool
 	timer  *time.Timer
-	set    int // counts what was set, so that a timer that was too late to stop is not heeded
+	set    int // incremented by reset so that stale timers are ignored
 }
 
-// reset sets the deadline, none for the zero time, and has cond's waiters look when it comes.
+// reset sets the deadline to t and wakes the waiters on cond when it expires. The zero time clears
+// the deadline.
 func (d *deadline) reset(t time.Time, cond *sync.Cond) {
 	d.stop()
 	d.set++

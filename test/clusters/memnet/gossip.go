@@ -9,16 +9,17 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// Gossip is memberlist's transport over the packets and streams of a host's port. It belongs to
-// the process that runs there now: Kill leaves it deaf and mute. Shutdown closes the port and waits
-// for its two goroutines; it must be called after Kill too. memberlist itself does not wait
-// for probes under way: before a bubble ends it should sleep for AwarenessMaxMultiplier times
-// ProbeInterval.
+// Gossip returns a memberlist transport that uses packets and streams on a host's port. The
+// transport belongs to the host's current process and stops sending and receiving after Kill.
+//
+// Shutdown closes the port and waits for the transport's two goroutines. It must be called even
+// after Kill. The memberlist package does not wait for probes in progress, so a test should sleep
+// for AwarenessMaxMultiplier times ProbeInterval before its bubble ends.
 func Gossip(h *Host, port int) (memberlist.NodeAwareTransport, error) {
 	return h.Process().Gossip(port)
 }
 
-// Gossip is memberlist's transport, as the function Gossip has it.
+// Gossip returns a memberlist transport for this process. See the package-level Gossip function.
 func (p *Process) Gossip(port int) (memberlist.NodeAwareTransport, error) {
 	streams, err := p.Listen(port)
 	if err != nil {
@@ -74,7 +75,7 @@ func (t *gossip) receive() {
 			return
 		}
 		if k == 0 {
-			continue // memberlist takes none that is empty
+			continue // memberlist does not accept empty packets
 		}
 		p := &memberlist.Packet{Buf: append([]byte(nil), buf[:k]...), From: from, Timestamp: time.Now()}
 		select {
@@ -119,7 +120,7 @@ func (t *gossip) PacketCh() <-chan *memberlist.Packet { return t.packetCh }
 // StreamCh implements memberlist.Transport.
 func (t *gossip) StreamCh() <-chan net.Conn { return t.streamCh }
 
-// Shutdown implements memberlist.Transport. It may be called again.
+// Shutdown implements memberlist.Transport. It is safe to call more than once.
 func (t *gossip) Shutdown() error {
 	t.once.Do(func() {
 		close(t.done)

@@ -5,22 +5,23 @@ import (
 	"net"
 )
 
-// firstPort is the first of the ports that are given out for port 0.
+// firstPort is the start of the ephemeral port range.
 const firstPort = 32768
 
-// Host is a machine. It is safe for concurrent use.
+// A Host is a simulated machine. It is safe for concurrent use.
 type Host struct {
 	net    *Network
 	id     int
 	name   string
 	ip     string
-	port   int // the next one to give
+	port   int // next ephemeral port
 	frozen bool
 	now    *Process
-	sent   map[int]int64 // by the port of the service
+	sent   map[int]int64 // bytes sent, by service port
 }
 
-// countSent counts bytes that the host sends. The port of the service is the lower one: clients have those from firstPort on. The network's lock is held.
+// countSent records bytes sent by the host. It treats the lower port as the service port, because
+// clients use ephemeral ports. The network's lock must be held.
 func (h *Host) countSent(from, to, bytes int) {
 	if h.sent == nil {
 		h.sent = map[int]int64{}
@@ -28,42 +29,43 @@ func (h *Host) countSent(from, to, bytes int) {
 	h.sent[min(from, to)] += int64(bytes)
 }
 
-// SentBytes returns how many bytes the host has sent in packets and streams of the service at a port, also as its client.
+// SentBytes returns the number of bytes that the host has sent for the service on the given port.
+// The count covers packets and streams, as both a server and a client.
 func (h *Host) SentBytes(port int) int64 {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	return h.sent[port]
 }
 
-// Name returns the name from Network.Host.
+// Name returns the name that was passed to Network.Host.
 func (h *Host) Name() string { return h.name }
 
-// IP is the host's address.
+// IP returns the host's IP address.
 func (h *Host) IP() string { return h.ip }
 
-// Process returns the host's process until the next Kill. Code that is to die by Kill
-// should hold it instead of the host, so that its goroutines, which live on, can
-// open nothing in the name of a process that is started later.
+// Process returns the host's current process, which is valid until the next Kill. Code that a test
+// will kill should hold the Process instead of the Host. Its goroutines survive Kill and must not
+// open connections on behalf of a later process.
 func (h *Host) Process() *Process {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	return h.now
 }
 
-// Listen is Listen of the current Process.
+// Listen calls Listen on the host's current process.
 func (h *Host) Listen(port int) (net.Listener, error) { return h.Process().Listen(port) }
 
-// ListenPacket is ListenPacket of the current Process.
+// ListenPacket calls ListenPacket on the host's current process.
 func (h *Host) ListenPacket(port int) (net.PacketConn, error) { return h.Process().ListenPacket(port) }
 
-// Dial is Dial of the current Process.
+// Dial calls Dial on the host's current process.
 func (h *Host) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	return h.Process().Dial(ctx, addr)
 }
 
-// Kill ends all processes of the host, frozen or not. Their listeners, conns and
-// packet conns close. The other ends read the data sent and then a reset, as
-// soon as one can get to them. The host can be used again at once.
+// Kill terminates the host's process, even if it is frozen, and closes its listeners and
+// connections. Peers read any data that was already sent and then get a reset as soon as they are
+// reachable. The host can be reused immediately.
 func (h *Host) Kill() {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
@@ -73,16 +75,16 @@ func (h *Host) Kill() {
 	h.net.recheckWaiters()
 }
 
-// Freeze makes the host's network stand still, as SIGSTOP of its processes
-// would for others: nothing is read or sent, dials to it and from it wait, incoming data
-// queues up to the bounds of the buffers. The code on it runs on: its calls wait,
-// but deadlines and contexts still end them.
+// Freeze suspends the host's networking, so that to its peers it looks like a process stopped with
+// SIGSTOP. Nothing is read or sent, dials in both directions block, and incoming data is queued
+// until the buffers are full. The host's goroutines keep running. Their network calls block but
+// still honor deadlines and contexts.
 func (h *Host) Freeze() { h.net.change(func() { h.frozen = true }) }
 
 // Thaw undoes Freeze.
 func (h *Host) Thaw() { h.net.change(func() { h.frozen = false }) }
 
-// freePort gives a port from firstPort on that is not in use.
+// freePort returns an unused ephemeral port.
 func (h *Host) freePort(used func(port int) bool) int {
 	for {
 		port := h.port

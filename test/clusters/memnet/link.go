@@ -6,27 +6,27 @@ import (
 )
 
 const (
-	segmentSize = 16 << 10               // of a stream: what is lost and sent again as one
-	resend      = 200 * time.Millisecond // the first wait before a lost segment is sent again
-	redial      = time.Second            // the same for the first segment of a connection
-	maxResend   = 10 * time.Second       // waits double up to this
-	maxInFlight = 8192                   // packets on their way in one direction
+	segmentSize = 16 << 10               // unit of loss and retransmission in a stream
+	resend      = 200 * time.Millisecond // initial retransmission timeout
+	redial      = time.Second            // initial retransmission timeout for a handshake
+	maxResend   = 10 * time.Second       // upper limit of the exponential backoff
+	maxInFlight = 8192                   // limit on packets in flight per direction
 )
 
-// link is one direction between two hosts, guarded by the network's lock.
+// A link is one direction of the path between two hosts. It is guarded by the network's lock.
 type link struct {
 	blocked       bool
 	delay, jitter time.Duration
 	loss          float64
 	rng           *rand.Rand
-	inFlight      int // packets on their way
+	inFlight      int // number of packets in flight
 }
 
 func (l *link) closed() bool { return l.blocked || l.loss >= 1 }
 
 func (l *link) isLost() bool { return l.loss > 0 && l.rng.Float64() < l.loss }
 
-// transit returns how long data sent now takes.
+// transit returns the delay, including jitter, for data that is sent now.
 func (l *link) transit() time.Duration {
 	if l.jitter <= 0 {
 		return l.delay
@@ -34,7 +34,8 @@ func (l *link) transit() time.Duration {
 	return l.delay + time.Duration(l.rng.Int64N(int64(l.jitter)))
 }
 
-// resendDelay is how long a segment is late because it, or its successors, got lost.
+// resendDelay returns the extra delay of a segment caused by losing it and any of its
+// retransmissions.
 func (l *link) resendDelay(wait time.Duration) time.Duration {
 	var late time.Duration
 	for !l.closed() && l.isLost() {

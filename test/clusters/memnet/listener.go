@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// maxBacklog is how many connections wait to be accepted; further dials wait.
+// maxBacklog is the maximum number of connections waiting to be accepted. Further dials block.
 const maxBacklog = 128
 
 type listener struct {
@@ -20,7 +20,8 @@ func newListener(p *Process, addr *net.TCPAddr) *listener {
 	return &listener{proc: p, addr: addr, cond: sync.NewCond(&p.host.net.mu)}
 }
 
-// connect makes the two ends of a connection, queues one and gives the other. The lock is held.
+// connect creates both ends of a connection, queues the server's end for Accept and returns the
+// client's end. The network's lock must be held.
 func (l *listener) connect(from *Process) *conn {
 	near := newConn(from, from.tcp(from.host.freePort(func(port int) bool { return from.listeners[port] != nil })), l.addr)
 	far := newConn(l.proc, l.addr, near.local)
@@ -62,7 +63,7 @@ func (l *listener) Close() error {
 	return nil
 }
 
-// end is Close under the lock.
+// end closes the listener. The network's lock must be held.
 func (l *listener) end() {
 	l.closed = true
 	delete(l.proc.listeners, l.addr.Port)

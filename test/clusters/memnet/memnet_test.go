@@ -14,16 +14,16 @@ import (
 	"time"
 )
 
-// pair is two hosts a and b and a connection between them.
+// A pair is two hosts, a and b, and a connection between them.
 type pair struct {
 	net  *Network
 	a, b *Host
 	l    net.Listener
-	near net.Conn // at a
-	far  net.Conn // at b
+	near net.Conn // a's end
+	far  net.Conn // b's end
 }
 
-// bubble runs fn with a pair and the clock of a bubble, and fails if a goroutine stays.
+// bubble runs fn with a new pair in a synctest bubble. It fails the test if a goroutine leaks.
 func bubble(t *testing.T, fn func(t *testing.T, p *pair)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -141,7 +141,7 @@ func TestBackPressure(t *testing.T) {
 		if sent != bufferSize {
 			t.Fatal("sent", sent)
 		}
-		// It reads on where room is made.
+		// A blocked write must resume when the reader frees buffer space.
 		_ = p.near.SetWriteDeadline(time.Time{})
 		done := make(chan error, 1)
 		go func() { _, err := p.near.Write(make([]byte, 1000)); done <- err }()
@@ -194,7 +194,7 @@ func TestDeadlines(t *testing.T) {
 		wantErr(t, "Read after the deadline", err, os.ErrDeadlineExceeded)
 		_ = p.far.SetReadDeadline(time.Time{})
 		expect(t, p.far, "late")
-		// A deadline ends a Read that waits already.
+		// Setting a deadline must interrupt a Read that is already blocked.
 		go func() {
 			time.Sleep(time.Second)
 			_ = p.far.SetReadDeadline(time.Now())
@@ -219,7 +219,7 @@ func TestClose(t *testing.T) {
 		_, err = p.far.Read(make([]byte, 1))
 		wantErr(t, "Read of a closed conn", err, net.ErrClosed)
 
-		// Half a close.
+		// After a half-close, the other direction must still work.
 		near, far := p.connect(t)
 		if err := near.(interface{ CloseWrite() error }).CloseWrite(); err != nil {
 			t.Fatal(err)
@@ -261,7 +261,7 @@ func TestBlockOneWay(t *testing.T) {
 		wantErr(t, "Read through a block", err, os.ErrDeadlineExceeded)
 		_ = p.far.SetReadDeadline(time.Time{})
 
-		// The other way works, until there is no room without acknowledgements.
+		// The opposite direction works until unacknowledged data fills its buffer.
 		send(t, p.far, "back")
 		expect(t, p.near, "back")
 		_ = p.far.SetWriteDeadline(time.Now().Add(time.Second))
@@ -284,7 +284,7 @@ func TestBlockOneWay(t *testing.T) {
 		if _, err := p.far.Write(make([]byte, 1<<20)); err != nil {
 			t.Fatal(err)
 		}
-		// A dial goes on when healed, too.
+		// A blocked dial must also resume when the link is unblocked.
 		p.net.Block(p.b, p.a)
 		time.AfterFunc(3*time.Second, func() { p.net.Unblock(p.b, p.a) })
 		if err := p.dial(5 * time.Second); err != nil {
@@ -293,7 +293,8 @@ func TestBlockOneWay(t *testing.T) {
 	})
 }
 
-// What is on its way when the direction is blocked arrives after it is healed.
+// TestBlockInFlight checks that data in flight when a link is blocked is delivered after the link
+// is unblocked.
 func TestBlockInFlight(t *testing.T) {
 	bubble(t, func(t *testing.T, p *pair) {
 		p.net.SetDelay(p.a, p.b, time.Second, 0)
@@ -370,7 +371,7 @@ func TestKill(t *testing.T) {
 		_, err = old.Dial(t.Context(), "a:1")
 		wantErr(t, "Dial of the killed process", err, net.ErrClosed)
 
-		// It is started again.
+		// Restart the listener on the killed host.
 		if p.l, err = p.b.Listen(7400); err != nil {
 			t.Fatal(err)
 		}
@@ -403,7 +404,7 @@ func TestFreeze(t *testing.T) {
 		if k, from, err := pb.ReadFrom(buf); err != nil || string(buf[:k]) != "packet" || from.String() != "10.0.0.1:1" {
 			t.Fatal(k, from, err)
 		}
-		// What the frozen host writes goes out when it is thawed.
+		// Data written by a frozen host is sent when the host is thawed.
 		p.b.Freeze()
 		time.AfterFunc(time.Second, p.b.Thaw)
 		start = time.Now()
@@ -412,7 +413,7 @@ func TestFreeze(t *testing.T) {
 		if took := time.Since(start); took != time.Second {
 			t.Fatal("thawed after", took)
 		}
-		// A kill ends it, too.
+		// Kill also unfreezes the host.
 		p.b.Freeze()
 		p.b.Kill()
 		wantErr(t, "Dial", p.dial(time.Second), syscall.ECONNREFUSED)
@@ -471,7 +472,8 @@ func TestPackets(t *testing.T) {
 			}
 		}
 		p.net.SetLoss(p.a, p.b, 0)
-		// Nobody reads: what does not fit is lost, and the sender does not wait.
+		// Without a reader, packets that overflow the buffer are dropped and the sender does not
+		// block.
 		for range 20 {
 			if _, err := pa.WriteTo(make([]byte, 50000), pb.LocalAddr()); err != nil {
 				t.Fatal(err)
@@ -486,7 +488,7 @@ func TestPackets(t *testing.T) {
 	})
 }
 
-// The same seed loses the same packets.
+// TestSeed checks that the seed determines which packets are dropped.
 func TestSeed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		lost := func(seed uint64) string {
@@ -530,7 +532,7 @@ func TestNetworkClose(t *testing.T) {
 	})
 }
 
-// Conns whose ends are both closed are forgotten.
+// TestForgets checks that a connection is released once both of its ends are closed.
 func TestForgets(t *testing.T) {
 	bubble(t, func(t *testing.T, p *pair) {
 		for i := range 10 {

@@ -1,18 +1,16 @@
-// Package memnet is a network in memory: hosts with streams and packets between
-// them, and faults in these. It blocks on sync.Cond and channels
-// alone and keeps time with timers, so that it works in a testing/synctest
-// bubble, whose clock then moves past delays and timeouts at once. It has no
-// goroutines of its own but those of Gossip.
+// Package memnet implements an in-memory network of hosts, with streams, packets and fault
+// injection. It blocks only on sync.Cond and channels and measures time only with timers. It
+// therefore works in a testing/synctest bubble, where delays and timeouts take no real time. Only
+// Gossip starts goroutines.
 //
-// Faults are directional. A direction that is blocked loses packets and holds
-// back streams and dials, as TCP does, until it is open again or the caller's
-// deadline is over. What was held back goes on at once: the pauses that TCP would
-// add by then are not played. A direction also holds back the acknowledgements
-// of the other one, so a stream that is cut one way stops both ways once its
-// buffer is full.
+// Faults are directional. A blocked direction drops packets and, like TCP, stalls streams and dials
+// until it is unblocked or the caller's deadline expires. Stalled data is then delivered
+// immediately, because TCP's backoff is not simulated in this case. A blocked direction also stalls
+// the acknowledgments for the opposite direction, so a stream that is cut one way stops in both
+// directions once its buffer is full.
 //
-// Jitter and loss come from one generator per direction, seeded by New. Tests
-// are as repeatable as the order in which goroutines happen to send.
+// Jitter and loss come from one random generator per direction, seeded by New. A test is
+// deterministic only if its goroutines send in a deterministic order.
 package memnet
 
 import (
@@ -24,22 +22,24 @@ import (
 	"time"
 )
 
-// Network is the hosts and the links between them. It is safe for concurrent use;
-// its one lock guards everything of its hosts, links, conns and listeners.
+// A Network is a set of hosts and the links between them. It is safe for concurrent use. A single
+// lock guards all of its hosts, links, connections and listeners.
 type Network struct {
 	mu     sync.Mutex
 	seed   uint64
-	hosts  []*Host // by id
+	hosts  []*Host // indexed by host ID
 	names  map[string]*Host
 	links  map[[2]int]*link
 	pipes  map[*pipe]struct{}
 	nextID int
 	closed bool
-	// changed is closed, and made anew, when faults or backlogs change: dials wait for it.
+	// changed is closed and replaced whenever a fault or a listener's backlog changes. Blocked
+	// dials wait on it.
 	changed chan struct{}
 }
 
-// New is a network without hosts. In a bubble it must be made in the bubble.
+// New returns a network with no hosts. A network that is used in a synctest bubble must be created
+// in that bubble.
 func New(seed uint64) *Network {
 	return &Network{
 		seed:    seed,
@@ -50,8 +50,8 @@ func New(seed uint64) *Network {
 	}
 }
 
-// Host gives the host of a name and makes it on first use, with the next address
-// from 10.0.0.1 on.
+// Host returns the host with the given name, creating it on first use. Addresses are assigned
+// sequentially, starting at 10.0.0.1.
 func (n *Network) Host(name string) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -66,7 +66,7 @@ func (n *Network) Host(name string) *Host {
 	return h
 }
 
-// Close ends everything on the network; calls that wait fail with net.ErrClosed, and so do later ones.
+// Close shuts down the network. Pending and subsequent calls fail with net.ErrClosed.
 func (n *Network) Close() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -80,14 +80,14 @@ func (n *Network) Close() {
 	n.recheckWaiters()
 }
 
-// Block holds back the traffic from one host to another.
+// Block stops all traffic from one host to another. The opposite direction is unaffected.
 func (n *Network) Block(from, to *Host) { n.change(func() { n.link(from, to).blocked = true }) }
 
 // Unblock undoes Block.
 func (n *Network) Unblock(from, to *Host) { n.change(func() { n.link(from, to).blocked = false }) }
 
-// Partition blocks both directions between hosts of different groups. It adds to what is
-// blocked already; hosts in no group are left as they are.
+// Partition blocks traffic in both directions between hosts in different groups. Existing blocks
+// stay in place, and hosts that are in no group are unaffected.
 func (n *Network) Partition(groups ...[]*Host) {
 	n.change(func() {
 		for i, group := range groups {
@@ -105,7 +105,7 @@ func (n *Network) Partition(groups ...[]*Host) {
 	})
 }
 
-// Heal opens all that is blocked. Delays and loss stay.
+// Heal unblocks all links. It does not reset delay or loss.
 func (n *Network) Heal() {
 	n.change(func() {
 		for _, l := range n.links {
@@ -114,8 +114,8 @@ func (n *Network) Heal() {
 	})
 }
 
-// SetDelay makes data sent from now on take d, and up to jitter more. Jitter
-// reorders packets, never a stream.
+// SetDelay delays subsequent traffic by d plus a random amount up to jitter. Jitter can reorder
+// packets but never reorders a stream.
 func (n *Network) SetDelay(from, to *Host, d, jitter time.Duration) {
 	n.change(func() {
 		l := n.link(from, to)
@@ -123,14 +123,15 @@ func (n *Network) SetDelay(from, to *Host, d, jitter time.Duration) {
 	})
 }
 
-// SetLoss loses each packet with probability p. Of a stream each segment of up to
-// 16 KB is lost with it and sent again 200 ms later, then 400 ms, and so on. With p
-// of 1 the direction is blocked.
+// SetLoss drops each packet with probability p. Stream segments of up to 16 KB are dropped with the
+// same probability and retransmitted after 200 ms, then 400 ms, and so on. A probability of 1
+// blocks the direction.
 func (n *Network) SetLoss(from, to *Host, p float64) {
 	n.change(func() { n.link(from, to).loss = p })
 }
 
-// change runs fn under the lock and has everything go on that it lets.
+// change calls fn with the lock held and then wakes any operations that the change may have
+// unblocked.
 func (n *Network) change(fn func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -138,10 +139,10 @@ func (n *Network) change(fn func()) {
 	n.recheckWaiters()
 }
 
-// recheckWaiters has all that waits look again.
+// recheckWaiters wakes all blocked operations so that they recheck their conditions.
 func (n *Network) recheckWaiters() {
 	n.wakeDials()
-	// In order, so that the generators are asked in the same order each time.
+	// Sort the pipes so that the random generators are used in a deterministic order.
 	pipes := make([]*pipe, 0, len(n.pipes))
 	for p := range n.pipes {
 		pipes = append(pipes, p)
@@ -162,7 +163,7 @@ func (n *Network) wakeDials() {
 	n.changed = make(chan struct{})
 }
 
-// link gives one direction between two hosts, made on first use.
+// link returns the link from one host to another, creating it on first use.
 func (n *Network) link(from, to *Host) *link {
 	key := [2]int{from.id, to.id}
 	l := n.links[key]

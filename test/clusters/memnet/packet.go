@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	maxPacket      = 65507     // what UDP carries
-	packetBuffer   = 256 << 10 // bytes that wait to be read; what comes then is lost
-	packetOverhead = 64        // what an empty one counts for
+	maxPacket      = 65507     // maximum UDP payload
+	packetBuffer   = 256 << 10 // receive buffer size in bytes; excess packets are dropped
+	packetOverhead = 64        // buffer space charged per packet on top of its data
 )
 
 type packet struct {
@@ -20,7 +20,8 @@ type packet struct {
 	data []byte
 }
 
-// packetConn is a UDP socket. It is safe for concurrent use; the network's lock guards it.
+// A packetConn is a simulated UDP socket. It is safe for concurrent use and is guarded by the
+// network's lock.
 type packetConn struct {
 	proc        *Process
 	addr        *net.UDPAddr
@@ -31,8 +32,9 @@ type packetConn struct {
 	read, write deadline
 }
 
-// ListenPacket takes packets at a port, at a free one for 0. A port in use is syscall.EADDRINUSE.
-// Packets without a reader are lost without an error.
+// ListenPacket listens for packets on the given port, or on a free port if port is 0. It returns
+// syscall.EADDRINUSE if the port is in use. Packets sent to a port with no listener are silently
+// dropped.
 func (p *Process) ListenPacket(port int) (net.PacketConn, error) {
 	n := p.host.net
 	n.mu.Lock()
@@ -52,7 +54,7 @@ func (p *Process) ListenPacket(port int) (net.PacketConn, error) {
 	return c, nil
 }
 
-// ReadFrom implements net.PacketConn. The part that does not fit into b is lost.
+// ReadFrom implements net.PacketConn. A packet that is larger than b is truncated.
 func (c *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	n := c.proc.host.net
 	n.mu.Lock()
@@ -74,7 +76,7 @@ func (c *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	}
 }
 
-// WriteTo implements net.PacketConn. It waits for nothing but Thaw.
+// WriteTo implements net.PacketConn. It blocks only while the host is frozen.
 func (c *packetConn) WriteTo(b []byte, addr net.Addr) (int, error) {
 	n := c.proc.host.net
 	to, port, err := n.resolve(addr.String())
@@ -99,7 +101,7 @@ func (c *packetConn) WriteTo(b []byte, addr net.Addr) (int, error) {
 	}
 }
 
-// send puts a packet on its way, or loses it.
+// send transmits or drops a packet, depending on the link's faults.
 func (c *packetConn) send(p packet, to *Host, port int) {
 	n := c.proc.host.net
 	c.proc.host.countSent(c.addr.Port, port, len(p.data))
@@ -123,7 +125,8 @@ func (c *packetConn) send(p packet, to *Host, port int) {
 	})
 }
 
-// receive gives a packet to the listener of a port, if there is room.
+// receive queues a packet for the listener on port. It drops the packet if there is no listener or
+// the buffer is full.
 func (h *Host) receive(p packet, port int) {
 	c := h.now.packets[port]
 	if c == nil || c.queued+len(p.data)+packetOverhead > packetBuffer {
@@ -146,7 +149,7 @@ func (c *packetConn) Close() error {
 	return nil
 }
 
-// end is Close under the lock.
+// end closes the socket. The network's lock must be held.
 func (c *packetConn) end() {
 	c.closed = true
 	delete(c.proc.packets, c.addr.Port)

@@ -5,42 +5,42 @@ import (
 	"time"
 )
 
-// bufferSize bounds the bytes of one direction of a connection that are on their way, not yet read or not
-// yet acknowledged; writers wait for room.
+// bufferSize limits the bytes that are in flight, unread or unacknowledged in one direction of a
+// connection. Writers block when the limit is reached.
 const bufferSize = 256 << 10
 
-// The kinds of segments.
+// Segment kinds.
 const (
 	data  = iota
-	fin   // no more bytes come
-	gone  // the same, and none are taken: the other end is closed
-	reset // the other end is no more
+	fin   // the sender will write no more data
+	gone  // the sender has closed and will neither write nor read
+	reset // the connection was aborted
 )
 
 type segment struct {
 	kind int
 	data []byte
-	at   time.Time // when it arrives; zero: it has not left
+	at   time.Time // arrival time; zero if not yet sent
 }
 
-// pipe is one direction of a connection. The network's lock guards it.
+// A pipe is one direction of a connection. It is guarded by the network's lock.
 type pipe struct {
 	id        int
 	src, dst  *conn
 	out, back *link
-	queue     []segment // in order: those on their way, then those that have not left
-	queued    int       // bytes in queue
-	last      time.Time // when the last that left arrives
+	queue     []segment // segments in flight, followed by unsent segments
+	queued    int       // total bytes in queue
+	last      time.Time // arrival time of the most recently sent segment
 	timer     *time.Timer
-	buf       bytes.Buffer // arrived and not read
-	owed      int          // read, which the writer cannot be told now
-	ended     bool         // end of file after buf
-	broken    bool         // a reset came; an error after buf
-	deaf      bool         // the other end of the connection takes no more bytes
+	buf       bytes.Buffer // data received but not yet read
+	owed      int          // bytes read but not yet acknowledged to the writer
+	ended     bool         // reads return EOF once buf is drained
+	broken    bool         // reads return ECONNRESET once buf is drained
+	deaf      bool         // the peer no longer accepts data
 	stopped   bool
 }
 
-// join makes the pipe from one end of a connection to the other.
+// join creates the pipe from src to dst.
 func join(src, dst *conn) {
 	n := src.proc.host.net
 	n.nextID++
@@ -54,7 +54,7 @@ func join(src, dst *conn) {
 
 func (p *pipe) room() int { return bufferSize - p.queued - p.buf.Len() - p.owed }
 
-// push sends a segment after those before it.
+// push queues a segment for sending.
 func (p *pipe) push(s segment) {
 	if p.stopped {
 		return
@@ -65,7 +65,7 @@ func (p *pipe) push(s segment) {
 	p.depart()
 }
 
-// depart sends the waiting segments, if it can.
+// depart sends the unsent segments unless the link is blocked or the sender is frozen.
 func (p *pipe) depart() {
 	if p.stopped || p.out.closed() || p.src.proc.host.frozen {
 		return
@@ -85,7 +85,7 @@ func (p *pipe) depart() {
 	p.arrive(now)
 }
 
-// arrive takes in the segments that are due and sets the timer for the rest.
+// arrive delivers the segments that are due and sets a timer for the next one.
 func (p *pipe) arrive(now time.Time) {
 	for len(p.queue) > 0 && !p.queue[0].at.IsZero() {
 		s := p.queue[0]
@@ -98,7 +98,8 @@ func (p *pipe) arrive(now time.Time) {
 			return
 		}
 		if p.out.closed() {
-			// Lost on the way, with all behind it: they are sent again once it is open.
+			// This segment and all later ones were lost in transit. Resend them when the link is
+			// unblocked.
 			for i := range p.queue {
 				p.queue[i].at = time.Time{}
 			}
@@ -121,11 +122,11 @@ func (p *pipe) due() {
 	}
 }
 
-// deliver has a segment come in at dst.
+// deliver applies an arriving segment to the receiving end.
 func (p *pipe) deliver(s segment) {
 	switch s.kind {
 	case data:
-		if p.dst.closed { // it will not be read: make room
+		if p.dst.closed { // discard the data and wake any blocked writer
 			p.src.cond.Broadcast()
 			return
 		}
@@ -140,7 +141,7 @@ func (p *pipe) deliver(s segment) {
 	p.dst.cond.Broadcast()
 }
 
-// read takes bytes out; the writer learns of the room once it can be told.
+// read consumes buffered data and acknowledges it to the writer as soon as the reverse link allows.
 func (p *pipe) read(b []byte) int {
 	k, _ := p.buf.Read(b)
 	p.owed += k
@@ -155,14 +156,14 @@ func (p *pipe) acknowledge() {
 	}
 }
 
-// discardUnread forgets the data that came in, since it will not be read.
+// discardUnread drops received data that will never be read.
 func (p *pipe) discardUnread() {
 	p.owed += p.buf.Len()
 	p.buf = bytes.Buffer{}
 	p.acknowledge()
 }
 
-// stop ends the pipe, when both ends are closed.
+// stop releases the pipe after both ends have been closed.
 func (p *pipe) stop() {
 	p.stopped = true
 	p.queue, p.queued = nil, 0

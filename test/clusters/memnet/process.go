@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// Process is the process of a host between two kills. It is safe for concurrent use.
-// After Kill its methods fail with net.ErrClosed.
+// A Process represents one run of a host, from its start until Kill. It is safe for concurrent use.
+// After Kill, its methods fail with net.ErrClosed.
 type Process struct {
 	host      *Host
 	dead      bool
@@ -24,15 +24,15 @@ func newProcess(h *Host) *Process {
 	return &Process{host: h, listeners: map[int]*listener{}, packets: map[int]*packetConn{}, conns: map[*conn]struct{}{}}
 }
 
-// IP is the host's address.
+// IP returns the host's IP address.
 func (p *Process) IP() string { return p.host.ip }
 
-// Host is where it runs.
+// Host returns the host that the process runs on.
 func (p *Process) Host() *Host { return p.host }
 
 func (p *Process) gone() bool { return p.dead || p.host.net.closed }
 
-// end closes all that the process holds open. The lock is held.
+// end closes all listeners and connections of the process. The network's lock must be held.
 func (p *Process) end() {
 	p.dead = true
 	for _, l := range p.listeners {
@@ -46,7 +46,7 @@ func (p *Process) end() {
 	}
 }
 
-// wake has the calls look again that wait at listeners and packet conns.
+// wake wakes all calls that are blocked on the process's listeners and packet connections.
 func (p *Process) wake() {
 	for _, l := range p.listeners {
 		l.cond.Broadcast()
@@ -56,7 +56,8 @@ func (p *Process) wake() {
 	}
 }
 
-// Listen takes connections at a port, at a free one for 0. A port in use is syscall.EADDRINUSE.
+// Listen listens for connections on the given port, or on a free port if port is 0. It returns
+// syscall.EADDRINUSE if the port is in use.
 func (p *Process) Listen(port int) (net.Listener, error) {
 	n := p.host.net
 	n.mu.Lock()
@@ -77,14 +78,14 @@ func (p *Process) Listen(port int) (net.Listener, error) {
 	return l, nil
 }
 
-// Dial connects to "10.0.0.2:7400", or to the host's name in place of its address. Without a
-// listener there it is refused (syscall.ECONNREFUSED); if there is no host, it is
-// syscall.EHOSTUNREACH; while it cannot get there and back, it waits for ctx.
+// Dial connects to an address such as "10.0.0.2:7400". A host name can be used instead of the IP
+// address. Dial returns syscall.ECONNREFUSED if nothing is listening and syscall.EHOSTUNREACH if
+// the host does not exist. While either direction is blocked, it waits until ctx is done.
 func (p *Process) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	c, err := p.dial(ctx, addr)
 	if err != nil {
 		if errors.Is(err, context.DeadlineExceeded) {
-			err = os.ErrDeadlineExceeded // as the dialer of package net has it: a timeout
+			err = os.ErrDeadlineExceeded // report a timeout, as net.Dialer does
 		}
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Source: p.tcp(0), Addr: textAddr(addr), Err: err}
 	}
@@ -100,7 +101,7 @@ func (p *Process) dial(ctx context.Context, addr string) (*conn, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	there, back := n.link(p.host, to), n.link(to, p.host)
-	// ready is when the handshake will be done; zero while it cannot begin.
+	// ready is the time at which the handshake completes, or zero if it cannot start yet.
 	var ready time.Time
 	for {
 		switch {
@@ -135,7 +136,8 @@ func (p *Process) dial(ctx context.Context, addr string) (*conn, error) {
 	}
 }
 
-// waitDial waits, without the lock, for ctx, a change or, unless 0, a time to go by.
+// waitDial releases the lock and blocks until ctx is done, the network changes, or wait elapses. A
+// wait of 0 means no timeout.
 func (n *Network) waitDial(ctx context.Context, wait time.Duration) error {
 	changed := n.changed
 	n.mu.Unlock()
@@ -155,7 +157,7 @@ func (n *Network) waitDial(ctx context.Context, wait time.Duration) error {
 	return nil
 }
 
-// resolve finds the host and the port of an address.
+// resolve returns the host and port that addr refers to.
 func (n *Network) resolve(addr string) (*Host, int, error) {
 	host, service, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -179,7 +181,7 @@ func (p *Process) tcp(port int) *net.TCPAddr {
 	return &net.TCPAddr{IP: net.ParseIP(p.host.ip).To4(), Port: port}
 }
 
-// textAddr is an address that was given, for messages.
+// textAddr is an unresolved address, used in error messages.
 type textAddr string
 
 func (textAddr) Network() string  { return "tcp" }

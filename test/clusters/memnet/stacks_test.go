@@ -17,7 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Three nodes of memberlist find each other, and miss one that is killed.
+// TestGossip checks that three memberlist nodes discover each other and detect a killed node.
 func TestGossip(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := New(1)
@@ -53,12 +53,13 @@ func TestGossip(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		// memberlist does not wait for probes under way, and a bubble's clock stops with its first goroutine.
+		// Let pending probes finish. memberlist does not wait for them, and the bubble's clock
+		// stops when its root goroutine returns.
 		time.Sleep(10 * time.Second)
 	})
 }
 
-// until waits for ok and says how long.
+// until waits for ok to return true and returns the elapsed time.
 func until(t *testing.T, limit time.Duration, ok func() bool) time.Duration {
 	t.Helper()
 	start := time.Now()
@@ -71,8 +72,8 @@ func until(t *testing.T, limit time.Duration, ok func() bool) time.Duration {
 	return time.Since(start)
 }
 
-// gRPC works in a bubble: a call, a stream, one that meets its deadline in a block, and one
-// after a kill and a restart.
+// TestGRPC checks that gRPC works in a bubble. It covers a unary call, a stream, a call that times
+// out on a blocked link, and a call after a kill and restart.
 func TestGRPC(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := New(1)

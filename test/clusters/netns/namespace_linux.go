@@ -8,7 +8,8 @@ import (
 	vnetns "github.com/vishvananda/netns"
 )
 
-// newSpace makes a namespace, which lasts as long as the handle and its processes.
+// newSpace creates a network namespace. The namespace exists until the handle is closed and its
+// processes have exited.
 func newSpace() (vnetns.NsHandle, error) {
 	space := vnetns.None()
 	err := onThread(func() (err error) {
@@ -18,7 +19,7 @@ func newSpace() (vnetns.NsHandle, error) {
 	return space, err
 }
 
-// enter runs fn on a thread in a namespace.
+// enter runs fn on a thread in the given namespace.
 func enter(space vnetns.NsHandle, fn func() error) error {
 	return onThread(func() error {
 		if err := vnetns.Set(space); err != nil {
@@ -28,8 +29,8 @@ func enter(space vnetns.NsHandle, fn func() error) error {
 	})
 }
 
-// onThread runs fn on a thread of its own and brings that back to the namespace it was in. Where
-// that fails the thread ends, since no other goroutine may run on it.
+// onThread runs fn on a dedicated thread and then restores the thread's original namespace. If the
+// restore fails, the thread is terminated so that no other goroutine runs on it.
 func onThread(fn func() error) error {
 	done := make(chan error, 1)
 	go func() {

@@ -17,23 +17,25 @@ import (
 	vnetns "github.com/vishvananda/netns"
 )
 
-// maxNodes leaves the host its address.
+// maxNodes is the maximum number of namespaces. One address of the subnet is reserved for the host.
 const maxNodes = 253
 
-// Net is a bridge with namespaces, numbered from 0. It is safe for concurrent use.
+// A Net is a bridge that connects network namespaces, which are numbered from 0. It is safe for
+// concurrent use.
 type Net struct {
-	name   string // of the bridge; those of its links begin with it
-	prefix string // of the addresses: "10.77.3."
+	name   string // bridge name, also the prefix of its link names
+	prefix string // address prefix, such as "10.77.3."
 	bridge netlink.Link
-	links  []netlink.Link // the host's ends
+	links  []netlink.Link // host ends of the veth pairs
 	spaces []vnetns.NsHandle
 
 	mu     sync.Mutex
-	cut    map[int]map[int]bool // to, from
+	cut    map[int]map[int]bool // blocked traffic, indexed by [to][from]
 	closed bool
 }
 
-// Available returns why New cannot work here, or nil. It tries once, and remembers.
+// Available returns nil if New can work on this machine, or an error that explains why it cannot.
+// The result is cached.
 var Available = sync.OnceValue(func() error {
 	n, err := New(2)
 	if err != nil {
@@ -42,11 +44,11 @@ var Available = sync.OnceValue(func() error {
 	return errors.Join(n.OneWay(0, 1), n.Close())
 })
 
-// made counts the Nets of this process.
+// made is the number of Nets that this process has created.
 var made atomic.Uint32
 
-// New makes n namespaces that reach each other and the host. Tests may do so in parallel, in one process and in several.
-// Close it.
+// New creates n namespaces that can reach each other and the host. It can be called concurrently,
+// including from different processes. The caller must call Close.
 func New(n int) (*Net, error) {
 	if n < 1 || n > maxNodes {
 		return nil, fmt.Errorf("netns: %d namespaces; there can be 1 to %d", n, maxNodes)
@@ -65,7 +67,7 @@ func New(n int) (*Net, error) {
 	return nw, nil
 }
 
-// makeBridge makes the bridge with an address of a free subnet.
+// makeBridge creates the bridge and assigns it an address in an unused subnet.
 func (nw *Net) makeBridge() error {
 	unlock, err := lockHost()
 	if err != nil {
@@ -104,7 +106,7 @@ func taken(addrs []netlink.Addr, prefix string) bool {
 	return false
 }
 
-// makeNode makes a namespace and its link to the bridge.
+// makeNode creates a namespace and links it to the bridge.
 func (nw *Net) makeNode(i int) error {
 	space, err := newSpace()
 	if err != nil {
@@ -140,7 +142,7 @@ func (nw *Net) makeNode(i int) error {
 	return nil
 }
 
-// bringUp gives a link an address, unless that is empty, and sets it up.
+// bringUp assigns addr to a link, unless addr is empty, and brings the link up.
 func bringUp(up func(netlink.Link) error, add func(netlink.Link, *netlink.Addr) error, link netlink.Link, addr string) error {
 	name := link.Attrs().Name
 	if addr != "" {
@@ -155,7 +157,7 @@ func bringUp(up func(netlink.Link) error, add func(netlink.Link, *netlink.Addr) 
 	return nil
 }
 
-// waitUp waits until the links carry packets, which takes the kernel up to a second.
+// waitUp waits until the links are operational, which can take up to a second.
 func (nw *Net) waitUp() error {
 	host, err := netlink.NewHandle()
 	if err != nil {
@@ -195,20 +197,20 @@ func waitLink(h *netlink.Handle, name string) error {
 	return fmt.Errorf("link %s does not come up", name)
 }
 
-// Len is the number of namespaces.
+// Len returns the number of namespaces.
 func (nw *Net) Len() int { return len(nw.spaces) }
 
-// Addr is the address of namespace i, "10.77.3.1" for 0.
+// Addr returns the IP address of namespace i, such as "10.77.3.1" for namespace 0.
 func (nw *Net) Addr(i int) string { return nw.prefix + strconv.Itoa(i+1) }
 
-// HostAddr is the host's address on the bridge.
+// HostAddr returns the host's IP address on the bridge.
 func (nw *Net) HostAddr() string { return nw.prefix + "254" }
 
-// Start is cmd.Start inside namespace i. The process should end before Close, which takes its
-// network away.
+// Start calls cmd.Start inside namespace i. The process should exit before Close, which removes its
+// network.
 func (nw *Net) Start(i int, cmd *exec.Cmd) error { return nw.Do(i, cmd.Start) }
 
-// DialContext dials from inside namespace i, as the processes there do, to an address of numbers.
+// DialContext dials from inside namespace i. The address must be a numeric IP address and port.
 func (nw *Net) DialContext(ctx context.Context, i int, network, addr string) (net.Conn, error) {
 	var c net.Conn
 	err := nw.Do(i, func() (err error) {
@@ -219,8 +221,8 @@ func (nw *Net) DialContext(ctx context.Context, i int, network, addr string) (ne
 	return c, err
 }
 
-// Do runs fn with its thread in namespace i. Sockets that it opens stay there; goroutines that it
-// starts are not there, and nothing else of this process is.
+// Do runs fn on a thread in namespace i. Sockets that fn opens stay in that namespace. All other
+// goroutines, including those that fn starts, run outside it.
 func (nw *Net) Do(i int, fn func() error) error {
 	if i < 0 || i >= len(nw.spaces) {
 		return fmt.Errorf("netns: there is no namespace %d", i)
@@ -236,8 +238,8 @@ func (nw *Net) Do(i int, fn func() error) error {
 
 var errClosed = fmt.Errorf("netns: %w", net.ErrClosed)
 
-// Close removes the links and the bridge; the namespaces go with the last of their processes. Nothing else may
-// be in a call by then. It may be called again.
+// Close removes the links and the bridge. Each namespace is destroyed when its last process exits.
+// Close must not run concurrently with other methods, but it is safe to call more than once.
 func (nw *Net) Close() error {
 	nw.mu.Lock()
 	defer nw.mu.Unlock()
@@ -265,11 +267,12 @@ func remove(link netlink.Link) error {
 	return nil
 }
 
-// namePrefix begins the names of our links; the process id in hexadecimal and a dot follow. The longest,
-// rs3fffff.ffvfc, is within the 15 bytes that there are.
+// namePrefix is the prefix of all link names created by this package. It is followed by the process
+// ID in hexadecimal and a dot. The longest name, rs3fffff.ffvfc, fits in the kernel's limit of 15
+// bytes.
 const namePrefix = "rs"
 
-// sweep removes the bridges and links of processes that are no more.
+// sweep removes bridges and links left behind by processes that have exited.
 func sweep() {
 	links, err := list(netlink.LinkList)
 	if err != nil {
@@ -283,12 +286,12 @@ func sweep() {
 			continue
 		}
 		if _, err := os.Stat(fmt.Sprintf("/proc/%d", pid)); os.IsNotExist(err) {
-			_ = netlink.LinkDel(link) // another may do the same, or the kernel
+			_ = netlink.LinkDel(link) // another process or the kernel may delete it first
 		}
 	}
 }
 
-// list asks again while the list changes.
+// list calls ask, retrying if a concurrent change interrupts the netlink dump.
 func list[T any](ask func() ([]T, error)) (all []T, err error) {
 	for range 100 {
 		if all, err = ask(); !errors.Is(err, netlink.ErrDumpInterrupted) {
@@ -298,7 +301,8 @@ func list[T any](ask func() ([]T, error)) (all []T, err error) {
 	return all, err
 }
 
-// lockHost keeps processes from choosing the same subnet at once. The lock is a name that goes with the process.
+// lockHost prevents two processes from choosing the same subnet concurrently. The lock is an
+// abstract Unix socket, so it is released when the process exits.
 func lockHost() (unlock func(), err error) {
 	for range 1000 {
 		var l net.Listener

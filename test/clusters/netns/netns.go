@@ -1,10 +1,10 @@
-// Package netns puts real processes on machines of their own: network
-// namespaces on one bridge, between which packets can be dropped. It does all by
-// netlink, without any program, and leaves nothing behind: the namespaces of a killed test
-// go away with its process, and the next New removes the bridge.
+// Package netns runs real processes in separate network namespaces that are connected by a bridge,
+// and can drop packets between them. It uses netlink directly and needs no external programs. If a
+// test is killed, its namespaces disappear with its process, and the next call to New removes its
+// bridge.
 //
-// The host is on the bridge too, so that a test reaches every namespace by plain dialing,
-// whatever is cut between them. To meet a cut, dial from a namespace.
+// The host is also on the bridge, so a test can always dial any namespace directly, regardless of
+// partitions. To observe a partition, dial from inside a namespace.
 //
-// It is Linux only, and needs root, or CAP_NET_ADMIN and CAP_SYS_ADMIN.
+// The package works only on Linux and requires root, or both CAP_NET_ADMIN and CAP_SYS_ADMIN.
 package netns

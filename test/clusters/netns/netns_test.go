@@ -19,14 +19,14 @@ import (
 	"go.uber.org/goleak"
 )
 
-// The test runs itself as the processes on the network.
+// TestMain lets the test binary run as the child processes in the namespaces.
 func TestMain(m *testing.M) {
 	switch role := os.Getenv("NETNS_CHILD"); role {
 	case "echo":
 		echo(os.Getenv("NETNS_ADDR"))
 	case "ask":
 		ask()
-	case "leave": // a test that is killed before it closes
+	case "leave": // simulate a test that is killed before it calls Close
 		nw, err := New(2)
 		fmt.Println(err)
 		if err == nil {
@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// echo answers lines over TCP and datagrams over UDP.
+// echo runs an echo server over TCP and UDP.
 func echo(addr string) {
 	l, err := net.Listen("tcp", addr)
 	if err != nil {
@@ -69,7 +69,8 @@ func echo(addr string) {
 	}
 }
 
-// ask reads "network address" from standard input and says whether an echo came back.
+// ask reads "network address" lines from standard input and prints whether each address returned an
+// echo.
 func ask() {
 	for s := bufio.NewScanner(os.Stdin); s.Scan(); {
 		network, addr, _ := strings.Cut(s.Text(), " ")
@@ -135,7 +136,8 @@ func (c *child) line(t *testing.T) string {
 	return c.out.Text()
 }
 
-// reaches has the child try whether it gets an answer over both TCP and UDP.
+// reaches checks whether the child can reach addr over both TCP and UDP, and compares the result
+// with want.
 func (c *child) reaches(t *testing.T, addr string, want bool) {
 	t.Helper()
 	for _, network := range []string{"tcp", "udp"} {
@@ -146,7 +148,7 @@ func (c *child) reaches(t *testing.T, addr string, want bool) {
 	}
 }
 
-// links gives the links on the host whose names begin with prefix.
+// links returns the names of the host's links that start with prefix.
 func links(t *testing.T, prefix string) []string {
 	t.Helper()
 	all, err := list(netlink.LinkList)
@@ -162,10 +164,10 @@ func links(t *testing.T, prefix string) []string {
 	return names
 }
 
-// ours begins the names of the links of this process.
+// ours is the name prefix of the links that this process creates.
 var ours = fmt.Sprintf("%s%x.", namePrefix, os.Getpid())
 
-// none fails if links of this process are left.
+// none fails the test if any of this process's links remain.
 func none(t *testing.T) {
 	t.Helper()
 	if left := links(t, ours); len(left) > 0 {
@@ -173,7 +175,7 @@ func none(t *testing.T) {
 	}
 }
 
-// handles is the namespaces that this process holds open.
+// handles returns the number of namespace handles that this process has open.
 func handles(t *testing.T) int {
 	t.Helper()
 	entries, err := os.ReadDir("/proc/self/fd")
@@ -231,7 +233,7 @@ func TestNet(t *testing.T) {
 		}
 		all(func(int, int) bool { return true })
 
-		// The host reaches all, from inside too.
+		// The host can reach every namespace, and DialContext can dial from inside one.
 		for i := range nw.Len() {
 			c, err := net.DialTimeout("tcp", at(i), time.Second)
 			if err != nil {
@@ -267,7 +269,7 @@ func TestNet(t *testing.T) {
 			t.Fatal("a connection after healing:", err)
 		}
 
-		// Packets from 0 arrive at 1, answers do not.
+		// Packets from namespace 0 reach namespace 1, but the replies are dropped.
 		if err := nw.OneWay(1, 0); err != nil {
 			t.Fatal(err)
 		}
@@ -292,7 +294,7 @@ func TestNet(t *testing.T) {
 	}
 }
 
-// oneWay sees a datagram from 0 at 1, and none from 1 at 0.
+// oneWay checks that a datagram gets from namespace 0 to namespace 1, but not from 1 to 0.
 func oneWay(t *testing.T, nw *Net) {
 	t.Helper()
 	var sockets [2]net.PacketConn
@@ -334,7 +336,8 @@ func TestParallel(t *testing.T) {
 	none(t)
 }
 
-// What a killed process left is gone with it, or with the next New.
+// TestKilled checks that the links of a killed process are removed, at the latest by the next call
+// to New.
 func TestKilled(t *testing.T) {
 	if err := Available(); err != nil {
 		t.Skip(err)
@@ -378,7 +381,7 @@ func TestRefused(t *testing.T) {
 			t.Error("after Close:", err)
 		}
 	}
-	// A New that fails half way removes what it made.
+	// If New fails halfway, it must remove everything that it created.
 	half := &Net{name: nw.name, cut: map[int]map[int]bool{}}
 	if err := half.makeBridge(); err != nil {
 		t.Fatal(err)

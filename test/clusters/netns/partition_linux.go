@@ -8,8 +8,8 @@ import (
 	"github.com/google/nftables/expr"
 )
 
-// Cut drops packets between namespaces of different groups, in both directions and without a sign to
-// either side. It adds to earlier cuts.
+// Cut silently drops packets in both directions between namespaces in different groups. Earlier
+// cuts stay in place.
 func (nw *Net) Cut(groups ...[]int) error {
 	var ways [][2]int
 	for a, group := range groups {
@@ -27,10 +27,10 @@ func (nw *Net) Cut(groups ...[]int) error {
 	return nw.block(ways)
 }
 
-// OneWay drops packets from one namespace to another; the other direction stays.
+// OneWay drops packets from one namespace to another. The opposite direction is unaffected.
 func (nw *Net) OneWay(from, to int) error { return nw.block([][2]int{{from, to}}) }
 
-// Heal lets everything through.
+// Heal removes all cuts.
 func (nw *Net) Heal() error {
 	nw.mu.Lock()
 	defer nw.mu.Unlock()
@@ -44,7 +44,7 @@ func (nw *Net) Heal() error {
 	return nil
 }
 
-// block drops packets from the first to the second of each pair.
+// block drops packets for each {from, to} pair in ways.
 func (nw *Net) block(ways [][2]int) error {
 	nw.mu.Lock()
 	defer nw.mu.Unlock()
@@ -72,7 +72,7 @@ func (nw *Net) block(ways [][2]int) error {
 	return nil
 }
 
-// rule replaces the rules of a namespace by those of nw.cut, in one step.
+// rule atomically replaces the nftables rules of a namespace to match nw.cut.
 func (nw *Net) rule(to int) error {
 	if nw.closed {
 		return errClosed
@@ -82,7 +82,7 @@ func (nw *Net) rule(to int) error {
 		return fmt.Errorf("netns: nftables of namespace %d: %w", to, err)
 	}
 	table := &nftables.Table{Family: nftables.TableFamilyIPv4, Name: "testcluster"}
-	c.AddTable(table) // or there may be none to delete
+	c.AddTable(table) // make sure that there is a table to delete
 	c.DelTable(table)
 	if len(nw.cut[to]) > 0 {
 		c.AddTable(table)
@@ -92,7 +92,7 @@ func (nw *Net) rule(to int) error {
 		})
 		for from := range nw.cut[to] {
 			c.AddRule(&nftables.Rule{Table: table, Chain: chain, Exprs: []expr.Any{
-				// The source address of the IPv4 header.
+				// Load the source address from the IPv4 header.
 				&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: 12, Len: 4},
 				&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: net.ParseIP(nw.Addr(from)).To4()},
 				&expr.Verdict{Kind: expr.VerdictDrop},

@@ -19,7 +19,8 @@ import (
 	"github.com/rainsql/rainsql/internal/race"
 )
 
-// busyServer sends queries through each protocol, and returns the first value of their results.
+// A busyServer sends queries over each of the protocols. Its methods return the first value of the
+// result.
 type busyServer struct{ addr string }
 
 func (s busyServer) viaHTTP(ctx context.Context, query string) (string, error) {
@@ -61,7 +62,8 @@ func (s busyServer) viaPostgres(ctx context.Context, query string) (string, erro
 	return s.withPostgres(ctx, func(c *pgconn.PgConn) (string, error) { return lastResult(ctx, c, query) })
 }
 
-// viaIdleCursors opens several cursors on a query, leaves them idle, and returns the second row of one.
+// viaIdleCursors opens several cursors for a query, leaves them idle, and then fetches the second
+// row from one of them.
 func (s busyServer) viaIdleCursors(ctx context.Context, query string) (string, error) {
 	return s.withPostgres(ctx, func(c *pgconn.PgConn) (string, error) {
 		for i := range 4 {
@@ -97,9 +99,9 @@ func (s busyServer) viaFlight(ctx context.Context, query string) (string, error)
 
 var memoryError = regexp.MustCompile(`out of memory \(--memory|needs more than memory_limit`)
 
-// TestMemoryOfBusyServer has 32 clients run joins, sorts, large statements and idle cursors on a server
-// with --memory 256MB. Its resident size stays under 384 MB, and each query returns the right value or
-// a memory error.
+// TestMemoryOfBusyServer has 32 clients run joins, sorts, large statements and idle cursors on a
+// server with --memory 256MB. The resident set size must stay under 384 MB, and each query must
+// return the correct value or a memory error.
 func TestMemoryOfBusyServer(t *testing.T) {
 	if race.Enabled {
 		t.Skip("servers are processes of their own, which the race detector does not see")
@@ -120,7 +122,7 @@ func TestMemoryOfBusyServer(t *testing.T) {
 		fmt.Fprintf(&values, "(%d,'s%[1]d',1.5),", i)
 		fmt.Fprintf(&inList, "%d,", i)
 	}
-	// {n} makes each query different, so that none is answered from the result cache.
+	// {n} makes each query unique, which bypasses the result cache.
 	workloads := []struct{ name, query, want string }{
 		{"join", "SELECT count(*) FROM big a JOIN big b ON a.s = b.s WHERE a.id <> {n}", fmt.Sprint(rows)},
 		{"sort", fmt.Sprintf("SELECT count(r) FROM (SELECT row_number() OVER (%s ORDER BY s DESC, id) AS r FROM big WHERE id <> {n})",
@@ -163,7 +165,7 @@ func TestMemoryOfBusyServer(t *testing.T) {
 	if peak > maxResident {
 		t.Errorf("the server has used %d MB. %s", peak/1e6, c.Servers[0].heap(t))
 	}
-	// Nothing has leaked: on its own, every workload succeeds.
+	// If no memory has leaked, every workload succeeds when run alone.
 	for _, w := range workloads[:len(workloads)-1] {
 		if got, err := s.viaPostgres(t.Context(), strings.Replace(w.query, "{n}", "-1", 1)); err != nil || got != w.want {
 			t.Errorf("%s afterwards: %q, %.500v", w.name, got, err)
@@ -171,8 +173,9 @@ func TestMemoryOfBusyServer(t *testing.T) {
 	}
 }
 
-// TestMemoryOfWideRows sends statements with many columns, long rows or one large constant.
-// The resident size stays under 384 MB, and each returns the right value or a memory error.
+// TestMemoryOfWideRows sends statements with many columns, long rows or one large constant. The
+// resident set size must stay under 384 MB, and each statement must return the correct value or a
+// memory error.
 func TestMemoryOfWideRows(t *testing.T) {
 	if race.Enabled {
 		t.Skip("servers are processes of their own, which the race detector does not see")

@@ -26,18 +26,19 @@ import (
 )
 
 var (
-	changes    = flag.Int("changes", 2, "how often a byte of a server's folder is changed")
-	changeSeed = flag.Uint64("change-seed", 1, "chooses the bytes")
+	changes    = flag.Int("changes", 2, "number of times to corrupt a byte in a server's data directory")
+	changeSeed = flag.Uint64("change-seed", 1, "random seed for choosing the bytes to corrupt")
 )
 
-// TestChangedBytes changes a byte in any file of a server's folder, as a disk's fault would. The cluster gives all files as they were, and that server too, or it
-// refuses to start and says why.
+// TestChangedBytes simulates disk corruption by changing one byte of a random file in a server's
+// data directory. The cluster must still return every file intact. The corrupted server must either
+// do the same or refuse to start with a clear error.
 func TestChangedBytes(t *testing.T) {
 	if *chaos == 0 {
 		t.Parallel()
 	}
 	c := New(t, program(t), Options{Servers: 3, Args: []string{"--profile", "local"}})
-	withSnapshot := *changes >= 50 // it takes minutes until a server writes one of its log
+	withSnapshot := *changes >= 50 // servers take minutes to write a Raft snapshot
 	entries := 500
 	if withSnapshot {
 		entries = 9000
@@ -85,7 +86,8 @@ func TestChangedBytes(t *testing.T) {
 	t.Logf("%d changes, after %d of which the server refused to run", *changes, refused)
 }
 
-// fillStore makes some files of all kinds, after a number of entries in the log. It returns the contents.
+// fillStore writes the given number of log entries and then creates files of various kinds. It
+// returns their contents by name.
 func fillStore(t *testing.T, c *Cluster, entries int) map[string][]byte {
 	t.Helper()
 	cl := c.Client()
@@ -132,7 +134,8 @@ func fillStore(t *testing.T, c *Cluster, entries int) map[string][]byte {
 	return want
 }
 
-// copyFolder makes one folder a copy of another, but for the reserve, which is large and has nothing in it.
+// copyFolder replaces the contents of one directory with a copy of another. It skips the reserve
+// file, which is large and holds no data.
 func copyFolder(t *testing.T, from, to string) {
 	t.Helper()
 	entries, err := os.ReadDir(to)
@@ -166,7 +169,7 @@ func copyFolder(t *testing.T, from, to string) {
 	}
 }
 
-// changeByte changes a byte of any file of a folder: each file is as likely as the others.
+// changeByte changes one byte of a file chosen uniformly at random from dir.
 func changeByte(t *testing.T, dir string, rnd *rand.Rand) string {
 	t.Helper()
 	var list []string
@@ -197,7 +200,8 @@ func changeByte(t *testing.T, dir string, rnd *rand.Rand) string {
 	}
 }
 
-// checkAfterChange starts all servers and reads all files. It reports whether the changed server runs.
+// checkAfterChange starts all servers and reads all files. It reports whether the corrupted server
+// is running.
 func checkAfterChange(t *testing.T, c *Cluster, hurt *Server, want map[string][]byte) bool {
 	t.Helper()
 	before := len(hurt.Stderr())
@@ -228,7 +232,7 @@ func checkAfterChange(t *testing.T, c *Cluster, hurt *Server, want map[string][]
 	return hurt.Running()
 }
 
-// compareFiles reads all files by way of a server, and lists them as it has them.
+// compareFiles reads all files through a server and checks the server's local file listing.
 func compareFiles(t *testing.T, by *Server, want map[string][]byte) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

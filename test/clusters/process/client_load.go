@@ -13,8 +13,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Load is clients that never stop: each replaces a file of its own again and again, with a minute's patience, so that each
-// change is asked for until it is acknowledged. The generation of the file counts how often that took effect.
+// A Load is a set of clients that write continuously. Each client repeatedly replaces its own file
+// and retries each change for up to a minute until it is acknowledged. The file's generation shows
+// how many changes took effect.
 type Load struct {
 	c      *Cluster
 	cancel context.CancelFunc
@@ -22,15 +23,16 @@ type Load struct {
 
 	mu      sync.Mutex
 	counts  map[string]*count
-	last    time.Time     // of an acknowledgement
-	longest time.Duration // between two of them
+	last    time.Time     // time of the latest acknowledgment
+	longest time.Duration // longest gap between two acknowledgments
 	failed  error
 }
 
-// count has one client's changes to its file.
+// A count holds the outcomes of one client's changes.
 type count struct{ acknowledged, unknown uint64 }
 
-// patience of one change. A cluster that takes longer to have a leader fails its test.
+// patience is the timeout for one change. The test fails if the cluster has no leader for longer
+// than this.
 const patience = time.Minute
 
 // Load starts n clients.
@@ -55,7 +57,7 @@ func (c *Cluster) Load(n int) *Load {
 	return l
 }
 
-// loads numbers clients, so that each has a file of its own.
+// loads assigns a unique file number to each client.
 var loads atomic.Int32
 
 func (l *Load) replace(cl *client.Client, name string, mine *count) {
@@ -79,7 +81,7 @@ func (l *Load) replace(cl *client.Client, name string, mine *count) {
 	}
 }
 
-// Acknowledged returns how many changes were acknowledged so far.
+// Acknowledged returns the number of changes acknowledged so far.
 func (l *Load) Acknowledged() (total uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -89,7 +91,7 @@ func (l *Load) Acknowledged() (total uint64) {
 	return total
 }
 
-// Gap is the longest time between two acknowledgements since the last call.
+// Gap returns the longest time between two acknowledgments since the previous call.
 func (l *Load) Gap() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -98,8 +100,9 @@ func (l *Load) Gap() time.Duration {
 	return gap
 }
 
-// Stop ends the clients and returns how many changes were acknowledged. It is an error if a change was refused, not answered
-// within a minute, lost, or applied twice, as the cluster or any running server has it.
+// Stop stops the clients and returns the number of acknowledged changes. It returns an error if a
+// change was rejected, timed out, was lost or was applied twice, according to either the cluster or
+// the local state of any running server.
 func (l *Load) Stop() (uint64, error) {
 	l.cancel()
 	l.work.Wait()
@@ -115,7 +118,8 @@ func (l *Load) Stop() (uint64, error) {
 	return total, errors.Join(errs...)
 }
 
-// verify checks a server's content when it has applied all acknowledged changes.
+// verify checks a file's generation on the cluster, and then waits for the server's local state to
+// match it.
 func (l *Load) verify(s *Server, name string, n *count) error {
 	generation, err := s.Generation(name, false)
 	if err != nil {

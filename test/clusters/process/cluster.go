@@ -1,6 +1,6 @@
-// Package process is clusters of real servers for tests: the program itself, as processes that can be killed,
-// frozen, cut off (each in a network namespace), delayed (each behind proxies), and whose disks can hang or fail. It
-// takes real time; package clusters has the same in scripted time.
+// Package process runs clusters of real rainsql server processes for tests. Servers can be killed,
+// frozen, partitioned with network namespaces or delayed with proxies, and their disks can hang or
+// fail. These tests run in real time. Package clusters offers the same faults in simulated time.
 package process
 
 import (
@@ -25,37 +25,39 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/proxy"
 )
 
-// Options describe a cluster. Without any, servers listen on addresses of loopback, without certificates.
+// Options configures a cluster. By default, servers listen on loopback addresses without TLS.
 type Options struct {
 	Servers int
-	Args    []string // further ones of each server, in which {name} is its name
-	// Namespaces puts each server into a network namespace, with certificates.
+	Args    []string // extra server arguments; {name} expands to the server's name
+	// Namespaces runs each server in its own network namespace, with TLS.
 	Namespaces bool
-	// Proxies puts each server behind proxies, through which the others reach it.
+	// Proxies routes all traffic between servers through proxies.
 	Proxies bool
 	// Disks puts each data directory on a file system that can hang or fail.
 	Disks bool
-	// DiskBytes puts each data directory on a disk of that size; 0: on that of the test.
+	// DiskBytes, if nonzero, puts each data directory on a separate file system of that size.
 	DiskBytes int64
-	// Before fills the folder whose folders n1, n2, … are the data directories, before any server starts.
+	// Before is called before any server starts, to populate the parent of the data directories n1,
+	// n2, and so on.
 	Before func(folder string)
 }
 
-// Cluster is some servers. What concerns one Server is for one goroutine at a time.
+// A Cluster is a set of server processes. Each Server must be used by only one goroutine at a time.
 type Cluster struct {
 	Servers []*Server
-	Net     *netns.Net // nil without namespaces
+	Net     *netns.Net // nil unless Options.Namespaces is set
 
 	t      testing.TB
 	bin    string
 	opts   Options
-	added  int // servers so far
+	added  int // number of servers added so far
 	dir    string
-	client *identity.Bundle // nil without certificates
+	client *identity.Bundle // nil without TLS
 }
 
-// New starts servers of the program bin and waits until they have settled. They end with the test, which shows the
-// end of their logs if it failed. Where the machine cannot do what opts ask for, the test is skipped.
+// New starts a cluster using the binary bin and waits until it is ready. The servers are killed
+// when the test ends, and the tails of their logs are printed if it failed. New skips the test if
+// the machine does not support opts.
 func New(t testing.TB, bin string, opts Options) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, bin: bin, opts: opts, dir: t.TempDir()}
@@ -84,7 +86,7 @@ func New(t testing.TB, bin string, opts Options) *Cluster {
 	return c
 }
 
-// must ends the test for an error, or skips it.
+// must fails the test if err is not nil. If what is "skip", it skips the test instead.
 func (c *Cluster) must(err error, what string) {
 	c.t.Helper()
 	switch {
@@ -106,13 +108,14 @@ func (c *Cluster) makeCerts() {
 	c.must(err, "")
 }
 
-// block is a part of loopback that no other cluster of this machine has, most likely.
+// block is a random loopback prefix, which makes address conflicts with other test processes
+// unlikely.
 var block = fmt.Sprintf("127.%d.%d.", 1+rand.IntN(254), rand.IntN(255))
 
-// made counts the servers on loopback.
+// made is the number of loopback addresses assigned so far.
 var made atomic.Int32
 
-// add is one more machine.
+// add adds a server without starting it.
 func (c *Cluster) add(i int) {
 	c.t.Helper()
 	s := &Server{Name: fmt.Sprint("n", i+1), c: c, place: i}
@@ -153,7 +156,8 @@ func (c *Cluster) add(i int) {
 	c.added++
 }
 
-// proxied puts a proxy before an address, and gives that.
+// proxied starts a proxy in front of *addr. It replaces *addr with the proxy's address and returns
+// that address.
 func (s *Server) proxied(addr *string) string {
 	p, err := proxy.New(*addr)
 	s.c.must(err, "")
@@ -172,7 +176,7 @@ func (c *Cluster) close() {
 	}
 }
 
-// tail is the end of a file.
+// tail returns the last 6000 bytes of a file.
 func tail(path string) string {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -181,7 +185,8 @@ func tail(path string) string {
 	return string(text[max(0, len(text)-6000):])
 }
 
-// Client is a client of some servers, by their place; none: of all. It ends with the test.
+// Client returns a client for the servers with the given indexes, or for all servers if no index is
+// given. The client is closed when the test ends.
 func (c *Cluster) Client(which ...int) *client.Client {
 	cfg := client.Config{NodeTimeout: 2 * time.Second, RetryTimeout: patience}
 	if c.client != nil {
@@ -200,7 +205,8 @@ func (c *Cluster) Client(which ...int) *client.Client {
 	return cl
 }
 
-// Leader is the server that most servers, itself among them, know to lead, or nil.
+// Leader returns the server that a majority, including that server itself, considers the leader. It
+// returns nil if no server qualifies.
 func (c *Cluster) Leader() *Server {
 	votes, themselves, members := map[string]int{}, map[string]*Server{}, 0
 	for _, s := range c.Servers {
@@ -224,7 +230,7 @@ func (c *Cluster) Leader() *Server {
 
 func idText(st *api.StatusResponse) string { return fmt.Sprintf("%x", st.GetId()) }
 
-// Others returns all servers except some.
+// Others returns all servers except the given ones.
 func (c *Cluster) Others(except ...*Server) []*Server {
 	var list []*Server
 	for _, s := range c.Servers {
@@ -244,7 +250,8 @@ func contains(list []*Server, s *Server) bool {
 	return false
 }
 
-// WaitReady waits until all running servers are ready and of one opinion, and as many vote as should.
+// WaitReady waits until all running servers are ready and agree on the leader, and the cluster has
+// the expected number of voters.
 func (c *Cluster) WaitReady() {
 	c.t.Helper()
 	c.WaitUntil("the cluster has settled", 2*time.Minute, func() string {
@@ -286,7 +293,8 @@ func (c *Cluster) WaitReady() {
 	})
 }
 
-// WaitUntil waits for an event that must come, and returns how long that took. ok returns what is missing.
+// WaitUntil polls ok until it returns an empty string and returns the elapsed time. A nonempty
+// string describes what is still missing, and is reported if the wait times out.
 func (c *Cluster) WaitUntil(what string, timeout time.Duration, ok func() string) time.Duration {
 	c.t.Helper()
 	began := time.Now()
@@ -302,7 +310,7 @@ func (c *Cluster) WaitUntil(what string, timeout time.Duration, ok func() string
 	}
 }
 
-// shortTimeout bounds a question to one server.
+// shortTimeout returns a context for a request to a single server.
 func shortTimeout() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), 2*time.Second)
 }

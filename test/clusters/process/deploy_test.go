@@ -19,7 +19,7 @@ import (
 	"github.com/rainsql/rainsql/internal/race"
 )
 
-// deployed reads a file of the folder deploy.
+// deployed returns the contents of a file in the deploy directory.
 func deployed(t *testing.T, name string) string {
 	t.Helper()
 	if race.Enabled {
@@ -32,7 +32,8 @@ func deployed(t *testing.T, name string) string {
 	return string(text)
 }
 
-// TestCompose starts the commands of the compose file as processes instead of containers: they make a cluster, and end as soon as they are told to.
+// TestCompose runs the commands in the Compose file as plain processes. They must form a cluster
+// and exit within the grace period after SIGTERM.
 func TestCompose(t *testing.T) {
 	t.Parallel()
 	var file struct {
@@ -66,7 +67,7 @@ func TestCompose(t *testing.T) {
 				arg = s.Dir
 			case arg == "0.0.0.0:7400":
 				arg = s.addr
-			case i > 0 && service.Command[i-1] != "--name": // names of machines
+			case i > 0 && service.Command[i-1] != "--name": // replace container host names with addresses
 				for _, other := range c.Servers {
 					arg = regexp.MustCompile(`^`+other.Name+`\b`).ReplaceAllString(arg, strings.TrimSuffix(other.addr, ":7400"))
 				}
@@ -84,7 +85,8 @@ func TestCompose(t *testing.T) {
 	}
 }
 
-// TestUnit starts the command of the systemd unit with all settings that server.toml has in comments, and has systemd check the unit where there is one.
+// TestUnit runs the command of the systemd unit with all of the commented-out settings in
+// server.toml enabled. It also verifies the unit with systemd-analyze if that is installed.
 func TestUnit(t *testing.T) {
 	t.Parallel()
 	unit := deployed(t, "rainsql.service")
@@ -127,7 +129,7 @@ func TestUnit(t *testing.T) {
 		t.Fatal(err)
 	}
 	example["name"], example["listen"], example["advertise"], example["certs"] = "n1", s.addr, host, filepath.Join(dir, "certs")
-	delete(example, "join") // as on the first machine
+	delete(example, "join") // the first server has no join address
 	settings, err := toml.Marshal(example)
 	if err == nil {
 		err = os.WriteFile(filepath.Join(dir, "server.toml"), settings, 0o600)

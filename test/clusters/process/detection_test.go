@@ -11,12 +11,14 @@ import (
 	"time"
 )
 
-// observers is how many servers look at each other.
+// observers is the number of servers in BenchmarkDetection.
 const observers = 10
 
-// BenchmarkDetection tells, for each profile of gossip, with the machine idle and with all cores burning, how long it takes
-// until the first server holds another dead that was killed or stopped, and until the log says so; and how many are held
-// dead that were stopped for two seconds, or that nothing was done to. It is a matter of minutes: make detection.
+// BenchmarkDetection measures failure detection for each gossip profile, on an idle machine and
+// with all cores busy. It reports the time until a killed or frozen server is first suspected and
+// until it is marked as down in the Raft log. It also counts false positives for healthy servers
+// and for servers that pause for two seconds. It takes several minutes; run it with "make
+// detection".
 func BenchmarkDetection(b *testing.B) {
 	for _, profile := range []string{"lan", "local"} {
 		for _, load := range []string{"idle", "busy"} {
@@ -47,21 +49,21 @@ func burn(b *testing.B) {
 		}
 		b.Cleanup(func() {
 			_ = cmd.Process.Kill()
-			_ = cmd.Wait() // it was killed
+			_ = cmd.Wait() // an error is expected after Kill
 		})
 	}
 }
 
-// watcher asks all servers whom they hold dead.
+// A watcher polls all servers for the peers that they consider dead.
 type watcher struct {
 	done chan struct{}
 	work sync.WaitGroup
 
 	mu      sync.Mutex
-	victim  string // of which it is right to say so
+	victim  string // server that is expected to be reported
 	suspect time.Time
 	down    time.Time
-	wrong   map[string]bool // others, once each
+	wrong   map[string]bool // set of false positives
 }
 
 func (c *Cluster) watch() *watcher {
@@ -106,7 +108,8 @@ func (w *watcher) stop() {
 	w.work.Wait()
 }
 
-// note takes down what one server says. What the victim itself says of others after its stop is not wrong of it.
+// note records one server's view of its peers. The victim's own reports are ignored, because a
+// server that was frozen is expected to suspect others.
 func (w *watcher) note(says string, suspects, down []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -127,7 +130,7 @@ func (w *watcher) note(says string, suspects, down []string) {
 	}
 }
 
-// hurt says whose death is to be seen.
+// hurt sets the server whose failure is expected and clears the detection times.
 func (w *watcher) hurt(victim string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -140,7 +143,7 @@ func (w *watcher) seen() (suspect, down time.Time, wrong int) {
 	return w.suspect, w.down, len(w.wrong)
 }
 
-// measure hurts a follower b.N times.
+// measure fails a follower b.N times and reports the detection times.
 func measure(b *testing.B, c *Cluster, w *watcher, hurt, mend func(*Server)) {
 	var first, logged []time.Duration
 	_, _, before := w.seen()
@@ -167,7 +170,8 @@ func measure(b *testing.B, c *Cluster, w *watcher, hurt, mend func(*Server)) {
 	b.ReportMetric(float64(wrong-before), "false")
 }
 
-// pause stops a follower for two seconds, b.N times, and waits whether somebody holds it dead.
+// pause freezes a follower for two seconds, b.N times, and reports how often it is suspected or
+// marked as down.
 func pause(b *testing.B, c *Cluster, w *watcher) {
 	held, logged := 0, 0
 	_, _, before := w.seen()
@@ -195,7 +199,7 @@ func pause(b *testing.B, c *Cluster, w *watcher) {
 	b.ReportMetric(0, "ns/op")
 }
 
-// report gives the median and the worst of some times, and no time per operation, which would mean nothing.
+// report reports the median and maximum of times. It suppresses ns/op, which would be meaningless.
 func report(b *testing.B, what string, times []time.Duration) {
 	slices.Sort(times)
 	b.ReportMetric(times[len(times)/2].Seconds(), "s-"+what+"-median")

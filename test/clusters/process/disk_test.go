@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// writeDisk writes a file of the test's disk, syncs and removes it.
+// writeDisk writes, syncs and removes a file on the local disk.
 func writeDisk(b *testing.B, data []byte, size int) {
 	b.Helper()
 	name := filepath.Join(b.TempDir(), "f")

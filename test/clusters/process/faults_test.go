@@ -17,7 +17,8 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/history"
 )
 
-// TestFaults hurts five servers on a network with certificates, in each way that they must stand.
+// TestFaults injects each kind of fault that a cluster must tolerate into five servers that use
+// network namespaces and TLS.
 func TestFaults(t *testing.T) {
 	if race.Enabled {
 		t.Skip("servers are processes of their own, which the race detector does not see")
@@ -44,21 +45,21 @@ func TestFaults(t *testing.T) {
 			}
 			again(t, func(t *testing.T) { fault.do(t, c.in(t)) })
 		}) {
-			return // what follows would meet a cluster that is hurt already
+			return // later subtests would start from a broken cluster
 		}
 	}
 }
 
-// in is the cluster in a part of the test.
+// in binds the cluster to a subtest and returns it.
 func (c *Cluster) in(t testing.TB) *Cluster {
 	c.t = t
 	for _, s := range c.Servers {
-		s.ask = nil // the client ended with the part
+		s.ask = nil // the client was closed with the previous subtest
 	}
 	return c
 }
 
-// stop ends a load and checks what came of it.
+// stop stops a load and verifies its changes.
 func stop(t *testing.T, l *Load) {
 	t.Helper()
 	n, err := l.Stop()
@@ -68,14 +69,14 @@ func stop(t *testing.T, l *Load) {
 	}
 }
 
-// victims are the leader and another.
+// victims returns the leader and a random follower.
 func victims(c *Cluster) (leader, other *Server) {
 	leader = c.Leader()
 	others := c.Others(leader)
 	return leader, others[rand.IntN(len(others))]
 }
 
-// resumes waits until changes are acknowledged again and gives how long there were none.
+// resumes waits until changes are acknowledged again and returns the length of the outage.
 func resumes(c *Cluster, l *Load) time.Duration {
 	c.t.Helper()
 	before := l.Acknowledged()
@@ -88,7 +89,7 @@ func resumes(c *Cluster, l *Load) time.Duration {
 	return l.Gap()
 }
 
-// killTwo: any two at once, the leader among them.
+// killTwo kills the leader and one follower simultaneously.
 func killTwo(t *testing.T, c *Cluster) {
 	load := c.Load(4)
 	leader, other := victims(c)
@@ -102,7 +103,7 @@ func killTwo(t *testing.T, c *Cluster) {
 	stop(t, load)
 }
 
-// killAll: all at once; what was acknowledged is there.
+// killAll kills all servers simultaneously and checks that no acknowledged change is lost.
 func killAll(t *testing.T, c *Cluster) {
 	load := c.Load(4)
 	resumes(c, load)
@@ -119,7 +120,7 @@ func killAll(t *testing.T, c *Cluster) {
 	stop(t, load)
 }
 
-// partition: the leader and one more are cut off from the others.
+// partition isolates the leader and one follower from the other servers.
 func partition(t *testing.T, c *Cluster) {
 	const lasts = time.Minute
 	load := c.Load(4)
@@ -163,7 +164,7 @@ func partition(t *testing.T, c *Cluster) {
 	}
 }
 
-// term is the highest term that a server knows.
+// term returns the highest Raft term reported by any server.
 func (c *Cluster) term() uint64 {
 	var term uint64
 	for _, s := range c.Servers {
@@ -174,7 +175,8 @@ func (c *Cluster) term() uint64 {
 	return term
 }
 
-// oneWayLoss: a follower hears nobody, then nobody hears it, then it does not hear the leader.
+// oneWayLoss tests three asymmetric partitions of a follower: dropping all incoming traffic, all
+// outgoing traffic, and only traffic from the leader.
 func oneWayLoss(t *testing.T, c *Cluster) {
 	load := c.Load(4)
 	for name, blocked := range map[string]func(from, to, leader, victim *Server) bool{
@@ -207,7 +209,8 @@ func oneWayLoss(t *testing.T, c *Cluster) {
 	stop(t, load)
 }
 
-// frozenLeader: a leader is stopped, another comes, and the first wakes with changes and reads for it to do.
+// frozenLeader freezes the leader until another is elected, and then resumes it with reads and
+// writes pending.
 func frozenLeader(t *testing.T, c *Cluster) {
 	load := c.Load(4)
 	old := c.Leader()
@@ -229,7 +232,7 @@ func frozenLeader(t *testing.T, c *Cluster) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Connected before, so that all of it lies before the leader's eyes as it wakes.
+	// Connect in advance, so that all requests are already queued when the old leader resumes.
 	const askers = 8
 	var asking [askers]*client.Client
 	for i := range asking {
@@ -260,7 +263,7 @@ func frozenLeader(t *testing.T, c *Cluster) {
 				defer mu.Unlock()
 				answered++
 				if err != nil || g != before+1 {
-					t.Errorf("the leader that woke reads generation %d, %v; it was %d before it was stopped and %d while it was", g, err, before, before+1)
+					t.Errorf("the leader that woke reads generation %d, %v; it was %d before the server was stopped and %d while it was", g, err, before, before+1)
 				}
 				return
 			}
@@ -277,7 +280,7 @@ func frozenLeader(t *testing.T, c *Cluster) {
 			}
 		})
 	}
-	time.Sleep(500 * time.Millisecond) // until they have sent it
+	time.Sleep(500 * time.Millisecond) // wait for the requests to be sent
 	old.Thaw()
 	work.Wait()
 	c.WaitReady()
@@ -292,12 +295,12 @@ func frozenLeader(t *testing.T, c *Cluster) {
 	t.Logf("on waking it answered %d reads and %d changes, %d of unknown outcome", answered, changed, unknown)
 }
 
-// hungDisk: nothing that the leader writes is ever written.
+// hungDisk makes all of the leader's disk writes hang.
 func hungDisk(t *testing.T, c *Cluster) {
 	hurtDisk(t, c, func(s *Server) { s.Disk.Hang(true) }, func(s *Server) { s.Disk.Hang(false) }, "the disk hangs")
 }
 
-// failingDisk: all that the leader writes fails.
+// failingDisk makes all of the leader's disk writes fail.
 func failingDisk(t *testing.T, c *Cluster) {
 	hurtDisk(t, c, func(s *Server) { s.Disk.Fail(syscall.EIO) }, func(s *Server) { s.Disk.Fail(0) }, "input/output error")
 }
@@ -322,8 +325,8 @@ func hurtDisk(t *testing.T, c *Cluster, hurt, mend func(*Server), says string) {
 	stop(t, load)
 }
 
-// randomFaults: clients create, replace, remove and look at a few files, each through two servers, while these are
-// hurt at random. What the clients saw must fit one order of events.
+// randomFaults has clients create, replace, remove and read a few files during random faults. Each
+// client uses two servers. The observed history must be linearizable.
 func randomFaults(t *testing.T, c *Cluster) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
@@ -365,7 +368,7 @@ func randomFaults(t *testing.T, c *Cluster) {
 			b.Freeze()
 		}
 		time.Sleep(time.Duration(1000+rnd.IntN(5000)) * time.Millisecond)
-		mend(c)
+		clearFaults(c)
 		time.Sleep(time.Duration(500+rnd.IntN(3000)) * time.Millisecond)
 	}
 	cancel()
@@ -378,12 +381,12 @@ func randomFaults(t *testing.T, c *Cluster) {
 	if err := h.Check(); err != nil {
 		t.Error(err)
 	}
-	mend(c) // a server whose disk hung may have ended only now
+	clearFaults(c) // a server whose disk hung may have only just exited
 	c.WaitReady()
 }
 
-// mend undoes all that was done to the servers.
-func mend(c *Cluster) {
+// clearFaults removes all injected faults and restarts any stopped servers.
+func clearFaults(c *Cluster) {
 	c.must(c.Net.Heal(), "")
 	for _, s := range c.Servers {
 		s.Disk.Hang(false)

@@ -15,9 +15,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// BenchmarkFiles measures the file store of three servers on this machine, whose disk and processors they share: put and get
-// of a file beside what the disk writes and a copy on the disk takes, appends of 100 bytes with one and many writers, and what a server
-// whose disk is empty gets from the others. make bench-files.
+// BenchmarkFiles measures the file store on three local servers that share one disk and the CPUs.
+// It measures writing and reading a large file, with a plain disk write as a baseline, and 100-byte
+// appends from one and from many writers. Run it with "make bench-files".
 func BenchmarkFiles(b *testing.B) {
 	c := New(b, program(b), Options{Servers: 3})
 	const size = 256 << 20
@@ -32,7 +32,7 @@ func BenchmarkFiles(b *testing.B) {
 		})
 		return s
 	}
-	b.Run("disk", func(b *testing.B) { // what one copy on this disk takes, synced
+	b.Run("disk", func(b *testing.B) { // baseline: one synced write to the local disk
 		b.SetBytes(size)
 		for range b.N {
 			writeDisk(b, data, size)
@@ -74,7 +74,8 @@ func BenchmarkFiles(b *testing.B) {
 	}
 }
 
-// BenchmarkRefill measures how fast a server whose disk is empty gets what belongs to it from three others.
+// BenchmarkRefill measures how fast a server with a wiped disk fetches its blocks from the other
+// servers.
 func BenchmarkRefill(b *testing.B) {
 	c := New(b, program(b), Options{Servers: 3, Args: []string{"--repair-mb", "100000"}})
 	s := files.OpenStore(c.Client(0))
@@ -89,7 +90,7 @@ func BenchmarkRefill(b *testing.B) {
 		b.StopTimer()
 		one := c.Servers[2]
 		one.Kill()
-		c.WaitUntil("it is down", time.Minute, func() string { // until then its name is taken
+		c.WaitUntil("it is down", time.Minute, func() string { // the name cannot be reused until the old node is down
 			for _, n := range c.Servers[0].Nodes() {
 				if n.GetName() == one.Name && n.GetStatus() == "active" {
 					return "it is not"
@@ -102,7 +103,7 @@ func BenchmarkRefill(b *testing.B) {
 		}
 		b.StartTimer()
 		one.Start()
-		c.WaitUntil("it has what belongs to it", time.Minute, func() string { // it is not ready before
+		c.WaitUntil("it has what belongs to it", time.Minute, func() string { // the server is ready only once it has all of its blocks
 			if st, err := one.Status(); err != nil || !st.GetReady() {
 				return "not yet"
 			}
@@ -140,7 +141,7 @@ func putFile(b *testing.B, s *sdfs.Store, name string, data []byte, size int) {
 	}
 }
 
-// appendAll appends b.N times in all.
+// appendAll performs b.N appends in total, spread across the writers.
 func appendAll(b *testing.B, stores []*sdfs.Store, writers int) {
 	b.Helper()
 	line := make([]byte, 100)

@@ -22,7 +22,7 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/history"
 )
 
-// TestFiles hurts five servers with files on them, in each way that those must stand.
+// TestFiles injects each kind of fault that the file store must tolerate into five servers.
 func TestFiles(t *testing.T) {
 	if race.Enabled {
 		t.Skip("servers are processes of their own, which the race detector does not see")
@@ -47,18 +47,18 @@ func TestFiles(t *testing.T) {
 			}
 			again(t, func(t *testing.T) { fault.do(t, c.in(t), k) })
 		}) {
-			return // what follows would meet a cluster that is hurt already
+			return // later subtests would start from a broken cluster
 		}
 	}
 }
 
-// keeper knows what the files hold that were acknowledged.
+// A keeper tracks the expected contents of all acknowledged files.
 type keeper struct {
 	want map[string][]byte
 	runs int
 }
 
-// store is the file store by way of some servers.
+// store opens the file store through the servers with the given indexes.
 func store(t *testing.T, c *Cluster, which ...int) *sdfs.Store {
 	t.Helper()
 	s := files.OpenStore(c.Client(which...))
@@ -66,7 +66,7 @@ func store(t *testing.T, c *Cluster, which ...int) *sdfs.Store {
 	return s
 }
 
-// put writes some files of all sizes.
+// put writes files of various sizes.
 func (k *keeper) put(t *testing.T, s *sdfs.Store) {
 	t.Helper()
 	k.runs++
@@ -78,7 +78,7 @@ func (k *keeper) put(t *testing.T, s *sdfs.Store) {
 			t.Fatal(name, err)
 		}
 		k.want[name] = data
-		if k.runs > 3 { // of many runs the disk would fill up
+		if k.runs > 3 { // remove old files so that long runs do not fill the disk
 			old := fmt.Sprintf("run%d/%d", k.runs-3, i)
 			if err := s.Remove(t.Context(), old); err != nil {
 				t.Error(err)
@@ -99,7 +99,7 @@ func putAll(ctx context.Context, s *sdfs.Store, name string, data []byte) error 
 	return w.Commit(ctx)
 }
 
-// reads checks that all files are whole.
+// reads checks that all files are intact.
 func (k *keeper) reads(t *testing.T, s *sdfs.Store) {
 	t.Helper()
 	for name, want := range k.want {
@@ -124,7 +124,7 @@ func readFile(ctx context.Context, s *sdfs.Store, name string) ([]byte, error) {
 	return data, f.Close()
 }
 
-// appending has four writers append while something happens, and checks what came of it.
+// appending calls meanwhile while four writers append to a file, and then verifies the file.
 func appending(t *testing.T, c *Cluster, meanwhile func()) {
 	t.Helper()
 	l := history.NewLines()
@@ -158,7 +158,8 @@ func appending(t *testing.T, c *Cluster, meanwhile func()) {
 	}
 }
 
-// killTwo: any two at once, the leader among them: all files can be read at once, and written as soon as there is a leader.
+// killTwo kills the leader and one follower. All files must be readable immediately, and writes
+// must succeed as soon as there is a new leader.
 func (k *keeper) killTwo(t *testing.T, c *Cluster, _ *keeper) {
 	s := store(t, c)
 	k.put(t, s)
@@ -177,7 +178,7 @@ func (k *keeper) killTwo(t *testing.T, c *Cluster, _ *keeper) {
 	k.reads(t, s)
 }
 
-// killAll: all at once.
+// killAll kills and restarts all servers simultaneously.
 func (k *keeper) killAll(t *testing.T, c *Cluster, _ *keeper) {
 	s := store(t, c)
 	appending(t, c, func() {
@@ -197,7 +198,8 @@ func (k *keeper) killAll(t *testing.T, c *Cluster, _ *keeper) {
 	})
 }
 
-// flipped: bits are flipped in the disk files of two servers: what is read is what was written, and the copies are made anew.
+// flipped flips bits in the block files of two servers. Reads must return the correct data, and the
+// damaged replicas must be replaced.
 func (k *keeper) flipped(t *testing.T, c *Cluster, _ *keeper) {
 	s := store(t, c)
 	k.put(t, s)
@@ -230,7 +232,7 @@ func (k *keeper) flipped(t *testing.T, c *Cluster, _ *keeper) {
 	t.Logf("%d copies damaged, read and found after %v", n, time.Since(began))
 }
 
-// flip changes a byte of a disk file.
+// flip flips a random bit in a file.
 func flip(t *testing.T, path string) {
 	t.Helper()
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
@@ -253,11 +255,11 @@ func flip(t *testing.T, path string) {
 	}
 }
 
-// wiped: a server that has lost its disk comes back as a new one, and gets what belongs to it.
+// wiped checks that a server that lost its disk rejoins as a new node and receives its blocks.
 func (k *keeper) wiped(t *testing.T, c *Cluster, _ *keeper) {
 	s := store(t, c)
 	k.put(t, s)
-	one := c.Others(c.Leader(), c.Servers[0])[0] // the others have no --join to the first themselves
+	one := c.Others(c.Leader(), c.Servers[0])[0] // skip the first server, which has no --join address
 	st, err := one.Status()
 	if err != nil {
 		t.Fatal(err)
@@ -286,7 +288,8 @@ func (k *keeper) wiped(t *testing.T, c *Cluster, _ *keeper) {
 	k.reads(t, s)
 }
 
-// churn: a server joins and another leaves while files are written and read, and at the end there are as many copies of each block as should be.
+// churn adds one server and removes another while files are written and read. At the end, each
+// block must have exactly the configured number of replicas.
 func (k *keeper) churn(t *testing.T, c *Cluster, _ *keeper) {
 	s := store(t, c, 0)
 	k.put(t, s)
@@ -297,7 +300,7 @@ func (k *keeper) churn(t *testing.T, c *Cluster, _ *keeper) {
 		c.WaitReady()
 		k.reads(t, s)
 		k.put(t, s)
-		gone := c.Servers[1+slices.IndexFunc(c.Servers[1:], (*Server).Running)] // the one that has been there longest, but the first
+		gone := c.Servers[1+slices.IndexFunc(c.Servers[1:], (*Server).Running)] // the oldest running server apart from the first
 		gone.Leave()
 		gone.left = true
 		k.reads(t, s)

@@ -10,8 +10,9 @@ import (
 	"github.com/rainsql/rainsql/cluster/queryclient"
 )
 
-// BenchmarkFollow has a continuous job of three servers follow one file into another, appends a row every 100 ms, and tells how long it takes until the row is
-// in the other file: the median and the 99th percentile, in ms; and how long the append alone took.
+// BenchmarkFollow measures the end-to-end latency of a continuous job on three servers. It appends
+// a row every 100 ms and times how long the row takes to appear in the output file. It reports p50
+// and p99 in milliseconds, and also the latency of the append alone.
 func BenchmarkFollow(b *testing.B) {
 	c := New(b, program(b), Options{Servers: 3})
 	cl := c.Client()
@@ -24,7 +25,7 @@ func BenchmarkFollow(b *testing.B) {
 		"top":    "AGGREGATE count(*) AS c BY k SORT c DESC, k LIMIT 10",
 	} {
 		b.Run(name, func(b *testing.B) {
-			runs++ // each has files of its own
+			runs++ // use separate files for each run
 			name := fmt.Sprint(name, runs)
 			source := name + ".csv"
 			if err := store.Append(b.Context(), source, []byte("k,n\na,0\n")); err != nil {

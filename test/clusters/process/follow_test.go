@@ -19,14 +19,15 @@ import (
 	"github.com/rainsql/rainsql/internal/race"
 )
 
-// followed are continuous jobs: rows that pass, windows that close, and a table that is kept up to date.
+// followed holds the pipelines of three continuous jobs: a filter, a tumbling window and an
+// updating result.
 var followed = map[string]string{
 	"pass":    "FILTER n > 7",
 	"windows": "AGGREGATE count(*) AS c, sum(n) AS s BY tumble(ts, 10s), k",
 	"table":   "AGGREGATE count(*) AS c, sum(n) AS s BY k SORT k",
 }
 
-// create begins the jobs of a map.
+// create starts one continuous job for each pipeline.
 func create(t *testing.T, jobs queryclient.ContinuousJobs, pipelines, settings map[string]string) {
 	t.Helper()
 	for name, pipeline := range pipelines {
@@ -37,7 +38,8 @@ func create(t *testing.T, jobs queryclient.ContinuousJobs, pipelines, settings m
 	}
 }
 
-// TestFollowKilled kills servers of three while jobs follow a file that grows: in the end each job has written what its pipeline gives over the whole file.
+// TestFollowKilled repeatedly kills one of three servers while jobs follow a growing file. Each
+// job's final output must match the result of running its pipeline over the complete file.
 func TestFollowKilled(t *testing.T) {
 	if race.Enabled {
 		t.Skip("servers are processes of their own, which the race detector does not see")
@@ -113,7 +115,8 @@ func TestFollowKilled(t *testing.T) {
 	t.Logf("%d kills, %d rows", kills, rows)
 }
 
-// TestFollowStaysSmall runs ten thousand epochs, of a row each: neither the memory nor the data directories of the servers grow with them.
+// TestFollowStaysSmall checks that the servers' memory and disk usage stay flat over 10,000 epochs
+// of one row each.
 func TestFollowStaysSmall(t *testing.T) {
 	long(t)
 	const epochs = 10_000
@@ -149,7 +152,7 @@ func TestFollowStaysSmall(t *testing.T) {
 	flat(t, disk)
 }
 
-// used is how many bytes the files below a folder have. Files may go meanwhile.
+// used returns the total size of the files under a directory. It tolerates concurrent deletions.
 func used(t *testing.T, folder string) (sum int64) {
 	t.Helper()
 	err := filepath.WalkDir(folder, func(_ string, d fs.DirEntry, err error) error {

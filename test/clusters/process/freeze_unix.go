@@ -4,8 +4,8 @@ package process
 
 import "syscall"
 
-// Freeze is SIGSTOP.
+// Freeze suspends the process with SIGSTOP.
 func (s *Server) Freeze() { s.signal(syscall.SIGSTOP) }
 
-// Thaw is SIGCONT.
+// Thaw resumes the process with SIGCONT.
 func (s *Server) Thaw() { s.signal(syscall.SIGCONT) }

@@ -1,7 +1,7 @@
 package process
 
-// Freeze skips the test: Windows cannot stop a process for a while.
+// Freeze skips the test, because Windows has no equivalent of SIGSTOP.
 func (s *Server) Freeze() { s.c.t.Skip("no process can be frozen here") }
 
-// Thaw follows Freeze.
+// Thaw does nothing on Windows.
 func (s *Server) Thaw() {}

@@ -16,12 +16,13 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestFullDisk: the disk of a server fills up. New files are refused with the reason, old ones can be removed, thanks to the
-// reserve; all that was acknowledged stays; and with room again the server does all there is to do, without a new start.
+// TestFullDisk fills a server's disk. Creating files must fail with a clear error, removing files
+// must still work thanks to the reserve, and no acknowledged change may be lost. Once there is
+// space again, the server must recover without a restart.
 func TestFullDisk(t *testing.T) {
 	long(t)
 	t.Parallel()
-	c := New(t, program(t), Options{Servers: 1, DiskBytes: 90 << 20}) // 64 MB of it are the reserve
+	c := New(t, program(t), Options{Servers: 1, DiskBytes: 90 << 20}) // includes the 64 MB reserve
 	s, cl := c.Servers[0], c.Client()
 	propose := func(kind namespace.Kind, name string) error {
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -65,7 +66,7 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// fill takes all room that there is on a disk.
+// fill uses up all free space in dir and returns the path of the file that it wrote.
 func fill(t *testing.T, dir string) string {
 	t.Helper()
 	path := filepath.Join(dir, "ballast")
@@ -80,7 +81,7 @@ func fill(t *testing.T, dir string) string {
 	return path
 }
 
-// zeros is a source without end.
+// zeros is an endless reader of zero bytes.
 type zeros struct{}
 
 func (zeros) Read(p []byte) (int, error) {

@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// searches are what the benchmarks look for: text, and the same as an extended regular expression of grep and of the language.
+// searches lists the benchmark patterns. Each is either a literal string or an extended regular
+// expression that is valid in both grep and rainsql.
 var searches = []struct{ name, text, expr string }{
 	{"text", "connection timeout", ""},
 	{"often", "took", ""},
@@ -21,7 +22,7 @@ var searches = []struct{ name, text, expr string }{
 	{"no literal", "", "[5-9]9[0-9]+ ms"},
 }
 
-// writeLog writes a log of so many bytes, whose times lead up to now.
+// writeLog writes a log file of the given size whose timestamps lead up to the current time.
 func writeLog(b *testing.B, path string, bytes int) {
 	b.Helper()
 	f, err := os.Create(path)
@@ -51,7 +52,8 @@ func writeLog(b *testing.B, path string, bytes int) {
 	}
 }
 
-// timed runs a program, and gives how long it took and the sum of the numbers at the ends of its lines.
+// timed runs a command and returns its duration and the sum of the numbers that end its output
+// lines.
 func timed(b *testing.B, bin string, args ...string) (time.Duration, int) {
 	b.Helper()
 	began := time.Now()
@@ -70,7 +72,8 @@ func timed(b *testing.B, bin string, args ...string) (time.Duration, int) {
 	return took, sum
 }
 
-// ratios tells the median time of ours, and by how many times that of each other program was shorter or longer than it in the same round.
+// ratios reports the median time of rainsql and, for each other tool, the median ratio of rainsql's
+// time to that tool's time in the same round.
 func ratios(b *testing.B, ours []time.Duration, others map[string][]time.Duration) {
 	for name, took := range others {
 		times := make([]float64, len(took))
@@ -85,7 +88,7 @@ func ratios(b *testing.B, ours []time.Duration, others map[string][]time.Duratio
 	b.ReportMetric(0, "ns/op")
 }
 
-// greps are the programs to compare with that are there.
+// greps returns the installed tools to compare against.
 func greps(b *testing.B) []string {
 	var list []string
 	for _, name := range []string{"grep", "rg"} {
@@ -99,7 +102,8 @@ func greps(b *testing.B) []string {
 	return list
 }
 
-// BenchmarkGrep counts lines in a gigabyte of logs on each of three servers, and has grep and ripgrep, where they are there, count them in the same files by turns.
+// BenchmarkGrep counts matching lines in a gigabyte of logs on each of three servers. It alternates
+// with grep and ripgrep on the same files, if they are installed.
 func BenchmarkGrep(b *testing.B) {
 	bin, others := program(b), greps(b)
 	dir := b.TempDir()
@@ -120,7 +124,7 @@ func BenchmarkGrep(b *testing.B) {
 					}
 					took, want := timed(b, other, args...)
 					theirs[other] = append(theirs[other], took)
-					if n != want && n != 2*want { // the last line of ours is the total
+					if n != want && n != 2*want { // rainsql prints a total line, which doubles the sum
 						b.Fatalf("%d lines, and %s finds %d", n, other, want)
 					}
 				}
@@ -130,7 +134,7 @@ func BenchmarkGrep(b *testing.B) {
 	}
 }
 
-// BenchmarkSystemLogs searches shipped logs, and has grep search the file from which they came.
+// BenchmarkSystemLogs compares searching shipped logs with running grep on the original file.
 func BenchmarkSystemLogs(b *testing.B) {
 	bin, others := program(b), greps(b)
 	log := filepath.Join(b.TempDir(), "app.log")

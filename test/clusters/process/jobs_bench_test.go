@@ -14,10 +14,11 @@ import (
 	"github.com/rainsql/rainsql/test/clusters"
 )
 
-// BenchmarkJobs runs queries over a gigabyte with the program alone and on three servers, which share this machine's processors, by turns. It tells the
-// medians, and the cluster's as a multiple of the other. make bench-jobs.
+// BenchmarkJobs runs queries over a gigabyte of data, alternating between a standalone process and
+// three servers that share this machine's CPUs. It reports both medians and their ratio. Run it
+// with "make bench-jobs".
 func BenchmarkJobs(b *testing.B) {
-	const rows = 5_300_000 // 1.0 GB as csv
+	const rows = 5_300_000 // 1.0 GB as CSV
 	bin := program(b)
 	c := New(b, bin, Options{Servers: 3})
 	dir := b.TempDir()
@@ -72,7 +73,7 @@ func BenchmarkJobs(b *testing.B) {
 				var alone, together []time.Duration
 				for range b.N {
 					options := ""
-					if name == "first" { // servers remember where quotes are, but not for other options
+					if name == "first" { // vary the options to bypass the cached quote counts
 						again++
 						options = fmt.Sprintf(" (null = 'none %d')", again)
 					}

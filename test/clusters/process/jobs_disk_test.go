@@ -8,12 +8,13 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// TestJobsFullDisk: the disk of one server of three fills up. Queries that write have the copies elsewhere or say why not, those that
-// read go on; nothing is half there, and with room again all is as it was.
+// TestJobsFullDisk fills the disk of one of three servers. Queries that write must either place
+// their replicas elsewhere or fail with a clear error, and reads must keep working. No partial
+// output may appear, and the cluster must return to normal once there is space.
 func TestJobsFullDisk(t *testing.T) {
 	long(t)
 	t.Parallel()
-	c := New(t, program(t), Options{Servers: 3, DiskBytes: 600 << 20}) // 256 MB of each are kept for the log
+	c := New(t, program(t), Options{Servers: 3, DiskBytes: 600 << 20}) // 256 MB of each disk is reserved for the Raft log
 	q := newQuerying(t, c, 100_000)
 	run := func() error {
 		_, err := enginetest.Run(t, q.cfg, nil, "test.rql", adds)

@@ -25,7 +25,7 @@ import (
 	"github.com/rainsql/rainsql/test/clusters"
 )
 
-// querying is who runs queries on a cluster, with the answers that an embedded engine gave.
+// querying runs queries on a cluster and compares the results with those of an embedded engine.
 type querying struct {
 	t     testing.TB
 	cl    *client.Client
@@ -34,7 +34,8 @@ type querying struct {
 	want  map[string]string
 }
 
-// asked are queries whose answers take no rows before their end: an aggregate, a sort, a join, and one that writes a file.
+// asked lists queries that return no rows until they finish: aggregates, a sort, a join, and a
+// query that writes a file.
 var asked = []string{
 	"FROM 'signs.csv' AGGREGATE count(*) AS n, min(OBJECTID) AS a, max(OBJECTID) AS b BY Category SORT Category",
 	"FROM 'signs.csv' AGGREGATE count(*) AS n BY Sign_Post, Category SORT n DESC, Sign_Post, Category LIMIT 20",
@@ -43,7 +44,7 @@ var asked = []string{
 	"FROM 'signs.csv' FILTER Category = 'Warning' TRANSFORM OBJECTID INTO 'warnings.csv'; FROM 'warnings.csv' AGGREGATE count(*) AS n, sum(OBJECTID) AS s",
 }
 
-// newQuerying puts so many rows into the cluster.
+// newQuerying loads the given number of rows into the cluster and computes the expected results.
 func newQuerying(t testing.TB, c *Cluster, rows int) *querying {
 	t.Helper()
 	q := &querying{t: t, cl: c.Client(), want: map[string]string{}}
@@ -76,7 +77,7 @@ func newQuerying(t testing.TB, c *Cluster, rows int) *querying {
 	return q
 }
 
-// check runs a query and gives how long it took.
+// check runs a query, verifies its result and returns its duration.
 func (q *querying) check(src string) time.Duration {
 	q.t.Helper()
 	began := time.Now()
@@ -90,10 +91,11 @@ func (q *querying) check(src string) time.Duration {
 	return time.Since(began)
 }
 
-// adds is a query that appends so many rows to a file each time: neither fewer nor more, whatever is killed.
+// adds is a query that appends a fixed set of rows to a file. Each run must append them exactly
+// once, even if servers are killed.
 const adds = "FROM 'signs.csv' FILTER Category = 'Warning' TRANSFORM OBJECTID INTO 'appended.csv' (mode = 'append')"
 
-// appended checks that the file has the rows of so many runs.
+// appended checks that the file contains the rows from the given number of runs of adds.
 func (q *querying) appended(times int) {
 	q.t.Helper()
 	const count = "AGGREGATE count(*) AS n, sum(OBJECTID) AS s"
@@ -111,7 +113,7 @@ func (q *querying) appended(times int) {
 	}
 }
 
-// jobsCluster is three servers, and queries on them.
+// jobsCluster starts three servers and loads the test data.
 func jobsCluster(t *testing.T, rows int) (*Cluster, *querying) {
 	t.Helper()
 	if race.Enabled {
@@ -126,7 +128,8 @@ func jobsCluster(t *testing.T, rows int) (*Cluster, *querying) {
 	return c, newQuerying(t, c, rows)
 }
 
-// TestJobsKilled kills servers of three in the midst of queries: every answer is right, and soon there.
+// TestJobsKilled kills one of three servers in the middle of each query. Every query must recover
+// quickly and return the correct result.
 func TestJobsKilled(t *testing.T) {
 	c, q := jobsCluster(t, 100_000)
 	kills := 2
@@ -169,8 +172,9 @@ func TestJobsKilled(t *testing.T) {
 	within(t, fmt.Sprintf("recovery of a query, 95%% of %d", kills), took[len(took)*95/100], 5*time.Second)
 }
 
-// TestJobsSoak has clients run queries while servers are killed, frozen, leave and join: no wrong answer, no job that is stuck,
-// and nothing is left in the end. The first server is frozen at most, for its memory is watched.
+// TestJobsSoak runs queries while servers are killed, frozen, removed and added. There must be no
+// wrong results, stuck jobs or leaks. The first server is only ever frozen, because the test
+// monitors its memory usage.
 func TestJobsSoak(t *testing.T) {
 	long(t)
 	c, q := jobsCluster(t, 0)
@@ -185,7 +189,7 @@ func TestJobsSoak(t *testing.T) {
 	for range clients {
 		work.Go(func() {
 			for ctx.Err() == nil && !t.Failed() {
-				d := q.check(asked[rand.IntN(len(asked)-1)]) // the last writes a file that others would read meanwhile
+				d := q.check(asked[rand.IntN(len(asked)-1)]) // skip the last query, whose output file would be shared
 				done.Add(1)
 				slowest.Store(max(slowest.Load(), int64(d)))
 			}
@@ -205,7 +209,7 @@ func TestJobsSoak(t *testing.T) {
 			if err := os.RemoveAll(victim.Dir); err != nil {
 				t.Fatal(err)
 			}
-			victim.Start() // as a new one
+			victim.Start() // rejoins as a new node
 		default:
 			victim.Kill()
 			time.Sleep(rand.N(time.Second))
@@ -220,7 +224,8 @@ func TestJobsSoak(t *testing.T) {
 	c.WaitUntil("all that queries needed is gone", time.Minute, func() string {
 		return moreStacks(before, c.stacks(t))
 	})
-	// Connection pools may have filled, but none may keep the connections to the servers that have left.
+	// Connection pools may have filled up, but they must not keep connections to servers that have
+	// left.
 	const pooledConnections = 12
 	files := c.Servers[0].metric(t, "process_open_fds")
 	if t.Logf("%.0f open files, then %.0f", filesBefore, files); files > filesBefore+pooledConnections {
@@ -229,7 +234,8 @@ func TestJobsSoak(t *testing.T) {
 	}
 }
 
-// flat checks that what servers need, in MB over some time, does not grow: the last third has about what the second had.
+// flat checks that a series of usage samples, in MB, is not growing. The last third must be about
+// the same as the middle third.
 func flat(t *testing.T, used []float64) {
 	t.Helper()
 	third := len(used) / 3
@@ -248,7 +254,7 @@ func median(list []float64) float64 {
 	return list[len(list)/2]
 }
 
-// warm has each server run a query: connections that are made then stay.
+// warm runs a query through each server to establish the long-lived connections.
 func (q *querying) warm(c *Cluster) {
 	q.t.Helper()
 	for i := range c.Servers {

@@ -18,7 +18,8 @@ import (
 	"github.com/rainsql/rainsql/internal/race"
 )
 
-// logger writes ten thousand lines a second to a file, often in halves, and rotates it by renaming.
+// A logger writes 10,000 lines per second to a file and rotates the file by renaming it. It often
+// splits a line across two writes.
 type logger struct {
 	t    *testing.T
 	path string
@@ -85,7 +86,8 @@ func (l *logger) check(err error) {
 	}
 }
 
-// TestLogsShipped: of a log that is written and rotated all the time, while its server is stopped, started and killed, the store has each line once.
+// TestLogsShipped checks that every line of a continuously written and rotated log is stored
+// exactly once, while the server that ships it is stopped, restarted and killed.
 func TestLogsShipped(t *testing.T) {
 	if race.Enabled {
 		t.Skip("servers are processes of their own, which the race detector does not see")

@@ -11,18 +11,19 @@ import (
 	"time"
 )
 
-// chaos is the time for each kind of fault. make chaos gives it, with the machine to itself: then the times in which the
-// cluster must recover are checked, too. In the gate, beside everything else, they are only told.
-var chaos = flag.Duration("chaos", 0, "hurt the servers for so long in each way (0: once, in a few ways)")
+// chaos is how long to inject each kind of fault. "make chaos" sets it and assumes an otherwise
+// idle machine, so recovery times are enforced. In a regular test run, they are only logged.
+var chaos = flag.Duration("chaos", 0, "how long to inject each kind of fault (0 runs a few kinds once)")
 
-var scratch string // folder of the program, while tests run
+var scratch string // temporary directory for the rainsql binary
 
-// burning in the environment has the test do nothing but keep a core busy.
+// burning is an environment variable that makes the test binary spin on one core instead of running
+// tests.
 const burning = "RAINSQL_TEST_BURN"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(burning) != "" {
-		for n := uint64(1); n > 0; n += 2 { // odd for ever
+		for n := uint64(1); n > 0; n += 2 { // n is always odd, so the loop never ends
 		}
 	}
 	flag.Parse()
@@ -49,7 +50,7 @@ var build = sync.OnceValues(func() (string, error) {
 	return bin, nil
 })
 
-// program is the rainsql that is tested, built as users build it.
+// program returns the path of the rainsql binary under test, built the way that users build it.
 func program(t testing.TB) string {
 	t.Helper()
 	bin, err := build()
@@ -59,7 +60,8 @@ func program(t testing.TB) string {
 	return bin
 }
 
-// long leaves a scene to make chaos. The gate plays those that no test in one process can: they need real disks, signals and networks.
+// long skips the test unless -chaos is set. A regular test run includes only the scenarios that
+// need real disks, signals or networks and so cannot be tested in a single process.
 func long(t *testing.T) {
 	t.Helper()
 	if *chaos == 0 {
@@ -67,7 +69,7 @@ func long(t *testing.T) {
 	}
 }
 
-// again runs something once, and under make chaos until its time is over.
+// again calls do once, or repeatedly for the duration given by -chaos.
 func again(t *testing.T, do func(t *testing.T)) {
 	t.Helper()
 	for began := time.Now(); ; {
@@ -78,7 +80,7 @@ func again(t *testing.T, do func(t *testing.T)) {
 	}
 }
 
-// within checks a time of recovery.
+// within logs a recovery time and, if -chaos is set, checks that it does not exceed most.
 func within(t *testing.T, what string, took, most time.Duration) {
 	t.Helper()
 	t.Logf("%s: %v", what, took.Round(10*time.Millisecond))

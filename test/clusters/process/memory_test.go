@@ -33,9 +33,9 @@ import (
 	"github.com/rainsql/rainsql/terminal/render"
 )
 
-var memorySeed = flag.Uint64("memory-seed", 0, "with -chaos, the seed of the queries of TestMemory (0: random)")
+var memorySeed = flag.Uint64("memory-seed", 0, "with -chaos, the seed for the queries of TestMemory (0 picks a random seed)")
 
-// discard takes what queries give, and waits after each batch.
+// discard is a result handler that drops all rows and sleeps after each batch.
 type discard struct{ wait time.Duration }
 
 func (d discard) Rows(schema types.Schema) (connect.Sink, error) {
@@ -57,7 +57,8 @@ func (discard) Text(string) error   { return nil }
 func (discard) Notice(string)       {}
 func (discard) Done(engine.Summary) {}
 
-// heavy are queries that hold much, or try to. {n} is some number of rows, {t} a text that differs from row to row, or shares much.
+// heavy lists queries that try to use a lot of memory. {n} is replaced by a row count, and {t} by a
+// string expression whose values are either distinct or largely the same.
 var heavy = []string{
 	"FROM range({n}) TRANSFORM {t} AS t SORT t DESC",
 	"FROM range({n}) TRANSFORM {t} AS t, value AS v SORT v % 1000, t LIMIT 100000",
@@ -93,7 +94,7 @@ var texts = []string{
 
 var numeral = regexp.MustCompile(`\d{4,}`)
 
-// randomQuery is one that may hold any amount of memory.
+// randomQuery returns a query that may need an arbitrary amount of memory.
 func randomQuery(rnd *rand.Rand) string {
 	settings := fmt.Sprintf("SET time_limit = %ds; ", 2+rnd.IntN(8))
 	if rnd.IntN(2) == 0 {
@@ -102,7 +103,7 @@ func randomQuery(rnd *rand.Rand) string {
 	if rnd.IntN(3) == 0 {
 		settings += "SET parallelism = 1000; "
 	}
-	power := func(most int) int { // of ten, and something
+	power := func(most int) int { // a random digit times a random power of ten
 		n := 1 + rnd.IntN(9)
 		for range rnd.IntN(most) {
 			n *= 10
@@ -126,28 +127,29 @@ func randomQuery(rnd *rand.Rand) string {
 	return settings + strings.NewReplacer("{n}", strconv.Itoa(power(8)), "{t}", texts[rnd.IntN(len(texts))]).Replace(heavy[rnd.IntN(len(heavy))])
 }
 
-// TestMemory has clients ask for more memory than there is. No server ends or passes its limit, and small queries are answered.
+// TestMemory runs queries that need more memory than is available. No server may crash or exceed
+// its limit, and small queries must still succeed.
 func TestMemory(t *testing.T) {
 	if race.Enabled {
 		t.Skip("servers are processes of their own, which the race detector does not see")
 	}
-	const soon = 30 * time.Second // for a small query, while the others have all slots
+	const soon = 30 * time.Second // latency limit for a small query while all slots are busy
 	clients, memory, span, seed := 8, int64(256_000_000), 5*time.Second, uint64(1)
 	if *chaos > 0 {
 		memory, span, seed = 2_000_000_000, *chaos, cmp.Or(*memorySeed, rand.Uint64())
 		t.Logf("-memory-seed %d", seed)
 	}
-	most := memory + max(memory/4, 128_000_000) // the headroom that the manual asks for
+	most := memory + max(memory/4, 128_000_000) // the headroom that the manual recommends
 	c := New(t, program(t), Options{Servers: 3, Args: []string{"--memory", fmt.Sprint(memory)}})
 	q := newQuerying(t, c, 10_000)
 	for _, s := range c.Servers {
-		c.must(s.bound(2*most+2<<30), "") // a mistake is not to take the whole machine
+		c.must(s.bound(2*most+2<<30), "") // keep a bug from exhausting the machine's memory
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), span)
 	defer cancel()
-	var asked sync.Map // what each client asks
+	var asked sync.Map // current query of each client
 	var done, answered, refused atomic.Int64
-	var slowest time.Duration // small query
+	var slowest time.Duration // latency of the slowest small query
 	var work sync.WaitGroup
 	for i := range clients {
 		work.Go(func() {
@@ -204,20 +206,20 @@ func TestMemory(t *testing.T) {
 
 var smallQueries = asked[:4]
 
-// peak is the most memory that the process has had, in bytes.
+// peak returns the peak resident set size of the process in bytes.
 func (s *Server) peak(t *testing.T) int64 {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.cmd.Process.Pid))
 	if err != nil {
-		t.Log(err) // it has just ended
+		t.Log(err) // the process has just exited
 		return 0
 	}
 	_, text, _ := bytes.Cut(status, []byte("VmHWM:"))
 	var kb int64
-	_, _ = fmt.Sscan(string(text), &kb) // a process that has ended has none
+	_, _ = fmt.Sscan(string(text), &kb) // an exited process has no VmHWM line
 	return kb << 10
 }
 
-// heap keeps a profile of the server's heap, and tells where.
+// heap saves a heap profile of the server and returns a message with its path.
 func (s *Server) heap(t *testing.T) string {
 	resp, err := http.Get("http://" + s.httpAddr() + "/debug/pprof/heap")
 	if err != nil {

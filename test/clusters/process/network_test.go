@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// TestSlowNetwork: with 25 ms more in each direction and a tenth of all datagrams lost nobody is held dead, nobody else
-// leads, and changes go on; nor does a second of silence between all change that for long.
+// TestSlowNetwork adds 25 ms of latency in each direction and 10% packet loss. No server may be
+// declared dead, the leader must not change, and writes must continue. The cluster must also
+// recover quickly from a one-second outage of the whole network.
 func TestSlowNetwork(t *testing.T) {
 	long(t)
 	t.Parallel()

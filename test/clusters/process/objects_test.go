@@ -33,7 +33,8 @@ func newRealStore(t *testing.T) *objectstore.Process {
 	return objectstore.StartProcess(t, programs[0], endWithParent())
 }
 
-// objectsCluster is three servers that reach the store, and an engine whose queries run on them.
+// objectsCluster starts three servers with access to the object store and returns an engine
+// configuration that runs queries on them.
 func objectsCluster(t *testing.T, s *objectstore.Process) (*Cluster, *client.Client, engine.Config) {
 	t.Helper()
 	secrets := filepath.Join(t.TempDir(), "secrets")
@@ -60,7 +61,8 @@ func kills(t *testing.T) int {
 	return n
 }
 
-// TestObjectsClientKilled kills clients while they write objects, and the store at times. An object is whole or not there.
+// TestObjectsClientKilled kills clients, and sometimes the object store, during uploads. Each
+// object must be either complete or absent.
 func TestObjectsClientKilled(t *testing.T) {
 	s := newRealStore(t)
 	const rows = 1_000_000
@@ -75,7 +77,7 @@ func TestObjectsClientKilled(t *testing.T) {
 			t.Fatal(err)
 		}
 		switch {
-		case i%10 == 0: // a store that comes back is waited for
+		case i%10 == 0: // the client must wait for the object store to restart
 			time.Sleep(rand.N(usual))
 			s.Kill()
 			time.Sleep(rand.N(time.Second))
@@ -105,7 +107,8 @@ func TestObjectsClientKilled(t *testing.T) {
 	t.Logf("%d of %d objects were written", whole, all)
 }
 
-// TestObjectsServersKilled kills servers of a cluster, and the store, while a job writes objects. In the end each row is there once.
+// TestObjectsServersKilled kills servers and the object store while a job writes objects. Each row
+// must be written exactly once.
 func TestObjectsServersKilled(t *testing.T) {
 	s := newRealStore(t)
 	c, _, cfg := objectsCluster(t, s)

@@ -8,10 +8,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// endWithParent has a process killed when its parent ends, however that may be.
+// endWithParent returns attributes that kill a child process when its parent exits for any reason.
 func endWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
 
-// smallDisk mounts a file system of some bytes, in memory, and returns the function that removes it.
+// smallDisk mounts a tmpfs of the given size and returns a function that unmounts it.
 func smallDisk(at string, bytes int64) (func() error, error) {
 	if err := os.MkdirAll(at, 0o755); err != nil {
 		return nil, err
@@ -22,7 +22,7 @@ func smallDisk(at string, bytes int64) (func() error, error) {
 	return func() error { return unix.Unmount(at, unix.MNT_DETACH) }, nil
 }
 
-// bound has the process end rather than have more address space than so many bytes.
+// bound limits the address space of the server process to the given number of bytes.
 func (s *Server) bound(bytes int64) error {
 	limit := unix.Rlimit{Cur: uint64(bytes), Max: uint64(bytes)}
 	return unix.Prlimit(s.cmd.Process.Pid, unix.RLIMIT_AS, &limit, nil)

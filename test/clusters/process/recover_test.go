@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// TestRecover: two of three servers are killed for good. By the program's own commands, files are first copied off the third, then it is recovered, through kill -9
-// while it recovers, and at last one of the lost servers joins it with its blocks.
+// TestRecover permanently kills two of three servers and recovers using only rainsql commands. It
+// copies files from the survivor, recovers the survivor despite a kill -9 during recovery, and
+// finally rejoins one of the lost servers with its blocks.
 func TestRecover(t *testing.T) {
 	if *chaos == 0 {
 		t.Parallel()

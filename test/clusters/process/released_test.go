@@ -17,7 +17,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestReleased: what a released version stored opens whole, in the embedded store and on a cluster.
+// TestReleased checks that data stored by a released version is fully readable, both in the
+// embedded store and on a cluster.
 func TestReleased(t *testing.T) {
 	if race.Enabled {
 		t.Skip("servers are processes of their own, which the race detector does not see")
@@ -44,7 +45,7 @@ func TestReleased(t *testing.T) {
 	whole(t, store(t, c), filepath.Join(samples, "cluster-f7d52f5.sha256"))
 }
 
-// whole checks the files of a store against a list of their sums.
+// whole verifies the files in a store against a list of SHA-256 checksums.
 func whole(t *testing.T, s *sdfs.Store, sums string) {
 	t.Helper()
 	list, err := os.ReadFile(sums)
@@ -60,7 +61,7 @@ func whole(t *testing.T, s *sdfs.Store, sums string) {
 	}
 }
 
-// unpack unpacks an archive into a folder.
+// unpack extracts a .tar.zst archive into a directory.
 func unpack(t *testing.T, archive, to string) {
 	t.Helper()
 	f, err := os.Open(archive)

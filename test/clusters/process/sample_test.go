@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// output gathers what a program writes, and may be read meanwhile.
+// output collects the output of a process. It can be read while the process is writing.
 type output struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -35,20 +35,23 @@ func (o *output) String() string {
 	return o.text.String()
 }
 
-// TestSample: what `make cluster` does starts three servers that answer, and Ctrl-C leaves none.
+// TestSample checks that the script behind `make cluster` starts three working servers and that
+// Ctrl-C stops all of them.
 func TestSample(t *testing.T) {
 	if race.Enabled {
 		t.Skip("servers are processes of their own, which the race detector does not see")
 	}
 	t.Parallel()
-	folder := filepath.Join(t.TempDir(), "cluster")
-	cmd := exec.Command("sh", "../../../internal/tools/cluster.sh", program(t), folder)
+	dir := filepath.Join(t.TempDir(), "cluster")
+	cmd := exec.Command("sh", "../../../internal/tools/cluster.sh", program(t), dir)
 	cmd.Env = append(os.Environ(), "HOST="+block+fmt.Sprint(made.Add(1)))
 	cmd.SysProcAttr = endWithParent()
 	var out output
 	cmd.Stdout, cmd.Stderr = &out, &out
 	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, os.Interrupt) // a shell has its background jobs ignore it, and what they start: not if they wait for it
+	// If the test runs as a shell's background job, SIGINT is ignored, and child processes inherit
+	// that. Installing a handler restores the default behavior for them.
+	signal.Notify(signals, os.Interrupt)
 	err := cmd.Start()
 	signal.Stop(signals)
 	if err != nil {
@@ -67,7 +70,7 @@ func TestSample(t *testing.T) {
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
-	if !strings.Contains(out.String(), "│ Streetname │ 82598 │") { // counted with awk in what `rainsql gen signs --rows 200000` makes
+	if !strings.Contains(out.String(), "│ Streetname │ 82598 │") { // counted with awk on `rainsql gen signs --rows 200000`
 		t.Errorf("it does not show the answer:\n%s", &out)
 	}
 	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
@@ -83,7 +86,7 @@ func TestSample(t *testing.T) {
 		t.Fatalf("it goes on:\n%s", &out)
 	}
 	for n := range 3 {
-		lock, err := os.OpenFile(filepath.Join(folder, fmt.Sprint("n", n+1), "LOCK"), os.O_RDWR, 0)
+		lock, err := os.OpenFile(filepath.Join(dir, fmt.Sprint("n", n+1), "LOCK"), os.O_RDWR, 0)
 		if err != nil {
 			t.Fatal(err)
 		}

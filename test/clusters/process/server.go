@@ -25,30 +25,31 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/proxy"
 )
 
-// Server is one machine: its data directory outlives its process.
+// A Server is a server process and its data directory, which persists across restarts.
 type Server struct {
 	Name    string
-	Dir     string         // --data
-	Disk    *hungfs.FS     // below Dir, with Options.Disks
-	Proxies []*proxy.Proxy // of services and of gossip, with Options.Proxies
+	Dir     string         // value of --data
+	Disk    *hungfs.FS     // mounted at Dir if Options.Disks is set
+	Proxies []*proxy.Proxy // RPC and gossip proxies if Options.Proxies is set
 
 	c            *Cluster
 	place        int
-	addr, gossip string // where others reach it
+	addr, gossip string // addresses that other servers connect to
 	args         []string
-	bin          string // the program, if not that of the cluster
-	left         bool   // the cluster, for good
-	shouldRun    bool   // to run: it was started, and neither killed nor waited for
+	bin          string // overrides the cluster's binary if set
+	left         bool   // has left the cluster permanently
+	shouldRun    bool   // started, and not yet killed or waited for
 
 	mu     sync.Mutex
-	cmd    *exec.Cmd     // nil: it was never started
-	over   chan struct{} // closed when cmd has ended
-	end    error         // of cmd
+	cmd    *exec.Cmd     // nil if never started
+	over   chan struct{} // closed when cmd exits
+	end    error         // exit error of cmd
 	ask    *client.Client
 	output outputBuffer
 }
 
-// outputBuffer has the text that a process writes to standard error. It may be read while that goes on.
+// An outputBuffer collects the standard error of a process. It can be read while the process is
+// writing.
 type outputBuffer struct {
 	mu   sync.Mutex
 	text []byte
@@ -61,27 +62,27 @@ func (w *outputBuffer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Stderr is all that the server's processes have written to standard error.
+// Stderr returns everything that the server has written to standard error, across restarts.
 func (s *Server) Stderr() string {
 	s.output.mu.Lock()
 	defer s.output.mu.Unlock()
 	return string(s.output.text)
 }
 
-// Addr is where clients reach it.
+// Addr returns the address that clients connect to.
 func (s *Server) Addr() string { return s.addr }
 
-// Place is its index among the servers.
+// Place returns the server's index in Cluster.Servers.
 func (s *Server) Place() int { return s.place }
 
-// Start starts the process. It dies with this one.
+// Start starts the server process. The server is killed when the test process exits.
 func (s *Server) Start() {
 	s.c.t.Helper()
 	if s.Running() {
 		s.c.t.Fatal(s.Name, "runs already")
 	}
 	cmd := exec.Command(cmp.Or(s.bin, s.c.bin), s.args...)
-	cmd.Stderr = &s.output // the program is --quiet: panics, and its last words
+	cmd.Stderr = &s.output // only panics and fatal errors, because of --quiet
 	cmd.SysProcAttr = endWithParent()
 	over, started := make(chan struct{}), make(chan error, 1)
 	run := func() error {
@@ -92,7 +93,8 @@ func (s *Server) Start() {
 		}
 		return err
 	}
-	// The kernel takes the thread that started a process for its parent, so that must stay.
+	// The kernel sends Pdeathsig when the thread that started the process exits, so keep that
+	// thread alive.
 	go func() {
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
@@ -103,7 +105,7 @@ func (s *Server) Start() {
 			err = run()
 		}
 		select {
-		case started <- err: // it could not even enter its namespace
+		case started <- err: // entering the namespace failed before run was called
 		default:
 		}
 		s.mu.Lock()
@@ -121,7 +123,7 @@ func (s *Server) Start() {
 	}
 }
 
-// Running tells whether there is a process.
+// Running reports whether the server process is running.
 func (s *Server) Running() bool {
 	s.mu.Lock()
 	over := s.over
@@ -137,7 +139,7 @@ func (s *Server) Running() bool {
 	}
 }
 
-// signal sends a signal to the process if it runs.
+// signal sends sig to the process if it is running.
 func (s *Server) signal(sig os.Signal) {
 	s.c.t.Helper()
 	if !s.Running() {
@@ -148,17 +150,17 @@ func (s *Server) signal(sig os.Signal) {
 	}
 }
 
-// Kill is kill -9, and waits until the process is gone.
+// Kill sends SIGKILL and waits for the process to exit.
 func (s *Server) Kill() {
 	s.shouldRun = false
 	s.signal(syscall.SIGKILL)
-	_ = s.Wait(time.Minute) // how it ended is known
+	_ = s.Wait(time.Minute) // an error is expected after SIGKILL
 }
 
-// Terminate is SIGTERM.
+// Terminate sends SIGTERM.
 func (s *Server) Terminate() { s.signal(syscall.SIGTERM) }
 
-// Wait waits for the end of the process, and returns its error.
+// Wait waits for the process to exit and returns its exit error.
 func (s *Server) Wait(timeout time.Duration) error {
 	s.c.t.Helper()
 	s.mu.Lock()
@@ -179,7 +181,7 @@ func (s *Server) Wait(timeout time.Duration) error {
 	}
 }
 
-// Leave takes the server out of the cluster for good, and waits until its process has ended.
+// Leave permanently removes the server from the cluster and waits for its process to exit.
 func (s *Server) Leave() {
 	s.c.t.Helper()
 	st, err := s.Status()
@@ -197,7 +199,7 @@ func (s *Server) Leave() {
 	}
 }
 
-// client is one of this server alone.
+// client returns a client that connects only to this server.
 func (s *Server) client() *client.Client {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -207,7 +209,7 @@ func (s *Server) client() *client.Client {
 	return s.ask
 }
 
-// Status asks the server how it is.
+// Status requests the server's status.
 func (s *Server) Status() (*api.StatusResponse, error) {
 	if !s.Running() {
 		return nil, errors.New("it does not run")
@@ -217,7 +219,7 @@ func (s *Server) Status() (*api.StatusResponse, error) {
 	return s.client().Status(ctx)
 }
 
-// Nodes are the nodes as this server knows them, none if it does not answer.
+// Nodes returns the server's view of the cluster's nodes, or nil if the server does not respond.
 func (s *Server) Nodes() []*api.NodeInfo { return nodes(s.client()) }
 
 func nodes(cl *client.Client) []*api.NodeInfo {
@@ -230,8 +232,8 @@ func nodes(cl *client.Client) []*api.NodeInfo {
 	return resp.GetNodes()
 }
 
-// Generation is the generation of a file in this server's own copy, or as the cluster has it; 0: there is no such file. It
-// has a minute's patience.
+// Generation returns the generation of a file, or 0 if the file does not exist. If local is true,
+// it reads the server's local state instead of the cluster's. It retries for up to a minute.
 func (s *Server) Generation(name string, local bool) (uint64, error) {
 	return generation(s.client(), name, local)
 }
@@ -246,13 +248,13 @@ func generation(cl *client.Client, name string, local bool) (uint64, error) {
 	return 0, err
 }
 
-// httpAddr returns the address of the server's metrics.
+// httpAddr returns the address of the server's HTTP endpoint.
 func (s *Server) httpAddr() string {
 	host, _, _ := net.SplitHostPort(s.addr)
 	return net.JoinHostPort(host, "7402")
 }
 
-// Metric returns one of the server's metrics.
+// Metric returns the current value of the named metric.
 func (s *Server) Metric(name string) (float64, error) {
 	resp, err := http.Get("http://" + s.httpAddr() + "/metrics")
 	if err != nil {

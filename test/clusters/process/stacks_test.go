@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// stacks is how many goroutines all servers have in which functions, the innermost first.
+// stacks counts the goroutines of all servers by call stack. Each key lists function names,
+// innermost first.
 func (c *Cluster) stacks(t *testing.T) map[string]int {
 	t.Helper()
 	all := map[string]int{}
@@ -24,7 +25,7 @@ func (c *Cluster) stacks(t *testing.T) map[string]int {
 		if err != nil {
 			t.Fatal(s.Name, err)
 		}
-		_, groups, _ := strings.Cut(string(text), "\n") // after the total
+		_, groups, _ := strings.Cut(string(text), "\n") // skip the line with the total
 		for group := range strings.SplitSeq(groups, "\n\n") {
 			var n int
 			if _, err := fmt.Sscanf(group, "%d @", &n); err != nil {
@@ -32,7 +33,7 @@ func (c *Cluster) stacks(t *testing.T) map[string]int {
 			}
 			var stack strings.Builder
 			for line := range strings.Lines(group) {
-				// A line is "#", the address, the function with an offset, and its place.
+				// Each line has "#", the address, the function and offset, and the source location.
 				if f := strings.Fields(line); len(f) >= 3 && f[0] == "#" {
 					name, _, _ := strings.Cut(f[2], "+")
 					stack.WriteString("    " + name + "\n")
@@ -44,11 +45,12 @@ func (c *Cluster) stacks(t *testing.T) map[string]int {
 	return all
 }
 
-// ofConnection are goroutines that connections have, by their outermost function.
+// ofConnection matches the stacks of per-connection goroutines by their outermost function.
 var ofConnection = regexp.MustCompile(`grpc/internal/transport\.(NewServerTransport|NewHTTP2Client|\(\*http2(Server|Client)\)\.(keepalive|reader)).*\n$|\(\*http2Server\)\.HandleStreams\n`)
 
-// moreStacks tells which goroutines there are more of than before, if they are more than a few. Those of connections may be some more: a client
-// that lost a server knows more of them then, and the ways to them stay.
+// moreStacks describes the goroutines that were added since before, or returns "" if there are only
+// a few. It allows more growth for connection goroutines, because a client that loses a server
+// discovers other servers and stays connected to them.
 func moreStacks(before, now map[string]int) string {
 	const few, some = 20, 100
 	var more, connections int

@@ -13,10 +13,11 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// upgradeFrom in the environment names the commit from which TestUpgrade upgrades. Its program takes minutes to build.
+// upgradeFrom is the environment variable that names the commit from which TestUpgrade upgrades.
+// Building that commit takes minutes.
 const upgradeFrom = "RAINSQL_TEST_UPGRADE_FROM"
 
-// earlier builds the program of a commit, in a worktree that is there only meanwhile.
+// earlier builds the rainsql binary of a commit in a temporary Git worktree.
 func earlier(t *testing.T, commit string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -36,7 +37,8 @@ func earlier(t *testing.T, commit string) string {
 	return bin
 }
 
-// refused has a command of this version fail, by way of a server, with a text that says why.
+// refused runs a command of the current version against a server and checks that it fails with a
+// message that contains why.
 func refused(t *testing.T, s *Server, why string, command ...string) {
 	t.Helper()
 	out, err := exec.Command(program(t), append(command, "--connect", s.Addr())...).CombinedOutput()
@@ -45,9 +47,10 @@ func refused(t *testing.T, s *Server, why string, command ...string) {
 	}
 }
 
-// TestUpgrade replaces the program of three servers, one after the other as the manual says, while clients change names, append, read and ask: nothing is lost or
-// refused, and no change waits longer than a restart takes. Settings that only the new version knows do not stop the servers of the earlier one, and commands that
-// need a leader of the new one say so.
+// TestUpgrade performs a rolling upgrade of three servers, as the manual describes, while clients
+// modify the namespace, append, read and run queries. No request may be lost or rejected, and no
+// change may be delayed for longer than a restart. New settings must not break old servers, and
+// commands that need an upgraded leader must report that.
 func TestUpgrade(t *testing.T) {
 	from := os.Getenv(upgradeFrom)
 	if from == "" {
@@ -58,7 +61,7 @@ func TestUpgrade(t *testing.T) {
 	k, q := &keeper{want: map[string][]byte{}}, newQuerying(t, c, 100_000)
 	files := store(t, c)
 	k.put(t, files)
-	old := strings.HasPrefix(from, "f7d52f5") // later releases know the commands
+	old := strings.HasPrefix(from, "f7d52f5") // later releases support these commands
 	if old {
 		refused(t, c.Servers[1], "n2 is cordoned, but goes on getting work: the node that leads runs an earlier version", "cordon", "n2")
 		refused(t, c.Servers[1], "the node that was asked runs an earlier version", "lead", "n2")
@@ -91,7 +94,7 @@ func TestUpgrade(t *testing.T) {
 			if gap > took {
 				t.Errorf("no change was acknowledged for %v", gap)
 			}
-			if old && i == 0 { // another leads since it was stopped
+			if old && i == 0 { // the restart moved leadership to an old server
 				refused(t, s, "its version of rainsql cannot choose who leads after it", "lead", "n1")
 			}
 			st, err := s.Status()

@@ -8,18 +8,18 @@ import (
 
 const (
 	maxDatagram = 65507
-	maxInFlight = 4096 // datagrams on their way; what comes then is lost
-	maxClients  = 256  // the one that was silent for longest makes room for another
+	maxInFlight = 4096 // limit on datagrams in flight; any excess is dropped
+	maxClients  = 256  // beyond this, the least recently active client is evicted
 )
 
-// client is a sender of datagrams; conn is its side towards the target.
+// A client is a sender of datagrams. Its conn is the proxy's socket to the target.
 type client struct {
 	addr netip.AddrPort
 	conn *net.UDPConn
-	seen time.Time // under the proxy's lock
+	seen time.Time // guarded by the proxy's lock
 }
 
-// receive takes the clients' datagrams.
+// receive reads datagrams from clients and forwards them to the target.
 func (p *Proxy) receive() {
 	buf := make([]byte, maxDatagram)
 	for {
@@ -29,7 +29,7 @@ func (p *Proxy) receive() {
 			case <-p.ctx.Done():
 				return
 			default:
-				continue // an error from a client's host about an earlier answer
+				continue // a client's host reported an error for an earlier reply
 			}
 		}
 		c := p.client(addr)
@@ -40,7 +40,8 @@ func (p *Proxy) receive() {
 	}
 }
 
-// client gives the one of an address and makes it on first use; nil if there is no socket for it.
+// client returns the client for addr, creating it on first use. It returns nil if no socket can be
+// opened.
 func (p *Proxy) client(addr netip.AddrPort) *client {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -69,7 +70,7 @@ func (p *Proxy) client(addr netip.AddrPort) *client {
 	return c
 }
 
-// evict forgets the client that was silent for longest. The lock is held.
+// evict removes the least recently active client. The lock must be held.
 func (p *Proxy) evict() {
 	var oldest *client
 	for _, c := range p.clients {
@@ -81,7 +82,7 @@ func (p *Proxy) evict() {
 	_ = oldest.conn.Close()
 }
 
-// answer takes the target's datagrams for a client, until its socket is closed.
+// answer forwards the target's datagrams to a client until the client's socket is closed.
 func (p *Proxy) answer(c *client) {
 	buf := make([]byte, maxDatagram)
 	for {
@@ -93,13 +94,13 @@ func (p *Proxy) answer(c *client) {
 			if gone {
 				return
 			}
-			continue // the target's port is closed, which may change
+			continue // the target's port is closed but may be reopened
 		}
 		p.forward(from, buf[:k], func(b []byte) { _, _ = p.udp.WriteToUDPAddrPort(b, c.addr) })
 	}
 }
 
-// forward sends a datagram on in time, or loses it.
+// forward sends a datagram after the configured delay, or drops it.
 func (p *Proxy) forward(dir int, b []byte, send func([]byte)) {
 	p.mu.Lock()
 	w := p.ways[dir]

@@ -1,10 +1,9 @@
-// Package proxy listens on loopback before a port of a real process, TCP and UDP, and delays, loses or
-// holds back the traffic. It does for processes what memnet does in one.
+// Package proxy implements a loopback TCP and UDP proxy that can delay, drop or block the traffic
+// to a port. It provides for real processes the faults that memnet provides within one process.
 //
-// It ends connections at both sides, so it cannot keep a client from
-// connecting: while the way to the target is blocked, or the target does not
-// answer, a connect succeeds and then nothing comes. UDP reaches the target
-// from ports of the proxy.
+// The proxy terminates connections on both sides, so it cannot prevent a client from connecting.
+// While the path to the target is blocked or the target is unresponsive, a connect succeeds but no
+// data arrives. The target sees UDP datagrams as coming from the proxy's ports.
 package proxy
 
 import (
@@ -18,17 +17,17 @@ import (
 )
 
 const (
-	resend    = 200 * time.Millisecond // how long a lost piece of a stream is late; doubles each time
-	maxResend = time.Second            // kinder than TCP, so that high losses can be tested
+	resend    = 200 * time.Millisecond // initial delay of a lost chunk; doubles with each loss
+	maxResend = time.Second            // lower than in TCP, so that high loss rates can be tested
 )
 
-// The two directions.
+// Directions, relative to the target.
 const (
 	to = iota
 	from
 )
 
-// directionFaults has the faults of one direction.
+// directionFaults holds the faults configured for one direction.
 type directionFaults struct {
 	delay   time.Duration
 	loss    float64
@@ -39,7 +38,7 @@ func (w directionFaults) closed() bool { return w.blocked || w.loss >= 1 }
 
 func (w directionFaults) isLost() bool { return w.loss > 0 && rand.Float64() < w.loss }
 
-// resendDelay is how long a piece of a stream is late because it got lost.
+// resendDelay returns the extra delay of a stream chunk caused by simulated loss.
 func (w directionFaults) resendDelay() time.Duration {
 	var late time.Duration
 	wait := resend
@@ -50,34 +49,35 @@ func (w directionFaults) resendDelay() time.Duration {
 	return late
 }
 
-// Proxy forwards a port. It is safe for concurrent use. It holds at most 256 KB per
-// connection and direction and 4,096 datagrams.
+// A Proxy forwards one port. It is safe for concurrent use. It buffers at most 256 KB per
+// connection and direction, and at most 4,096 datagrams.
 type Proxy struct {
 	target string
 	tcp    *net.TCPListener
 	udp    *net.UDPConn
 	wg     sync.WaitGroup
-	ctx    context.Context // over when the proxy is closed
+	ctx    context.Context // canceled by Close
 	cancel context.CancelFunc
 
 	mu       sync.Mutex
 	closed   bool
 	ways     [2]directionFaults
-	changed  chan struct{} // closed, and made anew, when ways changes
+	changed  chan struct{} // closed and replaced when ways changes
 	sessions map[*session]struct{}
 	clients  map[string]*client
-	flying   int // datagrams on their way
+	flying   int // number of datagrams in flight
 }
 
-// New listens on a free port of 127.0.0.1, the same for TCP and UDP, and forwards to target, "127.0.0.1:7400",
-// which need not listen yet. Close it.
+// New starts a proxy on a free port of 127.0.0.1, using the same port for TCP and UDP. It forwards
+// to target, such as "127.0.0.1:7400", which does not have to be listening yet. The caller must
+// call Close.
 func New(target string) (*Proxy, error) {
 	p := &Proxy{
 		target: target, changed: make(chan struct{}),
 		sessions: map[*session]struct{}{}, clients: map[string]*client{},
 	}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
-	// The port that TCP is given may be taken for UDP.
+	// Retry, because the port assigned for TCP may already be in use for UDP.
 	var err error
 	for range 50 {
 		if err = p.listen(); err == nil {
@@ -104,22 +104,23 @@ func (p *Proxy) listen() error {
 	return nil
 }
 
-// Addr is where it listens, "127.0.0.1:41234".
+// Addr returns the proxy's listening address, such as "127.0.0.1:41234".
 func (p *Proxy) Addr() string { return p.tcp.Addr().String() }
 
-// SetDelay makes later traffic take that much longer in each direction.
+// SetDelay sets the latency that is added to subsequent traffic in each direction.
 func (p *Proxy) SetDelay(toTarget, fromTarget time.Duration) {
 	p.change(func() { p.ways[to].delay, p.ways[from].delay = toTarget, fromTarget })
 }
 
-// SetLoss loses datagrams with these probabilities. Of a stream a piece of up to 16 KB
-// is 200 ms late with it, then 400 ms, and so on. A probability of 1 blocks.
+// SetLoss sets the probability of dropping a datagram in each direction. With the same probability,
+// a stream chunk of up to 16 KB is delayed by 200 ms, then by another 400 ms, and so on. A
+// probability of 1 blocks the direction.
 func (p *Proxy) SetLoss(toTarget, fromTarget float64) {
 	p.change(func() { p.ways[to].loss, p.ways[from].loss = toTarget, fromTarget })
 }
 
-// Block sets which directions are blocked: streams are held back, the ends and resets of
-// connections too, and datagrams lost.
+// Block sets which directions are blocked. A blocked direction drops datagrams and stalls streams,
+// including their closes and resets.
 func (p *Proxy) Block(toTarget, fromTarget bool) {
 	p.change(func() { p.ways[to].blocked, p.ways[from].blocked = toTarget, fromTarget })
 }
@@ -138,7 +139,8 @@ func (p *Proxy) way(dir int) (directionFaults, <-chan struct{}) {
 	return p.ways[dir], p.changed
 }
 
-// pass waits until a direction is open and the time has come; false: the proxy was closed.
+// pass waits until the direction is unblocked and the time at has passed. It returns false if the
+// proxy is closed first.
 func (p *Proxy) pass(dir int, at time.Time) bool {
 	for {
 		w, changed := p.way(dir)
@@ -168,7 +170,8 @@ func (p *Proxy) pass(dir int, at time.Time) bool {
 	}
 }
 
-// Close ends all connections and waits for the proxy's goroutines. It may be called again.
+// Close closes all connections and waits for the proxy's goroutines to exit. It is safe to call
+// more than once.
 func (p *Proxy) Close() error {
 	p.mu.Lock()
 	if p.closed {

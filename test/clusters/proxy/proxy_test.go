@@ -16,7 +16,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// target is a port whose streams and datagrams the test answers itself.
+// A target is a TCP and UDP port behind a proxy, served by the test itself.
 type target struct {
 	tcp *net.TCPListener
 	udp *net.UDPConn
@@ -57,7 +57,7 @@ func start(t *testing.T) *target {
 	return &g
 }
 
-// connect gives the two ends of a connection through the proxy.
+// connect returns both ends of a new connection through the proxy.
 func (g *target) connect(t *testing.T) (near, far *net.TCPConn) {
 	t.Helper()
 	c, err := net.Dial("tcp", g.Addr())
@@ -92,7 +92,7 @@ func expect(t *testing.T, c net.Conn, text string) {
 	}
 }
 
-// silent fails if something comes.
+// silent fails the test if any data arrives on c.
 func silent(t *testing.T, c net.Conn) {
 	t.Helper()
 	_ = c.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
@@ -109,7 +109,7 @@ func TestStream(t *testing.T) {
 	send(t, far, "pong")
 	expect(t, near, "pong")
 
-	// Much, with a slow end, then half a close, and the rest the other way.
+	// Send a large amount of data, half-close, and then send data in the other direction.
 	want := make([]byte, 8<<20)
 	_, _ = rand.Read(want)
 	go func() {
@@ -141,7 +141,7 @@ func TestDelayOfStreams(t *testing.T) {
 	if whole := time.Since(begin); there < 60*time.Millisecond || whole < 150*time.Millisecond || whole > 2*time.Second {
 		t.Fatal(there, whole)
 	}
-	// Pieces do not wait for each other.
+	// The delays of consecutive pieces must overlap instead of adding up.
 	begin = time.Now()
 	for range 20 {
 		send(t, near, "x")
@@ -170,13 +170,13 @@ func TestBlockStreams(t *testing.T) {
 	send(t, far, "through")
 	expect(t, near, "through")
 
-	// What is held back is bounded, but for what the kernel holds.
+	// The proxy buffers a bounded amount of data, in addition to the kernel's buffers.
 	_ = near.SetWriteDeadline(time.Now().Add(300 * time.Millisecond))
 	sent, err := near.Write(make([]byte, 64<<20))
 	if !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Fatal("all was taken:", sent, err)
 	}
-	_ = near.Close() // held back as well
+	_ = near.Close() // the close is also stalled
 	g.Block(false, false)
 	expect(t, far, "held")
 	_ = far.SetReadDeadline(time.Now().Add(10 * time.Second))
@@ -184,7 +184,7 @@ func TestBlockStreams(t *testing.T) {
 		t.Fatalf("%d of %d bytes, %v", len(rest), sent, err)
 	}
 
-	// A connection that begins while blocked.
+	// A connection opened while blocked must not reach the target until it is unblocked.
 	g.Block(true, true)
 	c, err := net.Dial("tcp", g.Addr())
 	if err != nil {
@@ -217,7 +217,7 @@ func TestResets(t *testing.T) {
 	if _, err := near.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
 		t.Fatal("after the target's reset:", err)
 	}
-	// The other way round, found by writing.
+	// When the client closes, the target's writes must fail.
 	near, far = g.connect(t)
 	_ = near.Close()
 	_ = far.SetDeadline(time.Now().Add(10 * time.Second))
@@ -228,10 +228,10 @@ func TestResets(t *testing.T) {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Fatal("the target was not told")
 	}
-	// Nobody listens.
+	// If the target is not listening, the client must get a reset.
 	g.tcp.Close()
 	c, err := net.Dial("tcp", g.Addr())
-	if err == nil { // or the reset has come already
+	if err == nil { // Dial fails if the reset has already arrived
 		defer c.Close()
 		_ = c.SetReadDeadline(time.Now().Add(10 * time.Second))
 		_, err = c.Read(make([]byte, 1))
@@ -307,7 +307,7 @@ func TestDatagrams(t *testing.T) {
 	}
 }
 
-// Many clients leave no more than the bound of sockets behind.
+// TestClients checks that the proxy keeps at most maxClients UDP sockets open.
 func TestClients(t *testing.T) {
 	g := start(t)
 	for i := range maxClients + 20 {

@@ -10,18 +10,19 @@ import (
 
 const (
 	pieceSize   = 16 << 10
-	bufferSize  = 256 << 10 // of one direction of a connection
-	overhead    = 256       // what a piece counts for beyond its bytes
+	bufferSize  = 256 << 10 // per direction of a connection
+	overhead    = 256       // buffer space charged per piece on top of its data
 	maxSessions = 4096
 )
 
-// session is a connection through the proxy.
+// A session is a TCP connection through the proxy.
 type session struct {
-	near, far *net.TCPConn // far is nil until the target answered
-	ended     bool         // both under the proxy's lock
+	near, far *net.TCPConn // far is nil until the target accepts
+	ended     bool         // far and ended are guarded by the proxy's lock
 }
 
-// end closes both sides; data that was let out still arrives. The proxy's lock is held.
+// end closes both sides. Data that was already forwarded is still delivered. The proxy's lock must
+// be held.
 func (s *session) end() {
 	s.ended = true
 	for _, c := range []*net.TCPConn{s.near, s.far} {
@@ -31,7 +32,7 @@ func (s *session) end() {
 	}
 }
 
-// abort resets both sides. The proxy's lock is held.
+// abort resets both sides. The proxy's lock must be held.
 func (s *session) abort() {
 	for _, c := range []*net.TCPConn{s.near, s.far} {
 		if c != nil {
@@ -48,7 +49,7 @@ func (p *Proxy) accept() {
 			select {
 			case <-p.ctx.Done():
 				return
-			case <-time.After(10 * time.Millisecond): // no descriptors, for instance
+			case <-time.After(10 * time.Millisecond): // for example, out of file descriptors
 				continue
 			}
 		}
@@ -64,7 +65,7 @@ func (p *Proxy) accept() {
 	}
 }
 
-// serve connects to the target and forwards both ways until both have ended.
+// serve connects to the target and forwards data until both directions have finished.
 func (p *Proxy) serve(s *session) {
 	defer func() {
 		p.mu.Lock()
@@ -93,7 +94,7 @@ func (p *Proxy) serve(s *session) {
 	writes.Go(out.write)
 	writes.Go(in.write)
 	writes.Wait()
-	// A goroutine that still reads would do so in vain.
+	// Stop any remaining reader, since its data can no longer be forwarded.
 	p.mu.Lock()
 	s.end()
 	p.mu.Unlock()
@@ -102,7 +103,7 @@ func (p *Proxy) serve(s *session) {
 	reads.Wait()
 }
 
-// dial connects to the target once both directions are open; nil if that fails.
+// dial connects to the target once both directions are unblocked. It returns nil on failure.
 func (p *Proxy) dial() *net.TCPConn {
 	w, _ := p.way(to)
 	if !p.pass(to, time.Now().Add(w.delay)) {
@@ -119,11 +120,11 @@ func (p *Proxy) dial() *net.TCPConn {
 	return c.(*net.TCPConn)
 }
 
-// The kinds of pieces.
+// Piece kinds.
 const (
 	data  = iota
-	fin   // the sender sends no more
-	reset // the connection broke at the sender's side
+	fin   // the sender will write no more data
+	reset // the connection broke on the sender's side
 )
 
 type piece struct {
@@ -134,7 +135,8 @@ type piece struct {
 
 func (p piece) cost() int { return len(p.data) + overhead }
 
-// pump is one direction of a connection: read takes pieces in, write lets them out in order.
+// A pump forwards one direction of a connection. Its read method queues pieces, and its write
+// method sends them in order.
 type pump struct {
 	proxy    *Proxy
 	dir      int
@@ -145,8 +147,8 @@ type pump struct {
 	cond    *sync.Cond
 	queue   []piece
 	queued  int
-	last    time.Time // when the last piece is let out
-	stopped bool      // nothing is taken in or let out any more
+	last    time.Time // send time of the most recently queued piece
+	stopped bool      // no more pieces are queued or sent
 }
 
 func newPump(p *Proxy, dir int, src, dst *net.TCPConn) *pump {
@@ -173,7 +175,7 @@ func (u *pump) read() {
 	}
 }
 
-// push queues a piece, waiting for room unless it is an end.
+// push queues a piece. A data piece blocks until there is buffer space.
 func (u *pump) push(p piece) bool {
 	w, _ := u.proxy.way(u.dir)
 	u.mu.Lock()
@@ -195,7 +197,8 @@ func (u *pump) push(p piece) bool {
 	return true
 }
 
-// next gives the first piece, which counts until done.
+// next returns the first queued piece. The piece counts against the buffer limit until done is
+// called.
 func (u *pump) next() (piece, bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -228,7 +231,7 @@ func (u *pump) stop() {
 	u.cond.Broadcast()
 }
 
-// write lets pieces out until the direction has ended.
+// write sends queued pieces until the direction is closed.
 func (u *pump) write() {
 	defer u.stop()
 	for {
@@ -243,11 +246,12 @@ func (u *pump) write() {
 		case reset:
 			_ = u.dst.SetLinger(0)
 			_ = u.dst.Close()
-			u.back.stop() // there is no reader for the data from there
+			u.back.stop() // the opposite direction no longer has a reader
 			return
 		}
 		if _, err := u.dst.Write(p.data); err != nil {
-			// The sender learns of it as from anything else that comes from there.
+			// Send the reset through the opposite direction so that it is subject to that
+			// direction's faults.
 			u.back.push(piece{kind: reset})
 			return
 		}
