@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/both"
 )
 
-// some is how many of n queries are run: a fifth where there is little time, as under the race detector.
+// some returns the number of queries to run: n, or n/5 in short mode.
 func some(n int) int {
 	if testing.Short() {
 		return n / 5
@@ -15,8 +15,9 @@ func some(n int) int {
 	return n
 }
 
-// TestAgainstDuckDB runs some 1,500 random queries, as RQL and as SQL, and as many of SQL alone, always the same: a test does
-// not fail by chance. New ones are for make differential.
+// TestAgainstDuckDB runs about 1,500 random queries as both RQL and SQL, and the same number of
+// SQL-only queries. The seeds are fixed so that the test is deterministic. Use "make differential"
+// to try new queries.
 func TestAgainstDuckDB(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, seed := range []uint64{1, 2, 3} {
@@ -37,7 +38,7 @@ func TestAgainstDuckDB(t *testing.T) {
 	}
 }
 
-// TestOnCluster runs some of them on three servers, too.
+// TestOnCluster also runs random queries on a three-server cluster.
 func TestOnCluster(t *testing.T) {
 	t.Chdir(t.TempDir())
 	c, err := both.StartCluster(t.TempDir(), 3)

@@ -1,5 +1,5 @@
-// Difftest runs random queries in rainsql, as RQL and as SQL, and in DuckDB, and reports where they
-// differ. It needs a C compiler (DuckDB is linked in).
+// Difftest runs random queries in rainsql, as both RQL and SQL, and in DuckDB, and reports any
+// differences. It needs a C compiler because DuckDB is linked in.
 package main
 
 import (
@@ -26,25 +26,25 @@ func main() {
 }
 
 func run() (err error) {
-	n := flag.Int("n", 2000, "queries to run; 0: as many as -duration allows")
-	seed := flag.Uint64("seed", 0, "of the random numbers; 0: by the clock")
-	duration := flag.Duration("duration", 0, "longest time to run; 0: without limit")
-	features := flag.String("features", "", "optional parts of the language to use, separated by commas; empty: all that rainsql has")
-	replay := flag.String("replay", "", "a query to run again, as reported: SEED:WORLD:QUERY, or sql:SEED:WORLD:QUERY")
-	all := flag.Bool("all", false, "run each query in every way, not in two")
-	maxDiffs := flag.Int("max", 20, "stop after so many different differences")
-	strict := flag.Bool("strict", false, "holes in the coverage are an error; on from 50,000 queries")
-	without := flag.String("without", "", "functions to leave out, separated by commas, while a difference of theirs is known and not yet mended")
-	pass := flag.String("pass", "", "queries whose differences to pass over, separated by commas: SEED:WORLD:QUERY")
-	brief := flag.Bool("brief", false, "do not make queries that differ small")
-	sqlText := flag.String("sql", "", "a text for DuckDB, to see what it gives")
-	profile := flag.String("cpuprofile", "", "a file for a profile of the processor's time")
-	workers := flag.Int("workers", 2, "queries to run at a time")
-	trace := flag.Bool("trace", false, "write each SQL to the standard error before it runs")
-	rqlText := flag.String("rql", "", "a text for rainsql, to see what it gives")
-	store := flag.String("store", "", "a `file` to which to write queries with their answers, as a test of package logictest")
-	calls := flag.Int("calls", 0, "with -store: so many calls of each function in the place of queries")
-	servers := flag.Int("cluster", 0, "run each query on a cluster of so many servers, too")
+	n := flag.Int("n", 2000, "number of queries to run; 0 means run until -duration elapses")
+	seed := flag.Uint64("seed", 0, "random seed; 0 means derive it from the clock")
+	duration := flag.Duration("duration", 0, "maximum run time; 0 means no limit")
+	features := flag.String("features", "", "comma-separated optional language features to use; empty means all that rainsql supports")
+	replay := flag.String("replay", "", "rerun the query with this ID from a report: SEED:WORLD:QUERY or sql:SEED:WORLD:QUERY")
+	all := flag.Bool("all", false, "run each query in every configuration instead of two")
+	maxDiffs := flag.Int("max", 20, "stop after this many distinct differences")
+	strict := flag.Bool("strict", false, "treat coverage gaps as an error; always on for 50,000 queries or more")
+	without := flag.String("without", "", "comma-separated functions to exclude, for known differences that are not fixed yet")
+	pass := flag.String("pass", "", "comma-separated IDs (SEED:WORLD:QUERY) of queries whose differences to ignore")
+	brief := flag.Bool("brief", false, "do not shrink queries whose results differ")
+	sqlText := flag.String("sql", "", "run this query in DuckDB and print the result")
+	profile := flag.String("cpuprofile", "", "write a CPU profile to this file")
+	workers := flag.Int("workers", 2, "number of queries to run concurrently")
+	trace := flag.Bool("trace", false, "print each SQL query to standard error before running it")
+	rqlText := flag.String("rql", "", "run this query in rainsql and print the result")
+	store := flag.String("store", "", "write queries and their results to `file` as a test for package logictest")
+	calls := flag.Int("calls", 0, "with -store, write this many calls of each function instead of queries")
+	servers := flag.Int("cluster", 0, "also run each query on a cluster with this many servers")
 	flag.Parse()
 	if *sqlText != "" || *rqlText != "" {
 		return both.Try(os.Stdout, *sqlText, *rqlText)
@@ -87,7 +87,7 @@ func run() (err error) {
 	}
 	fmt.Println("seed", *seed)
 	recycle.OverwriteFreed = true
-	debug.SetGCPercent(400) // many queries of little memory
+	debug.SetGCPercent(400) // many small queries, so collect less often
 	o := both.Options{Queries: *n, Duration: *duration, Seed: *seed, All: *all, MaxDiffs: *maxDiffs, Out: os.Stdout}
 	o.Features, o.Without, o.Pass, o.Brief = split(*features), split(*without), split(*pass), *brief
 	o.Workers = *workers
@@ -109,7 +109,7 @@ func run() (err error) {
 		return fmt.Errorf("%d differences", len(res.Reports))
 	}
 	if len(res.Holes) > 0 && (*strict || *n >= 50_000) {
-		return fmt.Errorf("%d holes in the coverage", len(res.Holes))
+		return fmt.Errorf("%d coverage gaps", len(res.Holes))
 	}
 	return nil
 }
@@ -121,14 +121,14 @@ func split(list string) []string {
 	return strings.Split(list, ",")
 }
 
-// again runs one query of a run.
+// again replays the query with the given ID.
 func again(id string, without []string) error {
 	id, alone := strings.CutPrefix(id, "sql:")
 	var nums [3]uint64
 	for i, p := range strings.SplitN(id, ":", 3) {
 		var err error
 		if nums[i], err = strconv.ParseUint(p, 10, 64); err != nil {
-			return fmt.Errorf("-replay: SEED:WORLD:QUERY is wanted, not %q", id)
+			return fmt.Errorf("-replay: expected SEED:WORLD:QUERY, got %q", id)
 		}
 	}
 	if alone {

@@ -8,14 +8,15 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/gen"
 )
 
-// TestParquetForDuckDB: DuckDB reads from a Parquet file of ours what is in the one that it was made from.
+// TestParquetForDuckDB copies Parquet files with rainsql and checks that DuckDB reads the same data
+// from each copy as from the original.
 func TestParquetForDuckDB(t *testing.T) {
 	t.Chdir(t.TempDir())
 	duck, err := both.OpenDuck()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer duck.Close() //nolint:errcheck // in memory
+	defer duck.Close() //nolint:errcheck // in-memory database
 	features, _ := both.Probe()
 	compared := 0
 	for world := range 10 {

@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// verbs are queries with verbs that the generator does not know, as rainsql and as DuckDB write them.
+// verbs lists pairs of equivalent rainsql and DuckDB queries for the verbs that the generator does
+// not support.
 var verbs = [][2]string{
 	{"FROM './a.csv' SORT t, id LIMIT 2 OFFSET 1 BY k", "SELECT * FROM a QUALIFY row_number() OVER (PARTITION BY k ORDER BY t NULLS LAST, id) BETWEEN 2 AND 3"},
 	{"FROM './a.csv' UNPIVOT v FOR n IN (t, x)", "UNPIVOT a ON t, x INTO NAME n VALUE v"},
@@ -34,7 +35,8 @@ var verbs = [][2]string{
 	},
 }
 
-// TestVerbs compares them over random tables, with NULLs and equal rows, on this machine and on three servers.
+// TestVerbs compares the query pairs on random tables that contain NULLs and duplicate rows, both
+// locally and on three servers.
 func TestVerbs(t *testing.T) {
 	t.Chdir(t.TempDir())
 	servers, err := both.StartCluster(t.TempDir(), 3)
@@ -50,7 +52,7 @@ func TestVerbs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer duck.Close() //nolint:errcheck // in memory
+	defer duck.Close() //nolint:errcheck // in-memory database
 	pairs := verbs
 	for _, op := range []string{">=", ">", "<=", "<"} {
 		for _, kind := range []string{"", "LEFT "} {
@@ -91,7 +93,7 @@ func inWindow(text string) string {
 	return strings.ReplaceAll(text, "OVER w", "OVER (PARTITION BY k ORDER BY id)")
 }
 
-// shown is rows as texts, in an order of their own.
+// shown formats rows as strings and sorts them.
 func shown(rows [][]any) []string {
 	list := make([]string, len(rows))
 	for i, r := range rows {
@@ -101,7 +103,8 @@ func shown(rows [][]any) []string {
 	return list
 }
 
-// tables makes a and b, in DuckDB and as files. No two rows of b have the same k and t, as any of them could be the latest.
+// tables returns statements that create the tables a and b in DuckDB and as files. The pair (k, t)
+// is unique in b, because ties would make the latest row ambiguous.
 func tables(seed int) []string {
 	rnd := rand.New(rand.NewPCG(uint64(seed), 0))
 	some := func(most int, none float64) string {

@@ -20,14 +20,14 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// Cluster is some servers within this process on which queries are run, too, over copies of the tables.
+// A Cluster is a set of in-process servers that run queries over copies of the tables.
 type Cluster struct {
 	nodes  []*node.Node
 	client *client.Client
 	store  *sdfs.Store
 }
 
-// StartCluster starts n servers, whose data is in a folder.
+// StartCluster starts n servers that store their data under dir.
 func StartCluster(dir string, n int) (c *Cluster, err error) {
 	c = &Cluster{}
 	defer func() {
@@ -60,7 +60,7 @@ func StartCluster(dir string, n int) (c *Cluster, err error) {
 	return c, nil
 }
 
-// Close ends the servers.
+// Close stops the servers.
 func (c *Cluster) Close() error {
 	var errs []error
 	if c.store != nil {
@@ -75,7 +75,7 @@ func (c *Cluster) Close() error {
 	return errors.Join(errs...)
 }
 
-// Put copies a local file of that name.
+// Put copies the named local file to the cluster.
 func (c *Cluster) Put(name string) error {
 	data, err := os.ReadFile(name)
 	if err != nil {
@@ -93,11 +93,11 @@ func (c *Cluster) Put(name string) error {
 
 func (c *Cluster) remove(name string) error { return c.store.Remove(context.Background(), name) }
 
-// config has queries run there.
+// config returns cfg modified to run queries on the cluster.
 func (c *Cluster) config(cfg engine.Config) engine.Config {
 	cfg.Files, cfg.Remote, cfg.Run = c.store, true, queryclient.NewRunner(c.client)
 	return cfg
 }
 
-// text has a query read the copies.
+// text rewrites the paths in a query to refer to the cluster's copies.
 func (*Cluster) text(src string) string { return strings.ReplaceAll(src, "'./", "'") }

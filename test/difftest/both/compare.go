@@ -11,14 +11,14 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// Difference is the difference of two answers.
+// A Difference describes a mismatch between the results of the two engines.
 type Difference struct {
-	Kind   string // value, count, order, type, error (of rainsql alone), missing error, leak
+	Kind   string // Kind is "value", "count", "order", "type", "error" (only rainsql failed), "missing error" (only DuckDB failed), "internal error", "duckdb refuses" or "leak".
 	Detail string
 }
 
-// class tells differences of one cause from those of others, roughly: an error
-// goes by its words.
+// class returns a key that roughly groups differences by cause. Errors are grouped by their
+// message, without its variable parts.
 func (d *Difference) class() string {
 	if d == nil {
 		return ""
@@ -36,8 +36,9 @@ func classOf(message string) string {
 	return variable.ReplaceAllString(line, "…")
 }
 
-// Compare holds rainsql's answer against DuckDB's. It returns nil where they
-// agree; skip says that the answers tell nothing (neither engine runs it).
+// Compare compares rainsql's result with DuckDB's and returns nil if they agree. The skip result is
+// true if the comparison is meaningless because both engines failed and at least one rejected the
+// query itself.
 func Compare(shape gen.Shape, rain, duck Answer, wide bool) (d *Difference, skip bool) {
 	if rain.Err != nil || duck.Err != nil {
 		return compareErrors(rain.Err, duck.Err)
@@ -95,15 +96,17 @@ func compareErrors(rain, duck error) (*Difference, bool) {
 	return &Difference{"missing error", duck.Error()}, false
 }
 
-// failedRunning reports that both failed at what rows hold, not at the text.
+// failedRunning reports whether both engines failed on the data at run time, rather than rejecting
+// the query.
 func failedRunning(rain, duck error) bool {
 	return !strings.Contains(rain.Error(), "not supported yet") && !strings.Contains(duck.Error(), "Binder Error") &&
 		!strings.Contains(duck.Error(), "Parser Error") && !strings.Contains(duck.Error(), "Catalog Error")
 }
 
-// sameType compares types; of a DECIMAL only the scale counts, as each engine
-// has its own idea of how many digits a result may need. DuckDB's TIMESTAMP has no zone: from a file it comes as a DATETIME.
-// wide lets an INT stand for any integer and a FLOAT for any float: INTEGER and FLOAT are names of narrower types in DuckDB.
+// sameType reports whether two types are equivalent. For DECIMAL, only the scale is compared,
+// because the engines derive result precision differently. DuckDB's TIMESTAMP has no time zone and
+// is read from a file as DATETIME, so those types match. If wide is true, all integer types match
+// each other, as do all floating-point types, because INTEGER and FLOAT are narrower in DuckDB.
 func sameType(a, b types.Type, wide bool) bool {
 	switch {
 	case a.HasClock() && b.HasClock():
@@ -120,11 +123,11 @@ func sameType(a, b types.Type, wide bool) bool {
 	return true
 }
 
-// compareBags compares rows in any order, and returns the first that differ.
+// compareBags compares two sets of rows, ignoring order, and returns the first pair that differs.
 func compareBags(shape gen.Shape, a, b [][]any) (x, y []any) {
 	if len(a) > 1 {
 		a, b = slices.Clone(a), slices.Clone(b)
-		// inexact columns last: they may differ in their last digits
+		// Sort by the inexact columns last, because their final digits may differ.
 		var order []int
 		for _, inexact := range []bool{false, true} {
 			for j, c := range shape.Cols {

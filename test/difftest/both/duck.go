@@ -21,22 +21,22 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// Answer is the answer of an engine: rows, or an error.
+// An Answer holds the rows or the error that an engine returned.
 type Answer struct {
-	Types  []types.Type // only rainsql tells them
-	Kinds  []string     // DuckDB's names of the types
+	Types  []types.Type // column types; set only for rainsql
+	Kinds  []string     // column type names; set only for DuckDB
 	Rows   [][]any
-	Orders []any // DuckDB: the number or rank of each row
+	Orders []any // number or rank of each row; set only for DuckDB
 	Err    error
 }
 
-// Duck is the other engine, in memory.
+// Duck is an in-memory DuckDB database.
 type Duck struct {
 	db *sql.DB
 	c  *sql.Conn
 }
 
-// OpenDuck opens a database of one thread.
+// OpenDuck opens a single-threaded database.
 func OpenDuck() (*Duck, error) {
 	db, err := sql.Open("duckdb", "")
 	if err != nil {
@@ -55,7 +55,7 @@ func OpenDuck() (*Duck, error) {
 	return d, nil
 }
 
-// Close closes it.
+// Close closes the database.
 func (d *Duck) Close() error { return errors.Join(d.c.Close(), d.db.Close()) }
 
 // Exec runs a statement.
@@ -64,7 +64,8 @@ func (d *Duck) Exec(stmt string) error {
 	return err
 }
 
-// Load makes a table, and if path is not empty the file of its rows.
+// Load creates a table in DuckDB. If write is true, it also writes the table's rows to files for
+// rainsql to read.
 func (d *Duck) Load(t *gen.Table, write bool) error {
 	if err := d.Exec(CreateSQL(t)); err != nil {
 		return err
@@ -80,7 +81,7 @@ func (d *Duck) Load(t *gen.Table, write bool) error {
 	names := make([]string, len(t.Cols))
 	for i, c := range t.Cols {
 		names[i] = val.Name(c.Name)
-		if c.T.Kind == types.Timestamp && (t.File == "parquet" || t.File == "arrow") { // DuckDB's TIMESTAMP would come as a DATETIME
+		if c.T.Kind == types.Timestamp && (t.File == "parquet" || t.File == "arrow") { // DuckDB's TIMESTAMP would be read as DATETIME
 			names[i] = fmt.Sprintf("CAST(%[1]s AS TIMESTAMPTZ) AS %[1]s", names[i])
 		}
 	}
@@ -98,7 +99,8 @@ func (d *Duck) Load(t *gen.Table, write bool) error {
 		d.Exec(fmt.Sprintf("COPY (SELECT rn, %s FROM %s ORDER BY rn) TO '%s' (%s)", cols, t.Name, numbered, option)))
 }
 
-// CreateSQL makes the table in DuckDB; rn numbers its rows.
+// CreateSQL returns the DuckDB statement that creates the table. The extra column rn holds the row
+// number.
 func CreateSQL(t *gen.Table) string {
 	parts := []string{"rn BIGINT"}
 	for _, c := range t.Cols {
@@ -107,7 +109,7 @@ func CreateSQL(t *gen.Table) string {
 	return "CREATE OR REPLACE TABLE " + t.Name + " (" + strings.Join(parts, ", ") + ")"
 }
 
-// InsertSQL fills it with a range of rows.
+// InsertSQL returns the statement that inserts a range of the table's rows.
 func InsertSQL(t *gen.Table, from, to int) string {
 	var rows []string
 	for i, r := range t.Rows[from:to] {
@@ -127,7 +129,8 @@ func InsertSQL(t *gen.Table, from, to int) string {
 // Drop removes a table.
 func (d *Duck) Drop(t *gen.Table) error { return d.Exec("DROP TABLE IF EXISTS " + t.Name) }
 
-// Query runs a query. ordered says that its last column is the rows' order.
+// Query runs a query. If ordered is true, the last column holds the row order and is returned in
+// Answer.Orders.
 func (d *Duck) Query(text string, ordered bool) (a Answer) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
@@ -136,12 +139,12 @@ func (d *Duck) Query(text string, ordered bool) (a Answer) {
 		if err != nil {
 			return err
 		}
-		defer stmt.Close() //nolint:errcheck // nothing is lost
+		defer stmt.Close() //nolint:errcheck // read-only
 		rows, err := stmt.(driver.StmtQueryContext).QueryContext(ctx, nil)
 		if err != nil {
 			return err
 		}
-		defer rows.Close() //nolint:errcheck // nothing is lost
+		defer rows.Close() //nolint:errcheck // read-only
 		n := len(rows.Columns())
 		named := rows.(driver.RowsColumnTypeDatabaseTypeName)
 		for i := range n {
@@ -174,8 +177,8 @@ func (d *Duck) Query(text string, ordered bool) (a Answer) {
 	return a
 }
 
-// fromDuck converts a value of the driver. kind is the name of its type, as a
-// date and a timestamp look the same.
+// fromDuck converts a value returned by the DuckDB driver. The type name kind is needed to
+// distinguish dates from timestamps.
 func fromDuck(v any, kind string) any {
 	switch v := v.(type) {
 	case nil, bool, int64, float64, string:
@@ -223,7 +226,7 @@ func fromDuck(v any, kind string) any {
 	return fmt.Sprintf("%T %v", v, v)
 }
 
-// structFields reads STRUCT(a T, b U) for the fields' types.
+// structFields parses a type such as STRUCT(a T, b U) and returns the field types by name.
 func structFields(kind string) map[string]string {
 	out := map[string]string{}
 	inner := strings.TrimSuffix(strings.TrimPrefix(kind, "STRUCT("), ")")

@@ -7,24 +7,24 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/gen"
 )
 
-// Known is a difference that is meant to be.
+// A Known is an expected difference between the engines.
 type Known struct {
 	Name   string
 	Reason string
 	is     func(q *gen.Query, d *Difference, rain, duck Answer) bool
 }
 
-// breaks is the difference after which a database of DuckDB's may be lost.
+// breaks names the known difference after which the DuckDB database may be unusable.
 const breaks = "DuckDB breaks"
 
-// Knowns lists the differences that are meant to be. Most are translated where
-// SQL is rendered and never show; these cannot be.
+// Knowns returns the expected differences. Most dialect differences are handled when the SQL is
+// generated; these are the ones that cannot be.
 func Knowns() []*Known { return knowns }
 
 var knowns = []*Known{
 	{
 		Name:   "the sign of NaN",
-		Reason: "DuckDB prints a negated NaN as -nan; here there is only one NaN",
+		Reason: "DuckDB prints a negated NaN as -nan, but rainsql has only one NaN",
 		is: func(_ *gen.Query, d *Difference, _, _ Answer) bool {
 			_, values, _ := strings.Cut(strings.ReplaceAll(d.Detail, "-nan", "nan"), "rainsql:")
 			here, there, ok := strings.Cut(values, "\nDuckDB:")
@@ -32,8 +32,8 @@ var knowns = []*Known{
 		},
 	},
 	{
-		Name:   "DuckDB forgets the type of a NULL",
-		Reason: "it folds CAST(NULL AS T) || … to an untyped NULL, and then finds no function for it",
+		Name:   "DuckDB loses the type of a NULL",
+		Reason: "DuckDB folds CAST(NULL AS T) || … to an untyped NULL and then finds no matching function",
 		is: func(q *gen.Query, d *Difference, _, _ Answer) bool {
 			if d.Kind == "duckdb refuses" && (strings.Contains(d.Detail, "Cannot mix values of type") || strings.Contains(d.Detail, "Cannot concatenate lists of types") || strings.Contains(d.Detail, "No matching aggregate function")) && strings.Contains(q.SQL(), "CAST(NULL AS") {
 				return true
@@ -43,21 +43,21 @@ var knowns = []*Known{
 	},
 	{
 		Name:   "DuckDB cannot flatten a subquery",
-		Reason: "some joins within correlated subqueries are not implemented there",
+		Reason: "DuckDB does not implement some joins inside correlated subqueries",
 		is: func(_ *gen.Query, d *Difference, _, _ Answer) bool {
 			return strings.Contains(d.Detail, "Not implemented Error: Unsupported join type for flattening correlated subquery")
 		},
 	},
 	{
-		Name:   "DuckDB has no BETWEEN of lists",
-		Reason: "it compares them with < and > all the same",
+		Name:   "DuckDB does not support BETWEEN on lists",
+		Reason: "DuckDB can compare lists only with operators such as < and >",
 		is: func(_ *gen.Query, d *Difference, _, _ Answer) bool {
 			return strings.Contains(d.Detail, "Invalid type for BETWEEN")
 		},
 	},
 	{
-		Name:   "the spread of infinite values",
-		Reason: "is NaN, of one value too, where DuckDB gives 0, or fails",
+		Name:   "the variance of infinite values",
+		Reason: "rainsql returns NaN, even for a single value, but DuckDB returns 0 or fails",
 		is: func(q *gen.Query, d *Difference, _, _ Answer) bool {
 			if d.Kind == "missing error" && (strings.Contains(d.Detail, "VAR") || strings.Contains(d.Detail, "STDDEV") || strings.Contains(d.Detail, "CO")) && strings.Contains(d.Detail, "is out of range!") {
 				return true
@@ -68,8 +68,8 @@ var knowns = []*Known{
 		},
 	},
 	{
-		Name:   "DuckDB sorts the sign of a zero away",
-		Reason: "a column that it sorted has 0.0 where -0.0 was, and what is divided by it another sign",
+		Name:   "DuckDB drops the sign of zero when sorting",
+		Reason: "DuckDB turns -0.0 into 0.0 in a sorted column, which also changes the sign of a division by that value",
 		is: func(q *gen.Query, d *Difference, _, _ Answer) bool {
 			signs := []string{"-0.0", "0.0"}
 			if strings.Contains(q.SQL(), " / ") {
@@ -82,21 +82,21 @@ var knowns = []*Known{
 	},
 	{
 		Name:   breaks,
-		Reason: "an assertion of its own fails; or a subquery comes to stand in a comprehension, as which a function is written for it",
+		Reason: "an internal DuckDB assertion fails, or a function that is translated to a list comprehension has a subquery argument",
 		is: func(_ *gen.Query, d *Difference, _, _ Answer) bool {
 			return d.Kind == "missing error" && (strings.Contains(d.Detail, "INTERNAL Error") || strings.Contains(d.Detail, "FATAL Error")) || strings.Contains(d.Detail, "subqueries in lambda expressions")
 		},
 	},
 	{
-		Name:   "DECIMAL has room",
-		Reason: "DuckDB computes with the digits of its operands' types, and fails where they do not do; a result is DECIMAL of up to 38 digits here",
+		Name:   "DECIMAL results are wider in rainsql",
+		Reason: "DuckDB computes with the precision of the operands and fails on overflow, but rainsql widens the result to up to 38 digits",
 		is: func(_ *gen.Query, d *Difference, _, _ Answer) bool {
 			return d.Kind == "missing error" && strings.Contains(d.Detail, "Overflow in") && strings.Contains(d.Detail, "of DECIMAL(18)")
 		},
 	},
 	{
-		Name:   "an error that the optimiser removes",
-		Reason: "it may leave out what nothing reads; without that rule the query fails here too",
+		Name:   "an error that the optimizer removes",
+		Reason: "the optimizer may remove unused expressions; with that rule disabled, the query also fails in rainsql",
 		is: func(q *gen.Query, d *Difference, _, _ Answer) bool {
 			if d.Kind != "missing error" {
 				return false

@@ -9,21 +9,21 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/gen"
 )
 
-// Notation is the language in which rainsql gets a query.
+// A Notation is the language in which a query is sent to rainsql.
 type Notation int
 
-// The notations.
+// The supported notations.
 const (
 	RQL      Notation = iota
-	SQL               // the text that DuckDB gets
-	OwnWords          // the same clauses, but expressions as RQL writes them: the functions and literals of the two dialects differ
+	SQL               // the same SQL that is sent to DuckDB
+	OwnWords          // SQL clauses with RQL's functions and literals
 )
 
 func (n Notation) String() string { return []string{"RQL", "SQL", "SQL with rainsql's functions"}[n] }
 
 var tableInSQL = regexp.MustCompile(`\bFROM (w\d+_[ts]\d+)\b`)
 
-// text is the query as rainsql gets it.
+// text returns the query in the setup's notation.
 func (s Setup) text(q *gen.Query) string {
 	if s.Notation == RQL {
 		return q.RQL()
@@ -38,13 +38,15 @@ func (s Setup) text(q *gen.Query) string {
 	return tableInSQL.ReplaceAllStringFunc(q.SQL(), func(m string) string { return "FROM " + paths[m[len("FROM "):]] })
 }
 
-// numberedPath names the copy of a table's file that has the rows' numbers, which the SQL reads.
+// numberedPath returns the path of the copy of a table's file that includes row numbers. SQL
+// queries read this copy.
 func numberedPath(t *gen.Table) string {
 	path := strings.Replace(t.Path, "./"+t.Name+".", "./"+t.Name+"_numbered.", 1)
 	return strings.Replace(path, "(columns = (", "(columns = (rn INT, ", 1)
 }
 
-// answer runs a query in rainsql. The order that SQL's last column holds is left out.
+// answer runs a query in rainsql. For an ordered SQL query, it drops the last column, which holds
+// the row order.
 func (s Setup) answer(q *gen.Query) Answer {
 	src := s.text(q)
 	if s.Formatted {
@@ -65,28 +67,30 @@ func (s Setup) answer(q *gen.Query) Answer {
 	return a
 }
 
-// canonical formats a text, which must then be its own canonical form. A text with a syntax error is left as it is.
+// canonical formats a query and checks that formatting is idempotent. A query with a syntax error
+// is returned unchanged.
 func canonical(src string) (string, error) {
 	text, err := format.Source("query.rql", src)
 	if err != nil {
-		return src, nil //nolint:nilerr // running it gives the error
+		return src, nil //nolint:nilerr // running the query reports the error
 	}
 	again, err := format.Source("query.rql", text)
 	if err != nil {
-		return "", errkind.Internal.Errorf("internal: formatting gives a text that is not valid: %w\n%s", err, text)
+		return "", errkind.Internal.Errorf("internal: formatting produced an invalid query: %w\n%s", err, text)
 	}
 	if again != text {
-		return "", errkind.Internal.Errorf("internal: formatting twice gives another text:\n%s\n%s", text, again)
+		return "", errkind.Internal.Errorf("internal: formatting is not idempotent:\n%s\n%s", text, again)
 	}
 	return text, nil
 }
 
-// dialects are errors about words of DuckDB's that a verb of RQL is written with in SQL.
+// dialects matches the errors caused by DuckDB-specific functions in the SQL translation of an RQL
+// verb.
 var dialects = regexp.MustCompile(`unknown function|there is no function`)
 
 func isDialect(err error) bool { return err != nil && dialects.MatchString(err.Error()) }
 
-// detail says why a text gave another answer than DuckDB.
+// detail explains why rainsql's result differs from DuckDB's.
 func (d *Difference) detail(rain Answer) string {
 	switch {
 	case rain.Err != nil:

@@ -18,10 +18,10 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// Now is when every query runs.
+// Now is the fixed current time for all queries.
 var Now = time.Date(2026, 1, 31, 10, 0, 0, 0, time.UTC)
 
-// counting is an allocator that knows how much is out.
+// counting is an allocator that tracks the number of outstanding bytes.
 type counting struct {
 	memory.Allocator
 	out atomic.Int64
@@ -42,15 +42,15 @@ func (c *counting) Free(b []byte) {
 	c.Allocator.Free(b)
 }
 
-// Setup is how rainsql runs a query.
+// A Setup is a configuration in which rainsql runs a query.
 type Setup struct {
 	Parallelism int
 	SplitBytes  int64
-	Off         string   // an optimiser rule, or ""
-	OnDisk      bool     // operators keep on disk what they can
-	On          *Cluster // nil: embedded
+	Off         string   // optimizer rule to disable, or ""
+	OnDisk      bool     // force operators to spill whenever they can
+	On          *Cluster // nil to use the embedded engine
 	Notation    Notation
-	Formatted   bool // the text is formatted before
+	Formatted   bool // format the query before running it
 }
 
 func (s Setup) String() string {
@@ -73,7 +73,7 @@ func (s Setup) String() string {
 	return out
 }
 
-// Rain runs a script in rainsql. Buffers that are not given back are an error.
+// Rain runs a script in rainsql. It reports leaked buffers as an error.
 func Rain(setup Setup, src string) (a Answer) {
 	mem := &counting{Allocator: offheap.New(memory.DefaultAllocator, 64<<10)}
 	cfg := engine.Config{
@@ -99,7 +99,7 @@ func Rain(setup Setup, src string) (a Answer) {
 	}
 	a = Answer{Types: h.types, Rows: h.rows, Err: err}
 	if n := mem.out.Load(); n != 0 {
-		a.Err = fmt.Errorf("leak: %d bytes were not given back (the query's own error: %w)", n, err)
+		a.Err = fmt.Errorf("leak: %d bytes were not freed (query error: %w)", n, err)
 	}
 	return a
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// Replay runs one query again in every way, and shrinks it if it differs.
+// Replay reruns one query in every setup and shrinks it if the results differ.
 func Replay(out io.Writer, seed uint64, world, query int, without []string) (err error) {
 	duck, err := OpenDuck()
 	if err != nil {
@@ -32,7 +32,7 @@ func Replay(out io.Writer, seed uint64, world, query int, without []string) (err
 	return nil
 }
 
-// ReplaySelect runs a query of SQL alone again in every way, and shows the first that differs.
+// ReplaySelect reruns one SQL-only query in every setup and prints the first difference.
 func ReplaySelect(out io.Writer, seed uint64, world, query int) (err error) {
 	duck, err := OpenDuck()
 	if err != nil {
@@ -59,7 +59,8 @@ func ReplaySelect(out io.Writer, seed uint64, world, query int) (err error) {
 	return nil
 }
 
-// Try shows the engines' answers to texts; an empty one is left out.
+// Try runs sqlText in DuckDB and rqlText in rainsql and prints the results. Empty queries are
+// skipped.
 func Try(out io.Writer, sqlText, rqlText string) (err error) {
 	show := func(name string, a Answer) {
 		fmt.Fprintln(out, name, a.Kinds, a.Types)

@@ -13,49 +13,50 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/gen"
 )
 
-// Options of a run.
+// Options configures a run.
 type Options struct {
-	Queries  int           // how many; 0: as many as Duration allows
-	Duration time.Duration // 0: without limit
+	Queries  int           // number of queries; 0 means run until Duration elapses
+	Duration time.Duration // 0 means no limit
 	Seed     uint64
-	Features []string // nil: all that rainsql has
-	Without  []string // functions to leave out
-	All      bool     // run each query in every way, not in the plain one and a random other
-	Pass     []string // queries whose differences are known: SEED:WORLD:QUERY
-	Brief    bool     // do not make queries small
-	MaxDiffs int      // stop after so many different differences
+	Features []string // nil means all features that rainsql supports
+	Without  []string // functions to exclude
+	All      bool     // use every setup instead of the simplest and a random one
+	Pass     []string // IDs (SEED:WORLD:QUERY) of differences to ignore
+	Brief    bool     // do not shrink failing queries
+	MaxDiffs int      // stop after this many distinct differences
 	Out      io.Writer
-	Workers  int       // worlds at a time; 0 means one
-	Cluster  *Cluster  // run each query there, too; nil: nowhere
-	Trace    io.Writer // each SQL before it runs, should DuckDB break down; or nil
+	Workers  int       // number of worlds to run concurrently; 0 means 1
+	Cluster  *Cluster  // if not nil, also run each query on this cluster
+	Trace    io.Writer // if not nil, logs each SQL query in case DuckDB crashes
 }
 
-// Result has the findings of a run.
+// A Result holds the statistics and reports of a run.
 type Result struct {
-	Queries, Agreed, Skipped, Later, Failed int // Failed: both engines report an error
-	Runs                                    int // queries times the ways in which they were run
+	Queries, Agreed, Skipped, Later, Failed int // Failed counts errors in both engines
+	Runs                                    int // total executions across all setups
 	Rows                                    int
 	Reports                                 []string
-	Repeats                                 int // differences like one reported
+	Repeats                                 int // duplicates of a reported difference
 	Known                                   map[string]int
 	LaterMessages                           map[string]int
 	SkippedMessages                         map[string]int
 	Holes                                   []string
-	Covered                                 int // the thousand of queries after which there were no holes any more, or 0
-	FirstAt                                 int // the query of the first difference, from 1
+	Covered                                 int // queries until full coverage, rounded up to 1,000; or 0
+	FirstAt                                 int // 1-based number of the first query that differed
 	Elapsed                                 time.Duration
 
-	SameText       int            // queries that agreed as DuckDB's own text, too
-	Dialects       map[string]int // why others ran with rainsql's functions in that text, or not at all
-	Selects        int            // queries of SQL alone
+	SameText       int            // queries that also agreed using DuckDB's exact SQL
+	Dialects       map[string]int // counts of the reasons why DuckDB's SQL could not be used
+	Selects        int            // number of SQL-only queries
 	SelectsAgreed  int
 	SelectsSkipped map[string]int
 }
 
-// perWorld is how many queries share their tables.
+// perWorld is the number of queries that share one set of tables.
 const perWorld = 250
 
-// Probe finds out which features rainsql has.
+// Probe detects which features rainsql supports. For each unsupported feature, off holds the error
+// message.
 func Probe() (on map[string]bool, off map[string]string) {
 	on, off = map[string]bool{}, map[string]string{}
 	for _, f := range gen.Features() {
@@ -68,7 +69,7 @@ func Probe() (on map[string]bool, off map[string]string) {
 	return on, off
 }
 
-// Run runs queries and reports. It works in the current folder.
+// Run runs random queries and reports the differences. It creates files in the current directory.
 func Run(o Options) (*Result, error) {
 	on, off := Probe()
 	if o.Features != nil {
@@ -103,7 +104,7 @@ func Run(o Options) (*Result, error) {
 	return r.res, nil
 }
 
-// Set makes a set of names.
+// Set returns a set that contains the given names.
 func Set(names []string) map[string]bool {
 	out := map[string]bool{}
 	for _, n := range names {
@@ -112,7 +113,8 @@ func Set(names []string) map[string]bool {
 	return out
 }
 
-// runner is shared by the workers; what mu guards only they change.
+// A runner holds the state shared by the workers. Only the fields guarded by mu change during a
+// run.
 type runner struct {
 	o       Options
 	on      map[string]bool
@@ -122,14 +124,14 @@ type runner struct {
 	verbs   []string
 
 	mu      sync.Mutex
-	worlds  int // begun
+	worlds  int // number of worlds started
 	cover   *gen.Cover
 	res     *Result
 	seen    map[string]bool
 	classes map[string]int
 }
 
-// work runs worlds, in a DuckDB of its own, until there are enough.
+// work runs worlds on a private DuckDB instance until the run is complete.
 func (r *runner) work() (err error) {
 	duck, err := OpenDuck()
 	if err != nil {
@@ -157,7 +159,7 @@ func (r *runner) work() (err error) {
 			err = r.selects(duck, number, n)
 		}
 		if errors.Is(err, errBroken) {
-			_ = duck.Close() // it is of no use any more, and says so
+			_ = duck.Close() // closing a broken database is expected to fail
 			if duck, err = OpenDuck(); err != nil {
 				return err
 			}
@@ -170,18 +172,18 @@ func (r *runner) work() (err error) {
 	return nil
 }
 
-// errBroken says that DuckDB has failed in a way after which its database can
-// only be opened anew; the rest of the world is given up.
+// errBroken indicates that DuckDB failed and its database must be reopened. The remaining queries
+// of the current world are skipped.
 var errBroken = errors.New("DuckDB is broken")
 
-// done reports that time is up, or that enough differs.
+// done reports whether the time limit or the maximum number of differences has been reached.
 func (r *runner) done() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.o.Duration > 0 && time.Since(r.begin) > r.o.Duration || len(r.res.Reports) >= r.o.MaxDiffs
 }
 
-// world runs the first queries of one world.
+// world runs the given number of queries in one world.
 func (r *runner) world(duck *Duck, number, queries int) (err error) {
 	w, err := NewWorld(duck, r.o.Cluster, r.o.Seed, number, r.on, r.without)
 	if err != nil {
@@ -202,7 +204,7 @@ func (r *runner) world(duck *Duck, number, queries int) (err error) {
 		setups := all
 		if !r.o.All {
 			i := int(mix(r.o.Seed, uint64(number), uint64(n)) % uint64(len(all)))
-			if i%4 == 0 { // most tasks, most parts
+			if i%4 == 0 { // favor the setup with the most tasks and splits
 				i = 3
 			}
 			setups = []Setup{all[0], all[i]}
@@ -284,7 +286,7 @@ func (r *runner) different(w *World, q *gen.Query, out Outcome, id string) {
 		return
 	}
 	if r.o.Brief {
-		report := fmt.Sprintf("difference (%s) of query %s, %s\n%s\n%s", out.Diff.Kind, id, out.Setup, out.Diff.Detail, q.RQL())
+		report := fmt.Sprintf("difference (%s) in query %s, %s\n%s\n%s", out.Diff.Kind, id, out.Setup, out.Diff.Detail, q.RQL())
 		r.res.Reports = append(r.res.Reports, report)
 		fmt.Fprintf(r.o.Out, "---- difference %d, after %d queries\n%s\n", len(r.res.Reports), r.res.Queries, report)
 		return
@@ -306,16 +308,16 @@ func (r *runner) different(w *World, q *gen.Query, out Outcome, id string) {
 
 // Print writes a summary.
 func (r *Result) Print(w io.Writer) {
-	fmt.Fprintf(w, "\n%d queries in %d runs, in %s (%.0f queries a second), %d rows: %d agreed (%d of them in failing), %d differed (%d reported), %d skipped, %d not supported yet\n",
+	fmt.Fprintf(w, "\n%d queries in %d runs, in %s (%.0f queries/s), %d rows: %d agreed (%d failed in both engines), %d differed (%d reported), %d skipped, %d not supported yet\n",
 		r.Queries, r.Runs, r.Elapsed.Round(time.Millisecond), float64(r.Queries)/r.Elapsed.Seconds(), r.Rows, r.Agreed, r.Failed,
 		len(r.Reports)+r.Repeats, len(r.Reports), r.Skipped, r.Later)
-	fmt.Fprintf(w, "as SQL: %d agreed as the text that DuckDB got, %d with rainsql's functions in it, %d could not run\n", r.SameText, r.Agreed-r.SameText-r.noSQL(), r.noSQL())
-	fmt.Fprintf(w, "SQL alone: %d of %d queries agreed\n", r.SelectsAgreed, r.Selects)
+	fmt.Fprintf(w, "as SQL: %d agreed using DuckDB's SQL, %d using rainsql's functions, %d could not run\n", r.SameText, r.Agreed-r.SameText-r.noSQL(), r.noSQL())
+	fmt.Fprintf(w, "SQL only: %d of %d queries agreed\n", r.SelectsAgreed, r.Selects)
 	for _, m := range slices.Sorted(maps.Keys(r.Dialects)) {
-		fmt.Fprintf(w, "another dialect, %d times: %s\n", r.Dialects[m], m)
+		fmt.Fprintf(w, "dialect difference, %d times: %s\n", r.Dialects[m], m)
 	}
 	for _, m := range slices.Sorted(maps.Keys(r.SelectsSkipped)) {
-		fmt.Fprintf(w, "SQL alone, skipped, %d times: %s\n", r.SelectsSkipped[m], m)
+		fmt.Fprintf(w, "SQL only, skipped, %d times: %s\n", r.SelectsSkipped[m], m)
 	}
 	for _, k := range Knowns() {
 		fmt.Fprintf(w, "known difference, %d times: %s: %s\n", r.Known[k.Name], k.Name, k.Reason)
@@ -327,14 +329,14 @@ func (r *Result) Print(w io.Writer) {
 		fmt.Fprintf(w, "skipped, %d times: %s\n", r.SkippedMessages[m], m)
 	}
 	if r.Covered > 0 {
-		fmt.Fprintf(w, "no holes in the coverage after %d queries\n", r.Covered)
+		fmt.Fprintf(w, "no coverage gaps after %d queries\n", r.Covered)
 	}
 	if len(r.Holes) > 0 {
-		fmt.Fprintf(w, "%d holes in the coverage:\n  %s\n", len(r.Holes), strings.Join(r.Holes, "\n  "))
+		fmt.Fprintf(w, "%d coverage gaps:\n  %s\n", len(r.Holes), strings.Join(r.Holes, "\n  "))
 	}
 }
 
-// noSQL counts the queries that rainsql ran as RQL alone.
+// noSQL returns the number of queries that rainsql could run only as RQL.
 func (r *Result) noSQL() (n int) {
 	for m, times := range r.Dialects {
 		if strings.HasPrefix(m, "none: ") {

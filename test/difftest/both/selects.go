@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// Selects runs queries of package sqlgen over tables of its own.
+// Selects runs queries from package sqlgen on a dedicated set of tables.
 type Selects struct {
 	duck         *Duck
 	seed, number uint64
@@ -21,7 +21,7 @@ type Selects struct {
 	tables       []string
 }
 
-// NewSelects makes the tables, in DuckDB and as files.
+// NewSelects creates the tables, both in DuckDB and as files.
 func NewSelects(duck *Duck, seed uint64, number int) (*Selects, error) {
 	s := &Selects{duck: duck, seed: seed, number: uint64(number), prefix: fmt.Sprintf("q%d_", number)}
 	statements, tables := sqlgen.Tables(seed, s.number<<32, s.prefix)
@@ -34,7 +34,7 @@ func NewSelects(duck *Duck, seed uint64, number int) (*Selects, error) {
 	return s, nil
 }
 
-// Close removes them.
+// Close removes the tables and their files.
 func (s *Selects) Close() error {
 	var errs []error
 	for _, t := range s.tables {
@@ -43,12 +43,13 @@ func (s *Selects) Close() error {
 	return errors.Join(errs...)
 }
 
-// Query makes query n.
+// Query generates query number n.
 func (s *Selects) Query(n int) *sqlgen.Query {
 	return sqlgen.New(s.seed, s.number<<32|uint64(n+1), s.prefix)
 }
 
-// Check runs the same text in both engines. skip is the reason why the answers tell nothing.
+// Check runs the same SQL in both engines. If the results cannot be compared, skip holds the
+// reason.
 func (s *Selects) Check(q *sqlgen.Query, setup Setup) (d *Difference, skip string) {
 	duck := s.duck.Query(q.Text, false)
 	if duck.Err != nil {
@@ -103,7 +104,8 @@ func (s *Selects) Check(q *sqlgen.Query, setup Setup) (d *Difference, skip strin
 	return nil, ""
 }
 
-// plainRows are rows as texts. An integer is written alike whatever its type: DuckDB's sums are HUGEINT.
+// plainRows formats rows as strings. All integer types are formatted the same way, because DuckDB
+// returns sums as HUGEINT.
 func plainRows(rows [][]any) []string {
 	out := make([]string, len(rows))
 	for i, r := range rows {
@@ -118,10 +120,10 @@ func plainRows(rows [][]any) []string {
 	return out
 }
 
-// Report describes a difference so that it can be pasted.
+// Report describes a difference, including the query and data needed to reproduce it.
 func (s *Selects) Report(q *sqlgen.Query, d *Difference, setup Setup, id string) string {
 	var sb strings.Builder
-	fmt.Fprintf(&sb, "difference (SQL alone: %s) of query %s, %s\n%s\n%s;\n", d.Kind, id, setup, d.Detail, q.Text)
+	fmt.Fprintf(&sb, "difference (SQL only: %s) in query %s, %s\n%s\n%s;\n", d.Kind, id, setup, d.Detail, q.Text)
 	for _, t := range s.tables {
 		if !strings.Contains(q.Text, t) {
 			continue
@@ -146,7 +148,7 @@ func (s *Selects) Report(q *sqlgen.Query, d *Difference, setup Setup, id string)
 	return sb.String()
 }
 
-// selects runs queries of SQL alone.
+// selects runs the SQL-only queries of one world.
 func (r *runner) selects(duck *Duck, number, queries int) (err error) {
 	s, err := NewSelects(duck, r.o.Seed, number)
 	if err != nil {
@@ -215,5 +217,5 @@ func (r *runner) noteSelect(s *Selects, q *sqlgen.Query, d *Difference, skip str
 	r.seen[signature] = true
 	report := s.Report(q, small, setup, id)
 	r.res.Reports = append(r.res.Reports, report)
-	fmt.Fprintf(r.o.Out, "---- difference %d, after %d queries of SQL alone\n%s\n", len(r.res.Reports), r.res.Selects, report)
+	fmt.Fprintf(r.o.Out, "---- difference %d, after %d SQL-only queries\n%s\n", len(r.res.Reports), r.res.Selects, report)
 }

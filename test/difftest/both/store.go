@@ -19,25 +19,26 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// Stored tests have small tables and answers, so that a person can read them.
+// Limits that keep the stored tests small enough to read.
 const (
 	storedWorlds  = 8
 	mostTableRows = 20
 	mostRows      = 12
-	mostText      = 800 // characters of a query
+	mostText      = 800 // maximum query length in characters
 )
 
-// byTime finds what depends on the moment of the run.
+// byTime matches functions whose results vary from run to run.
 var byTime = regexp.MustCompile(`(?i)\b(now|today|current_\w+|random|localtimestamp)\b`)
 
-// Store writes queries on which both engines agree, with their answers, as a test file of logictest. Its tables are JSON lines.
+// Store writes a logictest file with queries on which both engines agree and their results. The
+// tables are stored as JSON Lines.
 func Store(path string, seed uint64, queries int) error {
 	on, _ := Probe()
 	duck, err := OpenDuck()
 	if err != nil {
 		return err
 	}
-	defer duck.Close() //nolint:errcheck // only in memory
+	defer duck.Close() //nolint:errcheck // in-memory database
 	var out strings.Builder
 	fmt.Fprintf(&out, "# Random queries, with answers on which DuckDB agreed. Made by: difftest -seed %d -n %d -store FILE\n", seed, queries)
 	for number := range storedWorlds {
@@ -56,21 +57,22 @@ func Store(path string, seed uint64, queries int) error {
 }
 
 const (
-	callsInQuery = 20 // of stored ones
+	callsInQuery = 20 // function calls per stored query
 	rowsForCalls = 7
 )
 
-// columnOfCalls finds a column of gen.TableForCalls.
+// columnOfCalls matches the column names of gen.TableForCalls.
 var columnOfCalls = regexp.MustCompile(`\b(id|c\d+)\b`)
 
-// StoreCalls writes calls of every function on which both engines agree, with their answers, as a test file of logictest: of each so many over other rows.
+// StoreCalls writes a logictest file with calls of every function and the results on which both
+// engines agree. Each function is called the given number of times, on different rows each time.
 func StoreCalls(path string, seed uint64, times int) error {
 	on, _ := Probe()
 	duck, err := OpenDuck()
 	if err != nil {
 		return err
 	}
-	defer duck.Close() //nolint:errcheck // only in memory
+	defer duck.Close() //nolint:errcheck // in-memory database
 	var out strings.Builder
 	fmt.Fprintf(&out, "# Calls of all functions, with answers on which DuckDB agreed. Made by: difftest -seed %d -calls %d -store FILE\n", seed, times)
 	for number := range times {
@@ -96,7 +98,7 @@ func (w *World) storeCalls(out *strings.Builder, calls []*gen.Query) error {
 		return err
 	}
 	from := "FROM " + paths[w.tables[0].Path]
-	items := map[string][]string{} // of the queries that are being made: with the table, and of constants
+	items := map[string][]string{} // pending items by FROM clause; "" for constant calls
 	store := func(from string) error {
 		if len(items[from]) == 0 {
 			return nil
@@ -135,7 +137,8 @@ func (w *World) storeCalls(out *strings.Builder, calls []*gen.Query) error {
 	return errors.Join(store(""), store(from))
 }
 
-// storeTables writes the small tables of a world. It returns by their paths what stands for them in the test.
+// storeTables writes the small tables of a world. It returns a map from each table's path to the
+// source that replaces it in the test file.
 func (w *World) storeTables(out *strings.Builder) (map[string]string, error) {
 	paths := map[string]string{}
 	for _, t := range w.tables {
@@ -199,7 +202,8 @@ func (w *World) store(out *strings.Builder, queries int) error {
 	return nil
 }
 
-// isOrderWhole reports a query whose rows come in the same order in several tasks: a sort leaves those with equal keys in any.
+// isOrderWhole reports whether a query returns its rows in the same order when run in parallel. A
+// sort does not define the order of rows with equal keys.
 func isOrderWhole(src string, shape gen.Shape) bool {
 	usual := Rain(Setups()[0], src)
 	for range 5 {

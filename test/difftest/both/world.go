@@ -12,21 +12,22 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// World is a few tables and the queries over them. It works in the current
-// folder, where their files are.
+// A World is a set of tables and the queries over them. The tables' files are stored in the current
+// directory.
 type World struct {
 	duck     *Duck
-	cluster  *Cluster // on which queries are run, too, if not nil
+	cluster  *Cluster // if not nil, queries also run on this cluster
 	seed     uint64
 	number   int
 	features map[string]bool
 	without  map[string]bool
 	tables   []*gen.Table
-	trace    io.Writer // every SQL before it runs, if not nil
-	spare    int       // tables made while shrinking
+	trace    io.Writer // if not nil, logs each SQL query before it runs
+	spare    int       // number of tables created while shrinking
 }
 
-// NewWorld makes the tables of a world, and their files; those of a cluster too, if there is one.
+// NewWorld creates a world's tables and their files. If cluster is not nil, it also copies the
+// files to the cluster.
 func NewWorld(duck *Duck, cluster *Cluster, seed uint64, number int, features, without map[string]bool) (*World, error) {
 	w := &World{duck: duck, cluster: cluster, seed: seed, number: number, features: features, without: without}
 	g := gen.New(seed, uint64(number)<<32, features)
@@ -43,7 +44,7 @@ func (w *World) load(t *gen.Table) error {
 	if err := w.duck.Load(t, true); err != nil {
 		return err
 	}
-	if t.File == "arrow" { // DuckDB writes none
+	if t.File == "arrow" { // DuckDB cannot write Arrow files
 		from := fmt.Sprintf("FROM './%s.source.parquet' INTO './%s.arrow'", t.Name, t.Name)
 		if err := Rain(Setup{Parallelism: 1}, from).Err; err != nil {
 			return err
@@ -59,7 +60,7 @@ func (w *World) load(t *gen.Table) error {
 	return nil
 }
 
-// Close removes tables and files.
+// Close removes the world's tables and files.
 func (w *World) Close() error {
 	var errs []error
 	for _, t := range w.tables {
@@ -79,7 +80,7 @@ func (w *World) drop(t *gen.Table) error {
 	return errors.Join(err, w.duck.Drop(t))
 }
 
-// Query makes query n of the world.
+// Query generates query number n of the world.
 func (w *World) Query(n int) *gen.Query {
 	g := gen.New(w.seed, uint64(w.number)<<32|uint64(n+1), w.features)
 	g.Use(w.tables)
@@ -87,7 +88,7 @@ func (w *World) Query(n int) *gen.Query {
 	return g.Query()
 }
 
-// Setups are the ways to run a query. The first is the plainest.
+// Setups returns the configurations in which queries are run. The first is the simplest.
 func Setups() []Setup {
 	out := []Setup{{Parallelism: 1}, {Parallelism: 4}, {Parallelism: 1, SplitBytes: 64}, {Parallelism: 4, SplitBytes: 64}, {Parallelism: 3, SplitBytes: 64, OnDisk: true}}
 	for _, r := range optimize.Rules() {
@@ -96,20 +97,20 @@ func Setups() []Setup {
 	return out
 }
 
-// Outcome is the outcome of a query.
+// An Outcome is the result of checking one query.
 type Outcome struct {
 	Diff  *Difference
 	Setup Setup
-	Skip  bool   // neither engine runs it
-	Later string // rainsql's "not supported yet"
+	Skip  bool   // neither engine can run the query
+	Later string // rainsql's "not supported" error, if any
 	Known *Known
 	Rows  int
-	Error bool // both fail
+	Error bool // both engines returned an error
 
-	Dialect string // why the SQL was run with rainsql's own functions; from "none: " on, why that did not run either
+	Dialect string // Dialect is the reason why the SQL had to use rainsql's functions. The prefix "none: " means that this variant could not run either.
 }
 
-// Check runs a query in DuckDB, and in rainsql in each of the ways.
+// Check runs a query in DuckDB and compares the result with rainsql's in each setup.
 func (w *World) Check(q *gen.Query, setups []Setup) Outcome {
 	shape := q.Main.Shape()
 	if w.trace != nil {
@@ -123,7 +124,7 @@ func (w *World) Check(q *gen.Query, setups []Setup) Outcome {
 			return Outcome{Later: rain.Err.Error()}
 		}
 		if s.Off == "prune-columns" && rain.Err != nil && duck.Err == nil {
-			continue // a column that nothing reads may fail
+			continue // without pruning, an unused column may raise an error
 		}
 		d, skip := Compare(shape, rain, duck, s.Notation != RQL)
 		if s.Notation == SQL && (d != nil || skip) {
@@ -132,7 +133,7 @@ func (w *World) Check(q *gen.Query, setups []Setup) Outcome {
 			rain = s.answer(q)
 			d, skip = Compare(shape, rain, duck, s.Notation != RQL)
 			if d != nil && q.Ordered() {
-				dialect, d, skip = "none: an aggregate depends on an order that a subquery has not", nil, false
+				dialect, d, skip = "none: an aggregate depends on row order, which a subquery does not preserve", nil, false
 			}
 			if isDialect(rain.Err) {
 				dialect, d, skip = "none: "+classOf(rain.Err.Error()), nil, false
@@ -148,8 +149,7 @@ func (w *World) Check(q *gen.Query, setups []Setup) Outcome {
 	return Outcome{Rows: len(duck.Rows), Error: duck.Err != nil, Dialect: dialect}
 }
 
-// Shrink makes a query that differs small, in tables too. budget is how many
-// queries it may run.
+// Shrink minimizes a failing query and its tables. It runs at most budget queries.
 func (w *World) Shrink(q *gen.Query, first Outcome, budget int) (*gen.Query, *Difference) {
 	diff := first.Diff
 	setups := []Setup{first.Setup}
@@ -186,7 +186,7 @@ func (w *World) Shrink(q *gen.Query, first Outcome, budget int) (*gen.Query, *Di
 	return q, diff
 }
 
-// shrinkTables leaves out rows and columns.
+// shrinkTables tries to remove rows and columns from the query's tables.
 func (w *World) shrinkTables(q *gen.Query, same func(*gen.Query) bool, budget *int) (*gen.Query, bool) {
 	changed := false
 	try := func(c *gen.Query, t *gen.Table) bool {
@@ -231,11 +231,11 @@ func (w *World) shrinkTables(q *gen.Query, same func(*gen.Query) bool, budget *i
 	return q, changed
 }
 
-// Report describes a difference so that it can be pasted.
+// Report describes a difference, including the queries and data needed to reproduce it.
 func (w *World) Report(q *gen.Query, d *Difference, setup Setup, id string) string {
 	var sb strings.Builder
 	shape := q.Main.Shape()
-	fmt.Fprintf(&sb, "difference (%s) of query %s, %s\n%s\n", d.Kind, id, setup, d.Detail)
+	fmt.Fprintf(&sb, "difference (%s) in query %s, %s\n%s\n", d.Kind, id, setup, d.Detail)
 	for _, t := range q.Tables() {
 		fmt.Fprintf(&sb, "\n%s;\n", CreateSQL(t))
 		if len(t.Rows) > 0 {

@@ -7,11 +7,11 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// Aggregate is AGGREGATE … BY.
+// Aggregate is the AGGREGATE … BY step.
 type Aggregate struct {
 	Keys   []Item
 	Items  []Item
-	Behind bool // of another AGGREGATE, whose BY a GROUP BY would be
+	Behind bool // follows an AGGREGATE, so GROUP BY would be ambiguous
 }
 
 // Verb implements Step.
@@ -51,7 +51,7 @@ func (a *Aggregate) RQL(sc *scope) string {
 	return s
 }
 
-// rqlGroupKeys leaves AS out where a key is a column that keeps its name.
+// rqlGroupKeys formats grouping keys, omitting AS for a column that keeps its name.
 func (sc *scope) rqlGroupKeys(keys []Item) string {
 	parts := make([]string, len(keys))
 	for i, k := range keys {
@@ -79,8 +79,7 @@ func (a *Aggregate) SQL(in string, sc *scope) string {
 	return s
 }
 
-// withWindows adds what aggregates need that SQL can only compute beforehand,
-// over the rows of each group.
+// withWindows adds the per-group window columns that some aggregates need in SQL.
 func (a *Aggregate) withWindows(in string, sc *scope) string {
 	by := ""
 	for _, k := range a.Keys {
@@ -108,10 +107,10 @@ func (a *Aggregate) Copy() Step { return &Aggregate{copyItems(a.Keys), copyItems
 
 // SetOp is UNION, INTERSECT or EXCEPT with another pipeline.
 type SetOp struct {
-	Op    string // UNION
+	Op    string // "UNION", "INTERSECT" or "EXCEPT"
 	All   bool
 	Right *Rel
-	Out   []*Col // by position
+	Out   []*Col // output columns, matched by position
 }
 
 // Verb implements Step.
@@ -122,7 +121,7 @@ func (s *SetOp) Verb() string {
 	return s.Op
 }
 
-// Inner is the other side.
+// Inner returns the right input.
 func (s *SetOp) Inner() *Rel { return s.Right }
 
 // Apply implements Step.

@@ -9,9 +9,11 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// aggregates are the aggregate functions, written like scalars. how also
-// knows: o the result depends on the order of the rows, d takes DISTINCT,
-// r the result may be any of equal values.
+// aggregates lists the aggregate functions in the same format as scalars. The how field has three
+// more flags:
+//   - o: the result depends on the order of the rows
+//   - d: the function accepts DISTINCT
+//   - r: the result may be any one of several equal values
 var aggregates = []spec{
 	{"count", "", "I", "count(*)", "count(*)", "w"},
 	{"count", "X", "I", "", "", "wd"},
@@ -55,7 +57,7 @@ var aggregates = []spec{
 	{"approx_quantile", "F tame %0.25|0.5|0.9", "B", "({f}({0}, {1}) BETWEEN min({0}) AND max({0}))", "CASE WHEN count({0}) > 0 THEN TRUE END", "n"},
 }
 
-// aggregate makes a call of an aggregate function over the table.
+// aggregate generates a call of a random aggregate function.
 func (g *Gen) aggregate(s Shape) *Expr {
 	for range 20 {
 		sp := &aggregates[g.n(len(aggregates))]
@@ -162,8 +164,8 @@ func (g *Gen) aggregateOf(s Shape, sp *spec) *Expr {
 	return e
 }
 
-// mode gives of several most frequent values the one that came first; DuckDB
-// makes no such promise, so that SQL counts for itself.
+// mode completes a call of the mode aggregate. rainsql breaks ties by returning the value that
+// appears first. DuckDB does not guarantee this, so the SQL counts the values explicitly.
 func (g *Gen) mode(s Shape, e *Expr) *Expr {
 	if s.Order != TotalOrder || e.T.Kind == types.Struct {
 		return nil
@@ -186,8 +188,8 @@ func (g *Gen) mode(s Shape, e *Expr) *Expr {
 
 func (sp *spec) arity() int { return len(splitWords(sp.args)) }
 
-// insideAggregate is the part after the arguments within the parentheses: with
-// DISTINCT anywhere in it, that precedes them.
+// insideAggregate returns the modifiers that follow the arguments of an aggregate call. If they
+// contain DISTINCT, that keyword must be moved before the arguments.
 func (g *Gen) insideAggregate(s Shape, sp *spec, e *Expr) (rql, sql string, ok bool) {
 	ordered := strings.Contains(sp.how, "o")
 	if strings.Contains(sp.how, "d") && g.chance(0.2) {
@@ -225,7 +227,7 @@ func (g *Gen) insideAggregate(s Shape, sp *spec, e *Expr) (rql, sql string, ok b
 		_, can := s.ref(c)
 		return !can || c.Inexact
 	}) {
-		at = nil // those of the table tell any two rows apart
+		at = nil // sort by the table's key, which is unique
 		for _, id := range s.Key {
 			at = append(at, fmt.Sprintf("{%d}", len(e.Kids)))
 			e.Kids = append(e.Kids, column(s.find(id)))
@@ -244,7 +246,7 @@ func (g *Gen) insideAggregate(s Shape, sp *spec, e *Expr) (rql, sql string, ok b
 	return " ORDER BY " + strings.Join(r, ", "), " ORDER BY " + strings.Join(q, ", "), true
 }
 
-// aggregateItem is an aggregate, perhaps within a computation.
+// aggregateItem generates an aggregate call, sometimes wrapped in an expression.
 func (g *Gen) aggregateItem(s Shape) *Expr {
 	e := g.aggregate(s)
 	if !g.chance(0.2) || e.T.IsNested() || e.Inexact {

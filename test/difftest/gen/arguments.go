@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// splitWords splits arguments, quotes aside.
+// splitWords splits an argument specification at spaces that are outside quotes.
 func splitWords(args string) []string {
 	var out []string
 	for args = strings.TrimSpace(args); args != ""; args = strings.TrimSpace(args) {
@@ -30,7 +30,7 @@ func splitWords(args string) []string {
 	return out
 }
 
-// argument makes an argument that a word asks for.
+// argument generates an argument that matches one word of a spec.
 func (g *Gen) argument(s Shape, word string, t types.Type, depth int, sp *spec) *Expr {
 	switch word[0] {
 	case '\'':
@@ -61,14 +61,15 @@ func (g *Gen) argument(s Shape, word string, t types.Type, depth int, sp *spec) 
 		return g.pair(s, want{t: types.ListOf(t), bare: true}, depth)
 	case "P":
 		e := g.pair(s, want{t: types.FLOAT, tame: true, bare: true}, depth)
-		// neither NULL, at which both fail, nor all 0, of which DuckDB 1.5 has a cosine
+		// Avoid NULL, which fails in both engines, and the zero vector, for which DuckDB 1.5
+		// returns a cosine.
 		e.RQL = "[coalesce(abs({0}), 1) + 1, coalesce({1}, 2)]"
 		e.SQL = e.RQL
 		return e
 	case "E":
 		k := g.expr(s, want{t: types.STRING, bare: true}, depth)
 		return &Expr{Op: "encode", T: types.BYTES, Kids: []*Expr{k}, RQL: "encode({0})", SQL: "encode({0})", Null: k.Null, Max: k.Max}
-	case "J": // RQL's JSON keeps a DECIMAL's digits, writes T and Z and no NaN
+	case "J": // Avoid values whose JSON differs from DuckDB's. rainsql keeps all digits of a DECIMAL, writes timestamps with T and Z, and does not write NaN.
 		w.t = pick(g, []types.Type{types.BOOL, types.INT, types.FLOAT, types.STRING, types.BYTES, types.DATE, types.INTERVAL, types.ListOf(types.INT), types.ListOf(types.STRING)})
 		w.tame = w.t.Kind == types.Float64
 	case "X":
@@ -78,7 +79,7 @@ func (g *Gen) argument(s Shape, word string, t types.Type, depth int, sp *spec) 
 		}
 	default:
 		w.t = letters[l]
-		// operators and functions of several types take a DATE for what it is
+		// Operators and overloaded functions do not convert a DATE implicitly.
 		own := strings.Contains(sp.how, "1") || l == "M" && sp.rql != ""
 		if e := g.narrow(s, w); e != nil && !own {
 			return e
@@ -87,7 +88,7 @@ func (g *Gen) argument(s Shape, word string, t types.Type, depth int, sp *spec) 
 	return g.expr(s, w, depth)
 }
 
-// pair makes a list of two elements.
+// pair generates a list of two elements.
 func (g *Gen) pair(s Shape, w want, depth int) *Expr {
 	e := &Expr{Op: "list_value", T: types.ListOf(w.t), RQL: "[{0}, {1}]", SQL: "[{0}, {1}]"}
 	for range 2 {
@@ -98,7 +99,7 @@ func (g *Gen) pair(s Shape, w want, depth int) *Expr {
 	return e
 }
 
-// narrow makes an argument of a narrower type, which a function takes as it is.
+// narrow generates an argument of a narrower type that is converted implicitly. It may return nil.
 func (g *Gen) narrow(s Shape, w want) *Expr {
 	if !g.chance(0.25) {
 		return nil

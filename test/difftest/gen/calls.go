@@ -6,7 +6,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TableForCalls makes a table with a column of each type that functions take, and two of the usual ones.
+// TableForCalls generates a table with one column for each argument type and two columns for the
+// most common types.
 func (g *Gen) TableForCalls(name string, rows int) *Table {
 	t := &Table{Name: name, File: "jsonl", Cols: []*Col{{Name: "id", T: types.INT, Max: float64(rows)}}}
 	for i, typ := range append([]types.Type{types.INT8, types.FLOAT32}, roots...) {
@@ -24,7 +25,8 @@ func (g *Gen) TableForCalls(name string, rows int) *Table {
 	return t
 }
 
-// Calls returns, for each function, queries that call it over the rows of a table, each with other arguments.
+// Calls returns queries that call each function on the rows of t, the given number of times with
+// different arguments.
 func (g *Gen) Calls(t *Table, times int) (all []*Query) {
 	for i := range scalars {
 		sp := &scalars[i]

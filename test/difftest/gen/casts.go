@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// cast converts something to the type wanted, where that does not fail.
+// cast generates a cast to the wanted type that cannot fail.
 func (g *Gen) cast(s Shape, w want, depth int) *Expr {
 	from := g.anyType(s)
 	e := g.expr(s, want{t: from, bare: true}, depth-1)
@@ -18,14 +18,14 @@ func (g *Gen) cast(s Shape, w want, depth int) *Expr {
 	k, f := t.Kind, from.Kind
 	switch {
 	case k == types.String && from.IsNested():
-		return nil // JSON in RQL, DuckDB has a form of its own
+		return nil // rainsql produces JSON, but DuckDB has its own format
 	case k == types.String:
 		out := castTo(e, t, "cast")
 		out.Max = max(100, e.Max)
 		return out
 	case f == types.String || k == types.Bytes || f == types.Bytes:
 		switch {
-		case f == types.String && k == types.Bytes: // what is no ASCII stands for itself in RQL only; a backslash may fail
+		case f == types.String && k == types.Bytes: // only rainsql accepts non-ASCII; a backslash may fail
 			out := tryCast(e, t)
 			out.RQL = "TRY_CAST(CASE WHEN {0} ~ '^[ -~]*$' THEN {0} END AS BYTES)"
 			out.SQL = "TRY_CAST(CASE WHEN regexp_matches({0}, '^[ -~]*$') THEN {0} END AS BLOB)"
@@ -33,13 +33,13 @@ func (g *Gen) cast(s Shape, w want, depth int) *Expr {
 		case f == types.String && (t.IsNumeric() || t.IsTemporal() || k == types.Bool || k == types.Interval):
 			out := tryCast(e, t)
 			out.Inexact = k == types.Float32
-			if t.IsInt() { // DuckDB takes ' - ' for a zero
+			if t.IsInt() { // DuckDB parses ' - ' as zero
 				out.SQL = "CASE WHEN regexp_matches({0}, '[0-9]') THEN " + out.SQL + " END"
 			}
-			if k == types.Interval { // a number counts seconds, of which RQL holds 292 years and DuckDB a thousand times as many
+			if k == types.Interval { // A number is parsed as seconds. rainsql can represent 292 years, and DuckDB a thousand times as much.
 				out.SQL = "CASE WHEN coalesce(abs(TRY_CAST({0} AS DOUBLE)), 0) < 9223372036 THEN " + out.SQL + " END"
 			}
-			if k == types.Bool { // DuckDB takes no blanks around these
+			if k == types.Bool { // DuckDB rejects whitespace around booleans
 				out.SQL = "TRY_CAST(trim({0}) AS BOOLEAN)"
 			}
 			return out
@@ -87,7 +87,7 @@ func (g *Gen) castNumber(e *Expr, t types.Type) *Expr {
 		out.Inexact = e.T.Precision > 15 || t.Kind == types.Float32
 	}
 	if e.T.IsFloat() && t.Kind == types.Decimal && !e.Tame {
-		return nil // rounding of what is no multiple of 1/8 is a matter of taste
+		return nil // rounding may differ unless the value is a multiple of 1/8
 	}
 	if e.T.IsInt() && t.Kind == types.Float64 {
 		out.Tame = e.Max <= 1e5
@@ -95,7 +95,7 @@ func (g *Gen) castNumber(e *Expr, t types.Type) *Expr {
 	return out
 }
 
-// decimal makes a DECIMAL: its precision is settled by a CAST.
+// decimal generates a DECIMAL expression and fixes its precision with a CAST.
 func (g *Gen) decimal(s Shape, w want, depth int) *Expr {
 	kids := func(limit float64, n int) []*Expr {
 		var out []*Expr

@@ -11,19 +11,19 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Cover counts what queries were made of: verbs by type, with and without
-// NULLs, and functions by the types of their arguments.
+// Cover tracks the coverage of the generated queries. It counts verbs by type, with and without
+// NULLs, and functions by argument types.
 type Cover struct {
 	verbs map[string]map[types.Kind]*[2]int
-	funcs map[string]map[string]int // name, then kinds
+	funcs map[string]map[string]int // counts by function name, then by argument kinds
 }
 
-// NewCover returns an empty count.
+// NewCover returns an empty Cover.
 func NewCover() *Cover {
 	return &Cover{verbs: map[string]map[types.Kind]*[2]int{}, funcs: map[string]map[string]int{}}
 }
 
-// Add counts a query.
+// Add records the verbs and functions that a query uses.
 func (c *Cover) Add(q *Query) {
 	for _, r := range q.Rels() {
 		shapes := r.Shapes()
@@ -54,7 +54,7 @@ func (c *Cover) verb(name string, t types.Type, null bool) {
 
 func (c *Cover) step(st Step, in Shape) {
 	uses := st.Uses()
-	byColumn := false // what counts is the columns within, not the results
+	byColumn := false // count the referenced columns instead of the results
 	switch st.(type) {
 	case *Filter, *Over, *Join:
 		byColumn = true
@@ -111,7 +111,7 @@ func kindName(k types.Kind) string {
 var kinds = []types.Kind{types.Bool, types.Int8, types.Int16, types.Int32, types.Int64, types.Float32, types.Float64, types.Decimal,
 	types.String, types.Bytes, types.Date, types.Timestamp, types.Interval, types.List, types.Struct}
 
-// Print writes the tables, and returns the holes.
+// Print writes the coverage tables and returns the gaps.
 func (c *Cover) Print(w io.Writer, verbs []string) (holes []string) {
 	reasons := map[string]bool{}
 	fmt.Fprintf(w, "verb × type (queries without NULLs / with)\n%-20s", "")
@@ -143,7 +143,7 @@ func (c *Cover) Print(w io.Writer, verbs []string) (holes []string) {
 	for _, why := range slices.Sorted(maps.Keys(reasons)) {
 		fmt.Fprintln(w, "- "+why)
 	}
-	fmt.Fprintln(w, "\nfunctions (calls by types of arguments)")
+	fmt.Fprintln(w, "\nfunctions (calls by argument types)")
 	for _, f := range expr.Functions() {
 		total := 0
 		for _, n := range c.funcs[f.Name] {
@@ -163,7 +163,7 @@ func (c *Cover) Print(w io.Writer, verbs []string) (holes []string) {
 	return holes
 }
 
-// senseless returns why there is nothing to cover; "" if there is something.
+// senseless returns the reason why a verb does not apply to a type, or "" if it does apply.
 func senseless(verb string, k types.Kind) string {
 	if verb == "UNNEST" && k != types.List {
 		return "UNNEST takes lists only"
@@ -171,16 +171,16 @@ func senseless(verb string, k types.Kind) string {
 	return ""
 }
 
-// generic are the types that T and any stand for in the coverage of functions.
+// generic lists the types that are substituted for T and any when computing function coverage.
 var generic = []types.Kind{types.Bool, types.Int64, types.Float64, types.Decimal, types.String, types.Bytes, types.Date, types.Timestamp, types.Interval}
 
-// never are signatures of which no value can be computed, in DuckDB neither.
+// never lists signatures that always fail, in both rainsql and DuckDB.
 var never = []string{
 	"dayofweek(INTERVAL -> INT)", "dayofyear(INTERVAL -> INT)", "era(INTERVAL -> INT)", "isodow(INTERVAL -> INT)",
 	"isoyear(INTERVAL -> INT)", "week(INTERVAL -> INT)", "yearweek(INTERVAL -> INT)",
 }
 
-// signature lists the holes of one signature of a function.
+// signature returns the coverage gaps of one function signature.
 func (c *Cover) signature(name, sig string) (holes []string) {
 	if slices.Contains(never, name+"("+sig+")") {
 		return nil
@@ -196,7 +196,7 @@ func (c *Cover) signature(name, sig string) (holes []string) {
 	if slices.ContainsFunc(params, func(p string) bool { return p == "T" || p == "any" || p == "LIST<T>" }) {
 		over = generic
 	}
-	if name == "list_aggregate" || name == "list_zip" { // what any takes is settled by their other arguments
+	if name == "list_aggregate" || name == "list_zip" { // the type of "any" depends on the other arguments
 		over = []types.Kind{types.Null}
 	}
 	for _, t := range over {
@@ -219,7 +219,8 @@ func (c *Cover) signature(name, sig string) (holes []string) {
 	return holes
 }
 
-// fits reports whether a call has a signature; t stands for T and, once, for any.
+// fits reports whether argument types match a signature, with t substituted for every T and for at
+// least one "any".
 func fits(have, params []string, variadic bool, t string) bool {
 	if len(have) < len(params) || !variadic && len(have) > len(params)+1 {
 		return false

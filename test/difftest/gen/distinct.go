@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Distinct keeps each row once, or the first row of each key.
+// Distinct removes duplicate rows, or keeps the first row for each key.
 type Distinct struct{ On []*Expr }
 
 // Verb implements Step.
@@ -34,8 +34,8 @@ func ids(cols []*Col) []int {
 	return out
 }
 
-// representatives are columns of which an engine may keep any of equal
-// values: what can be told apart is inexact from there on.
+// representatives returns copies of cols for an operator that may keep any one of several equal
+// values. A column whose equal values are distinguishable is marked as inexact.
 func representatives(cols []*Col) []*Col {
 	out := make([]*Col, len(cols))
 	for i, c := range cols {

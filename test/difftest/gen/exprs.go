@@ -11,20 +11,20 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// want describes the expression that is to be made.
+// A want holds the requirements for an expression to generate.
 type want struct {
 	t     types.Type
-	limit float64 // most of Expr.Max; 0: none
+	limit float64 // upper bound on Expr.Max; 0 means no limit
 	tame  bool
-	bare  bool // no functions that are inexact
+	bare  bool // exclude inexact functions
 }
 
-// roots are the types that a column made by an expression may have.
+// roots lists the possible types of a computed column.
 var roots = []types.Type{types.BOOL, types.INT, types.INT, types.FLOAT, types.FLOAT, types.DecimalOf(18, 3), types.STRING, types.STRING, types.BYTES,
 	types.DATE, types.TIMESTAMP, types.INTERVAL, types.ListOf(types.INT), types.ListOf(types.STRING),
 	types.ListOf(types.FLOAT), types.ListOf(types.TIMESTAMP), types.ListOf(types.BOOL)}
 
-// byReturn finds the functions that make a type.
+// byReturn indexes the scalar functions by return type.
 var byReturn = sync.OnceValue(func() map[string][]*spec {
 	out := map[string][]*spec{}
 	for i := range scalars {
@@ -50,7 +50,7 @@ func letter(t types.Type) string {
 	return ""
 }
 
-// defaultMax is the size of a value if nothing better is known.
+// defaultMax returns the bound on the size of a value of type t when no tighter bound is known.
 func defaultMax(t types.Type) float64 {
 	switch t.Kind {
 	case types.Int64:
@@ -67,7 +67,7 @@ func defaultMax(t types.Type) float64 {
 	return math.Inf(1)
 }
 
-// expr makes an expression. depth is how many functions may nest.
+// expr generates an expression with function calls nested at most depth levels deep.
 func (g *Gen) expr(s Shape, w want, depth int) *Expr {
 	for range 3 {
 		e := g.tryExpr(s, w, depth)
@@ -84,7 +84,8 @@ func (g *Gen) expr(s Shape, w want, depth int) *Expr {
 	return g.literal(w)
 }
 
-// confine makes a value as small as it must be.
+// confine wraps an expression so that its size stays within limit. It returns nil if that is not
+// possible for the type.
 func (g *Gen) confine(e *Expr, limit float64) *Expr {
 	out := &Expr{Op: "%", T: e.T, Kids: []*Expr{e}, Null: e.Null, Max: limit}
 	switch e.T.Kind {
@@ -133,9 +134,9 @@ func (g *Gen) tryExpr(s Shape, w want, depth int) *Expr {
 	return g.call(s, w, depth)
 }
 
-// call makes a call of a function that returns the type.
+// call generates a call of a function that returns the wanted type.
 func (g *Gen) call(s Shape, w want, depth int) *Expr {
-	list := slices.Clone(byReturn()[""]) // those of any type
+	list := slices.Clone(byReturn()[""]) // functions with a generic return type
 	if l := letter(w.t); l != "" {
 		own := byReturn()[l]
 		if len(own) > 0 && g.chance(0.85) {
@@ -155,7 +156,7 @@ func (g *Gen) call(s Shape, w want, depth int) *Expr {
 	return g.apply(s, sp, w.t, depth-1)
 }
 
-// apply makes a call. t is the type of T, and of the result if that is T.
+// apply generates a call of sp. The type t is substituted for T, including in the result type.
 func (g *Gen) apply(s Shape, sp *spec, t types.Type, depth int) *Expr {
 	switch sp.ret {
 	case "":
@@ -203,7 +204,7 @@ func (g *Gen) apply(s Shape, sp *spec, t types.Type, depth int) *Expr {
 	}
 	for _, k := range e.Kids {
 		if strings.Contains(sp.args, "T") && k.T.Kind == types.Interval && k.Op != opColumn && k.Op != opLiteral {
-			return nil // perhaps of mixed sign
+			return nil // the interval might have mixed signs
 		}
 		e.Null = e.Null || k.Null
 		e.Loose = e.Loose || k.Loose
@@ -222,7 +223,7 @@ func (g *Gen) apply(s Shape, sp *spec, t types.Type, depth int) *Expr {
 	return e
 }
 
-// texts gives a call its two templates.
+// texts sets the RQL and SQL templates of a call.
 func (sp *spec) texts(g *Gen, e *Expr) {
 	e.RQL, e.SQL = sp.rql, sp.sql
 	if e.RQL == "" {
@@ -237,8 +238,8 @@ func (sp *spec) texts(g *Gen, e *Expr) {
 	}
 }
 
-// otherNumber is a number type; after FLOAT none but itself, as a comparison
-// of an INT or DECIMAL with a FLOAT is not exact.
+// otherNumber returns a random integer or DECIMAL type. It never returns FLOAT, because comparing
+// an INT or a DECIMAL with a FLOAT is inexact.
 func (g *Gen) otherNumber(s Shape, before types.Type) types.Type {
 	list := []types.Type{types.INT, types.DecimalOf(9, 2), types.DecimalOf(4, 1)}
 	for _, c := range s.usable() {
@@ -249,7 +250,7 @@ func (g *Gen) otherNumber(s Shape, before types.Type) types.Type {
 	return pick(g, list)
 }
 
-// noAlias are other names that are not written like a call, or take fewer arguments.
+// noAlias lists aliases that do not use call syntax or that take fewer arguments.
 var noAlias = map[string]bool{"extract": true, "position": true, "^@": true, "aggregate": true, "~": true, "mod": true, "!=": true, "==": true, "->": true, "->>": true,
 	"current_timestamp": true, "ifnull": true, "nvl": true, "quantile": true}
 
@@ -265,7 +266,7 @@ var aliases = sync.OnceValue(func() map[string][]string {
 	return out
 })
 
-// alias is a name of a function.
+// alias returns the name of a function or, at random, one of its aliases.
 func (g *Gen) alias(name string, args int) string {
 	list := aliases()[name]
 	if name == "log10" && args == 2 {

@@ -1,14 +1,14 @@
 package gen
 
-// Feature is a part of the language that a run may leave out. Probe fails with
-// "not supported yet" where rainsql does not have it.
+// A Feature is a part of the language that can be excluded from a run. Its Probe query fails with
+// "not supported yet" if rainsql lacks the feature.
 type Feature struct {
 	Name  string
 	Probe string
-	Verbs []string // that only it makes
+	Verbs []string // verbs that are generated only with this feature
 }
 
-// Features lists them all. Features that are not named here are always used.
+// Features returns the optional features. The rest of the language is always used.
 func Features() []Feature {
 	return []Feature{
 		{"join", "FROM range(2) AS a INNER JOIN range(2) AS b ON a.value = b.value", []string{"INNER JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN", "SEMI JOIN", "ANTI JOIN", "CROSS JOIN"}},

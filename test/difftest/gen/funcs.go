@@ -1,36 +1,51 @@
 package gen
 
-// bothNull is list_concat as DuckDB 2.0 has it: of two NULLs it is empty, where 1.5 gives NULL for columns.
+// bothNull emulates list_concat in DuckDB 2.0, which returns an empty list for two NULLs. DuckDB
+// 1.5 returns NULL if the arguments are columns.
 const bothNull = "coalesce(list_concat({0}, {1}), [])"
 
-// anyText hides from DuckDB that a column is all ASCII: it has another substring
-// for those, which takes a start before the text for the text's own.
+// anyText keeps DuckDB from detecting that a column is all ASCII. Its ASCII-only substring differs
+// by clamping a start position that is before the string.
 const anyText = "substring({0} || '', {1}, {2})"
 
-// spec is one overload of a function, as the generator uses it. args are words,
-// one an argument: a letter for the type, perhaps with a bound on the value's
-// size (see Expr.Max) and "tame"; a choice of literals; T is any type, the same
-// for all of a call, X any type.
+// A spec describes one function overload to the generator.
+//
+// The args field has one word per argument. A word is either a set of literals to choose from or a
+// type code. A type code can be followed by a bound on the value's size (see Expr.Max) and by
+// "tame". T is any type, but the same type throughout a call. X is any type.
 //
 //	B BOOL  I INT  F FLOAT  D DECIMAL  S STRING  Y BYTES  A DATE  M TIMESTAMP  V INTERVAL
-//	LI LIST<INT>  LS LIST<STRING>  LF LIST<FLOAT>  LB LIST<BOOL>  LM LIST<TIMESTAMP>  LT LIST<T>  LLT a list of two of them
-//	J what JSON has one text for
-//	P two FLOATs in a list  E encoded text  N number of any type
-//	'a|b' STRING literals   #1|2 INT literals   @1_day|2_hours INTERVAL literals   [1,2]|[3] lists as both languages write them
+//	LI LIST<INT>  LS LIST<STRING>  LF LIST<FLOAT>  LB LIST<BOOL>  LM LIST<TIMESTAMP>
+//	LT LIST<T>  LLT a list of two LIST<T>  P a list of two FLOATs
+//	J a value with the same JSON in both engines  E an encoded string  N any numeric type
+//	'a|b' STRING literals  #1|2 INT literals  @1_day|2_hours INTERVAL literals
+//	[1,2]|[3] list literals, written the same way in both languages
 //
-// ret is a word like that, or empty for T; its bound may be + * ^ 0: the sum,
-// the product or the maximum of the arguments' bounds, or the first's.
+// The ret field is a word of the same form, or empty for T. Its bound can also be derived from the
+// arguments' bounds: + is their sum, * their product, ^ their maximum, and 0 the bound of the first
+// argument.
+//
+// The how field is a set of flags:
+//
+//	i  the result is inexact
+//	n  the result can be NULL even if no argument is NULL
+//	t  the result is tame if the arguments are tame
+//	w  NULL arguments do not make the result NULL
+//	f  the function fails for some values
+//	1  the function does not accept narrower types
+//	<  T cannot be a STRUCT
+//	x  the arguments cannot have nested types
+//	^  the result's bound is the maximum of the arguments' bounds
 type spec struct {
 	name string
 	args string
 	ret  string
-	rql  string // "" is {f}({*})
-	sql  string // "" is as RQL writes it, under the function's own name
-	how  string // i inexact, n NULL though no argument is, t tame where the arguments are, w without its NULLs, f fails for some values, 1 takes
-	// no narrower type, < no STRUCT, x nothing nested; ^ is a bound
+	rql  string // RQL template; "" means {f}({*})
+	sql  string // SQL template; "" means rql with the function's own name
+	how  string
 }
 
-// scalars are the functions that need nothing special.
+// scalars lists the scalar functions that need no special handling.
 var scalars = []spec{
 	// operators
 	{"+", "I<4e18 I<4e18", "I<+", "({0} + {1})", "", ""},
@@ -98,7 +113,7 @@ var scalars = []spec{
 	{"||", "S X", "S", "({0} || {1})", "({0} || CAST({1} AS VARCHAR))", "x"},
 	{"||", "X S", "S", "({0} || {1})", "(CAST({0} AS VARCHAR) || {1})", "x"},
 
-	// text
+	// strings
 	{"ascii", "S", "I<2e6", "", "", ""},
 	{"chr", "I<9e18", "S<4", "{f}(abs({0} % 1000) + 32)", "chr(CAST(abs({0} % 1000) + 32 AS INTEGER))", ""},
 	{"concat", "S S S", "S<+", "", "", "w1"},
@@ -272,7 +287,7 @@ var scalars = []spec{
 	{"date_trunc", "'year|month|week|day|hour|minute|second|quarter|millisecond|microsecond' M", "M<0", "", "", "1"},
 	{"epoch", "M", "F<1e12", "", "", ""},
 	{"epoch", "V", "F<1e12", "", "", "i"},
-	{"epoch_ms", "M", "I<1e16", "", "((epoch_us({0}) + CASE WHEN epoch_us({0}) < 0 THEN -500 ELSE 500 END) // 1000)", ""}, // rounds, as DuckDB 2.0
+	{"epoch_ms", "M", "I<1e16", "", "((epoch_us({0}) + CASE WHEN epoch_us({0}) < 0 THEN -500 ELSE 500 END) // 1000)", ""}, // rounds like DuckDB 2.0
 	{"epoch_ms", "I<1e14", "M<1e11", "", "", ""},
 	{"epoch_us", "M", "I<1e18", "", "", ""},
 	{"last_day", "M", "A", "", "", ""},
@@ -361,7 +376,8 @@ var scalars = []spec{
 	{"list_distinct", "LT", "LT", "list_sort({f}({0}))", "list_sort(list_distinct({0}), 'ASC', 'NULLS LAST')", "r<"},
 	{"list_first", "LT", "", "", "", "n"},
 	{"list_last", "LT", "", "", "", "n"},
-	// DuckDB's positions of equal elements are any: what they choose is compared
+	// DuckDB orders equal elements arbitrarily, so compare the selected elements instead of their
+	// positions.
 	{"list_grade_up", "LT", "LT", "list_select({0}, {f}({0}))", "list_sort({0}, 'ASC', 'NULLS LAST')", "r<"},
 	{"list_grade_up", "LT 'asc|desc|DESC'", "LT", "list_select({0}, {f}({0}, {1}))", "list_sort({0}, {1}, 'NULLS LAST')", "r<"},
 	{"list_grade_up", "LT 'asc|desc' 'nulls first|nulls last'", "LT", "list_select({0}, {f}({0}, {1}, {2}))", "list_sort({0}, {1}, {2})", "r<"},
@@ -443,7 +459,7 @@ var scalars = []spec{
 	{"to_json", "D", "S", "CAST({f}({*}) AS STRING)", "CAST({0} AS VARCHAR)", ""},
 	{"to_json", "M<1e10", "S", "CAST({f}(date_trunc('second', {0})) AS STRING)", "strftime({0}, '\"%Y-%m-%dT%H:%M:%SZ\"')", "1"},
 
-	// conditions
+	// conditionals
 	{"coalesce", "T T", "", "", "", "^"},
 	{"coalesce", "T T T", "", "", "", "^"},
 	{"greatest", "T T", "", "", "", "^w<r"},
@@ -478,5 +494,5 @@ var scalars = []spec{
 	{"hash", "T T", "B", "(hash({0}) = hash({0}))", "TRUE", "w"},
 }
 
-// jsons are texts of JSON, as an argument.
+// jsons is an argument specification that chooses among JSON string literals.
 const jsons = `'{"a": 1, "b": [1, "x", null], "c": {"d": 2.5, "e": false}}|[1, 2, {"a": "y"}]|"text"|12|-0.5|null|true|{"a": "q\"uote", "b": []}|[]|{}|[[1], [2, 3]]|{"a": null}'`

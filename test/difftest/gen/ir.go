@@ -1,10 +1,9 @@
-// Package gen makes random tables and random pipelines over them. A pipeline
-// is a typed tree from which two texts are rendered: RQL for rainsql, and SQL
-// for DuckDB, one nested SELECT a verb.
+// Package gen generates random tables and random pipelines over them. A pipeline is a typed tree
+// that is rendered both as RQL for rainsql and as SQL for DuckDB, with one nested SELECT per verb.
 //
-// In SQL every column is called x<ID>; a table whose rows have an order
-// carries it in a hidden column o: the rows' numbers where the order is total,
-// else the rank of each row, equal for rows of which either may come first.
+// In SQL, every column is named x<ID>. An ordered relation stores its order in a hidden column
+// named o. If the order is total, o is the row number. Otherwise, o is the rank, which is equal for
+// rows that may appear in either order.
 package gen
 
 import (
@@ -16,37 +15,37 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// Col is a column at some place of a pipeline. Its ID is its identity.
+// A Col is a column at some point in a pipeline. It is identified by its ID.
 type Col struct {
 	ID      int
-	Name    string // in RQL
-	Qual    string // the table's name in RQL; "" where none leads to it
+	Name    string // name in RQL
+	Qual    string // table qualifier in RQL; "" if the column has none
 	T       types.Type
-	Null    bool    // may hold NULL
-	Max     float64 // no value is larger; see Expr.Max
-	Tame    bool    // of a FLOAT: sums of it are exact
-	Inexact bool    // may differ a little between engines: carried and compared, never computed with
-	Loose   bool    // an engine may keep any of several values that it holds equal
+	Null    bool    // may contain NULL
+	Max     float64 // upper bound on the values; see Expr.Max
+	Tame    bool    // sums of this FLOAT column are exact
+	Inexact bool    // Inexact columns may differ slightly between engines. They are passed through and compared but never used in expressions.
+	Loose   bool    // an engine may keep any one of several equal values
 }
 
 func (c *Col) sql() string { return "x" + strconv.Itoa(c.ID) }
 
-// Order is the known order of rows.
+// Order describes how much is known about the order of rows.
 type Order int
 
-// The orders.
+// Orders, from weakest to strongest.
 const (
 	NoOrder Order = iota
 	PartialOrder
 	TotalOrder
 )
 
-// Shape is the known form of a table between two verbs.
+// A Shape describes the relation between two verbs.
 type Shape struct {
 	Cols  []*Col
 	Order Order
-	Key   []int   // columns that together are never the same in two rows; nil: none known
-	Rows  float64 // at most
+	Key   []int   // column IDs of a unique key; nil if unknown
+	Rows  float64 // upper bound on the number of rows
 }
 
 func (s Shape) find(id int) *Col {
@@ -58,7 +57,7 @@ func (s Shape) find(id int) *Col {
 	return nil
 }
 
-// keyed reports whether the key is still there.
+// keyed reports whether the shape has a key and still contains all of its columns.
 func (s Shape) keyed() bool {
 	for _, id := range s.Key {
 		if s.find(id) == nil {
@@ -77,7 +76,8 @@ func (s Shape) inexact() bool {
 	return false
 }
 
-// ref is how RQL names a column within the shape; ok is false where it cannot.
+// ref returns the RQL reference to a column. The boolean is false if the column cannot be
+// referenced unambiguously.
 func (s Shape) ref(c *Col) (string, bool) {
 	same, qualified := 0, 0
 	for _, d := range s.Cols {
@@ -97,7 +97,7 @@ func (s Shape) ref(c *Col) (string, bool) {
 	return val.Name(c.Name), false
 }
 
-// usable lists the columns that an expression may name.
+// usable returns the columns that an expression can reference.
 func (s Shape) usable() []*Col {
 	var out []*Col
 	for _, c := range s.Cols {
@@ -108,7 +108,8 @@ func (s Shape) usable() []*Col {
 	return out
 }
 
-// plain lists the columns that a verb may name, which takes no table's name.
+// plain returns the columns that can be referenced without a table qualifier, as some verbs
+// require.
 func (s Shape) plain() []*Col {
 	var out []*Col
 	for _, c := range s.Cols {
@@ -130,25 +131,25 @@ func (s Shape) sqlCols() string {
 	return strings.Join(parts, ", ")
 }
 
-// Expr is a node of an expression. Its texts hold {0}, {1} … for its children
-// and {f} for the function's name; a column has none, nor has a subquery.
+// An Expr is a node in an expression tree. Its RQL and SQL templates use {0}, {1} and so on for its
+// children, and {f} for the function name. Columns and subqueries have no templates.
 type Expr struct {
-	Op      string // for the coverage: a function of the function table, or what else it is
+	Op      string // function or operation name, used for coverage
 	T       types.Type
 	Kids    []*Expr
 	RQL     string
 	SQL     string
-	Col     int // the column's ID, if Op is "column"
+	Col     int // column ID if Op is "column"
 	Sub     *Rel
-	Value   any     // of a literal
+	Value   any     // value if Op is "literal"
 	Null    bool    // may be NULL
-	Max     float64 // bound of a number's size, a text's length, a date's days, a timestamp's and interval's seconds from 0
+	Max     float64 // Max bounds the size of the value: the magnitude of a number, the length of a string, the days of a date, or the seconds of a timestamp or interval.
 	Tame    bool
 	Inexact bool
 	Loose   bool
 	Fails   bool   // may fail for some rows
-	Agg     bool   // an aggregate, or OVER
-	Before  string // columns that SQL computes before it aggregates; {by} are the keys
+	Agg     bool   // is an aggregate or a window function
+	Before  string // SQL columns to compute before grouping; {by} is the keys
 
 	// InputOrder marks an aggregate that RQL applies in the order of its input. A SQL subquery has
 	// no order, so every SQL rendering needs an explicit ORDER BY in the call.
@@ -167,14 +168,14 @@ func (e *Expr) walk(f func(*Expr)) {
 	}
 }
 
-// fails reports whether any part may fail.
+// fails reports whether any subexpression may fail.
 func (e *Expr) fails() bool {
 	any := false
 	e.walk(func(x *Expr) { any = any || x.Fails })
 	return any
 }
 
-// scope is where an expression stands: its table, and those around it.
+// A scope holds the input relation of an expression and the scopes of the enclosing queries.
 type scope struct {
 	shape Shape
 	outer *scope
@@ -203,8 +204,8 @@ func (sc *scope) sql(e *Expr) string {
 	return fill(e.SQL, e, func(k *Expr) string { return sc.sql(k) }, func() string { return e.Sub.sqlOnly(sc) })
 }
 
-// fill puts children into a template: {0} … are children, {*} all of them
-// separated by commas, {q} the subquery, {o} the hidden order.
+// fill expands a template. {0}, {1} and so on are the children, {*} is all children separated by
+// commas, and {q} is the subquery.
 func fill(template string, e *Expr, kid func(*Expr) string, sub func() string) string {
 	var sb strings.Builder
 	for {
@@ -227,7 +228,7 @@ func fill(template string, e *Expr, kid func(*Expr) string, sub func() string) s
 			}
 		case ok && name == "q":
 			sb.WriteString(sub())
-		default: // a brace of the language
+		default: // a literal brace, not a placeholder
 			sb.WriteByte('{')
 			template = rest
 			continue
@@ -236,7 +237,7 @@ func fill(template string, e *Expr, kid func(*Expr) string, sub func() string) s
 	}
 }
 
-// Literal makes a literal.
+// Literal returns a literal expression with value v and type t.
 func Literal(v any, t types.Type) *Expr {
 	e := &Expr{Op: opLiteral, T: t, Value: v, RQL: val.RQL(v, t), SQL: val.SQL(v, t), Null: v == nil, Max: size(v)}
 	e.Tame = tameValue(v)
@@ -247,18 +248,18 @@ func column(c *Col) *Expr {
 	return &Expr{Op: opColumn, T: c.T, Col: c.ID, Null: c.Null, Max: c.Max, Tame: c.Tame, Inexact: c.Inexact, Loose: c.Loose}
 }
 
-// Step is a verb.
+// A Step is one verb of a pipeline.
 type Step interface {
-	// Verb names it for the coverage.
+	// Verb returns the step's name in the coverage report.
 	Verb() string
 	// Apply returns the shape of the result.
 	Apply(in Shape) Shape
-	// RQL is its text. SQL makes a SELECT around another.
+	// RQL returns the step as an RQL verb, and SQL returns it as a SELECT around the subquery in.
 	RQL(sc *scope) string
 	SQL(in string, sc *scope) string
-	// Uses lists the expressions it evaluates, to be looked at or replaced.
+	// Uses returns pointers to the step's expressions so that they can be inspected or replaced.
 	Uses() []**Expr
-	// Copy is a deep enough copy: what Uses points to may change.
+	// Copy returns a copy whose expressions can be modified without affecting the original.
 	Copy() Step
 }
 
@@ -268,7 +269,7 @@ type Rel struct {
 	Steps []Step
 }
 
-// Source is the beginning of a pipeline.
+// A Source is the input at the start of a pipeline.
 type Source interface {
 	Shape() Shape
 	RQL(outer *scope) string
@@ -276,7 +277,7 @@ type Source interface {
 	Copy() Source
 }
 
-// Shapes are the shapes before the first verb, after it, and so on.
+// Shapes returns the shape of the source, followed by the shape after each step.
 func (r *Rel) Shapes() []Shape {
 	s := r.Src.Shape()
 	out := []Shape{s}
@@ -287,13 +288,13 @@ func (r *Rel) Shapes() []Shape {
 	return out
 }
 
-// Shape is that of the result.
+// Shape returns the shape of the pipeline's result.
 func (r *Rel) Shape() Shape {
 	s := r.Shapes()
 	return s[len(s)-1]
 }
 
-// Copy copies a pipeline; columns and tables are shared.
+// Copy returns a copy of the pipeline that shares its columns and tables.
 func (r *Rel) Copy() *Rel {
 	out := &Rel{Src: r.Src.Copy()}
 	for _, s := range r.Steps {
@@ -322,14 +323,14 @@ func (r *Rel) sqlIn(outer *scope) string {
 	return text
 }
 
-// sqlOnly is the pipeline with nothing but its columns, for a subquery.
+// sqlOnly returns the pipeline's SQL without the hidden order column, for use as a subquery.
 func (r *Rel) sqlOnly(outer *scope) string {
 	s := r.Shape()
 	s.Order = NoOrder
 	return "SELECT " + s.sqlCols() + " FROM (" + r.sqlIn(outer) + ")"
 }
 
-// Query is a whole script: LETs, then a pipeline.
+// A Query is a complete script, made up of LET statements and a main pipeline.
 type Query struct {
 	Lets []*Let
 	Main *Rel
@@ -341,7 +342,7 @@ type Let struct {
 	Body *Rel
 }
 
-// RQL is the query for rainsql.
+// RQL returns the query as RQL.
 func (q *Query) RQL() string {
 	var sb strings.Builder
 	for _, l := range q.Lets {
@@ -351,8 +352,8 @@ func (q *Query) RQL() string {
 	return sb.String()
 }
 
-// SQL is the query for DuckDB. If its rows have an order, their number or
-// rank is its last column.
+// SQL returns the query as SQL for DuckDB. If the result is ordered, its last column is the row
+// number or rank.
 func (q *Query) SQL() string {
 	var sb strings.Builder
 	for i, l := range q.Lets {
@@ -367,7 +368,8 @@ func (q *Query) SQL() string {
 	return strings.TrimSpace(sb.String())
 }
 
-// Ordered reports whether an aggregate depends on the order of the rows, which a subquery of SQL has not.
+// Ordered reports whether an aggregate depends on the order of its input, which a SQL subquery does
+// not preserve.
 func (q *Query) Ordered() (found bool) {
 	for _, r := range q.Rels() {
 		for _, s := range r.Steps {
@@ -379,7 +381,7 @@ func (q *Query) Ordered() (found bool) {
 	return found
 }
 
-// InOwnWords is the query with its expressions written in SQL as RQL writes them.
+// InOwnWords returns a copy of the query whose SQL uses RQL's syntax for expressions.
 func (q *Query) InOwnWords() *Query {
 	out := q.Copy()
 	for _, r := range out.Rels() {
@@ -404,7 +406,7 @@ func (q *Query) InOwnWords() *Query {
 	return out
 }
 
-// Copy copies a query.
+// Copy returns a copy of the query that can be modified independently.
 func (q *Query) Copy() *Query {
 	out := &Query{}
 	renamed := map[*Let]*Let{}

@@ -11,14 +11,15 @@ import (
 
 // Join is a JOIN of any kind.
 type Join struct {
-	Kind  string // LEFT
+	Kind  string // for example, "LEFT"
 	Right *Rel
-	Alias string // of the right side, always
+	Alias string // alias of the right input; always set
 	On    *Expr  // nil for CROSS and USING
 	Using []Using
 }
 
-// Using is a column of USING: the columns of both sides, and the joint one.
+// A Using is one column of a USING clause. It holds the IDs of the left and right columns and the
+// merged output column.
 type Using struct {
 	Left, Right int
 	Out         *Col
@@ -27,13 +28,13 @@ type Using struct {
 // Verb implements Step.
 func (j *Join) Verb() string { return j.Kind + " JOIN" }
 
-// Inner is the right side.
+// Inner returns the right input.
 func (j *Join) Inner() *Rel { return j.Right }
 
-// half reports a join that only chooses left rows.
+// half reports whether the join is a semi or anti join, which only filters the left rows.
 func (j *Join) half() bool { return j.Kind == "SEMI" || j.Kind == "ANTI" }
 
-// Sees returns the columns that the condition can use: those of both sides.
+// Sees returns the columns that the join condition can reference, from both inputs.
 func (j *Join) Sees(in Shape) Shape {
 	right := j.Right.Shape()
 	return Shape{Cols: slices.Concat(in.Cols, requalify(right.Cols, j.Alias)), Rows: in.Rows * right.Rows}
@@ -174,11 +175,11 @@ func (j *Join) Copy() Step {
 	return &c
 }
 
-// Parts counts the removable parts: a column of USING, or the condition's own parts,
-// which are expressions already.
+// Parts returns the number of USING columns that the shrinker may remove. An ON condition is shrunk
+// as an expression instead.
 func (j *Join) Parts() int { return len(j.Using) * min(1, len(j.Using)-1) }
 
-// RemovePart removes one.
+// RemovePart removes USING column i.
 func (j *Join) RemovePart(i int) { j.Using = slices.Delete(j.Using, i, i+1) }
 
 func (g *Gen) join(s Shape) Step {
@@ -208,7 +209,7 @@ func (g *Gen) join(s Shape) Step {
 			conds = append(conds, e)
 		}
 	}
-	if len(conds) == 0 || g.chance(0.5) { // a further condition
+	if len(conds) == 0 || g.chance(0.5) { // add a residual condition
 		if e := g.expr(both, want{t: types.BOOL, bare: true}, 2); e.uses() {
 			conds = append(conds, e)
 		}
@@ -223,7 +224,8 @@ func (g *Gen) join(s Shape) Step {
 	return j
 }
 
-// using finds columns of the same name and type.
+// using fills j.Using with columns that have the same name and type on both sides, and reports
+// whether it found any.
 func (g *Gen) using(s, rs Shape, j *Join) bool {
 	for _, l := range s.usable() {
 		if l.Qual == "" && slices.ContainsFunc(s.Cols, func(c *Col) bool { return c != l && c.Name == l.Name }) {
@@ -244,7 +246,7 @@ func (g *Gen) using(s, rs Shape, j *Join) bool {
 	return len(j.Using) > 0
 }
 
-// meeting lists the columns of both sides that compare.
+// meeting returns the pairs of left and right columns that can be compared.
 func meeting(s, rs, both Shape) [][2]*Col {
 	var pairs [][2]*Col
 	for _, l := range both.usable() {
@@ -261,7 +263,7 @@ func meeting(s, rs, both Shape) [][2]*Col {
 	return pairs
 }
 
-// equality compares a column of each side.
+// equality generates an equality between a left and a right column.
 func (g *Gen) equality(s, rs, both Shape) *Expr {
 	pairs := meeting(s, rs, both)
 	if len(pairs) == 0 {
@@ -273,7 +275,7 @@ func (g *Gen) equality(s, rs, both Shape) *Expr {
 		pairs = rare
 	}
 	p := pick(g, pairs)
-	for range 3 { // keys of few values meet more often
+	for range 3 { // prefer low-cardinality keys, which match more often
 		if p[0].Max > 10 {
 			p = pick(g, pairs)
 		}

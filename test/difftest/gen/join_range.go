@@ -2,8 +2,8 @@ package gen
 
 import "github.com/rainsql/rainsql/expr/types"
 
-// within holds a column of one side between two of the other, or beside one of
-// them. The two may be the same, or the wrong way round.
+// within generates a range condition that bounds a column of one input by one or two columns of the
+// other. The two bounds may be identical or reversed.
 func (g *Gen) within(s, rs, both Shape) []*Expr {
 	turned := g.chance(0.5)
 	ends := map[*Col][]*Col{}
@@ -27,7 +27,7 @@ func (g *Gen) within(s, rs, both Shape) []*Expr {
 	low, high := pick(g, ends[point]), pick(g, ends[point])
 	compare := func(op string, end *Col) *Expr {
 		kids := []*Expr{column(point), column(end)}
-		if g.chance(0.3) { // the same, written from the other end
+		if g.chance(0.3) { // swap the operands and flip the operator
 			op, kids = map[string]string{"<": ">", "<=": ">=", ">": "<", ">=": "<="}[op], []*Expr{kids[1], kids[0]}
 		}
 		text := "({0} " + op + " {1})"

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// fromColumn finds a column of the type.
+// fromColumn returns a reference to a random column of the wanted type, or nil if no column fits.
 func (g *Gen) fromColumn(s Shape, w want) *Expr {
 	var fit []*Col
 	for _, c := range s.usable() {
@@ -34,7 +34,7 @@ func (g *Gen) fromColumn(s Shape, w want) *Expr {
 	return nil
 }
 
-// anyType is a type that a column of the table has, or any.
+// anyType returns a random type, preferring the types of the input columns.
 func (g *Gen) anyType(s Shape) types.Type {
 	if cols := s.usable(); len(cols) > 0 && g.chance(0.65) {
 		return pick(g, cols).T
@@ -42,7 +42,7 @@ func (g *Gen) anyType(s Shape) types.Type {
 	return pick(g, roots)
 }
 
-// literal makes a literal.
+// literal generates a literal that satisfies w.
 func (g *Gen) literal(w want) *Expr {
 	if g.chance(0.12) || w.t.Kind == types.Struct && !g.features["struct"] {
 		e := Literal(nil, w.t)
@@ -72,13 +72,11 @@ func (g *Gen) literal(w want) *Expr {
 	return Literal(nil, w.t)
 }
 
-// castTo writes CAST.
 func castTo(e *Expr, t types.Type, op string) *Expr {
 	return &Expr{Op: op, T: t, Kids: []*Expr{e}, RQL: "CAST({0} AS " + t.String() + ")", SQL: "CAST({0} AS " + val.SQLType(t) + ")",
 		Null: e.Null, Max: e.Max, Inexact: e.Inexact, Tame: e.Tame}
 }
 
-// tryCast writes TRY_CAST.
 func tryCast(e *Expr, t types.Type) *Expr {
 	out := castTo(e, t, "try_cast")
 	out.RQL, out.SQL = "TRY_"+out.RQL, "TRY_"+out.SQL
@@ -86,7 +84,7 @@ func tryCast(e *Expr, t types.Type) *Expr {
 	return out
 }
 
-// field takes a field of a struct.
+// field generates a struct field access of the wanted type, or returns nil.
 func (g *Gen) field(s Shape, w want) *Expr {
 	if !g.chance(0.15) {
 		return nil
@@ -106,7 +104,7 @@ func (g *Gen) field(s Shape, w want) *Expr {
 	return nil
 }
 
-// structLiteral makes a struct of its fields.
+// structLiteral generates a struct literal with an expression for each field.
 func (g *Gen) structLiteral(s Shape, w want, depth int) *Expr {
 	if !g.features["struct"] {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Over is an EXTEND of window functions; it is a verb of its own in the coverage.
+// Over is an EXTEND with window functions. It counts as a separate verb in the coverage report.
 type Over struct{ Extend }
 
 // Verb implements Step.
@@ -17,8 +17,10 @@ func (*Over) Verb() string { return "OVER" }
 // Copy implements Step.
 func (o *Over) Copy() Step { return &Over{Extend{copyItems(o.Items)}} }
 
-// overs are the window functions, written like aggregates. how also knows: k
-// takes no frame, p needs an order that is total for a result that is sure.
+// overs lists the window functions in the same format as aggregates. The how field has two more
+// flags:
+//   - k: the function does not take a frame
+//   - p: the result is deterministic only if the order is total
 var overs = []spec{
 	{"row_number", "", "I", "row_number()", "row_number()", "kw"},
 	{"rank", "", "I", "rank()", "rank()", "kwe"},
@@ -96,7 +98,7 @@ func (g *Gen) over(s Shape) *Expr {
 		e.Inexact, e.Loose = true, true
 	}
 	if t.Kind == types.Interval && slices.ContainsFunc(e.Kids, func(k *Expr) bool { return k.T.Kind == types.Interval && k.Op != opColumn }) {
-		return nil // perhaps of mixed sign
+		return nil // the interval might have mixed signs
 	}
 	rql, sql := sp.rql, sp.sql
 	aggregate := !strings.Contains(sp.how, "k") && !strings.HasSuffix(sp.name, "_value")
@@ -118,7 +120,7 @@ func (g *Gen) over(s Shape) *Expr {
 	return e
 }
 
-// window makes the part after OVER, in both languages.
+// window generates the OVER clause in both RQL and SQL.
 func (g *Gen) window(s Shape, sp *spec, e *Expr) (rql, sql string) {
 	use := func(k *Expr) string {
 		e.Kids = append(e.Kids, k)
@@ -140,7 +142,7 @@ func (g *Gen) window(s Shape, sp *spec, e *Expr) (rql, sql string) {
 		sqlKeys = append(sqlKeys, at+dir+nulls)
 	}
 	list := s.usable()
-	equal := strings.Contains(sp.how, "e") // rows of equal keys give equal results
+	equal := strings.Contains(sp.how, "e") // peer rows get the same result
 	frameless := strings.Contains(sp.how, "k")
 	peers := !frameless && g.chance(0.3) && sp.name != "string_agg" && !strings.HasSuffix(sp.name, "_value")
 	if peers && g.chance(0.4) {
@@ -177,13 +179,12 @@ func (g *Gen) window(s Shape, sp *spec, e *Expr) (rql, sql string) {
 	return " OVER (" + strings.Join(rqlParts, " ") + ")", " OVER (" + strings.Join(sqlParts, " ") + ")"
 }
 
-// hasColumn reports a column of the type.
 func hasColumn(s Shape, t types.Type) bool {
 	return slices.ContainsFunc(s.usable(), func(c *Col) bool { return c.T.Equal(t) })
 }
 
-// rangeFrame makes an order by one key, and a frame that reaches so far from
-// its value; nothing where no column is fit for it.
+// rangeFrame generates an ORDER BY with one key and a RANGE frame with offsets from that key. It
+// returns empty strings if no column is suitable.
 func (g *Gen) rangeFrame(list []*Col, use func(*Expr) string) (rql, sql string) {
 	for _, c := range some(g, list, 20) {
 		far, key := []string{"1", "2", "10"}, ""

@@ -8,14 +8,15 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// maker makes a verb that fits a table, or nil.
+// A maker generates one kind of step. Its make function returns nil if the step does not apply to
+// the input.
 type maker struct {
 	weight  int
-	feature string // must be on; "" always is
+	feature string // required feature, or "" if always available
 	make    func(g *Gen, s Shape) Step
 }
 
-// makers are the verbs.
+// makers returns the generators for all verbs, with their weights.
 func makers() []maker {
 	return []maker{
 		{14, "", (*Gen).filter},
@@ -39,7 +40,7 @@ func makers() []maker {
 	}
 }
 
-// Query makes a random query.
+// Query generates a random query.
 func (g *Gen) Query() *Query {
 	g.lets, g.depth, g.subqueries = nil, 0, false
 	q := &Query{}
@@ -59,7 +60,7 @@ func (g *Gen) Query() *Query {
 		}
 	}
 	q.Main = g.rel(1 + g.n(6))
-	if len(g.lets) > 0 { // those that are not read are of no use
+	if len(g.lets) > 0 { // remove unreferenced LETs
 		used := map[*Let]bool{}
 		for range g.lets {
 			for _, r := range q.Rels() {
@@ -73,7 +74,7 @@ func (g *Gen) Query() *Query {
 	return q
 }
 
-// rel makes a pipeline of about n verbs.
+// rel generates a pipeline with about n verbs.
 func (g *Gen) rel(n int) *Rel {
 	g.depth++
 	defer func() { g.depth-- }()
@@ -113,8 +114,8 @@ func (g *Gen) rel(n int) *Rel {
 	return r
 }
 
-// follows reports whether a verb may stand behind others: AS behind BY would
-// name the last key.
+// follows reports whether st can follow the preceding steps. For example, an AS after a BY clause
+// would be parsed as the alias of the last key.
 func follows(before []Step, st Step) bool {
 	if len(before) == 0 {
 		return true
@@ -179,8 +180,8 @@ func (g *Gen) source() Source {
 	return f
 }
 
-// failing makes a pipeline whose only computation may fail in some rows: both
-// engines must then fail, or neither.
+// failing generates a pipeline with a single expression that may fail on some rows. Either both
+// engines or neither must fail.
 func (g *Gen) failing() *Rel {
 	t := pick(g, g.tables)
 	f := &fromTable{table: t, cols: g.instance(t.Cols, "")}

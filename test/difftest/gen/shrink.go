@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Smaller yields queries a little smaller than q, the most hopeful first. Each
-// is a copy of its own. They need not mean what q means.
+// Smaller yields slightly smaller variants of q, the most promising first. Each variant is an
+// independent copy and may differ from q in meaning.
 func Smaller(q *Query) iter.Seq[*Query] {
 	return func(yield func(*Query) bool) {
 		for r, rel := range q.Rels() {
@@ -56,7 +56,7 @@ func smallerSource(q *Query, r int, rel *Rel, yield func(*Query) bool) bool {
 	return true
 }
 
-// smallerItems leaves out parts of verbs.
+// smallerItems yields variants with one part of a verb removed.
 func smallerItems(q *Query, r int, rel *Rel, yield func(*Query) bool) bool {
 	for i, st := range rel.Steps {
 		p, ok := st.(interface{ Parts() int })
@@ -74,11 +74,11 @@ func smallerItems(q *Query, r int, rel *Rel, yield func(*Query) bool) bool {
 	return true
 }
 
-// smallerExprs puts parts of expressions in their place.
+// smallerExprs yields variants with one expression replaced by a subexpression or a literal.
 func smallerExprs(q *Query, r int, rel *Rel, yield func(*Query) bool) bool {
 	for i := -1; i < len(rel.Steps); i++ {
 		for u := range usesOf(rel, i) {
-			for path := 0; ; path++ { // the nodes in the order of a walk
+			for path := 0; ; path++ { // path is the index of a node in walk order
 				n := nodeAt(*usesOf(rel, i)[u], path)
 				if n == nil {
 					break
@@ -119,7 +119,7 @@ func nodeAt(e *Expr, n int) *Expr {
 	return found
 }
 
-// replacements are simpler expressions of the same type.
+// replacements returns simpler expressions of the same type as e.
 func replacements(e *Expr) []*Expr {
 	if e.Op == opColumn || e.Op == opLiteral {
 		return nil
@@ -136,7 +136,7 @@ func replacements(e *Expr) []*Expr {
 	return out
 }
 
-// simplest is a literal to stand for anything.
+// simplest returns a simple literal of type t to use as a placeholder.
 func simplest(t types.Type) *Expr {
 	g := New(1, 1, nil)
 	if t.IsNested() {
@@ -145,9 +145,8 @@ func simplest(t types.Type) *Expr {
 	return Literal(g.value(t, few), t)
 }
 
-// repair makes a query whole again from which something was taken: what names
-// a column that is not there any more becomes a literal, a verb with nothing
-// left to do goes. It returns false where that cannot be.
+// repair makes a query valid again after a part was removed. It replaces references to missing
+// columns with literals and removes empty verbs. It returns false if the query cannot be repaired.
 func (q *Query) repair() bool {
 	used := map[*Let]bool{}
 	for _, r := range q.Rels() {
@@ -265,7 +264,8 @@ func (r *Rel) repair(outer *scope) bool {
 	return true
 }
 
-// stepScope is the scope of a verb's expressions: mostly the table before it.
+// stepScope returns the columns visible to a step's expressions. For most steps, these are the
+// input columns.
 func stepScope(st Step, s Shape) Shape {
 	if x, ok := st.(interface{ Sees(Shape) Shape }); ok {
 		return x.Sees(s)
@@ -273,7 +273,8 @@ func stepScope(st Step, s Shape) Shape {
 	return s
 }
 
-// mend replaces what names lost columns.
+// mend replaces references to columns that no longer exist with literals. It returns false if a
+// subquery cannot be repaired.
 func mend(e *Expr, sc *scope) bool {
 	if e.Op == opColumn {
 		for s := sc; s != nil; s = s.outer {
@@ -295,35 +296,36 @@ func mend(e *Expr, sc *scope) bool {
 	return true
 }
 
-// Parts and RemovePart of the verbs that have parts.
+// The shrinker uses the Parts and RemovePart methods to remove individual items or keys from a
+// verb.
 
-// Parts counts items.
+// Parts returns the number of removable items.
 func (t *Transform) Parts() int { return len(t.Items) }
 
-// RemovePart removes one.
+// RemovePart removes part i.
 func (t *Transform) RemovePart(i int) { t.Items = slices.Delete(t.Items, i, i+1) }
 
-// Parts counts items.
+// Parts returns the number of removable items.
 func (e *Extend) Parts() int { return len(e.Items) * min(1, len(e.Items)-1) }
 
-// RemovePart removes one.
+// RemovePart removes part i.
 func (e *Extend) RemovePart(i int) { e.Items = slices.Delete(e.Items, i, i+1) }
 
-// Parts counts items.
+// Parts returns the number of removable items.
 func (s *Set) Parts() int { return len(s.Items) * min(1, len(s.Items)-1) }
 
-// RemovePart removes one.
+// RemovePart removes part i.
 func (s *Set) RemovePart(i int) {
 	s.Items, s.Old = slices.Delete(s.Items, i, i+1), slices.Delete(s.Old, i, i+1)
 }
 
-// Parts counts keys.
+// Parts returns the number of removable keys.
 func (s *Sort) Parts() int { return len(s.Keys) * min(1, len(s.Keys)-1) }
 
-// RemovePart removes one.
+// RemovePart removes part i.
 func (s *Sort) RemovePart(i int) { s.Keys = slices.Delete(s.Keys, i, i+1) }
 
-// Parts counts keys and items.
+// Parts returns the number of removable keys and items.
 func (a *Aggregate) Parts() int {
 	if len(a.Keys)+len(a.Items) == 1 {
 		return 0
@@ -331,7 +333,7 @@ func (a *Aggregate) Parts() int {
 	return len(a.Keys) + len(a.Items)
 }
 
-// RemovePart removes one.
+// RemovePart removes part i.
 func (a *Aggregate) RemovePart(i int) {
 	if i < len(a.Keys) {
 		a.Keys = slices.Delete(a.Keys, i, i+1)
@@ -341,7 +343,7 @@ func (a *Aggregate) RemovePart(i int) {
 	a.Items = slices.Delete(a.Items, i, i+1)
 }
 
-// Without makes a table with only some of its rows, and all columns.
+// Without returns a copy of the table with a new name and only the rows in keep.
 func (t *Table) Without(name string, keep [][]any) *Table {
 	n := *t
 	n.Name, n.Rows = name, keep
@@ -352,8 +354,8 @@ func (t *Table) Without(name string, keep [][]any) *Table {
 	return &n
 }
 
-// NarrowTo makes the query read a copy of a table without the columns it does
-// not need; nil where it needs all. The key stays.
+// NarrowTo returns a copy of the query and a copy of t without the unused columns. The key column
+// is always kept. It returns nil if all columns are used.
 func (q *Query) NarrowTo(t *Table, name string) (*Query, *Table) {
 	text := q.SQL()
 	c := q.Copy()
@@ -398,7 +400,8 @@ func (q *Query) NarrowTo(t *Table, name string) (*Query, *Table) {
 	return c, out
 }
 
-// mentions counts a name twice: once it is made, then it is used.
+// mentions reports whether a column is used. The name must occur at least twice, because one
+// occurrence is its definition.
 func mentions(text, name string) bool {
 	n := 0
 	for i := 0; i+len(name) <= len(text); i++ {
@@ -409,7 +412,8 @@ func mentions(text, name string) bool {
 	return n > 1
 }
 
-// Signature names the parts of a small query, to tell differences apart.
+// Signature returns the verbs and operations in a shrunk query. It is used to deduplicate
+// differences.
 func (q *Query) Signature() string {
 	var parts []string
 	for _, r := range q.Rels() {

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Key is a key of SORT.
+// A Key is a sort key.
 type Key struct {
 	E          *Expr
 	Desc       bool
@@ -63,14 +63,14 @@ func (sc *scope) sqlKeys(keys []Key) string {
 	return strings.Join(parts, ", ")
 }
 
-// Sort puts rows in order.
+// Sort is the SORT step.
 type Sort struct{ Keys []Key }
 
 // Verb implements Step.
 func (*Sort) Verb() string { return "SORT" }
 
-// Apply implements Step: the order is total where it was before, or where the
-// keys tell any two rows apart.
+// Apply implements Step. The output order is total if the input order is total or the sort keys are
+// unique.
 func (s *Sort) Apply(in Shape) Shape {
 	out := in
 	out.Order = max(in.Order, PartialOrder)
@@ -86,7 +86,7 @@ func (s *Sort) Apply(in Shape) Shape {
 	return out
 }
 
-// distinguishable reports a column of which equal values can be told apart.
+// distinguishable reports whether two values of a column can compare equal without being identical.
 func distinguishable(c *Col) bool {
 	return c.T.IsFloat() || c.T.Kind == types.Interval || c.T.IsNested() || c.Inexact
 }
@@ -121,7 +121,7 @@ func (s *Sort) Uses() []**Expr {
 // Copy implements Step.
 func (s *Sort) Copy() Step { return &Sort{copyKeys(s.Keys)} }
 
-// Limit takes the first rows.
+// Limit is the LIMIT step.
 type Limit struct{ N, Offset int }
 
 // Verb implements Step.

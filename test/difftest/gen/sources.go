@@ -7,14 +7,14 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// Table is a table with its rows, as a file and in DuckDB.
+// A Table holds generated rows that are stored both in a file and in DuckDB.
 type Table struct {
-	Name string // in DuckDB
-	Path string // as RQL names the file, with options: './t0.parquet'
-	File string // the format
-	Cols []*Col // prototypes: a FROM has columns of its own
+	Name string // table name in DuckDB
+	Path string // RQL source with its options, such as './t0.parquet'
+	File string // file format
+	Cols []*Col // prototypes, which each FROM copies with new IDs
 	Rows [][]any
-	Key  int // position of the column that is never the same in two rows
+	Key  int // index of the unique key column
 }
 
 // fromTable reads a table.
@@ -24,7 +24,7 @@ type fromTable struct {
 	alias string
 }
 
-// instance gives columns new identities.
+// instance returns copies of the columns with new IDs.
 func (g *Gen) instance(protos []*Col, qual string) []*Col {
 	out := make([]*Col, len(protos))
 	for i, p := range protos {
@@ -58,10 +58,9 @@ func (f *fromTable) SQL(*scope) string {
 
 func (f *fromTable) Copy() Source { return f }
 
-// Table returns the table read.
 func (f *fromTable) Table() *Table { return f.table }
 
-// fromRange is the table function range.
+// fromRange reads from the range table function.
 type fromRange struct {
 	from, to, step int64
 	col            *Col
@@ -85,8 +84,7 @@ func (f *fromRange) SQL(*scope) string {
 
 func (f *fromRange) Copy() Source { return f }
 
-// fromOne is one row without columns: what TRANSFORM stands over at the
-// beginning of a pipeline.
+// fromOne is a TRANSFORM at the start of a pipeline. Its input is one row with no columns.
 type fromOne struct{ transform *Transform }
 
 func (f *fromOne) Shape() Shape {
@@ -106,12 +104,12 @@ func (f *fromOne) Copy() Source { return &fromOne{f.transform.Copy().(*Transform
 // fromLet reads a LET.
 type fromLet struct {
 	let   *Let
-	was   []*Col // the columns of the LET when this was made
+	was   []*Col // the LET's columns when this source was created
 	cols  []*Col
 	alias string
 }
 
-// match pairs the columns now in the LET with those of this reading.
+// match maps the LET's current columns to the columns of this reference.
 func (f *fromLet) match() (Shape, []string) {
 	in := f.let.Body.Shape()
 	out := Shape{Order: in.Order, Rows: in.Rows}
@@ -186,7 +184,7 @@ func (f *fromRel) RQL(outer *scope) string {
 func (f *fromRel) SQL(outer *scope) string { return f.rel.sqlIn(outer) }
 func (f *fromRel) Copy() Source            { return &fromRel{f.rel.Copy(), f.alias} }
 
-// rels lists the pipelines within the pipeline, itself first.
+// rels returns r followed by all pipelines nested in it.
 func (r *Rel) rels() []*Rel {
 	out := []*Rel{r}
 	if f, ok := r.Src.(*fromRel); ok {
@@ -216,7 +214,7 @@ func (r *Rel) rels() []*Rel {
 	return out
 }
 
-// relink makes copies of pipelines read the copies of LETs.
+// relink points the LET references in a copied pipeline to the copied LETs.
 func (r *Rel) relink(renamed map[*Let]*Let) {
 	for _, x := range r.rels() {
 		if f, ok := x.Src.(*fromLet); ok && renamed[f.let] != nil {
@@ -225,7 +223,7 @@ func (r *Rel) relink(renamed map[*Let]*Let) {
 	}
 }
 
-// Tables lists the tables that the query reads, each once.
+// Tables returns the distinct tables that the query reads.
 func (q *Query) Tables() []*Table {
 	var out []*Table
 	seen := map[*Table]bool{}
@@ -238,7 +236,7 @@ func (q *Query) Tables() []*Table {
 	return out
 }
 
-// Rels lists all pipelines of the query.
+// Rels returns all pipelines in the query.
 func (q *Query) Rels() []*Rel {
 	var out []*Rel
 	for _, l := range q.Lets {
@@ -247,7 +245,8 @@ func (q *Query) Rels() []*Rel {
 	return append(out, q.Main.rels()...)
 }
 
-// Replace makes the query read another table in place of one with the same columns.
+// Replace makes the query read the table with instead of old. Both tables must have the same
+// columns.
 func (q *Query) Replace(old, with *Table) {
 	for _, r := range q.Rels() {
 		if f, ok := r.Src.(*fromTable); ok && f.table == old {

@@ -19,7 +19,7 @@ func copyExpr(e *Expr) *Expr {
 	return &c
 }
 
-// Item is `e AS name`.
+// An Item is a named expression, `e AS name`.
 type Item struct {
 	E   *Expr
 	Out *Col
@@ -64,7 +64,7 @@ func (sc *scope) withOrder(parts []string) string {
 	return strings.Join(parts, ", ")
 }
 
-// Filter keeps rows.
+// Filter is the FILTER step.
 type Filter struct{ E *Expr }
 
 // Verb implements Step.
@@ -87,7 +87,7 @@ func (f *Filter) Uses() []**Expr { return []**Expr{&f.E} }
 // Copy implements Step.
 func (f *Filter) Copy() Step { return &Filter{copyExpr(f.E)} }
 
-// Transform makes exactly these columns.
+// Transform is the TRANSFORM step, which replaces all columns with its items.
 type Transform struct {
 	Items    []Item
 	Distinct bool
@@ -101,7 +101,7 @@ func (t *Transform) Verb() string {
 	return "TRANSFORM"
 }
 
-// Apply implements Step: a key survives where its columns are handed on.
+// Apply implements Step. The key is preserved if all of its columns are passed through.
 func (t *Transform) Apply(in Shape) Shape {
 	out := Shape{Order: in.Order, Rows: in.Rows}
 	for _, it := range t.Items {
@@ -138,7 +138,7 @@ func (t *Transform) Uses() []**Expr { return itemUses(t.Items) }
 // Copy implements Step.
 func (t *Transform) Copy() Step { return &Transform{copyItems(t.Items), t.Distinct} }
 
-// Extend adds columns.
+// Extend is the EXTEND step, which adds columns.
 type Extend struct{ Items []Item }
 
 // Verb implements Step.
@@ -168,7 +168,8 @@ func (e *Extend) Uses() []**Expr { return itemUses(e.Items) }
 // Copy implements Step.
 func (e *Extend) Copy() Step { return &Extend{copyItems(e.Items)} }
 
-// Set replaces the values of columns; Out has the name of the old column.
+// Set is the SET step, which replaces the values of columns. Each output column keeps the old
+// column's name.
 type Set struct {
 	Old   []int
 	Items []Item
@@ -223,7 +224,7 @@ func (s *Set) Uses() []**Expr { return itemUses(s.Items) }
 // Copy implements Step.
 func (s *Set) Copy() Step { return &Set{slices.Clone(s.Old), copyItems(s.Items)} }
 
-// Drop leaves columns out.
+// Drop is the DROP step, which removes columns.
 type Drop struct{ IDs []int }
 
 // Verb implements Step.
@@ -259,7 +260,7 @@ func (*Drop) Uses() []**Expr { return nil }
 // Copy implements Step.
 func (d *Drop) Copy() Step { return &Drop{slices.Clone(d.IDs)} }
 
-// Rename renames columns.
+// Rename is the RENAME step.
 type Rename struct {
 	IDs   []int
 	Names []string
@@ -303,7 +304,7 @@ func (*Rename) Uses() []**Expr { return nil }
 // Copy implements Step.
 func (r *Rename) Copy() Step { return &Rename{slices.Clone(r.IDs), slices.Clone(r.Names)} }
 
-// Alias is AS: it names the table so far.
+// Alias is the AS step, which names the current relation.
 type Alias struct{ Name string }
 
 // Verb implements Step.

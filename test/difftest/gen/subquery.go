@@ -6,7 +6,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// subqueryKinds lists what may be used where a subquery may stand.
+// subqueryKinds returns the kinds of subquery that are allowed at the current position.
 func (g *Gen) subqueryKinds() []string {
 	if !g.subqueries || g.depth > 1 || len(g.tables) == 0 {
 		return nil
@@ -20,7 +20,7 @@ func (g *Gen) subqueryKinds() []string {
 	return out
 }
 
-// subquery makes a subquery that gives the type, or nil.
+// subquery generates a subquery of the wanted type, or returns nil.
 func (g *Gen) subquery(s Shape, w want) *Expr {
 	kind := pick(g, g.subqueryKinds())
 	g.subqueries = false
@@ -62,7 +62,7 @@ func (g *Gen) inSubquery(s Shape, r *Rel) *Expr {
 		return nil
 	}
 	c := pick(g, list)
-	for range 4 { // few values, and NULLs among them, are what IN is tried with
+	for range 4 { // prefer nullable, low-cardinality columns to exercise IN
 		if !c.Null || c.Max > 10 {
 			c = pick(g, list)
 		}
@@ -78,7 +78,7 @@ func (g *Gen) inSubquery(s Shape, r *Rel) *Expr {
 	return out
 }
 
-// scalar makes the pipeline give one value: of an aggregate, or the first row's.
+// scalar turns r into a scalar subquery, either by aggregating or by selecting a single row.
 func (g *Gen) scalar(r *Rel, w want) *Expr {
 	rs := r.Shape()
 	out := &Expr{Op: "scalar", T: w.t, Sub: r, RQL: "({q})", SQL: "({q})", Null: true}
@@ -103,7 +103,7 @@ func (g *Gen) scalar(r *Rel, w want) *Expr {
 	return nil
 }
 
-// correlate makes the pipeline look at a column of the table around it.
+// correlate adds a filter to r that references a column of the outer query.
 func (g *Gen) correlate(r *Rel, outer Shape) {
 	in := r.Shape()
 	var fit [][2]*Col
@@ -129,8 +129,8 @@ func (g *Gen) correlate(r *Rel, outer Shape) {
 	r.Steps = append(r.Steps, &Filter{&Expr{Op: sign, T: types.BOOL, Kids: []*Expr{column(p[0]), column(p[1])}, RQL: text, SQL: text, Null: true}})
 }
 
-// shadowed reports an outer column that a pipeline within cannot name: a name
-// or table name of its own hides it.
+// shadowed reports whether an outer column is hidden inside r by a column or table with the same
+// name.
 func shadowed(o *Col, outer Shape, r *Rel) bool {
 	plain := o.Qual == ""
 	for _, s := range r.Shapes() {

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// size bounds a value as Expr.Max says.
+// size returns the size of a value, as defined by Expr.Max.
 func size(v any) float64 {
 	switch v := v.(type) {
 	case bool:
@@ -52,10 +52,10 @@ func size(v any) float64 {
 	return 0
 }
 
-// tame reports a float of which sums over a few thousand are exact, in any order.
+// tame reports whether a few thousand values like f can be summed exactly, in any order.
 func tame(f float64) bool { return math.Abs(f) <= 1e5 && f*8 == math.Trunc(f*8) }
 
-// tameValue reports a value, or list, of which every FLOAT is tame.
+// tameValue reports whether every FLOAT in a value or list is tame.
 func tameValue(v any) bool {
 	switch v := v.(type) {
 	case float64:
@@ -72,7 +72,7 @@ var (
 	extremeInts   = []int64{0, 1, -1, math.MaxInt64, math.MinInt64, math.MaxInt64 - 1, math.MinInt64 + 1, 1 << 53, 1<<53 + 1, math.MaxInt32, math.MinInt32, 9999999999}
 	extremeFloats = []float64{0, math.Copysign(0, -1), 1, -1, math.NaN(), math.Inf(1), math.Inf(-1), math.MaxFloat64, -math.MaxFloat64,
 		math.SmallestNonzeroFloat64, 0.1, 0.5, -0.5, 1.5, 2.5, 1e15, 1e16, 1e17, 123456789.125, 1e-7, 9007199254740993, 9.223372036854775e18, 1e300}
-	extremeDays = []val.Date{0, -1, 1, 11016, -719162, 2932896, 19782, 20484, -25567} // 2000-02-29, 0001-01-01, 9999-12-31
+	extremeDays = []val.Date{0, -1, 1, 11016, -719162, 2932896, 19782, 20484, -25567} // includes 2000-02-29, 0001-01-01 and 9999-12-31
 )
 
 func (g *Gen) text() string {
@@ -89,14 +89,14 @@ func (g *Gen) text() string {
 	return sb.String()
 }
 
-// profiles of columns.
+// Value distributions for columns.
 const (
 	few     = iota // a handful of small values
 	wide           // values of ordinary size
-	extreme        // anything that the type holds
+	extreme        // the full range of the type
 )
 
-// value makes a value of a type that is not NULL.
+// value generates a non-NULL value of type t.
 func (g *Gen) value(t types.Type, profile int) any {
 	switch t.Kind {
 	case types.Bool:
@@ -172,7 +172,7 @@ func (g *Gen) value(t types.Type, profile int) any {
 		switch profile {
 		case few:
 			return pick(g, []val.Span{{}, {Months: 1}, {Days: 1}, {Days: 20}, {Micros: 3_600_000_000}})
-		case wide: // of one sign: DuckDB compares mixed ones against its documentation
+		case wide: // Use the same sign for all fields. DuckDB's comparison of mixed signs contradicts its documentation.
 			sign := int64(1 - 2*g.n(2))
 			return val.Span{Months: int32(sign) * int32(g.n(25)), Days: int32(sign) * int32(g.n(30)), Micros: sign * g.rng.Int64N(86_400_000) * 1000}
 		}
@@ -221,12 +221,12 @@ func (g *Gen) intValue(t types.Type, profile int) int64 {
 	return v
 }
 
-// columnType is a type for a column of a table.
+// columnType returns a random type for a table column.
 func (g *Gen) columnType(lists bool) types.Type {
 	list := []types.Type{types.BOOL, types.INT, types.INT, types.INT8, types.INT16, types.INT32, types.FLOAT, types.FLOAT, types.FLOAT32,
 		types.DecimalOf(4, 1), types.DecimalOf(9, 2), types.DecimalOf(18, 3), types.DecimalOf(38, 10), types.STRING, types.STRING, types.STRING, types.BYTES,
 		types.DATE, types.DATE, types.TIMESTAMP, types.TIMESTAMP, types.INTERVAL}
-	if g.chance(0.25) { // those that are rare elsewhere
+	if g.chance(0.25) { // favor types that are otherwise rare
 		list = []types.Type{types.INT8, types.INT16, types.FLOAT32, types.BYTES, types.INTERVAL, types.INT32}
 	}
 	if lists && g.chance(0.2) {
@@ -238,7 +238,7 @@ func (g *Gen) columnType(lists bool) types.Type {
 	return pick(g, list)
 }
 
-// Tables makes a few tables. world makes their names differ from those of others.
+// Tables generates a few tables. Their names include the world number to keep them unique.
 func (g *Gen) Tables(world int) []*Table {
 	var out []*Table
 	for i := range 4 {
@@ -251,7 +251,7 @@ func (g *Gen) Tables(world int) []*Table {
 		if i == 0 {
 			rows = 40
 		}
-		if i == 3 && g.chance(0.4) { // enough for several tasks
+		if i == 3 && g.chance(0.4) { // large enough for several tasks
 			rows = pick(g, []int{300, 300, 300, 2500})
 			t.File = pick(g, []string{"parquet", "csv", "csv", "jsonl"})
 		}
@@ -283,7 +283,7 @@ func (g *Gen) fillTable(t *Table, rows int) {
 	}
 }
 
-// columnsOption gives a text file the types of its columns.
+// columnsOption returns the option that declares the column types of a text file.
 func columnsOption(cols []*Col) string {
 	parts := make([]string, len(cols))
 	for i, c := range cols {
@@ -307,10 +307,11 @@ func (g *Gen) fillColumn(t *Table, j int, c *Col) {
 		if !g.chance(nulls) {
 			v = g.value(c.T, profile)
 			if f, ok := v.(float64); ok && t.File == "jsonl" && (math.IsNaN(f) || math.IsInf(f, 0)) {
-				v = 0.25 // JSON has no word for it
+				v = 0.25 // JSON cannot represent NaN or infinity
 			}
-			if s, ok := v.(val.Span); ok && nested(t) { // Parquet has no negative ones
-				// and DuckDB's dictionary takes a month for 30 days
+			if s, ok := v.(val.Span); ok && nested(t) {
+				// Parquet cannot store negative intervals, and DuckDB's dictionary encoding treats
+				// a month as equal to 30 days.
 				v = val.Span{Months: max(s.Months, -s.Months), Days: max(s.Days, -s.Days) % 30, Micros: max(s.Micros, -s.Micros) % 86_400_000_000}
 			}
 		}
@@ -319,7 +320,7 @@ func (g *Gen) fillColumn(t *Table, j int, c *Col) {
 	Measure(t, j)
 }
 
-// Measure notes of a column what its values are.
+// Measure sets Max, Null and Tame for column j from the table's rows.
 func Measure(t *Table, j int) {
 	c := t.Cols[j]
 	c.Max, c.Null, c.Tame = 0, false, true
@@ -333,5 +334,5 @@ func Measure(t *Table, j int) {
 	}
 }
 
-// nested reports whether the table's file comes by way of Parquet.
+// nested reports whether the table's file is Parquet or is converted from Parquet.
 func nested(t *Table) bool { return t.File == "parquet" || t.File == "arrow" }

@@ -5,12 +5,12 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// Unnest gives a row for each element of a list.
+// Unnest is the UNNEST step, which produces one row for each element of a list.
 type Unnest struct {
 	E   *Expr
 	Out *Col
 
-	joined bool // SQL has it behind FROM: rainsql has none in the list of SELECT, and DuckDB takes fewer lists here
+	joined bool // joined puts the unnest call in the SQL FROM clause. rainsql does not support it in the SELECT list, but DuckDB accepts fewer lists in FROM.
 }
 
 // Verb implements Step.

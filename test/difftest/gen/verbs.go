@@ -15,7 +15,8 @@ func (g *Gen) filter(s Shape) Step {
 	return &Filter{g.expr(s, want{t: types.BOOL, bare: true}, 1+g.n(3))}
 }
 
-// items makes computed columns and, for TRANSFORM, columns handed on.
+// items generates computed columns. If hand is true, some items pass an input column through, as in
+// TRANSFORM.
 func (g *Gen) items(s Shape, n int, hand bool) []Item {
 	var out []Item
 	for range n {
@@ -38,7 +39,7 @@ func (g *Gen) items(s Shape, n int, hand bool) []Item {
 		g.subqueries = true
 		e = g.expr(s, want{t: t}, 1+g.n(3))
 		g.subqueries = false
-		if g.chance(0.06) && !e.T.HasClock() { // a TIMESTAMP may be a DATETIME
+		if g.chance(0.06) && !e.T.HasClock() { // rainsql may report a TIMESTAMP as DATETIME
 			t := e.T
 			e = &Expr{Op: "typeof", T: types.STRING, Kids: []*Expr{e}, RQL: "typeof({0})", SQL: val.Text(t.String()), Max: 100}
 		}
@@ -49,7 +50,7 @@ func (g *Gen) items(s Shape, n int, hand bool) []Item {
 
 func (g *Gen) transform(s Shape) Step {
 	items := g.items(s, 1+g.n(5), true)
-	if g.chance(0.6) && s.keyed() { // keep the key: LIMIT and others can go on
+	if g.chance(0.6) && s.keyed() { // keep the key so that LIMIT and similar verbs can follow
 		for _, id := range s.Key {
 			c := s.find(id)
 			if _, ok := s.ref(c); ok && !c.Inexact && !slices.ContainsFunc(items, func(it Item) bool { return it.Out.Name == c.Name }) {
@@ -139,7 +140,7 @@ func (g *Gen) groupKeys(s Shape, n int) []Item {
 	return keys
 }
 
-// uses reports whether an expression names a column.
+// uses reports whether an expression references a column.
 func (e *Expr) uses() bool {
 	any := false
 	e.walk(func(x *Expr) { any = any || x.Op == opColumn })
@@ -181,7 +182,7 @@ func (g *Gen) distinctOn(s Shape) Step {
 	return d
 }
 
-// sort makes keys, mostly so many that the order is total.
+// sort generates a SORT step, usually with enough keys to make the order total.
 func (g *Gen) sort(s Shape) Step {
 	out := &Sort{}
 	add := func(e *Expr) {
@@ -228,8 +229,8 @@ func (g *Gen) limit(s Shape) Step {
 
 func (g *Gen) aliasStep(Shape) Step { return &Alias{fmt.Sprintf("q%d", g.nextID())} }
 
-// setOp makes the other side of the same columns: often from the same table,
-// so that rows meet.
+// setOp generates a set operation with a compatible right input. It often reads the same table so
+// that rows match.
 func (g *Gen) setOp(s Shape) Step {
 	if g.depth > 2 {
 		return nil
@@ -238,7 +239,7 @@ func (g *Gen) setOp(s Shape) Step {
 		if rare := g.leanRare(s.usable()); len(rare) < len(s.usable()) {
 			few = append(few, rare...)
 		}
-		t := &Transform{} // columns of few values, so that rows repeat and meet
+		t := &Transform{} // use low-cardinality columns so that rows repeat and match
 		for _, c := range some(g, few, 1+g.n(2)) {
 			o := *c
 			o.ID, o.Qual = g.nextID(), ""
@@ -286,7 +287,7 @@ func (g *Gen) setOp(s Shape) Step {
 	return op
 }
 
-// leanRare is the list, or now and then what of it has a rare type.
+// leanRare usually returns list unchanged, but sometimes returns only the columns with rare types.
 func (g *Gen) leanRare(list []*Col) []*Col {
 	if !g.chance(0.25) {
 		return list
@@ -304,7 +305,7 @@ func (g *Gen) leanRare(list []*Col) []*Col {
 	return rare
 }
 
-// few lists columns of few different values.
+// few returns the low-cardinality columns.
 func (s Shape) few() []*Col {
 	var out []*Col
 	for _, c := range s.usable() {
@@ -315,7 +316,7 @@ func (s Shape) few() []*Col {
 	return out
 }
 
-// sideType is the type itself, or one that meets it.
+// sideType returns t or, occasionally, a different type that is compatible with t.
 func (g *Gen) sideType(t types.Type) types.Type {
 	if !g.chance(0.15) {
 		return t

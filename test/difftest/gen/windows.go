@@ -9,17 +9,18 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// Windowed is AGGREGATE … BY keys, tumble(t, d): a window of event time is its
-// last two keys. It is a verb of its own in the coverage.
+// Windowed is an aggregation over event-time windows, such as AGGREGATE … BY keys, tumble(t, d).
+// The window's start and end are its last two keys. It counts as a separate verb in the coverage
+// report.
 type Windowed struct {
 	Keys, Items []Item
 	Kind        string // tumble, hop, cumulate or session
 	Time        *Expr
-	Long, Short length // Short: the slide of hop, the step of cumulate
+	Long, Short length // Short is the slide of hop or the step of cumulate
 	Start, End  *Col
 }
 
-// length is a duration.
+// A length is a window duration, as RQL text and in microseconds.
 type length struct {
 	text   string
 	micros int64
@@ -55,8 +56,7 @@ func (w *Windowed) RQL(sc *scope) string {
 	return strings.TrimSpace("AGGREGATE "+sc.rqlItems(w.Items)) + " BY " + by
 }
 
-// SQL implements Step: the windows of each row are computed first, in
-// microseconds since 1970.
+// SQL implements Step. It first computes each row's windows, in microseconds since the Unix epoch.
 func (w *Windowed) SQL(in string, sc *scope) string {
 	long, short := w.Long.micros, w.Short.micros
 	floor := func(n int64) string { return fmt.Sprintf("(wt - ((wt %% %d) + %d) %% %d)", n, n, n) }
@@ -109,10 +109,10 @@ func (w *Windowed) Copy() Step {
 	return &c
 }
 
-// Parts counts keys and items.
+// Parts returns the number of removable keys and items.
 func (w *Windowed) Parts() int { return len(w.Keys) + len(w.Items) }
 
-// RemovePart removes one.
+// RemovePart removes part i.
 func (w *Windowed) RemovePart(i int) {
 	if i < len(w.Keys) {
 		w.Keys = slices.Delete(w.Keys, i, i+1)
@@ -130,7 +130,8 @@ const (
 
 var (
 	sizes = []length{{"10s", 10 * second}, {"90m", 90 * 60 * second}, {"1h", hour}, {"6h", 6 * hour}, {"1d", day}, {"7d", 7 * day}, {"365d", 365 * day}}
-	// hops are sizes and slides, also longer than the size; steps divide.
+	// hops holds pairs of size and slide, where the slide may exceed the size. In steps, the step
+	// always divides the size.
 	hops  = [][2]length{{sizes[2], {"20m", hour / 3}}, {sizes[3], sizes[2]}, {sizes[4], {"5h", 5 * hour}}, {sizes[2], sizes[4]}, {sizes[5], {"2d", 2 * day}}, {sizes[6], {"100d", 100 * day}}}
 	steps = [][2]length{{sizes[2], {"20m", hour / 3}}, {sizes[4], sizes[3]}, {sizes[5], sizes[4]}, {sizes[6], {"73d", 73 * day}}}
 )
@@ -165,7 +166,7 @@ func (g *Gen) windowStep(s Shape) Step {
 	}
 	for range 1 + g.n(3) {
 		e := g.aggregateItem(s)
-		for before := true; before; { // what SQL would compute for the groups beforehand
+		for before := true; before; { // reject aggregates that need precomputed SQL columns
 			before = false
 			e.walk(func(x *Expr) { before = before || x.Before != "" })
 			if before {
@@ -179,17 +180,17 @@ func (g *Gen) windowStep(s Shape) Step {
 	return w
 }
 
-// Exec sends columns through a program that changes nothing.
+// Exec pipes columns through an external program that returns them unchanged.
 type Exec struct {
 	Format string
-	IDs    []int // of the columns handed on
+	IDs    []int // IDs of the columns sent to the program
 	Out    []*Col
 }
 
 // Verb implements Step.
 func (*Exec) Verb() string { return "EXEC" }
 
-// kept pairs the columns that are still there with their new forms.
+// kept returns the input columns that still exist and the corresponding output columns.
 func (x *Exec) kept(in Shape) (from, to []*Col) {
 	for i, id := range x.IDs {
 		if c := in.find(id); c != nil {
@@ -244,10 +245,10 @@ func (x *Exec) Copy() Step {
 	return &Exec{x.Format, slices.Clone(x.IDs), slices.Clone(x.Out)}
 }
 
-// Parts counts columns.
+// Parts returns the number of removable columns.
 func (x *Exec) Parts() int { return len(x.IDs) * min(1, len(x.IDs)-1) }
 
-// RemovePart removes one.
+// RemovePart removes part i.
 func (x *Exec) RemovePart(i int) {
 	x.IDs, x.Out = slices.Delete(x.IDs, i, i+1), slices.Delete(x.Out, i, i+1)
 }
@@ -268,7 +269,7 @@ func (g *Gen) execStep(s Shape) Step {
 	return x
 }
 
-// roundTrips reports a column that comes back from text as it went.
+// roundTrips reports whether a column survives a round trip through a text format.
 func roundTrips(c *Col, format string) bool {
-	return !c.T.IsNested() || format == "jsonl" // csv has no lists
+	return !c.T.IsNested() || format == "jsonl" // CSV cannot represent lists
 }

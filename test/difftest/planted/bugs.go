@@ -1,15 +1,15 @@
 package main
 
-// bug is a fault to plant: a text of a file of rainsql, which must stand there
-// exactly once, and its replacement.
+// A bug is a source change to plant. The string old must occur exactly once in the file and is
+// replaced by new.
 type bug struct {
 	name     string
 	file     string
 	old, new string
-	feature  string // of the language that it needs; "" none
+	feature  string // language feature needed to trigger the bug, if any
 }
 
-// bugs are faults of the kinds that programs like this one really have.
+// bugs lists realistic bugs for a query engine.
 var bugs = []bug{
 	{"NULL sorts first", "expr/vec/compare.go", "\t\tcase ni:\n\t\t\treturn 1\n\t\tcase nj:\n\t\t\treturn -1", "\t\tcase ni:\n\t\t\treturn -1\n\t\tcase nj:\n\t\t\treturn 1", ""},
 	{"LIMIT forgets its OFFSET in later batches", "exec/operators/limit.go", "to = from + min(n-from, l.count)", "to = min(n, l.count)", ""},

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestTextsAreThere sees to it that the bugs can still be planted.
+// TestTextsAreThere checks that every bug can still be planted.
 func TestTextsAreThere(t *testing.T) {
 	for _, b := range bugs {
 		src, err := os.ReadFile(filepath.Join("..", "..", "..", b.file))

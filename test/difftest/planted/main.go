@@ -1,11 +1,9 @@
-// Planted proves that the differential tester finds bugs: it plants one at a
-// time into a copy of rainsql's sources, builds the tester with it and runs it
-// until it reports a difference. Run it in the folder of the module:
+// Planted verifies that the differential tester finds bugs. It plants one bug at a time, builds the
+// tester, and runs it until it reports a difference. Run it from the difftest module's directory:
 //
 //	go run ./planted [-n QUERIES] [-seed N] [-only WORDS]
 //
-// The sources themselves are not touched: go build's -overlay puts the changed
-// file in place of the real one.
+// The source tree is not modified, because the changed file is passed to go build with -overlay.
 package main
 
 import (
@@ -30,11 +28,11 @@ func main() {
 }
 
 func run() error {
-	n := flag.Int("n", 6000, "queries after which a bug counts as not found")
-	seed := flag.Uint64("seed", 7, "of the tester")
-	only := flag.String("only", "", "plant only bugs whose name has this in it")
-	without := flag.String("without", "", "functions to leave out, as of the tester")
-	root := flag.String("root", "../..", "the folder of rainsql's module")
+	n := flag.Int("n", 6000, "number of queries after which a bug counts as not found")
+	seed := flag.Uint64("seed", 7, "random seed for the tester")
+	only := flag.String("only", "", "plant only the bugs whose name contains this string")
+	without := flag.String("without", "", "functions to exclude, passed to the tester's -without flag")
+	root := flag.String("root", "../..", "root directory of the rainsql module")
 	flag.Parse()
 	dir, err := os.MkdirTemp("", "planted")
 	if err != nil {
@@ -42,12 +40,12 @@ func run() error {
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // temporary
 	t := &trial{dir: dir, root: *root, args: []string{"-n", fmt.Sprint(*n), "-seed", fmt.Sprint(*seed), "-without", *without, "-brief"}}
-	fmt.Println("without a bug …")
+	fmt.Println("running without a planted bug …")
 	clean, err := t.try(bug{}, "-max", "100000")
 	if err != nil {
 		return err
 	}
-	fmt.Printf("%d differences that have other causes are passed over\n", len(clean))
+	fmt.Printf("ignoring %d differences with other causes\n", len(clean))
 	ids := make([]string, 0, len(clean))
 	for _, f := range clean {
 		ids = append(ids, f.id)
@@ -83,10 +81,10 @@ type trial struct {
 	args      []string
 }
 
-// finding is a difference as the tester prints it.
+// A finding is a difference parsed from the tester's output.
 type finding struct{ after, kind, id string }
 
-var reported = regexp.MustCompile(`(?m)^---- difference \d+, after (\d+) queries\ndifference \(([^)]*)\) of query ([0-9:]+)`)
+var reported = regexp.MustCompile(`(?m)^---- difference \d+, after (\d+) queries\ndifference \(([^)]*)\) in query ([0-9:]+)`)
 
 // try builds the tester with a bug and runs it.
 func (t *trial) try(b bug, more ...string) ([]finding, error) {
@@ -112,19 +110,20 @@ func (t *trial) try(b bug, more ...string) ([]finding, error) {
 		return nil, err
 	}
 	if b.feature != "" && strings.Contains(out.String(), "feature "+b.feature+" is off") {
-		return nil, fmt.Errorf("needs %s, which rainsql does not have yet", b.feature)
+		return nil, fmt.Errorf("needs %s, which rainsql does not support yet", b.feature)
 	}
 	var all []finding
 	for _, m := range reported.FindAllStringSubmatch(out.String(), -1) {
 		all = append(all, finding{m[1], m[2], m[3]})
 	}
 	if len(all) == 0 && !strings.Contains(out.String(), " queries in ") {
-		return nil, fmt.Errorf("the tester broke off: %.500s", out.String())
+		return nil, fmt.Errorf("the tester exited early: %.500s", out.String())
 	}
 	return all, nil
 }
 
-// overlay writes the changed file, and the list that names it.
+// overlay writes the modified source file and the overlay file that refers to it, and returns the
+// overlay's path.
 func (t *trial) overlay(b bug) (string, error) {
 	path, err := filepath.Abs(filepath.Join(t.root, b.file))
 	if err != nil {
@@ -135,7 +134,7 @@ func (t *trial) overlay(b bug) (string, error) {
 		return "", err
 	}
 	if n := strings.Count(string(src), b.old); n != 1 {
-		return "", fmt.Errorf("the text to replace is there %d times, not once: mend planted/bugs.go", n)
+		return "", fmt.Errorf("the text to replace occurs %d times instead of once; update planted/bugs.go", n)
 	}
 	changed := filepath.Join(t.dir, "changed.go")
 	if err := os.WriteFile(changed, []byte(strings.Replace(string(src), b.old, b.new, 1)), 0o644); err != nil {

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// block makes a SELECT of columns of these kinds, or VALUES. order is the end of its ORDER BY; "": it has none.
+// block generates a SELECT or VALUES with columns of the given kinds. The order argument holds the
+// final ORDER BY keys, or is empty for no ORDER BY.
 func (g *generator) block(kinds []byte, outer *frame, order string) (text string, cols []column) {
 	if g.chance(12) {
 		return g.values(kinds, order)
@@ -32,7 +33,7 @@ func (g *generator) block(kinds []byte, outer *frame, order string) (text string
 	var items []string
 	for i, c := range cols {
 		e := g.value(f, c.kind, 2)
-		if i > 0 && cols[i-1].kind == c.kind && g.chance(8) { // an alias in an item behind it
+		if i > 0 && cols[i-1].kind == c.kind && g.chance(8) { // reference the previous item's alias
 			e = "coalesce(" + cols[i-1].name + ", " + e + ")"
 		}
 		items = append(items, e)
@@ -40,7 +41,7 @@ func (g *generator) block(kinds []byte, outer *frame, order string) (text string
 	tail := ""
 	switch {
 	case g.chance(4): // window functions
-		i, f := g.n(len(cols)), &frame{cols: f.cols} // DuckDB takes no column around a subquery there
+		i, f := g.n(len(cols)), &frame{cols: f.cols} // DuckDB does not allow outer columns here
 		keys := "ORDER BY " + g.total(f)
 		if g.chance(2) {
 			keys = "PARTITION BY " + g.value(f, pick(g.choices, byte('i'), 's'), 1) + " " + keys
@@ -63,14 +64,14 @@ func (g *generator) block(kinds []byte, outer *frame, order string) (text string
 		if g.chance(2) {
 			tail += " QUALIFY " + pick(g.choices, "row_number()", "count(*)", "dense_rank()") + " OVER " + over + pick(g.choices, " = 1", " <= 2", " > 1")
 		}
-	case where == "" && g.chance(3): // an alias in WHERE
+	case where == "" && g.chance(3): // reference an alias in WHERE
 		c := cols[g.n(len(cols))]
 		where = " WHERE " + c.name + pick(g.choices, " IS NOT NULL", " IS NULL", " = "+g.literal(c.kind))
 	}
 	distinct := ""
 	if g.chance(4) {
 		distinct = "DISTINCT "
-	} else if order != "" && tail == "" && g.chance(10) { // the first row of each key, by an order that only leaves out equal rows
+	} else if order != "" && tail == "" && g.chance(10) { // DISTINCT ON, ordered so that only identical rows tie
 		key := g.n(len(cols)) + 1
 		distinct = fmt.Sprintf("DISTINCT ON (%s) ", pick(g.choices, cols[key-1].name, fmt.Sprint(key)))
 		return "SELECT " + distinct + g.named(items, cols) + from + where + fmt.Sprintf(" ORDER BY %d, ", key) + order, cols
@@ -96,7 +97,7 @@ func (g *generator) block(kinds []byte, outer *frame, order string) (text string
 	return text, cols
 }
 
-// total are keys that tell the rows of a FROM apart, as far as its columns do.
+// total returns sort keys that cover all columns of a FROM clause, so that only identical rows tie.
 func (g *generator) total(f *frame) string {
 	var keys []string
 	for _, c := range f.cols {
@@ -120,7 +121,7 @@ func (g *generator) values(kinds []byte, order string) (string, []column) {
 		var vals []string
 		for _, k := range kinds {
 			v := g.literal(k)
-			if i == 0 && v == "NULL" { // so that the column has a type
+			if i == 0 && v == "NULL" { // give the column a type
 				v = "CAST(NULL AS " + typeNames[k] + ")"
 			}
 			vals = append(vals, v)
@@ -140,10 +141,10 @@ func (g *generator) values(kinds []byte, order string) (string, []column) {
 	return text, cols
 }
 
-// grouped makes a SELECT with GROUP BY.
+// grouped generates a SELECT with GROUP BY.
 func (g *generator) grouped(f *frame, cols []column, from, order string) string {
 	var keys []column
-	rows := &frame{cols: f.cols} // a key of a column around a subquery would be NULL in some grouping sets, and the column is not
+	rows := &frame{cols: f.cols} // Exclude outer columns. As a grouping key, an outer column would be NULL in some grouping sets even though the column itself is not.
 	for range g.n(4) {
 		k := pick(g.choices, byte('i'), 's', 'b', 'd')
 		e := g.plain(rows, k)
@@ -178,12 +179,12 @@ func (g *generator) grouped(f *frame, cols []column, from, order string) string 
 		}
 		by = " GROUP BY "
 		form := g.n(9)
-		if f.outer != nil { // in a correlated subquery, DuckDB omits the row of an empty grouping set over no rows
+		if f.outer != nil { // In a correlated subquery, DuckDB omits the row for an empty grouping set if there are no input rows.
 			form = 0
 		}
 		switch list := strings.Join(parts, ", "); form {
 		case 8:
-			by += "ROLLUP ((" + list + "), coalesce(" + g.plain(rows, 'i') + ", 7))" // another key: DuckDB aggregates only one of two equal sets
+			by += "ROLLUP ((" + list + "), coalesce(" + g.plain(rows, 'i') + ", 7))" // Add a distinct key, because DuckDB aggregates only one of two identical grouping sets.
 		case 7:
 			by += "ROLLUP (" + list + ")"
 		case 6:
@@ -221,7 +222,7 @@ func (g *generator) grouped(f *frame, cols []column, from, order string) string 
 	return text
 }
 
-// groupValue is a key, an aggregate, or what is computed of them.
+// groupValue generates a grouping key, an aggregate, or an expression over aggregates.
 func (g *generator) groupValue(f, groups *frame, kind byte) string {
 	if groups != nil {
 		var fit []string
@@ -241,7 +242,7 @@ func (g *generator) groupValue(f, groups *frame, kind byte) string {
 }
 
 func (g *generator) aggregate(f *frame, kind byte) string {
-	f = &frame{cols: f.cols} // an aggregate of a column around a subquery belongs to the query there
+	f = &frame{cols: f.cols} // an aggregate of an outer column belongs to the outer query
 	filter := ""
 	if g.chance(8) {
 		filter = " FILTER (WHERE " + g.condition(f, 0) + ")"
@@ -260,7 +261,7 @@ func (g *generator) aggregate(f *frame, kind byte) string {
 	return pick(g.choices, "min(", "max(") + g.value(f, kind, 1) + ")" + filter
 }
 
-// from makes a FROM, and the names that it gives.
+// from generates a FROM clause and returns it with the columns that it brings into scope.
 func (g *generator) from(outer *frame) (string, *frame) {
 	f := &frame{outer: outer}
 	text := " FROM "
@@ -303,7 +304,7 @@ func (g *generator) from(outer *frame) (string, *frame) {
 			if g.chance(4) {
 				on += " AND " + g.comparison(joint, 0)
 			}
-			if kind == 2 && g.depth < 2 && g.chance(6) { // DuckDB has subqueries in the ON of inner joins only
+			if kind == 2 && g.depth < 2 && g.chance(6) { // DuckDB allows subqueries in ON only for inner joins
 				on += " AND " + g.subquery(joint)
 			}
 			text += []string{" JOIN ", " LEFT JOIN ", " FULL JOIN "}[kind-2] + source + " ON " + on
@@ -313,7 +314,7 @@ func (g *generator) from(outer *frame) (string, *frame) {
 	return text, f
 }
 
-// countKeys counts the columns that USING (k) could mean.
+// countKeys counts the columns that USING (k) could refer to.
 func countKeys(cols []column) (n int) {
 	for _, c := range cols {
 		if strings.HasSuffix(c.name, ".k") {

@@ -5,15 +5,16 @@ import (
 	"slices"
 )
 
-// choices are the decisions of a generator. A query is made again from its decisions, and a smaller one from fewer or smaller decisions:
-// 0 stands for the simplest way everywhere, and behind the last decision all are 0.
+// choices records the random decisions of a generator. Replaying the decisions reproduces a query,
+// and using fewer or smaller decisions produces a smaller query. A decision of 0 always selects the
+// simplest option, and all decisions after the last recorded one are 0.
 type choices struct {
-	rng  *rand.Rand // nil: only what made holds
+	rng  *rand.Rand // nil when replaying recorded decisions
 	made []int
 	at   int
 }
 
-// n decides for one of k ways.
+// n chooses one of k options.
 func (c *choices) n(k int) int {
 	if c.at == len(c.made) {
 		v := 0
@@ -27,12 +28,13 @@ func (c *choices) n(k int) int {
 	return v
 }
 
-// chance is true in one of k cases.
+// chance returns true with probability 1/k.
 func (c *choices) chance(k int) bool { return c.n(k) == k-1 }
 
 func pick[T any](c *choices, list ...T) T { return list[c.n(len(list))] }
 
-// Smaller makes the query as small as it gets while keep is true of its text. budget is how many texts it may try.
+// Smaller shrinks the query as far as possible while keep returns true. It tries at most budget
+// candidates.
 func (q *Query) Smaller(budget int, keep func(*Query) bool) *Query {
 	for size := len(q.made) / 2; size >= 1 && budget > 0; {
 		changed := false

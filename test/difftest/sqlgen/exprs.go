@@ -17,7 +17,8 @@ func (g *generator) literal(kind byte) string {
 	return fmt.Sprint(g.n(4))
 }
 
-// plain is a column of the kind, or a literal. One in six is a column of a query around.
+// plain returns a column of the given kind, or a literal if no column fits. One time in six, it
+// picks a column of an outer query.
 func (g *generator) plain(f *frame, kind byte) string {
 	for s := f; s != nil; s = s.outer {
 		if s.outer != nil && g.chance(6) {
@@ -36,10 +37,10 @@ func (g *generator) plain(f *frame, kind byte) string {
 	if text := g.literal(kind); text != "NULL" {
 		return text
 	}
-	return "CAST(NULL AS " + typeNames[kind] + ")" // DuckDB takes another type for max(NULL) and the like
+	return "CAST(NULL AS " + typeNames[kind] + ")" // DuckDB infers a different type for calls like max(NULL)
 }
 
-// value is an expression of the kind.
+// value generates an expression of the given kind.
 func (g *generator) value(f *frame, kind byte, depth int) string {
 	if depth <= 0 || g.n(3) < 2 {
 		return g.plain(f, kind)
@@ -112,7 +113,7 @@ func (g *generator) condition(f *frame, depth int) string {
 	return g.comparison(f, depth-1)
 }
 
-// subquery is a condition with one.
+// subquery generates a condition that contains a subquery.
 func (g *generator) subquery(f *frame) string {
 	k := pick(g.choices, byte('i'), 's')
 	left := g.value(f, k, 1)
@@ -130,7 +131,8 @@ func (g *generator) subquery(f *frame) string {
 		body, _ = g.block(kinds, f, "")
 	}
 	if row {
-		// without NULLs: of rows that hold some DuckDB says other things than the standard
+		// Avoid NULLs, because DuckDB deviates from the SQL standard when comparing rows that
+		// contain them.
 		some := map[byte]string{'i': "0", 's': "''"}[k]
 		return "(coalesce(" + left + ", " + some + "), coalesce(" + g.plain(f, 'i') + ", 0))" + pick(g.choices, " IN (", " NOT IN (") +
 			"SELECT coalesce(r1, " + some + "), coalesce(r2, 0) FROM (" + body + ") AS r(r1, r2))"
@@ -144,11 +146,11 @@ func (g *generator) subquery(f *frame) string {
 	return left + pick(g.choices, " = ", " <> ", " < ", " >= ") + pick(g.choices, "ANY (", "ALL (") + body + ")"
 }
 
-// scalar is a subquery of one value.
+// scalar generates a scalar subquery.
 func (g *generator) scalar(f *frame, kind byte) string {
 	g.depth++
 	defer func() { g.depth-- }()
-	if g.chance(4) { // the first row's
+	if g.chance(4) { // select from the first row instead of aggregating
 		body, _ := g.block([]byte{kind}, f, "1"+g.direction())
 		return "(" + body + " LIMIT 1)"
 	}

@@ -1,4 +1,5 @@
-// Package sqlgen makes random queries in SQL whose text rainsql and DuckDB read alike: the clauses of SELECT, which the pipelines of package gen have not.
+// Package sqlgen generates random SQL queries that have the same meaning in rainsql and DuckDB. It
+// covers the SELECT clauses that the pipelines of package gen do not produce.
 package sqlgen
 
 import (
@@ -7,15 +8,16 @@ import (
 	"strings"
 )
 
-// Query is a text of SQL.
+// A Query is a generated SQL query.
 type Query struct {
 	Text    string
-	Ordered bool // its rows have one order
+	Ordered bool // the row order is fully determined
 	prefix  string
 	made    []int
 }
 
-// New makes the query of a seed over the tables that Tables makes with this prefix.
+// New generates a query from a seed. The query reads the tables that Tables creates with the same
+// prefix.
 func New(seed1, seed2 uint64, prefix string) *Query {
 	return generate(&choices{rng: rand.New(rand.NewPCG(seed1, seed2))}, prefix)
 }
@@ -30,15 +32,16 @@ func generate(c *choices, prefix string) *Query {
 	return q
 }
 
-// column is a column that an expression can name. kind is that of its values: i INT, s STRING, b BOOL, d DATE, f FLOAT, which is only selected.
+// A column is a column that an expression can reference. Its kind is i (INT), s (STRING), b (BOOL),
+// d (DATE) or f (FLOAT). FLOAT columns are only ever selected.
 type column struct {
-	name string // with its table
+	name string // qualified with the table name
 	kind byte
 }
 
 var typeNames = map[byte]string{'i': "BIGINT", 's': "VARCHAR", 'b': "BOOLEAN", 'd': "DATE"}
 
-// frame is what a subquery sees: its own columns, and those around it.
+// A frame holds the columns visible to a subquery: its own and those of the enclosing queries.
 type frame struct {
 	cols  []column
 	outer *frame
@@ -48,14 +51,14 @@ type generator struct {
 	*choices
 	prefix string
 	ids    int
-	depth  int // of subqueries
+	depth  int // current nesting depth of subqueries
 	with   []relation
 }
 
-// relation is a table, or a query under a name.
+// A relation is a table or a named query.
 type relation struct {
 	name string
-	cols []column // names without their table
+	cols []column // unqualified column names
 }
 
 func (g *generator) id(letter string) string {
@@ -72,7 +75,7 @@ func (g *generator) tables() []relation {
 	return append(out, g.with...)
 }
 
-// Tables are the statements that make the tables in DuckDB, and the names of the tables.
+// Tables returns the statements that create the tables in DuckDB, and the names of the tables.
 func Tables(seed1, seed2 uint64, prefix string) (statements, names []string) {
 	rnd := rand.New(rand.NewPCG(seed1, seed2))
 	for _, t := range (&generator{prefix: prefix}).tables() {
@@ -111,7 +114,7 @@ func Tables(seed1, seed2 uint64, prefix string) (statements, names []string) {
 	return statements, names
 }
 
-// kinds decides what a query selects.
+// kinds chooses the kinds of a query's output columns.
 func (g *generator) kinds() []byte {
 	out := []byte{pick(g.choices, byte('i'), 's', 'b', 'd')}
 	for g.n(3) > 0 && len(out) < 4 {
@@ -159,7 +162,8 @@ func (g *generator) query() (text string, ordered bool) {
 	return text, order != ""
 }
 
-// setOperation makes some blocks with UNION and the like between them, without parentheses.
+// setOperation generates a chain of blocks joined by UNION, INTERSECT or EXCEPT, mostly without
+// parentheses.
 func (g *generator) setOperation(kinds []byte, outer *frame) string {
 	text, _ := g.block(kinds, outer, "")
 	for i := range 1 + g.n(3) {
@@ -172,7 +176,8 @@ func (g *generator) setOperation(kinds []byte, outer *frame) string {
 	return text
 }
 
-// positions are keys of ORDER BY that leave no two different rows in any order.
+// positions returns positional ORDER BY keys that cover all n columns, so that only identical rows
+// tie.
 func (g *generator) positions(n int) string {
 	var keys []string
 	first := g.n(n)

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestSmaller: a query is made again from its decisions, and shrinks to what is asked of it.
+// TestSmaller checks that a query can be reproduced from its decisions and that shrinking preserves
+// the required property.
 func TestSmaller(t *testing.T) {
 	shrunk := 0
 	for seed := range uint64(300) {

@@ -2,7 +2,8 @@ package sqlgen
 
 import "strings"
 
-// withoutFrom makes a SELECT whose clauses must not spread to the set operation around it.
+// withoutFrom generates a SELECT without FROM. It tests that the SELECT's clauses do not apply to
+// an enclosing set operation.
 func (g *generator) withoutFrom(kinds []byte, outer *frame) (string, []column) {
 	f := &frame{outer: outer}
 	var items []string
@@ -13,7 +14,7 @@ func (g *generator) withoutFrom(kinds []byte, outer *frame) (string, []column) {
 	return "SELECT " + g.named(items, cols) + pick(g.choices, "", " WHERE "+g.condition(f, 1), " WHERE FALSE"), cols
 }
 
-// special makes a SELECT over t.* of a join with USING, over a PIVOT, or over an UNPIVOT.
+// special generates a SELECT that reads from a PIVOT, an UNPIVOT, or t.* of a join with USING.
 func (g *generator) special(kinds []byte, order string) (string, []column) {
 	a, c, name := g.prefix+"a", g.prefix+"c", g.id("t")
 	var source string

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// SQLType is the name that DuckDB has for a type.
+// SQLType returns DuckDB's name for a type.
 func SQLType(t types.Type) string {
 	switch t.Kind {
 	case types.Bool:
@@ -45,7 +45,7 @@ func SQLType(t types.Type) string {
 	return t.String() // DATE, TIMESTAMP, INTERVAL, DECIMAL(p,s)
 }
 
-// Name quotes a name where either language needs it.
+// Name quotes an identifier if either language requires it.
 func Name(name string) string {
 	plain := name != "" && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz_0123456789") == "" && (name[0] < '0' || name[0] > '9')
 	if plain && !reserved[name] {
@@ -56,10 +56,10 @@ func Name(name string) string {
 
 var reserved = map[string]bool{"from": true, "in": true, "order": true, "group": true, "on": true, "left": true, "right": true}
 
-// Text quotes text for both languages.
+// Text returns s as a string literal that is valid in both languages.
 func Text(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
 
-// hexed writes bytes so that both languages read them back.
+// hexed formats bytes as hex escapes that both languages accept.
 func hexed(b Bytes) string {
 	var sb strings.Builder
 	for i := range len(b) {
@@ -80,17 +80,17 @@ func floatText(f float64) string {
 	return strconv.FormatFloat(f, 'e', -1, 64)
 }
 
-// String prints a date in ISO 8601.
+// String formats the date in ISO 8601.
 func (d Date) String() string {
 	return time.Unix(int64(d)*86400, 0).UTC().Format("2006-01-02")
 }
 
-// String prints a moment with a space between day and time.
+// String formats the timestamp with a space between the date and the time.
 func (t Time) String() string {
 	return time.UnixMicro(int64(t)).UTC().Format("2006-01-02 15:04:05.999999")
 }
 
-// String prints an interval so that both languages read it back.
+// String formats the interval so that both languages can parse it.
 func (s Span) String() string {
 	parts := []string{}
 	if s.Months != 0 {
@@ -105,7 +105,7 @@ func (s Span) String() string {
 	return strings.Join(parts, " ")
 }
 
-// SQL is the value as DuckDB reads it.
+// SQL formats a value as a DuckDB literal.
 func SQL(v any, t types.Type) string {
 	to := func(text string) string { return "CAST(" + text + " AS " + SQLType(t) + ")" }
 	switch v := v.(type) {
@@ -141,7 +141,7 @@ func SQL(v any, t types.Type) string {
 	return fmt.Sprintf("?%T", v)
 }
 
-// RQL is the value as RQL writes it.
+// RQL formats a value as an RQL literal.
 func RQL(v any, t types.Type) string {
 	to := func(text string) string { return "CAST(" + text + " AS " + t.String() + ")" }
 	switch v := v.(type) {
@@ -194,7 +194,7 @@ func RQL(v any, t types.Type) string {
 	return fmt.Sprintf("?%T", v)
 }
 
-// Show prints a value for people.
+// Show formats a value for display.
 func Show(v any) string {
 	switch v := v.(type) {
 	case nil:
@@ -225,7 +225,7 @@ func Show(v any) string {
 	return fmt.Sprint(v)
 }
 
-// ShowRow prints a row.
+// ShowRow formats a row for display.
 func ShowRow(row []any) string {
 	parts := make([]string, len(row))
 	for i, v := range row {

@@ -1,8 +1,8 @@
-// Package val is the values of both engines in one form, so that they can be
-// compared, written as literals of both languages and generated.
+// Package val defines a common representation for the values of both engines, so that they can be
+// generated, compared, and formatted as literals in either language.
 //
-// A value is nil (NULL), bool, int64, float64, Dec, string, Bytes, Date,
-// Time, Span, []any (a LIST) or Row (a STRUCT).
+// A value is nil (NULL), bool, int64, float64, Dec, string, Bytes, Date, Time, Span, []any (a LIST)
+// or Row (a STRUCT).
 package val
 
 import (
@@ -23,19 +23,19 @@ type Dec struct {
 // Bytes is a value of type BYTES.
 type Bytes string
 
-// Date is a day, counted from 1970-01-01.
+// Date is a number of days since 1970-01-01.
 type Date int32
 
-// Time is a moment in microseconds since 1970, UTC.
+// Time is a timestamp in microseconds since the Unix epoch.
 type Time int64
 
-// Span is an INTERVAL: its three parts are kept apart.
+// Span is an INTERVAL. Its three fields are not normalized.
 type Span struct {
 	Months, Days int32
 	Micros       int64
 }
 
-// Row is a STRUCT: its fields in the order of their names' first appearance.
+// Row is a STRUCT. Its fields are ordered by the first appearance of their names.
 type Row struct {
 	Names  []string
 	Values []any
@@ -47,7 +47,7 @@ func (d Dec) rat() *big.Rat {
 	return new(big.Rat).SetFrac(d.Unscaled, den)
 }
 
-// String prints the decimal with all its digits.
+// String formats the decimal with all of its digits.
 func (d Dec) String() string {
 	s := new(big.Int).Abs(d.Unscaled).String()
 	if d.Scale > 0 {
@@ -67,15 +67,15 @@ const (
 	monthMicros = 30 * dayMicros
 )
 
-// length is the interval with a month of 30 days and a day of 24 hours, as
-// both engines compare intervals.
+// length returns the interval in microseconds, assuming 30-day months and 24-hour days. Both
+// engines compare intervals this way.
 func (s Span) length() *big.Int {
 	n := new(big.Int).Mul(big.NewInt(int64(s.Months)), big.NewInt(monthMicros))
 	n.Add(n, new(big.Int).Mul(big.NewInt(int64(s.Days)), big.NewInt(dayMicros)))
 	return n.Add(n, big.NewInt(s.Micros))
 }
 
-// rank orders kinds of values; NULL comes last.
+// rank returns the sort position of a value's type. NULL sorts last.
 func rank(v any) int {
 	switch v.(type) {
 	case bool:
@@ -100,8 +100,8 @@ func rank(v any) int {
 	return 9
 }
 
-// Order orders two values totally: numbers by their value, NaN greatest.
-// Values it holds equal need not be Equal.
+// Order compares two values in a total order. Numbers are ordered by value, with NaN greatest.
+// Values that compare as equal are not necessarily Equal.
 func Order(a, b any) int {
 	if c := cmp.Compare(rank(a), rank(b)); c != 0 {
 		return c
@@ -187,9 +187,9 @@ func number(v any) (*big.Rat, bool) {
 	return nil, false
 }
 
-// Equal reports whether two values are the same: floats to 1e-9 of their size
-// where inexact, else exactly; NaN equals NaN, -0.0 equals 0.0. Loose
-// intervals are equal when they are equally long. Kinds must agree.
+// Equal reports whether two values have the same type and value. If inexact is true, floats are
+// compared with a relative tolerance of 1e-9. NaN equals NaN, and -0.0 equals 0.0. If loose is
+// true, intervals of the same length are equal.
 func Equal(a, b any, inexact, loose bool) bool {
 	if a == nil || b == nil {
 		return a == nil && b == nil
@@ -200,7 +200,7 @@ func Equal(a, b any, inexact, loose bool) bool {
 	switch a := a.(type) {
 	case float64:
 		return sameFloat(a, b.(float64), inexact)
-	case Time: // of interpolation, in the last microsecond
+	case Time: // interpolated timestamps may differ by one microsecond
 		d := a - b.(Time)
 		return d == 0 || inexact && -1 <= d && d <= 1
 	case Dec:
