@@ -1,6 +1,6 @@
-// Package bench measures whole queries inside one process, from text to rows:
-// go test ./bench -bench . -benchmem. Compare with the same run's other figures,
-// not with another machine's.
+// Package bench measures complete queries in a single process, from query text to result rows. Run
+// it with "go test ./bench -bench . -benchmem". Compare results only within one run, not across
+// machines.
 package bench
 
 import (
@@ -21,10 +21,10 @@ import (
 
 const signRows = 300_000
 
-var folder string
+var tempDir string
 
 var makeSigns = sync.OnceValues(func() (string, error) {
-	path := filepath.Join(folder, "signs.csv")
+	path := filepath.Join(tempDir, "signs.csv")
 	f, err := os.Create(path)
 	if err != nil {
 		return "", err
@@ -44,7 +44,7 @@ func TestMain(m *testing.M) {
 	if err != nil {
 		panic(err)
 	}
-	folder = dir
+	tempDir = dir
 	code := m.Run()
 	if err := os.RemoveAll(dir); err != nil {
 		panic(err)
@@ -52,7 +52,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// queries are the kinds of work that users' scripts are made of.
+// queries covers the operations that are typical of user scripts.
 var queries = []struct{ name, text string }{
 	{"count", "FROM '%' AGGREGATE count(*) AS n"},
 	{"filter", "FROM '%' FILTER contains(Sign_Type, 'No Outlet') TRANSFORM OBJECTID, Sign_Type"},
@@ -76,8 +76,9 @@ func BenchmarkQuery(b *testing.B) {
 	}
 }
 
-// script runs a query over the signs, whose path takes the place of %. Bytes
-// are those of the csv, whatever is read.
+// script benchmarks a query over the signs file. Each % in the query is replaced by the file's
+// path. Throughput is based on the size of the CSV file, regardless of the format that the query
+// reads.
 func script(b *testing.B, text string) {
 	path, err := makeSigns()
 	if err != nil {
@@ -99,8 +100,8 @@ func script(b *testing.B, text string) {
 	b.ReportMetric(float64(signRows)*float64(b.N)/b.Elapsed().Seconds(), "rows/s")
 }
 
-// formatNames are those that the same rows are read from; what is read is three
-// columns of twenty, two of them through a filter.
+// formatNames lists the formats that BenchmarkFormat compares. The benchmark reads three of the
+// twenty columns, two of them in a filter.
 var formatNames = []string{"csv", "csv.gz", "csv.zst", "jsonl", "json", "parquet", "arrow"}
 
 func BenchmarkFormat(b *testing.B) {
@@ -112,7 +113,7 @@ func BenchmarkFormat(b *testing.B) {
 	}
 }
 
-// nothing takes rows and drops them.
+// nothing is a result handler that discards all output.
 type nothing struct{}
 
 func (nothing) Rows(schema types.Schema) (connect.Sink, error) {

@@ -15,8 +15,10 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// BenchmarkFollow appends a row every 25 ms to a file of an embedded store that a query follows into another, and tells how long it takes until the row is there:
-// the median and the 99th percentile, in ms; the same of the epochs alone; and, for a measure of the machine, of a small write and fsync, and of the SHA-256 of 64 KB.
+// BenchmarkFollow measures the end-to-end latency of a continuous query. It appends a row every 25
+// ms to a file in an embedded store and times how long the row takes to appear in the output file.
+// It reports p50 and p99 in milliseconds for that latency and for the epochs alone. As a baseline
+// for the machine, it also times a small write with fsync and the SHA-256 of 64 KB.
 func BenchmarkFollow(b *testing.B) {
 	for name, query := range map[string]string{
 		"filter":  "FILTER n >= 0 INTO 'out.csv'",

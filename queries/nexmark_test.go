@@ -15,10 +15,11 @@ import (
 	"github.com/rainsql/rainsql/test/clusters"
 )
 
-// nexmarkEvents is how many events the answers are of.
+// nexmarkEvents sets the number of events that the expected results were computed for.
 var nexmarkEvents = map[string]string{"events": "100000"}
 
-// nexmark returns the names of the queries, in order, and the texts of all files beside them.
+// nexmark returns the sorted query names and the contents of all .rql files in the nexmark
+// directory.
 func nexmark(t *testing.T) (queries []string, texts map[string]string) {
 	t.Helper()
 	paths, err := filepath.Glob("nexmark/*.rql")
@@ -43,16 +44,16 @@ func nexmark(t *testing.T) (queries []string, texts map[string]string) {
 	return queries, texts
 }
 
-// digest is a line for nexmark/answers.csv: what the rows of a result are, in any order.
+// digest returns a line for nexmark/answers.csv, with the row count and an order-independent hash
+// of the result.
 func digest(query, result string) string {
 	rows := strings.Split(strings.TrimSuffix(result, "\n"), "\n")[1:]
 	slices.Sort(rows)
 	return fmt.Sprintf("%s,%d,%.8x\n", query, len(rows), sha256.Sum256([]byte(strings.Join(rows, "\n"))))
 }
 
-// TestNexmark: the 23 queries over the events of the published generator give
-// what DuckDB 2.0.1 gave. Its answers were compared row by row when their
-// digests were written down.
+// TestNexmark checks that the 23 queries return the same results as DuckDB 2.0.1 on events from the
+// published generator. The results were compared row by row when the digests were recorded.
 func TestNexmark(t *testing.T) {
 	queries, texts := nexmark(t)
 	golden, err := filepath.Abs("nexmark/answers.csv")
@@ -84,7 +85,7 @@ func TestNexmark(t *testing.T) {
 	}
 }
 
-// TestNexmarkOnCluster: they give the same on three servers.
+// TestNexmarkOnCluster checks that the queries return the same results on a three-server cluster.
 func TestNexmarkOnCluster(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes long: make test-all has it")
@@ -114,7 +115,7 @@ func TestNexmarkOnCluster(t *testing.T) {
 	})
 }
 
-// TestNexmarkFollowed: over inputs that grow, those queries run whose operators streams have.
+// TestNexmarkFollowed checks which of the NEXMark queries can be planned as continuous queries.
 func TestNexmarkFollowed(t *testing.T) {
 	queries, texts := nexmark(t)
 	t.Chdir(t.TempDir())

@@ -1,3 +1,3 @@
-// Package queries holds the example queries; its test runs each of them and
-// compares its result with the .csv beside it.
+// Package queries holds the example queries. Its tests run each query and compare the result with
+// the .csv file of the same name.
 package queries

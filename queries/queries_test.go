@@ -18,15 +18,16 @@ import (
 	"github.com/rainsql/rainsql/test/clusters"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write down what the queries give now")
+var rewrite = flag.Bool("rewrite", false, "update the expected results")
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// params are what the examples are run with.
+// params holds the query parameters for the examples.
 var params = map[string]string{"post": "Punched Telespar", "text": "No Outlet"}
 
-// examples are the queries with a result beside them. Those of NEXMark and TPC-H have tests of their own, and those that ask a cluster about itself are tested with the
-// program.
+// examples returns the paths of the queries that have an expected result file. The NEXMark and
+// TPC-H queries have their own tests, and the queries that inspect a cluster are tested with the
+// rainsql binary.
 func examples(t *testing.T) []string {
 	paths, err := filepath.Glob("*/*.rql")
 	paths = slices.DeleteFunc(paths, func(p string) bool {
@@ -82,7 +83,8 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// TestExamplesOnCluster: they give the same on clusters of one server and of three, over files of the cluster.
+// TestExamplesOnCluster checks that the examples return the same results on clusters of one and
+// three servers, reading from the file store.
 func TestExamplesOnCluster(t *testing.T) {
 	paths := examples(t)
 	var signs bytes.Buffer

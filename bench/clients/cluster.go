@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	eventRows = 5_000_000 // half a second apart, from the beginning of 2026
+	eventRows = 5_000_000 // one row every 500 ms, starting on 2026-01-01
 	eventKeys = 1000
 )
 
-// cluster is some servers that this process has started.
+// A cluster is a set of server processes started by this benchmark.
 type cluster struct {
 	binary  string
 	dir     string
@@ -53,7 +53,7 @@ func startCluster(binary string, count int) (*cluster, error) {
 	return c, nil
 }
 
-// freePorts returns the first of some ports in a row that are free.
+// freePorts finds count consecutive free ports and returns the first.
 func freePorts(count int) (int, error) {
 	for range 100 {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -70,15 +70,15 @@ func freePorts(count int) (int, error) {
 			return first, nil
 		}
 	}
-	return 0, errors.New("no ports in a row are free")
+	return 0, errors.New("cannot find enough consecutive free ports")
 }
 
 func (c *cluster) env() []string { return append(os.Environ(), "RAINSQLRC=", "TMPDIR="+c.dir) }
 
-// stop ends the servers and removes their folders.
+// stop shuts down the servers and removes their directories.
 func (c *cluster) stop() error {
 	for _, s := range c.servers {
-		_ = s.Process.Signal(os.Interrupt) // it may have ended by itself
+		_ = s.Process.Signal(os.Interrupt) // the server may have exited already
 	}
 	for _, s := range c.servers {
 		_ = s.Wait()
@@ -97,7 +97,7 @@ func (c *cluster) fill() error {
 	return nil
 }
 
-// session is one user's process.
+// A session is the client process of one simulated user.
 type session struct {
 	cmd *exec.Cmd
 	in  io.WriteCloser
@@ -129,7 +129,7 @@ func (c *cluster) openSessions(count int) (list []*session, err error) {
 	return list, nil
 }
 
-// ask sends a query and reads its answer: a line with the names of the columns, and its rows.
+// ask sends a query and reads the result, which is a header line followed by one line per row.
 func (s *session) ask(q query) error {
 	if _, err := io.WriteString(s.in, q.text+"\n"); err != nil {
 		return err
@@ -139,10 +139,11 @@ func (s *session) ask(q query) error {
 
 func (s *session) close() error { return errors.Join(s.in.Close(), s.cmd.Wait()) }
 
-// load is what else the cluster is busy with.
+// A load is a set of sessions that keep the cluster busy in the background.
 type load struct{ sessions []*session }
 
-// startLongQueries begins queries that would take hours, and has others read one row of a large result.
+// startLongQueries starts queries that would run for hours. It also starts sessions that read one
+// row of a large result and then stall.
 func (c *cluster) startLongQueries(long, stopped int) (*load, error) {
 	l := &load{}
 	for i := range stopped + long {
@@ -173,7 +174,7 @@ func (l *load) stop() error {
 		if err := s.cmd.Process.Kill(); err != nil {
 			return err
 		}
-		_ = s.cmd.Wait() // it was killed
+		_ = s.cmd.Wait() // an error is expected after Kill
 	}
 	return nil
 }

@@ -14,17 +14,17 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// asker is a user who asks one query after the other.
+// An asker is a simulated user that runs queries sequentially.
 type asker interface{ ask(q query) error }
 
-// httpAsker asks by HTTP, as a dashboard does that keeps its connection.
+// An httpAsker sends queries over a persistent HTTP connection, like a dashboard.
 type httpAsker struct {
 	url    string
 	client *http.Client
 }
 
-// doorAddress is where a server answers other programs.
-func (c *cluster) doorAddress(user int) string {
+// endpointAddress returns the HTTP and PostgreSQL address of the server assigned to user.
+func (c *cluster) endpointAddress(user int) string {
 	host, port, _ := net.SplitHostPort(c.addrs[user%len(c.addrs)])
 	n, _ := strconv.Atoi(port)
 	return net.JoinHostPort(host, strconv.Itoa(n+2))
@@ -32,7 +32,7 @@ func (c *cluster) doorAddress(user int) string {
 
 func (c *cluster) openHTTP(count int) (list []asker) {
 	for user := range count {
-		list = append(list, &httpAsker{"http://" + c.doorAddress(user) + "/query?format=csv", &http.Client{Transport: &http.Transport{}}})
+		list = append(list, &httpAsker{"http://" + c.endpointAddress(user) + "/query?format=csv", &http.Client{Transport: &http.Transport{}}})
 	}
 	return list
 }
@@ -47,12 +47,12 @@ func (a *httpAsker) ask(q query) error {
 	return errors.Join(rows, rest, answer.Body.Close())
 }
 
-// postgresAsker asks by the protocol of PostgreSQL.
+// A postgresAsker sends queries over the PostgreSQL protocol.
 type postgresAsker struct{ conn *pgconn.PgConn }
 
 func (c *cluster) openPostgres(count int) (list []asker, err error) {
 	for user := range count {
-		conn, err := pgconn.Connect(context.Background(), "postgres://me@"+c.doorAddress(user)+"/rainsql?sslmode=disable")
+		conn, err := pgconn.Connect(context.Background(), "postgres://me@"+c.endpointAddress(user)+"/rainsql?sslmode=disable")
 		if err != nil {
 			return nil, err
 		}
@@ -64,12 +64,11 @@ func (c *cluster) openPostgres(count int) (list []asker, err error) {
 func (a *postgresAsker) ask(q query) error {
 	results, err := a.conn.Exec(context.Background(), q.text).ReadAll()
 	if err == nil && len(results[0].Rows) != q.rows {
-		err = fmt.Errorf("%d rows in place of %d", len(results[0].Rows), q.rows)
+		err = fmt.Errorf("got %d rows, want %d", len(results[0].Rows), q.rows)
 	}
 	return err
 }
 
-// askers are the sessions as users.
 func askers(sessions []*session) (list []asker) {
 	for _, s := range sessions {
 		list = append(list, s)

@@ -1,4 +1,5 @@
-// Command clients measures how a cluster of three servers on this machine answers many users at once. Each user is a process with a session of its own.
+// Command clients measures the latency and throughput of a local three-server cluster under many
+// concurrent users. Each user is a separate process with its own session.
 package main
 
 import (
@@ -17,11 +18,11 @@ import (
 )
 
 var (
-	binary  = flag.String("bin", "bin/rainsql", "the program to measure")
-	users   = flag.Int("users", 50, "how many sessions ask at the same time")
-	seconds = flag.Int("seconds", 10, "how long each measurement lasts")
-	rate    = flag.Int("rate", 150, "small queries a second that all users begin together; 0: each begins the next at once")
-	only    = flag.String("only", "", "measure only what has this in its name")
+	binary  = flag.String("bin", "bin/rainsql", "path of the rainsql binary to measure")
+	users   = flag.Int("users", 50, "number of concurrent sessions")
+	seconds = flag.Int("seconds", 10, "duration of each measurement in seconds")
+	rate    = flag.Int("rate", 150, "total small queries per second across all users; 0 means no rate limit")
+	only    = flag.String("only", "", "run only the measurements whose name contains this string")
 )
 
 func main() {
@@ -50,8 +51,8 @@ func run() (err error) {
 			err = errors.Join(err, s.close())
 		}
 	}()
-	measure(askers(sessions), smallQuery, 0, 2*time.Second) // so that all have started
-	fmt.Printf("%-44s %9s %9s %9s %9s %17s\n", "", "queries/s", "median", "99th", "longest", "ms of server, user")
+	measure(askers(sessions), smallQuery, 0, 2*time.Second) // warm up all sessions
+	fmt.Printf("%-44s %9s %9s %9s %9s %17s\n", "", "queries/s", "median", "99th", "longest", "server/client ms")
 	by := func(list []asker, name string, next func(*rand.Rand) query, rate int) {
 		if !strings.Contains(name, *only) {
 			return
@@ -62,22 +63,22 @@ func run() (err error) {
 		report(name, took, span, processorTime(c.servers)-before[0], processorTime(commands(sessions))-before[1])
 	}
 	run := func(name string, next func(*rand.Rand) query, rate int) { by(askers(sessions), name, next, rate) }
-	run("small queries, as many as possible", smallQuery, 0)
-	run(fmt.Sprintf("small queries, %d a second", *rate), smallQuery, *rate)
+	run("small queries, no rate limit", smallQuery, 0)
+	run(fmt.Sprintf("small queries, %d per second", *rate), smallQuery, *rate)
 	run("trivial and repeated queries", trivialQuery, 0)
 	postgres, err := c.openPostgres(*users)
 	if err != nil {
 		return err
 	}
-	for _, door := range []struct {
+	for _, endpoint := range []struct {
 		name string
 		list []asker
 	}{{"HTTP", c.openHTTP(*users)}, {"PostgreSQL", postgres}} {
-		measure(door.list, smallQuery, 0, 2*time.Second)
-		by(door.list, fmt.Sprintf("%s: small, %d a second", door.name, *rate), smallQuery, *rate)
-		by(door.list, door.name+": trivial and repeated", trivialQuery, 0)
+		measure(endpoint.list, smallQuery, 0, 2*time.Second)
+		by(endpoint.list, fmt.Sprintf("%s: small, %d per second", endpoint.name, *rate), smallQuery, *rate)
+		by(endpoint.list, endpoint.name+": trivial and repeated", trivialQuery, 0)
 	}
-	const beside = "small, beside 10 long and 5 stopped readers"
+	const beside = "small, with 10 long and 5 stalled queries"
 	if !strings.Contains(beside, *only) {
 		return nil
 	}
@@ -89,13 +90,14 @@ func run() (err error) {
 	return busy.stop()
 }
 
-// query is a statement and how many rows its answer has.
+// A query is a statement and the number of rows that it is expected to return.
 type query struct {
 	text string
 	rows int
 }
 
-// smallQuery returns a query like those of people who look at the data: one day, one key, or the last rows.
+// smallQuery returns a typical interactive query, which selects one day, one key, or the most
+// recent rows.
 func smallQuery(rnd *rand.Rand) query {
 	switch rnd.IntN(3) {
 	case 0:
@@ -108,7 +110,8 @@ func smallQuery(rnd *rand.Rand) query {
 	return query{"FROM 'events.parquet' SORT at DESC LIMIT 100;", 100}
 }
 
-// trivialQuery returns a query that reads nothing, or one that a dashboard asks again and again.
+// trivialQuery returns either a query that reads no data or one that a dashboard would run
+// repeatedly.
 func trivialQuery(rnd *rand.Rand) query {
 	if rnd.IntN(2) == 0 {
 		return query{fmt.Sprintf("TRANSFORM %d AS a;", rnd.IntN(1000)), 1}
@@ -116,7 +119,9 @@ func trivialQuery(rnd *rand.Rand) query {
 	return query{fmt.Sprintf("FROM 'events.parquet' FILTER key = %d AGGREGATE count(*) AS n;", rnd.IntN(10)), 1}
 }
 
-// measure has all sessions ask for some time, and returns how long each answer took. With a rate, a query that begins late counts from when it should have.
+// measure runs queries on all sessions for the given span and returns the latency of each query. If
+// rate is positive, latency is measured from the scheduled start time, even if the query starts
+// late.
 func measure(sessions []asker, next func(*rand.Rand) query, rate int, span time.Duration) []time.Duration {
 	var mu sync.Mutex
 	var all []time.Duration
@@ -150,11 +155,12 @@ func measure(sessions []asker, next func(*rand.Rand) query, rate int, span time.
 	return all
 }
 
-// report prints the delays, and the processor time of a query, which other programs on the machine hardly change.
+// report prints the latency percentiles and the CPU time per query. CPU time is mostly unaffected
+// by other load on the machine.
 func report(what string, took []time.Duration, span, servers, users time.Duration) {
 	slices.SortFunc(took, cmp.Compare)
 	if len(took) == 0 {
-		fmt.Printf("%-44s no answer\n", what)
+		fmt.Printf("%-44s no results\n", what)
 		return
 	}
 	at := func(share float64) time.Duration {
@@ -164,7 +170,7 @@ func report(what string, took []time.Duration, span, servers, users time.Duratio
 	fmt.Printf("%-44s %9.0f %9v %9v %9v %9.2f %7.2f\n", what, float64(len(took))/span.Seconds(), at(.5), at(.99), at(1), each(servers), each(users))
 }
 
-// readLines skips the lines of an answer.
+// readLines reads and discards count lines.
 func readLines(r *bufio.Reader, count int) error {
 	for range count {
 		if _, err := r.ReadSlice('\n'); err != nil {

@@ -9,18 +9,19 @@ import (
 	"time"
 )
 
-// tick is the unit in which Linux counts the time of a process.
+// tick is the unit in which Linux reports the CPU time of a process.
 const tick = 10 * time.Millisecond
 
-// processorTime returns how long some processes have worked, as Linux tells it; 0 on other systems.
+// processorTime returns the total CPU time used by the given processes. It returns 0 on systems
+// other than Linux.
 func processorTime(list []*exec.Cmd) (sum time.Duration) {
 	for _, cmd := range list {
 		data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", cmd.Process.Pid))
 		if err != nil {
 			continue
 		}
-		fields := bytes.Fields(data[bytes.LastIndexByte(data, ')')+1:]) // the name before it may have spaces
-		for _, at := range []int{11, 12} {                              // in user mode, and in the system
+		fields := bytes.Fields(data[bytes.LastIndexByte(data, ')')+1:]) // skip the command name, which may contain spaces
+		for _, at := range []int{11, 12} {                              // utime and stime
 			ticks, _ := strconv.Atoi(string(fields[at]))
 			sum += time.Duration(ticks) * tick
 		}

@@ -1,12 +1,14 @@
-// Package disks is a disk in memory that loses unsynced data as a real one may.
-// It numbers its operations; a hook may fail one, tear one, or stop the process
-// at it, and Restart gives the disk that the next process finds.
+// Package disks simulates a disk in memory that can lose unsynced data, like a real disk.
+// Operations are numbered, and a hook can fail an operation, tear a write, or stop the process.
+// Restart returns the disk as the next process would find it.
 //
-// What is promised: content after Sync of the file, names after SyncDir of the
-// folder (of both, for a rename between two, of which either half may be lost). Of everything else any part may be lost: each change of a folder by itself,
-// and each 4 KB page, sometimes each sector, by itself goes back to what it held at or since the last Sync,
-// zeros beyond the synced size. What a failed Sync did not write stays in memory and
-// is not written by the next one either, unless it is changed again.
+// A file's contents are durable after Sync, and its name is durable after SyncDir of its directory.
+// A rename between directories needs a SyncDir of both, and either half can be lost until then.
+//
+// Any unsynced change can be lost independently of the others. Each directory change is kept or
+// lost on its own. Each 4 KB page, or sometimes each sector, can revert to any contents that it has
+// had since the last Sync, or to zeros beyond the synced size. Data that a failed Sync did not
+// write stays in memory, but later syncs do not write it either unless it is modified again.
 package disks
 
 import (
@@ -23,18 +25,18 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// ErrStopped is the error of every operation once the process has been stopped.
+// ErrStopped is returned by every operation after the process has been stopped.
 var ErrStopped = errors.New("disks: the process was stopped")
 
 // Op describes an operation to the hook.
 type Op struct {
-	N    int    // from 1
+	N    int    // sequence number, starting at 1
 	Kind string // create, open, rename, remove, mkdir, list, stat, syncdir, lock, read, write, sync, truncate
 	Path string
-	Len  int // bytes, of a read or a write
+	Len  int // length in bytes of a read or write
 }
 
-// Mutates tells whether the operation changes the disk or what of it is durable.
+// Mutates reports whether the operation changes the disk's contents or their durability.
 func (o Op) Mutates() bool {
 	switch o.Kind {
 	case "open", "list", "stat", "lock", "read":
@@ -43,12 +45,12 @@ func (o Op) Mutates() bool {
 	return true
 }
 
-// Fault is the hook's decision about an operation; the zero value lets it pass.
+// A Fault is the hook's decision about an operation. The zero value lets the operation succeed.
 type Fault struct {
-	Err  error // the operation fails with this; with Stop it is ErrStopped instead
-	Stop bool  // the process ends at this operation
-	Done bool  // the operation takes effect all the same
-	Tear int   // of a write, that many bytes land before it fails, 0: none
+	Err  error // error to return; replaced by ErrStopped if Stop is set
+	Stop bool  // stop the process at this operation
+	Done bool  // apply the operation even though it fails
+	Tear int   // number of bytes to write before a write fails
 }
 
 // Disk is the simulated disk. It is safe for concurrent use.
@@ -59,44 +61,45 @@ type Disk struct {
 	stopped  bool
 	capacity int64
 	used     int64
-	now      tree // the content for the process
-	durable  tree // the content that a loss of power leaves at least
+	now      tree // contents visible to the process
+	durable  tree // contents guaranteed to survive a power failure
 	pending  []change
 	locks    map[string]string
 }
 
-// tree holds the folders and files by their paths; a folder has a nil inode.
+// A tree maps paths to files and directories. A directory has a nil inode.
 type tree map[string]*inode
 
-// change is one change of a folder that is not durable yet; it is kept or lost as a whole.
+// A change is a directory modification that is not yet durable. It is kept or lost atomically.
 type change struct {
 	dir  string
-	set  tree // nil inode: a folder
+	set  tree // entries to add; a nil inode is a directory
 	gone string
 }
 
-// New is an empty disk without bounds.
+// New returns an empty disk with unlimited capacity.
 func New() *Disk {
 	root := tree{"": nil}
 	return &Disk{now: root, durable: maps.Clone(root), locks: map[string]string{}}
 }
 
-// SetHook has fn judge every operation from now on; nil ends that. fn runs under the
-// disk's lock: it must not use the disk.
+// SetHook installs fn to decide the outcome of every subsequent operation. A nil fn removes the
+// hook. The hook runs with the disk's lock held, so it must not use the disk.
 func (d *Disk) SetHook(fn func(Op) Fault) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.hook = fn
 }
 
-// SetCapacity bounds the bytes of all files; 0: no bound. Writes beyond fail with ENOSPC.
+// SetCapacity limits the total size of all files. Writes beyond the limit fail with ENOSPC. A
+// capacity of 0 means no limit.
 func (d *Disk) SetCapacity(bytes int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.capacity = bytes
 }
 
-// Used is the bytes in all files, those removed but still open included.
+// Used returns the total size of all files, including removed files that are still open.
 func (d *Disk) Used() int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -113,21 +116,21 @@ func (d *Disk) Free() (int64, error) {
 	return max(0, d.capacity-d.used), nil
 }
 
-// Ops is the number of operations so far.
+// Ops returns the number of operations so far.
 func (d *Disk) Ops() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.n
 }
 
-// Stop ends the process: every operation from now on fails.
+// Stop simulates the end of the process. All subsequent operations fail with ErrStopped.
 func (d *Disk) Stop() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.stopped = true
 }
 
-// Files lists all files in order.
+// Files returns the sorted paths of all files.
 func (d *Disk) Files() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -141,7 +144,7 @@ func (d *Disk) Files() []string {
 	return names
 }
 
-// FlipBit inverts one bit of a file, counted from its start, as a failing disk would.
+// FlipBit simulates corruption by inverting the bit at the given bit offset in a file.
 func (d *Disk) FlipBit(name string, bit int64) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -153,8 +156,8 @@ func (d *Disk) FlipBit(name string, bit int64) error {
 	return nil
 }
 
-// do numbers an operation, asks the hook, and runs it as that says. tear runs
-// instead of run where part of a write is to land.
+// do assigns a number to an operation, calls the hook, and applies the resulting fault. For a torn
+// write, it calls tear instead of run.
 func (d *Disk) do(op Op, run func() error, tear func(n int) error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -194,7 +197,6 @@ func dirOf(name string) string {
 	return ""
 }
 
-// lookup finds a name, or returns an error.
 func (d *Disk) lookup(op, name string) (*inode, error) {
 	node, ok := d.now[name]
 	if !ok {
@@ -203,7 +205,7 @@ func (d *Disk) lookup(op, name string) (*inode, error) {
 	return node, nil
 }
 
-// apply makes a change visible and remembers it until its folders are synced.
+// apply makes a change visible and records it as pending until its directory is synced.
 func (d *Disk) apply(c change) {
 	for _, node := range c.set {
 		if node != nil {
@@ -306,7 +308,7 @@ func (d *Disk) Remove(name string) error {
 	}, nil)
 }
 
-// Mkdir implements vfs.FS. The root is always there.
+// Mkdir implements vfs.FS. The root directory always exists.
 func (d *Disk) Mkdir(name string) error {
 	return d.do(Op{Kind: "mkdir", Path: name}, func() error {
 		if node, ok := d.now[name]; ok {
@@ -370,7 +372,7 @@ func (d *Disk) SyncDir(dir string) error {
 	}, nil)
 }
 
-// Lock implements vfs.FS. The lock leaves no file.
+// Lock implements vfs.FS. It does not create a lock file.
 func (d *Disk) Lock(name, holder string) (io.Closer, error) {
 	err := d.do(Op{Kind: "lock", Path: name}, func() error {
 		if by, held := d.locks[name]; held {

@@ -34,7 +34,7 @@ func put(t *testing.T, f vfs.File, text string, off int64) {
 	must(t, err)
 }
 
-// content is the text of a file, or "-" where there is none.
+// content returns the contents of a file, or "-" if the file does not exist.
 func content(t *testing.T, d *Disk, name string) string {
 	t.Helper()
 	f, err := d.Open(name)
@@ -53,7 +53,8 @@ func content(t *testing.T, d *Disk, name string) string {
 
 func TestLossOfPower(t *testing.T) {
 	d := New()
-	// a: synced with its folder, then changed. b: synced, folder not. c: folder only. e: renamed.
+	// File a is synced along with its directory and then modified. File b is synced, but its
+	// directory entry is not. Only the directory entry of c is synced. File e is renamed.
 	a := create(t, d, "a", "old")
 	e := create(t, d, "e", "e")
 	create(t, d, "c", "lost")
@@ -109,7 +110,8 @@ func TestPartialLoss(t *testing.T) {
 		}
 		seen[strings.ReplaceAll(kind, "\x00", "0")] = true
 	}
-	// Old or new below the synced size, zeros or new above; the size old or new.
+	// Pages below the synced size are old or new, and pages above it are zeros or new. The size is
+	// also either old or new.
 	for _, kind := range []string{"11", "12", "21", "22", "1100", "1122", "2202", "2222"} {
 		if !seen[kind] {
 			t.Errorf("never saw %s", kind)
@@ -120,7 +122,8 @@ func TestPartialLoss(t *testing.T) {
 	}
 }
 
-// What was there for a while between two syncs may be what a loss of power leaves.
+// TestLossOfWhatCameBetween checks that a power failure can expose an intermediate state from
+// between two syncs.
 func TestLossOfWhatCameBetween(t *testing.T) {
 	d := New()
 	f := create(t, d, "x", "one")
@@ -152,7 +155,7 @@ func TestFailedSync(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.SetHook(nil)
-	must(t, f.Sync()) // finds nothing to write
+	must(t, f.Sync()) // succeeds without writing anything
 	killed := d.Restart(true, 0)
 	if got := content(t, killed, "x"); got != "new" {
 		t.Errorf("killed: %q", got)
@@ -215,7 +218,7 @@ func TestSpace(t *testing.T) {
 	if n, err := f.WriteAt([]byte("78abc"), 6); n != 4 || !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("wrote %d, %v", n, err)
 	}
-	put(t, f, "zz", 0) // needs no room
+	put(t, f, "zz", 0) // overwriting needs no extra space
 	must(t, d.Remove("x"))
 	if d.Used() != 10 {
 		t.Errorf("an open file's space was freed: %d", d.Used())

@@ -12,22 +12,23 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// page is the unit in which a system writes back; sector the one that a disk writes whole.
+// A page is the unit of write-back in the operating system. A sector is the unit that a disk writes
+// atomically.
 const (
 	page   = 4096
 	sector = 512
 )
 
-// maxVersions bounds the versions of a page that are remembered between two syncs.
+// maxVersions limits the number of versions of a page that are kept between two syncs.
 const maxVersions = 6
 
-// inode is the content of a file, whatever its name.
+// An inode holds the contents of a file, independently of its name.
 type inode struct {
 	data   []byte
 	synced int64              // durable size
-	sizes  []int64            // those it had since the last sync
-	old    map[int64][][]byte // pages changed since the last sync: their contents since then, the durable one first
-	failed map[int64]bool     // of these, pages that a Sync failed to write: the next one takes them for written
+	sizes  []int64            // sizes since the last sync
+	old    map[int64][][]byte // versions of each dirty page, starting with the durable one
+	failed map[int64]bool     // dirty pages that later syncs skip after a failed Sync
 	links  int
 	opens  int
 }
@@ -41,7 +42,7 @@ func (n *inode) entry(name string) vfs.Entry {
 	return vfs.Entry{Name: path.Base(name), Size: int64(len(n.data))}
 }
 
-// drop takes away a name; the space is free once the last name and the last open file are gone.
+// drop removes a link. The space is freed once the inode has no links and is no longer open.
 func (n *inode) drop(d *Disk) {
 	n.links--
 	n.free(d)
@@ -53,10 +54,10 @@ func (n *inode) free(d *Disk) {
 	}
 }
 
-// rememberPages remembers the pages of a range that is about to change.
+// rememberPages saves the current contents of the pages in a range before they are modified.
 func (n *inode) rememberPages(from, to int64) {
 	for p := from / page; p*page < to; p++ {
-		delete(n.failed, p) // the next Sync writes it again
+		delete(n.failed, p) // the next Sync will write this page again
 		start, end := p*page, min(p*page+page, int64(len(n.data)))
 		versions := n.old[p]
 		if len(versions) == 0 {
@@ -89,8 +90,8 @@ func (n *inode) sync() {
 	}
 }
 
-// failSync does the same as systems after a failed write-back: the pages stay as they are in memory, but
-// count as written. The next Sync succeeds without them.
+// failSync mimics an operating system after a failed write-back. The pages stay in memory but are
+// marked as clean, so the next Sync succeeds without writing them.
 func (n *inode) failSync() {
 	for p := range n.old {
 		n.failed[p] = true
@@ -106,7 +107,7 @@ type file struct {
 	closed atomic.Bool
 }
 
-// newFile is called under the disk's lock.
+// newFile opens an inode. The disk's lock must be held.
 func newFile(d *Disk, node *inode, name string, write bool) *file {
 	node.opens++
 	return &file{d: d, node: node, name: name, write: write}
@@ -207,7 +208,7 @@ func (f *file) Size() (int64, error) {
 	return int64(len(f.node.data)), f.usable("size", false)
 }
 
-// Close works after a stop too, so that a test can end its goroutines.
+// Close works even after Stop, so that a test can shut down its goroutines.
 func (f *file) Close() error {
 	if f.closed.Swap(true) {
 		return f.fail("close", fs.ErrClosed)

@@ -7,13 +7,13 @@ import (
 	"slices"
 )
 
-// Restart stops this disk's process, if it still runs, and gives the disk that
-// the next one finds, without hook, bound or locks.
+// Restart stops the disk's process, if it is still running, and returns the disk as the next
+// process would find it. The new disk has no hook, capacity limit or locks.
 //
-// With keepUnsynced the process was killed: everything it did is there, and changes that
-// were not durable still are not. Otherwise the power was lost. Seed 0 then loses all that was
-// not synced; any other seed picks, for each unsynced page, size and change of a folder,
-// whether it is lost.
+// If keepUnsynced is true, Restart simulates a killed process: all changes are visible, but
+// unsynced changes are still not durable. Otherwise, it simulates a power failure. With seed 0, all
+// unsynced changes are lost. Any other seed randomly decides whether each unsynced page, size
+// change and directory change is lost.
 func (d *Disk) Restart(keepUnsynced bool, seed uint64) *Disk {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -37,14 +37,14 @@ func (d *Disk) Restart(keepUnsynced bool, seed uint64) *Disk {
 	return next
 }
 
-// copyTo gives next all of this disk, with the changes that are not durable.
+// copyTo copies the complete state of d to next, including unsynced changes.
 func (d *Disk) copyTo(next *Disk) {
 	clones := map[*inode]*inode{}
 	clone := func(t tree) tree {
 		out := tree{}
 		for name, node := range t {
 			if node != nil && clones[node] == nil {
-				old := map[int64][][]byte{} // the versions themselves are never changed
+				old := map[int64][][]byte{} // the versions are immutable and can be shared
 				for p, versions := range node.old {
 					old[p] = slices.Clone(versions)
 				}
@@ -62,7 +62,7 @@ func (d *Disk) copyTo(next *Disk) {
 	}
 }
 
-// copyDurableTo gives next the content that survives a loss of power.
+// copyDurableTo copies to next the contents that survive a power failure.
 func (d *Disk) copyDurableTo(next *Disk, seed uint64) {
 	names := maps.Clone(d.durable)
 	rnd := rand.New(rand.NewPCG(seed, 0))
@@ -79,7 +79,7 @@ func (d *Disk) copyDurableTo(next *Disk, seed uint64) {
 		}
 		next.now[name] = clones[node]
 	}
-	for name := range next.now { // the files in a lost folder are lost with it
+	for name := range next.now { // losing a directory also loses its files
 		for dir := name; dir != ""; {
 			dir = dirOf(dir)
 			if _, ok := next.now[dir]; !ok {
@@ -91,9 +91,9 @@ func (d *Disk) copyDurableTo(next *Disk, seed uint64) {
 	next.durable = maps.Clone(next.now)
 }
 
-// afterPowerLoss returns a file after a loss of power: unless some of the data that was not
-// synced is kept, none is. Any size since the last sync may be found, and of each page, or each of its
-// sectors, any content since then. All of the result counts as synced.
+// afterPowerLoss returns the file as it is found after a power failure. If keepUnsynced is false,
+// all unsynced data is lost. Otherwise, the file can have any size, and each page or sector any
+// contents, that it has had since the last sync. The result is fully synced.
 func (n *inode) afterPowerLoss(rnd *rand.Rand, keepUnsynced bool) *inode {
 	size := n.synced
 	if keepUnsynced && rnd.IntN(2) == 0 {
@@ -122,7 +122,7 @@ func (n *inode) afterPowerLoss(rnd *rand.Rand, keepUnsynced bool) *inode {
 	return left
 }
 
-// pageAfterPowerLoss returns a page after a loss of power.
+// pageAfterPowerLoss returns the contents of page p after a power failure.
 func (n *inode) pageAfterPowerLoss(rnd *rand.Rand, p int64, keepUnsynced bool) []byte {
 	now := n.data[min(p*page, int64(len(n.data))):min(p*page+page, int64(len(n.data)))]
 	switch {

@@ -20,7 +20,7 @@ import (
 
 var errRefusedPlan = errors.New("the plan is refused")
 
-// changeNumber changes one number of a plan by a little.
+// changeNumber makes a small change to one random number in an encoded plan.
 func changeNumber(r *rand.Rand, plan []byte) ([]byte, error) {
 	d := json.NewDecoder(bytes.NewReader(plan))
 	d.UseNumber()
@@ -59,8 +59,9 @@ func changeNumber(r *rand.Rand, plan []byte) ([]byte, error) {
 	return json.Marshal(all)
 }
 
-// TestChangedPlans runs scripts by plans in which one number is another, as a damaged or newer server may send them. A plan is refused, or it runs to some
-// end: what the check of a plan accepts never makes an operator panic.
+// TestChangedPlans runs scripts with one number in the plan changed, as a corrupted or newer server
+// might send it. The plan may be rejected or may fail, but a plan that passes validation must never
+// make an operator panic.
 func TestChangedPlans(t *testing.T) {
 	var r *rand.Rand
 	var refused, accepted int
@@ -111,7 +112,7 @@ func TestChangedPlans(t *testing.T) {
 	}
 }
 
-// makeFile makes the file of a block.
+// makeFile creates the file described by a "file" block.
 func makeFile(t *testing.T, b *block) {
 	t.Helper()
 	if err := os.WriteFile(b.arg, []byte(b.text), 0o600); err != nil {

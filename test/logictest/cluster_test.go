@@ -56,14 +56,16 @@ func clear(t *testing.T, s *sdfs.Store) {
 	}
 }
 
-// unlocal has a script, or what comes of it, name files of the store where it names local ones.
+// unlocal rewrites local paths in a script or its output to paths in the file store.
 var unlocal = strings.NewReplacer("./", "")
 
-// unplaced has errors not tell the column, and not show the text, both of which are others without "./".
+// unplaced matches the position and the source excerpt in an error message, both of which change
+// when "./" is removed.
 var unplaced = regexp.MustCompile(`(?m)^test\.rql:\d+:\d+|^ *\d* \|.*\n`)
 
-// ofPlaces tells whether a block is about external programs, which know nothing of a bubble's time, about a limit of time, which that of a bubble does not reach
-// while something runs, or about the difference between local files and those of the store.
+// ofPlaces reports whether a block cannot run on the simulated cluster. External programs do not
+// use the synctest clock, time limits never expire while a query is running in a bubble, and some
+// messages differ between local files and the file store.
 func ofPlaces(b *block) bool {
 	if strings.Contains(b.text, "EXEC") || strings.Contains(b.text, "time_limit") {
 		return true
@@ -71,7 +73,8 @@ func ofPlaces(b *block) bool {
 	return slices.ContainsFunc([]string{"SDFS", "no file", "directory", "its folder does not", "stands in single quotes"}, func(s string) bool { return strings.Contains(b.want, s) })
 }
 
-// sizes are how many nodes clusters have. One alone does little that three do not: make test-all has it.
+// sizes returns the cluster sizes to test. A single node adds little coverage, so it is tested only
+// by "make test-all".
 func sizes() []int {
 	if race.Enabled || testing.Short() {
 		return []int{3}
@@ -79,7 +82,8 @@ func sizes() []int {
 	return []int{1, 3}
 }
 
-// TestOnCluster: every script gives on one node and on three what it gives embedded.
+// TestOnCluster checks that every script returns the same result on one-node and three-node
+// clusters as in the embedded engine.
 func TestOnCluster(t *testing.T) {
 	if race.Enabled {
 		t.Skip("with so many goroutines the detector itself fails now and then (CHECK failed: tsan_rtl.cpp); the conformance queries run on a cluster with it")
@@ -148,7 +152,8 @@ func onClusterToo(t *testing.T, s *sdfs.Store, cfg engine.Config, path string, b
 	}
 }
 
-// TestConformanceOnCluster: the queries over real data give the answers that another engine gave.
+// TestConformanceOnCluster runs the conformance queries on a cluster and compares the results with
+// those of another engine.
 func TestConformanceOnCluster(t *testing.T) {
 	shared, err := filepath.Abs("../../../shared")
 	if err != nil {
@@ -159,7 +164,7 @@ func TestConformanceOnCluster(t *testing.T) {
 		t.Skip("the shared data is not here")
 	}
 	t.Chdir(filepath.Join(shared, "data"))
-	// What unpacks zstd is made once in a process, and must not be a bubble's.
+	// The zstd decoder is created once per process, so initialize it outside the synctest bubble.
 	if _, err := enginetest.Run(t, engine.Config{}, nil, "test.rql", "FROM './flights-3m.parquet' LIMIT 1"); err != nil {
 		t.Fatal(err)
 	}

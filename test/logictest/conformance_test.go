@@ -17,7 +17,8 @@ import (
 	"github.com/rainsql/rainsql/exec/task/tasktest"
 )
 
-// TestConformance runs queries over real data, whose answers another engine gave.
+// TestConformance runs queries over real data and compares the results with those of another
+// engine.
 func TestConformance(t *testing.T) {
 	shared, err := filepath.Abs("../../../shared")
 	if err != nil {
@@ -36,7 +37,7 @@ func TestConformance(t *testing.T) {
 				t.Fatal(err)
 			}
 			ways := []engine.Config{{}, {Parallelism: 1}, {Parallelism: 4, SplitBytes: 1000}, {Parallelism: 4, Run: tasktest.InParts(3)}}
-			if testing.Short() { // each query in one of them; make test-all has all
+			if testing.Short() { // one configuration per query; "make test-all" runs them all
 				ways = ways[i%len(ways) : i%len(ways)+1]
 			}
 			for _, cfg := range ways {
@@ -57,8 +58,8 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// TestConformanceInOtherFormats runs the same queries over the same rows, put
-// first into other formats and into the file store.
+// TestConformanceInOtherFormats runs the conformance queries after converting the data to other
+// formats and copying it to the file store.
 func TestConformanceInOtherFormats(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes long: make test-all has it")
@@ -89,15 +90,15 @@ func TestConformanceInOtherFormats(t *testing.T) {
 		src := string(b)
 		found := local.FindStringSubmatch(src)
 		if found[3] != "" || found[1] == "flights-3m" {
-			continue // about its format, or large
+			continue // skip format-specific queries and large inputs
 		}
 		places := all
 		if strings.Contains(src, "flights-3m") {
-			places = columnar // three million rows as text take as long as all else here
+			places = columnar // three million rows are too slow in text formats
 		}
 		for _, place := range places {
 			if strings.Contains(place, ".csv") && strings.Contains(src, "strptime(") {
-				continue // csv has no types: what is text in JSON and looks like a time is a TIMESTAMP there
+				continue // CSV is untyped, so a JSON string that looks like a time would be inferred as a TIMESTAMP.
 			}
 			t.Run(name+" "+place, func(t *testing.T) {
 				src := local.ReplaceAllStringFunc(src, func(old string) string {
@@ -124,8 +125,8 @@ func TestConformanceInOtherFormats(t *testing.T) {
 	}
 }
 
-// compare holds two results against each other: numbers to 1e-9 of their size,
-// times by value, rows in order or as sets.
+// compare compares two CSV results. Numbers are compared with a relative tolerance of 1e-9, and
+// timestamps by value. Row order is ignored unless ordered is true.
 func compare(got, want string, ordered bool) error {
 	g, err := csv.NewReader(strings.NewReader(got)).ReadAll()
 	if err != nil {

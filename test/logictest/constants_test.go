@@ -8,13 +8,14 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// constants are values of each type, by the column of const.jsonl that has the same.
+// constants holds a literal of each type, keyed by the name of the column that has the same value.
 var constants = map[string]string{
 	"t": "TIMESTAMP '2024-03-10 06:30:00'", "d": "DATE '2024-03-10'", "i": "42", "f": "2.5e0", "x": "12.34::DECIMAL(9,2)", "s": "'2024-03-10 01:30'", "b": "true", "l": "[3, 1, 2]", "o": "{a: 1, b: 'x'}",
 	"n": "0.5::DECIMAL(1,1)", "m": "TIMESTAMP '2024-03-10 03:30:00Z'",
 }
 
-// expressionsOfConstants have columns in braces.
+// expressionsOfConstants lists expression templates. Each name in braces is replaced by a constant
+// or a column.
 var expressionsOfConstants = []string{
 	"{m}::DATE", "{m}::STRING", "{m}::DATETIME", "{t}::DATE", "{t}::STRING", "{t}::DATETIME", "{d}::TIMESTAMP", "{s}::TIMESTAMP", "{s}::DATETIME", "{s}::DATE", "TRY_CAST({s} AS INT)", "{i}::STRING || {f}::STRING || {x}::STRING", "{i}::FLOAT / 4", "{x}::INT", "{f}::INT",
 	"{b}::INT + {i}", "{n}::BOOL", "{b}::DECIMAL(5,2)", "{l}::STRING", "{o}::STRING", "{o}.a + {i}", "{l}[2]", "{l}::LIST<FLOAT>", "{o}::STRUCT<a FLOAT, b STRING>", "to_json({o})",
@@ -25,7 +26,8 @@ var expressionsOfConstants = []string{
 	"list_sort({l})", "list_transform({l}, x -> x + {i})", "list_sum({l})", "len({l})", "{l} || [{i}]", "{n} = 0.5", "{n} + {x}", "typeof({n} * {x})", "typeof({t} - {t})", "hash({i})", "md5({s})",
 }
 
-// TestConstantsAreAsColumns computes expressions of constants, which planning does, and of columns with the same values, in several time zones.
+// TestConstantsAreAsColumns checks that constant folding produces the same results as evaluating
+// the expression on columns, in several time zones.
 func TestConstantsAreAsColumns(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("const.jsonl", []byte(`{"one":1}`+"\n"), 0o600); err != nil {

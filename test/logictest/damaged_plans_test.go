@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/test/messages"
 )
 
-// damagedScripts have operators of each kind, over few rows.
+// damagedScripts covers every kind of operator, using only a few rows.
 var damagedScripts = []string{
 	"FROM './a.csv' FILTER n > 1 TRANSFORM n + 1 AS m, upper(k) AS u, _line SORT u DESC, m LIMIT 3",
 	"FROM './a.csv' AGGREGATE count(*) AS c, sum(n) AS s, max(k) AS m BY f, n % 2 AS e SORT e",
@@ -26,7 +26,8 @@ var damagedScripts = []string{
 	"FROM './a.csv' FILTER EXISTS (FROM range(3) FILTER value = n) INTO './out.csv'",
 }
 
-// TestDamagedPlansRun damages each part of plans. A damaged plan that passes the check must run without a panic; it may end with an error.
+// TestDamagedPlansRun corrupts each part of a plan in turn. A corrupted plan that passes validation
+// may return an error but must not panic.
 func TestDamagedPlansRun(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("a.csv", []byte("k,n,f\na,1,0.5\nb,2,1.5\nc,3,0.5\n"), 0o600); err != nil {

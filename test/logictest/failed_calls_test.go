@@ -24,16 +24,17 @@ import (
 
 var errCall = errors.New("this call fails")
 
-// failedCall has one call fail in each run of a script: the first from a place in the code from which none has failed yet.
+// A failedCall injects one error into each run of a script. It fails the first call whose call
+// stack has not failed before.
 type failedCall struct {
 	mu     sync.Mutex
 	places map[[callersOfCall]uintptr]bool
-	failed bool // in this run
+	failed bool // a call has failed in the current run
 	limit  int64
 	peak   int64
 }
 
-// callersOfCall is how many functions above a call make its place.
+// callersOfCall is the number of stack frames that identify a call site.
 const callersOfCall = 8
 
 func (f *failedCall) next() error {
@@ -56,7 +57,8 @@ func (f *failedCall) Hold(_ string, more, _ int64) error {
 	return f.next()
 }
 
-// failures are what can fail in a query. Each returns a runner whose calls of that kind are counted.
+// failures lists the kinds of calls that can fail in a query. Each entry returns a runner that
+// injects errors into calls of that kind.
 var failures = map[string]func(*failedCall) engine.GraphRunner{
 	"sources and sinks": func(f *failedCall) engine.GraphRunner {
 		return func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
@@ -256,8 +258,9 @@ func (s failingShare) End() error {
 	return s.TaskTarget.End()
 }
 
-// TestFailedCalls runs scripts with all verbs while a call fails, until one has failed from each place in the code. Each run gives that error, or the right rows
-// if it could do without the call. So it is with less and less memory.
+// TestFailedCalls runs scripts that cover all verbs, injecting one error per run until every call
+// site has failed. Each run must return either the injected error or the correct rows. The same
+// must hold under decreasing memory limits.
 func TestFailedCalls(t *testing.T) {
 	defer func(bytes int64) { vec.UnmeteredBytes = bytes }(vec.UnmeteredBytes)
 	for kind, runner := range failures {
@@ -307,7 +310,7 @@ func TestFailedCalls(t *testing.T) {
 							case b.kind == "ordered" && out != b.want:
 								t.Errorf("line %d: a call fails, and the script gives\n%s", b.line, out)
 							}
-							again = call.failed // the last run also writes files for other scripts
+							again = call.failed // the final, clean run creates files that later scripts need
 							if kind == "accounts" {
 								call.limit, again = max(1, call.peak/5), try < 2
 							}

@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// wideRow is row n of the table of TestFewRowsOfMany as csv. Its columns have NULLs, few and many texts, and nested values.
+// wideRow returns row n of the table in TestFewRowsOfMany as CSV. The columns include NULLs, low-
+// and high-cardinality strings, and nested values.
 func wideRow(n int) string {
 	orNull := func(missing bool, text string) string {
 		if missing {
@@ -26,12 +27,13 @@ func wideRow(n int) string {
 	}, ",") + "\n"
 }
 
-// TestFewRowsOfMany reads rows that lie far apart, whole: readers of columns skip to them.
+// TestFewRowsOfMany selects all columns of a few widely spaced rows, which makes columnar readers
+// skip the rows in between.
 func TestFewRowsOfMany(t *testing.T) {
 	const size = 30_000
 	t.Chdir(t.TempDir())
 	for _, format := range []string{"parquet", "arrow", "jsonl"} {
-		for _, order := range []string{"", " SORT n % 10, n"} { // rows of one condition lie together, or not
+		for _, order := range []string{"", " SORT n % 10, n"} { // matching rows are either clustered or scattered
 			if _, err := execute(t, engine.Config{}, fmt.Sprintf(`FROM range(%d) TRANSFORM value AS n, CASE WHEN value %% 5 > 0 THEN 'few ' || value %% 13 END AS few,
 				CASE WHEN value %% 7 > 0 THEN 'one of many texts ' || value END AS many,
 				CASE WHEN value %% 11 = 1 THEN [] WHEN value %% 11 > 0 THEN [value, NULL, value %% 4] END AS l,
@@ -65,7 +67,8 @@ func TestFewRowsOfMany(t *testing.T) {
 	}
 }
 
-// TestTextsOfSeveralFiles reads files in turn whose texts are the same few in another order, so that each has other codes for them.
+// TestTextsOfSeveralFiles reads several files that contain the same strings in different orders, so
+// that their dictionary codes differ.
 func TestTextsOfSeveralFiles(t *testing.T) {
 	const files, each = 4, 2000
 	t.Chdir(t.TempDir())

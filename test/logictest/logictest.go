@@ -1,21 +1,21 @@
-// Package logictest runs readable test files: queries, the plans they get, the
-// rows or errors they give. `go test ./test/logictest -rewrite` writes the
-// current results into the files; read the difference before you keep it.
+// Package logictest runs data-driven tests that list queries with their expected plans, rows or
+// errors. `go test ./test/logictest -rewrite` updates the files with the current results. Review
+// the diff before committing it.
 //
-// A file is a sequence of blocks. A block is a line with its kind, then text up
-// to a line "----", then what is expected, up to a line "====":
+// A file is a sequence of blocks. A block consists of a line with its kind, the input text up to a
+// "----" line, and the expected output up to a "====" line. The kinds are:
 //
-//	file NAME   makes a file of the text (nothing is expected, so no "----")
-//	ordered     a script whose rows, as csv, come in this order
-//	rows        a script whose rows come in any order; the header stays first
-//	error       a script that fails with this message
-//	plan        a pipeline and its optimised plan
-//	stages      a pipeline and its stages, at a parallelism of 4
-//	show NAME   a script, then the file NAME that it has written
+//	file NAME   creates a file with the given text (no expected output, so no "----")
+//	ordered     a script and its rows as CSV, in this order
+//	rows        a script and its rows in any order, after the header
+//	error       a script and its error message
+//	plan        a pipeline and its optimized plan
+//	stages      a pipeline and its stages at a parallelism of 4
+//	show NAME   a script and the contents of the file NAME that it writes
 //
-// Lines that begin with # between blocks are comments. Every script runs several
-// times: with one task and with four, over splits of the usual size and over
-// tiny ones, and with each optimiser rule left out; all must agree.
+// Between blocks, lines that start with # are comments. Every script runs in several
+// configurations: with one task and with four, with normal and with tiny splits, and with each
+// optimizer rule disabled. All runs must produce the same result.
 package logictest
 
 import (
@@ -25,19 +25,19 @@ import (
 	"strings"
 )
 
-// block is one test of a file.
+// A block is one test case in a test file.
 type block struct {
 	kind string
-	arg  string // NAME
+	arg  string // the NAME argument, if any
 	text string
 	want string
 	line int
 }
 
-// comment is a block of lines to keep as they are.
+// comment is the kind of a block that holds a comment or blank line, which is preserved as is.
 const comment = "#"
 
-// read cuts a test file into blocks.
+// read parses a test file into blocks.
 func read(path string) ([]block, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
@@ -77,7 +77,7 @@ func read(path string) ([]block, error) {
 	return blocks, nil
 }
 
-// write puts blocks back into a file.
+// write writes blocks back to a test file.
 func write(path string, blocks []block) error {
 	var sb strings.Builder
 	for _, b := range blocks {

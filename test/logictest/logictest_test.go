@@ -18,7 +18,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write down what the tests give now")
+var rewrite = flag.Bool("rewrite", false, "update the expected results in testdata")
 
 func TestMain(m *testing.M) {
 	recycle.OverwriteFreed = true
@@ -64,8 +64,8 @@ func runFile(t *testing.T, path string) {
 	}
 }
 
-// variants are the ways in which every script must give the same. Where there is little time, a script does without one rule of the optimiser, and the next
-// without another.
+// variants returns the configurations in which every script must produce the same result. In short
+// mode, each script disables only one optimizer rule, chosen by its line number.
 func variants(line int) map[string]engine.Config {
 	out := map[string]engine.Config{
 		"one task":    {Parallelism: 1},
@@ -118,7 +118,7 @@ func run(t *testing.T, b *block) string {
 	return base
 }
 
-// outcome is what a script gives: rows, an error, or the file it wrote.
+// outcome runs a script and returns its rows, its error, or the file that it wrote.
 func outcome(t *testing.T, b *block, cfg engine.Config) string {
 	t.Helper()
 	out, err := execute(t, cfg, b.text)
@@ -154,6 +154,6 @@ var scriptParams = map[string]string{"n": "2", "name": "b"}
 // execute runs a script with the parameters that the test files use.
 func execute(t *testing.T, cfg engine.Config, src string) (string, error) {
 	t.Helper()
-	cfg.Store = sdfs.Config{Dir: ".sdfs"} // in the folder of the test
+	cfg.Store = sdfs.Config{Dir: ".sdfs"} // relative to the test's directory
 	return enginetest.Run(t, cfg, scriptParams, "test.rql", src)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/exec/task"
 )
 
-// TestOptionsOfCSV gives options that differ from what a look at the file would find.
+// TestOptionsOfCSV checks that explicit options override the detected CSV format.
 func TestOptionsOfCSV(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, tt := range []struct{ text, options, want string }{
@@ -47,7 +47,8 @@ func TestOptionsOfCSV(t *testing.T) {
 	}
 }
 
-// TestBadOptions gives every option values of every kind, in each place for options: a refusal names the option, and nothing panics.
+// TestBadOptions passes every kind of value to every option, wherever options are allowed. Each
+// error must name the option, and nothing may panic.
 func TestBadOptions(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("t.csv", []byte("a,b\n1,2\n"), 0o600); err != nil {
@@ -66,7 +67,7 @@ func TestBadOptions(t *testing.T) {
 				if !strings.Contains(err.Error(), option) {
 					t.Errorf("%s\n%v", text, err)
 				}
-				if _, internal := err.(*task.InternalError); internal { //nolint:errorlint // it is not wrapped
+				if _, internal := err.(*task.InternalError); internal { //nolint:errorlint // the error is never wrapped
 					t.Errorf("%s panics: %v", text, err)
 				}
 			}

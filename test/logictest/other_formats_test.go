@@ -8,13 +8,14 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// tableInFormats are the places of one table in each format, in several files of a few rows each: so their texts are coded in other ways, and one of them has
-// no rows that a condition wants.
+// tableInFormats lists the globs for one table in each format. The table is split into several
+// small files, so that their dictionaries differ and a filter can exclude a whole file.
 var tableInFormats = []string{"./%s-*.parquet", "./%s-*.arrow", "./%s-*.jsonl", "%s/*.parquet"}
 
 var localCSV = regexp.MustCompile(`'\./([a-z]+)\.csv'`)
 
-// TestAnswersInOtherFormats runs queries whose answers DuckDB gave over the same tables in other formats, each query in one of them.
+// TestAnswersInOtherFormats runs the queries with results recorded from DuckDB on tables converted
+// to other formats. Each query uses one format.
 func TestAnswersInOtherFormats(t *testing.T) {
 	blocks, err := read("testdata/random/sql.test")
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/exec/task/tasktest"
 )
 
-// TestFaultInParts: an error of a row, in a stage that also gets rows from elsewhere, ends a query in parts as it ends any other.
+// TestFaultInParts checks that a bad row fails a distributed query in the usual way when its stage
+// also receives rows from another stage.
 func TestFaultInParts(t *testing.T) {
 	t.Chdir(t.TempDir())
 	big, small := &strings.Builder{}, &strings.Builder{}

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestAnswersOfDuckDB compares many random queries, and calls of all functions, with the answers that DuckDB gave. Each runs in one of the ways in which a
-// query can run.
+// TestAnswersOfDuckDB compares the results of many random queries, and of calls to every function,
+// with results recorded from DuckDB. Each query runs in one configuration.
 func TestAnswersOfDuckDB(t *testing.T) {
 	paths, err := filepath.Glob("testdata/random/*.test")
 	if err != nil || len(paths) == 0 {

@@ -14,13 +14,15 @@ import (
 	"github.com/rainsql/rainsql/exec/task/tasktest"
 )
 
-// refRow is a row of the tables of this test. A value is int64, float64, refDecimal, string, bool or nil; dates and times are their text.
+// A refRow is a row of a test table. Each value is an int64, float64, refDecimal, string, bool or
+// nil. Dates and timestamps are stored as strings.
 type refRow []any
 
 // refDecimal is a DECIMAL(9,2).
 type refDecimal float64
 
-// refColumns has several kinds of keys: the operators treat small dictionaries, close integers, scattered ones and other keys in their own ways.
+// refColumns covers several kinds of keys, because operators have separate code paths for small
+// dictionaries, dense integers, sparse integers and other keys.
 var refColumns = []string{"id INT", "k INT", "w INT", "g STRING", "u STRING", "f FLOAT", "d DATE", "b BOOL", "x DECIMAL(9,2)", "t TIMESTAMP", "s INT8"}
 
 const (
@@ -39,7 +41,8 @@ const (
 
 func refName(col int) string { return refColumns[col][:1+strings.IndexByte(refColumns[col][1:], ' ')] }
 
-// refTable makes rows with so many different values in the column with close integers.
+// refTable generates random rows. The values argument is the number of distinct values in the dense
+// integer column.
 func refTable(r *rand.Rand, rows, values int) []refRow {
 	texts := []string{"", "a", "ab", "exactly 12 b", "longer than twelve bytes", "longer than twelve bytes, too"}
 	out := make([]refRow, rows)
@@ -58,7 +61,7 @@ func refTable(r *rand.Rand, rows, values int) []refRow {
 	return out
 }
 
-// refCell is a value as rainsql writes it into csv.
+// refCell formats a value as rainsql does in CSV.
 func refCell(v any) string {
 	switch v := v.(type) {
 	case nil:
@@ -80,7 +83,8 @@ func refCell(v any) string {
 	return fmt.Sprint(v)
 }
 
-// refKeys numbers the keys of rows. Equal keys have one number, and NULL equals NULL; whole tells of each row whether its key has no NULL.
+// refKeys assigns a number to each row's key. Equal keys get the same number, and NULL equals NULL.
+// The whole result reports for each row whether its key is free of NULLs.
 func refKeys(cols []int, tables ...[]refRow) (keys [][]int, whole [][]bool) {
 	numbers := map[string]int{}
 	for _, rows := range tables {
@@ -104,13 +108,13 @@ func refKeys(cols []int, tables ...[]refRow) (keys [][]int, whole [][]bool) {
 	return keys, whole
 }
 
-// reference is what the tests of one set of keys need.
+// A reference computes the expected results for one set of key columns.
 type reference struct {
 	cols  []int
 	names []string
 	left  []refRow
 	right []refRow
-	keys  [][]int // of the rows of both tables
+	keys  [][]int // key numbers of the left and right rows
 	whole [][]bool
 }
 
@@ -131,7 +135,7 @@ func (r *reference) keyCells(row refRow) (cells refRow) {
 	return cells
 }
 
-// groups returns the rows of the left table by their key.
+// groups returns the rows of the left table, grouped by key.
 func (r *reference) groups() map[int][]refRow {
 	groups := map[int][]refRow{}
 	for i, row := range r.left {
@@ -140,7 +144,8 @@ func (r *reference) groups() map[int][]refRow {
 	return groups
 }
 
-// each puts a template for every column of the key: % stands for its name.
+// each expands template once for each key column, replacing % with the column name, and joins the
+// results with sep.
 func (r *reference) each(template, sep string) string {
 	var list []string
 	for _, name := range r.names {
@@ -149,7 +154,8 @@ func (r *reference) each(template, sep string) string {
 	return strings.Join(list, sep)
 }
 
-// refQuery is a query over the tables @left and @right, and its rows, in any order unless it sorts them.
+// A refQuery is a query over the tables @left and @right with its expected rows. Row order is
+// ignored unless the query sorts.
 type refQuery struct {
 	text string
 	rows func() []refRow
@@ -196,7 +202,7 @@ func (r *reference) queries() []refQuery {
 		}
 		for i, f := range refFilters {
 			if (kind == "SEMI" || kind == "ANTI") && strings.Contains(f.behind, "r.") || i != len(r.cols)%3 && i != 3+(len(kind)+r.cols[0])%4 {
-				continue // each key has two of them
+				continue // use two of the filters for each key
 			}
 			on := r.each("l.% = r.%", " AND ") + f.on
 			list = append(list, refQuery{"FROM @left AS l " + kind + " JOIN @right AS r ON " + on + f.behind + " AGGREGATE " + sums, func() []refRow { return r.join(kind, f) }})
@@ -215,7 +221,7 @@ type refLimit struct {
 
 var refOrders = []string{"", " DESC", " NULLS FIRST", " DESC NULLS FIRST"}
 
-// sort orders the left rows by the keys, each in one of refOrders, and by falling id.
+// sort orders the left rows by the keys, each with one of refOrders, and then by descending id.
 func (r *reference) sort(first int, limit refLimit) []refRow {
 	rows := slices.SortedFunc(slices.Values(r.left), func(a, b refRow) int {
 		for k, c := range r.cols {
@@ -245,7 +251,7 @@ func (r *reference) sort(first int, limit refLimit) []refRow {
 	return out
 }
 
-// refCompare compares two values of one column that are not NULL.
+// refCompare compares two non-NULL values of the same column.
 func refCompare(a, b any) int {
 	switch a := a.(type) {
 	case int64:
@@ -316,7 +322,8 @@ func (r *reference) over() (out []refRow) {
 	return out
 }
 
-// refFilter is a further condition of a join, or one behind it. The ids of a pair are nil where there is no row.
+// A refFilter is an extra join condition or a filter after the join. Its keeps function receives
+// the IDs of both rows, with nil for a missing row.
 type refFilter struct {
 	on, behind string
 	keeps      func(l, r any) bool
@@ -332,7 +339,7 @@ var refFilters = []refFilter{
 	{"", " FILTER l.id > 100 * r.id", func(l, r any) bool { return l != nil && r != nil && l.(int64) > 100*r.(int64) }},
 }
 
-// join tries all pairs.
+// join computes the expected result with a nested-loop join.
 func (r *reference) join(kind string, f refFilter) []refRow {
 	var n, nl, nr, both, pairs, sumL, sumR int64
 	add := func(l, r any) {
@@ -416,7 +423,7 @@ func (r *reference) set(verb string) (out []refRow) {
 	return out
 }
 
-// refFile writes rows as JSON lines, and returns the path with the columns.
+// refFile writes rows as JSON Lines and returns the quoted path followed by its columns option.
 func refFile(t *testing.T, path string, rows []refRow) string {
 	t.Helper()
 	var b strings.Builder
@@ -441,8 +448,8 @@ func refFile(t *testing.T, path string, rows []refRow) string {
 	return fmt.Sprintf("'%s' (columns = (%s))", path, strings.Join(refColumns, ", "))
 }
 
-// TestEveryOperatorWithEveryKey compares the verbs that have keys with plain loops over the rows, for keys of every kind and tables around the size of a
-// batch.
+// TestEveryOperatorWithEveryKey compares every verb that uses keys with a naive implementation, for
+// every kind of key and for tables near the batch size.
 func TestEveryOperatorWithEveryKey(t *testing.T) {
 	t.Chdir(t.TempDir())
 	r := rand.New(rand.NewPCG(1, 2))
@@ -452,13 +459,13 @@ func TestEveryOperatorWithEveryKey(t *testing.T) {
 	}
 	type pair struct {
 		left, right []refRow
-		files       [][2]string // in each format
+		files       [][2]string // left and right sources in each format
 	}
 	var pairs []pair
 	for i, rows := range []int{0, 1, 8191, 8192, 8193, 20} {
 		p := pair{left: refTable(r, rows, 300), right: refTable(r, 60, 100)}
 		l, s := refFile(t, fmt.Sprintf("./left%d.jsonl", i), p.left), refFile(t, fmt.Sprintf("./right%d.jsonl", i), p.right)
-		if rows < 100 { // the keys of a large one are read for each query
+		if rows < 100 { // use JSON only for small tables; each query scans its keys
 			p.files = [][2]string{{l, s}}
 		}
 		for _, format := range []string{"parquet", "arrow"} {
@@ -481,7 +488,7 @@ func TestEveryOperatorWithEveryKey(t *testing.T) {
 			p, cfg := pairs[(n+n/len(pairs))%len(pairs)], ways[n%len(ways)]
 			q := newReference(cols, p.left, p.right).queries()[i]
 			if strings.Contains(q.text, " OVER ") && len(p.left) > 100 {
-				cfg.Run = nil // each partition on disk would take as long as all else here
+				cfg.Run = nil // spilling every partition would be too slow
 			}
 			files := p.files[n%len(p.files)]
 			text := strings.NewReplacer("@left", files[0], "@right", files[1]).Replace(q.text)

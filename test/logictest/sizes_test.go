@@ -10,10 +10,11 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// edgeSizes are numbers of rows at which batches, blocks, bit masks and sorted runs are just full, with their neighbours.
+// edgeSizes lists row counts at and around the sizes of batches, blocks, bit masks and sorted runs.
 var edgeSizes = []int{0, 1, 2, 23, 24, 25, 31, 32, 33, 63, 64, 65, 511, 512, 513, 1023, 1024, 1025, 8191, 8192, 8193, 16384, 16385, 65535, 65536, 65537}
 
-// sizedRow is row n of a table: r is another order of the same numbers, g one of seven, and z is missing in each fifth row.
+// A sizedRow is row n of a test table. Column r is a permutation of n, g has seven distinct values,
+// and z is NULL in every fifth row.
 type sizedRow struct {
 	n, r, g int
 	hasZ    bool
@@ -22,12 +23,13 @@ type sizedRow struct {
 func sizedRows(size int) []sizedRow {
 	rows := make([]sizedRow, size)
 	for n := range rows {
-		rows[n] = sizedRow{n, n * 7919 % size, n % 7, n%5 > 0} // 7919 is a prime, and no size a multiple of it
+		rows[n] = sizedRow{n, n * 7919 % size, n % 7, n%5 > 0} // 7919 is prime and does not divide any of the sizes
 	}
 	return rows
 }
 
-// sizedAnswers are queries of the table ./t of size rows, with loops that give their one row.
+// sizedAnswers maps each query over the table ./t to a function that computes its single result
+// row.
 var sizedAnswers = map[string]func(rows []sizedRow) []int{
 	"AGGREGATE count(*), count(z), coalesce(sum(r), 0), coalesce(max(r), 0)": func(rows []sizedRow) []int {
 		out := []int{len(rows), 0, 0, max(0, len(rows)-1)}
@@ -66,7 +68,7 @@ var sizedAnswers = map[string]func(rows []sizedRow) []int{
 	"EXTEND sum(r) OVER (ORDER BY n ROWS BETWEEN 33 PRECEDING AND 1 FOLLOWING) AS near, lag(r, 2, 0) OVER (ORDER BY n) AS l AGGREGATE coalesce(sum(near), 0), coalesce(sum(l), 0)": func(rows []sizedRow) []int {
 		out := []int{0, 0}
 		for i, r := range rows {
-			out[0] += r.r * (min(len(rows)-1, i+33) - max(0, i-1) + 1) // it is in the frames of as many rows
+			out[0] += r.r * (min(len(rows)-1, i+33) - max(0, i-1) + 1) // the number of frames that contain this row
 			out[1] += r.r * oneIf(i+2 < len(rows))
 		}
 		return out
@@ -102,7 +104,7 @@ func oneIf(b bool) int {
 	return 0
 }
 
-// TestSizes compares queries over tables whose batches are just full with plain loops.
+// TestSizes compares queries with naive implementations for each table size in edgeSizes.
 func TestSizes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for at, size := range edgeSizes {

@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// TestTimeLimits reads times whose parts are at their limits or just beyond them, as package time does.
+// TestTimeLimits parses timestamps whose fields are at or just beyond their limits, and compares
+// the results with package time.
 func TestTimeLimits(t *testing.T) {
 	t.Chdir(t.TempDir())
 	r := rand.New(rand.NewPCG(15, 16))
@@ -31,7 +32,7 @@ func TestTimeLimits(t *testing.T) {
 			want.WriteString(",,,\n")
 			continue
 		}
-		if s == 60 { // a leap second, which begins the next minute
+		if s == 60 { // a leap second rolls over to the next minute
 			moment = moment.Add(time.Second)
 		} else {
 			made = moment.Format(time.RFC3339)

@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// columnsOf returns where a script names columns.
+// columnsOf returns the positions of all column references in a script.
 func columnsOf(script *ast.Script) (places []ast.Span) {
 	var visit func(v reflect.Value)
 	visit = func(v reflect.Value) {
@@ -45,9 +45,10 @@ func columnsOf(script *ast.Script) (places []ast.Span) {
 	return places
 }
 
-// TestWrongColumns changes each column of each script: an unknown name is an error that names it, wherever it stands, and a name with a table never ends the
-// program. A value that cannot be computed is an error too, unless the rows do without it: that is tried with one column a script.
-// Short runs leave out two of three columns.
+// TestWrongColumns replaces each column reference in each script. An unknown name must produce an
+// error that mentions it, and a qualified name must never cause a crash. For one column per script,
+// the test also substitutes an expression that fails, which must produce an error unless the result
+// does not depend on it. Short mode tests only every third column.
 func TestWrongColumns(t *testing.T) {
 	paths, err := filepath.Glob("testdata/*.test")
 	if err != nil {
@@ -66,7 +67,7 @@ func TestWrongColumns(t *testing.T) {
 				if b.kind == "file" {
 					run(t, b)
 				}
-				if b.kind != "ordered" && b.kind != "rows" || strings.Contains(b.text, "none.json") { // a file without rows has any column
+				if b.kind != "ordered" && b.kind != "rows" || strings.Contains(b.text, "none.json") { // an empty file accepts any column name
 					continue
 				}
 				script, err := parser.Parse("test.rql", b.text)
@@ -98,14 +99,14 @@ func TestWrongColumns(t *testing.T) {
 					failed++
 					continue
 				}
-				_, got, _ := strings.Cut(out, "\n") // the names of columns may differ
+				_, got, _ := strings.Cut(out, "\n") // skip the header, since column names may differ
 				if _, want, _ := strings.Cut(b.want, "\n"); b.kind == "ordered" && got != want {
 					t.Errorf("line %d: it gives\n%s\n%s", b.line, out, text)
 				}
 			}
 		})
 	}
-	if n > 100 && failed < n/4 { // not of a few files
+	if n > 100 && failed < n/4 { // skip this check if only a few files were run
 		t.Errorf("%d of %d scripts fail", failed, n)
 	}
 }

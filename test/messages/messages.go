@@ -1,4 +1,5 @@
-// Package messages damages JSON messages as a fault, another program or a newer release might, for tests of decoders.
+// Package messages corrupts JSON messages to test decoders. It simulates input from a bug, another
+// program or a newer release.
 package messages
 
 import (
@@ -11,8 +12,9 @@ import (
 	"testing"
 )
 
-// Damage damages the parts of a message in turn, or each step-th of many. again decodes a message and encodes the result, which must be equal if it is
-// accepted. The results are how many messages were refused, and how many accepted.
+// Damage corrupts each part of a message in turn, testing every step-th variant. The again function
+// must decode a message and encode it again. If it accepts a message, the round trip must preserve
+// it. Damage returns the number of rejected and accepted variants.
 func Damage(t *testing.T, wire []byte, step int, again func([]byte) ([]byte, error)) (refused, taken int) {
 	t.Helper()
 	in := json.NewDecoder(bytes.NewReader(wire))
@@ -43,10 +45,11 @@ func Damage(t *testing.T, wire []byte, step int, again func([]byte) ([]byte, err
 	return refused, taken
 }
 
-// damagedValues replace a part of a message.
+// damagedValues lists the values that are substituted for a part of a message.
 var damagedValues = []any{nil, true, json.Number("7"), json.Number("-1"), "x", "INT", []any{}, map[string]any{}, []any{map[string]any{"x": nil}}}
 
-// eachDamage calls do while one part of a message, the only element, is missing, is another value, or has a field more.
+// eachDamage calls do for each variant of message[0] in which one part is removed, replaced, or
+// given an extra field.
 func eachDamage(message []any, do func(where string)) {
 	var visit func(where string, get func() any, set func(any))
 	visit = func(where string, get func() any, set func(any)) {
@@ -80,7 +83,8 @@ func eachDamage(message []any, do func(where string)) {
 	visit("it", func() any { return message[0] }, func(x any) { message[0] = x })
 }
 
-// sameJSON compares values. Fields that are null, false, zero, empty or the type NULL are as good as none.
+// sameJSON reports whether two JSON values are equal. A field that is null, false, zero, empty or
+// the type NULL is treated as absent.
 func sameJSON(a, b []byte) bool {
 	var x, y any
 	return json.Unmarshal(a, &x) == nil && json.Unmarshal(b, &y) == nil && reflect.DeepEqual(withoutEmptyFields(x), withoutEmptyFields(y))

@@ -15,13 +15,14 @@ import (
 	"time"
 )
 
-// Programs returns the real S3 servers that RAINSQL_TEST_S3 lists, separated as in PATH.
+// Programs returns the paths of the S3 server binaries listed in RAINSQL_TEST_S3, which has the
+// same format as PATH.
 func Programs() []string { return filepath.SplitList(os.Getenv("RAINSQL_TEST_S3")) }
 
 // Process is a real S3 server on a loopback port, with one bucket called "bucket".
 type Process struct {
 	URL string
-	Dir string // holds the bucket, except with moto
+	Dir string // directory that holds the bucket; unused by moto
 
 	t             testing.TB
 	program, port string
@@ -111,13 +112,13 @@ func (p *Process) serializeConditionalWrites() {
 	p.URL = proxy.URL
 }
 
-// Kill stops the server without warning.
+// Kill terminates the server abruptly.
 func (p *Process) Kill() {
 	_ = p.cmd.Process.Kill()
 	_ = p.cmd.Wait()
 }
 
-// Getenv returns the settings for clients of the server.
+// Getenv returns the value of an environment variable that configures clients for this server.
 func (p *Process) Getenv(name string) string {
 	return map[string]string{
 		"AWS_ENDPOINT_URL": p.URL, "AWS_REGION": "us-east-1",

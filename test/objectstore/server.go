@@ -1,11 +1,12 @@
-// Package objectstore is an object store in memory for tests: the part of Amazon's protocol that rainsql uses, with failures on demand. A make target runs the same
-// tests against a real one.
+// Package objectstore implements an in-memory object store for tests. It supports the subset of the
+// S3 API that rainsql uses and can inject failures. A make target runs the same tests against a
+// real S3 server.
 package objectstore
 
 import (
 	"bytes"
 	"cmp"
-	"crypto/md5" //nolint:gosec // ETags are made of it
+	"crypto/md5" //nolint:gosec // ETags are MD5 hashes
 	"encoding/hex"
 	"encoding/xml"
 	"fmt"
@@ -22,12 +23,14 @@ import (
 	"time"
 )
 
-// Server is a store with the buckets that its objects name. Safe for concurrent use.
+// A Server is an in-memory object store. Its buckets are defined implicitly by the names of its
+// objects. It is safe for concurrent use.
 type Server struct {
 	URL string
-	// Before may answer a request itself, or change it. With dropAnswer the request is carried out, and its answer lost.
+	// Before, if set, can modify a request or respond to it directly. If it returns dropAnswer, the
+	// request is executed but the response is dropped.
 	Before func(w http.ResponseWriter, r *http.Request) (answered, dropAnswer bool)
-	// PageKeys is how many keys a page of a listing has; default 1000.
+	// PageKeys is the number of keys in each page of a listing. The default is 1000.
 	PageKeys int
 	// IgnoreConditions makes writes ignore If-Match and If-None-Match, as some stores do.
 	IgnoreConditions bool
@@ -35,8 +38,8 @@ type Server struct {
 	PlainKeys bool
 
 	mu      sync.Mutex
-	objects map[string]object         // by BUCKET/KEY
-	uploads map[string]map[int][]byte // by id: parts by number
+	objects map[string]object         // keyed by BUCKET/KEY
+	uploads map[string]map[int][]byte // parts by upload ID and part number
 	made    int
 }
 
@@ -47,11 +50,11 @@ type object struct {
 }
 
 func (o object) tag() string {
-	sum := md5.Sum(o.data) //nolint:gosec // as above
+	sum := md5.Sum(o.data) //nolint:gosec // ETags are MD5 hashes
 	return `"` + hex.EncodeToString(sum[:]) + `"`
 }
 
-// Start starts a store that ends with the test.
+// Start starts a server that is closed when the test ends.
 func Start(t testing.TB) *Server {
 	s := &Server{PageKeys: 1000, objects: map[string]object{}, uploads: map[string]map[int][]byte{}}
 	h := httptest.NewServer(s)
@@ -60,7 +63,7 @@ func Start(t testing.TB) *Server {
 	return s
 }
 
-// Getenv has the settings for clients of the store.
+// Getenv returns the value of an environment variable that configures clients for this server.
 func (s *Server) Getenv(name string) string {
 	return map[string]string{"AWS_ENDPOINT_URL": s.URL, "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "secret-of-test"}[name]
 }
@@ -72,7 +75,8 @@ func (s *Server) Put(name, text string) {
 	s.objects[name] = object{data: []byte(text), modified: time.Now()}
 }
 
-// Objects returns all objects below a name, by name.
+// Objects returns the contents of all objects whose names start with the given prefix, keyed by
+// name.
 func (s *Server) Objects(below string) map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,7 +89,7 @@ func (s *Server) Objects(below string) map[string]string {
 	return found
 }
 
-// Uploads is how many uploads have begun, and neither ended nor been given up.
+// Uploads returns the number of multipart uploads that have been neither completed nor aborted.
 func (s *Server) Uploads() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -197,18 +201,18 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, name string) {
 	http.ServeContent(w, r, "", o.modified, bytes.NewReader(o.data))
 }
 
-// list answers with a page of the keys of a bucket.
+// list responds with one page of a bucket's keys.
 func (s *Server) list(w http.ResponseWriter, bucket string, query url.Values) {
 	type contents struct {
 		Key, ETag    string
 		Size         int
 		LastModified time.Time
 	}
-	type folder struct{ Prefix string }
+	type commonPrefix struct{ Prefix string }
 	type result struct {
 		XMLName               xml.Name `xml:"ListBucketResult"`
 		IsTruncated           bool
-		CommonPrefixes        []folder
+		CommonPrefixes        []commonPrefix
 		NextContinuationToken string `xml:",omitempty"`
 		EncodingType          string `xml:",omitempty"`
 		Contents              []contents
@@ -224,7 +228,7 @@ func (s *Server) list(w http.ResponseWriter, bucket string, query url.Values) {
 			continue
 		}
 		if below, _, deeper := strings.Cut(rest, query.Get("delimiter")); deeper && query.Get("delimiter") != "" {
-			if f := (folder{encode(query.Get("prefix") + below + query.Get("delimiter"))}); !slices.Contains(page.CommonPrefixes, f) {
+			if f := (commonPrefix{encode(query.Get("prefix") + below + query.Get("delimiter"))}); !slices.Contains(page.CommonPrefixes, f) {
 				page.CommonPrefixes = append(page.CommonPrefixes, f)
 			}
 			continue
@@ -243,7 +247,7 @@ func (s *Server) list(w http.ResponseWriter, bucket string, query url.Values) {
 
 func answer(w http.ResponseWriter, text string) {
 	w.Header().Set("Content-Type", "application/xml")
-	_, _ = io.WriteString(w, text) // a client that is gone needs no answer
+	_, _ = io.WriteString(w, text) // the client may have disconnected
 }
 
 func refuse(w http.ResponseWriter, status int, code string) {

@@ -1,4 +1,4 @@
-// Package pipes has connections that stay in memory, so that a test can have a clock of its own.
+// Package pipes provides in-memory connections, so that tests can use a fake clock.
 package pipes
 
 import (
@@ -14,7 +14,7 @@ type Listener struct {
 	end   context.CancelFunc
 }
 
-// New returns a listener whose clients seem to come from an IP address.
+// New returns a listener whose connections appear to come from the IP address peer.
 func New(peer string) *Listener {
 	l := &Listener{peer: peer, conns: make(chan net.Conn)}
 	l.done, l.end = context.WithCancel(context.Background())
@@ -47,7 +47,8 @@ func (l *Listener) Close() error {
 // Addr implements net.Listener.
 func (l *Listener) Addr() net.Addr { return conn{peer: l.peer}.RemoteAddr() }
 
-// Dial connects a client. A write on one side returns once the other has read it.
+// Dial connects a client to the listener. The connection is unbuffered, so a write blocks until the
+// other side reads it.
 func (l *Listener) Dial(context.Context, string) (net.Conn, error) {
 	here, there := net.Pipe()
 	l.conns <- there

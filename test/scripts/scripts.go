@@ -1,8 +1,11 @@
-// Package scripts runs what is written in testdata: commands to a store on a disk in memory, and below each what came of it. A store's package says what its
-// commands do and how its state reads; those to the disk are here.
+// Package scripts runs data-driven tests of a store on a simulated disk. Each file in testdata
+// lists commands, each followed by its expected output. The store's package defines its own
+// commands and how its state is printed, and this package provides the commands that act on the
+// disk.
 //
-// Each paragraph is a script of its own, on a new disk. The commands are the lines that begin with >. A command behind "each fails: " is repeated, with all
-// that has led to it, until each operation of the disk has failed once.
+// Each paragraph is a separate script that runs on a new disk. Commands are the lines that start
+// with >. A command prefixed with "each fails: " is rerun, along with the commands before it, until
+// each of its disk operations has failed once.
 package scripts
 
 import (
@@ -23,24 +26,25 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// Say writes a line of what came of a command.
+// Say writes one line of a command's output.
 type Say func(format string, args ...any)
 
 // Player runs the commands of a script.
 type Player interface {
 	// Run runs a command, and returns its error.
 	Run(verb string, args []string, say Say) error
-	// State gives the state by parts: the name of each and its text. Those that have changed are told after each command. Nil means that all is closed.
+	// State returns the store's state as pairs of section name and text. Sections that changed are
+	// printed after each command. A nil result means that the store is closed.
 	State() [][2]string
-	// Short gives the names of things that are random or long their short form.
+	// Short abbreviates random or long names in text.
 	Short(text string) string
-	// File gives the whole name of a file.
+	// File expands an abbreviated file name.
 	File(short string) string
-	// End closes what is open.
+	// End closes everything that is still open.
 	End()
 }
 
-// World is the surroundings of a script's commands.
+// A World is the environment in which a script's commands run.
 type World struct {
 	T       testing.TB
 	Disk    *disks.Disk
@@ -49,14 +53,15 @@ type World struct {
 	mu     sync.Mutex // guards events
 	events []string
 	player Player
-	hook   func(disks.Op) disks.Fault // while a command runs
+	hook   func(disks.Op) disks.Fault // disk hook that is installed while a command runs
 	state  map[string]string
-	files  map[string]int64 // their sizes
+	files  map[string]int64 // file sizes after the previous command
 }
 
-// Test runs the scripts of testdata, or writes down what they give now.
+// Test runs the scripts in testdata. If rewrite is true, it updates their expected output instead
+// of comparing it.
 func Test(t *testing.T, rewrite bool, start func(*World) Player) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // the goroutines of a store hand on to each other, which takes several times as long between processors
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // Handoffs between a store's goroutines are several times faster on a single processor.
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatal("no scripts", err)
@@ -100,7 +105,7 @@ func play(t *testing.T, script string, start func(*World) Player) string {
 		command, ok := strings.CutPrefix(line, "> ")
 		if !ok {
 			if strings.HasPrefix(line, "#") && len(done) == 0 {
-				out = append(out, line) // the title
+				out = append(out, line) // keep the script's title
 			}
 			continue
 		}
@@ -121,16 +126,20 @@ var failures = map[string]syscall.Errno{
 	"each is forbidden": syscall.EACCES, "each fails, in any order": syscall.EIO, "each finds no room, in any order": syscall.ENOSPC,
 }
 
-// call is an operation of the disk: the one of a number among those of its kind on a file.
+// A call identifies the nth disk operation of a given kind on a given file.
 type call struct {
-	what   string // kind and file
+	what   string // operation kind and file name
 	number int
 }
 
-// eachFails repeats a command, and what has led to it, as often as it uses the disk. Each time another operation fails, and if not once, others of its kind on
-// the same file from then on. It tells how each attempt differs from a good one.
+// eachFails reruns a command and the commands before it, once for each disk operation that the
+// command performs. Each run fails a different operation. Unless how ends in "once", later
+// operations of the same kind on the same file also fail. It returns how each run differs from a
+// successful one.
 //
-// For a command that does several things at once it sorts that, and leaves out the trash, which the background looks through whenever it comes to it.
+// If how ends in "in any order", which is meant for commands with concurrent operations, the output
+// is sorted. Operations on the trash are then ignored, because a background goroutine scans it at
+// unpredictable times.
 func eachFails(t *testing.T, before []string, command, how string, start func(*World) Player) []string {
 	fault, ok := failures[how]
 	if !ok {
@@ -181,7 +190,7 @@ func eachFails(t *testing.T, before []string, command, how string, start func(*W
 
 var longNumber = regexp.MustCompile(`\b0{8,15}([1-9a-f][0-9a-f]*)\b`)
 
-// Event tells of something that happens in the background.
+// Event records a background event, which is printed after the current command.
 func (w *World) Event(format string, args ...any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -192,7 +201,7 @@ func (w *World) short(text string) string {
 	return strings.ReplaceAll(longNumber.ReplaceAllString(w.player.Short(text), "$1"), "\n", "; ")
 }
 
-// do runs a command and returns what came of it.
+// do runs a command and returns its output.
 func (w *World) do(command string) []string {
 	words := strings.Fields(command)
 	var out []string
@@ -203,7 +212,7 @@ func (w *World) do(command string) []string {
 	if !known {
 		err = w.player.Run(words[0], words[1:], say)
 	}
-	synctest.Wait() // for what it has set going
+	synctest.Wait() // wait for background work that the command started
 	disk.SetHook(nil)
 	if err != nil {
 		say("error: %v", err)
@@ -230,16 +239,16 @@ func (w *World) do(command string) []string {
 	return out
 }
 
-// run runs a command to the disk.
+// run runs a built-in command. It returns known == false for commands that the Player must handle.
 func (w *World) run(verb string, args []string) (known bool, err error) {
 	switch verb {
-	case "stop": // the context ends
+	case "stop": // cancel the context
 		ctx, stop := context.WithCancel(w.Context)
 		stop()
 		w.Context = ctx
 	case "go-on":
 		w.Context = w.T.Context()
-	case "fail": // all operations of a kind on a file, until the next command of this name
+	case "fail": // fail one kind of operation on a file until the next "fail"
 		w.hook = nil
 		if len(args) == 2 {
 			file := w.player.File(args[1])
@@ -250,11 +259,11 @@ func (w *World) run(verb string, args []string) (known bool, err error) {
 				return disks.Fault{}
 			}
 		}
-	case "flip": // a bit of a byte
+	case "flip": // flip a bit in the given byte
 		err = w.Disk.FlipBit(w.player.File(args[0]), int64(Number(args[1]))*8)
 	case "resize":
 		err = w.resize(w.player.File(args[0]), Number(args[1]))
-	case "add": // a file of zeros, or a folder
+	case "add": // create a zero-filled file or a directory
 		name := w.player.File(args[0])
 		if args[1] == "folder" {
 			return true, w.Disk.Mkdir(name)
@@ -282,7 +291,7 @@ func (w *World) resize(name string, size int) error {
 	return f.Truncate(int64(size))
 }
 
-// changedFiles lists those that are new, have another size now, or are gone.
+// changedFiles describes the files that were added, resized or removed since the previous call.
 func (w *World) changedFiles() string {
 	var list, gone []string
 	now := map[string]int64{}
@@ -302,12 +311,12 @@ func (w *World) changedFiles() string {
 		}
 	}
 	w.files = now
-	slices.Sort(list) // by their short names
+	slices.Sort(list) // sort by abbreviated name
 	slices.Sort(gone)
 	return strings.Join(append(list, gone...), ", ")
 }
 
-// size is the bytes in all files.
+// size returns the total size of all files in bytes.
 func (w *World) size() (sum int64) {
 	for _, size := range w.files {
 		sum += size
@@ -315,7 +324,7 @@ func (w *World) size() (sum int64) {
 	return sum
 }
 
-// Number reads a number of a script.
+// Number parses an integer argument of a script and panics if it is invalid.
 func Number(text string) int {
 	n, err := strconv.Atoi(text)
 	if err != nil {
@@ -324,7 +333,8 @@ func Number(text string) int {
 	return n
 }
 
-// LongName gives a file its name with all 16 digits if it has a number for a name.
+// LongName expands a file name with a numeric base name to its full form of 16 hex digits. Other
+// names are returned unchanged.
 func LongName(short string) string {
 	dir, base := filepath.Split(short)
 	n, suffix, ok := strings.Cut(base, ".")

@@ -1,4 +1,5 @@
-// Package stores has file stores whose calls fail, as those of a cluster do that cannot be reached.
+// Package stores provides file stores whose calls can be made to fail, as they do when a cluster is
+// unreachable.
 package stores
 
 import (
@@ -9,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Gated is the base of a store that asks before each call.
+// Gated is an sdfs.Backend that consults a gate function before each call.
 type Gated struct {
 	sdfs.Backend
 	mu   sync.Mutex
@@ -17,20 +18,23 @@ type Gated struct {
 	gate func(n int, call string) error
 }
 
-// NewGated returns a store over the disk of another, whose calls a gate may refuse. It is closed before the other.
+// NewGated returns a store that shares the backend of another store, and the gate that can reject
+// its calls. The returned store must be closed before the underlying one.
 func NewGated(of *sdfs.EmbeddedStore, sizes sdfs.BlockSizes) (*sdfs.Store, *Gated) {
 	gate := &Gated{Backend: of.Backend()}
 	return sdfs.NewStore(gate, sizes), gate
 }
 
-// SetGate has f decide about each call from now on, and counts them anew; nil lets all pass. n begins with 1, and call is the name of a method of sdfs.Backend.
+// SetGate installs f to decide whether each subsequent call fails, and resets the call count. A nil
+// f allows all calls. The argument n is the call number, starting at 1, and call is the name of the
+// sdfs.Backend method.
 func (b *Gated) SetGate(f func(n int, call string) error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.n, b.gate = 0, f
 }
 
-// Calls is how many there were since SetGate.
+// Calls returns the number of calls since the last SetGate.
 func (b *Gated) Calls() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -47,7 +51,7 @@ func (b *Gated) pass(call string) error {
 	return b.gate(b.n, call)
 }
 
-// CheckWritable implements sdfs.Backend, as do the others.
+// CheckWritable implements sdfs.Backend.
 func (b *Gated) CheckWritable() error {
 	if err := b.pass("CheckWritable"); err != nil {
 		return err
@@ -55,7 +59,7 @@ func (b *Gated) CheckWritable() error {
 	return b.Backend.CheckWritable()
 }
 
-// Stat asks first.
+// Stat implements sdfs.Backend.
 func (b *Gated) Stat(ctx context.Context, name string) (info sdfs.FileInfo, err error) {
 	if err := b.pass("Stat"); err != nil {
 		return info, err
@@ -63,7 +67,7 @@ func (b *Gated) Stat(ctx context.Context, name string) (info sdfs.FileInfo, err 
 	return b.Backend.Stat(ctx, name)
 }
 
-// List asks first.
+// List implements sdfs.Backend.
 func (b *Gated) List(ctx context.Context, prefix, pattern string) ([]sdfs.FileInfo, error) {
 	if err := b.pass("List"); err != nil {
 		return nil, err
@@ -71,7 +75,7 @@ func (b *Gated) List(ctx context.Context, prefix, pattern string) ([]sdfs.FileIn
 	return b.Backend.List(ctx, prefix, pattern)
 }
 
-// Open asks first.
+// Open implements sdfs.Backend.
 func (b *Gated) Open(ctx context.Context, name string) (c sdfs.Content, err error) {
 	if err := b.pass("Open"); err != nil {
 		return c, err
@@ -79,7 +83,7 @@ func (b *Gated) Open(ctx context.Context, name string) (c sdfs.Content, err erro
 	return b.Backend.Open(ctx, name)
 }
 
-// OpenMany asks first.
+// OpenMany implements sdfs.Backend.
 func (b *Gated) OpenMany(ctx context.Context, names []string) ([]sdfs.Content, error) {
 	if err := b.pass("OpenMany"); err != nil {
 		return nil, err
@@ -87,7 +91,7 @@ func (b *Gated) OpenMany(ctx context.Context, names []string) ([]sdfs.Content, e
 	return b.Backend.OpenMany(ctx, names)
 }
 
-// OpenLastGeneration asks first.
+// OpenLastGeneration implements sdfs.Backend.
 func (b *Gated) OpenLastGeneration(ctx context.Context, l sdfs.LastGeneration) (c sdfs.Content, err error) {
 	if err := b.pass("OpenLastGeneration"); err != nil {
 		return c, err
@@ -95,7 +99,7 @@ func (b *Gated) OpenLastGeneration(ctx context.Context, l sdfs.LastGeneration) (
 	return b.Backend.OpenLastGeneration(ctx, l)
 }
 
-// NewBlock asks first.
+// NewBlock implements sdfs.Backend.
 func (b *Gated) NewBlock(ctx context.Context) (sdfs.BlockWriter, error) {
 	if err := b.pass("NewBlock"); err != nil {
 		return nil, err
@@ -103,7 +107,7 @@ func (b *Gated) NewBlock(ctx context.Context) (sdfs.BlockWriter, error) {
 	return b.Backend.NewBlock(ctx)
 }
 
-// PutSmall asks first.
+// PutSmall implements sdfs.Backend.
 func (b *Gated) PutSmall(ctx context.Context, data [][]byte) ([]namespace.Block, error) {
 	if err := b.pass("PutSmall"); err != nil {
 		return nil, err
@@ -111,7 +115,7 @@ func (b *Gated) PutSmall(ctx context.Context, data [][]byte) ([]namespace.Block,
 	return b.Backend.PutSmall(ctx, data)
 }
 
-// Read asks first.
+// Read implements sdfs.Backend.
 func (b *Gated) Read(ctx context.Context, of namespace.Block, off int64, p []byte, willReread bool) error {
 	if err := b.pass("Read"); err != nil {
 		return err
@@ -119,7 +123,7 @@ func (b *Gated) Read(ctx context.Context, of namespace.Block, off int64, p []byt
 	return b.Backend.Read(ctx, of, off, p, willReread)
 }
 
-// Propose asks first.
+// Propose implements sdfs.Backend.
 func (b *Gated) Propose(ctx context.Context, e namespace.Entry) error {
 	if err := b.pass("Propose"); err != nil {
 		return err
@@ -127,7 +131,7 @@ func (b *Gated) Propose(ctx context.Context, e namespace.Entry) error {
 	return b.Backend.Propose(ctx, e)
 }
 
-// Append asks first.
+// Append implements sdfs.Backend.
 func (b *Gated) Append(ctx context.Context, name string, data []byte) error {
 	if err := b.pass("Append"); err != nil {
 		return err
@@ -135,5 +139,5 @@ func (b *Gated) Append(ctx context.Context, name string, data []byte) error {
 	return b.Backend.Append(ctx, name, data)
 }
 
-// Close leaves the base to the store that opened it.
+// Close does nothing, because the underlying store owns the backend.
 func (*Gated) Close() error { return nil }

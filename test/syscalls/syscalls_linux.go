@@ -1,5 +1,6 @@
-// Package syscalls has system calls of one goroutine fail, for tests of code that uses the disk directly. The kernel
-// asks the test about each call (seccomp's notifications), which needs no rights.
+// Package syscalls injects errors into the system calls of one goroutine, to test code that uses
+// the disk directly. It intercepts the calls with seccomp user notifications, which need no
+// privileges.
 package syscalls
 
 import (
@@ -15,7 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// names has the calls that can fail: those of package os that read and change files.
+// names lists the system calls that can be made to fail. They are the calls that package os uses to
+// read and modify files.
 var names = map[int32]string{
 	unix.SYS_OPENAT:          "open",
 	unix.SYS_CLOSE:           "close",
@@ -41,7 +43,7 @@ var names = map[int32]string{
 	unix.SYS_UNLINKAT:        "remove",
 }
 
-// notification and response are those of the kernel.
+// notification and response mirror the kernel's seccomp_notif and seccomp_notif_resp structs.
 type notification struct {
 	id         uint64
 	pid, flags uint32
@@ -58,15 +60,16 @@ type response struct {
 	continues uint32
 }
 
-// Run runs a function in a goroutine whose system calls on files each ask fail first: 0 lets them pass. n counts them from 1. No sync is done, as tests need
-// none.
+// Run calls run in a new goroutine and calls fail before each of its file system calls. A nonzero
+// result makes the system call fail with that error. The argument n numbers the calls, starting at
+// 1. Syncs are skipped, because tests do not need them.
 func Run(t testing.TB, fail func(n int, name string) syscall.Errno, run func()) {
 	t.Helper()
 	type started struct {
 		listener int
 		err      error
 	}
-	ended, end, err := os.Pipe() // the main thread outlives its goroutine
+	ended, end, err := os.Pipe() // signals completion, since the main thread never exits
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +77,7 @@ func Run(t testing.TB, fail func(n int, name string) syscall.Errno, run func()) 
 	begin := make(chan struct{})
 	go func() {
 		defer close(done)
-		runtime.LockOSThread() // and never unlocked: the thread ends with the goroutine
+		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
 		listener, err := listen()
 		begun <- started{listener, err}
 		if err == nil {
@@ -96,18 +99,18 @@ func Run(t testing.TB, fail func(n int, name string) syscall.Errno, run func()) 
 	}
 }
 
-// RunWithoutSync runs a function in a goroutine that waits for no disk.
+// RunWithoutSync calls run in a goroutine in which fsync and fdatasync do nothing.
 func RunWithoutSync(t testing.TB, run func()) {
 	t.Helper()
 	failed := make(chan error)
 	go func() {
-		runtime.LockOSThread() // as in Run
+		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
 		_, err := install(0, []unix.SockFilter{
 			{Code: load},
 			{Code: equals, K: unix.SYS_FSYNC, Jt: 2},
 			{Code: equals, K: unix.SYS_FDATASYNC, Jt: 1},
 			{Code: result, K: unix.SECCOMP_RET_ALLOW},
-			{Code: result, K: unix.SECCOMP_RET_ERRNO}, // 0
+			{Code: result, K: unix.SECCOMP_RET_ERRNO}, // errno 0, so the call succeeds without running
 		})
 		if err == nil {
 			run()
@@ -119,24 +122,25 @@ func RunWithoutSync(t testing.TB, run func()) {
 	}
 }
 
-// Instructions of a filter.
+// BPF instructions for seccomp filters.
 const (
-	load   = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS // from the number of the call, 4 bytes, or its arguments, 8 bytes each from byte 16 on
+	load   = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS // load reads the system call number at offset 0, or an argument at offset 16 plus 8 bytes per argument.
 	equals = unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K
 	result = unix.BPF_RET | unix.BPF_K
 )
 
-// listen has the kernel ask about the calls of this thread, and returns the file that its questions come from.
+// listen installs a filter that intercepts this thread's system calls, and returns the file
+// descriptor that receives the notifications.
 func listen() (int, error) {
 	code := []unix.SockFilter{
 		{Code: load},
 		{Code: equals, K: unix.SYS_NEWFSTATAT, Jf: 3},
 		{Code: load, K: 16 + 3*8},
-		{Code: unix.BPF_JMP | unix.BPF_JSET | unix.BPF_K, K: unix.AT_SYMLINK_NOFOLLOW, Jf: 1}, // of filepath.EvalSymlinks, for each folder of a path
+		{Code: unix.BPF_JMP | unix.BPF_JSET | unix.BPF_K, K: unix.AT_SYMLINK_NOFOLLOW, Jf: 1}, // allow the lstat calls made by filepath.EvalSymlinks
 		{Code: result, K: unix.SECCOMP_RET_ALLOW},
 		{Code: load, K: 16},
 	}
-	for _, fd := range descriptorsOfRuntime() { // which cannot wait for an answer
+	for _, fd := range descriptorsOfRuntime() { // the runtime must not block on these descriptors
 		code = append(code, unix.SockFilter{Code: equals, K: fd, Jf: 4}, unix.SockFilter{Code: load},
 			unix.SockFilter{Code: equals, K: unix.SYS_WRITE, Jt: 1}, unix.SockFilter{Code: equals, K: unix.SYS_READ, Jf: 1},
 			unix.SockFilter{Code: result, K: unix.SECCOMP_RET_ALLOW}, unix.SockFilter{Code: load, K: 16})
@@ -149,7 +153,7 @@ func listen() (int, error) {
 	return install(unix.SECCOMP_FILTER_FLAG_NEW_LISTENER, code)
 }
 
-// install filters the system calls of this thread.
+// install installs a seccomp filter on the current thread.
 func install(flags uintptr, code []unix.SockFilter) (listener int, err error) {
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return 0, err
@@ -162,7 +166,7 @@ func install(flags uintptr, code []unix.SockFilter) (listener int, err error) {
 	return int(fd), nil
 }
 
-// answer answers the questions until the other end of a pipe is closed.
+// answer responds to seccomp notifications until the write end of the pipe ended is closed.
 func answer(listener int, ended *os.File, fail func(int, string) syscall.Errno) error {
 	ready := []unix.PollFd{{Fd: int32(listener), Events: unix.POLLIN}, {Fd: int32(ended.Fd())}}
 	for n := 0; ; {
@@ -176,7 +180,7 @@ func answer(listener int, ended *os.File, fail func(int, string) syscall.Errno) 
 		}
 		var asked notification
 		if err := ioctl(listener, unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(&asked)); err != nil {
-			if errors.Is(err, unix.EINTR) || errors.Is(err, unix.ENOENT) { // a signal has interrupted the call, which asks again
+			if errors.Is(err, unix.EINTR) || errors.Is(err, unix.ENOENT) { // a signal interrupted the call, which will be restarted
 				continue
 			}
 			return err
@@ -188,7 +192,7 @@ func answer(listener int, ended *os.File, fail func(int, string) syscall.Errno) 
 		switch {
 		case errno != 0:
 			reply.errno = -int32(errno)
-			if name == "close" { // which frees the descriptor also if it fails
+			if name == "close" { // close releases the descriptor even if it fails
 				_ = unix.Close(int(asked.arguments[0]))
 			}
 		case name != "sync":
@@ -200,7 +204,8 @@ func answer(listener int, ended *os.File, fail func(int, string) syscall.Errno) 
 	}
 }
 
-// descriptorsOfRuntime returns the files that the runtime and package os write for themselves: the event that wakes the poller, and a log for the go command.
+// descriptorsOfRuntime returns the file descriptors that the runtime and package os use internally:
+// the poller's wakeup event and the go command's test log.
 func descriptorsOfRuntime() (list []uint32) {
 	log := "none"
 	for _, arg := range os.Args {

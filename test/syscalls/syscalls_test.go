@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// TestRun asks about each call of a function, also if that has begun with others, and has one fail.
+// TestRun checks that Run intercepts and numbers every file system call of a function, and that it
+// can fail a chosen call.
 func TestRun(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "a")
 	for _, failing := range []string{"", "open", "sync", "close", "remove"} {

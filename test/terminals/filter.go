@@ -2,14 +2,13 @@
 
 package terminals
 
-// filter takes out the sequences of terminals younger than the emulator, which
-// would take them for others: those that begin with ESC [ and one of < = >, such
-// as that which sets how keys are told apart.
+// filter removes newer escape sequences that the emulator would misinterpret. These start with ESC
+// [ followed by <, = or >, such as the sequence that selects the keyboard protocol.
 type filter struct {
-	held []byte // the beginning of a sequence that is not whole yet
+	held []byte // start of an incomplete escape sequence
 }
 
-// pass returns what of b the emulator may see.
+// pass returns b without the filtered sequences.
 func (f *filter) pass(b []byte) []byte {
 	var out []byte
 	for _, c := range b {

@@ -1,7 +1,7 @@
 //go:build unix
 
-// Package terminals runs a program on a pseudo-terminal and reads its screen, as a
-// user would. It is for tests, and for drawing pictures of the screen.
+// Package terminals runs a program on a pseudo-terminal and reads its screen as a user would see
+// it. It is used for tests and screenshots.
 package terminals
 
 import (
@@ -24,12 +24,12 @@ type Terminal struct {
 	vt  vt10x.Terminal
 
 	mu      sync.Mutex
-	changed chan struct{} // closed, and made anew, when the screen changes
+	changed chan struct{} // closed and replaced when the screen changes
 	written int64
 	ended   chan struct{}
 }
 
-// Start runs a program on a terminal of a size.
+// Start runs cmd on a new terminal of the given size.
 func Start(cmd *exec.Cmd, columns, lines int) (*Terminal, error) {
 	tty, err := pty.StartWithSize(cmd, &pty.Winsize{Rows: uint16(lines), Cols: uint16(columns)})
 	if err != nil {
@@ -48,7 +48,7 @@ func (t *Terminal) read() {
 	for {
 		n, err := t.tty.Read(buf)
 		if n > 0 {
-			t.vt.Write(f.pass(buf[:n])) //nolint:errcheck // it cannot fail
+			t.vt.Write(f.pass(buf[:n])) //nolint:errcheck // cannot fail
 			t.mu.Lock()
 			t.written += int64(n)
 			close(t.changed)
@@ -56,18 +56,18 @@ func (t *Terminal) read() {
 			t.mu.Unlock()
 		}
 		if err != nil {
-			return // the program has closed its end
+			return // the program has closed the terminal
 		}
 	}
 }
 
-// Type types keys. "\r" is Enter, "\x03" Ctrl-C.
+// Type sends keystrokes. For example, "\r" is Enter and "\x03" is Ctrl-C.
 func (t *Terminal) Type(keys string) error {
 	_, err := t.tty.WriteString(keys)
 	return err
 }
 
-// Paste pastes text, marked as such, as terminals do for programs that ask for it.
+// Paste sends text as a bracketed paste.
 func (t *Terminal) Paste(text string) error {
 	return t.Type("\x1b[200~" + strings.ReplaceAll(text, "\n", "\r") + "\x1b[201~")
 }
@@ -78,8 +78,7 @@ func (t *Terminal) Resize(columns, lines int) error {
 	return pty.Setsize(t.tty, &pty.Winsize{Rows: uint16(lines), Cols: uint16(columns)})
 }
 
-// Screen is the text on the screen, its lines without blanks at their ends, and
-// without blank lines at its end.
+// Screen returns the text on the screen, without trailing spaces or trailing empty lines.
 func (t *Terminal) Screen() string {
 	lines := strings.Split(t.vt.String(), "\n")
 	for i, l := range lines {
@@ -88,10 +87,10 @@ func (t *Terminal) Screen() string {
 	return strings.TrimRight(strings.Join(lines, "\n"), "\n")
 }
 
-// Emulator is the terminal behind the screen, with colours and cursor.
+// Emulator returns the terminal emulator, which provides access to colors and the cursor.
 func (t *Terminal) Emulator() vt10x.Terminal { return t.vt }
 
-// Written is how many bytes the program has sent to the terminal.
+// Written returns the number of bytes that the program has written to the terminal.
 func (t *Terminal) Written() int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -101,10 +100,11 @@ func (t *Terminal) Written() int64 {
 // Signal sends a signal to the program.
 func (t *Terminal) Signal(sig os.Signal) error { return t.cmd.Process.Signal(sig) }
 
-// Patience is how long Wait waits for a screen, far longer than it takes.
+// Patience is the timeout for Wait and Close. It is much longer than they normally need.
 const Patience = 30 * time.Second
 
-// Wait waits until the screen is as it should be; its error shows the screen.
+// Wait waits until ok returns true for the screen. On failure, the error includes the screen's
+// contents.
 func (t *Terminal) Wait(what string, ok func(screen string) bool) error {
 	deadline := time.NewTimer(Patience)
 	defer deadline.Stop()
@@ -128,23 +128,23 @@ func (t *Terminal) Wait(what string, ok func(screen string) bool) error {
 	}
 }
 
-// Close ends the program, if it still runs, and returns how it ended.
+// Close waits for the program to exit, kills it after Patience, and returns its exit error.
 func (t *Terminal) Close() error {
 	select {
 	case <-t.ended:
 	case <-time.After(Patience):
-		t.cmd.Process.Kill() //nolint:errcheck // it may have ended meanwhile
+		t.cmd.Process.Kill() //nolint:errcheck // the process may have exited
 	}
 	err := t.cmd.Wait()
-	t.tty.Close() //nolint:errcheck // nothing is written any more
+	t.tty.Close() //nolint:errcheck // no pending writes
 	<-t.ended
 	return err
 }
 
-// Kill ends the program at once.
+// Kill terminates the program immediately.
 func (t *Terminal) Kill() {
-	t.cmd.Process.Kill() //nolint:errcheck // it may have ended
-	t.cmd.Wait()         //nolint:errcheck // it was killed
-	t.tty.Close()        //nolint:errcheck // nothing is written any more
+	t.cmd.Process.Kill() //nolint:errcheck // the process may have exited
+	t.cmd.Wait()         //nolint:errcheck // an error is expected after Kill
+	t.tty.Close()        //nolint:errcheck // no pending writes
 	<-t.ended
 }
