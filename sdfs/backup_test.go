@@ -135,7 +135,7 @@ func TestBackupIntoStore(t *testing.T) {
 	if err := other.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); err == nil || !strings.Contains(err.Error(), "files of its own") {
+	if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); err == nil || !strings.Contains(err.Error(), "contains files, not a backup") {
 		t.Error(err)
 	}
 	if got := backedUp(t, disk); got["mine"] != "x" || len(got) == len(first) {
@@ -387,7 +387,7 @@ func TestBackupAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer empty.Close()
-	if _, err := Backup(ctx, empty.Store, tiny(disk), BackupOptions{}); err == nil || !strings.Contains(err.Error(), "another store") {
+	if _, err := Backup(ctx, empty.Store, tiny(disk), BackupOptions{}); err == nil || !strings.Contains(err.Error(), "a different store") {
 		t.Error("an empty store replaces the backup:", err)
 	}
 	large := ""
@@ -532,7 +532,7 @@ func TestIncompleteBackup(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = Backup(t.Context(), s.Store, tiny(disk), BackupOptions{})
-		if (err == nil) != incomplete || err != nil && !strings.Contains(err.Error(), "files of its own") {
+		if (err == nil) != incomplete || err != nil && !strings.Contains(err.Error(), "contains files, not a backup") {
 			t.Errorf("a backup to %q: %v", names, err)
 		}
 	}
@@ -581,7 +581,7 @@ func TestBlocksOfIncompleteBackup(t *testing.T) {
 	if err := disk.FlipBit(files[slices.IndexFunc(files, func(name string) bool { return strings.HasPrefix(name, "blocks/") })], 100); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); err == nil || !strings.Contains(err.Error(), "other bytes than were written") {
+	if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); err == nil || !strings.Contains(err.Error(), "differs from what was written") {
 		t.Fatalf("the damaged block: %v", err)
 	}
 	if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); err != nil {

@@ -249,7 +249,7 @@ func TestMissingFormat(t *testing.T) {
 			t.Fatal(err)
 		}
 		s, err := Open(t.Context(), tiny(disk))
-		if isNew && err != nil || !isNew && (err == nil || !strings.Contains(err.Error(), "the file is missing, yet there is ")) {
+		if isNew && err != nil || !isNew && (err == nil || !strings.Contains(err.Error(), "the file is missing, but ")) {
 			t.Errorf("%s: %v", file, err)
 		}
 		if err == nil {

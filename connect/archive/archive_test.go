@@ -40,7 +40,7 @@ func TestMembers(t *testing.T) {
 	for i := range 10 {
 		ten = append(ten, fmt.Sprintf("%d.csv", i))
 	}
-	const several = "t.zip: is an archive of several files: "
+	const several = "t.zip: the archive contains multiple files: "
 	for _, tc := range []struct {
 		names  []string
 		member string
@@ -52,16 +52,16 @@ func TestMembers(t *testing.T) {
 		{[]string{"__MACOSX/a.csv", "a.csv", ".b.csv", "in/.c.csv"}, "", "a.csv"},
 		{[]string{"a.csv", "B.csv"}, "b.CSV", "B.csv"},
 		{[]string{"a.txt", "b.txt"}, "b.txt", "b.txt"},
-		{[]string{"a.txt", "b.txt"}, "", several + "a.txt, b.txt; name one behind it: (member = 'a.txt')"},
-		{[]string{"a.csv", "b.csv", "c"}, "", several + "a.csv, b.csv, c; name one"},
-		{ten, "", several + strings.Join(ten, ", ") + "; name one"},
-		{append(ten, "more"), "", several + strings.Join(ten, ", ") + ", …; name one"},
-		{[]string{"table.csv"}, "tabel.csv", `t.zip: has no file tabel.csv; did you mean "table.csv"?`},
-		{nil, "", "t.zip: is an archive without files"}, {[]string{"in/", ".hidden"}, "a", "t.zip: is an archive without files"},
+		{[]string{"a.txt", "b.txt"}, "", several + "a.txt, b.txt; select one after the file name: (member = 'a.txt')"},
+		{[]string{"a.csv", "b.csv", "c"}, "", several + "a.csv, b.csv, c; select one"},
+		{ten, "", several + strings.Join(ten, ", ") + "; select one"},
+		{append(ten, "more"), "", several + strings.Join(ten, ", ") + ", …; select one"},
+		{[]string{"table.csv"}, "tabel.csv", `t.zip: the archive does not contain tabel.csv; did you mean "table.csv"?`},
+		{nil, "", "t.zip: the archive contains no files"}, {[]string{"in/", ".hidden"}, "a", "t.zip: the archive contains no files"},
 	} {
 		in, name, err := archive.Open(conntest.File{Data: zipOf(t, tc.names...)}, tc.member, "t.zip", func(name string) bool { return strings.HasSuffix(name, ".csv") })
 		if err != nil {
-			if !strings.HasPrefix(err.Error(), tc.want) || errors.Is(err, connect.ErrEmpty) != strings.HasSuffix(tc.want, "without files") {
+			if !strings.HasPrefix(err.Error(), tc.want) || errors.Is(err, connect.ErrEmpty) != strings.HasSuffix(tc.want, "contains no files") {
 				t.Errorf("%q, member %q: %v, want %s", tc.names, tc.member, err, tc.want)
 			}
 			continue
@@ -85,9 +85,9 @@ func TestRefusals(t *testing.T) {
 	index := bytes.LastIndex(unknown, []byte("PK\x01\x02"))
 	unknown[index+10] = 97 // the compression method
 	for want, in := range map[string]conntest.File{
-		"t: a zip archive cannot be read from a pipe":                     {Data: whole, Stream: true},
-		"t: is not a zip archive that can be read: zip: not a valid":      {Data: whole[:len(whole)-1]},
-		"t: a.csv cannot be unpacked: zip: unsupported compression algor": {Data: unknown},
+		"t: cannot read a zip archive from a pipe":                            {Data: whole, Stream: true},
+		"t: not a valid zip archive: zip: not a valid":                        {Data: whole[:len(whole)-1]},
+		"t: a.csv cannot be decompressed: zip: unsupported compression algor": {Data: unknown},
 	} {
 		if _, _, err := archive.Open(in, "", "t", func(string) bool { return true }); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)

@@ -34,7 +34,7 @@ func TestBadColumns(t *testing.T) {
 	const long = "a text of more than twelve bytes"
 	view := func(size, buf, off int32) []byte { return append(append(le32(size), long[:4]...), le32(buf, off)...) }
 	size := int32(len(long))
-	const ascend, beyond, missing, code, runs, short = "offsets that do not ascend", "offsets beyond its values", "refers to bytes that are not there", "a code beyond its dictionary", "runs that do not ascend", "is shorter than it says"
+	const ascend, beyond, missing, code, runs, short = "offsets that are not in ascending order", "offsets past the end of its values", "refers to bytes outside its buffers", "a dictionary index that is out of range", "run ends that are not in ascending order", "is shorter than its declared length"
 	i32, text := arrow.PrimitiveTypes.Int32, arrow.BinaryTypes.String
 	for _, c := range []struct {
 		typ    arrow.DataType

@@ -26,8 +26,8 @@ func TestFailedWrites(t *testing.T) {
 		want string
 	}{
 		{[]arrow.Array{number}, errFull.Error()},
-		{[]arrow.Array{number, number}, "2 columns where the file has 1"},
-		{[]arrow.Array{columnOf(t, arrow.PrimitiveTypes.Float64, "[1.5]")}, `column "a": an array of float64 where int64 was promised`},
+		{[]arrow.Array{number, number}, "got 2 columns, but the file has 1"},
+		{[]arrow.Array{columnOf(t, arrow.PrimitiveTypes.Float64, "[1.5]")}, `column "a": got an array of type float64, expected int64`},
 	} {
 		sink, err := NewSink(&failedCommit{}, schema, connect.Options{}, false)
 		if err != nil {
@@ -37,7 +37,7 @@ func TestFailedWrites(t *testing.T) {
 			t.Errorf("%v, want %s", err, c.want)
 		}
 	}
-	if _, err := NewSink(&damage.Out{}, append(schema, schema...), connect.Options{}, false); err == nil || !strings.Contains(err.Error(), "is there twice") {
+	if _, err := NewSink(&damage.Out{}, append(schema, schema...), connect.Options{}, false); err == nil || !strings.Contains(err.Error(), "duplicate column names") {
 		t.Errorf("two columns of one name: %v", err)
 	}
 }

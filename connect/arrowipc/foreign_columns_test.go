@@ -89,7 +89,7 @@ func TestValuesBeyondTheirType(t *testing.T) {
 	} {
 		for name, wrap := range within {
 			rows, err := damage.Read(t, Open, streamOf(t, nil, wrap(numbersAs(c.typ, c.value))))
-			if (err != nil) != (c.want == "") || !strings.Contains(fmt.Sprint(rows), c.want) || err != nil && !strings.Contains(err.Error(), "is stored where only") {
+			if (err != nil) != (c.want == "") || !strings.Contains(fmt.Sprint(rows), c.want) || err != nil && !strings.Contains(err.Error(), "is out of range for") {
 				t.Errorf("%d as %s, %s: %q, %v", c.value, c.typ, name, rows, err)
 			}
 		}
@@ -119,7 +119,7 @@ func TestUncompressedBuffers(t *testing.T) {
 		t.Error(rows, err)
 	}
 	longer := bytes.Replace(data, le32(0, 2, 3), le32(0, 2, 4), 1)
-	if rows, err := damage.Read(t, Open, longer); err == nil || !strings.Contains(err.Error(), "offsets beyond its values") {
+	if rows, err := damage.Read(t, Open, longer); err == nil || !strings.Contains(err.Error(), "offsets past the end of its values") {
 		t.Errorf("a text that ends behind its buffer: %q, %v", rows, err)
 	}
 }
@@ -153,14 +153,14 @@ func TestTypesOfSchemas(t *testing.T) {
 	}{
 		{&arrow.Decimal128Type{Precision: 1}, "DECIMAL(1,0)"},
 		{&arrow.Decimal128Type{Precision: 2, Scale: 2}, "DECIMAL(2,2)"},
-		{&arrow.Decimal128Type{Precision: 2, Scale: 3}, "is a DECIMAL(2,3)"},
-		{&arrow.Decimal128Type{Precision: 2, Scale: -1}, "is a DECIMAL(2,-1)"},
+		{&arrow.Decimal128Type{Precision: 2, Scale: 3}, "DECIMAL(2,3) is not supported"},
+		{&arrow.Decimal128Type{Precision: 2, Scale: -1}, "DECIMAL(2,-1) is not supported"},
 		{&arrow.FixedSizeBinaryType{}, "BYTES"},
 		{&arrow.FixedSizeBinaryType{ByteWidth: 16}, "BYTES"},
 		{arrow.RunEndEncodedOf(arrow.PrimitiveTypes.Int64, text), "STRING"},
-		{arrow.RunEndEncodedOf(arrow.PrimitiveTypes.Int8, text), `f: has runs in column "a" that do not end at integers`},
+		{arrow.RunEndEncodedOf(arrow.PrimitiveTypes.Int8, text), `f: the run ends of column "a" are not integers`},
 		{nested(maxDepth), "LIST<LIST<"},
-		{nested(maxDepth + 1), "f: has a schema nested deeper than"},
+		{nested(maxDepth + 1), "f: the schema is nested more than"},
 	} {
 		var out bytes.Buffer
 		if err := ipc.NewWriter(&out, ipc.WithSchema(arrow.NewSchema([]arrow.Field{{Name: "a", Type: c.typ}}, nil))).Close(); err != nil {
@@ -221,7 +221,7 @@ func TestDictionariesOfFiles(t *testing.T) {
 	}
 	for want, change := range map[string]func(s *Source){
 		"the index points to a message that is not a dictionary": func(s *Source) { s.dicts = s.blocks },
-		`the dictionary of column "a" is there twice`:            func(s *Source) { s.dicts = slices.Repeat(s.dicts, 2) },
+		`column "a" has a duplicate dictionary`:                  func(s *Source) { s.dicts = slices.Repeat(s.dicts, 2) },
 	} {
 		src := open(t, out.Bytes(), connect.Options{}).(*Source)
 		change(src)
@@ -299,8 +299,8 @@ func TestNumbersInTypes(t *testing.T) {
 		want       string
 	}{
 		{arrow.FixedSizeListOf(1, number), arrow.FixedSizeListOf(2, number), 0, "LIST<INT>"},
-		{arrow.FixedWidthTypes.Duration_us, arrow.FixedWidthTypes.Duration_ns, 4, `has an unknown unit of time in column "a"`},
-		{arrow.FixedWidthTypes.Timestamp_us, arrow.FixedWidthTypes.Timestamp_ns, 4, `has an unknown unit of time in column "a"`},
+		{arrow.FixedWidthTypes.Duration_us, arrow.FixedWidthTypes.Duration_ns, 4, `unknown time unit in column "a"`},
+		{arrow.FixedWidthTypes.Timestamp_us, arrow.FixedWidthTypes.Timestamp_ns, 4, `unknown time unit in column "a"`},
 	} {
 		data := streamWithoutRows(c.typ)
 		for i, b := range streamWithoutRows(c.other) {

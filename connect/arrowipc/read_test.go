@@ -133,7 +133,7 @@ func compare(t testing.TB, got, want [][]string) {
 // type.
 func TestColumnsOption(t *testing.T) {
 	for want, column := range map[string]types.Field{
-		"missing": {Name: "missing", Type: types.INT}, "is INT in the file and cannot be read as DATE": {Name: "n", Type: types.DATE},
+		"missing": {Name: "missing", Type: types.INT}, "stored as INT and cannot be read as DATE": {Name: "n", Type: types.DATE},
 	} {
 		_, err := Open(t.Context(), conntest.File{Data: smallFile(t)}, "f", connect.Options{Columns: types.Schema{column}})
 		if err == nil || !strings.Contains(err.Error(), want) {

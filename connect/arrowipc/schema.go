@@ -286,7 +286,7 @@ func (f *field) setInt(width int, signed bool) error {
 	case width == 64:
 		f.fixed(8, types.DecimalOf(20, 0), unsignedToDecimal)
 	default:
-		return connect.Unsupported("unsupported %d-bit integers in column %q", width, f.name)
+		return connect.Unsupported("unsupported integer width of %d bits in column %q", width, f.name)
 	}
 	return nil
 }
@@ -302,11 +302,11 @@ func (f *field) setDecimal(precision, scale, width int) error {
 	case 256:
 		f.fixed(32, types.Type{}, wideToDecimal)
 	default:
-		return connect.Unsupported("unsupported %d-bit decimals in column %q", width, f.name)
+		return connect.Unsupported("unsupported decimal width of %d bits in column %q", width, f.name)
 	}
 	f.typ = types.DecimalOf(precision, scale)
 	if precision < 1 || precision > types.MaxPrecision || scale < 0 || scale > precision {
-		f.markUnreadable(fmt.Sprintf("DECIMAL(%d,%d) is not supported: the maximum precision is %d digits", precision, scale, types.MaxPrecision))
+		f.markUnreadable(fmt.Sprintf("DECIMAL(%d,%d) is not supported: the precision must be between 1 and %d, and the scale between 0 and the precision", precision, scale, types.MaxPrecision))
 	}
 	return nil
 }

@@ -142,14 +142,14 @@ func (o one) Splits(int64) ([]connect.Split, error) { return []connect.Split{o.s
 
 // TestRefusals checks the errors for data that cannot be read or written.
 func TestRefusals(t *testing.T) {
-	if err := Check(types.Schema{{Name: "a", Type: types.INT}, {Name: "a", Type: types.INT}}); err == nil || !strings.HasPrefix(err.Error(), `column "a": is there twice`) {
+	if err := Check(types.Schema{{Name: "a", Type: types.INT}, {Name: "a", Type: types.INT}}); err == nil || !strings.HasPrefix(err.Error(), `column "a": duplicate column names`) {
 		t.Error(err)
 	}
 	for data, want := range map[string]string{
-		"":                                 "f: is not an Arrow file or stream: it has only 0 bytes",
-		"FEA1xxxxxxxxxxxx":                 "f: is in the first version of Feather",
-		"a,b,c\n1,2,3\n":                   "f: is not an Arrow file or stream",
-		"ARROW1\x00\x00 and nothing to it": "f: is an Arrow file without its end",
+		"":                                 "f: not an Arrow file or stream: it has only 0 bytes",
+		"FEA1xxxxxxxxxxxx":                 "f: Feather version 1 is not supported",
+		"a,b,c\n1,2,3\n":                   "f: not an Arrow file or stream",
+		"ARROW1\x00\x00 and nothing to it": "f: the Arrow file has no footer",
 	} {
 		if _, err := Open(t.Context(), conntest.File{Data: []byte(data)}, "f", connect.Options{}); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", data, err, want)

@@ -58,13 +58,13 @@ func TestDetailsOfColumns(t *testing.T) {
 		want    string // the values, or a substring of the error
 	}{
 		{types.INT, missing, []string{"1", `"NA"`, "3"}, "1 ∅ 3"},
-		{types.INT, missing, []string{"1", `"other"`}, "'other' is not INT"},
-		{types.INT, guessed, []string{"1", `"\u0037"`}, "'7' is not INT"},
-		{types.INT, guessed, []string{"1.5", `"7"`}, "'1.5' is not INT"},
+		{types.INT, missing, []string{"1", `"other"`}, "'other' is not a valid INT"},
+		{types.INT, guessed, []string{"1", `"\u0037"`}, "'7' is not a valid INT"},
+		{types.INT, guessed, []string{"1.5", `"7"`}, "'1.5' is not a valid INT"},
 		{types.JSON, ColumnDetails{}, []string{"1", `""`, "null"}, "1 ∅ ∅"},
 		{types.JSON, ColumnDetails{}, []string{"[\"\xff\"]"}, "column \"c\""},
 		{types.TIMESTAMP, ColumnDetails{Zone: "Europe/Berlin"}, []string{"1000000000"}, "2001-09-09T01:46:40Z"},
-		{types.TIMESTAMP, ColumnDetails{Zone: "Europe/Berlin", Guessed: true}, []string{"1000000000"}, "'1000000000' is not TIMESTAMP"},
+		{types.TIMESTAMP, ColumnDetails{Zone: "Europe/Berlin", Guessed: true}, []string{"1000000000"}, "'1000000000' is not a valid TIMESTAMP"},
 		{types.TIMESTAMP, ColumnDetails{Zone: "Europe/Berlin", Dates: dayFirst}, []string{"31.01.2026 10:00"}, "09:00:00Z"},
 		{types.DATETIME, ColumnDetails{Zone: "Europe/Berlin", Dates: dayFirst}, []string{"31.01.2026 10:00"}, "10:00:00"},
 	} {

@@ -105,10 +105,10 @@ func TestDamage(t *testing.T) {
 				t.Errorf("%s with byte %d flipped: no error", kind, at)
 			}
 		}
-		if _, err := unpack(kind, nil); (err == nil) != (kind == compress.Zstd) || err != nil && !strings.Contains(err.Error(), "is cut short") { // a zstd file may have zero frames
+		if _, err := unpack(kind, nil); (err == nil) != (kind == compress.Zstd) || err != nil && !strings.Contains(err.Error(), "is truncated") { // a zstd file may have zero frames
 			t.Errorf("%s without a byte: %v", kind, err)
 		}
-		if _, err := unpack(kind, []byte("n,m\n1,2\n3,4\n")); err == nil || !strings.Contains(err.Error(), "as its name says") {
+		if _, err := unpack(kind, []byte("n,m\n1,2\n3,4\n")); err == nil || !strings.Contains(err.Error(), "despite its extension") {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}

@@ -119,16 +119,16 @@ func TestErrors(t *testing.T) {
 		options    connect.Options
 		want       []string // substrings of the error message
 	}{
-		{"late value", "a,b\n" + long + "1,x\n", connect.Options{}, []string{"t.csv:30002: ", `column "b"`, "'x' is not INT", "columns = (b STRING)", "on_error"}},
-		{"value by columns", "a\nx\n", connect.Options{Columns: types.Schema{{Name: "a", Type: types.DATE}}}, []string{"t.csv:2:", "'x' is not DATE"}},
+		{"late value", "a,b\n" + long + "1,x\n", connect.Options{}, []string{"t.csv:30002: ", `column "b"`, "'x' is not a valid INT", "columns = (b STRING)", "on_error"}},
+		{"value by columns", "a\nx\n", connect.Options{Columns: types.Schema{{Name: "a", Type: types.DATE}}}, []string{"t.csv:2:", "'x' is not a valid DATE"}},
 		{"field count", "a,b\n1,2\n\"x\ny\",2,3\n", connect.Options{}, []string{"t.csv:3:", "row has 3 fields, expected 2", "on_error"}},
 		{"too few fields", "a,b\n1\n", connect.Options{}, []string{"t.csv:2:", "row has 1 field, expected 2"}},
-		{"open quote", "a,b\n1,\"x\n2,3\n", connect.Options{}, []string{"t.csv:2:", "never closed", "quote = ''"}},
+		{"open quote", "a,b\n1,\"x\n2,3\n", connect.Options{}, []string{"t.csv:2:", "unterminated quoted field", "quote = ''"}},
 		{"unknown column", "alpha,beta\n1,2\n", connect.Options{Columns: types.Schema{{Name: "aplha", Type: types.INT}}}, []string{`"aplha"`, `did you mean "alpha"?`}},
-		{"empty", "", connect.Options{}, []string{"t.csv: is empty", "header = false"}},
+		{"empty", "", connect.Options{}, []string{"t.csv: the file is empty", "header = false"}},
 		{"binary", "a,b\n\x00\x01", connect.Options{}, []string{"t.csv:2:", "NUL"}},
 		{"delimiter", "a\n", connect.Options{Delimiter: ptr("::")}, []string{"delimiter"}},
-		{"nested", "a\n", connect.Options{Columns: types.Schema{{Name: "a", Type: types.ListOf(types.INT)}}}, []string{"cannot hold LIST<INT>"}},
+		{"nested", "a\n", connect.Options{Columns: types.Schema{{Name: "a", Type: types.ListOf(types.INT)}}}, []string{"cannot store LIST<INT>"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -139,12 +139,12 @@ func TestWrongOptions(t *testing.T) {
 		*map[string]**string{"delimiter": &o.Delimiter, "quote": &o.Quote, "escape": &o.Escape, "comment": &o.Comment}[option] = &value
 		return o
 	}
-	const one = "' is not one byte: give a single character, "
+	const one = "' is not a single byte: use one character, "
 	for _, c := range []struct{ option, value, want string }{
 		{"delimiter", "ab", "t: delimiter = 'ab" + one + `'\t', or '' for a single column`}, {"delimiter", "é", "t: delimiter = 'é" + one + `'\t', or '' for a single column`},
 		{"quote", "ab", "t: quote = 'ab" + one + "or '' for none"}, {"escape", "ab", "t: escape = 'ab" + one + "or '' for none"}, {"comment", "--", "t: comment = '--" + one + "or '' for none"},
 		{"comment", "\n", "t: comment = '\n" + one + "or '' for none"}, {"escape", "\r", "t: escape = '\r" + one + "or '' for none"},
-		{"delimiter", "\n", "t: a line end or NUL cannot be the delimiter or quote"}, {"delimiter", "\x00", "t: a line end or NUL cannot be the delimiter or quote"}, {"quote", "\r", "t: a line end or NUL cannot be the delimiter or quote"},
+		{"delimiter", "\n", "t: the delimiter and the quote cannot be a newline or NUL"}, {"delimiter", "\x00", "t: the delimiter and the quote cannot be a newline or NUL"}, {"quote", "\r", "t: the delimiter and the quote cannot be a newline or NUL"},
 		{"delimiter", `"`, `t: delimiter and quote are both '"': they must differ`},
 		{"delimiter", `\t`, ""}, {"delimiter", "", ""}, {"quote", "", ""}, {"escape", "", ""}, {"comment", "", ""}, {"comment", "a", ""},
 	} {

@@ -35,7 +35,7 @@ func TestEscapeOfLaterRows(t *testing.T) {
 
 func TestRowEndFinderWithWrongOption(t *testing.T) {
 	_, err := csv.NewRowEndFinder("t", "csv", connect.Options{Delimiter: ptr("ab")})
-	if err == nil || !strings.HasPrefix(err.Error(), "t: delimiter = 'ab' is not one byte") {
+	if err == nil || !strings.HasPrefix(err.Error(), "t: delimiter = 'ab' is not a single byte") {
 		t.Error(err)
 	}
 }

@@ -40,18 +40,18 @@ func TestRowsKept(t *testing.T) {
 		{"id,v\n1,2\n# why\n2,3\n", "id|v\n1|2\n2|3", connect.Options{}},
 		{"id,v\n1,2\n# why\n2,3\n", "row has 1 field, expected 2", connect.Options{Comment: none}},
 		{"id,v\n1,x\n#2,x, y\n", "row has 3 fields, expected 2", connect.Options{}},
-		{"id,v\n1,2\n# why\n" + many + "#7,8\n", "comment = '#' passes over it, too", connect.Options{}},
+		{"id,v\n1,2\n# why\n" + many + "#7,8\n", "comment = '#' to skip it too", connect.Options{}},
 		{"##a\n#id\tv\n1\t2\n2\t3\n", "#id|v\n1|2\n2|3", connect.Options{}},
 
 		{"what\nGreat, thanks\nGood, but slow\n", "what\nGreat, thanks\nGood, but slow", connect.Options{}},
 		{"what\nWell, yes\nGood, but, well, slow\nNo\n", "what\nWell, yes\nGood, but, well, slow\nNo", connect.Options{}},
 		{"price\n2,5\n3,75\n", "price\n2,5\n3,75", connect.Options{}},
-		{"Report\nname,city\nanna,ulm\n", "skip = 1 passes over it, delimiter = '' reads one column", connect.Options{}},
+		{"Report\nname,city\nanna,ulm\n", "use skip = 1 to skip it, or delimiter = '' to read one column", connect.Options{}},
 		{"Report\nname,city\nanna,ulm\n", "name|city\nanna|ulm", connect.Options{Skip: one}},
 		{"Report\nname,city\nanna,ulm\n", "name|city\nanna|ulm", connect.Options{Delimiter: comma}},
 		{"Report\nname,city\nanna,ulm\n", "Report\nname,city\nanna,ulm", connect.Options{Delimiter: none}},
 		{"Report\nid,v\n1,2\n2,3\n", "id|v\n1|2\n2|3", connect.Options{}},
-		{"id,name\n1,anna,5,x\n2,bert,6,y\n", "a header that lacks names; skip = 1 passes over them", connect.Options{}},
+		{"id,name\n1,anna,5,x\n2,bert,6,y\n", "an incomplete header; use skip = 1 to skip it", connect.Options{}},
 	} {
 		got := show(t, tc.data, tc.o)
 		if got != tc.want && (!strings.HasPrefix(got, "t.csv") || !strings.Contains(got, tc.want)) {
@@ -103,7 +103,7 @@ func TestBytesOfText(t *testing.T) {
 		{"\x8f\x88\x97\x9d\x8b\xe6\x95\xaa,\x8c\x8f\x90\x94\n\x93_\x8c\x9f,1\n", "処理区分|件数\n点検|1"}, // Shift-JIS
 		{"M\x81ller,K\x94ln\nx,1\n", "Müller|Köln\nx|1"},                                          // code page 850
 		{"id,name,n\n1,anna\x00\x00,3\n2,bert\x00,4\n", "id|name|n\n1|anna|3\n2|bert|4"},
-		{"id,name\n1,an\x00na\n", "holds NUL bytes"},
+		{"id,name\n1,an\x00na\n", "contains NUL bytes"},
 		{"id,name\n1,a\x81\xfe\x90\xffb\n", "the file is neither UTF-8 nor Windows-1252"},
 	} {
 		if got := show(t, tc.data, connect.Options{}); got != tc.want && (!strings.HasPrefix(got, "t.csv") || !strings.Contains(got, tc.want)) {

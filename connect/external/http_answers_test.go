@@ -58,11 +58,11 @@ func TestTransportErrors(t *testing.T) {
 		atOpen     bool // not retried when opening a file
 		told, hint string
 	}{
-		"refused":     {refused, true, true, "h cannot be reached: connection refused", "check the URL and that the host is reachable from this machine"},
-		"late":        {late, true, false, "h cannot be reached: i/o timeout", "check the URL and that the host is reachable from this machine"},
+		"refused":     {refused, true, true, "cannot connect to h: connection refused", "check the URL and that the host is reachable from this machine"},
+		"late":        {late, true, false, "cannot connect to h: i/o timeout", "check the URL and that the host is reachable from this machine"},
 		"not allowed": {forbidden, false, true, forbidden.Err.Error(), ""},
 		"reset":       {reset, true, false, "h: read tcp: connection reset by peer", ""},
-		"unknown":     {unknown, false, false, "there is no host h.invalid", "check the URL and this machine's internet connection"},
+		"unknown":     {unknown, false, false, "unknown host h.invalid", "check the URL and this machine's internet connection"},
 		"busy":        {busy, true, false, "h: " + busy.Error(), ""},
 		"cut":         {io.ErrUnexpectedEOF, true, false, "h: unexpected EOF", ""},
 		"closed":      {io.EOF, true, false, "h: EOF", ""},

@@ -25,7 +25,7 @@ func TestReadSecrets(t *testing.T) {
 	}
 	for text, line := range map[string]string{"secret": ":1", "A=1\n\n=secret": ":3", " = secret": ":1"} {
 		write(text)
-		if _, err := ReadSecrets(file); err == nil || err.Error() != file+line+": a line is NAME=VALUE" {
+		if _, err := ReadSecrets(file); err == nil || err.Error() != file+line+": expected NAME=VALUE" {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

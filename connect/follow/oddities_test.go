@@ -166,7 +166,7 @@ func TestUnreadableFolder(t *testing.T) {
 	l.log("b/app.log", 5)
 	l.check(os.Chmod(l.path("a"), 0))
 	r := l.follow("*/*.log", Options{})
-	r.noticesAre("cannot be read")
+	r.noticesAre("cannot read some directories")
 	r.until("the other is read", func() bool { return len(r.got) == 5 })
 	l.check(os.Chmod(l.path("a"), 0o755))
 	r.exactly(l.must)
@@ -175,11 +175,11 @@ func TestUnreadableFolder(t *testing.T) {
 func TestFolderThatComesAndGoes(t *testing.T) {
 	l := newLogger(t)
 	r := l.follow("logs/*.log", Options{})
-	r.noticesAre("is not there")
+	r.noticesAre("does not exist")
 	l.log("logs/a.log", 5)
 	r.has(l.must)
 	l.remove("logs")
-	r.noticesAre("is not there", "is not there")
+	r.noticesAre("does not exist", "does not exist")
 	l.log("logs/a.log", 5)
 	r.exactly(l.must)
 }
@@ -251,7 +251,7 @@ func TestIdleCostsNothing(t *testing.T) {
 
 func TestBadPattern(t *testing.T) {
 	for _, pattern := range []string{"", "a[", "{a"} {
-		if _, err := New(pattern, Options{}); err == nil || !strings.Contains(err.Error(), "pattern") {
+		if _, err := New(pattern, Options{}); err == nil || !strings.Contains(err.Error(), "not a valid glob") {
 			t.Errorf("%q: %v", pattern, err)
 		}
 	}

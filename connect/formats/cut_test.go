@@ -17,17 +17,17 @@ import (
 func TestCutRefuses(t *testing.T) {
 	long := strings.Repeat("x", scan.MaxRow)
 	for _, tc := range []struct{ format, text, want string }{
-		{"csv", "a,b\n1,2\n3,5\" pipe\n4,5\n", "t:3: a quote opens within a field; double a quote inside a quoted field; quote = '' turns quoting off"},
-		{"csv", "a,b\n1,2\n\"3\n\"x\",5\n", "t:4: text follows a closing quote within a field; double a quote inside a quoted field; quote = '' turns quoting off"},
+		{"csv", "a,b\n1,2\n3,5\" pipe\n4,5\n", "t:3: unexpected quote in the middle of a field; double any quote inside a quoted field, or use quote = '' to disable quoting"},
+		{"csv", "a,b\n1,2\n\"3\n\"x\",5\n", "t:4: unexpected text after a closing quote; double any quote inside a quoted field, or use quote = '' to disable quoting"},
 		{"csv", "a,b\n1,2\n3,\"5\n4,5\n", ""}, // the quote may be closed later
 		{"csv", "a,b\n1,2\n3,5\"", ""},        // reported only once the line is complete
-		{"csv", "a,b\"\n1,2\n", "t:1: a quote opens within a field; double a quote inside a quoted field; quote = '' turns quoting off"},
-		{"csv", "a,b\n1,2\n\"" + long, "t:3: row is longer than 64 MB; a quote may be left open; quote = '' turns quoting off"},
-		{"csv", long, "t:1: row is longer than 64 MB; a quote may be left open; quote = '' turns quoting off"},
-		{"text", "a\n\n" + long, "t:3: row is longer than 64 MB; give its true format: (format = '…')"},
+		{"csv", "a,b\"\n1,2\n", "t:1: unexpected quote in the middle of a field; double any quote inside a quoted field, or use quote = '' to disable quoting"},
+		{"csv", "a,b\n1,2\n\"" + long, "t:3: row is longer than 64 MB; check for an unclosed quote, or use quote = '' to disable quoting"},
+		{"csv", long, "t:1: row is longer than 64 MB; check for an unclosed quote, or use quote = '' to disable quoting"},
+		{"text", "a\n\n" + long, "t:3: row is longer than 64 MB; specify its actual format: (format = '…')"},
 		{"text", "\x00\x00b\n", ""}, // a log that was truncated while being written
-		{"parquet", "", "t: format parquet is read whole, not row by row as the file grows; a file of text can be, if it is not compressed"},
-		{"csv.gz", "", "t: format csv.gz is read whole, not row by row as the file grows; a file of text can be, if it is not compressed"},
+		{"parquet", "", "t: format parquet cannot be read incrementally as the file grows; use an uncompressed text format"},
+		{"csv.gz", "", "t: format csv.gz cannot be read incrementally as the file grows; use an uncompressed text format"},
 	} {
 		in, from, got := conntest.File{Data: []byte(tc.text)}, int64(0), ""
 		for range 2 { // the first call returns the rows before the error
@@ -48,7 +48,7 @@ func TestCutRefuses(t *testing.T) {
 func TestWholeOnly(t *testing.T) {
 	for _, format := range []string{"parquet", "arrow", "arrows", "csv.gz", "jsonl.zst"} {
 		in := slice{File: conntest.File{Data: []byte("[{}]")}, from: 1}
-		want := "t: format " + format + " is read whole, not row by row as the file grows; a file of text can be, if it is not compressed"
+		want := "t: format " + format + " cannot be read incrementally as the file grows; use an uncompressed text format"
 		if _, err := formats.Open(t.Context(), in, "", "t", connect.Options{Format: format}); err == nil || err.Error() != want {
 			t.Errorf("%s: %v", format, err)
 		}

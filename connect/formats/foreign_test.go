@@ -13,7 +13,7 @@ import (
 // error suggests a fix.
 func TestForeign(t *testing.T) {
 	for _, tc := range []struct{ name, data, what, hint string }{
-		{"a.xlsx", "PK\x03\x04", "is not an Excel workbook", "give its true format"},
+		{"a.xlsx", "PK\x03\x04", "not an Excel workbook", "specify its actual format"},
 		{"a.csv", "PK\x03\x04\x14\x00[Content_Types].xml", "is an Excel workbook", "format = 'xlsx'"},
 		{"my book.xls", "", "is a legacy Excel workbook", "'my book.xls'"},
 		{"a.csv", "PK\x03\x04\x14\x00a.csv", "is a zip archive", "format = 'csv.zip'"},
@@ -21,7 +21,7 @@ func TestForeign(t *testing.T) {
 		{"a.csv", "BZh9\x00", "is compressed with bzip2", "format = 'csv.bz2'"},
 		{"a.csv", "\xFD7zXZ\x00", "is compressed with xz", "format = 'csv.xz'"},
 		{"a.csv", "SQLite format 3\x00", "is an SQLite database", "sqlite3 -header -csv a.csv"},
-		{"a.csv", "\n<!DOCTYPE html><html>", "is a web page", "fetch the table itself"},
+		{"a.csv", "\n<!DOCTYPE html><html>", "is a web page", "download the data file itself"},
 		{"a.csv", "PAR1\x15\x00", "is a Parquet file", "format = 'parquet'"},
 	} {
 		_, err := formats.Open(t.Context(), conntest.File{Data: []byte(tc.data)}, tc.name, tc.name, connect.Options{})

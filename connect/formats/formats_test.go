@@ -84,7 +84,7 @@ func TestWriteWithoutQuotes(t *testing.T) {
 	none, blank := "", " "
 	schema, cols := table(t, memory.DefaultAllocator)
 	defer release(cols)
-	if _, err := formats.NewWriter(&bytes.Buffer{}, "csv", schema, connect.Options{Delimiter: &none}); err == nil || err.Error() != "delimiter = '' writes a single column, and there are 3; give a character" {
+	if _, err := formats.NewWriter(&bytes.Buffer{}, "csv", schema, connect.Options{Delimiter: &none}); err == nil || err.Error() != "delimiter = '' requires a single column, but the output has 3; specify a delimiter character" {
 		t.Errorf("three columns without a delimiter: %v", err)
 	}
 	for _, tt := range []struct {
@@ -92,7 +92,7 @@ func TestWriteWithoutQuotes(t *testing.T) {
 		rows       int
 		want, fail string
 	}{
-		{connect.Options{Quote: &none}, 1, "", "column \"a b\": a value holds the delimiter or a line end, which needs quotes; leave out quote = '', or choose another delimiter"},
+		{connect.Options{Quote: &none}, 1, "", `column "a b": a value contains the delimiter or a newline and must be quoted; remove quote = '', or choose another delimiter`},
 		{connect.Options{Quote: &none, Delimiter: &blank}, 2, "n a b l\n1 x,\"y\" [1,2]\n  \n", ""},
 		{connect.Options{Delimiter: &none}, 2, "a b\n\"x,\"\"y\"\"\"\n\"\"\n", ""},
 	} {
@@ -120,7 +120,7 @@ func TestWriteWithoutQuotes(t *testing.T) {
 
 func TestWriteRefuses(t *testing.T) {
 	twice := types.Schema{{Name: "a", Type: types.INT}, {Name: "a", Type: types.INT}}
-	for format, want := range map[string]string{"jsonl": `two columns named "a"`, "json": `two columns named "a"`, "text": "exactly one STRING", "parquet.gz": "not compressed as a whole", "cvs": `did you mean "csv"`} {
+	for format, want := range map[string]string{"jsonl": `two columns named "a"`, "json": `two columns named "a"`, "text": "exactly one STRING", "parquet.gz": "cannot be compressed as a whole", "cvs": `did you mean "csv"`} {
 		_, err := formats.NewWriter(&bytes.Buffer{}, format, twice, connect.Options{})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", format, err)
@@ -201,7 +201,7 @@ func TestAppendChecksHeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := formats.NewSink(formats.Local{}, path, "shown", types.Schema{{Name: "a", Type: types.INT}}, connect.Options{Mode: "append"})
-	if err == nil || !strings.HasPrefix(err.Error(), "shown:1: its header is not that of the rows to append") {
+	if err == nil || !strings.HasPrefix(err.Error(), "shown:1: the header does not match the rows being appended") {
 		t.Error(err)
 	}
 }
@@ -237,7 +237,7 @@ func TestOpenErrors(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "b.csv.gz"), []byte("a,b\n1,2\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for name, want := range map[string]string{"none.csv": "no such file", "": "is a directory", "a.gz": "does not tell its format", "b.csv.gz": "is not gzip data"} {
+	for name, want := range map[string]string{"none.csv": "no such file", "": "is a directory", "a.gz": "cannot determine the format from the file name", "b.csv.gz": "is not gzip data"} {
 		_, err := formats.OpenSource(context.Background(), formats.Local{}, filepath.Join(dir, name), "shown", connect.Options{})
 		if err == nil || !strings.HasPrefix(err.Error(), "shown: ") || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", name, err)

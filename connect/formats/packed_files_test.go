@@ -53,7 +53,7 @@ func TestPackedFiles(t *testing.T) {
 	}{
 		{file(gz), "t.gz", "", ""}, {file(zst), "t.zst", "", ""}, {file(archive), "t.zip", "csv", ""}, {stream(archive, nil), "t.zip", "csv", ""}, {file(small), "t", "", ""},
 		{servedFile{file(small), ""}, "t.gz", "", ""}, {servedFile{file(gz), compress.Gzip}, "t", "", ""}, {servedFile{file(zst), compress.Zstd}, "t.gz", "", ""},
-		{stream(archive, errLost), "t.zip", "", "shown: read failed: lost"}, {file(small), "t.zip", "", "shown: is not a zip archive"}, {servedFile{file(small), compress.Gzip}, "t", "", "shown: is not gzip data"}, {file(small), "t.gz", "", "shown: is not gzip data"},
+		{stream(archive, errLost), "t.zip", "", "shown: read failed: lost"}, {file(small), "t.zip", "", "shown: not a valid zip archive"}, {servedFile{file(small), compress.Gzip}, "t", "", "shown: the file is not gzip data"}, {file(small), "t.gz", "", "shown: the file is not gzip data"},
 	} {
 		content, format, err := formats.OpenPackedFile(c.in, c.path, "shown", connect.Options{})
 		text := make([]byte, 100)
@@ -76,7 +76,7 @@ func TestPackedFiles(t *testing.T) {
 		err    string
 	}{
 		{servedFile{file(small), ""}, "csv.gz", ""}, {servedFile{file(zst), compress.Zstd}, "csv", ""}, {servedFile{file(archive), ""}, "csv.zip", ""}, {stream(archive, nil), "csv.zip", ""}, {stream(small, nil), "csv", ""},
-		{stream(archive, errLost), "csv.zip", "t: read failed: lost"}, {stream(small, nil), "parquet", "t: is not a Parquet file"}, {stream(small, nil), "xlsx", "t: is not an Excel workbook"},
+		{stream(archive, errLost), "csv.zip", "t: read failed: lost"}, {stream(small, nil), "parquet", "t: not a Parquet file"}, {stream(small, nil), "xlsx", "t: not an Excel workbook"},
 	} {
 		src, err := formats.Open(t.Context(), c.in, "t", "t", connect.Options{Format: c.format})
 		var rows [][]string

@@ -43,13 +43,13 @@ func TestRefusedTargets(t *testing.T) {
 		options connect.Options
 		want    string
 	}{
-		{alone, smallSchema, connect.Options{Format: "parquet", Mode: "append"}, "a parquet file cannot be extended"},
-		{alone, twice, connect.Options{Format: "parquet"}, "is there twice"},
+		{alone, smallSchema, connect.Options{Format: "parquet", Mode: "append"}, "a parquet file cannot be appended to"},
+		{alone, twice, connect.Options{Format: "parquet"}, "duplicate column names"},
 		{check, smallSchema, connect.Options{Format: "other"}, "other"},
 		{together(connect.BySplit), smallSchema, connect.Options{Format: "csv", Mode: "other"}, "mode = 'other'"},
 		{together(connect.BySplit), smallSchema, connect.Options{Format: "text"}, "exactly one STRING column"},
 		{together(connect.InFolder), smallSchema, connect.Options{Format: "text"}, "exactly one STRING column"},
-		{together(connect.InFolder), twice, connect.Options{Format: "parquet"}, "is there twice"},
+		{together(connect.InFolder), twice, connect.Options{Format: "parquet"}, "duplicate column names"},
 	} {
 		p := &memoryPlace{files: map[int64]*memoryTarget{}}
 		if err := c.begin(p, c.schema, c.options); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -30,7 +30,7 @@ func TestOptionsOfFormats(t *testing.T) {
 		for name, o := range options {
 			o.Format = format
 			got, err := formats.ResolveOptions("a", "shown", o)
-			if fits := name == "" || slices.Contains(takes[base], name); fits != (err == nil) || !fits && err.Error() != "shown: option "+name+" does not belong to format "+base+"; it is for csv and tsv" {
+			if fits := name == "" || slices.Contains(takes[base], name); fits != (err == nil) || !fits && err.Error() != "shown: option "+name+" does not apply to format "+base+"; it applies only to csv and tsv" {
 				t.Errorf("%s with option %q: %v", format, name, err)
 			} else if fits && got.Format != format {
 				t.Errorf("%s with option %q: format %s", format, name, got.Format)
@@ -45,8 +45,8 @@ func TestFormatsOfNames(t *testing.T) {
 	for _, c := range []struct{ path, format, want string }{
 		{"a.csv", "", "csv"}, {"a.TAB", "", "tsv"}, {"a.csv.gz", "", "csv.gz"}, {"a.csv.GZIP", "", "csv.gz"}, {"a.csv.zstd", "", "csv.zst"}, {"a.csv.bz2", "", "csv.bz2"}, {"a.jsonl.xz", "", "jsonl.xz"}, {"a.pq", "", "parquet"},
 		{"a.feather", "", "arrow"}, {"a.arrows", "", "arrows"}, {"a.xlsm", "", "xlsx"}, {"a.log.1.gz", "text", "text.gz"}, {"https://h/a.csv?b=c.json", "", "csv"}, {"a.csv", "ndjson", "jsonl"}, {"a.csv", "TSV.GZ", "tsv.gz"}, {"a.csv.gz", "json", "json.gz"},
-		{"a", "", "shown: its name does not tell its format; say it: (format = 'csv'), or tsv, json"}, {"a.gz", "", "shown: its name does not tell its format"}, {"a.csv", "jsno", `shown: unknown format 'jsno'; did you mean "json"?`},
-		{"a.parquet.gz", "", "shown: a parquet file is not compressed as a whole; its columns are compressed inside: leave .gz out"}, {"a.xlsx.zip", "", "xlsx.zip"},
+		{"a", "", "shown: cannot determine the format from the file name; specify (format = 'csv') or one of tsv, json"}, {"a.gz", "", "shown: cannot determine the format from the file name"}, {"a.csv", "jsno", `shown: unknown format 'jsno'; did you mean "json"?`},
+		{"a.parquet.gz", "", "shown: a parquet file cannot be compressed as a whole; the format uses internal compression: remove .gz"}, {"a.xlsx.zip", "", "xlsx.zip"},
 	} {
 		o, err := formats.ResolveOptions(c.path, "shown", connect.Options{Format: c.format})
 		if got := o.Format; err == nil && got != c.want || err != nil && !strings.HasPrefix(err.Error(), c.want) {
@@ -90,15 +90,15 @@ func TestShownNames(t *testing.T) {
 	semicolon := ";"
 	schema := types.Schema{{Name: "a", Type: types.INT}}
 	for want, call := range map[string]func() error{
-		"shown: its name does not tell its format; say it: (format = 'csv')": func() error {
+		"shown: cannot determine the format from the file name; specify (format = 'csv')": func() error {
 			_, err := formats.NewJoint(&memoryPlace{}, "dir/t", "shown", schema, connect.Options{}, connect.ByTask, []int{0})
 			return err
 		},
-		"shown: its name does not tell its format; say it: (format = 'csv'), or tsv": func() error {
+		"shown: cannot determine the format from the file name; specify (format = 'csv') or one of tsv": func() error {
 			_, err := formats.NewSink(&memoryPlace{}, "dir/t", "shown", schema, connect.Options{})
 			return err
 		},
-		"shown: option delimiter does not belong to format jsonl": func() error {
+		"shown: option delimiter does not apply to format jsonl": func() error {
 			_, err := formats.FolderFormat("dir/a.jsonl/", "shown", connect.Options{Delimiter: &semicolon})
 			return err
 		},
@@ -106,7 +106,7 @@ func TestShownNames(t *testing.T) {
 			_, err := formats.ResolveOptions("dir/t.ods", "shown", connect.Options{})
 			return err
 		},
-		"shown: is an Excel workbook of the old kind; save it as csv first, in the spreadsheet or by: soffice --convert-to csv shown": func() error {
+		"shown: is a legacy Excel workbook; convert it to CSV first, in a spreadsheet application or with: soffice --convert-to csv shown": func() error {
 			_, err := formats.Open(t.Context(), conntest.File{}, "dir/t.xls", "shown", connect.Options{})
 			return err
 		},

@@ -111,7 +111,7 @@ func readTypedValues(t *testing.T, format string) {
 			counted := map[string]int64{"skip": got.Stats.Skipped, "null": got.Stats.Nulled}[policy]
 			switch {
 			case policy == "fail" && bad > 0:
-				if err == nil || !strings.HasPrefix(err.Error(), fmt.Sprintf("t:%d: column \"v\": value ", firstBad)) || !strings.Contains(err.Error(), " is not "+typ.String()) {
+				if err == nil || !strings.HasPrefix(err.Error(), fmt.Sprintf("t:%d: column \"v\": value ", firstBad)) || !strings.Contains(err.Error(), " is not a valid "+typ.String()) {
 					t.Errorf("%s: %v, the first is in line %d", name, err, firstBad)
 				}
 			case err != nil || !slices.EqualFunc(got.Rows, want, slices.Equal) || policy != "fail" && counted != bad:

@@ -22,7 +22,7 @@ func TestSheets(t *testing.T) {
 		"xl/_rels/workbook.xml.rels", `<Relationships><Relationship Id="r1" Target="worksheets/1.xml"/><Relationship Id="r2" Target="worksheets/2.xml"/><Relationship Id="r3" Target="worksheets/3.xml"/></Relationships>`,
 		"xl/worksheets/1.xml", sheet("first"), "xl/worksheets/2.xml", sheet("second"), "xl/worksheets/3.xml", sheet("third"))
 	for name, want := range map[string]string{
-		"":      "name [[first]] [read its first visible sheet, 'One'; (sheet = 'Two') after the file name reads another: Two, Three]",
+		"":      "name [[first]] [read the first visible sheet, 'One'; add (sheet = 'Two') after the file name to read one of the other sheets: Two, Three]",
 		"one":   "name [[first]] []",
 		"Three": "name [[third]] []",
 	} {

@@ -68,13 +68,13 @@ func TestDocuments(t *testing.T) {
 
 func TestDocumentErrors(t *testing.T) {
 	for data, want := range map[string]string{
-		"[]":                          "has no rows with keys",
-		"":                            "has no rows with keys",
-		"[{\"a\":1}\n":                "t.json:2: not valid JSON: the array is not closed",
-		"[{\"a\":1},\n":               "t.json:2: not valid JSON: the array is not closed",
-		"[{\"a\":1}\n{\"a\":2}]":      "t.json:2: not valid JSON: expected , or ]",
-		"[{\"a\":1}]\n]":              "t.json:2: not valid JSON: a value is missing before ]",
-		"[{\"a\":1},\n\n{\"a\":tru}]": "t.json:3: not valid JSON: expected a value at byte 6 of the row",
+		"[]":                          "no row has any keys",
+		"":                            "no row has any keys",
+		"[{\"a\":1}\n":                "t.json:2: invalid JSON: the array is not closed",
+		"[{\"a\":1},\n":               "t.json:2: invalid JSON: the array is not closed",
+		"[{\"a\":1}\n{\"a\":2}]":      "t.json:2: invalid JSON: expected , or ]",
+		"[{\"a\":1}]\n]":              "t.json:2: invalid JSON: a value is missing before ]",
+		"[{\"a\":1},\n\n{\"a\":tru}]": "t.json:3: invalid JSON: expected a value at byte 6 of the row",
 		"[1, {\"a\":2}]":              "a row must be a single object",
 		"[{\"a\":1}, {\"a\":\"x]":     "unterminated string",
 	} {
@@ -129,7 +129,7 @@ func FuzzJSON(f *testing.F) {
 			}
 			return // the rows are not objects, or there are several arrays
 		}
-		if err != nil && ok && !strings.Contains(err.Error(), "fits several") && !strings.Contains(err.Error(), "not text") {
+		if err != nil && ok && !strings.Contains(err.Error(), "is ambiguous") && !strings.Contains(err.Error(), "not a text file") {
 			t.Fatalf("refused %q: %v", data, err)
 		}
 		if err == nil && len(r.Rows) != len(want) {

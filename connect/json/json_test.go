@@ -90,22 +90,22 @@ func TestErrors(t *testing.T) {
 		name, data string
 		want       []string
 	}{
-		{"late value", long + `{"a":"x"}`, []string{"t.jsonl:21001:", `column "a"`, "'x' is not INT", "columns = (a STRING)"}},
-		{"late text", long + `{"a":"7"}`, []string{"t.jsonl:21001:", "'7' is not INT"}}, // would otherwise be converted to a number
-		{"late number", strings.Repeat(`{"a":"x"}`+"\n", 21000) + `{"a":7}`, []string{"t.jsonl:21001:", "'7' is not STRING"}},
-		{"late nested", long + `{"l":[1.5]}`, []string{"t.jsonl:21001:", `column "l"`, "'[1.5]' is not LIST<INT>"}},
-		{"late syntax", long + `{"a":01}`, []string{"t.jsonl:21001:", "not valid JSON", "byte 7"}},
-		{"no digits", long + `{"a":1.}`, []string{"t.jsonl:21001:", "a number lacks digits after its point at byte 8"}},
-		{"needless zero", long + `{"a":00.5}`, []string{"t.jsonl:21001:", "not valid JSON", "byte 7"}},
-		{"syntax", "{\"a\":1}\n{'a':1}", []string{"t.jsonl:2:", "not valid JSON", "on_error"}},
-		{"late array", long + "[1]", []string{"t.jsonl:21001:", "one object", "format = 'text'"}},
+		{"late value", long + `{"a":"x"}`, []string{"t.jsonl:21001:", `column "a"`, "'x' is not a valid INT", "columns = (a STRING)"}},
+		{"late text", long + `{"a":"7"}`, []string{"t.jsonl:21001:", "'7' is not a valid INT"}}, // would otherwise be converted to a number
+		{"late number", strings.Repeat(`{"a":"x"}`+"\n", 21000) + `{"a":7}`, []string{"t.jsonl:21001:", "'7' is not a valid STRING"}},
+		{"late nested", long + `{"l":[1.5]}`, []string{"t.jsonl:21001:", `column "l"`, "'[1.5]' is not a valid LIST<INT>"}},
+		{"late syntax", long + `{"a":01}`, []string{"t.jsonl:21001:", "invalid JSON", "byte 7"}},
+		{"no digits", long + `{"a":1.}`, []string{"t.jsonl:21001:", "expected digits after the decimal point at byte 8"}},
+		{"needless zero", long + `{"a":00.5}`, []string{"t.jsonl:21001:", "invalid JSON", "byte 7"}},
+		{"syntax", "{\"a\":1}\n{'a':1}", []string{"t.jsonl:2:", "invalid JSON", "on_error"}},
+		{"late array", long + "[1]", []string{"t.jsonl:21001:", "a single object", "format = 'text'"}},
 		{"late object on lines", long + "{\n\"a\": 1\n}", []string{"t.jsonl:21001:", "format = 'json'"}},
 		{"ends early", `{"a":`, []string{"t.jsonl:1:", "a value is missing at byte 6"}},
-		{"deep", `{"a":` + strings.Repeat("[", 2000) + strings.Repeat("]", 2000) + "}", []string{"nesting deeper than 1000"}},
+		{"deep", `{"a":` + strings.Repeat("[", 2000) + strings.Repeat("]", 2000) + "}", []string{"more than 1000 levels of nesting"}},
 		{"empty", "\n\n", []string{"columns = (name TYPE"}},
 		{"late lone continuation byte", long + "{\"a\":1,\"z\":\"\x80\"}", []string{"t.jsonl:21001:", "UTF-8"}},
 		{"late comma for a colon", long + `{"a",1}`, []string{"t.jsonl:21001:", "expected : after a key"}},
-		{"deep objects", strings.Repeat(`{"a":`, 1001) + "1" + strings.Repeat("}", 1001), []string{"nesting deeper than 1000"}},
+		{"deep objects", strings.Repeat(`{"a":`, 1001) + "1" + strings.Repeat("}", 1001), []string{"more than 1000 levels of nesting"}},
 		{"not UTF-8", "{\"a\":\"\xff\"}", []string{"t.jsonl:1:", "UTF-8"}},
 	}
 	for _, tt := range tests {
@@ -138,7 +138,7 @@ func FuzzJSONL(f *testing.F) {
 		o := connect.Options{Columns: types.Schema{{Name: "a", Type: types.STRING}}}
 		_, r, err := read(t, line, 0, o)
 		if err != nil {
-			if ok && !strings.Contains(err.Error(), "which fits several") && !strings.Contains(err.Error(), "not text") && !strings.HasPrefix(err.Error(), "t.jsonl: is ") {
+			if ok && !strings.Contains(err.Error(), "is ambiguous") && !strings.Contains(err.Error(), "not a text file") && !strings.HasPrefix(err.Error(), "t.jsonl: is ") {
 				t.Fatalf("refused %q: %v", line, err)
 			}
 			return

@@ -151,7 +151,7 @@ func TestNamesInFirstArray(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%q: %v", tt.data, err)
 		}
-		notice := slices.ContainsFunc(src.Notices, func(n string) bool { return strings.Contains(n, "write (header = true)") })
+		notice := slices.ContainsFunc(src.Notices, func(n string) bool { return strings.Contains(n, "add (header = true)") })
 		if got := strings.Join(src.Schema().Names(), " "); got != tt.columns || notice != tt.notice {
 			t.Errorf("%q: columns %q, want %q; notice: %t", tt.data, got, tt.columns, notice)
 		}

@@ -26,7 +26,7 @@ func TestLostDigits(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if notices := strings.Join(src.UserNotices(), "|"); (notices != "") != c.noticed || c.noticed && !strings.HasPrefix(notices, `column "t" has times with digits past microseconds`) {
+		if notices := strings.Join(src.UserNotices(), "|"); (notices != "") != c.noticed || c.noticed && !strings.HasPrefix(notices, `column "t" has timestamps with sub-microsecond digits`) {
 			t.Errorf("%s: %q", c.text, notices)
 		}
 		if err := src.Close(); err != nil {

@@ -114,7 +114,7 @@ func TestLinesOfOtherForms(t *testing.T) {
 				_, err = conntest.Read(src, 0, memory.DefaultAllocator, columns, 0)
 				src.Close()
 			}
-			if want := "t:2: the line is not one of format " + c.format + "; on_error = 'skip'"; err == nil || !strings.HasPrefix(err.Error(), want) {
+			if want := "t:2: the line does not match format " + c.format + "; use on_error = 'skip'"; err == nil || !strings.HasPrefix(err.Error(), want) {
 				t.Errorf("%s, %d columns: %v", c.format, len(columns), err)
 			}
 		}

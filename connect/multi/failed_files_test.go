@@ -112,7 +112,7 @@ func TestFilesLeftOut(t *testing.T) {
 		{"empty a", "null", "empty: is empty"},
 		{"a damaged", "", "error: is damaged"},
 		{"a damaged", "null", "error: is damaged"},
-		{"damaged a empty damaged", "skip", "damaged: was left out, by on_error = 'skip': is damaged, empty: is empty, damaged: was left out, by on_error = 'skip': is damaged"},
+		{"damaged a empty damaged", "skip", "damaged: was skipped because of on_error = 'skip': is damaged, empty: is empty, damaged: was skipped because of on_error = 'skip': is damaged"},
 		{"a missing", "skip", "error: is missing"},
 		{"a forbidden", "skip", "error: is forbidden"},
 		{"a broken", "skip", "error: lost"},
@@ -155,7 +155,7 @@ func TestFindingsAboutFiles(t *testing.T) {
 	}
 	var told []string
 	for _, n := range src.UserNotices() {
-		name, _, _ := strings.Cut(n, ": its first line is a row like those below")
+		name, _, _ := strings.Cut(n, ": the first line looks like data")
 		told = append(told, name)
 	}
 	if want := []string{"0.csv", "2.csv", "3.csv"}; !slices.Equal(told, want) {

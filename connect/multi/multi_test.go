@@ -116,7 +116,7 @@ func TestLateValue(t *testing.T) {
 	}
 	defer src.Close()
 	_, err = conntest.Read(src, 0, memory.DefaultAllocator, conntest.Columns(src), 0)
-	if err == nil || !strings.HasPrefix(err.Error(), `2.csv:2: column "a": value '2.5' is not INT`) {
+	if err == nil || !strings.HasPrefix(err.Error(), `2.csv:2: column "a": value '2.5' is not a valid INT`) {
 		t.Errorf("%v", err)
 	}
 }

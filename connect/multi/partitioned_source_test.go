@@ -129,7 +129,7 @@ func TestTypesOfFolders(t *testing.T) {
 		values, given, want string
 	}{
 		{"1 20", "", "INT"}, {"1 x", "", "STRING"}, {"01 02", "", "STRING"}, {"2026-01-31 2025-12-31", "", "DATE"}, {"31.12.2026 30.12.2026", "", "STRING"}, {"1.5", "", "STRING"}, {"true", "", "STRING"}, {"1 20", "STRING", "STRING"},
-		{"1 x", "INT", "the folder's value 'x' is not INT"}, {"2026-01-31 2026-02-30", "DATE", "the folder's value '2026-02-30' is not DATE"},
+		{"1 x", "INT", "partition directory value 'x' is not INT"}, {"2026-01-31 2026-02-30", "DATE", "partition directory value '2026-02-30' is not DATE"},
 	} {
 		files, names, live := map[string]string{}, []string{}, 0
 		for v := range strings.FieldsSeq(c.values) {

@@ -159,7 +159,7 @@ func TestDamageInSkippedRows(t *testing.T) {
 		{pageV1(half, meta.Plain, present+values[:40]), "the page ends before its last value"},
 		{pageV1(half, meta.Plain, levelRuns(bytes.Repeat([]byte{1}, 10)...)+values), "the page ends before its last value"},
 		{whole[:len(whole)-1] + "x", "its checksum does not match"},
-		{whole + pageV1(half+1, meta.Plain, present+values), "a page declares 33 values where 32 are left"},
+		{whole + pageV1(half+1, meta.Plain, present+values), "a page declares 33 values, but only 32 remain"},
 	} {
 		src := open(t, assembleFile(2, elems, nil, assembledGroup{rows, []assembledChunk{
 			{values: rows, pages: pageV1(rows, meta.Plain, plainInt32s(keys...))}, {values: rows, pages: c.first + whole},

@@ -35,8 +35,8 @@ func TestClaimedRows(t *testing.T) {
 		columns, bytes int
 		refused        string
 	}{
-		{rows: 1 << 40, columns: 1, bytes: 100, refused: `column "a" declares 1099511627776 values in 100 bytes, which cannot hold them`},
-		{rows: 1 << 62, columns: 1, bytes: 1 << 20, refused: "which cannot hold them"},
+		{rows: 1 << 40, columns: 1, bytes: 100, refused: `column "a" declares 1099511627776 values, which cannot fit in 100 bytes`},
+		{rows: 1 << 62, columns: 1, bytes: 1 << 20, refused: "which cannot fit in 1048576 bytes"},
 		{rows: 1 << 33, columns: 1, bytes: 100},
 		{rows: 1 << 40, columns: 1, bytes: 1 << 20},
 		{rows: 1 << 62},

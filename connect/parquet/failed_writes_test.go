@@ -96,14 +96,14 @@ func TestOtherColumns(t *testing.T) {
 		cols []arrow.Array
 		want string
 	}{
-		{types.INT, []arrow.Array{number, number}, "2 columns where the file has 1"},
-		{types.INT, []arrow.Array{text}, `column "a": an array of string_view where INT was promised`},
-		{types.STRING, []arrow.Array{number}, `column "a": an array of int64 where STRING was promised`},
-		{types.ListOf(types.INT), []arrow.Array{number}, `column "a": an array of int64 where LIST<INT> was promised`},
-		{inner, []arrow.Array{text}, `column "a": an array of string_view where STRUCT<x STRING> was promised`},
+		{types.INT, []arrow.Array{number, number}, "got 2 columns, but the file has 1"},
+		{types.INT, []arrow.Array{text}, `column "a": got an array of type string_view, expected INT`},
+		{types.STRING, []arrow.Array{number}, `column "a": got an array of type int64, expected STRING`},
+		{types.ListOf(types.INT), []arrow.Array{number}, `column "a": got an array of type int64, expected LIST<INT>`},
+		{inner, []arrow.Array{text}, `column "a": got an array of type string_view, expected STRUCT<x STRING>`},
 		{inner, damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.StructOf(types.Field{Name: "x", Type: types.INT})}}, 3),
-			`column "a": an array of int64 where STRING`},
-		{types.ListOf(inner), []arrow.Array{damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.ListOf(types.INT)}}, 3)[0]}, `column "a": an array of int64 where STRUCT<x STRING> was promised`},
+			`column "a": got an array of type int64, expected STRING`},
+		{types.ListOf(inner), []arrow.Array{damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.ListOf(types.INT)}}, 3)[0]}, `column "a": got an array of type int64, expected STRUCT<x STRING>`},
 	} {
 		var out damage.Out
 		sink, err := NewSink(&out, types.Schema{{Name: "a", Type: c.typ}}, connect.Options{})

@@ -152,7 +152,7 @@ func unknownType(e meta.Element, stored string) error {
 
 func decimalOf(e meta.Element) (types.Type, error) {
 	if e.Precision < 1 || e.Precision > types.MaxPrecision || e.Scale < 0 || e.Scale > e.Precision {
-		return types.Type{}, fmt.Errorf("DECIMAL(%d,%d) is not supported: the maximum precision is %d digits", e.Precision, e.Scale, types.MaxPrecision)
+		return types.Type{}, fmt.Errorf("DECIMAL(%d,%d) is not supported: the precision must be between 1 and %d, and the scale between 0 and the precision", e.Precision, e.Scale, types.MaxPrecision)
 	}
 	return types.DecimalOf(int(e.Precision), int(e.Scale)), nil
 }

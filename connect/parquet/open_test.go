@@ -29,17 +29,17 @@ func TestOpenErrors(t *testing.T) {
 	binary.LittleEndian.PutUint32(huge[len(huge)-8:], 1<<31)
 	sealed := append(bytes.Clone(whole[:len(whole)-4]), "PARE"...)
 	for want, data := range map[string][]byte{
-		"f: is not a Parquet file: it has only 0 bytes":         nil,
-		"f: is not a Parquet file; give":                        []byte("a,b,c\n1,2,3\n4,5,6\n"),
-		"f: is a Parquet file without its end":                  whole[:len(whole)/2],
-		"f: declares a footer of 2147483648 bytes in a file of": huge,
-		"f: is encrypted, which cannot be read":                 sealed,
+		"f: not a Parquet file: it has only 0 bytes":                               nil,
+		"f: not a Parquet file; specify":                                           []byte("a,b,c\n1,2,3\n4,5,6\n"),
+		"f: the Parquet file has no footer":                                        whole[:len(whole)/2],
+		"f: the footer declares a size of 2147483648 bytes, but the file has only": huge,
+		"f: encrypted files are not supported":                                     sealed,
 	} {
 		if _, err := Open(t.Context(), conntest.File{Data: data}, "f", connect.Options{}); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
-	if _, err := Open(t.Context(), conntest.File{Data: whole, Stream: true}, "f", connect.Options{}); err == nil || !strings.Contains(err.Error(), "cannot be read from a pipe") {
+	if _, err := Open(t.Context(), conntest.File{Data: whole, Stream: true}, "f", connect.Options{}); err == nil || !strings.Contains(err.Error(), "cannot read Parquet from a pipe") {
 		t.Error(err)
 	}
 }
@@ -84,25 +84,25 @@ func TestSchemas(t *testing.T) {
 		{"map without values", []meta.Element{
 			branch("m", meta.Optional, meta.Map, 1), branch("kv", meta.Repeated, meta.None, 1), value("k", meta.Required, meta.Int32, meta.None),
 		}, "LIST<STRUCT<k INT32>>"},
-		{"short interval", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.Interval, Length: 11}}, "has a logical type"},
-		{"long half float", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.Float16, Length: 4}}, "has a logical type"},
-		{"short UUID", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.UUID, Length: 8}}, "has a logical type"},
+		{"short interval", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.Interval, Length: 11}}, "logical type 24 is not compatible"},
+		{"long half float", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.Float16, Length: 4}}, "logical type 25 is not compatible"},
+		{"short UUID", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.UUID, Length: 8}}, "logical type 5 is not compatible"},
 		{"widest", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Length: 256 << 20}}, "BYTES"},
 		{"two refused fields", []meta.Element{
 			branch("s", meta.Optional, meta.None, 2), value("t", meta.Optional, meta.ByteArray, meta.Date), value("u", meta.Optional, meta.ByteArray, meta.Date),
-		}, "its field t has"},
+		}, "field t: logical type"},
 		{"json", []meta.Element{value("j", meta.Optional, meta.ByteArray, meta.JSON)}, "JSON"},
-		{"wide decimal", []meta.Element{decimal}, "is a DECIMAL(39,0)"},
+		{"wide decimal", []meta.Element{decimal}, "DECIMAL(39,0) is not supported"},
 		{"decimal of all digits behind the point", []meta.Element{{Name: "d", IsLeaf: true, Physical: meta.Int32, Logical: meta.Decimal, Precision: 2, Scale: 2}}, "DECIMAL(2,2)"},
-		{"decimal of more", []meta.Element{{Name: "d", IsLeaf: true, Physical: meta.Int32, Logical: meta.Decimal, Precision: 2, Scale: 3}}, "is a DECIMAL(2,3); up to 38 digits can be read"},
-		{"decimal of less", []meta.Element{{Name: "d", IsLeaf: true, Physical: meta.Int64, Logical: meta.Decimal, Precision: 2, Scale: -1}}, "is a DECIMAL(2,-1)"},
-		{"decimal of none", []meta.Element{{Name: "d", IsLeaf: true, Physical: meta.Int64, Logical: meta.Decimal}}, "is a DECIMAL(0,0)"},
-		{"too wide", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Length: 256<<20 + 1}}, "has values of 268435457 bytes"},
-		{"without width", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray}}, "has values of 0 bytes"},
-		{"foreign", []meta.Element{{Name: "g", IsLeaf: true, Physical: meta.ByteArray, Logical: meta.Foreign, LogicalName: "GEOMETRY"}}, "has the type GEOMETRY"},
-		{"within", []meta.Element{branch("s", meta.Optional, meta.None, 1), value("t", meta.Optional, meta.ByteArray, meta.Date)}, "its field t has a logical type"},
+		{"decimal of more", []meta.Element{{Name: "d", IsLeaf: true, Physical: meta.Int32, Logical: meta.Decimal, Precision: 2, Scale: 3}}, "DECIMAL(2,3) is not supported: the precision must be between 1 and 38, and the scale between 0 and the precision"},
+		{"decimal of less", []meta.Element{{Name: "d", IsLeaf: true, Physical: meta.Int64, Logical: meta.Decimal, Precision: 2, Scale: -1}}, "DECIMAL(2,-1) is not supported"},
+		{"decimal of none", []meta.Element{{Name: "d", IsLeaf: true, Physical: meta.Int64, Logical: meta.Decimal}}, "DECIMAL(0,0) is not supported"},
+		{"too wide", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Length: 256<<20 + 1}}, "invalid value size of 268435457 bytes"},
+		{"without width", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray}}, "invalid value size of 0 bytes"},
+		{"foreign", []meta.Element{{Name: "g", IsLeaf: true, Physical: meta.ByteArray, Logical: meta.Foreign, LogicalName: "GEOMETRY"}}, "type GEOMETRY is not supported"},
+		{"within", []meta.Element{branch("s", meta.Optional, meta.None, 1), value("t", meta.Optional, meta.ByteArray, meta.Date)}, "field t: logical type 9 is not compatible"},
 		{"no fields", []meta.Element{branch("s", meta.Optional, meta.None, 0)}, "structs without fields are not supported"},
-		{"deep", deep, "its field g"},
+		{"deep", deep, "field g: "},
 	} {
 		elems := append([]meta.Element{branch("root", meta.Required, meta.None, 1)}, c.elems...)
 		cols, _, err := newTree(elems)
@@ -124,9 +124,9 @@ func TestSchemas(t *testing.T) {
 		}
 	}
 	for want, elems := range map[string][]meta.Element{
-		"its schema has 2 fields too many":      {branch("root", meta.Required, meta.None, 1), value("a", meta.Optional, meta.Int32, meta.None), value("b", meta.Optional, meta.Int32, meta.None), value("c", meta.Optional, meta.Int32, meta.None)},
-		"its schema is nested deeper than 1000": append([]meta.Element{branch("root", meta.Required, meta.None, 1)}, slices.Repeat(deep[:1], 2000)...),
-		"the schema root is not a group":        {value("a", meta.Optional, meta.Int32, meta.None)},
+		"the schema has 2 extra fields":                   {branch("root", meta.Required, meta.None, 1), value("a", meta.Optional, meta.Int32, meta.None), value("b", meta.Optional, meta.Int32, meta.None), value("c", meta.Optional, meta.Int32, meta.None)},
+		"the schema is nested more than 1000 levels deep": append([]meta.Element{branch("root", meta.Required, meta.None, 1)}, slices.Repeat(deep[:1], 2000)...),
+		"the schema root is not a group":                  {value("a", meta.Optional, meta.Int32, meta.None)},
 	} {
 		if _, _, err := newTree(elems); err == nil || err.Error() != want {
 			t.Errorf("%v, not %s", err, want)

@@ -149,10 +149,10 @@ func TestDictionaries(t *testing.T) {
 // TestRefusals checks that errors about unwritable data name the column.
 func TestRefusals(t *testing.T) {
 	for want, schema := range map[string]types.Schema{
-		`column "a": is there twice`:             {{Name: "a", Type: types.INT}, {Name: "a", Type: types.INT}},
-		`column "s.a": is there twice`:           {{Name: "s", Type: types.ListOf(types.StructOf(types.Field{Name: "a", Type: types.INT}, types.Field{Name: "a", Type: types.INT}))}},
-		`column "s": is a STRUCT without fields`: {{Name: "s", Type: types.StructOf()}},
-		"there are no columns to write":          {},
+		`column "a": duplicate column names`:                       {{Name: "a", Type: types.INT}, {Name: "a", Type: types.INT}},
+		`column "s.a": duplicate column names`:                     {{Name: "s", Type: types.ListOf(types.StructOf(types.Field{Name: "a", Type: types.INT}, types.Field{Name: "a", Type: types.INT}))}},
+		`column "s": Parquet cannot store a STRUCT without fields`: {{Name: "s", Type: types.StructOf()}},
+		"there are no columns to write":                            {},
 	} {
 		if err := Check(schema); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v: %v, want %s", schema, err, want)
@@ -208,7 +208,7 @@ func TestColumnsOption(t *testing.T) {
 		{"i", types.INT8, `f:1: column "i": "300" cannot be read as INT8; read the column as INT`},
 		{"s", types.DATE, "2026-01-02"}, {"s", types.TIMESTAMP, "2026-01-02T00:00:00Z"}, {"s", types.BYTES, "2026-01-02"},
 		{"s", types.INT, `f:1: column "s": "2026-01-02" cannot be read as INT; read the column as STRING`},
-		{"raw", types.STRING, `f:1: column "raw": text is not valid UTF-8; columns = ("raw" BYTES) would read it as it is`},
+		{"raw", types.STRING, `f:1: column "raw": text is not valid UTF-8; use columns = ("raw" BYTES) to read the raw bytes`},
 	} {
 		src, err := Open(t.Context(), conntest.File{Data: data}, "f", connect.Options{Columns: types.Schema{{Name: c.name, Type: c.typ}}})
 		if err != nil {
@@ -252,7 +252,7 @@ func TestWrittenLimits(t *testing.T) {
 	}
 	compare(t, rows, [][]string{{conntest.Null, conntest.Cell(longest, 0)}})
 	_, err = NewSink(&damage.Out{}, types.Schema{{Name: "deeper", Type: types.StructOf(schema[0])}}, connect.Options{})
-	if err == nil || !strings.HasPrefix(err.Error(), `column "deeper": is nested deeper than 100`) {
+	if err == nil || !strings.HasPrefix(err.Error(), `column "deeper": the type is nested more than 100 levels deep`) {
 		t.Error(err)
 	}
 }

@@ -20,9 +20,9 @@ func TestPathsWithColumns(t *testing.T) {
 	}{
 		{"out/{day}.csv", []string{"day"}, "out/*.csv", "out/", ""}, {"out/{Land}/x{DAY}y.csv", []string{"day", "land"}, "out/*/x*y.csv", "out/", ""}, {"{n}", []string{"n"}, "*", "", ""}, {"a/b{n}{n}", []string{"n"}, "a/b**", "a/", ""},
 		{"out/{day.csv", []string{}, "out/{day.csv", "out/", ""}, {"out/day}.csv", []string{}, "out/day}.csv", "out/", ""},
-		{"out/{dya}.csv", []string{"day"}, "out/*.csv", "out/", `out/{dya}.csv: there is no column "dya" for its name`},
-		{"out/{day}{n}.csv", []string{"day"}, "out/**.csv", "out/", "out/{day}{n}.csv: {n} is in its name and not in partition_by; write partition_by = (day, n)"},
-		{"out/{day}.csv", []string{"day", "n"}, "out/*.csv", "out/", "out/{day}.csv: partition_by has n, and the name of the files does not; write it as {n}, as in 'out/{n}.csv'"},
+		{"out/{dya}.csv", []string{"day"}, "out/*.csv", "out/", `out/{dya}.csv: column "dya" in the path does not exist`},
+		{"out/{day}{n}.csv", []string{"day"}, "out/**.csv", "out/", "out/{day}{n}.csv: {n} appears in the path but not in partition_by; use partition_by = (day, n)"},
+		{"out/{day}.csv", []string{"day", "n"}, "out/*.csv", "out/", "out/{day}.csv: partition_by column n does not appear in the path; add {n} to the path, as in 'out/{n}.csv'"},
 	} {
 		err := CheckPath(c.path, slices.Clone(c.columns), schema)
 		if (err == nil) != (c.wrong == "") || err != nil && !strings.HasPrefix(err.Error(), c.wrong) || Pattern(c.path) != c.pattern || Folder(c.path) != c.folder {

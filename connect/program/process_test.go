@@ -158,10 +158,10 @@ func TestCancelled(t *testing.T) {
 func TestErrors(t *testing.T) {
 	const many = 20_000 // more than one batch
 	for text, want := range map[string]string{
-		"exit 7":                        "ended with status 7",
-		"cat; echo because >&2; exit 1": "ended with status 1\nits standard error ended with:\nbecause",
+		"exit 7":                        "exited with status 7",
+		"cat; echo because >&2; exit 1": "exited with status 1\nits standard error ended with:\nbecause",
 		"kill -TERM $$":                 "signal: terminated",
-		"cat; echo nonsense":            "rows: not valid JSON",
+		"cat; echo nonsense":            "rows: invalid JSON",
 	} {
 		_, err := pass(t, script(text), many)
 		if err == nil || !strings.Contains(err.Error(), want) {

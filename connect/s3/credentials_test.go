@@ -165,16 +165,16 @@ func TestCredentials(t *testing.T) {
 		{keys, "env eu-west-1"},
 		{keys + " AWS_PROFILE=wrok AWS_REGION=auto", "env auto"},
 		{"AWS_ACCESS_KEY_ID=env", "file eu-west-1"},
-		{"AWS_PROFILE=wrok", `there is no AWS profile "wrok"`},
+		{"AWS_PROFILE=wrok", `AWS profile "wrok" does not exist`},
 		{"AWS_PROFILE=half", "partial credentials"},
 		{"AWS_PROFILE=empty", "unsigned"},
 		{"AWS_PROFILE=process", "process us-east-1"},
 		{"AWS_PROFILE=broken", "credential_process failed: exit status"},
-		{"AWS_PROFILE=garbled", "did not print keys as JSON"},
+		{"AWS_PROFILE=garbled", "output is not valid JSON credentials"},
 		{"AWS_PROFILE=role", "role-file-id us-east-1"},
 		{"AWS_PROFILE=chained", "role-role-file-id us-east-1"},
 		{"AWS_PROFILE=lonely", "neither source_profile nor credential_source"},
-		{"AWS_PROFILE=mfa", "needs an MFA code"},
+		{"AWS_PROFILE=mfa", "requires an MFA code"},
 		{"AWS_PROFILE=web", "role-unsigned-jwt us-east-1"},
 		{webIdentity + home + "/jwt", "role-unsigned-jwt eu-west-1"},
 		{webIdentity + home + "/none", "cannot get AWS credentials"},
@@ -184,7 +184,7 @@ func TestCredentials(t *testing.T) {
 		{container, "container-t us-east-1"},
 		{"HOME= AWS_EC2_METADATA_DISABLED=false", "instance us-east-1"},
 		{"AWS_PROFILE=machine", "role-instance us-east-1"},
-		{"AWS_PROFILE=machine AWS_EC2_METADATA_DISABLED=true", "turns off"},
+		{"AWS_PROFILE=machine AWS_EC2_METADATA_DISABLED=true", "disabled by AWS_EC2_METADATA_DISABLED"},
 	} {
 		env := fmt.Sprintf("HOME=%s AWS_ENDPOINT_URL=%s AWS_EC2_METADATA_SERVICE_ENDPOINT=%[2]s %s", home, server.URL, c.env)
 		got, err := read(t, clientWith(env), "s3://b/x")

@@ -28,12 +28,12 @@ func TestExplain(t *testing.T) {
 		is         error
 	}{
 		{404, xml("NoSuchKey", "The key does not exist."), "s3://b/x: no such object", false, fs.ErrNotExist},
-		{404, xml("NoSuchBucket", "It does not exist."), "s3://b/x: store:9000 answered NoSuchBucket: It does not exist; check the name; AWS_ENDPOINT_URL names another store than Amazon's", false, fs.ErrNotExist},
-		{400, xml("ExpiredToken", "The token has expired."), "s3://b/x: store:9000 answered ExpiredToken: The token has expired; log in anew, such as by aws sso login", false, fs.ErrPermission},
-		{403, xml("AccessDenied", ""), "s3://b/x: store:9000 answered AccessDenied; " + login, false, fs.ErrPermission}, {401, "", "s3://b/x: store:9000 answered 401 Unauthorized; " + login, false, fs.ErrPermission},
-		{400, xml("SlowDown", ""), "s3://b/x: store:9000 answered SlowDown", true, nil}, {400, xml("InternalError", ""), "s3://b/x: store:9000 answered InternalError", true, nil}, {503, "", "s3://b/x: store:9000 answered 503 Service Unavailable", true, nil},
-		{400, xml("RequestTimeout", ""), "s3://b/x: store:9000 answered RequestTimeout", true, nil}, {400, xml("ServiceUnavailable", ""), "s3://b/x: store:9000 answered ServiceUnavailable", true, nil},
-		{400, xml("InvalidArgument", "no."), "s3://b/x: store:9000 answered InvalidArgument: no", false, nil}, {412, "", external.ErrChanged.Error(), false, external.ErrChanged},
+		{404, xml("NoSuchBucket", "It does not exist."), "s3://b/x: store:9000 returned NoSuchBucket: It does not exist; check the bucket name; to use a store other than Amazon S3, set AWS_ENDPOINT_URL", false, fs.ErrNotExist},
+		{400, xml("ExpiredToken", "The token has expired."), "s3://b/x: store:9000 returned ExpiredToken: The token has expired; log in again, for example with aws sso login", false, fs.ErrPermission},
+		{403, xml("AccessDenied", ""), "s3://b/x: store:9000 returned AccessDenied; " + login, false, fs.ErrPermission}, {401, "", "s3://b/x: store:9000 returned 401 Unauthorized; " + login, false, fs.ErrPermission},
+		{400, xml("SlowDown", ""), "s3://b/x: store:9000 returned SlowDown", true, nil}, {400, xml("InternalError", ""), "s3://b/x: store:9000 returned InternalError", true, nil}, {503, "", "s3://b/x: store:9000 returned 503 Service Unavailable", true, nil},
+		{400, xml("RequestTimeout", ""), "s3://b/x: store:9000 returned RequestTimeout", true, nil}, {400, xml("ServiceUnavailable", ""), "s3://b/x: store:9000 returned ServiceUnavailable", true, nil},
+		{400, xml("InvalidArgument", "no."), "s3://b/x: store:9000 returned InvalidArgument: no", false, nil}, {412, "", external.ErrChanged.Error(), false, external.ErrChanged},
 	} {
 		answer := &http.Response{StatusCode: c.status, Status: fmt.Sprint(c.status, " ", http.StatusText(c.status)), Header: http.Header{}, Body: io.NopCloser(strings.NewReader(c.body))}
 		err := newAPIError(answer).asError(answer)
@@ -45,7 +45,7 @@ func TestExplain(t *testing.T) {
 	}
 	client := &client{}
 	for err, want := range map[error]string{
-		&net.DNSError{Err: "no such host", Name: "x.invalid", IsNotFound: true}: "s3://b/x: there is no host x.invalid; AWS_ENDPOINT_URL names another store than Amazon's",
+		&net.DNSError{Err: "no such host", Name: "x.invalid", IsNotFound: true}: "s3://b/x: unknown host x.invalid; to use a store other than Amazon S3, set AWS_ENDPOINT_URL",
 		errors.New("odd"): "s3://b/x: S3: odd", context.Canceled: context.Canceled.Error(),
 	} {
 		if got := client.explain(err, "s3://b/x"); got.Error() != want {

@@ -145,9 +145,9 @@ func TestRefusals(t *testing.T) {
 		getenv        func(string) string
 	}{
 		"no object":  {"s3://b/y", "no such object", store.Getenv},
-		"no key":     {"s3://b", "names no object", store.Getenv},
-		"no login":   {"s3://b/x", "answered AccessDenied: as the test wants it; set AWS_ACCESS_KEY_ID", func(name string) string { return map[string]string{"AWS_ENDPOINT_URL": store.URL}[name] }},
-		"no address": {"s3://b/x", "is not the address of a server", func(name string) string { return map[string]string{"AWS_ENDPOINT_URL": "minio"}[name] }},
+		"no key":     {"s3://b", "URL does not name an object", store.Getenv},
+		"no login":   {"s3://b/x", "returned AccessDenied: as the test wants it; set AWS_ACCESS_KEY_ID", func(name string) string { return map[string]string{"AWS_ENDPOINT_URL": store.URL}[name] }},
+		"no address": {"s3://b/x", "is not a valid HTTP or HTTPS URL", func(name string) string { return map[string]string{"AWS_ENDPOINT_URL": "minio"}[name] }},
 	} {
 		if _, err := read(t, s3.System.New(external.Access{Getenv: tt.getenv}), tt.address); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v", name, err)

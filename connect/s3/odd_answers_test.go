@@ -65,7 +65,7 @@ func TestWrongSettings(t *testing.T) {
 	}{
 		{map[string]string{"AWS_ENDPOINT_URL": "ftp://127.0.0.1"}, "s3://b/x", "AWS_ENDPOINT_URL is not a valid HTTP or HTTPS URL"},
 		{map[string]string{"AWS_CONFIG_FILE": config}, "s3://b/x", `AWS profile "default" is invalid`},
-		{nil, "s3://b/", "s3://b/: names no object"},
+		{nil, "s3://b/", "s3://b/: URL does not name an object"},
 	} {
 		for name, use := range uses {
 			if name == "browse" && c.settings == nil { // Browse accepts a partial URL
@@ -112,7 +112,7 @@ func TestListThatIsNoXML(t *testing.T) {
 		_, _ = io.WriteString(w, "Please log in")
 		return false
 	}, nil)
-	if list, err := c.List(t.Context(), "s3://b/*"); err == nil || !strings.Contains(err.Error(), "an answer that is not understood") {
+	if list, err := c.List(t.Context(), "s3://b/*"); err == nil || !strings.Contains(err.Error(), "cannot parse the response") {
 		t.Error(list, err)
 	}
 }
@@ -166,7 +166,7 @@ func TestListWithoutItsRest(t *testing.T) {
 		_, _ = io.WriteString(w, "<ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>x</Key></Contents></ListBucketResult>")
 		return false
 	}, nil)
-	if list, err := c.List(t.Context(), "s3://b/*"); err == nil || !strings.Contains(err.Error(), "lists only some of the objects") {
+	if list, err := c.List(t.Context(), "s3://b/*"); err == nil || !strings.Contains(err.Error(), "truncated listing without a continuation token") {
 		t.Error(list, err)
 	}
 }

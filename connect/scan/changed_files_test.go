@@ -60,7 +60,7 @@ func TestReadsThatFail(t *testing.T) {
 	}{
 		{"a whole file", size, 0, -1, "[[1 one] [2 two] [3 three]]"},
 		{"a slice", size, 4, -1, "[[2 two] [3 three]]"},
-		{"a file that has shrunk", size + 10, 0, -1, "f: became shorter while it was read"},
+		{"a file that has shrunk", size + 10, 0, -1, "f: was truncated while being read"},
 		{"an error with all bytes", size, 0, 5, "f: read failed"},
 		{"an error above a slice, where its lines are counted", size, 8, 0, "f: read failed"},
 	} {
@@ -96,7 +96,7 @@ func TestPlansOfOtherFiles(t *testing.T) {
 		{"another type", file, connect.Split{Length: -1}, connect.Column{Type: &types.JSON}, -1},
 	} {
 		got, err := conntest.Read(oneSplit{linesOf(c.in), c.split}, 0, memory.DefaultAllocator, []connect.Column{c.column}, 0)
-		if c.rows < 0 && (err == nil || !strings.HasPrefix(err.Error(), "f: has changed since")) || c.rows >= 0 && (err != nil || got.Count != c.rows) {
+		if c.rows < 0 && (err == nil || !strings.HasPrefix(err.Error(), "f: the file has changed since")) || c.rows >= 0 && (err != nil || got.Count != c.rows) {
 			t.Errorf("%s: %d rows, %v", c.name, got.Count, err)
 		}
 	}

@@ -22,12 +22,12 @@ func TestExplain(t *testing.T) {
 		told    string
 		is      error
 	}{
-		{&statusError{code: 404, status: "404 Not Found"}, "https://h/a.csv", "https://h/a.csv: h answered 404 Not Found; check the address", fs.ErrNotExist},
-		{&statusError{code: 410, status: "410 Gone", excerpt: `: "moved"`}, "https://h:81/a", `https://h:81/a: h:81 answered 410 Gone: "moved"; check the address`, fs.ErrNotExist},
-		{&statusError{code: 401, status: "401 Unauthorized"}, "https://h/a", "https://h/a: h answered 401 Unauthorized; add a line to ~/.netrc (machine h login NAME password SECRET), put a token into the file that RAINSQL_HTTP_HEADERS names, or renew a signed URL", fs.ErrPermission},
-		{&statusError{code: 403, status: "403 Forbidden"}, "https://h/a", "https://h/a: h answered 403 Forbidden; add a line to ~/.netrc (machine h login NAME password SECRET), put a token into the file that RAINSQL_HTTP_HEADERS names, or renew a signed URL", fs.ErrPermission},
-		{&statusError{code: 405, status: "405 Method Not Allowed"}, "https://h/a", "https://h/a: h answered 405 Method Not Allowed; a signed address may be for another kind of request than to read", nil},
-		{&statusError{code: 418, status: "418 I'm a teapot"}, "https:a", "https:a: its server answered 418 I'm a teapot", nil},
+		{&statusError{code: 404, status: "404 Not Found"}, "https://h/a.csv", "https://h/a.csv: h returned 404 Not Found; check the URL", fs.ErrNotExist},
+		{&statusError{code: 410, status: "410 Gone", excerpt: `: "moved"`}, "https://h:81/a", `https://h:81/a: h:81 returned 410 Gone: "moved"; check the URL`, fs.ErrNotExist},
+		{&statusError{code: 401, status: "401 Unauthorized"}, "https://h/a", "https://h/a: h returned 401 Unauthorized; add a line to ~/.netrc (machine h login NAME password SECRET), add a token to the file named by RAINSQL_HTTP_HEADERS, or renew the signed URL", fs.ErrPermission},
+		{&statusError{code: 403, status: "403 Forbidden"}, "https://h/a", "https://h/a: h returned 403 Forbidden; add a line to ~/.netrc (machine h login NAME password SECRET), add a token to the file named by RAINSQL_HTTP_HEADERS, or renew the signed URL", fs.ErrPermission},
+		{&statusError{code: 405, status: "405 Method Not Allowed"}, "https://h/a", "https://h/a: h returned 405 Method Not Allowed; the URL may be signed for a method other than GET", nil},
+		{&statusError{code: 418, status: "418 I'm a teapot"}, "https:a", "https:a: the server returned 418 I'm a teapot", nil},
 		{errors.New("odd"), "https://h/a", "https://h/a: h: odd", nil},
 		{said, "https://h/a", "said before", said}, {context.Canceled, "https://h/a", context.Canceled.Error(), context.Canceled}, {external.ErrChanged, "https://h/a", external.ErrChanged.Error(), external.ErrChanged},
 	} {
@@ -47,7 +47,7 @@ func TestWordsOfRefusal(t *testing.T) {
 		{"text/plain; charset=utf-8", " too old\n", `: "too old"`}, {"text/plain", long, `: "` + long + `"`}, {"text/plain", long + "x", ""}, {"text/plain", "", ""}, {"text/plain", "two\nlines", ""}, {"text/plain", "<p>", ""}, {"text/html", "too old", ""},
 	} {
 		answer := &http.Response{StatusCode: 403, Status: "403 Forbidden", Header: http.Header{"Content-Type": {c.kind}}, Body: io.NopCloser(strings.NewReader(c.text))}
-		if got := newStatusError(answer).Error(); got != "answered 403 Forbidden"+c.said {
+		if got := newStatusError(answer).Error(); got != "returned 403 Forbidden"+c.said {
 			t.Errorf("%s %q: %s", c.kind, c.text, got)
 		}
 	}

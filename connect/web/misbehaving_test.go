@@ -167,7 +167,7 @@ func TestServers(t *testing.T) {
 			r.Header.Del("If-Match")
 			return false
 		}},
-		"sends another part": {want: "another part", before: func(w http.ResponseWriter, r *http.Request, call int) bool {
+		"sends another part": {want: "a different byte range", before: func(w http.ResponseWriter, r *http.Request, call int) bool {
 			if call > 1 {
 				r.Header.Set("Range", "bytes=5-99")
 				w.Header().Set("Retry-After", "0")
@@ -184,10 +184,10 @@ func TestServers(t *testing.T) {
 			http.ServeContent(w, r, "t.csv", time.Unix(1e9, 0), bytes.NewReader(packed))
 			return true
 		}},
-		"has no such file":   {want: "answered 404 Not Found", before: refuse(http.StatusNotFound)},
-		"wants a login":      {want: "answered 401 Unauthorized", before: refuse(http.StatusUnauthorized)},
-		"refuses in words":   {want: `answered 403 Forbidden: "too old"`, before: refuse(http.StatusForbidden)},
-		"asks for an hour":   {want: "answered 503 Service Unavailable", before: refuse(http.StatusServiceUnavailable)},
+		"has no such file":   {want: "returned 404 Not Found", before: refuse(http.StatusNotFound)},
+		"wants a login":      {want: "returned 401 Unauthorized", before: refuse(http.StatusUnauthorized)},
+		"refuses in words":   {want: `returned 403 Forbidden: "too old"`, before: refuse(http.StatusForbidden)},
+		"asks for an hour":   {want: "returned 503 Service Unavailable", before: refuse(http.StatusServiceUnavailable)},
 		"leads to itself":    {want: "stopped after 10 redirects", before: redirectTo("/t.csv?password=hidden")},
 		"leads to a mailbox": {want: "unsupported protocol scheme", before: redirectTo("mailto:a@example.org")},
 	} {

@@ -22,9 +22,9 @@ func TestAnswersToLaterRequests(t *testing.T) {
 		{0, 10, http.StatusOK, "", external.ErrChanged.Error()},
 		{5, 10, http.StatusOK, "", external.ErrChanged.Error()},
 		{0, 10, http.StatusPartialContent, "", other},
-		{0, -1, http.StatusPartialContent, "bytes 5-9/10", "contradicts the Content-Range"},
-		{5, 10, http.StatusRequestedRangeNotSatisfiable, "", "answered 416"},
-		{0, -1, http.StatusRequestedRangeNotSatisfiable, "", "answered 416"},
+		{0, -1, http.StatusPartialContent, "bytes 5-9/10", "does not match its Content-Range"},
+		{5, 10, http.StatusRequestedRangeNotSatisfiable, "", "returned 416"},
+		{0, -1, http.StatusRequestedRangeNotSatisfiable, "", "returned 416"},
 	} {
 		s := serve(t, func(w http.ResponseWriter, _ *http.Request, call int) bool {
 			if call > 1 {

@@ -34,7 +34,7 @@ func TestLimits(t *testing.T) {
 		"nesting":                  {strings.Repeat("<a>", 2000), nil, "more than 1000 levels"},
 		"nesting in styles":        {oneCell, []string{"<cellXfs>", strings.Repeat("<a>", 2000)}, "more than 1000 levels"},
 		"many styles":              {oneCell, []string{"<cellXfs>", "<cellXfs>" + strings.Repeat("<xf/>", 300_000)}, "xl/styles.xml take more than 8 MB"},
-		"many columns":             {"<row>" + strings.Repeat("<c/>", 100_000) + "<c><v>1</v></c>", nil, "more than 100000 columns"},
+		"many columns":             {"<row>" + strings.Repeat("<c/>", 100_000) + "<c><v>1</v></c>", nil, "exceeds the limit of 100000 columns"},
 	} {
 		_, err := read(book(t, tt.cells, "", tt.changes...), "")
 		if err == nil || !strings.HasPrefix(err.Error(), "a.xlsx: ") || !strings.Contains(err.Error(), tt.want) {

@@ -52,7 +52,7 @@ func TestWrittenTextIsReadBack(t *testing.T) {
 
 func TestLimitsOfWriting(t *testing.T) {
 	_, err := writeStrings(t, connect.Options{}, "a", strings.Repeat("😀", 16_384))
-	if err == nil || !strings.Contains(err.Error(), `a.xlsx: column "s": a cell holds at most 32767 characters, and A3 would have 32768`) {
+	if err == nil || !strings.Contains(err.Error(), `a.xlsx: column "s": a cell can have at most 32767 characters, but A3 would have 32768`) {
 		t.Error(err)
 	}
 	for _, name := range []string{"a/b", "'a", strings.Repeat("x", 32)} {

@@ -69,7 +69,7 @@ func TestTables(t *testing.T) {
 		want, notice string
 	}{
 		"text that a number would change": {
-			cells: grid("'a|'b|'c|'d|'e", "'1.10|'3E5|'TRUE|'2|' 5", "'1.1|'12|'FALSE|'2.5|'6"), notice: "numbers stored as text, so it is text: a::FLOAT",
+			cells: grid("'a|'b|'c|'d|'e", "'1.10|'3E5|'TRUE|'2|' 5", "'1.1|'12|'FALSE|'2.5|'6"), notice: "numbers stored as text, so it is read as text: a::FLOAT",
 			want: "a STRING, b STRING, c STRING, d STRING, e STRING; 2: 1.10|3E5|TRUE|2| 5; 3: 1.1|12|FALSE|2.5|6",
 		},
 		"text that prints the same": {

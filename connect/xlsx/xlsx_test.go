@@ -103,10 +103,10 @@ func TestCells(t *testing.T) {
 // TestDamage checks that a damaged workbook causes an error and never silently loses rows.
 func TestDamage(t *testing.T) {
 	for cells, want := range map[string]string{
-		`<row><c t="s"><v>3</v></c></row>`:                   "no text number",
-		`<row><c t="s"><v>-1</v></c></row>`:                  "no text number",
-		`<row><c r="ZZZZ1"><v>9</v></c></row>`:               "no cell",
-		`<row><c r="A1"><v>9</v></c><c r="A1"><v>9</v></c>`:  "comes twice",
+		`<row><c t="s"><v>3</v></c></row>`:                   `shared string "3" does not exist`,
+		`<row><c t="s"><v>-1</v></c></row>`:                  `shared string "-1" does not exist`,
+		`<row><c r="ZZZZ1"><v>9</v></c></row>`:               "invalid cell reference",
+		`<row><c r="A1"><v>9</v></c><c r="A1"><v>9</v></c>`:  "duplicate cell",
 		`<row><c><v>1</v></c></row><row><c><v>2</v></c></ro`: "damaged",
 		`<row><c><v>1</c></row>`:                             "damaged",
 	} {
@@ -119,12 +119,12 @@ func TestDamage(t *testing.T) {
 			t.Errorf("%s instead of %s: %q, %v", to, changed, got, err)
 		}
 	}
-	for sheet, want := range map[string]string{"Three": `a.xlsx: has no sheet "Three"`, "On": `a.xlsx: has no sheet "On"; did you mean "One"?`} {
+	for sheet, want := range map[string]string{"Three": `a.xlsx: sheet "Three" does not exist`, "On": `a.xlsx: sheet "On" does not exist; did you mean "One"?`} {
 		if _, err := read(book(t, "", ""), sheet); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v, not %s", err, want)
 		}
 	}
-	if _, err := read([]byte("a,b"), ""); err == nil || !strings.HasPrefix(err.Error(), "a.xlsx: is not an Excel workbook: zip: not a valid zip file; give its true format") {
+	if _, err := read([]byte("a,b"), ""); err == nil || !strings.HasPrefix(err.Error(), "a.xlsx: not an Excel workbook: zip: not a valid zip file; specify its actual format") {
 		t.Error(err)
 	}
 	whole := book(t, `<row><c><v>1</v></c></row>`, "")

@@ -76,6 +76,6 @@ func TestCheckSums(t *testing.T) {
 		}
 	}
 	if MatchesChecksums(namespace.Block{}, nil) {
-		t.Error("a block of no bytes is accepted")
+		t.Error("an empty block is accepted")
 	}
 }

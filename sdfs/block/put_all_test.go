@@ -145,7 +145,7 @@ func TestFileWriter(t *testing.T) {
 		t.Errorf("room for %d bytes", w.Remaining())
 	}
 	if _, err := w.Finish(); err == nil {
-		t.Error("a block of no bytes is taken")
+		t.Error("an empty block is accepted")
 	}
 	// A block that the callback rejects is not stored.
 	for range 2 {

@@ -134,7 +134,7 @@ func unreadableAt(t *testing.T, what string, err error, id namespace.BlockID, fi
 	t.Helper()
 	var corrupt *CorruptError
 	if !errors.As(err, &corrupt) || !errors.Is(err, syscall.EIO) || corrupt.Block != id || path.Base(corrupt.Path) != path.Base(file) ||
-		corrupt.Offset != off || !strings.Contains(err.Error(), "the disk cannot read it: input/output error") {
+		corrupt.Offset != off || !strings.Contains(err.Error(), "disk read error: input/output error") {
 		t.Errorf("%s: %v", what, err)
 	}
 }
@@ -457,7 +457,7 @@ func TestOpenUnreadable(t *testing.T) {
 					s = openAll(t, opts)
 					sameList(t, what, present(t, s, length, 20), c.want)
 					if !slices.ContainsFunc(s.Faults(), func(e *CorruptError) bool {
-						return e.Path == file && e.Offset == c.at[0]/4096*4096 && errors.Is(e, syscall.EIO) && strings.Contains(e.Reason, "the disk cannot read it")
+						return e.Path == file && e.Offset == c.at[0]/4096*4096 && errors.Is(e, syscall.EIO) && strings.Contains(e.Reason, "disk read error")
 					}) {
 						t.Errorf("faults %v", s.Faults())
 					}

@@ -34,33 +34,33 @@ func TestRefusals(t *testing.T) {
 		return Entry{Kind: kind, Name: name, Lease: lease, Blocks: blocks}
 	}
 	commit := func(list ...Entry) Entry { return Entry{Kind: Commit, List: list} }
-	const gone = `"a": the file was changed meanwhile: the blocks to merge are no longer there`
+	const gone = `"a": the file was changed concurrently: the blocks to merge no longer exist`
 	for _, tt := range []struct {
 		entry Entry
 		want  string
 	}{
 		{Entry{Kind: Append, Name: "a", Version: 2}, "a 1 [10 20 30]"},
-		{Entry{Kind: Append, Name: "a", Version: 3}, `"a": the file was changed meanwhile`},
+		{Entry{Kind: Append, Name: "a", Version: 3}, `"a": the file was changed concurrently`},
 		{Entry{Kind: Append, Name: "b", Version: 4}, "b 2 []"},
 		{Entry{Kind: Append, Name: "b", File: 2, Generation: 2, Version: 4}, "b 2 []"},
-		{Entry{Kind: Append, Name: "b", File: 1}, `"b": the file was changed meanwhile`},
+		{Entry{Kind: Append, Name: "b", File: 1}, `"b": the file was changed concurrently`},
 		{Entry{Kind: Append, Name: "b", File: 2}, "b 2 []"},
-		{Entry{Kind: Append, Name: "b", Generation: 1}, `"b": the file was changed meanwhile`},
-		{Entry{Kind: Replace, Name: "c", File: 1}, `"c": the file was changed meanwhile: it was removed`},
-		{Entry{Kind: Replace, Name: "c", Version: 1}, `"c": the file was changed meanwhile: it was removed`},
-		{Entry{Kind: Create, Name: "a"}, `"a": the file exists already`},
-		{Entry{Kind: Create, Name: "a", Version: 1}, `"a": the file was changed meanwhile: another was made`},
+		{Entry{Kind: Append, Name: "b", Generation: 1}, `"b": the file was changed concurrently`},
+		{Entry{Kind: Replace, Name: "c", File: 1}, `"c": the file was changed concurrently: it was removed`},
+		{Entry{Kind: Replace, Name: "c", Version: 1}, `"c": the file was changed concurrently: it was removed`},
+		{Entry{Kind: Create, Name: "a"}, `"a": the file already exists`},
+		{Entry{Kind: Create, Name: "a", Version: 1}, `"a": the file was changed concurrently: another writer created it`},
 		{Entry{Kind: Rename, Name: "c", To: "d"}, `"c": no such file in the store`},
 		{Entry{Kind: Remove, Name: "c", Version: 1}, `"c": no such file in the store`},
-		{Entry{Kind: Rename, Name: "a", To: "b"}, `"b": the file exists already`},
-		{Entry{Kind: Rename, Name: "a", To: "a/"}, `"a/": not a valid file name: names that end with '/' are folders; add the file's own name`},
-		{Entry{Kind: Create}, `"": not a valid file name: it is empty`},
+		{Entry{Kind: Rename, Name: "a", To: "b"}, `"b": the file already exists`},
+		{Entry{Kind: Rename, Name: "a", To: "a/"}, `"a/": invalid file name: names that end with '/' refer to directories; add a file name`},
+		{Entry{Kind: Create}, `"": invalid file name: the name is empty`},
 		{Entry{Kind: Remove, Name: strings.Repeat("x", 100)}, `"` + strings.Repeat("x", 100) + `": no such file in the store`},
 		{Entry{Kind: Remove, Name: strings.Repeat("x", 101)}, `"` + strings.Repeat("x", 100) + `…": no such file in the store`},
 
 		{write(Create, "c", blk(4, MaxBlock)), "c 1 [67108864]"},
-		{write(Create, "c", blk(4, MaxBlock+1)), `"c": not a valid entry: block 04000000000000000000000000000000 has 67108865 bytes, 1 to 67108864 are allowed`},
-		{write(Create, "c", blk(4, 0)), `"c": not a valid entry: block 04000000000000000000000000000000 has 0 bytes, 1 to 67108864 are allowed`},
+		{write(Create, "c", blk(4, MaxBlock+1)), `"c": invalid request: block 04000000000000000000000000000000 has 67108865 bytes, but must have between 1 and 67108864`},
+		{write(Create, "c", blk(4, 0)), `"c": invalid request: block 04000000000000000000000000000000 has 0 bytes, but must have between 1 and 67108864`},
 
 		{merge(10, 2, 2, 3, blk(9, 50)), "a 1 [10 50]"},
 		{merge(0, 1, 1, 1, blk(9, 10)), "a 1 [10 20 30]"},
@@ -78,22 +78,22 @@ func TestRefusals(t *testing.T) {
 		{merge(10, 2, 2, 3, blk(9, 50), blk(8, 50)), gone},
 		{Entry{Kind: Merge, Name: "c", Lease: lease, Count: 1, Blocks: []Block{blk(9, 50)}}, `"c": no such file in the store`},
 
-		{commit(), "not a valid entry: a commit of 0 changes"},
+		{commit(), "invalid request: a commit cannot have 0 changes"},
 		{commit(slices.Repeat([]Entry{{Kind: Remove, Name: "c"}}, MaxList)...), `"c": no such file in the store`},
-		{commit(slices.Repeat([]Entry{{Kind: Remove, Name: "c"}}, MaxList+1)...), "not a valid entry: a commit of 65537 changes"},
-		{commit(merge(10, 2, 2, 3, blk(9, 50))), "the lease has ended"},
-		{commit(Entry{Kind: Merge, Name: "a"}), `"a": not a valid entry: a commit holds creates, replaces, appends, renames and removes only`},
-		{commit(Entry{Kind: Commit, Name: "a"}), `"a": not a valid entry: a commit holds creates, replaces, appends, renames and removes only`},
-		{commit(Entry{Kind: Append, Name: "a", List: []Entry{{}}}), `"a": not a valid entry: a commit holds creates, replaces, appends, renames and removes only`},
-		{commit(Entry{Kind: Tick, Name: "a"}), `"a": not a valid entry: unknown kind 11 in a commit`},
-		{Entry{Kind: 12}, "not a valid entry: unknown kind 12"},
+		{commit(slices.Repeat([]Entry{{Kind: Remove, Name: "c"}}, MaxList+1)...), "invalid request: a commit cannot have 65537 changes"},
+		{commit(merge(10, 2, 2, 3, blk(9, 50))), "the lease has expired"},
+		{commit(Entry{Kind: Merge, Name: "a"}), `"a": invalid request: a commit can contain only creates, replaces, appends, renames and removes`},
+		{commit(Entry{Kind: Commit, Name: "a"}), `"a": invalid request: a commit can contain only creates, replaces, appends, renames and removes`},
+		{commit(Entry{Kind: Append, Name: "a", List: []Entry{{}}}), `"a": invalid request: a commit can contain only creates, replaces, appends, renames and removes`},
+		{commit(Entry{Kind: Tick, Name: "a"}), `"a": invalid request: unknown kind 11 in a commit`},
+		{Entry{Kind: 12}, "invalid request: unknown kind 12"},
 
-		{Entry{Kind: LeaseOpen}, "not a valid entry: a lease without id"},
-		{Entry{Kind: LeaseOpen, Lease: lease, Until: 1000}, "the file exists already: lease 7"},
-		{Entry{Kind: LeaseOpen, Lease: 8, Until: 100}, "the lease has ended"},
+		{Entry{Kind: LeaseOpen}, "invalid request: missing lease ID"},
+		{Entry{Kind: LeaseOpen, Lease: lease, Until: 1000}, "the file already exists: lease 7"},
+		{Entry{Kind: LeaseOpen, Lease: 8, Until: 100}, "the lease has expired"},
 		{Entry{Kind: LeaseOpen, Lease: 8, Until: 101}, ""},
-		{Entry{Kind: LeaseRenew, Lease: 8, Until: 1000}, "the lease has ended"},
-		{Entry{Kind: LeaseClose, Lease: 8}, "the lease has ended"},
+		{Entry{Kind: LeaseRenew, Lease: 8, Until: 1000}, "the lease has expired"},
+		{Entry{Kind: LeaseClose, Lease: 8}, "the lease has expired"},
 		{Entry{Kind: LeaseClose, Lease: lease}, ""},
 	} {
 		next, res := Apply(start, 5, tt.entry)
@@ -110,7 +110,7 @@ func TestRefusals(t *testing.T) {
 			t.Errorf("%+v:\n%s, want\n%s", tt.entry, got, tt.want)
 		}
 	}
-	if same, res := Apply(start, 3, Entry{Kind: Tick}); same != start || res.Err == nil || res.Err.Error() != "not a valid entry: entry 3 after 4" {
+	if same, res := Apply(start, 3, Entry{Kind: Tick}); same != start || res.Err == nil || res.Err.Error() != "invalid request: log index 3 does not follow 4" {
 		t.Errorf("an entry that was applied before: %v", res.Err)
 	}
 }

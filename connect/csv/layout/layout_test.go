@@ -82,7 +82,7 @@ func TestPaddedTitles(t *testing.T) {
 	} {
 		l := detect(t, text, GivenLayout{Skip: -1})
 		notices := strings.Join(l.Notices, "\n")
-		suggestion := "skip = " + strconv.Itoa(want.suggested) + " passes over what is above"
+		suggestion := "skip = " + strconv.Itoa(want.suggested) + " to skip the lines above it"
 		if l.Skip != want.skipped || strings.Contains(notices, "above the table") != (want.skipped > 0) ||
 			strings.Contains(notices, suggestion) != (want.suggested > 0) {
 			t.Errorf("%q: skipped %d lines, want %+v: %s", text, l.Skip, want, notices)
@@ -242,7 +242,7 @@ func TestRewriter(t *testing.T) {
 		}
 	}
 	_, err := io.ReadAll(NewRewriter(strings.NewReader("a;b\n1;\"x\n2;3\n"), Layout{Encoding: UTF8, Delimiter: ';', Quote: '"', Header: true, Width: 2}))
-	if err == nil || !strings.Contains(err.Error(), "never closed") {
+	if err == nil || !strings.Contains(err.Error(), "unterminated quoted field") {
 		t.Errorf("an open quote: %v", err)
 	}
 }
