@@ -13,12 +13,13 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/process"
 )
 
-// TestCommands runs the blocks of commands (```sh) of the pages that have some,
-// each page from top to bottom in an empty folder that is also the home of
-// who runs them. What they print, on standard output and standard error, must
-// be the ```text below. A block marked "sh fails" must fail, one marked "sh
-// setup" is how to get rainsql in the first place, or needs ports that a test may not take, and is not run. One marked "sh stays" runs until
-// Ctrl-C: the blocks below it are repeated until they print what they should.
+// TestCommands runs the shell blocks (```sh) of each page from top to bottom, in an empty directory
+// that is also $HOME. Their combined output must match the ```text block that follows. The word
+// after "sh" changes how a block runs:
+//   - "fails": the block must fail.
+//   - "setup": the block is skipped, because it installs rainsql or uses fixed ports.
+//   - "stays": the block keeps running, and later blocks are retried until their output matches.
+//     A block marked "text live" is compared with the output of the running block.
 func TestCommands(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil {
 		t.Skip("there is no sh")
@@ -29,7 +30,9 @@ func TestCommands(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	for _, name := range []string{"TUTORIAL.md", "RECIPES.md", "STREAMS.md", "INSTALL.md", "OPERATING.md", "LOGS.md", "../README.md"} {
+	for _, name := range []string{
+		"TUTORIAL.md", "RECIPES.md", "QUICKSTART-STREAMS.md", "QUICKSTART-CLUSTER.md", "INSTALL.md", "OPERATING.md", "LOGS.md", "../README.md",
+	} {
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			path, err := filepath.Abs(name)
 			if err != nil {
@@ -39,18 +42,21 @@ func TestCommands(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			home := surroundings{folder: t.TempDir(), bin: bin}
+			home := surroundings{dir: t.TempDir(), bin: bin}
+			liveOutput := filepath.Join(t.TempDir(), "output")
 			ran, stays := 0, false
-			if name == "LOGS.md" || name == "OPERATING.md" {
-				home.connect, stays = logServers(t, doc, home), name == "LOGS.md"
+			if name == "LOGS.md" || name == "OPERATING.md" || name == "QUICKSTART-CLUSTER.md" {
+				home.connect, stays = logServers(t, doc, home), name != "OPERATING.md"
 			}
 			for i, p := range doc.parts {
 				switch {
 				case p.kind == "file":
 					home.write(t, p)
 				case p.kind == "sh" && p.arg == "stays":
-					defer stay(t, shell(p, home))()
+					defer stay(t, shell(p, home), liveOutput)()
 					stays = true
+				case p.kind == "text" && p.arg == "live":
+					commands(t, name, &part{text: "cat '" + liveOutput + "'", line: p.line}, p, home, true)
 				case p.kind == "sh" && p.arg != "setup":
 					commands(t, name, p, doc.answer(i), home, stays)
 					ran++
@@ -68,16 +74,16 @@ func TestCommands(t *testing.T) {
 	}
 }
 
-// surroundings are those of the commands of a page.
+// surroundings is the environment in which the commands of a page run.
 type surroundings struct {
-	folder, bin string
-	connect     string // the address of a server; "": there is none
+	dir, bin string
+	connect  string // server address; empty if there is no cluster
 }
 
-// write writes the file of a block.
+// write creates the file that a file block describes.
 func (s surroundings) write(t *testing.T, p *part) {
 	t.Helper()
-	path := filepath.Join(s.folder, p.arg)
+	path := filepath.Join(s.dir, p.arg)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +92,8 @@ func (s surroundings) write(t *testing.T, p *part) {
 	}
 }
 
-// logServers starts three servers, each of which ships the files of a page in the folder of its name. It returns the address of one.
+// logServers starts three servers, each of which ships the page's files from the directory with its
+// name. It returns the address of one server.
 func logServers(t *testing.T, doc *document, home surroundings) string {
 	t.Helper()
 	for _, p := range doc.parts {
@@ -94,22 +101,29 @@ func logServers(t *testing.T, doc *document, home surroundings) string {
 			home.write(t, p)
 		}
 	}
-	c := process.New(t, filepath.Join(home.bin, "rainsql"), process.Options{Servers: 3, Args: []string{"--ship-logs", "--watch-logs", filepath.Join(home.folder, "{name}", "*")}})
+	c := process.New(t, filepath.Join(home.bin, "rainsql"), process.Options{Servers: 3, Args: []string{"--ship-logs", "--watch-logs", filepath.Join(home.dir, "{name}", "*")}})
 	return c.Servers[0].Addr()
 }
 
-// shell runs a block.
+// shell returns the command that runs a block.
 func shell(p *part, home surroundings) *exec.Cmd {
 	cmd := exec.Command("sh", "-e")
-	cmd.Dir = home.folder
+	cmd.Dir = home.dir
 	cmd.Stdin = strings.NewReader(p.text)
-	cmd.Env = []string{"RAINSQL_CONNECT=" + home.connect, "HOME=" + home.folder, "PATH=" + home.bin + string(os.PathListSeparator) + os.Getenv("PATH"), "TMPDIR=" + os.TempDir(), "LC_ALL=C.UTF-8", "TERM=dumb"}
+	cmd.Env = []string{"RAINSQL_CONNECT=" + home.connect, "HOME=" + home.dir, "PATH=" + home.bin + string(os.PathListSeparator) + os.Getenv("PATH"), "TMPDIR=" + os.TempDir(), "LC_ALL=C.UTF-8", "TERM=dumb"}
 	return cmd
 }
 
-// stay starts a block that runs until Ctrl-C, which end is.
-func stay(t *testing.T, cmd *exec.Cmd) (end func()) {
+// stay starts a block in the background, with its standard output redirected to a file. It returns
+// a function that interrupts the block.
+func stay(t *testing.T, cmd *exec.Cmd, output string) (end func()) {
 	t.Helper()
+	out, err := os.Create(output)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer out.Close()
+	cmd.Stdout = out
 	cmd.Args = append(cmd.Args, "-c", "exec "+strings.TrimSpace(readAll(cmd.Stdin)))
 	cmd.Stdin = nil
 	if err := cmd.Start(); err != nil {
@@ -117,16 +131,16 @@ func stay(t *testing.T, cmd *exec.Cmd) (end func()) {
 	}
 	return func() {
 		_ = cmd.Process.Signal(os.Interrupt)
-		_ = cmd.Wait() // it was interrupted
+		_ = cmd.Wait() // fails because of the interrupt
 	}
 }
 
 func readAll(r io.Reader) string {
-	b, _ := io.ReadAll(r) // of a string
+	b, _ := io.ReadAll(r) // reading a string cannot fail
 	return string(b)
 }
 
-// commands runs one block. With again it may take a while until it prints what it should.
+// commands runs one block and checks its output. If again is true, it retries for up to a minute.
 func commands(t *testing.T, name string, p, answer *part, home surroundings, again bool) {
 	t.Helper()
 	out, err := shell(p, home).CombinedOutput()

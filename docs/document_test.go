@@ -7,26 +7,24 @@ import (
 	"strings"
 )
 
-// document is a page, cut into what the test runs and the text between.
-// The parts, written one after the other, are the file again.
+// document is a page split into examples and prose. Concatenating the parts reproduces the file.
 type document struct{ parts []*part }
 
-// part is a fenced block, a row of the table of what is refused, or a line of prose.
+// part is a fenced block, a row of the table of unsupported features, or a line of prose.
 type part struct {
-	kind string // of a block the word behind the fence, or refused, or "" for prose
-	arg  string // NAME of a file block; fails or setup of commands; what is refused
-	text string // the content; of a refusal its example
-	want string // of a refusal the message
+	kind string // the block's language, refused, or "" for prose
+	arg  string // the word after the language, or the feature's name
+	text string // the block's contents, or the feature's example
+	want string // expected error message for an unsupported feature
 	line int
 }
 
-// kinds are the blocks that mean something here; all others are prose.
+// kinds lists the block languages that the tests interpret. Other blocks are treated as prose.
 var kinds = []string{"file", "rql", "rql-later", "sh", "csv", "text", "error"}
 
-// refused marks a row of the table in the section of that name.
 const (
 	refused        = "refused"
-	refusedSection = "## Not yet"
+	refusedSection = "## Unsupported features"
 	fence          = "```"
 )
 
@@ -69,7 +67,7 @@ func readDocument(path string) (*document, error) {
 	return d, nil
 }
 
-// refusal reads a row: | what | `example` | message |.
+// refusal parses a row of the form | feature | `example` | message |.
 func (p *part) refusal(line string) error {
 	cells := strings.Split(strings.Trim(line, "| "), " | ")
 	if len(cells) != 3 {
@@ -79,8 +77,8 @@ func (p *part) refusal(line string) error {
 	return nil
 }
 
-// answer returns the block with the output of the example at i: the next block,
-// if nothing but blank lines is in between.
+// answer returns the expected output of the example at index i. That is the next block, provided
+// that only blank lines separate the two.
 func (d *document) answer(i int) *part {
 	for _, p := range d.parts[i+1:] {
 		switch {
@@ -108,11 +106,10 @@ func (d *document) write(path string) error {
 	return os.WriteFile(path, []byte(sb.String()), 0o644)
 }
 
-// hole stands in an output for what differs from run to run; alone on a line
-// for any lines.
+// hole is a wildcard in expected output. It matches any text, including several lines.
 const hole = "…"
 
-// same compares an output with the one wanted.
+// same reports whether got matches want, which may contain holes.
 func same(got, want string) bool {
 	if got == want || !strings.Contains(want, hole) {
 		return got == want

@@ -14,43 +14,39 @@ import (
 	"testing"
 )
 
-// source is what the test reads off the code of the program.
+// source holds the errors and strings found in rainsql's source code.
 type source struct {
 	kinds    map[string]bool   // error types and Err… variables, as package.Name
-	messages map[string]string // messages of errors about files and programs that lack a cure: their constant part, and where it stands
-	literals []string          // all texts
+	messages map[string]string // position of each message that lacks a hint
+	literals []string          // all string literals
 }
 
-// notShown are kinds and messages that never reach a user: inner layers turn them into others.
+// notShown lists the error kinds and messages that never reach a user, because other layers convert
+// them.
 var notShown = []string{
-	"flat.ErrDamaged", "thrift.ErrShort", "encoding.ErrCode", "encoding.ErrEnd", // parts of "is damaged"
-	"namespace.ErrEntry", "namespace.ErrLeaseEnded", "namespace.ErrStale", // of the log of the store
-	"connect.ErrEnough", "pager.ErrLeft", // between a query and its reader
-	"admin.ErrProblems", "admin.ErrNoMatch", "admin.ErrIncomplete", "admin.ErrNoSuchFile", "stdio.ErrBrokenPipe", // exit statuses
-	"disks.ErrStopped",                                                           // of tests
-	"an aggregate was not resolved to a call", "cannot add up a column of Arrow", // of broken plans
+	"flat.ErrDamaged", "thrift.ErrShort", "encoding.ErrCode", "encoding.ErrEnd", // reported as "is damaged"
+	"namespace.ErrEntry", "namespace.ErrLeaseEnded", "namespace.ErrStale", // internal to the store's log
+	"connect.ErrEnough", "pager.ErrLeft", // the reader stopped early
+	"admin.ErrProblems", "admin.ErrNoMatch", "admin.ErrIncomplete", "admin.ErrNoSuchFile", "stdio.ErrBrokenPipe", // converted to exit statuses
+	"disks.ErrStopped", // used only in tests
+	"aggregate did not resolve to a function call", "cannot add up a column of Arrow", // invalid plans
 	"scan.Fault", "recast.Error", "functions.RowError", "functions.HintError", "functions.ErrStopped", "expr.FuncError", "connect.Error", "manual.NotFoundError",
 }
 
-// selfEvident are messages that name the wrong argument of a function: to correct it is the cure.
+// selfEvident lists messages that describe an invalid function argument, and so need no hint.
 var selfEvident = []string{
-	"is not the number of a Unicode character", "is not hexadecimal", "the bytes are not UTF-8", "in BYTES is not two hexadecimal digits",
-	"there is no date of year", "there is no time of hour", "there is no aggregate function", "there is no text to fill up with",
-	"the format is empty", "the list has no format to read by", "two groups are called", "no field", "an INTERVAL is not cut to",
-	"elements there is not", "which has no fields", "a key of json_object is NULL",
-	"the interval of a series goes forward in one part and backward in another", "which may begin in the middle of one",
-	"it has no name", "there is no column", "no logarithm of", "the result does not fit INTERVAL", "the rounded number does not fit",
-	"is no specifier of a format", "the format ends within a specifier", "re, and", // the specifiers follow
-	"the values of IN have no common type", "the branches of CASE have no common type", // the types and what to CAST follow
+	"aggregate function", "is a scalar function, not an aggregate function",
+	"a lambda can only be applied to a LIST, not", "the program name is empty",
+	"the values of IN have no common type", "the branches of CASE have no common type",
 }
 
-// inner are files of package expr whose errors say that a plan is broken, which
-// no query does.
+// inner lists the files of package expr whose errors report an invalid plan, which no query can
+// cause.
 var inner = []string{"marshal_", "unmarshal_", "compile", "eval.go", "kernel.go", "convert_argument.go", "resolve_overload.go"}
 
-// TestErrorsAreDocumented holds ERRORS.md to the code, both ways: every kind
-// of error is there, and every message about a file, a program or a value that
-// does not tell its cure itself; every message there is one that the program has.
+// TestErrorsAreDocumented checks that ERRORS.md matches the code. It must cover every error kind,
+// and every message about a file, program or value that has no hint. Every message that it quotes
+// must exist in the code.
 func TestErrorsAreDocumented(t *testing.T) {
 	b, err := os.ReadFile("ERRORS.md")
 	if err != nil {
@@ -74,7 +70,7 @@ func TestErrorsAreDocumented(t *testing.T) {
 	}
 	for part, at := range src.messages {
 		if part = strings.Trim(part, trimmed); len(part) > 5 && !slices.Contains(notShown, part) && !slices.Contains(selfEvident, part) && !strings.Contains(page, part) {
-			t.Errorf("the message %q (%s) has no cure: write one into it, as its Hint or behind a colon, or a line in ERRORS.md", part, at)
+			t.Errorf("the message %q (%s) suggests no fix; add a Hint or a suggestion after a colon, or document it in ERRORS.md", part, at)
 		}
 	}
 	for _, row := range regexp.MustCompile("(?m)^\\|.*? (`.*?`) \\|").FindAllStringSubmatch(page, -1) {
@@ -89,10 +85,10 @@ func TestErrorsAreDocumented(t *testing.T) {
 	}
 }
 
-// trimmed is what may stand at the ends of a constant part of a message.
+// trimmed lists the characters that are ignored at either end of a message fragment.
 const trimmed = ` "',:;`
 
-// readSource parses all packages of the program.
+// readSource parses all non-test Go files of the binary.
 func readSource(t *testing.T) *source {
 	t.Helper()
 	src := &source{kinds: map[string]bool{}, messages: map[string]string{}}
@@ -115,6 +111,7 @@ func readSource(t *testing.T) *source {
 		if err != nil {
 			return err
 		}
+		joinLiterals(f)
 		src.read(f, files)
 		return nil
 	})
@@ -122,6 +119,28 @@ func readSource(t *testing.T) *source {
 		t.Fatal(err)
 	}
 	return src
+}
+
+// joinLiterals merges each string literal that is concatenated with the one before it into that one,
+// so that a message reads the same however it is wrapped.
+func joinLiterals(f *ast.File) {
+	for n := range ast.Preorder(f) {
+		sum, ok := n.(*ast.BinaryExpr)
+		if !ok || sum.Op != token.ADD {
+			continue
+		}
+		left := sum.X
+		if inner, ok := left.(*ast.BinaryExpr); ok && inner.Op == token.ADD {
+			left = inner.Y
+		}
+		a, _ := left.(*ast.BasicLit)
+		b, _ := sum.Y.(*ast.BasicLit)
+		if a != nil && b != nil && a.Kind == token.STRING && b.Kind == token.STRING {
+			first, _ := strconv.Unquote(a.Value)
+			second, _ := strconv.Unquote(b.Value)
+			a.Value, b.Value = strconv.Quote(first+second), `""`
+		}
+	}
 }
 
 func (s *source) read(f *ast.File, files *token.FileSet) {
@@ -154,14 +173,14 @@ func (s *source) read(f *ast.File, files *token.FileSet) {
 						}
 					}
 				}
-				if msg != nil && !hint && !hasCure(msg) {
+				if msg != nil && !hint && !hasSuggestion(msg) {
 					s.messages[longest(msg)] = files.Position(n.Pos()).String()
 				}
 			}
 		case *ast.CallExpr:
 			if f.Name.Name == "expr" && (createsError(n) || strings.HasSuffix(text(n), ".Errorf")) && len(n.Args) > 0 {
 				at := files.Position(n.Pos())
-				if !hasCure(n.Args[0]) && !slices.ContainsFunc(inner, func(name string) bool { return strings.HasPrefix(filepath.Base(at.Filename), name) }) {
+				if !hasSuggestion(n.Args[0]) && !slices.ContainsFunc(inner, func(name string) bool { return strings.HasPrefix(filepath.Base(at.Filename), name) }) {
 					s.messages[longest(n.Args[0])] = at.String()
 				}
 			}
@@ -180,7 +199,7 @@ func createsError(e ast.Expr) bool {
 	return name == "errors.New" || strings.HasPrefix(name, "errkind.") && strings.HasSuffix(name, ".New")
 }
 
-// text is a name as it is written: Error, connect.Error, *Error, errors.New(…).
+// text returns the source text of a name, or of the function in a call.
 func text(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.Ident:
@@ -195,15 +214,15 @@ func text(e ast.Expr) string {
 	return ""
 }
 
-// cure is what messages say behind their fault: what would be right, or what to do.
-var cure = regexp.MustCompile(`[:;] .*[a-z]{3}|\b(takes?|needs?|must be|made of|constant|is a STRING|is written|such as|of a LIST)\b|above zero`)
+// suggestion matches the part of a message that says what is valid or what to do.
+var suggestion = regexp.MustCompile(`[:;] .*[a-z]{3}|\b(takes?|needs?|requires?|must be|constant|such as)\b`)
 
-// hasCure reports whether a message tells its cure in its constant text.
-func hasCure(msg ast.Expr) bool {
+// hasSuggestion reports whether the constant text of a message suggests a fix.
+func hasSuggestion(msg ast.Expr) bool {
 	found := false
 	ast.Inspect(msg, func(n ast.Node) bool {
 		if lit, ok := n.(*ast.BasicLit); ok && lit.Kind == token.STRING {
-			if v, err := strconv.Unquote(lit.Value); err == nil && cure.MatchString(verb.ReplaceAllString(v, "")) {
+			if v, err := strconv.Unquote(lit.Value); err == nil && suggestion.MatchString(verb.ReplaceAllString(v, "")) {
 				found = true
 			}
 		}
@@ -214,8 +233,8 @@ func hasCure(msg ast.Expr) bool {
 
 var verb = regexp.MustCompile(`%[-+ #0-9.]*[a-zA-Z]`)
 
-// longest is the longest constant part of a message: of a text, of the format
-// of a Sprintf, of texts that are joined.
+// longest returns the longest constant fragment of a message, between its format verbs and
+// operands.
 func longest(e ast.Expr) string {
 	best := ""
 	ast.Inspect(e, func(n ast.Node) bool {

@@ -20,15 +20,15 @@ var rewrite = flag.Bool("rewrite", false, "write down what the examples give now
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// params are those that the document says its examples are run with.
+// params holds the parameters that the manual's examples use.
 var params = map[string]string{"fruit": "pear", "most": "2"}
 
-// variants are the ways in which every example must give the same.
+// variants lists the configurations in which every example must produce the same result.
 var variants = []engine.Config{{Parallelism: 1}, {Parallelism: 4}, {Parallelism: 4, SplitBytes: 16}}
 
-// TestExamples runs the pages with queries from top to bottom: their files are
-// made, their examples must give what stands under them, and what they say is
-// refused must be.
+// TestExamples runs the RQL examples of each page from top to bottom. It creates the page's files,
+// compares each result with the block below the example, and checks that unsupported features are
+// rejected.
 func TestExamples(t *testing.T) {
 	for _, name := range []string{"LANGUAGE.md", "FILES.md", "RECIPES.md"} {
 		t.Run(name, func(t *testing.T) {
@@ -53,7 +53,7 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// examples runs those of a page and says how many there are.
+// examples runs the examples of a page and returns their number.
 func examples(t *testing.T, name string, doc *document) int {
 	t.Helper()
 	answers := map[*part]bool{}
@@ -70,7 +70,7 @@ func examples(t *testing.T, name string, doc *document) int {
 			example(t, name, p, answer)
 			ran++
 		case "sh":
-			answers[doc.answer(i)] = true // TestCommands runs it
+			answers[doc.answer(i)] = true // checked by TestCommands
 		case "rql-later":
 			if _, err := parser.Parse("query.rql", p.text); err != nil {
 				t.Errorf("%s:%d: %v", name, p.line, err)
@@ -87,13 +87,13 @@ func examples(t *testing.T, name string, doc *document) int {
 	return ran
 }
 
-// example runs one and compares what it gives with what stands under it.
+// example runs one example in every variant and checks its result.
 func example(t *testing.T, name string, p, answer *part) {
 	t.Helper()
 	for i, cfg := range variants {
-		cfg.Store = sdfs.Config{Dir: ".sdfs"} // in the folder of the test
+		cfg.Store = sdfs.Config{Dir: ".sdfs"} // relative to the test's directory
 		if answer != nil && answer.kind == "text" && cfg.SplitBytes != 0 {
-			continue // a plan tells how many tasks its stages have, which is a matter of size
+			continue // the number of tasks in a plan depends on the split size
 		}
 		got, err := enginetest.Run(t, cfg, params, "query.rql", strings.TrimSpace(p.text))
 		switch {
@@ -118,7 +118,7 @@ func example(t *testing.T, name string, p, answer *part) {
 	}
 }
 
-// refusal checks that something is still refused, and with these words.
+// refusal checks that an unsupported feature is rejected with the documented message.
 func refusal(t *testing.T, name string, p *part) {
 	t.Helper()
 	_, err := enginetest.Run(t, variants[0], params, "query.rql", strings.TrimSpace(p.text))

@@ -14,13 +14,14 @@ import (
 )
 
 const (
-	rowBreak = " / "                             // between the rows of an answer
-	follows  = "FROM './fruit.csv' "             // stands before an example that begins with |>
-	refusals = "| example | instead |"           // the head of the table of what is refused
-	answers  = "| example | gives | elsewhere |" // and of the table of what gives something else
+	rowBreak = " / "                          // separates the rows of a result
+	follows  = "FROM './fruit.csv' "          // prepended to an example that starts with |>
+	refusals = "| example | hint |"           // header of the table of unsupported syntax
+	answers  = "| example | result | notes |" // header of the table of dialect differences
 )
 
-// TestSQL runs the examples of SQL.md over the files of LANGUAGE.md. What is said to be refused must be, with that hint.
+// TestSQL runs the examples in SQL.md on the files from LANGUAGE.md, and checks that unsupported
+// syntax is rejected with the documented hint.
 func TestSQL(t *testing.T) {
 	path, err := filepath.Abs("SQL.md")
 	if err != nil {
@@ -64,7 +65,7 @@ func TestSQL(t *testing.T) {
 		if table == refusals {
 			said = hint(t, example)
 		} else {
-			said = gives(t, example)
+			said = resultLine(t, example)
 		}
 		if !strings.HasPrefix(want, said) {
 			t.Errorf("SQL.md:%d: %s\nsays %s\nbut  %s", p.line, example, want, said)
@@ -77,7 +78,7 @@ func TestSQL(t *testing.T) {
 
 var bar = regexp.MustCompile(`[^\\]\|`)
 
-// tableRow cuts a row of a table into its cells, in which \| stands for |.
+// tableRow splits a table row into cells and unescapes \|.
 func tableRow(line string) []string {
 	line = strings.TrimSuffix(strings.TrimPrefix(line, "|"), "|")
 	var cells []string
@@ -87,7 +88,7 @@ func tableRow(line string) []string {
 	return cells
 }
 
-// hint runs what must be refused, and returns what to write instead.
+// hint runs a query that must be rejected, and returns the hint of its error.
 func hint(t *testing.T, example string) string {
 	t.Helper()
 	_, err := runExample(t, example)
@@ -101,8 +102,8 @@ func hint(t *testing.T, example string) string {
 	return "`" + diags.List[0].Msg + "`"
 }
 
-// gives runs what must run, and returns its rows in one line.
-func gives(t *testing.T, example string) string {
+// resultLine runs a query and returns its rows on one line.
+func resultLine(t *testing.T, example string) string {
 	t.Helper()
 	out, err := runExample(t, example)
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"strings"
 )
 
-// blockKind is the kind of a block.
 type blockKind uint8
 
 const (
@@ -16,31 +15,31 @@ const (
 	tableBlock
 )
 
-// block is a part of a page that stands by itself.
+// block is a block-level Markdown element, such as a paragraph or a table.
 type block struct {
 	kind  blockKind
-	level int        // of a heading
-	text  []span     // of a heading or a paragraph
-	info  string     // of code: the text behind its fence
-	lines []string   // of code
-	items [][]span   // of a list
-	first int        // number of a list's first item; 0: it has bullets
-	rows  [][][]span // of a table: rows, cells; the first row is its head
+	level int        // heading level
+	text  []span     // text of a heading or paragraph
+	info  string     // info string of a code block
+	lines []string   // lines of a code block
+	items [][]span   // items of a list
+	first int        // number of the first list item; 0 for bullets
+	rows  [][][]span // table cells by row; the first row is the header
 }
 
-// reader reads Markdown, as much of it as the pages in docs use: headings, paragraphs, lists of short items,
-// fenced and indented code, tables, comments; in text code spans, bold and italic type, links and <br>.
-// Marks that it does not know stay as they are written.
+// reader parses the subset of Markdown that the manual uses: headings, paragraphs, simple lists,
+// fenced and indented code, tables, comments, code spans, emphasis, links and <br>. Unknown markup
+// is kept as text.
 //
-// Readers of all Markdown compile patterns and fill tables when they are loaded, which every query would
-// pay for. A test holds this one to goldmark on every page.
+// Complete Markdown libraries do work at initialization, which would slow down every query. A test
+// checks that this parser agrees with goldmark on every page.
 type reader struct {
-	quote  bool     // code spans between backticks: there are no colours to tell them by
-	lines  []string // the lines to read
-	blocks []block  // the blocks read
+	quote  bool     // keep backticks around code, because color is off
+	lines  []string // remaining input
+	blocks []block  // output so far
 }
 
-// read cuts a page into its blocks.
+// read parses a page into blocks.
 func read(page string, color bool) []block {
 	r := &reader{quote: !color, lines: strings.Split(strings.TrimSuffix(page, "\n"), "\n")}
 	for len(r.lines) > 0 {
@@ -49,12 +48,12 @@ func read(page string, color bool) []block {
 	return r.blocks
 }
 
-// next reads a block, or skips an empty line or a comment.
+// next reads a block, or skips an empty line, an image or a comment.
 func (r *reader) next() {
 	line := r.lines[0]
 	level, title := headingOf(line)
 	switch {
-	case strings.TrimSpace(line) == "":
+	case strings.TrimSpace(line) == "", strings.HasPrefix(line, "!["):
 		r.lines = r.lines[1:]
 	case level > 0:
 		r.lines = r.lines[1:]
@@ -79,8 +78,7 @@ func (r *reader) next() {
 
 func (r *reader) add(b block) { r.blocks = append(r.blocks, b) }
 
-// take gives the lines before the first that does not belong to the others, and leaves them behind. The
-// caller owns them.
+// take consumes lines as long as belongs returns true, and returns them. The caller owns the slice.
 func (r *reader) take(belongs func(i int, line string) bool) []string {
 	n := 0
 	for n < len(r.lines) && belongs(n, r.lines[n]) {
@@ -91,14 +89,14 @@ func (r *reader) take(belongs func(i int, line string) bool) []string {
 	return taken
 }
 
-// startsBlock reports whether a line ends the text before it.
+// startsBlock reports whether line terminates the preceding paragraph.
 func startsBlock(line string) bool {
 	level, _ := headingOf(line)
 	number, _ := listItem(line)
 	return strings.TrimSpace(line) == "" || level > 0 || number >= 0 || strings.HasPrefix(line, fence) || strings.HasPrefix(line, "<!--")
 }
 
-// headingOf is the level of a heading, and its text; 0 is none.
+// headingOf returns the level and title of a heading. The level is 0 if line is not a heading.
 func headingOf(line string) (level int, title string) {
 	hashes, title, ok := strings.Cut(line, " ")
 	if !ok || hashes == "" || len(hashes) > 6 || strings.Trim(hashes, "#") != "" {
@@ -107,7 +105,6 @@ func headingOf(line string) (level int, title string) {
 	return len(hashes), strings.TrimSpace(title)
 }
 
-// fence stands before and after code.
 const fence = "```"
 
 func (r *reader) fenced() {
@@ -127,13 +124,14 @@ func (r *reader) indented() {
 	}) {
 		lines = append(lines, strings.TrimPrefix(line, codeIndent))
 	}
-	for strings.TrimSpace(lines[len(lines)-1]) == "" { // the first is not empty
+	for strings.TrimSpace(lines[len(lines)-1]) == "" { // the first line is never empty
 		lines = lines[:len(lines)-1]
 	}
 	r.add(block{kind: codeBlock, lines: lines})
 }
 
-// listItem is the number before an item of a list, 0 for a bullet, and where its text begins; -1 is no item.
+// listItem returns the number of a list item and the offset of its text. The number is 0 for a
+// bullet and -1 if line is not a list item.
 func listItem(line string) (number, at int) {
 	if strings.HasPrefix(line, "- ") {
 		return 0, 2
@@ -160,7 +158,7 @@ func (r *reader) list() {
 	r.add(b)
 }
 
-// joinTrimmed changes the lines.
+// joinTrimmed trims the lines in place and joins them.
 func joinTrimmed(lines []string) string {
 	for i, line := range lines {
 		lines[i] = strings.TrimSpace(line)
@@ -168,9 +166,9 @@ func joinTrimmed(lines []string) string {
 	return strings.Join(lines, "\n")
 }
 
-// isRule reports whether a line is the second of a table: | --- | --- |
+// isRule reports whether line is the delimiter row of a table, such as | --- | --- |.
 func isRule(line string) bool {
-	return strings.Contains(line, "|") && strings.Contains(line, "-") && strings.Trim(line, "|- ") == ""
+	return strings.Contains(line, "|") && strings.Contains(line, "-") && strings.Trim(line, "|-: ") == ""
 }
 
 func (r *reader) table() {
@@ -193,7 +191,7 @@ func (r *reader) table() {
 	r.add(b)
 }
 
-// cells cuts a line of a table at its bars. A bar behind a backslash is one of the text, in code, too.
+// cells splits a table row into cells. An escaped bar is part of the text, even inside code.
 func cells(line string) []string {
 	line = strings.TrimPrefix(strings.TrimSpace(line), "|")
 	var list []string
@@ -205,7 +203,7 @@ func cells(line string) []string {
 			continue
 		}
 		text = strings.TrimSpace(text + before)
-		if !bar && text == "" { // behind the last bar
+		if !bar && text == "" { // text after the last bar
 			return list
 		}
 		list = append(list, text)

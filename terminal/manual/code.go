@@ -2,11 +2,11 @@ package manual
 
 import "strings"
 
-// codeIndent sets code off from text.
 const codeIndent = "    "
 
-// code writes the lines of a block so that they work when they are copied, and without an indent: shell commands and files as they are, for a line end
-// within a line would be part of them; queries with further line ends between words. A program's answer is indented, faint, and cut anywhere.
+// code writes a code block so that it still works when copied. Shell commands and files are written
+// unchanged, and queries are wrapped only between words. Program output is indented and dimmed, and
+// may be wrapped anywhere.
 func (p *printer) code(b block) {
 	kind, name, _ := strings.Cut(b.info, " ")
 	indent, s := codeIndent, style(0)
@@ -36,12 +36,12 @@ func (p *printer) code(b block) {
 	}
 }
 
-// query follows the text of a query from line to line.
+// query tracks quoting across the lines of a query.
 type query struct {
-	quote byte // the one that is open; 0: none is
+	quote byte // the open quote character, or 0
 }
 
-// parts cuts a line that is too long at blanks between words. What stands in quotes, and a comment, stays on its line.
+// parts wraps a long line at spaces. It never breaks a quoted string or a comment.
 func (q *query) parts(line string, width int) []string {
 	var parts []string
 	begin, blank := 0, -1
@@ -74,8 +74,8 @@ func (q *query) parts(line string, width int) []string {
 	return append(parts, line[begin:])
 }
 
-// breakLine cuts a line of code that is too long, at a blank if there is one
-// in its second half. The parts behind the first leave room for two columns.
+// breakLine wraps a long line of code, at a space in its second half if there is one. Continuation
+// lines leave room for a two-column indent.
 func breakLine(line string, width int) []string {
 	width = max(width, 4)
 	var parts []string

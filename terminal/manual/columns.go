@@ -2,22 +2,20 @@ package manual
 
 import "strings"
 
-// columnGap stands between the columns of a table.
 const columnGap = "  "
 
-// table writes rows in columns, each as wide as it must be if there is room
-// for that, and cells on several lines otherwise.
+// table writes rows in aligned columns, and wraps cells if the table is too wide.
 func (p *printer) table(rows [][][]span) {
 	for _, cells := range rows {
 		for _, text := range cells {
 			if len(text) == 1 && text[0].style&coded != 0 {
-				text[0].text = strings.Trim(text[0].text, "`") // a column of names needs no quotes
+				text[0].text = strings.Trim(text[0].text, "`") // omit backticks in a column of names
 			}
 		}
 	}
 	room := p.width - len(columnGap)*(len(rows[0])-1)
 	widths := fitColumnWidths(rows, room)
-	loose := false // cells on several lines want air between the rows
+	loose := false // separate multi-line rows with a blank line
 	laid := make([][][][]span, len(rows))
 	for i, cells := range rows {
 		laid[i] = make([][][]span, len(widths))
@@ -33,7 +31,7 @@ func (p *printer) table(rows [][][]span) {
 			p.w.WriteByte('\n')
 		}
 		if i == 0 && empty(rows[0]) {
-			continue // Markdown has no table without a head
+			continue // Markdown requires a header, even an empty one
 		}
 		p.row(cells, widths)
 		if i == 0 {
@@ -46,7 +44,7 @@ func (p *printer) table(rows [][][]span) {
 	}
 }
 
-// empty reports whether no cell says anything.
+// empty reports whether all cells are empty.
 func empty(cells [][]span) bool {
 	for _, c := range cells {
 		if length(c) > 0 {
@@ -56,7 +54,7 @@ func empty(cells [][]span) bool {
 	return true
 }
 
-// row writes the lines of its cells side by side.
+// row writes one table row, whose cells may have several lines.
 func (p *printer) row(cells [][][]span, widths []int) {
 	height := 1
 	for _, c := range cells {
@@ -70,7 +68,7 @@ func (p *printer) row(cells [][][]span, widths []int) {
 			if i < len(cells[c]) {
 				text = cells[c][i]
 			}
-			if len(text) > 0 { // blanks only before something
+			if len(text) > 0 { // avoid trailing spaces
 				line = append(line, span{strings.Repeat(" ", pad), 0})
 				line = append(line, text...)
 				pad = 0
@@ -81,7 +79,8 @@ func (p *printer) row(cells [][][]span, widths []int) {
 	}
 }
 
-// fitColumnWidths gives each column the width of its longest cell or, where that is too much, less to the widest ones.
+// fitColumnWidths sizes each column to its longest cell, then narrows the widest columns until the
+// table fits.
 func fitColumnWidths(rows [][][]span, maxWidth int) []int {
 	widths := make([]int, len(rows[0]))
 	for _, cells := range rows {
@@ -102,7 +101,7 @@ func fitColumnWidths(rows [][][]span, maxWidth int) []int {
 	return widths
 }
 
-// longest is how many columns the longest line of a cell takes.
+// longest returns the width of the longest line in a cell.
 func longest(cell []span) int {
 	most, from := 0, 0
 	for i, s := range cell {

@@ -13,9 +13,8 @@ import (
 	"github.com/yuin/goldmark/util"
 )
 
-// TestAgainstGoldmark reads every page twice: as the program does, and with a library that knows all of
-// Markdown. Where they differ, or the library finds what the program does not know, the page has to say it
-// otherwise or the reader in blocks.go has to learn it.
+// TestAgainstGoldmark parses every page with both our parser and goldmark. If it fails, either
+// simplify the page's Markdown or extend the parser in blocks.go.
 func TestAgainstGoldmark(t *testing.T) {
 	texts := map[string]string{
 		"code": "```\nopen\n\n", "code 2": "    a\n\n      b\n\n\ntext\n    goes on", "code 3": "text\n```sh\n\n a\n```\ntext", "none": "", "blank": "\n \n",
@@ -47,7 +46,7 @@ func TestAgainstGoldmark(t *testing.T) {
 	}
 }
 
-// dump writes blocks down for comparison. Where text of one style is cut into spans does not matter.
+// dump serializes blocks for comparison, ignoring how text of one style is divided into spans.
 func dump(blocks []block) []string {
 	show := func(list []span) string {
 		s, last := "", style(0)
@@ -80,7 +79,7 @@ func dump(blocks []block) []string {
 	return list
 }
 
-// known turns what goldmark reads into what we know.
+// known converts goldmark's syntax tree to our blocks.
 type known struct {
 	reader
 	t    *testing.T
@@ -105,7 +104,9 @@ func (k *known) document() {
 		case *ast.Heading:
 			k.add(block{kind: headingBlock, level: n.Level, text: k.spans(n, bold)})
 		case *ast.Paragraph:
-			k.add(block{text: k.spans(n, 0)})
+			if n.ChildCount() > 1 || n.FirstChild().Kind() != ast.KindImage {
+				k.add(block{text: k.spans(n, 0)})
+			}
 		case *ast.FencedCodeBlock:
 			b := block{kind: codeBlock, lines: k.lines(n)}
 			if n.Info != nil {
@@ -137,7 +138,7 @@ func (k *known) document() {
 				b.rows = append(b.rows, cells)
 			}
 			k.add(b)
-		case *ast.HTMLBlock: // a comment
+		case *ast.HTMLBlock: // an HTML comment
 			if !strings.HasPrefix(k.lines(n)[0], "<!--") {
 				k.unknown(n)
 			}
@@ -190,7 +191,7 @@ func (k *known) spans(n ast.Node, s style) []span {
 	return list
 }
 
-// raw is the text of a code span.
+// raw returns the text of a code span.
 func (k *known) raw(n *ast.CodeSpan) string {
 	s := ""
 	for c := n.FirstChild(); c != nil; c = c.NextSibling() {

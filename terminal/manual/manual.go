@@ -1,7 +1,6 @@
-// Package manual has the texts of `rainsql help TOPIC` and \h in the prompt: the
-// sections of the pages in docs, and a page for each function, setting and the
-// like, made of the tables that the program itself works by. There is no
-// second text that could say something else.
+// Package manual provides the topics for `rainsql help TOPIC` and the prompt's \h command. Topics
+// are generated from the pages in docs and from the engine's own tables of functions and settings,
+// so there is no separate help text to keep in sync.
 package manual
 
 import (
@@ -17,66 +16,66 @@ import (
 // Kind is the kind of a topic.
 type Kind string
 
-// The kinds of topics, in the order in which a list shows them.
+// The kinds of topics.
 const (
-	Page      Kind = "page"      // a document from its beginning to its end
+	Page      Kind = "page"      // a whole document
 	Verb      Kind = "verb"      // a step of a pipeline
-	Statement Kind = "statement" // the statements of a script other than pipelines
-	Section   Kind = "section"   // a section of the language reference
-	Recipe    Kind = "recipe"    // an everyday question, and the query that answers it
+	Statement Kind = "statement" // a statement other than a pipeline
+	Feature   Kind = "feature"   // a feature of other systems, and its equivalent in rainsql
+	Section   Kind = "section"   // a section of the language or file reference
+	Recipe    Kind = "recipe"    // a query for a common task
 	Error     Kind = "error"     // a family of errors
-	Task      Kind = "task"      // what to do with servers, logs and streams
-	Setting   Kind = "setting"   // what SET and --set change
-	Command   Kind = "command"   // what begins with \ at the prompt
-	Category  Kind = "category"  // functions of one kind
+	Task      Kind = "task"      // a section about streams, clients, logs or servers
+	Internals Kind = "internals" // a section about the implementation
+	Setting   Kind = "setting"   // a setting for SET and --set
+	Command   Kind = "command"   // a backslash command of the prompt
+	Category  Kind = "category"  // a group of functions
 	Function  Kind = "function"
+	Term      Kind = "term" // a glossary entry
 )
 
-var kindOrder = []Kind{Page, Verb, Statement, Recipe, Section, Task, Error, Setting, Command, Category, Function}
-
-// Topic is something to read about.
-type Topic struct {
-	Name  string   // as a list shows it: FILTER, substring, memory_limit
-	Title string   // one line about the topic
-	Kind  Kind     // of several texts under one name that of the first
-	Also  []string // other names that lead to it
-	text  string   // Markdown, beginning with a heading
+// kindOrder is the order in which topics are listed, and concatenated if they share a name.
+var kindOrder = []Kind{
+	Page, Verb, Statement, Feature, Recipe, Section, Task, Error, Internals, Setting, Command, Category, Function, Term,
 }
 
-// Markdown is the text of the topic. It begins with a heading.
+// Topic is one help text.
+type Topic struct {
+	Name  string   // display name, such as FILTER, substring or memory_limit
+	Title string   // one-line description
+	Kind  Kind     // if several topics share the name, the kind of the first
+	Also  []string // other names that find the topic
+	text  string
+}
+
+// Markdown returns the text of the topic, which starts with a heading.
 func (t Topic) Markdown() string { return t.text }
 
-// NotFoundError means that there is no topic of a name.
+// NotFoundError reports that no topic matches a name.
 type NotFoundError struct {
 	Name string
-	Near []string // topics whose names are like it, the nearest first
-	In   []string // without those, topics in whose text it is
-	List string   // what lists all topics; "" is help topics, as at the prompt
+	Near []string // similar topic names, closest first
+	List string   // command that lists all topics; "help topics" if empty
 }
 
-// Error names similar topics, or those that have the word, or the command that lists all.
 func (e *NotFoundError) Error() string {
-	list := "'" + cmp.Or(e.List, "help topics") + "' lists what there is"
-	if len(e.Near) == 0 && len(e.In) > 0 {
-		return fmt.Sprintf("no topic is called %q, but it is in %s; %s", e.Name, strings.Join(e.In, ", "), list)
-	}
+	list := "'" + cmp.Or(e.List, "help topics") + "' lists all topics"
 	if len(e.Near) == 0 {
 		return fmt.Sprintf("no help on %q; %s", e.Name, list)
 	}
 	return fmt.Sprintf("no help on %q: did you mean %s? %s", e.Name, strings.Join(e.Near, ", "), list)
 }
 
-// topicIndex is all topics, by their names.
 type topicIndex struct {
 	topics []Topic
-	byName map[string][]int // a name in its plain form: indexes of topics
-	names  []string         // plain forms, sorted
+	byName map[string][]int // indexes into topics, by normalized name
+	names  []string         // sorted keys of byName
 }
 
-// openIndex reads the pages once; they are part of the program.
+// openIndex builds the index on first use, to keep startup cheap.
 var openIndex = sync.OnceValue(func() *topicIndex {
 	b := &topicIndex{byName: map[string][]int{}}
-	b.topics = append(b.topics, pages()...)
+	b.topics = append(b.topics, pageTopics()...)
 	b.topics = append(b.topics, settings()...)
 	b.topics = append(b.topics, functions()...)
 	b.topics = append(b.topics, contentsTopic(b.topics))
@@ -98,31 +97,31 @@ var openIndex = sync.OnceValue(func() *topicIndex {
 	return b
 })
 
-// Topics lists all there is to read: by kind, and in one kind in the order of
-// the pages. The caller owns the slice.
+// Topics returns all topics, sorted by kind and then in the order of the
+// manual. The caller owns the slice.
 func Topics() []Topic { return slices.Clone(openIndex().topics) }
 
-// Names lists the names under which Find finds something, in small letters and
-// in order, for completion. The caller owns the slice.
+// Names returns all topic names and synonyms, lowercase and sorted, for
+// completion. The caller owns the slice.
 func Names() []string { return slices.Clone(openIndex().names) }
 
-// Find returns the topic of a name: of a verb, a statement, a
-// function, a setting, an option, a format, a type or the title of a section,
-// in any case. Where a name means several things (SET is a verb and a
-// statement) the topic has the text of all of them. The error is a
-// *NotFoundError.
+// Find returns the topic with the given name or synonym, ignoring case. If the name has several
+// meanings (SET is both a verb and a statement), the result contains all of their texts. If no topic
+// has the name, Find searches the text of the manual. The error is a *NotFoundError.
 func Find(name string) (Topic, error) {
-	b := openIndex()
-	at := b.byName[normalizeName(name)]
+	b, key := openIndex(), normalizeName(name)
+	at := b.byName[key]
 	if len(at) == 0 {
-		at = b.uniqueBeginning(normalizeName(name))
+		at = b.withSimilarName(key)
 	}
 	if len(at) == 0 {
-		missing := &NotFoundError{Name: strings.TrimSpace(name), Near: b.suggestNames(normalizeName(name))}
-		if len(missing.Near) == 0 {
-			missing.In = b.searchTexts(normalizeName(name))
+		at = b.withUniquePrefix(key)
+	}
+	if len(at) == 0 {
+		if t, ok := b.search(key); ok {
+			return t, nil
 		}
-		return Topic{}, missing
+		return Topic{}, &NotFoundError{Name: strings.TrimSpace(name), Near: b.suggestNames(key)}
 	}
 	t := b.topics[at[0]]
 	for _, i := range at[1:] {
@@ -131,8 +130,9 @@ func Find(name string) (Topic, error) {
 	return t, nil
 }
 
-// uniqueBeginning returns the topic whose name begins with several words, if there is just one.
-func (b *topicIndex) uniqueBeginning(words string) (at []int) {
+// withUniquePrefix returns the topics of the only name that starts with words. A single word is not
+// enough to match.
+func (b *topicIndex) withUniquePrefix(words string) (at []int) {
 	if !strings.Contains(words, " ") {
 		return nil
 	}
@@ -148,8 +148,8 @@ func (b *topicIndex) uniqueBeginning(words string) (at []int) {
 	return at
 }
 
-// normalizeName returns the form in which names are compared: small letters, one blank between words, without marks that a user may put around it:
-// quotes, the () of a call, the ; of a statement.
+// normalizeName lowercases a name, collapses its whitespace, and removes surrounding quotes and a
+// trailing () or semicolon.
 func normalizeName(name string) string {
 	name = strings.ToLower(strings.TrimSpace(name))
 	if n := strings.Trim(name, "`'\";"); n != "" {
@@ -159,11 +159,10 @@ func normalizeName(name string) string {
 	return strings.Join(strings.Fields(name), " ")
 }
 
-// maxSuggestions is how many suggestions a reader can choose among.
 const maxSuggestions = 4
 
-// suggestNames finds the names that a mistyped one may mean: the nearest by its letters, then names with the word in them, and those of whole words
-// first.
+// suggestNames returns names that the user may have meant: first the closest spelling, then names
+// that contain word as a whole word, then names that contain it as a substring.
 func (b *topicIndex) suggestNames(word string) []string {
 	var found []string
 	add := func(name string) {
@@ -187,41 +186,7 @@ func (b *topicIndex) suggestNames(word string) []string {
 	return found
 }
 
-// searchTexts finds the topics in whose text all of the words are, those with most of them first.
-func (b *topicIndex) searchTexts(words string) []string {
-	type hit struct {
-		name  string
-		times int
-	}
-	var hits []hit
-	for _, t := range b.topics {
-		if t.Kind == Page || t.Kind == Function || t.Kind == Category || words == "" {
-			continue // pages are there by their sections
-		}
-		text, times := strings.ToLower(t.text), 0
-		for word := range strings.FieldsSeq(words) {
-			n := strings.Count(text, word)
-			if n == 0 {
-				times = 0
-				break
-			}
-			times += n
-		}
-		if times > 0 {
-			hits = append(hits, hit{"'" + strings.ToLower(t.Name) + "'", times})
-		}
-	}
-	slices.SortStableFunc(hits, func(x, y hit) int { return cmp.Compare(y.times, x.times) })
-	var names []string
-	for _, h := range hits {
-		if len(names) < maxSuggestions && !slices.Contains(names, h.name) {
-			names = append(names, h.name)
-		}
-	}
-	return names
-}
-
-// displayName returns a name as the pages write it, in capital letters or small ones.
+// displayName returns a normalized name with the capitalization used in the manual.
 func (b *topicIndex) displayName(name string) string {
 	t := b.topics[b.byName[name][0]]
 	for _, n := range append([]string{t.Name}, t.Also...) {

@@ -2,7 +2,9 @@ package manual
 
 import (
 	"errors"
+	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,7 +14,6 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// TestEverythingHasATopic walks the lists that the program itself works by.
 func TestEverythingHasATopic(t *testing.T) {
 	names := append([]string{"LET", "CREATE FUNCTION", "DROP FUNCTION", "DESCRIBE", "EXPLAIN", "EXPLAIN ANALYZE", "SUMMARIZE", "SHOW", "topics",
 		"tutorial", "types", "row_number", "lag", "tumble", "csv", "parquet", "delimiter", "on_error", "timeout", "DECIMAL"}, parser.Verbs()...)
@@ -34,12 +35,11 @@ func TestEverythingHasATopic(t *testing.T) {
 	}
 }
 
-// TestNamesOfSections holds the lists of names to the headings.
+// TestNamesOfSections checks that the section titles in the code exist in the manual.
 func TestNamesOfSections(t *testing.T) {
 	titles := map[string]bool{}
-	for _, page := range []string{docs.Language, docs.Files, docs.SQL, docs.Errors, docs.Recipes, docs.Streams, docs.Places, docs.Logs, docs.Install,
-		docs.Operating, docs.Security, docs.Upgrades} {
-		for _, s := range splitSections(page) {
+	for _, p := range allPages() {
+		for _, s := range splitSections(p.text) {
 			titles[s.title] = true
 		}
 	}
@@ -51,15 +51,12 @@ func TestNamesOfSections(t *testing.T) {
 	for title := range shortNames {
 		check(title)
 	}
-	for title := range alsoOf {
-		check(title)
-	}
-	for title := range signposts {
+	for title := range formerNames {
 		check(title)
 	}
 	for _, s := range splitSections(docs.Recipes) {
-		if s.level > 1 && len(alsoOf[s.title]) == 0 {
-			t.Errorf("no everyday word leads to the recipe %q", s.title)
+		if s.level > 1 && !strings.HasPrefix(s.body, "<!-- help:") {
+			t.Errorf("the recipe %q has no search terms", s.title)
 		}
 	}
 	for title := range statementTitles {
@@ -91,18 +88,26 @@ func TestFind(t *testing.T) {
 		{"Counts by hour", "generate_series"},
 		{"exit status", "| 130 | interrupted |"},
 		{"stdin", "kubectl logs"},
-		{"disk full", "Make room, or add a server"},
+		{"disk full", "Free up space or add a server"},
 		{"time zone", "SET timezone"},
 		{"money", "DECIMAL keeps amounts exact"},
 		{"fixed width", "substring(line"},
 		{"tail", "FOLLOW"},
 		{"url", "FROM stdin"},
 		{"strftime", "`%M` `%S`"},
-		{"not yet", "a join of two sources that are followed"},
+		{"not yet", "stream-stream joins"},
 		{"restart", "rainsql drain n1"},
 		{"logs", "watch-logs"},
 		{`\d`, "columns of a file"},
 		{`\set`, "max_rows"},
+		{"upsert", "new rows replace the existing rows that have the same key"},
+		{"cte", "WITH RECURSIVE"},
+		{"retention", "keep-logs"},
+		{"materialized views", "CREATE MATERIALIZED VIEW is not supported"}, // plural
+		{"late-data", "LATE INTO"},                                   // punctuation
+		{"tombstone", "A record that a file or server was removed."}, // glossary
+		{"statefulset", "There are no Kubernetes manifests"},         // full-text search
+		{"uppercase", "upper(STRING)"},
 	} {
 		topic, err := Find(c.name)
 		if err != nil {
@@ -112,11 +117,10 @@ func TestFind(t *testing.T) {
 		}
 	}
 	for name, want := range map[string]string{
-		"filtre":      `no help on "filtre": did you mean FILTER? 'help topics' lists what there is`,
-		"regex":       `no help on "regex": did you mean regexp_extract, regexp_extract_all, regexp_full_match, regexp_groups? 'help topics' lists what there is`,
-		"statefulset": `no topic is called "statefulset", but it is in 'a cluster on several machines'; 'help topics' lists what there is`,
-		"zzzzzz":      `no help on "zzzzzz"; 'help topics' lists what there is`,
-		"":            `no help on ""; 'help topics' lists what there is`,
+		"filtre":     `no help on "filtre": did you mean FILTER? 'help topics' lists all topics`,
+		"regexp_ext": `no help on "regexp_ext": did you mean regexp_extract, regexp_extract_all? 'help topics' lists all topics`,
+		"zzzzzz":     `no help on "zzzzzz"; 'help topics' lists all topics`,
+		"":           `no help on ""; 'help topics' lists all topics`,
 	} {
 		_, err := Find(name)
 		var missing *NotFoundError
@@ -126,9 +130,24 @@ func TestFind(t *testing.T) {
 	}
 }
 
+// TestReleasedNames checks that the topic names of earlier releases still exist.
+func TestReleasedNames(t *testing.T) {
+	released, err := os.ReadFile("testdata/released_names.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	names := Names()
+	for name := range strings.Lines(string(released)) {
+		if name = strings.TrimSpace(name); !slices.Contains(names, name) {
+			t.Errorf("the topic %q no longer exists; add it to formerNames", name)
+		}
+	}
+}
+
 var sequence = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
-// TestCopiedCode: a query keeps its words and what it has in quotes, however narrow the terminal is, and commands and files keep their lines.
+// TestCopiedCode checks that wrapping never breaks a word or quoted string in a query, or a line of
+// a command or file.
 func TestCopiedCode(t *testing.T) {
 	const log = "```file a.log\n  10:00 GET  /home\n```\n```rql\nFROM './a.log' PARSE line WITH '^(?P<at>\\S+)  GET (?P<page>\\S+) is long$' -- why\n```\n" +
 		"```sh\ncat > a.csv <<'END'\na,b is a name that is long\nEND\n```\n"
@@ -152,7 +171,8 @@ END
 	}
 }
 
-// TestWidth renders all there is and measures the lines. Those of code may be longer that work only as they are.
+// TestWidth checks that every topic fits the terminal width, except for code that cannot be
+// wrapped.
 func TestWidth(t *testing.T) {
 	for _, topic := range Topics() {
 		for _, width := range []int{30, 80, 133} {
@@ -167,7 +187,7 @@ func TestWidth(t *testing.T) {
 				}
 				for line := range strings.Lines(plain) {
 					if line = strings.TrimSuffix(line, "\n"); runes(line) > width && len(new(query).parts(strings.TrimSpace(line), 8)) > 1 && !strings.Contains(topic.Markdown(), line) {
-						t.Errorf("%s: %d columns, not %d: %q", topic.Name, runes(line), width, line)
+						t.Errorf("%s: got %d columns, want %d: %q", topic.Name, runes(line), width, line)
 					}
 					if strings.HasSuffix(line, " ") && strings.TrimSpace(line) == "" {
 						t.Errorf("%s: a line of blanks", topic.Name)

@@ -2,7 +2,7 @@ package manual
 
 import "strings"
 
-// inline reads the text of a block. The style is that of all its text.
+// inline parses the inline markup of a block, with s as the base style.
 func (r *reader) inline(text string, s style) []span {
 	var list []span
 	plain := ""
@@ -24,7 +24,7 @@ func (r *reader) inline(text string, s style) []span {
 			plain, n = plain+text[1:2], 2
 		case text[0] == '\n':
 			plain += " "
-		case text[0] == '`': // one of a run that begins no code
+		case text[0] == '`': // a backtick that does not start a code span
 			n = ticks(text)
 			plain += text[:n]
 		default:
@@ -39,13 +39,13 @@ func (r *reader) inline(text string, s style) []span {
 	return list
 }
 
-// marks are the characters that may begin markup.
+// marks lists the characters that can start inline markup.
 const marks = "\\\n`*<["
 
-// punctuation are the characters that a backslash makes plain.
+// punctuation lists the characters that a backslash can escape.
 const punctuation = "!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~"
 
-// parseMarkup reads the markup at the beginning of a text, if it is a mark with something in it, and returns its length.
+// parseMarkup parses the inline markup at the start of text, if any, and returns its length.
 func (r *reader) parseMarkup(text string, s style) (int, []span) {
 	switch {
 	case text[0] == '`':
@@ -57,7 +57,7 @@ func (r *reader) parseMarkup(text string, s style) (int, []span) {
 		return r.emphasis(text, "**", s|bold)
 	case text[0] == '*':
 		return r.emphasis(text, "*", s|italic)
-	case text[0] == '[': // a link is its text
+	case text[0] == '[': // show only the link text
 		label := textUntilMark(text[1:], "]")
 		target, rest, ok := strings.Cut(text[1+len(label):], ")")
 		if ok && strings.HasPrefix(target, "](") && !strings.Contains(target, " ") && !strings.Contains(label, "[") {
@@ -74,7 +74,7 @@ func (r *reader) code(text string, s style) span {
 	return span{text, s | coded}
 }
 
-// emphasis reads the text between two marks that touch it.
+// emphasis parses text that is enclosed in mark, with no spaces next to the marks.
 func (r *reader) emphasis(text, mark string, s style) (int, []span) {
 	inner := textUntilMark(text[len(mark):], mark)
 	n := len(inner) + 2*len(mark)
@@ -84,7 +84,8 @@ func (r *reader) emphasis(text, mark string, s style) (int, []span) {
 	return n, r.inline(inner, s)
 }
 
-// textUntilMark is a text up to a mark that stands in no code and behind no backslash; all of it if there is none.
+// textUntilMark returns the text before the first mark that is neither escaped nor in a code span.
+// It returns all of text if there is no such mark.
 func textUntilMark(text, mark string) string {
 	for i := 0; i < len(text); {
 		switch {
@@ -102,10 +103,11 @@ func textUntilMark(text, mark string) string {
 	return text
 }
 
-// ticks counts the backticks that a text begins with.
+// ticks returns the number of leading backticks.
 func ticks(text string) int { return len(text) - len(strings.TrimLeft(text, "`")) }
 
-// codeSpan reads code up to as many backticks as it begins with, and says how long all that is; 0 is no code.
+// codeSpan parses the code span at the start of text. It returns the length including the
+// backticks, or 0 if the span is not closed.
 func codeSpan(text string) (n int, code string) {
 	n = ticks(text)
 	for i := n; i < len(text); i++ {

@@ -6,17 +6,16 @@ import (
 	"strings"
 )
 
-// minWidth is the width below which text is no longer fitted.
+// minWidth is the smallest width that text is wrapped to.
 const minWidth = 30
 
-// Render writes a topic for a terminal of that many columns, with the colours
-// of ANSI if wanted: headings, paragraphs filled to the width, code indented,
-// tables in columns, links as their text. The error is that of w.
+// Render writes a topic to w, wrapped to the given width. If color is true, it uses ANSI escape
+// sequences. It returns any error from w.
 func Render(w io.Writer, t Topic, width int, color bool) error {
 	return markdown(w, t.text, width, color)
 }
 
-// markdown writes a page as Render does a topic.
+// markdown renders a Markdown page; see [Render].
 func markdown(w io.Writer, page string, width int, color bool) error {
 	p := &printer{width: max(width, minWidth), color: color}
 	for i, b := range read(page, color) {
@@ -29,7 +28,6 @@ func markdown(w io.Writer, page string, width int, color bool) error {
 	return err
 }
 
-// printer writes blocks one under the other.
 type printer struct {
 	w     strings.Builder
 	width int
@@ -51,7 +49,7 @@ func (p *printer) block(b block) {
 	}
 }
 
-// heading is bold, or without colours underlined.
+// heading writes a heading in bold, or underlined if color is off.
 func (p *printer) heading(b block) {
 	p.text(b.text, "")
 	if !p.color {
@@ -63,7 +61,6 @@ func (p *printer) heading(b block) {
 	}
 }
 
-// list writes its items behind bullets or numbers.
 func (p *printer) list(b block) {
 	for i, text := range b.items {
 		bullet := "- "
@@ -74,7 +71,7 @@ func (p *printer) list(b block) {
 	}
 }
 
-// text fills text to the width, the first line behind a bullet and the others below its text.
+// text wraps a paragraph to the width, with a hanging indent after the bullet.
 func (p *printer) text(spans []span, bullet string) {
 	indent := bullet
 	for _, line := range fill(spans, p.width-len(bullet)) {

@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// style is how text looks, as bits.
+// style is a bit set of text attributes.
 type style uint8
 
 const (
@@ -15,14 +15,14 @@ const (
 	coded // a code span
 )
 
-// span is text in one style. A "\n" alone begins a new line.
+// span is a run of text in one style. A span that is exactly "\n" is a line break.
 type span struct {
 	text  string
 	style style
 }
 
-// spans writes text with the sequences of its styles, or without colours code
-// between backticks.
+// spans writes styled text with ANSI escape sequences. If color is off, it puts code in backticks
+// instead.
 func (p *printer) spans(list []span) {
 	for _, s := range list {
 		codes := ""
@@ -46,7 +46,7 @@ func (p *printer) spans(list []span) {
 
 func runes(s string) int { return utf8.RuneCountInString(s) }
 
-// length is how many columns the spans take.
+// length returns the total width of the spans.
 func length(list []span) int {
 	n := 0
 	for _, s := range list {
@@ -55,9 +55,8 @@ func length(list []span) int {
 	return n
 }
 
-// fill breaks text at its blanks into lines of at most so many columns. A word
-// longer than that is broken anywhere, and code only if it is longer: then at
-// blanks outside of quotes.
+// fill wraps text at spaces into lines of at most width columns. A longer word is broken anywhere.
+// A code span is broken only if it does not fit on a line, and then at spaces outside quotes.
 func fill(list []span, width int) [][]span {
 	width = max(width, 1)
 	var lines [][]span
@@ -114,7 +113,7 @@ func fill(list []span, width int) [][]span {
 	return lines
 }
 
-// splitCode cuts code at its blanks, but for those in quotes.
+// splitCode splits code at spaces outside quotes.
 func splitCode(code string) []string {
 	var parts []string
 	quote, begin := byte(0), 0
@@ -134,7 +133,7 @@ func splitCode(code string) []string {
 	return append(parts, code[begin:])
 }
 
-// split cuts a word after so many columns.
+// split breaks a word after width columns.
 func split(word []span, width int) (head, tail []span) {
 	for i, s := range word {
 		n := runes(s.text)
@@ -153,7 +152,7 @@ func split(word []span, width int) (head, tail []span) {
 	return word, nil
 }
 
-// merge joins neighbours of one style.
+// merge joins adjacent spans that have the same style.
 func merge(line []span) []span {
 	var out []span
 	for _, s := range line {

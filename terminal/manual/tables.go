@@ -9,13 +9,13 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// FunctionCategory is a group of functions, as the reference shows them.
+// FunctionCategory is a group of functions in the function reference.
 type FunctionCategory struct {
-	Name  string // of expr.Function.Category
+	Name  string // the value of expr.Function.Category
 	Title string
 }
 
-// topic is the name of the page that lists them.
+// topic returns the name of the help topic that lists the category's functions.
 func (c FunctionCategory) topic() string {
 	if c.Name == "operator" {
 		return "operators"
@@ -38,18 +38,18 @@ func Categories() []FunctionCategory {
 	}
 }
 
-// settings is a topic for each setting.
+// settings returns a topic for each setting.
 func settings() []Topic {
 	var list []Topic
 	for _, s := range setting.All() {
-		text := fmt.Sprintf("# %s\n\nA setting: %s. Without it: %s.\n\n```sh\nrainsql --set %s=…\n```\n```rql\nSET %s = …;\n```\n\n"+
-			"More under `SET`; `SHOW SETTINGS` lists all.\n", s.Name, s.Description, s.Default, s.Name, s.Name)
+		text := fmt.Sprintf("# %s\n\nSetting: %s. Default: %s.\n\n```sh\nrainsql --set %s=…\n```\n```rql\nSET %s = …;\n```\n\n"+
+			"See also `SET`. `SHOW SETTINGS` lists all settings.\n", s.Name, s.Description, s.Default, s.Name, s.Name)
 		list = append(list, Topic{Name: s.Name, Title: s.Description, Kind: Setting, text: text})
 	}
 	return list
 }
 
-// functions is a topic for each function, each group of them, and all.
+// functions returns a topic for each function and each category, and an index of all functions.
 func functions() []Topic {
 	all := expr.Functions()
 	var list []Topic
@@ -57,7 +57,7 @@ func functions() []Topic {
 	index.WriteString("# Functions\n")
 	for _, c := range Categories() {
 		var names []string
-		table := "| function | does |\n| --- | --- |\n"
+		table := "| function | description |\n| --- | --- |\n"
 		for _, f := range all {
 			if f.Category != c.Name {
 				continue
@@ -69,22 +69,21 @@ func functions() []Topic {
 		fmt.Fprintf(&index, "\n## %s\n\n%s\n", c.Title, strings.Join(names, ", "))
 		list = append(list, Topic{Name: c.topic(), Title: c.Title, Kind: Category, text: "# " + c.Title + "\n\n" + table})
 	}
-	index.WriteString("\nThe name of a function leads to its own page. Those that need `OVER` are under `OVER`.\n")
-	return append(list, Topic{Name: "functions", Title: "All functions by what they are for", Kind: Category,
+	index.WriteString("\nEach function has its own help topic. For window functions, see `OVER`.\n")
+	return append(list, Topic{Name: "functions", Title: "All functions, by category", Kind: Category,
 		Also: []string{"function"}, text: index.String()})
 }
 
-// functionPage returns the page of a function.
 func functionPage(f expr.Function, c FunctionCategory) string {
 	var sb strings.Builder
 	fmt.Fprintf(&sb, "# %s\n\n%s", codeMarkup(f.Name), escapeMarkdown(f.Description))
 	switch {
 	case f.CanFail && f.Volatile:
-		sb.WriteString(". It can fail, and two calls may differ.\n")
+		sb.WriteString(". It can fail, and is not deterministic.\n")
 	case f.CanFail:
 		sb.WriteString(". It can fail for some values.\n")
 	case f.Volatile:
-		sb.WriteString(". Two calls may differ.\n")
+		sb.WriteString(". It is not deterministic.\n")
 	default:
 		sb.WriteString(".\n")
 	}
@@ -93,7 +92,7 @@ func functionPage(f expr.Function, c FunctionCategory) string {
 		for _, a := range f.Aliases {
 			names = append(names, codeMarkup(a))
 		}
-		fmt.Fprintf(&sb, "\nAlso called %s.\n", strings.Join(names, ", "))
+		fmt.Fprintf(&sb, "\nAliases: %s.\n", strings.Join(names, ", "))
 	}
 	sb.WriteString("\n```text\n")
 	for _, s := range f.Signatures {
@@ -101,30 +100,32 @@ func functionPage(f expr.Function, c FunctionCategory) string {
 	}
 	sb.WriteString("```\n")
 	if f.Example != "" {
-		fmt.Fprintf(&sb, "\nFor example\n\n```rql\nTRANSFORM %s\n```\n```text\n%s\n```\n", f.Example, f.Result)
+		fmt.Fprintf(&sb, "\nExample:\n\n```rql\nTRANSFORM %s\n```\n```text\n%s\n```\n", f.Example, f.Result)
 	}
-	fmt.Fprintf(&sb, "\nMore of its kind under `%s`.\n", c.topic())
+	fmt.Fprintf(&sb, "\nSee also `%s`.\n", c.topic())
 	return sb.String()
 }
 
-// kindTitles head the lists of the table of contents. Functions have their own.
+// kindTitles has the headings of the table of contents. Individual functions are listed under their
+// categories instead.
 var kindTitles = []struct {
 	kind  Kind
 	title string
 }{
-	{Page, "To read from the beginning"},
+	{Page, "Manual pages"},
 	{Verb, "Verbs"},
 	{Statement, "Statements"},
-	{Section, "The language and files"},
+	{Section, "Language and files"},
 	{Recipe, "Recipes"},
-	{Task, "Streams, logs and servers"},
+	{Task, "Streams, clients, logs and servers"},
 	{Error, "Errors"},
+	{Internals, "Internals"},
 	{Setting, "Settings"},
-	{Command, "Commands of the prompt"},
+	{Command, "Prompt commands"},
 	{Category, "Functions"},
 }
 
-// contentsTopic is the topic that lists all others.
+// contentsTopic returns the table of contents.
 func contentsTopic(topics []Topic) Topic {
 	var sb strings.Builder
 	sb.WriteString("# Topics\n")
@@ -143,30 +144,30 @@ func contentsTopic(topics []Topic) Topic {
 			fmt.Fprintf(&sb, "\n## %s\n\n| | |\n| --- | --- |\n%s", k.title, rows)
 		}
 	}
-	sb.WriteString("\nEvery function is a topic, too, and so are synonyms, options, formats and types.\n")
-	return Topic{Name: "topics", Title: "What there is to read about", Kind: Page, Also: []string{"contents", "help"}, text: sb.String()}
+	sb.WriteString("\nFunctions, options, formats and types are topics too. Any other term is searched for in the manual.\n")
+	return Topic{Name: "topics", Title: "List of help topics", Kind: Page, Also: []string{"contents", "help"}, text: sb.String()}
 }
 
-// signature writes a call: substring(STRING, INT) -> STRING, or INT + INT -> INT.
+// signature formats an overload, such as substring(STRING, INT) -> STRING or INT + INT -> INT.
 func signature(name, sig string) string {
-	takes, gives, ok := strings.Cut(sig, " -> ")
+	takes, result, ok := strings.Cut(sig, " -> ")
 	if !ok {
 		return name + "(" + sig + ")"
 	}
 	if isLike(name) || strings.IndexFunc(name, func(r rune) bool { return unicode.IsLetter(r) }) < 0 {
 		if left, right, two := strings.Cut(takes, ", "); two {
 			right = strings.Replace(right, ", ", " ESCAPE ", 1)
-			return left + " " + name + " " + right + " -> " + gives
+			return left + " " + name + " " + right + " -> " + result
 		}
-		return name + takes + " -> " + gives
+		return name + takes + " -> " + result
 	}
-	return name + "(" + takes + ") -> " + gives
+	return name + "(" + takes + ") -> " + result
 }
 
-// isLike reports whether a function is an operator in spite of its letters.
+// isLike reports whether name is one of the operators that are spelled with letters.
 func isLike(name string) bool { return name == "like" || name == "ilike" }
 
-// codeMarkup makes a code span of Markdown.
+// codeMarkup returns s as a Markdown code span.
 func codeMarkup(s string) string {
 	if strings.Contains(s, "`") {
 		return "`` " + s + " ``"
@@ -178,5 +179,5 @@ func escapeMarkdown(s string) string {
 	return strings.NewReplacer("\\", "\\\\", "*", "\\*", "_", "\\_", "`", "\\`", "[", "\\[", "<", "\\<", "&", "\\&").Replace(s)
 }
 
-// cell is a text in a table.
+// cell escapes s for use in a table cell.
 func cell(s string) string { return strings.ReplaceAll(s, "|", "\\|") }
