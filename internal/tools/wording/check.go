@@ -47,9 +47,17 @@ func check(path string, src []byte) []finding {
 	}
 	var found []finding
 	for _, m := range lineComment.FindAllIndex(src, -1) {
-		found = append(found, checkWords(1+countLines(string(src[:m[0]])), string(src[m[0]:m[1]]))...)
+		found = append(found, checkComment(1+countLines(string(src[:m[0]])), string(src[m[0]:m[1]]))...)
 	}
 	return found
+}
+
+// exportedName matches the exported identifiers that are spelled like a word to avoid. They are
+// part of the API, so comments must be able to name them.
+var exportedName = regexp.MustCompile(`\b(Anew|Blanks|Cures|Folders?)\b`)
+
+func checkComment(line int, text string) []finding {
+	return checkWords(line, exportedName.ReplaceAllString(text, "Name"))
 }
 
 func checkGo(src []byte, isTest bool) []finding {
@@ -65,7 +73,7 @@ func checkGo(src []byte, isTest bool) []finding {
 		}
 		line := file.PositionFor(pos, false).Line
 		if tok == token.COMMENT {
-			found = append(found, checkWords(line, text)...)
+			found = append(found, checkComment(line, text)...)
 			// Directives, preformatted blocks and URLs cannot be wrapped.
 			exempt[line] = exempt[line] || !strings.HasPrefix(text, "// ") || strings.Contains(text, "://")
 			continue

@@ -18,6 +18,7 @@ func TestCheck(t *testing.T) {
 		{"code span", "a.md", "Set `the folder` or see store_by_folder.rql.", nil},
 		{"search terms", "a.md", "<!-- help: glob,\n  folder -->\nThe cure.", []int{3}},
 		{"Go comment", "a.go", "package a\n// f tells the size.\n", []int{2}},
+		{"exported name", "a.go", "package a\n// Folder returns a directory.\n", nil},
 		{"Go message", "a.go", "package a\nvar s = \"no such folder\"\n", []int{2}},
 		{"Go identifier", "a.go", "package a\nvar folder = \"folder\"\n", nil},
 		{"string in a test", "a_test.go", "package a\nvar s = \"no such folder\"\n", nil},

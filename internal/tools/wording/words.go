@@ -34,7 +34,7 @@ var replacements = []struct{ pattern, use string }{
 var avoided = func() []*regexp.Regexp {
 	var list []*regexp.Regexp
 	for _, r := range replacements {
-		list = append(list, regexp.MustCompile(`(?i)(?:^|[\s("'])(`+r.pattern+`)(?:$|[^\w/.-]|\.(?:$|\s))`))
+		list = append(list, regexp.MustCompile(`(?i)(?:^|[\s(])(`+r.pattern+`)(?:$|[^\w/.-]|\.(?:$|\s))`))
 	}
 	return list
 }()
