@@ -21,19 +21,19 @@ func TestStreamTellsOfAppending(t *testing.T) {
 	}
 	for _, step := range []struct{ text, told string }{
 		{"INTO './out.csv'", ""},
-		{"INTO './out.csv'", "begins anew and appends to ./out.csv, which has 6B; (mode = 'replace') behind the name replaces what is there"},
+		{"INTO './out.csv'", "starts from the beginning and appends to ./out.csv, which has 6B; add (mode = 'replace') after the file name to overwrite it"},
 		{"INTO './out.csv' (mode = 'append')", ""},
 		{"INTO './out.csv' (mode = 'replace')", ""},
 		{"AGGREGATE count(*) INTO './out.csv'", ""},
 		{"INTO '~/out.csv'", ""},
-		{"INTO '~/out.csv'", "begins anew and appends to ~/out.csv, which has 6B; (mode = 'replace') behind the name replaces what is there"},
+		{"INTO '~/out.csv'", "starts from the beginning and appends to ~/out.csv, which has 6B; add (mode = 'replace') after the file name to overwrite it"},
 		{"FILTER n > 5 INTO './none.csv'", ""},
 		{"FILTER n > 5 INTO './none.csv'", ""},
 		{"FILTER n > 5 INTO './none.tsv'", ""},
 		{"FILTER n > 5 INTO './none.tsv'", ""},
 		{"TEE INTO 'tee.csv' INTO 'out.csv'", ""},
 		{"TEE INTO 'tee.csv' INTO 'out.csv'", ""}, // resumes from the checkpoint
-		{"FILTER n > 1 TEE INTO 'tee.csv' INTO 'out.csv'", "begins anew and appends to tee.csv, which has 6B, and to out.csv, which has 6B; (mode = 'replace') behind the name replaces what is there"},
+		{"FILTER n > 1 TEE INTO 'tee.csv' INTO 'out.csv'", "starts from the beginning and appends to tee.csv, which has 6B, and to out.csv, which has 6B; add (mode = 'replace') after the file name to overwrite it"},
 	} {
 		h := &recorder{}
 		e := engine.New(engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: "store"}}, func(string) []int64 { return []int64{6} }))
@@ -75,7 +75,7 @@ func TestRefusedJobTellsNothing(t *testing.T) {
 		if got := s.Run(t.Context(), "test", "CREATE JOB j AS FROM 'in.csv' FOLLOW INTO 'out.csv'", h); !errors.Is(got, err) {
 			t.Errorf("%v, not %v", got, err)
 		}
-		if told := strings.Contains(strings.Join(h.notices, "|"), "job j begins anew and appends to out.csv"); told != (err == nil) {
+		if told := strings.Contains(strings.Join(h.notices, "|"), "job j starts from the beginning and appends to out.csv"); told != (err == nil) {
 			t.Errorf("with the error %v the notices are %q", err, h.notices)
 		}
 		if err := e.Close(); err != nil {

@@ -91,7 +91,7 @@ func TestNoStore(t *testing.T) {
 		e := engine.New(engine.WithCuts(engine.Config{Parallelism: tasks, SplitBytes: 2}, func(string) []int64 { return []int64{6} }))
 		for _, use := range uses {
 			h := &recorder{}
-			if err := use.do(t.Context(), e.NewSession(nil), h); err == nil || !strings.Contains(err.Error(), "there is no file store: its folder is not known; name one with --data DIR; a local file is written './name'") || h.String() != "" {
+			if err := use.do(t.Context(), e.NewSession(nil), h); err == nil || !strings.Contains(err.Error(), "no file store directory is configured; specify one with --data DIR, or use './name' for a local file") || h.String() != "" {
 				t.Errorf("%s: %v, %q", use.name, err, h)
 			}
 		}

@@ -230,7 +230,7 @@ func TestRemoteReadsWhatWasPlanned(t *testing.T) {
 // Replacing a file after planning causes a replan, unless it happens too often or rows were already
 // returned.
 func TestRemoteChanged(t *testing.T) {
-	replaced := "l/1.csv: was replaced while the query began; run it again"
+	replaced := "l/1.csv: was replaced while the query was starting; run it again"
 	for name, tc := range map[string]struct {
 		query  string
 		times  int // number of times to call change
@@ -250,8 +250,8 @@ func TestRemoteChanged(t *testing.T) {
 		}, want: "s\n52\n"},
 		"removed": {query: "FROM 'l/*.csv' AGGREGATE sum(n) AS s", times: 1, change: func(t *testing.T, s *sdfs.Store) { check(t, s.Remove(t.Context(), "l/1.csv")) }, want: "s\n41\n"},
 		"by its name": {query: "FROM 'l/1.csv'", times: 1, change: func(t *testing.T, s *sdfs.Store) { check(t, s.Remove(t.Context(), "l/1.csv")) }, want: "",
-			wrong: `no file "l/1.csv" in SDFS`},
-		"a program":         {query: "FROM 'l/*.csv' TRANSFORM n TRANSFORM USING EXEC '/bin/cat' SORT n", times: 1, want: "", wrong: "was replaced while the query began"},
+			wrong: `file "l/1.csv" does not exist in the file store`},
+		"a program":         {query: "FROM 'l/*.csv' TRANSFORM n TRANSFORM USING EXEC '/bin/cat' SORT n", times: 1, want: "", wrong: "was replaced while the query was starting"},
 		"before the second": {query: "FROM 'a.csv' AGGREGATE max(n) AS m; FROM 'l/1.csv'", times: 1, want: "m\n3\nn\n11\n"},
 		"other columns":     {query: "FROM 'l/1.csv'", times: 1, change: func(t *testing.T, s *sdfs.Store) { put(t, s, "l/1.csv", "m\n11\n", sdfs.Replace) }, want: "m\n11\n"},
 		"always":            {query: "FROM 'l/*.csv' SORT n INTO 'out.csv'", times: 99, want: "", wrong: replaced},
@@ -316,7 +316,7 @@ func TestRemoteScript(t *testing.T) {
 	if want := "c\n3\nn\n10\nm\n3\n"; h.String() != want {
 		t.Errorf("got %q, want %q", h, want)
 	}
-	if want := []string{"wrote 3 rows to b.csv in the file store: 'rainsql fs get b.csv .' copies it here", "wrote 1 row to a.csv in the file store: 'rainsql fs get a.csv .' copies it here", "a.csv is what the query read: its rows have been replaced"}; !slices.Equal(h.notices, want) {
+	if want := []string{"wrote 3 rows to b.csv in the file store; run 'rainsql fs get b.csv .' to download it", "wrote 1 row to a.csv in the file store; run 'rainsql fs get a.csv .' to download it", "a.csv was also an input of the query; its rows have been replaced"}; !slices.Equal(h.notices, want) {
 		t.Errorf("told %q", h.notices)
 	}
 	if n := far.graphs[4].Inputs[0].Files[0]; n.Generation != 2 || n.Size != 4 {
@@ -329,19 +329,18 @@ func TestRemoteRefusesThisMachine(t *testing.T) {
 	check(t, os.WriteFile("x.csv", []byte("n\n1\n"), 0o600))
 	check(t, os.WriteFile("it's one.csv", []byte("n\n1\n"), 0o600))
 	for script, want := range map[string]string{
-		"FROM './x.csv'":                   `"./x.csv" is on this machine's disk, and the query runs on a cluster` + "|put it there first: rainsql fs put ./x.csv x.csv",
-		"DESCRIBE './x.csv'":               `"./x.csv" is on this machine's disk`,
-		"SUMMARIZE '~/x.csv'":              `"~/x.csv" is on this machine's disk, and the query runs on a cluster|put it there first: rainsql fs put ~/x.csv x.csv`,
-		"EXPLAIN FROM 'file:///tmp/x.csv'": `"file:///tmp/x.csv" is on this machine's disk, and the query runs on a cluster|put it there first: rainsql fs put /tmp/x.csv x.csv`,
-		"FROM './it''s one.csv'":           `put it there first: rainsql fs put './it'\''s one.csv' 'it'\''s one.csv'`,
-		"FROM './*.csv'":                   `upload each file first: rainsql fs put FILE NAME`,
-		"FROM '/dev/stdin' (format='csv')": `rainsql fs put /dev/stdin stdin`,
-		"FROM 'x.csv'":                     `no file "x.csv" in SDFS|there is one on this machine's disk; put it into SDFS first: rainsql fs put ./x.csv x.csv`,
-		"FROM 'b.csv'":                     `no file "b.csv" in SDFS|did you mean 'a.csv'?`,
-		"FROM 'nothing.like.it.csv'":       `no file "nothing.like.it.csv" in SDFS|SHOW FILES lists what is there`,
-		"FROM 'kafka://b/t'":               `kafka:// is not a kind of address that is known|there are: https, http, s3`,
-		"FROM 'a.csv' TEE INTO './y.csv' FILTER n > 1": `a query on a cluster gives this machine one result, and this one has 2: './y.csv' is on its disk` +
-			`|TEE INTO a file of SDFS instead, and fetch it afterwards: rainsql fs get NAME y.csv`,
+		"FROM './x.csv'":                                 `"./x.csv" is a local file, but the query runs on a cluster|upload it first: rainsql fs put ./x.csv x.csv`,
+		"DESCRIBE './x.csv'":                             `"./x.csv" is on this machine's disk`,
+		"SUMMARIZE '~/x.csv'":                            `"~/x.csv" is a local file, but the query runs on a cluster|upload it first: rainsql fs put ~/x.csv x.csv`,
+		"EXPLAIN FROM 'file:///tmp/x.csv'":               `"file:///tmp/x.csv" is a local file, but the query runs on a cluster|upload it first: rainsql fs put /tmp/x.csv x.csv`,
+		"FROM './it''s one.csv'":                         `upload it first: rainsql fs put './it'\''s one.csv' 'it'\''s one.csv'`,
+		"FROM './*.csv'":                                 `upload each file first: rainsql fs put FILE NAME`,
+		"FROM '/dev/stdin' (format='csv')":               `rainsql fs put /dev/stdin stdin`,
+		"FROM 'x.csv'":                                   `file "x.csv" does not exist in the file store|a local file with this name exists; upload it first: rainsql fs put ./x.csv x.csv`,
+		"FROM 'b.csv'":                                   `file "b.csv" does not exist in the file store|did you mean 'a.csv'?`,
+		"FROM 'nothing.like.it.csv'":                     `file "nothing.like.it.csv" does not exist in the file store|use SHOW FILES to list the stored files`,
+		"FROM 'kafka://b/t'":                             `kafka:// is not a supported URL scheme|there are: https, http, s3`,
+		"FROM 'a.csv' TEE INTO './y.csv' FILTER n > 1":   `a query on a cluster can return only one result to this machine, but this query has 2: './y.csv' is a local file|TEE INTO a file in the file store instead, then download it: rainsql fs get NAME y.csv`,
 		"FROM 'a.csv' TEE INTO './y.csv' INTO './z.csv'": `this one has 2`,
 	} {
 		h := &recorder{}
@@ -382,7 +381,7 @@ func TestRemoteIntoThisMachine(t *testing.T) {
 	if got := content(t, far.files, "b.csv"); got != "n,s\n1,x\n2,y\n" {
 		t.Errorf("b.csv: %q", got)
 	}
-	if want := []string{"wrote 3 rows to ./x.csv", "wrote 1 row to ./old.csv", "wrote 2 rows to b.csv in the file store: 'rainsql fs get b.csv .' copies it here", "wrote 3 rows to ./t.jsonl", "wrote 3 rows to ./e.csv"}; !slices.Equal(h.notices, want) {
+	if want := []string{"wrote 3 rows to ./x.csv", "wrote 1 row to ./old.csv", "wrote 2 rows to b.csv in the file store; run 'rainsql fs get b.csv .' to download it", "wrote 3 rows to ./t.jsonl", "wrote 3 rows to ./e.csv"}; !slices.Equal(h.notices, want) {
 		t.Errorf("told %q", h.notices)
 	}
 	if rows := h.rows(); !slices.Equal(rows, []int64{3, 1, 5, 3}) {
@@ -540,7 +539,7 @@ func (b hanging) wait(ctx context.Context) error {
 	default:
 	}
 	<-ctx.Done()
-	return fmt.Errorf("the cluster does not answer: %w", ctx.Err())
+	return fmt.Errorf("the cluster not responding: %w", ctx.Err())
 }
 
 // unreadable is a backend whose reads block.
@@ -629,7 +628,7 @@ func TestRemoteIsCancelled(t *testing.T) {
 	ctx, cancel := context.WithTimeoutCause(t.Context(), 50*time.Millisecond, stop)
 	defer cancel()
 	if err := half.NewSession(nil).Run(ctx, "test", "FROM 'a.csv'", &recorder{}); !errors.Is(err, stop) {
-		t.Errorf("of what is there, but cannot be read: %v", err)
+		t.Errorf("cannot read of what is there, but: %v", err)
 	}
 	e.NewSession(nil).Complete(t.Context(), "FROM 'a", 7)
 	e.NewSession(nil).Complete(t.Context(), "FROM 'a.csv' FILTER ", 20)
@@ -666,13 +665,13 @@ func TestOnlyTheLocalFileFails(t *testing.T) {
 	far.before = func(*dag.Graph) error { return os.WriteFile("x.csv", []byte("mine"), 0o600) }
 	h := &recorder{}
 	err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'a.csv' TEE INTO './x.csv' (mode = 'error') FILTER n > 1 INTO 'b.csv'", h)
-	if err == nil || err.Error() != "b.csv was written, this was not: ./x.csv: was written by another process meanwhile; run the query again" {
+	if err == nil || err.Error() != "b.csv was written, but the local file was not: ./x.csv: was modified concurrently by another process; run the query again" {
 		t.Error(err)
 	}
 	if got := content(t, far.files, "b.csv"); got != "n,s\n2,y\n3,z\n" {
 		t.Errorf("b.csv has %q", got)
 	}
-	if got, _ := os.ReadFile("x.csv"); string(got) != "mine" || !slices.Equal(h.notices, []string{"wrote 2 rows to b.csv in the file store: 'rainsql fs get b.csv .' copies it here"}) {
+	if got, _ := os.ReadFile("x.csv"); string(got) != "mine" || !slices.Equal(h.notices, []string{"wrote 2 rows to b.csv in the file store; run 'rainsql fs get b.csv .' to download it"}) {
 		t.Errorf("x.csv has %q, told %q", got, h.notices)
 	}
 	if left, err := os.ReadDir("."); err != nil || len(left) != 1 {

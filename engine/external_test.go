@@ -121,7 +121,7 @@ func TestExternalTargets(t *testing.T) {
 		"FROM './a.csv' FOLLOW TEE INTO 's3://b/x/' INTO 'x.csv'":                       "only INTO writes to other systems",
 		"FROM 's3://b/nothing.csv'":                                                     "no file",
 		"FROM '" + web + "/a.csv' FOLLOW":                                               "FOLLOW is not supported because the server cannot list files",
-		"FROM './a.csv' FOLLOW INTO '" + web + "/x/' (roll = '1m', format = 'csv')":     "no files can be written to http",
+		"FROM './a.csv' FOLLOW INTO '" + web + "/x/' (roll = '1m', format = 'csv')":     "cannot write files to http",
 		"FROM 'kafka://b/t'":                                                            "not a kind of address",
 	} {
 		if _, err := ask(t, e, query); err == nil || !strings.Contains(err.Error(), want) {

@@ -23,7 +23,7 @@ type failingHandler struct {
 	tables bool
 }
 
-var errGone = errors.New("the client has gone")
+var errGone = errors.New("the client disconnected")
 
 func (h *failingHandler) note(call string) error {
 	if h.calls = append(h.calls, call); len(h.calls) == h.at {

@@ -103,8 +103,8 @@ func TestRewrittenArray(t *testing.T) {
 // files.
 func TestLaterFiles(t *testing.T) {
 	for _, tc := range []struct{ later, why string }{
-		{"id;v\n7;70\n", `has the delimiter ";", and the files before have ","`},
-		{"price,amount\n7,70\n", "has none of the columns id, v: its own are price, amount"},
+		{"id;v\n7;70\n", `has the delimiter ";", and earlier files have ","`},
+		{"price,amount\n7,70\n", "has none of the expected columns id, v; its columns are price, amount"},
 		{"v,id\n70,7\n", ""},
 	} {
 		t.Run(tc.later[:2], func(t *testing.T) {

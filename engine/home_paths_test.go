@@ -30,8 +30,8 @@ func TestPathsFromHome(t *testing.T) {
 		{text: "FROM '~/a.csv' TRANSFORM n, _file", want: "n,_file\n1,~/a.csv\n"},
 		{text: "FROM '~/*.csv' TRANSFORM n, _file SORT n", want: "n,_file\n1,~/a.csv\n2,~/b.csv\n"},
 		{text: "FROM '~/data.gz' TRANSFORM n, _file", want: "n,_file\n3,~/data.gz\n"},
-		{text: "FROM '~/data.gz' (delimiter = ';')", wrong: "~/data.gz: option delimiter does not belong to format jsonl"},
-		{text: "FROM '~/notes.odd'", wrong: "~/notes.odd: its name does not tell its format"},
+		{text: "FROM '~/data.gz' (delimiter = ';')", wrong: "~/data.gz: option delimiter does not apply to format jsonl"},
+		{text: "FROM '~/notes.odd'", wrong: "~/notes.odd: cannot determine the format from the file name"},
 	} {
 		if got, err := enginetest.Run(t, engine.Config{}, nil, "test", tc.text); got != tc.want || !isError(err, tc.wrong) {
 			t.Errorf("%s: %q, %v", tc.text, got, err)

@@ -71,23 +71,23 @@ func TestJobStatements(t *testing.T) {
 		text, calls, told string
 		refused           string
 	}{
-		{text: "CREATE JOB more AS " + countsText, calls: "create more: " + countsText + ", map[least:2], map[priority:low]", told: "job more runs; rainsql job show more tells how far it is"},
+		{text: "CREATE JOB more AS " + countsText, calls: "create more: " + countsText + ", map[least:2], map[priority:low]", told: "job more is running; 'rainsql job show more' shows its progress"},
 		{
 			text: "CREATE OR REPLACE JOB counts AS " + countsText, calls: "folder of counts|folder of counts|replace counts: " + countsText + ", map[least:2], map[priority:low]",
-			told: "job counts has the new text; rainsql job show counts tells how far it is",
+			told: "job counts is updated; 'rainsql job show counts' shows its progress",
 		},
 		{
 			text: "CREATE OR REPLACE JOB more AS " + other, calls: "folder of more|folder of more|replace more: " + other + ", map[least:2], map[priority:low]",
-			told: "job more runs; rainsql job show more tells how far it is",
+			told: "job more is running; 'rainsql job show more' shows its progress",
 		},
 		{
 			text: "CREATE OR REPLACE JOB counts AS " + other, calls: "folder of counts|folder of counts",
-			refused: "job counts cannot go on with this text: count(*) BY k is kept, and the pipeline has sum(n) BY k; DROP JOB counts, and CREATE JOB begins anew",
+			refused: "job counts cannot resume with the new query: the checkpoint has count(*) BY k, but the query has sum(n) BY k; to start over, run DROP JOB counts and then CREATE JOB",
 		},
-		{text: "PAUSE JOB counts", calls: "PAUSE counts", told: "job counts is paused; RESUME JOB has it go on"},
+		{text: "PAUSE JOB counts", calls: "PAUSE counts", told: "job counts is paused; use RESUME JOB to continue"},
 		{text: "RESUME JOB counts", calls: "RESUME counts", told: "job counts goes on"},
 		{text: "DROP JOB counts", calls: "DROP counts", told: "job counts is dropped"},
-		{text: "DROP JOB counts DRAIN", calls: "DRAIN counts", told: "job counts writes what is open, and is dropped then"},
+		{text: "DROP JOB counts DRAIN", calls: "DRAIN counts", told: "job counts is draining; it will write its pending results and then be dropped"},
 	} {
 		run := func(fails int) (*notedJobs, *recorder, error) {
 			cfg, h := Store(disk.Restart(true, 0)), &recorder{}

@@ -33,9 +33,9 @@ func TestNotices(t *testing.T) {
 		{"the delimiter is given", "FROM './semi.csv' (delimiter = ';');", nil},
 		{"a first row that is no header", "FROM './semi.csv' (header = false);", nil},
 		{"written and read", "FROM range(1) TRANSFORM value AS \"x|y\" INTO './new.csv'; FROM './new.csv';",
-			[]string{"wrote 1 row to ./new.csv", `./new.csv has one column, "x|y": if | separates its fields, write (delimiter = '|') behind its name`}},
+			[]string{"wrote 1 row to ./new.csv", `./new.csv has only one column, "x|y"; if its fields are separated by |, add (delimiter = '|') after the file name`}},
 		{"replaced by what is read of it", "FROM './one.csv' INTO 'file://./one.csv';",
-			[]string{"wrote 1 row to file://./one.csv", "file://./one.csv is what the query read: its rows have been replaced"}},
+			[]string{"wrote 1 row to file://./one.csv", "file://./one.csv was also an input of the query; its rows have been replaced"}},
 		{"appended to what is read", "FROM './one.csv' INTO './one.csv' (mode = 'append');", []string{"wrote 1 row to ./one.csv"}},
 		{"files of partition_by beside what is read", "FROM './one.csv' INTO './{n}.csv' (partition_by = (n));", []string{"wrote 1 row to ./{n}.csv"}},
 		{"a file of partition_by, read behind", "FROM './one.csv' INTO './{n}.csv' (partition_by = (n)); FROM './1.csv' INTO './two.csv';",
@@ -70,7 +70,7 @@ func TestMissingParameter(t *testing.T) {
 		want   string
 	}{
 		{nil, "pass --param since=VALUE, or \\set $since VALUE at the prompt"},
-		{map[string]string{"sinc": "1", "other": "2"}, "$sinc has one: did you mean that? Else pass --param since=VALUE, or \\set $since VALUE at the prompt"},
+		{map[string]string{"sinc": "1", "other": "2"}, "did you mean $sinc? Otherwise, pass --param since=VALUE, or \\set $since VALUE at the prompt"},
 	} {
 		e := engine.New(engine.Config{})
 		err := e.NewSession(tc.params).Run(context.Background(), "test.rql", "FROM range(3) FILTER value > $since", &noticing{})

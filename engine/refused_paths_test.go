@@ -61,22 +61,22 @@ func TestRefusedFiles(t *testing.T) {
 	put(t, store.Store, "long.view", view+strings.Repeat(" ", 1<<20-len(view)), sdfs.Replace)
 	put(t, store.Store, "longer.view", view+strings.Repeat(" ", 1<<20+1-len(view)), sdfs.Replace)
 	for query, want := range map[string]string{
-		"FROM './m/folder'":                 "./m/folder: is a directory; read its files by a pattern: ./m/folder/*.csv",
-		"FROM './m/[ab].*'":                 "./m/a.odd: its name does not tell its format; say it: (format = 'csv')",
-		"FROM './m/*.odd'":                  "./m/a.odd: its name does not tell its format; say it: (format = 'csv')",
-		"FROM './m/*.{csv,jsonl}'":          "./m/b.jsonl: is jsonl and ./m/a.csv is csv; a pattern reads files of one format: make it narrower, or say (format = '…')",
-		"FROM './m/*.{csv,odd}'":            "./m/a.odd: its name does not tell its format; say it: (format = 'csv')",
+		"FROM './m/folder'":                 "./m/folder: is a directory; read its files with a glob: ./m/folder/*.csv",
+		"FROM './m/[ab].*'":                 "./m/a.odd: cannot determine the format from the file name; say it: (format = 'csv')",
+		"FROM './m/*.odd'":                  "./m/a.odd: cannot determine the format from the file name; say it: (format = 'csv')",
+		"FROM './m/*.{csv,jsonl}'":          "./m/b.jsonl: is jsonl and ./m/a.csv is csv; all files of a glob must have the same format; narrow the glob or specify (format = '…')",
+		"FROM './m/*.{csv,odd}'":            "./m/a.odd: cannot determine the format from the file name; say it: (format = 'csv')",
 		"FROM './m/{a.csv,e.tsv}'":          "./m/e.tsv: is tsv and ./m/a.csv is csv",
-		"FROM './m/*.parquet'":              `no file matches "./m/*.parquet"; * stays within a folder, ** goes into them; hidden files are left out`,
+		"FROM './m/*.parquet'":              `no file matches "./m/*.parquet"; * matches within one directory and ** matches subdirectories; hidden files are skipped`,
 		"FROM './m/[a'":                     "./m/[a: is not a valid pattern; close its brackets",
 		"FROM 'm/[a'":                       "m/[a: is not a valid pattern; close its brackets",
 		"FROM './m/d.zip'":                  "./m/d.zip: ",
 		"FROM './m/none.csv'":               `no file "./m/none.csv"`,
 		"FROM './m/a.csb'":                  `no file "./m/a.csb"; did you mean './m/a.csv'?`,
-		"FROM './none/a.csv'":               `no file "./none/a.csv"; there is no directory "none"`,
+		"FROM './none/a.csv'":               `no file "./none/a.csv"; directory "none" does not exist`,
 		"FROM './m/a.csv' INTO './m'":       "./m: is a directory",
-		"FROM './m/a.csv' INTO './x/a.csv'": "./x/a.csv: its folder does not exist; create it first: mkdir -p x",
-		"SELECT * FROM longer":              "longer.view is too long for a view",
+		"FROM './m/a.csv' INTO './x/a.csv'": "./x/a.csv: parent directory does not exist; create it first: mkdir -p x",
+		"SELECT * FROM longer":              "longer.view is too large to be a view definition",
 		"SELECT * FROM long":                "",
 	} {
 		got, err := ask(t, e, query)

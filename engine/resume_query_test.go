@@ -75,12 +75,12 @@ func TestJobGoesOn(t *testing.T) {
 	for _, step := range []struct{ more, text, refused string }{
 		{more: "k,n\na,1\nb,2\n", text: query},
 		{more: "a,3\nb,x\n", text: query, refused: "value 'x' is not INT"},
-		{text: strings.Replace(query, "sum(n)", "max(n)", 1), refused: "count(*), sum(n) BY k is kept, and the pipeline has count(*), max(n) BY k"},
+		{text: strings.Replace(query, "sum(n)", "max(n)", 1), refused: "the checkpoint has count(*), sum(n) BY k, but the query has count(*), max(n) BY k"},
 		{text: strings.Replace(query, "'./n.csv'", "'./n.csv' (columns = (n FLOAT))", 1), refused: "is kept with the types INT, INT, INT, STRING, and the pipeline has INT, FLOAT, FLOAT, STRING"},
 		{text: strings.Replace(query, " AGGREGATE", " FILTER n < 5 AGGREGATE", 1), refused: "value 'x' is not INT"},
 		{text: "FROM './n.csv' (on_error = 'skip') FOLLOW EVENT TIME t FILTER n < 5 INTO 'out.csv'", refused: "no column \"t\""},
-		{text: "FROM './n.csv' FOLLOW INTO 'out.csv'", refused: "count(*), sum(n) BY k is kept, and the pipeline has no place for it"},
-		{text: "FROM './n.csv' (on_error = 'skip') FOLLOW AGGREGATE count(*) AS c, sum(n) AS s BY k DROP s INTO 'out.csv'", refused: "it shows other figures of the groups, and only those that were shown are kept; DROP and CREATE a job"},
+		{text: "FROM './n.csv' FOLLOW INTO 'out.csv'", refused: "the checkpoint has count(*), sum(n) BY k, but the query does not"},
+		{text: "FROM './n.csv' (on_error = 'skip') FOLLOW AGGREGATE count(*) AS c, sum(n) AS s BY k DROP s INTO 'out.csv'", refused: "it uses different aggregates, and only those in the earlier result were saved; DROP and CREATE a job"},
 		{text: "FROM './n.csv' (on_error = 'skip') FOLLOW FILTER n < 5 AGGREGATE count(*) AS c, sum(n) AS s BY k SORT s DESC INTO 'out.csv'"},
 	} {
 		err := run(step.more, step.text)
@@ -130,7 +130,7 @@ func TestJobKeepsWindows(t *testing.T) {
 		return errors.Join(err, e.Close())
 	}
 	const source, groups = "FROM './n.csv' FOLLOW EVENT TIME at ", "AGGREGATE count(*) AS c BY tumble(at, 1m) INTO 'out.csv'"
-	const kept = "count(*) BY window_start, window_end is kept for windows of tumble(at, 1m), and the pipeline has "
+	const kept = "the checkpoint has count(*) BY window_start, window_end with windows of tumble(at, 1m), but the query has "
 	for _, step := range []struct{ text, refused string }{
 		{text: source + groups},
 		{text: source + strings.Replace(groups, "1m", "10m", 1), refused: kept + "tumble(at, 10m)"},
@@ -174,7 +174,7 @@ func TestNewKeys(t *testing.T) {
 		return h.notices
 	}
 	run(`{"n":1}`, "")
-	want := `a.jsonl has new keys, which are left out: k, x y; columns = (k TYPE) has them read from then on`
+	want := `a.jsonl has new keys, which are ignored: k, x y; add columns = (k TYPE) to start reading them`
 	if got := run(`{"n":2,"x y":true,"k":"v"}`, ""); !slices.Contains(got, want) {
 		t.Errorf("%q, without %q", got, want)
 	}

@@ -70,7 +70,7 @@ func TestWrittenTogether(t *testing.T) {
 			t.Errorf("the parts have %s", h)
 		}
 		slices.Sort(h.notices)
-		if want := []string{"wrote 100,000 rows to parts/ in the file store", "wrote 300 rows to some.jsonl in the file store: 'rainsql fs get some.jsonl .' copies it here", "wrote 300,000 rows to all.csv in the file store: 'rainsql fs get all.csv .' copies it here"}; !slices.Equal(h.notices, want) {
+		if want := []string{"wrote 100,000 rows to parts/ in the file store", "wrote 300 rows to some.jsonl in the file store; run 'rainsql fs get some.jsonl .' to download it", "wrote 300,000 rows to all.csv in the file store; run 'rainsql fs get all.csv .' to download it"}; !slices.Equal(h.notices, want) {
 			t.Errorf("told %q", h.notices)
 		}
 		if rows := h.rows(); !slices.Equal(rows, []int64{400_300, 1}) {
@@ -118,7 +118,7 @@ func TestFailedTogether(t *testing.T) {
 		for query, why := range map[string]string{
 			"FROM 'in.csv' TEE INTO 'a.csv' TEE INTO 'd/' TRANSFORM 1 // (n - 190000) AS n INTO 'old.csv'":    "division by zero",
 			"FROM 'in.csv' TEE INTO 'a.csv' TRANSFORM 1 // (n - 190000) AS n INTO 'old/'":                     "division by zero",
-			"FROM 'in.csv' TEE INTO 'a.csv' TRANSFORM n INTO 'old/' (mode = 'error')":                         "old/: has files already",
+			"FROM 'in.csv' TEE INTO 'a.csv' TRANSFORM n INTO 'old/' (mode = 'error')":                         "old/: directory is not empty",
 			"FROM 'in.csv' TEE INTO 'd/' INTO 'old.csv' (mode = 'append')":                                    "its header is not",
 			"FROM 'in.csv' TEE INTO 'd/' TRANSFORM n INTO 'old.csv' (mode = 'error')":                         "exists already",
 			"FROM 'in.csv' TRANSFORM CASE WHEN n = 190000 THEN ',' ELSE s END AS s INTO 'a.csv' (quote = '')": "needs quotes",

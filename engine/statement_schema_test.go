@@ -34,7 +34,7 @@ func TestSchema(t *testing.T) {
 		"EXPLAIN FROM './a.csv'":                                "plan STRING",
 		"DESCRIBE './a.csv'":                                    "column_name STRING, column_type STRING",
 		"SHOW FILES":                                            "name STRING, bytes INT, blocks INT, created TIMESTAMP, modified TIMESTAMP",
-		"FROM './a.csv' TRANSFORM m":                            `no column "m" in a.csv`,
+		"FROM './a.csv' TRANSFORM m":                            `column "m" does not exist in a.csv`,
 		"FROM x":                                                "x",
 	} {
 		schema, err := s.Schema(t.Context(), text)

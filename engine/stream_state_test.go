@@ -206,7 +206,7 @@ func TestLongFirstRow(t *testing.T) {
 	s, h := newStoredStream(t, name+"\n1\n"), &recorder{}
 	put(t, s.own.Store, "out.csv", s.text, sdfs.Replace)
 	check(t, s.engine().NewSession(nil).Run(t.Context(), "test", "FROM './n.csv' FOLLOW INTO 'out.csv'", h))
-	if !strings.Contains(strings.Join(h.notices, "|"), "begins anew and appends to out.csv") {
+	if !strings.Contains(strings.Join(h.notices, "|"), "starts from the beginning and appends to out.csv") {
 		t.Errorf("told %q", h.notices)
 	}
 }

@@ -301,7 +301,7 @@ func TestSumOverflow(t *testing.T) {
 		col.Release()
 		res, err := acc.Result()
 		if i == 0 {
-			if err == nil || !strings.Contains(err.Error(), "9223372036854775808 does not fit INT") {
+			if err == nil || !strings.Contains(err.Error(), "9223372036854775808 is out of range for INT") {
 				t.Errorf("got %v", err)
 			}
 			continue

@@ -49,15 +49,15 @@ func TestBoundariesOfTimes(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"date_sub('yearweek', TIMESTAMP '2026-01-01', TIMESTAMP '2026-01-21')", "2"},
 		{"yearweek(DATE '0001-01-01' - 200)", "-24"}, // week 24 of year 0, as in DuckDB
-		{"date_part('ys', DATE '2026-01-01')", "ERROR: no part of a date is called 'ys'"},
-		{"date_part('mss', DATE '2026-01-01')", "ERROR: no part of a date is called 'mss'"},
+		{"date_part('ys', DATE '2026-01-01')", "ERROR: unknown date part 'ys'"},
+		{"date_part('mss', DATE '2026-01-01')", "ERROR: unknown date part 'mss'"},
 		{"date_trunc('day', INTERVAL '1 month 2 days 30 hours')", "1 month 2 days"},
 		{"age(" + first + ", " + last + ") < INTERVAL '0 days'", "true"},
 		{"time_bucket(INTERVAL '1 day', " + first + ", INTERVAL '0 hours')", "ERROR: range"},
-		{"time_bucket(INTERVAL '106751991 days 20 hours', TIMESTAMP '2026-01-01', TIMESTAMP '2000-01-01')", "ERROR: the width of a bucket"},
+		{"time_bucket(INTERVAL '106751991 days 20 hours', TIMESTAMP '2026-01-01', TIMESTAMP '2000-01-01')", "ERROR: the bucket width must be positive"},
 		{"TIMESTAMP '2026-01-01 10:00:00+01:59'", "2026-01-01 08:01:00"}, {"TIMESTAMP '2026-01-01 10:00:00+01:60'", "ERROR: cannot read"},
 		{"INTERVAL '2562047:47:16'", "2562047:47:16"}, {"INTERVAL '2562047:47:17'", "ERROR: cannot read"},
-		{"'2026-01-01 10:00:00 IST'::INT", "ERROR: as INT; TRY_CAST makes it NULL"},
+		{"'2026-01-01 10:00:00 IST'::INT", "ERROR: as INT; use TRY_CAST to return NULL instead"},
 		{"'01/02/03 04:05:06'::TIMESTAMP", "ERROR: cannot read"},
 	})
 }
@@ -67,10 +67,10 @@ func TestBoundariesOfJSON(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{`json_value('{"a":{"b":1}}', '$.a')`, "NULL"},
 		{`json_extract('{"":{"a":1}}', '$."".a')`, "1"},
-		{`json_extract('{"a":[1]}', '$.a.[0]')`, "ERROR: the JSON path"},
-		{`json_extract('{}', concat('$', '.'))`, "ERROR: the JSON path '$.' is wrong"},
-		{`json_keys('{}', concat('$', '.'))`, "ERROR: the JSON path '$.' is wrong"},
-		{`json_exists('{}', concat('$', '.'))`, "ERROR: the JSON path '$.' is wrong"},
+		{`json_extract('{"a":[1]}', '$.a.[0]')`, "ERROR: invalid JSON path"},
+		{`json_extract('{}', concat('$', '.'))`, "ERROR: invalid JSON path '$.'"},
+		{`json_keys('{}', concat('$', '.'))`, "ERROR: invalid JSON path '$.'"},
+		{`json_exists('{}', concat('$', '.'))`, "ERROR: invalid JSON path '$.'"},
 		{`json_contains('[1.5]', '1e999')`, "false"},
 		{"parse_json('" + strings.Repeat("x", 60) + "')", "ERROR: " + strings.Repeat("x", 60) + "'"},
 		{"case when parse_json('true') then 1 else 2 end", "1"}, {"not parse_json('false')", "true"},
@@ -85,7 +85,7 @@ func TestBoundariesOfLists(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"list_intersect([1], case when false then [1] end)", "NULL"},
 		{"len(list_zip([1, 2], [3], false))", "2"}, {"len(list_zip([1, 2], [3], true))", "1"},
-		{"list_zip(true)", "ERROR: list_zip takes lists"},
+		{"list_zip(true)", "ERROR: list_zip requires lists"},
 		{"list_extract([{value: 7, key: 'a'}], 'a')", "7"},
 		{"list_extract([{v: 7, value: 8, key: 'a'}], 'a')", "ERROR"},
 		{"list_extract([{key: 'a', other: 8}], 'a')", "ERROR"},
@@ -96,13 +96,13 @@ func TestBoundariesOfLists(t *testing.T) {
 		{"len(list_distinct(list_transform(range(50), x -> random())))", "50"},
 		{"list_transform([[1, 2]], l -> len(list_distinct(list_transform(range(50), x -> random() + len(l)))))", "[50]"},
 		{"list_sum([INTERVAL '-2562047 hours', INTERVAL '-2562047 hours'])", "-213503 days -22:00:00"},
-		{"list_sum([INTERVAL '2147483647 days', INTERVAL '2562047 hours'])", "ERROR: does not fit"},
+		{"list_sum([INTERVAL '2147483647 days', INTERVAL '2562047 hours'])", "ERROR: out of range for INTERVAL"},
 		{"list_sum([{a: 1}])", "ERROR"},
 		{"generate_series(TIMESTAMP '2026-01-01', TIMESTAMP '2026-01-02', INTERVAL '0 days')", "[]"},
-		{"coalesce({a: 1, b: 2}, {a: 1})", "ERROR: coalesce does not take"},
-		{"struct_pack(1, 2)", "ERROR: the name of a struct's field is a constant text"},
+		{"coalesce({a: 1, b: 2}, {a: 1})", "ERROR: coalesce does not accept"},
+		{"struct_pack(1, 2)", "ERROR: a struct field name must be a string constant"},
 		{"list_avg([INTERVAL '-2562047 hours'])", "-106751 days -23:00:00"},
-		{"1 between [1] and 2", "ERROR: cannot be compared"}, {"1 between 0 and [1]", "ERROR: cannot be compared"},
+		{"1 between [1] and 2", "ERROR: cannot compare"}, {"1 between 0 and [1]", "ERROR: cannot compare"},
 	})
 }
 

@@ -13,7 +13,7 @@ func TestFormats(t *testing.T) {
 		{"strftime(TIMESTAMP '2026-01-02 03:04:05', '%-d.%-m.%-y %-j %-H %-I %-M %-S %%')", "2.1.26 2 3 3 4 5 %"},
 		{"strftime(TIMESTAMP '2026-01-02 03:04:05', '%c|%x|%X|%T')", "2026-01-02 03:04:05|2026-01-02|03:04:05|03:04:05"},
 		{"strftime(DATE '2026-01-02', '%Z')", "UTC"}, // DuckDB does this only for TIMESTAMPTZ, its equivalent of our TIMESTAMP
-		{"strftime(DATE '2026-01-02', '%-a')", "ERROR: %-a is no specifier"},
+		{"strftime(DATE '2026-01-02', '%-a')", "ERROR: invalid format specifier %-a"},
 		{"strftime(DATE '2026-01-02', '')", "ERROR: the format is empty"},
 
 		{"strptime('12', '%I')", "1900-01-01 12:00:00"},
@@ -21,7 +21,7 @@ func TestFormats(t *testing.T) {
 		{"strptime('12:00 UTC{x', '%H:%M %Z{x')", "1900-01-01 12:00:00"}, {"try_strptime('12:00 {', '%H:%M %Z{')", "NULL"}, {"try_strptime('2026-01-02 10:00 x05:30', '%Y-%m-%d %H:%M %z')", "NULL"},
 		// Week 5 of 2026 starts on Monday, January 26.
 		{"strptime('2026 2026 05 1', '%G %Y %V %u')", "2026-01-26 00:00:00"}, {"strptime('2026 032 2026', '%Y %j %G')", "2026-02-01 00:00:00"},
-		{"strptime('2026 05', '%Y %V')", "ERROR: %V is the week of a year %G, not of %Y"}, {"strptime('2026 2026 05 032', '%Y %G %V %j')", "ERROR: the format gives the day in more than one way"},
+		{"strptime('2026 05', '%Y %V')", "ERROR: %V is an ISO week number and must be used with the ISO year %G, not %Y"}, {"strptime('2026 2026 05 032', '%Y %G %V %j')", "ERROR: the format specifies the day in more than one way"},
 		{"strptime('12 AM', '%I %p')", "1900-01-01 00:00:00"},
 		{"strptime('1 PM', '%H %p')", "1900-01-01 13:00:00"},
 		{"try_strptime('13 PM', '%H %p')", "NULL"},
@@ -51,7 +51,7 @@ func TestFormats(t *testing.T) {
 		{"try_strptime('54', '%U')", "NULL"},
 		{"try_strptime('7', '%w')", "NULL"},
 		{"try_strptime('0', '%u')", "NULL"},
-		{"strptime('2026 5', '%Y %V')", "ERROR: %V is the week of a year %G"}, // DuckDB rejects the input rather than the format
+		{"strptime('2026 5', '%Y %V')", "ERROR: %V is an ISO week number and must be used with the ISO year %G"}, // DuckDB rejects the input rather than the format
 		{"strptime('5 6', '%U %j')", "ERROR: more than one way"},
 		// Time zones.
 		{"strptime('2026-01-31 +01:30', '%Y-%m-%d %z')", "2026-01-30 22:30:00"},
@@ -62,9 +62,9 @@ func TestFormats(t *testing.T) {
 		{"try_strptime('2026-10-25 Nowhere', '%Y-%m-%d %Z')", "NULL"},
 		// Lists of formats.
 		{"strptime('2026', ['%m.%Y', NULL, '%Y'])", "2026-01-01 00:00:00"},
-		{"strptime('x', ['%m.%Y', '%Y'])", "ERROR: 'x' does not have the form '%m.%Y' or '%Y'"},
+		{"strptime('x', ['%m.%Y', '%Y'])", "ERROR: 'x' does not match the format '%m.%Y' or '%Y'"},
 		{"try_strptime('x', ['%m.%Y', '%Y'])", "NULL"},
-		{"strptime('2026', ['%Y', '%Q'])", "ERROR: %Q is no specifier"},
+		{"strptime('2026', ['%Y', '%Q'])", "ERROR: invalid format specifier %Q"},
 		{"strptime('2026', [])", "ERROR: no format"},
 		{"strptime('2026', NULL)", "NULL"},
 	})
@@ -76,10 +76,10 @@ func TestGivenByDuckDB(t *testing.T) {
 		{"date_diff('week', DATE '2026-01-04', DATE '2026-01-05')", "0"},
 		{"date_diff('week', DATE '2026-01-13', DATE '2026-01-01')", "-1"},
 		{"date_diff('week', TIMESTAMP '2026-01-01 23:00', TIMESTAMP '2026-01-08 01:00')", "1"},
-		{"date_trunc('era', DATE '2026-01-01')", "ERROR: 'era' is no unit of time"},
-		{"date_diff('timezone', DATE '2026-01-01', DATE '2026-01-01')", "ERROR: 'timezone' is no unit of time"},
+		{"date_trunc('era', DATE '2026-01-01')", "ERROR: 'era' is not a unit of time"},
+		{"date_diff('timezone', DATE '2026-01-01', DATE '2026-01-01')", "ERROR: 'timezone' is not a unit of time"},
 		{"isoyear(INTERVAL '1 day')", "ERROR: isoyear"},
-		{"extract('week', INTERVAL '1 day')", "ERROR: an INTERVAL has no such part"},
+		{"extract('week', INTERVAL '1 day')", "ERROR: this date part is not supported for INTERVAL"},
 		{"year(INTERVAL '14 months')", "1"},
 		{"'1_000'::INT", "1000"},
 		{"'-1_0.5_0'::DECIMAL(9,2)", "-10.50"},
@@ -98,8 +98,8 @@ func TestGivenByDuckDB(t *testing.T) {
 		{`regexp_replace('2.5', '([0-9])', '<\1>', 'g')`, "<2>.<5>"},
 		{`regexp_replace('2.5', '[0-9]', '<\\1>')`, `<\1>.5`},
 		{`regexp_replace('x', '[0-9]', '<\1>')`, "ERROR: no group 1"},
-		{`regexp_replace('x', '[0-9]', '<\q>')`, `ERROR: \q in the replacement means nothing`},
-		{`regexp_replace('x', '[0-9]', '<\')`, `ERROR: a \ ends the replacement`},
+		{`regexp_replace('x', '[0-9]', '<\q>')`, `ERROR: invalid escape \q in the replacement`},
+		{`regexp_replace('x', '[0-9]', '<\')`, `ERROR: the replacement ends with a backslash`},
 		{"concat([1], NULL, [2.5])", "[1.0,2.5]"},
 		{"concat([], ['a'], NULL, NULL)", `["a"]`},
 		{"concat('a', [1])", "a[1]"},

@@ -13,21 +13,21 @@ import (
 // TestDatesOfParts checks the minimum, maximum and out-of-range values of each date part.
 func TestDatesOfParts(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
-		{"make_date(2026, 12, 1)", "2026-12-01"}, {"make_date(2024, 2, 29)", "2024-02-29"}, {"make_date(5000000, 1, 1)", "5000000-01-01"}, {"make_date(5000001, 1, 2)", "ERROR: there is no date of year 5000001, month 1, day 2"},
-		{"make_date(2026, 13, 1)", "ERROR: there is no date of year 2026, month 13, day 1"}, {"make_date(2026, 0, 1)", "ERROR: there is no date"}, {"make_date(2026, 4, 0)", "ERROR: there is no date"}, {"make_date(2026, 4, 31)", "ERROR: there is no date"},
+		{"make_date(2026, 12, 1)", "2026-12-01"}, {"make_date(2024, 2, 29)", "2024-02-29"}, {"make_date(5000000, 1, 1)", "5000000-01-01"}, {"make_date(5000001, 1, 2)", "ERROR: invalid date: year 5000001, month 1, day 2"},
+		{"make_date(2026, 13, 1)", "ERROR: invalid date: year 2026, month 13, day 1"}, {"make_date(2026, 0, 1)", "ERROR: invalid date"}, {"make_date(2026, 4, 0)", "ERROR: invalid date"}, {"make_date(2026, 4, 31)", "ERROR: invalid date"},
 		{"make_timestamp(2026, 1, 2, 0, 0, 0)", "2026-01-02 00:00:00"}, {"make_timestamp(2026, 1, 2, 23, 59, 59.5)", "2026-01-02 23:59:59.5"},
-		{"make_timestamp(2026, 1, 2, 24, 0, 0)", "ERROR: there is no time of hour 24, minute 0, second 0"}, {"make_timestamp(2026, 1, 2, 3, 60, 1)", "ERROR: there is no time of hour 3, minute 60, second 1"},
-		{"make_timestamp(2026, 1, 2, 3, -1, 0)", "ERROR: there is no time"}, {"make_timestamp(2026, 1, 2, -1, 0, 0)", "ERROR: there is no time"}, {"make_timestamp(2026, 1, 2, 3, 4, 60)", "ERROR: there is no time"}, {"make_timestamp(2026, 1, 2, 3, 4, -1)", "ERROR: there is no time"},
-		{"time_bucket(INTERVAL '1 month 1 hour', DATE '2026-01-02')", "ERROR: the width of a bucket is in months, or in days and less, and above zero"}, {"time_bucket(INTERVAL '1 month 1 day', DATE '2026-01-02')", "ERROR: in months, or in days"},
-		{"time_bucket(INTERVAL '-1 month', DATE '2026-01-02')", "ERROR: in months, or in days"}, {"time_bucket(INTERVAL '0 days', DATE '2026-01-02')", "ERROR: the width of a bucket is above zero"}, {"time_bucket(INTERVAL '-1 day', DATE '2026-01-02')", "ERROR: above zero"},
+		{"make_timestamp(2026, 1, 2, 24, 0, 0)", "ERROR: invalid time: hour 24, minute 0, second 0"}, {"make_timestamp(2026, 1, 2, 3, 60, 1)", "ERROR: invalid time: hour 3, minute 60, second 1"},
+		{"make_timestamp(2026, 1, 2, 3, -1, 0)", "ERROR: invalid time"}, {"make_timestamp(2026, 1, 2, -1, 0, 0)", "ERROR: invalid time"}, {"make_timestamp(2026, 1, 2, 3, 4, 60)", "ERROR: invalid time"}, {"make_timestamp(2026, 1, 2, 3, 4, -1)", "ERROR: invalid time"},
+		{"time_bucket(INTERVAL '1 month 1 hour', DATE '2026-01-02')", "ERROR: the bucket width must be positive and cannot mix months with days or smaller units"}, {"time_bucket(INTERVAL '1 month 1 day', DATE '2026-01-02')", "ERROR: cannot mix months with days"},
+		{"time_bucket(INTERVAL '-1 month', DATE '2026-01-02')", "ERROR: cannot mix months with days"}, {"time_bucket(INTERVAL '0 days', DATE '2026-01-02')", "ERROR: the bucket width must be positive"}, {"time_bucket(INTERVAL '-1 day', DATE '2026-01-02')", "ERROR: must be positive"},
 		{"time_bucket(INTERVAL '7 days', TIMESTAMP '2026-01-07 10:00:00')", "2026-01-05 00:00:00"}, {"time_bucket(INTERVAL '5 months', TIMESTAMP '2000-07-07')", "2000-06-01 00:00:00"}, // week buckets start on a Monday; month buckets start at January 2000
 		{"date_part('quarter', INTERVAL '4 months')", "2"}, {"date_part('quarter', INTERVAL '2 months')", "1"}, {"date_part('quarter', INTERVAL '11 months')", "4"},
 		// Week 1 starts on the first Sunday (%U) or Monday (%W) of the year. January 1, 2026 is a
 		// Thursday.
 		{"strftime(DATE '2026-01-03', '%U %W')", "00 00"}, {"strftime(DATE '2026-01-04', '%U %W')", "01 00"}, {"strftime(DATE '2026-01-05', '%U %W')", "01 01"}, {"strftime(DATE '2026-01-11', '%U %W')", "02 01"}, {"strftime(DATE '2026-01-12', '%U %W')", "02 02"},
 		{"strftime(DATE '2024-01-01', '%U %W')", "00 01"}, {"strftime(DATE '2023-01-01', '%U %W')", "01 00"},
-		{"strptime('1:30 px 2026-01-02', '%I:%M %p %Y-%m-%d')", "ERROR: does not have the form"}, {"strptime('2 Jxn 2026', '%d %b %Y')", "ERROR: does not have the form"}, {"strptime('2 MAY 2026', '%d %b %Y')", "2026-05-02 00:00:00"},
-		{"strptime('2026-01-02 10:00 z', '%Y-%m-%d %H:%M %z')", "2026-01-02 10:00:00"}, {"strptime('2026-01-02 10:00 +0230', '%Y-%m-%d %H:%M %z')", "2026-01-02 07:30:00"}, {"strptime('2026-01-02 10:00 0230', '%Y-%m-%d %H:%M %z')", "ERROR: does not have the form"},
+		{"strptime('1:30 px 2026-01-02', '%I:%M %p %Y-%m-%d')", "ERROR: does not match the format"}, {"strptime('2 Jxn 2026', '%d %b %Y')", "ERROR: does not match the format"}, {"strptime('2 MAY 2026', '%d %b %Y')", "2026-05-02 00:00:00"},
+		{"strptime('2026-01-02 10:00 z', '%Y-%m-%d %H:%M %z')", "2026-01-02 10:00:00"}, {"strptime('2026-01-02 10:00 +0230', '%Y-%m-%d %H:%M %z')", "2026-01-02 07:30:00"}, {"strptime('2026-01-02 10:00 0230', '%Y-%m-%d %H:%M %z')", "ERROR: does not match the format"},
 	})
 }
 
@@ -37,7 +37,7 @@ func TestSpellingsOfNumbers(t *testing.T) {
 		{"'9_000_999'::INT", "9000999"}, {"'1__0'::INT", "ERROR: cannot read"}, {"'_1'::INT", "ERROR: cannot read"}, {"'1_'::INT", "ERROR: cannot read"}, {"'1_0.5_5'::FLOAT", "10.55"}, {"'1_x'::INT", "ERROR: cannot read"},
 		{"'0x1F'::INT", "31"}, {"'0X1f'::INT", "31"}, {"'0b101'::INT", "5"}, {"'0x-1'::INT", "ERROR: cannot read"}, {"'0x+1'::INT", "ERROR: cannot read"}, {"'1x1'::INT", "ERROR: cannot read"}, {"'0x'::INT", "ERROR: cannot read"}, {"'0o7'::INT", "ERROR: cannot read"}, {"'0b12'::INT", "ERROR: cannot read"},
 		{"'0x80'::INT8", "ERROR: cannot read"}, {"'127'::INT8", "127"}, {"'-128'::INT8", "-128"}, {"'128'::INT8", "ERROR: cannot read"}, {"'1.5e3'::INT", "1500"}, {"'1e30'::INT", "ERROR: cannot read"}, {"'9223372036854775807.4'::INT", "9223372036854775807"}, {"'9223372036854775807.5'::INT", "ERROR: cannot read"},
-		{`hex('\x99\xF9\x9F\xaf'::BYTES)`, "99F99FAF"}, {`'\y41'::BYTES`, `ERROR: a \ in BYTES is written \x5C`}, {`'\x:0'::BYTES`, "ERROR: is not two hexadecimal digits"}, {`'\xG0'::BYTES`, "ERROR: is not two hexadecimal digits"}, {`'\x0@'::BYTES`, "ERROR: is not two hexadecimal digits"},
+		{`hex('\x99\xF9\x9F\xaf'::BYTES)`, "99F99FAF"}, {`'\y41'::BYTES`, `ERROR: write a backslash as \x5C`}, {`'\x:0'::BYTES`, "ERROR: expected two hexadecimal digits"}, {`'\xG0'::BYTES`, "ERROR: expected two hexadecimal digits"}, {`'\x0@'::BYTES`, "ERROR: expected two hexadecimal digits"},
 		{"{a: 1}::INT", "ERROR"}, {"[1]::INT", "ERROR"}, {"1::INTERVAL", "ERROR"}, {"DATE '2026-01-02'::INT", "ERROR"},
 	})
 }
@@ -86,8 +86,8 @@ func TestSeriesOfTimes(t *testing.T) {
 		{"generate_series(DATE '2026-01-30', DATE '2026-01-31', INTERVAL '1 day')::STRING", `["2026-01-30T00:00:00Z","2026-01-31T00:00:00Z"]`},
 		{"range(TIMESTAMP '2026-01-01', TIMESTAMP '2026-02-01', INTERVAL '-1 day')::STRING", "[]"}, {"range(TIMESTAMP '2026-02-01', TIMESTAMP '2026-01-01', INTERVAL '1 day')::STRING", "[]"},
 		{"generate_series(TIMESTAMP '2026-03-31', TIMESTAMP '2026-01-01', INTERVAL '-1 month')::STRING", `["2026-03-31T00:00:00Z","2026-02-28T00:00:00Z","2026-01-28T00:00:00Z"]`},
-		{"range(TIMESTAMP '2026-01-01', TIMESTAMP '2026-02-01', INTERVAL '1 day -1 hour')", "ERROR: goes forward in one part and backward in another"}, {"range(TIMESTAMP '2026-01-01', TIMESTAMP '2026-02-01', INTERVAL '-1 month 1 day')", "ERROR: forward in one part"},
-		{"range(TIMESTAMP '2026-01-01', TIMESTAMP '2026-02-01', INTERVAL '-1 day 1 hour')", "ERROR: forward in one part"}, {"range(TIMESTAMP '2026-01-01', TIMESTAMP '2026-02-01', INTERVAL '1 month -1 hour')", "ERROR: forward in one part"},
+		{"range(TIMESTAMP '2026-01-01', TIMESTAMP '2026-02-01', INTERVAL '1 day -1 hour')", "ERROR: cannot mix positive and negative interval components"}, {"range(TIMESTAMP '2026-01-01', TIMESTAMP '2026-02-01', INTERVAL '-1 month 1 day')", "ERROR: cannot mix positive and negative"},
+		{"range(TIMESTAMP '2026-01-01', TIMESTAMP '2026-02-01', INTERVAL '-1 day 1 hour')", "ERROR: cannot mix positive and negative"}, {"range(TIMESTAMP '2026-01-01', TIMESTAMP '2026-02-01', INTERVAL '1 month -1 hour')", "ERROR: cannot mix positive and negative"},
 	})
 }
 

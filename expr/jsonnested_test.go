@@ -25,7 +25,7 @@ func TestNestedCasts(t *testing.T) {
 		{"null", list, "NULL", ""},
 		{`[1, "x"]`, list, "ERROR: cannot read 'x' as INT", "[1,null]"},
 		{"5", list, "ERROR: cannot read '5' as LIST<INT>", "NULL"},
-		{"[1", list, "ERROR: no JSON from byte 3 on: '[1'", "NULL"},
+		{"[1", list, "ERROR: invalid JSON at byte 3: '[1'", "NULL"},
 		{`["a", {"b": 1}, null]`, types.ListOf(types.STRING), `["a","{\"b\": 1}",null]`, ""},
 		{"[[1], [2, 3], null]", types.ListOf(list), "[[1],[2,3],null]", ""},
 		{`["2026-01-31"]`, types.ListOf(types.DATE), `["2026-01-31"]`, ""},

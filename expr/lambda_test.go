@@ -22,12 +22,12 @@ func TestLambdas(t *testing.T) {
 		{"list_filter([1, NULL, 3], x -> NULL)", "[]"},
 		{"list_filter([5, 6, 7], (x, i) -> i = 2)", "[6]"},
 		{"list_filter(['a', NULL], x -> x IS NULL)", "[null]"},
-		{"list_filter([1, 2], x -> x)", "ERROR: needs a condition"},
-		{"list_transform(1, x -> x)", "ERROR: a LIST, and this is INT"},
+		{"list_filter([1, 2], x -> x)", "ERROR: requires a BOOL condition"},
+		{"list_transform(1, x -> x)", "ERROR: a LIST, not INT"},
 		{"struct_extract([{a: 1}, NULL, {a: 3}], 'a')", "[1,null,3]"},
 		{"struct_extract([[{a: 1}], [], NULL], 'a')", "[[1],[],null]"},
-		{"struct_extract([{a: 1}], 'b')", `ERROR: no field "b"`},
-		{"struct_extract([1], 'b')", "ERROR: an element is INT, which has no fields"},
+		{"struct_extract([{a: 1}], 'b')", `ERROR: field "b" does not exist`},
+		{"struct_extract([1], 'b')", "ERROR: cannot extract a field from list elements of type INT"},
 	})
 }
 

@@ -219,7 +219,7 @@ func TestFuncErrors(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	_, err = NewAgg("upper", nil, false, nil, nil)
-	if err == nil || err.Error() != "upper is not an aggregate function: it gives a value a row, not one a group" {
+	if err == nil || err.Error() != "upper is a scalar function, not an aggregate function" {
 		t.Errorf("got %v", err)
 	}
 }

@@ -95,7 +95,9 @@ func (d *Diagnostics) Error() string {
 		}
 		one.render(&sb, source)
 	}
-	if more := len(list) - MaxShownErrors; more > 0 {
+	if more := len(list) - MaxShownErrors; more == 1 {
+		sb.WriteString("\nand 1 more error")
+	} else if more > 1 {
 		fmt.Fprintf(&sb, "\nand %d more errors", more)
 	}
 	return sb.String()

@@ -25,7 +25,7 @@ import (
 
 const (
 	backupName = "BACKUP"
-	backupText = "rainsql backup, format 1: the file store in this folder is changed by 'rainsql backup' only\n"
+	backupText = "rainsql backup, format 1: the file store in this folder is changed by 'rainsql backup' only\n" //nolint:wording // part of the stored format
 )
 
 // incomingName is a file in the backup that references the blocks copied so far. Without it, they

@@ -143,14 +143,14 @@ func TestCommandErrors(t *testing.T) {
 	for path, want := range map[string]string{
 		"logs?grep=%28":             "unclosed group",
 		"grep?arg=%5B":              "[",
-		"logs?node=nobody":          "no server",
-		"logs?since=soon":           "give a duration",
+		"logs?node=nobody":          `server \"nobody\" does not exist`,
+		"logs?since=soon":           "expected a duration",
 		"nodes?format=nothing":      "nothing",
-		"nodes?connect=127.0.0.1:1": "not for requests",
+		"nodes?connect=127.0.0.1:1": "not allowed in HTTP requests",
 		"job/show":                  "NAME|ID",
-		"job/show?arg=nothing":      "no continuous job",
+		"job/show?arg=nothing":      `continuous job \"nothing\" does not exist`,
 		"set?arg=nothing&arg=1":     "nothing",
-		"cordon?arg=nobody":         "no node is called",
+		"cordon?arg=nobody":         `node \"nobody\" does not exist`,
 	} {
 		code, text := post(t, s, "/cluster/"+path, "")
 		if code != http.StatusBadRequest || !strings.Contains(text, want) || strings.Contains(text, "cluster cannot") {

@@ -244,11 +244,11 @@ func TestOtherServer(t *testing.T) {
 		why          string
 	}{
 		"the server":                {holder(2), holder(2), ""},
-		"another from the start":    {holder(3), holder(3), "another server has its address"},
-		"another from then on":      {holder(2), holder(3), "another server has its address"},
-		"another, and then it":      {holder(3), holder(2), "another server has its address"},
-		"it was started meanwhile":  {holder(2), state.Holder{Node: state.ID{2}, Incarnation: 2}, "started anew"},
-		"it does not say who it is": {state.Holder{}, state.Holder{}, "another server has its address"},
+		"another from the start":    {holder(3), holder(3), "the address now belongs to another server"},
+		"another from then on":      {holder(2), holder(3), "the address now belongs to another server"},
+		"another, and then it":      {holder(3), holder(2), "the address now belongs to another server"},
+		"it was started meanwhile":  {holder(2), state.Holder{Node: state.ID{2}, Incarnation: 2}, "restarted during the write"},
+		"it does not say who it is": {state.Holder{}, state.Holder{}, "the address now belongs to another server"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newPeers(t, 3)

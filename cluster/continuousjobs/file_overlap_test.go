@@ -15,15 +15,15 @@ func TestClash(t *testing.T) {
 		want       string
 	}{
 		{writes("a.csv"), writes("b.csv"), ""},
-		{writes("a.csv"), writes("late.csv", "a.csv"), "both write 'a.csv'"},
-		{writes("out/"), writes("out/x/a.csv"), "both write 'out/x/a.csv'"},
-		{writes("out/x/"), writes("out/"), "both write 'out/x/'"},
+		{writes("a.csv"), writes("late.csv", "a.csv"), "both jobs write to 'a.csv'"},
+		{writes("out/"), writes("out/x/a.csv"), "both jobs write to 'out/x/a.csv'"},
+		{writes("out/x/"), writes("out/"), "both jobs write to 'out/x/'"},
 		{writes("out"), writes("output.csv"), ""},
-		{JobFiles{Follows: []string{"d/t.csv"}}, table, "JOIN it instead"},
-		{JobFiles{Follows: []string{"**/*.csv"}}, table, "JOIN it instead"},
+		{JobFiles{Follows: []string{"d/t.csv"}}, table, "use JOIN"},
+		{JobFiles{Follows: []string{"**/*.csv"}}, table, "use JOIN"},
 		{JobFiles{Follows: []string{"*.csv"}}, table, ""},
 		{JobFiles{Follows: []string{"d/t.csv"}}, writes("d/t.csv"), ""},
-		{table, JobFiles{Follows: []string{"d/*"}}, "would be a table"},
+		{table, JobFiles{Follows: []string{"d/*"}}, "would be rewritten on every change"},
 	} {
 		if got := overlapReason(c.own, "other", c.other); c.want == "" && got != "" || !strings.Contains(got, c.want) {
 			t.Errorf("%+v beside %+v: %q, not %q", c.own, c.other, got, c.want)

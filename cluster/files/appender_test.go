@@ -61,7 +61,7 @@ func TestAppender(t *testing.T) {
 		sizes []int
 	}{
 		{"all are applied", []*api.ProposeResponse{batch(&api.ProposeResponse{}, &api.ProposeResponse{})}, [2]codes.Code{}, []int{2}},
-		{"the leader does not answer", nil, [2]codes.Code{codes.Unavailable, codes.Unavailable}, []int{2}},
+		{"the leader is not responding", nil, [2]codes.Code{codes.Unavailable, codes.Unavailable}, []int{2}},
 		{"the leader answers about one", []*api.ProposeResponse{batch(&api.ProposeResponse{})}, [2]codes.Code{codes.Unavailable, codes.Unavailable}, []int{2}},
 		{
 			"the second is proposed again", []*api.ProposeResponse{batch(&api.ProposeResponse{}, refused(namespace.ErrHolders)), batch(&api.ProposeResponse{})},

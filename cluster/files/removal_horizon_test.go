@@ -138,7 +138,7 @@ func TestMayFree(t *testing.T) {
 		{"it was deposed, and leads again since now", func(l *leader, pin func(uint64, uint64, bool)) { l.term = 0; pin(1, 5, false); l.term = 3 }, false},
 		// The leader is paused after a majority confirmed it. Meanwhile, the reader renews its pin
 		// with the next leader.
-		{"it was stopped while it judged", func(l *leader, pin func(uint64, uint64, bool)) {
+		{"the server was stopped while it judged", func(l *leader, pin func(uint64, uint64, bool)) {
 			pin(1, 5, false)
 			l.confirmed = func() { time.Sleep(2 * PinDuration) }
 		}, false},

@@ -115,9 +115,9 @@ func TestHandshakes(t *testing.T) {
 		{"two authorities", load(t, both, "n2").ServerTLS(), load(t, both, "read").ClientTLS(), Peer{"ann", Read}, ""},
 		{"the other of two authorities", load(t, both, "n2").ServerTLS(), load(t, theirs, "admin").blind(), Peer{"ann", Admin}, ""},
 		{"client of another authority", node.ServerTLS(), load(t, theirs, "admin").blind(), Peer{}, "unknown authority"},
-		{"node of another authority", load(t, theirs, "n1").ServerTLS(), node.ClientTLS(), Peer{}, "no node of this cluster"},
+		{"node of another authority", load(t, theirs, "n1").ServerTLS(), node.ClientTLS(), Peer{}, "not a node of this cluster"},
 		{"client as server", admin.ServerTLS(), node.ClientTLS(), Peer{}, "incompatible key usage"},
-		{"client as server, by usage allowed", load(t, ours, "mallory").ServerTLS(), node.ClientTLS(), Peer{}, `that of "mallory"`},
+		{"client as server, by usage allowed", load(t, ours, "mallory").ServerTLS(), node.ClientTLS(), Peer{}, `belongs to "mallory"`},
 		{"nothing as server", trusting(t, ours).ServerTLS(), node.ClientTLS(), Peer{}, "no certificates configured"},
 		{"expired node", node.ServerTLS(), at(admin, later).ClientTLS(), Peer{}, "has expired"},
 		{"expired client", at(node, later).ServerTLS(), admin.ClientTLS(), Peer{}, "has expired"},
@@ -171,7 +171,7 @@ func TestResumption(t *testing.T) {
 			}
 		}
 		_, err := greet(t, c.server, cached(load(t, newCA(t), "admin"), cache))
-		if err == nil || !strings.Contains(err.Error(), "no node of this cluster") {
+		if err == nil || !strings.Contains(err.Error(), "not a node of this cluster") {
 			t.Errorf("tickets %v: one who does not trust the server resumed with it: %v", c.want, err)
 		}
 	}
@@ -192,21 +192,21 @@ func TestLoadRefuses(t *testing.T) {
 		now        time.Time
 		want       string // expected in the error, along with the file's path
 	}{
-		{name: "expired", file: "node.pem", now: time.Now().Add(2 * validLeaf), want: "make another with 'rainsql cert node n1'"},
-		{name: "not yet valid", file: "node.pem", now: time.Now().Add(-2 * backdated), want: "set the clock"},
+		{name: "expired", file: "node.pem", now: time.Now().Add(2 * validLeaf), want: "create a new one with 'rainsql cert node n1'"},
+		{name: "not yet valid", file: "node.pem", now: time.Now().Add(-2 * backdated), want: "correct the clock"},
 		{name: "key for all to read", file: "node.key", mode: 0o644, want: "(mode 0644): chmod 600"},
 		{name: "secret for the group", file: "gossip.key", mode: 0o640, want: "(mode 0640): chmod 600"},
-		{name: "no key", file: "node.key", data: nil, mode: 0o600, want: "copy the whole folder again"},
+		{name: "no key", file: "node.key", data: nil, mode: 0o600, want: "copy the entire directory again"},
 		{name: "key of another", file: "node.key", data: read(other, "n1", "node.key"), mode: 0o600, want: "private key does not match"},
 		{name: "half a key", file: "node.key", data: read(dir, "n1", "node.key")[:100], mode: 0o600, want: "copy both again"},
 		{name: "half a certificate", file: "node.pem", data: read(dir, "n1", "node.pem")[:300], mode: 0o600, want: "copy both again"},
-		{name: "authority of another", file: "ca.pem", data: read(other, "ca.pem"), mode: 0o600, want: "make both anew with 'rainsql cert node n1'"},
-		{name: "half an authority", file: "ca.pem", data: read(dir, "ca.pem")[:300], mode: 0o600, want: "no whole certificate"},
-		{name: "one and a half", file: "ca.pem", data: append(read(dir, "ca.pem"), read(other, "ca.pem")[:300]...), mode: 0o600, want: "no whole certificate"},
-		{name: "no authority's", file: "ca.pem", data: read(dir, "n1", "node.pem"), mode: 0o600, want: `certificate of "n1", not of an authority`},
-		{name: "short secret", file: "gossip.key", data: []byte("c2hvcnQ="), mode: 0o600, want: "no key of 32 bytes"},
+		{name: "authority of another", file: "ca.pem", data: read(other, "ca.pem"), mode: 0o600, want: "recreate both with 'rainsql cert node n1'"},
+		{name: "half an authority", file: "ca.pem", data: read(dir, "ca.pem")[:300], mode: 0o600, want: "not a complete PEM certificate"},
+		{name: "one and a half", file: "ca.pem", data: append(read(dir, "ca.pem"), read(other, "ca.pem")[:300]...), mode: 0o600, want: "not a complete PEM certificate"},
+		{name: "no authority's", file: "ca.pem", data: read(dir, "n1", "node.pem"), mode: 0o600, want: `certificate of "n1", not a CA certificate`},
+		{name: "short secret", file: "gossip.key", data: []byte("c2hvcnQ="), mode: 0o600, want: "not a 32-byte key"},
 		{name: "huge", file: "ca.pem", data: make([]byte, maxFileBytes+1), mode: 0o600, want: "is longer than"},
-		{name: "neither", file: "node.pem", data: nil, mode: 0o600, want: "holds neither"},
+		{name: "neither", file: "node.pem", data: nil, mode: 0o600, want: "contains neither"},
 	} {
 		if c.now.IsZero() {
 			c.now = time.Now()
@@ -249,13 +249,13 @@ func TestIssueNeverReplaces(t *testing.T) {
 	before := snapshot(t, dir)
 	n1 := filepath.Join(dir, "n1")
 	for name, err := range map[string]error{
-		"certificate authority already": CreateCA(dir),
-		"is there already":              errors.Join(IssueNode(dir, n1, "n1", nil), IssueNode(dir, dir, "n2", nil), IssueClient(dir, n1, "ann", Read), CreateCA(n1)),
-		"is no name":                    IssueNode(dir, filepath.Join(dir, "x"), "../x", nil),
-		"is no host":                    IssueNode(dir, filepath.Join(dir, "x"), "x", []string{"db:7400"}),
-		"there is no role":              IssueClient(dir, filepath.Join(dir, "x"), "x", Node),
-		"make one with 'rainsql cert":   IssueNode(filepath.Join(dir, "none"), filepath.Join(dir, "x"), "x", nil),
-		"made only in the folder":       IssueNode(n1, filepath.Join(dir, "x"), "x", nil),
+		"already contains a certificate authority": CreateCA(dir),
+		"already exists":                 errors.Join(IssueNode(dir, n1, "n1", nil), IssueNode(dir, dir, "n2", nil), IssueClient(dir, n1, "ann", Read), CreateCA(n1)),
+		"is not a valid name":            IssueNode(dir, filepath.Join(dir, "x"), "../x", nil),
+		"is not a valid host":            IssueNode(dir, filepath.Join(dir, "x"), "x", []string{"db:7400"}),
+		"unknown role":                   IssueClient(dir, filepath.Join(dir, "x"), "x", Node),
+		"create one with 'rainsql cert":  IssueNode(filepath.Join(dir, "none"), filepath.Join(dir, "x"), "x", nil),
+		"issued only from the directory": IssueNode(n1, filepath.Join(dir, "x"), "x", nil),
 	} {
 		if err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("want %q, got %v", name, err)
@@ -273,7 +273,7 @@ func TestIssueNeverReplaces(t *testing.T) {
 	must(t, os.Rename(filepath.Join(dir, "ca.pem"), filepath.Join(dir, "ca.pem.away")))
 	key, err := os.ReadFile(filepath.Join(dir, "ca.key"))
 	must(t, err)
-	if err := CreateCA(dir); err == nil || !strings.Contains(err.Error(), "ca.key is there already") {
+	if err := CreateCA(dir); err == nil || !strings.Contains(err.Error(), "ca.key already exists") {
 		t.Errorf("a key was replaced: %v", err)
 	}
 	if now, err := os.ReadFile(filepath.Join(dir, "ca.key")); err != nil || !bytes.Equal(now, key) {
@@ -330,7 +330,7 @@ func TestIssued(t *testing.T) {
 	if b, err := Load(late, ca.cert.NotAfter.Add(-time.Minute)); err != nil || b.ExpiresAt() != ca.cert.NotAfter {
 		t.Errorf("%v", err)
 	}
-	if err := issue(dir, filepath.Join(dir, "x"), Peer{"x", Read}, client, ca.cert.NotAfter); err == nil || !strings.Contains(err.Error(), "ended at") {
+	if err := issue(dir, filepath.Join(dir, "x"), Peer{"x", Read}, client, ca.cert.NotAfter); err == nil || !strings.Contains(err.Error(), "expired at") {
 		t.Errorf("an authority that has ended gave a certificate: %v", err)
 	}
 }
@@ -366,9 +366,9 @@ func TestRenew(t *testing.T) {
 		t.Error("the old certificate is shown")
 	}
 	replace(dir, "n2")
-	renew(false, "that of n2, not of n1")
+	renew(false, "belongs to n2 instead of n1")
 	replace(newCA(t), "n1")
-	renew(false, "the authority in")
+	renew(false, "the certificate authority in")
 	must(t, os.RemoveAll(filepath.Join(dir, "n1")))
 	renew(false, "neither node.pem")
 	if _, err := greet(t, serverTLS, admin.ClientTLS()); err != nil {

@@ -283,7 +283,7 @@ func TestSilent(t *testing.T) {
 		t.Errorf("err = %v", err)
 	}
 	_, served := q.errors(0, 1)
-	if e := (*Error)(nil); !errors.As(served[0], &e) || e.Peer != node(1) || e.Error() != "the link with node 00000000: its producers' end is gone" {
+	if e := (*Error)(nil); !errors.As(served[0], &e) || e.Peer != node(1) || e.Error() != "link with node 00000000: the sender disconnected" {
 		t.Errorf("served %v", served)
 	}
 	if len(p.failures) > 0 {

@@ -87,24 +87,24 @@ func TestHostileProducers(t *testing.T) {
 		code codes.Code
 		want string
 	}{
-		"random bytes":         {[][]byte{random}, codes.DataLoss, "frame: it begins with"},
-		"few bytes":            {[][]byte{random[:20]}, codes.DataLoss, "frame: no frame comes in a message of 20 bytes"},
-		"nothing":              {[][]byte{{}}, codes.DataLoss, "frame: no frame comes in a message of 0 bytes"},
-		"a longer message":     {[][]byte{make([]byte, frame.MaxMessage+1)}, codes.DataLoss, "frame: no frame comes in a message of 1572865 bytes"},
+		"random bytes":         {[][]byte{random}, codes.DataLoss, "frame: invalid magic number or version"},
+		"few bytes":            {[][]byte{random[:20]}, codes.DataLoss, "frame: invalid message size 20"},
+		"nothing":              {[][]byte{{}}, codes.DataLoss, "frame: invalid message size 0"},
+		"a longer message":     {[][]byte{make([]byte, frame.MaxMessage+1)}, codes.DataLoss, "frame: invalid message size 1572865"},
 		"a long message":       {[][]byte{make([]byte, 3<<20)}, codes.ResourceExhausted, "larger than max"},
-		"other columns":        {[][]byte{texts}, codes.DataLoss, "frame: a batch of 2 columns where 1 are planned"},
-		"too many messages":    {flood, codes.InvalidArgument, "task 0 to task 1: a producer sends more than there is room for"},
-		"a pair of others":     {[][]byte{m(frame.Batch, 1, 1)}, codes.InvalidArgument, "a batch comes from task 1 to task 1, which edge 7 does not have here"},
-		"a consumer elsewhere": {[][]byte{m(frame.EndSplit, 0, 2)}, codes.InvalidArgument, "the end of a split comes from task 0 to task 2, which edge 7 does not have here"},
-		"no such task":         {[][]byte{m(frame.Close, 1<<30, 1<<30)}, codes.InvalidArgument, "the end comes from task 1073741824 to task 1073741824"},
-		"ends twice":           {[][]byte{m(frame.Close, 0, 1), m(frame.Close, 0, 1)}, codes.InvalidArgument, "the end comes from task 0 to task 1 after its end"},
-		"goes on":              {[][]byte{m(frame.Close, 0, 1), m(frame.Batch, 0, 1)}, codes.InvalidArgument, "a batch comes from task 0 to task 1 after its end"},
-		"ends at once":         {nil, codes.InvalidArgument, "it ends before 4 of its 4 producers do"},
-		"ends early":           {[][]byte{m(frame.Close, 0, 1), m(frame.Batch, 2, 1), m(frame.Close, 0, 3)}, codes.InvalidArgument, "it ends before 2 of its 4 producers do"},
-		"credit":               {[][]byte{m(frame.Credit, 0, 1)}, codes.InvalidArgument, "credit comes over it"},
+		"other columns":        {[][]byte{texts}, codes.DataLoss, "frame: batch has 2 columns, expected 1"},
+		"too many messages":    {flood, codes.InvalidArgument, "task 0 to task 1: producer exceeded its flow control credit"},
+		"a pair of others":     {[][]byte{m(frame.Batch, 1, 1)}, codes.InvalidArgument, "received a batch from task 1 to task 1, which is not part of edge 7 on this node"},
+		"a consumer elsewhere": {[][]byte{m(frame.EndSplit, 0, 2)}, codes.InvalidArgument, "received an end-of-split marker from task 0 to task 2, which is not part of edge 7 on this node"},
+		"no such task":         {[][]byte{m(frame.Close, 1<<30, 1<<30)}, codes.InvalidArgument, "received an end-of-stream marker from task 1073741824 to task 1073741824"},
+		"ends twice":           {[][]byte{m(frame.Close, 0, 1), m(frame.Close, 0, 1)}, codes.InvalidArgument, "received an end-of-stream marker from task 0 to task 1 after the producer finished"},
+		"goes on":              {[][]byte{m(frame.Close, 0, 1), m(frame.Batch, 0, 1)}, codes.InvalidArgument, "received a batch from task 0 to task 1 after the producer finished"},
+		"ends at once":         {nil, codes.InvalidArgument, "the stream ended with 4 of 4 producers unfinished"},
+		"ends early":           {[][]byte{m(frame.Close, 0, 1), m(frame.Batch, 2, 1), m(frame.Close, 0, 3)}, codes.InvalidArgument, "the stream ended with 2 of 4 producers unfinished"},
+		"credit":               {[][]byte{m(frame.Credit, 0, 1)}, codes.InvalidArgument, "unexpected message from the sender: credit"},
 		"half a frame":         {[][]byte{announced, make([]byte, frame.MaxMessage)}, codes.DataLoss, "the stream ended in the middle of a frame"},
-		"a short piece":        {[][]byte{announced, make([]byte, 1000)}, codes.DataLoss, "frame: a message of 1000 bytes where 1572864 of a frame are to come"},
-		"a frame in a frame":   {[][]byte{announced, announced}, codes.DataLoss, "frame: a message of 32 bytes where 1572864 of a frame are to come"},
+		"a short piece":        {[][]byte{announced, make([]byte, 1000)}, codes.DataLoss, "frame: continuation message has 1000 bytes, expected 1572864"},
+		"a frame in a frame":   {[][]byte{announced, announced}, codes.DataLoss, "frame: continuation message has 32 bytes, expected 1572864"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 4, 4, 2, types.INT)
@@ -167,7 +167,7 @@ func TestTwice(t *testing.T) {
 	if m, err := q.edge.Receiver(1).Next(t.Context()); err != nil || m.Split != 9 {
 		t.Fatalf("%+v, %v", m, err)
 	}
-	if err := drained(hostile(t, w, h)); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "edge 7 has no way from task 0 to task 1, or has another link for it") {
+	if err := drained(hostile(t, w, h)); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "edge 7 has no channel from task 0 to task 1, or another link already serves it") {
 		t.Errorf("err = %v", err)
 	}
 	if err := first.SendMsg(encodeFrame(t, frame.Message{Kind: frame.Close, Producer: 0, Consumer: 1})); err != nil {
@@ -198,17 +198,17 @@ func TestMetadata(t *testing.T) {
 		return pairs
 	}
 	for want, pairs := range map[string][]string{
-		"there must be one rainsql-job":                    with(keyJob),
-		"there must be one rainsql-attempt":                with(keyAttempt, "1", "2"),
-		`rainsql-job cannot be "-1"`:                       with(keyJob, "-1"),
-		`rainsql-job cannot be "01"`:                       with(keyJob, "01"),
-		`rainsql-attempt cannot be "18446744073709551616"`: with(keyAttempt, "18446744073709551616"),
-		`rainsql-edge cannot be "2147483648"`:              with(keyEdge, "2147483648"),
-		`rainsql-edge cannot be ""`:                        with(keyEdge, ""),
-		"there must be one rainsql-from":                   with(keyFrom),
-		`"node" is no id of 32 hexadecimal digits`:         with(keyFrom, "node"),
-		"the node ID is zero":                              with(keyFrom, strings.Repeat("0", 32)),
-		"is no id of 32 hexadecimal digits":                with(keyFrom, strings.Repeat("0", 5000)),
+		"expected exactly one rainsql-job":                          with(keyJob),
+		"expected exactly one rainsql-attempt":                      with(keyAttempt, "1", "2"),
+		`invalid value for rainsql-job: "-1"`:                       with(keyJob, "-1"),
+		`invalid value for rainsql-job: "01"`:                       with(keyJob, "01"),
+		`invalid value for rainsql-attempt: "18446744073709551616"`: with(keyAttempt, "18446744073709551616"),
+		`invalid value for rainsql-edge: "2147483648"`:              with(keyEdge, "2147483648"),
+		`invalid value for rainsql-edge: ""`:                        with(keyEdge, ""),
+		"expected exactly one rainsql-from":                         with(keyFrom),
+		`invalid ID "node": expected 32 hexadecimal digits`:         with(keyFrom, "node"),
+		"the node ID is zero":                                       with(keyFrom, strings.Repeat("0", 32)),
+		"expected 32 hexadecimal digits":                            with(keyFrom, strings.Repeat("0", 5000)),
 	} {
 		if err := drained(opened(t, w, pairs...)); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), want) {
 			t.Errorf("err = %v, want %s", err, want)
@@ -236,7 +236,7 @@ func TestAuthorised(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := <-told; err.Error() != "the link with node 00000000: not /rainsql.cluster.v1.Links/Carry (true, true)" || status.Code(err) != codes.PermissionDenied {
+	if err := <-told; err.Error() != "link with node 00000000: not /rainsql.cluster.v1.Links/Carry (true, true)" || status.Code(err) != codes.PermissionDenied {
 		t.Errorf("err = %v", err)
 	}
 	if err := o.Close(); status.Code(err) != codes.PermissionDenied {
@@ -263,16 +263,16 @@ func TestHostileConsumers(t *testing.T) {
 		code codes.Code
 		want string
 	}{
-		"random bytes":    {[][]byte{random}, codes.DataLoss, "frame: it begins with"},
-		"few bytes":       {[][]byte{random[:3]}, codes.Internal, "frame: no frame has 3 bytes"},
+		"random bytes":    {[][]byte{random}, codes.DataLoss, "frame: invalid magic number or version"},
+		"few bytes":       {[][]byte{random[:3]}, codes.Internal, "frame: invalid frame size 3"},
 		"many bytes":      {[][]byte{make([]byte, 2000)}, codes.ResourceExhausted, "larger than max"},
-		"credit unused":   {[][]byte{back(frame.Credit, 1, 0, 1)}, codes.InvalidArgument, "more credit comes back for task 1 to task 0 than was used"},
-		"much credit":     {[][]byte{back(frame.Credit, 0, 0, frame.MaxCredit)}, codes.InvalidArgument, "more credit comes back for task 0 to task 0 than was used"},
-		"too much credit": {[][]byte{back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1)}, codes.InvalidArgument, "more credit comes back for task 0 to task 0 than was used"},
-		"unknown pair":    {[][]byte{back(frame.Credit, 0, 1, 1)}, codes.InvalidArgument, "credit comes back for task 0 to task 1, which it does not have"},
-		"enough of none":  {[][]byte{back(frame.Enough, 5, 5, -1)}, codes.InvalidArgument, "enough comes back for task 5 to task 5, which it does not have"},
-		"a batch":         {[][]byte{back(frame.Batch, 0, 0, -1)}, codes.InvalidArgument, "a batch comes back over it"},
-		"an end":          {[][]byte{back(frame.Close, 0, 0, -1)}, codes.InvalidArgument, "the end comes back over it"},
+		"credit unused":   {[][]byte{back(frame.Credit, 1, 0, 1)}, codes.InvalidArgument, "received more credit for task 1 to task 0 than was used"},
+		"much credit":     {[][]byte{back(frame.Credit, 0, 0, frame.MaxCredit)}, codes.InvalidArgument, "received more credit for task 0 to task 0 than was used"},
+		"too much credit": {[][]byte{back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1)}, codes.InvalidArgument, "received more credit for task 0 to task 0 than was used"},
+		"unknown pair":    {[][]byte{back(frame.Credit, 0, 1, 1)}, codes.InvalidArgument, "received credit for task 0 to task 1, which is not part of this link"},
+		"enough of none":  {[][]byte{back(frame.Enough, 5, 5, -1)}, codes.InvalidArgument, "received enough for task 5 to task 5, which is not part of this link"},
+		"a batch":         {[][]byte{back(frame.Batch, 0, 0, -1)}, codes.InvalidArgument, "unexpected message from the receiver: a batch"},
+		"an end":          {[][]byte{back(frame.Close, 0, 0, -1)}, codes.InvalidArgument, "unexpected message from the receiver: an end-of-stream marker"},
 		"an end at once":  {nil, codes.InvalidArgument, "the receiver closed the link before everything was sent"},
 		"enough twice":    {[][]byte{back(frame.Enough, 0, 0, -1), back(frame.Enough, 0, 0, -1)}, codes.InvalidArgument, "the receiver closed the link before everything was sent"},
 	} {
@@ -337,7 +337,7 @@ func TestBadBatch(t *testing.T) {
 	c := exchangetest.NumberBatch(w.mem, -1, 1)
 	b.Cols = append(b.Cols, c.Cols...)
 	flow, err := way.Send(t.Context(), exchange.Message{Batch: b, Split: -1})
-	if flow != op.Enough || err == nil || errors.As(err, new(*Error)) || err.Error() != "frame: a batch of 2 columns where 1 are planned" {
+	if flow != op.Enough || err == nil || errors.As(err, new(*Error)) || err.Error() != "frame: batch has 2 columns, expected 1" {
 		t.Errorf("flow %v, %v", flow, err)
 	}
 	p.cancel(err)

@@ -43,7 +43,7 @@ func TestRarely(t *testing.T) {
 		}
 		repeated := []string{"0s <nil>", "1m0s 119", "2m0s 120", "2m5s 10"}
 		for what, want := range map[string][]string{
-			"failed to heartbeat to n2 <nil>": repeated, "failed to heartbeat to n3 <nil>": repeated, "a server did not say which blocks it has <nil> n2": repeated,
+			"failed to heartbeat to n2 <nil>": repeated, "failed to heartbeat to n3 <nil>": repeated, "cannot query a server for its blocks <nil> n2": repeated,
 			"leads now <nil> <nil>": {"0s <nil>", "25s <nil>", "50s <nil>", "1m15s <nil>", "1m40s <nil>"},
 		} {
 			if !slices.Equal(got[what], want) {

@@ -65,7 +65,7 @@ func TestJoinLater(t *testing.T) {
 	stop(t, n2)
 	n2, logs := bootObserved(t, filepath.Join(root, "n2"), "127.0.0.1:0", nil, n1.Addr())
 	defer stop(t, n2)
-	if n := waitForLog(t, logs, "--data naming an empty folder"); n != 1 {
+	if n := waitForLog(t, logs, "set --data to an empty directory"); n != 1 {
 		t.Errorf("it says so %d times", n)
 	}
 }
@@ -84,7 +84,7 @@ func TestAllJoin(t *testing.T) {
 	defer stop(t, n1)
 	n2, logs := bootObserved(t, filepath.Join(root, "n2"), "127.0.0.1:0", nil, n1.Addr())
 	defer stop(t, n2)
-	if n := waitForLog(t, logs, "Start one of them without --join"); n != 1 {
+	if n := waitForLog(t, logs, "start one of them without --join"); n != 1 {
 		t.Errorf("it says so %d times", n)
 	}
 }
@@ -120,9 +120,9 @@ func TestJoinCertificates(t *testing.T) {
 		join  *Node
 		words string
 	}{
-		{"n3", nil, secure, "name their folder with --certs"},
-		{"n4", load(ca, "n4"), plain, "with certificates, or none"},
-		{"n5", load(other, "n5"), secure, "of another authority"},
+		{"n3", nil, secure, "pass the resulting directory with --certs"},
+		{"n4", load(ca, "n4"), plain, "must use certificates, or none"},
+		{"n5", load(other, "n5"), secure, "signed by a different authority"},
 	} {
 		n, logs := bootObserved(t, filepath.Join(root, tc.name), "127.0.0.1:0", tc.certs, tc.join.Addr())
 		waitForLog(t, logs, tc.words)

@@ -232,7 +232,7 @@ func TestCertificates(t *testing.T) {
 		}
 		return err
 	})
-	if !errors.Is(err, client.ErrDenied) || !strings.Contains(err.Error(), "the token etl of its client was taken back") {
+	if !errors.Is(err, client.ErrDenied) || !strings.Contains(err.Error(), "the client's token etl was revoked") {
 		t.Error("a log that is followed with a token that was taken back ends so:", err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)

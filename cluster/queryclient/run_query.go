@@ -110,7 +110,7 @@ func (q *query) runOn(outer context.Context, conn grpc.ClientConnInterface) erro
 		return q.setResult(q.interruptedError(context.Cause(outer)))
 	}
 	if err != nil && q.rows > 0 && !q.settled {
-		return q.setResult(errkind.Unavailable.Errorf("%s; %d rows had been handed out already, so the query cannot begin anew by itself: run it again", status.Convert(err).Message(), q.rows))
+		return q.setResult(errkind.Unavailable.Errorf("%s; %d rows were already returned, so the query cannot be retried automatically: run it again", status.Convert(err).Message(), q.rows))
 	}
 	return err
 }

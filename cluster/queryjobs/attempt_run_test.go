@@ -93,17 +93,17 @@ func TestAttemptRuns(t *testing.T) {
 		"a file changed":   {n3: scriptedPart{messages: []timedMessage{ends(10*ms, api.PartEnd_CHANGED, "t.csv", nil)}}, want: "CHANGED t.csv", takes: 10 * ms},
 		"a server fails":   {n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "its disk is full", nil)}}, want: "SURROUNDINGS n3: its disk is full", takes: 10 * ms, faulty: []state.Holder{nodeOf(3)}},
 		"the link breaks":  {n3: scriptedPart{messages: []timedMessage{done(10 * ms)}, err: errors.New("broken")}, want: "SURROUNDINGS n3: broken", takes: 10 * ms, faulty: []state.Holder{nodeOf(3)}},
-		"it ends too soon": {n2: scriptedPart{err: io.EOF}, want: "SURROUNDINGS n2: it has ended its part too soon", faulty: []state.Holder{nodeOf(2)}},
+		"it ends too soon": {n2: scriptedPart{err: io.EOF}, want: "SURROUNDINGS n2: the server ended its part unexpectedly", faulty: []state.Holder{nodeOf(2)}},
 		"one notices another": {
-			n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it is not responding", second[:])}}, want: "SURROUNDINGS n2: it does not answer", takes: 310 * ms, faulty: []state.Holder{nodeOf(2)}, between: "client: 0 rows so far",
+			n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it is not responding", second[:])}}, want: "SURROUNDINGS n2: it is not responding", takes: 310 * ms, faulty: []state.Holder{nodeOf(2)}, between: "client: 0 rows so far",
 		},
 		"the other tells why": {
-			n2: scriptedPart{messages: []timedMessage{ends(30*ms, lost, "it is stopping", nil)}}, n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it is not responding", second[:])}},
-			want: "SURROUNDINGS n2: it is stopping", takes: 30 * ms, faulty: []state.Holder{nodeOf(2)},
+			n2: scriptedPart{messages: []timedMessage{ends(30*ms, lost, "the node is stopping", nil)}}, n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it is not responding", second[:])}},
+			want: "SURROUNDINGS n2: the node is stopping", takes: 30 * ms, faulty: []state.Holder{nodeOf(2)},
 		},
 		"the other was done": {
 			n2: scriptedPart{messages: []timedMessage{{0, &api.Progress{}}, ends(5*ms, api.PartEnd_DONE, "", nil)}}, n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it is not responding", second[:])}},
-			want: "SURROUNDINGS n2: it does not answer (says n3)", takes: 10 * ms, faulty: []state.Holder{nodeOf(2)},
+			want: "SURROUNDINGS n2: it is not responding (reported by n3)", takes: 10 * ms, faulty: []state.Holder{nodeOf(2)},
 		},
 		"the query's fault after all": {
 			n2: scriptedPart{messages: []timedMessage{ends(30*ms, api.PartEnd_QUERY, "division by zero", nil)}}, n3: scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it is not responding", second[:])}},
@@ -118,14 +118,14 @@ func TestAttemptRuns(t *testing.T) {
 			r.record.must(t, state.Entry{Kind: state.Leave, Node: second})
 			time.Sleep(ms)
 			r.record.must(t, state.Entry{Kind: state.Evict, Node: second})
-		}, want: "SURROUNDINGS n2: it is down", takes: 51 * ms, faulty: []state.Holder{nodeOf(2)}},
+		}, want: "SURROUNDINGS n2: the server is down", takes: 51 * ms, faulty: []state.Holder{nodeOf(2)}},
 		"enough rows": {act: func(_ *testing.T, r *recordedJob) { close(r.enoughRows) }, n2: scriptedPart{messages: []timedMessage{ends(90*ms, api.PartEnd_QUERY, "no", nil)}}, want: "QUERY no", takes: 90 * ms}, // files must be written in full
 		"overtaken": {act: func(t *testing.T, r *recordedJob) {
 			r.record.must(t, state.Entry{Kind: state.JobFail, Job: r.id, Attempt: r.attempt.job.Attempt, Value: "lost"})
-		}, want: "SURROUNDINGS attempt 9 of job 8 is not under way any more: it is queued", takes: 50 * ms},
+		}, want: "SURROUNDINGS attempt 9 of job 8 is no longer running: the job is queued", takes: 50 * ms},
 		"a server is down": {act: func(t *testing.T, r *recordedJob) {
 			r.record.must(t, state.Entry{Kind: state.MarkDown, Node: second, Incarnation: 1})
-		}, want: "SURROUNDINGS n2: it is down", takes: 50 * ms, faulty: []state.Holder{nodeOf(2)}},
+		}, want: "SURROUNDINGS n2: the server is down", takes: 50 * ms, faulty: []state.Holder{nodeOf(2)}},
 		"the client is gone": {act: func(_ *testing.T, r *recordedJob) { r.cancel(errClientGone) }, want: "SURROUNDINGS its client is gone", takes: 50 * ms},
 		"an earlier version": {n2: scriptedPart{refusal: status.Error(codes.Unimplemented, "unknown method")}, want: "SURROUNDINGS n2: unknown method", faulty: []state.Holder{nodeOf(2)}},
 		"no connection":      {n3: scriptedPart{refusal: status.Error(codes.Unavailable, "refused")}, want: "SURROUNDINGS n3: refused", faulty: []state.Holder{nodeOf(3)}},

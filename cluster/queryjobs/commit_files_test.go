@@ -101,8 +101,8 @@ func TestCommitFiles(t *testing.T) {
 		progress     = "; 7 rows in more.csv; 5 rows in out.csv; 30 rows read"
 		commit       = "log: commit out.csv and the next epoch with 12 rows"
 		commitFolder = "log: commit d/part-00000 and the next epoch with 12 rows"
-		damaged      = "not a valid entry: cbor: 1 bytes of extraneous data starting at index 1"
-		damagedBlock = "rpc error: code = InvalidArgument desc = not a block: an id of 0 bytes, and 0 bytes of content"
+		damaged      = "invalid request: cbor: 1 bytes of extraneous data starting at index 1"
+		damagedBlock = "rpc error: code = InvalidArgument desc = invalid block: 0-byte ID, 0 bytes of content"
 	)
 	inFolder := &api.WrittenFile{Folder: "d/", Mode: api.WriteMode(sdfs.Append)}
 	alone := &api.WrittenFile{}
@@ -115,21 +115,21 @@ func TestCommitFiles(t *testing.T) {
 		"no epoch":     {alone, nil, []string{"client: done" + progress, "log: commit out.csv with 12 rows"}},
 		"store closed": {alone, nil, []string{"error: rpc error: code = Aborted desc = the file store is closed"}},
 		"others were first": {alone, refuse(&state.Refusal{Reason: namespace.ErrConflict, Name: "out.csv"}, 1), []string{
-			"client: changed: \"out.csv\": the file was changed meanwhile" + progress, commit, `log: end failed "\"out.csv\": the file was changed meanwhile"`,
+			"client: changed: \"out.csv\": the file was changed concurrently" + progress, commit, `log: end failed "\"out.csv\": the file was changed concurrently"`,
 		}},
 		"refused": {alone, refuse(&state.Refusal{Reason: namespace.ErrName, Name: "out.csv"}, 1), []string{
-			"client: failed: \"out.csv\": not a valid file name" + progress, commit, `log: end failed "\"out.csv\": not a valid file name"`,
+			"client: failed: \"out.csv\": invalid file name" + progress, commit, `log: end failed "\"out.csv\": invalid file name"`,
 		}},
-		"lease ended":   {alone, refuse(namespace.ErrLeaseEnded, 1), []string{commit, `log: retry "the lease has ended"`, "error: another attempt"}},
-		"job over":      {alone, refuse(state.ErrJobOver, 1), []string{commit, "error: another attempt"}},
-		"other attempt": {alone, refuse(state.ErrAttempt, 1), []string{commit, "error: another attempt"}},
-		"no job":        {alone, refuse(state.ErrNoJob, 1), []string{commit, "error: another attempt"}},
+		"lease ended":   {alone, refuse(namespace.ErrLeaseEnded, 1), []string{commit, `log: retry "the lease has expired"`, "error: the job must be retried"}},
+		"job over":      {alone, refuse(state.ErrJobOver, 1), []string{commit, "error: the job must be retried"}},
+		"other attempt": {alone, refuse(state.ErrAttempt, 1), []string{commit, "error: the job must be retried"}},
+		"no job":        {alone, refuse(state.ErrNoJob, 1), []string{commit, "error: the job must be retried"}},
 		"not known": {alone, refuse(state.ErrStale, 9), []string{
-			commit, commit, "error: rpc error: code = Aborted desc = the change may or may not have taken effect: the request is too old to be repeated",
+			commit, commit, "error: rpc error: code = Aborted desc = the change may or may not have taken effect: the request is too old to be retried",
 		}},
 		"folder changed": {inFolder, refuse(&state.Refusal{Reason: namespace.ErrExists, Name: "d/part-00000"}, 2), append([]string{"client: done" + progress}, slices.Repeat([]string{commitFolder}, 3)...)},
 		"changes for ever": {inFolder, refuse(&state.Refusal{Reason: namespace.ErrExists, Name: "d/part-00000"}, 99), slices.Concat(
-			[]string{"client: failed: \"d/part-00000\": the file exists already" + progress}, slices.Repeat([]string{commitFolder}, maxCommits), []string{`log: end failed "\"d/part-00000\": the file exists already"`},
+			[]string{"client: failed: \"d/part-00000\": the file already exists" + progress}, slices.Repeat([]string{commitFolder}, maxCommits), []string{`log: end failed "\"d/part-00000\": the file already exists"`},
 		)},
 		"damaged": {&api.WrittenFile{Entry: []byte{0xf6, 0}}, nil, []string{"client: failed: " + damaged + progress, `log: end failed "` + damaged + `"`}},
 		"damaged block": {&api.WrittenFile{Blocks: []*api.StagedBlock{{Staged: &api.StageResponse{}}}}, nil, []string{

@@ -43,7 +43,7 @@ func TestLostServer(t *testing.T) {
 	}{
 		{true, false, ""},
 		{true, true, ""}, // a stopping server still finishes its work
-		{false, true, "it was stopped"},
+		{false, true, "the server was stopped"},
 		{false, false, "the server is presumed dead"},
 	} {
 		always := func(yes bool) func(state.ID, uint64) bool { return func(state.ID, uint64) bool { return yes } }

@@ -48,7 +48,7 @@ func TestUnsettled(t *testing.T) {
 // response. The job log, the client and the server log must agree.
 func TestFinishAttempt(t *testing.T) {
 	const (
-		again = `server: {"message":"an attempt of a job failed","job":8,"attempt":9,"reason":"%s","again":%t}`
+		again = `server: {"message":"job attempt failed","job":8,"attempt":9,"reason":"%s","again":%t}`
 		spent = "n2: it is down; rows had been handed out already, so the query cannot begin anew by itself: run it again"
 	)
 	lost, bad := &api.PartOver{End: api.PartEnd_SURROUNDINGS, Reason: "n2: it is down"}, &api.PartOver{End: api.PartEnd_QUERY, Reason: "division by zero"}
@@ -72,24 +72,24 @@ func TestFinishAttempt(t *testing.T) {
 		want    []string
 	}{
 		"the query fails":      {bad, nil, []string{"client: failed: division by zero; 30 rows read", `log: end failed "division by zero"`, failed}},
-		"a server is lost":     {lost, func(r *recordedJob) { r.attempt.faulty = []state.Holder{nodeOf(2)} }, []string{`log: retry "n2: it is down" n2`, fmt.Sprintf(again, "n2: it is down", true), "error: another attempt"}},
+		"a server is lost":     {lost, func(r *recordedJob) { r.attempt.faulty = []state.Holder{nodeOf(2)} }, []string{`log: retry "n2: it is down" n2`, fmt.Sprintf(again, "n2: it is down", true), "error: the job must be retried"}},
 		"after rows were sent": {lost, func(r *recordedJob) { r.sentRows.Store(1) }, []string{"client: spent: " + spent + "; 30 rows read", `log: end failed "` + spent + `"`, fmt.Sprintf(again, spent, false)}},
 		"a file has changed": {&api.PartOver{End: api.PartEnd_CHANGED, Reason: "t.csv has changed"}, nil, []string{
 			"client: changed: t.csv has changed; 30 rows read", `log: end failed "t.csv has changed"`, fmt.Sprintf(again, "t.csv has changed", false),
 		}},
 		"all is done":           {&api.PartOver{}, allDone, []string{"client: done; 30 rows read; 2 meters", "log: end done"}},
 		"it is to be measured":  {&api.PartOver{}, func(r *recordedJob) { r.spec.Measure = true }, []string{"client: done; 30 rows read; 3 tasks", "log: end done"}},
-		"the log is silent":     {&api.PartOver{}, silent, []string{"client: done; 30 rows read", "log: end done", `server: {"message":"the end of a job is not in the log","job":8,"error":"no answer"}`}},
+		"the log is silent":     {&api.PartOver{}, silent, []string{"client: done; 30 rows read", "log: end done", `server: {"message":"cannot record the end of a job in the log","job":8,"error":"no answer"}`}},
 		"the client had enough": {bad, func(r *recordedJob) { r.attempt.parts[nodeOf(1).Node].end = &api.PartOver{} }, []string{"client: done; 30 rows read", "log: end done"}},
 		"another part had not":  {bad, func(r *recordedJob) { r.attempt.parts[nodeOf(2).Node].end = &api.PartOver{} }, []string{"client: failed: division by zero; 30 rows read", `log: end failed "division by zero"`, failed}},
 		"it had failed":         {bad, func(r *recordedJob) { r.attempt.parts[nodeOf(1).Node].end = bad }, []string{"client: failed: division by zero; 30 rows read", `log: end failed "division by zero"`, failed}},
-		"the log refuses":       {bad, refuse(state.ErrJobOver), []string{`log: end failed "division by zero"`, failed, "error: another attempt"}},
+		"the log refuses":       {bad, refuse(state.ErrJobOver), []string{`log: end failed "division by zero"`, failed, "error: the job must be retried"}},
 		"the log is behind": {bad, func(r *recordedJob) { refuse(state.ErrJobOver)(r); r.record.waitErr = errNoAnswer }, []string{
 			`log: end failed "division by zero"`, failed, "error: rpc error: code = Aborted desc = no answer",
 		}},
-		"the log does not answer": {bad, silent, []string{`log: end failed "division by zero"`, failed, "error: rpc error: code = Aborted desc = no answer"}},
+		"the log is not responding": {bad, silent, []string{`log: end failed "division by zero"`, failed, "error: rpc error: code = Aborted desc = no answer"}},
 		"it was overtaken": {lost, func(r *recordedJob) { r.attempt.superseded = true }, []string{
-			`server: {"message":"an attempt of a job was overtaken","job":8,"attempt":9,"reason":"n2: it is down"}`, "error: another attempt",
+			`server: {"message":"job attempt was superseded","job":8,"attempt":9,"reason":"n2: it is down"}`, "error: the job must be retried",
 		}},
 		"its client is gone": {lost, func(r *recordedJob) { r.cancel(errClientGone) }, []string{"error: its client is gone"}},
 	} {
@@ -155,7 +155,7 @@ func TestReportLoggedEnd(t *testing.T) {
 	both.Stages = append(both.Stages, &dag.Stage{ID: 2, Tasks: 1, Ops: []dag.Op{{Spec: &dag.Result{}}}})
 	two := graphInto(&dag.Sink{Path: "out.csv"})
 	two.Stages = append(two.Stages, &dag.Stage{ID: 2, Tasks: 1, Ops: []dag.Op{{Spec: &dag.Sink{Path: "more.csv"}}}})
-	const lost = "client: lost: the query was done, and the server that had its rows is gone"
+	const lost = "client: lost: the query completed, but the server that held its result rows is no longer available"
 	for name, tc := range map[string]struct {
 		graph *dag.Graph
 		job   state.Job
@@ -163,7 +163,7 @@ func TestReportLoggedEnd(t *testing.T) {
 	}{
 		"done here":          {rowsGraph(), state.Job{Status: state.Done, Attempt: 9}, "client: done; 30 rows read"},
 		"done elsewhere":     {rowsGraph(), state.Job{Status: state.Done, Attempt: 10}, lost},
-		"files and rows":     {both, state.Job{Status: state.Done, Attempt: 10}, lost + "; it has written out.csv"},
+		"files and rows":     {both, state.Job{Status: state.Done, Attempt: 10}, lost + "; the query wrote out.csv"},
 		"files":              {two, state.Job{Status: state.Done, Attempt: 10, Rows: 7}, "client: done; 7 rows in out.csv, more.csv"},
 		"no files":           {fileGraph(), state.Job{Status: state.Failed, Attempt: 9, Reason: "the disk is full"}, "client: failed: the disk is full"},
 		"rows were sent":     {rowsGraph(), state.Job{Status: state.Failed, Reason: "lost" + rowsSentNote}, "client: spent: lost" + rowsSentNote},

@@ -79,7 +79,7 @@ func TestRunRefused(t *testing.T) {
 		"writes":               {graphOf(t, "INTO 'out.csv'"), identity.Write, key},
 		"runs a program":       {graphOf(t, "TRANSFORM USING EXEC 'cat'"), identity.Admin, key},
 		"a program, may write": {graphOf(t, "TRANSFORM USING EXEC 'cat'"), identity.Write, "denied"},
-		"too many ways":        {wide, identity.Admin, "run it with less parallelism"},
+		"too many ways":        {wide, identity.Admin, "reduce the parallelism"},
 	} {
 		data, err := dag.Encode(tc.g)
 		if err != nil {

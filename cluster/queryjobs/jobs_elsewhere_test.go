@@ -90,10 +90,10 @@ silent: n3`
 1: range 0 to 1000000000000 step 1 n2
 2: receive from stage 0 · receive from stage 1 · inner join on probe value = build value n2 n2
 3: receive from stage 2 · result value, value n1`,
-			job + 1:   ` by , note "a query that wrote nothing is known only to the server that ran it, until that is stopped", old false`,
+			job + 1:   ` by , note "a read-only query is recorded only on the server that ran it, and only until that server stops", old false`,
 			99:        ` by , note "", old false`,
-			logged[0]: `running by n2, note "what its tasks did is not known any more: node n2 remembers the last 100 jobs that it ran, until it is stopped", old false`,
-			logged[1]: `running by n3, note "what its tasks did is known to node n3 only, which does not answer: no answer", old false`,
+			logged[0]: `running by n2, note "task details are no longer available: node n2 keeps them only for its last 100 jobs, and not across restarts", old false`,
+			logged[1]: `running by n3, note "task details are unavailable: they are kept only on node n3, which is not responding: no answer", old false`,
 			waiting:   `queued by n3, note "", old false`,
 		} {
 			if got := show(g, of); got != want {
@@ -112,7 +112,7 @@ silent: n3`
 	}
 	const want = `client: attempt N in 2 slots
 client: attempt N in 1 slots
-client: cancelled: ann ended it with 'rainsql job cancel'
+client: cancelled: ann ran 'rainsql job cancel'
 `
 	if got := jobNumber.ReplaceAllString(<-ended, "N"); !strings.Contains(got, want) {
 		t.Errorf("the client is told\n%s\nnot\n%s", got, want)
@@ -129,7 +129,7 @@ func TestShowContinuousJob(t *testing.T) {
 		t.Errorf("without a driver: %v, %v", resp, err)
 	}
 	r.record.must(t, state.Entry{Kind: state.StreamDrive, Stream: job, Attempt: job, Servers: []state.Holder{nodeOf(2)}})
-	if resp, err := r.gateway.Show(t.Context(), &api.ShowRequest{Job: job}); err != nil || !strings.Contains(resp.GetNote(), "node n2 only, which does not answer") {
+	if resp, err := r.gateway.Show(t.Context(), &api.ShowRequest{Job: job}); err != nil || !strings.Contains(resp.GetNote(), "only on node n2, which is not responding") {
 		t.Errorf("with one: %v, %v", resp, err)
 	}
 }

@@ -72,7 +72,7 @@ func TestSplitsOfUnknownScan(t *testing.T) {
 	w.parts[7] = p
 	defer delete(w.parts, 7)
 	_, err := (&WorkersService{Worker: w}).Count(t.Context(), &api.CountRequest{Scan: &api.ScanName{Attempt: 7, Stage: 1, Op: 2}})
-	if err == nil || !strings.Contains(err.Error(), "operator 2 of stage 1 is no scan whose splits this server hands out") {
+	if err == nil || !strings.Contains(err.Error(), "operator 2 of stage 1 is not a scan coordinated by this server") {
 		t.Error(err)
 	}
 	p.remoteCalls.Wait()

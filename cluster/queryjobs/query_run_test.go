@@ -71,7 +71,7 @@ var jobNumber = regexp.MustCompile(`\d{14}`) // matches the ID of an unlogged jo
 
 const begun = "client: attempt N in 1 slots\n"
 
-const failure = `server: {"message":"an attempt of a job failed","job":N,"attempt":N,"reason":"?","again":false}`
+const failure = `server: {"message":"job attempt failed","job":N,"attempt":N,"reason":"?","again":false}`
 
 // TestRunQuery runs complete queries on a single server.
 func TestRunQuery(t *testing.T) {
@@ -83,8 +83,8 @@ func TestRunQuery(t *testing.T) {
 	validate[0].GetSubmit().Validate = []*api.File{{Name: "t.csv"}}
 	cordon := func(t *testing.T, r *recordedJob) { r.record.must(t, state.NoNewWork.SettingEntry(nodeOf(1).Node)) }
 	const (
-		notInt  = `column "value": cannot read 'x0' as INT; TRY_CAST makes it NULL`
-		tooMany = "the query gives more than row_limit = 3 rows; LIMIT them, or raise it with SET row_limit"
+		notInt  = `column "value": cannot read 'x0' as INT; use TRY_CAST to return NULL instead`
+		tooMany = "the query returns more than row_limit = 3 rows; add a LIMIT, or raise the limit with SET row_limit"
 	)
 	for name, tc := range map[string]struct {
 		prepare  func(t *testing.T, r *recordedJob)
@@ -98,8 +98,8 @@ func TestRunQuery(t *testing.T) {
 		"row limit":       {nil, requestOf(&api.Run{RowLimit: 3}, key, rows), []string{"client: attempt N in 1 slots", "client: failed: " + tooMany, strings.ReplaceAll(failure, "?", tooMany)}},
 		"enough rows":     {nil, append(requestOf(&api.Run{}, key, endless), &api.RunRequest{What: &api.RunRequest_Enough{}}), []string{"client: attempt N in 1 slots", "client: done"}},
 		"cancelled":       {nil, append(requestOf(&api.Run{}, key, endless), &api.RunRequest{What: &api.RunRequest_Cancel{Cancel: "^C"}}), []string{"client: attempt N in 1 slots", "client: cancelled: ^C"}},
-		"no key":          {nil, requestOf(&api.Run{}, nil, rows), []string{"error: rpc error: code = InvalidArgument desc = a job's key has 16 bytes"}},
-		"no graph":        {nil, requestOf(&api.Run{}, key, nil), []string{"error: rpc error: code = InvalidArgument desc = a graph of 0 bytes: it has 1 to 67108864"}},
+		"no key":          {nil, requestOf(&api.Run{}, nil, rows), []string{"error: rpc error: code = InvalidArgument desc = the job key must be 16 bytes long"}},
+		"no graph":        {nil, requestOf(&api.Run{}, key, nil), []string{"error: rpc error: code = InvalidArgument desc = invalid graph size 0: must be between 1 and 67108864 bytes"}},
 		"no graph at all": {nil, requestOf(&api.Run{}, key, []byte("?")), []string{"error: rpc error: code = InvalidArgument desc = not a graph: not a plan: invalid character '?' looking for beginning of value"}},
 		"gone too soon":   {nil, ask[:1], []string{"error: EOF"}},
 		"gone at once":    {nil, nil, []string{"error: EOF"}},
@@ -138,7 +138,7 @@ func TestRunOnTwoServers(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 3)
 	connectServers(t, r)
 	r.setDead(1) // put the slot on n2; n1 runs only the result task
-	const notInt = `column "value": cannot read 'x0' as INT; TRY_CAST makes it NULL`
+	const notInt = `column "value": cannot read 'x0' as INT; use TRY_CAST to return NULL instead`
 	for query, want := range map[string][]string{
 		"FROM range(1000) JOIN range(1000) AS b ON range.value = b.value":                                                  {"client: done; meters; 2 tasks", "client: rows"},
 		"LET b = (FROM range(9) TRANSFORM ('x' || value)::INT AS value); FROM range(1000) JOIN b ON range.value = b.value": {"client: failed: " + notInt + "; meters; 2 tasks", strings.ReplaceAll(failure, "?", strings.ReplaceAll(notInt, `"`, `\"`))},

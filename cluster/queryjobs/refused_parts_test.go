@@ -59,16 +59,16 @@ func TestPartRequests(t *testing.T) {
 		"no graph":           {part(8, 9, gateway[:], nil), nil, false, "unexpected EOF"},
 		"half a graph":       {part(8, 9, gateway[:], nil), [][]byte{graph[:5]}, false, "unexpected EOF"},
 		"more than a graph":  {part(8, 9, gateway[:], nil), [][]byte{graph[:5], graph}, false, refused + "the graph does not match its declared size"},
-		"no size":            {&api.Part{}, nil, false, refused + "a graph of 0 bytes: it has 1 to 67108864"},
-		"too large":          {&api.Part{Run: &api.Run{GraphBytes: dag.MaxWireBytes + 1}}, nil, false, refused + "a graph of 67108865 bytes: it has 1 to 67108864"},
+		"no size":            {&api.Part{}, nil, false, refused + "invalid graph size 0: must be between 1 and 67108864 bytes"},
+		"too large":          {&api.Part{Run: &api.Run{GraphBytes: dag.MaxWireBytes + 1}}, nil, false, refused + "invalid graph size 67108865: must be between 1 and 67108864 bytes"},
 		"as large as may be": {&api.Part{Run: &api.Run{GraphBytes: dag.MaxWireBytes}}, nil, false, "unexpected EOF"},
-		"no gateway":         {part(8, 9, gateway[:3], nil), [][]byte{graph}, false, refused + "a server's id of 3 bytes"},
-		"no slots":           {part(8, unlogged, gateway[:], nil), [][]byte{graph}, false, refused + "an attempt in 0 slots"},
-		"too many slots":     {part(8, unlogged, gateway[:], slots(65)), [][]byte{graph}, false, refused + "an attempt in 65 slots"},
-		"a damaged slot":     {part(8, unlogged, gateway[:], append(slots(63), gateway[:2])), [][]byte{graph}, false, refused + "a server's id of 2 bytes"},
-		"log behind":         {part(8, 9, gateway[:], nil), [][]byte{graph}, true, "rpc error: code = Aborted desc = this server is behind in the log"},
-		"no job":             {part(7, 9, gateway[:], nil), [][]byte{graph}, false, failed + "there is no job 7"},
-		"earlier attempt":    {part(8, 7, gateway[:], nil), [][]byte{graph}, false, failed + "attempt 7 of job 8 is not under way any more: attempt 9 is"},
+		"no gateway":         {part(8, 9, gateway[:3], nil), [][]byte{graph}, false, refused + "invalid server ID length: 3 bytes"},
+		"no slots":           {part(8, unlogged, gateway[:], nil), [][]byte{graph}, false, refused + "invalid number of slots for an attempt: 0"},
+		"too many slots":     {part(8, unlogged, gateway[:], slots(65)), [][]byte{graph}, false, refused + "invalid number of slots for an attempt: 65"},
+		"a damaged slot":     {part(8, unlogged, gateway[:], append(slots(63), gateway[:2])), [][]byte{graph}, false, refused + "invalid server ID length: 2 bytes"},
+		"log behind":         {part(8, 9, gateway[:], nil), [][]byte{graph}, true, "rpc error: code = Aborted desc = this server has not caught up with the log"},
+		"no job":             {part(7, 9, gateway[:], nil), [][]byte{graph}, false, failed + "job 7 does not exist"},
+		"earlier attempt":    {part(8, 7, gateway[:], nil), [][]byte{graph}, false, failed + "attempt 7 of job 8 is no longer running: the current attempt is 9"},
 	} {
 		s := &scriptedSession{ctx: t.Context()}
 		if tc.part != nil {
@@ -102,9 +102,9 @@ func TestWaitForPart(t *testing.T) {
 			want         string
 			after        time.Duration
 		}{
-			{8, 9, "attempt 9 of job 8 has not begun here", logCatchUpTimeout},
-			{8, 7, "attempt 7 of job 8 is not under way any more: attempt 9 is", 0},
-			{7, 9, "there is no job 7", 0},
+			{8, 9, "attempt 9 of job 8 has not started on this server", logCatchUpTimeout},
+			{8, 7, "attempt 7 of job 8 is no longer running: the current attempt is 9", 0},
+			{7, 9, "job 7 does not exist", 0},
 		} {
 			begun := time.Now()
 			if _, err := r.gateway.worker.waitForPart(t.Context(), tc.job, tc.attempt); err == nil || !strings.HasSuffix(err.Error(), "desc = "+tc.want) || time.Since(begun) != tc.after {
@@ -135,8 +135,8 @@ func TestPartGoesOn(t *testing.T) {
 	r.record.must(t, state.Entry{Kind: state.Evict, Node: nodeOf(2).Node})
 	check(own, gone)
 	r.record.must(t, state.Entry{Kind: state.JobFail, Job: 8, Attempt: 9})
-	check(ofLog, "attempt 9 of job 8 is not under way any more: it is queued")
-	if err := ofLog.endedError(); !strings.Contains(err.Error(), "attempt 9 of job 8 has ended here") {
+	check(ofLog, "attempt 9 of job 8 is no longer running: the job is queued")
+	if err := ofLog.endedError(); !strings.Contains(err.Error(), "attempt 9 of job 8 has already ended on this server") {
 		t.Error(err)
 	}
 }

@@ -40,9 +40,9 @@ func TestWaitForSlots(t *testing.T) {
 		"runs":                    {nil, nil, "attempt 9 is running"},
 		"ended":                   {steps{end}, nil, "attempt 9 is done"},
 		"forgotten":               {steps{func(_ *testing.T, r *recordedJob) { r.id = 99 }}, nil, "attempt 0 is failed: " + forgottenJob.Reason},
-		"another gateway's":       {steps{takeOver}, nil, "error: the job is in other hands"},
+		"another gateway's":       {steps{takeOver}, nil, "error: the job was taken over by another connection or server"},
 		"another's, ended":        {steps{takeOver, end}, nil, "attempt 9 is done"},
-		"after rows":              {steps{sent}, nil, "error: the attempt was overtaken"},
+		"after rows":              {steps{sent}, nil, "error: the attempt was superseded"},
 		"after rows, ended":       {steps{sent, end}, nil, "attempt 9 is done"},
 		"stopping":                {steps{stop}, nil, "error: the server is stopping"},
 		"stopping, ended":         {steps{stop, end}, nil, "attempt 9 is done"},
@@ -53,7 +53,7 @@ func TestWaitForSlots(t *testing.T) {
 		}}, waits + "attempt 12 is running"},
 		"cancelled":   {steps{retry}, steps{func(_ *testing.T, r *recordedJob) { r.cancel(&cancelError{"bob ended it"}) }}, waits + "error: bob ended it"},
 		"client gone": {steps{retry, func(_ *testing.T, r *recordedJob) { r.client.err = io.EOF }}, nil, waits + "error: its client is gone"},
-		"cut off":     {steps{retry}, steps{func(_ *testing.T, r *recordedJob) { r.cutOff() }}, waits + "error: the server that was asked has lost the others"},
+		"cut off":     {steps{retry}, steps{func(_ *testing.T, r *recordedJob) { r.cutOff() }}, waits + "error: the server has lost contact with the cluster"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := recordJob(t, rowsGraph(), 1, 2)
@@ -173,7 +173,7 @@ func TestClientMessages(t *testing.T) {
 func TestRunAttempts(t *testing.T) {
 	const begun = "client: attempt %d in 2 slots\n"
 	lostLine := func(attempt int) string {
-		return fmt.Sprintf("server: {\"message\":\"an attempt of a job failed\",\"job\":8,\"attempt\":%d,\"reason\":\"n3: broken\",\"again\":true}", attempt)
+		return fmt.Sprintf(`server: {"message":"job attempt failed","job":8,"attempt":%d,"reason":"n3: broken","again":true}`, attempt)
 	}
 	bad := scriptedPart{messages: []timedMessage{{0, &api.PartOver{End: api.PartEnd_QUERY, Reason: "division by zero"}}}}
 	for name, tc := range map[string]struct {

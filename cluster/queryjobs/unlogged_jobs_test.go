@@ -55,7 +55,7 @@ func TestKill(t *testing.T) {
 	g := aloneGateway(t, identity.Node)
 	job, waiting := submitJob(t, g, 1, 2), submitJob(t, g, 2, 2)
 	j, _ := g.unlogged.state().Job(job)
-	none := fmt.Sprintf("attempt %d of job %d is not under way on any of its servers: it begins or ends just now", j.Attempt, job)
+	none := fmt.Sprintf("attempt %d of job %d is not running on any of its servers; it may be just starting or finishing", j.Attempt, job)
 	if resp, err := g.Kill(t.Context(), &api.KillRequest{Job: job}); err != nil || resp.GetRefusal() != none {
 		t.Errorf("before it has begun: %v, %v", resp, err)
 	}
@@ -71,10 +71,10 @@ func TestKill(t *testing.T) {
 		refusal     string
 	}{
 		{job, 0, 0, ""}, {job, 0, 2, ""}, {job, 1, 0, ""},
-		{job, 0, 1, none + fmt.Sprintf("; %s does not answer: it is not in the cluster any more", lost.Short())},
-		{job, 2, 0, fmt.Sprintf("job %d has no stage 2: the last is 1", job)}, {job, -1, 0, fmt.Sprintf("job %d has no stage -1: the last is 1", job)},
-		{job, 0, 3, fmt.Sprintf("stage 0 of job %d has no task 3: the last is 2", job)}, {job, 1, -1, fmt.Sprintf("stage 1 of job %d has no task -1: the last is 0", job)},
-		{waiting, 0, 0, fmt.Sprintf("job %d does not run: it is queued", waiting)}, {waiting + 1<<ownerBits, 0, 0, fmt.Sprintf("job %d does not exist", waiting+1<<ownerBits)},
+		{job, 0, 1, none + fmt.Sprintf("; %s is not responding: the server is no longer in the cluster", lost.Short())},
+		{job, 2, 0, fmt.Sprintf("job %d has no stage 2; its last stage is 1", job)}, {job, -1, 0, fmt.Sprintf("job %d has no stage -1; its last stage is 1", job)},
+		{job, 0, 3, fmt.Sprintf("stage 0 of job %d has no task 3; its last task is 2", job)}, {job, 1, -1, fmt.Sprintf("stage 1 of job %d has no task -1; its last task is 0", job)},
+		{waiting, 0, 0, fmt.Sprintf("job %d is not running (status: queued)", waiting)}, {waiting + 1<<ownerBits, 0, 0, fmt.Sprintf("job %d does not exist", waiting+1<<ownerBits)},
 	} {
 		killed = nil
 		resp, err := g.Kill(t.Context(), &api.KillRequest{Job: tt.job, Stage: tt.stage, Task: tt.task})
@@ -82,7 +82,7 @@ func TestKill(t *testing.T) {
 			t.Errorf("task %d.%d.%d: %q, %v; want %q", tt.job, tt.stage, tt.task, resp.GetRefusal(), err, tt.refusal)
 			continue
 		}
-		why := fmt.Sprintf("ann killed its task %d.%d.%d with 'rainsql task kill'", tt.job, tt.stage, tt.task)
+		why := fmt.Sprintf("ann killed task %d.%d.%d with 'rainsql task kill'", tt.job, tt.stage, tt.task)
 		if tt.refusal == "" && (killed == nil || !strings.Contains(killed.Error(), why) || resp.GetNode() != "n1" || resp.GetAttempt() != p.attempt) || tt.refusal != "" && killed != nil {
 			t.Errorf("task %d.%d.%d ends with %v: %v", tt.job, tt.stage, tt.task, killed, resp)
 		}
@@ -92,7 +92,7 @@ func TestKill(t *testing.T) {
 		t.Errorf("a task of another job ends with %v: %v", killed, resp)
 	}
 	if _, err := g.Kill(t.Context(), &api.KillRequest{Job: job, ForwardedFor: "eve"}); err == nil {
-		t.Error("somebody who is no server names another user")
+		t.Error("somebody who does not have a node certificate names another user")
 	}
 	if _, err := aloneGateway(t, identity.Admin).Kill(t.Context(), &api.KillRequest{Job: job}); err == nil {
 		t.Error("somebody kills a task who may not")
@@ -107,7 +107,7 @@ func TestCancelUnlogged(t *testing.T) {
 	job := submitJob(t, g, 1, 1)
 	for _, first := range []bool{true, false} {
 		resp, err := g.Cancel(t.Context(), &api.CancelRequest{Job: job})
-		if err != nil || resp.GetEnded() != first || resp.GetJob().GetStatus() != "cancelled" || resp.GetJob().GetReason() != "ann ended it with 'rainsql job cancel'" {
+		if err != nil || resp.GetEnded() != first || resp.GetJob().GetStatus() != "cancelled" || resp.GetJob().GetReason() != "ann ran 'rainsql job cancel'" {
 			t.Errorf("%v, %v", resp, err)
 		}
 	}
@@ -115,7 +115,7 @@ func TestCancelUnlogged(t *testing.T) {
 		t.Errorf("a job that never was: %v, %v", resp, err)
 	}
 	if _, err := g.Cancel(t.Context(), &api.CancelRequest{Job: job, ForwardedFor: "eve"}); err == nil {
-		t.Error("somebody who is no server names another user")
+		t.Error("somebody who does not have a node certificate names another user")
 	}
 	if _, err := aloneGateway(t, identity.Write).Cancel(t.Context(), &api.CancelRequest{Job: job}); err == nil {
 		t.Error("somebody cancels a job who may not")

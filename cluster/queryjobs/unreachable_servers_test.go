@@ -39,7 +39,7 @@ func TestEvictedServerIsNotAsked(t *testing.T) {
 	}
 	id := nodeOf(2).Node
 	job := &api.JobInfo{Gateway: id[:], GatewayName: "n2", Attempts: 1}
-	if _, note := other.fetchTasks(t.Context(), r.record.State(), job); !strings.Contains(note, "not there any more") {
+	if _, note := other.fetchTasks(t.Context(), r.record.State(), job); !strings.Contains(note, "is down or has been removed") {
 		t.Error(note)
 	}
 }

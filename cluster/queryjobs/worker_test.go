@@ -43,8 +43,8 @@ func TestPartRefused(t *testing.T) {
 		want    string
 	}{
 		"as the log has it": {now, gateway, ""},
-		"an attempt before": {old, gateway, "is not under way any more"},
-		"another's job":     {now, other, "is another gateway's"},
+		"an attempt before": {old, gateway, "is no longer running"},
+		"another's job":     {now, other, "belongs to another gateway"},
 	} {
 		p, err := w.newPart(t.Context(), &api.Part{Job: job, Attempt: tc.attempt, Gateway: tc.gateway[:], Run: &api.Run{}}, g)
 		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {

@@ -434,7 +434,7 @@ func TestBatch(t *testing.T) {
 	res := c.do(Entry{Kind: Batch, Batch: []Entry{
 		part(namespace.Create, "a", 1), part(namespace.Create, "a", 2), part(namespace.Create, "b", 3), part(namespace.Create, "a", 1),
 	}})
-	want := []string{"<nil> false", `"a": the file exists already false`, "<nil> false", "<nil> true"}
+	want := []string{"<nil> false", `"a": the file already exists false`, "<nil> false", "<nil> true"}
 	for i, r := range res.Batch {
 		if got := fmt.Sprint(r.Err, " ", r.Repeated); got != want[i] {
 			t.Errorf("part %d: %s, want %s", i, got, want[i])

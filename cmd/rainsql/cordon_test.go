@@ -36,15 +36,15 @@ func TestCordonCommands(t *testing.T) {
 		}
 	}
 	work("n1,yes\nn2,yes\nn3,yes\n")
-	step("cordon n4", 1, `no node is called "n4"`)
-	step("cordon", 2, "rainsql: write rainsql cordon NODE")
-	step("cordon n2", 0, "n2 gets no new work, until 'rainsql uncordon n2'\n")
-	step("cordon n3", 0, "n3 gets no new work")
-	step("cordon n1", 1, "n1 stays as it is: no other node would take its work")
-	step("drain n1", 1, "n1 stays as it is")
+	step("cordon n4", 1, `node "n4" does not exist`)
+	step("cordon", 2, "rainsql: usage: rainsql cordon NODE")
+	step("cordon n2", 0, "n2 is cordoned and will get no new work until you run 'rainsql uncordon n2'\n")
+	step("cordon n3", 0, "n3 is cordoned and will get no new work")
+	step("cordon n1", 1, "cannot cordon n1: no other node can take over its work")
+	step("drain n1", 1, "cannot cordon n1")
 	work("n1,yes\nn2,cordoned\nn3,cordoned\n")
-	step("status", 0, "nodes that get no work until 'rainsql uncordon': n2, n3\n")
-	step("uncordon n3", 0, "n3 gets work\n")
+	step("status", 0, "cordoned nodes, which get no new work until you run 'rainsql uncordon': n2, n3\n")
+	step("uncordon n3", 0, "n3 is accepting work\n")
 
 	query := make(chan string, 1)
 	go func() {
@@ -60,7 +60,7 @@ func TestCordonCommands(t *testing.T) {
 		}
 	}
 	code, _, errs := on("drain", "n1", "--wait", "3s")
-	if code != 1 || !strings.HasPrefix(errs, "n1 gets no new work, but after 3s (--wait) it still has:\n  query "+id+", since ") || strings.Contains(errs, "leadership") {
+	if code != 1 || !strings.HasPrefix(errs, "n1 is cordoned, but after 3s (--wait) it still has:\n  query "+id+", since ") || strings.Contains(errs, "leadership") {
 		t.Errorf("%d, %s", code, errs)
 	}
 	work("n1,drained\nn2,cordoned\nn3,yes\n")
@@ -68,11 +68,11 @@ func TestCordonCommands(t *testing.T) {
 	if errs := <-query; !strings.Contains(errs, "cancelled") {
 		t.Error(errs)
 	}
-	step("drain n1", 0, "n1 has no work any more: its server can be stopped. 'rainsql uncordon n1' gives it work again\n")
+	step("drain n1", 0, "n1 is drained and can be stopped; run 'rainsql uncordon n1' to let it accept work again\n")
 	if _, out, _ := on("-c", "FROM system.nodes FILTER role = 'leader' TRANSFORM name"); strings.Contains(out, "n1") {
 		t.Error("it still leads")
 	}
-	step("uncordon n1", 0, "n1 gets work\n")
+	step("uncordon n1", 0, "n1 is accepting work\n")
 	work("n1,yes\nn2,cordoned\nn3,yes\n")
 }
 
@@ -88,7 +88,7 @@ func TestDrainOnlyVoter(t *testing.T) {
 			break
 		}
 	}
-	if !strings.HasPrefix(errs, "n1 has no work any more, but leads, as no other node has a vote") {
+	if !strings.HasPrefix(errs, "n1 is drained, but remains the leader because it is the only voter") {
 		t.Errorf("%d, %s", code, errs)
 	}
 }

@@ -89,7 +89,7 @@ func TestFileStoreOnCluster(t *testing.T) {
 		{args: "fs ls", out: "$"},
 		{args: "fs ls no*", code: 1, errs: "no file matches \"no*\"\n"},
 		{args: "fs put a.csv t/a.csv"},
-		{args: "fs put a.csv t/a.csv", code: 1, errs: `"t/a.csv": the file exists already; -f replaces it`},
+		{args: "fs put a.csv t/a.csv", code: 1, errs: `"t/a.csv": the file exists already; use -f to overwrite it`},
 		{args: "fs put -f a.csv t/a.csv"},
 		{args: "fs put big big"},
 		{args: "fs put empty empty"},
@@ -99,37 +99,37 @@ func TestFileStoreOnCluster(t *testing.T) {
 		{args: "fs append b.csv t/a.csv"},
 		{args: "fs append - t/new.csv", input: "n\n7\n"},
 		{args: "fs multiappend t/a.csv n1=" + here + "/c.csv n1=" + here + "/c.csv", errs: "n1: "},
-		{args: "fs multiappend t/a.csv n2=" + here + "/c.csv", code: 1, errs: here + "/c.csv was not appended: n2: " + here + "/c.csv: not everyone on that machine may read it"},
+		{args: "fs multiappend t/a.csv n2=" + here + "/c.csv", code: 1, errs: here + "/c.csv was not appended: n2: " + here + "/c.csv: the file is not world-readable"},
 		{args: "fs multiappend t/a.csv n1=" + here + "/none n2=" + here, code: 1, errs: here + "/none was not appended: n1: " + here + "/none: no such file"},
-		{args: "fs multiappend t/a.csv local=c.csv", code: 1, errs: `no node is called "local"; 'rainsql nodes' lists them (n1, n2)`},
-		{args: "fs multiappend t/a.csv c.csv", code: 2, errs: `rainsql: "c.csv": write NODE=LOCAL`},
+		{args: "fs multiappend t/a.csv local=c.csv", code: 1, errs: `node "local" does not exist; run 'rainsql nodes' to list nodes (n1, n2)`},
+		{args: "fs multiappend t/a.csv c.csv", code: 2, errs: `rainsql: "c.csv": expected NODE=LOCAL`},
 		{args: "fs cat t/a.csv t/new.csv empty", out: "n,s\n1,x\n2,y\n3,z\n4,w\n4,w\nn\n7\n$"},
 		{args: "fs cat t/none.csv", code: 1, errs: `"t/none.csv": no such file`},
 		{args: "fs locate t/a.csv", out: "offset,bytes,block,position,node,node_position,state\n0,12,"},
 		{args: "fs locate none", code: 1, errs: `"none": no such file`},
-		{args: "fs merge t/a.csv", errs: "t/a.csv: 4 blocks before, 1 block now\n"},
+		{args: "fs merge t/a.csv", errs: "t/a.csv: 4 blocks before merging, 1 block after\n"},
 		{args: "fs merge none", code: 1, errs: `"none": no such file`},
 		{args: "fs stat big --format csv", out: "name,bytes,blocks,id,generation,version,created,modified\nbig,2000000,1,"},
 		{args: "fs ls -l t/* --format csv", out: "name,bytes,blocks,created,modified\nt/a.csv,24,1,"},
 		{args: "fs ls {t/a*,big}", out: "big\nt/a.csv\n$"},
 		{args: "fs store", out: "node,state,answers,positions,share,blocks,"},
 		{args: "fs store n2", out: "block,position,bytes,file,offset,owner\n"},
-		{args: "fs store n3", code: 1, errs: `no node is called "n3"`},
+		{args: "fs store n3", code: 1, errs: `node "n3" does not exist`},
 		{args: "fs du", out: "what,count,bytes\nfiles,4,2000028\nblocks,3,\ncopies,"},
 		{args: "fs get big big2"},
 		{args: "fs get big big2", code: 1, errs: "big2: exists already"},
 		{args: "fs get --from n2 t/new.csv -", out: "n\n7\n$"},
-		{args: "fs get --from n3 t/new.csv -", code: 1, errs: `no node is called "n3"`},
+		{args: "fs get --from n3 t/new.csv -", code: 1, errs: `node "n3" does not exist`},
 		{args: "fs mv big t/a.csv", code: 1, errs: `"t/a.csv": the file exists already`},
 		{args: "fs mv big large"},
-		{args: "fs check", errs: "4 files, 3 blocks, 6 whole copies on 2 nodes, "},
-		{args: "fs check --repair --format json", errs: "4 files, 3 blocks, 6 whole copies on 2 nodes, "},
+		{args: "fs check", errs: "4 files, 3 blocks, 6 intact replicas on 2 nodes, "},
+		{args: "fs check --repair --format json", errs: "4 files, 3 blocks, 6 intact replicas on 2 nodes, "},
 		{args: "fs check --format nonsense", code: 2, errs: "rainsql: unknown format"},
 		{args: "fs rm none", code: 1, errs: `"none": no such file`},
 		{args: "fs rm -f none"},
 		{args: "fs rm t/*"},
 		{args: "fs ls", out: "empty\nlarge\n$"},
-		{args: "fs ls --data x", code: 2, errs: "rainsql: --data is the embedded store, --connect a cluster's"},
+		{args: "fs ls --data x", code: 2, errs: "rainsql: --data (embedded store) and --connect (cluster) cannot be used together"},
 	}
 	for i, s := range steps {
 		args := append(strings.Fields(s.args), "--connect", addrs[i%2])
@@ -170,7 +170,7 @@ func TestFileStoreOnCluster(t *testing.T) {
 	if code, out, _ := invoke(t, "", "fs", "ls", "--data", t.TempDir()); code != 0 || out != "" {
 		t.Errorf("--data counts before the environment: %d, %q", code, out)
 	}
-	if code, _, errs := invoke(t, "", "fs", "get", "large", "x", "--connect", "127.0.0.1:1", "--wait", "300ms"); code != exitUnreachable || !strings.HasPrefix(errs, "the cluster cannot be reached: ") {
+	if code, _, errs := invoke(t, "", "fs", "get", "large", "x", "--connect", "127.0.0.1:1", "--wait", "300ms"); code != exitUnreachable || !strings.HasPrefix(errs, "cannot connect to the cluster: ") {
 		t.Errorf("nobody there: %d, %s", code, errs)
 	}
 	if list, err := filepath.Glob("*x*"); len(list) > 0 || err != nil {
@@ -211,7 +211,7 @@ func TestFileStoreRoles(t *testing.T) {
 		{"boss", "fs multiappend a n1=certs/ca.pem", 0},
 	} {
 		code, _, errs := invoke(t, "", append(strings.Fields(s.args), "--connect", addrs[0], "--certs", "certs/"+s.who)...)
-		if code != s.code || code != 0 && !strings.Contains(errs, "not allowed: this needs the role ") {
+		if code != s.code || code != 0 && !strings.Contains(errs, "not allowed: this command requires the ") {
 			t.Errorf("%s: %s: %d, %s", s.who, s.args, code, errs)
 		}
 	}

@@ -35,41 +35,41 @@ var directorySteps = []struct {
 	out  string
 }{
 	{args: "fs get d/ d", errs: "3 files copied to d\n"},
-	{args: "fs get -r d/ d", code: 1, errs: "d/in {x}/three: exists already; nothing was copied, -f replaces files\n"},
+	{args: "fs get -r d/ d", code: 1, errs: "d/in {x}/three already exists; nothing was copied; use -f to overwrite files\n"},
 	{args: "fs get -f d/ d", errs: "3 files copied to d\n"},
 	{args: "fs get d d", errs: "3 files copied to d/d\n"},
 	{args: "fs get d/in~{x} into", errs: "2 files copied to into\n"},
-	{args: "fs get d/ -", code: 1, errs: `"d/" is a folder: name a local one for its 3 files`},
-	{args: "fs get none/ x", code: 1, errs: `"none/": no such file in the store: the folder has no files`},
+	{args: "fs get d/ -", code: 1, errs: `"d/" is a directory; specify a local directory for its 3 files`},
+	{args: "fs get none/ x", code: 1, errs: `"none/": no such file in the store: the directory has no files`},
 	{args: "fs get none x", code: 1, errs: `"none": no such file`},
 	{args: "fs du d/* --format csv", out: "what,count,bytes\nd/in {x}/,2,29\nd/one,1,5\n"},
 	{args: "fs du d --format csv", out: "what,count,bytes\nd/,3,34\n"},
 	{args: "fs du d/in~{x} --format csv", out: "what,count,bytes\nd/in {x}/,2,29\n"},
 	{args: "fs du {d,other} --format csv", out: "what,count,bytes\nd/,3,34\nother,1,5\n"},
-	{args: "fs du none", code: 1, errs: `no file or folder matches "none"`},
+	{args: "fs du none", code: 1, errs: `no file or directory matches "none"`},
 
 	{args: "fs mv other e/", errs: ""},
 	{args: "fs mv d other/", errs: "3 files moved to other/\n"},
-	{args: "fs mv other e/other", code: 1, errs: `"e/other" is a file, and "other" a folder; nothing was moved`},
+	{args: "fs mv other e/other", code: 1, errs: `"e/other" is a file, but "other" is a directory; nothing was moved`},
 	{args: "fs mv other e", errs: "3 files moved to e/other/\n"},
-	{args: "fs mv e e/other/x", code: 1, errs: `"e/" cannot go into itself, "e/other/x/"`},
+	{args: "fs mv e e/other/x", code: 1, errs: `cannot move "e/" into its own subdirectory "e/other/x/"`},
 	{args: "fs mv e/other/ f", errs: "3 files moved to f/\n"},
 	{args: "fs put d/one f/in~{x}/one"},
-	{args: "fs mv f/in~{x}/ f/", code: 1, errs: `"f/one": the file exists already; nothing was moved`},
+	{args: "fs mv f/in~{x}/ f/", code: 1, errs: `"f/one": the file already exists; nothing was moved`},
 	{args: "fs mv f/one one"},
 	{args: "fs mv f/in~{x}/ f/", errs: "3 files moved to f/\n"},
-	{args: "fs mv none/ x", code: 1, errs: `"none/": no such file in the store: the folder has no files`},
+	{args: "fs mv none/ x", code: 1, errs: `"none/": no such file in the store: the directory has no files`},
 	{args: "fs mv none x", code: 1, errs: `"none": no such file`},
 	{args: "fs mv f x*", code: 1, errs: `"x*": not a valid file name`},
 	{args: "fs ls", out: "e/other\nf/one\nf/three\nf/two ü\none\n"},
 
-	{args: "fs rm f", code: 1, errs: `"f" is a folder; -r removes it with its 3 files`},
-	{args: "fs rm -f f/", code: 1, errs: `"f/" is a folder; -r removes it with its 3 files`},
-	{args: "fs rm f none one", code: 1, errs: "\"f\" is a folder; -r removes it with its 3 files\n\"none\": no such file in the store\n"},
+	{args: "fs rm f", code: 1, errs: `"f" is a directory; use -r to remove it and its 3 files`},
+	{args: "fs rm -f f/", code: 1, errs: `"f/" is a directory; use -r to remove it and its 3 files`},
+	{args: "fs rm f none one", code: 1, errs: "\"f\" is a directory; use -r to remove it and its 3 files\n\"none\": no such file in the store\n"},
 	{args: "fs ls", out: "e/other\nf/one\nf/three\nf/two ü\n"},
 	{args: "fs rm f/t*"},
 	{args: "fs rm -r f"},
-	{args: "fs rm -r f/", code: 1, errs: `"f/": no such file in the store: the folder has no files`},
+	{args: "fs rm -r f/", code: 1, errs: `"f/": no such file in the store: the directory has no files`},
 	{args: "fs rm -rf f/ f none*"},
 	{args: "fs rm -r none*", code: 1, errs: `no file matches "none*"`},
 	{args: "fs rm /", code: 1, errs: `"/": no such file`},
@@ -125,7 +125,7 @@ func TestFileAndFolderOfOneName(t *testing.T) {
 			t.Fatal(errs)
 		}
 	}
-	if code, _, errs := invoke(t, "", "--data", "s", "fs", "get", "d", "d"); code != 1 || !strings.HasPrefix(errs, `"d/a" is a file and a folder`) {
+	if code, _, errs := invoke(t, "", "--data", "s", "fs", "get", "d", "d"); code != 1 || !strings.HasPrefix(errs, `"d/a" is both a file and a directory`) {
 		t.Errorf("%d, %s", code, errs)
 	}
 	if _, err := os.Stat("d"); err == nil {
@@ -158,7 +158,7 @@ func TestDamagedFileInFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, out, errs := invoke(t, "", "--data", "s", "fs", "get", "d", "d", "--progress", "off")
-	if code != 1 || !strings.HasPrefix(out, "file,fault\nd/") || !strings.HasPrefix(errs, "1 file copied to d\nthese cannot be read, and were left out:\n") {
+	if code != 1 || !strings.HasPrefix(out, "file,fault\nd/") || !strings.HasPrefix(errs, "1 file copied to d\nthe following files cannot be read and were skipped:\n") {
 		t.Errorf("%d, %q, %q", code, out, errs)
 	}
 	if got := localFiles(t, "d"); len(got) != 1 {

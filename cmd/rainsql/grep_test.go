@@ -44,20 +44,20 @@ func TestGrep(t *testing.T) {
 		{args: "--since 1h . app.log", out: n2 + ":2999-01-01T00:00:00Z nothing\n" + n2 + ":  of note\n" + n2 + ":an error: x=7\n"},
 		{args: "end long.log", out: at("n1", "long.log") + ":" + long + " end\n" + at("n1", "long.log") + ":an end\n"},
 		{args: "nowhere app.log", code: 1},
-		{args: "root /etc/passwd", code: 2, errs: "/etc/passwd: no server has such a file\n"}, // not a watched file
-		{args: "error ap.log", code: 2, errs: "ap.log: no server has such a file\n"},
-		{args: "two ap.log app.log", code: 2, out: n1 + ":Error two\n", errs: "ap.log: no server has such a file\n"}, // matches GNU grep
-		{args: "end long.log --node n2", code: 2, errs: "long.log: no server has such a file"},
+		{args: "root /etc/passwd", code: 2, errs: "/etc/passwd: no matching file on any server\n"}, // not a watched file
+		{args: "error ap.log", code: 2, errs: "ap.log: no matching file on any server\n"},
+		{args: "two ap.log app.log", code: 2, out: n1 + ":Error two\n", errs: "ap.log: no matching file on any server\n"}, // matches GNU grep
+		{args: "end long.log --node n2", code: 2, errs: "long.log: no matching file on any server"},
 		{args: "-c . mixed.log --since 2020-01-01T12:00Z --until 2020-01-01T13:00Z", out: at("n1", "mixed.log") + ":4\ntotal 4\n"},
 		{args: "-n . mixed.log --since 2020-01-01T12:00Z --until 2020-01-01T13:00Z", out: strings.ReplaceAll("@:3:2020-01-01 12:00:00 UTC three\n@:4:\tat four\n@:6:2020-01-01 14:30:00 +0200 six\n@:8:2020-01-01 12:10:00Z eight\n", "@", at("n1", "mixed.log"))},
 		{args: "-v eight mixed.log --until 2020-01-01T11:59Z", out: at("n1", "mixed.log") + ":2020-01-01 11:00:00 GMT two\n" + at("n1", "mixed.log") + ":2020-01-01 11:30:00Z seven\n"},
-		{args: "x --since soon", code: 2, errs: "give a duration, such as 10m, or a time"},
-		{args: "x --since -5m", code: 2, errs: "not negative"},
+		{args: "x --since soon", code: 2, errs: "expected a duration, such as 10m, or a time"},
+		{args: "x --since -5m", code: 2, errs: "must not be negative"},
 		{args: "x --since 5m --until 10m", code: 2, errs: "--until 10m is before --since 5m"},
-		{args: `\(a\)\1`, code: 1, errs: "refers to a group"},
+		{args: `\(a\)\1`, code: 1, errs: "backreference"},
 		{args: "-E -F x", code: 2, errs: "give one"},
-		{args: "x --node n3", code: 1, errs: `there is no server "n3"`},
-		{args: "x [a", code: 1, errs: "no pattern for files"},
+		{args: "x --node n3", code: 1, errs: `there does not have a node certificate "n3"`},
+		{args: "x [a", code: 1, errs: "invalid file pattern"},
 	} {
 		code, out, errs := invoke(t, "", append([]string{"grep", "--connect", addrs[i%2]}, strings.Fields(s.args)...)...)
 		if code != s.code || out != s.out || !strings.Contains(errs, s.errs) || s.errs == "" && errs != "" {

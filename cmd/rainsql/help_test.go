@@ -20,7 +20,7 @@ func TestHelp(t *testing.T) {
 		code     int
 		out, err string // expected substring of stdout and prefix of stderr
 	}{
-		{[]string{"help"}, exitDone, "rainsql runs RQL", ""},
+		{[]string{"help"}, exitDone, "rainsql runs SQL and RQL", ""},
 		{[]string{"help", "fs", "put"}, exitDone, "Copy a local file", ""},
 		{[]string{"help", "filter"}, exitDone, "FILTER\n══════\n", ""},
 		{[]string{"help", "order", "by"}, exitDone, "SORT\n════\n", ""},
@@ -29,10 +29,10 @@ func TestHelp(t *testing.T) {
 		{[]string{"help", "topics"}, exitDone, "Statements\n──────────\n", ""},
 		{[]string{"help", "explain"}, exitDone, "EXPLAIN ANALYZE pipeline", ""},
 		{[]string{"help", "EXPLAIN"}, exitDone, "EXPLAIN ANALYZE", ""},
-		{[]string{"help", "filtre"}, exitUsage, "", "rainsql: no help on \"filtre\": did you mean FILTER? 'rainsql help topics' lists what there is\n"},
+		{[]string{"help", "filtre"}, exitUsage, "", "rainsql: no help on \"filtre\": did you mean FILTER? 'rainsql help topics' lists all topics\n"},
 		{[]string{"help", "versio"}, exitUsage, "", "rainsql: no help on \"versio\": did you mean version"},
-		{[]string{"help", "qqqqqq"}, exitUsage, "", "rainsql: no help on \"qqqqqq\"; 'rainsql help topics' lists what there is\n"},
-		{[]string{"completion", "tcsh"}, exitUsage, "", "rainsql: completion takes the name of a shell: bash, zsh or fish\n"},
+		{[]string{"help", "qqqqqq"}, exitUsage, "", "rainsql: no help on \"qqqqqq\"; 'rainsql help topics' lists all topics\n"},
+		{[]string{"completion", "tcsh"}, exitUsage, "", "rainsql: completion requires a shell name: bash, zsh or fish\n"},
 		{[]string{"completion", "bash"}, exitDone, "__start_rainsql", ""},
 		{[]string{"completion", "zsh"}, exitDone, "#compdef rainsql", ""},
 		{[]string{"completion", "fish"}, exitDone, "complete -c rainsql", ""},
@@ -61,7 +61,7 @@ func TestUsageWidth(t *testing.T) {
 		}
 	}
 	_, out, _ := invoke(t, "", "fs", "put", "--help")
-	if !strings.Contains(out, "Usage:\n  rainsql fs put LOCAL NAME [flags]\n") || !strings.Contains(out, "\nFlags of every command:\n      --data ") {
+	if !strings.Contains(out, "Usage:\n  rainsql fs put LOCAL NAME [flags]\n") || !strings.Contains(out, "\nGlobal flags:\n      --data ") {
 		t.Error(out)
 	}
 }
@@ -145,7 +145,7 @@ func TestVersion(t *testing.T) {
 		{Key: "-tags", Value: "x"}, {Key: "CGO_ENABLED", Value: "0"}, {Key: "-trimpath", Value: "true"},
 	}, Deps: []*debug.Module{{Path: "github.com/apache/arrow-go/v18", Version: "v18.8.0"}}}
 	got := describe("", info).String()
-	for _, want := range []string{"rainsql v1.2.3\n", " 0123abc, with changes\n", " 2026-01-31T10:00:00Z\n", " go1.26.8 for ", " v18.8.0\n", "static, without cgo, trimmed paths, tags x\n"} {
+	for _, want := range []string{"rainsql v1.2.3\n", " 0123abc, with uncommitted changes\n", " 2026-01-31T10:00:00Z\n", " go1.26.8 for ", " v18.8.0\n", "static, without cgo, trimmed paths, tags x\n"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in\n%s", want, got)
 		}

@@ -83,16 +83,16 @@ func TestContinuousCommands(t *testing.T) {
 			"rows       10 read = 4 used + 3 filtered + 2 late + 1 skipped\nquery      FROM 'a.csv' FOLLOW\n           INTO 'b.csv'\n"},
 		{args: "job show bad", out: "failed     TIME on n1: a.csv:7: no number\n           in column n\n"},
 		{args: "job show --format csv hot", out: "\nhot,running,n1,,12,2048,X,TIME,3145728,2,10,4,3,2,1,0,,,,0,0\n"},
-		{args: "job cancel hot", code: 1, errs: "job hot is continuous, and goes on: 'rainsql job drop hot' ends it"},
+		{args: "job cancel hot", code: 1, errs: "cannot cancel continuous job hot; use 'rainsql job drop hot' to delete it"},
 		{args: "job pause hot", errs: "job hot is paused\n"},
 		{args: "jobs", out: "N,hot,paused,anyone,TIME,X,,,,,,,,FROM"},
-		{args: "job resume hot", errs: "job hot goes on\n"},
+		{args: "job resume hot", errs: "job hot resumed\n"},
 		{args: "jobs --epochs hot", out: "id,name,status,"},
-		{args: "jobs --epochs none", code: 1, errs: `no continuous job "none" in the cluster`},
-		{args: "job drop --drain hot", errs: "job hot has written what it held, and was dropped\n"},
-		{args: "job drop hot", code: 1, errs: `no continuous job "hot" in the cluster; 'rainsql jobs' lists those that it has`},
-		{args: "job pause a/b", code: 1, errs: `"a/b": this cannot be a continuous job: its name is to be 1 to 128 letters, `},
-		{args: "job drop bad", errs: "job bad was dropped\n"},
+		{args: "jobs --epochs none", code: 1, errs: `continuous job "none" does not exist`},
+		{args: "job drop --drain hot", errs: "job hot drained and dropped\n"},
+		{args: "job drop hot", code: 1, errs: `continuous job "hot" does not exist; run 'rainsql jobs' to list jobs`},
+		{args: "job pause a/b", code: 1, errs: `"a/b": invalid continuous job: the name must consist of 1 to 128 letters, `},
+		{args: "job drop bad", errs: "job bad dropped\n"},
 	} {
 		code, out, errs := invoke(t, "", append(strings.Fields(s.args), "--connect", n.Addr())...)
 		out = ids.ReplaceAllStringFunc(maskTimes(out), func(id string) string {

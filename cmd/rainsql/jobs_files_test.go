@@ -40,7 +40,7 @@ func TestJobsOfOneFile(t *testing.T) {
 		t.Fatalf("%q of %d jobs are kept: %v", kept, most, errs)
 	}
 	for _, err := range errs {
-		if want := "it cannot run beside job " + kept + ": both write 'b.csv'"; err != nil && !strings.Contains(err.Error(), want) {
+		if want := "conflicts with job " + kept + ": both jobs write to 'b.csv'"; err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, not %q", err, want)
 		}
 	}
@@ -50,7 +50,7 @@ func TestJobsOfOneFile(t *testing.T) {
 	if err := all.Replace(t.Context(), kept, "FROM 'a.csv' FOLLOW AGGREGATE count(*) INTO 'b.csv'", nil, nil); err != nil {
 		t.Error("a job is in its own way:", err)
 	}
-	if err := all.Create(t.Context(), "reader", "FROM '*.csv' FOLLOW INTO 'c/'", nil, nil); err == nil || !strings.Contains(err.Error(), "JOIN it instead") {
+	if err := all.Create(t.Context(), "reader", "FROM '*.csv' FOLLOW INTO 'c/'", nil, nil); err == nil || !strings.Contains(err.Error(), "use JOIN") {
 		t.Error("a job follows a table that is written anew:", err)
 	}
 	if tables, err := all.Tables(t.Context()); err != nil || tables["b.csv"] != kept {

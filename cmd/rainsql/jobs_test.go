@@ -65,19 +65,19 @@ func TestJobCommands(t *testing.T) {
 		{args: "job show " + second, out: "\nstatus     failed\n"},
 		{args: "job show --format csv " + first, out: "stage,tasks,ended,nodes,rows_in,rows_out,bytes,seconds,waiting,skew,operators\n0,1,1,n1,3,2,16,X,X,X,\"scan 'a.csv' (csv) [s] · aggregate (whole) count(*) AS n by s · result s, n\"\n"},
 		{args: "job show --tasks --format csv " + first, out: "id,stage,task,node,state,since,rows_in,rows_out,bytes,seconds,waited_seconds\n" + first + ".0.0,0,0,n1,ended,TIME,"},
-		{args: "job show 12345", code: 1, errs: "no job 12345 in the cluster; 'rainsql jobs' lists those that it knows\n"},
-		{args: "job show x", code: 1, errs: `no continuous job "x" in the cluster; 'rainsql jobs' lists those that it has`},
+		{args: "job show 12345", code: 1, errs: "job 12345 does not exist; run 'rainsql jobs' to list jobs\n"},
+		{args: "job show x", code: 1, errs: `continuous job "x" does not exist; run 'rainsql jobs' to list jobs`},
 		{args: "job show", code: 2, errs: "rainsql: write rainsql job show NAME|ID"},
 		{args: "job show --format nonsense " + first, code: 2, errs: "rainsql: unknown format"},
-		{args: "job cancel " + first, code: 1, errs: "job " + first + " has ended already: it is done\n"},
-		{args: "job cancel " + second, code: 1, errs: "job " + second + " has ended already, it failed: "},
-		{args: "job cancel 12345", code: 1, errs: "no job 12345 in the cluster"},
+		{args: "job cancel " + first, code: 1, errs: "job " + first + " has already finished with status done\n"},
+		{args: "job cancel " + second, code: 1, errs: "job " + second + " has already failed: "},
+		{args: "job cancel 12345", code: 1, errs: "job 12345 does not exist"},
 		{args: "tasks", out: "id,job,attempt,stage,task,node,since,rows_in,rows_out,bytes,waited_seconds,operators\n"},
-		{args: "tasks 12345", code: 1, errs: "no job 12345 in the cluster"},
-		{args: "task kill 12345.0.0", code: 1, errs: "nothing was killed: there is no job 12345\n"},
-		{args: "task kill " + first + ".0.0", code: 1, errs: "nothing was killed: job " + first + " does not run: it is done\n"},
-		{args: "task kill 17", code: 2, errs: `rainsql: "17": a task is named JOB.STAGE.TASK, such as 17.2.0; 'rainsql tasks' lists them`},
-		{args: "task kill 17.-1.0", code: 2, errs: `rainsql: "17.-1.0": a task is named JOB.STAGE.TASK`},
+		{args: "tasks 12345", code: 1, errs: "job 12345 does not exist"},
+		{args: "task kill 12345.0.0", code: 1, errs: "cannot kill the task: job 12345 does not exist\n"},
+		{args: "task kill " + first + ".0.0", code: 1, errs: "cannot kill the task: job " + first + " is not running (status: done)\n"},
+		{args: "task kill 17", code: 2, errs: `rainsql: invalid task ID "17": expected JOB.STAGE.TASK, such as 17.2.0; run 'rainsql tasks' to list tasks`},
+		{args: "task kill 17.-1.0", code: 2, errs: `rainsql: invalid task ID "17.-1.0": expected JOB.STAGE.TASK`},
 	}
 	for i, s := range steps {
 		code, out, errs := on(i%2, strings.Fields(s.args)...)
@@ -111,12 +111,12 @@ func TestJobRoles(t *testing.T) {
 	for _, s := range []struct{ who, args, errs string }{
 		{"reader", "jobs", ""},
 		{"reader", "tasks", ""},
-		{"reader", "job show 7", "no job 7 "},
-		{"reader", "job cancel 7", "not allowed: this needs the role write, and reader has read"},
-		{"writer", "job cancel 7", "no job 7 "},
-		{"writer", "task kill 7.0.0", "not allowed: this needs the role admin, and writer has write"},
-		{"writer", "lead n1", "not allowed: this needs the role admin, and writer has write"},
-		{"boss", "task kill 7.0.0", "nothing was killed: there is no job 7"},
+		{"reader", "job show 7", "job 7 does not exist"},
+		{"reader", "job cancel 7", "not allowed: this operation requires the write role, but reader has the read role"},
+		{"writer", "job cancel 7", "job 7 does not exist"},
+		{"writer", "task kill 7.0.0", "not allowed: this command requires the admin role, but writer has the write role"},
+		{"writer", "lead n1", "not allowed: this command requires the admin role, but writer has the write role"},
+		{"boss", "task kill 7.0.0", "cannot kill the task: job 7 does not exist"},
 	} {
 		code, _, errs := invoke(t, "", append(strings.Fields(s.args), "--connect", addr, "--certs", "certs/"+s.who)...)
 		if fmt.Sprint(code) != map[bool]string{true: "0", false: "1"}[s.errs == ""] || !strings.HasPrefix(errs, s.errs) {
@@ -153,7 +153,7 @@ func TestTokenTakenBack(t *testing.T) {
 	boss("token rm reports")
 	select {
 	case errs := <-done:
-		if !strings.Contains(errs, "the token reports of its client was taken back") {
+		if !strings.Contains(errs, "the client's token reports was revoked") {
 			t.Error(errs)
 		}
 	case <-time.After(time.Minute):

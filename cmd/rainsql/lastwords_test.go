@@ -59,7 +59,7 @@ func TestLastWords(t *testing.T) {
 					t.Error("it took", took)
 				}
 				synctest.Wait()
-				if said := stderr.pending.String(); (said == "rainsql: the node cannot go on: it hangs\n") == test.errHangs {
+				if said := stderr.pending.String(); (said == "rainsql: the node cannot continue: it hangs\n") == test.errHangs {
 					t.Errorf("standard error has %q", said)
 				}
 				if strings.Contains(log.String(), "it hangs") == test.logHangs {

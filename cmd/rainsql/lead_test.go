@@ -38,10 +38,10 @@ func TestLeadCommand(t *testing.T) {
 		code       int
 		errs       string
 	}{
-		{addrs[1], "n1", 0, "n1 leads already\n"},
-		{addrs[1], "n2", 1, "n2 cannot lead: it has no vote\n"}, // only one of two nodes is a voter
-		{addrs[0], "n3", 1, `no node is called "n3"`},
-		{old.Addr().String(), "n1", 1, "the node that was asked runs an earlier version of rainsql"},
+		{addrs[1], "n1", 0, "n1 is already the leader\n"},
+		{addrs[1], "n2", 1, "cannot transfer leadership to n2: it is not a voter\n"}, // only one of two nodes is a voter
+		{addrs[0], "n3", 1, `node "n3" does not exist`},
+		{old.Addr().String(), "n1", 1, "the server runs an older version of rainsql"},
 	} {
 		if code, _, errs := invoke(t, "", "lead", test.node, "--connect", test.addr); code != test.code || !strings.HasPrefix(errs, test.errs) {
 			t.Errorf("lead %s: %d, %s", test.node, code, errs)

@@ -61,10 +61,10 @@ func TestLogsOfFiles(t *testing.T) {
 		{args: "--since 2026-01-01T10:00:02Z --until 2026-01-01T10:00:03Z", out: "3 2"},
 		{args: "--until 2026-01-01T10:00Z", out: "slow 0"},
 		{args: "app* --node n1", out: "slow 0 1 9"},
-		{args: "ap.log web.log --level error", out: "2 4", code: 2, errs: "ap.log: no server has such a file"},
+		{args: "ap.log web.log --level error", out: "2 4", code: 2, errs: "ap.log: no matching file on any server"},
 		{args: "--since 10m"},
-		{args: "-f --until 10m", code: 2, errs: "--follow has no end"},
-		{args: "--job 7 app.log", code: 2, errs: "--job is for the servers' own logs"},
+		{args: "-f --until 10m", code: 2, errs: "--follow and --until cannot be used together"},
+		{args: "--job 7 app.log", code: 2, errs: "--job applies only to the servers' own logs"},
 	} {
 		var want strings.Builder
 		for name := range strings.FieldsSeq(s.out) {

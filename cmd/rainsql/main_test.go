@@ -42,7 +42,7 @@ func invoke(t *testing.T, stdin string, args ...string) (code int, out, errs str
 	return code, out, errs
 }
 
-const useHint = "run 'rainsql --help' for how to use it\n"
+const useHint = "run 'rainsql --help' for usage\n"
 
 func TestCommandLine(t *testing.T) {
 	t.Chdir(t.TempDir())
@@ -76,7 +76,7 @@ func TestCommandLine(t *testing.T) {
 			"┌─────┬────────┐\n│   a │ b      │\n│ INT │ STRING │\n├─────┼────────┤\n│   1 │ x      │\n│   2 │ NULL   │\n└─────┴────────┘\n2 rows\n"},
 		{name: "into a file", args: []string{"-c", "FROM './a.csv' INTO './b.csv'"}, errs: "wrote 2 rows to ./b.csv\n"},
 		{name: "two columns of one name", args: []string{"-c", "FROM './a.csv' TRANSFORM a, a", "--format", "json"}, code: 1,
-			errs: "json cannot hold two columns named \"a\"; RENAME one of them, or write csv\n"},
+			errs: "json cannot store two columns named \"a\"; RENAME one of them, or write csv\n"},
 		{name: "a failed query", args: []string{"-c", "FROM './a.csv' TRANSFORM a // (a - 2) AS q"}, code: 1, errsPrefix: true,
 			out: "", errs: "./a.csv:3: division by zero"},
 		{name: "a script stops at its first failing statement", args: []string{"-c", "TRANSFORM 1 AS x; TRANSFORM CAST('a' || 'b' AS INT) AS y; TRANSFORM 3 AS z", "--format", "jsonl"},
@@ -85,45 +85,45 @@ func TestCommandLine(t *testing.T) {
 			errs: "command:1:24: no file \"./nope.csv\""},
 		{name: "no such script", args: []string{"-f", "nope.rql"}, code: 1, errs: "cannot read the script: open nope.rql: no such file or directory\n"},
 		{name: "unknown flag", args: []string{"--formt", "csv"}, code: 2, errs: "rainsql: unknown flag: --formt\n" + useHint},
-		{name: "unknown command", args: []string{"frm"}, code: 2, errs: "rainsql: unknown command \"frm\"; to run a script write rainsql -f frm\n" + useHint},
+		{name: "unknown command", args: []string{"frm"}, code: 2, errs: "rainsql: unknown command \"frm\"; to run a script, use rainsql -f frm\n" + useHint},
 		{name: "two results in one parquet", args: []string{"-c", "FROM './a.csv'; FROM './a.csv'", "-o", "two.parquet"}, code: 1,
-			errs: "command:1:17: the script gives several results, and format parquet holds one: end each pipeline with INTO\n"},
+			errs: "command:1:17: the script returns several results, but format parquet can hold only one; end each pipeline with INTO\n"},
 		{name: "the format of -o", args: []string{"-c", "FROM './a.csv' FILTER a = 1", "-o", "b.jsonl.gz"}, errs: "wrote 1 row to b.jsonl.gz\n"},
 		{name: "and back", args: []string{"-c", "FROM './b.jsonl.gz'"}, out: "a,b\n1,x\n"},
 		{name: "-o with a format, and how it is compressed", args: []string{"-c", "FROM './a.csv'; FROM './a.csv' LIMIT 1", "--format", "csv", "-o", "rows.gz"}, errs: "wrote 3 rows to rows.gz\n"},
 		{name: "what it holds", args: []string{"-c", "FROM './rows.gz' (format = 'csv') LIMIT 1"}, out: "a,b\n1,x\n",
-			errs: "./rows.gz: 'a' makes text of a; (null = 'a') reads it as NULL\n"},
+			errs: "./rows.gz: the value 'a' causes a to be read as text; use (null = 'a') to read it as NULL\n"},
 		{name: "-o with nothing for it", args: []string{"-c", "LET x = (FROM './a.csv')", "-o", "c.csv"}},
 		{name: "-o of no rows that are kept", args: []string{"-c", "FROM './a.csv'", "--format", "null", "-o", "c.csv"}},
 		{name: "-o without a format", args: []string{"-c", "FROM './a.csv'", "-o", "rep.ods"}, code: 2, errsPrefix: true,
-			errs: "rainsql: rep.ods: its name does not tell its format; say it: --format csv, or tsv, "},
-		{name: "nor an ending", args: []string{"-c", "FROM './a.csv'", "-o", "rep"}, code: 2, errsPrefix: true, errs: "rainsql: rep: its name does not tell"},
+			errs: "rainsql: rep.ods: cannot determine the format from the file name; use --format with csv, tsv, "},
+		{name: "nor an ending", args: []string{"-c", "FROM './a.csv'", "-o", "rep"}, code: 2, errsPrefix: true, errs: "rainsql: rep: cannot determine the format"},
 		{name: "a script's name mistyped", args: []string{"-f", "lett.rql"}, code: 1,
 			errs: "cannot read the script: open lett.rql: no such file or directory; did you mean let.rql?\n"},
 		{name: "a script without its ending", args: []string{"-f", "./q"}, code: 1,
 			errs: "cannot read the script: open ./q: no such file or directory; did you mean q.rql?\n"},
-		{name: "a query that is no argument", args: []string{"FROM './a.csv'"}, code: 2, errs: "rainsql: rainsql takes a query behind -c: rainsql -c \"FROM …\"\n" + useHint},
+		{name: "a query that is no argument", args: []string{"FROM './a.csv'"}, code: 2, errs: "rainsql: rainsql expects the query after -c: rainsql -c \"FROM …\"\n" + useHint},
 		{name: "nor of explain", args: []string{"explain", "FROM './a.csv'"}, code: 2,
-			errs: "rainsql: rainsql explain takes a query behind -c: rainsql explain -c \"FROM …\"\n" + useHint},
+			errs: "rainsql: rainsql explain expects the query after -c: rainsql explain -c \"FROM …\"\n" + useHint},
 		{name: "nor a script", args: []string{"explain", "q.rql"}, code: 2,
-			errs: "rainsql: rainsql explain takes no \"q.rql\"; for a script write rainsql explain -f q.rql\n" + useHint},
+			errs: "rainsql: rainsql explain: unexpected argument \"q.rql\"; for a script, use rainsql explain -f q.rql\n" + useHint},
 		{name: "quotes that the shell took", args: []string{"-c", "FROM ./a.csv LIMIT 1"}, code: 1, errsPrefix: true,
-			errs: "command:1:6: the name of a file stands in single quotes\n  1 | FROM ./a.csv LIMIT 1\n    |      ^^^^^^^ write './a.csv'\na shell takes the quotes within -c '…' away: write it in double quotes"},
+			errs: "command:1:6: file names must be enclosed in single quotes\n  1 | FROM ./a.csv LIMIT 1\n    |      ^^^^^^^ write './a.csv'\nthe shell removes single quotes inside -c '…'; write it in double quotes"},
 		{name: "quotes of a literal that the shell took", args: []string{"-c", "SELECT abc"}, code: 1, errsPrefix: true,
-			errs: "command:1:8: no column \"abc\"\n  1 | SELECT abc\n    |        ^^^ text is written in single quotes: 'abc'\na shell takes the quotes"},
+			errs: "command:1:8: column \"abc\" does not exist\n  1 | SELECT abc\n    |        ^^^ strings must be enclosed in single quotes: 'abc'\nthe shell removes single quotes"},
 		{name: "a text that the shell cut", args: []string{"-c", "FROM './a.csv' TRANSFORM order", "date LIMIT 1"}, code: 2, errsPrefix: true,
-			errs: "rainsql: the text behind -c ends before \"date LIMIT 1\", at a blank or a quote: write it in double quotes, names within it as \\\"order date\\\": -c \"FROM"},
+			errs: `rainsql: unexpected argument "date LIMIT 1": the -c query ended at a space or a quote; put the query in double quotes and escape quoted names as \"order date\": -c "FROM`},
 		{name: "unknown format", args: []string{"-c", "", "--format", "jsno"}, code: 2, errs: "rainsql: unknown format \"jsno\": did you mean \"json\"?\n" + useHint},
 		{name: "a misspelt parameter", args: []string{"-f", "q.rql", "--param", "n=2", "--param", "nn=2"}, out: "a,b\n2,\n",
 			errs: "rainsql: warning: --param nn is unused: no query refers to $nn; did you mean n?\n"},
 		{name: "unused parameters", args: []string{"-c", "TRANSFORM 1 AS a", "--param", "to=2", "--param", "from=1"}, out: "a\n1\n",
 			errs: "rainsql: warning: --param from is unused: no query refers to $from\n" +
 				"rainsql: warning: --param to is unused: no query refers to $to\n"},
-		{name: "half a parameter", args: []string{"-c", "", "--param", "x"}, code: 2, errs: "rainsql: --param \"x\": write --param name=value\n" + useHint},
-		{name: "unknown setting", args: []string{"-c", "", "--set", "x=1"}, code: 2, errsPrefix: true, errs: "rainsql: no setting \"x\": there are parallelism"},
-		{name: "unknown data set", args: []string{"gen", "sings"}, code: 2, errs: "rainsql: no data set \"sings\": there are signs and nexmark\n" + useHint},
+		{name: "half a parameter", args: []string{"-c", "", "--param", "x"}, code: 2, errs: "rainsql: --param \"x\": expected --param name=value\n" + useHint},
+		{name: "unknown setting", args: []string{"-c", "", "--set", "x=1"}, code: 2, errsPrefix: true, errs: `rainsql: unknown setting "x": valid settings are parallelism`},
+		{name: "unknown data set", args: []string{"gen", "sings"}, code: 2, errs: "rainsql: unknown data set \"sings\": the data sets are signs and nexmark\n" + useHint},
 		{name: "unwritable output", args: []string{"-c", "FROM './a.csv'", "-o", "no/such/x.csv"}, code: 1,
-			errs: "no/such/x.csv: its folder does not exist; create it first: mkdir -p no/such\n"},
+			errs: "no/such/x.csv: parent directory does not exist; create it first: mkdir -p no/such\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			code, out, errs := invoke(t, c.stdin, c.args...)

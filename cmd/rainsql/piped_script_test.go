@@ -50,7 +50,7 @@ func TestSessionThroughPipe(t *testing.T) {
 			t.Fatal(err)
 		}
 		message, _ := io.ReadAll(errs)
-		if got := <-code; got != exitFailed || !strings.Contains(string(message), "stdin:8:10: no column \"vlue\" in t\n  8 |   FILTER vlue = 1") {
+		if got := <-code; got != exitFailed || !strings.Contains(string(message), "stdin:8:10: column \"vlue\" does not exist in t\n  8 |   FILTER vlue = 1") {
 			t.Errorf("status %d, %s", got, message)
 		}
 	}
@@ -59,7 +59,7 @@ func TestSessionThroughPipe(t *testing.T) {
 func TestScriptOnStdinIsNoSource(t *testing.T) {
 	for _, text := range []string{"FROM stdin", "FROM stdin FOLLOW"} {
 		for _, args := range [][]string{nil, {"-f", "-"}} {
-			if code, _, errs := invoke(t, text, args...); code != exitFailed || !strings.HasPrefix(errs, "stdin:1:6: standard input has this script") {
+			if code, _, errs := invoke(t, text, args...); code != exitFailed || !strings.HasPrefix(errs, "stdin:1:6: cannot read rows from standard input because the script is read from it") {
 				t.Errorf("%s: status %d, %s", text, code, errs)
 			}
 		}

@@ -144,7 +144,7 @@ func TestPromptSession(t *testing.T) {
 	s.prompted("│   910 │")
 
 	s.types("FROM './visits.csv' FILTER mss = 1;" + enter)
-	s.prompted("no column \"mss\"")
+	s.prompted("column \"mss\" does not exist")
 	s.sees("^^^ did you mean \"ms\"?")
 
 	s.types("FROM './numbers.csv' CROSS JOIN './numbers.csv' AS b CROSS JOIN './numbers.csv' AS c CROSS JOIN './numbers.csv' AS d AGGREGATE count(*);" + enter)
@@ -311,7 +311,7 @@ func TestPromptOutput(t *testing.T) {
 	s.prompted("cannot read '/home' as INT")
 	s.types("FROM './visits.csv' LIMIT 1 TRANSFORM ms;" + enter + `\o visits.parquet` + enter)
 	s.types("FROM './visits.csv' LIMIT 1;" + enter + "FROM './visits.csv' LIMIT 2;" + enter)
-	s.prompted("holds a result already")
+	s.prompted("already contains a result")
 	s.types(`\o` + enter + `FROM './visits.parquet' AGGREGATE count(*) AS rows;` + enter)
 	s.prompted("│    1 │")
 	b, err := os.ReadFile(filepath.Join(s.dir, "out.csv"))
@@ -359,7 +359,7 @@ func TestPromptPlain(t *testing.T) {
 		s.types(ctrlC)
 		s.prompted("^C")
 		s.types("FROM nowhere;" + enter)
-		s.prompted("no source \"nowhere\"")
+		s.prompted("source \"nowhere\" does not exist")
 		view := s.Emulator()
 		columns, lines := view.Size()
 		for y := range lines {

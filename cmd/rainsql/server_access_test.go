@@ -100,7 +100,7 @@ func TestStoredTextGainsNoRights(t *testing.T) {
 
 	const secret = "/query?url=https://bob:hunter2@127.0.0.1/"
 	s.query("", "SELECT 'x' AS a INTO 'in.csv'")
-	if _, response := s.request(t.Context(), "", "POST", secret, "CREATE JOB j AS FROM 'in.csv' FOLLOW FILTER a <> $url INTO 'out.csv'"); !strings.Contains(response, "$url has a secret") {
+	if _, response := s.request(t.Context(), "", "POST", secret, "CREATE JOB j AS FROM 'in.csv' FOLLOW FILTER a <> $url INTO 'out.csv'"); !strings.Contains(response, "$url contains a URL with a secret") {
 		t.Errorf("a job that uses a secret parameter: %s", response)
 	}
 	if status, response := s.request(t.Context(), "", "POST", secret, "CREATE JOB j AS FROM 'in.csv' FOLLOW INTO 'out.csv'"); status != http.StatusOK {
@@ -133,7 +133,7 @@ func TestJobTextGainsNoRights(t *testing.T) {
 	defer cl.Close()
 	local := filepath.Join(dir, "on_server.csv")
 	for name, tt := range map[string]struct{ text, want string }{
-		"writes": {"SELECT 1 AS a INTO '" + local + "'", "is on the disk of a server"},
+		"writes": {"SELECT 1 AS a INTO '" + local + "'", "not allowed to access the server's disk"},
 		"drops":  {"DROP TABLE system", "a job can only define names and run a query"},
 		"views":  {"CREATE VIEW v AS SELECT 1 AS a", "a job can only define names and run a query"},
 	} {
@@ -182,7 +182,7 @@ func TestPlanningIsAJob(t *testing.T) {
 	}
 
 	s = startServer(t, "--allow-places", stuck.URL, "--query-time", "100ms")
-	if _, text := s.query("", query); !strings.Contains(text, "longer than --query-time = 100ms") {
+	if _, text := s.query("", query); !strings.Contains(text, "exceeded the server's time limit (--query-time = 100ms)") {
 		t.Errorf("with a time limit: %s", text)
 	}
 }

@@ -56,7 +56,7 @@ func TestQueriesByHTTP(t *testing.T) {
 		{"writer", "SELECT 1 AS x INTO 'x.csv'", http.StatusOK, "wrote 1 row"},
 		{"reader", "FROM 'x.csv'", http.StatusOK, `{"x":1}`},
 		{"reader", "SELECT 1 AS x INTO 'y.csv'", http.StatusForbidden, "not allowed"},
-		{"writer", "FROM 'x.csv' INTO './here.csv'", http.StatusBadRequest, "on the disk of a server"},
+		{"writer", "FROM 'x.csv' INTO './here.csv'", http.StatusBadRequest, "not allowed to access the server's disk"},
 	} {
 		if status, body := ask(tt.who, tt.query); status != tt.status || !strings.Contains(body, tt.want) {
 			t.Errorf("%s: %s: %d, %s", tt.who, tt.query, status, body)
@@ -71,8 +71,8 @@ func TestQueriesByHTTP(t *testing.T) {
 		{"reader", http.MethodGet, "/cluster/jobs", http.StatusOK, "id,name,status"},
 		{"", http.MethodGet, "/cluster/nodes", http.StatusUnauthorized, "a token is required"},
 		{"reader", http.MethodPost, "/cluster/set?arg=log_level&arg=warn", http.StatusForbidden, "not allowed"},
-		{"writer", http.MethodGet, "/cluster/drain?arg=n1", http.StatusMethodNotAllowed, "send it with POST"},
-		{"reader", http.MethodGet, "/cluster/nodes?data=/etc", http.StatusBadRequest, "not for requests"},
+		{"writer", http.MethodGet, "/cluster/drain?arg=n1", http.StatusMethodNotAllowed, "modifies the cluster; use POST"},
+		{"reader", http.MethodGet, "/cluster/nodes?data=/etc", http.StatusBadRequest, "not allowed in HTTP requests"},
 		{"reader", http.MethodGet, "/cluster/nodes?nope=1", http.StatusBadRequest, "unknown flag"},
 		{"reader", http.MethodGet, "/cluster/backup?arg=/tmp/x", http.StatusNotFound, "no command"},
 	} {

@@ -339,7 +339,7 @@ func clusterAccessRules(t *testing.T, s *testServer) (rules []accessRule) {
 	command := func(least identity.Role, args ...string) {
 		rules = append(rules, accessRule{"rainsql " + args[0], strings.Join(args, " "), least, func(token string) (bool, string) {
 			_, _, errs := invoke(t, "a\n1\n", append(args, "--connect", s.Addr(), "--certs", "certs/ca.pem", "--token", token)...)
-			return strings.Contains(errs, "not allowed") || strings.Contains(errs, "no token"), errs
+			return strings.Contains(errs, "not allowed") || strings.Contains(errs, "invalid token"), errs
 		}})
 	}
 	for _, st := range statementRules {

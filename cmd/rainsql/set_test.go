@@ -30,14 +30,14 @@ func TestSetCommand(t *testing.T) {
 		{"set", 0, "name,value,description\nlog_level,,\"lowest level logged by all nodes: ", "info error"},
 		{"set log_level debug", 0, "", "debug debug"},
 		{"set", 0, "name,value,description\nlog_level,debug,", "debug debug"},
-		{"set log_level loud", 2, `rainsql: log_level is debug, info, warn or error, not "loud"`, "debug debug"},
+		{"set log_level loud", 2, `rainsql: log_level must be debug, info, warn or error, not "loud"`, "debug debug"},
 		{"set log_level warn", 0, "", "warn warn"},
 		{"set log_level default", 0, "", "info error"},
 		{"set replicas 2", 0, "", "info error"},
 		{"set --format json", 0, "[\n{\"name\":\"log_level\",\"value\":null,\"description\":", "info error"},
-		{"set replicas 0", 2, `rainsql: replicas is a number from 1 to 9, not "0"`, "info error"},
-		{"set replicas", 2, "rainsql: write rainsql set replicas VALUE", "info error"},
-		{"set replicsa 2", 2, `rainsql: there is no setting "replicsa"; there are log_level and replicas`, "info error"},
+		{"set replicas 0", 2, `rainsql: replicas must be a number from 1 to 9, not "0"`, "info error"},
+		{"set replicas", 2, "rainsql: usage: rainsql set replicas VALUE", "info error"},
+		{"set replicsa 2", 2, `rainsql: unknown setting "replicsa"; the available settings are log_level and replicas`, "info error"},
 	} {
 		code, out, errs := invoke(t, "", append(strings.Fields(step.args), "--connect", addrs[i%2])...)
 		if code != 0 {

@@ -19,7 +19,7 @@ func TestStatus(t *testing.T) {
 			break
 		}
 	}
-	if code != 0 || out != "well: 2 nodes, 0 files of 0B, 0 continuous jobs\n" {
+	if code != 0 || out != "healthy: 2 nodes, 0 files (0B), 0 continuous jobs\n" {
 		t.Errorf("status %d: %s%s", code, out, errs)
 	}
 }
@@ -35,11 +35,11 @@ func TestVersions(t *testing.T) {
 	}, "n1", "n2", "n3")
 	var code int
 	var out, errs string
-	const want = "nodes run different versions, as they should only during an upgrade: v1.2.0 on n1, n3; v1.3.0 on n2\n"
+	const want = "nodes are running different versions, which is expected only during an upgrade: v1.2.0 on n1, n3; v1.3.0 on n2\n"
 	for deadline := time.Now().Add(10 * time.Second); (code != 0 || errs != want) && time.Now().Before(deadline); { // wait for the last nodes to finish joining
 		code, out, errs = invoke(t, "", "status", "--connect", addrs[0])
 	}
-	if code != 0 || !strings.HasPrefix(out, "well: 3 nodes") || errs != want {
+	if code != 0 || !strings.HasPrefix(out, "healthy: 3 nodes") || errs != want {
 		t.Errorf("status %d: %s%s", code, out, errs)
 	}
 	for _, addr := range addrs {

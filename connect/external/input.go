@@ -50,7 +50,7 @@ func newStreamInput(body io.ReadCloser, f *File, cancel context.CancelFunc, expl
 	return &streamInput{BufferedStream: scan.NewBufferedStream(explainingReader{r, explain}), body: body, cancel: cancel}
 }
 
-// Compression implements formats.packedInput.
+// Compression implements formats.compressionDetector.
 func (in *streamInput) Compression() string {
 	head := make([]byte, compress.HeadBytes)
 	n, _ := in.ReadAt(head, 0) // the next read will hit any error again
@@ -118,7 +118,7 @@ type chunk struct {
 // Size implements scan.Input.
 func (in *rangedInput) Size() int64 { return in.file.Size }
 
-// Compression implements formats.packedInput.
+// Compression implements formats.compressionDetector.
 func (in *rangedInput) Compression() string { return compress.Detect(in.head) }
 
 // Forget does nothing, because the file supports random access.

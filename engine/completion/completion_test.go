@@ -80,7 +80,7 @@ var completions = []struct{ name, text, want string }{
 	{"of a table begun", "FROM './signs.csv' AS s JOIN './posts.csv' AS p ON s.id = p.l▮", "left"},
 	{"fields of a struct", "FROM './trips.jsonl' FILTER trip.▮", "city km"},
 	{"fields of a table's struct", "FROM './trips.jsonl' AS t FILTER t.trip.▮", "city km"},
-	{"fields of an element", "FROM './trips.jsonl' FILTER stops[1].▮", "name"},
+	{"fields in subscripts", "FROM './trips.jsonl' FILTER stops[1].▮", "name"},
 	{"fields of all elements", "FROM './trips.jsonl' FILTER stops.▮", "name"},
 	{"fields in a lambda", "FROM './trips.jsonl' EXTEND list_filter(stops, s -> s.▮", "name"},
 	{"fields in a lambda with places", "FROM './trips.jsonl' EXTEND list_transform(stops, (s, i) -> i > 1 AND s.n▮", "name"},
@@ -245,7 +245,7 @@ func TestCompletionItems(t *testing.T) {
 		{"FROM './signs.csv' FILTER id A", completion.Item{Text: "AND", Kind: "keyword"}},
 		{"FROM './n", completion.Item{Text: "'./notes'", Kind: "file", Detail: "10B"}},
 		{"FROM './d", completion.Item{Text: "'./data/", Kind: "folder", Open: true}},
-		{"SET row", completion.Item{Text: "row_limit", Kind: "setting", Detail: "rows that a query may hand to its caller; now none"}},
+		{"SET row", completion.Item{Text: "row_limit", Kind: "setting", Detail: "maximum number of rows that a query may return; now none"}},
 		{"FROM x LIMIT $", completion.Item{Text: "$most", Kind: "parameter", Detail: "2"}},
 	} {
 		got := s.Complete(context.Background(), c.text, len(c.text)).Items

@@ -38,7 +38,7 @@ func Analysis(g *dag.Graph, report *task.Report, sum Totals) string {
 	}
 	sb.WriteByte('\n')
 	if sum.GroupsPruned > 0 {
-		fmt.Fprintf(&sb, "%s passed over by statistics\n", human.Count(sum.GroupsPruned, "row group"))
+		fmt.Fprintf(&sb, "%s skipped by statistics\n", human.Count(sum.GroupsPruned, "row group"))
 	}
 	if report == nil { // the graph ran without per-operator measurements
 		return sb.String() + g.String()

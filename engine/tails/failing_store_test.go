@@ -90,7 +90,7 @@ func TestHalfRowIsNotReadAgain(t *testing.T) {
 func TestNewFileWithoutFormat(t *testing.T) {
 	store, _, tail := followGated(t, "*", "")
 	must(t, store.Append(t.Context(), "a.odd", []byte("x\n")))
-	if list, err := tail.FindNewRanges(t.Context()); err == nil || !strings.Contains(err.Error(), "a.odd: its name does not tell its format") {
+	if list, err := tail.FindNewRanges(t.Context()); err == nil || !strings.Contains(err.Error(), "a.odd: cannot determine the format from the file name") {
 		t.Errorf("%+v, %v", list, err)
 	}
 }

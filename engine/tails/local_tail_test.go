@@ -118,7 +118,7 @@ func TestNewLocalFiles(t *testing.T) {
 	write("a.csv", "id,s\n1,x\n")
 	write("b.csv", "id,more\n2,3\n")
 	list, err := tail.FindNewRanges(t.Context())
-	if err != nil || len(list) != 2 || !slices.Equal(notices, []string{"./b.csv has new columns, which are left out: more"}) {
+	if err != nil || len(list) != 2 || !slices.Equal(notices, []string{"./b.csv has new columns, which are ignored: more"}) {
 		t.Errorf("%+v, %v, told %q", list, err, notices)
 	}
 	tail.MarkRead()

@@ -93,15 +93,15 @@ func TestNewFiles(t *testing.T) {
 		wrong   string
 	}{
 		{text: "s,n\nx,1\n", reading: written},
-		{text: "n,more\n1,2\n", reading: written, told: "b.csv has new columns, which are left out: more"},
+		{text: "n,more\n1,2\n", reading: written, told: "b.csv has new columns, which are ignored: more"},
 		{text: "n,more\n1,2\n", reading: written},
-		{text: "other,columns\n1,2\n", reading: written, wrong: "b.csv: has none of the columns n, s: its own are other, columns; make the pattern narrower"},
+		{text: "other,columns\n1,2\n", reading: written, wrong: "b.csv: has none of the expected columns n, s; its columns are other, columns; make the pattern narrower"},
 		{text: "other,columns\n1,2\n", reading: written, from: 3},
 		{text: "other,columns\n1,2\n"},
 		{text: "other,columns\n1,2\n", reading: &connect.Reading{}},
 		{text: "", reading: written},
 		{text: "n;s\n1;2\n", reading: written, wrong: "b.csv"},
-		{text: many + "\n1" + strings.Repeat(",1", 99) + "\n", reading: written, told: "b.csv has new columns, which are left out: k0, k1, "},
+		{text: many + "\n1" + strings.Repeat(",1", 99) + "\n", reading: written, told: "b.csv has new columns, which are ignored: k0, k1, "},
 		{text: "n,late\n1,2\n", reading: written},
 	} {
 		told = nil

@@ -165,7 +165,7 @@ func TestFirstRowsOfPipe(t *testing.T) {
 		{name: "p", text: "{\"a\":1}", ends: true, want: "jsonl 7 true"},
 		{name: "p.csv", text: "a\n1\n", want: " 4 false"},
 		{name: "p", format: "text", text: "a", want: "text 1 false"},
-		{name: "p", format: "parquet", text: "PAR1", wrong: "format parquet is read whole, and a pipe that is followed has no end; leave FOLLOW out"},
+		{name: "p", format: "parquet", text: "PAR1", wrong: "format parquet must be read in full, so it cannot be followed from a pipe; remove FOLLOW"},
 		{name: "p", format: "csv", text: "a,b", wrong: "enough"},
 		{name: "p", text: "a", wrong: "enough"},
 		{name: "p", ends: true, want: "text 0 true"},

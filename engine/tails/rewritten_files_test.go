@@ -77,7 +77,7 @@ func TestMissingFileIsNotReplaced(t *testing.T) {
 
 // The notice about a missing file includes the error's hint, if any.
 func TestMissingFileNotice(t *testing.T) {
-	for hint, want := range map[string]string{"": "a is not there yet: FOLLOW waits for it", "did you mean b?": "a is not there yet: FOLLOW waits for it (did you mean b?)"} {
+	for hint, want := range map[string]string{"": "a does not exist yet; waiting for it", "did you mean b?": "a does not exist yet; waiting for it (did you mean b?)"} {
 		if got := missingFileNotice("a", &connect.Error{Msg: "no file", Hint: hint}); got != want {
 			t.Errorf("%q", got)
 		}

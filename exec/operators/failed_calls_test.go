@@ -180,7 +180,7 @@ func TestOperatorsPassOnErrorsOfExpressions(t *testing.T) {
 	defer sides[0].Release()
 	defer sides[1].Release()
 	for want, broken := range map[string]func(expr.Expr) expr.Expr{
-		"a constant of the expression is broken": func(e expr.Expr) expr.Expr { return &expr.Literal{Value: e, T: e.Type()} },
+		"invalid constant in expression": func(e expr.Expr) expr.Expr { return &expr.Literal{Value: e, T: e.Type()} },
 		"cannot read 'perhaps' as BOOL": func(e expr.Expr) expr.Expr {
 			return &expr.Case{Whens: []expr.When{{If: &expr.Cast{Arg: expr.Constant("perhaps"), T: types.BOOL}, Then: e}}, T: e.Type()}
 		},

@@ -48,7 +48,7 @@ func TestCutFile(t *testing.T) {
 		tag, b, next, err := f.Read(mem, 0)
 		if err != nil {
 			failed++
-			if size == f.Size() || !strings.HasPrefix(err.Error(), "reading a temporary file of the query: ") || size < header && !errors.Is(err, io.ErrUnexpectedEOF) {
+			if size == f.Size() || !strings.HasPrefix(err.Error(), "cannot read the query's temporary file: ") || size < header && !errors.Is(err, io.ErrUnexpectedEOF) {
 				t.Fatalf("%d bytes of %d: %v", size, f.Size(), err)
 			}
 			continue

@@ -96,7 +96,7 @@ func (s fixedSplits) UnclaimedBefore(context.Context, int) ([]int, error) { retu
 func TestSplitsOfAnotherSource(t *testing.T) {
 	for _, split := range []int{-1, 3, 4} {
 		q := &splitQueue{splits: splitsOf(3), assigner: fixedSplits{list: []int{split}}}
-		want := fmt.Sprintf("split %d of a source of 3: it changed while it was read", split)
+		want := fmt.Sprintf("split %d is out of range for a source with 3 splits: the source changed while it was being read", split)
 		if _, err := q.claimNextSplit(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, without %q", err, want)
 		}

@@ -65,7 +65,7 @@ func TestPartsThatAreNotMade(t *testing.T) {
 	for _, c := range []connect.Column{{Path: []string{"a"}}, {Type: &types.STRING}} {
 		asked := []connect.Column{c}
 		_, err := withPartColumns(&numbers{}, asked).Open(t.Context(), connect.Split{}, connect.Scan{Columns: asked})
-		if err == nil || !strings.Contains(err.Error(), "has no parts of column 0") {
+		if err == nil || !strings.Contains(err.Error(), "cannot read fields of column 0") {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}

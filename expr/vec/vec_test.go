@@ -36,7 +36,7 @@ var samples = []struct {
 	{types.FLOAT32, []any{1.5, nil, -0.25}},
 	{types.FLOAT, []any{math.Inf(1), nil, -1.5, 0.0}},
 	{types.DecimalOf(38, 2), []any{dec(150), nil, dec(-1)}},
-	{types.STRING, []any{"", nil, "exactly twelv", "short", "a text that is too long for a view to hold", "short"}},
+	{types.STRING, []any{"", nil, "exactly twelv", "short", "a text that is too large to be a view definition to hold", "short"}},
 	{types.BYTES, []any{[]byte{}, nil, []byte{0xff, 0}, []byte("thirteen byte")}},
 	{types.DATE, []any{arrow.Date32(-1), nil, arrow.Date32(20000)}},
 	{types.TIMESTAMP, []any{arrow.Timestamp(-1), nil, arrow.Timestamp(1)}},

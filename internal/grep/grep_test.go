@@ -197,8 +197,8 @@ func TestLongLines(t *testing.T) {
 // TestRefused checks the error messages for invalid and unsupported patterns.
 func TestRefused(t *testing.T) {
 	for text, want := range map[string]string{
-		`\(a\)\1`: "refers to a group", `a\(b`: "not closed", `a\)`: "not opened", "[a": "not closed by ]", `a\`: "backslash", `a\{3,2\}`: "less than the first",
-		"[b-a]": "wrong order", "[[:word:]]": "no class", `a\{2000\}`: "more than 1000", "\xff": "not UTF-8",
+		`\(a\)\1`: "backreference", `a\(b`: "unclosed group", `a\)`: "unmatched closing parenthesis", "[a": "missing closing ]", `a\`: "backslash", `a\{3,2\}`: "less than the first",
+		"[b-a]": "wrong order", "[[:word:]]": "unknown character class", `a\{2000\}`: "more than 1000", "\xff": "not valid UTF-8",
 	} {
 		if _, err := Compile(Pattern{Text: text}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, not %q", text, err, want)

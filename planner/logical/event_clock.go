@@ -133,7 +133,7 @@ func (r *Resume) describe() string {
 	case r == nil:
 		return ""
 	case r.End == 0:
-		return ", kept up to date"
+		return ", updating"
 	}
 	return ", each window once it has closed"
 }

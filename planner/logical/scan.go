@@ -72,7 +72,7 @@ func (n *Scan) describe() string {
 func (n *Scan) travel() string {
 	sizes, ok := n.Figures.(connect.ColumnSizes)
 	if !ok {
-		return ", " + human.Bytes(n.Size) + " travel"
+		return ", " + human.Bytes(n.Size) + " to download"
 	}
 	var columns []int
 	for _, c := range n.Out {
@@ -80,5 +80,5 @@ func (n *Scan) travel() string {
 			columns = append(columns, c.From.Index)
 		}
 	}
-	return ", " + human.Bytes(sizes.BytesOf(columns)) + " of " + human.Bytes(n.Size) + " travel"
+	return ", " + human.Bytes(sizes.BytesOf(columns)) + " of " + human.Bytes(n.Size) + " to download"
 }

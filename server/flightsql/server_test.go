@@ -139,14 +139,14 @@ func TestQueries(t *testing.T) {
 		{"CREATE TABLE b AS SELECT 7 AS x", ""},
 		{"FROM b", "x int64\n7"},
 		{"SET row_limit = 1", ""}, // applies to later calls on the same connection
-		{"FROM a", "InvalidArgument: the query gives more than row_limit = 1 rows"},
+		{"FROM a", "InvalidArgument: the query returns more than row_limit = 1 rows"},
 		{"SET row_limit = 0", ""},
 		{"LET one = (FROM a FILTER n = 1)", ""},
 		{"FROM one", "n int64, s utf8\n1,x"},
-		{"SELECT m FROM a", "InvalidArgument: query:1:8: no column \"m\" in a.csv\n  1 | SELECT m FROM a\n    |        ^ there are: n, s"},
-		{"FROM a; FROM a", "n int64, s utf8\n1,x\n2,y\nInvalidArgument: query:1:9: the text gives several results"},
+		{"SELECT m FROM a", "InvalidArgument: query:1:8: column \"m\" does not exist in a.csv\n  1 | SELECT m FROM a\n    |        ^ available columns: n, s"},
+		{"FROM a; FROM a", "n int64, s utf8\n1,x\n2,y\nInvalidArgument: query:1:9: only one statement in a request may return rows"},
 		{"FROM './missing.csv'", "InvalidArgument: "},
-		{"FROM stdin", "InvalidArgument: query:1:6: standard input"},
+		{"FROM stdin", "InvalidArgument: query:1:6: cannot read rows from standard input"},
 		{"", ""},
 	} {
 		info, err := c.Execute(t.Context(), tt.text)
@@ -187,9 +187,9 @@ func TestPreparedStatements(t *testing.T) {
 		{"FROM a LIMIT ?", []arrow.Field{number}, `[{"1": 1}]`, "n int64, s utf8\n1,x"},
 		{"FROM a FILTER n = $least OR s = $name", []arrow.Field{{Name: "name", Type: arrow.BinaryTypes.String}, {Name: "least", Type: arrow.PrimitiveTypes.Int32}}, `[{"name": "y", "least": 5}]`, "n int64, s utf8\n2,y"},
 		{"SELECT ? AS x", []arrow.Field{text}, `[{"2": null}]`, "x utf8\n(null)"},
-		{"FROM a FILTER n = ?", nil, "", "InvalidArgument: the statement has 1 parameters without values"},
-		{"FROM a FILTER n = ?", []arrow.Field{number, text}, `[{"1": 1, "2": "x"}]`, "InvalidArgument: the statement has 1 parameters, and 2 values came"},
-		{"FROM a FILTER n = ?", []arrow.Field{number}, `[{"1": 1}, {"1": 2}]`, "InvalidArgument: a query takes one row of parameters"},
+		{"FROM a FILTER n = ?", nil, "", "InvalidArgument: the statement has 1 unbound parameters"},
+		{"FROM a FILTER n = ?", []arrow.Field{number, text}, `[{"1": 1, "2": "x"}]`, "InvalidArgument: the statement has 1 parameters, but 2 values were supplied"},
+		{"FROM a FILTER n = ?", []arrow.Field{number}, `[{"1": 1}, {"1": 2}]`, "InvalidArgument: a query accepts only one row of parameters"},
 		{"FROM a", nil, "", "n int64, s utf8\n1,x\n2,y"},
 	} {
 		p, err := c.Prepare(t.Context(), tt.text)

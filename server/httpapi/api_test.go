@@ -36,10 +36,10 @@ func TestPaths(t *testing.T) {
 	}{
 		{"POST", "/complete?cursor=28", "FROM './a.csv' |> FILTER n >", 200, `{"from":28,`},
 		{"POST", "/complete?cursor=24", "FROM './a.csv' |> WHERE ", 200, `{"from":24,"items":[{"text":"n","kind":"column","detail":"INT"},`},
-		{"POST", "/complete", "FROM", 400, `{"error":"/complete?cursor=N needs`},
+		{"POST", "/complete", "FROM", 400, `{"error":"/complete requires cursor=N`},
 		{"POST", "/describe", "FROM './a.csv'", 200, `{"columns":[{"name":"n","type":"INT"},{"name":"s","type":"STRING"}]}`},
 		{"POST", "/describe", "FROM './a.csv' INTO 'b.csv'", 200, `{"columns":[]}`},
-		{"POST", "/describe", "FROM './a.csv' FILTER m", 400, `{"error":"no column \"m\" in a.csv","line":1,"column":23,`},
+		{"POST", "/describe", "FROM './a.csv' FILTER m", 400, `{"error":"column \"m\" does not exist in a.csv","line":1,"column":23,`},
 		{"POST", "/format", "from './a.csv' filter n>1", 200, "FROM './a.csv'\nFILTER n > 1;\n"},
 		{"GET", "/complete", "", 405, ""},
 		{"GET", "/nothing", "", 404, ""},

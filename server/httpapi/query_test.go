@@ -49,13 +49,14 @@ func TestAnswers(t *testing.T) {
 		{"FROM './a.csv'", "?format=csv", "application/json", 200, "text/csv", "n,s\n1,x\n2,<b>\n"},
 		{"FROM './a.csv' FILTER n = $least", "?least=2", "text/html, application/json;q=0.9", 200, "application/json", "[\n{\"n\":2,\"s\":\"<b>\"}\n]\n"},
 		{"SELECT 1 AS x WHERE false", "?format=csv", "", 200, "text/csv", "x\n"},
-		{"FROM './a.csv' INTO 'b.csv'", "", "", 200, "application/json", `{"notices":["wrote 2 rows to b.csv in the file store: 'rainsql fs get b.csv .' copies it here"]}` + "\n"},
-		{"FROM './a.csv'\nFILTER m > 1", "", "", 400, "application/json", `{"error":"no column \"m\" in a.csv","line":2,"column":8,"hint":"there are: n, s","text":`},
-		{"FROM './a.csv'", "?format=syslog", "", 400, "application/json", `{"error":"there is no format \"syslog\"`},
+		{"FROM './a.csv' INTO 'b.csv'", "", "", 200, "application/json", `{"notices":["wrote 2 rows to b.csv in the file store; run 'rainsql fs get b.csv .' to download it"]}
+`},
+		{"FROM './a.csv'\nFILTER m > 1", "", "", 400, "application/json", `{"error":"column \"m\" does not exist in a.csv","line":2,"column":8,"hint":"available columns: n, s","text":`},
+		{"FROM './a.csv'", "?format=syslog", "", 400, "application/json", `{"error":"unknown format \"syslog\"`},
 		{"FROM './a.csv'; FROM './a.csv'", "", "", 0, "", ""}, // the response is aborted
-		{"FROM './a.csv' INTO 'c.csv'; SELECT zz FROM 'c.csv'", "", "", 400, "application/json", `{"error":"no column \"zz\"`},
-		{" ", "", "", 400, "application/json", `{"error":"there is no query in the request`},
-		{"FROM stdin", "", "", 400, "application/json", `{"error":"standard input`},
+		{"FROM './a.csv' INTO 'c.csv'; SELECT zz FROM 'c.csv'", "", "", 400, "application/json", `{"error":"column \"zz\" does not exist`},
+		{" ", "", "", 400, "application/json", `{"error":"missing query in the request body`},
+		{"FROM stdin", "", "", 400, "application/json", `{"error":"cannot read rows from standard input`},
 	} {
 		r, err := http.NewRequest(http.MethodPost, at+"/query"+tt.options, strings.NewReader(tt.query))
 		if err != nil {

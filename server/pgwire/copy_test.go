@@ -48,11 +48,11 @@ func TestCopyIn(t *testing.T) {
 		{"COPY t (s, n) FROM STDIN WITH (FORMAT csv, HEADER)", "s,n\r\n\"x,\"\"\ny\",4\r\n\"\",5\n,6", "COPY 3"},
 		{"COPY t (n) FROM STDIN (FORMAT binary)", binaryCopy("\x00\x01\x00\x00\x00\x04\x00\x00\x00\x07"), "COPY 1"},
 		{"COPY t (n) FROM STDIN", "", "COPY 0"},
-		{"COPY t (n) FROM STDIN", "8\nx\n", `22P02: column "n": cannot read 'x' as INT32; TRY_CAST makes it NULL`},
-		{"COPY t (n) FROM STDIN", "8\t9\n", "22P04: extra data after last expected column: there are 1, and the row has 2"},
+		{"COPY t (n) FROM STDIN", "8\nx\n", `22P02: column "n": cannot read 'x' as INT32; use TRY_CAST to return NULL instead`},
+		{"COPY t (n) FROM STDIN", "8\t9\n", "22P04: extra data after last expected column: expected 1 columns, found 2"},
 		{"COPY t (n) FROM STDIN CSV", "\"8", "22P04: unterminated CSV quoted field"},
 		{"COPY t (n) FROM STDIN BINARY", "nothing of the kind, and long enough", "22P04: COPY file signature not recognized"},
-		{"COPY t (nope) FROM STDIN", "1\n", `42703: no column "nope" in t.parquet`},
+		{"COPY t (nope) FROM STDIN", "1\n", `42703: column "nope" does not exist in t.parquet`},
 	} {
 		tag, err := c.CopyFrom(t.Context(), strings.NewReader(tt.sent), tt.query)
 		got := tag.String()

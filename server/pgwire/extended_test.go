@@ -27,7 +27,7 @@ func TestParameters(t *testing.T) {
 		{"SELECT n FROM './a.csv' WHERE n = ANY($1)", nil, nil, [][]byte{[]byte("{1,3}")}, "n\n1\n3\nSELECT 2"},
 		{"SELECT s FROM './a.csv' WHERE s = ANY($1)", nil, nil, [][]byte{[]byte(`{"x",NULL}`)}, "s\nx\nSELECT 1"},
 		{"SELECT $1::INT + 1 AS x, $2 AS y", nil, nil, [][]byte{[]byte("41"), nil}, "x|y\n42|NULL\nSELECT 1"},
-		{"SELECT $1::INT + 1 AS x", nil, nil, [][]byte{[]byte("a")}, "x\n22P02: cannot read 'a' as INT32; TRY_CAST makes it NULL"},
+		{"SELECT $1::INT + 1 AS x", nil, nil, [][]byte{[]byte("a")}, "x\n22P02: cannot read 'a' as INT32; use TRY_CAST to return NULL instead"},
 		{"SELECT DATE '2026-01-01' = $1 AS x", nil, nil, [][]byte{[]byte("2026-01-01 +01")}, "x\nt\nSELECT 1"},
 		{"SELECT $2 AS x, $1 AS y", []uint32{25, 1184}, nil, [][]byte{[]byte("1"), []byte("2026-01-01 10:00:00+01")}, "x|y\n2026-01-01 09:00:00+00|1\nSELECT 1"},
 	} {

@@ -104,7 +104,7 @@ func TestSimpleQueries(t *testing.T) {
 		{"", ""},
 		{" ; -- nothing\n;", ""},
 		{"SELECT 1 AS a; SELECT 2 AS b;", "a\n1\nSELECT 1\nb\n2\nSELECT 1"},
-		{"SELECT 1 AS a; SELECT nope; SELECT 3", "a\n1\nSELECT 1\n42703: no column \"nope\""},
+		{"SELECT 1 AS a; SELECT nope; SELECT 3", "a\n1\nSELECT 1\n42703: column \"nope\" does not exist"},
 		{"SELECT 1 AS x WHERE false", "x\nSELECT 0"},
 		{"SELECT 1 AS x INTO 'b.csv'", "INSERT 0 1"},
 		{"CREATE TABLE made AS SELECT 1 AS x; INSERT INTO made VALUES (2), (3); INSERT INTO made SELECT 4; SELECT count(*) AS n FROM made; DROP TABLE made",
@@ -116,11 +116,11 @@ func TestSimpleQueries(t *testing.T) {
 		{"SET TIME ZONE DEFAULT; SHOW TIME ZONE", "SET\nTimeZone\nUTC\nSHOW"},
 		{"SET nope = 1", "42704: unrecognized configuration parameter \"nope\""},
 		{"SET parallelism = 1; SHOW parallelism", "SET\nparallelism\n1\nSHOW"},
-		{"SELECT s::INT AS n FROM './a.csv'", "22P02: ./a.csv:2: column \"s\": cannot read 'x' as INT32; TRY_CAST makes it NULL"},
+		{"SELECT s::INT AS n FROM './a.csv'", `22P02: ./a.csv:2: column "s": cannot read 'x' as INT32; use TRY_CAST to return NULL instead`},
 		{"LISTEN a; UNLISTEN *; NOTIFY a, 'x'", "LISTEN\nUNLISTEN\nNOTIFY"},
 		{"PREPARE p (int, text) AS SELECT n FROM './a.csv' WHERE n = $1 OR s = $2; EXECUTE p(3, 'x'); DEALLOCATE p; EXECUTE p(3, 'x')",
 			"PREPARE\nn\n1\n3\nSELECT 2\nDEALLOCATE\n26000: prepared statement \"p\" does not exist"},
-		{"DISCARD ALL; SELECT * FROM t", "DISCARD ALL\n42P01: no source \"t\""},
+		{"DISCARD ALL; SELECT * FROM t", "DISCARD ALL\n42P01: source \"t\" does not exist"},
 	} {
 		if got := ask(t, c, tt.query); got != tt.want {
 			t.Errorf("%s:\n%s\nwant\n%s", tt.query, got, tt.want)
@@ -136,7 +136,7 @@ func TestErrorPosition(t *testing.T) {
 	c := connect(t, serve(t), "")
 	_, err := c.Exec(t.Context(), "SELECT 1; SELECT 'ä', nope FROM './a.csv'").ReadAll()
 	var failure *pgconn.PgError
-	if !errors.As(err, &failure) || failure.Position != 23 || failure.Code != "42703" || failure.Hint != "there are: n, s" {
+	if !errors.As(err, &failure) || failure.Position != 23 || failure.Code != "42703" || failure.Hint != "available columns: n, s" {
 		t.Errorf("%+v", failure)
 	}
 	_, err = c.Prepare(t.Context(), "", "SELECT $1, $2, nope FROM './a.csv'", nil)
@@ -154,7 +154,7 @@ func TestTransactions(t *testing.T) {
 		{"BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", "BEGIN", 'T'},
 		{"SET TimeZone = 'Europe/Berlin'", "SET", 'T'},
 		{"SAVEPOINT a", "SAVEPOINT", 'T'},
-		{"SELECT nope", `42703: no column "nope"`, 'E'},
+		{"SELECT nope", `42703: column "nope" does not exist`, 'E'},
 		{"SELECT 1", "25P02: current transaction is aborted, commands ignored until end of transaction block", 'E'},
 		{"ROLLBACK TO SAVEPOINT a", "ROLLBACK", 'T'},
 		{"RELEASE a", "RELEASE", 'T'},

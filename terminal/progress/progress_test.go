@@ -91,7 +91,7 @@ func TestQuery(t *testing.T) {
 		{Query{Elapsed: 9 * time.Second, Rows: 9, Bytes: 10, Done: 10, Total: 10, Sorting: 200, Sorted: 50}, 62,
 			"  100%  9 rows  10B of 10B  sorting 25%  1 rows/s  9.0s"},
 		{Query{Elapsed: 1500 * time.Millisecond, Waiting: true, Total: -1}, 0,
-			"  waits for other queries to end: 'rainsql jobs' lists them  1.5s"},
+			"  waiting for other queries to finish (see 'rainsql jobs')  1.5s"},
 		{Query{Total: 10, Done: 20}, 80, // a file that grew
 			"  100%  0 rows  10B of 10B  0 rows/s  0.0s  memory 0B  spilled 0B"},
 	} {

@@ -176,7 +176,7 @@ func TestNoSuccessUnread(t *testing.T) {
 					continue
 				}
 				n++
-				if err := bad.Node().Blocks().FetchCopy(t.Context(), blocks.WriteHeader{}, b, nil); !errors.Is(err, syscall.ENOMEM) || !strings.Contains(err.Error(), "cannot be examined") {
+				if err := bad.Node().Blocks().FetchCopy(t.Context(), blocks.WriteHeader{}, b, nil); !errors.Is(err, syscall.ENOMEM) || !strings.Contains(err.Error(), "cannot be verified") {
 					t.Errorf("block of %d bytes: %v", b.Length, err)
 				}
 				if !bad.Node().Blocks().Local().Has(b) {

@@ -200,7 +200,7 @@ func TestWritesWithoutOthers(t *testing.T) {
 						time.Sleep(20 * time.Millisecond)
 						continue
 					}
-					if took := time.Since(began); took > 14*time.Second || strings.Contains(err.Error(), "there is no leader") && !strings.Contains(err.Error(), "and 1 can be reached") {
+					if took := time.Since(began); took > 14*time.Second || strings.Contains(err.Error(), "there is no leader") && !strings.Contains(err.Error(), "and this node can reach 1") {
 						t.Errorf("writer %d has failed after %v: %v", i, took, err)
 					}
 					return

@@ -54,7 +54,7 @@ func TestDisksFillUp(t *testing.T) {
 		began := time.Now()
 		a := <-ch
 		t.Log(a.err, time.Since(began))
-		if a.err == nil || !strings.Contains(a.err.Error(), "no room") {
+		if a.err == nil || !strings.Contains(a.err.Error(), "no space for new blocks") {
 			t.Error(a.err)
 		}
 		if got := get(t, s, "copy.csv"); !bytes.Equal(got, text) {

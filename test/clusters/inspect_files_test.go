@@ -201,7 +201,7 @@ func TestCheck(t *testing.T) {
 		}
 		faults, _ = checked(t, r, true)
 		if !slices.ContainsFunc(faults, func(f *api.FileFault) bool {
-			return f.GetFile() == "big" && !f.GetRepaired() && strings.Contains(f.GetReason(), "no whole copy any more")
+			return f.GetFile() == "big" && !f.GetRepaired() && strings.Contains(f.GetReason(), "no intact replica left")
 		}) {
 			t.Errorf("a block that is lost: %v", faults)
 		}

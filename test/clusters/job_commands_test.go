@@ -233,10 +233,10 @@ func TestJobCancelled(t *testing.T) {
 		began := time.Now()
 		for _, i := range []int{1, 0} { // cancel the queued job first, or it would start running
 			resp := cancelJob(t, cl, list[i].GetId())
-			if !resp.GetEnded() || resp.GetJob().GetStatus() != "cancelled" || resp.GetJob().GetReason() != "anyone ended it with 'rainsql job cancel'" {
+			if !resp.GetEnded() || resp.GetJob().GetStatus() != "cancelled" || resp.GetJob().GetReason() != "anyone ran 'rainsql job cancel'" {
 				t.Errorf("%v", resp)
 			}
-			(<-[]<-chan answer{first, second}[i]).want(t, "", "the job was cancelled: anyone ended it with 'rainsql job cancel'")
+			(<-[]<-chan answer{first, second}[i]).want(t, "", "the job was cancelled: anyone ran 'rainsql job cancel'")
 		}
 		c.idle()
 		if took := time.Since(began); took > 2*time.Second {
@@ -327,9 +327,9 @@ func TestJobShown(t *testing.T) {
 		c.Servers[0].Kill()
 		c.WaitUntil("the gateway is missed", time.Minute, func() bool {
 			resp = showJob(t, cl, id)
-			return strings.Contains(resp.GetNote(), "node n1 only, which is not there any more")
+			return strings.Contains(resp.GetNote(), "only on node n1, which is down or has been removed")
 		})
-		if gone := showJob(t, cl, read); gone.GetJob() != nil || !strings.Contains(gone.GetNote(), "known only to the server that ran it") {
+		if gone := showJob(t, cl, read); gone.GetJob() != nil || !strings.Contains(gone.GetNote(), "recorded only on the server that ran it") {
 			t.Errorf("a job that wrote nothing: %v", gone)
 		}
 		if resp.GetJob().GetStatus() != "done" || len(resp.GetStages()) != 0 {
@@ -339,7 +339,7 @@ func TestJobShown(t *testing.T) {
 		c.WaitReady()
 		c.WaitUntil("a gateway that was started anew tells that it knows nothing", 5*time.Second, func() bool { // peers reconnect once per second
 			resp = showJob(t, cl, id)
-			return strings.Contains(resp.GetNote(), "not known any more")
+			return strings.Contains(resp.GetNote(), "no longer available")
 		})
 		c.Servers[0].Kill()
 		c.Servers[1].Kill()
@@ -347,7 +347,7 @@ func TestJobShown(t *testing.T) {
 			resp = showJob(t, cl, id)
 			return resp.GetOld()
 		})
-		if !strings.HasPrefix(resp.GetNote(), "this is the copy of node n3, at entry ") || resp.GetJob().GetStatus() != "done" {
+		if !strings.HasPrefix(resp.GetNote(), "using the local state of node n3 as of Raft log entry ") || resp.GetJob().GetStatus() != "done" {
 			t.Errorf("without a leader: %v", resp)
 		}
 	})
@@ -395,9 +395,9 @@ func TestTaskKilled(t *testing.T) {
 		time.Sleep(time.Second)
 		task := runningTasks(t, cl, first.GetId()).GetTasks()[1]
 		for want, resp := range map[string]*api.KillResponse{
-			"job 12345 does not exist":      kill(12345, 0, 0),
-			"has no stage 7: the last is 1": kill(first.GetId(), 7, 0),
-			"has no task 6: the last is 5":  kill(first.GetId(), 0, 6),
+			"job 12345 does not exist":            kill(12345, 0, 0),
+			"has no stage 7; its last stage is 1": kill(first.GetId(), 7, 0),
+			"has no task 6; its last task is 5":   kill(first.GetId(), 0, 6),
 		} {
 			if !strings.Contains(resp.GetRefusal(), want) {
 				t.Errorf("%v, not %s", resp, want)
@@ -423,7 +423,7 @@ func TestTaskKilled(t *testing.T) {
 		(<-ch).want(t, sumAnswer, "")
 		c.idle()
 		c.until(cl, "done")
-		if resp := kill(first.GetId(), 0, 1); !strings.Contains(resp.GetRefusal(), "does not run: it is done") {
+		if resp := kill(first.GetId(), 0, 1); !strings.Contains(resp.GetRefusal(), "is not running (status: done)") {
 			t.Errorf("%v", resp)
 		}
 		var failed uint64

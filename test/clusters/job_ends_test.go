@@ -72,7 +72,7 @@ func TestJobTooLong(t *testing.T) {
 			propose(t, cl, state.Entry{Kind: state.Files, Files: e})
 		}
 		began := time.Now()
-		(<-ask(t, c, 0, 2, sumQuery+" INTO 'full/' (format = 'csv')")).want(t, "", "the change is too large: its entry in the log would have")
+		(<-ask(t, c, 0, 2, sumQuery+" INTO 'full/' (format = 'csv')")).want(t, "", "the change is too large: its log entry would be")
 		if took := time.Since(began); took > 5*time.Second {
 			t.Errorf("it failed after %v", took)
 		}
@@ -93,7 +93,7 @@ func TestJobEndsByTime(t *testing.T) {
 			s.SlowScan(2 * queryTime)
 		}
 		began := time.Now()
-		(<-ask(t, c, 0, 2, "SET time_limit = 100h; "+sumQuery)).want(t, "", "the query ran longer than --query-time = 30m0s")
+		(<-ask(t, c, 0, 2, "SET time_limit = 100h; "+sumQuery)).want(t, "", "the query exceeded the server's time limit (--query-time = 30m0s)")
 		if took := time.Since(began); took < queryTime || took > queryTime+time.Minute {
 			t.Errorf("it ended after %v", took)
 		}

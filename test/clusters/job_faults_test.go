@@ -333,7 +333,7 @@ func TestJobAskedAgain(t *testing.T) {
 			if again.GetStatus() != want || want == "done" && src != sumQuery && again.GetProgress().GetWritten()[0].GetRows() != 1 {
 				t.Errorf("%s: %v", src, again)
 			}
-			if strings.Contains(again.GetReason(), "it has written tee.csv") != (src == tee) {
+			if strings.Contains(again.GetReason(), "the query wrote tee.csv") != (src == tee) {
 				t.Errorf("%s: %v", src, again)
 			}
 			if want == "done" && src != sumQuery {

@@ -228,7 +228,7 @@ func TestCancelledAfterRows(t *testing.T) {
 		done := asking(c, c.Client(0), t.Context(), "FROM 'numbers.csv'", h)
 		<-h.seen
 		cancelJob(t, cl, last(t, cl).GetId())
-		if err := <-done; err == nil || !strings.Contains(err.Error(), "ended it with 'rainsql job cancel'") {
+		if err := <-done; err == nil || !strings.Contains(err.Error(), "ran 'rainsql job cancel'") {
 			t.Error(err)
 		}
 		c.idle()
@@ -248,7 +248,7 @@ func TestSlowReaderCancelled(t *testing.T) {
 		cancelJob(t, cl, last(t, cl).GetId())
 		c.idle()
 		close(h.gate)
-		if err := <-done; err == nil || !strings.Contains(err.Error(), "ended it with 'rainsql job cancel'") {
+		if err := <-done; err == nil || !strings.Contains(err.Error(), "ran 'rainsql job cancel'") {
 			t.Error(err)
 		}
 	})

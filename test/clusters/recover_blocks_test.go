@@ -57,7 +57,7 @@ func TestLostBlocks(t *testing.T) {
 				got := make([]byte, len(data))
 				if _, err = f.ReadAt(got, 0); err == nil {
 					whole++
-				} else if !strings.Contains(err.Error(), "no server has a copy") {
+				} else if !strings.Contains(err.Error(), "no server has an intact replica") {
 					t.Errorf("%s: %v", name, err)
 				}
 				f.Close()

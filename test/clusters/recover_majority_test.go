@@ -100,7 +100,7 @@ func TestLostMajority(t *testing.T) {
 		same(t, s, want)
 
 		for _, back := range lost {
-			if err := back.TryStart(); err == nil || !strings.Contains(err.Error(), "recovered without it") {
+			if err := back.TryStart(); err == nil || !strings.Contains(err.Error(), "lost quorum and was recovered at ") {
 				t.Errorf("%s starts again: %v", back.Name, err)
 			}
 		}

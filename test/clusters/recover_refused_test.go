@@ -28,15 +28,15 @@ func TestRecoveryRefused(t *testing.T) {
 		}
 		id := last.Node().ID()
 		last.Kill()
-		last.refuses("knows its leader")
+		last.refuses("is responding and has a leader")
 		commit(t, c.Client(), "f1")
 		c.Add("n6").refuses("nothing to recover")
 		c.Servers[0].Kill()
 		c.Servers[1].Kill()
 		time.Sleep(10 * time.Second)
-		last.refuses("are a majority (n3, n4)")
+		last.refuses("(n3, n4) form a majority")
 		c.Servers[2].Kill()
-		last.refuses("has more of the log")
+		last.refuses("has a longer Raft log")
 		last.Start()
 		if last.Node().ID() != id {
 			t.Error("a refusal has changed the server")

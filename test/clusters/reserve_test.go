@@ -69,7 +69,7 @@ func TestOneOfThreeFull(t *testing.T) {
 		if _, err = w.Write(random(3, 1<<20)); err == nil {
 			err = w.Commit(t.Context())
 		}
-		if err == nil || !strings.Contains(err.Error(), "no room") {
+		if err == nil || !strings.Contains(err.Error(), "no space for new blocks") {
 			t.Errorf("two of three are full: %v", err)
 		}
 		if took := time.Since(began); took > 10*time.Second {

@@ -106,8 +106,8 @@ type slowCounting struct {
 	slowSource
 }
 
-// Count implements connect.CountingSource.
-func (s slowCounting) Count(ctx context.Context, sp connect.Split, scan connect.Scan, keepBytes bool) {
+// CountSplit implements connect.CountingSource.
+func (s slowCounting) CountSplit(ctx context.Context, sp connect.Split, scan connect.Scan, keepBytes bool) {
 	select {
 	case <-time.After(time.Duration(s.scan.Load())):
 	case <-ctx.Done():

@@ -76,7 +76,7 @@ func TestLead(t *testing.T) {
 					n, _ := c.Leader().Node().Coordinator().State().Node(id)
 					return n.Status == state.Down
 				})
-				refused(id, "it is down")
+				refused(id, "the server is down")
 				break
 			}
 		}

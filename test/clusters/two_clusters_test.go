@@ -33,7 +33,7 @@ func TestOnlyVoterComesBack(t *testing.T) {
 			}
 			err := voter.TryStart()
 			if !meetsLater {
-				if err == nil || !strings.Contains(err.Error(), "recovered without it, at "+left.addr()) {
+				if err == nil || !strings.Contains(err.Error(), "was recovered at "+left.addr()+" without this server") {
 					t.Errorf("the voter starts again: %v", err)
 				}
 				return
@@ -45,7 +45,7 @@ func TestOnlyVoterComesBack(t *testing.T) {
 			left.Start()
 			select {
 			case err := <-voter.Node().Ended():
-				if err == nil || !strings.Contains(err.Error(), "recovered without it") {
+				if err == nil || !strings.Contains(err.Error(), "lost quorum and was recovered at ") {
 					t.Errorf("the voter ends: %v", err)
 				}
 			case <-time.After(time.Minute):

@@ -98,7 +98,7 @@ func TestInfoOfSlots(t *testing.T) {
 	third, fourth := submit(3), submit(4)
 	for id, want := range map[uint64]string{
 		first: "running, 3 slots: n1 2, " + two.Node.Short() + " 1", second: "running, 2 slots: " + two.Node.Short() + " 2",
-		third: "queued, 0 slots: waits for slots: other queries have 5, and 0 wait longer", fourth: "queued, 0 slots: waits for slots: other queries have 5, and 1 wait longer",
+		third: "queued, 0 slots: waiting for slots: 5 in use by other queries, 0 queued ahead", fourth: "queued, 0 slots: waiting for slots: 5 in use by other queries, 1 queued ahead",
 	} {
 		j := JobInfos(s, &api.JobQuery{Id: id})[0]
 		var places []string

@@ -160,7 +160,7 @@ func TestTakeRemote(t *testing.T) {
 	for _, at := range []int64{-1, 4} {
 		answers = []*api.TakeResponse{{Count: []int64{at}}}
 		r.exhausted = false
-		if got, err := r.Take(t.Context(), 1); err == nil || err.Error() != fmt.Sprintf("n2: it hands out split %d of 4", at) {
+		if got, err := r.Take(t.Context(), 1); err == nil || err.Error() != fmt.Sprintf("n2: assigned split %d, but the scan has 4 splits", at) {
 			t.Errorf("%v, %v", got, err)
 		}
 	}
@@ -186,8 +186,8 @@ func TestBeforeRemote(t *testing.T) {
 		"counted there, then here":    {[]int{5, 6}, 7, []answer{{4, 5}}, "{6 24} before 7", "[5]"},
 		"up to the file's first":      {nil, 5, []answer{{0, 3}}, "{0 4} before 3", "[5]"},
 		"up to the one before":        {[]int{5}, 6, []answer{{2, 4}}, "{2 4} before 4", "[5]"},
-		"of the file before":          {nil, 5, []answer{{2, 2}}, "n2: it adds up the splits before 2 in place of those before 5", "[5]"},
-		"beyond what it is asked for": {nil, 5, []answer{{2, 6}}, "n2: it adds up the splits before 6 in place of those before 5", "[5]"},
+		"of the file before":          {nil, 5, []answer{{2, 2}}, "n2: returned the sum before split 2 instead of split 5", "[5]"},
+		"beyond what it is asked for": {nil, 5, []answer{{2, 6}}, "n2: returned the sum before split 6 instead of split 5", "[5]"},
 		"asked again":                 {nil, 5, []answer{{-1, 0}, {2, 5}}, "{2 4} before 5", "[5 5]"}, // the splitter does not know the sum at first
 	} {
 		var failed []string
@@ -235,7 +235,7 @@ func TestAnswers(t *testing.T) {
 	if got, err := s.HandleTake(here, &api.TakeRequest{Most: 3}); err != nil || !slices.Equal(got.GetSplits(), []int64{0, 1, 2}) || len(got.GetCount()) > 0 {
 		t.Errorf("%v, %v, not the first three, and none to be counted ahead", got, err)
 	}
-	if got, err := s.HandleTake(state.ID{3}, &api.TakeRequest{Most: 3}); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "has no task of the stage") {
+	if got, err := s.HandleTake(state.ID{3}, &api.TakeRequest{Most: 3}); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "a stage in which it has no task") {
 		t.Errorf("a server without tasks gets %v, %v", got, err)
 	}
 	before := func(split int64) *api.CountRequest {
@@ -243,7 +243,7 @@ func TestAnswers(t *testing.T) {
 	}
 	for split, want := range map[int64]string{
 		0: "0 quotes, 0 lines before 0, <nil>", 1: "2 quotes, 3 lines before 1, <nil>", 2: "2 quotes, 3 lines before 1, <nil>",
-		-1: "0 quotes, 0 lines before 0, rpc error: code = InvalidArgument desc = split -1 of 40", 40: "0 quotes, 0 lines before 0, rpc error: code = InvalidArgument desc = split 40 of 40",
+		-1: "0 quotes, 0 lines before 0, rpc error: code = InvalidArgument desc = split -1 is out of range: the scan has 40 splits", 40: "0 quotes, 0 lines before 0, rpc error: code = InvalidArgument desc = split 40 is out of range: the scan has 40 splits",
 	} {
 		resp, err := s.HandleCount(t.Context(), before(split))
 		if got := fmt.Sprintf("%d quotes, %d lines before %d, %v", resp.GetQuotes(), resp.GetLines(), resp.GetUpto(), err); got != want || resp.GetKnown() != (err == nil) {

@@ -120,7 +120,7 @@ func TestStream(t *testing.T) {
 		b.Release()
 		m.Batch.Release()
 	}
-	if err := st.SendMsg(&emptypb.Empty{}); err == nil || !strings.Contains(err.Error(), "frame: a *emptypb.Empty cannot be sent where frames are") {
+	if err := st.SendMsg(&emptypb.Empty{}); err == nil || !strings.Contains(err.Error(), "frame: cannot send a *emptypb.Empty on a frame stream") {
 		t.Errorf("err = %v", err)
 	}
 	cancel()
@@ -186,10 +186,10 @@ func TestMarshal(t *testing.T) {
 }
 
 func TestNotFrames(t *testing.T) {
-	if _, err := (Codec{}).Marshal(&op.Batch{}); err == nil || err.Error() != "frame: a *op.Batch cannot be sent where frames are" {
+	if _, err := (Codec{}).Marshal(&op.Batch{}); err == nil || err.Error() != "frame: cannot send a *op.Batch on a frame stream" {
 		t.Errorf("err = %v", err)
 	}
-	if err := (Codec{}).Unmarshal(nil, new(int)); err == nil || err.Error() != "frame: a frame cannot be received as *int" {
+	if err := (Codec{}).Unmarshal(nil, new(int)); err == nil || err.Error() != "frame: cannot receive a frame into *int" {
 		t.Errorf("err = %v", err)
 	}
 	f := New(checked(t))

@@ -179,7 +179,7 @@ func TestSigns(t *testing.T) {
 		}
 	}
 	for _, n := range []int{-1, 0, MaxCredit + 1} {
-		if _, err := newLink(t, l.mem).e.Encode(Message{Kind: Credit, Split: n}); err == nil || err.Error() != fmt.Sprintf("frame: %d is no credit", n) {
+		if _, err := newLink(t, l.mem).e.Encode(Message{Kind: Credit, Split: n}); err == nil || err.Error() != fmt.Sprintf("frame: invalid credit %d", n) {
 			t.Errorf("err = %v", err)
 		}
 	}
@@ -223,12 +223,12 @@ func TestRefused(t *testing.T) {
 		return a
 	}
 	for want, b := range map[string]*op.Batch{
-		"frame: a batch with a selection must be compacted before it is sent":  {Rows: 2, Sel: []int32{1}, Cols: []arrow.Array{ints(2)}},
-		"frame: a batch of 2 columns where 1 are planned":                      {Rows: 2, Cols: []arrow.Array{ints(2), ints(2)}},
-		"frame: column 1 (INT): 3 rows in a batch of 2":                        {Rows: 2, Cols: []arrow.Array{ints(3)}},
-		"frame: a batch of 4194305 rows is too large to be sent":               {Rows: MaxRows + 1},
-		"frame: there is no batch":                                             nil,
-		"frame: column 1 (INT): it comes as Arrow list<item: int64, nullable>": {Rows: 0, Cols: []arrow.Array{array.MakeArrayOfNull(mem, arrow.ListOf(arrow.PrimitiveTypes.Int64), 0)}},
+		"frame: a batch with a selection must be compacted before it is sent":      {Rows: 2, Sel: []int32{1}, Cols: []arrow.Array{ints(2)}},
+		"frame: batch has 2 columns, expected 1":                                   {Rows: 2, Cols: []arrow.Array{ints(2), ints(2)}},
+		"frame: column 1 (INT): has 3 rows, but the batch has 2":                   {Rows: 2, Cols: []arrow.Array{ints(3)}},
+		"frame: batch of 4194305 rows is too large to send":                        {Rows: MaxRows + 1},
+		"frame: missing batch":                                                     nil,
+		"frame: column 1 (INT): unexpected Arrow type list<item: int64, nullable>": {Rows: 0, Cols: []arrow.Array{array.MakeArrayOfNull(mem, arrow.ListOf(arrow.PrimitiveTypes.Int64), 0)}},
 	} {
 		e, err := NewEncoder(mem, []types.Type{types.INT})
 		if err != nil {
@@ -261,11 +261,11 @@ func TestRefusedTypes(t *testing.T) {
 		want string
 	}{
 		{deep, ""},
-		{types.ListOf(deep), "nested more than 64 deep"},
-		{field(deep), "nested more than 64 deep"},
-		{types.Type{Kind: types.List}, "frame: column 1: a list of no type"},
-		{types.ListOf(types.Type{Kind: types.List}), "frame: column 1[]: a list of no type"},
-		{field(types.Type{Kind: types.List}), "frame: column 1.x: a list of no type"},
+		{types.ListOf(deep), "nested more than 64 levels deep"},
+		{field(deep), "nested more than 64 levels deep"},
+		{types.Type{Kind: types.List}, "frame: column 1: list has no element type"},
+		{types.ListOf(types.Type{Kind: types.List}), "frame: column 1[]: list has no element type"},
+		{field(types.Type{Kind: types.List}), "frame: column 1.x: list has no element type"},
 	} {
 		if _, err := NewDecoder(memory.DefaultAllocator, []types.Type{c.t}); (err == nil) != (c.want == "") || err != nil && !strings.HasSuffix(err.Error(), c.want) {
 			t.Errorf("%.60s: %v, want %s", c.t, err, c.want)
@@ -318,7 +318,7 @@ func TestTooLarge(t *testing.T) {
 		ts, b.Cols = append(ts, typ), append(b.Cols, array.MakeFromData(data))
 	}
 	defer b.Release()
-	if _, err := newLink(t, mem, ts...).e.Encode(Message{Kind: Batch, Batch: b}); err == nil || !strings.HasSuffix(err.Error(), "bytes is too large to be sent") {
+	if _, err := newLink(t, mem, ts...).e.Encode(Message{Kind: Batch, Batch: b}); err == nil || !strings.HasSuffix(err.Error(), "bytes is too large to send") {
 		t.Errorf("err = %v", err)
 	}
 }

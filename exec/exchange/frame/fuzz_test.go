@@ -30,7 +30,7 @@ func walk(t *testing.T, a arrow.Array) {
 		vec.Compare(a, 0, a, n-1)
 		if vec.IsText(a.DataType()) {
 			r := vec.Strings(a)
-			e := r.EqualTo([]byte("a text that is too long for a view to hold"))
+			e := r.EqualTo([]byte("a text that is too large to be a view definition to hold"))
 			for i := range n {
 				if r.Valid(i) {
 					e.At(i)

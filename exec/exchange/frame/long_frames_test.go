@@ -135,17 +135,17 @@ func TestLongDamaged(t *testing.T) {
 	for want, list := range map[string][][]byte{
 		"EOF":              nil,
 		errPending.Error(): {announce(2 * MaxMessage), full},
-		"frame: a message of 1 bytes where 1572864 of a frame are to come":       {announce(2 * MaxMessage), full, {1}},
-		"frame: a message of 1572864 bytes where 100 of a frame are to come":     {announce(MaxMessage + 100), full, full},
-		"frame: a message of 0 bytes where 1572864 of a frame are to come":       {announce(2 * MaxMessage), {}},
-		"frame: 1572864 bytes are no frame in several messages":                  {announce(MaxMessage), full},
-		"frame: 268435457 bytes are no frame in several messages":                {announce(MaxBytes + 1), full},
-		"frame: -1 bytes are no frame in several messages":                       {announce(-1), full},
-		"frame: a frame in several messages comes with more than belongs to it":  {append(announce(2*MaxMessage), 0), full},
-		"frame: it begins with \"xF\\x01\", which no frame of this version does": {append([]byte("x"), announce(2 * MaxMessage)[1:]...), full},
-		"frame: no frame comes in a message of 3 bytes":                          {{1, 2, 3}},
-		"frame: no frame comes in a message of 1572865 bytes":                    {make([]byte, MaxMessage+1)},
-		"frame: a message of 32 bytes where 1572864 of a frame are to come":      {announce(2 * MaxMessage), announce(2 * MaxMessage)},
+		"frame: continuation message has 1 bytes, expected 1572864":   {announce(2 * MaxMessage), full, {1}},
+		"frame: continuation message has 1572864 bytes, expected 100": {announce(MaxMessage + 100), full, full},
+		"frame: continuation message has 0 bytes, expected 1572864":   {announce(2 * MaxMessage), {}},
+		"frame: invalid size 1572864 for a multi-message frame":       {announce(MaxMessage), full},
+		"frame: invalid size 268435457 for a multi-message frame":     {announce(MaxBytes + 1), full},
+		"frame: invalid size -1 for a multi-message frame":            {announce(-1), full},
+		"frame: a multi-message header has unexpected data":           {append(announce(2*MaxMessage), 0), full},
+		`frame: invalid magic number or version "xF\x01"`:             {append([]byte("x"), announce(2 * MaxMessage)[1:]...), full},
+		"frame: invalid message size 3":                               {{1, 2, 3}},
+		"frame: invalid message size 1572865":                         {make([]byte, MaxMessage+1)},
+		"frame: continuation message has 32 bytes, expected 1572864":  {announce(2 * MaxMessage), announce(2 * MaxMessage)},
 	} {
 		mem := &counting{Allocator: memory.NewGoAllocator()}
 		_, err := (&messages{list: list}).receive(mem)
@@ -157,7 +157,7 @@ func TestLongDamaged(t *testing.T) {
 		}
 	}
 	l := newLink(t, checked(t), types.INT)
-	if _, err := decodeBytes(t, l.mem, l.d, announce(2*MaxMessage)); err == nil || err.Error() != "frame: it is to come in several messages, and was not waited for" {
+	if _, err := decodeBytes(t, l.mem, l.d, announce(2*MaxMessage)); err == nil || err.Error() != "frame: multi-message frame was not assembled" {
 		t.Errorf("err = %v", err)
 	}
 }

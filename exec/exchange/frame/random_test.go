@@ -41,7 +41,7 @@ func randomType(r *rand.Rand, depth int) types.Type {
 	return types.StructOf(fields...)
 }
 
-var words = []string{"", "a", "four", "fünf!", "exactly 12 b", "thirteen byte", "a text that is too long for a view to hold", "日本語のとても長いテキスト", "😀", "some 🌧 rain falls on the sea, and no one is there"}
+var words = []string{"", "a", "four", "fünf!", "exactly 12 b", "thirteen byte", "a text that is too large to be a view definition to hold", "日本語のとても長いテキスト", "😀", "some 🌧 rain falls on the sea, and no one is there"}
 
 // randomColumn returns a column of n rows in a random layout, often a slice of a longer array.
 func randomColumn(t testing.TB, r *rand.Rand, mem memory.Allocator, typ types.Type, n int) arrow.Array {

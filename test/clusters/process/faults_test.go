@@ -297,7 +297,7 @@ func frozenLeader(t *testing.T, c *Cluster) {
 
 // hungDisk makes all of the leader's disk writes hang.
 func hungDisk(t *testing.T, c *Cluster) {
-	hurtDisk(t, c, func(s *Server) { s.Disk.Hang(true) }, func(s *Server) { s.Disk.Hang(false) }, "the disk hangs")
+	hurtDisk(t, c, func(s *Server) { s.Disk.Hang(true) }, func(s *Server) { s.Disk.Hang(false) }, "the disk is not responding")
 }
 
 // failingDisk makes all of the leader's disk writes fail.

@@ -46,7 +46,7 @@ func TestFullDisk(t *testing.T) {
 		}
 	}
 	t.Logf("%d files, then: %v", made, err)
-	if !errors.Is(err, client.ErrUnavailable) || !strings.Contains(err.Error(), "disk of the cluster's leader is full") {
+	if !errors.Is(err, client.ErrUnavailable) || !strings.Contains(err.Error(), "cluster leader's disk is full") {
 		t.Fatal("a full disk is answered otherwise")
 	}
 	if err := propose(namespace.Remove, name(0)); err != nil {

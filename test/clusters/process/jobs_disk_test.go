@@ -33,7 +33,7 @@ func TestJobsFullDisk(t *testing.T) {
 		switch {
 		case err == nil:
 			times++
-		case !strings.Contains(err.Error(), full.Name+": the disk has no room"):
+		case !strings.Contains(err.Error(), full.Name+": the disk has no space for new blocks"):
 			t.Errorf("it is not said whose disk is full: %v", err)
 		}
 		q.appended(times)

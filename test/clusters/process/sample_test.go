@@ -60,7 +60,7 @@ func TestSample(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
 	deadline := time.After(2 * time.Minute)
-	for !strings.Contains(out.String(), "Ctrl-C stops them") {
+	for !strings.Contains(out.String(), "Press Ctrl-C to stop the servers") {
 		select {
 		case err := <-ended:
 			t.Fatalf("it ended: %v\n%s", err, &out)

@@ -63,9 +63,9 @@ func TestUpgrade(t *testing.T) {
 	k.put(t, files)
 	old := strings.HasPrefix(from, "f7d52f5") // later releases support these commands
 	if old {
-		refused(t, c.Servers[1], "n2 is cordoned, but goes on getting work: the node that leads runs an earlier version", "cordon", "n2")
-		refused(t, c.Servers[1], "the node that was asked runs an earlier version", "lead", "n2")
-		refused(t, c.Servers[1], "the node that leads runs an earlier version", "set")
+		refused(t, c.Servers[1], "n2 is cordoned but will still get work, because the leader runs an older version", "cordon", "n2")
+		refused(t, c.Servers[1], "the server runs an older version", "lead", "n2")
+		refused(t, c.Servers[1], "the leader runs an older version", "set")
 	}
 	load := c.Load(3)
 	appending(t, c, func() {
@@ -95,7 +95,7 @@ func TestUpgrade(t *testing.T) {
 				t.Errorf("no change was acknowledged for %v", gap)
 			}
 			if old && i == 0 { // the restart moved leadership to an old server
-				refused(t, s, "its version of rainsql cannot choose who leads after it", "lead", "n1")
+				refused(t, s, "older version of rainsql that cannot transfer leadership to a specific node", "lead", "n1")
 			}
 			st, err := s.Status()
 			if err != nil {

@@ -171,7 +171,7 @@ func (r *Rel) repair(outer *scope) bool {
 		}
 	case *fromOne:
 		for _, u := range f.transform.Uses() {
-			if !mend(*u, &scope{Shape{}, outer}) {
+			if !repair(*u, &scope{Shape{}, outer}) {
 				return false
 			}
 		}
@@ -189,7 +189,7 @@ func (r *Rel) repair(outer *scope) bool {
 		}
 		sc := &scope{stepScope(st, s), outer}
 		for _, u := range st.Uses() {
-			if !mend(*u, sc) {
+			if !repair(*u, sc) {
 				return false
 			}
 		}
@@ -273,9 +273,9 @@ func stepScope(st Step, s Shape) Shape {
 	return s
 }
 
-// mend replaces references to columns that no longer exist with literals. It returns false if a
+// repair replaces references to columns that no longer exist with literals. It returns false if a
 // subquery cannot be repaired.
-func mend(e *Expr, sc *scope) bool {
+func repair(e *Expr, sc *scope) bool {
 	if e.Op == opColumn {
 		for s := sc; s != nil; s = s.outer {
 			if s.shape.find(e.Col) != nil {
@@ -289,7 +289,7 @@ func mend(e *Expr, sc *scope) bool {
 		return false
 	}
 	for _, k := range e.Kids {
-		if !mend(k, sc) {
+		if !repair(k, sc) {
 			return false
 		}
 	}

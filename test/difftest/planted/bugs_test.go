@@ -14,7 +14,7 @@ func TestTextsAreThere(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		} else if n := strings.Count(string(src), b.old); n != 1 {
-			t.Errorf("%s: its text stands %d times in %s", b.name, n, b.file)
+			t.Errorf("%s: its snippet occurs %d times in %s", b.name, n, b.file)
 		}
 	}
 }
