@@ -17,7 +17,7 @@ const (
 	maxCode    = 120
 	tabWidth   = 4
 
-	// maxBesideString is how much other code may share an overlong line with a string that should
+	// maxBesideString is how much other code may share an overlong line with strings that should
 	// not be split.
 	maxBesideString = 60
 )
@@ -67,6 +67,7 @@ func checkGo(src []byte, isTest bool) []finding {
 	s.Init(file, src, nil, scanner.ScanComments)
 	lines := strings.Split(string(src), "\n")
 	exempt := map[int]bool{}
+	unsplittable := map[int]int{} // by line, the total width of raw strings and of test inputs
 	for pos, tok, text := s.Scan(); tok != token.EOF; pos, tok, text = s.Scan() {
 		if tok != token.COMMENT && tok != token.STRING {
 			continue
@@ -81,8 +82,10 @@ func checkGo(src []byte, isTest bool) []finding {
 		if !isTest && strings.Contains(text, " ") && !strings.Contains(lines[line-1], "//nolint:wording") {
 			found = append(found, checkWords(line, text[1:len(text)-1])...)
 		}
-		n := countLines(text)
-		if n > 0 || (isTest || text[0] == '`') && width(lines[line-1])-width(text) <= maxBesideString {
+		if isTest || text[0] == '`' {
+			unsplittable[line] += width(text)
+		}
+		if n := countLines(text); n > 0 {
 			for i := range n + 1 {
 				exempt[line+i] = true
 			}
@@ -92,6 +95,9 @@ func checkGo(src []byte, isTest bool) []finding {
 		limit := maxCode
 		if strings.HasPrefix(strings.TrimSpace(line), "//") {
 			limit = maxComment
+		}
+		if n := unsplittable[i+1]; n > 0 && width(strings.Join(strings.Fields(line), " "))-n <= maxBesideString {
+			continue
 		}
 		if w := width(line); w > limit && !exempt[i+1] {
 			found = append(found, finding{i + 1, fmt.Sprintf("line is %d columns wide; wrap it at %d", w, limit)})
