@@ -53,7 +53,8 @@ func BenchmarkFollow(b *testing.B) {
 			block := make([]byte, 64<<10)
 			for i := 1; i <= b.N; i++ {
 				began := time.Now()
-				row := fmt.Appendf(nil, "%s,%c,%d\n", time.UnixMilli(int64(i)*100).UTC().Format("2006-01-02 15:04:05.000"), 'a'+rune(i%5), i)
+				row := fmt.Appendf(nil, "%s,%c,%d\n",
+					time.UnixMilli(int64(i)*100).UTC().Format("2006-01-02 15:04:05.000"), 'a'+rune(i%5), i)
 				if err := store.Append(ctx, "ev.csv", row); err != nil {
 					b.Fatal(err)
 				}

@@ -68,8 +68,9 @@ type Column struct {
 	Index  int    `json:"index"`
 	Pseudo Pseudo `json:"pseudo,omitempty"`
 
-	Path      []string    `json:"path,omitempty"`       // path of a nested field within the stored STRUCT column
-	Type      *types.Type `json:"type,omitempty"`       // type to read: JSON, or the stored type with fewer fields; nil for the stored type
+	Path []string `json:"path,omitempty"` // path of a nested field within the stored STRUCT column
+	// type to read: JSON, or the stored type with fewer fields; nil for the stored type
+	Type      *types.Type `json:"type,omitempty"`
 	AsWritten bool        `json:"as_written,omitempty"` // keep JSON null as a value; only missing values become NULL
 }
 

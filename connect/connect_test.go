@@ -27,7 +27,9 @@ func TestPartsOfColumns(t *testing.T) {
 }
 
 func TestPseudoColumnsDiffer(t *testing.T) {
-	line, file := connect.Column{Index: -1, Pseudo: connect.PseudoLine}, connect.Column{Index: -1, Pseudo: connect.PseudoFile}
+	line, file := connect.Column{
+		Index: -1, Pseudo: connect.PseudoLine,
+	}, connect.Column{Index: -1, Pseudo: connect.PseudoFile}
 	if line.Equal(file) {
 		t.Error("_line is _file")
 	}

@@ -1,6 +1,7 @@
 package connect
 
-// CSVStyle is the formatting of an existing CSV file, which an upsert keeps when it rewrites the file.
+// CSVStyle is the formatting of an existing CSV file, which an upsert keeps when it rewrites the
+// file.
 type CSVStyle struct {
 	CSVDialect
 	Changes []string // formatting that a rewrite loses, worded for a warning

@@ -79,6 +79,9 @@ func IsSidecar(pattern, name string) bool {
 	parts := strings.Split(name, "/")
 	last := len(parts) - 1
 	marker := strings.HasPrefix(parts[last], "_") && !strings.Contains(parts[last], ".")
-	return (marker || slices.ContainsFunc(parts[:last], func(part string) bool { return slices.Contains(sidecarDirs, part) })) &&
-		!slices.ContainsFunc(strings.Split(pattern, "/"), func(part string) bool { return strings.HasPrefix(part, "_") })
+	return (marker ||
+		slices.ContainsFunc(parts[:last], func(part string) bool { return slices.Contains(sidecarDirs, part) })) &&
+		!slices.ContainsFunc(strings.Split(pattern, "/"), func(part string) bool {
+			return strings.HasPrefix(part, "_")
+		})
 }

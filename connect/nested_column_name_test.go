@@ -28,7 +28,8 @@ func TestDescribe(t *testing.T) {
 		{"STRUCT<a INT>", "LIST<INT>", "c LIST<INT>"},
 	} {
 		read := parse(tt.read)
-		if got := (Column{Type: &read}).Describe("c", types.Schema{{Name: "c", Type: parse(tt.stored)}}); got != tt.want {
+		if got := (Column{Type: &read}).Describe("c",
+			types.Schema{{Name: "c", Type: parse(tt.stored)}}); got != tt.want {
 			t.Errorf("%s read as %s is %q, not %q", tt.stored, tt.read, got, tt.want)
 		}
 	}
@@ -36,7 +37,8 @@ func TestDescribe(t *testing.T) {
 		t.Errorf("a whole column is %q", got)
 	}
 	for _, index := range []int{-1, 1} {
-		if got := (Column{Index: index, Type: &types.INT}).Describe("c", types.Schema{{Name: "c", Type: types.INT}}); got != "c" {
+		if got := (Column{Index: index, Type: &types.INT}).Describe("c",
+			types.Schema{{Name: "c", Type: types.INT}}); got != "c" {
 			t.Errorf("column %d, which is not stored, is %q", index, got)
 		}
 	}

@@ -18,20 +18,22 @@ import (
 // with the settings added by the planner. Options is plain data and is serialized with the plan. A
 // nil pointer or an empty string means that an option is not set.
 type Options struct {
-	Format    string       `json:"format,omitempty"`    // one of formats.Names; inferred from the path if empty
-	Header    *bool        `json:"header,omitempty"`    // CSV, TSV: the first line contains column names
-	Delimiter *string      `json:"delimiter,omitempty"` // CSV, TSV: one byte, or
-	Quote     *string      `json:"quote,omitempty"`     // CSV, TSV: one byte; empty disables quoting
-	Escape    *string      `json:"escape,omitempty"`    // CSV, TSV: one byte; if empty, quotes are escaped only by doubling
-	Comment   *string      `json:"comment,omitempty"`   // CSV, TSV: one byte that starts a comment line; empty disables comments
-	Skip      *int         `json:"skip,omitempty"`      // CSV, TSV: number of lines before the header
-	Encoding  string       `json:"encoding,omitempty"`  // CSV, TSV: one of Encodings
-	Null      *string      `json:"null,omitempty"`      // CSV, TSV: an additional unquoted string that means NULL
-	Columns   types.Schema `json:"columns,omitempty"`   // types by column name; may be partial
-	OnError   string       `json:"on_error,omitempty"`  // fail (default), null or skip
-	Sheet     string       `json:"sheet,omitempty"`     // XLSX: sheet name; defaults to the first visible sheet
-	Member    string       `json:"member,omitempty"`    // file in a zip archive; defaults to its only data file
-	Mode      string       `json:"mode,omitempty"`      // sinks: replace (default), append or error
+	Format    string  `json:"format,omitempty"`    // one of formats.Names; inferred from the path if empty
+	Header    *bool   `json:"header,omitempty"`    // CSV, TSV: the first line contains column names
+	Delimiter *string `json:"delimiter,omitempty"` // CSV, TSV: one byte, or
+	Quote     *string `json:"quote,omitempty"`     // CSV, TSV: one byte; empty disables quoting
+	// CSV, TSV: one byte; if empty, quotes are escaped only by doubling
+	Escape *string `json:"escape,omitempty"`
+	// CSV, TSV: one byte that starts a comment line; empty disables comments
+	Comment  *string      `json:"comment,omitempty"`
+	Skip     *int         `json:"skip,omitempty"`     // CSV, TSV: number of lines before the header
+	Encoding string       `json:"encoding,omitempty"` // CSV, TSV: one of Encodings
+	Null     *string      `json:"null,omitempty"`     // CSV, TSV: an additional unquoted string that means NULL
+	Columns  types.Schema `json:"columns,omitempty"`  // types by column name; may be partial
+	OnError  string       `json:"on_error,omitempty"` // fail (default), null or skip
+	Sheet    string       `json:"sheet,omitempty"`    // XLSX: sheet name; defaults to the first visible sheet
+	Member   string       `json:"member,omitempty"`   // file in a zip archive; defaults to its only data file
+	Mode     string       `json:"mode,omitempty"`     // sinks: replace (default), append or error
 
 	// EscapeFormulas makes a CSV or TSV sink put an apostrophe before text that a spreadsheet would
 	// evaluate as a formula.
@@ -148,10 +150,12 @@ type PlanningNotes struct {
 // Reading holds the properties of a text source, other than its columns, that were detected during
 // planning. It is plain data.
 type Reading struct {
-	Careful bool              `json:"careful,omitempty"` // the fast reader would misread quotes or bytes after the sample
-	Values  bool              `json:"values,omitempty"`  // the JSONL file does not have exactly one value per line
-	Folders []string          `json:"folders,omitempty"` // trailing columns that are derived from directory names
-	Dates   map[string]string `json:"dates,omitempty"`   // text.DateSpelling name for each column with non-ISO 8601 dates
+	// the fast reader would misread quotes or bytes after the sample
+	Careful bool     `json:"careful,omitempty"`
+	Values  bool     `json:"values,omitempty"`  // the JSONL file does not have exactly one value per line
+	Folders []string `json:"folders,omitempty"` // trailing columns that are derived from directory names
+	// text.DateSpelling name for each column with non-ISO 8601 dates
+	Dates   map[string]string `json:"dates,omitempty"`
 	Written *TextLayout       `json:"written,omitempty"` // layout of a CSV file that is read as a stream
 }
 
@@ -165,7 +169,8 @@ var ErrOdd = fmt.Errorf("the text layout changes after the sample: %w", ErrGuess
 
 // encodings lists the valid values of the encoding option. The first is the default.
 var encodings = []string{"utf-8", "utf-16", "utf-16le", "utf-16be", "windows-1252", "latin1",
-	"windows-1250", "windows-1251", "windows-1253", "windows-1254", "gbk", "gb18030", "big5", "shift_jis", "euc-jp", "euc-kr",
+	"windows-1250", "windows-1251", "windows-1253", "windows-1254", "gbk", "gb18030", "big5", "shift_jis",
+	"euc-jp", "euc-kr",
 	"iso-8859-2", "koi8-r", "cp850", "cp852", "cp866", "macintosh"}
 
 // Encodings returns the supported text encodings.
@@ -262,7 +267,11 @@ func (e *Error) ErrorKind() errkind.Kind {
 // Unsupported returns an error for a valid file that uses an unsupported feature. The error matches
 // errors.ErrUnsupported.
 func Unsupported(format string, args ...any) *Error {
-	return &Error{Msg: fmt.Sprintf(format, args...), Hint: "the file is valid: export it again with different settings from the tool that created it", Err: errors.ErrUnsupported}
+	return &Error{
+		Msg:  fmt.Sprintf(format, args...),
+		Hint: "the file is valid: export it again with different settings from the tool that created it",
+		Err:  errors.ErrUnsupported,
+	}
 }
 
 // Unwrap returns the cause.

@@ -41,7 +41,8 @@ func NewSampleCache() *SampleCache {
 // key returns the cache key for a file that is read with the given options, or "" if its sample
 // must not be cached.
 func (c *SampleCache) key(display string, o Options) string {
-	if c == nil || o.KnownColumns != nil || o.HasOtherColumns || o.DeclaredColumns != nil || o.PartialColumns || o.SampleAllRows || o.Growing || o.UsualLayout || o.FixedColumns {
+	if c == nil || o.KnownColumns != nil || o.HasOtherColumns || o.DeclaredColumns != nil || o.PartialColumns ||
+		o.SampleAllRows || o.Growing || o.UsualLayout || o.FixedColumns {
 		return ""
 	}
 	b, err := json.Marshal(o)

@@ -51,8 +51,10 @@ func TestSampleCache(t *testing.T) {
 func TestSamplesNotKept(t *testing.T) {
 	schema := types.Schema{{Name: "a", Type: types.INT}}
 	notes := map[string]connect.PlanningNotes{
-		"columns of another file": {KnownColumns: schema}, "more columns": {HasOtherColumns: true}, "declared columns": {DeclaredColumns: schema}, "some columns": {PartialColumns: true},
-		"all rows": {SampleAllRows: true}, "a growing file": {Growing: true}, "the usual layout": {UsualLayout: true}, "fixed columns": {FixedColumns: true},
+		"columns of another file": {KnownColumns: schema}, "more columns": {HasOtherColumns: true},
+		"declared columns": {DeclaredColumns: schema}, "some columns": {PartialColumns: true},
+		"all rows": {SampleAllRows: true}, "a growing file": {Growing: true}, "the usual layout": {UsualLayout: true},
+		"fixed columns": {FixedColumns: true},
 	}
 	file := identified{text: "abc"}
 	for name, n := range notes {

@@ -16,11 +16,12 @@ type TextLayout struct {
 
 	// Odd indicates nonstandard syntax, which is normalized as the text is read. The following
 	// fields describe the deviations.
-	Odd            bool   `json:"odd,omitempty"`
-	Escape         string `json:"escape,omitempty"`          // makes the following quote a literal character
-	Comment        string `json:"comment,omitempty"`         // starts a comment line
-	CommentGuessed bool   `json:"comment_guessed,omitempty"` // Comment was detected, so a comment that could be a row is an error
-	Blanks         bool   `json:"blanks,omitempty"`          // trim whitespace around fields
+	Odd     bool   `json:"odd,omitempty"`
+	Escape  string `json:"escape,omitempty"`  // makes the following quote a literal character
+	Comment string `json:"comment,omitempty"` // starts a comment line
+	// Comment was detected, so a comment that could be a row is an error
+	CommentGuessed bool `json:"comment_guessed,omitempty"`
+	Blanks         bool `json:"blanks,omitempty"` // trim whitespace around fields
 }
 
 // AdaptTo extends w so that it can also read a file with the other layout. The two layouts must be
@@ -42,7 +43,8 @@ func (w *TextLayout) CheckSame(reference, otherFile string, otherLayout *TextLay
 	var is, has, option string
 	switch {
 	case otherLayout.Delimiter != "" && w.Delimiter != "" && otherLayout.Delimiter != w.Delimiter:
-		is, has, option = fmt.Sprintf("this file has the delimiter %q", otherLayout.Delimiter), fmt.Sprintf("%q", w.Delimiter), "delimiter"
+		is, has, option = fmt.Sprintf("this file has the delimiter %q", otherLayout.Delimiter), fmt.Sprintf("%q",
+			w.Delimiter), "delimiter"
 		switch noDelimiter {
 		case otherLayout.Delimiter:
 			is = "this file has one column and no delimiter"
@@ -50,9 +52,11 @@ func (w *TextLayout) CheckSame(reference, otherFile string, otherLayout *TextLay
 			has = "none"
 		}
 	case otherLayout.Quote != w.Quote:
-		is, has, option = fmt.Sprintf("this file has the quote character %q", otherLayout.Quote), fmt.Sprintf("%q", w.Quote), "quote"
+		is, has, option = fmt.Sprintf("this file has the quote character %q", otherLayout.Quote), fmt.Sprintf("%q",
+			w.Quote), "quote"
 	case otherLayout.Skip != w.Skip:
-		is, has, option = fmt.Sprintf("this file has %d lines above the table", otherLayout.Skip), fmt.Sprint(w.Skip), "skip"
+		is, has, option = fmt.Sprintf("this file has %d lines above the table",
+			otherLayout.Skip), fmt.Sprint(w.Skip), "skip"
 	case otherLayout.Header != w.Header:
 		is, has, option = "this file appears to have no header", "one", "header"
 		if otherLayout.Header {
@@ -61,5 +65,9 @@ func (w *TextLayout) CheckSame(reference, otherFile string, otherLayout *TextLay
 	default:
 		return nil
 	}
-	return &Error{File: otherFile, Msg: fmt.Sprintf("%s, but %s %s", is, reference, has), Hint: "FOLLOW reads all files of a glob with the same layout: set " + option + " = …, or follow the files separately"}
+	return &Error{
+		File: otherFile, Msg: fmt.Sprintf("%s, but %s %s", is, reference, has),
+		Hint: "FOLLOW reads all files of a glob with the same layout: set " + option +
+			" = …, or follow the files separately",
+	}
 }

@@ -24,13 +24,18 @@ func TestOtherLayouts(t *testing.T) {
 		{usual, usual, ""},
 		{usual, with(func(l *connect.TextLayout) { l.Delimiter = "" }), ""},
 		{with(func(l *connect.TextLayout) { l.Delimiter = "" }), usual, ""},
-		{usual, with(func(l *connect.TextLayout) { l.Delimiter = ";" }), `b.csv: this file has the delimiter ";", but a.csv has ","; FOLLOW reads all files of a glob with the same layout: set delimiter = …, or follow the files separately`},
+		{usual, with(func(l *connect.TextLayout) { l.Delimiter = ";" }),
+			`b.csv: this file has the delimiter ";", but a.csv has ","; FOLLOW reads all files of a glob with the same layout: set delimiter = …, or follow the files separately`},
 		{usual, single, `b.csv: this file has one column and no delimiter, but a.csv has ",";`},
 		{single, usual, `b.csv: this file has the delimiter ",", but a.csv has none;`},
-		{usual, with(func(l *connect.TextLayout) { l.Quote = "'" }), `b.csv: this file has the quote character "'", but a.csv has "\"";`},
-		{usual, with(func(l *connect.TextLayout) { l.Skip = 2 }), "b.csv: this file has 2 lines above the table, but a.csv has 0;"},
-		{usual, with(func(l *connect.TextLayout) { l.Header = false }), "b.csv: this file appears to have no header, but a.csv has one;"},
-		{with(func(l *connect.TextLayout) { l.Header = false }), usual, "b.csv: this file appears to have a header, but a.csv has none;"},
+		{usual, with(func(l *connect.TextLayout) { l.Quote = "'" }),
+			`b.csv: this file has the quote character "'", but a.csv has "\"";`},
+		{usual, with(func(l *connect.TextLayout) { l.Skip = 2 }),
+			"b.csv: this file has 2 lines above the table, but a.csv has 0;"},
+		{usual, with(func(l *connect.TextLayout) { l.Header = false }),
+			"b.csv: this file appears to have no header, but a.csv has one;"},
+		{with(func(l *connect.TextLayout) { l.Header = false }), usual,
+			"b.csv: this file appears to have a header, but a.csv has none;"},
 	} {
 		err := tc.first.CheckSame("a.csv has", "b.csv", &tc.other)
 		if tc.want == "" && err != nil || tc.want != "" && (err == nil || !strings.HasPrefix(err.Error(), tc.want)) {

@@ -29,12 +29,14 @@ func TestBound(t *testing.T) {
 				if greatest {
 					want = slices.Max(values)
 				}
-				if now, ok := (connect.Condition{Value: b}).WithBoundValue(); b.Value() != any(want) || !ok || now.Value != any(want) {
+				if now, ok := (connect.Condition{Value: b}).WithBoundValue(); b.Value() != any(want) || !ok ||
+					now.Value != any(want) {
 					t.Fatalf("%v: %v", values, b.Value())
 				}
 				for least := range int64(10) {
 					for most := least; most < 10; most++ {
-						if excluded := !greatest && least > want || greatest && most < want; b.Excludes(least, most) != excluded {
+						if excluded := !greatest && least > want ||
+							greatest && most < want; b.Excludes(least, most) != excluded {
 							t.Errorf("%v: %d to %d is excluded: %t", values, least, most, !excluded)
 						}
 					}

@@ -31,7 +31,8 @@ func TestCommands(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	for _, name := range []string{
-		"TUTORIAL.md", "RECIPES.md", "QUICKSTART-STREAMS.md", "QUICKSTART-CLUSTER.md", "INSTALL.md", "OPERATING.md", "LOGS.md", "../README.md",
+		"TUTORIAL.md", "RECIPES.md", "QUICKSTART-STREAMS.md", "QUICKSTART-CLUSTER.md", "INSTALL.md", "OPERATING.md",
+		"LOGS.md", "../README.md",
 	} {
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			path, err := filepath.Abs(name)
@@ -101,7 +102,9 @@ func logServers(t *testing.T, doc *document, home surroundings) string {
 			home.write(t, p)
 		}
 	}
-	c := process.New(t, filepath.Join(home.bin, "rainsql"), process.Options{Servers: 3, Args: []string{"--ship-logs", "--watch-logs", filepath.Join(home.dir, "{name}", "*")}})
+	c := process.New(t, filepath.Join(home.bin, "rainsql"), process.Options{
+		Servers: 3, Args: []string{"--ship-logs", "--watch-logs", filepath.Join(home.dir, "{name}", "*")},
+	})
 	return c.Servers[0].Addr()
 }
 
@@ -110,7 +113,10 @@ func shell(p *part, home surroundings) *exec.Cmd {
 	cmd := exec.Command("sh", "-e")
 	cmd.Dir = home.dir
 	cmd.Stdin = strings.NewReader(p.text)
-	cmd.Env = []string{"RAINSQL_CONNECT=" + home.connect, "HOME=" + home.dir, "PATH=" + home.bin + string(os.PathListSeparator) + os.Getenv("PATH"), "TMPDIR=" + os.TempDir(), "LC_ALL=C.UTF-8", "TERM=dumb"}
+	cmd.Env = []string{
+		"RAINSQL_CONNECT=" + home.connect, "HOME=" + home.dir, "PATH=" + home.bin + string(os.PathListSeparator) +
+			os.Getenv("PATH"), "TMPDIR=" + os.TempDir(), "LC_ALL=C.UTF-8", "TERM=dumb",
+	}
 	return cmd
 }
 
@@ -144,7 +150,8 @@ func readAll(r io.Reader) string {
 func commands(t *testing.T, name string, p, answer *part, home surroundings, again bool) {
 	t.Helper()
 	out, err := shell(p, home).CombinedOutput()
-	for began := time.Now(); again && answer != nil && !same(string(out), answer.text) && time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) {
+	for began := time.Now(); again && answer != nil && !same(string(out), answer.text) &&
+		time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) {
 		if *rewrite && time.Since(began) > 5*time.Second {
 			break
 		}

@@ -27,10 +27,12 @@ var notShown = []string{
 	"flat.ErrDamaged", "thrift.ErrShort", "encoding.ErrCode", "encoding.ErrEnd", // reported as "is damaged"
 	"namespace.ErrEntry", "namespace.ErrLeaseEnded", "namespace.ErrStale", // internal to the store's log
 	"connect.ErrEnough", "pager.ErrLeft", // the reader stopped early
-	"admin.ErrProblems", "admin.ErrNoMatch", "admin.ErrIncomplete", "admin.ErrNoSuchFile", "stdio.ErrBrokenPipe", // converted to exit statuses
+	// converted to exit statuses
+	"admin.ErrProblems", "admin.ErrNoMatch", "admin.ErrIncomplete", "admin.ErrNoSuchFile", "stdio.ErrBrokenPipe",
 	"disks.ErrStopped", // used only in tests
 	"aggregate did not resolve to a function call", "cannot add up a column of Arrow", // invalid plans
-	"scan.Fault", "recast.Error", "functions.RowError", "functions.HintError", "functions.ErrStopped", "expr.FuncError", "connect.Error", "manual.NotFoundError",
+	"scan.Fault", "recast.Error", "functions.RowError", "functions.HintError", "functions.ErrStopped", "expr.FuncError",
+	"connect.Error", "manual.NotFoundError",
 }
 
 // selfEvident lists messages that describe an invalid function argument, and so need no hint.
@@ -42,7 +44,9 @@ var selfEvident = []string{
 
 // inner lists the files of package expr whose errors report an invalid plan, which no query can
 // cause.
-var inner = []string{"marshal_", "unmarshal_", "compile", "eval.go", "kernel.go", "convert_argument.go", "resolve_overload.go"}
+var inner = []string{
+	"marshal_", "unmarshal_", "compile", "eval.go", "kernel.go", "convert_argument.go", "resolve_overload.go",
+}
 
 // TestErrorsAreDocumented checks that ERRORS.md matches the code. It must cover every error kind,
 // and every message about a file, program or value that has no hint. Every message that it quotes
@@ -69,7 +73,8 @@ func TestErrorsAreDocumented(t *testing.T) {
 		}
 	}
 	for part, at := range src.messages {
-		if part = strings.Trim(part, trimmed); len(part) > 5 && !slices.Contains(notShown, part) && !slices.Contains(selfEvident, part) && !strings.Contains(page, part) {
+		if part = strings.Trim(part, trimmed); len(part) > 5 && !slices.Contains(notShown, part) &&
+			!slices.Contains(selfEvident, part) && !strings.Contains(page, part) {
 			t.Errorf("the message %q (%s) suggests no fix; add a Hint or a suggestion after a colon, or document it in ERRORS.md", part, at)
 		}
 	}
@@ -77,7 +82,8 @@ func TestErrorsAreDocumented(t *testing.T) {
 		for _, m := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(row[1], -1) {
 			for _, part := range strings.Split(strings.ReplaceAll(m[1], `\|`, "|"), "…") {
 				part = strings.Trim(part, trimmed)
-				if len(part) > 3 && !slices.ContainsFunc(src.literals, func(l string) bool { return strings.Contains(l, part) }) {
+				if len(part) > 3 &&
+					!slices.ContainsFunc(src.literals, func(l string) bool { return strings.Contains(l, part) }) {
 					t.Errorf("ERRORS.md says %q, which the program never does", part)
 				}
 			}
@@ -98,8 +104,11 @@ func readSource(t *testing.T) *source {
 			return err
 		}
 		if d.IsDir() {
-			hidden := strings.HasPrefix(d.Name(), ".") && path != ".." // make mutants keeps copies of the sources in .cache
-			if hidden || slices.Contains([]string{"tools", "difftest", "bench", "testdata", "out", "bin", "conntest", "docgen"}, d.Name()) {
+			// make mutants keeps copies of the sources in .cache
+			hidden := strings.HasPrefix(d.Name(), ".") && path != ".."
+			if hidden || slices.Contains([]string{
+				"tools", "difftest", "bench", "testdata", "out", "bin", "conntest", "docgen",
+			}, d.Name()) {
 				return filepath.SkipDir
 			}
 			return nil
@@ -121,8 +130,8 @@ func readSource(t *testing.T) *source {
 	return src
 }
 
-// joinLiterals merges each string literal that is concatenated with the one before it into that one,
-// so that a message reads the same however it is wrapped.
+// joinLiterals merges each string literal that is concatenated with the one before it into that
+// one, so that a message reads the same however it is wrapped.
 func joinLiterals(f *ast.File) {
 	for n := range ast.Preorder(f) {
 		sum, ok := n.(*ast.BinaryExpr)
@@ -160,7 +169,9 @@ func (s *source) read(f *ast.File, files *token.FileSet) {
 				}
 			}
 		case *ast.CompositeLit:
-			if slices.Contains([]string{"Error", "connect.Error", "ProgramError", "connect.ProgramError"}, text(n.Type)) {
+			if slices.Contains([]string{
+				"Error", "connect.Error", "ProgramError", "connect.ProgramError",
+			}, text(n.Type)) {
 				var msg ast.Expr
 				hint := false
 				for _, e := range n.Elts {
@@ -180,7 +191,9 @@ func (s *source) read(f *ast.File, files *token.FileSet) {
 		case *ast.CallExpr:
 			if f.Name.Name == "expr" && (createsError(n) || strings.HasSuffix(text(n), ".Errorf")) && len(n.Args) > 0 {
 				at := files.Position(n.Pos())
-				if !hasSuggestion(n.Args[0]) && !slices.ContainsFunc(inner, func(name string) bool { return strings.HasPrefix(filepath.Base(at.Filename), name) }) {
+				if !hasSuggestion(n.Args[0]) && !slices.ContainsFunc(inner, func(name string) bool {
+					return strings.HasPrefix(filepath.Base(at.Filename), name)
+				}) {
 					s.messages[longest(n.Args[0])] = at.String()
 				}
 			}
@@ -222,7 +235,8 @@ func hasSuggestion(msg ast.Expr) bool {
 	found := false
 	ast.Inspect(msg, func(n ast.Node) bool {
 		if lit, ok := n.(*ast.BasicLit); ok && lit.Kind == token.STRING {
-			if v, err := strconv.Unquote(lit.Value); err == nil && suggestion.MatchString(verb.ReplaceAllString(v, "")) {
+			if v, err := strconv.Unquote(lit.Value); err == nil &&
+				suggestion.MatchString(verb.ReplaceAllString(v, "")) {
 				found = true
 			}
 		}

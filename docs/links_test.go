@@ -14,7 +14,8 @@ func TestLinks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pages = append(pages, "../README.md", "../CONTRIBUTING.md", "../test/difftest/README.md", "../bench/README.md", "../internal/tools/mutants/README.md")
+	pages = append(pages, "../README.md", "../CONTRIBUTING.md", "../test/difftest/README.md", "../bench/README.md",
+		"../internal/tools/mutants/README.md")
 	fenced := regexp.MustCompile("(?s)\n```.*?\n```")
 	link := regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	for _, page := range pages {

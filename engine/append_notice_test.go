@@ -33,10 +33,12 @@ func TestStreamTellsOfAppending(t *testing.T) {
 		{"FILTER n > 5 INTO './none.tsv'", ""},
 		{"TEE INTO 'tee.csv' INTO 'out.csv'", ""},
 		{"TEE INTO 'tee.csv' INTO 'out.csv'", ""}, // resumes from the checkpoint
-		{"FILTER n > 1 TEE INTO 'tee.csv' INTO 'out.csv'", "starts from the beginning and appends to tee.csv, which has 6B, and to out.csv, which has 6B; add (mode = 'replace') after the file name to overwrite it"},
+		{"FILTER n > 1 TEE INTO 'tee.csv' INTO 'out.csv'",
+			"starts from the beginning and appends to tee.csv, which has 6B, and to out.csv, which has 6B; add (mode = 'replace') after the file name to overwrite it"},
 	} {
 		h := &recorder{}
-		e := engine.New(engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: "store"}}, func(string) []int64 { return []int64{6} }))
+		e := engine.New(engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: "store"}},
+			func(string) []int64 { return []int64{6} }))
 		if err := e.NewSession(nil).Run(t.Context(), "test", "FROM './n.csv' FOLLOW "+step.text, h); err != nil {
 			t.Fatal(err)
 		}
@@ -72,10 +74,12 @@ func TestRefusedJobTellsNothing(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := s.Run(t.Context(), "test", "CREATE JOB j AS FROM 'in.csv' FOLLOW INTO 'out.csv'", h); !errors.Is(got, err) {
+		if got := s.Run(t.Context(), "test", "CREATE JOB j AS FROM 'in.csv' FOLLOW INTO 'out.csv'",
+			h); !errors.Is(got, err) {
 			t.Errorf("%v, not %v", got, err)
 		}
-		if told := strings.Contains(strings.Join(h.notices, "|"), "job j starts from the beginning and appends to out.csv"); told != (err == nil) {
+		if told := strings.Contains(strings.Join(h.notices, "|"),
+			"job j starts from the beginning and appends to out.csv"); told != (err == nil) {
 			t.Errorf("with the error %v the notices are %q", err, h.notices)
 		}
 		if err := e.Close(); err != nil {

@@ -11,7 +11,8 @@ import (
 // a file has changed. Only a single query that returns rows to the caller is validated, so other
 // scripts cannot use the cache.
 func (cat *catalog) allowCachedFiles(script *ast.Script, h Handler) {
-	if cat.opener.Seen != nil && cat.session.job == nil && script != nil && len(script.Statements) == 1 && !isExplaining(h) {
+	if cat.opener.Seen != nil && cat.session.job == nil && script != nil && len(script.Statements) == 1 &&
+		!isExplaining(h) {
 		cat.opener.Seen = places.NewCachedVersions()
 	}
 }
@@ -24,5 +25,6 @@ func (cat *catalog) needsCurrentFiles(ready []analyze.Statement, err error) bool
 		return false
 	}
 	q, ok := ready[0].(*analyze.Query)
-	return err != nil || len(cat.notices) > 0 || !ok || q.Stream != nil || q.Plan.Target != nil || len(analyze.Targets(q.Plan)) > 0 || runsPrograms(q.Plan)
+	return err != nil || len(cat.notices) > 0 || !ok || q.Stream != nil || q.Plan.Target != nil ||
+		len(analyze.Targets(q.Plan)) > 0 || runsPrograms(q.Plan)
 }

@@ -38,10 +38,13 @@ func TestPlansFromCachedFiles(t *testing.T) {
 		"FROM 'a.csv'; FROM 'a.csv'":              false,
 	} {
 		cached := false
-		e := engine.New(engine.Config{Files: store, Remote: true, Run: func(_ context.Context, _ *dag.Graph, rt *task.Runtime, _ *task.Stats) (*task.Report, error) {
-			cached = len(rt.Validate) > 0
-			return nil, planned
-		}})
+		e := engine.New(engine.Config{
+			Files: store, Remote: true,
+			Run: func(_ context.Context, _ *dag.Graph, rt *task.Runtime, _ *task.Stats) (*task.Report, error) {
+				cached = len(rt.Validate) > 0
+				return nil, planned
+			},
+		})
 		if _, err := ask(t, e, text); !errors.Is(err, planned) || cached != want {
 			t.Errorf("%s: cached: %t, %v", text, cached, err)
 		}

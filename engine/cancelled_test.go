@@ -45,7 +45,9 @@ func TestCancelledAnywhere(t *testing.T) {
 	check(t, runCounts(Store(disk), nil, nil))
 	uses := storeUses()
 	for _, text := range []string{
-		"EXPLAIN FROM 'in.csv'", "EXPLAIN ANALYZE FROM 'in.csv'", "FROM './n.csv' FOLLOW AGGREGATE count(*) AS c BY k SORT k", "FROM './n.csv' FOLLOW FILTER n < 3 INTO 'out/' (format = 'csv', roll = '1MB')",
+		"EXPLAIN FROM 'in.csv'", "EXPLAIN ANALYZE FROM 'in.csv'",
+		"FROM './n.csv' FOLLOW AGGREGATE count(*) AS c BY k SORT k",
+		"FROM './n.csv' FOLLOW FILTER n < 3 INTO 'out/' (format = 'csv', roll = '1MB')",
 	} {
 		uses = append(uses, storeUse{text, "", func(ctx context.Context, s *engine.Session, h *recorder) error {
 			return s.Run(ctx, "test", "SET checkpoint_interval = 0s; "+text, h)
@@ -65,7 +67,9 @@ func TestCancelledAnywhere(t *testing.T) {
 		asked, want, err := run(0)
 		check(t, err)
 		for n := int64(1); n <= asked; n++ {
-			if _, out, err := run(n); err == nil && out != want || err != nil && !strings.Contains(err.Error(), errCancelled.Error()) && !strings.Contains(err.Error(), context.Canceled.Error()) {
+			if _, out, err := run(n); err == nil && out != want || err != nil &&
+				!strings.Contains(err.Error(), errCancelled.Error()) && !strings.Contains(err.Error(),
+				context.Canceled.Error()) {
 				t.Errorf("%s, cancelled as it is asked for the %d. time of %d: %v, %q", use.name, n, asked, err, out)
 			}
 		}
@@ -80,22 +84,33 @@ func TestNoStore(t *testing.T) {
 	uses := []storeUse{{"a file", "", func(ctx context.Context, s *engine.Session, _ *recorder) error {
 		_, err := s.StoreFile(ctx, "x")
 		return err
-	}}, {"no file any more", "", func(ctx context.Context, s *engine.Session, _ *recorder) error { return s.RemoveStored(ctx, "x") }}}
+	}}, {"no file any more", "", func(ctx context.Context, s *engine.Session, _ *recorder) error {
+		return s.RemoveStored(ctx, "x")
+	}}}
 	for _, text := range []string{
-		"FROM './n.csv' INTO 'x.csv'", "FROM './n.csv' INTO 'x/' (format = 'csv')", "FROM './n.csv' INTO 'x/{n}.csv'", "CREATE VIEW v AS SELECT 1 AS one", "CREATE TABLE t AS SELECT 1 AS one",
+		"FROM './n.csv' INTO 'x.csv'", "FROM './n.csv' INTO 'x/' (format = 'csv')", "FROM './n.csv' INTO 'x/{n}.csv'",
+		"CREATE VIEW v AS SELECT 1 AS one", "CREATE TABLE t AS SELECT 1 AS one",
 		"FROM './n.csv' FOLLOW INTO 'x.csv'", "FROM './n.csv' FOLLOW INTO 'x/' (format = 'csv', roll = '1m')",
 	} {
-		uses = append(uses, storeUse{text, "", func(ctx context.Context, s *engine.Session, h *recorder) error { return s.Run(ctx, "test", text, h) }})
+		uses = append(uses, storeUse{
+			text, "", func(ctx context.Context, s *engine.Session, h *recorder) error {
+				return s.Run(ctx, "test", text, h)
+			},
+		})
 	}
 	for _, tasks := range []int{1, 3} {
-		e := engine.New(engine.WithCuts(engine.Config{Parallelism: tasks, SplitBytes: 2}, func(string) []int64 { return []int64{6} }))
+		e := engine.New(engine.WithCuts(engine.Config{Parallelism: tasks, SplitBytes: 2},
+			func(string) []int64 { return []int64{6} }))
 		for _, use := range uses {
 			h := &recorder{}
-			if err := use.do(t.Context(), e.NewSession(nil), h); err == nil || !strings.Contains(err.Error(), "no file store directory is configured; specify one with --data DIR, or use './name' for a local file") || h.String() != "" {
+			if err := use.do(t.Context(), e.NewSession(nil), h); err == nil ||
+				!strings.Contains(err.Error(),
+					"no file store directory is configured; specify one with --data DIR, or use './name' for a local file") || h.String() != "" {
 				t.Errorf("%s: %v, %q", use.name, err, h)
 			}
 		}
-		if got, err := ask(t, e, "SHOW FILES; FROM './n.csv' SORT n"); err != nil || got != "name,bytes,blocks,created,modified\nn\n1\n2\n" {
+		if got, err := ask(t, e, "SHOW FILES; FROM './n.csv' SORT n"); err != nil ||
+			got != "name,bytes,blocks,created,modified\nn\n1\n2\n" {
 			t.Errorf("%q, %v", got, err)
 		}
 		check(t, e.Close())

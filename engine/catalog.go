@@ -119,7 +119,10 @@ func (cat *catalog) Table(ctx context.Context, path string, o connect.Options) (
 // checkStdin rejects standard input as a source if the script itself is read from it.
 func (cat *catalog) checkStdin(path string) error {
 	if path == "/dev/stdin" && cat.session.stdinTaken {
-		return &connect.Error{Msg: "cannot read rows from standard input because the script is read from it", Hint: "pass the script with -c or -f"}
+		return &connect.Error{
+			Msg:  "cannot read rows from standard input because the script is read from it",
+			Hint: "pass the script with -c or -f",
+		}
 	}
 	return nil
 }
@@ -139,7 +142,8 @@ func (cat *catalog) CheckTarget(path string, o connect.Options, columns types.Sc
 	}
 	if mode, _ := o.WriteMode(); mode == connect.Append && cat.opener.Store.HidesLocalFile(context.Background(), path) {
 		cat.notices = append(cat.notices, fmt.Sprintf( // INSERT emits the same text, so the two are deduplicated
-			"'%s' will be created in the file store and will shadow the local file; to modify the local file, write './%[1]s'", path))
+			"'%s' will be created in the file store and will shadow the local file; to modify the local file, "+
+				"write './%[1]s'", path))
 	}
 	return w.CheckTarget(path, o, columns)
 }

@@ -37,7 +37,8 @@ func TestCountOfManyRows(t *testing.T) {
 	} {
 		for _, file := range []string{"many.parquet", "many.arrow"} {
 			for _, parallelism := range []int{1, 4} {
-				got, err := enginetest.Run(t, engine.Config{Parallelism: parallelism, MemoryLimit: 100_000_000}, nil, "test", "FROM './"+file+"' "+src)
+				got, err := enginetest.Run(t, engine.Config{Parallelism: parallelism, MemoryLimit: 100_000_000}, nil,
+					"test", "FROM './"+file+"' "+src)
 				if err != nil || got != want {
 					t.Errorf("%s: %s: %q, %v; want %q", file, src, got, err, want)
 				}

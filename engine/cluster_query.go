@@ -88,7 +88,8 @@ func (l *localTarget) commitOrAbort(err error, others []string) error {
 			err = l.show()
 		}
 		if err != nil && len(others) > 0 {
-			err = fmt.Errorf("%s was written, but the local file was not: %s", strings.Join(others, ", "), err) // not %w, so that the query is not retried
+			// not %w, so that the query is not retried
+			err = fmt.Errorf("%s was written, but the local file was not: %s", strings.Join(others, ", "), err)
 		}
 	}
 	if err != nil {
@@ -135,6 +136,8 @@ func checkSingleResult(st *ast.Statement, meaning analyze.Statement) *parser.Dia
 	if registry.Lookup(local).Shared {
 		where = "is written from this machine"
 	}
-	return parser.At(at, "TEE INTO a file in the file store instead, then download it: rainsql fs get NAME "+places.ShellWord(path.Base(local)),
-		"a query on a cluster can return only one result to this machine, but this query has %d: '%s' %s", results, secrets.Mask(local), where)
+	return parser.At(at, "TEE INTO a file in the file store instead, then download it: rainsql fs get NAME "+
+		places.ShellWord(path.Base(local)),
+		"a query on a cluster can return only one result to this machine, but this query has %d: '%s' %s",
+		results, secrets.Mask(local), where)
 }

@@ -40,7 +40,9 @@ type fakeCluster struct {
 	graphs   []*dag.Graph
 }
 
-func (e *fakeCluster) run(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
+func (e *fakeCluster) run(
+	ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats,
+) (*task.Report, error) {
 	wire, err := dag.Encode(g)
 	if err != nil {
 		return nil, err
@@ -170,7 +172,8 @@ func TestRemoteRows(t *testing.T) {
 	if err := e.NewSession(nil).Run(t.Context(), "test", script, h); err != nil {
 		t.Fatal(err)
 	}
-	if want := "n,s\n3,z\n2,y\ns,c\n51,3\ncolumn_name,column_type\nn,INT\ns,STRING\nname,bytes,"; !strings.HasPrefix(h.String(), want) || !strings.HasSuffix(h.String(), "value\n0\n1\n") {
+	if want := "n,s\n3,z\n2,y\ns,c\n51,3\ncolumn_name,column_type\nn,INT\ns,STRING\nname,bytes,"; !strings.HasPrefix(
+		h.String(), want) || !strings.HasSuffix(h.String(), "value\n0\n1\n") {
 		t.Errorf("got\n%s", h)
 	}
 	if rows := h.rows(); !slices.Equal(rows, []int64{2, 1, 2}) || h.sums[0].RowsRead != 3 || h.sums[0].BytesRead != 16 {
@@ -209,7 +212,8 @@ func TestRemoteReadsWhatWasPlanned(t *testing.T) {
 	}
 	for _, tc := range []struct{ query, want string }{
 		{"FROM 'a.csv' AGGREGATE sum(n) AS s, count(*) AS c", "s,c\n6,3\n"},
-		{"FROM 'l/*.csv' AGGREGATE sum(n) AS s, count(*) AS c", "s,c\n103,5\n"}, // includes the rows added during the first query
+		// includes the rows added during the first query
+		{"FROM 'l/*.csv' AGGREGATE sum(n) AS s, count(*) AS c", "s,c\n103,5\n"},
 	} {
 		h := &recorder{}
 		if err := e.NewSession(nil).Run(t.Context(), "test", tc.query, h); err != nil || h.String() != tc.want {
@@ -219,7 +223,8 @@ func TestRemoteReadsWhatWasPlanned(t *testing.T) {
 	far.before = nil
 	// A file referenced twice with different options is a single input.
 	twice := &recorder{}
-	if err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'l/1.csv' UNION ALL (FROM 'l/1.csv' (header = true))", twice); err != nil || twice.String() != "n\n10\n10\n" {
+	if err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'l/1.csv' UNION ALL (FROM 'l/1.csv' (header = true))",
+		twice); err != nil || twice.String() != "n\n10\n10\n" {
 		t.Errorf("%q, %v", twice, err)
 	}
 	if in := far.graphs[len(far.graphs)-1].Inputs; len(in) != 1 || len(in[0].Files) != 1 {
@@ -244,17 +249,28 @@ func TestRemoteChanged(t *testing.T) {
 		"LET":   {query: "LET x = (FROM 'l/*.csv'); LET y = (FROM x); FROM y AGGREGATE max(n) AS m, min(n) AS l", times: 1, want: "m,l\n21,11\n"},
 		"a name that changes": {query: "LET x = (FROM 'l/*.csv'); CREATE FUNCTION f(v INT) = v; FROM x TRANSFORM f(n) AS n SORT n; LET x = (FROM 'a.csv'); DROP FUNCTION f", times: 1,
 			want: "n\n11\n20\n21\n"},
-		"made anew": {query: "FROM 'l/*.csv' AGGREGATE sum(n) AS s", times: 1, change: func(t *testing.T, s *sdfs.Store) {
+		"made anew": {query: "FROM 'l/*.csv' AGGREGATE sum(n) AS s", times: 1,
+			change: func(t *testing.T, s *sdfs.Store) {
+				check(t, s.Remove(t.Context(), "l/1.csv"))
+				put(t, s, "l/1.csv", "n\n11\n", sdfs.MustNotExist)
+			}, want: "s\n52\n"},
+		"removed": {query: "FROM 'l/*.csv' AGGREGATE sum(n) AS s", times: 1, change: func(t *testing.T, s *sdfs.Store) {
 			check(t, s.Remove(t.Context(), "l/1.csv"))
-			put(t, s, "l/1.csv", "n\n11\n", sdfs.MustNotExist)
-		}, want: "s\n52\n"},
-		"removed": {query: "FROM 'l/*.csv' AGGREGATE sum(n) AS s", times: 1, change: func(t *testing.T, s *sdfs.Store) { check(t, s.Remove(t.Context(), "l/1.csv")) }, want: "s\n41\n"},
-		"by its name": {query: "FROM 'l/1.csv'", times: 1, change: func(t *testing.T, s *sdfs.Store) { check(t, s.Remove(t.Context(), "l/1.csv")) }, want: "",
-			wrong: `file "l/1.csv" does not exist in the file store`},
-		"a program":         {query: "FROM 'l/*.csv' TRANSFORM n TRANSFORM USING EXEC '/bin/cat' SORT n", times: 1, want: "", wrong: "was replaced while the query was starting"},
-		"before the second": {query: "FROM 'a.csv' AGGREGATE max(n) AS m; FROM 'l/1.csv'", times: 1, want: "m\n3\nn\n11\n"},
-		"other columns":     {query: "FROM 'l/1.csv'", times: 1, change: func(t *testing.T, s *sdfs.Store) { put(t, s, "l/1.csv", "m\n11\n", sdfs.Replace) }, want: "m\n11\n"},
-		"always":            {query: "FROM 'l/*.csv' SORT n INTO 'out.csv'", times: 99, want: "", wrong: replaced},
+		}, want: "s\n41\n"},
+		"by its name": {
+			query: "FROM 'l/1.csv'", times: 1, change: func(t *testing.T, s *sdfs.Store) {
+				check(t, s.Remove(t.Context(), "l/1.csv"))
+			}, want: "",
+			wrong: `file "l/1.csv" does not exist in the file store`,
+		},
+		"a program": {query: "FROM 'l/*.csv' TRANSFORM n TRANSFORM USING EXEC '/bin/cat' SORT n", times: 1,
+			want: "", wrong: "was replaced while the query was starting"},
+		"before the second": {query: "FROM 'a.csv' AGGREGATE max(n) AS m; FROM 'l/1.csv'", times: 1,
+			want: "m\n3\nn\n11\n"},
+		"other columns": {query: "FROM 'l/1.csv'", times: 1, change: func(t *testing.T, s *sdfs.Store) {
+			put(t, s, "l/1.csv", "m\n11\n", sdfs.Replace)
+		}, want: "m\n11\n"},
+		"always": {query: "FROM 'l/*.csv' SORT n INTO 'out.csv'", times: 99, want: "", wrong: replaced},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, far := client(t)
@@ -272,13 +288,15 @@ func TestRemoteChanged(t *testing.T) {
 			}
 			h := &recorder{}
 			err := e.NewSession(nil).Run(t.Context(), "test", tc.query, h)
-			if (err != nil) != (tc.wrong != "") || err != nil && !strings.Contains(err.Error(), tc.wrong) || tc.wrong == replaced && !errors.Is(err, dag.ErrChanged) {
+			if (err != nil) != (tc.wrong != "") || err != nil && !strings.Contains(err.Error(), tc.wrong) ||
+				tc.wrong == replaced && !errors.Is(err, dag.ErrChanged) {
 				t.Errorf("got %v, want %q", err, tc.wrong)
 			}
 			if h.String() != tc.want {
 				t.Errorf("got %q, want %q", h, tc.want)
 			}
-			if tc.wrong == replaced && (content(t, far.files, "out.csv") != "" || len(h.notices) > 0 || len(far.graphs) != 5) {
+			if tc.wrong == replaced &&
+				(content(t, far.files, "out.csv") != "" || len(h.notices) > 0 || len(far.graphs) != 5) {
 				t.Errorf("after %d plans, told %q", len(far.graphs), h.notices)
 			}
 		})
@@ -290,7 +308,8 @@ func TestRemoteChangedTooLate(t *testing.T) {
 	e, far := client(t)
 	far.after = func() error { return fmt.Errorf("late: %w", dag.ErrChanged) }
 	h := &recorder{}
-	err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'a.csv' (format = 'text')", h) // no type inference, so no rows are held back
+	// no type inference, so no rows are held back
+	err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'a.csv' (format = 'text')", h)
 	if !errors.Is(err, dag.ErrChanged) || len(far.graphs) != 1 {
 		t.Errorf("%d plans: %v", len(far.graphs), err)
 	}
@@ -316,7 +335,11 @@ func TestRemoteScript(t *testing.T) {
 	if want := "c\n3\nn\n10\nm\n3\n"; h.String() != want {
 		t.Errorf("got %q, want %q", h, want)
 	}
-	if want := []string{"wrote 3 rows to b.csv in the file store; run 'rainsql fs get b.csv .' to download it", "wrote 1 row to a.csv in the file store; run 'rainsql fs get a.csv .' to download it", "a.csv was also an input of the query; its rows have been replaced"}; !slices.Equal(h.notices, want) {
+	if want := []string{
+		"wrote 3 rows to b.csv in the file store; run 'rainsql fs get b.csv .' to download it",
+		"wrote 1 row to a.csv in the file store; run 'rainsql fs get a.csv .' to download it",
+		"a.csv was also an input of the query; its rows have been replaced",
+	}; !slices.Equal(h.notices, want) {
 		t.Errorf("told %q", h.notices)
 	}
 	if n := far.graphs[4].Inputs[0].Files[0]; n.Generation != 2 || n.Size != 4 {
@@ -372,8 +395,10 @@ func TestRemoteIntoThisMachine(t *testing.T) {
 	if err := s.Run(t.Context(), "test", script, h); err != nil {
 		t.Fatal(err)
 	}
-	for name, want := range map[string]string{"x.csv": "n\n3\n2\n1\n", "old.csv": "n\n0\n3\n", "e.csv": "n,s\n1,x\n2,y\n3,z\n",
-		"t.jsonl": `{"n":1,"s":"x"}` + "\n" + `{"n":2,"s":"y"}` + "\n" + `{"n":3,"s":"z"}` + "\n"} {
+	for name, want := range map[string]string{
+		"x.csv": "n\n3\n2\n1\n", "old.csv": "n\n0\n3\n", "e.csv": "n,s\n1,x\n2,y\n3,z\n",
+		"t.jsonl": `{"n":1,"s":"x"}` + "\n" + `{"n":2,"s":"y"}` + "\n" + `{"n":3,"s":"z"}` + "\n",
+	} {
 		if b, err := os.ReadFile(name); string(b) != want {
 			t.Errorf("%s: %q, %v", name, b, err)
 		}
@@ -381,7 +406,11 @@ func TestRemoteIntoThisMachine(t *testing.T) {
 	if got := content(t, far.files, "b.csv"); got != "n,s\n1,x\n2,y\n" {
 		t.Errorf("b.csv: %q", got)
 	}
-	if want := []string{"wrote 3 rows to ./x.csv", "wrote 1 row to ./old.csv", "wrote 2 rows to b.csv in the file store; run 'rainsql fs get b.csv .' to download it", "wrote 3 rows to ./t.jsonl", "wrote 3 rows to ./e.csv"}; !slices.Equal(h.notices, want) {
+	if want := []string{
+		"wrote 3 rows to ./x.csv", "wrote 1 row to ./old.csv",
+		"wrote 2 rows to b.csv in the file store; run 'rainsql fs get b.csv .' to download it",
+		"wrote 3 rows to ./t.jsonl", "wrote 3 rows to ./e.csv",
+	}; !slices.Equal(h.notices, want) {
 		t.Errorf("told %q", h.notices)
 	}
 	if rows := h.rows(); !slices.Equal(rows, []int64{3, 1, 5, 3}) {
@@ -402,7 +431,8 @@ func TestRemoteIntoFails(t *testing.T) {
 	e, far := client(t)
 	put(t, far.files, "bad.csv", "n\n"+strings.Repeat("1\n", 100_000)+"x\n", sdfs.Replace)
 	for _, tc := range []struct{ query, want string }{
-		{"FROM 'bad.csv' TEE INTO 'there.csv' TRANSFORM n + 1 AS m INTO './x.csv'", "bad.csv:100002: column \"n\": value 'x' is not INT"},
+		{"FROM 'bad.csv' TEE INTO 'there.csv' TRANSFORM n + 1 AS m INTO './x.csv'",
+			"bad.csv:100002: column \"n\": value 'x' is not INT"},
 		{"FROM 'a.csv' TRANSFORM n INTO './none/x.csv'", "parent directory does not exist"},
 		{"FROM 'a.csv' TRANSFORM n INTO './old.csv' (mode = 'error')", "exists already"},
 	} {
@@ -418,7 +448,8 @@ func TestRemoteIntoFails(t *testing.T) {
 		}
 	}
 	far.before = func(*dag.Graph) error { return errors.New("the cluster is out of order") }
-	if err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'a.csv' INTO './old.csv'", &recorder{}); err == nil || err.Error() != "the cluster is out of order" {
+	if err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'a.csv' INTO './old.csv'", &recorder{}); err == nil ||
+		err.Error() != "the cluster is out of order" {
 		t.Error(err)
 	}
 	if b, _ := os.ReadFile("old.csv"); string(b) != "n\n0\n" {
@@ -428,7 +459,8 @@ func TestRemoteIntoFails(t *testing.T) {
 	s := e.NewSession(nil)
 	check(t, s.Set("row_limit", "2"))
 	far.before = nil
-	if err := s.Run(t.Context(), "test", "FROM 'a.csv'", h); err == nil || !strings.Contains(err.Error(), "row_limit = 2") {
+	if err := s.Run(t.Context(), "test", "FROM 'a.csv'", h); err == nil ||
+		!strings.Contains(err.Error(), "row_limit = 2") {
 		t.Error(err)
 	}
 }
@@ -438,14 +470,16 @@ func TestRemotePrograms(t *testing.T) {
 	e, far := client(t)
 	const query = "FROM 'a.csv' TRANSFORM n TRANSFORM USING EXEC '/bin/cat' SORT n"
 	h := &recorder{}
-	if err := e.NewSession(nil).Run(t.Context(), "test", query, h); err == nil || !strings.Contains(err.Error(), "switched off here") {
+	if err := e.NewSession(nil).Run(t.Context(), "test", query, h); err == nil ||
+		!strings.Contains(err.Error(), "switched off here") {
 		t.Error(err)
 	}
 	far.programs = true
 	if err := e.NewSession(nil).Run(t.Context(), "test", query, h); err != nil || h.String() != "n\n1\n2\n3\n" {
 		t.Errorf("%q, %v", h, err)
 	}
-	if err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'a.csv' TRANSFORM USING EXEC '/no/such/program'", h); err == nil || len(far.graphs) != 3 {
+	if err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'a.csv' TRANSFORM USING EXEC '/no/such/program'",
+		h); err == nil || len(far.graphs) != 3 {
 		t.Errorf("%v after %d graphs", err, len(far.graphs))
 	}
 }
@@ -456,25 +490,36 @@ func TestOpenerRefuses(t *testing.T) {
 	check(t, os.WriteFile("x.csv", []byte("n\n1\n"), 0o600))
 	info, err := far.files.Stat(t.Context(), "a.csv")
 	check(t, err)
-	g := &dag.Graph{Inputs: []dag.Input{{Path: "a.csv", Files: []dag.InputFile{{Name: "a.csv", ID: info.ID, Generation: info.Generation, Size: info.Size}}}}}
+	g := &dag.Graph{
+		Inputs: []dag.Input{
+			{Path: "a.csv", Files: []dag.InputFile{
+				{Name: "a.csv", ID: info.ID, Generation: info.Generation, Size: info.Size},
+			}},
+		},
+	}
 	o := places.NewWorkerOpener(far.files, g, false)
 	for path, want := range map[string]string{
-		"./x.csv": "is on the disk of a machine", "/etc/passwd": "is on the disk of a machine", "file:///etc/passwd": "is on the disk of a machine",
-		"~/x": "is on the disk of a machine", "l/1.csv": "does not say which files that is", "l/*.csv": "does not say which files that is",
+		"./x.csv": "is on the disk of a machine", "/etc/passwd": "is on the disk of a machine",
+		"file:///etc/passwd": "is on the disk of a machine",
+		"~/x":                "is on the disk of a machine", "l/1.csv": "does not say which files that is",
+		"l/*.csv":  "does not say which files that is",
 		"s3://b/x": "these servers cannot read from outside the cluster",
 	} {
-		if src, err := o.OpenSource(t.Context(), path, connect.Options{Format: "csv"}); err == nil || !strings.Contains(err.Error(), want) {
+		if src, err := o.OpenSource(t.Context(), path, connect.Options{Format: "csv"}); err == nil ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, %v", path, src, err)
 		}
 	}
 	schema := types.Schema{{Name: "n", Type: types.INT}}
-	if _, err := o.NewSink(t.Context(), "./y.csv", schema, connect.Options{}); err == nil || !strings.Contains(err.Error(), "is on the disk of a machine") {
+	if _, err := o.NewSink(t.Context(), "./y.csv", schema, connect.Options{}); err == nil ||
+		!strings.Contains(err.Error(), "is on the disk of a machine") {
 		t.Error(err)
 	}
 	if _, err := os.Stat("y.csv"); !errors.Is(err, fs.ErrNotExist) {
 		t.Error("it was written")
 	}
-	if _, err := o.StartProgram(t.Context(), &connect.Program{Path: "/bin/cat"}, memory.DefaultAllocator); err == nil || !strings.Contains(err.Error(), "switched off") {
+	if _, err := o.StartProgram(t.Context(), &connect.Program{Path: "/bin/cat"}, memory.DefaultAllocator); err == nil ||
+		!strings.Contains(err.Error(), "switched off") {
 		t.Error(err)
 	}
 	src, err := o.OpenSource(t.Context(), "a.csv", connect.Options{Format: "csv"})
@@ -577,7 +622,11 @@ func TestOpenerIsCancelled(t *testing.T) {
 	b := hanging{asked: make(chan struct{}, 1)}
 	s := sdfs.NewStore(halfReadable{b}, sdfs.BlockSizes{Block: 1 << 20, Small: 1 << 10})
 	defer s.Close()
-	g := &dag.Graph{Inputs: []dag.Input{{Path: "a.csv", Files: []dag.InputFile{{Name: "a.csv", ID: 1, Generation: 1, Size: 8 << 20}}}}}
+	g := &dag.Graph{
+		Inputs: []dag.Input{
+			{Path: "a.csv", Files: []dag.InputFile{{Name: "a.csv", ID: 1, Generation: 1, Size: 8 << 20}}},
+		},
+	}
 	ctx, cancel := context.WithCancel(t.Context())
 	src, err := places.NewWorkerOpener(s, g, false).OpenSource(ctx, "a.csv", connect.Options{Format: "csv"})
 	check(t, err)
@@ -671,7 +720,9 @@ func TestOnlyTheLocalFileFails(t *testing.T) {
 	if got := content(t, far.files, "b.csv"); got != "n,s\n2,y\n3,z\n" {
 		t.Errorf("b.csv has %q", got)
 	}
-	if got, _ := os.ReadFile("x.csv"); string(got) != "mine" || !slices.Equal(h.notices, []string{"wrote 2 rows to b.csv in the file store; run 'rainsql fs get b.csv .' to download it"}) {
+	if got, _ := os.ReadFile("x.csv"); string(got) != "mine" || !slices.Equal(h.notices, []string{
+		"wrote 2 rows to b.csv in the file store; run 'rainsql fs get b.csv .' to download it",
+	}) {
 		t.Errorf("x.csv has %q, told %q", got, h.notices)
 	}
 	if left, err := os.ReadDir("."); err != nil || len(left) != 1 {
@@ -711,7 +762,8 @@ func TestRemoteFollowsEmptyFile(t *testing.T) {
 func TestLocalFileFailsAlone(t *testing.T) {
 	e, far := client(t)
 	far.after = func() error { return os.WriteFile("out.csv", nil, 0o600) }
-	if _, err := ask(t, e, "FROM 'a.csv' INTO './out.csv' (mode = 'error')"); !errors.Is(err, fs.ErrExist) || isError(err, "was written") {
+	if _, err := ask(t, e, "FROM 'a.csv' INTO './out.csv' (mode = 'error')"); !errors.Is(err, fs.ErrExist) ||
+		isError(err, "was written") {
 		t.Error(err)
 	}
 }

@@ -85,7 +85,10 @@ func TestConnectorBoundedQueries(t *testing.T) {
 func TestConnectorStreamResumes(t *testing.T) {
 	hereAndOnCluster(t, func(t *testing.T, e *engine.Engine, store *sdfs.Store) {
 		c := newCounter(t, "counter://x", 0)
-		job := engine.Job{Text: "FROM 'counter://x' FOLLOW TRANSFORM n INTO 'job.csv'", Folder: "system/jobs/1/", Report: func(engine.JobStatus) {}}
+		job := engine.Job{
+			Text: "FROM 'counter://x' FOLLOW TRANSFORM n INTO 'job.csv'", Folder: "system/jobs/1/",
+			Report: func(engine.JobStatus) {},
+		}
 		for _, size := range []int64{3, 3, 4, 10} {
 			c.size.Store(size)
 			wantRows(t, e, "FROM 'counter://x' FOLLOW AGGREGATE count(*) AS c, sum(n) AS s INTO 'sum.csv'", "")
@@ -96,7 +99,8 @@ func TestConnectorStreamResumes(t *testing.T) {
 		wantRows(t, e, "FROM 'sum.csv'", "c,s\n10,45\n")
 		wantRows(t, e, "FROM 'job.csv'"+totals, "c,s\n10,45\n")
 		wantRows(t, e, "FROM 'new.csv'"+totals, "c,s\n7,42\n")
-		if got := content(t, store, job.Folder+engine.ProgressFile); !strings.Contains(got, `"Sources":{"counter://x":10}`) {
+		if got := content(t, store, job.Folder+engine.ProgressFile); !strings.Contains(got,
+			`"Sources":{"counter://x":10}`) {
 			t.Errorf("the checkpoint is %s", got)
 		}
 	})
@@ -129,7 +133,8 @@ func TestConnectorSinkIsExactlyOnce(t *testing.T) {
 		in.size.Store(5)
 		wantRows(t, e, stream, "")
 		wantRows(t, e, "FROM range(5, 7) INTO 'counter://out'", "")
-		if err := e.NewSession(nil).Run(t.Context(), "test", "FROM range(9) ASSERT value < 8 INTO 'counter://out'", &recorder{}); err == nil {
+		if err := e.NewSession(nil).Run(t.Context(), "test", "FROM range(9) ASSERT value < 8 INTO 'counter://out'",
+			&recorder{}); err == nil {
 			t.Error("the assertion holds")
 		}
 		if slices.Sort(out.written); !slices.Equal(out.written, []int64{0, 1, 2, 3, 4, 5, 6}) {
@@ -165,7 +170,8 @@ func TestConnectorObeysAccessRules(t *testing.T) {
 		"--allow-places":           {External: places.NewExternalClients(external.Access{CheckAddress: allowed})},
 		"this query may not write": {StoreOnly: true},
 	} {
-		err := engine.New(cfg).NewSession(nil).Run(t.Context(), "test", "FROM 'counter://x' INTO 'counter://x'", &recorder{})
+		err := engine.New(cfg).NewSession(nil).Run(t.Context(), "test",
+			"FROM 'counter://x' INTO 'counter://x'", &recorder{})
 		if !isError(err, want) {
 			t.Errorf("%v, want %q", err, want)
 		}
@@ -179,12 +185,16 @@ func TestSupersededStream(t *testing.T) {
 	store, err := sdfs.Open(t.Context(), sdfs.Config{FS: disks.New()})
 	check(t, err)
 	other := engine.New(engine.Config{Files: store.Store})
-	e := engine.New(engine.Config{Files: store.Store, Run: func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
-		wantRows(t, other, query, "")
-		c.size.Add(1)
-		return task.RunGraph(ctx, g, rt, stats)
-	}})
-	if err := e.NewSession(nil).Run(t.Context(), "test", query, &recorder{}); !isError(err, "another session runs the same query") {
+	e := engine.New(engine.Config{
+		Files: store.Store,
+		Run: func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
+			wantRows(t, other, query, "")
+			c.size.Add(1)
+			return task.RunGraph(ctx, g, rt, stats)
+		},
+	})
+	if err := e.NewSession(nil).Run(t.Context(), "test", query, &recorder{}); !isError(err,
+		"another session runs the same query") {
 		t.Error(err)
 	}
 	wantRows(t, other, "FROM 'out.csv'", "n\n0\n1\n2\n3\n4\n")

@@ -56,7 +56,8 @@ func (cat *catalog) Follow(ctx context.Context, path string, o connect.Options) 
 	return t, nil
 }
 
-// epochInterval returns the minimum time between the starts of epochs, each of which has a fixed cost.
+// epochInterval returns the minimum time between the starts of epochs, each of which has a fixed
+// cost.
 func (s *Session) epochInterval() time.Duration {
 	if d, err := setting.ParseDuration(s.settings["checkpoint_interval"]); err == nil {
 		return d
@@ -77,14 +78,16 @@ func (s *Session) runContinuousQuery(ctx context.Context, q *analyze.Query, host
 	}
 	cfg := &s.engine.cfg
 	env := stream.Env{
-		Text: s.text, Params: s.params, Remote: cfg.Remote, Interval: s.epochInterval(), Alloc: cfg.Alloc, MemoryLimit: s.memoryLimit(),
+		Text: s.text, Params: s.params, Remote: cfg.Remote, Interval: s.epochInterval(), Alloc: cfg.Alloc,
+		MemoryLimit: s.memoryLimit(),
 	}
 	if j := s.job; j != nil {
 		env.Text, env.Job = j.Text, &stream.Job{Folder: j.Folder, Drain: j.Drain, Report: j.report}
 	}
 	r, err := stream.Run(ctx, q, host.cat.sources, env, host, host)
 	switch {
-	case r.Interrupted == nil || errors.As(r.Interrupted, new(*timeLimitError)): // reaching time_limit is a normal end for a stream
+	case r.Interrupted == nil || errors.As(r.Interrupted, new(*timeLimitError)):
+		// reaching time_limit is a normal end for a stream
 	case err == nil:
 		return &Stopped{r.Interrupted}
 	default:
@@ -117,7 +120,9 @@ func (h streamHost) Plan(ctx context.Context, plan *logical.Sink) (*dag.Graph, e
 
 func (h streamHost) Run(ctx context.Context, g *dag.Graph, out connect.Sink) (stream.Outcome, error) {
 	o, err := h.cat.session.runGraph(ctx, h.cat, g, out, h, false)
-	return stream.Outcome{RowsRead: o.RowsRead, RowsOut: o.RowsOut, Skipped: o.skipped, Nulled: o.nulled, Written: o.written}, err
+	return stream.Outcome{
+		RowsRead: o.RowsRead, RowsOut: o.RowsOut, Skipped: o.skipped, Nulled: o.nulled, Written: o.written,
+	}, err
 }
 
 // Copy runs in a separate session, because the statement's catalog is in use by the epochs.
@@ -180,7 +185,9 @@ func (s *Session) canWaitForSources(script *ast.Script, h Handler) bool {
 var errNoRowsInTime = errors.New("the stream had no rows within the time limit")
 
 // waitForFirstRows calls wait outside the planning phase, under a separate time limit.
-func (s *Session) waitForFirstRows(ctx context.Context, cat *catalog, wait func(context.Context, func(string)) error, h Handler) error {
+func (s *Session) waitForFirstRows(
+	ctx context.Context, cat *catalog, wait func(context.Context, func(string)) error, h Handler,
+) error {
 	defer cat.budget.suspend()()
 	ctx, _, cancel := s.withTimeLimit(ctx)
 	defer cancel()
@@ -202,7 +209,8 @@ func (s *Session) hasStoppedQuery(ctx context.Context, cat *catalog, script *ast
 	if !ok || pipe == nil || len(pipe.Verbs) == 0 {
 		return false, nil
 	}
-	if into, ok := pipe.Verbs[len(pipe.Verbs)-1].(*ast.Into); !ok || !s.isSharedSink(into.Sink) || hasReplaceMode(into.Sink, src) {
+	if into, ok := pipe.Verbs[len(pipe.Verbs)-1].(*ast.Into); !ok || !s.isSharedSink(into.Sink) ||
+		hasReplaceMode(into.Sink, src) {
 		return false, nil
 	}
 	return cat.sources.ResumeStatement(ctx, statementText(st, src), s.params)

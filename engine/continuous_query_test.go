@@ -95,14 +95,18 @@ func TestStreamIsBounded(t *testing.T) {
 			if testing.Short() && (n+round)%2 != 0 {
 				continue
 			}
-			for i, cfg := range []engine.Config{{Parallelism: 1}, {Parallelism: 3, SplitBytes: 300}, {Parallelism: 2}}[:2+round%2] {
+			for i, cfg := range []engine.Config{
+				{Parallelism: 1}, {Parallelism: 3, SplitBytes: 300}, {Parallelism: 2},
+			}[:2+round%2] {
 				run := func(follow string) string {
-					src := "SET checkpoint_interval = 0s; FROM './ev.csv' " + follow + " " + strings.ReplaceAll(q, "%s", follow)
+					src := "SET checkpoint_interval = 0s; FROM './ev.csv' " + follow + " " +
+						strings.ReplaceAll(q, "%s", follow)
 					if i == 2 { // also exercise keeping the state in the store
 						cfg.Store = sdfs.Config{Dir: t.TempDir()}
 						src += " INTO 'out.csv'; FROM 'out.csv' (format = 'text')"
 					}
-					got, err := enginetest.Run(t, engine.WithCuts(cfg, func(string) []int64 { return slices.Clone(cuts) }), nil, "test", src)
+					got, err := enginetest.Run(t,
+						engine.WithCuts(cfg, func(string) []int64 { return slices.Clone(cuts) }), nil, "test", src)
 					if err != nil {
 						t.Fatalf("%s: %v", src, err)
 					}
@@ -142,8 +146,10 @@ func TestStreamIsKept(t *testing.T) {
 		for _, q := range keptTables {
 			for _, cfg := range []engine.Config{{Parallelism: 1}, {Parallelism: 3, SplitBytes: 300}} {
 				run := func(follow string) string {
-					src := "SET checkpoint_interval = 0s; FROM './ev.csv' " + follow + " " + q + " INTO './out.jsonl'; FROM './out.jsonl'"
-					got, err := enginetest.Run(t, engine.WithCuts(cfg, func(string) []int64 { return slices.Clone(cuts) }), nil, "test", src)
+					src := "SET checkpoint_interval = 0s; FROM './ev.csv' " + follow + " " + q +
+						" INTO './out.jsonl'; FROM './out.jsonl'"
+					got, err := enginetest.Run(t,
+						engine.WithCuts(cfg, func(string) []int64 { return slices.Clone(cuts) }), nil, "test", src)
 					if err != nil {
 						t.Fatalf("%s: %v", src, err)
 					}
@@ -177,7 +183,9 @@ func TestStreamKeepsTypes(t *testing.T) {
 		if err := os.WriteFile("n.jsonl", []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		cfg := engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: "store"}}, func(string) []int64 { return []int64{int64(len(text))} })
+		cfg := engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: "store"}}, func(string) []int64 {
+			return []int64{int64(len(text))}
+		})
 		_, err := enginetest.Run(t, cfg, nil, "test", "FROM './n.jsonl' FOLLOW INTO 'out.csv'")
 		return err
 	}
@@ -210,12 +218,16 @@ func TestStreamCounts(t *testing.T) {
 		if err := os.WriteFile("n.csv", []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		cfg := engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: "store"}}, func(string) []int64 { return []int64{int64(len(text))} })
+		cfg := engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: "store"}}, func(string) []int64 {
+			return []int64{int64(len(text))}
+		})
 		e := engine.New(cfg)
 		h = &recorder{}
 		const query = "FROM './n.csv' (columns = (n INT), on_error = 'skip') FOLLOW FILTER n > 1 INTO "
 		err := e.NewSession(nil).Run(t.Context(), "test", query+"'out.csv'", h)
-		job := engine.Job{Text: query + "'job.csv'", Folder: "system/jobs/1/", Report: func(s engine.JobStatus) { last = s }}
+		job := engine.Job{
+			Text: query + "'job.csv'", Folder: "system/jobs/1/", Report: func(s engine.JobStatus) { last = s },
+		}
 		if err = errors.Join(err, e.RunJob(t.Context(), job), e.Close()); err != nil {
 			t.Fatal(err)
 		}
@@ -233,10 +245,14 @@ func TestNulledCounts(t *testing.T) {
 	t.Chdir(t.TempDir())
 	text := "n,m\n1,1\n2,x\ny,z\n3,3\n"
 	check(t, os.WriteFile("n.csv", []byte(text), 0o600))
-	for mode, want := range map[string]string{"null": "read 4 rows, 2 with values replaced by NULL (on_error = 'null')", "skip": "read 4 rows, 2 skipped (on_error = 'skip')"} {
+	for mode, want := range map[string]string{
+		"null": "read 4 rows, 2 with values replaced by NULL (on_error = 'null')",
+		"skip": "read 4 rows, 2 skipped (on_error = 'skip')",
+	} {
 		h := &recorder{}
 		e := engine.New(engine.WithCuts(engine.Config{}, func(string) []int64 { return []int64{8, int64(len(text))} }))
-		check(t, e.NewSession(nil).Run(t.Context(), "test", "FROM './n.csv' (columns = (n INT, m INT), on_error = '"+mode+"') FOLLOW AGGREGATE count(*) AS c, sum(n + m) AS s", h))
+		check(t, e.NewSession(nil).Run(t.Context(), "test", "FROM './n.csv' (columns = (n INT, m INT), on_error = '"+
+			mode+"') FOLLOW AGGREGATE count(*) AS c, sum(n + m) AS s", h))
 		check(t, e.Close())
 		if got := h.notices[len(h.notices)-1]; got != want {
 			t.Errorf("%s: %q, not %q", mode, got, want)
@@ -273,10 +289,14 @@ func (s *absentTableSink) Write(cols []arrow.Array, rows int) error {
 // rewritten.
 func TestAbsentTable(t *testing.T) {
 	t.Chdir(t.TempDir())
-	check(t, errors.Join(os.WriteFile("n.csv", []byte("k,n\na,1\nb,2\na,3\n"), 0o600), os.WriteFile("t.csv", []byte("k,name\na,Anna\nb,Bert\n"), 0o600)))
+	check(t, errors.Join(os.WriteFile("n.csv", []byte("k,n\na,1\nb,2\na,3\n"), 0o600),
+		os.WriteFile("t.csv", []byte("k,name\na,Anna\nb,Bert\n"), 0o600)))
 	h := &absentTable{recorder: &recorder{}}
-	e := engine.New(engine.WithCuts(engine.Config{Parallelism: 1}, func(string) []int64 { return append([]int64{8}, slices.Repeat([]int64{16}, 100)...) }))
-	check(t, e.NewSession(nil).Run(t.Context(), "test", "SET checkpoint_interval = 0s; FROM './n.csv' FOLLOW JOIN './t.csv' AS t USING (k) TRANSFORM n, name", h))
+	e := engine.New(engine.WithCuts(engine.Config{Parallelism: 1}, func(string) []int64 {
+		return append([]int64{8}, slices.Repeat([]int64{16}, 100)...)
+	}))
+	check(t, e.NewSession(nil).Run(t.Context(), "test",
+		"SET checkpoint_interval = 0s; FROM './n.csv' FOLLOW JOIN './t.csv' AS t USING (k) TRANSFORM n, name", h))
 	check(t, e.Close())
 	if want := "n,name\n1,Anna\n2,Bert\n3,Anna\n"; h.String() != want {
 		t.Errorf("%q, not %q", h, want)
@@ -291,7 +311,8 @@ func TestNulledCountsOfEpochs(t *testing.T) {
 	check(t, os.WriteFile("n.csv", []byte("n\nx\ny\nz\n"), 0o600))
 	h := &recorder{}
 	e := engine.New(engine.WithCuts(engine.Config{}, func(string) []int64 { return []int64{6, 8} }))
-	check(t, e.NewSession(nil).Run(t.Context(), "test", "FROM './n.csv' (columns = (n INT), on_error = 'null') FOLLOW", h))
+	check(t,
+		e.NewSession(nil).Run(t.Context(), "test", "FROM './n.csv' (columns = (n INT), on_error = 'null') FOLLOW", h))
 	if want := "read 3 rows, 3 with values replaced by NULL (on_error = 'null')"; !slices.Contains(h.notices, want) {
 		t.Errorf("%q, without %q", h.notices, want)
 	}

@@ -102,7 +102,9 @@ func (counterConnector) Open(_ context.Context, _ string, o connect.Options) (co
 				numbers.Append(n * scale)
 				times.Append(arrow.Timestamp(n * 1e6))
 				if rows := numbers.Len(); rows == scan.BatchRows || n+2 >= s.To {
-					if !yield(&connect.Batch{Rows: rows, Columns: []arrow.Array{numbers.NewArray(), times.NewArray()}}, nil) {
+					if !yield(&connect.Batch{
+						Rows: rows, Columns: []arrow.Array{numbers.NewArray(), times.NewArray()},
+					}, nil) {
 						return
 					}
 				}
@@ -155,7 +157,9 @@ func (counterConnector) CheckTarget(url string, o connect.Options, _ types.Schem
 	return o, err
 }
 
-func (counterConnector) NewSink(_ context.Context, url string, _ types.Schema, o connect.Options) (connect.Sink, error) {
+func (counterConnector) NewSink(
+	_ context.Context, url string, _ types.Schema, o connect.Options,
+) (connect.Sink, error) {
 	c, err := findCounter(url)
 	return &counterSink{counter: c, delivery: o.Delivery}, err
 }

@@ -48,7 +48,11 @@ func (noProgressHandler) Notice(string)       {}
 func (noProgressHandler) Done(engine.Summary) {}
 
 func Store(disk *disks.Disk) engine.Config {
-	return engine.Config{Parallelism: 2, Store: sdfs.Config{FS: disk, SmallBytes: 2 << 10, BlockBytes: 64 << 10, SegmentBytes: 16 << 10, ReserveBytes: 8 << 10}}
+	return engine.Config{
+		Parallelism: 2, Store: sdfs.Config{
+			FS: disk, SmallBytes: 2 << 10, BlockBytes: 64 << 10, SegmentBytes: 16 << 10, ReserveBytes: 8 << 10,
+		},
+	}
 }
 
 func script(disk *disks.Disk, text string) error { return run(Store(disk), text) }
@@ -132,7 +136,8 @@ func surviveCrashes(t *testing.T, query func(*disks.Disk) error) {
 	}
 	last := disk.Ops()
 	after := mergePartFiles(contents(t, disk.Restart(false, 0))) // acknowledged writes must be durable
-	if maps.Equal(before, after) || !strings.HasPrefix(after["log.csv"], before["log.csv"]) || len(after) < len(before)+1 {
+	if maps.Equal(before, after) || !strings.HasPrefix(after["log.csv"], before["log.csv"]) ||
+		len(after) < len(before)+1 {
 		t.Fatalf("the query did not write what it should: %d files", len(after))
 	}
 	seen := map[string]int{}
@@ -200,7 +205,8 @@ func TestQueryIntoFullDisk(t *testing.T) {
 	before := contents(t, prepared(t))
 	disk.SetCapacity(disk.Used() + 1000)
 	err := script(disk, query)
-	if err == nil || !strings.Contains(err.Error(), "full") || !errors.Is(err, sdfs.ErrNoSpace) && !errors.Is(err, syscall.ENOSPC) {
+	if err == nil || !strings.Contains(err.Error(), "full") ||
+		!errors.Is(err, sdfs.ErrNoSpace) && !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("%v", err)
 	}
 	if err := script(disk, "FROM 'in.csv' AGGREGATE sum(n) AS n; FROM 'log.csv'"); err != nil {

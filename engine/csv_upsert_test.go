@@ -78,7 +78,8 @@ func TestUpsertedCSVReadsBack(t *testing.T) {
 
 func TestPaddedNumbersWithMissingValue(t *testing.T) {
 	for _, text := range []string{"id,n\n1, 9\n2, 8\n3, \n4, 10\n", "id,n\n1,9 \n2,8 \n3,  \n4,10\n"} {
-		rows, _, err := runOnFiles(t, map[string]string{"t.csv": text}, "SELECT max(n) AS most, count(n) AS n FROM './t.csv'")
+		rows, _, err := runOnFiles(t, map[string]string{"t.csv": text},
+			"SELECT max(n) AS most, count(n) AS n FROM './t.csv'")
 		if want := "most,n\n10,3\n"; err != nil || rows != want {
 			t.Errorf("%q: %q, %v; want %q", text, rows, err, want)
 		}
@@ -87,7 +88,8 @@ func TestPaddedNumbersWithMissingValue(t *testing.T) {
 
 func TestUpsertRefusesPathThatIsGlob(t *testing.T) {
 	for _, target := range []string{"./s[1].csv", "./h[1]/{p}.csv"} {
-		_, _, err := runOnFiles(t, map[string]string{"s1.csv": "id,p\n7,z\n"}, "SELECT 1 AS id, 'a' AS p INTO '"+target+"' (key = id)")
+		_, _, err := runOnFiles(t, map[string]string{"s1.csv": "id,p\n7,z\n"},
+			"SELECT 1 AS id, 'a' AS p INTO '"+target+"' (key = id)")
 		if err == nil || !strings.Contains(err.Error(), "as a glob") {
 			t.Errorf("%s: %v", target, err)
 		}

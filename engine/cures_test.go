@@ -46,7 +46,8 @@ func TestCuresRead(t *testing.T) {
 		{"31.12.25|01.02.26", "2025-12-31T00:00:00Z|2026-02-01T00:00:00Z"},
 		{"03-MAR-26|12-Dec-26", "2026-03-03T00:00:00Z|2026-12-12T00:00:00Z"},
 		{"Mar 3, 2026|March 13, 2026", "2026-03-03T00:00:00Z|2026-03-13T00:00:00Z"},
-		{"Tue, 03 Mar 2026 10:30:00 +0100|Wed, 04 Mar 2026 10:30:00 +0100", "2026-03-03T09:30:00Z|2026-03-04T09:30:00Z"},
+		{"Tue, 03 Mar 2026 10:30:00 +0100|Wed, 04 Mar 2026 10:30:00 +0100",
+			"2026-03-03T09:30:00Z|2026-03-04T09:30:00Z"},
 		{"3. März 2026|12. Mai 2026", "2026-03-03|2026-05-12"},
 		{"3 juillet 2026|12 août 2026", "2026-07-03|2026-08-12"},
 		{"3 de enero de 2026|12 de agosto de 2026", "2026-01-03|2026-08-12"},
@@ -86,7 +87,8 @@ func TestCuresRead(t *testing.T) {
 			query = "FROM './f.csv' " + m[1] + " TRANSFORM x AS v"
 		}
 		got, err := enginetest.Run(t, engine.Config{}, nil, "q", query)
-		if got = strings.TrimPrefix(strings.ReplaceAll(strings.ReplaceAll(strings.TrimSuffix(got, "\n"), "\n", "|"), `""`, ""), "v|"); err != nil || got != tc.want {
+		if got = strings.TrimPrefix(strings.ReplaceAll(strings.ReplaceAll(strings.TrimSuffix(got, "\n"), "\n", "|"),
+			`""`, ""), "v|"); err != nil || got != tc.want {
 			t.Errorf("%s: %s\n%s\n%v, want %s", tc.values, told, got, err, tc.want)
 		}
 	}

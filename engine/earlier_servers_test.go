@@ -26,7 +26,8 @@ func TestEarlierServers(t *testing.T) {
 		}
 		for _, stage := range g.Stages {
 			for _, op := range stage.Ops {
-				if scan, ok := op.Spec.(*dag.Scan); ok && slices.ContainsFunc(scan.Columns, func(c connect.Column) bool { return c.Type != nil }) {
+				if scan, ok := op.Spec.(*dag.Scan); ok &&
+					slices.ContainsFunc(scan.Columns, func(c connect.Column) bool { return c.Type != nil }) {
 					return errors.New(`not a graph: not a plan: json: unknown field "type"`)
 				}
 			}

@@ -56,8 +56,8 @@ type Config struct {
 
 	External *places.ExternalClients // remote storage clients; default: all, with secrets from the environment
 
-	// SharedMemory is a budget for the whole process. Parsing and planning count against it, and so does
-	// execution unless the engine is Remote. nil means none.
+	// SharedMemory is a budget for the whole process. Parsing and planning count against it, and so
+	// does execution unless the engine is Remote. nil means none.
 	SharedMemory *op.Memory
 
 	// OnPlanning is called at the start of each phase that parses, binds or optimizes a script.
@@ -66,7 +66,8 @@ type Config struct {
 	// when it finishes. nil means no hook.
 	OnPlanning func(ctx context.Context, text string) (context.Context, func())
 
-	tails func(path string, o connect.Options, from tails.Positions) tails.Tail // overrides how sources are followed, for tests
+	// overrides how sources are followed, for tests
+	tails func(path string, o connect.Options, from tails.Positions) tails.Tail
 }
 
 // A ClusterListing lists the NODES, JOBS or TASKS of a cluster. If it returns both a listing and an
@@ -115,7 +116,10 @@ func New(cfg Config) *Engine {
 	if cfg.SplitBytes == 0 {
 		cfg.SplitBytes = DefaultSplitBytes
 	}
-	return &Engine{cfg: cfg, store: places.NewStore(cfg.Store, cfg.Files, cfg.Remote).Reach(cfg.External).Confine(cfg.StoreOnly), samples: connect.NewSampleCache()}
+	return &Engine{
+		cfg: cfg, store: places.NewStore(cfg.Store, cfg.Files, cfg.Remote).Reach(cfg.External).Confine(cfg.StoreOnly),
+		samples: connect.NewSampleCache(),
+	}
 }
 
 // Store returns the embedded file store. The first call opens the store, creating it if necessary.
@@ -230,7 +234,8 @@ func (s *Session) Complete(ctx context.Context, text string, cursor int) complet
 	}
 	return completion.At(ctx, completion.Session{
 		Reserve: budget.reserver(&budget.bound),
-		Env:     s.env, Params: s.params, Settings: s.settings, Store: s.engine.store, Cache: &s.seen, Now: cfg.Now, Log: cfg.Log,
+		Env:     s.env, Params: s.params, Settings: s.settings, Store: s.engine.store, Cache: &s.seen,
+		Now: cfg.Now, Log: cfg.Log,
 		Catalog: func() (analyze.Catalog, *places.SessionOpener) {
 			cat := newCatalog(s)
 			return cat, cat.opener

@@ -27,7 +27,9 @@ func (cat *catalog) recordPlannedFiles(meaning analyze.Statement) {
 	}
 	for _, out := range analyze.Outputs(q.Plan) {
 		o := connect.Options{Format: out.Options.Format, Delimiter: out.Options.Delimiter, Header: out.Options.Header}
-		cat.planned = append(cat.planned, plannedFile{canonicalPath(out.Path), &analyze.Table{Options: o, Schema: out.Schema, Size: -1}})
+		cat.planned = append(cat.planned, plannedFile{
+			canonicalPath(out.Path), &analyze.Table{Options: o, Schema: out.Schema, Size: -1},
+		})
 	}
 }
 

@@ -56,8 +56,10 @@ func TestExplainedStream(t *testing.T) {
 	e := engine.New(engine.Config{Parallelism: 1})
 	for _, analyze := range []bool{false, true} {
 		out := &texts{}
-		err := e.NewSession(nil).ExplainScript(t.Context(), "test", "FROM './n.csv' FOLLOW FILTER n > 1", analyze, "text", out)
-		if analyze && (err == nil || !strings.Contains(err.Error(), "does not end, and so cannot be analyzed") || out.String() != "") || !analyze && (err != nil || strings.Count(out.String(), "-- stages") != 1) {
+		err := e.NewSession(nil).ExplainScript(t.Context(), "test", "FROM './n.csv' FOLLOW FILTER n > 1",
+			analyze, "text", out)
+		if analyze && (err == nil || !strings.Contains(err.Error(), "does not end, and so cannot be analyzed") ||
+			out.String() != "") || !analyze && (err != nil || strings.Count(out.String(), "-- stages") != 1) {
 			t.Errorf("analyze: %v: %v, %s", analyze, err, out)
 		}
 	}
@@ -81,7 +83,8 @@ func TestDotHasEdges(t *testing.T) {
 	e := engine.New(engine.Config{Parallelism: 3})
 	explain := func(format string) string {
 		out := &texts{}
-		if err := e.NewSession(nil).Run(t.Context(), "test", "EXPLAIN ANALYZE (format = '"+format+"') "+query, out); err != nil {
+		if err := e.NewSession(nil).Run(t.Context(), "test", "EXPLAIN ANALYZE (format = '"+format+"') "+query,
+			out); err != nil {
 			t.Fatal(err)
 		}
 		return out.String()
@@ -111,7 +114,8 @@ func TestDotHasEdges(t *testing.T) {
 	if !slices.Equal(got, want) || len(want) < 8 {
 		t.Errorf("the edges are\n%q, not\n%q", got, want)
 	}
-	if n := len(regexp.MustCompile(`-> s\d+_\d+ \[label="[a-z ]+\\n\d+ rows?, `).FindAllString(dot, -1)); n != len(plan.Stages)-1 {
+	if n := len(regexp.MustCompile(`-> s\d+_\d+ \[label="[a-z ]+\\n\d+ rows?, `).FindAllString(dot,
+		-1)); n != len(plan.Stages)-1 {
 		t.Errorf("%d edges between %d stages tell their rows:\n%s", n, len(plan.Stages), dot)
 	}
 	if err := e.Close(); err != nil {

@@ -15,7 +15,8 @@ import (
 func explained(t *testing.T, query string) string {
 	t.Helper()
 	out := &texts{}
-	if err := engine.New(engine.Config{Parallelism: 1}).NewSession(nil).Run(context.Background(), "test", query, out); err != nil {
+	if err := engine.New(engine.Config{Parallelism: 1}).NewSession(nil).Run(context.Background(), "test", query,
+		out); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()
@@ -107,7 +108,8 @@ result x, r
       └─ receive from stage 2`,
 	} {
 		out := &texts{}
-		if err := engine.New(engine.Config{Parallelism: 2, SplitBytes: 4}).NewSession(nil).Run(t.Context(), "test", "EXPLAIN ANALYZE "+query, out); err != nil {
+		if err := engine.New(engine.Config{Parallelism: 2, SplitBytes: 4}).NewSession(nil).Run(t.Context(), "test",
+			"EXPLAIN ANALYZE "+query, out); err != nil {
 			t.Fatal(err)
 		}
 		got := ""
@@ -142,16 +144,19 @@ func TestExplainForPrograms(t *testing.T) {
 	if err := json.Unmarshal([]byte(explained(t, "EXPLAIN ANALYZE (format = 'json')"+query)), &plan); err != nil {
 		t.Fatal(err)
 	}
-	if plan.Version != 1 || plan.Stages[0].Ops[0].Op != "scan" || plan.Run == nil || plan.Run.Rows != 2 || plan.Run.Read != int64(len(explainInput)) {
+	if plan.Version != 1 || plan.Stages[0].Ops[0].Op != "scan" || plan.Run == nil || plan.Run.Rows != 2 ||
+		plan.Run.Read != int64(len(explainInput)) {
 		t.Errorf("%+v", plan)
 	} else if scan := plan.Run.Operators[0][0]; scan.In != 3 || scan.Rows != 2 {
 		t.Errorf("the scan: %+v", scan)
 	}
 	plan.Run = nil
-	if err := json.Unmarshal([]byte(explained(t, "EXPLAIN ANALYZE (format = 'json')"+query+" UNION ALL (FROM './a.csv' TRANSFORM n)")), &plan); err != nil {
+	if err := json.Unmarshal([]byte(explained(t,
+		"EXPLAIN ANALYZE (format = 'json')"+query+" UNION ALL (FROM './a.csv' TRANSFORM n)")), &plan); err != nil {
 		t.Fatal(err)
 	}
-	if run := plan.Run; run == nil || len(run.Edges) != 3 || run.Edges[0][0].Rows != 2 || run.Edges[1][0].Rows != 3 || run.Edges[1][0].Bytes != 24 || len(run.Edges[2]) != 0 {
+	if run := plan.Run; run == nil || len(run.Edges) != 3 || run.Edges[0][0].Rows != 2 || run.Edges[1][0].Rows != 3 ||
+		run.Edges[1][0].Bytes != 24 || len(run.Edges[2]) != 0 {
 		t.Errorf("the edges: %+v", run)
 	}
 	if text := explained(t, "EXPLAIN (format = 'json')"+query); strings.Contains(text, `"run"`) {

@@ -41,7 +41,10 @@ func outside(t *testing.T) (web string, objects *objectstore.Server, e *engine.E
 	t.Cleanup(s.Close)
 	objects, log = objectstore.Start(t), &bytes.Buffer{}
 	e = engine.New(engine.Config{
-		Store: sdfs.Config{Dir: filepath.Join(t.TempDir(), "store")}, Log: zap.New(zapcore.NewCore(zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig()), zapcore.AddSync(log), zap.DebugLevel)),
+		Store: sdfs.Config{
+			Dir: filepath.Join(t.TempDir(), "store"),
+		}, Log: zap.New(zapcore.NewCore(zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig()), zapcore.AddSync(log),
+			zap.DebugLevel)),
 		External: places.NewExternalClients(external.Access{Getenv: objects.Getenv}),
 	})
 	t.Cleanup(func() {
@@ -86,8 +89,12 @@ func TestExternalSources(t *testing.T) {
 	check(t, os.WriteFile("export", parquet, 0o600))
 	objects.Put("b/packed.csv", packed.String())
 	for _, path := range []string{
-		web + "/a.parquet?whole", web + "/a.zip?whole", web + "/a.zip", web + "/a.csv.gz?whole", web + "/export?whole", web + "/a.arrow?whole", web + "/a.csv", web + "/a.csv?v=1#top", web + "/a.parquet", web + "/a.jsonl", web + "/a.csv.gz", web + "/a.arrow", web + "/a.tsv.zst", web + "/packed.csv", web + "/nameless", web + "/export?format=x",
-		"s3://b/a.parquet", "s3://b/a.jsonl", "s3://b/a.csv.gz", "s3://b/a.arrow", "s3://b/packed.csv", "s3://b/*.jsonl", "s3://b/[ab].par*",
+		web + "/a.parquet?whole", web + "/a.zip?whole", web + "/a.zip", web + "/a.csv.gz?whole", web + "/export?whole",
+		web + "/a.arrow?whole", web + "/a.csv", web + "/a.csv?v=1#top", web + "/a.parquet", web + "/a.jsonl",
+		web + "/a.csv.gz", web + "/a.arrow", web + "/a.tsv.zst", web + "/packed.csv", web + "/nameless",
+		web + "/export?format=x",
+		"s3://b/a.parquet", "s3://b/a.jsonl", "s3://b/a.csv.gz", "s3://b/a.arrow", "s3://b/packed.csv",
+		"s3://b/*.jsonl", "s3://b/[ab].par*",
 	} {
 		got, err := ask(t, e, "FROM '"+path+"' AGGREGATE count(*) AS c, sum(n) AS n, max(s) AS s")
 		if got != "c,n,s\n3,6,z\n" || err != nil {
@@ -137,7 +144,8 @@ func TestExternalTargets(t *testing.T) {
 		}
 		return r.Method == http.MethodPut, false
 	}
-	if _, err := ask(t, e, "FROM './a.csv' TEE INTO 'stored.csv' INTO 's3://b/refused.csv'"); err == nil || !strings.Contains(err.Error(), "403 Forbidden") {
+	if _, err := ask(t, e, "FROM './a.csv' TEE INTO 'stored.csv' INTO 's3://b/refused.csv'"); err == nil ||
+		!strings.Contains(err.Error(), "403 Forbidden") {
 		t.Error(err)
 	}
 	if files, err := e.Files(t.Context(), ""); len(files) > 0 || err != nil {
@@ -151,17 +159,21 @@ func TestSecretsStaySecret(t *testing.T) {
 	check(t, os.WriteFile("a.csv", []byte("n\n1\n2\n"), 0o600))
 	check(t, os.WriteFile("broken.csv", []byte("n\n1\nx,y,z\n"), 0o600))
 	address := func(name string) string {
-		return strings.Replace(web, "http://", "http://anna:h1dden@", 1) + name + "?X-Amz-Signature=h1dden&api_key=h1dden&sig=h1dden&access_token=h1dden"
+		return strings.Replace(web, "http://", "http://anna:h1dden@", 1) + name +
+			"?X-Amz-Signature=h1dden&api_key=h1dden&sig=h1dden&access_token=h1dden"
 	}
 	seen := &bytes.Buffer{}
 	for _, query := range []string{
-		"FROM '%s' SELECT *, _file", "EXPLAIN FROM '%s' FILTER n > 1", "EXPLAIN (format = 'json') FROM '%s'", "DESCRIBE '%s'", "SUMMARIZE '%s'", "FROM '%s' SELECT missing", "FROM '%s' INTO '%[1]s'", "FROM '%s' FOLLOW",
-		"FROM '%s' (format = 'parquet')", "FROM '%s' ASSERT n > 1", "FROM '%s' SELECT 1 / (n - n), n::DATE", "FROM '%s' INTO 's3://b/h.csv'", "SET time_limit = '300ms'; FROM './a.csv' FOLLOW JOIN '%s' AS b USING (n) INTO 'joined.csv'",
+		"FROM '%s' SELECT *, _file", "EXPLAIN FROM '%s' FILTER n > 1", "EXPLAIN (format = 'json') FROM '%s'",
+		"DESCRIBE '%s'", "SUMMARIZE '%s'", "FROM '%s' SELECT missing", "FROM '%s' INTO '%[1]s'", "FROM '%s' FOLLOW",
+		"FROM '%s' (format = 'parquet')", "FROM '%s' ASSERT n > 1", "FROM '%s' SELECT 1 / (n - n), n::DATE",
+		"FROM '%s' INTO 's3://b/h.csv'", "SET time_limit = '300ms'; FROM './a.csv' FOLLOW JOIN '%s' AS b USING (n) INTO 'joined.csv'",
 		"FROM '%s FROM", "LET a = (FROM '%s'); FROM a, a",
 	} {
 		for _, file := range []string{"/a.csv", "/broken.csv", "/none.csv", "/"} {
 			h := &recorder{}
-			err := e.NewSession(nil).Run(t.Context(), "test", strings.ReplaceAll(strings.ReplaceAll(query, "%[1]s", address(file)), "%s", address(file)), h)
+			err := e.NewSession(nil).Run(t.Context(), "test",
+				strings.ReplaceAll(strings.ReplaceAll(query, "%[1]s", address(file)), "%s", address(file)), h)
 			seen.WriteString(h.String() + strings.Join(h.notices, "\n"))
 			if err != nil {
 				seen.WriteString(err.Error() + "\n")
@@ -207,18 +219,22 @@ func TestExternalFileChanges(t *testing.T) {
 	} else if err != nil && !strings.Contains(err.Error(), "was replaced") {
 		t.Error(err)
 	}
-	if _, err := ask(t, e, "FROM 's3://b/y.csv'"); !errors.Is(err, fs.ErrNotExist) && !strings.Contains(err.Error(), "did you mean") {
+	if _, err := ask(t, e, "FROM 's3://b/y.csv'"); !errors.Is(err, fs.ErrNotExist) &&
+		!strings.Contains(err.Error(), "did you mean") {
 		t.Error(err)
 	}
 }
 
 func TestExternalNamesAreCompleted(t *testing.T) {
 	_, objects, e, _ := outside(t)
-	for _, name := range []string{"logs/2026/a.csv", "logs/2026/b.csv", "logs/2026/it's.csv", "logs/old/a.csv", "lists/a.csv", "other/x"} {
+	for _, name := range []string{
+		"logs/2026/a.csv", "logs/2026/b.csv", "logs/2026/it's.csv", "logs/old/a.csv", "lists/a.csv", "other/x",
+	} {
 		objects.Put(name, "n\n1\n")
 	}
 	for typed, want := range map[string]string{
-		"s3://l": "'s3://lists/ 's3://logs/", "s3://logs/": "'s3://logs/2026/ 's3://logs/old/", "s3://logs/2026/": "'s3://logs/2026/a.csv' 's3://logs/2026/b.csv' 's3://logs/2026/it''s.csv'",
+		"s3://l": "'s3://lists/ 's3://logs/", "s3://logs/": "'s3://logs/2026/ 's3://logs/old/",
+		"s3://logs/2026/":  "'s3://logs/2026/a.csv' 's3://logs/2026/b.csv' 's3://logs/2026/it''s.csv'",
 		"s3://logs/2026/b": "'s3://logs/2026/b.csv'", "https://example.invalid/": "",
 	} {
 		var got []string
@@ -236,7 +252,10 @@ func TestExternalNamesAreCompleted(t *testing.T) {
 func TestFollowedObjects(t *testing.T) {
 	_, objects, e, _ := outside(t)
 	want := 0
-	for _, put := range []map[string]string{{"1.csv": "n\n1\n2\n", "2.csv": "n\n4\n", "x.txt": "no"}, {"0.csv": "n\n8\n"}, {"2.csv": "n\n16\n32\n"}, {"empty.csv": ""}} {
+	for _, put := range []map[string]string{
+		{"1.csv": "n\n1\n2\n", "2.csv": "n\n4\n", "x.txt": "no"}, {"0.csv": "n\n8\n"}, {"2.csv": "n\n16\n32\n"},
+		{"empty.csv": ""},
+	} {
 		for name, text := range put {
 			objects.Put("b/"+name, text)
 			for line := range strings.Lines(strings.TrimPrefix(text, "n\n")) {

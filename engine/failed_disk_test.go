@@ -37,12 +37,15 @@ func TestFailedCallsOfDisk(t *testing.T) {
 		"FROM 'in.parquet' TEE INTO 'parts/' (format = 'csv') SORT n DESC INTO 'out.csv'",
 		"SELECT s, count(*) AS n FROM few GROUP BY s ORDER BY s; SELECT sum(n) AS n FROM more",
 		"CREATE TABLE made AS SELECT n, s FROM tab", "INSERT INTO tab (s) VALUES ('more')",
-		"CREATE OR REPLACE VIEW few AS SELECT 1 AS one", "DROP VIEW few", "DROP TABLE old", "DESCRIBE tab", "SUMMARIZE 'in.csv'", "SELECT name, bytes FROM system.files ORDER BY name",
+		"CREATE OR REPLACE VIEW few AS SELECT 1 AS one", "DROP VIEW few", "DROP TABLE old", "DESCRIBE tab",
+		"SUMMARIZE 'in.csv'", "SELECT name, bytes FROM system.files ORDER BY name",
 		"FROM 'in.csv' INTO 'out.csv' (key = n)", "FROM 'in.csv' TRANSFORM n, n * 2 AS m INTO 'in.csv'",
 	} {
 		t.Run(text, func(t *testing.T) {
 			tasks := 2
-			if strings.Contains(text, "INSERT") || strings.Contains(text, "key") || strings.Contains(text, "SUMMARIZE") { // row order or sums would vary with parallelism
+			// row order or sums would vary with parallelism
+			if strings.Contains(text, "INSERT") || strings.Contains(text, "key") ||
+				strings.Contains(text, "SUMMARIZE") {
 				tasks = 1
 			}
 			// outcome runs the script with one failing operation and returns its output and the
@@ -64,7 +67,9 @@ func TestFailedCallsOfDisk(t *testing.T) {
 				})
 				mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 				defer mem.AssertSize(t, 0)
-				e, h := engine.New(engine.Config{Files: store.Store, Alloc: mem, Parallelism: tasks, SplitBytes: 100}), &recorder{}
+				e, h := engine.New(engine.Config{
+					Files: store.Store, Alloc: mem, Parallelism: tasks, SplitBytes: 100,
+				}), &recorder{}
 				err = errors.Join(e.NewSession(nil).Run(t.Context(), "test.rql", text, h), e.Close())
 				calls = disk.Ops() - from
 				disk.SetHook(nil)

@@ -90,8 +90,10 @@ func TestFailedCallsOfHandler(t *testing.T) {
 		{text: "FROM range(2)", want: "rows value|write 0 1|commit|done"},
 		{text: "EXPLAIN FROM range(2)", want: "text --"},
 		{text: "EXPLAIN ANALYZE FROM range(2)", want: "text --|done"},
-		{text: "SUMMARIZE (FROM './n.csv' TRANSFORM n)", want: "rows column_name,column_type,min,max,approx_unique,avg,std,q25,q50,q75,count,null_percentage|write n,INT,1,3,3,2.0,1.0,1.5,2.0,2.5,3,0|commit|done"},
-		{text: "FROM './n.csv' FOLLOW FILTER n < 3", want: "stream k,n|write a,1|flush|write b,2|flush|flush|commit|done"},
+		{text: "SUMMARIZE (FROM './n.csv' TRANSFORM n)",
+			want: "rows column_name,column_type,min,max,approx_unique,avg,std,q25,q50,q75,count,null_percentage|write n,INT,1,3,3,2.0,1.0,1.5,2.0,2.5,3,0|commit|done"},
+		{text: "FROM './n.csv' FOLLOW FILTER n < 3",
+			want: "stream k,n|write a,1|flush|write b,2|flush|flush|commit|done"},
 		{text: table, tables: true, want: "table k,s|write a,1|commit|table k,s|write a,1 b,2|commit|table k,s|write a,4 b,2|commit|done"},
 		{text: table, want: "stream k,s|write a,1|flush|write b,2|flush|write a,4|flush|commit|done"},
 	} {
@@ -99,8 +101,10 @@ func TestFailedCallsOfHandler(t *testing.T) {
 			mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 			defer mem.AssertSize(t, 0)
 			h := &failingHandler{at: at, tables: tc.tables}
-			e := engine.New(engine.WithCuts(engine.Config{Parallelism: 1, Alloc: mem}, func(string) []int64 { return []int64{8, 12, 16} }))
-			return h, errors.Join(e.NewSession(nil).Run(t.Context(), "test", "SET checkpoint_interval = 0s; "+tc.text, h), e.Close())
+			e := engine.New(engine.WithCuts(engine.Config{Parallelism: 1, Alloc: mem},
+				func(string) []int64 { return []int64{8, 12, 16} }))
+			return h, errors.Join(e.NewSession(nil).Run(t.Context(), "test", "SET checkpoint_interval = 0s; "+tc.text,
+				h), e.Close())
 		}
 		whole, err := run(0)
 		if got := strings.Join(whole.calls, "|"); err != nil || got != tc.want {
@@ -112,7 +116,8 @@ func TestFailedCallsOfHandler(t *testing.T) {
 			}
 			h, err := run(at + 1)
 			want := slices.Clone(whole.calls[:at+1])
-			if begins := strings.HasPrefix(call, "rows") || strings.HasPrefix(call, "stream") || strings.HasPrefix(call, "table"); !begins && !strings.HasPrefix(call, "text") && call != "commit" {
+			if begins := strings.HasPrefix(call, "rows") || strings.HasPrefix(call, "stream") ||
+				strings.HasPrefix(call, "table"); !begins && !strings.HasPrefix(call, "text") && call != "commit" {
 				want = append(want, "abort")
 			}
 			if !errors.Is(err, errGone) || !slices.Equal(h.calls, want) {

@@ -33,13 +33,18 @@ func TestRefusedRequests(t *testing.T) {
 		{text: "FROM 's3://b/in/*.csv' SORT n", out: "n,s\n1,x\n2,y\n3,z\n"},
 		{text: "FROM 's3://b/nameless' SORT line DESC", out: "line\nn\n8\n7\n"},
 		{text: "FROM 's3://b/in/1.csv' AS a JOIN 's3://b/in/2.csv' AS o ON a.n < o.n TRANSFORM o.s", out: "s\nz\nz\n"},
-		{text: "FROM 's3://b/in/1.csv' TEE INTO 'own.csv' FILTER n > 1 INTO 's3://b/new.csv'", new: map[string]string{"b/new.csv": "n,s\n2,y\n", "own.csv": "n,s\n1,x\n2,y\n"}},
-		{text: "FROM 's3://b/in/1.csv' INTO 's3://b/by/{s}.csv'", new: map[string]string{"b/by/x.csv": "n,s\n1,x\n", "b/by/y.csv": "n,s\n2,y\n"}},
-		{text: "FROM 's3://b/in/*.csv' FOLLOW FILTER n <> 2 INTO 'own.csv'", job: true, new: map[string]string{"own.csv": "n,s\n1,x\n3,z\n"}},
+		{text: "FROM 's3://b/in/1.csv' TEE INTO 'own.csv' FILTER n > 1 INTO 's3://b/new.csv'",
+			new: map[string]string{"b/new.csv": "n,s\n2,y\n", "own.csv": "n,s\n1,x\n2,y\n"}},
+		{text: "FROM 's3://b/in/1.csv' INTO 's3://b/by/{s}.csv'",
+			new: map[string]string{"b/by/x.csv": "n,s\n1,x\n", "b/by/y.csv": "n,s\n2,y\n"}},
+		{text: "FROM 's3://b/in/*.csv' FOLLOW FILTER n <> 2 INTO 'own.csv'", job: true,
+			new: map[string]string{"own.csv": "n,s\n1,x\n3,z\n"}},
 	} {
 		run := func(refused int64) (requests int64, out string, found map[string]string, err error) {
 			objects, disk := objectstore.Start(t), disks.New()
-			for name, text := range map[string]string{"in/1.csv": "n,s\n1,x\n2,y\n", "in/2.csv": "n,s\n3,z\n", "nameless": "n\n7\n8\n"} {
+			for name, text := range map[string]string{
+				"in/1.csv": "n,s\n1,x\n2,y\n", "in/2.csv": "n,s\n3,z\n", "nameless": "n\n7\n8\n",
+			} {
 				objects.Put("b/"+name, text)
 			}
 			var count atomic.Int64
@@ -54,7 +59,9 @@ func TestRefusedRequests(t *testing.T) {
 			cfg.Parallelism, cfg.External = 1, places.NewExternalClients(external.Access{Getenv: objects.Getenv})
 			e := engine.New(cfg)
 			if tc.job {
-				err = e.RunJob(context.Background(), engine.Job{Text: tc.text, Folder: countsFolder, Drain: drain, Report: func(engine.JobStatus) {}})
+				err = e.RunJob(context.Background(), engine.Job{
+					Text: tc.text, Folder: countsFolder, Drain: drain, Report: func(engine.JobStatus) {},
+				})
 			} else {
 				err = e.NewSession(nil).Run(t.Context(), "test", tc.text, h)
 			}
@@ -75,8 +82,10 @@ func TestRefusedRequests(t *testing.T) {
 		}
 		for at := int64(1); at <= requests; at++ {
 			_, _, found, err := run(at)
-			if err == nil || !strings.Contains(err.Error(), "403 Forbidden") || strings.Contains(err.Error(), "left") || found["own.csv"] != "" && !tc.job {
-				t.Errorf("%s, request %d of %d: %v, and there are %q", tc.text, at, requests, err, slices.Sorted(maps.Keys(found)))
+			if err == nil || !strings.Contains(err.Error(), "403 Forbidden") || strings.Contains(err.Error(), "left") ||
+				found["own.csv"] != "" && !tc.job {
+				t.Errorf("%s, request %d of %d: %v, and there are %q",
+					tc.text, at, requests, err, slices.Sorted(maps.Keys(found)))
 			}
 		}
 	}

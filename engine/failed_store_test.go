@@ -38,7 +38,8 @@ func (c storeCalls) worthFailing(yield func(int, string) bool) {
 		}
 	}
 	for i, call := range c {
-		if (first[call.from] == i+1 || last[call.from] == i) && !yield(i+1, fmt.Sprintf("%s, call %d of %d", call.call, i+1, len(c))) {
+		if (first[call.from] == i+1 || last[call.from] == i) &&
+			!yield(i+1, fmt.Sprintf("%s, call %d of %d", call.call, i+1, len(c))) {
 			return
 		}
 	}
@@ -54,11 +55,15 @@ type storeUse struct {
 // storeUses returns scripts and the Session methods that other packages call.
 func storeUses() (list []storeUse) {
 	for _, text := range []string{
-		"FROM 'in.csv' AGGREGATE count(*) AS n, sum(n) AS sum BY k SORT k", "FROM 'more/*.csv' SORT n; FROM 'in.parquet' FILTER n > 37 TRANSFORM s SORT s",
+		"FROM 'in.csv' AGGREGATE count(*) AS n, sum(n) AS sum BY k SORT k",
+		"FROM 'more/*.csv' SORT n; FROM 'in.parquet' FILTER n > 37 TRANSFORM s SORT s",
 		"SELECT sum(n) AS n FROM few; SELECT sum(n) AS n FROM more; DESCRIBE tab; EXPLAIN FROM 'in.csv' FILTER n > 4", "SUMMARIZE 'in.csv'",
-		"SELECT name, bytes FROM system.files ORDER BY name", "SELECT table_name, table_type FROM information_schema.tables WHERE table_schema = 'public' ORDER BY table_name",
-		"FROM 'in.csv' INTO 'old/{k}.jsonl'", "FROM 'in.csv' TEE INTO 'out.csv' (mode = 'append') INTO 'out.parquet'", "FROM 'in.csv' FILTER n > 2 INTO 'out.csv' (key = n)",
-		"CREATE TABLE made AS SELECT n, s FROM tab", "INSERT INTO tab (s) VALUES ('more')", "CREATE OR REPLACE VIEW few AS SELECT 1 AS one", "DROP VIEW few", "DROP TABLE old",
+		"SELECT name, bytes FROM system.files ORDER BY name",
+		"SELECT table_name, table_type FROM information_schema.tables WHERE table_schema = 'public' ORDER BY table_name",
+		"FROM 'in.csv' INTO 'old/{k}.jsonl'", "FROM 'in.csv' TEE INTO 'out.csv' (mode = 'append') INTO 'out.parquet'",
+		"FROM 'in.csv' FILTER n > 2 INTO 'out.csv' (key = n)",
+		"CREATE TABLE made AS SELECT n, s FROM tab", "INSERT INTO tab (s) VALUES ('more')",
+		"CREATE OR REPLACE VIEW few AS SELECT 1 AS one", "DROP VIEW few", "DROP TABLE old",
 		"CREATE OR REPLACE JOB counts AS " + countsText,
 	} {
 		spared := ""
@@ -68,7 +73,11 @@ func storeUses() (list []storeUse) {
 		case strings.Contains(text, "JOB"):
 			spared = "Read" // the error is reported when the job runs
 		}
-		list = append(list, storeUse{text, spared, func(ctx context.Context, s *engine.Session, h *recorder) error { return s.Run(ctx, "test", text, h) }})
+		list = append(list, storeUse{
+			text, spared, func(ctx context.Context, s *engine.Session, h *recorder) error {
+				return s.Run(ctx, "test", text, h)
+			},
+		})
 	}
 	return append(list,
 		storeUse{"the columns of a script", "", func(ctx context.Context, s *engine.Session, h *recorder) error {
@@ -77,7 +86,8 @@ func storeUses() (list []storeUse) {
 			return err
 		}},
 		storeUse{"explained statements", "", func(ctx context.Context, s *engine.Session, h *recorder) error {
-			return s.ExplainScript(ctx, "test", "FROM 'in.csv' INTO 'new.csv'; FROM 'new.csv' FILTER n > 3", false, "", h)
+			return s.ExplainScript(ctx, "test",
+				"FROM 'in.csv' INTO 'new.csv'; FROM 'new.csv' FILTER n > 3", false, "", h)
 		}},
 		storeUse{"tables and views", "", func(ctx context.Context, s *engine.Session, h *recorder) error {
 			tables, err := s.UserTables(ctx, false)
@@ -96,7 +106,11 @@ func storeUses() (list []storeUse) {
 			}
 			return sink.Commit()
 		}},
-		storeUse{"a file of a client that goes", "", func(ctx context.Context, s *engine.Session, _ *recorder) error { return s.RemoveStored(ctx, "out.csv") }},
+		storeUse{
+			"a file of a client that goes", "", func(ctx context.Context, s *engine.Session, _ *recorder) error {
+				return s.RemoveStored(ctx, "out.csv")
+			},
+		},
 	)
 }
 
@@ -110,12 +124,14 @@ func TestFailedCallsOfStore(t *testing.T) {
 	for _, remote := range []bool{false, true} {
 		for _, use := range storeUses() {
 			t.Run(fmt.Sprintf("remote=%t/%s", remote, use.name), func(t *testing.T) {
-				outcome := func(at int, cancels bool) (calls storeCalls, out string, files map[string]string, err error) {
+				outcome := func(at int,
+					cancels bool) (calls storeCalls, out string, files map[string]string, err error) {
 					disk := disk.Restart(true, 0)
 					cfg := Store(disk)
 					own, err := sdfs.Open(t.Context(), cfg.Store)
 					check(t, err)
-					store, gate := stores.NewGated(own, sdfs.BlockSizes{Block: cfg.Store.BlockBytes, Small: cfg.Store.SmallBytes})
+					store, gate := stores.NewGated(own,
+						sdfs.BlockSizes{Block: cfg.Store.BlockBytes, Small: cfg.Store.SmallBytes})
 					ctx, cancel := context.WithCancelCause(t.Context())
 					defer cancel(nil)
 					gate.SetGate(func(n int, call string) error {
@@ -157,7 +173,8 @@ func TestFailedCallsOfStore(t *testing.T) {
 						case err != nil && !errors.Is(err, want) && !errors.Is(err, context.Canceled):
 							t.Errorf("%s: %v", what, err)
 						case err != nil && !maps.Equal(files, before) && !maps.Equal(files, after):
-							t.Errorf("%s: half of the work is left: %v", what, slices.Sorted(slices.Values(sizes(files))))
+							t.Errorf("%s: half of the work is left: %v",
+								what, slices.Sorted(slices.Values(sizes(files))))
 						}
 					}
 				}

@@ -66,7 +66,8 @@ func TestStreamSurvivesFailedStore(t *testing.T) {
 				cfg := Store(disk)
 				own, err := sdfs.Open(t.Context(), cfg.Store)
 				check(t, err)
-				store, gate := stores.NewGated(own, sdfs.BlockSizes{Block: cfg.Store.BlockBytes, Small: cfg.Store.SmallBytes})
+				store, gate := stores.NewGated(own,
+					sdfs.BlockSizes{Block: cfg.Store.BlockBytes, Small: cfg.Store.SmallBytes})
 				gate.SetGate(func(n int, call string) error {
 					if calls.add(call); n == at {
 						return broken
@@ -76,9 +77,12 @@ func TestStreamSurvivesFailedStore(t *testing.T) {
 				cfg.Store, cfg.Files, cfg.Parallelism = sdfs.Config{}, store, 1
 				if tc.job {
 					e := engine.New(cfg)
-					err = errors.Join(e.RunJob(t.Context(), engine.Job{Text: text, Folder: "system/jobs/1/", Drain: drain, Report: func(engine.JobStatus) {}}), e.Close())
+					err = errors.Join(e.RunJob(t.Context(), engine.Job{
+						Text: text, Folder: "system/jobs/1/", Drain: drain, Report: func(engine.JobStatus) {},
+					}), e.Close())
 				} else {
-					err = run(engine.WithCuts(cfg, func(string) []int64 { return cuts }), "SET checkpoint_interval = 0s; "+text)
+					err = run(engine.WithCuts(cfg, func(string) []int64 { return cuts }),
+						"SET checkpoint_interval = 0s; "+text)
 				}
 				gate.SetGate(nil)
 				check(t, errors.Join(store.Close(), own.Close()))
@@ -109,7 +113,8 @@ func TestStreamSurvivesFailedStore(t *testing.T) {
 			for at, what := range calls.worthFailing {
 				disk := begun.Restart(true, 0)
 				_, err := follow(tc.text, disk, []int64{2 * size / 3, size}, at)
-				if err == nil && !strings.HasPrefix(what, "Read") { // errors are ignored while checking a file for new columns
+				// errors are ignored while checking a file for new columns
+				if err == nil && !strings.HasPrefix(what, "Read") {
 					if sparedFiles++; tc.other == "" || !strings.HasPrefix(what, "Open") || sparedFiles > 1 {
 						t.Errorf("%s: there is no error", what)
 					}

@@ -50,22 +50,26 @@ func TestFailedTail(t *testing.T) {
 		want  error
 		begun int // expected number of starts
 	}{
-		"no error":                           {"FOLLOW", failingTail{find: io.EOF}, nil, 1},
-		"it cannot be read":                  {"FOLLOW", failingTail{find: broken}, broken, 1},
-		"its rows cannot be passed over":     {"FOLLOW FROM END", failingTail{find: io.EOF, skip: broken}, broken, 1},
-		"they need not":                      {"FOLLOW", failingTail{find: io.EOF, skip: broken}, nil, 1},
-		"it cannot be waited for":            {"FOLLOW", failingTail{wait: broken, waits: 3}, broken, 1},
-		"it cannot be closed":                {"FOLLOW", failingTail{find: io.EOF, close: broken}, broken, 1},
-		"it changes":                         {"FOLLOW", failingTail{find: follow.ErrTruncated}, follow.ErrTruncated, 1},
-		"it changes, and progress is kept":   {"FOLLOW INTO 'out.csv'", failingTail{find: follow.ErrTruncated}, follow.ErrTruncated, 5},
+		"no error":                       {"FOLLOW", failingTail{find: io.EOF}, nil, 1},
+		"it cannot be read":              {"FOLLOW", failingTail{find: broken}, broken, 1},
+		"its rows cannot be passed over": {"FOLLOW FROM END", failingTail{find: io.EOF, skip: broken}, broken, 1},
+		"they need not":                  {"FOLLOW", failingTail{find: io.EOF, skip: broken}, nil, 1},
+		"it cannot be waited for":        {"FOLLOW", failingTail{wait: broken, waits: 3}, broken, 1},
+		"it cannot be closed":            {"FOLLOW", failingTail{find: io.EOF, close: broken}, broken, 1},
+		"it changes": {"FOLLOW", failingTail{find: follow.ErrTruncated},
+			follow.ErrTruncated, 1},
+		"it changes, and progress is kept": {"FOLLOW INTO 'out.csv'", failingTail{find: follow.ErrTruncated},
+			follow.ErrTruncated, 5},
 		"it is broken, and progress is kept": {"FOLLOW INTO 'out.csv'", failingTail{find: broken}, broken, 1},
 	} {
 		begun := 0
-		e := New(Config{Store: sdfs.Config{FS: disks.New()}, tails: func(string, connect.Options, tails.Positions) tails.Tail {
-			begun++
-			own := tc.tail
-			return &own
-		}})
+		e := New(Config{
+			Store: sdfs.Config{FS: disks.New()}, tails: func(string, connect.Options, tails.Positions) tails.Tail {
+				begun++
+				own := tc.tail
+				return &own
+			},
+		})
 		err := e.NewSession(nil).Run(t.Context(), "test", "FROM './n.csv' "+tc.text, droppingHandler{})
 		if tc.want == nil && err != nil || !errors.Is(err, tc.want) || begun != tc.begun {
 			t.Errorf("%s: %v, not %v, after %d beginnings", name, err, tc.want, begun)

@@ -18,7 +18,8 @@ import (
 // in runs a script on two cores, with % replaced by dir, and returns the rows without the header.
 func in(t *testing.T, dir, text string) string {
 	t.Helper()
-	out, err := enginetest.Run(t, engine.Config{Parallelism: 2}, nil, "test.rql", strings.ReplaceAll(text, "%", filepath.ToSlash(dir)))
+	out, err := enginetest.Run(t, engine.Config{Parallelism: 2}, nil, "test.rql",
+		strings.ReplaceAll(text, "%", filepath.ToSlash(dir)))
 	if err != nil {
 		t.Fatalf("%s: %v", text, err)
 	}
@@ -100,10 +101,15 @@ func TestDecimalFilters(t *testing.T) {
 	dir := t.TempDir()
 	rows := sample(t, dir)
 	cents := func(r row) int64 { return r.v*7 - 99_995 }
-	for text, thousandths := range map[string]int64{"0": 0, "-5": -5000, "12.3": 12_300, "17.01": 17_010, "17.014": 17_014, "-0.07": -70, "99999999999999999999999999999.5": math.MaxInt64} {
+	for text, thousandths := range map[string]int64{
+		"0": 0, "-5": -5000, "12.3": 12_300, "17.01": 17_010, "17.014": 17_014, "-0.07": -70,
+		"99999999999999999999999999999.5": math.MaxInt64,
+	} {
 		for op, holds := range map[string]func(c int) bool{
-			"=": func(c int) bool { return c == 0 }, "<>": func(c int) bool { return c != 0 }, "<": func(c int) bool { return c < 0 },
-			"<=": func(c int) bool { return c <= 0 }, ">": func(c int) bool { return c > 0 }, ">=": func(c int) bool { return c >= 0 },
+			"=": func(c int) bool { return c == 0 }, "<>": func(c int) bool { return c != 0 },
+			"<":  func(c int) bool { return c < 0 },
+			"<=": func(c int) bool { return c <= 0 }, ">": func(c int) bool { return c > 0 },
+			">=": func(c int) bool { return c >= 0 },
 		} {
 			want := 0
 			for _, r := range rows {
@@ -153,14 +159,16 @@ func TestFirstRows(t *testing.T) {
 						}
 					}
 				}
-				if got := in(t, dir, "FROM '%/t.parquet' "+c.query+" LIMIT 10 OFFSET 3 TRANSFORM n, t, g"); got != want.String() {
+				if got := in(t, dir,
+					"FROM '%/t.parquet' "+c.query+" LIMIT 10 OFFSET 3 TRANSFORM n, t, g"); got != want.String() {
 					t.Errorf("%s:\n%s\nwant\n%s", c.query, got, &want)
 				}
 			}
 		}
 	}
 	plan := in(t, dir, "EXPLAIN ANALYZE FROM '%/t.parquet' SORT n LIMIT 10")
-	if out := regexp.MustCompile(`([\d,]+) +[\d.]+[KM]?B +└─ scan`).FindStringSubmatch(plan); out == nil || out[1] == "300,000" {
+	if out := regexp.MustCompile(`([\d,]+) +[\d.]+[KM]?B +└─ scan`).FindStringSubmatch(plan); out == nil ||
+		out[1] == "300,000" {
 		t.Errorf("all rows came out of the scan:\n%s", plan)
 	}
 }
@@ -221,10 +229,13 @@ func TestQuantilesOfGroups(t *testing.T) {
 	var want []string
 	for g, of := range groups {
 		slices.SortFunc(of, func(a, b float64) int { return -cmp.Compare(-a, -b) }) // NaN last
-		slices.SortStableFunc(of, func(a, b float64) int { return cmp.Compare(strconv.FormatBool(a != a), strconv.FormatBool(b != b)) })
+		slices.SortStableFunc(of, func(a, b float64) int {
+			return cmp.Compare(strconv.FormatBool(a != a), strconv.FormatBool(b != b))
+		})
 		middle := (of[(len(of)-1)/2] + of[len(of)/2]) / 2
 		tenth := of[int(math.Ceil(0.1*float64(len(of))))-1]
-		want = append(want, fmt.Sprintf("%d,%v,%v,%v", g, middle, tenth, slices.ContainsFunc(of, func(f float64) bool { return f != f })))
+		want = append(want, fmt.Sprintf("%d,%v,%v,%v",
+			g, middle, tenth, slices.ContainsFunc(of, func(f float64) bool { return f != f })))
 	}
 	slices.Sort(want)
 	got := strings.Fields(in(t, dir, "FROM '%/t.parquet' AGGREGATE median(f) AS a, quantile_disc(f, 0.1) AS b, quantile_cont(f, 1.0) = 'nan'::FLOAT AS c BY g"))
@@ -275,7 +286,10 @@ func TestKeysBeyondTheBuildSide(t *testing.T) {
 	sample(t, dir)
 	in(t, dir, "FROM '%/t.parquet' FILTER n >= 250000 AND n < 250010 TRANSFORM IF(n = 250003, NULL, n) AS key, DATE '2026-01-01' + n // 1000 AS day INTO '%/few.parquet'")
 	const join = "FROM '%/t.parquet' AS a %s JOIN '%/few.parquet' AS b ON a.n = b.key "
-	for kind, want := range map[string]string{"": "9,2250042,9", "LEFT": "300000,44999850000,300000", "RIGHT": "10,2250042,9", "FULL": "300001,44999850000,300000"} {
+	for kind, want := range map[string]string{
+		"": "9,2250042,9", "LEFT": "300000,44999850000,300000", "RIGHT": "10,2250042,9",
+		"FULL": "300001,44999850000,300000",
+	} {
 		query := strings.Replace(join, "%s", kind, 1)
 		if got := strings.TrimSpace(in(t, dir, query+"AGGREGATE count(*), sum(a.n), count(t)")); got != want {
 			t.Errorf("%s JOIN: %s, want %s", kind, got, want)

@@ -22,7 +22,8 @@ func TestWarningsAboutFilesAndNames(t *testing.T) {
 		{"CREATE TABLE t AS SELECT 1 AS n; CREATE VIEW t AS SELECT 2 AS n", "t is now ambiguous", 1},
 		{"CREATE VIEW t AS SELECT 1 AS n; CREATE OR REPLACE VIEW t AS SELECT 2 AS n", "ambiguous", 0},
 	} {
-		if _, notices, err := runOnFiles(t, files, c.script); err != nil || strings.Count(notices, c.warning) != c.times {
+		if _, notices, err := runOnFiles(t, files, c.script); err != nil ||
+			strings.Count(notices, c.warning) != c.times {
 			t.Errorf("%s: %q, %v", c.script, notices, err)
 		}
 	}
@@ -33,7 +34,8 @@ func TestLocalFileBesideStoredTableInOtherCase(t *testing.T) {
 	wantResult(t, e, "CREATE TABLE Orders AS SELECT 1 AS n; TRANSFORM 2 AS n INTO './orders.csv'", "")
 	var h csvAndNotices
 	check(t, e.NewSession(nil).Run(t.Context(), "test", "FROM orders", &h))
-	if h.rows.String() != "n\n2\n" || !strings.Contains(h.notices.String(), "the file store also has 'Orders.parquet'") {
+	if h.rows.String() != "n\n2\n" ||
+		!strings.Contains(h.notices.String(), "the file store also has 'Orders.parquet'") {
 		t.Errorf("%q, %q", h.rows.String(), h.notices.String())
 	}
 }

@@ -44,7 +44,8 @@ func TestFilesOfOneMoment(t *testing.T) {
 			own, err := sdfs.Open(t.Context(), cfg.Store)
 			check(t, err)
 			replaceBoth(t, own.Store, 1)
-			store, gate := stores.NewGated(own, sdfs.BlockSizes{Block: cfg.Store.BlockBytes, Small: cfg.Store.SmallBytes})
+			store, gate := stores.NewGated(own,
+				sdfs.BlockSizes{Block: cfg.Store.BlockBytes, Small: cfg.Store.SmallBytes})
 			called := ""
 			gate.SetGate(func(n int, call string) error {
 				if n == at {
@@ -53,7 +54,9 @@ func TestFilesOfOneMoment(t *testing.T) {
 				}
 				return nil
 			})
-			out, err := enginetest.Run(t, engine.Config{Files: store, Parallelism: 1, Remote: true, Run: (&fakeCluster{files: store}).run}, nil, "test", query)
+			out, err := enginetest.Run(t, engine.Config{
+				Files: store, Parallelism: 1, Remote: true, Run: (&fakeCluster{files: store}).run,
+			}, nil, "test", query)
 			calls = max(calls, gate.Calls())
 			if got := strings.Fields(out); err != nil || !isOfOneMoment(got) {
 				t.Errorf("%s, replaced at call %d, %s: %q, %v", query, at, called, got, err)

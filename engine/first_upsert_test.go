@@ -22,7 +22,9 @@ func (h *afterFirstStatement) Done(sum engine.Summary) {
 // A script is planned before it runs, so the file appears after planning found none.
 func TestUpsertOfFileCreatedAfterPlanning(t *testing.T) {
 	_, _, e, _ := outside(t)
-	for _, file := range []string{"'./t.csv'", "'t.csv'", "'s3://b/t.csv'", "'./p{part}.csv'", "'p{part}.csv'", "'s3://b/p{part}.csv'"} {
+	for _, file := range []string{
+		"'./t.csv'", "'t.csv'", "'s3://b/t.csv'", "'./p{part}.csv'", "'p{part}.csv'", "'s3://b/p{part}.csv'",
+	} {
 		upsert := func(id string) string { return "TRANSFORM " + id + " AS id, 1 AS part INTO " + file + " (key = id)" }
 		h := &afterFirstStatement{run: func() { wantResult(t, e, upsert("1"), "") }}
 		check(t, e.NewSession(nil).Run(t.Context(), "test", "SELECT 1; "+upsert("2"), h))

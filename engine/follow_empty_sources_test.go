@@ -45,7 +45,8 @@ func TestAwaitedSources(t *testing.T) {
 			}
 			h, ended := &recorder{}, make(chan error, 1)
 			go func() {
-				text := "FROM '" + tc.name + "' " + tc.options + " FOLLOW " + tc.verbs + " TRANSFORM n, typeof(n) AS t LIMIT 1"
+				text := "FROM '" + tc.name + "' " + tc.options + " FOLLOW " + tc.verbs +
+					" TRANSFORM n, typeof(n) AS t LIMIT 1"
 				ended <- e.NewSession(nil).Run(t.Context(), "test", text, h)
 			}()
 			time.Sleep(time.Second)
@@ -72,13 +73,15 @@ func TestWaitEndsByTimeLimit(t *testing.T) {
 		begin := time.Now()
 		s := engine.New(engine.Config{}).NewSession(nil)
 		check(t, s.Set("time_limit", "3s"))
-		if err := s.Run(t.Context(), "test", "FROM './none.csv' FOLLOW", &recorder{}); err != nil || time.Since(begin) != 3*time.Second {
+		if err := s.Run(t.Context(), "test", "FROM './none.csv' FOLLOW", &recorder{}); err != nil ||
+			time.Since(begin) != 3*time.Second {
 			t.Errorf("%v after %v", err, time.Since(begin))
 		}
 		check(t, s.Set("time_limit", "0s"))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := s.Run(ctx, "test", "FROM './none.csv' FOLLOW", &recorder{}); !errors.Is(err, context.DeadlineExceeded) {
+		if err := s.Run(ctx, "test", "FROM './none.csv' FOLLOW", &recorder{}); !errors.Is(err,
+			context.DeadlineExceeded) {
 			t.Errorf("0s is no limit: %v", err)
 		}
 	})

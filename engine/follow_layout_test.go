@@ -33,7 +33,8 @@ func TestFollowsAsWritten(t *testing.T) {
 		}
 		for cut := range int64(len(text)) {
 			cuts := func(string) []int64 { return []int64{cut, int64(len(text))} }
-			got, err := enginetest.Run(t, engine.WithCuts(engine.Config{}, cuts), nil, "test", "SET checkpoint_interval = 0s; FROM './f.csv' FOLLOW EXTEND _line AS at")
+			got, err := enginetest.Run(t, engine.WithCuts(engine.Config{}, cuts), nil, "test",
+				"SET checkpoint_interval = 0s; FROM './f.csv' FOLLOW EXTEND _line AS at")
 			if err != nil || got != want {
 				t.Fatalf("%s, cut at %d\n--- followed\n%s--- whole\n%s%v", name, cut, got, want, err)
 			}
@@ -75,7 +76,9 @@ func TestFollowsOddText(t *testing.T) {
 		if err := os.WriteFile("f.csv", []byte(tc.text+tc.more), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		twice := engine.WithCuts(engine.Config{}, func(string) []int64 { return []int64{int64(len(tc.text)), int64(len(tc.text + tc.more))} })
+		twice := engine.WithCuts(engine.Config{}, func(string) []int64 {
+			return []int64{int64(len(tc.text)), int64(len(tc.text + tc.more))}
+		})
 		if got, err := enginetest.Run(t, twice, nil, "test", "FROM './f.csv' FOLLOW"); err != nil || got != tc.want {
 			t.Errorf("%q: %q, not %q: %v", tc.text, got, tc.want, err)
 		}
@@ -90,10 +93,12 @@ func TestFollowsOtherBytes(t *testing.T) {
 		t.Fatal(err)
 	}
 	once := engine.WithCuts(engine.Config{}, func(string) []int64 { return []int64{int64(len(text))} })
-	if got, err := enginetest.Run(t, once, nil, "test", "FROM './f.csv' FOLLOW TRANSFORM a"); err != nil || got != "a\n1\n2\n" {
+	if got, err := enginetest.Run(t, once, nil, "test", "FROM './f.csv' FOLLOW TRANSFORM a"); err != nil ||
+		got != "a\n1\n2\n" {
 		t.Errorf("%q, %v", got, err)
 	}
-	if _, err := enginetest.Run(t, once, nil, "test", "FROM './f.csv' FOLLOW"); err == nil || !strings.Contains(err.Error(), `column "b": text is not valid UTF-8`) {
+	if _, err := enginetest.Run(t, once, nil, "test", "FROM './f.csv' FOLLOW"); err == nil ||
+		!strings.Contains(err.Error(), `column "b": text is not valid UTF-8`) {
 		t.Error(err)
 	}
 }
@@ -122,12 +127,14 @@ func TestGoesOnAsWritten(t *testing.T) {
 		{strings.Repeat("a,b,c,d,e,f,g,h,i,j;2\n", 60), ""},
 		{"Bob;x\nBob;4\n", "(on_error = 'skip')"},
 	} {
-		if _, err := enginetest.Run(t, g.add(step.more), nil, "test", "FROM './n.csv' "+step.options+" FOLLOW AGGREGATE sum(n) AS s BY who INTO 'out.csv'"); err != nil {
+		if _, err := enginetest.Run(t, g.add(step.more), nil, "test",
+			"FROM './n.csv' "+step.options+" FOLLOW AGGREGATE sum(n) AS s BY who INTO 'out.csv'"); err != nil {
 			t.Fatalf("%.20q: %v", step.more, err)
 		}
 	}
 	g.has("out.csv", "who,s\nAnn,1\n\"a,b,c,d,e,f,g,h,i,j\",120\nBob,4\n")
-	if got, err := enginetest.Run(t, engine.Config{}, nil, "test", "FROM './n.csv' LIMIT 1"); err == nil && strings.HasPrefix(got, "who,n\n") {
+	if got, err := enginetest.Run(t, engine.Config{}, nil, "test", "FROM './n.csv' LIMIT 1"); err == nil &&
+		strings.HasPrefix(got, "who,n\n") {
 		t.Error("the file looks as it did, so this test shows nothing")
 	}
 }

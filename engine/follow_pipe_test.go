@@ -23,7 +23,8 @@ func TestPipeBeginsAndEnds(t *testing.T) {
 		{"a,b\n1,2", "", "a,b\n1,2\n"},
 		{"~host,ms\n~a,5\n", "FILTER ms > 1", "host,ms\na,5\n"},
 		{"{}\n~{\"a\":1}\n", "FILTER a = 1", "a\n1\n"},
-		{"{\"a\":\"~" + strings.Repeat("x", 70_000) + "~\"}\n{\"a\":\"y\"}\n", "TRANSFORM length(a) AS n", "n\n70000\n1\n"},
+		{"{\"a\":\"~" + strings.Repeat("x", 70_000) + "~\"}\n{\"a\":\"y\"}\n", "TRANSFORM length(a) AS n",
+			"n\n70000\n1\n"},
 	} {
 		if err := os.RemoveAll("p"); err != nil {
 			t.Fatal(err)

@@ -26,14 +26,18 @@ func TestFollowedFormats(t *testing.T) {
 		return `10.0.0.2 - - [10/Mar/2026:13:55:37 +0000] "GET ` + path + ` HTTP/1.1" 200 10 "-" "curl/8"` + "\n"
 	}
 	for i, tc := range []struct{ file, query, want string }{
-		{access("/a") + "~" + access("/b") + "~" + access("/c"), "(format = 'combined') FOLLOW TRANSFORM path, _line AS l LIMIT 3", "path,l\n/a,1\n/b,2\n/c,3\n"},
-		{"level=info n=1\n~level=warn n=2\nlev~el=warn n=3\n", "(format = 'logfmt') FOLLOW LIMIT 3", "level,n\ninfo,1\nwarn,2\nwarn,3\n"},
-		{"Mar  1 10:00:00 h app[1]: one\n~Mar  1 10:00:01 h app[1]: two\n", "(format = 'syslog') FOLLOW TRANSFORM message, _line AS l LIMIT 2", "message,l\none,1\ntwo,2\n"},
+		{access("/a") + "~" + access("/b") + "~" + access("/c"),
+			"(format = 'combined') FOLLOW TRANSFORM path, _line AS l LIMIT 3", "path,l\n/a,1\n/b,2\n/c,3\n"},
+		{"level=info n=1\n~level=warn n=2\nlev~el=warn n=3\n", "(format = 'logfmt') FOLLOW LIMIT 3",
+			"level,n\ninfo,1\nwarn,2\nwarn,3\n"},
+		{"Mar  1 10:00:00 h app[1]: one\n~Mar  1 10:00:01 h app[1]: two\n",
+			"(format = 'syslog') FOLLOW TRANSFORM message, _line AS l LIMIT 2", "message,l\none,1\ntwo,2\n"},
 		{`{"a":1}{"a":2} ~{"a":3}{"a"~:4}`, "(format = 'json') FOLLOW LIMIT 4", "a\n1\n2\n3\n4\n"},
 		// An incomplete row neither stops the query nor affects the inferred names and types.
 		{"{\"id\":1,\"v\":1}\n{\"id\":2,\"v~\":2}\n", "(format = 'jsonl') FOLLOW LIMIT 2", "id,v\n1,1\n2,2\n"},
 		{"id,v\n1,1\n2~,2\n", "(format = 'csv') FOLLOW LIMIT 2", "id,v\n1,1\n2,2\n"},
-		{"id,v\n1,10\n2,-~5\n", "(format = 'csv') FOLLOW EXTEND typeof(v) AS t LIMIT 2", "id,v,t\n1,10,INT\n2,-5,INT\n"},
+		{"id,v\n1,10\n2,-~5\n", "(format = 'csv') FOLLOW EXTEND typeof(v) AS t LIMIT 2",
+			"id,v,t\n1,10,INT\n2,-5,INT\n"},
 		{"id,a~t\n3,2026-01-01 10:09:00\n", "(format = 'csv') FOLLOW LIMIT 1", "id,at\n3,2026-01-01T10:09:00Z\n"},
 		{"~id,v\n~1,2\n", "(format = 'csv') FOLLOW EXTEND typeof(v) AS t LIMIT 1", "id,v,t\n1,2,INT\n"},
 	} {
@@ -65,7 +69,8 @@ func TestFollowedFormats(t *testing.T) {
 					_ = f.Close()
 					written <- err
 				}()
-				got, err := enginetest.Run(t, engine.Config{}, nil, "test", "SET time_limit = 20s; FROM '"+path+"' "+tc.query)
+				got, err := enginetest.Run(t, engine.Config{}, nil, "test",
+					"SET time_limit = 20s; FROM '"+path+"' "+tc.query)
 				if err != nil || got != tc.want {
 					t.Errorf("%.20q, pipe %v: %q, not %q: %v", tc.file, pipe, got, tc.want, err)
 				}
@@ -113,7 +118,8 @@ func TestLaterFiles(t *testing.T) {
 				t.Fatal(err)
 			}
 			time.AfterFunc(200*time.Millisecond, func() { _ = os.WriteFile("b.csv", []byte(tc.later), 0o600) })
-			got, err := enginetest.Run(t, engine.Config{}, nil, "test", "SET time_limit = 20s; FROM './*.csv' FOLLOW LIMIT 2")
+			got, err := enginetest.Run(t, engine.Config{}, nil, "test",
+				"SET time_limit = 20s; FROM './*.csv' FOLLOW LIMIT 2")
 			switch {
 			case tc.why != "" && (err == nil || !strings.Contains(err.Error(), tc.why)):
 				t.Errorf("%v, without %q", err, tc.why)
@@ -141,7 +147,8 @@ func TestFromEnd(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		_ = os.WriteFile("b.csv", []byte("id\n9\n"), 0o600)
 	}()
-	got, err := enginetest.Run(t, engine.Config{}, nil, "test", "SET time_limit = 20s; FROM './*.csv' FOLLOW FROM END LIMIT 3")
+	got, err := enginetest.Run(t, engine.Config{}, nil, "test",
+		"SET time_limit = 20s; FROM './*.csv' FOLLOW FROM END LIMIT 3")
 	if want := "id\n30\n4\n9\n"; err != nil || got != want {
 		t.Errorf("%q, not %q: %v", got, want, err)
 	}
@@ -153,7 +160,8 @@ func TestFollowedTwice(t *testing.T) {
 	if err := os.WriteFile("a.csv", []byte("id\n1\n2\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got, err := enginetest.Run(t, engine.Config{}, nil, "test", "FROM './a.csv' FOLLOW LIMIT 1; FROM './a.csv' FOLLOW LIMIT 2")
+	got, err := enginetest.Run(t, engine.Config{}, nil, "test",
+		"FROM './a.csv' FOLLOW LIMIT 1; FROM './a.csv' FOLLOW LIMIT 2")
 	if want := "id\n1\nid\n1\n2\n"; err != nil || got != want {
 		t.Errorf("%q, not %q: %v", got, want, err)
 	}
@@ -163,7 +171,8 @@ func TestFollowedTwice(t *testing.T) {
 func TestFromEndOfFuture(t *testing.T) {
 	t.Chdir(t.TempDir())
 	time.AfterFunc(200*time.Millisecond, func() { _ = os.WriteFile("a.csv", []byte("id\n1\n2\n"), 0o600) })
-	got, err := enginetest.Run(t, engine.Config{}, nil, "test", "SET time_limit = 20s; FROM './a.csv' FOLLOW FROM END LIMIT 2")
+	got, err := enginetest.Run(t, engine.Config{}, nil, "test",
+		"SET time_limit = 20s; FROM './a.csv' FOLLOW FROM END LIMIT 2")
 	if want := "id\n1\n2\n"; err != nil || got != want {
 		t.Errorf("%q, not %q: %v", got, want, err)
 	}

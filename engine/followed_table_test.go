@@ -31,13 +31,15 @@ func TestFollowedTable(t *testing.T) {
 		{writtenTables{tables: sums}, "sums.csv", "sums.csv: job totals writes 'sums.csv' anew for each change"},
 		{writtenTables{tables: sums}, "s*.csv", "s*.csv: job totals writes 'sums.csv' anew for each change"},
 		{writtenTables{tables: sums}, "rows.csv", ""},
-		{writtenTables{tables: map[string]string{"s[1].csv": "totals"}}, "s[1].csv", "job totals writes 's[1].csv' anew for each change"},
+		{writtenTables{tables: map[string]string{"s[1].csv": "totals"}}, "s[1].csv",
+			"job totals writes 's[1].csv' anew for each change"},
 		{writtenTables{err: errors.New("no server answers")}, "./rows.csv", ""},
 		{writtenTables{err: errors.New("no server answers")}, "rows.csv", "no server answers"},
 	} {
 		e := engine.New(engine.Config{Store: sdfs.Config{Dir: t.TempDir()}, Jobs: tt.jobs})
 		s := e.NewSession(nil)
-		if err := s.Run(t.Context(), "test", "FROM range(3) TEE INTO 'sums.csv' TEE INTO 's1.csv' TEE INTO './rows.csv' INTO 'rows.csv'", &recorder{}); err != nil {
+		if err := s.Run(t.Context(), "test",
+			"FROM range(3) TEE INTO 'sums.csv' TEE INTO 's1.csv' TEE INTO './rows.csv' INTO 'rows.csv'", &recorder{}); err != nil {
 			t.Fatal(err)
 		}
 		err := s.Run(t.Context(), "test", "FROM '"+tt.path+"' FOLLOW LIMIT 3", &recorder{})

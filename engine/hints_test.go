@@ -58,7 +58,10 @@ func TestFollowIntoBraces(t *testing.T) {
 		t.Fatal(err)
 	}
 	once := engine.WithCuts(engine.Config{}, func(string) []int64 { return []int64{8} })
-	for _, verbs := range []string{"INTO './{k}.csv'", "INTO './{k}/{v}.csv' (mode = 'replace')", "TEE INTO './{K}.csv' FILTER v > 1", "AGGREGATE count(*) AS n BY k INTO './{k}.csv'"} {
+	for _, verbs := range []string{
+		"INTO './{k}.csv'", "INTO './{k}/{v}.csv' (mode = 'replace')", "TEE INTO './{K}.csv' FILTER v > 1",
+		"AGGREGATE count(*) AS n BY k INTO './{k}.csv'",
+	} {
 		_, err := enginetest.Run(t, once, nil, "test", "FROM './a.csv' FOLLOW "+verbs)
 		if err == nil || !strings.Contains(err.Error(), "a continuous query cannot append to partitioned files") {
 			t.Errorf("%s: %v", verbs, err)

@@ -120,7 +120,8 @@ func TestVersionsAreNotMixed(t *testing.T) {
 			rangeStyle{status: 206}.serve(w, r, body)
 		})
 		t.Run(name, func(t *testing.T) {
-			wantResult(t, e, "FROM '"+url+"/t.csv' AGGREGATE count(*) AS n BY v", fmt.Sprintf("v,n\n2,%d\n", c.laterRows))
+			wantResult(t, e, "FROM '"+url+"/t.csv' AGGREGATE count(*) AS n BY v",
+				fmt.Sprintf("v,n\n2,%d\n", c.laterRows))
 		})
 	}
 }
@@ -176,7 +177,8 @@ func TestZstdContentEncodingWithHugeWindow(t *testing.T) {
 			http.ServeContent(w, r, "t.csv", time.Time{}, strings.NewReader(frame(windowLog)))
 		})
 		got, err := ask(t, e, "FROM '"+url+"/t.csv'")
-		if windowLog == 20 && got != "n\n1\n" || windowLog > 20 && (err == nil || !strings.Contains(err.Error(), "window")) {
+		if windowLog == 20 && got != "n\n1\n" ||
+			windowLog > 20 && (err == nil || !strings.Contains(err.Error(), "window")) {
 			t.Errorf("a window of 2^%d bytes: %q, %v", windowLog, got, err)
 		}
 	}

@@ -43,7 +43,9 @@ type tableJobs interface {
 // would be read as new rows.
 func (cat *catalog) checkNoTableFollowed(ctx context.Context, paths []string) error {
 	jobs, ok := cat.jobs.(tableJobs)
-	paths = slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return !registry.Lookup(path).Checkpointed })
+	paths = slices.DeleteFunc(slices.Clone(paths), func(path string) bool {
+		return !registry.Lookup(path).Checkpointed
+	})
 	if !ok || len(paths) == 0 {
 		return nil
 	}
@@ -55,7 +57,9 @@ func (cat *catalog) checkNoTableFollowed(ctx context.Context, paths []string) er
 		for _, table := range slices.Sorted(maps.Keys(tables)) {
 			if found, err := doublestar.Match(path, table); found && err == nil || path == table {
 				return &connect.Error{
-					File: path, Msg: fmt.Sprintf("job %s rewrites '%s' on every change, so FOLLOW would read all of its rows each time", tables[table], table),
+					File: path,
+					Msg: fmt.Sprintf("job %s rewrites '%s' on every change, so FOLLOW would read all of its "+
+						"rows each time", tables[table], table),
 					Hint: "read it without FOLLOW, or JOIN it to use its current contents",
 				}
 			}
@@ -101,8 +105,9 @@ type recentRows stream.RecentRows
 func (j *Job) report(s stream.Status) {
 	counts := StreamCounts(s.Counts)
 	j.Report(JobStatus{
-		StreamCounts: counts, Streamed: counts, Filtered: s.Read - s.Used - s.Late - s.Untimed - s.Skipped, Recent: recentRows(s.Recent),
-		Lag: s.Lag, LagTime: s.LagTime, Files: s.Files, State: s.State, Took: s.Took, Watermark: s.Watermark,
+		StreamCounts: counts, Streamed: counts, Filtered: s.Read - s.Used - s.Late - s.Untimed - s.Skipped,
+		Recent: recentRows(s.Recent),
+		Lag:    s.Lag, LagTime: s.LagTime, Files: s.Files, State: s.State, Took: s.Took, Watermark: s.Watermark,
 	})
 }
 
@@ -160,7 +165,10 @@ func (cat *catalog) BeginJobReplacement(ctx context.Context, job string) (done f
 }
 
 // jobActionNotices maps each job action to the notice that confirms it.
-var jobActionNotices = map[string]string{"PAUSE": "is paused; use RESUME JOB to continue", "RESUME": "is resumed", "DROP": "is dropped", "DRAIN": "is draining; it will write its pending results and then be dropped"}
+var jobActionNotices = map[string]string{
+	"PAUSE": "is paused; use RESUME JOB to continue", "RESUME": "is resumed", "DROP": "is dropped",
+	"DRAIN": "is draining; it will write its pending results and then be dropped",
+}
 
 // controlJob pauses, resumes, drops or drains a continuous job.
 func (s *Session) controlJob(ctx context.Context, cat *catalog, m *analyze.ControlJob, h Handler) error {
@@ -222,7 +230,8 @@ func paramsToStore(text string, params map[string]string) (map[string]string, er
 	tokens, _ := lex.Tokens("job", text)
 	for _, t := range tokens {
 		if name := strings.TrimPrefix(t.Value, "$"); t.Type == lex.Param && stored[name] != params[name] {
-			return nil, fmt.Errorf("job parameters are stored in the cluster, but $%s contains a URL with a secret: move the secret to the servers' --secrets file", name)
+			return nil, fmt.Errorf("job parameters are stored in the cluster, but $%s contains a URL with a secret: "+
+				"move the secret to the servers' --secrets file", name)
 		}
 	}
 	return stored, nil

@@ -54,7 +54,10 @@ func runCounts(cfg engine.Config, params, settings map[string]string) error {
 	drain := make(chan struct{})
 	close(drain)
 	e := engine.New(cfg)
-	return errors.Join(e.RunJob(context.Background(), engine.Job{Text: countsText, Folder: countsFolder, Params: params, Settings: settings, Drain: drain, Report: func(engine.JobStatus) {}}), e.Close())
+	return errors.Join(e.RunJob(context.Background(), engine.Job{
+		Text: countsText, Folder: countsFolder, Params: params, Settings: settings, Drain: drain,
+		Report: func(engine.JobStatus) {},
+	}), e.Close())
 }
 
 // Each job statement makes the corresponding cluster call and reports the outcome. If a call fails,
@@ -63,7 +66,8 @@ func TestJobStatements(t *testing.T) {
 	disk := disks.New()
 	check(t, script(disk, "FROM range(6) TRANSFORM value AS n, value % 2 AS k INTO 'in.csv'"))
 	check(t, runCounts(Store(disk), nil, map[string]string{"checkpoint_interval": "0s"}))
-	if err := runCounts(Store(disk), nil, map[string]string{"checkpoint_interval": "soon"}); err == nil || !strings.Contains(err.Error(), "checkpoint_interval") {
+	if err := runCounts(Store(disk), nil, map[string]string{"checkpoint_interval": "soon"}); err == nil ||
+		!strings.Contains(err.Error(), "checkpoint_interval") {
 		t.Errorf("a setting that does not exist: %v", err)
 	}
 	other := strings.Replace(countsText, "count(*)", "sum(n)", 1)
@@ -71,14 +75,19 @@ func TestJobStatements(t *testing.T) {
 		text, calls, told string
 		refused           string
 	}{
-		{text: "CREATE JOB more AS " + countsText, calls: "create more: " + countsText + ", map[least:2], map[priority:low]", told: "job more is running; 'rainsql job show more' shows its progress"},
+		{text: "CREATE JOB more AS " + countsText,
+			calls: "create more: " + countsText + ", map[least:2], map[priority:low]",
+			told:  "job more is running; 'rainsql job show more' shows its progress"},
 		{
-			text: "CREATE OR REPLACE JOB counts AS " + countsText, calls: "folder of counts|folder of counts|replace counts: " + countsText + ", map[least:2], map[priority:low]",
+			text: "CREATE OR REPLACE JOB counts AS " + countsText,
+			calls: "folder of counts|folder of counts|replace counts: " + countsText +
+				", map[least:2], map[priority:low]",
 			told: "job counts is updated; 'rainsql job show counts' shows its progress",
 		},
 		{
-			text: "CREATE OR REPLACE JOB more AS " + other, calls: "folder of more|folder of more|replace more: " + other + ", map[least:2], map[priority:low]",
-			told: "job more is running; 'rainsql job show more' shows its progress",
+			text:  "CREATE OR REPLACE JOB more AS " + other,
+			calls: "folder of more|folder of more|replace more: " + other + ", map[least:2], map[priority:low]",
+			told:  "job more is running; 'rainsql job show more' shows its progress",
 		},
 		{
 			text: "CREATE OR REPLACE JOB counts AS " + other, calls: "folder of counts|folder of counts",
@@ -87,7 +96,8 @@ func TestJobStatements(t *testing.T) {
 		{text: "PAUSE JOB counts", calls: "PAUSE counts", told: "job counts is paused; use RESUME JOB to continue"},
 		{text: "RESUME JOB counts", calls: "RESUME counts", told: "job counts goes on"},
 		{text: "DROP JOB counts", calls: "DROP counts", told: "job counts is dropped"},
-		{text: "DROP JOB counts DRAIN", calls: "DRAIN counts", told: "job counts is draining; it will write its pending results and then be dropped"},
+		{text: "DROP JOB counts DRAIN", calls: "DRAIN counts",
+			told: "job counts is draining; it will write its pending results and then be dropped"},
 	} {
 		run := func(fails int) (*notedJobs, *recorder, error) {
 			cfg, h := Store(disk.Restart(true, 0)), &recorder{}
@@ -107,8 +117,10 @@ func TestJobStatements(t *testing.T) {
 		}
 		for at := range jobs.calls {
 			failed, h, err := run(at + 1)
-			if err == nil || !strings.Contains(err.Error(), errNoVoters.Error()) || len(h.notices) > 0 || !slices.Equal(failed.calls, jobs.calls[:at+1]) {
-				t.Errorf("%s: %q fails: %v, told %q, and it asks for %q", tc.text, jobs.calls[at], err, h.notices, failed.calls)
+			if err == nil || !strings.Contains(err.Error(), errNoVoters.Error()) || len(h.notices) > 0 ||
+				!slices.Equal(failed.calls, jobs.calls[:at+1]) {
+				t.Errorf("%s: %q fails: %v, told %q, and it asks for %q",
+					tc.text, jobs.calls[at], err, h.notices, failed.calls)
 			}
 		}
 	}

@@ -19,8 +19,9 @@ func TestLakeTableWarnings(t *testing.T) {
 			wantResult(t, e, "TRANSFORM 1 AS id INTO '"+base+name+"'", "")
 		}
 		for path, want := range map[string]string{
-			"delta/*.parquet": "a Delta Lake table", "delta/**": "a Delta Lake table", "delta/day=1/*": "a Delta Lake table",
-			"delta/Xy/*": "a Delta Lake table", "d*/**/*.parquet": "a Delta Lake table",
+			"delta/*.parquet": "a Delta Lake table", "delta/**": "a Delta Lake table",
+			"delta/day=1/*": "a Delta Lake table",
+			"delta/Xy/*":    "a Delta Lake table", "d*/**/*.parquet": "a Delta Lake table",
 			"delta": "is a Delta Lake table", "ice": "is an Iceberg table",
 			"ice/data/*.parquet": "an Iceberg table", "ice/data/0101/**": "an Iceberg table",
 			"plain/**/*.parquet": "", "delta/_delta_log/*.json": "", "delta/a.parquet": "",

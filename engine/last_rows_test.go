@@ -21,11 +21,14 @@ func TestLastRows(t *testing.T) {
 	rows := int64(0)
 	run := func(tasks int, text string) string {
 		t.Helper()
-		cfg := engine.Config{Parallelism: tasks, SplitBytes: 8192, Run: func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
-			report, err := task.RunGraph(ctx, g, rt, stats)
-			rows = stats.Rows.Load()
-			return report, err
-		}}
+		cfg := engine.Config{
+			Parallelism: tasks, SplitBytes: 8192, Run: func(ctx context.Context, g *dag.Graph, rt *task.Runtime,
+				stats *task.Stats) (*task.Report, error) {
+				report, err := task.RunGraph(ctx, g, rt, stats)
+				rows = stats.Rows.Load()
+				return report, err
+			},
+		}
 		out, err := enginetest.Run(t, cfg, nil, "test", text)
 		if err != nil {
 			t.Fatalf("%s: %v", text, err)
@@ -59,11 +62,14 @@ func TestLastRows(t *testing.T) {
 		}
 	}
 	// The value ranges of splits are cached for text files in the store.
-	e := engine.New(engine.Config{Parallelism: 2, SplitBytes: 8192, Store: sdfs.Config{Dir: "store"}, Run: func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
-		report, err := task.RunGraph(ctx, g, rt, stats)
-		rows = stats.Rows.Load()
-		return report, err
-	}})
+	e := engine.New(engine.Config{
+		Parallelism: 2, SplitBytes: 8192, Store: sdfs.Config{Dir: "store"},
+		Run: func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
+			report, err := task.RunGraph(ctx, g, rt, stats)
+			rows = stats.Rows.Load()
+			return report, err
+		},
+	})
 	defer e.Close()
 	s := e.NewSession(nil)
 	ask := func(query, want string, most int64) {
@@ -81,7 +87,8 @@ func TestLastRows(t *testing.T) {
 		ask("FROM './"+file+"' INTO '"+file+"'", "", 0)
 		ask(last, "n\n500\n199998\n199999\n", 0)
 		ask(last, "n\n500\n199998\n199999\n", 4000)
-		ask("FROM '"+file+"' FILTER n < 100 SORT t DESC LIMIT 2 TRANSFORM n", "n\n99\n96\n", 0) // the splits with the latest rows have no matches
+		// the splits with the latest rows have no matches
+		ask("FROM '"+file+"' FILTER n < 100 SORT t DESC LIMIT 2 TRANSFORM n", "n\n99\n96\n", 0)
 		ask("FROM '"+file+"' FILTER n <> 500 SORT t LIMIT 2 TRANSFORM n", "n\n0\n1\n", 4000)
 		ask("FROM '"+file+"' SORT t + 0 DESC LIMIT 1 TRANSFORM n", "n\n500\n", 0)
 		ask("FROM range(3) TRANSFORM value AS n, 70000 + value AS t, 'new' AS text INTO '"+file+"' (mode = 'append')", "", 0)
@@ -94,7 +101,9 @@ func TestLastRows(t *testing.T) {
 	// row are read.
 	run(2, "FROM range(6000000) TRANSFORM value AS n, CASE value WHEN 500 THEN 9000000 ELSE value END AS t INTO './large.parquet'")
 	for _, query := range []string{"SORT t DESC LIMIT 2", "SORT _line DESC LIMIT 2"} {
-		want := map[string]string{"SORT t DESC LIMIT 2": "n\n500\n5999999\n", "SORT _line DESC LIMIT 2": "n\n5999999\n5999998\n"}[query]
+		want := map[string]string{
+			"SORT t DESC LIMIT 2": "n\n500\n5999999\n", "SORT _line DESC LIMIT 2": "n\n5999999\n5999998\n",
+		}[query]
 		if got := run(2, "FROM './large.parquet' "+query+" TRANSFORM n"); got != want || rows > 3_000_000 {
 			t.Errorf("%s gives %q, not %q, and reads %d rows", query, got, want, rows)
 		}

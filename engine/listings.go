@@ -61,7 +61,8 @@ func (s *Session) systemListing(ctx context.Context, what string) (listing.Table
 	case "FUNCTIONS":
 		table := listing.NewTextTable("name", "category", "signatures", "description", "example", "result", "aliases")
 		for _, f := range expr.Functions() {
-			table.Add(f.Name, f.Category, strings.Join(f.Signatures, "; "), f.Description, f.Example, f.Result, strings.Join(f.Aliases, ", "))
+			table.Add(f.Name, f.Category, strings.Join(f.Signatures, "; "), f.Description, f.Example, f.Result,
+				strings.Join(f.Aliases, ", "))
 		}
 		return table, nil
 	}

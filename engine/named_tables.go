@@ -21,7 +21,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TablesOfName implements analyze.Catalog. Without a cluster, it searches the current directory after the store.
+// TablesOfName implements analyze.Catalog. Without a cluster, it searches the current directory
+// after the store.
 func (cat *catalog) TablesOfName(ctx context.Context, name string) ([]string, error) {
 	found, err := cat.findTables(ctx, name, false)
 	if err != nil || len(found) == 0 || registry.Lookup(found[0]).Managed {
@@ -30,7 +31,8 @@ func (cat *catalog) TablesOfName(ctx context.Context, name string) ([]string, er
 	stored, err := cat.storedTables(ctx, name, true)
 	if len(stored) > 0 {
 		cat.notices = append(cat.notices, fmt.Sprintf(
-			"%s means the local '%s', whose name matches exactly; the file store also has '%s'", name, found[0], stored[0]))
+			"%s means the local '%s', whose name matches exactly; the file store also has '%s'",
+			name, found[0], stored[0]))
 	}
 	return found, err
 }
@@ -162,7 +164,8 @@ func (s *Session) dropTable(ctx context.Context, cat *catalog, m *analyze.DropTa
 		h.Notice("view " + m.Name + " is dropped")
 		return nil
 	}
-	h.Notice("table " + m.Name + " is dropped: " + human.Count(int64(len(names)), "file") + " removed from the file store")
+	h.Notice("table " + m.Name + " is dropped: " + human.Count(int64(len(names)), "file") +
+		" removed from the file store")
 	return nil
 }
 
@@ -221,8 +224,9 @@ func (s *Session) createView(ctx context.Context, cat *catalog, m *analyze.Creat
 	}
 	h.Notice("view " + m.Name + " is saved in the file store as " + m.Path)
 	if len(others) > 0 { // not an error, because earlier releases accepted the statement
-		h.Notice(fmt.Sprintf("the table '%s' has the same name, so %s is now ambiguous; 'rainsql fs rm %s' removes the view",
-			others[0], m.Name, m.Path))
+		h.Notice(
+			fmt.Sprintf("the table '%s' has the same name, so %s is now ambiguous; 'rainsql fs rm %s' removes the view",
+				others[0], m.Name, m.Path))
 	}
 	return nil
 }

@@ -36,8 +36,10 @@ func TestNotices(t *testing.T) {
 			[]string{"wrote 1 row to ./new.csv", `./new.csv has only one column, "x|y"; if its fields are separated by |, add (delimiter = '|') after the file name`}},
 		{"replaced by what is read of it", "FROM './one.csv' INTO 'file://./one.csv';",
 			[]string{"wrote 1 row to file://./one.csv", "file://./one.csv was also an input of the query; its rows have been replaced"}},
-		{"appended to what is read", "FROM './one.csv' INTO './one.csv' (mode = 'append');", []string{"wrote 1 row to ./one.csv"}},
-		{"files of partition_by beside what is read", "FROM './one.csv' INTO './{n}.csv' (partition_by = (n));", []string{"wrote 1 row to ./{n}.csv"}},
+		{"appended to what is read", "FROM './one.csv' INTO './one.csv' (mode = 'append');",
+			[]string{"wrote 1 row to ./one.csv"}},
+		{"files of partition_by beside what is read", "FROM './one.csv' INTO './{n}.csv' (partition_by = (n));",
+			[]string{"wrote 1 row to ./{n}.csv"}},
 		{"a file of partition_by, read behind", "FROM './one.csv' INTO './{n}.csv' (partition_by = (n)); FROM './1.csv' INTO './two.csv';",
 			[]string{"wrote 1 row to ./{n}.csv", "wrote 1 row to ./two.csv"}},
 		{"written elsewhere", "FROM './one.csv' INTO './two.csv';", []string{"wrote 1 row to ./two.csv"}},
@@ -73,7 +75,8 @@ func TestMissingParameter(t *testing.T) {
 		{map[string]string{"sinc": "1", "other": "2"}, "did you mean $sinc? Otherwise, pass --param since=VALUE, or \\set $since VALUE at the prompt"},
 	} {
 		e := engine.New(engine.Config{})
-		err := e.NewSession(tc.params).Run(context.Background(), "test.rql", "FROM range(3) FILTER value > $since", &noticing{})
+		err := e.NewSession(tc.params).Run(context.Background(), "test.rql",
+			"FROM range(3) FILTER value > $since", &noticing{})
 		want := "test.rql:1:30: no value for parameter $since\n  1 | FROM range(3) FILTER value > $since\n    |                              ^^^^^^ " + tc.want
 		if err == nil || err.Error() != want {
 			t.Errorf("got\n%v\nwant\n%s", err, want)

@@ -36,7 +36,9 @@ func testConcurrentMoves(t *testing.T, table string, newEngine func() *engine.En
 }
 
 func TestConcurrentPartitionedUpserts(t *testing.T) {
-	for _, table := range []string{"./t/{part}.csv", "./t/{part}/rows.parquet", "t/{part}.csv", "t/{part}/rows.parquet"} {
+	for _, table := range []string{
+		"./t/{part}.csv", "./t/{part}/rows.parquet", "t/{part}.csv", "t/{part}/rows.parquet",
+	} {
 		t.Run(table, func(t *testing.T) {
 			_, _, e, _ := outside(t)
 			testConcurrentMoves(t, table, func() *engine.Engine { return e })
@@ -65,8 +67,11 @@ func TestUpsertKeepsPartitionCreatedAfterPlanning(t *testing.T) {
 	for _, dir := range []string{"./t/", "t/", "s3://b/t/"} {
 		table := "'" + dir + "{part}.csv'"
 		wantResult(t, e, "TRANSFORM 1 AS id, 'a' AS part INTO "+table, "")
-		h := &afterFirstStatement{run: func() { wantResult(t, e, "FROM range(2, 4) TRANSFORM value AS id, 'b' AS part INTO "+table, "") }}
-		check(t, e.NewSession(nil).Run(t.Context(), "test", "SELECT 1; TRANSFORM 2 AS id, 'c' AS part INTO "+table+" (key = id)", h))
+		h := &afterFirstStatement{
+			run: func() { wantResult(t, e, "FROM range(2, 4) TRANSFORM value AS id, 'b' AS part INTO "+table, "") },
+		}
+		check(t, e.NewSession(nil).Run(t.Context(), "test",
+			"SELECT 1; TRANSFORM 2 AS id, 'c' AS part INTO "+table+" (key = id)", h))
 		wantResult(t, e, "FROM '"+dir+"*.csv' SORT id", "id,part\n1,a\n2,c\n3,b\n")
 	}
 }

@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// freePlanningBytes do not count against memory_limit, so that small statements run under any limit.
+	// freePlanningBytes do not count against memory_limit, so that small statements run under any
+	// limit.
 	freePlanningBytes = 1 << 20
 	// sharedPlanningStep batches the updates of Config.SharedMemory.
 	sharedPlanningStep = 32 << 10
@@ -56,7 +57,9 @@ type planningBudget struct {
 }
 
 func newPlanningBudget(s *Session) *planningBudget {
-	return &planningBudget{session: s, memoryLimit: s.memoryLimit(), exempt: freePlanningBytes, timeLimit: s.settings["time_limit"]}
+	return &planningBudget{
+		session: s, memoryLimit: s.memoryLimit(), exempt: freePlanningBytes, timeLimit: s.settings["time_limit"],
+	}
 }
 
 // start enables phases for a script and returns the context to plan with.

@@ -107,7 +107,8 @@ func TestProgressOfPipe(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := &watcher{}
-	err = engine.New(engine.Config{}).NewSession(nil).Run(context.Background(), "test", fmt.Sprintf("FROM '/dev/fd/%d' (format = 'csv')", r.Fd()), w)
+	err = engine.New(engine.Config{}).NewSession(nil).Run(context.Background(), "test",
+		fmt.Sprintf("FROM '/dev/fd/%d' (format = 'csv')", r.Fd()), w)
 	if err != nil || w.end.Rows != 2 || w.end.Total != -1 {
 		t.Errorf("%+v, %v", w.end, err)
 	}

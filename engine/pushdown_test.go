@@ -28,7 +28,8 @@ func TestRowGroupsArePassedOver(t *testing.T) {
 		t.Helper()
 		var out texts
 		text = strings.ReplaceAll(text, "%", filepath.ToSlash(dir))
-		if err := engine.New(engine.Config{}).NewSession(nil).Run(context.Background(), "test.rql", text, &out); err != nil {
+		if err := engine.New(engine.Config{}).NewSession(nil).Run(context.Background(), "test.rql", text,
+			&out); err != nil {
 			t.Fatal(err)
 		}
 		return out.String()

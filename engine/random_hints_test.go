@@ -54,15 +54,18 @@ func numbersOf(r *rand.Rand, decimal string) writtenColumn {
 
 // timestampsOf formats dates, with or without a time. The first date has a day greater than 12.
 func timestampsOf(r *rand.Rand) writtenColumn {
-	layout := oneOf(r, "02.01.2006", "2.1.2006", "02/01/2006", "01/02/2006", "1/2/2006", "02-01-2006", "2006/01/02", "02.01.06", "01/02/06",
-		"Jan 2, 2006", "2 January 2006", "02-Jan-06", "January 2, 2006", "Mon, 02 Jan 2006", "Monday, 2 January 2006", "2006-01-02", "2006-Jan-02") +
+	layout := oneOf(r, "02.01.2006", "2.1.2006", "02/01/2006", "01/02/2006", "1/2/2006", "02-01-2006", "2006/01/02",
+		"02.01.06", "01/02/06",
+		"Jan 2, 2006", "2 January 2006", "02-Jan-06", "January 2, 2006", "Mon, 02 Jan 2006", "Monday, 2 January 2006",
+		"2006-01-02", "2006-Jan-02") +
 		oneOf(r, "", "", " 15:04", " 15:04:05", " 3:04 PM", " 03:04:05 PM", " 15:04:05.000", " 15:04:05,000")
 	return func(row int) (string, any) {
 		day := 1 + r.IntN(28)
 		if row == 0 {
 			day = 13 + r.IntN(15)
 		}
-		at := time.Date(1990+r.IntN(45), time.Month(1+r.IntN(12)), day, r.IntN(24), r.IntN(60), r.IntN(60), r.IntN(1000)*1_000_000, time.UTC)
+		at := time.Date(1990+r.IntN(45), time.Month(1+r.IntN(12)), day, r.IntN(24), r.IntN(60), r.IntN(60),
+			r.IntN(1000)*1_000_000, time.UTC)
 		written := at.Format(layout)
 		back, err := time.Parse(layout, written) // drops the fields that the layout omits
 		if err != nil {
@@ -133,7 +136,8 @@ func TestRandomCures(t *testing.T) {
 		for c, name := range table[0] {
 			for i := range rows {
 				if !isValue(got[i+1][c], want[i][c]) {
-					t.Errorf("seed %d: %s reads %q as %s; the column begins with %q", seed, cures[name], table[i+1][c], got[i+1][c], table[1][c])
+					t.Errorf("seed %d: %s reads %q as %s; the column begins with %q",
+						seed, cures[name], table[i+1][c], got[i+1][c], table[1][c])
 					break
 				}
 			}

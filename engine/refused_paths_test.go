@@ -25,19 +25,28 @@ func TestRefusedAddresses(t *testing.T) {
 		return refused
 	}, Getenv: func(string) string { return "" }}
 	for _, tasks := range []int{1, 3} {
-		e := engine.New(engine.Config{Parallelism: tasks, SplitBytes: 2, Store: sdfs.Config{FS: disks.New()}, External: places.NewExternalClients(access)})
+		e := engine.New(engine.Config{
+			Parallelism: tasks, SplitBytes: 2, Store: sdfs.Config{FS: disks.New()},
+			External: places.NewExternalClients(access),
+		})
 		for query, address := range map[string]string{
-			"FROM 's3://b/a.csv'": "s3://b/a.csv", "FROM 's3://b/*.csv'": "s3://b/*.csv", "FROM './n.csv' JOIN 's3://b/a.csv' USING (n)": "s3://b/a.csv", "DESCRIBE 's3://b/a.csv'": "s3://b/a.csv",
-			"FROM './n.csv' INTO 's3://b/a.csv'": "s3://b/a.csv", "FROM './n.csv' TEE INTO 's3://b/t.csv' INTO 'a.csv'": "s3://b/t.csv", "FROM './n.csv' INTO 's3://b/{n}.csv'": "s3://b/{n}.csv",
-			"FROM 's3://b/a.csv' FOLLOW": "s3://b/a.csv", "FROM './n.csv' FOLLOW INTO 's3://b/a/' (format = 'csv')": "s3://b/a/",
+			"FROM 's3://b/a.csv'": "s3://b/a.csv", "FROM 's3://b/*.csv'": "s3://b/*.csv",
+			"FROM './n.csv' JOIN 's3://b/a.csv' USING (n)": "s3://b/a.csv", "DESCRIBE 's3://b/a.csv'": "s3://b/a.csv",
+			"FROM './n.csv' INTO 's3://b/a.csv'":                      "s3://b/a.csv",
+			"FROM './n.csv' TEE INTO 's3://b/t.csv' INTO 'a.csv'":     "s3://b/t.csv",
+			"FROM './n.csv' INTO 's3://b/{n}.csv'":                    "s3://b/{n}.csv",
+			"FROM 's3://b/a.csv' FOLLOW":                              "s3://b/a.csv",
+			"FROM './n.csv' FOLLOW INTO 's3://b/a/' (format = 'csv')": "s3://b/a/",
 		} {
 			asked = nil
-			if _, err := ask(t, e, query); err == nil || !strings.Contains(err.Error(), refused.Error()) || !slices.Contains(asked, address) {
+			if _, err := ask(t, e, query); err == nil || !strings.Contains(err.Error(), refused.Error()) ||
+				!slices.Contains(asked, address) {
 				t.Errorf("%s: %v, asked for %q", query, err, asked)
 			}
 		}
 		asked = nil
-		if items := e.NewSession(nil).Complete(t.Context(), "FROM 's3://b/", 13).Items; len(items) > 0 || !slices.Equal(asked, []string{"s3://b/"}) {
+		if items := e.NewSession(nil).Complete(t.Context(), "FROM 's3://b/", 13).Items; len(items) > 0 ||
+			!slices.Equal(asked, []string{"s3://b/"}) {
 			t.Errorf("completion offers %v, asked for %q", items, asked)
 		}
 		if found, err := e.Files(t.Context(), ""); err != nil || len(found) > 0 {
@@ -51,7 +60,10 @@ func TestRefusedAddresses(t *testing.T) {
 func TestRefusedFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, os.MkdirAll("m/folder", 0o700))
-	for name, text := range map[string]string{"m/a.csv": "n\n1\n", "m/b.jsonl": "{\"n\":2}\n", "m/c.odd": "n\n3\n", "m/a.odd": "n\n3\n", "m/a.csv.gz": "no gzip", "m/d.zip": "no archive", "m/e.tsv": "n\n4\n"} {
+	for name, text := range map[string]string{
+		"m/a.csv": "n\n1\n", "m/b.jsonl": "{\"n\":2}\n", "m/c.odd": "n\n3\n", "m/a.odd": "n\n3\n",
+		"m/a.csv.gz": "no gzip", "m/d.zip": "no archive", "m/e.tsv": "n\n4\n",
+	} {
 		check(t, os.WriteFile(name, []byte(text), 0o600))
 	}
 	e := engine.New(engine.Config{Store: sdfs.Config{FS: disks.New()}})

@@ -59,8 +59,12 @@ func (cat *catalog) bindStable(ctx context.Context, bind func() error) error {
 
 // runWithReplanning runs one statement and replans it if the plan turns out to be stale before any
 // rows are returned. This is safe because a statement's files become visible only when it succeeds.
-func (s *Session) runWithReplanning(ctx context.Context, cat *catalog, meaning analyze.Statement, bind func() (analyze.Statement, error), h Handler) error {
-	s.out = statementResult{holds: readsSampledText(meaning) && len(cat.streams) == 0, late: cat.opener.Seen != nil, timeZone: s.timeZone()}
+func (s *Session) runWithReplanning(
+	ctx context.Context, cat *catalog, meaning analyze.Statement, bind func() (analyze.Statement, error), h Handler,
+) error {
+	s.out = statementResult{
+		holds: readsSampledText(meaning) && len(cat.streams) == 0, late: cat.opener.Seen != nil, timeZone: s.timeZone(),
+	}
 	cat.wrongGuesses.now = nil // later statements were planned before these types were corrected
 	var (
 		runs, inconsistent int
@@ -95,7 +99,8 @@ func (s *Session) runWithReplanning(ctx context.Context, cat *catalog, meaning a
 		}
 		switch {
 		case cat.planForEarlierServers(err) && !s.out.started:
-		case canReplanAfter(meaning, err) && runs < limit && !s.out.started && ctx.Err() == nil && cat.recordWrongGuess(err):
+		case canReplanAfter(meaning, err) && runs < limit && !s.out.started && ctx.Err() == nil &&
+			cat.recordWrongGuess(err):
 			if failure = err; limit == maxConflicts {
 				backOff(ctx, runs, time.Since(began))
 			}
@@ -130,7 +135,9 @@ func backOff(ctx context.Context, conflicts int, attempt time.Duration) {
 // such queries run concurrently, they may find that the file was replaced after they started.
 func addsToFile(meaning analyze.Statement) bool {
 	q, ok := meaning.(*analyze.Query)
-	return ok && slices.ContainsFunc(analyze.Targets(q.Plan), func(t logical.Target) bool { return t.KeepsRows || len(t.Options.Key) > 0 })
+	return ok && slices.ContainsFunc(analyze.Targets(q.Plan), func(t logical.Target) bool {
+		return t.KeepsRows || len(t.Options.Key) > 0
+	})
 }
 
 // canReplanAfter reports whether a failed statement can be retried because a file that it reads or
@@ -146,7 +153,9 @@ func canReplanAfter(meaning analyze.Statement, err error) bool {
 	if !ok {
 		return true
 	}
-	piped := slices.ContainsFunc(analyze.Targets(q.Plan), func(t logical.Target) bool { return places.IsWrittenDirectly(t.Path) })
+	piped := slices.ContainsFunc(analyze.Targets(q.Plan), func(t logical.Target) bool {
+		return places.IsWrittenDirectly(t.Path)
+	})
 	return !runsPrograms(q.Plan) && (!conflict || !piped)
 }
 

@@ -31,25 +31,41 @@ func TestReplannedStatements(t *testing.T) {
 		runs          int
 		want          string // substring of the error, or "" for success
 	}{
-		"a conflict in the store":  {text: "FROM t INTO 'out.csv'", err: sdfs.ErrConflict, failures: many, runs: many + 1},
-		"a conflict on the disk":   {text: "FROM t INTO './out.csv'", err: local.ErrOvertaken, failures: many, runs: many + 1},
-		"an insert":                {text: "INSERT INTO p VALUES (7)", err: dag.ErrChanged, failures: many, runs: many + 1},
-		"a load by key":            {text: "FROM t INTO 'p.parquet' (key = n)", err: dag.ErrChanged, failures: many, runs: many + 1},
-		"a reader":                 {text: "FROM t INTO 'out.csv'", err: dag.ErrChanged, failures: many, runs: 5, want: dag.ErrChanged.Error()},
-		"a conflict behind a pipe": {text: piped, err: sdfs.ErrConflict, failures: 1, runs: 1, want: sdfs.ErrConflict.Error()},
-		"an earlier server":        {text: "FROM p", err: unknownPlan, failures: 1, runs: 2},
-		"rows have left":           {text: "FROM p", err: unknownPlan, failures: 1, late: true, runs: 1, want: unknownPlan.Error()},
-		"the table is gone":        {text: "FROM 't.csv'", err: unknownPlan, failures: 1, drops: true, runs: 1, want: `no file "t.csv"`},
-		"the same wrong guess":     {text: "FROM t", err: wrongGuess, failures: many, runs: 2, want: wrongGuess.Msg},
-		"the caller has gone":      {text: "FROM t", err: dag.ErrChanged, failures: 1, cancel: true, runs: 1, want: dag.ErrChanged.Error()},
+		"a conflict in the store": {text: "FROM t INTO 'out.csv'", err: sdfs.ErrConflict, failures: many,
+			runs: many + 1},
+		"a conflict on the disk": {text: "FROM t INTO './out.csv'", err: local.ErrOvertaken, failures: many,
+			runs: many + 1},
+		"an insert": {text: "INSERT INTO p VALUES (7)", err: dag.ErrChanged, failures: many,
+			runs: many + 1},
+		"a load by key": {text: "FROM t INTO 'p.parquet' (key = n)", err: dag.ErrChanged, failures: many,
+			runs: many + 1},
+		"a reader": {
+			text: "FROM t INTO 'out.csv'", err: dag.ErrChanged, failures: many, runs: 5, want: dag.ErrChanged.Error(),
+		},
+		"a conflict behind a pipe": {
+			text: piped, err: sdfs.ErrConflict, failures: 1, runs: 1, want: sdfs.ErrConflict.Error(),
+		},
+		"an earlier server": {text: "FROM p", err: unknownPlan, failures: 1, runs: 2},
+		"rows have left": {
+			text: "FROM p", err: unknownPlan, failures: 1, late: true, runs: 1, want: unknownPlan.Error(),
+		},
+		"the table is gone": {
+			text: "FROM 't.csv'", err: unknownPlan, failures: 1, drops: true, runs: 1, want: `no file "t.csv"`,
+		},
+		"the same wrong guess": {text: "FROM t", err: wrongGuess, failures: many, runs: 2, want: wrongGuess.Msg},
+		"the caller has gone": {
+			text: "FROM t", err: dag.ErrChanged, failures: 1, cancel: true, runs: 1, want: dag.ErrChanged.Error(),
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			var e *engine.Engine
-			cfg, runs := Store(prepareDisk(t, "FROM range(3) TRANSFORM value AS n TEE INTO 't.csv' INTO 'p.parquet'")), 0
-			cfg.Run = func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
+			cfg, runs := Store(prepareDisk(t, "FROM range(3) TRANSFORM value AS n TEE INTO 't.csv' INTO 'p.parquet'")),
+				0
+			cfg.Run = func(ctx context.Context, g *dag.Graph, rt *task.Runtime,
+				stats *task.Stats) (*task.Report, error) {
 				if runs++; runs > tc.failures {
 					return task.RunGraph(ctx, g, rt, stats)
 				}

@@ -27,7 +27,9 @@ func (g *growing) add(more string) engine.Config {
 	if err := os.WriteFile("n.csv", []byte(g.text), 0o600); err != nil {
 		g.t.Fatal(err)
 	}
-	return engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: "store"}}, func(string) []int64 { return []int64{int64(len(g.text))} })
+	return engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: "store"}}, func(string) []int64 {
+		return []int64{int64(len(g.text))}
+	})
 }
 
 func (g *growing) has(name, want string) {
@@ -44,7 +46,8 @@ func TestGoesOnWithOtherOptions(t *testing.T) {
 	t.Chdir(t.TempDir())
 	g := &growing{t: t}
 	run := func(more, options string) error {
-		_, err := enginetest.Run(t, g.add(more), nil, "test", "LET others = (FROM './n.csv'); FROM './n.csv' "+options+" FOLLOW AGGREGATE sum(n) AS s BY k INTO 'out.csv'")
+		_, err := enginetest.Run(t, g.add(more), nil, "test", "LET others = (FROM './n.csv'); FROM './n.csv' "+options+
+			" FOLLOW AGGREGATE sum(n) AS s BY k INTO 'out.csv'")
 		return err
 	}
 	if err := run("k,n\na,1\nb,2\n", ""); err != nil {
@@ -68,23 +71,32 @@ func TestJobGoesOn(t *testing.T) {
 	var last engine.JobStatus
 	run := func(more, text string) error {
 		e := engine.New(g.add(more))
-		err := e.RunJob(t.Context(), engine.Job{Text: text, Folder: "system/jobs/1/", Report: func(s engine.JobStatus) { last = s }})
+		err := e.RunJob(t.Context(), engine.Job{
+			Text: text, Folder: "system/jobs/1/", Report: func(s engine.JobStatus) { last = s },
+		})
 		return errors.Join(err, e.Close())
 	}
 	const query = "FROM './n.csv' FOLLOW AGGREGATE count(*) AS c, sum(n) AS s BY k INTO 'out.csv'"
 	for _, step := range []struct{ more, text, refused string }{
 		{more: "k,n\na,1\nb,2\n", text: query},
 		{more: "a,3\nb,x\n", text: query, refused: "value 'x' is not INT"},
-		{text: strings.Replace(query, "sum(n)", "max(n)", 1), refused: "the checkpoint has count(*), sum(n) BY k, but the query has count(*), max(n) BY k"},
-		{text: strings.Replace(query, "'./n.csv'", "'./n.csv' (columns = (n FLOAT))", 1), refused: "is kept with the types INT, INT, INT, STRING, and the pipeline has INT, FLOAT, FLOAT, STRING"},
+		{text: strings.Replace(query, "sum(n)", "max(n)", 1),
+			refused: "the checkpoint has count(*), sum(n) BY k, but the query has count(*), max(n) BY k"},
+		{text: strings.Replace(query, "'./n.csv'", "'./n.csv' (columns = (n FLOAT))", 1),
+			refused: "is kept with the types INT, INT, INT, STRING, and the pipeline has INT, FLOAT, FLOAT, STRING"},
 		{text: strings.Replace(query, " AGGREGATE", " FILTER n < 5 AGGREGATE", 1), refused: "value 'x' is not INT"},
 		{text: "FROM './n.csv' (on_error = 'skip') FOLLOW EVENT TIME t FILTER n < 5 INTO 'out.csv'", refused: "no column \"t\""},
-		{text: "FROM './n.csv' FOLLOW INTO 'out.csv'", refused: "the checkpoint has count(*), sum(n) BY k, but the query does not"},
-		{text: "FROM './n.csv' (on_error = 'skip') FOLLOW AGGREGATE count(*) AS c, sum(n) AS s BY k DROP s INTO 'out.csv'", refused: "it uses different aggregates, and only those in the earlier result were saved; DROP and CREATE a job"},
+		{text: "FROM './n.csv' FOLLOW INTO 'out.csv'",
+			refused: "the checkpoint has count(*), sum(n) BY k, but the query does not"},
+		{
+			text:    "FROM './n.csv' (on_error = 'skip') FOLLOW AGGREGATE count(*) AS c, sum(n) AS s BY k DROP s INTO 'out.csv'",
+			refused: "it uses different aggregates, and only those in the earlier result were saved; DROP and CREATE a job",
+		},
 		{text: "FROM './n.csv' (on_error = 'skip') FOLLOW FILTER n < 5 AGGREGATE count(*) AS c, sum(n) AS s BY k SORT s DESC INTO 'out.csv'"},
 	} {
 		err := run(step.more, step.text)
-		if step.refused == "" && err != nil || step.refused != "" && (err == nil || !strings.Contains(err.Error(), step.refused)) {
+		if step.refused == "" && err != nil ||
+			step.refused != "" && (err == nil || !strings.Contains(err.Error(), step.refused)) {
 			t.Errorf("%s: %v, not %q", step.text, err, step.refused)
 		}
 	}
@@ -98,7 +110,8 @@ func TestJobGoesOn(t *testing.T) {
 // groups.
 func TestJobKeepsAllGroups(t *testing.T) {
 	for _, behind := range []string{
-		"FILTER k = 'a'", "JOIN (FROM range(1) TRANSFORM 'a' AS k) USING (k)", "FILTER k IN (FROM range(1) TRANSFORM 'a')", "FILTER s > 100", "LIMIT 1",
+		"FILTER k = 'a'", "JOIN (FROM range(1) TRANSFORM 'a' AS k) USING (k)",
+		"FILTER k IN (FROM range(1) TRANSFORM 'a')", "FILTER s > 100", "LIMIT 1",
 	} {
 		t.Run(behind, func(t *testing.T) {
 			t.Chdir(t.TempDir())
@@ -106,8 +119,11 @@ func TestJobKeepsAllGroups(t *testing.T) {
 			run := func(more, behind string) {
 				t.Helper()
 				e := engine.New(g.add(more))
-				text := "FROM './n.csv' FOLLOW AGGREGATE count(*) AS c, sum(n) AS s BY k " + behind + " INTO 'out.csv' (mode = 'replace')"
-				err := e.RunJob(t.Context(), engine.Job{Text: text, Folder: "system/jobs/1/", Report: func(engine.JobStatus) {}})
+				text := "FROM './n.csv' FOLLOW AGGREGATE count(*) AS c, sum(n) AS s BY k " + behind +
+					" INTO 'out.csv' (mode = 'replace')"
+				err := e.RunJob(t.Context(), engine.Job{
+					Text: text, Folder: "system/jobs/1/", Report: func(engine.JobStatus) {},
+				})
 				if err := errors.Join(err, e.Close()); err != nil {
 					t.Fatal(err)
 				}
@@ -126,26 +142,33 @@ func TestJobKeepsWindows(t *testing.T) {
 	g := &growing{t: t}
 	run := func(more, text string) error {
 		e := engine.New(g.add(more))
-		err := e.RunJob(t.Context(), engine.Job{Text: text, Folder: "system/jobs/1/", Report: func(engine.JobStatus) {}})
+		err := e.RunJob(t.Context(), engine.Job{
+			Text: text, Folder: "system/jobs/1/", Report: func(engine.JobStatus) {},
+		})
 		return errors.Join(err, e.Close())
 	}
-	const source, groups = "FROM './n.csv' FOLLOW EVENT TIME at ", "AGGREGATE count(*) AS c BY tumble(at, 1m) INTO 'out.csv'"
+	const source, groups = "FROM './n.csv' FOLLOW EVENT TIME at ",
+		"AGGREGATE count(*) AS c BY tumble(at, 1m) INTO 'out.csv'"
 	const kept = "the checkpoint has count(*) BY window_start, window_end with windows of tumble(at, 1m), but the query has "
 	for _, step := range []struct{ text, refused string }{
 		{text: source + groups},
 		{text: source + strings.Replace(groups, "1m", "10m", 1), refused: kept + "tumble(at, 10m)"},
-		{text: source + strings.Replace(groups, "tumble(at, 1m)", "hop(at, 1m, 30s)", 1), refused: kept + "hop(at, 1m, 30s)"},
-		{text: source + strings.Replace(groups, "tumble(at, 1m)", "cumulate(at, 1m, 30s)", 1), refused: kept + "cumulate(at, 1m, 30s)"},
+		{text: source + strings.Replace(groups, "tumble(at, 1m)", "hop(at, 1m, 30s)", 1),
+			refused: kept + "hop(at, 1m, 30s)"},
+		{text: source + strings.Replace(groups, "tumble(at, 1m)", "cumulate(at, 1m, 30s)", 1),
+			refused: kept + "cumulate(at, 1m, 30s)"},
 		{text: strings.ReplaceAll(source+groups, "at", "b"), refused: kept + "tumble(b, 1m)"},
 		{text: source + strings.Replace(groups, "at,", "proc_time(),", 1), refused: kept + "tumble(proc_time(), 1m)"},
-		{text: source + "WATERMARK 5s FILTER b IS NOT NULL RENAME at AS t " + strings.Replace(groups, "at, 1m", "t, 60s", 1)},
+		{text: source + "WATERMARK 5s FILTER b IS NOT NULL RENAME at AS t " +
+			strings.Replace(groups, "at, 1m", "t, 60s", 1)},
 	} {
 		more := ""
 		if step.refused == "" {
 			more = "at,b\n2026-01-01 10:00:00,2026-01-01 10:00:00\n"[len(g.text):]
 		}
 		err := run(more, step.text)
-		if step.refused == "" && err != nil || step.refused != "" && (err == nil || !strings.Contains(err.Error(), step.refused)) {
+		if step.refused == "" && err != nil ||
+			step.refused != "" && (err == nil || !strings.Contains(err.Error(), step.refused)) {
 			t.Errorf("%s: %v, not %q", step.text, err, step.refused)
 		}
 	}
@@ -167,7 +190,8 @@ func TestNewKeys(t *testing.T) {
 		if err := store.Append(t.Context(), "a.jsonl", []byte(row+"\n")); err != nil {
 			t.Fatal(err)
 		}
-		err := e.NewSession(nil).Run(t.Context(), "test", "SET time_limit = 300ms; FROM 'a.jsonl' "+columns+" FOLLOW INTO 'out.jsonl'", h)
+		err := e.NewSession(nil).Run(t.Context(), "test",
+			"SET time_limit = 300ms; FROM 'a.jsonl' "+columns+" FOLLOW INTO 'out.jsonl'", h)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -179,7 +203,8 @@ func TestNewKeys(t *testing.T) {
 		t.Errorf("%q, without %q", got, want)
 	}
 	run(`{"n":3,"k":"w"}`, "(columns = (k STRING))")
-	got, err := enginetest.Run(t, engine.Config{Files: store.Store}, nil, "test", "FROM 'out.jsonl' (columns = (k STRING)) TRANSFORM n, k")
+	got, err := enginetest.Run(t, engine.Config{Files: store.Store}, nil, "test",
+		"FROM 'out.jsonl' (columns = (k STRING)) TRANSFORM n, k")
 	if want := "n,k\n1,\n2,\n3,w\n"; err != nil || got != want {
 		t.Errorf("%q, not %q: %v", got, want, err)
 	}
@@ -189,7 +214,9 @@ func TestNewKeys(t *testing.T) {
 func TestLateAfterRestart(t *testing.T) {
 	t.Chdir(t.TempDir())
 	g := &growing{t: t}
-	for _, more := range []string{"at,n\n2026-01-01 10:00:10,1\n2026-01-01 10:05:00,2\n", "2026-01-01 10:00:20,3\n2026-01-01 10:09:00,4\n"} {
+	for _, more := range []string{
+		"at,n\n2026-01-01 10:00:10,1\n2026-01-01 10:05:00,2\n", "2026-01-01 10:00:20,3\n2026-01-01 10:09:00,4\n",
+	} {
 		e := engine.New(g.add(more))
 		err := e.RunJob(t.Context(), engine.Job{
 			Text:   "FROM './n.csv' FOLLOW EVENT TIME at WATERMARK 0s LATE INTO 'late.csv' AGGREGATE count(*) AS c, sum(n) AS s BY tumble(at, 1m) INTO 'out.csv'",
@@ -213,14 +240,18 @@ func TestJobKeepsColumns(t *testing.T) {
 		for _, row := range []string{`{"n":1,"k":"a"}`, `{"n":2}`} {
 			put(t, store.Store, "a.jsonl", row+"\n", sdfs.Replace)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			job := engine.Job{Text: "FROM 'a.jsonl' FOLLOW TRANSFORM n, k INTO 'out.csv'", Folder: "system/jobs/1/", Report: func(engine.JobStatus) {}}
+			job := engine.Job{
+				Text: "FROM 'a.jsonl' FOLLOW TRANSFORM n, k INTO 'out.csv'", Folder: "system/jobs/1/",
+				Report: func(engine.JobStatus) {},
+			}
 			if err := e.RunJob(ctx, job); !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("%s: %v", row, err)
 			}
 			cancel()
 		}
 		h := &recorder{}
-		if err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'out.csv'", h); err != nil || h.String() != "n,k\n1,a\n2,\n" {
+		if err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'out.csv'", h); err != nil ||
+			h.String() != "n,k\n1,a\n2,\n" {
 			t.Errorf("%q, %v", h, err)
 		}
 		check(t, e.Close())

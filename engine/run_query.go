@@ -65,7 +65,10 @@ func (s *Session) optimizeAndBuild(
 		return nil, nil, err
 	}
 	plan = cat.pruneShippedLogs(ctx, plan, s.engine.cfg.Now())
-	cfg := dag.Config{Parallelism: s.parallelism(), SplitBytes: s.engine.cfg.SplitBytes, Memory: s.memoryLimit(), Expect: trace != nil}
+	cfg := dag.Config{
+		Parallelism: s.parallelism(), SplitBytes: s.engine.cfg.SplitBytes, Memory: s.memoryLimit(),
+		Expect: trace != nil,
+	}
 	if s.engine.cfg.Remote {
 		cfg.TaskValues = remoteTaskValues
 	}
@@ -128,7 +131,9 @@ func (o *queryOutcome) notify(h Handler) {
 }
 
 // runGraph runs a graph and writes its result rows to out.
-func (s *Session) runGraph(ctx context.Context, cat *catalog, g *dag.Graph, out connect.Sink, h Handler, measure bool) (o queryOutcome, err error) {
+func (s *Session) runGraph(
+	ctx context.Context, cat *catalog, g *dag.Graph, out connect.Sink, h Handler, measure bool,
+) (o queryOutcome, err error) {
 	ctx, limit, cancel := s.withTimeLimit(ctx)
 	defer cancel()
 	begin := time.Now()
@@ -145,8 +150,11 @@ func (s *Session) runGraph(ctx context.Context, cat *catalog, g *dag.Graph, out 
 	defer pool.Close()
 	stats := &task.Stats{}
 	rt := &task.Runtime{
-		Opener:     cat.opener,
-		Env:        &op.Env{Alloc: mem.Allocator(pool), Memory: mem, Sorts: &stats.Sorts, Eval: &expr.Env{Now: s.engine.cfg.Now(), Stop: ctx.Done()}},
+		Opener: cat.opener,
+		Env: &op.Env{
+			Alloc: mem.Allocator(pool), Memory: mem, Sorts: &stats.Sorts,
+			Eval: &expr.Env{Now: s.engine.cfg.Now(), Stop: ctx.Done()},
+		},
 		SplitBytes: s.engine.cfg.SplitBytes,
 		Measure:    measure,
 		Text:       s.text, MemoryLimit: s.memoryLimit(), LowPriority: s.settings["priority"] == setting.LowPriority,
@@ -205,6 +213,7 @@ func (s *Session) runGraph(ctx context.Context, cat *catalog, g *dag.Graph, out 
 func (s *Session) logFailure(err error) {
 	var internal *task.InternalError
 	if errors.As(err, &internal) {
-		s.engine.cfg.Log.Error("internal error", zap.String("reason", internal.Reason), zap.String("stack", internal.Stack))
+		s.engine.cfg.Log.Error("internal error", zap.String("reason", internal.Reason),
+			zap.String("stack", internal.Stack))
 	}
 }

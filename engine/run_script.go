@@ -73,7 +73,8 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 			})
 			return m, err
 		}
-		if q, ok := meaning.(*analyze.Query); ok && q.Stream != nil && slices.ContainsFunc(q.Stream.Paths, isForgotten) {
+		if q, ok := meaning.(*analyze.Query); ok && q.Stream != nil &&
+			slices.ContainsFunc(q.Stream.Paths, isForgotten) {
 			meaning = nil // an earlier statement followed the same sources
 		}
 		if meaning == nil {
@@ -103,7 +104,9 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 }
 
 // bindAgain rebinds a checked statement against the current files.
-func (cat *catalog) bindAgain(ctx context.Context, a *analyze.Analyzer, st *ast.Statement, src string) (m analyze.Statement, err error) {
+func (cat *catalog) bindAgain(
+	ctx context.Context, a *analyze.Analyzer, st *ast.Statement, src string,
+) (m analyze.Statement, err error) {
 	if err := cat.forgetFiles(); err != nil {
 		return nil, err
 	}
@@ -152,7 +155,8 @@ func (s *Session) bindScript(
 		if err == nil {
 			return nil
 		}
-		if all, ok := errors.AsType[*parser.Diagnostics](err); ok && len(all.List) == awaited { // the only errors are streams that have no rows yet
+		// the only errors are streams that have no rows yet
+		if all, ok := errors.AsType[*parser.Diagnostics](err); ok && len(all.List) == awaited {
 			return cmp.Or(s.waitForFirstRows(ctx, cat, wait, h), errReplan)
 		}
 		return cat.withStoreError(err)
@@ -181,12 +185,16 @@ func statementText(st *ast.Statement, src string) string {
 
 // checkScript binds every statement that can be bound before any statement has run. It adds a hint
 // to the syntax errors in wrong that may be caused by an unquoted column name.
-func (s *Session) checkScript(a *analyze.Analyzer, budget *planningBudget, script *ast.Script, wrong error) []analyze.Statement {
+func (s *Session) checkScript(
+	a *analyze.Analyzer, budget *planningBudget, script *ast.Script, wrong error,
+) []analyze.Statement {
 	ready := make([]analyze.Statement, len(script.Statements))
 	var diags *parser.Diagnostics
 	var faults []*parser.Diagnostic
 	if errors.As(wrong, &diags) {
-		faults = slices.SortedStableFunc(slices.Values(diags.List), func(a, b *parser.Diagnostic) int { return cmp.Compare(a.Start.Offset, b.Start.Offset) })
+		faults = slices.SortedStableFunc(slices.Values(diags.List), func(a, b *parser.Diagnostic) int {
+			return cmp.Compare(a.Start.Offset, b.Start.Offset)
+		})
 	}
 	hinted := 0 // number of errors that were given hints
 	defer func() { s.checkedZone = "" }()
@@ -215,7 +223,9 @@ func (s *Session) checkScript(a *analyze.Analyzer, budget *planningBudget, scrip
 // countFaultsIn returns the number of diagnostics that start within st. faults must be sorted by
 // position.
 func countFaultsIn(faults []*parser.Diagnostic, st *ast.Statement) int {
-	if n := slices.IndexFunc(faults, func(d *parser.Diagnostic) bool { return d.Start.Offset > st.EndPos.Offset }); n >= 0 {
+	if n := slices.IndexFunc(faults, func(d *parser.Diagnostic) bool {
+		return d.Start.Offset > st.EndPos.Offset
+	}); n >= 0 {
 		return n
 	}
 	return len(faults)
@@ -285,7 +295,8 @@ func (s *Session) runStatement(ctx context.Context, cat *catalog, meaning analyz
 	case *analyze.Query:
 		if x, ok := h.(*explainingHandler); ok {
 			if m.Stream != nil && x.analyze {
-				return errors.New("cannot analyze a query with FOLLOW because it never ends; remove FOLLOW or --analyze")
+				return errors.New("cannot analyze a query with FOLLOW because it never ends; " +
+					"remove FOLLOW or --analyze")
 			}
 			return s.explain(ctx, cat, &analyze.Explain{Plan: m.Plan, Analyze: x.analyze, Format: x.format}, h)
 		}

@@ -39,7 +39,9 @@ func TestSampleIsOfFileAsItIs(t *testing.T) {
 		return h.out.String(), h.notices.String()
 	}
 	at := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	for _, f := range []struct{ name, row, head, mixed string }{{"./t.csv", "%\n", "a\n", "STRING"}, {"./t.jsonl", "{\"a\":%}\n", "", "JSON"}} {
+	for _, f := range []struct{ name, row, head, mixed string }{
+		{"./t.csv", "%\n", "a\n", "STRING"}, {"./t.jsonl", "{\"a\":%}\n", "", "JSON"},
+	} {
 		text := func(value string) string {
 			if f.head == "" && strings.Trim(value, "0123456789") != "" {
 				value = `"` + value + `"`
@@ -75,7 +77,8 @@ func TestSampleIsOfFileAsItIs(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 2 {
-			if got, _ := ask("FROM '" + f.name + "' FILTER a::STRING = 'late' AGGREGATE count(*) AS n"); got != "n\n1\n" {
+			if got, _ := ask("FROM '" + f.name +
+				"' FILTER a::STRING = 'late' AGGREGATE count(*) AS n"); got != "n\n1\n" {
 				t.Errorf("%s: %q", f.name, got)
 			}
 		}

@@ -60,7 +60,9 @@ func (s *Session) SetTypedParam(name string, value *expr.Literal) {
 
 // Describe returns the result columns of text, like Schema, and the inferred types of the
 // parameters listed in unknown.
-func (s *Session) Describe(ctx context.Context, text string, unknown []string) (columns types.Schema, params []types.Type, err error) {
+func (s *Session) Describe(
+	ctx context.Context, text string, unknown []string,
+) (columns types.Schema, params []types.Type, err error) {
 	before := s.typed
 	defer func() { s.typed = before }()
 	s.typed = &analyze.TypedParameters{Unknown: unknown}

@@ -53,8 +53,11 @@ func TestSessionState(t *testing.T) {
 // Plans for older servers skip both the rules that they do not support and the rules that the
 // configuration disables.
 func TestDisabledRules(t *testing.T) {
-	s := New(Config{DisableRules: map[string]bool{"join-order": true, "push-filters": false, "nested-fields": false}}).NewSession(nil)
-	for earlier, want := range map[bool]map[string]bool{false: {"join-order": true}, true: {"join-order": true, "nested-fields": true}} {
+	s := New(Config{DisableRules: map[string]bool{"join-order": true, "push-filters": false, "nested-fields": false}}).
+		NewSession(nil)
+	for earlier, want := range map[bool]map[string]bool{
+		false: {"join-order": true}, true: {"join-order": true, "nested-fields": true},
+	} {
 		got := s.disabledRules(&catalog{forEarlierServers: earlier})
 		for _, name := range []string{"join-order", "push-filters", "nested-fields", "fold"} {
 			if got[name] != want[name] {
@@ -74,7 +77,10 @@ func TestWrongGuessOfPlanning(t *testing.T) {
 	for i, step := range []struct {
 		err  error
 		want bool
-	}{{errors.New("other"), false}, {guess("a"), true}, {guess("a"), false}, {guess("b"), true}, {dag.ErrChanged, true}, {dag.ErrChanged, false}, {guess("c"), false}} {
+	}{
+		{errors.New("other"), false}, {guess("a"), true}, {guess("a"), false}, {guess("b"), true},
+		{dag.ErrChanged, true}, {dag.ErrChanged, false}, {guess("c"), false},
+	} {
 		if got := cat.recordWrongGuessOfPlanning(step.err); got != step.want {
 			t.Errorf("%d: %v is a reason: %v", i, step.err, got)
 		}
@@ -97,7 +103,8 @@ func TestRejectedPlanOfChangedFiles(t *testing.T) {
 	for generation, want := range map[uint64]bool{1: true, 2: false} {
 		cat := newCatalog(New(Config{Store: sdfs.Config{FS: disks.New()}}).NewSession(nil))
 		cat.opener.Seen = versionsWith(generation)
-		if got := cat.invalidateGuesses(dag.ErrChanged, versionsWith(1)); got != want || cat.wrongGuesses.needsAllRows("a") != want {
+		if got := cat.invalidateGuesses(dag.ErrChanged, versionsWith(1)); got != want ||
+			cat.wrongGuesses.needsAllRows("a") != want {
 			t.Errorf("generation %d after 1: all rows are read: %t", generation, got)
 		}
 		cat.close()

@@ -20,7 +20,8 @@ import (
 // SystemTableFiles implements analyze.Catalog. system.logs contains the log lines shipped by
 // servers, so it exists only on a cluster.
 func (cat *catalog) SystemTableFiles(name string) (string, connect.Options, bool) {
-	return shippedlogs.Pattern, connect.Options{Format: "jsonl", Columns: shippedlogs.Schema}, name == "logs" && cat.opener.Store.Remote
+	return shippedlogs.Pattern, connect.Options{Format: "jsonl", Columns: shippedlogs.Schema}, name == "logs" &&
+		cat.opener.Store.Remote
 }
 
 // shippedLogsTable returns the table of shipped log lines. Its schema is fixed, so no file is
@@ -56,7 +57,8 @@ func (cat *catalog) pruneShippedLogs(ctx context.Context, plan *logical.Sink, no
 		}
 		scans++
 		out := *s
-		out.Path, out.Size = fmt.Sprintf("%s{%d of %d files, scan %d}/*.jsonl", shippedlogs.Folder, len(list), len(cat.shipped), scans), 0
+		out.Path, out.Size = fmt.Sprintf("%s{%d of %d files, scan %d}/*.jsonl",
+			shippedlogs.Folder, len(list), len(cat.shipped), scans), 0
 		for _, info := range list {
 			out.Size += info.Size
 		}
@@ -87,7 +89,8 @@ func canHaveMatchingLines(ctx context.Context, s *logical.Scan, log shippedlogs.
 		if err != nil {
 			return true
 		}
-		if cond, err = expr.Fold(ctx, expr.Rewrite(cond, func(e expr.Expr) expr.Expr { return foldTimeComparison(s, log, e) })); err != nil {
+		if cond, err = expr.Fold(ctx,
+			expr.Rewrite(cond, func(e expr.Expr) expr.Expr { return foldTimeComparison(s, log, e) })); err != nil {
 			return true
 		}
 		if lit, ok := cond.(*expr.Literal); !ok || lit.Value == true {

@@ -19,7 +19,9 @@ func TestPrunedLogTimes(t *testing.T) {
 	file := shippedlogs.NewFile("n1", "/var/log/app.log", time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC), shippedlogs.Day)
 	first, last := file.From.UnixMicro(), file.End().UnixMicro()-1
 	column := logical.Column{ID: 1, Name: "time", Type: types.TIMESTAMP}
-	scan := &logical.Scan{Schema: shippedlogs.Schema, Out: []logical.ScanColumn{{Column: column, From: connect.Column{Index: 0}}}}
+	scan := &logical.Scan{
+		Schema: shippedlogs.Schema, Out: []logical.ScanColumn{{Column: column, From: connect.Column{Index: 0}}},
+	}
 	call := func(fn string, args ...expr.Expr) expr.Expr {
 		e, err := expr.NewCall(fn, args...)
 		if err != nil {
@@ -54,7 +56,8 @@ func TestPrunedLogTimes(t *testing.T) {
 						scan.Filter = call("not", filter)
 					}
 					if got := canHaveMatchingLines(t.Context(), scan, file, time.Now()); got != want {
-						t.Errorf("%s with %v, column first %v, negated %v: %v, not %v", op, time.UnixMicro(at).UTC(), columnFirst, not, got, want)
+						t.Errorf("%s with %v, column first %v, negated %v: %v, not %v",
+							op, time.UnixMicro(at).UTC(), columnFirst, not, got, want)
 					}
 				}
 			}

@@ -70,7 +70,11 @@ func TestWrittenTogether(t *testing.T) {
 			t.Errorf("the parts have %s", h)
 		}
 		slices.Sort(h.notices)
-		if want := []string{"wrote 100,000 rows to parts/ in the file store", "wrote 300 rows to some.jsonl in the file store; run 'rainsql fs get some.jsonl .' to download it", "wrote 300,000 rows to all.csv in the file store; run 'rainsql fs get all.csv .' to download it"}; !slices.Equal(h.notices, want) {
+		if want := []string{
+			"wrote 100,000 rows to parts/ in the file store",
+			"wrote 300 rows to some.jsonl in the file store; run 'rainsql fs get some.jsonl .' to download it",
+			"wrote 300,000 rows to all.csv in the file store; run 'rainsql fs get all.csv .' to download it",
+		}; !slices.Equal(h.notices, want) {
 			t.Errorf("told %q", h.notices)
 		}
 		if rows := h.rows(); !slices.Equal(rows, []int64{400_300, 1}) {
@@ -96,9 +100,12 @@ func TestAppendedTogether(t *testing.T) {
 		put(t, s.Store, "cut.csv", "n,s\n7,seven", sdfs.Replace)
 		put(t, s.Store, "empty.csv", "", sdfs.Replace)
 		put(t, s.Store, "head.csv", "n,s", sdfs.Replace)
-		for name, want := range map[string]string{"cut.csv": "n,s\n7,seven\n" + rows, "empty.csv": text, "head.csv": text, "new.csv": text} {
+		for name, want := range map[string]string{
+			"cut.csv": "n,s\n7,seven\n" + rows, "empty.csv": text, "head.csv": text, "new.csv": text,
+		} {
 			for round := range 2 {
-				check(t, e.NewSession(nil).Run(t.Context(), "test", "FROM 'in.csv' INTO '"+name+"' (mode = 'append')", &recorder{}))
+				check(t, e.NewSession(nil).Run(t.Context(), "test",
+					"FROM 'in.csv' INTO '"+name+"' (mode = 'append')", &recorder{}))
 				if got := content(t, s.Store, name); got != want {
 					t.Errorf("%s, round %d: got\n%s", name, round, got)
 				}
@@ -131,7 +138,8 @@ func TestFailedTogether(t *testing.T) {
 		}
 		list, err := s.List(t.Context(), "")
 		check(t, err)
-		if names := each(list, func(i sdfs.FileInfo) string { return i.Name }); !slices.Equal(names, []string{"in.csv", "old.csv", "old/1.csv"}) {
+		if names := each(list, func(i sdfs.FileInfo) string { return i.Name }); !slices.Equal(names,
+			[]string{"in.csv", "old.csv", "old/1.csv"}) {
 			t.Errorf("there is %q", names)
 		}
 		if a, b := content(t, s.Store, "old.csv"), content(t, s.Store, "old/1.csv"); a != "n\n1\n" || b != a {
@@ -151,10 +159,15 @@ func TestFailedTogether(t *testing.T) {
 func TestNothingTogether(t *testing.T) {
 	several(t, 1000, func(t *testing.T, e *engine.Engine, s *sdfs.EmbeddedStore) {
 		put(t, s.Store, "in.csv", numbered(500), sdfs.Replace)
-		for _, query := range []string{"FROM 'in.csv' FILTER n < 0 TRANSFORM n, s", "FROM 'in.csv' FILTER n < 0 AGGREGATE count(*) AS n BY s TRANSFORM n, s", "FROM 'in.csv' AS a JOIN 'in.csv' AS b ON a.n = b.n FILTER a.s = b.s || 'x' TRANSFORM a.n AS n, b.s AS s"} {
+		for _, query := range []string{
+			"FROM 'in.csv' FILTER n < 0 TRANSFORM n, s",
+			"FROM 'in.csv' FILTER n < 0 AGGREGATE count(*) AS n BY s TRANSFORM n, s",
+			"FROM 'in.csv' AS a JOIN 'in.csv' AS b ON a.n = b.n FILTER a.s = b.s || 'x' TRANSFORM a.n AS n, b.s AS s",
+		} {
 			for name, want := range map[string]string{"e.csv": "n,s\n", "e.tsv": "n\ts\n", "e.jsonl": ""} {
 				for _, mode := range []string{"replace", "append", "append"} {
-					check(t, e.NewSession(nil).Run(t.Context(), "test", query+" INTO '"+name+"' (mode = '"+mode+"')", &recorder{}))
+					check(t, e.NewSession(nil).Run(t.Context(), "test",
+						query+" INTO '"+name+"' (mode = '"+mode+"')", &recorder{}))
 					info, err := s.Stat(t.Context(), name)
 					check(t, err)
 					if got := content(t, s.Store, name); got != want || info.Size != int64(len(want)) {
@@ -200,7 +213,8 @@ func TestBegunAtOnce(t *testing.T) {
 			var queries sync.WaitGroup
 			for who := range 3 {
 				queries.Go(func() {
-					src := fmt.Sprintf("FROM range(3) TRANSFORM value + %d AS n INTO '%s' (mode = 'append')", 10*who, name)
+					src := fmt.Sprintf("FROM range(3) TRANSFORM value + %d AS n INTO '%s' (mode = 'append')",
+						10*who, name)
 					if err := e.NewSession(nil).Run(t.Context(), "test", src, &recorder{}); err != nil {
 						t.Error(err)
 					}

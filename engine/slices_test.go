@@ -53,7 +53,8 @@ func (l *logFile) grow(t *testing.T, s *sdfs.Store, bytesMore int) {
 	l.there += len(more)
 	l.from = l.to
 	var err error
-	l.to, err = formats.WholeRowsEnd(t.Context(), input{bytes.NewReader([]byte(l.text[:l.there]))}, l.from, 0, l.name, connect.Options{Format: "csv"})
+	l.to, err = formats.WholeRowsEnd(t.Context(), input{bytes.NewReader([]byte(l.text[:l.there]))}, l.from, 0, l.name,
+		connect.Options{Format: "csv"})
 	check(t, err)
 }
 
@@ -92,7 +93,8 @@ func follow(t *testing.T, s *sdfs.Store, cfg engine.Config, epochs int) {
 			}
 			l.grow(t, s, more)
 		}
-		rows, err := enginetest.Run(t, cfg, nil, "test", source+"TRANSFORM _file, n, length(text) AS t, _line AS l, _offset AS o")
+		rows, err := enginetest.Run(t, cfg, nil, "test",
+			source+"TRANSFORM _file, n, length(text) AS t, _line AS l, _offset AS o")
 		check(t, err)
 		for row := range strings.Lines(rows) {
 			name, _, _ := strings.Cut(row, ",")
@@ -103,7 +105,8 @@ func follow(t *testing.T, s *sdfs.Store, cfg engine.Config, epochs int) {
 			complete += strings.Count(got[l.name], "\n")
 			l.from = 0
 		}
-		count, err := enginetest.Run(t, cfg, nil, "test", source+"AGGREGATE count(*) AS c") // cached counts of slices must not be used for the whole file
+		// cached counts of slices must not be used for the whole file
+		count, err := enginetest.Run(t, cfg, nil, "test", source+"AGGREGATE count(*) AS c")
 		check(t, err)
 		if want := fmt.Sprintf("c\n%d\n", complete); count != want {
 			t.Errorf("epoch %d: %q, want %q", i, count, want)
@@ -139,7 +142,9 @@ func TestSlices(t *testing.T) {
 				own.Opener = o
 				return run(ctx, g, &own, stats)
 			}
-			follow(t, s.Store, engine.Config{Files: s.Store, Remote: true, Parallelism: 3, SplitBytes: 50, Run: here}, 12)
+			follow(t, s.Store, engine.Config{
+				Files: s.Store, Remote: true, Parallelism: 3, SplitBytes: 50, Run: here,
+			}, 12)
 		})
 	}
 }

@@ -34,7 +34,8 @@ func TestRefusedPipes(t *testing.T) {
 	for _, tc := range []struct{ text, verbs, wrong string }{
 		{"PAR1", "(format = 'parquet') FOLLOW", "format parquet is read whole"},
 		{"", "(format = 'csv') FOLLOW", "is empty"},
-		{"n\n" + strings.Repeat("1234567890\n", 100_000) + "0.5\n", "(format = 'csv') AGGREGATE sum(n)", "value '0.5' is not INT"},
+		{"n\n" + strings.Repeat("1234567890\n", 100_000) + "0.5\n", "(format = 'csv') AGGREGATE sum(n)",
+			"value '0.5' is not INT"},
 	} {
 		t.Chdir(t.TempDir())
 		wait := pipeWith(t, "p", tc.text)
@@ -66,7 +67,8 @@ func TestStreamIntoPipe(t *testing.T) {
 // Globs and table listings ignore hidden files and FIFOs.
 func TestSpecialFilesAreNoTables(t *testing.T) {
 	t.Chdir(t.TempDir())
-	check(t, errors.Join(os.Mkdir("d", 0o700), os.WriteFile("d/a.csv", []byte("n\n1\n"), 0o600), os.WriteFile("d/.b.jsonl", []byte("{}\n"), 0o600)))
+	check(t, errors.Join(os.Mkdir("d", 0o700), os.WriteFile("d/a.csv", []byte("n\n1\n"), 0o600),
+		os.WriteFile("d/.b.jsonl", []byte("{}\n"), 0o600)))
 	if err := errors.Join(syscall.Mkfifo("p.csv", 0o600), syscall.Mkfifo("d/p.csv", 0o600)); err != nil {
 		t.Skip("no pipes here:", err)
 	}
@@ -85,7 +87,8 @@ func TestFollowedSocket(t *testing.T) {
 	if err := syscall.Mknod("s", syscall.S_IFSOCK|0o600, 0); err != nil {
 		t.Skip("no such files here:", err)
 	}
-	if _, err := enginetest.Run(t, engine.Config{}, nil, "test", "FROM './s' FOLLOW"); !isError(err, "./s: cannot be read") {
+	if _, err := enginetest.Run(t, engine.Config{}, nil, "test", "FROM './s' FOLLOW"); !isError(err,
+		"./s: cannot be read") {
 		t.Error(err)
 	}
 }

@@ -85,7 +85,8 @@ func oneCellWorkbook(t *testing.T, cell string) string {
 		"book/_rels/main.xml.rels", `<Relationships><Relationship Id="r" Target="..\data\sheet%201.xml"/>`+
 			`<Relationship Id="s" Type="x/sharedStrings" Target="strings.xml"/></Relationships>`,
 		"book/strings.xml", `<sst><si><t>v</t></si></sst>`,
-		"data/sheet 1.xml", `<worksheet><sheetData><row><c t="s"><v>0</v></c></row><row><c `+cell+`</c></row></sheetData></worksheet>`)
+		"data/sheet 1.xml", `<worksheet><sheetData><row><c t="s"><v>0</v></c></row><row><c `+cell+
+			`</c></row></sheetData></worksheet>`)
 }
 
 func TestSpreadsheetFiles(t *testing.T) {
@@ -98,7 +99,8 @@ func TestSpreadsheetFiles(t *testing.T) {
 	}{
 		"fixed-width CSV": {
 			files:  files{"t.csv": "id ,name ,day\n1  ,Ann  ,2026-01-05 \n22 ,Bert ,           \n"},
-			script: "FROM './t.csv' EXTEND id + 1 AS n, typeof(day) AS t", want: "id,name,day,n,t\n1,Ann,2026-01-05,2,DATE\n22,Bert,,23,DATE\n",
+			script: "FROM './t.csv' EXTEND id + 1 AS n, typeof(day) AS t",
+			want:   "id,name,day,n,t\n1,Ann,2026-01-05,2,DATE\n22,Bert,,23,DATE\n",
 		},
 		"one padded number leaves text alone": {
 			files:  files{"t.csv": "n,s\n1,a \n2 ,b \n3,c\nNA ,d\n5,e\n"},
@@ -113,7 +115,8 @@ func TestSpreadsheetFiles(t *testing.T) {
 			script: "FROM './t.csv' SET n = n + 1", want: "s,n\nabc ,2\nb,23\n",
 		},
 		"aligned text below a header without padding": {
-			files: files{"t.csv": "s,n\nAnn  ,  1\nBert , 22\n"}, script: "FROM './t.csv'", want: "s,n\nAnn,1\nBert,22\n",
+			files: files{"t.csv": "s,n\nAnn  ,  1\nBert , 22\n"}, script: "FROM './t.csv'",
+			want: "s,n\nAnn,1\nBert,22\n",
 		},
 		"a header with one name above text": {
 			files:  files{"t.csv": "Full name,,\nAnn Lee,Bonn,Sales\nBo Li,Paris,Legal\nCy Fox,Rome,Audit\n"},
@@ -137,17 +140,20 @@ func TestSpreadsheetFiles(t *testing.T) {
 		},
 		"rows with more delimiters than the header": {
 			files:  files{"t.csv": "Bank;\n\nday;amount\n2026-01-05;1;;\n2026-01-06;2;;\n"},
-			script: "FROM './t.csv' TRANSFORM day, amount", want: "day,amount\n2026-01-05,1\n2026-01-06,2\n", notice: "skip = 2",
+			script: "FROM './t.csv' TRANSFORM day, amount", want: "day,amount\n2026-01-05,1\n2026-01-06,2\n",
+			notice: "skip = 2",
 		},
 		"such a header with a comment mark": {
 			files:  files{"t.csv": "# Bank\n#day;#amount\n2026-01-05;1;\n2026-01-06;2;\n"},
 			script: "FROM './t.csv'", want: "#day,#amount,column2\n2026-01-05,1,\n2026-01-06,2,\n",
 		},
 		"a first line that looks like the rows": {
-			files: files{"t.csv": "AB-x1\nAB-y2\nAB-zz\nAB-33\n"}, script: "FROM './t.csv' LIMIT 0", want: "AB-x1\n", notice: "header = false",
+			files: files{"t.csv": "AB-x1\nAB-y2\nAB-zz\nAB-33\n"}, script: "FROM './t.csv' LIMIT 0", want: "AB-x1\n",
+			notice: "header = false",
 		},
 		"a delimiter that only ends lines": {
-			files: files{"t.csv": "1, I;\n2, L;\n3, I;\n"}, script: "FROM './t.csv' LIMIT 0", want: "column0,column1\n", notice: "delimiter = ','",
+			files: files{"t.csv": "1, I;\n2, L;\n3, I;\n"}, script: "FROM './t.csv' LIMIT 0", want: "column0,column1\n",
+			notice: "delimiter = ','",
 		},
 		"truncated gzip with padding": {
 			files:  files{"t.csv.gz": padded[:len(padded)-100]},
@@ -155,7 +161,8 @@ func TestSpreadsheetFiles(t *testing.T) {
 		},
 		"the chosen member is named": {
 			files:  files{"t.zip": zipArchive(t, "data.txt", "id\n1\n", "codes.csv", "code\nA\n")},
-			script: "FROM './t.zip'", want: "code\nA\n", notice: "read codes.csv from the archive; (member = 'data.txt')",
+			script: "FROM './t.zip'", want: "code\nA\n",
+			notice: "read codes.csv from the archive; (member = 'data.txt')",
 		},
 		"a glob of archives": {
 			files:  files{"a.zip": zipArchive(t, "a.csv", "id\n1\n"), "b.zip": zipArchive(t, "b.csv", "id\n2\n")},
@@ -169,8 +176,10 @@ func TestSpreadsheetFiles(t *testing.T) {
 			files:  files{"a.zip": zipArchive(t, "a.csv", "id\n1\n"), "b.zip": zipArchive(t, "b.json", "{}")},
 			script: "FROM './*.zip'", err: "files of one format",
 		},
-		"a workbook in an archive": {files: files{"a.zip": zipArchive(t, "a.xlsx", number)}, script: "FROM './a.zip'", want: "v\n2.5\n"},
-		"text in a later workbook": {files: files{"a.xlsx": number, "b.xlsx": text}, script: "FROM './*.xlsx' SORT v", want: "v\n1.10\n2.5\n"},
+		"a workbook in an archive": {files: files{"a.zip": zipArchive(t, "a.xlsx", number)}, script: "FROM './a.zip'",
+			want: "v\n2.5\n"},
+		"text in a later workbook": {files: files{"a.xlsx": number, "b.xlsx": text}, script: "FROM './*.xlsx' SORT v",
+			want: "v\n1.10\n2.5\n"},
 		"a workbook is read back": {
 			files: files{"t.csv": "n,t,d\n9007199254740993,2026-01-31T10:00:00.123456Z,1850-01-01\n,,\n" +
 				"-1,2300-01-01T00:00:00.000001Z,2026-01-31\n,,\n"},
@@ -178,14 +187,16 @@ func TestSpreadsheetFiles(t *testing.T) {
 			want: "n,t,d\n9007199254740993,2026-01-31T10:00:00.123456Z,1850-01-01\n,,\n" +
 				"-1,2300-01-01T00:00:00.000001Z,2026-01-31\n,,\n",
 		},
-		"no upsert into a workbook": {script: "TRANSFORM 1 AS id INTO './t.xlsx' (key = id)", err: "key cannot update a workbook"},
-		"no macros":                 {script: "TRANSFORM 1 AS id INTO './t.xlsm'", err: "with macros"},
+		"no upsert into a workbook": {script: "TRANSFORM 1 AS id INTO './t.xlsx' (key = id)",
+			err: "key cannot update a workbook"},
+		"no macros": {script: "TRANSFORM 1 AS id INTO './t.xlsm'", err: "with macros"},
 		"escape_formulas": {
 			files:  files{"t.csv": "=a,n\n=1,-1\n+x,2\n-x,3\n@x,4\n\" =x\",5\n\"\tx\",6\nx=1,7\nx;=1,8\n\"\",9\n"},
 			script: "FROM './t.csv' INTO './o.txt' (format = 'csv', escape_formulas = true); FROM './o.txt' SET line = replace(line, '\"', '~')",
 			want:   "line\n\"~'=a~,n\"\n\"~'=1~,-1\"\n\"~'+x~,2\"\n\"~'-x~,3\"\n\"~'@x~,4\"\n\"~' =x~,5\"\n\"~'\tx~,6\"\n\"x=1,7\"\n\"~x;=1~,8\"\n\"~~,9\"\n",
 		},
-		"no escaped keys": {script: "TRANSFORM 1 AS id INTO './t.csv' (key = id, escape_formulas = true)", err: "cannot be combined"},
+		"no escaped keys": {script: "TRANSFORM 1 AS id INTO './t.csv' (key = id, escape_formulas = true)",
+			err: "cannot be combined"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rows, notices, err := runOnFiles(t, tt.files, tt.script)
@@ -225,7 +236,8 @@ func TestWrittenCells(t *testing.T) {
 
 func TestFailedWorkbookKeepsTheOldFile(t *testing.T) {
 	_, _, err := runOnFiles(t, map[string]string{"t.xlsx": "old"}, "TRANSFORM repeat('x', 32768) AS s INTO './t.xlsx'")
-	if old, _ := os.ReadFile("t.xlsx"); err == nil || !strings.Contains(err.Error(), "32767 characters") || string(old) != "old" {
+	if old, _ := os.ReadFile("t.xlsx"); err == nil || !strings.Contains(err.Error(), "32767 characters") ||
+		string(old) != "old" {
 		t.Errorf("%v; the file has %.20q", err, old)
 	}
 }

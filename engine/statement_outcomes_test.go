@@ -20,7 +20,10 @@ import (
 func TestStatementOutcomes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, errors.Join(os.Mkdir("sales", 0o700), os.Mkdir("other", 0o700)))
-	for name, text := range map[string]string{"sales/1.csv": "n\n1\n", "sales/2.csv": "n\n2\n", "other/1.jsonl": "{}\n", "a[1].csv": "n\n5\n", "a1.csv": "n\n6\n"} {
+	for name, text := range map[string]string{
+		"sales/1.csv": "n\n1\n", "sales/2.csv": "n\n2\n", "other/1.jsonl": "{}\n", "a[1].csv": "n\n5\n",
+		"a1.csv": "n\n6\n",
+	} {
 		check(t, os.WriteFile(name, []byte(text), 0o600))
 	}
 	e := engine.New(Store(disks.New()))
@@ -31,7 +34,8 @@ func TestStatementOutcomes(t *testing.T) {
 		{text: "SELECT sum(n) AS s FROM sales", want: "s\n3\n"},
 		{text: "SELECT * FROM nothing", wrong: "\"nothing\""},
 		{text: "FROM './a[1].csv'", want: "n\n5\n"},
-		{text: "FROM system.functions FILTER name = 'lower' TRANSFORM name, category", want: "name,category\nlower,text\n"},
+		{text: "FROM system.functions FILTER name = 'lower' TRANSFORM name, category",
+			want: "name,category\nlower,text\n"},
 		{text: "FROM system.logs", wrong: "system.logs"},
 		{text: "FROM 'system/logs/**/*.jsonl'", want: "own\n1\n"},
 		{text: "EXPLAIN ANALYZE FROM range(2) TRANSFORM ('x' || value)::INT", wrong: "cannot read 'x0' as INT"},
@@ -49,9 +53,12 @@ func TestStatementOutcomes(t *testing.T) {
 // A runtime error includes the statement's position, unless the statement is the whole script.
 func TestPlaceOfFailedStatement(t *testing.T) {
 	s := engine.New(engine.Config{}).NewSession(nil)
-	for want, at := range map[string]lexer.Position{"column": {Line: 1, Column: 1}, "f:3:1: column": {Line: 3, Column: 1}, "f:1:9: column": {Line: 1, Column: 9}} {
+	for want, at := range map[string]lexer.Position{
+		"column": {Line: 1, Column: 1}, "f:3:1: column": {Line: 3, Column: 1}, "f:1:9: column": {Line: 1, Column: 9},
+	} {
 		at.Filename = "f"
-		if err := s.RunPart(t.Context(), at, "FROM range(1) TRANSFORM ('x' || value)::INT", &recorder{}); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if err := s.RunPart(t.Context(), at, "FROM range(1) TRANSFORM ('x' || value)::INT", &recorder{}); err == nil ||
+			!strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v: %v", at, err)
 		}
 	}
@@ -62,7 +69,8 @@ func TestInsertedRowsAreCounted(t *testing.T) {
 	e := engine.New(Store(prepareDisk(t, "FROM range(3) TEE INTO 'c.csv' TEE INTO 'p.parquet' TEE INTO 'a.arrow' INTO 'from.parquet'")))
 	for _, table := range []string{"c", "p"} {
 		h := &recorder{}
-		check(t, e.NewSession(nil).Run(t.Context(), "test", "INSERT INTO "+table+" SELECT * FROM 'from.parquet' UNION ALL SELECT 7", h))
+		check(t, e.NewSession(nil).Run(t.Context(), "test",
+			"INSERT INTO "+table+" SELECT * FROM 'from.parquet' UNION ALL SELECT 7", h))
 		if got := h.rows(); !slices.Equal(got, []int64{4}) {
 			t.Errorf("%s: %v rows", table, got)
 		}
@@ -91,7 +99,8 @@ func (*closedPager) Commit() error                             { return connect.
 // It is not an error if the caller stops reading just as the result ends.
 func TestReaderLeavesAtTheEnd(t *testing.T) {
 	h := &closedPager{}
-	if err := engine.New(engine.Config{}).NewSession(nil).Run(t.Context(), "test", "FROM range(2)", h); err != nil || len(h.sums) != 1 {
+	if err := engine.New(engine.Config{}).NewSession(nil).Run(t.Context(), "test", "FROM range(2)", h); err != nil ||
+		len(h.sums) != 1 {
 		t.Errorf("%v, %v", err, h.sums)
 	}
 }

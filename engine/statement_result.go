@@ -40,7 +40,8 @@ type heldRows struct {
 // begin starts the result if it has not started yet.
 func (r *statementResult) begin(h Handler, schema types.Schema) error {
 	if r.started && !r.schema.Equal(schema) {
-		return errors.New("an input file was replaced while the query was starting and now has different columns; run the query again")
+		return errors.New("an input file was replaced while the query was starting and now has different columns; " +
+			"run the query again")
 	}
 	r.handler, r.schema = h, schema
 	if r.holds || r.late {

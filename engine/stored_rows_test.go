@@ -29,7 +29,8 @@ func TestRowsOfClientAreNotStored(t *testing.T) {
 			failed = true
 			return errBroken
 		})
-		sink, err := s.engine().NewSession(nil).StoreRows(t.Context(), "sent.parquet", types.Schema{{Name: "n", Type: types.INT}})
+		sink, err := s.engine().NewSession(nil).StoreRows(t.Context(), "sent.parquet",
+			types.Schema{{Name: "n", Type: types.INT}})
 		if err == nil {
 			err = errors.Join(sink.Write([]arrow.Array{rows}, rows.Len()), sink.Commit())
 		}

@@ -60,7 +60,8 @@ func TestStreamIntoObjects(t *testing.T) {
 			seed := rnd.Uint64()
 			t.Run(q.verbs, func(t *testing.T) {
 				t.Parallel() // most of the time is spent in retry backoff
-				streamIntoFailingObjects(t, rand.New(rand.NewPCG(seed, uint64(round))), cuts, round, q.verbs, q.into, want)
+				streamIntoFailingObjects(t, rand.New(rand.NewPCG(seed, uint64(round))), cuts, round,
+					q.verbs, q.into, want)
 			})
 		}
 	}
@@ -68,7 +69,9 @@ func TestStreamIntoObjects(t *testing.T) {
 
 // streamIntoFailingObjects runs a stream to completion and compares the rows in the objects with
 // want.
-func streamIntoFailingObjects(t *testing.T, rnd *rand.Rand, cuts []int64, round int, verbs, into string, want []string) {
+func streamIntoFailingObjects(
+	t *testing.T, rnd *rand.Rand, cuts []int64, round int, verbs, into string, want []string,
+) {
 	objects, disk, crashes := objectstore.Start(t), disks.New(), 0
 	var mu sync.Mutex
 	objects.Before = func(_ http.ResponseWriter, r *http.Request) (answered, dropAnswer bool) {
@@ -97,7 +100,8 @@ func streamIntoFailingObjects(t *testing.T, rnd *rand.Rand, cuts []int64, round 
 		}
 	}
 	if got := rowsOf(t, objects.Objects("b/")); !slices.Equal(got, want) {
-		t.Fatalf("%s, round %d, %d crashes: %d rows, want %d\n%q\n%q", into, round, crashes, len(got), len(want), got, want)
+		t.Fatalf("%s, round %d, %d crashes: %d rows, want %d\n%q\n%q",
+			into, round, crashes, len(got), len(want), got, want)
 	}
 	for name := range contents(t, disk) {
 		if strings.Contains(name, "outbox") {

@@ -41,7 +41,8 @@ func (s *storedStream) add(rows string) *storedStream {
 }
 
 func (s *storedStream) engine() *engine.Engine {
-	return engine.New(engine.WithCuts(engine.Config{Files: s.store, Parallelism: 1}, func(string) []int64 { return []int64{int64(len(s.text))} }))
+	return engine.New(engine.WithCuts(engine.Config{Files: s.store, Parallelism: 1},
+		func(string) []int64 { return []int64{int64(len(s.text))} }))
 }
 
 func (s *storedStream) query(text string) error {
@@ -50,7 +51,9 @@ func (s *storedStream) query(text string) error {
 }
 
 func (s *storedStream) job(text string) error {
-	return s.engine().RunJob(s.t.Context(), engine.Job{Text: text, Folder: countsFolder, Report: func(now engine.JobStatus) { s.last = now }})
+	return s.engine().RunJob(s.t.Context(), engine.Job{
+		Text: text, Folder: countsFolder, Report: func(now engine.JobStatus) { s.last = now },
+	})
 }
 
 func (s *storedStream) names(pattern string) []string {
@@ -62,7 +65,8 @@ func (s *storedStream) names(pattern string) []string {
 // has checks the concatenated contents of the files that match a glob.
 func (s *storedStream) has(pattern, want string) {
 	s.t.Helper()
-	if got := strings.Join(each(s.names(pattern), func(name string) string { return content(s.t, s.own.Store, name) }), ""); got != want {
+	if got := strings.Join(each(s.names(pattern), func(name string) string { return content(s.t, s.own.Store, name) }),
+		""); got != want {
 		s.t.Errorf("%s has %q, not %q", pattern, got, want)
 	}
 }
@@ -119,7 +123,8 @@ func TestDamagedState(t *testing.T) {
 		s := newStoredStream(t, "n\n1\n")
 		check(t, s.job(text))
 		put(t, s.own.Store, name, "nonsense", sdfs.Replace)
-		if err := s.add("1\n").job("/* another text */ " + text); !isError(err, name) || isError(err, "later rainsql") || isError(err, "other figures") {
+		if err := s.add("1\n").job("/* another text */ " + text); !isError(err, name) ||
+			isError(err, "later rainsql") || isError(err, "other figures") {
 			t.Errorf("%s: %v", name, err)
 		}
 		s.has("out.csv", "n,c\n1,1\n")
@@ -142,7 +147,8 @@ func TestJobBeginsToRoll(t *testing.T) {
 func TestDeliveredFileIsGone(t *testing.T) {
 	s := newStoredStream(t, "n\n1\n")
 	s.gate.SetGate(func(int, string) error {
-		if waiting := s.names(countsFolder + "outbox/**"); len(waiting) > 0 && strings.Contains(content(t, s.own.Store, countsFolder+"frontier"), `"Done":1`) {
+		if waiting := s.names(countsFolder + "outbox/**"); len(waiting) > 0 &&
+			strings.Contains(content(t, s.own.Store, countsFolder+"frontier"), `"Done":1`) {
 			return s.own.Remove(t.Context(), waiting...)
 		}
 		return nil
@@ -191,7 +197,10 @@ func TestJobLosesHome(t *testing.T) {
 	close(drain)
 	for _, step := range []struct{ home, wrong string }{{dir, ""}, {"", "the home directory is not known"}} {
 		t.Setenv("HOME", step.home)
-		job := engine.Job{Text: "FROM '~/n.csv' FOLLOW INTO 'out.csv'", Folder: countsFolder, Drain: drain, Report: func(engine.JobStatus) {}}
+		job := engine.Job{
+			Text: "FROM '~/n.csv' FOLLOW INTO 'out.csv'", Folder: countsFolder, Drain: drain,
+			Report: func(engine.JobStatus) {},
+		}
 		if err := engine.New(engine.Config{Files: s.store}).RunJob(t.Context(), job); !isError(err, step.wrong) {
 			t.Errorf("at home in %q: %v", step.home, err)
 		}

@@ -51,9 +51,11 @@ func TestEventTimeBehindVerbs(t *testing.T) {
 		{"FROM './lines.txt' FOLLOW EVENT TIME at WATERMARK 5s " + parse + minutes, three},
 		{"FROM './lines.txt' FOLLOW EVENT TIME at WATERMARK 5s LATE INTO './late.csv' " + text + minutes, three},
 		{"FROM './lines.txt' FOLLOW " + parse + minutes, three},
-		{"FROM './lines.txt' FOLLOW " + parse + "TRANSFORM at, level EVENT TIME at FILTER level = 'ERROR' " + minutes, "10:00=2\n10:01=1\n"},
+		{"FROM './lines.txt' FOLLOW " + parse + "TRANSFORM at, level EVENT TIME at FILTER level = 'ERROR' " + minutes,
+			"10:00=2\n10:01=1\n"},
 		{"LET p = (FROM './lines.txt' FOLLOW " + parse + " TRANSFORM at); FROM p EVENT TIME at " + minutes, three},
-		{"FROM './lines.txt' FOLLOW EVENT TIME t " + parse + "RENAME at AS t FILTER host IS NOT NULL " + strings.Replace(minutes, "at,", "t,", 1), three},
+		{"FROM './lines.txt' FOLLOW EVENT TIME t " + parse + "RENAME at AS t FILTER host IS NOT NULL " +
+			strings.Replace(minutes, "at,", "t,", 1), three},
 		{"FROM './lines.txt' FOLLOW EVENT TIME at EXTEND TRY_CAST(left(line, 19) AS TIMESTAMP) AS at " + minutes, three},
 		{"FROM './s.jsonl' FOLLOW EVENT TIME ts RENAME ts AS at " + minutes, two},
 		{"FROM './f.jsonl' FOLLOW EVENT TIME ts RENAME ts AS at " + minutes, two},
@@ -90,21 +92,26 @@ func TestEventTimeBehindVerbs(t *testing.T) {
 // An all-digit date is not mistaken for a Unix timestamp, and the suggested fix parses it.
 func TestDatesOfDigits(t *testing.T) {
 	t.Chdir(t.TempDir())
-	for value, form := range map[string]string{"20260101100000": "%Y%m%d%H%M%S", "202601011000": "%Y%m%d%H%M", "20260101": "%Y%m%d"} {
+	for value, form := range map[string]string{
+		"20260101100000": "%Y%m%d%H%M%S", "202601011000": "%Y%m%d%H%M", "20260101": "%Y%m%d",
+	} {
 		if err := os.WriteFile("t.csv", []byte("at\n"+value+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		made := "SET at = strptime(at::STRING, '" + form + "') EVENT TIME at"
 		for _, options := range []string{"", " (columns = (at STRING))"} {
 			from := "FROM './t.csv'" + options + " "
-			if got, err := enginetest.Run(t, engine.Config{}, nil, "test", from+"EVENT TIME at"); err == nil || !strings.Contains(err.Error(), made) {
+			if got, err := enginetest.Run(t, engine.Config{}, nil, "test", from+"EVENT TIME at"); err == nil ||
+				!strings.Contains(err.Error(), made) {
 				t.Errorf("%s%s: %q, and the error has no hint: %v", value, options, got, err)
 			}
-			if got, err := enginetest.Run(t, engine.Config{}, nil, "test", from+made); err != nil || !strings.HasPrefix(got, "at\n2026-01-01T") {
+			if got, err := enginetest.Run(t, engine.Config{}, nil, "test", from+made); err != nil ||
+				!strings.HasPrefix(got, "at\n2026-01-01T") {
 				t.Errorf("%s%s: the hint gives %q: %v", value, options, got, err)
 			}
 		}
-		if got, err := enginetest.Run(t, engine.Config{}, nil, "test", "FROM './t.csv' (columns = (at TIMESTAMP))"); err == nil {
+		if got, err := enginetest.Run(t, engine.Config{}, nil, "test",
+			"FROM './t.csv' (columns = (at TIMESTAMP))"); err == nil {
 			t.Errorf("%s is read as %q", value, got)
 		}
 	}
@@ -122,7 +129,8 @@ func TestLateIntoKeepsText(t *testing.T) {
 		}
 		cfg := engine.WithCuts(engine.Config{}, func(string) []int64 { return []int64{int64(len(c.text))} })
 		late := "late-" + c.name + ".csv"
-		if _, err := enginetest.Run(t, cfg, nil, "test", "FROM './"+c.name+"' FOLLOW EVENT TIME at LATE INTO './"+late+"' AGGREGATE count(*) AS n BY tumble(at, 1m)"); err != nil {
+		if _, err := enginetest.Run(t, cfg, nil, "test", "FROM './"+c.name+"' FOLLOW EVENT TIME at LATE INTO './"+late+
+			"' AGGREGATE count(*) AS n BY tumble(at, 1m)"); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := os.ReadFile(late); err != nil || string(got) != c.want {
@@ -145,21 +153,33 @@ func TestRowsAddUp(t *testing.T) {
 		query string
 		want  engine.StreamCounts
 	}{
-		{"FOLLOW EVENT TIME at LATE INTO 'late.csv'" + window, engine.StreamCounts{Read: 8, Used: 5, Late: 1, Untimed: 2, Ahead: 1}},
-		{"FOLLOW EVENT TIME at TEE INTO 'tee.csv' FILTER k <> 'b'" + window, engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 2, Ahead: 1}},
-		{"FOLLOW FILTER k <> 'b' EVENT TIME at" + window, engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 1, Ahead: 1}},
-		{"FOLLOW FILTER k <> 'b'" + window, engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 2, Ahead: 1}}, // as if EVENT TIME came directly after FOLLOW
-		{"FOLLOW EXTEND [1, 2] AS list UNNEST list AS i FILTER i = 1 EVENT TIME at" + window, engine.StreamCounts{Read: 8, Used: 5, Late: 1, Untimed: 2, Ahead: 1}},
-		{"FOLLOW EVENT TIME at EVENT TIME at" + window, engine.StreamCounts{Read: 8, Used: 5, Late: 1, Untimed: 2, Ahead: 1}},
-		{"FOLLOW EVENT TIME at FILTER k <> 'b' EVENT TIME at" + window, engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 1, Ahead: 1}},
-		{"FOLLOW EVENT TIME at EXTEND [1, 2] AS list UNNEST list AS i FILTER i = 1 EVENT TIME at" + window, engine.StreamCounts{Read: 8, Used: 5, Late: 1, Untimed: 2, Ahead: 1}},
+		{"FOLLOW EVENT TIME at LATE INTO 'late.csv'" + window,
+			engine.StreamCounts{Read: 8, Used: 5, Late: 1, Untimed: 2, Ahead: 1}},
+		{"FOLLOW EVENT TIME at TEE INTO 'tee.csv' FILTER k <> 'b'" + window,
+			engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 2, Ahead: 1}},
+		{"FOLLOW FILTER k <> 'b' EVENT TIME at" + window,
+			engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 1, Ahead: 1}},
+		// as if EVENT TIME came directly after FOLLOW
+		{"FOLLOW FILTER k <> 'b'" + window, engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 2, Ahead: 1}},
+		{"FOLLOW EXTEND [1, 2] AS list UNNEST list AS i FILTER i = 1 EVENT TIME at" + window,
+			engine.StreamCounts{Read: 8, Used: 5, Late: 1, Untimed: 2, Ahead: 1}},
+		{"FOLLOW EVENT TIME at EVENT TIME at" + window,
+			engine.StreamCounts{Read: 8, Used: 5, Late: 1, Untimed: 2, Ahead: 1}},
+		{"FOLLOW EVENT TIME at FILTER k <> 'b' EVENT TIME at" + window,
+			engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 1, Ahead: 1}},
+		{"FOLLOW EVENT TIME at EXTEND [1, 2] AS list UNNEST list AS i FILTER i = 1 EVENT TIME at" + window,
+			engine.StreamCounts{Read: 8, Used: 5, Late: 1, Untimed: 2, Ahead: 1}},
 		{"FOLLOW EVENT TIME at AHEAD 36500d" + window, engine.StreamCounts{Read: 8, Used: 5, Late: 1, Untimed: 2}},
-		{"FOLLOW EVENT TIME at AGGREGATE count(*) AS n BY k INTO 'o.csv'", engine.StreamCounts{Read: 8, Used: 8, Ahead: 1}},
+		{"FOLLOW EVENT TIME at AGGREGATE count(*) AS n BY k INTO 'o.csv'",
+			engine.StreamCounts{Read: 8, Used: 8, Ahead: 1}},
 		{"FOLLOW EVENT TIME at INTO 'o.csv'", engine.StreamCounts{Read: 8, Used: 8, Ahead: 1}},
 	} {
 		var last engine.JobStatus
-		e := engine.New(engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: t.TempDir()}}, func(string) []int64 { return []int64{cut, int64(len(text))} }))
-		err := e.RunJob(t.Context(), engine.Job{Text: "FROM './c.csv' " + c.query, Folder: "system/jobs/1/", Report: func(s engine.JobStatus) { last = s }})
+		e := engine.New(engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: t.TempDir()}},
+			func(string) []int64 { return []int64{cut, int64(len(text))} }))
+		err := e.RunJob(t.Context(), engine.Job{
+			Text: "FROM './c.csv' " + c.query, Folder: "system/jobs/1/", Report: func(s engine.JobStatus) { last = s },
+		})
 		if err = errors.Join(err, e.Close()); err != nil {
 			t.Fatal(err)
 		}
@@ -179,15 +199,20 @@ func TestUnusedRowsAreTold(t *testing.T) {
 		want []string
 	}{
 		{"2026-01-01 10:00:00\n2026-01-01 10:02:00\n", []string{"read 2 rows"}},
-		{"2026-01-01 10:00:00\n\n2026-01-01 10:02:00\n", []string{"1 row had no event time and went into no window; use LATE INTO to keep such rows", "read 3 rows, 1 without an event time"}},
+		{"2026-01-01 10:00:00\n\n2026-01-01 10:02:00\n", []string{
+			"1 row had no event time and went into no window; use LATE INTO to keep such rows", "read 3 rows, 1 without an event time",
+		}},
 	} {
 		text := "at,n\n" + strings.ReplaceAll(c.rows, "\n", ",1\n")
 		if err := os.WriteFile("t.csv", []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		cfg := engine.WithCuts(engine.Config{Parallelism: 1}, func(string) []int64 { return []int64{int64(len(text)) / 2, int64(len(text))} })
+		cfg := engine.WithCuts(engine.Config{Parallelism: 1}, func(string) []int64 {
+			return []int64{int64(len(text)) / 2, int64(len(text))}
+		})
 		e, h := engine.New(cfg), &recorder{}
-		err := e.NewSession(nil).Run(t.Context(), "test", "SET checkpoint_interval = 0s; FROM './t.csv' (columns = (at TIMESTAMP)) FOLLOW EVENT TIME at WATERMARK 5s AGGREGATE count(*) AS c BY tumble(at, 1m)", h)
+		err := e.NewSession(nil).Run(t.Context(), "test",
+			"SET checkpoint_interval = 0s; FROM './t.csv' (columns = (at TIMESTAMP)) FOLLOW EVENT TIME at WATERMARK 5s AGGREGATE count(*) AS c BY tumble(at, 1m)", h)
 		if err := errors.Join(err, e.Close()); err != nil {
 			t.Fatal(err)
 		}

@@ -62,13 +62,18 @@ func TestFirstStreams(t *testing.T) {
 		if err := store.Append(t.Context(), "in.csv", []byte(row)); err != nil {
 			t.Fatal(err)
 		}
-		for _, query := range []string{"AGGREGATE sum(n) AS n, count(*) AS c BY k INTO 'out.csv'", "FILTER n > 1 INTO 'rows.csv'"} {
-			if err := e.NewSession(nil).Run(t.Context(), "test", "SET time_limit = 300ms; FROM 'in.csv' FOLLOW "+query, &recorder{}); err != nil {
+		for _, query := range []string{
+			"AGGREGATE sum(n) AS n, count(*) AS c BY k INTO 'out.csv'", "FILTER n > 1 INTO 'rows.csv'",
+		} {
+			if err := e.NewSession(nil).Run(t.Context(), "test", "SET time_limit = 300ms; FROM 'in.csv' FOLLOW "+query,
+				&recorder{}); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	for name, want := range map[string]string{"out.csv": "k,n,c\na,6,2\nb,2,1\nc,7,1\n", "rows.csv": "k,n\nb,2\na,5\nc,7\n"} {
+	for name, want := range map[string]string{
+		"out.csv": "k,n,c\na,6,2\nb,2,1\nc,7,1\n", "rows.csv": "k,n\nb,2\na,5\nc,7\n",
+	} {
 		got, err := enginetest.Run(t, engine.Config{Files: store.Store}, nil, "test", "FROM '"+name+"'")
 		if err != nil || got != want {
 			t.Errorf("%s has %q, not %q: %v", name, got, want, err)
@@ -93,7 +98,8 @@ func TestKeptRows(t *testing.T) {
 			t.Fatal(err)
 		}
 		const query = "FROM 'in.csv' FOLLOW AGGREGATE count(DISTINCT n) AS d, median(n) AS m, list(n) AS l, mode(n) AS o, count(*) AS c BY k INTO 'out.jsonl'"
-		if err := e.NewSession(nil).Run(t.Context(), "test", "SET time_limit = 500ms; "+query, &recorder{}); err != nil {
+		if err := e.NewSession(nil).Run(t.Context(), "test", "SET time_limit = 500ms; "+query,
+			&recorder{}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -110,10 +116,17 @@ func TestStateOfValues(t *testing.T) {
 	if err := os.WriteFile("in.csv", []byte("k,n,s\n"+strings.Repeat(row, 100_000)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, calls := range []string{"count(DISTINCT n) AS d, count(*) AS c", "list(DISTINCT s) AS l", "mode(s) AS m", "median(n) AS m", "quantile_disc(s, 0.5) AS q", "string_agg(DISTINCT s) AS t"} {
+	for _, calls := range []string{
+		"count(DISTINCT n) AS d, count(*) AS c", "list(DISTINCT s) AS l", "mode(s) AS m", "median(n) AS m",
+		"quantile_disc(s, 0.5) AS q", "string_agg(DISTINCT s) AS t",
+	} {
 		var last engine.JobStatus
-		e := engine.New(engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: t.TempDir()}}, func(string) []int64 { return []int64{300_000, 600_006} }))
-		err := e.RunJob(t.Context(), engine.Job{Text: "FROM './in.csv' FOLLOW AGGREGATE " + calls + " BY k INTO 'out.jsonl'", Folder: "system/jobs/1/", Report: func(s engine.JobStatus) { last = s }})
+		e := engine.New(engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: t.TempDir()}},
+			func(string) []int64 { return []int64{300_000, 600_006} }))
+		err := e.RunJob(t.Context(), engine.Job{
+			Text: "FROM './in.csv' FOLLOW AGGREGATE " + calls + " BY k INTO 'out.jsonl'", Folder: "system/jobs/1/",
+			Report: func(s engine.JobStatus) { last = s },
+		})
 		if err = errors.Join(err, e.Close()); err != nil {
 			t.Fatal(err)
 		}

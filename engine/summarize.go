@@ -56,7 +56,9 @@ func (s *Session) summarize(ctx context.Context, cat *catalog, m *analyze.Summar
 // newSummary returns an empty SUMMARIZE result.
 func newSummary() listing.Table {
 	table := listing.NewTextTable("column_name", "column_type")
-	for _, name := range []string{"min", "max", "approx_unique", "avg", "std", "q25", "q50", "q75", "count", "null_percentage"} {
+	for _, name := range []string{
+		"min", "max", "approx_unique", "avg", "std", "q25", "q50", "q75", "count", "null_percentage",
+	} {
 		t := types.STRING
 		switch name {
 		case "approx_unique", "count":

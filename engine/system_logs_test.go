@@ -35,7 +35,8 @@ func TestSystemLogs(t *testing.T) {
 		query, want string
 		files       int
 	}{
-		{"SORT node, line TRANSFORM line, level, node, file, service, address, method, path, status, bytes, duration", "line,level,node,file,service,address,method,path,status,bytes,duration\n" + all, 3},
+		{"SORT node, line TRANSFORM line, level, node, file, service, address, method, path, status, bytes, duration",
+			"line,level,node,file,service,address,method,path,status,bytes,duration\n" + all, 3},
 		{"FILTER status = 404 TRANSFORM text", "text\nsold\n", 3},
 		{"FILTER duration = 0 TRANSFORM bytes, duration", "bytes,duration\n0,0.0\n", 3},
 		{"FILTER service IN ('shop', 'none') AND node = 'n2' TRANSFORM node, line", "node,line\nn2,1\n", 1},
@@ -80,7 +81,9 @@ func TestSystemLogsOfBrokenStore(t *testing.T) {
 			}
 			return nil
 		})
-		e := engine.New(engine.Config{Files: store, Remote: true, Run: (&fakeCluster{files: store}).run, Parallelism: 1})
+		e := engine.New(engine.Config{
+			Files: store, Remote: true, Run: (&fakeCluster{files: store}).run, Parallelism: 1,
+		})
 		_, err = ask(t, e, "FROM system.logs FILTER node = 'n1' TRANSFORM text, status")
 		return calls, errors.Join(err, e.Close())
 	}
@@ -103,7 +106,8 @@ func TestFollowedSystemLogs(t *testing.T) {
 	for name, text := range shippedLines {
 		put(t, far.files, name, text, sdfs.Replace)
 	}
-	if got, err := ask(t, e, "SET time_limit = 20s; FROM system.logs FOLLOW FILTER node = 'n2' TRANSFORM text LIMIT 1"); err != nil || got != "text\nsold\n" {
+	if got, err := ask(t, e,
+		"SET time_limit = 20s; FROM system.logs FOLLOW FILTER node = 'n2' TRANSFORM text LIMIT 1"); err != nil || got != "text\nsold\n" {
 		t.Errorf("%q, %v", got, err)
 	}
 }

@@ -19,8 +19,11 @@ func TestStreamDays(t *testing.T) {
 	const want = "window_start,window_end,n\n2026-10-24T00:00:00+02:00,2026-10-25T00:00:00+02:00,1\n" +
 		"2026-10-25T00:00:00+02:00,2026-10-26T00:00:00+01:00,14\n2026-10-26T00:00:00+01:00,2026-10-27T00:00:00+01:00,6\n"
 	for _, follow := range []string{"", "FOLLOW EVENT TIME t WATERMARK 1s"} {
-		cfg := engine.WithCuts(engine.Config{Parallelism: 1}, func(string) []int64 { return []int64{50, 100, int64(len(rows))} })
-		src := "SET timezone = 'Europe/Berlin'; SET checkpoint_interval = 0s; FROM './t.csv' " + follow + " AGGREGATE sum(n) AS n BY tumble(t, 1d)"
+		cfg := engine.WithCuts(engine.Config{Parallelism: 1}, func(string) []int64 {
+			return []int64{50, 100, int64(len(rows))}
+		})
+		src := "SET timezone = 'Europe/Berlin'; SET checkpoint_interval = 0s; FROM './t.csv' " + follow +
+			" AGGREGATE sum(n) AS n BY tumble(t, 1d)"
 		got, err := enginetest.Run(t, cfg, nil, "test", src)
 		if err != nil || got != want {
 			t.Errorf("%s: %v\n%s", src, err, got)

@@ -30,7 +30,9 @@ func TestTopRows(t *testing.T) {
 		add := func(text string, mode sdfs.Mode) {
 			for range 250 {
 				id := len(rows)
-				row := rankedRow{id, map[string]int{"rising": id, "falling": 5000 - id, "mixed": r.IntN(5000)}[order], r.IntN(300)}
+				row := rankedRow{
+					id, map[string]int{"rising": id, "falling": 5000 - id, "mixed": r.IntN(5000)}[order], r.IntN(300),
+				}
 				n := fmt.Sprint(row.n)
 				if r.IntN(9) == 0 {
 					row.n, n = -1, ""
@@ -47,7 +49,8 @@ func TestTopRows(t *testing.T) {
 			if round == 6 {
 				add("", sdfs.Append)
 			}
-			column, desc, least, k := []string{"n", "day", "id"}[r.IntN(3)], r.IntN(2) == 0, r.IntN(2)*r.IntN(230), 1+r.IntN(12)
+			column, desc, least, k := []string{"n", "day", "id"}[r.IntN(3)], r.IntN(2) == 0,
+				r.IntN(2)*r.IntN(230), 1+r.IntN(12)
 			value := func(row rankedRow) int { return map[string]int{"n": row.n, "day": row.day, "id": row.id}[column] }
 			want := slices.DeleteFunc(slices.Clone(rows), func(row rankedRow) bool { return row.id < least })
 			slices.SortFunc(want, func(a, b rankedRow) int {
@@ -62,7 +65,8 @@ func TestTopRows(t *testing.T) {
 				}
 				return cmp.Compare(x, y)
 			})
-			text := fmt.Sprintf("FROM '%s' FILTER id >= %d SORT %s%s, id LIMIT %d TRANSFORM id", name, least, column, map[bool]string{true: " DESC"}[desc], k)
+			text := fmt.Sprintf("FROM '%s' FILTER id >= %d SORT %s%s, id LIMIT %d TRANSFORM id",
+				name, least, column, map[bool]string{true: " DESC"}[desc], k)
 			answer := "id\n"
 			for _, row := range want[:k] {
 				answer += fmt.Sprintln(row.id)

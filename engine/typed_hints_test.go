@@ -19,11 +19,16 @@ var rewrite = flag.Bool("rewrite", false, "write down the hints that are given n
 // untyped lists the hints that a simple query cannot test, because they need a cluster, an object
 // store, parameter values, or a multiline or very long script.
 var untyped = []string{
-	"end the pipeline with INTO 'name.csv'", "add FOLLOW after the source: FROM 'events/*.jsonl' FOLLOW …", "write DROP JOB j DRAIN",
-	"remove LIMIT, and use DROP JOB to stop the job", "write to a file in SDFS, and download it with fs get", "did you mean $a? Otherwise, x",
-	"compute intermediate results with EXTEND", "a LET that uses another several times multiplies it", "is the closing quote missing?",
-	"check that this is the right file, and save it as UTF-8", "write the full file name in single quotes", "recreate it with CREATE OR REPLACE VIEW",
-	"remove the secret, and put it in the servers' --secrets file", "end the path with /", "such as result.parquet", "such as totals.parquet", "write to a file in the store",
+	"end the pipeline with INTO 'name.csv'", "add FOLLOW after the source: FROM 'events/*.jsonl' FOLLOW …",
+	"write DROP JOB j DRAIN",
+	"remove LIMIT, and use DROP JOB to stop the job", "write to a file in SDFS, and download it with fs get",
+	"did you mean $a? Otherwise, x",
+	"compute intermediate results with EXTEND", "a LET that uses another several times multiplies it",
+	"is the closing quote missing?",
+	"check that this is the right file, and save it as UTF-8", "write the full file name in single quotes",
+	"recreate it with CREATE OR REPLACE VIEW",
+	"remove the secret, and put it in the servers' --secrets file", "end the path with /", "such as result.parquet",
+	"such as totals.parquet", "write to a file in the store",
 	"put the password in ~/.netrc or, on a cluster, in the servers' --secrets file",
 }
 
@@ -42,7 +47,9 @@ func TestTypedHints(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Chdir(t.TempDir())
-	for name, text := range map[string]string{"a.csv": "k,v\nx,1\nx,2\ny,3\n", "b.csv": "k,w\nx,5\n", "ev.csv": "ts,k,n\n2026-01-01 10:00:00,a,1\n"} {
+	for name, text := range map[string]string{
+		"a.csv": "k,v\nx,1\nx,2\ny,3\n", "b.csv": "k,w\nx,5\n", "ev.csv": "ts,k,n\n2026-01-01 10:00:00,a,1\n",
+	} {
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

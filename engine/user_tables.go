@@ -31,7 +31,8 @@ func (s *Session) UserTables(ctx context.Context, withColumns bool) ([]pgcatalog
 
 // UserTables implements pgcatalog.Source. An unreadable file is listed as a table without columns.
 func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) {
-	if found, ok := u.cat.userTables[withColumns]; ok { // one statement may read several catalogs and resolve OIDs in each
+	// one statement may read several catalogs and resolve OIDs in each
+	if found, ok := u.cat.userTables[withColumns]; ok {
 		return slices.Clone(found), nil
 	}
 	store := u.cat.opener.Store

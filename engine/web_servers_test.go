@@ -33,7 +33,8 @@ func TestResponseLabels(t *testing.T) {
 	_, err = io.WriteString(member, "id\n1\n")
 	check(t, errors.Join(err, z.Close()))
 	const csv, html, json = "Content-Type: text/csv", "Content-Type: text/html", "Content-Type: application/json"
-	for _, c := range []struct{ path, header, body, want string }{ // a want without a newline is a substring of a message
+	// a want without a newline is a substring of a message
+	for _, c := range []struct{ path, header, body, want string }{
 		{"export", csv, "Name,Price ($)\r\nanna,2\r\n", "Name,Price ($)\nanna,2\n"},
 		{"export", csv, "\xEF\xBB\xBFid\n1\n", "id\n1\n"},
 		{"export", csv, `{"id":1}`, "id\n1\n"},
@@ -77,7 +78,8 @@ func TestWebAuthentication(t *testing.T) {
 			http.SetCookie(w, &http.Cookie{Name: "s", Value: "1", Path: "/cookie"})
 			http.Redirect(w, r, to, http.StatusFound)
 		default:
-			fmt.Fprintf(w, "got\n[%s%s%s]\n", r.Header.Get("Authorization"), r.Header.Get("X-Key"), r.Header.Get("Cookie"))
+			fmt.Fprintf(w, "got\n[%s%s%s]\n",
+				r.Header.Get("Authorization"), r.Header.Get("X-Key"), r.Header.Get("Cookie"))
 		}
 	}
 	own, other := httptest.NewServer(http.HandlerFunc(echo)), httptest.NewServer(http.HandlerFunc(echo))
@@ -96,7 +98,8 @@ func TestWebAuthentication(t *testing.T) {
 		{own.URL + "/api/t.csv?to=" + other.URL + "/api", "", ""},
 		{own.URL + "/apiary.csv", "", ""},
 	} {
-		check(t, errors.Join(os.WriteFile("netrc", []byte(c.netrc), 0o600), os.WriteFile("headers", []byte(headers), 0o600)))
+		check(t,
+			errors.Join(os.WriteFile("netrc", []byte(c.netrc), 0o600), os.WriteFile("headers", []byte(headers), 0o600)))
 		e := engineWith(t, func(name string) string {
 			return map[string]string{"NETRC": "netrc", "RAINSQL_HTTP_HEADERS": "headers"}[name]
 		})
@@ -105,7 +108,9 @@ func TestWebAuthentication(t *testing.T) {
 }
 
 func TestResponseTimeout(t *testing.T) {
-	silent := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
+	silent := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		<-r.Context().Done()
+	}))
 	defer silent.Close()
 	for _, timeout := range []string{"10ms", "soon"} {
 		e := engineWith(t, func(name string) string { return map[string]string{"RAINSQL_HTTP_TIMEOUT": timeout}[name] })

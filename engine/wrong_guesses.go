@@ -31,7 +31,9 @@ func (d *wrongGuesses) needsAllRows(path string) bool {
 }
 
 // describe infers a table's schema, using all of its rows if the sample was unrepresentative.
-func (d *wrongGuesses) describe(ctx context.Context, c connector.Connector, path string, o connect.Options) (*analyze.Table, error) {
+func (d *wrongGuesses) describe(
+	ctx context.Context, c connector.Connector, path string, o connect.Options,
+) (*analyze.Table, error) {
 	if o.SampleAllRows = d.needsAllRows(path); o.SampleAllRows && d.odd {
 		o.Reading = &connect.Reading{Careful: true}
 	}
@@ -108,7 +110,8 @@ func (cat *catalog) takeReplanRequest() bool {
 // invalidateGuesses makes planning read all rows if the cluster rejected the plan even though every
 // file still has the version recorded in before.
 func (cat *catalog) invalidateGuesses(err error, before *places.Versions) bool {
-	if !errors.Is(err, dag.ErrChanged) || cat.opener.Seen == nil || before == nil || len(before.Unvalidated()) > 0 || cat.wrongGuesses.all || !before.Equal(cat.opener.Seen) {
+	if !errors.Is(err, dag.ErrChanged) || cat.opener.Seen == nil || before == nil || len(before.Unvalidated()) > 0 ||
+		cat.wrongGuesses.all || !before.Equal(cat.opener.Seen) {
 		return false
 	}
 	cat.wrongGuesses.all = true

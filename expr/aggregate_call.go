@@ -40,7 +40,9 @@ func NewAgg(name string, args []Expr, distinct bool, filter Expr, orderBy []Sort
 	f, ok := aggEntries()[strings.ToLower(name)]
 	if !ok {
 		if _, scalar := lookup(name); scalar {
-			return nil, &FuncError{Fn: name, Arg: -1, Err: fmt.Errorf("%s is a scalar function, not an aggregate function", name)}
+			return nil, &FuncError{
+				Fn: name, Arg: -1, Err: fmt.Errorf("%s is a scalar function, not an aggregate function", name),
+			}
 		}
 		return nil, &FuncError{Fn: name, Args: typesOf(args), Suggest: suggestFunction(name), Arg: -1}
 	}
@@ -62,7 +64,9 @@ func NewAgg(name string, args []Expr, distinct bool, filter Expr, orderBy []Sort
 	c := &AggCall{Fn: f.Name, Args: call.Args, T: call.T}
 	if distinct && f.Impl.Distinct {
 		if len(args) == 0 {
-			return nil, &FuncError{Fn: name, Arg: -1, Err: fmt.Errorf("DISTINCT requires an argument, as in %s(DISTINCT x)", name)}
+			return nil, &FuncError{
+				Fn: name, Arg: -1, Err: fmt.Errorf("DISTINCT requires an argument, as in %s(DISTINCT x)", name),
+			}
 		}
 		c.Distinct = true
 	}
@@ -159,7 +163,9 @@ func AggString(c *AggCall) string {
 }
 
 // bindListAggregate implements functions.ListAggregateBinder.
-func bindListAggregate(name string, elem types.Type, rest []functions.Arg) (types.Type, functions.ListAggregate, error) {
+func bindListAggregate(
+	name string, elem types.Type, rest []functions.Arg,
+) (types.Type, functions.ListAggregate, error) {
 	if name == "" {
 		s, ok := rest[0].Value.(string)
 		if !ok {
@@ -180,7 +186,9 @@ func bindListAggregate(name string, elem types.Type, rest []functions.Arg) (type
 	return c.T, c.aggregateElements, nil
 }
 
-func (c *AggCall) aggregateElements(mem memory.Allocator, env *Env, elems arrow.Array, groups []uint32, n int) (arrow.Array, error) {
+func (c *AggCall) aggregateElements(
+	mem memory.Allocator, env *Env, elems arrow.Array, groups []uint32, n int,
+) (arrow.Array, error) {
 	acc, err := NewAccumulator(c, mem)
 	if err != nil {
 		return nil, err
@@ -243,7 +251,8 @@ func (c *AggCall) Rewrite(f func(Expr) Expr) *AggCall {
 // AggEqual reports whether a and b are the same aggregate call.
 func AggEqual(a, b *AggCall) bool {
 	x, y := a.Exprs(), b.Exprs()
-	if a.Fn != b.Fn || a.Distinct != b.Distinct || len(a.Args) != len(b.Args) || len(a.OrderBy) != len(b.OrderBy) || len(x) != len(y) {
+	if a.Fn != b.Fn || a.Distinct != b.Distinct || len(a.Args) != len(b.Args) || len(a.OrderBy) != len(b.OrderBy) ||
+		len(x) != len(y) {
 		return false
 	}
 	for i := range x {

@@ -158,7 +158,8 @@ func TestAggregateExamples(t *testing.T) {
 func TestAggregates(t *testing.T) {
 	cols := []types.Field{
 		{Name: "i", Type: types.INT}, {Name: "f", Type: types.FLOAT}, {Name: "s", Type: types.STRING},
-		{Name: "d", Type: types.DecimalOf(5, 2)}, {Name: "b", Type: types.BOOL}, {Name: "n", Type: types.INT8}, {Name: "t", Type: types.DATE},
+		{Name: "d", Type: types.DecimalOf(5, 2)}, {Name: "b", Type: types.BOOL}, {Name: "n", Type: types.INT8},
+		{Name: "t", Type: types.DATE},
 	}
 	data := [][]string{
 		{"5", "1", "9", "NULL", "1", "1", "4", "NULL"},
@@ -457,7 +458,9 @@ func TestSketches(t *testing.T) {
 func TestDistinctStates(t *testing.T) {
 	mem := checked(t)
 	rnd := rand.New(rand.NewPCG(5, 6))
-	for _, src := range []string{"list(DISTINCT i)", "count(DISTINCT i)", "sum(DISTINCT i)", "mode(i)", "median(i)", "quantile_disc(i, 0.3)"} {
+	for _, src := range []string{
+		"list(DISTINCT i)", "count(DISTINCT i)", "sum(DISTINCT i)", "mode(i)", "median(i)", "quantile_disc(i, 0.3)",
+	} {
 		c := parseAgg(t, src, types.Field{Name: "i", Type: types.INT})
 		for range 30 {
 			const groups = 4
@@ -472,7 +475,9 @@ func TestDistinctStates(t *testing.T) {
 					rows *= 20
 				}
 				into := []uint32{0, 1, 2, 3}
-				if c.Fn != "list" && c.Fn != "mode" && rnd.IntN(2) == 0 { // merge several groups into one; list and mode are excluded because they depend on row order
+				// merge several groups into one; list and mode are excluded because they depend on
+				// row order
+				if c.Fn != "list" && c.Fn != "mode" && rnd.IntN(2) == 0 {
 					into = [][]uint32{{0, 0, 1, 2}, {0, 1, 1, 3}, {2, 3, 3, 3}, {3, 2, 1, 0}}[rnd.IntN(4)]
 				}
 				ints, of := vec.NewFixedBuilder[int64](mem, types.INT.Arrow(), rows), make([]uint32, rows)
@@ -491,7 +496,8 @@ func TestDistinctStates(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				for step, from := 1+3*rnd.IntN(2), 0; from < groups; from += step { // merge the groups one at a time or all together
+				// merge the groups one at a time or all together
+				for step, from := 1+3*rnd.IntN(2), 0; from < groups; from += step {
 					part := sliced(Input{Cols: state}, from, from+step)
 					if err := merged.Merge(into[from:from+step], part.Cols); err != nil {
 						t.Fatal(err)

@@ -21,9 +21,11 @@ var benchCols = types.Schema{
 // benchInput returns a batch of pseudorandom numbers, strings of about 20 bytes, and a dictionary
 // column with 16 values.
 func benchInput(b *testing.B, mem memory.Allocator) Input {
-	ints, floats := vec.NewFixedBuilder[int64](mem, arrow.PrimitiveTypes.Int64, benchRows), vec.NewFixedBuilder[float64](mem, arrow.PrimitiveTypes.Float64, benchRows)
+	ints, floats := vec.NewFixedBuilder[int64](mem, arrow.PrimitiveTypes.Int64, benchRows),
+		vec.NewFixedBuilder[float64](mem, arrow.PrimitiveTypes.Float64, benchRows)
 	narrow := vec.NewFixedBuilder[int32](mem, arrow.PrimitiveTypes.Int32, benchRows)
-	texts, dict := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, benchRows), vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, 16)
+	texts, dict := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, benchRows), vec.NewViewBuilder(mem,
+		arrow.BinaryTypes.StringView, 16)
 	codes := make([]int32, benchRows)
 	for i := range benchRows {
 		h := vec.HashInt(int64(i))
@@ -34,13 +36,19 @@ func benchInput(b *testing.B, mem memory.Allocator) Input {
 	for i := range 16 {
 		dict.AppendString(fmt.Sprintf("category %d", i))
 	}
-	return Input{Rows: benchRows, Cols: []arrow.Array{ints.Finish(), floats.Finish(), texts.Finish(), vec.NewDictionary(mem, codes, dict.Finish(), nil), narrow.Finish()}}
+	return Input{
+		Rows: benchRows, Cols: []arrow.Array{
+			ints.Finish(), floats.Finish(), texts.Finish(), vec.NewDictionary(mem, codes, dict.Finish(), nil),
+			narrow.Finish(),
+		},
+	}
 }
 
 func BenchmarkFilter(b *testing.B) {
 	for _, src := range []string{
 		"i > 500", "n > 500", "f > 60", "s = 'Punched Telespar 7'", "k = 'category 7'", "s like '%par 7%'",
-		"s like 'Punched%7'", "s ~ 'r 7'", "i > 500 and f < 60", "i + 1 > 500", "i in (1, 2, 3)", "i between 100 and 200",
+		"s like 'Punched%7'", "s ~ 'r 7'", "i > 500 and f < 60", "i + 1 > 500", "i in (1, 2, 3)",
+		"i between 100 and 200",
 	} {
 		b.Run(src, func(b *testing.B) {
 			mem := memory.NewGoAllocator()
@@ -62,7 +70,10 @@ func BenchmarkFilter(b *testing.B) {
 }
 
 func BenchmarkEval(b *testing.B) {
-	for _, src := range []string{"i + n", "i * 3", "f * 0.92", "i / 7", "s || '!'", "upper(k)", "lower(s)", "hash(i)", "case when i > 500 then i else n end", "n::INT", "i::STRING", "substr(s, 3, 5)"} {
+	for _, src := range []string{
+		"i + n", "i * 3", "f * 0.92", "i / 7", "s || '!'", "upper(k)", "lower(s)", "hash(i)",
+		"case when i > 500 then i else n end", "n::INT", "i::STRING", "substr(s, 3, 5)",
+	} {
 		b.Run(src, func(b *testing.B) {
 			mem := memory.NewGoAllocator()
 			in := benchInput(b, mem)
@@ -84,7 +95,10 @@ func BenchmarkEval(b *testing.B) {
 }
 
 func BenchmarkAggregate(b *testing.B) {
-	for _, src := range []string{"count(*)", "sum(i)", "sum(f)", "avg(i)", "min(i)", "max(s)", "stddev(f)", "count(DISTINCT i)", "approx_count_distinct(i)"} {
+	for _, src := range []string{
+		"count(*)", "sum(i)", "sum(f)", "avg(i)", "min(i)", "max(s)", "stddev(f)", "count(DISTINCT i)",
+		"approx_count_distinct(i)",
+	} {
 		b.Run(src, func(b *testing.B) {
 			mem := memory.NewGoAllocator()
 			in := benchInput(b, mem)

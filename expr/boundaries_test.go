@@ -30,10 +30,13 @@ func TestBoundariesOfTexts(t *testing.T) {
 	const replacement = "\uFFFD"
 	many := strings.Repeat("0123456789", 7) // long enough that trim does not use a linear search
 	checkConstants(t, []struct{ src, want string }{
-		{"'a_z' ilike 'A_Z'", "true"}, {"'A-Z' ilike 'a_z'", "true"}, {"'éa' ilike 'ÉA'", "true"}, {"'éz' ilike 'ÉZ'", "true"}, {"'É@' ilike 'é`'", "false"},
-		{"'x" + replacement + "' like '_" + replacement + "'", "true"}, {"'x\xef' like '_" + replacement + "'", "false"}, {"'x" + replacement + "' like '_\xef'", "false"},
+		{"'a_z' ilike 'A_Z'", "true"}, {"'A-Z' ilike 'a_z'", "true"}, {"'éa' ilike 'ÉA'", "true"},
+		{"'éz' ilike 'ÉZ'", "true"}, {"'É@' ilike 'é`'", "false"},
+		{"'x" + replacement + "' like '_" + replacement + "'", "true"},
+		{"'x\xef' like '_" + replacement + "'", "false"}, {"'x" + replacement + "' like '_\xef'", "false"},
 		{"'x\x80' like '_\x80'", "true"}, {"'x\u0080' like '_\x80'", "false"},
-		{"lower('A" + replacement + "B')", "a" + replacement + "b"}, {"upper('a" + replacement + "b')", "A" + replacement + "B"},
+		{"lower('A" + replacement + "B')", "a" + replacement + "b"},
+		{"upper('a" + replacement + "b')", "A" + replacement + "B"},
 		{"trim('1a2', '" + many + "')", "a"},
 		{"lpad('a', 40000000, 'éé')", "ERROR: 64"},
 		{`regexp_replace('a', '(a)', '\9')`, "ERROR: the regular expression has no group 9"},
@@ -55,7 +58,8 @@ func TestBoundariesOfTimes(t *testing.T) {
 		{"age(" + first + ", " + last + ") < INTERVAL '0 days'", "true"},
 		{"time_bucket(INTERVAL '1 day', " + first + ", INTERVAL '0 hours')", "ERROR: range"},
 		{"time_bucket(INTERVAL '106751991 days 20 hours', TIMESTAMP '2026-01-01', TIMESTAMP '2000-01-01')", "ERROR: the bucket width must be positive"},
-		{"TIMESTAMP '2026-01-01 10:00:00+01:59'", "2026-01-01 08:01:00"}, {"TIMESTAMP '2026-01-01 10:00:00+01:60'", "ERROR: cannot read"},
+		{"TIMESTAMP '2026-01-01 10:00:00+01:59'", "2026-01-01 08:01:00"},
+		{"TIMESTAMP '2026-01-01 10:00:00+01:60'", "ERROR: cannot read"},
 		{"INTERVAL '2562047:47:16'", "2562047:47:16"}, {"INTERVAL '2562047:47:17'", "ERROR: cannot read"},
 		{"'2026-01-01 10:00:00 IST'::INT", "ERROR: as INT; use TRY_CAST to return NULL instead"},
 		{"'01/02/03 04:05:06'::TIMESTAMP", "ERROR: cannot read"},
@@ -115,7 +119,8 @@ func TestNullsWithinDictionaries(t *testing.T) {
 	in := Input{Rows: 4, Cols: []arrow.Array{vec.NewDictionary(mem, []int32{0, 1, 1, 0}, values, &nulls)}}
 	defer vec.ReleaseAll(in.Cols)
 	for src, want := range map[string]string{
-		"contains(k, '')": "true NULL NULL true", "k like '%'": "true NULL NULL true", "starts_with('abc', k)": "true NULL NULL true", "k <> 'b'": "true NULL NULL true",
+		"contains(k, '')": "true NULL NULL true", "k like '%'": "true NULL NULL true",
+		"starts_with('abc', k)": "true NULL NULL true", "k <> 'b'": "true NULL NULL true",
 	} {
 		e := parse(t, src, types.Field{Name: "k", Type: types.STRING})
 		got, err := show(t, mem, e, in, nil)
@@ -130,9 +135,14 @@ func TestNullsWithinDictionaries(t *testing.T) {
 // constant when all rows of a batch take the same branch.
 func TestPatternOfEachBatch(t *testing.T) {
 	mem := checked(t)
-	in := Input{Rows: 2, Cols: []arrow.Array{makeColumn(t, mem, types.STRING, "ab", "ab"), makeColumn(t, mem, types.BOOL, "true", "false")}}
+	in := Input{
+		Rows: 2, Cols: []arrow.Array{
+			makeColumn(t, mem, types.STRING, "ab", "ab"), makeColumn(t, mem, types.BOOL, "true", "false"),
+		},
+	}
 	defer vec.ReleaseAll(in.Cols)
-	ev, err := NewEvaluator(parse(t, "s like case when b then 'a%' else 'b%' end", types.Field{Name: "s", Type: types.STRING}, types.Field{Name: "b", Type: types.BOOL}), mem, nil)
+	ev, err := NewEvaluator(parse(t, "s like case when b then 'a%' else 'b%' end",
+		types.Field{Name: "s", Type: types.STRING}, types.Field{Name: "b", Type: types.BOOL}), mem, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -169,7 +179,8 @@ func TestColumnInErrors(t *testing.T) {
 // TestRefusedCastOfField checks that a STRUCT cast is rejected if one of its fields cannot be cast.
 func TestRefusedCastOfField(t *testing.T) {
 	of := func(field types.Type) types.Type { return types.StructOf(types.Field{Name: "a", Type: field}) }
-	if _, err := NewCast(&Column{Name: "s", T: of(types.DATE)}, of(types.BOOL), false); err == nil || !strings.Contains(err.Error(), "DATE") {
+	if _, err := NewCast(&Column{Name: "s", T: of(types.DATE)}, of(types.BOOL), false); err == nil ||
+		!strings.Contains(err.Error(), "DATE") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -29,7 +29,8 @@ func NewCast(e Expr, t types.Type, try bool) (Expr, error) {
 		return nil, err
 	}
 	c := &Cast{Arg: e, T: t, Try: try}
-	if l, ok := e.(*Literal); ok && (from.Kind != types.Timestamp || l.Wall || l.Value == nil) { // casting a timestamp depends on the time zone, which is set later
+	// casting a timestamp depends on the time zone, which is set later
+	if l, ok := e.(*Literal); ok && (from.Kind != types.Timestamp || l.Wall || l.Value == nil) {
 		if out, err := castLiteral(l, t, try); err == nil {
 			return out, nil
 		}
@@ -177,7 +178,8 @@ func NewCase(whens []When, els Expr) (Expr, error) {
 // 'true'.
 func coerceToBool(e Expr, where string) (Expr, error) {
 	if k := e.Type().Kind; k != types.Bool && k != types.Null && k != types.Json && !isTextLiteral(e) {
-		return nil, errkind.TypeMismatch.Errorf("%s requires a BOOL condition, not %s: use a comparison", where, e.Type())
+		return nil, errkind.TypeMismatch.Errorf("%s requires a BOOL condition, not %s: use a comparison",
+			where, e.Type())
 	}
 	return coerce(e, types.BOOL)
 }

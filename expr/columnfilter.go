@@ -46,7 +46,8 @@ func newColumnFilter(name string, c *callNode, e *Call) node {
 		left, right, op = 1, 0, op.Mirror()
 	}
 	arg := c.args[left]
-	if w, ok := arg.(*castNode); ok && (w.from.IsInt() && w.to.IsInt() || w.from.IsFloat() && w.to.IsFloat()) && w.from.Kind < w.to.Kind {
+	if w, ok := arg.(*castNode); ok && (w.from.IsInt() && w.to.IsInt() || w.from.IsFloat() && w.to.IsFloat()) &&
+		w.from.Kind < w.to.Kind {
 		arg = w.arg
 	}
 	col, ok := arg.(*columnNode)

@@ -21,12 +21,18 @@ func TestComparedColumns(t *testing.T) {
 	}{
 		{types.BOOL, [3]any{false, true, true}},
 		{types.INT8, [3]any{int64(-7), int64(0), int64(100)}}, {types.INT16, [3]any{int64(-7), int64(0), int64(100)}},
-		{types.INT32, [3]any{int64(-7), int64(0), int64(1 << 30)}}, {types.INT, [3]any{int64(-7), int64(0), int64(1 << 60)}},
+		{types.INT32, [3]any{int64(-7), int64(0), int64(1 << 30)}},
+		{types.INT, [3]any{int64(-7), int64(0), int64(1 << 60)}},
 		{types.FLOAT32, [3]any{-1.5, 0.0, 2.5}}, {types.FLOAT, [3]any{-1.5, 0.0, 2.5}},
 		{types.DecimalOf(5, 2), [3]any{decimal128.FromI64(-150), decimal128.FromI64(0), decimal128.FromI64(5)}},
-		{types.STRING, [3]any{"", "a", "a text that is longer than twelve"}}, {types.BYTES, [3]any{[]byte{}, []byte{1}, []byte{1, 0}}},
-		{types.DATE, [3]any{arrow.Date32(-1), arrow.Date32(0), arrow.Date32(9)}}, {types.TIMESTAMP, [3]any{arrow.Timestamp(-1), arrow.Timestamp(0), arrow.Timestamp(9)}},
-		{types.INTERVAL, [3]any{arrow.MonthDayNanoInterval{Days: 29}, arrow.MonthDayNanoInterval{Months: 1}, arrow.MonthDayNanoInterval{Months: 1, Nanoseconds: 1}}},
+		{types.STRING, [3]any{"", "a", "a text that is longer than twelve"}},
+		{types.BYTES, [3]any{[]byte{}, []byte{1}, []byte{1, 0}}},
+		{types.DATE, [3]any{arrow.Date32(-1), arrow.Date32(0), arrow.Date32(9)}},
+		{types.TIMESTAMP, [3]any{arrow.Timestamp(-1), arrow.Timestamp(0), arrow.Timestamp(9)}},
+		{types.INTERVAL, [3]any{
+			arrow.MonthDayNanoInterval{Days: 29}, arrow.MonthDayNanoInterval{Months: 1},
+			arrow.MonthDayNanoInterval{Months: 1, Nanoseconds: 1},
+		}},
 	} {
 		order := []int{0, 1, 2, -1, 1} // index into values for each row; -1 for NULL
 		var parts []arrow.Array
@@ -47,11 +53,15 @@ func TestComparedColumns(t *testing.T) {
 			t.Fatal(err)
 		}
 		rank := func(i int) int { // equal values share the rank of the first
-			return slices.IndexFunc(tc.values[:], func(v any) bool { return Equal(&Literal{Value: v, T: tc.t}, &Literal{Value: tc.values[i], T: tc.t}) })
+			return slices.IndexFunc(tc.values[:], func(v any) bool {
+				return Equal(&Literal{Value: v, T: tc.t}, &Literal{Value: tc.values[i], T: tc.t})
+			})
 		}
 		for op, holds := range map[string]func(a, b int) bool{
-			"=": func(a, b int) bool { return a == b }, "<>": func(a, b int) bool { return a != b }, "<": func(a, b int) bool { return a < b },
-			"<=": func(a, b int) bool { return a <= b }, ">": func(a, b int) bool { return a > b }, ">=": func(a, b int) bool { return a >= b },
+			"=": func(a, b int) bool { return a == b }, "<>": func(a, b int) bool { return a != b },
+			"<":  func(a, b int) bool { return a < b },
+			"<=": func(a, b int) bool { return a <= b }, ">": func(a, b int) bool { return a > b },
+			">=": func(a, b int) bool { return a >= b },
 		} {
 			for constant := range tc.values {
 				for _, columnFirst := range []bool{true, false} {
@@ -81,7 +91,8 @@ func TestComparedColumns(t *testing.T) {
 						if err != nil {
 							t.Fatal(err)
 						}
-						if got, err := ev.Filter(Input{Cols: []arrow.Array{col}, Rows: len(order)}, sel, nil); err != nil || !slices.Equal(got, want) {
+						if got, err := ev.Filter(Input{Cols: []arrow.Array{col}, Rows: len(order)}, sel,
+							nil); err != nil || !slices.Equal(got, want) {
 							t.Errorf("%s: %s of %v: rows %v, not %v, %v", tc.t, String(e), sel, got, want, err)
 						}
 						ev.Close()

@@ -44,7 +44,9 @@ func (ev *Evaluator) compileNode(e Expr) (node, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &castNode{arg: arg, from: e.Arg.Type(), to: e.T, try: e.Try, zone: e.Zone, column: nameOfOnlyColumn(e.Arg)}, nil
+		return &castNode{
+			arg: arg, from: e.Arg.Type(), to: e.T, try: e.Try, zone: e.Zone, column: nameOfOnlyColumn(e.Arg),
+		}, nil
 	case *Case:
 		args, err := ev.compileAll(children(e))
 		if err != nil {

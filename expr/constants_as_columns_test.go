@@ -79,7 +79,8 @@ func checkOverColumns(t *testing.T, e Expr, want string) {
 		})
 		if wire, err := MarshalExpr(over); err != nil {
 			t.Fatal(err)
-		} else if over, err = UnmarshalExpr(wire); err == nil { // decoding fails if a function requires a constant argument
+		} else if over, err = UnmarshalExpr(wire); err == nil {
+			// decoding fails if a function requires a constant argument
 			checkAllRows(t, over, in, want)
 			if len(texts) > 0 {
 				coded := Input{Rows: rows}

@@ -11,10 +11,14 @@ import (
 // TestDamagedWire corrupts each part of the JSON encoding of expressions and aggregates. The result
 // must either be rejected or round-trip unchanged.
 func TestDamagedWire(t *testing.T) {
-	cols := []types.Field{{Name: "i", Type: types.INT}, {Name: "s", Type: types.STRING}, {Name: "l", Type: types.ListOf(types.INT)}, {Name: "d", Type: types.DATE}}
+	cols := []types.Field{
+		{Name: "i", Type: types.INT}, {Name: "s", Type: types.STRING}, {Name: "l", Type: types.ListOf(types.INT)},
+		{Name: "d", Type: types.DATE},
+	}
 	var wires [][]byte
 	for _, src := range []string{
-		"i + 1 > 2 AND s = 'x' OR NOT (i IN (1, 2))", "CASE WHEN i > 1 THEN s ELSE 'b' END", "CAST(s AS INT)", "TRY_CAST(s AS DATE)", "date_trunc('month', d)", "list_filter(l, x -> x > i)", "[i, 2]", "{'a': i, 'b': s}",
+		"i + 1 > 2 AND s = 'x' OR NOT (i IN (1, 2))", "CASE WHEN i > 1 THEN s ELSE 'b' END", "CAST(s AS INT)",
+		"TRY_CAST(s AS DATE)", "date_trunc('month', d)", "list_filter(l, x -> x > i)", "[i, 2]", "{'a': i, 'b': s}",
 	} {
 		e, err := tryParse(src, cols...)
 		if err != nil {

@@ -9,19 +9,27 @@ import (
 func TestFormats(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"strftime('0044-03-15 (BC)'::DATE, '%Y %y')", "-43 43"},
-		{"strftime(TIMESTAMP '2024-12-30 12:34:56.789012', '%a %b %j %U %W %V %G %u %w %p %I %g %n')", "Mon Dec 365 52 53 01 2025 1 1 PM 12 789 789012000"},
+		{"strftime(TIMESTAMP '2024-12-30 12:34:56.789012', '%a %b %j %U %W %V %G %u %w %p %I %g %n')",
+			"Mon Dec 365 52 53 01 2025 1 1 PM 12 789 789012000"},
 		{"strftime(TIMESTAMP '2026-01-02 03:04:05', '%-d.%-m.%-y %-j %-H %-I %-M %-S %%')", "2.1.26 2 3 3 4 5 %"},
-		{"strftime(TIMESTAMP '2026-01-02 03:04:05', '%c|%x|%X|%T')", "2026-01-02 03:04:05|2026-01-02|03:04:05|03:04:05"},
-		{"strftime(DATE '2026-01-02', '%Z')", "UTC"}, // DuckDB does this only for TIMESTAMPTZ, its equivalent of our TIMESTAMP
+		{"strftime(TIMESTAMP '2026-01-02 03:04:05', '%c|%x|%X|%T')",
+			"2026-01-02 03:04:05|2026-01-02|03:04:05|03:04:05"},
+		// DuckDB does this only for TIMESTAMPTZ, its equivalent of our TIMESTAMP
+		{"strftime(DATE '2026-01-02', '%Z')", "UTC"},
 		{"strftime(DATE '2026-01-02', '%-a')", "ERROR: invalid format specifier %-a"},
 		{"strftime(DATE '2026-01-02', '')", "ERROR: the format is empty"},
 
 		{"strptime('12', '%I')", "1900-01-01 12:00:00"},
-		{"strptime('12:00 Etc/GMT+10 2026-07-01', '%H:%M %Z %Y-%m-%d')", "2026-07-01 22:00:00"}, {"strptime('2026-07-01 12:00 Etc/GMT-9', '%Y-%m-%d %H:%M %Z')", "2026-07-01 03:00:00"},
-		{"strptime('12:00 UTC{x', '%H:%M %Z{x')", "1900-01-01 12:00:00"}, {"try_strptime('12:00 {', '%H:%M %Z{')", "NULL"}, {"try_strptime('2026-01-02 10:00 x05:30', '%Y-%m-%d %H:%M %z')", "NULL"},
+		{"strptime('12:00 Etc/GMT+10 2026-07-01', '%H:%M %Z %Y-%m-%d')", "2026-07-01 22:00:00"},
+		{"strptime('2026-07-01 12:00 Etc/GMT-9', '%Y-%m-%d %H:%M %Z')", "2026-07-01 03:00:00"},
+		{"strptime('12:00 UTC{x', '%H:%M %Z{x')", "1900-01-01 12:00:00"}, {"try_strptime('12:00 {', '%H:%M %Z{')",
+			"NULL"}, {"try_strptime('2026-01-02 10:00 x05:30', '%Y-%m-%d %H:%M %z')", "NULL"},
 		// Week 5 of 2026 starts on Monday, January 26.
-		{"strptime('2026 2026 05 1', '%G %Y %V %u')", "2026-01-26 00:00:00"}, {"strptime('2026 032 2026', '%Y %j %G')", "2026-02-01 00:00:00"},
-		{"strptime('2026 05', '%Y %V')", "ERROR: %V is an ISO week number and must be used with the ISO year %G, not %Y"}, {"strptime('2026 2026 05 032', '%Y %G %V %j')", "ERROR: the format specifies the day in more than one way"},
+		{"strptime('2026 2026 05 1', '%G %Y %V %u')", "2026-01-26 00:00:00"}, {"strptime('2026 032 2026', '%Y %j %G')",
+			"2026-02-01 00:00:00"},
+		{"strptime('2026 05', '%Y %V')",
+			"ERROR: %V is an ISO week number and must be used with the ISO year %G, not %Y"},
+		{"strptime('2026 2026 05 032', '%Y %G %V %j')", "ERROR: the format specifies the day in more than one way"},
 		{"strptime('12 AM', '%I %p')", "1900-01-01 00:00:00"},
 		{"strptime('1 PM', '%H %p')", "1900-01-01 13:00:00"},
 		{"try_strptime('13 PM', '%H %p')", "NULL"},
@@ -51,7 +59,8 @@ func TestFormats(t *testing.T) {
 		{"try_strptime('54', '%U')", "NULL"},
 		{"try_strptime('7', '%w')", "NULL"},
 		{"try_strptime('0', '%u')", "NULL"},
-		{"strptime('2026 5', '%Y %V')", "ERROR: %V is an ISO week number and must be used with the ISO year %G"}, // DuckDB rejects the input rather than the format
+		// DuckDB rejects the input rather than the format
+		{"strptime('2026 5', '%Y %V')", "ERROR: %V is an ISO week number and must be used with the ISO year %G"},
 		{"strptime('5 6', '%U %j')", "ERROR: more than one way"},
 		// Time zones.
 		{"strptime('2026-01-31 +01:30', '%Y-%m-%d %z')", "2026-01-30 22:30:00"},
@@ -115,17 +124,22 @@ func TestGivenByDuckDB(t *testing.T) {
 func TestReadZonesAndNames(t *testing.T) {
 	var tests []struct{ src, want string }
 	for text, want := range map[string]string{
-		"10:00 -05:30": "15:30:00", "10:00 +0530": "04:30:00", "10:00 +05": "05:00:00", "10:00 Z": "10:00:00", "10:00 -23:59": "33:59:00", "10:00 +24:00": "", "10:00 +05:60": "", "10:00 +5": "", "10:00 +05:3": "", "10:00 05:30": "", "10:00 ": "",
+		"10:00 -05:30": "15:30:00", "10:00 +0530": "04:30:00", "10:00 +05": "05:00:00", "10:00 Z": "10:00:00",
+		"10:00 -23:59": "33:59:00", "10:00 +24:00": "", "10:00 +05:60": "", "10:00 +5": "", "10:00 +05:3": "",
+		"10:00 05:30": "", "10:00 ": "",
 	} {
 		if want == "33:59:00" {
 			want = "2026-01-03 09:59:00"
 		} else if want != "" {
 			want = "2026-01-02 " + want
 		}
-		tests = append(tests, struct{ src, want string }{"try_strptime('2026-01-02 " + text + "', '%Y-%m-%d %H:%M %z')", cmp.Or(want, "NULL")})
+		tests = append(tests, struct{ src, want string }{
+			"try_strptime('2026-01-02 " + text + "', '%Y-%m-%d %H:%M %z')", cmp.Or(want, "NULL"),
+		})
 	}
 	for text, want := range map[string]string{
-		"Friday 2 January": "2026-01-02 00:00:00", "friday 2 JANUARY": "2026-01-02 00:00:00", "Fri 2 January": "NULL", "Friday 2 Jan": "NULL", "Freitag 2 January": "NULL", "Friday 32 January": "NULL",
+		"Friday 2 January": "2026-01-02 00:00:00", "friday 2 JANUARY": "2026-01-02 00:00:00", "Fri 2 January": "NULL",
+		"Friday 2 Jan": "NULL", "Freitag 2 January": "NULL", "Friday 32 January": "NULL",
 	} {
 		tests = append(tests, struct{ src, want string }{"try_strptime('" + text + " 2026', '%A %d %B %Y')", want})
 	}
@@ -135,7 +149,8 @@ func TestReadZonesAndNames(t *testing.T) {
 		{"strptime('2026-01-02 10:00:00.123456789', '%Y-%m-%d %H:%M:%S.%n')", "2026-01-02 10:00:00.123456"},
 		{"strptime('2026-07-01 12:00 Europe/Berlin', '%Y-%m-%d %H:%M %Z')", "2026-07-01 10:00:00"},
 		{"strptime('2026-07-01 12:00 CEST', '%Y-%m-%d %H:%M %Z')", "2026-07-01 10:00:00"},
-		{"strptime('12 AM', '%I %p')", "1900-01-01 00:00:00"}, {"strptime('12 pm', '%I %p')", "1900-01-01 12:00:00"}, {"try_strptime('13 pm', '%H %p')", "NULL"}, {"try_strptime('11 xm', '%I %p')", "NULL"},
+		{"strptime('12 AM', '%I %p')", "1900-01-01 00:00:00"}, {"strptime('12 pm', '%I %p')", "1900-01-01 12:00:00"},
+		{"try_strptime('13 pm', '%H %p')", "NULL"}, {"try_strptime('11 xm', '%I %p')", "NULL"},
 		{"strptime('68', '%y')", "2068-01-01 00:00:00"}, {"strptime('69', '%y')", "1969-01-01 00:00:00"},
 	}...))
 }

@@ -227,7 +227,8 @@ func (f *frame) check(c *columnNode) error {
 		return fmt.Errorf("expression reads column %d, but the batch has %d columns", c.id, len(f.in.Cols))
 	}
 	if a := f.in.Cols[c.id]; a.Len() != f.in.Rows || !vec.HasLayoutOf(a.DataType(), c.t) {
-		return fmt.Errorf("expression reads column %d as %s, but the column has %d rows of Arrow type %s", c.id, c.t, a.Len(), a.DataType())
+		return fmt.Errorf("expression reads column %d as %s, but the column has %d rows of Arrow type %s",
+			c.id, c.t, a.Len(), a.DataType())
 	}
 	return nil
 }

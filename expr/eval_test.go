@@ -235,7 +235,9 @@ func TestConstants(t *testing.T) {
 		{"0.5e0::BOOL", "true"}, {"0e0::BOOL", "false"}, {"'nan'::FLOAT::BOOL", "true"},
 		{"round(2.5e0, 22)", "2.5"}, {"round(2.5e0, 23)", "2.5"}, {"round(2.5e0, 400)", "2.5"},
 		{"hash(-0.0e0) = hash(0.0e0)", "true"},
-		{"hash(1)", "-7995527694508729151"}, {"hash(1, 'a')", "4772358084175265697"}, {"hash('a', 1)", "-1880421365151134574"}, // must stay stable because users store hashes
+		// must stay stable because users store hashes
+		{"hash(1)", "-7995527694508729151"}, {"hash(1, 'a')", "4772358084175265697"},
+		{"hash('a', 1)", "-1880421365151134574"},
 		// Lists.
 		{"list_extract([1, 2], 3)", "NULL"},
 		{"[1, 2] || [3]", "[1,2,3]"},
@@ -250,8 +252,10 @@ func TestConstants(t *testing.T) {
 		{"1 = 'x'", "ERROR: cannot read 'x' as INT"},
 		{"1 and true", "ERROR: AND requires a BOOL condition"},
 		{"case when 1 then 2 end", "ERROR: WHEN requires a BOOL condition"},
-		{"'true' and 'false'", "false"}, {"'no' or null", "NULL"}, {"case when 'yes' then 2 end", "2"}, {"not 'false'", "true"},
-		{"case when lower('TRUE') then 2 end", "ERROR: WHEN requires a BOOL condition"}, {"'maybe' and true", "ERROR: cannot read 'maybe' as BOOL"},
+		{"'true' and 'false'", "false"}, {"'no' or null", "NULL"}, {"case when 'yes' then 2 end", "2"},
+		{"not 'false'", "true"},
+		{"case when lower('TRUE') then 2 end", "ERROR: WHEN requires a BOOL condition"},
+		{"'maybe' and true", "ERROR: cannot read 'maybe' as BOOL"},
 		{"case when true then 1 else DATE '2026-01-01' end", "ERROR: no common type"},
 		{"DATE '2026-01-01'::INT", "ERROR: cannot cast DATE to INT"},
 	})

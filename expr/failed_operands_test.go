@@ -29,7 +29,8 @@ func eachOperand(e Expr, f func(Expr) Expr, visit func(Expr)) {
 func examples(t *testing.T) map[string]string {
 	t.Helper()
 	list := map[string]string{
-		"case when 1 = 2 then 'a' when 2 = 2 then 'b' else 'c' end": "b", "1 = 1 and 2 = 3": "false", "1 = 2 or 2 = 2": "true", "3 in (1, 2, 3)": "true", "'7'::INT + 1": "8",
+		"case when 1 = 2 then 'a' when 2 = 2 then 'b' else 'c' end": "b", "1 = 1 and 2 = 3": "false",
+		"1 = 2 or 2 = 2": "true", "3 in (1, 2, 3)": "true", "'7'::INT + 1": "8",
 		"list_transform([1, 2], x -> x + 1)": "[2,3]", "list_filter([1, 2, 3], x -> x > 1 and x < 3)": "[2]",
 	}
 	for _, f := range Functions() {
@@ -58,7 +59,10 @@ func TestFailedOperands(t *testing.T) {
 			}
 		})
 		failing := func(e Expr) Expr {
-			return &Case{Whens: []When{{If: &Cast{Arg: &Literal{Value: "x", T: types.STRING}, T: types.BOOL}, Then: e}}, Else: e, T: e.Type()}
+			return &Case{
+				Whens: []When{{If: &Cast{Arg: &Literal{Value: "x", T: types.STRING}, T: types.BOOL}, Then: e}},
+				Else:  e, T: e.Type(),
+			}
 		}
 		eachOperand(e, failing, func(e Expr) {
 			tried++

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/internal/suggest"
 )
 
-// Function describes an entry of the function table, for SHOW FUNCTIONS, completion and the reference.
+// Function describes an entry of the function table, for SHOW FUNCTIONS, completion and the
+// reference.
 type Function = functions.Function
 
 // table and aggEntries return the scalar and the aggregate functions by lowercase name and alias.
@@ -34,7 +35,8 @@ func lookup(name string) (*functions.Entry, bool) {
 	return e, ok
 }
 
-// Functions returns the scalar and the aggregate functions, sorted by name. The caller owns the slice.
+// Functions returns the scalar and the aggregate functions, sorted by name. The caller owns the
+// slice.
 func Functions() []Function {
 	var out []Function
 	for _, entries := range []map[string]*functions.Entry{table(), aggEntries()} {
@@ -68,14 +70,17 @@ func HasField(t types.Type, name string) bool { return functions.HasField(t, nam
 var functionsElsewhere = map[string]string{
 	"approx_percentile": "approx_quantile", "percentile": "quantile_cont", "percentile_approx": "approx_quantile",
 	"charindex": "position", "locate": "position",
-	"date_format": "strftime", "format_date": "strftime", "format_datetime": "strftime", "format_timestamp": "strftime", "to_char": "strftime",
-	"date_parse": "strptime", "parse_date": "strptime", "parse_datetime": "strptime", "parse_timestamp": "strptime", "str_to_date": "strptime",
-	"to_date": "strptime", "unix_timestamp": "epoch",
+	"date_format": "strftime", "format_date": "strftime", "format_datetime": "strftime", "format_timestamp": "strftime",
+	"to_char":    "strftime",
+	"date_parse": "strptime", "parse_date": "strptime", "parse_datetime": "strptime", "parse_timestamp": "strptime",
+	"str_to_date": "strptime",
+	"to_date":     "strptime", "unix_timestamp": "epoch",
 	"collect_list": "list", "collect_set": "list", "group_array": "list",
 	"from_unixtime": "make_timestamp", "timestamp_seconds": "make_timestamp",
 	"regexp_like": "regexp_matches", "regexp_substr": "regexp_extract", "rlike": "regexp_matches",
 	"safe_divide": "nullif", "size": "length",
-	"timestamp_diff": "date_diff", "datetime_diff": "date_diff", "timestamp_trunc": "date_trunc", "datetime_trunc": "date_trunc",
+	"timestamp_diff": "date_diff", "datetime_diff": "date_diff", "timestamp_trunc": "date_trunc",
+	"datetime_trunc": "date_trunc",
 }
 
 // suggestFunction returns the equivalent or most similarly named function for an unknown name, or

@@ -12,7 +12,8 @@ import (
 // TestNestedCasts casts JSON to LIST and STRUCT. The results match DuckDB 2.0, except that DuckDB
 // rejects keys that are not in the target type.
 func TestNestedCasts(t *testing.T) {
-	list, pair := types.ListOf(types.INT), types.StructOf(types.Field{Name: "a", Type: types.INT}, types.Field{Name: "b", Type: types.ListOf(types.STRING)})
+	list, pair := types.ListOf(types.INT), types.StructOf(types.Field{Name: "a", Type: types.INT},
+		types.Field{Name: "b", Type: types.ListOf(types.STRING)})
 	for _, tt := range []struct {
 		text string
 		to   types.Type

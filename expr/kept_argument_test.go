@@ -31,7 +31,8 @@ func TestKeptArguments(t *testing.T) {
 		{"trim('ab', x)", "a", "b", [2]string{"b", "a"}},
 		{"strftime(DATE '2026-01-31', x)", "%Y", "%d", [2]string{"2026", "31"}},
 		{"strptime('01.02.2026', x)::DATE::STRING", "%d.%m.%Y", "%m.%d.%Y", [2]string{"2026-02-01", "2026-01-02"}},
-		{"timezone(x, TIMESTAMP '2026-01-31 12:00:00')::STRING", "UTC", "Asia/Tokyo", [2]string{"2026-01-31 12:00:00", "2026-01-31 21:00:00"}},
+		{"timezone(x, TIMESTAMP '2026-01-31 12:00:00')::STRING", "UTC", "Asia/Tokyo",
+			[2]string{"2026-01-31 12:00:00", "2026-01-31 21:00:00"}},
 	} {
 		e := parse(t, tt.src, types.Field{Name: "x", Type: types.STRING})
 		mem := checked(t)

@@ -18,7 +18,10 @@ import (
 // an error.
 func TestArithmeticAtItsLimits(t *testing.T) {
 	const least, most = math.MinInt64, math.MaxInt64
-	values := []int64{least, least + 1, -1 << 32, -1<<31 - 1, -3_037_000_500, -2, -1, 0, 1, 2, 3, 3_037_000_499, 3_037_000_500, 1 << 31, 1 << 32, 1 << 62, most / 2, most/2 + 1, most - 1, most}
+	values := []int64{
+		least, least + 1, -1 << 32, -1<<31 - 1, -3_037_000_500, -2, -1, 0, 1, 2, 3, 3_037_000_499, 3_037_000_500,
+		1 << 31, 1 << 32, 1 << 62, most / 2, most/2 + 1, most - 1, most,
+	}
 	operators := map[string]func(z, a, b *big.Int) *big.Int{
 		"+": (*big.Int).Add, "-": (*big.Int).Sub, "*": (*big.Int).Mul, "//": (*big.Int).Quo, "%": (*big.Int).Rem,
 	}
@@ -33,7 +36,12 @@ func TestArithmeticAtItsLimits(t *testing.T) {
 					fits = want.IsInt64()
 				}
 				x, y := parse(t, "a", cols...), parse(t, "b", cols...)
-				in := Input{Rows: 1, Cols: []arrow.Array{makeColumn(t, memory.DefaultAllocator, types.INT, fmt.Sprint(a)), makeColumn(t, memory.DefaultAllocator, types.INT, fmt.Sprint(b))}}
+				in := Input{
+					Rows: 1, Cols: []arrow.Array{
+						makeColumn(t, memory.DefaultAllocator, types.INT, fmt.Sprint(a)),
+						makeColumn(t, memory.DefaultAllocator, types.INT, fmt.Sprint(b)),
+					},
+				}
 				for _, args := range [][2]Expr{{x, y}, {x, literal(b)}, {literal(a), y}, {literal(a), literal(b)}} {
 					e, err := NewCall(op, args[0], args[1])
 					if err != nil {

@@ -113,7 +113,10 @@ func (l *lambdaNode) elementFrame(f *frame, lists *functions.ListReader, n int) 
 	for i := range n {
 		from, to := lists.At(i)
 		if total += to - from; total > functions.MaxBatchElements {
-			return nil, nil, f.fail(&RowError{Row: i, Err: fmt.Errorf("the lists would contain more than %d elements in total", functions.MaxBatchElements)}, false)
+			return nil, nil, f.fail(&RowError{
+				Row: i, Err: fmt.Errorf("the lists would contain more than %d elements in total",
+					functions.MaxBatchElements),
+			}, false)
 		}
 		offs = append(offs, int32(total))
 	}

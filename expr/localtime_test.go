@@ -15,7 +15,10 @@ import (
 // saving transitions. Such days last 23 to 25 hours, and Samoa skipped a whole day in 2011.
 func TestInZone(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	names := []string{"Europe/Berlin", "America/New_York", "America/Havana", "America/Sao_Paulo", "Australia/Lord_Howe", "Pacific/Apia", "Asia/Kolkata", "Asia/Beirut", "Africa/Casablanca"}
+	names := []string{
+		"Europe/Berlin", "America/New_York", "America/Havana", "America/Sao_Paulo", "Australia/Lord_Howe",
+		"Pacific/Apia", "Asia/Kolkata", "Asia/Beirut", "Africa/Casablanca",
+	}
 	eval := func(src string, at time.Time, zone string) string {
 		e := InZone(parse(t, src, types.Field{Name: "t", Type: types.TIMESTAMP}), zone)
 		e = Rewrite(e, func(e Expr) Expr {
@@ -37,7 +40,8 @@ func TestInZone(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		at := time.Date(1990+r.IntN(47), time.Month(1+r.IntN(12)), 1+r.IntN(28), r.IntN(24), r.IntN(60), r.IntN(60), 0, loc)
+		at := time.Date(1990+r.IntN(47), time.Month(1+r.IntN(12)), 1+r.IntN(28), r.IntN(24), r.IntN(60),
+			r.IntN(60), 0, loc)
 		if _, end := at.ZoneBounds(); !end.IsZero() && r.IntN(4) > 0 {
 			at = end.Add(time.Duration(r.IntN(72*3600)-36*3600) * time.Second).In(loc)
 		}
@@ -59,8 +63,10 @@ func TestInZone(t *testing.T) {
 			}
 		}
 		next := time.Date(at.Year(), at.Month(), at.Day()+1, at.Hour(), at.Minute(), at.Second(), 0, loc)
-		if next.Hour() == at.Hour() && next.Minute() == at.Minute() { // package time resolves skipped local times differently
-			if got := eval("strftime(t + INTERVAL '1 day', '%Y-%m-%d %H:%M:%S')", at, zone); got != next.Format("2006-01-02 15:04:05") {
+		// package time resolves skipped local times differently
+		if next.Hour() == at.Hour() && next.Minute() == at.Minute() {
+			if got := eval("strftime(t + INTERVAL '1 day', '%Y-%m-%d %H:%M:%S')",
+				at, zone); got != next.Format("2006-01-02 15:04:05") {
 				t.Errorf("a day after %s in %s: %s, not %s", at, zone, got, next)
 			}
 		}
@@ -78,7 +84,8 @@ func TestCalendarAcrossChangeOfClocks(t *testing.T) {
 		"date_diff('day', TIMESTAMP '2026-03-29 23:30:00', TIMESTAMP '2026-03-30 00:30:00')": "1",
 		"(DATE '2026-03-29'::DATETIME)::STRING":                                              "2026-03-29 00:00:00",
 	} {
-		if got, err := show(t, checked(t), InZone(parse(t, src), "Europe/Berlin"), Input{Rows: 1}, nil); err != nil || got[0] != want {
+		if got, err := show(t, checked(t), InZone(parse(t, src), "Europe/Berlin"), Input{Rows: 1}, nil); err != nil ||
+			got[0] != want {
 			t.Errorf("%s: %v, %v, want %s", src, got, err, want)
 		}
 	}

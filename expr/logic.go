@@ -41,7 +41,9 @@ func (l *logicNode) eval(f *frame) (vector, error) {
 
 // evalArgument evaluates one argument for the undecided rows and returns the rows that remain
 // undecided: those where it is NULL, true for AND, or false for OR.
-func (l *logicNode) evalArgument(a node, f *frame, left []int32, unknown []bool, out *vec.BoolBuilder) ([]int32, error) {
+func (l *logicNode) evalArgument(
+	a node, f *frame, left []int32, unknown []bool, out *vec.BoolBuilder,
+) ([]int32, error) {
 	g := f
 	if len(left) < f.n {
 		g = f.sub(left)

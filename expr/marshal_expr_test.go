@@ -26,7 +26,8 @@ func wireLiterals() []*Literal {
 		{Value: float64(float32(0.1)), T: types.FLOAT32},
 		{Value: int64(-128), T: types.INT8},
 		{Value: []any{"a", nil}, T: types.ListOf(types.STRING)},
-		{Value: []any{int64(1), []any{1.5}}, T: types.StructOf(types.Field{Name: "a b", Type: types.INT}, types.Field{Name: "l", Type: types.ListOf(types.FLOAT)})},
+		{Value: []any{int64(1), []any{1.5}}, T: types.StructOf(types.Field{Name: "a b", Type: types.INT},
+			types.Field{Name: "l", Type: types.ListOf(types.FLOAT)})},
 	}
 }
 
@@ -52,9 +53,11 @@ func FuzzUnmarshalExpr(f *testing.F) {
 		f.Add(b)
 	}
 	for _, src := range []string{
-		"i + j * 2 > 7 and s like 'a%' or b", "case when i > 1 then upper(k) else s end", "i in (1, j)", "coalesce(i, j)",
+		"i + j * 2 > 7 and s like 'a%' or b", "case when i > 1 then upper(k) else s end", "i in (1, j)",
+		"coalesce(i, j)",
 		"try_cast(s as DECIMAL(5,2))", "date_trunc('month', d) + INTERVAL '1 day'", "regexp_replace(s, 'a', 'b', 'g')",
-		"list_extract([i, j], 1)", "round(m, 1) * m", "concat_ws('-', i, s)", "lpad(s, 3, 'x')", "hash(i, s)", "strptime(s, '%Y')",
+		"list_extract([i, j], 1)", "round(m, 1) * m", "concat_ws('-', i, s)", "lpad(s, 3, 'x')", "hash(i, s)",
+		"strptime(s, '%Y')",
 		"list_transform([i, j], (x, n) -> list_filter([x, j], y -> y > n + x))",
 	} {
 		b, err := MarshalExpr(parse(f, src, testCols...))

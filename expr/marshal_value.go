@@ -40,7 +40,8 @@ func readText(v any) (string, error) {
 }
 
 var intRange = map[types.Kind]int64{
-	types.Int8: math.MaxInt8, types.Int16: math.MaxInt16, types.Int32: math.MaxInt32, types.Int64: math.MaxInt64, types.Date: math.MaxInt32, types.Timestamp: math.MaxInt64, types.Datetime: math.MaxInt64,
+	types.Int8: math.MaxInt8, types.Int16: math.MaxInt16, types.Int32: math.MaxInt32, types.Int64: math.MaxInt64,
+	types.Date: math.MaxInt32, types.Timestamp: math.MaxInt64, types.Datetime: math.MaxInt64,
 }
 
 // readValue decodes a constant of type t into the representation used by Literal.Value.

@@ -30,10 +30,13 @@ func TestMoments(t *testing.T) {
 		}
 		for src, want := range map[string]float64{
 			"sum(x)": sx, "avg(x)": sx / n, "product(x + 1)": math.Exp(product),
-			"var_pop(x)": xx / n, "var_samp(x)": xx / (n - 1), "stddev_pop(x)": math.Sqrt(xx / n), "stddev_samp(x)": math.Sqrt(xx / (n - 1)),
-			"covar_pop(x, x * x)": xy / n, "covar_samp(x, x * x)": xy / (n - 1), "covar_pop(x * x, x)": xy / n, "corr(x, x * x)": xy / math.Sqrt(xx*yy),
+			"var_pop(x)": xx / n, "var_samp(x)": xx / (n - 1), "stddev_pop(x)": math.Sqrt(xx / n),
+			"stddev_samp(x)":      math.Sqrt(xx / (n - 1)),
+			"covar_pop(x, x * x)": xy / n, "covar_samp(x, x * x)": xy / (n - 1), "covar_pop(x * x, x)": xy / n,
+			"corr(x, x * x)": xy / math.Sqrt(xx*yy),
 		} {
-			if got := aggregateInParts(t, parseAgg(t, src, x), numbers, r.IntN(len(numbers)+1)); math.Abs(got-want) > 1e-9*max(1, math.Abs(want)) {
+			if got := aggregateInParts(t, parseAgg(t, src, x), numbers,
+				r.IntN(len(numbers)+1)); math.Abs(got-want) > 1e-9*max(1, math.Abs(want)) {
 				t.Errorf("%s of %v is %v, want %v", src, numbers, got, want)
 			}
 		}

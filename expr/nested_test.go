@@ -135,8 +135,10 @@ func TestNested(t *testing.T) {
 		{"range(9223372036854775806, 9223372036854775807)", "[9223372036854775806]"},
 		{"generate_series(9223372036854775806, 9223372036854775807)", "[9223372036854775806,9223372036854775807]"},
 		{"range(1000000000000)", "ERROR: exceeds the limit"},
-		{"generate_series(TIMESTAMP '2026-01-31 00:00', TIMESTAMP '2026-04-30 00:00', INTERVAL '1 month')", `["2026-01-31T00:00:00Z","2026-02-28T00:00:00Z","2026-03-28T00:00:00Z","2026-04-28T00:00:00Z"]`},
-		{"range(DATE '2026-01-03', DATE '2026-01-01', INTERVAL '-1 day')", `["2026-01-03T00:00:00Z","2026-01-02T00:00:00Z"]`},
+		{"generate_series(TIMESTAMP '2026-01-31 00:00', TIMESTAMP '2026-04-30 00:00', INTERVAL '1 month')",
+			`["2026-01-31T00:00:00Z","2026-02-28T00:00:00Z","2026-03-28T00:00:00Z","2026-04-28T00:00:00Z"]`},
+		{"range(DATE '2026-01-03', DATE '2026-01-01', INTERVAL '-1 day')",
+			`["2026-01-03T00:00:00Z","2026-01-02T00:00:00Z"]`},
 		{"range(DATE '2026-01-03', DATE '2026-01-01', INTERVAL '1 month -1 day')", "ERROR: cannot mix positive and negative"},
 		{"range(DATE '2026-01-03', DATE '2026-01-01', INTERVAL '0 days')", "[]"},
 	})
@@ -203,8 +205,10 @@ func TestZones(t *testing.T) {
 		{"timezone('', now())", "ERROR: unknown time zone ''"},
 		{"timezone('../../etc/passwd', now())", "ERROR: unknown time zone"},
 		{"to_utc_timestamp(TIMESTAMP '2026-07-01 14:00:00', 'Europe/Berlin')", "2026-07-01 12:00:00"},
-		{"to_utc_timestamp(TIMESTAMP '2026-03-29 02:30:00', 'Europe/Berlin')", "2026-03-29 01:30:00"}, // skipped local time
-		{"to_utc_timestamp(TIMESTAMP '2026-10-25 02:30:00', 'Europe/Berlin')", "2026-10-25 01:30:00"}, // ambiguous local time
+		// skipped local time
+		{"to_utc_timestamp(TIMESTAMP '2026-03-29 02:30:00', 'Europe/Berlin')", "2026-03-29 01:30:00"},
+		// ambiguous local time
+		{"to_utc_timestamp(TIMESTAMP '2026-10-25 02:30:00', 'Europe/Berlin')", "2026-10-25 01:30:00"},
 		{"to_utc_timestamp(TIMESTAMP '2026-10-25 01:59:00', 'Europe/Berlin')", "2026-10-24 23:59:00"},
 		{"to_utc_timestamp(TIMESTAMP '2011-12-30 12:00:00', 'Pacific/Apia')", "2011-12-30 22:00:00"}, // skipped day
 	})

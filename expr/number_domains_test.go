@@ -23,12 +23,17 @@ func TestNumberDomains(t *testing.T) {
 		math   func(float64) float64
 		domain func(float64) bool // nil if defined for all numbers
 	}{
-		{"sqrt(x)", math.Sqrt, func(x float64) bool { return x >= 0 }}, {"ln(x)", math.Log, positive}, {"log2(x)", math.Log2, positive}, {"log10(x)", math.Log10, positive},
+		{"sqrt(x)", math.Sqrt, func(x float64) bool { return x >= 0 }}, {"ln(x)", math.Log, positive},
+		{"log2(x)", math.Log2, positive}, {"log10(x)", math.Log10, positive},
 		{"log(3, x)", func(x float64) float64 { return math.Log(x) / math.Log(3) }, positive},
-		{"log(x, 3)", func(x float64) float64 { return math.Log(3) / math.Log(x) }, func(x float64) bool { return x > 0 && x != 1 }},
-		{"acos(x)", math.Acos, withinOne}, {"asin(x)", math.Asin, withinOne}, {"atan(x)", math.Atan, nil}, {"cbrt(x)", math.Cbrt, nil}, {"abs(x)", math.Abs, nil},
-		{"floor(x)", math.Floor, nil}, {"ceil(x)", math.Ceil, nil}, {"trunc(x)", math.Trunc, nil}, {"tanh(x)", math.Tanh, nil}, {"exp(x)", math.Exp, nil},
-		{"x * x", func(x float64) float64 { return x * x }, nil}, {"1 / x", func(x float64) float64 { return 1 / x }, nil},
+		{"log(x, 3)", func(x float64) float64 { return math.Log(3) / math.Log(x) },
+			func(x float64) bool { return x > 0 && x != 1 }},
+		{"acos(x)", math.Acos, withinOne}, {"asin(x)", math.Asin, withinOne}, {"atan(x)", math.Atan, nil},
+		{"cbrt(x)", math.Cbrt, nil}, {"abs(x)", math.Abs, nil},
+		{"floor(x)", math.Floor, nil}, {"ceil(x)", math.Ceil, nil}, {"trunc(x)", math.Trunc, nil},
+		{"tanh(x)", math.Tanh, nil}, {"exp(x)", math.Exp, nil},
+		{"x * x", func(x float64) float64 { return x * x }, nil},
+		{"1 / x", func(x float64) float64 { return 1 / x }, nil},
 	} {
 		e := parse(t, f.src, types.Field{Name: "x", Type: types.FLOAT})
 		for _, x := range xs {

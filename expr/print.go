@@ -130,7 +130,9 @@ func (p *printer) call(e *Call, b int) {
 		p.write(map[string]string{"is_null": " IS NULL", "is_not_null": " IS NOT NULL"}[e.Fn])
 	case e.Fn == "is_distinct" || e.Fn == "is_not_distinct":
 		p.expr(e.Args[0], bindCompare+1)
-		p.write(map[string]string{"is_distinct": " IS DISTINCT FROM ", "is_not_distinct": " IS NOT DISTINCT FROM "}[e.Fn])
+		p.write(map[string]string{
+			"is_distinct": " IS DISTINCT FROM ", "is_not_distinct": " IS NOT DISTINCT FROM ",
+		}[e.Fn])
 		p.expr(e.Args[1], bindCompare+1)
 	case e.Fn == "regexp_matches" && len(e.Args) == 2:
 		p.expr(e.Args[0], bindCompare+1)

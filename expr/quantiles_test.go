@@ -57,7 +57,8 @@ func TestQuantiles(t *testing.T) {
 			fmt.Sprintf("quantile_cont(x, %v)", part): between, fmt.Sprintf("quantile_disc(x, %v)", part): disc,
 			fmt.Sprintf("quantile_cont(DISTINCT x, %v)", 0.0): sorted[0], "median(x)": medianOf(sorted),
 		} {
-			if got := aggregateInParts(t, parseAgg(t, src, x), numbers, r.IntN(n+1)); math.Abs(got-want) > 1e-12 || (got != got) != (want != want) {
+			if got := aggregateInParts(t, parseAgg(t, src, x), numbers, r.IntN(n+1)); math.Abs(got-want) > 1e-12 ||
+				(got != got) != (want != want) {
 				t.Errorf("round %d: %s of %v is %v, want %v", round, src, sorted, got, want)
 			}
 		}

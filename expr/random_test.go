@@ -52,7 +52,10 @@ func (g generator) leaf(t types.Type) Expr {
 	return g.pick(es...)
 }
 
-var leafTypes = []types.Type{types.ListOf(types.INT), types.INT, types.INT32, types.FLOAT, types.STRING, types.DATE, types.TIMESTAMP, types.BOOL, types.DecimalOf(5, 2), types.INTERVAL, types.BYTES}
+var leafTypes = []types.Type{
+	types.ListOf(types.INT), types.INT, types.INT32, types.FLOAT, types.STRING, types.DATE, types.TIMESTAMP, types.BOOL,
+	types.DecimalOf(5, 2), types.INTERVAL, types.BYTES,
+}
 
 func (g generator) arg(param string, t types.Type, depth int) Expr {
 	switch param {

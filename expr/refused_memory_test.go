@@ -39,7 +39,8 @@ func TestRefusedMemory(t *testing.T) {
 	in := Input{Rows: 1}
 	var cols types.Schema
 	for _, c := range []struct{ name, src string }{
-		{"s", "'a'"}, {"long", "repeat('a', 500000)"}, {"chars", "'" + distinct(100_000) + "'"}, {"l", "range(2000000)"}, {"same", "list_resize([1], 2000000, 1)"},
+		{"s", "'a'"}, {"long", "repeat('a', 500000)"}, {"chars", "'" + distinct(100_000) + "'"},
+		{"l", "range(2000000)"}, {"same", "list_resize([1], 2000000, 1)"},
 	} {
 		e := parse(t, c.src)
 		ev, err := NewEvaluator(e, memory.DefaultAllocator, nil)
@@ -57,7 +58,8 @@ func TestRefusedMemory(t *testing.T) {
 	for _, src := range []string{
 		"s like long", "s ilike long", "s like repeat('a', 100000)", "translate(s, chars, s)",
 		"regexp_matches(s, '" + strings.Repeat("a{1000}", 20) + "')",
-		"list_sum(l)", "list_distinct(l)", "list_intersect(l, same)", "list_has_any(same, same)", "list_grade_up(l)", "list_zip(l, same)", "list_concat(l, same)",
+		"list_sum(l)", "list_distinct(l)", "list_intersect(l, same)", "list_has_any(same, same)", "list_grade_up(l)",
+		"list_zip(l, same)", "list_concat(l, same)",
 		"list_transform(l, x -> x + 1)", "range(2000000)",
 	} {
 		t.Run(src, func(t *testing.T) {

@@ -8,7 +8,8 @@ import (
 // TestRefusedWire decodes invalid expressions that the planner never produces and checks each error
 // message.
 func TestRefusedWire(t *testing.T) {
-	const one, text, yes, list = `{"lit":1,"t":"INT"}`, `{"lit":"a","t":"STRING"}`, `{"lit":true,"t":"BOOL"}`, `{"lit":[1],"t":"LIST<INT>"}`
+	const one, text, yes, list = `{"lit":1,"t":"INT"}`, `{"lit":"a","t":"STRING"}`, `{"lit":true,"t":"BOOL"}`,
+		`{"lit":[1],"t":"LIST<INT>"}`
 	deep := strings.Repeat(`{"fn":"not","args":[`, 2500) + yes + strings.Repeat(`],"t":"BOOL"}`, 2500)
 	for src, want := range map[string]string{
 		`{`:       "expression is not valid JSON",

@@ -13,7 +13,10 @@ import (
 
 // randomPattern returns a random valid regular expression.
 func randomPattern(r *rand.Rand) string {
-	pieces := []string{"a", "b", "ab", "c", ".", "é", "[ab]", "[^a]", `\d`, `\w`, `\s`, "^", "$", `\b`, `\B`, "(a|b)", "(?:ab|c)", "(b+)", "(?i:AB)", "x", " ", `\A`, `\z`}
+	pieces := []string{
+		"a", "b", "ab", "c", ".", "é", "[ab]", "[^a]", `\d`, `\w`, `\s`, "^", "$", `\b`, `\B`, "(a|b)", "(?:ab|c)",
+		"(b+)", "(?i:AB)", "x", " ", `\A`, `\z`,
+	}
 	after := []string{"", "", "", "", "", "*", "+", "?", "*?", "{2}", "{1,2}"}
 	for {
 		var b strings.Builder
@@ -86,11 +89,15 @@ func replaceFirst(re *regexp.Regexp, s, with string) string {
 func TestOptionsOfPatterns(t *testing.T) {
 	var tests []struct{ src, want string }
 	for _, c := range []struct{ pattern, holds, fails string }{
-		{"^b$", "m n p mi im sm ms mg gm", "i s c g"}, {"^B$", "im mi in ni ims", "m i s is"}, {"A.b", "s si is sc ms", "m i c"}, {"a.B", "is si ism", "i s im"}, {"a", "i ic gi", "c s m l"}, {"A.", "s", "l ls sl"}, {"[A]", "c", "l li"},
+		{"^b$", "m n p mi im sm ms mg gm", "i s c g"}, {"^B$", "im mi in ni ims", "m i s is"},
+		{"A.b", "s si is sc ms", "m i c"}, {"a.B", "is si ism", "i s im"}, {"a", "i ic gi", "c s m l"},
+		{"A.", "s", "l ls sl"}, {"[A]", "c", "l li"},
 	} {
 		for i, options := range []string{c.holds, c.fails} {
 			for _, o := range strings.Fields(options) {
-				tests = append(tests, struct{ src, want string }{"regexp_matches('A' || chr(10) || 'b', '" + c.pattern + "', '" + o + "')", fmt.Sprint(i == 0)})
+				tests = append(tests, struct{ src, want string }{
+					"regexp_matches('A' || chr(10) || 'b', '" + c.pattern + "', '" + o + "')", fmt.Sprint(i == 0),
+				})
 			}
 		}
 	}

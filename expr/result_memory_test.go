@@ -16,8 +16,11 @@ func TestPrintedSize(t *testing.T) {
 	in := testInput(t, mem)
 	defer vec.ReleaseAll(in.Cols)
 	for _, src := range []string{
-		"i", "f", "m", "d", "s", "k", "y", "b", "[i, j]", "[s, s || s]", "{a: s, b: i}", "[{a: [d], long_name_of_a_field: s}]", "repeat(s || concat('\\', y), 900)", "[repeat(s, 5000), 'a']", "to_days(i)", "[d, d]", "repeat(concat('\x01', s), 2000)", "range(2000)", "[NULL, i]",
-		"list_transform(range(100), x -> s)", "list_transform(range(3000), x -> x - 9223372036854775807)", "{a: NULL, b: ''}",
+		"i", "f", "m", "d", "s", "k", "y", "b", "[i, j]", "[s, s || s]", "{a: s, b: i}",
+		"[{a: [d], long_name_of_a_field: s}]", "repeat(s || concat('\\', y), 900)", "[repeat(s, 5000), 'a']",
+		"to_days(i)", "[d, d]", "repeat(concat('\x01', s), 2000)", "range(2000)", "[NULL, i]",
+		"list_transform(range(100), x -> s)", "list_transform(range(3000), x -> x - 9223372036854775807)",
+		"{a: NULL, b: ''}",
 	} {
 		ev, err := NewEvaluator(parse(t, src, testCols...), mem, nil)
 		if err != nil {

@@ -51,11 +51,17 @@ var textReferences = map[string]func(a, b string, n int) any{
 		r = r[min(1, len(r)):]
 		return string(r[:min(len(r), max(n, -n))])
 	},
-	"lpad(a, abs(n), 'xyz')":    func(a, _ string, n int) any { return padding(a, max(n, -n)) + firstRunes(a, max(n, -n)) },
-	"rpad(a, abs(n), 'xyz')":    func(a, _ string, n int) any { return firstRunes(a, max(n, -n)) + padding(a, max(n, -n)) },
+	"lpad(a, abs(n), 'xyz')": func(a, _ string, n int) any {
+		return padding(a, max(n, -n)) + firstRunes(a, max(n, -n))
+	},
+	"rpad(a, abs(n), 'xyz')": func(a, _ string, n int) any {
+		return firstRunes(a, max(n, -n)) + padding(a, max(n, -n))
+	},
 	"url_decode(url_encode(a))": func(a, _ string, _ int) any { return a },
 	"translate(a, b, 'xyé')":    func(a, b string, _ int) any { return translated(a, []rune(b), []rune("xyé")) },
-	"translate(a, 'ab', 'x')":   func(a, _ string, _ int) any { return strings.NewReplacer("a", "x", "b", "").Replace(a) },
+	"translate(a, 'ab', 'x')": func(a, _ string, _ int) any {
+		return strings.NewReplacer("a", "x", "b", "").Replace(a)
+	},
 }
 
 // translated replaces each character of a that is in from with the corresponding character of to,
@@ -109,7 +115,10 @@ func percentEncoded(a string) (out string) {
 // random strings.
 func TestTextFunctions(t *testing.T) {
 	r := rand.New(rand.NewPCG(8, 9))
-	pieces := []string{"a", "b", "ab", "B", "Z", " ", "é", "日本", "😀", "z", "0", "9", "/", "a longer piece of text", "\u0080", "\u07ff", "\u0800", "\uffff", "\U00010000", "\U0010ffff"}
+	pieces := []string{
+		"a", "b", "ab", "B", "Z", " ", "é", "日本", "😀", "z", "0", "9", "/", "a longer piece of text", "\u0080", "\u07ff",
+		"\u0800", "\uffff", "\U00010000", "\U0010ffff",
+	}
 	random := func() (s string) {
 		for range r.IntN(5) {
 			s += pieces[r.IntN(len(pieces))]

@@ -23,7 +23,8 @@ func InZone(e Expr, zone string) Expr {
 				}
 			}
 		case *Cast:
-			if shown, ok := e.Arg.(*Call); ok && shown.Fn == "timezone" { // AT TIME ZONE supplies the zone; see atTimeZone
+			// AT TIME ZONE supplies the zone; see atTimeZone
+			if shown, ok := e.Arg.(*Call); ok && shown.Fn == "timezone" {
 				return e
 			}
 			if functions.HasTimestamps(e.T) || functions.HasTimestamps(e.Arg.Type()) {
@@ -51,7 +52,8 @@ func dependsOnZone(c *Call) bool {
 	moments := functions.HasTimestamps(c.T) || c.Fn == "current_date"
 	for _, a := range c.Args {
 		moments = moments || functions.HasTimestamps(a.Type())
-		if iv, ok := a.(*Literal); ok && iv.T.Kind == types.Interval { // an interval without months or days is independent of the zone
+		// an interval without months or days is independent of the zone
+		if iv, ok := a.(*Literal); ok && iv.T.Kind == types.Interval {
 			v, ok := iv.Value.(arrow.MonthDayNanoInterval)
 			if ok && v.Months == 0 && v.Days == 0 {
 				return false

@@ -38,13 +38,24 @@ func TestString(t *testing.T) {
 		{"i < 2.5", "i < 3"},
 		{"is_distinct(i, 1)", "i IS DISTINCT FROM 1"},
 		{"is_not_distinct(i, 1)", "i IS NOT DISTINCT FROM 1"},
-		{"i >= 2.5", "i >= 3"}, {"i <= 2.5", "i <= 2"}, {"i > 2.5", "i > 2"}, {"i < -2.5", "i < -2"}, {"i <= -2.5", "i <= -3"}, {"i > -2.5", "i > -3"}, {"i >= -2.5", "i >= -2"}, {"i >= 2.0", "i >= 2"},
-		{"(i < 2) = b", "(i < 2) = b"}, {"b = (i < 2)", "b = (i < 2)"}, {"is_distinct(i, 1) = b", "(i IS DISTINCT FROM 1) = b"}, {"b <> (s ~ 'a')", "b <> (s ~ 'a')"}, {"(i in (1, 2)) = b", "(i IN (1, 2)) = b"},
-		{"i * (i + 1)", "i * (i + 1)"}, {"(i * i) // 2", "i * i // 2"}, {"i // (i * i)", "i // (i * i)"}, {"-(i + 1)", "-(i + 1)"}, {"-(-i)", "-(-i)"}, {"(-i)::STRING", "(-i)::STRING"}, {"i::STRING::BYTES", "i::STRING::BYTES"},
-		{"i - -5", "i - -5"}, {"(i + 1) in (1, 2)", "i + 1 IN (1, 2)"}, {"s || ('a' || s)", "s || ('a' || s)"}, {"(s || 'a') || s", "s || 'a' || s"}, {"s || 'a' = 'b'", "s || 'a' = 'b'"}, {"(i & 3) + 1", "(i & 3) + 1"}, {"i & 3 + 1", "i & 3 + 1"},
-		{"s ilike 'a'", "s ILIKE 'a'"}, {"s not ilike 'a'", "s NOT ILIKE 'a'"}, {"like(s, 'a', '!')", "like(s, 'a', '!')"}, {"regexp_matches(s, 'a', 'i')", "regexp_matches(s, 'a', 'i')"}, {"i between 1 and 2", "i >= 1 AND i <= 2"},
-		{"case when b then 1 when i = 1 then 2 end", "CASE WHEN b THEN 1 WHEN i = 1 THEN 2 END"}, {"{a: i, b: [i, 2]}", "{a: i, b: [i, 2]}"}, {"b and (b or b) and i = 1", "b AND (b OR b) AND i = 1"},
-		{"list_filter([i], x -> x > 1)", "list_filter([i], x -> x > 1)"}, {"list_filter([i], (x, y) -> y > 1)", "list_filter([i], (x, y) -> y > 1)"},
+		{"i >= 2.5", "i >= 3"}, {"i <= 2.5", "i <= 2"}, {"i > 2.5", "i > 2"}, {"i < -2.5", "i < -2"},
+		{"i <= -2.5", "i <= -3"}, {"i > -2.5", "i > -3"}, {"i >= -2.5", "i >= -2"}, {"i >= 2.0", "i >= 2"},
+		{"(i < 2) = b", "(i < 2) = b"}, {"b = (i < 2)", "b = (i < 2)"},
+		{"is_distinct(i, 1) = b", "(i IS DISTINCT FROM 1) = b"}, {"b <> (s ~ 'a')", "b <> (s ~ 'a')"},
+		{"(i in (1, 2)) = b", "(i IN (1, 2)) = b"},
+		{"i * (i + 1)", "i * (i + 1)"}, {"(i * i) // 2", "i * i // 2"}, {"i // (i * i)", "i // (i * i)"},
+		{"-(i + 1)", "-(i + 1)"}, {"-(-i)", "-(-i)"}, {"(-i)::STRING", "(-i)::STRING"},
+		{"i::STRING::BYTES", "i::STRING::BYTES"},
+		{"i - -5", "i - -5"}, {"(i + 1) in (1, 2)", "i + 1 IN (1, 2)"}, {"s || ('a' || s)", "s || ('a' || s)"},
+		{"(s || 'a') || s", "s || 'a' || s"}, {"s || 'a' = 'b'", "s || 'a' = 'b'"}, {"(i & 3) + 1", "(i & 3) + 1"},
+		{"i & 3 + 1", "i & 3 + 1"},
+		{"s ilike 'a'", "s ILIKE 'a'"}, {"s not ilike 'a'", "s NOT ILIKE 'a'"},
+		{"like(s, 'a', '!')", "like(s, 'a', '!')"}, {"regexp_matches(s, 'a', 'i')", "regexp_matches(s, 'a', 'i')"},
+		{"i between 1 and 2", "i >= 1 AND i <= 2"},
+		{"case when b then 1 when i = 1 then 2 end", "CASE WHEN b THEN 1 WHEN i = 1 THEN 2 END"},
+		{"{a: i, b: [i, 2]}", "{a: i, b: [i, 2]}"}, {"b and (b or b) and i = 1", "b AND (b OR b) AND i = 1"},
+		{"list_filter([i], x -> x > 1)", "list_filter([i], x -> x > 1)"},
+		{"list_filter([i], (x, y) -> y > 1)", "list_filter([i], (x, y) -> y > 1)"},
 	} {
 		if got := String(parse(t, tt.src, testCols...)); got != tt.want {
 			t.Errorf("%s prints as %s, want %s", tt.src, got, tt.want)
@@ -55,16 +66,25 @@ func TestString(t *testing.T) {
 // TestLiteralsAsText checks that a constant of each type is formatted so that it parses with the
 // same type.
 func TestLiteralsAsText(t *testing.T) {
-	fields := types.StructOf(types.Field{Name: "a", Type: types.INT}, types.Field{Name: "b c", Type: types.ListOf(types.DATE)})
+	fields := types.StructOf(types.Field{Name: "a", Type: types.INT},
+		types.Field{Name: "b c", Type: types.ListOf(types.DATE)})
 	for _, tt := range []struct {
 		v    any
 		t    types.Type
 		want string
 	}{
-		{nil, types.INT, "NULL"}, {true, types.BOOL, "true"}, {int64(-5), types.INT, "-5"}, {1.5, types.FLOAT, "1.5e0"}, {1e300, types.FLOAT, "1e+300"}, {math.NaN(), types.FLOAT, "'nan'::FLOAT"}, {math.Inf(-1), types.FLOAT32, "'-inf'::FLOAT32"},
-		{decimal128.FromI64(-150), types.DecimalOf(5, 2), "-1.50"}, {decimal128.FromI64(12), types.DecimalOf(5, 0), "12::DECIMAL(5,0)"}, {"it's", types.STRING, "'it''s'"}, {[]byte("a'\x00"), types.BYTES, `'a\x27\x00'::BYTES`},
-		{arrow.Date32(1), types.DATE, "DATE '1970-01-02'"}, {arrow.Timestamp(1_500_000), types.TIMESTAMP, "TIMESTAMP '1970-01-01 00:00:01.5'"}, {arrow.MonthDayNanoInterval{Months: 14}, types.INTERVAL, "INTERVAL '1 year 2 months'"},
-		{[]any{int64(1), nil}, types.ListOf(types.INT), "[1, NULL]"}, {[]any{int64(1), []any{arrow.Date32(0)}}, fields, `{a: 1, "b c": [DATE '1970-01-01']}`}, {[]any{}, types.ListOf(types.INT), "[]"}, {[]any{int64(1)}, types.INT, "?"},
+		{nil, types.INT, "NULL"}, {true, types.BOOL, "true"}, {int64(-5), types.INT, "-5"}, {1.5, types.FLOAT, "1.5e0"},
+		{1e300, types.FLOAT, "1e+300"}, {math.NaN(), types.FLOAT, "'nan'::FLOAT"},
+		{math.Inf(-1), types.FLOAT32, "'-inf'::FLOAT32"},
+		{decimal128.FromI64(-150), types.DecimalOf(5, 2), "-1.50"},
+		{decimal128.FromI64(12), types.DecimalOf(5, 0), "12::DECIMAL(5,0)"}, {"it's", types.STRING, "'it''s'"},
+		{[]byte("a'\x00"), types.BYTES, `'a\x27\x00'::BYTES`},
+		{arrow.Date32(1), types.DATE, "DATE '1970-01-02'"},
+		{arrow.Timestamp(1_500_000), types.TIMESTAMP, "TIMESTAMP '1970-01-01 00:00:01.5'"},
+		{arrow.MonthDayNanoInterval{Months: 14}, types.INTERVAL, "INTERVAL '1 year 2 months'"},
+		{[]any{int64(1), nil}, types.ListOf(types.INT), "[1, NULL]"},
+		{[]any{int64(1), []any{arrow.Date32(0)}}, fields, `{a: 1, "b c": [DATE '1970-01-01']}`},
+		{[]any{}, types.ListOf(types.INT), "[]"}, {[]any{int64(1)}, types.INT, "?"},
 	} {
 		if got := String(&Literal{Value: tt.v, T: tt.t}); got != tt.want {
 			t.Errorf("%v is written %s, not %s", tt.v, got, tt.want)
@@ -162,11 +182,18 @@ func TestNamesInQuotes(t *testing.T) {
 // expression.
 func TestEqual(t *testing.T) {
 	sources := []string{
-		"i", "j", "1", "2", "1.0", "1e0", "0e0", "'nan'::FLOAT", "NULL", "'a'", "'b'", "true", "DATE '1970-01-02'", "TIMESTAMP '1970-01-02'", "[1, NULL]", "[1, 2]",
-		"i + 1", "i - 1", "1 + i", "i + j", "upper(s)", "lower(s)", "s::INT", "try_cast(s as INT)", "s::FLOAT", "i = 1 and b", "i = 1 or b", "b and i = 1", "i = 1 and b and b", "i in (1, 2)", "i not in (1, 2)", "i in (1, 2, 3)", "i in (2, 1)",
-		"case when b then 1 end", "case when b then 1 else 2 end", "case when b then 1 when b then 1 end", "case when b then 2 end",
-		"list_transform([i], x -> x > 1)", "list_filter([i], x -> x > 1)", "list_filter([i], (x, y) -> y > 1)", "list_filter([i], x -> i > 1)",
-		"list_filter([b], x -> x)", "list_transform([b], x -> x)", "list_transform([i], x -> list_transform([i], y -> x))", "list_transform([i], x -> list_transform([i], y -> y))",
+		"i", "j", "1", "2", "1.0", "1e0", "0e0", "'nan'::FLOAT", "NULL", "'a'", "'b'", "true", "DATE '1970-01-02'",
+		"TIMESTAMP '1970-01-02'", "[1, NULL]", "[1, 2]",
+		"i + 1", "i - 1", "1 + i", "i + j", "upper(s)", "lower(s)", "s::INT", "try_cast(s as INT)", "s::FLOAT",
+		"i = 1 and b", "i = 1 or b", "b and i = 1", "i = 1 and b and b", "i in (1, 2)", "i not in (1, 2)",
+		"i in (1, 2, 3)", "i in (2, 1)",
+		"case when b then 1 end", "case when b then 1 else 2 end", "case when b then 1 when b then 1 end",
+		"case when b then 2 end",
+		"list_transform([i], x -> x > 1)", "list_filter([i], x -> x > 1)", "list_filter([i], (x, y) -> y > 1)",
+		"list_filter([i], x -> i > 1)",
+		"list_filter([b], x -> x)", "list_transform([b], x -> x)",
+		"list_transform([i], x -> list_transform([i], y -> x))",
+		"list_transform([i], x -> list_transform([i], y -> y))",
 	}
 	for i, a := range sources {
 		for j, b := range sources {
@@ -176,7 +203,8 @@ func TestEqual(t *testing.T) {
 		}
 	}
 	zoned := func(zone string) Expr { return &Cast{Arg: Constant("x"), T: types.TIMESTAMP, Zone: zone} }
-	if Equal(zoned("UTC"), zoned("Asia/Tokyo")) || Equal(Constant(0.0), Constant(math.Copysign(0, -1))) || !Equal(Constant(math.NaN()), Constant(math.Float64frombits(0x7ff8000000000002))) {
+	if Equal(zoned("UTC"), zoned("Asia/Tokyo")) || Equal(Constant(0.0), Constant(math.Copysign(0, -1))) ||
+		!Equal(Constant(math.NaN()), Constant(math.Float64frombits(0x7ff8000000000002))) {
 		t.Error("zones, signs of zeros or kinds of NaN are confused")
 	}
 	if hour := parse(t, "hour(now())"); Equal(InZone(hour, "Europe/Berlin"), InZone(hour, "Asia/Tokyo")) {
@@ -192,7 +220,9 @@ func TestEqual(t *testing.T) {
 // returns -1 if the error could have another cause.
 func TestTextForNumber(t *testing.T) {
 	for src, want := range map[string]int{
-		"s + 1": 0, "1 * s": 1, "s + s": -1, "sqrt(s)": 0, "round(s, 1)": 0, "round(1.5, s)": 1, "s = 1": 0, "1 < s": 1, "s = b": -1, "s + b": -1, "i + d": -1, "lpad(1, 2, 3)": -1, "upper(b)": -1, "nothing(s)": -1, "year(s)": -1, "s > d": -1, "i + b": -1,
+		"s + 1": 0, "1 * s": 1, "s + s": -1, "sqrt(s)": 0, "round(s, 1)": 0, "round(1.5, s)": 1, "s = 1": 0, "1 < s": 1,
+		"s = b": -1, "s + b": -1, "i + d": -1, "lpad(1, 2, 3)": -1, "upper(b)": -1, "nothing(s)": -1, "year(s)": -1,
+		"s > d": -1, "i + b": -1,
 	} {
 		_, err := tryParse(src, testCols...)
 		var fe *FuncError

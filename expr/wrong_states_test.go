@@ -21,7 +21,8 @@ func aggregateExamples() (list []string) {
 			list = append(list, f.Example)
 		}
 	}
-	return append(list, "sum(DISTINCT x)", "count(DISTINCT x)", "list(x ORDER BY x DESC)", "string_agg(x::STRING, '-' ORDER BY x)", "list(DISTINCT x)")
+	return append(list, "sum(DISTINCT x)", "count(DISTINCT x)", "list(x ORDER BY x DESC)",
+		"string_agg(x::STRING, '-' ORDER BY x)", "list(DISTINCT x)")
 }
 
 // aggregatedValues has three values of each type that aggregates handle specially.
@@ -29,8 +30,11 @@ var aggregatedValues = []struct {
 	t      types.Type
 	values []string
 }{
-	{types.INT, []string{"1", "2", "3"}}, {types.FLOAT, []string{"1.5", "-2", "1e300"}}, {types.DecimalOf(10, 2), []string{"1.25", "2", "3"}}, {types.INTERVAL, []string{"1 day", "2 hours", "3 months"}},
-	{types.STRING, []string{"a", "a text of more than twelve bytes", ""}}, {types.TIMESTAMP, []string{"2026-01-01", "2026-01-02 03:04:05", "1969-01-01"}}, {types.BOOL, []string{"true", "false", "true"}},
+	{types.INT, []string{"1", "2", "3"}}, {types.FLOAT, []string{"1.5", "-2", "1e300"}},
+	{types.DecimalOf(10, 2), []string{"1.25", "2", "3"}}, {types.INTERVAL, []string{"1 day", "2 hours", "3 months"}},
+	{types.STRING, []string{"a", "a text of more than twelve bytes", ""}},
+	{types.TIMESTAMP, []string{"2026-01-01", "2026-01-02 03:04:05", "1969-01-01"}},
+	{types.BOOL, []string{"true", "false", "true"}},
 }
 
 // TestWrongStates checks that accumulators reject inputs and states of the wrong shape, such as a
@@ -38,7 +42,8 @@ var aggregatedValues = []struct {
 func TestWrongStates(t *testing.T) {
 	mem := checked(t)
 	others := []arrow.Array{
-		makeColumn(t, mem, types.INTERVAL, "1 day", "2 days"), makeColumn(t, mem, types.INT8, "1", "2"), makeColumn(t, mem, types.BYTES, "damaged", "sketches"),
+		makeColumn(t, mem, types.INTERVAL, "1 day", "2 days"), makeColumn(t, mem, types.INT8, "1", "2"),
+		makeColumn(t, mem, types.BYTES, "damaged", "sketches"),
 	}
 	defer vec.ReleaseAll(others)
 	tried := 0
@@ -65,7 +70,8 @@ func TestWrongStates(t *testing.T) {
 			ofAnotherType := func(what string, call func([]uint32, []arrow.Array) error, cols []arrow.Array) {
 				for i, col := range cols {
 					for _, other := range others {
-						if id := col.DataType().ID(); other.DataType().ID() != id || id == arrow.BINARY_VIEW { // the BYTES column is a corrupt sketch
+						// the BYTES column is a corrupt sketch
+						if id := col.DataType().ID(); other.DataType().ID() != id || id == arrow.BINARY_VIEW {
 							wrong := slices.Clone(cols)
 							wrong[i] = other
 							refuses(fmt.Sprintf("%v as %s %d", other, what, i), call, wrong)

@@ -32,7 +32,8 @@ func (c *cursor) call(name ast.Name) ast.Expr {
 		if c.acceptWord("ORDER") {
 			c.expectWord("BY", "after ORDER")
 			f.OrderBy = c.sortKeys()
-			if key, fn := f.OrderBy[0], strings.ToLower(name.Text); isQuantile(fn) && !strings.HasPrefix(fn, "approx") && key.Dir == "DESC" && len(f.Args) == 2 {
+			if key, fn := f.OrderBy[0], strings.ToLower(name.Text); isQuantile(fn) &&
+				!strings.HasPrefix(fn, "approx") && key.Dir == "DESC" && len(f.Args) == 2 {
 				f.Args[1], f.OrderBy = descendingFraction(fn, f.Args[1], key), nil
 			}
 		}
@@ -174,7 +175,8 @@ func (c *cursor) over() *ast.Over {
 		return o
 	}
 	c.expectOp("(", "after OVER")
-	if t := c.peek(); isName(*t) && !c.isWord("PARTITION") && !c.isWord("ROWS") && !c.isWord("RANGE") && !c.isWord("GROUPS") {
+	if t := c.peek(); isName(*t) && !c.isWord("PARTITION") && !c.isWord("ROWS") && !c.isWord("RANGE") &&
+		!c.isWord("GROUPS") {
 		base := c.name(false, "a window")
 		o.Base = &base
 	}

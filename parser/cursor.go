@@ -102,8 +102,10 @@ func (c *cursor) expectOp(op, where string) {
 func (c *cursor) expectClose(op, where string, open lexer.Position) {
 	if !c.acceptOp(op) {
 		t := *c.peek()
-		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("expected %s %s, found %s", quoteToken(op), where, describe(t)),
-			fmt.Sprintf("the opening bracket is at %d:%d", open.Line, open.Column))})
+		panic(syntaxPanic{
+			diagAt(t.Pos, after(t), fmt.Sprintf("expected %s %s, found %s", quoteToken(op), where, describe(t)),
+				fmt.Sprintf("the opening bracket is at %d:%d", open.Line, open.Column)),
+		})
 	}
 }
 
@@ -137,7 +139,9 @@ func (c *cursor) enter() {
 
 func (c *cursor) tooDeep() {
 	t := *c.peek()
-	panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("nesting depth exceeds the limit of %d", MaxNesting), nestingHint)})
+	panic(syntaxPanic{
+		diagAt(t.Pos, after(t), fmt.Sprintf("nesting depth exceeds the limit of %d", MaxNesting), nestingHint),
+	})
 }
 
 const nestingHint = "use LET to split the query into named parts"
@@ -156,8 +160,10 @@ func (c *cursor) name(afterDot bool, what string) ast.Name {
 		return ast.Name{Span: c.span(t.Pos), Text: lex.Unquote(t.Value), Quoted: true}
 	}
 	if w := lex.WordOf(t); w != "" {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("%s is a reserved word and cannot be used as %s", w, what),
-			fmt.Sprintf(`to use it as a name, write "%s"`, t.Value))})
+		panic(syntaxPanic{
+			diagAt(t.Pos, after(t), fmt.Sprintf("%s is a reserved word and cannot be used as %s", w, what),
+				fmt.Sprintf(`to use it as a name, write "%s"`, t.Value)),
+		})
 	}
 	c.failExpecting(expectationOf(what), "expected %s, found %s", what, describe(t))
 	return ast.Name{}

@@ -167,7 +167,8 @@ func clampRange(src string, start, end, limit int) string {
 func window(before, marked, rest string, width int) (string, string, string) {
 	// Converting a line of several megabytes to runes would take four times its size.
 	enough := utf8.UTFMax * (width + 2)
-	before, marked, rest = before[max(0, len(before)-enough):], marked[:min(len(marked), enough)], rest[:min(len(rest), enough)]
+	before, marked, rest = before[max(0, len(before)-enough):], marked[:min(len(marked), enough)],
+		rest[:min(len(rest), enough)]
 	b, m, e := []rune(before), []rune(marked), []rune(rest)
 	if len(b)+len(m)+len(e) <= width {
 		return before, marked, rest

@@ -41,7 +41,9 @@ func parseEventTime(l *lexer.PeekingLexer, to *ast.EventTime) error {
 			return nil
 		}
 		if duration != nil && *duration != nil || late && to.Late != nil {
-			panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("%s is specified more than once in EVENT TIME", word), "")})
+			panic(syntaxPanic{
+				diagAt(t.Pos, after(t), fmt.Sprintf("%s is specified more than once in EVENT TIME", word), ""),
+			})
 		}
 		c.next()
 		if duration != nil {

@@ -36,7 +36,8 @@ const (
 var binaryPrec = map[string]int{
 	"=": precCompare, "==": precCompare, "<>": precCompare, "!=": precCompare, "<": precCompare, "<=": precCompare,
 	">": precCompare, ">=": precCompare, "~": precCompare, "!~": precCompare,
-	"||": precConcat, "&": precConcat, "->": precUnary, "->>": precUnary, "+": precAdd, "-": precAdd, "*": precMul, "/": precMul, "//": precMul, "%": precMul,
+	"||": precConcat, "&": precConcat, "->": precUnary, "->>": precUnary, "+": precAdd, "-": precAdd, "*": precMul,
+	"/": precMul, "//": precMul, "%": precMul,
 }
 
 // startsExpr reports whether t can start an expression.
@@ -143,7 +144,9 @@ func (c *cursor) rejectChained(compared *bool, prec int, t lexer.Token) {
 		return
 	}
 	if *compared {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), "comparisons cannot be chained", "combine them with AND, or use parentheses")})
+		panic(syntaxPanic{
+			diagAt(t.Pos, after(t), "comparisons cannot be chained", "combine them with AND, or use parentheses"),
+		})
 	}
 	*compared = true
 }
@@ -275,7 +278,11 @@ func (c *cursor) comparison(start lexer.Position, x ast.Expr) ast.Expr {
 	if t := *c.peek(); t.Type == lex.Ident && c.peek2().Value == "(" {
 		switch up := strings.ToUpper(t.Value); up {
 		case "ANY", "ALL", "SOME":
-			panic(syntaxPanic{sqlConstruct{word + " " + up, "combine comparisons with OR or AND, or write x ~ 'a|b'"}.at(t.Pos, after(t))})
+			panic(syntaxPanic{
+				sqlConstruct{
+					word + " " + up, "combine comparisons with OR or AND, or write x ~ 'a|b'",
+				}.at(t.Pos, after(t)),
+			})
 		}
 	}
 	op := word
@@ -356,7 +363,12 @@ func (c *cursor) postfix(start lexer.Position, x ast.Expr) ast.Expr {
 			if t := *c.peek(); c.peek2().Value == "(" {
 				switch up := strings.ToUpper(t.Value); up {
 				case "OFFSET", "SAFE_OFFSET", "ORDINAL", "SAFE_ORDINAL":
-					panic(syntaxPanic{sqlConstruct{up + " in subscripts", "write l[n]; indexes start at 1, and an out-of-range index returns NULL"}.at(t.Pos, after(t))})
+					panic(syntaxPanic{
+						sqlConstruct{
+							up + " in subscripts",
+							"write l[n]; indexes start at 1, and an out-of-range index returns NULL",
+						}.at(t.Pos, after(t)),
+					})
 				}
 			}
 			i := c.operand(precOr, "between [ and ]")

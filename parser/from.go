@@ -41,7 +41,8 @@ func (c *cursor) sources(pipe *ast.Pipeline, items []*ast.Item) {
 	}
 }
 
-// joinedSource parses a source and the joins after it. A PIVOT after a join applies to the joined rows.
+// joinedSource parses a source and the joins after it. A PIVOT after a join applies to the joined
+// rows.
 func (c *cursor) joinedSource() (*ast.Source, []ast.Verb) {
 	start := c.peek().Pos
 	s, joins := c.source(), c.joins()
@@ -76,7 +77,8 @@ func (c *cursor) pivot() ast.Verb {
 	case *ast.Pivot:
 		consumed = v.Key.Text
 	case *ast.Unpivot:
-		if name := columnName(v.Items[0].Expr); !strings.EqualFold(name, v.Value.Text) && !strings.EqualFold(name, v.Key.Text) {
+		if name := columnName(v.Items[0].Expr); !strings.EqualFold(name, v.Value.Text) &&
+			!strings.EqualFold(name, v.Key.Text) {
 			consumed = name
 		}
 	}
@@ -236,7 +238,9 @@ func (c *cursor) join() ast.Verb {
 		j.Kind = strings.ToUpper(c.next().Value)
 	}
 	if t := *c.peek(); c.acceptWord("OUTER") && j.Kind == "" && c.isWord("JOIN") {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), "OUTER JOIN requires a side", "write LEFT, RIGHT or FULL before OUTER JOIN")})
+		panic(syntaxPanic{
+			diagAt(t.Pos, after(t), "OUTER JOIN requires a side", "write LEFT, RIGHT or FULL before OUTER JOIN"),
+		})
 	}
 	j.Asof = c.acceptWord("ASOF")
 	if j.Asof && c.acceptWord("LEFT") {

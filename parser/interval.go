@@ -18,13 +18,17 @@ var (
 		"MILLENNIUM", "MILLENNIA", "CENTURY", "CENTURIE", "DECADE", "YEAR", "QUARTER", "MONTH", "WEEK", "DAY",
 		"HOUR", "MINUTE", "SECOND", "MILLISECOND", "MICROSECOND", "NANOSECOND",
 	}
-	// unitAbbreviations are units only after a bare number. After INTERVAL '1 day' they are aliases.
-	unitAbbreviations = []string{"Y", "YR", "MON", "W", "D", "H", "HR", "M", "MIN", "S", "SEC", "MS", "MSEC", "US", "USEC", "NS"}
+	// unitAbbreviations are units only after a bare number. After INTERVAL '1 day' they are
+	// aliases.
+	unitAbbreviations = []string{
+		"Y", "YR", "MON", "W", "D", "H", "HR", "M", "MIN", "S", "SEC", "MS", "MSEC", "US", "USEC", "NS",
+	}
 )
 
 func isUnitIn(units []string, t lexer.Token) bool {
 	word := strings.ToUpper(t.Value)
-	return t.Type == lex.Ident && (slices.Contains(units, word) || len(word) > 2 && slices.Contains(units, strings.TrimSuffix(word, "S")))
+	return t.Type == lex.Ident &&
+		(slices.Contains(units, word) || len(word) > 2 && slices.Contains(units, strings.TrimSuffix(word, "S")))
 }
 
 // interval parses INTERVAL '1 day', INTERVAL '1' DAY and INTERVAL 1 DAY.
@@ -49,7 +53,8 @@ func (c *cursor) interval(t lexer.Token) ast.Expr {
 // rejectUnknownUnit rejects an unknown word after INTERVAL n. Treating the word as an alias would
 // silently make the interval n seconds.
 func (c *cursor) rejectUnknownUnit() {
-	if t := *c.peek(); c.end == c.unitlessEnd && t.Type == lex.Ident && isName(t) && !slices.Contains(clauseWords, strings.ToUpper(t.Value)) {
+	if t := *c.peek(); c.end == c.unitlessEnd && t.Type == lex.Ident && isName(t) &&
+		!slices.Contains(clauseWords, strings.ToUpper(t.Value)) {
 		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("unknown INTERVAL unit %q", t.Value),
 			"use a unit such as SECOND, MINUTE or DAY, or add AS if this is an alias")})
 	}

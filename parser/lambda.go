@@ -12,7 +12,9 @@ import (
 
 // overElements lists the functions whose second argument is a lambda. Only in that position is x ->
 // 'a' a lambda; everywhere else it extracts a JSON field.
-var overElements = []string{"list_transform", "array_transform", "list_apply", "array_apply", "apply", "list_filter", "array_filter", "filter"}
+var overElements = []string{
+	"list_transform", "array_transform", "list_apply", "array_apply", "apply", "list_filter", "array_filter", "filter",
+}
 
 // arguments parses the arguments of a function call. Each is an expression or a lambda.
 func (c *cursor) arguments(function string) []ast.Expr {
@@ -44,7 +46,8 @@ func (c *cursor) lambda(wanted bool) ast.Expr {
 			break
 		}
 	}
-	if len(l.Params) == 0 || open && !c.acceptOp(")") || !c.acceptOp(end) || !wanted && !open && end == "->" && (c.peek().Type == lex.String || c.peek().Type == lex.Number) {
+	if len(l.Params) == 0 || open && !c.acceptOp(")") || !c.acceptOp(end) || !wanted && !open &&
+		end == "->" && (c.peek().Type == lex.String || c.peek().Type == lex.Number) {
 		c.lex.LoadCheckpoint(at)
 		c.end = before
 		return nil

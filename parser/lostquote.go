@@ -20,7 +20,8 @@ func findLostQuote(diags []*Diagnostic, toks []lexer.Token) (list []*Diagnostic,
 	errorsAt := indexByOffset(diags)
 	for i, t := range toks[1:] {
 		s := toks[i]
-		if s.Type != lex.String || t.Type != lex.Ident || after(s) != t.Pos || strings.Contains(s.Value, "\n") || errorsAt[t.Pos.Offset] == nil {
+		if s.Type != lex.String || t.Type != lex.Ident || after(s) != t.Pos || strings.Contains(s.Value, "\n") ||
+			errorsAt[t.Pos.Offset] == nil {
 			continue
 		}
 		for _, d := range diags {

@@ -70,7 +70,8 @@ func TestParsingStops(t *testing.T) {
 func TestPackedRows(t *testing.T) {
 	rows := strings.Repeat("(-1, 'a''\nb', NULL, CAST(1.5 AS INT)),\n", 100)
 	for _, odd := range []string{
-		"(1)", "((SELECT 1))", "(1) /* c */", "(1 +)", "('O'Brien', 'x')", "(1) (2)", "(1),", "(1 ^ 2)", "(1);VALUES (2)", "(1", "1",
+		"(1)", "((SELECT 1))", "(1) /* c */", "(1 +)", "('O'Brien', 'x')", "(1) (2)", "(1),", "(1 ^ 2)",
+		"(1);VALUES (2)", "(1", "1",
 	} {
 		src := "INSERT INTO t VALUES " + rows + odd + "," + rows + "(2)"
 		want, wantErr := parser.ParseAt(firstLine, src)

@@ -79,10 +79,12 @@ func tooDeep(toks []lexer.Token) *Diagnostic {
 			top.run = 0
 		}
 		if prefixes > MaxNesting || len(open)-1 > MaxNesting || open[len(open)-1].chain > maxHeight {
-			return diagAt(t.Pos, after(t), fmt.Sprintf("nesting depth exceeds the limit of %d", MaxNesting), nestingHint)
+			return diagAt(t.Pos, after(t), fmt.Sprintf("nesting depth exceeds the limit of %d",
+				MaxNesting), nestingHint)
 		}
 		if nestedTokens += len(open) - 1; nestedTokens > maxNestedTokens {
-			msg := fmt.Sprintf("statement is too long and too deeply nested: tokens times nesting depth exceeds %d", maxNestedTokens)
+			msg := fmt.Sprintf("statement is too long and too deeply nested: tokens times nesting depth exceeds %d",
+				maxNestedTokens)
 			return diagAt(t.Pos, after(t), msg, nestingHint)
 		}
 	}

@@ -10,8 +10,9 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// Tokens and syntax trees take about 100 times the space of their text. With Options.PackRows, a run
-// of VALUES rows is therefore checked, replaced by one lex.Rows token, and parsed again when needed.
+// Tokens and syntax trees take about 100 times the space of their text. With Options.PackRows, a
+// run of VALUES rows is therefore checked, replaced by one lex.Rows token, and parsed again when
+// needed.
 const (
 	unpackedRows  = 16      // leading rows left unpacked, so short lists stay as is
 	packTokens    = 256     // a run ends with the row that reaches this many tokens
@@ -112,7 +113,8 @@ func isPackable(t lexer.Token) bool {
 	case lex.Op, lex.Number, lex.String, lex.Unit, lex.Param, lex.Quoted:
 		return true
 	case lex.Ident:
-		return !strings.EqualFold(t.Value, "VALUES") && !strings.EqualFold(t.Value, "TABLE") && !strings.EqualFold(t.Value, "WITH")
+		return !strings.EqualFold(t.Value, "VALUES") && !strings.EqualFold(t.Value, "TABLE") &&
+			!strings.EqualFold(t.Value, "WITH")
 	}
 	switch lex.WordOf(t) {
 	case "NULL", "TRUE", "FALSE", "CAST", "AS":
@@ -121,8 +123,8 @@ func isPackable(t lexer.Token) bool {
 	return false
 }
 
-// rowLexer reuses one lexer for many runs of rows. A new lexer copies its tokens, which would double
-// the garbage that a long list creates.
+// rowLexer reuses one lexer for many runs of rows. A new lexer copies its tokens, which would
+// double the garbage that a long list creates.
 type rowLexer struct {
 	lex   *lexer.PeekingLexer
 	start lexer.Checkpoint

@@ -38,8 +38,8 @@ type Options struct {
 	// negative amount to release memory. The amount still reserved after parsing covers the syntax
 	// tree. If Reserve returns an error, parsing stops. A nil Reserve disables accounting.
 	Reserve func(bytes int64) error
-	// PackRows keeps most rows of a long VALUES list as text instead of as syntax trees. Use ValueRows
-	// to read them.
+	// PackRows keeps most rows of a long VALUES list as text instead of as syntax trees. Use
+	// ValueRows to read them.
 	PackRows bool
 }
 
@@ -52,7 +52,8 @@ func ParseContext(ctx context.Context, at lexer.Position, src string, o Options)
 		n := notText(src)
 		pos := at
 		pos.Advance(src[:n])
-		diags.List = append(diags.List, diagAt(pos, pos, "script contains binary data or invalid UTF-8", "check that this is the right file, and save it as UTF-8"))
+		diags.List = append(diags.List, diagAt(pos, pos, "script contains binary data or invalid UTF-8",
+			"check that this is the right file, and save it as UTF-8"))
 		return script, diags
 	}
 	defer func() {

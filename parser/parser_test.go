@@ -94,17 +94,20 @@ func TestNesting(t *testing.T) {
 		text string
 		ok   bool
 	}{
-		"parentheses":             {"FROM x FILTER " + rep("(", 900) + "a" + rep(")", 900), true},
-		"parentheses with sums":   {"FROM x FILTER " + rep("(b + ", 900) + "a" + rep(")", 900), true},
-		"pipelines":               {"FROM " + rep("(FROM ", 900) + "x" + rep(")", 900), true},
-		"a long AND":              {"FROM x FILTER a" + rep(" AND NOT b = -1", 20_000), true},
-		"a long list":             {"FROM x FILTER a IN (-1" + rep(", -1", 20_000) + ")", true},
-		"many verbs":              {"FROM x" + rep(" FILTER NOT a", 5_000), true},
-		"a field called end":      {"FROM x FILTER " + rep("(t.end + ", 1100) + "a" + rep(")", 1100), false},
-		"fields called end":       {"FROM x FILTER " + rep("f({end: 1, end: 2, end: 3}, (FROM x FILTER ", 600) + "a" + rep("))", 600), false},
-		"fields called case":      {"FROM x FILTER a IN ({case: 1}" + rep(", {case: 1}", 2000) + ")", true},
-		"NOT within pipelines":    {"FROM x FILTER " + rep(rep("NOT ", 100)+"EXISTS (FROM x FILTER ", 100) + "a" + rep(")", 100), false},
-		"signs within pipelines":  {"FROM x FILTER " + rep(rep("- ", 100)+"(FROM x TRANSFORM ", 100) + "a" + rep(")", 100), false},
+		"parentheses":           {"FROM x FILTER " + rep("(", 900) + "a" + rep(")", 900), true},
+		"parentheses with sums": {"FROM x FILTER " + rep("(b + ", 900) + "a" + rep(")", 900), true},
+		"pipelines":             {"FROM " + rep("(FROM ", 900) + "x" + rep(")", 900), true},
+		"a long AND":            {"FROM x FILTER a" + rep(" AND NOT b = -1", 20_000), true},
+		"a long list":           {"FROM x FILTER a IN (-1" + rep(", -1", 20_000) + ")", true},
+		"many verbs":            {"FROM x" + rep(" FILTER NOT a", 5_000), true},
+		"a field called end":    {"FROM x FILTER " + rep("(t.end + ", 1100) + "a" + rep(")", 1100), false},
+		"fields called end": {"FROM x FILTER " + rep("f({end: 1, end: 2, end: 3}, (FROM x FILTER ", 600) + "a" +
+			rep("))", 600), false},
+		"fields called case": {"FROM x FILTER a IN ({case: 1}" + rep(", {case: 1}", 2000) + ")", true},
+		"NOT within pipelines": {"FROM x FILTER " + rep(rep("NOT ", 100)+"EXISTS (FROM x FILTER ", 100) + "a" +
+			rep(")", 100), false},
+		"signs within pipelines": {"FROM x FILTER " + rep(rep("- ", 100)+"(FROM x TRANSFORM ", 100) + "a" +
+			rep(")", 100), false},
 		"sums over parentheses":   {"FROM x FILTER " + rep("(", 320) + "a" + rep(rep(" + 1", 990)+")", 320), false},
 		"time zones":              {"FROM x FILTER a" + rep(" AT TIME ZONE 'UTC'", 1100), false},
 		"CASE within parentheses": {"FROM x FILTER " + rep("(CASE WHEN a THEN ", 600) + "a" + rep(" END)", 600), false},
@@ -133,7 +136,9 @@ func TestConformance(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	for _, pattern := range []string{"testdata/errors/*.rql", "format/testdata/format/*.rql", "../../shared/conformance/*.rql"} {
+	for _, pattern := range []string{
+		"testdata/errors/*.rql", "format/testdata/format/*.rql", "../../shared/conformance/*.rql",
+	} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
 			if src, err := os.ReadFile(file); err == nil && len(src) < 4096 {
@@ -162,7 +167,8 @@ func FuzzParse(f *testing.F) {
 			t.Fatal("an error that says nothing")
 		}
 		for _, d := range diags.List {
-			if d.Msg == "" || d.Start.Offset < 0 || d.Start.Offset > len(src) || d.Start.Line < 1 || d.Start.Column < 1 {
+			if d.Msg == "" || d.Start.Offset < 0 || d.Start.Offset > len(src) || d.Start.Line < 1 ||
+				d.Start.Column < 1 {
 				t.Fatalf("%+v lies outside the text", d)
 			}
 		}

@@ -17,7 +17,8 @@ func pathHint(path string) string { return "write " + quotePath(path) }
 // user who omits the quotes is thinking of a local file, as in the shell, and not of the file
 // store.
 func quotePath(path string) string {
-	if !strings.HasPrefix(path, ".") && !strings.HasPrefix(path, "/") && !strings.HasPrefix(path, "~/") && !strings.Contains(path, "://") {
+	if !strings.HasPrefix(path, ".") && !strings.HasPrefix(path, "/") && !strings.HasPrefix(path, "~/") &&
+		!strings.Contains(path, "://") {
 		path = "./" + path
 	}
 	return "'" + path + "'"
@@ -61,7 +62,8 @@ func isBeforePath(t lexer.Token) bool {
 	case "FROM", "JOIN", "INTO":
 		return true
 	}
-	return t.Type == lex.Ident && (strings.EqualFold(t.Value, "DESCRIBE") || strings.EqualFold(t.Value, "SUMMARIZE") || strings.EqualFold(t.Value, "DESC"))
+	return t.Type == lex.Ident && (strings.EqualFold(t.Value, "DESCRIBE") || strings.EqualFold(t.Value, "SUMMARIZE") ||
+		strings.EqualFold(t.Value, "DESC"))
 }
 
 // barePathError returns an "unquoted path" error to replace d, the error at toks[i]. It returns nil

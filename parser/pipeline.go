@@ -74,8 +74,12 @@ func (p *statementParser) pipeline(c *cursor, pipe *ast.Pipeline) bool {
 
 func parseSource(c *cursor) (*ast.Source, error) {
 	t := *c.peek()
-	if t.Type == lex.Op && t.Value != "(" || t.EOF() || t.Type == lex.Number || t.Type == lex.Unit || lex.WordOf(t) != "" {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("expected %s after FROM, found %s", aSource, describe(t)), sourceHint(t)).expecting(expectedConstruct).needingQuotes(true)})
+	if t.Type == lex.Op && t.Value != "(" || t.EOF() || t.Type == lex.Number || t.Type == lex.Unit ||
+		lex.WordOf(t) != "" {
+		panic(syntaxPanic{
+			diagAt(t.Pos, after(t), fmt.Sprintf("expected %s after FROM, found %s", aSource, describe(t)),
+				sourceHint(t)).expecting(expectedConstruct).needingQuotes(true),
+		})
 	}
 	s, err := sourceRule(c.lex)
 	normalizeSource(s)
@@ -216,7 +220,10 @@ func (p *statementParser) verb(c *cursor, pipe *ast.Pipeline, first bool) {
 	if n := len(pipe.Verbs); n > 0 {
 		if _, ended := pipe.Verbs[n-1].(*ast.Into); ended {
 			p.run(c, word, func() error {
-				panic(syntaxPanic{diagAt(t.Pos, after(t), word+" cannot follow INTO, which ends the pipeline", "use TEE INTO to continue the pipeline, or ; to start a new statement")})
+				panic(syntaxPanic{
+					diagAt(t.Pos, after(t), word+" cannot follow INTO, which ends the pipeline",
+						"use TEE INTO to continue the pipeline, or ; to start a new statement"),
+				})
 			})
 			return
 		}
@@ -250,13 +257,17 @@ func misplacedVerbError(c *cursor, v ast.Verb, word string, first bool) error {
 	start, _ := v.Extent()
 	if lex.WordOf(t) == "FROM" && !first {
 		if _, ok := v.(*ast.Transform); ok {
-			panic(syntaxPanic{diagAt(t.Pos, after(t), "FROM is only allowed at the start of a pipeline", "use JOIN or UNION to combine two sources")})
+			panic(syntaxPanic{
+				diagAt(t.Pos, after(t), "FROM is only allowed at the start of a pipeline",
+					"use JOIN or UNION to combine two sources"),
+			})
 		}
 	}
 	if d := sqlVerbError(t, c.peek2(), false); d != nil {
 		panic(syntaxPanic{d})
 	}
-	if d, ok := v.(*ast.Distinct); ok && len(d.On) == 0 && (t.Type == lex.Ident || t.Value == "(" || lex.WordOf(t) == "BY") {
+	if d, ok := v.(*ast.Distinct); ok && len(d.On) == 0 &&
+		(t.Type == lex.Ident || t.Value == "(" || lex.WordOf(t) == "BY") {
 		panic(syntaxPanic{c.distinctOf(start, word)})
 	}
 	if d := c.distinctSynonymError(); d != nil {
@@ -264,7 +275,10 @@ func misplacedVerbError(c *cursor, v ast.Verb, word string, first bool) error {
 	}
 	if t.Type == lex.Ident && t.Pos.Line == c.end.Line {
 		if up := strings.ToUpper(t.Value); up == "ASC" || up == "DESC" || suggest.Nearest(up, Verbs()) == "" {
-			panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("unexpected %s in %s", describe(t), word), strayHintAt(t, word)).expecting(expectedVerbEnd)})
+			panic(syntaxPanic{
+				diagAt(t.Pos, after(t), fmt.Sprintf("unexpected %s in %s", describe(t), word), strayHintAt(t, word)).
+					expecting(expectedVerbEnd),
+			})
 		}
 	}
 	panic(syntaxPanic{unknownVerb(t, c.peek2(), word, false)})

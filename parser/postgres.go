@@ -62,7 +62,9 @@ func (c *cursor) ignoringCase(prec int) ast.Expr {
 	if text, ok := y.(*ast.StringLit); ok {
 		return &ast.StringLit{Span: at, Value: "(?i)" + text.Value}
 	}
-	return &ast.Paren{Span: at, X: &ast.Binary{Span: at, Op: "||", OpAt: at, X: &ast.StringLit{Span: at, Value: "(?i)"}, Y: y}}
+	return &ast.Paren{
+		Span: at, X: &ast.Binary{Span: at, Op: "||", OpAt: at, X: &ast.StringLit{Span: at, Value: "(?i)"}, Y: y},
+	}
 }
 
 // escapedString parses E'…', a string with backslash escapes.

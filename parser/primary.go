@@ -84,7 +84,8 @@ func (c *cursor) word(t lexer.Token) ast.Expr {
 			panic(syntaxPanic{d})
 		}
 		switch up := strings.ToUpper(t.Value); {
-		case ahead.Value == "(" && (up == "ROLLUP" || up == "CUBE"), up == "GROUPING" && strings.EqualFold(ahead.Value, "SETS"):
+		case ahead.Value == "(" && (up == "ROLLUP" || up == "CUBE"),
+			up == "GROUPING" && strings.EqualFold(ahead.Value, "SETS"):
 			return c.groupingKey()
 		case (ahead.Type == lex.String || ahead.Type == lex.Number) && up == "INTERVAL":
 			return c.interval(t)
@@ -94,10 +95,14 @@ func (c *cursor) word(t lexer.Token) ast.Expr {
 			c.next()
 			s := c.next()
 			return &ast.TypedLit{Span: c.span(t.Pos), Type: up, Value: lex.Unquote(s.Value)}
-		case ahead.Type == lex.String && typesOfText[up], up == "TIMESTAMP" && c.isLongTypeOfText(ahead), up == "DOUBLE" && c.isLongTypeOfText(ahead):
+		case ahead.Type == lex.String && typesOfText[up], up == "TIMESTAMP" && c.isLongTypeOfText(ahead),
+			up == "DOUBLE" && c.isLongTypeOfText(ahead):
 			typ := c.typeName()
 			text := c.next()
-			return &ast.Cast{Span: c.span(t.Pos), X: &ast.StringLit{Span: c.span(text.Pos), Value: lex.Unquote(text.Value)}, Type: typ, Short: true}
+			return &ast.Cast{
+				Span: c.span(t.Pos), X: &ast.StringLit{Span: c.span(text.Pos), Value: lex.Unquote(text.Value)},
+				Type: typ, Short: true,
+			}
 		case ahead.Value == "[" && up == "ARRAY":
 			return c.arrayLiteral(t)
 		case ahead.Value == "(" && up == "ARRAY" && c.callHasQuery():

@@ -21,7 +21,8 @@ func (c *cursor) startsBareQuery() bool {
 		return true
 	case t.Type == lex.Ident && strings.EqualFold(t.Value, "VALUES"):
 		return c.peek2().Value == "("
-	case t.Type == lex.Ident && (strings.EqualFold(t.Value, "WITH") || strings.EqualFold(t.Value, "TABLE")): // TABLE t means FROM t
+	case t.Type == lex.Ident && (strings.EqualFold(t.Value, "WITH") || strings.EqualFold(t.Value, "TABLE")):
+		// TABLE t means FROM t
 		return isName(c.peek2())
 	}
 	return false
@@ -54,7 +55,8 @@ func (c *cursor) startsNestedQuery(alone bool) bool {
 		}
 	}
 	next := *c.peek()
-	return isSetOp(next) || lex.WordOf(next) == "ORDER" || lex.WordOf(next) == "LIMIT" || alone && (next.EOF() || next.Value == ")")
+	return isSetOp(next) || lex.WordOf(next) == "ORDER" || lex.WordOf(next) == "LIMIT" ||
+		alone && (next.EOF() || next.Value == ")")
 }
 
 // isSQLSelect reports whether the next SELECT is an SQL query, with FROM after its select list,
@@ -86,7 +88,8 @@ func (c *cursor) isSQLSelect() bool {
 			return false
 		case isSetOp(t):
 		case word == "UNNEST" && c.peek().Value == "(": // the function, since FROM cannot follow the verb
-		case verbs[word] != nil && word != "LEFT" && word != "RIGHT" && word != "AS" && word != "DISTINCT" && word != "FILTER":
+		case verbs[word] != nil && word != "LEFT" && word != "RIGHT" && word != "AS" && word != "DISTINCT" &&
+			word != "FILTER":
 			return false
 		}
 		before = t
@@ -192,7 +195,8 @@ func (c *cursor) mentionsAlias(items []*ast.Item) bool {
 			depth++
 		case t.Type == lex.Op && t.Value == ")":
 			depth--
-		case t.Type == lex.Ident && aliases[strings.ToLower(t.Value)], t.Type == lex.Quoted && aliases[strings.ToLower(lex.Unquote(t.Value))]:
+		case t.Type == lex.Ident && aliases[strings.ToLower(t.Value)], t.Type == lex.Quoted &&
+			aliases[strings.ToLower(lex.Unquote(t.Value))]:
 			return true
 		}
 	}
@@ -257,7 +261,8 @@ func (c *cursor) selectItem(beforeVerbs bool) *ast.Item {
 
 // endsItem reports whether t terminates a select list item.
 func (c *cursor) endsItem(t lexer.Token) bool {
-	return t.EOF() || t.Type == lex.Op && (t.Value == "," || t.Value == ")") || isPipe(t) || verbs[lex.WordOf(t)] != nil ||
+	return t.EOF() || t.Type == lex.Op && (t.Value == "," || t.Value == ")") || isPipe(t) ||
+		verbs[lex.WordOf(t)] != nil ||
 		t.Type == lex.Ident && slices.Contains(selectClauseWords, strings.ToUpper(t.Value))
 }
 
@@ -270,7 +275,8 @@ func (c *cursor) isQualifiedStar() bool {
 
 // clauseWords are unreserved words that start a clause and therefore cannot be an alias without AS.
 var clauseWords = []string{
-	"HAVING", "WINDOW", "QUALIFY", "NATURAL", "LATERAL", "FETCH", "TABLESAMPLE", "ASOF", "ANTI", "SEMI", "MINUS", "PIVOT", "UNPIVOT",
+	"HAVING", "WINDOW", "QUALIFY", "NATURAL", "LATERAL", "FETCH", "TABLESAMPLE", "ASOF", "ANTI", "SEMI", "MINUS",
+	"PIVOT", "UNPIVOT",
 }
 
 // alias parses an optional alias, with or without AS. If ofColumn is set, a reserved word is

@@ -73,7 +73,9 @@ func (c *cursor) setOperand() *ast.Pipeline {
 		if isName(t) || t.Type == lex.String {
 			hint = "write (FROM " + t.Value + ")"
 		}
-		panic(syntaxPanic{diagAt(t.Pos, after(t), "expected a query, found "+describe(t), hint).expecting(expectedConstruct)})
+		panic(syntaxPanic{
+			diagAt(t.Pos, after(t), "expected a query, found "+describe(t), hint).expecting(expectedConstruct),
+		})
 	}
 	p.Span = c.span(start)
 	return p

@@ -40,8 +40,11 @@ var sqlVerbs = map[string]sqlConstruct{
 	"FORK":      {"FORK", "name the pipeline with LET, and read it in a separate statement for each branch"},
 	"LOG":       {"LOG", "use TEE INTO 'name.jsonl' to write intermediate rows to a file"},
 	"FINISH":    {"FINISH", "a pipeline that ends with INTO returns no rows"},
-	"CREATE":    {"CREATE TABLE", useInto}, "EXPORT": {"EXPORT DATA", useInto}, "INSERT": {"INSERT as a verb", "write INSERT INTO t FROM …, or end the pipeline with INTO 'name.csv' (mode = 'append')"},
-	"DESCRIBE": {"DESCRIBE as a verb", "write DESCRIBE (FROM …)"}, "STATIC_DESCRIBE": {"STATIC_DESCRIBE", "write DESCRIBE (FROM …)"},
+	"CREATE":    {"CREATE TABLE", useInto}, "EXPORT": {"EXPORT DATA", useInto},
+	"INSERT": {"INSERT as a verb",
+		"write INSERT INTO t FROM …, or end the pipeline with INTO 'name.csv' (mode = 'append')"},
+	"DESCRIBE":        {"DESCRIBE as a verb", "write DESCRIBE (FROM …)"},
+	"STATIC_DESCRIBE": {"STATIC_DESCRIBE", "write DESCRIBE (FROM …)"},
 	"MATCH_RECOGNIZE": {"MATCH_RECOGNIZE", "use lag(x) and lead(x) OVER (…) to compare a row with its neighbors"},
 	"MINUS":           {"MINUS", "write EXCEPT"},
 	"CLUSTER":         {"CLUSTER BY", "rows are distributed automatically; use SORT to order them"},
@@ -49,9 +52,10 @@ var sqlVerbs = map[string]sqlConstruct{
 	"COLLATE":         {"COLLATE", useLower},
 	"MATCHES":         {"MATCHES", "write ~"},
 	"RLIKE":           {"RLIKE", "write x ~ 're'"}, "REGEXP": {"REGEXP", "write x ~ 're'"},
-	"DIV": {"DIV", "write x // y"}, "ESCAPE": {"ESCAPE", "write x ~ 're' and escape special characters with a backslash"},
-	"FOR":  {"FOR SYSTEM_TIME", "queries always read the current version of a file"},
-	"HEAD": {"HEAD", useLimit}, "TOP": {"TOP", useLimit}, "TAKE": {"TAKE", useLimit},
+	"DIV":    {"DIV", "write x // y"},
+	"ESCAPE": {"ESCAPE", "write x ~ 're' and escape special characters with a backslash"},
+	"FOR":    {"FOR SYSTEM_TIME", "queries always read the current version of a file"},
+	"HEAD":   {"HEAD", useLimit}, "TOP": {"TOP", useLimit}, "TAKE": {"TAKE", useLimit},
 	"TAIL": {"TAIL", "SORT in reverse order and use LIMIT n"},
 }
 
@@ -102,7 +106,9 @@ func (c *cursor) sqlPrefix(verb string) *Diagnostic {
 	case verb == "SORT" && word == "BY":
 		return sqlConstruct{"SORT BY", "write SORT keys, or ORDER BY keys"}.at(first.Pos, after(second))
 	case verb == "TEE" && (second.Value == "(" || isPipe(second)):
-		return sqlConstruct{"TEE with subpipelines", "write TEE INTO 'name.jsonl', or name the pipeline with LET and read it twice"}.at(first.Pos, after(first))
+		return sqlConstruct{
+			"TEE with subpipelines", "write TEE INTO 'name.jsonl', or name the pipeline with LET and read it twice",
+		}.at(first.Pos, after(first))
 	case outerUnion[verb] && (isSetOp(second) || strings.EqualFold(second.Value, "OUTER") && isSetOp(third)):
 		return sqlConstruct{verb + " before a set operation", useOrder}.at(first.Pos, after(first))
 	}
@@ -128,9 +134,12 @@ func sqlValueError(t, ahead lexer.Token) *Diagnostic {
 	n := sqlConstruct{name: word + "'…'"}
 	switch {
 	case word == "INTERVAL" && ahead.Type == lex.Unit:
-		return diagAt(t.Pos, after(ahead), "a duration literal with a unit does not need INTERVAL", "write "+ahead.Value)
-	case (word == "DATE" || word == "TIMESTAMP" || word == "DATETIME") && ahead.Type == lex.Quoted && strings.HasPrefix(ahead.Value, `"`):
-		return diagAt(ahead.Pos, after(ahead), "strings must be enclosed in single quotes", fmt.Sprintf("write %s '%s'", word, lex.Unquote(ahead.Value)))
+		return diagAt(t.Pos, after(ahead), "a duration literal with a unit does not need INTERVAL",
+			"write "+ahead.Value)
+	case (word == "DATE" || word == "TIMESTAMP" || word == "DATETIME") && ahead.Type == lex.Quoted &&
+		strings.HasPrefix(ahead.Value, `"`):
+		return diagAt(ahead.Pos, after(ahead), "strings must be enclosed in single quotes",
+			fmt.Sprintf("write %s '%s'", word, lex.Unquote(ahead.Value)))
 	case ahead.Type != lex.String || after(t) != ahead.Pos && len(word) < 3:
 		return nil
 	case word == "R", word == "RB", word == "BR":
@@ -148,8 +157,10 @@ func sqlValueError(t, ahead lexer.Token) *Diagnostic {
 // typesOfText lists the types, besides DATE, TIMESTAMP and DATETIME, that can prefix a string to
 // form a typed literal.
 var typesOfText = map[string]bool{
-	"NUMERIC": true, "DECIMAL": true, "TIMESTAMPTZ": true, "JSON": true, "JSONB": true, "BYTEA": true, "TEXT": true, "VARCHAR": true, "BOOL": true, "BOOLEAN": true,
-	"INT": true, "INTEGER": true, "BIGINT": true, "SMALLINT": true, "INT2": true, "INT4": true, "INT8": true, "FLOAT": true, "FLOAT4": true, "FLOAT8": true, "REAL": true,
+	"NUMERIC": true, "DECIMAL": true, "TIMESTAMPTZ": true, "JSON": true, "JSONB": true, "BYTEA": true, "TEXT": true,
+	"VARCHAR": true, "BOOL": true, "BOOLEAN": true,
+	"INT": true, "INTEGER": true, "BIGINT": true, "SMALLINT": true, "INT2": true, "INT4": true, "INT8": true,
+	"FLOAT": true, "FLOAT4": true, "FLOAT8": true, "REAL": true,
 	"OID": true, "REGCLASS": true, "REGTYPE": true,
 }
 
@@ -188,7 +199,8 @@ func mayBeName(hint string, words ...lexer.Token) bool {
 			return false
 		}
 	}
-	return hint == strayHint("TRANSFORM") || hint == strayHint("FILTER") || hint == strayHint("SORT") || hint == strayHint("DROP")
+	return hint == strayHint("TRANSFORM") || hint == strayHint("FILTER") || hint == strayHint("SORT") ||
+		hint == strayHint("DROP")
 }
 
 // addHintsFromTokens adds hints to errors whose cause is visible only from the preceding tokens.
@@ -212,7 +224,8 @@ func addHintsFromTokens(diags []*Diagnostic, toks []lexer.Token) []*Diagnostic {
 			case file != nil:
 				diags[i] = file
 			case addOptionHint(d, toks, at):
-			case prev.Type == lex.Ident && t.Type == lex.Ident && d.expected == expectedVerbEnd && mayBeName(d.Hint, prev, t):
+			case prev.Type == lex.Ident && t.Type == lex.Ident && d.expected == expectedVerbEnd &&
+				mayBeName(d.Hint, prev, t):
 				d.Hint += fmt.Sprintf(`; write "%s %s" if this is a single name`, prev.Value, t.Value)
 			case prev.Type == lex.Op && prev.Value == "," && d.expectsConstruct() && !startsExpr(t):
 				d.Hint = "remove the trailing comma"

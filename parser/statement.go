@@ -159,21 +159,29 @@ func notAStatement(c *cursor) *Diagnostic {
 	if lex.WordOf(t) == "CREATE" {
 		c.next()
 		n := *c.peek()
-		return diagAt(n.Pos, after(n), fmt.Sprintf("cannot CREATE %s", describe(n)), "CREATE supports TABLE, VIEW, FUNCTION and JOB")
+		return diagAt(n.Pos, after(n), fmt.Sprintf("cannot CREATE %s", describe(n)),
+			"CREATE supports TABLE, VIEW, FUNCTION and JOB")
 	}
 	if verb, parse := verbAt(t, c.peek2()); parse != nil {
-		return diagAt(t.Pos, after(t), fmt.Sprintf("a statement cannot start with %s", verb), "start the pipeline with FROM, as in FROM './file.csv' "+verb+" …")
+		return diagAt(t.Pos, after(t), fmt.Sprintf("a statement cannot start with %s", verb),
+			"start the pipeline with FROM, as in FROM './file.csv' "+verb+" …")
 	}
 	switch word {
 	case "UPDATE", "DELETE", "MERGE":
-		return diagAt(t.Pos, after(t), fmt.Sprintf("RQL does not support %s", word), "upsert rows with INTO 't.parquet' (key = id), add delete = … to delete rows, or rewrite the whole table")
+		return diagAt(t.Pos, after(t), fmt.Sprintf("RQL does not support %s", word),
+			"upsert rows with INTO 't.parquet' (key = id), add delete = … to delete rows, or rewrite the whole table")
 	case "EXPORT", "UNLOAD":
-		return diagAt(t.Pos, after(t), fmt.Sprintf("RQL does not support %s", word), "write FROM … INTO './name.parquet', or INTO './{country}.parquet' (partition_by = (country)) for one file per value")
+		return diagAt(t.Pos, after(t), fmt.Sprintf("RQL does not support %s", word),
+			"write FROM … INTO './name.parquet', or INTO './{country}.parquet' (partition_by = (country)) for one "+
+				"file per value")
 	case "DECLARE":
 		return diagAt(t.Pos, after(t), "RQL does not support DECLARE", useParam)
 	}
 	hint := "a statement starts with FROM, SELECT, LET, CREATE, DROP, EXPLAIN, DESCRIBE, SUMMARIZE, SHOW or SET"
-	known := []string{"FROM", "LET", "CREATE", "DROP", "EXPLAIN", "DESCRIBE", "SUMMARIZE", "SHOW", "SET", "TRANSFORM", "SELECT", "PAUSE", "RESUME"}
+	known := []string{
+		"FROM", "LET", "CREATE", "DROP", "EXPLAIN", "DESCRIBE", "SUMMARIZE", "SHOW", "SET", "TRANSFORM", "SELECT",
+		"PAUSE", "RESUME",
+	}
 	if path := c.pathAhead(); path != "" || t.Type == lex.String {
 		if path == "" {
 			path = clip(t.Value)
@@ -187,7 +195,8 @@ func notAStatement(c *cursor) *Diagnostic {
 
 func unmatchedBracketError(c *cursor) *Diagnostic {
 	t := *c.peek()
-	return diagAt(t.Pos, after(t), fmt.Sprintf("unexpected %s", describe(t)), "there is no matching opening parenthesis")
+	return diagAt(t.Pos, after(t), fmt.Sprintf("unexpected %s", describe(t)),
+		"there is no matching opening parenthesis")
 }
 
 // findUnclosedString looks for an error directly after a multiline string. Such a string is
@@ -200,8 +209,12 @@ func findUnclosedString(diags []*Diagnostic, toks []lexer.Token) []*Diagnostic {
 	errorsAt := indexByOffset(diags)
 	for i, t := range toks[1:] {
 		s := toks[i]
-		if (s.Type == lex.String || s.Type == lex.Quoted) && strings.Contains(s.Value, "\n") && errorsAt[t.Pos.Offset] != nil {
-			return []*Diagnostic{diagAt(s.Pos, after(s), fmt.Sprintf("quoted text continues to line %d", t.Pos.Line), "is the closing quote missing?")}
+		if (s.Type == lex.String || s.Type == lex.Quoted) && strings.Contains(s.Value, "\n") &&
+			errorsAt[t.Pos.Offset] != nil {
+			return []*Diagnostic{
+				diagAt(s.Pos, after(s), fmt.Sprintf("quoted text continues to line %d", t.Pos.Line),
+					"is the closing quote missing?"),
+			}
 		}
 	}
 	return diags

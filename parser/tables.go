@@ -31,9 +31,13 @@ func tableStatement(c *cursor) (string, func(*lexer.PeekingLexer) (ast.Body, err
 		}
 		switch {
 		case c.isWord("TABLE"):
-			return "CREATE TABLE", func(l *lexer.PeekingLexer) (ast.Body, error) { return (&cursor{lex: l}).createTable(), nil }
+			return "CREATE TABLE", func(l *lexer.PeekingLexer) (ast.Body, error) {
+				return (&cursor{lex: l}).createTable(), nil
+			}
 		case c.isWord("VIEW"):
-			return "CREATE VIEW", func(l *lexer.PeekingLexer) (ast.Body, error) { return (&cursor{lex: l}).createView(), nil }
+			return "CREATE VIEW", func(l *lexer.PeekingLexer) (ast.Body, error) {
+				return (&cursor{lex: l}).createView(), nil
+			}
 		}
 	}
 	return "", nil
@@ -49,7 +53,10 @@ func (c *cursor) createTable() *ast.Pipeline {
 		mode = "replace"
 	}
 	if t := *c.peek(); c.isWord("TEMP") || c.isWord("TEMPORARY") {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), "temporary tables are not supported", "write LET name = (SELECT …); to name a result for the rest of the script")})
+		panic(syntaxPanic{
+			diagAt(t.Pos, after(t), "temporary tables are not supported",
+				"write LET name = (SELECT …); to name a result for the rest of the script"),
+		})
 	}
 	c.expectWord("TABLE", "after CREATE")
 	table := &ast.CreateTable{Replace: mode == "replace", IfNotExists: c.acceptIfNotExists(mode == "replace")}
@@ -106,7 +113,8 @@ func (c *cursor) emptyTable() *ast.Pipeline {
 	for first := true; first || c.acceptOp(","); first = false {
 		column := c.name(true, "a column")
 		typ := c.typeName()
-		for c.isWord("NOT") || c.isWord("NULL") || c.isWord("PRIMARY") || c.isWord("KEY") || c.isWord("UNIQUE") { // constraints are ignored
+		// constraints are ignored
+		for c.isWord("NOT") || c.isWord("NULL") || c.isWord("PRIMARY") || c.isWord("KEY") || c.isWord("UNIQUE") {
 			c.next()
 		}
 		null := &ast.Cast{Span: column.Span, X: &ast.NullLit{Span: column.Span}, Type: typ}
@@ -121,7 +129,9 @@ func (c *cursor) emptyTable() *ast.Pipeline {
 // tableSink returns the sink 'name.parquet' (mode = '…').
 func tableSink(table ast.Name, mode string) *ast.Sink {
 	at := table.Span
-	option := &ast.Option{Span: at, Name: &ast.Name{Span: at, Text: "mode"}, Value: &ast.StringLit{Span: at, Value: mode}}
+	option := &ast.Option{
+		Span: at, Name: &ast.Name{Span: at, Text: "mode"}, Value: &ast.StringLit{Span: at, Value: mode},
+	}
 	return &ast.Sink{
 		Span:    at,
 		Path:    &ast.Text{Span: at, Value: &ast.StringLit{Span: at, Value: table.Text + ".parquet"}},
@@ -192,7 +202,9 @@ func (c *cursor) copy() *ast.Pipeline {
 		p.From = from
 	}
 	if t := *c.peek(); lex.WordOf(t) == "FROM" {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), "COPY … FROM is not supported", "write INSERT INTO t FROM 'file.csv'")})
+		panic(syntaxPanic{
+			diagAt(t.Pos, after(t), "COPY … FROM is not supported", "write INSERT INTO t FROM 'file.csv'"),
+		})
 	}
 	c.expectWord("TO", "after the source of COPY")
 	sink, err := sinkRule(c.lex)

@@ -104,7 +104,8 @@ func (c *cursor) longTypeName(first string) string {
 		return "DOUBLE"
 	case first == "CHARACTER" && c.acceptWord("VARYING"), first == "CHAR" && c.acceptWord("VARYING"):
 		return "VARCHAR"
-	case first == "TIMESTAMP" && (c.isWord("WITH") || c.isWord("WITHOUT")) && strings.EqualFold(c.peek2().Value, "TIME"):
+	case first == "TIMESTAMP" && (c.isWord("WITH") || c.isWord("WITHOUT")) &&
+		strings.EqualFold(c.peek2().Value, "TIME"):
 		zoned := c.isWord("WITH")
 		c.next()
 		c.next()

@@ -52,7 +52,9 @@ func descendingFraction(function string, p ast.Expr, key *ast.SortKey) ast.Expr 
 		_, ok = fraction.SetString(n.Text)
 	}
 	if !ok {
-		panic(syntaxPanic{At(key, "remove DESC and use 1 minus the fraction", "with DESC, the fraction must be a numeric literal")})
+		panic(syntaxPanic{
+			At(key, "remove DESC and use 1 minus the fraction", "with DESC, the fraction must be a numeric literal"),
+		})
 	}
 	if isDiscrete := function == "quantile" || strings.HasSuffix(function, "_disc"); isDiscrete && fraction.Sign() > 0 {
 		return &ast.Unary{Span: n.Span, Op: "-", X: n}

@@ -119,7 +119,8 @@ func TestNexmarkOnCluster(t *testing.T) {
 func TestNexmarkFollowed(t *testing.T) {
 	queries, texts := nexmark(t)
 	t.Chdir(t.TempDir())
-	if _, err := enginetest.Run(t, engine.Config{}, map[string]string{"events": "100"}, "data", texts["data"]); err != nil {
+	if _, err := enginetest.Run(t, engine.Config{}, map[string]string{"events": "100"}, "data",
+		texts["data"]); err != nil {
 		t.Fatal(err)
 	}
 	var run []string

@@ -35,7 +35,9 @@ func TestTPCH(t *testing.T) {
 	for _, q := range queries {
 		text[q], want[q] = files+read(q), read(strings.TrimSuffix(q, ".rql")+".csv")
 	}
-	ways := map[string]engine.Config{"usual": {}, "one task": {Parallelism: 1}, "three tasks": {Parallelism: 3, SplitBytes: 4096}}
+	ways := map[string]engine.Config{
+		"usual": {}, "one task": {Parallelism: 1}, "three tasks": {Parallelism: 3, SplitBytes: 4096},
+	}
 	for _, r := range optimize.Rules() {
 		if !testing.Short() {
 			ways["without "+r.Name] = engine.Config{DisableRules: map[string]bool{r.Name: true}}

@@ -52,7 +52,8 @@ func (l *diskBackend) mergeInBackground() {
 	l.mu.Unlock()
 	for _, name := range names {
 		_, err := l.files.MergeSmall(l.ctx, name)
-		if errors.Is(err, ErrConflict) || errors.Is(err, ErrNotFound) || errors.Is(err, ErrClosed) || l.ctx.Err() != nil || errors.Is(err, context.Canceled) {
+		if errors.Is(err, ErrConflict) || errors.Is(err, ErrNotFound) || errors.Is(err, ErrClosed) ||
+			l.ctx.Err() != nil || errors.Is(err, context.Canceled) {
 			continue // the file changed concurrently, or the store is closing
 		}
 		l.cfg.OnEvent(Event{What: "merge", Err: err})

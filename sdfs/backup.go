@@ -102,7 +102,9 @@ func openBackup(ctx context.Context, cfg Config) (*diskBackend, error) {
 
 // copyMissingBlocks copies and verifies the blocks that the backup lacks. It returns the files,
 // whose blocks are then all in the backup, and a report of the copied and unreadable data.
-func copyMissingBlocks(ctx context.Context, from *Store, cfg Config, o BackupOptions) (files *namespace.State, report BackupReport, err error) {
+func copyMissingBlocks(
+	ctx context.Context, from *Store, cfg Config, o BackupOptions,
+) (files *namespace.State, report BackupReport, err error) {
 	to, err := openBackup(ctx, cfg)
 	if err != nil {
 		return nil, report, err
@@ -148,7 +150,8 @@ func copyMissingBlocks(ctx context.Context, from *Store, cfg Config, o BackupOpt
 		}
 	}
 	if len(had) > 0 && !known && !o.Replace {
-		return nil, report, fmt.Errorf("%s contains a backup of a different store, or none of its files still exist; use -f to replace it", cfg.FS.Path(""))
+		return nil, report, fmt.Errorf("%s contains a backup of a different store, or none of its files still exist; "+
+			"use -f to replace it", cfg.FS.Path(""))
 	}
 	if err := c.copy(ctx, missing); err != nil {
 		return nil, report, err
@@ -197,7 +200,8 @@ func markAsBackup(ctx context.Context, l *diskBackend) error {
 	}
 	files := l.currentState()
 	if _, begun := files.Get(incomingName); files.Len() > 0 && !(begun && files.Len() == 1) {
-		return fmt.Errorf("%s is a file store that contains files, not a backup; choose an empty directory", disk.Path(""))
+		return fmt.Errorf("%s is a file store that contains files, not a backup; choose an empty directory",
+			disk.Path(""))
 	}
 	if err := l.Propose(ctx, namespace.Entry{Kind: namespace.Replace, Name: incomingName}); err != nil {
 		return explainFullDisk(err)

@@ -77,7 +77,8 @@ func TestBackup(t *testing.T) {
 	if err := putStep("one more", text("one more", 5000), Replace).do(ctx, s); err != nil {
 		t.Fatal(err)
 	}
-	if report, err = Backup(ctx, s.Store, tiny(disk), BackupOptions{}); err != nil || report.Copied == 0 || report.Copied == report.Bytes {
+	if report, err = Backup(ctx, s.Store, tiny(disk), BackupOptions{}); err != nil || report.Copied == 0 ||
+		report.Copied == report.Bytes {
 		t.Fatal(report, err)
 	}
 	if got := backedUp(t, disk); !maps.Equal(got, second) {
@@ -104,19 +105,24 @@ func TestBackup(t *testing.T) {
 	}
 	defer target.Close()
 	restored, err := target.Restore(ctx, back.Store, RestoreOptions{})
-	if got, rerr := readAllFiles(target); err != nil || rerr != nil || !maps.Equal(got, second) || restored.Files != len(second) {
+	if got, rerr := readAllFiles(target); err != nil || rerr != nil || !maps.Equal(got, second) ||
+		restored.Files != len(second) {
 		t.Fatal(restored, err, rerr, sizes(got))
 	}
-	if again, err := target.Restore(ctx, back.Store, RestoreOptions{}); err != nil || again.Unchanged != len(second) || again.Files != 0 {
+	if again, err := target.Restore(ctx, back.Store, RestoreOptions{}); err != nil || again.Unchanged != len(second) ||
+		again.Files != 0 {
 		t.Error(again, err)
 	}
 	if err := target.Append(ctx, "log", []byte("x")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := target.Restore(ctx, back.Store, RestoreOptions{}); !errors.Is(err, ErrExists) || !strings.HasPrefix(err.Error(), `"log": `) { // only this file differs
+	// only this file differs
+	if _, err := target.Restore(ctx, back.Store, RestoreOptions{}); !errors.Is(err, ErrExists) ||
+		!strings.HasPrefix(err.Error(), `"log": `) {
 		t.Error(err)
 	}
-	if again, err := target.Restore(ctx, back.Store, RestoreOptions{Pattern: "l*", Replace: true}); err != nil || again.Files != 1 {
+	if again, err := target.Restore(ctx, back.Store, RestoreOptions{Pattern: "l*", Replace: true}); err != nil ||
+		again.Files != 1 {
 		t.Error(again, err)
 	}
 }
@@ -135,7 +141,8 @@ func TestBackupIntoStore(t *testing.T) {
 	if err := other.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); err == nil || !strings.Contains(err.Error(), "contains files, not a backup") {
+	if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); err == nil ||
+		!strings.Contains(err.Error(), "contains files, not a backup") {
 		t.Error(err)
 	}
 	if got := backedUp(t, disk); got["mine"] != "x" || len(got) == len(first) {
@@ -232,7 +239,9 @@ func smallStore(t *testing.T, disk *disks.Disk) (*EmbeddedStore, contents) {
 		t.Fatal(err)
 	}
 	c := contents{}
-	for _, st := range []step{putStep("large", text("large", 9000), Replace), putStep("small", text("small", 300), Replace)} {
+	for _, st := range []step{
+		putStep("large", text("large", 9000), Replace), putStep("small", text("small", 300), Replace),
+	} {
 		if err := st.do(t.Context(), s); err != nil {
 			t.Fatal(err)
 		}
@@ -279,8 +288,11 @@ func TestBackupIOErrors(t *testing.T) {
 		disk.SetHook(hook)
 		from.SetHook(hook)
 		steps := []int64{}
-		_, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{Progress: func(done, total int64) { steps = append(steps, done, total) }})
-		if err == nil && !slices.Equal(steps, []int64{9000, 9300, 9300, 9300}) && !slices.Equal(steps, []int64{300, 9300, 9300, 9300}) {
+		_, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{
+			Progress: func(done, total int64) { steps = append(steps, done, total) },
+		})
+		if err == nil && !slices.Equal(steps, []int64{9000, 9300, 9300, 9300}) &&
+			!slices.Equal(steps, []int64{300, 9300, 9300, 9300}) {
 			t.Error("the progress is", steps)
 		}
 		from.SetHook(nil)
@@ -344,7 +356,9 @@ func TestRestoreOptions(t *testing.T) {
 	if _, err := s.Restore(ctx, saved.Store, RestoreOptions{Pattern: "[a"}); err == nil {
 		t.Error("a pattern without an end is taken")
 	}
-	if report, err := s.Restore(ctx, saved.Store, RestoreOptions{Pattern: "l*", Skip: func(name string) bool { return name == "large" }}); err != nil || report.Files != 0 {
+	if report, err := s.Restore(ctx, saved.Store, RestoreOptions{
+		Pattern: "l*", Skip: func(name string) bool { return name == "large" },
+	}); err != nil || report.Files != 0 {
 		t.Error(report, err)
 	}
 	var done, total int64
@@ -387,7 +401,8 @@ func TestBackupAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer empty.Close()
-	if _, err := Backup(ctx, empty.Store, tiny(disk), BackupOptions{}); err == nil || !strings.Contains(err.Error(), "a different store") {
+	if _, err := Backup(ctx, empty.Store, tiny(disk), BackupOptions{}); err == nil ||
+		!strings.Contains(err.Error(), "a different store") {
 		t.Error("an empty store replaces the backup:", err)
 	}
 	large := ""
@@ -414,7 +429,8 @@ func TestBackupAgain(t *testing.T) {
 	if got := backedUp(t, disk); !maps.Equal(got, first) {
 		t.Error(sizes(got))
 	}
-	if _, err := Backup(ctx, empty.Store, tiny(disk), BackupOptions{Replace: true}); err != nil || len(backedUp(t, disk)) != 0 {
+	if _, err := Backup(ctx, empty.Store, tiny(disk), BackupOptions{Replace: true}); err != nil ||
+		len(backedUp(t, disk)) != 0 {
 		t.Error(err)
 	}
 }
@@ -453,7 +469,9 @@ func TestRestoreLost(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer own.Close()
-	if report, err := own.Restore(ctx, back.Store, RestoreOptions{}); err != nil || report.Files != 2 || report.Unchanged == 0 { // two files are large enough to have their own disk files
+	// two files are large enough to have their own disk files
+	if report, err := own.Restore(ctx, back.Store, RestoreOptions{}); err != nil || report.Files != 2 ||
+		report.Unchanged == 0 {
 		t.Error(report, err)
 	}
 	if got, err := readAllFiles(own); err != nil || !maps.Equal(got, first) {
@@ -504,7 +522,9 @@ func TestBackupPassesOverLostFile(t *testing.T) {
 		if err != nil || len(report.Damaged) != 1 || report.Damaged[0].File != "lost" || report.Files != 3 {
 			t.Fatal(report, err)
 		}
-		if got, want := backedUp(t, target), (contents{"lost": text("first", 50_000), "kept": text("kept", 50_000), "new": "small"}); !maps.Equal(got, want) {
+		if got, want := backedUp(t, target), (contents{
+			"lost": text("first", 50_000), "kept": text("kept", 50_000), "new": "small",
+		}); !maps.Equal(got, want) {
 			t.Fatal(sizes(got))
 		}
 	}
@@ -525,7 +545,8 @@ func TestIncompleteBackup(t *testing.T) {
 			}
 		}
 		s := openTiny(t)
-		if _, err := s.Restore(t.Context(), begun.Store, RestoreOptions{}); (err != nil) != incomplete || err != nil && !strings.Contains(err.Error(), "never completed") {
+		if _, err := s.Restore(t.Context(), begun.Store, RestoreOptions{}); (err != nil) != incomplete ||
+			err != nil && !strings.Contains(err.Error(), "never completed") {
 			t.Errorf("a restore of %q: %v", names, err)
 		}
 		if err := begun.Close(); err != nil {
@@ -559,7 +580,8 @@ func TestDamagedFilesInOrder(t *testing.T) {
 		}
 	}
 	report, err := Backup(t.Context(), s.Store, tiny(disks.New()), BackupOptions{})
-	if err != nil || !slices.EqualFunc(report.Damaged, names, func(e *CorruptError, name string) bool { return e.File == name }) {
+	if err != nil ||
+		!slices.EqualFunc(report.Damaged, names, func(e *CorruptError, name string) bool { return e.File == name }) {
 		t.Errorf("%v, %v", report.Damaged, err)
 	}
 }
@@ -578,10 +600,13 @@ func TestBlocksOfIncompleteBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	files := disk.Files()
-	if err := disk.FlipBit(files[slices.IndexFunc(files, func(name string) bool { return strings.HasPrefix(name, "blocks/") })], 100); err != nil {
+	if err := disk.FlipBit(files[slices.IndexFunc(files, func(name string) bool {
+		return strings.HasPrefix(name, "blocks/")
+	})], 100); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); err == nil || !strings.Contains(err.Error(), "differs from what was written") {
+	if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); err == nil ||
+		!strings.Contains(err.Error(), "differs from what was written") {
 		t.Fatalf("the damaged block: %v", err)
 	}
 	if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); err != nil {

@@ -130,7 +130,8 @@ type checker struct {
 // addFault records a fault unless it is a duplicate. Faults found during Open are found again by
 // reading.
 func (c *checker) addFault(f Fault) {
-	if f.Block != "" && f.File == "" && slices.ContainsFunc(c.report.Faults, func(k Fault) bool { return k.Block == f.Block }) {
+	if f.Block != "" && f.File == "" &&
+		slices.ContainsFunc(c.report.Faults, func(k Fault) bool { return k.Block == f.Block }) {
 		return // already reported along with its file
 	}
 	same := func(k Fault) bool { return k.Path == f.Path && k.Offset == f.Offset && k.Block == f.Block }

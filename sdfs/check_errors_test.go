@@ -75,7 +75,8 @@ func TestCheckIsStopped(t *testing.T) {
 	}
 	defer s.Close() //nolint:errcheck // read-only
 	var steps []int64
-	if _, err := s.Check(t.Context(), func(done, _ int64) { steps = append(steps, done) }); err != nil || len(steps) < 5 || !slices.IsSorted(steps) {
+	if _, err := s.Check(t.Context(), func(done, _ int64) { steps = append(steps, done) }); err != nil ||
+		len(steps) < 5 || !slices.IsSorted(steps) {
 		t.Fatalf("the check reads %d: %v", steps, err)
 	}
 	for _, at := range steps[:len(steps)/2] {
@@ -109,7 +110,9 @@ func TestFaultText(t *testing.T) {
 // TestFaultsOnce checks that a fault found both by Open and by reading is reported once.
 func TestFaultsOnce(t *testing.T) {
 	all := []Fault{
-		{Path: "a", Block: "1", File: "x"}, {Path: "a", Block: "2", File: "x"}, {Path: "a", Offset: 7, Block: "2", File: "x"}, {Path: "b", Block: "2", File: "y"}, {Path: "c", Offset: 1}, {Path: "c", Offset: 2},
+		{Path: "a", Block: "1", File: "x"}, {Path: "a", Block: "2", File: "x"},
+		{Path: "a", Offset: 7, Block: "2", File: "x"}, {Path: "b", Block: "2", File: "y"}, {Path: "c", Offset: 1},
+		{Path: "c", Offset: 2},
 	}
 	var c checker
 	for range 2 {

@@ -44,8 +44,10 @@ func argumentsOf(ctx context.Context, s *EmbeddedStore, w *Writer, name string) 
 		return err
 	}
 	return map[reflect.Type]any{
-		reflect.TypeFor[context.Context](): ctx, reflect.TypeFor[*Store](): s.Store, reflect.TypeFor[*Writer](): w, reflect.TypeFor[string](): name,
-		reflect.TypeFor[[]byte](): []byte("x"), reflect.TypeFor[[]string](): []string{name}, reflect.TypeFor[[]Renaming](): []Renaming{{From: "small", To: name}},
+		reflect.TypeFor[context.Context](): ctx, reflect.TypeFor[*Store](): s.Store, reflect.TypeFor[*Writer](): w,
+		reflect.TypeFor[string](): name,
+		reflect.TypeFor[[]byte](): []byte("x"), reflect.TypeFor[[]string](): []string{name},
+		reflect.TypeFor[[]Renaming]():  []Renaming{{From: "small", To: name}},
 		reflect.TypeFor[[]InputFile](): []InputFile{{Name: name, Copy: copyOne}},
 	}
 }
@@ -55,7 +57,8 @@ func callAll(of any, given map[reflect.Type]any, check func(name string, err err
 	v := reflect.ValueOf(of)
 	for i := range v.NumMethod() {
 		m := v.Method(i)
-		if out := m.Type().NumOut(); out == 0 || m.Type().Out(out-1) != reflect.TypeFor[error]() || slices.Contains(except, v.Type().Method(i).Name) {
+		if out := m.Type().NumOut(); out == 0 || m.Type().Out(out-1) != reflect.TypeFor[error]() ||
+			slices.Contains(except, v.Type().Method(i).Name) {
 			continue
 		}
 		args := make([]reflect.Value, m.Type().NumIn())
@@ -86,7 +89,9 @@ func TestBadNames(t *testing.T) {
 			if !errors.Is(err, ErrName) {
 				t.Errorf("%s(%q): %v", name, bad, err)
 			}
-		}, "Close", "List", "OpenFiles", "OpenLastGeneration", "Commit", "CombineOutputs", "CreateInFolder", "FinishWriters", "Restore", // these return no match, or take no file name
+			// these return no match, or take no file name
+		}, "Close", "List", "OpenFiles", "OpenLastGeneration", "Commit", "CombineOutputs", "CreateInFolder",
+			"FinishWriters", "Restore",
 			"OpenLeft", "Together", "CreatePart", "Detach") // deprecated names of the same methods
 		if got, err := readAllFiles(s); err != nil || !maps.Equal(got, want) {
 			t.Fatalf("%q: the store holds %s: %v", bad, sizes(got), err)
@@ -101,10 +106,12 @@ func TestCancelledCalls(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	callAll(s.Store, argumentsOf(ctx, s, nil, "new"), func(name string, err error) {
-		if !errors.Is(err, context.Canceled) && !errors.Is(err, ErrNotFound) { // may be detected before the context is checked
+		// may be detected before the context is checked
+		if !errors.Is(err, context.Canceled) && !errors.Is(err, ErrNotFound) {
 			t.Errorf("%s: %v", name, err)
 		}
-	}, "Close", "List", "OpenFiles", "Commit", "CombineOutputs", "Together") // these read only memory or have nothing to do
+		// these read only memory or have nothing to do
+	}, "Close", "List", "OpenFiles", "Commit", "CombineOutputs", "Together")
 	if got, err := readAllFiles(s); err != nil || !maps.Equal(got, want) {
 		t.Errorf("the store holds %s: %v", sizes(got), err)
 	}

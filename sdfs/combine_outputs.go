@@ -161,7 +161,8 @@ func joinPieces(list []WriterOutput) []namespace.Entry {
 	var entries []namespace.Entry
 	for _, w := range list {
 		last := len(entries) - 1
-		if e := w.Entry; last >= 0 && entries[last].Name == e.Name && e.Kind == namespace.Append && e.File == 0 && e.Generation == 0 && e.Version == 0 {
+		if e := w.Entry; last >= 0 && entries[last].Name == e.Name && e.Kind == namespace.Append && e.File == 0 &&
+			e.Generation == 0 && e.Version == 0 {
 			entries[last].Blocks = append(entries[last].Blocks, e.Blocks...)
 			continue
 		}

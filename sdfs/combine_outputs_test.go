@@ -223,7 +223,9 @@ func TestFolders(t *testing.T) {
 	}
 	want["d/part-00041.json.gz"] = want["d/part-00003.csv"]
 	delete(want, "d/part-00003.csv")
-	for name := range map[string]bool{"d/e/part-99999.csv": true, "d/part-": true, "d/part-x": true, "d/part-99999999999999999999": true} {
+	for name := range map[string]bool{
+		"d/e/part-99999.csv": true, "d/part-": true, "d/part-x": true, "d/part-99999999999999999999": true,
+	} {
 		want[name] = "x"
 		if err := s.Append(ctx, name, []byte("x")); err != nil {
 			t.Fatal(err)
@@ -351,7 +353,9 @@ func TestFoldersTogether(t *testing.T) {
 	f := Folder{Name: "d/", Mode: Replace}
 	for _, before := range [][]string{nil, {"old"}, {"old", "old", "old", "old"}} {
 		for _, order := range [][]int{{0, 1}, {1, 0}} {
-			for name := range map[string]bool{"d/part-00000.csv": true, "d/part-00001.csv": true, "d/part-00002.csv": true, "d/part-00003.csv": true} {
+			for name := range map[string]bool{
+				"d/part-00000.csv": true, "d/part-00001.csv": true, "d/part-00002.csv": true, "d/part-00003.csv": true,
+			} {
 				if err := s.Remove(ctx, name); err != nil && !errors.Is(err, ErrNotFound) {
 					t.Fatal(err)
 				}
@@ -360,7 +364,9 @@ func TestFoldersTogether(t *testing.T) {
 				t.Fatal(err)
 			}
 			var entries []namespace.Entry
-			results := []contents{{"d/part-00000.csv": "a", "d/part-00001.csv": "a", "d/part-00002.csv": "a"}, {"d/part-00000.csv": "b"}}
+			results := []contents{
+				{"d/part-00000.csv": "a", "d/part-00001.csv": "a", "d/part-00002.csv": "a"}, {"d/part-00000.csv": "b"},
+			}
 			for _, parts := range results {
 				var writers []*Writer
 				for i := range len(parts) {
@@ -380,7 +386,8 @@ func TestFoldersTogether(t *testing.T) {
 			if err := s.backend.Propose(ctx, entries[order[0]]); err != nil {
 				t.Error(err)
 			}
-			if err := s.backend.Propose(ctx, entries[order[1]]); !errors.Is(err, ErrConflict) && !errors.Is(err, ErrNotFound) {
+			if err := s.backend.Propose(ctx, entries[order[1]]); !errors.Is(err, ErrConflict) &&
+				!errors.Is(err, ErrNotFound) {
 				t.Error(err)
 			}
 			mustHold(t, s, results[order[0]])
@@ -432,7 +439,8 @@ func TestFolderThatExists(t *testing.T) {
 	if err := s.Append(t.Context(), "out/old", []byte("x")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.CreateInFolder(t.Context(), Folder{Name: "out/", Mode: MustNotExist}, 0, ".csv"); !errors.Is(err, ErrExists) {
+	if _, err := s.CreateInFolder(t.Context(), Folder{Name: "out/", Mode: MustNotExist}, 0,
+		".csv"); !errors.Is(err, ErrExists) {
 		t.Error(err)
 	}
 }

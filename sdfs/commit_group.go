@@ -120,7 +120,8 @@ func (l *diskBackend) commitGroup(batch []*proposal) {
 			l.cfg.OnEvent(Event{What: "read-only", Err: failed})
 		}
 		for _, p := range batch {
-			p.done <- proposalResult{err: l.ExplainError(err)} // keep the blocks, since the entry may turn up on reopening
+			// keep the blocks, since the entry may turn up on reopening
+			p.done <- proposalResult{err: l.ExplainError(err)}
 		}
 	}
 }
@@ -275,7 +276,9 @@ func (l *diskBackend) closeLease() {
 		return
 	}
 	for _, id := range leases {
-		p := &proposal{entry: namespace.Entry{Kind: namespace.LeaseClose, Lease: id}, done: make(chan proposalResult, 1)}
+		p := &proposal{
+			entry: namespace.Entry{Kind: namespace.LeaseClose, Lease: id}, done: make(chan proposalResult, 1),
+		}
 		_ = l.queue.Put(p) // on failure, the next Open closes the lease
 	}
 }

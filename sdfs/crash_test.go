@@ -24,8 +24,9 @@ var long = os.Getenv("SDFS_LONG") != ""
 // segments, log rotation, snapshots, merges and compaction.
 func tiny(disk *disks.Disk) Config {
 	return Config{
-		FS: disk, BlockBytes: 128 << 10, SmallBytes: 4 << 10, SegmentBytes: 12 << 10, LogBytes: 3 << 10, ReserveBytes: 8 << 10,
-		MergeBlocks: 8, CacheBytes: 1 << 20, MemoryBytes: 16 << 10,
+		FS: disk, BlockBytes: 128 << 10, SmallBytes: 4 << 10, SegmentBytes: 12 << 10, LogBytes: 3 << 10,
+		ReserveBytes: 8 << 10,
+		MergeBlocks:  8, CacheBytes: 1 << 20, MemoryBytes: 16 << 10,
 	}
 }
 
@@ -154,7 +155,10 @@ func workload() []step {
 			delete(c, "m/part-00001.csv")
 			c["m/part-00000.csv"] = "only"
 		}},
-		step{"merge", func(ctx context.Context, s *EmbeddedStore) error { return s.Merge(ctx, "log") }, func(contents) {}},
+		step{
+			"merge", func(ctx context.Context, s *EmbeddedStore) error { return s.Merge(ctx, "log") },
+			func(contents) {},
+		},
 		step{"rename", func(ctx context.Context, s *EmbeddedStore) error { return s.Rename(ctx, "small", "s/renamed") },
 			func(c contents) {
 				c["s/renamed"] = c["small"]
@@ -262,7 +266,8 @@ func (p played) verify(s *EmbeddedStore) error {
 	par := got["par"]
 	delete(got, "par")
 	if !maps.Equal(got, p.acked) && (p.maybe == nil || !maps.Equal(got, p.maybe)) {
-		return fmt.Errorf("the store holds %s, acknowledged was %s, under way %s", sizes(got), sizes(p.acked), sizes(p.maybe))
+		return fmt.Errorf("the store holds %s, acknowledged was %s, under way %s",
+			sizes(got), sizes(p.acked), sizes(p.maybe))
 	}
 	var seen [parWriters]int
 	for line := range strings.Lines(par) {
@@ -506,7 +511,8 @@ func testIOErrors(t *testing.T, errno syscall.Errno) {
 				t.Errorf("operation %d: the error does not name its cause: %v", n, err)
 			}
 			if s.local.failure() != nil {
-				if err := s.Append(context.Background(), "x", []byte("x")); !errors.Is(err, ErrReadOnly) || !errors.Is(err, errno) {
+				if err := s.Append(context.Background(), "x", []byte("x")); !errors.Is(err, ErrReadOnly) ||
+					!errors.Is(err, errno) {
 					t.Errorf("operation %d: a write after a failed fsync: %v", n, err)
 				}
 			}
@@ -516,11 +522,14 @@ func testIOErrors(t *testing.T, errno syscall.Errno) {
 			_ = s.Close() // may return the injected error; also stops background work
 			failed := value(&injected)
 			if rerr != nil || !maps.Equal(got, p.acked) && !maps.Equal(got, p.maybe) {
-				t.Errorf("operation %d (%+v): the store holds %s, acknowledged was %s: %v", n, failed, sizes(got), sizes(p.acked), rerr)
+				t.Errorf("operation %d (%+v): the store holds %s, acknowledged was %s: %v",
+					n, failed, sizes(got), sizes(p.acked), rerr)
 			}
 			// If there is no space for a new log file, the store keeps using the old one.
 			temporary := errno == syscall.ENOSPC && strings.HasSuffix(failed.Path, ".wal.tmp")
-			if strings.HasSuffix(failed.Kind, "sync") && !temporary && (strings.HasPrefix(failed.Path, "log/") || strings.HasPrefix(failed.Path, "segments/")) && s.local.failure() == nil {
+			if strings.HasSuffix(failed.Kind, "sync") && !temporary &&
+				(strings.HasPrefix(failed.Path, "log/") || strings.HasPrefix(failed.Path, "segments/")) &&
+				s.local.failure() == nil {
 				t.Errorf("operation %d: %+v failed, yet writing goes on", n, failed)
 			}
 		} else if !errors.Is(err, errno) {

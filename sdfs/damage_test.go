@@ -75,7 +75,8 @@ func readsTrue(t *testing.T, s *EmbeddedStore, want contents, what string) {
 				}
 				if err != nil {
 					var corrupt *CorruptError
-					if off+n < len(content) && (!errors.As(err, &corrupt) || corrupt.File != name || corrupt.Path == "" && corrupt.Reason != "the block is not in any disk file") {
+					if off+n < len(content) && (!errors.As(err, &corrupt) || corrupt.File != name ||
+						corrupt.Path == "" && corrupt.Reason != "the block is not in any disk file") {
 						t.Errorf("%s: reading %s: %v", what, name, err)
 					}
 					break
@@ -88,7 +89,8 @@ func readsTrue(t *testing.T, s *EmbeddedStore, want contents, what string) {
 
 func TestFlippedBits(t *testing.T) {
 	disk, want := closedStore(t)
-	if report, err := CheckDir(t.Context(), tiny(disk.Restart(true, 0))); err != nil || len(report.Faults)+len(report.Orphans) > 0 {
+	if report, err := CheckDir(t.Context(), tiny(disk.Restart(true, 0))); err != nil ||
+		len(report.Faults)+len(report.Orphans) > 0 {
 		t.Fatalf("before any damage: %+v, %v", report, err)
 	}
 	kinds := map[string]bool{}
@@ -235,7 +237,8 @@ func TestForeignFolder(t *testing.T) {
 // accepts one left by a process killed while creating a store.
 func TestMissingFormat(t *testing.T) {
 	for file, isNew := range map[string]bool{
-		"log/0000000000000001.snap": false, "log/0000000000000001.wal": false, "log/empty.wal": true, "log/running": true, "segments/0000000000000001.seg": false, "blocks/x": false,
+		"log/0000000000000001.snap": false, "log/0000000000000001.wal": false, "log/empty.wal": true,
+		"log/running": true, "segments/0000000000000001.seg": false, "blocks/x": false,
 	} {
 		disk := disks.New()
 		f, err := disk.Create("x")
@@ -249,7 +252,8 @@ func TestMissingFormat(t *testing.T) {
 			t.Fatal(err)
 		}
 		s, err := Open(t.Context(), tiny(disk))
-		if isNew && err != nil || !isNew && (err == nil || !strings.Contains(err.Error(), "the file is missing, but ")) {
+		if isNew && err != nil ||
+			!isNew && (err == nil || !strings.Contains(err.Error(), "the file is missing, but ")) {
 			t.Errorf("%s: %v", file, err)
 		}
 		if err == nil {
@@ -266,7 +270,8 @@ func TestLockedStore(t *testing.T) {
 	}
 	defer s.Close()
 	var locked *vfs.LockedError
-	if _, err := Open(t.Context(), tiny(disk)); !errors.As(err, &locked) || !strings.Contains(err.Error(), "held by process ") {
+	if _, err := Open(t.Context(), tiny(disk)); !errors.As(err, &locked) ||
+		!strings.Contains(err.Error(), "held by process ") {
 		t.Errorf("a second opening: %v", err)
 	}
 }
@@ -431,11 +436,13 @@ func TestConcurrentAppends(t *testing.T) {
 		seen := map[byte]int{}
 		for i := 0; i+3 <= len(got); i += 3 {
 			if got[i+1] != byte(seen[got[i]]) {
-				t.Fatalf("reopened %t: line %d of writer %c comes where %d should", reopened, got[i+1], got[i], seen[got[i]])
+				t.Fatalf("reopened %t: line %d of writer %c comes where %d should",
+					reopened, got[i+1], got[i], seen[got[i]])
 			}
 			seen[got[i]]++
 		}
-		if len(got) != 3*parWriters*each || !maps.Equal(seen, map[byte]int{'a': each, 'b': each, 'c': each, 'd': each}) {
+		if len(got) != 3*parWriters*each ||
+			!maps.Equal(seen, map[byte]int{'a': each, 'b': each, 'c': each, 'd': each}) {
 			t.Errorf("reopened %t: %d bytes, lines by writer %v", reopened, len(got), seen)
 		}
 		if err := s.Close(); err != nil {

@@ -28,12 +28,15 @@ func TestRefusedForSpaceStaysRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 		disk.SetHook(func(op disks.Op) disks.Fault {
-			if op.Kind == "write" && strings.HasPrefix(op.Path, "log/") && op.Len > 0 && op.Len < 4096 && !strings.HasSuffix(op.Path, "committed") {
-				return disks.Fault{Err: syscall.ENOSPC, Tear: op.Len - 1 + int(seed%2)} // write all bytes, or all but the last
+			if op.Kind == "write" && strings.HasPrefix(op.Path, "log/") && op.Len > 0 && op.Len < 4096 &&
+				!strings.HasSuffix(op.Path, "committed") {
+				// write all bytes, or all but the last
+				return disks.Fault{Err: syscall.ENOSPC, Tear: op.Len - 1 + int(seed%2)}
 			}
 			return disks.Fault{}
 		})
-		if err := s.Append(ctx, "refused", []byte("refused")); !errors.Is(err, ErrNoSpace) || strings.Count(err.Error(), ErrNoSpace.Error()) != 1 {
+		if err := s.Append(ctx, "refused", []byte("refused")); !errors.Is(err, ErrNoSpace) ||
+			strings.Count(err.Error(), ErrNoSpace.Error()) != 1 {
 			t.Fatal(err)
 		}
 		disk.Stop()

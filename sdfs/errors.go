@@ -19,12 +19,15 @@ var (
 	ErrName     = namespace.ErrName     // the file name is invalid
 
 	// ErrNoSpace means that the disk is full. Reads and Remove still work.
-	ErrNoSpace = errkind.DiskFull.New("the file store's disk is full; remove files (rainsql fs rm NAME) or free up disk space, then try again")
+	ErrNoSpace = errkind.DiskFull.New("the file store's disk is full; remove files (rainsql fs rm NAME) or free up " +
+		"disk space, then try again")
 	// ErrBackup means that the store is a backup.
-	ErrBackup = errkind.Denied.New("the directory is a backup, which only 'rainsql backup' can modify; use 'rainsql restore' to copy its files to another store")
+	ErrBackup = errkind.Denied.New("the directory is a backup, which only 'rainsql backup' can modify; " +
+		"use 'rainsql restore' to copy its files to another store")
 	// ErrReadOnly means that a write failed and left the disk in an unknown state. Reads still
 	// work, and reopening the store recovers the state.
-	ErrReadOnly = errkind.Storage.New("the file store is read-only after a disk error; restart the process to reopen it")
+	ErrReadOnly = errkind.Storage.New("the file store is read-only after a disk error; " +
+		"restart the process to reopen it")
 	// ErrUnknown means that the caller stopped waiting, so the change may or may not take effect.
 	ErrUnknown = errkind.OutcomeUnknown.New("the change may still take effect")
 	// ErrClosed means that the store, the file or the writer is closed.

@@ -159,7 +159,8 @@ func TestFailedCalls(t *testing.T) {
 		}
 	}
 	for what, do := range map[string]func(ctx context.Context, s *Store, name string) error{
-		"a small file": put(100, Replace), "a large file": put(300_000, Replace), "a new file": put(100, MustNotExist), "more of a file": put(5000, Append),
+		"a small file": put(100, Replace), "a large file": put(300_000, Replace), "a new file": put(100, MustNotExist),
+		"more of a file": put(5000, Append),
 		"a small append": appendBytes(10), "a large append": appendBytes(300_000), "an empty append": appendBytes(0),
 		"a merge":  func(ctx context.Context, s *Store, _ string) error { return s.Merge(ctx, "a") },
 		"removing": func(ctx context.Context, s *Store, _ string) error { return s.Remove(ctx, "a", "b") },

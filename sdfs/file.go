@@ -27,7 +27,8 @@ type FileInfo struct {
 // NewFileInfo returns the FileInfo for a file in a namespace.
 func NewFileInfo(name string, f *namespace.File) FileInfo {
 	return FileInfo{
-		Name: name, ID: f.ID, Generation: f.Generation, Version: f.Version, Size: f.Blocks.Size(), Blocks: f.Blocks.Len(),
+		Name: name, ID: f.ID, Generation: f.Generation, Version: f.Version, Size: f.Blocks.Size(),
+		Blocks:  f.Blocks.Len(),
 		Created: fromMicros(f.Created), Modified: fromMicros(f.Modified),
 	}
 }

@@ -57,8 +57,9 @@ func prepareDir(cfg Config) error {
 
 func formatError(disk vfs.FS, data []byte) error {
 	return &DamageError{
-		Path:   disk.Path(formatName),
-		Reason: fmt.Sprintf("found %.60q, expected %q; the store may have been written by a newer version", data, formatText),
+		Path: disk.Path(formatName),
+		Reason: fmt.Sprintf("found %.60q, expected %q; the store may have been written by a newer version",
+			data, formatText),
 	}
 }
 
@@ -75,12 +76,14 @@ func rejectForeignDir(disk vfs.FS) error {
 	ours := append(block.Dirs(), logDir, lockName, formatName+vfs.TmpSuffix, reserveName, reserveName+vfs.TmpSuffix)
 	for _, e := range list {
 		if e.Name == nodeFileName {
-			return fmt.Errorf("%s is the data directory of a server; start it with 'rainsql server' and access its files with --connect", disk.Path(""))
+			return fmt.Errorf("%s is the data directory of a server; start it with 'rainsql server' and access its "+
+				"files with --connect", disk.Path(""))
 		}
 	}
 	for _, e := range list {
 		if !slices.Contains(ours, e.Name) {
-			return fmt.Errorf("%s contains %q and is not a file store; choose an empty directory", disk.Path(""), e.Name)
+			return fmt.Errorf("%s contains %q and is not a file store; choose an empty directory",
+				disk.Path(""), e.Name)
 		}
 	}
 	for _, dir := range append(block.Dirs(), logDir) {
@@ -94,7 +97,11 @@ func rejectForeignDir(disk vfs.FS) error {
 		for _, e := range inside {
 			const empty = 20 // size of a log file with no records
 			if dir != logDir || path.Ext(e.Name) == ".snap" || path.Ext(e.Name) == ".wal" && e.Size > empty {
-				return &DamageError{Path: disk.Path(formatName), Reason: fmt.Sprintf("the file is missing, but %s exists; recreate it with the content %q", disk.Path(path.Join(dir, e.Name)), formatText)}
+				return &DamageError{
+					Path: disk.Path(formatName),
+					Reason: fmt.Sprintf("the file is missing, but %s exists; recreate it with the content %q",
+						disk.Path(path.Join(dir, e.Name)), formatText),
+				}
 			}
 		}
 	}

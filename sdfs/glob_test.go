@@ -65,7 +65,8 @@ func TestList(t *testing.T) {
 		}
 	}
 	for pattern, want := range map[string]string{
-		"": "a/1.csv a/2 a/x/1.csv ab b ", "a/*": "a/1.csv a/2 ", "a/**": "a/1.csv a/2 a/x/1.csv ", "a*": "ab ", "**/*.csv": "a/1.csv a/x/1.csv ", "nope": "",
+		"": "a/1.csv a/2 a/x/1.csv ab b ", "a/*": "a/1.csv a/2 ", "a/**": "a/1.csv a/2 a/x/1.csv ", "a*": "ab ",
+		"**/*.csv": "a/1.csv a/x/1.csv ", "nope": "",
 	} {
 		list, err := s.List(t.Context(), pattern)
 		if err != nil {

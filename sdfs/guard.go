@@ -27,7 +27,8 @@ func (s *Store) CreateGuard(ctx context.Context, name string) ([]*Writer, error)
 		}
 		// A removal alone would fail with ErrNotFound, which callers do not retry.
 		removal := &Writer{
-			store: s, ctx: ctx, entry: namespace.Entry{Name: name, Kind: namespace.Remove}, content: contentWriter{store: s},
+			store: s, ctx: ctx, entry: namespace.Entry{Name: name, Kind: namespace.Remove},
+			content: contentWriter{store: s},
 		}
 		return []*Writer{check, removal}, nil
 	}

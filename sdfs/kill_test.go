@@ -22,7 +22,9 @@ const childWriters = 4
 
 // child is the main function of the child process.
 func child(dir string) {
-	s, err := Open(context.Background(), Config{Dir: dir, SegmentBytes: 64 << 10, LogBytes: 16 << 10, MergeBlocks: 16, ReserveBytes: 64 << 10})
+	s, err := Open(context.Background(), Config{
+		Dir: dir, SegmentBytes: 64 << 10, LogBytes: 16 << 10, MergeBlocks: 16, ReserveBytes: 64 << 10,
+	})
 	if err != nil {
 		fmt.Println("failed", err)
 		os.Exit(1)
@@ -153,14 +155,16 @@ func TestKilledProcess(t *testing.T) {
 			if found := strings.Join(seen[w], ""); found == want+maybeLine[w] {
 				shared[w] = seen[w]
 			} else if found != want {
-				t.Fatalf("round %d: writer %d was told of %d lines, %d are there", round, w, len(shared[w]), len(seen[w]))
+				t.Fatalf("round %d: writer %d was told of %d lines, %d are there",
+					round, w, len(shared[w]), len(seen[w]))
 			}
 			switch found := got[fmt.Sprint("own", w)]; {
 			case found == own[w]:
 			case maybeOwn[w] != "" && found == maybeOwn[w]:
 				own[w] = found
 			default:
-				t.Fatalf("round %d: the file of writer %d holds %d bytes, acknowledged were %d", round, w, len(found), len(own[w]))
+				t.Fatalf("round %d: the file of writer %d holds %d bytes, acknowledged were %d",
+					round, w, len(found), len(own[w]))
 			}
 		}
 		if report, err := s.Check(t.Context(), nil); err != nil || len(report.Faults)+len(report.Orphans) > 0 {

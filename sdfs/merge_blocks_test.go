@@ -110,9 +110,12 @@ func TestFilesToMerge(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for kind, want := range map[namespace.Kind]int{namespace.Create: 1, namespace.Replace: 1, namespace.Append: 1, namespace.Merge: 0} {
+	for kind, want := range map[namespace.Kind]int{
+		namespace.Create: 1, namespace.Replace: 1, namespace.Append: 1, namespace.Merge: 0,
+	} {
 		l := &diskBackend{cfg: Config{MergeBlocks: 2}, mergeable: map[string]struct{}{}}
-		l.recordMergeable(s.local.currentState(), namespace.Entry{Kind: kind, Name: "f", Blocks: make([]namespace.Block, 2)})
+		l.recordMergeable(s.local.currentState(),
+			namespace.Entry{Kind: kind, Name: "f", Blocks: make([]namespace.Block, 2)})
 		if len(l.mergeable) != want {
 			t.Errorf("%v: %v", kind, l.mergeable)
 		}

@@ -35,7 +35,8 @@ func TestModel(t *testing.T) {
 			if rnd.IntN(25) == 0 {
 				got, err := readAllFiles(s)
 				if err != nil || !maps.Equal(got, want) {
-					t.Fatalf("seed %d, step %d, %s: the store holds %s, want %s: %v", seed, i, what, sizes(got), sizes(want), err)
+					t.Fatalf("seed %d, step %d, %s: the store holds %s, want %s: %v",
+						seed, i, what, sizes(got), sizes(want), err)
 				}
 				if report, err := s.Check(t.Context(), nil); err != nil || len(report.Faults)+len(report.Orphans) > 0 {
 					t.Fatalf("seed %d, step %d: %+v, %v", seed, i, report, err)

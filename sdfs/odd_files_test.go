@@ -97,7 +97,8 @@ func TestBlockCannotBeClosed(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close() //nolint:errcheck // the disk has failed
-	if err := putStep("large", text("large", 9000), Replace).do(t.Context(), s); !errors.Is(err, syscall.EIO) || s.Usage().Files != 0 {
+	if err := putStep("large", text("large", 9000), Replace).do(t.Context(), s); !errors.Is(err, syscall.EIO) ||
+		s.Usage().Files != 0 {
 		t.Errorf("%v, with %d files", err, s.Usage().Files)
 	}
 }

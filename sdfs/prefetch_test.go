@@ -59,7 +59,8 @@ func TestPrefetch(t *testing.T) {
 	}()
 	files := map[string]*File{}
 	for name, blocks := range map[string][]int{
-		"one": {1000}, "ten": slices.Repeat([]int{1000}, 10), "long": slices.Repeat([]int{1024}, 300), "many": slices.Repeat([]int{10}, 600),
+		"one": {1000}, "ten": slices.Repeat([]int{1000}, 10), "long": slices.Repeat([]int{1024}, 300),
+		"many":  slices.Repeat([]int{10}, 600),
 		"mixed": {1000, 4096, 1000, 4097, 1000, 1000}, "large": {300_000},
 	} {
 		for _, size := range blocks {
@@ -94,7 +95,8 @@ func TestPrefetch(t *testing.T) {
 		{"large", 0, cacheBypassBytes, ""},
 	} {
 		r.asked = nil
-		if n, err := files[tt.name].ReadAt(make([]byte, tt.size), tt.off); n != tt.size || err != nil && !errors.Is(err, io.EOF) {
+		if n, err := files[tt.name].ReadAt(make([]byte, tt.size), tt.off); n != tt.size ||
+			err != nil && !errors.Is(err, io.EOF) {
 			t.Errorf("%s from %d: %d bytes, %v", tt.name, tt.off, n, err)
 		}
 		if got := strings.Join(r.asked, ", "); got != tt.want {

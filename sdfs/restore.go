@@ -15,9 +15,10 @@ import (
 
 // RestoreOptions configures Restore.
 type RestoreOptions struct {
-	Pattern  string                  // glob that selects the files; "" for all
-	Skip     func(name string) bool  // reports whether to skip a file; may be nil
-	Replace  bool                    // replace files that differ or are damaged; files with lost blocks are always replaced
+	Pattern string                 // glob that selects the files; "" for all
+	Skip    func(name string) bool // reports whether to skip a file; may be nil
+	// replace files that differ or are damaged; files with lost blocks are always replaced
+	Replace  bool
 	Progress func(done, total int64) // called with the bytes copied and the total to copy; may be nil
 
 	// Deprecated: Use Skip. Leave is only called if Skip is nil.
@@ -47,7 +48,8 @@ func (s *Store) Restore(ctx context.Context, from *Store, o RestoreOptions) (Res
 	}
 	defer whole.Release()
 	if _, begun := whole.Files.Get(incomingName); begun && whole.Files.Len() == 1 {
-		return RestoreReport{}, errors.New("the first backup to this directory was never completed; run 'rainsql backup' to resume it")
+		return RestoreReport{},
+			errors.New("the first backup to this directory was never completed; run 'rainsql backup' to resume it")
 	}
 	list, same, err := s.filesToRestore(ctx, from, whole.Files, o)
 	if err != nil {
@@ -80,7 +82,9 @@ func (s *Store) openSnapshot(ctx context.Context) (Snapshot, error) {
 
 // filesToRestore returns the files to copy, and the number of files that already have the same
 // content.
-func (s *Store) filesToRestore(ctx context.Context, from *Store, files *namespace.State, o RestoreOptions) (list []InputFile, same int, err error) {
+func (s *Store) filesToRestore(
+	ctx context.Context, from *Store, files *namespace.State, o RestoreOptions,
+) (list []InputFile, same int, err error) {
 	pattern := o.Pattern
 	if pattern == "" {
 		pattern = "**"
@@ -115,7 +119,8 @@ func (s *Store) filesToRestore(ctx context.Context, from *Store, files *namespac
 		if n := len(other) - 1; n > 0 {
 			more = fmt.Sprintf(" and %d more", n)
 		}
-		return nil, 0, fmt.Errorf("%q%s: %w with content that differs from the backup; nothing was copied (use -f to overwrite)", other[0], more, ErrExists)
+		return nil, 0, fmt.Errorf("%q%s: %w with content that differs from the backup; "+
+			"nothing was copied (use -f to overwrite)", other[0], more, ErrExists)
 	}
 	broken, err := s.findUnreadable(ctx, alike, o.Replace)
 	return append(list, broken...), len(alike) - len(broken), err
@@ -167,9 +172,11 @@ func (s *Store) readFirstBytes(ctx context.Context, f *namespace.File) error {
 }
 
 func (s *Store) restoreInput(name string, f *namespace.File, replace bool) InputFile {
-	return InputFile{Name: name, Size: f.Blocks.Size(), Replace: replace, Copy: func(ctx context.Context, to io.Writer) error {
-		return s.copyFile(ctx, name, f, to)
-	}}
+	return InputFile{
+		Name: name, Size: f.Blocks.Size(), Replace: replace, Copy: func(ctx context.Context, to io.Writer) error {
+			return s.copyFile(ctx, name, f, to)
+		},
+	}
 }
 
 // sameContent compares two files by length and checksum.

@@ -73,7 +73,8 @@ func (p *player) State() [][2]string {
 	}
 	return [][2]string{
 		{"usage", fmt.Sprintf("%d files with %d bytes in %d blocks, disk %d, dead %d, log %d, trash %d, memory %d, cache %d",
-			u.Files, u.LogicalBytes, u.Blocks, u.DiskBytes, u.DeadBytes, u.LogBytes, u.TrashBytes, u.MemoryBytes, u.CacheBytes)},
+			u.Files, u.LogicalBytes, u.Blocks, u.DiskBytes, u.DeadBytes, u.LogBytes, u.TrashBytes, u.MemoryBytes,
+			u.CacheBytes)},
 		{"writing fails", failed},
 	}
 }
@@ -86,7 +87,9 @@ func (p *player) config() Config {
 
 func (p *player) Run(verb string, args []string, say scripts.Say) error {
 	ctx, s := p.Context, p.store
-	if s == nil && !slices.Contains([]string{"open", "check-folder", "kill", "cut-power", "source", "backup", "restore", "room"}, verb) {
+	if s == nil && !slices.Contains([]string{
+		"open", "check-folder", "kill", "cut-power", "source", "backup", "restore", "room",
+	}, verb) {
 		return errors.New("no store is open")
 	}
 	switch verb {
@@ -162,7 +165,8 @@ func (p *player) Run(verb string, args []string, say scripts.Say) error {
 	case "list":
 		list, err := s.List(ctx, strings.Join(args, " "))
 		for _, f := range list {
-			say("%s: file %d, generation %d, version %d, %d bytes in %d blocks", f.Name, f.ID, f.Generation, f.Version, f.Size, f.Blocks)
+			say("%s: file %d, generation %d, version %d, %d bytes in %d blocks",
+				f.Name, f.ID, f.Generation, f.Version, f.Size, f.Blocks)
 		}
 		return err
 	case "read":
@@ -187,7 +191,9 @@ func (p *player) Run(verb string, args []string, say scripts.Say) error {
 		say("%d files with %d blocks, %d bytes are checked, orphans: %v", r.Files, r.Blocks, r.Bytes, r.Orphans)
 		return err
 	case "backup": // back up the source; the arguments are options
-		r, err := Backup(ctx, p.source.store.Store, p.config(), BackupOptions{Replace: slices.Contains(args, "replace"), Check: slices.Contains(args, "check")})
+		r, err := Backup(ctx, p.source.store.Store, p.config(), BackupOptions{
+			Replace: slices.Contains(args, "replace"), Check: slices.Contains(args, "check"),
+		})
 		p.want = maps.Clone(p.source.want)
 		say("%d files, %d bytes, %d copied, damaged: %v", r.Files, r.Bytes, r.Copied, r.Damaged)
 		return err

@@ -21,8 +21,9 @@ type InputFile struct {
 
 // WriteOptions configures WriteAll.
 type WriteOptions struct {
-	Progress   func(done, total int64)               // called with the bytes written and the total size; may be nil
-	SkipFailed func(in InputFile, failed error) bool // reports whether to skip a file whose Copy failed; nil means never
+	Progress func(done, total int64) // called with the bytes written and the total size; may be nil
+	// reports whether to skip a file whose Copy failed; nil means never
+	SkipFailed func(in InputFile, failed error) bool
 
 	// Deprecated: Use SkipFailed. Pass is only called if SkipFailed is nil.
 	Pass func(in InputFile, failed error) bool

@@ -58,7 +58,9 @@ func (s *Store) newWriter(ctx context.Context, name string, kind namespace.Kind)
 	if err := s.backend.CheckWritable(); err != nil {
 		return nil, err
 	}
-	return &Writer{store: s, ctx: ctx, entry: namespace.Entry{Name: name, Kind: kind}, content: contentWriter{store: s}}, nil
+	return &Writer{
+		store: s, ctx: ctx, entry: namespace.Entry{Name: name, Kind: kind}, content: contentWriter{store: s},
+	}, nil
 }
 
 func (s *Store) create(ctx context.Context, name string, mode Mode) (*Writer, error) {

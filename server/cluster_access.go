@@ -102,7 +102,9 @@ func (a *clusterAccess) Open(ctx context.Context) (*engine.Session, func(error) 
 // ScramKeys implements session.ScramAccess.
 func (a *clusterAccess) ScramKeys(name string) (session.ScramKeys, string, bool) {
 	k, ticket, ok := a.node.LoginKeys(name)
-	return session.ScramKeys{Salt: k.Salt, StoredKey: k.StoredKey, ServerKey: k.ServerKey, Iterations: identity.ScramIterations}, ticket, ok
+	return session.ScramKeys{
+		Salt: k.Salt, StoredKey: k.StoredKey, ServerKey: k.ServerKey, Iterations: identity.ScramIterations,
+	}, ticket, ok
 }
 
 // acquire returns a connection for token. The caller must call release when done.
@@ -154,7 +156,9 @@ const ownStreamWindow = 256 << 10
 // newAdmin returns a new client of this server that authenticates with token. The caller must close
 // its Client.
 func (a *clusterAccess) newAdmin(token string) *admin.Admin {
-	cfg := client.Config{Addrs: []string{a.node.Addr()}, RetryTimeout: clusterWait, Token: token, StreamWindow: ownStreamWindow}
+	cfg := client.Config{
+		Addrs: []string{a.node.Addr()}, RetryTimeout: clusterWait, Token: token, StreamWindow: ownStreamWindow,
+	}
 	if certs := a.cfg.Node.Certs; certs != nil {
 		cfg.Dialer.TLS = certs.AnonymousClientTLS() // the node certificate would grant the caller node privileges
 	}
@@ -167,7 +171,8 @@ func (a *clusterAccess) connect(ctx context.Context, token string) (*sharedConne
 	cfg.OnPlanning = func(ctx context.Context, text string) (context.Context, func()) {
 		return a.node.Gateway().BeginPlanning(ctx, session.CallerOf(ctx).Name, text)
 	}
-	store := files.NewClusterStoreWithCache(caller.Client, int64(a.cfg.Node.Governor.CacheBytes(blocks.DefaultCacheBytes)))
+	store := files.NewClusterStoreWithCache(caller.Client,
+		int64(a.cfg.Node.Governor.CacheBytes(blocks.DefaultCacheBytes)))
 	c, err := Connect(ctx, caller, store, cfg)
 	if err != nil {
 		return nil, err

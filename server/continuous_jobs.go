@@ -20,12 +20,15 @@ func (cfg Config) runContinuousJob(ctx context.Context, job continuous.Job, repo
 	base.NoPrograms = !cfg.AllowPrograms
 	e := newClusterEngine(base, job.Store, job.RunQuery, job.CountSlots())
 	err := e.RunJob(ctx, engine.Job{
-		Text: job.Text, Params: job.Params, Settings: job.Settings, Folder: job.Folder, Drain: job.Drain, Watch: job.NewFileWatcher,
+		Text: job.Text, Params: job.Params, Settings: job.Settings, Folder: job.Folder, Drain: job.Drain,
+		Watch: job.NewFileWatcher,
 		Report: func(s engine.JobStatus) {
 			report(continuous.Status{
-				Epoch: uint64(s.Epochs), LagBytes: s.Lag, LagTime: s.LagTime, Watermark: s.Watermark, StateBytes: s.State, Files: s.Files,
+				Epoch: uint64(s.Epochs), LagBytes: s.Lag, LagTime: s.LagTime, Watermark: s.Watermark,
+				StateBytes: s.State, Files: s.Files,
 				Read: s.Read, Used: s.Used, Filtered: s.Filtered, Late: s.Late, Untimed: s.Untimed, Skipped: s.Skipped,
-				FutureRows: s.Ahead, LatestFuture: time.UnixMicro(s.Furthest), RecentRead: s.Recent.Read, RecentLate: s.Recent.Late,
+				FutureRows: s.Ahead, LatestFuture: time.UnixMicro(s.Furthest), RecentRead: s.Recent.Read,
+				RecentLate: s.Recent.Late,
 			})
 		},
 	})

@@ -94,7 +94,8 @@ func TestErrorCodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if code, text := post(t, s, "/query", "CREATE TABLE t AS SELECT 0 AS n, 'time_limit' AS s, '(' AS p; FROM t INTO 'v.csv'"); code != http.StatusOK {
+	if code, text := post(t, s, "/query",
+		"CREATE TABLE t AS SELECT 0 AS n, 'time_limit' AS s, '(' AS p; FROM t INTO 'v.csv'"); code != http.StatusOK {
 		t.Fatal(text)
 	}
 	for _, c := range []struct {

@@ -58,13 +58,15 @@ type Server struct {
 // Stop.
 func Start(cfg Config) (*Server, error) {
 	s, nodeCfg := &Server{}, cfg.NodeConfig()
-	nodeCfg.ServeClients = func(n *node.Node, l net.Listener, conf *tls.Config, tlsOptional bool) (http.Handler, net.Listener) {
+	nodeCfg.ServeClients = func(n *node.Node, l net.Listener, conf *tls.Config,
+		tlsOptional bool) (http.Handler, net.Listener) {
 		var encryption *session.TLS
 		if conf != nil {
 			encryption = &session.TLS{Config: conf, Optional: tlsOptional}
 		}
 		s.access = &clusterAccess{cfg: cfg, node: n, connections: map[string]*sharedConnection{}}
-		s.protocols = startProtocols(l, encryption, s.access, sessionInfo{Cluster: true, Server: n.Name(), Version: cfg.Node.Version})
+		s.protocols = startProtocols(l, encryption, s.access,
+			sessionInfo{Cluster: true, Server: n.Name(), Version: cfg.Node.Version})
 		s.protocols.api.Handle(commands.Route, commands.Handler(s.access.newAdmin))
 		return s.protocols.api, s.protocols.port.HTTP
 	}

@@ -37,7 +37,10 @@ func startCluster(binary string, count int) (*cluster, error) {
 			return nil, errors.Join(err, c.stop())
 		}
 		name := fmt.Sprint("n", n+1)
-		args := []string{"server", "--data", filepath.Join(dir, name), "--name", name, "--listen", fmt.Sprint("127.0.0.1:", port), "--profile", "local", "--quiet"}
+		args := []string{
+			"server", "--data", filepath.Join(dir, name), "--name", name, "--listen", fmt.Sprint("127.0.0.1:", port),
+			"--profile", "local", "--quiet",
+		}
 		if n > 0 {
 			args = append(args, "--join", c.addrs[0])
 		}
@@ -87,7 +90,9 @@ func (c *cluster) stop() error {
 }
 
 func (c *cluster) fill() error {
-	text := fmt.Sprintf("FROM range(%d) TRANSFORM timestamp '2026-01-01' + value * interval '500 milliseconds' AS at, value * 7919 %% %d AS key, value %% 97 AS ms, 'GET /page/' || value %% 5000 AS page INTO 'events.parquet'", eventRows, eventKeys)
+	text := fmt.Sprintf("FROM range(%d) TRANSFORM timestamp '2026-01-01' + value * interval '500 milliseconds' AS "+
+		"at, value * 7919 %% %d AS key, value %% 97 AS ms, 'GET /page/' || value %% 5000 AS page INTO 'events.parquet'",
+		eventRows, eventKeys)
 	cmd := exec.Command(c.binary, "--connect", c.addrs[0], "-c", text)
 	cmd.Env = c.env()
 	out, err := cmd.CombinedOutput()
@@ -152,7 +157,8 @@ func (c *cluster) startLongQueries(long, stopped int) (*load, error) {
 			return nil, err
 		}
 		l.sessions = append(l.sessions, s)
-		text := "FROM 'events.parquet' AS r CROSS JOIN (FROM range(100000)) AS b FILTER (r.key * 31 + b.value) % 1000003 = 7 AGGREGATE count(*) AS n;\n"
+		text := "FROM 'events.parquet' AS r CROSS JOIN (FROM range(100000)) AS b FILTER (r.key * 31 + b.value) % " +
+			"1000003 = 7 AGGREGATE count(*) AS n;\n"
 		if i < stopped {
 			text = "FROM 'events.parquet';\n"
 		}

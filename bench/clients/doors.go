@@ -32,7 +32,9 @@ func (c *cluster) endpointAddress(user int) string {
 
 func (c *cluster) openHTTP(count int) (list []asker) {
 	for user := range count {
-		list = append(list, &httpAsker{"http://" + c.endpointAddress(user) + "/query?format=csv", &http.Client{Transport: &http.Transport{}}})
+		list = append(list, &httpAsker{
+			"http://" + c.endpointAddress(user) + "/query?format=csv", &http.Client{Transport: &http.Transport{}},
+		})
 	}
 	return list
 }
@@ -52,7 +54,8 @@ type postgresAsker struct{ conn *pgconn.PgConn }
 
 func (c *cluster) openPostgres(count int) (list []asker, err error) {
 	for user := range count {
-		conn, err := pgconn.Connect(context.Background(), "postgres://me@"+c.endpointAddress(user)+"/rainsql?sslmode=disable")
+		conn, err := pgconn.Connect(context.Background(),
+			"postgres://me@"+c.endpointAddress(user)+"/rainsql?sslmode=disable")
 		if err != nil {
 			return nil, err
 		}

@@ -102,10 +102,14 @@ func smallQuery(rnd *rand.Rand) query {
 	switch rnd.IntN(3) {
 	case 0:
 		day := time.Date(2026, 1, 1+rnd.IntN(28), 0, 0, 0, 0, time.UTC)
-		return query{fmt.Sprintf("FROM 'events.parquet' FILTER at >= '%s' AND at < '%s' AGGREGATE count(*) AS n, avg(ms) AS ms;",
-			day.Format(time.DateOnly), day.AddDate(0, 0, 1).Format(time.DateOnly)), 1}
+		return query{
+			fmt.Sprintf("FROM 'events.parquet' FILTER at >= '%s' AND at < '%s' AGGREGATE count(*) AS n, avg(ms) AS ms;",
+				day.Format(time.DateOnly), day.AddDate(0, 0, 1).Format(time.DateOnly)), 1,
+		}
 	case 1:
-		return query{fmt.Sprintf("FROM 'events.parquet' FILTER key = %d AGGREGATE count(*) AS n;", rnd.IntN(eventKeys)), 1}
+		return query{
+			fmt.Sprintf("FROM 'events.parquet' FILTER key = %d AGGREGATE count(*) AS n;", rnd.IntN(eventKeys)), 1,
+		}
 	}
 	return query{"FROM 'events.parquet' SORT at DESC LIMIT 100;", 100}
 }
@@ -167,7 +171,8 @@ func report(what string, took []time.Duration, span, servers, users time.Duratio
 		return took[int(share*float64(len(took)-1))].Round(100 * time.Microsecond)
 	}
 	each := func(d time.Duration) float64 { return d.Seconds() * 1000 / float64(len(took)) }
-	fmt.Printf("%-44s %9.0f %9v %9v %9v %9.2f %7.2f\n", what, float64(len(took))/span.Seconds(), at(.5), at(.99), at(1), each(servers), each(users))
+	fmt.Printf("%-44s %9.0f %9v %9v %9v %9.2f %7.2f\n",
+		what, float64(len(took))/span.Seconds(), at(.5), at(.99), at(1), each(servers), each(users))
 }
 
 // readLines reads and discards count lines.

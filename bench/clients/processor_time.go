@@ -20,8 +20,9 @@ func processorTime(list []*exec.Cmd) (sum time.Duration) {
 		if err != nil {
 			continue
 		}
-		fields := bytes.Fields(data[bytes.LastIndexByte(data, ')')+1:]) // skip the command name, which may contain spaces
-		for _, at := range []int{11, 12} {                              // utime and stime
+		// skip the command name, which may contain spaces
+		fields := bytes.Fields(data[bytes.LastIndexByte(data, ')')+1:])
+		for _, at := range []int{11, 12} { // utime and stime
 			ticks, _ := strconv.Atoi(string(fields[at]))
 			sum += time.Duration(ticks) * tick
 		}

@@ -36,7 +36,8 @@ type Output interface {
 	Table(t listing.Table, format string) error
 	// Noticef reports a line that is not part of the result.
 	Noticef(format string, args ...any)
-	// Sanitizer returns the function to apply to untrusted text in a result, or nil if none is needed.
+	// Sanitizer returns the function to apply to untrusted text in a result, or nil if none is
+	// needed.
 	Sanitizer() func(string) string
 	UsesColor() bool
 }

@@ -61,7 +61,8 @@ func (a *Admin) explainMissingJob(ctx context.Context, name string, err error) e
 	if id, bad := jobID(name); bad == nil {
 		resp, err := a.Client.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{Id: id}}})
 		if err == nil && len(resp.GetJobs()) > 0 {
-			return fmt.Errorf("job %d is a query, not a continuous job; run 'rainsql job cancel %d' to cancel it", id, id)
+			return fmt.Errorf("job %d is a query, not a continuous job; run 'rainsql job cancel %d' to cancel it",
+				id, id)
 		}
 	}
 	return fmt.Errorf("continuous job %q does not exist; run 'rainsql jobs' to list jobs", name)
@@ -81,12 +82,14 @@ func addContinuous(ctx context.Context, c *client.Client, t *listing.Table) (sil
 		}
 		age := time.Duration(max(0, resp.GetNowMicros()-j.GetCreatedMicros())) * time.Microsecond
 		t.Add(
-			j.GetId(), j.GetName(), continuousStatus(j, resp.GetNowMicros()), j.GetUser(), time.UnixMicro(j.GetCreatedMicros()), seconds(age), nil, nil, nullIfEmpty(j.GetDriver()), rows,
+			j.GetId(), j.GetName(), continuousStatus(j, resp.GetNowMicros()), j.GetUser(),
+			time.UnixMicro(j.GetCreatedMicros()), seconds(age), nil, nil, nullIfEmpty(j.GetDriver()), rows,
 			epoch, lag, nullIfEmpty(j.GetReason()), nullIfEmpty(j.GetText()),
 		)
 	}
 	if list := resp.GetSilent(); len(list) > 0 {
-		return errors.New("no response from " + strings.Join(list, ", ") + ": the progress of the continuous jobs running there is not shown")
+		return errors.New("no response from " + strings.Join(list, ", ") +
+			": the progress of the continuous jobs running there is not shown")
 	}
 	return nil
 }
@@ -112,7 +115,8 @@ func (a *Admin) showContinuous(j *api.StreamInfo, resp *api.ListStreamsResponse)
 	}
 	var sb strings.Builder
 	line := func(name, format string, args ...any) {
-		fmt.Fprintf(&sb, "%-10s %s\n", name, strings.ReplaceAll(strings.TrimSpace(fmt.Sprintf(format, args...)), "\n", "\n           "))
+		fmt.Fprintf(&sb, "%-10s %s\n",
+			name, strings.ReplaceAll(strings.TrimSpace(fmt.Sprintf(format, args...)), "\n", "\n           "))
 	}
 	at := func(name string, micros int64) {
 		if micros != 0 {
@@ -131,7 +135,8 @@ func (a *Admin) showContinuous(j *api.StreamInfo, resp *api.ListStreamsResponse)
 	}
 	if p := j.GetProgress(); p != nil {
 		line("epoch", "%d", p.GetEpoch())
-		line("lag", "%s, %s", human.Bytes(p.GetLagBytes()), human.Duration(time.Duration(p.GetLagMicros())*time.Microsecond))
+		line("lag", "%s, %s",
+			human.Bytes(p.GetLagBytes()), human.Duration(time.Duration(p.GetLagMicros())*time.Microsecond))
 		if p.WatermarkMicros != nil {
 			line("watermark", "%s", formatMicros(p.GetWatermarkMicros()))
 		}
@@ -141,9 +146,11 @@ func (a *Admin) showContinuous(j *api.StreamInfo, resp *api.ListStreamsResponse)
 		if p.GetUntimed() > 0 {
 			untimed = fmt.Sprintf(" + %d without a timestamp", p.GetUntimed())
 		}
-		line("rows", "%d read = %d used + %d filtered + %d late%s + %d skipped", p.GetRead(), p.GetUsed(), p.GetFiltered(), p.GetLate(), untimed, p.GetSkipped())
+		line("rows", "%d read = %d used + %d filtered + %d late%s + %d skipped",
+			p.GetRead(), p.GetUsed(), p.GetFiltered(), p.GetLate(), untimed, p.GetSkipped())
 		if p.GetAhead() > 0 {
-			line("ahead", "%s with future timestamps, up to %s; such rows do not close windows", human.Count(p.GetAhead(), "row"), formatMicros(p.GetFurthestMicros()))
+			line("ahead", "%s with future timestamps, up to %s; such rows do not close windows",
+				human.Count(p.GetAhead(), "row"), formatMicros(p.GetFurthestMicros()))
 		}
 	}
 	if j.GetReason() != "" {
@@ -179,7 +186,9 @@ func continuousTable(j *api.StreamInfo) listing.Table {
 	}
 	t.Column("lag_seconds", types.FLOAT)
 	t.Column("watermark", types.TIMESTAMP)
-	for _, name := range []string{"state_bytes", "files", "rows_read", "rows_used", "rows_filtered", "rows_late", "rows_skipped", "failures"} {
+	for _, name := range []string{
+		"state_bytes", "files", "rows_read", "rows_used", "rows_filtered", "rows_late", "rows_skipped", "failures",
+	} {
 		t.Column(name, types.INT)
 	}
 	t.Column("failed", types.TIMESTAMP)

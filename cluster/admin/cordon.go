@@ -50,7 +50,9 @@ func (a *Admin) setCordon(ctx context.Context, name string, cordon state.Cordon)
 	if err != nil {
 		return nil, err
 	}
-	another := slices.ContainsFunc(resp.GetNodes(), func(n *api.NodeInfo) bool { return state.ID(n.GetId()) != id && acceptsWork(n) })
+	another := slices.ContainsFunc(resp.GetNodes(), func(n *api.NodeInfo) bool {
+		return state.ID(n.GetId()) != id && acceptsWork(n)
+	})
 	if cordon != state.NoCordon && !another {
 		return nil, fmt.Errorf("cannot cordon %s: no other node can take over its work; see 'rainsql nodes'", name)
 	}
@@ -67,7 +69,8 @@ func (a *Admin) setCordon(ctx context.Context, name string, cordon state.Cordon)
 	if n := resp.GetNodes()[i]; cordon == state.NoCordon || n.GetCordons() {
 		return n, nil
 	}
-	return nil, fmt.Errorf("%s is cordoned but will still get work, because the leader runs an older version of rainsql that does not support cordons; upgrade the leader", name)
+	return nil, fmt.Errorf("%s is cordoned but will still get work, because the leader runs an older version of "+
+		"rainsql that does not support cordons; upgrade the leader", name)
 }
 
 func acceptsWork(n *api.NodeInfo) bool {
@@ -90,22 +93,26 @@ func (a *Admin) Drain(ctx context.Context, name string) error {
 		now, alone, err := workOf(ctx, a.Client, n)
 		switch {
 		case err == nil && len(now) == 0 && alone:
-			a.Out.Noticef("%s is drained, but remains the leader because it is the only voter; the cluster cannot accept writes while this server is stopped", n.GetName())
+			a.Out.Noticef("%s is drained, but remains the leader because it is the only voter; "+
+				"the cluster cannot accept writes while this server is stopped", n.GetName())
 			return nil
 		case err == nil && len(now) == 0:
-			a.Out.Noticef("%s is drained and can be stopped; run 'rainsql uncordon %s' to let it accept work again", n.GetName(), name)
+			a.Out.Noticef("%s is drained and can be stopped; run 'rainsql uncordon %s' to let it accept work again",
+				n.GetName(), name)
 			return nil
 		case err == nil:
 			left = now
 		case ctx.Err() == nil:
 			return err
 		case left == nil:
-			return errors.Join(errkind.Unavailable.Errorf("%s is cordoned, but its remaining work could not be determined", n.GetName()), err)
+			return errors.Join(errkind.Unavailable.Errorf(
+				"%s is cordoned, but its remaining work could not be determined", n.GetName()), err)
 		}
 		select {
 		case <-time.After(drainEvery):
 		case <-ctx.Done():
-			return errkind.Unavailable.Errorf("%s is cordoned, but after %v (--wait) it still has:\n  %s", n.GetName(), a.Wait, strings.Join(left, "\n  "))
+			return errkind.Unavailable.Errorf("%s is cordoned, but after %v (--wait) it still has:\n  %s",
+				n.GetName(), a.Wait, strings.Join(left, "\n  "))
 		}
 	}
 }
@@ -118,7 +125,9 @@ func workOf(ctx context.Context, c *client.Client, n *api.NodeInfo) (work []stri
 		return nil, false, err
 	}
 	if resp.GetLeader() == idText(n.GetId()) {
-		isOnlyVoter = !slices.ContainsFunc(resp.GetNodes(), func(o *api.NodeInfo) bool { return o.GetVoter() && !bytes.Equal(o.GetId(), n.GetId()) })
+		isOnlyVoter = !slices.ContainsFunc(resp.GetNodes(), func(o *api.NodeInfo) bool {
+			return o.GetVoter() && !bytes.Equal(o.GetId(), n.GetId())
+		})
 		if !isOnlyVoter {
 			work = append(work, "Raft leadership")
 		}
@@ -146,10 +155,13 @@ func workOf(ctx context.Context, c *client.Client, n *api.NodeInfo) (work []stri
 		if err != nil {
 			return nil, false, err
 		}
-		if slices.ContainsFunc(full.GetJobs(), func(j *api.JobInfo) bool { return j.GetEndedMicros() == 0 && takesPart(j, n) }) {
+		if slices.ContainsFunc(full.GetJobs(), func(j *api.JobInfo) bool {
+			return j.GetEndedMicros() == 0 && takesPart(j, n)
+		}) {
 			known[j.GetId()] = true
 			age := time.Duration(resp.GetNowMicros()-j.GetSubmittedMicros()) * time.Microsecond
-			work = append(work, fmt.Sprintf("query %d, running for %v: %s", j.GetId(), age.Round(time.Second), j.GetText()))
+			work = append(work, fmt.Sprintf("query %d, running for %v: %s",
+				j.GetId(), age.Round(time.Second), j.GetText()))
 		}
 	}
 	tasks, err := RunningTasks(ctx, c, 0) // the query list omits epochs of continuous jobs
@@ -171,5 +183,7 @@ func workOf(ctx context.Context, c *client.Client, n *api.NodeInfo) (work []stri
 // takesPart reports whether a query has slots on n or uses n as its gateway.
 func takesPart(j *api.JobInfo, n *api.NodeInfo) bool {
 	return bytes.Equal(j.GetGateway(), n.GetId()) ||
-		slices.ContainsFunc(j.GetPlaces(), func(p *api.NodeSlots) bool { return p.GetNode() == n.GetName() && p.GetSlots() > 0 })
+		slices.ContainsFunc(j.GetPlaces(), func(p *api.NodeSlots) bool {
+			return p.GetNode() == n.GetName() && p.GetSlots() > 0
+		})
 }

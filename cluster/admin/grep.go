@@ -17,7 +17,10 @@ import (
 
 // Grep searches the log files of all servers.
 func (a *Admin) Grep(ctx context.Context, r *api.GrepRequest) error {
-	out := &grepOutput{req: r, out: a.Out, files: newFileCheck(r.Files), to: bufio.NewWriterSize(a.Out, 64<<10), clean: a.Out.Sanitizer()}
+	out := &grepOutput{
+		req: r, out: a.Out, files: newFileCheck(r.Files), to: bufio.NewWriterSize(a.Out, 64<<10),
+		clean: a.Out.Sanitizer(),
+	}
 	err := grepOnAnyServer(ctx, a.Client, out)
 	if err == nil && r.Count {
 		_, err = fmt.Fprintf(out.to, "total %d\n", out.total)
@@ -95,7 +98,8 @@ func (o *grepOutput) add(resp *api.GrepResponse) error {
 	}
 	o.total += resp.GetCount()
 	if o.req.Count {
-		_, err := o.to.WriteString(o.text(resp.GetNode()+":"+resp.GetFile()+":") + strconv.FormatInt(resp.GetCount(), 10) + "\n")
+		_, err := o.to.WriteString(o.text(resp.GetNode()+":"+resp.GetFile()+":") +
+			strconv.FormatInt(resp.GetCount(), 10) + "\n")
 		return err
 	}
 	return nil

@@ -170,7 +170,8 @@ func stagesTable(resp *api.ShowResponse) listing.Table {
 		n := len(st.GetTasks())
 		t.Add(
 			st.GetStage(), n, ended, strings.Join(nodes, " "), in, out, bytes, seconds(longest),
-			ratioText(float64(waited), float64(all)), ratioText(float64(most)*float64(n), float64(in)), st.GetOperators(),
+			ratioText(float64(waited), float64(all)), ratioText(float64(most)*float64(n), float64(in)),
+			st.GetOperators(),
 		)
 	}
 	return t
@@ -215,7 +216,8 @@ func showTasksTable(resp *api.ShowResponse) listing.Table {
 				what = "begins"
 			}
 			t.Add(
-				TaskID(j.GetId(), d), d.GetStage(), d.GetTask(), task.GetNodeName(), what, since, d.GetRowsIn(), d.GetRowsOut(), d.GetBytes(),
+				TaskID(j.GetId(), d), d.GetStage(), d.GetTask(), task.GetNodeName(), what, since, d.GetRowsIn(),
+				d.GetRowsOut(), d.GetBytes(),
 				seconds(time.Duration(d.GetNanos())), seconds(time.Duration(d.GetWaitedNanos())),
 			)
 		}

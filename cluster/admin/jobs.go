@@ -66,8 +66,10 @@ func (a *Admin) listJobs(ctx context.Context, epochsOf string) (listing.Table, e
 			rows = j.GetRows()
 		}
 		t.Add(
-			j.GetId(), nil, j.GetStatus(), j.GetUser(), time.UnixMicro(j.GetSubmittedMicros()), seconds(jobTime(j, resp.GetNowMicros())),
-			j.GetAttempts(), j.GetSlots(), j.GetGatewayName(), rows, nil, nil, nullIfEmpty(j.GetReason()), nullIfEmpty(j.GetText()),
+			j.GetId(), nil, j.GetStatus(), j.GetUser(), time.UnixMicro(j.GetSubmittedMicros()),
+			seconds(jobTime(j, resp.GetNowMicros())),
+			j.GetAttempts(), j.GetSlots(), j.GetGatewayName(), rows, nil, nil, nullIfEmpty(j.GetReason()),
+			nullIfEmpty(j.GetText()),
 		)
 	}
 	return t, stale
@@ -99,7 +101,8 @@ func unknownJobError(id uint64) error {
 
 // jobStillRunsError returns the error for an attempt to cancel a continuous job.
 func jobStillRunsError(j *api.StreamInfo) error {
-	return fmt.Errorf("cannot cancel continuous job %s; use 'rainsql job drop %s' to delete it or 'rainsql job pause %s' to pause it", j.GetName(), j.GetName(), j.GetName())
+	return fmt.Errorf("cannot cancel continuous job %s; use 'rainsql job drop %s' to delete it or 'rainsql job pause "+
+		"%s' to pause it", j.GetName(), j.GetName(), j.GetName())
 }
 
 // CancelJob cancels a query.

@@ -32,7 +32,8 @@ func (a *Admin) Lead(ctx context.Context, name string) error {
 	})
 	switch {
 	case earlier:
-		return fmt.Errorf("the server runs an older version of rainsql that cannot transfer leadership; use --connect to choose another server, or upgrade this one")
+		return fmt.Errorf("the server runs an older version of rainsql that cannot transfer leadership; " +
+			"use --connect to choose another server, or upgrade this one")
 	case err != nil:
 		return err
 	case answer.GetRefusal() != "":

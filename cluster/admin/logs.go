@@ -56,7 +56,8 @@ func (a *Admin) Logs(ctx context.Context, r *api.OwnRequest) error {
 	case err != nil:
 		return err
 	case !knows:
-		a.Out.Noticef("showing only server logs: the connected server runs an older version that cannot show watched files")
+		a.Out.Noticef("showing only server logs: the connected server runs an older version that cannot show " +
+			"watched files")
 		return ErrIncomplete
 	}
 	misnamed := len(r.Files) > 0 && check.reportUnmatched(a.Out, missing)
@@ -129,7 +130,8 @@ func (lf logFormat) formatWatchedLine(l *api.OwnLine) string {
 }
 
 func (lf logFormat) formatLine(l *api.OwnLine, level, text string) string {
-	text = fmt.Sprintf("%s %-5s %s %s", time.UnixMicro(l.GetTimeMicros()).UTC().Format("2006-01-02T15:04:05.000Z"), level, l.GetNode(), text)
+	text = fmt.Sprintf("%s %-5s %s %s", time.UnixMicro(l.GetTimeMicros()).UTC().Format("2006-01-02T15:04:05.000Z"),
+		level, l.GetNode(), text)
 	if lf.clean == nil {
 		return text + "\n"
 	}
@@ -138,7 +140,9 @@ func (lf logFormat) formatLine(l *api.OwnLine, level, text string) string {
 		lines[i] = lf.clean(lines[i])
 	}
 	text = strings.Join(lines, "\n")
-	if color := map[string]string{"FATAL": "31", "ERROR": "31", "WARN": "33", "DEBUG": "2", "TRACE": "2"}[level]; color != "" && lf.color {
+	if color := map[string]string{
+		"FATAL": "31", "ERROR": "31", "WARN": "33", "DEBUG": "2", "TRACE": "2",
+	}[level]; color != "" && lf.color {
 		text = "\x1b[" + color + "m" + text + "\x1b[0m"
 	}
 	return text + "\n"
@@ -146,14 +150,17 @@ func (lf logFormat) formatLine(l *api.OwnLine, level, text string) string {
 
 // receiveAll handles the messages of a server's stream. Once part of the response has arrived, the
 // call must not be retried on another server, so a later error is stored in failed.
-func receiveAll[T any](ctx context.Context, stream grpc.ServerStreamingClient[T], failed *error, handle func(*T) error) error {
+func receiveAll[T any](
+	ctx context.Context, stream grpc.ServerStreamingClient[T], failed *error, handle func(*T) error,
+) error {
 	for begun := false; ; begun = true {
 		resp, err := stream.Recv()
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case status.Code(err) == codes.Unimplemented:
-			return status.Error(codes.FailedPrecondition, "the server runs an older version that does not support this command")
+			return status.Error(codes.FailedPrecondition,
+				"the server runs an older version that does not support this command")
 		case err != nil && begun:
 			*failed = errors.New(status.Convert(err).Message())
 			return nil

@@ -35,7 +35,9 @@ func (a *Admin) listNodes(ctx context.Context) (listing.Table, error) {
 	t.Column("work", types.STRING)
 	t.Column("version", types.STRING)
 	t.Column("zone", types.STRING)
-	slices.SortStableFunc(resp.GetNodes(), func(a, b *api.NodeInfo) int { return cmp.Compare(a.GetName(), b.GetName()) })
+	slices.SortStableFunc(resp.GetNodes(), func(a, b *api.NodeInfo) int {
+		return cmp.Compare(a.GetName(), b.GetName())
+	})
 	for _, n := range resp.GetNodes() {
 		id := idText(n.GetId())
 		role := "non-voter"
@@ -51,7 +53,9 @@ func (a *Admin) listNodes(ctx context.Context) (listing.Table, error) {
 		if n.GetAlive() {
 			alive = "yes"
 		}
-		t.Add(n.GetName(), id[:8], n.GetStatus(), alive, role, n.GetIncarnation(), n.GetAddr(), n.GetGossip(), n.GetHttp(), time.UnixMicro(n.GetSinceMicros()), workText(n), nullIfEmpty(n.GetVersion()), nullIfEmpty(n.GetZone()))
+		t.Add(n.GetName(), id[:8], n.GetStatus(), alive, role, n.GetIncarnation(), n.GetAddr(), n.GetGossip(),
+			n.GetHttp(), time.UnixMicro(n.GetSinceMicros()), workText(n), nullIfEmpty(n.GetVersion()),
+			nullIfEmpty(n.GetZone()))
 	}
 	return t, stale
 }
@@ -110,7 +114,8 @@ func (a *Admin) listRing(ctx context.Context) (listing.Table, error) {
 	t.Column("epoch", types.INT)
 	for _, n := range resp.GetNodes() {
 		if n.GetRing() {
-			t.Add(n.GetName(), idText(n.GetId())[:8], n.GetStatus(), ring.Positions, fmt.Sprintf("%.4f", shares[[16]byte(n.GetId())]), resp.GetEpoch())
+			t.Add(n.GetName(), idText(n.GetId())[:8], n.GetStatus(), ring.Positions,
+				fmt.Sprintf("%.4f", shares[[16]byte(n.GetId())]), resp.GetEpoch())
 		}
 	}
 	return t, stale
@@ -126,7 +131,8 @@ func (a *Admin) Leave(ctx context.Context, name string) error {
 	var id state.ID
 	if name == "" {
 		if len(a.Addrs) > 1 { // the client could be connected to any of them
-			return errkind.Usage.Errorf("--connect or $RAINSQL_CONNECT lists more than one node; use 'rainsql leave NODE' to specify which to remove")
+			return errkind.Usage.Errorf("--connect or $RAINSQL_CONNECT lists more than one node; " +
+				"use 'rainsql leave NODE' to specify which to remove")
 		}
 		who, err := a.Client.Status(ctx)
 		if err != nil {
@@ -178,7 +184,8 @@ func FindNode(nodes []*api.NodeInfo, text string, living bool) (state.ID, error)
 	case len(live)+len(down) == 0:
 		return state.ID{}, fmt.Errorf("node %q does not exist; run 'rainsql nodes' to list nodes", text)
 	}
-	return state.ID{}, fmt.Errorf("more than one node matches %q; specify the node by its ID, as shown by 'rainsql nodes'", text)
+	return state.ID{},
+		fmt.Errorf("more than one node matches %q; specify the node by its ID, as shown by 'rainsql nodes'", text)
 }
 
 func idText(b []byte) string {

@@ -29,7 +29,8 @@ func listSettings(ctx context.Context, c *client.Client) (listing.Table, error) 
 		return listing.Table{}, err
 	}
 	if len(resp.GetSettings()) == 0 {
-		return listing.Table{}, errors.New("the leader runs an older version of rainsql that cannot list settings; upgrade it")
+		return listing.Table{},
+			errors.New("the leader runs an older version of rainsql that cannot list settings; upgrade it")
 	}
 	descriptions := map[string]string{}
 	for _, s := range state.SettingInfos() {

@@ -31,11 +31,16 @@ func (a *Admin) Status(ctx context.Context) error {
 	}
 	found := nodeProblems(resp.GetNodes())
 	if stale != nil {
-		found = append([]problem{{"cluster", "has no leader and cannot accept writes", "restore quorum by starting a majority of the voting nodes"}}, found...)
+		found = append([]problem{
+			{"cluster", "has no leader and cannot accept writes",
+				"restore quorum by starting a majority of the voting nodes"},
+		}, found...)
 	}
 	usage, err := files.NewClusterStore(a.Client).ServerUsage(ctx)
 	if err != nil {
-		found = append(found, problem{"files", "cannot get storage usage: " + err.Error(), "retry once the cluster has a leader"})
+		found = append(found, problem{
+			"files", "cannot get storage usage: " + err.Error(), "retry once the cluster has a leader",
+		})
 	}
 	found = append(found, storeProblems(usage.GetServers())...)
 	found = append(found, certificateProblems(usage.GetServers(), time.Now())...)
@@ -46,8 +51,11 @@ func (a *Admin) Status(ctx context.Context) error {
 	found = append(found, jobProblems(jobs.GetJobs())...)
 	defer a.showNotices(ctx, resp.GetNodes(), usage.GetServers(), jobs.GetJobs())
 	if len(found) == 0 && a.Format == "" {
-		_, err := fmt.Fprintf(a.Out, "healthy: %s, %s (%s), %s%s\n", human.Count(int64(len(usage.GetServers())), "node"),
-			human.Count(usage.GetFiles(), "file"), human.Bytes(usage.GetBytes()), human.Count(int64(len(jobs.GetJobs())), "continuous job"), toleranceText(resp.GetNodes(), replicas(ctx, a.Client)))
+		_, err := fmt.Fprintf(a.Out, "healthy: %s, %s (%s), %s%s\n",
+			human.Count(int64(len(usage.GetServers())), "node"),
+			human.Count(usage.GetFiles(), "file"), human.Bytes(usage.GetBytes()),
+			human.Count(int64(len(jobs.GetJobs())), "continuous job"),
+			toleranceText(resp.GetNodes(), replicas(ctx, a.Client)))
 		return err
 	}
 	t := listing.NewTextTable("about", "problem", "what helps")
@@ -63,13 +71,17 @@ func (a *Admin) Status(ctx context.Context) error {
 // nodeProblems returns the node problems that are visible in the Raft log and in gossip.
 func nodeProblems(nodes []*api.NodeInfo) (found []problem) {
 	if cordonsText(nodes) != "" && !slices.ContainsFunc(nodes, acceptsWork) {
-		found = append(found, problem{"cluster", "cannot run queries: all available nodes are cordoned", "uncordon at least one node: rainsql uncordon NODE"})
+		found = append(found, problem{
+			"cluster", "cannot run queries: all available nodes are cordoned",
+			"uncordon at least one node: rainsql uncordon NODE",
+		})
 	}
 	for _, n := range nodes {
 		switch status := n.GetStatus(); {
 		case status == state.Down.String():
 			found = append(found, problem{
-				n.GetName(), fmt.Sprintf("down since %s; its blocks are missing one replica until it returns or %s", time.UnixMicro(n.GetSinceMicros()).UTC().Format(time.DateTime), removalText(n)),
+				n.GetName(), fmt.Sprintf("down since %s; its blocks are missing one replica until it returns or %s",
+					time.UnixMicro(n.GetSinceMicros()).UTC().Format(time.DateTime), removalText(n)),
 				"restart the node, or if it is permanently lost, run: rainsql leave " + nameForCommand(nodes, n),
 			})
 		case status == state.Active.String() && !n.GetAlive():
@@ -95,7 +107,8 @@ func removalText(n *api.NodeInfo) string {
 // if another node has the same name, as happens after a disk is lost.
 func nameForCommand(nodes []*api.NodeInfo, n *api.NodeInfo) string {
 	if slices.ContainsFunc(nodes, func(o *api.NodeInfo) bool {
-		return o.GetName() == n.GetName() && o.GetStatus() != state.Evicted.String() && !slices.Equal(o.GetId(), n.GetId())
+		return o.GetName() == n.GetName() && o.GetStatus() != state.Evicted.String() &&
+			!slices.Equal(o.GetId(), n.GetId())
 	}) {
 		return idText(n.GetId())
 	}
@@ -110,7 +123,10 @@ func certificateProblems(nodes []*api.ServerUsage, now time.Time) (found []probl
 	for _, n := range nodes {
 		ends := n.GetUsage().GetCertificateEndsMicros()
 		if at := time.UnixMicro(ends).UTC(); ends != 0 && at.Sub(now) < certificateWarning {
-			found = append(found, problem{n.GetName(), "certificate expires on " + at.Format(time.DateTime), "issue a new certificate: rainsql cert node " + n.GetName()})
+			found = append(found, problem{
+				n.GetName(), "certificate expires on " + at.Format(time.DateTime),
+				"issue a new certificate: rainsql cert node " + n.GetName(),
+			})
 		}
 	}
 	return found
@@ -124,13 +140,21 @@ func storeProblems(nodes []*api.ServerUsage) (found []problem) {
 			continue // unreachable nodes are reported by nodeProblems
 		}
 		if free := u.GetFreeBytes(); free >= 0 && free < minFreeBytes {
-			found = append(found, problem{n.GetName(), human.Bytes(free) + " of disk space left", "free up disk space or add a node"})
+			found = append(found, problem{
+				n.GetName(), human.Bytes(free) + " of disk space left", "free up disk space or add a node",
+			})
 		}
 		if u.GetLost() > 0 {
-			found = append(found, problem{n.GetName(), human.Count(u.GetLost(), "block") + " lost, with no replica on any node", "list the affected files with 'rainsql fs check'; remove them with 'rainsql fs rm NAME'"})
+			found = append(found, problem{
+				n.GetName(), human.Count(u.GetLost(), "block") + " lost, with no replica on any node",
+				"list the affected files with 'rainsql fs check'; remove them with 'rainsql fs rm NAME'",
+			})
 		}
 		if coming := u.GetMissing() - u.GetLost(); coming > 0 {
-			found = append(found, problem{n.GetName(), human.Count(coming, "block") + " not yet replicated to this node", "wait for replication to finish, or run 'rainsql fs check --repair' to repair now"})
+			found = append(found, problem{
+				n.GetName(), human.Count(coming, "block") + " not yet replicated to this node",
+				"wait for replication to finish, or run 'rainsql fs check --repair' to repair now",
+			})
 		}
 	}
 	return found
@@ -142,7 +166,9 @@ func jobProblems(jobs []*api.StreamInfo) (found []problem) {
 	for _, j := range jobs {
 		if strings.HasPrefix(j.GetStatus(), "failing") {
 			why, _, _ := strings.Cut(j.GetReason(), "\n")
-			found = append(found, problem{j.GetName(), "failing and being retried: " + why, "rainsql job show " + j.GetName()})
+			found = append(found, problem{
+				j.GetName(), "failing and being retried: " + why, "rainsql job show " + j.GetName(),
+			})
 		}
 		for _, clash := range j.GetClashes() {
 			what, help, _ := strings.Cut(clash, ": ")
@@ -150,7 +176,9 @@ func jobProblems(jobs []*api.StreamInfo) (found []problem) {
 		}
 		if p := j.GetProgress(); 2*p.GetRecentLate() > p.GetRecentRead() {
 			found = append(found, problem{
-				j.GetName(), fmt.Sprintf("most of the recent rows (%d of %d) arrived late, after their windows had closed", p.GetRecentLate(), p.GetRecentRead()),
+				j.GetName(),
+				fmt.Sprintf("most of the recent rows (%d of %d) arrived late, after their windows had closed",
+					p.GetRecentLate(), p.GetRecentRead()),
 				"increase the WATERMARK delay, and use LATE INTO to keep late rows",
 			})
 		}

@@ -17,9 +17,12 @@ import (
 
 // showNotices reports conditions that are worth knowing about but do not make the cluster
 // unhealthy.
-func (a *Admin) showNotices(ctx context.Context, nodes []*api.NodeInfo, usage []*api.ServerUsage, jobs []*api.StreamInfo) {
+func (a *Admin) showNotices(
+	ctx context.Context, nodes []*api.NodeInfo, usage []*api.ServerUsage, jobs []*api.StreamInfo,
+) {
 	queries := &api.ReadResponse{}
-	if resp, _, err := a.read(ctx, &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{}}}); err == nil { // notices are best effort
+	// notices are best effort
+	if resp, _, err := a.read(ctx, &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{}}}); err == nil {
 		queries = resp
 	}
 	for _, text := range []string{
@@ -91,14 +94,16 @@ const longWait = 10 * time.Second
 func queuedText(jobs []*api.JobInfo, now int64) string {
 	var waiting, longest int64
 	for _, j := range jobs {
-		if waited := now - j.GetSubmittedMicros(); j.GetStatus() == state.Queued.String() && waited >= longWait.Microseconds() {
+		if waited := now - j.GetSubmittedMicros(); j.GetStatus() == state.Queued.String() &&
+			waited >= longWait.Microseconds() {
 			waiting, longest = waiting+1, max(longest, waited)
 		}
 	}
 	if waiting == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s waiting for slots (longest wait %v); run 'rainsql jobs' to see which jobs hold the slots", human.Count(waiting, "query"), (time.Duration(longest) * time.Microsecond).Round(time.Second))
+	return fmt.Sprintf("%s waiting for slots (longest wait %v); run 'rainsql jobs' to see which jobs hold the slots",
+		human.Count(waiting, "query"), (time.Duration(longest) * time.Microsecond).Round(time.Second))
 }
 
 // waitingJobsText lists the continuous jobs that are waiting, with the reason for each.
@@ -135,7 +140,8 @@ func versionsText(nodes []*api.NodeInfo) string {
 		slices.Sort(by[version])
 		parts = append(parts, fmt.Sprintf("%s on %s", version, strings.Join(by[version], ", ")))
 	}
-	return "nodes are running different versions, which is expected only during an upgrade: " + strings.Join(parts, "; ")
+	return "nodes are running different versions, which is expected only during an upgrade: " +
+		strings.Join(parts, "; ")
 }
 
 // cordonsText lists the cordoned nodes, because it is easy to forget to uncordon them.
@@ -194,9 +200,11 @@ func votersText(nodes []*api.NodeInfo) string {
 	}
 	slices.Sort(voters)
 	if len(voters) == 1 {
-		return "the cluster will lose quorum and stop accepting writes if its only voter, " + voters[0] + ", fails; add a third node"
+		return "the cluster will lose quorum and stop accepting writes if its only voter, " + voters[0] +
+			", fails; add a third node"
 	}
-	return "the cluster will lose quorum and stop accepting writes if one more voter fails; voters: " + strings.Join(voters, ", ")
+	return "the cluster will lose quorum and stop accepting writes if one more voter fails; voters: " +
+		strings.Join(voters, ", ")
 }
 
 // aheadText lists the continuous jobs that are keeping windows open for rows with future
@@ -205,7 +213,8 @@ func aheadText(jobs []*api.StreamInfo, now time.Time) string {
 	var names []string
 	for _, j := range jobs {
 		if p := j.GetProgress(); p.GetAhead() > 0 && p.GetFurthestMicros() > now.UnixMicro() {
-			names = append(names, fmt.Sprintf("%s (%s, up to %s)", j.GetName(), human.Count(p.GetAhead(), "row"), formatMicros(p.GetFurthestMicros())))
+			names = append(names, fmt.Sprintf("%s (%s, up to %s)",
+				j.GetName(), human.Count(p.GetAhead(), "row"), formatMicros(p.GetFurthestMicros())))
 		}
 	}
 	if len(names) == 0 {

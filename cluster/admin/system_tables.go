@@ -53,7 +53,9 @@ func listBlocks(ctx context.Context, c *client.Client) (listing.Table, error) {
 		return listing.Table{}, err
 	}
 	if all.GetBlocks() > maxListedBlocks {
-		return listing.Table{}, fmt.Errorf("the store has %d blocks, but a system table is limited to %d rows; use 'rainsql fs check' to check all blocks, or 'rainsql fs locate' to list the blocks of one file", all.GetBlocks(), maxListedBlocks)
+		return listing.Table{}, fmt.Errorf("the store has %d blocks, but a system table is limited to %d rows; "+
+			"use 'rainsql fs check' to check all blocks, or 'rainsql fs locate' to list the blocks of one file",
+			all.GetBlocks(), maxListedBlocks)
 	}
 	at := map[blockAt]*blockRow{}
 	var silent []string
@@ -87,10 +89,13 @@ func listBlocks(ctx context.Context, c *client.Client) (listing.Table, error) {
 	for _, r := range at {
 		rows = append(rows, r)
 	}
-	slices.SortFunc(rows, func(a, b *blockRow) int { return cmp.Or(cmp.Compare(a.file, b.file), cmp.Compare(a.offset, b.offset)) })
+	slices.SortFunc(rows, func(a, b *blockRow) int {
+		return cmp.Or(cmp.Compare(a.file, b.file), cmp.Compare(a.offset, b.offset))
+	})
 	for _, r := range rows {
 		slices.Sort(r.nodes)
-		t.Add(r.file, r.offset, r.block.GetLength(), namespace.BlockID(r.block.GetId()), len(r.nodes), strings.Join(r.nodes, " "))
+		t.Add(r.file, r.offset, r.block.GetLength(), namespace.BlockID(r.block.GetId()), len(r.nodes),
+			strings.Join(r.nodes, " "))
 	}
 	if len(silent) > 0 {
 		return t, fmt.Errorf("no response from %s: replicas stored there are not counted", strings.Join(silent, ", "))

@@ -39,7 +39,9 @@ func (a *Admin) Tasks(ctx context.Context, job string) error {
 		if id, err = jobID(job); err != nil {
 			return err
 		}
-		resp, err := a.Client.Read(ctx, &api.ReadRequest{Local: true, What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{Id: id}}})
+		resp, err := a.Client.Read(ctx, &api.ReadRequest{
+			Local: true, What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{Id: id}},
+		})
 		if err != nil {
 			return err
 		}
@@ -60,8 +62,10 @@ func listTasks(ctx context.Context, c *client.Client, job uint64) (listing.Table
 	for _, task := range resp.GetTasks() {
 		d := task.GetDone()
 		t.Add(
-			TaskID(task.GetJob(), d), task.GetJob(), task.GetAttempt(), d.GetStage(), d.GetTask(), task.GetNodeName(), time.UnixMicro(d.GetBeganMicros()),
-			d.GetRowsIn(), d.GetRowsOut(), d.GetBytes(), seconds(time.Duration(d.GetWaitedNanos())), task.GetOperators(),
+			TaskID(task.GetJob(), d), task.GetJob(), task.GetAttempt(), d.GetStage(), d.GetTask(), task.GetNodeName(),
+			time.UnixMicro(d.GetBeganMicros()),
+			d.GetRowsIn(), d.GetRowsOut(), d.GetBytes(), seconds(time.Duration(d.GetWaitedNanos())),
+			task.GetOperators(),
 		)
 	}
 	return t, missingAnswersError(resp.GetSilent())
@@ -86,7 +90,8 @@ func parseTask(word string) (*api.KillRequest, error) {
 			n[i], err = strconv.ParseUint(parts[i], 10, 63)
 		}
 		if err != nil || len(parts) != len(n) {
-			return nil, errkind.Usage.Errorf("invalid task ID %q: expected JOB.STAGE.TASK, such as 17.2.0; run 'rainsql tasks' to list tasks", word)
+			return nil, errkind.Usage.Errorf("invalid task ID %q: expected JOB.STAGE.TASK, such as 17.2.0; "+
+				"run 'rainsql tasks' to list tasks", word)
 		}
 	}
 	return &api.KillRequest{Job: n[0], Stage: int64(n[1]), Task: int64(n[2])}, nil
@@ -109,7 +114,8 @@ func (a *Admin) KillTask(ctx context.Context, task string) error {
 	case resp.GetRefusal() != "":
 		return fmt.Errorf("cannot kill the task: %s", resp.GetRefusal())
 	}
-	a.Out.Noticef("killed task %s on %s, which aborts attempt %d of job %d", task, resp.GetNode(), resp.GetAttempt(), req.GetJob())
+	a.Out.Noticef("killed task %s on %s, which aborts attempt %d of job %d",
+		task, resp.GetNode(), resp.GetAttempt(), req.GetJob())
 	return a.reportReaction(ctx, req.GetJob(), resp.GetAttempt())
 }
 

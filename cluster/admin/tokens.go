@@ -19,7 +19,8 @@ func (a *Admin) AddToken(ctx context.Context, name, role string) error {
 		return errkind.Usage.Wrap(err)
 	}
 	secret, hash := identity.NewToken()
-	if err := Propose(ctx, a.Client, state.Entry{Kind: state.TokenAdd, Name: name, Value: role, Hash: hash}); err != nil {
+	if err := Propose(ctx, a.Client,
+		state.Entry{Kind: state.TokenAdd, Name: name, Value: role, Hash: hash}); err != nil {
 		return err
 	}
 	keys, err := identity.NewScramKeys(secret)
@@ -27,7 +28,8 @@ func (a *Admin) AddToken(ctx context.Context, name, role string) error {
 		err = Propose(ctx, a.Client, e)
 	}
 	if err != nil { // the token is still valid without its SCRAM keys
-		a.Out.Noticef("cannot set up SCRAM authentication, so PostgreSQL clients will send this token as a plain password over TLS: %v", err)
+		a.Out.Noticef("cannot set up SCRAM authentication, so PostgreSQL clients will send this token as a plain "+
+			"password over TLS: %v", err)
 	}
 	_, err = fmt.Fprintln(a.Out, secret)
 	return err

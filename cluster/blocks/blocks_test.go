@@ -42,8 +42,10 @@ func twoServers(t *testing.T) staticLog {
 	s := state.New()
 	for i, e := range []state.Entry{
 		{Kind: state.Found, Cluster: state.ID{9}},
-		{Kind: state.Join, Node: state.ID{1}, Incarnation: 1, Name: "n1", Addr: "n1"}, {Kind: state.Ready, Node: state.ID{1}},
-		{Kind: state.Join, Node: state.ID{2}, Incarnation: 1, Name: "n2", Addr: "n2"}, {Kind: state.Ready, Node: state.ID{2}},
+		{Kind: state.Join, Node: state.ID{1}, Incarnation: 1, Name: "n1", Addr: "n1"},
+		{Kind: state.Ready, Node: state.ID{1}},
+		{Kind: state.Join, Node: state.ID{2}, Incarnation: 1, Name: "n2", Addr: "n2"},
+		{Kind: state.Ready, Node: state.ID{2}},
 		{Kind: state.Set, Name: "x", Value: "y"},
 	} {
 		var r state.Result
@@ -57,12 +59,16 @@ func twoServers(t *testing.T) staticLog {
 // open opens the block store of a server on a disk.
 func open(t *testing.T, disk *disks.Disk, n byte, dial Dial) *ReplicatedStore {
 	t.Helper()
-	local, err := OpenLocal(t.Context(), LocalConfig{FS: disk, Self: state.Holder{Node: state.ID{n}, Incarnation: 3}, Log: twoServers(t)})
+	local, err := OpenLocal(t.Context(), LocalConfig{
+		FS: disk, Self: state.Holder{Node: state.ID{n}, Incarnation: 3}, Log: twoServers(t),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = local.Close() })
-	return NewReplicatedStore(ReplicatedConfig{Local: local, Placements: &PlacementCache{}, Dial: dial, Logger: zap.NewNop()})
+	return NewReplicatedStore(ReplicatedConfig{
+		Local: local, Placements: &PlacementCache{}, Dial: dial, Logger: zap.NewNop(),
+	})
 }
 
 // served starts a gRPC server for p and returns a Dial that connects to it.
@@ -143,7 +149,8 @@ func TestPutRefused(t *testing.T) {
 
 // TestPowerLost checks that an acknowledged block survives an immediate power loss.
 func TestPowerLost(t *testing.T) {
-	for name, store := range map[string]func(t *testing.T, p, other *ReplicatedStore, b namespace.Block, data []byte) error{
+	for name, store := range map[string]func(t *testing.T, p, other *ReplicatedStore, b namespace.Block,
+		data []byte) error{
 		"written": func(t *testing.T, p, _ *ReplicatedStore, b namespace.Block, data []byte) error {
 			return tryPut(t, p.local, b, data)
 		},
@@ -151,13 +158,16 @@ func TestPowerLost(t *testing.T) {
 			put(t, other.local, b, data)
 			return p.FetchCopy(t.Context(), WriteHeader{}, b, []state.ID{{2}})
 		},
-		"got while it was being written": func(t *testing.T, p, _ *ReplicatedStore, b namespace.Block, data []byte) error {
+		"got while it was being written": func(t *testing.T, p, _ *ReplicatedStore, b namespace.Block,
+			data []byte) error {
 			unnamed(t, p.local, b, data)
 			return p.FetchCopy(t.Context(), WriteHeader{}, b, nil)
 		},
-		"asked for while it was being written": func(t *testing.T, p, _ *ReplicatedStore, b namespace.Block, data []byte) error {
+		"asked for while it was being written": func(t *testing.T, p, _ *ReplicatedStore, b namespace.Block,
+			data []byte) error {
 			unnamed(t, p.local, b, data)
-			resp, err := (&Service{Store: p}).Have(t.Context(), &api.HaveRequest{Read: true, Blocks: []*api.Block{EncodeBlock(b)}})
+			resp, err := (&Service{Store: p}).Have(t.Context(),
+				&api.HaveRequest{Read: true, Blocks: []*api.Block{EncodeBlock(b)}})
 			if err == nil && !resp.GetHave()[0] {
 				err = errors.New("not defined")
 			}
@@ -241,7 +251,8 @@ func TestHave(t *testing.T) {
 		if err != nil || !slices.Equal(resp.GetHave(), slices.Concat(step.want, step.want)) {
 			t.Fatalf("%v: %v, %v", step.req.GetRead(), resp.GetHave(), err)
 		}
-		if id := (state.ID{1}); !bytes.Equal(resp.GetNode(), id[:]) || resp.GetIncarnation() != 3 || resp.GetEpoch() != 5 {
+		if id := (state.ID{1}); !bytes.Equal(resp.GetNode(), id[:]) || resp.GetIncarnation() != 3 ||
+			resp.GetEpoch() != 5 {
 			t.Errorf("%v", resp)
 		}
 	}
@@ -334,28 +345,34 @@ func TestLiar(t *testing.T) {
 		whole    bool  // the read succeeds
 	}{
 		{"the block", b, 0, large, []*api.BlockData{sums(data), part(data)}, large, true},
-		{"the block, bit by bit", b, 0, large, []*api.BlockData{sums(data), part(data[:2*c]), {}, part(data[2*c : 4*c]), part(data[4*c:])}, large, true},
+		{"the block, bit by bit", b, 0, large,
+			[]*api.BlockData{sums(data), part(data[:2*c]), {}, part(data[2*c : 4*c]), part(data[4*c:])}, large, true},
 		{"a part", b, c, 2 * c, []*api.BlockData{sums(data), part(data[c : 2*c])}, c, true},
 		{"no sums", b, 0, large, []*api.BlockData{part(data)}, 0, false},
 		{"sums of something else", b, 0, large, []*api.BlockData{sums(flipped), part(flipped)}, 0, false},
 		{"too few sums", b, 0, large, []*api.BlockData{sums(data[:4*c]), part(data)}, 0, false},
-		{"other sums later", b, 0, large, []*api.BlockData{sums(data), part(data[:c]), sums(flipped), part(flipped[c:])}, c, false},
+		{"other sums later", b, 0, large,
+			[]*api.BlockData{sums(data), part(data[:c]), sums(flipped), part(flipped[c:])}, c, false},
 		{"a wrong byte", b, 0, large, []*api.BlockData{sums(data), part(flipped)}, 0, false},
-		{"a wrong byte later", b, 0, large, []*api.BlockData{sums(data), part(flipped[:c]), part(flipped[c:])}, c, false},
+		{"a wrong byte later", b, 0, large,
+			[]*api.BlockData{sums(data), part(flipped[:c]), part(flipped[c:])}, c, false},
 		{"another part", b, 0, large, []*api.BlockData{sums(data), part(data[c : 2*c])}, 0, false},
 		{"the same twice", b, 0, large, []*api.BlockData{sums(data), part(data[:c]), part(data[:c])}, c, false},
 		{"a part of a chunk", b, 0, large, []*api.BlockData{sums(data), part(data[:c-1])}, 0, false},
-		{"the end cut off", b, 0, large, []*api.BlockData{sums(data), part(data[:4*c]), part(data[4*c : large-1])}, 4 * c, false},
+		{"the end cut off", b, 0, large, []*api.BlockData{sums(data), part(data[:4*c]), part(data[4*c : large-1])},
+			4 * c, false},
 		{"too little", b, 0, large, []*api.BlockData{sums(data), part(data[:4*c])}, 4 * c, false},
 		{"nothing", b, 0, large, nil, 0, false},
 		{"more than was asked for", b, 0, c, []*api.BlockData{sums(data), part(data[:2*c])}, 0, false},
-		{"more than there is", b, 0, large, []*api.BlockData{sums(data), part(append(slices.Clone(data), 0))}, 0, false},
+		{"more than there is", b, 0, large,
+			[]*api.BlockData{sums(data), part(append(slices.Clone(data), 0))}, 0, false},
 		{"a small block", little, 0, small, []*api.BlockData{part(short)}, small, true},
 		{"another small block", little, 0, small, []*api.BlockData{part(other)}, 0, false},
 		{"a part of a small block", little, 0, small, []*api.BlockData{part(short[:500]), part(short[500:])}, 0, false},
 		{"more than a small block", little, 0, small, []*api.BlockData{part(append(slices.Clone(short), 0))}, 0, false},
 	} {
-		call := func(context.Context, *api.GetRequest, ...grpc.CallOption) (grpc.ServerStreamingClient[api.BlockData], error) {
+		call := func(context.Context, *api.GetRequest,
+			...grpc.CallOption) (grpc.ServerStreamingClient[api.BlockData], error) {
 			return &answer{list: tc.said}, nil
 		}
 		known := newChecksumCache()

@@ -16,7 +16,9 @@ import (
 
 // QuarantineIfDamaged reads an entire block from disk, given only its ID. If the replica does not
 // match the checksums in its disk file, it is quarantined and the error is a *block.CorruptError.
-func (l *LocalStore) QuarantineIfDamaged(ctx context.Context, id namespace.BlockID) (b namespace.Block, found bool, err error) {
+func (l *LocalStore) QuarantineIfDamaged(
+	ctx context.Context, id namespace.BlockID,
+) (b namespace.Block, found bool, err error) {
 	b, found, err = l.store.QuarantineIfDamaged(ctx, id)
 	var corrupt *block.CorruptError
 	if errors.As(err, &corrupt) {
@@ -76,7 +78,9 @@ func (s *Service) Check(req *api.CheckRequest, stream grpc.ServerStreamingServer
 		var found []*block.CorruptError
 		found, known = l.damages.since(known)
 		for _, e := range found {
-			resp.Faults = append(resp.Faults, &api.Fault{Block: e.Block[:], Path: e.Path, Offset: e.Offset, Reason: e.Reason})
+			resp.Faults = append(resp.Faults, &api.Fault{
+				Block: e.Block[:], Path: e.Path, Offset: e.Offset, Reason: e.Reason,
+			})
 		}
 		resp.Whole = namespace.PackBlocks(whole)
 		err := stream.Send(resp)
@@ -101,7 +105,8 @@ func (s *Service) Check(req *api.CheckRequest, stream grpc.ServerStreamingServer
 			whole = append(whole, b)
 			resp.Done += int64(b.Length)
 		}
-		if len(whole) >= blocksPerMessage || l.damages.count()-known >= maxDamages/2 || len(resp.GetFaults()) >= maxDamages || time.Since(lastSent) >= progressInterval {
+		if len(whole) >= blocksPerMessage || l.damages.count()-known >= maxDamages/2 ||
+			len(resp.GetFaults()) >= maxDamages || time.Since(lastSent) >= progressInterval {
 			if err := sendProgress(); err != nil {
 				return err
 			}

@@ -31,12 +31,15 @@ type ClientStore struct {
 }
 
 // CallAnyServer tries each server in turn until one responds. An unbounded call has no timeout.
-type CallAnyServer func(ctx context.Context, unbounded bool, call func(context.Context, grpc.ClientConnInterface) error) error
+type CallAnyServer func(ctx context.Context, unbounded bool,
+	call func(context.Context, grpc.ClientConnInterface) error) error
 
 // NewClientStore returns a store that writes blocks of at most blockBytes and buffers each block in
 // memory until it is stored. It caches up to cacheBytes of data from small reads.
 func NewClientStore(call CallAnyServer, blockBytes, cacheBytes int64) *ClientStore {
-	return &ClientStore{call: call, maxBlock: blockBytes, checksums: newChecksumCache(), cache: newChunkCache(cacheBytes)}
+	return &ClientStore{
+		call: call, maxBlock: blockBytes, checksums: newChecksumCache(), cache: newChunkCache(cacheBytes),
+	}
 }
 
 // ReadingOnlyFrom returns a store that reads only the replicas on the given server.
@@ -53,38 +56,42 @@ const minLossReports = 3
 // Read fills dst with a block's bytes starting at off; see ReplicatedStore.Read. If no intact
 // replica exists, the error is a *block.CorruptError.
 func (g *ClientStore) Read(ctx context.Context, b namespace.Block, off int64, dst []byte, willReread bool) error {
-	return g.cache.readThrough(b, off, dst, willReread, func(from, to int64, sink func(at int64, part []byte) error) error {
-		at, lost := from, 0
-		var loss *noCopyError
-		err := g.call(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) error {
-			loss = nil
-			read := func(ctx context.Context, req *api.GetRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[api.BlockData], error) {
-				req.Node = g.readFrom
-				return api.NewFilesClient(conn).Read(ctx, req, opts...)
-			}
-			_, err := g.checksums.receiveRange(ctx, read, b, at, to, func(part []byte) error {
-				err := sink(at, part)
-				at += int64(len(part))
+	return g.cache.readThrough(b, off, dst, willReread,
+		func(from, to int64, sink func(at int64, part []byte) error) error {
+			at, lost := from, 0
+			var loss *noCopyError
+			err := g.call(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+				loss = nil
+				read := func(ctx context.Context, req *api.GetRequest,
+					opts ...grpc.CallOption) (grpc.ServerStreamingClient[api.BlockData], error) {
+					req.Node = g.readFrom
+					return api.NewFilesClient(conn).Read(ctx, req, opts...)
+				}
+				_, err := g.checksums.receiveRange(ctx, read, b, at, to, func(part []byte) error {
+					err := sink(at, part)
+					at += int64(len(part))
+					return err
+				})
+				if errors.As(err, &loss) {
+					if lost++; lost >= minLossReports || len(g.readFrom) > 0 {
+						return status.Error(codes.DataLoss, loss.text)
+					}
+				}
+				if err != nil && status.Code(err) == codes.Unknown && ctx.Err() == nil {
+					return status.Error(codes.Aborted, err.Error()) // retry on another server
+				}
 				return err
 			})
-			if errors.As(err, &loss) {
-				if lost++; lost >= minLossReports || len(g.readFrom) > 0 {
-					return status.Error(codes.DataLoss, loss.text)
-				}
+			switch {
+			case err == nil || loss == nil || ctx.Err() != nil:
+				return err
+			case len(g.readFrom) > 0:
+				return loss
 			}
-			if err != nil && status.Code(err) == codes.Unknown && ctx.Err() == nil {
-				return status.Error(codes.Aborted, err.Error()) // retry on another server
+			return &block.CorruptError{
+				Block: b.ID, Chunk: -1, Reason: strings.TrimPrefix(loss.text, fmt.Sprintf("block %s: ", b.ID)),
 			}
-			return err
 		})
-		switch {
-		case err == nil || loss == nil || ctx.Err() != nil:
-			return err
-		case len(g.readFrom) > 0:
-			return loss
-		}
-		return &block.CorruptError{Block: b.ID, Chunk: -1, Reason: strings.TrimPrefix(loss.text, fmt.Sprintf("block %s: ", b.ID))}
-	})
 }
 
 // CacheSmall caches the data of a small block for Read if it matches the block's checksum. The
@@ -123,7 +130,9 @@ func (g *ClientStore) PutSmall(ctx context.Context, h WriteHeader, data [][]byte
 }
 
 // EnsureCopies replicates an existing block to enough servers; see ReplicatedStore.EnsureCopies.
-func (g *ClientStore) EnsureCopies(ctx context.Context, h WriteHeader, b namespace.Block, holders []state.Holder) ([]state.Holder, error) {
+func (g *ClientStore) EnsureCopies(
+	ctx context.Context, h WriteHeader, b namespace.Block, holders []state.Holder,
+) ([]state.Holder, error) {
 	req := &api.EnsureRequest{Head: encodeHeader(h), Block: EncodeBlock(b)}
 	for _, n := range holders {
 		req.Holders = append(req.Holders, &api.PutResponse{Node: n.Node[:], Incarnation: n.Incarnation})
@@ -267,14 +276,18 @@ func (w *clientWriter) run(ctx context.Context) {
 	}
 }
 
-func (w *clientWriter) send(ctx context.Context, stream grpc.ClientStreamingClient[api.PutRequest, api.StageResponse], id namespace.BlockID) error {
+func (w *clientWriter) send(
+	ctx context.Context, stream grpc.ClientStreamingClient[api.PutRequest, api.StageResponse], id namespace.BlockID,
+) error {
 	for i := 0; ; i++ {
 		part, err := w.waitForPart(ctx, i)
 		if err != nil {
 			return err
 		}
 		if part == nil {
-			return stream.Send(&api.PutRequest{End: EncodeBlock(namespace.Block{ID: id, Length: uint32(w.size), CRC: w.crc})})
+			return stream.Send(&api.PutRequest{
+				End: EncodeBlock(namespace.Block{ID: id, Length: uint32(w.size), CRC: w.crc}),
+			})
 		}
 		if err := stream.Send(&api.PutRequest{Data: part}); err != nil {
 			return err

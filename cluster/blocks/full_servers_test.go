@@ -14,16 +14,21 @@ import (
 // one replica per block.
 func TestFullPassedOver(t *testing.T) {
 	log := twoServers(t)
-	log.s, _ = state.Apply(log.s, log.s.Index()+1, state.Entry{Kind: state.Set, Name: state.ReplicasSetting, Value: "1"})
+	log.s, _ = state.Apply(log.s, log.s.Index()+1,
+		state.Entry{Kind: state.Set, Name: state.ReplicasSetting, Value: "1"})
 	server := func(n byte, room int64, dial Dial) *ReplicatedStore {
 		disk := disks.New()
 		disk.SetCapacity(room)
-		local, err := OpenLocal(t.Context(), LocalConfig{FS: disk, Self: state.Holder{Node: state.ID{n}, Incarnation: 1}, Log: log})
+		local, err := OpenLocal(t.Context(), LocalConfig{
+			FS: disk, Self: state.Holder{Node: state.ID{n}, Incarnation: 1}, Log: log,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = local.Close() })
-		return NewReplicatedStore(ReplicatedConfig{Local: local, Placements: &PlacementCache{}, Dial: dial, Logger: zap.NewNop()})
+		return NewReplicatedStore(ReplicatedConfig{
+			Local: local, Placements: &PlacementCache{}, Dial: dial, Logger: zap.NewNop(),
+		})
 	}
 	full := server(1, large/2, served(t, server(2, 1<<30, nil)))
 	refused := 0

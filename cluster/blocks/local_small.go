@@ -80,7 +80,8 @@ func (l *LocalStore) prepareSmall(ctx context.Context, h WriteHeader, small []Sm
 	list := make([]block.SmallBlock, len(small))
 	for i, s := range small {
 		if sum := checksum(s.Data); sum != s.Block.CRC || len(s.Data) != int(s.Block.Length) {
-			return nil, fmt.Errorf("checksum mismatch for block %s: expected %08x, got %08x", s.Block.ID, s.Block.CRC, sum)
+			return nil, fmt.Errorf("checksum mismatch for block %s: expected %08x, got %08x",
+				s.Block.ID, s.Block.CRC, sum)
 		}
 		list[i] = block.SmallBlock{ID: s.Block.ID, Data: s.Data}
 	}

@@ -83,7 +83,8 @@ func TestQueued(t *testing.T) {
 		cancel()
 		work.Wait()
 		synctest.Wait()
-		if n := l.queuedBytes.Load(); n != maxWritingBytes || said["canceled"] != maxQueuedBytes/size || len(said) != 2 || len(l.origins) != 4*maxWritingBytes/size {
+		if n := l.queuedBytes.Load(); n != maxWritingBytes || said["canceled"] != maxQueuedBytes/size ||
+			len(said) != 2 || len(l.origins) != 4*maxWritingBytes/size {
 			t.Errorf("once nobody waits: %d bytes, %d ids, and %v", n, len(l.origins), said)
 		}
 		close(disk.until)

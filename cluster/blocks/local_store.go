@@ -42,7 +42,9 @@ type LocalStore struct {
 	store   *block.Store
 	damages damageLog // damaged replicas found since startup
 
-	confirmLock sync.RWMutex // read-locked to confirm replicas to other servers; write-locked to free replicas that belong elsewhere
+	// read-locked to confirm replicas to other servers; write-locked to free replicas that belong
+	// elsewhere
+	confirmLock sync.RWMutex
 
 	refusedAt atomic.Int64 // Unix ns of the last out-of-space error; 0 if none
 	wasFull   bool         // last result of CheckFull
@@ -98,11 +100,14 @@ func OpenLocal(ctx context.Context, cfg LocalConfig) (*LocalStore, error) {
 	if err := cfg.FS.SyncDir(""); err != nil {
 		return nil, err
 	}
-	l := &LocalStore{cfg: cfg, writeLimit: semaphore.NewWeighted(maxWritingBytes), origins: map[namespace.BlockID]blockOrigin{}}
+	l := &LocalStore{
+		cfg: cfg, writeLimit: semaphore.NewWeighted(maxWritingBytes), origins: map[namespace.BlockID]blockOrigin{},
+	}
 	var err error
 	l.store, err = block.Open(ctx, block.Options{
-		FS: cfg.FS, SegmentBytes: segmentBytes, BlockBytes: namespace.MaxBlock, CacheBytes: cfg.CacheBytes, MemoryBytes: cfg.MemoryBytes,
-		FreeSpace: l.removeTrashAndDamaged, Now: cfg.Now, OnDamaged: l.reportDamage,
+		FS: cfg.FS, SegmentBytes: segmentBytes, BlockBytes: namespace.MaxBlock, CacheBytes: cfg.CacheBytes,
+		MemoryBytes: cfg.MemoryBytes,
+		FreeSpace:   l.removeTrashAndDamaged, Now: cfg.Now, OnDamaged: l.reportDamage,
 	})
 	if err != nil {
 		return nil, err
@@ -269,7 +274,8 @@ func (w *LocalWriter) Finish(want namespace.Block) error {
 	defer w.endPut()
 	_, err := w.file.FinishIf(func(got namespace.Block) error {
 		if got != want {
-			return fmt.Errorf("block %s was received with %d bytes and checksum %08x, expected %d bytes and checksum %08x", want.ID, got.Length, got.CRC, want.Length, want.CRC)
+			return fmt.Errorf("block %s was received with %d bytes and checksum %08x, "+
+				"expected %d bytes and checksum %08x", want.ID, got.Length, got.CRC, want.Length, want.CRC)
 		}
 		return nil
 	})

@@ -50,9 +50,12 @@ func TestMembersChange(t *testing.T) {
 				down := func() {
 					log.mu.Lock()
 					defer log.mu.Unlock()
-					log.s, _ = state.Apply(log.s, log.s.Index()+1, state.Entry{Kind: state.MarkDown, Node: state.ID{2}, Incarnation: 1})
+					log.s, _ = state.Apply(log.s, log.s.Index()+1,
+						state.Entry{Kind: state.MarkDown, Node: state.ID{2}, Incarnation: 1})
 				}
-				local, err := OpenLocal(t.Context(), LocalConfig{FS: disks.New(), Self: state.Holder{Node: state.ID{1}, Incarnation: 1}, Log: log})
+				local, err := OpenLocal(t.Context(), LocalConfig{
+					FS: disks.New(), Self: state.Holder{Node: state.ID{1}, Incarnation: 1}, Log: log,
+				})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -67,7 +70,9 @@ func TestMembersChange(t *testing.T) {
 					}
 					return nil, errors.New("it is dead")
 				}
-				p := NewReplicatedStore(ReplicatedConfig{Local: local, Placements: &PlacementCache{}, Dial: dial, Logger: zap.NewNop()})
+				p := NewReplicatedStore(ReplicatedConfig{
+					Local: local, Placements: &PlacementCache{}, Dial: dial, Logger: zap.NewNop(),
+				})
 				_, data := randomBlock(n)
 				began := time.Now()
 				if n == small {
@@ -81,7 +86,8 @@ func TestMembersChange(t *testing.T) {
 						_, _, err = w.Finish()
 					}
 				}
-				if took := time.Since(began); (err == nil) != tc.ok || took > tc.wait || err != nil && !errors.Is(err, ErrTooFewCopies) {
+				if took := time.Since(began); (err == nil) != tc.ok || took > tc.wait ||
+					err != nil && !errors.Is(err, ErrTooFewCopies) {
 					t.Errorf("%s, %d bytes: after %v: %v", name, n, took, err)
 				}
 				if most := 2 + int(tc.wait/p.slowAfter); asked > 2*most || tc.after < 0 && asked < most/2 {

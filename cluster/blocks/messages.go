@@ -25,8 +25,10 @@ func EncodeBlock(b namespace.Block) *api.Block {
 // DecodeBlock converts a block from its wire format.
 func DecodeBlock(m *api.Block) (namespace.Block, error) {
 	b := namespace.Block{Length: m.GetLength(), CRC: m.GetCrc()}
-	if copy(b.ID[:], m.GetId()) != len(b.ID) || len(m.GetId()) != len(b.ID) || b.Length == 0 || b.Length > namespace.MaxBlock {
-		return b, status.Errorf(codes.InvalidArgument, "invalid block: %d-byte ID, %d bytes of content", len(m.GetId()), m.GetLength())
+	if copy(b.ID[:], m.GetId()) != len(b.ID) || len(m.GetId()) != len(b.ID) || b.Length == 0 ||
+		b.Length > namespace.MaxBlock {
+		return b, status.Errorf(codes.InvalidArgument, "invalid block: %d-byte ID, %d bytes of content",
+			len(m.GetId()), m.GetLength())
 	}
 	return b, nil
 }

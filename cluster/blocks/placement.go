@@ -92,7 +92,8 @@ func PlacementMembers(s *state.State) []placement.Member {
 	var list []placement.Member
 	for n := range s.Nodes() {
 		list = append(list, placement.Member{
-			ID: n.ID, Incarnation: n.Incarnation, Status: placement.Status(n.Status), OnRing: n.OnRing, AskedToLeave: n.AskedToLeave, Zone: n.Zone,
+			ID: n.ID, Incarnation: n.Incarnation, Status: placement.Status(n.Status), OnRing: n.OnRing,
+			AskedToLeave: n.AskedToLeave, Zone: n.Zone,
 		})
 	}
 	return list

@@ -104,7 +104,9 @@ func (c *chunkCache) missing(list []namespace.Block) []namespace.Block {
 
 // receiveMany requests small blocks from a server and caches the ones that match their checksums.
 // It returns the number of blocks cached.
-func receiveMany(ctx context.Context, call getRangeCall, node []byte, list []namespace.Block, to *chunkCache) (got int, err error) {
+func receiveMany(
+	ctx context.Context, call getRangeCall, node []byte, list []namespace.Block, to *chunkCache,
+) (got int, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	req := &api.GetRequest{Block: EncodeBlock(list[0]), To: list[0].Length, Node: node}
@@ -140,7 +142,8 @@ func receiveMany(ctx context.Context, call getRangeCall, node []byte, list []nam
 // decodeSmall decodes the additional blocks of a GetRequest.
 func decodeSmall(more []*api.Block) ([]namespace.Block, error) {
 	if len(more) > maxPerRequest {
-		return nil, status.Errorf(codes.InvalidArgument, "too many blocks in one request: %d (the limit is %d)", len(more), maxPerRequest)
+		return nil, status.Errorf(codes.InvalidArgument, "too many blocks in one request: %d (the limit is %d)",
+			len(more), maxPerRequest)
 	}
 	list := make([]namespace.Block, len(more))
 	for i, m := range more {
@@ -149,7 +152,8 @@ func decodeSmall(more []*api.Block) ([]namespace.Block, error) {
 			return nil, err
 		}
 		if b.Length > block.MaxSmall {
-			return nil, status.Errorf(codes.InvalidArgument, "a block of %d bytes exceeds the size limit for small blocks", b.Length)
+			return nil, status.Errorf(codes.InvalidArgument,
+				"a block of %d bytes exceeds the size limit for small blocks", b.Length)
 		}
 		list[i] = b
 	}
@@ -157,7 +161,9 @@ func decodeSmall(more []*api.Block) ([]namespace.Block, error) {
 }
 
 // serveMore sends the additional blocks of a GetRequest, stopping at the first unreadable block.
-func serveMore(more []*api.Block, stream grpc.ServerStreamingServer[api.BlockData], read func(b namespace.Block, to []byte) error) error {
+func serveMore(
+	more []*api.Block, stream grpc.ServerStreamingServer[api.BlockData], read func(b namespace.Block, to []byte) error,
+) error {
 	list, err := decodeSmall(more)
 	if err != nil {
 		return err

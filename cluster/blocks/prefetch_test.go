@@ -20,7 +20,9 @@ type countedCalls struct {
 	n atomic.Int64
 }
 
-func (c *countedCalls) NewStream(ctx context.Context, d *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+func (c *countedCalls) NewStream(
+	ctx context.Context, d *grpc.StreamDesc, method string, opts ...grpc.CallOption,
+) (grpc.ClientStream, error) {
 	c.n.Add(1)
 	return c.ClientConnInterface.NewStream(ctx, d, method, opts...)
 }
@@ -76,7 +78,8 @@ func TestPrefetchChecks(t *testing.T) {
 	b, other := randomBlock(200)
 	c, last := randomBlock(300)
 	other[7] ^= 1
-	call := func(context.Context, *api.GetRequest, ...grpc.CallOption) (grpc.ServerStreamingClient[api.BlockData], error) {
+	call := func(context.Context, *api.GetRequest,
+		...grpc.CallOption) (grpc.ServerStreamingClient[api.BlockData], error) {
 		all := bytes.Join([][]byte{data, other, last}, nil)
 		return &answer{list: []*api.BlockData{{Data: all[:50]}, {Data: all[50:]}}}, nil
 	}
@@ -85,7 +88,9 @@ func TestPrefetchChecks(t *testing.T) {
 	if err != nil || got != 1 || len(cache.missing([]namespace.Block{a, b, c})) != 2 {
 		t.Errorf("%d blocks are taken, %v", got, err)
 	}
-	for _, more := range [][]*api.Block{make([]*api.Block, maxPerRequest+1), {EncodeBlock(namespace.Block{ID: block.NewID(), Length: large})}, {{}}} {
+	for _, more := range [][]*api.Block{
+		make([]*api.Block, maxPerRequest+1), {EncodeBlock(namespace.Block{ID: block.NewID(), Length: large})}, {{}},
+	} {
 		if _, err := decodeSmall(more); err == nil {
 			t.Errorf("%d blocks are served", len(more))
 		}

@@ -24,16 +24,19 @@ func (p *ReplicatedStore) Read(ctx context.Context, b namespace.Block, off int64
 	if p.local.Has(b) && p.local.Read(ctx, b, off, dst, willReread) == nil {
 		return nil
 	}
-	return p.cache.readThrough(b, off, dst, willReread, func(from, to int64, sink func(at int64, part []byte) error) error {
-		_, err := p.ReadRange(ctx, b, from, to, sink)
-		return err
-	})
+	return p.cache.readThrough(b, off, dst, willReread,
+		func(from, to int64, sink func(at int64, part []byte) error) error {
+			_, err := p.ReadRange(ctx, b, from, to, sink)
+			return err
+		})
 }
 
 // ReadRange reads the chunk-aligned range [from, to) of a block and passes it to sink in order, in
 // verified parts. sink must not retain a part. ReadRange returns the servers that failed to provide
 // the data.
-func (p *ReplicatedStore) ReadRange(ctx context.Context, b namespace.Block, from, to int64, sink func(at int64, part []byte) error) ([]state.ID, error) {
+func (p *ReplicatedStore) ReadRange(
+	ctx context.Context, b namespace.Block, from, to int64, sink func(at int64, part []byte) error,
+) ([]state.ID, error) {
 	v := p.Placement()
 	return p.readFromServers(ctx, v, b, nodeIDs(v.Readers(position(b), p.self.Node)), from, to, sink)
 }
@@ -47,7 +50,10 @@ func nodeIDs(list [][16]byte) []state.ID {
 }
 
 // readFromServers tries the given servers first, and then all other servers as a last resort.
-func (p *ReplicatedStore) readFromServers(ctx context.Context, v *Placement, b namespace.Block, ask []state.ID, from, to int64, sink func(at int64, part []byte) error) (failed []state.ID, err error) {
+func (p *ReplicatedStore) readFromServers(
+	ctx context.Context, v *Placement, b namespace.Block, ask []state.ID, from, to int64,
+	sink func(at int64, part []byte) error,
+) (failed []state.ID, err error) {
 	var said []string
 	asked := map[state.ID]bool{}
 	away := false // a server that may have a replica did not respond
@@ -103,7 +109,9 @@ func (p *ReplicatedStore) readFromServers(ctx context.Context, v *Placement, b n
 		}
 		again := p.Placement()
 		if again == v && !slow && away {
-			break // Unresponsive servers will not recover this quickly. If all responded, the block may have moved to one that was already queried.
+			// Unresponsive servers will not recover this quickly. If all responded, the block may
+			// have moved to one that was already queried.
+			break
 		}
 		v, patience, away = again, 5*p.slowAfter, false
 		clear(asked)
@@ -150,7 +158,10 @@ var errSlow = errors.New("no response")
 
 // getWithTimeout is like getFrom, but fails if the server is unreachable or sends nothing for too
 // long.
-func (p *ReplicatedStore) getWithTimeout(ctx context.Context, v *Placement, id state.ID, b namespace.Block, from, to int64, patience time.Duration, sink func([]byte) error) (int64, error) {
+func (p *ReplicatedStore) getWithTimeout(
+	ctx context.Context, v *Placement, id state.ID, b namespace.Block, from, to int64, patience time.Duration,
+	sink func([]byte) error,
+) (int64, error) {
 	slow := fmt.Errorf("%w for %v", errSlow, patience)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

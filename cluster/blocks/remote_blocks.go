@@ -23,7 +23,9 @@ type replicaTarget interface {
 }
 
 // openReplica starts writing a block on a local or remote server.
-func (p *ReplicatedStore) openReplica(ctx context.Context, v *Placement, id state.ID, h WriteHeader, blk namespace.BlockID) (replicaTarget, error) {
+func (p *ReplicatedStore) openReplica(
+	ctx context.Context, v *Placement, id state.ID, h WriteHeader, blk namespace.BlockID,
+) (replicaTarget, error) {
 	if id == p.self.Node {
 		w, err := p.local.NewBlock(ctx, h, blk)
 		return &localTarget{self: p.self, w: w}, err
@@ -122,7 +124,9 @@ func checkHolder(expected state.ID, resp *api.PutResponse) (state.Holder, error)
 func (t *remoteTarget) abort() { t.cancel() }
 
 // putSmall stores small blocks on a server.
-func (p *ReplicatedStore) putSmall(ctx context.Context, v *Placement, id state.ID, h WriteHeader, small []SmallBlock) (state.Holder, error) {
+func (p *ReplicatedStore) putSmall(
+	ctx context.Context, v *Placement, id state.ID, h WriteHeader, small []SmallBlock,
+) (state.Holder, error) {
 	if id == p.self.Node {
 		return p.self, p.local.PutSmall(ctx, h, small)
 	}
@@ -142,7 +146,9 @@ func (p *ReplicatedStore) putSmall(ctx context.Context, v *Placement, id state.I
 }
 
 // requestFetch asks a server to fetch a block from the servers in from.
-func (p *ReplicatedStore) requestFetch(ctx context.Context, v *Placement, id state.ID, h WriteHeader, b namespace.Block, from []state.ID) (state.Holder, error) {
+func (p *ReplicatedStore) requestFetch(
+	ctx context.Context, v *Placement, id state.ID, h WriteHeader, b namespace.Block, from []state.ID,
+) (state.Holder, error) {
 	if id == p.self.Node {
 		return p.self, p.FetchCopy(ctx, h, b, from)
 	}
@@ -163,7 +169,9 @@ func (p *ReplicatedStore) requestFetch(ctx context.Context, v *Placement, id sta
 
 // getFrom reads the chunk-aligned range [from, to) of a block from one server and passes it to sink
 // in verified parts of whole chunks. done is the number of bytes that sink accepted.
-func (p *ReplicatedStore) getFrom(ctx context.Context, v *Placement, id state.ID, b namespace.Block, from, to int64, sink func([]byte) error) (done int64, err error) {
+func (p *ReplicatedStore) getFrom(
+	ctx context.Context, v *Placement, id state.ID, b namespace.Block, from, to int64, sink func([]byte) error,
+) (done int64, err error) {
 	if id == p.self.Node {
 		return p.getLocal(ctx, b, from, to, sink)
 	}
@@ -171,7 +179,8 @@ func (p *ReplicatedStore) getFrom(ctx context.Context, v *Placement, id state.ID
 	if err != nil {
 		return 0, err
 	}
-	call := func(ctx context.Context, req *api.GetRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[api.BlockData], error) {
+	call := func(ctx context.Context, req *api.GetRequest,
+		opts ...grpc.CallOption) (grpc.ServerStreamingClient[api.BlockData], error) {
 		req.Node = id[:] // the address may now belong to another server
 		return conn.Get(ctx, req, opts...)
 	}
@@ -192,14 +201,19 @@ func newChecksumCache() checksumCache {
 }
 
 // getRangeCall requests a range of a block from a server.
-type getRangeCall func(context.Context, *api.GetRequest, ...grpc.CallOption) (grpc.ServerStreamingClient[api.BlockData], error)
+type getRangeCall func(context.Context, *api.GetRequest,
+	...grpc.CallOption) (grpc.ServerStreamingClient[api.BlockData], error)
 
 // receiveRange requests a range of a block and passes the verified data to sink.
-func (c checksumCache) receiveRange(ctx context.Context, call getRangeCall, b namespace.Block, from, to int64, sink func([]byte) error) (done int64, err error) {
+func (c checksumCache) receiveRange(
+	ctx context.Context, call getRangeCall, b namespace.Block, from, to int64, sink func([]byte) error,
+) (done int64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	list, known := c.Get(b.ID)
-	stream, err := call(ctx, &api.GetRequest{Block: EncodeBlock(b), From: uint32(from), To: uint32(to), Sums: b.Length > block.MaxSmall && !known})
+	stream, err := call(ctx, &api.GetRequest{
+		Block: EncodeBlock(b), From: uint32(from), To: uint32(to), Sums: b.Length > block.MaxSmall && !known,
+	})
 	if err != nil {
 		return 0, decodeError(err)
 	}
@@ -239,7 +253,9 @@ func (e *sinkError) Error() string { return e.err.Error() }
 
 func (e *sinkError) Unwrap() error { return e.err }
 
-func (p *ReplicatedStore) getLocal(ctx context.Context, b namespace.Block, from, to int64, sink func([]byte) error) (done int64, err error) {
+func (p *ReplicatedStore) getLocal(
+	ctx context.Context, b namespace.Block, from, to int64, sink func([]byte) error,
+) (done int64, err error) {
 	buf := make([]byte, min(messageBytes, to-from))
 	for from+done < to {
 		part := buf[:min(int64(len(buf)), to-from-done)]
@@ -285,7 +301,9 @@ func checkPiece(b namespace.Block, sums []uint32, off, to int64, data []byte) er
 // QueryBlocks asks a server which of the blocks in list it has. If read is set, the server counts
 // only the blocks that it can read intact from disk. QueryBlocks returns an error if the server
 // does not respond or has a newer ring than v.
-func (p *ReplicatedStore) QueryBlocks(ctx context.Context, v *Placement, id state.ID, list []namespace.Block, read bool) ([]bool, error) {
+func (p *ReplicatedStore) QueryBlocks(
+	ctx context.Context, v *Placement, id state.ID, list []namespace.Block, read bool,
+) ([]bool, error) {
 	conn, err := p.clientFor(v, id)
 	if err != nil {
 		return nil, err

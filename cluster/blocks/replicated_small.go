@@ -23,7 +23,9 @@ const maxMessageBytes = 1 << 20
 // write and sync them together. It returns the blocks in the same order as data, and the servers
 // that store them. If too few servers do, the error matches ErrTooFewCopies. PutSmall does not
 // retain data.
-func (p *ReplicatedStore) PutSmall(ctx context.Context, h WriteHeader, data [][]byte) ([]namespace.Block, []state.Holder, error) {
+func (p *ReplicatedStore) PutSmall(
+	ctx context.Context, h WriteHeader, data [][]byte,
+) ([]namespace.Block, []state.Holder, error) {
 	pos := placement.Position(block.NewID())
 	small := make([]SmallBlock, len(data))
 	blocks := make([]namespace.Block, len(data))
@@ -37,7 +39,8 @@ func (p *ReplicatedStore) PutSmall(ctx context.Context, h WriteHeader, data [][]
 	}
 	before := p.log.State()
 	holders, err := p.putGroup(ctx, h, pos, small)
-	for began := time.Now(); err != nil && p.waitForChange(ctx, before, began.Add(p.membershipWait(err, len(holders)))); {
+	for began := time.Now(); err != nil &&
+		p.waitForChange(ctx, before, began.Add(p.membershipWait(err, len(holders)))); {
 		before = p.log.State()
 		holders, err = p.putGroup(ctx, h, pos, small) // servers that already have the blocks write nothing
 	}
@@ -72,7 +75,9 @@ type groupAnswer struct {
 const slowGroupFactor = 4
 
 // putGroup sends a group to its owners, substituting other servers for those that fail or are slow.
-func (p *ReplicatedStore) putGroup(ctx context.Context, h WriteHeader, pos uint64, small []SmallBlock) ([]state.Holder, error) {
+func (p *ReplicatedStore) putGroup(
+	ctx context.Context, h WriteHeader, pos uint64, small []SmallBlock,
+) ([]state.Holder, error) {
 	v := p.Placement()
 	h.Epoch = v.Epoch()
 	g := &smallGroup{store: p, placement: v, head: h, small: small}
@@ -85,7 +90,8 @@ func (p *ReplicatedStore) putGroup(ctx context.Context, h WriteHeader, pos uint6
 	if g.inFlight == 0 || err != nil {
 		cancel()
 	} else {
-		time.AfterFunc(slowGroupFactor*p.slowAfter, cancel) // ctx may be long-lived, so a hung target could hold the group forever
+		// ctx may be long-lived, so a hung target could hold the group forever
+		time.AfterFunc(slowGroupFactor*p.slowAfter, cancel)
 	}
 	return holders, err
 }
@@ -130,10 +136,12 @@ func (g *smallGroup) storeReplicas(ctx context.Context) ([]state.Holder, error) 
 		}
 	}
 	if len(holders) < needed && full && len(complaints) > 0 {
-		return holders, errkind.DiskFull.Errorf("%w: %w", ErrTooFewCopies, &remoteError{strings.Join(complaints, "; "), ErrFull})
+		return holders, errkind.DiskFull.Errorf("%w: %w",
+			ErrTooFewCopies, &remoteError{strings.Join(complaints, "; "), ErrFull})
 	}
 	if len(holders) < needed {
-		return holders, fmt.Errorf("%w: stored %d of %d replicas: %s", ErrTooFewCopies, len(holders), needed, strings.Join(complaints, "; "))
+		return holders, fmt.Errorf("%w: stored %d of %d replicas: %s",
+			ErrTooFewCopies, len(holders), needed, strings.Join(complaints, "; "))
 	}
 	return holders, nil
 }
@@ -173,7 +181,9 @@ func (g *smallGroup) sendTo(ctx context.Context, id state.ID, end func(error)) {
 
 // putMessages stores a group on one server, using as many messages as necessary. All messages must
 // reach the same incarnation of that server.
-func (p *ReplicatedStore) putMessages(ctx context.Context, v *Placement, id state.ID, h WriteHeader, small []SmallBlock) (state.Holder, error) {
+func (p *ReplicatedStore) putMessages(
+	ctx context.Context, v *Placement, id state.ID, h WriteHeader, small []SmallBlock,
+) (state.Holder, error) {
 	var holder state.Holder
 	for first := true; len(small) > 0; first = false {
 		n, size := 0, 0

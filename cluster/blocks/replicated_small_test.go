@@ -39,7 +39,9 @@ func newPeers(t *testing.T, n byte) *peers {
 	entries := []state.Entry{{Kind: state.Found, Cluster: state.ID{9}}}
 	for i := byte(1); i <= n; i++ {
 		name := fmt.Sprint("n", i)
-		entries = append(entries, state.Entry{Kind: state.Join, Node: state.ID{i}, Incarnation: 1, Name: name, Addr: name}, state.Entry{Kind: state.Ready, Node: state.ID{i}})
+		entries = append(entries, state.Entry{
+			Kind: state.Join, Node: state.ID{i}, Incarnation: 1, Name: name, Addr: name,
+		}, state.Entry{Kind: state.Ready, Node: state.ID{i}})
 	}
 	for i, e := range entries {
 		var r state.Result
@@ -55,7 +57,9 @@ func newPeers(t *testing.T, n byte) *peers {
 	}
 	t.Cleanup(func() { _ = local.Close() })
 	dial := func(addr string) (grpc.ClientConnInterface, error) { return conn{c, addr[1] - '0'}, nil }
-	c.ReplicatedStore = NewReplicatedStore(ReplicatedConfig{Local: local, Placements: &PlacementCache{}, Dial: dial, Logger: zap.NewNop()})
+	c.ReplicatedStore = NewReplicatedStore(ReplicatedConfig{
+		Local: local, Placements: &PlacementCache{}, Dial: dial, Logger: zap.NewNop(),
+	})
 	return c
 }
 
@@ -158,7 +162,8 @@ func TestSlowServer(t *testing.T) {
 				}
 				all, waited := c.appends(t, long)
 				// The server receives four groups before it is marked slow, and then one at a time.
-				if _, most, _ := c.count(4); most > 4 || waited > 4+int(long/tc.every) || all < int(long/(15*time.Millisecond)) {
+				if _, most, _ := c.count(4); most > 4 || waited > 4+int(long/tc.every) ||
+					all < int(long/(15*time.Millisecond)) {
 					t.Errorf("%d groups at once, %d of %d waited", most, waited, all)
 				}
 				time.Sleep(tc.ends + time.Millisecond)
@@ -243,11 +248,12 @@ func TestOtherServer(t *testing.T) {
 		first, later state.Holder // responders to the first and the later messages
 		why          string
 	}{
-		"the server":                {holder(2), holder(2), ""},
-		"another from the start":    {holder(3), holder(3), "the address now belongs to another server"},
-		"another from then on":      {holder(2), holder(3), "the address now belongs to another server"},
-		"another, and then it":      {holder(3), holder(2), "the address now belongs to another server"},
-		"it was started meanwhile":  {holder(2), state.Holder{Node: state.ID{2}, Incarnation: 2}, "restarted during the write"},
+		"the server":             {holder(2), holder(2), ""},
+		"another from the start": {holder(3), holder(3), "the address now belongs to another server"},
+		"another from then on":   {holder(2), holder(3), "the address now belongs to another server"},
+		"another, and then it":   {holder(3), holder(2), "the address now belongs to another server"},
+		"it was started meanwhile": {holder(2), state.Holder{Node: state.ID{2}, Incarnation: 2},
+			"restarted during the write"},
 		"it does not say who it is": {state.Holder{}, state.Holder{}, "the address now belongs to another server"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -264,7 +270,8 @@ func TestOtherServer(t *testing.T) {
 				group = append(group, SmallBlock{Block: b, Data: data})
 			}
 			h, err := c.putMessages(t.Context(), c.Placement(), state.ID{2}, WriteHeader{}, group)
-			if tc.why == "" && (err != nil || h != holder(2) || len(said) > 0) || tc.why != "" && (err == nil || !strings.Contains(err.Error(), tc.why)) {
+			if tc.why == "" && (err != nil || h != holder(2) || len(said) > 0) ||
+				tc.why != "" && (err == nil || !strings.Contains(err.Error(), tc.why)) {
 				t.Errorf("%v, %v", h, err)
 			}
 		})

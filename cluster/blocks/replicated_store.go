@@ -76,8 +76,10 @@ func NewReplicatedStore(cfg ReplicatedConfig) *ReplicatedStore {
 		cfg.HasAllServers = func() bool { return true }
 	}
 	return &ReplicatedStore{
-		self: cfg.Local.cfg.Self, local: cfg.Local, log: cfg.Local.cfg.Log, placements: cfg.Placements, dial: cfg.Dial, pinger: cfg.Pinger, connectedContext: cfg.ConnectedContext, slowAfter: cfg.SlowAfter,
-		logger: cfg.Logger, checksums: newChecksumCache(), cache: newChunkCache(cfg.CacheBytes), hasAllServers: cfg.HasAllServers, onMissing: cfg.OnMissing,
+		self: cfg.Local.cfg.Self, local: cfg.Local, log: cfg.Local.cfg.Log, placements: cfg.Placements, dial: cfg.Dial,
+		pinger: cfg.Pinger, connectedContext: cfg.ConnectedContext, slowAfter: cfg.SlowAfter,
+		logger: cfg.Logger, checksums: newChecksumCache(), cache: newChunkCache(cfg.CacheBytes),
+		hasAllServers: cfg.HasAllServers, onMissing: cfg.OnMissing,
 	}
 }
 
@@ -99,7 +101,9 @@ func (p *ReplicatedStore) checkSilent(v *Placement, id state.ID) bool {
 	return true
 }
 
-func (p *ReplicatedStore) callUnlessSilent(ctx context.Context, v *Placement, id state.ID, call func(context.Context) (state.Holder, error)) (state.Holder, error) {
+func (p *ReplicatedStore) callUnlessSilent(
+	ctx context.Context, v *Placement, id state.ID, call func(context.Context) (state.Holder, error),
+) (state.Holder, error) {
 	if id == p.self.Node {
 		return call(ctx)
 	}

@@ -66,7 +66,10 @@ const queueLength = 8
 func (p *ReplicatedStore) NewBlock(ctx context.Context, h WriteHeader) (*ReplicatedWriter, error) {
 	v := p.Placement()
 	h.Epoch = v.Epoch()
-	w := &ReplicatedWriter{store: p, ctx: ctx, head: h, blk: namespace.Block{ID: block.NewID()}, done: make(chan *replicaWriter, v.RequiredCopies())}
+	w := &ReplicatedWriter{
+		store: p, ctx: ctx, head: h, blk: namespace.Block{ID: block.NewID()},
+		done: make(chan *replicaWriter, v.RequiredCopies()),
+	}
 	for id := range p.writeCandidates(v, position(w.blk)) {
 		if len(w.replicas) == v.RequiredCopies() {
 			break
@@ -79,8 +82,13 @@ func (p *ReplicatedStore) NewBlock(ctx context.Context, h WriteHeader) (*Replica
 	return w, nil
 }
 
-func (p *ReplicatedStore) newReplicaWriter(ctx context.Context, v *Placement, id state.ID, h WriteHeader, blk namespace.BlockID, done chan<- *replicaWriter) *replicaWriter {
-	l := &replicaWriter{node: id, queue: make(chan *sharedPiece, queueLength), end: make(chan namespace.Block, 1), done: make(chan struct{})}
+func (p *ReplicatedStore) newReplicaWriter(
+	ctx context.Context, v *Placement, id state.ID, h WriteHeader, blk namespace.BlockID, done chan<- *replicaWriter,
+) *replicaWriter {
+	l := &replicaWriter{
+		node: id, queue: make(chan *sharedPiece, queueLength), end: make(chan namespace.Block, 1),
+		done: make(chan struct{}),
+	}
 	ctx, l.cancel = context.WithCancel(ctx)
 	go func() {
 		l.run(ctx, p, v, h, blk)
@@ -90,7 +98,9 @@ func (p *ReplicatedStore) newReplicaWriter(ctx context.Context, v *Placement, id
 	return l
 }
 
-func (l *replicaWriter) run(ctx context.Context, p *ReplicatedStore, v *Placement, h WriteHeader, blk namespace.BlockID) {
+func (l *replicaWriter) run(
+	ctx context.Context, p *ReplicatedStore, v *Placement, h WriteHeader, blk namespace.BlockID,
+) {
 	defer l.cancel()
 	t, err := p.openReplica(ctx, v, l.node, h, blk)
 	for c := range l.queue {
@@ -305,7 +315,9 @@ func (w *ReplicatedWriter) Abort() {
 
 // addReplicas asks more servers to fetch a block from its holders until enough active servers store
 // it.
-func (p *ReplicatedStore) addReplicas(ctx context.Context, h WriteHeader, b namespace.Block, holders []state.Holder, tried map[state.ID]bool) ([]state.Holder, error) {
+func (p *ReplicatedStore) addReplicas(
+	ctx context.Context, h WriteHeader, b namespace.Block, holders []state.Holder, tried map[state.ID]bool,
+) ([]state.Holder, error) {
 	v := p.Placement()
 	var from []state.ID
 	good := 0
@@ -355,7 +367,10 @@ const memberChangeWait = 20 * time.Second
 
 // ensureWithRetry retries EnsureCopies, because giving up would force the writer to write the
 // entire block again.
-func (p *ReplicatedStore) ensureWithRetry(ctx context.Context, h WriteHeader, b namespace.Block, holders []state.Holder, previous *state.State, cause error, wait time.Duration) ([]state.Holder, error) {
+func (p *ReplicatedStore) ensureWithRetry(
+	ctx context.Context, h WriteHeader, b namespace.Block, holders []state.Holder, previous *state.State, cause error,
+	wait time.Duration,
+) ([]state.Holder, error) {
 	err := cause
 	for end := time.Now().Add(wait); errors.Is(err, ErrTooFewCopies) && p.waitForChange(ctx, previous, end); {
 		previous = p.log.State()
@@ -384,23 +399,31 @@ func (p *ReplicatedStore) waitForChange(ctx context.Context, previous *state.Sta
 }
 
 // fetchWithTimeout is like requestFetch, but gives up on a slow server because a writer is waiting.
-func (p *ReplicatedStore) fetchWithTimeout(ctx context.Context, v *Placement, id state.ID, h WriteHeader, b namespace.Block, from []state.ID) (state.Holder, error) {
+func (p *ReplicatedStore) fetchWithTimeout(
+	ctx context.Context, v *Placement, id state.ID, h WriteHeader, b namespace.Block, from []state.ID,
+) (state.Holder, error) {
 	const rate = 4 << 20 // minimum transfer rate in bytes per second
 	ctx, cancel := context.WithTimeout(ctx, p.slowAfter+time.Duration(b.Length)*time.Second/rate)
 	defer cancel()
-	return p.callUnlessSilent(ctx, v, id, func(ctx context.Context) (state.Holder, error) { return p.requestFetch(ctx, v, id, h, b, from) })
+	return p.callUnlessSilent(ctx, v, id, func(ctx context.Context) (state.Holder, error) {
+		return p.requestFetch(ctx, v, id, h, b, from)
+	})
 }
 
 // EnsureCopies replicates an existing block to enough active servers after a membership change, and
 // returns those servers. Holders from earlier incarnations do not count.
-func (p *ReplicatedStore) EnsureCopies(ctx context.Context, h WriteHeader, b namespace.Block, holders []state.Holder) ([]state.Holder, error) {
+func (p *ReplicatedStore) EnsureCopies(
+	ctx context.Context, h WriteHeader, b namespace.Block, holders []state.Holder,
+) ([]state.Holder, error) {
 	v := p.Placement()
 	active := slices.DeleteFunc(slices.Clone(holders), func(n state.Holder) bool { return !v.isActive(n) })
 	return p.addReplicas(ctx, h, b, active, map[state.ID]bool{})
 }
 
 // EnsureAllCopies is like EnsureCopies for several blocks that have the same holders.
-func (p *ReplicatedStore) EnsureAllCopies(ctx context.Context, h WriteHeader, list []namespace.Block, holders []state.Holder) ([]state.Holder, error) {
+func (p *ReplicatedStore) EnsureAllCopies(
+	ctx context.Context, h WriteHeader, list []namespace.Block, holders []state.Holder,
+) ([]state.Holder, error) {
 	var common []state.Holder
 	for i, b := range list {
 		n, err := p.EnsureCopies(ctx, h, b, holders)

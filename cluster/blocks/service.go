@@ -77,7 +77,8 @@ func ReceiveBlock(stream interface {
 	for {
 		m, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
-			return namespace.Block{}, status.Error(codes.InvalidArgument, "the stream ended before the end of the block")
+			return namespace.Block{}, status.Error(codes.InvalidArgument,
+				"the stream ended before the end of the block")
 		}
 		if err != nil {
 			return namespace.Block{}, err
@@ -182,7 +183,9 @@ func (p *ReplicatedStore) ServeBlock(req *api.GetRequest, stream grpc.ServerStre
 		return err
 	}
 	p.Prefetch(ctx, list, len(list))
-	return serveMore(req.GetMore(), stream, func(b namespace.Block, to []byte) error { return p.Read(ctx, b, 0, to, true) })
+	return serveMore(req.GetMore(), stream, func(b namespace.Block, to []byte) error {
+		return p.Read(ctx, b, 0, to, true)
+	})
 }
 
 // Fetch implements api.BlocksServer.

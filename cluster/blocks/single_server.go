@@ -22,9 +22,10 @@ func (p *ReplicatedStore) serveFromServer(req *api.GetRequest, stream grpc.Serve
 		return err
 	}
 	s := &singleServer{store: p, placement: p.Placement(), node: state.ID(id)}
-	return s.withServerName(p.serveRange(req, stream, func(b namespace.Block, from, to int64, sink func([]byte) error) error {
-		return s.read(stream.Context(), b, from, to, sink)
-	}, s.checksums))
+	return s.withServerName(p.serveRange(req, stream,
+		func(b namespace.Block, from, to int64, sink func([]byte) error) error {
+			return s.read(stream.Context(), b, from, to, sink)
+		}, s.checksums))
 }
 
 // singleServer reads blocks from only one server.

@@ -18,7 +18,9 @@ import (
 )
 
 // callUntilAnswered tries each node in turn until one responds.
-func (c *Client) callUntilAnswered(ctx context.Context, changes, unbounded bool, call func(context.Context, grpc.ClientConnInterface) error) (mayHaveTakenEffect bool, err error) {
+func (c *Client) callUntilAnswered(
+	ctx context.Context, changes, unbounded bool, call func(context.Context, grpc.ClientConnInterface) error,
+) (mayHaveTakenEffect bool, err error) {
 	end := func(kind, cause error) (bool, error) {
 		if changes && mayHaveTakenEffect {
 			kind = ErrUnknown // an earlier call may still have taken effect
@@ -56,7 +58,8 @@ func (c *Client) callUntilAnswered(ctx context.Context, changes, unbounded bool,
 			}
 			if failing.IsZero() && !seen.got.Load() && time.Since(began) <= c.cfg.NodeTimeout {
 				failing = began // the call made no progress at all
-			} else if failing.IsZero() || seen.got.Load() || seen.sent.Load() && !seen.answered.Load() && time.Since(began) > c.cfg.NodeTimeout {
+			} else if failing.IsZero() || seen.got.Load() || seen.sent.Load() &&
+				!seen.answered.Load() && time.Since(began) > c.cfg.NodeTimeout {
 				failing = time.Now() // the call made progress until the connection broke
 			}
 			why := errors.New(status.Convert(err).Message())
@@ -118,7 +121,10 @@ func retryPause(round int) time.Duration {
 }
 
 // callNode calls one node and returns the progress that the call made.
-func (c *Client) callNode(ctx context.Context, addr string, conn grpc.ClientConnInterface, unbounded bool, silentCalls int, call func(context.Context, grpc.ClientConnInterface) error) (*callProgress, error) {
+func (c *Client) callNode(
+	ctx context.Context, addr string, conn grpc.ClientConnInterface, unbounded bool, silentCalls int,
+	call func(context.Context, grpc.ClientConnInterface) error,
+) (*callProgress, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if !unbounded {

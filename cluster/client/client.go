@@ -153,26 +153,30 @@ func (c *Client) Now(ctx context.Context) (time.Time, error) {
 
 // Call tries each node in turn until one responds. Use it only for calls that do not write to the
 // log. An unbounded call is not subject to Config.NodeTimeout.
-func (c *Client) Call(ctx context.Context, unbounded bool, call func(context.Context, grpc.ClientConnInterface) error) error {
+func (c *Client) Call(
+	ctx context.Context, unbounded bool, call func(context.Context, grpc.ClientConnInterface) error,
+) error {
 	_, err := c.callUntilAnswered(ctx, false, unbounded, call)
 	return err
 }
 
 // Read queries the replicated state; see api.ReadRequest.
 func (c *Client) Read(ctx context.Context, req *api.ReadRequest) (resp *api.ReadResponse, err error) {
-	_, err = c.callUntilAnswered(ctx, false, false, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
-		resp, err = api.NewCoordinatorClient(conn).Read(ctx, req)
-		return err
-	})
+	_, err = c.callUntilAnswered(ctx, false, false,
+		func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
+			resp, err = api.NewCoordinatorClient(conn).Read(ctx, req)
+			return err
+		})
 	return resp, err
 }
 
 // Status returns the status of the first node that responds.
 func (c *Client) Status(ctx context.Context) (resp *api.StatusResponse, err error) {
-	_, err = c.callUntilAnswered(ctx, false, false, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
-		resp, err = api.NewNodeClient(conn).Status(ctx, &api.StatusRequest{})
-		return err
-	})
+	_, err = c.callUntilAnswered(ctx, false, false,
+		func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
+			resp, err = api.NewNodeClient(conn).Status(ctx, &api.StatusRequest{})
+			return err
+		})
 	return resp, err
 }
 

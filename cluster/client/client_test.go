@@ -37,23 +37,28 @@ func TestAnswers(t *testing.T) {
 		want  error
 		calls []int // expected Propose calls per node, if deterministic
 	}{
-		"done":                                 {nodes{{propose: done}}, nil, []int{1}},
-		"nobody":                               {nodes{{}, {}}, ErrUnreachable, nil},
-		"connecting hangs":                     {nodes{{silent: true}}, ErrUnreachable, nil},
-		"another is there":                     {nodes{{}, {silent: true}, {propose: done}}, nil, []int{0, 0, 1}},
-		"no leader":                            {nodes{{propose: leaves}, {}}, ErrUnavailable, nil},
-		"a leader later":                       {nodes{{propose: first(leaves, done)}}, nil, []int{2}},
-		"lost":                                 {nodes{{propose: lost}}, ErrUnknown, nil},
-		"lost, then done":                      {nodes{{propose: first(lost, done)}}, nil, []int{2}},
-		"lost, then no leader":                 {nodes{{propose: first(lost, leaves)}}, ErrUnknown, nil},
-		"full":                                 {nodes{{propose: full}}, ErrUnavailable, []int{1}},
-		"lost, then full":                      {nodes{{propose: first(lost, full)}}, ErrUnknown, []int{2}},
-		"lost by one, invalid for the other":   {nodes{{propose: lost}, {propose: does(codes.InvalidArgument, "not a valid entry")}}, ErrUnknown, []int{1, 1}},
-		"the leader cannot be reached":         {nodes{{propose: first(cut, full)}}, ErrUnavailable, []int{2}},
-		"a stranger to one":                    {nodes{{propose: stranger}, {propose: done}}, nil, []int{1, 1}},
-		"a stranger to all":                    {nodes{{propose: stranger}, {propose: stranger}}, ErrDenied, []int{1, 1}},
-		"a stranger to the only one there":     {nodes{{propose: stranger}, {}}, ErrDenied, []int{1, 0}},
-		"lost by one, a stranger to the other": {nodes{{propose: lost}, {propose: does(codes.PermissionDenied, "a reader")}}, ErrUnknown, []int{1, 1}},
+		"done":                 {nodes{{propose: done}}, nil, []int{1}},
+		"nobody":               {nodes{{}, {}}, ErrUnreachable, nil},
+		"connecting hangs":     {nodes{{silent: true}}, ErrUnreachable, nil},
+		"another is there":     {nodes{{}, {silent: true}, {propose: done}}, nil, []int{0, 0, 1}},
+		"no leader":            {nodes{{propose: leaves}, {}}, ErrUnavailable, nil},
+		"a leader later":       {nodes{{propose: first(leaves, done)}}, nil, []int{2}},
+		"lost":                 {nodes{{propose: lost}}, ErrUnknown, nil},
+		"lost, then done":      {nodes{{propose: first(lost, done)}}, nil, []int{2}},
+		"lost, then no leader": {nodes{{propose: first(lost, leaves)}}, ErrUnknown, nil},
+		"full":                 {nodes{{propose: full}}, ErrUnavailable, []int{1}},
+		"lost, then full":      {nodes{{propose: first(lost, full)}}, ErrUnknown, []int{2}},
+		"lost by one, invalid for the other": {nodes{
+			{propose: lost}, {propose: does(codes.InvalidArgument, "not a valid entry")},
+		}, ErrUnknown, []int{1, 1}},
+		"the leader cannot be reached": {nodes{{propose: first(cut, full)}}, ErrUnavailable, []int{2}},
+		"a stranger to one":            {nodes{{propose: stranger}, {propose: done}}, nil, []int{1, 1}},
+		"a stranger to all": {nodes{{propose: stranger}, {propose: stranger}},
+			ErrDenied, []int{1, 1}},
+		"a stranger to the only one there": {nodes{{propose: stranger}, {}}, ErrDenied, []int{1, 0}},
+		"lost by one, a stranger to the other": {nodes{
+			{propose: lost}, {propose: does(codes.PermissionDenied, "a reader")},
+		}, ErrUnknown, []int{1, 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster(t, func(t *testing.T, c *Client) {
@@ -113,7 +118,8 @@ func TestGoAway(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond) // allows only one attempt
 		defer cancel()
 		_, err := c.Propose(ctx, set("a"))
-		if !errors.Is(err, ErrUnknown) || !strings.Contains(err.Error(), "connection error: desc") || !strings.Contains(err.Error(), "received prior goaway") {
+		if !errors.Is(err, ErrUnknown) || !strings.Contains(err.Error(), "connection error: desc") ||
+			!strings.Contains(err.Error(), "received prior goaway") {
 			t.Error(err)
 		}
 	}, n)
@@ -178,7 +184,8 @@ func TestWindow(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()
-		if _, err := c.Propose(ctx, set("b")); !errors.Is(err, ErrUnavailable) || !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := c.Propose(ctx, set("b")); !errors.Is(err, ErrUnavailable) ||
+			!errors.Is(err, context.DeadlineExceeded) {
 			t.Error("one more:", err)
 		}
 		close(slow)
@@ -200,14 +207,17 @@ func TestClock(t *testing.T) {
 		calls calls
 		after calls // call counts after one more proposal
 	}{
-		"set back":                     {ahead: -5 * time.Minute, calls: calls{3, 2}, after: calls{4, 2}},
-		"set forward":                  {ahead: 11 * time.Minute, calls: calls{3, 2}, after: calls{4, 2}},
-		"set by less than matters":     {ahead: 9 * time.Minute, calls: calls{2, 1}, after: calls{3, 1}},
-		"ahead for ever":               {then: early, want: ErrUnavailable, calls: calls{3, 2}, after: calls{5, 4}},
-		"stale for ever":               {then: stale, want: ErrUnknown, calls: calls{3, 2}, after: calls{5, 4}},
-		"refused for something else":   {then: does(codes.InvalidArgument, "not a valid entry"), want: ErrUnavailable, calls: calls{2, 1}, after: calls{3, 1}},
-		"lost, then refused for clock": {then: twice(lost, early), want: ErrUnknown, calls: calls{3, 1}, after: calls{5, 3}},
-		"lost, then stale":             {then: twice(lost, stale), want: ErrUnknown, calls: calls{3, 1}, after: calls{5, 3}},
+		"set back":                 {ahead: -5 * time.Minute, calls: calls{3, 2}, after: calls{4, 2}},
+		"set forward":              {ahead: 11 * time.Minute, calls: calls{3, 2}, after: calls{4, 2}},
+		"set by less than matters": {ahead: 9 * time.Minute, calls: calls{2, 1}, after: calls{3, 1}},
+		"ahead for ever":           {then: early, want: ErrUnavailable, calls: calls{3, 2}, after: calls{5, 4}},
+		"stale for ever":           {then: stale, want: ErrUnknown, calls: calls{3, 2}, after: calls{5, 4}},
+		"refused for something else": {then: does(codes.InvalidArgument, "not a valid entry"), want: ErrUnavailable,
+			calls: calls{2, 1}, after: calls{3, 1}},
+		"lost, then refused for clock": {then: twice(lost, early), want: ErrUnknown, calls: calls{3, 1},
+			after: calls{5, 3}},
+		"lost, then stale": {then: twice(lost, stale), want: ErrUnknown, calls: calls{3, 1},
+			after: calls{5, 3}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := &machine{}

@@ -19,11 +19,13 @@ import (
 // without duplicates.
 func TestDiscover(t *testing.T) {
 	n := &node{propose: done, read: &api.ReadResponse{Nodes: []*api.NodeInfo{
-		{Addr: "n0", Status: "active"}, {Addr: "n1", Status: "active"}, {Addr: "n2", Status: "evicted"}, {Addr: "n3", Status: "leaving"}, {Addr: "n4", Status: "down"},
+		{Addr: "n0", Status: "active"}, {Addr: "n1", Status: "active"}, {Addr: "n2", Status: "evicted"},
+		{Addr: "n3", Status: "leaving"}, {Addr: "n4", Status: "down"},
 	}}}
 	cluster(t, func(t *testing.T, c *Client) {
 		for range 2 {
-			if err := c.Discover(t.Context()); err != nil || !slices.Equal(c.addressOrder(), []string{"n0", "n1", "n3"}) {
+			if err := c.Discover(t.Context()); err != nil ||
+				!slices.Equal(c.addressOrder(), []string{"n0", "n1", "n3"}) {
 				t.Errorf("%v, %v", c.addressOrder(), err)
 			}
 		}
@@ -45,7 +47,9 @@ func TestWait(t *testing.T) {
 		_, err := c.Status(t.Context())
 		took(err, ErrUnreachable, 6*time.Second, began)
 		began = time.Now()
-		err = c.Call(t.Context(), true, func(context.Context, grpc.ClientConnInterface) error { return status.Error(codes.Aborted, "not now") })
+		err = c.Call(t.Context(), true, func(context.Context, grpc.ClientConnInterface) error {
+			return status.Error(codes.Aborted, "not now")
+		})
 		took(err, ErrUnavailable, 7*time.Second, began)
 		began = time.Now()
 		calls := 0
@@ -55,7 +59,8 @@ func TestWait(t *testing.T) {
 			}
 			return status.Error(codes.Unavailable, "it broke off")
 		})
-		if d := time.Since(began); !errors.Is(err, ErrUnreachable) || d < time.Minute+c.cfg.RetryTimeout || d > time.Minute+7*time.Second {
+		if d := time.Since(began); !errors.Is(err, ErrUnreachable) || d < time.Minute+c.cfg.RetryTimeout ||
+			d > time.Minute+7*time.Second {
 			t.Errorf("%v after %v", err, d)
 		}
 	}, &node{})

@@ -168,8 +168,9 @@ var (
 	full     = does(codes.ResourceExhausted, coordinator.ErrNoSpace.Error())
 	stranger = does(codes.Unauthenticated, "no such token")
 	early    = does(codes.InvalidArgument, coordinator.ErrClock.Error()+" (5m0s)")
-	cut      = does(codes.Unavailable, `connection error: desc = "transport: Error while dialing: connection refused"`) // the leader is unreachable
-	stale    = refuses(state.ErrStale)
+	// the leader is unreachable
+	cut   = does(codes.Unavailable, `connection error: desc = "transport: Error while dialing: connection refused"`)
+	stale = refuses(state.ErrStale)
 )
 
 func refuses(reason error) answer {

@@ -38,8 +38,8 @@ func isLeaderUnreachable(err error) bool {
 	})
 }
 
-// refusalReasons maps each reason for a refusal to the string that identifies it on the wire, so that
-// the error messages can change without breaking other versions.
+// refusalReasons maps each reason for a refusal to the string that identifies it on the wire, so
+// that the error messages can change without breaking other versions.
 var refusalReasons = map[error]string{
 	namespace.ErrNotFound:   "no such file in the store",
 	namespace.ErrExists:     "the file exists already",

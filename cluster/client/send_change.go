@@ -70,7 +70,8 @@ func checkSize(e state.Entry) error {
 		return err
 	}
 	if len(data) > state.MaxEntry-stampBytes {
-		return fmt.Errorf("%w: its log entry would be %d KB, but the limit is %d KB", ErrTooLarge, len(data)>>10, state.MaxEntry>>10)
+		return fmt.Errorf("%w: its log entry would be %d KB, but the limit is %d KB",
+			ErrTooLarge, len(data)>>10, state.MaxEntry>>10)
 	}
 	return nil
 }
@@ -97,7 +98,9 @@ func (h *Change) Propose(ctx context.Context, e state.Entry) (Outcome, error) {
 }
 
 // Send sends the change using call, trying each node in turn.
-func (h *Change) Send(ctx context.Context, call func(context.Context, grpc.ClientConnInterface, Stamp) (*api.ProposeResponse, error)) (Outcome, error) {
+func (h *Change) Send(
+	ctx context.Context, call func(context.Context, grpc.ClientConnInterface, Stamp) (*api.ProposeResponse, error),
+) (Outcome, error) {
 	o, again, err := h.sendOnce(ctx, call)
 	if again {
 		h.at = 0
@@ -109,7 +112,9 @@ func (h *Change) Send(ctx context.Context, call func(context.Context, grpc.Clien
 // sendOnce sends the change, stamped with the estimated cluster time. retry reports that only the
 // timestamp was rejected. In that case one of the clocks has been changed, and the next attempt
 // fetches the cluster's time again.
-func (h *Change) sendOnce(ctx context.Context, call func(context.Context, grpc.ClientConnInterface, Stamp) (*api.ProposeResponse, error)) (o Outcome, retry bool, err error) {
+func (h *Change) sendOnce(
+	ctx context.Context, call func(context.Context, grpc.ClientConnInterface, Stamp) (*api.ProposeResponse, error),
+) (o Outcome, retry bool, err error) {
 	c, fresh := h.client, h.at == 0
 	if fresh {
 		if h.at, err = c.clusterMicros(ctx); err != nil {
@@ -118,11 +123,12 @@ func (h *Change) sendOnce(ctx context.Context, call func(context.Context, grpc.C
 	}
 	var resp *api.ProposeResponse
 	ahead := false
-	maybe, err := c.callUntilAnswered(ctx, true, false, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
-		resp, err = call(ctx, conn, Stamp{c.id, h.seq, h.at})
-		ahead = isClockAhead(err)
-		return err
-	})
+	maybe, err := c.callUntilAnswered(ctx, true, false,
+		func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
+			resp, err = call(ctx, conn, Stamp{c.id, h.seq, h.at})
+			ahead = isClockAhead(err)
+			return err
+		})
 	maybe = maybe || !fresh
 	if err != nil {
 		if ahead {

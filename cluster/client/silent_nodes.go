@@ -33,13 +33,17 @@ func (c *Client) isLost(addr string, patience time.Duration) bool {
 
 // isCutOff reports whether all nodes have been silent for Config.RetryTimeout.
 func (c *Client) isCutOff() bool {
-	return c.cfg.RetryTimeout > 0 && !slices.ContainsFunc(c.addresses(), func(addr string) bool { return c.pinger.SilentFor(addr) < c.cfg.RetryTimeout })
+	return c.cfg.RetryTimeout > 0 && !slices.ContainsFunc(c.addresses(), func(addr string) bool {
+		return c.pinger.SilentFor(addr) < c.cfg.RetryTimeout
+	})
 }
 
 // withSilenceGuard returns a context for a call that is canceled if the node stops responding. An
 // unbounded call that has already been sent gets a longer timeout, which grows with each attempt.
 // Its data may saturate a slow link and delay pings, and restarting it is expensive.
-func (c *Client) withSilenceGuard(ctx context.Context, addr string, t *callProgress, unbounded bool, silentCalls int) (context.Context, func()) {
+func (c *Client) withSilenceGuard(
+	ctx context.Context, addr string, t *callProgress, unbounded bool, silentCalls int,
+) (context.Context, func()) {
 	if len(c.addresses()) < 2 {
 		return ctx, func() {}
 	}

@@ -16,21 +16,25 @@ func overlapReason(own JobFiles, other string, theirs JobFiles) string {
 	for _, path := range own.Writes {
 		for _, their := range theirs.Writes {
 			if isSameOrInside(path, their) {
-				return fmt.Sprintf("both jobs write to '%s'; choose another file, or combine the jobs with UNION ALL", longerPath(path, their))
+				return fmt.Sprintf("both jobs write to '%s'; choose another file, or combine the jobs with UNION ALL",
+					longerPath(path, their))
 			}
 		}
 	}
 	for _, path := range own.Follows {
 		for _, table := range theirs.Replaces {
 			if isFollowed(path, table) {
-				return fmt.Sprintf("'%s' is rewritten by job %s on every change, so FOLLOW would count all of its rows each time; use JOIN to read its current contents, or move the second AGGREGATE into job %[2]s", table, other)
+				return fmt.Sprintf("'%s' is rewritten by job %s on every change, so FOLLOW would count all of its "+
+					"rows each time; use JOIN to read its current contents, "+
+					"or move the second AGGREGATE into job %[2]s", table, other)
 			}
 		}
 	}
 	for _, table := range own.Replaces {
 		for _, path := range theirs.Follows {
 			if isFollowed(path, table) {
-				return fmt.Sprintf("'%s' would be rewritten on every change, so job %s, which follows it, would count all of its rows each time; choose another file", table, other)
+				return fmt.Sprintf("'%s' would be rewritten on every change, so job %s, which follows it, "+
+					"would count all of its rows each time; choose another file", table, other)
 			}
 		}
 	}
@@ -40,7 +44,8 @@ func overlapReason(own JobFiles, other string, theirs JobFiles) string {
 // isSameOrInside reports whether two targets are the same file, or one is a directory that contains
 // the other.
 func isSameOrInside(a, b string) bool {
-	return a == b || strings.HasSuffix(a, "/") && strings.HasPrefix(b, a) || strings.HasSuffix(b, "/") && strings.HasPrefix(a, b)
+	return a == b || strings.HasSuffix(a, "/") && strings.HasPrefix(b, a) ||
+		strings.HasSuffix(b, "/") && strings.HasPrefix(a, b)
 }
 
 func longerPath(a, b string) string {
@@ -61,7 +66,9 @@ func isFollowed(path, target string) bool {
 
 // findOverlap returns the first job that conflicts with spec, and the reason. If spec replaces the
 // job before, conflicts that before already had are ignored.
-func (s *Supervisor) findOverlap(now *state.State, spec state.ContinuousJobSpec, before *state.ContinuousJob) (other, reason string) {
+func (s *Supervisor) findOverlap(
+	now *state.State, spec state.ContinuousJobSpec, before *state.ContinuousJob,
+) (other, reason string) {
 	if s.cfg.ParseFiles == nil {
 		return "", ""
 	}
@@ -74,7 +81,8 @@ func (s *Supervisor) findOverlap(now *state.State, spec state.ContinuousJobSpec,
 			continue
 		}
 		theirs := s.cfg.ParseFiles(job.Spec.Text, job.Spec.Params)
-		if why := overlapReason(own, job.Spec.Name, theirs); why != "" && overlapReason(had, job.Spec.Name, theirs) == "" {
+		if why := overlapReason(own, job.Spec.Name, theirs); why != "" &&
+			overlapReason(had, job.Spec.Name, theirs) == "" {
 			return job.Spec.Name, why
 		}
 	}

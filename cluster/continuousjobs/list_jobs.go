@@ -130,8 +130,10 @@ const (
 // jobInfo converts a job from the replicated state to its API form, without its parameters.
 func jobInfo(s *state.State, job *state.ContinuousJob) *api.StreamInfo {
 	m := &api.StreamInfo{
-		Id: job.ID, Name: job.Spec.Name, Status: statusRunning, User: job.Spec.User, Text: job.Spec.Text, CreatedMicros: job.Created,
-		Drains: job.Wanted == state.Drain, Failures: int64(job.ConsecutiveFailures()), FailedMicros: job.Failed, Reason: job.Reason,
+		Id: job.ID, Name: job.Spec.Name, Status: statusRunning, User: job.Spec.User, Text: job.Spec.Text,
+		CreatedMicros: job.Created,
+		Drains:        job.Wanted == state.Drain, Failures: int64(job.ConsecutiveFailures()), FailedMicros: job.Failed,
+		Reason: job.Reason,
 	}
 	if job.Last != (state.Holder{}) {
 		m.FailedDriver = report.NodeName(s, job.Last.Node)
@@ -190,9 +192,12 @@ func (s *Supervisor) localProgress() []*api.StreamInfo {
 			continue
 		}
 		p := &api.StreamProgress{
-			Epoch: t.Last.Epoch, LagBytes: t.Last.LagBytes, LagMicros: t.Last.LagTime.Microseconds(), StateBytes: t.Last.StateBytes, Read: t.Last.Read, Used: t.Last.Used,
-			Filtered: t.Last.Filtered, Late: t.Last.Late, Skipped: t.Last.Skipped, Files: int64(t.Last.Files), Wait: report.Shorten(t.Last.WaitReason), ToldMicros: t.ReportedAt.UnixMicro(),
-			Untimed: t.Last.Untimed, Ahead: t.Last.FutureRows, RecentRead: t.Last.RecentRead, RecentLate: t.Last.RecentLate,
+			Epoch: t.Last.Epoch, LagBytes: t.Last.LagBytes, LagMicros: t.Last.LagTime.Microseconds(),
+			StateBytes: t.Last.StateBytes, Read: t.Last.Read, Used: t.Last.Used,
+			Filtered: t.Last.Filtered, Late: t.Last.Late, Skipped: t.Last.Skipped, Files: int64(t.Last.Files),
+			Wait: report.Shorten(t.Last.WaitReason), ToldMicros: t.ReportedAt.UnixMicro(),
+			Untimed: t.Last.Untimed, Ahead: t.Last.FutureRows, RecentRead: t.Last.RecentRead,
+			RecentLate: t.Last.RecentLate,
 		}
 		if t.Last.FutureRows > 0 {
 			p.FurthestMicros = t.Last.LatestFuture.UnixMicro()

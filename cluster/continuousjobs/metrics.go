@@ -9,10 +9,17 @@ var loopGauges = []struct {
 	name, help string
 	of         func(Status) float64
 }{
-	{"epoch", "Number of epochs committed by a continuous job on this node.", func(s Status) float64 { return float64(s.Epoch) }},
-	{"lag_bytes", "Input bytes not yet read by a continuous job on this node.", func(s Status) float64 { return float64(s.LagBytes) }},
-	{"lag_seconds", "Time by which a continuous job on this node lags behind its input.", func(s Status) float64 { return s.LagTime.Seconds() }},
-	{"state_bytes", "Size of the state of a continuous job on this node.", func(s Status) float64 { return float64(s.StateBytes) }},
+	{"epoch", "Number of epochs committed by a continuous job on this node.", func(s Status) float64 {
+		return float64(s.Epoch)
+	}},
+	{"lag_bytes", "Input bytes not yet read by a continuous job on this node.", func(s Status) float64 {
+		return float64(s.LagBytes)
+	}},
+	{"lag_seconds", "Time by which a continuous job on this node lags behind its input.",
+		func(s Status) float64 { return s.LagTime.Seconds() }},
+	{"state_bytes", "Size of the state of a continuous job on this node.", func(s Status) float64 {
+		return float64(s.StateBytes)
+	}},
 }
 
 // loopCounters are the per-job row counters.
@@ -20,13 +27,22 @@ var loopCounters = []struct {
 	name, help string
 	of         func(Status) int64
 }{
-	{"read", "Rows read by a continuous job on this node, including used, filtered, late, untimed and skipped rows.", func(s Status) int64 { return s.Read }},
-	{"used", "Rows that contributed to the results of a continuous job on this node.", func(s Status) int64 { return s.Used }},
-	{"filtered", "Rows dropped by the filters of a continuous job on this node.", func(s Status) int64 { return s.Filtered }},
-	{"late", "Rows that reached a continuous job on this node after their windows had closed.", func(s Status) int64 { return s.Late }},
-	{"untimed", "Rows that a continuous job on this node could not assign to a window because they have no timestamp.", func(s Status) int64 { return s.Untimed }},
-	{"ahead", "Rows read by a continuous job on this node whose timestamps are too far in the future to advance the watermark.", func(s Status) int64 { return s.FutureRows }},
-	{"skipped", "Rows that a continuous job on this node skipped because it could not read them.", func(s Status) int64 { return s.Skipped }},
+	{"read", "Rows read by a continuous job on this node, including used, filtered, late, untimed and skipped rows.",
+		func(s Status) int64 { return s.Read }},
+	{"used", "Rows that contributed to the results of a continuous job on this node.",
+		func(s Status) int64 { return s.Used }},
+	{"filtered", "Rows dropped by the filters of a continuous job on this node.",
+		func(s Status) int64 { return s.Filtered }},
+	{"late", "Rows that reached a continuous job on this node after their windows had closed.",
+		func(s Status) int64 { return s.Late }},
+	{"untimed", "Rows that a continuous job on this node could not assign to a window because they have no timestamp.",
+		func(s Status) int64 { return s.Untimed }},
+	{
+		"ahead", "Rows read by a continuous job on this node whose timestamps are too far in the future to advance " +
+			"the watermark.", func(s Status) int64 { return s.FutureRows },
+	},
+	{"skipped", "Rows that a continuous job on this node skipped because it could not read them.",
+		func(s Status) int64 { return s.Skipped }},
 }
 
 // WriteMetrics writes the metrics for continuous jobs: job and failure counts from the replicated
@@ -64,10 +80,14 @@ func (s *Supervisor) WriteMetrics(p *exposition.Page) {
 		p.Gauges("rainsql_stream_"+g.name, g.help, "job", samples(g.of, always))
 	}
 	p.Gauges(
-		"rainsql_stream_watermark_seconds", "Watermark of a continuous job on this node, in seconds since the Unix epoch.", "job",
-		samples(func(s Status) float64 { return float64(s.Watermark.UnixMicro()) / 1e6 }, func(s Status) bool { return !s.Watermark.IsZero() }),
+		"rainsql_stream_watermark_seconds",
+		"Watermark of a continuous job on this node, in seconds since the Unix epoch.", "job",
+		samples(func(s Status) float64 {
+			return float64(s.Watermark.UnixMicro()) / 1e6
+		}, func(s Status) bool { return !s.Watermark.IsZero() }),
 	)
 	for _, c := range loopCounters {
-		p.Counters("rainsql_stream_rows_"+c.name+"_total", c.help, "job", samples(func(s Status) float64 { return float64(c.of(s)) }, always))
+		p.Counters("rainsql_stream_rows_"+c.name+"_total", c.help, "job",
+			samples(func(s Status) float64 { return float64(c.of(s)) }, always))
 	}
 }

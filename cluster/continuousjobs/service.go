@@ -39,7 +39,8 @@ func (s *Service) Create(ctx context.Context, req *api.CreateStreamRequest) (*ap
 		return nil, err
 	}
 	spec := state.ContinuousJobSpec{
-		Name: req.GetName(), User: s.UserName(ctx), Text: req.GetText(), Params: req.GetParams(), Settings: req.GetSettings(),
+		Name: req.GetName(), User: s.UserName(ctx), Text: req.GetText(), Params: req.GetParams(),
+		Settings: req.GetSettings(),
 		Programs: !req.GetWithoutAdmin() && s.RequireRole(ctx, identity.Admin) == nil,
 	}
 	if len(req.GetKey()) != len(state.ID{}) {
@@ -51,7 +52,9 @@ func (s *Service) Create(ctx context.Context, req *api.CreateStreamRequest) (*ap
 	if err := s.checkCreatorMayRun(spec); err != nil {
 		return nil, err
 	}
-	e, now, refused, err := s.admitJob(ctx, state.Entry{Kind: state.StreamCreate, Key: state.ID(req.GetKey()), Spec: spec}, req.GetReplace())
+	e, now, refused, err := s.admitJob(ctx, state.Entry{
+		Kind: state.StreamCreate, Key: state.ID(req.GetKey()), Spec: spec,
+	}, req.GetReplace())
 	if err != nil {
 		return nil, err
 	}
@@ -61,14 +64,16 @@ func (s *Service) Create(ctx context.Context, req *api.CreateStreamRequest) (*ap
 		resp.Job = fullJobInfo(now, job)
 	}
 	if refused != nil {
-		same := known && job.Spec.Text == spec.Text && maps.Equal(job.Spec.Params, spec.Params) && maps.Equal(job.Spec.Settings, spec.Settings)
+		same := known && job.Spec.Text == spec.Text && maps.Equal(job.Spec.Params, spec.Params) &&
+			maps.Equal(job.Spec.Settings, spec.Settings)
 		resp.Existed = errors.Is(refused, state.ErrJobName)
 		if !(resp.Existed && req.GetSame() && same) {
 			resp.Refusal = client.EncodeRefusal(refused)
 		}
 		return resp, nil
 	}
-	s.Audit(ctx, map[bool]string{false: "create job", true: "replace job"}[e.Stream != 0], zap.String("name", spec.Name))
+	s.Audit(ctx, map[bool]string{false: "create job", true: "replace job"}[e.Stream != 0],
+		zap.String("name", spec.Name))
 	return resp, nil
 }
 
@@ -96,7 +101,9 @@ const maxComparisons = 10
 // existing job with that name. It rejects a job whose files conflict with those of another job. If
 // another job changes after the conflict check, the state machine rejects the entry and admitJob
 // repeats the check.
-func (s *Service) admitJob(ctx context.Context, create state.Entry, replace bool) (e state.Entry, now *state.State, refused, err error) {
+func (s *Service) admitJob(
+	ctx context.Context, create state.Entry, replace bool,
+) (e state.Entry, now *state.State, refused, err error) {
 	cfg := s.Supervisor.cfg
 	for try := 1; ; try++ {
 		e = create
@@ -113,7 +120,9 @@ func (s *Service) admitJob(ctx context.Context, create state.Entry, replace bool
 		}
 		if !known || e.Stream != 0 { // otherwise the name is taken, possibly by an earlier try of this request
 			if other, why := s.Supervisor.findOverlap(before, e.Spec, job); why != "" {
-				return e, before, &state.Refusal{Reason: fmt.Errorf("conflicts with job %s", other), Name: e.Spec.Name, Detail: why}, nil
+				return e, before, &state.Refusal{
+					Reason: fmt.Errorf("conflicts with job %s", other), Name: e.Spec.Name, Detail: why,
+				}, nil
 			}
 			if cfg.ParseFiles != nil && s.unsupportedReason(ctx, state.StreamAdmit) == "" {
 				e.Kind, e.Since = state.StreamAdmit, before.Index()
@@ -147,10 +156,13 @@ func (s *Service) unsupportedReason(ctx context.Context, kind state.Kind) string
 			cancel()
 		}
 		if err != nil {
-			return fmt.Sprintf("cannot check that all servers support this feature because node %s is not responding: %s", n.Name, status.Convert(err).Message())
+			return fmt.Sprintf("cannot check that all servers support this feature because node %s is not "+
+				"responding: %s", n.Name, status.Convert(err).Message())
 		}
-		if kind == state.StreamCreate && !resp.GetStreams() || kind != state.StreamCreate && state.Kind(resp.GetEntries()) < kind {
-			return fmt.Sprintf("node %s runs rainsql %s, which does not support this feature; upgrade it to the same version as the other nodes", n.Name, resp.GetVersion())
+		if kind == state.StreamCreate && !resp.GetStreams() ||
+			kind != state.StreamCreate && state.Kind(resp.GetEntries()) < kind {
+			return fmt.Sprintf("node %s runs rainsql %s, which does not support this feature; "+
+				"upgrade it to the same version as the other nodes", n.Name, resp.GetVersion())
 		}
 	}
 	return ""
@@ -168,7 +180,9 @@ func (s *Service) Control(ctx context.Context, req *api.ControlStreamRequest) (*
 	}
 	job, ok := now.ContinuousJob(req.GetId())
 	if !ok {
-		return &api.ControlStreamResponse{Refusal: client.EncodeRefusal(&state.Refusal{Reason: state.ErrNoJob, Name: fmt.Sprint(req.GetId())})}, nil
+		return &api.ControlStreamResponse{
+			Refusal: client.EncodeRefusal(&state.Refusal{Reason: state.ErrNoJob, Name: fmt.Sprint(req.GetId())}),
+		}, nil
 	}
 	e := state.Entry{Kind: state.StreamWant, Stream: job.ID}
 	switch req.GetAction() {

@@ -232,7 +232,8 @@ func (l *loop) run() {
 	if l.ctx.Err() != nil {
 		return
 	}
-	log := l.s.cfg.Logger.With(zap.Uint64("job", l.job.ID), zap.String("name", l.job.Spec.Name), zap.Uint64("term", l.job.Term))
+	log := l.s.cfg.Logger.With(zap.Uint64("job", l.job.ID), zap.String("name", l.job.Spec.Name),
+		zap.Uint64("term", l.job.Term))
 	log.Info("continuous job started")
 	err := l.runRecovered(log)
 	if l.ctx.Err() != nil {
@@ -265,8 +266,11 @@ func (l *loop) runRecovered(log *zap.Logger) (err error) {
 	}()
 	spec, cfg := l.job.Spec, l.s.cfg
 	return cfg.RunLoop(l.ctx, Job{
-		ID: l.job.ID, Name: spec.Name, Text: spec.Text, Params: spec.Params, Settings: spec.Settings, Folder: state.ContinuousJobFolder(l.job.ID), Drain: l.drain,
-		Store: cfg.Store, RunQuery: cfg.RunQuery(l.job.ID), CountSlots: func() int { return countSlots(cfg.Log.State()) },
+		ID: l.job.ID, Name: spec.Name, Text: spec.Text, Params: spec.Params, Settings: spec.Settings,
+		Folder: state.ContinuousJobFolder(l.job.ID), Drain: l.drain,
+		Store: cfg.Store, RunQuery: cfg.RunQuery(l.job.ID), CountSlots: func() int {
+			return countSlots(cfg.Log.State())
+		},
 		NewFileWatcher: func() func(context.Context) error { return newFileWatcher(cfg.Log) },
 	}, l.setStatus)
 }

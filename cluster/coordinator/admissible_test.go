@@ -16,7 +16,9 @@ func TestAdmissible(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		now := time.Now().UnixMicro()
 		of := func(client uint64, at int64) state.Entry {
-			return state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Create, Name: "a", Client: client, Time: at}}
+			return state.Entry{
+				Kind: state.Files, Files: namespace.Entry{Kind: namespace.Create, Name: "a", Client: client, Time: at},
+			}
 		}
 		batch := func(parts ...state.Entry) state.Entry { return state.Entry{Kind: state.Batch, Batch: parts} }
 		c := &Coordinator{machine: newMachine(nil, nil, nil)}
@@ -77,8 +79,16 @@ func TestFullDisk(t *testing.T) {
 		{state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Remove}}, nil},
 		{state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.LeaseOpen}}, ErrNoSpace},
 		{state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.LeaseClose}}, nil},
-		{state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Commit, List: list(namespace.Remove, namespace.Remove)}}, nil},
-		{state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Commit, List: list(namespace.Remove, namespace.Create)}}, ErrNoSpace},
+		{state.Entry{
+			Kind: state.Files, Files: namespace.Entry{
+				Kind: namespace.Commit, List: list(namespace.Remove, namespace.Remove),
+			},
+		}, nil},
+		{state.Entry{
+			Kind: state.Files, Files: namespace.Entry{
+				Kind: namespace.Commit, List: list(namespace.Remove, namespace.Create),
+			},
+		}, ErrNoSpace},
 		{state.Entry{Kind: state.JobSubmit}, ErrNoSpace},
 		{state.Entry{Kind: state.JobEnd}, nil},
 	} {

@@ -25,7 +25,8 @@ func (stuck) Restore(io.ReadCloser) error         { return errors.ErrUnsupported
 func TestAnswerEnds(t *testing.T) {
 	conf := raft.DefaultConfig()
 	conf.LocalID, conf.LogOutput = "a", io.Discard
-	conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = 50*time.Millisecond, 50*time.Millisecond, 50*time.Millisecond
+	conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = 50*time.Millisecond, 50*time.Millisecond,
+		50*time.Millisecond
 	store := raft.NewInmemStore()
 	addr, transport := raft.NewInmemTransport("")
 	machine := stuck{entered: make(chan struct{}, 2), leave: make(chan struct{})}
@@ -33,7 +34,8 @@ func TestAnswerEnds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := r.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: "a", Address: addr}}}).Error(); err != nil {
+	if err := r.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: "a", Address: addr}}}).
+		Error(); err != nil {
 		t.Fatal(err)
 	}
 	<-r.LeaderCh()

@@ -100,10 +100,13 @@ func TestChangedEntry(t *testing.T) {
 		first, err := s.Log.FirstIndex()
 		last, err2 := s.Log.LastIndex()
 		if err := errors.Join(err, err2); err != nil || first != test.first || last != test.last {
-			t.Errorf("entry %d is changed, a snapshot is of %d: the log has %d to %d (%v), not %d to %d", test.damaged, test.snapshot, first, last, err, test.first, test.last)
+			t.Errorf("entry %d is changed, a snapshot is of %d: the log has %d to %d (%v), not %d to %d",
+				test.damaged, test.snapshot, first, last, err, test.first, test.last)
 		}
-		if isLost := test.damaged > test.snapshot; (s.Damage != nil) != isLost || isLost && s.Damage.Entry != test.damaged {
-			t.Errorf("entry %d is changed, a snapshot is of %d: the damage is %v", test.damaged, test.snapshot, s.Damage)
+		if isLost := test.damaged > test.snapshot; (s.Damage != nil) != isLost ||
+			isLost && s.Damage.Entry != test.damaged {
+			t.Errorf("entry %d is changed, a snapshot is of %d: the damage is %v",
+				test.damaged, test.snapshot, s.Damage)
 		}
 		closeStores(t, s)
 	}
@@ -120,7 +123,8 @@ func TestEarlierLog(t *testing.T) {
 	}
 	terms := []uint64{1, 1 << 10, 1 << 33, 1 << 40}
 	for i, term := range terms {
-		err = errors.Join(err, db.StoreLog(&raft.Log{Index: uint64(i) + 1, Term: term, Data: []byte("x")}), db.SetUint64(fmt.Append(nil, "term", i), term))
+		err = errors.Join(err, db.StoreLog(&raft.Log{Index: uint64(i) + 1, Term: term, Data: []byte("x")}),
+			db.SetUint64(fmt.Append(nil, "term", i), term))
 	}
 	if err = errors.Join(err, db.Set([]byte("LastVoteCand"), []byte("c0ffee@10.0.0.1:7400")), db.Close()); err != nil {
 		t.Fatal(err)
@@ -172,7 +176,8 @@ func TestEarlierVersionReadsTerm(t *testing.T) {
 func TestChangedVote(t *testing.T) {
 	dir := t.TempDir()
 	s := openStores(t, dir)
-	if err := errors.Join(s.Stable.SetUint64([]byte(currentTerm), 'A'<<8|'B'), s.Stable.Set([]byte("LastVoteCand"), []byte("server-a"))); err != nil {
+	if err := errors.Join(s.Stable.SetUint64([]byte(currentTerm), 'A'<<8|'B'),
+		s.Stable.Set([]byte("LastVoteCand"), []byte("server-a"))); err != nil {
 		t.Fatal(err)
 	}
 	closeStores(t, s)
@@ -214,7 +219,8 @@ func TestChangedBytes(t *testing.T) {
 	dir := t.TempDir()
 	s := openStores(t, dir)
 	storeEntries(t, s, 1, 300)
-	if err := errors.Join(s.Stable.SetUint64([]byte(currentTerm), 7), s.Stable.Set([]byte("LastVoteCand"), []byte("server-a"))); err != nil {
+	if err := errors.Join(s.Stable.SetUint64([]byte(currentTerm), 7),
+		s.Stable.Set([]byte("LastVoteCand"), []byte("server-a"))); err != nil {
 		t.Fatal(err)
 	}
 	id := storeSnapshot(t, s, 200)
@@ -227,7 +233,8 @@ func TestChangedBytes(t *testing.T) {
 	outcomes := map[string]int{}
 	for range 150 {
 		dir := t.TempDir() // bbolt keeps its file lock after a panic
-		if err := os.CopyFS(filepath.Join(dir, "snapshots", id), os.DirFS(filepath.Join(filepath.Dir(s.Snapshots.(checkedSnapshots).dir), "snapshots", id))); err != nil {
+		if err := os.CopyFS(filepath.Join(dir, "snapshots", id),
+			os.DirFS(filepath.Join(filepath.Dir(s.Snapshots.(checkedSnapshots).dir), "snapshots", id))); err != nil {
 			t.Fatal(err)
 		}
 		data := bytes.Clone(whole)

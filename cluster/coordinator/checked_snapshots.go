@@ -31,7 +31,9 @@ const (
 )
 
 // Create implements raft.SnapshotStore.
-func (s checkedSnapshots) Create(version raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
+func (s checkedSnapshots) Create(
+	version raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport,
+) (raft.SnapshotSink, error) {
 	sink, err := s.SnapshotStore.Create(version, index, term, conf, confIndex, trans)
 	if err != nil {
 		return nil, err
@@ -90,7 +92,8 @@ func (s checkedSnapshots) List() ([]*raft.SnapshotMeta, error) {
 		if !ok {
 			continue
 		}
-		if m := sound[e.Name()]; m != nil && s.checkMeta(e.Name()) == nil && m.Index == meta.Index && m.Term == meta.Term {
+		if m := sound[e.Name()]; m != nil && s.checkMeta(e.Name()) == nil && m.Index == meta.Index &&
+			m.Term == meta.Term {
 			meta = m
 		}
 		all = append(all, meta)
@@ -118,7 +121,9 @@ func parseSnapshotName(name string) (*raft.SnapshotMeta, bool) {
 	}
 	term, err := strconv.ParseUint(parts[0], 10, 64)
 	index, err2 := strconv.ParseUint(parts[1], 10, 64)
-	return &raft.SnapshotMeta{Version: raft.SnapshotVersionMax, ID: name, Index: index, Term: term}, err == nil && err2 == nil
+	return &raft.SnapshotMeta{
+		Version: raft.SnapshotVersionMax, ID: name, Index: index, Term: term,
+	}, err == nil && err2 == nil
 }
 
 // Open implements raft.SnapshotStore.
@@ -127,7 +132,8 @@ func (s checkedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, er
 		return nil, nil, err
 	}
 	meta, r, err := s.SnapshotStore.Open(id)
-	if named, ok := parseSnapshotName(id); err == nil && ok && (meta.ID != id || meta.Index != named.Index || meta.Term != named.Term) {
+	if named, ok := parseSnapshotName(id); err == nil && ok &&
+		(meta.ID != id || meta.Index != named.Index || meta.Term != named.Term) {
 		return nil, nil, errors.Join(fmt.Errorf("%s of snapshot %s: %w", snapshotMeta, id, errChecksum), r.Close())
 	}
 	return meta, r, err

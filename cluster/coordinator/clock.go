@@ -53,7 +53,8 @@ func (c *Coordinator) correctClock() {
 		return // too few responses to determine which clock is wrong
 	}
 	if was := c.clock.set(c.cfg.Now(), by); by != 0 && was == 0 {
-		c.cfg.Logger.Error("this node's clock is wrong; using the time of the majority of voters while this node is the leader", zap.Duration("they_are_ahead_by", by))
+		c.cfg.Logger.Error("this node's clock is wrong; using the time of the majority of voters while this node is "+
+			"the leader", zap.Duration("they_are_ahead_by", by))
 	}
 }
 
@@ -97,7 +98,8 @@ func (c *Coordinator) fetchClockOffset(ctx context.Context, addr string, offset 
 	}
 }
 
-// medianCorrection returns the time to add to this node's clock: the median of all offsets, or 0 if that is within ClockSlack.
+// medianCorrection returns the time to add to this node's clock: the median of all offsets, or 0 if
+// that is within ClockSlack.
 func medianCorrection(offsets []time.Duration) time.Duration {
 	slices.Sort(offsets)
 	// With an even number of offsets, use the middle one that is closer to 0, because only a

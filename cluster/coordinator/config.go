@@ -72,7 +72,10 @@ func (t Timing) withDefaults() Timing {
 	for _, d := range []struct {
 		to  *time.Duration
 		def time.Duration
-	}{{&t.Heartbeat, time.Second}, {&t.Write, 4 * time.Second}, {&t.Tick, 500 * time.Millisecond}, {&t.RPC, 5 * time.Second}} {
+	}{
+		{&t.Heartbeat, time.Second}, {&t.Write, 4 * time.Second}, {&t.Tick, 500 * time.Millisecond},
+		{&t.RPC, 5 * time.Second},
+	} {
 		if *d.to <= 0 {
 			*d.to = d.def
 		}

@@ -28,7 +28,9 @@ type confirmingTransport struct {
 }
 
 // AppendEntries implements raft.Transport.
-func (t *confirmingTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (t *confirmingTransport) AppendEntries(
+	id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
+) error {
 	// Limit the size of the call, because 64 large entries would not arrive within one timeout.
 	// Raft treats only args.Entries as sent, and sends the rest in the next call.
 	args.Entries = args.Entries[:entriesWithinLimit(args.Entries)]
@@ -44,7 +46,10 @@ func (t *confirmingTransport) AppendEntries(id raft.ServerID, target raft.Server
 }
 
 // InstallSnapshot implements raft.Transport.
-func (t *confirmingTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+func (t *confirmingTransport) InstallSnapshot(
+	id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse,
+	data io.Reader,
+) error {
 	err := t.NetworkTransport.InstallSnapshot(id, target, args, resp, data)
 	if err != nil {
 		t.waitForHeartbeatAnswer(id, args.Term)
@@ -134,7 +139,9 @@ func (t *confirmingTransport) lastAccepted(id raft.ServerID, term uint64) time.T
 
 // hasMajoritySince reports whether a majority of voters, including self, accepted this node as the
 // leader of term in response to calls that started at or after the given time.
-func (t *confirmingTransport) hasMajoritySince(self raft.ServerID, term uint64, at time.Time, servers []raft.Server) bool {
+func (t *confirmingTransport) hasMajoritySince(
+	self raft.ServerID, term uint64, at time.Time, servers []raft.Server,
+) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	voters, votes := 0, 0

@@ -60,7 +60,11 @@ func Open(cfg Config) (*Coordinator, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	c := &Coordinator{cfg: cfg, opened: time.Now(), reads: batchqueue.NewQueue[chan error](), wake: make(chan struct{}, 1), notifyRequest: make(chan struct{}, 1), inFlight: semaphore.NewWeighted(maxInFlightBytes), raftEnded: make(chan struct{}), checksums: stateChecksums{wake: make(chan struct{}, 1)}}
+	c := &Coordinator{
+		cfg: cfg, opened: time.Now(), reads: batchqueue.NewQueue[chan error](), wake: make(chan struct{}, 1),
+		notifyRequest: make(chan struct{}, 1), inFlight: semaphore.NewWeighted(maxInFlightBytes),
+		raftEnded: make(chan struct{}), checksums: stateChecksums{wake: make(chan struct{}, 1)},
+	}
 	c.clock.set(cfg.Now(), 0)
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.watchdog = newWatchdog(cfg.Timing.Write, c.releaseReserve, cfg.OnFatal)
@@ -75,10 +79,12 @@ func Open(cfg Config) (*Coordinator, error) {
 	rc.Logger = logger
 	var err error
 	snaps := &snapshotStore{SnapshotStore: cfg.Stores.Snapshots, log: cfg.Stores.Log}
-	c.raft, err = startRaft(rc, c.machine, watchedLog{cfg.Stores.Log, c.watchdog, snaps.lastDeletable}, watchedStable{cfg.Stores.Stable, c.watchdog}, snaps, c.transport)
+	c.raft, err = startRaft(rc, c.machine, watchedLog{cfg.Stores.Log, c.watchdog, snaps.lastDeletable},
+		watchedStable{cfg.Stores.Stable, c.watchdog}, snaps, c.transport)
 	if err != nil {
 		c.watchdog.releaseWriters()
-		return nil, errors.Join(fmt.Errorf("starting the coordinator: %w", err), c.transport.Close(), cfg.Stores.Close())
+		return nil, errors.Join(fmt.Errorf("starting the coordinator: %w", err), c.transport.Close(),
+			cfg.Stores.Close())
 	}
 	snaps.markStarted(loadedIndex(c.raft), cfg.Stores.DropSnapshot, cfg.Logger)
 	c.lastAtOpen = c.raft.LastIndex()
@@ -219,7 +225,8 @@ func freesSpace(e state.Entry) bool {
 		parts = []namespace.Entry{e.Files}
 	}
 	for _, p := range parts {
-		if p.Kind != namespace.Remove && p.Kind != namespace.LeaseClose { // closing a lease turns its uncommitted blocks into garbage
+		// closing a lease turns its uncommitted blocks into garbage
+		if p.Kind != namespace.Remove && p.Kind != namespace.LeaseClose {
 			return false
 		}
 	}
@@ -258,7 +265,8 @@ func (c *Coordinator) apply(ctx context.Context, data []byte) (state.Result, uin
 // the Error method reads that channel.
 func (c *Coordinator) awaitInBackground(f raft.Future) <-chan error {
 	if v := reflect.ValueOf(f); v.Kind() == reflect.Pointer && v.Elem().Kind() == reflect.Struct {
-		if end := v.Elem().FieldByName("ShutdownCh"); end.CanSet() && end.Type() == reflect.TypeFor[chan struct{}]() && end.IsNil() {
+		if end := v.Elem().FieldByName("ShutdownCh"); end.CanSet() &&
+			end.Type() == reflect.TypeFor[chan struct{}]() && end.IsNil() {
 			end.Set(reflect.ValueOf(c.raftEnded))
 		}
 	}
@@ -341,7 +349,8 @@ func (c *Coordinator) notLeaderError() error {
 	}
 	why := ""
 	if voters > 0 {
-		why = fmt.Sprintf("; an election needs %d of %d voters, and this node can reach %d", voters/2+1, voters, reached)
+		why = fmt.Sprintf("; an election needs %d of %d voters, and this node can reach %d",
+			voters/2+1, voters, reached)
 	}
 	return &NotLeaderError{Why: why}
 }
@@ -457,12 +466,15 @@ type Info struct {
 // Info returns the coordinator's Raft status.
 func (c *Coordinator) Info() Info {
 	info := Info{
-		Term: c.raft.CurrentTerm(), LastIndex: c.raft.LastIndex(), Commit: c.raft.CommitIndex(), Applied: c.machine.current().Index(),
-		Voters: map[state.ID]bool{},
+		Term: c.raft.CurrentTerm(), LastIndex: c.raft.LastIndex(), Commit: c.raft.CommitIndex(),
+		Applied: c.machine.current().Index(),
+		Voters:  map[state.ID]bool{},
 	}
 	info.Leader, _ = c.Leader()
 	role := c.raft.State()
-	info.State = map[raft.RaftState]string{raft.Leader: "leader", raft.Follower: "follower", raft.Candidate: "candidate", raft.Shutdown: "shutdown"}[role]
+	info.State = map[raft.RaftState]string{
+		raft.Leader: "leader", raft.Follower: "follower", raft.Candidate: "candidate", raft.Shutdown: "shutdown",
+	}[role]
 	if role != raft.Leader {
 		info.LastContact = time.Since(c.raft.LastContact())
 	}

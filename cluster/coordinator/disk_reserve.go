@@ -16,7 +16,8 @@ func (c *Coordinator) releaseReserve() bool {
 	if given {
 		c.canYield.Store(c.started.Load() && len(c.Info().Voters) > 1) // an estimate until markFullDisks runs
 		c.diskFull.Store(true)
-		c.cfg.Logger.Error("the disk is full, and the reserve for the coordinator's log has been released; remove files or free up disk space")
+		c.cfg.Logger.Error("the disk is full, and the reserve for the coordinator's log has been released; " +
+			"remove files or free up disk space")
 		c.WakeLeader() // hand over leadership
 	}
 	return given

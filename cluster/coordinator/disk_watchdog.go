@@ -27,7 +27,9 @@ type diskWatchdog struct {
 }
 
 func newWatchdog(limit time.Duration, makeRoom func() bool, fatal func(error)) *diskWatchdog {
-	return &diskWatchdog{limit: limit, fatal: fatal, freeSpace: makeRoom, failed: make(chan struct{}), released: make(chan struct{})}
+	return &diskWatchdog{
+		limit: limit, fatal: fatal, freeSpace: makeRoom, failed: make(chan struct{}), released: make(chan struct{}),
+	}
 }
 
 // releaseWriters unblocks waiting writers. Call it only when they can no longer acknowledge
@@ -87,7 +89,8 @@ func (w *diskWatchdog) write(operation string, do func() error) error {
 		err = w.writeWithinLimit(operation, do)
 	}
 	if err != nil && !w.hasFailed() {
-		w.fail(fmt.Errorf("writing the coordinator's %s failed after %v: %w", operation, time.Since(began).Round(time.Millisecond), err))
+		w.fail(fmt.Errorf("writing the coordinator's %s failed after %v: %w",
+			operation, time.Since(began).Round(time.Millisecond), err))
 	}
 	if w.hasFailed() {
 		<-w.released
@@ -100,7 +103,8 @@ var errDiskFailed = errors.New("the coordinator's disk has failed")
 
 func (w *diskWatchdog) writeWithinLimit(operation string, do func() error) error {
 	stop := w.startTimer(func() {
-		w.fail(fmt.Errorf("writing the coordinator's %s took longer than %v: the disk is not responding", operation, w.limit))
+		w.fail(fmt.Errorf("writing the coordinator's %s took longer than %v: the disk is not responding",
+			operation, w.limit))
 	})
 	defer stop()
 	return do()

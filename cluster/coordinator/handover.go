@@ -44,7 +44,8 @@ func (c *Coordinator) HandOverTo(ctx context.Context, to state.ID) (refusal stri
 	case n.DiskFull:
 		return "its disk is full", nil
 	}
-	if err := c.waitForTransfer(ctx, c.raft.LeadershipTransferToServer(serverID(to), raftAddress(to, n.Addr))); err != nil {
+	if err := c.waitForTransfer(ctx,
+		c.raft.LeadershipTransferToServer(serverID(to), raftAddress(to, n.Addr))); err != nil {
 		return "", fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	return "", nil

@@ -18,7 +18,9 @@ import (
 //
 // An error or crash before the new snapshot is complete leaves the stores unchanged. After that
 // point, IsOnlyVoter reports true, and an interrupted MakeOnlyVoter must be called again.
-func MakeOnlyVoter(stores Stores, node state.ID, addr string, change func(*state.State) (*state.State, error), logger *zap.Logger) error {
+func MakeOnlyVoter(
+	stores Stores, node state.ID, addr string, change func(*state.State) (*state.State, error), logger *zap.Logger,
+) error {
 	if done, err := IsOnlyVoter(stores, node); err != nil {
 		return err
 	} else if done {
@@ -28,7 +30,9 @@ func MakeOnlyVoter(stores Stores, node state.ID, addr string, change func(*state
 	rc.Logger = logging.NewRaftLogger(logger)
 	m := &logReplayer{state: state.New(), change: change}
 	_, transport := raft.NewInmemTransport("") // used only to encode addresses
-	sole := raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Voter, ID: serverID(node), Address: raftAddress(node, addr)}}}
+	sole := raft.Configuration{
+		Servers: []raft.Server{{Suffrage: raft.Voter, ID: serverID(node), Address: raftAddress(node, addr)}},
+	}
 	snaps := nextIndexStore{&snapshotStore{SnapshotStore: stores.Snapshots, log: stores.Log}}
 	err := raft.RecoverCluster(rc, m, stores.Log, stores.Stable, snaps, transport, sole)
 	return errors.Join(m.err, err)
@@ -63,7 +67,9 @@ func clearLog(stores Stores) error {
 // log.
 type nextIndexStore struct{ raft.SnapshotStore }
 
-func (n nextIndexStore) Create(version raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
+func (n nextIndexStore) Create(
+	version raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport,
+) (raft.SnapshotSink, error) {
 	return n.SnapshotStore.Create(version, index+1, term, conf, confIndex, trans)
 }
 

@@ -98,11 +98,15 @@ func (s *snapshotStore) markStarted(index uint64, drop func(id string) error, lo
 			err = errors.Join(err, drop(snap.ID))
 		}
 	}
-	logger.Error("dropped a damaged coordinator snapshot; started from the previous state and the log", zap.Uint64("index", s.tried), zap.Error(err))
+	logger.Error("dropped a damaged coordinator snapshot; started from the previous state and the log",
+		zap.Uint64("index", s.tried), zap.Error(err))
 }
 
 // startRaft starts Raft from the contents of the stores.
-func startRaft(rc *raft.Config, machine raft.FSM, log watchedLog, stable raft.StableStore, snaps *snapshotStore, transport raft.Transport) (r *raft.Raft, err error) {
+func startRaft(
+	rc *raft.Config, machine raft.FSM, log watchedLog, stable raft.StableStore, snaps *snapshotStore,
+	transport raft.Transport,
+) (r *raft.Raft, err error) {
 	r, err = newRaftOrError(rc, machine, log, stable, snaps, transport)
 	if err == nil || snaps.tries < 2 && !strings.Contains(err.Error(), "failed to load any existing snapshots") { //nolint:errortext // raft's error has no type
 		return r, err
@@ -113,11 +117,16 @@ func startRaft(rc *raft.Config, machine raft.FSM, log watchedLog, stable raft.St
 			return r, nil
 		}
 	}
-	return nil, fmt.Errorf("the newest snapshot is damaged, and the log is not complete enough to replace it (%w): start the server as a new node with an empty --data directory, and remove the old node with 'rainsql leave'; if no other server has its data, restore the directory from a backup", err)
+	return nil, fmt.Errorf("the newest snapshot is damaged, and the log is not complete enough to replace it (%w): "+
+		"start the server as a new node with an empty --data directory, and remove the old node with 'rainsql "+
+		"leave'; if no other server has its data, restore the directory from a backup", err)
 }
 
 // newRaftOrError calls raft.NewRaft, and converts its panic on a gap in the log to an error.
-func newRaftOrError(rc *raft.Config, machine raft.FSM, log watchedLog, stable raft.StableStore, snaps *snapshotStore, transport raft.Transport) (r *raft.Raft, err error) {
+func newRaftOrError(
+	rc *raft.Config, machine raft.FSM, log watchedLog, stable raft.StableStore, snaps *snapshotStore,
+	transport raft.Transport,
+) (r *raft.Raft, err error) {
 	defer func() {
 		p := recover()
 		var bug runtime.Error

@@ -66,7 +66,8 @@ func (m *stateMachine) set(s *state.State) {
 func (m *stateMachine) Apply(l *raft.Log) any {
 	e, err := state.Decode(l.Data)
 	if err != nil {
-		m.watchdog.fail(fmt.Errorf("cannot decode entry %d of the coordinator's log; run the same rainsql version as the leader: %w", l.Index, err))
+		m.watchdog.fail(fmt.Errorf("cannot decode entry %d of the coordinator's log; run the same rainsql version as "+
+			"the leader: %w", l.Index, err))
 	}
 	if m.watchdog.hasFailed() {
 		<-m.watchdog.released // no later entry may be applied
@@ -90,7 +91,8 @@ func (m *stateMachine) replace(copied *state.State, log raft.LogStore) error {
 	defer m.applying.Unlock()
 	last := m.current().Index()
 	if first, err := log.FirstIndex(); err != nil || copied.Index() < last && copied.Index()+1 < first {
-		return errors.Join(fmt.Errorf("the log starts at entry %d, but the copied state ends at entry %d", first, copied.Index()), err)
+		return errors.Join(fmt.Errorf("the log starts at entry %d, but the copied state ends at entry %d",
+			first, copied.Index()), err)
 	}
 	next, err := applyLogged(copied, log, copied.Index()+1, last)
 	if err != nil {
@@ -125,7 +127,8 @@ func (m *stateMachine) Restore(r io.ReadCloser) error {
 	s, err := state.Restore(r)
 	if err != nil {
 		if m.open.Load() { // Raft would refetch it forever. At startup, it falls back to the previous snapshot.
-			m.watchdog.fail(fmt.Errorf("cannot read a coordinator snapshot; run the same rainsql version as the leader: %w", err))
+			m.watchdog.fail(
+				fmt.Errorf("cannot read a coordinator snapshot; run the same rainsql version as the leader: %w", err))
 		}
 		return err
 	}

@@ -76,9 +76,12 @@ func OpenStores(dir string, logger *zap.Logger) (Stores, error) {
 	if err := vfs.SyncFolder(dir); err != nil { // log.db may be new
 		return Stores{}, errors.Join(err, db.Close())
 	}
-	stores := Stores{Log: db, Stable: db, Snapshots: snapshots, Close: db.Close, Damage: damage, DropSnapshot: func(id string) error {
-		return os.RemoveAll(filepath.Join(snapshots.dir, id))
-	}}
+	stores := Stores{
+		Log: db, Stable: db, Snapshots: snapshots, Close: db.Close, Damage: damage,
+		DropSnapshot: func(id string) error {
+			return os.RemoveAll(filepath.Join(snapshots.dir, id))
+		},
+	}
 	if damage != nil {
 		stores.Log = shortenedLog{db, damage.Entry - 1}
 	}
@@ -130,10 +133,13 @@ func openLog(path string) (s checkedLog, err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%s is damaged (%v): start the server as a new node with an empty --data directory, and remove the old node with 'rainsql leave'", path, p)
+			err = fmt.Errorf("%s is damaged (%v): start the server as a new node with an empty --data directory, "+
+				"and remove the old node with 'rainsql leave'", path, p)
 		}
 	}()
-	db, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{Timeout: time.Second, PreLoadFreelist: true}})
+	db, err := raftboltdb.New(raftboltdb.Options{
+		Path: path, BoltOptions: &bbolt.Options{Timeout: time.Second, PreLoadFreelist: true},
+	})
 	if err != nil {
 		return checkedLog{}, fmt.Errorf("%s: %w", path, err)
 	}

@@ -141,7 +141,8 @@ func (c *Coordinator) superviseOnce(m leaderMemory) bool {
 func (c *Coordinator) buildView(m leaderMemory) supervise.View {
 	dead := m.dead
 	v := supervise.View{
-		Now: time.Now(), Self: c.cfg.ID, Dead: map[state.ID]time.Time{}, Refused: map[state.ID]time.Time{}, Behind: map[state.ID]bool{}, Drained: map[state.ID]bool{}, Skip: map[state.ID]bool{},
+		Now: time.Now(), Self: c.cfg.ID, Dead: map[state.ID]time.Time{}, Refused: map[state.ID]time.Time{},
+		Behind: map[state.ID]bool{}, Drained: map[state.ID]bool{}, Skip: map[state.ID]bool{},
 		Voters: c.cfg.Voters, DownAfter: c.cfg.DownAfter, EvictAfter: c.cfg.EvictAfter,
 	}
 	now := c.machine.current()
@@ -164,7 +165,9 @@ func (c *Coordinator) buildView(m leaderMemory) supervise.View {
 	}
 	for _, s := range c.servers() {
 		if id, err := state.ParseID(string(s.ID)); err == nil {
-			v.Servers = append(v.Servers, supervise.Server{ID: id, Addr: plainAddress(s.Address), Voter: s.Suffrage == raft.Voter})
+			v.Servers = append(v.Servers, supervise.Server{
+				ID: id, Addr: plainAddress(s.Address), Voter: s.Suffrage == raft.Voter,
+			})
 		}
 	}
 	c.markFullDisks(&v)
@@ -202,7 +205,9 @@ func (c *Coordinator) executeStep(step supervise.Step, v supervise.View) error {
 	case supervise.Handover:
 		return c.await(c.raft.LeadershipTransferToServer(id, addr))
 	}
-	kind := map[supervise.StepKind]state.Kind{supervise.MarkDown: state.MarkDown, supervise.MarkUp: state.MarkUp, supervise.Evict: state.Evict}[step.Kind]
+	kind := map[supervise.StepKind]state.Kind{
+		supervise.MarkDown: state.MarkDown, supervise.MarkUp: state.MarkUp, supervise.Evict: state.Evict,
+	}[step.Kind]
 	e := state.Entry{Kind: kind, Node: step.Node}
 	for _, n := range v.Nodes {
 		if n.ID == step.Node {
@@ -225,7 +230,8 @@ func (c *Coordinator) waitForPromotion(f raft.Future) error {
 		case err := <-done:
 			return err
 		case <-late.C:
-			c.work.Go(func() { c.proposeEmpty("cannot propose an entry to complete a voter's promotion") }) // this proposal also blocks on the new voter
+			// this proposal also blocks on the new voter
+			c.work.Go(func() { c.proposeEmpty("cannot propose an entry to complete a voter's promotion") })
 		case <-c.raftEnded:
 			return raft.ErrRaftShutdown
 		}

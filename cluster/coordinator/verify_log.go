@@ -119,7 +119,8 @@ func (f *logFile) copyFrom(first uint64, path string) (err error) {
 				}
 				err := votes.ForEach(func(key, value []byte) error { return to.Bucket(voteBucket).Put(key, value) })
 				c := from.Bucket(logBucket).Cursor()
-				for key, value := c.Seek(binary.BigEndian.AppendUint64(nil, first)); key != nil && err == nil; key, value = c.Next() {
+				for key, value := c.Seek(binary.BigEndian.AppendUint64(nil, first)); key != nil &&
+					err == nil; key, value = c.Next() {
 					err = to.Bucket(logBucket).Put(key, value)
 				}
 				return err
@@ -160,6 +161,7 @@ func repairLog(path string, snapshots raft.SnapshotStore, logger *zap.Logger) (*
 	if err := errors.Join(f.copyFrom(first.Entry+1, rewritten), f.db.Close()); err != nil {
 		return first, nil //nolint:nilerr // it stays as it is
 	}
-	logger.Warn("truncated the log up to a damaged entry that the newest snapshot covers", zap.Uint64("up_to", first.Entry), zap.Error(first.Cause))
+	logger.Warn("truncated the log up to a damaged entry that the newest snapshot covers",
+		zap.Uint64("up_to", first.Entry), zap.Error(first.Cause))
 	return nil, os.Rename(rewritten, path)
 }

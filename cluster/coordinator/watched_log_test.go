@@ -61,7 +61,8 @@ func TestPieces(t *testing.T) {
 		}{
 			{func() error { return log.StoreLogs(all) }, 1, 20_000},
 			{func() error { return log.DeleteRange(1, 9_000) }, 9_001, 20_000},
-			{func() error { return log.DeleteRange(9_001, 19_000) }, 18_001, 20_000}, // the older snapshot needs the remaining entries
+			// the older snapshot needs the remaining entries
+			{func() error { return log.DeleteRange(9_001, 19_000) }, 18_001, 20_000},
 		} {
 			if err := step.what(); err != nil {
 				t.Fatal(err)
@@ -136,7 +137,8 @@ func TestDamagedSnapshot(t *testing.T) {
 		defer dog.releaseWriters()
 		conf := raft.DefaultConfig()
 		conf.LocalID, conf.LogOutput, conf.TrailingLogs = "a", io.Discard, 5
-		conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = 50*time.Millisecond, 50*time.Millisecond, 50*time.Millisecond
+		conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = 50*time.Millisecond, 50*time.Millisecond,
+			50*time.Millisecond
 		_, transport := raft.NewInmemTransport("a")
 		snaps := &snapshotStore{SnapshotStore: stores.Snapshots, log: stores.Log}
 		if cut > 0 {
@@ -145,7 +147,8 @@ func TestDamagedSnapshot(t *testing.T) {
 			}
 		}
 		machine := &counter{}
-		r, err := startRaft(conf, machine, watchedLog{stores.Log, dog, snaps.lastDeletable}, watchedStable{stores.Stable, dog}, snaps, transport)
+		r, err := startRaft(conf, machine, watchedLog{stores.Log, dog, snaps.lastDeletable},
+			watchedStable{stores.Stable, dog}, snaps, transport)
 		if err != nil {
 			return 0, err
 		}

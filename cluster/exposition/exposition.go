@@ -73,6 +73,7 @@ func (p *Page) writeLine(name, label, of string, value float64) {
 		p.buf.WriteString("{" + label + `="` + labelText.Replace(of) + `"}`)
 	}
 	p.buf.WriteByte(' ')
-	p.buf.Write(strconv.AppendFloat(p.buf.AvailableBuffer(), value, 'g', -1, 64)) // Go formats +Inf and NaN as Prometheus expects
+	// Go formats +Inf and NaN as Prometheus expects
+	p.buf.Write(strconv.AppendFloat(p.buf.AvailableBuffer(), value, 'g', -1, 64))
 	p.buf.WriteByte('\n')
 }

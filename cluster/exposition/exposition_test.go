@@ -34,15 +34,18 @@ func TestRead(t *testing.T) {
 	p.Gauges("levels", "Levels.", "of", samples)
 	p.Counters("none_total", "None.", "of", nil)
 	got := read(t, &p)
-	if f := got["level"]; f.GetHelp() != odd || f.GetType() != dto.MetricType_GAUGE || f.GetMetric()[0].GetGauge().GetValue() != -0.5 {
+	if f := got["level"]; f.GetHelp() != odd || f.GetType() != dto.MetricType_GAUGE ||
+		f.GetMetric()[0].GetGauge().GetValue() != -0.5 {
 		t.Error(f)
 	}
-	if f := got["seen_total"]; f.GetType() != dto.MetricType_COUNTER || f.GetMetric()[0].GetCounter().GetValue() != 1<<53 {
+	if f := got["seen_total"]; f.GetType() != dto.MetricType_COUNTER ||
+		f.GetMetric()[0].GetCounter().GetValue() != 1<<53 {
 		t.Error(f)
 	}
 	for i, m := range got["levels"].GetMetric() {
 		l, v := m.GetLabel()[0], m.GetGauge().GetValue()
-		if l.GetName() != "of" || l.GetValue() != samples[i].Label || v != samples[i].Value && !(math.IsNaN(v) && samples[i].Label == "nan") {
+		if l.GetName() != "of" || l.GetValue() != samples[i].Label ||
+			v != samples[i].Value && !(math.IsNaN(v) && samples[i].Label == "nan") {
 			t.Error(m, samples[i])
 		}
 	}
@@ -65,7 +68,8 @@ func TestHistogram(t *testing.T) {
 		t.Error(got)
 	}
 	for i, want := range []uint64{2, 4, 6, 8} {
-		if b := got.GetBucket()[i]; b.GetCumulativeCount() != want || b.GetUpperBound() != []float64{0.1, 1, 10, math.Inf(1)}[i] {
+		if b := got.GetBucket()[i]; b.GetCumulativeCount() != want ||
+			b.GetUpperBound() != []float64{0.1, 1, 10, math.Inf(1)}[i] {
 			t.Error(b, want)
 		}
 	}
@@ -86,10 +90,14 @@ func TestRuntime(t *testing.T) {
 		return m[0].GetGauge().GetValue() + m[0].GetCounter().GetValue()
 	}
 	pauses := got["go_gc_duration_seconds"].GetMetric()[0].GetSummary()
-	if pauses.GetSampleCount() < 1 || len(pauses.GetQuantile()) != 5 || pauses.GetQuantile()[4].GetValue() > pauses.GetSampleSum() {
+	if pauses.GetSampleCount() < 1 || len(pauses.GetQuantile()) != 5 ||
+		pauses.GetQuantile()[4].GetValue() > pauses.GetSampleSum() {
 		t.Error(pauses)
 	}
-	for _, name := range []string{"go_goroutines", "go_threads", "go_info", "go_memstats_heap_inuse_bytes", "go_memstats_mallocs_total", "go_memstats_sys_bytes"} {
+	for _, name := range []string{
+		"go_goroutines", "go_threads", "go_info", "go_memstats_heap_inuse_bytes", "go_memstats_mallocs_total",
+		"go_memstats_sys_bytes",
+	} {
 		if value(name) < 1 {
 			t.Error(name, value(name))
 		}
@@ -97,7 +105,8 @@ func TestRuntime(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		return
 	}
-	if since := time.Since(time.UnixMilli(int64(1000 * value("process_start_time_seconds")))); since < -2*time.Second || since > time.Hour {
+	if since := time.Since(time.UnixMilli(int64(1000 * value("process_start_time_seconds")))); since < -2*time.Second ||
+		since > time.Hour {
 		t.Error("began", since, "ago")
 	}
 	if r, v := value("process_resident_memory_bytes"), value("process_virtual_memory_bytes"); r < 1<<20 || v < r {

@@ -18,7 +18,8 @@ func (p *Page) writeProcess() {
 		p.writeSelfStat(stat)
 	}
 	if open, err := os.ReadDir("/proc/self/fd"); err == nil {
-		p.Gauge("process_open_fds", "Number of open file descriptors.", float64(len(open)-1)) // exclude the descriptor used by ReadDir
+		// exclude the descriptor used by ReadDir
+		p.Gauge("process_open_fds", "Number of open file descriptors.", float64(len(open)-1))
 	}
 	var most unix.Rlimit
 	if unix.Getrlimit(unix.RLIMIT_NOFILE, &most) == nil {
@@ -38,11 +39,13 @@ func (p *Page) writeSelfStat(text []byte) {
 		v, _ := strconv.ParseFloat(string(fields[n-3]), 64)
 		return v
 	}
-	p.Counter("process_cpu_seconds_total", "Total user and system CPU time in seconds.", (field(14)+field(15))/clockTicks)
+	p.Counter("process_cpu_seconds_total", "Total user and system CPU time in seconds.",
+		(field(14)+field(15))/clockTicks)
 	p.Gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", field(23))
 	p.Gauge("process_resident_memory_bytes", "Resident memory size in bytes.", field(24)*float64(os.Getpagesize()))
 	if since, ok := bootTime(); ok {
-		p.Gauge("process_start_time_seconds", "Start time of the process in seconds since the Unix epoch.", since+field(22)/clockTicks)
+		p.Gauge("process_start_time_seconds", "Start time of the process in seconds since the Unix epoch.",
+			since+field(22)/clockTicks)
 	}
 }
 

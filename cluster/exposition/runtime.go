@@ -17,8 +17,10 @@ func (p *Page) Runtime() {
 	threads, _ := runtime.ThreadCreateProfile(nil)
 	p.Gauge("go_goroutines", "Number of goroutines that currently exist.", float64(runtime.NumGoroutine()))
 	p.Gauge("go_threads", "Number of OS threads created.", float64(threads))
-	p.Gauge("go_sched_gomaxprocs_threads", "Maximum number of threads that can execute Go code simultaneously.", float64(runtime.GOMAXPROCS(0)))
-	p.Gauge("go_gc_gomemlimit_bytes", "Soft memory limit of the Go runtime in bytes.", float64(debug.SetMemoryLimit(-1)))
+	p.Gauge("go_sched_gomaxprocs_threads", "Maximum number of threads that can execute Go code simultaneously.",
+		float64(runtime.GOMAXPROCS(0)))
+	p.Gauge("go_gc_gomemlimit_bytes", "Soft memory limit of the Go runtime in bytes.",
+		float64(debug.SetMemoryLimit(-1)))
 	p.Gauges("go_info", "Go version.", "version", []Sample{{runtime.Version(), 1}})
 	p.writeMemory()
 	p.writeProcess()
@@ -29,7 +31,8 @@ func (p *Page) writeGCPauses() {
 	const name = "go_gc_duration_seconds"
 	gc := debug.GCStats{PauseQuantiles: make([]time.Duration, 5)}
 	debug.ReadGCStats(&gc)
-	p.writeHeader(name, "summary", "Garbage collection pause durations: quantiles of recent pauses, and the sum and count of all pauses.")
+	p.writeHeader(name, "summary",
+		"Garbage collection pause durations: quantiles of recent pauses, and the sum and count of all pauses.")
 	for i, q := range gc.PauseQuantiles {
 		p.writeLine(name, "quantile", strconv.FormatFloat(float64(i)/4, 'g', -1, 64), q.Seconds())
 	}
@@ -66,8 +69,10 @@ func (p *Page) writeMemory() {
 	} {
 		p.Gauge(prefix+g.name, g.help, float64(g.value))
 	}
-	p.Gauge(prefix+"last_gc_time_seconds", "End time of the last garbage collection in seconds since the Unix epoch.", float64(m.LastGC)/1e9)
-	p.Counter(prefix+"alloc_bytes_total", "Total bytes allocated for heap objects, including freed objects.", float64(m.TotalAlloc))
+	p.Gauge(prefix+"last_gc_time_seconds", "End time of the last garbage collection in seconds since the Unix epoch.",
+		float64(m.LastGC)/1e9)
+	p.Counter(prefix+"alloc_bytes_total", "Total bytes allocated for heap objects, including freed objects.",
+		float64(m.TotalAlloc))
 	p.Counter(prefix+"mallocs_total", "Total number of heap objects allocated.", float64(m.Mallocs))
 	p.Counter(prefix+"frees_total", "Total number of heap objects freed.", float64(m.Frees))
 }

@@ -20,7 +20,9 @@ import (
 )
 
 // StageLocal implements api.FilesServer.
-func (s *Service) StageLocal(req *api.StageLocalRequest, stream grpc.ServerStreamingServer[api.StageLocalResponse]) error {
+func (s *Service) StageLocal(
+	req *api.StageLocalRequest, stream grpc.ServerStreamingServer[api.StageLocalResponse],
+) error {
 	ctx := stream.Context()
 	if err := s.cluster.RequireRole(ctx, identity.Admin); err != nil {
 		return err
@@ -32,7 +34,8 @@ func (s *Service) StageLocal(req *api.StageLocalRequest, stream grpc.ServerStrea
 	v := s.blocks.Placement()
 	if id != s.blocks.Self().Node {
 		if req.GetForwarded() {
-			return status.Errorf(codes.Aborted, "the request reached server %s instead of %s", v.Name(s.blocks.Self().Node), v.Name(id))
+			return status.Errorf(codes.Aborted, "the request reached server %s instead of %s",
+				v.Name(s.blocks.Self().Node), v.Name(id))
 		}
 		if err := s.forwardStage(ctx, v, id, req, stream); err != nil {
 			return status.Errorf(codes.Aborted, "%s: %s", v.Name(id), status.Convert(err).Message())
@@ -50,7 +53,10 @@ func (s *Service) StageLocal(req *api.StageLocalRequest, stream grpc.ServerStrea
 }
 
 // forwardStage forwards a request to the server that it names.
-func (s *Service) forwardStage(ctx context.Context, v *blocks.Placement, id state.ID, req *api.StageLocalRequest, to grpc.ServerStreamingServer[api.StageLocalResponse]) error {
+func (s *Service) forwardStage(
+	ctx context.Context, v *blocks.Placement, id state.ID, req *api.StageLocalRequest,
+	to grpc.ServerStreamingServer[api.StageLocalResponse],
+) error {
 	conn, err := s.blocks.ConnectTo(v, id)
 	if err != nil {
 		return err
@@ -92,7 +98,9 @@ func (e *localFileError) Error() string {
 
 // stageFile stores a local file as blocks and calls report for each block. It reads up to the size
 // that the file had when it was opened.
-func (s *Service) stageFile(ctx context.Context, h blocks.WriteHeader, path string, report func(*api.StageResponse) error) error {
+func (s *Service) stageFile(
+	ctx context.Context, h blocks.WriteHeader, path string, report func(*api.StageResponse) error,
+) error {
 	open := openPublic
 	if s.cluster.MayReadPrivate() {
 		open = openAny

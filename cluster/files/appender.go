@@ -75,7 +75,8 @@ func (a *groupAppender) close() {
 func (a *groupAppender) append(ctx context.Context, req *api.AppendRequest) (*api.ProposeResponse, error) {
 	// Reject a timestamp that is too far ahead here, because the leader would reject the entire
 	// group.
-	if now := max(a.cluster.Now().UnixMicro(), a.cluster.State().Time()); req.GetTimeMicros() > now+coordinator.ClockSlack {
+	if now := max(a.cluster.Now().UnixMicro(),
+		a.cluster.State().Time()); req.GetTimeMicros() > now+coordinator.ClockSlack {
 		return nil, status.Error(codes.InvalidArgument, coordinator.ErrClock.Error())
 	}
 	add := &pendingAppend{ctx: ctx, req: req, done: make(chan appendResult, 1)}
@@ -129,7 +130,8 @@ func (a *groupAppender) storeGroup(batch []*pendingAppend) ([]*pendingAppend, er
 		if errors.Is(err, blocks.ErrFull) {
 			return batch, blocks.EncodeError(err)
 		}
-		return batch, status.Error(codes.Aborted, err.Error()) // nothing was committed, so it is safe to retry elsewhere
+		// nothing was committed, so it is safe to retry elsewhere
+		return batch, status.Error(codes.Aborted, err.Error())
 	}
 	for i, add := range batch {
 		add.blk = list[i]
@@ -143,7 +145,9 @@ const nameTries = 4
 
 // nameGroup proposes a group's log entry and responds to its appends. It returns the appends that
 // still need a response, and the gRPC status to send them.
-func (a *groupAppender) nameGroup(batch []*pendingAppend, head blocks.WriteHeader, holders []state.Holder) ([]*pendingAppend, error) {
+func (a *groupAppender) nameGroup(
+	batch []*pendingAppend, head blocks.WriteHeader, holders []state.Holder,
+) ([]*pendingAppend, error) {
 	for range nameTries {
 		resp, err := a.cluster.Propose(a.ctx, a.batchEntry(batch, head.Lease, holders))
 		if err != nil {
@@ -161,7 +165,8 @@ func (a *groupAppender) nameGroup(batch []*pendingAppend, head blocks.WriteHeade
 			}
 			if errors.Is(refusal, namespace.ErrLeaseEnded) {
 				a.leases.removeLease(head.Lease)
-				batch[i].done <- appendResult{err: status.Error(codes.Aborted, "the server's lease has ended")} // safe to retry
+				// safe to retry
+				batch[i].done <- appendResult{err: status.Error(codes.Aborted, "the server's lease has ended")}
 				continue
 			}
 			one.Index = resp.GetIndex()
@@ -195,7 +200,8 @@ func (a *groupAppender) batchEntry(batch []*pendingAppend, lease uint64, holders
 		e.Batch = append(e.Batch, state.Entry{
 			Kind: state.Files, Held: state.BlockHolders{Blocks: [][]int{all}},
 			Files: namespace.Entry{
-				Kind: namespace.Append, Name: add.req.GetName(), Client: add.req.GetClient(), Seq: add.req.GetSeq(), Time: add.req.GetTimeMicros(),
+				Kind: namespace.Append, Name: add.req.GetName(), Client: add.req.GetClient(), Seq: add.req.GetSeq(),
+				Time:  add.req.GetTimeMicros(),
 				Lease: lease, Blocks: []namespace.Block{add.blk},
 			},
 		})

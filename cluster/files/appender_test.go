@@ -60,19 +60,25 @@ func TestAppender(t *testing.T) {
 		want  [2]codes.Code
 		sizes []int
 	}{
-		{"all are applied", []*api.ProposeResponse{batch(&api.ProposeResponse{}, &api.ProposeResponse{})}, [2]codes.Code{}, []int{2}},
+		{"all are applied", []*api.ProposeResponse{batch(&api.ProposeResponse{}, &api.ProposeResponse{})},
+			[2]codes.Code{}, []int{2}},
 		{"the leader is not responding", nil, [2]codes.Code{codes.Unavailable, codes.Unavailable}, []int{2}},
-		{"the leader answers about one", []*api.ProposeResponse{batch(&api.ProposeResponse{})}, [2]codes.Code{codes.Unavailable, codes.Unavailable}, []int{2}},
+		{"the leader answers about one", []*api.ProposeResponse{batch(&api.ProposeResponse{})},
+			[2]codes.Code{codes.Unavailable, codes.Unavailable}, []int{2}},
 		{
-			"the second is proposed again", []*api.ProposeResponse{batch(&api.ProposeResponse{}, refused(namespace.ErrHolders)), batch(&api.ProposeResponse{})},
+			"the second is proposed again", []*api.ProposeResponse{
+				batch(&api.ProposeResponse{}, refused(namespace.ErrHolders)), batch(&api.ProposeResponse{}),
+			},
 			[2]codes.Code{}, []int{2, 1},
 		},
 		{
-			"the second is proposed again, in vain", []*api.ProposeResponse{batch(&api.ProposeResponse{}, refused(namespace.ErrHolders))},
+			"the second is proposed again, in vain",
+			[]*api.ProposeResponse{batch(&api.ProposeResponse{}, refused(namespace.ErrHolders))},
 			[2]codes.Code{codes.OK, codes.Unavailable}, []int{2, 1},
 		},
 		{
-			"the lease has ended for the second", []*api.ProposeResponse{batch(&api.ProposeResponse{}, refused(namespace.ErrLeaseEnded))},
+			"the lease has ended for the second",
+			[]*api.ProposeResponse{batch(&api.ProposeResponse{}, refused(namespace.ErrLeaseEnded))},
 			[2]codes.Code{codes.OK, codes.Aborted}, []int{2},
 		},
 	} {
@@ -84,7 +90,9 @@ func TestAppender(t *testing.T) {
 					t.Fatal(err)
 				}
 				defer local.Close()
-				placed := blocks.NewReplicatedStore(blocks.ReplicatedConfig{Local: local, Placements: &blocks.PlacementCache{}, Logger: zap.NewNop()})
+				placed := blocks.NewReplicatedStore(blocks.ReplicatedConfig{
+					Local: local, Placements: &blocks.PlacementCache{}, Logger: zap.NewNop(),
+				})
 				under := newLeases(nil)
 				under.current, under.open[5] = 5, &lease{index: 4, since: time.Now()}
 				c := &answers{leader: l, list: tc.list}

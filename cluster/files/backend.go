@@ -28,7 +28,8 @@ type BlockStore interface {
 	NewBlock(ctx context.Context, h blocks.WriteHeader) (blocks.BlockWriter, error)
 	PutSmall(ctx context.Context, h blocks.WriteHeader, data [][]byte) ([]blocks.StoredBlock, error)
 	Read(ctx context.Context, b namespace.Block, off int64, p []byte, willReread bool) error
-	EnsureCopies(ctx context.Context, h blocks.WriteHeader, b namespace.Block, holders []state.Holder) ([]state.Holder, error)
+	EnsureCopies(ctx context.Context, h blocks.WriteHeader, b namespace.Block,
+		holders []state.Holder) ([]state.Holder, error)
 }
 
 // Backend is one client's access to a cluster's file store. It implements sdfs.Backend.
@@ -65,7 +66,9 @@ func OpenStore(cl *client.Client) *sdfs.Store { return NewClusterStore(cl).Store
 // NewBackend returns a Backend that modifies the namespace through cl. The caller retains ownership
 // of cl.
 func NewBackend(cl *client.Client, b BlockStore) *Backend {
-	return &Backend{cl: cl, blocks: b, leases: newLeases(cl), pins: newPins(cl), unnamed: map[namespace.BlockID]unnamedBlock{}}
+	return &Backend{
+		cl: cl, blocks: b, leases: newLeases(cl), pins: newPins(cl), unnamed: map[namespace.BlockID]unnamedBlock{},
+	}
 }
 
 // NewServerBackend returns a Backend for a server's own use. Its leases end when the server is
@@ -109,7 +112,9 @@ func notFound(name string) error {
 func (b *Backend) List(ctx context.Context, prefix, pattern string) (list []sdfs.FileInfo, err error) {
 	old, copied := false, int64(0)
 	err = b.cl.Call(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
-		if list, copied, err = receiveNames(ctx, conn, &api.NamesRequest{Prefix: prefix, Pattern: pattern, Copy: b.onStale != nil}); status.Code(err) == codes.Unimplemented {
+		if list, copied, err = receiveNames(ctx, conn, &api.NamesRequest{
+			Prefix: prefix, Pattern: pattern, Copy: b.onStale != nil,
+		}); status.Code(err) == codes.Unimplemented {
 			old, err = true, nil
 		}
 		return err
@@ -118,14 +123,17 @@ func (b *Backend) List(ctx context.Context, prefix, pattern string) (list []sdfs
 		b.reportCopyTime(copied)
 		return list, err
 	}
-	resp, err := b.cl.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Files{Files: prefix}}) // fallback for older servers
+	// fallback for older servers
+	resp, err := b.cl.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Files{Files: prefix}})
 	if err != nil {
 		return nil, err
 	}
 	return appendInfos(nil, resp.GetFiles()), nil
 }
 
-func receiveNames(ctx context.Context, conn grpc.ClientConnInterface, req *api.NamesRequest) (list []sdfs.FileInfo, copied int64, err error) {
+func receiveNames(
+	ctx context.Context, conn grpc.ClientConnInterface, req *api.NamesRequest,
+) (list []sdfs.FileInfo, copied int64, err error) {
 	stream, err := api.NewFilesClient(conn).Names(ctx, req)
 	if err != nil {
 		return nil, 0, err
@@ -152,7 +160,8 @@ func appendInfos(list []sdfs.FileInfo, files []*api.File) []sdfs.FileInfo {
 
 func decodeInfo(f *api.File) sdfs.FileInfo {
 	return sdfs.FileInfo{
-		Name: f.GetName(), ID: f.GetId(), Generation: f.GetGeneration(), Version: f.GetVersion(), Size: f.GetBytes(), Blocks: int(f.GetBlocks()),
+		Name: f.GetName(), ID: f.GetId(), Generation: f.GetGeneration(), Version: f.GetVersion(), Size: f.GetBytes(),
+		Blocks:  int(f.GetBlocks()),
 		Created: time.UnixMicro(f.GetCreatedMicros()).UTC(), Modified: time.UnixMicro(f.GetModifiedMicros()).UTC(),
 	}
 }
@@ -341,7 +350,9 @@ func (b *Backend) Propose(ctx context.Context, e namespace.Entry) error {
 // ProposeWithin is like Propose, but embeds the namespace change in an enclosing entry. It returns
 // the entry's index even if the entry is rejected. The caller still owns the blocks, and must call
 // ReleaseNamed, Free or ForgetAdopted.
-func (b *Backend) ProposeWithin(ctx context.Context, enclosing state.Entry, e namespace.Entry) (index uint64, err error) {
+func (b *Backend) ProposeWithin(
+	ctx context.Context, enclosing state.Entry, e namespace.Entry,
+) (index uint64, err error) {
 	list := blocksOf(e)
 	change, err := b.cl.Begin(ctx)
 	if err != nil {
@@ -361,11 +372,13 @@ func (b *Backend) ProposeWithin(ctx context.Context, enclosing state.Entry, e na
 		o, err := change.Propose(ctx, enclosing)
 		switch {
 		case errors.Is(err, client.ErrTooLarge):
-			return 0, fmt.Errorf("changing %d files with %d new blocks in one commit: %w", max(1, len(e.List)), len(list), err)
+			return 0, fmt.Errorf("changing %d files with %d new blocks in one commit: %w",
+				max(1, len(e.List)), len(list), err)
 		case err != nil:
 			return 0, err
 		case errors.Is(o.Err, namespace.ErrHolders):
-			if err := b.ensureCopies(ctx, list, try); err != nil { // an earlier unacknowledged attempt may still be in flight
+			// an earlier unacknowledged attempt may still be in flight
+			if err := b.ensureCopies(ctx, list, try); err != nil {
 				return 0, fmt.Errorf("%w: %w: %w", sdfs.ErrUnknown, o.Err, err)
 			}
 			continue
@@ -494,9 +507,12 @@ func (b *Backend) Append(ctx context.Context, name string, data []byte) error {
 		return err
 	}
 	defer change.End()
-	o, err := change.Send(ctx, func(ctx context.Context, conn grpc.ClientConnInterface, s client.Stamp) (*api.ProposeResponse, error) {
-		return api.NewFilesClient(conn).Append(ctx, &api.AppendRequest{Name: name, Data: data, Client: s.Client, Seq: s.Seq, TimeMicros: s.Time})
-	})
+	o, err := change.Send(ctx,
+		func(ctx context.Context, conn grpc.ClientConnInterface, s client.Stamp) (*api.ProposeResponse, error) {
+			return api.NewFilesClient(conn).Append(ctx, &api.AppendRequest{
+				Name: name, Data: data, Client: s.Client, Seq: s.Seq, TimeMicros: s.Time,
+			})
+		})
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,8 @@ func TestHeld(t *testing.T) {
 	b.recordUnnamed(list[1].ID, unnamedBlock{head: blocks.WriteHeader{Lease: 6}, holders: []state.Holder{two, three}})
 	b.recordUnnamed(list[2].ID, unnamedBlock{head: blocks.WriteHeader{Lease: 5}, holders: []state.Holder{three, one}})
 	under, held, err := b.holdersOf(list)
-	if err != nil || !slices.Equal(under, []uint64{5, 6}) || !slices.Equal(held.Nodes, []state.Holder{one, two, three}) ||
+	if err != nil || !slices.Equal(under, []uint64{5, 6}) ||
+		!slices.Equal(held.Nodes, []state.Holder{one, two, three}) ||
 		!slices.EqualFunc(held.Blocks, [][]int{{0, 1}, {1, 2}, {2, 0}}, slices.Equal) {
 		t.Errorf("%v, %+v, %v", under, held, err)
 	}

@@ -36,14 +36,17 @@ const checkSilenceLimit = time.Minute
 // against the latest state before it is reported.
 func (s *Service) Check(req *api.FilesCheckRequest, stream grpc.ServerStreamingServer[api.FilesCheckResponse]) error {
 	ctx := stream.Context()
-	if err := s.cluster.RequireRole(ctx, identity.Write); err != nil { // a check reads every disk and quarantines replicas
+	// a check reads every disk and quarantines replicas
+	if err := s.cluster.RequireRole(ctx, identity.Write); err != nil {
 		return err
 	}
 	st, err := s.latestState(ctx)
 	if err != nil {
 		return err
 	}
-	c := &filesCheck{s: s, repair: req.GetRepair(), stream: stream, report: &api.FilesCheckReport{}, silent: map[state.ID]string{}}
+	c := &filesCheck{
+		s: s, repair: req.GetRepair(), stream: stream, report: &api.FilesCheckReport{}, silent: map[state.ID]string{},
+	}
 	count, _ := st.Files().Size()
 	parts := uint64(1 + count/blocksPerRange)
 	step := math.MaxUint64/parts + 1 // overflows to 0, the whole ring, if parts is 1
@@ -79,7 +82,9 @@ func (c *filesCheck) checkRange(ctx context.Context, from, to uint64) error {
 	if err != nil {
 		return err
 	}
-	p := &ringRangeCheck{filesCheck: c, state: st, view: c.s.blocks.PlacementOf(st), nodes: reachableServers(st), from: from, to: to}
+	p := &ringRangeCheck{
+		filesCheck: c, state: st, view: c.s.blocks.PlacementOf(st), nodes: reachableServers(st), from: from, to: to,
+	}
 	p.nodes = slices.DeleteFunc(p.nodes, func(n *state.Node) bool { return c.silent[n.ID] != "" })
 	p.gatherBlocks()
 	// Fetch the damage counts first. A server that finds a damaged replica fetches the block from
@@ -94,7 +99,10 @@ func (c *filesCheck) checkRange(ctx context.Context, from, to uint64) error {
 	for i, n := range p.nodes {
 		if errs[i] != nil {
 			c.silent[n.ID] = n.Name
-			faults := []*api.FileFault{{Node: n.Name, Reason: "the server is not responding, so its replicas are not counted: " + status.Convert(errs[i]).Message()}}
+			faults := []*api.FileFault{
+				{Node: n.Name, Reason: "the server is not responding, so its replicas are not counted: " +
+					status.Convert(errs[i]).Message()},
+			}
 			if err := c.stream.Send(&api.FilesCheckResponse{Faults: faults}); err != nil {
 				return err
 			}
@@ -197,7 +205,9 @@ func (p *ringRangeCheck) gatherBlocks() {
 }
 
 func (p *ringRangeCheck) find(id namespace.BlockID) (int, bool) {
-	return slices.BinarySearchFunc(p.blocks, id, func(e namedBlock, id namespace.BlockID) int { return compareBlock(e.Block, id) })
+	return slices.BinarySearchFunc(p.blocks, id, func(e namedBlock, id namespace.BlockID) int {
+		return compareBlock(e.Block, id)
+	})
 }
 
 func (p *ringRangeCheck) markWhole(block, node int) {
@@ -271,7 +281,9 @@ func (p *ringRangeCheck) recordReport(i int, n *state.Node, intact []namespace.B
 			p.report.Orphans++
 			continue
 		case p.blocks[k].Block != b: // not corruption, but a different block with the same ID
-			p.bad = append(p.bad, damagedCopy{k, n, &api.Fault{Reason: "the block differs from the one that the file references"}})
+			p.bad = append(p.bad, damagedCopy{
+				k, n, &api.Fault{Reason: "the block differs from the one that the file references"},
+			})
 			continue
 		}
 		p.markWhole(k, i)

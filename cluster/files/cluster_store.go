@@ -125,7 +125,9 @@ func (r *ClusterStore) Merge(ctx context.Context, name string) (before, after in
 // Check asks all servers to verify all their replicas, and returns the problems found. If repair is
 // set, missing replicas are restored. progress receives the number of bytes read and the estimated
 // total. If the coordinating server fails, another server restarts the check.
-func (r *ClusterStore) Check(ctx context.Context, repair bool, progress func(done, total int64)) (faults []*api.FileFault, report *api.FilesCheckReport, err error) {
+func (r *ClusterStore) Check(
+	ctx context.Context, repair bool, progress func(done, total int64),
+) (faults []*api.FileFault, report *api.FilesCheckReport, err error) {
 	err = r.cl.Call(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		faults, report = nil, nil
 		stream, err := api.NewFilesClient(conn).Check(ctx, &api.FilesCheckRequest{Repair: repair})

@@ -45,7 +45,8 @@ func (s *Service) Held(req *api.HeldRequest, stream grpc.ServerStreamingServer[a
 	resp := &api.HeldResponse{}
 	for i, b := range list {
 		resp.Blocks = append(resp.Blocks, &api.HeldBlock{
-			Block: blocks.EncodeBlock(b), File: files[i].name, Offset: files[i].off, Owner: slices.Contains(v.Owners(placement.Position(b.ID)), [16]byte(id)),
+			Block: blocks.EncodeBlock(b), File: files[i].name, Offset: files[i].off,
+			Owner: slices.Contains(v.Owners(placement.Position(b.ID)), [16]byte(id)),
 		})
 		if len(resp.Blocks) == heldPerMessage {
 			if err := stream.Send(resp); err != nil {

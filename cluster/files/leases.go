@@ -57,7 +57,9 @@ type lease struct {
 }
 
 func newLeases(cl *client.Client) *leaseManager {
-	l := &leaseManager{cl: cl, opening: make(chan struct{}, 1), open: map[uint64]*lease{}, expiredSignal: make(chan struct{}, 1)}
+	l := &leaseManager{
+		cl: cl, opening: make(chan struct{}, 1), open: map[uint64]*lease{}, expiredSignal: make(chan struct{}, 1),
+	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	return l
 }
@@ -193,7 +195,9 @@ func (l *leaseManager) propose(ctx context.Context, kind namespace.Kind, id uint
 		return 0, err
 	}
 	e := namespace.Entry{Kind: kind, Lease: id, Until: now.Add(leaseTime).UnixMicro()}
-	o, err := l.cl.Propose(ctx, state.Entry{Kind: state.Files, Files: e, Node: l.owner.Node, Incarnation: l.owner.Incarnation})
+	o, err := l.cl.Propose(ctx, state.Entry{
+		Kind: state.Files, Files: e, Node: l.owner.Node, Incarnation: l.owner.Incarnation,
+	})
 	if err == nil {
 		err = o.Err
 	}
@@ -284,7 +288,8 @@ func (l *leaseManager) replaceCurrent() {
 	} // on failure, keep the current lease until the next round
 }
 
-// expireCurrent marks the current lease as expired if it is old or was lost, and reports whether it did.
+// expireCurrent marks the current lease as expired if it is old or was lost, and reports whether it
+// did.
 func (l *leaseManager) expireCurrent() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -55,12 +55,17 @@ func receiveManifest(ctx context.Context, conn grpc.ClientConnInterface, req *ap
 
 // decodeFile converts a file's metadata from its wire format. The result has no blocks.
 func decodeFile(f *api.File) *namespace.File {
-	return &namespace.File{ID: f.GetId(), Generation: f.GetGeneration(), Version: f.GetVersion(), Created: f.GetCreatedMicros(), Modified: f.GetModifiedMicros()}
+	return &namespace.File{
+		ID: f.GetId(), Generation: f.GetGeneration(), Version: f.GetVersion(), Created: f.GetCreatedMicros(),
+		Modified: f.GetModifiedMicros(),
+	}
 }
 
 // sendManifest streams a file's manifest to a client. first is the first message, to which
 // sendManifest adds the file.
-func sendManifest(stream grpc.ServerStreamingServer[api.OpenResponse], first *api.OpenResponse, name string, f *namespace.File) error {
+func sendManifest(
+	stream grpc.ServerStreamingServer[api.OpenResponse], first *api.OpenResponse, name string, f *namespace.File,
+) error {
 	first.File = EncodeFile(name, f)
 	list := make([]namespace.Block, 0, min(blocksPerMessage, f.Blocks.Len()))
 	for _, b := range f.Blocks.All() {
@@ -80,7 +85,8 @@ func sendManifest(stream grpc.ServerStreamingServer[api.OpenResponse], first *ap
 // EncodeFile converts a file's metadata to its wire format.
 func EncodeFile(name string, f *namespace.File) *api.File {
 	return &api.File{
-		Name: name, Id: f.ID, Generation: f.Generation, Version: f.Version, Bytes: f.Blocks.Size(), Blocks: int64(f.Blocks.Len()),
+		Name: name, Id: f.ID, Generation: f.Generation, Version: f.Version, Bytes: f.Blocks.Size(),
+		Blocks:        int64(f.Blocks.Len()),
 		CreatedMicros: f.Created, ModifiedMicros: f.Modified,
 	}
 }

@@ -42,7 +42,9 @@ func (c *manifestCache) add(name string, f *namespace.File) {
 		return
 	}
 	before, known := c.lru.Get(name)
-	m := cachedManifest{file: f, at: time.Now(), stable: known && before.file.ID == f.ID && before.file.Version == f.Version}
+	m := cachedManifest{
+		file: f, at: time.Now(), stable: known && before.file.ID == f.ID && before.file.Version == f.Version,
+	}
 	c.lru.Add(name, m, int64(m.cost()))
 }
 

@@ -31,7 +31,8 @@ func (s *Service) OpenMany(req *api.OpenManyRequest, stream grpc.ServerStreaming
 		return err
 	}
 	if len(req.GetNames()) > maxOpened {
-		return status.Errorf(codes.InvalidArgument, "too many files in one request: %d (the limit is %d)", len(req.GetNames()), maxOpened)
+		return status.Errorf(codes.InvalidArgument, "too many files in one request: %d (the limit is %d)",
+			len(req.GetNames()), maxOpened)
 	}
 	pin, err := s.cluster.Pin(ctx, req.GetPin())
 	if err != nil {
@@ -101,8 +102,11 @@ func (b *Backend) OpenMany(ctx context.Context, names []string) ([]sdfs.Content,
 	index := uint64(0)
 	err := b.cl.Call(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		found = nil
-		stream, err := api.NewFilesClient(conn).OpenMany(ctx, &api.OpenManyRequest{Names: names, Pin: request, Data: keeps})
-		err = receiveAll(stream, err, func(resp *api.OpenManyResponse) { found, index = append(found, resp.GetFiles()...), resp.GetIndex() })
+		stream, err := api.NewFilesClient(conn).OpenMany(ctx,
+			&api.OpenManyRequest{Names: names, Pin: request, Data: keeps})
+		err = receiveAll(stream, err, func(resp *api.OpenManyResponse) {
+			found, index = append(found, resp.GetFiles()...), resp.GetIndex()
+		})
 		if status.Code(err) == codes.Unimplemented { // an older server
 			found, err = make([]*api.OpenedFile, len(names)), nil
 		}

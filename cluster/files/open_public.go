@@ -11,7 +11,9 @@ import (
 )
 
 // errPrivate is returned when a server without certificates is asked to read a private file.
-var errPrivate = errors.New("the file is not world-readable, and the node cannot authenticate callers without certificates: make the file readable and its directories searchable by others, or start the node with --allow-private-files")
+var errPrivate = errors.New("the file is not world-readable, and the node cannot authenticate callers without " +
+	"certificates: make the file readable and its directories searchable by others, " +
+	"or start the node with --allow-private-files")
 
 // Permission bits for users other than the file's owner and group.
 const (

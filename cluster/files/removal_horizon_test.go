@@ -88,23 +88,47 @@ func TestMayFree(t *testing.T) {
 		}, false},
 		{"a reader is at 5", func(_ *leader, pin func(uint64, uint64, bool)) { pin(1, 5, false) }, false},
 		{"a reader is at 6", func(_ *leader, pin func(uint64, uint64, bool)) { pin(1, 6, false) }, true},
-		{"a reader opens its first file now", func(l *leader, pin func(uint64, uint64, bool)) { pin(1, 0, false); l.do(tick) }, true},
-		{"a reader goes on", func(_ *leader, pin func(uint64, uint64, bool)) { pin(1, 5, false); pin(2, 6, false) }, true},
-		{"a reader does not know yet where it is", func(_ *leader, pin func(uint64, uint64, bool)) { pin(1, 5, false); pin(2, 0, false) }, false},
-		{"a reader has ended", func(_ *leader, pin func(uint64, uint64, bool)) { pin(1, 5, false); pin(2, 0, true) }, true},
+		{"a reader opens its first file now", func(l *leader, pin func(uint64, uint64, bool)) {
+			pin(1, 0, false)
+			l.do(tick)
+		}, true},
+		{"a reader goes on", func(_ *leader, pin func(uint64, uint64, bool)) {
+			pin(1, 5, false)
+			pin(2, 6, false)
+		}, true},
+		{"a reader does not know yet where it is", func(_ *leader, pin func(uint64, uint64, bool)) {
+			pin(1, 5, false)
+			pin(2, 0, false)
+		}, false},
+		{"a reader has ended", func(_ *leader, pin func(uint64, uint64, bool)) {
+			pin(1, 5, false)
+			pin(2, 0, true)
+		}, true},
 		{"a reader has ended, and begun", func(_ *leader, pin func(uint64, uint64, bool)) {
 			pin(1, 5, false)
 			pin(2, 0, true)
 			pin(3, 0, false)
 		}, true},
-		{"an end is overtaken by an opening", func(_ *leader, pin func(uint64, uint64, bool)) { pin(2, 5, false); pin(1, 0, true) }, false},
-		{"a renewal is overtaken by an opening", func(_ *leader, pin func(uint64, uint64, bool)) { pin(2, 5, false); pin(1, 6, false) }, false},
-		{"an opening is overtaken by the end", func(_ *leader, pin func(uint64, uint64, bool)) { pin(2, 0, true); pin(1, 5, false) }, true},
+		{"an end is overtaken by an opening", func(_ *leader, pin func(uint64, uint64, bool)) {
+			pin(2, 5, false)
+			pin(1, 0, true)
+		}, false},
+		{"a renewal is overtaken by an opening", func(_ *leader, pin func(uint64, uint64, bool)) {
+			pin(2, 5, false)
+			pin(1, 6, false)
+		}, false},
+		{"an opening is overtaken by the end", func(_ *leader, pin func(uint64, uint64, bool)) {
+			pin(2, 0, true)
+			pin(1, 5, false)
+		}, true},
 		{"a reader has been silent for almost as long as a pin lasts", func(_ *leader, pin func(uint64, uint64, bool)) {
 			pin(1, 5, false)
 			time.Sleep(PinDuration - 1)
 		}, false},
-		{"a reader has been silent for longer", func(_ *leader, pin func(uint64, uint64, bool)) { pin(1, 5, false); time.Sleep(PinDuration + 1) }, true},
+		{"a reader has been silent for longer", func(_ *leader, pin func(uint64, uint64, bool)) {
+			pin(1, 5, false)
+			time.Sleep(PinDuration + 1)
+		}, true},
 		{"a reader is back after that", func(_ *leader, pin func(uint64, uint64, bool)) {
 			pin(1, 5, false)
 			time.Sleep(PinDuration + 1)
@@ -127,7 +151,11 @@ func TestMayFree(t *testing.T) {
 			pin(1, 6, false)
 			time.Sleep(PinDuration)
 		}, true},
-		{"it has not led for long", func(l *leader, pin func(uint64, uint64, bool)) { l.term = 0; pin(1, 6, false); time.Sleep(PinDuration) }, false},
+		{"it has not led for long", func(l *leader, pin func(uint64, uint64, bool)) {
+			l.term = 0
+			pin(1, 6, false)
+			time.Sleep(PinDuration)
+		}, false},
 		{"it was deposed, and leads again", func(l *leader, pin func(uint64, uint64, bool)) {
 			l.term = 0
 			pin(1, 5, false) // must be ignored
@@ -135,7 +163,11 @@ func TestMayFree(t *testing.T) {
 			pin(1, 6, false)
 			time.Sleep(PinDuration)
 		}, true},
-		{"it was deposed, and leads again since now", func(l *leader, pin func(uint64, uint64, bool)) { l.term = 0; pin(1, 5, false); l.term = 3 }, false},
+		{"it was deposed, and leads again since now", func(l *leader, pin func(uint64, uint64, bool)) {
+			l.term = 0
+			pin(1, 5, false)
+			l.term = 3
+		}, false},
 		// The leader is paused after a majority confirmed it. Meanwhile, the reader renews its pin
 		// with the next leader.
 		{"the server was stopped while it judged", func(l *leader, pin func(uint64, uint64, bool)) {
@@ -148,7 +180,8 @@ func TestMayFree(t *testing.T) {
 				l := newLeader(t, b)
 				h := NewRemovalHorizon(l)
 				pin := func(count, index uint64, end bool) {
-					if _, err := h.Pin(t.Context(), &api.PinRequest{Session: 1, Count: count, Index: index, End: end}); err != nil {
+					if _, err := h.Pin(t.Context(),
+						&api.PinRequest{Session: 1, Count: count, Index: index, End: end}); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -176,10 +209,12 @@ func TestPins(t *testing.T) {
 		p.renewing = true // the test sends the renewals itself
 		step := func(what string, req *api.PinRequest, tells, pinned uint64) uint64 {
 			t.Helper()
-			l.confirmed = func() { l.do(state.Entry{Kind: state.Set, Name: "x", Value: what}) } // the log advances concurrently
+			// the log advances concurrently
+			l.confirmed = func() { l.do(state.Entry{Kind: state.Set, Name: "x", Value: what}) }
 			at, err := h.Pin(t.Context(), req)
 			if err != nil || req.GetIndex() != tells || h.lowestPin(l.s.Index()) != pinned {
-				t.Errorf("%s: it tells %d, pinned is %d, %v; want %d, %d", what, req.GetIndex(), h.lowestPin(l.s.Index()), err, tells, pinned)
+				t.Errorf("%s: it tells %d, pinned is %d, %v; want %d, %d",
+					what, req.GetIndex(), h.lowestPin(l.s.Index()), err, tells, pinned)
 			}
 			return at
 		}
@@ -220,7 +255,8 @@ func TestPinsEnd(t *testing.T) {
 		h := NewRemovalHorizon(newLeader(t, namespace.Block{ID: namespace.BlockID{7}, Length: 1}))
 		pin := func(session, count uint64, end bool) {
 			t.Helper()
-			if at, err := h.Pin(t.Context(), &api.PinRequest{Session: session, Count: count, End: end}); err != nil || at != 6 {
+			if at, err := h.Pin(t.Context(), &api.PinRequest{Session: session, Count: count, End: end}); err != nil ||
+				at != 6 {
 				t.Fatal(at, err)
 			}
 		}
@@ -256,7 +292,8 @@ func TestSweep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := NewRemovalHorizon(newLeader(t, namespace.Block{ID: namespace.BlockID{7}, Length: 1}))
 		pin := func(session, count uint64, end bool) {
-			if _, err := h.Pin(t.Context(), &api.PinRequest{Session: session, Count: count, Index: 5, End: end}); err != nil {
+			if _, err := h.Pin(t.Context(),
+				&api.PinRequest{Session: session, Count: count, Index: 5, End: end}); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -55,7 +55,8 @@ func (p *ringRangeCheck) reportAndRepair(ctx context.Context) ([]*api.FileFault,
 	for _, d := range bad {
 		b := p.blocks[d.block]
 		faults = append(faults, &api.FileFault{
-			File: p.names[b.file], Block: b.ID[:], Node: d.node.Name, Path: d.fault.GetPath(), Offset: d.fault.GetOffset(), Reason: d.fault.GetReason(),
+			File: p.names[b.file], Block: b.ID[:], Node: d.node.Name, Path: d.fault.GetPath(),
+			Offset: d.fault.GetOffset(), Reason: d.fault.GetReason(),
 			Repaired: !lacking[d.block],
 		})
 	}
@@ -191,7 +192,9 @@ func (p *ringRangeCheck) countCopies(ctx context.Context, st *state.State, list 
 }
 
 // heldBy returns the blocks in list that a server has, or nil if the server does not respond.
-func (p *ringRangeCheck) heldBy(ctx context.Context, v *blocks.Placement, id state.ID, list []*weakBlock, read bool) []*weakBlock {
+func (p *ringRangeCheck) heldBy(
+	ctx context.Context, v *blocks.Placement, id state.ID, list []*weakBlock, read bool,
+) []*weakBlock {
 	ask := make([]namespace.Block, len(list))
 	for i, u := range list {
 		ask[i] = p.blocks[u.block].Block
@@ -226,7 +229,9 @@ func (p *ringRangeCheck) faultsOf(list []*weakBlock, copiesBefore map[int]int) [
 	blocksOf := map[kind][]int{}
 	var order []kind
 	for _, u := range list {
-		k := kind{file: p.blocks[u.block].file, had: copiesBefore[u.block], needed: u.needed, repaired: !u.lacksCopies()}
+		k := kind{
+			file: p.blocks[u.block].file, had: copiesBefore[u.block], needed: u.needed, repaired: !u.lacksCopies(),
+		}
 		if u.repairErr != nil {
 			k.complaint = u.repairErr.Error()
 		}

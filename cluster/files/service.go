@@ -58,7 +58,9 @@ type Service struct {
 // NewService returns a server's file service. store is used to merge files for clients. backend
 // must be the backend of store, and provides the leases for appends. The caller must call Close.
 func NewService(c Cluster, blockStore *blocks.ReplicatedStore, backend *Backend, store *sdfs.Store) *Service {
-	return &Service{cluster: c, blocks: blockStore, ownStore: store, appender: newAppender(c, blockStore, backend.leases)}
+	return &Service{
+		cluster: c, blocks: blockStore, ownStore: store, appender: newAppender(c, blockStore, backend.leases),
+	}
 }
 
 // Close cancels the appends that are in progress.
@@ -87,7 +89,9 @@ func EncodeStaged(b namespace.Block, holders []state.Holder) *api.StageResponse 
 
 // stage stores a block that a client sends. A small block is stored only after all its data has
 // arrived.
-func (s *Service) stage(stream grpc.ClientStreamingServer[api.PutRequest, api.StageResponse]) (namespace.Block, []state.Holder, error) {
+func (s *Service) stage(
+	stream grpc.ClientStreamingServer[api.PutRequest, api.StageResponse],
+) (namespace.Block, []state.Holder, error) {
 	first, err := stream.Recv()
 	if err != nil {
 		return namespace.Block{}, nil, err
@@ -100,7 +104,9 @@ func (s *Service) stage(stream grpc.ClientStreamingServer[api.PutRequest, api.St
 	}
 	b, holders, err := st.finish()
 	if err == nil && (b.Length != want.Length || b.CRC != want.CRC) {
-		err = status.Errorf(codes.InvalidArgument, "the block was received with %d bytes and checksum %08x, expected %d bytes and checksum %08x", b.Length, b.CRC, want.Length, want.CRC)
+		err = status.Errorf(codes.InvalidArgument,
+			"the block was received with %d bytes and checksum %08x, expected %d bytes and checksum %08x",
+			b.Length, b.CRC, want.Length, want.CRC)
 	}
 	return b, holders, err
 }
@@ -177,7 +183,8 @@ func (s *Service) Append(ctx context.Context, req *api.AppendRequest) (*api.Prop
 		return nil, err
 	}
 	if n := len(req.GetData()); n == 0 || n > ClientBlockSizes.Small {
-		return nil, status.Errorf(codes.InvalidArgument, "invalid append size %d: must be between 1 and %d bytes", n, ClientBlockSizes.Small)
+		return nil, status.Errorf(codes.InvalidArgument, "invalid append size %d: must be between 1 and %d bytes",
+			n, ClientBlockSizes.Small)
 	}
 	if err := s.cluster.RequireAccessTo(ctx, req.GetName()); err != nil {
 		return nil, err
@@ -229,7 +236,9 @@ func copyTimestamp(st *state.State) int64 { return max(1, st.Time()) }
 // openCopy opens a file using this server's own log, if there is no leader and the client accepts
 // stale reads. Otherwise, it returns the error unpinned. No pin is needed, because only a leader
 // can allow blocks to be deleted.
-func (s *Service) openCopy(req *api.OpenRequest, stream grpc.ServerStreamingServer[api.OpenResponse], unpinned error) error {
+func (s *Service) openCopy(
+	req *api.OpenRequest, stream grpc.ServerStreamingServer[api.OpenResponse], unpinned error,
+) error {
 	if !req.GetCopy() {
 		return unpinned
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/ring"
 )
 
-// Usage implements api.FilesServer. It uses this server's own copy of the log, so that it works without a
-// leader.
+// Usage implements api.FilesServer. It uses this server's own copy of the log, so that it works
+// without a leader.
 func (s *Service) Usage(ctx context.Context, _ *api.FilesUsageRequest) (*api.FilesUsageResponse, error) {
 	if err := s.cluster.RequireRole(ctx, identity.Read); err != nil {
 		return nil, err

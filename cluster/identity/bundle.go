@@ -38,7 +38,8 @@ func Load(dir string, now time.Time) (*Bundle, error) {
 		_, err = disk.Stat(name)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s contains neither %s nor %s: create one with 'rainsql cert node NAME' or 'rainsql cert client NAME'", dir, nodeFile, clientFile)
+		return nil, fmt.Errorf("%s contains neither %s nor %s: create one with 'rainsql cert node NAME' or 'rainsql "+
+			"cert client NAME'", dir, nodeFile, clientFile)
 	}
 	if err != nil {
 		return nil, err
@@ -58,17 +59,23 @@ func Load(dir string, now time.Time) (*Bundle, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if isNode != (b.peer.Role == Node) {
-		return nil, fmt.Errorf("%s contains the wrong kind of certificate for its file name: do not rename the files that 'rainsql cert' writes", path)
+		return nil, fmt.Errorf("%s contains the wrong kind of certificate for its file name: "+
+			"do not rename the files that 'rainsql cert' writes", path)
 	}
 	if now.After(leaf.NotAfter) {
-		return nil, fmt.Errorf("%s expired at %s, and the current time is %s: move the directory aside and create a new one with '%s', or correct the clock",
+		return nil, fmt.Errorf("%s expired at %s, and the current time is %s: move the directory aside and create a "+
+			"new one with '%s', or correct the clock",
 			path, formatTime(leaf.NotAfter), formatTime(now), b.peer.command())
 	}
 	if now.Before(leaf.NotBefore) {
-		return nil, fmt.Errorf("%s is not valid until %s, and the current time is %s: correct the clock", path, formatTime(leaf.NotBefore), formatTime(now))
+		return nil, fmt.Errorf("%s is not valid until %s, and the current time is %s: correct the clock",
+			path, formatTime(leaf.NotBefore), formatTime(now))
 	}
-	if _, err := leaf.Verify(x509.VerifyOptions{Roots: b.roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, CurrentTime: now}); err != nil {
-		return nil, fmt.Errorf("%s was not issued by the authority in %s (%w): recreate both with '%s'", path, disk.Path(caFile), err, b.peer.command())
+	if _, err := leaf.Verify(x509.VerifyOptions{
+		Roots: b.roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, CurrentTime: now,
+	}); err != nil {
+		return nil, fmt.Errorf("%s was not issued by the authority in %s (%w): recreate both with '%s'",
+			path, disk.Path(caFile), err, b.peer.command())
 	}
 	if isNode {
 		if b.gossip, err = readGossip(disk); err != nil {
@@ -98,7 +105,8 @@ func readPair(disk vfs.FS, name string) (*tls.Certificate, error) {
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
-		return nil, fmt.Errorf("%s with %s: %w: copy both again from where 'rainsql cert' wrote them", disk.Path(name), disk.Path(keyFile(name)), err)
+		return nil, fmt.Errorf("%s with %s: %w: copy both again from where 'rainsql cert' wrote them",
+			disk.Path(name), disk.Path(keyFile(name)), err)
 	}
 	return &pair, nil
 }
@@ -139,7 +147,8 @@ func (b *Bundle) Renew(now time.Time) (bool, error) {
 	case err != nil:
 		return false, err
 	case next.peer != b.peer:
-		return false, fmt.Errorf("the certificate in %s now belongs to %s instead of %s: restart to use it", b.dir, next.peer.Name, b.peer.Name)
+		return false, fmt.Errorf("the certificate in %s now belongs to %s instead of %s: restart to use it",
+			b.dir, next.peer.Name, b.peer.Name)
 	case !next.roots.Equal(b.roots) || !bytes.Equal(next.gossip, b.gossip):
 		return false, fmt.Errorf("the certificate authority in %s has changed: restart to use it", b.dir)
 	}
@@ -200,12 +209,14 @@ func (b *Bundle) verifyNode(cs tls.ConnectionState) error {
 		rest.AddCert(c)
 	}
 	if _, err := leaf.Verify(x509.VerifyOptions{
-		Roots: b.roots, Intermediates: rest, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, CurrentTime: b.clock(),
+		Roots: b.roots, Intermediates: rest, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		CurrentTime: b.clock(),
 	}); err != nil {
 		return fmt.Errorf("the peer is not a node of this cluster: %w", err)
 	}
 	if p, err := parsePeer(leaf.URIs); err != nil || p.Role != Node {
-		return fmt.Errorf("the peer is not a node of this cluster: its certificate belongs to %.70q", leaf.Subject.CommonName)
+		return fmt.Errorf("the peer is not a node of this cluster: its certificate belongs to %.70q",
+			leaf.Subject.CommonName)
 	}
 	return nil
 }

@@ -46,11 +46,14 @@ func writeNewDir(dir string, files []file) (err error) {
 		return err
 	}
 	// Check for files of every kind, because a directory belongs to a single identity.
-	for _, name := range []string{caFile, caKeyFile, gossipFile, nodeFile, keyFile(nodeFile), clientFile, keyFile(clientFile)} {
+	for _, name := range []string{
+		caFile, caKeyFile, gossipFile, nodeFile, keyFile(nodeFile), clientFile, keyFile(clientFile),
+	} {
 		if there, err := exists(disk, name); err != nil {
 			return err
 		} else if there {
-			return fmt.Errorf("%s already exists and will not be overwritten: choose another directory, or move this one aside", disk.Path(name))
+			return fmt.Errorf("%s already exists and will not be overwritten: choose another directory, "+
+				"or move this one aside", disk.Path(name))
 		}
 	}
 	for i, f := range files {
@@ -98,7 +101,8 @@ func readGossip(disk vfs.FS) ([]byte, error) {
 	}
 	key, err := base64.StdEncoding.DecodeString(strings.TrimSpace(string(text)))
 	if err != nil || len(key) != gossipBytes {
-		return nil, fmt.Errorf("%s is not a %d-byte key in base64: copy it again from the authority's directory", disk.Path(gossipFile), gossipBytes)
+		return nil, fmt.Errorf("%s is not a %d-byte key in base64: copy it again from the authority's directory",
+			disk.Path(gossipFile), gossipBytes)
 	}
 	return key, nil
 }
@@ -124,12 +128,14 @@ func readAuthorities(disk vfs.FS, name string) ([]*x509.Certificate, error) {
 		}
 		// A leaf certificate among the roots would be trusted without verification.
 		if !c.IsCA || !c.BasicConstraintsValid {
-			return nil, fmt.Errorf("%s is the certificate of %q, not a CA certificate: use the %s that 'rainsql cert' writes", path, c.Subject.CommonName, caFile)
+			return nil, fmt.Errorf("%s is the certificate of %q, not a CA certificate: "+
+				"use the %s that 'rainsql cert' writes", path, c.Subject.CommonName, caFile)
 		}
 		list = append(list, c)
 	}
 	if len(list) == 0 || strings.Contains(string(data), "-----BEGIN") {
-		return nil, fmt.Errorf("%s is not a complete PEM certificate: copy it again from the authority's directory", path)
+		return nil, fmt.Errorf("%s is not a complete PEM certificate: copy it again from the authority's directory",
+			path)
 	}
 	return list, nil
 }

@@ -90,7 +90,9 @@ func TestHandshakes(t *testing.T) {
 
 	// A client certificate that would be valid for a server except for its URI.
 	must(t, issue(ours, filepath.Join(ours, "mallory"), Peer{"mallory", Admin},
-		&x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}, time.Now()))
+		&x509.Certificate{
+			ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+		}, time.Now()))
 	// A node that trusts two CAs, as during a CA rotation.
 	both := newCA(t)
 	theirPEM, err := os.ReadFile(filepath.Join(theirs, "ca.pem"))
@@ -113,11 +115,15 @@ func TestHandshakes(t *testing.T) {
 		{"admin", node.ServerTLS(), admin.ClientTLS(), Peer{"ann", Admin}, ""},
 		{"no certificate", node.ServerTLS(), trusting(t, ours).ClientTLS(), Peer{}, ""},
 		{"two authorities", load(t, both, "n2").ServerTLS(), load(t, both, "read").ClientTLS(), Peer{"ann", Read}, ""},
-		{"the other of two authorities", load(t, both, "n2").ServerTLS(), load(t, theirs, "admin").blind(), Peer{"ann", Admin}, ""},
-		{"client of another authority", node.ServerTLS(), load(t, theirs, "admin").blind(), Peer{}, "unknown authority"},
-		{"node of another authority", load(t, theirs, "n1").ServerTLS(), node.ClientTLS(), Peer{}, "not a node of this cluster"},
+		{"the other of two authorities", load(t, both, "n2").ServerTLS(), load(t, theirs, "admin").blind(),
+			Peer{"ann", Admin}, ""},
+		{"client of another authority", node.ServerTLS(), load(t, theirs, "admin").blind(), Peer{},
+			"unknown authority"},
+		{"node of another authority", load(t, theirs, "n1").ServerTLS(), node.ClientTLS(), Peer{},
+			"not a node of this cluster"},
 		{"client as server", admin.ServerTLS(), node.ClientTLS(), Peer{}, "incompatible key usage"},
-		{"client as server, by usage allowed", load(t, ours, "mallory").ServerTLS(), node.ClientTLS(), Peer{}, `belongs to "mallory"`},
+		{"client as server, by usage allowed", load(t, ours, "mallory").ServerTLS(), node.ClientTLS(), Peer{},
+			`belongs to "mallory"`},
 		{"nothing as server", trusting(t, ours).ServerTLS(), node.ClientTLS(), Peer{}, "no certificates configured"},
 		{"expired node", node.ServerTLS(), at(admin, later).ClientTLS(), Peer{}, "has expired"},
 		{"expired client", at(node, later).ServerTLS(), admin.ClientTLS(), Peer{}, "has expired"},
@@ -192,18 +198,40 @@ func TestLoadRefuses(t *testing.T) {
 		now        time.Time
 		want       string // expected in the error, along with the file's path
 	}{
-		{name: "expired", file: "node.pem", now: time.Now().Add(2 * validLeaf), want: "create a new one with 'rainsql cert node n1'"},
+		{name: "expired", file: "node.pem", now: time.Now().Add(2 * validLeaf),
+			want: "create a new one with 'rainsql cert node n1'"},
 		{name: "not yet valid", file: "node.pem", now: time.Now().Add(-2 * backdated), want: "correct the clock"},
 		{name: "key for all to read", file: "node.key", mode: 0o644, want: "(mode 0644): chmod 600"},
 		{name: "secret for the group", file: "gossip.key", mode: 0o640, want: "(mode 0640): chmod 600"},
 		{name: "no key", file: "node.key", data: nil, mode: 0o600, want: "copy the entire directory again"},
-		{name: "key of another", file: "node.key", data: read(other, "n1", "node.key"), mode: 0o600, want: "private key does not match"},
-		{name: "half a key", file: "node.key", data: read(dir, "n1", "node.key")[:100], mode: 0o600, want: "copy both again"},
-		{name: "half a certificate", file: "node.pem", data: read(dir, "n1", "node.pem")[:300], mode: 0o600, want: "copy both again"},
-		{name: "authority of another", file: "ca.pem", data: read(other, "ca.pem"), mode: 0o600, want: "recreate both with 'rainsql cert node n1'"},
-		{name: "half an authority", file: "ca.pem", data: read(dir, "ca.pem")[:300], mode: 0o600, want: "not a complete PEM certificate"},
-		{name: "one and a half", file: "ca.pem", data: append(read(dir, "ca.pem"), read(other, "ca.pem")[:300]...), mode: 0o600, want: "not a complete PEM certificate"},
-		{name: "no authority's", file: "ca.pem", data: read(dir, "n1", "node.pem"), mode: 0o600, want: `certificate of "n1", not a CA certificate`},
+		{
+			name: "key of another", file: "node.key", data: read(other, "n1", "node.key"), mode: 0o600,
+			want: "private key does not match",
+		},
+		{
+			name: "half a key", file: "node.key", data: read(dir, "n1", "node.key")[:100], mode: 0o600,
+			want: "copy both again",
+		},
+		{
+			name: "half a certificate", file: "node.pem", data: read(dir, "n1", "node.pem")[:300], mode: 0o600,
+			want: "copy both again",
+		},
+		{
+			name: "authority of another", file: "ca.pem", data: read(other, "ca.pem"), mode: 0o600,
+			want: "recreate both with 'rainsql cert node n1'",
+		},
+		{
+			name: "half an authority", file: "ca.pem", data: read(dir, "ca.pem")[:300], mode: 0o600,
+			want: "not a complete PEM certificate",
+		},
+		{
+			name: "one and a half", file: "ca.pem", data: append(read(dir, "ca.pem"), read(other, "ca.pem")[:300]...),
+			mode: 0o600, want: "not a complete PEM certificate",
+		},
+		{
+			name: "no authority's", file: "ca.pem", data: read(dir, "n1", "node.pem"), mode: 0o600,
+			want: `certificate of "n1", not a CA certificate`,
+		},
 		{name: "short secret", file: "gossip.key", data: []byte("c2hvcnQ="), mode: 0o600, want: "not a 32-byte key"},
 		{name: "huge", file: "ca.pem", data: make([]byte, maxFileBytes+1), mode: 0o600, want: "is longer than"},
 		{name: "neither", file: "node.pem", data: nil, mode: 0o600, want: "contains neither"},
@@ -236,7 +264,9 @@ func TestLoadRefuses(t *testing.T) {
 	// A client's certificate and key renamed as a node's would lack the gossip key, and no peer
 	// would accept them as a node.
 	to := t.TempDir()
-	for name, data := range map[string][]byte{"ca.pem": read(dir, "ca.pem"), "node.pem": client, "node.key": read(dir, "admin", "client.key")} {
+	for name, data := range map[string][]byte{
+		"ca.pem": read(dir, "ca.pem"), "node.pem": client, "node.key": read(dir, "admin", "client.key"),
+	} {
 		must(t, os.WriteFile(filepath.Join(to, name), data, 0o600))
 	}
 	if _, err := Load(to, time.Now()); err == nil || !strings.Contains(err.Error(), "wrong kind") {
@@ -250,7 +280,8 @@ func TestIssueNeverReplaces(t *testing.T) {
 	n1 := filepath.Join(dir, "n1")
 	for name, err := range map[string]error{
 		"already contains a certificate authority": CreateCA(dir),
-		"already exists":                 errors.Join(IssueNode(dir, n1, "n1", nil), IssueNode(dir, dir, "n2", nil), IssueClient(dir, n1, "ann", Read), CreateCA(n1)),
+		"already exists": errors.Join(IssueNode(dir, n1, "n1", nil), IssueNode(dir, dir, "n2", nil),
+			IssueClient(dir, n1, "ann", Read), CreateCA(n1)),
 		"is not a valid name":            IssueNode(dir, filepath.Join(dir, "x"), "../x", nil),
 		"is not a valid host":            IssueNode(dir, filepath.Join(dir, "x"), "x", []string{"db:7400"}),
 		"unknown role":                   IssueClient(dir, filepath.Join(dir, "x"), "x", Node),
@@ -282,7 +313,8 @@ func TestIssueNeverReplaces(t *testing.T) {
 	other, err := os.ReadFile(filepath.Join(newCA(t), "ca.pem"))
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(dir, "ca.pem"), other, 0o600))
-	if err := IssueNode(dir, filepath.Join(dir, "x"), "x", nil); err == nil || !strings.Contains(err.Error(), "is not the key of") {
+	if err := IssueNode(dir, filepath.Join(dir, "x"), "x", nil); err == nil ||
+		!strings.Contains(err.Error(), "is not the key of") {
 		t.Errorf("a key signed for another authority: %v", err)
 	}
 }
@@ -313,10 +345,12 @@ func TestIssued(t *testing.T) {
 	ca, err := loadAuthority(dir)
 	must(t, err)
 	leaf := node.own.Load().Leaf
-	if !slices.Equal(leaf.DNSNames, []string{"localhost", "db.example"}) || len(leaf.IPAddresses) != 3 || !leaf.IPAddresses[2].Equal(net.IPv4(10, 1, 2, 3)) {
+	if !slices.Equal(leaf.DNSNames, []string{"localhost", "db.example"}) || len(leaf.IPAddresses) != 3 ||
+		!leaf.IPAddresses[2].Equal(net.IPv4(10, 1, 2, 3)) {
 		t.Errorf("hosts %v %v", leaf.DNSNames, leaf.IPAddresses)
 	}
-	if !bytes.Equal(node.GossipKey(), ca.gossip) || len(node.GossipKey()) != 32 || load(t, dir, "admin").GossipKey() != nil {
+	if !bytes.Equal(node.GossipKey(), ca.gossip) || len(node.GossipKey()) != 32 ||
+		load(t, dir, "admin").GossipKey() != nil {
 		t.Error("gossip keys")
 	}
 	if node.Peer() != (Peer{"n1", Node}) || node.ExpiresAt() != leaf.NotAfter || trusting(t, dir).Peer() != (Peer{}) {
@@ -330,7 +364,8 @@ func TestIssued(t *testing.T) {
 	if b, err := Load(late, ca.cert.NotAfter.Add(-time.Minute)); err != nil || b.ExpiresAt() != ca.cert.NotAfter {
 		t.Errorf("%v", err)
 	}
-	if err := issue(dir, filepath.Join(dir, "x"), Peer{"x", Read}, client, ca.cert.NotAfter); err == nil || !strings.Contains(err.Error(), "expired at") {
+	if err := issue(dir, filepath.Join(dir, "x"), Peer{"x", Read}, client, ca.cert.NotAfter); err == nil ||
+		!strings.Contains(err.Error(), "expired at") {
 		t.Errorf("an authority that has ended gave a certificate: %v", err)
 	}
 }
@@ -415,8 +450,13 @@ func TestNamesAndHosts(t *testing.T) {
 		check    func(string) error
 		good, no []string
 	}{
-		{"name", CheckName, []string{"n1", "A.b-c_9", strings.Repeat("x", 64)}, []string{"", ".", "..", ".n", "-n", "a/b", "a b", "ä", "a\n", strings.Repeat("x", 65)}},
-		{"host", CheckHost, []string{"db", "db-1.example.com", "my_db", "10.0.0.1", "::1", "2.example"}, []string{"", ".", "db.", "a..b", "-db", "db-", "db:7400", "[::1]", "fe80::1%eth0", "10.0.0.256", "10.1", "*.example", "http://db", "dä", strings.Repeat("x", 64), strings.Repeat("x.", 130) + "x"}},
+		{"name", CheckName, []string{"n1", "A.b-c_9", strings.Repeat("x", 64)},
+			[]string{"", ".", "..", ".n", "-n", "a/b", "a b", "ä", "a\n", strings.Repeat("x", 65)}},
+		{"host", CheckHost, []string{"db", "db-1.example.com", "my_db", "10.0.0.1", "::1", "2.example"},
+			[]string{
+				"", ".", "db.", "a..b", "-db", "db-", "db:7400", "[::1]", "fe80::1%eth0", "10.0.0.256", "10.1",
+				"*.example", "http://db", "dä", strings.Repeat("x", 64), strings.Repeat("x.", 130) + "x",
+			}},
 	} {
 		for _, s := range c.good {
 			if err := c.check(s); err != nil {
@@ -457,7 +497,9 @@ func TestTokens(t *testing.T) {
 	if again, _ := NewToken(); again == secret || len(secret) != len("rs1_")+43 {
 		t.Errorf("tokens %q, %q", secret, again)
 	}
-	for _, bad := range []string{"", "rs1_", secret[4:], secret[1:], secret[:len(secret)-3], secret + "A", secret + "\n", secret[:46] + "_"} {
+	for _, bad := range []string{
+		"", "rs1_", secret[4:], secret[1:], secret[:len(secret)-3], secret + "A", secret + "\n", secret[:46] + "_",
+	} {
 		if _, err := HashToken(bad); err == nil {
 			t.Errorf("%q was taken for a token", bad)
 		}

@@ -29,7 +29,8 @@ const (
 // gossip encryption key. It never overwrites an existing CA or any of its files.
 func CreateCA(dir string) error {
 	if there, err := exists(vfs.OS(dir), caFile); err == nil && there {
-		return fmt.Errorf("%s already contains a certificate authority; replacing it would invalidate every certificate that it has issued", dir)
+		return fmt.Errorf("%s already contains a certificate authority; replacing it would invalidate every "+
+			"certificate that it has issued", dir)
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -37,7 +38,8 @@ func CreateCA(dir string) error {
 	}
 	now := time.Now()
 	cert := &x509.Certificate{
-		SerialNumber: newSerialNumber(), Subject: pkix.Name{CommonName: "rainsql cluster CA"}, NotBefore: now.Add(-backdated), NotAfter: now.Add(validCA),
+		SerialNumber: newSerialNumber(), Subject: pkix.Name{CommonName: "rainsql cluster CA"},
+		NotBefore: now.Add(-backdated), NotAfter: now.Add(validCA),
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, MaxPathLenZero: true,
 	}
 	if cert, err = sign(cert, cert, key, key); err != nil {
@@ -89,7 +91,8 @@ func issue(caDir, outDir string, peer Peer, cert *x509.Certificate, now time.Tim
 		return err
 	}
 	if !now.Before(ca.cert.NotAfter) {
-		return fmt.Errorf("the authority in %s expired at %s: create a new one in another directory with 'rainsql cert ca', and reissue the certificates of all nodes and clients", caDir, formatTime(ca.cert.NotAfter))
+		return fmt.Errorf("the authority in %s expired at %s: create a new one in another directory with 'rainsql "+
+			"cert ca', and reissue the certificates of all nodes and clients", caDir, formatTime(ca.cert.NotAfter))
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -125,7 +128,8 @@ func loadAuthority(dir string) (authority, error) {
 	disk := vfs.OS(dir)
 	list, err := readAuthorities(disk, caFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		return ca, fmt.Errorf("%s contains no certificate authority (%w): specify its directory with --dir, or create one with 'rainsql cert ca --dir %s'", dir, err, dir)
+		return ca, fmt.Errorf("%s contains no certificate authority (%w): specify its directory with --dir, "+
+			"or create one with 'rainsql cert ca --dir %s'", dir, err, dir)
 	}
 	if err != nil {
 		return ca, err
@@ -140,7 +144,8 @@ func loadAuthority(dir string) (authority, error) {
 		}
 	}
 	if ca.cert == nil {
-		return ca, fmt.Errorf("%s is not the key of %s: restore both from where 'rainsql cert ca' wrote them", disk.Path(caKeyFile), disk.Path(caFile))
+		return ca, fmt.Errorf("%s is not the key of %s: restore both from where 'rainsql cert ca' wrote them",
+			disk.Path(caKeyFile), disk.Path(caFile))
 	}
 	if ca.gossip, err = readGossip(disk); err != nil {
 		return ca, explainMissingKey(err)
@@ -164,7 +169,8 @@ func readCAKey(disk vfs.FS) (*ecdsa.PrivateKey, error) {
 	}
 	block, _ := pem.Decode(data)
 	if block == nil {
-		return nil, fmt.Errorf("%s is not a complete PEM key: restore it from where 'rainsql cert ca' wrote it", disk.Path(caKeyFile))
+		return nil, fmt.Errorf("%s is not a complete PEM key: restore it from where 'rainsql cert ca' wrote it",
+			disk.Path(caKeyFile))
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	ec, ok := key.(*ecdsa.PrivateKey)

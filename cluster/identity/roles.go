@@ -96,7 +96,8 @@ func CheckName(name string) error {
 		ok = ok && (letterOrDigit(c) || c == '-' || c == '_' || c == '.')
 	}
 	if !ok {
-		return fmt.Errorf("%.70q is not a valid name: use 1 to 64 letters, digits, '-', '_' or '.', not starting with '-' or '.'", name)
+		return fmt.Errorf("%.70q is not a valid name: use 1 to 64 letters, digits, '-', '_' or '.', "+
+			"not starting with '-' or '.'", name)
 	}
 	return nil
 }

@@ -46,7 +46,8 @@ func sumHMAC(key []byte, text string) []byte {
 
 // Encode returns the keys as a string that is bound to the token with the given hash.
 func (k ScramKeys) Encode(token [32]byte) string {
-	return base64.RawStdEncoding.EncodeToString(bytes.Join([][]byte{token[:saltBytes], k.Salt, k.StoredKey, k.ServerKey}, nil))
+	return base64.RawStdEncoding.EncodeToString(bytes.Join([][]byte{token[:saltBytes], k.Salt, k.StoredKey,
+		k.ServerKey}, nil))
 }
 
 // DecodeScramKeys parses the output of Encode. ok is false if the keys belong to another token.
@@ -56,7 +57,10 @@ func DecodeScramKeys(text string, token [32]byte) (k ScramKeys, ok bool) {
 		return k, false
 	}
 	all = all[saltBytes:]
-	return ScramKeys{Salt: all[:saltBytes], StoredKey: all[saltBytes : saltBytes+sha256.Size], ServerKey: all[saltBytes+sha256.Size:]}, true
+	return ScramKeys{
+		Salt: all[:saltBytes], StoredKey: all[saltBytes : saltBytes+sha256.Size],
+		ServerKey: all[saltBytes+sha256.Size:],
+	}, true
 }
 
 const ticketPrefix = "rst1_"

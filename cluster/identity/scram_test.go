@@ -17,11 +17,14 @@ func TestScramKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	const signed = "n=user,r=rOprNGfwEbeRWgbNEkqO,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096,c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0"
-	if got := base64.StdEncoding.EncodeToString(sumHMAC(keys.ServerKey, signed)); got != "6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=" {
+	if got := base64.StdEncoding.EncodeToString(sumHMAC(keys.ServerKey,
+		signed)); got != "6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=" {
 		t.Error(got)
 	}
 	token := [32]byte{1, 2}
-	if back, ok := DecodeScramKeys(keys.Encode(token), token); !ok || string(back.StoredKey) != string(keys.StoredKey) || string(back.ServerKey) != string(keys.ServerKey) || string(back.Salt) != string(salt) {
+	if back, ok := DecodeScramKeys(keys.Encode(token), token); !ok ||
+		string(back.StoredKey) != string(keys.StoredKey) || string(back.ServerKey) != string(keys.ServerKey) ||
+		string(back.Salt) != string(salt) {
 		t.Errorf("%v, %v", back, ok)
 	}
 	if _, ok := DecodeScramKeys(keys.Encode(token), [32]byte{1, 3}); ok {

@@ -81,7 +81,8 @@ func (e onlyEdge) Inlet(_, producer, consumer int, taken func()) *exchange.Inlet
 func consume(h Header, stream grpc.ServerStream) error {
 	mem := recycle.New(memory.DefaultAllocator, 32<<20)
 	defer mem.Close()
-	e := exchange.New(benchSpec, benchTasks, benchTasks, exchange.RemoteEdges{Producers: make([]bool, benchTasks)}, mem, op.NewMemory(0))
+	e := exchange.New(benchSpec, benchTasks, benchTasks, exchange.RemoteEdges{Producers: make([]bool, benchTasks)}, mem,
+		op.NewMemory(0))
 	var work sync.WaitGroup
 	var pairs []Pair
 	for c := range benchTasks {
@@ -147,10 +148,11 @@ func benchCarry(b *testing.B, rows int) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	conn, err := grpc.NewClient("passthrough:///node", append(frame.DialOptions(), grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "tcp", strings.TrimSpace(addr))
-		}))...)
+	conn, err := grpc.NewClient("passthrough:///node",
+		append(frame.DialOptions(), grpc.WithTransportCredentials(insecure.NewCredentials()),
+			grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+				return new(net.Dialer).DialContext(ctx, "tcp", strings.TrimSpace(addr))
+			}))...)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -158,11 +160,14 @@ func benchCarry(b *testing.B, rows int) {
 	mem := recycle.New(memory.DefaultAllocator, 8<<20)
 	defer mem.Close()
 	var stats Stats
-	o, err := OpenSender(b.Context(), conn, node(1), Header{Job: 1, Attempt: 1, From: node(0)}, Edge{Types: benchTypes, Credit: exchange.Credit(benchSpec.Kind), Allocator: mem, Stats: &stats}, nil)
+	o, err := OpenSender(b.Context(), conn, node(1), Header{Job: 1, Attempt: 1, From: node(0)}, Edge{
+		Types: benchTypes, Credit: exchange.Credit(benchSpec.Kind), Allocator: mem, Stats: &stats,
+	}, nil)
 	if err != nil {
 		b.Fatal(err)
 	}
-	e := exchange.New(benchSpec, benchTasks, benchTasks, exchange.RemoteEdges{Consumers: make([]bool, benchTasks), Output: o.PairSender}, mem, op.NewMemory(0))
+	e := exchange.New(benchSpec, benchTasks, benchTasks,
+		exchange.RemoteEdges{Consumers: make([]bool, benchTasks), Output: o.PairSender}, mem, op.NewMemory(0))
 	batch := &op.Batch{Rows: rows, Split: -1}
 	r := rand.New(rand.NewPCG(1, 1))
 	for range benchTypes {

@@ -69,7 +69,9 @@ func (b *creditSender) sendOwed(stream grpc.ServerStream, done chan struct{}) {
 		var messages []frame.Message
 		for _, i := range b.list {
 			o := &b.owed[i]
-			m := frame.Message{Producer: b.pairs[i].Producer, Consumer: b.pairs[i].Consumer, Kind: frame.Credit, Split: o.credit}
+			m := frame.Message{
+				Producer: b.pairs[i].Producer, Consumer: b.pairs[i].Consumer, Kind: frame.Credit, Split: o.credit,
+			}
 			if o.enough { // a stopped consumer grants no credit
 				m.Kind = frame.Enough
 			}

@@ -35,7 +35,8 @@ func soon(t *testing.T, what string, done <-chan struct{}) {
 // receives its own batches when it resumes.
 func TestSlow(t *testing.T) {
 	const rounds = 200
-	w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 8, 2, types.INT) // producer 0 is in process 0, consumers 1, 3, 5, 7 in process 1
+	// producer 0 is in process 0, consumers 1, 3, 5, 7 in process 1
+	w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 8, 2, types.INT)
 	p, q := w.processes[0], w.processes[1]
 	var ways []exchange.RemoteOutput
 	for c := 1; c < 8; c += 2 {
@@ -49,7 +50,9 @@ func TestSlow(t *testing.T) {
 			defer close(finished[i])
 			defer way.Done()
 			for n := range rounds {
-				if flow, err := way.Send(ctx, exchange.Message{Batch: exchangetest.NumberBatch(w.mem, -1, int64(n)), Split: -1}); flow != op.More || err != nil {
+				if flow, err := way.Send(ctx, exchange.Message{
+					Batch: exchangetest.NumberBatch(w.mem, -1, int64(n)), Split: -1,
+				}); flow != op.More || err != nil {
 					t.Errorf("flow %v, %v", flow, err)
 					return
 				}
@@ -86,8 +89,10 @@ func TestSlow(t *testing.T) {
 	if err := p.outs[1].Close(); err != nil {
 		t.Error(err)
 	}
-	if p.sent.Waited.Load() == 0 || p.sent.Frames.Load() != 4*rounds+4 || p.sent.Bytes.Load() != q.received.Bytes.Load() {
-		t.Errorf("%d frames of %d bytes were sent, %d bytes received, %d ns waited", p.sent.Frames.Load(), p.sent.Bytes.Load(), q.received.Bytes.Load(), p.sent.Waited.Load())
+	if p.sent.Waited.Load() == 0 || p.sent.Frames.Load() != 4*rounds+4 ||
+		p.sent.Bytes.Load() != q.received.Bytes.Load() {
+		t.Errorf("%d frames of %d bytes were sent, %d bytes received, %d ns waited",
+			p.sent.Frames.Load(), p.sent.Bytes.Load(), q.received.Bytes.Load(), p.sent.Waited.Load())
 	}
 }
 
@@ -283,7 +288,8 @@ func TestSilent(t *testing.T) {
 		t.Errorf("err = %v", err)
 	}
 	_, served := q.errors(0, 1)
-	if e := (*Error)(nil); !errors.As(served[0], &e) || e.Peer != node(1) || e.Error() != "link with node 00000000: the sender disconnected" {
+	if e := (*Error)(nil); !errors.As(served[0], &e) || e.Peer != node(1) ||
+		e.Error() != "link with node 00000000: the sender disconnected" {
 		t.Errorf("served %v", served)
 	}
 	if len(p.failures) > 0 {
@@ -321,7 +327,8 @@ func TestCancelled(t *testing.T) {
 		t.Errorf("served %v", served)
 	}
 	for _, err := range append(told, errs...) {
-		if e := (*Error)(nil); !errors.As(err, &e) || e.Peer != node(1) || e.GRPCStatus().Code().String() != "Aborted" || e.Err.Error() != "memory_limit" {
+		if e := (*Error)(nil); !errors.As(err, &e) || e.Peer != node(1) ||
+			e.GRPCStatus().Code().String() != "Aborted" || e.Err.Error() != "memory_limit" {
 			t.Errorf("err = %v", err)
 		}
 	}
@@ -343,7 +350,9 @@ func TestStalled(t *testing.T) {
 	boom := errors.New("the attempt has ended")
 	ctx, cancel := context.WithCancelCause(t.Context())
 	var stats Stats
-	o, err := OpenSender(ctx, conn, node(4), Header{From: node(0)}, Edge{Types: w.types, Allocator: w.mem, Credit: 100, Stats: &stats}, func(err error) { t.Error(err) })
+	o, err := OpenSender(ctx, conn, node(4), Header{From: node(0)}, Edge{
+		Types: w.types, Allocator: w.mem, Credit: 100, Stats: &stats,
+	}, func(err error) { t.Error(err) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -352,7 +361,9 @@ func TestStalled(t *testing.T) {
 	go func() {
 		defer close(ended)
 		for {
-			if _, err := way.Send(t.Context(), exchange.Message{Batch: exchangetest.NumberBatch(w.mem, -1, make([]int64, 1<<16)...), Split: -1}); err != nil {
+			if _, err := way.Send(t.Context(), exchange.Message{
+				Batch: exchangetest.NumberBatch(w.mem, -1, make([]int64, 1<<16)...), Split: -1,
+			}); err != nil {
 				if !errors.Is(err, boom) {
 					t.Error(err)
 				}

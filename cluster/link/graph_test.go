@@ -54,10 +54,13 @@ type uncommitted struct{ task.Opener }
 
 func (uncommitted) Commit(context.Context) error { return nil }
 
-func attempt(outer context.Context, t testing.TB, g *dag.Graph, rt *task.Runtime, stats *task.Stats, n int) (err error) {
+func attempt(
+	outer context.Context, t testing.TB, g *dag.Graph, rt *task.Runtime, stats *task.Stats, n int,
+) (err error) {
 	c := &cut{
-		t: t, n: n, graph: g, base: make([]int, len(g.Stages)), ready: make(chan struct{}), splits: map[[2]int]task.Splits{},
-		edges: map[int]dag.Edge{}, from: map[int]*dag.Stage{}, types: map[int][]types.Type{},
+		t: t, n: n, graph: g, base: make([]int, len(g.Stages)), ready: make(chan struct{}),
+		splits: map[[2]int]task.Splits{},
+		edges:  map[int]dag.Edge{}, from: map[int]*dag.Stage{}, types: map[int][]types.Type{},
 	}
 	for i, st := range g.Stages {
 		c.base[i] = i
@@ -121,8 +124,11 @@ func attempt(outer context.Context, t testing.TB, g *dag.Graph, rt *task.Runtime
 				to := c.at(c.edges[edge].To, consumer)
 				key := [2]int{edge, to}
 				if outs[k][key] == nil {
-					e := Edge{Types: c.types[edge], Credit: exchange.Credit(c.edges[edge].Kind), Allocator: rt.Env.Alloc}
-					o, err := OpenSender(ctx, conns[to], Node(to), Header{Job: 1, Attempt: 1, Edge: edge, From: Node(k)}, e, c.fail)
+					e := Edge{
+						Types: c.types[edge], Credit: exchange.Credit(c.edges[edge].Kind), Allocator: rt.Env.Alloc,
+					}
+					o, err := OpenSender(ctx, conns[to], Node(to),
+						Header{Job: 1, Attempt: 1, Edge: edge, From: Node(k)}, e, c.fail)
 					if err != nil {
 						t.Error(err)
 					}
@@ -235,7 +241,8 @@ func TestQueries(t *testing.T) {
 			t.Errorf("%s gives nothing", src)
 		}
 		for _, n := range []int{2, 3} {
-			got, err := enginetest.Run(t, engine.Config{Parallelism: 4, SplitBytes: 5000, Run: parts(t, n)}, nil, "parts", src)
+			got, err := enginetest.Run(t, engine.Config{Parallelism: 4, SplitBytes: 5000, Run: parts(t, n)},
+				nil, "parts", src)
 			if err != nil || got != want {
 				t.Errorf("%s in %d parts: %v\n%.500s\nnot\n%.500s", src, n, err, got, want)
 			}
@@ -268,8 +275,10 @@ func TestFailingQuery(t *testing.T) {
 	}
 	for range 10 {
 		src := "FROM '" + path + "' TRANSFORM id, 1 // (id - 9000) AS d AGGREGATE count(*) AS n, sum(d) AS s BY id % 100 AS k SORT k"
-		got, err := enginetest.Run(t, engine.Config{Parallelism: 4, SplitBytes: 5000, Run: parts(t, 3)}, nil, "parts", src)
-		if err == nil || !strings.Contains(err.Error(), "division by zero") || errors.As(err, new(*Error)) || got != "" {
+		got, err := enginetest.Run(t, engine.Config{Parallelism: 4, SplitBytes: 5000, Run: parts(t, 3)},
+			nil, "parts", src)
+		if err == nil || !strings.Contains(err.Error(), "division by zero") ||
+			errors.As(err, new(*Error)) || got != "" {
 			t.Errorf("%v, with %q", err, got)
 		}
 	}

@@ -81,30 +81,44 @@ func TestHostileProducers(t *testing.T) {
 	}
 	announced := encodeFrame(t, frame.Message{Kind: frame.EndSplit, Split: 100 << 20})
 	announced[3] = byte(frame.Enough) + 1
-	texts := encodeFrame(t, frame.Message{Kind: frame.Batch, Batch: &op.Batch{Rows: 3, Cols: []arrow.Array{ints(1, 2, 3).Cols[0], ints(1, 2, 3).Cols[0]}}}, types.INT, types.INT)
+	texts := encodeFrame(t, frame.Message{
+		Kind: frame.Batch, Batch: &op.Batch{Rows: 3, Cols: []arrow.Array{ints(1, 2, 3).Cols[0], ints(1, 2, 3).Cols[0]}},
+	}, types.INT, types.INT)
 	for name, tc := range map[string]struct {
 		list [][]byte
 		code codes.Code
 		want string
 	}{
-		"random bytes":         {[][]byte{random}, codes.DataLoss, "frame: invalid magic number or version"},
-		"few bytes":            {[][]byte{random[:20]}, codes.DataLoss, "frame: invalid message size 20"},
-		"nothing":              {[][]byte{{}}, codes.DataLoss, "frame: invalid message size 0"},
-		"a longer message":     {[][]byte{make([]byte, frame.MaxMessage+1)}, codes.DataLoss, "frame: invalid message size 1572865"},
-		"a long message":       {[][]byte{make([]byte, 3<<20)}, codes.ResourceExhausted, "larger than max"},
-		"other columns":        {[][]byte{texts}, codes.DataLoss, "frame: batch has 2 columns, expected 1"},
-		"too many messages":    {flood, codes.InvalidArgument, "task 0 to task 1: producer exceeded its flow control credit"},
-		"a pair of others":     {[][]byte{m(frame.Batch, 1, 1)}, codes.InvalidArgument, "received a batch from task 1 to task 1, which is not part of edge 7 on this node"},
-		"a consumer elsewhere": {[][]byte{m(frame.EndSplit, 0, 2)}, codes.InvalidArgument, "received an end-of-split marker from task 0 to task 2, which is not part of edge 7 on this node"},
-		"no such task":         {[][]byte{m(frame.Close, 1<<30, 1<<30)}, codes.InvalidArgument, "received an end-of-stream marker from task 1073741824 to task 1073741824"},
-		"ends twice":           {[][]byte{m(frame.Close, 0, 1), m(frame.Close, 0, 1)}, codes.InvalidArgument, "received an end-of-stream marker from task 0 to task 1 after the producer finished"},
-		"goes on":              {[][]byte{m(frame.Close, 0, 1), m(frame.Batch, 0, 1)}, codes.InvalidArgument, "received a batch from task 0 to task 1 after the producer finished"},
-		"ends at once":         {nil, codes.InvalidArgument, "the stream ended with 4 of 4 producers unfinished"},
-		"ends early":           {[][]byte{m(frame.Close, 0, 1), m(frame.Batch, 2, 1), m(frame.Close, 0, 3)}, codes.InvalidArgument, "the stream ended with 2 of 4 producers unfinished"},
-		"credit":               {[][]byte{m(frame.Credit, 0, 1)}, codes.InvalidArgument, "unexpected message from the sender: credit"},
-		"half a frame":         {[][]byte{announced, make([]byte, frame.MaxMessage)}, codes.DataLoss, "the stream ended in the middle of a frame"},
-		"a short piece":        {[][]byte{announced, make([]byte, 1000)}, codes.DataLoss, "frame: continuation message has 1000 bytes, expected 1572864"},
-		"a frame in a frame":   {[][]byte{announced, announced}, codes.DataLoss, "frame: continuation message has 32 bytes, expected 1572864"},
+		"random bytes": {[][]byte{random}, codes.DataLoss, "frame: invalid magic number or version"},
+		"few bytes":    {[][]byte{random[:20]}, codes.DataLoss, "frame: invalid message size 20"},
+		"nothing":      {[][]byte{{}}, codes.DataLoss, "frame: invalid message size 0"},
+		"a longer message": {[][]byte{make([]byte, frame.MaxMessage+1)}, codes.DataLoss,
+			"frame: invalid message size 1572865"},
+		"a long message": {[][]byte{make([]byte, 3<<20)}, codes.ResourceExhausted, "larger than max"},
+		"other columns":  {[][]byte{texts}, codes.DataLoss, "frame: batch has 2 columns, expected 1"},
+		"too many messages": {flood, codes.InvalidArgument,
+			"task 0 to task 1: producer exceeded its flow control credit"},
+		"a pair of others": {[][]byte{m(frame.Batch, 1, 1)}, codes.InvalidArgument,
+			"received a batch from task 1 to task 1, which is not part of edge 7 on this node"},
+		"a consumer elsewhere": {[][]byte{m(frame.EndSplit, 0, 2)}, codes.InvalidArgument,
+			"received an end-of-split marker from task 0 to task 2, which is not part of edge 7 on this node"},
+		"no such task": {[][]byte{m(frame.Close, 1<<30, 1<<30)}, codes.InvalidArgument,
+			"received an end-of-stream marker from task 1073741824 to task 1073741824"},
+		"ends twice": {[][]byte{m(frame.Close, 0, 1), m(frame.Close, 0, 1)}, codes.InvalidArgument,
+			"received an end-of-stream marker from task 0 to task 1 after the producer finished"},
+		"goes on": {[][]byte{m(frame.Close, 0, 1), m(frame.Batch, 0, 1)}, codes.InvalidArgument,
+			"received a batch from task 0 to task 1 after the producer finished"},
+		"ends at once": {nil, codes.InvalidArgument, "the stream ended with 4 of 4 producers unfinished"},
+		"ends early": {[][]byte{m(frame.Close, 0, 1), m(frame.Batch, 2, 1), m(frame.Close, 0, 3)},
+			codes.InvalidArgument, "the stream ended with 2 of 4 producers unfinished"},
+		"credit": {[][]byte{m(frame.Credit, 0, 1)}, codes.InvalidArgument,
+			"unexpected message from the sender: credit"},
+		"half a frame": {[][]byte{announced, make([]byte, frame.MaxMessage)}, codes.DataLoss,
+			"the stream ended in the middle of a frame"},
+		"a short piece": {[][]byte{announced, make([]byte, 1000)}, codes.DataLoss,
+			"frame: continuation message has 1000 bytes, expected 1572864"},
+		"a frame in a frame": {[][]byte{announced, announced}, codes.DataLoss,
+			"frame: continuation message has 32 bytes, expected 1572864"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 4, 4, 2, types.INT)
@@ -120,7 +134,8 @@ func TestHostileProducers(t *testing.T) {
 				t.Errorf("the peer gets %v", err)
 			}
 			_, served := w.processes[1].errors(0, 1)
-			if e := (*Error)(nil); !errors.As(served[0], &e) || e.Peer != node(0) || !strings.Contains(e.Error(), tc.want) {
+			if e := (*Error)(nil); !errors.As(served[0], &e) || e.Peer != node(0) ||
+				!strings.Contains(e.Error(), tc.want) {
 				t.Errorf("err = %v", served[0])
 			}
 		})
@@ -160,14 +175,16 @@ func TestTwice(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 2, 2, types.INT)
 	h := Header{Job: 1, Attempt: 2, Edge: theEdge, From: node(0)}
 	first := hostile(t, w, h)
-	if err := first.SendMsg(encodeFrame(t, frame.Message{Kind: frame.EndSplit, Producer: 0, Consumer: 1, Split: 9})); err != nil {
+	if err := first.SendMsg(encodeFrame(t,
+		frame.Message{Kind: frame.EndSplit, Producer: 0, Consumer: 1, Split: 9})); err != nil {
 		t.Fatal(err)
 	}
 	q := w.processes[1]
 	if m, err := q.edge.Receiver(1).Next(t.Context()); err != nil || m.Split != 9 {
 		t.Fatalf("%+v, %v", m, err)
 	}
-	if err := drained(hostile(t, w, h)); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "edge 7 has no channel from task 0 to task 1, or another link already serves it") {
+	if err := drained(hostile(t, w, h)); status.Code(err) != codes.InvalidArgument ||
+		!strings.Contains(err.Error(), "edge 7 has no channel from task 0 to task 1, or another link already serves it") {
 		t.Errorf("err = %v", err)
 	}
 	if err := first.SendMsg(encodeFrame(t, frame.Message{Kind: frame.Close, Producer: 0, Consumer: 1})); err != nil {
@@ -210,7 +227,8 @@ func TestMetadata(t *testing.T) {
 		"the node ID is zero":                                       with(keyFrom, strings.Repeat("0", 32)),
 		"expected 32 hexadecimal digits":                            with(keyFrom, strings.Repeat("0", 5000)),
 	} {
-		if err := drained(opened(t, w, pairs...)); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), want) {
+		if err := drained(opened(t, w, pairs...)); status.Code(err) != codes.InvalidArgument ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("err = %v, want %s", err, want)
 		}
 	}
@@ -223,20 +241,25 @@ func TestMetadata(t *testing.T) {
 // read.
 func TestAuthorised(t *testing.T) {
 	l := newListener()
-	s := grpc.NewServer(append(serverOptions(), grpc.StreamInterceptor(func(_ any, _ grpc.ServerStream, info *grpc.StreamServerInfo, _ grpc.StreamHandler) error {
-		return status.Errorf(codes.PermissionDenied, "not %s (%t, %t)", info.FullMethod, info.IsClientStream, info.IsServerStream)
-	}))...)
+	s := grpc.NewServer(append(serverOptions(),
+		grpc.StreamInterceptor(func(_ any, _ grpc.ServerStream, info *grpc.StreamServerInfo,
+			_ grpc.StreamHandler) error {
+			return status.Errorf(codes.PermissionDenied, "not %s (%t, %t)",
+				info.FullMethod, info.IsClientStream, info.IsServerStream)
+		}))...)
 	Register(s, func(Header, grpc.ServerStream) error { return errors.New("it is handled") })
 	go func() { _ = s.Serve(l) }()
 	defer s.Stop()
 	conn := connect(t, l, &wires{})
 	defer conn.Close()
 	told := make(chan error, 1)
-	o, err := OpenSender(t.Context(), conn, node(1), Header{From: node(0)}, Edge{Allocator: memory.DefaultAllocator, Credit: 4}, func(err error) { told <- err })
+	o, err := OpenSender(t.Context(), conn, node(1), Header{From: node(0)},
+		Edge{Allocator: memory.DefaultAllocator, Credit: 4}, func(err error) { told <- err })
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := <-told; err.Error() != "link with node 00000000: not /rainsql.cluster.v1.Links/Carry (true, true)" || status.Code(err) != codes.PermissionDenied {
+	if err := <-told; err.Error() != "link with node 00000000: not /rainsql.cluster.v1.Links/Carry (true, true)" ||
+		status.Code(err) != codes.PermissionDenied {
 		t.Errorf("err = %v", err)
 	}
 	if err := o.Close(); status.Code(err) != codes.PermissionDenied {
@@ -263,50 +286,64 @@ func TestHostileConsumers(t *testing.T) {
 		code codes.Code
 		want string
 	}{
-		"random bytes":    {[][]byte{random}, codes.DataLoss, "frame: invalid magic number or version"},
-		"few bytes":       {[][]byte{random[:3]}, codes.Internal, "frame: invalid frame size 3"},
-		"many bytes":      {[][]byte{make([]byte, 2000)}, codes.ResourceExhausted, "larger than max"},
-		"credit unused":   {[][]byte{back(frame.Credit, 1, 0, 1)}, codes.InvalidArgument, "received more credit for task 1 to task 0 than was used"},
-		"much credit":     {[][]byte{back(frame.Credit, 0, 0, frame.MaxCredit)}, codes.InvalidArgument, "received more credit for task 0 to task 0 than was used"},
-		"too much credit": {[][]byte{back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1)}, codes.InvalidArgument, "received more credit for task 0 to task 0 than was used"},
-		"unknown pair":    {[][]byte{back(frame.Credit, 0, 1, 1)}, codes.InvalidArgument, "received credit for task 0 to task 1, which is not part of this link"},
-		"enough of none":  {[][]byte{back(frame.Enough, 5, 5, -1)}, codes.InvalidArgument, "received enough for task 5 to task 5, which is not part of this link"},
-		"a batch":         {[][]byte{back(frame.Batch, 0, 0, -1)}, codes.InvalidArgument, "unexpected message from the receiver: a batch"},
-		"an end":          {[][]byte{back(frame.Close, 0, 0, -1)}, codes.InvalidArgument, "unexpected message from the receiver: an end-of-stream marker"},
-		"an end at once":  {nil, codes.InvalidArgument, "the receiver closed the link before everything was sent"},
-		"enough twice":    {[][]byte{back(frame.Enough, 0, 0, -1), back(frame.Enough, 0, 0, -1)}, codes.InvalidArgument, "the receiver closed the link before everything was sent"},
+		"random bytes": {[][]byte{random}, codes.DataLoss, "frame: invalid magic number or version"},
+		"few bytes":    {[][]byte{random[:3]}, codes.Internal, "frame: invalid frame size 3"},
+		"many bytes":   {[][]byte{make([]byte, 2000)}, codes.ResourceExhausted, "larger than max"},
+		"credit unused": {[][]byte{back(frame.Credit, 1, 0, 1)}, codes.InvalidArgument,
+			"received more credit for task 1 to task 0 than was used"},
+		"much credit": {[][]byte{back(frame.Credit, 0, 0, frame.MaxCredit)}, codes.InvalidArgument,
+			"received more credit for task 0 to task 0 than was used"},
+		"too much credit": {[][]byte{
+			back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1),
+			back(frame.Credit, 0, 0, 1), back(frame.Credit, 0, 0, 1),
+		}, codes.InvalidArgument, "received more credit for task 0 to task 0 than was used"},
+		"unknown pair": {[][]byte{back(frame.Credit, 0, 1, 1)}, codes.InvalidArgument,
+			"received credit for task 0 to task 1, which is not part of this link"},
+		"enough of none": {[][]byte{back(frame.Enough, 5, 5, -1)}, codes.InvalidArgument,
+			"received enough for task 5 to task 5, which is not part of this link"},
+		"a batch": {[][]byte{back(frame.Batch, 0, 0, -1)}, codes.InvalidArgument,
+			"unexpected message from the receiver: a batch"},
+		"an end": {[][]byte{back(frame.Close, 0, 0, -1)}, codes.InvalidArgument,
+			"unexpected message from the receiver: an end-of-stream marker"},
+		"an end at once": {nil, codes.InvalidArgument, "the receiver closed the link before everything was sent"},
+		"enough twice": {[][]byte{back(frame.Enough, 0, 0, -1), back(frame.Enough, 0, 0, -1)}, codes.InvalidArgument,
+			"the receiver closed the link before everything was sent"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // only for its allocator
 			sentAll := make(chan struct{})
 			l := newListener()
-			s := grpc.NewServer(append(serverOptions(), grpc.ForceServerCodecV2(raw{}), grpc.UnknownServiceHandler(func(_ any, st grpc.ServerStream) error {
-				<-sentAll
-				for _, b := range tc.list {
-					if err := st.SendMsg(b); err != nil {
-						return err
+			s := grpc.NewServer(append(serverOptions(), grpc.ForceServerCodecV2(raw{}),
+				grpc.UnknownServiceHandler(func(_ any, st grpc.ServerStream) error {
+					<-sentAll
+					for _, b := range tc.list {
+						if err := st.SendMsg(b); err != nil {
+							return err
+						}
 					}
-				}
-				return nil
-			}))...)
+					return nil
+				}))...)
 			go func() { _ = s.Serve(l) }()
 			defer s.Stop()
 			conn := connect(t, l, &wires{})
 			defer conn.Close()
 			told := make(chan error, 2)
-			o, err := OpenSender(t.Context(), conn, node(4), Header{From: node(0)}, Edge{Types: []types.Type{types.INT}, Allocator: w.mem, Credit: 4}, func(err error) { told <- err })
+			o, err := OpenSender(t.Context(), conn, node(4), Header{From: node(0)},
+				Edge{Types: []types.Type{types.INT}, Allocator: w.mem, Credit: 4}, func(err error) { told <- err })
 			if err != nil {
 				t.Fatal(err)
 			}
 			way, other := o.PairSender(0, 0), o.PairSender(1, 0)
 			for range 4 {
-				if _, err := way.Send(t.Context(), exchange.Message{Batch: exchangetest.NumberBatch(w.mem, -1, 1), Split: -1}); err != nil {
+				if _, err := way.Send(t.Context(),
+					exchange.Message{Batch: exchangetest.NumberBatch(w.mem, -1, 1), Split: -1}); err != nil {
 					t.Fatal(err)
 				}
 			}
 			close(sentAll)
 			got := <-told
-			if e := (*Error)(nil); !errors.As(got, &e) || e.Peer != node(4) || status.Code(got) != tc.code || !strings.Contains(e.Error(), tc.want) {
+			if e := (*Error)(nil); !errors.As(got, &e) || e.Peer != node(4) || status.Code(got) != tc.code ||
+				!strings.Contains(e.Error(), tc.want) {
 				t.Errorf("told %v", got)
 			}
 			for range 5 { // a few sends may still have credit
@@ -337,7 +374,8 @@ func TestBadBatch(t *testing.T) {
 	c := exchangetest.NumberBatch(w.mem, -1, 1)
 	b.Cols = append(b.Cols, c.Cols...)
 	flow, err := way.Send(t.Context(), exchange.Message{Batch: b, Split: -1})
-	if flow != op.Enough || err == nil || errors.As(err, new(*Error)) || err.Error() != "frame: batch has 2 columns, expected 1" {
+	if flow != op.Enough || err == nil || errors.As(err, new(*Error)) ||
+		err.Error() != "frame: batch has 2 columns, expected 1" {
 		t.Errorf("flow %v, %v", flow, err)
 	}
 	p.cancel(err)

@@ -14,24 +14,27 @@ import (
 // TestKinds checks that for each kind of edge, consumers receive the same rows over links as within
 // one process, and in the same order if the edge is ordered.
 func TestKinds(t *testing.T) {
-	exchangetest.CheckSameAcrossProcesses(t, []int{2, 3}, func(t *testing.T, k exchangetest.Kind, processes, wants int) [][]string {
-		w := newWorld(t, k.Edge, exchangetest.Producers, k.Consumers, processes, types.INT)
-		var senders []exchangetest.Sender
-		for _, s := range w.senders() {
-			senders = append(senders, s)
-		}
-		var receivers []exchangetest.Receiver
-		for c := range k.Consumers {
-			r := w.processes[w.at(c)].edge.Receiver(c)
-			receivers = append(receivers, exchangetest.Receiver{Stop: r.Stop, Next: func(ctx context.Context) (*op.Batch, func(), error) {
-				m, err := r.Next(ctx)
-				return m.Batch, m.Release, err
-			}})
-		}
-		got := exchangetest.SendAndReceive(t, w.mem, senders, receivers, wants)
-		w.end(k.Edge.Kind != dag.Forward && processes > 1)
-		return got
-	})
+	exchangetest.CheckSameAcrossProcesses(t, []int{2, 3},
+		func(t *testing.T, k exchangetest.Kind, processes, wants int) [][]string {
+			w := newWorld(t, k.Edge, exchangetest.Producers, k.Consumers, processes, types.INT)
+			var senders []exchangetest.Sender
+			for _, s := range w.senders() {
+				senders = append(senders, s)
+			}
+			var receivers []exchangetest.Receiver
+			for c := range k.Consumers {
+				r := w.processes[w.at(c)].edge.Receiver(c)
+				receivers = append(receivers, exchangetest.Receiver{
+					Stop: r.Stop, Next: func(ctx context.Context) (*op.Batch, func(), error) {
+						m, err := r.Next(ctx)
+						return m.Batch, m.Release, err
+					},
+				})
+			}
+			got := exchangetest.SendAndReceive(t, w.mem, senders, receivers, wants)
+			w.end(k.Edge.Kind != dag.Forward && processes > 1)
+			return got
+		})
 }
 
 // end closes all links gracefully and checks that everything sent was received. If some is true, at

@@ -28,7 +28,9 @@ type keeper struct {
 	kept []mem.BufferSlice
 }
 
-func (k *keeper) NewStream(ctx context.Context, _ *grpc.StreamDesc, _ string, _ ...grpc.CallOption) (grpc.ClientStream, error) {
+func (k *keeper) NewStream(
+	ctx context.Context, _ *grpc.StreamDesc, _ string, _ ...grpc.CallOption,
+) (grpc.ClientStream, error) {
 	k.ctx = ctx
 	return k, nil
 }
@@ -63,12 +65,15 @@ func TestForgotten(t *testing.T) {
 				defer alloc.AssertSize(t, 0)
 				ctx, cancel := context.WithCancelCause(t.Context())
 				k := &keeper{err: tc.err}
-				o, err := OpenSender(ctx, k, node(1), Header{From: node(0)}, Edge{Types: []types.Type{types.INT}, Allocator: alloc, Credit: 4}, nil)
+				o, err := OpenSender(ctx, k, node(1), Header{From: node(0)},
+					Edge{Types: []types.Type{types.INT}, Allocator: alloc, Credit: 4}, nil)
 				if err != nil {
 					t.Fatal(err)
 				}
 				way := o.PairSender(0, 0)
-				if _, err := way.Send(ctx, exchange.Message{Batch: exchangetest.NumberBatch(alloc, -1, make([]int64, 1000)...), Split: -1}); err != nil {
+				if _, err := way.Send(ctx, exchange.Message{
+					Batch: exchangetest.NumberBatch(alloc, -1, make([]int64, 1000)...), Split: -1,
+				}); err != nil {
 					t.Fatal(err)
 				}
 				boom := errors.New("the attempt has ended")

@@ -35,12 +35,15 @@ type Header struct {
 // Edge describes an edge of the plan, and the resources of one end of a link. Both ends must agree
 // on the types and the credit.
 type Edge struct {
-	Types      []types.Type
-	Credit     int              // see exchange.Credit; not needed by the consumers' end
-	Allocator  memory.Allocator // allocates frames; preferably a recycle.Pool
-	Stats      *Stats           // may be nil
-	SendsError func(error) bool // for OpenSender: reports whether a producer's error in a split may be sent to its consumer as text; nil means never
-	Pairs      []Pair           // for OpenSender: all pairs, since their messages may arrive before PairSender is called
+	Types     []types.Type
+	Credit    int              // see exchange.Credit; not needed by the consumers' end
+	Allocator memory.Allocator // allocates frames; preferably a recycle.Pool
+	Stats     *Stats           // may be nil
+	// for OpenSender: reports whether a producer's error in a split may be sent to its consumer as
+	// text; nil means never
+	SendsError func(error) bool
+	// for OpenSender: all pairs, since their messages may arrive before PairSender is called
+	Pairs []Pair
 }
 
 // Pair is a producer and a consumer of an edge.
@@ -116,5 +119,7 @@ func Register(s grpc.ServiceRegistrar, handler func(Header, grpc.ServerStream) e
 		}
 		return handler(h, stream)
 	}
-	s.RegisterService(&grpc.ServiceDesc{ServiceName: Service, HandlerType: (*any)(nil), Streams: []grpc.StreamDesc{desc}}, nil)
+	s.RegisterService(&grpc.ServiceDesc{
+		ServiceName: Service, HandlerType: (*any)(nil), Streams: []grpc.StreamDesc{desc},
+	}, nil)
 }

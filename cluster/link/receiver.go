@@ -53,7 +53,8 @@ func Serve(ctx context.Context, stream grpc.ServerStream, h Header, e Edge, part
 	for i, p := range pairs {
 		in := part.Inlet(h.Edge, p.Producer, p.Consumer, func() { s.credit.addCredit(i) })
 		if in == nil || s.inlets[p] != nil {
-			return protocolError(h.From, codes.InvalidArgument, "edge %d has no channel from %s, or another link already serves it", h.Edge, p)
+			return protocolError(h.From, codes.InvalidArgument,
+				"edge %d has no channel from %s, or another link already serves it", h.Edge, p)
 		}
 		s.inlets[p] = &inlet{Inlet: in}
 		stopped[in.Stopped()] = append(stopped[in.Stopped()], i)
@@ -155,7 +156,8 @@ func (s *receiver) endError(ctx context.Context, err error) error {
 		}
 		return connectionError(s.head.From, err)
 	}
-	return protocolError(s.head.From, codes.InvalidArgument, "the stream ended with %d of %d producers unfinished", s.open, len(s.inlets))
+	return protocolError(s.head.From, codes.InvalidArgument, "the stream ended with %d of %d producers unfinished",
+		s.open, len(s.inlets))
 }
 
 // handleMessage validates a message and passes it to its inlet.
@@ -167,10 +169,12 @@ func (s *receiver) handleMessage(m frame.Message) error {
 		return protocolError(s.head.From, codes.InvalidArgument, "unexpected message from the sender: %s", m.Kind)
 	case in == nil:
 		exchange.Message{Batch: m.Batch}.Release()
-		return protocolError(s.head.From, codes.InvalidArgument, "received %s from %s, which is not part of edge %d on this node", m.Kind, pair, s.head.Edge)
+		return protocolError(s.head.From, codes.InvalidArgument,
+			"received %s from %s, which is not part of edge %d on this node", m.Kind, pair, s.head.Edge)
 	case in.ended:
 		exchange.Message{Batch: m.Batch}.Release()
-		return protocolError(s.head.From, codes.InvalidArgument, "received %s from %s after the producer finished", m.Kind, pair)
+		return protocolError(s.head.From, codes.InvalidArgument,
+			"received %s from %s after the producer finished", m.Kind, pair)
 	case m.Kind == frame.Close:
 		in.ended = true
 		s.open--

@@ -55,7 +55,9 @@ type Sender struct {
 // ctx is the context of the local part. Canceling it aborts the link, which the peer sees as a
 // broken connection, so a failing part must call MuteDone first. fail is called at most once, when
 // the link breaks, and must not block. Send returns the same *Error.
-func OpenSender(ctx context.Context, conn grpc.ClientConnInterface, to state.ID, h Header, e Edge, fail func(error)) (*Sender, error) {
+func OpenSender(
+	ctx context.Context, conn grpc.ClientConnInterface, to state.ID, h Header, e Edge, fail func(error),
+) (*Sender, error) {
 	enc, err := frame.NewEncoder(e.Allocator, e.Types)
 	if err != nil {
 		return nil, err
@@ -88,7 +90,9 @@ func (o *Sender) cancelStream(cancel func()) {
 // PairSender returns the output from a local producer to a remote consumer. It must be called for
 // all pairs before any of them is done.
 func (o *Sender) PairSender(producer, consumer int) exchange.RemoteOutput {
-	w := &pairSender{out: o, pair: Pair{producer, consumer}, credit: make(chan struct{}, o.edge.Credit), enough: make(chan struct{})}
+	w := &pairSender{
+		out: o, pair: Pair{producer, consumer}, credit: make(chan struct{}, o.edge.Credit), enough: make(chan struct{}),
+	}
 	for range o.edge.Credit {
 		w.credit <- struct{}{}
 	}
@@ -202,7 +206,8 @@ func (o *Sender) handleMessage(m frame.Message) error {
 	case early:
 		return nil
 	case w == nil:
-		return protocolError(o.peer, codes.InvalidArgument, "received %s for %s, which is not part of this link", m.Kind, pair)
+		return protocolError(o.peer, codes.InvalidArgument,
+			"received %s for %s, which is not part of this link", m.Kind, pair)
 	case m.Kind == frame.Enough:
 		w.once.Do(func() { close(w.enough) })
 		return nil
@@ -292,7 +297,9 @@ func (o *Sender) reportDone() {
 			return
 		}
 		for _, p := range pairs {
-			if o.ctx.Err() != nil || o.send(frame.Message{Kind: frame.Close, Producer: p.Producer, Consumer: p.Consumer}) != nil {
+			if o.ctx.Err() != nil || o.send(frame.Message{
+				Kind: frame.Close, Producer: p.Producer, Consumer: p.Consumer,
+			}) != nil {
 				return
 			}
 		}

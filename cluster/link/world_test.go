@@ -106,7 +106,10 @@ func connect(t testing.TB, l *bufconn.Listener, w *wires) *grpc.ClientConn {
 
 func newWorld(t *testing.T, spec dag.Edge, producers, consumers, n int, ts ...types.Type) *world {
 	t.Helper()
-	w := &world{t: t, mem: memory.NewCheckedAllocator(memory.DefaultAllocator), types: ts, producers: producers, consumers: consumers, ready: make(chan struct{})}
+	w := &world{
+		t: t, mem: memory.NewCheckedAllocator(memory.DefaultAllocator), types: ts, producers: producers,
+		consumers: consumers, ready: make(chan struct{}),
+	}
 	for k := range n {
 		p := &process{
 			w: w, k: k, listener: newListener(), conns: map[int]*grpc.ClientConn{}, outs: map[int]*Sender{},
@@ -165,7 +168,8 @@ func (p *process) away(producer, consumer int) exchange.RemoteOutput {
 		p.conns[to] = connect(p.w.t, p.w.processes[to].listener, &p.wires)
 		e := p.memory()
 		e.Stats, e.Pairs = &p.sent, p.w.pairs(node(p.k), to)
-		o, err := OpenSender(p.ctx, p.conns[to], node(to), Header{Job: 1, Attempt: 2, Edge: theEdge, From: node(p.k)}, e, p.fail)
+		o, err := OpenSender(p.ctx, p.conns[to], node(to),
+			Header{Job: 1, Attempt: 2, Edge: theEdge, From: node(p.k)}, e, p.fail)
 		if err != nil {
 			p.w.t.Error(err)
 		}

@@ -90,7 +90,8 @@ func TestHang(t *testing.T) {
 					want += line(i)
 				}
 				if want += string(missing(lost)) + "last\n"; d.String() != want {
-					t.Errorf("%d bytes were written, want %d; the end is %q", d.Len(), len(want), d.String()[max(0, d.Len()-60):])
+					t.Errorf("%d bytes were written, want %d; the end is %q",
+						d.Len(), len(want), d.String()[max(0, d.Len()-60):])
 				}
 			})
 		})
@@ -134,7 +135,9 @@ func TestCloseHangs(t *testing.T) {
 		hung, fine := &disk{works: make(chan struct{})}, &disk{works: make(chan struct{})}
 		close(fine.works)
 		ends := 0
-		out := outputs{file: newQueue(hung, missing, func() error { ends++; return nil }), console: newQueue(fine, missing, nil)}
+		out := outputs{
+			file: newQueue(hung, missing, func() error { ends++; return nil }), console: newQueue(fine, missing, nil),
+		}
 		for _, q := range []*queue{out.file, out.console} {
 			fmt.Fprintln(q, "a")
 			fmt.Fprintln(q, "b")
@@ -184,7 +187,8 @@ func TestOpen(t *testing.T) {
 // TestNotice checks that the notice about dropped lines has the same format as other lines.
 func TestNotice(t *testing.T) {
 	conf := zap.NewProductionEncoderConfig()
-	if line := string(newLossNotice(zapcore.NewJSONEncoder(conf))(7)); !strings.HasPrefix(line, `{"level":"warn"`) || !strings.HasSuffix(line, `"lines":7}`+"\n") {
+	if line := string(newLossNotice(zapcore.NewJSONEncoder(conf))(7)); !strings.HasPrefix(line, `{"level":"warn"`) ||
+		!strings.HasSuffix(line, `"lines":7}`+"\n") {
 		t.Error(line)
 	}
 }

@@ -75,7 +75,9 @@ func causeOf(fields []zapcore.Field) string {
 
 // variableParts matches the text that differs between errors with the same cause: client ports and
 // durations.
-var variableParts = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\d+->|\b(\d+(\.\d+)?(h|m|s|ms|µs|ns))+\b`) })
+var variableParts = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\d+->|\b(\d+(\.\d+)?(h|m|s|ms|µs|ns))+\b`)
+})
 
 func withoutVariableParts(text string) string { return variableParts().ReplaceAllString(text, "") }
 

@@ -23,7 +23,8 @@ func TestRarely(t *testing.T) {
 		began := time.Now()
 		for i := range 250 { // two per second
 			for _, peer := range []string{"n2", "n3"} {
-				raft.Error("failed to heartbeat to", "peer", peer, "backoff time", time.Duration(i), "error", fmt.Errorf("read 10.0.0.1:%d->%s: i/o timeout after %dms", 40000+i, peer, i))
+				raft.Error("failed to heartbeat to", "peer", peer, "backoff time", time.Duration(i), "error",
+					fmt.Errorf("read 10.0.0.1:%d->%s: i/o timeout after %dms", 40000+i, peer, i))
 			}
 			log.Info("cannot query a server for its blocks", zap.String("server", "n2"), zap.Error(errors.New("gone")))
 			if i%50 == 0 {
@@ -43,8 +44,10 @@ func TestRarely(t *testing.T) {
 		}
 		repeated := []string{"0s <nil>", "1m0s 119", "2m0s 120", "2m5s 10"}
 		for what, want := range map[string][]string{
-			"failed to heartbeat to n2 <nil>": repeated, "failed to heartbeat to n3 <nil>": repeated, "cannot query a server for its blocks <nil> n2": repeated,
-			"leads now <nil> <nil>": {"0s <nil>", "25s <nil>", "50s <nil>", "1m15s <nil>", "1m40s <nil>"},
+			"failed to heartbeat to n2 <nil>": repeated, "failed to heartbeat to n3 <nil>": repeated,
+			"cannot query a server for its blocks <nil> n2": repeated,
+			"leads now <nil> <nil>": {"0s <nil>", "25s <nil>", "50s <nil>", "1m15s <nil>",
+				"1m40s <nil>"},
 		} {
 			if !slices.Equal(got[what], want) {
 				t.Errorf("%s: %v, want %v", what, got[what], want)

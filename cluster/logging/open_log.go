@@ -25,7 +25,9 @@ const (
 // lines are dropped when too many are queued. The level may change while the log is open. The audit
 // logger writes to the same file regardless of the level. Closing file flushes the log and returns
 // within a few seconds.
-func OpenLog(dir string, level zapcore.LevelEnabler, console *os.File) (logger, audit *zap.Logger, file io.Closer, err error) {
+func OpenLog(
+	dir string, level zapcore.LevelEnabler, console *os.File,
+) (logger, audit *zap.Logger, file io.Closer, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, nil, nil, err
 	}
@@ -44,7 +46,9 @@ func OpenLog(dir string, level zapcore.LevelEnabler, console *os.File) (logger, 
 		plain.EncodeLevel = zapcore.CapitalLevelEncoder
 		text := zapcore.NewConsoleEncoder(plain)
 		out.console = newQueue(console, newLossNotice(text), nil)
-		cores = append(cores, zapcore.NewCore(text, out.console, zap.LevelEnablerFunc(func(l zapcore.Level) bool { return l >= zapcore.InfoLevel && level.Enabled(l) })))
+		cores = append(cores, zapcore.NewCore(text, out.console, zap.LevelEnablerFunc(func(l zapcore.Level) bool {
+			return l >= zapcore.InfoLevel && level.Enabled(l)
+		})))
 	}
 	return zap.New(zapcore.NewTee(cores...)), zap.New(zapcore.NewCore(json, out.file, zapcore.DebugLevel)), out, nil
 }
@@ -52,7 +56,10 @@ func OpenLog(dir string, level zapcore.LevelEnabler, console *os.File) (logger, 
 // newLossNotice returns a function that formats the notice about dropped lines.
 func newLossNotice(enc zapcore.Encoder) func(lost int) []byte {
 	return func(lost int) []byte {
-		e := zapcore.Entry{Level: zapcore.WarnLevel, Time: time.Now(), Message: "log lines were dropped here because the log could not be written for a while"}
+		e := zapcore.Entry{
+			Level: zapcore.WarnLevel, Time: time.Now(),
+			Message: "log lines were dropped here because the log could not be written for a while",
+		}
 		line, err := enc.EncodeEntry(e, []zapcore.Field{zap.Int("lines", lost)})
 		if err != nil { // unreachable, since the entry is always encodable
 			return nil

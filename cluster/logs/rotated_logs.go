@@ -81,7 +81,11 @@ func (s *Service) logFiles(selected []string) (list []logFile) {
 		if err != nil {
 			continue // the file was just removed
 		}
-		list = append(list, logFile{path: path, own: s.belongsToOwnLog(path), written: info.ModTime(), open: func() (io.ReadCloser, error) { return openAt(path, 0) }})
+		list = append(list, logFile{
+			path: path, own: s.belongsToOwnLog(path), written: info.ModTime(), open: func() (io.ReadCloser, error) {
+				return openAt(path, 0)
+			},
+		})
 	}
 	return list
 }
@@ -89,13 +93,16 @@ func (s *Service) logFiles(selected []string) (list []logFile) {
 // matchesAny reports whether any pattern matches the file or the live file of its log. An empty
 // list of patterns matches every file.
 func matchesAny(patterns []string, path string) bool {
-	return len(patterns) == 0 || slices.ContainsFunc(patterns, func(p string) bool { return MatchesFile(p, path) || MatchesFile(p, follow.UnrotatedName(path)) })
+	return len(patterns) == 0 || slices.ContainsFunc(patterns, func(p string) bool {
+		return MatchesFile(p, path) || MatchesFile(p, follow.UnrotatedName(path))
+	})
 }
 
 // allPatterns returns the patterns for the server's own log and for the files that it watches.
 func (s *Service) allPatterns() []string {
 	own := OwnPattern(s.OwnLog)
-	return append([]string{own}, slices.DeleteFunc(slices.Clone(s.Patterns), func(p string) bool { return p == own })...)
+	return append([]string{own},
+		slices.DeleteFunc(slices.Clone(s.Patterns), func(p string) bool { return p == own })...)
 }
 
 // belongsToOwnLog reports whether a file belongs to the server's own log.
@@ -113,7 +120,10 @@ const (
 )
 
 // sendMerged sends the entries of several logs in time order.
-func sendMerged(ctx context.Context, chains []*rotatedLog, sel entryFilter, failed func(path string, err error) error, send func(*api.OwnResponse) error) error {
+func sendMerged(
+	ctx context.Context, chains []*rotatedLog, sel entryFilter, failed func(path string, err error) error,
+	send func(*api.OwnResponse) error,
+) error {
 	if len(chains) > maxLogs {
 		return errors.New("too many logs (more than 2000); specify which files to read")
 	}
@@ -294,7 +304,8 @@ type byTime []bufferedEntry
 
 func (b byTime) Len() int { return len(b) }
 func (b byTime) Less(i, j int) bool {
-	return cmp.Or(cmp.Compare(b[i].line.GetTimeMicros(), b[j].line.GetTimeMicros()), cmp.Compare(b[i].number, b[j].number)) < 0
+	return cmp.Or(cmp.Compare(b[i].line.GetTimeMicros(), b[j].line.GetTimeMicros()),
+		cmp.Compare(b[i].number, b[j].number)) < 0
 }
 func (b byTime) Swap(i, j int) { b[i], b[j] = b[j], b[i] }
 func (b *byTime) Push(x any)   { *b = append(*b, x.(bufferedEntry)) }

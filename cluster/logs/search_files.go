@@ -46,14 +46,16 @@ func CheckPattern(p string) error { return checkPatterns([]string{p}) }
 func FindFiles(patterns, selected []string) []string {
 	var found []string
 	for _, p := range patterns {
-		paths, _ := doublestar.FilepathGlob(p, doublestar.WithFilesOnly(), doublestar.WithNoHidden()) // patterns were validated at startup
+		// patterns were validated at startup
+		paths, _ := doublestar.FilepathGlob(p, doublestar.WithFilesOnly(), doublestar.WithNoHidden())
 		found = append(found, paths...)
 	}
 	slices.Sort(found)
 	found = slices.Compact(found)
 	return slices.DeleteFunc(found, func(path string) bool {
 		info, err := os.Stat(path)
-		return err != nil || !info.Mode().IsRegular() || len(selected) > 0 && !slices.ContainsFunc(selected, func(p string) bool { return MatchesFile(p, path) })
+		return err != nil || !info.Mode().IsRegular() ||
+			len(selected) > 0 && !slices.ContainsFunc(selected, func(p string) bool { return MatchesFile(p, path) })
 	})
 }
 
@@ -65,7 +67,9 @@ func MatchesFile(pattern, path string) bool {
 }
 
 // searchFiles searches this server's files.
-func (s *Service) searchFiles(ctx context.Context, pattern *grep.Regexp, req *api.GrepRequest, send func(*api.GrepResponse) error) error {
+func (s *Service) searchFiles(
+	ctx context.Context, pattern *grep.Regexp, req *api.GrepRequest, send func(*api.GrepResponse) error,
+) error {
 	m := pattern.Matcher()
 	for _, path := range FindFiles(s.Patterns, req.GetFiles()) {
 		b := &lineGatherer{file: path, send: send, plain: !req.GetNumbers() && req.GetBefore()+req.GetAfter() == 0}
@@ -98,7 +102,9 @@ func errorWithoutPath(err error) string {
 	return err.Error()
 }
 
-func searchFile(ctx context.Context, m *grep.Matcher, req *api.GrepRequest, path string, b *lineGatherer) (int64, error) {
+func searchFile(
+	ctx context.Context, m *grep.Matcher, req *api.GrepRequest, path string, b *lineGatherer,
+) (int64, error) {
 	o := grep.Options{
 		Invert: req.GetInvert(), Count: req.GetCount(), Only: req.GetOnly(), Numbers: req.GetNumbers(),
 		Before: int(req.GetBefore()), After: int(req.GetAfter()), Max: req.GetMost(),
@@ -144,7 +150,8 @@ func openAt(path string, off int64) (_ io.ReadCloser, err error) {
 		return f, err
 	}
 	decompressed := &decompressedFile{file: f}
-	if decompressed.Reader, decompressed.stop, err = compress.Reader(bufio.NewReaderSize(f, 256<<10), kind, 1); err != nil {
+	if decompressed.Reader, decompressed.stop, err = compress.Reader(bufio.NewReaderSize(f, 256<<10), kind,
+		1); err != nil {
 		return nil, err
 	}
 	if _, err := io.CopyN(io.Discard, decompressed, off); err != nil {
@@ -199,7 +206,9 @@ func (b *lineGatherer) add(l grep.Line) error {
 		}
 		return b.err
 	}
-	b.lines = append(b.lines, &api.LogLine{Number: l.Number, Text: append([]byte(nil), l.Text...), Kind: api.LineKind(l.Kind), More: l.More})
+	b.lines = append(b.lines, &api.LogLine{
+		Number: l.Number, Text: append([]byte(nil), l.Text...), Kind: api.LineKind(l.Kind), More: l.More,
+	})
 	if b.bytes += len(l.Text) + 32; b.bytes >= batchBytes {
 		b.flush()
 	}

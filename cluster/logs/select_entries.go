@@ -79,7 +79,8 @@ func (s *entrySelector) findSkippable(lines []byte) (out, in int, matches bool) 
 			if in || s.before == 0 {
 				needed--
 			}
-			if needed == 0 || matches && !in && needed == s.before+1 { // an entry outside the window needs no leading context
+			// an entry outside the window needs no leading context
+			if needed == 0 || matches && !in && needed == s.before+1 {
 				break
 			}
 		}
@@ -113,7 +114,8 @@ func (s *entrySelector) add(line []byte, cut int) error {
 			s.current = &logFileEntry{at: s.at, selected: true}
 		}
 	}
-	if s.outsideWindow = ok && !s.inWindow(t) || !ok && s.outsideWindow && s.current == nil; s.outsideWindow { // don't build entries outside the window
+	// don't build entries outside the window
+	if s.outsideWindow = ok && !s.inWindow(t) || !ok && s.outsideWindow && s.current == nil; s.outsideWindow {
 		return nil
 	}
 	if s.current == nil {

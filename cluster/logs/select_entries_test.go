@@ -45,8 +45,14 @@ func TestSkip(t *testing.T) {
 			sel.until = sel.since.Add(time.Hour)
 		}
 		find := func(sel entryFilter) (list []string) {
-			files := []logFile{{path: "x", written: start.Add(6 * time.Hour), open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text.String())), nil }}}
-			err := sendMerged(context.Background(), groupByLog(files), sel, func(_ string, err error) error { return err }, func(resp *api.OwnResponse) error {
+			files := []logFile{
+				{path: "x", written: start.Add(6 * time.Hour), open: func() (io.ReadCloser, error) {
+					return io.NopCloser(strings.NewReader(text.String())), nil
+				}},
+			}
+			err := sendMerged(context.Background(), groupByLog(files), sel, func(_ string, err error) error {
+				return err
+			}, func(resp *api.OwnResponse) error {
 				for _, l := range resp.GetLines() {
 					list = append(list, string(l.GetText()))
 				}
@@ -60,7 +66,8 @@ func TestSkip(t *testing.T) {
 		want := find(sel)
 		sel.search = sel.pattern
 		if got := find(sel); !slices.Equal(got, want) {
-			t.Fatalf("round %d, %d before, %d after: %d entries, not %d, or others", round, sel.before, sel.after, len(got), len(want))
+			t.Fatalf("round %d, %d before, %d after: %d entries, not %d, or others",
+				round, sel.before, sel.after, len(got), len(want))
 		}
 	}
 }

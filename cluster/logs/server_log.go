@@ -32,7 +32,10 @@ type lineFilter struct {
 }
 
 func newLineFilter(req *api.OwnRequest) (*lineFilter, error) {
-	w := &lineFilter{level: zapcore.DebugLevel, job: req.GetJob(), since: timeFromMicros(req.GetSinceMicros()), until: timeFromMicros(req.GetUntilMicros())}
+	w := &lineFilter{
+		level: zapcore.DebugLevel, job: req.GetJob(), since: timeFromMicros(req.GetSinceMicros()),
+		until: timeFromMicros(req.GetUntilMicros()),
+	}
 	if req.GetLevel() != "" {
 		var err error
 		if w.level, err = zapcore.ParseLevel(req.GetLevel()); err != nil {
@@ -57,7 +60,8 @@ func (w *lineFilter) matchLine(text []byte) (time.Time, bool) {
 		Time  time.Time     `json:"time"`
 		Job   uint64        `json:"job"`
 	}
-	if json.Unmarshal(text, &l) != nil || l.Level < w.level || !(timeWindow{since: w.since, until: w.until}).contains(l.Time) || w.job != 0 && l.Job != w.job {
+	if json.Unmarshal(text, &l) != nil || l.Level < w.level ||
+		!(timeWindow{since: w.since, until: w.until}).contains(l.Time) || w.job != 0 && l.Job != w.job {
 		return l.Time, false
 	}
 	if w.pattern != nil {
@@ -123,8 +127,10 @@ func (s *Service) fetchOwn(ctx context.Context, req *api.OwnRequest, n *state.No
 	}
 	err := s.callNode(ctx, n, func(ctx context.Context, c api.LogsClient) error {
 		stream, err := c.Own(ctx, &api.OwnRequest{
-			Level: req.Level, Job: req.Job, SinceMicros: req.SinceMicros, Pattern: req.Pattern, Follow: req.Follow, Forwarded: true,
-			UntilMicros: req.UntilMicros, Watched: req.Watched, Files: req.Files, Before: req.Before, After: req.After, Added: req.Added,
+			Level: req.Level, Job: req.Job, SinceMicros: req.SinceMicros, Pattern: req.Pattern, Follow: req.Follow,
+			Forwarded:   true,
+			UntilMicros: req.UntilMicros, Watched: req.Watched, Files: req.Files, Before: req.Before, After: req.After,
+			Added: req.Added,
 		})
 		return receiveAll(stream, err, send)
 	}, func() error {
@@ -146,7 +152,8 @@ func (s *Service) fetchOwn(ctx context.Context, req *api.OwnRequest, n *state.No
 				return
 			}
 		}
-		_ = send(&api.OwnResponse{Node: n.Name, Error: status.Convert(err).Message()}) // fails only if the client has disconnected
+		// fails only if the client has disconnected
+		_ = send(&api.OwnResponse{Node: n.Name, Error: status.Convert(err).Message()})
 	}
 }
 
@@ -227,7 +234,8 @@ func (s *Service) sendOwn(ctx context.Context, want *lineFilter, follow bool, se
 	slices.Sort(old)
 	r := &filteredReader{want: want, send: send}
 	for _, path := range old {
-		if info, err := os.Stat(path); err != nil || info.ModTime().Before(want.since) { // the file was removed or is too old
+		// the file was removed or is too old
+		if info, err := os.Stat(path); err != nil || info.ModTime().Before(want.since) {
 			continue
 		}
 		if err := r.readFile(ctx, path); err != nil {

@@ -52,7 +52,8 @@ func (s *Service) Grep(req *api.GrepRequest, stream grpc.ServerStreamingServer[a
 		return err
 	}
 	pattern, err := grep.Compile(grep.Pattern{
-		Text: req.GetPattern(), Dialect: grep.Dialect(req.GetDialect()), IgnoreCase: req.GetIgnoreCase(), Words: req.GetWords(), Lines: req.GetLines(),
+		Text: req.GetPattern(), Dialect: grep.Dialect(req.GetDialect()), IgnoreCase: req.GetIgnoreCase(),
+		Words: req.GetWords(), Lines: req.GetLines(),
 	})
 	if err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
@@ -105,7 +106,8 @@ func (s *Service) selectNodes(names []string, left bool) ([]*state.Node, error) 
 	}
 	for _, name := range names {
 		if !slices.ContainsFunc(list, func(n *state.Node) bool { return n.Name == name }) {
-			return nil, status.Errorf(codes.InvalidArgument, "server %q does not exist; run 'rainsql nodes' to list servers", name)
+			return nil, status.Errorf(codes.InvalidArgument,
+				"server %q does not exist; run 'rainsql nodes' to list servers", name)
 		}
 	}
 	slices.SortFunc(list, func(a, b *state.Node) int { return cmp.Compare(a.Name, b.Name) })
@@ -114,7 +116,9 @@ func (s *Service) selectNodes(names []string, left bool) ([]*state.Node, error) 
 
 // searchNode runs the search on one server, sends the responses to a channel, and closes the
 // channel. If the search fails, the last response carries the error.
-func (s *Service) searchNode(ctx context.Context, pattern *grep.Regexp, req *api.GrepRequest, n *state.Node, to chan<- *api.GrepResponse) {
+func (s *Service) searchNode(
+	ctx context.Context, pattern *grep.Regexp, req *api.GrepRequest, n *state.Node, to chan<- *api.GrepResponse,
+) {
 	defer close(to)
 	send := func(resp *api.GrepResponse) error {
 		resp.Node = n.Name
@@ -131,18 +135,24 @@ func (s *Service) searchNode(ctx context.Context, pattern *grep.Regexp, req *api
 	}
 }
 
-func (s *Service) searchOneNode(ctx context.Context, pattern *grep.Regexp, req *api.GrepRequest, n *state.Node, send func(*api.GrepResponse) error) error {
+func (s *Service) searchOneNode(
+	ctx context.Context, pattern *grep.Regexp, req *api.GrepRequest, n *state.Node, send func(*api.GrepResponse) error,
+) error {
 	return s.callNode(ctx, n, func(ctx context.Context, c api.LogsClient) error {
 		stream, err := c.Grep(ctx, &api.GrepRequest{
-			Pattern: req.Pattern, Dialect: req.Dialect, IgnoreCase: req.IgnoreCase, Words: req.Words, Lines: req.Lines, Invert: req.Invert, Count: req.Count,
-			Only: req.Only, Numbers: req.Numbers, Before: req.Before, After: req.After, Most: req.Most, SinceMicros: req.SinceMicros, UntilMicros: req.UntilMicros, Files: req.Files, Forwarded: true,
+			Pattern: req.Pattern, Dialect: req.Dialect, IgnoreCase: req.IgnoreCase, Words: req.Words, Lines: req.Lines,
+			Invert: req.Invert, Count: req.Count,
+			Only: req.Only, Numbers: req.Numbers, Before: req.Before, After: req.After, Most: req.Most,
+			SinceMicros: req.SinceMicros, UntilMicros: req.UntilMicros, Files: req.Files, Forwarded: true,
 		})
 		return receiveAll(stream, err, send)
 	}, func() error { return s.searchFiles(ctx, pattern, req, send) })
 }
 
 // callNode calls local if n is this server, and otherwise calls remote with a client for n.
-func (s *Service) callNode(ctx context.Context, n *state.Node, remote func(context.Context, api.LogsClient) error, local func() error) error {
+func (s *Service) callNode(
+	ctx context.Context, n *state.Node, remote func(context.Context, api.LogsClient) error, local func() error,
+) error {
 	if n.ID == s.Self {
 		return local()
 	}

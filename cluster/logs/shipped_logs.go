@@ -19,7 +19,9 @@ import (
 
 // sendShipped sends the shipped log lines of an unavailable server, and reports whether the server
 // has any shipped logs.
-func (s *Service) sendShipped(ctx context.Context, node string, req *api.OwnRequest, send func(*api.OwnResponse) error) (found bool, err error) {
+func (s *Service) sendShipped(
+	ctx context.Context, node string, req *api.OwnRequest, send func(*api.OwnResponse) error,
+) (found bool, err error) {
 	sel, err := newSelection(req)
 	if err != nil {
 		return false, err
@@ -54,7 +56,11 @@ func (s *Service) sendShipped(ctx context.Context, node string, req *api.OwnRequ
 	})
 	var list []logFile
 	for _, f := range files {
-		list = append(list, logFile{path: f.Log, own: isOwnLog(f.Log), written: f.End(), open: func() (io.ReadCloser, error) { return s.openShipped(ctx, f) }})
+		list = append(list, logFile{
+			path: f.Log, own: isOwnLog(f.Log), written: f.End(), open: func() (io.ReadCloser, error) {
+				return s.openShipped(ctx, f)
+			},
+		})
 	}
 	if job := req.GetJob(); job != 0 {
 		sel.job = job
@@ -79,7 +85,9 @@ func (s *Service) openShipped(ctx context.Context, of shippedlogs.File) (io.Read
 	if err != nil {
 		return nil, err
 	}
-	return &shippedLogReader{rows: bufio.NewReaderSize(io.NewSectionReader(f, 0, f.Size()), 256<<10), Closer: f, own: isOwnLog(of.Log)}, nil
+	return &shippedLogReader{
+		rows: bufio.NewReaderSize(io.NewSectionReader(f, 0, f.Size()), 256<<10), Closer: f, own: isOwnLog(of.Log),
+	}, nil
 }
 
 // shippedLogReader converts the rows of a shipped log back to the original log lines.

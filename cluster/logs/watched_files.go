@@ -24,7 +24,9 @@ func newSelection(req *api.OwnRequest) (entryFilter, error) {
 		return entryFilter{}, err
 	}
 	sel := entryFilter{
-		timeWindow: timeWindow{since: timeFromMicros(req.GetSinceMicros()), until: timeFromMicros(req.GetUntilMicros())}, pattern: own.pattern,
+		timeWindow: timeWindow{
+			since: timeFromMicros(req.GetSinceMicros()), until: timeFromMicros(req.GetUntilMicros()),
+		}, pattern: own.pattern,
 		before: int(req.GetBefore()), after: int(req.GetAfter()),
 	}
 	if req.GetLevel() != "" {
@@ -132,13 +134,20 @@ const maxOpenFiles = 256
 // openTails starts following the selected files at their current ends. If fromStart is true, it
 // also records their existing contents in logTail.before. The existing contents of the server's own
 // log are always recorded.
-func (s *Service) openTails(ctx context.Context, selected []string, fromStart bool, failed func(string, error) error) (list []*logTail, err error) {
+func (s *Service) openTails(
+	ctx context.Context, selected []string, fromStart bool, failed func(string, error) error,
+) (list []*logTail, err error) {
 	patterns := s.allPatterns()
 	for i, pattern := range patterns {
-		t := &logTail{own: i == 0, failed: failed, readers: map[uint64]*entrySelector{}, wanted: func(path string) bool {
-			return !isCompressed(path) && matchesAny(selected, path) &&
-				!slices.ContainsFunc(patterns[:i], func(p string) bool { ok, _ := doublestar.PathMatch(p, path); return ok })
-		}}
+		t := &logTail{
+			own: i == 0, failed: failed, readers: map[uint64]*entrySelector{}, wanted: func(path string) bool {
+				return !isCompressed(path) && matchesAny(selected, path) &&
+					!slices.ContainsFunc(patterns[:i], func(p string) bool {
+						ok, _ := doublestar.PathMatch(p, path)
+						return ok
+					})
+			},
+		}
 		if t.follower, err = follow.New(pattern, follow.Options{Whole: isCompressed, Open: maxOpenFiles}); err != nil {
 			return list, err
 		}
@@ -152,9 +161,11 @@ func (s *Service) openTails(ctx context.Context, selected []string, fromStart bo
 			if in, err := f.Open(); err == nil && t.wanted(f.Name) {
 				end = lastLineEnd(in, f.Size)
 				if fromStart || t.own {
-					t.before = append(t.before, logFile{path: f.Name, own: t.own, written: time.Now(), open: func() (io.ReadCloser, error) {
-						return io.NopCloser(io.NewSectionReader(in, 0, end)), nil
-					}})
+					t.before = append(t.before, logFile{
+						path: f.Name, own: t.own, written: time.Now(), open: func() (io.ReadCloser, error) {
+							return io.NopCloser(io.NewSectionReader(in, 0, end)), nil
+						},
+					})
 				}
 			}
 			t.follower.Read(f.ID, end)
@@ -183,7 +194,9 @@ func lastLineEnd(in io.ReaderAt, size int64) int64 {
 }
 
 // run sends newly appended lines until ctx is canceled.
-func (t *logTail) run(ctx context.Context, sending *sync.Mutex, sel entryFilter, send func(*api.OwnResponse) error) error {
+func (t *logTail) run(
+	ctx context.Context, sending *sync.Mutex, sel entryFilter, send func(*api.OwnResponse) error,
+) error {
 	for {
 		found, err := t.follower.FindChanges(ctx)
 		if err != nil {

@@ -61,7 +61,10 @@ const stopping = "stops"
 
 // Start starts gossip without joining any other node.
 func Start(cfg Config) (*Members, error) {
-	m := &Members{events: make(chan serf.Event, 1024), known: map[member]memberState{}, stop: make(chan struct{}), joining: make(chan struct{}, 1)}
+	m := &Members{
+		events: make(chan serf.Event, 1024), known: map[member]memberState{}, stop: make(chan struct{}),
+		joining: make(chan struct{}, 1),
+	}
 	mc := cfg.Profile.memberlist()
 	mc.Transport = cfg.Transport
 	mc.Label = "rainsql-" + cfg.Cluster.String()

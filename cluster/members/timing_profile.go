@@ -38,13 +38,17 @@ type TimingProfile struct {
 var profiles = map[string]TimingProfile{
 	// For machines on a network. It tolerates pauses of a few seconds.
 	"lan": {
-		Name: "lan", ProbeInterval: time.Second, ProbeTimeout: 500 * time.Millisecond, SuspicionMult: 4, SuspicionMax: 6,
-		GossipInterval: 200 * time.Millisecond, PushPullInterval: 30 * time.Second, DeadTime: 30 * time.Second, Reconnect: 10 * time.Second,
+		Name: "lan", ProbeInterval: time.Second, ProbeTimeout: 500 * time.Millisecond, SuspicionMult: 4,
+		SuspicionMax:   6,
+		GossipInterval: 200 * time.Millisecond, PushPullInterval: 30 * time.Second, DeadTime: 30 * time.Second,
+		Reconnect: 10 * time.Second,
 	},
 	// For nodes on a single machine.
 	"local": {
-		Name: "local", ProbeInterval: time.Second, ProbeTimeout: 200 * time.Millisecond, SuspicionMult: 3, SuspicionMax: 6,
-		GossipInterval: 100 * time.Millisecond, PushPullInterval: 15 * time.Second, DeadTime: 15 * time.Second, Reconnect: 5 * time.Second,
+		Name: "local", ProbeInterval: time.Second, ProbeTimeout: 200 * time.Millisecond, SuspicionMult: 3,
+		SuspicionMax:   6,
+		GossipInterval: 100 * time.Millisecond, PushPullInterval: 15 * time.Second, DeadTime: 15 * time.Second,
+		Reconnect: 5 * time.Second,
 	},
 }
 
@@ -52,7 +56,8 @@ var profiles = map[string]TimingProfile{
 func FindTimingProfile(name string) (TimingProfile, error) {
 	p, ok := profiles[name]
 	if !ok {
-		return TimingProfile{}, fmt.Errorf("unknown gossip profile %q: use %s", name, strings.Join(slices.Sorted(maps.Keys(profiles)), " or "))
+		return TimingProfile{}, fmt.Errorf("unknown gossip profile %q: use %s",
+			name, strings.Join(slices.Sorted(maps.Keys(profiles)), " or "))
 	}
 	return p, nil
 }

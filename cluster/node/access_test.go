@@ -23,11 +23,16 @@ import (
 func TestAccess(t *testing.T) {
 	t.Parallel()
 	needs := map[string]identity.Role{
-		"Stage": identity.Write, "Ensure": identity.Write, "Append": identity.Write, "Merge": identity.Write, "Check": identity.Write,
-		"Open": identity.Read, "OpenMany": identity.Read, "Names": identity.Read, "Pin": identity.Read, "Read": identity.Read, "Locate": identity.Read, "Usage": identity.Read, "Held": identity.Read, "Whole": identity.Read,
+		"Stage": identity.Write, "Ensure": identity.Write, "Append": identity.Write, "Merge": identity.Write,
+		"Check": identity.Write,
+		"Open":  identity.Read, "OpenMany": identity.Read, "Names": identity.Read, "Pin": identity.Read,
+		"Read": identity.Read, "Locate": identity.Read, "Usage": identity.Read, "Held": identity.Read,
+		"Whole":      identity.Read,
 		"StageLocal": identity.Admin,
-		"Run":        identity.Read, "Show": identity.Read, "Tasks": identity.Read, "Cancel": identity.Write, "Kill": identity.Admin,
-		"Grep": identity.Read, "Own": identity.Read, "Metrics": identity.Read, "Create": identity.Write, "Control": identity.Write, "List": identity.Read,
+		"Run":        identity.Read, "Show": identity.Read, "Tasks": identity.Read, "Cancel": identity.Write,
+		"Kill": identity.Admin,
+		"Grep": identity.Read, "Own": identity.Read, "Metrics": identity.Read, "Create": identity.Write,
+		"Control": identity.Write, "List": identity.Read,
 	}
 	forServers := []*grpc.ServiceDesc{&api.Blocks_ServiceDesc, &api.Workers_ServiceDesc}
 	ca := t.TempDir()
@@ -63,7 +68,8 @@ func TestAccess(t *testing.T) {
 		conn, err := wire.Dialer{TLS: who.ClientTLS()}.GRPC(n.Addr())
 		check(err)
 		defer conn.Close()
-		for _, service := range append(forServers, &api.Files_ServiceDesc, &api.Jobs_ServiceDesc, &api.Streams_ServiceDesc, &api.Logs_ServiceDesc) {
+		for _, service := range append(forServers, &api.Files_ServiceDesc, &api.Jobs_ServiceDesc,
+			&api.Streams_ServiceDesc, &api.Logs_ServiceDesc) {
 			for method, call := range methods(service) {
 				need, known := needs[method]
 				if slices.Contains(forServers, service) {
@@ -76,7 +82,8 @@ func TestAccess(t *testing.T) {
 				code := status.Code(call(ctx, conn))
 				cancel()
 				refused := code == codes.PermissionDenied || code == codes.Unauthenticated
-				if refused == role.Allows(need) || (code == codes.Unauthenticated) != (role == identity.None) || code == codes.DeadlineExceeded {
+				if refused == role.Allows(need) || (code == codes.Unauthenticated) != (role == identity.None) ||
+					code == codes.DeadlineExceeded {
 					t.Errorf("%s/%s, %s: %s", service.ServiceName, method, role, code)
 				}
 			}

@@ -22,14 +22,17 @@ func (n *Node) announceZone() {
 			if me.Zone == n.cfg.Zone {
 				return
 			}
-			err := n.proposeNewKind(s, state.Entry{Kind: state.Zone, Node: n.self.id, Incarnation: n.self.incarnation, Zone: n.cfg.Zone}, s.HasZones())
+			err := n.proposeNewKind(s, state.Entry{
+				Kind: state.Zone, Node: n.self.id, Incarnation: n.self.incarnation, Zone: n.cfg.Zone,
+			}, s.HasZones())
 			if err == nil {
 				n.log.Info("announced this node's zone", zap.String("zone", n.cfg.Zone))
 				return
 			}
 			if text := err.Error(); text != lastWarning {
 				lastWarning = text
-				n.log.Warn("cannot announce this node's zone yet; replica placement ignores the zone until then", zap.String("zone", n.cfg.Zone), zap.Error(err))
+				n.log.Warn("cannot announce this node's zone yet; replica placement ignores the zone until then",
+					zap.String("zone", n.cfg.Zone), zap.Error(err))
 			}
 			changed, again = nil, time.After(zoneRetryDelay)
 		}

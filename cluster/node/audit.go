@@ -20,7 +20,9 @@ func (n *Node) audit(ctx context.Context, action string, fields ...zap.Field) {
 }
 
 func (n *Node) auditAs(ctx context.Context, user, action string, fields ...zap.Field) {
-	n.cfg.Audit.Info("audit", append([]zap.Field{zap.String("user", user), zap.String("from", n.originOf(ctx)), zap.String("action", action)}, fields...)...)
+	n.cfg.Audit.Info("audit", append([]zap.Field{
+		zap.String("user", user), zap.String("from", n.originOf(ctx)), zap.String("action", action),
+	}, fields...)...)
 }
 
 // maxAuditedFiles limits the number of file names in an audit record. Any further files are only

@@ -22,7 +22,8 @@ func TestAudit(t *testing.T) {
 	t.Parallel()
 	lines, seen := observer.New(zapcore.DebugLevel)
 	n, err := Start(Config{
-		Dir: filepath.Join(t.TempDir(), "n1"), Name: "n1", Listen: "127.0.0.1:0", GossipListen: "127.0.0.1:0", HTTPListen: "127.0.0.1:0", Profile: "local",
+		Dir: filepath.Join(t.TempDir(), "n1"), Name: "n1", Listen: "127.0.0.1:0", GossipListen: "127.0.0.1:0",
+		HTTPListen: "127.0.0.1:0", Profile: "local",
 		ReserveBytes: 1 << 12, Audit: zap.New(lines), OnFatal: func(err error) { t.Error("fatal:", err) },
 	})
 	if err != nil {
@@ -33,7 +34,14 @@ func TestAudit(t *testing.T) {
 	file := func(kind namespace.Kind, name, to string) state.Entry {
 		return state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: kind, Name: name, To: to}}
 	}
-	both := state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Commit, List: []namespace.Entry{{Kind: namespace.Replace, Name: "a"}, {Kind: namespace.Remove, Name: "c"}, {Kind: namespace.Replace, Name: "d"}}}}
+	both := state.Entry{
+		Kind: state.Files, Files: namespace.Entry{
+			Kind: namespace.Commit, List: []namespace.Entry{
+				{Kind: namespace.Replace, Name: "a"}, {Kind: namespace.Remove, Name: "c"},
+				{Kind: namespace.Replace, Name: "d"},
+			},
+		},
+	}
 	for _, step := range []struct {
 		entry state.Entry
 		want  string // expected audit records and their fields
@@ -47,7 +55,8 @@ func TestAudit(t *testing.T) {
 		{file(namespace.Remove, "system/x", ""), "remove files [system/x]"},
 		{file(namespace.Create, "system/streams/0123456789abcdef/frontier", ""), ""},
 		{file(namespace.Replace, "system/streams/0123456789abcdef/frontier", ""), ""},
-		{file(namespace.Remove, "system/streams/0123456789abcdef/frontier", ""), "remove files [system/streams/0123456789abcdef/frontier]"},
+		{file(namespace.Remove, "system/streams/0123456789abcdef/frontier", ""),
+			"remove files [system/streams/0123456789abcdef/frontier]"},
 		{file(namespace.Remove, "none", ""), ""},
 		{state.Entry{Kind: state.Set, Name: "replicas", Value: "2"}, "change setting replicas 2"},
 	} {
@@ -58,7 +67,8 @@ func TestAudit(t *testing.T) {
 		var got []string
 		for _, line := range seen.TakeAll() {
 			fields := line.ContextMap()
-			if line.Message != "audit" || fields["user"] != "anyone" || !strings.HasPrefix(fields["from"].(string), "127.0.0.1:") {
+			if line.Message != "audit" || fields["user"] != "anyone" ||
+				!strings.HasPrefix(fields["from"].(string), "127.0.0.1:") {
 				t.Errorf("%s %v", line.Message, fields)
 			}
 			text := fields["action"].(string)

@@ -41,7 +41,8 @@ func (n *Node) authorize(ctx context.Context, call *tap.Info) (context.Context, 
 		return nil, status.Error(codes.Unauthenticated, err.Error())
 	}
 	if who.Role == identity.None {
-		return nil, status.Error(codes.Unauthenticated, "authentication required: provide a client certificate or a valid token")
+		return nil, status.Error(codes.Unauthenticated,
+			"authentication required: provide a client certificate or a valid token")
 	}
 	if p, ok := grpcpeer.FromContext(ctx); ok && who.Role == identity.Node {
 		connlimit.Exempt(p.LocalAddr)
@@ -66,7 +67,10 @@ func (n *Node) authorize(ctx context.Context, call *tap.Info) (context.Context, 
 
 // readsState reports whether a method is served from this node's copy of the state.
 func readsState(method string) bool {
-	for _, service := range []string{api.Files_ServiceDesc.ServiceName, api.Jobs_ServiceDesc.ServiceName, api.Streams_ServiceDesc.ServiceName, api.Coordinator_ServiceDesc.ServiceName} {
+	for _, service := range []string{
+		api.Files_ServiceDesc.ServiceName, api.Jobs_ServiceDesc.ServiceName, api.Streams_ServiceDesc.ServiceName,
+		api.Coordinator_ServiceDesc.ServiceName,
+	} {
 		if strings.HasPrefix(method, "/"+service+"/") {
 			return true
 		}
@@ -139,7 +143,8 @@ func requireRole(ctx context.Context, required identity.Role) error {
 	if who.Role.Allows(required) {
 		return nil
 	}
-	return status.Errorf(codes.PermissionDenied, "the %s role is required, but %s has the %s role", required, who.Name, who.Role)
+	return status.Errorf(codes.PermissionDenied, "the %s role is required, but %s has the %s role",
+		required, who.Name, who.Role)
 }
 
 // requireAccessTo returns an error if the caller is not allowed to modify all of the named files.
@@ -159,12 +164,16 @@ func (n *Node) convertPanic(method string, err *error) {
 	}
 }
 
-func (n *Node) recoverCall(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (_ any, err error) {
+func (n *Node) recoverCall(
+	ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler,
+) (_ any, err error) {
 	defer n.convertPanic(info.FullMethod, &err)
 	return handler(ctx, req)
 }
 
-func (n *Node) recoverStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) (err error) {
+func (n *Node) recoverStream(
+	srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler,
+) (err error) {
 	defer n.convertPanic(info.FullMethod, &err)
 	return handler(srv, stream)
 }

@@ -19,7 +19,8 @@ func (n *Node) renewCerts() {
 	for {
 		if left := time.Until(n.cfg.Certs.ExpiresAt()); left < certsWarning && time.Since(warned) > 24*time.Hour {
 			warned = time.Now()
-			n.log.Warn("this node's certificate expires soon; issue a new one with 'rainsql cert node' and replace the files", zap.Duration("in", left.Round(time.Minute)))
+			n.log.Warn("this node's certificate expires soon; issue a new one with 'rainsql cert node' and "+
+				"replace the files", zap.Duration("in", left.Round(time.Minute)))
 		}
 		select {
 		case <-n.ctx.Done():

@@ -18,10 +18,18 @@ var connectionHints = []struct {
 	certs             bool
 	substring, advice string
 }{
-	{false, "error reading server preface", "the other node uses TLS, but this node has no certificates; run 'rainsql cert node' on the machine that has the cluster's certificate authority, and pass the resulting directory with --certs"},
-	{true, "first record does not look like a TLS handshake", "this node uses TLS, but the other node has no certificates; either all nodes of a cluster must use certificates, or none"},
-	{true, "signed by unknown authority", "the other node's certificate is signed by a different authority; issue this node's certificate with 'rainsql cert node' on the machine that has the cluster's certificate authority"},
-	{true, "unknown certificate authority", "this node's certificate is signed by a different authority; reissue it with 'rainsql cert node' on the machine that has the cluster's certificate authority"},
+	{false, "error reading server preface",
+		"the other node uses TLS, but this node has no certificates; run 'rainsql cert node' on the machine that has " +
+			"the cluster's certificate authority, and pass the resulting directory with --certs"},
+	{true, "first record does not look like a TLS handshake",
+		"this node uses TLS, but the other node has no certificates; either all nodes of a cluster must use " +
+			"certificates, or none"},
+	{true, "signed by unknown authority",
+		"the other node's certificate is signed by a different authority; issue this node's certificate with " +
+			"'rainsql cert node' on the machine that has the cluster's certificate authority"},
+	{true, "unknown certificate authority",
+		"this node's certificate is signed by a different authority; reissue it with 'rainsql cert node' on the " +
+			"machine that has the cluster's certificate authority"},
 }
 
 // connectionAdvice returns advice for the error message of a failed call to another node, or the
@@ -71,8 +79,11 @@ func (n *Node) checkJoinAddresses() {
 				return false
 			}
 			if !mine.IsZero() && its != mine {
-				n.log.Error("ignoring a --join address in a different cluster, because this node's data directory already belongs to a cluster; to join the other cluster, set --data to an empty directory; otherwise, remove --join",
-					zap.String("join", addr), zap.String("its_cluster", its.Short()), zap.String("this_cluster", mine.Short()))
+				n.log.Error("ignoring a --join address in a different cluster, because this node's data directory "+
+					"already belongs to a cluster; to join the other cluster, set --data to an empty directory; "+
+					"otherwise, remove --join",
+					zap.String("join", addr), zap.String("its_cluster", its.Short()),
+					zap.String("this_cluster", mine.Short()))
 			}
 			return !mine.IsZero()
 		})
@@ -84,7 +95,8 @@ func (n *Node) checkJoinAddresses() {
 		case since.IsZero():
 			since = time.Now()
 		case time.Since(since) >= foundingTime:
-			n.log.Error("no cluster to join: none of the nodes in --join belongs to a cluster, and a node started with --join never bootstraps one; start one of them without --join",
+			n.log.Error("no cluster to join: none of the nodes in --join belongs to a cluster, "+
+				"and a node started with --join never bootstraps one; start one of them without --join",
 				zap.Strings("join", n.cfg.Join))
 			return
 		}

@@ -15,12 +15,17 @@ import (
 )
 
 // bootObserved starts a node and captures its log messages.
-func bootObserved(t *testing.T, dir, listen string, certs *identity.Bundle, join ...string) (*Node, *observer.ObservedLogs) {
+func bootObserved(
+	t *testing.T, dir, listen string, certs *identity.Bundle, join ...string,
+) (*Node, *observer.ObservedLogs) {
 	t.Helper()
 	core, logs := observer.New(zap.WarnLevel)
 	n, err := Start(Config{
-		Dir: dir, Name: filepath.Base(dir), Listen: listen, GossipListen: "127.0.0.1:0", HTTPListen: "127.0.0.1:0", Join: join, Certs: certs, Profile: "local",
-		ReserveBytes: 1 << 16, Drain: time.Second, Logger: zap.New(core), OnFatal: func(err error) { t.Error("fatal:", err) },
+		Dir: dir, Name: filepath.Base(dir), Listen: listen, GossipListen: "127.0.0.1:0", HTTPListen: "127.0.0.1:0",
+		Join: join, Certs: certs, Profile: "local",
+		ReserveBytes: 1 << 16, Drain: time.Second, Logger: zap.New(core), OnFatal: func(err error) {
+			t.Error("fatal:", err)
+		},
 	})
 	if err != nil {
 		t.Fatal(err)

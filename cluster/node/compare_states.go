@@ -50,7 +50,8 @@ func (n *Node) compareStates() {
 			continue
 		}
 		if err := n.resolveDifference(latest); err != nil {
-			n.log.Error("this server's copy of the cluster state differs from that of other servers", zap.Uint64("entry", latest.Index), zap.Error(err))
+			n.log.Error("this server's copy of the cluster state differs from that of other servers",
+				zap.Uint64("entry", latest.Index), zap.Error(err))
 		}
 	}
 }
@@ -132,13 +133,15 @@ func (n *Node) resolveDifference(own coordinator.StateChecksum) error {
 			return n.replaceState(nodes)
 		}
 	}
-	return errors.New("cannot determine which copy is damaged because no majority agrees; compare the output of 'rainsql fs ls' on each server, and replace the server with missing or extra files")
+	return errors.New("cannot determine which copy is damaged because no majority agrees; " +
+		"compare the output of 'rainsql fs ls' on each server, and replace the server with missing or extra files")
 }
 
 // replaceState replaces the local state with a copy from one of the given nodes. This node rejects
 // client requests until the copy is complete.
 func (n *Node) replaceState(nodes []*state.Node) error {
-	n.log.Error("this server's copy of the cluster state is damaged (it differs from the majority); fetching a full copy from another server")
+	n.log.Error("this server's copy of the cluster state is damaged (it differs from the majority); " +
+		"fetching a full copy from another server")
 	n.stateDiffers.Store(true)
 	for n.ctx.Err() == nil {
 		err := n.coord.HandOver(n.ctx)
@@ -197,7 +200,9 @@ func (r *stateReader) Read(p []byte) (int, error) {
 }
 
 // CopyState implements api.CoordinatorServer.
-func (s *coordinatorService) CopyState(_ *api.CopyStateRequest, stream grpc.ServerStreamingServer[api.StateData]) error {
+func (s *coordinatorService) CopyState(
+	_ *api.CopyStateRequest, stream grpc.ServerStreamingServer[api.StateData],
+) error {
 	if err := requireRole(stream.Context(), identity.Node); err != nil {
 		return err
 	}

@@ -222,7 +222,8 @@ func (c Config) withDefaults() (Config, error) {
 			next = port + 1 + i
 		}
 		if *addr == "" && next > 65535 {
-			return c, fmt.Errorf("%s: the gossip and HTTP ports default to the next two ports, which are out of range; specify them explicitly", c.Listen)
+			return c, fmt.Errorf("%s: the gossip and HTTP ports default to the next two ports, "+
+				"which are out of range; specify them explicitly", c.Listen)
 		}
 		text(addr, net.JoinHostPort(host, strconv.Itoa(next)))
 		if _, _, err := splitPort(*addr); err != nil {
@@ -243,7 +244,8 @@ func (c Config) withDefaults() (Config, error) {
 		c.Voters = 5
 	}
 	if c.Voters != 1 && c.Voters != 3 && c.Voters != 5 {
-		return c, fmt.Errorf("invalid number of voters %d: must be 1, 3 or 5 (an even number tolerates no more failures than the odd number below it)", c.Voters)
+		return c, fmt.Errorf("invalid number of voters %d: must be 1, 3 or 5 (an even number tolerates no more "+
+			"failures than the odd number below it)", c.Voters)
 	}
 	if c.Replicas == 0 {
 		c.Replicas = state.DefaultReplicas
@@ -313,7 +315,9 @@ func (c Config) checkExposure() error {
 	for _, addr := range []string{c.Listen, c.GossipListen, c.HTTPListen} {
 		host, _, _ := splitPort(addr)
 		if ip, err := netip.ParseAddr(host); host != "localhost" && (err != nil || !ip.IsLoopback()) {
-			return fmt.Errorf("listening on %s without certificates would allow unauthenticated access; create certificates with 'rainsql cert' and pass their directory with --certs, or use --insecure on a trusted network", addr)
+			return fmt.Errorf("listening on %s without certificates would allow unauthenticated access; "+
+				"create certificates with 'rainsql cert' and pass their directory with --certs, "+
+				"or use --insecure on a trusted network", addr)
 		}
 	}
 	return nil
@@ -350,7 +354,8 @@ func advertisedAddress(configured, bound string) (string, error) {
 	}
 	private, err := sockaddr.GetPrivateIP()
 	if err != nil || private == "" {
-		return "", fmt.Errorf("cannot determine which address to advertise when listening on %s; specify it with --advertise", bound)
+		return "", fmt.Errorf("cannot determine which address to advertise when listening on %s; "+
+			"specify it with --advertise", bound)
 	}
 	return net.JoinHostPort(private, port), nil
 }

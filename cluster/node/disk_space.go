@@ -29,18 +29,23 @@ func (n *Node) watchDiskSpace() {
 		}
 		s := n.coord.State()
 		me, known := s.Node(n.self.id)
-		if !known || me.Incarnation != n.self.incarnation || me.Status == state.Evicted || me.DiskFull == (full != nil) {
+		if !known || me.Incarnation != n.self.incarnation || me.Status == state.Evicted ||
+			me.DiskFull == (full != nil) {
 			lastWarning = ""
 			continue
 		}
 		// If space is available again, an earlier entry reported the disk as full, so all nodes
 		// support this kind of entry.
-		err := n.proposeNewKind(s, state.Entry{Kind: state.Room, Node: n.self.id, Incarnation: n.self.incarnation, Full: full != nil}, full == nil)
+		err := n.proposeNewKind(s, state.Entry{
+			Kind: state.Room, Node: n.self.id, Incarnation: n.self.incarnation, Full: full != nil,
+		}, full == nil)
 		if err == nil {
-			n.log.Info("reported a change in disk space for new blocks to the cluster", zap.Bool("room", full == nil), zap.Error(full))
+			n.log.Info("reported a change in disk space for new blocks to the cluster", zap.Bool("room", full == nil),
+				zap.Error(full))
 		} else if text := err.Error(); text != lastWarning {
 			lastWarning = text
-			n.log.Warn("cannot report a change in disk space for new blocks to the cluster", zap.Bool("room", full == nil), zap.Error(err))
+			n.log.Warn("cannot report a change in disk space for new blocks to the cluster",
+				zap.Bool("room", full == nil), zap.Error(err))
 		}
 	}
 }

@@ -80,19 +80,27 @@ func (l nodeLog) WaitApplied(ctx context.Context, index uint64) (*state.State, e
 func (n *Node) startStore(dialer wire.Dialer) {
 	s := &n.store
 	s.blocks = blocks.NewReplicatedStore(blocks.ReplicatedConfig{
-		CacheBytes: int64(n.cfg.Governor.CacheBytes(blocks.DefaultCacheBytes)), Local: s.local, Placements: &blocks.PlacementCache{}, Dial: n.dial, Pinger: n.pinger, ConnectedContext: n.contact.connectedContext, Logger: n.log, HasAllServers: n.hasCompleteLog, OnMissing: func(namespace.Block) { s.wakeUpkeep() },
+		CacheBytes: int64(n.cfg.Governor.CacheBytes(blocks.DefaultCacheBytes)), Local: s.local,
+		Placements: &blocks.PlacementCache{}, Dial: n.dial, Pinger: n.pinger,
+		ConnectedContext: n.contact.connectedContext, Logger: n.log, HasAllServers: n.hasCompleteLog,
+		OnMissing: func(namespace.Block) { s.wakeUpkeep() },
 	})
 	s.pins = files.NewRemovalHorizon(n.coord)
-	s.client = client.New(client.Config{Addrs: []string{n.addr}, Dialer: dialer, Headers: map[string]string{housekeepingHeader: "1"}})
+	s.client = client.New(client.Config{
+		Addrs: []string{n.addr}, Dialer: dialer, Headers: map[string]string{housekeepingHeader: "1"},
+	})
 	own := files.NewServerBackend(s.client, s.blocks)
 	s.backend = own
-	s.files = sdfs.NewStore(own, sdfs.BlockSizes{Block: blocks.MaxBlock, Small: files.ClientBlockSizes.Small, MergeRun: files.ClientBlockSizes.MergeRun})
+	s.files = sdfs.NewStore(own, sdfs.BlockSizes{
+		Block: blocks.MaxBlock, Small: files.ClientBlockSizes.Small, MergeRun: files.ClientBlockSizes.MergeRun,
+	})
 	n.stop.push(func() error { s.close(); return nil })
 	n.stop.push(func() error { s.client.Close(); return nil }) // closed first, so that a killed node sends nothing
 	service := files.NewService(storeCluster{n}, s.blocks, own, s.files)
 	n.stop.push(func() error { service.Close(); return nil })
 	s.upkeep = upkeep.Start(upkeep.Config{
-		Self: n.selfAsHolder(), Log: n.coord, Store: s.blocks, MayFree: n.fetchFreeable, ReportDrained: n.reportDrained, RepairBytes: n.cfg.RepairBytes, Fatal: n.cfg.OnFatal, Logger: n.log,
+		Self: n.selfAsHolder(), Log: n.coord, Store: s.blocks, MayFree: n.fetchFreeable, ReportDrained: n.reportDrained,
+		RepairBytes: n.cfg.RepairBytes, Fatal: n.cfg.OnFatal, Logger: n.log,
 		Merge: func(ctx context.Context, name string) error {
 			_, err := s.files.MergeSmall(ctx, name)
 			return err
@@ -100,7 +108,10 @@ func (n *Node) startStore(dialer wire.Dialer) {
 	})
 	s.started.Store(s.upkeep)
 	n.stop.push(func() error { s.upkeep.Close(); return nil })
-	api.RegisterBlocksServer(n.server, &blocks.Service{Store: s.blocks, FreeableBlocks: s.pins.FreeableBlocks, ReplicationStatus: s.replicationStatus, CertificateEnds: n.certificateExpiry})
+	api.RegisterBlocksServer(n.server, &blocks.Service{
+		Store: s.blocks, FreeableBlocks: s.pins.FreeableBlocks, ReplicationStatus: s.replicationStatus,
+		CertificateEnds: n.certificateExpiry,
+	})
 	api.RegisterFilesServer(n.server, service)
 }
 
@@ -108,7 +119,8 @@ func (n *Node) startStore(dialer wire.Dialer) {
 // the most recent entries.
 func (n *Node) hasCompleteLog() bool {
 	info := n.coord.Info()
-	return n.coord.IsCaughtUp() && !n.coord.State().Cluster().IsZero() && !info.Leader.IsZero() && info.LastContact < contactInterval
+	return n.coord.IsCaughtUp() && !n.coord.State().Cluster().IsZero() && !info.Leader.IsZero() &&
+		info.LastContact < contactInterval
 }
 
 // Blocks returns the node's replicated block store.
@@ -211,7 +223,9 @@ func (c storeCluster) RequireAccessTo(ctx context.Context, name string) error {
 // AuditAppend implements files.Cluster.
 func (c storeCluster) AuditAppend(ctx context.Context, name string) {
 	if state.IsProtected(name) {
-		c.n.auditEntry(ctx, c.State(), state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Append, Name: name}})
+		c.n.auditEntry(ctx, c.State(), state.Entry{
+			Kind: state.Files, Files: namespace.Entry{Kind: namespace.Append, Name: name},
+		})
 	}
 }
 
@@ -236,9 +250,12 @@ func (c storeCluster) Pin(ctx context.Context, req *api.PinRequest) (*api.PinRes
 	}
 	ctx, cancel := n.forwardContext(ctx, elsewhere.Leader, elsewhere.Addr)
 	defer cancel()
-	resp, err := api.NewFilesClient(conn).Pin(ctx, &api.PinRequest{Session: req.GetSession(), Index: req.GetIndex(), End: req.GetEnd(), Count: req.GetCount(), Forwarded: true})
+	resp, err := api.NewFilesClient(conn).Pin(ctx, &api.PinRequest{
+		Session: req.GetSession(), Index: req.GetIndex(), End: req.GetEnd(), Count: req.GetCount(), Forwarded: true,
+	})
 	if err != nil && status.Code(err) != codes.Aborted {
-		err = status.Errorf(codes.Aborted, "the last known leader, node %s, is not responding: %s", elsewhere.Leader.Short(), status.Convert(err).Message())
+		err = status.Errorf(codes.Aborted, "the last known leader, node %s, is not responding: %s",
+			elsewhere.Leader.Short(), status.Convert(err).Message())
 	}
 	return resp, err
 }

@@ -32,7 +32,9 @@ func (n *Node) httpRoutes() []httpRoute {
 		metricsRole = identity.None
 	}
 	return []httpRoute{
-		{pattern: "GET /healthz", handler: func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, "ok") }},
+		{pattern: "GET /healthz", handler: func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = fmt.Fprintln(w, "ok")
+		}},
 		{pattern: "GET /readyz", handler: n.serveReadiness},
 		{pattern: "GET /metrics", role: metricsRole, handler: n.serveMetrics},
 		{pattern: "GET /debug/pprof/", role: identity.Admin, loopbackOnly: true, handler: pprof.Index},
@@ -73,14 +75,16 @@ func (n *Node) guard(route httpRoute) http.HandlerFunc {
 			http.Error(w, "profiles are available only from localhost", http.StatusForbidden)
 		case who.Role.Allows(route.role):
 			if who.Role != identity.None && token != "" {
-				_ = connlimit.MarkAuthenticated(httpauth.LocalAddr(r)) // monitoring must work even at the connection limit
+				// monitoring must work even at the connection limit
+				_ = connlimit.MarkAuthenticated(httpauth.LocalAddr(r))
 			}
 			route.handler(w, r)
 		case token == "":
 			w.Header().Set("WWW-Authenticate", httpauth.Challenge)
 			http.Error(w, "a token is required; send the header Authorization: Bearer TOKEN", http.StatusUnauthorized)
 		default:
-			http.Error(w, fmt.Sprintf("permission denied: a valid token with the %s role is required", route.role), http.StatusForbidden)
+			http.Error(w, fmt.Sprintf("permission denied: a valid token with the %s role is required", route.role),
+				http.StatusForbidden)
 		}
 	}
 }

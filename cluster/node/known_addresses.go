@@ -115,7 +115,8 @@ func (n *Node) ownAddress() *api.Meeting {
 
 func (n *Node) recordAddresses(list []*api.Meeting) {
 	for _, m := range list {
-		if id := parseID(m.GetId()); !id.IsZero() && id != n.self.id && m.GetAddr() != "" && n.isCredible(id, m.GetIncarnation()) {
+		if id := parseID(m.GetId()); !id.IsZero() && id != n.self.id && m.GetAddr() != "" &&
+			n.isCredible(id, m.GetIncarnation()) {
 			n.addresses.record(id, nodeAddress{m.GetIncarnation(), m.GetAddr()})
 		}
 	}

@@ -25,10 +25,12 @@ var errCutOff = errors.New("this server has lost contact with the cluster")
 type leaderContact struct {
 	hasLeader func() bool // reports whether the node is hearing from a leader
 
-	mu       sync.Mutex
-	ctx      context.Context // canceled when the node is cut off
-	cancel   context.CancelCauseFunc
-	ledSince time.Time // start of the current period with a leader, ignoring gaps shorter than abandonedAfter; zero if there is no leader
+	mu     sync.Mutex
+	ctx    context.Context // canceled when the node is cut off
+	cancel context.CancelCauseFunc
+	// start of the current period with a leader, ignoring gaps shorter than abandonedAfter; zero if
+	// there is no leader
+	ledSince time.Time
 }
 
 // recordLeader updates ledSince, given how long the node has been without a leader and whether it
@@ -90,7 +92,9 @@ func (n *Node) hasLeader() bool { return n.coord.TimeWithoutLeader() < pingAfter
 // watchLeader monitors contact with the leader and detects when the node is cut off.
 func (n *Node) watchLeader() {
 	hears := true
-	var alone time.Duration // Time without two-way contact with the leader. It is counted in check intervals, so that a paused process does not consider itself cut off when it resumes.
+	// Time without two-way contact with the leader. It is counted in check intervals, so that a
+	// paused process does not consider itself cut off when it resumes.
+	var alone time.Duration
 	for {
 		select {
 		case <-n.ctx.Done():

@@ -70,7 +70,9 @@ func (c *Config) logSets() []ship.Set {
 // registerLogs registers the log search service.
 func (n *Node) registerLogs() {
 	api.RegisterLogsServer(n.server, &logs.Service{
-		Self: n.self.id, Name: n.cfg.Name, Patterns: n.cfg.Logs, OwnLog: n.cfg.ownLogs, State: func() *state.State { return n.coord.State() }, Dial: n.dial, Pinger: n.pinger, RequireRole: requireRole, Files: n.store.files,
+		Self: n.self.id, Name: n.cfg.Name, Patterns: n.cfg.Logs, OwnLog: n.cfg.ownLogs, State: func() *state.State {
+			return n.coord.State()
+		}, Dial: n.dial, Pinger: n.pinger, RequireRole: requireRole, Files: n.store.files,
 		MetricsPage: func() []byte { return n.metricsPage().Bytes() },
 	})
 }
@@ -81,7 +83,9 @@ func (n *Node) startShipping() error {
 		return nil
 	}
 	n.shipper = ship.Start(ship.Config{
-		Node: n.cfg.Name, Self: n.self.id.String(), Sets: n.cfg.logSets(), Files: n.store.files, WaitReady: n.WaitReady, IsAlive: n.isRunning, IsBusy: func() bool { return n.queries.worker.RunningParts() > 0 }, MaxBacklog: n.cfg.LogBacklog, Logger: n.log,
+		Node: n.cfg.Name, Self: n.self.id.String(), Sets: n.cfg.logSets(), Files: n.store.files, WaitReady: n.WaitReady,
+		IsAlive: n.isRunning, IsBusy: func() bool { return n.queries.worker.RunningParts() > 0 },
+		MaxBacklog: n.cfg.LogBacklog, Logger: n.log,
 		Now: func() time.Time { return time.UnixMicro(n.coord.State().Time()) },
 	})
 	n.stop.push(func() error { n.shipper.Close(); return nil })

@@ -43,9 +43,11 @@ func (n *Node) checkMajorityLost(stores coordinator.Stores, me nodeIdentity) err
 	}
 	slices.Sort(addrs)
 	addrs = slices.DeleteFunc(slices.Compact(addrs), func(a string) bool { return a == "" || a == n.cfg.Listen })
-	for end := time.Now().Add(majorityWait); len(addrs) > 0 && time.Now().Before(end); time.Sleep(contactCheckInterval) {
+	for end := time.Now().Add(majorityWait); len(addrs) > 0 &&
+		time.Now().Before(end); time.Sleep(contactCheckInterval) {
 		if leads := q.ask(n.ctx, addrs); leads != "" {
-			return fmt.Errorf("the cluster has not lost quorum: %s is responding and has a leader; start this server without --recover", leads)
+			return fmt.Errorf("the cluster has not lost quorum: %s is responding and has a leader; "+
+				"start this server without --recover", leads)
 		}
 		votes := 0
 		for id := range voters {
@@ -54,12 +56,14 @@ func (n *Node) checkMajorityLost(stores coordinator.Stores, me nodeIdentity) err
 			}
 		}
 		if votes > len(voters)/2 && len(q.answered) > 0 {
-			return fmt.Errorf("the cluster has not lost quorum: this server and the responding servers (%s) form a majority; start it without --recover", q.names())
+			return fmt.Errorf("the cluster has not lost quorum: this server and the responding servers (%s) form a "+
+				"majority; start it without --recover", q.names())
 		}
 	}
 	for _, s := range q.answered {
 		if s.GetLastIndex() > last {
-			return fmt.Errorf("%s also survived and has a longer Raft log (%d entries, compared to %d on this server); run --recover on that server instead, or stop it if you want to discard its data",
+			return fmt.Errorf("%s also survived and has a longer Raft log (%d entries, compared to %d on this "+
+				"server); run --recover on that server instead, or stop it if you want to discard its data",
 				s.GetName(), s.GetLastIndex(), last)
 		}
 	}
@@ -96,7 +100,8 @@ func (q *clusterInquiry) askOne(ctx context.Context, addr string) {
 	if err != nil {
 		return
 	}
-	resp, err := api.NewCoordinatorClient(conn).Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}})
+	resp, err := api.NewCoordinatorClient(conn).Read(ctx,
+		&api.ReadRequest{What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}})
 	if err == nil && parseID(resp.GetCluster()) == q.cluster {
 		q.mu.Lock()
 		defer q.mu.Unlock()

@@ -74,7 +74,9 @@ func (n *Node) fetchStatus(ctx context.Context, addr string) (coordinator.NodeSt
 		return coordinator.NodeStatus{}, err
 	}
 	resp, err := api.NewNodeClient(conn).Status(ctx, &api.StatusRequest{})
-	return coordinator.NodeStatus{LastIndex: resp.GetLastIndex(), Clock: time.UnixMicro(resp.GetClockMicros()), Ready: resp.GetReady()}, err
+	return coordinator.NodeStatus{
+		LastIndex: resp.GetLastIndex(), Clock: time.UnixMicro(resp.GetClockMicros()), Ready: resp.GetReady(),
+	}, err
 }
 
 // refusesConnections reports whether connections to addr are refused, which means that no process
@@ -172,7 +174,8 @@ func (n *Node) takeJoinStep() error {
 	s := n.coord.State()
 	if n.self.founder && n.coord.IsLeader() && s.Cluster().IsZero() {
 		cluster := state.ID(randomID())
-		if res, _, err := n.coord.Propose(ctx, state.Entry{Kind: state.Found, Cluster: cluster}); err != nil || res.Err != nil {
+		if res, _, err := n.coord.Propose(ctx, state.Entry{Kind: state.Found, Cluster: cluster}); err != nil ||
+			res.Err != nil {
 			return errors.Join(err, res.Err)
 		}
 		s = n.coord.State()
@@ -194,7 +197,9 @@ func (n *Node) takeJoinStep() error {
 	case me.Status == state.Pending && !n.mayOwnBlocks(me):
 		return errWaitingForLog
 	case me.Status == state.Pending:
-		res, err := n.propose(ctx, state.Entry{Kind: state.Ready, Node: n.self.id, Incarnation: n.self.incarnation}, false)
+		res, err := n.propose(ctx, state.Entry{
+			Kind: state.Ready, Node: n.self.id, Incarnation: n.self.incarnation,
+		}, false)
 		if err != nil {
 			return err
 		}
@@ -215,14 +220,17 @@ func (n *Node) setReplicas(ctx context.Context, s *state.State) error {
 	if _, set := s.Setting(state.ReplicasSetting); set || n.cfg.Replicas == state.DefaultReplicas {
 		return nil
 	}
-	res, _, err := n.coord.Propose(ctx, state.Entry{Kind: state.Set, Name: state.ReplicasSetting, Value: strconv.Itoa(n.cfg.Replicas)})
+	res, _, err := n.coord.Propose(ctx, state.Entry{
+		Kind: state.Set, Name: state.ReplicasSetting, Value: strconv.Itoa(n.cfg.Replicas),
+	})
 	return errors.Join(err, res.Err)
 }
 
 // requestJoin sends a join request to each contact in turn until one accepts it.
 func (n *Node) requestJoin(ctx context.Context) error {
 	req := &api.JoinRequest{
-		Id: n.self.id[:], Name: n.cfg.Name, Incarnation: n.self.incarnation, Addr: n.addr, Gossip: n.gossip, Http: n.http, Slots: int64(n.cfg.Slots),
+		Id: n.self.id[:], Name: n.cfg.Name, Incarnation: n.self.incarnation, Addr: n.addr, Gossip: n.gossip,
+		Http: n.http, Slots: int64(n.cfg.Slots),
 	}
 	if !n.self.cluster.IsZero() {
 		req.Cluster = n.self.cluster[:]
@@ -390,7 +398,8 @@ func (n *Node) updateIdentity(change func(*nodeIdentity)) error {
 // incarnation, it should not have been restarted, so it stops with an error.
 func (n *Node) endAfterLeaving(incarnation uint64) {
 	if incarnation < n.self.incarnation {
-		n.reportEnd(fmt.Errorf("the cluster rejected this node: %w", &state.Refusal{Reason: state.ErrEvicted, Name: n.cfg.Name}))
+		n.reportEnd(fmt.Errorf("the cluster rejected this node: %w",
+			&state.Refusal{Reason: state.ErrEvicted, Name: n.cfg.Name}))
 		return
 	}
 	n.log.Info("this node has left the cluster")

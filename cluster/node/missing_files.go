@@ -50,6 +50,7 @@ func (n *Node) writeMissingFiles() {
 	if files > 0 || err != nil {
 		log = n.log.Warn
 	}
-	log("checked for files with missing blocks after recovery", zap.Int("files", files), zap.Int64("missing_bytes", lost),
+	log("checked for files with missing blocks after recovery", zap.Int("files", files),
+		zap.Int64("missing_bytes", lost),
 		zap.String("list", disk.Path(missingName)), zap.Error(err))
 }

@@ -44,10 +44,12 @@ func (n *Node) checkAllCanRead(ctx context.Context, s *state.State, kind state.K
 			cancel()
 		}
 		if err != nil {
-			return fmt.Errorf("cannot check which features node %s supports: %s", other.Name, status.Convert(err).Message())
+			return fmt.Errorf("cannot check which features node %s supports: %s",
+				other.Name, status.Convert(err).Message())
 		}
 		if state.Kind(resp.GetEntries()) < kind {
-			return fmt.Errorf("node %s runs rainsql %s, which does not support this feature; upgrade it to the same version as the other nodes", other.Name, resp.GetVersion())
+			return fmt.Errorf("node %s runs rainsql %s, which does not support this feature; "+
+				"upgrade it to the same version as the other nodes", other.Name, resp.GetVersion())
 		}
 	}
 	return nil

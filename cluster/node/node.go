@@ -113,8 +113,10 @@ func Start(cfg Config) (*Node, error) {
 			return nil, fmt.Errorf("%s: %w", step.what, errors.Join(err, n.stop.unwind()))
 		}
 	}
-	n.log.Info("started", zap.String("node", n.self.id.Short()), zap.String("name", cfg.Name), zap.Uint64("incarnation", n.self.incarnation),
-		zap.String("addr", n.addr), zap.String("gossip", n.gossip), zap.String("http", n.http), zap.Bool("tls", cfg.Certs != nil), zap.String("version", cfg.Version))
+	n.log.Info("started", zap.String("node", n.self.id.Short()), zap.String("name", cfg.Name),
+		zap.Uint64("incarnation", n.self.incarnation),
+		zap.String("addr", n.addr), zap.String("gossip", n.gossip), zap.String("http", n.http),
+		zap.Bool("tls", cfg.Certs != nil), zap.String("version", cfg.Version))
 	return n, nil
 }
 
@@ -202,7 +204,9 @@ func (n *Node) startListening() error {
 	})
 
 	layer := wire.RaftLayer{Listener: mux.Raft(), Dialer: dialer}
-	n.server = wire.NewServer(append(frame.ServerWindowOptions(), grpc.InTapHandle(n.authorize), grpc.ChainUnaryInterceptor(n.recoverCall), grpc.ChainStreamInterceptor(n.recoverStream, n.endRevokedStreams))...)
+	n.server = wire.NewServer(append(frame.ServerWindowOptions(), grpc.InTapHandle(n.authorize),
+		grpc.ChainUnaryInterceptor(n.recoverCall),
+		grpc.ChainStreamInterceptor(n.recoverStream, n.endRevokedStreams))...)
 	api.RegisterCoordinatorServer(n.server, &coordinatorService{n: n})
 	api.RegisterNodeServer(n.server, &nodeService{n: n})
 	n.cfg.Stores = n.withReserve(n.cfg.Stores)
@@ -219,7 +223,8 @@ func (n *Node) startListening() error {
 	n.coord, err = coordinator.Open(coordinator.Config{
 		ID: n.self.id, Addr: n.addr, Layer: layer, Stores: stores, Timing: n.cfg.Timing,
 		Voters: n.cfg.Voters, DownAfter: n.cfg.DownAfter, EvictAfter: n.cfg.EvictAfter,
-		MetAddress: n.latestAddress, IsAlive: n.isAlive, IsReachable: n.isReachable, FetchStatus: n.fetchStatus, RefusesConnections: n.refusesConnections, OnFatal: n.cfg.OnFatal, Now: n.cfg.Now, Logger: n.log,
+		MetAddress: n.latestAddress, IsAlive: n.isAlive, IsReachable: n.isReachable, FetchStatus: n.fetchStatus,
+		RefusesConnections: n.refusesConnections, OnFatal: n.cfg.OnFatal, Now: n.cfg.Now, Logger: n.log,
 	})
 	if err != nil {
 		return err

@@ -36,7 +36,8 @@ type identityFile struct {
 	Founder     bool   `json:"founder,omitempty"` // the node bootstrapped the cluster
 	Logged      bool   `json:"logged,omitempty"`  // the Raft log has had at least one entry
 
-	Mistaken []string `json:"mistaken_recoveries,omitempty"` // clusters recovered from this one while it still had quorum
+	// clusters recovered from this one while it still had quorum
+	Mistaken []string `json:"mistaken_recoveries,omitempty"`
 
 	Checksum string `json:"checksum,omitempty"` // covers the other fields; empty in files from earlier versions
 }
@@ -106,7 +107,8 @@ func loadIdentity(disk vfs.FS, founder bool) (nodeIdentity, error) {
 		me.incarnation++
 	} else {
 		if _, err := disk.Stat(logName); err == nil {
-			return nodeIdentity{}, fmt.Errorf("%s is missing, so the owner of the Raft log %s is unknown; %s", disk.Path(identityName), disk.Path(logName), missingFileAdvice)
+			return nodeIdentity{}, fmt.Errorf("%s is missing, so the owner of the Raft log %s is unknown; %s",
+				disk.Path(identityName), disk.Path(logName), missingFileAdvice)
 		}
 		me.founder = founder
 		_, _ = rand.Read(me.id[:]) // cannot fail
@@ -118,10 +120,12 @@ func loadIdentity(disk vfs.FS, founder bool) (nodeIdentity, error) {
 func (f identityFile) identity(disk vfs.FS) (nodeIdentity, error) {
 	me := nodeIdentity{incarnation: f.Incarnation, founder: f.Founder, logged: f.Logged}
 	if f.Format > 1 {
-		return nodeIdentity{}, fmt.Errorf("%s was written by a newer version of rainsql: it has format %d, but this version supports only format 1", disk.Path(identityName), f.Format)
+		return nodeIdentity{}, fmt.Errorf("%s was written by a newer version of rainsql: it has format %d, "+
+			"but this version supports only format 1", disk.Path(identityName), f.Format)
 	}
 	if f.Format < 1 {
-		return nodeIdentity{}, fmt.Errorf("%s is damaged: missing format version; %s", disk.Path(identityName), missingFileAdvice)
+		return nodeIdentity{}, fmt.Errorf("%s is damaged: missing format version; %s",
+			disk.Path(identityName), missingFileAdvice)
 	}
 	var err error
 	if me.id, err = state.ParseID(f.ID); err == nil && f.Cluster != "" {
@@ -138,7 +142,8 @@ func (f identityFile) identity(disk vfs.FS) (nodeIdentity, error) {
 }
 
 // missingFileAdvice explains what to do when a file in the data directory is missing or damaged.
-const missingFileAdvice = "restore the file from a copy made since the server last started, or set --data to an empty directory to start as a new node and remove the old node with 'rainsql leave'"
+const missingFileAdvice = "restore the file from a copy made since the server last started, " +
+	"or set --data to an empty directory to start as a new node and remove the old node with 'rainsql leave'"
 
 // checkLog returns an error if the node's Raft log is damaged or lost. Such a node would vote as if
 // it had never acknowledged the lost entries.
@@ -152,7 +157,8 @@ func (s nodeIdentity) checkLog(disk vfs.FS, stores coordinator.Stores) error {
 	if blank, err := stores.IsBlank(); err != nil || !blank {
 		return err
 	}
-	return fmt.Errorf("%s is missing or empty, but this node has acknowledged entries that were stored in it; %s", disk.Path(logName), missingFileAdvice)
+	return fmt.Errorf("%s is missing or empty, but this node has acknowledged entries that were stored in it; %s",
+		disk.Path(logName), missingFileAdvice)
 }
 
 // damagedLogError returns the error for a Raft log with a damaged entry, including advice on how to
@@ -160,7 +166,8 @@ func (s nodeIdentity) checkLog(disk vfs.FS, stores coordinator.Stores) error {
 func (s nodeIdentity) damagedLogError(disk vfs.FS, stores coordinator.Stores) error {
 	advice := "set --data to an empty directory to start as a new node, and remove the old node with 'rainsql leave'"
 	if voters, _, err := coordinator.ReadVoters(stores); err == nil && len(voters) == 1 && voters[s.id] != "" {
-		advice = "no other server has the complete log; restore the data directory from a copy, or start the server once with --recover to continue from the entries before the damage"
+		advice = "no other server has the complete log; restore the data directory from a copy, " +
+			"or start the server once with --recover to continue from the entries before the damage"
 	}
 	return fmt.Errorf("%s: %w; %s", disk.Path(logName), stores.Damage, advice)
 }
@@ -181,7 +188,8 @@ func (s nodeIdentity) save(disk vfs.FS) error {
 // files with a server's would be confusing.
 func refuseEmbedded(disk vfs.FS) error {
 	if _, err := disk.Stat("FORMAT"); err == nil {
-		return fmt.Errorf("%s contains an embedded file store; use --data to give the server a separate directory", disk.Path(""))
+		return fmt.Errorf("%s contains an embedded file store; use --data to give the server a separate directory",
+			disk.Path(""))
 	}
 	return nil
 }
@@ -217,7 +225,8 @@ func ensureReserve(disk vfs.FS, size int64) error {
 	if err == nil && e.Size == size {
 		return nil
 	}
-	text := mathrand.NewChaCha8([32]byte([]byte("rainsql server's reserve of disk"))) // random data, so that the file system cannot compress it
+	// random data, so that the file system cannot compress it
+	text := mathrand.NewChaCha8([32]byte([]byte("rainsql server's reserve of disk")))
 	return vfs.WriteFrom(disk, reserveName, text, size)
 }
 

@@ -34,7 +34,8 @@ func boot(t *testing.T, dir string, certs *identity.Bundle, join ...string) *Nod
 func bootAt(t *testing.T, dir, listen string, certs *identity.Bundle, join ...string) *Node {
 	t.Helper()
 	n, err := Start(Config{
-		Dir: dir, Name: filepath.Base(dir), Listen: listen, GossipListen: "127.0.0.1:0", HTTPListen: "127.0.0.1:0", Join: join, Certs: certs, Profile: "local",
+		Dir: dir, Name: filepath.Base(dir), Listen: listen, GossipListen: "127.0.0.1:0", HTTPListen: "127.0.0.1:0",
+		Join: join, Certs: certs, Profile: "local",
 		ReserveBytes: 1 << 16, Drain: time.Second, Logger: zaptest.NewLogger(t, zaptest.Level(zap.FatalLevel)),
 		OnFatal: func(err error) { t.Error("fatal:", err) },
 	})
@@ -207,13 +208,16 @@ func TestCertificates(t *testing.T) {
 	if o, err := writer.Propose(t.Context(), create("a")); err != nil || o.Err != nil {
 		t.Error(err, o.Err)
 	}
-	if _, err := writer.Propose(t.Context(), state.Entry{Kind: state.Leave, Node: n1.ID()}); !errors.Is(err, client.ErrDenied) {
+	if _, err := writer.Propose(t.Context(), state.Entry{Kind: state.Leave, Node: n1.ID()}); !errors.Is(err,
+		client.ErrDenied) {
 		t.Error("a writer had a node leave:", err)
 	}
-	if _, err := writer.Propose(t.Context(), state.Entry{Kind: state.MarkDown, Node: n1.ID()}); !errors.Is(err, client.ErrDenied) {
+	if _, err := writer.Propose(t.Context(), state.Entry{Kind: state.MarkDown, Node: n1.ID()}); !errors.Is(err,
+		client.ErrDenied) {
 		t.Error("a writer marked a node:", err)
 	}
-	if _, err := reader.Read(t.Context(), &api.ReadRequest{What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}}); err != nil {
+	if _, err := reader.Read(t.Context(),
+		&api.ReadRequest{What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}}); err != nil {
 		t.Error(err)
 	}
 	err = writer.Call(t.Context(), true, func(ctx context.Context, conn grpc.ClientConnInterface) error {
@@ -224,7 +228,8 @@ func TestCertificates(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		if o, err := admin.Propose(t.Context(), state.Entry{Kind: state.TokenRemove, Name: "etl"}); err != nil || o.Err != nil {
+		if o, err := admin.Propose(t.Context(), state.Entry{Kind: state.TokenRemove, Name: "etl"}); err != nil ||
+			o.Err != nil {
 			t.Error(err, o.Err)
 		}
 		for err == nil {
@@ -264,9 +269,10 @@ func TestRefusedConfigurations(t *testing.T) {
 // TestPanicOfCall checks that a panic in an RPC handler is returned as an error.
 func TestPanicOfCall(t *testing.T) {
 	n := &Node{log: zap.NewNop()}
-	_, err := n.recoverCall(t.Context(), nil, &grpc.UnaryServerInfo{FullMethod: "/a/B"}, func(context.Context, any) (any, error) {
-		panic("a fault")
-	})
+	_, err := n.recoverCall(t.Context(), nil, &grpc.UnaryServerInfo{FullMethod: "/a/B"},
+		func(context.Context, any) (any, error) {
+			panic("a fault")
+		})
 	if status.Code(err) != codes.Internal || !strings.Contains(err.Error(), "a fault") {
 		t.Error(err)
 	}

@@ -38,7 +38,8 @@ func (n *Node) nodeVersions(ctx context.Context, s *state.State, ask bool) map[s
 			mu.Lock()
 			now[start] = version
 			mu.Unlock()
-		} else if ask && other.ID != n.self.id && other.Status != state.Evicted && n.isAlive(other.ID, other.Incarnation) {
+		} else if ask && other.ID != n.self.id && other.Status != state.Evicted &&
+			n.isAlive(other.ID, other.Incarnation) {
 			asked.Go(func() {
 				conn, err := n.pool.Get(other.Addr)
 				if err != nil {

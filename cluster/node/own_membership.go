@@ -40,7 +40,9 @@ func (n *Node) readNodes(ctx context.Context, addr string, local bool) (*api.Rea
 	if err != nil {
 		return nil, err
 	}
-	return api.NewCoordinatorClient(conn).Read(ctx, &api.ReadRequest{Local: local, What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}})
+	return api.NewCoordinatorClient(conn).Read(ctx, &api.ReadRequest{
+		Local: local, What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}},
+	})
 }
 
 // checkRecordOfSelf stops this node if resp shows that it was evicted, was superseded by a later
@@ -72,7 +74,8 @@ func (n *Node) recordOfSelf(resp *api.ReadResponse) *api.NodeInfo {
 
 // endAsOutdated stops this node because a later incarnation of it exists.
 func (n *Node) endAsOutdated() {
-	n.reportEnd(fmt.Errorf("another server is running from a copy of this data directory, or this directory is an outdated copy: %w",
+	n.reportEnd(fmt.Errorf("another server is running from a copy of this data directory, "+
+		"or this directory is an outdated copy: %w",
 		&state.Refusal{Reason: state.ErrOutdated, Name: n.cfg.Name}))
 }
 
@@ -90,12 +93,19 @@ func (n *Node) recoveredWithoutSelf(ctx context.Context, addr string, resp *api.
 	}
 	since := time.Duration(resp.GetNowMicros()-me.GetSinceMicros()) * time.Microsecond
 	if n.clusterHadLeaderFor(ctx) <= since {
-		return fmt.Errorf("this server's cluster lost quorum and was recovered at %s without this server; to join the recovered cluster and keep this server's blocks, remove %s, %s and raft from the data directory and restart with --join %[1]s",
+		return fmt.Errorf("this server's cluster lost quorum and was recovered at %s without this server; "+
+			"to join the recovered cluster and keep this server's blocks, remove %s, "+
+			"%s and raft from the data directory and restart with --join %[1]s",
 			addr, identityName, peersName)
 	}
-	n.log.Error("split brain: two clusters are accepting writes because a server was started with --recover while this cluster still had quorum; to keep this cluster, stop that server and rejoin it with an empty data directory",
-		zap.String("recovered", addr), zap.String("its_cluster", theirs.Short()), zap.String("this_cluster", mine.Short()))
-	if err := n.updateIdentity(func(me *nodeIdentity) { me.mistaken = append(slices.Clone(me.mistaken), theirs) }); err != nil {
+	n.log.Error("split brain: two clusters are accepting writes because a server was started with --recover while "+
+		"this cluster still had quorum; to keep this cluster, stop that server and rejoin it with an empty "+
+		"data directory",
+		zap.String("recovered", addr), zap.String("its_cluster", theirs.Short()),
+		zap.String("this_cluster", mine.Short()))
+	if err := n.updateIdentity(func(me *nodeIdentity) {
+		me.mistaken = append(slices.Clone(me.mistaken), theirs)
+	}); err != nil {
 		n.log.Warn("cannot save the record of the mistaken recovery", zap.Error(err))
 	}
 	return nil

@@ -29,10 +29,12 @@ func (n *Node) startQueries(dialer wire.Dialer) {
 	q.links = wire.NewPool(dialer, frame.DialOptions()...)
 	n.stop.push(func() error { q.links.Close(); return nil })
 	q.worker = queryjobs.NewWorker(queryjobs.Config{
-		Self: n.selfAsHolder(), Log: n.coord, IsAlive: n.isAlive, IsStopping: n.isStopping, Dial: n.dial, Pinger: n.pinger,
+		Self: n.selfAsHolder(), Log: n.coord, IsAlive: n.isAlive, IsStopping: n.isStopping, Dial: n.dial,
+		Pinger:    n.pinger,
 		DialLinks: func(addr string) (grpc.ClientConnInterface, error) { return q.links.Get(addr) },
 		Store:     n.store.files, Backend: n.store.backend, Opener: n.cfg.Opener, Owners: n.store.blocks.Owners,
-		QueryTimeout: n.cfg.QueryTime, QueryMemory: n.cfg.QueryMemory, TotalMemory: n.cfg.Memory, Governor: n.cfg.Governor, Alloc: n.cfg.Alloc, Logger: n.log,
+		QueryTimeout: n.cfg.QueryTime, QueryMemory: n.cfg.QueryMemory, TotalMemory: n.cfg.Memory,
+		Governor: n.cfg.Governor, Alloc: n.cfg.Alloc, Logger: n.log,
 	})
 	n.stop.push(func() error { q.worker.Close(); return nil })
 	q.gateway = queryjobs.NewGateway(q.worker, queryjobs.GatewayConfig{
@@ -44,11 +46,14 @@ func (n *Node) startQueries(dialer wire.Dialer) {
 	scheduler := queryjobs.NewScheduler(n.coord, n.canGetWork, n.isStopping, q.gateway.UnloggedSlots, n.log)
 	n.stop.push(func() error { scheduler.Close(); return nil })
 	q.streams = continuousjobs.Start(continuousjobs.Config{
-		Self: n.selfAsHolder(), Log: n.coord, Client: n.store.client, RunLoop: n.cfg.Streams, ParseFiles: n.cfg.StreamFiles, Store: n.store.files, Logger: n.log,
+		Self: n.selfAsHolder(), Log: n.coord, Client: n.store.client, RunLoop: n.cfg.Streams,
+		ParseFiles: n.cfg.StreamFiles, Store: n.store.files, Logger: n.log,
 		RunQuery: func(job uint64) continuousjobs.QueryFunc { return queryclient.NewEpochRunner(n.store.client, job) },
 	})
 	n.stop.push(func() error { q.streams.Close(); return nil })
-	api.RegisterStreamsServer(n.server, &continuousjobs.Service{Supervisor: q.streams, Dial: n.dial, RequireRole: requireRole, UserName: userName, Audit: n.audit})
+	api.RegisterStreamsServer(n.server, &continuousjobs.Service{
+		Supervisor: q.streams, Dial: n.dial, RequireRole: requireRole, UserName: userName, Audit: n.audit,
+	})
 	api.RegisterJobsServer(n.server, q.gateway)
 	api.RegisterWorkersServer(n.server, &queryjobs.WorkersService{Worker: q.worker, Gateway: q.gateway})
 	link.Register(n.server, q.worker.ReceiveBatches)

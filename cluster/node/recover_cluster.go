@@ -31,7 +31,9 @@ type recoveryRecord struct {
 }
 
 // recoveryNote explains the recovery record to an operator who reads it.
-const recoveryNote = "Changes that the cluster acknowledged after last_time may be missing. Changes that were in progress at that time may have been applied without being acknowledged. " + missingName + " lists the files for which this server is missing blocks."
+const recoveryNote = "Changes that the cluster acknowledged after last_time may be missing. " +
+	"Changes that were in progress at that time may have been applied without being acknowledged. " + missingName +
+	" lists the files for which this server is missing blocks."
 
 // recoverCluster turns this server into a new single-node cluster if Config.Recover is set, and
 // completes a recovery that was interrupted by a crash. A data directory is recovered only once, so
@@ -43,7 +45,8 @@ func (n *Node) recoverCluster() error {
 	}
 	if !found || f.Cluster == "" {
 		if n.cfg.Recover {
-			return fmt.Errorf("nothing to recover: %s does not belong to a cluster member; specify the data directory of a surviving server", n.cfg.FS.Path(""))
+			return fmt.Errorf("nothing to recover: %s does not belong to a cluster member; "+
+				"specify the data directory of a surviving server", n.cfg.FS.Path(""))
 		}
 		return nil
 	}
@@ -56,7 +59,8 @@ func (n *Node) recoverCluster() error {
 	}
 	if r.ID == f.ID {
 		if n.cfg.Recover {
-			n.log.Warn("ignoring --recover because this server has already been recovered; remove the flag or, if quorum was lost again, delete the recovery record and restart",
+			n.log.Warn("ignoring --recover because this server has already been recovered; remove the flag or, "+
+				"if quorum was lost again, delete the recovery record and restart",
 				zap.Time("recovered", r.At), zap.String("record", n.cfg.FS.Path(recoveryName)))
 		}
 		return nil
@@ -86,7 +90,9 @@ func (n *Node) recoverFrom(stores coordinator.Stores, f identityFile, r recovery
 	}
 	now, decided := nodeIdentity{}, false
 	if r.ID != "" {
-		now, err = identityFile{Format: 1, ID: r.ID, Cluster: r.Cluster, Incarnation: f.Incarnation, Logged: true}.identity(n.cfg.FS)
+		now, err = identityFile{
+			Format: 1, ID: r.ID, Cluster: r.Cluster, Incarnation: f.Incarnation, Logged: true,
+		}.identity(n.cfg.FS)
 		if err == nil {
 			decided, err = coordinator.IsOnlyVoter(stores, now.id)
 		}
@@ -102,7 +108,10 @@ func (n *Node) recoverFrom(stores coordinator.Stores, f identityFile, r recovery
 			return err
 		}
 		now = nodeIdentity{id: randomID(), cluster: randomID(), incarnation: me.incarnation, logged: true}
-		r = recoveryRecord{Format: 1, At: time.Now().UTC(), ID: now.id.String(), Cluster: now.cluster.String(), Before: f, Note: recoveryNote}
+		r = recoveryRecord{
+			Format: 1, At: time.Now().UTC(), ID: now.id.String(), Cluster: now.cluster.String(), Before: f,
+			Note: recoveryNote,
+		}
 	}
 	err = coordinator.MakeOnlyVoter(stores, now.id, n.cfg.Listen, func(s *state.State) (*state.State, error) {
 		if s.Cluster().IsZero() {
@@ -113,7 +122,8 @@ func (n *Node) recoverFrom(stores coordinator.Stores, f identityFile, r recovery
 		if err := n.cfg.FS.Remove(missingName); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
-		return s.WithOnlyServer(now.cluster, me.id, now.id, n.cfg.Now().UnixMicro()), writeJSON(n.cfg.FS, recoveryName, r)
+		return s.WithOnlyServer(now.cluster, me.id, now.id, n.cfg.Now().UnixMicro()), writeJSON(n.cfg.FS,
+			recoveryName, r)
 	}, n.log)
 	if err != nil {
 		return err
@@ -126,7 +136,9 @@ func (n *Node) recoverFrom(stores coordinator.Stores, f identityFile, r recovery
 		names[i] = p.Name
 	}
 	slices.Sort(names)
-	n.log.Warn("recovered as a new single-node cluster; the other servers were abandoned and can rejoin only as new nodes; any changes acknowledged after the last entry in this server's Raft log are lost",
-		zap.Strings("given_up", names), zap.Uint64("last_entry", r.Entry), zap.Time("last_time", r.Time), zap.String("record", n.cfg.FS.Path(recoveryName)))
+	n.log.Warn("recovered as a new single-node cluster; the other servers were abandoned and can rejoin only as new "+
+		"nodes; any changes acknowledged after the last entry in this server's Raft log are lost",
+		zap.Strings("given_up", names), zap.Uint64("last_entry", r.Entry), zap.Time("last_time", r.Time),
+		zap.String("record", n.cfg.FS.Path(recoveryName)))
 	return nil
 }

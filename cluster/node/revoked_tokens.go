@@ -19,8 +19,11 @@ const revocationCheckInterval = 500 * time.Millisecond
 
 // endRevokedStreams ends a streaming call, such as a followed log, soon after the caller's token is
 // revoked. It skips queries, which check their own tokens.
-func (n *Node) endRevokedStreams(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
-	if _, ok := stream.Context().Value(tokenKey{}).(state.Token); !ok || strings.HasPrefix(info.FullMethod, "/"+api.Jobs_ServiceDesc.ServiceName+"/") {
+func (n *Node) endRevokedStreams(
+	srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler,
+) error {
+	if _, ok := stream.Context().Value(tokenKey{}).(state.Token); !ok ||
+		strings.HasPrefix(info.FullMethod, "/"+api.Jobs_ServiceDesc.ServiceName+"/") {
 		return handler(srv, stream)
 	}
 	ctx, cancel := context.WithCancelCause(stream.Context())
@@ -80,7 +83,8 @@ func (n *Node) waitUntilAllApplied(ctx context.Context, index uint64) {
 			conn, err := n.pool.Get(other.Addr)
 			for err == nil && ctx.Err() == nil {
 				var resp *api.StatusResponse
-				if resp, err = api.NewNodeClient(conn).Status(ctx, &api.StatusRequest{}); resp.GetAppliedIndex() >= index {
+				if resp, err = api.NewNodeClient(conn).Status(ctx,
+					&api.StatusRequest{}); resp.GetAppliedIndex() >= index {
 					return
 				}
 				select {

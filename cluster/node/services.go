@@ -85,7 +85,10 @@ func newOutcome(res state.Result, index uint64) entryOutcome {
 }
 
 func decodeOutcome(r *api.ProposeResponse) entryOutcome {
-	o := entryOutcome{index: r.GetIndex(), repeated: r.GetRepeated(), refusal: client.DecodeRefusal(r.GetRefusal()), file: r.GetFile()}
+	o := entryOutcome{
+		index: r.GetIndex(), repeated: r.GetRepeated(), refusal: client.DecodeRefusal(r.GetRefusal()),
+		file: r.GetFile(),
+	}
 	for _, part := range r.GetBatch() {
 		o.batch = append(o.batch, decodeOutcome(part))
 	}
@@ -93,7 +96,9 @@ func decodeOutcome(r *api.ProposeResponse) entryOutcome {
 }
 
 func (o entryOutcome) response() *api.ProposeResponse {
-	resp := &api.ProposeResponse{Index: o.index, Repeated: o.repeated, Refusal: client.EncodeRefusal(o.refusal), File: o.file}
+	resp := &api.ProposeResponse{
+		Index: o.index, Repeated: o.repeated, Refusal: client.EncodeRefusal(o.refusal), File: o.file,
+	}
 	for _, part := range o.batch {
 		resp.Batch = append(resp.Batch, part.response())
 	}
@@ -123,7 +128,8 @@ func (s *coordinatorService) Propose(ctx context.Context, req *api.ProposeReques
 		return nil, err
 	}
 	if e.Kind == state.TokenAdd && s.n.cfg.Certs == nil {
-		return nil, status.Error(codes.FailedPrecondition, "tokens require certificates, because a cluster without them has no access control; see 'rainsql cert'")
+		return nil, status.Error(codes.FailedPrecondition,
+			"tokens require certificates, because a cluster without them has no access control; see 'rainsql cert'")
 	}
 	before := s.n.coord.State()
 	o, err := s.n.propose(ctx, e, req.GetForwarded())
@@ -163,7 +169,8 @@ func (s *coordinatorService) Read(ctx context.Context, req *api.ReadRequest) (*a
 	}
 	n := s.n
 	copied := n.coord.State()
-	if leader, _ := n.coord.Leader(); req.GetLocal() && req.GetWhat() != nil && leader.IsZero() && !n.coord.IsCaughtUp() {
+	if leader, _ := n.coord.Leader(); req.GetLocal() && req.GetWhat() != nil && leader.IsZero() &&
+		!n.coord.IsCaughtUp() {
 		var err error
 		if copied, err = n.coord.Unconfirmed(); err != nil { // without a leader, only the last snapshot gets applied
 			return nil, encodeError(err)
@@ -183,7 +190,8 @@ func (s *coordinatorService) Read(ctx context.Context, req *api.ReadRequest) (*a
 			defer cancel()
 			resp, err := api.NewCoordinatorClient(conn).Read(ctx, req)
 			if err != nil && status.Code(err) != codes.Aborted { // a failed read is always safe to retry
-				err = status.Errorf(codes.Aborted, "the last known leader, node %s, is not responding: %s", elsewhere.Leader.Short(), status.Convert(err).Message())
+				err = status.Errorf(codes.Aborted, "the last known leader, node %s, is not responding: %s",
+					elsewhere.Leader.Short(), status.Convert(err).Message())
 			}
 			return resp, err
 		}
@@ -198,7 +206,10 @@ func (s *coordinatorService) Read(ctx context.Context, req *api.ReadRequest) (*a
 func (n *Node) readResponse(ctx context.Context, s *state.State, req *api.ReadRequest) *api.ReadResponse {
 	leader, _ := n.coord.Leader()
 	cluster := s.Cluster()
-	resp := &api.ReadResponse{Index: s.Index(), Cluster: cluster[:], Epoch: s.Epoch(), Leader: leader.String(), NowMicros: max(n.cfg.Now().UnixMicro(), s.Time())}
+	resp := &api.ReadResponse{
+		Index: s.Index(), Cluster: cluster[:], Epoch: s.Epoch(), Leader: leader.String(),
+		NowMicros: max(n.cfg.Now().UnixMicro(), s.Time()),
+	}
 	switch what := req.GetWhat().(type) {
 	case *api.ReadRequest_Nodes:
 		resp.Nodes = n.nodeInfos(s)
@@ -208,7 +219,9 @@ func (n *Node) readResponse(ctx context.Context, s *state.State, req *api.ReadRe
 		}
 	case *api.ReadRequest_Tokens:
 		for t := range s.Tokens() {
-			resp.Tokens = append(resp.Tokens, &api.TokenInfo{Name: t.Name, Role: t.Role, MadeMicros: t.Made, Hash: t.Hash[:]})
+			resp.Tokens = append(resp.Tokens, &api.TokenInfo{
+				Name: t.Name, Role: t.Role, MadeMicros: t.Made, Hash: t.Hash[:],
+			})
 		}
 	case *api.ReadRequest_File:
 		if f, ok := s.Files().Get(what.File); ok {
@@ -222,7 +235,9 @@ func (n *Node) readResponse(ctx context.Context, s *state.State, req *api.ReadRe
 		resp.Jobs = report.JobInfos(s, what.Jobs)
 		if what.Jobs.GetStream() == 0 {
 			resp.Jobs = append(resp.Jobs, n.queries.gateway.UnloggedJobs(ctx, what.Jobs.GetId())...)
-			slices.SortStableFunc(resp.GetJobs(), func(a, b *api.JobInfo) int { return cmp.Compare(a.GetSubmittedMicros(), b.GetSubmittedMicros()) })
+			slices.SortStableFunc(resp.GetJobs(), func(a, b *api.JobInfo) int {
+				return cmp.Compare(a.GetSubmittedMicros(), b.GetSubmittedMicros())
+			})
 		}
 	case *api.ReadRequest_Settings:
 		for _, one := range state.SettingInfos() {
@@ -243,7 +258,8 @@ func (n *Node) nodeInfos(s *state.State) []*api.NodeInfo {
 		list = append(list, &api.NodeInfo{
 			Id: m.ID[:], Name: m.Name, Status: m.Status.String(), Ring: m.OnRing, Incarnation: m.Incarnation,
 			Addr: m.Addr, Gossip: m.Gossip, Http: m.HTTP, Joined: m.Joined, SinceMicros: m.Since,
-			Alive: n.isAlive(m.ID, m.Incarnation), Voter: voters[m.ID], Slots: int64(m.Slots), Cordon: string(s.Cordon(m.ID)), Cordons: true, Zone: m.Zone,
+			Alive: n.isAlive(m.ID, m.Incarnation), Voter: voters[m.ID], Slots: int64(m.Slots),
+			Cordon: string(s.Cordon(m.ID)), Cordons: true, Zone: m.Zone,
 			RemovalMicros: n.removalMicros(m),
 		})
 	}
@@ -286,7 +302,8 @@ func (n *Node) admitNode(ctx context.Context, req *api.JoinRequest) (*api.JoinRe
 	}
 	id := parseID(req.GetId())
 	e := state.Entry{
-		Kind: state.Join, Cluster: parseID(req.GetCluster()), Node: id, Incarnation: req.GetIncarnation(), Name: req.GetName(),
+		Kind: state.Join, Cluster: parseID(req.GetCluster()), Node: id, Incarnation: req.GetIncarnation(),
+		Name: req.GetName(),
 		Addr: req.GetAddr(), Gossip: req.GetGossip(), HTTP: req.GetHttp(), Slots: int(req.GetSlots()),
 	}
 	res, index, err := n.coord.Propose(ctx, e)
@@ -324,8 +341,10 @@ func (s *nodeService) Status(ctx context.Context, _ *api.StatusRequest) (*api.St
 	cluster := copied.Cluster()
 	resp := &api.StatusResponse{
 		Id: n.self.id[:], Name: n.cfg.Name, Incarnation: n.self.incarnation, Cluster: cluster[:], RaftState: info.State,
-		Leader: info.Leader.String(), Term: info.Term, LastIndex: info.LastIndex, CommitIndex: info.Commit, AppliedIndex: info.Applied,
-		NowMicros: max(n.cfg.Now().UnixMicro(), copied.Time()), ClockMicros: n.cfg.Now().UnixMicro(), Version: n.cfg.Version, Streams: true, Entries: uint32(state.Latest),
+		Leader: info.Leader.String(), Term: info.Term, LastIndex: info.LastIndex, CommitIndex: info.Commit,
+		AppliedIndex: info.Applied,
+		NowMicros:    max(n.cfg.Now().UnixMicro(), copied.Time()), ClockMicros: n.cfg.Now().UnixMicro(),
+		Version: n.cfg.Version, Streams: true, Entries: uint32(state.Latest),
 		LedMicros: n.contact.hadLeaderFor().Microseconds(),
 	}
 	for _, sum := range n.coord.StateChecksums() {
@@ -336,7 +355,9 @@ func (s *nodeService) Status(ctx context.Context, _ *api.StatusRequest) (*api.St
 		for other := range copied.Nodes() {
 			dead := !n.isAlive(other.ID, other.Incarnation)
 			if dead && other.Status != state.Down && other.Status != state.Evicted {
-				resp.Suspects = append(resp.Suspects, &api.Suspect{Id: other.ID[:], Name: other.Name, SinceMicros: toMicros(m.ChangedAt(other.ID, other.Incarnation))})
+				resp.Suspects = append(resp.Suspects, &api.Suspect{
+					Id: other.ID[:], Name: other.Name, SinceMicros: toMicros(m.ChangedAt(other.ID, other.Incarnation)),
+				})
 			}
 		}
 	}

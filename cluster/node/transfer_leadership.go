@@ -31,7 +31,9 @@ func (s *coordinatorService) Lead(ctx context.Context, req *api.LeadRequest) (*a
 	}
 	resp, err := api.NewCoordinatorClient(conn).Lead(ctx, &api.LeadRequest{Node: req.GetNode(), Forwarded: true})
 	if status.Code(err) == codes.Unimplemented {
-		return nil, status.Errorf(codes.FailedPrecondition, "the leader, node %s, runs an older version of rainsql that cannot transfer leadership to a specific node; upgrade it, or stop it so that another node is elected", elsewhere.Leader.Short())
+		return nil, status.Errorf(codes.FailedPrecondition,
+			"the leader, node %s, runs an older version of rainsql that cannot transfer leadership to a specific "+
+				"node; upgrade it, or stop it so that another node is elected", elsewhere.Leader.Short())
 	}
 	return resp, err
 }

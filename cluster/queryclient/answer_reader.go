@@ -47,7 +47,9 @@ type receivedMessage struct {
 
 // receiveMessages forwards the messages of a stream to a channel until the stream ends or its
 // context ctx is canceled. It then closes the channel.
-func receiveMessages(ctx context.Context, stream grpc.BidiStreamingClient[api.RunRequest, api.RunResponse], to chan<- receivedMessage) {
+func receiveMessages(
+	ctx context.Context, stream grpc.BidiStreamingClient[api.RunRequest, api.RunResponse], to chan<- receivedMessage,
+) {
 	defer close(to)
 	for {
 		m, err := stream.Recv()
@@ -103,7 +105,8 @@ func (a *answerReader) handleMessage(ctx context.Context, m *api.RunResponse) (o
 	case *api.RunResponse_Begun:
 		a.q.hasBegun = true
 		if a.q.rows > 0 {
-			return true, a.q.setResult(errors.New("the server restarted the query after rows had already been returned"))
+			return true,
+				a.q.setResult(errors.New("the server restarted the query after rows had already been returned"))
 		}
 		if len(a.q.rt.Validate) > 0 && !what.Begun.GetValidated() {
 			return false, errNotValidated
@@ -128,7 +131,9 @@ func (a *answerReader) handleMessage(ctx context.Context, m *api.RunResponse) (o
 }
 
 // errNotValidated is returned when the server runs an earlier version that cannot validate files.
-var errNotValidated = &jobError{"the server cannot validate the cached file metadata used to plan the query", dag.ErrChanged}
+var errNotValidated = &jobError{
+	"the server cannot validate the cached file metadata used to plan the query", dag.ErrChanged,
+}
 
 // beginAttempt resets the reader for a new attempt. No rows from the previous attempt have been
 // delivered.

@@ -35,12 +35,17 @@ func TestResubmitted(t *testing.T) {
 		tries          int    // expected number of tries, one second apart
 		want           string // expected final error
 	}{
-		"its servers crash":               {status: queryjobs.StatusCannotRetry, reason: "n2 is gone", tries: 6, want: "n2 is gone"},
-		"a server stops":                  {status: "failed", reason: stopping, tries: 31, want: stopping},
-		"a server stops after some rows":  {status: "failed", reason: stopping, rows: 1, tries: 1, want: stopping},
-		"the query is wrong":              {status: "failed", reason: "a.csv:7: division by zero", tries: 1, want: "a.csv:7: division by zero"},
-		"an operator has cancelled it":    {status: "cancelled", reason: "by ann", tries: 1, want: "the job was cancelled: by ann"},
-		"its servers crash after one row": {status: queryjobs.StatusCannotRetry, reason: "n2 is gone", rows: 1, tries: 1, want: "n2 is gone"},
+		"its servers crash": {status: queryjobs.StatusCannotRetry, reason: "n2 is gone", tries: 6,
+			want: "n2 is gone"},
+		"a server stops":                 {status: "failed", reason: stopping, tries: 31, want: stopping},
+		"a server stops after some rows": {status: "failed", reason: stopping, rows: 1, tries: 1, want: stopping},
+		"the query is wrong": {status: "failed", reason: "a.csv:7: division by zero", tries: 1,
+			want: "a.csv:7: division by zero"},
+		"an operator has cancelled it": {status: "cancelled", reason: "by ann", tries: 1,
+			want: "the job was cancelled: by ann"},
+		"its servers crash after one row": {
+			status: queryjobs.StatusCannotRetry, reason: "n2 is gone", rows: 1, tries: 1, want: "n2 is gone",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -48,7 +53,8 @@ func TestResubmitted(t *testing.T) {
 				keys := map[[16]byte]bool{}
 				for !q.settled {
 					keys[q.key] = true
-					if err := q.handleEnd(&api.JobOver{Status: tc.status, Reason: tc.reason}); !q.settled && status.Code(err) != codes.Aborted {
+					if err := q.handleEnd(&api.JobOver{Status: tc.status, Reason: tc.reason}); !q.settled &&
+						status.Code(err) != codes.Aborted {
 						t.Fatal("no other server is asked:", err)
 					}
 					time.Sleep(time.Second)

@@ -29,15 +29,21 @@ func (c ContinuousJobs) Create(ctx context.Context, name, text string, params, s
 
 // CreateWithoutAdmin is like Create, but the job runs with only the write role, even if its creator
 // is an admin.
-func (c ContinuousJobs) CreateWithoutAdmin(ctx context.Context, name, text string, params, settings map[string]string) error {
-	_, err := c.create(ctx, &api.CreateStreamRequest{Name: name, Text: text, Params: params, Settings: settings, WithoutAdmin: true})
+func (c ContinuousJobs) CreateWithoutAdmin(
+	ctx context.Context, name, text string, params, settings map[string]string,
+) error {
+	_, err := c.create(ctx, &api.CreateStreamRequest{
+		Name: name, Text: text, Params: params, Settings: settings, WithoutAdmin: true,
+	})
 	return err
 }
 
 // Replace changes the query, parameters and settings of the named job, which keeps running. It
 // creates the job if it does not exist.
 func (c ContinuousJobs) Replace(ctx context.Context, name, text string, params, settings map[string]string) error {
-	_, err := c.create(ctx, &api.CreateStreamRequest{Name: name, Text: text, Params: params, Settings: settings, Replace: true})
+	_, err := c.create(ctx, &api.CreateStreamRequest{
+		Name: name, Text: text, Params: params, Settings: settings, Replace: true,
+	})
 	return err
 }
 
@@ -55,13 +61,19 @@ func (c ContinuousJobs) Folder(ctx context.Context, name string) (string, error)
 
 // Ensure creates a job unless one with the same name, query, parameters and settings already
 // exists. It reports whether it created the job.
-func (c ContinuousJobs) Ensure(ctx context.Context, name, text string, params, settings map[string]string) (created bool, err error) {
-	existed, err := c.create(ctx, &api.CreateStreamRequest{Name: name, Text: text, Params: params, Settings: settings, Same: true})
+func (c ContinuousJobs) Ensure(
+	ctx context.Context, name, text string, params, settings map[string]string,
+) (created bool, err error) {
+	existed, err := c.create(ctx, &api.CreateStreamRequest{
+		Name: name, Text: text, Params: params, Settings: settings, Same: true,
+	})
 	return err == nil && !existed, err
 }
 
 func (c ContinuousJobs) create(ctx context.Context, req *api.CreateStreamRequest) (existed bool, err error) {
-	if err := state.CheckContinuousJob(state.ContinuousJobSpec{Name: req.GetName(), Text: req.GetText(), Params: req.GetParams(), Settings: req.GetSettings()}); err != nil {
+	if err := state.CheckContinuousJob(state.ContinuousJobSpec{
+		Name: req.GetName(), Text: req.GetText(), Params: req.GetParams(), Settings: req.GetSettings(),
+	}); err != nil {
 		return false, err // checked here because the request may be too large to send
 	}
 	req.Key = make([]byte, len(state.ID{}))
@@ -70,7 +82,12 @@ func (c ContinuousJobs) create(ctx context.Context, req *api.CreateStreamRequest
 	err = c.Client.Call(ctx, false, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 		resp, err = api.NewStreamsClient(conn).Create(ctx, req)
 		if status.Code(err) == codes.Unimplemented {
-			resp, err = &api.CreateStreamResponse{Refusal: &api.Refusal{Reason: "the server runs an older version of rainsql that does not support continuous jobs", Name: req.GetName()}}, nil
+			resp, err = &api.CreateStreamResponse{
+				Refusal: &api.Refusal{
+					Reason: "the server runs an older version of rainsql that does not support continuous jobs",
+					Name:   req.GetName(),
+				},
+			}, nil
 		}
 		return err
 	})
@@ -82,7 +99,8 @@ func (c ContinuousJobs) create(ctx context.Context, req *api.CreateStreamRequest
 
 // actions maps the action names that Control accepts to their API values.
 var actions = map[string]api.StreamAction{
-	"PAUSE": api.StreamAction_PAUSE, "RESUME": api.StreamAction_RESUME, "DROP": api.StreamAction_DROP, "DRAIN": api.StreamAction_DRAIN,
+	"PAUSE": api.StreamAction_PAUSE, "RESUME": api.StreamAction_RESUME, "DROP": api.StreamAction_DROP,
+	"DRAIN": api.StreamAction_DRAIN,
 }
 
 // Control applies an action to the job with the given name or ID. The action is PAUSE, RESUME, DROP
@@ -113,7 +131,8 @@ func (c ContinuousJobs) ChangeState(ctx context.Context, action, name string) (*
 	if err == nil {
 		err = client.DecodeRefusal(resp.GetRefusal())
 	}
-	if errors.Is(err, state.ErrNoJob) && tries > 1 && (what == api.StreamAction_DROP || what == api.StreamAction_DRAIN) {
+	if errors.Is(err, state.ErrNoJob) && tries > 1 &&
+		(what == api.StreamAction_DROP || what == api.StreamAction_DRAIN) {
 		return job, nil // an earlier try succeeded, but its response was lost
 	}
 	return resp.GetJob(), err
@@ -139,7 +158,8 @@ func (c ContinuousJobs) WaitDrained(ctx context.Context, id uint64) error {
 		select {
 		case <-time.After(drainPollInterval):
 		case <-ctx.Done():
-			return fmt.Errorf("the job has not finished draining and is still writing its open windows: %w", context.Cause(ctx))
+			return fmt.Errorf("the job has not finished draining and is still writing its open windows: %w",
+				context.Cause(ctx))
 		}
 	}
 }
@@ -178,7 +198,9 @@ func (c ContinuousJobs) Find(ctx context.Context, name string) (*api.StreamInfo,
 	return resp.GetJobs()[0], resp, nil
 }
 
-func (c ContinuousJobs) list(ctx context.Context, req *api.ListStreamsRequest) (resp *api.ListStreamsResponse, err error) {
+func (c ContinuousJobs) list(
+	ctx context.Context, req *api.ListStreamsRequest,
+) (resp *api.ListStreamsResponse, err error) {
 	err = c.Client.Call(ctx, false, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 		resp, err = api.NewStreamsClient(conn).List(ctx, req)
 		if status.Code(err) == codes.Unimplemented { // older servers have no continuous jobs

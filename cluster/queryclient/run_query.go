@@ -30,7 +30,9 @@ func NewRunner(cl *client.Client) func(context.Context, *dag.Graph, *task.Runtim
 
 // NewEpochRunner is like NewRunner, but for the epochs of a continuous job. cl must connect only to
 // the server that drives the job.
-func NewEpochRunner(cl *client.Client, job uint64) func(context.Context, *dag.Graph, *task.Runtime, *task.Stats) (*task.Report, error) {
+func NewEpochRunner(
+	cl *client.Client, job uint64,
+) func(context.Context, *dag.Graph, *task.Runtime, *task.Stats) (*task.Report, error) {
 	return func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
 		data, err := dag.Encode(g)
 		if err != nil {
@@ -79,7 +81,8 @@ const cancelTimeout = time.Second
 // runOn runs the job on one server. It returns an error only if the job may be retried on another
 // server.
 func (q *query) runOn(outer context.Context, conn grpc.ClientConnInterface) error {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(outer)) // keep the stream open to send the reason for canceling
+	// keep the stream open to send the reason for canceling
+	ctx, cancel := context.WithCancel(context.WithoutCancel(outer))
 	var receiving sync.WaitGroup
 	defer receiving.Wait()
 	defer cancel()
@@ -106,11 +109,13 @@ func (q *query) runOn(outer context.Context, conn grpc.ClientConnInterface) erro
 	receiving.Go(func() { receiveMessages(ctx, stream, received) })
 	a := &answerReader{q: q, requests: sender, messages: received}
 	err = a.handleMessages(ctx)
-	if !stop() && outer.Err() != nil && !client.IsSilenced(outer) && (!q.settled || q.err != nil) { // interrupted before the query succeeded
+	// interrupted before the query succeeded
+	if !stop() && outer.Err() != nil && !client.IsSilenced(outer) && (!q.settled || q.err != nil) {
 		return q.setResult(q.interruptedError(context.Cause(outer)))
 	}
 	if err != nil && q.rows > 0 && !q.settled {
-		return q.setResult(errkind.Unavailable.Errorf("%s; %d rows were already returned, so the query cannot be retried automatically: run it again", status.Convert(err).Message(), q.rows))
+		return q.setResult(errkind.Unavailable.Errorf("%s; %d rows were already returned, "+
+			"so the query cannot be retried automatically: run it again", status.Convert(err).Message(), q.rows))
 	}
 	return err
 }
@@ -119,7 +124,8 @@ func (q *query) runOn(outer context.Context, conn grpc.ClientConnInterface) erro
 // confirmed the cancellation, the error warns that the query's files may still be written.
 func (q *query) interruptedError(cause error) error {
 	if list := q.graph.Targets(); !q.settled && len(list) > 0 {
-		return fmt.Errorf("%w; no server confirmed the cancellation, so %s may have been written or may still be written", cause, strings.Join(list, ", "))
+		return fmt.Errorf("%w; no server confirmed the cancellation, so %s may have been written or may still "+
+			"be written", cause, strings.Join(list, ", "))
 	}
 	return cause
 }
@@ -130,11 +136,14 @@ func (q *query) submit(stream *requestSender) (sent chan struct{}) {
 	sent = make(chan struct{})
 	run := &api.Run{
 		GraphBytes: int64(len(q.data)), MemoryLimit: q.rt.MemoryLimit, RowLimit: q.rt.RowLimit,
-		SplitBytes: q.rt.SplitBytes, NowMicros: q.rt.Env.Eval.Now.UnixMicro(), Measure: q.rt.Measure, LowPriority: q.rt.LowPriority,
+		SplitBytes: q.rt.SplitBytes, NowMicros: q.rt.Env.Eval.Now.UnixMicro(), Measure: q.rt.Measure,
+		LowPriority: q.rt.LowPriority,
 	}
 	submit := &api.Submit{Key: q.key[:], Text: state.Truncate(q.rt.Text), Run: run, Stream: q.continuous}
 	for _, f := range q.rt.Validate {
-		submit.Validate = append(submit.Validate, &api.File{Name: f.Name, Id: f.ID, Generation: f.Generation, Bytes: f.Size})
+		submit.Validate = append(submit.Validate, &api.File{
+			Name: f.Name, Id: f.ID, Generation: f.Generation, Bytes: f.Size,
+		})
 	}
 	go func() {
 		defer close(sent)
@@ -220,7 +229,8 @@ func (q *query) mayResubmit(end *api.JobOver) bool {
 // hadNoEffect reports whether a job that ended with the given status is guaranteed to have no
 // effect, other than producing undelivered rows.
 func (q *query) hadNoEffect(status string) bool {
-	return status == queryjobs.StatusClientGone || status == queryjobs.StatusCannotRetry || status == queryjobs.StatusResultLost && len(q.graph.Targets()) == 0
+	return status == queryjobs.StatusClientGone || status == queryjobs.StatusCannotRetry ||
+		status == queryjobs.StatusResultLost && len(q.graph.Targets()) == 0
 }
 
 // jobError is an error message from a server, with a cause that callers can test with errors.Is.
@@ -238,8 +248,10 @@ func buildReport(g *dag.Graph, end *api.JobOver) *task.Report {
 	for _, t := range end.GetTasks() {
 		d := t.GetDone()
 		r.Tasks = append(r.Tasks, task.TaskOnNode{Node: t.GetNodeName(), TaskCount: task.TaskCount{
-			Stage: int(d.GetStage()), Task: int(d.GetTask()), In: d.GetRowsIn(), Out: d.GetRowsOut(), Bytes: d.GetBytes(),
-			Began: time.UnixMicro(d.GetBeganMicros()), Spent: time.Duration(d.GetNanos()), Waited: time.Duration(d.GetWaitedNanos()), Over: d.GetOver(), Failed: d.GetFailed(),
+			Stage: int(d.GetStage()), Task: int(d.GetTask()), In: d.GetRowsIn(), Out: d.GetRowsOut(),
+			Bytes: d.GetBytes(),
+			Began: time.UnixMicro(d.GetBeganMicros()), Spent: time.Duration(d.GetNanos()),
+			Waited: time.Duration(d.GetWaitedNanos()), Over: d.GetOver(), Failed: d.GetFailed(),
 		}})
 	}
 	for _, m := range end.GetMeters() {

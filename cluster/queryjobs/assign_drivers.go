@@ -20,7 +20,8 @@ type idleCheck struct {
 // assignDriver assigns a driver to the next continuous job that needs one, and reports whether it
 // did so.
 func (s *Scheduler) assignDriver(ctx context.Context, st *state.State) bool {
-	if l := s.lastIdleCheck; l.st != nil && st.HasSameContinuousJobs(l.st) && st.SameMembers(l.st) && time.Since(l.at) < pollInterval {
+	if l := s.lastIdleCheck; l.st != nil && st.HasSameContinuousJobs(l.st) && st.SameMembers(l.st) &&
+		time.Since(l.at) < pollInterval {
 		return false
 	}
 	v := schedule.DriverView{Now: report.CurrentLogTime(st)}
@@ -45,7 +46,9 @@ func (s *Scheduler) assignDriver(ctx context.Context, st *state.State) bool {
 }
 
 func (s *Scheduler) proposeDriver(ctx context.Context, step schedule.DriverStep) bool {
-	res, _, err := s.leader.Propose(ctx, state.Entry{Kind: state.StreamDrive, Stream: step.Stream, Attempt: step.Changed, Servers: []state.Holder{step.Driver}})
+	res, _, err := s.leader.Propose(ctx, state.Entry{
+		Kind: state.StreamDrive, Stream: step.Stream, Attempt: step.Changed, Servers: []state.Holder{step.Driver},
+	})
 	if err == nil {
 		err = res.Err
 	}
@@ -53,6 +56,7 @@ func (s *Scheduler) proposeDriver(ctx context.Context, step schedule.DriverStep)
 		s.logger.Info("cannot assign a continuous job to a server", zap.Uint64("job", step.Stream), zap.Error(err))
 		return false
 	}
-	s.logger.Info("assigned a continuous job to a server", zap.Uint64("job", step.Stream), zap.String("node", step.Driver.Node.Short()))
+	s.logger.Info("assigned a continuous job to a server", zap.Uint64("job", step.Stream),
+		zap.String("node", step.Driver.Node.Short()))
 	return true
 }

@@ -58,7 +58,10 @@ type partEvent struct {
 }
 
 func newAttempt(r *gatewayJob, j *state.Job) *attempt {
-	a := &attempt{gatewayJob: r, job: j, placement: newPlacement(r.graph, j.Slots, j.Gateway.Node), events: make(chan partEvent), seenAlive: map[state.Holder]bool{}, parts: map[state.ID]*partProgress{}}
+	a := &attempt{
+		gatewayJob: r, job: j, placement: newPlacement(r.graph, j.Slots, j.Gateway.Node), events: make(chan partEvent),
+		seenAlive: map[state.Holder]bool{}, parts: map[state.ID]*partProgress{},
+	}
 	a.ctx, a.cancel = context.WithCancelCause(r.ctx)
 	return a
 }
@@ -193,7 +196,9 @@ func (a *attempt) recordEvent(e partEvent) *api.PartOver {
 	a.mu.Unlock()
 	switch over := e.message.GetOver(); {
 	case e.err != nil:
-		return &api.PartOver{End: api.PartEnd_SURROUNDINGS, Reason: status.Convert(e.err).Message()} // Losing a server fails the attempt even if its part has finished, because other parts may need its splits or the blocks that it wrote.
+		// Losing a server fails the attempt even if its part has finished, because other parts may
+		// need its splits or the blocks that it wrote.
+		return &api.PartOver{End: api.PartEnd_SURROUNDINGS, Reason: status.Convert(e.err).Message()}
 	case over == nil || was != nil:
 		return nil
 	case over.GetEnd() != api.PartEnd_DONE:
@@ -204,13 +209,15 @@ func (a *attempt) recordEvent(e partEvent) *api.PartOver {
 	return nil
 }
 
-// hasAllOutput reports whether the result and every file are complete. The tasks that fed them may still run.
+// hasAllOutput reports whether the result and every file are complete. The tasks that fed them may
+// still run.
 func (a *attempt) hasAllOutput() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, st := range a.gatewayJob.graph.Stages {
 		for i := 0; len(st.Outputs) == 0 && i < st.Tasks; i++ {
-			if p := a.parts[a.placement.serverOf(st.ID, i)]; p == nil || p.end == nil || p.end.GetEnd() != api.PartEnd_DONE {
+			if p := a.parts[a.placement.serverOf(st.ID, i)]; p == nil || p.end == nil ||
+				p.end.GetEnd() != api.PartEnd_DONE {
 				return false
 			}
 		}
@@ -244,7 +251,9 @@ func (a *attempt) recordFault(id state.ID, err error) *api.PartOver {
 			a.faulty = append(a.faulty, h)
 		}
 	}
-	return &api.PartOver{End: api.PartEnd_SURROUNDINGS, Reason: fmt.Sprintf("%s: %s", a.nodeName(id), status.Convert(err).Message())}
+	return &api.PartOver{
+		End: api.PartEnd_SURROUNDINGS, Reason: fmt.Sprintf("%s: %s", a.nodeName(id), status.Convert(err).Message()),
+	}
 }
 
 func (a *attempt) nodeName(id state.ID) string {
@@ -283,7 +292,8 @@ func (a *attempt) serversToAvoid() []state.Holder {
 	list := slices.Clone(a.faulty)
 	s := a.gatewayJob.gateway.cfg.Log.State()
 	for _, h := range a.job.Slots {
-		if n, ok := s.Node(h.Node); ok && a.gatewayJob.gateway.cfg.Pinger.SilentFor(n.Addr) >= silenceTimeout && !slices.Contains(list, h) {
+		if n, ok := s.Node(h.Node); ok && a.gatewayJob.gateway.cfg.Pinger.SilentFor(n.Addr) >= silenceTimeout &&
+			!slices.Contains(list, h) {
 			list = append(list, h)
 		}
 	}
@@ -337,7 +347,9 @@ func (a *attempt) sendEvent(e partEvent) error {
 }
 
 func (a *attempt) partSpec() *api.Part {
-	spec := &api.Part{Job: a.job.ID, Attempt: a.job.Attempt, Gateway: a.job.Gateway.Node[:], Run: a.gatewayJob.spec, User: a.job.User}
+	spec := &api.Part{
+		Job: a.job.ID, Attempt: a.job.Attempt, Gateway: a.job.Gateway.Node[:], Run: a.gatewayJob.spec, User: a.job.User,
+	}
 	if isUnlogged(a.job.ID) {
 		for _, h := range a.job.Slots {
 			spec.Slots = append(spec.Slots, h.Node[:])
@@ -348,7 +360,9 @@ func (a *attempt) partSpec() *api.Part {
 
 // beginRemotePart opens the stream for a part on another server. Unlogged jobs use a separate RPC,
 // which older servers do not implement.
-func (a *attempt) beginRemotePart(ctx context.Context, conn grpc.ClientConnInterface) (grpc.BidiStreamingClient[api.PartRequest, api.PartResponse], error) {
+func (a *attempt) beginRemotePart(
+	ctx context.Context, conn grpc.ClientConnInterface,
+) (grpc.BidiStreamingClient[api.PartRequest, api.PartResponse], error) {
 	begin := api.NewWorkersClient(conn).Run
 	if isUnlogged(a.job.ID) {
 		begin = api.NewWorkersClient(conn).RunUnlogged
@@ -367,10 +381,13 @@ func (a *attempt) runRemotePart(id state.ID, addr string) {
 	var heard atomic.Int64 // time of the part's last message, in Unix nanoseconds
 	quiet := pingAfter
 	if a.gatewayJob.gateway.cfg.Pinger.SilentFor(addr) >= silenceTimeout {
-		quiet = 2 * progressInterval // The server has been unresponsive. If it has recovered, a message from its part will arrive sooner than the next ping response.
+		// The server has been unresponsive. If it has recovered, a message from its part will
+		// arrive sooner than the next ping response.
+		quiet = 2 * progressInterval
 	}
 	ctx, stop := wire.WithSilenceGuard(a.ctx, quiet, func() bool {
-		if time.Since(time.Unix(0, heard.Load())) < pingAfter || a.gatewayJob.sentRows.Load() > 0 { // keep waiting once rows are sent, since a retry is impossible
+		// keep waiting once rows are sent, since a retry is impossible
+		if time.Since(time.Unix(0, heard.Load())) < pingAfter || a.gatewayJob.sentRows.Load() > 0 {
 			return false
 		}
 		a.gatewayJob.gateway.cfg.Pinger.Ping(addr)
@@ -386,7 +403,8 @@ func (a *attempt) runRemotePart(id state.ID, addr string) {
 		if err != nil {
 			return err
 		}
-		if err := stream.Send(&api.PartRequest{What: &api.PartRequest_Part{Part: a.partSpec()}}); err == nil { // on failure, Recv returns the reason
+		// on failure, Recv returns the reason
+		if err := stream.Send(&api.PartRequest{What: &api.PartRequest_Part{Part: a.partSpec()}}); err == nil {
 			_ = SendGraph(a.gatewayJob.encodedGraph, func(piece []byte) error {
 				return stream.Send(&api.PartRequest{What: &api.PartRequest_Graph{Graph: piece}})
 			})
@@ -444,8 +462,10 @@ func (a *attempt) runLocalTasks(s partSession, rows *resultSender) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = task.PanicError(v)
-			a.gatewayJob.gateway.cfg.Logger.Error("internal error", zap.Uint64("job", a.job.ID), zap.Any("reason", v), zap.Stack("stack"))
-			_ = s.Send(&api.PartResponse{What: &api.PartResponse_Over{Over: classifyPartError(err)}}) // fails only if the attempt is closed
+			a.gatewayJob.gateway.cfg.Logger.Error("internal error", zap.Uint64("job", a.job.ID), zap.Any("reason", v),
+				zap.Stack("stack"))
+			// fails only if the attempt is closed
+			_ = s.Send(&api.PartResponse{What: &api.PartResponse_Over{Over: classifyPartError(err)}})
 		}
 	}()
 	return a.gatewayJob.gateway.worker.RunPart(s, rows.sendBatch)

@@ -12,15 +12,18 @@ func TestRecentIsBounded(t *testing.T) {
 		for _, o := range r.finished {
 			sum += o.tasks
 		}
-		if len(r.finished) != len(r.order) || len(r.finished) > maxRememberedJobs || r.tasks != sum || sum > maxRememberedTasks && len(r.finished) > 1 {
-			t.Fatalf("after job %d: %d jobs in order, %d remembered, %d tasks of %d", job, len(r.order), len(r.finished), r.tasks, sum)
+		if len(r.finished) != len(r.order) || len(r.finished) > maxRememberedJobs || r.tasks != sum ||
+			sum > maxRememberedTasks && len(r.finished) > 1 {
+			t.Fatalf("after job %d: %d jobs in order, %d remembered, %d tasks of %d",
+				job, len(r.order), len(r.finished), r.tasks, sum)
 		}
 	}
 	for job := range uint64(250) {
 		keep(job, 3)
 		keep(job, 4)
 	}
-	if len(r.finished) != maxRememberedJobs || r.findSummary(149) != nil || r.findSummary(150) == nil || r.findSummary(249).tasks != 4 {
+	if len(r.finished) != maxRememberedJobs || r.findSummary(149) != nil || r.findSummary(150) == nil ||
+		r.findSummary(249).tasks != 4 {
 		t.Errorf("%d jobs of 250", len(r.finished))
 	}
 	keep(150, 5) // a new attempt makes this job the most recent

@@ -13,7 +13,9 @@ import (
 func TestAttemptTakes(t *testing.T) {
 	a, b, c := state.ID{1}, state.ID{2}, state.ID{3}
 	over := func(server state.ID, end api.PartEnd) partEvent {
-		return partEvent{server: server, message: &api.PartResponse{What: &api.PartResponse_Over{Over: &api.PartOver{End: end}}}}
+		return partEvent{
+			server: server, message: &api.PartResponse{What: &api.PartResponse_Over{Over: &api.PartOver{End: end}}},
+		}
 	}
 	const (
 		runs = -1
@@ -25,15 +27,19 @@ func TestAttemptTakes(t *testing.T) {
 		events []partEvent
 		want   api.PartEnd // outcome after the last event
 	}{
-		"two of three":                  {[]partEvent{over(a, done), over(b, done)}, runs},
-		"all":                           {[]partEvent{over(a, done), over(b, done), over(c, done)}, done},
-		"one fails":                     {[]partEvent{over(a, done), over(b, bad)}, bad},
-		"one fails, and the others end": {[]partEvent{over(b, lost), over(a, done), over(c, done)}, runs}, // still waiting to learn which server is at fault
+		"two of three": {[]partEvent{over(a, done), over(b, done)}, runs},
+		"all":          {[]partEvent{over(a, done), over(b, done), over(c, done)}, done},
+		"one fails":    {[]partEvent{over(a, done), over(b, bad)}, bad},
+		// still waiting to learn which server is at fault
+		"one fails, and the others end": {[]partEvent{over(b, lost), over(a, done), over(c, done)}, runs},
 		"one is lost that had done its": {[]partEvent{over(a, done), {server: a, err: errors.New("broken")}}, lost},
 		"one tells twice":               {[]partEvent{over(a, done), over(a, done), over(b, done)}, runs},
 		"one fails twice":               {[]partEvent{over(a, bad), over(a, bad)}, runs},
-		"one that failed takes it back": {[]partEvent{over(a, lost), over(a, done), over(b, done), over(c, done)}, runs},
-		"one tells how far it has come": {[]partEvent{{server: a, message: &api.PartResponse{What: &api.PartResponse_Progress{Progress: &api.Progress{Rows: 1}}}}}, runs},
+		"one that failed takes it back": {[]partEvent{over(a, lost), over(a, done), over(b, done),
+			over(c, done)}, runs},
+		"one tells how far it has come": {[]partEvent{
+			{server: a, message: &api.PartResponse{What: &api.PartResponse_Progress{Progress: &api.Progress{Rows: 1}}}},
+		}, runs},
 	} {
 		at := &attempt{parts: map[state.ID]*partProgress{a: {}, b: {}, c: {}}}
 		var end *api.PartOver

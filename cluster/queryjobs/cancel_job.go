@@ -29,14 +29,17 @@ func (g *Gateway) Cancel(ctx context.Context, req *api.CancelRequest) (*api.Canc
 	if isUnlogged(req.GetJob()) {
 		log = g.unlogged
 		if owner, err := g.findOwner(ctx, req.GetJob()); owner != nil || err != nil {
-			return forward(ctx, owner, err, api.JobsClient.Cancel, &api.CancelRequest{Job: req.GetJob(), ForwardedFor: user})
+			return forward(ctx, owner, err, api.JobsClient.Cancel,
+				&api.CancelRequest{Job: req.GetJob(), ForwardedFor: user})
 		}
 	}
 	reason := fmt.Sprintf("%s ran 'rainsql job cancel'", user)
 	if job := g.cancelPlanning(req.GetJob(), reason); job != nil {
 		return &api.CancelResponse{Ended: true, Job: job}, nil
 	}
-	o, err := log.propose(ctx, state.Entry{Kind: state.JobEnd, Job: req.GetJob(), Outcome: state.Cancelled, Value: reason})
+	o, err := log.propose(ctx, state.Entry{
+		Kind: state.JobEnd, Job: req.GetJob(), Outcome: state.Cancelled, Value: reason,
+	})
 	switch {
 	case err != nil:
 		return nil, status.Error(codes.Aborted, err.Error()) // safe to retry

@@ -74,7 +74,11 @@ func connectLeader(t *testing.T, log *changingLog) *client.Client {
 	api.RegisterNodeServer(s, service)
 	api.RegisterFilesServer(s, emptyFileService{})
 	go func() { _ = s.Serve(l) }()
-	cl := client.New(client.Config{Addrs: []string{l.Addr().String()}, RetryTimeout: time.Second, Dialer: wire.Dialer{Net: func(ctx context.Context, _, addr string) (net.Conn, error) { return host.Dial(ctx, addr) }}})
+	cl := client.New(client.Config{
+		Addrs: []string{l.Addr().String()}, RetryTimeout: time.Second, Dialer: wire.Dialer{
+			Net: func(ctx context.Context, _, addr string) (net.Conn, error) { return host.Dial(ctx, addr) },
+		},
+	})
 	t.Cleanup(func() {
 		cl.Close()
 		s.Stop()
@@ -114,24 +118,35 @@ func TestCommitFiles(t *testing.T) {
 		"done":         {alone, nil, []string{"client: done" + progress, commit}},
 		"no epoch":     {alone, nil, []string{"client: done" + progress, "log: commit out.csv with 12 rows"}},
 		"store closed": {alone, nil, []string{"error: rpc error: code = Aborted desc = the file store is closed"}},
-		"others were first": {alone, refuse(&state.Refusal{Reason: namespace.ErrConflict, Name: "out.csv"}, 1), []string{
-			"client: changed: \"out.csv\": the file was changed concurrently" + progress, commit, `log: end failed "\"out.csv\": the file was changed concurrently"`,
-		}},
+		"others were first": {alone,
+			refuse(&state.Refusal{Reason: namespace.ErrConflict, Name: "out.csv"}, 1), []string{
+				"client: changed: \"out.csv\": the file was changed concurrently" + progress, commit,
+				`log: end failed "\"out.csv\": the file was changed concurrently"`,
+			}},
 		"refused": {alone, refuse(&state.Refusal{Reason: namespace.ErrName, Name: "out.csv"}, 1), []string{
-			"client: failed: \"out.csv\": invalid file name" + progress, commit, `log: end failed "\"out.csv\": invalid file name"`,
+			"client: failed: \"out.csv\": invalid file name" + progress, commit,
+			`log: end failed "\"out.csv\": invalid file name"`,
 		}},
-		"lease ended":   {alone, refuse(namespace.ErrLeaseEnded, 1), []string{commit, `log: retry "the lease has expired"`, "error: the job must be retried"}},
+		"lease ended": {alone, refuse(namespace.ErrLeaseEnded, 1),
+			[]string{commit, `log: retry "the lease has expired"`, "error: the job must be retried"}},
 		"job over":      {alone, refuse(state.ErrJobOver, 1), []string{commit, "error: the job must be retried"}},
 		"other attempt": {alone, refuse(state.ErrAttempt, 1), []string{commit, "error: the job must be retried"}},
 		"no job":        {alone, refuse(state.ErrNoJob, 1), []string{commit, "error: the job must be retried"}},
 		"not known": {alone, refuse(state.ErrStale, 9), []string{
 			commit, commit, "error: rpc error: code = Aborted desc = the change may or may not have taken effect: the request is too old to be retried",
 		}},
-		"folder changed": {inFolder, refuse(&state.Refusal{Reason: namespace.ErrExists, Name: "d/part-00000"}, 2), append([]string{"client: done" + progress}, slices.Repeat([]string{commitFolder}, 3)...)},
-		"changes for ever": {inFolder, refuse(&state.Refusal{Reason: namespace.ErrExists, Name: "d/part-00000"}, 99), slices.Concat(
-			[]string{"client: failed: \"d/part-00000\": the file already exists" + progress}, slices.Repeat([]string{commitFolder}, maxCommits), []string{`log: end failed "\"d/part-00000\": the file already exists"`},
-		)},
-		"damaged": {&api.WrittenFile{Entry: []byte{0xf6, 0}}, nil, []string{"client: failed: " + damaged + progress, `log: end failed "` + damaged + `"`}},
+		"folder changed": {inFolder, refuse(&state.Refusal{Reason: namespace.ErrExists, Name: "d/part-00000"}, 2),
+			append([]string{"client: done" + progress}, slices.Repeat([]string{commitFolder}, 3)...)},
+		"changes for ever": {inFolder, refuse(&state.Refusal{Reason: namespace.ErrExists, Name: "d/part-00000"}, 99),
+			slices.Concat(
+				[]string{
+					"client: failed: \"d/part-00000\": the file already exists" + progress,
+				}, slices.Repeat([]string{commitFolder}, maxCommits), []string{
+					`log: end failed "\"d/part-00000\": the file already exists"`,
+				},
+			)},
+		"damaged": {&api.WrittenFile{Entry: []byte{0xf6, 0}}, nil,
+			[]string{"client: failed: " + damaged + progress, `log: end failed "` + damaged + `"`}},
 		"damaged block": {&api.WrittenFile{Blocks: []*api.StagedBlock{{Staged: &api.StageResponse{}}}}, nil, []string{
 			"client: failed: " + damagedBlock + progress, `log: end failed "` + damagedBlock + `"`,
 		}},
@@ -162,10 +177,13 @@ func TestCommitFiles(t *testing.T) {
 		r.attempt.parts[nodeOf(1).Node].end = &api.PartOver{Files: []*api.WrittenFile{f}}
 		r.attempt.parts[nodeOf(1).Node].progress.Written = []*api.Written{{Path: "out.csv", Rows: 5}}
 		r.attempt.parts[nodeOf(2).Node].progress.Written = []*api.Written{{Path: "more.csv", Rows: 7}}
-		if got, want := r.outcome(r.finishAttempt(r.attempt, &api.PartOver{})), strings.Join(tc.want, "\n"); got != want {
+		if got, want := r.outcome(r.finishAttempt(r.attempt, &api.PartOver{})), strings.Join(tc.want,
+			"\n"); got != want {
 			t.Errorf("%s:\n%s\nnot\n%s", name, got, want)
 		}
-		if next, _ := r.gateway.nextEpochs.takeEpoch(3, state.ID{8}); (next == r.record.State().Index()) != (strings.HasPrefix(tc.want[0], "client: done") && r.continuous != 0) {
+		if next, _ := r.gateway.nextEpochs.takeEpoch(3,
+			state.ID{8}); (next == r.record.State().Index()) != (strings.HasPrefix(tc.want[0], "client: done") &&
+			r.continuous != 0) {
 			t.Errorf("%s: the next epoch is job %d", name, next)
 		}
 		if countDurations(r.gateway) != (r.continuous == 0) {

@@ -17,7 +17,8 @@ func TestStoppedReleased(t *testing.T) {
 		if got := correctShutdownFailure(&api.PartOver{End: api.PartEnd_QUERY, Reason: reason}).GetEnd(); got != want {
 			t.Errorf("a part: %s: %v", reason, got)
 		}
-		if IsShutdownFailure("failed", reason) != (want == api.PartEnd_SURROUNDINGS) || IsShutdownFailure("done", reason) {
+		if IsShutdownFailure("failed", reason) != (want == api.PartEnd_SURROUNDINGS) ||
+			IsShutdownFailure("done", reason) {
 			t.Errorf("a job: %s", reason)
 		}
 	}
@@ -32,7 +33,10 @@ func TestLostServer(t *testing.T) {
 	h := state.Holder{Node: state.ID{1}, Incarnation: 1}
 	s, res := state.Apply(state.New(), 1, state.Entry{Kind: state.Found, Cluster: state.ID{9}})
 	if res.Err == nil {
-		s, res = state.Apply(s, 2, state.Entry{Kind: state.Join, Cluster: state.ID{9}, Node: h.Node, Incarnation: 1, Name: "n1", Addr: "a:1", Gossip: "a:2", HTTP: "a:3", Slots: 1})
+		s, res = state.Apply(s, 2, state.Entry{
+			Kind: state.Join, Cluster: state.ID{9}, Node: h.Node, Incarnation: 1, Name: "n1", Addr: "a:1",
+			Gossip: "a:2", HTTP: "a:3", Slots: 1,
+		})
 	}
 	if res.Err != nil {
 		t.Fatal(res.Err)
@@ -48,7 +52,10 @@ func TestLostServer(t *testing.T) {
 	} {
 		always := func(yes bool) func(state.ID, uint64) bool { return func(state.ID, uint64) bool { return yes } }
 		g := &Gateway{cfg: Config{IsAlive: always(tc.alive), IsStopping: always(tc.stops)}}
-		a := &attempt{gatewayJob: &gatewayJob{gateway: g}, job: &state.Job{Slots: []state.Holder{h}}, seenAlive: map[state.Holder]bool{h: true}}
+		a := &attempt{
+			gatewayJob: &gatewayJob{gateway: g}, job: &state.Job{Slots: []state.Holder{h}},
+			seenAlive: map[state.Holder]bool{h: true},
+		}
 		got := ""
 		if _, err := a.detectLostServer(s); err != nil {
 			got = err.Error()

@@ -32,7 +32,9 @@ const finishTimeout = 30 * time.Second
 func (r *gatewayJob) detachedContext() (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.ctx), finishTimeout)
 	stop, stopToo := context.AfterFunc(r.gateway.ctx, cancel), func() bool { return true }
-	if r.sentRows.Load() == 0 { // Once rows have been sent, no other server can finish the job, so keep waiting in case contact is restored.
+	// Once rows have been sent, no other server can finish the job, so keep waiting in case contact
+	// is restored.
+	if r.sentRows.Load() == 0 {
 		stopToo = context.AfterFunc(r.gateway.gatewayCfg.ConnectedContext(), cancel)
 	}
 	return ctx, func() {
@@ -47,7 +49,9 @@ func (r *gatewayJob) detachedContext() (context.Context, context.CancelFunc) {
 func (r *gatewayJob) finishAttempt(a *attempt, end *api.PartOver) error {
 	ctx, cancel := r.detachedContext()
 	defer cancel()
-	e := state.Entry{Kind: state.JobEnd, Job: r.id, Attempt: a.job.Attempt, Outcome: state.Failed, Value: end.GetReason()}
+	e := state.Entry{
+		Kind: state.JobEnd, Job: r.id, Attempt: a.job.Attempt, Outcome: state.Failed, Value: end.GetReason(),
+	}
 	if end.GetEnd() != api.PartEnd_DONE && a.hasAllOutput() {
 		end = &api.PartOver{} // ignore failures of tasks whose rows are no longer needed
 	}
@@ -66,12 +70,14 @@ func (r *gatewayJob) finishAttempt(a *attempt, end *api.PartOver) error {
 		case cause != nil:
 			return cause
 		case a.isSuperseded():
-			r.gateway.cfg.Logger.Info("job attempt was superseded", zap.Uint64("job", r.id), zap.Uint64("attempt", a.job.Attempt), zap.String("reason", end.GetReason()))
+			r.gateway.cfg.Logger.Info("job attempt was superseded", zap.Uint64("job", r.id),
+				zap.Uint64("attempt", a.job.Attempt), zap.String("reason", end.GetReason()))
 			return errRetry // waitForSlots will look up the job's current state
 		}
 		r.retryIfPossible(&e, a)
 	}
-	r.gateway.cfg.Logger.Info("job attempt failed", zap.Uint64("job", r.id), zap.Uint64("attempt", a.job.Attempt), zap.String("reason", e.Value), zap.Bool("again", e.Kind == state.JobFail))
+	r.gateway.cfg.Logger.Info("job attempt failed", zap.Uint64("job", r.id), zap.Uint64("attempt", a.job.Attempt),
+		zap.String("reason", e.Value), zap.Bool("again", e.Kind == state.JobFail))
 	return r.proposeEnd(ctx, e, a)
 }
 
@@ -115,7 +121,10 @@ func (r *gatewayJob) waitThenRetry(ctx context.Context, index uint64) error {
 func (r *gatewayJob) failWithoutRetry() error {
 	ctx, cancel := r.detachedContext()
 	defer cancel()
-	e := state.Entry{Kind: state.JobEnd, Job: r.id, Outcome: state.Failed, Value: errCannotRetry.Error() + rowsSentNote, Servers: []state.Holder{r.gateway.cfg.Self}}
+	e := state.Entry{
+		Kind: state.JobEnd, Job: r.id, Outcome: state.Failed, Value: errCannotRetry.Error() + rowsSentNote,
+		Servers: []state.Holder{r.gateway.cfg.Self},
+	}
 	return r.proposeEnd(ctx, e, r.lastAttempt)
 }
 
@@ -144,7 +153,9 @@ func (r *gatewayJob) completeJob(ctx context.Context, a *attempt) error {
 		case isOutcomeUnknown(ctx, err):
 			return status.Error(codes.Aborted, err.Error())
 		}
-		e = state.Entry{Kind: state.JobEnd, Job: r.id, Attempt: a.job.Attempt, Outcome: state.Failed, Value: err.Error()}
+		e = state.Entry{
+			Kind: state.JobEnd, Job: r.id, Attempt: a.job.Attempt, Outcome: state.Failed, Value: err.Error(),
+		}
 		a.filesChanged = errors.Is(err, namespace.ErrConflict) // for example, two queries created the same file
 		r.failure = errkind.Of(err)
 		a.denied = errors.Is(err, client.ErrDenied)
@@ -155,7 +166,9 @@ func (r *gatewayJob) completeJob(ctx context.Context, a *attempt) error {
 	}
 	m, sendErr := r.endMessage(done, a), make(chan error, 1)
 	r.keepResult(a, m)
-	go func() { sendErr <- r.sendDone(m, a) }() // Send concurrently, so that the client does not wait for the log, and other jobs do not wait for slots while the client reads.
+	// Send concurrently, so that the client does not wait for the log, and other jobs do not wait
+	// for slots while the client reads.
+	go func() { sendErr <- r.sendDone(m, a) }()
 	e.Kind, e.Outcome = state.JobEnd, state.Done
 	if _, err := r.log.propose(ctx, e); err != nil {
 		r.gateway.cfg.Logger.Warn("cannot record the end of a job in the log", zap.Uint64("job", r.id), zap.Error(err))
@@ -172,7 +185,10 @@ func isOutcomeUnknown(ctx context.Context, err error) bool {
 	if errors.Is(err, client.ErrUnavailable) && !errors.Is(err, client.ErrClock) && ctx.Err() == nil {
 		return false
 	}
-	for _, e := range []error{client.ErrUnknown, client.ErrUnavailable, client.ErrUnreachable, sdfs.ErrUnknown, sdfs.ErrClosed, context.DeadlineExceeded, context.Canceled} {
+	for _, e := range []error{
+		client.ErrUnknown, client.ErrUnavailable, client.ErrUnreachable, sdfs.ErrUnknown, sdfs.ErrClosed,
+		context.DeadlineExceeded, context.Canceled,
+	} {
 		if errors.Is(err, e) {
 			return true
 		}
@@ -181,7 +197,9 @@ func isOutcomeUnknown(ctx context.Context, err error) bool {
 }
 
 // commitFiles atomically makes the files of all parts visible and marks the job as done.
-func (r *gatewayJob) commitFiles(ctx context.Context, e state.Entry, list []*api.WrittenFile) (index uint64, err error) {
+func (r *gatewayJob) commitFiles(
+	ctx context.Context, e state.Entry, list []*api.WrittenFile,
+) (index uint64, err error) {
 	written, disown, err := adoptBlocks(r.gateway.cfg.Backend, list)
 	defer disown()
 	if err != nil {
@@ -198,7 +216,8 @@ func (r *gatewayJob) commitFiles(ctx context.Context, e state.Entry, list []*api
 		if err := r.gateway.checkProtectedFiles(ctx, r.continuous, state.ChangedFiles(whole)); err != nil {
 			return 0, fmt.Errorf("%w: %s", client.ErrDenied, status.Convert(err).Message())
 		}
-		if index, err := r.gateway.cfg.Backend.ProposeWithin(ctx, e, whole); try == maxCommits || !isDirChanged(written, err) {
+		if index, err := r.gateway.cfg.Backend.ProposeWithin(ctx, e, whole); try == maxCommits ||
+			!isDirChanged(written, err) {
 			return index, err
 		}
 	}
@@ -260,7 +279,8 @@ func (r *gatewayJob) endMessage(j *state.Job, a *attempt) *api.JobOver {
 		m.Status = StatusClientGone
 	} else if j.Status == state.Done && r.graph.ReturnsRows() {
 		m.ErrorKind = string(errkind.OutcomeUnknown)
-		m.Status, m.Reason = StatusResultLost, "the query completed, but the server that held its result rows is no longer available"
+		m.Status, m.Reason = StatusResultLost,
+			"the query completed, but the server that held its result rows is no longer available"
 		if list := r.graph.Targets(); len(list) > 0 { // a retrying client may need to know what was written
 			m.Reason += "; the query wrote " + strings.Join(list, ", ")
 		}
@@ -278,7 +298,9 @@ const (
 	StatusClientGone   = "unasked" // the job was ended because its client seemed to be gone
 	StatusFilesChanged = "changed" // a file that the job uses changed after planning
 	StatusDenied       = "denied"  // the user may not modify one of the job's output files
-	StatusCannotRetry  = "spent"   // A server or link failed after rows were sent, so the job is not retried. A client that has not delivered any of the rows may resubmit the query.
+	// A server or link failed after rows were sent, so the job is not retried. A client that has
+	// not delivered any of the rows may resubmit the query.
+	StatusCannotRetry = "spent"
 )
 
 // stopJob stops this gateway's work on a job that has not finished.
@@ -297,7 +319,10 @@ func (r *gatewayJob) stopJob(cause error) error {
 	}
 	ctx, cancel := r.detachedContext()
 	defer cancel()
-	e := state.Entry{Kind: state.JobEnd, Job: r.id, Outcome: state.Cancelled, Value: state.Truncate(cause.Error()), Servers: []state.Holder{r.gateway.cfg.Self}}
+	e := state.Entry{
+		Kind: state.JobEnd, Job: r.id, Outcome: state.Cancelled, Value: state.Truncate(cause.Error()),
+		Servers: []state.Holder{r.gateway.cfg.Self},
+	}
 	o, err := r.log.propose(ctx, e)
 	if err != nil {
 		return status.Error(codes.Aborted, err.Error())

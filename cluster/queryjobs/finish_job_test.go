@@ -51,7 +51,9 @@ func TestFinishAttempt(t *testing.T) {
 		again = `server: {"message":"job attempt failed","job":8,"attempt":9,"reason":"%s","again":%t}`
 		spent = "n2: it is down; rows had been handed out already, so the query cannot begin anew by itself: run it again"
 	)
-	lost, bad := &api.PartOver{End: api.PartEnd_SURROUNDINGS, Reason: "n2: it is down"}, &api.PartOver{End: api.PartEnd_QUERY, Reason: "division by zero"}
+	lost, bad := &api.PartOver{
+		End: api.PartEnd_SURROUNDINGS, Reason: "n2: it is down",
+	}, &api.PartOver{End: api.PartEnd_QUERY, Reason: "division by zero"}
 	failed := fmt.Sprintf(again, "division by zero", false)
 	allDone := func(r *recordedJob) {
 		for _, p := range r.attempt.parts {
@@ -71,27 +73,55 @@ func TestFinishAttempt(t *testing.T) {
 		prepare func(r *recordedJob)
 		want    []string
 	}{
-		"the query fails":      {bad, nil, []string{"client: failed: division by zero; 30 rows read", `log: end failed "division by zero"`, failed}},
-		"a server is lost":     {lost, func(r *recordedJob) { r.attempt.faulty = []state.Holder{nodeOf(2)} }, []string{`log: retry "n2: it is down" n2`, fmt.Sprintf(again, "n2: it is down", true), "error: the job must be retried"}},
-		"after rows were sent": {lost, func(r *recordedJob) { r.sentRows.Store(1) }, []string{"client: spent: " + spent + "; 30 rows read", `log: end failed "` + spent + `"`, fmt.Sprintf(again, spent, false)}},
-		"a file has changed": {&api.PartOver{End: api.PartEnd_CHANGED, Reason: "t.csv has changed"}, nil, []string{
-			"client: changed: t.csv has changed; 30 rows read", `log: end failed "t.csv has changed"`, fmt.Sprintf(again, "t.csv has changed", false),
+		"the query fails": {bad, nil,
+			[]string{"client: failed: division by zero; 30 rows read", `log: end failed "division by zero"`, failed}},
+		"a server is lost": {lost, func(r *recordedJob) {
+			r.attempt.faulty = []state.Holder{nodeOf(2)}
+		}, []string{
+			`log: retry "n2: it is down" n2`, fmt.Sprintf(again, "n2: it is down", true),
+			"error: the job must be retried",
 		}},
-		"all is done":           {&api.PartOver{}, allDone, []string{"client: done; 30 rows read; 2 meters", "log: end done"}},
-		"it is to be measured":  {&api.PartOver{}, func(r *recordedJob) { r.spec.Measure = true }, []string{"client: done; 30 rows read; 3 tasks", "log: end done"}},
-		"the log is silent":     {&api.PartOver{}, silent, []string{"client: done; 30 rows read", "log: end done", `server: {"message":"cannot record the end of a job in the log","job":8,"error":"no answer"}`}},
-		"the client had enough": {bad, func(r *recordedJob) { r.attempt.parts[nodeOf(1).Node].end = &api.PartOver{} }, []string{"client: done; 30 rows read", "log: end done"}},
-		"another part had not":  {bad, func(r *recordedJob) { r.attempt.parts[nodeOf(2).Node].end = &api.PartOver{} }, []string{"client: failed: division by zero; 30 rows read", `log: end failed "division by zero"`, failed}},
-		"it had failed":         {bad, func(r *recordedJob) { r.attempt.parts[nodeOf(1).Node].end = bad }, []string{"client: failed: division by zero; 30 rows read", `log: end failed "division by zero"`, failed}},
-		"the log refuses":       {bad, refuse(state.ErrJobOver), []string{`log: end failed "division by zero"`, failed, "error: the job must be retried"}},
-		"the log is behind": {bad, func(r *recordedJob) { refuse(state.ErrJobOver)(r); r.record.waitErr = errNoAnswer }, []string{
+		"after rows were sent": {lost, func(r *recordedJob) {
+			r.sentRows.Store(1)
+		}, []string{
+			"client: spent: " + spent + "; 30 rows read", `log: end failed "` + spent + `"`,
+			fmt.Sprintf(again, spent, false),
+		}},
+		"a file has changed": {&api.PartOver{End: api.PartEnd_CHANGED, Reason: "t.csv has changed"}, nil, []string{
+			"client: changed: t.csv has changed; 30 rows read", `log: end failed "t.csv has changed"`,
+			fmt.Sprintf(again, "t.csv has changed", false),
+		}},
+		"all is done": {&api.PartOver{}, allDone,
+			[]string{"client: done; 30 rows read; 2 meters", "log: end done"}},
+		"it is to be measured": {&api.PartOver{}, func(r *recordedJob) { r.spec.Measure = true },
+			[]string{"client: done; 30 rows read; 3 tasks", "log: end done"}},
+		"the log is silent": {&api.PartOver{}, silent, []string{
+			"client: done; 30 rows read", "log: end done", `server: {"message":"cannot record the end of a job in the log","job":8,"error":"no answer"}`,
+		}},
+		"the client had enough": {bad, func(r *recordedJob) {
+			r.attempt.parts[nodeOf(1).Node].end = &api.PartOver{}
+		}, []string{"client: done; 30 rows read", "log: end done"}},
+		"another part had not": {bad, func(r *recordedJob) {
+			r.attempt.parts[nodeOf(2).Node].end = &api.PartOver{}
+		}, []string{"client: failed: division by zero; 30 rows read", `log: end failed "division by zero"`, failed}},
+		"it had failed": {bad, func(r *recordedJob) { r.attempt.parts[nodeOf(1).Node].end = bad },
+			[]string{"client: failed: division by zero; 30 rows read", `log: end failed "division by zero"`, failed}},
+		"the log refuses": {bad, refuse(state.ErrJobOver),
+			[]string{`log: end failed "division by zero"`, failed, "error: the job must be retried"}},
+		"the log is behind": {bad, func(r *recordedJob) {
+			refuse(state.ErrJobOver)(r)
+			r.record.waitErr = errNoAnswer
+		}, []string{
 			`log: end failed "division by zero"`, failed, "error: rpc error: code = Aborted desc = no answer",
 		}},
-		"the log is not responding": {bad, silent, []string{`log: end failed "division by zero"`, failed, "error: rpc error: code = Aborted desc = no answer"}},
+		"the log is not responding": {bad, silent, []string{
+			`log: end failed "division by zero"`, failed, "error: rpc error: code = Aborted desc = no answer",
+		}},
 		"it was overtaken": {lost, func(r *recordedJob) { r.attempt.superseded = true }, []string{
 			`server: {"message":"job attempt was superseded","job":8,"attempt":9,"reason":"n2: it is down"}`, "error: the job must be retried",
 		}},
-		"its client is gone": {lost, func(r *recordedJob) { r.cancel(errClientGone) }, []string{"error: its client is gone"}},
+		"its client is gone": {lost, func(r *recordedJob) { r.cancel(errClientGone) },
+			[]string{"error: its client is gone"}},
 	} {
 		r := recordJob(t, rowsGraph(), 1, 2)
 		if tc.prepare != nil {
@@ -122,20 +152,29 @@ func TestStopJob(t *testing.T) {
 		prepare func(t *testing.T, r *recordedJob)
 		want    []string
 	}{
-		"by a user":        {byUser, nil, []string{"client: cancelled: bob ended it", `log: end cancelled "bob ended it" n1`}},
-		"client gone":      {errClientGone, nil, []string{"client: unasked: its client is gone", `log: end cancelled "its client is gone" n1`}},
-		"stream ended":     {fmt.Errorf("recv: %w", context.Canceled), nil, []string{"client: unasked: its client is gone", `log: end cancelled "its client is gone" n1`}},
-		"server stops":     {errStopping, nil, []string{aborted + "the server is stopping"}},
-		"taken over":       {errTakenOver, nil, []string{aborted + "the job was taken over by another connection or server"}},
+		"by a user": {byUser, nil,
+			[]string{"client: cancelled: bob ended it", `log: end cancelled "bob ended it" n1`}},
+		"client gone": {errClientGone, nil,
+			[]string{"client: unasked: its client is gone", `log: end cancelled "its client is gone" n1`}},
+		"stream ended": {fmt.Errorf("recv: %w", context.Canceled), nil,
+			[]string{"client: unasked: its client is gone", `log: end cancelled "its client is gone" n1`}},
+		"server stops": {errStopping, nil, []string{aborted + "the server is stopping"}},
+		"taken over": {errTakenOver, nil,
+			[]string{aborted + "the job was taken over by another connection or server"}},
 		"cut off":          {errCutOff, nil, []string{aborted + "the server has lost contact with the cluster"}},
 		"other error":      {errNoAnswer, nil, []string{"error: no answer"}},
 		"server has ended": {errClientGone, stopped, []string{aborted + "the server is stopping"}},
 		"silent log": {byUser, func(_ *testing.T, r *recordedJob) {
 			r.record.answer = func(state.Entry) (client.Outcome, error) { return client.Outcome{}, errNoAnswer }
 		}, []string{`log: end cancelled "bob ended it" n1`, aborted + "no answer"}},
-		"another gateway's": {byUser, refuse(state.ErrAttempt), []string{`log: end cancelled "bob ended it" n1`, aborted + "the job was taken over by another connection or server"}},
+		"another gateway's": {byUser, refuse(state.ErrAttempt), []string{
+			`log: end cancelled "bob ended it" n1`, aborted + "the job was taken over by another connection or server",
+		}},
 		"ended before": {byUser, func(t *testing.T, r *recordedJob) {
-			r.record.must(t, state.Entry{Kind: state.JobEnd, Job: r.id, Attempt: r.attempt.job.Attempt, Outcome: state.Failed, Value: "division by zero"})
+			r.record.must(t, state.Entry{
+				Kind: state.JobEnd, Job: r.id, Attempt: r.attempt.job.Attempt, Outcome: state.Failed,
+				Value: "division by zero",
+			})
 		}, []string{"client: failed: division by zero", `log: end cancelled "bob ended it" n1`}},
 	} {
 		r := recordJob(t, rowsGraph(), 1, 2)
@@ -161,16 +200,23 @@ func TestReportLoggedEnd(t *testing.T) {
 		job   state.Job
 		want  string
 	}{
-		"done here":          {rowsGraph(), state.Job{Status: state.Done, Attempt: 9}, "client: done; 30 rows read"},
-		"done elsewhere":     {rowsGraph(), state.Job{Status: state.Done, Attempt: 10}, lost},
-		"files and rows":     {both, state.Job{Status: state.Done, Attempt: 10}, lost + "; the query wrote out.csv"},
-		"files":              {two, state.Job{Status: state.Done, Attempt: 10, Rows: 7}, "client: done; 7 rows in out.csv, more.csv"},
-		"no files":           {fileGraph(), state.Job{Status: state.Failed, Attempt: 9, Reason: "the disk is full"}, "client: failed: the disk is full"},
-		"rows were sent":     {rowsGraph(), state.Job{Status: state.Failed, Reason: "lost" + rowsSentNote}, "client: spent: lost" + rowsSentNote},
-		"cancelled":          {rowsGraph(), state.Job{Status: state.Cancelled, Reason: "bob ended it"}, "client: cancelled: bob ended it"},
-		"client gone":        {rowsGraph(), state.Job{Status: state.Cancelled, Reason: errClientGone.Error()}, "client: unasked: its client is gone"},
-		"client gone, too":   {rowsGraph(), state.Job{Status: state.Cancelled, Reason: schedule.ClientGoneReason}, "client: unasked: " + schedule.ClientGoneReason},
-		"failed by the same": {rowsGraph(), state.Job{Status: state.Failed, Reason: errClientGone.Error()}, "client: failed: its client is gone"},
+		"done here":      {rowsGraph(), state.Job{Status: state.Done, Attempt: 9}, "client: done; 30 rows read"},
+		"done elsewhere": {rowsGraph(), state.Job{Status: state.Done, Attempt: 10}, lost},
+		"files and rows": {both, state.Job{Status: state.Done, Attempt: 10}, lost + "; the query wrote out.csv"},
+		"files": {two, state.Job{Status: state.Done, Attempt: 10, Rows: 7},
+			"client: done; 7 rows in out.csv, more.csv"},
+		"no files": {fileGraph(), state.Job{Status: state.Failed, Attempt: 9, Reason: "the disk is full"},
+			"client: failed: the disk is full"},
+		"rows were sent": {rowsGraph(), state.Job{Status: state.Failed, Reason: "lost" + rowsSentNote},
+			"client: spent: lost" + rowsSentNote},
+		"cancelled": {rowsGraph(), state.Job{Status: state.Cancelled, Reason: "bob ended it"},
+			"client: cancelled: bob ended it"},
+		"client gone": {rowsGraph(), state.Job{Status: state.Cancelled, Reason: errClientGone.Error()},
+			"client: unasked: its client is gone"},
+		"client gone, too": {rowsGraph(), state.Job{Status: state.Cancelled, Reason: schedule.ClientGoneReason},
+			"client: unasked: " + schedule.ClientGoneReason},
+		"failed by the same": {rowsGraph(), state.Job{Status: state.Failed, Reason: errClientGone.Error()},
+			"client: failed: its client is gone"},
 	} {
 		r := recordJob(t, tc.graph, 1, 2)
 		if got := r.outcome(r.reportLoggedEnd(&tc.job)); got != tc.want {
@@ -193,7 +239,11 @@ func TestDetachedContext(t *testing.T) {
 		sent        int64
 		stops, lost bool
 		ends        bool
-	}{"client gone": {0, false, false, false}, "server stops": {0, true, false, true}, "stops, rows sent": {1, true, false, true}, "cut off": {0, false, true, true}, "cut off, rows sent": {1, false, true, false}} {
+	}{
+		"client gone": {0, false, false, false}, "server stops": {0, true, false, true},
+		"stops, rows sent": {1, true, false, true}, "cut off": {0, false, true, true},
+		"cut off, rows sent": {1, false, true, false},
+	} {
 		r := recordJob(t, rowsGraph(), 1, 2)
 		connected, cut := context.WithCancel(t.Context())
 		r.gateway.gatewayCfg.ConnectedContext = func() context.Context { return connected }

@@ -76,7 +76,9 @@ type Gateway struct {
 // NewGateway returns a gateway that runs its local parts on w. The caller must close the gateway
 // before closing w.
 func NewGateway(w *Worker, gatewayCfg GatewayConfig) *Gateway {
-	g := &Gateway{cfg: w.cfg, gatewayCfg: gatewayCfg, worker: w, stopping: make(chan struct{}), durations: newDurationHistogram()}
+	g := &Gateway{
+		cfg: w.cfg, gatewayCfg: gatewayCfg, worker: w, stopping: make(chan struct{}), durations: newDurationHistogram(),
+	}
 	g.logged, g.unlogged = replicatedLog{w.cfg.Log, gatewayCfg.Client}, newMemoryLog(w.cfg)
 	g.resultSpace = resultqueue.NewSpace(resultLimits)
 	g.results = newResultCache(w.cfg.Governor.CacheBytes(maxCachedResults))
@@ -174,7 +176,8 @@ var (
 	errTakenOver   = errors.New("the job was taken over by another connection or server")
 	errCutOff      = errors.New("the server has lost contact with the cluster")
 	errCannotRetry = errors.New("the attempt was superseded")
-	errCordoned    = errors.New("the node is cordoned and does not accept queries; connect to another node, or run 'rainsql uncordon'")
+	errCordoned    = errors.New("the node is cordoned and does not accept queries; connect to another node, " +
+		"or run 'rainsql uncordon'")
 )
 
 // forgottenJob is a placeholder for a job that is no longer in the log. Such a job must have ended,
@@ -202,8 +205,15 @@ func (g *Gateway) Run(stream grpc.BidiStreamingServer[api.RunRequest, api.RunRes
 	submit := first.GetSubmit()
 	planMemory := g.cfg.Governor.Memory().Reserve("plan")
 	defer planMemory.Release()
-	if err := planMemory.Grow(decodedGraphFactor * min(max(0, submit.GetRun().GetGraphBytes()), dag.MaxWireBytes)); err != nil {
-		return stream.Send(&api.RunResponse{What: &api.RunResponse_Over{Over: &api.JobOver{Status: state.Failed.String(), Reason: err.Error(), ErrorKind: string(errkind.Of(err))}}})
+	if err := planMemory.Grow(decodedGraphFactor * min(max(0, submit.GetRun().GetGraphBytes()),
+		dag.MaxWireBytes)); err != nil {
+		return stream.Send(&api.RunResponse{
+			What: &api.RunResponse_Over{
+				Over: &api.JobOver{
+					Status: state.Failed.String(), Reason: err.Error(), ErrorKind: string(errkind.Of(err)),
+				},
+			},
+		})
 	}
 	data, err := receiveEncodedGraph(submit.GetRun().GetGraphBytes(), func() ([]byte, error) {
 		m, err := stream.Recv()
@@ -212,7 +222,10 @@ func (g *Gateway) Run(stream grpc.BidiStreamingServer[api.RunRequest, api.RunRes
 	if err != nil {
 		return err
 	}
-	r := &gatewayJob{gateway: g, log: g.unlogged, stream: stream, spec: submit.GetRun(), continuous: submit.GetStream(), encodedGraph: data, submittedAt: time.Now(), sendLock: make(chan struct{}, 1), enoughRows: make(chan struct{})}
+	r := &gatewayJob{
+		gateway: g, log: g.unlogged, stream: stream, spec: submit.GetRun(), continuous: submit.GetStream(),
+		encodedGraph: data, submittedAt: time.Now(), sendLock: make(chan struct{}, 1), enoughRows: make(chan struct{}),
+	}
 	known := r.findResult()
 	if known == nil { // a graph with a cached result was already checked and needs only the read role
 		if r.graph, err = decodeGraph(data); err != nil {
@@ -239,7 +252,9 @@ func (g *Gateway) Run(stream grpc.BidiStreamingServer[api.RunRequest, api.RunRes
 	defer context.AfterFunc(g.ctx, func() { r.cancel(context.Cause(g.ctx)) })()
 	defer context.AfterFunc(g.gatewayCfg.ConnectedContext(), r.releaseOnCutOff)()
 	if !r.validateFiles(submit.GetValidate()) {
-		return r.sendEnd(&api.JobOver{Status: StatusFilesChanged, Reason: "a file has changed since the query was planned"})
+		return r.sendEnd(&api.JobOver{
+			Status: StatusFilesChanged, Reason: "a file has changed since the query was planned",
+		})
 	}
 	if known == nil {
 		var endShared func()
@@ -284,7 +299,10 @@ func (g *Gateway) chooseLog(continuous uint64, graph *dag.Graph) jobLog {
 // endUnlogged ends an unlogged job if it is still open. A client that retries will start a new job.
 func (r *gatewayJob) endUnlogged() {
 	if isUnlogged(r.id) {
-		_, _ = r.gateway.unlogged.propose(r.ctx, state.Entry{Kind: state.JobEnd, Job: r.id, Outcome: state.Cancelled, Value: errClientGone.Error()}) // rejected if the job has already ended
+		// rejected if the job has already ended
+		_, _ = r.gateway.unlogged.propose(r.ctx, state.Entry{
+			Kind: state.JobEnd, Job: r.id, Outcome: state.Cancelled, Value: errClientGone.Error(),
+		})
 	}
 }
 
@@ -336,7 +354,8 @@ func (r *gatewayJob) submit(key state.ID, text string) error {
 		user = job.Spec.User
 	}
 	e := state.Entry{
-		Kind: state.JobSubmit, Key: key, Name: user, Value: state.Truncate(text), Width: slotsNeeded(r.graph), Servers: []state.Holder{r.gateway.cfg.Self}, Stream: r.continuous,
+		Kind: state.JobSubmit, Key: key, Name: user, Value: state.Truncate(text), Width: slotsNeeded(r.graph),
+		Servers: []state.Holder{r.gateway.cfg.Self}, Stream: r.continuous,
 	}
 	if r.log == r.gateway.unlogged {
 		return r.submitUnlogged(e)
@@ -436,14 +455,17 @@ func (r *gatewayJob) runAttempt(j *state.Job) error {
 		return err
 	}
 	defer release()
-	if err := r.send(r.ctx, r.begunMessage(&api.JobBegun{Job: j.ID, Attempt: j.Attempt, Slots: encodeNodes(j.Slots)})); err != nil {
+	if err := r.send(r.ctx,
+		r.begunMessage(&api.JobBegun{Job: j.ID, Attempt: j.Attempt, Slots: encodeNodes(j.Slots)})); err != nil {
 		return err
 	}
 	r.abandonLastResult()
 	a := newAttempt(r, j)
 	r.lastAttempt = a
 	r.gateway.history.recordStart(a)
-	r.localOnly.Store(!slices.ContainsFunc(a.placement.servers(), func(id state.ID) bool { return id != r.gateway.cfg.Self.Node }))
+	r.localOnly.Store(!slices.ContainsFunc(a.placement.servers(), func(id state.ID) bool {
+		return id != r.gateway.cfg.Self.Node
+	}))
 	end := a.run()
 	r.localOnly.Store(false)
 	err = r.finishAttempt(a, end)
@@ -478,7 +500,8 @@ func (r *gatewayJob) waitForSlots() (*state.Job, error) {
 			return nil, errTakenOver
 		case r.sentRows.Load() > 0 && !j.Status.HasEnded():
 			return nil, errCannotRetry
-		case j.Status == state.Running && r.gateway.isStopping(): // the local worker would reject the new attempt's part
+		case j.Status == state.Running && r.gateway.isStopping():
+			// the local worker would reject the new attempt's part
 			return nil, errStopping
 		case j.Status != state.Queued:
 			return j, nil

@@ -85,13 +85,20 @@ func TestRunRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		g := &Gateway{results: newResultCache(maxCachedResults), gatewayCfg: GatewayConfig{RequireRole: func(_ context.Context, need identity.Role) error {
-			if need > tc.role {
-				return status.Error(codes.PermissionDenied, "denied")
-			}
-			return nil
-		}}}
-		s := &invalidKeyClient{ctx: t.Context(), rest: []*api.RunRequest{{What: &api.RunRequest_Submit{Submit: &api.Submit{Run: &api.Run{GraphBytes: int64(len(data))}}}}}}
+		g := &Gateway{
+			results: newResultCache(maxCachedResults),
+			gatewayCfg: GatewayConfig{RequireRole: func(_ context.Context, need identity.Role) error {
+				if need > tc.role {
+					return status.Error(codes.PermissionDenied, "denied")
+				}
+				return nil
+			}},
+		}
+		s := &invalidKeyClient{
+			ctx: t.Context(), rest: []*api.RunRequest{
+				{What: &api.RunRequest_Submit{Submit: &api.Submit{Run: &api.Run{GraphBytes: int64(len(data))}}}},
+			},
+		}
 		_ = SendGraph(data, func(piece []byte) error {
 			s.rest = append(s.rest, &api.RunRequest{What: &api.RunRequest_Graph{Graph: piece}})
 			return nil

@@ -93,7 +93,10 @@ func (g *Gateway) endOrphanedJobs() {
 			}
 			ctx, cancel := context.WithTimeout(g.ctx, finishTimeout)
 			// If this fails, the next round tries again.
-			_, _ = g.gatewayCfg.Client.Propose(ctx, state.Entry{Kind: state.JobEnd, Job: j.ID, Outcome: state.Cancelled, Value: errClientGone.Error(), Servers: []state.Holder{g.cfg.Self}})
+			_, _ = g.gatewayCfg.Client.Propose(ctx, state.Entry{
+				Kind: state.JobEnd, Job: j.ID, Outcome: state.Cancelled, Value: errClientGone.Error(),
+				Servers: []state.Holder{g.cfg.Self},
+			})
 			cancel()
 		}
 	}

@@ -34,7 +34,8 @@ func TestJobsElsewhere(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, one := range resp.GetTasks() {
-			text += fmt.Sprintf("%d.%d on %s: %s\n", one.GetDone().GetStage(), one.GetDone().GetTask(), one.GetNodeName(), one.GetOperators())
+			text += fmt.Sprintf("%d.%d on %s: %s\n",
+				one.GetDone().GetStage(), one.GetDone().GetTask(), one.GetNodeName(), one.GetOperators())
 			first = resp.GetTasks()[0]
 		}
 		return text + "silent: " + strings.Join(resp.GetSilent(), ", "), first
@@ -64,7 +65,8 @@ silent: n3`
 		if err != nil {
 			return err.Error()
 		}
-		text := fmt.Sprintf("%s by %s, note %q, old %t", resp.GetJob().GetStatus(), resp.GetJob().GetGatewayName(), resp.GetNote(), resp.GetOld())
+		text := fmt.Sprintf("%s by %s, note %q, old %t",
+			resp.GetJob().GetStatus(), resp.GetJob().GetGatewayName(), resp.GetNote(), resp.GetOld())
 		for _, st := range resp.GetStages() {
 			text += fmt.Sprintf("\n%d: %s", st.GetStage(), st.GetOperators())
 			for _, one := range st.GetTasks() {
@@ -76,10 +78,14 @@ silent: n3`
 	// Add one job on n3, which does not respond, and one on n2, which has no record of its tasks.
 	var logged []uint64
 	for n := byte(2); n <= 3; n++ {
-		logged = append(logged, r.record.must(t, state.Entry{Kind: state.JobSubmit, Key: state.ID{20 + n}, Name: "ann", Width: 1, Servers: []state.Holder{nodeOf(n)}}))
+		logged = append(logged, r.record.must(t, state.Entry{
+			Kind: state.JobSubmit, Key: state.ID{20 + n}, Name: "ann", Width: 1, Servers: []state.Holder{nodeOf(n)},
+		}))
 		r.record.must(t, state.Entry{Kind: state.JobAttempt, Job: logged[n-2], Servers: []state.Holder{nodeOf(n)}})
 	}
-	waiting := r.record.must(t, state.Entry{Kind: state.JobSubmit, Key: state.ID{30}, Name: "ann", Width: 1, Servers: []state.Holder{nodeOf(3)}})
+	waiting := r.record.must(t, state.Entry{
+		Kind: state.JobSubmit, Key: state.ID{30}, Name: "ann", Width: 1, Servers: []state.Holder{nodeOf(3)},
+	})
 	for _, g := range []*Gateway{r.gateway, other} {
 		if got, _ := running(g, job+1); got != "silent: n3" {
 			t.Errorf("tasks of another job: %s", got)
@@ -101,12 +107,14 @@ silent: n3`
 			}
 		}
 	}
-	if resp, err := other.Kill(t.Context(), &api.KillRequest{Job: job, Stage: 2, Task: 1}); err != nil || resp.GetNode() != "n2" || resp.GetRefusal() != "" {
+	if resp, err := other.Kill(t.Context(), &api.KillRequest{Job: job, Stage: 2, Task: 1}); err != nil ||
+		resp.GetNode() != "n2" || resp.GetRefusal() != "" {
 		t.Errorf("killed: %v, %v", resp, err)
 	}
 	untilRunning(first.GetAttempt())
 	for _, first := range []bool{true, false} {
-		if resp, err := other.Cancel(t.Context(), &api.CancelRequest{Job: job}); err != nil || resp.GetEnded() != first || resp.GetJob().GetStatus() != "cancelled" {
+		if resp, err := other.Cancel(t.Context(), &api.CancelRequest{Job: job}); err != nil ||
+			resp.GetEnded() != first || resp.GetJob().GetStatus() != "cancelled" {
 			t.Errorf("cancelled: %v, %v", resp, err)
 		}
 	}
@@ -124,12 +132,18 @@ client: cancelled: ann ran 'rainsql job cancel'
 func TestShowContinuousJob(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	r.gateway.gatewayCfg.Client = connectLeader(t, r.record)
-	job := r.record.must(t, state.Entry{Kind: state.StreamCreate, Key: state.ID{3}, Spec: state.ContinuousJobSpec{Name: "hot", User: "ann", Text: "FROM t FOLLOW"}})
+	job := r.record.must(t, state.Entry{
+		Kind: state.StreamCreate, Key: state.ID{3},
+		Spec: state.ContinuousJobSpec{Name: "hot", User: "ann", Text: "FROM t FOLLOW"},
+	})
 	if resp, err := r.gateway.Show(t.Context(), &api.ShowRequest{Job: job}); err != nil || resp.GetNote() != "" {
 		t.Errorf("without a driver: %v, %v", resp, err)
 	}
-	r.record.must(t, state.Entry{Kind: state.StreamDrive, Stream: job, Attempt: job, Servers: []state.Holder{nodeOf(2)}})
-	if resp, err := r.gateway.Show(t.Context(), &api.ShowRequest{Job: job}); err != nil || !strings.Contains(resp.GetNote(), "only on node n2, which is not responding") {
+	r.record.must(t, state.Entry{
+		Kind: state.StreamDrive, Stream: job, Attempt: job, Servers: []state.Holder{nodeOf(2)},
+	})
+	if resp, err := r.gateway.Show(t.Context(), &api.ShowRequest{Job: job}); err != nil ||
+		!strings.Contains(resp.GetNote(), "only on node n2, which is not responding") {
 		t.Errorf("with one: %v, %v", resp, err)
 	}
 }

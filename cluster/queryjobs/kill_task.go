@@ -30,7 +30,9 @@ func (g *Gateway) Kill(ctx context.Context, req *api.KillRequest) (*api.KillResp
 	s, note := g.unlogged.state(), ""
 	if isUnlogged(req.GetJob()) {
 		if owner, err := g.findOwner(ctx, req.GetJob()); owner != nil || err != nil {
-			return forward(ctx, owner, err, api.JobsClient.Kill, &api.KillRequest{Job: req.GetJob(), Stage: req.GetStage(), Task: req.GetTask(), ForwardedFor: user})
+			return forward(ctx, owner, err, api.JobsClient.Kill, &api.KillRequest{
+				Job: req.GetJob(), Stage: req.GetStage(), Task: req.GetTask(), ForwardedFor: user,
+			})
 		}
 	} else {
 		s, note = LatestState(ctx, g.gatewayCfg.Client, g.cfg.Log, g.cfg.Self.Node)
@@ -44,7 +46,10 @@ func (g *Gateway) Kill(ctx context.Context, req *api.KillRequest) (*api.KillResp
 	case j.Status != state.Running:
 		return refuse("job %d is not running (status: %s)", j.ID, j.Status)
 	}
-	ask := &api.KillTaskRequest{Task: req, Attempt: j.Attempt, By: fmt.Sprintf("%s killed task %s with 'rainsql task kill'", user, taskName(req))}
+	ask := &api.KillTaskRequest{
+		Task: req, Attempt: j.Attempt, By: fmt.Sprintf("%s killed task %s with 'rainsql task kill'",
+			user, taskName(req)),
+	}
 	silent := ""
 	queue := []state.ID{j.Gateway.Node}
 	for _, h := range j.Slots {
@@ -72,14 +77,17 @@ func (g *Gateway) Kill(ctx context.Context, req *api.KillRequest) (*api.KillResp
 			return refuse("cannot reach %s, which runs the task%s", report.NodeName(s, at), silent)
 		}
 	}
-	return refuse("attempt %d of job %d is not running on any of its servers; it may be just starting or finishing%s", j.Attempt, j.ID, silent)
+	return refuse("attempt %d of job %d is not running on any of its servers; it may be just starting or finishing%s",
+		j.Attempt, j.ID, silent)
 }
 
 func taskName(req *api.KillRequest) string {
 	return fmt.Sprintf("%d.%d.%d", req.GetJob(), req.GetStage(), req.GetTask())
 }
 
-func (g *Gateway) killTaskOn(ctx context.Context, s *state.State, id state.ID, req *api.KillTaskRequest) (*api.KillTaskResponse, error) {
+func (g *Gateway) killTaskOn(
+	ctx context.Context, s *state.State, id state.ID, req *api.KillTaskRequest,
+) (*api.KillTaskResponse, error) {
 	if id == g.cfg.Self.Node {
 		return g.worker.killTask(req), nil
 	}
@@ -113,7 +121,8 @@ func (w *Worker) killTask(req *api.KillTaskRequest) *api.KillTaskResponse {
 	case stage < 0 || stage >= int64(len(p.graph.Stages)):
 		return refuse("job %d has no stage %d; its last stage is %d", p.job, stage, len(p.graph.Stages)-1)
 	case index < 0 || index >= int64(p.graph.Stages[stage].Tasks):
-		return refuse("stage %d of job %d has no task %d; its last task is %d", stage, p.job, index, p.graph.Stages[stage].Tasks-1)
+		return refuse("stage %d of job %d has no task %d; its last task is %d",
+			stage, p.job, index, p.graph.Stages[stage].Tasks-1)
 	}
 	at := p.placement.serverOf(int(stage), int(index))
 	if at != w.cfg.Self.Node {
@@ -124,7 +133,8 @@ func (w *Worker) killTask(req *api.KillTaskRequest) *api.KillTaskResponse {
 			return refuse("task %s has already finished", taskName(name))
 		}
 	}
-	w.cfg.Logger.Warn("killing a task", zap.String("task", taskName(name)), zap.Uint64("attempt", p.attempt), zap.String("reason", req.GetBy()))
+	w.cfg.Logger.Warn("killing a task", zap.String("task", taskName(name)), zap.Uint64("attempt", p.attempt),
+		zap.String("reason", req.GetBy()))
 	p.failTasks(&peerError{at, errors.New(req.GetBy())})
 	return &api.KillTaskResponse{Node: at[:]}
 }

@@ -68,7 +68,8 @@ func (p *part) abortLinks(error) {
 func (p *part) linkConfig(e dag.Edge) link.Edge {
 	return link.Edge{
 		Types: edgeTypes(p.graph.Stages[e.To], e.ID), Credit: exchange.Credit(e.Kind), Allocator: p.worker.framePool,
-		SendsError: func(err error) bool { return p.classifyError(err).GetEnd() == api.PartEnd_QUERY }, // other errors may succeed on retry
+		// other errors may succeed on retry
+		SendsError: func(err error) bool { return p.classifyError(err).GetEnd() == api.PartEnd_QUERY },
 	}
 }
 
@@ -82,7 +83,9 @@ func edgeTypes(st *dag.Stage, edge int) []types.Type {
 	return nil
 }
 
-func (w *Worker) connectTo(id state.ID, dial func(string) (grpc.ClientConnInterface, error)) (grpc.ClientConnInterface, error) {
+func (w *Worker) connectTo(
+	id state.ID, dial func(string) (grpc.ClientConnInterface, error),
+) (grpc.ClientConnInterface, error) {
 	n, ok := w.cfg.Log.State().Node(id)
 	if !ok {
 		return nil, status.Errorf(codes.Unavailable, "node %s is no longer in the cluster", id.Short())
@@ -104,7 +107,8 @@ func (w *Worker) ReceiveBatches(h link.Header, stream grpc.ServerStream) error {
 		pairs = p.placement.taskPairs(from, e, h.From, w.cfg.Self.Node)
 	}
 	if len(pairs) == 0 {
-		return status.Errorf(codes.InvalidArgument, "edge %d has no connections from node %s to this node", h.Edge, h.From.Short())
+		return status.Errorf(codes.InvalidArgument, "edge %d has no connections from node %s to this node",
+			h.Edge, h.From.Short())
 	}
 	err = link.Serve(p.ctx, stream, h, p.linkConfig(e), p.running, pairs)
 	if err != nil {

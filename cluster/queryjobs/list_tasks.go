@@ -42,7 +42,8 @@ func (g *Gateway) Tasks(ctx context.Context, req *api.TasksRequest) (*api.TasksR
 	slices.SortFunc(resp.GetTasks(), func(a, b *api.TaskInfo) int {
 		return cmp.Or(
 			cmp.Compare(a.GetJob(), b.GetJob()), cmp.Compare(a.GetAttempt(), b.GetAttempt()),
-			cmp.Compare(a.GetDone().GetStage(), b.GetDone().GetStage()), cmp.Compare(a.GetDone().GetTask(), b.GetDone().GetTask()),
+			cmp.Compare(a.GetDone().GetStage(), b.GetDone().GetStage()),
+			cmp.Compare(a.GetDone().GetTask(), b.GetDone().GetTask()),
 		)
 	})
 	return resp, ctx.Err()
@@ -80,7 +81,9 @@ func (w *Worker) runningTasks(job uint64) []*api.TaskInfo {
 		names := stageTitles(p.graph)
 		for _, c := range p.taskProgress() {
 			if c.GetBeganMicros() != 0 && !c.GetOver() {
-				list = append(list, &api.TaskInfo{Job: p.job, Attempt: p.attempt, Node: self[:], Operators: names[c.GetStage()], Done: c})
+				list = append(list, &api.TaskInfo{
+					Job: p.job, Attempt: p.attempt, Node: self[:], Operators: names[c.GetStage()], Done: c,
+				})
 			}
 		}
 	}

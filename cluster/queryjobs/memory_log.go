@@ -43,7 +43,8 @@ var unloggedIDEpoch = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // nextUnloggedID returns a new ID that is greater than last.
 func nextUnloggedID(last uint64, now time.Time, owner uint64) uint64 {
-	ms := firstUnloggedID>>ownerBits + uint64(max(0, now.Sub(unloggedIDEpoch).Milliseconds())) // the clock may be earlier than the epoch
+	// the clock may be earlier than the epoch
+	ms := firstUnloggedID>>ownerBits + uint64(max(0, now.Sub(unloggedIDEpoch).Milliseconds()))
 	return max(ms, last>>ownerBits+1)<<ownerBits | owner
 }
 
@@ -56,8 +57,11 @@ func ownerOf(node state.ID) uint64 { return binary.BigEndian.Uint64(node[8:]) & 
 
 func newMemoryLog(cfg Config) *memoryLog {
 	return &memoryLog{
-		others: func() []*state.Job { return nil }, cluster: cfg.Log, isAlive: cfg.IsAlive, isStopping: cfg.IsStopping, owner: ownerOf(cfg.Self.Node),
-		s: state.New(), watchers: map[uint64]chan struct{}{}, earlier: map[state.Holder]bool{}, idle: map[uint64]bool{}, low: map[uint64]bool{},
+		others: func() []*state.Job { return nil }, cluster: cfg.Log, isAlive: cfg.IsAlive, isStopping: cfg.IsStopping,
+		owner: ownerOf(cfg.Self.Node),
+		s:     state.New(), watchers: map[uint64]chan struct{}{}, earlier: map[state.Holder]bool{},
+		idle: map[uint64]bool{},
+		low:  map[uint64]bool{},
 	}
 }
 
@@ -173,10 +177,12 @@ func (l *memoryLog) buildView() (v schedule.JobView, waiting bool) {
 		}
 	}
 	v.Jobs = append(v.Jobs, l.others()...)
-	v.Now, v.Dead, v.Cordoned, v.Low, v.UserSlots = time.Now(), map[state.ID]bool{}, map[state.ID]bool{}, l.low, l.s.UserSlots
+	v.Now, v.Dead, v.Cordoned, v.Low, v.UserSlots = time.Now(), map[state.ID]bool{}, map[state.ID]bool{},
+		l.low, l.s.UserSlots
 	for n := range l.s.Nodes() {
 		v.Nodes = append(v.Nodes, n)
-		v.Dead[n.ID] = !l.isAlive(n.ID, n.Incarnation) || l.isStopping(n.ID, n.Incarnation) || l.earlier[state.Holder{Node: n.ID, Incarnation: n.Incarnation}]
+		v.Dead[n.ID] = !l.isAlive(n.ID, n.Incarnation) || l.isStopping(n.ID, n.Incarnation) ||
+			l.earlier[state.Holder{Node: n.ID, Incarnation: n.Incarnation}]
 		v.Cordoned[n.ID] = l.s.Cordon(n.ID) != state.NoCordon
 	}
 	return v, true

@@ -23,7 +23,10 @@ func memoryLogOf(t *testing.T) (*memoryLog, state.Holder) {
 	s := state.New()
 	for i, e := range []state.Entry{
 		{Kind: state.Found, Cluster: state.ID{1}},
-		{Kind: state.Join, Node: self.Node, Incarnation: 1, Name: "n1", Addr: "a:1", Gossip: "a:2", HTTP: "a:3", Slots: 2},
+		{
+			Kind: state.Join, Node: self.Node, Incarnation: 1, Name: "n1", Addr: "a:1", Gossip: "a:2",
+			HTTP: "a:3", Slots: 2,
+		},
 		{Kind: state.Ready, Node: self.Node, Incarnation: 1},
 	} {
 		var res state.Result
@@ -42,8 +45,11 @@ func TestMemoryLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, self := memoryLogOf(t)
 		submit := func(key byte) uint64 {
-			o := l.record(state.Entry{Kind: state.JobSubmit, Key: state.ID{key}, Width: 2, Servers: []state.Holder{self}}, key == 3)
-			if o.Err != nil || !isUnlogged(o.Index) || o.Index >= 1<<53 || o.Index&(1<<ownerBits-1) != ownerOf(self.Node) {
+			o := l.record(state.Entry{
+				Kind: state.JobSubmit, Key: state.ID{key}, Width: 2, Servers: []state.Holder{self},
+			}, key == 3)
+			if o.Err != nil || !isUnlogged(o.Index) || o.Index >= 1<<53 ||
+				o.Index&(1<<ownerBits-1) != ownerOf(self.Node) {
 				t.Fatal(o)
 			}
 			return o.Index
@@ -65,7 +71,8 @@ func TestMemoryLog(t *testing.T) {
 		l.setIdle(first, false)
 		low, fourth := submit(3), submit(4)
 		for _, id := range []uint64{first, second} {
-			if o, err := l.propose(t.Context(), state.Entry{Kind: state.JobEnd, Job: id, Outcome: state.Done}); err != nil || o.Err != nil {
+			if o, err := l.propose(t.Context(),
+				state.Entry{Kind: state.JobEnd, Job: id, Outcome: state.Done}); err != nil || o.Err != nil {
 				t.Error(o, err)
 			}
 		}
@@ -91,7 +98,10 @@ func TestMemoryLog(t *testing.T) {
 // TestUnloggedIDs checks that IDs keep increasing even if the clock jumps.
 func TestUnloggedIDs(t *testing.T) {
 	last := uint64(0)
-	for _, at := range []time.Time{{}, time.Unix(0, 0), unloggedIDEpoch.AddDate(2, 0, 0), unloggedIDEpoch.AddDate(1, 0, 0), unloggedIDEpoch.AddDate(200, 0, 0)} {
+	for _, at := range []time.Time{
+		{}, time.Unix(0, 0), unloggedIDEpoch.AddDate(2, 0, 0), unloggedIDEpoch.AddDate(1, 0, 0),
+		unloggedIDEpoch.AddDate(200, 0, 0),
+	} {
 		for range 2 {
 			id := nextUnloggedID(last, at, 5)
 			if id <= last || !isUnlogged(id) || id&(1<<ownerBits-1) != 5 || id >= 1<<53 {

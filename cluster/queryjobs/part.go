@@ -124,13 +124,16 @@ func (p *part) serve(s partSession, result operators.RowReceiver) error {
 				written, detached, err = p.detachFiles(opener)
 			}
 			if fault := (*task.InternalError)(nil); errors.As(err, &fault) {
-				p.worker.cfg.Logger.Error("internal error", zap.Uint64("job", p.job), zap.String("reason", fault.Reason), zap.String("stack", fault.Stack))
+				p.worker.cfg.Logger.Error("internal error", zap.Uint64("job", p.job),
+					zap.String("reason", fault.Reason), zap.String("stack", fault.Stack))
 			}
 			if over = p.classifyError(err); err == nil {
 				over = detached
 			}
 		case <-tick.C:
-			if err := s.Send(&api.PartResponse{What: &api.PartResponse_Progress{Progress: p.currentProgress()}}); err != nil {
+			if err := s.Send(&api.PartResponse{
+				What: &api.PartResponse_Progress{Progress: p.currentProgress()},
+			}); err != nil {
 				p.cancel(err)
 			}
 		}
@@ -161,7 +164,8 @@ func (p *part) holdTasks() error {
 		return nil
 	}
 	if err := p.memory.Account("exchange").Set(tasks*taskBytes + connections*connectionBytes); err != nil {
-		return fmt.Errorf("%w; this memory is the overhead of %d tasks, and SET parallelism = %d would be just as fast", err, tasks, state.MaxSlots)
+		return fmt.Errorf("%w; this memory is the overhead of %d tasks, and SET parallelism = %d would be just as fast",
+			err, tasks, state.MaxSlots)
 	}
 	return nil
 }
@@ -176,7 +180,8 @@ func (p *part) runTasks(opener Opener, result operators.RowReceiver) (err error)
 	defer pool.Close()
 	defer p.worker.cfg.Governor.Track(func() int64 { return max(p.memory.Used(), pool.InUse()) }, p.failTasks)()
 	rt := &task.Runtime{
-		Opener: opener, SplitBytes: effectiveSplitBytes(p.graph, p.spec.GetSplitBytes()), Measure: p.spec.GetMeasure(), Result: result, RowLimit: p.spec.GetRowLimit(),
+		Opener: opener, SplitBytes: effectiveSplitBytes(p.graph, p.spec.GetSplitBytes()), Measure: p.spec.GetMeasure(),
+		Result: result, RowLimit: p.spec.GetRowLimit(),
 		Env: &op.Env{
 			Alloc: p.memory.Allocator(pool), Memory: p.memory, Turns: p.turns, Sorts: &p.stats.Sorts,
 			Eval: &expr.Env{Now: time.UnixMicro(p.spec.GetNowMicros()).UTC(), Stop: p.taskCtx.Done()},
@@ -300,7 +305,10 @@ func (p *part) openSplits(stage, at int, list []connect.Split, counted bool) tas
 }
 
 func (p *part) splitHost() splits.PartHost {
-	return splits.PartHost{Ctx: p.ctx, Self: p.worker.cfg.Self.Node, RunInBackground: p.runInBackground, EndedError: p.endedError, FailTasks: p.failTasks}
+	return splits.PartHost{
+		Ctx: p.ctx, Self: p.worker.cfg.Self.Node, RunInBackground: p.runInBackground, EndedError: p.endedError,
+		FailTasks: p.failTasks,
+	}
 }
 
 // findSplitter returns the splitter of a scan whose splits are assigned by this server.
@@ -310,9 +318,12 @@ func (p *part) findSplitter(ctx context.Context, name *api.ScanName) (*splits.Sp
 	p.mu.Unlock()
 	switch {
 	case s == nil:
-		return nil, status.Errorf(codes.InvalidArgument, "operator %d of stage %d is not a scan coordinated by this server", name.GetOp(), name.GetStage())
+		return nil, status.Errorf(codes.InvalidArgument,
+			"operator %d of stage %d is not a scan coordinated by this server", name.GetOp(), name.GetStage())
 	case int64(s.Len()) != name.GetCount():
-		return nil, status.Errorf(codes.FailedPrecondition, "a source changed while it was being read (it has %d splits on one server and %d on another); run the query again", s.Len(), name.GetCount())
+		return nil, status.Errorf(codes.FailedPrecondition,
+			"a source changed while it was being read (it has %d splits on one server and %d on another); "+
+				"run the query again", s.Len(), name.GetCount())
 	}
 	return s, ctx.Err()
 }

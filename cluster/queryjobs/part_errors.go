@@ -47,7 +47,8 @@ func classifyPartError(err error) *api.PartOver {
 	var peer *peerError
 	var linkErr *link.Error
 	switch {
-	case errors.As(err, new(*op.ExhaustedError)), errors.As(err, new(timeLimitError)): // another server would hit the same limit, so never retry
+	case errors.As(err, new(*op.ExhaustedError)), errors.As(err, new(timeLimitError)):
+		// another server would hit the same limit, so never retry
 	case errors.As(err, &peer):
 		over.End, over.Peer = api.PartEnd_SURROUNDINGS, peer.peer[:]
 	case errors.As(err, &linkErr):
@@ -76,7 +77,10 @@ func (p *part) classifyError(err error) *api.PartOver {
 // isTransient reports whether an error was caused by a temporary condition of the cluster rather
 // than by the query.
 func isTransient(err error) bool {
-	for _, e := range []error{blocks.ErrTooFewCopies, client.ErrUnreachable, client.ErrUnavailable, client.ErrUnknown, sdfs.ErrClosed, errStopping, context.Canceled, context.DeadlineExceeded} {
+	for _, e := range []error{
+		blocks.ErrTooFewCopies, client.ErrUnreachable, client.ErrUnavailable, client.ErrUnknown, sdfs.ErrClosed,
+		errStopping, context.Canceled, context.DeadlineExceeded,
+	} {
 		if errors.Is(err, e) {
 			return true
 		}

@@ -23,8 +23,12 @@ func TestMemoryOfManyTasks(t *testing.T) {
 		g := fileGraph()
 		g.Stages[0].Tasks, g.Stages[1].Tasks = tc.from, tc.to
 		self := nodeOf(1)
-		p := &part{worker: &Worker{cfg: Config{Self: self}}, memory: op.NewMemory(1 << 20), placement: newPlacement(g, []state.Holder{self}, self.Node)}
-		if err := p.holdTasks(); (err == nil) != tc.fits || err != nil && !strings.Contains(err.Error(), "SET parallelism") {
+		p := &part{
+			worker: &Worker{cfg: Config{Self: self}}, memory: op.NewMemory(1 << 20),
+			placement: newPlacement(g, []state.Holder{self}, self.Node),
+		}
+		if err := p.holdTasks(); (err == nil) != tc.fits ||
+			err != nil && !strings.Contains(err.Error(), "SET parallelism") {
 			t.Errorf("%+v: %v", tc, err)
 		}
 	}
@@ -36,7 +40,8 @@ func TestWaysToOtherServers(t *testing.T) {
 	g := fileGraph()
 	g.Stages[0].Tasks, g.Stages[1].Tasks = freeTasks, freeTasks
 	p := &part{
-		worker: &Worker{cfg: Config{Self: nodeOf(1), Alloc: memory.DefaultAllocator}}, memory: op.NewMemory(1 << 20), graph: g, taskCtx: t.Context(),
+		worker: &Worker{cfg: Config{Self: nodeOf(1), Alloc: memory.DefaultAllocator}}, memory: op.NewMemory(1 << 20),
+		graph: g, taskCtx: t.Context(),
 		placement: newPlacement(g, []state.Holder{nodeOf(1), nodeOf(2)}, nodeOf(1).Node),
 	}
 	if err := p.runTasks(nil, nil); !errors.As(err, new(*op.ExhaustedError)) {
@@ -49,7 +54,8 @@ func TestWaysToOtherServers(t *testing.T) {
 func TestProgressOfUnknownTasks(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1, 2)
 	r.attempt.parts[nodeOf(2).Node].progress.Tasks = []*api.TaskProgress{
-		{Stage: -1, Over: true}, {Stage: 2, Over: true}, {Task: -1, Over: true}, {Task: 2, Over: true}, {Task: 1, Over: true},
+		{Stage: -1, Over: true}, {Stage: 2, Over: true}, {Task: -1, Over: true}, {Task: 2, Over: true},
+		{Task: 1, Over: true},
 	}
 	var over []bool
 	for _, st := range r.attempt.summary().stages {
@@ -71,7 +77,8 @@ func TestSplitsOfUnknownScan(t *testing.T) {
 	close(p.ready)
 	w.parts[7] = p
 	defer delete(w.parts, 7)
-	_, err := (&WorkersService{Worker: w}).Count(t.Context(), &api.CountRequest{Scan: &api.ScanName{Attempt: 7, Stage: 1, Op: 2}})
+	_, err := (&WorkersService{Worker: w}).Count(t.Context(),
+		&api.CountRequest{Scan: &api.ScanName{Attempt: 7, Stage: 1, Op: 2}})
 	if err == nil || !strings.Contains(err.Error(), "operator 2 of stage 1 is not a scan coordinated by this server") {
 		t.Error(err)
 	}

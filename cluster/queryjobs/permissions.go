@@ -23,7 +23,8 @@ func (g *Gateway) checkPermission(ctx context.Context, continuous uint64, graph 
 		case !ok:
 			return status.Errorf(codes.FailedPrecondition, "continuous job %d does not exist", continuous)
 		case need == identity.Admin && !job.Spec.Programs:
-			return status.Errorf(codes.PermissionDenied, "running a program requires the admin role, which the job's creator did not have")
+			return status.Errorf(codes.PermissionDenied,
+				"running a program requires the admin role, which the job's creator did not have")
 		}
 		need = identity.Node
 	}
@@ -72,5 +73,6 @@ func (g *Gateway) checkProtectedFiles(ctx context.Context, continuous uint64, na
 // ProtectedFileError returns the error for an unauthorized change to a protected file (see
 // state.IsProtected).
 func ProtectedFileError(name string) error {
-	return status.Errorf(codes.PermissionDenied, "changing %q requires the admin role: %s is reserved for rainsql's internal files", name, state.SystemFolder)
+	return status.Errorf(codes.PermissionDenied,
+		"changing %q requires the admin role: %s is reserved for rainsql's internal files", name, state.SystemFolder)
 }

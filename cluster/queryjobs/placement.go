@@ -11,10 +11,12 @@ import (
 // A taskPlacement maps the tasks of a graph to servers. Every server computes the same placement
 // from the graph and the attempt's slots.
 type taskPlacement struct {
-	graph     *dag.Graph
-	slots     []state.ID
-	gateway   state.ID
-	firstSlot []int // For each stage, the slot of its first task, or -1 if the stage runs on the gateway. The remaining tasks are assigned round-robin.
+	graph   *dag.Graph
+	slots   []state.ID
+	gateway state.ID
+	// For each stage, the slot of its first task, or -1 if the stage runs on the gateway. The
+	// remaining tasks are assigned round-robin.
+	firstSlot []int
 }
 
 // newPlacement assigns the tasks of a graph to slots. Task i has the same slot in every multi-task

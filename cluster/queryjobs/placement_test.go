@@ -20,7 +20,8 @@ func TestCountTasks(t *testing.T) {
 	distinct, result := []dag.Op{{Spec: &dag.Distinct{}}}, []dag.Op{{Spec: &dag.Result{}}}
 	g := &dag.Graph{Stages: []*dag.Stage{
 		{ID: 0, Tasks: 9, Ops: distinct, Outputs: []dag.Edge{{ID: 0, To: 1, Kind: dag.Hash}}},
-		{ID: 1, Tasks: 5, Ops: distinct, Outputs: []dag.Edge{{ID: 1, To: 2, Kind: dag.Forward}, {ID: 2, To: 3, Kind: dag.Gather}}},
+		{ID: 1, Tasks: 5, Ops: distinct,
+			Outputs: []dag.Edge{{ID: 1, To: 2, Kind: dag.Forward}, {ID: 2, To: 3, Kind: dag.Gather}}},
 		{ID: 2, Tasks: 5, Ops: distinct, Outputs: []dag.Edge{{ID: 3, To: 3, Kind: dag.Gather}}},
 		{ID: 3, Tasks: 1, Ops: result},
 	}}
@@ -92,7 +93,10 @@ func TestPlacement(t *testing.T) {
 	for _, tt := range []struct {
 		producers, consumers state.ID
 		want                 []link.Pair
-	}{{a, b, []link.Pair{{Producer: 0, Consumer: 1}, {Producer: 3, Consumer: 1}}}, {c, a, []link.Pair{{Producer: 2, Consumer: 0}}}, {a, c, nil}, {gateway, a, nil}} {
+	}{
+		{a, b, []link.Pair{{Producer: 0, Consumer: 1}, {Producer: 3, Consumer: 1}}},
+		{c, a, []link.Pair{{Producer: 2, Consumer: 0}}}, {a, c, nil}, {gateway, a, nil},
+	} {
 		if got := p.taskPairs(from, edge, tt.producers, tt.consumers); !reflect.DeepEqual(got, tt.want) {
 			t.Errorf("from %s to %s: %v, not %v", tt.producers.Short(), tt.consumers.Short(), got, tt.want)
 		}

@@ -24,12 +24,15 @@ import (
 func planQuery(t *testing.T, query string) []byte {
 	t.Helper()
 	var data []byte
-	_, err := enginetest.Run(t, engine.Config{Parallelism: 2, Store: sdfs.Config{Dir: t.TempDir()}, Run: func(_ context.Context, g *dag.Graph, _ *task.Runtime, _ *task.Stats) (_ *task.Report, err error) {
-		if data, err = dag.Encode(g); err == nil {
-			err = errors.New("planned")
-		}
-		return nil, err
-	}}, nil, "test.rql", query)
+	_, err := enginetest.Run(t, engine.Config{
+		Parallelism: 2, Store: sdfs.Config{Dir: t.TempDir()},
+		Run: func(_ context.Context, g *dag.Graph, _ *task.Runtime, _ *task.Stats) (_ *task.Report, err error) {
+			if data, err = dag.Encode(g); err == nil {
+				err = errors.New("planned")
+			}
+			return nil, err
+		},
+	}, nil, "test.rql", query)
 	if data == nil {
 		t.Fatal(err)
 	}
@@ -39,7 +42,10 @@ func planQuery(t *testing.T, query string) []byte {
 // requestOf returns the messages that a client sends to run a graph.
 func requestOf(run *api.Run, key, graph []byte) []*api.RunRequest {
 	run.GraphBytes = int64(len(graph))
-	return []*api.RunRequest{{What: &api.RunRequest_Submit{Submit: &api.Submit{Run: run, Key: key}}}, {What: &api.RunRequest_Graph{Graph: graph}}}
+	return []*api.RunRequest{
+		{What: &api.RunRequest_Submit{Submit: &api.Submit{Run: run, Key: key}}},
+		{What: &api.RunRequest_Graph{Graph: graph}},
+	}
 }
 
 // runQuery sends the client messages to the gateway, and returns a transcript of what the client
@@ -79,7 +85,8 @@ func TestRunQuery(t *testing.T) {
 	key[0] = 5
 	rows, bad := planQuery(t, "FROM range(5)"), planQuery(t, "FROM range(5) TRANSFORM ('x' || value)::INT AS x")
 	endless := planQuery(t, "FROM range(1000000000000)")
-	ask, measure, validate := requestOf(&api.Run{}, key, rows), requestOf(&api.Run{Measure: true}, key, rows), requestOf(&api.Run{}, key, rows)
+	ask, measure, validate := requestOf(&api.Run{}, key, rows), requestOf(&api.Run{Measure: true}, key, rows),
+		requestOf(&api.Run{}, key, rows)
 	validate[0].GetSubmit().Validate = []*api.File{{Name: "t.csv"}}
 	cordon := func(t *testing.T, r *recordedJob) { r.record.must(t, state.NoNewWork.SettingEntry(nodeOf(1).Node)) }
 	const (
@@ -91,21 +98,38 @@ func TestRunQuery(t *testing.T) {
 		messages []*api.RunRequest
 		want     []string
 	}{
-		"rows":            {nil, ask, []string{"client: attempt N in 1 slots", "client: done", "client: rows"}},
-		"the same again":  {func(t *testing.T, r *recordedJob) { runQuery(t, r, ask...) }, ask, []string{"client: attempt 1 in 0 slots", "client: done", "client: rows"}}, // served from the result cache
-		"again, measured": {func(t *testing.T, r *recordedJob) { runQuery(t, r, ask...) }, measure, []string{"client: attempt N in 1 slots", "client: done; 2 meters; 1 tasks", "client: rows"}},
-		"fails":           {nil, requestOf(&api.Run{}, key, bad), []string{"client: attempt N in 1 slots", "client: failed: " + notInt, strings.ReplaceAll(failure, "?", strings.ReplaceAll(notInt, `"`, `\"`))}},
-		"row limit":       {nil, requestOf(&api.Run{RowLimit: 3}, key, rows), []string{"client: attempt N in 1 slots", "client: failed: " + tooMany, strings.ReplaceAll(failure, "?", tooMany)}},
-		"enough rows":     {nil, append(requestOf(&api.Run{}, key, endless), &api.RunRequest{What: &api.RunRequest_Enough{}}), []string{"client: attempt N in 1 slots", "client: done"}},
-		"cancelled":       {nil, append(requestOf(&api.Run{}, key, endless), &api.RunRequest{What: &api.RunRequest_Cancel{Cancel: "^C"}}), []string{"client: attempt N in 1 slots", "client: cancelled: ^C"}},
-		"no key":          {nil, requestOf(&api.Run{}, nil, rows), []string{"error: rpc error: code = InvalidArgument desc = the job key must be 16 bytes long"}},
-		"no graph":        {nil, requestOf(&api.Run{}, key, nil), []string{"error: rpc error: code = InvalidArgument desc = invalid graph size 0: must be between 1 and 67108864 bytes"}},
-		"no graph at all": {nil, requestOf(&api.Run{}, key, []byte("?")), []string{"error: rpc error: code = InvalidArgument desc = not a graph: not a plan: invalid character '?' looking for beginning of value"}},
-		"gone too soon":   {nil, ask[:1], []string{"error: EOF"}},
-		"gone at once":    {nil, nil, []string{"error: EOF"}},
-		"cordoned":        {cordon, ask, []string{"error: rpc error: code = Aborted desc = " + errCordoned.Error()}},
-		"stopping":        {func(_ *testing.T, r *recordedJob) { r.gateway.StopAccepting() }, ask, []string{"error: rpc error: code = Aborted desc = the server is stopping"}},
-		"changed file":    {nil, validate, []string{"client: changed: a file has changed since the query was planned"}},
+		"rows": {nil, ask, []string{"client: attempt N in 1 slots", "client: done", "client: rows"}},
+		// served from the result cache
+		"the same again": {func(t *testing.T, r *recordedJob) { runQuery(t, r, ask...) }, ask,
+			[]string{"client: attempt 1 in 0 slots", "client: done", "client: rows"}},
+		"again, measured": {func(t *testing.T, r *recordedJob) { runQuery(t, r, ask...) }, measure,
+			[]string{"client: attempt N in 1 slots", "client: done; 2 meters; 1 tasks", "client: rows"}},
+		"fails": {nil, requestOf(&api.Run{}, key, bad), []string{
+			"client: attempt N in 1 slots", "client: failed: " + notInt,
+			strings.ReplaceAll(failure, "?", strings.ReplaceAll(notInt, `"`, `\"`)),
+		}},
+		"row limit": {nil, requestOf(&api.Run{RowLimit: 3}, key, rows), []string{
+			"client: attempt N in 1 slots", "client: failed: " + tooMany, strings.ReplaceAll(failure, "?", tooMany),
+		}},
+		"enough rows": {nil, append(requestOf(&api.Run{}, key, endless),
+			&api.RunRequest{What: &api.RunRequest_Enough{}}), []string{"client: attempt N in 1 slots", "client: done"}},
+		"cancelled": {nil, append(requestOf(&api.Run{}, key, endless),
+			&api.RunRequest{What: &api.RunRequest_Cancel{Cancel: "^C"}}),
+			[]string{"client: attempt N in 1 slots", "client: cancelled: ^C"}},
+		"no key": {nil, requestOf(&api.Run{}, nil, rows),
+			[]string{"error: rpc error: code = InvalidArgument desc = the job key must be 16 bytes long"}},
+		"no graph": {nil, requestOf(&api.Run{}, key, nil), []string{
+			"error: rpc error: code = InvalidArgument desc = invalid graph size 0: must be between 1 and 67108864 bytes",
+		}},
+		"no graph at all": {nil, requestOf(&api.Run{}, key, []byte("?")), []string{
+			"error: rpc error: code = InvalidArgument desc = not a graph: not a plan: invalid character '?' looking for beginning of value",
+		}},
+		"gone too soon": {nil, ask[:1], []string{"error: EOF"}},
+		"gone at once":  {nil, nil, []string{"error: EOF"}},
+		"cordoned":      {cordon, ask, []string{"error: rpc error: code = Aborted desc = " + errCordoned.Error()}},
+		"stopping": {func(_ *testing.T, r *recordedJob) { r.gateway.StopAccepting() }, ask,
+			[]string{"error: rpc error: code = Aborted desc = the server is stopping"}},
+		"changed file": {nil, validate, []string{"client: changed: a file has changed since the query was planned"}},
 	} {
 		r := recordJob(t, rowsGraph(), 2)
 		r.gateway.worker.cfg.Opener = openPlaces
@@ -140,8 +164,10 @@ func TestRunOnTwoServers(t *testing.T) {
 	r.setDead(1) // put the slot on n2; n1 runs only the result task
 	const notInt = `column "value": cannot read 'x0' as INT; use TRY_CAST to return NULL instead`
 	for query, want := range map[string][]string{
-		"FROM range(1000) JOIN range(1000) AS b ON range.value = b.value":                                                  {"client: done; meters; 2 tasks", "client: rows"},
-		"LET b = (FROM range(9) TRANSFORM ('x' || value)::INT AS value); FROM range(1000) JOIN b ON range.value = b.value": {"client: failed: " + notInt + "; meters; 2 tasks", strings.ReplaceAll(failure, "?", strings.ReplaceAll(notInt, `"`, `\"`))},
+		"FROM range(1000) JOIN range(1000) AS b ON range.value = b.value": {"client: done; meters; 2 tasks",
+			"client: rows"},
+		"LET b = (FROM range(9) TRANSFORM ('x' || value)::INT AS value); FROM range(1000) JOIN b ON range.value = b.value": {"client: failed: " +
+			notInt + "; meters; 2 tasks", strings.ReplaceAll(failure, "?", strings.ReplaceAll(notInt, `"`, `\"`))},
 	} {
 		run := &api.Run{Measure: true}
 		got := jobNumber.ReplaceAllString(runQuery(t, r, requestOf(run, key, planQuery(t, query))...), "N")
@@ -156,7 +182,8 @@ func TestRunOnTwoServers(t *testing.T) {
 func TestClientDoesNotTakeResult(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	r.client.err = errNoAnswer
-	if err := r.sendCached(&cachedResult{end: &api.JobOver{Status: "done"}}); status.Code(err) != codes.Aborted || countDurations(r.gateway) {
+	if err := r.sendCached(&cachedResult{end: &api.JobOver{Status: "done"}}); status.Code(err) != codes.Aborted ||
+		countDurations(r.gateway) {
 		t.Error(r.outcome(err))
 	}
 }

@@ -38,7 +38,8 @@ func receiveGraph(size int64, next func() ([]byte, error)) (*dag.Graph, error) {
 // receiveEncodedGraph receives an encoded graph of the given size.
 func receiveEncodedGraph(size int64, next func() ([]byte, error)) ([]byte, error) {
 	if size <= 0 || size > dag.MaxWireBytes {
-		return nil, status.Errorf(codes.InvalidArgument, "invalid graph size %d: must be between 1 and %d bytes", size, dag.MaxWireBytes)
+		return nil, status.Errorf(codes.InvalidArgument, "invalid graph size %d: must be between 1 and %d bytes",
+			size, dag.MaxWireBytes)
 	}
 	var data []byte // not preallocated, because the declared size may be wrong
 	for int64(len(data)) < size {
@@ -87,7 +88,8 @@ func checkSize(g *dag.Graph) error {
 		}
 	}
 	if tasks > maxTasks || connections > maxTaskPairs {
-		return fmt.Errorf("the plan has %d tasks and %d connections between them, but the limits are %d and %d; reduce the parallelism", tasks, connections, maxTasks, maxTaskPairs)
+		return fmt.Errorf("the plan has %d tasks and %d connections between them, but the limits are %d and %d; "+
+			"reduce the parallelism", tasks, connections, maxTasks, maxTaskPairs)
 	}
 	return nil
 }

@@ -13,7 +13,10 @@ func TestBounded(t *testing.T) {
 	for _, tc := range []struct {
 		stages, tasks int
 		ok            bool
-	}{{1, 4096, true}, {20, 64, true}, {17, 4096, false}, {2, 2048, true}, {3, 2048, false}, {1, maxTasks, true}, {1, maxTasks + 1, false}} {
+	}{
+		{1, 4096, true}, {20, 64, true}, {17, 4096, false}, {2, 2048, true}, {3, 2048, false}, {1, maxTasks, true},
+		{1, maxTasks + 1, false},
+	} {
 		g := &dag.Graph{}
 		for i := range tc.stages {
 			st := &dag.Stage{ID: i, Tasks: tc.tasks}

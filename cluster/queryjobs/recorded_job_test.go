@@ -67,7 +67,9 @@ func (l *changingLog) must(t *testing.T, e state.Entry) uint64 {
 	return index
 }
 
-var entryNames = map[state.Kind]string{state.JobEnd: "end", state.JobFail: "retry", state.JobSubmit: "submit", state.JobCommit: "commit"}
+var entryNames = map[state.Kind]string{
+	state.JobEnd: "end", state.JobFail: "retry", state.JobSubmit: "submit", state.JobCommit: "commit",
+}
 
 func (l *changingLog) propose(_ context.Context, e state.Entry) (client.Outcome, error) {
 	text := "log: " + entryNames[e.Kind]
@@ -127,7 +129,8 @@ func (s *recordedStream) Send(m *api.RunResponse) error {
 		if why := what.Over.GetReason(); why != "" {
 			text += ": " + why
 		}
-		for _, w := range slices.SortedFunc(slices.Values(what.Over.GetProgress().GetWritten()), func(a, b *api.Written) int { return strings.Compare(a.GetPath(), b.GetPath()) }) {
+		for _, w := range slices.SortedFunc(slices.Values(what.Over.GetProgress().GetWritten()),
+			func(a, b *api.Written) int { return strings.Compare(a.GetPath(), b.GetPath()) }) {
 			text += fmt.Sprintf("; %d rows in %s", w.GetRows(), w.GetPath())
 		}
 		if n := what.Over.GetProgress().GetRows(); n > 0 {
@@ -186,7 +189,8 @@ func fileGraph() *dag.Graph { return graphInto(&dag.Sink{Path: "out.csv"}) }
 
 func graphInto(last dag.Spec) *dag.Graph {
 	return &dag.Graph{Schema: types.Schema{{Name: "n", Type: types.INT}}, Stages: []*dag.Stage{
-		{ID: 0, Tasks: 2, Ops: []dag.Op{{Spec: &dag.Distinct{}}}, Outputs: []dag.Edge{{ID: 0, To: 1, Kind: dag.Gather}}},
+		{ID: 0, Tasks: 2, Ops: []dag.Op{{Spec: &dag.Distinct{}}},
+			Outputs: []dag.Edge{{ID: 0, To: 1, Kind: dag.Gather}}},
 		{ID: 1, Tasks: 1, Ops: []dag.Op{{Spec: last}}},
 	}}
 }
@@ -199,16 +203,31 @@ func recordJob(t *testing.T, g *dag.Graph, on ...byte) *recordedJob {
 	log.must(t, state.Entry{Kind: state.Found, Cluster: state.ID{9}})
 	for n := byte(1); n <= 3; n++ {
 		name := fmt.Sprint("n", n)
-		log.must(t, state.Entry{Kind: state.Join, Node: nodeOf(n).Node, Incarnation: 1, Name: name, Addr: name + ":1", Gossip: name + ":2", HTTP: name + ":3", Slots: 2})
+		log.must(t, state.Entry{
+			Kind: state.Join, Node: nodeOf(n).Node, Incarnation: 1, Name: name, Addr: name + ":1", Gossip: name + ":2",
+			HTTP: name + ":3", Slots: 2,
+		})
 		log.must(t, state.Entry{Kind: state.Ready, Node: nodeOf(n).Node, Incarnation: 1})
 	}
-	logger := zap.New(zapcore.NewCore(zapcore.NewJSONEncoder(zapcore.EncoderConfig{MessageKey: "message", LineEnding: " "}), lineWriter(r.addEvent), zap.InfoLevel))
+	logger := zap.New(zapcore.NewCore(zapcore.NewJSONEncoder(zapcore.EncoderConfig{
+		MessageKey: "message", LineEnding: " ",
+	}), lineWriter(r.addEvent), zap.InfoLevel))
 	isAlive := func(id state.ID, _ uint64) bool { r.mu.Lock(); defer r.mu.Unlock(); return r.alive[id[0]] }
-	w := NewWorker(Config{Self: nodeOf(1), Log: log, IsAlive: isAlive, IsStopping: func(state.ID, uint64) bool { return false }, Alloc: memory.DefaultAllocator, Logger: logger, Dial: func(string) (grpc.ClientConnInterface, error) { return nil, errNoAnswer }})
+	w := NewWorker(Config{
+		Self: nodeOf(1), Log: log, IsAlive: isAlive, IsStopping: func(state.ID, uint64) bool {
+			return false
+		}, Alloc: memory.DefaultAllocator, Logger: logger, Dial: func(string) (grpc.ClientConnInterface, error) {
+			return nil, errNoAnswer
+		},
+	})
 	connected, cutOff := context.WithCancel(t.Context())
 	r.cutOff = cutOff
 	gateway := NewGateway(w, GatewayConfig{
-		ConnectedContext: func() context.Context { return connected }, UserName: func(context.Context) string { return "ann" }, RequireRole: func(context.Context, identity.Role) error { return nil },
+		ConnectedContext: func() context.Context {
+			return connected
+		}, UserName: func(context.Context) string {
+			return "ann"
+		}, RequireRole: func(context.Context, identity.Role) error { return nil },
 	})
 	t.Cleanup(func() {
 		cutOff()
@@ -216,9 +235,14 @@ func recordJob(t *testing.T, g *dag.Graph, on ...byte) *recordedJob {
 		w.Close()
 	})
 	r.record, r.client = log, &recordedStream{ctx: t.Context(), onEvent: r.addEvent}
-	r.gatewayJob = &gatewayJob{gateway: gateway, log: log, stream: r.client, spec: &api.Run{}, graph: g, sendLock: make(chan struct{}, 1), enoughRows: make(chan struct{})}
+	r.gatewayJob = &gatewayJob{
+		gateway: gateway, log: log, stream: r.client, spec: &api.Run{}, graph: g, sendLock: make(chan struct{}, 1),
+		enoughRows: make(chan struct{}),
+	}
 	r.ctx, r.cancel = context.WithCancelCause(t.Context())
-	r.id = log.must(t, state.Entry{Kind: state.JobSubmit, Key: state.ID{7}, Name: "ann", Width: 2, Servers: []state.Holder{nodeOf(1)}})
+	r.id = log.must(t, state.Entry{
+		Kind: state.JobSubmit, Key: state.ID{7}, Name: "ann", Width: 2, Servers: []state.Holder{nodeOf(1)},
+	})
 	r.beginAttempt(t, on...)
 	return r
 }

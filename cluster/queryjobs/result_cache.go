@@ -52,7 +52,9 @@ func (r *cachedResult) size() int {
 }
 
 func newResultCache(maxBytes int) *resultCache {
-	return &resultCache{lru: lru.New[resultKey, *cachedResult](int64(maxBytes)), inFlight: map[resultKey]chan struct{}{}}
+	return &resultCache{
+		lru: lru.New[resultKey, *cachedResult](int64(maxBytes)), inFlight: map[resultKey]chan struct{}{},
+	}
 }
 
 func (c *resultCache) find(k resultKey) *cachedResult {
@@ -109,7 +111,8 @@ func (g *Gateway) ReusedResults() uint64 {
 // resultKey returns the cache key of the job's result. The key excludes the current time, because
 // queries that depend on the time are not cached.
 func (r *gatewayJob) resultKey() resultKey {
-	return sha256.Sum256(binary.LittleEndian.AppendUint64(r.encodedGraph[:len(r.encodedGraph):len(r.encodedGraph)], uint64(r.spec.GetRowLimit())))
+	return sha256.Sum256(binary.LittleEndian.AppendUint64(r.encodedGraph[:len(r.encodedGraph):len(r.encodedGraph)],
+		uint64(r.spec.GetRowLimit())))
 }
 
 // findResult returns the cached result of an identical earlier query, or nil.

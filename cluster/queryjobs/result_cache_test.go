@@ -23,7 +23,8 @@ func TestResultCache(t *testing.T) {
 			t.Fatal("what was used last is gone")
 		}
 	}
-	if c.lru.Cost() != int64(most*result().size()) || c.find(resultKey{1}) != nil || c.find(resultKey{byte(most + 9), byte((most + 9) >> 8)}) == nil {
+	if c.lru.Cost() != int64(most*result().size()) || c.find(resultKey{1}) != nil ||
+		c.find(resultKey{byte(most + 9), byte((most + 9) >> 8)}) == nil {
 		t.Errorf("results of %d bytes", c.lru.Cost())
 	}
 }
@@ -62,7 +63,9 @@ func TestEpochsAreNotCached(t *testing.T) {
 	g := &Gateway{results: newResultCache(maxCachedResults)}
 	plain := &gatewayJob{gateway: g}
 	g.results.add(plain.resultKey(), &cachedResult{})
-	for name, r := range map[string]*gatewayJob{"plain": plain, "epoch": {gateway: g, continuous: 3}, "measured": {gateway: g, spec: &api.Run{Measure: true}}} {
+	for name, r := range map[string]*gatewayJob{
+		"plain": plain, "epoch": {gateway: g, continuous: 3}, "measured": {gateway: g, spec: &api.Run{Measure: true}},
+	} {
 		if found := r.findResult() != nil; found != (r == plain) {
 			t.Errorf("%s: a result is found: %t", name, found)
 		}

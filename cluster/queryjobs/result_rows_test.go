@@ -47,7 +47,9 @@ func TestWideRows(t *testing.T) {
 	defer column.Release()
 	client := &frames{}
 	r := &gatewayJob{
-		ctx: t.Context(), gateway: &Gateway{cfg: Config{Alloc: mem}, unlogged: newMemoryLog(Config{}), resultSpace: resultqueue.NewSpace(resultLimits)}, stream: client, graph: &dag.Graph{Schema: types.Schema{{Name: "t", Type: types.STRING}}},
+		ctx: t.Context(), gateway: &Gateway{
+			cfg: Config{Alloc: mem}, unlogged: newMemoryLog(Config{}), resultSpace: resultqueue.NewSpace(resultLimits),
+		}, stream: client, graph: &dag.Graph{Schema: types.Schema{{Name: "t", Type: types.STRING}}},
 		sendLock: make(chan struct{}, 1), enoughRows: make(chan struct{}),
 	}
 	w, err := newResultSender(r)
@@ -100,8 +102,12 @@ func TestEnoughRows(t *testing.T) {
 	defer column.Release()
 	client := &heldStream{reached: make(chan struct{}, 1), release: make(chan struct{})}
 	r := &gatewayJob{
-		ctx: t.Context(), gateway: &Gateway{cfg: Config{Alloc: mem, Logger: zap.NewNop()}, unlogged: newMemoryLog(Config{}), resultSpace: resultqueue.NewSpace(resultqueue.Limits{Memory: 1})}, stream: client,
-		graph: &dag.Graph{Schema: types.Schema{{Name: "t", Type: types.STRING}}}, sendLock: make(chan struct{}, 1), enoughRows: make(chan struct{}),
+		ctx: t.Context(), gateway: &Gateway{
+			cfg: Config{Alloc: mem, Logger: zap.NewNop()}, unlogged: newMemoryLog(Config{}),
+			resultSpace: resultqueue.NewSpace(resultqueue.Limits{Memory: 1}),
+		}, stream: client,
+		graph: &dag.Graph{Schema: types.Schema{{Name: "t", Type: types.STRING}}}, sendLock: make(chan struct{}, 1),
+		enoughRows: make(chan struct{}),
 	}
 	w, err := newResultSender(r)
 	if err != nil {

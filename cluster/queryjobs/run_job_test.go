@@ -27,7 +27,9 @@ func TestWaitForSlots(t *testing.T) {
 		r.record.must(t, state.Entry{Kind: state.JobEnd, Job: r.id, Outcome: state.Done})
 	}
 	takeOver := func(t *testing.T, r *recordedJob) {
-		r.record.must(t, state.Entry{Kind: state.JobSubmit, Key: state.ID{7}, Name: "ann", Width: 2, Servers: []state.Holder{nodeOf(2)}})
+		r.record.must(t, state.Entry{
+			Kind: state.JobSubmit, Key: state.ID{7}, Name: "ann", Width: 2, Servers: []state.Holder{nodeOf(2)},
+		})
 	}
 	sent := func(_ *testing.T, r *recordedJob) { r.sentRows.Store(1) }
 	stop := func(_ *testing.T, r *recordedJob) { r.gateway.StopAccepting() }
@@ -37,10 +39,12 @@ func TestWaitForSlots(t *testing.T) {
 		before, then steps // steps to run before and during the wait
 		want         string
 	}{
-		"runs":                    {nil, nil, "attempt 9 is running"},
-		"ended":                   {steps{end}, nil, "attempt 9 is done"},
-		"forgotten":               {steps{func(_ *testing.T, r *recordedJob) { r.id = 99 }}, nil, "attempt 0 is failed: " + forgottenJob.Reason},
-		"another gateway's":       {steps{takeOver}, nil, "error: the job was taken over by another connection or server"},
+		"runs":  {nil, nil, "attempt 9 is running"},
+		"ended": {steps{end}, nil, "attempt 9 is done"},
+		"forgotten": {steps{func(_ *testing.T, r *recordedJob) { r.id = 99 }}, nil,
+			"attempt 0 is failed: " + forgottenJob.Reason},
+		"another gateway's": {steps{takeOver}, nil,
+			"error: the job was taken over by another connection or server"},
 		"another's, ended":        {steps{takeOver, end}, nil, "attempt 9 is done"},
 		"after rows":              {steps{sent}, nil, "error: the attempt was superseded"},
 		"after rows, ended":       {steps{sent, end}, nil, "attempt 9 is done"},
@@ -51,9 +55,13 @@ func TestWaitForSlots(t *testing.T) {
 			r.record.must(t, state.Entry{Kind: state.Set, Name: "other", Value: "changes"})
 			r.beginAttempt(t, 1)
 		}}, waits + "attempt 12 is running"},
-		"cancelled":   {steps{retry}, steps{func(_ *testing.T, r *recordedJob) { r.cancel(&cancelError{"bob ended it"}) }}, waits + "error: bob ended it"},
-		"client gone": {steps{retry, func(_ *testing.T, r *recordedJob) { r.client.err = io.EOF }}, nil, waits + "error: its client is gone"},
-		"cut off":     {steps{retry}, steps{func(_ *testing.T, r *recordedJob) { r.cutOff() }}, waits + "error: the server has lost contact with the cluster"},
+		"cancelled": {steps{retry}, steps{
+			func(_ *testing.T, r *recordedJob) { r.cancel(&cancelError{"bob ended it"}) },
+		}, waits + "error: bob ended it"},
+		"client gone": {steps{retry, func(_ *testing.T, r *recordedJob) { r.client.err = io.EOF }}, nil,
+			waits + "error: its client is gone"},
+		"cut off": {steps{retry}, steps{func(_ *testing.T, r *recordedJob) { r.cutOff() }},
+			waits + "error: the server has lost contact with the cluster"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := recordJob(t, rowsGraph(), 1, 2)
@@ -65,7 +73,8 @@ func TestWaitForSlots(t *testing.T) {
 				j, err := r.waitForSlots()
 				text := r.outcome(err)
 				if err == nil {
-					text = strings.TrimSuffix(strings.TrimSpace(fmt.Sprintf("%s\nattempt %d is %s: %s", text, j.Attempt, j.Status, j.Reason)), ":")
+					text = strings.TrimSuffix(strings.TrimSpace(fmt.Sprintf("%s\nattempt %d is %s: %s",
+						text, j.Attempt, j.Status, j.Reason)), ":")
 				}
 				result <- text
 			}()
@@ -83,18 +92,24 @@ func TestWaitForSlots(t *testing.T) {
 // TestSubmit checks that a job is recorded in the log before it starts, and that the error is
 // retryable if another server could succeed.
 func TestSubmit(t *testing.T) {
-	const submit, aborted, exhausted = "log: submit \"FROM t\" n1\n", "error: rpc error: code = Aborted desc = ", "error: rpc error: code = ResourceExhausted desc = "
+	const submit, aborted, exhausted = "log: submit \"FROM t\" n1\n", "error: rpc error: code = Aborted desc = ",
+		"error: rpc error: code = ResourceExhausted desc = "
 	for name, tc := range map[string]struct {
 		answer  func(state.Entry) (client.Outcome, error)
 		waitErr error
 		want    string
 	}{
-		"done":       {nil, nil, strings.TrimSpace(submit)},
-		"not known":  {func(state.Entry) (client.Outcome, error) { return client.Outcome{}, client.ErrUnknown }, nil, submit + aborted + client.ErrUnknown.Error()},
-		"not taken":  {func(state.Entry) (client.Outcome, error) { return client.Outcome{}, errNoAnswer }, nil, submit + exhausted + "no answer"},
-		"refused":    {func(state.Entry) (client.Outcome, error) { return client.Outcome{Err: state.ErrEntry}, nil }, nil, submit + exhausted + state.ErrEntry.Error()},
+		"done": {nil, nil, strings.TrimSpace(submit)},
+		"not known": {func(state.Entry) (client.Outcome, error) { return client.Outcome{}, client.ErrUnknown }, nil,
+			submit + aborted + client.ErrUnknown.Error()},
+		"not taken": {func(state.Entry) (client.Outcome, error) { return client.Outcome{}, errNoAnswer }, nil,
+			submit + exhausted + "no answer"},
+		"refused": {func(state.Entry) (client.Outcome, error) {
+			return client.Outcome{Err: state.ErrEntry}, nil
+		}, nil, submit + exhausted + state.ErrEntry.Error()},
 		"log behind": {nil, errNoAnswer, submit + aborted + "no answer"},
-		"forgotten":  {func(state.Entry) (client.Outcome, error) { return client.Outcome{Index: 9}, nil }, nil, submit + aborted + "the job was removed from the log before it started"},
+		"forgotten": {func(state.Entry) (client.Outcome, error) { return client.Outcome{Index: 9}, nil }, nil,
+			submit + aborted + "the job was removed from the log before it started"},
 	} {
 		r := recordJob(t, fileGraph(), 1, 2)
 		r.record.answer, r.record.waitErr, r.id = tc.answer, tc.waitErr, 0
@@ -131,8 +146,12 @@ func (s *scriptedClient) Recv() (*api.RunRequest, error) {
 // TestClientMessages checks the handling of a client's Enough and Cancel messages, and that the job
 // ends if the client disconnects or loses access.
 func TestClientMessages(t *testing.T) {
-	enough, stop := &api.RunRequest{What: &api.RunRequest_Enough{}}, &api.RunRequest{What: &api.RunRequest_Cancel{Cancel: "ann pressed ^C"}}
-	for want, messages := range map[string][]*api.RunRequest{"its client is gone": {enough, enough}, "ann pressed ^C": {enough, stop}} {
+	enough, stop := &api.RunRequest{What: &api.RunRequest_Enough{}}, &api.RunRequest{
+		What: &api.RunRequest_Cancel{Cancel: "ann pressed ^C"},
+	}
+	for want, messages := range map[string][]*api.RunRequest{
+		"its client is gone": {enough, enough}, "ann pressed ^C": {enough, stop},
+	} {
 		r := recordJob(t, rowsGraph(), 1, 2)
 		r.stream = &scriptedClient{r.client, messages}
 		r.receiveMessages()
@@ -175,17 +194,26 @@ func TestRunAttempts(t *testing.T) {
 	lostLine := func(attempt int) string {
 		return fmt.Sprintf(`server: {"message":"job attempt failed","job":8,"attempt":%d,"reason":"n3: broken","again":true}`, attempt)
 	}
-	bad := scriptedPart{messages: []timedMessage{{0, &api.PartOver{End: api.PartEnd_QUERY, Reason: "division by zero"}}}}
+	bad := scriptedPart{
+		messages: []timedMessage{{0, &api.PartOver{End: api.PartEnd_QUERY, Reason: "division by zero"}}},
+	}
 	for name, tc := range map[string]struct {
 		n3     []scriptedPart // behavior of n3 in each attempt
 		cancel error          // if not nil, cancels the job after about a second
 		want   string
 		failed uint64 // expected number of failed attempts
 	}{
-		"the query fails": {[]scriptedPart{bad}, nil, fmt.Sprintf(begun, 9) + "client: failed: division by zero\nlog: end failed \"division by zero\"\n" + strings.ReplaceAll(strings.ReplaceAll(lostLine(9), "n3: broken", "division by zero"), "true", "false"), 0},
-		"a server is lost": {[]scriptedPart{{err: errors.New("broken")}, bad}, nil, "client: attempt 0 in 0 slots\n" + fmt.Sprintf(begun+begun, 11, 9) +
-			"client: failed: division by zero\nlog: end failed \"division by zero\"\nlog: retry \"n3: broken\" n3\n" + strings.ReplaceAll(strings.ReplaceAll(lostLine(11), "n3: broken", "division by zero"), "true", "false") + "\n" + lostLine(9), 1},
-		"cancelled": {[]scriptedPart{{}}, &cancelError{"bob ended it"}, strings.Repeat("client: 0 rows so far\n", 3) + fmt.Sprintf(begun, 9) + "client: cancelled: bob ended it\nlog: end cancelled \"bob ended it\" n1", 0},
+		"the query fails": {[]scriptedPart{bad}, nil,
+			fmt.Sprintf(begun, 9) + "client: failed: division by zero\nlog: end failed \"division by zero\"\n" +
+				strings.ReplaceAll(strings.ReplaceAll(lostLine(9), "n3: broken", "division by zero"),
+					"true", "false"), 0},
+		"a server is lost": {[]scriptedPart{{err: errors.New("broken")}, bad}, nil,
+			"client: attempt 0 in 0 slots\n" + fmt.Sprintf(begun+begun, 11, 9) +
+				"client: failed: division by zero\nlog: end failed \"division by zero\"\nlog: retry \"n3: broken\" n3\n" +
+				strings.ReplaceAll(strings.ReplaceAll(lostLine(11), "n3: broken", "division by zero"), "true",
+					"false") + "\n" + lostLine(9), 1},
+		"cancelled": {[]scriptedPart{{}}, &cancelError{"bob ended it"}, strings.Repeat("client: 0 rows so far\n", 3) +
+			fmt.Sprintf(begun, 9) + "client: cancelled: bob ended it\nlog: end cancelled \"bob ended it\" n1", 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := recordJob(t, fileGraph(), 2, 3)
@@ -203,7 +231,9 @@ func TestRunAttempts(t *testing.T) {
 					s, changed := r.record.Watch()
 					if j, _ := s.Job(r.id); j.Status == state.Queued {
 						synctest.Wait()
-						_, _ = r.record.apply(state.Entry{Kind: state.JobAttempt, Job: r.id, Servers: []state.Holder{nodeOf(2), nodeOf(3)}})
+						_, _ = r.record.apply(state.Entry{
+							Kind: state.JobAttempt, Job: r.id, Servers: []state.Holder{nodeOf(2), nodeOf(3)},
+						})
 						continue
 					}
 					select {

@@ -35,8 +35,14 @@ type Scheduler struct {
 
 // NewScheduler starts a scheduler. alive reports whether a server is alive, and stopping reports
 // whether it has announced its shutdown. The caller must call Close.
-func NewScheduler(l Leader, alive, stopping func(state.ID, uint64) bool, unlogged func(context.Context) []*state.Job, logger *zap.Logger) *Scheduler {
-	s := &Scheduler{leader: l, isAlive: alive, isStopping: stopping, unlogged: unlogged, logger: logger, orphaned: map[uint64]time.Time{}}
+func NewScheduler(
+	l Leader, alive, stopping func(state.ID, uint64) bool, unlogged func(context.Context) []*state.Job,
+	logger *zap.Logger,
+) *Scheduler {
+	s := &Scheduler{
+		leader: l, isAlive: alive, isStopping: stopping, unlogged: unlogged, logger: logger,
+		orphaned: map[uint64]time.Time{},
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	s.cancel = cancel
 	s.work.Go(func() { s.run(ctx) })
@@ -95,14 +101,18 @@ func (s *Scheduler) advanceJob(ctx context.Context, st *state.State) bool {
 		s.logger.Info("cannot apply a scheduling decision", zap.Uint64("job", step.Job), zap.Error(err))
 		return false
 	}
-	s.logger.Debug("applied a scheduling decision", zap.Uint64("job", step.Job), zap.Int("slots", len(step.Slots)), zap.String("end", step.Reason))
+	s.logger.Debug("applied a scheduling decision", zap.Uint64("job", step.Job), zap.Int("slots", len(step.Slots)),
+		zap.String("end", step.Reason))
 	return true
 }
 
 func (s *Scheduler) buildView(ctx context.Context, st *state.State) schedule.JobView {
 	before := s.orphaned
 	s.orphaned = map[uint64]time.Time{} // rebuilt each time to drop jobs that have left the log
-	v := schedule.JobView{Now: time.Now(), Dead: map[state.ID]bool{}, Cordoned: map[state.ID]bool{}, GatewayLost: s.orphaned, UserSlots: st.UserSlots}
+	v := schedule.JobView{
+		Now: time.Now(), Dead: map[state.ID]bool{}, Cordoned: map[state.ID]bool{}, GatewayLost: s.orphaned,
+		UserSlots: st.UserSlots,
+	}
 	for n := range st.Nodes() {
 		v.Nodes = append(v.Nodes, n)
 		v.Dead[n.ID] = !s.isAlive(n.ID, n.Incarnation) || s.isStopping(n.ID, n.Incarnation)

@@ -35,7 +35,9 @@ func (g *Gateway) Show(ctx context.Context, req *api.ShowRequest) (*api.ShowResp
 		old = "a read-only query is recorded only on the server that ran it, and only until that server stops"
 	}
 	if job, ok := s.ContinuousJob(req.GetJob()); ok && len(list) == 0 && job.Driver != (state.Holder{}) {
-		driver := &api.JobInfo{Id: job.ID, Gateway: job.Driver.Node[:], GatewayName: report.NodeName(s, job.Driver.Node), Attempts: 1}
+		driver := &api.JobInfo{
+			Id: job.ID, Gateway: job.Driver.Node[:], GatewayName: report.NodeName(s, job.Driver.Node), Attempts: 1,
+		}
 		resp, why := g.fetchTasks(ctx, s, driver)
 		resp.Note = why
 		return resp, nil
@@ -62,7 +64,8 @@ func LatestState(ctx context.Context, cl *client.Client, log Log, self state.ID)
 	}
 	if err != nil {
 		s = log.State()
-		note = fmt.Sprintf("using the local state of node %s as of Raft log entry %d, which may be stale: %v", report.NodeName(s, self), s.Index(), err)
+		note = fmt.Sprintf("using the local state of node %s as of Raft log entry %d, which may be stale: %v",
+			report.NodeName(s, self), s.Index(), err)
 	}
 	return s, note
 }
@@ -78,7 +81,9 @@ func (g *Gateway) localTasksOf(job uint64) *api.ShowResponse {
 
 // fetchTasks requests a job's tasks from its gateway. If they are unavailable, it returns a note
 // that explains why.
-func (g *Gateway) fetchTasks(ctx context.Context, s *state.State, j *api.JobInfo) (resp *api.ShowResponse, note string) {
+func (g *Gateway) fetchTasks(
+	ctx context.Context, s *state.State, j *api.JobInfo,
+) (resp *api.ShowResponse, note string) {
 	id, name := state.ID(j.GetGateway()), j.GetGatewayName()
 	switch n, known := s.Node(id); {
 	case j.GetAttempts() == 0:
@@ -86,7 +91,8 @@ func (g *Gateway) fetchTasks(ctx context.Context, s *state.State, j *api.JobInfo
 	case id == g.cfg.Self.Node:
 		resp = g.localTasksOf(j.GetId())
 	case !known || n.Status == state.Down || n.Status == state.Evicted:
-		return &api.ShowResponse{}, fmt.Sprintf("task details are unavailable: they are kept only on node %s, which is down or has been removed", name)
+		return &api.ShowResponse{}, fmt.Sprintf("task details are unavailable: they are kept only on node %s, "+
+			"which is down or has been removed", name)
 	default:
 		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 		defer cancel()
@@ -95,11 +101,13 @@ func (g *Gateway) fetchTasks(ctx context.Context, s *state.State, j *api.JobInfo
 			resp, err = api.NewJobsClient(conn).Show(ctx, &api.ShowRequest{Job: j.GetId(), Forwarded: true})
 		}
 		if err != nil {
-			return &api.ShowResponse{}, fmt.Sprintf("task details are unavailable: they are kept only on node %s, which is not responding: %s", name, status.Convert(err).Message())
+			return &api.ShowResponse{}, fmt.Sprintf("task details are unavailable: they are kept only on node %s, "+
+				"which is not responding: %s", name, status.Convert(err).Message())
 		}
 	}
 	if len(resp.GetStages()) == 0 {
-		return &api.ShowResponse{}, fmt.Sprintf("task details are no longer available: node %s keeps them only for its last %d jobs, and not across restarts", name, maxRememberedJobs)
+		return &api.ShowResponse{}, fmt.Sprintf("task details are no longer available: "+
+			"node %s keeps them only for its last %d jobs, and not across restarts", name, maxRememberedJobs)
 	}
 	return resp, ""
 }

@@ -53,7 +53,8 @@ func (a *attempt) summary() *attemptSummary {
 		for i := range st.Tasks {
 			id := a.placement.serverOf(st.ID, i)
 			m.Tasks = append(m.Tasks, &api.TaskInfo{
-				Node: id[:], NodeName: report.NodeName(s, id), Done: &api.TaskProgress{Stage: int64(st.ID), Task: int64(i)},
+				Node: id[:], NodeName: report.NodeName(s, id),
+				Done: &api.TaskProgress{Stage: int64(st.ID), Task: int64(i)},
 			})
 		}
 		o.stages = append(o.stages, m)

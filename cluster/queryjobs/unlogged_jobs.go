@@ -95,7 +95,10 @@ func (g *Gateway) findOwner(ctx context.Context, job uint64) (grpc.ClientConnInt
 }
 
 // forward sends a request to the server that owns the job. err is the error from findOwner, if any.
-func forward[Req, Resp any](ctx context.Context, to grpc.ClientConnInterface, err error, call func(api.JobsClient, context.Context, Req, ...grpc.CallOption) (Resp, error), req Req) (resp Resp, _ error) {
+func forward[Req, Resp any](
+	ctx context.Context, to grpc.ClientConnInterface, err error,
+	call func(api.JobsClient, context.Context, Req, ...grpc.CallOption) (Resp, error), req Req,
+) (resp Resp, _ error) {
 	if err != nil {
 		return resp, status.Error(codes.Aborted, err.Error())
 	}

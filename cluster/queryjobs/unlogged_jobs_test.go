@@ -42,7 +42,10 @@ func aloneGateway(t *testing.T, denied identity.Role) *Gateway {
 // submitJob submits a job and returns its ID. The job starts if slots are available.
 func submitJob(t *testing.T, g *Gateway, key, width int) uint64 {
 	t.Helper()
-	o := g.unlogged.record(state.Entry{Kind: state.JobSubmit, Key: state.ID{byte(key), byte(key >> 8), 1}, Width: width, Servers: []state.Holder{g.cfg.Self}, Name: "bob"}, false)
+	o := g.unlogged.record(state.Entry{
+		Kind: state.JobSubmit, Key: state.ID{byte(key), byte(key >> 8), 1}, Width: width,
+		Servers: []state.Holder{g.cfg.Self}, Name: "bob",
+	}, false)
 	if o.Err != nil {
 		t.Fatal(o.Err)
 	}
@@ -60,10 +63,19 @@ func TestKill(t *testing.T) {
 		t.Errorf("before it has begun: %v, %v", resp, err)
 	}
 	distinct := []dag.Op{{Spec: &dag.Distinct{}}}
-	graph := &dag.Graph{Stages: []*dag.Stage{{ID: 0, Tasks: 3, Ops: distinct, Outputs: []dag.Edge{{ID: 0, To: 1, Kind: dag.Gather}}}, {ID: 1, Tasks: 1, Ops: distinct}}}
+	graph := &dag.Graph{
+		Stages: []*dag.Stage{
+			{ID: 0, Tasks: 3, Ops: distinct, Outputs: []dag.Edge{{ID: 0, To: 1, Kind: dag.Gather}}},
+			{ID: 1, Tasks: 1, Ops: distinct},
+		},
+	}
 	lost := state.ID{8}
 	var killed error
-	p := &part{job: job, attempt: j.Attempt, graph: graph, placement: newPlacement(graph, []state.Holder{g.cfg.Self, {Node: lost}}, g.cfg.Self.Node), ready: make(chan struct{}), failTasks: func(err error) { killed = err }}
+	p := &part{
+		job: job, attempt: j.Attempt, graph: graph,
+		placement: newPlacement(graph, []state.Holder{g.cfg.Self, {Node: lost}}, g.cfg.Self.Node),
+		ready:     make(chan struct{}), failTasks: func(err error) { killed = err },
+	}
 	g.worker.parts[p.attempt] = p
 	for _, tt := range []struct {
 		job         uint64
@@ -72,9 +84,12 @@ func TestKill(t *testing.T) {
 	}{
 		{job, 0, 0, ""}, {job, 0, 2, ""}, {job, 1, 0, ""},
 		{job, 0, 1, none + fmt.Sprintf("; %s is not responding: the server is no longer in the cluster", lost.Short())},
-		{job, 2, 0, fmt.Sprintf("job %d has no stage 2; its last stage is 1", job)}, {job, -1, 0, fmt.Sprintf("job %d has no stage -1; its last stage is 1", job)},
-		{job, 0, 3, fmt.Sprintf("stage 0 of job %d has no task 3; its last task is 2", job)}, {job, 1, -1, fmt.Sprintf("stage 1 of job %d has no task -1; its last task is 0", job)},
-		{waiting, 0, 0, fmt.Sprintf("job %d is not running (status: queued)", waiting)}, {waiting + 1<<ownerBits, 0, 0, fmt.Sprintf("job %d does not exist", waiting+1<<ownerBits)},
+		{job, 2, 0, fmt.Sprintf("job %d has no stage 2; its last stage is 1", job)},
+		{job, -1, 0, fmt.Sprintf("job %d has no stage -1; its last stage is 1", job)},
+		{job, 0, 3, fmt.Sprintf("stage 0 of job %d has no task 3; its last task is 2", job)},
+		{job, 1, -1, fmt.Sprintf("stage 1 of job %d has no task -1; its last task is 0", job)},
+		{waiting, 0, 0, fmt.Sprintf("job %d is not running (status: queued)", waiting)},
+		{waiting + 1<<ownerBits, 0, 0, fmt.Sprintf("job %d does not exist", waiting+1<<ownerBits)},
 	} {
 		killed = nil
 		resp, err := g.Kill(t.Context(), &api.KillRequest{Job: tt.job, Stage: tt.stage, Task: tt.task})
@@ -83,12 +98,15 @@ func TestKill(t *testing.T) {
 			continue
 		}
 		why := fmt.Sprintf("ann killed task %d.%d.%d with 'rainsql task kill'", tt.job, tt.stage, tt.task)
-		if tt.refusal == "" && (killed == nil || !strings.Contains(killed.Error(), why) || resp.GetNode() != "n1" || resp.GetAttempt() != p.attempt) || tt.refusal != "" && killed != nil {
+		if tt.refusal == "" && (killed == nil || !strings.Contains(killed.Error(), why) || resp.GetNode() != "n1" ||
+			resp.GetAttempt() != p.attempt) || tt.refusal != "" && killed != nil {
 			t.Errorf("task %d.%d.%d ends with %v: %v", tt.job, tt.stage, tt.task, killed, resp)
 		}
 	}
 	killed = nil
-	if resp := g.worker.killTask(&api.KillTaskRequest{Attempt: p.attempt, Task: &api.KillRequest{Job: waiting}}); killed != nil || resp.GetNode() != nil {
+	if resp := g.worker.killTask(&api.KillTaskRequest{
+		Attempt: p.attempt, Task: &api.KillRequest{Job: waiting},
+	}); killed != nil || resp.GetNode() != nil {
 		t.Errorf("a task of another job ends with %v: %v", killed, resp)
 	}
 	if _, err := g.Kill(t.Context(), &api.KillRequest{Job: job, ForwardedFor: "eve"}); err == nil {
@@ -107,11 +125,13 @@ func TestCancelUnlogged(t *testing.T) {
 	job := submitJob(t, g, 1, 1)
 	for _, first := range []bool{true, false} {
 		resp, err := g.Cancel(t.Context(), &api.CancelRequest{Job: job})
-		if err != nil || resp.GetEnded() != first || resp.GetJob().GetStatus() != "cancelled" || resp.GetJob().GetReason() != "ann ran 'rainsql job cancel'" {
+		if err != nil || resp.GetEnded() != first || resp.GetJob().GetStatus() != "cancelled" ||
+			resp.GetJob().GetReason() != "ann ran 'rainsql job cancel'" {
 			t.Errorf("%v, %v", resp, err)
 		}
 	}
-	if resp, err := g.Cancel(t.Context(), &api.CancelRequest{Job: job + 1<<ownerBits}); err != nil || resp.GetEnded() || resp.GetJob() != nil {
+	if resp, err := g.Cancel(t.Context(), &api.CancelRequest{Job: job + 1<<ownerBits}); err != nil || resp.GetEnded() ||
+		resp.GetJob() != nil {
 		t.Errorf("a job that never was: %v, %v", resp, err)
 	}
 	if _, err := g.Cancel(t.Context(), &api.CancelRequest{Job: job, ForwardedFor: "eve"}); err == nil {
@@ -130,7 +150,8 @@ func TestListOfUnloggedJobs(t *testing.T) {
 	var ended []uint64
 	for i := range maxListedJobs + 5 {
 		id := submitJob(t, g, 2+i, 1)
-		if o, err := g.unlogged.propose(t.Context(), state.Entry{Kind: state.JobEnd, Job: id, Outcome: state.Done}); err != nil || o.Err != nil {
+		if o, err := g.unlogged.propose(t.Context(),
+			state.Entry{Kind: state.JobEnd, Job: id, Outcome: state.Done}); err != nil || o.Err != nil {
 			t.Fatal(o, err)
 		}
 		ended = append(ended, id)
@@ -143,7 +164,8 @@ func TestListOfUnloggedJobs(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("%d jobs from %d on, not %d from %d on", len(got), got[0], len(want), want[0])
 	}
-	if one := g.UnloggedJobs(t.Context(), ended[7]); len(one) != 1 || one[0].GetId() != ended[7] || one[0].GetUser() != "bob" {
+	if one := g.UnloggedJobs(t.Context(), ended[7]); len(one) != 1 || one[0].GetId() != ended[7] ||
+		one[0].GetUser() != "bob" {
 		t.Errorf("one: %v", one)
 	}
 	if none := g.UnloggedJobs(t.Context(), 17); none != nil {
@@ -154,7 +176,8 @@ func TestListOfUnloggedJobs(t *testing.T) {
 		t.Fatal(resp, err)
 	}
 	use := resp.GetJobs()[0]
-	if j := decodeSlotUse(use); j.Status != state.Running || j.User != "bob" || !reflect.DeepEqual(j.Slots, []state.Holder{g.cfg.Self}) {
+	if j := decodeSlotUse(use); j.Status != state.Running || j.User != "bob" ||
+		!reflect.DeepEqual(j.Slots, []state.Holder{g.cfg.Self}) {
 		t.Errorf("slots are read as %+v", j)
 	}
 	use.Nodes = append(use.Nodes, []byte{1}, use.GetNodes()[0])
@@ -171,8 +194,13 @@ func TestIsFolderChanged(t *testing.T) {
 		err  error
 		want bool
 	}{
-		{&namespace.Refusal{Reason: namespace.ErrExists, Name: "/sales/1.csv"}, true}, {fmt.Errorf("no: %w", &namespace.Refusal{Reason: namespace.ErrConflict, Name: "/sales/"}), true}, {&namespace.Refusal{Reason: namespace.ErrNotFound, Name: "/sales/1.csv"}, true},
-		{&namespace.Refusal{Reason: namespace.ErrExists, Name: "/other.csv"}, false}, {&namespace.Refusal{Reason: namespace.ErrExists, Name: "/sal"}, false}, {&namespace.Refusal{Reason: namespace.ErrName, Name: "/sales/1.csv"}, false}, {errors.New("/sales/1.csv"), false}, {nil, false},
+		{&namespace.Refusal{Reason: namespace.ErrExists, Name: "/sales/1.csv"}, true},
+		{fmt.Errorf("no: %w", &namespace.Refusal{Reason: namespace.ErrConflict, Name: "/sales/"}), true},
+		{&namespace.Refusal{Reason: namespace.ErrNotFound, Name: "/sales/1.csv"}, true},
+		{&namespace.Refusal{Reason: namespace.ErrExists, Name: "/other.csv"}, false},
+		{&namespace.Refusal{Reason: namespace.ErrExists, Name: "/sal"}, false},
+		{&namespace.Refusal{Reason: namespace.ErrName, Name: "/sales/1.csv"}, false},
+		{errors.New("/sales/1.csv"), false}, {nil, false},
 	} {
 		if got := isDirChanged(list, tt.err); got != tt.want {
 			t.Errorf("%v: %v", tt.err, got)

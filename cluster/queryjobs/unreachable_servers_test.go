@@ -31,7 +31,8 @@ func TestEvictedServerIsNotAsked(t *testing.T) {
 		}
 		return nil, errNoAnswer
 	}
-	if resp, err := other.Tasks(t.Context(), &api.TasksRequest{}); err != nil || !slices.Equal(resp.GetSilent(), []string{"n3"}) {
+	if resp, err := other.Tasks(t.Context(), &api.TasksRequest{}); err != nil ||
+		!slices.Equal(resp.GetSilent(), []string{"n3"}) {
 		t.Errorf("%v, %v", resp, err)
 	}
 	if jobs, slots := other.UnloggedJobs(t.Context(), 0), other.UnloggedSlots(t.Context()); len(jobs)+len(slots) > 0 {
@@ -39,7 +40,8 @@ func TestEvictedServerIsNotAsked(t *testing.T) {
 	}
 	id := nodeOf(2).Node
 	job := &api.JobInfo{Gateway: id[:], GatewayName: "n2", Attempts: 1}
-	if _, note := other.fetchTasks(t.Context(), r.record.State(), job); !strings.Contains(note, "is down or has been removed") {
+	if _, note := other.fetchTasks(t.Context(), r.record.State(), job); !strings.Contains(note,
+		"is down or has been removed") {
 		t.Error(note)
 	}
 }
@@ -59,7 +61,8 @@ func TestServerCannotBeDialled(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := r.gateway.killTaskOn(t.Context(), r.record.State(), other, &api.KillTaskRequest{}); !errors.Is(err, errNoAnswer) {
+	if _, err := r.gateway.killTaskOn(t.Context(), r.record.State(), other, &api.KillTaskRequest{}); !errors.Is(err,
+		errNoAnswer) {
 		t.Errorf("a kill: %v", err)
 	}
 }

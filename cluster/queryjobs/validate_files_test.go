@@ -32,7 +32,8 @@ func TestSharedReads(t *testing.T) {
 				got, err := s.join(t.Context())
 				at, _ := began.Load(got)
 				if err != nil || at.(time.Time).Before(called) || time.Since(called) > 20*time.Millisecond {
-					t.Errorf("read %v after the call, which took %v, %v", at.(time.Time).Sub(called), time.Since(called), err)
+					t.Errorf("read %v after the call, which took %v, %v",
+						at.(time.Time).Sub(called), time.Since(called), err)
 				}
 			})
 		}

@@ -99,8 +99,10 @@ func NewWorker(cfg Config) *Worker {
 		budget = op.NewMemory(cfg.TotalMemory)
 	}
 	return &Worker{
-		cfg: cfg, framePool: recycle.New(cfg.Alloc, cfg.Governor.CacheBytes(framePoolBytes)), countCache: splits.NewCountCache(),
-		memory: budget, turns: turns.NewPool(processors.Count()), parts: map[uint64]*part{}, partAdded: make(chan struct{}),
+		cfg: cfg, framePool: recycle.New(cfg.Alloc, cfg.Governor.CacheBytes(framePoolBytes)),
+		countCache: splits.NewCountCache(),
+		memory:     budget, turns: turns.NewPool(processors.Count()), parts: map[uint64]*part{},
+		partAdded: make(chan struct{}),
 	}
 }
 
@@ -216,8 +218,9 @@ func (w *Worker) newPart(ctx context.Context, spec *api.Part, g *dag.Graph) (*pa
 		return nil, err
 	}
 	p := &part{
-		worker: w, job: spec.GetJob(), attempt: spec.GetAttempt(), gateway: gateway, spec: spec.GetRun(), graph: g, placement: newPlacement(g, j.Slots, gateway),
-		ready: make(chan struct{}), splitters: map[scanKey]*splits.Splitter{}, links: map[linkKey]*link.Sender{},
+		worker: w, job: spec.GetJob(), attempt: spec.GetAttempt(), gateway: gateway, spec: spec.GetRun(), graph: g,
+		placement: newPlacement(g, j.Slots, gateway),
+		ready:     make(chan struct{}), splitters: map[scanKey]*splits.Splitter{}, links: map[linkKey]*link.Sender{},
 	}
 	if j.EpochOf == 0 { // epochs are exempt, since the first may have a huge backlog
 		p.timeLimit = w.cfg.QueryTimeout
@@ -267,7 +270,8 @@ func checkCurrentAttempt(s *state.State, job, attempt uint64) (*state.Job, error
 	case !ok:
 		return nil, status.Errorf(codes.FailedPrecondition, "job %d does not exist", job)
 	case j.Status != state.Running || j.Attempt != attempt:
-		return nil, status.Errorf(codes.FailedPrecondition, "attempt %d of job %d is no longer running: %s", attempt, job, describeStatus(j))
+		return nil, status.Errorf(codes.FailedPrecondition, "attempt %d of job %d is no longer running: %s",
+			attempt, job, describeStatus(j))
 	}
 	return j, nil
 }
@@ -289,7 +293,8 @@ func parseNodeID(b []byte) (state.ID, error) {
 // waitForPart waits for an attempt's local part to start, because requests from other servers may
 // arrive before the gateway's. It returns an error if the part can no longer start.
 func (w *Worker) waitForPart(ctx context.Context, job, attempt uint64) (*part, error) {
-	fresh, cancel := context.WithTimeout(ctx, logCatchUpTimeout) // covers only the start, since opening files may take longer
+	// covers only the start, since opening files may take longer
+	fresh, cancel := context.WithTimeout(ctx, logCatchUpTimeout)
 	defer cancel()
 	for {
 		w.mu.Lock()
@@ -308,7 +313,8 @@ func (w *Worker) waitForPart(ctx context.Context, job, attempt uint64) (*part, e
 		case <-changed:
 		case <-moved:
 		case <-fresh.Done():
-			return nil, status.Errorf(codes.Aborted, "attempt %d of job %d has not started on this server", attempt, job)
+			return nil, status.Errorf(codes.Aborted,
+				"attempt %d of job %d has not started on this server", attempt, job)
 		}
 	}
 }

@@ -46,12 +46,16 @@ func TestPartRefused(t *testing.T) {
 		"an attempt before": {old, gateway, "is no longer running"},
 		"another's job":     {now, other, "belongs to another gateway"},
 	} {
-		p, err := w.newPart(t.Context(), &api.Part{Job: job, Attempt: tc.attempt, Gateway: tc.gateway[:], Run: &api.Run{}}, g)
+		p, err := w.newPart(t.Context(), &api.Part{
+			Job: job, Attempt: tc.attempt, Gateway: tc.gateway[:], Run: &api.Run{},
+		}, g)
 		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 		if p != nil {
-			if _, err := w.newPart(t.Context(), &api.Part{Job: job, Attempt: tc.attempt, Gateway: tc.gateway[:], Run: &api.Run{}}, g); err == nil {
+			if _, err := w.newPart(t.Context(), &api.Part{
+				Job: job, Attempt: tc.attempt, Gateway: tc.gateway[:], Run: &api.Run{},
+			}, g); err == nil {
 				t.Errorf("%s: twice", name)
 			}
 			w.removePart(p)
@@ -61,7 +65,9 @@ func TestPartRefused(t *testing.T) {
 	const most, asked = 1000, 1 << 50
 	w.cfg.QueryMemory = most
 	for asks, want := range map[int64]int64{0: most, most / 2: most / 2, asked: most} {
-		p, err := w.newPart(t.Context(), &api.Part{Job: job, Attempt: now, Gateway: gateway[:], Run: &api.Run{MemoryLimit: asks}}, g)
+		p, err := w.newPart(t.Context(), &api.Part{
+			Job: job, Attempt: now, Gateway: gateway[:], Run: &api.Run{MemoryLimit: asks},
+		}, g)
 		if err != nil || p.memory.Limit() != want {
 			t.Fatalf("who asks for %d bytes: %v; want %d", asks, err, want)
 		}

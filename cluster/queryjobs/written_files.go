@@ -35,9 +35,13 @@ func (p *part) detachFiles(opener Opener) ([]namespace.Block, *api.PartOver, err
 		if err != nil {
 			return all, nil, err
 		}
-		file := &api.WrittenFile{Place: w.Position, Folder: w.Folder.Name, Mode: api.WriteMode(w.Folder.Mode), Spare: w.Placeholder}
+		file := &api.WrittenFile{
+			Place: w.Position, Folder: w.Folder.Name, Mode: api.WriteMode(w.Folder.Mode), Spare: w.Placeholder,
+		}
 		for _, s := range staged {
-			file.Blocks = append(file.Blocks, &api.StagedBlock{Staged: files.EncodeStaged(s.Block, s.Holders), Lease: s.Head.Lease, Index: s.Head.Index})
+			file.Blocks = append(file.Blocks, &api.StagedBlock{
+				Staged: files.EncodeStaged(s.Block, s.Holders), Lease: s.Head.Lease, Index: s.Head.Index,
+			})
 		}
 		if file.Entry, err = namespace.Encode(w.Entry); err != nil {
 			return all, nil, err
@@ -95,7 +99,9 @@ const maxCommits = 30
 // changed after it was prepared.
 func isDirChanged(list []sdfs.WriterOutput, err error) bool {
 	var refused *namespace.Refusal
-	if !errors.As(err, &refused) || !slices.Contains([]error{namespace.ErrExists, namespace.ErrNotFound, namespace.ErrConflict}, refused.Reason) {
+	if !errors.As(err, &refused) || !slices.Contains([]error{
+		namespace.ErrExists, namespace.ErrNotFound, namespace.ErrConflict,
+	}, refused.Reason) {
 		return false
 	}
 	return slices.ContainsFunc(list, func(w sdfs.WriterOutput) bool {
@@ -109,7 +115,10 @@ func adoptBlocks(b *files.Backend, list []*api.WrittenFile) (all []sdfs.WriterOu
 	var ids []namespace.BlockID
 	disown = func() { b.ForgetAdopted(ids) }
 	for _, f := range list {
-		w := sdfs.WriterOutput{Position: f.GetPlace(), Placeholder: f.GetSpare(), Folder: sdfs.Folder{Name: f.GetFolder(), Mode: sdfs.Mode(f.GetMode())}}
+		w := sdfs.WriterOutput{
+			Position: f.GetPlace(), Placeholder: f.GetSpare(),
+			Folder: sdfs.Folder{Name: f.GetFolder(), Mode: sdfs.Mode(f.GetMode())},
+		}
 		if w.Entry, err = namespace.Decode(f.GetEntry()); err != nil {
 			return nil, disown, err
 		}
@@ -122,7 +131,9 @@ func adoptBlocks(b *files.Backend, list []*api.WrittenFile) (all []sdfs.WriterOu
 			if err != nil {
 				return nil, disown, err
 			}
-			b.AdoptBlock(files.WrittenBlock{Block: blk, Head: blocks.WriteHeader{Lease: m.GetLease(), Index: m.GetIndex()}, Holders: holders})
+			b.AdoptBlock(files.WrittenBlock{
+				Block: blk, Head: blocks.WriteHeader{Lease: m.GetLease(), Index: m.GetIndex()}, Holders: holders,
+			})
 			ids = append(ids, blk.ID)
 		}
 		all = append(all, w)

@@ -55,7 +55,8 @@ func TestBlocksOfAttempts(t *testing.T) {
 			log := &advancingLog{staticLog{states[from]}, states[from+1:]}
 			p := &part{worker: NewWorker(Config{Log: log}), job: jobOf[attempt], attempt: attempt}
 			if got := p.isCommitted(); got != want {
-				t.Errorf("attempt %d, whose part ends at entry %d: %v, not %v", attempt, states[from].Index(), got, want)
+				t.Errorf("attempt %d, whose part ends at entry %d: %v, not %v",
+					attempt, states[from].Index(), got, want)
 			}
 		}
 	}
@@ -70,7 +71,9 @@ func TestBlockOfUnknownHolder(t *testing.T) {
 	}
 	staged := files.EncodeStaged(namespace.Block{ID: namespace.BlockID{1}, Length: 1}, []state.Holder{nodeOf(1)})
 	staged.Holders[0].Node = []byte{1}
-	if list, _, err := adoptBlocks(nil, []*api.WrittenFile{{Entry: entry, Blocks: []*api.StagedBlock{{Staged: staged}}}}); err == nil {
+	if list, _, err := adoptBlocks(nil, []*api.WrittenFile{
+		{Entry: entry, Blocks: []*api.StagedBlock{{Staged: staged}}},
+	}); err == nil {
 		t.Error(list)
 	}
 }

@@ -75,7 +75,8 @@ func NextDriver(v DriverView) (DriverStep, bool) {
 		if d := at[st.Driver]; d != nil {
 			d.load++
 		}
-		if waits == nil && st.NeedsDriver() && (st.Driver == state.Holder{} && st.Retry <= v.Now || leaving[st.Driver.Node]) {
+		if waits == nil && st.NeedsDriver() &&
+			(st.Driver == state.Holder{} && st.Retry <= v.Now || leaving[st.Driver.Node]) {
 			waits = st
 		}
 	}

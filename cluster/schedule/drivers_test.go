@@ -53,7 +53,11 @@ func TestDrivers(t *testing.T) {
 	node := func(n byte, status state.NodeStatus) *state.Node {
 		return &state.Node{ID: state.ID{n}, Incarnation: 1, Status: status, Slots: 4, Joined: uint64(n)}
 	}
-	v := DriverView{Now: settled, Dead: map[state.ID]bool{}, Nodes: []*state.Node{node(1, state.Active), node(2, state.Active), node(3, state.Active), node(4, state.Pending)}}
+	v := DriverView{
+		Now: settled, Dead: map[state.ID]bool{}, Nodes: []*state.Node{
+			node(1, state.Active), node(2, state.Active), node(3, state.Active), node(4, state.Pending),
+		},
+	}
 	if _, ok := NextDriver(v); ok {
 		t.Error("there are no jobs")
 	}
@@ -111,7 +115,9 @@ func TestDrivers(t *testing.T) {
 func TestCordonedDriver(t *testing.T) {
 	v := DriverView{Now: 1 << 50, Cordoned: map[state.ID]bool{}, Stopping: map[state.ID]bool{}}
 	for n := range byte(3) {
-		v.Nodes = append(v.Nodes, &state.Node{ID: state.ID{n + 1}, Incarnation: 1, Status: state.Active, Slots: 2, Joined: uint64(n)})
+		v.Nodes = append(v.Nodes, &state.Node{
+			ID: state.ID{n + 1}, Incarnation: 1, Status: state.Active, Slots: 2, Joined: uint64(n),
+		})
 	}
 	for id := range uint64(3) {
 		v.Streams = append(v.Streams, &state.ContinuousJob{ID: id + 1, Wanted: state.Run})
@@ -128,7 +134,8 @@ func TestCordonedDriver(t *testing.T) {
 	at := func(n byte) state.Holder { return state.Holder{Node: state.ID{n}, Incarnation: 1} }
 	for gateway, want := range map[byte][]state.Holder{1: {at(1), at(2)}, 2: {at(2), at(3)}} {
 		epoch := &state.Job{ID: 9, Status: state.Queued, Width: 2, Gateway: at(gateway), EpochOf: 1}
-		if step, ok := Next(JobView{Nodes: v.Nodes, Cordoned: v.Cordoned, Jobs: []*state.Job{epoch}}); !ok || !slices.Equal(step.Slots, want) {
+		if step, ok := Next(JobView{Nodes: v.Nodes, Cordoned: v.Cordoned, Jobs: []*state.Job{epoch}}); !ok ||
+			!slices.Equal(step.Slots, want) {
 			t.Errorf("an epoch of server %d: %+v", gateway, step)
 		}
 	}
@@ -148,8 +155,14 @@ func TestCordonedDriver(t *testing.T) {
 // rebalancing does not move it back.
 func TestDriverAvoided(t *testing.T) {
 	first, second := state.Holder{Node: state.ID{1}, Incarnation: 1}, state.Holder{Node: state.ID{2}, Incarnation: 1}
-	nodes := []*state.Node{{ID: first.Node, Incarnation: 1, Status: state.Active, Slots: 1}, {ID: second.Node, Incarnation: 1, Status: state.Active, Slots: 1}}
-	failed := []*state.ContinuousJob{{ID: 1, Wanted: state.Run, Last: first}, {ID: 2, Wanted: state.Run, Last: first}, {ID: 3, Wanted: state.Pause}, {ID: 4, Wanted: state.Drain, Last: first}}
+	nodes := []*state.Node{
+		{ID: first.Node, Incarnation: 1, Status: state.Active, Slots: 1},
+		{ID: second.Node, Incarnation: 1, Status: state.Active, Slots: 1},
+	}
+	failed := []*state.ContinuousJob{
+		{ID: 1, Wanted: state.Run, Last: first}, {ID: 2, Wanted: state.Run, Last: first}, {ID: 3, Wanted: state.Pause},
+		{ID: 4, Wanted: state.Drain, Last: first},
+	}
 	v := DriverView{Now: 1 << 50, Nodes: nodes, Streams: slices.Clone(failed)}
 	settle(t, &v)
 	if loads(v) != "0 3 1" {
@@ -171,13 +184,19 @@ func TestDriverAvoided(t *testing.T) {
 func TestEpochSlots(t *testing.T) {
 	var nodes []*state.Node
 	for n := range byte(3) {
-		nodes = append(nodes, &state.Node{ID: state.ID{n + 1}, Incarnation: 1, Status: state.Active, Slots: 2, Joined: uint64(n)})
+		nodes = append(nodes, &state.Node{
+			ID: state.ID{n + 1}, Incarnation: 1, Status: state.Active, Slots: 2, Joined: uint64(n),
+		})
 	}
 	at := func(n byte) state.Holder { return state.Holder{Node: state.ID{n}, Incarnation: 1} }
-	full := &state.Job{ID: 1, Status: state.Running, Width: 6, Slots: []state.Holder{at(1), at(2), at(3), at(1), at(2), at(3)}}
+	full := &state.Job{
+		ID: 1, Status: state.Running, Width: 6, Slots: []state.Holder{at(1), at(2), at(3), at(1), at(2), at(3)},
+	}
 	waits := &state.Job{ID: 2, Status: state.Queued, Width: 6}
 	epoch := &state.Job{ID: 3, Status: state.Queued, Width: 1, Gateway: at(2), EpochOf: 9}
-	for width, want := range map[int][]state.Holder{1: {at(2)}, 3: {at(2), at(1), at(3)}, 50: {at(2), at(1), at(3), at(2), at(1), at(3)}} {
+	for width, want := range map[int][]state.Holder{
+		1: {at(2)}, 3: {at(2), at(1), at(3)}, 50: {at(2), at(1), at(3), at(2), at(1), at(3)},
+	} {
 		epoch.Width = width
 		step, ok := Next(JobView{Nodes: nodes, Jobs: []*state.Job{full, waits, epoch}})
 		if !ok || step.Job != 3 || !slices.Equal(step.Slots, want) {
@@ -185,7 +204,8 @@ func TestEpochSlots(t *testing.T) {
 		}
 	}
 	runs := &state.Job{ID: 3, Status: state.Running, Slots: full.Slots, EpochOf: 9}
-	if step, ok := Next(JobView{Nodes: nodes, Jobs: []*state.Job{waits, runs}}); !ok || step.Job != 2 || len(step.Slots) != 6 {
+	if step, ok := Next(JobView{Nodes: nodes, Jobs: []*state.Job{waits, runs}}); !ok || step.Job != 2 ||
+		len(step.Slots) != 6 {
 		t.Errorf("beside an epoch a query has %+v", step)
 	}
 }

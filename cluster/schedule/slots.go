@@ -96,7 +96,8 @@ func nextAttempt(v JobView) (JobStep, bool) {
 			}
 			continue
 		}
-		if next == nil || v.Low[next.ID] && !v.Low[j.ID] || v.Low[next.ID] == v.Low[j.ID] && slotsOf[j.User] < slotsOf[next.User] {
+		if next == nil || v.Low[next.ID] && !v.Low[j.ID] ||
+			v.Low[next.ID] == v.Low[j.ID] && slotsOf[j.User] < slotsOf[next.User] {
 			next = j
 		}
 	}
@@ -108,7 +109,8 @@ func nextAttempt(v JobView) (JobStep, bool) {
 	// or queued. Waiting for more would not help any of them.
 	most := min(next.Width, v.slotsLeft(next.User, slotsOf[next.User]))
 	need := min(most, max(1, all/under))
-	if countFree(free) < need && (slotsOf[next.User] == 0 || v.Now.UnixMicro()-next.Submitted >= maxWait.Microseconds()) {
+	if countFree(free) < need &&
+		(slotsOf[next.User] == 0 || v.Now.UnixMicro()-next.Submitted >= maxWait.Microseconds()) {
 		v.useOverflow = true
 		free, _ = v.freeSlots(next)
 		need = 1

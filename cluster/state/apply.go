@@ -32,7 +32,9 @@ type Result struct {
 // s, Apply returns s unchanged.
 func Apply(s *State, index uint64, e Entry) (*State, Result) {
 	if index <= s.index {
-		return s, Result{Err: &Refusal{Reason: ErrEntry, Detail: fmt.Sprintf("log index %d does not follow %d", index, s.index)}}
+		return s, Result{
+			Err: &Refusal{Reason: ErrEntry, Detail: fmt.Sprintf("log index %d does not follow %d", index, s.index)},
+		}
 	}
 	next := *s
 	next.index = index
@@ -139,10 +141,15 @@ func (s *State) applyNamed(e Entry) error {
 	switch e.Kind {
 	case Set:
 		if n, err := strconv.Atoi(e.Value); e.Name == ReplicasSetting && (err != nil || n < 1 || n > MaxReplicas) {
-			return &Refusal{Reason: ErrEntry, Name: e.Name, Detail: fmt.Sprintf("the number of replicas must be between 1 and %d", MaxReplicas)}
+			return &Refusal{
+				Reason: ErrEntry, Name: e.Name,
+				Detail: fmt.Sprintf("the number of replicas must be between 1 and %d", MaxReplicas),
+			}
 		}
 		if len(e.Value) > MaxValue || s.settings.Len() >= maxSettings {
-			return &Refusal{Reason: ErrEntry, Name: e.Name, Detail: "the value is too long, or there are too many settings"}
+			return &Refusal{
+				Reason: ErrEntry, Name: e.Name, Detail: "the value is too long, or there are too many settings",
+			}
 		}
 		if e.Value == "" {
 			s.settings = s.settings.Without([]byte(e.Name))
@@ -174,7 +181,10 @@ func (s *State) applyNamed(e Entry) error {
 // never need quoting.
 func CheckName(name string) error {
 	if !isPlainName(name, MaxName) {
-		return &Refusal{Reason: ErrEntry, Name: fmt.Sprintf("%.70s", name), Detail: fmt.Sprintf("a name must consist of 1 to %d letters, digits, '-', '_' or '.'", MaxName)}
+		return &Refusal{
+			Reason: ErrEntry, Name: fmt.Sprintf("%.70s", name),
+			Detail: fmt.Sprintf("a name must consist of 1 to %d letters, digits, '-', '_' or '.'", MaxName),
+		}
 	}
 	return nil
 }
@@ -190,7 +200,8 @@ func CheckZone(name string) error {
 func isPlainName(name string, maxLength int) bool {
 	ok := len(name) > 0 && len(name) <= maxLength
 	for _, c := range name {
-		ok = ok && (c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '_' || c == '.')
+		ok = ok &&
+			(c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '_' || c == '.')
 	}
 	return ok
 }

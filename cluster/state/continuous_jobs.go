@@ -59,11 +59,13 @@ const (
 	allStreamBytes = 32 << 20 // total for all jobs, since every snapshot includes them
 	keptEpochs     = 4        // finished epochs kept per job, for retried requests
 
-	minRetryDelay   = int64(time.Second / time.Microsecond)
-	maxRetryDelay   = int64(5 * time.Minute / time.Microsecond)
-	soonLost        = int64(time.Minute / time.Microsecond)
-	leaseTime       = int64(time.Minute / time.Microsecond) // after this, the leader reassigns slots to reflect membership changes
-	toleratedLosses = 2                                     // drivers that may be lost early before backoff starts, in case the job crashes its servers
+	minRetryDelay = int64(time.Second / time.Microsecond)
+	maxRetryDelay = int64(5 * time.Minute / time.Microsecond)
+	soonLost      = int64(time.Minute / time.Microsecond)
+	// after this, the leader reassigns slots to reflect membership changes
+	leaseTime = int64(time.Minute / time.Microsecond)
+	// drivers that may be lost early before backoff starts, in case the job crashes its servers
+	toleratedLosses = 2
 )
 
 // ContinuousJobFolder returns the directory in the store that holds a continuous job's files. The
@@ -173,7 +175,8 @@ func (s *State) applyContinuousJob(e Entry) error {
 			st.Failures = 0 // the job ran for at least as long as its last backoff
 		}
 		st.Failures++
-		st.Failed, st.Retry, st.Last, st.Reason = s.logTime, s.logTime+retryDelay(st.Failures), old.Driver, Truncate(e.Value)
+		st.Failed, st.Retry, st.Last, st.Reason = s.logTime, s.logTime+retryDelay(st.Failures), old.Driver,
+			Truncate(e.Value)
 		s.releaseDriver(&st, driverFailedReason)
 	}
 	s.putContinuousJob(&st)
@@ -191,7 +194,10 @@ func retryDelay(failures int) int64 {
 func (s *State) resolveAdmission(e Entry) (Entry, error) {
 	for other := range s.ContinuousJobs() {
 		if other.ID != e.Stream && other.Changed > e.Since && !other.wasCreatedBy(e) {
-			return e, &Refusal{Reason: ErrAttempt, Name: e.Spec.Name, Detail: "job " + other.Spec.Name + " has changed in the meantime: try again"}
+			return e, &Refusal{
+				Reason: ErrAttempt, Name: e.Spec.Name,
+				Detail: "job " + other.Spec.Name + " has changed in the meantime: try again",
+			}
 		}
 	}
 	if e.Kind = StreamReplace; e.Stream == 0 {
@@ -217,7 +223,9 @@ func (s *State) createContinuousJob(e Entry) error {
 	if err := s.admitSpec(e.Spec, nil); err != nil {
 		return err
 	}
-	s.putContinuousJob(&ContinuousJob{ID: s.index, Key: e.Key, Spec: e.Spec, Created: s.logTime, Wanted: Run, Changed: s.index})
+	s.putContinuousJob(&ContinuousJob{
+		ID: s.index, Key: e.Key, Spec: e.Spec, Created: s.logTime, Wanted: Run, Changed: s.index,
+	})
 	return nil
 }
 
@@ -244,7 +252,9 @@ func (s *State) admitSpec(spec ContinuousJobSpec, old *ContinuousJob) error {
 	case old == nil && s.streams.Len() >= maxStreams:
 		return refuse(ErrStreams, fmt.Sprintf("the limit is %d; drop a job that is no longer needed", maxStreams))
 	case bytes > allStreamBytes:
-		return refuse(ErrStreams, fmt.Sprintf("their definitions would exceed %d MB in total; drop a job that is no longer needed", allStreamBytes>>20))
+		return refuse(ErrStreams,
+			fmt.Sprintf("their definitions would exceed %d MB in total; drop a job that is no longer needed",
+				allStreamBytes>>20))
 	}
 	return nil
 }
@@ -276,7 +286,8 @@ func CheckContinuousJob(p ContinuousJobSpec) error {
 		}
 	}
 	if n := p.bytes(); n > MaxStreamBytes {
-		return refuse(fmt.Sprintf("the query and its parameters are %d KB, but the limit is %d KB; put long lists in a file and JOIN it", (n+1023)>>10, MaxStreamBytes>>10))
+		return refuse(fmt.Sprintf("the query and its parameters are %d KB, but the limit is %d KB; "+
+			"put long lists in a file and JOIN it", (n+1023)>>10, MaxStreamBytes>>10))
 	}
 	return nil
 }
@@ -284,7 +295,10 @@ func CheckContinuousJob(p ContinuousJobSpec) error {
 // CheckContinuousJobName returns an error unless name is a valid name for a continuous job.
 func CheckContinuousJobName(name string) error {
 	if !isPlainName(name, MaxStreamName) {
-		return &Refusal{Reason: ErrJobSpec, Name: fmt.Sprintf("%.140s", name), Detail: fmt.Sprintf("the name must consist of 1 to %d letters, digits, '-', '_' or '.'", MaxStreamName)}
+		return &Refusal{
+			Reason: ErrJobSpec, Name: fmt.Sprintf("%.140s", name),
+			Detail: fmt.Sprintf("the name must consist of 1 to %d letters, digits, '-', '_' or '.'", MaxStreamName),
+		}
 	}
 	return nil
 }
@@ -354,7 +368,8 @@ func (s *State) beginNextEpoch(previous *Job, key ID) {
 		return
 	}
 	j := &Job{
-		ID: s.index, Key: key, User: previous.User, Text: previous.Text, Width: previous.Width, Gateway: previous.Gateway, EpochOf: previous.EpochOf, Leased: previous.Leased,
+		ID: s.index, Key: key, User: previous.User, Text: previous.Text, Width: previous.Width,
+		Gateway: previous.Gateway, EpochOf: previous.EpochOf, Leased: previous.Leased,
 		Status: Running, Attempt: s.index, Attempts: 1, Slots: previous.Slots, Submitted: s.logTime, Began: s.logTime,
 	}
 	s.jobKeys = s.jobKeys.With(j.Key[:], j.ID)

@@ -20,7 +20,10 @@ type specItem struct {
 }
 
 func (p ContinuousJobSpec) item() specItem {
-	return specItem{Name: p.Name, User: p.User, Text: p.Text, Params: pairs(p.Params), Settings: pairs(p.Settings), Programs: p.Programs}
+	return specItem{
+		Name: p.Name, User: p.User, Text: p.Text, Params: pairs(p.Params), Settings: pairs(p.Settings),
+		Programs: p.Programs,
+	}
 }
 
 func pairs(m map[string]string) []string {
@@ -120,8 +123,10 @@ func (s *State) writeContinuousJobs(put func(item any)) {
 	put(streamsItem{Streams: s.streams.Len(), Epochs: len(epochs)})
 	for st := range s.ContinuousJobs() {
 		put(streamItem{
-			ID: st.ID, Key: st.Key, Spec: st.Spec.item(), Created: st.Created, Wanted: st.Wanted, Driver: encodeHolder(st.Driver), Term: st.Term, Since: st.Since,
-			Changed: st.Changed, Failures: st.Failures, Lost: st.Lost, Failed: st.Failed, Retry: st.Retry, Last: encodeHolder(st.Last), Reason: st.Reason,
+			ID: st.ID, Key: st.Key, Spec: st.Spec.item(), Created: st.Created, Wanted: st.Wanted,
+			Driver: encodeHolder(st.Driver), Term: st.Term, Since: st.Since,
+			Changed: st.Changed, Failures: st.Failures, Lost: st.Lost, Failed: st.Failed, Retry: st.Retry,
+			Last: encodeHolder(st.Last), Reason: st.Reason,
 		})
 	}
 	for _, item := range epochs {
@@ -146,12 +151,15 @@ func (s *State) restoreContinuousJobs(dec *cbor.Decoder) error {
 		if err := errors.Join(err, err2, err3, CheckContinuousJob(spec)); err != nil {
 			return err
 		}
-		if item.ID == 0 || item.ID > item.Changed || item.Term > item.Changed || item.Changed > s.index || item.Wanted < Run || item.Wanted > Drain || item.Failures < 0 || item.Lost < 0 {
+		if item.ID == 0 || item.ID > item.Changed || item.Term > item.Changed || item.Changed > s.index ||
+			item.Wanted < Run || item.Wanted > Drain || item.Failures < 0 || item.Lost < 0 {
 			return errors.New("inconsistent continuous job record")
 		}
 		s.putContinuousJob(&ContinuousJob{
-			ID: item.ID, Key: item.Key, Spec: spec, Created: item.Created, Wanted: item.Wanted, Driver: driver, Term: item.Term, Since: item.Since,
-			Changed: item.Changed, Failures: item.Failures, Lost: item.Lost, Failed: item.Failed, Retry: item.Retry, Last: last, Reason: item.Reason,
+			ID: item.ID, Key: item.Key, Spec: spec, Created: item.Created, Wanted: item.Wanted, Driver: driver,
+			Term: item.Term, Since: item.Since,
+			Changed: item.Changed, Failures: item.Failures, Lost: item.Lost, Failed: item.Failed, Retry: item.Retry,
+			Last: last, Reason: item.Reason,
 		})
 	}
 	for range h.Epochs {

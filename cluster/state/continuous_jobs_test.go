@@ -14,7 +14,9 @@ import (
 func streaming(t *testing.T) (c *cluster, job uint64) {
 	c = newCluster(t)
 	for n := byte(1); n <= 3; n++ {
-		c.do(Entry{Kind: Join, Node: id(n), Incarnation: 1, Name: fmt.Sprint("n", n), Addr: fmt.Sprint("h:", n), Slots: 8})
+		c.do(Entry{
+			Kind: Join, Node: id(n), Incarnation: 1, Name: fmt.Sprint("n", n), Addr: fmt.Sprint("h:", n), Slots: 8,
+		})
 		c.do(Entry{Kind: Ready, Node: id(n), Incarnation: 1})
 	}
 	c.create("hot", 7)
@@ -24,7 +26,11 @@ func streaming(t *testing.T) (c *cluster, job uint64) {
 }
 
 func (c *cluster) create(name string, key byte) error {
-	return c.do(Entry{Kind: StreamCreate, Key: id(key), Spec: ContinuousJobSpec{Name: name, User: "ann", Text: "FROM t FOLLOW", Params: map[string]string{"b": "2", "a": "1"}}}).Err
+	return c.do(Entry{
+		Kind: StreamCreate, Key: id(key), Spec: ContinuousJobSpec{
+			Name: name, User: "ann", Text: "FROM t FOLLOW", Params: map[string]string{"b": "2", "a": "1"},
+		},
+	}).Err
 }
 
 func (c *cluster) stream(job uint64) *ContinuousJob {
@@ -38,7 +44,9 @@ func (c *cluster) stream(job uint64) *ContinuousJob {
 
 func (c *cluster) drive(job uint64, server byte) {
 	c.t.Helper()
-	if res := c.do(Entry{Kind: StreamDrive, Stream: job, Attempt: c.stream(job).Changed, Servers: on(server)}); res.Err != nil {
+	if res := c.do(Entry{
+		Kind: StreamDrive, Stream: job, Attempt: c.stream(job).Changed, Servers: on(server),
+	}); res.Err != nil {
 		c.t.Fatal(res.Err)
 	}
 }
@@ -52,7 +60,8 @@ func (c *cluster) epoch(job uint64, key, server byte) error {
 // package continuousjobs.
 func TestStream(t *testing.T) {
 	c, job := streaming(t)
-	if st := c.stream(job); st.Driver != on(1)[0] || st.Term != c.index || st.Wanted != Run || st.Spec.Params["b"] != "2" {
+	if st := c.stream(job); st.Driver != on(1)[0] || st.Term != c.index || st.Wanted != Run ||
+		st.Spec.Params["b"] != "2" {
 		t.Errorf("%+v", st)
 	}
 	term := c.stream(job).Term
@@ -99,7 +108,9 @@ func TestStream(t *testing.T) {
 		t.Error("the loop that drained goes on")
 	}
 	c.drive(job, 3)
-	for _, name := range []string{ContinuousJobFolder(job) + "frontier", ContinuousJobFolder(job) + "state/1", "system/jobs/none", "out"} {
+	for _, name := range []string{
+		ContinuousJobFolder(job) + "frontier", ContinuousJobFolder(job) + "state/1", "system/jobs/none", "out",
+	} {
 		c.do(Entry{Kind: Files, Files: namespace.Entry{Kind: namespace.Create, Name: name}})
 	}
 	c.do(Entry{Kind: StreamWant, Stream: job, Wanted: Drain})
@@ -109,7 +120,8 @@ func TestStream(t *testing.T) {
 	if res := c.do(Entry{Kind: StreamEnd, Stream: job, Attempt: c.stream(job).Term}); res.Err != nil {
 		t.Error(res.Err)
 	}
-	if _, ok := c.s.ContinuousJob(job); ok || c.s.jobs.Len() != 0 || c.s.jobKeys.Len() != 0 || c.s.epochs.Len() != 0 || c.s.Files().Len() != 2 {
+	if _, ok := c.s.ContinuousJob(job); ok || c.s.jobs.Len() != 0 || c.s.jobKeys.Len() != 0 || c.s.epochs.Len() != 0 ||
+		c.s.Files().Len() != 2 {
 		t.Errorf("left: %d jobs, %d files", c.s.jobs.Len(), c.s.Files().Len())
 	}
 	if err := c.epoch(job, 22, 3); !errors.Is(err, ErrAttempt) {
@@ -122,7 +134,10 @@ func TestStream(t *testing.T) {
 func TestStreamAdmit(t *testing.T) {
 	c, hot := streaming(t)
 	admit := func(stream uint64, name string, key byte, since uint64) error {
-		e := Entry{Kind: StreamAdmit, Stream: stream, Key: id(key), Spec: ContinuousJobSpec{Name: name, Text: "FROM t FOLLOW"}, Since: since}
+		e := Entry{
+			Kind: StreamAdmit, Stream: stream, Key: id(key),
+			Spec: ContinuousJobSpec{Name: name, Text: "FROM t FOLLOW"}, Since: since,
+		}
 		data, err := Encode(e)
 		if err != nil {
 			t.Fatal(err)
@@ -152,7 +167,9 @@ func TestStreamAdmit(t *testing.T) {
 	if err := admit(hot, "hot", 13, c.index-1); err != nil {
 		t.Error("only the replaced job itself has changed since:", err)
 	}
-	if _, err := Encode(Entry{Kind: StreamAdmit, Key: id(1), Spec: ContinuousJobSpec{Name: "c", Text: "x"}}); err == nil {
+	if _, err := Encode(Entry{
+		Kind: StreamAdmit, Key: id(1), Spec: ContinuousJobSpec{Name: "c", Text: "x"},
+	}); err == nil {
 		t.Error("an entry that does not say with which jobs it was compared")
 	}
 }
@@ -170,7 +187,8 @@ func TestStreamFails(t *testing.T) {
 		}
 		now += ran * 1e6
 		c.do(Entry{Kind: StreamFail, Stream: job, Attempt: c.stream(job).Term, Value: "broken", Time: now})
-		if st := c.stream(job); st.Retry-now != want*1e6 || st.Driver != (Holder{}) || st.Reason != "broken" || st.Last != on(1)[0] {
+		if st := c.stream(job); st.Retry-now != want*1e6 || st.Driver != (Holder{}) || st.Reason != "broken" ||
+			st.Last != on(1)[0] {
 			t.Errorf("held back for %d s, not %d: %+v", (st.Retry-now)/1e6, want, st)
 		}
 		now = c.stream(job).Retry
@@ -224,7 +242,10 @@ func TestStreamEpochs(t *testing.T) {
 	c.submit(1, 1)
 	c.do(Entry{Kind: JobEnd, Job: c.index, Outcome: Done})
 	for n := range 2 * maxEndedJobs {
-		if res := c.do(Entry{Kind: JobSubmit, Key: ID{0: 2, 14: byte(n >> 8), 15: byte(n)}, Width: 1, Servers: on(1), Stream: job, Time: int64(n) * endedJobSpan}); res.Err != nil {
+		if res := c.do(Entry{
+			Kind: JobSubmit, Key: ID{0: 2, 14: byte(n >> 8), 15: byte(n)}, Width: 1, Servers: on(1), Stream: job,
+			Time: int64(n) * endedJobSpan,
+		}); res.Err != nil {
 			t.Fatal(res.Err)
 		}
 		c.do(Entry{Kind: JobEnd, Job: c.index, Outcome: Done})
@@ -239,10 +260,13 @@ func TestStreamEpochs(t *testing.T) {
 func TestStreamBounds(t *testing.T) {
 	c := newCluster(t)
 	text := func(name string, bytes int) error {
-		return c.do(Entry{Kind: StreamCreate, Key: id(1), Spec: ContinuousJobSpec{Name: name, Text: strings.Repeat("x", bytes)}}).Err
+		return c.do(Entry{
+			Kind: StreamCreate, Key: id(1), Spec: ContinuousJobSpec{Name: name, Text: strings.Repeat("x", bytes)},
+		}).Err
 	}
 	for name, want := range map[string]error{
-		"": ErrJobSpec, strings.Repeat("n", MaxStreamName): nil, strings.Repeat("n", MaxStreamName+1): ErrJobSpec, "a b": ErrJobSpec, "ä": ErrJobSpec, "A-b_c.9": nil,
+		"": ErrJobSpec, strings.Repeat("n", MaxStreamName): nil, strings.Repeat("n", MaxStreamName+1): ErrJobSpec,
+		"a b": ErrJobSpec, "ä": ErrJobSpec, "A-b_c.9": nil,
 	} {
 		if err := text(name, 1); !errors.Is(err, want) {
 			t.Errorf("%q: %v", name, err)
@@ -313,7 +337,8 @@ func TestStreamSnapshot(t *testing.T) {
 	end := Entry{Kind: JobEnd, Job: c.job(23).ID, Outcome: Done}
 	one, _ := Apply(c.s, c.index+1, end)
 	two, _ := Apply(back, c.index+1, end)
-	if !bytes.Equal(format(one), format(two)) || one.jobsOver.Len() != two.jobsOver.Len() || one.jobsOpen.Len() != two.jobsOpen.Len() {
+	if !bytes.Equal(format(one), format(two)) || one.jobsOver.Len() != two.jobsOver.Len() ||
+		one.jobsOpen.Len() != two.jobsOpen.Len() {
 		t.Error("what was restored goes on differently")
 	}
 	for cut := range len(data) {
@@ -348,7 +373,8 @@ func TestNextEpoch(t *testing.T) {
 	}
 	c.want(20, Done, 0, "")
 	c.want(21, Running, 2, "")
-	if j := c.job(21); j.ID != c.index || j.Attempt != c.index || j.EpochOf != job || j.Gateway != on(1)[0] || j.Attempt == first {
+	if j := c.job(21); j.ID != c.index || j.Attempt != c.index || j.EpochOf != job || j.Gateway != on(1)[0] ||
+		j.Attempt == first {
 		t.Errorf("%+v", j)
 	}
 	var b bytes.Buffer
@@ -391,19 +417,24 @@ func TestNextEpoch(t *testing.T) {
 // driver.
 func TestStreamReplaced(t *testing.T) {
 	c, job := streaming(t)
-	c.do(Entry{Kind: Files, Files: namespace.Entry{Kind: namespace.Create, Name: ContinuousJobFolder(job) + "frontier"}})
+	c.do(Entry{
+		Kind: Files, Files: namespace.Entry{Kind: namespace.Create, Name: ContinuousJobFolder(job) + "frontier"},
+	})
 	c.do(Entry{Kind: StreamFail, Stream: job, Attempt: c.stream(job).Term, Value: "no"})
 	c.drive(job, 1)
 	if err := c.epoch(job, 20, 1); err != nil {
 		t.Fatal(err)
 	}
-	e := Entry{Kind: StreamReplace, Stream: job, Spec: ContinuousJobSpec{Name: "hot", User: "ben", Text: "FROM u FOLLOW"}}
+	e := Entry{
+		Kind: StreamReplace, Stream: job, Spec: ContinuousJobSpec{Name: "hot", User: "ben", Text: "FROM u FOLLOW"},
+	}
 	if res := c.do(e); res.Err != nil {
 		t.Fatal(res.Err)
 	}
 	c.want(20, Cancelled, 0, "its job has another text")
 	st := c.stream(job)
-	if st.Spec.Text != "FROM u FOLLOW" || st.Spec.User != "ben" || st.Spec.Params != nil || st.Driver != (Holder{}) || st.Failures != 0 || st.Retry != 0 || st.Wanted != Run {
+	if st.Spec.Text != "FROM u FOLLOW" || st.Spec.User != "ben" || st.Spec.Params != nil || st.Driver != (Holder{}) ||
+		st.Failures != 0 || st.Retry != 0 || st.Wanted != Run {
 		t.Errorf("%+v", st)
 	}
 	if _, ok := c.s.Files().Get(ContinuousJobFolder(job) + "frontier"); !ok {

@@ -85,18 +85,23 @@ type Entry struct {
 	Held  BlockHolders    // holders of the blocks; in a batch, the default node list for its entries
 	Batch []Entry         // entries of kind Files
 
-	Key     ID       // JobSubmit: the job's key; JobCommit of an epoch: the next epoch's key, if any
-	Job     uint64   // job ID, for JobAttempt to JobCommit
-	Attempt uint64   // JobFail to JobCommit: the attempt (0 in JobEnd matches any). StreamDrive: the expected ContinuousJob.Changed. StreamFail, StreamEnd: ContinuousJob.Term.
-	Servers []Holder // JobSubmit: the gateway. JobEnd: the only gateway that may end the job. JobAttempt: the slots. JobFail: the servers that caused the failure.
-	Width   int      // used by JobSubmit
-	Rows    int64    // used by JobEnd and JobCommit
+	Key ID     // JobSubmit: the job's key; JobCommit of an epoch: the next epoch's key, if any
+	Job uint64 // job ID, for JobAttempt to JobCommit
+	// JobFail to JobCommit: the attempt (0 in JobEnd matches any). StreamDrive: the expected
+	// ContinuousJob.Changed. StreamFail, StreamEnd: ContinuousJob.Term.
+	Attempt uint64
+	// JobSubmit: the gateway. JobEnd: the only gateway that may end the job. JobAttempt: the slots.
+	// JobFail: the servers that caused the failure.
+	Servers []Holder
+	Width   int   // used by JobSubmit
+	Rows    int64 // used by JobEnd and JobCommit
 	Outcome JobStatus
 	Slots   int    // Join: the node's number of slots
 	Full    bool   // Room: the disk is full
 	Zone    string // Zone: the node's zone, or "" for none
 
-	Stream uint64            // StreamWant to StreamReplace: the continuous job; JobSubmit of an epoch: its continuous job
+	// StreamWant to StreamReplace: the continuous job; JobSubmit of an epoch: its continuous job
+	Stream uint64
 	Wanted WantedJobState    // used by StreamWant
 	Spec   ContinuousJobSpec // used by StreamCreate (with Key), StreamReplace and StreamAdmit
 	Since  uint64            // StreamAdmit: index of the state that was checked for conflicts
@@ -170,7 +175,8 @@ func encodeEntry(e Entry) (encodedEntry, error) {
 	w := encodedEntry{
 		Kind: e.Kind, Time: e.Time, Client: e.Client, Seq: e.Seq, Incarnation: e.Incarnation,
 		Name: e.Name, Addr: e.Addr, Gossip: e.Gossip, HTTP: e.HTTP, Value: e.Value,
-		Job: e.Job, Attempt: e.Attempt, Width: e.Width, Rows: e.Rows, Outcome: e.Outcome, Slots: e.Slots, Stream: e.Stream, Wanted: e.Wanted,
+		Job: e.Job, Attempt: e.Attempt, Width: e.Width, Rows: e.Rows, Outcome: e.Outcome, Slots: e.Slots,
+		Stream: e.Stream, Wanted: e.Wanted,
 	}
 	if !e.Key.IsZero() {
 		w.Key = e.Key[:]
@@ -234,7 +240,8 @@ func encodeEntry(e Entry) (encodedEntry, error) {
 // order of fields. Its allocations are proportional to len(data).
 func Decode(data []byte) (Entry, error) {
 	if len(data) == 0 || data[0] != version {
-		return Entry{}, fmt.Errorf("%w: the format version is not %d, so a newer version of rainsql wrote it", ErrEntry, version)
+		return Entry{}, fmt.Errorf("%w: the format version is not %d, so a newer version of rainsql wrote it",
+			ErrEntry, version)
 	}
 	var w encodedEntry
 	if err := strictcbor.Dec.Unmarshal(data[1:], &w); err != nil {
@@ -248,9 +255,12 @@ func decodeEntry(w encodedEntry, holders []byte) (Entry, error) {
 	e := Entry{
 		Kind: w.Kind, Time: w.Time, Client: w.Client, Seq: w.Seq, Incarnation: w.Incarnation,
 		Name: w.Name, Addr: w.Addr, Gossip: w.Gossip, HTTP: w.HTTP, Value: w.Value,
-		Job: w.Job, Attempt: w.Attempt, Width: w.Width, Rows: w.Rows, Outcome: w.Outcome, Slots: w.Slots, Stream: w.Stream, Wanted: w.Wanted,
+		Job: w.Job, Attempt: w.Attempt, Width: w.Width, Rows: w.Rows, Outcome: w.Outcome, Slots: w.Slots,
+		Stream: w.Stream, Wanted: w.Wanted,
 	}
-	for _, part := range []struct{ to, from []byte }{{e.Cluster[:], w.Cluster}, {e.Node[:], w.Node}, {e.Hash[:], w.Hash}, {e.Key[:], w.Key}} {
+	for _, part := range []struct{ to, from []byte }{
+		{e.Cluster[:], w.Cluster}, {e.Node[:], w.Node}, {e.Hash[:], w.Hash}, {e.Key[:], w.Key},
+	} {
 		if len(part.from) != 0 && copy(part.to, part.from) != len(part.from) {
 			return Entry{}, fmt.Errorf("%w: an ID is too long", ErrEntry)
 		}

@@ -13,7 +13,8 @@ import (
 var (
 	ErrNoNode   = errkind.NotFound.New("no such node in the cluster")
 	ErrNameUsed = errors.New("another node has this name")
-	ErrEvicted  = errors.New("the node was permanently removed from the cluster; use a new data directory to join as a new node")
+	ErrEvicted  = errors.New("the node was permanently removed from the cluster; use a new data directory to join " +
+		"as a new node")
 	ErrOutdated = errors.New("the node has since been restarted")
 	ErrStatus   = errkind.Conflict.New("not allowed in the node's current state")
 	ErrCluster  = errors.New("the node belongs to another cluster")
@@ -32,7 +33,10 @@ var (
 
 // reasons lists the reasons by their code in snapshots and on the wire. Code 0 means success.
 // Package namespace records the reasons for its own entries separately.
-var reasons = []error{nil, ErrEntry, ErrStale, ErrNoNode, ErrNameUsed, ErrEvicted, ErrOutdated, ErrStatus, ErrCluster, ErrNoToken, ErrToken, ErrNoJob, ErrJobOver, ErrAttempt, ErrJobs, ErrJobName, ErrStreams, ErrJobSpec}
+var reasons = []error{
+	nil, ErrEntry, ErrStale, ErrNoNode, ErrNameUsed, ErrEvicted, ErrOutdated, ErrStatus, ErrCluster, ErrNoToken,
+	ErrToken, ErrNoJob, ErrJobOver, ErrAttempt, ErrJobs, ErrJobName, ErrStreams, ErrJobSpec,
+}
 
 // Refusal is the error for an entry that the cluster state or its namespace rejected. Use errors.Is
 // to test its reason.

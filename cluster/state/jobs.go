@@ -151,7 +151,8 @@ func (s *State) applyJob(e Entry) error {
 		files := e.Files
 		files.Time = s.logTime
 		var res []namespace.Result
-		s.files, res = namespace.ApplyAll(s.files, s.index, []namespace.Entry{files}, func(int) error { return s.checkHolders(e) })
+		s.files, res = namespace.ApplyAll(s.files, s.index, []namespace.Entry{files},
+			func(int) error { return s.checkHolders(e) })
 		if res[0].Err != nil {
 			return res[0].Err
 		}
@@ -216,8 +217,9 @@ func (s *State) submitJob(e Entry) error {
 		return refuse(ErrJobs, "")
 	}
 	j := &Job{
-		ID: s.index, Key: e.Key, User: e.Name, Text: Truncate(e.Value), Width: min(e.Width, MaxSlots), Gateway: e.Servers[0],
-		Status: Queued, Submitted: s.logTime, EpochOf: e.Stream,
+		ID: s.index, Key: e.Key, User: e.Name, Text: Truncate(e.Value), Width: min(e.Width, MaxSlots),
+		Gateway: e.Servers[0],
+		Status:  Queued, Submitted: s.logTime, EpochOf: e.Stream,
 	}
 	s.jobKeys = s.jobKeys.With(j.Key[:], j.ID)
 	s.putJob(j)

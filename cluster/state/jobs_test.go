@@ -182,7 +182,9 @@ func TestJobCommit(t *testing.T) {
 func TestJobAvoids(t *testing.T) {
 	c := newCluster(t)
 	for n := byte(1); n <= 3; n++ {
-		c.do(Entry{Kind: Join, Node: id(n), Incarnation: 1, Name: fmt.Sprint("n", n), Addr: fmt.Sprint("h:", n), Slots: 8})
+		c.do(Entry{
+			Kind: Join, Node: id(n), Incarnation: 1, Name: fmt.Sprint("n", n), Addr: fmt.Sprint("h:", n), Slots: 8,
+		})
 		c.do(Entry{Kind: Ready, Node: id(n), Incarnation: 1})
 	}
 	c.submit(1, 1)
@@ -196,7 +198,9 @@ func TestJobAvoids(t *testing.T) {
 		{1, 3, on(1)}, // otherwise no server would remain
 		{2, 3 + failedSpan, on(2)},
 	} {
-		c.do(Entry{Kind: JobFail, Job: c.job(1).ID, Attempt: c.attempt(1, 1, 2, 3), Servers: on(step.by), Time: step.at})
+		c.do(Entry{
+			Kind: JobFail, Job: c.job(1).ID, Attempt: c.attempt(1, 1, 2, 3), Servers: on(step.by), Time: step.at,
+		})
 		if j := c.job(1); fmt.Sprint(j.Avoid) != fmt.Sprint(step.avoid) {
 			t.Errorf("after a failure by %d at %d it avoids %v, not %v", step.by, step.at, j.Avoid, step.avoid)
 		}
@@ -208,7 +212,10 @@ func TestJobAvoids(t *testing.T) {
 func TestJobsForgotten(t *testing.T) {
 	c := newCluster(t)
 	submit := func(n int) Result {
-		return c.do(Entry{Kind: JobSubmit, Key: ID{0: 1, 14: byte(n >> 8), 15: byte(n)}, Width: 1, Servers: on(1), Time: int64(n) * endedJobSpan})
+		return c.do(Entry{
+			Kind: JobSubmit, Key: ID{0: 1, 14: byte(n >> 8), 15: byte(n)}, Width: 1, Servers: on(1),
+			Time: int64(n) * endedJobSpan,
+		})
 	}
 	submit(0)
 	for n := 1; n <= maxEndedJobs+5; n++ {
@@ -240,7 +247,10 @@ func TestJobsKept(t *testing.T) {
 	c := newCluster(t)
 	count := func(from, to int, each int64) (n int) {
 		for i := from; i < to; i++ {
-			c.do(Entry{Kind: JobSubmit, Key: ID{0: 2, 13: byte(i >> 16), 14: byte(i >> 8), 15: byte(i)}, Width: 1, Servers: on(1), Time: c.s.logTime + each})
+			c.do(Entry{
+				Kind: JobSubmit, Key: ID{0: 2, 13: byte(i >> 16), 14: byte(i >> 8), 15: byte(i)}, Width: 1,
+				Servers: on(1), Time: c.s.logTime + each,
+			})
 			c.do(Entry{Kind: JobEnd, Job: c.index, Outcome: Done})
 		}
 		for range c.s.Jobs() {
@@ -272,7 +282,8 @@ func TestJobsForgottenByEnd(t *testing.T) {
 	for n := range maxEndedJobs {
 		end(n + 1)
 	}
-	c.do(Entry{Kind: JobEnd, Job: c.job(1).ID, Outcome: Cancelled, Value: "not wanted"}) // same log time as the previous job
+	// same log time as the previous job
+	c.do(Entry{Kind: JobEnd, Job: c.job(1).ID, Outcome: Cancelled, Value: "not wanted"})
 	c.want(1, Cancelled, 0, "not wanted")
 	c.submit(1, 2)
 	c.want(1, Cancelled, 0, "not wanted")

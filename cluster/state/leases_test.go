@@ -15,9 +15,11 @@ func TestLeasesOfServers(t *testing.T) {
 		then Entry
 		want []uint64
 	}{
-		"held dead":           {Entry{Kind: MarkDown, Node: id(1), Incarnation: 4}, []uint64{7, 21, 22}},
-		"starts anew":         {Entry{Kind: Join, Node: id(1), Incarnation: 5, Name: "n1", Addr: "h:1"}, []uint64{7, 21, 22}},
-		"moves":               {Entry{Kind: Join, Node: id(1), Incarnation: 4, Name: "n1", Addr: "h:2"}, []uint64{7, 11, 12, 21, 22}},
+		"held dead": {Entry{Kind: MarkDown, Node: id(1), Incarnation: 4}, []uint64{7, 21, 22}},
+		"starts anew": {Entry{Kind: Join, Node: id(1), Incarnation: 5, Name: "n1", Addr: "h:1"},
+			[]uint64{7, 21, 22}},
+		"moves": {Entry{Kind: Join, Node: id(1), Incarnation: 4, Name: "n1", Addr: "h:2"},
+			[]uint64{7, 11, 12, 21, 22}},
 		"leaves":              {Entry{Kind: Leave, Node: id(1)}, []uint64{7, 11, 12, 21, 22}},
 		"an earlier one dies": {Entry{Kind: MarkDown, Node: id(1), Incarnation: 3}, []uint64{7, 11, 12, 21, 22}},
 		"another is ready":    {Entry{Kind: Ready, Node: id(2), Incarnation: 1}, []uint64{7, 11, 12, 21, 22}},
@@ -30,7 +32,10 @@ func TestLeasesOfServers(t *testing.T) {
 			}
 			open := func(lease uint64, node ID, incarnation uint64) {
 				t.Helper()
-				e := Entry{Kind: Files, Node: node, Incarnation: incarnation, Files: namespace.Entry{Kind: namespace.LeaseOpen, Lease: lease, Until: 1000}}
+				e := Entry{
+					Kind: Files, Node: node, Incarnation: incarnation,
+					Files: namespace.Entry{Kind: namespace.LeaseOpen, Lease: lease, Until: 1000},
+				}
 				if res := c.do(e); res.Err != nil {
 					t.Fatal(res.Err)
 				}

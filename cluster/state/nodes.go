@@ -105,7 +105,8 @@ func (s *State) join(e Entry, old *Node, known bool) error {
 	case s.cluster.IsZero():
 		return refuse(ErrStatus, "the cluster has no ID yet")
 	case !e.Cluster.IsZero() && e.Cluster != s.cluster:
-		return refuse(ErrCluster, fmt.Sprintf("its data directory belongs to cluster %s, but this is cluster %s", e.Cluster.Short(), s.cluster.Short()))
+		return refuse(ErrCluster, fmt.Sprintf("its data directory belongs to cluster %s, but this is cluster %s",
+			e.Cluster.Short(), s.cluster.Short()))
 	case known && old.Status == Evicted:
 		return refuse(ErrEvicted, "")
 	case known && e.Incarnation < old.Incarnation:
@@ -113,7 +114,9 @@ func (s *State) join(e Entry, old *Node, known bool) error {
 	}
 	for other := range s.nodesNamed(e.Name) {
 		if other.ID != e.Node && other.Status != Down && other.Status != Evicted {
-			return refuse(ErrNameUsed, fmt.Sprintf("the name is used by the %s node %s; choose another name, or remove that node first", other.Status, other.ID.Short()))
+			return refuse(ErrNameUsed,
+				fmt.Sprintf("the name is used by the %s node %s; choose another name, or remove that node first",
+					other.Status, other.ID.Short()))
 		}
 	}
 	n := Node{ID: e.Node, Status: Pending, Joined: s.index, Since: s.logTime}
@@ -126,7 +129,8 @@ func (s *State) join(e Entry, old *Node, known bool) error {
 	if e.Incarnation > n.Incarnation {
 		n.Drained = false // the new incarnation must verify the handoff again
 	}
-	n.Name, n.Incarnation, n.Addr, n.Gossip, n.HTTP, n.Slots = e.Name, e.Incarnation, e.Addr, e.Gossip, e.HTTP, max(0, min(e.Slots, maxNodeSlots))
+	n.Name, n.Incarnation, n.Addr, n.Gossip, n.HTTP, n.Slots = e.Name, e.Incarnation, e.Addr, e.Gossip, e.HTTP,
+		max(0, min(e.Slots, maxNodeSlots))
 	s.putNode(old, &n)
 	return nil
 }

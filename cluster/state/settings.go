@@ -65,9 +65,14 @@ type SettingInfo struct {
 // SettingInfos returns the settings that users may change, sorted by name.
 func SettingInfos() []SettingInfo {
 	return []SettingInfo{
-		{LogLevelSetting, "", "minimum log level for all nodes: debug, info, warn or error; by default each node uses its --log-level", checkLevel},
-		{ReplicasSetting, strconv.Itoa(DefaultReplicas), fmt.Sprintf("number of replicas of each block, 1 to %d", MaxReplicas), checkReplicas},
-		{UserSlotsSetting, "", "maximum slots for one user's queries, such as 8, or 8,ann=16,read=4 with limits for users and roles; unlimited by default", checkUserSlots},
+		{LogLevelSetting, "", "minimum log level for all nodes: debug, info, warn or error; " +
+			"by default each node uses its --log-level", checkLevel},
+		{ReplicasSetting, strconv.Itoa(DefaultReplicas), fmt.Sprintf("number of replicas of each block, 1 to %d",
+			MaxReplicas), checkReplicas},
+		{
+			UserSlotsSetting, "", "maximum slots for one user's queries, such as 8, or 8,ann=16,read=4 with limits " +
+				"for users and roles; unlimited by default", checkUserSlots,
+		},
 	}
 }
 

@@ -136,7 +136,8 @@ func (s *State) Snapshot(w io.Writer) error {
 	}
 	err := enc.Encode(headerItem{
 		Format: format, Index: s.index, LogTime: s.logTime, Cluster: s.cluster, Epoch: s.epoch,
-		Sweep: s.retries.NextSweep(), Nodes: s.nodes.Len(), Tokens: s.tokens.Len(), Settings: s.settings.Len(), Clients: s.retries.Len(),
+		Sweep: s.retries.NextSweep(), Nodes: s.nodes.Len(), Tokens: s.tokens.Len(), Settings: s.settings.Len(),
+		Clients: s.retries.Len(),
 	})
 	put := func(item any) {
 		if err == nil {
@@ -145,8 +146,9 @@ func (s *State) Snapshot(w io.Writer) error {
 	}
 	for n := range s.Nodes() {
 		put(nodeItem{
-			ID: n.ID, Name: n.Name, Status: n.Status, Leaves: n.AskedToLeave, Drained: n.Drained, Ring: n.OnRing, Incarnation: n.Incarnation,
-			Addr: n.Addr, Gossip: n.Gossip, HTTP: n.HTTP, Joined: n.Joined, Since: n.Since,
+			ID: n.ID, Name: n.Name, Status: n.Status, Leaves: n.AskedToLeave, Drained: n.Drained, Ring: n.OnRing,
+			Incarnation: n.Incarnation,
+			Addr:        n.Addr, Gossip: n.Gossip, HTTP: n.HTTP, Joined: n.Joined, Since: n.Since,
 		})
 	}
 	for t := range s.Tokens() {
@@ -188,7 +190,8 @@ func (s *State) writeJobs(put func(item any)) {
 	}
 	for j := range s.Jobs() {
 		put(jobItem{
-			ID: j.ID, Key: j.Key, User: j.User, Text: j.Text, Width: j.Width, Gateway: encodeHolders(j.Gateway), Status: j.Status, Attempt: j.Attempt,
+			ID: j.ID, Key: j.Key, User: j.User, Text: j.Text, Width: j.Width, Gateway: encodeHolders(j.Gateway),
+			Status: j.Status, Attempt: j.Attempt,
 			Attempts: j.Attempts, Slots: encodeHolders(j.Slots...), Failed: j.Failed, Avoid: encodeHolders(j.Avoid...),
 			Submitted: j.Submitted, Began: j.Began, Ended: j.Ended, Reason: j.Reason, Rows: j.Rows,
 		})
@@ -220,7 +223,8 @@ func restore(dec *cbor.Decoder) (*State, error) {
 		return nil, err
 	}
 	if h.Format < 1 || h.Format > snapshotFormat {
-		return nil, fmt.Errorf("unsupported format %d: this version of rainsql reads formats 1 to %d", h.Format, snapshotFormat)
+		return nil, fmt.Errorf("unsupported format %d: this version of rainsql reads formats 1 to %d",
+			h.Format, snapshotFormat)
 	}
 	s := New()
 	s.index, s.changed, s.logTime, s.cluster, s.epoch = h.Index, h.Index, h.LogTime, h.Cluster, h.Epoch
@@ -236,8 +240,9 @@ func restore(dec *cbor.Decoder) (*State, error) {
 			return nil, errors.New("inconsistent node record")
 		}
 		s.nodes = s.nodes.With(n.ID[:], &Node{
-			ID: n.ID, Name: n.Name, Status: n.Status, AskedToLeave: n.Leaves, Drained: n.Drained, OnRing: n.Ring, Incarnation: n.Incarnation,
-			Addr: n.Addr, Gossip: n.Gossip, HTTP: n.HTTP, Joined: n.Joined, Since: n.Since,
+			ID: n.ID, Name: n.Name, Status: n.Status, AskedToLeave: n.Leaves, Drained: n.Drained, OnRing: n.Ring,
+			Incarnation: n.Incarnation,
+			Addr:        n.Addr, Gossip: n.Gossip, HTTP: n.HTTP, Joined: n.Joined, Since: n.Since,
 		})
 		s.names = s.names.With(nameKey(n.Name, n.ID), n.ID)
 	}
@@ -256,7 +261,8 @@ func restore(dec *cbor.Decoder) (*State, error) {
 		s.settings = s.settings.With([]byte(v.Name), v.Value)
 	}
 	var err error
-	s.retries, err = dedup.RestoreTable(h.Sweep, h.Clients, uint8(len(reasons)), func(item *dedup.ClientItem) error { return dec.Decode(item) })
+	s.retries, err = dedup.RestoreTable(h.Sweep, h.Clients, uint8(len(reasons)),
+		func(item *dedup.ClientItem) error { return dec.Decode(item) })
 	if err == nil && h.Format > 1 {
 		err = s.restoreJobs(dec)
 	}
@@ -335,8 +341,10 @@ func (s *State) restoreJobs(dec *cbor.Decoder) error {
 			return err
 		}
 		j := &Job{
-			ID: item.ID, Key: item.Key, User: item.User, Text: item.Text, Width: item.Width, Status: item.Status, Attempt: item.Attempt, Attempts: item.Attempts,
-			Failed: item.Failed, Submitted: item.Submitted, Began: item.Began, Ended: item.Ended, Reason: item.Reason, Rows: item.Rows,
+			ID: item.ID, Key: item.Key, User: item.User, Text: item.Text, Width: item.Width, Status: item.Status,
+			Attempt: item.Attempt, Attempts: item.Attempts,
+			Failed: item.Failed, Submitted: item.Submitted, Began: item.Began, Ended: item.Ended, Reason: item.Reason,
+			Rows: item.Rows,
 		}
 		gateway, err := decodeHolders(item.Gateway, nil)
 		slots, err2 := decodeHolders(item.Slots, nil)
@@ -344,7 +352,8 @@ func (s *State) restoreJobs(dec *cbor.Decoder) error {
 		if err := errors.Join(err, err2, err3); err != nil {
 			return err
 		}
-		if j.ID == 0 || j.ID > s.index || j.Attempt > s.index || j.Key.IsZero() || j.Status < Queued || j.Status > Cancelled || len(gateway.Nodes) != 1 || len(slots.Nodes) > MaxSlots {
+		if j.ID == 0 || j.ID > s.index || j.Attempt > s.index || j.Key.IsZero() || j.Status < Queued ||
+			j.Status > Cancelled || len(gateway.Nodes) != 1 || len(slots.Nodes) > MaxSlots {
 			return errors.New("inconsistent job record")
 		}
 		j.Gateway, j.Slots, j.Avoid = gateway.Nodes[0], slots.Nodes, avoid.Nodes

@@ -171,7 +171,8 @@ func (s *State) SameMembers(other *State) bool {
 // WithMembers returns a copy of s with the nodes and settings of another state.
 func (s *State) WithMembers(of *State) *State {
 	next := *s
-	next.cluster, next.epoch, next.nodes, next.names, next.settings = of.cluster, of.epoch, of.nodes, of.names, of.settings
+	next.cluster, next.epoch, next.nodes, next.names, next.settings = of.cluster, of.epoch, of.nodes,
+		of.names, of.settings
 	return &next
 }
 

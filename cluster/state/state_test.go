@@ -45,7 +45,9 @@ func (c *cluster) do(e Entry) Result {
 }
 
 func (c *cluster) join(n byte, incarnation uint64) Result {
-	return c.do(Entry{Kind: Join, Node: id(n), Incarnation: incarnation, Name: fmt.Sprint("n", n), Addr: "h:1", Gossip: "h:2"})
+	return c.do(Entry{
+		Kind: Join, Node: id(n), Incarnation: incarnation, Name: fmt.Sprint("n", n), Addr: "h:1", Gossip: "h:2",
+	})
 }
 
 // TestNodes checks the status transitions described in docs/CLUSTER.md, and their effect on the
@@ -66,17 +68,24 @@ func TestNodes(t *testing.T) {
 		{"was not dead", []Entry{{Kind: Ready}, {Kind: MarkDown}, {Kind: MarkUp}}, Active, true, nil},
 		{"was not dead, and not ready", []Entry{{Kind: MarkDown}, {Kind: MarkUp}}, Pending, false, nil},
 		{"starts anew", []Entry{{Kind: Ready}, {Kind: Join, Incarnation: 2}}, Pending, true, nil},
-		{"is ready again", []Entry{{Kind: Ready}, {Kind: Join, Incarnation: 2}, {Kind: Ready, Incarnation: 2}}, Active, true, nil},
-		{"news of the start before", []Entry{{Kind: Ready}, {Kind: Join, Incarnation: 2}, {Kind: MarkDown}}, Pending, true, ErrOutdated},
+		{"is ready again", []Entry{{Kind: Ready}, {Kind: Join, Incarnation: 2}, {Kind: Ready, Incarnation: 2}},
+			Active, true, nil},
+		{"news of the start before", []Entry{{Kind: Ready}, {Kind: Join, Incarnation: 2}, {Kind: MarkDown}}, Pending,
+			true, ErrOutdated},
 		{"an old start comes late", []Entry{{Kind: Join, Incarnation: 2}, {Kind: Join}}, Pending, false, ErrOutdated},
 		{"leaves", []Entry{{Kind: Ready}, {Kind: Leave}}, Leaving, true, nil},
 		{"has left", []Entry{{Kind: Ready}, {Kind: Leave}, {Kind: Evict}}, Evicted, false, nil},
 		{"dies while it leaves", []Entry{{Kind: Ready}, {Kind: Leave}, {Kind: MarkDown}}, Down, true, nil},
-		{"leaves, is held dead, and is not", []Entry{{Kind: Ready}, {Kind: Leave}, {Kind: MarkDown}, {Kind: MarkUp}}, Leaving, true, nil},
-		{"leaves, dies, and starts anew", []Entry{{Kind: Ready}, {Kind: Leave}, {Kind: MarkDown}, {Kind: Join, Incarnation: 2, Name: "n1", Addr: "h:1"}, {Kind: Ready, Incarnation: 2}}, Leaving, true, nil},
+		{"leaves, is held dead, and is not", []Entry{{Kind: Ready}, {Kind: Leave}, {Kind: MarkDown}, {Kind: MarkUp}},
+			Leaving, true, nil},
+		{"leaves, dies, and starts anew", []Entry{
+			{Kind: Ready}, {Kind: Leave}, {Kind: MarkDown}, {Kind: Join, Incarnation: 2, Name: "n1", Addr: "h:1"},
+			{Kind: Ready, Incarnation: 2},
+		}, Leaving, true, nil},
 		{"is made to leave when dead", []Entry{{Kind: Ready}, {Kind: MarkDown}, {Kind: Leave}}, Evicted, false, nil},
 		{"is not evicted while active", []Entry{{Kind: Ready}, {Kind: Evict}}, Active, true, ErrStatus},
-		{"does not come back", []Entry{{Kind: MarkDown}, {Kind: Evict}, {Kind: Join, Incarnation: 2}}, Evicted, false, ErrEvicted},
+		{"does not come back", []Entry{{Kind: MarkDown}, {Kind: Evict}, {Kind: Join, Incarnation: 2}}, Evicted,
+			false, ErrEvicted},
 		{"is evicted twice", []Entry{{Kind: MarkDown}, {Kind: Evict}, {Kind: Evict}}, Evicted, false, nil},
 	} {
 		c := newCluster(t)
@@ -130,7 +139,9 @@ func TestJoinRefuses(t *testing.T) {
 		t.Error("of another cluster:", res.Err)
 	}
 	for _, bad := range []string{"", "a b", "ü", "a/b", strings.Repeat("x", 65)} {
-		if res := c.do(Entry{Kind: Join, Node: id(8), Incarnation: 1, Name: bad, Addr: "h:1"}); !errors.Is(res.Err, ErrEntry) {
+		if res := c.do(Entry{
+			Kind: Join, Node: id(8), Incarnation: 1, Name: bad, Addr: "h:1",
+		}); !errors.Is(res.Err, ErrEntry) {
 			t.Errorf("%q: %v", bad, res.Err)
 		}
 	}
@@ -172,7 +183,11 @@ func TestSnapshot(t *testing.T) {
 	c.do(Entry{Kind: TokenAdd, Name: "etl", Value: "write", Hash: [32]byte{1}, Client: 9, Seq: 4, Time: 5})
 	c.do(Entry{Kind: Set, Name: "a", Value: "b"})
 	for i := range 50 {
-		c.do(Entry{Kind: Files, Files: namespace.Entry{Kind: namespace.Create, Name: fmt.Sprint("f", i), Client: 3, Seq: uint64(i + 1), Time: 7}})
+		c.do(Entry{
+			Kind: Files, Files: namespace.Entry{
+				Kind: namespace.Create, Name: fmt.Sprint("f", i), Client: 3, Seq: uint64(i + 1), Time: 7,
+			},
+		})
 	}
 	var first, second bytes.Buffer
 	if err := c.s.Snapshot(&first); err != nil {
@@ -203,8 +218,11 @@ func FuzzDecode(f *testing.F) {
 		{Kind: Found, Cluster: id(1)}, {Kind: Join, Node: id(2), Incarnation: 1, Name: "n", Addr: "a:1"},
 		{Kind: TokenAdd, Name: "t", Value: "read", Hash: [32]byte{5}},
 		{Kind: Files, Files: namespace.Entry{Kind: namespace.Create, Name: "x"}},
-		{Kind: StreamCreate, Key: id(3), Spec: ContinuousJobSpec{Name: "hot", User: "ann", Text: "FROM t FOLLOW", Params: map[string]string{"a": "1"}}},
-		{Kind: StreamDrive, Stream: 7, Attempt: 7, Servers: []Holder{{Node: id(1), Incarnation: 1}}}, {Kind: StreamWant, Stream: 7, Wanted: Drain},
+		{Kind: StreamCreate, Key: id(3), Spec: ContinuousJobSpec{
+			Name: "hot", User: "ann", Text: "FROM t FOLLOW", Params: map[string]string{"a": "1"},
+		}},
+		{Kind: StreamDrive, Stream: 7, Attempt: 7, Servers: []Holder{{Node: id(1), Incarnation: 1}}},
+		{Kind: StreamWant, Stream: 7, Wanted: Drain},
 		{Kind: Room, Node: id(2), Incarnation: 1, Full: true}, {Kind: Room, Node: id(2), Incarnation: 1},
 		{Kind: Zone, Node: id(2), Incarnation: 1, Zone: "rack-1"}, {Kind: Zone, Node: id(2), Incarnation: 1},
 		{Kind: StreamReplace, Stream: 7, Spec: ContinuousJobSpec{Name: "hot", Text: "FROM u FOLLOW"}},
@@ -390,7 +408,10 @@ func TestZone(t *testing.T) {
 		name  string
 		moved bool
 		err   error
-	}{{"rack-1", true, nil}, {"rack-1", false, nil}, {"", true, nil}, {"a rack", false, ErrEntry}, {"rack-2", true, nil}} {
+	}{
+		{"rack-1", true, nil}, {"rack-1", false, nil}, {"", true, nil}, {"a rack", false, ErrEntry},
+		{"rack-2", true, nil},
+	} {
 		if moved, err := zone(3, step.name); moved != step.moved || !errors.Is(err, step.err) {
 			t.Errorf("zone %q: moved %t, %v", step.name, moved, err)
 		}
@@ -432,7 +453,8 @@ func TestBatch(t *testing.T) {
 		return Entry{Kind: Files, Files: namespace.Entry{Kind: kind, Name: name, Client: 5, Seq: seq}}
 	}
 	res := c.do(Entry{Kind: Batch, Batch: []Entry{
-		part(namespace.Create, "a", 1), part(namespace.Create, "a", 2), part(namespace.Create, "b", 3), part(namespace.Create, "a", 1),
+		part(namespace.Create, "a", 1), part(namespace.Create, "a", 2), part(namespace.Create, "b", 3),
+		part(namespace.Create, "a", 1),
 	}})
 	want := []string{"<nil> false", `"a": the file already exists false`, "<nil> false", "<nil> true"}
 	for i, r := range res.Batch {
@@ -445,7 +467,8 @@ func TestBatch(t *testing.T) {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}
-	if _, err := Decode(mustEncode(t, Entry{Kind: Batch, Batch: []Entry{{Kind: Set, Name: "x"}}})); !errors.Is(err, ErrEntry) {
+	if _, err := Decode(mustEncode(t, Entry{Kind: Batch, Batch: []Entry{{Kind: Set, Name: "x"}}})); !errors.Is(err,
+		ErrEntry) {
 		t.Error("a batch takes settings:", err)
 	}
 }

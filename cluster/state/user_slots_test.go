@@ -19,7 +19,8 @@ func TestUserSlots(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.settings = s.settings.With([]byte(e.Name), e.Value)
-		if a, b, x, y := s.UserSlots("ann"), s.UserSlots("bob"), s.UserSlots("eve"), s.UserSlots(""); a != c.ann || b != c.bob || x != c.eve || y != c.nameless {
+		if a, b, x, y := s.UserSlots("ann"), s.UserSlots("bob"), s.UserSlots("eve"), s.UserSlots(""); a != c.ann ||
+			b != c.bob || x != c.eve || y != c.nameless {
 			t.Errorf("%q: %d %d %d %d", c.value, a, b, x, y)
 		}
 	}

@@ -13,12 +13,14 @@ import (
 // their previous statuses.
 func TestAlone(t *testing.T) {
 	for name, script := range map[string][]Entry{
-		"all are active":         nil,
-		"the others are down":    {{Kind: MarkDown, Node: id(1), Incarnation: 1}, {Kind: MarkDown, Node: id(2), Incarnation: 1}},
-		"it was down":            {{Kind: MarkDown, Node: id(3), Incarnation: 1}},
-		"it had just started":    {{Kind: Join, Node: id(3), Incarnation: 2, Name: "n3", Addr: "h:3"}},
-		"it was to leave":        {{Kind: Leave, Node: id(3)}, {Kind: Drained, Node: id(3), Incarnation: 1}},
-		"it was evicted":         {{Kind: MarkDown, Node: id(3), Incarnation: 1}, {Kind: Evict, Node: id(3), Incarnation: 1}},
+		"all are active": nil,
+		"the others are down": {{Kind: MarkDown, Node: id(1), Incarnation: 1},
+			{Kind: MarkDown, Node: id(2), Incarnation: 1}},
+		"it was down":         {{Kind: MarkDown, Node: id(3), Incarnation: 1}},
+		"it had just started": {{Kind: Join, Node: id(3), Incarnation: 2, Name: "n3", Addr: "h:3"}},
+		"it was to leave":     {{Kind: Leave, Node: id(3)}, {Kind: Drained, Node: id(3), Incarnation: 1}},
+		"it was evicted": {{Kind: MarkDown, Node: id(3), Incarnation: 1},
+			{Kind: Evict, Node: id(3), Incarnation: 1}},
 		"its disk was full":      {{Kind: Room, Node: id(3), Incarnation: 1, Full: true}},
 		"another's disk is full": {{Kind: Room, Node: id(1), Incarnation: 1, Full: true}},
 	} {
@@ -29,7 +31,10 @@ func TestAlone(t *testing.T) {
 			}
 			c.submit(30, 1)
 			open := func(lease uint64, node ID) {
-				e := Entry{Kind: Files, Node: node, Incarnation: 1, Files: namespace.Entry{Kind: namespace.LeaseOpen, Lease: lease, Until: 1000}}
+				e := Entry{
+					Kind: Files, Node: node, Incarnation: 1,
+					Files: namespace.Entry{Kind: namespace.LeaseOpen, Lease: lease, Until: 1000},
+				}
 				if res := c.do(e); res.Err != nil {
 					t.Fatal(res.Err)
 				}
@@ -77,7 +82,9 @@ func TestAlone(t *testing.T) {
 			}
 			c.s = again
 			me, _ := c.s.Node(id(4))
-			join := Entry{Kind: Join, Node: id(4), Cluster: id(98), Incarnation: me.Incarnation + 1, Name: "n3", Addr: "h:3"}
+			join := Entry{
+				Kind: Join, Node: id(4), Cluster: id(98), Incarnation: me.Incarnation + 1, Name: "n3", Addr: "h:3",
+			}
 			if res := c.do(join); res.Err != nil {
 				t.Fatal(res.Err)
 			}
@@ -86,7 +93,9 @@ func TestAlone(t *testing.T) {
 				t.Errorf("%+v", me)
 			}
 			for cluster, want := range map[ID]error{id(99): ErrCluster, {}: ErrEvicted} {
-				if res := c.do(Entry{Kind: Join, Node: id(1), Cluster: cluster, Incarnation: 9, Name: "n1", Addr: "h:1"}); !errors.Is(res.Err, want) {
+				if res := c.do(Entry{
+					Kind: Join, Node: id(1), Cluster: cluster, Incarnation: 9, Name: "n1", Addr: "h:1",
+				}); !errors.Is(res.Err, want) {
 					t.Errorf("a lost server comes back: %v", res.Err)
 				}
 			}

@@ -95,7 +95,8 @@ func nextLiveness(v View) (Step, bool) {
 			return Step{Kind: MarkDown, Node: n.ID}, true
 		case n.Status == state.Down && !dead && !refused:
 			return Step{Kind: MarkUp, Node: n.ID}, true
-		case n.Status == state.Down && dead && v.EvictAfter > 0 && silent >= v.DownAfter+v.EvictAfter && !isLastActive(v, n):
+		case n.Status == state.Down && dead && v.EvictAfter > 0 && silent >= v.DownAfter+v.EvictAfter &&
+			!isLastActive(v, n):
 			return Step{Kind: Evict, Node: n.ID}, true
 		}
 	}

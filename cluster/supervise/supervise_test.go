@@ -25,7 +25,10 @@ var epoch = time.UnixMicro(1e15)
 //     s        a recent step for the node failed
 func parse(t *testing.T, text string, voters int) View {
 	t.Helper()
-	v := View{Now: epoch, Dead: map[state.ID]time.Time{}, Refused: map[state.ID]time.Time{}, Behind: map[state.ID]bool{}, Skip: map[state.ID]bool{}, Voters: voters, DownAfter: 5 * time.Second, EvictAfter: time.Minute}
+	v := View{
+		Now: epoch, Dead: map[state.ID]time.Time{}, Refused: map[state.ID]time.Time{}, Behind: map[state.ID]bool{},
+		Skip: map[state.ID]bool{}, Voters: voters, DownAfter: 5 * time.Second, EvictAfter: time.Minute,
+	}
 	for _, word := range strings.Fields(text) {
 		n := &state.Node{ID: state.ID{15: word[0] - '0'}, Addr: "a", Joined: uint64(word[0])}
 		for _, c := range word[1:] {
@@ -128,7 +131,9 @@ func TestNext(t *testing.T) {
 func TestFullLeader(t *testing.T) {
 	v := View{Now: time.Now(), Self: state.ID{1}, Voters: 3, DownAfter: time.Second}
 	for n := byte(1); n <= 3; n++ {
-		node := &state.Node{ID: state.ID{n}, Status: state.Active, OnRing: true, Incarnation: 1, Addr: "a", Joined: uint64(n)}
+		node := &state.Node{
+			ID: state.ID{n}, Status: state.Active, OnRing: true, Incarnation: 1, Addr: "a", Joined: uint64(n),
+		}
 		v.Nodes, v.Servers = append(v.Nodes, node), append(v.Servers, Server{ID: node.ID, Addr: "a", Voter: true})
 	}
 	for _, tc := range []struct {

@@ -32,7 +32,8 @@ func nextVoter(v View) (Step, bool) {
 		_, dead := v.Dead[n.ID]
 		// A non-voter that is down cannot be promoted, so counting it could result in an even
 		// number of voters.
-		if n.Status == state.Evicted || n.Status == state.Leaving || (n.Status == state.Down || dead) && !(known && s.Voter) {
+		if n.Status == state.Evicted || n.Status == state.Leaving ||
+			(n.Status == state.Down || dead) && !(known && s.Voter) {
 			continue
 		}
 		servers++
@@ -107,7 +108,8 @@ func nextLeader(v View) (Step, bool) {
 		s, known := v.server(n.ID)
 		_, dead := v.Dead[n.ID]
 		switch {
-		case n.ID == v.Self || !known || !s.Voter || n.Status != state.Active || dead || v.Full[n.ID] || n.DiskFull || v.Skip[n.ID]:
+		case n.ID == v.Self || !known || !s.Voter || n.Status != state.Active || dead || v.Full[n.ID] ||
+			n.DiskFull || v.Skip[n.ID]:
 		case v.Drained[n.ID]:
 			drained = append(drained, n)
 		default:

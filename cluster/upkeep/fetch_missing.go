@@ -73,9 +73,11 @@ func (u *Upkeep) fetchMissing(f *inventory, wakeFrom time.Time) int {
 		return len(f.missing) // already logged in the previous round
 	}
 	if first != nil && u.ctx.Err() == nil {
-		u.cfg.Logger.Warn("cannot fetch some missing blocks", zap.Int("blocks", len(f.missing)-got), zap.NamedError("first", first))
+		u.cfg.Logger.Warn("cannot fetch some missing blocks", zap.Int("blocks", len(f.missing)-got),
+			zap.NamedError("first", first))
 	}
-	u.cfg.Logger.Info("fetched missing blocks", zap.Int("blocks", got), zap.Int64("bytes", bytes), zap.Int("left", len(f.missing)-got),
+	u.cfg.Logger.Info("fetched missing blocks", zap.Int("blocks", got), zap.Int64("bytes", bytes),
+		zap.Int("left", len(f.missing)-got),
 		zap.Duration("took", time.Since(began)))
 	return len(f.missing) - got
 }

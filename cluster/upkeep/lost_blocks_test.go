@@ -14,7 +14,9 @@ import (
 func TestLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _ := state.Apply(state.New(), 1, state.Entry{Kind: state.Found, Cluster: state.ID{1}})
-		more, _ := state.Apply(s, 2, state.Entry{Kind: state.Join, Node: state.ID{2}, Incarnation: 1, Name: "n2", Addr: "h:1"})
+		more, _ := state.Apply(s, 2, state.Entry{
+			Kind: state.Join, Node: state.ID{2}, Incarnation: 1, Name: "n2", Addr: "h:1",
+		})
 		list := []namespace.Block{{ID: namespace.BlockID{1}}, {ID: namespace.BlockID{2}}, {ID: namespace.BlockID{3}}}
 		var l lostBlocks
 		ask := func(s *state.State, want int) {

@@ -82,7 +82,8 @@ func (u *Upkeep) drainIfLeaving(f *inventory) bool {
 		u.elsewhere.confirmed[b.ID] = true
 	}
 	if len(done) < len(list) || !u.cfg.Log.State().SameMembers(f.state) {
-		u.cfg.Logger.Info("leaving; waiting for other servers to fetch this server's blocks", zap.Int("left", len(list)-len(done)))
+		u.cfg.Logger.Info("leaving; waiting for other servers to fetch this server's blocks",
+			zap.Int("left", len(list)-len(done)))
 		return true
 	}
 	ctx, cancel := context.WithTimeout(u.ctx, askTimeout)
@@ -104,7 +105,9 @@ type drainedBlocks struct {
 
 // confirmedBlocks returns the blocks that at least minOwners owners have verified on disk. To save
 // I/O, owners read only the blocks that enough of them claim to have.
-func (u *Upkeep) confirmedBlocks(f *inventory, list []namespace.Block, owners func(namespace.Block) []state.ID, minOwners int) []namespace.Block {
+func (u *Upkeep) confirmedBlocks(
+	f *inventory, list []namespace.Block, owners func(namespace.Block) []state.ID, minOwners int,
+) []namespace.Block {
 	for _, read := range []bool{false, true} {
 		have := map[namespace.BlockID]int{}
 		asks := map[state.ID][]namespace.Block{}
@@ -123,7 +126,9 @@ func (u *Upkeep) confirmedBlocks(f *inventory, list []namespace.Block, owners fu
 
 // countHolders queries a server for blocks in batches, and increments holders for each block that
 // it has.
-func (u *Upkeep) countHolders(f *inventory, id state.ID, list []namespace.Block, verify bool, holders map[namespace.BlockID]int) {
+func (u *Upkeep) countHolders(
+	f *inventory, id state.ID, list []namespace.Block, verify bool, holders map[namespace.BlockID]int,
+) {
 	if n, ok := f.state.Node(id); !ok || n.Status == state.Down {
 		return
 	}
@@ -140,7 +145,8 @@ func (u *Upkeep) countHolders(f *inventory, id state.ID, list []namespace.Block,
 		got, err := u.cfg.Store.QueryBlocks(ctx, f.view, id, list[:n], verify)
 		cancel()
 		if err != nil {
-			u.cfg.Logger.Info("cannot query a server for its blocks", zap.String("server", f.view.Name(id)), zap.Error(err))
+			u.cfg.Logger.Info("cannot query a server for its blocks", zap.String("server", f.view.Name(id)),
+				zap.Error(err))
 			return
 		}
 		for i, ok := range got {

@@ -35,9 +35,11 @@ func (u *Upkeep) scrubAll() {
 		}
 		if bytes > 0 {
 			if bad > 0 {
-				u.cfg.Logger.Warn("found damaged block replicas", zap.Int("blocks", bad), zap.NamedError("first", first))
+				u.cfg.Logger.Warn("found damaged block replicas", zap.Int("blocks", bad),
+					zap.NamedError("first", first))
 			}
-			u.cfg.Logger.Info("finished scrubbing all blocks", zap.Int64("bytes", bytes), zap.Int("bad", bad), zap.Duration("took", time.Since(began)))
+			u.cfg.Logger.Info("finished scrubbing all blocks", zap.Int64("bytes", bytes), zap.Int("bad", bad),
+				zap.Duration("took", time.Since(began)))
 		}
 		rest := u.cfg.ScrubEvery - time.Since(began)
 		if bytes == 0 {

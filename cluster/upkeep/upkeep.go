@@ -106,8 +106,9 @@ func Start(cfg Config) *Upkeep {
 	span(&cfg.ScrubEvery, 24*time.Hour)
 	span(&cfg.TrashTime, time.Hour)
 	u := &Upkeep{
-		cfg: cfg, local: cfg.Store.Local(), repairPace: newRateLimiter(cfg.RepairBytes), scrubPace: newRateLimiter(cfg.ScrubBytes),
-		wake: make(chan struct{}, 1), initialCopyDone: make(chan struct{}), merges: make(chan *state.State, 1),
+		cfg: cfg, local: cfg.Store.Local(), repairPace: newRateLimiter(cfg.RepairBytes),
+		scrubPace: newRateLimiter(cfg.ScrubBytes),
+		wake:      make(chan struct{}, 1), initialCopyDone: make(chan struct{}), merges: make(chan *state.State, 1),
 	}
 	u.ctx, u.cancel = context.WithCancel(context.Background())
 	u.work.Go(u.run)

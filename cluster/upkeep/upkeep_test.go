@@ -59,7 +59,9 @@ func (c *copied) do(t *testing.T, entries ...state.Entry) {
 func server(n byte) state.Holder { return state.Holder{Node: state.ID{n}, Incarnation: 1} }
 
 func about(kind state.Kind, n byte) state.Entry {
-	return state.Entry{Kind: kind, Node: state.ID{n}, Incarnation: 1, Name: fmt.Sprint("n", n), Addr: fmt.Sprint("n", n)}
+	return state.Entry{
+		Kind: kind, Node: state.ID{n}, Incarnation: 1, Name: fmt.Sprint("n", n), Addr: fmt.Sprint("n", n),
+	}
 }
 
 func inStore(e namespace.Entry) state.Entry { return state.Entry{Kind: state.Files, Files: e} }
@@ -88,19 +90,28 @@ func open(t *testing.T, d *disks.Disk, n byte, log *copied, dial blocks.Dial) *d
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = local.Close() })
-	return &disk{d, log, blocks.NewReplicatedStore(blocks.ReplicatedConfig{Local: local, Placements: &blocks.PlacementCache{}, Dial: dial, Logger: zap.NewNop()})}
+	return &disk{
+		d, log, blocks.NewReplicatedStore(blocks.ReplicatedConfig{
+			Local: local, Placements: &blocks.PlacementCache{}, Dial: dial, Logger: zap.NewNop(),
+		}),
+	}
 }
 
 func (d *disk) upkeep(cfg Config) *Upkeep {
 	cfg.Self, cfg.Log, cfg.Store, cfg.Logger = d.placed.Self(), d.log, d.placed, zap.NewNop()
-	u := &Upkeep{cfg: cfg, local: d.placed.Local(), repairPace: newRateLimiter(1 << 40), ctx: context.Background(), initialCopyDone: make(chan struct{})}
+	u := &Upkeep{
+		cfg: cfg, local: d.placed.Local(), repairPace: newRateLimiter(1 << 40), ctx: context.Background(),
+		initialCopyDone: make(chan struct{}),
+	}
 	return u
 }
 
 // zeroBlock returns a block of n zero bytes, and its data.
 func zeroBlock(n int) (namespace.Block, []byte) {
 	data := make([]byte, n)
-	return namespace.Block{ID: block.NewID(), Length: uint32(n), CRC: crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli))}, data
+	return namespace.Block{
+		ID: block.NewID(), Length: uint32(n), CRC: crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)),
+	}, data
 }
 
 func (d *disk) put(t *testing.T, h blocks.WriteHeader, b namespace.Block, data []byte) {
@@ -148,18 +159,22 @@ func TestCollect(t *testing.T) {
 		{"it came as late as the state is", 5, 1, false, 0, looks{{ended}}, "gone 5"},
 		{"it came later than the state is", 5, 2, false, 0, looks{{ended}, {tick}}, "waits, gone 6"},
 		{"it was got for an entry", 0, 0, false, 0, looks{{}}, "gone 4"},
-		{"it was got for an entry that this server does not know yet", 0, 0, false, 0, looks{{named}, {tick}}, "stays, stays"},
+		{"it was got for an entry that this server does not know yet", 0, 0, false, 0, looks{{named}, {tick}},
+			"stays, stays"},
 		{"it is named", 5, 0, false, 0, looks{{named}, {ended}}, "stays, stays"},
 		{"it was named", 5, 0, false, 0, looks{{named}, {removed}}, "stays, gone 6"},
 		{"it was named between two looks", 5, 0, false, 0, looks{{named, removed}, {ended}}, "waits, gone 7"},
 		{"the leader says no at first", 5, 0, false, 2, looks{{ended}, {tick}, {tick}}, "waits 5, waits 5, gone 5"},
-		{"it is named again after the leader has said no", 0, 0, false, 1, looks{{tick}, {named}, {removed}}, "waits 5, stays, gone 7"},
+		{"it is named again after the leader has said no", 0, 0, false, 1, looks{{tick}, {named}, {removed}},
+			"waits 5, stays, gone 7"},
 
 		{"nobody knows how it came, and a lease is open", 5, 0, true, 0, looks{{tick}, {tick}}, "waits, waits"},
-		{"nobody knows how it came, and that lease has ended", 5, 0, true, 0, looks{{}, {another, ended}}, "waits, gone 6"},
+		{"nobody knows how it came, and that lease has ended", 5, 0, true, 0, looks{{}, {another, ended}},
+			"waits, gone 6"},
 		{"nobody knows how it came, and no lease is open", 5, 0, true, 0, looks{{ended}}, "gone 5"},
 		{"nobody knows how it came, and two leases are open", 5, 0, true, 0, looks{{another}, {ended}}, "waits, waits"},
-		{"nobody knows how it came, and it is named", 5, 0, true, 0, looks{{named}, {ended}, {removed}}, "stays, stays, gone 7"},
+		{"nobody knows how it came, and it is named", 5, 0, true, 0, looks{{named}, {ended}, {removed}},
+			"stays, stays, gone 7"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			log := &copied{s: state.New()}
@@ -176,11 +191,13 @@ func TestCollect(t *testing.T) {
 				d = open(t, d.Restart(true, 0), 1, log, nil)
 			}
 			asked, denials := "", tc.deny
-			u := d.upkeep(Config{MayFree: func(_ context.Context, ids []namespace.BlockID, index uint64) ([]bool, error) {
-				asked = fmt.Sprint(" ", index)
-				denials--
-				return []bool{denials < 0}, nil
-			}})
+			u := d.upkeep(Config{
+				MayFree: func(_ context.Context, ids []namespace.BlockID, index uint64) ([]bool, error) {
+					asked = fmt.Sprint(" ", index)
+					denials--
+					return []bool{denials < 0}, nil
+				},
+			})
 			var got []string
 			for _, entries := range tc.looks {
 				log.do(t, entries...)
@@ -222,7 +239,9 @@ func TestElsewhere(t *testing.T) {
 		{"both have it", func(*testing.T, *cluster) {}, nil, true},
 		{"one lacks it", func(t *testing.T, c *cluster) { free(t, c.three, c.b) }, nil, false},
 		{"one has a damaged copy", func(t *testing.T, c *cluster) { flip(t, c.two, c.b) }, nil, false},
-		{"one goes by a later ring", func(t *testing.T, c *cluster) { c.three.log.do(t, about(state.Join, 4), about(state.Ready, 4)) }, nil, false},
+		{"one goes by a later ring", func(t *testing.T, c *cluster) {
+			c.three.log.do(t, about(state.Join, 4), about(state.Ready, 4))
+		}, nil, false},
 		{"one is behind", func(_ *testing.T, c *cluster) { c.three.log.s = c.before }, nil, false},
 		{"another server answers", func(_ *testing.T, c *cluster) { c.three.placed = c.two.placed }, nil, false},
 		{"one is held dead", func(t *testing.T, c *cluster) {
@@ -231,24 +250,29 @@ func TestElsewhere(t *testing.T) {
 			}
 		}, nil, false},
 		{"the members change meanwhile", func(*testing.T, *cluster) {}, []state.Entry{about(state.Join, 4)}, false},
-		{"something else changes meanwhile", func(*testing.T, *cluster) {}, []state.Entry{inStore(namespace.Entry{Kind: namespace.Create, Name: "g"})}, true},
+		{"something else changes meanwhile", func(*testing.T, *cluster) {},
+			[]state.Entry{inStore(namespace.Entry{Kind: namespace.Create, Name: "g"})}, true},
 	} {
 		for _, leaves := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, leaves %v", tc.name, leaves), func(t *testing.T) {
 				s := &copied{s: state.New()}
-				s.do(t, state.Entry{Kind: state.Found, Cluster: state.ID{9}}, state.Entry{Kind: state.Set, Name: state.ReplicasSetting, Value: "2"})
+				s.do(t, state.Entry{Kind: state.Found, Cluster: state.ID{9}},
+					state.Entry{Kind: state.Set, Name: state.ReplicasSetting, Value: "2"})
 				for n := range byte(3) {
 					s.do(t, about(state.Join, n+1), about(state.Ready, n+1))
 				}
 				s.do(t, inStore(namespace.Entry{Kind: namespace.LeaseOpen, Lease: 5, Until: 1000}))
 				c := &cluster{before: s.s}
-				s.do(t, about(state.Join, 5), about(state.MarkDown, 5), about(state.Leave, 5)) // leaves the ring unchanged
+				// leaves the ring unchanged
+				s.do(t, about(state.Join, 5), about(state.MarkDown, 5), about(state.Leave, 5))
 				if leaves {
 					s.do(t, about(state.Leave, 1))
 				}
 				services := map[string]**disk{"n2": &c.two, "n3": &c.three}
 				conns := serve(t, services)
-				c.me = open(t, disks.New(), 1, &copied{}, func(addr string) (grpc.ClientConnInterface, error) { return conns[addr], nil })
+				c.me = open(t, disks.New(), 1, &copied{}, func(addr string) (grpc.ClientConnInterface, error) {
+					return conns[addr], nil
+				})
 				var data []byte
 				for v := c.me.placed.PlacementOf(s.s); ; { // find a block that belongs on servers 2 and 3
 					c.b, data = zeroBlock(300_000)
@@ -258,7 +282,8 @@ func TestElsewhere(t *testing.T) {
 				}
 				s.do(t, create(c.b, server(2), server(3)))
 				c.me.log.s = s.s
-				c.two, c.three = open(t, disks.New(), 2, &copied{s: s.s}, nil), open(t, disks.New(), 3, &copied{s: s.s}, nil)
+				c.two, c.three = open(t, disks.New(), 2, &copied{s: s.s}, nil), open(t, disks.New(), 3,
+					&copied{s: s.s}, nil)
 				for _, d := range []*disk{c.me, c.two, c.three} {
 					d.put(t, blocks.WriteHeader{}, c.b, data)
 				}
@@ -295,7 +320,8 @@ func TestNothingGivenUp(t *testing.T) {
 		"this server leaves": {about(state.Leave, 1)},
 	} {
 		log := &copied{s: state.New()}
-		log.do(t, state.Entry{Kind: state.Found, Cluster: state.ID{9}}, about(state.Join, 1), about(state.Ready, 1), about(state.Join, 2), about(state.Ready, 2))
+		log.do(t, state.Entry{Kind: state.Found, Cluster: state.ID{9}}, about(state.Join, 1), about(state.Ready, 1),
+			about(state.Join, 2), about(state.Ready, 2))
 		log.do(t, moves...)
 		d := open(t, disks.New(), 1, log, func(string) (grpc.ClientConnInterface, error) {
 			t.Error(name + ": another was asked")
@@ -323,7 +349,9 @@ func TestFilled(t *testing.T) {
 	b, data := zeroBlock(1000)
 	log.do(t, state.Entry{Kind: state.Found, Cluster: state.ID{9}}, about(state.Join, 2), about(state.Ready, 2),
 		inStore(namespace.Entry{Kind: namespace.LeaseOpen, Lease: 5, Until: 1000}), create(b, server(2)))
-	d := open(t, disks.New(), 1, log, func(string) (grpc.ClientConnInterface, error) { return nil, errors.New("it is not responding") })
+	d := open(t, disks.New(), 1, log, func(string) (grpc.ClientConnInterface, error) {
+		return nil, errors.New("it is not responding")
+	})
 	u := d.upkeep(Config{MayFree: func(context.Context, []namespace.BlockID, uint64) ([]bool, error) {
 		return nil, errors.New("nobody leads")
 	}})
@@ -416,7 +444,9 @@ func TestPokedWhileMerging(t *testing.T) {
 		var merges atomic.Int32
 		u := Start(Config{
 			Self: server(1), Log: l, Store: d.placed, Logger: zap.NewNop(), Fatal: func(error) {},
-			MayFree: func(context.Context, []namespace.BlockID, uint64) ([]bool, error) { return nil, errors.New("no") },
+			MayFree: func(context.Context, []namespace.BlockID, uint64) ([]bool, error) {
+				return nil, errors.New("no")
+			},
 			Merge: func(ctx context.Context, _ string) error {
 				merges.Add(1)
 				<-ctx.Done()

@@ -69,12 +69,15 @@ func (c *Conn) Invoke(ctx context.Context, method string, args, reply any, opts 
 // dataCalls are the unary calls that carry bulk data or wait for disk writes. They use the data
 // connections.
 var dataCalls = map[string]bool{
-	api.Blocks_PutSmall_FullMethodName: true, api.Blocks_Fetch_FullMethodName: true, api.Blocks_Have_FullMethodName: true,
+	api.Blocks_PutSmall_FullMethodName: true, api.Blocks_Fetch_FullMethodName: true,
+	api.Blocks_Have_FullMethodName:  true,
 	api.Files_Ensure_FullMethodName: true, api.Files_Append_FullMethodName: true, api.Files_Merge_FullMethodName: true,
 }
 
 // NewStream starts a stream on a data connection.
-func (c *Conn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+func (c *Conn) NewStream(
+	ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption,
+) (grpc.ClientStream, error) {
 	conn, err := c.acquireDataConn()
 	if err != nil {
 		return nil, err

@@ -15,13 +15,16 @@ import (
 func TestConn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		listener := bufconn.Listen(1 << 16)
-		server := grpc.NewServer(grpc.MaxConcurrentStreams(2*streamsPerConn), grpc.UnknownServiceHandler(func(_ any, s grpc.ServerStream) error {
-			<-s.Context().Done()
-			return s.Context().Err()
-		}))
+		server := grpc.NewServer(grpc.MaxConcurrentStreams(2*streamsPerConn),
+			grpc.UnknownServiceHandler(func(_ any, s grpc.ServerStream) error {
+				<-s.Context().Done()
+				return s.Context().Err()
+			}))
 		go func() { _ = server.Serve(listener) }()
 		defer server.Stop()
-		pool := NewPool(Dialer{Net: func(ctx context.Context, _, _ string) (net.Conn, error) { return listener.DialContext(ctx) }},
+		pool := NewPool(Dialer{
+			Net: func(ctx context.Context, _, _ string) (net.Conn, error) { return listener.DialContext(ctx) },
+		},
 			grpc.WithTransportCredentials(insecure.NewCredentials()))
 		defer pool.Close()
 		conn, err := pool.Get("node")
@@ -44,7 +47,8 @@ func TestConn(t *testing.T) {
 		for range 3 {
 			ctx, cancel := context.WithCancel(t.Context())
 			for range 3*streamsPerConn - 1 {
-				if _, err := conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, "/any/stream"); err != nil {
+				if _, err := conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true},
+					"/any/stream"); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -40,8 +40,9 @@ const (
 	pingInterval   = 500 * time.Millisecond // minimum interval between pings of a responsive server
 	pingTimeout    = 5 * time.Second        // timeout for one ping
 	answerValidity = 3 * time.Second        // how long the result of a ping remains valid
-	silenceStep    = 100 * time.Millisecond // silence is counted in short steps, so that a paused process does not blame its peers
-	guardInterval  = 250 * time.Millisecond // how often a long call is checked
+	// silence is counted in short steps, so that a paused process does not blame its peers
+	silenceStep   = 100 * time.Millisecond
+	guardInterval = 250 * time.Millisecond // how often a long call is checked
 )
 
 // NewPinger returns a Pinger that uses the connections returned by conn. It does not close them.
@@ -103,7 +104,8 @@ func (p *Pinger) isAnswering(addr string) bool {
 	}
 	_, err = api.NewCoordinatorClient(conn).Read(ctx, &api.ReadRequest{Local: true}, grpc.WaitForReady(true))
 	code := status.Code(err)
-	return code != codes.DeadlineExceeded && code != codes.Canceled && code != codes.Unavailable // Unavailable means that the connection broke
+	// Unavailable means that the connection broke
+	return code != codes.DeadlineExceeded && code != codes.Canceled && code != codes.Unavailable
 }
 
 // SilentFor returns how long a server has failed to respond to pings. It returns 0 if the server
@@ -134,7 +136,9 @@ func (p *Pinger) HasAnswered(addr string) bool {
 
 // WithSilenceGuard returns a context for a call to a server. After maxSilence, it polls isLost and
 // cancels the context with ErrSilent if isLost returns true. The caller must call stop.
-func WithSilenceGuard(ctx context.Context, maxSilence time.Duration, isLost func() bool) (guarded context.Context, stop func()) {
+func WithSilenceGuard(
+	ctx context.Context, maxSilence time.Duration, isLost func() bool,
+) (guarded context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(maxSilence, func() {
 		for ctx.Err() == nil {
@@ -156,7 +160,9 @@ func WithSilenceGuard(ctx context.Context, maxSilence time.Duration, isLost func
 
 // Guard is like WithSilenceGuard, but considers the server lost once it has not responded to pings
 // for patience.
-func (p *Pinger) Guard(ctx context.Context, addr string, quiet, patience time.Duration) (guarded context.Context, stop func()) {
+func (p *Pinger) Guard(
+	ctx context.Context, addr string, quiet, patience time.Duration,
+) (guarded context.Context, stop func()) {
 	if p == nil {
 		return ctx, func() {}
 	}

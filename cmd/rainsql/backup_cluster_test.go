@@ -24,7 +24,9 @@ func TestRestoreCluster(t *testing.T) {
 		}
 	}
 	start := func() func(want int, args ...string) string {
-		addr := serversWith(t, t.TempDir(), func(c *node.Config) { c.Certs, c.Streams = certs, server.Config{}.NodeConfig().Streams }, "n1")[0]
+		addr := serversWith(t, t.TempDir(), func(c *node.Config) {
+			c.Certs, c.Streams = certs, server.Config{}.NodeConfig().Streams
+		}, "n1")[0]
 		return func(want int, args ...string) string {
 			t.Helper()
 			if !slices.Contains(args, "--certs") {
@@ -69,7 +71,8 @@ func TestRestoreCluster(t *testing.T) {
 		second(0, "fs", "put", "-f", "unrelated", "unrelated")
 		second(0, "fs", "rm", "unrelated")
 	}
-	if out := second(0, "restore", "saved", "--cluster"); !strings.Contains(out, "3 settings, 1 token and 2 continuous jobs restored") {
+	if out := second(0, "restore", "saved", "--cluster"); !strings.Contains(out,
+		"3 settings, 1 token and 2 continuous jobs restored") {
 		t.Error(out)
 	}
 	second(0, "restore", "saved", "--cluster") // run it again, as if retrying after an error
@@ -106,7 +109,8 @@ func TestRestoreCluster(t *testing.T) {
 			t.Errorf("restored job %s: without admin rights: %t", job.Name, job.WithoutAdmin)
 		}
 	}
-	if out := second(0, "restore", "saved", "--cluster", "-f"); !strings.Contains(out, "existing jobs keep their progress") {
+	if out := second(0, "restore", "saved", "--cluster", "-f"); !strings.Contains(out,
+		"existing jobs keep their progress") {
 		t.Errorf("no warning about replacing the output of jobs: %s", out)
 	}
 }

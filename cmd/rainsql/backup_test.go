@@ -13,7 +13,8 @@ func TestBackup(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("XDG_DATA_HOME", filepath.Join(t.TempDir(), "data"))
 	for name, text := range map[string]string{
-		"in/a.csv": "n\n1\n", "in/below/b.csv": "n\n2\n", "in/below/empty": "", "other/a.csv": "n\n3\n", "bad/a*": "x", "plain": "text",
+		"in/a.csv": "n\n1\n", "in/below/b.csv": "n\n2\n", "in/below/empty": "", "other/a.csv": "n\n3\n", "bad/a*": "x",
+		"plain": "text",
 	} {
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 			t.Fatal(err)
@@ -58,12 +59,14 @@ func TestBackup(t *testing.T) {
 		{args: "backup -f --connect @ saved", errs: "backed up 4 files, 12B (12B new)\n"},
 		{args: "--data saved fs cat logs/below/b.csv", out: "n\n2\n"},
 		{args: "backup -f saved", errs: "4 files, "},
-		{args: "restore --cluster --connect @ saved", code: 1, errs: "saved does not contain cluster settings, tokens or jobs"},
+		{args: "restore --cluster --connect @ saved", code: 1,
+			errs: "saved does not contain cluster settings, tokens or jobs"},
 	}
 	for _, s := range steps {
 		code, out, errs := invoke(t, "", strings.Fields(strings.ReplaceAll(s.args, "@", addrs[0]))...)
 		if code != s.code || out != s.out || !strings.HasPrefix(errs, s.errs) || s.errs == "" && errs != "" {
-			t.Errorf("rainsql %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q", s.args, code, out, errs, s.code, s.out, s.errs)
+			t.Errorf("rainsql %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q",
+				s.args, code, out, errs, s.code, s.out, s.errs)
 		}
 	}
 }

@@ -57,7 +57,8 @@ one year, and 'rainsql cert show DIR' shows the expiration date.`,
 	}
 	ca := add("ca", "Create the certificate authority (CA)", 0, f.ca)
 	node := add("node NAME", "Create a node certificate", 1, f.node)
-	node.Flags().StringSliceVar(&f.hosts, "host", nil, "additional host name or IP address to include in the certificate")
+	node.Flags().StringSliceVar(&f.hosts, "host", nil,
+		"additional host name or IP address to include in the certificate")
 	client := add("client NAME", "Create a client certificate", 1, f.client)
 	client.Flags().StringVar(&f.role, "role", "read", "role of the client: read, write or admin")
 	for _, c := range []*cobra.Command{ca, node, client} {

@@ -21,7 +21,8 @@ func TestCert(t *testing.T) {
 		{args: "cert node n1", code: 1, errs: "certs contains no certificate authority"},
 		{args: "cert ca", errs: "wrote certs; keep it safe. Next, run 'rainsql cert node NAME'"},
 		{args: "cert ca", code: 1, errs: "certs already contains a certificate authority"},
-		{args: "cert node n1 --host db.example,10.0.0.1 --host ::2", errs: "wrote certs/n1; copy it to the node and run: rainsql server --data DIR --certs CERT_DIR\n"},
+		{args: "cert node n1 --host db.example,10.0.0.1 --host ::2",
+			errs: "wrote certs/n1; copy it to the node and run: rainsql server --data DIR --certs CERT_DIR\n"},
 		{args: "cert node n1", code: 1, errs: "certs/n1/ca.pem already exists"},
 		{args: "cert node n2 --out elsewhere/n2", errs: "wrote elsewhere/n2; "},
 		{args: "cert client ann --role write", errs: "wrote certs/ann; use it with --certs DIR"},
@@ -29,7 +30,8 @@ func TestCert(t *testing.T) {
 		{args: "cert client n1", code: 1, errs: "certs/n1/ca.pem already exists"},
 		{args: "cert show certs/n1", out: "name,role,valid_until\nn1,node,2"},
 		{args: "cert show --format csv certs/ann", out: "name,role,valid_until\nann,write,2"},
-		{args: "cert show --format json elsewhere/n2", out: "[\n{\"name\":\"n2\",\"role\":\"node\",\"valid_until\":\"2"},
+		{args: "cert show --format json elsewhere/n2",
+			out: "[\n{\"name\":\"n2\",\"role\":\"node\",\"valid_until\":\"2"},
 		{args: "cert show certs/bob", out: "name,role,valid_until\nbob,read,2"},
 		{args: "cert show certs", code: 1, errs: "certs holds neither node.pem nor client.pem"},
 		{args: "cert show --format nonsense certs/n1", code: 2, errs: "rainsql: "},
@@ -44,8 +46,10 @@ func TestCert(t *testing.T) {
 	} {
 		code, out, errs := invoke(t, "", strings.Fields(s.args)...)
 		errs = filepath.ToSlash(errs)
-		if code != s.code || !strings.HasPrefix(out, s.out) || s.out == "" && out != "" || !strings.HasPrefix(errs, s.errs) || s.errs == "" && errs != "" {
-			t.Errorf("rainsql %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q", s.args, code, out, errs, s.code, s.out, s.errs)
+		if code != s.code || !strings.HasPrefix(out, s.out) || s.out == "" && out != "" ||
+			!strings.HasPrefix(errs, s.errs) || s.errs == "" && errs != "" {
+			t.Errorf("rainsql %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q",
+				s.args, code, out, errs, s.code, s.out, s.errs)
 		}
 	}
 	for _, gone := range []string{"n3", "certs/n3", "certs/eve", "certs2"} {

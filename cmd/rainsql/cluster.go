@@ -35,8 +35,10 @@ type clusterFlags struct {
 // registerConnection adds the flags that specify the cluster and the client's credentials.
 func (f *clusterFlags) registerConnection(fl *pflag.FlagSet, connect string) {
 	fl.StringSliceVar(&f.connect, "connect", nil, connect)
-	fl.StringVar(&f.certs, "certs", "", "client certificate directory, or the CA's ca.pem if you use a token (default $RAINSQL_CERTS)")
-	fl.StringVar(&f.token, "token", "", "authentication token (default $RAINSQL_TOKEN, which keeps it out of process listings)")
+	fl.StringVar(&f.certs, "certs", "",
+		"client certificate directory, or the CA's ca.pem if you use a token (default $RAINSQL_CERTS)")
+	fl.StringVar(&f.token, "token", "",
+		"authentication token (default $RAINSQL_TOKEN, which keeps it out of process listings)")
 	fl.DurationVar(&f.wait, "wait", cmp.Or(f.wait, commands.DefaultWait), "how long to keep retrying")
 }
 
@@ -44,9 +46,14 @@ func (f *clusterFlags) registerConnection(fl *pflag.FlagSet, connect string) {
 func addClusterCommands(root *cobra.Command, std streams) {
 	parents := map[string]*cobra.Command{"": root}
 	for name, short := range map[string]string{
-		"job": "Show, cancel, pause, resume or drop a job", "task": "Kill a task of a running query", "token": "Create, list and revoke client tokens",
+		"job": "Show, cancel, pause, resume or drop a job", "task": "Kill a task of a running query",
+		"token": "Create, list and revoke client tokens",
 	} {
-		parents[name] = &cobra.Command{Use: name, Short: short, Args: noArgs, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
+		parents[name] = &cobra.Command{
+			Use: name, Short: short, Args: noArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+				return cmd.Help()
+			},
+		}
 		root.AddCommand(parents[name])
 	}
 	for _, c := range commands.All() {
@@ -55,14 +62,20 @@ func addClusterCommands(root *cobra.Command, std streams) {
 		if !isGrouped {
 			group, name = "", c.Name
 		}
-		cmd := &cobra.Command{Use: strings.TrimSpace(name + " " + c.Args), Short: c.Short, Long: c.Long, Args: noArgs, ValidArgsFunction: f.completion(c.Name)}
+		cmd := &cobra.Command{
+			Use: strings.TrimSpace(name + " " + c.Args), Short: c.Short, Long: c.Long, Args: noArgs,
+			ValidArgsFunction: f.completion(c.Name),
+		}
 		if c.MaxArgs > 0 {
 			cmd.Args = argumentRange(c.MinArgs, c.MaxArgs)
 		}
-		f.registerConnection(cmd.Flags(), "HOST:PORT of one or more cluster nodes (default $RAINSQL_CONNECT, or 127.0.0.1:7400)")
+		f.registerConnection(cmd.Flags(),
+			"HOST:PORT of one or more cluster nodes (default $RAINSQL_CONNECT, or 127.0.0.1:7400)")
 		run := c.Bind(cmd.Flags())
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
-			return f.with(cmd.Context(), !c.IsStreamed, func(ctx context.Context, cl *client.Client) error { return run(ctx, f.admin(cl), args) })
+			return f.with(cmd.Context(), !c.IsStreamed, func(ctx context.Context, cl *client.Client) error {
+				return run(ctx, f.admin(cl), args)
+			})
 		}
 		parents[group].AddCommand(cmd)
 	}
@@ -74,7 +87,9 @@ func (f *clusterFlags) admin(cl *client.Client) *admin.Admin {
 
 // with calls run with a cluster client. If hasDeadline is set, --wait is the timeout for all of
 // run. Otherwise, --wait limits only how long each RPC is retried.
-func (f *clusterFlags) with(ctx context.Context, hasDeadline bool, run func(context.Context, *client.Client) error) error {
+func (f *clusterFlags) with(
+	ctx context.Context, hasDeadline bool, run func(context.Context, *client.Client) error,
+) error {
 	retryTimeout := f.wait
 	if hasDeadline {
 		retryTimeout = 0

@@ -19,9 +19,11 @@ func newCompletion(std streams) *cobra.Command {
 			}
 			return root.GenBashCompletionV2(out, true)
 		},
-		"zsh":        func(root *cobra.Command, out io.Writer) error { return root.GenZshCompletion(out) },
-		"fish":       func(root *cobra.Command, out io.Writer) error { return root.GenFishCompletion(out, true) },
-		"powershell": func(root *cobra.Command, out io.Writer) error { return root.GenPowerShellCompletionWithDesc(out) },
+		"zsh":  func(root *cobra.Command, out io.Writer) error { return root.GenZshCompletion(out) },
+		"fish": func(root *cobra.Command, out io.Writer) error { return root.GenFishCompletion(out, true) },
+		"powershell": func(root *cobra.Command, out io.Writer) error {
+			return root.GenPowerShellCompletionWithDesc(out)
+		},
 	}
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish",

@@ -45,6 +45,8 @@ func runStatementOnFiles(c *commonFlags, cmd *cobra.Command, statement func(file
 		q.scripts = []script{{file: "-c", text: statement(files)}}
 		return q.run(cmd)
 	}
-	q.cluster.registerConnection(cmd.Flags(), "HOST:PORT of one or more cluster nodes, to use the cluster's files (default $RAINSQL_CONNECT; local files if neither is set)")
+	q.cluster.registerConnection(cmd.Flags(),
+		"HOST:PORT of one or more cluster nodes, to use the cluster's files (default $RAINSQL_CONNECT; "+
+			"local files if neither is set)")
 	return cmd
 }

@@ -31,17 +31,23 @@ func TestDashboard(t *testing.T) {
 	if err := json.Unmarshal(text, &board); err != nil {
 		t.Fatal(err)
 	}
-	addr := serversWith(t, t.TempDir(), func(c *node.Config) { c.ShipLogs, c.Streams = true, server.Config{}.NodeConfig().Streams }, "n1")[0]
-	for _, query := range []string{"FROM range(3) INTO 'in.csv'", "CREATE JOB watched AS FROM 'in.csv' FOLLOW INTO 'out.csv'"} {
+	addr := serversWith(t, t.TempDir(), func(c *node.Config) {
+		c.ShipLogs, c.Streams = true, server.Config{}.NodeConfig().Streams
+	}, "n1")[0]
+	for _, query := range []string{
+		"FROM range(3) INTO 'in.csv'", "CREATE JOB watched AS FROM 'in.csv' FOLLOW INTO 'out.csv'",
+	} {
 		if code, _, errs := invoke(t, "", "-c", query, "--connect", addr); code != 0 {
 			t.Fatal(errs)
 		}
 	}
 	var out string
-	for began := time.Now(); !strings.Contains(out, "rainsql_stream_epoch"); time.Sleep(50 * time.Millisecond) { // wait for the job's first epoch to finish
+	// wait for the job's first epoch to finish
+	for began := time.Now(); !strings.Contains(out, "rainsql_stream_epoch"); time.Sleep(50 * time.Millisecond) {
 		var code int
 		var errs string
-		if code, out, errs = invoke(t, "", "-c", "FROM system.metrics TRANSFORM name, label", "--connect", addr); code != 0 || time.Since(began) > time.Minute {
+		if code, out, errs = invoke(t, "", "-c", "FROM system.metrics TRANSFORM name, label", "--connect",
+			addr); code != 0 || time.Since(began) > time.Minute {
 			t.Fatal(errs, out)
 		}
 	}
@@ -71,7 +77,8 @@ func TestDashboard(t *testing.T) {
 				t.Errorf("%s: no server gives %s", p.Title, names[0])
 			}
 			for _, found := range label.FindAllStringSubmatch(target.Expr+target.LegendFormat, -1) {
-				if name := found[1] + found[2] + found[3]; name != has && name != "instance" { // Prometheus adds the instance label
+				// Prometheus adds the instance label
+				if name := found[1] + found[2] + found[3]; name != has && name != "instance" {
 					t.Errorf("%s: %s has no label %s", p.Title, names[0], name)
 				}
 			}

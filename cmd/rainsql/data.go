@@ -22,7 +22,8 @@ type commonFlags struct {
 
 func (c *commonFlags) register(root *cobra.Command) {
 	fl := root.PersistentFlags()
-	fl.StringVar(&c.data, "data", "", "directory of the embedded file store (default "+filepath.Join("$XDG_DATA_HOME", "rainsql")+")")
+	fl.StringVar(&c.data, "data", "",
+		"directory of the embedded file store (default "+filepath.Join("$XDG_DATA_HOME", "rainsql")+")")
 	fl.StringVar(&c.progress, "progress", "auto", "show the progress of queries and transfers: auto, on or off")
 }
 

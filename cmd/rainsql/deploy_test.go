@@ -55,10 +55,12 @@ func TestDeployedMetrics(t *testing.T) {
 	}
 	ask("CREATE JOB watched AS FROM 'in.csv' FOLLOW INTO 'out.csv'")
 	page := "http://" + strings.TrimPrefix(ask("FROM system.nodes TRANSFORM http"), "http\n") + "/metrics"
-	_, token, _ := invoke(t, "", "token", "add", "prometheus", "--role", "read", "--connect", addr, "--certs", "certs/boss")
+	_, token, _ := invoke(t, "", "token", "add", "prometheus", "--role", "read", "--connect", addr,
+		"--certs", "certs/boss")
 	page = strings.Replace(page, "//", "//prometheus:"+strings.TrimSpace(token)+"@", 1)
 	var lacks []string
-	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) { // wait for the job's first epoch to finish
+	// wait for the job's first epoch to finish
+	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) {
 		resp, err := http.Get(page)
 		if err != nil {
 			t.Fatal(err)
@@ -98,7 +100,8 @@ func TestDeployedSettings(t *testing.T) {
 			t.Fatal(err)
 		}
 		// The server parses the file and then exits because of the invalid --slots flag.
-		if code, _, errs := invoke(t, "", "server", "--data", t.TempDir(), "--config", path, "--slots", "-1"); code != exitUsage || !strings.HasPrefix(errs, "rainsql: --slots -1: ") {
+		if code, _, errs := invoke(t, "", "server", "--data", t.TempDir(), "--config", path, "--slots",
+			"-1"); code != exitUsage || !strings.HasPrefix(errs, "rainsql: --slots -1: ") {
 			t.Errorf("%d, %s", code, errs)
 		}
 	}
@@ -129,7 +132,8 @@ func TestAlerts(t *testing.T) {
 	names := map[string]bool{}
 	for _, r := range rules.Groups[0].Rules {
 		_, err := time.ParseDuration(r.For)
-		if r.Alert == "" || names[r.Alert] || r.For != "" && err != nil || r.Labels["severity"] == "" || r.Annotations["summary"] == "" || r.Annotations["description"] == "" {
+		if r.Alert == "" || names[r.Alert] || r.For != "" && err != nil || r.Labels["severity"] == "" ||
+			r.Annotations["summary"] == "" || r.Annotations["description"] == "" {
 			t.Errorf("%+v", r)
 		}
 		names[r.Alert] = true

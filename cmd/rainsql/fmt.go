@@ -31,7 +31,8 @@ is written to standard output unless -w or -d is given.`,
 		RunE: func(_ *cobra.Command, args []string) error { return f.run(args) },
 	}
 	cmd.Flags().BoolVarP(&f.write, "write", "w", false, "rewrite each file in place, atomically")
-	cmd.Flags().BoolVarP(&f.diff, "diff", "d", false, "print a diff instead; exit with status 1 if there are differences")
+	cmd.Flags().BoolVarP(&f.diff, "diff", "d", false,
+		"print a diff instead; exit with status 1 if there are differences")
 	return cmd
 }
 
@@ -81,7 +82,10 @@ func (f *formatter) file(file string) error {
 	changed := text != src
 	f.differs = f.differs || changed
 	if changed && f.write {
-		if err := places.WriteFile(file, func(w io.Writer) error { _, err := io.WriteString(w, text); return err }); err != nil {
+		if err := places.WriteFile(file, func(w io.Writer) error {
+			_, err := io.WriteString(w, text)
+			return err
+		}); err != nil {
 			return err
 		}
 	}

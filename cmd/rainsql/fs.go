@@ -13,7 +13,8 @@ import (
 
 // storeConnectUsage is the help text of --connect for commands that also work on the embedded
 // store.
-const storeConnectUsage = "HOST:PORT of one or more cluster nodes (default $RAINSQL_CONNECT; the embedded store if neither is set)"
+const storeConnectUsage = "HOST:PORT of one or more cluster nodes (default $RAINSQL_CONNECT; " +
+	"the embedded store if neither is set)"
 
 // fsFlags holds the flags of `rainsql fs`.
 type fsFlags struct {
@@ -58,16 +59,19 @@ matches across components.`,
 	get.Flags().StringVar(&f.ops.From, "from", "", "read only the replicas on this node; works without a quorum")
 	add("cat NAME…", "Write files to standard output", 1, -1, (*fsops.Ops).Cat)
 	add("append LOCAL NAME", "Append a local file (- for standard input) to a stored file", 2, 2, (*fsops.Ops).Append)
-	add("multiappend NAME NODE=LOCAL…", "Append local files from several nodes concurrently", 2, -1, (*fsops.Ops).MultiAppend).Long = multiappendText
+	add("multiappend NAME NODE=LOCAL…", "Append local files from several nodes concurrently", 2, -1,
+		(*fsops.Ops).MultiAppend).Long = multiappendText
 	ls := add("ls [PATTERN]", "List files", 0, 1, (*fsops.Ops).List)
 	ls.Flags().BoolVarP(&f.ops.Long, "long", "l", false, "show size, block count and modification time")
-	ls.Flags().StringVar(&f.ops.From, "from", "", "list the files that 'get --from' can read from this node; works without a quorum")
+	ls.Flags().StringVar(&f.ops.From, "from", "",
+		"list the files that 'get --from' can read from this node; works without a quorum")
 	f.formatFlag(ls)
 	f.formatFlag(add("stat NAME", "Show a file's metadata", 1, 1, (*fsops.Ops).Stat))
 	locate := add("locate NAME", "List a file's blocks and the locations of their replicas", 1, 1, (*fsops.Ops).Locate)
 	locate.Long = locateText
 	f.formatFlag(locate)
-	store := add("store [NODE]", "Show storage usage by node, or list the blocks on one node", 0, 1, (*fsops.Ops).Storage)
+	store := add("store [NODE]", "Show storage usage by node, or list the blocks on one node", 0, 1,
+		(*fsops.Ops).Storage)
 	store.Long = storeText
 	f.formatFlag(store)
 	add("mv FROM TO", "Rename a file or directory", 2, 2, (*fsops.Ops).Move).Long = mvText
@@ -112,11 +116,14 @@ func newBackupCommands(c *commonFlags) []*cobra.Command {
 		f.cluster.registerConnection(cmd.Flags(), storeConnectUsage)
 		return cmd, f
 	}
-	backup, b := command("backup DIR", "Back up the file store to a directory, incrementally", backupText, 1, 1, (*fsops.Ops).Backup)
+	backup, b := command("backup DIR", "Back up the file store to a directory, incrementally", backupText, 1, 1,
+		(*fsops.Ops).Backup)
 	backup.Flags().BoolVarP(&b.ops.Force, "force", "f", false, "overwrite a backup of a different store")
 	backup.Flags().BoolVar(&b.ops.Repair, "check", false, "verify the entire backup and recopy damaged data")
-	restore, f := command("restore DIR [PATTERN]", "Restore files from a backup into the file store", restoreText, 1, 2, (*fsops.Ops).Restore)
-	restore.Flags().BoolVarP(&f.ops.Force, "force", "f", false, "overwrite files that differ from the backup or cannot be read")
+	restore, f := command("restore DIR [PATTERN]", "Restore files from a backup into the file store", restoreText, 1, 2,
+		(*fsops.Ops).Restore)
+	restore.Flags().BoolVarP(&f.ops.Force, "force", "f", false,
+		"overwrite files that differ from the backup or cannot be read")
 	restore.Flags().BoolVar(&f.ops.WholeCluster, "cluster", false, "also restore settings, tokens and continuous jobs")
 	return []*cobra.Command{backup, restore}
 }
@@ -138,10 +145,12 @@ func (f *fsFlags) runner(run fsAction) func(*cobra.Command, []string) error {
 
 // prepare validates the flags and fills in f.ops.
 func (f *fsFlags) prepare(cmd *cobra.Command) error {
-	if err := cmp.Or(f.check(), stdio.CheckFormat(f.ops.Format)); err != nil { // fail before an operation that may take hours
+	// fail before an operation that may take hours
+	if err := cmp.Or(f.check(), stdio.CheckFormat(f.ops.Format)); err != nil {
 		return err
 	}
-	f.ops.Embedded, f.ops.In, f.ops.Out, f.ops.ShowProgress = f.storeConfig(), f.std.in, f.std.printer(), f.showsProgress()
+	f.ops.Embedded, f.ops.In, f.ops.Out, f.ops.ShowProgress = f.storeConfig(), f.std.in, f.std.printer(),
+		f.showsProgress()
 	clustered, err := f.cluster.usesCluster(cmd)
 	if clustered {
 		f.ops.Cluster = f.cluster.store
@@ -155,5 +164,6 @@ func (f *fsFlags) names(cmd *cobra.Command, word string) []string {
 		return nil
 	}
 	f.cluster.wait = completionTimeout
-	return f.ops.Complete(cmd.Context(), word, slices.Contains([]string{"put", "get", "mv", "rm", "ls", "du"}, cmd.Name()))
+	return f.ops.Complete(cmd.Context(), word,
+		slices.Contains([]string{"put", "get", "mv", "rm", "ls", "du"}, cmd.Name()))
 }

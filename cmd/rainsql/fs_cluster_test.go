@@ -45,7 +45,8 @@ func serversWith(t *testing.T, dir string, change func(*node.Config), names ...s
 			Dir: filepath.Join(dir, name), Name: name, Listen: "127.0.0.1:0", Join: addrs[:min(i, 1)], Profile: "local",
 			Slots: server.SlotsPerCore, Opener: server.Config{}.NodeConfig().Opener,
 			Logs:         []string{filepath.Join(dir, name, "watched", "*")},
-			PrivateFiles: name == "n1", ReserveBytes: 1 << 12, MinFreeBytes: 1, Drain: time.Second, OnFatal: func(err error) { t.Error(name, err) },
+			PrivateFiles: name == "n1", ReserveBytes: 1 << 12, MinFreeBytes: 1, Drain: time.Second,
+			OnFatal: func(err error) { t.Error(name, err) },
 		}
 		change(&cfg)
 		n, err := node.Start(cfg)
@@ -70,7 +71,9 @@ func TestFileStoreOnCluster(t *testing.T) {
 	addrs := servers(t, dir, nil, "n1", "n2")
 	t.Chdir(t.TempDir())
 	big := strings.Repeat("some text\n", 200_000)
-	for name, text := range map[string]string{"a.csv": "n,s\n1,x\n2,y\n", "b.csv": "3,z\n", "c.csv": "4,w\n", "empty": "", "big": big} {
+	for name, text := range map[string]string{
+		"a.csv": "n,s\n1,x\n2,y\n", "b.csv": "3,z\n", "c.csv": "4,w\n", "empty": "", "big": big,
+	} {
 		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -99,9 +102,12 @@ func TestFileStoreOnCluster(t *testing.T) {
 		{args: "fs append b.csv t/a.csv"},
 		{args: "fs append - t/new.csv", input: "n\n7\n"},
 		{args: "fs multiappend t/a.csv n1=" + here + "/c.csv n1=" + here + "/c.csv", errs: "n1: "},
-		{args: "fs multiappend t/a.csv n2=" + here + "/c.csv", code: 1, errs: here + "/c.csv was not appended: n2: " + here + "/c.csv: the file is not world-readable"},
-		{args: "fs multiappend t/a.csv n1=" + here + "/none n2=" + here, code: 1, errs: here + "/none was not appended: n1: " + here + "/none: no such file"},
-		{args: "fs multiappend t/a.csv local=c.csv", code: 1, errs: `node "local" does not exist; run 'rainsql nodes' to list nodes (n1, n2)`},
+		{args: "fs multiappend t/a.csv n2=" + here + "/c.csv", code: 1,
+			errs: here + "/c.csv was not appended: n2: " + here + "/c.csv: the file is not world-readable"},
+		{args: "fs multiappend t/a.csv n1=" + here + "/none n2=" + here, code: 1,
+			errs: here + "/none was not appended: n1: " + here + "/none: no such file"},
+		{args: "fs multiappend t/a.csv local=c.csv", code: 1,
+			errs: `node "local" does not exist; run 'rainsql nodes' to list nodes (n1, n2)`},
 		{args: "fs multiappend t/a.csv c.csv", code: 2, errs: `rainsql: "c.csv": expected NODE=LOCAL`},
 		{args: "fs cat t/a.csv t/new.csv empty", out: "n,s\n1,x\n2,y\n3,z\n4,w\n4,w\nn\n7\n$"},
 		{args: "fs cat t/none.csv", code: 1, errs: `"t/none.csv": no such file`},
@@ -135,8 +141,10 @@ func TestFileStoreOnCluster(t *testing.T) {
 		args := append(strings.Fields(s.args), "--connect", addrs[i%2])
 		code, out, errs := invoke(t, s.input, args...)
 		want, all := strings.CutSuffix(s.out, "$")
-		if code != s.code || !strings.HasPrefix(out, want) || all && out != want || !strings.HasPrefix(errs, s.errs) || s.errs == "" && errs != "" {
-			t.Errorf("rainsql %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q", s.args, code, out, errs, s.code, s.out, s.errs)
+		if code != s.code || !strings.HasPrefix(out, want) || all && out != want || !strings.HasPrefix(errs, s.errs) ||
+			s.errs == "" && errs != "" {
+			t.Errorf("rainsql %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q",
+				s.args, code, out, errs, s.code, s.out, s.errs)
 		}
 	}
 	if b, err := os.ReadFile("big2"); string(b) != big {
@@ -154,7 +162,8 @@ func TestFileStoreOnCluster(t *testing.T) {
 	if err := os.WriteFile(blocks[0], b, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if code, out, errs := invoke(t, "", "fs", "check", "--connect", addrs[1]); code != 1 || !strings.Contains(out, "\nlarge,"+filepath.Base(blocks[0])+",n1,"+blocks[0]+",") {
+	if code, out, errs := invoke(t, "", "fs", "check", "--connect", addrs[1]); code != 1 ||
+		!strings.Contains(out, "\nlarge,"+filepath.Base(blocks[0])+",n1,"+blocks[0]+",") {
 		t.Errorf("a damaged copy: %d, %q, %q", code, out, errs)
 	}
 	if code, out, errs := invoke(t, "", "fs", "check", "--repair", "--connect", addrs[1]); code != 0 {
@@ -170,7 +179,8 @@ func TestFileStoreOnCluster(t *testing.T) {
 	if code, out, _ := invoke(t, "", "fs", "ls", "--data", t.TempDir()); code != 0 || out != "" {
 		t.Errorf("--data counts before the environment: %d, %q", code, out)
 	}
-	if code, _, errs := invoke(t, "", "fs", "get", "large", "x", "--connect", "127.0.0.1:1", "--wait", "300ms"); code != exitUnreachable || !strings.HasPrefix(errs, "cannot connect to the cluster: ") {
+	if code, _, errs := invoke(t, "", "fs", "get", "large", "x", "--connect", "127.0.0.1:1", "--wait",
+		"300ms"); code != exitUnreachable || !strings.HasPrefix(errs, "cannot connect to the cluster: ") {
 		t.Errorf("nobody there: %d, %s", code, errs)
 	}
 	if list, err := filepath.Glob("*x*"); len(list) > 0 || err != nil {
@@ -182,7 +192,10 @@ func TestFileStoreOnCluster(t *testing.T) {
 // their local files.
 func TestFileStoreRoles(t *testing.T) {
 	t.Chdir(t.TempDir())
-	for _, args := range []string{"cert ca", "cert node n1", "cert client reader", "cert client writer --role write", "cert client boss --role admin"} {
+	for _, args := range []string{
+		"cert ca", "cert node n1", "cert client reader", "cert client writer --role write",
+		"cert client boss --role admin",
+	} {
 		if code, _, errs := invoke(t, "", strings.Fields(args)...); code != 0 {
 			t.Fatal(args, errs)
 		}
@@ -210,7 +223,8 @@ func TestFileStoreRoles(t *testing.T) {
 		{"writer", "fs multiappend a n1=certs/ca.pem", 1},
 		{"boss", "fs multiappend a n1=certs/ca.pem", 0},
 	} {
-		code, _, errs := invoke(t, "", append(strings.Fields(s.args), "--connect", addrs[0], "--certs", "certs/"+s.who)...)
+		code, _, errs := invoke(t, "",
+			append(strings.Fields(s.args), "--connect", addrs[0], "--certs", "certs/"+s.who)...)
 		if code != s.code || code != 0 && !strings.Contains(errs, "not allowed: this command requires the ") {
 			t.Errorf("%s: %s: %d, %s", s.who, s.args, code, errs)
 		}

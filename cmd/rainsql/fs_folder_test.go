@@ -101,7 +101,8 @@ func TestFileStoreFolders(t *testing.T) {
 				}
 				code, out, errs := invoke(t, "", append(args, where...)...)
 				if code != s.code || out != s.out || !strings.HasPrefix(errs, s.errs) || s.errs == "" && errs != "" {
-					t.Errorf("rainsql %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q", s.args, code, out, errs, s.code, s.out, s.errs)
+					t.Errorf("rainsql %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q",
+						s.args, code, out, errs, s.code, s.out, s.errs)
 				}
 			}
 			want := []string{
@@ -125,13 +126,15 @@ func TestFileAndFolderOfOneName(t *testing.T) {
 			t.Fatal(errs)
 		}
 	}
-	if code, _, errs := invoke(t, "", "--data", "s", "fs", "get", "d", "d"); code != 1 || !strings.HasPrefix(errs, `"d/a" is both a file and a directory`) {
+	if code, _, errs := invoke(t, "", "--data", "s", "fs", "get", "d", "d"); code != 1 ||
+		!strings.HasPrefix(errs, `"d/a" is both a file and a directory`) {
 		t.Errorf("%d, %s", code, errs)
 	}
 	if _, err := os.Stat("d"); err == nil {
 		t.Error("a refused fs get made the folder")
 	}
-	if _, out, _ := invoke(t, "", "__completeNoDesc", "--data", "s", "fs", "rm", "d/a"); !strings.HasPrefix(out, "d/a\nd/a/\nd/a/b/c\n") {
+	if _, out, _ := invoke(t, "", "__completeNoDesc", "--data", "s", "fs", "rm", "d/a"); !strings.HasPrefix(out,
+		"d/a\nd/a/\nd/a/b/c\n") {
 		t.Errorf("Tab: %q", out)
 	}
 }
@@ -158,7 +161,8 @@ func TestDamagedFileInFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, out, errs := invoke(t, "", "--data", "s", "fs", "get", "d", "d", "--progress", "off")
-	if code != 1 || !strings.HasPrefix(out, "file,fault\nd/") || !strings.HasPrefix(errs, "1 file copied to d\nthe following files cannot be read and were skipped:\n") {
+	if code != 1 || !strings.HasPrefix(out, "file,fault\nd/") ||
+		!strings.HasPrefix(errs, "1 file copied to d\nthe following files cannot be read and were skipped:\n") {
 		t.Errorf("%d, %q, %q", code, out, errs)
 	}
 	if got := localFiles(t, "d"); len(got) != 1 {

@@ -33,10 +33,12 @@ func TestFileStore(t *testing.T) {
 		{args: "fs append b.csv t/a.csv"},
 		{args: "fs append - t/new.csv", input: "n\n7\n"},
 		{args: "fs multiappend t/a.csv local=c.csv"},
-		{args: "fs multiappend t/a.csv n1=c.csv", code: 2, errs: "rainsql: unknown node \"n1\": the embedded store's only node is local; use --connect for a cluster\n"},
+		{args: "fs multiappend t/a.csv n1=c.csv", code: 2,
+			errs: "rainsql: unknown node \"n1\": the embedded store's only node is local; use --connect for a cluster\n"},
 		{args: "fs cat t/a.csv t/new.csv", out: "n,s\n1,x\n2,y\n3,z\n4,w\nn\n7\n"},
 		{args: "fs merge t/a.csv", errs: "t/a.csv: 3 blocks before merging, 1 block after\n"},
-		{args: "-c FROM~'t/a.csv'~AGGREGATE~sum(n)~AS~n~INTO~'t/sum.csv'", errs: "wrote 1 row to t/sum.csv in the file store; run 'rainsql fs get t/sum.csv .' to download it\n"},
+		{args: "-c FROM~'t/a.csv'~AGGREGATE~sum(n)~AS~n~INTO~'t/sum.csv'",
+			errs: "wrote 1 row to t/sum.csv in the file store; run 'rainsql fs get t/sum.csv .' to download it\n"},
 		{args: "fs cat t/sum.csv", out: "n\n10\n"},
 		{args: "fs ls", out: "t/a.csv\nt/new.csv\nt/sum.csv\n"},
 		{args: "fs ls t/{a,sum}.csv", out: "t/a.csv\nt/sum.csv\n"},
@@ -54,10 +56,12 @@ func TestFileStore(t *testing.T) {
 		{args: "fs check", errs: "1 file, 1 block, "},
 		{args: "fs check --repair", code: 2, errs: "rainsql: --repair copies replicas from other nodes"},
 		{args: "fs get --from local sum.csv -", out: "n\n10\n"},
-		{args: "fs get --from n1 sum.csv -", code: 2, errs: "rainsql: unknown node \"n1\": the embedded store's only node is local"},
+		{args: "fs get --from n1 sum.csv -", code: 2,
+			errs: "rainsql: unknown node \"n1\": the embedded store's only node is local"},
 		{args: "fs store n1", code: 2, errs: "rainsql: unknown node \"n1\": the embedded store's only node is local"},
 		{args: "fs locate gone.csv", code: 1, errs: `"gone.csv": no such file`},
-		{args: "--data x fs ls --connect 127.0.0.1:1", code: 2, errs: "rainsql: --data (embedded store) and --connect (cluster) cannot be used together"},
+		{args: "--data x fs ls --connect 127.0.0.1:1", code: 2,
+			errs: "rainsql: --data (embedded store) and --connect (cluster) cannot be used together"},
 		{args: "fs ls --token x", code: 2, errs: "rainsql: --token requires a cluster; specify one with --connect"},
 		{args: "fs ls --connect nowhere", code: 2, errs: "rainsql: --connect nowhere: expected HOST:PORT"},
 		{args: "fs ls --format nonsense", code: 2, errs: "rainsql: "},
@@ -72,7 +76,8 @@ func TestFileStore(t *testing.T) {
 		}
 		code, out, errs := invoke(t, s.input, args...)
 		if code != s.code || out != s.out || !strings.HasPrefix(errs, s.errs) || s.errs == "" && errs != "" {
-			t.Errorf("rainsql %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q", s.args, code, out, errs, s.code, s.out, s.errs)
+			t.Errorf("rainsql %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q",
+				s.args, code, out, errs, s.code, s.out, s.errs)
 		}
 	}
 	if b, err := os.ReadFile("sum.csv"); string(b) != "n,s\n1,x\n2,y\n3,z\n4,w\n" {

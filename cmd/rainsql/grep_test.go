@@ -38,19 +38,30 @@ func TestGrep(t *testing.T) {
 		errs string // expected substring of standard error
 	}{
 		{args: "error app.log", out: n1 + ":2020-01-01 00:00:00 error one\n" + n2 + ":an error: x=7\n"},
-		{args: "-ci error app.log*", code: 1, out: n1 + ":2\n" + packed + ":1\n" + n2 + ":1\n" + at("n2", "app.log.2.xz") + ":0\ntotal 4\n", errs: at("n2", "app.log.2.xz") + " was not searched: unexpected EOF"},
-		{args: "-n -B1 -m1 two app.log", out: strings.Replace(n1, ":", "-", 1) + "-2-all is well\n" + n1 + ":3:Error two\n"},
+		{args: "-ci error app.log*", code: 1,
+			out:  n1 + ":2\n" + packed + ":1\n" + n2 + ":1\n" + at("n2", "app.log.2.xz") + ":0\ntotal 4\n",
+			errs: at("n2", "app.log.2.xz") + " was not searched: unexpected EOF"},
+		{args: "-n -B1 -m1 two app.log", out: strings.Replace(n1, ":", "-", 1) + "-2-all is well\n" + n1 +
+			":3:Error two\n"},
 		{args: "-on -E x=[0-9]+ app.log --node n2", out: n2 + ":3:x=7\n"},
-		{args: "--since 1h . app.log", out: n2 + ":2999-01-01T00:00:00Z nothing\n" + n2 + ":  of note\n" + n2 + ":an error: x=7\n"},
+		{args: "--since 1h . app.log", out: n2 + ":2999-01-01T00:00:00Z nothing\n" + n2 + ":  of note\n" + n2 +
+			":an error: x=7\n"},
 		{args: "end long.log", out: at("n1", "long.log") + ":" + long + " end\n" + at("n1", "long.log") + ":an end\n"},
 		{args: "nowhere app.log", code: 1},
-		{args: "root /etc/passwd", code: 2, errs: "/etc/passwd: no matching file on any server\n"}, // not a watched file
+		// not a watched file
+		{args: "root /etc/passwd", code: 2, errs: "/etc/passwd: no matching file on any server\n"},
 		{args: "error ap.log", code: 2, errs: "ap.log: no matching file on any server\n"},
-		{args: "two ap.log app.log", code: 2, out: n1 + ":Error two\n", errs: "ap.log: no matching file on any server\n"}, // matches GNU grep
+		// matches GNU grep
+		{args: "two ap.log app.log", code: 2, out: n1 + ":Error two\n",
+			errs: "ap.log: no matching file on any server\n"},
 		{args: "end long.log --node n2", code: 2, errs: "long.log: no matching file on any server"},
-		{args: "-c . mixed.log --since 2020-01-01T12:00Z --until 2020-01-01T13:00Z", out: at("n1", "mixed.log") + ":4\ntotal 4\n"},
-		{args: "-n . mixed.log --since 2020-01-01T12:00Z --until 2020-01-01T13:00Z", out: strings.ReplaceAll("@:3:2020-01-01 12:00:00 UTC three\n@:4:\tat four\n@:6:2020-01-01 14:30:00 +0200 six\n@:8:2020-01-01 12:10:00Z eight\n", "@", at("n1", "mixed.log"))},
-		{args: "-v eight mixed.log --until 2020-01-01T11:59Z", out: at("n1", "mixed.log") + ":2020-01-01 11:00:00 GMT two\n" + at("n1", "mixed.log") + ":2020-01-01 11:30:00Z seven\n"},
+		{args: "-c . mixed.log --since 2020-01-01T12:00Z --until 2020-01-01T13:00Z",
+			out: at("n1", "mixed.log") + ":4\ntotal 4\n"},
+		{args: "-n . mixed.log --since 2020-01-01T12:00Z --until 2020-01-01T13:00Z",
+			out: strings.ReplaceAll(
+				"@:3:2020-01-01 12:00:00 UTC three\n@:4:\tat four\n@:6:2020-01-01 14:30:00 +0200 six\n@:8:2020-01-01 12:10:00Z eight\n", "@", at("n1", "mixed.log"))},
+		{args: "-v eight mixed.log --until 2020-01-01T11:59Z", out: at("n1", "mixed.log") +
+			":2020-01-01 11:00:00 GMT two\n" + at("n1", "mixed.log") + ":2020-01-01 11:30:00Z seven\n"},
 		{args: "x --since soon", code: 2, errs: "expected a duration, such as 10m, or a time"},
 		{args: "x --since -5m", code: 2, errs: "must not be negative"},
 		{args: "x --since 5m --until 10m", code: 2, errs: "--until 10m is before --since 5m"},
@@ -59,9 +70,11 @@ func TestGrep(t *testing.T) {
 		{args: "x --node n3", code: 1, errs: `there does not have a node certificate "n3"`},
 		{args: "x [a", code: 1, errs: "invalid file pattern"},
 	} {
-		code, out, errs := invoke(t, "", append([]string{"grep", "--connect", addrs[i%2]}, strings.Fields(s.args)...)...)
+		code, out, errs := invoke(t, "",
+			append([]string{"grep", "--connect", addrs[i%2]}, strings.Fields(s.args)...)...)
 		if code != s.code || out != s.out || !strings.Contains(errs, s.errs) || s.errs == "" && errs != "" {
-			t.Errorf("rainsql grep %s: exit status %d, standard output %.500q, standard error %q\nwant %d, %.500q, %q", s.args, code, out, errs, s.code, s.out, s.errs)
+			t.Errorf("rainsql grep %s: exit status %d, standard output %.500q, standard error %q\nwant %d, %.500q, %q",
+				s.args, code, out, errs, s.code, s.out, s.errs)
 		}
 	}
 }
@@ -78,7 +91,8 @@ func TestSearchOfUnreachableCluster(t *testing.T) {
 		}
 	}()
 	for _, command := range []string{"grep", "logs"} {
-		if code, _, errs := invoke(t, "", command, "x", "--connect", l.Addr().String(), "--wait", "300ms"); code != exitUnreachable {
+		if code, _, errs := invoke(t, "", command, "x", "--connect", l.Addr().String(), "--wait",
+			"300ms"); code != exitUnreachable {
 			t.Errorf("%s: exit status %d, %s", command, code, errs)
 		}
 	}

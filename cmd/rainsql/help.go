@@ -66,7 +66,8 @@ func (s streams) page(ctx context.Context, sig *interrupts, before string, topic
 	if err := manual.Render(&sb, topic, s.textWidth(), screen && stdio.SupportsDrawing()); err != nil {
 		return err
 	}
-	if _, lines := stdio.ScreenSize(s.out); screen && os.Getenv("TERM") != "dumb" && strings.Count(sb.String(), "\n") >= lines {
+	if _, lines := stdio.ScreenSize(s.out); screen && os.Getenv("TERM") != "dumb" &&
+		strings.Count(sb.String(), "\n") >= lines {
 		if pager.Show(ctx, s.out, sig.giveTerminal, sb.String()) {
 			return nil
 		}
@@ -108,7 +109,8 @@ func completeHelp(cmd *cobra.Command, args []string, word string) ([]cobra.Compl
 		low := strings.ToLower(word)
 		for _, t := range manual.Topics() {
 			name := strings.ToLower(t.Name)
-			if strings.HasPrefix(name, low) && !strings.Contains(name, " ") && (word != "" || t.Kind != manual.Function && t.Kind != manual.Command) {
+			if strings.HasPrefix(name, low) && !strings.Contains(name, " ") &&
+				(word != "" || t.Kind != manual.Function && t.Kind != manual.Command) {
 				list = append(list, cobra.CompletionWithDesc(word+name[len(low):], t.Title))
 			}
 		}

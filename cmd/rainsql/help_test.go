@@ -32,7 +32,8 @@ func TestHelp(t *testing.T) {
 		{[]string{"help", "filtre"}, exitUsage, "", "rainsql: no help on \"filtre\": did you mean FILTER? 'rainsql help topics' lists all topics\n"},
 		{[]string{"help", "versio"}, exitUsage, "", "rainsql: no help on \"versio\": did you mean version"},
 		{[]string{"help", "qqqqqq"}, exitUsage, "", "rainsql: no help on \"qqqqqq\"; 'rainsql help topics' lists all topics\n"},
-		{[]string{"completion", "tcsh"}, exitUsage, "", "rainsql: completion requires a shell name: bash, zsh or fish\n"},
+		{[]string{"completion", "tcsh"}, exitUsage, "",
+			"rainsql: completion requires a shell name: bash, zsh or fish\n"},
 		{[]string{"completion", "bash"}, exitDone, "__start_rainsql", ""},
 		{[]string{"completion", "zsh"}, exitDone, "#compdef rainsql", ""},
 		{[]string{"completion", "fish"}, exitDone, "complete -c rainsql", ""},
@@ -61,7 +62,8 @@ func TestUsageWidth(t *testing.T) {
 		}
 	}
 	_, out, _ := invoke(t, "", "fs", "put", "--help")
-	if !strings.Contains(out, "Usage:\n  rainsql fs put LOCAL NAME [flags]\n") || !strings.Contains(out, "\nGlobal flags:\n      --data ") {
+	if !strings.Contains(out, "Usage:\n  rainsql fs put LOCAL NAME [flags]\n") ||
+		!strings.Contains(out, "\nGlobal flags:\n      --data ") {
 		t.Error(out)
 	}
 }
@@ -91,7 +93,8 @@ func TestCompletion(t *testing.T) {
 		want  string
 	}{
 		{[]string{"f"}, "fmt fs " + only},
-		{[]string{"--format", "j"}, "table csv tsv json jsonl markdown arrow parquet xlsx null " + only}, // the shell filters by prefix
+		// the shell filters by prefix
+		{[]string{"--format", "j"}, "table csv tsv json jsonl markdown arrow parquet xlsx null " + only},
 		{[]string{"explain", "--format", ""}, "text json dot " + only},
 		{[]string{"fs", "ls", "--format", ""}, "table csv tsv json jsonl markdown arrow parquet xlsx null " + only},
 		{[]string{"--progress", ""}, "auto on off " + only},
@@ -134,18 +137,26 @@ func TestCompletion(t *testing.T) {
 }
 
 func TestVersion(t *testing.T) {
-	if code, out, _ := invoke(t, "", "version"); code != exitDone || !strings.HasPrefix(out, "rainsql ") || !strings.Contains(out, "\n  go ") {
+	if code, out, _ := invoke(t, "", "version"); code != exitDone || !strings.HasPrefix(out, "rainsql ") ||
+		!strings.Contains(out, "\n  go ") {
 		t.Errorf("status %d: %s", code, out)
 	}
-	if code, out, _ := invoke(t, "", "--version"); code != exitDone || !strings.HasPrefix(out, "rainsql ") || strings.Count(out, "\n") != 1 {
+	if code, out, _ := invoke(t, "", "--version"); code != exitDone || !strings.HasPrefix(out, "rainsql ") ||
+		strings.Count(out, "\n") != 1 {
 		t.Errorf("status %d: %s", code, out)
 	}
-	info := &debug.BuildInfo{GoVersion: "go1.26.8", Main: debug.Module{Version: "v1.2.3"}, Settings: []debug.BuildSetting{
-		{Key: "vcs.revision", Value: "0123abc"}, {Key: "vcs.modified", Value: "true"}, {Key: "vcs.time", Value: "2026-01-31T10:00:00Z"},
-		{Key: "-tags", Value: "x"}, {Key: "CGO_ENABLED", Value: "0"}, {Key: "-trimpath", Value: "true"},
-	}, Deps: []*debug.Module{{Path: "github.com/apache/arrow-go/v18", Version: "v18.8.0"}}}
+	info := &debug.BuildInfo{
+		GoVersion: "go1.26.8", Main: debug.Module{Version: "v1.2.3"}, Settings: []debug.BuildSetting{
+			{Key: "vcs.revision", Value: "0123abc"}, {Key: "vcs.modified", Value: "true"},
+			{Key: "vcs.time", Value: "2026-01-31T10:00:00Z"},
+			{Key: "-tags", Value: "x"}, {Key: "CGO_ENABLED", Value: "0"}, {Key: "-trimpath", Value: "true"},
+		}, Deps: []*debug.Module{{Path: "github.com/apache/arrow-go/v18", Version: "v18.8.0"}},
+	}
 	got := describe("", info).String()
-	for _, want := range []string{"rainsql v1.2.3\n", " 0123abc, with uncommitted changes\n", " 2026-01-31T10:00:00Z\n", " go1.26.8 for ", " v18.8.0\n", "static, without cgo, trimmed paths, tags x\n"} {
+	for _, want := range []string{
+		"rainsql v1.2.3\n", " 0123abc, with uncommitted changes\n", " 2026-01-31T10:00:00Z\n", " go1.26.8 for ",
+		" v18.8.0\n", "static, without cgo, trimmed paths, tags x\n",
+	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in\n%s", want, got)
 		}
@@ -177,7 +188,8 @@ echo "${COMPREPLY[*]}"`
 	cmd.Env = append(os.Environ(), "ASKED="+file)
 	got, err := cmd.Output()
 	asked, _ := os.ReadFile(file)
-	if err != nil || string(got) != "json jsonl\n" || string(asked) != "__complete --connect 127.0.0.1:7400 --format=j\n" {
+	if err != nil || string(got) != "json jsonl\n" ||
+		string(asked) != "__complete --connect 127.0.0.1:7400 --format=j\n" {
 		t.Errorf("%q, asked %q, %v", got, asked, err)
 	}
 }

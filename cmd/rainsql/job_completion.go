@@ -49,7 +49,9 @@ func completeSettings(_ *cobra.Command, args []string, _ string) (list []cobra.C
 }
 
 // completeOne completes a command's only argument with the candidates that find returns.
-func (f *clusterFlags) completeOne(find func(context.Context, *client.Client) ([]cobra.Completion, error)) cobra.CompletionFunc {
+func (f *clusterFlags) completeOne(
+	find func(context.Context, *client.Client) ([]cobra.Completion, error),
+) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		const directive = cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
 		if len(args) > 0 {
@@ -102,7 +104,8 @@ func (f *clusterFlags) completeTasks(ctx context.Context, c *client.Client) ([]c
 	resp, err := admin.RunningTasks(ctx, c, 0)
 	var list []cobra.Completion
 	for _, t := range resp.GetTasks() {
-		list = append(list, cobra.CompletionWithDesc(admin.TaskID(t.GetJob(), t.GetDone()), t.GetNodeName()+", "+t.GetOperators()))
+		list = append(list,
+			cobra.CompletionWithDesc(admin.TaskID(t.GetJob(), t.GetDone()), t.GetNodeName()+", "+t.GetOperators()))
 	}
 	return list, err
 }

@@ -39,7 +39,8 @@ func idleLoop(ctx context.Context, job continuous.Job, report func(continuous.St
 // TestContinuousCommands tests the commands that inspect and control continuous jobs.
 func TestContinuousCommands(t *testing.T) {
 	n, err := node.Start(node.Config{
-		Dir: t.TempDir(), Name: "n1", Listen: "127.0.0.1:0", Profile: "local", Slots: server.SlotsPerCore, ReserveBytes: 1 << 12, MinFreeBytes: 1, Drain: time.Second,
+		Dir: t.TempDir(), Name: "n1", Listen: "127.0.0.1:0", Profile: "local", Slots: server.SlotsPerCore,
+		ReserveBytes: 1 << 12, MinFreeBytes: 1, Drain: time.Second,
 		Opener:  func(f *sdfs.Store, g *dag.Graph) queryjobs.Opener { return places.NewWorkerOpener(f, g, false) },
 		Streams: idleLoop, OnFatal: func(err error) { t.Error(err) },
 	})
@@ -101,8 +102,10 @@ func TestContinuousCommands(t *testing.T) {
 			}
 			return "N"
 		})
-		if code != s.code || !strings.Contains(out, s.out) || !strings.HasPrefix(errs, s.errs) || s.errs == "" && errs != "" {
-			t.Errorf("rainsql %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q", s.args, code, out, errs, s.code, s.out, s.errs)
+		if code != s.code || !strings.Contains(out, s.out) || !strings.HasPrefix(errs, s.errs) ||
+			s.errs == "" && errs != "" {
+			t.Errorf("rainsql %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q",
+				s.args, code, out, errs, s.code, s.out, s.errs)
 		}
 	}
 }
@@ -111,8 +114,12 @@ func TestContinuousCommands(t *testing.T) {
 // epoch, and that epochs do not evict queries from the gateway's history.
 func TestLastEpochStages(t *testing.T) {
 	t.Parallel()
-	list := serversWith(t, t.TempDir(), func(c *node.Config) { c.Streams = server.Config{}.NodeConfig().Streams }, "n1", "n2")
-	for _, query := range []string{"FROM range(3) INTO 'in.csv'", "CREATE JOB copy AS FROM 'in.csv' FOLLOW INTO 'out.csv'"} {
+	list := serversWith(t, t.TempDir(), func(c *node.Config) {
+		c.Streams = server.Config{}.NodeConfig().Streams
+	}, "n1", "n2")
+	for _, query := range []string{
+		"FROM range(3) INTO 'in.csv'", "CREATE JOB copy AS FROM 'in.csv' FOLLOW INTO 'out.csv'",
+	} {
 		if code, _, errs := invoke(t, "", "-c", query, "--connect", list[0]); code != 0 {
 			t.Fatal(errs)
 		}

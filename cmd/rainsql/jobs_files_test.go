@@ -26,7 +26,8 @@ func TestJobsOfOneFile(t *testing.T) {
 		work.Go(func() {
 			cl := client.New(client.Config{Addrs: []string{addrs[i%2]}})
 			defer cl.Close()
-			errs[i] = queryclient.ContinuousJobs{Client: cl}.Create(t.Context(), fmt.Sprint("j", i), "FROM 'a.csv' FOLLOW INTO $out", map[string]string{"out": "b.csv"}, nil)
+			errs[i] = queryclient.ContinuousJobs{Client: cl}.Create(t.Context(), fmt.Sprint("j", i),
+				"FROM 'a.csv' FOLLOW INTO $out", map[string]string{"out": "b.csv"}, nil)
 		})
 	}
 	work.Wait()
@@ -40,17 +41,20 @@ func TestJobsOfOneFile(t *testing.T) {
 		t.Fatalf("%q of %d jobs are kept: %v", kept, most, errs)
 	}
 	for _, err := range errs {
-		if want := "conflicts with job " + kept + ": both jobs write to 'b.csv'"; err != nil && !strings.Contains(err.Error(), want) {
+		if want := "conflicts with job " + kept + ": both jobs write to 'b.csv'"; err != nil &&
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("%v, not %q", err, want)
 		}
 	}
 	cl := client.New(client.Config{Addrs: addrs})
 	defer cl.Close()
 	all := queryclient.ContinuousJobs{Client: cl}
-	if err := all.Replace(t.Context(), kept, "FROM 'a.csv' FOLLOW AGGREGATE count(*) INTO 'b.csv'", nil, nil); err != nil {
+	if err := all.Replace(t.Context(), kept, "FROM 'a.csv' FOLLOW AGGREGATE count(*) INTO 'b.csv'", nil,
+		nil); err != nil {
 		t.Error("a job is in its own way:", err)
 	}
-	if err := all.Create(t.Context(), "reader", "FROM '*.csv' FOLLOW INTO 'c/'", nil, nil); err == nil || !strings.Contains(err.Error(), "use JOIN") {
+	if err := all.Create(t.Context(), "reader", "FROM '*.csv' FOLLOW INTO 'c/'", nil, nil); err == nil ||
+		!strings.Contains(err.Error(), "use JOIN") {
 		t.Error("a job follows a table that is written anew:", err)
 	}
 	if tables, err := all.Tables(t.Context()); err != nil || tables["b.csv"] != kept {

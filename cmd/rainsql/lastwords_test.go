@@ -52,14 +52,16 @@ func TestLastWords(t *testing.T) {
 				if !test.logHangs {
 					close(log.works)
 				}
-				logger := zap.New(zapcore.NewCore(zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig()), log, zap.InfoLevel))
+				logger := zap.New(zapcore.NewCore(zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig()), log,
+					zap.InfoLevel))
 				began := time.Now()
 				logExit(stderr, logger, errors.New("it hangs"))
 				if took := time.Since(began); took != test.lasts {
 					t.Error("it took", took)
 				}
 				synctest.Wait()
-				if said := stderr.pending.String(); (said == "rainsql: the node cannot continue: it hangs\n") == test.errHangs {
+				if said := stderr.pending.String(); (said == "rainsql: the node cannot continue: it hangs\n") ==
+					test.errHangs {
 					t.Errorf("standard error has %q", said)
 				}
 				if strings.Contains(log.String(), "it hangs") == test.logHangs {

@@ -19,7 +19,9 @@ type oldServer struct {
 
 func (oldServer) Read(context.Context, *api.ReadRequest) (*api.ReadResponse, error) {
 	id := make([]byte, 16)
-	return &api.ReadResponse{Leader: state.ID(id).String(), Nodes: []*api.NodeInfo{{Id: id, Name: "n1", Status: "active"}}}, nil
+	return &api.ReadResponse{
+		Leader: state.ID(id).String(), Nodes: []*api.NodeInfo{{Id: id, Name: "n1", Status: "active"}},
+	}, nil
 }
 
 func TestLeadCommand(t *testing.T) {
@@ -39,11 +41,13 @@ func TestLeadCommand(t *testing.T) {
 		errs       string
 	}{
 		{addrs[1], "n1", 0, "n1 is already the leader\n"},
-		{addrs[1], "n2", 1, "cannot transfer leadership to n2: it is not a voter\n"}, // only one of two nodes is a voter
+		// only one of two nodes is a voter
+		{addrs[1], "n2", 1, "cannot transfer leadership to n2: it is not a voter\n"},
 		{addrs[0], "n3", 1, `node "n3" does not exist`},
 		{old.Addr().String(), "n1", 1, "the server runs an older version of rainsql"},
 	} {
-		if code, _, errs := invoke(t, "", "lead", test.node, "--connect", test.addr); code != test.code || !strings.HasPrefix(errs, test.errs) {
+		if code, _, errs := invoke(t, "", "lead", test.node, "--connect", test.addr); code != test.code ||
+			!strings.HasPrefix(errs, test.errs) {
 			t.Errorf("lead %s: %d, %s", test.node, code, errs)
 		}
 	}

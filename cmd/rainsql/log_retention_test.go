@@ -19,7 +19,8 @@ func TestKeepLogs(t *testing.T) {
 	}{
 		{"", map[string]ship.Retention{"": std}, ""},
 		{"7d", map[string]ship.Retention{"": {Age: 7 * day}}, ""},
-		{"12h,5GB /var/log/a=b/*.log=1GB", map[string]ship.Retention{"": {Age: 12 * time.Hour, Bytes: 5e9}, "/var/log/a=b/*.log": {Bytes: 1e9}}, ""},
+		{"12h,5GB /var/log/a=b/*.log=1GB",
+			map[string]ship.Retention{"": {Age: 12 * time.Hour, Bytes: 5e9}, "/var/log/a=b/*.log": {Bytes: 1e9}}, ""},
 		{"soon", nil, `"soon" is not an age`},
 		{"/x=", nil, "neither"},
 	} {

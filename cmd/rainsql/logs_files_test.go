@@ -20,8 +20,9 @@ func TestLogsOfFiles(t *testing.T) {
 	for path, text := range map[string]string{
 		at("n1", "app.log.1"): "2026-01-01T10:00:00Z INFO began\n2026-01-01T10:00:01Z ERROR one\n",
 		at("n1", "app.log"):   "\tat one.java:1\n2026-01-01T10:00:09Z INFO ended\n2026-01-01T09:00:00Z WARN of a slow clock\n",
-		at("n2", "web.log"):   `{"level":"error","time":"2026-01-01T10:00:03Z","msg":"two","n":2}` + "\n\n" + "2026-01-01 10:00:02 UTC [7] LOG:  three\nE0101 10:00:05.000000 7 x.go:1] four\n",
-		at("n2", "odd.log"):   "no time at all\n",
+		at("n2", "web.log"): `{"level":"error","time":"2026-01-01T10:00:03Z","msg":"two","n":2}` + "\n\n" +
+			"2026-01-01 10:00:02 UTC [7] LOG:  three\nE0101 10:00:05.000000 7 x.go:1] four\n",
+		at("n2", "odd.log"): "no time at all\n",
 	} {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)
@@ -38,7 +39,8 @@ func TestLogsOfFiles(t *testing.T) {
 	}
 	addrs := servers(t, dir, nil, "n1", "n2")
 	app, web, odd := at("n1", "app.log"), at("n2", "web.log"), at("n2", "odd.log")
-	four := time.Date(2026, 1, 1, 10, 0, 5, 0, time.Local).UTC().Format("2006-01-02T15:04:05.000Z") + " ERROR n2 " + web + ": E0101 10:00:05.000000 7 x.go:1] four\n"
+	four := time.Date(2026, 1, 1, 10, 0, 5, 0, time.Local).UTC().Format("2006-01-02T15:04:05.000Z") + " ERROR n2 " +
+		web + ": E0101 10:00:05.000000 7 x.go:1] four\n"
 	lines := map[string]string{
 		"slow": "2026-01-01T09:00:00.000Z WARN  n1 " + app + ": WARN of a slow clock\n",
 		"0":    "2026-01-01T10:00:00.000Z INFO  n1 " + app + ": INFO began\n",
@@ -74,9 +76,11 @@ func TestLogsOfFiles(t *testing.T) {
 				want.WriteString(lines[name])
 			}
 		}
-		code, out, errs := invoke(t, "", append([]string{"logs", "--connect", addrs[i%2]}, strings.Fields(s.args)...)...)
+		code, out, errs := invoke(t, "",
+			append([]string{"logs", "--connect", addrs[i%2]}, strings.Fields(s.args)...)...)
 		if code != s.code || out != want.String() || !strings.Contains(errs, s.errs) || s.errs == "" && errs != "" {
-			t.Errorf("rainsql logs %s: exit status %d, standard error %q, standard output\n%swant %d,\n%s", s.args, code, errs, out, s.code, want.String())
+			t.Errorf("rainsql logs %s: exit status %d, standard error %q, standard output\n%swant %d,\n%s",
+				s.args, code, errs, out, s.code, want.String())
 		}
 	}
 }
@@ -114,7 +118,9 @@ func TestLogsOfFilesFollowed(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() {
 		cmd := newRoot(&commonFlags{std: streams{in: os.Stdin, out: out, err: os.Stderr}})
-		cmd.SetArgs([]string{"logs", "-f", "--since", "2026-01-01", "--level", "error", "--connect", addrs[0], "app.log"})
+		cmd.SetArgs([]string{
+			"logs", "-f", "--since", "2026-01-01", "--level", "error", "--connect", addrs[0], "app.log",
+		})
 		cmd.SilenceErrors, cmd.SilenceUsage = true, true
 		ended <- errors.Join(cmd.ExecuteContext(ctx), out.Close())
 	}()

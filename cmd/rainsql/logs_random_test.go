@@ -25,7 +25,8 @@ var loggers = []func(at time.Time, level, text string) string{
 		return at.UTC().Format("2006-01-02T15:04:05.000Z ") + strings.ToUpper(level) + " " + text
 	},
 	func(at time.Time, level, text string) string {
-		return at.In(time.FixedZone("", 5*3600+1800)).Format("2006-01-02 15:04:05.000 -0700 ") + "[" + level + "] " + text
+		return at.In(time.FixedZone("", 5*3600+1800)).Format("2006-01-02 15:04:05.000 -0700 ") + "[" +
+			level + "] " + text
 	},
 	func(at time.Time, level, text string) string {
 		return at.Format("2006-01-02 15:04:05,000 ") + "[main] " + strings.ToUpper(level) + " com.example.App - " + text
@@ -61,7 +62,8 @@ func TestRandomLogs(t *testing.T) {
 	const each = 400
 	rnd := rand.New(rand.NewPCG(7, 11))
 	dir, from := t.TempDir(), time.Now().Add(-4*time.Hour).Truncate(time.Second)
-	for _, before := from.Zone(); ; from = from.Add(-24 * time.Hour) { // avoid DST changes, which make local times ambiguous
+	// avoid DST changes, which make local times ambiguous
+	for _, before := from.Zone(); ; from = from.Add(-24 * time.Hour) {
 		if _, after := from.Add(4 * time.Hour).Zone(); after == before {
 			break
 		}
@@ -99,7 +101,9 @@ func TestRandomLogs(t *testing.T) {
 			for ; !strings.Contains(lines[b], "request"); b++ {
 			}
 			name := filepath.Join(folder, fmt.Sprintf("app%d.log", kind))
-			for path, part := range map[string][]string{name + ".2.gz": lines[:a], name + ".1": lines[a:b], name: lines[b:]} {
+			for path, part := range map[string][]string{
+				name + ".2.gz": lines[:a], name + ".1": lines[a:b], name: lines[b:],
+			} {
 				writeLog(t, path, strings.Join(part, "\n")+"\n")
 			}
 		}
@@ -133,8 +137,11 @@ func TestRandomLogs(t *testing.T) {
 				want++
 			}
 		}
-		span := []string{"--since", since.UTC().Format(time.RFC3339Nano), "--until", until.UTC().Format(time.RFC3339Nano)}
-		if got := command(append([]string{"grep", "-c", word}, span...)...); !strings.HasSuffix(got, fmt.Sprintf("total %d\n", want)) {
+		span := []string{
+			"--since", since.UTC().Format(time.RFC3339Nano), "--until", until.UTC().Format(time.RFC3339Nano),
+		}
+		if got := command(append([]string{"grep", "-c", word}, span...)...); !strings.HasSuffix(got,
+			fmt.Sprintf("total %d\n", want)) {
 			t.Errorf("grep %s %v: %s, not %d", word, span, got[strings.LastIndex(got, "total"):], want)
 		}
 		got := 0

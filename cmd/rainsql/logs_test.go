@@ -17,9 +17,12 @@ func TestLogs(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"n1/logs/rainsql-2026-01-01T00-00-00.000.log": `{"level":"info","time":"2026-01-01T10:00:00Z","msg":"began"}` + "\n",
-		"n1/logs/rainsql.log":                         `{"level":"warn","time":"2026-01-01T10:00:02.5Z","msg":"a job failed","job":17,"reason":"no \"room\""}` + "\n" + `{"level":"info","time":"2026`,
-		"n2/logs/rainsql.log":                         `{"level":"debug","time":"2026-01-01T10:00:01Z","msg":"x"}` + "\n" + `{"level":"error","time":"2026-01-01T10:00:03Z","msg":"ended","job":18}` + "\n",
+		"n1/logs/rainsql-2026-01-01T00-00-00.000.log": `{"level":"info","time":"2026-01-01T10:00:00Z","msg":"began"}` +
+			"\n",
+		"n1/logs/rainsql.log": `{"level":"warn","time":"2026-01-01T10:00:02.5Z","msg":"a job failed","job":17,"reason":"no \"room\""}` +
+			"\n" + `{"level":"info","time":"2026`,
+		"n2/logs/rainsql.log": `{"level":"debug","time":"2026-01-01T10:00:01Z","msg":"x"}` +
+			"\n" + `{"level":"error","time":"2026-01-01T10:00:03Z","msg":"ended","job":18}` + "\n",
 	} {
 		path := filepath.Join(dir, filepath.FromSlash(name))
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -51,9 +54,11 @@ func TestLogs(t *testing.T) {
 		{args: "--level loud", code: 1, errs: "unrecognized level"},
 		{args: "--grep (", code: 1, errs: "not closed"},
 	} {
-		code, out, errs := invoke(t, "", append([]string{"logs", "--connect", addrs[i%2]}, strings.Fields(s.args)...)...)
+		code, out, errs := invoke(t, "",
+			append([]string{"logs", "--connect", addrs[i%2]}, strings.Fields(s.args)...)...)
 		if code != s.code || out != s.out || !strings.Contains(errs, s.errs) || s.errs == "" && errs != "" {
-			t.Errorf("rainsql logs %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q", s.args, code, out, errs, s.code, s.out, s.errs)
+			t.Errorf("rainsql logs %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q",
+				s.args, code, out, errs, s.code, s.out, s.errs)
 		}
 	}
 }
@@ -77,7 +82,8 @@ func TestLogsFollowed(t *testing.T) {
 		}
 		for range lines {
 			logged++
-			if _, err := fmt.Fprintf(f, `{"level":"info","time":"2999-01-01T00:00:00Z","msg":"%d"}`+"\n", logged); err != nil {
+			if _, err := fmt.Fprintf(f, `{"level":"info","time":"2999-01-01T00:00:00Z","msg":"%d"}`+"\n",
+				logged); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -121,7 +127,8 @@ func TestLogsFollowed(t *testing.T) {
 	add("n2", 3)
 	expect(1, 6)
 	add("n1", 2)
-	if err := os.Rename(filepath.Join(dir, "n1", "logs", "rainsql.log"), filepath.Join(dir, "n1", "logs", "rainsql-2999-01-01T00-00-00.000.log")); err != nil {
+	if err := os.Rename(filepath.Join(dir, "n1", "logs", "rainsql.log"),
+		filepath.Join(dir, "n1", "logs", "rainsql-2999-01-01T00-00-00.000.log")); err != nil {
 		t.Fatal(err)
 	}
 	add("n1", 2)

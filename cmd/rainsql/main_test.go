@@ -65,44 +65,74 @@ func TestCommandLine(t *testing.T) {
 		{name: "script", args: []string{"-f", "q.rql", "--param", "n=2"}, out: "a,b\n2,\n"},
 		{name: "standard input", stdin: "FROM './a.csv' LIMIT 1", out: "a,b\n1,x\n"},
 		{name: "standard input by name", stdin: "FROM './a.csv' LIMIT 1", args: []string{"-f", "-"}, out: "a,b\n1,x\n"},
-		{name: "scripts in order, one session", args: []string{"-f", "let.rql", "-c", "FROM big TRANSFORM a"}, out: "a\n2\n"},
+		{name: "scripts in order, one session", args: []string{"-f", "let.rql", "-c", "FROM big TRANSFORM a"},
+			out: "a\n2\n"},
 		{name: "nothing to run", args: []string{"-c", " -- no statement"}},
-		{name: "json", args: []string{"-c", "FROM './a.csv'", "--format", "json"}, out: "[\n{\"a\":1,\"b\":\"x\"},\n{\"a\":2,\"b\":null}\n]\n"},
+		{name: "json", args: []string{"-c", "FROM './a.csv'", "--format", "json"},
+			out: "[\n{\"a\":1,\"b\":\"x\"},\n{\"a\":2,\"b\":null}\n]\n"},
 		{name: "no rows as json", args: []string{"-c", "FROM './a.csv' LIMIT 0", "--format", "json"}, out: "[\n]\n"},
-		{name: "jsonl", args: []string{"-c", "FROM './a.csv' LIMIT 1", "--format", "jsonl"}, out: "{\"a\":1,\"b\":\"x\"}\n"},
-		{name: "markdown", args: []string{"-c", "FROM './a.csv'", "--format", "markdown"}, out: "| a | b |\n| ---: | --- |\n| 1 | x |\n| 2 |  |\n"},
+		{name: "jsonl", args: []string{"-c", "FROM './a.csv' LIMIT 1", "--format", "jsonl"},
+			out: "{\"a\":1,\"b\":\"x\"}\n"},
+		{name: "markdown", args: []string{"-c", "FROM './a.csv'", "--format", "markdown"},
+			out: "| a | b |\n| ---: | --- |\n| 1 | x |\n| 2 |  |\n"},
 		{name: "null", args: []string{"-c", "FROM './a.csv'", "--format", "null"}},
 		{name: "table", args: []string{"-c", "FROM './a.csv'", "--format", "table"}, out: "" +
 			"┌─────┬────────┐\n│   a │ b      │\n│ INT │ STRING │\n├─────┼────────┤\n│   1 │ x      │\n│   2 │ NULL   │\n└─────┴────────┘\n2 rows\n"},
 		{name: "into a file", args: []string{"-c", "FROM './a.csv' INTO './b.csv'"}, errs: "wrote 2 rows to ./b.csv\n"},
-		{name: "two columns of one name", args: []string{"-c", "FROM './a.csv' TRANSFORM a, a", "--format", "json"}, code: 1,
+		{name: "two columns of one name",
+			args: []string{"-c", "FROM './a.csv' TRANSFORM a, a", "--format", "json"}, code: 1,
 			errs: "json cannot store two columns named \"a\"; RENAME one of them, or write csv\n"},
-		{name: "a failed query", args: []string{"-c", "FROM './a.csv' TRANSFORM a // (a - 2) AS q"}, code: 1, errsPrefix: true,
-			out: "", errs: "./a.csv:3: division by zero"},
-		{name: "a script stops at its first failing statement", args: []string{"-c", "TRANSFORM 1 AS x; TRANSFORM CAST('a' || 'b' AS INT) AS y; TRANSFORM 3 AS z", "--format", "jsonl"},
-			code: 1, out: "{\"x\":1}\n", errs: "command:1:19: cannot read 'ab' as INT", errsPrefix: true},
-		{name: "nothing runs if anything is wrong", args: []string{"-c", "TRANSFORM 1 AS x; FROM './nope.csv'"}, code: 1, errsPrefix: true,
-			errs: "command:1:24: no file \"./nope.csv\""},
-		{name: "no such script", args: []string{"-f", "nope.rql"}, code: 1, errs: "cannot read the script: open nope.rql: no such file or directory\n"},
-		{name: "unknown flag", args: []string{"--formt", "csv"}, code: 2, errs: "rainsql: unknown flag: --formt\n" + useHint},
-		{name: "unknown command", args: []string{"frm"}, code: 2, errs: "rainsql: unknown command \"frm\"; to run a script, use rainsql -f frm\n" + useHint},
-		{name: "two results in one parquet", args: []string{"-c", "FROM './a.csv'; FROM './a.csv'", "-o", "two.parquet"}, code: 1,
+		{
+			name: "a failed query", args: []string{"-c", "FROM './a.csv' TRANSFORM a // (a - 2) AS q"}, code: 1,
+			errsPrefix: true,
+			out:        "", errs: "./a.csv:3: division by zero",
+		},
+		{
+			name: "a script stops at its first failing statement", args: []string{
+				"-c", "TRANSFORM 1 AS x; TRANSFORM CAST('a' || 'b' AS INT) AS y; TRANSFORM 3 AS z", "--format", "jsonl",
+			},
+			code: 1, out: "{\"x\":1}\n", errs: "command:1:19: cannot read 'ab' as INT", errsPrefix: true,
+		},
+		{
+			name: "nothing runs if anything is wrong", args: []string{"-c", "TRANSFORM 1 AS x; FROM './nope.csv'"},
+			code: 1, errsPrefix: true,
+			errs: "command:1:24: no file \"./nope.csv\"",
+		},
+		{name: "no such script", args: []string{"-f", "nope.rql"}, code: 1,
+			errs: "cannot read the script: open nope.rql: no such file or directory\n"},
+		{name: "unknown flag", args: []string{"--formt", "csv"}, code: 2,
+			errs: "rainsql: unknown flag: --formt\n" + useHint},
+		{name: "unknown command", args: []string{"frm"}, code: 2,
+			errs: "rainsql: unknown command \"frm\"; to run a script, use rainsql -f frm\n" + useHint},
+		{name: "two results in one parquet",
+			args: []string{"-c", "FROM './a.csv'; FROM './a.csv'", "-o", "two.parquet"}, code: 1,
 			errs: "command:1:17: the script returns several results, but format parquet can hold only one; end each pipeline with INTO\n"},
-		{name: "the format of -o", args: []string{"-c", "FROM './a.csv' FILTER a = 1", "-o", "b.jsonl.gz"}, errs: "wrote 1 row to b.jsonl.gz\n"},
+		{name: "the format of -o", args: []string{"-c", "FROM './a.csv' FILTER a = 1", "-o", "b.jsonl.gz"},
+			errs: "wrote 1 row to b.jsonl.gz\n"},
 		{name: "and back", args: []string{"-c", "FROM './b.jsonl.gz'"}, out: "a,b\n1,x\n"},
-		{name: "-o with a format, and how it is compressed", args: []string{"-c", "FROM './a.csv'; FROM './a.csv' LIMIT 1", "--format", "csv", "-o", "rows.gz"}, errs: "wrote 3 rows to rows.gz\n"},
+		{name: "-o with a format, and how it is compressed", args: []string{
+			"-c", "FROM './a.csv'; FROM './a.csv' LIMIT 1", "--format", "csv", "-o", "rows.gz",
+		}, errs: "wrote 3 rows to rows.gz\n"},
 		{name: "what it holds", args: []string{"-c", "FROM './rows.gz' (format = 'csv') LIMIT 1"}, out: "a,b\n1,x\n",
 			errs: "./rows.gz: the value 'a' causes a to be read as text; use (null = 'a') to read it as NULL\n"},
 		{name: "-o with nothing for it", args: []string{"-c", "LET x = (FROM './a.csv')", "-o", "c.csv"}},
-		{name: "-o of no rows that are kept", args: []string{"-c", "FROM './a.csv'", "--format", "null", "-o", "c.csv"}},
-		{name: "-o without a format", args: []string{"-c", "FROM './a.csv'", "-o", "rep.ods"}, code: 2, errsPrefix: true,
-			errs: "rainsql: rep.ods: cannot determine the format from the file name; use --format with csv, tsv, "},
-		{name: "nor an ending", args: []string{"-c", "FROM './a.csv'", "-o", "rep"}, code: 2, errsPrefix: true, errs: "rainsql: rep: cannot determine the format"},
+		{name: "-o of no rows that are kept",
+			args: []string{"-c", "FROM './a.csv'", "--format", "null", "-o", "c.csv"}},
+		{
+			name: "-o without a format", args: []string{"-c", "FROM './a.csv'", "-o", "rep.ods"}, code: 2,
+			errsPrefix: true,
+			errs:       "rainsql: rep.ods: cannot determine the format from the file name; use --format with csv, tsv, ",
+		},
+		{
+			name: "nor an ending", args: []string{"-c", "FROM './a.csv'", "-o", "rep"}, code: 2, errsPrefix: true,
+			errs: "rainsql: rep: cannot determine the format",
+		},
 		{name: "a script's name mistyped", args: []string{"-f", "lett.rql"}, code: 1,
 			errs: "cannot read the script: open lett.rql: no such file or directory; did you mean let.rql?\n"},
 		{name: "a script without its ending", args: []string{"-f", "./q"}, code: 1,
 			errs: "cannot read the script: open ./q: no such file or directory; did you mean q.rql?\n"},
-		{name: "a query that is no argument", args: []string{"FROM './a.csv'"}, code: 2, errs: "rainsql: rainsql expects the query after -c: rainsql -c \"FROM …\"\n" + useHint},
+		{name: "a query that is no argument", args: []string{"FROM './a.csv'"}, code: 2,
+			errs: "rainsql: rainsql expects the query after -c: rainsql -c \"FROM …\"\n" + useHint},
 		{name: "nor of explain", args: []string{"explain", "FROM './a.csv'"}, code: 2,
 			errs: "rainsql: rainsql explain expects the query after -c: rainsql explain -c \"FROM …\"\n" + useHint},
 		{name: "nor a script", args: []string{"explain", "q.rql"}, code: 2,
@@ -111,17 +141,28 @@ func TestCommandLine(t *testing.T) {
 			errs: "command:1:6: file names must be enclosed in single quotes\n  1 | FROM ./a.csv LIMIT 1\n    |      ^^^^^^^ write './a.csv'\nthe shell removes single quotes inside -c '…'; write it in double quotes"},
 		{name: "quotes of a literal that the shell took", args: []string{"-c", "SELECT abc"}, code: 1, errsPrefix: true,
 			errs: "command:1:8: column \"abc\" does not exist\n  1 | SELECT abc\n    |        ^^^ strings must be enclosed in single quotes: 'abc'\nthe shell removes single quotes"},
-		{name: "a text that the shell cut", args: []string{"-c", "FROM './a.csv' TRANSFORM order", "date LIMIT 1"}, code: 2, errsPrefix: true,
-			errs: `rainsql: unexpected argument "date LIMIT 1": the -c query ended at a space or a quote; put the query in double quotes and escape quoted names as \"order date\": -c "FROM`},
-		{name: "unknown format", args: []string{"-c", "", "--format", "jsno"}, code: 2, errs: "rainsql: unknown format \"jsno\": did you mean \"json\"?\n" + useHint},
-		{name: "a misspelt parameter", args: []string{"-f", "q.rql", "--param", "n=2", "--param", "nn=2"}, out: "a,b\n2,\n",
+		{
+			name: "a text that the shell cut", args: []string{"-c", "FROM './a.csv' TRANSFORM order", "date LIMIT 1"},
+			code: 2, errsPrefix: true,
+			errs: `rainsql: unexpected argument "date LIMIT 1": the -c query ended at a space or a quote; put the query in double quotes and escape quoted names as \"order date\": -c "FROM`,
+		},
+		{name: "unknown format", args: []string{"-c", "", "--format", "jsno"}, code: 2,
+			errs: "rainsql: unknown format \"jsno\": did you mean \"json\"?\n" + useHint},
+		{name: "a misspelt parameter", args: []string{"-f", "q.rql", "--param", "n=2", "--param", "nn=2"},
+			out:  "a,b\n2,\n",
 			errs: "rainsql: warning: --param nn is unused: no query refers to $nn; did you mean n?\n"},
-		{name: "unused parameters", args: []string{"-c", "TRANSFORM 1 AS a", "--param", "to=2", "--param", "from=1"}, out: "a\n1\n",
+		{name: "unused parameters", args: []string{"-c", "TRANSFORM 1 AS a", "--param", "to=2", "--param", "from=1"},
+			out: "a\n1\n",
 			errs: "rainsql: warning: --param from is unused: no query refers to $from\n" +
 				"rainsql: warning: --param to is unused: no query refers to $to\n"},
-		{name: "half a parameter", args: []string{"-c", "", "--param", "x"}, code: 2, errs: "rainsql: --param \"x\": expected --param name=value\n" + useHint},
-		{name: "unknown setting", args: []string{"-c", "", "--set", "x=1"}, code: 2, errsPrefix: true, errs: `rainsql: unknown setting "x": valid settings are parallelism`},
-		{name: "unknown data set", args: []string{"gen", "sings"}, code: 2, errs: "rainsql: unknown data set \"sings\": the data sets are signs and nexmark\n" + useHint},
+		{name: "half a parameter", args: []string{"-c", "", "--param", "x"}, code: 2,
+			errs: "rainsql: --param \"x\": expected --param name=value\n" + useHint},
+		{
+			name: "unknown setting", args: []string{"-c", "", "--set", "x=1"}, code: 2, errsPrefix: true,
+			errs: `rainsql: unknown setting "x": valid settings are parallelism`,
+		},
+		{name: "unknown data set", args: []string{"gen", "sings"}, code: 2,
+			errs: "rainsql: unknown data set \"sings\": the data sets are signs and nexmark\n" + useHint},
 		{name: "unwritable output", args: []string{"-c", "FROM './a.csv'", "-o", "no/such/x.csv"}, code: 1,
 			errs: "no/such/x.csv: parent directory does not exist; create it first: mkdir -p no/such\n"},
 	} {
@@ -178,7 +219,8 @@ func TestGenIsTheSameEverywhere(t *testing.T) {
 }
 
 func TestExplainCommand(t *testing.T) {
-	code, out, errs := invoke(t, "", "explain", "--set", "parallelism=2", "-c", "FROM range(0, 10) FILTER value > 3 AGGREGATE count(*) AS n")
+	code, out, errs := invoke(t, "", "explain", "--set", "parallelism=2", "-c",
+		"FROM range(0, 10) FILTER value > 3 AGGREGATE count(*) AS n")
 	want := `-- logical plan
 result [n]
 └─ aggregate count(*) AS n
@@ -233,13 +275,15 @@ func TestPipeIsReadOnce(t *testing.T) {
 	}
 	path, done := pipe()
 	defer done()
-	code, out, errs := invoke(t, "", "-c", fmt.Sprintf("LET x = (FROM '%s' (format = 'csv')); FROM x AGGREGATE sum(a) AS s", path))
+	code, out, errs := invoke(t, "", "-c",
+		fmt.Sprintf("LET x = (FROM '%s' (format = 'csv')); FROM x AGGREGATE sum(a) AS s", path))
 	if code != 0 || out != "s\n3\n" {
 		t.Errorf("status %d, %q, %s", code, out, errs)
 	}
 	path, done = pipe()
 	defer done()
-	code, out, errs = invoke(t, "", "-c", fmt.Sprintf("LET x = (FROM '%s' (format = 'csv')); FROM x UNION ALL (FROM x) AGGREGATE sum(a) AS s", path))
+	code, out, errs = invoke(t, "", "-c",
+		fmt.Sprintf("LET x = (FROM '%s' (format = 'csv')); FROM x UNION ALL (FROM x) AGGREGATE sum(a) AS s", path))
 	if code != 0 || out != "s\n6\n" {
 		t.Errorf("status %d, %q, %s", code, out, errs)
 	}

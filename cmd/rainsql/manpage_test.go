@@ -80,14 +80,16 @@ func manPage(root *cobra.Command) string {
 	commands := subcommands(root)
 	for _, c := range append([]*cobra.Command{root}, commands...) {
 		if !c.HasSubCommands() || c == root {
-			fmt.Fprintf(&sb, "\\fB%s\\fR %s\n", c.CommandPath(), roff(strings.TrimSpace(strings.TrimPrefix(c.Use, c.Name()))))
+			fmt.Fprintf(&sb, "\\fB%s\\fR %s\n",
+				c.CommandPath(), roff(strings.TrimSpace(strings.TrimPrefix(c.Use, c.Name()))))
 		}
 	}
 	sb.WriteString(".fi\n.SH DESCRIPTION\n" + paragraphs(root.Long) + ".SH OPTIONS\n")
 	options(&sb, root.LocalFlags())
 	sb.WriteString(".SH COMMANDS\n")
 	for _, c := range commands {
-		fmt.Fprintf(&sb, ".SS %s\n", roff(strings.TrimPrefix(c.CommandPath(), root.Name()+" ")+strings.TrimPrefix(c.Use, c.Name())))
+		fmt.Fprintf(&sb, ".SS %s\n",
+			roff(strings.TrimPrefix(c.CommandPath(), root.Name()+" ")+strings.TrimPrefix(c.Use, c.Name())))
 		if c.Long != "" {
 			sb.WriteString(paragraphs(c.Long))
 		} else {
@@ -124,7 +126,9 @@ func options(sb *strings.Builder, flags *pflag.FlagSet) {
 		}
 		value := ""
 		if f.Value.Type() != "bool" {
-			value = " \\fI" + cmp.Or(map[string]string{"stringArray": "name=value", "string": "value", "int64": "n", "uint64": "n"}[f.Value.Type()], f.Value.Type()) + "\\fR"
+			value = " \\fI" + cmp.Or(map[string]string{
+				"stringArray": "name=value", "string": "value", "int64": "n", "uint64": "n",
+			}[f.Value.Type()], f.Value.Type()) + "\\fR"
 		}
 		_, usage := pflag.UnquoteUsage(f)
 		if f.DefValue != "" && !slices.Contains([]string{"false", "[]"}, f.DefValue) {

@@ -14,14 +14,17 @@ func TestURLsAsFileArguments(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("HOME", t.TempDir())
 	store := objectstore.Start(t)
-	for _, name := range []string{"AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"} {
+	for _, name := range []string{
+		"AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY",
+	} {
 		t.Setenv(name, store.Getenv(name))
 	}
 	if err := os.WriteFile("t.csv", []byte("id\n1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, args := range [][]string{
-		{"convert", "t.csv", "s3://b/a.csv"}, {"describe", "s3://b/a.csv"}, {"-c", "FROM 's3://b/a.csv'", "-o", "s3://b/b.csv"},
+		{"convert", "t.csv", "s3://b/a.csv"}, {"describe", "s3://b/a.csv"},
+		{"-c", "FROM 's3://b/a.csv'", "-o", "s3://b/b.csv"},
 	} {
 		if code, _, errs := invoke(t, "", args...); code != 0 {
 			t.Errorf("%q: %s", args, errs)

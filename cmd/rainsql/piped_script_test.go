@@ -43,14 +43,16 @@ func TestSessionThroughPipe(t *testing.T) {
 				t.Fatalf("%q gives %q, %v", c[0], got, err)
 			}
 		}
-		if _, err := io.WriteString(write, "TRANSFORM 1 AS one;\nFROM t\n  FILTER vlue = 1"); err != nil { // no final semicolon
+		// no final semicolon
+		if _, err := io.WriteString(write, "TRANSFORM 1 AS one;\nFROM t\n  FILTER vlue = 1"); err != nil {
 			t.Fatal(err)
 		}
 		if err := write.Close(); err != nil {
 			t.Fatal(err)
 		}
 		message, _ := io.ReadAll(errs)
-		if got := <-code; got != exitFailed || !strings.Contains(string(message), "stdin:8:10: column \"vlue\" does not exist in t\n  8 |   FILTER vlue = 1") {
+		if got := <-code; got != exitFailed ||
+			!strings.Contains(string(message), "stdin:8:10: column \"vlue\" does not exist in t\n  8 |   FILTER vlue = 1") {
 			t.Errorf("status %d, %s", got, message)
 		}
 	}
@@ -59,7 +61,8 @@ func TestSessionThroughPipe(t *testing.T) {
 func TestScriptOnStdinIsNoSource(t *testing.T) {
 	for _, text := range []string{"FROM stdin", "FROM stdin FOLLOW"} {
 		for _, args := range [][]string{nil, {"-f", "-"}} {
-			if code, _, errs := invoke(t, text, args...); code != exitFailed || !strings.HasPrefix(errs, "stdin:1:6: cannot read rows from standard input because the script is read from it") {
+			if code, _, errs := invoke(t, text, args...); code != exitFailed ||
+				!strings.HasPrefix(errs, "stdin:1:6: cannot read rows from standard input because the script is read from it") {
 				t.Errorf("%s: status %d, %s", text, code, errs)
 			}
 		}

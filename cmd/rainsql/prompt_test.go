@@ -60,7 +60,9 @@ func startPrompt(t *testing.T, dir string, columns, lines int, env ...string) *p
 	}
 	cmd := exec.Command(program)
 	cmd.Dir = dir
-	cmd.Env = append([]string{asProgram + "=1", "HOME=" + dir, "TERM=xterm-256color", "PATH=" + os.Getenv("PATH")}, env...)
+	cmd.Env = append([]string{
+		asProgram + "=1", "HOME=" + dir, "TERM=xterm-256color", "PATH=" + os.Getenv("PATH"),
+	}, env...)
 	term, err := terminals.Start(cmd, columns, lines)
 	if err != nil {
 		if _, none := os.Stat("/dev/ptmx"); none == nil {
@@ -135,7 +137,9 @@ func TestPromptSession(t *testing.T) {
 	}
 
 	s.types("FROM './vis" + tab)
-	s.until("completed name", func(screen string) bool { return strings.HasSuffix(screen, "\nrainsql> FROM './visits.csv'") })
+	s.until("completed name", func(screen string) bool {
+		return strings.HasSuffix(screen, "\nrainsql> FROM './visits.csv'")
+	})
 	s.types("AGGR" + tab)
 	s.sees("FROM './visits.csv' AGGREGATE")
 	s.types("sum(m" + tab)
@@ -175,7 +179,8 @@ func TestPromptSession(t *testing.T) {
 func TestPromptPaste(t *testing.T) {
 	t.Parallel()
 	s := startPrompt(t, "", 80, 24)
-	script := "FROM './visits.csv'\n" + strings.Repeat("FILTER ms > 1 -- with a remark beside it, as they have\n", 198) + "AGGREGATE count(*) AS n"
+	script := "FROM './visits.csv'\n" + strings.Repeat("FILTER ms > 1 -- with a remark beside it, as they have\n",
+		198) + "AGGREGATE count(*) AS n"
 	before := s.Written()
 	if err := s.Paste(script); err != nil {
 		t.Fatal(err)
@@ -307,7 +312,8 @@ func TestPromptShell(t *testing.T) {
 func TestPromptOutput(t *testing.T) {
 	t.Parallel()
 	s := startPrompt(t, "", 80, 24)
-	s.types(`\o out.csv` + enter + "FROM './visits.csv' AGGREGATE count(*) AS n;" + enter + "FROM './visits.csv' TRANSFORM CAST(page AS INT);" + enter)
+	s.types(`\o out.csv` + enter + "FROM './visits.csv' AGGREGATE count(*) AS n;" + enter +
+		"FROM './visits.csv' TRANSFORM CAST(page AS INT);" + enter)
 	s.prompted("cannot read '/home' as INT")
 	s.types("FROM './visits.csv' LIMIT 1 TRANSFORM ms;" + enter + `\o visits.parquet` + enter)
 	s.types("FROM './visits.csv' LIMIT 1;" + enter + "FROM './visits.csv' LIMIT 2;" + enter)
@@ -353,7 +359,8 @@ func TestPromptPlain(t *testing.T) {
 		s.types("FROM './visits.csv'" + enter + "AGGREGATE count(*) AS n;" + enter)
 		s.prompted("│   4 │")
 		s.types("FROM './visits.csv'" + enter)
-		s.until("statement that goes on", func(screen string) bool { // the previous statement also left a continuation prompt
+		// the previous statement also left a continuation prompt
+		s.until("statement that goes on", func(screen string) bool {
 			return strings.HasSuffix(screen, "\nrainsql> FROM './visits.csv'\n      ->")
 		})
 		s.types(ctrlC)

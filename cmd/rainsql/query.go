@@ -70,11 +70,16 @@ func (q *queryFlags) register(cmd *cobra.Command, rows bool) {
 	fl.VarP(scriptFlag{to: &q.scripts}, "file", "f", "run a script file (- for standard input); may be repeated")
 	fl.VarP(scriptFlag{to: &q.scripts, text: true}, "command", "c", "run the given statements; may be repeated")
 	fl.StringArrayVar(&q.params, "param", nil, "set the query parameter $name, as `name=value`")
-	fl.StringArrayVar(&q.settings, "set", nil, "change a setting, as `key=value`: parallelism, memory_limit, time_limit, row_limit, timezone, checkpoint_interval, priority")
+	fl.StringArrayVar(&q.settings, "set", nil,
+		"change a setting, as `key=value`: parallelism, memory_limit, time_limit, row_limit, timezone, "+
+			"checkpoint_interval, priority")
 	q.cluster.std = q.std
-	q.cluster.registerConnection(fl, "HOST:PORT of one or more cluster nodes, to run queries on the cluster and its files (default $RAINSQL_CONNECT; run locally if neither is set)")
+	q.cluster.registerConnection(fl,
+		"HOST:PORT of one or more cluster nodes, to run queries on the cluster and its files (default "+
+			"$RAINSQL_CONNECT; run locally if neither is set)")
 	if rows {
-		fl.StringVar(&q.format, "format", "", "output format: "+strings.Join(render.Names(), ", ")+" (default: from the -o extension; otherwise table on a terminal and csv elsewhere)")
+		fl.StringVar(&q.format, "format", "", "output format: "+strings.Join(render.Names(), ", ")+
+			" (default: from the -o extension; otherwise table on a terminal and csv elsewhere)")
 		fl.StringVarP(&q.out, "output", "o", "", "write results to `file`, replacing it atomically if it exists")
 		fl.BoolVar(&q.timer, "timer", false, "show elapsed time, row counts and bytes read")
 	}
@@ -224,7 +229,8 @@ func (q *queryFlags) chooseFormat() error {
 		format, ok := formats.DetectByName(q.out)
 		ok = ok && formats.CanWrite(format)
 		if !ok {
-			return usagef("%s: cannot determine the format from the file name; use --format with csv, %s", q.out, strings.Join(formats.Names()[1:], ", "))
+			return usagef("%s: cannot determine the format from the file name; use --format with csv, %s",
+				q.out, strings.Join(formats.Names()[1:], ", "))
 		}
 		if err := formats.CheckWritableName(q.out); err != nil {
 			return errkind.Usage.Wrap(err)

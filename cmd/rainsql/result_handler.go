@@ -43,8 +43,9 @@ const progressAfter = 300 * time.Millisecond
 // handler returns a resultHandler that writes to standard output and standard error.
 func (c *commonFlags) handler(format string) *resultHandler {
 	return &resultHandler{
-		out: c.std.printer(), err: c.std.err, format: format, screen: stdio.IsTerminal(c.std.out), outIsFile: isRegularFile(c.std.out),
-		table: c.std.printer().TableOptions, progress: c.showsProgress(),
+		out: c.std.printer(), err: c.std.err, format: format, screen: stdio.IsTerminal(c.std.out),
+		outIsFile: isRegularFile(c.std.out),
+		table:     c.std.printer().TableOptions, progress: c.showsProgress(),
 		width: func() int { columns, _ := stdio.ScreenSize(c.std.err); return columns },
 	}
 }
@@ -52,7 +53,8 @@ func (c *commonFlags) handler(format string) *resultHandler {
 // Rows implements engine.Handler.
 func (h *resultHandler) Rows(schema types.Schema) (connect.Sink, error) {
 	if h.results++; h.results > 1 && formats.HoldsOneResult(h.format) {
-		return nil, fmt.Errorf("the script returns several results, but format %s can hold only one; end each pipeline with INTO", h.format)
+		return nil, fmt.Errorf("the script returns several results, but format %s can hold only one; "+
+			"end each pipeline with INTO", h.format)
 	}
 	var to connect.Sink
 	var err error

@@ -28,7 +28,10 @@ func (s *screen) Write(p []byte) (int, error) {
 // out is a pipe, whose reader may write to the same terminal.
 func TestProgressGivesWay(t *testing.T) {
 	for name, write := range map[string]func(*resultHandler) error{
-		"rows": func(h *resultHandler) error { _, err := h.outputWithoutProgress().Write([]byte("text\n")); return err },
+		"rows": func(h *resultHandler) error {
+			_, err := h.outputWithoutProgress().Write([]byte("text\n"))
+			return err
+		},
 		"text": func(h *resultHandler) error { return h.Text("text\n") },
 		"notice": func(h *resultHandler) error {
 			h.Notice("text")
@@ -36,7 +39,9 @@ func TestProgressGivesWay(t *testing.T) {
 		},
 	} {
 		s := &screen{drawn: make(chan struct{})}
-		h := &resultHandler{out: s, err: s, line: progress.Show(s, progress.Options{}, func(int) string { return "42%" })}
+		h := &resultHandler{
+			out: s, err: s, line: progress.Show(s, progress.Options{}, func(int) string { return "42%" }),
+		}
 		<-s.drawn
 		if err := write(h); err != nil {
 			t.Fatal(err)
@@ -56,7 +61,8 @@ func TestProgressIsForTerminals(t *testing.T) {
 			t.Errorf("%v: status %d, %q, %q", args, code, out, errs)
 		}
 	}
-	if code, _, errs := invoke(t, "", "--progress", "maybe", "-c", ""); code != exitUsage || !strings.Contains(errs, "unknown --progress") {
+	if code, _, errs := invoke(t, "", "--progress", "maybe", "-c", ""); code != exitUsage ||
+		!strings.Contains(errs, "unknown --progress") {
 		t.Errorf("status %d, %q", code, errs)
 	}
 }

@@ -121,7 +121,8 @@ list of help topics.`,
 	root.CompletionOptions.DisableDefaultCmd = true
 	root.SetUsageFunc(std.usage)
 	root.SetHelpCommand(newHelp(std, c.signals))
-	root.AddCommand(newExplain(c), newDescribe(c), newConvert(c), newFS(c), newFmt(std), newGen(std), newVersion(std), newCompletion(std), newServe(c), newServer(c), newCert(std))
+	root.AddCommand(newExplain(c), newDescribe(c), newConvert(c), newFS(c), newFmt(std), newGen(std), newVersion(std),
+		newCompletion(std), newServe(c), newServer(c), newCert(std))
 	root.AddCommand(newBackupCommands(c)...)
 	addClusterCommands(root, std)
 	return root
@@ -138,7 +139,8 @@ func noArgs(cmd *cobra.Command, args []string) error {
 	case strings.ContainsFunc(args[0], unicode.IsSpace):
 		return usagef(`%s expects the query after -c: %s -c "FROM …"`, cmd.CommandPath(), cmd.CommandPath())
 	case cmd.HasParent():
-		return usagef("%s: unexpected argument %q; for a script, use %s -f %s", cmd.CommandPath(), args[0], cmd.CommandPath(), args[0])
+		return usagef("%s: unexpected argument %q; for a script, use %s -f %s",
+			cmd.CommandPath(), args[0], cmd.CommandPath(), args[0])
 	}
 	return usagef("unknown command %q; to run a script, use rainsql -f %s", args[0], args[0])
 }

@@ -87,7 +87,9 @@ func TestTableOnTerminal(t *testing.T) {
 	query := "FROM range(100) TRANSFORM value AS number, repeat('long ', 50) AS text, value / 2 AS half"
 	term := onScreen(t, t.TempDir(), 40, 60, []string{"NO_COLOR=1"}, "-c", query)
 	defer term.Kill()
-	if err := term.Wait("answer", func(s string) bool { return strings.Contains(s, "100 rows (40 shown) in ") }); err != nil {
+	if err := term.Wait("answer", func(s string) bool {
+		return strings.Contains(s, "100 rows (40 shown) in ")
+	}); err != nil {
 		t.Fatal(err)
 	}
 	lines := strings.Split(term.Screen(), "\n")
@@ -126,13 +128,19 @@ func TestTextOnTerminal(t *testing.T) {
 		{"a long topic", "PAGER=head -n 3", []string{"help", "filter"}, 10, "FILTER\n══════"},
 		{"a topic that fits", "PAGER=head -n 3", []string{"help", "time_limit"}, 24, "See also `SET`"},
 		{"no pager", "PAGER=", []string{"help", "filter"}, 10, "kind = 'pome'\n  AND kg > 7\n"},
-		{"plan", "", []string{"explain", "-c", "FROM range(10) TRANSFORM value + 1000 AS thousand, value + 1001 AS more"}, 30, "\n└─ project value + 1000 AS thousand,\n     value + 1001 AS more\n   └─ range 0 to 10 step 1 [value]\n\n-- optimised plan\n"},
-		{"plan for programs", "", []string{"explain", "--format", "dot", "-c", "FROM range(10) FILTER value > 1 AND value < 7"}, 30, "range 0 to 10 step 1\"];\n"},
-		{"error", "", []string{"-c", "FROM range(10) FILTER valu > 1"}, 24, "command:1:23: column \"valu\" does not exist in range\n  1 | FROM range(10) FILTER valu > 1\n    |                       ^^^^ did you\n      mean \"value\"?"},
+		{"plan", "", []string{
+			"explain", "-c", "FROM range(10) TRANSFORM value + 1000 AS thousand, value + 1001 AS more",
+		}, 30, "\n└─ project value + 1000 AS thousand,\n     value + 1001 AS more\n   └─ range 0 to 10 step 1 [value]\n\n-- optimised plan\n"},
+		{"plan for programs", "", []string{
+			"explain", "--format", "dot", "-c", "FROM range(10) FILTER value > 1 AND value < 7",
+		}, 30, "range 0 to 10 step 1\"];\n"},
+		{"error", "", []string{"-c", "FROM range(10) FILTER valu > 1"}, 24,
+			"command:1:23: column \"valu\" does not exist in range\n  1 | FROM range(10) FILTER valu > 1\n    |                       ^^^^ did you\n      mean \"value\"?"},
 		{"usage", "", []string{"--help"}, 90, "\n      --timer\n                show wall time,\n                rows and bytes read\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			term := onScreen(t, t.TempDir(), 40, c.lines, []string{"NO_COLOR=1", "PATH=" + os.Getenv("PATH"), c.env}, c.args...)
+			term := onScreen(t, t.TempDir(), 40, c.lines,
+				[]string{"NO_COLOR=1", "PATH=" + os.Getenv("PATH"), c.env}, c.args...)
 			defer term.Kill()
 			if err := term.Wait(c.name, func(s string) bool { return strings.Contains(s, c.want) }); err != nil {
 				t.Fatal(err)

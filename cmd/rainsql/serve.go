@@ -44,8 +44,10 @@ unless you set --token-file, in which case every client needs the token.
 	}
 	fl := cmd.Flags()
 	fl.StringVar(&f.listen, "listen", "127.0.0.1:7480", "loopback HOST:PORT to listen on")
-	fl.StringVar(&f.tokenFile, "token-file", "", "file containing the token that other users need to connect; created if it does not exist")
-	fl.StringVar(&f.memory, "memory", "", "memory limit for the process, such as 8GB (default 80% of machine or container memory)")
+	fl.StringVar(&f.tokenFile, "token-file", "",
+		"file containing the token that other users need to connect; created if it does not exist")
+	fl.StringVar(&f.memory, "memory", "",
+		"memory limit for the process, such as 8GB (default 80% of machine or container memory)")
 	return cmd
 }
 
@@ -60,7 +62,8 @@ func (f *serveFlags) serve(ctx context.Context) (err error) {
 	}
 	at, err := netip.ParseAddrPort(l.Addr().String())
 	if err != nil || !at.Addr().Unmap().IsLoopback() {
-		return errors.Join(usagef("--listen %s: a non-loopback address would expose your files to other machines; for remote access with authentication, see 'rainsql server --help'", f.listen), l.Close())
+		return errors.Join(usagef("--listen %s: a non-loopback address would expose your files to other machines; "+
+			"for remote access with authentication, see 'rainsql server --help'", f.listen), l.Close())
 	}
 	cfg := server.LocalConfig{Store: f.storeConfig(), Memory: memory, Version: thisBuild().version}
 	if f.tokenFile != "" {
@@ -69,9 +72,11 @@ func (f *serveFlags) serve(ctx context.Context) (err error) {
 		}
 	}
 	cfg.OnReady = func(admitsEveryone bool) {
-		fmt.Fprintf(f.std.err, "rainsql is listening at http://%s/ (Ctrl-C to stop); open it in a browser or send queries to /query\n", l.Addr())
+		fmt.Fprintf(f.std.err, "rainsql is listening at http://%s/ (Ctrl-C to stop); "+
+			"open it in a browser or send queries to /query\n", l.Addr())
 		if admitsEveryone {
-			fmt.Fprintln(f.std.err, "warning: any user on this machine can run queries as you; use --token-file FILE to prevent this")
+			fmt.Fprintln(f.std.err,
+				"warning: any user on this machine can run queries as you; use --token-file FILE to prevent this")
 		}
 	}
 	return server.ServeLocal(ctx, l, at, cfg)
@@ -93,7 +98,8 @@ func readOrCreateToken(path string) (string, error) {
 	}
 	token := strings.TrimSpace(string(text))
 	if err == nil && len(token) < minTokenLength {
-		err = fmt.Errorf("the token in %s has fewer than %d characters; remove the file to have one generated", path, minTokenLength)
+		err = fmt.Errorf("the token in %s has fewer than %d characters; remove the file to have one generated",
+			path, minTokenLength)
 	}
 	return token, err
 }

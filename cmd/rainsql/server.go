@@ -83,38 +83,66 @@ environment, which overrides the file.`,
 	}
 	fl := cmd.Flags()
 	fl.StringVar(&f.cfg.Listen, "listen", "127.0.0.1:7400", "HOST:PORT for clients and other nodes")
-	fl.StringVar(&f.cfg.GossipListen, "gossip-listen", "", "HOST:PORT for gossip, UDP and TCP (default --listen's port + 1)")
-	fl.StringVar(&f.cfg.HTTPListen, "http-listen", "", "HOST:PORT for queries over HTTP, PostgreSQL and Flight SQL, the console, health checks and metrics (default --listen's port + 2)")
-	fl.StringVar(&f.cfg.Advertise, "advertise", "", "HOST or HOST:PORT that clients and other nodes use to reach this node, if different from --listen")
+	fl.StringVar(&f.cfg.GossipListen, "gossip-listen", "",
+		"HOST:PORT for gossip, UDP and TCP (default --listen's port + 1)")
+	fl.StringVar(&f.cfg.HTTPListen, "http-listen", "",
+		"HOST:PORT for queries over HTTP, PostgreSQL and Flight SQL, the console, health checks and metrics (default "+
+			"--listen's port + 2)")
+	fl.StringVar(&f.cfg.Advertise, "advertise", "",
+		"HOST or HOST:PORT that clients and other nodes use to reach this node, if different from --listen")
 	fl.StringVar(&f.cfg.GossipAdvertise, "gossip-advertise", "", "like --advertise, but for gossip")
-	fl.StringSliceVar(&f.cfg.Join, "join", nil, "HOST:PORT of one or more nodes in the cluster to join (default: start a new cluster)")
-	fl.BoolVar(&f.cfg.Recover, "recover", false, "restart as a single-node cluster from this node's data, after a majority of the nodes is permanently lost")
+	fl.StringSliceVar(&f.cfg.Join, "join", nil,
+		"HOST:PORT of one or more nodes in the cluster to join (default: start a new cluster)")
+	fl.BoolVar(&f.cfg.Recover, "recover", false,
+		"restart as a single-node cluster from this node's data, after a majority of the nodes is permanently lost")
 	fl.StringVar(&f.cfg.Name, "name", "", "node name (default the name in the certificate, or the host name)")
 	fl.IntVar(&f.cfg.Voters, "voters", 5, "maximum number of Raft voters: 1, 3 or 5")
-	fl.IntVar(&f.cfg.Replicas, "replicas", 3, "number of replicas of each block; used only by the first node of a new cluster")
-	fl.StringVar(&f.cfg.Zone, "zone", "", "failure domain of the node, such as a rack or building; replicas of a block are placed in different zones")
+	fl.IntVar(&f.cfg.Replicas, "replicas", 3,
+		"number of replicas of each block; used only by the first node of a new cluster")
+	fl.StringVar(&f.cfg.Zone, "zone", "",
+		"failure domain of the node, such as a rack or building; replicas of a block are placed in different zones")
 	fl.Int64Var(&f.minFree, "min-free-mb", 256, "stop accepting new blocks when free disk space is below this many MB")
 	fl.Int64Var(&f.repair, "repair-mb", 128, "rate limit in MB/s for fetching missing blocks")
 	fl.IntVar(&f.cfg.Slots, "slots", 0, "maximum number of concurrent query tasks on this node (default four per core)")
-	fl.StringVar(&f.memory, "memory", "", "memory limit for the server process, such as 8GB (default 80% of machine or container memory)")
-	fl.StringVar(&f.queryMemory, "query-memory", "", "memory limit per query on this node; SET memory_limit can lower it (default --memory / 4)")
-	fl.DurationVar(&f.cfg.QueryTime, "query-time", 0, "time limit per query, such as 1h; SET time_limit can lower it; does not apply to continuous jobs (default no limit)")
-	fl.StringArrayVar(&f.cfg.Logs, "watch-logs", nil, "log files on this node for 'rainsql grep' to search, such as '/var/log/app/*.log*'; may be repeated (default the node's own log)")
-	fl.BoolVar(&f.cfg.ShipLogs, "ship-logs", false, "copy the node's log and the --watch-logs files to the store, where they can be queried as system.logs")
-	fl.StringArrayVar(&f.keepLogs, "keep-logs", nil, "retention limits for shipped logs, as [PATTERN=]AGE,SIZE; may be repeated (default 30d,10GB per pattern)")
-	fl.StringVar(&f.logBacklog, "log-backlog", "1GB", "maximum total size of deleted log files to retain until they are shipped")
-	fl.BoolVar(&f.programs, "allow-exec", false, "allow queries to run external programs on this node (TRANSFORM USING EXEC)")
-	fl.StringSliceVar(&f.allowPlaces, "allow-places", nil, "HTTP and S3 URL prefixes that queries may access, such as https://*.example.org,s3://logs (default any host except the node's own machine)")
-	fl.StringVar(&f.secrets, "secrets", "", "file of NAME=VALUE credentials for remote storage, such as AWS_ACCESS_KEY_ID; read at startup")
-	fl.BoolVar(&f.cfg.PrivateFiles, "allow-private-files", false, "allow 'fs multiappend' to read files that are not world-readable on a cluster without certificates")
-	fl.StringVar(&f.cfg.Profile, "profile", "lan", "failure detection timing: lan, or local for a cluster on one machine")
-	fl.DurationVar(&f.cfg.DownAfter, "down-after", 5*time.Second, "how long a node must be unreachable before it is marked down")
-	fl.DurationVar(&f.cfg.EvictAfter, "evict-after", 10*time.Minute, "how long a node can be down before it is permanently removed; negative means never")
+	fl.StringVar(&f.memory, "memory", "",
+		"memory limit for the server process, such as 8GB (default 80% of machine or container memory)")
+	fl.StringVar(&f.queryMemory, "query-memory", "",
+		"memory limit per query on this node; SET memory_limit can lower it (default --memory / 4)")
+	fl.DurationVar(&f.cfg.QueryTime, "query-time", 0,
+		"time limit per query, such as 1h; SET time_limit can lower it; does not apply to continuous jobs "+
+			"(default no limit)")
+	fl.StringArrayVar(&f.cfg.Logs, "watch-logs", nil,
+		"log files on this node for 'rainsql grep' to search, such as '/var/log/app/*.log*'; "+
+			"may be repeated (default the node's own log)")
+	fl.BoolVar(&f.cfg.ShipLogs, "ship-logs", false,
+		"copy the node's log and the --watch-logs files to the store, where they can be queried as system.logs")
+	fl.StringArrayVar(&f.keepLogs, "keep-logs", nil,
+		"retention limits for shipped logs, as [PATTERN=]AGE,SIZE; may be repeated (default 30d,10GB per pattern)")
+	fl.StringVar(&f.logBacklog, "log-backlog", "1GB",
+		"maximum total size of deleted log files to retain until they are shipped")
+	fl.BoolVar(&f.programs, "allow-exec", false,
+		"allow queries to run external programs on this node (TRANSFORM USING EXEC)")
+	fl.StringSliceVar(&f.allowPlaces, "allow-places", nil,
+		"HTTP and S3 URL prefixes that queries may access, such as https://*.example.org,s3://logs (default any host "+
+			"except the node's own machine)")
+	fl.StringVar(&f.secrets, "secrets", "",
+		"file of NAME=VALUE credentials for remote storage, such as AWS_ACCESS_KEY_ID; read at startup")
+	fl.BoolVar(&f.cfg.PrivateFiles, "allow-private-files", false,
+		"allow 'fs multiappend' to read files that are not world-readable on a cluster without certificates")
+	fl.StringVar(&f.cfg.Profile, "profile", "lan",
+		"failure detection timing: lan, or local for a cluster on one machine")
+	fl.DurationVar(&f.cfg.DownAfter, "down-after", 5*time.Second,
+		"how long a node must be unreachable before it is marked down")
+	fl.DurationVar(&f.cfg.EvictAfter, "evict-after", 10*time.Minute,
+		"how long a node can be down before it is permanently removed; negative means never")
 	fl.DurationVar(&f.cfg.Drain, "drain", 30*time.Second, "how long to wait for active requests during shutdown")
-	fl.StringVar(&f.certs, "certs", "", "node certificate directory, created by 'rainsql cert node' (default certs in the --data directory, if it exists)")
+	fl.StringVar(&f.certs, "certs", "",
+		"node certificate directory, created by 'rainsql cert node' (default certs in the --data directory, "+
+			"if it exists)")
 	fl.BoolVar(&f.cfg.PublicMetrics, "public-metrics", false, "serve /metrics without authentication")
 	fl.BoolVar(&f.cfg.Insecure, "insecure", false, "allow listening on non-loopback addresses without certificates")
-	fl.StringVar(&f.level, "log-level", "info", "minimum log level: debug, info, warn or error; 'rainsql set log_level' changes it on all nodes")
+	fl.StringVar(&f.level, "log-level", "info",
+		"minimum log level: debug, info, warn or error; 'rainsql set log_level' changes it on all nodes")
 	fl.BoolVar(&f.quiet, "quiet", false, "log only to the file in the --data directory, not to standard error")
 	fl.StringVar(&f.file, "config", "", "TOML configuration file that can set any of these flags")
 	return cmd
@@ -198,7 +226,8 @@ func (f *serverFlags) run(ctx context.Context) (err error) {
 		return usagef("--replicas %d: must be at least 1", f.cfg.Replicas)
 	}
 	if f.minFree < 0 || f.repair <= 0 {
-		return usagef("--min-free-mb %d, --repair-mb %d: --min-free-mb must not be negative, and --repair-mb must be at least 1", f.minFree, f.repair)
+		return usagef("--min-free-mb %d, --repair-mb %d: --min-free-mb must not be negative, "+
+			"and --repair-mb must be at least 1", f.minFree, f.repair)
 	}
 	if f.cfg.Slots < 0 {
 		return usagef("--slots %d: must be at least 1, or 0 for four per core", f.cfg.Slots)
@@ -230,7 +259,8 @@ func (f *serverFlags) run(ctx context.Context) (err error) {
 			return err
 		}
 		if f.cfg.Certs.Peer().Role != identity.Node {
-			return fmt.Errorf("%s (from %s) contains a client certificate; create a node certificate with 'rainsql cert node'", f.certs, f.certsFrom)
+			return fmt.Errorf("%s (from %s) contains a client certificate; create a node certificate with 'rainsql "+
+				"cert node'", f.certs, f.certsFrom)
 		}
 		if f.cfg.Name == "" {
 			f.cfg.Name = f.cfg.Certs.Peer().Name

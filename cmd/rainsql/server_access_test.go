@@ -27,7 +27,9 @@ func TestAuditNamesTheClient(t *testing.T) {
 	s := startServer(t, "--certs", "certs/n1")
 	token := s.admin("token", "add", "ann", "--role", "admin")
 	var from string
-	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) { from = c.Conn.LocalAddr().String() }})
+	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{
+		GotConn: func(c httptrace.GotConnInfo) { from = c.Conn.LocalAddr().String() },
+	})
 	for _, tt := range []struct{ method, path, body, action, subject string }{
 		{"PUT", "/files/system/a.csv", "a\n1\n", "create files", "system/a.csv"},
 		{"POST", "/query", "SELECT 2 AS a INTO 'system/a.csv'", "replace files", "system/a.csv"},
@@ -52,7 +54,8 @@ func TestAuditNamesTheClient(t *testing.T) {
 	s.waitForLog(`"from":"`+c.Conn().LocalAddr().String()+`"`, "remove files", "t.parquet")
 
 	// A revoked token can no longer fetch from an open cursor.
-	if _, err := c.Exec(t.Context(), "BEGIN; DECLARE k CURSOR FOR FROM range(5); FETCH 1 FROM k").ReadAll(); err != nil {
+	if _, err := c.Exec(t.Context(), "BEGIN; DECLARE k CURSOR FOR FROM range(5); FETCH 1 FROM k").
+		ReadAll(); err != nil {
 		t.Fatal(err)
 	}
 	s.admin("token", "rm", "ann")
@@ -89,7 +92,8 @@ func TestStoredTextGainsNoRights(t *testing.T) {
 			}
 		}
 		for _, query := range []string{"FROM information_schema.views", "FROM information_schema.columns"} {
-			if status, response := s.query("", query); status != http.StatusOK || strings.Contains(response, "hunter2") {
+			if status, response := s.query("", query); status != http.StatusOK ||
+				strings.Contains(response, "hunter2") {
 				t.Errorf("%s, with %s: %d %s", query, text, status, response)
 			}
 		}
@@ -100,25 +104,34 @@ func TestStoredTextGainsNoRights(t *testing.T) {
 
 	const secret = "/query?url=https://bob:hunter2@127.0.0.1/"
 	s.query("", "SELECT 'x' AS a INTO 'in.csv'")
-	if _, response := s.request(t.Context(), "", "POST", secret, "CREATE JOB j AS FROM 'in.csv' FOLLOW FILTER a <> $url INTO 'out.csv'"); !strings.Contains(response, "$url contains a URL with a secret") {
+	if _, response := s.request(t.Context(), "", "POST", secret,
+		"CREATE JOB j AS FROM 'in.csv' FOLLOW FILTER a <> $url INTO 'out.csv'"); !strings.Contains(response,
+		"$url contains a URL with a secret") {
 		t.Errorf("a job that uses a secret parameter: %s", response)
 	}
-	if status, response := s.request(t.Context(), "", "POST", secret, "CREATE JOB j AS FROM 'in.csv' FOLLOW INTO 'out.csv'"); status != http.StatusOK {
+	if status, response := s.request(t.Context(), "", "POST", secret,
+		"CREATE JOB j AS FROM 'in.csv' FOLLOW INTO 'out.csv'"); status != http.StatusOK {
 		t.Errorf("a job that does not use it: %s", response)
 	}
-	if _, response := s.request(t.Context(), "", "GET", "/cluster/job/show?arg=j&format=json", ""); strings.Contains(response, "hunter2") {
+	if _, response := s.request(t.Context(), "", "GET", "/cluster/job/show?arg=j&format=json",
+		""); strings.Contains(response, "hunter2") {
 		t.Errorf("the job shows the secret: %s", response)
 	}
 
 	if err := os.WriteFile("private.csv", nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, text := range []string{"FROM range(1) INTO '" + dir + "/", "FROM range(1) INTO 'pri", "FROM './", "FROM range(1) TRANSFORM USING EXEC './"} {
-		if _, response := s.request(t.Context(), "", "POST", fmt.Sprint("/complete?cursor=", len(text)), text); strings.Contains(response, "private") {
+	for _, text := range []string{
+		"FROM range(1) INTO '" + dir + "/", "FROM range(1) INTO 'pri", "FROM './",
+		"FROM range(1) TRANSFORM USING EXEC './",
+	} {
+		if _, response := s.request(t.Context(), "", "POST", fmt.Sprint("/complete?cursor=", len(text)),
+			text); strings.Contains(response, "private") {
 			t.Errorf("completing %s lists the server's disk: %s", text, response)
 		}
 	}
-	if status, _ := s.request(t.Context(), "", "GET", "/cluster/settings?arg=user_slots&arg=7", ""); status != http.StatusMethodNotAllowed {
+	if status, _ := s.request(t.Context(), "", "GET", "/cluster/settings?arg=user_slots&arg=7",
+		""); status != http.StatusMethodNotAllowed {
 		t.Errorf("GET changes a setting: %d", status)
 	}
 }
@@ -145,7 +158,8 @@ func TestJobTextGainsNoRights(t *testing.T) {
 	if _, err := os.Stat(local); err == nil {
 		t.Error("a job has written to the server's disk")
 	}
-	if status, _ := s.request(t.Context(), "", http.MethodGet, "/files/system/keep/a.csv", ""); status != http.StatusOK {
+	if status, _ := s.request(t.Context(), "", http.MethodGet, "/files/system/keep/a.csv",
+		""); status != http.StatusOK {
 		t.Error("a job has removed a system file")
 	}
 }
@@ -171,7 +185,8 @@ func TestPlanningIsAJob(t *testing.T) {
 		_, jobs := s.request(ctx, "", "GET", "/cluster/jobs?format=csv", "")
 		listed = regexp.MustCompile(`(?m)^(\d+),,planning,anyone,.*a\.csv`).FindStringSubmatch(jobs)
 	}
-	if _, text := s.request(ctx, "", "GET", "/cluster/job/show?arg="+listed[1], ""); !strings.Contains(text, "planning") {
+	if _, text := s.request(ctx, "", "GET", "/cluster/job/show?arg="+listed[1],
+		""); !strings.Contains(text, "planning") {
 		t.Errorf("job show: %s", text)
 	}
 	if status, text := s.request(ctx, "", "POST", "/cluster/job/cancel?arg="+listed[1], ""); status != http.StatusOK {
@@ -182,7 +197,8 @@ func TestPlanningIsAJob(t *testing.T) {
 	}
 
 	s = startServer(t, "--allow-places", stuck.URL, "--query-time", "100ms")
-	if _, text := s.query("", query); !strings.Contains(text, "exceeded the server's time limit (--query-time = 100ms)") {
+	if _, text := s.query("", query); !strings.Contains(text,
+		"exceeded the server's time limit (--query-time = 100ms)") {
 		t.Errorf("with a time limit: %s", text)
 	}
 }

@@ -30,7 +30,8 @@ func TestQueriesByFlightSQL(t *testing.T) {
 	certs := makeCerts(t)
 	s := startServer(t, "--certs", "certs/n1")
 	addr := s.Addr()
-	code, token, errs := invoke(t, "", "token", "add", "reader", "--role", "read", "--connect", addr, "--certs", "certs/boss")
+	code, token, errs := invoke(t, "", "token", "add", "reader", "--role", "read", "--connect", addr,
+		"--certs", "certs/boss")
 	if code != 0 {
 		t.Fatal(errs)
 	}
@@ -62,7 +63,8 @@ func TestQueriesByFlightSQL(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := flightsql.NewClient(l.Addr().String(), nil, nil, grpc.WithTransportCredentials(credentials.NewTLS(trust.ClientTLS())))
+	c, err := flightsql.NewClient(l.Addr().String(), nil, nil,
+		grpc.WithTransportCredentials(credentials.NewTLS(trust.ClientTLS())))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,8 @@ func TestPostgresLogin(t *testing.T) {
 	addr := s.Addr()
 	tokens := map[string]string{"stranger": "nobody-has-it"}
 	for _, role := range []string{"read", "write"} {
-		code, out, errs := invoke(t, "", "token", "add", role, "--role", role, "--connect", addr, "--certs", "certs/boss")
+		code, out, errs := invoke(t, "", "token", "add", role, "--role", role, "--connect", addr,
+			"--certs", "certs/boss")
 		if code != 0 {
 			t.Fatal(errs)
 		}
@@ -51,7 +52,8 @@ func TestPostgresLogin(t *testing.T) {
 		{"read", "verify-ca", "SELECT * FROM x", ""},
 		{"read", "verify-ca", "CREATE TABLE y AS SELECT 1 AS a", "42501"},
 	} {
-		c, err := pgconn.Connect(t.Context(), "postgres://me:"+tokens[tt.who]+"@"+l.Addr().String()+"/db?sslrootcert=certs/ca.pem&sslmode="+tt.mode)
+		c, err := pgconn.Connect(t.Context(),
+			"postgres://me:"+tokens[tt.who]+"@"+l.Addr().String()+"/db?sslrootcert=certs/ca.pem&sslmode="+tt.mode)
 		if err == nil {
 			_, err = c.Exec(t.Context(), tt.query).ReadAll()
 			_ = c.Close(t.Context())

@@ -22,7 +22,10 @@ func TestQueriesByHTTP(t *testing.T) {
 		}
 		return strings.TrimSpace(out)
 	}
-	tokens := map[string]string{"reader": boss("token add reader --role read"), "writer": boss("token add writer --role write"), "stranger": "nobody-has-it", "": ""}
+	tokens := map[string]string{
+		"reader": boss("token add reader --role read"), "writer": boss("token add writer --role write"),
+		"stranger": "nobody-has-it", "": "",
+	}
 	send := func(who, method, path, body string) (int, string) {
 		t.Helper()
 		r, err := http.NewRequest(method, "http://"+s.HTTP()+path, strings.NewReader(body))
@@ -71,12 +74,14 @@ func TestQueriesByHTTP(t *testing.T) {
 		{"reader", http.MethodGet, "/cluster/jobs", http.StatusOK, "id,name,status"},
 		{"", http.MethodGet, "/cluster/nodes", http.StatusUnauthorized, "a token is required"},
 		{"reader", http.MethodPost, "/cluster/set?arg=log_level&arg=warn", http.StatusForbidden, "not allowed"},
-		{"writer", http.MethodGet, "/cluster/drain?arg=n1", http.StatusMethodNotAllowed, "modifies the cluster; use POST"},
+		{"writer", http.MethodGet, "/cluster/drain?arg=n1", http.StatusMethodNotAllowed,
+			"modifies the cluster; use POST"},
 		{"reader", http.MethodGet, "/cluster/nodes?data=/etc", http.StatusBadRequest, "not allowed in HTTP requests"},
 		{"reader", http.MethodGet, "/cluster/nodes?nope=1", http.StatusBadRequest, "unknown flag"},
 		{"reader", http.MethodGet, "/cluster/backup?arg=/tmp/x", http.StatusNotFound, "no command"},
 	} {
-		if status, body := send(tt.who, tt.method, tt.path, ""); status != tt.status || !strings.Contains(body, tt.want) {
+		if status, body := send(tt.who, tt.method, tt.path, ""); status != tt.status ||
+			!strings.Contains(body, tt.want) {
 			t.Errorf("%s: %s: %d, %s", tt.who, tt.path, status, body)
 		}
 	}

@@ -111,7 +111,8 @@ func TestRoles(t *testing.T) {
 				s.request(t.Context(), adminToken, http.MethodPut, "/files/system/doomed.csv?mode=replace", "a\n1\n")
 			}
 			if refused, response := rule.try(caller.token); refused == caller.role.Allows(rule.least) {
-				t.Errorf("%s: %s: with %s, refused is %t: %.300s", rule.endpoint, rule.action, caller.name, refused, response)
+				t.Errorf("%s: %s: with %s, refused is %t: %.300s",
+					rule.endpoint, rule.action, caller.name, refused, response)
 			}
 		}
 	}
@@ -119,11 +120,13 @@ func TestRoles(t *testing.T) {
 
 func httpAccessRules(s *testServer) (rules []accessRule) {
 	add := func(endpoint string, least identity.Role, method, path, body string) {
-		rules = append(rules, accessRule{endpoint, method + " " + path + " " + body, least, func(token string) (bool, string) {
-			status, response := s.request(s.t.Context(), token, method, path, body)
-			isRefused := status == http.StatusUnauthorized || status == http.StatusForbidden
-			return isRefused, fmt.Sprint(status, " ", response)
-		}})
+		rules = append(rules, accessRule{
+			endpoint, method + " " + path + " " + body, least, func(token string) (bool, string) {
+				status, response := s.request(s.t.Context(), token, method, path, body)
+				isRefused := status == http.StatusUnauthorized || status == http.StatusForbidden
+				return isRefused, fmt.Sprint(status, " ", response)
+			},
+		})
 	}
 	add("GET /healthz", anyone, "GET", "/healthz", "")
 	add("GET /readyz", anyone, "GET", "/readyz", "")
@@ -161,7 +164,8 @@ func httpAccessRules(s *testServer) (rules []accessRule) {
 		{writer, "POST", "job/resume?arg=feed"}, {writer, "POST", "job/drop?arg=feed"},
 		{administrator, "POST", "set?arg=user_slots&arg=7"}, {administrator, "POST", "settings?arg=user_slots&arg=8"},
 		{administrator, "POST", "task/kill?arg=999999.0.0"}, {administrator, "POST", "lead?arg=n1"},
-		{administrator, "POST", "cordon?arg=n1"}, {administrator, "POST", "drain?arg=n1"}, {administrator, "POST", "uncordon?arg=n1"},
+		{administrator, "POST", "cordon?arg=n1"}, {administrator, "POST", "drain?arg=n1"},
+		{administrator, "POST", "uncordon?arg=n1"},
 		{administrator, "POST", "leave?arg=n1"}, // the last server cannot be cordoned or removed
 	} {
 		command, _, _ := strings.Cut(c.path, "?")
@@ -173,7 +177,8 @@ func httpAccessRules(s *testServer) (rules []accessRule) {
 func postgresAccessRules(t *testing.T, s *testServer) (rules []accessRule) {
 	add := func(endpoint, action string, least identity.Role, do func(*pgconn.PgConn) error) {
 		rules = append(rules, accessRule{"PostgreSQL " + endpoint, action, least, func(token string) (bool, string) {
-			c, err := pgconn.Connect(t.Context(), "postgres://me:"+token+"@"+s.HTTP()+"/db?sslmode=verify-ca&sslrootcert=certs/ca.pem")
+			c, err := pgconn.Connect(t.Context(),
+				"postgres://me:"+token+"@"+s.HTTP()+"/db?sslmode=verify-ca&sslrootcert=certs/ca.pem")
 			if err == nil {
 				err = errors.Join(do(c), c.Close(t.Context()))
 			}
@@ -268,7 +273,9 @@ func flightAccessRules(t *testing.T, s *testServer, adminToken string) (rules []
 	}
 
 	for method := range strings.FieldsSeq("Handshake ListFlights GetFlightInfo PollFlightInfo GetSchema DoGet DoPut DoExchange DoAction ListActions") {
-		rules = append(rules, grpcRule(t, service+method, "", reader, func(ctx context.Context) error { return callEmpty(ctx, conn, service+method) }))
+		rules = append(rules, grpcRule(t, service+method, "", reader, func(ctx context.Context) error {
+			return callEmpty(ctx, conn, service+method)
+		}))
 	}
 	for action := range strings.FieldsSeq(`CreatePreparedStatement ClosePreparedStatement BeginTransaction EndTransaction
 		CancelFlightInfo CancelQuery SetSessionOptions GetSessionOptions CloseSession`) {
@@ -332,15 +339,19 @@ func clusterAccessRules(t *testing.T, s *testServer) (rules []accessRule) {
 	} {
 		for method := range strings.FieldsSeq(methods) {
 			method = "/rainsql.cluster.v1." + method
-			rules = append(rules, grpcRule(t, method, "", least, func(ctx context.Context) error { return callEmpty(ctx, conn, method) }))
+			rules = append(rules,
+				grpcRule(t, method, "", least, func(ctx context.Context) error { return callEmpty(ctx, conn, method) }))
 		}
 	}
 	// When the required role depends on the request, use the command line to send real requests.
 	command := func(least identity.Role, args ...string) {
-		rules = append(rules, accessRule{"rainsql " + args[0], strings.Join(args, " "), least, func(token string) (bool, string) {
-			_, _, errs := invoke(t, "a\n1\n", append(args, "--connect", s.Addr(), "--certs", "certs/ca.pem", "--token", token)...)
-			return strings.Contains(errs, "not allowed") || strings.Contains(errs, "invalid token"), errs
-		}})
+		rules = append(rules, accessRule{
+			"rainsql " + args[0], strings.Join(args, " "), least, func(token string) (bool, string) {
+				_, _, errs := invoke(t, "a\n1\n",
+					append(args, "--connect", s.Addr(), "--certs", "certs/ca.pem", "--token", token)...)
+				return strings.Contains(errs, "not allowed") || strings.Contains(errs, "invalid token"), errs
+			},
+		})
 	}
 	for _, st := range statementRules {
 		command(st.least, "-c", st.text)

@@ -31,7 +31,9 @@ func startServer(t *testing.T, args ...string) *testServer {
 	}
 	cmd := s.flags.command()
 	s.flags.cfg.ReserveBytes = 1 << 12
-	cmd.SetArgs(append([]string{"--listen=127.0.0.1:0", "--profile=local", "--quiet", "--drain=1s", "--min-free-mb=0"}, args...))
+	cmd.SetArgs(append([]string{
+		"--listen=127.0.0.1:0", "--profile=local", "--quiet", "--drain=1s", "--min-free-mb=0",
+	}, args...))
 	ctx, stop := context.WithCancel(context.Background())
 	go func() { ended <- cmd.ExecuteContext(ctx) }()
 	select {

@@ -47,7 +47,8 @@ func TestSetCommand(t *testing.T) {
 			t.Errorf("rainsql %s: %d, %s%s", step.args, code, out, errs)
 		}
 		have := ""
-		for began := time.Now(); have != step.have && time.Since(began) < 10*time.Second; time.Sleep(5 * time.Millisecond) {
+		for began := time.Now(); have != step.have &&
+			time.Since(began) < 10*time.Second; time.Sleep(5 * time.Millisecond) {
 			have = levels[0].String() + " " + levels[1].String()
 		}
 		if have != step.have {

@@ -26,7 +26,8 @@ func TestSystemLogs(t *testing.T) {
 			var text strings.Builder
 			for day := range 4 {
 				for hour := range 24 {
-					fmt.Fprintf(&text, "2026-01-%02dT%02d:00:00Z %s %s of %s\n", day+1, hour, []string{"INFO", "ERROR"}[hour%2], name, server)
+					fmt.Fprintf(&text, "2026-01-%02dT%02d:00:00Z %s %s of %s\n",
+						day+1, hour, []string{"INFO", "ERROR"}[hour%2], name, server)
 				}
 			}
 			if err := os.WriteFile(filepath.Join(folder, name+".log"), []byte(text.String()), 0o600); err != nil {
@@ -44,7 +45,8 @@ func TestSystemLogs(t *testing.T) {
 		return out
 	}
 	const lines = "n\n384\n" // two servers, two logs, four days
-	for began := time.Now(); ask("FROM system.logs AGGREGATE count(*) AS n") != lines; time.Sleep(50 * time.Millisecond) {
+	for began := time.Now(); ask("FROM system.logs AGGREGATE count(*) AS n") !=
+		lines; time.Sleep(50 * time.Millisecond) {
 		if time.Since(began) > time.Minute {
 			t.Fatal("the lines do not come")
 		}
@@ -85,7 +87,8 @@ func TestSystemLogs(t *testing.T) {
 		if got := ask("FROM system.logs FILTER " + s.filter + " AGGREGATE count(*) AS n"); got != want {
 			t.Errorf("%s: %q, not %q", s.filter, got, want)
 		}
-		if got := ask("FROM system.logs LIMIT 1000 FILTER " + s.filter + " AGGREGATE count(*) AS n"); got != want { // LIMIT prevents pruning
+		// LIMIT prevents pruning
+		if got := ask("FROM system.logs LIMIT 1000 FILTER " + s.filter + " AGGREGATE count(*) AS n"); got != want {
 			t.Errorf("%s behind a LIMIT: %q, not %q", s.filter, got, want)
 		}
 		read := ""
@@ -96,9 +99,11 @@ func TestSystemLogs(t *testing.T) {
 			t.Errorf("%s: reads %q of 16 files, not %q", s.filter, read, s.files)
 		}
 	}
-	if got, want := ask("FROM system.logs FILTER file = '"+app+"' SORT line LIMIT 1 TRANSFORM * EXCEPT (arrived), arrived > TIMESTAMP '2026-06-01 00:00:00' AS late"),
+	if got, want := ask("FROM system.logs FILTER file = '"+app+
+		"' SORT line LIMIT 1 TRANSFORM * EXCEPT (arrived), arrived > TIMESTAMP '2026-06-01 00:00:00' AS late"),
 		"time,level,node,file,line,message,fields,text,service,address,method,path,status,bytes,duration,late\n"+
-			"2026-01-01T00:00:00Z,info,n1,"+app+",1,2026-01-01T00:00:00Z INFO app of n1,,app of n1,app,,,,,,,true\n"; got != want {
+			"2026-01-01T00:00:00Z,info,n1,"+app+
+			",1,2026-01-01T00:00:00Z INFO app of n1,,app of n1,app,,,,,,,true\n"; got != want {
 		t.Errorf("%q, not %q", got, want)
 	}
 	if got := ask("FROM system.logs AS a JOIN system.logs AS b ON a.message = b.message AND a.line = 1 AND b.node = 'n1' TRANSFORM a.message SORT message"); got !=

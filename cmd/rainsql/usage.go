@@ -51,7 +51,8 @@ func (s streams) usage(c *cobra.Command) error {
 		flags(title, p.PersistentFlags())
 	}
 	if c.HasAvailableSubCommands() {
-		fmt.Fprintf(&sb, "\nRun '%s help%s COMMAND' for more information about a command.\n", c.Root().Name(), strings.TrimPrefix(c.CommandPath(), c.Root().Name()))
+		fmt.Fprintf(&sb, "\nRun '%s help%s COMMAND' for more information about a command.\n",
+			c.Root().Name(), strings.TrimPrefix(c.CommandPath(), c.Root().Name()))
 	}
 	_, err := fmt.Fprint(c.OutOrStderr(), sb.String())
 	return err

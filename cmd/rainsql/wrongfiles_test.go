@@ -34,12 +34,16 @@ func TestWrongFiles(t *testing.T) {
 		{"FROM './torn.csv' (columns = (a INT, b INT))", "./torn.csv:3: row has 1 field, expected 2; use on_error = 'skip' to skip such rows or on_error = 'null' to pad them\n"},
 		{"FROM './noise.csv'", "command:1:6: ./noise.csv:2: contains NUL bytes, so it is not a text file\n  1 | FROM './noise.csv'\n    |      ^^^^^^^^^^^^^ give its true format: (format = '…')\n"},
 		{"FROM './late.csv' (columns = (m INT))", "./late.csv:20482: column \"m\": value 'two' is not INT; columns = (m STRING) would read it as text, and on_error = 'null' or 'skip' would ignore it\n"},
-		{"FROM './huge.csv' (columns = (a INT, b STRING))", "./huge.csv:2: row is longer than 64 MB; check for an unclosed quote, or use quote = '' to disable quoting\n"},
-		{"FROM './open.csv' (columns = (a INT, b STRING))", "./open.csv:2: unterminated quoted field; add the closing quote, or use quote = '' to disable quoting\n"},
+		{"FROM './huge.csv' (columns = (a INT, b STRING))",
+			"./huge.csv:2: row is longer than 64 MB; check for an unclosed quote, or use quote = '' to disable quoting\n"},
+		{"FROM './open.csv' (columns = (a INT, b STRING))",
+			"./open.csv:2: unterminated quoted field; add the closing quote, or use quote = '' to disable quoting\n"},
 		{"FROM './folder' (format = 'csv')", "command:1:6: ./folder: is a directory\n  1 | FROM './folder' (format = 'csv')\n    |      ^^^^^^^^^^ specify a file in the directory\n"},
 		{"FROM './bad.jsonl'", "command:1:6: ./bad.jsonl:2: invalid JSON: expected a value at byte 7 of the row\n  1 | FROM './bad.jsonl'\n    |      ^^^^^^^^^^^^^ use on_error = 'skip' to skip such rows\n"},
-		{"FROM './latin.csv' (encoding = 'utf-8', columns = (a INT, b STRING))", "./latin.csv:2: column \"b\": text is not valid UTF-8: 'caf\\xe9'; set the file's encoding, for example encoding = 'windows-1252'\n"},
-		{"FROM range(0, 100000) INTO '/dev/full' (format = 'csv')", "/dev/full: write failed: the disk is full; free up disk space; no partial file was left behind\n"},
+		{"FROM './latin.csv' (encoding = 'utf-8', columns = (a INT, b STRING))",
+			"./latin.csv:2: column \"b\": text is not valid UTF-8: 'caf\\xe9'; set the file's encoding, for example encoding = 'windows-1252'\n"},
+		{"FROM range(0, 100000) INTO '/dev/full' (format = 'csv')",
+			"/dev/full: write failed: the disk is full; free up disk space; no partial file was left behind\n"},
 		{"FROM range(0, 3) INTO './folder'", "command:1:23: ./folder: is a directory\n  1 | FROM range(0, 3) INTO './folder'\n    |                       ^^^^^^^^^^ specify a file in the directory\n"},
 	} {
 		t.Run(c.query, func(t *testing.T) {
@@ -60,7 +64,8 @@ func TestFileOfSomebodyElse(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := "command:1:6: ./secret.csv: permission denied\n  1 | FROM './secret.csv'\n    |      ^^^^^^^^^^^^^^ check the file permissions\n"
-	if code, out, errs := invoke(t, "", "-c", "FROM './secret.csv'", "--format", "null"); code != exitFailed || out != "" || errs != want {
+	if code, out, errs := invoke(t, "", "-c", "FROM './secret.csv'", "--format", "null"); code != exitFailed ||
+		out != "" || errs != want {
 		t.Errorf("status %d, standard output %q, standard error\n%s\nwant\n%s", code, out, errs, want)
 	}
 }

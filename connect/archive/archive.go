@@ -21,12 +21,17 @@ func IsZip(head []byte) bool { return strings.HasPrefix(string(head), "PK\x03\x0
 // the result takes ownership of in.
 func Open(in scan.Input, member, display string, isData func(name string) bool) (scan.Input, string, error) {
 	if in.Size() < 0 {
-		return nil, "", &connect.Error{File: display, Msg: "cannot read a zip archive from a pipe because its index is at the end", Hint: "write it to a file first"}
+		return nil, "", &connect.Error{
+			File: display, Msg: "cannot read a zip archive from a pipe because its index is at the end",
+			Hint: "write it to a file first",
+		}
 	}
 	scan.Prefetch(in, 0, in.Size())
 	z, err := zip.NewReader(in, in.Size())
 	if err != nil {
-		return nil, "", &connect.Error{File: display, Msg: "not a valid zip archive: " + err.Error(), Hint: "copy or download it again", Err: err}
+		return nil, "", &connect.Error{
+			File: display, Msg: "not a valid zip archive: " + err.Error(), Hint: "copy or download it again", Err: err,
+		}
 	}
 	var files, data []*zip.File
 	names := []string{}
@@ -49,21 +54,31 @@ func Open(in scan.Input, member, display string, isData func(name string) bool) 
 	case len(files) == 0:
 		return nil, "", &connect.Error{File: display, Msg: "the archive contains no files", Err: connect.ErrEmpty}
 	case len(data) == 0 && member != "":
-		return nil, "", &connect.Error{File: display, Msg: "the archive does not contain " + member, Hint: connect.Suggest(member, names)}
+		return nil, "", &connect.Error{
+			File: display, Msg: "the archive does not contain " + member, Hint: connect.Suggest(member, names),
+		}
 	case len(data) != 1:
-		return nil, "", &connect.Error{File: display, Msg: "the archive contains multiple files: " + listed(names), Hint: "select one after the file name: (member = '" + names[0] + "')"}
+		return nil, "", &connect.Error{
+			File: display, Msg: "the archive contains multiple files: " + listed(names),
+			Hint: "select one after the file name: (member = '" + names[0] + "')",
+		}
 	}
 	name := data[0].Name
 	r, err := OpenFile(z, data[0])
 	if _, described := errors.AsType[*connect.Error](err); described {
 		return nil, "", connect.WithFile(err, display)
 	} else if err != nil {
-		return nil, "", &connect.Error{File: display, Msg: name + " cannot be decompressed: " + err.Error(), Hint: "extract the archive with another tool", Err: err}
+		return nil, "", &connect.Error{
+			File: display, Msg: name + " cannot be decompressed: " + err.Error(),
+			Hint: "extract the archive with another tool", Err: err,
+		}
 	}
 	m := &Member{content: &memberReader{r, name, display}, archive: in, size: data[0].UncompressedSize64}
 	m.BufferedStream = scan.NewBufferedStream(m.content)
-	if others := slices.DeleteFunc(names, func(other string) bool { return other == name }); member == "" && len(others) > 0 {
-		m.Notice = fmt.Sprintf("read %s from the archive; add (member = '%s') after the file name to read one of the other files: %s",
+	if others := slices.DeleteFunc(names, func(other string) bool { return other == name }); member == "" &&
+		len(others) > 0 {
+		m.Notice = fmt.Sprintf("read %s from the archive; add (member = '%s') after the file name to read one of the "+
+			"other files: %s",
 			name, strings.ReplaceAll(others[0], "'", "''"), listed(others))
 	}
 	return m, name, nil

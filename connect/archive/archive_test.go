@@ -57,11 +57,14 @@ func TestMembers(t *testing.T) {
 		{ten, "", several + strings.Join(ten, ", ") + "; select one"},
 		{append(ten, "more"), "", several + strings.Join(ten, ", ") + ", …; select one"},
 		{[]string{"table.csv"}, "tabel.csv", `t.zip: the archive does not contain tabel.csv; did you mean "table.csv"?`},
-		{nil, "", "t.zip: the archive contains no files"}, {[]string{"in/", ".hidden"}, "a", "t.zip: the archive contains no files"},
+		{nil, "", "t.zip: the archive contains no files"},
+		{[]string{"in/", ".hidden"}, "a", "t.zip: the archive contains no files"},
 	} {
-		in, name, err := archive.Open(conntest.File{Data: zipOf(t, tc.names...)}, tc.member, "t.zip", func(name string) bool { return strings.HasSuffix(name, ".csv") })
+		in, name, err := archive.Open(conntest.File{Data: zipOf(t, tc.names...)}, tc.member, "t.zip",
+			func(name string) bool { return strings.HasSuffix(name, ".csv") })
 		if err != nil {
-			if !strings.HasPrefix(err.Error(), tc.want) || errors.Is(err, connect.ErrEmpty) != strings.HasSuffix(tc.want, "contains no files") {
+			if !strings.HasPrefix(err.Error(), tc.want) ||
+				errors.Is(err, connect.ErrEmpty) != strings.HasSuffix(tc.want, "contains no files") {
 				t.Errorf("%q, member %q: %v, want %s", tc.names, tc.member, err, tc.want)
 			}
 			continue
@@ -89,11 +92,14 @@ func TestRefusals(t *testing.T) {
 		"t: not a valid zip archive: zip: not a valid":                        {Data: whole[:len(whole)-1]},
 		"t: a.csv cannot be decompressed: zip: unsupported compression algor": {Data: unknown},
 	} {
-		if _, _, err := archive.Open(in, "", "t", func(string) bool { return true }); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, _, err := archive.Open(in, "", "t", func(string) bool { return true }); err == nil ||
+			!strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
-	for head, want := range map[string]bool{"PK\x03\x04": true, string(whole): true, "PK\x03": false, "PK,a": false, "": false} {
+	for head, want := range map[string]bool{
+		"PK\x03\x04": true, string(whole): true, "PK\x03": false, "PK,a": false, "": false,
+	} {
 		if archive.IsZip([]byte(head)) != want {
 			t.Errorf("%q: not %t", head, want)
 		}

@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// Deflate64 is Deflate (RFC 1951) with three changes: the window has 64 KB, the distance codes 30 and
-// 31 are valid, and the length code 285 has 16 extra bits. Neither the standard library nor
+// Deflate64 is Deflate (RFC 1951) with three changes: the window has 64 KB, the distance codes 30
+// and 31 are valid, and the length code 285 has 16 extra bits. Neither the standard library nor
 // klauspost/compress decodes it.
 const (
 	windowBytes = 64 << 10
@@ -102,7 +102,8 @@ func (d *deflate64Reader) beginBlock() {
 		d.copyStoredBlock()
 	case 1:
 		d.setCodes(slices.Concat(
-			slices.Repeat([]uint8{8}, 144), slices.Repeat([]uint8{9}, 112), slices.Repeat([]uint8{7}, 24), slices.Repeat([]uint8{8}, 8),
+			slices.Repeat([]uint8{8}, 144), slices.Repeat([]uint8{9}, 112), slices.Repeat([]uint8{7}, 24),
+			slices.Repeat([]uint8{8}, 8),
 		), slices.Repeat([]uint8{5}, 32))
 	case 2:
 		d.readCodes()
@@ -242,7 +243,8 @@ func (h *huffmanCode) set(lengths []uint8) bool {
 			return false
 		}
 		for _, symbol := range h.symbols[length] {
-			for i := int(bits.Reverse16(uint16(code)) >> (16 - length)); length <= fastBits && i < len(h.fast); i += 1 << length {
+			for i := int(bits.Reverse16(uint16(code)) >> (16 - length)); length <= fastBits &&
+				i < len(h.fast); i += 1 << length {
 				h.fast[i] = symbol<<4 | uint16(length)
 			}
 			code++

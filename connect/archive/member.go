@@ -35,7 +35,9 @@ func (m *Member) Extract(ctx context.Context) (_ scan.Input, discard func() erro
 	name, display := m.content.name, m.content.display
 	if m.size > maxExtractedBytes {
 		return nil, nil, &connect.Error{
-			File: display, Msg: fmt.Sprintf("%s is larger than %d GB, the limit for reading this format from an archive", name, maxExtractedBytes>>30),
+			File: display,
+			Msg: fmt.Sprintf("%s is larger than %d GB, the limit for reading this format from an archive",
+				name, maxExtractedBytes>>30),
 			Hint: "extract it first", Err: errors.ErrUnsupported,
 		}
 	}
@@ -84,7 +86,10 @@ type memberReader struct {
 func (r *memberReader) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
 	if _, described := errors.AsType[*connect.Error](err); err != nil && err != io.EOF && !described { //nolint:errorlint // a wrapped EOF is an error
-		err = &connect.Error{File: r.display, Msg: "cannot decompress " + r.name + ": " + err.Error(), Hint: "copy or download the archive again", Err: err}
+		err = &connect.Error{
+			File: r.display, Msg: "cannot decompress " + r.name + ": " + err.Error(),
+			Hint: "copy or download the archive again", Err: err,
+		}
 	}
 	return n, err
 }

@@ -33,7 +33,9 @@ var streamMethods = map[uint16]string{12: compress.Bzip2, 93: compress.Zstd, 95:
 // and the checksum.
 func OpenFile(z *zip.Reader, f *zip.File) (io.ReadCloser, error) {
 	if f.Flags&flagEncrypted != 0 {
-		return nil, &connect.Error{Msg: f.Name + " is encrypted", Hint: "extract it with its password first", Err: errors.ErrUnsupported}
+		return nil, &connect.Error{
+			Msg: f.Name + " is encrypted", Hint: "extract it with its password first", Err: errors.ErrUnsupported,
+		}
 	}
 	var failed error // a zip.Decompressor cannot return an error
 	register := func(open func(io.Reader) (io.Reader, func(), error)) {
@@ -106,5 +108,7 @@ func newLZMAReader(r io.Reader, f *zip.File) (io.Reader, error) {
 	}
 	header := binary.LittleEndian.AppendUint32([]byte{h.Properties}, uint32(dictionary))
 	header = binary.LittleEndian.AppendUint64(header, size)
-	return lzma.ReaderConfig{DictCap: int(dictionary)}.NewReader(bufio.NewReader(io.MultiReader(bytes.NewReader(header), r)))
+	return lzma.ReaderConfig{
+		DictCap: int(dictionary),
+	}.NewReader(bufio.NewReader(io.MultiReader(bytes.NewReader(header), r)))
 }

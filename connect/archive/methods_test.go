@@ -29,7 +29,8 @@ func sample() []byte {
 		sum := sha256.Sum256([]byte(strconv.Itoa(i)))
 		fmt.Fprintf(&block, "%x\n", sum[:2])
 	}
-	return []byte(block.String() + strings.Repeat("x", 50_000) + block.String() + strings.Repeat("ab", 150_000) + block.String())
+	return []byte(block.String() + strings.Repeat("x", 50_000) + block.String() + strings.Repeat("ab", 150_000) +
+		block.String())
 }
 
 func readMember(data []byte) ([]byte, error) {
@@ -111,7 +112,8 @@ func TestDeflate64Blocks(t *testing.T) {
 			if _, err := w.Write(want); err != nil || w.Close() != nil {
 				t.Fatal(err)
 			}
-			if got, err := readMember(rawZip(t, zip.FileHeader{Method: 9}, b.Bytes(), want)); err != nil || !bytes.Equal(got, want) {
+			if got, err := readMember(rawZip(t, zip.FileHeader{Method: 9}, b.Bytes(), want)); err != nil ||
+				!bytes.Equal(got, want) {
 				t.Errorf("%d bytes at level %d: got %d bytes, %v", len(want), level, len(got), err)
 			}
 			if _, err := readMember(rawZip(t, zip.FileHeader{Method: 9}, b.Bytes()[:b.Len()/2], want)); err == nil {
@@ -125,7 +127,8 @@ func TestDeflate64Blocks(t *testing.T) {
 // with 997 in its extra bits, at distance 1.
 func TestDeflate64LongMatch(t *testing.T) {
 	want := bytes.Repeat([]byte{'a'}, 1001)
-	if got, err := readMember(rawZip(t, zip.FileHeader{Method: 9}, []byte("\x4b\x1c\x2d\x1f\x00\x00"), want)); err != nil || !bytes.Equal(got, want) {
+	if got, err := readMember(rawZip(t, zip.FileHeader{Method: 9}, []byte("\x4b\x1c\x2d\x1f\x00\x00"),
+		want)); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("%d bytes, %v", len(got), err)
 	}
 }

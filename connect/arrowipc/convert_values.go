@@ -18,7 +18,9 @@ import (
 type converter func(mem memory.Allocator, r fieldRows) (arrow.Array, error)
 
 // convertValues converts each value with f, which returns false if the value is out of range.
-func convertValues[T any, R vec.FixedWidth](mem memory.Allocator, r fieldRows, t types.Type, f func(T) (R, bool)) (arrow.Array, error) {
+func convertValues[T any, R vec.FixedWidth](
+	mem memory.Allocator, r fieldRows, t types.Type, f func(T) (R, bool),
+) (arrow.Array, error) {
 	out := vec.NewFixedBuilder[R](mem, t.Arrow(), r.len())
 	out.Nulls = r.markNulls(mem)
 	if r.len() == 0 {
@@ -38,7 +40,9 @@ func convertValues[T any, R vec.FixedWidth](mem memory.Allocator, r fieldRows, t
 	return out.Finish(), nil
 }
 
-func widen[T, R int16 | int32 | int64 | uint8 | uint16 | uint32](mem memory.Allocator, r fieldRows) (arrow.Array, error) {
+func widen[T, R int16 | int32 | int64 | uint8 | uint16 | uint32](
+	mem memory.Allocator, r fieldRows,
+) (arrow.Array, error) {
 	return convertValues(mem, r, r.f.typ, func(v T) (R, bool) { return R(v), true })
 }
 
@@ -47,7 +51,9 @@ func unsignedToDecimal(mem memory.Allocator, r fieldRows) (arrow.Array, error) {
 }
 
 func intToDecimal[T int32 | int64](mem memory.Allocator, r fieldRows) (arrow.Array, error) {
-	return convertValues(mem, r, r.f.typ, func(v T) (decimal128.Num, bool) { return decimal128.FromI64(int64(v)), true })
+	return convertValues(mem, r, r.f.typ, func(v T) (decimal128.Num, bool) {
+		return decimal128.FromI64(int64(v)), true
+	})
 }
 
 // wideToDecimal converts 256-bit decimals. The upper 128 bits must be a sign extension.
@@ -107,7 +113,8 @@ func timesOfDay[T int32 | int64](unit int16) converter {
 			return us, ok && us >= 0 && us <= 86_400_000_000
 		})
 		if bad := (*valueError)(nil); errors.As(err, &bad) { // INT is only the intermediate type
-			bad.msg = fmt.Sprintf("value %v is out of range for a time of day", recast.Slice[T](r.b[0].Bytes())[r.from+bad.row])
+			bad.msg = fmt.Sprintf("value %v is out of range for a time of day",
+				recast.Slice[T](r.b[0].Bytes())[r.from+bad.row])
 		}
 		if err != nil {
 			return nil, err
@@ -121,7 +128,8 @@ func durations(unit int16) converter {
 	return func(mem memory.Allocator, r fieldRows) (arrow.Array, error) {
 		scale := [...]int64{1_000_000_000, 1_000_000, 1000, 1}[unit]
 		return convertValues(mem, r, r.f.typ, func(v int64) (arrow.MonthDayNanoInterval, bool) {
-			return arrow.MonthDayNanoInterval{Nanoseconds: v * scale}, v <= math.MaxInt64/scale && v >= math.MinInt64/scale
+			return arrow.MonthDayNanoInterval{Nanoseconds: v * scale}, v <= math.MaxInt64/scale &&
+				v >= math.MinInt64/scale
 		})
 	}
 }

@@ -27,17 +27,20 @@ func TestFailedWrites(t *testing.T) {
 	}{
 		{[]arrow.Array{number}, errFull.Error()},
 		{[]arrow.Array{number, number}, "got 2 columns, but the file has 1"},
-		{[]arrow.Array{columnOf(t, arrow.PrimitiveTypes.Float64, "[1.5]")}, `column "a": got an array of type float64, expected int64`},
+		{[]arrow.Array{columnOf(t, arrow.PrimitiveTypes.Float64, "[1.5]")},
+			`column "a": got an array of type float64, expected int64`},
 	} {
 		sink, err := NewSink(&failedCommit{}, schema, connect.Options{}, false)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(sink.Write(c.cols, 1), sink.Commit()); err == nil || !strings.HasPrefix(err.Error(), c.want) {
+		if err := errors.Join(sink.Write(c.cols, 1), sink.Commit()); err == nil ||
+			!strings.HasPrefix(err.Error(), c.want) {
 			t.Errorf("%v, want %s", err, c.want)
 		}
 	}
-	if _, err := NewSink(&damage.Out{}, append(schema, schema...), connect.Options{}, false); err == nil || !strings.Contains(err.Error(), "duplicate column names") {
+	if _, err := NewSink(&damage.Out{}, append(schema, schema...), connect.Options{}, false); err == nil ||
+		!strings.Contains(err.Error(), "duplicate column names") {
 		t.Errorf("two columns of one name: %v", err)
 	}
 }

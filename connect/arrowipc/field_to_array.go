@@ -97,7 +97,9 @@ func (r fieldRows) sharedArray(bufs ...*memory.Buffer) arrow.Array {
 }
 
 // newArray returns an array that has the field's NULLs and takes ownership of buf.
-func (r fieldRows) newArray(mem memory.Allocator, t types.Type, buf *memory.Buffer, more ...*memory.Buffer) arrow.Array {
+func (r fieldRows) newArray(
+	mem memory.Allocator, t types.Type, buf *memory.Buffer, more ...*memory.Buffer,
+) arrow.Array {
 	defer buf.Release()
 	var valid *memory.Buffer
 	nulls := 0

@@ -53,7 +53,8 @@ func columnOf(t *testing.T, typ arrow.DataType, values string) arrow.Array {
 
 // numbersAs reinterprets 8-byte integers as a column of the given type, without validating them.
 func numbersAs(typ arrow.DataType, values ...int64) arrow.Array {
-	return array.MakeFromData(array.NewData(typ, len(values), []*memory.Buffer{nil, memory.NewBufferBytes(le64(values...))}, nil, 0, 0))
+	return array.MakeFromData(array.NewData(typ, len(values),
+		[]*memory.Buffer{nil, memory.NewBufferBytes(le64(values...))}, nil, 0, 0))
 }
 
 // TestValuesBeyondTheirType reads values just inside and just outside the range of their type, both
@@ -69,7 +70,8 @@ func TestValuesBeyondTheirType(t *testing.T) {
 		},
 		"in a list": func(a arrow.Array) arrow.Array {
 			offsets := memory.NewBufferBytes(le32(0, 1))
-			return array.MakeFromData(array.NewData(arrow.ListOf(a.DataType()), 1, []*memory.Buffer{nil, offsets}, []arrow.ArrayData{a.Data()}, 0, 0))
+			return array.MakeFromData(array.NewData(arrow.ListOf(a.DataType()), 1, []*memory.Buffer{nil, offsets},
+				[]arrow.ArrayData{a.Data()}, 0, 0))
 		},
 		"in a run": func(a arrow.Array) arrow.Array {
 			return array.NewRunEndEncodedArray(columnOf(t, arrow.PrimitiveTypes.Int64, "[1]"), a, 1, 0)
@@ -89,7 +91,8 @@ func TestValuesBeyondTheirType(t *testing.T) {
 	} {
 		for name, wrap := range within {
 			rows, err := damage.Read(t, Open, streamOf(t, nil, wrap(numbersAs(c.typ, c.value))))
-			if (err != nil) != (c.want == "") || !strings.Contains(fmt.Sprint(rows), c.want) || err != nil && !strings.Contains(err.Error(), "is out of range for") {
+			if (err != nil) != (c.want == "") || !strings.Contains(fmt.Sprint(rows), c.want) ||
+				err != nil && !strings.Contains(err.Error(), "is out of range for") {
 				t.Errorf("%d as %s, %s: %q, %v", c.value, c.typ, name, rows, err)
 			}
 		}
@@ -110,7 +113,9 @@ func TestUnsignedCodes(t *testing.T) {
 // TestUncompressedBuffers checks that a buffer with a declared size of -1 in a compressed record
 // batch is read as uncompressed.
 func TestUncompressedBuffers(t *testing.T) {
-	cols := []arrow.Array{numbersAs(arrow.PrimitiveTypes.Int64, 1, 2), columnOf(t, arrow.BinaryTypes.String, `["ab", "c"]`)}
+	cols := []arrow.Array{
+		numbersAs(arrow.PrimitiveTypes.Int64, 1, 2), columnOf(t, arrow.BinaryTypes.String, `["ab", "c"]`),
+	}
 	data := streamOf(t, []ipc.Option{ipc.WithLZ4(), ipc.WithMinSpaceSavings(0.99)}, cols...)
 	if !bytes.Contains(data, le64(-1, 1, 2)) {
 		t.Fatal("the numbers are compressed")
@@ -119,7 +124,8 @@ func TestUncompressedBuffers(t *testing.T) {
 		t.Error(rows, err)
 	}
 	longer := bytes.Replace(data, le32(0, 2, 3), le32(0, 2, 4), 1)
-	if rows, err := damage.Read(t, Open, longer); err == nil || !strings.Contains(err.Error(), "offsets past the end of its values") {
+	if rows, err := damage.Read(t, Open, longer); err == nil ||
+		!strings.Contains(err.Error(), "offsets past the end of its values") {
 		t.Errorf("a text that ends behind its buffer: %q, %v", rows, err)
 	}
 }
@@ -127,11 +133,15 @@ func TestUncompressedBuffers(t *testing.T) {
 // TestColumnBehindUnion reads a column that follows an unsupported union column. Sparse and dense
 // unions have different numbers of buffers.
 func TestColumnBehindUnion(t *testing.T) {
-	fields, codes := []arrow.Field{{Name: "n", Type: arrow.PrimitiveTypes.Int32, Nullable: true}}, []arrow.UnionTypeCode{0}
+	fields, codes := []arrow.Field{
+		{Name: "n", Type: arrow.PrimitiveTypes.Int32, Nullable: true},
+	}, []arrow.UnionTypeCode{0}
 	for _, typ := range []arrow.DataType{arrow.SparseUnionOf(fields, codes), arrow.DenseUnionOf(fields, codes)} {
 		data := streamOf(t, nil, columnOf(t, typ, "[[0, 5], [0, 6]]"), numbersAs(arrow.PrimitiveTypes.Int64, 1, 2))
-		src := open(t, data, connect.Options{Columns: types.Schema{{Name: "a", Type: types.INT}}}) // declaring a type for the union is not an error
-		if got, err := conntest.Read(src, 0, checked(t), []connect.Column{{Index: 1}}, 0); err != nil || fmt.Sprint(got.Rows) != "[[1] [2]]" {
+		// declaring a type for the union is not an error
+		src := open(t, data, connect.Options{Columns: types.Schema{{Name: "a", Type: types.INT}}})
+		if got, err := conntest.Read(src, 0, checked(t), []connect.Column{{Index: 1}}, 0); err != nil ||
+			fmt.Sprint(got.Rows) != "[[1] [2]]" {
 			t.Errorf("%s: %v, %v", typ, got.Rows, err)
 		}
 	}
@@ -163,7 +173,8 @@ func TestTypesOfSchemas(t *testing.T) {
 		{nested(maxDepth + 1), "f: the schema is nested more than"},
 	} {
 		var out bytes.Buffer
-		if err := ipc.NewWriter(&out, ipc.WithSchema(arrow.NewSchema([]arrow.Field{{Name: "a", Type: c.typ}}, nil))).Close(); err != nil {
+		if err := ipc.NewWriter(&out, ipc.WithSchema(arrow.NewSchema([]arrow.Field{{Name: "a", Type: c.typ}}, nil))).
+			Close(); err != nil {
 			t.Fatal(err)
 		}
 		src, err := Open(t.Context(), conntest.File{Data: out.Bytes()}, "f", connect.Options{})
@@ -210,7 +221,9 @@ func TestWrongBufferCounts(t *testing.T) {
 
 // TestDictionariesOfFiles corrupts the index of a file that has a dictionary.
 func TestDictionariesOfFiles(t *testing.T) {
-	record := recordOf(columnOf(t, &arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int8, ValueType: arrow.BinaryTypes.String}, `["x", "y"]`))
+	record := recordOf(columnOf(t, &arrow.DictionaryType{
+		IndexType: arrow.PrimitiveTypes.Int8, ValueType: arrow.BinaryTypes.String,
+	}, `["x", "y"]`))
 	var out bytes.Buffer
 	w, err := ipc.NewFileWriter(&out, ipc.WithSchema(record.Schema()))
 	if err != nil {
@@ -221,11 +234,14 @@ func TestDictionariesOfFiles(t *testing.T) {
 	}
 	for want, change := range map[string]func(s *Source){
 		"the index points to a message that is not a dictionary": func(s *Source) { s.dicts = s.blocks },
-		`column "a" has a duplicate dictionary`:                  func(s *Source) { s.dicts = slices.Repeat(s.dicts, 2) },
+		`column "a" has a duplicate dictionary`: func(s *Source) {
+			s.dicts = slices.Repeat(s.dicts, 2)
+		},
 	} {
 		src := open(t, out.Bytes(), connect.Options{}).(*Source)
 		change(src)
-		if got, err := conntest.Read(src, 0, checked(t), conntest.Columns(src), 0); err == nil || !strings.Contains(err.Error(), want) {
+		if got, err := conntest.Read(src, 0, checked(t), conntest.Columns(src), 0); err == nil ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("%v, %v, want %s", got.Rows, err, want)
 		}
 	}
@@ -242,7 +258,9 @@ func TestEmptyValues(t *testing.T) {
 		{arrow.BinaryTypes.String, `["", ""]`, `[[""] [""]]`},
 		{arrow.ListOf(arrow.PrimitiveTypes.Int64), `[[], []]`, `[["[]"] ["[]"]]`},
 	} {
-		for name, options := range map[string][]ipc.Option{"plain": nil, "lz4": {ipc.WithLZ4()}, "zstd": {ipc.WithZstd()}} {
+		for name, options := range map[string][]ipc.Option{
+			"plain": nil, "lz4": {ipc.WithLZ4()}, "zstd": {ipc.WithZstd()},
+		} {
 			rows, err := damage.Read(t, Open, streamOf(t, options, columnOf(t, c.typ, c.values)))
 			if err != nil || fmt.Sprintf("%q", rows) != c.want {
 				t.Errorf("%s, %s: %q, %v", c.typ, name, rows, err)
@@ -277,7 +295,8 @@ func TestUUIDs(t *testing.T) {
 	if err := errors.Join(w.Write(array.NewRecordBatch(schema, []arrow.Array{col}, 1)), w.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if rows, err := damage.Read(t, Open, out.Bytes()); err != nil || fmt.Sprint(rows) != "[[00010203-0405-0607-0809-0a0b0c0d0e0f]]" {
+	if rows, err := damage.Read(t, Open, out.Bytes()); err != nil ||
+		fmt.Sprint(rows) != "[[00010203-0405-0607-0809-0a0b0c0d0e0f]]" {
 		t.Error(rows, err)
 	}
 }
@@ -287,7 +306,8 @@ func TestUUIDs(t *testing.T) {
 func TestNumbersInTypes(t *testing.T) {
 	streamWithoutRows := func(typ arrow.DataType) []byte {
 		var out bytes.Buffer
-		if err := ipc.NewWriter(&out, ipc.WithSchema(arrow.NewSchema([]arrow.Field{{Name: "a", Type: typ}}, nil))).Close(); err != nil {
+		if err := ipc.NewWriter(&out, ipc.WithSchema(arrow.NewSchema([]arrow.Field{{Name: "a", Type: typ}}, nil))).
+			Close(); err != nil {
 			t.Fatal(err)
 		}
 		return out.Bytes()

@@ -255,7 +255,10 @@ func (x *roundTrip) batches(src connect.Source, sc connect.Scan, f func(*connect
 
 // read reads a random subset of the columns and checks their values.
 func (x *roundTrip) read(src connect.Source, rows int) error {
-	sc := connect.Scan{BatchRows: []int{0, 1, 3, 100, 1024}[x.r.IntN(5)], Columns: []connect.Column{{Index: -1, Pseudo: connect.PseudoOffset}}}
+	sc := connect.Scan{
+		BatchRows: []int{0, 1, 3, 100, 1024}[x.r.IntN(5)],
+		Columns:   []connect.Column{{Index: -1, Pseudo: connect.PseudoOffset}},
+	}
 	for i := range x.cols {
 		if x.r.IntN(3) > 0 {
 			sc.Columns = append(sc.Columns, connect.Column{Index: i})
@@ -303,7 +306,8 @@ func (x *roundTrip) back(src connect.Source, rows int) error {
 		for i := range int(rec.NumRows()) {
 			for k, c := range x.cols {
 				if got := vec.ValueAt(rec.Column(k), i); !foreign.Same(got, c.Values[n]) {
-					return fmt.Errorf("column %s, row %d: arrow-go reads %v, want %v", c.Field.Name, n, got, c.Values[n])
+					return fmt.Errorf("column %s, row %d: arrow-go reads %v, want %v",
+						c.Field.Name, n, got, c.Values[n])
 				}
 			}
 			n++

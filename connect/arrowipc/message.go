@@ -61,7 +61,8 @@ func readMessage(in input, off int64) (*message, error) {
 		return nil, buf.Err()
 	case m.version < 3 || m.version > 4: // V4 and V5
 		return nil, connect.Unsupported("metadata version %d of a message is not supported", m.version+1)
-	case m.bodySize < 0 || m.bodySize > maxBody || m.body > math.MaxInt64-m.bodySize || !in.isInFile(m.body, m.bodySize):
+	case m.bodySize < 0 || m.bodySize > maxBody || m.body > math.MaxInt64-m.bodySize ||
+		!in.isInFile(m.body, m.bodySize):
 		return nil, fmt.Errorf("a message declares a body of %d bytes", m.bodySize)
 	}
 	return m, nil

@@ -42,7 +42,8 @@ func TestAllNull(t *testing.T) {
 			src := open(t, writeTable(t, schema, cols, each, stream), connect.Options{}).(*Source)
 			for i, c := range cols {
 				if want := !stream && c.NullN() == rows; src.AllNull(i) != want {
-					t.Errorf("seed %d, a stream: %t, %s with %d values: nothing but NULL: %t", seed, stream, schema[i].Type, rows-c.NullN(), !want)
+					t.Errorf("seed %d, a stream: %t, %s with %d values: nothing but NULL: %t",
+						seed, stream, schema[i].Type, rows-c.NullN(), !want)
 				}
 			}
 		}
@@ -55,10 +56,12 @@ func TestBytesBelowNull(t *testing.T) {
 	for _, valid := range []byte{0b01, 0b11} {
 		offsets := []int32{0, 2, 3}
 		text := array.NewData(arrow.BinaryTypes.String, 2, []*memory.Buffer{
-			memory.NewBufferBytes([]byte{valid}), memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(offsets)), memory.NewBufferBytes([]byte("é\xff")),
+			memory.NewBufferBytes([]byte{valid}), memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(offsets)),
+			memory.NewBufferBytes([]byte("é\xff")),
 		}, nil, array.UnknownNullCount, 0)
 		column := array.NewStringData(text)
-		record := array.NewRecordBatch(arrow.NewSchema([]arrow.Field{{Name: "t", Type: arrow.BinaryTypes.String, Nullable: true}}, nil), []arrow.Array{column}, 2)
+		record := array.NewRecordBatch(arrow.NewSchema([]arrow.Field{{Name: "t", Type: arrow.BinaryTypes.String,
+			Nullable: true}}, nil), []arrow.Array{column}, 2)
 		var file bytes.Buffer
 		w := ipc.NewWriter(&file, ipc.WithSchema(record.Schema()))
 		if err := errors.Join(w.Write(record), w.Close()); err != nil {

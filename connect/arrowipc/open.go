@@ -44,7 +44,9 @@ func Open(ctx context.Context, in scan.Input, display string, o connect.Options)
 	n, err := in.ReadAt(head, 0)
 	if n < len(head) {
 		if err = (input{in: in}).tooShort(n, err); err != nil {
-			return nil, &connect.Error{File: display, Msg: err.Error(), Hint: "specify its actual format: (format = '…')", Err: err}
+			return nil, &connect.Error{
+				File: display, Msg: err.Error(), Hint: "specify its actual format: (format = '…')", Err: err,
+			}
 		}
 	}
 	if ctx.Err() != nil {
@@ -53,7 +55,9 @@ func Open(ctx context.Context, in scan.Input, display string, o connect.Options)
 	s := &Source{in: in, display: display}
 	switch {
 	case bytes.HasPrefix(head, []byte("FEA1")):
-		return nil, &connect.Error{File: display, Msg: "Feather version 1 is not supported", Hint: "rewrite the file with a newer library"}
+		return nil, &connect.Error{
+			File: display, Msg: "Feather version 1 is not supported", Hint: "rewrite the file with a newer library",
+		}
 	case string(head) == magic && in.Size() >= 0:
 		err = s.openFile()
 	default:
@@ -93,7 +97,9 @@ func (s *Source) damaged(err error) error {
 	if _, ok := errors.AsType[*readError](err); ok {
 		return &connect.Error{File: s.display, Msg: err.Error(), Err: err}
 	}
-	return &connect.Error{File: s.display, Msg: err.Error(), Hint: "the file is damaged: copy or write it again", Err: err}
+	return &connect.Error{
+		File: s.display, Msg: err.Error(), Hint: "the file is damaged: copy or write it again", Err: err,
+	}
 }
 
 // openFile reads the index at the end of the file.
@@ -122,7 +128,8 @@ func (s *Source) openFile() error {
 	}
 	buf := flat.New(b)
 	footer := buf.Root()
-	if v := footer.Int16(0, 0); buf.Err() == nil && v != 0 && (v < 3 || v > 4) { // 0 means unset; each message has its own version
+	// 0 means unset; each message has its own version
+	if v := footer.Int16(0, 0); buf.Err() == nil && v != 0 && (v < 3 || v > 4) {
 		return connect.Unsupported("metadata version %d is not supported", v+1)
 	}
 	if s.cols, err = readSchema(footer.Table(1)); err == nil {
@@ -164,7 +171,9 @@ func (s *Source) openStream() error {
 	var read int64
 	m, err := readMessage(input{in: s.in, read: &read}, s.start)
 	if err != nil || m == nil || m.kind != schemaMessage {
-		return &connect.Error{Msg: "not an Arrow file or stream", Hint: "specify its actual format: (format = '…')", Err: err}
+		return &connect.Error{
+			Msg: "not an Arrow file or stream", Hint: "specify its actual format: (format = '…')", Err: err,
+		}
 	}
 	if s.cols, err = readSchema(m.header); err == nil {
 		err = m.buf.Err()
@@ -185,7 +194,10 @@ func (s *Source) overrideTypes(o connect.Options) error {
 		case f.Type.Equal(c.typ) || c.unsupported != "":
 			s.schema[i].Type = c.typ
 		case !recast.CanCast(c.typ, f.Type):
-			return &connect.Error{Column: f.Name, Msg: fmt.Sprintf("stored as %s and cannot be read as %s", c.typ, f.Type), Hint: "remove it from the columns option and use CAST in the query"}
+			return &connect.Error{
+				Column: f.Name, Msg: fmt.Sprintf("stored as %s and cannot be read as %s", c.typ, f.Type),
+				Hint: "remove it from the columns option and use CAST in the query",
+			}
 		default:
 			s.recast[i] = true
 		}

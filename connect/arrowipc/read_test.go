@@ -100,7 +100,8 @@ func TestFilesOfOthers(t *testing.T) {
 				}
 			}
 			for i := range want.Columns { // read each column by itself
-				got, err := conntest.Read(src, 1<<30, checked(t), []connect.Column{{Index: i}, {Index: -1, Pseudo: connect.PseudoOffset}}, 3)
+				got, err := conntest.Read(src, 1<<30, checked(t),
+					[]connect.Column{{Index: i}, {Index: -1, Pseudo: connect.PseudoOffset}}, 3)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -133,9 +134,11 @@ func compare(t testing.TB, got, want [][]string) {
 // type.
 func TestColumnsOption(t *testing.T) {
 	for want, column := range map[string]types.Field{
-		"missing": {Name: "missing", Type: types.INT}, "stored as INT and cannot be read as DATE": {Name: "n", Type: types.DATE},
+		"missing": {Name: "missing", Type: types.INT},
+		"stored as INT and cannot be read as DATE": {Name: "n", Type: types.DATE},
 	} {
-		_, err := Open(t.Context(), conntest.File{Data: smallFile(t)}, "f", connect.Options{Columns: types.Schema{column}})
+		_, err := Open(t.Context(), conntest.File{Data: smallFile(t)}, "f",
+			connect.Options{Columns: types.Schema{column}})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
@@ -146,7 +149,8 @@ func TestColumnsOption(t *testing.T) {
 // cause.
 func TestCancelledRead(t *testing.T) {
 	src := open(t, smallFile(t), connect.Options{})
-	if err := conntest.CheckCancelledRead(t.Context(), src, connect.Scan{Columns: conntest.Columns(src), Alloc: checked(t)}); err != nil {
+	if err := conntest.CheckCancelledRead(t.Context(), src,
+		connect.Scan{Columns: conntest.Columns(src), Alloc: checked(t)}); err != nil {
 		t.Error(err)
 	}
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -171,7 +175,8 @@ func TestSplitsAtBounds(t *testing.T) {
 		}
 	}
 	whole[0].Length = 1
-	if _, err := src.Open(t.Context(), whole[0], connect.Scan{Alloc: checked(t)}); err == nil || !strings.Contains(err.Error(), "the file has changed since it was opened") {
+	if _, err := src.Open(t.Context(), whole[0], connect.Scan{Alloc: checked(t)}); err == nil ||
+		!strings.Contains(err.Error(), "the file has changed since it was opened") {
 		t.Error(err)
 	}
 }
@@ -199,7 +204,8 @@ func TestIndexLongerThanFile(t *testing.T) {
 	data := smallFile(t)
 	n := len(data) - len(magic) - 4
 	copy(data[n:], le32(int32(n)))
-	if _, err := damage.Read(t, Open, data); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("declares an index of %d bytes", n)) {
+	if _, err := damage.Read(t, Open, data); err == nil ||
+		!strings.Contains(err.Error(), fmt.Sprintf("declares an index of %d bytes", n)) {
 		t.Error(err)
 	}
 }

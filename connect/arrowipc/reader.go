@@ -56,10 +56,15 @@ func newReader(ctx context.Context, s *Source, sc connect.Scan) (*reader, error)
 			continue
 		}
 		if c.Index < 0 || c.Index >= len(s.cols) {
-			return nil, &connect.Error{File: s.display, Msg: "the file has changed since the query was planned", Hint: "run the query again"}
+			return nil, &connect.Error{
+				File: s.display, Msg: "the file has changed since the query was planned", Hint: "run the query again",
+			}
 		}
 		if f := s.cols[c.Index]; f.unsupported != "" {
-			return nil, &connect.Error{File: s.display, Column: s.schema[c.Index].Name, Msg: f.unsupported, Hint: "remove the column from the query"}
+			return nil, &connect.Error{
+				File: s.display, Column: s.schema[c.Index].Name, Msg: f.unsupported,
+				Hint: "remove the column from the query",
+			}
 		}
 		r.wanted[c.Index] = true
 	}
@@ -265,7 +270,10 @@ func (r *reader) firstRow() (int64, error) {
 
 func (r *reader) locateError(col int, invalid *valueError, from int) error {
 	f := r.src.schema[col]
-	e := &connect.Error{Column: f.Name, Msg: invalid.msg, Err: invalid, Hint: "the data does not match the file's schema: write the file again"}
+	e := &connect.Error{
+		Column: f.Name, Msg: invalid.msg, Err: invalid,
+		Hint: "the data does not match the file's schema: write the file again",
+	}
 	if r.src.recast[col] {
 		e.Hint = "read the column as " + r.src.cols[col].typ.String()
 	}

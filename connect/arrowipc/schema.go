@@ -306,7 +306,8 @@ func (f *field) setDecimal(precision, scale, width int) error {
 	}
 	f.typ = types.DecimalOf(precision, scale)
 	if precision < 1 || precision > types.MaxPrecision || scale < 0 || scale > precision {
-		f.markUnreadable(fmt.Sprintf("DECIMAL(%d,%d) is not supported: the precision must be between 1 and %d, and the scale between 0 and the precision", precision, scale, types.MaxPrecision))
+		f.markUnreadable(fmt.Sprintf("DECIMAL(%d,%d) is not supported: the precision must be between 1 and %d, "+
+			"and the scale between 0 and the precision", precision, scale, types.MaxPrecision))
 	}
 	return nil
 }

@@ -28,7 +28,10 @@ func Check(schema types.Schema) error {
 	seen := make(map[string]bool, len(schema))
 	for _, f := range schema {
 		if seen[f.Name] {
-			return &connect.Error{Column: f.Name, Msg: "duplicate column names are not supported in Arrow files", Hint: "rename one of them with AS"}
+			return &connect.Error{
+				Column: f.Name, Msg: "duplicate column names are not supported in Arrow files",
+				Hint: "rename one of them with AS",
+			}
 		}
 		seen[f.Name] = true
 	}
@@ -73,7 +76,10 @@ func NewSink(out write.Output, schema types.Schema, _ connect.Options, stream bo
 	if err := Check(schema); err != nil {
 		return nil, err
 	}
-	s := &Sink{out: &counter{Output: out}, schema: PlainSchema(schema), names: schema.Names(), types: schema, held: make([][]arrow.Array, len(schema))}
+	s := &Sink{
+		out: &counter{Output: out}, schema: PlainSchema(schema), names: schema.Names(), types: schema,
+		held: make([][]arrow.Array, len(schema)),
+	}
 	if stream {
 		s.w = ipc.NewWriter(writer{s.out}, ipc.WithSchema(s.schema))
 		return s, nil
@@ -117,7 +123,8 @@ func plainFields(schema []types.Field) []arrow.Field {
 func plainField(name string, t types.Type) arrow.Field {
 	f := arrow.Field{Name: name, Type: plainType(t), Nullable: true}
 	if t.Kind == types.Json {
-		f.Metadata = arrow.NewMetadata([]string{"ARROW:extension:name", "ARROW:extension:metadata"}, []string{"arrow.json", ""})
+		f.Metadata = arrow.NewMetadata([]string{"ARROW:extension:name", "ARROW:extension:metadata"},
+			[]string{"arrow.json", ""})
 	}
 	return f
 }

@@ -89,7 +89,9 @@ func (s *Source) Open(ctx context.Context, split connect.Split, sc connect.Scan)
 		to++
 	}
 	if from < 0 || to == from {
-		return nil, &connect.Error{File: s.display, Msg: "the file has changed since it was opened", Hint: "run the query again"}
+		return nil, &connect.Error{
+			File: s.display, Msg: "the file has changed since it was opened", Hint: "run the query again",
+		}
 	}
 	r.block, r.lastBlock = from, to
 	return r, nil

@@ -19,7 +19,8 @@ const maxBuffer = 1 << 30
 // zstdDecoder is shared, because DecodeAll is safe for concurrent use. It decodes on the caller's
 // goroutine.
 var zstdDecoder = sync.OnceValues(func() (*zstd.Decoder, error) {
-	return zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxWindow(maxBuffer))
+	return zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecodeAllCapLimit(true),
+		zstd.WithDecoderMaxWindow(maxBuffer))
 })
 
 var errSize = errors.New("a buffer does not decompress to its declared size")

@@ -59,7 +59,8 @@ func TestRoundTrip(t *testing.T) {
 		for _, stream := range []bool{false, true} {
 			data := writeTable(t, damage.Every(), cols, 701, stream)
 			for name, in := range map[string]scan.Input{
-				"file": conntest.File{Data: data}, "pipe": pipe{scan.NewBufferedStream(strings.NewReader(string(data)))},
+				"file": conntest.File{Data: data},
+				"pipe": pipe{scan.NewBufferedStream(strings.NewReader(string(data)))},
 			} {
 				t.Run(fmt.Sprint(rows, stream, name), func(t *testing.T) {
 					src, err := Open(t.Context(), in, "f", connect.Options{})
@@ -97,7 +98,10 @@ func TestSplits(t *testing.T) {
 	col := b.Finish()
 	defer col.Release()
 	src := open(t, writeTable(t, schema, []arrow.Array{col}, 100, false), connect.Options{})
-	cols := []connect.Column{{Index: 0}, {Index: -1, Pseudo: connect.PseudoLine}, {Index: -1, Pseudo: connect.PseudoOffset}, {Index: -1, Pseudo: connect.PseudoFile}}
+	cols := []connect.Column{
+		{Index: 0}, {Index: -1, Pseudo: connect.PseudoLine}, {Index: -1, Pseudo: connect.PseudoOffset},
+		{Index: -1, Pseudo: connect.PseudoFile},
+	}
 	for _, target := range []int64{1, 5000, 0} {
 		splits, err := src.Splits(target)
 		if err != nil || target == 1 && len(splits) != 50 || target == 0 && len(splits) != 1 {
@@ -113,7 +117,8 @@ func TestSplits(t *testing.T) {
 			n -= got.Count
 			for k, row := range got.Rows {
 				i := n + k
-				if want := []string{fmt.Sprint(i), fmt.Sprint(i + 1), fmt.Sprint(i), "f.arrow"}; !slices.Equal(row, want) || got.Lines[k] != int64(i)+1 {
+				if want := []string{fmt.Sprint(i), fmt.Sprint(i + 1), fmt.Sprint(i), "f.arrow"}; !slices.Equal(row,
+					want) || got.Lines[k] != int64(i)+1 {
 					t.Fatalf("row %q at %d, want %q", row, got.Lines[k], want)
 				}
 			}
@@ -142,7 +147,8 @@ func (o one) Splits(int64) ([]connect.Split, error) { return []connect.Split{o.s
 
 // TestRefusals checks the errors for data that cannot be read or written.
 func TestRefusals(t *testing.T) {
-	if err := Check(types.Schema{{Name: "a", Type: types.INT}, {Name: "a", Type: types.INT}}); err == nil || !strings.HasPrefix(err.Error(), `column "a": duplicate column names`) {
+	if err := Check(types.Schema{{Name: "a", Type: types.INT}, {Name: "a", Type: types.INT}}); err == nil ||
+		!strings.HasPrefix(err.Error(), `column "a": duplicate column names`) {
 		t.Error(err)
 	}
 	for data, want := range map[string]string{
@@ -151,7 +157,8 @@ func TestRefusals(t *testing.T) {
 		"a,b,c\n1,2,3\n":                   "f: not an Arrow file or stream",
 		"ARROW1\x00\x00 and nothing to it": "f: the Arrow file has no footer",
 	} {
-		if _, err := Open(t.Context(), conntest.File{Data: []byte(data)}, "f", connect.Options{}); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := Open(t.Context(), conntest.File{Data: []byte(data)}, "f", connect.Options{}); err == nil ||
+			!strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", data, err, want)
 		}
 	}
@@ -174,7 +181,8 @@ func TestUnknownRowNumber(t *testing.T) {
 			t.Errorf("broken %t: row %d, not %d", broken, line, want)
 		}
 		second := one{src, connect.Split{Offset: src.blocks[1].off, Length: src.blocks[1].size}}
-		if got, err := conntest.Read(second, 0, checked(t), []connect.Column{{Index: -1, Pseudo: connect.PseudoLine}}, 0); (err != nil) != broken {
+		if got, err := conntest.Read(second, 0, checked(t), []connect.Column{{Index: -1, Pseudo: connect.PseudoLine}},
+			0); (err != nil) != broken {
 			t.Errorf("broken %t: _line is %v, %v", broken, got.Rows, err)
 		}
 	}

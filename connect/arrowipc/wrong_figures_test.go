@@ -38,5 +38,6 @@ func TestWrongFigures(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	damage.CompareWrongFigures(t, *rewrite, Open, 4, damage.Sample{Name: "file", Data: smallFile(t)}, damage.Sample{Name: "stream with dictionaries in parts", Data: deltas})
+	damage.CompareWrongFigures(t, *rewrite, Open, 4, damage.Sample{Name: "file", Data: smallFile(t)},
+		damage.Sample{Name: "stream with dictionaries in parts", Data: deltas})
 }

@@ -86,7 +86,10 @@ type ColumnDetails struct {
 
 // NewColumnSet returns a set of columns of the given types. nested creates the converters for LIST
 // and STRUCT columns, and may be nil.
-func NewColumnSet(alloc memory.Allocator, fields types.Schema, details []ColumnDetails, policy connect.OnError, nested func(col int) Converter) *ColumnSet {
+func NewColumnSet(
+	alloc memory.Allocator, fields types.Schema, details []ColumnDetails, policy connect.OnError,
+	nested func(col int) Converter,
+) *ColumnSet {
 	s := &ColumnSet{fields: fields, details: details, policy: policy, cols: make([]Converter, len(fields))}
 	for i, f := range fields {
 		if f.Type.IsNested() && nested != nil {
@@ -130,7 +133,8 @@ func (s *ColumnSet) Append(t *ChunkText, spans *Spans) error {
 				break
 			}
 			from += n
-			if null := s.details[i].Null; null != nil && col[from].Kind() == Quoted && bytes.Equal(t.value(col[from]), null) {
+			if null := s.details[i].Null; null != nil && col[from].Kind() == Quoted &&
+				bytes.Equal(t.value(col[from]), null) {
 				col[from] = Missing
 				continue
 			}
@@ -174,7 +178,8 @@ func (s *ColumnSet) withoutPadding(t *ChunkText, column int, span Span) (_ Span,
 	}
 	field := span.Bytes(t.Data)
 	trimmed := infer.TrimPadding(field)
-	if len(trimmed) == len(field) || len(trimmed) == 0 && s.details[column].Guessed { // inference counts whitespace as text
+	// inference counts whitespace as text
+	if len(trimmed) == len(field) || len(trimmed) == 0 && s.details[column].Guessed {
 		return span, false
 	}
 	start := int(span.start) + bytes.Index(field, trimmed)
@@ -236,18 +241,21 @@ func MisfitError(f types.Field, details ColumnDetails, v []byte, plain bool) con
 	}
 	e.Msg = "value " + Excerpt(v) + " is not a valid " + f.Type.String()
 	if details.Within != "" {
-		e.Hint = "columns = (" + QuoteName(details.Within) + " JSON) would read it, and on_error = 'null' or 'skip' would ignore it"
+		e.Hint = "columns = (" + QuoteName(details.Within) +
+			" JSON) would read it, and on_error = 'null' or 'skip' would ignore it"
 		return e
 	}
 	if plain && text.IsNullWord(v) { // an unquoted null in JSON never reaches this point
-		e.Hint = "null = " + quoteText(v) + " would read it as NULL, and columns = (" + QuoteName(f.Name) + " STRING) would read it as text"
+		e.Hint = "null = " + quoteText(v) + " would read it as NULL, and columns = (" + QuoteName(f.Name) +
+			" STRING) would read it as text"
 		return e
 	}
 	if wider := infer.TypeWithValue(f.Type, v); wider.Kind != types.String {
 		e.Hint = "columns = (" + QuoteName(f.Name) + " " + wider.String() + ") would read it"
 		return e
 	}
-	e.Hint = "columns = (" + QuoteName(f.Name) + " STRING) would read it as text, and on_error = 'null' or 'skip' would ignore it"
+	e.Hint = "columns = (" + QuoteName(f.Name) +
+		" STRING) would read it as text, and on_error = 'null' or 'skip' would ignore it"
 	return e
 }
 

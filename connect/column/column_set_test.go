@@ -33,7 +33,8 @@ func convert(typ types.Type, details ColumnDetails, fields ...string) string {
 		Buffer: buffer, Data: buffer.Bytes()[:len(data)], High: true, Unescape: text.AppendUnescapedJSON,
 		Line: func(at int) int64 { return int64(at) + 1 },
 	}
-	set := NewColumnSet(memory.DefaultAllocator, types.Schema{{Name: "c", Type: typ}}, []ColumnDetails{details}, connect.Fail, nil)
+	set := NewColumnSet(memory.DefaultAllocator, types.Schema{{Name: "c", Type: typ}}, []ColumnDetails{details},
+		connect.Fail, nil)
 	defer set.Release(chunk)
 	if err := set.Append(chunk, spans); err != nil {
 		return err.Error()
@@ -64,9 +65,12 @@ func TestDetailsOfColumns(t *testing.T) {
 		{types.JSON, ColumnDetails{}, []string{"1", `""`, "null"}, "1 ∅ ∅"},
 		{types.JSON, ColumnDetails{}, []string{"[\"\xff\"]"}, "column \"c\""},
 		{types.TIMESTAMP, ColumnDetails{Zone: "Europe/Berlin"}, []string{"1000000000"}, "2001-09-09T01:46:40Z"},
-		{types.TIMESTAMP, ColumnDetails{Zone: "Europe/Berlin", Guessed: true}, []string{"1000000000"}, "'1000000000' is not a valid TIMESTAMP"},
-		{types.TIMESTAMP, ColumnDetails{Zone: "Europe/Berlin", Dates: dayFirst}, []string{"31.01.2026 10:00"}, "09:00:00Z"},
-		{types.DATETIME, ColumnDetails{Zone: "Europe/Berlin", Dates: dayFirst}, []string{"31.01.2026 10:00"}, "10:00:00"},
+		{types.TIMESTAMP, ColumnDetails{Zone: "Europe/Berlin", Guessed: true}, []string{"1000000000"},
+			"'1000000000' is not a valid TIMESTAMP"},
+		{types.TIMESTAMP, ColumnDetails{Zone: "Europe/Berlin", Dates: dayFirst},
+			[]string{"31.01.2026 10:00"}, "09:00:00Z"},
+		{types.DATETIME, ColumnDetails{Zone: "Europe/Berlin", Dates: dayFirst},
+			[]string{"31.01.2026 10:00"}, "10:00:00"},
 	} {
 		if got := convert(c.typ, c.details, c.fields...); !strings.Contains(got, c.want) {
 			t.Errorf("%q as %s: %s, want %s", c.fields, c.typ, got, c.want)

@@ -30,7 +30,9 @@ func converterOf(alloc memory.Allocator, t types.Type, details ColumnDetails, or
 	if details.Dates != 0 {
 		switch t.Kind { //nolint:exhaustive // other cases do not involve dates
 		case types.Date:
-			return newParsed(alloc, ordinal, t, func(b []byte) (arrow.Date32, bool) { return text.ParseSpelledDate(b, details.Dates) })
+			return newParsed(alloc, ordinal, t, func(b []byte) (arrow.Date32, bool) {
+				return text.ParseSpelledDate(b, details.Dates)
+			})
 		case types.Timestamp, types.Datetime:
 			read := func(b []byte) (arrow.Timestamp, bool) { return text.ParseSpelledTimestamp(b, details.Dates) }
 			if zone := text.ZoneOf(details.Zone); details.Zone != "" && t.Kind == types.Timestamp {
@@ -48,7 +50,9 @@ func converterOf(alloc memory.Allocator, t types.Type, details ColumnDetails, or
 	switch t.Kind {
 	case types.Bool:
 		if details.Guessed {
-			return &boolColumn{parsedColumn[uint8]{fixedVector: newVector[uint8](alloc, ordinal), parse: parseStrictBool}}
+			return &boolColumn{
+				parsedColumn[uint8]{fixedVector: newVector[uint8](alloc, ordinal), parse: parseStrictBool},
+			}
 		}
 		return &boolColumn{parsedColumn[uint8]{fixedVector: newVector[uint8](alloc, ordinal), parse: parseBool}}
 	case types.Int8:
@@ -120,7 +124,8 @@ func (c *intColumn) Convert(t *ChunkText, spans []Span, at int) int {
 	padded := t.Data[: len(t.Data)+Padding : cap(t.Data)]
 	for i, s := range spans {
 		start, n := int(s.start), int(s.end)-int(s.start)
-		if uint(n-1) < 16 && (padded[start] > '0' || !c.guessed) { // fast path for plain digits; n is huge unless the kind is Plain
+		// fast path for plain digits; n is huge unless the kind is Plain
+		if uint(n-1) < 16 && (padded[start] > '0' || !c.guessed) {
 			if v, ok := text.ParsePadded(padded[start:], n); ok {
 				vals[i] = v
 				continue
@@ -162,7 +167,8 @@ func (c *floatColumn) Convert(t *ChunkText, spans []Span, at int) int {
 		}
 		b := t.value(s)
 		v, ok := text.ParseFloat(b)
-		if !ok || c.guessed && (b[0] < '0' || b[0] == '0' && len(b) > 1 && b[1] != '.' || len(b) > exactDigits) && !text.FitsFloat(b) {
+		if !ok || c.guessed &&
+			(b[0] < '0' || b[0] == '0' && len(b) > 1 && b[1] != '.' || len(b) > exactDigits) && !text.FitsFloat(b) {
 			if len(b) == 0 {
 				c.setNull(at + i)
 				continue
@@ -185,7 +191,9 @@ type parsedColumn[T any] struct {
 	parse func([]byte) (T, bool)
 }
 
-func newParsed[T any](alloc memory.Allocator, ordinal int, t types.Type, parse func([]byte) (T, bool)) *parsedColumn[T] {
+func newParsed[T any](
+	alloc memory.Allocator, ordinal int, t types.Type, parse func([]byte) (T, bool),
+) *parsedColumn[T] {
 	return &parsedColumn[T]{newVector[T](alloc, ordinal), t.Arrow(), parse}
 }
 

@@ -10,7 +10,9 @@ import (
 func TestQuoteName(t *testing.T) {
 	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_"
 	for c := range rune(0x100) {
-		for name, allowed := range map[string]string{string(c) + "q": letters, "x" + string(c): letters + "0123456789"} {
+		for name, allowed := range map[string]string{
+			string(c) + "q": letters, "x" + string(c): letters + "0123456789",
+		} {
 			want := name
 			if !strings.ContainsRune(allowed, c) {
 				want = `"` + strings.ReplaceAll(name, `"`, `""`) + `"`

@@ -26,7 +26,10 @@ type piece struct {
 }
 
 func newAsyncReader(r io.Reader) *asyncReader {
-	a := &asyncReader{full: make(chan piece, aheadPieces), free: make(chan []byte, aheadPieces), stop: make(chan struct{}), ended: make(chan struct{})}
+	a := &asyncReader{
+		full: make(chan piece, aheadPieces), free: make(chan []byte, aheadPieces), stop: make(chan struct{}),
+		ended: make(chan struct{}),
+	}
 	for range aheadPieces {
 		a.free <- nil // allocated on first use
 	}

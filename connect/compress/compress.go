@@ -62,7 +62,10 @@ func Open(in scan.Input, kind, display string) (scan.Input, error) {
 		return nil, damageError(err, kind, display)
 	}
 	a := newAsyncReader(r)
-	return &compressedInput{BufferedStream: scan.NewBufferedStream(&decompressingReader{a, kind, display}), compressed: in, from: from, ahead: a, stop: stop}, nil
+	return &compressedInput{
+		BufferedStream: scan.NewBufferedStream(&decompressingReader{a, kind, display}), compressed: in, from: from,
+		ahead: a, stop: stop,
+	}, nil
 }
 
 // Reader returns a reader that decompresses in, using at most the given number of goroutines. stop
@@ -77,7 +80,8 @@ func Reader(in io.Reader, kind string, goroutines int) (r io.Reader, stop func()
 		}
 		return z, func() { _ = z.Close() }, nil // Close only repeats the error from the last Read
 	case Zstd:
-		z, err := zstd.NewReader(in, zstd.WithDecoderConcurrency(goroutines), zstd.WithDecoderMaxWindow(MaxWindow), zstd.WithDecoderLowmem(true))
+		z, err := zstd.NewReader(in, zstd.WithDecoderConcurrency(goroutines), zstd.WithDecoderMaxWindow(MaxWindow),
+			zstd.WithDecoderLowmem(true))
 		if err != nil {
 			return nil, nil, err
 		}
@@ -164,14 +168,18 @@ func damageError(err error, kind, display string) error {
 		return described
 	}
 	name := map[string]string{Gzip: "gzip", Zstd: "zstd", Bzip2: "bzip2", Xz: "xz"}[kind]
-	e := &connect.Error{File: display, Err: err, Hint: "recreate the file from its source; the data read so far may be wrong"}
+	e := &connect.Error{
+		File: display, Err: err, Hint: "recreate the file from its source; the data read so far may be wrong",
+	}
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		e.Msg = "the " + name + " data is truncated"
 	case errors.Is(err, gzip.ErrHeader), errors.Is(err, zstd.ErrMagicMismatch):
 		e.Msg, e.Hint = "the file is not "+name+" data, despite its extension", "rename the file to match its contents"
-	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded), errors.As(err, new(*lzma.ErrDictSize)):
-		e.Msg, e.Hint = fmt.Sprintf("decompressing the file would need more than %d MB of memory", MaxWindow>>20), "compress it without --ultra --long"
+	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded),
+		errors.As(err, new(*lzma.ErrDictSize)):
+		e.Msg, e.Hint = fmt.Sprintf("decompressing the file would need more than %d MB of memory",
+			MaxWindow>>20), "compress it without --ultra --long"
 	default:
 		e.Msg = "the " + name + " data is damaged: " + err.Error()
 	}
@@ -192,7 +200,8 @@ func Detect(head []byte) string {
 		return Bzip2
 	case bytes.HasPrefix(head, []byte("\xFD7zXZ\x00")):
 		return Xz
-	case len(head) >= 4 && head[0]&0xF0 == 0x50 && string(head[1:4]) == "\x2A\x4D\x18": // a skippable frame, which pzstd writes first
+	case len(head) >= 4 && head[0]&0xF0 == 0x50 && string(head[1:4]) == "\x2A\x4D\x18":
+		// a skippable frame, which pzstd writes first
 		return Zstd
 	}
 	return ""

@@ -105,10 +105,13 @@ func TestDamage(t *testing.T) {
 				t.Errorf("%s with byte %d flipped: no error", kind, at)
 			}
 		}
-		if _, err := unpack(kind, nil); (err == nil) != (kind == compress.Zstd) || err != nil && !strings.Contains(err.Error(), "is truncated") { // a zstd file may have zero frames
+		// a zstd file may have zero frames
+		if _, err := unpack(kind, nil); (err == nil) != (kind == compress.Zstd) ||
+			err != nil && !strings.Contains(err.Error(), "is truncated") {
 			t.Errorf("%s without a byte: %v", kind, err)
 		}
-		if _, err := unpack(kind, []byte("n,m\n1,2\n3,4\n")); err == nil || !strings.Contains(err.Error(), "despite its extension") {
+		if _, err := unpack(kind, []byte("n,m\n1,2\n3,4\n")); err == nil ||
+			!strings.Contains(err.Error(), "despite its extension") {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}
@@ -179,7 +182,10 @@ func TestParts(t *testing.T) {
 	for name, tc := range map[string]struct {
 		kind string
 		data []byte
-	}{"members": {compress.Gzip, gz}, "padded": {compress.Gzip, append(bytes.Clone(gz), make([]byte, 999)...)}, "frames": {compress.Zstd, zst}, "skipped": {compress.Zstd, skipped}} {
+	}{
+		"members": {compress.Gzip, gz}, "padded": {compress.Gzip, append(bytes.Clone(gz), make([]byte, 999)...)},
+		"frames": {compress.Zstd, zst}, "skipped": {compress.Zstd, skipped},
+	} {
 		if got, err := unpack(tc.kind, tc.data); err != nil || string(got) != want {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
@@ -194,9 +200,12 @@ func TestDetect(t *testing.T) {
 	for head, want := range map[string]string{
 		"\x1F\x8B\x08": compress.Gzip, "\x1F\x8B": compress.Gzip, "\x1F": "", "\x1F\x8C": "",
 		"\x28\xB5\x2F\xFD": compress.Zstd, "\x28\xB5\x2F": "", "\x28\xB5\x2F\xFE": "",
-		"\x50\x2A\x4D\x18": compress.Zstd, "\x5F\x2A\x4D\x18\x04": compress.Zstd, "\x60\x2A\x4D\x18": "", "\x50\x2A\x4D": "",
-		"BZh": "", "BZh0": "", "BZh1": compress.Bzip2, "BZh9": compress.Bzip2, "BZh:": "", "\xFD7zXZ\x00": compress.Xz, "\xFD7zXZ": "",
-		"PAR1": "", "PK\x03\x04": "", "P,Q,R\n": "", "": "",
+		"\x50\x2A\x4D\x18": compress.Zstd, "\x5F\x2A\x4D\x18\x04": compress.Zstd, "\x60\x2A\x4D\x18": "",
+		"\x50\x2A\x4D": "",
+		"BZh":          "", "BZh0": "", "BZh1": compress.Bzip2, "BZh9": compress.Bzip2, "BZh:": "",
+		"\xFD7zXZ\x00": compress.Xz,
+		"\xFD7zXZ":     "",
+		"PAR1":         "", "PK\x03\x04": "", "P,Q,R\n": "", "": "",
 	} {
 		if got := compress.Detect([]byte(head)); got != want {
 			t.Errorf("%q is %q, not %q", head, got, want)

@@ -98,7 +98,8 @@ type Writer interface {
 	// CheckTarget validates the options and fills in defaults. columns is nil if the schema is not
 	// known yet.
 	CheckTarget(path string, o connect.Options, columns types.Schema) (connect.Options, error)
-	// NewSink starts a transaction. The engine commits it after all files of the query, and does not
-	// retry a bounded query after that. A stream may repeat a transaction: see connect.Delivery.
+	// NewSink starts a transaction. The engine commits it after all files of the query, and does
+	// not retry a bounded query after that. A stream may repeat a transaction: see
+	// connect.Delivery.
 	NewSink(ctx context.Context, path string, schema types.Schema, o connect.Options) (connect.Sink, error)
 }

@@ -76,7 +76,8 @@ func (r *reader) Next() (*connect.Batch, error) {
 		r.stats.Bytes = r.split.Length
 		return nil, io.EOF
 	case all.Rows > vec.MaxBatchRows:
-		return nil, errkind.Internal.Errorf("internal: %s returned an oversized batch of %d rows", r.split.File, all.Rows)
+		return nil, errkind.Internal.Errorf("internal: %s returned an oversized batch of %d rows",
+			r.split.File, all.Rows)
 	}
 	b := &connect.Batch{Rows: all.Rows, Columns: make([]arrow.Array, len(r.scan.Columns))}
 	for i, c := range r.scan.Columns {

@@ -72,7 +72,9 @@ func TestWhoCounts(t *testing.T) {
 		splits, _ := src.Splits(3)
 		for _, s := range splits {
 			src.CountSplit(context.Background(), s, connect.Scan{Counts: e, Alloc: memory.DefaultAllocator}, true)
-			if _, err := rowsOf(src, s, connect.Scan{Columns: conntest.Columns(src), Counts: e, Alloc: memory.DefaultAllocator}); err != nil {
+			if _, err := rowsOf(src, s, connect.Scan{
+				Columns: conntest.Columns(src), Counts: e, Alloc: memory.DefaultAllocator,
+			}); err != nil {
 				t.Error(err)
 			}
 		}
@@ -80,7 +82,8 @@ func TestWhoCounts(t *testing.T) {
 			t.Errorf("quote %q: %+v", quote, e)
 		}
 	}
-	stream, err := csv.Open(context.Background(), conntest.File{Data: []byte("a,b\n1,2\n"), Stream: true}, "t.csv", "csv", connect.Options{})
+	stream, err := csv.Open(context.Background(), conntest.File{Data: []byte("a,b\n1,2\n"), Stream: true}, "t.csv",
+		"csv", connect.Options{})
 	if err != nil || stream.NeedsCounts(line) {
 		t.Errorf("a stream's readers count for others, %v", err)
 	}
@@ -141,7 +144,8 @@ func TestCounts(t *testing.T) {
 						t.Fatal(err)
 					}
 					got = append(got, rows...)
-					if own := int64(strings.Count(data[s.Offset:s.Offset+s.Length], `"`)); e.tallies[i].Quotes != own || len(e.withdrawn) > 0 {
+					if own := int64(strings.Count(data[s.Offset:s.Offset+s.Length], `"`)); e.tallies[i].Quotes != own ||
+						len(e.withdrawn) > 0 {
 						t.Fatalf("split %d of %d bytes: %+v, and it has %d", i, size, e, own)
 					}
 				}
@@ -248,7 +252,10 @@ func TestReadFailsOnce(t *testing.T) {
 					defer src.Close()
 					alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
 					defer alloc.AssertSize(t, 0)
-					scan := connect.Scan{Columns: append(conntest.Columns(src), connect.Column{Index: -1, Pseudo: connect.PseudoLine}), Alloc: alloc}
+					scan := connect.Scan{
+						Columns: append(conntest.Columns(src), connect.Column{Index: -1, Pseudo: connect.PseudoLine}),
+						Alloc:   alloc,
+					}
 					if counted {
 						scan.Counts = &remoteCounts{tallies: map[int]connect.SplitCounts{}}
 					}
@@ -269,8 +276,10 @@ func TestReadFailsOnce(t *testing.T) {
 					t.Fatalf("splits of %d bytes: %v, %v", size, want, err)
 				}
 				for at := 1; at <= calls; at++ {
-					if got, _, err := scanAll(at); err != nil && !errors.Is(err, errDisk) || err == nil && !slices.EqualFunc(got, want, slices.Equal) {
-						t.Errorf("splits of %d bytes, counted %t, backwards %t, read %d of %d fails: %v, %v", size, counted, backwards, at, calls, got, err)
+					if got, _, err := scanAll(at); err != nil && !errors.Is(err, errDisk) ||
+						err == nil && !slices.EqualFunc(got, want, slices.Equal) {
+						t.Errorf("splits of %d bytes, counted %t, backwards %t, read %d of %d fails: %v, %v",
+							size, counted, backwards, at, calls, got, err)
 					}
 				}
 			}

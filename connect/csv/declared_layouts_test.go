@@ -27,7 +27,8 @@ type declared struct {
 func randomLayout(r *rand.Rand) declared {
 	pick := func(list ...string) string { return list[r.IntN(len(list))] }
 	l := declared{
-		delimiter: pick(",", ";", "\t", "|", "~", "^"), quote: pick(`"`, `"`, "'", ""), comment: pick("", "#", "%"), null: pick("", "NA", "NULL"),
+		delimiter: pick(",", ";", "\t", "|", "~", "^"), quote: pick(`"`, `"`, "'", ""), comment: pick("", "#", "%"),
+		null:     pick("", "NA", "NULL"),
 		encoding: pick("", "utf-8", "windows-1252", "utf-16le", "utf-16be"), skip: r.IntN(3), header: r.IntN(3) > 0,
 	}
 	if l.quote != "" {
@@ -37,7 +38,10 @@ func randomLayout(r *rand.Rand) declared {
 }
 
 func (l declared) options(width int) connect.Options {
-	o := connect.Options{Delimiter: &l.delimiter, Quote: &l.quote, Escape: &l.escape, Comment: &l.comment, Null: &l.null, Encoding: l.encoding, Skip: &l.skip, Header: &l.header}
+	o := connect.Options{
+		Delimiter: &l.delimiter, Quote: &l.quote, Escape: &l.escape, Comment: &l.comment, Null: &l.null,
+		Encoding: l.encoding, Skip: &l.skip, Header: &l.header,
+	}
 	for i := range width {
 		o.Columns = append(o.Columns, types.Field{Name: fmt.Sprint("c", i), Type: types.STRING})
 	}
@@ -46,7 +50,8 @@ func (l declared) options(width int) connect.Options {
 
 // field formats a value. conntest.Null represents NULL.
 func (l declared) field(r *rand.Rand, v string, first bool) string {
-	special := v == "" || v == l.null || strings.ContainsAny(v, l.delimiter+l.quote+"\r\n\\") || first && l.comment != "" && strings.HasPrefix(v, l.comment)
+	special := v == "" || v == l.null || strings.ContainsAny(v, l.delimiter+l.quote+"\r\n\\") ||
+		first && l.comment != "" && strings.HasPrefix(v, l.comment)
 	switch {
 	case v == conntest.Null && r.IntN(2) == 0:
 		return ""
@@ -70,7 +75,8 @@ func TestDeclaredLayouts(t *testing.T) {
 		l, width := randomLayout(r), 2+r.IntN(3)
 		words := []string{conntest.Null, "x", "two words", "é", "12", "a#b", "Köln%", "x" + l.null}
 		if l.quote != "" {
-			words = append(words, "", l.delimiter, l.quote, "a"+l.quote+l.delimiter, "two\nlines", "#", "%x", `a\b`, l.quote+l.quote)
+			words = append(words, "", l.delimiter, l.quote, "a"+l.quote+l.delimiter, "two\nlines", "#", "%x",
+				`a\b`, l.quote+l.quote)
 			if l.null != "" {
 				words = append(words, l.null)
 			}
@@ -136,17 +142,26 @@ func TestDeclaredLayouts(t *testing.T) {
 // values.
 func TestWrongOptions(t *testing.T) {
 	set := func(option, value string) (o connect.Options) {
-		*map[string]**string{"delimiter": &o.Delimiter, "quote": &o.Quote, "escape": &o.Escape, "comment": &o.Comment}[option] = &value
+		*map[string]**string{
+			"delimiter": &o.Delimiter, "quote": &o.Quote, "escape": &o.Escape, "comment": &o.Comment,
+		}[option] = &value
 		return o
 	}
 	const one = "' is not a single byte: use one character, "
 	for _, c := range []struct{ option, value, want string }{
-		{"delimiter", "ab", "t: delimiter = 'ab" + one + `'\t', or '' for a single column`}, {"delimiter", "é", "t: delimiter = 'é" + one + `'\t', or '' for a single column`},
-		{"quote", "ab", "t: quote = 'ab" + one + "or '' for none"}, {"escape", "ab", "t: escape = 'ab" + one + "or '' for none"}, {"comment", "--", "t: comment = '--" + one + "or '' for none"},
-		{"comment", "\n", "t: comment = '\n" + one + "or '' for none"}, {"escape", "\r", "t: escape = '\r" + one + "or '' for none"},
-		{"delimiter", "\n", "t: the delimiter and the quote cannot be a newline or NUL"}, {"delimiter", "\x00", "t: the delimiter and the quote cannot be a newline or NUL"}, {"quote", "\r", "t: the delimiter and the quote cannot be a newline or NUL"},
+		{"delimiter", "ab", "t: delimiter = 'ab" + one + `'\t', or '' for a single column`},
+		{"delimiter", "é", "t: delimiter = 'é" + one + `'\t', or '' for a single column`},
+		{"quote", "ab", "t: quote = 'ab" + one + "or '' for none"},
+		{"escape", "ab", "t: escape = 'ab" + one + "or '' for none"},
+		{"comment", "--", "t: comment = '--" + one + "or '' for none"},
+		{"comment", "\n", "t: comment = '\n" + one + "or '' for none"},
+		{"escape", "\r", "t: escape = '\r" + one + "or '' for none"},
+		{"delimiter", "\n", "t: the delimiter and the quote cannot be a newline or NUL"},
+		{"delimiter", "\x00", "t: the delimiter and the quote cannot be a newline or NUL"},
+		{"quote", "\r", "t: the delimiter and the quote cannot be a newline or NUL"},
 		{"delimiter", `"`, `t: delimiter and quote are both '"': they must differ`},
-		{"delimiter", `\t`, ""}, {"delimiter", "", ""}, {"quote", "", ""}, {"escape", "", ""}, {"comment", "", ""}, {"comment", "a", ""},
+		{"delimiter", `\t`, ""}, {"delimiter", "", ""}, {"quote", "", ""}, {"escape", "", ""}, {"comment", "", ""},
+		{"comment", "a", ""},
 	} {
 		src, err := csv.Open(t.Context(), conntest.File{Data: []byte("x,y\n1,2\n")}, "t", "csv", set(c.option, c.value))
 		if c.want == "" && err != nil || c.want != "" && (err == nil || err.Error() != c.want) {

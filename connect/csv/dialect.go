@@ -44,7 +44,8 @@ func newDialect(format string, o connect.Options) (dialect, error) {
 		case len(v) == 1:
 			d.sep = v[0]
 		default:
-			return d, fmt.Errorf("delimiter = '%s' is not a single byte: use one character, '\\t', or '' for a single column", v)
+			return d, fmt.Errorf("delimiter = '%s' is not a single byte: use one character, '\\t', "+
+				"or '' for a single column", v)
 		}
 	}
 	if o.Quote != nil {
@@ -91,7 +92,8 @@ func (d *dialect) setLayout(w *connect.TextLayout) {
 // the fallback reader, which any escape option selects, even one that equals the quote character.
 func (d *dialect) strayQuoteHint() string {
 	if d.odd != nil {
-		return "escape = '" + strings.ReplaceAll(string(rune(d.quote)), "'", "''") + "' would read such quotes as literal characters"
+		return "escape = '" + strings.ReplaceAll(string(rune(d.quote)), "'", "''") +
+			"' would read such quotes as literal characters"
 	}
 	return "double any quote inside a quoted field, or use quote = '' to disable quoting"
 }

@@ -33,7 +33,10 @@ func NewEncoder(format string, schema types.Schema, o connect.Options) (*Encoder
 		return nil, &connect.Error{Msg: err.Error()}
 	}
 	if d.sep == layout.None && len(schema) > 1 {
-		return nil, &connect.Error{Msg: "delimiter = '' requires a single column, but the output has " + strconv.Itoa(len(schema)), Hint: "specify a delimiter character"}
+		return nil, &connect.Error{
+			Msg:  "delimiter = '' requires a single column, but the output has " + strconv.Itoa(len(schema)),
+			Hint: "specify a delimiter character",
+		}
 	}
 	if o.EscapeFormulas && len(o.Key) > 0 {
 		return nil, &connect.Error{
@@ -150,7 +153,10 @@ func (e *Encoder) Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte, erro
 				if len(v) == 0 {
 					continue
 				}
-				return dst, &connect.Error{Column: e.schema[c].Name, Msg: "a value contains the delimiter or a newline and must be quoted", Hint: "remove quote = '', or choose another delimiter"}
+				return dst, &connect.Error{
+					Column: e.schema[c].Name, Msg: "a value contains the delimiter or a newline and must be quoted",
+					Hint: "remove quote = '', or choose another delimiter",
+				}
 			}
 			dst = e.appendQuoted(dst, v)
 		}
@@ -163,7 +169,8 @@ func (e *Encoder) Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte, erro
 // characters as the delimiter or quote.
 func (e *Encoder) needsNoQuotes(t types.Type) bool {
 	switch t.Kind {
-	case types.Bool, types.Int8, types.Int16, types.Int32, types.Int64, types.Float32, types.Float64, types.Decimal, types.Date, types.Timestamp, types.Datetime:
+	case types.Bool, types.Int8, types.Int16, types.Int32, types.Int64, types.Float32, types.Float64, types.Decimal,
+		types.Date, types.Timestamp, types.Datetime:
 	default:
 		return false
 	}

@@ -41,20 +41,26 @@ func (d *dialect) findTable(in scan.Input, display, format string, o connect.Opt
 		}
 		text, returns := layout.Text(head[mark:], encoding, eof)
 		if err := scan.CheckText(head, text, display); err != nil {
-			given.Padded = layout.HasPadding(text) && scan.CheckText(head, bytes.ReplaceAll(text, []byte{0}, nil), display) == nil
+			given.Padded = layout.HasPadding(text) &&
+				scan.CheckText(head, bytes.ReplaceAll(text, []byte{0}, nil), display) == nil
 			if !given.Padded {
 				return t, err
 			}
 		}
 		if encoding == layout.Unknown {
-			return t, &connect.Error{File: display, Msg: "the file is neither UTF-8 nor Windows-1252", Hint: encodingHint}
+			return t, &connect.Error{
+				File: display, Msg: "the file is neither UTF-8 nor Windows-1252", Hint: encodingHint,
+			}
 		}
 		l, ok := layout.Detect(text, eof, given)
 		if !ok && n < scan.MaxRow {
 			continue
 		}
 		if !ok {
-			return t, &connect.Error{File: display, Line: 1, Msg: "the first row does not end within 64 MB", Hint: "check for an unclosed quote, or use quote = '' to disable quoting"}
+			return t, &connect.Error{
+				File: display, Line: 1, Msg: "the first row does not end within 64 MB",
+				Hint: "check for an unclosed quote, or use quote = '' to disable quoting",
+			}
 		}
 		if l.Width > scan.MaxColumns {
 			return t, connect.WithFile(scan.TooManyColumns(), display)
@@ -69,7 +75,9 @@ func (d *dialect) findTable(in scan.Input, display, format string, o connect.Opt
 			l.Likelier = layout.GuessLegacyEncoding(head[mark:])
 		}
 		if format == "tsv" && o.Delimiter == nil && l.Delimiter != '\t' && l.Delimiter != layout.None {
-			l.Notices = append(l.Notices, fmt.Sprintf("the fields are separated by '%c', not by tabs as the extension suggests; specify (delimiter = '%[1]c') to confirm", l.Delimiter))
+			l.Notices = append(l.Notices,
+				fmt.Sprintf("the fields are separated by '%c', not by tabs as the extension suggests; "+
+					"specify (delimiter = '%[1]c') to confirm", l.Delimiter))
 		}
 		if l.Padded {
 			l.Notices = append(l.Notices, "removed the NUL bytes that pad the fields")
@@ -88,7 +96,9 @@ func (d *dialect) findTable(in scan.Input, display, format string, o connect.Opt
 const encodingHint = "specify the file's encoding, such as encoding = 'cp850', 'macintosh' or 'shift_jis'"
 
 // applyLayout configures the dialect for a detected layout.
-func (d *dialect) applyLayout(in scan.Input, l layout.Layout, mark int64, text []byte, o connect.Options) (tableInfo, error) {
+func (d *dialect) applyLayout(
+	in scan.Input, l layout.Layout, mark int64, text []byte, o connect.Options,
+) (tableInfo, error) {
 	t := tableInfo{names: l.Names, width: l.Width, start: mark + int64(l.Below), in: in, notices: l.Notices}
 	d.header = l.Header
 	careful := o.Reading != nil && o.Reading.Careful

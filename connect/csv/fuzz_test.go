@@ -70,7 +70,8 @@ func reference(data string) (rows [][]string, ok bool) {
 
 func FuzzCSV(f *testing.F) {
 	for _, s := range []string{
-		"a,b\n1,2\n", "a\n\n\"x\"\"y\"\r\n", "a,b\n\"1\n,\",2\r\n,\"\"", "a,b\n\"1\"x,2\n", "\xEF\xBB\xBFa\n1", "a,b\n1\n\"\",\"\"\"\"\n", "a,b\n1,\r\n\r\n\r\r\n",
+		"a,b\n1,2\n", "a\n\n\"x\"\"y\"\r\n", "a,b\n\"1\n,\",2\r\n,\"\"", "a,b\n\"1\"x,2\n", "\xEF\xBB\xBFa\n1",
+		"a,b\n1\n\"\",\"\"\"\"\n", "a,b\n1,\r\n\r\n\r\r\n",
 	} {
 		f.Add(s, uint16(3))
 	}
@@ -79,7 +80,8 @@ func FuzzCSV(f *testing.F) {
 			return
 		}
 		ctx := context.Background()
-		src, err := csv.Open(ctx, conntest.File{Data: []byte(data)}, "f", "csv", connect.Options{PlanningNotes: connect.PlanningNotes{UsualLayout: true}})
+		src, err := csv.Open(ctx, conntest.File{Data: []byte(data)}, "f", "csv",
+			connect.Options{PlanningNotes: connect.PlanningNotes{UsualLayout: true}})
 		if err != nil {
 			return
 		}
@@ -113,8 +115,11 @@ func FuzzCSV(f *testing.F) {
 			t.Fatalf("read what the reference refuses: %q", whole)
 		}
 		width := len(want[0])
-		want = slices.DeleteFunc(want[1:], func(r []string) bool { return width > 1 && len(r) == 1 && r[0] == conntest.Null })
-		if !slices.EqualFunc(whole, want, slices.Equal) || !slices.EqualFunc(parts, want, slices.Equal) || n.Count != len(want) {
+		want = slices.DeleteFunc(want[1:], func(r []string) bool {
+			return width > 1 && len(r) == 1 && r[0] == conntest.Null
+		})
+		if !slices.EqualFunc(whole, want, slices.Equal) || !slices.EqualFunc(parts, want, slices.Equal) ||
+			n.Count != len(want) {
 			t.Fatalf("whole %q\nparts %q\ncount %d\nwant %q", whole, parts, n.Count, want)
 		}
 	})

@@ -13,12 +13,15 @@ import (
 // the columns are fixed.
 func TestLeadingZeros(t *testing.T) {
 	const data = "n,name\n1,x\n007,y\n"
-	notes := connect.PlanningNotes{KnownColumns: types.Schema{{Name: "n", Type: types.INT}, {Name: "name", Type: types.STRING}}}
+	notes := connect.PlanningNotes{
+		KnownColumns: types.Schema{{Name: "n", Type: types.INT}, {Name: "name", Type: types.STRING}},
+	}
 	if _, got, err := read(t, data, 0, connect.Options{PlanningNotes: notes}); !errors.Is(err, connect.ErrGuess) {
 		t.Errorf("guessed: %q, %v", got.Rows, err)
 	}
 	notes.FixedColumns = true
-	if _, got, err := read(t, data, 0, connect.Options{PlanningNotes: notes}); err != nil || fmt.Sprint(got.Rows) != "[[1 x] [7 y]]" {
+	if _, got, err := read(t, data, 0, connect.Options{PlanningNotes: notes}); err != nil ||
+		fmt.Sprint(got.Rows) != "[[1 x] [7 y]]" {
 		t.Errorf("fixed: %q, %v", got.Rows, err)
 	}
 }

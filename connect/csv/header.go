@@ -21,7 +21,10 @@ func (d *dialect) firstRow(data []byte, last bool) (fields []string, next int, o
 				if !last {
 					return nil, 0, false, nil
 				}
-				return nil, 0, false, &connect.Error{Line: open, Msg: "unterminated quoted field", Hint: "add the closing quote, or use quote = '' to disable quoting"}
+				return nil, 0, false, &connect.Error{
+					Line: open, Msg: "unterminated quoted field",
+					Hint: "add the closing quote, or use quote = '' to disable quoting",
+				}
 			}
 			field = d.unescape(nil, data[i+1:i+1+n])
 			line += int64(bytes.Count(field, []byte{'\n'}))
@@ -36,7 +39,10 @@ func (d *dialect) firstRow(data []byte, last bool) (fields []string, next int, o
 				field = data[i : i+n]
 			}
 			if d.quoting && bytes.IndexByte(field, d.quote) >= 0 {
-				return nil, 0, false, &connect.Error{Line: line, Msg: "unexpected quote in the middle of a field", Hint: "double any quote inside a quoted field, or use quote = '' to disable quoting"}
+				return nil, 0, false, &connect.Error{
+					Line: line, Msg: "unexpected quote in the middle of a field",
+					Hint: "double any quote inside a quoted field, or use quote = '' to disable quoting",
+				}
 			}
 			i += n
 		}
@@ -52,7 +58,10 @@ func (d *dialect) firstRow(data []byte, last bool) (fields []string, next int, o
 		case data[i] == '\n':
 			return fields, i + 1, true, nil
 		case data[i] != d.sep:
-			return nil, 0, false, &connect.Error{Line: line, Msg: "unexpected text after a closing quote", Hint: "double any quote inside a quoted field, or use quote = '' to disable quoting"}
+			return nil, 0, false, &connect.Error{
+				Line: line, Msg: "unexpected text after a closing quote",
+				Hint: "double any quote inside a quoted field, or use quote = '' to disable quoting",
+			}
 		}
 		i++
 	}
@@ -111,13 +120,18 @@ func (d *dialect) readFirstRow(in scan.Input, display string) (fields []string, 
 		}
 		ok = ok && there
 		if i := bytes.IndexByte(head, '\r'); ok && i >= 0 && i < len(head)-1 && bytes.IndexByte(head, '\n') < 0 {
-			return nil, 0, 0, &connect.Error{File: display, Line: 1, Msg: "lines end in CR without LF", Hint: "convert it first: tr '\\r' '\\n'"}
+			return nil, 0, 0, &connect.Error{
+				File: display, Line: 1, Msg: "lines end in CR without LF", Hint: "convert it first: tr '\\r' '\\n'",
+			}
 		}
 		if ok {
 			return fields, int64(bom), int64(bom + next), nil
 		}
 		if n >= scan.MaxRow {
-			return nil, 0, 0, &connect.Error{File: display, Line: 1, Msg: "the first row does not end within 64 MB", Hint: "check for an unclosed quote, or use quote = '' to disable quoting"}
+			return nil, 0, 0, &connect.Error{
+				File: display, Line: 1, Msg: "the first row does not end within 64 MB",
+				Hint: "check for an unclosed quote, or use quote = '' to disable quoting",
+			}
 		}
 	}
 }

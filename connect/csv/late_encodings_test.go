@@ -21,9 +21,12 @@ func TestEncodingBehindHead(t *testing.T) {
 		{"of no known encoding", plain + "2,K\xF6ln\n3,\x81\n2,K\xF6ln\n", "", "Köln"},
 		{"named as UTF-8", plain + "2,K\xF6ln\n", "utf-8", "not valid UTF-8"},
 	} {
-		o := connect.Options{Encoding: c.encoding, PlanningNotes: connect.PlanningNotes{Reading: &connect.Reading{Careful: true}}}
+		o := connect.Options{
+			Encoding: c.encoding, PlanningNotes: connect.PlanningNotes{Reading: &connect.Reading{Careful: true}},
+		}
 		schema, got, err := read(t, "n,name\n"+c.rows, 0, o)
-		if err != nil && !strings.Contains(err.Error(), c.want) || err == nil && got.Rows[len(got.Rows)-1][1] != c.want {
+		if err != nil && !strings.Contains(err.Error(), c.want) ||
+			err == nil && got.Rows[len(got.Rows)-1][1] != c.want {
 			t.Errorf("%s: %v, %v", c.name, schema, err)
 		}
 	}
@@ -35,7 +38,8 @@ func TestOddTextAmongAllRows(t *testing.T) {
 	row := "1," + strings.Repeat("x", 30) + "\n"
 	for _, stream := range []bool{false, true} {
 		in := conntest.File{Data: []byte("n,name\n" + strings.Repeat(row, 8192) + "2,K\xF6ln\n"), Stream: stream}
-		_, err := csv.Open(t.Context(), in, "t", "csv", connect.Options{PlanningNotes: connect.PlanningNotes{SampleAllRows: true}})
+		_, err := csv.Open(t.Context(), in, "t", "csv",
+			connect.Options{PlanningNotes: connect.PlanningNotes{SampleAllRows: true}})
 		if !errors.Is(err, connect.ErrOdd) || !stream && !strings.HasPrefix(err.Error(), "t:8194:") {
 			t.Errorf("a stream: %t: %v", stream, err)
 		}

@@ -66,7 +66,8 @@ func TestResolveAgreesWithWords(t *testing.T) {
 		s := quoteState{inside: -uint64(rnd.IntN(2)), mayOpen: uint64(rnd.IntN(2)), mustEnd: uint64(rnd.IntN(2))}
 		other := s
 		for at := 0; at < n; {
-			done, want := resolve(quote[at:], sep[at:], nl[at:], &s), resolveInWords(quote[at:], otherSep[at:], otherNL[at:], &other)
+			done, want := resolve(quote[at:], sep[at:], nl[at:], &s), resolveInWords(quote[at:], otherSep[at:],
+				otherNL[at:], &other)
 			if done != want || s != other || !slices.Equal(sep, otherSep) || !slices.Equal(nl, otherNL) {
 				t.Fatalf("quotes %x at block %d: %d blocks and %+v, want %d and %+v", quote, at, done, s, want, other)
 			}

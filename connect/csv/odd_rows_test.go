@@ -60,13 +60,17 @@ func TestCountOfBrokenRows(t *testing.T) {
 		"1,x\"y\"":   "unexpected quote in the middle of a field",
 		"\"1\"\rx,2": "unexpected text after a closing quote",
 	} {
-		o := connect.Options{Columns: known, PlanningNotes: connect.PlanningNotes{UsualLayout: true, KnownColumns: known}}
+		o := connect.Options{
+			Columns: known, PlanningNotes: connect.PlanningNotes{UsualLayout: true, KnownColumns: known},
+		}
 		src, err := open(t, "a,b\n1,2\n"+row+"\n3,4\n", o)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, columns := range [][]connect.Column{nil, conntest.Columns(src)} {
-			got, err := conntest.Scan(src, 0, connect.Scan{Columns: columns, Count: columns == nil, Alloc: memory.DefaultAllocator})
+			got, err := conntest.Scan(src, 0, connect.Scan{
+				Columns: columns, Count: columns == nil, Alloc: memory.DefaultAllocator,
+			})
 			if err == nil || !strings.HasPrefix(err.Error(), "t.csv:3: "+want) {
 				t.Errorf("%q, %d columns: %d rows, %v", row, len(columns), got.Count, err)
 			}

@@ -49,7 +49,10 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 func checkFlat(display, format string, o connect.Options) error {
 	for _, c := range o.Columns {
 		if c.Type.IsNested() {
-			return &connect.Error{File: display, Column: c.Name, Msg: format + " cannot store " + c.Type.String(), Hint: "read the column as STRING"}
+			return &connect.Error{
+				File: display, Column: c.Name, Msg: format + " cannot store " + c.Type.String(),
+				Hint: "read the column as STRING",
+			}
 		}
 	}
 	return nil
@@ -154,7 +157,11 @@ func (d *dialect) columnNames(t tableInfo, o connect.Options) (types.Schema, err
 	first := slices.Clone(t.names)
 	if t.width == 0 {
 		if d.header || len(given) == 0 || o.PartialColumns {
-			return nil, &connect.Error{Msg: "the file is empty, so it has no header with column names", Hint: "use header = false with columns = (name TYPE, …) to read it as an empty table", Err: connect.ErrEmpty}
+			return nil, &connect.Error{
+				Msg:  "the file is empty, so it has no header with column names",
+				Hint: "use header = false with columns = (name TYPE, …) to read it as an empty table",
+				Err:  connect.ErrEmpty,
+			}
 		}
 		first = make([]string, len(given))
 	}

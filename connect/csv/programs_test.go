@@ -34,14 +34,38 @@ type program struct {
 }
 
 var programs = []program{
-	{name: "pandas", delimiter: ",", lineEnd: "\n", index: 0, yes: "True", no: "False", day: "2006-01-02", clock: "2006-01-02 15:04:05"},
-	{name: "pandas without index", delimiter: ",", lineEnd: "\n", index: -1, yes: "True", no: "False", day: "2006-01-02", clock: "2006-01-02 15:04:05"},
-	{name: "polars", delimiter: ",", lineEnd: "\n", index: -1, emptyText: `""`, yes: "true", no: "false", day: "2006-01-02", clock: "2006-01-02T15:04:05.000000"},
-	{name: "R", delimiter: ",", lineEnd: "\n", index: 1, quoteText: true, null: "NA", emptyText: `""`, yes: "TRUE", no: "FALSE", day: "2006-01-02", clock: "2006-01-02 15:04:05"},
-	{name: "DuckDB", delimiter: ",", lineEnd: "\n", index: -1, emptyText: `""`, yes: "true", no: "false", day: "2006-01-02", clock: "2006-01-02 15:04:05"},
-	{name: "Excel", delimiter: ",", lineEnd: "\r\n", mark: "\ufeff", index: -1, yes: "TRUE", no: "FALSE", day: "2006-01-02", clock: "2006-01-02 15:04:05"},
-	{name: "Excel in German", delimiter: ";", lineEnd: "\r\n", latin: true, index: -1, yes: "WAHR", no: "FALSCH", day: "02.01.2006", clock: "02.01.2006 15:04", comma: true},
-	{name: "LibreOffice", delimiter: ",", lineEnd: "\n", index: -1, yes: "TRUE", no: "FALSE", day: "2006-01-02", clock: "2006-01-02 15:04:05"},
+	{
+		name: "pandas", delimiter: ",", lineEnd: "\n", index: 0, yes: "True", no: "False", day: "2006-01-02",
+		clock: "2006-01-02 15:04:05",
+	},
+	{
+		name: "pandas without index", delimiter: ",", lineEnd: "\n", index: -1, yes: "True", no: "False",
+		day: "2006-01-02", clock: "2006-01-02 15:04:05",
+	},
+	{
+		name: "polars", delimiter: ",", lineEnd: "\n", index: -1, emptyText: `""`, yes: "true", no: "false",
+		day: "2006-01-02", clock: "2006-01-02T15:04:05.000000",
+	},
+	{
+		name: "R", delimiter: ",", lineEnd: "\n", index: 1, quoteText: true, null: "NA", emptyText: `""`, yes: "TRUE",
+		no: "FALSE", day: "2006-01-02", clock: "2006-01-02 15:04:05",
+	},
+	{
+		name: "DuckDB", delimiter: ",", lineEnd: "\n", index: -1, emptyText: `""`, yes: "true", no: "false",
+		day: "2006-01-02", clock: "2006-01-02 15:04:05",
+	},
+	{
+		name: "Excel", delimiter: ",", lineEnd: "\r\n", mark: "\ufeff", index: -1, yes: "TRUE", no: "FALSE",
+		day: "2006-01-02", clock: "2006-01-02 15:04:05",
+	},
+	{
+		name: "Excel in German", delimiter: ";", lineEnd: "\r\n", latin: true, index: -1, yes: "WAHR", no: "FALSCH",
+		day: "02.01.2006", clock: "02.01.2006 15:04", comma: true,
+	},
+	{
+		name: "LibreOffice", delimiter: ",", lineEnd: "\n", index: -1, yes: "TRUE", no: "FALSE", day: "2006-01-02",
+		clock: "2006-01-02 15:04:05",
+	},
 }
 
 // A cell is a value of a random table, in its written form and as it should be read.
@@ -58,7 +82,8 @@ func (p program) quoted(text string, isText bool) string {
 }
 
 var words = []string{
-	"ann", "Bob Smith", "Zoë", "a, b", "semi; colon", `5" pipe`, "two\nlines", "# 7", "x|y", "tab\there", "Straße 3", "N", "-", "it's", "100 %", "a@b.org", "(none)", "1st",
+	"ann", "Bob Smith", "Zoë", "a, b", "semi; colon", `5" pipe`, "two\nlines", "# 7", "x|y", "tab\there", "Straße 3",
+	"N", "-", "it's", "100 %", "a@b.org", "(none)", "1st",
 }
 
 // column returns a value generator for a column of a random type.
@@ -191,7 +216,8 @@ func compare(text string, o connect.Options, names []string, rows [][]string) st
 
 // same compares two formatted values. Numbers are compared by value, and times to the minute.
 func same(have, want string) bool {
-	if have == want || strings.EqualFold(have, want) && (strings.EqualFold(want, "true") || strings.EqualFold(want, "false")) {
+	if have == want ||
+		strings.EqualFold(have, want) && (strings.EqualFold(want, "true") || strings.EqualFold(want, "false")) {
 		return true
 	}
 	if len(want) == len("2006-01-02T15:04") && want[10] == 'T' {
@@ -204,5 +230,6 @@ func same(have, want string) bool {
 
 // randomTime returns a time whose day and month cannot be confused.
 func randomTime(rnd *rand.Rand) time.Time {
-	return time.Date(2020+rnd.IntN(7), time.Month(1+rnd.IntN(12)), 13+rnd.IntN(15), 1+rnd.IntN(22), 1+rnd.IntN(58), 0, 0, time.UTC)
+	return time.Date(2020+rnd.IntN(7), time.Month(1+rnd.IntN(12)), 13+rnd.IntN(15), 1+rnd.IntN(22), 1+rnd.IntN(58),
+		0, 0, time.UTC)
 }

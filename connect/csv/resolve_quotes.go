@@ -116,6 +116,7 @@ func (r *quoteResolver) unterminated() {
 	}
 	w.bad = max(at, r.start)
 	w.fault = &scan.Fault{At: w.bad, Err: connect.Error{
-		Msg: "unterminated quoted field", Hint: "add the closing quote, or use quote = '' to disable quoting", Err: w.odd,
+		Msg:  "unterminated quoted field",
+		Hint: "add the closing quote, or use quote = '' to disable quoting", Err: w.odd,
 	}}
 }

@@ -44,9 +44,11 @@ func TestRowsKept(t *testing.T) {
 		{"##a\n#id\tv\n1\t2\n2\t3\n", "#id|v\n1|2\n2|3", connect.Options{}},
 
 		{"what\nGreat, thanks\nGood, but slow\n", "what\nGreat, thanks\nGood, but slow", connect.Options{}},
-		{"what\nWell, yes\nGood, but, well, slow\nNo\n", "what\nWell, yes\nGood, but, well, slow\nNo", connect.Options{}},
+		{"what\nWell, yes\nGood, but, well, slow\nNo\n", "what\nWell, yes\nGood, but, well, slow\nNo",
+			connect.Options{}},
 		{"price\n2,5\n3,75\n", "price\n2,5\n3,75", connect.Options{}},
-		{"Report\nname,city\nanna,ulm\n", "use skip = 1 to skip it, or delimiter = '' to read one column", connect.Options{}},
+		{"Report\nname,city\nanna,ulm\n", "use skip = 1 to skip it, or delimiter = '' to read one column",
+			connect.Options{}},
 		{"Report\nname,city\nanna,ulm\n", "name|city\nanna|ulm", connect.Options{Skip: one}},
 		{"Report\nname,city\nanna,ulm\n", "name|city\nanna|ulm", connect.Options{Delimiter: comma}},
 		{"Report\nname,city\nanna,ulm\n", "Report\nname,city\nanna,ulm", connect.Options{Delimiter: none}},
@@ -99,19 +101,23 @@ func TestLineEnds(t *testing.T) {
 func TestBytesOfText(t *testing.T) {
 	many := "id,city\n" + strings.Repeat("1,Ulm\n", 30000)
 	for _, tc := range []struct{ data, want string }{
-		{"\rTMR,\x00OO@b\n\x00q\\0u*Y\xce\x90,\x00qg\xacN\xfd\x90\n\x00", "名前|住所\n山田太郎|東京都"},      // UTF-16 without a BOM
+		// UTF-16 without a BOM
+		{"\rTMR,\x00OO@b\n\x00q\\0u*Y\xce\x90,\x00qg\xacN\xfd\x90\n\x00", "名前|住所\n山田太郎|東京都"},
 		{"\x8f\x88\x97\x9d\x8b\xe6\x95\xaa,\x8c\x8f\x90\x94\n\x93_\x8c\x9f,1\n", "処理区分|件数\n点検|1"}, // Shift-JIS
 		{"M\x81ller,K\x94ln\nx,1\n", "Müller|Köln\nx|1"},                                          // code page 850
 		{"id,name,n\n1,anna\x00\x00,3\n2,bert\x00,4\n", "id|name|n\n1|anna|3\n2|bert|4"},
 		{"id,name\n1,an\x00na\n", "contains NUL bytes"},
 		{"id,name\n1,a\x81\xfe\x90\xffb\n", "the file is neither UTF-8 nor Windows-1252"},
 	} {
-		if got := show(t, tc.data, connect.Options{}); got != tc.want && (!strings.HasPrefix(got, "t.csv") || !strings.Contains(got, tc.want)) {
+		if got := show(t, tc.data, connect.Options{}); got != tc.want &&
+			(!strings.HasPrefix(got, "t.csv") || !strings.Contains(got, tc.want)) {
 			t.Errorf("%q: %s", tc.data, got)
 		}
 	}
 	careful := connect.Options{PlanningNotes: connect.PlanningNotes{Reading: &connect.Reading{Careful: true}}}
-	for end, want := range map[string]string{"2,K\xf6ln\n": "2|Köln", "2,\x93_\x8c\x9f\x8c\x8f\x90\x94\n": "2|点検件数", "2,Köln\n": "2|Köln"} {
+	for end, want := range map[string]string{
+		"2,K\xf6ln\n": "2|Köln", "2,\x93_\x8c\x9f\x8c\x8f\x90\x94\n": "2|点検件数", "2,Köln\n": "2|Köln",
+	} {
 		if got := show(t, many+end, careful); !strings.HasSuffix(got, want) {
 			t.Errorf("%q: %q", end, got[len(got)-20:])
 		}

@@ -16,7 +16,10 @@ import (
 // TestEncodedTexts checks that the encoder's word-at-a-time scan agrees with a byte-by-byte scan.
 func TestEncodedTexts(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
-	texts := []string{"", ",", "\"", "a,b", "é", "a\x00b", "exactly12byt", "exactly12by,", "thirteen byte", "thirteen byt\n", "sixteen bytes ok", "\x7f", strings.Repeat("x", 100) + ","}
+	texts := []string{
+		"", ",", "\"", "a,b", "é", "a\x00b", "exactly12byt", "exactly12by,", "thirteen byte", "thirteen byt\n",
+		"sixteen bytes ok", "\x7f", strings.Repeat("x", 100) + ",",
+	}
 	const letters = "abcdefghijklmnopqrstuvwxyz ABCDEFGHIJKLMNOPQRSTUVWXYZ+-.0123456789;|\t,\"\néß"
 	for range 5000 {
 		b := make([]byte, rng.IntN(30))

@@ -24,9 +24,13 @@ func TestStrayQuotes(t *testing.T) {
 		text.WriteString("a,b,c\n")
 		line, at := 2, 0
 		for i := range rows {
-			row := fmt.Sprintf("%d,%s,x%s\n", i, []string{"plain", `"quoted, text"`, "\"two\nlines\"", `"say ""hi"""`, ""}[r.IntN(5)], strings.Repeat("y", r.IntN(70)))
+			row := fmt.Sprintf("%d,%s,x%s\n", i,
+				[]string{"plain", `"quoted, text"`, "\"two\nlines\"", `"say ""hi"""`, ""}[r.IntN(5)],
+				strings.Repeat("y", r.IntN(70)))
 			if i == bad {
-				row = fmt.Sprintf(map[int]string{0: "%d,pla\"in,x\n", 1: "%d,\"quoted\"text,x\n", 2: "%d,plain,x\"\n", 3: "%d,plain,\"x\n"}[kind], i)
+				row = fmt.Sprintf(map[int]string{
+					0: "%d,pla\"in,x\n", 1: "%d,\"quoted\"text,x\n", 2: "%d,plain,x\"\n", 3: "%d,plain,\"x\n",
+				}[kind], i)
 				at = line
 			}
 			line += strings.Count(row, "\n")
@@ -34,9 +38,14 @@ func TestStrayQuotes(t *testing.T) {
 				break
 			}
 		}
-		want := fmt.Sprintf("t:%d: %s", at, []string{"unexpected quote in the middle of a field", "unexpected text after a closing quote", "unexpected quote in the middle of a field", "unterminated quoted field"}[kind])
+		want := fmt.Sprintf("t:%d: %s", at,
+			[]string{
+				"unexpected quote in the middle of a field", "unexpected text after a closing quote",
+				"unexpected quote in the middle of a field", "unterminated quoted field",
+			}[kind])
 		for _, size := range []int64{0, 1000 + int64(r.IntN(5000))} {
-			src, err := csv.Open(t.Context(), conntest.File{Data: []byte(text.String())}, "t", "csv", connect.Options{PlanningNotes: connect.PlanningNotes{UsualLayout: true}})
+			src, err := csv.Open(t.Context(), conntest.File{Data: []byte(text.String())}, "t", "csv",
+				connect.Options{PlanningNotes: connect.PlanningNotes{UsualLayout: true}})
 			if err == nil {
 				_, err = conntest.Read(src, size, memory.DefaultAllocator, conntest.Columns(src), 0)
 				_ = src.Close()

@@ -22,7 +22,8 @@ func layoutToFollow(l layout.Layout, whole, foreign bool) (*connect.TextLayout, 
 	const apart = "change how the file is written, or query it without FOLLOW"
 	switch {
 	case l.Encoding != layout.UTF8 && !foreign:
-		return fault("the file uses an encoding other than UTF-8", "write the file in UTF-8, or query it without FOLLOW")
+		return fault("the file uses an encoding other than UTF-8",
+			"write the file in UTF-8, or query it without FOLLOW")
 	case l.Padded:
 		return fault("the file has fields padded with NUL bytes", apart)
 	case l.Returns:
@@ -30,11 +31,13 @@ func layoutToFollow(l layout.Layout, whole, foreign bool) (*connect.TextLayout, 
 	case !whole:
 		return fault("the file has an unclosed quote above the table", apart)
 	case l.Short:
-		return fault("the header has one field fewer than the rows", fmt.Sprintf("use header = false, skip = %d and columns = (name TYPE, …) to name all columns", l.Above+1))
+		return fault("the header has one field fewer than the rows",
+			fmt.Sprintf("use header = false, skip = %d and columns = (name TYPE, …) to name all columns", l.Above+1))
 	}
 	w := &connect.TextLayout{Header: l.Header, Skip: l.Above, Foreign: foreign}
 	if w.Odd = l.Odd && l.Within || l.Blanks || l.Escape != 0; w.Odd {
-		w.Blanks, w.Escape, w.Comment, w.CommentGuessed = l.Blanks, formatByte(l.Escape), formatByte(l.Comment), l.CommentGuessed
+		w.Blanks, w.Escape, w.Comment, w.CommentGuessed = l.Blanks, formatByte(l.Escape), formatByte(l.Comment),
+			l.CommentGuessed
 	}
 	if l.Width > 1 || l.Delimiter == layout.None {
 		w.Delimiter = string(rune(l.Delimiter))
@@ -62,7 +65,8 @@ func parseByte(text string) byte {
 // start at the beginning of the file.
 func rewrittenLayout(w *connect.TextLayout, format string) layout.Layout {
 	l := layout.Layout{
-		Encoding: layout.UTF8, Delimiter: parseByte(w.Delimiter), Quote: parseByte(w.Quote), Escape: parseByte(w.Escape), Comment: parseByte(w.Comment),
+		Encoding: layout.UTF8, Delimiter: parseByte(w.Delimiter), Quote: parseByte(w.Quote),
+		Escape: parseByte(w.Escape), Comment: parseByte(w.Comment),
 		CommentGuessed: w.CommentGuessed, Blanks: w.Blanks, Skip: w.Skip, Header: w.Header,
 	}
 	if l.Delimiter == 0 {
@@ -98,7 +102,9 @@ func (d *dialect) findRewrittenTable(in scan.Input, display, format string, w *c
 
 // firstRowOfRewritten returns the fields of the first row, which may be the header, along with the
 // start of the text and the end of that row. fields is nil if the row is incomplete.
-func firstRowOfRewritten(in scan.Input, display string, l layout.Layout) (fields []string, start, end int64, err error) {
+func firstRowOfRewritten(
+	in scan.Input, display string, l layout.Layout,
+) (fields []string, start, end int64, err error) {
 	if start, err = scan.TextStart(in, display); err != nil {
 		return nil, 0, 0, err
 	}
@@ -115,7 +121,9 @@ func firstRowOfRewritten(in scan.Input, display string, l layout.Layout) (fields
 }
 
 // WholeRowsEndRewritten is like scan.RowEndFinder.LastRowEnd for text that must be normalized.
-func WholeRowsEndRewritten(ctx context.Context, in scan.Input, from, maxBytes int64, display, format string, w *connect.TextLayout) (to int64, err error) {
+func WholeRowsEndRewritten(
+	ctx context.Context, in scan.Input, from, maxBytes int64, display, format string, w *connect.TextLayout,
+) (to int64, err error) {
 	l, begin := rewrittenLayout(w, format), from
 	if from == 0 {
 		fields, start, end, err := firstRowOfRewritten(in, display, l)

@@ -23,11 +23,16 @@ func TestUsualLayout(t *testing.T) {
 		header *bool
 		want   string // the names and rows, or a prefix of the error
 	}{
-		{"a,b", nil, "a b []"}, {"a,b\r", nil, "a b []"}, {"a,b\r\n", nil, "a b []"}, {"\"a\",\"b\"\r", nil, "a b []"}, {"\"a\",b\n1,2\r\n", nil, "a b [[1 2]]"}, {"\uFEFFa,b\n1,2", nil, "a b [[1 2]]"}, {"a,\"b\"\r\n1,\"\"\r\n", nil, "a b [[1 ]]"},
+		{"a,b", nil, "a b []"}, {"a,b\r", nil, "a b []"}, {"a,b\r\n", nil, "a b []"}, {"\"a\",\"b\"\r", nil, "a b []"},
+		{"\"a\",b\n1,2\r\n", nil, "a b [[1 2]]"}, {"\uFEFFa,b\n1,2", nil, "a b [[1 2]]"},
+		{"a,\"b\"\r\n1,\"\"\r\n", nil, "a b [[1 ]]"},
 		{"\"a\"\"\",\"x\ny\"\n1,2\n", nil, "a\" x\ny [[1 2]]"}, {"a\rb,c\n1,2\n", nil, "a\rb c [[1 2]]"},
 		{"1,2\n3,4", &no, "a b [[1 2] [3 4]]"}, {"", &no, "a b []"},
-		{"", nil, "t: the file is empty, so it has no header"}, {"a,\"b\n1,2\n", nil, "t:1: unterminated quoted field"}, {"\"a\nb\",c\"\n", nil, "t:2: unexpected quote in the middle of a field"}, {"a,\"b\"c\n", nil, "t:1: unexpected text after a closing quote"},
-		{"a,b\r1,2\r", nil, "t:1: lines end in CR without LF"}, {"\ra,b", nil, "t:1: lines end in CR without LF"}, {"a,b\n\x00\x01", nil, "t:2: "},
+		{"", nil, "t: the file is empty, so it has no header"}, {"a,\"b\n1,2\n", nil, "t:1: unterminated quoted field"},
+		{"\"a\nb\",c\"\n", nil, "t:2: unexpected quote in the middle of a field"},
+		{"a,\"b\"c\n", nil, "t:1: unexpected text after a closing quote"},
+		{"a,b\r1,2\r", nil, "t:1: lines end in CR without LF"}, {"\ra,b", nil, "t:1: lines end in CR without LF"},
+		{"a,b\n\x00\x01", nil, "t:2: "},
 	} {
 		o := connect.Options{Header: c.header, PlanningNotes: connect.PlanningNotes{UsualLayout: true}}
 		if c.header != nil {
@@ -53,7 +58,11 @@ func TestUsualLayout(t *testing.T) {
 // TestUsualLayoutBelowLongLines skips lines that are longer than the initial read.
 func TestUsualLayoutBelowLongLines(t *testing.T) {
 	text := "title\n" + strings.Repeat("x", 100_000) + "\na,b\n1,2\n"
-	notes := connect.PlanningNotes{UsualLayout: true, Reading: &connect.Reading{Written: &connect.TextLayout{Delimiter: ",", Header: true, Skip: 2}}}
+	notes := connect.PlanningNotes{
+		UsualLayout: true, Reading: &connect.Reading{
+			Written: &connect.TextLayout{Delimiter: ",", Header: true, Skip: 2},
+		},
+	}
 	if got := show(t, text, connect.Options{PlanningNotes: notes}); got != "a|b\n1|2" {
 		t.Errorf("%.100s", got)
 	}

@@ -96,7 +96,8 @@ func (w *walker) findEnd(p int) (end, seps int, ok bool) {
 // Rows locates the requested fields of up to max rows.
 func (w *walker) Rows(out *column.Spans, max, limit int) (more bool, err error) {
 	out.Rows = 0
-	for even := w.width <= maxFieldEnds/8; even && out.Rows < max; { // in wider tables, finding every field end may be wasteful
+	// in wider tables, finding every field end may be wasteful
+	for even := w.width <= maxFieldEnds/8; even && out.Rows < max; {
 		even = w.locateEvenRows(out, max, limit)
 	}
 	p := w.pos
@@ -179,7 +180,8 @@ func (w *walker) fixRowWidth(out *column.Spans, p, end, seps int) (keep bool, er
 		hint += ", or use quote = '' to disable quoting"
 	}
 	if w.data[p] == '#' {
-		hint = "use comment = '#' to skip comment lines, on_error = 'skip' to skip such rows, or on_error = 'null' to pad them"
+		hint = "use comment = '#' to skip comment lines, on_error = 'skip' to skip such rows, " +
+			"or on_error = 'null' to pad them"
 	}
 	if w.width == 1 && w.other != "" {
 		hint = fmt.Sprintf("if the fields are separated by %s, add (delimiter = '%[1]s') after the file name", w.other)

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// maxDownloadBytes bounds the temporary file, because a small encoded body can expand without limit.
+// maxDownloadBytes bounds the temporary file, because a small encoded body can expand without
+// limit.
 const maxDownloadBytes = 64 << 30
 
 // Download implements formats.streamedInput. It downloads the entire file to a temporary file,
@@ -19,13 +20,16 @@ func (in *streamInput) Download() (scan.Input, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &downloadedInput{File: f, removed: os.Remove(f.Name()) == nil} // unlink now if the OS allows it, so a crash leaves no file behind
+	// unlink now if the OS allows it, so a crash leaves no file behind
+	d := &downloadedInput{File: f, removed: os.Remove(f.Name()) == nil}
 	d.size, err = io.Copy(f, io.NewSectionReader(forgetfulReader{in.BufferedStream}, 0, maxDownloadBytes+1))
 	if d.size > maxDownloadBytes {
 		err = fmt.Errorf("the file is larger than %d GB; download it first", maxDownloadBytes>>30)
 	}
 	if err = errors.Join(err, in.Close()); err != nil {
-		return nil, errors.Join(fmt.Errorf("downloading the entire file because the server does not support range requests: %w", err), d.Close())
+		return nil,
+			errors.Join(fmt.Errorf("downloading the entire file because the server does not support range requests: %w",
+				err), d.Close())
 	}
 	return d, nil
 }

@@ -76,7 +76,8 @@ type Output interface {
 
 // VersionedOutput is an Output whose file can be replaced conditionally after Commit.
 type VersionedOutput interface {
-	// CommittedVersion returns the version that Commit wrote, or ErrChanged if it has been replaced.
+	// CommittedVersion returns the version that Commit wrote, or ErrChanged if it has been
+	// replaced.
 	CommittedVersion() (string, error)
 }
 

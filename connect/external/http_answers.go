@@ -83,7 +83,8 @@ func isResponseTimeout(err error) bool {
 }
 
 func isCertificateError(err error) bool {
-	return errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, new(x509.UnknownAuthorityError)) || errors.As(err, new(tls.RecordHeaderError))
+	return errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, new(x509.UnknownAuthorityError)) ||
+		errors.As(err, new(tls.RecordHeaderError))
 }
 
 // ExplainTransport returns a user-facing error for a request that got no response from host.
@@ -99,7 +100,8 @@ func ExplainTransport(err error, address, host string) *connect.Error {
 	case errors.As(err, &lookup) && lookup.IsNotFound:
 		e.Msg, e.Hint = "unknown host "+lookup.Name, "check the URL and this machine's internet connection"
 	case isCertificateError(err):
-		e.Hint = "the connection is not secure; check the URL, or set SSL_CERT_FILE to trust additional certificate authorities"
+		e.Hint = "the connection is not secure; check the URL, or set SSL_CERT_FILE to trust additional " +
+			"certificate authorities"
 	case isResponseTimeout(err) && !errors.Is(err, ErrSilence):
 		e.Hint = timeoutHint
 	case ok && call.Op == "dial":
@@ -107,7 +109,8 @@ func ExplainTransport(err error, address, host string) *connect.Error {
 		if inner, ok := errors.AsType[*os.SyscallError](err); ok {
 			cause = inner.Err
 		}
-		e.Msg, e.Hint = fmt.Sprintf("cannot connect to %s: %s", host, cause), "check the URL and that the host is reachable from this machine"
+		e.Msg, e.Hint = fmt.Sprintf("cannot connect to %s: %s",
+			host, cause), "check the URL and that the host is reachable from this machine"
 	}
 	return e
 }

@@ -24,7 +24,9 @@ const (
 func NewInput(ctx context.Context, f *File, address string, cache *Cache, explain func(error) error) scan.Input {
 	ctx, cancel := context.WithCancel(ctx)
 	if f.Ranges && f.Size >= 0 {
-		in := &rangedInput{ctx: ctx, cancel: cancel, file: f, address: address, cache: cache, explain: explain, head: f.Head}
+		in := &rangedInput{
+			ctx: ctx, cancel: cancel, file: f, address: address, cache: cache, explain: explain, head: f.Head,
+		}
 		if len(f.Encodings) == 0 {
 			return in
 		}
@@ -47,7 +49,9 @@ func newStreamInput(body io.ReadCloser, f *File, cancel context.CancelFunc, expl
 	if len(f.Encodings) > 0 {
 		r = &decodingReader{r: body, encodings: f.Encodings}
 	}
-	return &streamInput{BufferedStream: scan.NewBufferedStream(explainingReader{r, explain}), body: body, cancel: cancel}
+	return &streamInput{
+		BufferedStream: scan.NewBufferedStream(explainingReader{r, explain}), body: body, cancel: cancel,
+	}
 }
 
 // Compression implements formats.compressionDetector.
@@ -240,7 +244,8 @@ func (in *rangedInput) dropOldest(size int64) bool {
 		var oldest **chunk
 		for _, p := range in.parts {
 			for i := range p.chunks {
-				if have := p.chunks[i]; have != nil && have.isDone() && have.used < in.clock-4*maxAhead && (oldest == nil || have.used < (*oldest).used) {
+				if have := p.chunks[i]; have != nil && have.isDone() && have.used < in.clock-4*maxAhead &&
+					(oldest == nil || have.used < (*oldest).used) {
 					oldest = &p.chunks[i]
 				}
 			}

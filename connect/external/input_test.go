@@ -103,7 +103,9 @@ func TestBrokenAnswers(t *testing.T) {
 				}
 				return io.NopCloser(&numberedBytes{off, end}), nil
 			}
-			in := NewInput(t.Context(), f, "a", NewCache(), func(err error) error { return fmt.Errorf("told: %w", err) })
+			in := NewInput(t.Context(), f, "a", NewCache(), func(err error) error {
+				return fmt.Errorf("told: %w", err)
+			})
 			if !ranges {
 				for off := int64(0); off < size; off += 5000 {
 					checkBytes(t, in, off, int(min(5000, size-off)))
@@ -134,7 +136,8 @@ func TestLastingFaults(t *testing.T) {
 		within bool // the response is truncated mid-file
 		calls  int
 	}{
-		"refused": {errLost, false, 1}, "busy for ever": {&TemporaryError{Err: errLost}, false, maxAttempts}, "no version": {errLost, true, 1},
+		"refused": {errLost, false, 1}, "busy for ever": {&TemporaryError{Err: errLost}, false, maxAttempts},
+		"no version": {errLost, true, 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			calls := 0
@@ -146,7 +149,8 @@ func TestLastingFaults(t *testing.T) {
 			}}
 			in := NewInput(t.Context(), f, "a", nil, func(err error) error { return fmt.Errorf("told: %w", err) })
 			n, err := in.ReadAt(make([]byte, 100), 0)
-			if err == nil || errors.Is(err, errLost) == c.within || err.Error()[:5] != "told:" || calls != c.calls || c.within && n != 50 {
+			if err == nil || errors.Is(err, errLost) == c.within || err.Error()[:5] != "told:" || calls != c.calls ||
+				c.within && n != 50 {
 				t.Errorf("%s: %d bytes, %v, after %d calls", name, n, err, calls)
 			}
 			_ = in.Close()
@@ -167,7 +171,8 @@ func TestSilentAnswers(t *testing.T) {
 				return io.NopCloser(&numberedBytes{off, min(end, off+1)}), nil
 			}}
 			in := NewInput(t.Context(), f, "a", nil, func(err error) error { return err })
-			if n, err := in.ReadAt(make([]byte, 100), 0); n != 0 || !errors.Is(err, io.ErrUnexpectedEOF) || calls != steps+maxAttempts {
+			if n, err := in.ReadAt(make([]byte, 100), 0); n != 0 || !errors.Is(err, io.ErrUnexpectedEOF) ||
+				calls != steps+maxAttempts {
 				t.Errorf("%d steps: %d bytes, %v, after %d calls", steps, n, err, calls)
 			}
 			if err := in.Close(); err != nil {
@@ -225,7 +230,9 @@ func TestResumedStream(t *testing.T) {
 			answers = answers[1:]
 			return next, nil
 		}}
-		got, err := io.ReadAll(iotest.OneByteReader(&bodyReader{ctx: t.Context(), file: f, head: head, body: broken(30, 50)}))
+		got, err := io.ReadAll(iotest.OneByteReader(&bodyReader{
+			ctx: t.Context(), file: f, head: head, body: broken(30, 50),
+		}))
 		if want, _ := io.ReadAll(&numberedBytes{0, size}); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%v, %v", got, err)
 		}
@@ -235,13 +242,16 @@ func TestResumedStream(t *testing.T) {
 // TestRangesWithoutSize checks that a file of unknown size is read sequentially even if the server
 // supports ranges.
 func TestRangesWithoutSize(t *testing.T) {
-	in := NewInput(t.Context(), &File{Size: -1, Ranges: true, Rest: io.NopCloser(&numberedBytes{0, 100})}, "a", nil, func(err error) error { return err })
+	in := NewInput(t.Context(), &File{
+		Size: -1, Ranges: true, Rest: io.NopCloser(&numberedBytes{0, 100}),
+	}, "a", nil, func(err error) error { return err })
 	defer in.Close()
 	checkBytes(t, in, 0, 100)
 }
 
 func TestDownloadWithoutFolder(t *testing.T) {
-	in := NewInput(t.Context(), &File{Size: -1, Rest: io.NopCloser(&numberedBytes{0, 100})}, "a", nil, func(err error) error { return err })
+	in := NewInput(t.Context(), &File{Size: -1, Rest: io.NopCloser(&numberedBytes{0, 100})}, "a", nil,
+		func(err error) error { return err })
 	defer in.Close()
 	missing := filepath.Join(t.TempDir(), "missing")
 	t.Setenv("TMPDIR", missing)

@@ -26,16 +26,19 @@ func AllowAllBut(own func() ([]netip.Addr, error)) func(netip.Addr) error {
 	return func(ip netip.Addr) error {
 		ip = ip.Unmap().WithZone("")
 		isThisNetwork := ip.Is4() && ip.As4()[0] == 0 // some systems route all of 0.0.0.0/8 to loopback
-		isLocal := ip.IsLoopback() || ip.IsUnspecified() || isThisNetwork || ip.IsLinkLocalUnicast() || ip.IsMulticast() || isMetadataService(ip)
+		isLocal := ip.IsLoopback() || ip.IsUnspecified() || isThisNetwork || ip.IsLinkLocalUnicast() ||
+			ip.IsMulticast() || isMetadataService(ip)
 		if !isLocal && own != nil {
 			list, err := own()
 			if err != nil {
-				return fmt.Errorf("%w: the server cannot list its own IP addresses (%v); ask the operator to list the allowed URLs with --allow-places", ErrNotAllowed, err)
+				return fmt.Errorf("%w: the server cannot list its own IP addresses (%v); "+
+					"ask the operator to list the allowed URLs with --allow-places", ErrNotAllowed, err)
 			}
 			isLocal = slices.Contains(list, ip)
 		}
 		if isLocal {
-			return fmt.Errorf("%w: %s is an address of the server's own machine; ask the operator to allow it with --allow-places", ErrNotAllowed, ip)
+			return fmt.Errorf("%w: %s is an address of the server's own machine; ask the operator to allow it with "+
+				"--allow-places", ErrNotAllowed, ip)
 		}
 		return nil
 	}
@@ -93,7 +96,10 @@ func AllowList(list []string) (func(address string) error, error) {
 				return nil
 			}
 		}
-		return &connect.Error{File: secrets.Mask(address), Msg: "queries on this cluster are not allowed to access this URL", Hint: "ask the operator to allow it with --allow-places", Err: ErrNotAllowed}
+		return &connect.Error{
+			File: secrets.Mask(address), Msg: "queries on this cluster are not allowed to access this URL",
+			Hint: "ask the operator to allow it with --allow-places", Err: ErrNotAllowed,
+		}
 	}, nil
 }
 

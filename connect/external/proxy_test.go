@@ -20,10 +20,13 @@ func TestProxy(t *testing.T) {
 		return
 	}
 	var asked []string
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { asked = append(asked, r.RequestURI) }))
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		asked = append(asked, r.RequestURI)
+	}))
 	defer proxy.Close()
 	again := exec.Command(os.Args[0], "-test.run=^TestProxy$", "-test.v")
-	again.Env = append(os.Environ(), "RAINSQL_TEST_PROXIED=1", "HTTP_PROXY="+proxy.URL, "http_proxy="+proxy.URL, "NO_PROXY=", "no_proxy=")
+	again.Env = append(os.Environ(), "RAINSQL_TEST_PROXIED=1", "HTTP_PROXY="+proxy.URL, "http_proxy="+proxy.URL,
+		"NO_PROXY=", "no_proxy=")
 	if out, err := again.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -43,7 +46,10 @@ func requestByProxy(t *testing.T) {
 	for _, request := range []struct {
 		url     string
 		refused bool
-	}{{"http://files.invalid/a", false}, {"http://192.0.2.7/b", false}, {"http://10.1.2.3/", true}, {"http://[::ffff:10.1.2.3]/", true}} {
+	}{
+		{"http://files.invalid/a", false}, {"http://192.0.2.7/b", false}, {"http://10.1.2.3/", true},
+		{"http://[::ffff:10.1.2.3]/", true},
+	} {
 		answer, err := client.Get(request.url)
 		if err == nil {
 			err = answer.Body.Close()

@@ -25,7 +25,8 @@ func ReadSecrets(file string) (getenv func(string) string, err error) {
 		}
 		name, value, ok := strings.Cut(line, "=")
 		if name = strings.TrimSpace(name); !ok || name == "" {
-			return nil, fmt.Errorf("%s:%d: expected NAME=VALUE", file, n) // don't quote the line, which may contain a secret
+			// don't quote the line, which may contain a secret
+			return nil, fmt.Errorf("%s:%d: expected NAME=VALUE", file, n)
 		}
 		value = strings.TrimSpace(value)
 		if len(value) >= 2 && (value[0] == '"' || value[0] == '\'') && value[len(value)-1] == value[0] {

@@ -18,7 +18,10 @@ func TestReadSecrets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, want := range map[string]string{"A": "one", "B": "two=2", "C": "three", "D": `"`, "E": "", "F": `'x"`, "G": "", "H": `a"b`, "HOME": "", "# A": ""} {
+	for name, want := range map[string]string{
+		"A": "one", "B": "two=2", "C": "three", "D": `"`, "E": "", "F": `'x"`, "G": "", "H": `a"b`,
+		"HOME": "", "# A": "",
+	} {
 		if got := getenv(name); got != want {
 			t.Errorf("%s is %q, not %q", name, got, want)
 		}

@@ -59,12 +59,14 @@ func (d *dialer) findProxy(r *http.Request) (*url.URL, error) {
 	if proxy == nil || err != nil || d.access.CheckIP == nil {
 		return proxy, err
 	}
-	if ip, err := netip.ParseAddr(r.URL.Hostname()); err == nil { // the proxy resolves host names, so it must filter those itself
+	// the proxy resolves host names, so it must filter those itself
+	if ip, err := netip.ParseAddr(r.URL.Hostname()); err == nil {
 		if err := d.access.CheckIP(ip.Unmap()); err != nil {
 			return nil, err
 		}
 	}
-	port := cmp.Or(proxy.Port(), map[string]string{"https": "443", "socks5": "1080", "socks5h": "1080"}[proxy.Scheme], "80")
+	port := cmp.Or(proxy.Port(),
+		map[string]string{"https": "443", "socks5": "1080", "socks5h": "1080"}[proxy.Scheme], "80")
 	d.proxies.Store(net.JoinHostPort(proxy.Hostname(), port), true)
 	return proxy, nil
 }
@@ -110,7 +112,9 @@ func (t *limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if response.StatusCode != http.StatusPartialContent || r.Header.Get("Range") == "" {
 		release() // a streamed file may stay open for the entire query
 	}
-	response.Body = &limitedBody{ReadCloser: response.Body, ctx: ctx, cancel: cancel, timeout: t.timeout, release: release}
+	response.Body = &limitedBody{
+		ReadCloser: response.Body, ctx: ctx, cancel: cancel, timeout: t.timeout, release: release,
+	}
 	return response, nil
 }
 

@@ -62,11 +62,13 @@ func TestRetry(t *testing.T) {
 		busy.After = 0
 		calls, began = 0, time.Now()
 		err = Retry(t.Context(), func() (bool, error) { calls++; return false, busy })
-		if !errors.Is(err, busy.Err) || calls != maxAttempts || time.Since(began) < 10*time.Second || time.Since(began) > 40*time.Second {
+		if !errors.Is(err, busy.Err) || calls != maxAttempts || time.Since(began) < 10*time.Second ||
+			time.Since(began) > 40*time.Second {
 			t.Errorf("%v after %d calls in %v", err, calls, time.Since(began))
 		}
 		calls = 0
-		err = Retry(t.Context(), func() (bool, error) { calls++; return calls < 100, busy }) // progress resets the attempt count
+		// progress resets the attempt count
+		err = Retry(t.Context(), func() (bool, error) { calls++; return calls < 100, busy })
 		if !errors.Is(err, busy.Err) || calls < 100 {
 			t.Errorf("%v after %d calls", err, calls)
 		}
@@ -83,9 +85,11 @@ func TestAllowedAddresses(t *testing.T) {
 		return []netip.Addr{netip.MustParseAddr("10.0.0.2"), netip.MustParseAddr("2001:db8::2")}, nil
 	}
 	for ip, allowed := range map[string]bool{
-		"127.0.0.1": false, "::1": false, "::ffff:127.0.0.2": false, "169.254.1.1": false, "fe80::1%eth0": false, "0.0.0.0": false, "0.1.2.3": false,
-		"10.0.0.2": false, "::ffff:10.0.0.2": false, "2001:db8::2": false, "2001:db8::2%eth0": false, "fd00:ec2::254": false,
-		"10.0.0.1": true, "192.0.2.1": true, "2001:db8::1": true,
+		"127.0.0.1": false, "::1": false, "::ffff:127.0.0.2": false, "169.254.1.1": false, "fe80::1%eth0": false,
+		"0.0.0.0": false, "0.1.2.3": false,
+		"10.0.0.2": false, "::ffff:10.0.0.2": false, "2001:db8::2": false, "2001:db8::2%eth0": false,
+		"fd00:ec2::254": false,
+		"10.0.0.1":      true, "192.0.2.1": true, "2001:db8::1": true,
 	} {
 		if err := AllowAllBut(own)(netip.MustParseAddr(ip)); (err == nil) != allowed {
 			t.Errorf("%s: %v", ip, err)
@@ -95,16 +99,24 @@ func TestAllowedAddresses(t *testing.T) {
 	if err := AllowAllBut(unknown)(netip.MustParseAddr("192.0.2.1")); !errors.Is(err, ErrNotAllowed) {
 		t.Errorf("without the machine's addresses: %v", err)
 	}
-	check, err := AllowList([]string{"https://*.example.org/public", "s3://logs", "s3://mixed/public", "http://10.0.0.1:8080/"})
+	check, err := AllowList([]string{
+		"https://*.example.org/public", "s3://logs", "s3://mixed/public", "http://10.0.0.1:8080/",
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for address, allowed := range map[string]bool{
-		"https://a.example.org/public/x.csv": true, "https://a.example.org/public": true, "https://a.example.org/publicity": false, "https://a.example.org/public/../x": false,
-		"https://example.org/public/x": false, "https://evil-example.org/public/x": false, "http://a.example.org/public/x": false, "https://a.example.org:8443/public/x": false,
-		"s3://logs/50%.csv": true, "s3://mixed/public/a?.csv": true, "s3://mixed/public?/x": false, "s3://mixed/publi%63/x": false,
-		"s3://mixed/private/{*,/../../public/x}": false, "s3://mixed/private/../public/x": false, "s3://mixed/public/a..b": true,
-		"s3://logs/a/b": true, "s3://logs2/a": false, "http://10.0.0.1:8080/x": true, "http://10.0.0.1/x": false, "https://a.example.org@evil.example/public/": false,
+		"https://a.example.org/public/x.csv": true, "https://a.example.org/public": true,
+		"https://a.example.org/publicity": false, "https://a.example.org/public/../x": false,
+		"https://example.org/public/x": false, "https://evil-example.org/public/x": false,
+		"http://a.example.org/public/x": false, "https://a.example.org:8443/public/x": false,
+		"s3://logs/50%.csv": true, "s3://mixed/public/a?.csv": true, "s3://mixed/public?/x": false,
+		"s3://mixed/publi%63/x":                  false,
+		"s3://mixed/private/{*,/../../public/x}": false, "s3://mixed/private/../public/x": false,
+		"s3://mixed/public/a..b": true,
+		"s3://logs/a/b":          true, "s3://logs2/a": false, "http://10.0.0.1:8080/x": true,
+		"http://10.0.0.1/x":                          false,
+		"https://a.example.org@evil.example/public/": false,
 	} {
 		if err := check(address); (err == nil) != allowed {
 			t.Errorf("%s: %v", address, err)

@@ -12,9 +12,11 @@ import (
 )
 
 const (
-	watchMask = unix.IN_MODIFY | unix.IN_ATTRIB | unix.IN_CREATE | unix.IN_DELETE | unix.IN_MOVED_FROM | unix.IN_MOVED_TO |
+	watchMask = unix.IN_MODIFY | unix.IN_ATTRIB | unix.IN_CREATE | unix.IN_DELETE | unix.IN_MOVED_FROM |
+		unix.IN_MOVED_TO |
 		unix.IN_DELETE_SELF | unix.IN_MOVE_SELF
-	watchLostMask = unix.IN_Q_OVERFLOW | unix.IN_IGNORED | unix.IN_MOVE_SELF | unix.IN_UNMOUNT // a watch was lost or its directory was renamed
+	// a watch was lost or its directory was renamed
+	watchLostMask = unix.IN_Q_OVERFLOW | unix.IN_IGNORED | unix.IN_MOVE_SELF | unix.IN_UNMOUNT
 )
 
 // A changeWatcher watches directories with inotify. It misses events if the queue overflows or the

@@ -69,7 +69,8 @@ func TestUnpackTo(t *testing.T) {
 			}
 			for piece := 0; piece < len(text); piece += step {
 				b, there := f.out[int64(piece)]
-				if want := piece == 0 || int64(min(len(text), piece+step)) > from; there != want || there && b != text[piece] {
+				if want := piece == 0 || int64(min(len(text), piece+step)) > from; there != want ||
+					there && b != text[piece] {
 					t.Errorf("from %d: the piece at %d is there: %t", from, piece, there)
 				}
 			}
@@ -142,7 +143,8 @@ func TestCompressedCopy(t *testing.T) {
 		}
 		if c.isCopy && err == nil {
 			b := make([]byte, 100)
-			if _, err := rest.ReadAt(b, c.known.read); err != nil || n < int64(len(own)) || string(b) != own[c.known.read:] {
+			if _, err := rest.ReadAt(b, c.known.read); err != nil || n < int64(len(own)) ||
+				string(b) != own[c.known.read:] {
 				t.Errorf("%d: %d bytes, which end in %q, %v", i, n, b, err)
 			}
 		}

@@ -89,7 +89,8 @@ func (c *content) hasUpdates() bool {
 	if c.whole && !c.ended {
 		return false
 	}
-	return c.size > max(c.listed, c.read) || c.retry && c.size > c.read || c.ended && !c.endReported && (c.isReported() || c.size > c.read)
+	return c.size > max(c.listed, c.read) || c.retry && c.size > c.read || c.ended &&
+		!c.endReported && (c.isReported() || c.size > c.read)
 }
 
 // endsAt returns the time at which c is considered ended unless it changes first. ok is false for a
@@ -115,5 +116,6 @@ func (c *content) isReported() bool { return c.listed > 0 || c.read > 0 }
 // retained for a while to recognize compressed copies, and because a poll can miss a file that is
 // being renamed.
 func (c *content) canBeForgotten(now time.Time) bool {
-	return c.ended && c.read >= c.size && now.Sub(c.changed) > endedFileTime && now.Sub(cmp.Or(c.missed, c.away)) > endedFileTime
+	return c.ended && c.read >= c.size && now.Sub(c.changed) > endedFileTime &&
+		now.Sub(cmp.Or(c.missed, c.away)) > endedFileTime
 }

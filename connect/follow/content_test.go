@@ -50,8 +50,11 @@ func TestEndsAt(t *testing.T) {
 		{content{changed: ago(time.Hour), away: ago(time.Minute)}, 50 * time.Second, true},
 		{content{changed: ago(time.Minute), away: ago(time.Hour)}, 50 * time.Second, true},
 		{content{changed: ago(time.Hour), away: ago(time.Hour), late: 1}, time.Hour - 80*time.Second, true},
-		{content{changed: ago(24 * time.Hour), away: ago(48 * time.Hour), late: 4}, 24*time.Hour - 40960*time.Second, true},
-		{content{changed: ago(24 * time.Hour), away: ago(48 * time.Hour), late: 9}, 24*time.Hour - 40960*time.Second, true}, // the timeout is capped
+		{content{changed: ago(24 * time.Hour), away: ago(48 * time.Hour), late: 4},
+			24*time.Hour - 40960*time.Second, true},
+		// the timeout is capped
+		{content{changed: ago(24 * time.Hour), away: ago(48 * time.Hour), late: 9},
+			24*time.Hour - 40960*time.Second, true},
 		{content{changed: ago(time.Hour), whole: true, late: 3}, time.Hour - Still, true},
 	} {
 		at, ok := tt.c.endsAt(10 * time.Second)
@@ -99,7 +102,8 @@ func TestUpdate(t *testing.T) {
 	} {
 		c := content{size: 5, mod: 7, ended: true, endReported: true, resumed: true, whole: tt.whole}
 		news := c.update(tt.stat, ago(0))
-		if news != tt.news || c.late != tt.late || c.ended == news || c.endReported == news || c.resumed || c.size != tt.stat.size || c.mod != tt.stat.mod || news != c.changed.Equal(ago(0)) {
+		if news != tt.news || c.late != tt.late || c.ended == news || c.endReported == news || c.resumed ||
+			c.size != tt.stat.size || c.mod != tt.stat.mod || news != c.changed.Equal(ago(0)) {
 			t.Errorf("%d: news: %t, %+v", i, news, c)
 		}
 	}
@@ -147,7 +151,10 @@ func TestContinuedIn(t *testing.T) {
 			t.Errorf("%s: %t", name, got)
 		}
 	}
-	for first, want := range map[string]bool{"": false, "x": true, text[:1024]: true, "x" + text[1:1024]: false, text[:1023]: true} { // a short file may still grow to match
+	// a short file may still grow to match
+	for first, want := range map[string]bool{
+		"": false, "x": true, text[:1024]: true, "x" + text[1:1024]: false, text[:1023]: true,
+	} {
 		if got := known.canBeginWith([]byte(first)); got != want {
 			t.Errorf("%.10q, %d bytes: %t", first, len(first), got)
 		}
@@ -182,10 +189,12 @@ func TestWhenToLook(t *testing.T) {
 			t.Errorf("%d, 3 ms later: %v, not %v", i, got, later)
 		}
 	}
-	if got, want := (waitWindow{40 * ms, 50 * ms, 30 * ms}).within(45*ms), (waitWindow{40 * ms, 45 * ms, 40 * ms}); got != want {
+	if got, want := (waitWindow{40 * ms, 50 * ms, 30 * ms}).within(45*ms),
+		(waitWindow{40 * ms, 45 * ms, 40 * ms}); got != want {
 		t.Errorf("%v, not %v", got, want)
 	}
-	if got, want := (waitWindow{40 * ms, 50 * ms, 90 * ms}).within(20*ms), (waitWindow{20 * ms, 20 * ms, 20 * ms}); got != want {
+	if got, want := (waitWindow{40 * ms, 50 * ms, 90 * ms}).within(20*ms),
+		(waitWindow{20 * ms, 20 * ms, 20 * ms}); got != want {
 		t.Errorf("%v, not %v", got, want)
 	}
 	var p lookSchedule

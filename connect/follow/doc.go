@@ -2,8 +2,8 @@
 // to them. It handles rotation by rename or by copy and truncate, removed files, retargeted
 // symlinks, and directories created later. It works with bytes and has no notion of rows.
 //
-// The caller runs a loop. FindChanges polls for files with new data, Read records how much of a file the
-// caller has consumed, and Wait blocks until it is worth polling again.
+// The caller runs a loop. FindChanges polls for files with new data, Read records how much of a
+// file the caller has consumed, and Wait blocks until it is worth polling again.
 //
 // Rotation by rename loses no data. Rotation by copy and truncate loses the rows written between
 // the two steps, which no reader can prevent. If a symlink is retargeted twice between polls, the

@@ -131,7 +131,8 @@ func TestFailedCalls(t *testing.T) {
 		}
 		for i := range number {
 			if line := fmt.Sprintf("line %d of a log that is followed\n", i+1); r.got[line] != 1 {
-				t.Errorf("call %d (%s) fails: line %d is read %d times, resumed: %v: %v", at, failed, i+1, r.got[line], resumed, err)
+				t.Errorf("call %d (%s) fails: line %d is read %d times, resumed: %v: %v",
+					at, failed, i+1, r.got[line], resumed, err)
 				break
 			}
 		}

@@ -30,7 +30,8 @@ func statx(dir int, path string, flags int) (fileStat, error) {
 		k.Born = s.Btime.Sec*1e9 + int64(s.Btime.Nsec)
 	}
 	return fileStat{
-		key: k, size: int64(s.Size), mod: s.Mtime.Sec*1e9 + int64(s.Mtime.Nsec), changed: s.Ctime.Sec*1e9 + int64(s.Ctime.Nsec),
+		key: k, size: int64(s.Size), mod: s.Mtime.Sec*1e9 + int64(s.Mtime.Nsec),
+		changed: s.Ctime.Sec*1e9 + int64(s.Ctime.Nsec),
 		regular: s.Mode&unix.S_IFMT == unix.S_IFREG, removed: s.Nlink == 0,
 	}, nil
 }

@@ -163,13 +163,16 @@ func (f *Follower) markEnded(c *content) {
 // changedFiles returns the files that have updates, and drops the files that are finished.
 func (f *Follower) changedFiles() []File {
 	var list []File
-	for _, id := range slices.Backward(slices.Sorted(maps.Keys(f.all))) { // visit a file before its copies, which have older names
+	// visit a file before its copies, which have older names
+	for _, id := range slices.Backward(slices.Sorted(maps.Keys(f.all))) {
 		c := f.all[id]
 		if !f.resolvePredecessor(c) || c.deferredAt == f.round {
 			continue
 		}
 		if c.hasUpdates() && (c.isReported() || !f.isHeldBack(c)) && f.takeFingerprints(c) {
-			list = append(list, File{ID: c.id, Name: c.name, From: c.read, Size: c.size, Ended: c.ended, Removed: c.removed, f: f, c: c})
+			list = append(list, File{
+				ID: c.id, Name: c.name, From: c.read, Size: c.size, Ended: c.ended, Removed: c.removed, f: f, c: c,
+			})
 			c.listed, c.endReported, c.retry = c.size, c.ended, false
 		}
 		if c.round != f.round && c.canBeForgotten(f.look.began) {

@@ -15,7 +15,8 @@ func (f *Follower) rotatedSiblings(path string) []*content {
 		for _, c := range f.all {
 			stem, _ := splitRotatedName(c.realHome)
 			f.look.siblings[stem] = append(f.look.siblings[stem], c)
-			if now, _ := splitRotatedName(c.path); now != stem { // app.log, once renamed to app.1.log, may become app.1.log.gz
+			// app.log, once renamed to app.1.log, may become app.1.log.gz
+			if now, _ := splitRotatedName(c.path); now != stem {
 				f.look.siblings[now] = append(f.look.siblings[now], c)
 			}
 		}
@@ -30,7 +31,8 @@ func (f *Follower) rotatedSiblings(path string) []*content {
 // isContinuedIn reports whether a file matches all fingerprints of c, and can therefore be assumed
 // to contain the rest of c.
 func (c *content) isContinuedIn(in io.ReaderAt, size int64) bool {
-	return c.head.Len+c.endFingerprint().Len > 0 && size >= c.read && c.isIntact(in) && (size < c.last.End || c.last.matches(in))
+	return c.head.Len+c.endFingerprint().Len > 0 && size >= c.read && c.isIntact(in) &&
+		(size < c.last.End || c.last.matches(in))
 }
 
 // isCopy reports whether p is a copy of a followed file.

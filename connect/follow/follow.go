@@ -66,12 +66,16 @@ type Follower struct {
 func New(pattern string, o Options) (*Follower, error) {
 	clean := filepath.Clean(pattern)
 	if pattern == "" || !doublestar.ValidatePathPattern(clean) {
-		return nil, &connect.Error{File: pattern, Msg: "is not a valid glob", Hint: "check for unclosed brackets; *, ?, [a-z], {a,b} and ** are special"}
+		return nil, &connect.Error{
+			File: pattern, Msg: "is not a valid glob",
+			Hint: "check for unclosed brackets; *, ?, [a-z], {a,b} and ** are special",
+		}
 	}
 	o.Quiet = cmp.Or(o.Quiet, time.Second)
 	f := &Follower{
 		pattern: clean, o: o, alerts: newChangeWatcher(),
-		all: map[uint64]*content{}, current: map[Key]*content{}, notified: map[string]string{}, dirs: map[string]*rotationDir{},
+		all: map[uint64]*content{}, current: map[Key]*content{}, notified: map[string]string{},
+		dirs: map[string]*rotationDir{},
 	}
 	f.base, _ = doublestar.SplitPattern(filepath.ToSlash(clean))
 	f.written, _ = doublestar.SplitPattern(filepath.ToSlash(pattern))

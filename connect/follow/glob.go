@@ -24,12 +24,18 @@ type matchedFile struct {
 
 // matchingFiles returns the regular files that currently match the glob, sorted by name.
 func (f *Follower) matchingFiles() ([]matchedFile, error) {
-	paths, err := doublestar.FilepathGlob(f.pattern, doublestar.WithFilesOnly(), doublestar.WithNoHidden(), doublestar.WithFailOnIOErrors())
+	paths, err := doublestar.FilepathGlob(f.pattern, doublestar.WithFilesOnly(), doublestar.WithNoHidden(),
+		doublestar.WithFailOnIOErrors())
 	if err != nil { // one unreadable directory must not hide the others
-		f.notice(f.base, &connect.Error{File: f.written, Msg: "cannot read some directories: " + err.Error(), Hint: "check the directory permissions", Err: err})
+		f.notice(f.base, &connect.Error{
+			File: f.written, Msg: "cannot read some directories: " + err.Error(),
+			Hint: "check the directory permissions", Err: err,
+		})
 		paths, err = doublestar.FilepathGlob(f.pattern, doublestar.WithFilesOnly(), doublestar.WithNoHidden())
 	} else if _, gone := os.Stat(f.base); errors.Is(gone, fs.ErrNotExist) {
-		f.notice(f.base, &connect.Error{File: f.written, Msg: "does not exist", Hint: "its files will be read once it is created", Err: gone})
+		f.notice(f.base, &connect.Error{
+			File: f.written, Msg: "does not exist", Hint: "its files will be read once it is created", Err: gone,
+		})
 	} else {
 		delete(f.notified, f.base)
 	}

@@ -66,7 +66,8 @@ func (in *input) ReadAt(p []byte, off int64) (int, error) {
 	defer in.f.release(h)
 	want := p[:min(int64(len(p)), in.File.Size-off)]
 	n, err := scan.ReadAt(h.f, want, off)
-	whole := n == len(want) && known[0].matches(h.f) && known[1].matches(h.f) // checked after the read to detect a concurrent truncation
+	// checked after the read to detect a concurrent truncation
+	whole := n == len(want) && known[0].matches(h.f) && known[1].matches(h.f)
 	if (err == nil || errors.Is(err, io.EOF)) && !whole {
 		in.f.listAgain(in.c)
 		return 0, in.f.readFailure(in.c, ErrTruncated)
@@ -174,7 +175,8 @@ func (f *Follower) openMoved(path string, k Key) (*os.File, string, error) {
 		return file, path, err
 	}
 	dir := filepath.Dir(path)
-	for moved := f.look.findRenamed(dir, k); moved != ""; moved = findByKey(dir, k) { // the file may be renamed again concurrently
+	// the file may be renamed again concurrently
+	for moved := f.look.findRenamed(dir, k); moved != ""; moved = findByKey(dir, k) {
 		if file, err = openAs(moved, k); !errors.Is(err, fs.ErrNotExist) {
 			return file, moved, err
 		}

@@ -92,7 +92,8 @@ func (l *logger) truncate(name string, size int64) {
 	l.check(os.Truncate(l.path(name), size))
 }
 
-// shift rotates like logrotate: app.log.1 becomes app.log.2, and so on; then app.log becomes app.log.1.
+// shift rotates like logrotate: app.log.1 becomes app.log.2, and so on; then app.log becomes
+// app.log.1.
 func (l *logger) shift() {
 	l.t.Helper()
 	l.makeRoom()

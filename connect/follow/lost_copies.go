@@ -25,7 +25,8 @@ func (f *Follower) findCopiesOfLost() {
 
 func (f *Follower) findCopyOf(c *content) bool {
 	for _, other := range f.rotatedSiblings(c.realHome) { // first try the files that match the glob
-		if other == c || other.isReported() || other.gone || f.all[other.id] == nil || other.path == c.home && !c.resumed {
+		if other == c || other.isReported() || other.gone || f.all[other.id] == nil ||
+			other.path == c.home && !c.resumed {
 			continue
 		}
 		h, err := f.reopen(other)
@@ -40,7 +41,9 @@ func (f *Follower) findCopyOf(c *content) bool {
 			f.open.drop(other)
 			delete(f.all, other.id)
 			c.round = other.round
-			f.switchToFile(c, matchedFile{path: other.path, fileStat: fileStat{key: other.key, size: other.size, mod: other.mod}})
+			f.switchToFile(c, matchedFile{
+				path: other.path, fileStat: fileStat{key: other.key, size: other.size, mod: other.mod},
+			})
 			return true
 		}
 	}

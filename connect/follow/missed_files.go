@@ -68,7 +68,8 @@ const (
 // classifyRotated classifies a rotated file, given the current and previous contents of its
 // unrotated name. Either may be nil.
 func (f *Follower) classifyRotated(p matchedFile, current, previous *content) rotatedFileKind {
-	if current != nil && (previous == nil || f.look.before.Sub(previous.away) > f.o.Quiet) { // use the previous poll's time, since this poll may have been delayed
+	// use the previous poll's time, since this poll may have been delayed
+	if current != nil && (previous == nil || f.look.before.Sub(previous.away) > f.o.Quiet) {
 		return f.needlessUnlessRotated(current)
 	}
 	switch {

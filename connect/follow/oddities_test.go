@@ -344,7 +344,8 @@ func TestSameBeginning(t *testing.T) {
 			if len(again) == 0 {
 				t.Fatal("nothing new")
 			}
-			if last := again[len(again)-1]; last.ID == list[0].ID || last.From != 0 || last.Size != int64(len(header)+14) {
+			if last := again[len(again)-1]; last.ID == list[0].ID || last.From != 0 ||
+				last.Size != int64(len(header)+14) {
 				t.Errorf("the next look: %+v", last)
 			}
 		})
@@ -516,7 +517,8 @@ func TestRotatedSinceTheLookBegan(t *testing.T) {
 			f.Read(list[0].ID, list[0].Size)
 			tt.change(l)
 			l.burst("app.log.1", 5)
-			if got := f.classifyRotated(matchedFile{path: l.path("app.log.1")}, f.all[list[0].ID], nil); got != tt.want {
+			if got := f.classifyRotated(matchedFile{path: l.path("app.log.1")}, f.all[list[0].ID],
+				nil); got != tt.want {
 				t.Errorf("%d, not %d", got, tt.want)
 			}
 		})

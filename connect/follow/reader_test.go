@@ -259,7 +259,9 @@ func (r *reader) inOrder() {
 	r.t.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	numbered := slices.DeleteFunc(slices.Clone(r.order), func(line string) bool { return !strings.HasPrefix(line, "0") })
+	numbered := slices.DeleteFunc(slices.Clone(r.order), func(line string) bool {
+		return !strings.HasPrefix(line, "0")
+	})
 	if !slices.IsSorted(numbered) {
 		r.t.Errorf("not in order: %q", numbered)
 	}

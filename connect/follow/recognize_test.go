@@ -54,7 +54,8 @@ func TestRecognize(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i, text := range texts {
-			if err := os.WriteFile(filepath.Join(dir, folder, string(rune('a'+i))+".log"), []byte(text), 0o600); err != nil {
+			if err := os.WriteFile(filepath.Join(dir, folder, string(rune('a'+i))+".log"), []byte(text),
+				0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -80,7 +81,10 @@ func TestRecognize(t *testing.T) {
 	if err := os.Rename(filepath.Join(dir, "logs"), filepath.Join(dir, "moved")); err != nil {
 		t.Fatal(err)
 	}
-	for folder, want := range map[string][2]bool{"moved": {true, true}, "copy": {true, false}, "more": {true, false}, "other": {false, false}, "empty": {false, false}} {
+	for folder, want := range map[string][2]bool{
+		"moved": {true, true}, "copy": {true, false}, "more": {true, false}, "other": {false, false},
+		"empty": {false, false},
+	} {
 		t.Chdir(filepath.Join(dir, folder))
 		same, certain, err := Recognize(t.Context(), "./*.log", state)
 		if err != nil || same != want[0] || certain != want[1] {

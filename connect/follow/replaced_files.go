@@ -74,7 +74,9 @@ func (f *Follower) resolvePredecessor(c *content) (isSeparate bool) {
 		f.open.drop(c)
 		delete(f.all, c.id)
 		old.round, old.missed = f.round, c.missed
-		f.replaceFile(old, matchedFile{path: c.path, fileStat: fileStat{key: c.key, size: c.size, mod: c.mod, removed: c.removed}})
+		f.replaceFile(old, matchedFile{
+			path: c.path, fileStat: fileStat{key: c.key, size: c.size, mod: c.mod, removed: c.removed},
+		})
 		return false
 	case c.size < old.read && old.beginsLike(h, c.size):
 		until := c.since.Add(f.o.Quiet)

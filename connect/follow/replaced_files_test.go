@@ -137,7 +137,10 @@ func TestBeginsLike(t *testing.T) {
 	for i, tt := range []struct {
 		text string
 		want bool
-	}{{old[:3], true}, {"other", false}, {old, true}, {old + "more\n", true}, {strings.Replace(old, "second", "latest", 1), false}} {
+	}{
+		{old[:3], true}, {"other", false}, {old, true}, {old + "more\n", true},
+		{strings.Replace(old, "second", "latest", 1), false},
+	} {
 		name := strconv.Itoa(i)
 		l.write(name, tt.text)
 		file, err := os.Open(l.path(name))
@@ -173,7 +176,9 @@ func TestCopyOfRemoved(t *testing.T) {
 		*c = known
 		c.removed = true
 		change()
-		if found := f.copyOfRemoved(matchedFile{path: l.path("app.log.1"), fileStat: stat}) == c; found != (name == "") {
+		if found := f.copyOfRemoved(matchedFile{
+			path: l.path("app.log.1"), fileStat: stat,
+		}) == c; found != (name == "") {
 			t.Errorf("%q: it goes on in the copy: %t", name, found)
 		}
 	}

@@ -31,7 +31,9 @@ func TestRotatedNames(t *testing.T) {
 }
 
 func TestOlderNamesComeFirst(t *testing.T) {
-	want := []string{"a.log.10", "a.log.9", "a.log.1", "a.log", "b.log-20261230", "b.log-20261231", "b.log.2", "b.log", "c"}
+	want := []string{
+		"a.log.10", "a.log.9", "a.log.1", "a.log", "b.log-20261230", "b.log-20261231", "b.log.2", "b.log", "c",
+	}
 	got := slices.Clone(want)
 	slices.Sort(got)
 	slices.SortFunc(got, ByAge)

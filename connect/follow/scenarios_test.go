@@ -11,7 +11,8 @@ import (
 var header = func() []string {
 	lines := make([]string, 20)
 	for i := range lines {
-		lines[i] = fmt.Sprintf("# part %d of the licence that every file begins with%s", i, strings.Repeat(", and so on", 20))
+		lines[i] = fmt.Sprintf("# part %d of the licence that every file begins with%s",
+			i, strings.Repeat(", and so on", 20))
 	}
 	return lines
 }()

@@ -48,8 +48,14 @@ func TestNextLook(t *testing.T) {
 	}{
 		"replaced by an equal file":             {func(l *logger) { replace(l, old) }, ""},
 		"replaced by one with another last row": {func(l *logger) { replace(l, otherEnd) }, otherEnd},
-		"truncated":                             {func(l *logger) { l.truncate("app.log", 0); l.write("app.log", "new\n") }, "new\n"},
-		"copied and truncated":                  {func(l *logger) { l.copyTruncate(); l.write("app.log", "new\n") }, "new\n"},
+		"truncated": {func(l *logger) {
+			l.truncate("app.log", 0)
+			l.write("app.log", "new\n")
+		}, "new\n"},
+		"copied and truncated": {func(l *logger) {
+			l.copyTruncate()
+			l.write("app.log", "new\n")
+		}, "new\n"},
 		"grown, copied and truncated": {func(l *logger) {
 			l.write("app.log", "last\n")
 			l.copyTruncate()

@@ -57,7 +57,8 @@ func (f *Follower) State() State {
 		gone := c.gone || c.removed && c.read >= c.size
 		switch {
 		case gone && last[c.realHome] != c && !f.mayBeCompressedCopy(c):
-		case !gone && !c.away.IsZero() && f.round-c.round > missedLooks && c.endReported && c.read >= c.size && last[c.realHome] != c:
+		case !gone && !c.away.IsZero() && f.round-c.round > missedLooks && c.endReported && c.read >= c.size &&
+			last[c.realHome] != c:
 			old[c.key.local()] = true
 		default:
 			s.Files = append(s.Files, Position{
@@ -84,8 +85,9 @@ func Resume(pattern string, s State, o Options) (*Follower, error) {
 	for _, p := range s.Files {
 		c := &content{
 			id: p.ID, name: p.Name, home: p.Home, realHome: p.Spot, path: p.Home, file: p.Path, key: p.Key,
-			whole: o.Whole != nil && o.Whole(p.Name), read: max(p.Read, 0), size: p.Size, mod: p.Mod, listed: max(p.Read, 0),
-			head: p.Head, tail: p.Tail, resumed: true, changed: time.Now(),
+			whole: o.Whole != nil && o.Whole(p.Name), read: max(p.Read, 0), size: p.Size, mod: p.Mod,
+			listed: max(p.Read, 0),
+			head:   p.Head, tail: p.Tail, resumed: true, changed: time.Now(),
 		}
 		c.ended = p.Ended && c.read >= c.size
 		c.endReported = c.ended

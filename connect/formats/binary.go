@@ -14,7 +14,9 @@ import (
 
 // openBinary opens a file in a format that needs random access. An archive member is extracted
 // first.
-func openBinary(ctx context.Context, in scan.Input, k fileKind, display string, o connect.Options) (_ connect.Source, err error) {
+func openBinary(
+	ctx context.Context, in scan.Input, k fileKind, display string, o connect.Options,
+) (_ connect.Source, err error) {
 	if k.compression == zipped {
 		if in, err = decompress(in, k, display, o); err != nil {
 			return nil, err
@@ -22,7 +24,10 @@ func openBinary(ctx context.Context, in scan.Input, k fileKind, display string, 
 	}
 	member, inArchive := in.(*archive.Member)
 	if inArchive && member.Notice != "" && k.format != "xlsx" { // these sources cannot report which member was chosen
-		return nil, &connect.Error{File: display, Msg: "the archive contains multiple files", Hint: "select the " + k.format + " file with (member = '…')"}
+		return nil, &connect.Error{
+			File: display, Msg: "the archive contains multiple files",
+			Hint: "select the " + k.format + " file with (member = '…')",
+		}
 	}
 	if inArchive {
 		var discard func() error

@@ -27,7 +27,9 @@ func (pipe) Close() error { return nil }
 // error unless it ends at a batch boundary.
 func TestColumnsCutAnywhere(t *testing.T) {
 	var cols []arrow.Array
-	for i, values := range []string{`[1, 2, 3, 4, 5, 6]`, `["x", null, "a text of more than twelve bytes", "", "y", "z"]`} {
+	for i, values := range []string{
+		`[1, 2, 3, 4, 5, 6]`, `["x", null, "a text of more than twelve bytes", "", "y", "z"]`,
+	} {
 		col, _, err := array.FromJSON(memory.DefaultAllocator, smallSchema[i].Type.Arrow(), strings.NewReader(values))
 		if err != nil {
 			t.Fatal(err)
@@ -74,7 +76,8 @@ func TestColumnsCutAnywhere(t *testing.T) {
 				if err == nil {
 					ends++
 				}
-				if err == nil && (format == "parquet" || format == "arrow" && !once) || len(got)%2 > 0 || !slices.EqualFunc(got, whole[:min(len(got), 6)], slices.Equal) {
+				if err == nil && (format == "parquet" || format == "arrow" && !once) || len(got)%2 > 0 ||
+					!slices.EqualFunc(got, whole[:min(len(got), 6)], slices.Equal) {
 					t.Errorf("%s, %d of %d bytes, a pipe: %t: %q, %v", format, n, out.Len(), once, got, err)
 				}
 			}

@@ -19,7 +19,8 @@ import (
 func TestFilesCutAnywhere(t *testing.T) {
 	schema := types.Schema{
 		{Name: "n", Type: types.INT}, {Name: "s", Type: types.STRING}, {Name: "l", Type: types.ListOf(types.INT)},
-		{Name: "o", Type: types.StructOf(types.Field{Name: "x", Type: types.FLOAT}, types.Field{Name: "y", Type: types.STRING})}, {Name: "b", Type: types.BOOL}, {Name: "j", Type: types.JSON},
+		{Name: "o", Type: types.StructOf(types.Field{Name: "x", Type: types.FLOAT},
+			types.Field{Name: "y", Type: types.STRING})}, {Name: "b", Type: types.BOOL}, {Name: "j", Type: types.JSON},
 	}
 	objects := []string{
 		`{"n": 1, "s": "a \"b\" \\", "l": [1, 2], "o": {"x": 1.5, "y": "}"}, "b": true, "j": {"k": [null, false]}}`,
@@ -28,7 +29,9 @@ func TestFilesCutAnywhere(t *testing.T) {
 		`{"n":4}`,
 	}
 	lines := []string{"1,\"a,\"\"b\"\"\",x", "22,,\"line\nbreak\"", "-333,plain,é", "4,\"\",last"}
-	three := types.Schema{{Name: "n", Type: types.INT}, {Name: "s", Type: types.STRING}, {Name: "u", Type: types.STRING}}
+	three := types.Schema{
+		{Name: "n", Type: types.INT}, {Name: "s", Type: types.STRING}, {Name: "u", Type: types.STRING},
+	}
 	for _, tt := range []struct {
 		format, text string
 		columns      types.Schema
@@ -47,9 +50,12 @@ func TestFilesCutAnywhere(t *testing.T) {
 				defer alloc.AssertSize(t, 0)
 				o := connect.Options{Columns: tt.columns, OnError: onError}
 				if tt.half == 0 { // so that the file has no additional columns
-					o = connect.Options{OnError: onError, PlanningNotes: connect.PlanningNotes{KnownColumns: tt.columns}}
+					o = connect.Options{
+						OnError: onError, PlanningNotes: connect.PlanningNotes{KnownColumns: tt.columns},
+					}
 				}
-				src, err := formats.Open(t.Context(), conntest.File{Data: []byte(text)}, "t."+tt.format, "t."+tt.format, o)
+				src, err := formats.Open(t.Context(), conntest.File{Data: []byte(text)}, "t."+tt.format,
+					"t."+tt.format, o)
 				if err != nil {
 					return nil, err
 				}
@@ -68,7 +74,8 @@ func TestFilesCutAnywhere(t *testing.T) {
 					for same < min(len(got), len(whole)) && slices.Equal(got[same], whole[same]) {
 						same++
 					}
-					if onError == "null" && len(got) > same && !slices.ContainsFunc(got[same], func(cell string) bool { return cell != conntest.Null }) {
+					if onError == "null" && len(got) > same &&
+						!slices.ContainsFunc(got[same], func(cell string) bool { return cell != conntest.Null }) {
 						same++ // an unreadable row becomes all NULLs
 					}
 					if half := len(got) - same; half > tt.half || half > 0 && err != nil {

@@ -49,7 +49,8 @@ func TestWholeOnly(t *testing.T) {
 	for _, format := range []string{"parquet", "arrow", "arrows", "csv.gz", "jsonl.zst"} {
 		in := slice{File: conntest.File{Data: []byte("[{}]")}, from: 1}
 		want := "t: format " + format + " cannot be read incrementally as the file grows; use an uncompressed text format"
-		if _, err := formats.Open(t.Context(), in, "", "t", connect.Options{Format: format}); err == nil || err.Error() != want {
+		if _, err := formats.Open(t.Context(), in, "", "t", connect.Options{Format: format}); err == nil ||
+			err.Error() != want {
 			t.Errorf("%s: %v", format, err)
 		}
 	}
@@ -64,7 +65,8 @@ func BenchmarkCut(b *testing.B) {
 				in := conntest.File{Data: bytes.Repeat([]byte(row), 1_000_000)}
 				b.SetBytes(int64(added * len(row)))
 				for b.Loop() {
-					to, err := formats.WholeRowsEnd(b.Context(), in, in.Size()-int64(added*len(row)), 0, "t", connect.Options{Format: format})
+					to, err := formats.WholeRowsEnd(b.Context(), in, in.Size()-int64(added*len(row)), 0, "t",
+						connect.Options{Format: format})
 					if err != nil || to != in.Size() {
 						b.Fatal(to, err)
 					}

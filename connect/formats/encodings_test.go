@@ -35,7 +35,9 @@ func TestEncodingBehindHead(t *testing.T) {
 			alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
 			defer alloc.AssertSize(t, 0)
 			in := &failing{File: conntest.File{Data: []byte(tt.text)}, at: at}
-			src, err := formats.Open(t.Context(), in, "t.csv", "t.csv", connect.Options{PlanningNotes: connect.PlanningNotes{Reading: &connect.Reading{Careful: true}}})
+			src, err := formats.Open(t.Context(), in, "t.csv", "t.csv", connect.Options{
+				PlanningNotes: connect.PlanningNotes{Reading: &connect.Reading{Careful: true}},
+			})
 			if err != nil {
 				return in.calls, "", err
 			}
@@ -62,7 +64,8 @@ func TestMarkedUTF16(t *testing.T) {
 	for _, written := range []string{"utf-16le", "utf-16be"} {
 		for _, said := range []string{"", "utf-16", written} {
 			data := encoded("a,b\n1,é\n", written)
-			src, err := formats.Open(t.Context(), conntest.File{Data: data}, "t.csv", "t.csv", connect.Options{Encoding: said})
+			src, err := formats.Open(t.Context(), conntest.File{Data: data}, "t.csv", "t.csv",
+				connect.Options{Encoding: said})
 			if err != nil {
 				t.Errorf("%s, said to be %q: %v", written, said, err)
 				continue

@@ -156,9 +156,12 @@ func writeAlone(p *memoryPlace, cols []arrow.Array, format string) error {
 	return s.Commit()
 }
 
-func writeTogether(sharing connect.Sharing, order ...int) func(p *memoryPlace, cols []arrow.Array, format string) error {
+func writeTogether(
+	sharing connect.Sharing, order ...int,
+) func(p *memoryPlace, cols []arrow.Array, format string) error {
 	return func(p *memoryPlace, cols []arrow.Array, format string) error {
-		all, err := formats.NewJoint(p, "dir/t", "shown", smallSchema, connect.Options{Format: format, Mode: "append"}, sharing, []int{0, 1})
+		all, err := formats.NewJoint(p, "dir/t", "shown", smallSchema, connect.Options{Format: format, Mode: "append"},
+			sharing, []int{0, 1})
 		if err != nil {
 			return err
 		}
@@ -212,8 +215,10 @@ func TestFailedTargets(t *testing.T) {
 		{"one whose last line has no end", "csv", "a,b\n5,z", "\n" + rows, writeAlone},
 		{"packed", "csv.gz", packed(t, compress.Gzip, "a,b\n5,z\n"), rows, writeAlone},
 		{"packed, without the last end", "csv.gz", packed(t, compress.Gzip, "a,b\n5,z"), "\n" + rows, writeAlone},
-		{"packed and long", "csv.gz", packed(t, compress.Gzip, "a,b\n"+strings.Repeat("5,z\n", 1<<15-1)), rows, writeAlone},
-		{"packed and long, without the last end", "csv.gz", packed(t, compress.Gzip, "a,b\n"+strings.Repeat("5,z\n", 50_000)+"5,z"), "\n" + rows, writeAlone},
+		{"packed and long", "csv.gz", packed(t, compress.Gzip, "a,b\n"+strings.Repeat("5,z\n", 1<<15-1)),
+			rows, writeAlone},
+		{"packed and long, without the last end", "csv.gz",
+			packed(t, compress.Gzip, "a,b\n"+strings.Repeat("5,z\n", 50_000)+"5,z"), "\n" + rows, writeAlone},
 		{"packed objects", "jsonl.zst", packed(t, compress.Zstd, "{}\n", "{}"), "\n" + objects, writeAlone},
 		{"in order", "csv", "", "a,b\n" + rows + rows, writeTogether(connect.BySplit, 0, 1)},
 		{"the second part first", "csv", "", "a,b\n" + rows + rows, writeTogether(connect.BySplit, 1, 0)},
@@ -259,9 +264,12 @@ func TestFailedTargets(t *testing.T) {
 func TestFolderWithoutRows(t *testing.T) {
 	cols := smallColumns(t)
 	defer release(cols)
-	for withRows, want := range map[int]string{-1: "0: spare a,b\n", 0: "0: a,b\n1,x\n2,y\n", 1: "0: spare a,b\n1: a,b\n1,x\n2,y\n"} {
+	for withRows, want := range map[int]string{
+		-1: "0: spare a,b\n", 0: "0: a,b\n1,x\n2,y\n", 1: "0: spare a,b\n1: a,b\n1,x\n2,y\n",
+	} {
 		p := &memoryPlace{files: map[int64]*memoryTarget{}}
-		all, err := formats.NewJoint(p, "dir/t", "shown", smallSchema, connect.Options{Format: "csv"}, connect.InFolder, []int{0, 1})
+		all, err := formats.NewJoint(p, "dir/t", "shown", smallSchema, connect.Options{Format: "csv"},
+			connect.InFolder, []int{0, 1})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -93,7 +93,9 @@ func TestFailedCalls(t *testing.T) {
 	}
 	col := b.NewArray()
 	defer col.Release()
-	for _, format := range []string{"csv", "csv.gz", "tsv.zst", "jsonl", "json", "json.gz", "text", "parquet", "arrow", "arrows"} {
+	for _, format := range []string{
+		"csv", "csv.gz", "tsv.zst", "jsonl", "json", "json.gz", "text", "parquet", "arrow", "arrows",
+	} {
 		t.Run(format, func(t *testing.T) {
 			write := func(at int) (*failing, error) {
 				out := &failing{at: at}
@@ -132,14 +134,17 @@ func TestFailedCalls(t *testing.T) {
 				lines, err := linesOf(t.Context(), src, alloc)
 				return in.calls, lines, errors.Join(err, src.Close())
 			}
-			for _, o.SampleAllRows = range []bool{false, !strings.Contains(format, ".")} { // a compressed file would have to be reopened for this
+			// a compressed file would have to be reopened for this
+			for _, o.SampleAllRows = range []bool{false, !strings.Contains(format, ".")} {
 				calls, want, err := read(0)
 				if err != nil || len(want) != col.Len() || !strings.HasPrefix(want[1], "1 ") {
 					t.Fatalf("%d rows, %v", len(want), err)
 				}
 				for at := 1; at <= calls; at += 1 + calls/maxTried {
-					if _, got, err := read(at); !errors.Is(err, syscall.EIO) && (err != nil || !slices.Equal(got, want)) {
-						t.Errorf("types of all rows: %t, read %d of %d fails: %d rows, %v", o.SampleAllRows, at, calls, len(got), err)
+					if _, got, err := read(at); !errors.Is(err, syscall.EIO) &&
+						(err != nil || !slices.Equal(got, want)) {
+						t.Errorf("types of all rows: %t, read %d of %d fails: %d rows, %v",
+							o.SampleAllRows, at, calls, len(got), err)
 					}
 				}
 			}
@@ -149,11 +154,13 @@ func TestFailedCalls(t *testing.T) {
 			lines := 2
 			end := func(at int) (int, int64, error) {
 				in := &failing{File: conntest.File{Data: whole.Bytes()}, at: at}
-				end, err := formats.WholeRowsEnd(t.Context(), in, 0, 0, "t."+format, connect.Options{Format: format, Skip: &lines})
+				end, err := formats.WholeRowsEnd(t.Context(), in, 0, 0, "t."+format,
+					connect.Options{Format: format, Skip: &lines})
 				return in.calls, end, err
 			}
 			calls, want, err := end(0)
-			if behind := int64(whole.Len()) - want; err != nil || behind != 0 && (format != "json" || behind != int64(len("\n]\n"))) {
+			if behind := int64(whole.Len()) - want; err != nil ||
+				behind != 0 && (format != "json" || behind != int64(len("\n]\n"))) {
 				t.Fatalf("whole rows end at %d of %d: %v", want, whole.Len(), err)
 			}
 			for at := 1; at <= calls; at += 1 + calls/maxTried {
@@ -167,7 +174,9 @@ func TestFailedCalls(t *testing.T) {
 
 // readWithFailures reads columns of a file while making each disk read fail in turn, or a sample of
 // them if there are many. Each attempt must return either an error or all rows.
-func readWithFailures(t *testing.T, path string, o connect.Options, columns []connect.Column, want [][]string, alloc memory.Allocator) {
+func readWithFailures(
+	t *testing.T, path string, o connect.Options, columns []connect.Column, want [][]string, alloc memory.Allocator,
+) {
 	t.Helper()
 	const maxTried = 8
 	data, err := os.ReadFile(path)
@@ -185,7 +194,8 @@ func readWithFailures(t *testing.T, path string, o connect.Options, columns []co
 	}
 	calls, rows, err := read(0)
 	for at := 1; err == nil && at <= calls; at += 1 + calls/maxTried {
-		if _, got, failed := read(at); !errors.Is(failed, syscall.EIO) && (failed != nil || !slices.EqualFunc(got, want, slices.Equal)) {
+		if _, got, failed := read(at); !errors.Is(failed, syscall.EIO) &&
+			(failed != nil || !slices.EqualFunc(got, want, slices.Equal)) {
 			t.Errorf("%s: read %d of %d fails: %d rows, %v", path, at, calls, len(got), failed)
 		}
 	}

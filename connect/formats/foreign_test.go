@@ -30,7 +30,8 @@ func TestForeign(t *testing.T) {
 		}
 	}
 	// A text file may happen to start with the same magic bytes.
-	if src, err := formats.Open(t.Context(), conntest.File{Data: []byte("ORC,BZh\n1,2\n")}, "a.csv", "a.csv", connect.Options{}); err != nil {
+	if src, err := formats.Open(t.Context(), conntest.File{Data: []byte("ORC,BZh\n1,2\n")}, "a.csv", "a.csv",
+		connect.Options{}); err != nil {
 		t.Error(err)
 	} else if err := src.Close(); err != nil {
 		t.Error(err)

@@ -23,14 +23,17 @@ import (
 // Names returns the names of the formats. Text formats can also be read and written with
 // compression, for example as csv.gz or csv.zst.
 func Names() []string {
-	return []string{"csv", "tsv", "json", "jsonl", "parquet", "arrow", "arrows", "text", "combined", "logfmt", "syslog", "xlsx"}
+	return []string{
+		"csv", "tsv", "json", "jsonl", "parquet", "arrow", "arrows", "text", "combined", "logfmt", "syslog", "xlsx",
+	}
 }
 
 // byExtension maps file extensions to formats. Arrow files and streams are distinguished
 // automatically when reading, but are separate formats when writing.
 var byExtension = map[string]string{
 	".csv": "csv", ".tsv": "tsv", ".tab": "tsv",
-	".json": "json", ".geojson": "json", ".topojson": "json", ".jsonld": "json", ".har": "json", ".ipynb": "json", ".sarif": "json",
+	".json": "json", ".geojson": "json", ".topojson": "json", ".jsonld": "json", ".har": "json", ".ipynb": "json",
+	".sarif": "json",
 	".jsonl": "jsonl", ".ndjson": "jsonl", ".jsonlines": "jsonl", ".ldjson": "jsonl", ".geojsonl": "jsonl",
 	".txt": "text", ".text": "text", ".log": "text",
 	".parquet": "parquet", ".pq": "parquet",
@@ -115,13 +118,21 @@ func chooseKind(path, display string, o connect.Options) (fileKind, error) {
 		if err := scan.CheckName(path, display); err != nil {
 			return k, err
 		}
-		return k, &connect.Error{File: display, Msg: "cannot determine the format from the file name", Hint: "specify (format = 'csv') or one of " + strings.Join(Names()[1:], ", ")}
+		return k, &connect.Error{
+			File: display, Msg: "cannot determine the format from the file name",
+			Hint: "specify (format = 'csv') or one of " + strings.Join(Names()[1:], ", "),
+		}
 	}
 	if !slices.Contains(Names(), k.format) {
-		return k, &connect.Error{File: display, Msg: fmt.Sprintf("unknown format '%s'", o.Format), Hint: connect.Suggest(k.format, Names())}
+		return k, &connect.Error{
+			File: display, Msg: fmt.Sprintf("unknown format '%s'", o.Format), Hint: connect.Suggest(k.format, Names()),
+		}
 	}
 	if k.compression != "" && k.compression != zipped && !k.isText() {
-		return k, &connect.Error{File: display, Msg: k.withArticle() + " file cannot be compressed as a whole", Hint: "the format uses internal compression: remove ." + k.compression}
+		return k, &connect.Error{
+			File: display, Msg: k.withArticle() + " file cannot be compressed as a whole",
+			Hint: "the format uses internal compression: remove ." + k.compression,
+		}
 	}
 	return k, nil
 }
@@ -184,8 +195,11 @@ func open(ctx context.Context, in scan.Input, k fileKind, display string, o conn
 	case "json", "jsonl":
 		src, err = json.Open(ctx, in, display, k.format, o)
 	case "text":
-		if src, err = lines.Open(ctx, in, display, o); err == nil && o.FormatFromName && !o.FixedColumns && logs.IsAccess(in, src.DataStart) {
-			src.Notices = append(src.Notices, "the file looks like an access log; add (format = 'combined') after its name to get columns such as ip, time, method, path and status")
+		if src, err = lines.Open(ctx, in, display, o); err == nil && o.FormatFromName && !o.FixedColumns &&
+			logs.IsAccess(in, src.DataStart) {
+			src.Notices = append(src.Notices,
+				"the file looks like an access log; add (format = 'combined') after its name to get columns such as "+
+					"ip, time, method, path and status")
 		}
 	case "combined", "logfmt", "syslog":
 		src, err = logs.Open(ctx, in, display, k.format, o)

@@ -24,7 +24,9 @@ import (
 // table returns an INT, a STRING and a LIST<INT> column.
 func table(t *testing.T, alloc memory.Allocator) (types.Schema, []arrow.Array) {
 	t.Helper()
-	schema := types.Schema{{Name: "n", Type: types.INT}, {Name: "a b", Type: types.STRING}, {Name: "l", Type: types.ListOf(types.INT)}}
+	schema := types.Schema{
+		{Name: "n", Type: types.INT}, {Name: "a b", Type: types.STRING}, {Name: "l", Type: types.ListOf(types.INT)},
+	}
 	var cols []arrow.Array
 	for i, data := range []string{`[1, null, -3]`, `["x,\"y\"", "", "line\nend"]`, `[[1,2], null, []]`} {
 		col, _, err := array.FromJSON(alloc, schema[i].Type.Arrow(), strings.NewReader(data))
@@ -51,13 +53,20 @@ func TestWrite(t *testing.T) {
 	}{
 		{"csv", connect.Options{}, "n,a b,l\n1,\"x,\"\"y\"\"\",\"[1,2]\"\n,\"\",\n-3,\"line\nend\",[]\n"},
 		{"tsv", connect.Options{}, "n\ta b\tl\n1\t\"x,\"\"y\"\"\"\t[1,2]\n\t\"\"\t\n-3\t\"line\nend\"\t[]\n"},
-		{"csv", connect.Options{Header: &no, Delimiter: &semi, Null: &null}, "1;\"x,\"\"y\"\"\";[1,2]\nNULL;\"\";NULL\n-3;\"line\nend\";[]\n"},
+		{"csv", connect.Options{Header: &no, Delimiter: &semi, Null: &null},
+			"1;\"x,\"\"y\"\"\";[1,2]\nNULL;\"\";NULL\n-3;\"line\nend\";[]\n"},
 		{"csv", connect.Options{Null: &minus}, "n,a b,l\n1,\"x,\"\"y\"\"\",\"[1,2]\"\n-3,\"\",-3\n\"-3\",\"line\nend\",[]\n"},
-		{"csv", connect.Options{Delimiter: &blank}, "n \"a b\" l\n1 \"x,\"\"y\"\"\" [1,2]\n \"\" \n-3 \"line\nend\" []\n"},
-		{"csv", connect.Options{Delimiter: &dash}, "n-a b-l\n1-\"x,\"\"y\"\"\"-[1,2]\n-\"\"-\n\"-3\"-\"line\nend\"-[]\n"},
-		{"jsonl", connect.Options{}, `{"n":1,"a b":"x,\"y\"","l":[1,2]}` + "\n" + `{"n":null,"a b":"","l":null}` + "\n" + `{"n":-3,"a b":"line\nend","l":[]}` + "\n"},
-		{"jsonl", connect.Options{PlanningNotes: connect.PlanningNotes{Optional: []string{"n", "l"}}}, `{"n":1,"a b":"x,\"y\"","l":[1,2]}` + "\n" + `{"a b":""}` + "\n" + `{"n":-3,"a b":"line\nend","l":[]}` + "\n"},
-		{"json", connect.Options{}, "[\n" + `{"n":1,"a b":"x,\"y\"","l":[1,2]},` + "\n" + `{"n":null,"a b":"","l":null},` + "\n" + `{"n":-3,"a b":"line\nend","l":[]}` + "\n]\n"},
+		{"csv", connect.Options{Delimiter: &blank},
+			"n \"a b\" l\n1 \"x,\"\"y\"\"\" [1,2]\n \"\" \n-3 \"line\nend\" []\n"},
+		{"csv", connect.Options{Delimiter: &dash},
+			"n-a b-l\n1-\"x,\"\"y\"\"\"-[1,2]\n-\"\"-\n\"-3\"-\"line\nend\"-[]\n"},
+		{"jsonl", connect.Options{}, `{"n":1,"a b":"x,\"y\"","l":[1,2]}` + "\n" + `{"n":null,"a b":"","l":null}` +
+			"\n" + `{"n":-3,"a b":"line\nend","l":[]}` + "\n"},
+		{"jsonl", connect.Options{PlanningNotes: connect.PlanningNotes{Optional: []string{"n", "l"}}},
+			`{"n":1,"a b":"x,\"y\"","l":[1,2]}` + "\n" + `{"a b":""}` + "\n" +
+				`{"n":-3,"a b":"line\nend","l":[]}` + "\n"},
+		{"json", connect.Options{}, "[\n" + `{"n":1,"a b":"x,\"y\"","l":[1,2]},` + "\n" +
+			`{"n":null,"a b":"","l":null},` + "\n" + `{"n":-3,"a b":"line\nend","l":[]}` + "\n]\n"},
 	}
 	for _, tt := range tests {
 		alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -84,7 +93,8 @@ func TestWriteWithoutQuotes(t *testing.T) {
 	none, blank := "", " "
 	schema, cols := table(t, memory.DefaultAllocator)
 	defer release(cols)
-	if _, err := formats.NewWriter(&bytes.Buffer{}, "csv", schema, connect.Options{Delimiter: &none}); err == nil || err.Error() != "delimiter = '' requires a single column, but the output has 3; specify a delimiter character" {
+	if _, err := formats.NewWriter(&bytes.Buffer{}, "csv", schema, connect.Options{Delimiter: &none}); err == nil ||
+		err.Error() != "delimiter = '' requires a single column, but the output has 3; specify a delimiter character" {
 		t.Errorf("three columns without a delimiter: %v", err)
 	}
 	for _, tt := range []struct {
@@ -120,13 +130,17 @@ func TestWriteWithoutQuotes(t *testing.T) {
 
 func TestWriteRefuses(t *testing.T) {
 	twice := types.Schema{{Name: "a", Type: types.INT}, {Name: "a", Type: types.INT}}
-	for format, want := range map[string]string{"jsonl": `two columns named "a"`, "json": `two columns named "a"`, "text": "exactly one STRING", "parquet.gz": "cannot be compressed as a whole", "cvs": `did you mean "csv"`} {
+	for format, want := range map[string]string{
+		"jsonl": `two columns named "a"`, "json": `two columns named "a"`, "text": "exactly one STRING",
+		"parquet.gz": "cannot be compressed as a whole", "cvs": `did you mean "csv"`,
+	} {
 		_, err := formats.NewWriter(&bytes.Buffer{}, format, twice, connect.Options{})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", format, err)
 		}
 		dir := t.TempDir()
-		if _, err := formats.NewSink(formats.Local{}, filepath.Join(dir, "x"), "x", twice, connect.Options{Format: format}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := formats.NewSink(formats.Local{}, filepath.Join(dir, "x"), "x", twice,
+			connect.Options{Format: format}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("a file of %s: %v", format, err)
 		}
 		if left, err := os.ReadDir(dir); len(left) > 0 || err != nil {
@@ -176,13 +190,15 @@ func TestFileRoundTrip(t *testing.T) {
 			t.Errorf("%s: %q", name, got)
 		}
 		write("append", connect.Sink.Commit)
-		if got := rows(t, path, connect.Options{}); !slices.EqualFunc(got, append(slices.Clone(want), want...), slices.Equal) {
+		if got := rows(t, path, connect.Options{}); !slices.EqualFunc(got, append(slices.Clone(want), want...),
+			slices.Equal) {
 			t.Errorf("%s after append: %q", name, got)
 		}
 		if info, _ := os.Stat(path); info.Mode().Perm() != 0o640 {
 			t.Errorf("permissions are now %v", info.Mode())
 		}
-		if _, err := formats.NewSink(formats.Local{}, path, path, schema, connect.Options{Mode: "error"}); !errors.Is(err, fs.ErrExist) {
+		if _, err := formats.NewSink(formats.Local{}, path, path, schema,
+			connect.Options{Mode: "error"}); !errors.Is(err, fs.ErrExist) {
 			t.Errorf("mode error: %v", err)
 		}
 		if left, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "*")); len(left) != 1 {
@@ -200,7 +216,8 @@ func TestAppendChecksHeader(t *testing.T) {
 	if err := os.WriteFile(path, []byte("other\n1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, err := formats.NewSink(formats.Local{}, path, "shown", types.Schema{{Name: "a", Type: types.INT}}, connect.Options{Mode: "append"})
+	_, err := formats.NewSink(formats.Local{}, path, "shown", types.Schema{{Name: "a", Type: types.INT}},
+		connect.Options{Mode: "append"})
 	if err == nil || !strings.HasPrefix(err.Error(), "shown:1: the header does not match the rows being appended") {
 		t.Error(err)
 	}
@@ -237,8 +254,12 @@ func TestOpenErrors(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "b.csv.gz"), []byte("a,b\n1,2\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for name, want := range map[string]string{"none.csv": "no such file", "": "is a directory", "a.gz": "cannot determine the format from the file name", "b.csv.gz": "is not gzip data"} {
-		_, err := formats.OpenSource(context.Background(), formats.Local{}, filepath.Join(dir, name), "shown", connect.Options{})
+	for name, want := range map[string]string{
+		"none.csv": "no such file", "": "is a directory", "a.gz": "cannot determine the format from the file name",
+		"b.csv.gz": "is not gzip data",
+	} {
+		_, err := formats.OpenSource(context.Background(), formats.Local{}, filepath.Join(dir, name), "shown",
+			connect.Options{})
 		if err == nil || !strings.HasPrefix(err.Error(), "shown: ") || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -57,8 +57,10 @@ func TestFoundLayouts(t *testing.T) {
 	words := []string{"Anna", "Köln", "rain", "two words", "Ulm", "été", "x", "A-7"}
 	for n := range 400 {
 		l := layoutOfFile{
-			delimiter: pick(r, ",", ";", "\t", "|"), newline: pick(r, "\n", "\r\n"), titles: max(0, r.IntN(6)-3), blank: r.IntN(2) == 0, comments: r.IntN(4) == 0,
-			header: r.IntN(4) > 0, encoding: pick(r, "utf-8", "utf-8", "utf-8 with mark", "windows-1252", "utf-16le", "utf-16be"),
+			delimiter: pick(r, ",", ";", "\t", "|"), newline: pick(r, "\n", "\r\n"), titles: max(0, r.IntN(6)-3),
+			blank: r.IntN(2) == 0, comments: r.IntN(4) == 0,
+			header:   r.IntN(4) > 0,
+			encoding: pick(r, "utf-8", "utf-8", "utf-8 with mark", "windows-1252", "utf-16le", "utf-16be"),
 		}
 		width := 3 + r.IntN(4)
 		var text strings.Builder
@@ -97,7 +99,8 @@ func TestFoundLayouts(t *testing.T) {
 			text.WriteString(strings.Join(cells, l.delimiter) + l.newline)
 		}
 		alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
-		src, err := formats.Open(t.Context(), conntest.File{Data: encoded(text.String(), l.encoding)}, "t.csv", "t.csv", connect.Options{})
+		src, err := formats.Open(t.Context(), conntest.File{Data: encoded(text.String(), l.encoding)}, "t.csv", "t.csv",
+			connect.Options{})
 		if err != nil {
 			t.Errorf("%d, %+v: %v\n%s", n, l, err, text.String())
 			continue
@@ -114,7 +117,11 @@ func TestFoundLayouts(t *testing.T) {
 		how, refused := src.(interface {
 			Written() (*connect.TextLayout, error)
 		}).Written()
-		o := connect.Options{Format: "csv", PlanningNotes: connect.PlanningNotes{FixedColumns: true, KnownColumns: src.Schema(), Reading: &connect.Reading{Written: how}}}
+		o := connect.Options{
+			Format: "csv", PlanningNotes: connect.PlanningNotes{
+				FixedColumns: true, KnownColumns: src.Schema(), Reading: &connect.Reading{Written: how},
+			},
+		}
 		if err := src.Close(); err != nil {
 			t.Error(err)
 		}
@@ -125,7 +132,8 @@ func TestFoundLayouts(t *testing.T) {
 			}
 			continue
 		}
-		if src, err = formats.Open(t.Context(), conntest.File{Data: encoded(text.String(), l.encoding)}, "t.csv", "t.csv", o); err != nil {
+		if src, err = formats.Open(t.Context(), conntest.File{Data: encoded(text.String(), l.encoding)}, "t.csv",
+			"t.csv", o); err != nil {
 			t.Errorf("%d, %+v is followed: %v\n%s", n, l, err, text.String())
 			continue
 		}

@@ -41,7 +41,10 @@ type FirstWrittenPiece interface {
 // NewJoint creates a target that several tasks write together. tasks lists the tasks that run in
 // this process. The format must already be resolved. The combined output behaves as described for
 // NewSink.
-func NewJoint(place ParallelWritePlace, path, display string, schema types.Schema, o connect.Options, sharing connect.Sharing, tasks []int) (connect.JointTarget, error) {
+func NewJoint(
+	place ParallelWritePlace, path, display string, schema types.Schema, o connect.Options,
+	sharing connect.Sharing, tasks []int,
+) (connect.JointTarget, error) {
 	k, err := chooseKind(path, display, o)
 	if err != nil {
 		return nil, err
@@ -79,7 +82,9 @@ func NewJoint(place ParallelWritePlace, path, display string, schema types.Schem
 
 // newFirstPiece starts a file that is written in pieces. It writes the header unless the file
 // already has rows.
-func newFirstPiece(place ParallelWritePlace, path, display string, enc write.Encoder, k fileKind, mode connect.WriteMode) (write.Piece, error) {
+func newFirstPiece(
+	place ParallelWritePlace, path, display string, enc write.Encoder, k fileKind, mode connect.WriteMode,
+) (write.Piece, error) {
 	out, err := place.Begin(path, display, mode)
 	if err != nil {
 		return nil, err
@@ -95,7 +100,10 @@ func newFirstPiece(place ParallelWritePlace, path, display string, enc write.Enc
 }
 
 // newDirFile starts a file in an output directory. It creates a new file even in append mode.
-func newDirFile(place ParallelWritePlace, dir, display string, schema types.Schema, o connect.Options, k fileKind, mode connect.WriteMode, part int) (connect.Sink, FolderFile, error) {
+func newDirFile(
+	place ParallelWritePlace, dir, display string, schema types.Schema, o connect.Options, k fileKind,
+	mode connect.WriteMode, part int,
+) (connect.Sink, FolderFile, error) {
 	var enc write.Encoder
 	var err error
 	if k.isText() {

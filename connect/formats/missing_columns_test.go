@@ -26,7 +26,8 @@ func TestColumnsNotThere(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		src, err := formats.Open(t.Context(), conntest.File{Data: out.Bytes()}, "t", "t", connect.Options{Format: format})
+		src, err := formats.Open(t.Context(), conntest.File{Data: out.Bytes()}, "t", "t",
+			connect.Options{Format: format})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -51,9 +51,14 @@ func TestPackedFiles(t *testing.T) {
 		path, format string
 		err          string
 	}{
-		{file(gz), "t.gz", "", ""}, {file(zst), "t.zst", "", ""}, {file(archive), "t.zip", "csv", ""}, {stream(archive, nil), "t.zip", "csv", ""}, {file(small), "t", "", ""},
-		{servedFile{file(small), ""}, "t.gz", "", ""}, {servedFile{file(gz), compress.Gzip}, "t", "", ""}, {servedFile{file(zst), compress.Zstd}, "t.gz", "", ""},
-		{stream(archive, errLost), "t.zip", "", "shown: read failed: lost"}, {file(small), "t.zip", "", "shown: not a valid zip archive"}, {servedFile{file(small), compress.Gzip}, "t", "", "shown: the file is not gzip data"}, {file(small), "t.gz", "", "shown: the file is not gzip data"},
+		{file(gz), "t.gz", "", ""}, {file(zst), "t.zst", "", ""}, {file(archive), "t.zip", "csv", ""},
+		{stream(archive, nil), "t.zip", "csv", ""}, {file(small), "t", "", ""},
+		{servedFile{file(small), ""}, "t.gz", "", ""}, {servedFile{file(gz), compress.Gzip}, "t", "", ""},
+		{servedFile{file(zst), compress.Zstd}, "t.gz", "", ""},
+		{stream(archive, errLost), "t.zip", "", "shown: read failed: lost"},
+		{file(small), "t.zip", "", "shown: not a valid zip archive"},
+		{servedFile{file(small), compress.Gzip}, "t", "", "shown: the file is not gzip data"},
+		{file(small), "t.gz", "", "shown: the file is not gzip data"},
 	} {
 		content, format, err := formats.OpenPackedFile(c.in, c.path, "shown", connect.Options{})
 		text := make([]byte, 100)
@@ -65,7 +70,8 @@ func TestPackedFiles(t *testing.T) {
 			text = text[:n]
 			err = errors.Join(err, content.Close())
 		}
-		if c.err == "" && (err != nil || string(text) != small || format != c.format) || c.err != "" && (err == nil || !strings.HasPrefix(err.Error(), c.err)) {
+		if c.err == "" && (err != nil || string(text) != small || format != c.format) ||
+			c.err != "" && (err == nil || !strings.HasPrefix(err.Error(), c.err)) {
 			t.Errorf("%d, %s: %q, %s, %v, want %q", i, c.path, text, format, err, c.err)
 		}
 	}
@@ -75,8 +81,12 @@ func TestPackedFiles(t *testing.T) {
 		format string
 		err    string
 	}{
-		{servedFile{file(small), ""}, "csv.gz", ""}, {servedFile{file(zst), compress.Zstd}, "csv", ""}, {servedFile{file(archive), ""}, "csv.zip", ""}, {stream(archive, nil), "csv.zip", ""}, {stream(small, nil), "csv", ""},
-		{stream(archive, errLost), "csv.zip", "t: read failed: lost"}, {stream(small, nil), "parquet", "t: not a Parquet file"}, {stream(small, nil), "xlsx", "t: not an Excel workbook"},
+		{servedFile{file(small), ""}, "csv.gz", ""}, {servedFile{file(zst), compress.Zstd}, "csv", ""},
+		{servedFile{file(archive), ""}, "csv.zip", ""}, {stream(archive, nil), "csv.zip", ""},
+		{stream(small, nil), "csv", ""},
+		{stream(archive, errLost), "csv.zip", "t: read failed: lost"},
+		{stream(small, nil), "parquet", "t: not a Parquet file"},
+		{stream(small, nil), "xlsx", "t: not an Excel workbook"},
 	} {
 		src, err := formats.Open(t.Context(), c.in, "t", "t", connect.Options{Format: c.format})
 		var rows [][]string
@@ -85,11 +95,14 @@ func TestPackedFiles(t *testing.T) {
 			got, err = conntest.Read(src, 0, memory.DefaultAllocator, conntest.Columns(src), 0)
 			rows, err = got.Rows, errors.Join(err, src.Close())
 		}
-		if c.err == "" && (err != nil || len(rows) != 2) || c.err != "" && (err == nil || !strings.HasPrefix(err.Error(), c.err)) {
+		if c.err == "" && (err != nil || len(rows) != 2) ||
+			c.err != "" && (err == nil || !strings.HasPrefix(err.Error(), c.err)) {
 			t.Errorf("%d, %s: %q, %v, want %q", i, c.format, rows, err, c.err)
 		}
 	}
-	for path, want := range map[string]bool{"a.csv.gz": true, "a.ZIP": true, "a.xz": true, "a.csv": false, "gz": false, "https://h/a.gz?x=.csv": true} {
+	for path, want := range map[string]bool{
+		"a.csv.gz": true, "a.ZIP": true, "a.xz": true, "a.csv": false, "gz": false, "https://h/a.gz?x=.csv": true,
+	} {
 		if formats.IsPacked(path) != want {
 			t.Errorf("%s is compressed: %t", path, !want)
 		}
@@ -100,7 +113,9 @@ func TestPackedFiles(t *testing.T) {
 // the data file in an archive.
 func TestTableAmongOtherFiles(t *testing.T) {
 	for _, other := range []string{"README.txt", "old.csv.gz"} {
-		content, format, err := formats.OpenPackedFile(conntest.File{Data: []byte(zipOf(t, other, "x", "t.csv", small))}, "t.zip", "shown", connect.Options{})
+		content, format, err := formats.OpenPackedFile(conntest.File{
+			Data: []byte(zipOf(t, other, "x", "t.csv", small)),
+		}, "t.zip", "shown", connect.Options{})
 		if err != nil || format != "csv" {
 			t.Fatalf("beside %s: %s, %v", other, format, err)
 		}

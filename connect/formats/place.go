@@ -99,7 +99,9 @@ func (t target) Existing() (scan.Input, error) {
 type streamedInput interface{ Download() (scan.Input, error) }
 
 // openDownloaded downloads a stream and opens it, for formats that need random access.
-func openDownloaded(ctx context.Context, stream streamedInput, k fileKind, display string, o connect.Options) (connect.Source, error) {
+func openDownloaded(
+	ctx context.Context, stream streamedInput, k fileKind, display string, o connect.Options,
+) (connect.Source, error) {
 	in, err := stream.Download()
 	if err != nil {
 		return nil, scan.ReadError(err, display)
@@ -135,7 +137,8 @@ func decompressByContent(in scan.Input, display string) (scan.Input, error) {
 
 // decompress returns the uncompressed contents of a file. It takes ownership of in on success.
 func decompress(in scan.Input, k fileKind, display string, o connect.Options) (scan.Input, error) {
-	if packed, ok := in.(compressionDetector); ok && k.compression != zipped { // a server may have compressed or decompressed the file
+	// a server may have compressed or decompressed the file
+	if packed, ok := in.(compressionDetector); ok && k.compression != zipped {
 		k.compression = packed.Compression()
 	}
 	switch k.compression {
@@ -157,7 +160,9 @@ func hasData(name string) bool {
 // OpenPackedFile opens the contents of a compressed file whose name does not indicate the format
 // inside, such as data.zip. format is derived from the name of the archive member, and is empty if
 // it is unknown.
-func OpenPackedFile(in scan.Input, path, display string, o connect.Options) (content scan.Input, format string, err error) {
+func OpenPackedFile(
+	in scan.Input, path, display string, o connect.Options,
+) (content scan.Input, format string, err error) {
 	if _, compression := cutCompression(connect.FileName(path)); compression == zipped {
 		if stream, ok := in.(streamedInput); ok {
 			if in, err = stream.Download(); err != nil {

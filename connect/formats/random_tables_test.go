@@ -137,7 +137,8 @@ func TestRandomTables(t *testing.T) {
 		for i, want := range printed(cols, rows) {
 			for k, at := range some {
 				if i < len(got.Rows) && got.Rows[i][k] != want[at] {
-					t.Fatalf("%s, row %d of %d, %s: %.80q, want %.80q", format, i, rows, schema[at].Type, got.Rows[i][k], want[at])
+					t.Fatalf("%s, row %d of %d, %s: %.80q, want %.80q",
+						format, i, rows, schema[at].Type, got.Rows[i][k], want[at])
 				}
 			}
 		}

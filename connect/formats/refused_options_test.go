@@ -43,7 +43,8 @@ func TestRefusedTargets(t *testing.T) {
 		options connect.Options
 		want    string
 	}{
-		{alone, smallSchema, connect.Options{Format: "parquet", Mode: "append"}, "a parquet file cannot be appended to"},
+		{alone, smallSchema, connect.Options{Format: "parquet", Mode: "append"},
+			"a parquet file cannot be appended to"},
 		{alone, twice, connect.Options{Format: "parquet"}, "duplicate column names"},
 		{check, smallSchema, connect.Options{Format: "other"}, "other"},
 		{together(connect.BySplit), smallSchema, connect.Options{Format: "csv", Mode: "other"}, "mode = 'other'"},
@@ -67,8 +68,11 @@ func TestRefusedTargets(t *testing.T) {
 // searched for rows.
 func TestRowEndsWithWrongOptions(t *testing.T) {
 	long := "ab"
-	for want, o := range map[string]connect.Options{"'other'": {Format: "other"}, "delimiter = 'ab'": {Format: "csv", Delimiter: &long}} {
-		if to, err := formats.WholeRowsEnd(t.Context(), conntest.File{Data: []byte(small)}, 0, 0, "shown", o); err == nil || !strings.Contains(err.Error(), want) {
+	for want, o := range map[string]connect.Options{
+		"'other'": {Format: "other"}, "delimiter = 'ab'": {Format: "csv", Delimiter: &long},
+	} {
+		if to, err := formats.WholeRowsEnd(t.Context(), conntest.File{Data: []byte(small)}, 0, 0, "shown",
+			o); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("up to %d, %v, want %s", to, err, want)
 		}
 	}

@@ -27,8 +27,10 @@ func ResolveOptions(path, display string, o connect.Options) (connect.Options, e
 	}
 	sheet := k.format == "xlsx" // a sheet is read as CSV with a known layout
 	for name, given := range map[string]bool{
-		"header": o.Header != nil && k.format != "json" && k.format != "jsonl" && !sheet, "delimiter": o.Delimiter != nil, "quote": o.Quote != nil, "null": o.Null != nil && !sheet,
-		"escape": o.Escape != nil, "comment": o.Comment != nil, "skip": o.Skip != nil && !sheet, "encoding": o.Encoding != "",
+		"header":    o.Header != nil && k.format != "json" && k.format != "jsonl" && !sheet,
+		"delimiter": o.Delimiter != nil, "quote": o.Quote != nil, "null": o.Null != nil && !sheet,
+		"escape": o.Escape != nil, "comment": o.Comment != nil, "skip": o.Skip != nil && !sheet,
+		"encoding":        o.Encoding != "",
 		"escape_formulas": o.EscapeFormulas,
 	} {
 		if given {
@@ -40,7 +42,10 @@ func ResolveOptions(path, display string, o connect.Options) (connect.Options, e
 
 // optionFormatError returns the error for a CSV option that is used with another format.
 func optionFormatError(option, format string) error {
-	return &connect.Error{Msg: fmt.Sprintf("option %s does not apply to format %s", option, format), Hint: "it applies only to csv and tsv"}
+	return &connect.Error{
+		Msg:  fmt.Sprintf("option %s does not apply to format %s", option, format),
+		Hint: "it applies only to csv and tsv",
+	}
 }
 
 // CheckSink returns an error if rows of schema cannot be written with the options, which must come
@@ -54,7 +59,9 @@ func CheckSink(display string, schema types.Schema, o connect.Options) error {
 		return connect.WithFile(err, display)
 	}
 	if o.Sheet != "" && k.format != "xlsx" {
-		return &connect.Error{File: display, Msg: "option sheet does not apply to format " + k.format, Hint: "it applies only to xlsx"}
+		return &connect.Error{
+			File: display, Msg: "option sheet does not apply to format " + k.format, Hint: "it applies only to xlsx",
+		}
 	}
 	switch k.format {
 	case "parquet":
@@ -96,7 +103,10 @@ func (k fileKind) checkMode(o connect.Options) error {
 		return err
 	}
 	if mode == connect.Append && !k.canAppend() {
-		return &connect.Error{Msg: "mode = 'append': " + k.withArticle() + " file cannot be appended to", Hint: "use jsonl or csv, or write a second file and read both with a glob"}
+		return &connect.Error{
+			Msg:  "mode = 'append': " + k.withArticle() + " file cannot be appended to",
+			Hint: "use jsonl or csv, or write a second file and read both with a glob",
+		}
 	}
 	return nil
 }
@@ -111,9 +121,14 @@ func CanWrite(format string) bool {
 func (k fileKind) checkWritable() error {
 	switch {
 	case k.isLog():
-		return &connect.Error{Msg: "format " + k.format + " can be read but not written", Hint: "write jsonl, csv or parquet instead"}
+		return &connect.Error{
+			Msg: "format " + k.format + " can be read but not written", Hint: "write jsonl, csv or parquet instead",
+		}
 	case k.compression != "" && k.compression != compress.Gzip && k.compression != compress.Zstd:
-		return &connect.Error{Msg: "." + k.compression + " can be read but not written", Hint: "write .zst, which compresses equally well, or .gz instead"}
+		return &connect.Error{
+			Msg:  "." + k.compression + " can be read but not written",
+			Hint: "write .zst, which compresses equally well, or .gz instead",
+		}
 	}
 	return nil
 }

@@ -26,11 +26,15 @@ func TestRewrittenSlices(t *testing.T) {
 			return fmt.Sprintf("10.0.0.%d - - [10/Mar/2026:13:55:37 +0000] \"GET /%d HTTP/1.1\" 200 10 \"-\" \"c\"\n", i%250, i)
 		}},
 		{"logfmt", "", "", func(i int) string { return fmt.Sprintf("level=info n=%d msg=\"a \\\"b\\\" %[1]d\"\n", i) }},
-		{"syslog", "", "", func(i int) string { return fmt.Sprintf("Mar  1 10:00:%02d h app[1]: number %d\n", i%60, i) }},
+		{"syslog", "", "", func(i int) string {
+			return fmt.Sprintf("Mar  1 10:00:%02d h app[1]: number %d\n", i%60, i)
+		}},
 		{"json", "[\n", "]\n", func(i int) string {
 			return fmt.Sprintf("%s{\"n\": %d,\n \"s\": \"]}, {\"}", strings.Repeat(",", min(i, 1)), i)
 		}},
-		{"json", "", "", func(i int) string { return fmt.Sprintf("{\"n\": %d, \"s\": \"x\"}%s", i, []string{"", "\n"}[i%2]) }},
+		{"json", "", "", func(i int) string {
+			return fmt.Sprintf("{\"n\": %d, \"s\": \"x\"}%s", i, []string{"", "\n"}[i%2])
+		}},
 		{"csv", "a, b\n", "", func(i int) string { return fmt.Sprintf("%d , x %[1]d\n", i) }},
 		{"csv", "a,b\n", "", func(i int) string { return fmt.Sprintf("%d,\"say \\\"%[1]d\\\", twice\"\n", i) }},
 		{"csv", "a,b\n", "", func(i int) string { return fmt.Sprintf("%d,x\n# no row\n", i) }},
@@ -76,7 +80,8 @@ func TestRewrittenSlices(t *testing.T) {
 			for size := 0; size < len(text); {
 				size = min(len(text), size+1+r.IntN(120))
 				for {
-					to, err := formats.WholeRowsEnd(t.Context(), conntest.File{Data: []byte(text[:size])}, from, int64(r.IntN(200)), "t", o)
+					to, err := formats.WholeRowsEnd(t.Context(), conntest.File{Data: []byte(text[:size])}, from,
+						int64(r.IntN(200)), "t", o)
 					if err != nil {
 						t.Fatal(err)
 					}

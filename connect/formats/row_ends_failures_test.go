@@ -37,7 +37,8 @@ func TestRowEndsWhileReadsFail(t *testing.T) {
 			}
 			for at := 1; at <= calls; at++ {
 				if _, to, err := find(at); err == nil && to != want || err != nil && !errors.Is(err, syscall.EIO) {
-					t.Errorf("%s, seed %d, read %d of %d fails: to %d, not %d, %v\n%s", k.name, seed, at, calls, to, want, err, text)
+					t.Errorf("%s, seed %d, read %d of %d fails: to %d, not %d, %v\n%s",
+						k.name, seed, at, calls, to, want, err, text)
 				}
 			}
 		}

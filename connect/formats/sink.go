@@ -61,7 +61,10 @@ func NewSink(place Place, path, display string, schema types.Schema, o connect.O
 }
 
 // newSink returns a sink that writes the format to out.
-func newSink(out write.Output, enc write.Encoder, k fileKind, display string, schema types.Schema, o connect.Options, isNewFile bool) (connect.Sink, error) {
+func newSink(
+	out write.Output, enc write.Encoder, k fileKind, display string, schema types.Schema, o connect.Options,
+	isNewFile bool,
+) (connect.Sink, error) {
 	switch k.format {
 	case "parquet":
 		return parquet.NewSink(out, schema, o)
@@ -116,7 +119,10 @@ func needsHeader(out Target, enc write.Encoder, k fileKind, display string) (fre
 	}
 	line, _, _ := bytes.Cut(bytes.TrimPrefix(have[:n], []byte("\xEF\xBB\xBF")), []byte{'\n'})
 	if len(want) > 0 && !bytes.Equal(bytes.TrimSuffix(line, []byte{'\r'}), want[:len(want)-1]) {
-		return false, false, &connect.Error{File: display, Line: 1, Msg: "the header does not match the rows being appended", Hint: "write the columns " + string(line) + ", or use mode = 'replace'"}
+		return false, false, &connect.Error{
+			File: display, Line: 1, Msg: "the header does not match the rows being appended",
+			Hint: "write the columns " + string(line) + ", or use mode = 'replace'",
+		}
 	}
 	if k.compression == "" {
 		return false, false, nil

@@ -17,7 +17,9 @@ import (
 //
 // A slice is at most maxBytes long, unless a single row is longer. If maxBytes is 0, there is no
 // limit. Once a file has stopped growing, its last slice may end without a newline.
-func WholeRowsEnd(ctx context.Context, in scan.Input, from, maxBytes int64, display string, o connect.Options) (to int64, err error) {
+func WholeRowsEnd(
+	ctx context.Context, in scan.Input, from, maxBytes int64, display string, o connect.Options,
+) (to int64, err error) {
 	k, err := chooseKind("", display, o)
 	if err != nil {
 		return from, err
@@ -60,7 +62,9 @@ func (k fileKind) wholeRows(ctx context.Context, in scan.Input, display string, 
 	return scan.LimitInput(in, end), nil
 }
 
-func (k fileKind) wholeEnd(ctx context.Context, in scan.Input, display string, o connect.Options) (end int64, err error) {
+func (k fileKind) wholeEnd(
+	ctx context.Context, in scan.Input, display string, o connect.Options,
+) (end int64, err error) {
 	if k.format == "json" {
 		return json.LastWholeValueEnd(ctx, in, 0, 0, display)
 	}
@@ -113,7 +117,10 @@ func isRewritten(o connect.Options) bool {
 func (k fileKind) canReadSlices() bool { return k.isText() && k.compression == "" }
 
 func (k fileKind) sliceError(display string) error {
-	return &connect.Error{File: display, Msg: "format " + k.String() + " cannot be read incrementally as the file grows", Hint: "use an uncompressed text format"}
+	return &connect.Error{
+		File: display, Msg: "format " + k.String() + " cannot be read incrementally as the file grows",
+		Hint: "use an uncompressed text format",
+	}
 }
 
 // checkSlice rejects a slice of a file that can only be read in full.

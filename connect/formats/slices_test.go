@@ -326,7 +326,9 @@ func TestSlices(t *testing.T) {
 				g := k.file(r, 1+r.IntN(9))
 				text := g.text.String()
 				size := int64(len(text))
-				places := slices.DeleteFunc(append([]int64{0}, g.ends...), func(at int64) bool { return at > 0 && at < g.header })
+				places := slices.DeleteFunc(append([]int64{0}, g.ends...), func(at int64) bool {
+					return at > 0 && at < g.header
+				})
 				for _, from := range places {
 					for _, to := range append(places, size) {
 						if to < max(from, g.header) {
@@ -339,9 +341,11 @@ func TestSlices(t *testing.T) {
 					}
 					for now := from; now <= size; now++ {
 						most := int64(r.IntN(60))
-						to, err := formats.WholeRowsEnd(t.Context(), conntest.File{Data: []byte(text[:now])}, from, most, "t", k.options)
+						to, err := formats.WholeRowsEnd(t.Context(), conntest.File{Data: []byte(text[:now])}, from,
+							most, "t", k.options)
 						if want := g.cut(from, most, now); err != nil || to != want {
-							t.Fatalf("seed %d, %q from %d, %d at most: to %d, %v, want %d", seed, text[:now], from, most, to, err, want)
+							t.Fatalf("seed %d, %q from %d, %d at most: to %d, %v, want %d",
+								seed, text[:now], from, most, to, err, want)
 						}
 					}
 				}
@@ -363,7 +367,9 @@ func TestHalfWritten(t *testing.T) {
 				var rows [][]string
 				from, sizes := int64(0), []int64{}
 				first := int64(len(text)) // end of the first row, which determines the columns
-				if i := slices.IndexFunc(g.ends, func(end int64) bool { return len(g.starts) > 0 && end > g.starts[0] }); i >= 0 {
+				if i := slices.IndexFunc(g.ends, func(end int64) bool {
+					return len(g.starts) > 0 && end > g.starts[0]
+				}); i >= 0 {
 					first = g.ends[i]
 				}
 				for at := first; at < int64(len(text)); at += 1 + int64(r.IntN(40)) {
@@ -400,7 +406,8 @@ func TestSlicesOfGrowingFile(t *testing.T) {
 			from := int64(0)
 			for now := 0; now < len(text); {
 				now = min(len(text), now+1+r.IntN(5000))
-				to, err := formats.WholeRowsEnd(t.Context(), conntest.File{Data: []byte(text[:now])}, from, int64(r.IntN(2)*3000), "t", k.options)
+				to, err := formats.WholeRowsEnd(t.Context(), conntest.File{Data: []byte(text[:now])}, from,
+					int64(r.IntN(2)*3000), "t", k.options)
 				if err != nil {
 					t.Fatal(err)
 				}

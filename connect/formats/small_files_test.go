@@ -76,19 +76,24 @@ var looks = []struct {
 	want    any
 }{
 	{"rows", connect.Options{}, readAll, "a b [[1 x] [2 y]]"},
-	{"columns by all rows", connect.Options{PlanningNotes: connect.PlanningNotes{SampleAllRows: true}}, func(_ context.Context, src connect.Source, _ memory.Allocator) (any, error) {
-		return fmt.Sprint(src.Schema()), nil
-	}, fmt.Sprint(smallSchema)},
+	{"columns by all rows", connect.Options{PlanningNotes: connect.PlanningNotes{SampleAllRows: true}},
+		func(_ context.Context, src connect.Source, _ memory.Allocator) (any, error) {
+			return fmt.Sprint(src.Schema()), nil
+		}, fmt.Sprint(smallSchema)},
 	{"rows without errors", connect.Options{OnError: "skip"}, readAll, "a b [[1 x] [2 y]]"},
-	{"rows of other types", connect.Options{Columns: types.Schema{{Name: "a", Type: types.FLOAT}}}, readAll, "a b [[1.0 x] [2.0 y]]"},
-	{"number of rows", connect.Options{}, func(_ context.Context, src connect.Source, alloc memory.Allocator) (any, error) {
-		got, err := conntest.Scan(src, 7, connect.Scan{Count: true, Alloc: alloc})
-		return got.Count, err
-	}, 2},
-	{"names of files", connect.Options{}, func(_ context.Context, src connect.Source, alloc memory.Allocator) (any, error) {
-		got, err := conntest.Read(src, 7, alloc, []connect.Column{{Index: 1}, {Index: -1, Pseudo: connect.PseudoFile}}, 0)
-		return fmt.Sprint(got.Rows), err
-	}, "[[x t] [y t]]"},
+	{"rows of other types", connect.Options{Columns: types.Schema{{Name: "a", Type: types.FLOAT}}}, readAll,
+		"a b [[1.0 x] [2.0 y]]"},
+	{"number of rows", connect.Options{},
+		func(_ context.Context, src connect.Source, alloc memory.Allocator) (any, error) {
+			got, err := conntest.Scan(src, 7, connect.Scan{Count: true, Alloc: alloc})
+			return got.Count, err
+		}, 2},
+	{"names of files", connect.Options{},
+		func(_ context.Context, src connect.Source, alloc memory.Allocator) (any, error) {
+			got, err := conntest.Read(src, 7, alloc,
+				[]connect.Column{{Index: 1}, {Index: -1, Pseudo: connect.PseudoFile}}, 0)
+			return fmt.Sprint(got.Rows), err
+		}, "[[x t] [y t]]"},
 	{"a text", connect.Options{}, func(ctx context.Context, src connect.Source, _ memory.Allocator) (any, error) {
 		return src.(interface {
 			MayContain(ctx context.Context, text string) (bool, error)
@@ -112,14 +117,22 @@ func TestSmallFiles(t *testing.T) {
 	objects := []string{`{"a": 1, "b": "x"}`, `{"a": 2, "b": "y"}`}
 	yes := true
 	for i, f := range []struct{ format, text string }{
-		{"csv", small}, {"csv", mark + small}, {"csv", string(encoded(small, "utf-16le"))}, {"csv", string(encoded(small, "utf-16be"))}, {"csv", "sep=;\r\na;b\r\n1;x\r\n2;y"},
-		{"csv", "Report\n\na,b\n1,x\n# none\n2,y\n"}, {"csv", "a,b\r1,x\r2,y\r"}, {"tsv", "a\tb\n1\t\"x\"\n2\ty\n"}, {"csv", "a, b\n1, x\n2, y\n"}, {"csv", "'a','b'\n'1','x'\n'2','y'\n"},
-		{"json", mark + "[" + objects[0] + ",\n" + objects[1] + "]"}, {"json", objects[0] + objects[1]}, {"json", mark + strings.Join(objects, "\n")}, {"json", `[["a", "b"], [1, "x"], [2, "y"]]`},
-		{"jsonl", strings.Join(objects, "\n")}, {"jsonl", mark + strings.Join(objects, "\r\n") + "\r\n"}, {"jsonl", "[\"a\", \"b\"]\n[1, \"x\"]\n[2, \"y\"]\n"},
+		{"csv", small}, {"csv", mark + small}, {"csv", string(encoded(small, "utf-16le"))},
+		{"csv", string(encoded(small, "utf-16be"))}, {"csv", "sep=;\r\na;b\r\n1;x\r\n2;y"},
+		{"csv", "Report\n\na,b\n1,x\n# none\n2,y\n"}, {"csv", "a,b\r1,x\r2,y\r"}, {"tsv", "a\tb\n1\t\"x\"\n2\ty\n"},
+		{"csv", "a, b\n1, x\n2, y\n"}, {"csv", "'a','b'\n'1','x'\n'2','y'\n"},
+		{"json", mark + "[" + objects[0] + ",\n" + objects[1] + "]"}, {"json", objects[0] + objects[1]},
+		{"json", mark + strings.Join(objects, "\n")}, {"json", `[["a", "b"], [1, "x"], [2, "y"]]`},
+		{"jsonl", strings.Join(objects, "\n")}, {"jsonl", mark + strings.Join(objects, "\r\n") + "\r\n"},
+		{"jsonl", "[\"a\", \"b\"]\n[1, \"x\"]\n[2, \"y\"]\n"},
 		{"logfmt", "a=1 b=x\na=2 b=\"y\"\n"}, {"xlsx", sheet},
-		{"csv.gz", packed(t, compress.Gzip, "a,b\n", "1,x\n2", ",y\n")}, {"csv.gz", packed(t, compress.Gzip, mark+small) + "\x00\x00"}, {"csv.zst", packed(t, compress.Zstd, "a,b\n", "1,x\n2", ",y\n")},
-		{"jsonl.gz", packed(t, compress.Gzip, mark+objects[0], "\n"+objects[1])}, {"csv.bz2", bzip2Table}, {"csv.xz", xzTable},
-		{"csv.zip", zipOf(t, "docs/", "", "t.csv", small, "read.me", "about it", "__MACOSX/t.csv", "?", ".t.csv", "?")}, {"jsonl.zip", zipOf(t, "only", strings.Join(objects, "\n"))},
+		{"csv.gz", packed(t, compress.Gzip, "a,b\n", "1,x\n2", ",y\n")},
+		{"csv.gz", packed(t, compress.Gzip, mark+small) + "\x00\x00"},
+		{"csv.zst", packed(t, compress.Zstd, "a,b\n", "1,x\n2", ",y\n")},
+		{"jsonl.gz", packed(t, compress.Gzip, mark+objects[0], "\n"+objects[1])}, {"csv.bz2", bzip2Table},
+		{"csv.xz", xzTable},
+		{"csv.zip", zipOf(t, "docs/", "", "t.csv", small, "read.me", "about it", "__MACOSX/t.csv", "?", ".t.csv", "?")},
+		{"jsonl.zip", zipOf(t, "only", strings.Join(objects, "\n"))},
 	} {
 		for k, l := range looks {
 			l.options.Format = f.format
@@ -144,7 +157,8 @@ func TestSmallFiles(t *testing.T) {
 			for at := 1; at <= whole.calls; at++ {
 				in := &failing{at: at, lasting: (at+i+k)%2 == 0}
 				if found, err := look(in); !errors.Is(err, syscall.EIO) && (err != nil || found != l.want) {
-					t.Errorf("%s of %s %.40q, read %d of %d fails, all behind it too: %t: %v, %v", l.name, f.format, f.text, in.at, whole.calls, in.lasting, found, err)
+					t.Errorf("%s of %s %.40q, read %d of %d fails, all behind it too: %t: %v, %v",
+						l.name, f.format, f.text, in.at, whole.calls, in.lasting, found, err)
 				}
 			}
 		}

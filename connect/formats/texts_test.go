@@ -89,7 +89,8 @@ func describeFile(t *testing.T, name string, data []byte, o readingOptions) stri
 		return fmt.Sprintf("error of opening again: %v\n", err)
 	}
 	parts, partsErr := conntest.Read(src, 7, alloc, conntest.Columns(src), 2)
-	if parts.Stats.Bytes, whole.Stats.Bytes = 0, 0; fmt.Sprint(partsErr) != fmt.Sprint(wholeErr) || wholeErr == nil && !reflect.DeepEqual(parts, whole) {
+	if parts.Stats.Bytes, whole.Stats.Bytes = 0, 0; fmt.Sprint(partsErr) != fmt.Sprint(wholeErr) ||
+		wholeErr == nil && !reflect.DeepEqual(parts, whole) {
 		fmt.Fprintf(&out, "in splits: %+v, %v\n", parts, partsErr)
 	}
 	if err := src.Close(); err != nil {

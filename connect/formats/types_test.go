@@ -38,13 +38,18 @@ var sample = []struct {
 	{"f64", types.FLOAT, []string{"1.7976931348623157e308", "5e-324", "0.1"}, false},
 	{"dec", types.DecimalOf(9, 2), []string{`"-9999999.99"`, `"9999999.99"`, `"0.01"`}, false},
 	{"wide", types.DecimalOf(38, 10), []string{`"-9999999999999999999999999999.9999999999"`, `"0.0000000001"`}, false},
-	{"s", types.STRING, []string{`""`, `"a,\"b\"\r\nc\td"`, `"ünïcödé 😀"`, `" 007 "`, `"null"`, fmt.Sprintf("%q", strings.Repeat("long ", 5000))}, false},
+	{"s", types.STRING, []string{
+		`""`, `"a,\"b\"\r\nc\td"`, `"ünïcödé 😀"`, `" 007 "`, `"null"`, fmt.Sprintf("%q", strings.Repeat("long ", 5000)),
+	}, false},
 	{"d", types.DATE, []string{`"0001-01-01"`, `"9999-12-31"`, `"1970-01-01"`}, false},
 	{"t", types.TIMESTAMP, []string{"-62135596800000000", "253402300799999999", "-500000"}, false},
 	{"l", types.ListOf(types.INT), []string{"[]", "[1, null, -3]"}, true},
 	{"ls", types.ListOf(types.STRING), []string{`["", "x\"y", null]`}, true},
-	{"st", types.StructOf(types.Field{Name: "x", Type: types.FLOAT}, types.Field{Name: "y z", Type: types.ListOf(types.DATE)}), []string{`{"x": 1.5, "y z": ["2026-01-31", null]}`, `{"x": null, "y z": null}`}, true},
-	{"deep", types.ListOf(types.StructOf(types.Field{Name: "k", Type: types.ListOf(types.ListOf(types.STRING))})), []string{`[{"k": [["a"], [], null]}, null]`}, true},
+	{"st", types.StructOf(types.Field{Name: "x", Type: types.FLOAT}, types.Field{
+		Name: "y z", Type: types.ListOf(types.DATE),
+	}), []string{`{"x": 1.5, "y z": ["2026-01-31", null]}`, `{"x": null, "y z": null}`}, true},
+	{"deep", types.ListOf(types.StructOf(types.Field{Name: "k", Type: types.ListOf(types.ListOf(types.STRING))})),
+		[]string{`[{"k": [["a"], [], null]}, null]`}, true},
 }
 
 // everyType builds the sample columns, padded with NULLs to the same length. Parquet cannot store
@@ -74,7 +79,9 @@ func everyType(t *testing.T, alloc memory.Allocator, nested, unsigned bool) (typ
 	}
 	special := array.NewFloat64Builder(alloc)
 	defer special.Release()
-	special.AppendValues([]float64{0, math.NaN(), math.Inf(1), math.Inf(-1), math.Copysign(0, -1), 1, 2}, []bool{false, true, true, true, true, true, true})
+	special.AppendValues([]float64{
+		0, math.NaN(), math.Inf(1), math.Inf(-1), math.Copysign(0, -1), 1, 2,
+	}, []bool{false, true, true, true, true, true, true})
 	add("special", types.FLOAT, special.NewArray())
 	bin := array.NewBinaryViewBuilder(alloc)
 	defer bin.Release()
@@ -88,9 +95,13 @@ func everyType(t *testing.T, alloc memory.Allocator, nested, unsigned bool) (typ
 	add("bytes", types.BYTES, bin.NewArray())
 	span := array.NewMonthDayNanoIntervalBuilder(alloc)
 	defer span.Release()
-	for _, v := range []arrow.MonthDayNanoInterval{{}, {Months: 14}, {Days: -3}, {Nanoseconds: 3_600_000_001_000}, {Months: -1, Days: 2, Nanoseconds: -1000}, {}, {}} {
+	for _, v := range []arrow.MonthDayNanoInterval{
+		{}, {Months: 14}, {Days: -3}, {Nanoseconds: 3_600_000_001_000},
+		{Months: -1, Days: 2, Nanoseconds: -1000}, {}, {},
+	} {
 		if unsigned {
-			v.Months, v.Days, v.Nanoseconds = max(v.Months, -v.Months), max(v.Days, -v.Days), max(v.Nanoseconds, 0)/1_000_000*1_000_000
+			v.Months, v.Days, v.Nanoseconds = max(v.Months, -v.Months), max(v.Days, -v.Days),
+				max(v.Nanoseconds, 0)/1_000_000*1_000_000
 		}
 		span.Append(v)
 	}
@@ -122,7 +133,9 @@ func printed(cols []arrow.Array, rows int) [][]string {
 // TestEveryTypeThroughEveryFormat checks that every type survives a round trip through every format
 // that supports it.
 func TestEveryTypeThroughEveryFormat(t *testing.T) {
-	for _, f := range []string{"csv", "tsv", "csv.gz", "csv.zst", "jsonl", "jsonl.gz", "json", "json.zst", "parquet", "arrow", "arrows"} {
+	for _, f := range []string{
+		"csv", "tsv", "csv.gz", "csv.zst", "jsonl", "jsonl.gz", "json", "json.zst", "parquet", "arrow", "arrows",
+	} {
 		t.Run(f, func(t *testing.T) {
 			alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
 			defer alloc.AssertSize(t, 0)

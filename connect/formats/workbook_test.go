@@ -15,23 +15,27 @@ import (
 // are other sheets, and that selecting a sheet produces no notice.
 func TestSheets(t *testing.T) {
 	sheet := func(text string) string {
-		return `<worksheet><sheetData><row><c t="str"><v>name</v></c></row><row><c t="str"><v>` + text + `</v></c></row></sheetData></worksheet>`
+		return `<worksheet><sheetData><row><c t="str"><v>name</v></c></row><row><c t="str"><v>` + text +
+			`</v></c></row></sheetData></worksheet>`
 	}
 	book := zipOf(t,
 		"xl/workbook.xml", `<workbook xmlns:r="http://schemas.openxmlformats.org/officeDocument/2006/relationships"><sheets><sheet name="One" r:id="r1"/><sheet name="Two" r:id="r2"/><sheet name="Three" r:id="r3"/></sheets></workbook>`,
 		"xl/_rels/workbook.xml.rels", `<Relationships><Relationship Id="r1" Target="worksheets/1.xml"/><Relationship Id="r2" Target="worksheets/2.xml"/><Relationship Id="r3" Target="worksheets/3.xml"/></Relationships>`,
-		"xl/worksheets/1.xml", sheet("first"), "xl/worksheets/2.xml", sheet("second"), "xl/worksheets/3.xml", sheet("third"))
+		"xl/worksheets/1.xml", sheet("first"), "xl/worksheets/2.xml", sheet("second"), "xl/worksheets/3.xml",
+		sheet("third"))
 	for name, want := range map[string]string{
 		"":      "name [[first]] [read the first visible sheet, 'One'; add (sheet = 'Two') after the file name to read one of the other sheets: Two, Three]",
 		"one":   "name [[first]] []",
 		"Three": "name [[third]] []",
 	} {
-		src, err := formats.Open(t.Context(), conntest.File{Data: []byte(book)}, "t", "t", connect.Options{Format: "xlsx", Sheet: name})
+		src, err := formats.Open(t.Context(), conntest.File{Data: []byte(book)}, "t", "t",
+			connect.Options{Format: "xlsx", Sheet: name})
 		if err != nil {
 			t.Fatal(err)
 		}
 		rows, err := readAll(t.Context(), src, memory.DefaultAllocator)
-		if got := fmt.Sprint(rows, " ", src.(interface{ UserNotices() []string }).UserNotices()); got != want || err != nil {
+		if got := fmt.Sprint(rows, " ", src.(interface{ UserNotices() []string }).UserNotices()); got != want ||
+			err != nil {
 			t.Errorf("sheet %q: %s, %v, want %s", name, got, err, want)
 		}
 		if err := src.Close(); err != nil {

@@ -29,7 +29,8 @@ func TestWrittenBytes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(sink.Write([]arrow.Array{col}, rows), sink.Commit()); err != nil || sink.Bytes() != int64(out.Len()) {
+		if err := errors.Join(sink.Write([]arrow.Array{col}, rows), sink.Commit()); err != nil ||
+			sink.Bytes() != int64(out.Len()) {
 			t.Errorf("%s: %d bytes are counted of %d, %v", format, sink.Bytes(), out.Len(), err)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// cellKinds is the set of kinds of spreadsheet cells in a column. Unlike a CSV field, a cell declares
-// whether it is a number or text.
+// cellKinds is the set of kinds of spreadsheet cells in a column. Unlike a CSV field, a cell
+// declares whether it is a number or text.
 type cellKinds uint8
 
 const (

@@ -25,7 +25,10 @@ func OverrideTypes(schema types.Schema, o connect.Options) error {
 				Hint: connect.Suggest(g.Name, schema.Names()), Err: errkind.UndefinedColumn.New(g.Name),
 			}
 		case ambiguous:
-			return &connect.Error{Msg: fmt.Sprintf("column %q in columns = (…) is ambiguous", g.Name), Hint: "write the name exactly as it appears in the file"}
+			return &connect.Error{
+				Msg:  fmt.Sprintf("column %q in columns = (…) is ambiguous", g.Name),
+				Hint: "write the name exactly as it appears in the file",
+			}
 		case named[i]:
 			return &connect.Error{Msg: fmt.Sprintf("column %q appears twice in columns = (…)", g.Name)}
 		}

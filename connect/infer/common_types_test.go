@@ -19,8 +19,11 @@ func typeOf(t *testing.T, text string) types.Type {
 // fields keep the order of the first argument.
 func TestCommonTypes(t *testing.T) {
 	scalars := []string{"BOOL", "INT", "DECIMAL(38,0)", "FLOAT", "DATE", "TIMESTAMP", "STRING", "BYTES", "INTERVAL"}
-	wider := map[[2]string]string{{"INT", "DECIMAL(38,0)"}: "DECIMAL(38,0)", {"INT", "FLOAT"}: "FLOAT", {"DATE", "TIMESTAMP"}: "TIMESTAMP"}
-	isQuoted := map[string]bool{"DATE": true, "TIMESTAMP": true, "STRING": true, "BYTES": true, "INTERVAL": true} // types that JSON represents as strings
+	wider := map[[2]string]string{
+		{"INT", "DECIMAL(38,0)"}: "DECIMAL(38,0)", {"INT", "FLOAT"}: "FLOAT", {"DATE", "TIMESTAMP"}: "TIMESTAMP",
+	}
+	// types that JSON represents as strings
+	isQuoted := map[string]bool{"DATE": true, "TIMESTAMP": true, "STRING": true, "BYTES": true, "INTERVAL": true}
 	for i, a := range scalars {
 		for k, b := range scalars {
 			text := wider[[2]string{scalars[min(i, k)], scalars[max(i, k)]}]
@@ -43,8 +46,12 @@ func TestCommonTypes(t *testing.T) {
 		}
 	}
 	for _, c := range []struct{ a, b, text, json string }{
-		{"LIST<INT>", "INT", "STRING", "JSON"}, {"STRUCT<x INT>", "STRING", "STRING", "JSON"}, {"LIST<INT>", "STRUCT<x INT>", "STRING", "JSON"}, {"JSON", "STRING", "STRING", "JSON"}, {"JSON", "INT", "STRING", "JSON"},
-		{"LIST<INT>", "LIST<STRING>", "STRING", "LIST<JSON>"}, {"LIST<DATE>", "LIST<TIMESTAMP>", "LIST<TIMESTAMP>", "LIST<TIMESTAMP>"}, {"LIST<LIST<BOOL>>", "LIST<INT>", "STRING", "LIST<JSON>"},
+		{"LIST<INT>", "INT", "STRING", "JSON"}, {"STRUCT<x INT>", "STRING", "STRING", "JSON"},
+		{"LIST<INT>", "STRUCT<x INT>", "STRING", "JSON"}, {"JSON", "STRING", "STRING", "JSON"},
+		{"JSON", "INT", "STRING", "JSON"},
+		{"LIST<INT>", "LIST<STRING>", "STRING", "LIST<JSON>"},
+		{"LIST<DATE>", "LIST<TIMESTAMP>", "LIST<TIMESTAMP>", "LIST<TIMESTAMP>"},
+		{"LIST<LIST<BOOL>>", "LIST<INT>", "STRING", "LIST<JSON>"},
 		{"STRUCT<x INT, y DATE>", "STRUCT<x INT, y DATE>", "STRUCT<x INT, y DATE>", "STRUCT<x INT, y DATE>"},
 		{"STRUCT<x INT, y DATE>", "STRUCT<y STRING, x BOOL, z INT>", "", "STRUCT<x JSON, y STRING, z INT>"},
 	} {
@@ -60,8 +67,11 @@ func TestCommonTypes(t *testing.T) {
 
 func TestTypeWithValue(t *testing.T) {
 	for _, c := range []struct{ typ, value, want string }{
-		{"INT", "1.5", "FLOAT"}, {"INT", "9223372036854775808", "DECIMAL(38,0)"}, {"INT", "x", "STRING"}, {"DATE", "2026-01-31 10:00:00", "TIMESTAMP"}, {"FLOAT", "n/a", "STRING"},
-		{"DECIMAL(38,0)", "1.5", "STRING"}, {"DECIMAL(9,2)", "1.555", "STRING"}, {"DECIMAL(9,2)", "99999999999", "STRING"}, {"BOOL", "1", "STRING"}, {"INTERVAL", "5", "STRING"}, {"TIMESTAMP", "10:00", "STRING"},
+		{"INT", "1.5", "FLOAT"}, {"INT", "9223372036854775808", "DECIMAL(38,0)"}, {"INT", "x", "STRING"},
+		{"DATE", "2026-01-31 10:00:00", "TIMESTAMP"}, {"FLOAT", "n/a", "STRING"},
+		{"DECIMAL(38,0)", "1.5", "STRING"}, {"DECIMAL(9,2)", "1.555", "STRING"},
+		{"DECIMAL(9,2)", "99999999999", "STRING"}, {"BOOL", "1", "STRING"}, {"INTERVAL", "5", "STRING"},
+		{"TIMESTAMP", "10:00", "STRING"},
 	} {
 		if got := TypeWithValue(typeOf(t, c.typ), []byte(c.value)); got.String() != c.want {
 			t.Errorf("%s with %s: %s, not %s", c.typ, c.value, got, c.want)

@@ -118,7 +118,8 @@ func cutClock(b []byte) (form string, rest []byte, ok bool) {
 		}
 	}
 	half := bytes.TrimLeft(b, " ")
-	if len(half) > 1 && half[1]|0x20 == 'm' && (half[0]|0x20 == 'a' || half[0]|0x20 == 'p') && (len(half) == 2 || half[2] == ' ') {
+	if len(half) > 1 && half[1]|0x20 == 'm' && (half[0]|0x20 == 'a' || half[0]|0x20 == 'p') &&
+		(len(half) == 2 || half[2] == ' ') {
 		form = strings.Replace(form, "%H", "%I", 1) + string(b[:len(b)-len(half)]) + "%p"
 		b = half[2:]
 	}
@@ -234,7 +235,8 @@ func monthLanguages(b []byte) (fit uint8) {
 	if len(words) > 2 && words[1] == "de" {
 		words = slices.DeleteFunc(words, func(w string) bool { return w == "de" })
 	}
-	if len(words) != 3 || len(words[0]) > 2 || !text.IsDigits([]byte(words[0])) || len(words[2]) != 4 || !text.IsDigits([]byte(words[2])) {
+	if len(words) != 3 || len(words[0]) > 2 || !text.IsDigits([]byte(words[0])) || len(words[2]) != 4 ||
+		!text.IsDigits([]byte(words[2])) {
 		return 0
 	}
 	for i, names := range languages {

@@ -157,7 +157,8 @@ func (g *ColumnGuess) AddTemporal(b []byte) {
 
 // LostDigitsNotice returns the notice for a column for which LosesDigits is true.
 func LostDigitsNotice(name string) string {
-	return fmt.Sprintf("column %q has timestamps with sub-microsecond digits, which are truncated: use columns = (%[1]q STRING) to keep them", name)
+	return fmt.Sprintf("column %q has timestamps with sub-microsecond digits, which are truncated: "+
+		"use columns = (%[1]q STRING) to keep them", name)
 }
 
 // Merge adds the observations of another ColumnGuess for the same column.
@@ -264,7 +265,10 @@ func (g *ColumnGuess) Type() types.Type {
 // TypeWithValue returns a wider type that can represent all values of t as well as v, which is not
 // valid for t. It returns STRING if there is no other such type.
 func TypeWithValue(t types.Type, v []byte) types.Type {
-	seen := map[types.Kind]valueForms{types.Bool: isBool, types.Int64: isInt, types.Decimal: isBig, types.Float64: isFloat, types.Date: isDate, types.Timestamp: isTimestamp}[t.Kind]
+	seen := map[types.Kind]valueForms{
+		types.Bool: isBool, types.Int64: isInt, types.Decimal: isBig, types.Float64: isFloat, types.Date: isDate,
+		types.Timestamp: isTimestamp,
+	}[t.Kind]
 	if seen == 0 || t.Kind == types.Decimal && t.Scale > 0 {
 		return types.STRING
 	}
@@ -287,7 +291,10 @@ func CommonType(a, b types.Type) types.Type {
 		}
 		return types.STRING
 	}
-	seen := map[types.Kind]valueForms{types.Bool: isBool, types.Int64: isInt, types.Decimal: isBig, types.Float64: isFloat, types.Date: isDate, types.Timestamp: isTimestamp}
+	seen := map[types.Kind]valueForms{
+		types.Bool: isBool, types.Int64: isInt, types.Decimal: isBig, types.Float64: isFloat, types.Date: isDate,
+		types.Timestamp: isTimestamp,
+	}
 	g := ColumnGuess{seen: seen[a.Kind] | seen[b.Kind]}
 	if seen[a.Kind] == 0 || seen[b.Kind] == 0 {
 		g.seen = isString
@@ -318,7 +325,9 @@ func CommonJSON(a, b types.Type) types.Type {
 		return types.JSON
 	}
 	common := CommonType(a, b)
-	if numeric := func(t types.Type) bool { return t.IsNumeric() || t.Kind == types.Bool }; common.Kind == types.String && (numeric(a) || numeric(b)) {
+	if numeric := func(t types.Type) bool {
+		return t.IsNumeric() || t.Kind == types.Bool
+	}; common.Kind == types.String && (numeric(a) || numeric(b)) {
 		return types.JSON // dates mixed with other strings remain STRING instead
 	}
 	return common

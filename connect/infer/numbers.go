@@ -34,7 +34,9 @@ const (
 )
 
 // currencies lists the alphabetic currency symbols other than three-letter codes.
-var currencies = []string{"kr", "Kr", "KR", "zł", "Kč", "Ft", "lei", "Rs", "US$", "R$", "C$", "CA$", "A$", "AU$", "NZ$", "HK$", "S$"}
+var currencies = []string{
+	"kr", "Kr", "KR", "zł", "Kč", "Ft", "lei", "Rs", "US$", "R$", "C$", "CA$", "A$", "AU$", "NZ$", "HK$", "S$",
+}
 
 // isAffix reports whether b is a currency or percent sign, which may precede or follow a number.
 func isAffix(b []byte) bool {
@@ -202,7 +204,8 @@ func decimalSigns(columns []ColumnGuess) (comma, point bool) {
 // Grouped reports whether the column looks like FLOAT but its periods could be thousands separators
 // in a file with decimal commas.
 func (g *ColumnGuess) Grouped() bool {
-	return g.typed&numberCell == 0 && g.notation&pointEither != 0 && g.notation&points == 0 && g.seen&^(isInt|isWide|isPlus|isFloat) == 0
+	return g.typed&numberCell == 0 && g.notation&pointEither != 0 && g.notation&points == 0 &&
+		g.seen&^(isInt|isWide|isPlus|isFloat) == 0
 }
 
 // readNumber returns an expression that parses the column's numbers as FLOAT. comma indicates that

@@ -60,7 +60,8 @@ func (g *ColumnGuess) addException(b []byte) {
 // exceptions are numerous or could be real data.
 func (g *ColumnGuess) withoutExceptions() (rest ColumnGuess, ok bool) {
 	e := g.words
-	if g.plainText || e.first == "" || g.n < 3 || g.n < 4*e.other || strings.TrimSpace(e.first) == "" { // whitespace-only values are not reported
+	// whitespace-only values are not reported
+	if g.plainText || e.first == "" || g.n < 3 || g.n < 4*e.other || strings.TrimSpace(e.first) == "" {
 		return rest, false
 	}
 	rest = *g

@@ -115,8 +115,10 @@ func TestMerge(t *testing.T) {
 func TestMergeAnything(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	pool := []string{
-		"1", "-5", "+7", "0.5", "1e9", "9007199254740993", "9223372036854775808", "true", "false", "t", "2026-01-05", "2026-01-05 10:00:00", "2026-01-05T10:00:00.1234567Z",
-		"31.12.2025", "01.02.2025", "12/31/2025", "1/2/2025 9:05", "31.12.25", "3 Jan 2025", "3. März 2025", "3 mars 2025", "10:05 PM", "1,5", "1.234,5", "1,234.5", "5 kg", "7 kg", "8 m", "€9", "12%", "(5)", "7-",
+		"1", "-5", "+7", "0.5", "1e9", "9007199254740993", "9223372036854775808", "true", "false", "t", "2026-01-05",
+		"2026-01-05 10:00:00", "2026-01-05T10:00:00.1234567Z",
+		"31.12.2025", "01.02.2025", "12/31/2025", "1/2/2025 9:05", "31.12.25", "3 Jan 2025", "3. März 2025",
+		"3 mars 2025", "10:05 PM", "1,5", "1.234,5", "1,234.5", "5 kg", "7 kg", "8 m", "€9", "12%", "(5)", "7-",
 	}
 	// described formats all the results of a guess.
 	described := func(g *ColumnGuess) string {
@@ -125,7 +127,8 @@ func TestMergeAnything(t *testing.T) {
 		if a := ParsingAdviceFor([]ColumnGuess{*g})[0]; a != nil {
 			advice = fmt.Sprintf("%+v", *a)
 		}
-		return fmt.Sprint(g.Type(), g.Spelling(), g.Seen(), g.LosesDigits(), g.HasUnusualDates(), g.HasType(), g.Grouped(), value, typ, alone, ok, advice)
+		return fmt.Sprint(g.Type(), g.Spelling(), g.Seen(), g.LosesDigits(), g.HasUnusualDates(), g.HasType(),
+			g.Grouped(), value, typ, alone, ok, advice)
 	}
 	for range 8_000 {
 		few := []string{pool[r.IntN(len(pool))], pool[r.IntN(len(pool))], pool[r.IntN(len(pool))]}

@@ -20,13 +20,17 @@ func TestPairsOfForms(t *testing.T) {
 		{"FLOAT", []string{"1.5", "-0.25", "2e10", "1E-3", "12345.678"}, types.FLOAT},
 		{"long", []string{"9223372036854775808", "-99999999999999999999999999999999999999"}, Whole},
 		{"DATE", []string{"2026-01-31", "1999-12-01"}, types.DATE},
-		{"TIMESTAMP", []string{"2026-01-31 10:00:00", "1999-12-01T23:59:59.5Z", "2026-01-31T10:00:00+01:00"}, types.TIMESTAMP},
+		{"TIMESTAMP", []string{"2026-01-31 10:00:00", "1999-12-01T23:59:59.5Z", "2026-01-31T10:00:00+01:00"},
+			types.TIMESTAMP},
 		{"too long", []string{"100000000000000000000000000000000000000"}, types.STRING},
 		{"needless signs", []string{"007", "1_000", "0xff", "-01"}, types.STRING},
 		{"text", []string{"rain", "1 2", "12a", "a1", "-", ".", "1.2.3", "2026-13-01", "2026-02-30"}, types.STRING},
 		{"amounts", []string{"1.234,50", "($5)", "45 %", "$3"}, types.STRING},
 	}
-	wider := map[string]types.Type{"INT FLOAT": types.FLOAT, "INT id": types.INT, "INT long": Whole, "id long": Whole, "DATE TIMESTAMP": types.TIMESTAMP}
+	wider := map[string]types.Type{
+		"INT FLOAT": types.FLOAT, "INT id": types.INT, "INT long": Whole, "id long": Whole,
+		"DATE TIMESTAMP": types.TIMESTAMP,
+	}
 	for i, a := range forms {
 		for j, b := range forms {
 			want, known := wider[a.name+" "+b.name]

@@ -52,9 +52,15 @@ func ParsingAdviceFor(columns []ColumnGuess) []*ParsingAdvice {
 		}
 		switch t := rest.Type(); {
 		case few && g.isPartlyNumbers(t):
-			list[i] = &ParsingAdvice{Holds: "numbers and other text", Reads: "TRY_CAST(" + columnPlaceholder + " AS " + t.String() + ")", Type: t}
+			list[i] = &ParsingAdvice{
+				Holds: "numbers and other text",
+				Reads: "TRY_CAST(" + columnPlaceholder + " AS " + t.String() + ")", Type: t,
+			}
 		case comma && g.Grouped():
-			list[i] = &ParsingAdvice{Holds: "numbers whose periods may be thousands separators, since other columns use decimal commas", Reads: "replace(" + columnPlaceholder + ", '.', '')::FLOAT", Type: types.FLOAT}
+			list[i] = &ParsingAdvice{
+				Holds: "numbers whose periods may be thousands separators, since other columns use decimal commas",
+				Reads: "replace(" + columnPlaceholder + ", '.', '')::FLOAT", Type: types.FLOAT,
+			}
 		case g.keepsText():
 			list[i] = g.storedTextAdvice()
 		case g.isPartlyNumeric():
@@ -139,7 +145,10 @@ func (g *ColumnGuess) dateAdvice() *ParsingAdvice {
 			return nil
 		}
 		if other != "" {
-			c.Holds, c.Example, c.If = fmt.Sprintf("dates that could be %s or %s", forms[0], written(other)[0]), "", map[bool]string{true: "the day comes first", false: "the month comes first"}[strings.HasPrefix(first, "%d")]
+			c.Holds, c.Example, c.If = fmt.Sprintf("dates that could be %s or %s", forms[0], written(other)[0]), "",
+				map[bool]string{
+					true: "the day comes first", false: "the month comes first",
+				}[strings.HasPrefix(first, "%d")]
 		}
 	}
 	if len(forms) > maxDateForms {
@@ -182,7 +191,8 @@ func (g *ColumnGuess) readForeign(name string) string {
 			}
 			return "regexp_extract(" + name + ", '" + pattern + "')::INT"
 		}
-		month := fmt.Sprintf(`list_position(['%s'], left(lower(regexp_extract(%s, '\pL{3,}')), %d))`, strings.Join(list, "', '"), name, len([]rune(list[0])))
+		month := fmt.Sprintf(`list_position(['%s'], left(lower(regexp_extract(%s, '\pL{3,}')), %d))`,
+			strings.Join(list, "', '"), name, len([]rune(list[0])))
 		return "make_date(" + number(`\d{4}`) + ", " + month + ", " + number(`\d+`) + ")"
 	}
 	return ""

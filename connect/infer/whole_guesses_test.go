@@ -113,7 +113,8 @@ func TestWholeGuesses(t *testing.T) {
 		{"3_maart_2026", `STRING; dates such as 3 maart 2026: make_date(regexp_extract(x, '\d{4}')::INT, list_position(['jan', 'feb', 'maa', 'apr', 'mei', 'jun', 'jul', 'aug', 'sep', 'okt', 'nov', 'dec'], left(lower(regexp_extract(x, '\pL{3,}')), 3)), regexp_extract(x, '\d+')::INT) gives DATE`},
 		{"3_März_26", `STRING`},
 		{"123_März_2026", `STRING`},
-		{"3_März_2026 n/a 4_März_2026 5_März_2026 6_März_2026", `STRING; dates such as 3 März 2026: make_date(TRY_CAST(regexp_extract(x, '\d{4}') AS INT), list_position(['jan', 'feb', 'mär', 'apr', 'mai', 'jun', 'jul', 'aug', 'sep', 'okt', 'nov', 'dez'], left(lower(regexp_extract(x, '\pL{3,}')), 3)), TRY_CAST(regexp_extract(x, '\d+') AS INT)) gives DATE, NULL for "n/a"`},
+		{"3_März_2026 n/a 4_März_2026 5_März_2026 6_März_2026",
+			`STRING; dates such as 3 März 2026: make_date(TRY_CAST(regexp_extract(x, '\d{4}') AS INT), list_position(['jan', 'feb', 'mär', 'apr', 'mai', 'jun', 'jul', 'aug', 'sep', 'okt', 'nov', 'dez'], left(lower(regexp_extract(x, '\pL{3,}')), 3)), TRY_CAST(regexp_extract(x, '\d+') AS INT)) gives DATE, NULL for "n/a"`},
 		{"3_März_2026 13.02.2026", `STRING, unusual dates true; dates such as 3 März 2026`},
 		{"13.02.2026 2026-01-02", `STRING, unusual dates true; dates such as 13.02.2026: strptime(x, ['%d.%m.%Y', '%Y-%m-%d']) gives TIMESTAMP`},
 		{"13.02.2026 2026-01-02T03:04:05Z", `STRING, unusual dates true; dates such as 13.02.2026: coalesce(TRY_CAST(x AS TIMESTAMP), try_strptime(x, '%d.%m.%Y')) gives TIMESTAMP`},
@@ -200,7 +201,8 @@ func TestWholeGuesses(t *testing.T) {
 		{"1,5 2,5 3,5 4,5 n/a", `STRING; numbers with a decimal comma: TRY_CAST(replace(replace(x, '.', ''), ',', '.') AS FLOAT) gives FLOAT, NULL for "n/a"`},
 		{"1,5 2,5 3,5 4,5 12a", `STRING`},
 		{"13.02.26 14.02.26 15.02.26 16.02.26 n/a", `STRING; dates such as 13.02.26: try_strptime(x, '%d.%m.%y') gives TIMESTAMP, NULL for "n/a"`},
-		{"13.02.2026 14.02.2026 15.02.2026 16.02.2026 n/a", `STRING, unusual dates true, DATE but for "n/a", alone true; dates such as 13.02.2026: try_strptime(x, '%d.%m.%Y') gives TIMESTAMP, NULL for "n/a"`},
+		{"13.02.2026 14.02.2026 15.02.2026 16.02.2026 n/a",
+			`STRING, unusual dates true, DATE but for "n/a", alone true; dates such as 13.02.2026: try_strptime(x, '%d.%m.%Y') gives TIMESTAMP, NULL for "n/a"`},
 		{"a b c d e 1 2", `STRING`},
 		{"Wednesday,_30_September_2026_10:20_+0100", `STRING; dates such as Wednesday, 30 September 2026 10:20 +0100: strptime(x, '%A, %d %B %Y %H:%M %z') gives TIMESTAMP`},
 		{"Wednesday,_30_September_2026_10:20:30_+0100", `STRING`},
@@ -249,9 +251,11 @@ func TestWholeGuesses(t *testing.T) {
 		{"1 2 3 4 a-1", `STRING`},
 		{"1 2 3 4 +49a", `STRING`},
 		{"13.02.26 5", `STRING`},
-		{"13.02.26 13.02.26_1:05 13.02.26_1:05:06 13.02.26_1:05:06,5", `STRING; dates such as 13.02.26: strptime(x, ['%d.%m.%y', '%d.%m.%y %H:%M', '%d.%m.%y %H:%M:%S', '%d.%m.%y %H:%M:%S,%f']) gives TIMESTAMP`},
+		{"13.02.26 13.02.26_1:05 13.02.26_1:05:06 13.02.26_1:05:06,5",
+			`STRING; dates such as 13.02.26: strptime(x, ['%d.%m.%y', '%d.%m.%y %H:%M', '%d.%m.%y %H:%M:%S', '%d.%m.%y %H:%M:%S,%f']) gives TIMESTAMP`},
 		{"13.02.26 13.02.26_1:05 13.02.26_1:05:06 13.02.26_1:05:06,5 13.02.26_1:05_PM", `STRING`},
-		{"13.02.26 13.02.26_1:05 13.02.26_1:05:06 2026-01-02", `STRING; dates such as 13.02.26: strptime(x, ['%d.%m.%y', '%d.%m.%y %H:%M', '%d.%m.%y %H:%M:%S', '%Y-%m-%d']) gives TIMESTAMP`},
+		{"13.02.26 13.02.26_1:05 13.02.26_1:05:06 2026-01-02",
+			`STRING; dates such as 13.02.26: strptime(x, ['%d.%m.%y', '%d.%m.%y %H:%M', '%d.%m.%y %H:%M:%S', '%Y-%m-%d']) gives TIMESTAMP`},
 		{"13.02.26 13.02.26_1:05 13.02.26_1:05:06 13.02.26_1:05:06,5 2026-01-02", `STRING`},
 	} {
 		var file []ColumnGuess
@@ -326,8 +330,10 @@ func TestOneMoreValue(t *testing.T) {
 // change.
 func TestTexts(t *testing.T) {
 	for values, want := range map[string]string{
-		"2026-01-02": "DATE, text false", "2026-01-02 2026-01-02T03:04:05Z": "TIMESTAMP, text false", "2026-01-02T03:04:05.1234567Z": "TIMESTAMP, loses digits, text false",
-		"5": "STRING, text true", "2026-01-02 x": "STRING, text true", "x 2026-01-02T03:04:05.1234567Z": "STRING, text true", "": "STRING, without a value, text false",
+		"2026-01-02": "DATE, text false", "2026-01-02 2026-01-02T03:04:05Z": "TIMESTAMP, text false",
+		"2026-01-02T03:04:05.1234567Z": "TIMESTAMP, loses digits, text false",
+		"5":                            "STRING, text true", "2026-01-02 x": "STRING, text true",
+		"x 2026-01-02T03:04:05.1234567Z": "STRING, text true", "": "STRING, without a value, text false",
 	} {
 		var g ColumnGuess
 		for _, v := range valuesOf(values) {
@@ -342,7 +348,9 @@ func TestTexts(t *testing.T) {
 		value string
 		want  types.Type
 	}{
-		{types.DecimalOf(20, 0), "99999999999999999999999", Whole}, {types.DecimalOf(20, 2), "99999999999999999999999", types.STRING}, {types.INT, "2.5", types.FLOAT}, {types.INT, "x", types.STRING},
+		{types.DecimalOf(20, 0), "99999999999999999999999", Whole},
+		{types.DecimalOf(20, 2), "99999999999999999999999", types.STRING}, {types.INT, "2.5", types.FLOAT},
+		{types.INT, "x", types.STRING},
 	} {
 		if got := TypeWithValue(tt.t, []byte(tt.value)); !got.Equal(tt.want) {
 			t.Errorf("%v and %s: %v, not %v", tt.t, tt.value, got, tt.want)

@@ -55,7 +55,8 @@ func TestRandomArrays(t *testing.T) {
 				}
 				cells[i] = blank() + written + blank()
 			}
-			lines, want = append(lines, blank()+"["+strings.Join(cells, ",")+strings.Repeat(blank(), 1-min(length, 1))+"]"), append(want, row)
+			lines, want = append(lines, blank()+"["+strings.Join(cells, ",")+strings.Repeat(blank(), 1-min(length, 1))+
+				"]"), append(want, row)
 		}
 		text := strings.Join(lines, between)
 		if format == "json" {

@@ -41,10 +41,12 @@ func TestDocuments(t *testing.T) {
 		lines      []int64
 	}{
 		{"array", "[{\"a\":1},\n {\"a\":2}\n]\n", connect.Options{}, [][]string{{"1"}, {"2"}}, []int64{1, 2}},
-		{"pretty", "\xEF\xBB\xBF[\n  {\n    \"a\": 1\n  },\n  {\n    \"a\": 2\n  }\n]", connect.Options{}, [][]string{{"1"}, {"2"}}, []int64{2, 5}},
+		{"pretty", "\xEF\xBB\xBF[\n  {\n    \"a\": 1\n  },\n  {\n    \"a\": 2\n  }\n]", connect.Options{},
+			[][]string{{"1"}, {"2"}}, []int64{2, 5}},
 		{"brackets in strings", `[{"a":"]},{"},{"a":"\\\"]"}]`, connect.Options{}, [][]string{{"]},{"}, {`\"]`}}, nil},
 		{"document", "{\n\"a\": [1, 2]}", connect.Options{}, [][]string{{"[1,2]"}}, []int64{1}},
-		{"sequence", "{\"a\":1}{\"a\":2}\n\n{\"a\":3}", connect.Options{}, [][]string{{"1"}, {"2"}, {"3"}}, []int64{1, 1, 3}},
+		{"sequence", "{\"a\":1}{\"a\":2}\n\n{\"a\":3}", connect.Options{}, [][]string{{"1"}, {"2"}, {"3"}},
+			[]int64{1, 1, 3}},
 		{"skip", `[{"a":1}, 7, {"a":01}, {"a":tru}, {"a":2}]`, skip, [][]string{{"1"}, {"2"}}, nil},
 		{"no rows", " [ ] ", connect.Options{Columns: types.Schema{{Name: "a", Type: types.INT}}}, nil, nil},
 	}
@@ -113,15 +115,19 @@ func TestLongValues(t *testing.T) {
 // FuzzJSON checks that the reader agrees with encoding/json on which arrays are valid and on their
 // lengths.
 func FuzzJSON(f *testing.F) {
-	for _, s := range []string{`[{"a":1},{"a":"x"}]`, `[ {"a":[{}]} ]`, `[{"a":"\u00e9]"}`, `{"a":1}`, `[{}{}]`, `[,]`, `[{"a":1},]`} {
+	for _, s := range []string{
+		`[{"a":1},{"a":"x"}]`, `[ {"a":[{}]} ]`, `[{"a":"\u00e9]"}`, `{"a":1}`, `[{}{}]`, `[,]`, `[{"a":1},]`,
+	} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, data string) {
-		if len(data) > 2000 || strings.ContainsRune(data, 0) || bytes.HasPrefix([]byte(data), []byte("\xEF\xBB\xBF")) || !strings.HasPrefix(data, "[") {
+		if len(data) > 2000 || strings.ContainsRune(data, 0) || bytes.HasPrefix([]byte(data), []byte("\xEF\xBB\xBF")) ||
+			!strings.HasPrefix(data, "[") {
 			return
 		}
 		var want []map[string]any
-		ok := utf8.ValidString(data) && stdjson.Unmarshal([]byte(data), &want) == nil && !slices.ContainsFunc(want, func(m map[string]any) bool { return m == nil })
+		ok := utf8.ValidString(data) && stdjson.Unmarshal([]byte(data), &want) == nil &&
+			!slices.ContainsFunc(want, func(m map[string]any) bool { return m == nil })
 		r, err := readDocument(t, data, 0, connect.Options{Columns: types.Schema{{Name: "a", Type: types.STRING}}})
 		if err == nil && !ok {
 			if !isSequence(data) {
@@ -129,7 +135,8 @@ func FuzzJSON(f *testing.F) {
 			}
 			return // the rows are not objects, or there are several arrays
 		}
-		if err != nil && ok && !strings.Contains(err.Error(), "is ambiguous") && !strings.Contains(err.Error(), "not a text file") {
+		if err != nil && ok && !strings.Contains(err.Error(), "is ambiguous") &&
+			!strings.Contains(err.Error(), "not a text file") {
 			t.Fatalf("refused %q: %v", data, err)
 		}
 		if err == nil && len(r.Rows) != len(want) {
@@ -141,7 +148,8 @@ func FuzzJSON(f *testing.F) {
 // isSequence reports whether text is a sequence of JSON values. It accepts the literals that Python
 // writes for non-finite numbers.
 func isSequence(text string) bool {
-	d := stdjson.NewDecoder(strings.NewReader(strings.NewReplacer("-Infinity", "0", "Infinity", "0", "NaN", "0").Replace(text)))
+	d := stdjson.NewDecoder(strings.NewReader(strings.NewReplacer("-Infinity", "0", "Infinity", "0", "NaN", "0").
+		Replace(text)))
 	for {
 		var v any
 		if err := d.Decode(&v); err != nil {

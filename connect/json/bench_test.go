@@ -40,7 +40,9 @@ func BenchmarkEvents(b *testing.B) {
 	}
 	defer src.Close()
 	payload, _, _ := src.Schema().Index("payload")
-	names := types.ListOf(types.StructOf(types.Field{Name: "author", Type: types.StructOf(types.Field{Name: "name", Type: types.STRING})}))
+	names := types.ListOf(types.StructOf(types.Field{
+		Name: "author", Type: types.StructOf(types.Field{Name: "name", Type: types.STRING}),
+	}))
 	for _, bench := range []struct {
 		name string
 		cols []connect.Column

@@ -139,7 +139,8 @@ func (f *keyShapes) schemaFrom(known types.Schema) (s types.Schema, unseen []boo
 // given.
 func (f *keyShapes) notices(given types.Schema) (list []string) {
 	for i, n := range f.names {
-		if _, ok, _ := given.Index(n); !ok && f.shapes[i].list == nil && f.shapes[i].object == nil && f.shapes[i].scalar.LosesDigits() {
+		if _, ok, _ := given.Index(n); !ok && f.shapes[i].list == nil && f.shapes[i].object == nil &&
+			f.shapes[i].scalar.LosesDigits() {
 			list = append(list, infer.LostDigitsNotice(n))
 		}
 	}

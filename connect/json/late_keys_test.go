@@ -21,17 +21,23 @@ func TestKeysBehindSample(t *testing.T) {
 		known, data string
 		hasNewValue bool
 	}{
-		{"a", `{"a":1,"b":2}`, true}, {"a", `{"a":1,"b":null}`, false}, {"column0", "[1,2]", true}, {"column0", "[1,null]", false},
+		{"a", `{"a":1,"b":2}`, true}, {"a", `{"a":1,"b":null}`, false}, {"column0", "[1,2]", true},
+		{"column0", "[1,null]", false},
 	} {
-		o := connect.Options{PlanningNotes: connect.PlanningNotes{KnownColumns: types.Schema{{Name: c.known, Type: types.INT}}}}
-		for _, scan := range []connect.Scan{{All: true}, {All: true, Columns: []connect.Column{{}}}, {Columns: []connect.Column{{}}}} {
+		o := connect.Options{
+			PlanningNotes: connect.PlanningNotes{KnownColumns: types.Schema{{Name: c.known, Type: types.INT}}},
+		}
+		for _, scan := range []connect.Scan{
+			{All: true}, {All: true, Columns: []connect.Column{{}}}, {Columns: []connect.Column{{}}},
+		} {
 			src, err := json.Open(t.Context(), conntest.File{Data: []byte(c.data)}, "t", "jsonl", o)
 			if err != nil {
 				t.Fatal(err)
 			}
 			scan.Alloc = memory.DefaultAllocator
 			got, err := conntest.Scan(src, 0, scan)
-			if wrong := c.hasNewValue && scan.All; wrong && !errors.Is(err, connect.ErrGuess) || !wrong && (err != nil || got.Count != 1) {
+			if wrong := c.hasNewValue && scan.All; wrong && !errors.Is(err, connect.ErrGuess) ||
+				!wrong && (err != nil || got.Count != 1) {
 				t.Errorf("%s, %d columns, all: %t: %d rows, %v", c.data, len(scan.Columns), scan.All, got.Count, err)
 			}
 		}
@@ -43,7 +49,9 @@ func TestKeysBehindSample(t *testing.T) {
 func TestKeysOfLaterFiles(t *testing.T) {
 	data := strings.Repeat(`{"a":1}`+"\n", 30_000) + `{"b":2}`
 	known := types.Schema{{Name: "a", Type: types.INT}}
-	o := connect.Options{PlanningNotes: connect.PlanningNotes{KnownColumns: known, HasOtherColumns: true, SampleAllRows: true}}
+	o := connect.Options{
+		PlanningNotes: connect.PlanningNotes{KnownColumns: known, HasOtherColumns: true, SampleAllRows: true},
+	}
 	src, err := json.Open(t.Context(), conntest.File{Data: []byte(data)}, "t", "jsonl", o)
 	if err != nil {
 		t.Fatal(err)

@@ -124,11 +124,15 @@ func (l layout) layoutForFollowing(format string) func() (*connect.TextLayout, e
 	switch {
 	case l.kind != objects:
 		return func() (*connect.TextLayout, error) {
-			return nil, &connect.Error{Msg: "the rows are not JSON objects", Hint: "remove FOLLOW, or write the rows as objects"}
+			return nil, &connect.Error{
+				Msg: "the rows are not JSON objects", Hint: "remove FOLLOW, or write the rows as objects",
+			}
 		}
 	case !l.lines && format == "jsonl":
 		return func() (*connect.TextLayout, error) {
-			return nil, &connect.Error{Msg: "the file does not have one value per line", Hint: "add (format = 'json') after the file name"}
+			return nil, &connect.Error{
+				Msg: "the file does not have one value per line", Hint: "add (format = 'json') after the file name",
+			}
 		}
 	}
 	return nil

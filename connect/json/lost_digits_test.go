@@ -20,13 +20,17 @@ func TestLostDigits(t *testing.T) {
 		columns types.Schema
 		noticed bool
 	}{
-		{nanos, nil, true}, {micros + nanos, nil, true}, {micros, nil, false}, {nanos, given, false}, {nanos + `{"t": ["x"]}`, nil, false}, {nanos + `{"t": {"x": 1}}`, nil, false}, {nanos + `{"t": "soon"}`, nil, false}, {nanos + `{"t": null}`, nil, true},
+		{nanos, nil, true}, {micros + nanos, nil, true}, {micros, nil, false}, {nanos, given, false},
+		{nanos + `{"t": ["x"]}`, nil, false}, {nanos + `{"t": {"x": 1}}`, nil, false},
+		{nanos + `{"t": "soon"}`, nil, false}, {nanos + `{"t": null}`, nil, true},
 	} {
-		src, err := json.Open(t.Context(), conntest.File{Data: []byte(c.text)}, "t", "json", connect.Options{Columns: c.columns})
+		src, err := json.Open(t.Context(), conntest.File{Data: []byte(c.text)}, "t", "json",
+			connect.Options{Columns: c.columns})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if notices := strings.Join(src.UserNotices(), "|"); (notices != "") != c.noticed || c.noticed && !strings.HasPrefix(notices, `column "t" has timestamps with sub-microsecond digits`) {
+		if notices := strings.Join(src.UserNotices(), "|"); (notices != "") != c.noticed ||
+			c.noticed && !strings.HasPrefix(notices, `column "t" has timestamps with sub-microsecond digits`) {
 			t.Errorf("%s: %q", c.text, notices)
 		}
 		if err := src.Close(); err != nil {

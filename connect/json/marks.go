@@ -163,7 +163,10 @@ func markWords(data []byte, first uint64, out []blockMarks, before *blockState) 
 		quote &^= escaped
 		within := prefixXor(quote) ^ before.inside
 		before.inside = uint64(int64(within) >> 63)
-		out[b] = blockMarks{quote: quote | control&within, slash: slash, open: open &^ within & first, close: closed &^ within & first, high: high}
+		out[b] = blockMarks{
+			quote: quote | control&within, slash: slash, open: open &^ within & first,
+			close: closed &^ within & first, high: high,
+		}
 		first = ^uint64(0)
 	}
 }

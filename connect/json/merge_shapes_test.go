@@ -23,7 +23,10 @@ func TestMerge(t *testing.T) {
 		case n < 5 && depth > 0:
 			return "[" + value(depth-1) + "," + value(depth-1) + "]"
 		default:
-			return []string{"1", "2.5", "null", "true", `"text"`, `"2026-01-31"`, `"2026-01-31T10:00:00.123456789Z"`, "123456789012345678901", `"NaN"`}[rnd.IntN(9)]
+			return []string{
+				"1", "2.5", "null", "true", `"text"`, `"2026-01-31"`, `"2026-01-31T10:00:00.123456789Z"`,
+				"123456789012345678901", `"NaN"`,
+			}[rnd.IntN(9)]
 		}
 	}
 	var c checker

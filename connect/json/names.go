@@ -10,7 +10,9 @@ import (
 // readHeader reads the column names from the first array of a file if the header option is true,
 // and returns the offset of the first row. If the option is not set and the array looks like a
 // header, it returns a notice.
-func (l *layout) readHeader(in scan.Input, start int64, format string, option *bool) (rows int64, notices []string, err error) {
+func (l *layout) readHeader(
+	in scan.Input, start int64, format string, option *bool,
+) (rows int64, notices []string, err error) {
 	if option != nil && !*option {
 		return start, nil, nil
 	}
@@ -22,7 +24,9 @@ func (l *layout) readHeader(in scan.Input, start int64, format string, option *b
 	first, end := nextList(f, head, 0, eof)
 	if option == nil {
 		if second, _ := nextList(f, head, end, eof); isHeaderRow(first, second) {
-			notices = []string{"the first array looks like column names: add (header = true) after the file name to use them"}
+			notices = []string{
+				"the first array looks like column names: add (header = true) after the file name to use them",
+			}
 		}
 		return start, notices, nil
 	}
@@ -58,7 +62,9 @@ func nextList(f valueFinder, head []byte, pos int, eof bool) (list []headerValue
 		if pos = found.next; skipSpace(row, 0) == len(row) {
 			continue
 		}
-		if scanPlainRow(row, lists, func(_ int, v token) { list = append(list, headerValue{v.kind, v.text(row)}) }) != nil {
+		if scanPlainRow(row, lists, func(_ int, v token) {
+			list = append(list, headerValue{v.kind, v.text(row)})
+		}) != nil {
 			return nil, pos
 		}
 		return list, pos

@@ -38,7 +38,9 @@ func TestObjectTypes(t *testing.T) {
 }
 
 func TestColumnNamedTwice(t *testing.T) {
-	_, _, err := read(t, `{"a":1}`, 0, connect.Options{Columns: types.Schema{{Name: "a", Type: types.INT}, {Name: "a", Type: types.FLOAT}}})
+	_, _, err := read(t, `{"a":1}`, 0, connect.Options{
+		Columns: types.Schema{{Name: "a", Type: types.INT}, {Name: "a", Type: types.FLOAT}},
+	})
 	if err == nil || !strings.Contains(err.Error(), `column "a" appears twice`) {
 		t.Error(err)
 	}

@@ -32,7 +32,8 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 	l := layout{lines: format == "jsonl"}
 	if !o.FixedColumns && !o.UsualLayout {
 		sampled := o.KnownColumns == nil || o.HasOtherColumns
-		if l, err = findLayout(in, start, format, o.Reading != nil && (o.Reading.Values || o.Reading.Careful && sampled)); err != nil {
+		if l, err = findLayout(in, start, format,
+			o.Reading != nil && (o.Reading.Values || o.Reading.Careful && sampled)); err != nil {
 			return nil, scan.ReadError(err, display)
 		}
 	}
@@ -54,13 +55,19 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 	}
 	schema, unseen, rowless := slices.Clone(o.KnownColumns), []bool(nil), false
 	if schema == nil || o.HasOtherColumns {
-		s := sampler{in: in, display: display, start: start, frames: frames, layout: &l, policy: policy, whole: o.SampleAllRows, rows: infer.SampleRows}
+		s := sampler{
+			in: in, display: display, start: start, frames: frames, layout: &l, policy: policy, whole: o.SampleAllRows,
+			rows: infer.SampleRows,
+		}
 		if o.HasOtherColumns && !o.SampleAllRows {
 			s.rows = laterFileSampleRows
 		}
 		keys, err := s.cachedKeys(ctx, format, o)
 		if o.Header != nil && l.kind != lists && (err != nil || len(keys.names) > 0) {
-			return nil, &connect.Error{File: display, Msg: "option header applies only to rows that are arrays", Hint: "for objects, the keys are the column names"}
+			return nil, &connect.Error{
+				File: display, Msg: "option header applies only to rows that are arrays",
+				Hint: "for objects, the keys are the column names",
+			}
 		}
 		if err != nil {
 			return nil, err
@@ -86,10 +93,15 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 		return nil, connect.WithFile(err, display)
 	}
 	if len(schema) == 0 && rowless {
-		return nil, &connect.Error{File: display, Msg: "cannot determine the columns because no row has any keys", Hint: "declare them with columns = (name TYPE, …)", Err: connect.ErrEmpty}
+		return nil, &connect.Error{
+			File: display, Msg: "cannot determine the columns because no row has any keys",
+			Hint: "declare them with columns = (name TYPE, …)", Err: connect.ErrEmpty,
+		}
 	}
 	return scan.NewSource(in, scan.Format{
-		Display: display, Schema: schema, How: columnDetails(schema, o), Unseen: unseen, Notices: notices, DataStart: start, Quote: -1, Policy: policy, Zone: o.TimeZone, Whole: !l.lines, Values: format == "jsonl" && !l.lines,
+		Display: display, Schema: schema, How: columnDetails(schema, o), Unseen: unseen, Notices: notices,
+		DataStart: start, Quote: -1, Policy: policy, Zone: o.TimeZone, Whole: !l.lines,
+		Values: format == "jsonl" && !l.lines,
 		Common: infer.CommonJSON, CheckedJSON: true,
 		Sifts: o.Canonical && l.lines, Written: l.layoutForFollowing(format),
 		Nested: func(wanted []scan.WantedColumn, all bool) scan.Walker {
@@ -161,7 +173,8 @@ func (s *sampler) cachedKeys(ctx context.Context, format string, o connect.Optio
 // sample reads the sample and returns its keys with the shapes of their values.
 func (s *sampler) sample(ctx context.Context) (*keyShapes, error) {
 	src := scan.NewSource(s.in, scan.Format{
-		Display: s.display, Schema: types.Schema{{Name: "row", Type: types.BYTES}}, DataStart: s.start, Quote: -1, Probe: true, Once: s.whole,
+		Display: s.display, Schema: types.Schema{{Name: "row", Type: types.BYTES}}, DataStart: s.start, Quote: -1,
+		Probe: true, Once: s.whole,
 		Walker: func([]int, bool) scan.Walker { return &rawWalker{chunkPosition{frames: s.frames()}} },
 	})
 	defer src.Close() //nolint:errcheck // the caller still owns the input

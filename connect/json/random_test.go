@@ -56,7 +56,9 @@ func (d documents) text() string {
 	var b strings.Builder
 	b.WriteByte('"')
 	for range d.IntN(d.IntN(30) + 1) {
-		b.WriteString([]string{"a", "b", " ", "{", "]", ",", ":", "é", "😀", `\"`, `\\`, `\n`, `\u00e9`, `\ud83d\ude00`, `\/`}[d.IntN(15)])
+		b.WriteString([]string{
+			"a", "b", " ", "{", "]", ",", ":", "é", "😀", `\"`, `\\`, `\n`, `\u00e9`, `\ud83d\ude00`, `\/`,
+		}[d.IntN(15)])
 	}
 	b.WriteByte('"')
 	return b.String()
@@ -282,7 +284,10 @@ func find(c connect.Column, schema types.Schema, row map[string]any) (v any, fit
 
 // isOut reports whether any scanned value of the row does not match its type.
 func isOut(scan connect.Scan, schema types.Schema, row map[string]any) bool {
-	return slices.ContainsFunc(scan.Columns, func(c connect.Column) bool { _, fits := find(c, schema, row); return !fits })
+	return slices.ContainsFunc(scan.Columns, func(c connect.Column) bool {
+		_, fits := find(c, schema, row)
+		return !fits
+	})
 }
 
 const nullValue = "the value null"
@@ -295,12 +300,16 @@ func fit(t types.Type, v any) bool {
 	case []any:
 		return t.Kind != types.List || !slices.ContainsFunc(v, func(e any) bool { return !fit(*t.Elem, e) })
 	case map[string]any:
-		return t.Kind != types.Struct || !slices.ContainsFunc(t.Fields, func(f types.Field) bool { return !fit(f.Type, v[f.Name]) })
+		return t.Kind != types.Struct ||
+			!slices.ContainsFunc(t.Fields, func(f types.Field) bool { return !fit(f.Type, v[f.Name]) })
 	}
 	return true
 }
 
-func checkRows(t *testing.T, data, format string, o connect.Options, scan connect.Scan, schema types.Schema, rows []map[string]any, split int64) {
+func checkRows(
+	t *testing.T, data, format string, o connect.Options, scan connect.Scan, schema types.Schema,
+	rows []map[string]any, split int64,
+) {
 	t.Helper()
 	src, err := json.Open(t.Context(), conntest.File{Data: []byte(data)}, "t", format, o)
 	if err != nil {
@@ -338,7 +347,8 @@ func checkRows(t *testing.T, data, format string, o connect.Options, scan connec
 					want, _ := find(c, schema, rows[at])
 					typ, _ := c.TypeIn(schema)
 					if have := got(t, typ, b.Columns[j], i); !reflect.DeepEqual(have, want) {
-						t.Fatalf("row %d, column %+v of %+v of %s with %+v, %s: %v, want %v\n%s", at, c, scan.Columns, types.StructOf(schema...), o.OnError, typ, have, want, data)
+						t.Fatalf("row %d, column %+v of %+v of %s with %+v, %s: %v, want %v\n%s",
+							at, c, scan.Columns, types.StructOf(schema...), o.OnError, typ, have, want, data)
 					}
 				}
 				at++

@@ -19,14 +19,21 @@ import (
 // lines are rows and where their values are.
 func FuzzRows(f *testing.F) {
 	for _, s := range []string{
-		`{"a":"x\"y","b":{"c":[1,{"d":null}]}}` + "\n" + `{"b":{"c":[]},"a":7}`, `{"a":"` + "\n" + `{"a":"é","b":[]}` + "\n\n" + `{"b":{"c":[{"d":"\\"}]}}`,
-		`{"a":tru}` + "\n" + ` { "b" : { "c" : null , "c" : [ { "d" : 1.5e3 } ] } } `, `{"a":{"a":"]}"},"z":[[[]]]}`, "{\"a\":\"\x01\"}", "{\"a\":\"\xff\"}", `{"a":01}`, `{"b":5}`, `{"b":{"c":[7]}}`,
+		`{"a":"x\"y","b":{"c":[1,{"d":null}]}}` + "\n" + `{"b":{"c":[]},"a":7}`,
+		`{"a":"` + "\n" + `{"a":"é","b":[]}` + "\n\n" + `{"b":{"c":[{"d":"\\"}]}}`,
+		`{"a":tru}` + "\n" + ` { "b" : { "c" : null , "c" : [ { "d" : 1.5e3 } ] } } `, `{"a":{"a":"]}"},"z":[[[]]]}`,
+		"{\"a\":\"\x01\"}", "{\"a\":\"\xff\"}", `{"a":01}`, `{"b":5}`, `{"b":{"c":[7]}}`,
 	} {
 		f.Add(s)
 	}
-	inner := types.StructOf(types.Field{Name: "c", Type: types.ListOf(types.StructOf(types.Field{Name: "d", Type: types.STRING}))})
+	inner := types.StructOf(types.Field{
+		Name: "c", Type: types.ListOf(types.StructOf(types.Field{Name: "d", Type: types.STRING})),
+	})
 	schema := types.Schema{{Name: "a", Type: types.JSON}, {Name: "b", Type: inner}}
-	wanted := []scan.WantedColumn{{From: connect.Column{Index: 0, AsWritten: true}, Field: schema[0]}, {From: connect.Column{Index: 1}, Field: schema[1]}}
+	wanted := []scan.WantedColumn{
+		{From: connect.Column{Index: 0, AsWritten: true}, Field: schema[0]},
+		{From: connect.Column{Index: 1}, Field: schema[1]},
+	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if len(text) > 1<<16 {
 			return
@@ -71,7 +78,8 @@ func FuzzRows(f *testing.F) {
 				if err := stdjson.Unmarshal(line, &want); err != nil {
 					t.Fatalf("%q: %v", line, err)
 				}
-				if got := out.Cols[0][i]; string(got.Bytes(data)) != string(want["a"]) && len(want["a"]) > 0 || len(want["a"]) == 0 && got.Kind() != column.Null {
+				if got := out.Cols[0][i]; string(got.Bytes(data)) != string(want["a"]) && len(want["a"]) > 0 ||
+					len(want["a"]) == 0 && got.Kind() != column.Null {
 					t.Fatalf("%q: a is %q", line, got.Bytes(data))
 				}
 			}

@@ -58,7 +58,11 @@ func TestSifted(t *testing.T) {
 			}
 		}
 		src, err := json.Open(t.Context(), conntest.File{Data: file}, "t.jsonl", "jsonl",
-			connect.Options{Columns: types.Schema{{Name: "m", Type: types.STRING}}, PlanningNotes: connect.PlanningNotes{Canonical: true, KnownColumns: types.Schema{{Name: "m", Type: types.STRING}}}})
+			connect.Options{
+				Columns: types.Schema{{Name: "m", Type: types.STRING}}, PlanningNotes: connect.PlanningNotes{
+					Canonical: true, KnownColumns: types.Schema{{Name: "m", Type: types.STRING}},
+				},
+			})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -96,13 +100,18 @@ func TestSiftedLongRows(t *testing.T) {
 		file = fmt.Appendf(file, `{"n":%d,"m":"%s"}`+"\n", i, m)
 	}
 	src, err := json.Open(t.Context(), conntest.File{Data: file}, "t.jsonl", "jsonl",
-		connect.Options{Columns: types.Schema{{Name: "m", Type: types.STRING}}, PlanningNotes: connect.PlanningNotes{Canonical: true, KnownColumns: types.Schema{{Name: "m", Type: types.STRING}}}})
+		connect.Options{
+			Columns: types.Schema{{Name: "m", Type: types.STRING}}, PlanningNotes: connect.PlanningNotes{
+				Canonical: true, KnownColumns: types.Schema{{Name: "m", Type: types.STRING}},
+			},
+		})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, split := range []int64{0, 100_000, 1 << 19} {
 		found, err := conntest.Scan(src, split, connect.Scan{
-			Columns: []connect.Column{{Index: 0}}, Alloc: memory.DefaultAllocator, Where: []connect.Condition{{Op: connect.Contains, Value: "sought"}},
+			Columns: []connect.Column{{Index: 0}}, Alloc: memory.DefaultAllocator,
+			Where: []connect.Condition{{Op: connect.Contains, Value: "sought"}},
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -123,12 +132,17 @@ func TestSiftedLongRows(t *testing.T) {
 // start of a chunk.
 func TestSiftedScalars(t *testing.T) {
 	o := connect.Options{PlanningNotes: connect.PlanningNotes{Canonical: true}}
-	for format, data := range map[string]string{"jsonl": "\"a\"\n\"a\"\n\"b\"\n\"a\"\n", "json": "[\"a\",\n\"a\", \"b\",\n\"a\"]"} {
+	for format, data := range map[string]string{
+		"jsonl": "\"a\"\n\"a\"\n\"b\"\n\"a\"\n", "json": "[\"a\",\n\"a\", \"b\",\n\"a\"]",
+	} {
 		src, err := json.Open(t.Context(), conntest.File{Data: []byte(data)}, "t", format, o)
 		if err != nil {
 			t.Fatal(err)
 		}
-		found, err := conntest.Scan(src, 0, connect.Scan{Columns: conntest.Columns(src), OneOf: []connect.OneOf{{Values: []string{"a"}}}, Alloc: memory.DefaultAllocator})
+		found, err := conntest.Scan(src, 0, connect.Scan{
+			Columns: conntest.Columns(src), OneOf: []connect.OneOf{{Values: []string{"a"}}},
+			Alloc: memory.DefaultAllocator,
+		})
 		if err != nil || strings.Count(fmt.Sprint(found.Rows), "[a]") != 3 {
 			t.Errorf("%s: %q, %v", format, found.Rows, err)
 		}

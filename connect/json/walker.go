@@ -33,8 +33,14 @@ type walker struct {
 	strays []*valueNode // nodes that expected an object but got another value
 }
 
-func newWalker(frames valueFinder, l layout, policy connect.OnError, schema types.Schema, wanted []scan.WantedColumn, refuseUnknownKeys bool) *walker {
-	w := &walker{chunkPosition: chunkPosition{frames: frames}, layout: l, policy: policy, root: newObject("", refuseUnknownKeys), spans: make([]column.Span, len(wanted))}
+func newWalker(
+	frames valueFinder, l layout, policy connect.OnError, schema types.Schema, wanted []scan.WantedColumn,
+	refuseUnknownKeys bool,
+) *walker {
+	w := &walker{
+		chunkPosition: chunkPosition{frames: frames}, layout: l, policy: policy, root: newObject("", refuseUnknownKeys),
+		spans: make([]column.Span, len(wanted)),
+	}
 	for _, f := range schema {
 		w.root.addKey(f.Name)
 	}
@@ -56,7 +62,10 @@ func (w *walker) placeColumn(n *valueNode, at types.Field, path []string) {
 		for in = o.addKey(at.Name).wanted; in != nil && in.fields == nil; in = in.more {
 		}
 		if in == nil {
-			in = &valueNode{kind: types.Struct, details: n.details, field: types.Field{Name: way, Type: at.Type}, object: newObject(way+".", false)}
+			in = &valueNode{
+				kind: types.Struct, details: n.details, field: types.Field{Name: way, Type: at.Type},
+				object: newObject(way+".", false),
+			}
 			o.addNode(at.Name, in)
 			if above != nil {
 				above.fields = append(above.fields, in)
@@ -159,7 +168,9 @@ func (w *walker) readNextRow(out *column.Spans, limit int) (found, more bool, er
 			}}
 		}
 		n := w.strays[0]
-		return false, false, &scan.Fault{At: w.from, Err: column.MisfitError(n.field, n.details, w.data[n.stray:w.skipValue(n.stray)], false)}
+		return false, false, &scan.Fault{
+			At: w.from, Err: column.MisfitError(n.field, n.details, w.data[n.stray:w.skipValue(n.stray)], false),
+		}
 	case connect.SkipRows:
 		out.Skipped++
 		return false, true, nil
@@ -181,7 +192,8 @@ func (w *walker) readRow(row []byte) *syntaxError {
 	w.marks.markValue(start, w.end)
 	end := -1
 	switch {
-	case w.policy != connect.Fail && w.checkValue(start, 0) < 0: // skipping a row must not depend on which columns are read
+	case w.policy != connect.Fail && w.checkValue(start, 0) < 0:
+		// skipping a row must not depend on which columns are read
 	case w.layout.kind != objects:
 		end = w.readPlainRow(start)
 	case w.data[start] != '{':

@@ -35,7 +35,10 @@ func Open(_ context.Context, in scan.Input, display string, o connect.Options) (
 		return nil, connect.WithFile(err, display)
 	}
 	if schema[0].Type.IsNested() {
-		return nil, &connect.Error{File: display, Column: "line", Msg: "format text cannot store " + schema[0].Type.String(), Hint: "read the column as STRING"}
+		return nil, &connect.Error{
+			File: display, Column: "line", Msg: "format text cannot store " + schema[0].Type.String(),
+			Hint: "read the column as STRING",
+		}
 	}
 	return scan.NewSource(in, scan.Format{
 		Display: display, Schema: schema, DataStart: start, Quote: -1, Policy: policy, RawBytes: true,

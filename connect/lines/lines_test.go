@@ -20,7 +20,8 @@ func TestRowsAreLines(t *testing.T) {
 	for range 300 {
 		var text strings.Builder
 		for range 1 + r.IntN(8) {
-			text.WriteString([]string{"", "", "a", "one two", "é", "\"x", "a,b"}[r.IntN(7)] + []string{"\n", "\n", "\r\n"}[r.IntN(3)])
+			text.WriteString([]string{"", "", "a", "one two", "é", "\"x", "a,b"}[r.IntN(7)] +
+				[]string{"\n", "\n", "\r\n"}[r.IntN(3)])
 		}
 		text.WriteString([]string{"", "", "end"}[r.IntN(3)])
 		want := strings.Split(strings.TrimSuffix(strings.ReplaceAll(text.String(), "\r\n", "\n"), "\n"), "\n")
@@ -35,7 +36,8 @@ func TestRowsAreLines(t *testing.T) {
 			}
 			counted, err := conntest.Read(src, split, memory.DefaultAllocator, nil, 0)
 			if err != nil || counted.Count != len(want) {
-				t.Fatalf("%q, splits of %d: %d rows were counted, not %d: %v", text.String(), split, counted.Count, len(want), err)
+				t.Fatalf("%q, splits of %d: %d rows were counted, not %d: %v",
+					text.String(), split, counted.Count, len(want), err)
 			}
 			src.Close()
 		}
@@ -56,14 +58,16 @@ func TestOneTextAsLines(t *testing.T) {
 		schema types.Schema
 		fits   bool
 	}{{types.Schema{text}, true}, {types.Schema{number}, false}, {types.Schema{text, text}, false}, {nil, false}} {
-		if _, err := NewEncoder(tc.schema); (err == nil) != tc.fits || err != nil && !strings.Contains(err.Error(), "exactly one STRING column, not ") {
+		if _, err := NewEncoder(tc.schema); (err == nil) != tc.fits ||
+			err != nil && !strings.Contains(err.Error(), "exactly one STRING column, not ") {
 			t.Errorf("%v: %v", tc.schema, err)
 		}
 	}
 }
 
 func TestTypeOfOtherColumn(t *testing.T) {
-	_, err := Open(t.Context(), conntest.File{Data: []byte("a\n")}, "t", connect.Options{Columns: types.Schema{{Name: "lines", Type: types.BYTES}}})
+	_, err := Open(t.Context(), conntest.File{Data: []byte("a\n")}, "t",
+		connect.Options{Columns: types.Schema{{Name: "lines", Type: types.BYTES}}})
 	if err == nil || !strings.Contains(err.Error(), `did you mean "line"?`) {
 		t.Error(err)
 	}

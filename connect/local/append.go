@@ -59,7 +59,8 @@ func (w *Writer) appendToTarget() error {
 		return err
 	}
 	w.marked, w.end = true, end
-	if err := syncDir(filepath.Dir(w.target)); err != nil { // otherwise a power failure could keep the rows but lose the mark
+	// otherwise a power failure could keep the rows but lose the mark
+	if err := syncDir(filepath.Dir(w.target)); err != nil {
 		return err
 	}
 	if w.lines {
@@ -114,7 +115,9 @@ func (k *killedAppend) close() {
 // cannot open it with flag.
 func openOptional(path string, flag int) (*os.File, error) {
 	f, err := vfs.OpenFile(path, flag, 0)
-	for _, none := range []error{fs.ErrNotExist, fs.ErrPermission, syscall.EROFS, syscall.ENAMETOOLONG, syscall.ENOTDIR} {
+	for _, none := range []error{
+		fs.ErrNotExist, fs.ErrPermission, syscall.EROFS, syscall.ENAMETOOLONG, syscall.ENOTDIR,
+	} {
 		if errors.Is(err, none) {
 			return nil, nil
 		}
@@ -164,7 +167,8 @@ func (k *killedAppend) readEarlier(path string, mark *os.File) (ok bool, err err
 		return false, err
 	}
 	name := ""
-	if n, err := fmt.Sscanf(string(text), "%d %s", &k.end, &name); n != 2 || err != nil || name != filepath.Base(name) || !strings.HasSuffix(name, ".tmp") {
+	if n, err := fmt.Sscanf(string(text), "%d %s", &k.end, &name); n != 2 || err != nil ||
+		name != filepath.Base(name) || !strings.HasSuffix(name, ".tmp") {
 		return false, nil //nolint:nilerr // not a mark
 	}
 	name = filepath.Join(filepath.Dir(path), name)

@@ -28,11 +28,13 @@ func TestIsConsistent(t *testing.T) {
 		"nothing changed": {read: []string{"a", "b"}, change: func() {}, want: true},
 		"one replaced":    {read: []string{"a", "b"}, change: replace("a")},
 		"another":         {read: []string{"a", "b"}, change: replace("c"), want: true},
-		"extended":        {read: []string{"a", "b"}, change: func() { store(t, "a", "more\n", connect.Append) }, want: true},
-		"removed":         {read: []string{"a", "b"}, change: func() { _ = os.Remove("a") }, want: true},
-		"only one":        {read: []string{"a"}, change: replace("a"), want: true},
-		"read twice":      {read: []string{"a", "b"}, change: replace("a"), again: true},
-		"read again":      {read: []string{"a", "b"}, change: func() {}, again: true, want: true},
+		"extended": {read: []string{"a", "b"}, change: func() {
+			store(t, "a", "more\n", connect.Append)
+		}, want: true},
+		"removed":    {read: []string{"a", "b"}, change: func() { _ = os.Remove("a") }, want: true},
+		"only one":   {read: []string{"a"}, change: replace("a"), want: true},
+		"read twice": {read: []string{"a", "b"}, change: replace("a"), again: true},
+		"read again": {read: []string{"a", "b"}, change: func() {}, again: true, want: true},
 	} {
 		t.Chdir(t.TempDir())
 		for _, file := range []string{"a", "b", "c"} {
@@ -89,7 +91,8 @@ func TestSnapshot(t *testing.T) {
 			}
 			return c.lists[min(looks, len(c.lists))-1], nil
 		})
-		if (c.fails > 0) != errors.Is(err, syscall.EIO) || c.want != nil && !slices.Equal(names, c.want) || (s == nil) != (c.want == nil) {
+		if (c.fails > 0) != errors.Is(err, syscall.EIO) || c.want != nil && !slices.Equal(names, c.want) ||
+			(s == nil) != (c.want == nil) {
 			t.Errorf("%s: %q, %v", name, names, err)
 		}
 		for _, file := range c.want {
@@ -117,7 +120,9 @@ func TestHasPrefix(t *testing.T) {
 	text := bytes.Repeat([]byte("0123456789abcde\n"), 9000)
 	for _, length := range []int{0, 1, 64<<10 - 1, 64 << 10, 64<<10 + 1, 128 << 10, len(text)} {
 		have := bytes.Clone(text[:length])
-		for want, is := range map[string]bool{string(text): true, string(have): true, string(text[:max(0, length-1)]): length == 0} {
+		for want, is := range map[string]bool{
+			string(text): true, string(have): true, string(text[:max(0, length-1)]): length == 0,
+		} {
 			if got, err := hasPrefix(bytes.NewReader([]byte(want)), bytes.NewReader(have)); got != is || err != nil {
 				t.Errorf("%d of %d bytes: %t, %v", length, len(want), got, err)
 			}

@@ -62,7 +62,9 @@ func Create(path, display string, mode connect.WriteMode) (*Writer, error) {
 		w.f = f
 		return w, nil
 	case err == nil && mode == connect.MustFail:
-		return nil, &connect.Error{File: display, Msg: "already exists", Hint: "use mode = 'replace' to overwrite it", Err: fs.ErrExist}
+		return nil, &connect.Error{
+			File: display, Msg: "already exists", Hint: "use mode = 'replace' to overwrite it", Err: fs.ErrExist,
+		}
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return nil, w.fail("cannot be written", err)
 	}
@@ -87,7 +89,10 @@ func Create(path, display string, mode connect.WriteMode) (*Writer, error) {
 	removeOrphanedFiles(w.target)
 	if w.f, err = createBeside(w.target, perm); err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, &connect.Error{File: display, Msg: "parent directory does not exist", Hint: "create it first: mkdir -p " + filepath.Dir(path), Err: err}
+			return nil, &connect.Error{
+				File: display, Msg: "parent directory does not exist",
+				Hint: "create it first: mkdir -p " + filepath.Dir(path), Err: err,
+			}
 		}
 		return nil, w.fail("cannot be written", err)
 	}

@@ -145,7 +145,9 @@ func TestOpenFileIsNotReplaced(t *testing.T) {
 // An append must fail if its target was replaced, because the new file may have different columns.
 func TestAppendToAnother(t *testing.T) {
 	for name, meanwhile := range map[string]func(path string) error{
-		"replaced":  func(path string) error { return write(t, path, "other\nwith,more,bytes\n", connect.Replace).Commit() },
+		"replaced": func(path string) error {
+			return write(t, path, "other\nwith,more,bytes\n", connect.Replace).Commit()
+		},
 		"truncated": func(path string) error { return os.Truncate(path, 3) },
 	} {
 		path := filepath.Join(t.TempDir(), "x")

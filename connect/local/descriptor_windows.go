@@ -36,7 +36,8 @@ func openDescriptor(fd int, display string) (*os.File, error) {
 	own, err := windows.GetCurrentProcess()
 	var copied windows.Handle
 	if err == nil {
-		err = windows.DuplicateHandle(own, windows.Handle(from.Fd()), own, &copied, 0, false, windows.DUPLICATE_SAME_ACCESS)
+		err = windows.DuplicateHandle(own, windows.Handle(from.Fd()), own, &copied, 0, false,
+			windows.DUPLICATE_SAME_ACCESS)
 	}
 	if err != nil {
 		return nil, &connect.Error{File: display, Msg: "is not an open file descriptor", Err: err}

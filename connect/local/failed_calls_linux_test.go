@@ -298,7 +298,8 @@ func TestLesserDisks(t *testing.T) {
 		for how, list := range commits {
 			prepareDir(t, list)
 			var err error
-			syscalls.Run(t, func(_ int, call string) syscall.Errno { return refused[call] }, func() { err = commit(list) })
+			syscalls.Run(t, func(_ int, call string) syscall.Errno { return refused[call] },
+				func() { err = commit(list) })
 			_, want := expected(list)
 			if got, readErr := contents(list); err != nil || readErr != nil || !slices.Equal(got, want) {
 				t.Errorf("%s, %s: the files hold %q: %v, %v", name, how, got, err, readErr)

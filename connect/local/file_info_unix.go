@@ -19,7 +19,8 @@ func keepAttributes(f *os.File, path string, info fs.FileInfo) error {
 	}
 	// Set the mode last, because the umask may have narrowed it and Chown clears some bits.
 	if err := f.Chmod(info.Mode().Perm() | info.Mode()&(fs.ModeSetgid|fs.ModeSetuid|fs.ModeSticky)); err != nil {
-		if err = f.Chmod(info.Mode().Perm()); err != nil && !errors.Is(err, syscall.ENOTSUP) && !errors.Is(err, fs.ErrPermission) {
+		if err = f.Chmod(info.Mode().Perm()); err != nil && !errors.Is(err, syscall.ENOTSUP) &&
+			!errors.Is(err, fs.ErrPermission) {
 			return err
 		}
 	}

@@ -16,7 +16,8 @@ func keepAttributes(*os.File, string, fs.FileInfo) error { return nil }
 // trusted, because it could name arbitrary files. A journal owned by the Administrators group is
 // accepted only by an elevated process.
 func isOwn(f *os.File) bool {
-	facts, err := windows.GetSecurityInfo(windows.Handle(f.Fd()), windows.SE_FILE_OBJECT, windows.OWNER_SECURITY_INFORMATION)
+	facts, err := windows.GetSecurityInfo(windows.Handle(f.Fd()), windows.SE_FILE_OBJECT,
+		windows.OWNER_SECURITY_INFORMATION)
 	if err != nil {
 		return false
 	}

@@ -10,13 +10,17 @@ import (
 func TestForeignJournals(t *testing.T) {
 	temporary := ".x.rainsql-" + machineDigits() + "abcd.tmp"
 	for _, text := range []string{
-		`[{"from":"mine","to":"a"}]`, `[{"from":"../outside","to":"a"}]`, `[{"from":"` + temporary + `","to":"../outside"}]`, `[{"from":"../` + temporary + `","to":"a"}]`, `[{"to":"../outside"}]`, `[{`, ``,
+		`[{"from":"mine","to":"a"}]`, `[{"from":"../outside","to":"a"}]`, `[{"from":"` + temporary +
+			`","to":"../outside"}]`, `[{"from":"../` + temporary + `","to":"a"}]`, `[{"to":"../outside"}]`, `[{`, ``,
 	} {
 		t.Chdir(t.TempDir())
 		if err := os.Mkdir("d", 0o700); err != nil {
 			t.Fatal(err)
 		}
-		files := map[string]string{"outside": "1\n", temporary: "2\n", "d/mine": "3\n", "d/a": "4\n", "d/" + temporary: "5\n", ".outside.append": "6\n"}
+		files := map[string]string{
+			"outside": "1\n", temporary: "2\n", "d/mine": "3\n", "d/a": "4\n", "d/" + temporary: "5\n",
+			".outside.append": "6\n",
+		}
 		for name, content := range files {
 			leave(t, name, content)
 		}

@@ -46,7 +46,8 @@ func writeJournal(list []*Writer) (*journal, error) {
 		e := journalEntry{Fresh: w.fresh}
 		var err error
 		if !w.marked {
-			if e.From, err = filepath.Rel(dir, filepath.Join(filepath.Dir(ResolvedPath(w.target)), filepath.Base(w.f.Name()))); err != nil {
+			if e.From, err = filepath.Rel(dir,
+				filepath.Join(filepath.Dir(ResolvedPath(w.target)), filepath.Base(w.f.Name()))); err != nil {
 				return nil, err
 			}
 		}
@@ -173,7 +174,8 @@ func replayJournal(f *os.File, name string) error {
 	dir := filepath.Dir(name)
 	dirs := map[string]bool{}
 	for _, e := range entries {
-		if !filepath.IsLocal(e.To) || e.From != "" && (!filepath.IsLocal(e.From) || !temporaryName.MatchString(filepath.Base(e.From))) {
+		if !filepath.IsLocal(e.To) ||
+			e.From != "" && (!filepath.IsLocal(e.From) || !temporaryName.MatchString(filepath.Base(e.From))) {
 			continue
 		}
 		from, to := filepath.Join(dir, e.From), filepath.Join(dir, e.To)

@@ -63,7 +63,8 @@ func TestKilledAppend(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			leave(t, ".a.csv.0123abcd.tmp", "2\n33\n")
-			leave(t, ".a.csv.append", map[bool]string{true: "4", false: "3"}[len(c.before) == 4]+" .a.csv.0123abcd.tmp\n")
+			leave(t, ".a.csv.append",
+				map[bool]string{true: "4", false: "3"}[len(c.before) == 4]+" .a.csv.0123abcd.tmp\n")
 			leave(t, "a.csv", c.before+c.tail)
 			f, err := Open("a.csv", "a.csv")
 			if err != nil {
@@ -91,12 +92,15 @@ func TestLeftFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer w.Close()
-	otherMachine := ".a.csv.rainsql-" + map[bool]string{true: "0001", false: "0000"}[machineDigits() == "0000"] // another machine's locks may not be visible
+	// another machine's locks may not be visible
+	otherMachine := ".a.csv.rainsql-" + map[bool]string{true: "0001", false: "0000"}[machineDigits() == "0000"]
 	foreignOld, foreignNew := otherMachine+"abcd.tmp", otherMachine+"abce.tmp"
 	names := map[string]bool{
-		".a.csv.rainsql-" + machineDigits() + "abcd.tmp": false, ".b.csv.rainsql-" + machineDigits() + "abcd.tmp": false,
-		filepath.Base(w.Name()): true, ".a.csv.mine.tmp": true,
-		".a.csv.0123abcd.tmp": false, ".a.csv.0123abce.tmp": true, ".b.csv.0123abcd.tmp": true, // names used by earlier releases
+		".a.csv.rainsql-" + machineDigits() + "abcd.tmp": false,
+		".b.csv.rainsql-" + machineDigits() + "abcd.tmp": false,
+		filepath.Base(w.Name()):                          true, ".a.csv.mine.tmp": true,
+		// names used by earlier releases
+		".a.csv.0123abcd.tmp": false, ".a.csv.0123abce.tmp": true, ".b.csv.0123abcd.tmp": true,
 		".a.csv.2026.tmp": true, ".a.csv.original.tmp": true, foreignOld: false, foreignNew: true,
 	}
 	for name := range names {
@@ -122,7 +126,8 @@ func TestLeftFiles(t *testing.T) {
 // link.
 func TestLinkToNothing(t *testing.T) {
 	t.Chdir(t.TempDir())
-	if err := errors.Join(os.Mkdir("d", 0o700), os.Symlink("d/second", "first"), os.Symlink("real.csv", "d/second"), os.Symlink("round", "round")); err != nil {
+	if err := errors.Join(os.Mkdir("d", 0o700), os.Symlink("d/second", "first"), os.Symlink("real.csv", "d/second"),
+		os.Symlink("round", "round")); err != nil {
 		t.Fatal(err)
 	}
 	for _, text := range []string{"1\n", "2\n"} {

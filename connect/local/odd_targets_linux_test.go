@@ -13,7 +13,9 @@ import (
 )
 
 func TestNumbersOfDescriptors(t *testing.T) {
-	for path, want := range map[string]bool{"/dev/fd/0": true, "/proc/self/fd/3": true, "/dev/fd/-1": false, "/dev/fd/x": false} {
+	for path, want := range map[string]bool{
+		"/dev/fd/0": true, "/proc/self/fd/3": true, "/dev/fd/-1": false, "/dev/fd/x": false,
+	} {
 		if _, ok := descriptorOf(path); ok != want {
 			t.Errorf("%s is an open file: %t", path, ok)
 		}

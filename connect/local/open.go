@@ -40,7 +40,9 @@ func Open(path, display string) (*File, error) {
 		return nil, errors.Join(openError(err, display), f.Close())
 	}
 	if info.IsDir() {
-		return nil, errors.Join(&connect.Error{File: display, Msg: "is a directory", Hint: "specify a file in the directory"}, f.Close())
+		return nil, errors.Join(&connect.Error{
+			File: display, Msg: "is a directory", Hint: "specify a file in the directory",
+		}, f.Close())
 	}
 	if !info.Mode().IsRegular() {
 		return &File{f: f, size: -1, seq: scan.NewBufferedStream(f)}, nil

@@ -188,7 +188,10 @@ func (w *Writer) close() error {
 var ErrOvertaken = errkind.Conflict.New("another process modified the file")
 
 func (w *Writer) overtakenError(err error) error {
-	return &connect.Error{File: w.display, Msg: "was modified concurrently by another process", Hint: "run the query again", Err: errors.Join(ErrOvertaken, err)}
+	return &connect.Error{
+		File: w.display, Msg: "was modified concurrently by another process", Hint: "run the query again",
+		Err: errors.Join(ErrOvertaken, err),
+	}
 }
 
 // OvertakenError returns the error for a file that was created after the query found it absent.

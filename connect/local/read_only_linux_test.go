@@ -25,7 +25,8 @@ func TestReadOnlyTarget(t *testing.T) {
 		const user = 65534
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
-		if err := errors.Join(os.Chown("read-only", user, -1), os.Chown("writable", user, -1), unix.Setfsuid(user)); err != nil {
+		if err := errors.Join(os.Chown("read-only", user, -1), os.Chown("writable", user, -1),
+			unix.Setfsuid(user)); err != nil {
 			t.Fatal(err)
 		}
 		defer unix.Setfsuid(0) //nolint:errcheck // the call cannot fail

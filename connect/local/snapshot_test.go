@@ -12,10 +12,13 @@ import (
 // TestSnapshotIsCurrent checks that a replaced or removed file always invalidates a snapshot, and
 // that a grown file does so only when sizes are compared.
 func TestSnapshotIsCurrent(t *testing.T) {
-	for change, want := range map[string][2]bool{"": {true, true}, "grown": {true, false}, "replaced": {false, false}, "removed": {false, false}} {
+	for change, want := range map[string][2]bool{
+		"": {true, true}, "grown": {true, false}, "replaced": {false, false}, "removed": {false, false},
+	} {
 		dir := t.TempDir()
 		names := []string{filepath.Join(dir, "a"), filepath.Join(dir, "b")}
-		err := errors.Join(os.WriteFile(names[0], []byte("one\n"), 0o600), os.WriteFile(names[1], []byte("two\n"), 0o600))
+		err := errors.Join(os.WriteFile(names[0], []byte("one\n"), 0o600),
+			os.WriteFile(names[1], []byte("two\n"), 0o600))
 		s, opened := open(names)
 		if err = errors.Join(err, opened); err != nil {
 			t.Fatal(err)
@@ -24,7 +27,8 @@ func TestSnapshotIsCurrent(t *testing.T) {
 		case "grown":
 			err = os.WriteFile(names[1], []byte("two\nthree\n"), 0o600)
 		case "replaced":
-			err = errors.Join(os.WriteFile(filepath.Join(dir, "new"), []byte("two\n"), 0o600), os.Rename(filepath.Join(dir, "new"), names[1]))
+			err = errors.Join(os.WriteFile(filepath.Join(dir, "new"), []byte("two\n"), 0o600),
+				os.Rename(filepath.Join(dir, "new"), names[1]))
 		case "removed":
 			err = os.Remove(names[1])
 		}

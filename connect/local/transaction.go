@@ -85,7 +85,8 @@ func (t *Transaction) Prepare() error {
 	if t.prepared {
 		return nil
 	}
-	slices.SortStableFunc(t.writers, func(a, b *Writer) int { return cmp.Compare(a.target, b.target) }) // lock in a consistent order to avoid deadlock
+	// lock in a consistent order to avoid deadlock
+	slices.SortStableFunc(t.writers, func(a, b *Writer) int { return cmp.Compare(a.target, b.target) })
 	read := t.versionsRead()
 	for _, w := range t.writers {
 		if err := finishInterrupted(filepath.Dir(w.target)); err != nil {
@@ -139,7 +140,8 @@ func (t *Transaction) Publish() error {
 			}
 			return errors.Join(err, journal.remove(), abortAll(list[i:]), closeAll(list[:i]))
 		}
-		return errors.Join(err, journal.close(), closeAll(list)) // the next process that uses the files will finish the commit
+		// the next process that uses the files will finish the commit
+		return errors.Join(err, journal.close(), closeAll(list))
 	}
 	err = syncDirs(list)
 	return errors.Join(err, journal.remove(), closeAll(list))

@@ -61,7 +61,8 @@ func readTogether(names []string) (list []string, err error) {
 func TestTogether(t *testing.T) {
 	dir := t.TempDir()
 	names := []string{filepath.Join(dir, "a", "1"), filepath.Join(dir, "a", "2"), filepath.Join(dir, "b", "3")}
-	if err := errors.Join(os.Mkdir(filepath.Join(dir, "a"), 0o700), os.Mkdir(filepath.Join(dir, "b"), 0o700)); err != nil {
+	if err := errors.Join(os.Mkdir(filepath.Join(dir, "a"), 0o700),
+		os.Mkdir(filepath.Join(dir, "b"), 0o700)); err != nil {
 		t.Fatal(err)
 	}
 	if err := replace(t, "0", connect.Replace, names...).Publish(); err != nil {

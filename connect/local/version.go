@@ -26,7 +26,8 @@ func (v *fileVersion) isCurrent(path string) bool {
 	return err == nil && !v.several && versionOf(info) == *v
 }
 
-// ResolvedPath returns the absolute path of a file with symbolic links resolved, even if it does not exist yet.
+// ResolvedPath returns the absolute path of a file with symbolic links resolved, even if it does
+// not exist yet.
 func ResolvedPath(path string) string {
 	if full, err := filepath.Abs(path); err == nil {
 		path = full

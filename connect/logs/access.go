@@ -9,9 +9,11 @@ import (
 )
 
 var accessColumns = types.Schema{
-	{Name: "ip", Type: types.STRING}, {Name: "ident", Type: types.STRING}, {Name: "user", Type: types.STRING}, {Name: "time", Type: types.TIMESTAMP},
+	{Name: "ip", Type: types.STRING}, {Name: "ident", Type: types.STRING}, {Name: "user", Type: types.STRING},
+	{Name: "time", Type: types.TIMESTAMP},
 	{Name: "method", Type: types.STRING}, {Name: "path", Type: types.STRING}, {Name: "protocol", Type: types.STRING},
-	{Name: "status", Type: types.INT}, {Name: "bytes", Type: types.INT}, {Name: "referer", Type: types.STRING}, {Name: "agent", Type: types.STRING},
+	{Name: "status", Type: types.INT}, {Name: "bytes", Type: types.INT}, {Name: "referer", Type: types.STRING},
+	{Name: "agent", Type: types.STRING},
 }
 
 // accessLine parses a line in the combined log format of Apache and nginx, or in the common log

@@ -12,7 +12,8 @@ import (
 
 // quote escapes a string as web servers and logfmt do.
 func quote(s string) string {
-	return strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\t", `\t`, "\n", `\n`, "\r", `\r`, "\x01", `\x01`, "K", `\x4b`, "O", `\x4F`).Replace(s)
+	return strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\t", `\t`, "\n", `\n`, "\r", `\r`, "\x01", `\x01`, "K", `\x4b`,
+		"O", `\x4F`).Replace(s)
 }
 
 // TestRandomLines generates lines of each format from random fields and parses them back. Every
@@ -54,11 +55,13 @@ func TestRandomLines(t *testing.T) {
 		switch r.IntN(4) {
 		case 0:
 			parse = accessLine
-			line = fmt.Sprintf(`%s %s %s [%s] "`, put("ip", plain()), put("ident", maybe(plain())), put("user", maybe(plain())), at.In(zone).Format("02/Jan/2006:15:04:05 -0700"))
+			line = fmt.Sprintf(`%s %s %s [%s] "`, put("ip", plain()), put("ident", maybe(plain())),
+				put("user", maybe(plain())), at.In(zone).Format("02/Jan/2006:15:04:05 -0700"))
 			if r.IntN(5) == 0 {
 				line += quote(put("path", maybe(plain())).(string))
 			} else {
-				line += fmt.Sprintf("%s %s %s", put("method", word("GET", "PUT")), quote(put("path", "/"+text()+"x").(string)), put("protocol", "HTTP/1.1"))
+				line += fmt.Sprintf("%s %s %s", put("method", word("GET", "PUT")),
+					quote(put("path", "/"+text()+"x").(string)), put("protocol", "HTTP/1.1"))
 			}
 			line += fmt.Sprintf(`" %v`, put("status", float64(100+r.IntN(500))))
 			whole = len(line)
@@ -66,7 +69,8 @@ func TestRandomLines(t *testing.T) {
 				line = fmt.Sprintf("%s%v", strings.TrimSuffix(line, "-"), put("bytes", number()))
 			}
 			if r.IntN(2) == 0 {
-				line += fmt.Sprintf(` "%s" "%s"`, quote(put("referer", maybe(text())).(string)), quote(put("agent", maybe(text())).(string)))
+				line += fmt.Sprintf(` "%s" "%s"`, quote(put("referer", maybe(text())).(string)),
+					quote(put("agent", maybe(text())).(string)))
 			}
 		case 1:
 			parse = logfmtLine
@@ -97,12 +101,14 @@ func TestRandomLines(t *testing.T) {
 			want["facility"], want["severity"] = float64(priority/8), float64(priority%8)
 			line = fmt.Sprintf("<%d>1 %s ", priority, at.In(zone).Format(time.RFC3339))
 			whole = len(line)
-			line += fmt.Sprintf("%s %s %v ID47 - %s", put("host", plain()), put("app", maybe(plain())), put("pid", number()), put("message", "m"+text()))
+			line += fmt.Sprintf("%s %s %v ID47 - %s",
+				put("host", plain()), put("app", maybe(plain())), put("pid", number()), put("message", "m"+text()))
 		case 3: // RFC 3164
 			parse = (&syslog{now: now}).line
 			line = at.Format(time.Stamp) + " "
 			whole = len(line)
-			line += fmt.Sprintf("%s %s[%v]: %s", put("host", plain()), put("app", plain()), put("pid", number()), put("message", "m"+text()))
+			line += fmt.Sprintf("%s %s[%v]: %s",
+				put("host", plain()), put("app", plain()), put("pid", number()), put("message", "m"+text()))
 		}
 		got, ok := parse(nil, []byte(line))
 		var fields map[string]any

@@ -9,7 +9,8 @@ import (
 )
 
 var syslogColumns = types.Schema{
-	{Name: "time", Type: types.TIMESTAMP}, {Name: "host", Type: types.STRING}, {Name: "app", Type: types.STRING}, {Name: "pid", Type: types.INT},
+	{Name: "time", Type: types.TIMESTAMP}, {Name: "host", Type: types.STRING}, {Name: "app", Type: types.STRING},
+	{Name: "pid", Type: types.INT},
 	{Name: "facility", Type: types.INT}, {Name: "severity", Type: types.INT}, {Name: "message", Type: types.STRING},
 }
 

@@ -66,7 +66,8 @@ func TestFailedFiles(t *testing.T) {
 			return multi.Open(t.Context(), names, connect.Options{}, d.open)
 		},
 		"known": func(d *disk) (*multi.Source, error) {
-			return multi.OpenWithMetadata(t.Context(), schema, names, make([]*multi.FileMetadata, len(names)), connect.Options{}, d.open)
+			return multi.OpenWithMetadata(t.Context(), schema, names, make([]*multi.FileMetadata, len(names)),
+				connect.Options{}, d.open)
 		},
 	} {
 		use := func(d *disk) (all error) {
@@ -82,7 +83,8 @@ func TestFailedFiles(t *testing.T) {
 			if len(splits) != 2*len(names) || splits[3].Ordinal != 3 || splits[3].First != 2 || splits[3].File != "1" {
 				t.Errorf("%s: %d splits, %+v", how, len(splits), splits[3])
 			}
-			if _, err := src.Open(t.Context(), splits[0], connect.Scan{}); !errors.Is(err, errors.ErrUnsupported) || errors.Is(err, errLost) {
+			if _, err := src.Open(t.Context(), splits[0], connect.Scan{}); !errors.Is(err, errors.ErrUnsupported) ||
+				errors.Is(err, errLost) {
 				return err
 			}
 			return nil
@@ -104,7 +106,8 @@ func TestFailedFiles(t *testing.T) {
 // on_error = 'skip', and that missing or forbidden files are never skipped.
 func TestFilesLeftOut(t *testing.T) {
 	faults := map[string]error{
-		"empty": &connect.Error{Msg: "has nothing", Err: connect.ErrEmpty}, "damaged": &connect.Error{Msg: "is damaged"}, "missing": &connect.Error{Msg: "is missing", Err: fs.ErrNotExist},
+		"empty":   &connect.Error{Msg: "has nothing", Err: connect.ErrEmpty},
+		"damaged": &connect.Error{Msg: "is damaged"}, "missing": &connect.Error{Msg: "is missing", Err: fs.ErrNotExist},
 		"forbidden": &connect.Error{Msg: "is forbidden", Err: fs.ErrPermission}, "broken": errLost,
 	}
 	for _, c := range []struct{ names, onError, want string }{
@@ -119,12 +122,13 @@ func TestFilesLeftOut(t *testing.T) {
 		{"empty damaged", "skip", "error: has nothing"},
 	} {
 		d := &disk{}
-		src, err := multi.Open(t.Context(), strings.Fields(c.names), connect.Options{OnError: c.onError}, func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
-			if err := faults[name]; err != nil {
-				return nil, err
-			}
-			return d.open(ctx, name, o)
-		})
+		src, err := multi.Open(t.Context(), strings.Fields(c.names), connect.Options{OnError: c.onError},
+			func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
+				if err := faults[name]; err != nil {
+					return nil, err
+				}
+				return d.open(ctx, name, o)
+			})
 		got := ""
 		if err != nil {
 			got = "error: " + err.Error()
@@ -174,12 +178,13 @@ func TestFindingsAboutFiles(t *testing.T) {
 // TestSearchBesideEmptyFile checks that MayContain continues past a skipped file.
 func TestSearchBesideEmptyFile(t *testing.T) {
 	live := 0
-	src, err := multi.Open(t.Context(), []string{"empty", "1.csv"}, connect.Options{}, func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
-		if name == "empty" {
-			return nil, &connect.Error{Msg: "has nothing", Err: connect.ErrEmpty}
-		}
-		return opener(map[string]string{name: "a\nx\n"}, &live)(ctx, name, o)
-	})
+	src, err := multi.Open(t.Context(), []string{"empty", "1.csv"}, connect.Options{},
+		func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
+			if name == "empty" {
+				return nil, &connect.Error{Msg: "has nothing", Err: connect.ErrEmpty}
+			}
+			return opener(map[string]string{name: "a\nx\n"}, &live)(ctx, name, o)
+		})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +202,8 @@ func TestFailedFileInFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer src.Close()
-	if _, err := multi.WithFolders(src, names, []string{"n"}, nil).Open(t.Context(), connect.Split{File: names[0]}, connect.Scan{}); !errors.Is(err, errors.ErrUnsupported) {
+	if _, err := multi.WithFolders(src, names, []string{"n"}, nil).Open(t.Context(), connect.Split{File: names[0]},
+		connect.Scan{}); !errors.Is(err, errors.ErrUnsupported) {
 		t.Error(err)
 	}
 }
@@ -214,7 +220,8 @@ func (w *withdrawals) Withdraw(split int) { w.splits = append(w.splits, split) }
 // readers of later splits would wait forever for its counts.
 func TestCountOfFailedFile(t *testing.T) {
 	schema := types.Schema{{Name: "x", Type: types.INT}}
-	src, err := multi.OpenWithMetadata(t.Context(), schema, []string{"a"}, []*multi.FileMetadata{{HasTableColumns: true}}, connect.Options{}, (&disk{at: 1}).open)
+	src, err := multi.OpenWithMetadata(t.Context(), schema, []string{"a"},
+		[]*multi.FileMetadata{{HasTableColumns: true}}, connect.Options{}, (&disk{at: 1}).open)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -48,7 +48,9 @@ func (s *Source) Metadata() []*FileMetadata {
 
 // OpenWithMetadata is like Open, but takes the table's schema and the files' metadata. It opens
 // only the files that have no metadata or whose columns differ from the table's.
-func OpenWithMetadata(ctx context.Context, schema types.Schema, files []string, metadata []*FileMetadata, o connect.Options, open Opener) (*Source, error) {
+func OpenWithMetadata(
+	ctx context.Context, schema types.Schema, files []string, metadata []*FileMetadata, o connect.Options, open Opener,
+) (*Source, error) {
 	o = o.Normalized()
 	s := &Source{schema: slices.Clone(schema), size: -1, byName: make(map[string]int, len(files))}
 	s.open = newFilePool(func(ctx context.Context, at int) (connect.Source, error) {
@@ -93,7 +95,9 @@ func (s *Source) splitsOf(at int, target int64) ([]connect.Split, error) {
 		return nil, nil
 	}
 	if look != nil && (target <= 0 || target >= scan.ChunkBytes) {
-		return []connect.Split{{File: s.members[at].file, Offset: look.Offset, Length: look.Length, Packed: look.Packed}}, nil
+		return []connect.Split{
+			{File: s.members[at].file, Offset: look.Offset, Length: look.Length, Packed: look.Packed},
+		}, nil
 	}
 	src, err := s.open.acquire(context.Background(), at)
 	if err != nil {

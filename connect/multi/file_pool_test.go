@@ -26,16 +26,17 @@ func TestOpenedForOthers(t *testing.T) {
 		}
 		inner := opener(files, &live)
 		slow, gate := false, make(chan struct{})
-		src, err := multi.Open(t.Context(), names, connect.Options{}, func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
-			if slow {
-				select {
-				case <-gate:
-				case <-ctx.Done():
-					return nil, context.Cause(ctx)
+		src, err := multi.Open(t.Context(), names, connect.Options{},
+			func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
+				if slow {
+					select {
+					case <-gate:
+					case <-ctx.Done():
+						return nil, context.Cause(ctx)
+					}
 				}
-			}
-			return inner(ctx, name, o)
-		})
+				return inner(ctx, name, o)
+			})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -52,7 +53,9 @@ func TestOpenedForOthers(t *testing.T) {
 			ctxs[i], cancels[i] = context.WithCancelCause(t.Context())
 			errs[i] = make(chan error, 1)
 			go func() {
-				r, err := src.Open(ctxs[i], splits[0], connect.Scan{Columns: []connect.Column{{Index: 0}}, Alloc: memory.DefaultAllocator})
+				r, err := src.Open(ctxs[i], splits[0], connect.Scan{
+					Columns: []connect.Column{{Index: 0}}, Alloc: memory.DefaultAllocator,
+				})
 				if err == nil {
 					err = r.Close()
 				}

@@ -51,16 +51,26 @@ func TestReconcile(t *testing.T) {
 		schema  string
 		rows    [][]string
 	}{
-		{"same", [][2]string{{"1.csv", "a,b\n1,x\n"}, {"2.csv", "a,b\n2,y"}}, connect.Options{}, "a INT, b STRING", [][]string{{"1", "x"}, {"2", "y"}}},
-		{"another order", [][2]string{{"1.csv", "a,b\n1,x\n"}, {"2.csv", "b,a\ny,2"}}, connect.Options{}, "a INT, b STRING", [][]string{{"1", "x"}, {"2", "y"}}},
-		{"one less, one more", [][2]string{{"1.csv", "a,b\n1,x\n"}, {"2.csv", "c,a\n2020-02-29,2"}}, connect.Options{}, "a INT, b STRING, c DATE",
+		{"same", [][2]string{{"1.csv", "a,b\n1,x\n"}, {"2.csv", "a,b\n2,y"}}, connect.Options{}, "a INT, b STRING",
+			[][]string{{"1", "x"}, {"2", "y"}}},
+		{"another order", [][2]string{{"1.csv", "a,b\n1,x\n"}, {"2.csv", "b,a\ny,2"}}, connect.Options{},
+			"a INT, b STRING", [][]string{{"1", "x"}, {"2", "y"}}},
+		{"one less, one more", [][2]string{{"1.csv", "a,b\n1,x\n"}, {"2.csv", "c,a\n2020-02-29,2"}}, connect.Options{},
+			"a INT, b STRING, c DATE",
 			[][]string{{"1", "x", null}, {"2", null, "2020-02-29"}}},
-		{"first values in a later file", [][2]string{{"1.csv", "a,b,c\n,1,\n"}, {"2.csv", "a,b,c\n5,2,true"}}, connect.Options{}, "a INT, b INT, c BOOL",
+		{"first values in a later file", [][2]string{{"1.csv", "a,b,c\n,1,\n"}, {"2.csv", "a,b,c\n5,2,true"}},
+			connect.Options{}, "a INT, b INT, c BOOL",
 			[][]string{{null, "1", null}, {"5", "2", "true"}}},
-		{"keys beyond the first file", [][2]string{{"1.jsonl", `{"a":1}`}, {"2.jsonl", `{"b":2}` + "\n" + `{"a":3}`}}, connect.Options{}, "a INT, b INT", [][]string{{"1", null}, {null, "2"}, {"3", null}}},
-		{"given types", [][2]string{{"1.csv", "a,b\n1,x\n"}, {"2.csv", "a\n2.5"}}, connect.Options{Columns: types.Schema{{Name: "a", Type: types.FLOAT}, {Name: "b", Type: types.STRING}}}, "a FLOAT, b STRING",
+		{"keys beyond the first file", [][2]string{{"1.jsonl", `{"a":1}`}, {"2.jsonl", `{"b":2}` + "\n" + `{"a":3}`}},
+			connect.Options{}, "a INT, b INT", [][]string{{"1", null}, {null, "2"}, {"3", null}}},
+		{"given types", [][2]string{{"1.csv", "a,b\n1,x\n"}, {"2.csv", "a\n2.5"}},
+			connect.Options{Columns: types.Schema{{Name: "a", Type: types.FLOAT}, {Name: "b", Type: types.STRING}}},
+			"a FLOAT, b STRING",
 			[][]string{{"1.0", "x"}, {"2.5", null}}},
-		{"named without header", [][2]string{{"1.csv", "1,x\n"}, {"2.csv", "2,y"}}, connect.Options{Header: &no, Columns: types.Schema{{Name: "n", Type: types.INT}, {Name: "s", Type: types.STRING}}},
+		{"named without header", [][2]string{{"1.csv", "1,x\n"}, {"2.csv", "2,y"}},
+			connect.Options{
+				Header: &no, Columns: types.Schema{{Name: "n", Type: types.INT}, {Name: "s", Type: types.STRING}},
+			},
 			"n INT, s STRING", [][]string{{"1", "x"}, {"2", "y"}}},
 	}
 	for _, tt := range tests {
@@ -83,7 +93,8 @@ func TestReconcile(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if got := strings.TrimSuffix(strings.TrimPrefix(types.StructOf(src.Schema()...).String(), "STRUCT<"), ">"); got != tt.schema {
+				if got := strings.TrimSuffix(strings.TrimPrefix(types.StructOf(src.Schema()...).String(), "STRUCT<"),
+					">"); got != tt.schema {
 					t.Fatalf("schema %s, want %s", got, tt.schema)
 				}
 				alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -110,7 +121,8 @@ func TestReconcile(t *testing.T) {
 // error, just as it would be late in a single file.
 func TestLateValue(t *testing.T) {
 	live := 0
-	src, err := multi.Open(context.Background(), []string{"1.csv", "2.csv"}, connect.Options{}, opener(map[string]string{"1.csv": "a\n1", "2.csv": "a\n2.5"}, &live))
+	src, err := multi.Open(context.Background(), []string{"1.csv", "2.csv"}, connect.Options{},
+		opener(map[string]string{"1.csv": "a\n1", "2.csv": "a\n2.5"}, &live))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,13 +136,14 @@ func TestLateValue(t *testing.T) {
 // In self-describing formats, differing types are widened, falling back to STRING.
 func TestTypesOfTheirOwn(t *testing.T) {
 	open := func(a, b types.Type) (*multi.Source, error) {
-		return multi.Open(context.Background(), []string{"1", "2"}, connect.Options{}, func(_ context.Context, name string, o connect.Options) (connect.Source, error) {
-			typ := map[string]types.Type{"1": a, "2": b}[name]
-			if len(o.Columns) > 0 {
-				typ = o.Columns[0].Type
-			}
-			return typed{schema: types.Schema{{Name: "x", Type: typ}}}, nil
-		})
+		return multi.Open(context.Background(), []string{"1", "2"}, connect.Options{},
+			func(_ context.Context, name string, o connect.Options) (connect.Source, error) {
+				typ := map[string]types.Type{"1": a, "2": b}[name]
+				if len(o.Columns) > 0 {
+					typ = o.Columns[0].Type
+				}
+				return typed{schema: types.Schema{{Name: "x", Type: typ}}}, nil
+			})
 	}
 	a, b := types.Field{Name: "a", Type: types.INT}, types.Field{Name: "b", Type: types.DATE}
 	for _, c := range []struct{ one, other, both types.Type }{
@@ -164,12 +177,14 @@ func TestPlannedFilesWithHeaders(t *testing.T) {
 	schema := types.Schema{{Name: "a", Type: types.INT}, {Name: "b", Type: types.FLOAT}}
 	files := map[string]string{"1.csv": "a\n1\n", "2.csv": "a,b\n2,3\n", "3.csv": "a\n4\n"}
 	o := connect.Options{Header: &yes, Columns: schema[1:]}
-	src, err := multi.OpenWithMetadata(t.Context(), schema, slices.Sorted(maps.Keys(files)), make([]*multi.FileMetadata, 3), o, opener(files, &live))
+	src, err := multi.OpenWithMetadata(t.Context(), schema, slices.Sorted(maps.Keys(files)),
+		make([]*multi.FileMetadata, 3), o, opener(files, &live))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer src.Close()
-	if got, err := conntest.Read(src, 0, memory.DefaultAllocator, conntest.Columns(src), 0); err != nil || fmt.Sprint(got.Rows) != "[[1 ∅] [2 3.0] [4 ∅]]" {
+	if got, err := conntest.Read(src, 0, memory.DefaultAllocator, conntest.Columns(src), 0); err != nil ||
+		fmt.Sprint(got.Rows) != "[[1 ∅] [2 3.0] [4 ∅]]" {
 		t.Error(got.Rows, err)
 	}
 }
@@ -179,17 +194,19 @@ func TestPlannedFilesWithHeaders(t *testing.T) {
 func TestGivenSchemaOfAllRows(t *testing.T) {
 	schema, live := types.Schema{{Name: "a", Type: types.STRING}}, 0
 	o := connect.Options{PlanningNotes: connect.PlanningNotes{SampleAllRows: true}}
-	src, err := multi.OpenWithSchema(t.Context(), schema, []string{"1.csv"}, o, func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
-		if !o.KnownColumns.Equal(schema) {
-			t.Errorf("the file is told the columns %v", o.KnownColumns)
-		}
-		return opener(map[string]string{name: "a\n1.50\n"}, &live)(ctx, name, o)
-	})
+	src, err := multi.OpenWithSchema(t.Context(), schema, []string{"1.csv"}, o,
+		func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
+			if !o.KnownColumns.Equal(schema) {
+				t.Errorf("the file is told the columns %v", o.KnownColumns)
+			}
+			return opener(map[string]string{name: "a\n1.50\n"}, &live)(ctx, name, o)
+		})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer src.Close()
-	if got, err := conntest.Read(src, 0, memory.DefaultAllocator, conntest.Columns(src), 0); err != nil || fmt.Sprint(got.Rows) != "[[1.50]]" {
+	if got, err := conntest.Read(src, 0, memory.DefaultAllocator, conntest.Columns(src), 0); err != nil ||
+		fmt.Sprint(got.Rows) != "[[1.50]]" {
 		t.Error(got.Rows, err)
 	}
 }

@@ -13,7 +13,9 @@ type neededCounts struct{ always, lines bool }
 func (c *neededCounts) add(src connect.Source) {
 	if one, ok := src.(connect.CountingSource); ok {
 		c.always = c.always || one.NeedsCounts(connect.Scan{})
-		c.lines = c.lines || one.NeedsCounts(connect.Scan{Columns: []connect.Column{{Index: -1, Pseudo: connect.PseudoLine}}})
+		c.lines = c.lines || one.NeedsCounts(connect.Scan{
+			Columns: []connect.Column{{Index: -1, Pseudo: connect.PseudoLine}},
+		})
 	}
 }
 

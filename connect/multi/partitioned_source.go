@@ -29,7 +29,8 @@ func FolderKeys(files []string) []string {
 	var keys []string
 	for _, f := range files {
 		for _, dir := range strings.Split(f, "/") {
-			if key, _, ok := strings.Cut(dir, "="); ok && key != "" && !strings.HasSuffix(f, "/"+dir) && !slices.Contains(keys, key) {
+			if key, _, ok := strings.Cut(dir, "="); ok && key != "" && !strings.HasSuffix(f, "/"+dir) &&
+				!slices.Contains(keys, key) {
 				keys = append(keys, key)
 			}
 		}
@@ -96,7 +97,9 @@ func (f *PartitionedSource) scanOfFiles(scan connect.Scan) (own connect.Scan, ro
 	own = scan
 	own.Where = slices.DeleteFunc(slices.Clone(scan.Where), func(c connect.Condition) bool { return c.Index >= stored })
 	own.OneOf = slices.DeleteFunc(slices.Clone(scan.OneOf), func(c connect.OneOf) bool { return c.Index >= stored })
-	own.Columns = slices.DeleteFunc(slices.Clone(scan.Columns), func(c connect.Column) bool { return c.Pseudo == "" && c.Index >= stored })
+	own.Columns = slices.DeleteFunc(slices.Clone(scan.Columns), func(c connect.Column) bool {
+		return c.Pseudo == "" && c.Index >= stored
+	})
 	if len(own.Columns) == 0 && len(scan.Columns) > 0 {
 		own.Columns, rows = []connect.Column{{Index: -1, Pseudo: connect.PseudoFile}}, true
 	}
@@ -120,12 +123,15 @@ func (f *PartitionedSource) CountSplit(ctx context.Context, split connect.Split,
 func (f *PartitionedSource) Open(ctx context.Context, split connect.Split, scan connect.Scan) (connect.Reader, error) {
 	values, ok := f.values[split.File]
 	if !ok {
-		return nil, &connect.Error{File: split.File, Msg: "the file has changed since it was opened", Hint: "run the query again"}
+		return nil, &connect.Error{
+			File: split.File, Msg: "the file has changed since it was opened", Hint: "run the query again",
+		}
 	}
 	own, rows := f.scanOfFiles(scan)
 	if slices.ContainsFunc(scan.Where, func(c connect.Condition) bool { return f.excludes(c, values) }) {
 		if scan.Counts != nil {
-			scan.Counts.Withdraw(split.Ordinal) // only other splits of this file need the counts, and they are skipped too
+			// only other splits of this file need the counts, and they are skipped too
+			scan.Counts.Withdraw(split.Ordinal)
 		}
 		return emptyReader{}, nil
 	}
@@ -239,7 +245,10 @@ func (r *partitionedReader) constant(at, ordinal, rows int) (arrow.Array, error)
 	}
 	n, ok := number(t, *v)
 	if !ok {
-		return nil, &connect.Error{Column: r.of.keys[at].Name, Msg: "partition directory value '" + *v + "' is not " + t.String(), Err: errors.ErrUnsupported}
+		return nil, &connect.Error{
+			Column: r.of.keys[at].Name, Msg: "partition directory value '" + *v + "' is not " + t.String(),
+			Err: errors.ErrUnsupported,
+		}
 	}
 	if t.Kind == types.Int64 {
 		return column.IntColumn(r.scan.Alloc, ordinal, rows, func(int) int64 { return n }), nil

@@ -26,7 +26,8 @@ type partitionValue struct {
 
 // partitionValues lists test values for the keys n INT, s STRING and day DATE.
 var partitionValues = [][]partitionValue{
-	{{int64(math.MinInt64), "-9223372036854775808"}, {int64(-1), "-1"}, {int64(0), "0"}, {int64(7), "7"}, {int64(math.MaxInt64), "9223372036854775807"}, {nil, null}},
+	{{int64(math.MinInt64), "-9223372036854775808"}, {int64(-1), "-1"}, {int64(0), "0"}, {int64(7), "7"},
+		{int64(math.MaxInt64), "9223372036854775807"}, {nil, null}},
 	{{"", ""}, {"a/b = c", "a/b = c"}, {"Köln", "Köln"}, {"z", "z"}, {nil, null}},
 	{{int64(-1), "1969-12-31"}, {int64(0), "1970-01-01"}, {int64(20_454), "2026-01-01"}, {nil, null}},
 }
@@ -46,7 +47,10 @@ func satisfies(v any, c connect.Condition) bool {
 		}
 		order = cmp.Compare(v, c.Value.(string))
 	}
-	return map[connect.Comparison]bool{connect.Equal: order == 0, connect.Less: order < 0, connect.LessEqual: order <= 0, connect.Greater: order > 0, connect.GreaterEqual: order >= 0}[c.Op]
+	return map[connect.Comparison]bool{
+		connect.Equal: order == 0, connect.Less: order < 0, connect.LessEqual: order <= 0, connect.Greater: order > 0,
+		connect.GreaterEqual: order >= 0,
+	}[c.Op]
 }
 
 // TestFolderColumns checks that only files whose partition directories satisfy the conditions are
@@ -78,12 +82,21 @@ func TestFolderColumns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		src := multi.WithFolders(stored, names, keys, types.Schema{{Name: "n", Type: types.INT}, {Name: "s", Type: types.STRING}, {Name: "day", Type: types.DATE}})
-		scan := connect.Scan{Columns: []connect.Column{{Index: 4}, {Index: 1}, {Index: -1, Pseudo: connect.PseudoFile}, {Index: 2}, {Index: 3}}}
+		src := multi.WithFolders(stored, names, keys, types.Schema{
+			{Name: "n", Type: types.INT}, {Name: "s", Type: types.STRING}, {Name: "day", Type: types.DATE},
+		})
+		scan := connect.Scan{
+			Columns: []connect.Column{
+				{Index: 4}, {Index: 1}, {Index: -1, Pseudo: connect.PseudoFile}, {Index: 2}, {Index: 3},
+			},
+		}
 		some := r.Perm(len(scan.Columns))[:r.IntN(len(scan.Columns)+1)]
 		for range r.IntN(3) {
 			k := r.IntN(len(keys))
-			c := connect.Condition{Index: 2 + k, Op: connect.Comparison(r.IntN(int(connect.NotNull) + 1)), Value: partitionValues[k][r.IntN(len(partitionValues[k])-1)].value}
+			c := connect.Condition{
+				Index: 2 + k, Op: connect.Comparison(r.IntN(int(connect.NotNull) + 1)),
+				Value: partitionValues[k][r.IntN(len(partitionValues[k])-1)].value,
+			}
 			if text, ok := c.Value.(string); ok && r.IntN(2) == 0 {
 				c.Op, c.Value = connect.Contains, text[r.IntN(len(text)+1):]
 			}
@@ -92,7 +105,9 @@ func TestFolderColumns(t *testing.T) {
 		var want [][]string
 		rows, passed := 0, int64(0)
 		for i, values := range folders {
-			if slices.ContainsFunc(scan.Where, func(c connect.Condition) bool { return !satisfies(values[c.Index-2].value, c) }) {
+			if slices.ContainsFunc(scan.Where, func(c connect.Condition) bool {
+				return !satisfies(values[c.Index-2].value, c)
+			}) {
 				passed++
 				continue
 			}
@@ -112,8 +127,10 @@ func TestFolderColumns(t *testing.T) {
 		alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
 		scan.Alloc = alloc
 		got, err := conntest.Scan(src, 0, scan)
-		if err != nil || got.Count != rows || len(some) > 0 && !slices.EqualFunc(got.Rows, want, slices.Equal) || got.Stats.Pruned != passed {
-			t.Errorf("%d: %q where %+v:\n%q, %d files passed over, %v\nwant\n%q, %d", n, names, scan.Where, got.Rows, got.Stats.Pruned, err, want, passed)
+		if err != nil || got.Count != rows || len(some) > 0 && !slices.EqualFunc(got.Rows, want, slices.Equal) ||
+			got.Stats.Pruned != passed {
+			t.Errorf("%d: %q where %+v:\n%q, %d files passed over, %v\nwant\n%q, %d",
+				n, names, scan.Where, got.Rows, got.Stats.Pruned, err, want, passed)
 		}
 		if err := src.Close(); err != nil || live != 0 {
 			t.Errorf("%d files are left open, %v", live, err)
@@ -128,8 +145,11 @@ func TestTypesOfFolders(t *testing.T) {
 	for _, c := range []struct {
 		values, given, want string
 	}{
-		{"1 20", "", "INT"}, {"1 x", "", "STRING"}, {"01 02", "", "STRING"}, {"2026-01-31 2025-12-31", "", "DATE"}, {"31.12.2026 30.12.2026", "", "STRING"}, {"1.5", "", "STRING"}, {"true", "", "STRING"}, {"1 20", "STRING", "STRING"},
-		{"1 x", "INT", "partition directory value 'x' is not INT"}, {"2026-01-31 2026-02-30", "DATE", "partition directory value '2026-02-30' is not DATE"},
+		{"1 20", "", "INT"}, {"1 x", "", "STRING"}, {"01 02", "", "STRING"}, {"2026-01-31 2025-12-31", "", "DATE"},
+		{"31.12.2026 30.12.2026", "", "STRING"}, {"1.5", "", "STRING"}, {"true", "", "STRING"},
+		{"1 20", "STRING", "STRING"},
+		{"1 x", "INT", "partition directory value 'x' is not INT"},
+		{"2026-01-31 2026-02-30", "DATE", "partition directory value '2026-02-30' is not DATE"},
 	} {
 		files, names, live := map[string]string{}, []string{}, 0
 		for v := range strings.FieldsSeq(c.values) {
@@ -151,7 +171,8 @@ func TestTypesOfFolders(t *testing.T) {
 		src := multi.WithFolders(stored, names, []string{"k"}, given)
 		alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
 		_, err = conntest.Read(src, 0, alloc, conntest.Columns(src), 0)
-		if got := src.Schema()[1].Type.String(); err == nil && got != c.want || err != nil && !strings.Contains(err.Error(), c.want) {
+		if got := src.Schema()[1].Type.String(); err == nil && got != c.want ||
+			err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %s, %v, want %s", c.values, got, err, c.want)
 		}
 		if err := src.Close(); err != nil {

@@ -18,7 +18,8 @@ import (
 
 // columnValues lists the possible values of each column in random files.
 var columnValues = map[string][]string{
-	"a": {"1", "-7", "12"}, "b": {"x", "yy", "xyz", "two words"}, "c": {"0.5", "-2.25"}, "d": {"2026-01-31", "1999-12-01"},
+	"a": {"1", "-7", "12"}, "b": {"x", "yy", "xyz", "two words"}, "c": {"0.5", "-2.25"},
+	"d": {"2026-01-31", "1999-12-01"},
 }
 
 // randomFile returns CSV or JSON text with a random selection and order of columns, along with its
@@ -84,7 +85,9 @@ func TestRandomFiles(t *testing.T) {
 			text, rows := randomFile(r, ending == ".csv")
 			files[name], names, want = text, append(names, name), append(want, rows...)
 		}
-		o, calls, failing, live := connect.Options{Format: ending[1:], PlanningNotes: connect.PlanningNotes{Canonical: n%4 == 1}}, 0, 0, 0
+		o, calls, failing, live := connect.Options{
+			Format: ending[1:], PlanningNotes: connect.PlanningNotes{Canonical: n%4 == 1},
+		}, 0, 0, 0
 		open := func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
 			if calls++; calls == failing {
 				return nil, errOpen
@@ -98,7 +101,9 @@ func TestRandomFiles(t *testing.T) {
 			if i, ok, _ := schema.Index("b"); ok {
 				fits = randomText(r, i, &scan)
 			}
-			r.Shuffle(len(scan.Columns), func(i, k int) { scan.Columns[i], scan.Columns[k] = scan.Columns[k], scan.Columns[i] })
+			r.Shuffle(len(scan.Columns), func(i, k int) {
+				scan.Columns[i], scan.Columns[k] = scan.Columns[k], scan.Columns[i]
+			})
 			alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
 			scan.Alloc = alloc
 			got, err := conntest.Scan(src, int64(r.IntN(3)*15), scan)

@@ -57,7 +57,9 @@ func Open(ctx context.Context, files []string, o connect.Options, open Opener) (
 
 // OpenWithSchema is like Open, but takes the table's schema. Columns that are not in the schema are
 // ignored.
-func OpenWithSchema(ctx context.Context, schema types.Schema, files []string, o connect.Options, open Opener) (*Source, error) {
+func OpenWithSchema(
+	ctx context.Context, schema types.Schema, files []string, o connect.Options, open Opener,
+) (*Source, error) {
 	o = o.Normalized()
 	table := tableSchema{schema: slices.Clone(schema), at: make(map[string]int, len(schema)), fixed: true}
 	for i, f := range schema {
@@ -203,7 +205,10 @@ func (t *tableSchema) optionsFor(o connect.Options, at int, reading connect.Read
 		o.HasOtherColumns = !t.fixed
 	}
 	if o.PartialColumns { // drop the columns whose types an earlier file already established
-		o.Columns = slices.DeleteFunc(slices.Clone(o.Columns), func(c types.Field) bool { _, known, _ := t.schema.Index(c.Name); return known })
+		o.Columns = slices.DeleteFunc(slices.Clone(o.Columns), func(c types.Field) bool {
+			_, known, _ := t.schema.Index(c.Name)
+			return known
+		})
 	}
 	return o
 }
@@ -283,7 +288,8 @@ func (p *memberFile) mapColumns(table types.Schema, src connect.Source) {
 	p.mustReopen = recast
 	switch keyed := strings.HasPrefix(p.options.Format, "json"); {
 	case p.hasGuessedTypes && (recast || keyed && !same): // the table's types are still only inferred
-		p.options.KnownColumns, p.options.HasOtherColumns, p.options.SampleAllRows, p.mustReopen = table, false, false, true
+		p.options.KnownColumns, p.options.HasOtherColumns, p.options.SampleAllRows, p.mustReopen = table,
+			false, false, true
 		same = same || keyed // the JSON reader adopts KnownColumns as its schema
 	default:
 		p.options.Columns = given
@@ -299,7 +305,9 @@ func (s *Source) Schema() types.Schema { return slices.Clone(s.schema) }
 
 // CanReadFields implements connect.NestedSource.
 func (s *Source) CanReadFields() bool {
-	return !slices.ContainsFunc(s.members, func(p memberFile) bool { return !strings.HasPrefix(p.options.Format, "json") })
+	return !slices.ContainsFunc(s.members, func(p memberFile) bool {
+		return !strings.HasPrefix(p.options.Format, "json")
+	})
 }
 
 // Size returns the total size of the files, or -1 if any size is unknown.
@@ -326,7 +334,9 @@ func (s *Source) Splits(target int64) ([]connect.Split, error) {
 func (s *Source) Open(ctx context.Context, split connect.Split, scan connect.Scan) (connect.Reader, error) {
 	at, ok := s.byName[split.File]
 	if !ok {
-		return nil, &connect.Error{File: split.File, Msg: "the file has changed since it was opened", Hint: "run the query again"}
+		return nil, &connect.Error{
+			File: split.File, Msg: "the file has changed since it was opened", Hint: "run the query again",
+		}
 	}
 	src, err := s.open.acquire(ctx, at)
 	if err != nil {

@@ -57,7 +57,8 @@ func TestSizeOfAllFiles(t *testing.T) {
 // TestKeyOfLaterFile checks that a key missing from a file's sample is still read if a later file
 // makes it a column.
 func TestKeyOfLaterFile(t *testing.T) {
-	src := openTexts(t, "jsonl", `{"a":1}`, strings.Repeat(`{"a":1}`+"\n", 3000)+`{"b":7}`+"\n"+strings.Repeat(`{"a":1}`+"\n", 3000), `{"b":2}`)
+	src := openTexts(t, "jsonl", `{"a":1}`,
+		strings.Repeat(`{"a":1}`+"\n", 3000)+`{"b":7}`+"\n"+strings.Repeat(`{"a":1}`+"\n", 3000), `{"b":2}`)
 	got, err := conntest.Read(src, 0, memory.DefaultAllocator, []connect.Column{{Index: 1}}, 0)
 	if err != nil || len(got.Rows) != 6003 {
 		t.Fatalf("%d rows, %v", len(got.Rows), err)

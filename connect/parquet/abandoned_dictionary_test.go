@@ -62,7 +62,8 @@ func TestDistinctFloats32(t *testing.T) {
 	}
 	col := floats.Finish()
 	defer col.Release()
-	src := open(t, writeTable(t, types.Schema{{Name: "f", Type: types.FLOAT32}}, []arrow.Array{col}, rows, 0), connect.Options{})
+	src := open(t, writeTable(t, types.Schema{{Name: "f", Type: types.FLOAT32}}, []arrow.Array{col}, rows, 0),
+		connect.Options{})
 	got, err := conntest.Read(src, 0, checkedFor(t, src), conntest.Columns(src), 0)
 	if err != nil {
 		t.Fatal(err)

@@ -106,7 +106,8 @@ func (w *leafWriter) intervals(v []arrow.MonthDayNanoInterval) func(i int32) err
 		case x.Months < 0 || x.Days < 0 || x.Nanoseconds < 0:
 			return errors.New("Parquet cannot store a negative INTERVAL")
 		case ms*1_000_000 != x.Nanoseconds || ms > math.MaxUint32:
-			return fmt.Errorf("cannot write an INTERVAL with %d ns: Parquet supports only whole milliseconds, up to 49 days", x.Nanoseconds)
+			return fmt.Errorf("cannot write an INTERVAL with %d ns: Parquet supports only whole milliseconds, "+
+				"up to 49 days", x.Nanoseconds)
 		}
 		var b [12]byte
 		binary.LittleEndian.PutUint32(b[:], uint32(x.Months))

@@ -67,7 +67,9 @@ func applyToNumbers(a arrow.Array, c connect.Condition, matches []bool) bool {
 
 // compareAll clears matches[i] where the comparison is false. NaN is greater than all numbers, and
 // want must not be NaN.
-func compareAll[T int8 | int16 | int32 | int64 | float32 | float64, N int64 | float64](vals []T, op connect.Comparison, want N, matches []bool) {
+func compareAll[T int8 | int16 | int32 | int64 | float32 | float64, N int64 | float64](
+	vals []T, op connect.Comparison, want N, matches []bool,
+) {
 	vals = vals[:len(matches)]
 	switch op {
 	case connect.Equal:

@@ -22,8 +22,11 @@ func TestApplyCondition(t *testing.T) {
 		typ    types.Type
 		values []any // ascending
 	}{
-		{types.INT8, whole}, {types.INT16, whole}, {types.INT32, whole}, {types.INT, whole}, {types.DATE, whole}, {types.TIMESTAMP, whole},
-		{types.FLOAT32, []any{-3.5, 0.0, 7.25, 9.0}}, {types.FLOAT, []any{-3.5, 0.0, 7.25, 9.0}}, {types.BOOL, []any{false, true}}, {types.STRING, []any{"", "ab", "abc", "b"}}, {types.BYTES, []any{"", "ab", "abc", "b"}},
+		{types.INT8, whole}, {types.INT16, whole}, {types.INT32, whole}, {types.INT, whole}, {types.DATE, whole},
+		{types.TIMESTAMP, whole},
+		{types.FLOAT32, []any{-3.5, 0.0, 7.25, 9.0}}, {types.FLOAT, []any{-3.5, 0.0, 7.25, 9.0}},
+		{types.BOOL, []any{false, true}}, {types.STRING, []any{"", "ab", "abc", "b"}},
+		{types.BYTES, []any{"", "ab", "abc", "b"}},
 		{types.DecimalOf(9, 2), []any{decimal128.FromI64(-3), decimal128.FromI64(5), decimal128.FromI64(7)}},
 	} {
 		var parts []arrow.Array
@@ -56,7 +59,9 @@ func TestApplyCondition(t *testing.T) {
 		vec.ReleaseAll(parts)
 		conditions := []connect.Condition{{Op: connect.IsNull}, {Op: connect.NotNull}}
 		for _, v := range c.values {
-			for _, op := range []connect.Comparison{connect.Equal, connect.Less, connect.LessEqual, connect.Greater, connect.GreaterEqual} {
+			for _, op := range []connect.Comparison{
+				connect.Equal, connect.Less, connect.LessEqual, connect.Greater, connect.GreaterEqual,
+			} {
 				conditions = append(conditions, connect.Condition{Op: op, Value: v})
 			}
 			if c.typ.Kind == types.String {

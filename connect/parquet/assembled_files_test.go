@@ -40,7 +40,8 @@ func assembleFile(columns int32, elems []meta.Element, order []int, groups ...as
 		for k, c := range g.chunks {
 			size := int64(len(c.pages))
 			written[i].Chunks = append(written[i].Chunks, meta.Chunk{
-				Physical: leaves[k].Physical, Values: c.values, Compressed: size, Uncompressed: size, DataPage: int64(len(data)), Stats: c.stats,
+				Physical: leaves[k].Physical, Values: c.values, Compressed: size, Uncompressed: size,
+				DataPage: int64(len(data)), Stats: c.stats,
 			})
 			data = append(data, c.pages...)
 		}
@@ -49,13 +50,17 @@ func assembleFile(columns int32, elems []meta.Element, order []int, groups ...as
 	for i, at := range order {
 		listed[i] = written[at]
 	}
-	footer := meta.AppendFile(nil, append([]meta.Element{branch("schema", meta.Required, meta.None, columns)}, elems...), len(leaves), rows, listed, "test")
+	footer := meta.AppendFile(nil, append([]meta.Element{branch("schema", meta.Required, meta.None, columns)},
+		elems...), len(leaves), rows, listed, "test")
 	return append(binary.LittleEndian.AppendUint32(append(data, footer...), uint32(len(footer))), magic...)
 }
 
 func pageV1(values int32, enc meta.Encoding, body string) string {
 	size := int32(len(body))
-	header := meta.Page{Type: meta.DataPage, Values: values, Encoding: enc, Compressed: size, Uncompressed: size, CRC: crc32.ChecksumIEEE([]byte(body))}
+	header := meta.Page{
+		Type: meta.DataPage, Values: values, Encoding: enc, Compressed: size, Uncompressed: size,
+		CRC: crc32.ChecksumIEEE([]byte(body)),
+	}
 	return string(meta.AppendPage(nil, header)) + body
 }
 
@@ -106,14 +111,17 @@ func TestLevelsOfPages(t *testing.T) {
 	)
 	number := func(name string, rep meta.Repetition) meta.Element { return value(name, rep, meta.Int32, meta.None) }
 	flat, list := []meta.Element{number("a", meta.Optional)}, []meta.Element{number("a", meta.Repeated)}
-	pair := []meta.Element{branch("e", meta.Repeated, meta.None, 2), number("a", meta.Required), number("b", meta.Required)}
+	pair := []meta.Element{
+		branch("e", meta.Repeated, meta.None, 2), number("a", meta.Required), number("b", meta.Required),
+	}
 	plain := func(values int32, body string) assembledChunk {
 		return assembledChunk{values: int64(values), pages: pageV1(values, meta.Plain, body)}
 	}
 	second := func(repBytes, defBytes, unpacked int32, body string) []assembledChunk {
 		return []assembledChunk{{values: 2, pages: pageV2(2, repBytes, defBytes, unpacked, body)}}
 	}
-	two, three := plain(2, levelRuns(0, 0)+levelRuns(1, 1)+plainInt32s(1, 2)), plain(3, levelRuns(0, 1, 0)+levelRuns(1, 1, 1)+plainInt32s(1, 2, 3))
+	two, three := plain(2, levelRuns(0, 0)+levelRuns(1, 1)+plainInt32s(1, 2)),
+		plain(3, levelRuns(0, 1, 0)+levelRuns(1, 1, 1)+plainInt32s(1, 2, 3))
 	for _, c := range []struct {
 		name   string
 		elems  []meta.Element
@@ -123,21 +131,28 @@ func TestLevelsOfPages(t *testing.T) {
 		{"a NULL", flat, []assembledChunk{plain(2, levelRuns(0, 1)+plainInt32s(7))}, "[[∅] [7]]"},
 		{"too few definition levels", flat, []assembledChunk{plain(2, levelRuns(0)+plainInt32s(7))}, early},
 		{"no definition levels", flat, []assembledChunk{plain(2, levelRuns())}, early},
-		{"too few booleans", []meta.Element{value("a", meta.Required, meta.Boolean, meta.None)}, []assembledChunk{plain(2, "")}, early},
+		{"too few booleans", []meta.Element{value("a", meta.Required, meta.Boolean, meta.None)},
+			[]assembledChunk{plain(2, "")}, early},
 		{"lists", list, []assembledChunk{three}, "[[[1,2]] [[3]]]"},
-		{"too few repetition levels", list, []assembledChunk{plain(2, levelRuns(0)+levelRuns(1, 1)+plainInt32s(1, 2))}, early},
-		{"a repetition level too high", list, []assembledChunk{plain(3, levelRuns(0, 2, 0)+levelRuns(1, 1, 1)+plainInt32s(1, 2, 3))}, errLevel.Error()},
-		{"repetition levels beyond the page", list, []assembledChunk{plain(2, plainInt32s(99)+levelRuns(1, 1))}, tooLong},
+		{"too few repetition levels", list,
+			[]assembledChunk{plain(2, levelRuns(0)+levelRuns(1, 1)+plainInt32s(1, 2))}, early},
+		{"a repetition level too high", list,
+			[]assembledChunk{plain(3, levelRuns(0, 2, 0)+levelRuns(1, 1, 1)+plainInt32s(1, 2, 3))}, errLevel.Error()},
+		{"repetition levels beyond the page", list,
+			[]assembledChunk{plain(2, plainInt32s(99)+levelRuns(1, 1))}, tooLong},
 		{"fields of one length", pair, []assembledChunk{two, two}, `[[[{"a":1,"b":1}]] [[{"a":2,"b":2}]]]`},
 		{"fields of two lengths", pair, []assembledChunk{two, three}, mismatch},
-		{"the same in a structure", append([]meta.Element{branch("s", meta.Required, meta.None, 1)}, pair...), []assembledChunk{three, two}, mismatch},
+		{"the same in a structure", append([]meta.Element{branch("s", meta.Required, meta.None, 1)}, pair...),
+			[]assembledChunk{three, two}, mismatch},
 		{"version 2", flat, second(0, 2, 10, "\x04\x01"+plainInt32s(7, 8)), "[[7] [8]]"},
 		{"version 2 of NULLs", flat, second(0, 2, 2, "\x04\x00"), "[[∅] [∅]]"},
-		{"version 2 with undeclared bytes", flat, second(0, 2, 2, "\x04\x00"+plainInt32s(7)), "the data does not decompress to its declared size"},
+		{"version 2 with undeclared bytes", flat, second(0, 2, 2, "\x04\x00"+plainInt32s(7)),
+			"the data does not decompress to its declared size"},
 		{"version 2 with a negative length", flat, second(-1, 3, 10, "\x04\x01"+plainInt32s(7, 8)), tooLong},
 	} {
 		rows, err := damage.Read(t, Open, assembleFile(1, c.elems, nil, assembledGroup{2, c.chunks}))
-		if got := fmt.Sprint(rows); err == nil && got != c.want || err != nil && !strings.Contains(err.Error(), c.want) {
+		if got := fmt.Sprint(rows); err == nil && got != c.want ||
+			err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %s, %v, want %s", c.name, got, err, c.want)
 		}
 	}
@@ -153,16 +168,20 @@ func TestDamageInSkippedRows(t *testing.T) {
 	}
 	present, values := levelRuns(bytes.Repeat([]byte{1}, half)...), plainInt32s(keys[:half]...)
 	whole := pageV1(half, meta.Plain, present+values)
-	elems := []meta.Element{value("key", meta.Required, meta.Int32, meta.None), value("a", meta.Optional, meta.Int32, meta.None)}
+	elems := []meta.Element{
+		value("key", meta.Required, meta.Int32, meta.None), value("a", meta.Optional, meta.Int32, meta.None),
+	}
 	for _, c := range []struct{ first, want string }{
 		{whole, ""},
 		{pageV1(half, meta.Plain, present+values[:40]), "the page ends before its last value"},
-		{pageV1(half, meta.Plain, levelRuns(bytes.Repeat([]byte{1}, 10)...)+values), "the page ends before its last value"},
+		{pageV1(half, meta.Plain, levelRuns(bytes.Repeat([]byte{1}, 10)...)+values),
+			"the page ends before its last value"},
 		{whole[:len(whole)-1] + "x", "its checksum does not match"},
 		{whole + pageV1(half+1, meta.Plain, present+values), "a page declares 33 values, but only 32 remain"},
 	} {
 		src := open(t, assembleFile(2, elems, nil, assembledGroup{rows, []assembledChunk{
-			{values: rows, pages: pageV1(rows, meta.Plain, plainInt32s(keys...))}, {values: rows, pages: c.first + whole},
+			{values: rows, pages: pageV1(rows, meta.Plain, plainInt32s(keys...))},
+			{values: rows, pages: c.first + whole},
 		}}), connect.Options{})
 		mem := checkedFor(t, src)
 		// The reader skips small batches entirely. In a large batch, it reads individual rows if
@@ -171,9 +190,14 @@ func TestDamageInSkippedRows(t *testing.T) {
 			bound := &connect.Bound{Sole: true}
 			bound.Tighten(int64(scan.key))
 			where := []connect.Condition{{Op: connect.Equal, Value: bound}}
-			got, err := conntest.Scan(src, 0, connect.Scan{Columns: conntest.Columns(src), Where: where, BatchRows: scan.batch, Alloc: mem})
-			found := slices.ContainsFunc(got.Rows, func(row []string) bool { return fmt.Sprint(row) == fmt.Sprint([]int{scan.key, scan.key % half}) })
-			if c.want == "" && (err != nil || !found) || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
+			got, err := conntest.Scan(src, 0, connect.Scan{
+				Columns: conntest.Columns(src), Where: where, BatchRows: scan.batch, Alloc: mem,
+			})
+			found := slices.ContainsFunc(got.Rows, func(row []string) bool {
+				return fmt.Sprint(row) == fmt.Sprint([]int{scan.key, scan.key % half})
+			})
+			if c.want == "" && (err != nil || !found) ||
+				c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("%+v: %v, %v, want %q", scan, got.Rows, err, c.want)
 			}
 		}
@@ -188,7 +212,8 @@ func TestNullsOfSeveralPages(t *testing.T) {
 		pages += pageV1(1, meta.Plain, levelRuns(1)+plainInt32s(2+n))
 	}
 	group := assembledGroup{4, []assembledChunk{{4, pages, meta.Statistics{Nulls: 1}}}}
-	rows, err := damage.Read(t, Open, assembleFile(1, []meta.Element{value("a", meta.Optional, meta.Int32, meta.None)}, nil, group))
+	rows, err := damage.Read(t, Open,
+		assembleFile(1, []meta.Element{value("a", meta.Optional, meta.Int32, meta.None)}, nil, group))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,8 @@ func BenchmarkFlights(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				if rows := drain(b, src, connect.Scan{Columns: bench.cols, Alloc: memory.DefaultAllocator}); rows != 3_000_000 {
+				if rows := drain(b, src,
+					connect.Scan{Columns: bench.cols, Alloc: memory.DefaultAllocator}); rows != 3_000_000 {
 					b.Fatal(rows)
 				}
 				src.Close()
@@ -83,8 +84,10 @@ func drain(tb testing.TB, src connect.Source, scan connect.Scan) (rows int) {
 func million(b *testing.B) (types.Schema, []arrow.Array) {
 	const rows = 1_000_000
 	mem := memory.DefaultAllocator
-	id, price := vec.NewFixedBuilder[int64](mem, arrow.PrimitiveTypes.Int64, rows), vec.NewFixedBuilder[float64](mem, arrow.PrimitiveTypes.Float64, rows)
-	city, note := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, rows), vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, rows)
+	id, price := vec.NewFixedBuilder[int64](mem, arrow.PrimitiveTypes.Int64, rows), vec.NewFixedBuilder[float64](mem,
+		arrow.PrimitiveTypes.Float64, rows)
+	city, note := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, rows), vec.NewViewBuilder(mem,
+		arrow.BinaryTypes.StringView, rows)
 	for i := range rows {
 		id.Values[i], price.Values[i] = int64(i), float64(i*7919%100_003)/100
 		city.AppendString([]string{"Aachen", "Berlin", "Chemnitz", "Frankfurt am Main"}[i*31%4])
@@ -92,7 +95,10 @@ func million(b *testing.B) (types.Schema, []arrow.Array) {
 	}
 	cols := []arrow.Array{id.Finish(), price.Finish(), city.Finish(), note.Finish()}
 	b.Cleanup(func() { vec.ReleaseAll(cols) })
-	return types.Schema{{Name: "id", Type: types.INT}, {Name: "price", Type: types.FLOAT}, {Name: "city", Type: types.STRING}, {Name: "note", Type: types.STRING}}, cols
+	return types.Schema{
+		{Name: "id", Type: types.INT}, {Name: "price", Type: types.FLOAT}, {Name: "city", Type: types.STRING},
+		{Name: "note", Type: types.STRING},
+	}, cols
 }
 
 // BenchmarkMillion writes and reads a million rows of four columns.
@@ -108,7 +114,9 @@ func BenchmarkMillion(b *testing.B) {
 	b.Run("read", func(b *testing.B) {
 		src := open(b, data, connect.Options{})
 		for b.Loop() {
-			if rows := drain(b, src, connect.Scan{Columns: conntest.Columns(src), Alloc: memory.DefaultAllocator}); rows != 1_000_000 {
+			if rows := drain(b, src, connect.Scan{
+				Columns: conntest.Columns(src), Alloc: memory.DefaultAllocator,
+			}); rows != 1_000_000 {
 				b.Fatal(rows)
 			}
 		}

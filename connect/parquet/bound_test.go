@@ -29,7 +29,10 @@ func readWithinBound(t *testing.T, data []byte, most int64, batch int) (rows [][
 	defer src.Close()
 	bound := &connect.Bound{Sole: true}
 	bound.Tighten(most)
-	scan := connect.Scan{Columns: conntest.Columns(src), Where: []connect.Condition{{Index: 0, Op: connect.LessEqual, Value: bound}}, BatchRows: batch, Alloc: mem}
+	scan := connect.Scan{
+		Columns: conntest.Columns(src), Where: []connect.Condition{{Index: 0, Op: connect.LessEqual, Value: bound}},
+		BatchRows: batch, Alloc: mem,
+	}
 	splits, err := src.Splits(0)
 	if err != nil {
 		return nil, err
@@ -104,7 +107,8 @@ func TestDamageWithinBound(t *testing.T) {
 	}
 	keys := key.Finish()
 	defer keys.Release()
-	data := writeTable(t, schema, append([]arrow.Array{keys}, damage.Table(t, mem, 9, damage.Every(), rows)...), rows, 0)
+	data := writeTable(t, schema,
+		append([]arrow.Array{keys}, damage.Table(t, mem, 9, damage.Every(), rows)...), rows, 0)
 	want, err := readWithinBound(t, data, most, 100)
 	if err != nil || len(want) != 8 {
 		t.Fatalf("%d rows, %v", len(want), err)

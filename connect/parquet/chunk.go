@@ -50,7 +50,10 @@ func newChunk(l *leaf, mem memory.Allocator, c *meta.Chunk, win chunkWindow, exp
 	if t, ok := col.(*textColumn); ok {
 		t.views = l.nested && l.finish == nil
 	}
-	return &chunk{leaf: l, col: col, mem: mem, win: win, pos: start, left: c.Values, kind: c.Codec, first: true, expansion: expansion}
+	return &chunk{
+		leaf: l, col: col, mem: mem, win: win, pos: start, left: c.Values, kind: c.Codec, first: true,
+		expansion: expansion,
+	}
 }
 
 func (c *chunk) release() {
@@ -130,9 +133,11 @@ func (c *chunk) checkHeader(n int) error {
 	case !p.HasHeader || p.Values < 0:
 		return errors.New("a page header has no value count")
 	case p.Uncompressed > codec.MaxPage:
-		return connect.Unsupported("a page declares %d uncompressed bytes, but the limit is %d", p.Uncompressed, codec.MaxPage)
+		return connect.Unsupported("a page declares %d uncompressed bytes, but the limit is %d",
+			p.Uncompressed, codec.MaxPage)
 	case int64(p.Uncompressed) > codec.MaxUnpacked(c.kind, int(p.Compressed)):
-		return fmt.Errorf("a compressed page of %d bytes declares an impossible size of %d bytes", p.Compressed, p.Uncompressed)
+		return fmt.Errorf("a compressed page of %d bytes declares an impossible size of %d bytes",
+			p.Compressed, p.Uncompressed)
 	case p.Type == meta.DataPageV2 && (p.DefBytes < 0 || p.RepBytes < 0 ||
 		int64(p.DefBytes)+int64(p.RepBytes) > int64(min(p.Compressed, p.Uncompressed))):
 		return errors.New("a page's levels are longer than the page")

@@ -19,7 +19,10 @@ func claiming(rows int64, columns, bytes int) []byte {
 	data := []byte(magic)
 	for range columns {
 		schema = append(schema, meta.Element{Name: "a", IsLeaf: true, Physical: meta.Int32})
-		group.Chunks = append(group.Chunks, meta.Chunk{Physical: meta.Int32, Values: rows, Compressed: int64(bytes), Uncompressed: int64(bytes), DataPage: int64(len(data)), Path: []string{"a"}})
+		group.Chunks = append(group.Chunks, meta.Chunk{
+			Physical: meta.Int32, Values: rows, Compressed: int64(bytes), Uncompressed: int64(bytes),
+			DataPage: int64(len(data)), Path: []string{"a"},
+		})
 		data = append(data, make([]byte, bytes)...)
 	}
 	footer := meta.AppendFile(nil, schema, columns, rows, []meta.WrittenGroup{group}, "test")
@@ -41,7 +44,8 @@ func TestClaimedRows(t *testing.T) {
 		{rows: 1 << 40, columns: 1, bytes: 1 << 20},
 		{rows: 1 << 62},
 	} {
-		src, err := Open(t.Context(), conntest.File{Data: claiming(tc.rows, tc.columns, tc.bytes)}, "x.parquet", connect.Options{})
+		src, err := Open(t.Context(), conntest.File{Data: claiming(tc.rows, tc.columns, tc.bytes)}, "x.parquet",
+			connect.Options{})
 		if tc.refused != "" {
 			if err == nil || !strings.Contains(err.Error(), tc.refused) {
 				t.Errorf("%+v: %v", tc, err)

@@ -115,7 +115,9 @@ func (c *fixedColumn[T, R]) readOthers(vals []R, mask []uint8) error {
 		for i, v := range stored {
 			var ok bool
 			if to[i], ok = c.convert(v); !ok {
-				return &valueError{row: rowOfValue(mask, from+i), msg: fmt.Sprintf("value %v is out of range for type %s", v, c.typ)}
+				return &valueError{
+					row: rowOfValue(mask, from+i), msg: fmt.Sprintf("value %v is out of range for type %s", v, c.typ),
+				}
 			}
 		}
 	}

@@ -59,7 +59,9 @@ func texts(t types.Type, width int) leafReading {
 func ofBytes[R vec.FixedWidth](width int, t types.Type, f func([]byte) (R, bool)) leafReading {
 	r := texts(types.BYTES, width)
 	r.typ = t
-	r.finish = releasingInput(func(mem memory.Allocator, a arrow.Array) (arrow.Array, error) { return bytesTo(mem, a, t, f) })
+	r.finish = releasingInput(func(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
+		return bytesTo(mem, a, t, f)
+	})
 	return r
 }
 
@@ -228,7 +230,8 @@ func (c *textColumn) finish() arrow.Array {
 	valid, rows, nulls := c.take()
 	if coded {
 		dt := &arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int32, ValueType: c.dt}
-		d := array.NewDataWithDictionary(dt, rows, []*memory.Buffer{valid, heads}, nulls, 0, c.dict.Data().(*array.Data))
+		d := array.NewDataWithDictionary(dt, rows, []*memory.Buffer{valid, heads}, nulls, 0,
+			c.dict.Data().(*array.Data))
 		defer d.Release()
 		if valid != nil {
 			valid.Release()

@@ -14,7 +14,9 @@ import (
 )
 
 // bytesTo is like recast.FromBytes but returns a *valueError.
-func bytesTo[R vec.FixedWidth](mem memory.Allocator, a arrow.Array, t types.Type, f func([]byte) (R, bool)) (arrow.Array, error) {
+func bytesTo[R vec.FixedWidth](
+	mem memory.Allocator, a arrow.Array, t types.Type, f func([]byte) (R, bool),
+) (arrow.Array, error) {
 	out, err := recast.FromBytes(mem, a, t, f)
 	return out, asValueError(err)
 }

@@ -13,9 +13,15 @@ import (
 // microseconds.
 func TestTimestampOf96(t *testing.T) {
 	const lastDay = math.MaxInt64 / microsPerDay
-	for _, day := range []int64{0, 1, -1, 20_454, -719_162, lastDay - 1, lastDay, lastDay + 1, -lastDay, 1 - lastDay, -lastDay - 2, math.MaxInt32 - julianOf1970, math.MinInt32 - julianOf1970} {
-		for _, nanos := range []int64{0, 1, 999, 1000, 1001, -1, -1000, -1001, 86_399_999_999_999, 14_454_775_807_000, 14_454_775_808_000} {
-			b := binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint64(nil, uint64(nanos)), uint32(int32(day+julianOf1970)))
+	for _, day := range []int64{
+		0, 1, -1, 20_454, -719_162, lastDay - 1, lastDay, lastDay + 1, -lastDay, 1 - lastDay, -lastDay - 2,
+		math.MaxInt32 - julianOf1970, math.MinInt32 - julianOf1970,
+	} {
+		for _, nanos := range []int64{
+			0, 1, 999, 1000, 1001, -1, -1000, -1001, 86_399_999_999_999, 14_454_775_807_000, 14_454_775_808_000,
+		} {
+			b := binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint64(nil, uint64(nanos)),
+				uint32(int32(day+julianOf1970)))
 			us := new(big.Int).Div(big.NewInt(nanos), big.NewInt(1000)) // rounds down
 			want := us.Add(us, new(big.Int).Mul(big.NewInt(day), big.NewInt(microsPerDay)))
 			got, ok := timestampOf96(b)
@@ -36,8 +42,11 @@ func TestIntervalOf(t *testing.T) {
 		ok                   bool
 	}{
 		{1, 2, 3, arrow.MonthDayNanoInterval{Months: 1, Days: 2, Nanoseconds: 3_000_000}, true},
-		{math.MaxInt32, math.MaxInt32, math.MaxUint32, arrow.MonthDayNanoInterval{Months: math.MaxInt32, Days: math.MaxInt32, Nanoseconds: math.MaxUint32 * 1_000_000}, true},
-		{math.MaxInt32 + 1, 0, 0, arrow.MonthDayNanoInterval{}, false}, {0, math.MaxInt32 + 1, 0, arrow.MonthDayNanoInterval{}, false},
+		{math.MaxInt32, math.MaxInt32, math.MaxUint32, arrow.MonthDayNanoInterval{
+			Months: math.MaxInt32, Days: math.MaxInt32, Nanoseconds: math.MaxUint32 * 1_000_000,
+		}, true},
+		{math.MaxInt32 + 1, 0, 0, arrow.MonthDayNanoInterval{}, false},
+		{0, math.MaxInt32 + 1, 0, arrow.MonthDayNanoInterval{}, false},
 	} {
 		var b []byte
 		for _, n := range []uint32{c.months, c.days, c.millis} {

@@ -62,8 +62,10 @@ func TestDuckDBReads(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantTypes := []string{
-		"BOOLEAN", "TINYINT", "SMALLINT", "INTEGER", "BIGINT", "DOUBLE", "DECIMAL(9,2)", "DECIMAL(18,0)", "DECIMAL(38,20)",
-		"VARCHAR", "BLOB", "DATE", "TIMESTAMP WITH TIME ZONE", "INTERVAL", "BIGINT[]", "VARCHAR[]", `STRUCT(x DOUBLE, "y z" VARCHAR[])`,
+		"BOOLEAN", "TINYINT", "SMALLINT", "INTEGER", "BIGINT", "DOUBLE", "DECIMAL(9,2)", "DECIMAL(18,0)",
+		"DECIMAL(38,20)",
+		"VARCHAR", "BLOB", "DATE", "TIMESTAMP WITH TIME ZONE", "INTERVAL", "BIGINT[]", "VARCHAR[]",
+		`STRUCT(x DOUBLE, "y z" VARCHAR[])`,
 	}
 	if !slices.Equal(got.Types, wantTypes) {
 		t.Errorf("types %q,\nwant  %q", got.Types, wantTypes)

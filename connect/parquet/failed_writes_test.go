@@ -59,7 +59,9 @@ func TestFullDisk(t *testing.T) {
 	for at := 1; at <= whole.calls; at++ {
 		out, errs := write(at)
 		first := slices.IndexFunc(errs, func(err error) bool { return err != nil })
-		if first < 0 || slices.ContainsFunc(errs[first:], func(err error) bool { return !errors.Is(err, syscall.ENOSPC) }) || !out.Aborted && at < whole.calls {
+		if first < 0 || slices.ContainsFunc(errs[first:], func(err error) bool {
+			return !errors.Is(err, syscall.ENOSPC)
+		}) || !out.Aborted && at < whole.calls {
 			t.Errorf("call %d of %d fails: %v, given up: %t", at, whole.calls, errs, out.Aborted)
 		}
 	}
@@ -89,7 +91,8 @@ func TestColumnsWithoutType(t *testing.T) {
 
 // TestOtherColumns checks the errors for columns that do not match the schema.
 func TestOtherColumns(t *testing.T) {
-	number, text := damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.INT}}, 3)[0], damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.STRING}}, 3)[0]
+	number, text := damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.INT}}, 3)[0],
+		damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.STRING}}, 3)[0]
 	inner := types.StructOf(types.Field{Name: "x", Type: types.STRING})
 	for _, c := range []struct {
 		typ  types.Type
@@ -101,9 +104,13 @@ func TestOtherColumns(t *testing.T) {
 		{types.STRING, []arrow.Array{number}, `column "a": got an array of type int64, expected STRING`},
 		{types.ListOf(types.INT), []arrow.Array{number}, `column "a": got an array of type int64, expected LIST<INT>`},
 		{inner, []arrow.Array{text}, `column "a": got an array of type string_view, expected STRUCT<x STRING>`},
-		{inner, damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.StructOf(types.Field{Name: "x", Type: types.INT})}}, 3),
+		{inner, damage.Table(t, checked(t), 5, types.Schema{
+			{Name: "a", Type: types.StructOf(types.Field{Name: "x", Type: types.INT})},
+		}, 3),
 			`column "a": got an array of type int64, expected STRING`},
-		{types.ListOf(inner), []arrow.Array{damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.ListOf(types.INT)}}, 3)[0]}, `column "a": got an array of type int64, expected STRUCT<x STRING>`},
+		{types.ListOf(inner), []arrow.Array{
+			damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.ListOf(types.INT)}}, 3)[0],
+		}, `column "a": got an array of type int64, expected STRUCT<x STRING>`},
 	} {
 		var out damage.Out
 		sink, err := NewSink(&out, types.Schema{{Name: "a", Type: c.typ}}, connect.Options{})

@@ -47,7 +47,8 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 		{meta.Int64, meta.None, known, between(int8(-3), int8(5)), whole(5), whole(6), true, true},
 		{meta.Int64, meta.None, known, between(int8(-3), int8(5)), whole(4), whole(5), false, false},
 		{meta.Int64, meta.None, known, between(int8(-3), int8(5)), whole(5), whole(-4), true, true},
-		{meta.Int64, meta.None, known, between(int8(5), int8(-3)), whole(9), whole(9), false, false}, // min is greater than max
+		// min is greater than max
+		{meta.Int64, meta.None, known, between(int8(5), int8(-3)), whole(9), whole(9), false, false},
 		{meta.Int64, meta.None, known, between(int8(-3), int4(5)), whole(9), whole(9), false, false}, // wrong size
 		{meta.Int64, meta.None, known, between(int4(-3), int8(5)), whole(9), whole(9), false, false},
 		{meta.Int32, meta.None, known, between(int4(-3), int8(5)), whole(9), whole(9), false, false},
@@ -55,17 +56,22 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 		{meta.Int64, meta.None, known, between(nil, int8(5)), whole(9), whole(9), false, false},
 		{meta.Int64, meta.None, known, between(int8(-3), nil), whole(9), whole(9), false, false},
 		{meta.Int64, meta.None, unknown, between(int8(-3), int8(5)), whole(9), whole(9), false, false},
-		{meta.Int64, meta.None, unknown, old(int8(-3), int8(5)), whole(5), whole(6), true, true}, // deprecated statistics always use signed order
+		// deprecated statistics always use signed order
+		{meta.Int64, meta.None, unknown, old(int8(-3), int8(5)), whole(5), whole(6), true, true},
 		{meta.Int64, meta.None, nil, between(int8(-3), int8(5)), whole(5), whole(6), true, true},
-		{meta.Int32, meta.Uint32, known, between(int4(1), int4(-1)), whole(math.MaxUint32), whole(math.MaxUint32 + 1), true, true},
-		{meta.Int32, meta.Uint32, known, between(int4(1), int4(-1)), whole(math.MaxUint32 - 1), whole(math.MaxUint32), false, false},
+		{meta.Int32, meta.Uint32, known, between(int4(1), int4(-1)), whole(math.MaxUint32),
+			whole(math.MaxUint32 + 1), true, true},
+		{meta.Int32, meta.Uint32, known, between(int4(1), int4(-1)), whole(math.MaxUint32 - 1), whole(math.MaxUint32),
+			false, false},
 		{meta.Int32, meta.Uint16, known, between(int4(1), int4(9)), whole(9), whole(10), true, true},
 		{meta.Int32, meta.Uint16, nil, between(int4(1), int4(9)), whole(9), whole(10), false, false},
 		{meta.Int32, meta.Uint8, nil, old(int4(1), int4(9)), whole(9), whole(10), false, false},
 		{meta.Int32, meta.Date, nil, old(int4(1), int4(9)), whole(9), whole(10), true, true},
 		{meta.Int64, meta.TimestampMillis, known, between(int8(-1), int8(5)), whole(5000), whole(5001), true, true},
 		{meta.Int64, meta.TimestampMillis, known, between(int8(-1), int8(5)), whole(4999), whole(5000), false, false},
-		{meta.Int64, meta.TimestampMillis, known, between(int8(-1), int8(math.MaxInt64/10)), whole(5000), whole(-5000), false, false}, // overflows TIMESTAMP
+		// overflows TIMESTAMP
+		{meta.Int64, meta.TimestampMillis, known, between(int8(-1), int8(math.MaxInt64/10)), whole(5000), whole(-5000),
+			false, false},
 		{meta.Int64, meta.TimestampNanos, known, between(int8(-1), int8(5999)), whole(5), whole(6), true, true},
 		{meta.Int64, meta.TimestampNanos, known, between(int8(-1), int8(5999)), whole(4), whole(-1), false, false},
 		{meta.Double, meta.None, known, between(double(1), double(2)), 2.5, 0.5, false, true}, // a NaN would be greater
@@ -83,20 +89,25 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 		{meta.ByteArray, meta.String, known, cut, "ac", "b", true, true},
 		{meta.ByteArray, meta.String, nil, between(text("aa"), text("ab")), "x", "x", false, false},
 		{meta.ByteArray, meta.String, nil, old(text("aa"), text("ab")), "x", "x", false, false},
-		{meta.ByteArray, meta.JSON, known, between(text("1"), text("2")), "3", "3", false, false}, // JSON values are normalized when read
+		// JSON values are normalized when read
+		{meta.ByteArray, meta.JSON, known, between(text("1"), text("2")), "3", "3", false, false},
 		{meta.Int32, meta.Decimal, known, between(int4(-3), int4(5)), number(5), number(6), true, true},
 		{meta.Int64, meta.Decimal, known, between(int8(-3), int8(5)), number(4), number(5), false, false},
 		{meta.Int64, meta.Decimal, known, between(int8(5), int8(-3)), number(9), number(9), false, false},
-		{meta.FixedByteArray, meta.Decimal, known, between(text("\xFF\xFD"), text("\x01\x00")), number(256), number(-4), true, true},
-		{meta.FixedByteArray, meta.Decimal, known, between(text("\xFF\xFD"), text("\x01")), number(256), number(-4), false, false},
-		{meta.ByteArray, meta.Decimal, known, between(text("\xFF\xFD"), text("\x01\x00")), number(999), number(999), false, false},
+		{meta.FixedByteArray, meta.Decimal, known, between(text("\xFF\xFD"), text("\x01\x00")), number(256),
+			number(-4), true, true},
+		{meta.FixedByteArray, meta.Decimal, known, between(text("\xFF\xFD"), text("\x01")), number(256), number(-4),
+			false, false},
+		{meta.ByteArray, meta.Decimal, known, between(text("\xFF\xFD"), text("\x01\x00")), number(999), number(999),
+			false, false},
 	} {
 		elem := meta.Element{Name: "a", IsLeaf: true, Physical: c.physical, Logical: c.logical, Precision: 4, Length: 2}
 		reading, err := readingOf(elem)
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, l, m := &Source{orders: c.orders}, &leaf{elem: elem, leafReading: reading}, &meta.Chunk{Values: 3, Stats: c.stats}
+		s, l, m := &Source{orders: c.orders}, &leaf{elem: elem, leafReading: reading},
+			&meta.Chunk{Values: 3, Stats: c.stats}
 		greater := s.excludesChunk(l, connect.Condition{Op: connect.Greater, Value: c.most}, m)
 		same := s.excludesChunk(l, connect.Condition{Op: connect.Equal, Value: c.other}, m)
 		if greater != c.greater || same != c.same {
@@ -108,8 +119,11 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 		writer string
 		want   bool
 	}{
-		{-1, "", false}, {0, "", true}, {2, "", false}, {-1, "rainsql version 1.0.0 (build 0)", true}, {2, "rainsql version 1.0.0 (build 0)", false}, {-1, "DuckDB version v1.4", true}, {-1, "parquet-cpp-arrow version 20.0.0", false},
-		{-1, "parquet-mr version 1.16.0 (build 0)", true}, {-1, "parquet-mr version 1.17.0 (build 0)", false}, {-1, "parquet-mr version 2.1.0 (build 0)", false},
+		{-1, "", false}, {0, "", true}, {2, "", false}, {-1, "rainsql version 1.0.0 (build 0)", true},
+		{2, "rainsql version 1.0.0 (build 0)", false}, {-1, "DuckDB version v1.4", true},
+		{-1, "parquet-cpp-arrow version 20.0.0", false},
+		{-1, "parquet-mr version 1.16.0 (build 0)", true}, {-1, "parquet-mr version 1.17.0 (build 0)", false},
+		{-1, "parquet-mr version 2.1.0 (build 0)", false},
 	} {
 		stats, writer := withNaNs(c.nans, c.writer)
 		elem := meta.Element{Name: "a", IsLeaf: true, Physical: meta.Double}
@@ -118,7 +132,8 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 			t.Fatal(err)
 		}
 		s, l := &Source{orders: known, createdBy: writer}, &leaf{elem: elem, leafReading: reading}
-		if got := s.excludesChunk(l, connect.Condition{Op: connect.Greater, Value: 2.0}, &meta.Chunk{Values: 3, Stats: stats}); got != c.want {
+		if got := s.excludesChunk(l, connect.Condition{Op: connect.Greater, Value: 2.0},
+			&meta.Chunk{Values: 3, Stats: stats}); got != c.want {
 			t.Errorf("%d NaN by %q: none is greater than all numbers: %t", c.nans, c.writer, got)
 		}
 	}

@@ -134,12 +134,16 @@ func (x *roundTrip) write(rows int) (data []byte, err error) {
 	}
 	asInt := r.IntN(2) == 0
 	props := []goparquet.WriterProperty{
-		goparquet.WithDataPageVersion(version), goparquet.WithDataPageSize(pages), goparquet.WithStoreDecimalAsInteger(asInt),
-		goparquet.WithBatchSize([]int64{1, 7, 64, 1024}[r.IntN(4)]), goparquet.WithDictionaryPageSizeLimit([]int64{10, 300, 1 << 20}[r.IntN(3)]),
-		goparquet.WithMaxStatsSize([]int64{4, 16, 4096}[r.IntN(3)]), goparquet.WithStats(r.IntN(5) > 0), goparquet.WithPageIndexEnabled(r.IntN(4) == 0),
+		goparquet.WithDataPageVersion(version), goparquet.WithDataPageSize(pages),
+		goparquet.WithStoreDecimalAsInteger(asInt),
+		goparquet.WithBatchSize([]int64{1, 7, 64, 1024}[r.IntN(4)]),
+		goparquet.WithDictionaryPageSizeLimit([]int64{10, 300, 1 << 20}[r.IntN(3)]),
+		goparquet.WithMaxStatsSize([]int64{4, 16, 4096}[r.IntN(3)]), goparquet.WithStats(r.IntN(5) > 0),
+		goparquet.WithPageIndexEnabled(r.IntN(4) == 0),
 	}
 	x.how = fmt.Sprintf("v%d pages of %d, decimals as ints %v", version+1, pages, asInt)
-	schema, err := pqarrow.ToParquet(foreign.Schema(x.cols), goparquet.NewWriterProperties(props...), pqarrow.DefaultWriterProps())
+	schema, err := pqarrow.ToParquet(foreign.Schema(x.cols), goparquet.NewWriterProperties(props...),
+		pqarrow.DefaultWriterProps())
 	if err != nil {
 		return nil, err
 	}
@@ -157,13 +161,17 @@ func (x *roundTrip) write(rows int) (data []byte, err error) {
 			enc = append(enc, p.ByteStreamSplit)
 		}
 		e, dict := enc[r.IntN(len(enc))], r.IntN(2) == 0 && physical != goparquet.Types.Boolean
-		c := []compress.Compression{compress.Codecs.Uncompressed, compress.Codecs.Snappy, compress.Codecs.Gzip, compress.Codecs.Brotli,
-			compress.Codecs.Zstd, compress.Codecs.Lz4Raw}[r.IntN(6)]
-		props = append(props, goparquet.WithEncodingPath(path, e), goparquet.WithDictionaryPath(path, dict), goparquet.WithCompressionPath(path, c))
+		c := []compress.Compression{
+			compress.Codecs.Uncompressed, compress.Codecs.Snappy, compress.Codecs.Gzip, compress.Codecs.Brotli,
+			compress.Codecs.Zstd, compress.Codecs.Lz4Raw,
+		}[r.IntN(6)]
+		props = append(props, goparquet.WithEncodingPath(path, e), goparquet.WithDictionaryPath(path, dict),
+			goparquet.WithCompressionPath(path, c))
 		x.how += fmt.Sprintf("\n%s: %v, dictionary %v, %v", path, e, dict, c)
 	}
 	var out bytes.Buffer
-	w, err := pqarrow.NewFileWriter(foreign.Schema(x.cols), &out, goparquet.NewWriterProperties(props...), pqarrow.DefaultWriterProps())
+	w, err := pqarrow.NewFileWriter(foreign.Schema(x.cols), &out, goparquet.NewWriterProperties(props...),
+		pqarrow.DefaultWriterProps())
 	if err != nil {
 		return nil, err
 	}
@@ -218,7 +226,10 @@ func (x *roundTrip) batches(src connect.Source, sc connect.Scan, f func(*connect
 // read reads a random subset of the columns with random conditions, and checks that all matching
 // rows are returned.
 func (x *roundTrip) read(src connect.Source, rows int) error {
-	sc := connect.Scan{BatchRows: []int{0, 1, 3, 100, 1024}[x.r.IntN(5)], Columns: []connect.Column{{Index: -1, Pseudo: connect.PseudoOffset}}}
+	sc := connect.Scan{
+		BatchRows: []int{0, 1, 3, 100, 1024}[x.r.IntN(5)],
+		Columns:   []connect.Column{{Index: -1, Pseudo: connect.PseudoOffset}},
+	}
 	for i := range x.cols {
 		if x.r.IntN(3) > 0 {
 			sc.Columns = append(sc.Columns, connect.Column{Index: i})
@@ -237,7 +248,8 @@ func (x *roundTrip) read(src connect.Source, rows int) error {
 			for k, a := range b.Columns[1:] {
 				c := x.cols[sc.Columns[k+1].Index]
 				if got := vec.ValueAt(a, i); !foreign.Same(got, c.Values[row]) {
-					return fmt.Errorf("column %s, row %d, scan %+v: %v, want %v", c.Field.Name, row, sc, got, c.Values[row])
+					return fmt.Errorf("column %s, row %d, scan %+v: %v, want %v",
+						c.Field.Name, row, sc, got, c.Values[row])
 				}
 			}
 		}
@@ -247,7 +259,9 @@ func (x *roundTrip) read(src connect.Source, rows int) error {
 		return err
 	}
 	for row, have := range seen {
-		fits := !slices.ContainsFunc(sc.Where, func(c connect.Condition) bool { return !fulfils(x.cols[c.Index].Values[row], c) })
+		fits := !slices.ContainsFunc(sc.Where, func(c connect.Condition) bool {
+			return !fulfils(x.cols[c.Index].Values[row], c)
+		})
 		if fits && !have {
 			return fmt.Errorf("row %d is missing but satisfies %+v", row, sc.Where)
 		}
@@ -317,7 +331,8 @@ func (x *roundTrip) theirs(data []byte, rows int) (err error) {
 		}
 	}()
 	props := goparquet.NewReaderProperties(memory.DefaultAllocator)
-	tab, err := pqarrow.ReadTable(context.Background(), bytes.NewReader(data), props, pqarrow.ArrowReadProperties{}, memory.DefaultAllocator)
+	tab, err := pqarrow.ReadTable(context.Background(), bytes.NewReader(data), props, pqarrow.ArrowReadProperties{},
+		memory.DefaultAllocator)
 	if err != nil {
 		return fmt.Errorf("arrow-go cannot read: %w", err)
 	}
@@ -330,7 +345,8 @@ func (x *roundTrip) theirs(data []byte, rows int) (err error) {
 		for _, part := range tab.Column(k).Data().Chunks() {
 			for i := range part.Len() {
 				if got := vec.ValueAt(part, i); !foreign.Same(got, c.Values[row]) {
-					return fmt.Errorf("column %s, row %d: arrow-go reads %v, want %v", c.Field.Name, row, got, c.Values[row])
+					return fmt.Errorf("column %s, row %d: arrow-go reads %v, want %v",
+						c.Field.Name, row, got, c.Values[row])
 				}
 				row++
 			}

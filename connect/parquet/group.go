@@ -62,7 +62,8 @@ func (r *reader) newGroup(g *group) (*groupReader, error) {
 			hopeless = hopeless || r.src.excludesChunk(r.src.leaves[k], c, m)
 		}
 		if l := byLeaf[k]; l != nil && !hopeless {
-			chunks[l] = newChunk(l, mem, m, chunkWindow{in: r.src.in, read: &r.stats.Bytes, ahead: ahead, mem: mem}, r.expansion)
+			chunks[l] = newChunk(l, mem, m,
+				chunkWindow{in: r.src.in, read: &r.stats.Bytes, ahead: ahead, mem: mem}, r.expansion)
 			if l.maxRep > 0 {
 				gr.rows = min(gr.rows, int(max(1, targetBatchElements/(m.Values/g.Rows+1))))
 			}

@@ -64,7 +64,9 @@ func readInt32(e meta.Element) (leafReading, error) {
 	case meta.Date:
 		return unconverted[int32](types.DATE), nil
 	case meta.TimeMillis:
-		return timeOfDay(converted(types.INT, func(v int32) (int64, bool) { return int64(v) * 1000, inDay(int64(v) * 1000) })), nil
+		return timeOfDay(converted(types.INT, func(v int32) (int64, bool) {
+			return int64(v) * 1000, inDay(int64(v) * 1000)
+		})), nil
 	case meta.Decimal:
 		t, err := decimalOf(e)
 		return widened(t, decimals[int32]), err
@@ -83,7 +85,9 @@ func readInt64(e meta.Element) (leafReading, error) {
 	case meta.None, meta.PlainInt64, meta.Unknown:
 		return unconverted[int64](types.INT), nil
 	case meta.Uint64:
-		return converted(types.DecimalOf(20, 0), func(v int64) (decimal128.Num, bool) { return decimal128.FromU64(uint64(v)), true }), nil
+		return converted(types.DecimalOf(20, 0), func(v int64) (decimal128.Num, bool) {
+			return decimal128.FromU64(uint64(v)), true
+		}), nil
 	case meta.TimeMicros:
 		return timeOfDay(converted(types.INT, func(v int64) (int64, bool) { return v, inDay(v) })), nil
 	case meta.TimeNanos:
@@ -137,7 +141,9 @@ func readBytes(e meta.Element, width int) (leafReading, error) {
 	case e.Logical == meta.UUID && width == 16:
 		r := texts(types.BYTES, width)
 		r.typ = types.STRING
-		r.finish = releasingInput(func(mem memory.Allocator, a arrow.Array) (arrow.Array, error) { return recast.FormatUUIDs(mem, a) })
+		r.finish = releasingInput(func(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
+			return recast.FormatUUIDs(mem, a)
+		})
 		return r, nil
 	}
 	return leafReading{}, unknownType(e, "bytes")
@@ -152,14 +158,17 @@ func unknownType(e meta.Element, stored string) error {
 
 func decimalOf(e meta.Element) (types.Type, error) {
 	if e.Precision < 1 || e.Precision > types.MaxPrecision || e.Scale < 0 || e.Scale > e.Precision {
-		return types.Type{}, fmt.Errorf("DECIMAL(%d,%d) is not supported: the precision must be between 1 and %d, and the scale between 0 and the precision", e.Precision, e.Scale, types.MaxPrecision)
+		return types.Type{}, fmt.Errorf("DECIMAL(%d,%d) is not supported: the precision must be between 1 and %d, "+
+			"and the scale between 0 and the precision", e.Precision, e.Scale, types.MaxPrecision)
 	}
 	return types.DecimalOf(int(e.Precision), int(e.Scale)), nil
 }
 
 // releasingInput adapts a function that borrows its array into a finish function, which releases
 // it.
-func releasingInput(f func(memory.Allocator, arrow.Array) (arrow.Array, error)) func(memory.Allocator, arrow.Array) (arrow.Array, error) {
+func releasingInput(
+	f func(memory.Allocator, arrow.Array) (arrow.Array, error),
+) func(memory.Allocator, arrow.Array) (arrow.Array, error) {
 	return func(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 		defer a.Release()
 		return f(mem, a)

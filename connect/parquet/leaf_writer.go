@@ -169,7 +169,9 @@ func (w *leafWriter) endDictionary() {
 }
 
 func (w *leafWriter) dictPage() []byte {
-	return w.encodePage(meta.Page{Type: meta.DictionaryPage, Values: int32(w.dict.count), Encoding: meta.Plain}, w.dict.data)
+	return w.encodePage(meta.Page{
+		Type: meta.DictionaryPage, Values: int32(w.dict.count), Encoding: meta.Plain,
+	}, w.dict.data)
 }
 
 // encodePage returns the page header followed by the compressed body.

@@ -45,7 +45,8 @@ func TestErrorsWithinLists(t *testing.T) {
 			}
 		}
 		col := list.NewArray()
-		data := writeTable(t, types.Schema{{Name: "l", Type: types.ListOf(types.STRING)}}, []arrow.Array{col}, len(tt.lists), 0)
+		data := writeTable(t, types.Schema{{Name: "l", Type: types.ListOf(types.STRING)}}, []arrow.Array{col},
+			len(tt.lists), 0)
 		list.Release()
 		col.Release()
 		src, err := Open(t.Context(), conntest.File{Data: data}, "f", connect.Options{})
@@ -53,7 +54,8 @@ func TestErrorsWithinLists(t *testing.T) {
 			t.Fatal(err)
 		}
 		res, err := conntest.Read(src, 0, mem, []connect.Column{{Index: 0}}, 0)
-		if tt.want == "" && (err != nil || len(res.Rows) != len(tt.lists)) || tt.want != "" && (err == nil || !strings.HasPrefix(err.Error(), tt.want)) {
+		if tt.want == "" && (err != nil || len(res.Rows) != len(tt.lists)) ||
+			tt.want != "" && (err == nil || !strings.HasPrefix(err.Error(), tt.want)) {
 			t.Errorf("%q: %v, %v, want %q", tt.lists, res.Rows, err, tt.want)
 		}
 	}
@@ -66,7 +68,8 @@ func TestErrorInLaterPage(t *testing.T) {
 		return pageV1(1, meta.Plain, levelRuns(0)+levelRuns(1)+plainInt32s(int32(len(text)))+text)
 	}
 	chunk := assembledChunk{4, page("a") + page("b") + page("c") + page("\xff"), meta.Statistics{}}
-	data := assembleFile(1, []meta.Element{value("l", meta.Repeated, meta.ByteArray, meta.String)}, nil, assembledGroup{4, []assembledChunk{chunk}})
+	data := assembleFile(1, []meta.Element{value("l", meta.Repeated, meta.ByteArray, meta.String)}, nil,
+		assembledGroup{4, []assembledChunk{chunk}})
 	if rows, err := damage.Read(t, Open, data); err == nil || !strings.HasPrefix(err.Error(), "broken:4: ") {
 		t.Errorf("%q, %v", rows, err)
 	}

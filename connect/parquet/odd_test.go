@@ -45,7 +45,9 @@ func TestOddPages(t *testing.T) {
 		l.pages, l.compressed = append(l.pages, page), l.compressed+len(page)
 	}
 	empty := func() {
-		s.groups = append(s.groups, meta.WrittenGroup{Chunks: []meta.Chunk{{Physical: meta.Int64, DataPage: -1, Path: []string{"i"}}}})
+		s.groups = append(s.groups, meta.WrittenGroup{
+			Chunks: []meta.Chunk{{Physical: meta.Int64, DataPage: -1, Path: []string{"i"}}},
+		})
 	}
 	var want []string
 	put := func(from, to int) {
@@ -132,11 +134,16 @@ func TestShrinkingFile(t *testing.T) {
 func TestPlainPageBehindCodes(t *testing.T) {
 	const dictionary = "\x01\x00\x00\x00x\x02\x00\x00\x00yy"
 	size := int32(len(dictionary))
-	header := meta.AppendPage(nil, meta.Page{Type: meta.DictionaryPage, Values: 2, Compressed: size, Uncompressed: size, CRC: crc32.ChecksumIEEE([]byte(dictionary))})
+	header := meta.AppendPage(nil, meta.Page{
+		Type: meta.DictionaryPage, Values: 2, Compressed: size, Uncompressed: size,
+		CRC: crc32.ChecksumIEEE([]byte(dictionary)),
+	})
 	for _, enc := range []meta.Encoding{meta.RLEDictionary, meta.PlainDictionary} {
-		pages := string(header) + dictionary + pageV1(3, enc, levelRuns(1, 0, 1)+"\x01\x03\x01") + pageV1(1, meta.Plain, levelRuns(1)+"\x01\x00\x00\x00z")
+		pages := string(header) + dictionary + pageV1(3, enc, levelRuns(1, 0, 1)+"\x01\x03\x01") +
+			pageV1(1, meta.Plain, levelRuns(1)+"\x01\x00\x00\x00z")
 		elems := []meta.Element{value("a", meta.Optional, meta.ByteArray, meta.String)}
-		rows, err := damage.Read(t, Open, assembleFile(1, elems, nil, assembledGroup{4, []assembledChunk{{values: 4, pages: pages}}}))
+		rows, err := damage.Read(t, Open,
+			assembleFile(1, elems, nil, assembledGroup{4, []assembledChunk{{values: 4, pages: pages}}}))
 		if got := fmt.Sprint(rows); err != nil || got != "[[yy] [∅] [x] [z]]" {
 			t.Errorf("encoding %d: %s, %v", enc, got, err)
 		}

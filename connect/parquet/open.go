@@ -26,7 +26,10 @@ const (
 func Open(ctx context.Context, in scan.Input, display string, o connect.Options) (src connect.Source, err error) {
 	defer connect.RecoverPanic(&err, display)
 	if in.Size() < 0 {
-		return nil, &connect.Error{File: display, Msg: "cannot read Parquet from a pipe because its footer is at the end", Hint: "write it to a file first, or use the Arrow stream format"}
+		return nil, &connect.Error{
+			File: display, Msg: "cannot read Parquet from a pipe because its footer is at the end",
+			Hint: "write it to a file first, or use the Arrow stream format",
+		}
 	}
 	footer, err := readFooter(in, display)
 	if err != nil {
@@ -68,7 +71,9 @@ func damaged(display, msg string) error {
 }
 
 func encrypted(display string) error {
-	return &connect.Error{File: display, Msg: "encrypted files are not supported", Hint: "decrypt the file with the tool that wrote it"}
+	return &connect.Error{
+		File: display, Msg: "encrypted files are not supported", Hint: "decrypt the file with the tool that wrote it",
+	}
 }
 
 // readFooter returns the metadata at the end of the file.
@@ -79,7 +84,10 @@ func readFooter(in scan.Input, display string) ([]byte, error) {
 		if size == 0 {
 			cause = connect.ErrEmpty // a multi-file source treats it as having no rows
 		}
-		return nil, &connect.Error{File: display, Msg: fmt.Sprintf("not a Parquet file: it has only %d bytes", size), Hint: "specify its actual format: (format = '…')", Err: cause}
+		return nil, &connect.Error{
+			File: display, Msg: fmt.Sprintf("not a Parquet file: it has only %d bytes", size),
+			Hint: "specify its actual format: (format = '…')", Err: cause,
+		}
 	}
 	tail := make([]byte, min(size, tailBytes))
 	if err := readFull(in, tail, size-int64(len(tail))); err != nil {
@@ -96,9 +104,11 @@ func readFooter(in scan.Input, display string) ([]byte, error) {
 	n := int64(binary.LittleEndian.Uint32(end))
 	switch {
 	case n > size-int64(len(magic)+trailBytes):
-		return nil, damaged(display, fmt.Sprintf("the footer declares a size of %d bytes, but the file has only %d", n, size))
+		return nil, damaged(display,
+			fmt.Sprintf("the footer declares a size of %d bytes, but the file has only %d", n, size))
 	case n > maxFooter:
-		return nil, damaged(display, fmt.Sprintf("the footer declares a size of %d bytes, but the limit is %d", n, maxFooter))
+		return nil, damaged(display, fmt.Sprintf("the footer declares a size of %d bytes, but the limit is %d",
+			n, maxFooter))
 	}
 	if n+trailBytes <= int64(len(tail)) {
 		return tail[int64(len(tail))-n-trailBytes : len(tail)-trailBytes], nil
@@ -119,7 +129,9 @@ func readFooter(in scan.Input, display string) ([]byte, error) {
 func notParquet(in scan.Input, display string) error {
 	head := make([]byte, len(magic))
 	if readFull(in, head, 0) == nil && bytes.Equal(head, []byte(magic)) {
-		return &connect.Error{File: display, Msg: "the Parquet file has no footer", Hint: "it is truncated or is still being written"}
+		return &connect.Error{
+			File: display, Msg: "the Parquet file has no footer", Hint: "it is truncated or is still being written",
+		}
 	}
 	return &connect.Error{File: display, Msg: "not a Parquet file", Hint: "specify its actual format: (format = '…')"}
 }

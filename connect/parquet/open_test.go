@@ -35,11 +35,13 @@ func TestOpenErrors(t *testing.T) {
 		"f: the footer declares a size of 2147483648 bytes, but the file has only": huge,
 		"f: encrypted files are not supported":                                     sealed,
 	} {
-		if _, err := Open(t.Context(), conntest.File{Data: data}, "f", connect.Options{}); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := Open(t.Context(), conntest.File{Data: data}, "f", connect.Options{}); err == nil ||
+			!strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
-	if _, err := Open(t.Context(), conntest.File{Data: whole, Stream: true}, "f", connect.Options{}); err == nil || !strings.Contains(err.Error(), "cannot read Parquet from a pipe") {
+	if _, err := Open(t.Context(), conntest.File{Data: whole, Stream: true}, "f", connect.Options{}); err == nil ||
+		!strings.Contains(err.Error(), "cannot read Parquet from a pipe") {
 		t.Error(err)
 	}
 }
@@ -67,41 +69,86 @@ func TestSchemas(t *testing.T) {
 		elems []meta.Element
 		want  string // the type, or a prefix of the error
 	}{
-		{"two levels", []meta.Element{branch("l", meta.Optional, meta.List, 1), value("element", meta.Repeated, meta.Int32, meta.None)}, "LIST<INT32>"},
-		{"three levels", []meta.Element{branch("l", meta.Optional, meta.List, 1), branch("list", meta.Repeated, meta.None, 1), value("element", meta.Optional, meta.Int32, meta.None)}, "LIST<INT32>"},
-		{"two fields", []meta.Element{branch("l", meta.Optional, meta.List, 1), branch("e", meta.Repeated, meta.None, 2), value("a", meta.Required, meta.Int32, meta.None), value("b", meta.Required, meta.Double, meta.None)}, "LIST<STRUCT<a INT32, b FLOAT>>"},
-		{"array", []meta.Element{branch("l", meta.Optional, meta.List, 1), branch("array", meta.Repeated, meta.None, 1), value("a", meta.Required, meta.Int32, meta.None)}, "LIST<STRUCT<a INT32>>"},
-		{"tuple", []meta.Element{branch("l", meta.Optional, meta.List, 1), branch("l_tuple", meta.Repeated, meta.None, 1), value("a", meta.Required, meta.Int32, meta.None)}, "LIST<STRUCT<a INT32>>"},
+		{"two levels", []meta.Element{
+			branch("l", meta.Optional, meta.List, 1), value("element", meta.Repeated, meta.Int32, meta.None),
+		}, "LIST<INT32>"},
+		{"three levels", []meta.Element{
+			branch("l", meta.Optional, meta.List, 1), branch("list", meta.Repeated, meta.None, 1),
+			value("element", meta.Optional, meta.Int32, meta.None),
+		}, "LIST<INT32>"},
+		{"two fields", []meta.Element{
+			branch("l", meta.Optional, meta.List, 1), branch("e", meta.Repeated, meta.None, 2),
+			value("a", meta.Required, meta.Int32, meta.None), value("b", meta.Required, meta.Double, meta.None),
+		}, "LIST<STRUCT<a INT32, b FLOAT>>"},
+		{"array", []meta.Element{
+			branch("l", meta.Optional, meta.List, 1), branch("array", meta.Repeated, meta.None, 1),
+			value("a", meta.Required, meta.Int32, meta.None),
+		}, "LIST<STRUCT<a INT32>>"},
+		{"tuple", []meta.Element{
+			branch("l", meta.Optional, meta.List, 1), branch("l_tuple", meta.Repeated, meta.None, 1),
+			value("a", meta.Required, meta.Int32, meta.None),
+		}, "LIST<STRUCT<a INT32>>"},
 		{"bare", []meta.Element{value("l", meta.Repeated, meta.Boolean, meta.None)}, "LIST<BOOL>"},
-		{"map", []meta.Element{branch("m", meta.Optional, meta.Map, 1), branch("kv", meta.Repeated, meta.None, 2), value("k", meta.Required, meta.ByteArray, meta.String), value("v", meta.Optional, meta.Int64, meta.None)}, "LIST<STRUCT<key STRING, value INT>>"},
+		{"map", []meta.Element{
+			branch("m", meta.Optional, meta.Map, 1), branch("kv", meta.Repeated, meta.None, 2),
+			value("k", meta.Required, meta.ByteArray, meta.String), value("v", meta.Optional, meta.Int64, meta.None),
+		}, "LIST<STRUCT<key STRING, value INT>>"},
 		{"old list of lists", []meta.Element{
-			branch("l", meta.Optional, meta.List, 1), branch("e", meta.Repeated, meta.List, 1), value("v", meta.Repeated, meta.Int32, meta.None),
+			branch("l", meta.Optional, meta.List, 1), branch("e", meta.Repeated, meta.List, 1),
+			value("v", meta.Repeated, meta.Int32, meta.None),
 		}, "LIST<LIST<INT32>>"},
 		{"repeated field of an element", []meta.Element{
-			branch("l", meta.Optional, meta.List, 1), branch("e", meta.Repeated, meta.None, 1), value("v", meta.Repeated, meta.Int32, meta.None),
+			branch("l", meta.Optional, meta.List, 1), branch("e", meta.Repeated, meta.None, 1),
+			value("v", meta.Repeated, meta.Int32, meta.None),
 		}, "LIST<STRUCT<v LIST<INT32>>>"},
-		{"bare structures", []meta.Element{branch("l", meta.Repeated, meta.None, 1), value("v", meta.Required, meta.Int32, meta.None)}, "LIST<STRUCT<v INT32>>"},
+		{"bare structures", []meta.Element{
+			branch("l", meta.Repeated, meta.None, 1), value("v", meta.Required, meta.Int32, meta.None),
+		}, "LIST<STRUCT<v INT32>>"},
 		{"map without values", []meta.Element{
-			branch("m", meta.Optional, meta.Map, 1), branch("kv", meta.Repeated, meta.None, 1), value("k", meta.Required, meta.Int32, meta.None),
+			branch("m", meta.Optional, meta.Map, 1), branch("kv", meta.Repeated, meta.None, 1),
+			value("k", meta.Required, meta.Int32, meta.None),
 		}, "LIST<STRUCT<k INT32>>"},
-		{"short interval", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.Interval, Length: 11}}, "logical type 24 is not compatible"},
-		{"long half float", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.Float16, Length: 4}}, "logical type 25 is not compatible"},
-		{"short UUID", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.UUID, Length: 8}}, "logical type 5 is not compatible"},
-		{"widest", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Length: 256 << 20}}, "BYTES"},
+		{"short interval", []meta.Element{
+			{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.Interval, Length: 11},
+		}, "logical type 24 is not compatible"},
+		{"long half float", []meta.Element{
+			{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.Float16, Length: 4},
+		}, "logical type 25 is not compatible"},
+		{"short UUID", []meta.Element{
+			{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.UUID, Length: 8},
+		}, "logical type 5 is not compatible"},
+		{"widest", []meta.Element{
+			{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Length: 256 << 20},
+		}, "BYTES"},
 		{"two refused fields", []meta.Element{
-			branch("s", meta.Optional, meta.None, 2), value("t", meta.Optional, meta.ByteArray, meta.Date), value("u", meta.Optional, meta.ByteArray, meta.Date),
+			branch("s", meta.Optional, meta.None, 2), value("t", meta.Optional, meta.ByteArray, meta.Date),
+			value("u", meta.Optional, meta.ByteArray, meta.Date),
 		}, "field t: logical type"},
 		{"json", []meta.Element{value("j", meta.Optional, meta.ByteArray, meta.JSON)}, "JSON"},
 		{"wide decimal", []meta.Element{decimal}, "DECIMAL(39,0) is not supported"},
-		{"decimal of all digits behind the point", []meta.Element{{Name: "d", IsLeaf: true, Physical: meta.Int32, Logical: meta.Decimal, Precision: 2, Scale: 2}}, "DECIMAL(2,2)"},
-		{"decimal of more", []meta.Element{{Name: "d", IsLeaf: true, Physical: meta.Int32, Logical: meta.Decimal, Precision: 2, Scale: 3}}, "DECIMAL(2,3) is not supported: the precision must be between 1 and 38, and the scale between 0 and the precision"},
-		{"decimal of less", []meta.Element{{Name: "d", IsLeaf: true, Physical: meta.Int64, Logical: meta.Decimal, Precision: 2, Scale: -1}}, "DECIMAL(2,-1) is not supported"},
-		{"decimal of none", []meta.Element{{Name: "d", IsLeaf: true, Physical: meta.Int64, Logical: meta.Decimal}}, "DECIMAL(0,0) is not supported"},
-		{"too wide", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Length: 256<<20 + 1}}, "invalid value size of 268435457 bytes"},
-		{"without width", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray}}, "invalid value size of 0 bytes"},
-		{"foreign", []meta.Element{{Name: "g", IsLeaf: true, Physical: meta.ByteArray, Logical: meta.Foreign, LogicalName: "GEOMETRY"}}, "type GEOMETRY is not supported"},
-		{"within", []meta.Element{branch("s", meta.Optional, meta.None, 1), value("t", meta.Optional, meta.ByteArray, meta.Date)}, "field t: logical type 9 is not compatible"},
-		{"no fields", []meta.Element{branch("s", meta.Optional, meta.None, 0)}, "structs without fields are not supported"},
+		{"decimal of all digits behind the point", []meta.Element{
+			{Name: "d", IsLeaf: true, Physical: meta.Int32, Logical: meta.Decimal, Precision: 2, Scale: 2},
+		}, "DECIMAL(2,2)"},
+		{"decimal of more", []meta.Element{
+			{Name: "d", IsLeaf: true, Physical: meta.Int32, Logical: meta.Decimal, Precision: 2, Scale: 3},
+		}, "DECIMAL(2,3) is not supported: the precision must be between 1 and 38, and the scale between 0 and the precision"},
+		{"decimal of less", []meta.Element{
+			{Name: "d", IsLeaf: true, Physical: meta.Int64, Logical: meta.Decimal, Precision: 2, Scale: -1},
+		}, "DECIMAL(2,-1) is not supported"},
+		{"decimal of none", []meta.Element{{Name: "d", IsLeaf: true, Physical: meta.Int64, Logical: meta.Decimal}},
+			"DECIMAL(0,0) is not supported"},
+		{"too wide", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Length: 256<<20 + 1}},
+			"invalid value size of 268435457 bytes"},
+		{"without width", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray}},
+			"invalid value size of 0 bytes"},
+		{"foreign", []meta.Element{
+			{Name: "g", IsLeaf: true, Physical: meta.ByteArray, Logical: meta.Foreign, LogicalName: "GEOMETRY"},
+		}, "type GEOMETRY is not supported"},
+		{"within", []meta.Element{
+			branch("s", meta.Optional, meta.None, 1), value("t", meta.Optional, meta.ByteArray, meta.Date),
+		}, "field t: logical type 9 is not compatible"},
+		{"no fields", []meta.Element{branch("s", meta.Optional, meta.None, 0)},
+			"structs without fields are not supported"},
 		{"deep", deep, "field g: "},
 	} {
 		elems := append([]meta.Element{branch("root", meta.Required, meta.None, 1)}, c.elems...)
@@ -124,9 +171,12 @@ func TestSchemas(t *testing.T) {
 		}
 	}
 	for want, elems := range map[string][]meta.Element{
-		"the schema has 2 extra fields":                   {branch("root", meta.Required, meta.None, 1), value("a", meta.Optional, meta.Int32, meta.None), value("b", meta.Optional, meta.Int32, meta.None), value("c", meta.Optional, meta.Int32, meta.None)},
-		"the schema is nested more than 1000 levels deep": append([]meta.Element{branch("root", meta.Required, meta.None, 1)}, slices.Repeat(deep[:1], 2000)...),
-		"the schema root is not a group":                  {value("a", meta.Optional, meta.Int32, meta.None)},
+		"the schema has 2 extra fields": {branch("root", meta.Required, meta.None, 1),
+			value("a", meta.Optional, meta.Int32, meta.None), value("b", meta.Optional, meta.Int32, meta.None),
+			value("c", meta.Optional, meta.Int32, meta.None)},
+		"the schema is nested more than 1000 levels deep": append([]meta.Element{branch("root", meta.Required,
+			meta.None, 1)}, slices.Repeat(deep[:1], 2000)...),
+		"the schema root is not a group": {value("a", meta.Optional, meta.Int32, meta.None)},
 	} {
 		if _, _, err := newTree(elems); err == nil || err.Error() != want {
 			t.Errorf("%v, not %s", err, want)
@@ -147,13 +197,18 @@ func TestTwoLevelList(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := sink.(*Sink)
-	s.elems = []meta.Element{branch("schema", meta.Required, meta.None, 1), branch("l", meta.Optional, meta.List, 1), value("array", meta.Repeated, meta.Int64, meta.None)}
+	s.elems = []meta.Element{
+		branch("schema", meta.Required, meta.None, 1), branch("l", meta.Optional, meta.List, 1),
+		value("array", meta.Repeated, meta.Int64, meta.None),
+	}
 	s.leaves[0].maxDef = 2
 	if err := s.put([]byte(magic)); err != nil {
 		t.Fatal(err)
 	}
 	// [10, 20], [], NULL, [30]
-	if err := s.leaves[0].append(vals, valueSlots{idx: []int32{0, 1, -1, -1, 2}, rep: []uint8{0, 1, 0, 0, 0}, def: []uint8{2, 2, 1, 0, 2}}); err != nil {
+	if err := s.leaves[0].append(vals, valueSlots{
+		idx: []int32{0, 1, -1, -1, 2}, rep: []uint8{0, 1, 0, 0, 0}, def: []uint8{2, 2, 1, 0, 2},
+	}); err != nil {
 		t.Fatal(err)
 	}
 	s.rows = 4
@@ -190,12 +245,20 @@ func TestValuesBeyondTheirType(t *testing.T) {
 		fits        func(v int64) bool
 	}{
 		{meta.Int8, -128, 127, func(v int64) bool { return fits[int32, int8](t, meta.Int32, meta.Int8, int32(v)) }},
-		{meta.Int16, -32768, 32767, func(v int64) bool { return fits[int32, int16](t, meta.Int32, meta.Int16, int32(v)) }},
+		{meta.Int16, -32768, 32767, func(v int64) bool {
+			return fits[int32, int16](t, meta.Int32, meta.Int16, int32(v))
+		}},
 		{meta.Uint8, 0, 255, func(v int64) bool { return fits[int32, int16](t, meta.Int32, meta.Uint8, int32(v)) }},
 		{meta.Uint16, 0, 65535, func(v int64) bool { return fits[int32, int32](t, meta.Int32, meta.Uint16, int32(v)) }},
-		{meta.TimeMillis, 0, day, func(v int64) bool { return fits[int32, int64](t, meta.Int32, meta.TimeMillis, int32(v)) }},
-		{meta.TimeMicros, 0, day * 1000, func(v int64) bool { return fits[int64, int64](t, meta.Int64, meta.TimeMicros, v) }},
-		{meta.TimestampMillis, -most, most, func(v int64) bool { return fits[int64, int64](t, meta.Int64, meta.TimestampMillis, v) }},
+		{meta.TimeMillis, 0, day, func(v int64) bool {
+			return fits[int32, int64](t, meta.Int32, meta.TimeMillis, int32(v))
+		}},
+		{meta.TimeMicros, 0, day * 1000, func(v int64) bool {
+			return fits[int64, int64](t, meta.Int64, meta.TimeMicros, v)
+		}},
+		{meta.TimestampMillis, -most, most, func(v int64) bool {
+			return fits[int64, int64](t, meta.Int64, meta.TimestampMillis, v)
+		}},
 	} {
 		for v, want := range map[int64]bool{c.least - 1: false, c.least: true, c.last: true, c.last + 1: false} {
 			if got := c.fits(v); got != want {
@@ -219,7 +282,8 @@ func (f tailOnly) ReadAt(p []byte, off int64) (int, error) {
 // as an I/O error, not as damage.
 func TestFailedReadOfLongFooter(t *testing.T) {
 	data := smallFileWith(true, func(f *smallFile) { f.elems[0].Name = strings.Repeat("a", tailBytes) })
-	if _, err := Open(t.Context(), tailOnly{conntest.File{Data: data}}, "f", connect.Options{}); !errors.Is(err, syscall.EIO) {
+	if _, err := Open(t.Context(), tailOnly{conntest.File{Data: data}}, "f", connect.Options{}); !errors.Is(err,
+		syscall.EIO) {
 		t.Error(err)
 	}
 }

@@ -19,13 +19,15 @@ func TestPruningAtBounds(t *testing.T) {
 	const groups, each = 6, 50
 	mem := checked(t)
 	schema := types.Schema{
-		{Name: "dense", Type: types.INT}, {Name: "float", Type: types.FLOAT}, {Name: "same", Type: types.INT}, {Name: "text", Type: types.STRING}, {Name: "decimal", Type: types.DecimalOf(9, 2)},
+		{Name: "dense", Type: types.INT}, {Name: "float", Type: types.FLOAT}, {Name: "same", Type: types.INT},
+		{Name: "text", Type: types.STRING}, {Name: "decimal", Type: types.DecimalOf(9, 2)},
 		{Name: "missing", Type: types.INT}, {Name: "same float", Type: types.FLOAT},
 	}
 	values := make([][]any, len(schema))
 	for i := range groups * each {
 		g := i / each
-		values[0], values[1], values[2] = append(values[0], int64(i)), append(values[1], float64(i)), append(values[2], int64(g))
+		values[0], values[1], values[2] = append(values[0], int64(i)), append(values[1], float64(i)),
+			append(values[2], int64(g))
 		values[3], values[4] = append(values[3], string(rune('b'+g))), append(values[4], decimal128.FromI64(int64(g)))
 		values[6] = append(values[6], float64(g))
 		if g%2 == 0 {
@@ -57,8 +59,11 @@ func TestPruningAtBounds(t *testing.T) {
 		tried := map[string]bool{}
 		conditions := []connect.Condition{{Index: i, Op: connect.IsNull}, {Index: i, Op: connect.NotNull}}
 		for at := 0; at < groups*each; at += each / 2 {
-			for _, op := range []connect.Comparison{connect.Equal, connect.Less, connect.LessEqual, connect.Greater, connect.GreaterEqual} {
-				for _, v := range append(neighbours(values[i][at]), neighbours(values[i][min(at+each/2-1, groups*each-1)])...) {
+			for _, op := range []connect.Comparison{
+				connect.Equal, connect.Less, connect.LessEqual, connect.Greater, connect.GreaterEqual,
+			} {
+				for _, v := range append(neighbours(values[i][at]),
+					neighbours(values[i][min(at+each/2-1, groups*each-1)])...) {
 					conditions = append(conditions, connect.Condition{Index: i, Op: op, Value: v})
 				}
 			}

@@ -23,7 +23,9 @@ import (
 
 // selected reads all columns with the pushed conditions, and returns the rows that satisfy where
 // according to an independent reference implementation.
-func selected(t *testing.T, src connect.Source, where, pushed []connect.Condition, batch int) (rows [][]string, st connect.Stats) {
+func selected(
+	t *testing.T, src connect.Source, where, pushed []connect.Condition, batch int,
+) (rows [][]string, st connect.Stats) {
 	t.Helper()
 	splits, err := src.Splits(0)
 	if err != nil {
@@ -33,7 +35,9 @@ func selected(t *testing.T, src connect.Source, where, pushed []connect.Conditio
 	defer mem.AssertSize(t, 0)
 	defer src.Close() // the source pools its readers' memory until it is closed
 	for _, s := range splits {
-		r, err := src.Open(context.Background(), s, connect.Scan{Columns: conntest.Columns(src), Where: pushed, BatchRows: batch, Alloc: mem})
+		r, err := src.Open(context.Background(), s, connect.Scan{
+			Columns: conntest.Columns(src), Where: pushed, BatchRows: batch, Alloc: mem,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -157,7 +161,9 @@ func TestWhereKeepsRows(t *testing.T) {
 		for range 25 {
 			var where []connect.Condition
 			for range 1 + r.IntN(2) {
-				c := connect.Condition{Index: r.IntN(len(src.Schema())), Op: connect.Comparison(r.IntN(int(connect.NotNull) + 1))}
+				c := connect.Condition{
+					Index: r.IntN(len(src.Schema())), Op: connect.Comparison(r.IntN(int(connect.NotNull) + 1)),
+				}
 				if c.Op < connect.IsNull {
 					if a := pool[c.Index]; a.Len() == 0 || src.Schema()[c.Index].Type.IsNested() {
 						continue
@@ -186,7 +192,9 @@ func columnsOf(t *testing.T, src connect.Source) []arrow.Array {
 	parts := make([][]arrow.Array, len(src.Schema()))
 	splits, _ := src.Splits(0)
 	for _, s := range splits {
-		r, err := src.Open(context.Background(), s, connect.Scan{Columns: conntest.Columns(src), Alloc: memory.DefaultAllocator})
+		r, err := src.Open(context.Background(), s, connect.Scan{
+			Columns: conntest.Columns(src), Alloc: memory.DefaultAllocator,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -221,14 +229,19 @@ func columnsOf(t *testing.T, src connect.Source) []arrow.Array {
 func TestPruning(t *testing.T) {
 	mem := checked(t)
 	const rows = 10_000
-	sorted, float, other := vec.NewFixedBuilder[int64](mem, arrow.PrimitiveTypes.Int64, rows), vec.NewFixedBuilder[float64](mem, arrow.PrimitiveTypes.Float64, rows), vec.NewFixedBuilder[int64](mem, arrow.PrimitiveTypes.Int64, rows)
+	sorted, float, other := vec.NewFixedBuilder[int64](mem, arrow.PrimitiveTypes.Int64, rows),
+		vec.NewFixedBuilder[float64](mem, arrow.PrimitiveTypes.Float64, rows), vec.NewFixedBuilder[int64](mem,
+			arrow.PrimitiveTypes.Int64, rows)
 	text := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, rows)
 	for i := range rows {
 		sorted.Values[i], float.Values[i], other.Values[i] = int64(i), float64(i), int64(i*7919%rows)
 		text.AppendString(strings.Repeat(string(rune('a'+i/1000)), 20))
 	}
 	float.Values[1500] = math.NaN() // leaves the second row group without bounds
-	schema := types.Schema{{Name: "i", Type: types.INT}, {Name: "f", Type: types.FLOAT}, {Name: "s", Type: types.STRING}, {Name: "o", Type: types.INT}}
+	schema := types.Schema{
+		{Name: "i", Type: types.INT}, {Name: "f", Type: types.FLOAT}, {Name: "s", Type: types.STRING},
+		{Name: "o", Type: types.INT},
+	}
 	cols := []arrow.Array{sorted.Finish(), float.Finish(), text.Finish(), other.Finish()}
 	defer vec.ReleaseAll(cols)
 	src := open(t, writeTable(t, schema, cols, 1000, 1000), connect.Options{})
@@ -260,7 +273,8 @@ func TestPruning(t *testing.T) {
 	src.(*Source).orders = nil
 	for i, want := range map[int]int64{0: 9, 1: 8, 2: 0} {
 		c := connect.Condition{Index: i, Op: connect.Less, Value: []any{int64(5), 5.0, "ab"}[i]}
-		if got, st := selected(t, src, []connect.Condition{c}, []connect.Condition{c}, 0); st.Pruned != want || len(got) == 0 {
+		if got, st := selected(t, src, []connect.Condition{c}, []connect.Condition{c}, 0); st.Pruned != want ||
+			len(got) == 0 {
 			t.Errorf("without order, %+v: %d row groups pruned, want %d; %d rows", c, st.Pruned, want, len(got))
 		}
 	}

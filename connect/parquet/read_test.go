@@ -106,7 +106,8 @@ func TestFilesOfOthers(t *testing.T) {
 				}
 			}
 			for i := range want.Columns { // read each column by itself
-				got, err := conntest.Read(src, 1<<30, checkedFor(t, src), []connect.Column{{Index: i}, {Index: -1, Pseudo: connect.PseudoOffset}}, 3)
+				got, err := conntest.Read(src, 1<<30, checkedFor(t, src),
+					[]connect.Column{{Index: i}, {Index: -1, Pseudo: connect.PseudoOffset}}, 3)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -138,7 +139,9 @@ func compare(t testing.TB, got, want [][]string) {
 // TestPseudoColumns reads _file, _line and _offset, with and without stored columns.
 func TestPseudoColumns(t *testing.T) {
 	data := writeTable(t, types.Schema{{Name: "n", Type: types.INT}}, []arrow.Array{numbers(t, 10, 15)}, 2, 2)
-	file, line, offset := connect.Column{Index: -1, Pseudo: connect.PseudoFile}, connect.Column{Index: -1, Pseudo: connect.PseudoLine}, connect.Column{Index: -1, Pseudo: connect.PseudoOffset}
+	file, line, offset := connect.Column{
+		Index: -1, Pseudo: connect.PseudoFile,
+	}, connect.Column{Index: -1, Pseudo: connect.PseudoLine}, connect.Column{Index: -1, Pseudo: connect.PseudoOffset}
 	for _, batch := range []int{0, 1} {
 		src := open(t, data, connect.Options{})
 		mem := checkedFor(t, src)
@@ -146,7 +149,8 @@ func TestPseudoColumns(t *testing.T) {
 			columns []connect.Column
 			want    string
 		}{
-			{[]connect.Column{file, {Index: 0}, line, offset}, "[[f.parquet 10 1 0] [f.parquet 11 2 1] [f.parquet 12 3 2] [f.parquet 13 4 3] [f.parquet 14 5 4]]"},
+			{[]connect.Column{file, {Index: 0}, line, offset},
+				"[[f.parquet 10 1 0] [f.parquet 11 2 1] [f.parquet 12 3 2] [f.parquet 13 4 3] [f.parquet 14 5 4]]"},
 			{[]connect.Column{offset, file}, "[[0 f.parquet] [1 f.parquet] [2 f.parquet] [3 f.parquet] [4 f.parquet]]"},
 			{[]connect.Column{line}, "[[1] [2] [3] [4] [5]]"},
 		} {
@@ -161,7 +165,9 @@ func TestPseudoColumns(t *testing.T) {
 // TestCancelledRead checks that canceling the context makes a read fail with its cause.
 func TestCancelledRead(t *testing.T) {
 	src := open(t, smallFileWith(true, func(*smallFile) {}), connect.Options{})
-	if err := conntest.CheckCancelledRead(t.Context(), src, connect.Scan{Columns: conntest.Columns(src), BatchRows: 2, Alloc: checkedFor(t, src)}); err != nil {
+	if err := conntest.CheckCancelledRead(t.Context(), src, connect.Scan{
+		Columns: conntest.Columns(src), BatchRows: 2, Alloc: checkedFor(t, src),
+	}); err != nil {
 		t.Error(err)
 	}
 }

@@ -43,10 +43,15 @@ func newReader(ctx context.Context, s *Source, from, to int, sc connect.Scan) (*
 			continue
 		}
 		if c.Index < 0 || c.Index >= len(s.cols) {
-			return nil, &connect.Error{File: s.display, Msg: "the file has changed since the query was planned", Hint: "run the query again"}
+			return nil, &connect.Error{
+				File: s.display, Msg: "the file has changed since the query was planned", Hint: "run the query again",
+			}
 		}
 		if n := s.cols[c.Index]; n.unsupported != "" {
-			return nil, &connect.Error{File: s.display, Column: s.schema[c.Index].Name, Msg: n.unsupported, Hint: "remove the column from the query"}
+			return nil, &connect.Error{
+				File: s.display, Column: s.schema[c.Index].Name, Msg: n.unsupported,
+				Hint: "remove the column from the query",
+			}
 		}
 		r.cols = append(r.cols, c.Index)
 	}
@@ -144,7 +149,9 @@ func (r *reader) finish(stored []arrow.Array, first int64, rows int) *connect.Ba
 		}
 		switch r.scan.Columns[i].Pseudo {
 		case connect.PseudoLine:
-			b.Columns[i] = pseudo.IntColumn(r.scan.Alloc, i, rows, func(row int) int64 { return first + int64(row) + 1 })
+			b.Columns[i] = pseudo.IntColumn(r.scan.Alloc, i, rows, func(row int) int64 {
+				return first + int64(row) + 1
+			})
 		case connect.PseudoOffset:
 			b.Columns[i] = pseudo.IntColumn(r.scan.Alloc, i, rows, func(row int) int64 { return first + int64(row) })
 		default:

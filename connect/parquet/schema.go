@@ -104,7 +104,9 @@ func asRequired(e meta.Element) meta.Element {
 
 // newList returns a non-nullable LIST at the given levels, and the levels of its elements.
 func newList(name string, at parentLevels) (*node, parentLevels) {
-	n := &node{name: name, isList: true, def: clampLevel(at.def), elemDef: clampLevel(at.def + 1), rep: clampLevel(at.rep + 1)}
+	n := &node{
+		name: name, isList: true, def: clampLevel(at.def), elemDef: clampLevel(at.def + 1), rep: clampLevel(at.rep + 1),
+	}
 	return n, parentLevels{def: at.def + 1, rep: at.rep + 1, slotDef: at.def + 1, depth: at.depth + 1}
 }
 
@@ -140,7 +142,10 @@ func (t *schemaReader) value(e meta.Element, at parentLevels) (*node, error) {
 }
 
 func (t *schemaReader) newLeaf(e meta.Element, at parentLevels) *node {
-	l := &leaf{index: len(t.leaves), elem: e, maxDef: clampLevel(at.def), maxRep: clampLevel(at.rep), slotDef: clampLevel(at.slotDef), nested: at.depth > 0}
+	l := &leaf{
+		index: len(t.leaves), elem: e, maxDef: clampLevel(at.def), maxRep: clampLevel(at.rep),
+		slotDef: clampLevel(at.slotDef), nested: at.depth > 0,
+	}
 	t.leaves = append(t.leaves, l)
 	n := &node{name: e.Name, def: l.maxDef, leaf: l}
 	r, err := readingOf(e)

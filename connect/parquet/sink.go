@@ -117,7 +117,9 @@ func (s *Sink) endGroup() error {
 	for _, l := range s.leaves {
 		c, parts, err := l.finish(s.bytes)
 		if err != nil {
-			return s.fail(&connect.Error{Column: l.path[0], Msg: err.Error(), Err: err, Hint: "remove the column from the output"})
+			return s.fail(&connect.Error{
+				Column: l.path[0], Msg: err.Error(), Err: err, Hint: "remove the column from the output",
+			})
 		}
 		g.Chunks = append(g.Chunks, c)
 		for _, p := range parts {

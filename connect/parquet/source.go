@@ -152,7 +152,8 @@ func (s *Source) checkChunk(l *leaf, rows int64, c *meta.Chunk) error {
 		return fmt.Errorf("column %q is outside the file", l.elem.Name)
 	}
 	if c.Values/math.MaxInt32 > c.Compressed/leastPage {
-		return fmt.Errorf("column %q declares %d values, which cannot fit in %d bytes", l.elem.Name, c.Values, c.Compressed)
+		return fmt.Errorf("column %q declares %d values, which cannot fit in %d bytes",
+			l.elem.Name, c.Values, c.Compressed)
 	}
 	return nil
 }
@@ -184,12 +185,16 @@ func (s *Source) override(o connect.Options) error {
 			continue
 		}
 		if n.leaf != nil && n.leaf.finish == nil && isText(f.Type) && isText(n.typ) {
-			n.leaf.leafReading = texts(f.Type, int(n.leaf.elem.Length)*boolToInt(n.leaf.elem.Physical == meta.FixedByteArray))
+			n.leaf.leafReading = texts(f.Type,
+				int(n.leaf.elem.Length)*boolToInt(n.leaf.elem.Physical == meta.FixedByteArray))
 			n.typ = f.Type
 			continue
 		}
 		if !recast.CanCast(n.typ, f.Type) {
-			return &connect.Error{Column: f.Name, Msg: fmt.Sprintf("stored as %s and cannot be read as %s", n.typ, f.Type), Hint: "remove it from the columns option and use CAST in the query"}
+			return &connect.Error{
+				Column: f.Name, Msg: fmt.Sprintf("stored as %s and cannot be read as %s", n.typ, f.Type),
+				Hint: "remove it from the columns option and use CAST in the query",
+			}
 		}
 		s.recast[i] = true
 	}
@@ -211,7 +216,9 @@ func (s *Source) Splits(target int64) ([]connect.Split, error) {
 				continue
 			}
 		}
-		splits = append(splits, connect.Split{Ordinal: len(splits), File: s.display, Offset: g.offset, Length: g.length})
+		splits = append(splits, connect.Split{
+			Ordinal: len(splits), File: s.display, Offset: g.offset, Length: g.length,
+		})
 	}
 	return splits, nil
 }
@@ -220,7 +227,9 @@ func (s *Source) Splits(target int64) ([]connect.Split, error) {
 func (s *Source) Open(ctx context.Context, split connect.Split, sc connect.Scan) (connect.Reader, error) {
 	from, to := s.findGroups(split)
 	if from == to {
-		return nil, &connect.Error{File: s.display, Msg: "the file has changed since it was opened", Hint: "run the query again"}
+		return nil, &connect.Error{
+			File: s.display, Msg: "the file has changed since it was opened", Hint: "run the query again",
+		}
 	}
 	return newReader(ctx, s, from, to, sc)
 }

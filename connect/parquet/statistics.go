@@ -44,7 +44,8 @@ func (s *Source) SplitRange(split connect.Split, c connect.Column) (least, most 
 			add(float64(g.first), float64(g.first+g.Rows-1))
 		case c.Pseudo == connect.PseudoLine:
 			add(float64(g.first+1), float64(g.first+g.Rows))
-		case c.Pseudo != "" || c.Index >= len(s.cols) || s.recast[c.Index] || s.cols[c.Index].leaf == nil || s.cols[c.Index].leaf.nested:
+		case c.Pseudo != "" || c.Index >= len(s.cols) || s.recast[c.Index] || s.cols[c.Index].leaf == nil ||
+			s.cols[c.Index].leaf.nested:
 			return 0, 0, false
 		default:
 			l := s.cols[c.Index].leaf

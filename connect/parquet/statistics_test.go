@@ -59,7 +59,8 @@ func TestStatistics(t *testing.T) {
 	const each = 20
 	for rows := range 4 {
 		name := fmt.Sprint("own of ", rows, " groups")
-		files[name] = writeTable(t, damage.Every(), damage.Table(t, checked(t), uint64(rows), damage.Every(), rows*each), each, each)
+		files[name] = writeTable(t, damage.Every(),
+			damage.Table(t, checked(t), uint64(rows), damage.Every(), rows*each), each, each)
 		names = append(names, name)
 	}
 	for _, name := range names {
@@ -79,8 +80,10 @@ func TestStatistics(t *testing.T) {
 			check := func(what string, a arrow.Array, least, most float64, ok bool) {
 				t.Helper()
 				wantLeast, wantMost, known := extremes(a, typ, !isOwn)
-				if ok && (!known || least > wantLeast || most < wantMost) || isOwn && (ok != known || ok && (least != wantLeast || most != wantMost)) {
-					t.Errorf("%s, %s of %s: %v to %v, %t, not %v to %v, %t", name, what, typ, least, most, ok, wantLeast, wantMost, known)
+				if ok && (!known || least > wantLeast || most < wantMost) ||
+					isOwn && (ok != known || ok && (least != wantLeast || most != wantMost)) {
+					t.Errorf("%s, %s of %s: %v to %v, %t, not %v to %v, %t",
+						name, what, typ, least, most, ok, wantLeast, wantMost, known)
 				}
 			}
 			least, most, ok := src.ValueRange(i)
@@ -95,14 +98,18 @@ func TestStatistics(t *testing.T) {
 				least, most, ok := src.SplitRange(s, connect.Column{Index: i})
 				check(fmt.Sprint("split ", at), part, least, most, ok)
 				part.Release()
-				for pseudo, first := range map[connect.Pseudo]int64{connect.PseudoOffset: from, connect.PseudoLine: from + 1} {
-					if least, most, ok := src.SplitRange(s, connect.Column{Index: -1, Pseudo: pseudo}); !ok || least != float64(first) || most != float64(first+rows-1) {
+				for pseudo, first := range map[connect.Pseudo]int64{
+					connect.PseudoOffset: from, connect.PseudoLine: from + 1,
+				} {
+					if least, most, ok := src.SplitRange(s, connect.Column{Index: -1, Pseudo: pseudo}); !ok ||
+						least != float64(first) || most != float64(first+rows-1) {
 						t.Errorf("%s, %s of split %d: %v to %v, %t", name, pseudo, at, least, most, ok)
 					}
 				}
 				from += rows
 			}
-			if src.AllNull(i) && a.NullN() < a.Len() || isOwn && !typ.IsNested() && src.AllNull(i) != (a.NullN() == a.Len()) {
+			if src.AllNull(i) && a.NullN() < a.Len() ||
+				isOwn && !typ.IsNested() && src.AllNull(i) != (a.NullN() == a.Len()) {
 				t.Errorf("%s, column %d of %s has no value: %t", name, i, typ, src.AllNull(i))
 			}
 			if n := src.BytesOf([]int{i}); a.Len() > 0 && n <= 0 {
@@ -128,13 +135,16 @@ func TestDistinctTexts(t *testing.T) {
 	const rows = 20_000
 	mem := checked(t)
 	for _, n := range []int{1, 3, 10, 100, 2000} {
-		text, number := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, rows), vec.NewFixedBuilder[int64](mem, arrow.PrimitiveTypes.Int64, rows)
+		text, number := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, rows), vec.NewFixedBuilder[int64](mem,
+			arrow.PrimitiveTypes.Int64, rows)
 		for i := range rows {
 			text.AppendString(fmt.Sprintf("%x", uint32(i%n)*0x9e3779b9|1<<31))
 			number.Values[i] = int64(i % n)
 		}
 		cols := []arrow.Array{text.Finish(), number.Finish()}
-		src := open(t, writeTable(t, types.Schema{{Name: "s", Type: types.STRING}, {Name: "i", Type: types.INT}}, cols, rows, 0), connect.Options{}).(*Source)
+		src := open(t, writeTable(t, types.Schema{
+			{Name: "s", Type: types.STRING}, {Name: "i", Type: types.INT},
+		}, cols, rows, 0), connect.Options{}).(*Source)
 		vec.ReleaseAll(cols)
 		if got, ok := src.DistinctTexts(0); !ok || got < float64(n)/2 || got > 2*float64(n) {
 			t.Errorf("%d texts: %v, %t", n, got, ok)
@@ -150,7 +160,8 @@ func TestDistinctTexts(t *testing.T) {
 func TestSplits(t *testing.T) {
 	const each = 30
 	schema := types.Schema{{Name: "s", Type: types.STRING}}
-	src := open(t, writeTable(t, schema, damage.Table(t, checked(t), 5, schema, 7*each), each, each), connect.Options{}).(*Source)
+	src := open(t, writeTable(t, schema, damage.Table(t, checked(t), 5, schema, 7*each), each, each),
+		connect.Options{}).(*Source)
 	for i := range src.groups {
 		for _, more := range []int64{-1, 0, 1} {
 			target := src.groups[i].offset + src.groups[i].length - src.groups[0].offset + more
@@ -160,7 +171,9 @@ func TestSplits(t *testing.T) {
 					want[last].Length = g.offset + g.length - want[last].Offset
 					continue
 				}
-				want = append(want, connect.Split{Ordinal: len(want), File: "f.parquet", Offset: g.offset, Length: g.length})
+				want = append(want, connect.Split{
+					Ordinal: len(want), File: "f.parquet", Offset: g.offset, Length: g.length,
+				})
 			}
 			if got, err := src.Splits(target); err != nil || !slices.Equal(got, want) {
 				t.Errorf("%d bytes: %v, not %v, %v", target, got, want, err)
@@ -176,9 +189,13 @@ func TestAllNullOfSomeGroups(t *testing.T) {
 		b.AppendValues([]int64{1, 2, 3, 4, 5, 6}, valid)
 		return b.NewArray()
 	}
-	schema := types.Schema{{Name: "late", Type: types.INT}, {Name: "none", Type: types.INT}, {Name: "early", Type: types.INT}, {Name: "all", Type: types.INT}}
+	schema := types.Schema{
+		{Name: "late", Type: types.INT}, {Name: "none", Type: types.INT}, {Name: "early", Type: types.INT},
+		{Name: "all", Type: types.INT},
+	}
 	cols := []arrow.Array{
-		build(false, false, false, false, true, false), build(false, false, false, false, false, false), build(true, false, false, false, false, false), build(true, true, true, true, true, true),
+		build(false, false, false, false, true, false), build(false, false, false, false, false, false),
+		build(true, false, false, false, false, false), build(true, true, true, true, true, true),
 	}
 	src := open(t, writeTable(t, schema, cols, 2, 2), connect.Options{}).(*Source)
 	defer src.Close()
@@ -205,13 +222,19 @@ func TestUnusableStatistics(t *testing.T) {
 		as     types.Schema
 		column int
 	}{
-		{"read as another type", number, assembledChunk{2, flat, bounds}, types.Schema{{Name: "a", Type: types.DecimalOf(5, 1)}}, 0},
+		{"read as another type", number, assembledChunk{2, flat, bounds},
+			types.Schema{{Name: "a", Type: types.DecimalOf(5, 1)}}, 0},
 		{"no such column", number, assembledChunk{2, flat, bounds}, nil, 1},
-		{"a damaged maximum", number, assembledChunk{2, flat, meta.Statistics{Min: []byte(plainInt32s(-7)), Max: eight[:3]}}, nil, 0},
+		{"a damaged maximum", number, assembledChunk{
+			2, flat, meta.Statistics{Min: []byte(plainInt32s(-7)), Max: eight[:3]},
+		}, nil, 0},
 		{"a list", value("a", meta.Repeated, meta.Int32, meta.None),
-			assembledChunk{2, pageV1(2, meta.Plain, levelRuns(0, 0)+levelRuns(1, 1)+plainInt32s(7, 8)), bounds}, nil, 0},
+			assembledChunk{
+				2, pageV1(2, meta.Plain, levelRuns(0, 0)+levelRuns(1, 1)+plainInt32s(7, 8)), bounds,
+			}, nil, 0},
 	} {
-		src := open(t, assembleFile(1, []meta.Element{c.elem}, nil, assembledGroup{2, []assembledChunk{c.chunk}}), connect.Options{Columns: c.as}).(*Source)
+		src := open(t, assembleFile(1, []meta.Element{c.elem}, nil, assembledGroup{2, []assembledChunk{c.chunk}}),
+			connect.Options{Columns: c.as}).(*Source)
 		splits, err := src.Splits(0)
 		if err != nil {
 			t.Fatal(err)
@@ -223,7 +246,9 @@ func TestUnusableStatistics(t *testing.T) {
 			t.Errorf("%s: the split has %v to %v", c.name, least, most)
 		}
 		where := []connect.Condition{{Index: c.column, Op: connect.Greater, Value: int64(70)}}
-		if got, err := conntest.Scan(src, 0, connect.Scan{Columns: conntest.Columns(src), Where: where, Alloc: checkedFor(t, src)}); err != nil || got.Count != 2 {
+		if got, err := conntest.Scan(src, 0, connect.Scan{
+			Columns: conntest.Columns(src), Where: where, Alloc: checkedFor(t, src),
+		}); err != nil || got.Count != 2 {
 			t.Errorf("%s: %d rows, %v", c.name, got.Count, err)
 		}
 	}
@@ -233,9 +258,13 @@ func TestUnusableStatistics(t *testing.T) {
 // range of its split unknown.
 func TestRangeBesideNulls(t *testing.T) {
 	nulls := assembledChunk{1, pageV1(1, meta.Plain, levelRuns(0)), meta.Statistics{Nulls: 1}}
-	seven := assembledChunk{1, pageV1(1, meta.Plain, levelRuns(1)+plainInt32s(7)), meta.Statistics{Min: []byte(plainInt32s(7)), Max: []byte(plainInt32s(7))}}
+	seven := assembledChunk{
+		1, pageV1(1, meta.Plain, levelRuns(1)+plainInt32s(7)),
+		meta.Statistics{Min: []byte(plainInt32s(7)), Max: []byte(plainInt32s(7))},
+	}
 	elems := []meta.Element{value("a", meta.Optional, meta.Int32, meta.None)}
-	src := open(t, assembleFile(1, elems, nil, assembledGroup{1, []assembledChunk{nulls}}, assembledGroup{1, []assembledChunk{seven}}), connect.Options{}).(*Source)
+	src := open(t, assembleFile(1, elems, nil, assembledGroup{1, []assembledChunk{nulls}},
+		assembledGroup{1, []assembledChunk{seven}}), connect.Options{}).(*Source)
 	splits, err := src.Splits(1 << 20)
 	if err != nil {
 		t.Fatal(err)
@@ -250,7 +279,8 @@ func TestRangeBesideNulls(t *testing.T) {
 func TestAllNullByType(t *testing.T) {
 	chunk := assembledChunk{1, pageV1(1, meta.Plain, levelRuns(0)), meta.Statistics{Nulls: -1}}
 	for logical, want := range map[meta.Logical]bool{meta.Unknown: true, meta.None: false} {
-		data := assembleFile(1, []meta.Element{value("a", meta.Optional, meta.Int32, logical)}, nil, assembledGroup{1, []assembledChunk{chunk}})
+		data := assembleFile(1, []meta.Element{value("a", meta.Optional, meta.Int32, logical)}, nil,
+			assembledGroup{1, []assembledChunk{chunk}})
 		if got := open(t, data, connect.Options{}).(*Source).AllNull(0); got != want {
 			t.Errorf("logical type %d: %t", logical, got)
 		}
@@ -267,10 +297,13 @@ func TestBoundsOfLongTexts(t *testing.T) {
 		texts.AppendString(strings.Repeat("a", c.least))
 		texts.AppendString(strings.Repeat("b", c.most))
 		col := texts.Finish()
-		src := open(t, writeTable(t, types.Schema{{Name: "s", Type: types.STRING}}, []arrow.Array{col}, 2, 0), connect.Options{})
+		src := open(t, writeTable(t, types.Schema{{Name: "s", Type: types.STRING}}, []arrow.Array{col}, 2, 0),
+			connect.Options{})
 		col.Release()
 		where := []connect.Condition{{Op: connect.Equal, Value: "c"}}
-		got, err := conntest.Scan(src, 0, connect.Scan{Columns: conntest.Columns(src), Where: where, Alloc: checkedFor(t, src)})
+		got, err := conntest.Scan(src, 0, connect.Scan{
+			Columns: conntest.Columns(src), Where: where, Alloc: checkedFor(t, src),
+		})
 		if err != nil || (got.Stats.Pruned == 1) != c.want {
 			t.Errorf("%+v: %d row groups are pruned, %v", c, got.Stats.Pruned, err)
 		}
@@ -281,7 +314,8 @@ func TestBoundsOfLongTexts(t *testing.T) {
 func TestRangeOfOneValue(t *testing.T) {
 	seven := []byte(plainInt32s(7))
 	chunk := assembledChunk{2, pageV1(2, meta.Plain, plainInt32s(7, 7)), meta.Statistics{Min: seven, Max: seven}}
-	data := assembleFile(1, []meta.Element{value("a", meta.Required, meta.Int32, meta.None)}, nil, assembledGroup{2, []assembledChunk{chunk}})
+	data := assembleFile(1, []meta.Element{value("a", meta.Required, meta.Int32, meta.None)}, nil,
+		assembledGroup{2, []assembledChunk{chunk}})
 	if least, most, ok := open(t, data, connect.Options{}).(*Source).ValueRange(0); !ok || least != 7 || most != 7 {
 		t.Errorf("%v to %v, %t", least, most, ok)
 	}

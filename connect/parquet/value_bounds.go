@@ -104,7 +104,9 @@ func (b *valueBounds) statistics(w *leafWriter) meta.Statistics {
 				Max: le.AppendUint32(nil, math.Float32bits(float32(b.fhi))),
 			}
 		}
-		return meta.Statistics{Min: le.AppendUint64(nil, math.Float64bits(b.flo)), Max: le.AppendUint64(nil, math.Float64bits(b.fhi))}
+		return meta.Statistics{
+			Min: le.AppendUint64(nil, math.Float64bits(b.flo)), Max: le.AppendUint64(nil, math.Float64bits(b.fhi)),
+		}
 	case meta.ByteArray, meta.FixedByteArray:
 		if len(b.tlo) <= maxBound && len(b.thi) <= maxBound {
 			return meta.Statistics{Min: b.tlo, Max: b.thi}

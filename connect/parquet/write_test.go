@@ -93,7 +93,8 @@ func TestDictionaries(t *testing.T) {
 		{Name: "few", Type: types.STRING}, {Name: "grows", Type: types.STRING}, {Name: "unique", Type: types.INT},
 		{Name: "coded", Type: types.STRING}, {Name: "null", Type: types.STRING},
 	}
-	few, grows := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, rows), vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, rows)
+	few, grows := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, rows), vec.NewViewBuilder(mem,
+		arrow.BinaryTypes.StringView, rows)
 	unique := vec.NewFixedBuilder[int64](mem, arrow.PrimitiveTypes.Int64, rows)
 	null := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, rows)
 	values := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, 3)
@@ -116,7 +117,9 @@ func TestDictionaries(t *testing.T) {
 		}
 	}
 	dict := values.Finish()
-	cols := []arrow.Array{few.Finish(), grows.Finish(), unique.Finish(), vec.NewDictionary(mem, codes, dict, &nulls), null.Finish()}
+	cols := []arrow.Array{
+		few.Finish(), grows.Finish(), unique.Finish(), vec.NewDictionary(mem, codes, dict, &nulls), null.Finish(),
+	}
 	dict.Release()
 	defer vec.ReleaseAll(cols)
 	src := open(t, writeTable(t, schema, cols, 5000, 30_000), connect.Options{})
@@ -149,19 +152,25 @@ func TestDictionaries(t *testing.T) {
 // TestRefusals checks that errors about unwritable data name the column.
 func TestRefusals(t *testing.T) {
 	for want, schema := range map[string]types.Schema{
-		`column "a": duplicate column names`:                       {{Name: "a", Type: types.INT}, {Name: "a", Type: types.INT}},
-		`column "s.a": duplicate column names`:                     {{Name: "s", Type: types.ListOf(types.StructOf(types.Field{Name: "a", Type: types.INT}, types.Field{Name: "a", Type: types.INT}))}},
+		`column "a": duplicate column names`: {{Name: "a", Type: types.INT},
+			{Name: "a", Type: types.INT}},
+		`column "s.a": duplicate column names`: {{Name: "s",
+			Type: types.ListOf(types.StructOf(types.Field{Name: "a", Type: types.INT},
+				types.Field{Name: "a", Type: types.INT}))}},
 		`column "s": Parquet cannot store a STRUCT without fields`: {{Name: "s", Type: types.StructOf()}},
 		"there are no columns to write":                            {},
 	} {
 		if err := Check(schema); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v: %v, want %s", schema, err, want)
 		}
-		if _, err := NewSink(&damage.Out{}, schema, connect.Options{}); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := NewSink(&damage.Out{}, schema, connect.Options{}); err == nil ||
+			!strings.HasPrefix(err.Error(), want) {
 			t.Errorf("a sink of %v: %v, want %s", schema, err, want)
 		}
 	}
-	for _, iv := range []arrow.MonthDayNanoInterval{{Days: -1}, {Months: -1}, {Nanoseconds: -1_000_000}, {Nanoseconds: 1}, {Nanoseconds: (1 << 32) * 1_000_000}} {
+	for _, iv := range []arrow.MonthDayNanoInterval{
+		{Days: -1}, {Months: -1}, {Nanoseconds: -1_000_000}, {Nanoseconds: 1}, {Nanoseconds: (1 << 32) * 1_000_000},
+	} {
 		a, err := vec.FromLiteral(memory.DefaultAllocator, iv, types.INTERVAL, 1)
 		if err != nil {
 			t.Fatal(err)
@@ -183,7 +192,9 @@ func TestRefusals(t *testing.T) {
 // TestColumnsOption checks that the columns option reads columns as other types.
 func TestColumnsOption(t *testing.T) {
 	mem := checked(t)
-	schema := types.Schema{{Name: "i", Type: types.INT}, {Name: "s", Type: types.STRING}, {Name: "raw", Type: types.BYTES}}
+	schema := types.Schema{
+		{Name: "i", Type: types.INT}, {Name: "s", Type: types.STRING}, {Name: "raw", Type: types.BYTES},
+	}
 	i, err := vec.FromLiteral(mem, int64(300), types.INT, 2)
 	if err != nil {
 		t.Fatal(err)
@@ -206,11 +217,13 @@ func TestColumnsOption(t *testing.T) {
 	}{
 		{"i", types.FLOAT, "300.0"}, {"i", types.STRING, "300"}, {"i", types.DecimalOf(5, 1), "300.0"},
 		{"i", types.INT8, `f:1: column "i": "300" cannot be read as INT8; read the column as INT`},
-		{"s", types.DATE, "2026-01-02"}, {"s", types.TIMESTAMP, "2026-01-02T00:00:00Z"}, {"s", types.BYTES, "2026-01-02"},
+		{"s", types.DATE, "2026-01-02"}, {"s", types.TIMESTAMP, "2026-01-02T00:00:00Z"},
+		{"s", types.BYTES, "2026-01-02"},
 		{"s", types.INT, `f:1: column "s": "2026-01-02" cannot be read as INT; read the column as STRING`},
 		{"raw", types.STRING, `f:1: column "raw": text is not valid UTF-8; use columns = ("raw" BYTES) to read the raw bytes`},
 	} {
-		src, err := Open(t.Context(), conntest.File{Data: data}, "f", connect.Options{Columns: types.Schema{{Name: c.name, Type: c.typ}}})
+		src, err := Open(t.Context(), conntest.File{Data: data}, "f",
+			connect.Options{Columns: types.Schema{{Name: c.name, Type: c.typ}}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -224,11 +237,14 @@ func TestColumnsOption(t *testing.T) {
 			t.Errorf("%s as %s:\n got %s\nwant %s", c.name, c.typ, got, c.want)
 		}
 	}
-	_, err = Open(t.Context(), conntest.File{Data: data}, "f", connect.Options{Columns: types.Schema{{Name: "i", Type: types.ListOf(types.INT)}}})
+	_, err = Open(t.Context(), conntest.File{Data: data}, "f", connect.Options{
+		Columns: types.Schema{{Name: "i", Type: types.ListOf(types.INT)}},
+	})
 	if err == nil || !strings.Contains(err.Error(), "cannot be read as LIST<INT>") {
 		t.Error(err)
 	}
-	_, err = Open(t.Context(), conntest.File{Data: data}, "f", connect.Options{Columns: types.Schema{{Name: "missing", Type: types.INT}}})
+	_, err = Open(t.Context(), conntest.File{Data: data}, "f",
+		connect.Options{Columns: types.Schema{{Name: "missing", Type: types.INT}}})
 	if err == nil || !strings.Contains(err.Error(), "missing") {
 		t.Errorf("a column that the file lacks: %v", err)
 	}
@@ -241,7 +257,8 @@ func TestWrittenLimits(t *testing.T) {
 	for range maxColumnDepth - 1 {
 		deep = types.StructOf(types.Field{Name: "f", Type: deep})
 	}
-	longest, err := vec.FromLiteral(memory.DefaultAllocator, arrow.MonthDayNanoInterval{Nanoseconds: math.MaxUint32 * 1_000_000}, types.INTERVAL, 1)
+	longest, err := vec.FromLiteral(memory.DefaultAllocator,
+		arrow.MonthDayNanoInterval{Nanoseconds: math.MaxUint32 * 1_000_000}, types.INTERVAL, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,9 @@ import (
 // every STRUCT must have at least one field.
 func Check(schema types.Schema) error {
 	if len(schema) == 0 {
-		return &connect.Error{Msg: "there are no columns to write", Hint: "use TRANSFORM to produce at least one column"}
+		return &connect.Error{
+			Msg: "there are no columns to write", Hint: "use TRANSFORM to produce at least one column",
+		}
 	}
 	return checkFields(schema, "")
 }
@@ -21,7 +23,10 @@ func checkFields(fields []types.Field, path string) error {
 	seen := make(map[string]bool, len(fields))
 	for _, f := range fields {
 		if seen[f.Name] {
-			return &connect.Error{Column: path + f.Name, Msg: "duplicate column names are not supported in Parquet files", Hint: "rename one of them with AS"}
+			return &connect.Error{
+				Column: path + f.Name, Msg: "duplicate column names are not supported in Parquet files",
+				Hint: "rename one of them with AS",
+			}
 		}
 		seen[f.Name] = true
 		t := f.Type
@@ -32,7 +37,10 @@ func checkFields(fields []types.Field, path string) error {
 			continue
 		}
 		if len(t.Fields) == 0 {
-			return &connect.Error{Column: path + f.Name, Msg: "Parquet cannot store a STRUCT without fields", Hint: "remove the column from the output"}
+			return &connect.Error{
+				Column: path + f.Name, Msg: "Parquet cannot store a STRUCT without fields",
+				Hint: "remove the column from the output",
+			}
 		}
 		if err := checkFields(t.Fields, path+f.Name+"."); err != nil {
 			return err

@@ -14,5 +14,8 @@ var rewrite = flag.Bool("rewrite", false, "write down what the tests give now")
 func TestWrongFigures(t *testing.T) {
 	damage.CompareWrongFigures(t, *rewrite, Open, 1,
 		damage.Sample{Name: "numbers", Data: smallFileWith(false, func(*smallFile) {})},
-		damage.Sample{Name: "texts in a dictionary", Data: smallFileWith(false, withTexts("\x01\x00\x00\x00x\x02\x00\x00\x00yy", 2, meta.Plain, 1, 3, 2))})
+		damage.Sample{
+			Name: "texts in a dictionary",
+			Data: smallFileWith(false, withTexts("\x01\x00\x00\x00x\x02\x00\x00\x00yy", 2, meta.Plain, 1, 3, 2)),
+		})
 }

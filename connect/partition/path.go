@@ -36,14 +36,20 @@ func parse(path string, columns []string, schema types.Schema) (pathTemplate, er
 		}
 		i, _, _ := schema.Index(name) // -1 if not found
 		if i < 0 {
-			return t, &connect.Error{File: path, Msg: fmt.Sprintf("column %q in the path does not exist", name), Err: errkind.UndefinedColumn.New(name)}
+			return t, &connect.Error{
+				File: path, Msg: fmt.Sprintf("column %q in the path does not exist", name),
+				Err: errkind.UndefinedColumn.New(name),
+			}
 		}
 		known := false
 		for _, k := range columns {
 			known = known || strings.EqualFold(k, name)
 		}
 		if !known {
-			return t, &connect.Error{File: path, Msg: fmt.Sprintf("{%s} appears in the path but not in partition_by", name), Hint: fmt.Sprintf("use partition_by = (%s)", strings.Join(append(columns, name), ", "))}
+			return t, &connect.Error{
+				File: path, Msg: fmt.Sprintf("{%s} appears in the path but not in partition_by", name),
+				Hint: fmt.Sprintf("use partition_by = (%s)", strings.Join(append(columns, name), ", ")),
+			}
 		}
 		delete(left, strings.ToLower(name))
 		t.text, t.keys, rest = append(t.text, before), append(t.keys, i), behind
@@ -51,7 +57,10 @@ func parse(path string, columns []string, schema types.Schema) (pathTemplate, er
 	t.text = append(t.text, rest)
 	for _, name := range columns {
 		if left[strings.ToLower(name)] {
-			return t, &connect.Error{File: path, Msg: fmt.Sprintf("partition_by column %s does not appear in the path", name), Hint: fmt.Sprintf("add {%s} to the path, as in 'out/{%[1]s}.csv'", name)}
+			return t, &connect.Error{
+				File: path, Msg: fmt.Sprintf("partition_by column %s does not appear in the path", name),
+				Hint: fmt.Sprintf("add {%s} to the path, as in 'out/{%[1]s}.csv'", name),
+			}
 		}
 	}
 	return t, nil

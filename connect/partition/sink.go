@@ -30,7 +30,9 @@ type Sink struct {
 // New returns a sink for a path that CheckPath accepts. open creates the sink for one file. The
 // written rows replace the contents of all existing files, so an existing file that receives no
 // rows is rewritten as empty.
-func New(path string, columns []string, schema types.Schema, existing []string, open func(path string) (connect.Sink, error)) (*Sink, error) {
+func New(
+	path string, columns []string, schema types.Schema, existing []string, open func(path string) (connect.Sink, error),
+) (*Sink, error) {
 	to, err := parse(path, columns, schema)
 	if err != nil {
 		return nil, err
@@ -76,7 +78,11 @@ func (s *Sink) file(name string) (connect.Sink, error) {
 		return to, nil
 	}
 	if len(s.order) == MaxFiles {
-		return nil, &connect.Error{File: s.path, Msg: fmt.Sprintf("more than %d files would be written", MaxFiles), Hint: "partition by a column with fewer distinct values, or use FILTER to split the write into several queries"}
+		return nil, &connect.Error{
+			File: s.path, Msg: fmt.Sprintf("more than %d files would be written", MaxFiles),
+			Hint: "partition by a column with fewer distinct values, or use FILTER to split the write into " +
+				"several queries",
+		}
 	}
 	to, err := s.open(name)
 	if err == nil {

@@ -69,20 +69,21 @@ func TestFilesOfSink(t *testing.T) {
 	for _, at := range []string{"", "a", "b", "old"} {
 		for _, fails := range []string{"open", "write", "commit", "abort"} {
 			files := map[string]*partFile{}
-			s, err := New("{k}.x", []string{"k"}, schema, []string{"old.x", "a.x"}, func(path string) (connect.Sink, error) {
-				f := &partFile{}
-				if path == at+".x" {
-					f.fails = fails
-				}
-				if f.fails == "open" {
-					return nil, errFile
-				}
-				if files[path] != nil {
-					t.Errorf("%s is opened twice", path)
-				}
-				files[path] = f
-				return f, nil
-			})
+			s, err := New("{k}.x", []string{"k"}, schema, []string{"old.x", "a.x"},
+				func(path string) (connect.Sink, error) {
+					f := &partFile{}
+					if path == at+".x" {
+						f.fails = fails
+					}
+					if f.fails == "open" {
+						return nil, errFile
+					}
+					if files[path] != nil {
+						t.Errorf("%s is opened twice", path)
+					}
+					files[path] = f
+					return f, nil
+				})
 			if err == nil {
 				err = errors.Join(s.Write(cols, 5), s.Write(cols, 5))
 			}
@@ -95,12 +96,16 @@ func TestFilesOfSink(t *testing.T) {
 				if !errors.Is(err, errFile) {
 					t.Errorf("%s of %s fails: %v", fails, at, err)
 				}
-				if fails == "open" && slices.ContainsFunc([]string{"old.x", "a.x"}, func(name string) bool { return files[name] != nil && files[name].ended != "aborted" }) {
+				if fails == "open" && slices.ContainsFunc([]string{"old.x", "a.x"}, func(name string) bool {
+					return files[name] != nil && files[name].ended != "aborted"
+				}) {
 					t.Errorf("%s cannot be opened, and others are not given up", at)
 				}
 				continue
 			}
-			if err != nil || s.Bytes() != 80 || !slices.Equal(files["a.x"].rows, []int64{1, 3, 1, 3}) || !slices.Equal(files["b.x"].rows, []int64{2, 5, 2, 5}) || len(files["old.x"].rows) > 0 || len(files) != 4 {
+			if err != nil || s.Bytes() != 80 || !slices.Equal(files["a.x"].rows, []int64{1, 3, 1, 3}) ||
+				!slices.Equal(files["b.x"].rows, []int64{2, 5, 2, 5}) || len(files["old.x"].rows) > 0 ||
+				len(files) != 4 {
 				t.Errorf("%d files, %d bytes, %v", len(files), s.Bytes(), err)
 			}
 			for name, f := range files {

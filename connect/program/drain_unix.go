@@ -14,7 +14,8 @@ import (
 // is empty.
 func readAvailable(f *os.File, p []byte) (n int, err error) {
 	raw, rawErr := f.SyscallConn()
-	if rawErr != nil || f.SetReadDeadline(time.Time{}) != nil { // clear the expired deadline, which would prevent reading buffered data
+	// clear the expired deadline, which would prevent reading buffered data
+	if rawErr != nil || f.SetReadDeadline(time.Time{}) != nil {
 		return 0, io.EOF
 	}
 	rawErr = raw.Read(func(fd uintptr) bool {

@@ -27,11 +27,18 @@ func FindExecutable(name string) (string, error) {
 	case err == nil:
 		return found, nil
 	case errors.Is(err, fs.ErrPermission):
-		return "", &connect.ProgramError{Program: name, Msg: "is not executable", Hint: "make it executable with chmod +x"}
+		return "", &connect.ProgramError{
+			Program: name, Msg: "is not executable", Hint: "make it executable with chmod +x",
+		}
 	case errors.Is(err, exec.ErrDot):
-		return "", &connect.ProgramError{Program: name, Msg: "is in the current directory, not in PATH", Hint: "write './" + name + "'"}
+		return "", &connect.ProgramError{
+			Program: name, Msg: "is in the current directory, not in PATH", Hint: "write './" + name + "'",
+		}
 	case connect.IsLocal(name):
 		return "", &connect.ProgramError{Program: name, Msg: "no such file"}
 	}
-	return "", &connect.ProgramError{Program: name, Msg: "not found in PATH", Hint: "to run a program in the current directory, write './" + name + "'"}
+	return "", &connect.ProgramError{
+		Program: name, Msg: "not found in PATH",
+		Hint: "to run a program in the current directory, write './" + name + "'",
+	}
 }

@@ -331,5 +331,6 @@ func (r *process) Close() error {
 
 // brokenPipe reports whether err means that the other end no longer accepts data.
 func brokenPipe(err error) bool {
-	return syserror.IsBrokenPipe(err) || errors.Is(err, os.ErrClosed) || errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, io.ErrClosedPipe)
+	return syserror.IsBrokenPipe(err) || errors.Is(err, os.ErrClosed) || errors.Is(err, os.ErrDeadlineExceeded) ||
+		errors.Is(err, io.ErrClosedPipe)
 }

@@ -25,7 +25,9 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 var ints = types.Schema{{Name: "n", Type: types.INT}}
 
 func script(text string) *connect.Program {
-	return &connect.Program{Path: "sh", Args: []string{"-c", text}, Options: connect.Options{Format: "jsonl"}, In: ints, Out: ints}
+	return &connect.Program{
+		Path: "sh", Args: []string{"-c", text}, Options: connect.Options{Format: "jsonl"}, In: ints, Out: ints,
+	}
 }
 
 // pass sends the integers 0 to count-1 through a program in batches of 100, and counts the rows
@@ -99,7 +101,8 @@ func TestLeftBehind(t *testing.T) {
 // the pipe.
 func TestSlowReader(t *testing.T) {
 	defer program.SetGrace(time.Millisecond)()
-	for count := 60_000; count < 105_000; count += 4_000 { // reads are 512 KB and pipes hold 64 KB, so some count leaves a remainder
+	// reads are 512 KB and pipes hold 64 KB, so some count leaves a remainder
+	for count := 60_000; count < 105_000; count += 4_000 {
 		proc, err := program.Start(t.Context(), script("cat"), memory.DefaultAllocator)
 		if err != nil {
 			t.Fatal(err)
@@ -200,7 +203,8 @@ func TestFormatsOfPrograms(t *testing.T) {
 	} {
 		p := script(c.text)
 		p.Options = c.options
-		if rows, err := pass(t, p, 100); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "columns = ") {
+		if rows, err := pass(t, p, 100); err == nil || !strings.Contains(err.Error(), c.want) ||
+			strings.Contains(err.Error(), "columns = ") {
 			t.Errorf("%s: %d rows, %v, want %q", c.text, rows, err, c.want)
 		}
 	}

@@ -134,7 +134,8 @@ func (r *process) columns(src connect.Source) ([]connect.Column, error) {
 	for i, f := range r.p.Out {
 		at, ok, _ := have.Index(f.Name)
 		if !ok {
-			return nil, errors.New("missing column " + f.Name + "; the output has columns " + strings.Join(have.Names(), ", "))
+			return nil, errors.New("missing column " + f.Name + "; the output has columns " +
+				strings.Join(have.Names(), ", "))
 		}
 		out[i] = connect.Column{Index: at}
 	}

@@ -73,7 +73,8 @@ func LookupURL(url string) (*connector.Driver, error) {
 	}
 	scheme := schemeOf(url)
 	return nil, &connect.Error{
-		File: secrets.Mask(url), Msg: scheme + ":// is not a supported URL scheme", Hint: connect.Suggest(scheme, known),
+		File: secrets.Mask(url), Msg: scheme + ":// is not a supported URL scheme",
+		Hint: connect.Suggest(scheme, known),
 	}
 }
 

@@ -23,7 +23,8 @@ func TestAddressOfRequest(t *testing.T) {
 			}
 			client.endpoint = u
 		}
-		if got := client.address(request{bucket: c.bucket, key: c.key, query: url.Values{"x": {"1 2"}}}, "eu-north-1").String(); got != c.want {
+		if got := client.address(request{bucket: c.bucket, key: c.key, query: url.Values{"x": {"1 2"}}}, "eu-north-1").
+			String(); got != c.want {
 			t.Errorf("%s/%s at %q: %s, not %s", c.bucket, c.key, c.endpoint, got, c.want)
 		}
 	}

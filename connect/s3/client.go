@@ -87,7 +87,10 @@ func newHTTPClient(access external.Access) *http.Client {
 func split(address string) (bucket, key string, err error) {
 	bucket, key, _ = strings.Cut(strings.TrimPrefix(address, "s3://"), "/")
 	if bucket == "" || key == "" {
-		return "", "", &connect.Error{File: address, Msg: "URL does not name an object", Hint: "use s3://BUCKET/KEY, or s3://BUCKET/** for all objects in the bucket"}
+		return "", "", &connect.Error{
+			File: address, Msg: "URL does not name an object",
+			Hint: "use s3://BUCKET/KEY, or s3://BUCKET/** for all objects in the bucket",
+		}
 	}
 	return bucket, key, nil
 }

@@ -89,7 +89,8 @@ func (u *upload) publish(ctx context.Context, end request) error {
 		if uncertain { // running the query again could apply its changes twice
 			return &connect.Error{
 				File: u.address,
-				Msg:  "may or may not have been updated: the store did not confirm the write, and another writer has since changed the object",
+				Msg: "may or may not have been updated: the store did not confirm the write, " +
+					"and another writer has since changed the object",
 				Hint: "check its rows before you run the query again",
 			}
 		}

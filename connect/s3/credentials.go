@@ -130,10 +130,13 @@ func (c credentialChain) sts(source aws.CredentialsProvider) *sts.Client {
 	return sts.New(o)
 }
 
-func (c credentialChain) assumeRole(profile *config.SharedConfig, source aws.CredentialsProvider) (aws.CredentialsProvider, error) {
+func (c credentialChain) assumeRole(
+	profile *config.SharedConfig, source aws.CredentialsProvider,
+) (aws.CredentialsProvider, error) {
 	switch {
 	case source == nil:
-		return nil, fmt.Errorf("profile %q has role_arn, but neither source_profile nor credential_source", profile.Profile)
+		return nil, fmt.Errorf("profile %q has role_arn, but neither source_profile nor credential_source",
+			profile.Profile)
 	case profile.MFASerial != "":
 		return nil, fmt.Errorf(`profile %q requires an MFA code; run: eval "$(aws configure export-credentials --format env)"`,
 			profile.Profile)
@@ -171,12 +174,13 @@ func (c credentialChain) singleSignOn(profile *config.SharedConfig) (aws.Credent
 	portal, oidc := sso.Options{Region: region}, ssooidc.Options{Region: region}
 	portal.BaseEndpoint, portal.HTTPClient = c.service("sso")
 	oidc.BaseEndpoint, oidc.HTTPClient = c.service("sso_oidc")
-	return ssocreds.New(sso.New(portal), profile.SSOAccountID, profile.SSORoleName, startURL, func(o *ssocreds.Options) {
-		o.CachedTokenFilepath = tokenFile
-		if profile.SSOSession != nil {
-			o.SSOTokenProvider = ssocreds.NewSSOTokenProvider(ssooidc.New(oidc), tokenFile)
-		}
-	}), nil
+	return ssocreds.New(sso.New(portal), profile.SSOAccountID, profile.SSORoleName, startURL,
+		func(o *ssocreds.Options) {
+			o.CachedTokenFilepath = tokenFile
+			if profile.SSOSession != nil {
+				o.SSOTokenProvider = ssocreds.NewSSOTokenProvider(ssooidc.New(oidc), tokenFile)
+			}
+		}), nil
 }
 
 // consoleLogin returns a provider for the session created by `aws login`.
@@ -202,7 +206,8 @@ func (c credentialChain) containerURL() string {
 func (c credentialChain) container() (aws.CredentialsProvider, error) {
 	u, err := url.Parse(c.containerURL())
 	if err != nil || u.Scheme != "https" && !isContainerHost(u.Hostname()) {
-		return nil, errors.New("AWS_CONTAINER_CREDENTIALS_FULL_URI must use https, a loopback address, or the ECS or EKS address")
+		return nil, errors.New("AWS_CONTAINER_CREDENTIALS_FULL_URI must use https, a loopback address, " +
+			"or the ECS or EKS address")
 	}
 	return endpointcreds.New(u.String(), func(o *endpointcreds.Options) {
 		o.HTTPClient, o.AuthorizationToken = c.trusted, c.getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN")

@@ -31,8 +31,8 @@ func signerOf(r *http.Request) string {
 	return parts[0] + " " + parts[2]
 }
 
-// mockAWS serves STS, SSO, instance metadata and container credentials. As S3, it returns the signer
-// of the request as the content of every object.
+// mockAWS serves STS, SSO, instance metadata and container credentials. As S3, it returns the
+// signer of the request as the content of every object.
 func mockAWS(w http.ResponseWriter, r *http.Request) {
 	expiry := time.Now().Add(time.Hour).UTC()
 	asJSON := func(key string) {
@@ -70,7 +70,8 @@ func newHome(t *testing.T, url string, files map[string]string) string {
 	for name, text := range files {
 		path := filepath.Join(home, name)
 		text = strings.NewReplacer("$HOME", home, "$URL", url).Replace(text)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700),
+			os.WriteFile(path, []byte(text), 0o600)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -191,7 +192,8 @@ func TestCredentials(t *testing.T) {
 		if err != nil {
 			got = err.Error()
 		}
-		if err == nil && got != c.want || !strings.Contains(got, c.want) || strings.Contains(got, "s3cret") || errors.Is(err, fs.ErrNotExist) {
+		if err == nil && got != c.want || !strings.Contains(got, c.want) || strings.Contains(got, "s3cret") ||
+			errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: %q, want %q", c.env, got, c.want)
 		}
 	}
@@ -201,8 +203,11 @@ func TestExpiringKeysAreRefreshed(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(mockAWS))
 	defer server.Close()
 	for lifetime, want := range map[time.Duration]string{time.Hour: "x", 30 * time.Second: "xx"} {
-		home := newHome(t, "", map[string]string{".aws/config": "[default]\ncredential_process = printf x >> '$HOME/runs'; " +
-			`echo '{"AccessKeyId":"k","SecretAccessKey":"s","Expiration":"` + time.Now().Add(lifetime).Format(time.RFC3339) + `"}'`})
+		home := newHome(t, "", map[string]string{
+			".aws/config": "[default]\ncredential_process = printf x >> '$HOME/runs'; " +
+				`echo '{"AccessKeyId":"k","SecretAccessKey":"s","Expiration":"` +
+				time.Now().Add(lifetime).Format(time.RFC3339) + `"}'`,
+		})
 		c := clientWith("HOME=" + home + " AWS_ENDPOINT_URL=" + server.URL)
 		for range 2 {
 			if _, err := read(t, c, "s3://b/x"); err != nil {
@@ -220,7 +225,9 @@ func TestCABundle(t *testing.T) {
 	defer server.Close()
 	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
 	home := newHome(t, "", map[string]string{"ca.pem": string(certificate)})
-	for bundle, want := range map[string]string{"": "certificate", home + "/ca.pem": "<nil>", home + "/none": "AWS_CA_BUNDLE"} {
+	for bundle, want := range map[string]string{
+		"": "certificate", home + "/ca.pem": "<nil>", home + "/none": "AWS_CA_BUNDLE",
+	} {
 		_, err := read(t, clientWith("AWS_ENDPOINT_URL="+server.URL+" AWS_CA_BUNDLE="+bundle), "s3://b/x")
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%q: %v", bundle, err)

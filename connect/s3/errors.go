@@ -14,7 +14,8 @@ import (
 
 // explain converts err to a user-facing error that includes the host, its response and a hint.
 func (c *client) explain(err error, address string) error {
-	if err == nil || errors.As(err, new(*connect.Error)) || errors.Is(err, context.Canceled) || errors.Is(err, external.ErrChanged) {
+	if err == nil || errors.As(err, new(*connect.Error)) || errors.Is(err, context.Canceled) ||
+		errors.Is(err, external.ErrChanged) {
 		return err
 	}
 	if errors.Is(err, errIncompleteListing) {
@@ -35,7 +36,8 @@ func (c *client) explain(err error, address string) error {
 	e := &connect.Error{File: address, Msg: fmt.Sprintf("%s %s", host, refused), Err: err}
 	switch {
 	case refused.code == "NoSuchBucket":
-		e.Hint, e.Err = "check the bucket name; to use a store other than Amazon S3, set AWS_ENDPOINT_URL", fs.ErrNotExist
+		e.Hint, e.Err = "check the bucket name; to use a store other than Amazon S3, set AWS_ENDPOINT_URL",
+			fs.ErrNotExist
 	case refused.status == http.StatusNotFound:
 		e.Msg, e.Err = "no such object", fs.ErrNotExist
 	case refused.code == "ExpiredToken":

@@ -53,7 +53,8 @@ func (c *client) List(ctx context.Context, pattern string) ([]external.FileInfo,
 		return exact, nil
 	case !valid:
 		return nil, &connect.Error{
-			File: pattern, Msg: "is not a valid glob", Hint: "check for unclosed brackets; *, ?, [a-z], {a,b} and ** are special",
+			File: pattern, Msg: "is not a valid glob",
+			Hint: "check for unclosed brackets; *, ?, [a-z], {a,b} and ** are special",
 		}
 	}
 	return matches, nil
@@ -86,7 +87,8 @@ func (c *client) listAll(ctx context.Context, bucket, prefix, delimiter string, 
 		if !p.IsTruncated {
 			return nil
 		}
-		if p.NextContinuationToken == "" || p.NextContinuationToken == token { // the store does not support ListObjectsV2
+		// the store does not support ListObjectsV2
+		if p.NextContinuationToken == "" || p.NextContinuationToken == token {
 			return errIncompleteListing
 		}
 		token = p.NextContinuationToken

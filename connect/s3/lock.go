@@ -23,7 +23,8 @@ const (
 	maxLockWait  = 5 * time.Minute
 )
 
-var errListingsLag = errors.New("the store ignores conditional writes and its listings are not consistent, so the object cannot be updated safely")
+var errListingsLag = errors.New("the store ignores conditional writes and its listings are not consistent, " +
+	"so the object cannot be updated safely")
 
 // A lock provides mutual exclusion without conditional writes. Each writer creates its own hidden
 // object, and holds the lock if a subsequent listing shows no other object with the same prefix.
@@ -76,7 +77,8 @@ func (l lock) acquire(ctx context.Context) (held context.Context, release func()
 		}
 		if time.Since(began) > maxLockWait {
 			return nil, nil, &connect.Error{
-				File: l.address, Msg: "is locked by another writer", Hint: "run the query again when that writer has finished",
+				File: l.address, Msg: "is locked by another writer",
+				Hint: "run the query again when that writer has finished",
 			}
 		}
 		pause := backoff.Exponential(retry, 20*time.Millisecond, 2*time.Second)
@@ -93,7 +95,9 @@ func (l lock) claim(ctx context.Context) (holder string, err error) {
 		return "", err
 	}
 	var locks []listedObject
-	if err := l.client.listAll(ctx, l.bucket, l.prefix, "/", func(o listedObject) { locks = append(locks, o) }); err != nil {
+	if err := l.client.listAll(ctx, l.bucket, l.prefix, "/", func(o listedObject) {
+		locks = append(locks, o)
+	}); err != nil {
 		return "", err
 	}
 	own := slices.IndexFunc(locks, func(o listedObject) bool { return o.Key == claim.key })

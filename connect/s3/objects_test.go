@@ -34,7 +34,10 @@ func read(t *testing.T, c external.Client, address string) (string, error) {
 	return string(text[:n]), err
 }
 
-func write(t *testing.T, c external.Client, address string, mode connect.WriteMode, text string, end func(external.Output) error) error {
+func write(
+	t *testing.T, c external.Client, address string, mode connect.WriteMode, text string,
+	end func(external.Output) error,
+) error {
 	t.Helper()
 	out, err := c.Create(t.Context(), address, mode)
 	if err != nil {
@@ -57,9 +60,12 @@ var large = strings.Repeat(strings.Repeat("0123456789", 99_999)+"0123456789\n", 
 func TestRoundTrip(t *testing.T) {
 	store := objectstore.Start(t)
 	c := s3.System.New(external.Access{Getenv: store.Getenv})
-	for name, text := range map[string]string{"a.csv": "x\n1\n", "empty": "", "é ü&=?+%#/b c.csv": "x\n", "large": large} {
+	for name, text := range map[string]string{
+		"a.csv": "x\n1\n", "empty": "", "é ü&=?+%#/b c.csv": "x\n", "large": large,
+	} {
 		address := "s3://bucket/" + name
-		if err := write(t, c, address, connect.Replace, text, external.Output.Abort); err != nil || len(store.Objects("bucket/"+name)) > 0 {
+		if err := write(t, c, address, connect.Replace, text, external.Output.Abort); err != nil ||
+			len(store.Objects("bucket/"+name)) > 0 {
 			t.Errorf("%s: aborted: %v", name, err)
 		}
 		if err := write(t, c, address, connect.MustFail, text, external.Output.Commit); err != nil {
@@ -68,7 +74,8 @@ func TestRoundTrip(t *testing.T) {
 		if got, err := read(t, c, address); got != text || err != nil {
 			t.Errorf("%s: %d bytes, %v", name, len(got), err)
 		}
-		if err := write(t, c, address, connect.MustFail, "other", external.Output.Commit); !errors.Is(err, fs.ErrExist) {
+		if err := write(t, c, address, connect.MustFail, "other", external.Output.Commit); !errors.Is(err,
+			fs.ErrExist) {
 			t.Errorf("%s: mode error: %v", name, err)
 		}
 	}
@@ -121,13 +128,17 @@ func TestList(t *testing.T) {
 	}
 	store.Put("b/2026/", "")
 	c := s3.System.New(external.Access{Getenv: store.Getenv})
-	for pattern, count := range map[string]int{"s3://b/2026/*.csv": 10, "s3://b/**": 20, "s3://b/*/*/x*": 10, "s3://b/2026/[13].csv": 2, "s3://b/2026/{1,2}/*": 2, "s3://b/2026/1.csv": 1, "s3://b/*": 0, "s3://c/*": 0} {
+	for pattern, count := range map[string]int{
+		"s3://b/2026/*.csv": 10, "s3://b/**": 20, "s3://b/*/*/x*": 10, "s3://b/2026/[13].csv": 2,
+		"s3://b/2026/{1,2}/*": 2, "s3://b/2026/1.csv": 1, "s3://b/*": 0, "s3://c/*": 0,
+	} {
 		found, err := c.List(t.Context(), pattern)
 		if err != nil || len(found) != count {
 			t.Errorf("%s: %d files, %v", pattern, len(found), err)
 		}
 		for i, f := range found {
-			if pattern == "s3://b/2026/*.csv" && (f.Address != want[i] || f.Size != 1 || f.Version == "" || f.Modified.IsZero()) {
+			if pattern == "s3://b/2026/*.csv" &&
+				(f.Address != want[i] || f.Size != 1 || f.Version == "" || f.Modified.IsZero()) {
 				t.Errorf("%s: %v", pattern, f)
 			}
 		}
@@ -144,12 +155,16 @@ func TestRefusals(t *testing.T) {
 		address, want string
 		getenv        func(string) string
 	}{
-		"no object":  {"s3://b/y", "no such object", store.Getenv},
-		"no key":     {"s3://b", "URL does not name an object", store.Getenv},
-		"no login":   {"s3://b/x", "returned AccessDenied: as the test wants it; set AWS_ACCESS_KEY_ID", func(name string) string { return map[string]string{"AWS_ENDPOINT_URL": store.URL}[name] }},
-		"no address": {"s3://b/x", "is not a valid HTTP or HTTPS URL", func(name string) string { return map[string]string{"AWS_ENDPOINT_URL": "minio"}[name] }},
+		"no object": {"s3://b/y", "no such object", store.Getenv},
+		"no key":    {"s3://b", "URL does not name an object", store.Getenv},
+		"no login": {"s3://b/x", "returned AccessDenied: as the test wants it; set AWS_ACCESS_KEY_ID",
+			func(name string) string { return map[string]string{"AWS_ENDPOINT_URL": store.URL}[name] }},
+		"no address": {"s3://b/x", "is not a valid HTTP or HTTPS URL", func(name string) string {
+			return map[string]string{"AWS_ENDPOINT_URL": "minio"}[name]
+		}},
 	} {
-		if _, err := read(t, s3.System.New(external.Access{Getenv: tt.getenv}), tt.address); err == nil || !strings.Contains(err.Error(), tt.want) {
+		if _, err := read(t, s3.System.New(external.Access{Getenv: tt.getenv}), tt.address); err == nil ||
+			!strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

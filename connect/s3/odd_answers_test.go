@@ -63,7 +63,8 @@ func TestWrongSettings(t *testing.T) {
 		settings      map[string]string
 		address, want string
 	}{
-		{map[string]string{"AWS_ENDPOINT_URL": "ftp://127.0.0.1"}, "s3://b/x", "AWS_ENDPOINT_URL is not a valid HTTP or HTTPS URL"},
+		{map[string]string{"AWS_ENDPOINT_URL": "ftp://127.0.0.1"}, "s3://b/x",
+			"AWS_ENDPOINT_URL is not a valid HTTP or HTTPS URL"},
 		{map[string]string{"AWS_CONFIG_FILE": config}, "s3://b/x", `AWS profile "default" is invalid`},
 		{nil, "s3://b/", "s3://b/: URL does not name an object"},
 	} {
@@ -71,7 +72,10 @@ func TestWrongSettings(t *testing.T) {
 			if name == "browse" && c.settings == nil { // Browse accepts a partial URL
 				continue
 			}
-			client := clientOf(func(http.ResponseWriter, *http.Request) bool { t.Errorf("%s: a request is sent", name); return false }, c.settings)
+			client := clientOf(func(http.ResponseWriter, *http.Request) bool {
+				t.Errorf("%s: a request is sent", name)
+				return false
+			}, c.settings)
 			if err := use(t.Context(), client, c.address); err == nil || !strings.HasPrefix(err.Error(), c.want) {
 				t.Errorf("%s: %v, want %s", name, err, c.want)
 			}
@@ -112,7 +116,8 @@ func TestListThatIsNoXML(t *testing.T) {
 		_, _ = io.WriteString(w, "Please log in")
 		return false
 	}, nil)
-	if list, err := c.List(t.Context(), "s3://b/*"); err == nil || !strings.Contains(err.Error(), "cannot parse the response") {
+	if list, err := c.List(t.Context(), "s3://b/*"); err == nil ||
+		!strings.Contains(err.Error(), "cannot parse the response") {
 		t.Error(list, err)
 	}
 }
@@ -166,7 +171,8 @@ func TestListWithoutItsRest(t *testing.T) {
 		_, _ = io.WriteString(w, "<ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>x</Key></Contents></ListBucketResult>")
 		return false
 	}, nil)
-	if list, err := c.List(t.Context(), "s3://b/*"); err == nil || !strings.Contains(err.Error(), "truncated listing without a continuation token") {
+	if list, err := c.List(t.Context(), "s3://b/*"); err == nil ||
+		!strings.Contains(err.Error(), "truncated listing without a continuation token") {
 		t.Error(list, err)
 	}
 }

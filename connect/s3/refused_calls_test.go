@@ -53,7 +53,10 @@ func TestRefusedCalls(t *testing.T) {
 	} {
 		for at, more := int64(0), true; more; at++ {
 			store := objectstore.Start(t)
-			for name, text := range map[string]string{"b/a/1.csv": "one", "b/a/11": "1", "b/a/2": "2", "b/a/": "", "b/é +/x": "x", "b/empty": "", "bc/x": "x", "c/x": "x"} {
+			for name, text := range map[string]string{
+				"b/a/1.csv": "one", "b/a/11": "1", "b/a/2": "2", "b/a/": "", "b/é +/x": "x", "b/empty": "",
+				"bc/x": "x", "c/x": "x",
+			} {
 				store.Put(name, text)
 			}
 			var calls atomic.Int64
@@ -73,7 +76,8 @@ func TestRefusedCalls(t *testing.T) {
 					t.Errorf("%s: %s, not %s, %d objects, %v", name, got, tt.want, written, err)
 				}
 			case !errors.Is(err, fs.ErrPermission) || written > 0 || store.Uploads() > 0:
-				t.Errorf("%s, call %d is refused: %d objects, %d uploads are left, %v", name, at, written, store.Uploads(), err)
+				t.Errorf("%s, call %d is refused: %d objects, %d uploads are left, %v",
+					name, at, written, store.Uploads(), err)
 			}
 		}
 	}
@@ -90,7 +94,8 @@ func TestWanderingBucket(t *testing.T) {
 		w.WriteHeader(http.StatusMovedPermanently)
 		return true, false
 	}
-	if _, err := read(t, s3.System.New(external.Access{Getenv: store.Getenv}), "s3://b/x"); err == nil || calls.Load() != 2 {
+	if _, err := read(t, s3.System.New(external.Access{Getenv: store.Getenv}), "s3://b/x"); err == nil ||
+		calls.Load() != 2 {
 		t.Errorf("%v, after %d calls", err, calls.Load())
 	}
 }

@@ -112,7 +112,10 @@ func (c *client) send(ctx context.Context, r request, to *url.URL, region string
 // address returns the URL for a request. For Amazon, the bucket goes in the host name unless it
 // contains dots, which the TLS certificate does not allow. For other stores, it goes in the path.
 func (c *client) address(r request, region string) *url.URL {
-	u := &url.URL{Scheme: "https", Host: "s3." + region + ".amazonaws.com", RawQuery: strings.ReplaceAll(r.query.Encode(), "+", "%20")}
+	u := &url.URL{
+		Scheme: "https", Host: "s3." + region + ".amazonaws.com",
+		RawQuery: strings.ReplaceAll(r.query.Encode(), "+", "%20"),
+	}
 	if strings.HasPrefix(region, "cn-") {
 		u.Host += ".cn"
 	}
@@ -195,7 +198,10 @@ func newAPIError(response *http.Response) *apiError {
 func parseAPIError(response *http.Response, text []byte) *apiError {
 	var said struct{ Code, Message, Region string }
 	_ = xml.Unmarshal(text, &said)
-	r := &apiError{status: response.StatusCode, code: said.Code, message: said.Message, region: response.Header.Get("X-Amz-Bucket-Region")}
+	r := &apiError{
+		status: response.StatusCode, code: said.Code, message: said.Message,
+		region: response.Header.Get("X-Amz-Bucket-Region"),
+	}
 	if r.region == "" {
 		r.region = said.Region
 	}
@@ -210,7 +216,8 @@ func (r *apiError) asError(response *http.Response) error {
 	switch {
 	case r.status == http.StatusPreconditionFailed:
 		return external.ErrChanged
-	case external.IsTemporary(r.status), r.code == "SlowDown", r.code == "InternalError", r.code == "RequestTimeout", r.code == "ServiceUnavailable",
+	case external.IsTemporary(r.status), r.code == "SlowDown", r.code == "InternalError", r.code == "RequestTimeout",
+		r.code == "ServiceUnavailable",
 		r.code == "ConditionalRequestConflict", r.code == "OperationAborted":
 		return &external.TemporaryError{Err: r, After: external.RetryAfter(response)}
 	}

@@ -87,7 +87,8 @@ func (s *settings) s3Endpoint() (*url.URL, error) {
 	u, err := url.Parse(endpoint)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return nil, &connect.Error{
-			Msg: "AWS_ENDPOINT_URL is not a valid HTTP or HTTPS URL", Hint: "use a URL such as https://minio.example.org:9000",
+			Msg:  "AWS_ENDPOINT_URL is not a valid HTTP or HTTPS URL",
+			Hint: "use a URL such as https://minio.example.org:9000",
 		}
 	}
 	return u, nil
@@ -109,7 +110,9 @@ func (s *settings) rootCAs() (*x509.CertPool, error) {
 		err = fmt.Errorf("%s contains no PEM certificate", file)
 	}
 	if err != nil {
-		return nil, &connect.Error{Msg: "cannot load AWS_CA_BUNDLE: " + err.Error(), Hint: "set it to a file of PEM certificates"}
+		return nil, &connect.Error{
+			Msg: "cannot load AWS_CA_BUNDLE: " + err.Error(), Hint: "set it to a file of PEM certificates",
+		}
 	}
 	return pool, nil
 }

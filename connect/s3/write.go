@@ -67,7 +67,10 @@ func (c *client) Create(ctx context.Context, address string, mode connect.WriteM
 	if err := c.prepare(); err != nil {
 		return nil, err
 	}
-	u := &upload{ctx: ctx, client: c, address: address, bucket: bucket, key: key, mustBeNew: mode == connect.MustFail, writer: rand.Text(), slots: make(chan struct{}, maxPartsInFlight)}
+	u := &upload{
+		ctx: ctx, client: c, address: address, bucket: bucket, key: key, mustBeNew: mode == connect.MustFail,
+		writer: rand.Text(), slots: make(chan struct{}, maxPartsInFlight),
+	}
 	if u.mustBeNew {
 		if now, err := u.stat(ctx); err != nil || now.exists {
 			return nil, u.explain(err, now.exists)
@@ -80,7 +83,9 @@ func (c *client) Create(ctx context.Context, address string, mode connect.WriteM
 // the object already exists.
 func (u *upload) explain(err error, exists bool) error {
 	if err == nil && exists {
-		return &connect.Error{File: u.address, Msg: "already exists", Hint: "use mode = 'replace' to overwrite it", Err: fs.ErrExist}
+		return &connect.Error{
+			File: u.address, Msg: "already exists", Hint: "use mode = 'replace' to overwrite it", Err: fs.ErrExist,
+		}
 	}
 	return u.client.explain(err, u.address)
 }
@@ -140,7 +145,10 @@ func (u *upload) sendPart() error {
 		u.id = begun.UploadId
 	}
 	if u.count++; u.count > maxParts {
-		return &connect.Error{File: u.address, Msg: fmt.Sprintf("an object cannot be larger than %d GB", maxParts*partBytes>>30), Hint: "write several objects, such as one per day: s3://…/{day}.parquet"}
+		return &connect.Error{
+			File: u.address, Msg: fmt.Sprintf("an object cannot be larger than %d GB", maxParts*partBytes>>30),
+			Hint: "write several objects, such as one per day: s3://…/{day}.parquet",
+		}
 	}
 	data, number := u.part, u.count
 	u.part = nil
@@ -151,7 +159,8 @@ func (u *upload) sendPart() error {
 	}
 	u.all.Go(func() {
 		defer func() { <-u.slots }()
-		header, err := u.client.call(u.ctx, u.request(http.MethodPut, url.Values{"partNumber": {strconv.Itoa(number)}, "uploadId": {u.id}}, data), nil)
+		header, err := u.client.call(u.ctx,
+			u.request(http.MethodPut, url.Values{"partNumber": {strconv.Itoa(number)}, "uploadId": {u.id}}, data), nil)
 		u.mu.Lock()
 		defer u.mu.Unlock()
 		u.parts[number-1] = completedPart{PartNumber: number, ETag: header.Get("ETag")}

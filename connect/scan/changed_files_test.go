@@ -45,7 +45,8 @@ const threeLines = "one\ntwo\nthree\n"
 
 func linesOf(in scan.Input) *scan.Source {
 	return scan.NewSource(in, scan.Format{
-		Display: "f", Quote: -1, Schema: types.Schema{{Name: "line", Type: types.STRING}}, Walker: func([]int, bool) scan.Walker { return lines.NewWalker() },
+		Display: "f", Quote: -1, Schema: types.Schema{{Name: "line", Type: types.STRING}},
+		Walker: func([]int, bool) scan.Walker { return lines.NewWalker() },
 	})
 }
 
@@ -65,11 +66,13 @@ func TestReadsThatFail(t *testing.T) {
 		{"an error above a slice, where its lines are counted", size, 8, 0, "f: read failed"},
 	} {
 		src := linesOf(&changingFile{conntest.File{Data: []byte(threeLines)}, c.size, c.from, c.unreadable})
-		got, err := conntest.Read(src, 0, memory.DefaultAllocator, []connect.Column{{Index: -1, Pseudo: connect.PseudoLine}, {}}, 0)
+		got, err := conntest.Read(src, 0, memory.DefaultAllocator,
+			[]connect.Column{{Index: -1, Pseudo: connect.PseudoLine}, {}}, 0)
 		if err == nil && fmt.Sprint(got.Rows) != c.want || err != nil && !strings.HasPrefix(err.Error(), c.want) {
 			t.Errorf("%s: %v, %v, want %s", c.name, got.Rows, err, c.want)
 		}
-		if got, err := conntest.Read(src, 0, memory.DefaultAllocator, nil, 0); c.from == 0 && (err == nil) != (c.want[0] == '[') {
+		if got, err := conntest.Read(src, 0, memory.DefaultAllocator, nil, 0); c.from == 0 &&
+			(err == nil) != (c.want[0] == '[') {
 			t.Errorf("%s: %d rows are counted, %v", c.name, got.Count, err)
 		}
 	}
@@ -78,7 +81,9 @@ func TestReadsThatFail(t *testing.T) {
 // TestPlansOfOtherFiles opens splits and columns that were planned for a different version of the
 // file.
 func TestPlansOfOtherFiles(t *testing.T) {
-	file, stream, empty := conntest.File{Data: []byte(threeLines)}, conntest.File{Data: []byte(threeLines), Stream: true}, conntest.File{}
+	file, stream, empty := conntest.File{Data: []byte(threeLines)}, conntest.File{
+		Data: []byte(threeLines), Stream: true,
+	}, conntest.File{}
 	for _, c := range []struct {
 		name   string
 		in     conntest.File
@@ -95,8 +100,10 @@ func TestPlansOfOtherFiles(t *testing.T) {
 		{"the middle of a stream", stream, connect.Split{Offset: 4, Length: 4}, connect.Column{}, -1},
 		{"another type", file, connect.Split{Length: -1}, connect.Column{Type: &types.JSON}, -1},
 	} {
-		got, err := conntest.Read(oneSplit{linesOf(c.in), c.split}, 0, memory.DefaultAllocator, []connect.Column{c.column}, 0)
-		if c.rows < 0 && (err == nil || !strings.HasPrefix(err.Error(), "f: the file has changed since")) || c.rows >= 0 && (err != nil || got.Count != c.rows) {
+		got, err := conntest.Read(oneSplit{linesOf(c.in), c.split}, 0, memory.DefaultAllocator,
+			[]connect.Column{c.column}, 0)
+		if c.rows < 0 && (err == nil || !strings.HasPrefix(err.Error(), "f: the file has changed since")) ||
+			c.rows >= 0 && (err != nil || got.Count != c.rows) {
 			t.Errorf("%s: %d rows, %v", c.name, got.Count, err)
 		}
 	}
@@ -130,7 +137,8 @@ func TestRestOfGrowingFile(t *testing.T) {
 		if err := format.Infer(t.Context(), in, []int{0}, connect.Options{}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := conntest.Read(src, 0, memory.DefaultAllocator, conntest.Columns(src), 0); err != nil || !slices.Equal(rests, want) {
+		if _, err := conntest.Read(src, 0, memory.DefaultAllocator, conntest.Columns(src), 0); err != nil ||
+			!slices.Equal(rests, want) {
 			t.Errorf("%q: rests at %d, %v", text, rests, err)
 		}
 	}

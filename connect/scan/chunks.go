@@ -53,9 +53,14 @@ type chunkReader struct {
 	linesBefore int64
 }
 
-func newChunks(ctx context.Context, s *Source, split connect.Split, end int64, pool *recycle.Pool, scan connect.Scan) chunkReader {
+func newChunks(
+	ctx context.Context, s *Source, split connect.Split, end int64, pool *recycle.Pool, scan connect.Scan,
+) chunkReader {
 	from := split.Offset
-	c := chunkReader{src: s, ctx: ctx, pool: pool, split: split, from: from, end: end, until: end, pos: from, mid: true, wantLines: s.needsLineNumbers(scan)}
+	c := chunkReader{
+		src: s, ctx: ctx, pool: pool, split: split, from: from, end: end, until: end, pos: from, mid: true,
+		wantLines: s.needsLineNumbers(scan),
+	}
 	c.budget = vec.NewMeteredAllocator(scan.Alloc, "reader of "+s.Display)
 	_, c.hasBudget = scan.Alloc.(*vec.Limited)
 	if from < s.DataStart || from == s.start.from {
@@ -79,7 +84,8 @@ func newChunks(ctx context.Context, s *Source, split connect.Split, end int64, p
 }
 
 func (s *Source) needsLineNumbers(scan connect.Scan) bool {
-	return s.in.Size() < 0 || slices.ContainsFunc(scan.Columns, func(c connect.Column) bool { return c.Pseudo == connect.PseudoLine })
+	return s.in.Size() < 0 ||
+		slices.ContainsFunc(scan.Columns, func(c connect.Column) bool { return c.Pseudo == connect.PseudoLine })
 }
 
 // eachCounter calls f for each counter that the scan needs.
@@ -181,7 +187,8 @@ func (c *chunkReader) findQuoteState() error {
 	c.linesAt = max(c.from, c.src.DataStart)
 	var before connect.SplitCounts
 	var err error
-	if c.counts != nil && c.from > max(c.src.DataStart, c.src.start.from) { // for the first split, the preceding data is small and already read
+	// for the first split, the preceding data is small and already read
+	if c.counts != nil && c.from > max(c.src.DataStart, c.src.start.from) {
 		before, err = c.sumBefore()
 		if lines && err == nil {
 			var above int64

@@ -133,7 +133,8 @@ func (c *chunkReader) sumBefore() (connect.SplitCounts, error) {
 			return t, err
 		}
 		start := c.src.start.from
-		each := (c.split.Offset - start) / int64(c.split.Ordinal-c.split.First) // all splits of a file except the last have the same size
+		// all splits of a file except the last have the same size
+		each := (c.split.Offset - start) / int64(c.split.Ordinal-c.split.First)
 		from := start + each*int64(upto-c.split.First)
 		if t, err = c.countRange(from, from+each); err != nil {
 			return t, err

@@ -16,7 +16,9 @@ func ReadError(err error, display string) error {
 		return connect.WithFile(err, display)
 	}
 	if errors.Is(err, io.EOF) {
-		return &connect.Error{File: display, Msg: "was truncated while being read", Hint: "run the query again", Err: io.ErrUnexpectedEOF}
+		return &connect.Error{
+			File: display, Msg: "was truncated while being read", Hint: "run the query again", Err: io.ErrUnexpectedEOF,
+		}
 	}
 	return &connect.Error{File: display, Msg: "read failed: " + err.Error(), Err: err}
 }
@@ -74,7 +76,9 @@ func CheckHead(head []byte, display string) (bom int, err error) {
 	case bytes.HasPrefix(head, BOM):
 		bom = len(BOM)
 	case bytes.HasPrefix(head, []byte("\xFF\xFE")), bytes.HasPrefix(head, []byte("\xFE\xFF")):
-		return 0, &connect.Error{File: display, Msg: "is UTF-16 text", Hint: "convert it first: iconv -f UTF-16 -t UTF-8"}
+		return 0, &connect.Error{
+			File: display, Msg: "is UTF-16 text", Hint: "convert it first: iconv -f UTF-16 -t UTF-8",
+		}
 	}
 	if err := checkForeign(head, display); err != nil {
 		return 0, err
@@ -93,7 +97,10 @@ func CheckText(head, text []byte, display string) error {
 func checkNUL(text []byte, display string) error {
 	if i := strayNUL(text[:min(len(text), enoughHead)]); i >= 0 {
 		line := int64(bytes.Count(text[:i], []byte{'\n'})) + 1
-		return &connect.Error{File: display, Line: line, Msg: "contains NUL bytes, so it is not a text file", Hint: "specify its actual format: (format = '…')"}
+		return &connect.Error{
+			File: display, Line: line, Msg: "contains NUL bytes, so it is not a text file",
+			Hint: "specify its actual format: (format = '…')",
+		}
 	}
 	return nil
 }

@@ -14,7 +14,8 @@ func TestHeadsThatAreNoText(t *testing.T) {
 		"a\n\"\x00\"\n": "",
 		"a\n\"" + strings.Repeat("\x00", 100) + "\"\n": "f:2: contains NUL bytes",
 	} {
-		if _, err := scan.CheckHead([]byte(head), "f"); (err == nil) != (want == "") || err != nil && !strings.HasPrefix(err.Error(), want) {
+		if _, err := scan.CheckHead([]byte(head), "f"); (err == nil) != (want == "") ||
+			err != nil && !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%.20q: %v, want %q", head, err, want)
 		}
 	}

@@ -25,7 +25,9 @@ func (f *Format) guessAll(ctx context.Context, in Input) ([]infer.ColumnGuess, e
 	own := *f
 	own.How, own.RawBytes = nil, true
 	own.Schema = make(types.Schema, len(f.Schema))
-	w := &parallelGuess{of: f, columns: make([]connect.Column, len(f.Schema)), guesses: make([]infer.ColumnGuess, len(f.Schema))}
+	w := &parallelGuess{
+		of: f, columns: make([]connect.Column, len(f.Schema)), guesses: make([]infer.ColumnGuess, len(f.Schema)),
+	}
 	for i, c := range f.Schema {
 		own.Schema[i] = types.Field{Name: c.Name, Type: types.BYTES}
 		w.columns[i].Index = i
@@ -74,7 +76,9 @@ func (w *parallelGuess) open(ctx context.Context) (connect.Reader, error) {
 		return nil, nil //nolint:nilnil // nil means no more splits
 	}
 	w.next++
-	return w.src.Open(ctx, w.splits[w.next-1], connect.Scan{Columns: w.columns, BatchRows: 2048, Alloc: memory.DefaultAllocator})
+	return w.src.Open(ctx, w.splits[w.next-1], connect.Scan{
+		Columns: w.columns, BatchRows: 2048, Alloc: memory.DefaultAllocator,
+	})
 }
 
 func (w *parallelGuess) run(ctx context.Context) error {
@@ -119,9 +123,12 @@ func (w *parallelGuess) read(r connect.Reader, guesses []infer.ColumnGuess) erro
 // invalid UTF-8 in a column that could be read another way.
 func (f *Format) addSample(guesses []infer.ColumnGuess, b *connect.Batch, n int, allRows bool) error {
 	for i := range guesses {
-		if row := addColumnSample(&guesses[i], b.Columns[i].(*array.BinaryView), n, f.Null, allRows && f.How != nil && f.How[i].Odd); row >= 0 {
+		if row := addColumnSample(&guesses[i], b.Columns[i].(*array.BinaryView), n, f.Null, allRows && f.How != nil &&
+			f.How[i].Odd); row >= 0 {
 			_, line := b.Origin.Locate(row)
-			return &connect.Error{Line: line, Column: f.Schema[i].Name, Msg: "text is not valid UTF-8", Err: connect.ErrOdd}
+			return &connect.Error{
+				Line: line, Column: f.Schema[i].Name, Msg: "text is not valid UTF-8", Err: connect.ErrOdd,
+			}
 		}
 	}
 	return nil

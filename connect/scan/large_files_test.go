@@ -28,7 +28,8 @@ func TestMayContain(t *testing.T) {
 		}
 		copy(text[max(0, at):], before)
 	}
-	if found, err := scan.NewSource(conntest.File{Data: text, Stream: true}, scan.Format{Quote: -1}).MayContain(t.Context(), sought); !found || err != nil {
+	if found, err := scan.NewSource(conntest.File{Data: text, Stream: true}, scan.Format{Quote: -1}).
+		MayContain(t.Context(), sought); !found || err != nil {
 		t.Errorf("a stream, which cannot be read twice: %t, %v", found, err)
 	}
 }
@@ -60,8 +61,10 @@ func TestRowEndsOfLargeFiles(t *testing.T) {
 				}
 			}
 			c := scan.RowEndFinder{Display: "t", Quote: quote}
-			if to, err := c.LastRowEnd(t.Context(), conntest.File{Data: data[:now]}, from, most); err != nil || to != want {
-				t.Fatalf("quote %d, from %d, %d bytes at most, %d are there: to %d, not %d, %v", quote, from, most, now, to, want, err)
+			if to, err := c.LastRowEnd(t.Context(), conntest.File{Data: data[:now]}, from,
+				most); err != nil || to != want {
+				t.Fatalf("quote %d, from %d, %d bytes at most, %d are there: to %d, not %d, %v",
+					quote, from, most, now, to, want, err)
 			}
 		}
 	}
@@ -96,7 +99,8 @@ func TestFirstRowEnd(t *testing.T) {
 		size   int
 		want   int64
 	}{
-		{0, false, len(text), 6}, {1, false, len(text), 12}, {1, true, len(text), 14}, {0, true, len(text), 12}, {1, true, 12, 0}, {1, true, 11, 0}, {1, false, 5, 0}, {9, false, len(text), 0},
+		{0, false, len(text), 6}, {1, false, len(text), 12}, {1, true, len(text), 14}, {0, true, len(text), 12},
+		{1, true, 12, 0}, {1, true, 11, 0}, {1, false, 5, 0}, {9, false, len(text), 0},
 	} {
 		c := scan.RowEndFinder{Display: "t", Quote: '"', Skip: tt.skip, Header: tt.header}
 		to, err := c.LastRowEnd(t.Context(), conntest.File{Data: []byte(text[:tt.size])}, 0, 1)
@@ -109,7 +113,8 @@ func TestFirstRowEnd(t *testing.T) {
 func TestCancelledSearch(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if found, err := linesOf(conntest.File{Data: []byte(threeLines)}).MayContain(ctx, "four"); !errors.Is(err, context.Canceled) {
+	if found, err := linesOf(conntest.File{Data: []byte(threeLines)}).MayContain(ctx, "four"); !errors.Is(err,
+		context.Canceled) {
 		t.Error(found, err)
 	}
 }

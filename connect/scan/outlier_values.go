@@ -72,7 +72,10 @@ func (e *outlierColumns) notices() []string {
 		if len(named) > maxNamedColumns {
 			named = append(named[:maxNamedColumns:maxNamedColumns], "…")
 		}
-		return []string{fmt.Sprintf("the value %s causes %s to be read as text; use (null = '%s') to read it as NULL", value, strings.Join(named, ", "), strings.ReplaceAll(e.value, "'", "''"))}
+		return []string{
+			fmt.Sprintf("the value %s causes %s to be read as text; use (null = '%s') to read it as NULL",
+				value, strings.Join(named, ", "), strings.ReplaceAll(e.value, "'", "''")),
+		}
 	}
 	columns := make([]string, len(e.at))
 	for i, name := range e.names {
@@ -81,5 +84,8 @@ func (e *outlierColumns) notices() []string {
 	if len(columns) > maxNamedColumns {
 		columns = append(columns[:maxNamedColumns], "…")
 	}
-	return []string{fmt.Sprintf("a few values such as %s cause columns to be read as text; use (columns = (%s), on_error = 'null') to read those values as NULL", value, strings.Join(columns, ", "))}
+	return []string{
+		fmt.Sprintf("a few values such as %s cause columns to be read as text; use (columns = (%s), "+
+			"on_error = 'null') to read those values as NULL", value, strings.Join(columns, ", ")),
+	}
 }

@@ -42,7 +42,8 @@ func TestPlaces(t *testing.T) {
 		}
 	}
 	stream := scan.NewSource(conntest.File{Data: file.Data, Stream: true}, format)
-	if _, _, ok := stream.SplitRange(connect.Split{Length: -1}, connect.Column{Index: -1, Pseudo: connect.PseudoOffset}); ok {
+	if _, _, ok := stream.SplitRange(connect.Split{Length: -1},
+		connect.Column{Index: -1, Pseudo: connect.PseudoOffset}); ok {
 		t.Error("it is known where a stream ends")
 	}
 	for at, want := range map[int64]int64{0: 1, 3: 1, 4: 2, 8: 3, 13: 3} {
@@ -66,8 +67,16 @@ func TestAnnouncedRanges(t *testing.T) {
 	}{
 		{"nothing", func(*scan.Counter) {}, 20},
 		{"published", func(k *scan.Counter) { k.Announce(100, 200); k.Publish(100, 200, 7) }, 17},
-		{"published twice", func(k *scan.Counter) { k.Announce(100, 200); k.Publish(100, 200, 7); k.Publish(100, 200, 8) }, 17},
-		{"published, and withdrawn as a reader ends", func(k *scan.Counter) { k.Announce(100, 200); k.Publish(100, 200, 7); k.Withdraw(100, 200) }, 17},
+		{"published twice", func(k *scan.Counter) {
+			k.Announce(100, 200)
+			k.Publish(100, 200, 7)
+			k.Publish(100, 200, 8)
+		}, 17},
+		{"published, and withdrawn as a reader ends", func(k *scan.Counter) {
+			k.Announce(100, 200)
+			k.Publish(100, 200, 7)
+			k.Withdraw(100, 200)
+		}, 17},
 		{"withdrawn", func(k *scan.Counter) { k.Announce(100, 200); k.Withdraw(100, 200) }, 20},
 		{"withdrawn by one of two", func(k *scan.Counter) {
 			k.Announce(100, 200)
@@ -107,7 +116,9 @@ func TestAnnouncedRanges(t *testing.T) {
 // does not.
 func TestLinesOfBatch(t *testing.T) {
 	src := linesOf(conntest.File{Data: []byte(threeLines)})
-	r, err := src.Open(t.Context(), connect.Split{Length: -1}, connect.Scan{Columns: conntest.Columns(src), BatchRows: 2, Alloc: memory.DefaultAllocator})
+	r, err := src.Open(t.Context(), connect.Split{Length: -1}, connect.Scan{
+		Columns: conntest.Columns(src), BatchRows: 2, Alloc: memory.DefaultAllocator,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -79,7 +79,9 @@ func newReader(ctx context.Context, s *Source, split connect.Split, end int64, s
 		nested = func(at int) column.Converter { return n.Column(at, pool) }
 	}
 	r.set = column.NewColumnSet(pool, fields, how, s.Policy, nested)
-	r.text = column.ChunkText{Unescape: s.Unescape, Line: r.lineOf, RawBytes: s.RawBytes || s.Probe, CheckedJSON: s.CheckedJSON}
+	r.text = column.ChunkText{
+		Unescape: s.Unescape, Line: r.lineOf, RawBytes: s.RawBytes || s.Probe, CheckedJSON: s.CheckedJSON,
+	}
 	r.chunkReader = newChunks(ctx, s, split, end, pool, scan)
 	if w, ok := r.walker.(MeteredWalker); ok {
 		w.SetBudget(r.budget)
@@ -95,7 +97,9 @@ func (s *Source) wantedColumns(columns []connect.Column, slots []int) (list []Wa
 			continue
 		}
 		if t, ok := c.TypeIn(s.Format.Schema); !ok || !s.CanReadFields() && !t.Equal(s.Format.Schema[c.Index].Type) {
-			return nil, &connect.Error{File: s.Display, Msg: "the file has changed since the query was planned", Hint: "run the query again"}
+			return nil, &connect.Error{
+				File: s.Display, Msg: "the file has changed since the query was planned", Hint: "run the query again",
+			}
 		}
 		list = append(list, WantedColumn{From: c})
 	}

@@ -8,7 +8,9 @@ import (
 // Rewrite returns an input that yields the contents of in, starting at offset from and transformed
 // by read. The result takes ownership of in.
 func Rewrite(in Input, from int64, read func(io.Reader) io.Reader) Input {
-	return &rewrittenInput{BufferedStream: NewBufferedStream(read(&inputReader{in: in, off: from})), under: in, from: from}
+	return &rewrittenInput{
+		BufferedStream: NewBufferedStream(read(&inputReader{in: in, off: from})), under: in, from: from,
+	}
 }
 
 // An inputReader reads an input sequentially from an offset up to its Size, which for a Slice may

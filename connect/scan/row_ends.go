@@ -15,7 +15,9 @@ import (
 // The search starts at offset begin. next is called with the unconsumed bytes, and returns the
 // number of bytes it consumed and the end of the last complete row in them, or 0. The search stops
 // once the rows reach maxBytes, unless maxBytes is 0.
-func WholeRowsEnd(ctx context.Context, in Input, display string, begin, from, maxBytes int64, next func(data []byte) (pos, end int)) (to int64, err error) {
+func WholeRowsEnd(
+	ctx context.Context, in Input, display string, begin, from, maxBytes int64, next func(data []byte) (pos, end int),
+) (to int64, err error) {
 	to = from
 	for at, size, want := begin, in.Size(), int64(ChunkBytes); at < size; {
 		if ctx.Err() != nil {
@@ -191,7 +193,9 @@ func (c *RowEndFinder) wrapReadError(ctx context.Context, err error) error {
 
 // tooLong returns the error for a row that exceeds MaxRow.
 func tooLong(quote int) *connect.Error {
-	e := &connect.Error{Msg: fmt.Sprintf("row is longer than %d MB", MaxRow>>20), Hint: "specify its actual format: (format = '…')"}
+	e := &connect.Error{
+		Msg: fmt.Sprintf("row is longer than %d MB", MaxRow>>20), Hint: "specify its actual format: (format = '…')",
+	}
 	if quote >= 0 {
 		e.Hint = "check for an unclosed quote, or use quote = '' to disable quoting"
 	}

@@ -37,7 +37,9 @@ func (s *Source) Sample(ctx context.Context, columns []connect.Column) (connect.
 	default:
 		end = maxSampleBytes
 	}
-	return newReader(ctx, s, connect.Split{}, max(end, s.DataStart), connect.Scan{Columns: columns, BatchRows: 2048, Alloc: memory.DefaultAllocator})
+	return newReader(ctx, s, connect.Split{}, max(end, s.DataStart), connect.Scan{
+		Columns: columns, BatchRows: 2048, Alloc: memory.DefaultAllocator,
+	})
 }
 
 // BytesLoaded returns the offset up to which a sample reader has read the file.
@@ -143,7 +145,9 @@ func excerpt(value string) string { return column.Excerpt([]byte(value)) }
 
 // guess infers the types of the given columns from the first rows. It also returns the offset up to
 // which it read the file.
-func (f *Format) guess(ctx context.Context, in Input, asked []int, allRows bool) (guesses []infer.ColumnGuess, bytes int64, err error) {
+func (f *Format) guess(
+	ctx context.Context, in Input, asked []int, allRows bool,
+) (guesses []infer.ColumnGuess, bytes int64, err error) {
 	probe := *f
 	probe.Probe, probe.Once, probe.How = true, allRows, nil
 	probe.Schema = make(types.Schema, len(f.Schema))

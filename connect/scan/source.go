@@ -49,19 +49,20 @@ type Input interface {
 
 // A Format describes a file and how to parse it.
 type Format struct {
-	Display   string                              // file name as written in the query
-	Schema    types.Schema                        // the file's columns
-	How       []column.ColumnDetails              // parsing details for each column; may be nil
-	Unseen    []bool                              // whether each column had no values in the sample; may be nil
-	Notices   []string                            // notices about how the file is read
-	Cures     map[string]*infer.ParsingAdvice     // parsing advice for text columns that contain numbers or dates
-	Null      []byte                              // NULL marker for every type except STRING; may be nil
-	Written   func() (*connect.TextLayout, error) // returns the layout for appended data; nil if the format has only one
-	Style     *connect.CSVStyle                   // nil unless the file is CSV with a detected layout
-	DataStart int64                               // offset of the first row, after any header
-	Quote     int                                 // quote byte, or -1; quoted newlines do not end rows
-	Whole     bool                                // row boundaries depend on all earlier data, so the file is one split
-	Values    bool                                // same as connect.Reading.Values
+	Display string                          // file name as written in the query
+	Schema  types.Schema                    // the file's columns
+	How     []column.ColumnDetails          // parsing details for each column; may be nil
+	Unseen  []bool                          // whether each column had no values in the sample; may be nil
+	Notices []string                        // notices about how the file is read
+	Cures   map[string]*infer.ParsingAdvice // parsing advice for text columns that contain numbers or dates
+	Null    []byte                          // NULL marker for every type except STRING; may be nil
+	// returns the layout for appended data; nil if the format has only one
+	Written   func() (*connect.TextLayout, error)
+	Style     *connect.CSVStyle // nil unless the file is CSV with a detected layout
+	DataStart int64             // offset of the first row, after any header
+	Quote     int               // quote byte, or -1; quoted newlines do not end rows
+	Whole     bool              // row boundaries depend on all earlier data, so the file is one split
+	Values    bool              // same as connect.Reading.Values
 	Policy    connect.OnError
 	Zone      string // time zone for TIMESTAMP values without one; "" means UTC
 	// Walker returns a walker that locates the given schema columns, which are in ascending order.
@@ -227,7 +228,8 @@ func (s *Source) Splits(target int64) ([]connect.Split, error) {
 // pseudo-column is known.
 func (s *Source) SplitRange(split connect.Split, c connect.Column) (least, most float64, ok bool) {
 	_, whole := s.end(split)
-	return float64(split.Offset), float64(split.Offset + split.Length), whole && split.Length >= 0 && c.Pseudo == connect.PseudoOffset
+	return float64(split.Offset), float64(split.Offset + split.Length), whole && split.Length >= 0 &&
+		c.Pseudo == connect.PseudoOffset
 }
 
 // compressedProgress returns the compressed bytes read and the compressed size, or 0 if the file is
@@ -244,7 +246,9 @@ func (s *Source) Open(ctx context.Context, split connect.Split, scan connect.Sca
 	size := s.in.Size()
 	end, ok := s.end(split)
 	if !ok {
-		return nil, &connect.Error{File: s.Display, Msg: "the file has changed since it was opened", Hint: "run the query again"}
+		return nil, &connect.Error{
+			File: s.Display, Msg: "the file has changed since it was opened", Hint: "run the query again",
+		}
 	}
 	if in, ok := s.in.(interface{ Interrupt() }); ok && size < 0 {
 		context.AfterFunc(ctx, in.Interrupt) // otherwise a read from an idle pipe would outlive the query
@@ -261,7 +265,8 @@ func (s *Source) end(split connect.Split) (end int64, ok bool) {
 	} else if split.Length < 0 {
 		end = size
 	}
-	return end, split.Offset >= s.start.from && end >= split.Offset && (size < 0 || end <= size) && (size >= 0 || split.Offset == 0)
+	return end, split.Offset >= s.start.from && end >= split.Offset && (size < 0 || end <= size) &&
+		(size >= 0 || split.Offset == 0)
 }
 
 // Close closes the file and frees idle buffers. Batches remain valid.

@@ -29,7 +29,8 @@ type learnedRange struct {
 // input and options that the source was opened with.
 func (s *Source) RememberRanges(in Input, o connect.Options) {
 	ranged, ok := in.(connect.RangedInput)
-	if !ok || s.Whole || s.start.from > 0 || s.in.Size() < 0 || s.Policy != connect.Fail { // skipped rows must be counted, so splits cannot be pruned
+	// skipped rows must be counted, so splits cannot be pruned
+	if !ok || s.Whole || s.start.from > 0 || s.in.Size() < 0 || s.Policy != connect.Fail {
 		return
 	}
 	how, err := json.Marshal(o)

@@ -15,7 +15,9 @@ func TestLastRowMayGrow(t *testing.T) {
 	split := func(i int) connect.Split {
 		return connect.Split{Ordinal: i, Offset: int64(i) * 10, Length: 10}
 	}
-	for _, c := range []struct{ split, rows, known int }{{1, 5, 0}, {2, 0, 0}, {0, 2, 1}, {3, 1, 3}, {4, 0, 3}, {6, 3, 5}} {
+	for _, c := range []struct{ split, rows, known int }{
+		{1, 5, 0}, {2, 0, 0}, {0, 2, 1}, {3, 1, 3}, {4, 0, 3}, {6, 3, 5},
+	} {
 		s.LearnRange(split(c.split), 0, c.rows, int64(c.split), int64(c.split)+5)
 		known := 0
 		for i := range 8 {

@@ -31,7 +31,8 @@ var kinds = []unsupportedKind{
 	{"BZh", "", "is compressed with bzip2", "add the extension .bz2, or use (format = 'csv.bz2')"},
 	{"\xFD7zXZ\x00", "", "is compressed with xz", "add the extension .xz, or use (format = 'csv.xz')"},
 	{"7z\xBC\xAF\x27\x1C", ".7z", "is a 7z archive", "extract it first: 7z x FILE"},
-	{"SQLite format 3\x00", ".sqlite", "is an SQLite database", "export a table to CSV first: sqlite3 -header -csv FILE 'SELECT * FROM name' > name.csv"},
+	{"SQLite format 3\x00", ".sqlite", "is an SQLite database",
+		"export a table to CSV first: sqlite3 -header -csv FILE 'SELECT * FROM name' > name.csv"},
 	{"\xD0\xCF\x11\xE0\xA1\xB1\x1A\xE1", ".xls", "is a legacy Excel workbook", asCSV},
 	{"%PDF-", ".pdf", "is a PDF document", "extract the table to CSV first"},
 	{"Obj\x01", ".avro", "is an Avro file", "convert it to Parquet or JSON Lines first"},
@@ -40,7 +41,8 @@ var kinds = []unsupportedKind{
 	{"", ".html", "is a web page", webHint},
 }
 
-const webHint = "the download may have returned a login or error page; open it in a browser and download the data file itself"
+const webHint = "the download may have returned a login or error page; open it in a browser and download the " +
+	"data file itself"
 
 func (k unsupportedKind) fault(display string) error {
 	return &connect.Error{File: display, Msg: k.what, Hint: strings.ReplaceAll(k.hint, "FILE", shellWord(display))}
@@ -68,7 +70,8 @@ func CheckName(path, display string) error {
 // checkForeign returns an error if head matches the signature of a known binary or HTML file type.
 func checkForeign(head []byte, display string) error {
 	for _, k := range kinds {
-		short := len(k.magic) <= 4 && k.magic[:min(1, len(k.magic))] >= "A" && k.magic[:min(1, len(k.magic))] <= "z" // the signature could also be the start of a text file
+		// the signature could also be the start of a text file
+		short := len(k.magic) <= 4 && k.magic[:min(1, len(k.magic))] >= "A" && k.magic[:min(1, len(k.magic))] <= "z"
 		if k.magic != "" && bytes.HasPrefix(head, []byte(k.magic)) && (!short || bytes.IndexByte(head, 0) >= 0) {
 			return k.fault(display)
 		}

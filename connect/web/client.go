@@ -70,7 +70,10 @@ func (c *client) Open(ctx context.Context, address, version string) (*external.F
 	}
 	original, err := url.Parse(address)
 	if err != nil {
-		return nil, &connect.Error{File: secrets.Mask(address), Msg: "is not a valid URL", Hint: "percent-encode special characters, for example a space as %20"}
+		return nil, &connect.Error{
+			File: secrets.Mask(address), Msg: "is not a valid URL",
+			Hint: "percent-encode special characters, for example a space as %20",
+		}
 	}
 	// Each file has its own cookies, so that the users of a server do not share sessions.
 	jar, err := cookiejar.New(nil)

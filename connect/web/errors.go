@@ -15,7 +15,8 @@ import (
 
 // explain converts err to a user-facing error that includes the host, its response and a hint.
 func explain(err error, address string) error {
-	if err == nil || errors.As(err, new(*connect.Error)) || errors.Is(err, context.Canceled) || errors.Is(err, external.ErrChanged) {
+	if err == nil || errors.As(err, new(*connect.Error)) || errors.Is(err, context.Canceled) ||
+		errors.Is(err, external.ErrChanged) {
 		return err
 	}
 	host, name := "the server", "HOST"
@@ -32,7 +33,8 @@ func explain(err error, address string) error {
 		e.Hint, e.Err = "check the URL", fs.ErrNotExist
 	case http.StatusUnauthorized, http.StatusForbidden:
 		e.Err = fs.ErrPermission
-		e.Hint = "add a line to ~/.netrc (machine " + name + " login NAME password SECRET), add a token to the file named by " +
+		e.Hint = "add a line to ~/.netrc (machine " + name +
+			" login NAME password SECRET), add a token to the file named by " +
 			headersVariable + ", or renew the signed URL"
 	case http.StatusMethodNotAllowed:
 		e.Hint = "the URL may be signed for a method other than GET"

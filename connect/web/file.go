@@ -49,7 +49,8 @@ func (f *file) get(ctx context.Context, off, end int64, version string) (*http.R
 	case http.StatusOK, http.StatusPartialContent, http.StatusRequestedRangeNotSatisfiable:
 	default:
 		defer response.Body.Close() //nolint:errcheck // already returning an error
-		if address != f.original && (response.StatusCode == http.StatusForbidden || response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusGone) {
+		if address != f.original && (response.StatusCode == http.StatusForbidden ||
+			response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusGone) {
 			f.setAddress(f.original) // the redirect target's signature may have expired
 			return nil, &external.TemporaryError{Err: newStatusError(response)}
 		}
@@ -105,7 +106,8 @@ func newStatusError(response *http.Response) error {
 	e := &statusError{code: response.StatusCode, status: response.Status}
 	text, _ := io.ReadAll(io.LimitReader(response.Body, maxExcerpt+1))
 	text = bytes.TrimSpace(text)
-	if len(text) > 0 && len(text) <= maxExcerpt && !bytes.ContainsAny(text, "<\n") && strings.HasPrefix(response.Header.Get("Content-Type"), "text/plain") {
+	if len(text) > 0 && len(text) <= maxExcerpt && !bytes.ContainsAny(text, "<\n") &&
+		strings.HasPrefix(response.Header.Get("Content-Type"), "text/plain") {
 		e.excerpt = fmt.Sprintf(": %q", text)
 	}
 	return e

@@ -139,7 +139,8 @@ func TestServers(t *testing.T) {
 		"breaks off and knows no ranges": {before: func(w http.ResponseWriter, r *http.Request, call int) bool {
 			r.Header.Del("Range")
 			if call < 4 {
-				http.ServeContent(&brokenWriter{w, call * 1_000_000}, r, "t.csv", time.Unix(1e9, 0), bytes.NewReader(content))
+				http.ServeContent(&brokenWriter{w, call * 1_000_000}, r, "t.csv", time.Unix(1e9, 0),
+					bytes.NewReader(content))
 				panic(http.ErrAbortHandler)
 			}
 			return false
@@ -152,28 +153,32 @@ func TestServers(t *testing.T) {
 			}
 			return false
 		}},
-		"does not tell the size": {want: "the server sent only part of the file", before: func(w http.ResponseWriter, _ *http.Request, _ int) bool {
-			w.Header().Set("Content-Range", "bytes 0-99/*")
-			w.WriteHeader(http.StatusPartialContent)
-			_, _ = w.Write(content[:100])
-			return true
-		}},
-		"has another file now": {want: external.ErrChanged.Error(), before: func(w http.ResponseWriter, _ *http.Request, call int) bool {
-			w.Header().Set("ETag", strconv.Quote(fmt.Sprint(call > 2)))
-			return false
-		}},
-		"has another file now and knows no conditions": {want: external.ErrChanged.Error(), before: func(w http.ResponseWriter, r *http.Request, call int) bool {
-			w.Header().Set("ETag", strconv.Quote(fmt.Sprint(call > 2)))
-			r.Header.Del("If-Match")
-			return false
-		}},
-		"sends another part": {want: "a different byte range", before: func(w http.ResponseWriter, r *http.Request, call int) bool {
-			if call > 1 {
-				r.Header.Set("Range", "bytes=5-99")
-				w.Header().Set("Retry-After", "0")
-			}
-			return false
-		}},
+		"does not tell the size": {want: "the server sent only part of the file",
+			before: func(w http.ResponseWriter, _ *http.Request, _ int) bool {
+				w.Header().Set("Content-Range", "bytes 0-99/*")
+				w.WriteHeader(http.StatusPartialContent)
+				_, _ = w.Write(content[:100])
+				return true
+			}},
+		"has another file now": {want: external.ErrChanged.Error(),
+			before: func(w http.ResponseWriter, _ *http.Request, call int) bool {
+				w.Header().Set("ETag", strconv.Quote(fmt.Sprint(call > 2)))
+				return false
+			}},
+		"has another file now and knows no conditions": {want: external.ErrChanged.Error(),
+			before: func(w http.ResponseWriter, r *http.Request, call int) bool {
+				w.Header().Set("ETag", strconv.Quote(fmt.Sprint(call > 2)))
+				r.Header.Del("If-Match")
+				return false
+			}},
+		"sends another part": {want: "a different byte range",
+			before: func(w http.ResponseWriter, r *http.Request, call int) bool {
+				if call > 1 {
+					r.Header.Set("Range", "bytes=5-99")
+					w.Header().Set("Retry-After", "0")
+				}
+				return false
+			}},
 		"packs what it sends": {before: func(w http.ResponseWriter, r *http.Request, _ int) bool {
 			w.Header().Set("Content-Encoding", "gzip")
 			_, _ = w.Write(packed)
@@ -331,7 +336,8 @@ func TestRedirects(t *testing.T) {
 				return nil
 			},
 		} {
-			f, err := newClient(external.Access{Getenv: noSecrets, CheckAddress: check}).Open(t.Context(), s.URL+"/0", "")
+			f, err := newClient(external.Access{Getenv: noSecrets, CheckAddress: check}).Open(t.Context(),
+				s.URL+"/0", "")
 			switch {
 			case n == 10:
 				if err == nil || !strings.Contains(err.Error(), "stopped after 10 redirects") {

@@ -157,12 +157,14 @@ func TestLastRowsOfTask(t *testing.T) {
 	for _, sharing := range []connect.Sharing{connect.BySplit, connect.ByTask} {
 		for _, beginErr := range []error{nil, errFull} {
 			d := &disk{room: 1 << 30}
-			all := NewJoint(Pieces{Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: func(at int64) (Piece, error) {
-				if beginErr != nil {
-					return nil, beginErr
-				}
-				return d.begin(at)
-			}}, sharing, []int{1})
+			all := NewJoint(Pieces{
+				Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: func(at int64) (Piece, error) {
+					if beginErr != nil {
+						return nil, beginErr
+					}
+					return d.begin(at)
+				},
+			}, sharing, []int{1})
 			task, err := all.Task(1)
 			if err != nil {
 				t.Fatal(err)

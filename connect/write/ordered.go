@@ -59,7 +59,10 @@ type piece struct {
 }
 
 func newOrdered(m *begunPieces, tasks []int) *orderedPieces {
-	o := &orderedPieces{begunPieces: m, maxHeld: maxWaitingText, reached: map[int]int{}, pending: map[int]*splitText{}, growing: map[int]*piece{}}
+	o := &orderedPieces{
+		begunPieces: m, maxHeld: maxWaitingText, reached: map[int]int{}, pending: map[int]*splitText{},
+		growing: map[int]*piece{},
+	}
 	o.moved.L = &o.mu
 	for _, t := range tasks {
 		o.reached[t] = 0
@@ -145,7 +148,8 @@ func (o *orderedPieces) writeNext() {
 		p.busy = false
 		for _, t := range texts {
 			o.held -= cap(t)
-			if cap(t) >= bufferBytes && cap(t) <= 4*bufferBytes && len(o.spare) < len(o.reached) { // don't keep a buffer that grew for a long row
+			// don't keep a buffer that grew for a long row
+			if cap(t) >= bufferBytes && cap(t) <= 4*bufferBytes && len(o.spare) < len(o.reached) {
 				o.spare = append(o.spare, t)
 			}
 		}

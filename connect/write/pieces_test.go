@@ -252,7 +252,8 @@ func TestPiecesInOrder(t *testing.T) {
 		s, want := sourceOf(r, r.IntN(60), 1+r.IntN(6000))
 		d := &disk{room: 1 << 30}
 		processes := 1 + r.IntN(3)
-		if err := write(t, d, connect.BySplit, s, processes, processes+r.IntN(5), []int{0, 100_000, maxWaitingText}[r.IntN(3)], seed); err != nil {
+		if err := write(t, d, connect.BySplit, s, processes, processes+r.IntN(5),
+			[]int{0, 100_000, maxWaitingText}[r.IntN(3)], seed); err != nil {
 			t.Fatal(err)
 		}
 		if got := d.text(); got != want {
@@ -260,7 +261,8 @@ func TestPiecesInOrder(t *testing.T) {
 		}
 		for _, p := range d.pieces {
 			if p.commits != 1 || p.aborted != 0 || p.whole > 1 || p.whole == 0 && p.place >= 0 || p.Len() == 0 {
-				t.Errorf("seed %d: piece %d of %d bytes was ended %d, committed %d, aborted %d times", seed, p.place, p.Len(), p.whole, p.commits, p.aborted)
+				t.Errorf("seed %d: piece %d of %d bytes was ended %d, committed %d, aborted %d times",
+					seed, p.place, p.Len(), p.whole, p.commits, p.aborted)
 			}
 		}
 	}
@@ -282,7 +284,9 @@ func TestOnePiece(t *testing.T) {
 // stalled.
 func TestPiecesBehindSlowTask(t *testing.T) {
 	d := &disk{room: 1 << 30}
-	all := NewJoint(Pieces{Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: d.begin}, connect.BySplit, []int{0, 1})
+	all := NewJoint(Pieces{
+		Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: d.begin,
+	}, connect.BySplit, []int{0, 1})
 	o := all.(*orderedPieces)
 	o.maxHeld = 1000
 	open := func() (n int) {
@@ -307,7 +311,8 @@ func TestPiecesBehindSlowTask(t *testing.T) {
 		t.Errorf("%d pieces are open", n)
 	}
 	o.mu.Unlock()
-	if err := errors.Join(o.addText(0, 0, []byte(want[:102]), true), o.endTask(1), o.endTask(0), o.Commit()); err != nil {
+	if err := errors.Join(o.addText(0, 0, []byte(want[:102]), true), o.endTask(1), o.endTask(0),
+		o.Commit()); err != nil {
 		t.Fatal(err)
 	}
 	if d.text() != want || open() > 0 {
@@ -318,9 +323,12 @@ func TestPiecesBehindSlowTask(t *testing.T) {
 // TestLongRowsLetGo checks that oversized buffers are not reused.
 func TestLongRowsLetGo(t *testing.T) {
 	d := &disk{room: 1 << 30}
-	all := NewJoint(Pieces{Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: d.begin}, connect.BySplit, []int{0})
+	all := NewJoint(Pieces{
+		Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: d.begin,
+	}, connect.BySplit, []int{0})
 	o := all.(*orderedPieces)
-	if err := errors.Join(o.addText(0, 0, make([]byte, 8<<20), true), o.addText(0, 1, make([]byte, bufferBytes), true)); err != nil {
+	if err := errors.Join(o.addText(0, 0, make([]byte, 8<<20), true),
+		o.addText(0, 1, make([]byte, bufferBytes), true)); err != nil {
 		t.Fatal(err)
 	}
 	if len(o.spare) != 1 || cap(o.spare[0]) != bufferBytes {
@@ -360,7 +368,8 @@ func TestPiecesWithoutOrder(t *testing.T) {
 		}
 		got := d.text()
 		if !strings.HasPrefix(got, "head\n") || sorted(got) != sorted(want) || small > processes {
-			t.Errorf("seed %d: %d of %d pieces are small, %d bytes of %d", seed, small, len(d.pieces), len(got), len(want))
+			t.Errorf("seed %d: %d of %d pieces are small, %d bytes of %d",
+				seed, small, len(d.pieces), len(got), len(want))
 		}
 	}
 }
@@ -393,7 +402,8 @@ func TestPiecesThatFail(t *testing.T) {
 func TestPiecesNotHandedOver(t *testing.T) {
 	for commit := 1; commit <= 2; commit++ {
 		s, _ := sourceOf(rand.New(rand.NewPCG(1, 3)), 60, 6000)
-		if err := write(t, &disk{room: 1 << 30, commit: commit}, connect.ByTask, s, 1, 2, 100_000, 1); !errors.Is(err, errFull) {
+		if err := write(t, &disk{room: 1 << 30, commit: commit}, connect.ByTask, s, 1, 2, 100_000,
+			1); !errors.Is(err, errFull) {
 			t.Errorf("commit %d fails: %v", commit, err)
 		}
 	}
@@ -403,7 +413,9 @@ func TestPiecesNotHandedOver(t *testing.T) {
 func TestPiecesOutOfOrder(t *testing.T) {
 	for _, splits := range [][]int{{-1}, {3, 2}, {3, -1}} {
 		d := &disk{room: 1 << 30}
-		all := NewJoint(Pieces{Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: d.begin}, connect.BySplit, []int{1})
+		all := NewJoint(Pieces{
+			Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: d.begin,
+		}, connect.BySplit, []int{1})
 		share, err := all.Task(1)
 		for _, split := range splits {
 			if err == nil {
@@ -423,7 +435,9 @@ func TestPiecesOutOfOrder(t *testing.T) {
 // order would be undefined.
 func TestSplitOfTwoTasks(t *testing.T) {
 	d := &disk{room: 1 << 30}
-	all := NewJoint(Pieces{Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: d.begin}, connect.BySplit, []int{1, 2, 3})
+	all := NewJoint(Pieces{
+		Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: d.begin,
+	}, connect.BySplit, []int{1, 2, 3})
 	var err error
 	for task := 1; task <= 2 && err == nil; task++ {
 		var share connect.TaskTarget

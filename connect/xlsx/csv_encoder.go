@@ -5,12 +5,12 @@ import (
 	"io"
 )
 
-// escapedNewline replaces a newline within a cell, so that line numbers equal row numbers. The quotes
-// make the CSV reader call unescapeField, and the last byte never occurs in UTF-8.
+// escapedNewline replaces a newline within a cell, so that line numbers equal row numbers. The
+// quotes make the CSV reader call unescapeField, and the last byte never occurs in UTF-8.
 const escapedNewline = "\"\"\xFF"
 
-// csvEncoder is the second pass over a sheet. It generates the text that csv.KnownTable describes, in
-// which the titles, the header and missing rows are blank lines.
+// csvEncoder is the second pass over a sheet. It generates the text that csv.KnownTable describes,
+// in which the titles, the header and missing rows are blank lines.
 type csvEncoder struct {
 	rows    *rows
 	table   *table

@@ -51,7 +51,8 @@ func kindOfCode(code string) dateKind {
 			if end < 0 {
 				end = len(code) - i - 1
 			}
-			if inner := code[i+1 : i+1+end]; c == '[' && inner != "" && strings.Trim(inner, inner[:1]) == "" && strings.ContainsAny(inner, "hms") {
+			if inner := code[i+1 : i+1+end]; c == '[' && inner != "" && strings.Trim(inner, inner[:1]) == "" &&
+				strings.ContainsAny(inner, "hms") {
 				elapsed = true
 			}
 			i += end + 1

@@ -69,7 +69,8 @@ func (t *table) isCertainHeader(r row, below []row) bool {
 			return false
 		}
 		hasText := slices.ContainsFunc(below, func(r row) bool { return r.cell(column).isText() })
-		certain = certain || !hasText && slices.ContainsFunc(below, func(r row) bool { return r.cell(column).text != "" })
+		certain = certain ||
+			!hasText && slices.ContainsFunc(below, func(r row) bool { return r.cell(column).text != "" })
 	}
 	return certain
 }

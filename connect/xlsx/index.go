@@ -67,7 +67,10 @@ func (w *workbook) readIndex(ctx context.Context) error {
 	}
 	main := targetOf(links, "officeDocument", "xl/workbook.xml")
 	if strings.HasSuffix(main, ".bin") {
-		return &connect.Error{Msg: "binary workbooks (.xlsb) are not supported", Hint: "save the workbook as .xlsx", Err: errors.ErrUnsupported}
+		return &connect.Error{
+			Msg: "binary workbooks (.xlsb) are not supported", Hint: "save the workbook as .xlsx",
+			Err: errors.ErrUnsupported,
+		}
 	}
 	var book struct {
 		Version struct {
@@ -98,7 +101,9 @@ func (w *workbook) readIndex(ctx context.Context) error {
 	}
 	for _, s := range book.Sheets {
 		if part, ok := parts[cmp.Or(s.ID, s.StrictID)]; ok {
-			w.sheets = append(w.sheets, sheet{name: s.Name, part: part, hidden: s.State == "hidden" || s.State == "veryHidden"})
+			w.sheets = append(w.sheets, sheet{
+				name: s.Name, part: part, hidden: s.State == "hidden" || s.State == "veryHidden",
+			})
 		}
 	}
 	if len(w.sheets) == 0 {
@@ -142,7 +147,8 @@ var errNoPart = errors.New("a part is missing")
 func (w *workbook) open(ctx context.Context, part string) (io.ReadCloser, error) {
 	decoded, _ := url.PathUnescape(part) // writers disagree on whether entry names are percent-encoded
 	for _, f := range w.files.File {
-		if name := partName(f.Name); strings.EqualFold(name, part) || decoded != "" && strings.EqualFold(name, decoded) {
+		if name := partName(f.Name); strings.EqualFold(name, part) ||
+			decoded != "" && strings.EqualFold(name, decoded) {
 			r, err := archive.OpenFile(w.files, f)
 			if err != nil {
 				return nil, err

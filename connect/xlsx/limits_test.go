@@ -25,16 +25,22 @@ func TestLimits(t *testing.T) {
 		changes []string
 		want    string
 	}{
-		"a repeated shared string": {"<row>" + strings.Repeat(`<c t="s"><v>0</v></c>`, 16000) + "</row>", []string{"plain", megabyte}, "a row is longer than 16 MB"},
-		"a long cell":              {"<row><c><v>" + strings.Repeat(megabyte, 17), nil, "text is longer than 16 MB"},
-		"a cell of many runs":      {"<row><c>" + strings.Repeat("<t>"+megabyte+"</t>", 17), nil, "text is longer than 16 MB"},
-		"a long attribute":         {`<row> <c t="` + megabyte + megabyte, nil, "longer than 1 MB"},
-		"many attributes":          {"<row" + strings.Repeat(` a=""`, 300_000), nil, "longer than 1 MB"},
-		"nested namespaces":        {strings.Repeat(`<a xmlns:a="`+megabyte[:10_000]+`">`, 200), nil, "longer than 1 MB"},
-		"nesting":                  {strings.Repeat("<a>", 2000), nil, "more than 1000 levels"},
-		"nesting in styles":        {oneCell, []string{"<cellXfs>", strings.Repeat("<a>", 2000)}, "more than 1000 levels"},
-		"many styles":              {oneCell, []string{"<cellXfs>", "<cellXfs>" + strings.Repeat("<xf/>", 300_000)}, "xl/styles.xml take more than 8 MB"},
-		"many columns":             {"<row>" + strings.Repeat("<c/>", 100_000) + "<c><v>1</v></c>", nil, "exceeds the limit of 100000 columns"},
+		"a repeated shared string": {"<row>" + strings.Repeat(`<c t="s"><v>0</v></c>`, 16000) + "</row>",
+			[]string{"plain", megabyte}, "a row is longer than 16 MB"},
+		"a long cell": {"<row><c><v>" + strings.Repeat(megabyte, 17), nil, "text is longer than 16 MB"},
+		"a cell of many runs": {"<row><c>" + strings.Repeat("<t>"+megabyte+"</t>", 17), nil,
+			"text is longer than 16 MB"},
+		"a long attribute": {`<row> <c t="` + megabyte + megabyte, nil, "longer than 1 MB"},
+		"many attributes":  {"<row" + strings.Repeat(` a=""`, 300_000), nil, "longer than 1 MB"},
+		"nested namespaces": {strings.Repeat(`<a xmlns:a="`+megabyte[:10_000]+`">`, 200), nil,
+			"longer than 1 MB"},
+		"nesting": {strings.Repeat("<a>", 2000), nil, "more than 1000 levels"},
+		"nesting in styles": {oneCell, []string{"<cellXfs>", strings.Repeat("<a>", 2000)},
+			"more than 1000 levels"},
+		"many styles": {oneCell, []string{"<cellXfs>", "<cellXfs>" + strings.Repeat("<xf/>", 300_000)},
+			"xl/styles.xml take more than 8 MB"},
+		"many columns": {"<row>" + strings.Repeat("<c/>", 100_000) + "<c><v>1</v></c>", nil,
+			"exceeds the limit of 100000 columns"},
 	} {
 		_, err := read(book(t, tt.cells, "", tt.changes...), "")
 		if err == nil || !strings.HasPrefix(err.Error(), "a.xlsx: ") || !strings.Contains(err.Error(), tt.want) {
@@ -113,7 +119,8 @@ func TestSharedStringsCountAgainstBudget(t *testing.T) {
 func TestOpeningIsCancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := xlsx.OpenSource(ctx, conntest.File{Data: book(t, "", "")}, "a.xlsx", connect.Options{}); !errors.Is(err, context.Canceled) {
+	if _, err := xlsx.OpenSource(ctx, conntest.File{Data: book(t, "", "")}, "a.xlsx",
+		connect.Options{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -31,19 +31,27 @@ func Check(schema types.Schema, o connect.Options) error {
 	const forbidden = `\/?*[]:`
 	switch name := o.Sheet; {
 	case len(schema) > maxColumns:
-		return &connect.Error{Msg: fmt.Sprintf("a sheet can have at most %d columns, but the result has %d", maxColumns, len(schema)), Hint: otherFormatsHint}
+		return &connect.Error{
+			Msg:  fmt.Sprintf("a sheet can have at most %d columns, but the result has %d", maxColumns, len(schema)),
+			Hint: otherFormatsHint,
+		}
 	case len(o.Key) > 0:
 		return &connect.Error{
-			Msg:  "key cannot update a workbook, because rewriting it would lose its other sheets, formulas and formatting",
+			Msg: "key cannot update a workbook, because rewriting it would lose its other sheets, " +
+				"formulas and formatting",
 			Hint: "store the table as parquet or csv, and create the workbook from that table",
 		}
 	case o.Null != nil:
-		return &connect.Error{Msg: "option null does not apply when writing xlsx", Hint: "NULL is written as an empty cell; use coalesce to write another value"}
+		return &connect.Error{
+			Msg:  "option null does not apply when writing xlsx",
+			Hint: "NULL is written as an empty cell; use coalesce to write another value",
+		}
 	case utf16Length([]byte(name)) > maxSheetNameLength, strings.ContainsAny(name, forbidden),
 		strings.Trim(name, "'") != name, strings.ContainsFunc(name, func(r rune) bool { return r < ' ' }):
 		return &connect.Error{
-			Msg:  fmt.Sprintf("%q is not a valid sheet name", name),
-			Hint: fmt.Sprintf("use at most %d characters, none of %s, and no apostrophe at either end", maxSheetNameLength, forbidden),
+			Msg: fmt.Sprintf("%q is not a valid sheet name", name),
+			Hint: fmt.Sprintf("use at most %d characters, none of %s, and no apostrophe at either end",
+				maxSheetNameLength, forbidden),
 		}
 	}
 	return nil
@@ -153,10 +161,14 @@ func (e *sheetEncoder) Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte,
 	}, nil
 }
 
-func (e *sheetEncoder) appendRow(dst []byte, appendCell func(dst []byte, column int) ([]byte, error)) (_ []byte, err error) {
+func (e *sheetEncoder) appendRow(
+	dst []byte, appendCell func(dst []byte, column int) ([]byte, error),
+) (_ []byte, err error) {
 	if e.rows++; e.rows > maxRows {
 		return dst, &connect.Error{
-			File: e.display, Msg: fmt.Sprintf("a sheet can have at most %d rows including the header, but the result has more", maxRows),
+			File: e.display,
+			Msg: fmt.Sprintf("a sheet can have at most %d rows including the header, but the result has more",
+				maxRows),
 			Hint: "split the rows with partition_by, or " + otherFormatsHint,
 		}
 	}

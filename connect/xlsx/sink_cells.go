@@ -44,7 +44,8 @@ func (w *cellWriter) setValues(values arrow.Array) {
 	w.values, w.nulls = values, vec.ValidityOf(values)
 }
 
-// width returns the column width in characters. Excel shows ### for a date or number that does not fit.
+// width returns the column width in characters. Excel shows ### for a date or number that does not
+// fit.
 func (w *cellWriter) width() int {
 	const narrow, wide, widest = 12, 20, 60
 	width := narrow
@@ -133,11 +134,14 @@ func (w *cellWriter) appendText(dst, row []byte, style int, v []byte) ([]byte, e
 	case len(v) > maxCellLength && utf16Length(v) > maxCellLength:
 		return dst, &connect.Error{
 			Column: w.field.Name,
-			Msg:    fmt.Sprintf("a cell can have at most %d characters, but %s%s would have %d", maxCellLength, w.letters, row, utf16Length(v)),
-			Hint:   "shorten the value with left(), or " + otherFormatsHint,
+			Msg: fmt.Sprintf("a cell can have at most %d characters, but %s%s would have %d",
+				maxCellLength, w.letters, row, utf16Length(v)),
+			Hint: "shorten the value with left(), or " + otherFormatsHint,
 		}
 	case !utf8.Valid(v):
-		return dst, &connect.Error{Column: w.field.Name, Msg: fmt.Sprintf("the text for cell %s%s is not valid UTF-8", w.letters, row)}
+		return dst, &connect.Error{
+			Column: w.field.Name, Msg: fmt.Sprintf("the text for cell %s%s is not valid UTF-8", w.letters, row),
+		}
 	}
 	dst = append(w.appendStart(dst, row, style, "inlineStr"), `<is><t xml:space="preserve">`...)
 	return append(appendEscaped(dst, v), "</t></is></c>"...), nil

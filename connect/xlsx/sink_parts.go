@@ -17,7 +17,8 @@ const (
 	sheetPart         = "xl/worksheets/sheet1.xml"
 )
 
-// The cell styles of a written workbook. The reader relies on the numbers of headerStyle and textStyle.
+// The cell styles of a written workbook. The reader relies on the numbers of headerStyle and
+// textStyle.
 const (
 	generalStyle = iota
 	headerStyle
@@ -32,7 +33,8 @@ type part struct{ name, content string }
 // fixedParts returns all parts except the sheet.
 func fixedParts(sheetName string) []part {
 	contentType := func(name, kind string) string {
-		return `<Override PartName="/` + name + `" ContentType="application/vnd.openxmlformats-officedocument.spreadsheetml.` + kind + `+xml"/>`
+		return `<Override PartName="/` + name +
+			`" ContentType="application/vnd.openxmlformats-officedocument.spreadsheetml.` + kind + `+xml"/>`
 	}
 	links := func(typesAndTargets ...string) string {
 		list := `<Relationships xmlns="` + packageNamespace + `/relationships">`
@@ -51,8 +53,10 @@ func fixedParts(sheetName string) []part {
 		{"_rels/.rels", links("officeDocument", "xl/workbook.xml")},
 		{"xl/workbook.xml", `<workbook xmlns="` + mainNamespace + `" xmlns:r="` + documentRelations + `">` +
 			`<fileVersion appName="` + applicationName + `"/><bookViews><workbookView/></bookViews>` +
-			`<sheets><sheet name="` + string(appendEscaped(nil, []byte(sheetName))) + `" sheetId="1" r:id="rId1"/></sheets></workbook>`},
-		{"xl/_rels/workbook.xml.rels", links("worksheet", "worksheets/sheet1.xml", "styles", "styles.xml", "sharedStrings", "sharedStrings.xml")},
+			`<sheets><sheet name="` + string(appendEscaped(nil, []byte(sheetName))) +
+			`" sheetId="1" r:id="rId1"/></sheets></workbook>`},
+		{"xl/_rels/workbook.xml.rels",
+			links("worksheet", "worksheets/sheet1.xml", "styles", "styles.xml", "sharedStrings", "sharedStrings.xml")},
 		{"xl/styles.xml", stylesPart()},
 		// Readers treat an empty inline string as a blank cell, so the empty string is stored as a
 		// shared string.

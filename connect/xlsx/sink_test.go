@@ -21,7 +21,8 @@ func writeStrings(t *testing.T, o connect.Options, values ...string) ([]byte, er
 	builder := array.NewStringViewBuilder(memory.DefaultAllocator)
 	builder.AppendValues(values, nil)
 	var b bytes.Buffer
-	sink, err := xlsx.NewSink(write.StreamOutput{Writer: &b}, "a.xlsx", types.Schema{{Name: "s", Type: types.STRING}}, o)
+	sink, err := xlsx.NewSink(write.StreamOutput{Writer: &b}, "a.xlsx",
+		types.Schema{{Name: "s", Type: types.STRING}}, o)
 	if err == nil {
 		err = sink.Write([]arrow.Array{builder.NewArray()}, len(values))
 	}
@@ -33,7 +34,8 @@ func writeStrings(t *testing.T, o connect.Options, values ...string) ([]byte, er
 
 func TestWrittenTextIsReadBack(t *testing.T) {
 	for _, text := range []string{
-		"", " a ", "12", "2026-01-05", "=1+1", `<a href="x">&amp;`, "a\r\nb\tc", "\x00\x1f\uffff", "_x0041_", "_x0041\x01", "_x005F_x0041_", "😀",
+		"", " a ", "12", "2026-01-05", "=1+1", `<a href="x">&amp;`, "a\r\nb\tc", "\x00\x1f\uffff", "_x0041_",
+		"_x0041\x01", "_x005F_x0041_", "😀",
 		strings.Repeat("é", 32_767),
 	} {
 		data, err := writeStrings(t, connect.Options{}, text)
@@ -56,11 +58,13 @@ func TestLimitsOfWriting(t *testing.T) {
 		t.Error(err)
 	}
 	for _, name := range []string{"a/b", "'a", strings.Repeat("x", 32)} {
-		if _, err := writeStrings(t, connect.Options{Sheet: name}); err == nil || !strings.Contains(err.Error(), "not a valid sheet name") {
+		if _, err := writeStrings(t, connect.Options{Sheet: name}); err == nil ||
+			!strings.Contains(err.Error(), "not a valid sheet name") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if xlsx.Check(make(types.Schema, 16_384), connect.Options{}) != nil || xlsx.Check(make(types.Schema, 16_385), connect.Options{}) == nil {
+	if xlsx.Check(make(types.Schema, 16_384), connect.Options{}) != nil ||
+		xlsx.Check(make(types.Schema, 16_385), connect.Options{}) == nil {
 		t.Error("the limit is not 16,384 columns")
 	}
 	sink, err := xlsx.NewSink(write.StreamOutput{Writer: io.Discard}, "", nil, connect.Options{})
@@ -70,7 +74,8 @@ func TestLimitsOfWriting(t *testing.T) {
 	if err := sink.Write(nil, 1_048_575); err != nil {
 		t.Error(err)
 	}
-	if err := sink.Write(nil, 1); err == nil || !strings.Contains(err.Error(), "at most 1048576 rows") || sink.Commit() == nil {
+	if err := sink.Write(nil, 1); err == nil || !strings.Contains(err.Error(), "at most 1048576 rows") ||
+		sink.Commit() == nil {
 		t.Errorf("one row too many: %v", err)
 	}
 }

@@ -79,7 +79,8 @@ func OpenSource(ctx context.Context, in scan.Input, display string, o connect.Op
 	text.table.guesses = nil // no longer needed, and not charged to the budget
 	src.HeldBytes = int64(text.book.shared.held + text.book.tableBytes)
 	if others := text.otherSheets(); len(others) > 0 && o.Sheet == "" {
-		src.Notices = append(src.Notices, fmt.Sprintf("read the first visible sheet, '%s'; %s", text.sheet.name, sheetHint(others)))
+		src.Notices = append(src.Notices, fmt.Sprintf("read the first visible sheet, '%s'; %s",
+			text.sheet.name, sheetHint(others)))
 	}
 	return src, nil
 }
@@ -155,14 +156,17 @@ func readError(err error, display string) error {
 		return connect.WithFile(err, display)
 	}
 	return &connect.Error{
-		File: display, Msg: "the workbook is damaged: " + err.Error(), Hint: "save it again in a spreadsheet program", Err: err,
+		File: display, Msg: "the workbook is damaged: " + err.Error(),
+		Hint: "save it again in a spreadsheet program", Err: err,
 	}
 }
 
 // openPackage opens the zip container of a workbook.
 func openPackage(in scan.Input) (*zip.Reader, error) {
 	if in.Size() < 0 {
-		return nil, &connect.Error{Msg: "cannot read a workbook from a pipe because its index is at the end", Hint: "write it to a file first"}
+		return nil, &connect.Error{
+			Msg: "cannot read a workbook from a pipe because its index is at the end", Hint: "write it to a file first",
+		}
 	}
 	scan.Prefetch(in, 0, in.Size())
 	files, err := zip.NewReader(in, in.Size())
@@ -177,7 +181,9 @@ func openPackage(in scan.Input) (*zip.Reader, error) {
 			Hint: "save it as .xlsx without a password", Err: errors.ErrUnsupported,
 		}
 	}
-	return nil, &connect.Error{Msg: "not an Excel workbook: " + err.Error(), Hint: "specify its actual format: (format = '…')", Err: err}
+	return nil, &connect.Error{
+		Msg: "not an Excel workbook: " + err.Error(), Hint: "specify its actual format: (format = '…')", Err: err,
+	}
 }
 
 func (w *workbook) chooseSheet(name string) (sheet, error) {
@@ -190,7 +196,9 @@ func (w *workbook) chooseSheet(name string) (sheet, error) {
 			return s, nil
 		}
 	}
-	return sheet{}, &connect.Error{Msg: fmt.Sprintf("sheet %q does not exist", name), Hint: connect.Suggest(name, names)}
+	return sheet{}, &connect.Error{
+		Msg: fmt.Sprintf("sheet %q does not exist", name), Hint: connect.Suggest(name, names),
+	}
 }
 
 func (s *sheetText) otherSheets() []sheet {
@@ -206,7 +214,8 @@ func sheetHint(others []sheet) string {
 		}
 	}
 	example := strings.ReplaceAll(others[0].name, "'", "''")
-	return fmt.Sprintf("add (sheet = '%s') after the file name to read one of the other sheets: %s", example, strings.Join(names, ", "))
+	return fmt.Sprintf("add (sheet = '%s') after the file name to read one of the other sheets: %s",
+		example, strings.Join(names, ", "))
 }
 
 // release frees all resources except the workbook file.

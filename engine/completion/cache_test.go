@@ -53,7 +53,10 @@ func TestCompletionCache(t *testing.T) {
 		requests.Add(1)
 		return false, false
 	}
-	e := engine.New(engine.Config{Log: strictLog(t), Store: sdfs.Config{FS: disks.New()}, Now: func() time.Time { return now }, External: places.NewExternalClients(external.Access{Getenv: objects.Getenv})})
+	e := engine.New(engine.Config{
+		Log: strictLog(t), Store: sdfs.Config{FS: disks.New()}, Now: func() time.Time { return now },
+		External: places.NewExternalClients(external.Access{Getenv: objects.Getenv}),
+	})
 	store, err := e.Store(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -113,9 +116,12 @@ func TestCompletionCache(t *testing.T) {
 // resolved by their full path.
 func TestCompletionOfFilesAndFields(t *testing.T) {
 	t.Chdir(t.TempDir())
-	err := errors.Join(os.MkdirAll("d/folder", 0o700), os.WriteFile("d/file.csv", []byte("a\n1\n"), 0o600), os.Symlink("folder", "d/to-folder"), os.Symlink("file.csv", "d/to-file.csv"),
-		os.WriteFile("d/.hidden.csv", nil, 0o600), os.WriteFile("d/two\nlines.csv", nil, 0o600), os.WriteFile("d/notes", nil, 0o600),
-		os.MkdirAll("p", 0o700), os.WriteFile("p/.x.jsonl", []byte("{\"hidden\":1}"), 0o600), os.WriteFile("p/_SUCCESS", nil, 0o600), os.WriteFile("p/z.jsonl", []byte("{\"z\":1}"), 0o600),
+	err := errors.Join(os.MkdirAll("d/folder", 0o700), os.WriteFile("d/file.csv", []byte("a\n1\n"), 0o600),
+		os.Symlink("folder", "d/to-folder"), os.Symlink("file.csv", "d/to-file.csv"),
+		os.WriteFile("d/.hidden.csv", nil, 0o600), os.WriteFile("d/two\nlines.csv", nil, 0o600),
+		os.WriteFile("d/notes", nil, 0o600),
+		os.MkdirAll("p", 0o700), os.WriteFile("p/.x.jsonl", []byte("{\"hidden\":1}"), 0o600),
+		os.WriteFile("p/_SUCCESS", nil, 0o600), os.WriteFile("p/z.jsonl", []byte("{\"z\":1}"), 0o600),
 		os.MkdirAll("q", 0o700), os.WriteFile("q/[a].csv", []byte("b\n1\n"), 0o600),
 		os.WriteFile("deep.jsonl", []byte(`{"s":{"first":{"x":1,"y":[{"z":2}]},"second":3}}`+"\n"), 0o600))
 	if err != nil {
@@ -170,7 +176,10 @@ func TestCompletionWithBrokenStore(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for text, want := range map[string]string{"FROM 'a.csv' DROP ": "n m", "FROM 'l/*.csv' DROP ": "n m", "FROM '": "'l/ 'a.csv'", "FROM system.files DROP ": "name bytes blocks created modified"} {
+	for text, want := range map[string]string{
+		"FROM 'a.csv' DROP ": "n m", "FROM 'l/*.csv' DROP ": "n m", "FROM '": "'l/ 'a.csv'",
+		"FROM system.files DROP ": "name bytes blocks created modified",
+	} {
 		for _, remote := range []bool{false, true} {
 			run := func(at int) (calls int, got string) {
 				gate.SetGate(func(n int, _ string) error {

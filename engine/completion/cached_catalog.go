@@ -73,7 +73,8 @@ func (p *cachedCatalog) Table(ctx context.Context, path string, o connect.Option
 		is.size, is.time = info.Size(), info.ModTime()
 	}
 	key := places.SourceKey(path, o)
-	if old, ok := p.seen.tables[key]; ok && old.size == is.size && (exact && old.time.Equal(is.time) || !exact && is.time.Sub(old.time) < maxCacheAge) {
+	if old, ok := p.seen.tables[key]; ok && old.size == is.size &&
+		(exact && old.time.Equal(is.time) || !exact && is.time.Sub(old.time) < maxCacheAge) {
 		return old.table, nil
 	}
 	t, err := p.Catalog.Table(ctx, path, o)

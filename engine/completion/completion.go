@@ -26,8 +26,10 @@ type Completion struct {
 
 // An Item is one completion candidate.
 type Item struct {
-	Text   string // text to insert, including any quotes
-	Kind   string // "verb", "keyword", "column", "table", "function", "file", "folder", "setting", "option", "value", "type" or "parameter"
+	Text string // text to insert, including any quotes
+	// "verb", "keyword", "column", "table", "function", "file", "folder", "setting", "option",
+	// "value", "type" or "parameter"
+	Kind   string
 	Detail string // column type, function signature or file size; may be empty
 	Open   bool   // more text follows directly, so do not append a space
 }
@@ -80,7 +82,8 @@ func At(ctx context.Context, s Session, text string, cursor int) (c Completion) 
 	in := &completer{Session: s, text: text, want: want}
 	in.bindNames(ctx)
 	for _, offer := range []func(){
-		in.addColumns, in.addArguments, in.addSources, func() { in.addPaths(ctx) }, in.addTableFunctions, func() { in.addSystemTables(ctx) }, in.addOptions, in.addOptionValues, in.addSettings,
+		in.addColumns, in.addArguments, in.addSources, func() { in.addPaths(ctx) }, in.addTableFunctions,
+		func() { in.addSystemTables(ctx) }, in.addOptions, in.addOptionValues, in.addSettings,
 		in.addTypes, in.addDateParts, in.addFunctions, in.addGrammarWords, in.addParameters,
 	} {
 		offer()

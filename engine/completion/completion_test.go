@@ -39,11 +39,13 @@ var completions = []struct{ name, text, want string }{
 	{"INTO ends a pipeline", "FROM './signs.csv' INTO './out.csv' ▮", ""},
 	{"a subquery has no INTO", "FROM (FROM './signs.csv' IN▮", "INTERSECT INNER_JOIN"},
 	{"verbs behind a verb", "FROM './signs.csv' FILTER id = 1 ▮", "AND OR FILTER TRANSFORM …"},
-	{"behind an operand", "FROM './signs.csv' FILTER id ▮", "AND OR IN IS LIKE BETWEEN NOT_IN NOT_LIKE NOT_BETWEEN FILTER …"},
+	{"behind an operand", "FROM './signs.csv' FILTER id ▮",
+		"AND OR IN IS LIKE BETWEEN NOT_IN NOT_LIKE NOT_BETWEEN FILTER …"},
 	{"behind BETWEEN", "FROM './signs.csv' FILTER id BETWEEN 1 ▮", "AND"},
 	{"verbs behind a faulty verb", "FROM './signs.csv' FILTER = = SO▮", "SORT"},
 
-	{"columns of a SELECT whose FROM follows", "SELECT ▮ FROM './signs.csv' WHERE id = 1", "id Category … + posted count("},
+	{"columns of a SELECT whose FROM follows", "SELECT ▮ FROM './signs.csv' WHERE id = 1",
+		"id Category … + posted count("},
 	{"a column of a SELECT", "SELECT id, cat▮ FROM './signs.csv' s", "Category"},
 	{"behind the list of a SELECT", "SELECT id ▮", "… + FROM"},
 	{"the clauses of a SELECT", "SELECT id i FROM './signs.csv' ▮", "… + WHERE GROUP_BY ORDER_BY JOIN LIMIT"},
@@ -62,12 +64,17 @@ var completions = []struct{ name, text, want string }{
 	{"columns only", "FROM './signs.csv' DROP ▮", "id Category \"odd name\" posted"},
 	{"columns of a list", "FROM './signs.csv' RENAME id AS k, ▮", "id Category \"odd name\" posted"},
 	{"a new name", "FROM './signs.csv' RENAME id AS ▮", ""},
-	{"columns so far", "FROM './signs.csv' DROP id EXTEND 1 AS one FILTER ▮", "Category \"odd name\" posted one signs. …"},
-	{"columns of a key", "FROM './signs.csv' AGGREGATE count(*) AS n BY ▮", "id Category \"odd name\" posted signs. … + tumble( - n count("},
-	{"columns behind an AGGREGATE", "FROM './signs.csv' AGGREGATE count(*) AS n BY Category SORT ▮", "Category n abs( … - id"},
-	{"a column despite an error before", "FROM './signs.csv' FILTER nope = 1 EXTEND nope + 1 AS a FILTER pos▮", "posted position("},
+	{"columns so far", "FROM './signs.csv' DROP id EXTEND 1 AS one FILTER ▮",
+		"Category \"odd name\" posted one signs. …"},
+	{"columns of a key", "FROM './signs.csv' AGGREGATE count(*) AS n BY ▮",
+		"id Category \"odd name\" posted signs. … + tumble( - n count("},
+	{"columns behind an AGGREGATE", "FROM './signs.csv' AGGREGATE count(*) AS n BY Category SORT ▮",
+		"Category n abs( … - id"},
+	{"a column despite an error before", "FROM './signs.csv' FILTER nope = 1 EXTEND nope + 1 AS a FILTER pos▮",
+		"posted position("},
 	{"a column despite a broken verb", "FROM './signs.csv' FILTER (id = = 2 EXTEND id AS k\nSORT k▮", "k"},
-	{"a column despite a file that is not there", "FROM './signs.csv' JOIN './none.csv' AS n USING (id) EXTEND 1 AS one_ DROP ▮", "id Category \"odd name\" posted one_"},
+	{"a column despite a file that is not there",
+		"FROM './signs.csv' JOIN './none.csv' AS n USING (id) EXTEND 1 AS one_ DROP ▮", "id Category \"odd name\" posted one_"},
 	{"a column that a missing parameter makes", "FROM './signs.csv' EXTEND id + $more AS sum_ FILTER sum_▮", "sum_"},
 	{"no file, no columns", "FROM './none.csv' FILTER ca▮", "CASE CAST("},
 	{"columns under the cursor's verb only", "FROM './signs.csv' FILTER ▮ DROP Category", "id Category …"},
@@ -86,7 +93,8 @@ var completions = []struct{ name, text, want string }{
 	{"fields in a lambda with places", "FROM './trips.jsonl' EXTEND list_transform(stops, (s, i) -> i > 1 AND s.n▮", "name"},
 	{"of a table that is not there", "FROM './signs.csv' FILTER x.▮", ""},
 
-	{"columns of a subquery", "FROM './signs.csv' FILTER id IN (FROM './posts.csv' TRANSFORM w▮", "wood week( weekday("},
+	{"columns of a subquery", "FROM './signs.csv' FILTER id IN (FROM './posts.csv' TRANSFORM w▮",
+		"wood week( weekday("},
 	{"columns around a subquery", "FROM './signs.csv' FILTER EXISTS (FROM './posts.csv' FILTER wood = Cat▮", "Category"},
 	{"a subquery to read sees nothing around it", "FROM './signs.csv' JOIN (FROM './posts.csv' FILTER Cat▮", ""},
 	{"behind a subquery", "FROM './signs.csv' FILTER EXISTS (FROM './posts.csv') AND Cat▮", "Category"},
@@ -104,7 +112,8 @@ var completions = []struct{ name, text, want string }{
 	{"arguments", "FROM './signs.csv' EXTEND lower(cat▮", "Category"},
 	{"a window", "FROM './signs.csv' EXTEND rank() ov▮", "OVER"},
 	{"in a window", "FROM './signs.csv' EXTEND rank() OVER (▮", "PARTITION_BY ORDER_BY ROWS RANGE"},
-	{"keys of a window", "FROM './signs.csv' EXTEND rank() OVER (ORDER BY i▮", "id if( ifnull( instr( isfinite( isinf( isnan( isodow( isoyear( INTERVAL"},
+	{"keys of a window", "FROM './signs.csv' EXTEND rank() OVER (ORDER BY i▮",
+		"id if( ifnull( instr( isfinite( isinf( isnan( isodow( isoyear( INTERVAL"},
 	{"behind a sort key", "FROM './signs.csv' SORT id d▮", "DESC DROP DISTINCT"},
 	{"a type", "FROM './signs.csv' EXTEND CAST(id AS st▮", "STRING STRUCT<"},
 	{"a type of SQL", "FROM './signs.csv' EXTEND id::varc▮", "VARCHAR"},
@@ -120,7 +129,8 @@ var completions = []struct{ name, text, want string }{
 	{"system tables", "FROM './signs.csv' JOIN system.▮", "files functions settings"},
 	{"a table of the system", "FROM system.fi▮", "files"},
 	{"columns of a table of the system", "FROM system.settings DROP ▮", "name value description"},
-	{"columns of what is named", "LET live = (FROM './signs.csv' DROP id); FROM live FILTER ▮", "Category \"odd name\" posted live. …"},
+	{"columns of what is named", "LET live = (FROM './signs.csv' DROP id); FROM live FILTER ▮",
+		"Category \"odd name\" posted live. …"},
 	{"a path", "FROM './s▮", "'./semi.csv' './signs.csv'"},
 	{"where paths begin", "FROM '.▮", "'./ '../"},
 	{"the folder above", "FROM '..▮", "'../"},
@@ -140,7 +150,8 @@ var completions = []struct{ name, text, want string }{
 	{"columns as an option", "FROM './signs.csv' (columns = (i▮", "id"},
 	{"columns between other signs", "FROM './semi.csv' (delimiter = ';', columns = (▮", "a b"},
 	{"columns of several files", "FROM './*s.csv' FILTER wo▮", "wood"},
-	{"the type of one", "FROM './signs.csv' (columns = (id IN▮", "INT INTERVAL INT16 INT2 INT32 INT4 INT64 INT8 INTEGER"},
+	{"the type of one", "FROM './signs.csv' (columns = (id IN▮",
+		"INT INTERVAL INT16 INT2 INT32 INT4 INT64 INT8 INTEGER"},
 
 	{"settings", "SET ▮", "parallelism memory_limit time_limit row_limit timezone checkpoint_interval priority"},
 	{"SET within a pipeline", "FROM './signs.csv' SET ▮", "id Category \"odd name\" posted"},
@@ -238,14 +249,19 @@ func TestCompletionItems(t *testing.T) {
 		text string
 		want completion.Item
 	}{
-		{"FROM './signs.csv' FI", completion.Item{Text: "FILTER", Kind: "verb", Detail: "keeps rows that match a condition"}},
+		{"FROM './signs.csv' FI", completion.Item{
+			Text: "FILTER", Kind: "verb", Detail: "keeps rows that match a condition",
+		}},
 		{"FROM './signs.csv' FILTER pos", completion.Item{Text: "posted", Kind: "column", Detail: "DATE"}},
 		{"FROM './signs.csv' FILTER sig", completion.Item{Text: "signs.", Kind: "table", Open: true}},
-		{"FROM './signs.csv' FILTER lower", completion.Item{Text: "lower(", Kind: "function", Detail: "lower(STRING) -> STRING", Open: true}},
+		{"FROM './signs.csv' FILTER lower",
+			completion.Item{Text: "lower(", Kind: "function", Detail: "lower(STRING) -> STRING", Open: true}},
 		{"FROM './signs.csv' FILTER id A", completion.Item{Text: "AND", Kind: "keyword"}},
 		{"FROM './n", completion.Item{Text: "'./notes'", Kind: "file", Detail: "10B"}},
 		{"FROM './d", completion.Item{Text: "'./data/", Kind: "folder", Open: true}},
-		{"SET row", completion.Item{Text: "row_limit", Kind: "setting", Detail: "maximum number of rows that a query may return; now none"}},
+		{"SET row", completion.Item{
+			Text: "row_limit", Kind: "setting", Detail: "maximum number of rows that a query may return; now none",
+		}},
 		{"FROM x LIMIT $", completion.Item{Text: "$most", Kind: "parameter", Detail: "2"}},
 	} {
 		got := s.Complete(context.Background(), c.text, len(c.text)).Items
@@ -289,7 +305,9 @@ func TestCompletionLeavesNoTrace(t *testing.T) {
 		s.Complete(ctx, "FROM './pipe.csv' FILTER ", 25) // would block forever if it opened the pipe
 	}
 	s.Complete(ctx, "LET a = (FROM './signs.csv'); FROM a FILTER ", 44)
-	if got := s.Complete(ctx, "FROM ", 5).Items; slices.ContainsFunc(got, func(i completion.Item) bool { return i.Text == "a" }) {
+	if got := s.Complete(ctx, "FROM ", 5).Items; slices.ContainsFunc(got, func(i completion.Item) bool {
+		return i.Text == "a"
+	}) {
 		t.Error("a LET that was only typed is defined")
 	}
 }
@@ -319,7 +337,8 @@ func TestCompletedNamesAreRead(t *testing.T) {
 	}
 	for _, quote := range []string{`"`, "`"} {
 		text := query + "FILTER " + quote + "T"
-		if items := s.Complete(ctx, text, len(text)).Items; len(items) != 1 || items[0].Text != quote+"Two Words"+quote {
+		if items := s.Complete(ctx, text, len(text)).Items; len(items) != 1 ||
+			items[0].Text != quote+"Two Words"+quote {
 			t.Errorf("%s: %+v", text, items)
 		}
 	}

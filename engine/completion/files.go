@@ -19,7 +19,9 @@ func (c *completer) addPaths(ctx context.Context) {
 	if c.want.Quote == '\'' {
 		typed = strings.ReplaceAll(typed, "''", "'")
 	}
-	search := places.NameSearch{Prefix: typed, Targets: c.wants(complete.Targets), Programs: c.wants(complete.Programs), Limit: maxItems}
+	search := places.NameSearch{
+		Prefix: typed, Targets: c.wants(complete.Targets), Programs: c.wants(complete.Programs), Limit: maxItems,
+	}
 	for _, e := range c.Cache.names.Find(ctx, c.Store, search, c.Now()) {
 		text := "'" + strings.ReplaceAll(e.Address, "'", "''")
 		if strings.HasSuffix(e.Address, "/") {

@@ -56,7 +56,8 @@ func (c *completer) addColumns() {
 		return
 	}
 	for _, n := range c.names {
-		if n.Table != "" && c.matchesTyped(n.Table) && !connect.HasPattern(n.Table) { // a glob is not a usable table name
+		// a glob is not a usable table name
+		if n.Table != "" && c.matchesTyped(n.Table) && !connect.HasPattern(n.Table) {
 			c.add(Item{Text: c.quoteName(n.Table) + c.suffixUnlessPresent("."), Kind: "table", Open: true})
 		}
 	}

@@ -28,7 +28,8 @@ func TestOfferedFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = errors.Join(os.WriteFile("a.sh", nil, 0o600), os.WriteFile("b.csv", nil, 0o600), os.WriteFile(home+"/h.csv", []byte("own\n1\n"), 0o600),
+	err = errors.Join(os.WriteFile("a.sh", nil, 0o600), os.WriteFile("b.csv", nil, 0o600),
+		os.WriteFile(home+"/h.csv", []byte("own\n1\n"), 0o600),
 		own.Append(t.Context(), "logs/a.csv", []byte("n\n")))
 	if err != nil {
 		t.Fatal(err)
@@ -46,7 +47,10 @@ func TestOfferedFiles(t *testing.T) {
 		{true, "FROM './*.csv' DROP ", ""},
 		{true, "FROM range(1) INTO './", "'./b.csv' './a.sh'"},
 	} {
-		e := engine.New(engine.Config{Log: strictLog(t), Files: own.Store, Remote: tc.remote, External: places.NewExternalClients(external.Access{Getenv: objects.Getenv})})
+		e := engine.New(engine.Config{
+			Log: strictLog(t), Files: own.Store, Remote: tc.remote,
+			External: places.NewExternalClients(external.Access{Getenv: objects.Getenv}),
+		})
 		if got := offered(t, e.NewSession(nil), tc.text, 9); got != tc.want {
 			t.Errorf("%s, remote: %t: %s, not %s", tc.text, tc.remote, got, tc.want)
 		}
@@ -60,8 +64,10 @@ func TestOfferedFiles(t *testing.T) {
 func TestListingsAreRenewed(t *testing.T) {
 	t.Chdir(t.TempDir())
 	now, column := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC), ""
-	e := engine.New(engine.Config{Log: strictLog(t), Store: sdfs.Config{FS: disks.New()}, Now: func() time.Time { return now },
-		Listings: func(context.Context, string) (listing.Table, error) { return listing.NewTextTable(column), nil }})
+	e := engine.New(engine.Config{
+		Log: strictLog(t), Store: sdfs.Config{FS: disks.New()}, Now: func() time.Time { return now },
+		Listings: func(context.Context, string) (listing.Table, error) { return listing.NewTextTable(column), nil },
+	})
 	store, err := e.Store(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +81,8 @@ func TestListingsAreRenewed(t *testing.T) {
 		if err := store.Append(t.Context(), step.name, []byte("x")); err != nil {
 			t.Fatal(err)
 		}
-		if files, columns := offered(t, s, "FROM '", 9), offered(t, s, "FROM system.nodes DROP ", 9); files != step.files || columns != step.columns {
+		if files, columns := offered(t, s, "FROM '", 9), offered(t, s, "FROM system.nodes DROP ",
+			9); files != step.files || columns != step.columns {
 			t.Errorf("%+v: %s, and %s", step, files, columns)
 		}
 	}

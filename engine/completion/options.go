@@ -57,19 +57,24 @@ func (c *completer) addOptions() {
 
 // formatDetails describes the format option in each context.
 var formatDetails = map[complete.Use]string{
-	complete.OfSource: "input format, overriding the file extension", complete.OfSink: "output format, overriding the file extension",
-	complete.OfProgram: "format of the rows sent to and from the program", complete.OfExplain: "output format of the plan",
+	complete.OfSource:  "input format, overriding the file extension",
+	complete.OfSink:    "output format, overriding the file extension",
+	complete.OfProgram: "format of the rows sent to and from the program",
+	complete.OfExplain: "output format of the plan",
 }
 
 var optionDetails = map[string]string{
 	"header": "whether the first line contains column names", "delimiter": "CSV field separator",
-	"quote": "CSV quote character", "escape": "character that escapes a quote in CSV", "comment": "prefix of CSV comment lines",
-	"skip": "number of lines to skip before the header", "encoding": "character encoding of the file", "null": "string that represents NULL", "columns": "(name TYPE, …)",
+	"quote": "CSV quote character", "escape": "character that escapes a quote in CSV",
+	"comment": "prefix of CSV comment lines",
+	"skip":    "number of lines to skip before the header", "encoding": "character encoding of the file",
+	"null": "string that represents NULL", "columns": "(name TYPE, …)",
 	"on_error": "how to handle invalid rows", "mode": "what to do if the file exists",
 	"sheet": "sheet of an Excel workbook", "member": "file to read from a zip archive",
 	"escape_formulas": "prefix CSV values that look like spreadsheet formulas with an apostrophe",
 	"roll":            "duration or size after which a continuous query starts a new file: 10s, 1h, 128MB",
-	"partition_by":    "write one file per value of these columns, as in 'out/{country}.csv'", "timeout": "time limit per batch, such as 30s",
+	"partition_by":    "write one file per value of these columns, as in 'out/{country}.csv'",
+	"timeout":         "time limit per batch, such as 30s",
 }
 
 func (c *completer) addOptionValues() {
@@ -121,7 +126,10 @@ func (c *completer) addTypes() {
 	if !c.wants(complete.Types) {
 		return
 	}
-	usual := []string{"BOOL", "INT", "FLOAT", "DECIMAL", "STRING", "BYTES", "DATE", "TIMESTAMP", "DATETIME", "INTERVAL", "LIST", "STRUCT"}
+	usual := []string{
+		"BOOL", "INT", "FLOAT", "DECIMAL", "STRING", "BYTES", "DATE", "TIMESTAMP", "DATETIME", "INTERVAL",
+		"LIST", "STRUCT",
+	}
 	for _, name := range usual {
 		if !c.matchesTyped(name) {
 			continue

@@ -124,7 +124,8 @@ func (s *score) script(t *testing.T, name, src string, params map[string]string)
 			s.letter++
 		}
 		if !letter || !blank {
-			s.missed = append(s.missed, fmt.Sprintf("%s: %s| %s (blank %v, letter %v)", name, src[max(0, at-40):at], toks[i].Value, blank, letter))
+			s.missed = append(s.missed, fmt.Sprintf("%s: %s| %s (blank %v, letter %v)",
+				name, src[max(0, at-40):at], toks[i].Value, blank, letter))
 		}
 	}
 	if err := e.Close(); err != nil {
@@ -147,13 +148,15 @@ func completable(toks []lexer.Token, i int) bool {
 	case t.EOF(), t.Type == lex.Op, t.Type == lex.Number, t.Type == lex.Unit:
 		return false
 	case t.Type == lex.String:
-		return slices.Contains([]string{"FROM", "JOIN", "DESCRIBE", "SUMMARIZE"}, before(1)) && !strings.ContainsAny(t.Value, "*?{")
+		return slices.Contains([]string{"FROM", "JOIN", "DESCRIBE", "SUMMARIZE"}, before(1)) &&
+			!strings.ContainsAny(t.Value, "*?{")
 	case before(1) == "AS":
 		_, err := types.Parse(t.Value)
 		return err == nil && lex.WordOf(t) == "" && i > 2 && toks[i+1].Value == ")"
 	case before(1) == "LET", before(1) == "FUNCTION" && before(2) == "CREATE":
 		return false
-	case toks[i+1].Value == ":", toks[i+1].Value == "=" && before(1) == "(": // a STRUCT field, an option or a named argument
+	case toks[i+1].Value == ":", toks[i+1].Value == "=" && before(1) == "(":
+		// a STRUCT field, an option or a named argument
 		return toks[i+1].Value == "=" && before(2) != ")" && toks[max(i-2, 0)].Type == lex.String
 	}
 	return true

@@ -44,11 +44,13 @@ func Analysis(g *dag.Graph, report *task.Report, sum Totals) string {
 		return sb.String() + g.String()
 	}
 	all := runColumnsOf(g, report)
-	fmt.Fprintf(&sb, "  %-15s  %*s  %*s  %*s  %*s  operator\n", "share of time", all.time, "time", all.expected, "expected", all.rows, "rows", all.bytes, "bytes")
+	fmt.Fprintf(&sb, "  %-15s  %*s  %*s  %*s  %*s  operator\n", "share of time", all.time, "time",
+		all.expected, "expected", all.rows, "rows", all.bytes, "bytes")
 	line := func(m *task.Meter, expected, text string) {
 		spent := time.Duration(m.Nanos.Load())
 		fmt.Fprintf(&sb, "  %s  %*s  %*s  %*s  %*s  %s\n", shareBar(spent, all.total),
-			all.time, human.Duration(spent), all.expected, expected, all.rows, human.Thousands(m.Rows.Load()), all.bytes, human.Bytes(m.Bytes.Load()), text)
+			all.time, human.Duration(spent), all.expected, expected, all.rows, human.Thousands(m.Rows.Load()),
+			all.bytes, human.Bytes(m.Bytes.Load()), text)
 	}
 	labels := dag.DescribeOperators(g)
 	for i, st := range g.Stages {
@@ -71,7 +73,8 @@ func writeTaskPlaces(sb *strings.Builder, report *task.Report, stage int) {
 	for _, t := range report.Tasks {
 		if t.Stage == stage {
 			rows = append(rows, []string{
-				strconv.Itoa(t.Task), t.Node, human.Thousands(t.In), human.Thousands(t.Out), human.Bytes(t.Bytes), human.Duration(t.Spent), human.Duration(t.Waited),
+				strconv.Itoa(t.Task), t.Node, human.Thousands(t.In), human.Thousands(t.Out), human.Bytes(t.Bytes),
+				human.Duration(t.Spent), human.Duration(t.Waited),
 			})
 		}
 	}

@@ -17,10 +17,13 @@ import (
 
 func graphOf(t *testing.T, query string) (graph *dag.Graph) {
 	t.Helper()
-	_, err := enginetest.Run(t, engine.Config{Parallelism: 2, SplitBytes: 8, Run: func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
-		graph = g
-		return task.RunGraph(ctx, g, rt, stats)
-	}}, nil, "test", query)
+	_, err := enginetest.Run(t, engine.Config{
+		Parallelism: 2, SplitBytes: 8,
+		Run: func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
+			graph = g
+			return task.RunGraph(ctx, g, rt, stats)
+		},
+	}, nil, "test", query)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,10 +95,17 @@ func TestFigures(t *testing.T) {
 		}
 	}
 	report.Tasks = []task.TaskOnNode{
-		{Node: "n1", TaskCount: task.TaskCount{Stage: 0, Task: 0, In: 4, Out: 2, Bytes: 19, Spent: time.Second, Waited: 2 * time.Millisecond}},
-		{Node: "node2", TaskCount: task.TaskCount{Stage: 1, Task: 1, In: 2000, Out: 1, Bytes: 0, Spent: 3 * time.Millisecond, Waited: time.Minute}},
+		{Node: "n1", TaskCount: task.TaskCount{
+			Stage: 0, Task: 0, In: 4, Out: 2, Bytes: 19, Spent: time.Second, Waited: 2 * time.Millisecond,
+		}},
+		{Node: "node2", TaskCount: task.TaskCount{
+			Stage: 1, Task: 1, In: 2000, Out: 1, Bytes: 0, Spent: 3 * time.Millisecond, Waited: time.Minute,
+		}},
 	}
-	sum := explain.Totals{Elapsed: time.Second, RowsRead: 2, BytesRead: 3000, RowsOut: 1, PeakMemory: 4000, Spilled: 5000, GroupsPruned: 6}
+	sum := explain.Totals{
+		Elapsed: time.Second, RowsRead: 2, BytesRead: 3000, RowsOut: 1, PeakMemory: 4000, Spilled: 5000,
+		GroupsPruned: 6,
+	}
 	if got := explain.Analysis(g, report, sum); got != analysis {
 		t.Errorf("the analysis is\n%s, not\n%s", got, analysis)
 	}
@@ -103,14 +113,16 @@ func TestFigures(t *testing.T) {
 		t.Errorf("the drawing is\n%s, not\n%s", got, graphviz)
 	}
 	text, err := explain.JSON(g, report, sum)
-	if _, got, _ := strings.Cut(strings.Join(strings.Fields(text), ""), `"schema":[{"name":"k","type":"STRING"},{"name":"s","type":"INT"}],`); err != nil || got != run+"}" {
+	if _, got, _ := strings.Cut(strings.Join(strings.Fields(text), ""),
+		`"schema":[{"name":"k","type":"STRING"},{"name":"s","type":"INT"}],`); err != nil || got != run+"}" {
 		t.Errorf("%v, the JSON has\n%s, not\n%s", err, got, run)
 	}
 	want := "-- run: 1.00 s, 0 rows and 0B read, 0 rows out, peak memory 0B\n"
 	if got := explain.Analysis(g, nil, explain.Totals{Elapsed: time.Second}); got != want+g.String() {
 		t.Errorf("without figures of operators the analysis is\n%s", got)
 	}
-	if got := explain.Analysis(g, task.NewReport(g), explain.Totals{Elapsed: time.Second}); strings.Count(got, "  ░░░░░░░░░░   0%  0.00 ms  ") != 8 {
+	if got := explain.Analysis(g, task.NewReport(g), explain.Totals{Elapsed: time.Second}); strings.Count(got,
+		"  ░░░░░░░░░░   0%  0.00 ms  ") != 8 {
 		t.Errorf("of operators without a time the analysis is\n%s", got)
 	}
 	if got := explain.Dot(g, nil); strings.Contains(got, "rows") || strings.Count(got, "->") != 5 {

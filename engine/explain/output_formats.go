@@ -42,7 +42,8 @@ func tasksJSON(report *task.Report) []taskJSON {
 	var out []taskJSON
 	for _, t := range report.Tasks {
 		out = append(out, taskJSON{
-			Stage: t.Stage, Task: t.Task, Node: t.Node, RowsIn: t.In, RowsOut: t.Out, Bytes: t.Bytes, Time: t.Spent.Microseconds(), Waited: t.Waited.Microseconds(),
+			Stage: t.Stage, Task: t.Task, Node: t.Node, RowsIn: t.In, RowsOut: t.Out, Bytes: t.Bytes,
+			Time: t.Spent.Microseconds(), Waited: t.Waited.Microseconds(),
 		})
 	}
 	return out
@@ -74,7 +75,8 @@ func JSON(g *dag.Graph, report *task.Report, sum Totals) (string, error) {
 	if report != nil {
 		plan.Run = &runJSON{
 			Elapsed: sum.Elapsed.Microseconds(), RowsRead: sum.RowsRead, BytesRead: sum.BytesRead, RowsOut: sum.RowsOut,
-			PeakMemory: sum.PeakMemory, Spilled: sum.Spilled, Pruned: sum.GroupsPruned, Operators: metersJSON(report.Ops), Edges: metersJSON(report.Edges), Tasks: tasksJSON(report),
+			PeakMemory: sum.PeakMemory, Spilled: sum.Spilled, Pruned: sum.GroupsPruned,
+			Operators: metersJSON(report.Ops), Edges: metersJSON(report.Edges), Tasks: tasksJSON(report),
 		}
 	}
 	out, err := json.MarshalIndent(plan, "", "  ")
@@ -131,5 +133,6 @@ func Dot(g *dag.Graph, report *task.Report) string {
 }
 
 func measuredText(m *task.Meter) string {
-	return human.Count(m.Rows.Load(), "row") + ", " + human.Bytes(m.Bytes.Load()) + ", " + human.Duration(time.Duration(m.Nanos.Load()))
+	return human.Count(m.Rows.Load(), "row") + ", " + human.Bytes(m.Bytes.Load()) + ", " +
+		human.Duration(time.Duration(m.Nanos.Load()))
 }

@@ -29,7 +29,8 @@ func TestWideRowsComeInShortBatches(t *testing.T) {
 	const rows, columns, most = 2000, 256, 1024
 	s := newSession(t, engine.Config{})
 	wide := expand("SELECT «value + # AS c#|,» FROM range(2000)", columns)
-	if _, err := runScript(t.Context(), s, wide+" INTO 'wide.parquet'; "+wide+" INTO 'wide.csv'; "+wide+" INTO 'wide.arrow'"); err != nil {
+	if _, err := runScript(t.Context(), s, wide+" INTO 'wide.parquet'; "+wide+" INTO 'wide.csv'; "+wide+
+		" INTO 'wide.arrow'"); err != nil {
 		t.Fatal(err)
 	}
 	for name, query := range map[string]string{
@@ -47,7 +48,8 @@ func TestWideRowsComeInShortBatches(t *testing.T) {
 	} {
 		var m batchMeter
 		if err := s.Run(t.Context(), "q", query, &m); err != nil || m.rows != rows || m.largest > most {
-			t.Errorf("%s: %d rows, up to %d in a batch, %.200v; want %d, and at most %d", name, m.rows, m.largest, err, rows, most)
+			t.Errorf("%s: %d rows, up to %d in a batch, %.200v; want %d, and at most %d",
+				name, m.rows, m.largest, err, rows, most)
 		}
 	}
 }
@@ -59,8 +61,10 @@ func TestLongValuesComeInShortBatches(t *testing.T) {
 		"SELECT list(value) OVER (ORDER BY value) FROM range(2000) ORDER BY value DESC",
 	} {
 		var m batchMeter
-		if err := newSession(t, engine.Config{}).Run(t.Context(), "q", query, &m); err != nil || m.rows != rows || m.largest > most {
-			t.Errorf("%s: %d rows, up to %d in a batch, %v; want %d, and at most %d", query, m.rows, m.largest, err, rows, most)
+		if err := newSession(t, engine.Config{}).Run(t.Context(), "q", query, &m); err != nil || m.rows != rows ||
+			m.largest > most {
+			t.Errorf("%s: %d rows, up to %d in a batch, %v; want %d, and at most %d",
+				query, m.rows, m.largest, err, rows, most)
 		}
 	}
 }

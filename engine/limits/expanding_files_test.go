@@ -32,7 +32,8 @@ func writeFile(t *testing.T, name, content string) {
 
 func compressedZeros(t *testing.T, rows int) string {
 	t.Helper()
-	data := array.NewData(arrow.PrimitiveTypes.Int64, rows, []*memory.Buffer{nil, memory.NewBufferBytes(make([]byte, 8*rows))}, nil, 0, 0)
+	data := array.NewData(arrow.PrimitiveTypes.Int64, rows,
+		[]*memory.Buffer{nil, memory.NewBufferBytes(make([]byte, 8*rows))}, nil, 0, 0)
 	schema := arrow.NewSchema([]arrow.Field{{Name: "a", Type: data.DataType()}}, nil)
 	var file strings.Builder
 	w := ipc.NewWriter(&file, ipc.WithSchema(schema), ipc.WithZstd())
@@ -57,13 +58,16 @@ func TestExpandingFilesCountAgainstBudget(t *testing.T) {
 	writeFile(t, "long.csv", "a\n"+strings.Repeat("x", 5<<20)+"\n")
 	writeFile(t, "sparse.jsonl", `{"a":[`+objectWithKeys(90, "1")+strings.Repeat(",{}", 10_000)+"]}\n")
 	writeFile(t, "zeros.arrows", compressedZeros(t, 3<<20))
-	for file, want := range map[string]int{"long.csv": 1, "sparse.jsonl": 1, "zeros.arrows": 3 << 20, "long.parquet": 1} {
+	for file, want := range map[string]int{
+		"long.csv": 1, "sparse.jsonl": 1, "zeros.arrows": 3 << 20, "long.parquet": 1,
+	} {
 		query := "FROM './" + file + "' AGGREGATE count(a) AS n"
 		if got := runWithLimit(t, 1<<30, query); got != fmt.Sprintf("n\n%d\n", want) {
 			t.Errorf("%s: %s", file, got)
 		}
 		_, err := enginetest.Run(t, engine.Config{MemoryLimit: 3_000_000}, nil, "test", query)
-		if err == nil || !strings.Contains(err.Error(), "needs more than memory_limit") || strings.Contains(err.Error(), "damaged") {
+		if err == nil || !strings.Contains(err.Error(), "needs more than memory_limit") ||
+			strings.Contains(err.Error(), "damaged") {
 			t.Errorf("%s: got %v, want a memory error", file, err)
 		}
 	}

@@ -13,7 +13,8 @@ import (
 // All groups start in the first batch and then grow to several times the memory limit.
 const growingRows, growingGroups, growingLimit = 300_000, 61, 4_000_000
 
-var growingInput = fmt.Sprintf("FROM range(%d) EXTEND value %% %d AS g, value * 7919 %% 200003 AS x ", growingRows, growingGroups)
+var growingInput = fmt.Sprintf("FROM range(%d) EXTEND value %% %d AS g, value * 7919 %% 200003 AS x ",
+	growingRows, growingGroups)
 
 func runWithLimit(t *testing.T, limit int64, query string) string {
 	t.Helper()

@@ -24,21 +24,37 @@ const (
 var modest = map[string]string{
 	"arg_max": "list_aggregate(" + givenList + ", 'max')", "arg_min": "list_aggregate(" + givenList + ", 'min')",
 	"array_pop_back": "array_pop_back(" + givenList + ")", "array_pop_front": "array_pop_front(" + givenList + ")",
-	"chr": "chr(128512)", "coalesce": "coalesce(NULL, " + givenText + ")", "dayname": "dayname(DATE '2026-01-28')", "monthname": "monthname(DATE '2026-09-28')",
-	"decode": "decode(encode(" + givenText + "))", "encode": "decode(encode(" + givenText + "))", "flatten": "flatten([" + givenList + "])",
-	"format_bytes": "format_bytes(-9223372036854775807)", "format_fixed": "format_fixed(-1e308, 30)", "pg_sleep": "pg_sleep(0)",
-	"greatest": "greatest(" + givenText + ", 'a')", "least": "least(" + givenText + ", 'z')", "if": "if(true, " + givenText + ", 'a')", "nullif": "nullif(" + givenText + ", 'a')",
-	"json": "json(to_json(" + givenList + "))", "json_type": "json_type(to_json(" + givenList + "))", "json_value": "json_value(to_json([" + givenText + "]), '$[0]')",
-	"parse_json": "parse_json(to_json(" + givenList + "))", "try_parse_json": "try_parse_json(to_json(" + givenList + "))",
-	"json_order": "json_order(parse_json(to_json(" + givenList + ")))",
-	"left":       "left(" + givenText + ", 10000000)", "right": "right(" + givenText + ", 10000000)", "substring": "substring(" + givenText + ", 0, 10000000)",
-	"message_kind": "message_kind(" + givenText + ")", "list": givenList, "list_distinct": "list_distinct(" + givenList + ")", "list_extract": "list_extract([" + givenText + "], 1)",
-	"list_intersect": "list_intersect(" + givenList + ", " + givenList + ")", "list_reverse": "list_reverse(" + givenList + ")",
-	"list_transform": "list_transform(" + givenList + ", x -> x)", "list_filter": "list_filter(" + givenList + ", x -> x > 1)",
-	"list_reverse_sort": "list_reverse_sort(" + givenList + ")", "list_slice": "list_slice(" + givenList + ", -10000000, 10000000)", "list_sort": "list_sort(" + givenList + ")",
-	"ltrim": "ltrim(" + givenText + ")", "rtrim": "rtrim(" + givenText + ")", "trim": "trim(" + givenText + ")", "md5": "md5(" + givenText + ")", "sha256": "sha256(" + givenText + ")",
-	"regexp_extract": "regexp_extract(" + givenText + ", '.*')", "reverse": "reverse(" + givenText + ")", "split_part": "split_part(" + givenText + ", 'x', 1)",
-	"struct_extract": "struct_extract({a: " + givenText + "}, 'a')", "struct_pack": "struct_pack('a', " + givenText + ")", "typeof": "typeof(" + givenText + ")",
+	"chr": "chr(128512)", "coalesce": "coalesce(NULL, " + givenText + ")", "dayname": "dayname(DATE '2026-01-28')",
+	"monthname": "monthname(DATE '2026-09-28')",
+	"decode":    "decode(encode(" + givenText + "))", "encode": "decode(encode(" + givenText + "))",
+	"flatten":      "flatten([" + givenList + "])",
+	"format_bytes": "format_bytes(-9223372036854775807)", "format_fixed": "format_fixed(-1e308, 30)",
+	"pg_sleep": "pg_sleep(0)",
+	"greatest": "greatest(" + givenText + ", 'a')", "least": "least(" + givenText + ", 'z')",
+	"if": "if(true, " + givenText + ", 'a')", "nullif": "nullif(" + givenText + ", 'a')",
+	"json": "json(to_json(" + givenList + "))", "json_type": "json_type(to_json(" + givenList + "))",
+	"json_value":     "json_value(to_json([" + givenText + "]), '$[0]')",
+	"parse_json":     "parse_json(to_json(" + givenList + "))",
+	"try_parse_json": "try_parse_json(to_json(" + givenList + "))",
+	"json_order":     "json_order(parse_json(to_json(" + givenList + ")))",
+	"left":           "left(" + givenText + ", 10000000)", "right": "right(" + givenText + ", 10000000)",
+	"substring":    "substring(" + givenText + ", 0, 10000000)",
+	"message_kind": "message_kind(" + givenText + ")", "list": givenList,
+	"list_distinct": "list_distinct(" + givenList + ")", "list_extract": "list_extract([" + givenText + "], 1)",
+	"list_intersect":    "list_intersect(" + givenList + ", " + givenList + ")",
+	"list_reverse":      "list_reverse(" + givenList + ")",
+	"list_transform":    "list_transform(" + givenList + ", x -> x)",
+	"list_filter":       "list_filter(" + givenList + ", x -> x > 1)",
+	"list_reverse_sort": "list_reverse_sort(" + givenList + ")",
+	"list_slice":        "list_slice(" + givenList + ", -10000000, 10000000)",
+	"list_sort":         "list_sort(" + givenList + ")",
+	"ltrim":             "ltrim(" + givenText + ")", "rtrim": "rtrim(" + givenText + ")",
+	"trim": "trim(" + givenText + ")",
+	"md5":  "md5(" + givenText + ")", "sha256": "sha256(" + givenText + ")",
+	"regexp_extract": "regexp_extract(" + givenText + ", '.*')", "reverse": "reverse(" + givenText + ")",
+	"split_part":     "split_part(" + givenText + ", 'x', 1)",
+	"struct_extract": "struct_extract({a: " + givenText + "}, 'a')",
+	"struct_pack":    "struct_pack('a', " + givenText + ")", "typeof": "typeof(" + givenText + ")",
 	"url_decode": "url_decode(" + givenText + ")", "unhex": "unhex(repeat('41', 100000))",
 }
 
@@ -110,7 +126,8 @@ func checkModest(t *testing.T, cfg engine.Config, f expr.Function) {
 	}
 	// The largest inputs are the list, with under 6 bytes per number, and the string, with 6 ×
 	// 100,000 bytes.
-	got, err := enginetest.Run(t, cfg, nil, "test", "FROM range(1) TRANSFORM strlen(("+call+")::STRING) <= 600100 AS fits")
+	got, err := enginetest.Run(t, cfg, nil, "test",
+		"FROM range(1) TRANSFORM strlen(("+call+")::STRING) <= 600100 AS fits")
 	if err != nil || got != "fits\ntrue\n" {
 		t.Errorf("%s: %s, %v", call, got, err)
 	}
@@ -133,7 +150,8 @@ func TestSharedText(t *testing.T) {
 		t.Run(src, func(t *testing.T) {
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
-			got, err := enginetest.Run(t, engine.Config{Parallelism: 1, MemoryLimit: 100_000_000}, nil, "test", source+src)
+			got, err := enginetest.Run(t, engine.Config{Parallelism: 1, MemoryLimit: 100_000_000}, nil,
+				"test", source+src)
 			runtime.ReadMemStats(&after)
 			if err != nil {
 				got = err.Error()
@@ -151,7 +169,8 @@ func TestSharedText(t *testing.T) {
 // Arrow record batches copy a shared string into every row, so they must be short.
 func TestSharedTextInArrow(t *testing.T) {
 	t.Chdir(t.TempDir())
-	if _, err := enginetest.Run(t, engine.Config{Parallelism: 1}, nil, "test", "FROM range(64) TRANSFORM repeat('x', 1000000) AS t INTO './x.arrow'"); err != nil {
+	if _, err := enginetest.Run(t, engine.Config{Parallelism: 1}, nil, "test",
+		"FROM range(64) TRANSFORM repeat('x', 1000000) AS t INTO './x.arrow'"); err != nil {
 		t.Fatal(err)
 	}
 	f, err := os.Open("x.arrow")

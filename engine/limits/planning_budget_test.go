@@ -31,7 +31,8 @@ func TestPlanningCountsAgainstMemoryLimits(t *testing.T) {
 				_, runErr := runScript(t.Context(), s, text)
 				_, schemaErr := s.Schema(t.Context(), text)
 				for _, err := range []error{runErr, schemaErr} {
-					if e, ok := errors.AsType[*op.ExhaustedError](err); !ok || e.Limit != 8<<20 || e.All != (limit == 0) {
+					if e, ok := errors.AsType[*op.ExhaustedError](err); !ok || e.Limit != 8<<20 ||
+						e.All != (limit == 0) {
 						t.Errorf("memory_limit %d: %.300v", limit, err)
 					}
 				}
@@ -121,7 +122,8 @@ func TestOnPlanning(t *testing.T) {
 			return task.RunGraph(ctx, g, rt, stats)
 		},
 	})
-	// The second statement is bound after the first phases have ended and their contexts are canceled.
+	// The second statement is bound after the first phases have ended and their contexts are
+	// canceled.
 	text := "SELECT 'https://u:secret@h/' AS a INTO 't.csv'; FROM 't.csv';" + expand(" SELECT 1 IN («#|,»)", 5000)
 	if rows, err := runScript(t.Context(), s, text); err != nil || rows != 2 {
 		t.Fatalf("%d rows, %v", rows, err)

@@ -60,7 +60,8 @@ var growingQueries = []struct {
 	{"cte-chain", 200, "WITH c0 AS (SELECT 1 AS a), «c# AS (SELECT a + 1 AS a FROM c@)|,» SELECT * FROM c¶", false},
 	{"cte-filters", 200, "WITH c0 AS (FROM range(3)), «c# AS (SELECT * FROM c@ WHERE value <> -#)|,» SELECT * FROM c¶", false},
 	{"cte-twice", 100, "WITH c0 AS (SELECT value AS a FROM range(3)), «c# AS (SELECT x.a FROM c@ x JOIN c@ y USING (a))|,» FROM c¶", false},
-	{"cte-star-wide", 100, "WITH c0 AS (SELECT «# AS a#|,»), " + repeated(20, "c# AS (SELECT * FROM c@)", ",") + " FROM c20", false},
+	{"cte-star-wide", 100, "WITH c0 AS (SELECT «# AS a#|,»), " + repeated(20, "c# AS (SELECT * FROM c@)", ",") +
+		" FROM c20", false},
 	{"lets", 400, "«LET x# = (FROM range(1));|» SELECT 1", false},
 	{"let-chain", 100, "LET x0 = (FROM range(1)); «LET x# = (FROM x@ SELECT value + 1 AS value);|» FROM x¶", false},
 	{"let-twice", 30, "LET x0 = (FROM range(1)); «LET x# = (FROM x@ UNION ALL (FROM x@) LIMIT 1);|» FROM x¶", false},
@@ -145,14 +146,18 @@ func TestPlanningGrowsLinearly(t *testing.T) {
 	for _, q := range growingQueries {
 		t.Run(q.name, func(t *testing.T) {
 			for name, use := range map[string]func(*engine.Session, string) error{
-				"run":    func(s *engine.Session, text string) error { _, err := runScript(t.Context(), s, text); return err },
+				"run": func(s *engine.Session, text string) error {
+					_, err := runScript(t.Context(), s, text)
+					return err
+				},
 				"format": func(_ *engine.Session, text string) error { _, err := format.Source("q", text); return err },
 				"complete": func(s *engine.Session, text string) error {
 					s.Complete(t.Context(), text+" ", len(text)+1)
 					return nil
 				},
 			} {
-				if name != "run" && testing.Short() && !slices.Contains([]string{"in", "lets", "union", "verb-errors"}, q.name) {
+				if name != "run" && testing.Short() &&
+					!slices.Contains([]string{"in", "lets", "union", "verb-errors"}, q.name) {
 					continue
 				}
 				measure := func(n int) float64 {
@@ -166,7 +171,8 @@ func TestPlanningGrowsLinearly(t *testing.T) {
 				measure(1) // builds the grammar
 				small, large := measure(q.n), measure(10*q.n)
 				if large > 15*small {
-					t.Errorf("%s: size %d allocates %.0f bytes, and ten times the size %.1f times as many", name, q.n, small, large/small)
+					t.Errorf("%s: size %d allocates %.0f bytes, and ten times the size %.1f times as many",
+						name, q.n, small, large/small)
 				}
 			}
 		})
@@ -186,7 +192,8 @@ func TestPlanningLimits(t *testing.T) {
 		expand("SELECT 1 FROM range(1) GROUP BY ROLLUP («value + #|,»)", 5000):                     "more than 4096 sets",
 		expand("«FROM range(1)| UNION ALL SELECT * »", 20_001):                                     "more than 20000 sources",
 	} {
-		if _, err := runScript(t.Context(), newSession(t, engine.Config{}), text); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := runScript(t.Context(), newSession(t, engine.Config{}), text); err == nil ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("%.80s: got %.300v, want %q", text, err, want)
 		}
 	}
@@ -212,7 +219,8 @@ func TestLongListsKeepTheirRows(t *testing.T) {
 		}
 		for _, rows := range [][]string{rows[:3], rows} {
 			values, union := "("+strings.Join(rows, "), (")+")", "SELECT "+strings.Join(rows, " UNION ALL SELECT ")
-			if got, want := run("VALUES "+repeated(100, values, ",")), strings.Repeat(run("VALUES "+values), 100); got != want {
+			if got, want := run("VALUES "+repeated(100, values, ",")), strings.Repeat(run("VALUES "+values),
+				100); got != want {
 				t.Errorf("VALUES in %s: got\n%.500s\nwant\n%.500s", zone, got, want)
 			}
 			if got, want := run(repeated(100, union, " UNION ALL ")), strings.Repeat(run(union), 100); got != want {

@@ -20,7 +20,8 @@ func TestLittleMemory(t *testing.T) {
 		"AGGREGATE count(DISTINCT value) AS n, count(DISTINCT value // 2) AS h, sum(value) AS s BY value < 0 AS b": "b,n,h,s\nfalse,600000,300000,179999700000\n",
 	} {
 		t.Run(src, func(t *testing.T) {
-			got, err := enginetest.Run(t, engine.Config{Parallelism: 2, MemoryLimit: 12_000_000}, nil, "test", "FROM range(600000) "+src)
+			got, err := enginetest.Run(t, engine.Config{Parallelism: 2, MemoryLimit: 12_000_000}, nil, "test",
+				"FROM range(600000) "+src)
 			if err != nil || got != want {
 				t.Errorf("%s, %v; want %s", got, err, want)
 			}

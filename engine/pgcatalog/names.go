@@ -13,11 +13,15 @@ var keywordsText string
 
 func keywordRows(*session) (rows []row) {
 	kinds := map[string]string{
-		"U": "unreserved", "C": "unreserved (cannot be function or type name)", "T": "reserved (can be function or type name)", "R": "reserved",
+		"U": "unreserved", "C": "unreserved (cannot be function or type name)",
+		"T": "reserved (can be function or type name)", "R": "reserved",
 	}
 	for f := range records(keywordsText) {
 		for _, word := range f[1:] {
-			rows = append(rows, row{"word": word, "catcode": f[0], "catdesc": kinds[f[0]], "barelabel": true, "baredesc": "can be bare label"})
+			rows = append(rows, row{
+				"word": word, "catcode": f[0], "catdesc": kinds[f[0]], "barelabel": true,
+				"baredesc": "can be bare label",
+			})
 		}
 	}
 	slices.SortFunc(rows, func(a, b row) int { return strings.Compare(a["word"].(string), b["word"].(string)) })
@@ -26,8 +30,10 @@ func keywordRows(*session) (rows []row) {
 
 // sqlNames maps type OIDs to their SQL names where these differ from the names in pg_type.
 var sqlNames = map[int64]string{
-	16: "boolean", 17: "bytea", 18: `"char"`, 19: "name", 20: "bigint", 21: "smallint", 23: "integer", 25: "text", 114: "json", 700: "real", 701: "double precision",
-	1042: "character", 1043: "character varying", 1082: "date", 1083: "time without time zone", 1114: "timestamp without time zone",
+	16: "boolean", 17: "bytea", 18: `"char"`, 19: "name", 20: "bigint", 21: "smallint", 23: "integer", 25: "text",
+	114: "json", 700: "real", 701: "double precision",
+	1042: "character", 1043: "character varying", 1082: "date", 1083: "time without time zone",
+	1114: "timestamp without time zone",
 	1184: "timestamp with time zone", 1186: "interval", 1266: "time with time zone", 1700: "numeric",
 }
 
@@ -60,10 +66,14 @@ func TypeName(oid int64) string {
 
 func settingRows(s *session) (rows []row) {
 	settings := maps.Clone(s.Settings())
-	settings["rainsql.database"], settings["rainsql.user"] = s.Database, s.User // for current_database() and current_user
+	// for current_database() and current_user
+	settings["rainsql.database"], settings["rainsql.user"] = s.Database, s.User
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		value := settings[name]
-		rows = append(rows, row{"name": name, "setting": value, "context": "user", "vartype": "string", "source": "default", "boot_val": value, "reset_val": value})
+		rows = append(rows, row{
+			"name": name, "setting": value, "context": "user", "vartype": "string", "source": "default",
+			"boot_val": value, "reset_val": value,
+		})
 	}
 	return rows
 }

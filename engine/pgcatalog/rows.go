@@ -43,13 +43,19 @@ func namespaceRows(*session) []row {
 
 func databaseRows(s *session) []row {
 	return []row{{
-		"oid": databaseOID, "datname": s.Database, "datdba": ownerOID, "encoding": 6, "datlocprovider": "c", "datallowconn": true, "datconnlimit": -1,
+		"oid": databaseOID, "datname": s.Database, "datdba": ownerOID, "encoding": 6, "datlocprovider": "c",
+		"datallowconn": true, "datconnlimit": -1,
 		"dattablespace": 1663, "datcollate": "C", "datctype": "C.UTF-8",
 	}}
 }
 
 func roleRows(s *session) []row {
-	return []row{{"oid": ownerOID, "rolname": s.User, "rolinherit": true, "rolcanlogin": true, "rolconnlimit": -1, "rolpassword": "********"}}
+	return []row{
+		{
+			"oid": ownerOID, "rolname": s.User, "rolinherit": true, "rolcanlogin": true, "rolconnlimit": -1,
+			"rolpassword": "********",
+		},
+	}
 }
 
 func userRows(s *session) []row {
@@ -57,13 +63,22 @@ func userRows(s *session) []row {
 }
 
 func accessMethodRows(*session) []row {
-	return []row{{"oid": heapOID, "amname": "heap", "amhandler": 3, "amtype": "t"}, {"oid": 403, "amname": "btree", "amhandler": 330, "amtype": "i"}}
+	return []row{
+		{"oid": heapOID, "amname": "heap", "amhandler": 3, "amtype": "t"},
+		{"oid": 403, "amname": "btree", "amhandler": 330, "amtype": "i"},
+	}
 }
 
 func collationRows(*session) []row {
 	return []row{
-		{"oid": 100, "collname": "default", "collnamespace": catalogOID, "collowner": ownerOID, "collprovider": "d", "collisdeterministic": true, "collencoding": -1},
-		{"oid": 950, "collname": "C", "collnamespace": catalogOID, "collowner": ownerOID, "collprovider": "c", "collisdeterministic": true, "collencoding": -1, "collcollate": "C", "collctype": "C"},
+		{
+			"oid": 100, "collname": "default", "collnamespace": catalogOID, "collowner": ownerOID, "collprovider": "d",
+			"collisdeterministic": true, "collencoding": -1,
+		},
+		{
+			"oid": 950, "collname": "C", "collnamespace": catalogOID, "collowner": ownerOID, "collprovider": "c",
+			"collisdeterministic": true, "collencoding": -1, "collcollate": "C", "collctype": "C",
+		},
 	}
 }
 
@@ -103,7 +118,8 @@ const pageBytes = 8192
 
 func newClassRow(oid int64, name string, schema int, kind string, more row) row {
 	r := row{
-		"oid": oid, "relname": name, "relnamespace": schema, "relowner": ownerOID, "relkind": kind, "relpersistence": "p", "relreplident": "n",
+		"oid": oid, "relname": name, "relnamespace": schema, "relowner": ownerOID, "relkind": kind,
+		"relpersistence": "p", "relreplident": "n",
 		"relispopulated": true, "reltuples": -1, "relfrozenxid": 0, "relminmxid": 0,
 	}
 	if kind == "v" {
@@ -135,8 +151,10 @@ func attributeRows(s *session) []row {
 func newAttributeRow(table int64, i int, f types.Field) row {
 	oid, length, modifier := TypeOID(f.Type)
 	r := row{
-		"attrelid": table, "attname": f.Name, "atttypid": oid, "attlen": length, "attnum": i + 1, "atttypmod": modifier, "attcacheoff": -1,
-		"attstattarget": -1, "attislocal": true, "attbyval": length > 0 && length <= 8, "attalign": "i", "attstorage": "p",
+		"attrelid": table, "attname": f.Name, "atttypid": oid, "attlen": length, "attnum": i + 1, "atttypmod": modifier,
+		"attcacheoff":   -1,
+		"attstattarget": -1, "attislocal": true, "attbyval": length > 0 && length <= 8, "attalign": "i",
+		"attstorage": "p",
 	}
 	switch length {
 	case 1:
@@ -180,7 +198,9 @@ func tableRows(s *session) (rows []row) {
 func viewRows(s *session) (rows []row) {
 	for _, t := range s.tables {
 		if t.Definition != "" {
-			rows = append(rows, row{"schemaname": "public", "viewname": t.Name, "viewowner": s.User, "definition": t.Definition})
+			rows = append(rows, row{
+				"schemaname": "public", "viewname": t.Name, "viewowner": s.User, "definition": t.Definition,
+			})
 		}
 	}
 	return rows
@@ -189,7 +209,9 @@ func viewRows(s *session) (rows []row) {
 func tableStatisticsRows(s *session) (rows []row) {
 	for _, t := range s.tables {
 		if t.Definition == "" {
-			rows = append(rows, row{"relid": t.oid, "schemaname": "public", "relname": t.Name, "n_live_tup": max(t.Rows, 0)})
+			rows = append(rows, row{
+				"relid": t.oid, "schemaname": "public", "relname": t.Name, "n_live_tup": max(t.Rows, 0),
+			})
 		}
 	}
 	return rows
@@ -198,7 +220,10 @@ func tableStatisticsRows(s *session) (rows []row) {
 func ruleRows(s *session) (rows []row) {
 	for _, t := range s.tables {
 		if t.Definition != "" {
-			rows = append(rows, row{"oid": t.oid + 1, "rulename": "_RETURN", "ev_class": t.oid, "ev_type": "1", "ev_enabled": "O", "is_instead": true, "ev_action": t.Definition})
+			rows = append(rows, row{
+				"oid": t.oid + 1, "rulename": "_RETURN", "ev_class": t.oid, "ev_type": "1", "ev_enabled": "O",
+				"is_instead": true, "ev_action": t.Definition,
+			})
 		}
 	}
 	return rows
@@ -217,7 +242,10 @@ func informationTableRows(s *session) (rows []row) {
 		if kind == "v" {
 			typ = "VIEW"
 		}
-		rows = append(rows, row{"table_catalog": s.Database, "table_schema": schema, "table_name": name, "table_type": typ, "is_insertable_into": insertable, "is_typed": "NO"})
+		rows = append(rows, row{
+			"table_catalog": s.Database, "table_schema": schema, "table_name": name, "table_type": typ,
+			"is_insertable_into": insertable, "is_typed": "NO",
+		})
 	}
 	for _, r := range relations() {
 		add(r.Schema, r.Name, r.Kind, "NO")
@@ -249,9 +277,12 @@ func informationColumnRows(s *session) (rows []row) {
 func (s *session) newColumnRow(schema, table string, i int, f types.Field) row {
 	oid, _, _ := TypeOID(f.Type)
 	r := row{
-		"table_catalog": s.Database, "table_schema": schema, "table_name": table, "column_name": f.Name, "ordinal_position": i + 1, "is_nullable": "YES",
-		"data_type": sqlNames[oid], "udt_catalog": s.Database, "udt_schema": "pg_catalog", "udt_name": typeNames()[oid], "dtd_identifier": fmt.Sprint(i + 1),
-		"is_self_referencing": "NO", "is_identity": "NO", "identity_cycle": "NO", "is_generated": "NEVER", "is_updatable": "YES",
+		"table_catalog": s.Database, "table_schema": schema, "table_name": table, "column_name": f.Name,
+		"ordinal_position": i + 1, "is_nullable": "YES",
+		"data_type": sqlNames[oid], "udt_catalog": s.Database, "udt_schema": "pg_catalog", "udt_name": typeNames()[oid],
+		"dtd_identifier":      fmt.Sprint(i + 1),
+		"is_self_referencing": "NO", "is_identity": "NO", "identity_cycle": "NO", "is_generated": "NEVER",
+		"is_updatable": "YES",
 	}
 	if r["data_type"] == "" {
 		r["data_type"] = "ARRAY"
@@ -260,7 +291,9 @@ func (s *session) newColumnRow(schema, table string, i int, f types.Field) row {
 	case types.Decimal:
 		r["numeric_precision"], r["numeric_precision_radix"], r["numeric_scale"] = f.Type.Precision, 10, f.Type.Scale
 	case types.Int8, types.Int16, types.Int32, types.Int64:
-		r["numeric_precision"], r["numeric_precision_radix"], r["numeric_scale"] = map[types.Kind]int{types.Int8: 16, types.Int16: 16, types.Int32: 32, types.Int64: 64}[f.Type.Kind], 2, 0
+		r["numeric_precision"], r["numeric_precision_radix"], r["numeric_scale"] = map[types.Kind]int{
+			types.Int8: 16, types.Int16: 16, types.Int32: 32, types.Int64: 64,
+		}[f.Type.Kind], 2, 0
 	case types.Float32:
 		r["numeric_precision"], r["numeric_precision_radix"] = 24, 2
 	case types.Float64:
@@ -276,7 +309,11 @@ func (s *session) newColumnRow(schema, table string, i int, f types.Field) row {
 func informationViewRows(s *session) (rows []row) {
 	for _, t := range s.tables {
 		if t.Definition != "" {
-			rows = append(rows, row{"table_catalog": s.Database, "table_schema": "public", "table_name": t.Name, "view_definition": t.Definition, "check_option": "NONE", "is_updatable": "NO", "is_insertable_into": "NO"})
+			rows = append(rows, row{
+				"table_catalog": s.Database, "table_schema": "public", "table_name": t.Name,
+				"view_definition": t.Definition, "check_option": "NONE", "is_updatable": "NO",
+				"is_insertable_into": "NO",
+			})
 		}
 	}
 	return rows

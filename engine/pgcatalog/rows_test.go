@@ -11,7 +11,9 @@ import (
 type someTables struct{ noTables }
 
 func (someTables) UserTables(bool) ([]UserTable, error) {
-	return []UserTable{{Name: "empty"}, {Name: "far", Bytes: -1, Rows: -1}, {Name: "few", Definition: "SELECT 1", Bytes: 9}}, nil
+	return []UserTable{
+		{Name: "empty"}, {Name: "far", Bytes: -1, Rows: -1}, {Name: "few", Definition: "SELECT 1", Bytes: 9},
+	}, nil
 }
 
 // As in PostgreSQL, only tables have statistics, and only views have rules and definitions.

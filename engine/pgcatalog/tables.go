@@ -17,7 +17,11 @@ type Client struct {
 }
 
 // otherClient is the placeholder for clients that use other protocols.
-var otherClient = &Client{User: "rainsql", Database: "rainsql", Settings: func() map[string]string { return map[string]string{"server_version": "15.18"} }}
+var otherClient = &Client{
+	User: "rainsql", Database: "rainsql", Settings: func() map[string]string {
+		return map[string]string{"server_version": "15.18"}
+	},
+}
 
 // OIDs that other catalog rows refer to.
 const (
@@ -125,8 +129,10 @@ func numberTables(tables []UserTable) {
 // also need their columns.
 var (
 	usesTables = map[string]bool{
-		"pg_catalog.pg_class": true, "pg_catalog.pg_attribute": true, "pg_catalog.pg_tables": true, "pg_catalog.pg_views": true, "pg_catalog.pg_stat_user_tables": true,
-		"pg_catalog.pg_rewrite": true, "pg_catalog.rainsql_view_texts": true, "information_schema.tables": true, "information_schema.columns": true, "information_schema.views": true,
+		"pg_catalog.pg_class": true, "pg_catalog.pg_attribute": true, "pg_catalog.pg_tables": true,
+		"pg_catalog.pg_views": true, "pg_catalog.pg_stat_user_tables": true,
+		"pg_catalog.pg_rewrite": true, "pg_catalog.rainsql_view_texts": true, "information_schema.tables": true,
+		"information_schema.columns": true, "information_schema.views": true,
 	}
 	needsColumns = map[string]bool{"pg_catalog.pg_attribute": true, "information_schema.columns": true}
 )

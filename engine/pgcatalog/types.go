@@ -37,7 +37,8 @@ var typeRows = sync.OnceValue(func() (rows []row) {
 var functionRows = sync.OnceValue(func() (rows []row) {
 	for f := range records(functionsText) {
 		rows = append(rows, row{
-			"oid": f[0], "proname": f[1], "pronargs": f[2], "prorettype": f[3], "pronamespace": catalogOID, "proowner": ownerOID, "prolang": 12,
+			"oid": f[0], "proname": f[1], "pronargs": f[2], "prorettype": f[3], "pronamespace": catalogOID,
+			"proowner": ownerOID, "prolang": 12,
 			"prokind": "f", "provolatile": "i", "proparallel": "s", "proisstrict": true,
 		})
 	}

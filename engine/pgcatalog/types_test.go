@@ -9,7 +9,8 @@ import (
 // The expected names come from PostgreSQL's format_type.
 func TestTypeName(t *testing.T) {
 	for oid, want := range map[int64]string{
-		16: "boolean", 19: "name", 20: "bigint", 22: "int2vector", 26: "oid", 1000: "boolean[]", 1009: "text[]", 1016: "bigint[]", 1: "???",
+		16: "boolean", 19: "name", 20: "bigint", 22: "int2vector", 26: "oid", 1000: "boolean[]", 1009: "text[]",
+		1016: "bigint[]", 1: "???",
 	} {
 		if got := TypeName(oid); got != want {
 			t.Errorf("%d: %q, not %q", oid, got, want)

@@ -32,7 +32,9 @@ func (p StorePlace) Piece(path, display string, place int64) (write.Piece, error
 }
 
 // FolderFile implements formats.ParallelWritePlace.
-func (p StorePlace) FolderFile(folder, ending, display string, part int, mode connect.WriteMode) (formats.FolderFile, error) {
+func (p StorePlace) FolderFile(
+	folder, ending, display string, part int, mode connect.WriteMode,
+) (formats.FolderFile, error) {
 	open, err := p.store.Open(p.ctx)
 	if err != nil {
 		return nil, err
@@ -47,7 +49,10 @@ func (p StorePlace) FolderFile(folder, ending, display string, part int, mode co
 // explainFolderError is like ExplainError for a directory target.
 func explainFolderError(err error, display string) error {
 	if errors.Is(err, sdfs.ErrExists) {
-		return &connect.Error{File: display, Msg: "directory is not empty", Hint: "use mode = 'replace' to replace its files, or mode = 'append' to keep them", Err: err}
+		return &connect.Error{
+			File: display, Msg: "directory is not empty",
+			Hint: "use mode = 'replace' to replace its files, or mode = 'append' to keep them", Err: err,
+		}
 	}
 	return ExplainError(err, display)
 }

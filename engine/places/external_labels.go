@@ -107,7 +107,8 @@ var charsetAliases = map[string]string{
 // content takes precedence.
 func (f labelledFile) encoding() string {
 	name := cmp.Or(charsetAliases[f.Charset], f.Charset)
-	if name == "utf-8" || !slices.Contains(connect.Encodings(), name) || compress.Detect(f.head) != "" || f.hasZipHeader() ||
+	if name == "utf-8" || !slices.Contains(connect.Encodings(), name) || compress.Detect(f.head) != "" ||
+		f.hasZipHeader() ||
 		bytes.HasPrefix(f.head, []byte("\xFF\xFE")) || bytes.HasPrefix(f.head, []byte("\xFE\xFF")) {
 		return ""
 	}
@@ -122,7 +123,8 @@ func (f labelledFile) encoding() string {
 		text = text[:len(text)-1] // head may end in the middle of a character
 	}
 	isASCII := !slices.ContainsFunc(text, func(c byte) bool { return c >= utf8.RuneSelf })
-	if utf8.Valid(text) && (!isASCII || name == "latin1" || name == "windows-1252") { // these two encodings are detected anyway
+	// these two encodings are detected anyway
+	if utf8.Valid(text) && (!isASCII || name == "latin1" || name == "windows-1252") {
 		return ""
 	}
 	return name
@@ -133,7 +135,8 @@ func (f labelledFile) encoding() string {
 func (f labelledFile) notice(in scan.Input, format string) string {
 	switch {
 	case f.HasNextPage || f.declaredFormat() == "json" && f.namesNextPage(in):
-		return "only one page was read: the server reports more pages; combine their URLs with UNION ALL, or request a larger page"
+		return "only one page was read: the server reports more pages; combine their URLs with UNION ALL, " +
+			"or request a larger page"
 	case f.MediaType == "text/html" && format != "text":
 		return "the response has content type text/html: check that it is data and not a login or error page"
 	}
@@ -151,7 +154,8 @@ func (f labelledFile) namesNextPage(in scan.Input) bool {
 	text, whole := f.head, len(f.head) < labelHeadBytes
 	if !whole {
 		// Avoid blocking on an endless JSON Lines stream, whose first value ends within head.
-		if err := json.NewDecoder(bytes.NewReader(text)).Decode(new(json.RawMessage)); !errors.Is(err, io.ErrUnexpectedEOF) {
+		if err := json.NewDecoder(bytes.NewReader(text)).Decode(new(json.RawMessage)); !errors.Is(err,
+			io.ErrUnexpectedEOF) {
 			return false
 		}
 		text, whole, _ = scan.ReadHead(in, 0, maxPageBytes+1) // the row reader reports any error
@@ -166,7 +170,8 @@ func hasNextField(object []byte, descend bool) bool {
 	}
 	for name, value := range fields {
 		switch strings.NewReplacer("_", "", "@odata.", "").Replace(strings.ToLower(name)) {
-		case "next", "nextpage", "nextpagetoken", "nexttoken", "nextcursor", "nextlink", "nexturl", "hasmore", "hasnextpage":
+		case "next", "nextpage", "nextpagetoken", "nexttoken", "nextcursor", "nextlink", "nexturl", "hasmore",
+			"hasnextpage":
 			if !slices.Contains([]string{"null", "false", `""`, "0"}, string(value)) {
 				return true
 			}

@@ -36,10 +36,11 @@ func listDataFiles(ctx context.Context, client external.Client, pattern string) 
 // explicitly.
 func isHidden(pattern, name string) bool {
 	for component := range strings.SplitSeq(name, "/") {
-		if strings.HasPrefix(component, ".") && !slices.ContainsFunc(strings.Split(pattern, "/"), func(glob string) bool {
-			explicit := strings.HasPrefix(glob, ".") || strings.Contains(glob, "{.") || strings.Contains(glob, ",.")
-			return explicit && doublestar.MatchUnvalidated(glob, component)
-		}) {
+		if strings.HasPrefix(component, ".") &&
+			!slices.ContainsFunc(strings.Split(pattern, "/"), func(glob string) bool {
+				explicit := strings.HasPrefix(glob, ".") || strings.Contains(glob, "{.") || strings.Contains(glob, ",.")
+				return explicit && doublestar.MatchUnvalidated(glob, component)
+			}) {
 			return true
 		}
 	}

@@ -13,7 +13,9 @@ import (
 )
 
 // openSource is like Open for a URL.
-func (p ExternalPlace) openSource(ctx context.Context, path string, o connect.Options) (connect.Options, connect.Source, error) {
+func (p ExternalPlace) openSource(
+	ctx context.Context, path string, o connect.Options,
+) (connect.Options, connect.Source, error) {
 	if connect.HasPattern(path) {
 		names, err := p.Glob(path)
 		if err != nil {

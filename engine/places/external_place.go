@@ -29,7 +29,9 @@ type ExternalPlace struct {
 	upserted *connect.Options // see SessionOpener.UpsertScan
 }
 
-func newExternalPlace(ctx context.Context, clients *ExternalClients, path string, seen *Versions, batch *externalTransaction) (ExternalPlace, error) {
+func newExternalPlace(
+	ctx context.Context, clients *ExternalClients, path string, seen *Versions, batch *externalTransaction,
+) (ExternalPlace, error) {
 	system, client, err := clients.find(path)
 	if err != nil {
 		return ExternalPlace{}, err
@@ -80,7 +82,9 @@ func (ExternalPlace) Exists(string) bool { return false }
 
 // MissingFileError implements Place. It suggests a similarly named file in the same directory.
 func (p ExternalPlace) MissingFileError(path string) error {
-	e := &connect.Error{Msg: fmt.Sprintf("file %q does not exist", secrets.Mask(path)), Hint: "check the URL", Err: fs.ErrNotExist}
+	e := &connect.Error{
+		Msg: fmt.Sprintf("file %q does not exist", secrets.Mask(path)), Hint: "check the URL", Err: fs.ErrNotExist,
+	}
 	folder := path[:strings.LastIndexByte(path, '/')+1]
 	if connect.HasPattern(folder) {
 		return e
@@ -105,13 +109,19 @@ func (p ExternalPlace) CheckTarget(path string) error {
 		return confinedError(path)
 	}
 	if !p.system.CanWrite {
-		return &connect.Error{File: secrets.Mask(path), Msg: "cannot write files to " + p.system.Schemes[0] + "://", Hint: "write to a local file instead: INTO './name'"}
+		return &connect.Error{
+			File: secrets.Mask(path), Msg: "cannot write files to " + p.system.Schemes[0] + "://",
+			Hint: "write to a local file instead: INTO './name'",
+		}
 	}
 	return nil
 }
 
 func confinedError(url string) error {
-	return &connect.Error{File: secrets.Mask(url), Msg: "this query is not allowed to write outside the cluster", Hint: "write to a file in the file store instead"}
+	return &connect.Error{
+		File: secrets.Mask(url), Msg: "this query is not allowed to write outside the cluster",
+		Hint: "write to a file in the file store instead",
+	}
 }
 
 // CreateFolder implements Place. It does nothing, because directories are only name prefixes.
@@ -160,7 +170,10 @@ func explainExternalError(err error, address string) error {
 // Create implements formats.Place.
 func (p ExternalPlace) Create(path, display string, mode connect.WriteMode) (formats.Target, error) {
 	if p.batch == nil {
-		return nil, &connect.Error{File: secrets.Mask(path), Msg: "servers do not write outside the cluster", Hint: "the client is from an earlier release; restart it"}
+		return nil, &connect.Error{
+			File: secrets.Mask(path), Msg: "servers do not write outside the cluster",
+			Hint: "the client is from an earlier release; restart it",
+		}
 	}
 	if mode == connect.Append {
 		return nil, appendError(display)

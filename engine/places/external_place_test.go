@@ -14,7 +14,8 @@ import (
 // An object that matches two globs of a query is read at a single version.
 func TestObjectChangesBetweenPatterns(t *testing.T) {
 	objects := objectstore.Start(t)
-	p, err := newExternalPlace(t.Context(), NewExternalClients(external.Access{Getenv: objects.Getenv}), "s3://b/", NewVersions(), nil)
+	p, err := newExternalPlace(t.Context(), NewExternalClients(external.Access{Getenv: objects.Getenv}), "s3://b/",
+		NewVersions(), nil)
 	must(t, err)
 	objects.Put("b/a.csv", "n\n1\n")
 	must(t, errorOf(p.Glob("s3://b/*.csv")))
@@ -27,7 +28,9 @@ func TestObjectChangesBetweenPatterns(t *testing.T) {
 // Listed files are not opened if access to their URL is denied.
 func TestListedObjectIsRefused(t *testing.T) {
 	objects := objectstore.Start(t)
-	access := external.Access{Getenv: objects.Getenv, CheckAddress: func(string) error { return errors.New("may not be reached") }}
+	access := external.Access{
+		Getenv: objects.Getenv, CheckAddress: func(string) error { return errors.New("may not be reached") },
+	}
 	s := NewStore(sdfs.Config{}, nil, false).Reach(NewExternalClients(access))
 	_, _, err := s.OpenExternal(t.Context(), []external.FileInfo{{Address: "s3://b/a.csv"}})
 	wantErrors(t, "may not be reached", map[string]error{"opening": err})
@@ -41,7 +44,8 @@ func (incompleteOutput) Prepare() error { return io.ErrShortWrite }
 // An incompletely uploaded file is not published.
 func TestIncompleteObject(t *testing.T) {
 	batch := &externalTransaction{}
-	if err := (externalTarget{Output: incompleteOutput{}, batch: batch}).Commit(); !errors.Is(err, io.ErrShortWrite) || len(batch.files) > 0 {
+	if err := (externalTarget{Output: incompleteOutput{}, batch: batch}).Commit(); !errors.Is(err, io.ErrShortWrite) ||
+		len(batch.files) > 0 {
 		t.Errorf("%v, with %d files", err, len(batch.files))
 	}
 }

@@ -32,8 +32,12 @@ type openingFile struct {
 // maxOpening is the maximum number of files that are opened concurrently.
 const maxOpening = 16
 
-func newExternalPrefetcher(ctx context.Context, names []string, open func(ctx context.Context, address string) (*external.File, error)) *externalPrefetcher {
-	a := &externalPrefetcher{open: open, names: names, at: make(map[string]int, len(names)), ahead: map[string]*openingFile{}}
+func newExternalPrefetcher(
+	ctx context.Context, names []string, open func(ctx context.Context, address string) (*external.File, error),
+) *externalPrefetcher {
+	a := &externalPrefetcher{
+		open: open, names: names, at: make(map[string]int, len(names)), ahead: map[string]*openingFile{},
+	}
 	a.ctx, a.cancel = context.WithCancel(ctx)
 	for i, name := range names {
 		a.at[name] = i

@@ -23,14 +23,19 @@ func (s *Store) ListExternal(ctx context.Context, pattern string) ([]external.Fi
 func (s *Store) CheckFollow(address string) error {
 	system, _, err := s.clients.find(address)
 	if err == nil && !system.CanList {
-		err = &connect.Error{File: secrets.Mask(address), Msg: "FOLLOW is not supported because the server cannot list files", Hint: "read it without FOLLOW"}
+		err = &connect.Error{
+			File: secrets.Mask(address), Msg: "FOLLOW is not supported because the server cannot list files",
+			Hint: "read it without FOLLOW",
+		}
 	}
 	return err
 }
 
 // OpenExternal returns a function that opens the given remote files at their listed versions.
 // Opening one file prefetches the next ones. The caller must call end.
-func (s *Store) OpenExternal(ctx context.Context, files []external.FileInfo) (open func(address string) (scan.Input, error), end func() error, err error) {
+func (s *Store) OpenExternal(
+	ctx context.Context, files []external.FileInfo,
+) (open func(address string) (scan.Input, error), end func() error, err error) {
 	if len(files) == 0 {
 		return nil, func() error { return nil }, nil
 	}

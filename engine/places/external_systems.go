@@ -68,7 +68,9 @@ func (c *ExternalClients) connector(url string) (connector.Connector, error) {
 func (c *ExternalClients) find(url string) (external.System, external.Client, error) {
 	d, err := c.allowedDriver(url)
 	if err == nil && d.FileSystem == nil {
-		err = &connect.Error{File: secrets.Mask(url), Msg: "is not a file", Hint: "use it after FROM or INTO in a query"}
+		err = &connect.Error{
+			File: secrets.Mask(url), Msg: "is not a file", Hint: "use it after FROM or INTO in a query",
+		}
 	}
 	if err != nil {
 		return external.System{}, nil, err
@@ -97,7 +99,9 @@ func (c *ExternalClients) Create(ctx context.Context, address string) (external.
 		return nil, err
 	}
 	if !system.CanWrite {
-		return nil, &connect.Error{File: secrets.Mask(address), Msg: "is read-only", Hint: "write to a local file or to s3://"}
+		return nil, &connect.Error{
+			File: secrets.Mask(address), Msg: "is read-only", Hint: "write to a local file or to s3://",
+		}
 	}
 	// The new content may be derived from the existing object, so require that version. If the
 	// object is unreadable, the content cannot depend on it.
@@ -115,8 +119,8 @@ func (c *ExternalClients) Create(ctx context.Context, address string) (external.
 	return out, err
 }
 
-// WriteFile replaces a local file or a remote object atomically, outside of any query. A bare name is
-// a local file.
+// WriteFile replaces a local file or a remote object atomically, outside of any query. A bare name
+// is a local file.
 func WriteFile(path string, write func(io.Writer) error) error {
 	if connect.IsExternal(path) {
 		return uploadAtomically(path, write)
@@ -145,7 +149,8 @@ func uploadAtomically(url string, write func(io.Writer) error) error {
 		err = out.Commit()
 	}
 	if errors.Is(err, external.ErrChanged) {
-		err = fmt.Errorf("%s was modified concurrently and was not replaced; use INTO in the query to retry automatically", url)
+		err = fmt.Errorf("%s was modified concurrently and was not replaced; use INTO in the query to retry "+
+			"automatically", url)
 	}
 	return errors.Join(err, out.Abort())
 }

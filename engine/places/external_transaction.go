@@ -141,7 +141,10 @@ func (externalTarget) EndLine() error { return nil }
 
 // appendError returns the error for an attempt to append to a remote file.
 func appendError(display string) error {
-	return &connect.Error{File: display, Msg: "mode = 'append' is not supported for remote files", Hint: "write a new file, and read both with a glob"}
+	return &connect.Error{
+		File: display, Msg: "mode = 'append' is not supported for remote files",
+		Hint: "write a new file, and read both with a glob",
+	}
 }
 
 var _ formats.Target = externalTarget{}

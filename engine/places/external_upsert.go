@@ -46,7 +46,8 @@ func newExternalUpsert(p ExternalPlace, u upsert) (connect.Sink, error) {
 	for _, name := range u.options.Key {
 		i, ok, _ := u.schema.Index(name)
 		if !ok {
-			return nil, errkind.Internal.Errorf("internal: key column %q is not written to %s", name, secrets.Mask(u.path))
+			return nil, errkind.Internal.Errorf("internal: key column %q is not written to %s",
+				name, secrets.Mask(u.path))
 		}
 		s.keys = append(s.keys, i)
 	}
@@ -269,6 +270,8 @@ func (s *externalUpsert) lock() (held context.Context, unlock func(), err error)
 // cause, because the query must not be retried automatically: its input may depend on objects that
 // it has already replaced.
 func (s *externalUpsert) incompleteError(cause error, written []string) error {
-	return fmt.Errorf("%s: the upsert into %s is incomplete. No rows were lost, but a row that moves between partitions may be in both. Run the same statement again to complete it, unless the statement reads that table. Already written: %s",
+	return fmt.Errorf("%s: the upsert into %s is incomplete. No rows were lost, "+
+		"but a row that moves between partitions may be in both. Run the same statement again to complete it, "+
+		"unless the statement reads that table. Already written: %s",
 		cause, secrets.Mask(s.path), strings.Join(written, ", "))
 }

@@ -34,7 +34,9 @@ func (c fileConnector) Describe(ctx context.Context, path string, o connect.Opti
 	o, src, err := Open(ctx, c.place, path, o)
 	o.Samples = nil
 	if errors.Is(err, connect.ErrEmpty) && strings.HasPrefix(o.Format, "json") {
-		return &connector.Table{Options: o, Schema: o.Columns, HasNoRows: true, Notices: []string{path + " is empty"}}, nil
+		return &connector.Table{
+			Options: o, Schema: o.Columns, HasNoRows: true, Notices: []string{path + " is empty"},
+		}, nil
 	}
 	if err != nil {
 		return nil, err
@@ -51,7 +53,8 @@ func (c fileConnector) Describe(ctx context.Context, path string, o connect.Opti
 	}
 	if other := t.OtherDelimiter(); other != "" {
 		t.Notices = append(t.Notices, fmt.Sprintf(
-			"%s has only one column, %q; if its fields are separated by %s, add (delimiter = '%[3]s') after the file name", path, t.Schema[0].Name, other))
+			"%s has only one column, %q; if its fields are separated by %s, add (delimiter = '%[3]s') after "+
+				"the file name", path, t.Schema[0].Name, other))
 	}
 	t.Notices = slices.Concat(t.Notices, SourceNotices(c.place, path, src), ignoredOptions(path, t.Options))
 	if styled, ok := src.(connect.StyledSource); ok {
@@ -86,8 +89,11 @@ func (c fileConnector) CheckTarget(path string, o connect.Options, columns types
 	return CheckTarget(c.place, path, o, columns)
 }
 
-// NewSink implements connector.Writer. The sink's Commit adds its files to the session's transaction.
-func (c fileConnector) NewSink(_ context.Context, path string, schema types.Schema, o connect.Options) (connect.Sink, error) {
+// NewSink implements connector.Writer. The sink's Commit adds its files to the session's
+// transaction.
+func (c fileConnector) NewSink(
+	_ context.Context, path string, schema types.Schema, o connect.Options,
+) (connect.Sink, error) {
 	return newSink(c.place, path, schema, o)
 }
 

@@ -24,7 +24,9 @@ type lakeKind struct {
 
 var (
 	deltaLake = lakeKind{"a Delta Lake", "_delta_log", []string{"*"}}
-	iceberg   = lakeKind{"an Iceberg", "metadata", []string{"*.metadata.json*", "version-hint.text", "snap-*.avro", "*-m0.avro"}}
+	iceberg   = lakeKind{
+		"an Iceberg", "metadata", []string{"*.metadata.json*", "version-hint.text", "snap-*.avro", "*-m0.avro"},
+	}
 )
 
 // lakeTable is a directory that may be the root of a table.
@@ -59,7 +61,8 @@ func lakeNotice(p Place, files []string) string {
 		checks.Wait()
 		if i := slices.Index(found, true); i >= 0 {
 			return fmt.Sprintf("warning: these files belong to %s table, whose metadata rainsql does not read: "+
-				"the result may include deleted and overwritten rows; export the current snapshot of '%s' to Parquet first",
+				"the result may include deleted and overwritten rows; export the current snapshot of '%s' to "+
+				"Parquet first",
 				batch[i].kind.name, batch[i].root)
 		}
 	}
@@ -95,7 +98,9 @@ func lakeCandidates(files []string) (list []lakeTable) {
 		}
 		add(&deltaLake, dirs)
 	}
-	slices.SortStableFunc(list, func(a, b lakeTable) int { return strings.Count(a.root, "/") - strings.Count(b.root, "/") })
+	slices.SortStableFunc(list, func(a, b lakeTable) int {
+		return strings.Count(a.root, "/") - strings.Count(b.root, "/")
+	})
 	return list
 }
 

@@ -12,7 +12,10 @@ import (
 
 // localFileError returns the error for reading a local file in a query that runs on a cluster.
 func localFileError(local string) error {
-	e := &connect.Error{Msg: fmt.Sprintf("%q is a local file, but the query runs on a cluster", local), Hint: "upload it first: " + putCommand(local)}
+	e := &connect.Error{
+		Msg:  fmt.Sprintf("%q is a local file, but the query runs on a cluster", local),
+		Hint: "upload it first: " + putCommand(local),
+	}
 	if connect.HasPattern(local) {
 		e.Hint = "upload each file first: rainsql fs put FILE NAME"
 	}

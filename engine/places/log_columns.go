@@ -43,7 +43,9 @@ func newLogColumnBuilder(schema types.Schema, scan connect.Scan, log string) *lo
 		return nil
 	}
 	for _, name := range []string{"message", "fields"} {
-		m.from = append(m.from, connect.Column{Index: slices.IndexFunc(schema, func(f types.Field) bool { return f.Name == name })})
+		m.from = append(m.from, connect.Column{
+			Index: slices.IndexFunc(schema, func(f types.Field) bool { return f.Name == name }),
+		})
 	}
 	return m
 }

@@ -24,7 +24,9 @@ func openFile(ctx context.Context, p Place, path, display string, o connect.Opti
 			if err != nil {
 				return nil, err
 			}
-			return &logSource{Source: src, log: f.Log, nameColumns: map[string]string{"node": f.Node, "file": f.Log}}, nil
+			return &logSource{
+				Source: src, log: f.Log, nameColumns: map[string]string{"node": f.Node, "file": f.Log},
+			}, nil
 		}
 	}
 	return formats.OpenSource(ctx, p, path, secrets.Mask(display), o)
@@ -65,7 +67,9 @@ func (s *logSource) withoutNameColumns(scan connect.Scan) (connect.Scan, []*stri
 	own.Where = slices.DeleteFunc(slices.Clone(scan.Where), func(c connect.Condition) bool {
 		return fromName(c.Index) != nil || isDerivedColumn(schema[c.Index].Name)
 	})
-	own.OneOf = slices.DeleteFunc(slices.Clone(scan.OneOf), func(c connect.OneOf) bool { return fromName(c.Index) != nil || isDerivedColumn(schema[c.Index].Name) })
+	own.OneOf = slices.DeleteFunc(slices.Clone(scan.OneOf), func(c connect.OneOf) bool {
+		return fromName(c.Index) != nil || isDerivedColumn(schema[c.Index].Name)
+	})
 	return own, fill
 }
 

@@ -41,7 +41,9 @@ type memoryTable struct {
 // NewMemoryTables returns an empty set of tables with a total size limit of maxBytes, or no limit
 // if maxBytes is 0.
 func NewMemoryTables(alloc memory.Allocator, maxBytes int64) *MemoryTables {
-	return &MemoryTables{alloc: alloc, maxBytes: maxBytes, now: map[string]*memoryTable{}, next: map[string]*memoryTable{}}
+	return &MemoryTables{
+		alloc: alloc, maxBytes: maxBytes, now: map[string]*memoryTable{}, next: map[string]*memoryTable{},
+	}
 }
 
 // Has reports whether an earlier epoch wrote the table.
@@ -105,7 +107,8 @@ func (m *MemoryTables) reserve(n int64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.maxBytes > 0 && m.bytes+n > m.maxBytes {
-		return errors.New("the query's state exceeds memory_limit; group by fewer or shorter keys, group by a window that closes, or raise the limit")
+		return errors.New("the query's state exceeds memory_limit; group by fewer or shorter keys, " +
+			"group by a window that closes, or raise the limit")
 	}
 	m.bytes += n
 	return nil

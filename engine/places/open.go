@@ -34,7 +34,8 @@ func Open(ctx context.Context, p Place, path string, o connect.Options) (connect
 	if err != nil {
 		return o, nil, err
 	}
-	if _, named := formats.DetectByName(there); !named && o.Format == "" && (IsPipeOrTerminal(p, path) || formats.IsPacked(there)) {
+	if _, named := formats.DetectByName(there); !named && o.Format == "" &&
+		(IsPipeOrTerminal(p, path) || formats.IsPacked(there)) {
 		in, err := p.Open(there, path)
 		if err != nil {
 			return o, nil, err
@@ -47,14 +48,18 @@ func Open(ctx context.Context, p Place, path string, o connect.Options) (connect
 		if table := lakeTableError(p, path); table != nil {
 			err = table
 		} else if _, local := p.(Local); local && IsFolder(there) {
-			err = &connect.Error{File: path, Msg: "is a directory", Hint: "read its files with a glob: " + strings.TrimSuffix(path, "/") + "/*.csv"}
+			err = &connect.Error{
+				File: path, Msg: "is a directory",
+				Hint: "read its files with a glob: " + strings.TrimSuffix(path, "/") + "/*.csv",
+			}
 		} else if !p.Exists(path) {
 			err = p.MissingFileError(path)
 		}
 		return o, nil, err
 	}
 	src, err := openFile(ctx, p, there, path, resolved)
-	if connErr, ok := errors.AsType[*connect.Error](err); errors.Is(err, fs.ErrNotExist) && !(ok && connErr.Hint != "") {
+	if connErr, ok := errors.AsType[*connect.Error](err); errors.Is(err, fs.ErrNotExist) &&
+		!(ok && connErr.Hint != "") {
 		err = p.MissingFileError(path)
 	}
 	return resolved, src, err
@@ -144,13 +149,14 @@ func openFileRanges(ctx context.Context, p Place, path string, o connect.Options
 		return nil, err
 	}
 	schema := o.KnownColumns
-	src, err := multi.OpenWithSchema(ctx, schema, names, o, func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
-		there, err := p.Resolve(name)
-		if err != nil {
-			return nil, err
-		}
-		return openFile(ctx, p.WithContext(ctx), there, name, o)
-	})
+	src, err := multi.OpenWithSchema(ctx, schema, names, o,
+		func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
+			there, err := p.Resolve(name)
+			if err != nil {
+				return nil, err
+			}
+			return openFile(ctx, p.WithContext(ctx), there, name, o)
+		})
 	if err != nil {
 		return nil, err // not src, which would be a non-nil interface
 	}
@@ -158,14 +164,20 @@ func openFileRanges(ctx context.Context, p Place, path string, o connect.Options
 }
 
 // openPattern opens the files that match a glob as one table.
-func openPattern(ctx context.Context, p Place, pattern string, o connect.Options) (connect.Options, connect.Source, error) {
+func openPattern(
+	ctx context.Context, p Place, pattern string, o connect.Options,
+) (connect.Options, connect.Source, error) {
 	unprepared := p // opening a file twice would disturb the snapshot or prefetcher
 	p, names, end, err := matchFiles(p, pattern)
 	if err != nil {
 		return o, nil, err
 	}
 	if len(names) == 0 {
-		return o, nil, &connect.Error{Msg: fmt.Sprintf("no file matches %q", pattern), Hint: "* matches within one directory and ** matches subdirectories; hidden files are skipped", Err: fs.ErrNotExist}
+		return o, nil, &connect.Error{
+			Msg:  fmt.Sprintf("no file matches %q", pattern),
+			Hint: "* matches within one directory and ** matches subdirectories; hidden files are skipped",
+			Err:  fs.ErrNotExist,
+		}
 	}
 	schema := o.KnownColumns
 	o.KnownColumns = nil // the table's columns may differ from the first file's
@@ -187,7 +199,9 @@ func openPattern(ctx context.Context, p Place, pattern string, o connect.Options
 		schema = schema[:len(schema)-len(keys)]
 	}
 	declared := o.Columns
-	o.Columns = slices.DeleteFunc(slices.Clone(declared), func(c types.Field) bool { return slices.Contains(keys, c.Name) })
+	o.Columns = slices.DeleteFunc(slices.Clone(declared), func(c types.Field) bool {
+		return slices.Contains(keys, c.Name)
+	})
 	var src *multi.Source
 	switch looks := knownMetadata(p, pattern); {
 	case schema == nil:
@@ -244,7 +258,9 @@ func matchFiles(p Place, pattern string) (ready Place, names []string, end func(
 
 // resolveCommonFormat determines the format of a glob's files from the options, from the glob's
 // extension, or from the files themselves, which must then all have the same format.
-func resolveCommonFormat(ctx context.Context, p Place, pattern string, names []string, o connect.Options) (connect.Options, error) {
+func resolveCommonFormat(
+	ctx context.Context, p Place, pattern string, names []string, o connect.Options,
+) (connect.Options, error) {
 	if _, ok := formats.DetectByName(pattern); ok || o.Format != "" {
 		return formats.ResolveOptions(pattern, pattern, o)
 	}
@@ -273,7 +289,11 @@ func resolveCommonFormat(ctx context.Context, p Place, pattern string, names []s
 		case first == "":
 			resolved, first = other, name
 		case formats.WithoutCompression(other.Format) != formats.WithoutCompression(resolved.Format):
-			return o, &connect.Error{File: name, Msg: fmt.Sprintf("has format %s, but %s has format %s", other.Format, first, resolved.Format), Hint: "all files of a glob must have the same format; narrow the glob or specify (format = '…')"}
+			return o, &connect.Error{
+				File: name, Msg: fmt.Sprintf("has format %s, but %s has format %s", other.Format, first,
+					resolved.Format), Hint: "all files of a glob must have the same format; " +
+					"narrow the glob or specify (format = '…')",
+			}
 		}
 	}
 	if first == "" {
@@ -299,7 +319,9 @@ func compressedFormat(p Place, name string, o connect.Options) (format string, e
 	if format == "" {
 		var head []byte
 		if format, head = sniffFormat(in); len(head) == 0 {
-			err = &connect.Error{File: name, Msg: "is empty", Hint: "set its format: (format = '…')", Err: connect.ErrEmpty}
+			err = &connect.Error{
+				File: name, Msg: "is empty", Hint: "set its format: (format = '…')", Err: connect.ErrEmpty,
+			}
 		}
 	}
 	return format, errors.Join(err, in.Close())

@@ -69,7 +69,8 @@ func (p Local) Glob(pattern string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, err := doublestar.FilepathGlob(filepath.Clean(local), doublestar.WithFilesOnly(), doublestar.WithNoHidden(), doublestar.WithFailOnIOErrors())
+	found, err := doublestar.FilepathGlob(filepath.Clean(local), doublestar.WithFilesOnly(), doublestar.WithNoHidden(),
+		doublestar.WithFailOnIOErrors())
 	switch {
 	case errors.Is(err, doublestar.ErrBadPattern):
 		return nil, PatternError(pattern)
@@ -106,7 +107,10 @@ func WithPatternPrefix(pattern, local, found string) string {
 
 // PatternError returns the error for a malformed glob.
 func PatternError(pattern string) error {
-	return &connect.Error{File: pattern, Msg: "is not a valid glob", Hint: "check for unclosed brackets; *, ?, [a-z], {a,b} and ** are special"}
+	return &connect.Error{
+		File: pattern, Msg: "is not a valid glob",
+		Hint: "check for unclosed brackets; *, ?, [a-z], {a,b} and ** are special",
+	}
 }
 
 // MissingFileError returns an error that suggests a similar name or reports a missing directory.
@@ -140,7 +144,9 @@ func (p Local) CheckTarget(path string) error {
 		return &connect.Error{File: path, Msg: "is a directory", Hint: "specify a file in the directory"}
 	}
 	if folder := filepath.Dir(local); !IsFolder(folder) {
-		return &connect.Error{File: path, Msg: "parent directory does not exist", Hint: "create it first: mkdir -p " + folder}
+		return &connect.Error{
+			File: path, Msg: "parent directory does not exist", Hint: "create it first: mkdir -p " + folder,
+		}
 	}
 	return nil
 }

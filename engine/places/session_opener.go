@@ -57,7 +57,10 @@ const maxKeptSources = 64
 // NewSessionOpener returns an opener for the statements of a script. The caller retains ownership
 // of s.
 func NewSessionOpener(s *Store, programs bool) *SessionOpener {
-	h := &SessionOpener{Store: s, programs: programs, files: &local.Transaction{}, external: NewVersions(), opened: map[string]connect.Source{}, once: map[string]connect.Source{}, Followed: map[string]Place{}}
+	h := &SessionOpener{
+		Store: s, programs: programs, files: &local.Transaction{}, external: NewVersions(),
+		opened: map[string]connect.Source{}, once: map[string]connect.Source{}, Followed: map[string]Place{},
+	}
 	if s.Remote {
 		h.Seen = NewVersions()
 	}
@@ -71,7 +74,10 @@ func (h *SessionOpener) Place(ctx context.Context, path string) (Place, error) {
 		return StorePlace{ctx: ctx, store: h.Store, batch: &h.batch, seen: h.Seen}, nil
 	case registry.Disk:
 		if h.Store.confined || h.NoLocalFiles {
-			return nil, &connect.Error{File: path, Msg: "this query is not allowed to access the server's disk", Hint: "use a file in the file store instead"}
+			return nil, &connect.Error{
+				File: path, Msg: "this query is not allowed to access the server's disk",
+				Hint: "use a file in the file store instead",
+			}
 		}
 		return Local{Local: formats.Local{Transaction: h.files}, session: h}, nil
 	}
@@ -91,7 +97,9 @@ func (h *SessionOpener) Source(ctx context.Context, path string) (connector.Conn
 		p, err := h.SourcePlace(ctx, path)
 		return fileConnector{h.Streams, p, h}, err
 	case h.Store.Remote && !d.Shared:
-		return nil, &connect.Error{File: path, Msg: "cannot be read by cluster servers", Hint: "run the query without --connect"}
+		return nil, &connect.Error{
+			File: path, Msg: "cannot be read by cluster servers", Hint: "run the query without --connect",
+		}
 	}
 	return h.Store.clients.connector(path)
 }
@@ -164,7 +172,9 @@ func (h *SessionOpener) OpenSource(ctx context.Context, path string, o connect.O
 }
 
 // NewSink implements task.Opener.
-func (h *SessionOpener) NewSink(ctx context.Context, path string, schema types.Schema, o connect.Options) (connect.Sink, error) {
+func (h *SessionOpener) NewSink(
+	ctx context.Context, path string, schema types.Schema, o connect.Options,
+) (connect.Sink, error) {
 	if h.Memory != nil && strings.HasPrefix(path, MemoryPath) {
 		return h.Memory.newSink(path, schema), nil
 	}
@@ -189,7 +199,9 @@ func (deferredSink) Commit() error { return nil }
 func (deferredSink) Abort() error  { return nil }
 
 // NewJoint implements task.Opener.
-func (h *SessionOpener) NewJoint(ctx context.Context, path string, schema types.Schema, o connect.Options, sharing connect.Sharing, tasks []int) (connect.JointTarget, error) {
+func (h *SessionOpener) NewJoint(
+	ctx context.Context, path string, schema types.Schema, o connect.Options, sharing connect.Sharing, tasks []int,
+) (connect.JointTarget, error) {
 	p, err := h.Place(ctx, path)
 	if err != nil {
 		return nil, err
@@ -198,7 +210,9 @@ func (h *SessionOpener) NewJoint(ctx context.Context, path string, schema types.
 }
 
 // StartProgram implements task.Opener.
-func (h *SessionOpener) StartProgram(ctx context.Context, p *connect.Program, mem memory.Allocator) (connect.Process, error) {
+func (h *SessionOpener) StartProgram(
+	ctx context.Context, p *connect.Program, mem memory.Allocator,
+) (connect.Process, error) {
 	return startProgram(ctx, p, mem, h.programs)
 }
 
@@ -282,7 +296,9 @@ func (h *SessionOpener) Close() error {
 
 // ReadTwiceError returns the error for reading a pipe or terminal a second time.
 func ReadTwiceError(path string) error {
-	return &connect.Error{File: path, Msg: "is a stream and can be read only once", Hint: "write it to a file with INTO first"}
+	return &connect.Error{
+		File: path, Msg: "is a stream and can be read only once", Hint: "write it to a file with INTO first",
+	}
 }
 
 // SourceKey returns a key that identifies a source by its path and options.

@@ -75,7 +75,11 @@ func checkRolledFolder(p Place, path string, o connect.Options, columns types.Sc
 // checkFolderTarget is like CheckTarget for a directory with one file per task.
 func checkFolderTarget(p Place, path string, o connect.Options, columns types.Schema) (connect.Options, error) {
 	if _, ok := p.(formats.ParallelWritePlace); !ok {
-		return o, &connect.Error{File: path, Msg: "a directory of part files can only be written to the file store", Hint: fmt.Sprintf("use INTO '%s/' to write it to the file store atomically, or write a single file", filepath.Base(path))}
+		return o, &connect.Error{
+			File: path, Msg: "a directory of part files can only be written to the file store",
+			Hint: fmt.Sprintf("use INTO '%s/' to write it to the file store atomically, or write a single file",
+				filepath.Base(path)),
+		}
 	}
 	if err := p.CheckTarget(strings.TrimSuffix(path, "/")); err != nil {
 		return o, err
@@ -121,7 +125,9 @@ func newSink(p Place, path string, schema types.Schema, o connect.Options) (conn
 }
 
 // newJoint starts a target that several tasks write in parallel. p must support parallel writes.
-func newJoint(p Place, path string, schema types.Schema, o connect.Options, sharing connect.Sharing, tasks []int) (connect.JointTarget, error) {
+func newJoint(
+	p Place, path string, schema types.Schema, o connect.Options, sharing connect.Sharing, tasks []int,
+) (connect.JointTarget, error) {
 	d, ok := p.(formats.ParallelWritePlace)
 	if !ok {
 		return nil, errkind.Internal.Errorf("internal: %s cannot be written by multiple tasks", path)
@@ -173,7 +179,8 @@ func (s *Store) HidesLocalFile(ctx context.Context, path string) bool {
 	return err == nil && !info.IsDir() && !s.Place(ctx).Exists(path)
 }
 
-// IsWrittenDirectly reports whether a target, such as a pipe, receives rows before the query commits.
+// IsWrittenDirectly reports whether a target, such as a pipe, receives rows before the query
+// commits.
 func IsWrittenDirectly(path string) bool { return connect.IsLocal(path) && local.IsDirect(path) }
 
 // DescribeTarget formats a written path for a notice. For a stored file, it includes the command to
@@ -182,7 +189,8 @@ func DescribeTarget(path string) string {
 	switch {
 	case registry.Lookup(path) != registry.Store:
 		return secrets.Mask(path)
-	case strings.ContainsAny(path, " '\"\\$`*?[]{}()&|;<>!#~") || strings.HasSuffix(path, "/"): // needs quoting, or is a directory
+	case strings.ContainsAny(path, " '\"\\$`*?[]{}()&|;<>!#~") || strings.HasSuffix(path, "/"):
+		// needs quoting, or is a directory
 		return path + " in the file store"
 	}
 	return path + " in the file store; run 'rainsql fs get " + path + " .' to download it"

@@ -60,7 +60,9 @@ func TestLogSourceAsksItsFile(t *testing.T) {
 	if _, err := s.Open(t.Context(), connect.Split{}, scan); !errors.Is(err, fs.ErrClosed) {
 		t.Error(err)
 	}
-	if s.NeedsCounts(scan) || !s.NeedsCounts(connect.Scan{Columns: []connect.Column{{Index: -1, Pseudo: connect.PseudoLine}}}) {
+	if s.NeedsCounts(scan) || !s.NeedsCounts(connect.Scan{
+		Columns: []connect.Column{{Index: -1, Pseudo: connect.PseudoLine}},
+	}) {
 		t.Error("counts are needed for the numbers of lines, and for nothing else")
 	}
 }

@@ -38,7 +38,10 @@ type Store struct {
 // NewStore returns a Store that wraps existing or, if existing is nil, the embedded store described
 // by cfg. If remote is set, queries run on the store's cluster.
 func NewStore(cfg sdfs.Config, existing *sdfs.Store, remote bool) *Store {
-	return &Store{cfg: cfg, given: existing, Remote: remote, ranges: connect.NewSplitRanges(), clients: NewExternalClients(external.Access{})}
+	return &Store{
+		cfg: cfg, given: existing, Remote: remote, ranges: connect.NewSplitRanges(),
+		clients: NewExternalClients(external.Access{}),
+	}
 }
 
 // Reach makes queries use the given shared clients for remote storage.
@@ -78,7 +81,10 @@ func (s *Store) Embedded(ctx context.Context) (*sdfs.EmbeddedStore, error) {
 		return s.open, nil
 	}
 	if s.cfg.Dir == "" && s.cfg.FS == nil {
-		return nil, &connect.Error{Msg: "no file store directory is configured", Hint: "specify one with --data DIR, or use './name' for a local file"}
+		return nil, &connect.Error{
+			Msg:  "no file store directory is configured",
+			Hint: "specify one with --data DIR, or use './name' for a local file",
+		}
 	}
 	var err error
 	s.open, err = sdfs.Open(ctx, s.cfg)

@@ -72,7 +72,10 @@ func (p StorePlace) Exists(path string) bool {
 
 // MissingFileError returns an error that suggests a local file or a similar name in the store.
 func (p StorePlace) MissingFileError(path string) error {
-	e := &connect.Error{Msg: fmt.Sprintf("file %q does not exist in the file store", path), Hint: "for a local file, use './" + path + "'", Err: fs.ErrNotExist}
+	e := &connect.Error{
+		Msg:  fmt.Sprintf("file %q does not exist in the file store", path),
+		Hint: "for a local file, use './" + path + "'", Err: fs.ErrNotExist,
+	}
 	if p.store.Remote {
 		e.Hint = "use SHOW FILES to list the stored files"
 	}
@@ -95,7 +98,8 @@ func (p StorePlace) MissingFileError(path string) error {
 	for i, info := range all {
 		names[i] = info.Name
 		if folder := strings.TrimSuffix(path, "/") + "/"; strings.HasPrefix(info.Name, folder) {
-			e.Msg, e.Hint = fmt.Sprintf("%q is a directory in the file store", path), "read its files with a glob: '"+folder+"*'"
+			e.Msg, e.Hint = fmt.Sprintf("%q is a directory in the file store",
+				path), "read its files with a glob: '"+folder+"*'"
 			return e
 		}
 	}
@@ -127,7 +131,10 @@ func (p StorePlace) Open(path, display string) (scan.Input, error) {
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	in := storeInput{File: f, size: part.Size, from: part.From, lines: part.Lines, stop: func() bool { return true }, ranges: p.store.ranges}
+	in := storeInput{
+		File: f, size: part.Size, from: part.From, lines: part.Lines, stop: func() bool { return true },
+		ranges: p.store.ranges,
+	}
 	if p.life != nil {
 		in.stop = context.AfterFunc(p.life, f.Interrupt)
 	}
@@ -173,10 +180,15 @@ func (p StorePlace) Create(path, display string, mode connect.WriteMode) (format
 	if err := p.seen.guardReplacement(w, mode); err != nil {
 		return nil, errors.Join(err, w.Abort())
 	}
-	return &storeTarget{Writer: w, place: p, path: path, display: display, tail: mode == connect.Append, replaces: mode == connect.Replace}, nil
+	return &storeTarget{
+		Writer: w, place: p, path: path, display: display, tail: mode == connect.Append,
+		replaces: mode == connect.Replace,
+	}, nil
 }
 
-var storeModes = map[connect.WriteMode]sdfs.Mode{connect.Replace: sdfs.Replace, connect.Append: sdfs.Append, connect.MustFail: sdfs.MustNotExist}
+var storeModes = map[connect.WriteMode]sdfs.Mode{
+	connect.Replace: sdfs.Replace, connect.Append: sdfs.Append, connect.MustFail: sdfs.MustNotExist,
+}
 
 // A storeInput reads a stored file, or a slice of one, up to a fixed size. It ignores data appended
 // after that.

@@ -22,7 +22,9 @@ func TestNamesInMessages(t *testing.T) {
 	must(t, err)
 	must(t, src.Close())
 	wantErrors(t, "shown: no such file", map[string]error{"reading": errorOf(p.Open("b.csv", "shown"))})
-	wantErrors(t, "shown: exists already", map[string]error{"writing": errorOf(p.Begin("a.csv", "shown", connect.MustFail))})
+	wantErrors(t, "shown: exists already", map[string]error{
+		"writing": errorOf(p.Begin("a.csv", "shown", connect.MustFail)),
+	})
 	target, err := p.Create("a.csv", "shown", connect.Append)
 	must(t, err)
 	if in, err = target.Existing(); err != nil || in == nil || in.Size() != 4 {
@@ -51,7 +53,11 @@ func TestReplacementOfChangedFile(t *testing.T) {
 	info, err := open.Stat(t.Context(), "a")
 	must(t, err)
 	planned := dag.InputFile{Name: "a", ID: info.ID, Generation: info.Generation, Size: info.Size}
-	p := StorePlace{ctx: t.Context(), store: s, seen: versionsOf(&dag.Graph{Inputs: []dag.Input{{Path: "a", Files: []dag.InputFile{planned}}}})}
+	p := StorePlace{
+		ctx: t.Context(), store: s, seen: versionsOf(&dag.Graph{
+			Inputs: []dag.Input{{Path: "a", Files: []dag.InputFile{planned}}},
+		}),
+	}
 	w, err := open.Create(t.Context(), "a", sdfs.Replace)
 	must(t, err)
 	must(t, errors.Join(errorOf(w.Write([]byte("new"))), w.Commit(t.Context())))
@@ -68,7 +74,8 @@ func TestReplacementOfChangedFile(t *testing.T) {
 func TestRolledFolderWithUnknownColumns(t *testing.T) {
 	s, _ := storeWith(t, nil)
 	for _, format := range []string{"csv", "parquet", "text"} {
-		if o, err := CheckTarget(s.Place(t.Context()), "out/", connect.Options{Format: format, Roll: "1h"}, nil); err != nil || o.Format != format {
+		if o, err := CheckTarget(s.Place(t.Context()), "out/", connect.Options{Format: format, Roll: "1h"},
+			nil); err != nil || o.Format != format {
 			t.Errorf("%s: %q, %v", format, o.Format, err)
 		}
 	}
@@ -78,7 +85,10 @@ func TestRolledFolderWithUnknownColumns(t *testing.T) {
 func TestExistsAsPlanned(t *testing.T) {
 	s, _ := storeWith(t, map[string]string{"later": "1"})
 	a, b := dag.InputFile{Name: "a"}, dag.InputFile{Name: "b"}
-	inputs := []dag.Input{{Path: "a", Files: []dag.InputFile{a}}, {Path: "a*", Files: []dag.InputFile{a}}, {Path: "*", Files: []dag.InputFile{a, b}}}
+	inputs := []dag.Input{
+		{Path: "a", Files: []dag.InputFile{a}}, {Path: "a*", Files: []dag.InputFile{a}},
+		{Path: "*", Files: []dag.InputFile{a, b}},
+	}
 	p := StorePlace{ctx: t.Context(), store: s, seen: versionsOf(&dag.Graph{Inputs: inputs})}
 	for path, want := range map[string]bool{"a": true, "a*": false, "*": false, "later": false} {
 		if got := p.Exists(path); got != want {

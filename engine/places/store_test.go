@@ -12,7 +12,8 @@ import (
 // The store pattern matches a superset of the names that the glob matches.
 func TestWider(t *testing.T) {
 	for pattern, want := range map[string]string{
-		"a/b.csv": "a/b.csv", "a/*.csv": "a**.csv", "a/**": "a**", "logs/**/x*7.csv": "logs**7.csv", "a/{b,{c,d}}/x": "a**x", `a\*b`: "a**b", "**/": "**",
+		"a/b.csv": "a/b.csv", "a/*.csv": "a**.csv", "a/**": "a**", "logs/**/x*7.csv": "logs**7.csv",
+		"a/{b,{c,d}}/x": "a**x", `a\*b`: "a**b", "**/": "**",
 	} {
 		if got := storePattern(pattern); got != want {
 			t.Errorf("%s: %s, not %s", pattern, got, want)
@@ -27,7 +28,9 @@ func TestWider(t *testing.T) {
 	}
 	matched := 0
 	for range 300000 {
-		pattern := text([]string{"a", "b", "/", "/", "*", "**", "**/", "/**", "?", "[ab]", "[^a]", "[!b/]", "{a,b/a}", "{a*,}", `\*`, `\a`}, 6)
+		pattern := text([]string{
+			"a", "b", "/", "/", "*", "**", "**/", "/**", "?", "[ab]", "[^a]", "[!b/]", "{a,b/a}", "{a*,}", `\*`, `\a`,
+		}, 6)
 		name := text([]string{"a", "b", "/", "*", "ab", "a/b"}, 5)
 		if !doublestar.ValidatePattern(pattern) || !doublestar.MatchUnvalidated(pattern, name) {
 			continue

@@ -83,10 +83,11 @@ func (u upsert) newFile(p Place, name string) (connect.Sink, error) {
 func (u upsert) newPartitions(p Place, beforeCommit func() error) (connect.Sink, error) {
 	s := &checkedSink{check: func() error { return nil }}
 	var err error
-	s.Sink, err = partition.New(u.path, u.options.PartitionBy, u.schema, u.existing, func(name string) (connect.Sink, error) {
-		s.check = beforeCommit
-		return u.newFile(p, name)
-	})
+	s.Sink, err = partition.New(u.path, u.options.PartitionBy, u.schema, u.existing,
+		func(name string) (connect.Sink, error) {
+			s.check = beforeCommit
+			return u.newFile(p, name)
+		})
 	if err != nil {
 		return nil, err
 	}

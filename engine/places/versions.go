@@ -39,7 +39,10 @@ type Versions struct {
 
 // NewVersions returns an empty set of versions.
 func NewVersions() *Versions {
-	return &Versions{paths: map[string][]string{}, files: map[string]connector.InputFile{}, metadata: map[string][]*multi.FileMetadata{}}
+	return &Versions{
+		paths: map[string][]string{}, files: map[string]connector.InputFile{},
+		metadata: map[string][]*multi.FileMetadata{},
+	}
 }
 
 // NewCachedVersions returns an empty set of versions that allows opening files from the cache. The
@@ -74,7 +77,9 @@ func (v *Versions) openCached(s *sdfs.Store, path string) *sdfs.File {
 	info := f.Info()
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.unvalidated = append(v.unvalidated, connector.InputFile{Name: path, ID: info.ID, Generation: info.Generation, Size: info.Size})
+	v.unvalidated = append(v.unvalidated, connector.InputFile{
+		Name: path, ID: info.ID, Generation: info.Generation, Size: info.Size,
+	})
 	return f
 }
 
@@ -110,7 +115,8 @@ func (v *Versions) Inputs(paths []string) ([]connector.Input, error) {
 		for _, name := range names {
 			f, ok := v.files[name]
 			if !ok {
-				return nil, errkind.Internal.Errorf("internal: scan of %s includes %s, which planning did not open", path, name)
+				return nil, errkind.Internal.Errorf("internal: scan of %s includes %s, which planning did not open",
+					path, name)
 			}
 			in.Files = append(in.Files, f)
 		}
@@ -352,5 +358,8 @@ func (v *Versions) Equal(o *Versions) bool {
 }
 
 func changedFileError(name, change string) error {
-	return &connect.Error{File: name, Msg: "was " + change + " while the query was starting", Hint: "run the query again", Err: connector.ErrChanged}
+	return &connect.Error{
+		File: name, Msg: "was " + change + " while the query was starting", Hint: "run the query again",
+		Err: connector.ErrChanged,
+	}
 }

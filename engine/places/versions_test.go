@@ -41,7 +41,9 @@ func TestVersions(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p := StorePlace{ctx: t.Context(), store: &Store{given: s.Store, Remote: true}, batch: &storeTransaction{}, seen: NewVersions()}
+	p := StorePlace{
+		ctx: t.Context(), store: &Store{given: s.Store, Remote: true}, batch: &storeTransaction{}, seen: NewVersions(),
+	}
 	read := func(off int64) (string, error) {
 		in, err := p.Open("a", "a")
 		if err != nil {
@@ -58,7 +60,8 @@ func TestVersions(t *testing.T) {
 	write("12345", sdfs.Replace)
 	for range 2 {
 		for off, want := range []string{"1234", "2345", "345", "45", "5", "", ""} {
-			if got, err := read(int64(off)); got != want || (err != nil) != (len(want) < 4) || err != nil && !errors.Is(err, io.EOF) {
+			if got, err := read(int64(off)); got != want || (err != nil) != (len(want) < 4) ||
+				err != nil && !errors.Is(err, io.EOF) {
 				t.Errorf("from %d: %q, %v", off, got, err)
 			}
 		}
@@ -100,12 +103,15 @@ func TestGuardReplacement(t *testing.T) {
 			}
 			seen.closed = true
 		}
-		for mode, kind := range map[connect.WriteMode]sdfs.Mode{connect.Replace: sdfs.Replace, connect.Append: sdfs.Append} {
+		for mode, kind := range map[connect.WriteMode]sdfs.Mode{
+			connect.Replace: sdfs.Replace, connect.Append: sdfs.Append,
+		} {
 			w, err := s.Create(t.Context(), "a", kind)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := seen.guardReplacement(w, mode); errors.Is(got, dag.ErrChanged) != (changed && mode == connect.Replace) {
+			if got := seen.guardReplacement(w, mode); errors.Is(got,
+				dag.ErrChanged) != (changed && mode == connect.Replace) {
 				t.Errorf("changed %t, mode %v: %v", changed, mode, got)
 			}
 			if err := w.Abort(); err != nil {
@@ -123,13 +129,16 @@ func TestPinnedVersions(t *testing.T) {
 		size, laterSize       int64
 		changed               bool
 	}{
-		{"a", "a", 5, 5, false}, {"a", "b", 5, 5, true}, {"a", "a", 5, 6, true}, {"a", "a", 5, -1, false}, {"", "", 5, 5, false}, {"", "", 5, 6, true}, {"", "", -1, 0, false}, {"", "b", 5, 5, true},
+		{"a", "a", 5, 5, false}, {"a", "b", 5, 5, true}, {"a", "a", 5, 6, true}, {"a", "a", 5, -1, false},
+		{"", "", 5, 5, false}, {"", "", 5, 6, true}, {"", "", -1, 0, false}, {"", "b", 5, 5, true},
 	} {
 		v := NewVersions()
 		if err := v.pin("s3://b/x", tc.version, tc.size); err != nil {
 			t.Errorf("%+v: %v at first", tc, err)
 		}
-		if err := errors.Join(v.pin("s3://b/other", "z", 99), v.pin("s3://b/x", tc.laterVersion, tc.laterSize)); errors.Is(err, external.ErrChanged) != tc.changed || !tc.changed && err != nil {
+		if err := errors.Join(v.pin("s3://b/other", "z", 99),
+			v.pin("s3://b/x", tc.laterVersion, tc.laterSize)); errors.Is(err, external.ErrChanged) != tc.changed ||
+			!tc.changed && err != nil {
 			t.Errorf("%+v: %v", tc, err)
 		}
 		if got := v.versionOf("s3://b/x"); tc.changed && got != tc.version {
@@ -147,7 +156,10 @@ func TestWorkerStaysInStore(t *testing.T) {
 	defer s.Close()
 	o := NewWorkerOpener(s.Store, &dag.Graph{}, false)
 	schema, options := types.Schema{{Name: "n", Type: types.INT}}, connect.Options{Format: "csv"}
-	for path, want := range map[string]string{"./a.csv": "is on the disk of a machine", "/etc/hostname": "is on the disk of a machine", "s3://b/a.csv": "is outside of the cluster", "a.csv": "the query plan lists no files for this path"} {
+	for path, want := range map[string]string{
+		"./a.csv": "is on the disk of a machine", "/etc/hostname": "is on the disk of a machine",
+		"s3://b/a.csv": "is outside of the cluster", "a.csv": "the query plan lists no files for this path",
+	} {
 		_, reading := o.OpenSource(t.Context(), path, options)
 		_, writing := o.NewSink(t.Context(), path, schema, options)
 		_, together := o.NewJoint(t.Context(), path, schema, options, connect.BySplit, []int{0, 1})
@@ -263,5 +275,6 @@ func TestMatchesOfVersions(t *testing.T) {
 	if one.Equal(other) {
 		t.Error("one more file makes no difference")
 	}
-	wantErrors(t, "* is read, and planning has not looked at a", map[string]error{"inputs": errorOf(one.Inputs([]string{"*"}))})
+	wantErrors(t, "* is read, and planning has not looked at a",
+		map[string]error{"inputs": errorOf(one.Inputs([]string{"*"}))})
 }

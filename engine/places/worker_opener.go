@@ -68,7 +68,9 @@ func (o *WorkerOpener) OpenSource(ctx context.Context, path string, options conn
 }
 
 // NewSink implements task.Opener.
-func (o *WorkerOpener) NewSink(ctx context.Context, path string, schema types.Schema, options connect.Options) (connect.Sink, error) {
+func (o *WorkerOpener) NewSink(
+	ctx context.Context, path string, schema types.Schema, options connect.Options,
+) (connect.Sink, error) {
 	p, err := o.place(ctx, path)
 	if err != nil {
 		return nil, err
@@ -77,7 +79,10 @@ func (o *WorkerOpener) NewSink(ctx context.Context, path string, schema types.Sc
 }
 
 // NewJoint implements task.Opener.
-func (o *WorkerOpener) NewJoint(ctx context.Context, path string, schema types.Schema, options connect.Options, sharing connect.Sharing, tasks []int) (connect.JointTarget, error) {
+func (o *WorkerOpener) NewJoint(
+	ctx context.Context, path string, schema types.Schema, options connect.Options,
+	sharing connect.Sharing, tasks []int,
+) (connect.JointTarget, error) {
 	p, err := o.place(ctx, path)
 	if err != nil {
 		return nil, err
@@ -87,11 +92,17 @@ func (o *WorkerOpener) NewJoint(ctx context.Context, path string, schema types.S
 
 func (o *WorkerOpener) place(ctx context.Context, path string) (Place, error) {
 	if connect.IsLocal(path) {
-		return nil, &connect.Error{File: path, Msg: "a query on a cluster cannot access local files", Hint: "use a file in the file store instead"}
+		return nil, &connect.Error{
+			File: path, Msg: "a query on a cluster cannot access local files",
+			Hint: "use a file in the file store instead",
+		}
 	}
 	if connect.IsExternal(path) {
 		if o.store.clients == nil {
-			return nil, &connect.Error{File: secrets.Mask(path), Msg: "these servers cannot read from outside the cluster", Hint: "the servers are from an earlier release; restart them"}
+			return nil, &connect.Error{
+				File: secrets.Mask(path), Msg: "these servers cannot read from outside the cluster",
+				Hint: "the servers are from an earlier release; restart them",
+			}
 		}
 		return newExternalPlace(ctx, o.store.clients, path, o.seen, nil)
 	}
@@ -99,7 +110,9 @@ func (o *WorkerOpener) place(ctx context.Context, path string) (Place, error) {
 }
 
 // StartProgram implements task.Opener.
-func (o *WorkerOpener) StartProgram(ctx context.Context, p *connect.Program, mem memory.Allocator) (connect.Process, error) {
+func (o *WorkerOpener) StartProgram(
+	ctx context.Context, p *connect.Program, mem memory.Allocator,
+) (connect.Process, error) {
 	return startProgram(ctx, p, mem, o.programs)
 }
 

@@ -21,5 +21,6 @@ func AppendsNotice(ctx context.Context, store *places.Store, name string, paths 
 	if len(list) == 0 {
 		return ""
 	}
-	return name + "starts from the beginning and appends to " + strings.Join(list, ", and to ") + "; add (mode = 'replace') after the file name to overwrite it"
+	return name + "starts from the beginning and appends to " + strings.Join(list, ", and to ") +
+		"; add (mode = 'replace') after the file name to overwrite it"
 }

@@ -32,11 +32,18 @@ func FirstEpoch(isJob bool) analyze.Epoch {
 // bytes that it read are gone.
 func newStreamConfig(env Env, q *analyze.Query, piped bool) streamConfig {
 	if j := env.Job; j != nil {
-		return streamConfig{dir: j.Folder, isStored: true, drain: j.Drain, report: func(st *continuousQuery) { j.Report(st.status(time.Now())) }}
+		return streamConfig{
+			dir: j.Folder, isStored: true, drain: j.Drain, report: func(st *continuousQuery) {
+				j.Report(st.status(time.Now()))
+			},
+		}
 	}
 	goesOn := q.Stream.Limit < 0 && !piped
 	if t := q.Plan.Target; t != nil && t.Options.Roll != "" && !goesOn {
-		return streamConfig{dir: places.StreamFolder + "session-" + strconv.FormatUint(rand.Uint64(), 36) + "/", isStored: true, isTemporary: true}
+		return streamConfig{
+			dir: places.StreamFolder + "session-" + strconv.FormatUint(rand.Uint64(), 36) + "/", isStored: true,
+			isTemporary: true,
+		}
 	} else if t != nil && (registry.Lookup(t.Path).Checkpointed || t.Options.Roll != "") && goesOn {
 		return streamConfig{
 			dir:     streamDir(withoutOptions(env.Text), env.Params, slices.Sorted(slices.Values(q.Stream.Paths))),

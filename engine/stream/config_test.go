@@ -12,7 +12,9 @@ import (
 // Only a query without a LIMIT or a pipe has resumable state. Other queries need a state directory
 // only if servers run their epochs.
 func TestPlaceOfStreamState(t *testing.T) {
-	file, rolled := &logical.Target{Path: "out.csv"}, &logical.Target{Path: "out/", Options: connect.Options{Roll: "1h"}}
+	file, rolled := &logical.Target{Path: "out.csv"}, &logical.Target{
+		Path: "out/", Options: connect.Options{Roll: "1h"},
+	}
 	type place struct{ hasFolder, isStored, isTemporary bool }
 	for name, tc := range map[string]struct {
 		target        *logical.Target
@@ -20,13 +22,15 @@ func TestPlaceOfStreamState(t *testing.T) {
 		piped, remote bool
 		want          place
 	}{
-		"into the store":        {target: file, stream: analyze.Stream{Limit: -1}, want: place{true, true, false}},
-		"from a pipe":           {target: file, stream: analyze.Stream{Limit: -1}, piped: true},
-		"LIMIT 0":               {target: file},
-		"rolled":                {target: rolled, stream: analyze.Stream{Limit: -1}, want: place{true, true, false}},
-		"rolled from a pipe":    {target: rolled, stream: analyze.Stream{Limit: -1}, piped: true, want: place{true, true, true}},
-		"groups":                {stream: analyze.Stream{Limit: -1, Keeps: true}},
-		"groups on a cluster":   {stream: analyze.Stream{Limit: -1, Keeps: true}, remote: true, want: place{hasFolder: true}},
+		"into the store": {target: file, stream: analyze.Stream{Limit: -1}, want: place{true, true, false}},
+		"from a pipe":    {target: file, stream: analyze.Stream{Limit: -1}, piped: true},
+		"LIMIT 0":        {target: file},
+		"rolled":         {target: rolled, stream: analyze.Stream{Limit: -1}, want: place{true, true, false}},
+		"rolled from a pipe": {target: rolled, stream: analyze.Stream{Limit: -1}, piped: true,
+			want: place{true, true, true}},
+		"groups": {stream: analyze.Stream{Limit: -1, Keeps: true}},
+		"groups on a cluster": {stream: analyze.Stream{Limit: -1, Keeps: true}, remote: true,
+			want: place{hasFolder: true}},
 		"a filter on a cluster": {stream: analyze.Stream{Limit: -1}, remote: true},
 	} {
 		q := &analyze.Query{Plan: &logical.Sink{Target: tc.target}, Stream: &tc.stream}

@@ -122,7 +122,8 @@ func (st *continuousQuery) bytesToRead() (sum int64) {
 func countResultRows(done Outcome, target *logical.Target) int64 {
 	rows := done.RowsOut
 	for _, w := range done.Written {
-		if target == nil || w.Path != target.Path && !(strings.HasSuffix(target.Path, "/") && strings.HasPrefix(w.Path, target.Path)) {
+		if target == nil ||
+			w.Path != target.Path && !(strings.HasSuffix(target.Path, "/") && strings.HasPrefix(w.Path, target.Path)) {
 			rows -= w.Rows
 		}
 	}

@@ -37,15 +37,16 @@ func TestRepeatedEpochs(t *testing.T) {
 		after         time.Duration // time since the first failure
 		want          bool
 	}{
-		"a file has changed":                       {err: change, bytes: maxHeldEpochBytes, want: true},
-		"just within the time":                     {err: change, after: most - 1, want: true},
-		"too long":                                 {err: change, after: most},
-		"rows were shown":                          {err: change, bytes: maxHeldEpochBytes + 1},
-		"another error":                            {err: other},
-		"nothing was planned":                      {err: &epochPlanError{other}, bytes: maxHeldEpochBytes + 1, want: true},
+		"a file has changed":   {err: change, bytes: maxHeldEpochBytes, want: true},
+		"just within the time": {err: change, after: most - 1, want: true},
+		"too long":             {err: change, after: most},
+		"rows were shown":      {err: change, bytes: maxHeldEpochBytes + 1},
+		"another error":        {err: other},
+		"nothing was planned": {err: &epochPlanError{other},
+			bytes: maxHeldEpochBytes + 1, want: true},
 		"nothing was planned for the first":        {err: &epochPlanError{other}, first: true},
 		"the position is stored with what it gave": {err: change, stored: true},
-		"no error":                                 {},
+		"no error": {},
 	} {
 		shown := &screen{}
 		st := &continuousQuery{out: streamOutput{sink: shown}, epoch: analyze.Epoch{First: tc.first}}
@@ -73,9 +74,12 @@ func TestRepeatedEpochs(t *testing.T) {
 }
 
 func TestBytesOfEpoch(t *testing.T) {
-	st := &continuousQuery{info: &analyze.Stream{Paths: []string{"a*", "b"}}, sources: &Sources{follows: map[string]*followedPath{
-		"a*": {splits: []connect.TableSplit{{Bytes: 1}, {Bytes: 20}}}, "b": {splits: []connect.TableSplit{{Bytes: 300}}},
-	}}}
+	st := &continuousQuery{
+		info: &analyze.Stream{Paths: []string{"a*", "b"}}, sources: &Sources{follows: map[string]*followedPath{
+			"a*": {splits: []connect.TableSplit{{Bytes: 1}, {Bytes: 20}}},
+			"b":  {splits: []connect.TableSplit{{Bytes: 300}}},
+		}},
+	}
 	if got := st.bytesToRead(); got != 321 {
 		t.Errorf("%d bytes", got)
 	}

@@ -130,7 +130,8 @@ func (st *continuousQuery) readClockNotes(ctx context.Context) error {
 	now.ahead = max(now.ahead, aheadBefore)
 	st.held = st.info.Closes
 	t := &st.total
-	t.Late, t.Untimed, t.Ahead, t.Furthest = t.Late+now.late, t.Untimed+now.untimed, t.Ahead+now.ahead, max(t.Furthest, now.furthest)
+	t.Late, t.Untimed, t.Ahead, t.Furthest = t.Late+now.late, t.Untimed+now.untimed, t.Ahead+
+		now.ahead, max(t.Furthest, now.furthest)
 	st.recent.add(t.Read-before, now.late)
 	st.reportUnusedRows(now)
 	return nil
@@ -145,7 +146,8 @@ const maxRecentRows = 1000
 func (r *RecentRows) add(read, late int64) {
 	if sum := r.Read + read; sum > maxRecentRows { // decay the weight of older rows
 		share := float64(maxRecentRows) / float64(sum)
-		r.Read, r.Late, read, late = int64(float64(r.Read)*share), int64(float64(r.Late)*share), int64(float64(read)*share), int64(float64(late)*share)
+		r.Read, r.Late, read, late = int64(float64(r.Read)*share), int64(float64(r.Late)*share),
+			int64(float64(read)*share), int64(float64(late)*share)
 	}
 	r.Read, r.Late = r.Read+read, r.Late+late
 }
@@ -162,10 +164,14 @@ func (st *continuousQuery) reportUnusedRows(n clockNote) {
 			st.h.Notice(human.Count(rows, "row") + " " + fmt.Sprintf(format, args...))
 		}
 	}
-	notify(n.late, &st.reported.late, "arrived after the window closed; use LATE INTO to keep late rows, or a longer WATERMARK to wait for them")
-	notify(n.untimed, &st.reported.untimed, "had no event time and went into no window; use LATE INTO to keep such rows")
+	notify(n.late, &st.reported.late,
+		"arrived after the window closed; use LATE INTO to keep late rows, or a longer WATERMARK to wait for them")
+	notify(n.untimed, &st.reported.untimed,
+		"had no event time and went into no window; use LATE INTO to keep such rows")
 	ahead := time.Until(time.UnixMicro(n.furthest))
-	notify(n.ahead, &st.reported.ahead, "had a timestamp in the future, up to %s, and did not advance the watermark; use EVENT TIME … AHEAD %dd if such timestamps are correct",
+	notify(n.ahead, &st.reported.ahead,
+		"had a timestamp in the future, up to %s, and did not advance the watermark; "+
+			"use EVENT TIME … AHEAD %dd if such timestamps are correct",
 		time.UnixMicro(n.furthest).UTC().Format("2006-01-02T15:04:05Z"), int64(ahead.Hours()/24)+1)
 }
 
@@ -202,7 +208,8 @@ func decodeClockNotes(b *connect.Batch, f func(clockNote)) {
 	}
 	for i := range b.Rows {
 		f(clockNote{
-			file: b.Columns[0].ValueStr(i), latest: number(1, i, analyze.NoWatermark), rows: number(2, i, 0), late: number(3, i, 0),
+			file: b.Columns[0].ValueStr(i), latest: number(1, i, analyze.NoWatermark), rows: number(2, i, 0),
+			late:    number(3, i, 0),
 			untimed: number(4, i, 0), ahead: number(5, i, 0), furthest: number(6, i, 0),
 		})
 	}

@@ -75,7 +75,11 @@ func TestClockNotes(t *testing.T) {
 	defer h.Memory.Close()
 	write := func(name string, notes ...clockNote) {
 		t.Helper()
-		b := array.NewRecordBuilder(mem, arrow.NewSchema([]arrow.Field{{Type: arrow.BinaryTypes.String}, {Type: types.TIMESTAMP.Arrow()}, {Type: arrow.PrimitiveTypes.Int64}, {Type: arrow.PrimitiveTypes.Int64}, {Type: arrow.PrimitiveTypes.Int64}, {Type: arrow.PrimitiveTypes.Int64}, {Type: types.TIMESTAMP.Arrow()}}, nil))
+		b := array.NewRecordBuilder(mem, arrow.NewSchema([]arrow.Field{
+			{Type: arrow.BinaryTypes.String}, {Type: types.TIMESTAMP.Arrow()}, {Type: arrow.PrimitiveTypes.Int64},
+			{Type: arrow.PrimitiveTypes.Int64}, {Type: arrow.PrimitiveTypes.Int64}, {Type: arrow.PrimitiveTypes.Int64},
+			{Type: types.TIMESTAMP.Arrow()},
+		}, nil))
 		defer b.Release()
 		for _, n := range notes {
 			b.Field(0).(*array.StringBuilder).Append(n.file)
@@ -98,15 +102,26 @@ func TestClockNotes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write("first", clockNote{file: "a", latest: 10, rows: 50, late: 1, untimed: 2, ahead: 4, furthest: 900}, clockNote{file: "b", latest: 30, rows: 5, late: 10, untimed: 20, ahead: 40, furthest: 800})
-	write("second", clockNote{file: "a", latest: 20, rows: 7, late: 100, untimed: 200, ahead: 1, furthest: 700}, clockNote{file: "a", latest: 15, rows: 8, ahead: 2, furthest: 1000})
+	write("first", clockNote{
+		file: "a", latest: 10, rows: 50, late: 1, untimed: 2, ahead: 4, furthest: 900,
+	}, clockNote{file: "b", latest: 30, rows: 5, late: 10, untimed: 20, ahead: 40, furthest: 800})
+	write("second", clockNote{
+		file: "a", latest: 20, rows: 7, late: 100, untimed: 200, ahead: 1, furthest: 700,
+	}, clockNote{file: "a", latest: 15, rows: 8, ahead: 2, furthest: 1000})
 	write("plain", clockNote{file: "c", latest: 5, rows: 1000, late: 1000, ahead: 9999, furthest: 9999})
 	write("used", clockNote{file: "a", latest: 99, rows: 60, untimed: 6, late: 5, ahead: 5})
 	h.Memory.Commit()
 	for _, counts := range []bool{false, true} {
 		told := &notices{}
-		st := &continuousQuery{h: told, state: memoryState{h.Memory}, epoch: analyze.Epoch{Counts: counts}, info: &analyze.Stream{Closes: counts}, total: Counts{Read: 3, Late: 3, Untimed: 3, Ahead: 3, Used: 3, Furthest: 5}}
-		for _, c := range []analyze.Clock{{Notes: "first", Event: true, Superseded: true, Read: 1}, {Notes: "second", Event: true, Read: -1}, {Notes: "plain"}, {Notes: "used", Used: true, Read: 1}} {
+		st := &continuousQuery{
+			h: told, state: memoryState{h.Memory}, epoch: analyze.Epoch{Counts: counts},
+			info:  &analyze.Stream{Closes: counts},
+			total: Counts{Read: 3, Late: 3, Untimed: 3, Ahead: 3, Used: 3, Furthest: 5},
+		}
+		for _, c := range []analyze.Clock{
+			{Notes: "first", Event: true, Superseded: true, Read: 1}, {Notes: "second", Event: true, Read: -1},
+			{Notes: "plain"}, {Notes: "used", Used: true, Read: 1},
+		} {
 			st.clocks = append(st.clocks, newClock(c))
 		}
 		st.clocks[0].markActiveFiles([]connect.TableSplit{{Partition: "a", Bytes: 1}}, time.Now())
@@ -120,10 +135,13 @@ func TestClockNotes(t *testing.T) {
 		if st.total != want || st.held != counts {
 			t.Errorf("counts: %v: %+v, not %+v", counts, st.total, want)
 		}
-		if a := st.clocks[0]; a.latest != 30 || a.files["a"].latest != 10 || a.files["a"].unread || st.clocks[1].latest != 20 || st.clocks[3].latest != analyze.NoWatermark {
+		if a := st.clocks[0]; a.latest != 30 || a.files["a"].latest != 10 || a.files["a"].unread ||
+			st.clocks[1].latest != 20 || st.clocks[3].latest != analyze.NoWatermark {
 			t.Errorf("the clocks are at %d, %d and %d", a.latest, st.clocks[1].latest, st.clocks[3].latest)
 		}
-		if got := strings.Join(told.list, "\n"); !strings.HasPrefix(got, "1,111 rows late: ") || !strings.Contains(got, "\n222 rows without a time: ") || !strings.Contains(got, "\n44 rows dated after this machine's clock, up to 1970-01-01T00:00:00Z: ") {
+		if got := strings.Join(told.list, "\n"); !strings.HasPrefix(got, "1,111 rows late: ") ||
+			!strings.Contains(got, "\n222 rows without a time: ") ||
+			!strings.Contains(got, "\n44 rows dated after this machine's clock, up to 1970-01-01T00:00:00Z: ") {
 			t.Errorf("told %s", got)
 		}
 	}
@@ -144,7 +162,8 @@ func TestIdleFiles(t *testing.T) {
 	c := newClock(analyze.Clock{Event: true, Idle: time.Minute})
 	for i := range 50 {
 		name := strconv.Itoa(i)
-		c.markActiveFiles([]connect.TableSplit{{Partition: name, Bytes: 1, Last: i == 0}}, now.Add(time.Duration(i)*time.Second))
+		c.markActiveFiles([]connect.TableSplit{{Partition: name, Bytes: 1, Last: i == 0}},
+			now.Add(time.Duration(i)*time.Second))
 		c.advance(name, int64(100+i))
 	}
 	for range 10 { // map iteration order is random
@@ -165,8 +184,13 @@ func TestIdleFiles(t *testing.T) {
 // Without new rows, an epoch runs only when processing time closes a window.
 func TestEpochsOfProcessingTime(t *testing.T) {
 	last := time.Date(2026, 1, 1, 10, 0, 20, 0, time.UTC)
-	st := &continuousQuery{held: true, info: &analyze.Stream{Step: time.Minute.Microseconds()}, epoch: analyze.Epoch{Time: last, Watermark: analyze.NoWatermark}}
-	for after, want := range map[time.Duration]bool{0: false, 40*time.Second - time.Microsecond: false, 40 * time.Second: true, time.Hour: true} {
+	st := &continuousQuery{
+		held: true, info: &analyze.Stream{Step: time.Minute.Microseconds()},
+		epoch: analyze.Epoch{Time: last, Watermark: analyze.NoWatermark},
+	}
+	for after, want := range map[time.Duration]bool{
+		0: false, 40*time.Second - time.Microsecond: false, 40 * time.Second: true, time.Hour: true,
+	} {
 		if got := st.isEpochDue(last.Add(after)); got != want {
 			t.Errorf("after %v: %v", after, got)
 		}

@@ -75,9 +75,15 @@ func TestFailedCallsOfSource(t *testing.T) {
 		rows []int
 		want error
 	}{
-		"notes":     {func(src connect.Source) error { return forEachClockNote(src, func(clockNote) {}) }, []int{1, 2}, nil},
-		"some rows": {func(src connect.Source) error { return connect.CheckHasRows(t.Context(), src) }, []int{0, 2}, nil},
-		"no rows":   {func(src connect.Source) error { return connect.CheckHasRows(t.Context(), src) }, []int{0, 0}, connect.ErrEmpty},
+		"notes": {func(src connect.Source) error {
+			return forEachClockNote(src, func(clockNote) {})
+		}, []int{1, 2}, nil},
+		"some rows": {func(src connect.Source) error {
+			return connect.CheckHasRows(t.Context(), src)
+		}, []int{0, 2}, nil},
+		"no rows": {func(src connect.Source) error {
+			return connect.CheckHasRows(t.Context(), src)
+		}, []int{0, 0}, connect.ErrEmpty},
 	} {
 		whole := &scriptedSource{rows: tc.rows}
 		if err := tc.read(whole); !errors.Is(err, tc.want) {

@@ -13,9 +13,12 @@ import (
 // streamState returns the stored state of a continuous query, which is empty for a new query. A
 // query is identified by its text and the directory of its files. If that directory was renamed or
 // remounted, the query is identified by the files themselves.
-func streamState(ctx context.Context, h *places.SessionOpener, folder, text string, paths []string) (*storedState, error) {
+func streamState(
+	ctx context.Context, h *places.SessionOpener, folder, text string, paths []string,
+) (*storedState, error) {
 	k, err := newStoredState(ctx, h, folder)
-	if err != nil || len(k.infos) > 0 || !slices.ContainsFunc(paths, registry.IsRelative) || strings.Contains(text, "$") {
+	if err != nil || len(k.infos) > 0 || !slices.ContainsFunc(paths, registry.IsRelative) ||
+		strings.Contains(text, "$") {
 		return k, err // with parameters, the text alone does not identify a query
 	}
 	states, err := h.Store.List(ctx, places.StreamFolder+"*/"+frontierName)

@@ -27,12 +27,13 @@ type frontier struct {
 	Watermark int64 // watermark that closed the epoch's windows, in µs
 	Given     int64 // rows emitted before this epoch
 	Total     Counts
-	Columns   map[string]types.Schema     `json:",omitempty"` // each source's columns when the query first started, by path
-	Reading   map[string]*connect.Reading `json:",omitempty"` // each source's parsing settings, by path
-	Groups    []analyze.Groups            `json:",omitempty"` // the aggregates whose state is saved with the frontier
-	States    bool                        `json:",omitempty"` // aggregates save states; earlier releases saved raw rows
-	Clocks    []clockState                `json:",omitempty"`
-	Outbox    *outboxState                `json:",omitempty"` // state of the rows awaiting delivery
+	// each source's columns when the query first started, by path
+	Columns map[string]types.Schema     `json:",omitempty"`
+	Reading map[string]*connect.Reading `json:",omitempty"` // each source's parsing settings, by path
+	Groups  []analyze.Groups            `json:",omitempty"` // the aggregates whose state is saved with the frontier
+	States  bool                        `json:",omitempty"` // aggregates save states; earlier releases saved raw rows
+	Clocks  []clockState                `json:",omitempty"`
+	Outbox  *outboxState                `json:",omitempty"` // state of the rows awaiting delivery
 	tails.SavedPositions
 }
 
@@ -58,7 +59,8 @@ const (
 // as already read.
 func (st *continuousQuery) currentFrontier(watermark int64) (frontier, error) {
 	f := frontier{
-		Format: frontierFormat, Query: st.env.Text, Epoch: st.total.Epochs + 1, Watermark: watermark, Given: st.epoch.Given, Total: st.total, Groups: st.keptGroups(), States: true,
+		Format: frontierFormat, Query: st.env.Text, Epoch: st.total.Epochs + 1, Watermark: watermark,
+		Given: st.epoch.Given, Total: st.total, Groups: st.keptGroups(), States: true,
 		Columns: map[string]types.Schema{}, Reading: map[string]*connect.Reading{},
 	}
 	if st.env.Job == nil {
@@ -99,9 +101,15 @@ func (f frontier) writePlan(path string, over uint64) (*logical.Sink, error) {
 	}
 	line := logical.Column{ID: -1, Name: "line", Type: types.STRING}
 	return &logical.Sink{
-		Input:  &logical.Project{Input: &logical.Values{Rows: 1}, Items: []logical.Item{{Column: line, Expr: expr.Constant(string(text))}}},
-		Target: &logical.Target{Path: path, Options: connect.Options{Format: "text", PlanningNotes: connect.PlanningNotes{ReplacedVersion: &over}}},
-		Cols:   []logical.Column{line}, Names: []string{"line"},
+		Input: &logical.Project{
+			Input: &logical.Values{Rows: 1}, Items: []logical.Item{{Column: line, Expr: expr.Constant(string(text))}},
+		},
+		Target: &logical.Target{
+			Path: path, Options: connect.Options{
+				Format: "text", PlanningNotes: connect.PlanningNotes{ReplacedVersion: &over},
+			},
+		},
+		Cols: []logical.Column{line}, Names: []string{"line"},
 	}, nil
 }
 

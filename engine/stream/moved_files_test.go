@@ -41,7 +41,8 @@ func TestMovedFiles(t *testing.T) {
 			must(errors.Join(os.Mkdir(first, 0o700), os.WriteFile(filepath.Join(first, path), []byte(rows), 0o600)))
 			must(os.WriteFile(filepath.Join(second, path), []byte(tc.now), 0o600))
 			t.Chdir(first)
-			tail, err := tails.NewLocalTail(path, analyze.Table{Options: connect.Options{Format: "csv"}}, true, tails.Positions{}, func(text string) { t.Error(text) })
+			tail, err := tails.NewLocalTail(path, analyze.Table{Options: connect.Options{Format: "csv"}}, true,
+				tails.Positions{}, func(text string) { t.Error(text) })
 			must(err)
 			must(tail.SkipPresent(t.Context()))
 			saved, f := tails.Positions{Local: map[string]tails.Position{}}, &frontier{Dir: first}
@@ -53,7 +54,8 @@ func TestMovedFiles(t *testing.T) {
 			if !tc.stays {
 				must(os.RemoveAll(first))
 			}
-			paths := []string{"stored.csv", filepath.Join(second, "absolute.csv"), path} // only the last path is relative
+			// only the last path is relative
+			paths := []string{"stored.csv", filepath.Join(second, "absolute.csv"), path}
 			if got, err := f.LeadToSameFiles(t.Context(), f.Dir, paths); got != tc.want || err != nil {
 				t.Errorf("%t, %v", got, err)
 			}

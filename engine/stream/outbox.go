@@ -70,7 +70,10 @@ func (b *outbox) fileOfEpoch(folder string, epoch int64, now time.Time) *logical
 	if b.kept {
 		name = "table.arrow"
 	}
-	return &logical.Target{Path: folder + outboxDir + fmt.Sprintf("%012d/", b.state.Group) + name, Options: connect.Options{Format: "arrow"}}
+	return &logical.Target{
+		Path:    folder + outboxDir + fmt.Sprintf("%012d/", b.state.Group) + name,
+		Options: connect.Options{Format: "arrow"},
+	}
 }
 
 // untilDue returns the time until the current group must be delivered. ok is false if the group is
@@ -137,7 +140,8 @@ func (st *continuousQuery) deliverGroup(ctx context.Context, group int64, files 
 			return err
 		}
 		st.outbox.state.Done = group
-		if err := st.storeOutboxState(ctx); err != nil { // must precede removal, or a partial group could be redelivered
+		// must precede removal, or a partial group could be redelivered
+		if err := st.storeOutboxState(ctx); err != nil {
 			return err
 		}
 	}
@@ -185,7 +189,8 @@ func (st *continuousQuery) writeGroup(ctx context.Context, group int64) error {
 			target.Options.Mode = "append"
 		}
 	} else if !b.kept {
-		target.Path += fmt.Sprintf("%s-%012d.%s", b.state.ID, group, strings.Replace(target.Options.Format, "text", "txt", 1))
+		target.Path += fmt.Sprintf("%s-%012d.%s",
+			b.state.ID, group, strings.Replace(target.Options.Format, "text", "txt", 1))
 	}
 	return st.host.Copy(ctx, fmt.Sprintf("%s%s%012d/*.arrow", st.cfg.dir, outboxDir, group), target)
 }
@@ -203,7 +208,8 @@ func (st *continuousQuery) deliverAtEnd(ctx context.Context) error {
 	defer cancel()
 	err := st.deliver(ctx, time.Now(), true)
 	if err != nil {
-		return fmt.Errorf("cannot deliver the last rows to %s; they remain in %s in the file store: %w", secrets.Mask(st.outbox.target.Path), st.cfg.dir+outboxDir, err)
+		return fmt.Errorf("cannot deliver the last rows to %s; they remain in %s in the file store: %w",
+			secrets.Mask(st.outbox.target.Path), st.cfg.dir+outboxDir, err)
 	}
 	if st.cfg.isTemporary {
 		return st.stored.removeAll(ctx)

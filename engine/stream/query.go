@@ -173,7 +173,10 @@ func (st *continuousQuery) open(ctx context.Context) (err error) {
 	st.epoch.Place = st.statePlace
 	for _, path := range st.info.Paths {
 		fl := st.sources.follows[path]
-		r := connector.FollowRequest{Path: path, Table: fl.table, From: st.last.Position(path), Checkpointed: st.cfg.isStored, Notice: st.h.Notice}
+		r := connector.FollowRequest{
+			Path: path, Table: fl.table, From: st.last.Position(path), Checkpointed: st.cfg.isStored,
+			Notice: st.h.Notice,
+		}
 		r.FromEnd = from == nil && slices.Contains(st.info.NewOnly, path) && !st.sources.Files.HasAwaited(path)
 		follower, err := fl.connector.Follow(ctx, r)
 		if err != nil {

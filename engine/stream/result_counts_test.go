@@ -28,7 +28,9 @@ func TestCountResultRows(t *testing.T) {
 
 // A query can resume if its aggregates match the saved ones.
 func TestCanResume(t *testing.T) {
-	sums, counts := analyze.Groups{What: "sum(n) BY k", Types: "INT"}, analyze.Groups{What: "count(*) BY k", Types: "INT"}
+	sums, counts := analyze.Groups{What: "sum(n) BY k", Types: "INT"}, analyze.Groups{
+		What: "count(*) BY k", Types: "INT",
+	}
 	for _, tt := range []struct {
 		name   string
 		kept   *frontier
@@ -38,10 +40,14 @@ func TestCanResume(t *testing.T) {
 		{"it is new", nil, []analyze.Groups{sums}, ""},
 		{"no groups", &frontier{}, nil, ""},
 		{"the same groups", &frontier{Groups: []analyze.Groups{sums}}, []analyze.Groups{sums}, ""},
-		{"a group more", &frontier{Groups: []analyze.Groups{sums}}, []analyze.Groups{sums, counts}, "count(*) BY k is new and would miss the rows that were already read"},
-		{"a group less", &frontier{Groups: []analyze.Groups{sums, counts}}, []analyze.Groups{sums}, "the checkpoint has count(*) BY k, but the query does not"},
-		{"the first release kept them without a note", &frontier{Clocks: []clockState{{}}}, []analyze.Groups{sums}, "an earlier rainsql has kept its groups without a note"},
-		{"the first groups of a query with a clock", &frontier{Clocks: []clockState{{Name: "c"}}}, []analyze.Groups{sums}, "sum(n) BY k is new and would miss the rows that were already read"},
+		{"a group more", &frontier{Groups: []analyze.Groups{sums}}, []analyze.Groups{sums, counts},
+			"count(*) BY k is new and would miss the rows that were already read"},
+		{"a group less", &frontier{Groups: []analyze.Groups{sums, counts}}, []analyze.Groups{sums},
+			"the checkpoint has count(*) BY k, but the query does not"},
+		{"the first release kept them without a note", &frontier{Clocks: []clockState{{}}}, []analyze.Groups{sums},
+			"an earlier rainsql has kept its groups without a note"},
+		{"the first groups of a query with a clock", &frontier{Clocks: []clockState{{Name: "c"}}},
+			[]analyze.Groups{sums}, "sum(n) BY k is new and would miss the rows that were already read"},
 	} {
 		err := tt.kept.checkCanResume(tt.groups, "")
 		if (err == nil) != (tt.why == "") || err != nil && !strings.HasPrefix(err.Error(), tt.why) {

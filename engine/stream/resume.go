@@ -133,7 +133,8 @@ func (st *continuousQuery) checkKeptGroups(f *frontier) error {
 }
 
 func cannotResumeError(reason error) error {
-	return fmt.Errorf("cannot resume from the checkpoint with the edited query: %w; to start over, add (mode = 'replace') after the INTO target, or DROP and CREATE the job", reason)
+	return fmt.Errorf("cannot resume from the checkpoint with the edited query: %w; to start over, "+
+		"add (mode = 'replace') after the INTO target, or DROP and CREATE the job", reason)
 }
 
 // checkKeptColumns explains the failure of an edited query's epoch if its graph reads different
@@ -151,7 +152,8 @@ func (st *continuousQuery) checkKeptColumns(ctx context.Context, g *dag.Graph) e
 			}
 			same := src.Schema().WithTimestamps().Equal(scan.Stored.WithTimestamps())
 			if _ = src.Close(); !same {
-				return cannotResumeError(errors.New("it uses different aggregates, and only those in the earlier result were saved"))
+				return cannotResumeError(
+					errors.New("it uses different aggregates, and only those in the earlier result were saved"))
 			}
 		}
 	}
@@ -185,7 +187,8 @@ func (f *frontier) checkCanResume(groups []analyze.Groups, text string) error {
 	}
 	kept := f.Groups
 	if kept == nil && len(groups) > 0 && len(f.Clocks) > 0 && f.Clocks[0].Name == "" {
-		return errors.New("the checkpoint is from an earlier version of rainsql and does not describe its aggregates; run the original query once first")
+		return errors.New("the checkpoint is from an earlier version of rainsql and does not describe its " +
+			"aggregates; run the original query once first")
 	}
 	for i := range max(len(kept), len(groups)) {
 		switch {
@@ -196,11 +199,14 @@ func (f *frontier) checkCanResume(groups []analyze.Groups, text string) error {
 		case kept[i].What != groups[i].What:
 			return fmt.Errorf("the checkpoint has %s, but the query has %s", kept[i].What, groups[i].What)
 		case kept[i].Window == "" && groups[i].Window != "" && !sameWindows(f.Query, text):
-			return errors.New("the checkpoint is from an earlier version of rainsql and does not record its window size, and the query's windows have changed; run the original query once first")
+			return errors.New("the checkpoint is from an earlier version of rainsql and does not record its window " +
+				"size, and the query's windows have changed; run the original query once first")
 		case kept[i].Window != "" && kept[i].Window != groups[i].Window:
-			return fmt.Errorf("the checkpoint has %s with windows of %s, but the query has %s", kept[i].What, kept[i].Window, cmp.Or(groups[i].Window, "none"))
+			return fmt.Errorf("the checkpoint has %s with windows of %s, but the query has %s",
+				kept[i].What, kept[i].Window, cmp.Or(groups[i].Window, "none"))
 		case kept[i].Types != groups[i].Types:
-			return fmt.Errorf("the checkpoint has %s with types %s, but the query has %s", kept[i].What, kept[i].Types, groups[i].Types)
+			return fmt.Errorf("the checkpoint has %s with types %s, but the query has %s",
+				kept[i].What, kept[i].Types, groups[i].Types)
 		}
 	}
 	return nil

@@ -63,7 +63,9 @@ func (s *Sources) Describe(ctx context.Context, path string, o connect.Options) 
 	}
 	var t *connector.Table
 	if d, ok := c.(connector.StreamDescriber); ok {
-		earlier := connector.Resumed{Columns: s.resumed.Columns[path], Reading: s.resumed.Reading[path], Edited: s.edited}
+		earlier := connector.Resumed{
+			Columns: s.resumed.Columns[path], Reading: s.resumed.Reading[path], Edited: s.edited,
+		}
 		t, err = d.DescribeStream(ctx, path, o, earlier)
 	} else {
 		t, err = c.Describe(ctx, path, o)
@@ -124,14 +126,17 @@ func (s *Sources) CheckReplacement(ctx context.Context, folder string, m *analyz
 		return false, err
 	}
 	if err := f.checkCanResume(m.Keeps, m.Text); err != nil {
-		return false, fmt.Errorf("job %s cannot resume with the new query: %w; to start over, run DROP JOB %[1]s and then CREATE JOB", m.Name, err)
+		return false, fmt.Errorf("job %s cannot resume with the new query: %w; to start over, "+
+			"run DROP JOB %[1]s and then CREATE JOB", m.Name, err)
 	}
 	return f != nil, nil
 }
 
 // ResumeStatement looks for the checkpoint of a statement that has just been bound. If it finds
 // one, the statement must be rebound against the source columns in the checkpoint.
-func (s *Sources) ResumeStatement(ctx context.Context, statement string, params map[string]string) (found bool, err error) {
+func (s *Sources) ResumeStatement(
+	ctx context.Context, statement string, params map[string]string,
+) (found bool, err error) {
 	if s.resumed.Format != 0 || len(s.follows) == 0 {
 		return false, nil
 	}

@@ -96,7 +96,8 @@ func (k *storedState) commit(ctx context.Context) error {
 	return nil
 }
 
-// isSuperseded reports whether err is a conflict with another session that has replaced the checkpoint.
+// isSuperseded reports whether err is a conflict with another session that has replaced the
+// checkpoint.
 func (k *storedState) isSuperseded(ctx context.Context, err error) bool {
 	if k == nil || !isFileChange(err) && errkind.Of(err) != errkind.Conflict {
 		return false

@@ -25,7 +25,8 @@ func TestSameWindows(t *testing.T) {
 			t.Errorf("%s: %v", text, got)
 		}
 	}
-	if sameWindows("FROM a AGGREGATE count(*) BY cumulate(at, 1h, 1m)", "FROM a AGGREGATE count(*) BY cumulate(at, 2h, 1m)") {
+	if sameWindows("FROM a AGGREGATE count(*) BY cumulate(at, 1h, 1m)",
+		"FROM a AGGREGATE count(*) BY cumulate(at, 2h, 1m)") {
 		t.Error("windows that grow to another size are the same")
 	}
 	if sameWindows("FROM a AGGREGATE count(*) BY hop(at, 1h, 1m)", "FROM a AGGREGATE count(*) BY hop(at, 1h, 2m)") {
@@ -40,7 +41,8 @@ func TestSameWindows(t *testing.T) {
 // An edited query can resume only if its aggregates are unchanged. For checkpoints from earlier
 // releases, missing details are taken from the old query text.
 func TestKeptGroups(t *testing.T) {
-	const text, wider = "FROM 'a' FOLLOW EVENT TIME at AGGREGATE count(*) BY tumble(at, 1m) INTO 'b'", "FROM 'a' FOLLOW EVENT TIME at AGGREGATE count(*) BY tumble(at, 10m) INTO 'b'"
+	const text, wider = "FROM 'a' FOLLOW EVENT TIME at AGGREGATE count(*) BY tumble(at, 1m) INTO 'b'",
+		"FROM 'a' FOLLOW EVENT TIME at AGGREGATE count(*) BY tumble(at, 10m) INTO 'b'"
 	count := analyze.Groups{Name: "g", What: "count(*) BY k", Types: "INT"}
 	sum, other, minutes, hours := count, count, count, count
 	sum.What, other.Types, minutes.Window, hours.Window = "sum(n) BY k", "FLOAT", "tumble(at, 1m)", "tumble(at, 1h)"
@@ -51,21 +53,34 @@ func TestKeptGroups(t *testing.T) {
 		text string
 		want string
 	}{
-		"it begins":              {nil, []analyze.Groups{count}, text, ""},
-		"the same":               {&frontier{Query: text, Groups: []analyze.Groups{count, minutes}}, []analyze.Groups{count, minutes}, text, ""},
-		"no groups":              {&frontier{Query: text, Clocks: unnamed}, nil, text, ""},
-		"one more":               {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{count, sum}, text, "sum(n) BY k is new and would miss the rows that were already read"},
-		"one less":               {&frontier{Query: text, Groups: []analyze.Groups{count, sum}}, []analyze.Groups{count}, text, "the checkpoint has sum(n) BY k, but the query does not"},
-		"another function":       {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{sum}, text, "the checkpoint has count(*) BY k, but the query has sum(n) BY k"},
-		"another type":           {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{other}, text, "the checkpoint has count(*) BY k with types INT, but the query has FLOAT"},
-		"another window":         {&frontier{Query: text, Groups: []analyze.Groups{minutes}}, []analyze.Groups{hours}, text, "the checkpoint has count(*) BY k with windows of tumble(at, 1m), but the query has tumble(at, 1h)"},
-		"no window any more":     {&frontier{Query: text, Groups: []analyze.Groups{minutes}}, []analyze.Groups{count}, text, "the checkpoint has count(*) BY k with windows of tumble(at, 1m), but the query has none"},
-		"no note of a window":    {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{minutes}, text, ""},
-		"groups without windows": {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{count}, wider, ""},
-		"and the text has wider": {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{minutes}, wider, "the checkpoint is from an earlier version of rainsql and does not record its window size, and the query's windows have changed; run the original query once first"},
-		"no note of groups":      {&frontier{Query: text, Clocks: unnamed}, []analyze.Groups{count}, text, "the checkpoint is from an earlier version of rainsql and does not describe its aggregates; run the original query once first"},
-		"no clocks":              {&frontier{Query: text}, []analyze.Groups{count}, text, "count(*) BY k is new and would miss the rows that were already read"},
-		"no groups before":       {&frontier{Query: text, Clocks: []clockState{{Name: "c"}}}, []analyze.Groups{count}, text, "count(*) BY k is new and would miss the rows that were already read"},
+		"it begins": {nil, []analyze.Groups{count}, text, ""},
+		"the same": {&frontier{Query: text, Groups: []analyze.Groups{count, minutes}},
+			[]analyze.Groups{count, minutes}, text, ""},
+		"no groups": {&frontier{Query: text, Clocks: unnamed}, nil, text, ""},
+		"one more": {&frontier{Query: text, Groups: []analyze.Groups{count}},
+			[]analyze.Groups{count, sum}, text, "sum(n) BY k is new and would miss the rows that were already read"},
+		"one less": {&frontier{Query: text, Groups: []analyze.Groups{count, sum}},
+			[]analyze.Groups{count}, text, "the checkpoint has sum(n) BY k, but the query does not"},
+		"another function": {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{sum}, text,
+			"the checkpoint has count(*) BY k, but the query has sum(n) BY k"},
+		"another type": {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{other},
+			text, "the checkpoint has count(*) BY k with types INT, but the query has FLOAT"},
+		"another window": {&frontier{Query: text, Groups: []analyze.Groups{minutes}}, []analyze.Groups{hours},
+			text, "the checkpoint has count(*) BY k with windows of tumble(at, 1m), but the query has tumble(at, 1h)"},
+		"no window any more": {&frontier{Query: text, Groups: []analyze.Groups{minutes}}, []analyze.Groups{count},
+			text, "the checkpoint has count(*) BY k with windows of tumble(at, 1m), but the query has none"},
+		"no note of a window": {&frontier{Query: text, Groups: []analyze.Groups{count}},
+			[]analyze.Groups{minutes}, text, ""},
+		"groups without windows": {&frontier{Query: text, Groups: []analyze.Groups{count}},
+			[]analyze.Groups{count}, wider, ""},
+		"and the text has wider": {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{minutes},
+			wider, "the checkpoint is from an earlier version of rainsql and does not record its window size, and the query's windows have changed; run the original query once first"},
+		"no note of groups": {&frontier{Query: text, Clocks: unnamed}, []analyze.Groups{count}, text,
+			"the checkpoint is from an earlier version of rainsql and does not describe its aggregates; run the original query once first"},
+		"no clocks": {&frontier{Query: text}, []analyze.Groups{count}, text,
+			"count(*) BY k is new and would miss the rows that were already read"},
+		"no groups before": {&frontier{Query: text, Clocks: []clockState{{Name: "c"}}}, []analyze.Groups{count},
+			text, "count(*) BY k is new and would miss the rows that were already read"},
 	} {
 		got := ""
 		if err := tc.from.checkCanResume(tc.now, tc.text); err != nil {
@@ -83,13 +98,16 @@ func TestRestoredClocks(t *testing.T) {
 	at, none := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC), 0
 	now := []*eventClock{newClock(analyze.Clock{Notes: "own", Event: true, Read: -1})}
 	f := &frontier{Clocks: []clockState{
-		{Latest: 5, Files: map[string]fileState{"a": {Latest: 4, Ended: true}}}, {Name: "used", Used: true, Read: &none, Latest: 6}, {Name: "old", Latest: 7}, {Latest: 8},
+		{Latest: 5, Files: map[string]fileState{"a": {Latest: 4, Ended: true}}},
+		{Name: "used", Used: true, Read: &none, Latest: 6}, {Name: "old", Latest: 7}, {Latest: 8},
 	}}
 	got := f.restoreClocks(now, at)
 	if len(got) != 3 {
 		t.Fatalf("there are %d clocks", len(got))
 	}
-	for i, want := range []analyze.Clock{{Notes: "own", Event: true, Read: -1}, {Notes: "used", Used: true}, {Notes: "old", Read: 1}} {
+	for i, want := range []analyze.Clock{
+		{Notes: "own", Event: true, Read: -1}, {Notes: "used", Used: true}, {Notes: "old", Read: 1},
+	} {
 		if got[i].Clock != want || got[i].latest != int64(5+i) {
 			t.Errorf("clock %d is %+v, at %d", i, got[i].Clock, got[i].latest)
 		}

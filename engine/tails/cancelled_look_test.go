@@ -85,7 +85,8 @@ func TestCancelledLook(t *testing.T) {
 	for n := 0; !t.Failed(); n++ {
 		b := &remembering{contents: []string{"id\n1\n"}}
 		store := sdfs.NewStore(b, sdfs.BlockSizes{Block: 1 << 20, Small: 1 << 10})
-		tail := tails.NewStoreTail(places.NewStore(sdfs.Config{}, store, true), "a.csv", of, tails.Positions{}, nil, func(text string) { t.Error(text) })
+		tail := tails.NewStoreTail(places.NewStore(sdfs.Config{}, store, true), "a.csv", of, tails.Positions{}, nil,
+			func(text string) { t.Error(text) })
 		if _, err := tail.FindNewRanges(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -127,7 +128,8 @@ func TestBrokenLook(t *testing.T) {
 		for fails, calls := 0, 1; fails <= calls; fails++ {
 			b, notices := &remembering{contents: []string{"id\n1\n"}, forgets: forgets, fails: fails}, ""
 			store := sdfs.NewStore(b, sdfs.BlockSizes{Block: 1 << 20, Small: 1 << 10})
-			tail := tails.NewStoreTail(places.NewStore(sdfs.Config{}, store, true), "a.csv", of, tails.Positions{}, nil, func(text string) { notices += text })
+			tail := tails.NewStoreTail(places.NewStore(sdfs.Config{}, store, true), "a.csv", of, tails.Positions{}, nil,
+				func(text string) { notices += text })
 			got, broken := []string{}, 0
 			for _, more := range [][]string{nil, {"id\n1\n2\n"}, {"id\n1\n2\n3\n", "id\n4\n5\n", "id\n6\n7\n8\n"}} {
 				b.contents = append(b.contents, more...)
@@ -147,8 +149,11 @@ func TestBrokenLook(t *testing.T) {
 					tail.MarkRead()
 				}
 			}
-			if !slices.Equal(got, want) || broken != min(fails, 1) || fails == 0 && strings.Count(notices, lost) != map[bool]int{true: 1}[forgets] || !forgets && notices != "" {
-				t.Errorf("call %d of %d fails: %q, not %q, %d looks have an error, told %q", fails, calls, got, want, broken, notices)
+			if !slices.Equal(got, want) || broken != min(fails, 1) ||
+				fails == 0 && strings.Count(notices, lost) != map[bool]int{true: 1}[forgets] ||
+				!forgets && notices != "" {
+				t.Errorf("call %d of %d fails: %q, not %q, %d looks have an error, told %q",
+					fails, calls, got, want, broken, notices)
 			}
 			if fails == 0 {
 				calls = b.calls
@@ -183,7 +188,8 @@ func TestLargeReplacedFiles(t *testing.T) {
 		for _, forgets := range []bool{false, true} {
 			b := &remembering{contents: []string{old}, forgets: forgets}
 			store := sdfs.NewStore(b, sdfs.BlockSizes{Block: 1 << 20, Small: 1 << 10})
-			tail := tails.NewStoreTail(places.NewStore(sdfs.Config{}, store, true), "a.csv", of, tails.Positions{}, nil, func(string) {})
+			tail := tails.NewStoreTail(places.NewStore(sdfs.Config{}, store, true), "a.csv", of, tails.Positions{}, nil,
+				func(string) {})
 			if _, err := tail.FindNewRanges(t.Context()); err != nil {
 				t.Fatal(err)
 			}

@@ -17,7 +17,9 @@ import (
 
 // DescribeStream implements connector.StreamDescriber. It takes the columns from the checkpoint or
 // infers them from the first rows.
-func (f *Files) DescribeStream(ctx context.Context, path string, o connect.Options, earlier connector.Resumed) (*connector.Table, error) {
+func (f *Files) DescribeStream(
+	ctx context.Context, path string, o connect.Options, earlier connector.Resumed,
+) (*connector.Table, error) {
 	p, err := f.opener.SourcePlace(ctx, path)
 	if err != nil {
 		return nil, err
@@ -79,7 +81,9 @@ func (f *Files) pipeTable(ctx context.Context, path string, o connect.Options) (
 
 // tableFromFirstRows infers the columns and text layout of a followed source from its existing
 // rows. earlier and reading come from an earlier run of the query, and may be nil.
-func (f *Files) tableFromFirstRows(ctx context.Context, p places.Place, path string, o connect.Options, earlier types.Schema, reading *connect.Reading) (*connector.Table, error) {
+func (f *Files) tableFromFirstRows(
+	ctx context.Context, p places.Place, path string, o connect.Options, earlier types.Schema, reading *connect.Reading,
+) (*connector.Table, error) {
 	resolved, src, err := places.Open(ctx, p, path, o)
 	resolved.Growing = false
 	if err == nil && (earlier == nil || reading != nil) { // earlier releases did not detect the text layout
@@ -95,13 +99,16 @@ func (f *Files) tableFromFirstRows(ctx context.Context, p places.Place, path str
 	if err == nil {
 		t := &connector.Table{Options: resolved, Schema: connector.ResumeColumns(earlier, src.Schema(), o.Columns)}
 		if r := resolved.Reading; r != nil && r.Written != nil && r.Written.Foreign {
-			t.Notices = []string{path + ": the file is not valid UTF-8; FOLLOW can read only the columns that are valid"}
+			t.Notices = []string{
+				path + ": the file is not valid UTF-8; FOLLOW can read only the columns that are valid",
+			}
 		} else {
 			t.Notices = places.SourceNotices(p, path, src)
 		}
 		return t, src.Close()
 	}
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, connect.ErrEmpty) || f.CanWait && errors.Is(err, io.ErrUnexpectedEOF) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, connect.ErrEmpty) ||
+		f.CanWait && errors.Is(err, io.ErrUnexpectedEOF) {
 		return f.tableWithoutRows(ctx, p, path, o, earlier, err)
 	}
 	return nil, err

@@ -26,7 +26,9 @@ type awaitedSource struct {
 
 // tableWithoutRows returns the table of an empty source if its columns can be determined without
 // rows. Otherwise it returns cause and registers the source so that the script can wait for it.
-func (f *Files) tableWithoutRows(ctx context.Context, p places.Place, path string, o connect.Options, earlier types.Schema, cause error) (*connector.Table, error) {
+func (f *Files) tableWithoutRows(
+	ctx context.Context, p places.Place, path string, o connect.Options, earlier types.Schema, cause error,
+) (*connector.Table, error) {
 	resolved, err := formats.ResolveOptions(path, path, o)
 	resolved.Growing = false
 	if err != nil {
@@ -58,7 +60,9 @@ func (f *Files) awaitSource(ctx context.Context, p places.Place, path string, o 
 		if stored, ok := there.(places.StorePlace); ok {
 			there = stored.Unversioned()
 		}
-		f.awaited = append(f.awaited, awaitedSource{place: there, path: path, options: o, missing: errors.Is(cause, fs.ErrNotExist)})
+		f.awaited = append(f.awaited, awaitedSource{
+			place: there, path: path, options: o, missing: errors.Is(cause, fs.ErrNotExist),
+		})
 	}
 	if connErr, ok := errors.AsType[*connect.Error](cause); ok {
 		more := *connErr
@@ -81,7 +85,8 @@ func missingFileNotice(path string, cause error) string {
 // checkTypesKnown returns connect.ErrEmpty if the column types must be inferred from rows and the
 // source has no rows yet.
 func checkTypesKnown(ctx context.Context, src connect.Source, o connect.Options) error {
-	if format := formats.WithoutCompression(o.Format); format != "csv" && format != "tsv" || len(o.Columns) >= len(src.Schema()) {
+	if format := formats.WithoutCompression(o.Format); format != "csv" && format != "tsv" ||
+		len(o.Columns) >= len(src.Schema()) {
 		return nil
 	}
 	if err := connect.CheckHasRows(ctx, src); errors.Is(err, connect.ErrEmpty) {
@@ -104,7 +109,8 @@ func (f *Files) TakeAwaited() (count int, wait func(ctx context.Context, notice 
 				notice(a.path + " has no rows yet; waiting for rows")
 			}
 			for retry := 0; !a.hasRows(ctx); retry++ {
-				if err := Sleep(ctx, backoff.Exponential(retry, 10*time.Millisecond, 500*time.Millisecond)); err != nil {
+				if err := Sleep(ctx,
+					backoff.Exponential(retry, 10*time.Millisecond, 500*time.Millisecond)); err != nil {
 					return err
 				}
 			}

@@ -49,7 +49,8 @@ func wantRanges(t *testing.T, tail tails.Tail, want ...string) {
 func followLocal(t *testing.T, path, format string) *tails.LocalTail {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	tail, err := tails.NewLocalTail(path, analyze.Table{Options: connect.Options{Format: format}}, false, tails.Positions{}, func(text string) { t.Log(text) })
+	tail, err := tails.NewLocalTail(path, analyze.Table{Options: connect.Options{Format: format}}, false,
+		tails.Positions{}, func(text string) { t.Log(text) })
 	must(t, err)
 	t.Cleanup(func() { must(t, tail.Close()) })
 	return tail

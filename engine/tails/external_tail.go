@@ -52,8 +52,13 @@ const (
 )
 
 // NewExternalTail returns a tail that follows the files of path, starting at the given position.
-func NewExternalTail(s *places.Store, path string, of connector.Table, from Positions, notice func(string)) *ExternalTail {
-	t := &ExternalTail{store: s, path: path, options: of.Options, later: newFileChecker{columns: of.Schema, notice: notice}, position: from.External[path]}
+func NewExternalTail(
+	s *places.Store, path string, of connector.Table, from Positions, notice func(string),
+) *ExternalTail {
+	t := &ExternalTail{
+		store: s, path: path, options: of.Options, later: newFileChecker{columns: of.Schema, notice: notice},
+		position: from.External[path],
+	}
 	if t.position.Files == nil {
 		t.position.Files = map[string]ExternalFile{}
 	}
@@ -107,7 +112,8 @@ func (t *ExternalTail) list(ctx context.Context) error {
 		return err
 	}
 	for _, f := range found {
-		if known, ok := t.position.Files[f.Address]; f.Modified.Before(t.position.Before) || ok && known.Version == f.Version {
+		if known, ok := t.position.Files[f.Address]; f.Modified.Before(t.position.Before) ||
+			ok && known.Version == f.Version {
 			continue
 		}
 		t.unread = append(t.unread, f)

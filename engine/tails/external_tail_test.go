@@ -21,7 +21,8 @@ import (
 // position.
 func TestExternalTail(t *testing.T) {
 	objects := objectstore.Start(t)
-	at := places.NewStore(sdfs.Config{FS: disks.New()}, nil, false).Reach(places.NewExternalClients(external.Access{Getenv: objects.Getenv}))
+	at := places.NewStore(sdfs.Config{FS: disks.New()}, nil, false).
+		Reach(places.NewExternalClients(external.Access{Getenv: objects.Getenv}))
 	of := analyze.Table{Options: connect.Options{Format: "csv"}, Schema: types.Schema{{Name: "id", Type: types.INT}}}
 	from := tails.Positions{}
 	const path = "s3://b/log/*.csv"
@@ -76,7 +77,8 @@ func TestExternalTail(t *testing.T) {
 // and no object is skipped.
 func TestExternalTailFails(t *testing.T) {
 	objects := objectstore.Start(t)
-	at := places.NewStore(sdfs.Config{FS: disks.New()}, nil, false).Reach(places.NewExternalClients(external.Access{Getenv: objects.Getenv}))
+	at := places.NewStore(sdfs.Config{FS: disks.New()}, nil, false).
+		Reach(places.NewExternalClients(external.Access{Getenv: objects.Getenv}))
 	of := analyze.Table{Options: connect.Options{Format: "csv"}, Schema: types.Schema{{Name: "id", Type: types.INT}}}
 	follow := func(path string, of analyze.Table) tails.Tail {
 		return tails.NewExternalTail(at, path, of, tails.Positions{}, func(text string) { t.Log(text) })

@@ -29,7 +29,8 @@ func TestLocalTailOnFailingDisk(t *testing.T) {
 	for _, exact := range []bool{true, false} {
 		for at, calls := 1, 1; at <= calls; at++ {
 			var notices []string
-			tail, err := tails.NewLocalTail("./?.csv", of, exact, tails.Positions{}, func(text string) { notices = append(notices, text) })
+			tail, err := tails.NewLocalTail("./?.csv", of, exact, tails.Positions{},
+				func(text string) { notices = append(notices, text) })
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -25,7 +25,8 @@ func TestStoreTailOnFailingStore(t *testing.T) {
 		ranges int // expected number of ranges; the last one has the new row
 	}{
 		"renamed away with more rows": {ranges: 2, change: func(s *sdfs.Store) error {
-			return errors.Join(s.Append(t.Context(), "a.csv", []byte("2\n")), s.Rename(t.Context(), "a.csv", "away.txt"))
+			return errors.Join(s.Append(t.Context(), "a.csv", []byte("2\n")),
+				s.Rename(t.Context(), "a.csv", "away.txt"))
 		}},
 		"more rows at the end": {ends: true, ranges: 1, change: func(s *sdfs.Store) error {
 			return s.Append(t.Context(), "a.csv", []byte("2\n3"))
@@ -49,11 +50,13 @@ func TestStoreTailOnFailingStore(t *testing.T) {
 					return errBroken
 				})
 				list, err := tail.FindNewRanges(t.Context())
-				if err != nil && !errors.Is(err, errBroken) || err == nil && (len(list) != tc.ranges || list[len(list)-1].To != 7) {
+				if err != nil && !errors.Is(err, errBroken) ||
+					err == nil && (len(list) != tc.ranges || list[len(list)-1].To != 7) {
 					t.Errorf("call %d: %+v, %v", at, list, err)
 				}
 				gate.SetGate(nil)
-				if list, err = tail.FindNewRanges(t.Context()); err != nil || len(list) == 0 || list[len(list)-1].From != 5 || list[len(list)-1].To != 7 {
+				if list, err = tail.FindNewRanges(t.Context()); err != nil || len(list) == 0 ||
+					list[len(list)-1].From != 5 || list[len(list)-1].To != 7 {
 					t.Errorf("after call %d: %+v, %v", at, list, err)
 				}
 			}
@@ -68,7 +71,8 @@ func followGated(t *testing.T, path, format string) (*sdfs.Store, *stores.Gated,
 	must(t, err)
 	store, gate := stores.NewGated(own, sdfs.BlockSizes{Block: 1 << 20, Small: 1 << 10})
 	of := analyze.Table{Options: connect.Options{Format: format}}
-	tail := tails.NewStoreTail(places.NewStore(sdfs.Config{}, store, false), path, of, tails.Positions{}, nil, func(text string) { t.Error(text) })
+	tail := tails.NewStoreTail(places.NewStore(sdfs.Config{}, store, false), path, of, tails.Positions{}, nil,
+		func(text string) { t.Error(text) })
 	t.Cleanup(func() { must(t, errors.Join(tail.Close(), store.Close(), own.Close())) })
 	return store, gate, tail
 }
@@ -90,7 +94,8 @@ func TestHalfRowIsNotReadAgain(t *testing.T) {
 func TestNewFileWithoutFormat(t *testing.T) {
 	store, _, tail := followGated(t, "*", "")
 	must(t, store.Append(t.Context(), "a.odd", []byte("x\n")))
-	if list, err := tail.FindNewRanges(t.Context()); err == nil || !strings.Contains(err.Error(), "a.odd: cannot determine the format from the file name") {
+	if list, err := tail.FindNewRanges(t.Context()); err == nil ||
+		!strings.Contains(err.Error(), "a.odd: cannot determine the format from the file name") {
 		t.Errorf("%+v, %v", list, err)
 	}
 }

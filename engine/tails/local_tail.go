@@ -54,12 +54,18 @@ func (n *unreadContent) Rest(off int64) {
 
 // NewLocalTail returns a tail that follows the files of path, starting at the given position. If
 // exactEnds is set, an epoch's end offsets are determined before it runs.
-func NewLocalTail(path string, of connector.Table, exactEnds bool, from Positions, notice func(string)) (*LocalTail, error) {
+func NewLocalTail(
+	path string, of connector.Table, exactEnds bool, from Positions, notice func(string),
+) (*LocalTail, error) {
 	local, err := connect.LocalPath(path)
 	if err != nil {
 		return nil, err
 	}
-	t := &LocalTail{path: path, options: of.Options, exactEnds: exactEnds, notice: notice, keys: newKeyWatcher{columns: of.Schema, notice: notice}, later: newFileChecker{columns: of.Schema, notice: notice}}
+	t := &LocalTail{
+		path: path, options: of.Options, exactEnds: exactEnds, notice: notice,
+		keys:  newKeyWatcher{columns: of.Schema, notice: notice},
+		later: newFileChecker{columns: of.Schema, notice: notice},
+	}
 	options := follow.Options{
 		Whole:  func(name string) bool { return !formats.CanFollow(name, t.optionsOf(name)) },
 		Notice: func(err error) { notice(err.Error()) },
@@ -143,7 +149,8 @@ func (t *LocalTail) readableRange(ctx context.Context, n *unreadContent) (FileRa
 		n.to, n.rest = p.To, p.To
 		return p, nil
 	}
-	if left := x.Size - n.at; !t.exactEnds && formats.LeavesRest(x.Name, o) && !x.Ended && left > minBytesReadUnchecked && left <= maxEpochBytesOfFile*4 {
+	if left := x.Size - n.at; !t.exactEnds && formats.LeavesRest(x.Name, o) && !x.Ended &&
+		left > minBytesReadUnchecked && left <= maxEpochBytesOfFile*4 {
 		n.to, n.rest, p.Growing = x.Size, x.Size, n
 		return p, nil
 	}

@@ -34,12 +34,16 @@ func TestLocalTail(t *testing.T) {
 	}
 	for _, exact := range []bool{true, false} {
 		var notices []string
-		of := analyze.Table{Options: connect.Options{Format: "csv"}, Schema: types.Schema{{Name: "id", Type: types.INT}}}
+		of := analyze.Table{
+			Options: connect.Options{Format: "csv"}, Schema: types.Schema{{Name: "id", Type: types.INT}},
+		}
 		path := fmt.Sprintf("./%v-*.csv", exact)
 		a, b := fmt.Sprintf("./%v-a.csv", exact), fmt.Sprintf("./%v-b.csv", exact)
 		from := tails.Positions{Local: map[string]tails.Position{}}
 		open := func() *tails.LocalTail {
-			tail, err := tails.NewLocalTail(path, of, exact, from, func(text string) { notices = append(notices, text) })
+			tail, err := tails.NewLocalTail(path, of, exact, from, func(text string) {
+				notices = append(notices, text)
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -103,9 +107,14 @@ func TestLocalTail(t *testing.T) {
 func TestNewLocalFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	written := &connect.Reading{Written: &connect.TextLayout{Header: true, Delimiter: ",", Quote: `"`}}
-	of := analyze.Table{Options: connect.Options{Format: "csv", PlanningNotes: connect.PlanningNotes{Reading: written}}, Schema: types.Schema{{Name: "id", Type: types.INT}, {Name: "s", Type: types.STRING}}}
+	of := analyze.Table{
+		Options: connect.Options{Format: "csv", PlanningNotes: connect.PlanningNotes{Reading: written}},
+		Schema:  types.Schema{{Name: "id", Type: types.INT}, {Name: "s", Type: types.STRING}},
+	}
 	var notices []string
-	tail, err := tails.NewLocalTail("./*.csv", of, true, tails.Positions{}, func(text string) { notices = append(notices, text) })
+	tail, err := tails.NewLocalTail("./*.csv", of, true, tails.Positions{}, func(text string) {
+		notices = append(notices, text)
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,12 +127,14 @@ func TestNewLocalFiles(t *testing.T) {
 	write("a.csv", "id,s\n1,x\n")
 	write("b.csv", "id,more\n2,3\n")
 	list, err := tail.FindNewRanges(t.Context())
-	if err != nil || len(list) != 2 || !slices.Equal(notices, []string{"./b.csv has new columns, which are ignored: more"}) {
+	if err != nil || len(list) != 2 ||
+		!slices.Equal(notices, []string{"./b.csv has new columns, which are ignored: more"}) {
 		t.Errorf("%+v, %v, told %q", list, err, notices)
 	}
 	tail.MarkRead()
 	write("c.csv", "other,columns\n1,2\n")
-	if list, err := tail.FindNewRanges(t.Context()); err == nil || !strings.Contains(err.Error(), "./c.csv: has none of the columns id, s") {
+	if list, err := tail.FindNewRanges(t.Context()); err == nil ||
+		!strings.Contains(err.Error(), "./c.csv: has none of the columns id, s") {
 		t.Errorf("%+v, %v", list, err)
 	}
 	if err := tail.Close(); err != nil {
@@ -136,7 +147,8 @@ func TestLocalTailFails(t *testing.T) {
 	t.Chdir(t.TempDir())
 	of := analyze.Table{Options: connect.Options{Format: "csv"}, Schema: types.Schema{{Name: "id", Type: types.INT}}}
 	t.Setenv("HOME", "")
-	if tail, err := tails.NewLocalTail("~/*.csv", of, true, tails.Positions{}, nil); err == nil || !strings.Contains(err.Error(), "the home directory is not known") {
+	if tail, err := tails.NewLocalTail("~/*.csv", of, true, tails.Positions{}, nil); err == nil ||
+		!strings.Contains(err.Error(), "the home directory is not known") {
 		t.Errorf("%v, %v", tail, err)
 	}
 	tail, err := tails.NewLocalTail("./*.csv", of, true, tails.Positions{}, func(text string) { t.Error(text) })

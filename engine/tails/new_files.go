@@ -59,10 +59,14 @@ func (l *newFileChecker) check(ctx context.Context, in scan.Input, p FileRange, 
 	if !settled.Header {
 		return nil
 	}
-	extra := slices.DeleteFunc(slices.Clone(names), func(name string) bool { _, ok, _ := l.columns.Index(name); return ok })
+	extra := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		_, ok, _ := l.columns.Index(name)
+		return ok
+	})
 	if len(extra) == len(names) {
 		return &connect.Error{
-			File: p.Name, Msg: fmt.Sprintf("has none of the expected columns %s; its columns are %s", strings.Join(l.columns.Names(), ", "), strings.Join(names, ", ")),
+			File: p.Name, Msg: fmt.Sprintf("has none of the expected columns %s; its columns are %s",
+				strings.Join(l.columns.Names(), ", "), strings.Join(names, ", ")),
 			Hint: "narrow the glob, or give the CSV file the same header as the other files",
 		}
 	}

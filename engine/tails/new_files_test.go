@@ -30,7 +30,10 @@ func TestEpochFiles(t *testing.T) {
 		files int
 		size  int64
 		want  int
-	}{{0, 0, 0}, {1, 1, 1}, {999, 1, 999}, {1000, 1, 1000}, {1001, 1, 1000}, {3, 1 << 29, 2}, {3, 1<<29 + 1, 1}, {3, 2 << 30, 1}, {1, 2 << 30, 1}} {
+	}{
+		{0, 0, 0}, {1, 1, 1}, {999, 1, 999}, {1000, 1, 1000}, {1001, 1, 1000}, {3, 1 << 29, 2}, {3, 1<<29 + 1, 1},
+		{3, 2 << 30, 1}, {1, 2 << 30, 1},
+	} {
 		if got := countEpochFiles(slices.Repeat([]external.FileInfo{{Size: tc.size}}, tc.files)); got != tc.want {
 			t.Errorf("of %d files of %d bytes %d are read, not %d", tc.files, tc.size, got, tc.want)
 		}
@@ -42,10 +45,13 @@ func TestEpochFiles(t *testing.T) {
 func TestNewKeyNotices(t *testing.T) {
 	now := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
 	var told []string
-	k := newKeyWatcher{columns: types.Schema{{Name: "n", Type: types.INT}}, notice: func(text string) { told = append(told, text) }}
+	k := newKeyWatcher{
+		columns: types.Schema{{Name: "n", Type: types.INT}}, notice: func(text string) { told = append(told, text) },
+	}
 	notice := func(keys string) string {
 		first, _, _ := strings.Cut(keys, ",")
-		return "a has new keys, which are left out: " + keys + "; columns = (" + first + " TYPE) has them read from then on"
+		return "a has new keys, which are left out: " + keys + "; columns = (" + first +
+			" TYPE) has them read from then on"
 	}
 	many := "{"
 	for i := range 98 {
@@ -68,7 +74,8 @@ func TestNewKeyNotices(t *testing.T) {
 		{time.Minute, "jsonl", `{"last":1}` + "\n", ""},
 	} {
 		now, told = now.Add(step.after), nil
-		k.checkFirstRows(inputOf(step.text), FileRange{Name: "a", To: int64(len(step.text))}, connect.Options{Format: step.format}, now)
+		k.checkFirstRows(inputOf(step.text), FileRange{Name: "a", To: int64(len(step.text))},
+			connect.Options{Format: step.format}, now)
 		if got := strings.Join(told, "|"); !strings.HasPrefix(got, step.want) || step.want == "" && got != "" {
 			t.Errorf("%s %.50s: %q, not %q", step.format, step.text, got, step.want)
 		}
@@ -79,7 +86,10 @@ func TestNewKeyNotices(t *testing.T) {
 // reported once.
 func TestNewFiles(t *testing.T) {
 	var told []string
-	l := newFileChecker{columns: types.Schema{{Name: "n", Type: types.INT}, {Name: "s", Type: types.STRING}}, notice: func(text string) { told = append(told, text) }}
+	l := newFileChecker{
+		columns: types.Schema{{Name: "n", Type: types.INT}, {Name: "s", Type: types.STRING}},
+		notice:  func(text string) { told = append(told, text) },
+	}
 	written := &connect.Reading{Written: &connect.TextLayout{Header: true, Delimiter: ",", Quote: `"`}}
 	many := "n"
 	for i := range 99 {
@@ -95,17 +105,20 @@ func TestNewFiles(t *testing.T) {
 		{text: "s,n\nx,1\n", reading: written},
 		{text: "n,more\n1,2\n", reading: written, told: "b.csv has new columns, which are ignored: more"},
 		{text: "n,more\n1,2\n", reading: written},
-		{text: "other,columns\n1,2\n", reading: written, wrong: "b.csv: has none of the expected columns n, s; its columns are other, columns; make the pattern narrower"},
+		{text: "other,columns\n1,2\n", reading: written,
+			wrong: "b.csv: has none of the expected columns n, s; its columns are other, columns; make the pattern narrower"},
 		{text: "other,columns\n1,2\n", reading: written, from: 3},
 		{text: "other,columns\n1,2\n"},
 		{text: "other,columns\n1,2\n", reading: &connect.Reading{}},
 		{text: "", reading: written},
 		{text: "n;s\n1;2\n", reading: written, wrong: "b.csv"},
-		{text: many + "\n1" + strings.Repeat(",1", 99) + "\n", reading: written, told: "b.csv has new columns, which are ignored: k0, k1, "},
+		{text: many + "\n1" + strings.Repeat(",1", 99) + "\n", reading: written,
+			told: "b.csv has new columns, which are ignored: k0, k1, "},
 		{text: "n,late\n1,2\n", reading: written},
 	} {
 		told = nil
-		err := l.check(t.Context(), inputOf(tc.text), FileRange{Name: "b.csv", From: tc.from, To: int64(len(tc.text))}, connect.Options{Format: "csv", PlanningNotes: connect.PlanningNotes{Reading: tc.reading}})
+		err := l.check(t.Context(), inputOf(tc.text), FileRange{Name: "b.csv", From: tc.from, To: int64(len(tc.text))},
+			connect.Options{Format: "csv", PlanningNotes: connect.PlanningNotes{Reading: tc.reading}})
 		if got := strings.Join(told, "|"); !strings.HasPrefix(got, tc.told) || tc.told == "" && got != "" {
 			t.Errorf("%.30q: told %q, not %q", tc.text, got, tc.told)
 		}
@@ -140,7 +153,8 @@ func TestFileRanges(t *testing.T) {
 	if _, err := p.Open("b", "b"); !errors.Is(err, broken) {
 		t.Error(err)
 	}
-	if _, err := p.Open("c", "c"); !errors.Is(err, fs.ErrNotExist) || !strings.HasPrefix(err.Error(), "c: is none of the files") {
+	if _, err := p.Open("c", "c"); !errors.Is(err, fs.ErrNotExist) ||
+		!strings.HasPrefix(err.Error(), "c: is none of the files") {
 		t.Error(err)
 	}
 }

@@ -36,7 +36,8 @@ const (
 
 // checkFirstRows checks the first rows of a range for new keys.
 func (k *newKeyWatcher) checkFirstRows(in scan.Input, p FileRange, o connect.Options, now time.Time) {
-	if !slices.Contains([]string{"json", "jsonl", "logfmt"}, formats.WithoutCompression(o.Format)) || now.Before(k.next) || len(k.known) >= maxKnownKeys || p.Empty() {
+	if !slices.Contains([]string{"json", "jsonl", "logfmt"}, formats.WithoutCompression(o.Format)) ||
+		now.Before(k.next) || len(k.known) >= maxKnownKeys || p.Empty() {
 		return
 	}
 	k.next = now.Add(keyCheckInterval)
@@ -58,7 +59,8 @@ func (k *newKeyWatcher) checkFirstRows(in scan.Input, p FileRange, o connect.Opt
 	}
 	maps.Copy(k.known, found)
 	keys := slices.Sorted(maps.Keys(found))
-	k.notice(fmt.Sprintf("%s has new keys, which are ignored: %s; add columns = (%s TYPE) to start reading them", p.Name, strings.Join(keys, ", "), keys[0]))
+	k.notice(fmt.Sprintf("%s has new keys, which are ignored: %s; add columns = (%s TYPE) to start reading them",
+		p.Name, strings.Join(keys, ", "), keys[0]))
 }
 
 // jsonObjects yields the rows in text that are objects. The rows are lines, or the elements of a

@@ -73,7 +73,8 @@ func (p *PipeTail) readToEnd() {
 		p.err = err
 		close(p.more)
 		p.more = make(chan struct{})
-		for err == nil && !p.closed && len(p.window) >= maxWaitingBytes && !(p.rowIncomplete && len(p.window) <= scan.MaxRow) {
+		for err == nil && !p.closed && len(p.window) >= maxWaitingBytes &&
+			!(p.rowIncomplete && len(p.window) <= scan.MaxRow) {
 			p.mu.Unlock()
 			<-p.space
 			p.mu.Lock()
@@ -175,7 +176,10 @@ func (p *PipeTail) hasRows(ctx context.Context, in *pipeInput, o *connect.Option
 		return false, err
 	}
 	if !formats.CanFollow(p.path, resolved) {
-		return false, &connect.Error{File: p.path, Msg: "format " + resolved.Format + " must be read in full, so it cannot be followed from a pipe", Hint: "remove FOLLOW"}
+		return false, &connect.Error{
+			File: p.path, Msg: "format " + resolved.Format +
+				" must be read in full, so it cannot be followed from a pipe", Hint: "remove FOLLOW",
+		}
 	}
 	end, err := formats.WholeRowsEnd(ctx, in, 0, 1, p.path, resolved)
 	return end > 0, err
@@ -190,13 +194,18 @@ func (p *PipeTail) SetReading(o connect.Options, columns types.Schema, notice fu
 func (p *PipeTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
 	size, ended, _ := p.state()
 	p.looked = size
-	s := FileRange{Name: p.path, From: p.off, To: size, Lines: p.lines, Open: func() (scan.Input, error) { return &pipeInput{p: p, size: size}, nil }, Last: ended}
+	s := FileRange{
+		Name: p.path, From: p.off, To: size, Lines: p.lines, Open: func() (scan.Input, error) {
+			return &pipeInput{p: p, size: size}, nil
+		}, Last: ended,
+	}
 	if err := p.readError(); err != nil {
 		return nil, err
 	}
 	if !ended {
 		var err error
-		if s.To, err = formats.WholeRowsEnd(ctx, &pipeInput{p: p, size: size}, p.off, 0, p.path, p.options); err != nil {
+		if s.To, err = formats.WholeRowsEnd(ctx, &pipeInput{p: p, size: size}, p.off, 0, p.path,
+			p.options); err != nil {
 			return nil, err
 		}
 		p.mu.Lock()

@@ -85,7 +85,8 @@ func TestRowsOfPipe(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.SetReading(connect.Options{Format: "text"}, types.Schema{{Name: "line", Type: types.STRING}}, func(text string) { t.Error(text) })
+	p.SetReading(connect.Options{Format: "text"}, types.Schema{{Name: "line", Type: types.STRING}},
+		func(text string) { t.Error(text) })
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	next := func(want string) {
@@ -131,7 +132,8 @@ func TestRowsOfPipe(t *testing.T) {
 			if err := p.WaitForChange(ctx); err != nil {
 				t.Fatal(err)
 			}
-		} else if list[0].From != int64(5+len(long)) || list[0].To != int64(6+len(long)) || !list[0].Last || list[0].Lines != 3 {
+		} else if list[0].From != int64(5+len(long)) || list[0].To != int64(6+len(long)) || !list[0].Last ||
+			list[0].Lines != 3 {
 			t.Errorf("the last row without a line end: %+v", list[0])
 		}
 	}
@@ -165,7 +167,8 @@ func TestFirstRowsOfPipe(t *testing.T) {
 		{name: "p", text: "{\"a\":1}", ends: true, want: "jsonl 7 true"},
 		{name: "p.csv", text: "a\n1\n", want: " 4 false"},
 		{name: "p", format: "text", text: "a", want: "text 1 false"},
-		{name: "p", format: "parquet", text: "PAR1", wrong: "format parquet must be read in full, so it cannot be followed from a pipe; remove FOLLOW"},
+		{name: "p", format: "parquet", text: "PAR1",
+			wrong: "format parquet must be read in full, so it cannot be followed from a pipe; remove FOLLOW"},
 		{name: "p", format: "csv", text: "a,b", wrong: "enough"},
 		{name: "p", text: "a", wrong: "enough"},
 		{name: "p", ends: true, want: "text 0 true"},
@@ -199,13 +202,16 @@ func TestFirstRowsOfPipe(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 		first, err := p.WaitForFirstRows(ctx, connect.Options{Format: tc.format}, 0)
-		if got := fmt.Sprintf("%s %d %v", first.Options.Format, first.Seen, first.Whole); tc.wrong == "" && (err != nil || got != tc.want) || tc.wrong != "" && (err == nil || !strings.Contains(err.Error(), tc.wrong)) {
+		if got := fmt.Sprintf("%s %d %v", first.Options.Format, first.Seen,
+			first.Whole); tc.wrong == "" && (err != nil || got != tc.want) ||
+			tc.wrong != "" && (err == nil || !strings.Contains(err.Error(), tc.wrong)) {
 			t.Errorf("%+v: %s, %v", tc, got, err)
 		}
 		cancel()
 		if err == nil && !tc.ends && tc.format == "" { // simulate planning that needs more rows
 			ctx, cancel := context.WithTimeoutCause(t.Context(), 130*time.Millisecond, errors.New("no more comes"))
-			if more, err := p.WaitForFirstRows(ctx, connect.Options{}, first.Seen); err == nil || err.Error() != "no more comes" {
+			if more, err := p.WaitForFirstRows(ctx, connect.Options{}, first.Seen); err == nil ||
+				err.Error() != "no more comes" {
 				t.Errorf("%+v: %d bytes are more than %d: %v", tc, more.Seen, first.Seen, err)
 			}
 			cancel()
@@ -214,7 +220,8 @@ func TestFirstRowsOfPipe(t *testing.T) {
 		if err := p.Close(); err != nil {
 			t.Error(err)
 		}
-		if _, err := p.WaitForFirstRows(t.Context(), connect.Options{}, 0); err == nil || !strings.Contains(err.Error(), "can be read only once") {
+		if _, err := p.WaitForFirstRows(t.Context(), connect.Options{}, 0); err == nil ||
+			!strings.Contains(err.Error(), "can be read only once") {
 			t.Errorf("closed: %v", err)
 		}
 		<-written
@@ -224,7 +231,8 @@ func TestFirstRowsOfPipe(t *testing.T) {
 // A read error is not mistaken for the end of the input.
 func TestUnreadablePipe(t *testing.T) {
 	t.Setenv("HOME", "")
-	if _, err := tails.NewPipeTail("~/p"); err == nil || !strings.Contains(err.Error(), "the home directory is not known") {
+	if _, err := tails.NewPipeTail("~/p"); err == nil ||
+		!strings.Contains(err.Error(), "the home directory is not known") {
 		t.Error(err)
 	}
 	p, err := tails.NewPipeTail(t.TempDir()) // a directory can be opened but not read

@@ -15,7 +15,9 @@ import (
 // info.Generation is then a later generation, or 0 after a removal. Once the old generation is
 // fully read, r advances to the next one. Reading continues after the rows that both generations
 // share, or from the start if they share none.
-func (t *StoreTail) unreadReplaced(ctx context.Context, r *StoreFilePosition, info sdfs.FileInfo) (p FileRange, err error) {
+func (t *StoreTail) unreadReplaced(
+	ctx context.Context, r *StoreFilePosition, info sdfs.FileInfo,
+) (p FileRange, err error) {
 	reported, now := false, info.Generation
 	for first := true; r.Generation != now; first = false {
 		f, err := t.openLastGeneration(ctx, r)
@@ -47,7 +49,10 @@ func (t *StoreTail) unreadReplaced(ctx context.Context, r *StoreFilePosition, in
 				continue
 			}
 			if f.Size() > r.From {
-				return FileRange{Name: f.Info().Name, From: r.From, To: f.Size(), Lines: r.Lines, Last: true, ID: r.ID, Generation: r.Generation, Left: true}, nil
+				return FileRange{
+					Name: f.Info().Name, From: r.From, To: f.Size(), Lines: r.Lines, Last: true, ID: r.ID,
+					Generation: r.Generation, Left: true,
+				}, nil
 			}
 		}
 		next := max(r.Generation+1, now-min(now, maxReplacedContents))
@@ -58,7 +63,9 @@ func (t *StoreTail) unreadReplaced(ctx context.Context, r *StoreFilePosition, in
 
 // isExtendedBy reports whether the generation after f starts with all of f's contents, as when a
 // growing log is uploaded repeatedly.
-func (t *StoreTail) isExtendedBy(ctx context.Context, r *StoreFilePosition, f *sdfs.File, now sdfs.FileInfo) (bool, error) {
+func (t *StoreTail) isExtendedBy(
+	ctx context.Context, r *StoreFilePosition, f *sdfs.File, now sdfs.FileInfo,
+) (bool, error) {
 	if now.Generation == 0 {
 		return false, nil
 	}
@@ -70,7 +77,8 @@ func (t *StoreTail) isExtendedBy(ctx context.Context, r *StoreFilePosition, f *s
 	if r.Generation+1 == now.Generation {
 		next, err = open.OpenFile(ctx, now.Name)
 	} else {
-		next, err = open.OpenLastGeneration(ctx, sdfs.LastGeneration{Name: now.Name, ID: r.ID, Generation: r.Generation + 1})
+		next, err = open.OpenLastGeneration(ctx,
+			sdfs.LastGeneration{Name: now.Name, ID: r.ID, Generation: r.Generation + 1})
 	}
 	if errors.Is(err, sdfs.ErrNotFound) {
 		return false, nil
@@ -105,7 +113,8 @@ func (t *StoreTail) hasReadRows(ctx context.Context, r *StoreFilePosition, now s
 // beginsWith reports whether f is a prefix of next. It compares only the first and last bytes of f.
 func beginsWith(next, f *sdfs.File) bool {
 	size := f.Size()
-	return next.Size() >= size && equalBytes(f, next, 0, min(comparedBytes, size)) && equalBytes(f, next, max(size-comparedBytes, 0), size)
+	return next.Size() >= size && equalBytes(f, next, 0, min(comparedBytes, size)) &&
+		equalBytes(f, next, max(size-comparedBytes, 0), size)
 }
 
 // comparedBytes is the number of bytes that beginsWith compares at each end.
@@ -127,7 +136,9 @@ func (t *StoreTail) openLastGeneration(ctx context.Context, r *StoreFilePosition
 	if err != nil {
 		return nil, err
 	}
-	return open.OpenLastGeneration(ctx, sdfs.LastGeneration{Name: cmp.Or(r.Name, t.path), ID: r.ID, Generation: r.Generation, Version: r.Version})
+	return open.OpenLastGeneration(ctx, sdfs.LastGeneration{
+		Name: cmp.Or(r.Name, t.path), ID: r.ID, Generation: r.Generation, Version: r.Version,
+	})
 }
 
 // reportLostRows emits a notice if rows were or may have been lost, and reports whether it did.
@@ -135,9 +146,11 @@ func (t *StoreTail) reportLostRows(r *StoreFilePosition) bool {
 	name := cmp.Or(r.Name, t.path)
 	switch {
 	case r.size == 0:
-		t.notice(name + " was replaced or removed while it was not being followed; any rows added in that time are lost")
+		t.notice(name +
+			" was replaced or removed while it was not being followed; any rows added in that time are lost")
 	case r.size > r.From:
-		t.notice(fmt.Sprintf("%s was replaced or removed before it was fully read; its last %d bytes are lost", name, r.size-r.From))
+		t.notice(fmt.Sprintf("%s was replaced or removed before it was fully read; its last %d bytes are lost",
+			name, r.size-r.From))
 	default:
 		return false
 	}

@@ -18,7 +18,8 @@ func followBackend(t *testing.T, b sdfs.Backend, from ...tails.StoreFilePosition
 	store := sdfs.NewStore(b, sdfs.BlockSizes{Block: 1 << 20, Small: 1 << 10})
 	of := analyze.Table{Options: connect.Options{Format: "csv"}}
 	positions := tails.Positions{Store: map[string][]tails.StoreFilePosition{"a.csv": from}}
-	tail := tails.NewStoreTail(places.NewStore(sdfs.Config{}, store, true), "a.csv", of, positions, nil, func(text string) { t.Error(text) })
+	tail := tails.NewStoreTail(places.NewStore(sdfs.Config{}, store, true), "a.csv", of, positions, nil,
+		func(text string) { t.Error(text) })
 	t.Cleanup(func() { must(t, errors.Join(tail.Close(), store.Close())) })
 	return tail
 }
@@ -54,6 +55,7 @@ func (b *rememberingByName) OpenLastGeneration(ctx context.Context, l sdfs.LastG
 func TestNameOfReplacedContent(t *testing.T) {
 	for noted, name := range map[string]string{"old.csv": "old.csv", "": "a.csv"} {
 		b := &rememberingByName{remembering{contents: []string{"id\n1\n2\n", "id\n9\n"}}, name}
-		wantRanges(t, followBackend(t, b, tails.StoreFilePosition{ID: 7, Generation: 1, Name: noted, From: 5}), name+" 5-7 last")
+		wantRanges(t, followBackend(t, b, tails.StoreFilePosition{ID: 7, Generation: 1, Name: noted, From: 5}),
+			name+" 5-7 last")
 	}
 }

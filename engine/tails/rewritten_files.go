@@ -46,7 +46,8 @@ func (r *replacedFiles) recordRead(name string) string {
 		return ""
 	}
 	r.reported = true
-	return fmt.Sprintf("%s is replaced repeatedly, and all of its rows count as new each time; read it without FOLLOW, or JOIN it", name)
+	return fmt.Sprintf("%s is replaced repeatedly, and all of its rows count as new each time; "+
+		"read it without FOLLOW, or JOIN it", name)
 }
 
 // isInDir reports whether a directory contains the file under any name.

@@ -65,7 +65,10 @@ func TestMissingFileIsNotReplaced(t *testing.T) {
 	for i, step := range []struct {
 		do   func() error
 		told bool
-	}{{write, false}, {func() error { return os.Rename("d/a.csv", "away") }, false}, {func() error { return os.Rename("away", "d/a.csv") }, false}, {write, false}, {write, true}, {write, false}} {
+	}{
+		{write, false}, {func() error { return os.Rename("d/a.csv", "away") }, false},
+		{func() error { return os.Rename("away", "d/a.csv") }, false}, {write, false}, {write, true}, {write, false},
+	} {
 		if err := step.do(); err != nil {
 			t.Fatal(err)
 		}
@@ -77,7 +80,10 @@ func TestMissingFileIsNotReplaced(t *testing.T) {
 
 // The notice about a missing file includes the error's hint, if any.
 func TestMissingFileNotice(t *testing.T) {
-	for hint, want := range map[string]string{"": "a does not exist yet; waiting for it", "did you mean b?": "a does not exist yet; waiting for it (did you mean b?)"} {
+	for hint, want := range map[string]string{
+		"":                "a does not exist yet; waiting for it",
+		"did you mean b?": "a does not exist yet; waiting for it (did you mean b?)",
+	} {
 		if got := missingFileNotice("a", &connect.Error{Msg: "no file", Hint: hint}); got != want {
 			t.Errorf("%q", got)
 		}

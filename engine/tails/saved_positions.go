@@ -136,6 +136,7 @@ func (s *SavedPositions) LeadToSameFiles(ctx context.Context, dir string, paths 
 // true if the directory cannot be read. The directory's own name is not treated as a glob.
 func canHaveMatches(folder, pattern string) bool {
 	base, rest := doublestar.SplitPattern(filepath.ToSlash(filepath.Clean(pattern)))
-	found, err := doublestar.Glob(os.DirFS(filepath.Join(folder, base)), rest, doublestar.WithFilesOnly(), doublestar.WithNoHidden(), doublestar.WithFailOnIOErrors())
+	found, err := doublestar.Glob(os.DirFS(filepath.Join(folder, base)), rest, doublestar.WithFilesOnly(),
+		doublestar.WithNoHidden(), doublestar.WithFailOnIOErrors())
 	return err != nil || slices.ContainsFunc(found, func(name string) bool { return !connect.IsSidecar(pattern, name) })
 }

@@ -38,12 +38,14 @@ type StoreTail struct {
 // A StoreFilePosition is the read position in a stored file.
 type StoreFilePosition struct {
 	ID, Generation uint64
-	Name           string                  `json:",omitempty"` // Name, Version and size are the last values seen
-	Version        uint64                  `json:",omitempty"`
-	From           int64                   // start of the next range
-	Lines          int64                   // newlines before From; 0 if not counted
-	Tail           *follow.FileFingerprint `json:",omitempty"` // fingerprint of the bytes before From, to compare with a replacement
-	Away           bool                    `json:",omitempty"` // fully read and renamed away; retained in case it returns
+	Name           string `json:",omitempty"` // Name, Version and size are the last values seen
+	Version        uint64 `json:",omitempty"`
+	From           int64  // start of the next range
+	Lines          int64  // newlines before From; 0 if not counted
+	// fingerprint of the bytes before From, to compare with a replacement
+	Tail *follow.FileFingerprint `json:",omitempty"`
+	// fully read and renamed away; retained in case it returns
+	Away bool `json:",omitempty"`
 
 	size   int64                   // 0 if not seen yet
 	halted uint64                  // version known to have no more complete rows
@@ -53,8 +55,15 @@ type StoreFilePosition struct {
 
 // NewStoreTail returns a tail that follows the files of path, starting at the given position. watch
 // corresponds to engine.Job.Watch.
-func NewStoreTail(s *places.Store, path string, of connector.Table, from Positions, watch func() func(context.Context) error, notice func(string)) *StoreTail {
-	t := &StoreTail{store: s, path: path, options: of.Options, notice: notice, keys: newKeyWatcher{columns: of.Schema, notice: notice}, later: newFileChecker{columns: of.Schema, notice: notice}, known: map[uint64]*StoreFilePosition{}}
+func NewStoreTail(
+	s *places.Store, path string, of connector.Table, from Positions, watch func() func(context.Context) error,
+	notice func(string),
+) *StoreTail {
+	t := &StoreTail{
+		store: s, path: path, options: of.Options, notice: notice, keys: newKeyWatcher{
+			columns: of.Schema, notice: notice,
+		}, later: newFileChecker{columns: of.Schema, notice: notice}, known: map[uint64]*StoreFilePosition{},
+	}
 	if watch != nil {
 		t.changed = watch()
 	}
@@ -115,7 +124,9 @@ func (t *StoreTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
 
 // pollFile finds the next readable range of a file and reports whether there is one. If last is
 // set, no more rows are expected in the file.
-func (t *StoreTail) pollFile(ctx context.Context, l *storePoll, r *StoreFilePosition, info sdfs.FileInfo, last bool) (more bool, err error) {
+func (t *StoreTail) pollFile(
+	ctx context.Context, l *storePoll, r *StoreFilePosition, info sdfs.FileInfo, last bool,
+) (more bool, err error) {
 	p, err := t.unreadReplaced(ctx, r, info)
 	if err == nil && p.Empty() && info.Generation != 0 {
 		if r.Name != "" && r.Name != info.Name {
@@ -169,7 +180,9 @@ func (t *StoreTail) missingFiles(ctx context.Context, seen map[uint64]bool) (lis
 const maxRenamedFiles = 1000
 
 // nextRange returns the readable range of a file's current generation.
-func (t *StoreTail) nextRange(ctx context.Context, r *StoreFilePosition, info sdfs.FileInfo, last bool) (FileRange, error) {
+func (t *StoreTail) nextRange(
+	ctx context.Context, r *StoreFilePosition, info sdfs.FileInfo, last bool,
+) (FileRange, error) {
 	r.Name, r.Version, r.size = info.Name, info.Version, info.Size
 	if r.From >= info.Size || r.halted == info.Version && !last {
 		return FileRange{}, nil
@@ -200,8 +213,12 @@ func (t *StoreTail) listFiles(ctx context.Context) ([]sdfs.FileInfo, error) {
 	return []sdfs.FileInfo{info}, err
 }
 
-func (t *StoreTail) readableRange(ctx context.Context, r *StoreFilePosition, info sdfs.FileInfo, last bool) (FileRange, error) {
-	p := FileRange{Name: info.Name, From: r.From, To: info.Size, Lines: r.Lines, ID: info.ID, Generation: info.Generation}
+func (t *StoreTail) readableRange(
+	ctx context.Context, r *StoreFilePosition, info sdfs.FileInfo, last bool,
+) (FileRange, error) {
+	p := FileRange{
+		Name: info.Name, From: r.From, To: info.Size, Lines: r.Lines, ID: info.ID, Generation: info.Generation,
+	}
 	o, err := formats.ResolveOptions(info.Name, info.Name, t.options)
 	if err != nil {
 		return p, err

@@ -53,7 +53,10 @@ func (p FileRange) Empty() bool { return p.From == p.To }
 
 // Input converts the range to a graph input.
 func (p FileRange) Input() connector.InputFile {
-	return connector.InputFile{Name: p.Name, ID: p.ID, Generation: p.Generation, Size: p.To, From: p.From, Lines: p.Lines, Left: p.Left, Version: p.Version}
+	return connector.InputFile{
+		Name: p.Name, ID: p.ID, Generation: p.Generation, Size: p.To, From: p.From, Lines: p.Lines, Left: p.Left,
+		Version: p.Version,
+	}
 }
 
 // Positions holds the read positions of a query's sources, by path.

@@ -35,8 +35,11 @@ func TestRefusedMemory(t *testing.T) {
 	}
 	one.Release()
 	b := &op.Batch{Rows: 100, Cols: []arrow.Array{shared}, Sel: []int32{1, 2, 3, 4}}
-	for kind, consumers := range map[dag.Kind]int{dag.Gather: 1, dag.BySplit: 1, dag.Broadcast: 2, dag.Rebalance: 2, dag.Forward: 1} {
-		e := New(dag.Edge{Kind: kind}, 1, consumers, RemoteEdges{}, &vec.Limited{Allocator: mem, Budget: nothing{}}, op.NewMemory(0))
+	for kind, consumers := range map[dag.Kind]int{
+		dag.Gather: 1, dag.BySplit: 1, dag.Broadcast: 2, dag.Rebalance: 2, dag.Forward: 1,
+	} {
+		e := New(dag.Edge{Kind: kind}, 1, consumers, RemoteEdges{}, &vec.Limited{Allocator: mem, Budget: nothing{}},
+			op.NewMemory(0))
 		s := e.Sender(0)
 		if _, err := s.Send(t.Context(), b); !errors.Is(err, errRefused) {
 			t.Errorf("%s: %v", kind, err)

@@ -60,7 +60,8 @@ type Inlet struct {
 func (e *Edge) Inlet(producer, consumer int, taken func()) *Inlet {
 	switch {
 	case producer < 0 || producer >= e.producers || consumer < 0 || consumer >= e.consumers,
-		e.remote.isLocalProducer(producer) || !e.remote.isLocalConsumer(consumer), e.spec.Kind == dag.Forward, !e.inlets.markReturned(producer, consumer):
+		e.remote.isLocalProducer(producer) || !e.remote.isLocalConsumer(consumer), e.spec.Kind == dag.Forward,
+		!e.inlets.markReturned(producer, consumer):
 		return nil
 	case e.separate != nil:
 		return &Inlet{to: e.separate[consumer][producer], taken: taken}

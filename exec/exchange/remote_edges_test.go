@@ -49,7 +49,9 @@ func (w *wire) carry(t *testing.T) {
 
 // cut creates an edge whose tasks are spread over several simulated processes. Task i runs in
 // process at(i).
-func cut(t *testing.T, spec dag.Edge, producers, consumers, processes int, mem memory.Allocator) (edges []*Edge, carriers *sync.WaitGroup) {
+func cut(
+	t *testing.T, spec dag.Edge, producers, consumers, processes int, mem memory.Allocator,
+) (edges []*Edge, carriers *sync.WaitGroup) {
 	at := func(task int) int { return task % processes }
 	carriers = &sync.WaitGroup{}
 	edges = make([]*Edge, processes)
@@ -78,29 +80,32 @@ func cut(t *testing.T, spec dag.Edge, producers, consumers, processes int, mem m
 // An edge across three processes delivers the same rows as a local edge, and in the same order if
 // the edge is ordered.
 func TestApart(t *testing.T) {
-	exchangetest.CheckSameAcrossProcesses(t, []int{3}, func(t *testing.T, k exchangetest.Kind, processes, wants int) [][]string {
-		mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
-		edges, carriers := cut(t, k.Edge, exchangetest.Producers, k.Consumers, processes, mem)
-		var senders []exchangetest.Sender
-		for p := range exchangetest.Producers {
-			senders = append(senders, edges[p%processes].Sender(p))
-		}
-		var receivers []exchangetest.Receiver
-		for c := range k.Consumers {
-			r := edges[c%processes].Receiver(c)
-			receivers = append(receivers, exchangetest.Receiver{Stop: r.Stop, Next: func(ctx context.Context) (*op.Batch, func(), error) {
-				m, err := r.Next(ctx)
-				return m.Batch, m.Release, err
-			}})
-		}
-		got := exchangetest.SendAndReceive(t, mem, senders, receivers, wants)
-		carriers.Wait()
-		for _, e := range edges {
-			e.ReleaseUntaken()
-		}
-		mem.AssertSize(t, 0)
-		return got
-	})
+	exchangetest.CheckSameAcrossProcesses(t, []int{3},
+		func(t *testing.T, k exchangetest.Kind, processes, wants int) [][]string {
+			mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
+			edges, carriers := cut(t, k.Edge, exchangetest.Producers, k.Consumers, processes, mem)
+			var senders []exchangetest.Sender
+			for p := range exchangetest.Producers {
+				senders = append(senders, edges[p%processes].Sender(p))
+			}
+			var receivers []exchangetest.Receiver
+			for c := range k.Consumers {
+				r := edges[c%processes].Receiver(c)
+				receivers = append(receivers, exchangetest.Receiver{
+					Stop: r.Stop, Next: func(ctx context.Context) (*op.Batch, func(), error) {
+						m, err := r.Next(ctx)
+						return m.Batch, m.Release, err
+					},
+				})
+			}
+			got := exchangetest.SendAndReceive(t, mem, senders, receivers, wants)
+			carriers.Wait()
+			for _, e := range edges {
+				e.ReleaseUntaken()
+			}
+			mem.AssertSize(t, 0)
+			return got
+		})
 }
 
 // A remote producer that exceeds its credit or sends after its end gets an error, and no memory
@@ -109,7 +114,8 @@ func TestCredit(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	for _, spec := range []dag.Edge{{Kind: dag.Gather}, {Kind: dag.BySplit}} {
 		e := New(spec, 2, 1, RemoteEdges{Producers: []bool{true, false}}, mem, op.NewMemory(0))
-		if e.Inlet(0, 0, nil) != nil || e.Inlet(2, 0, nil) != nil || e.Inlet(1, 1, nil) != nil || e.Inlet(-1, 0, nil) != nil {
+		if e.Inlet(0, 0, nil) != nil || e.Inlet(2, 0, nil) != nil || e.Inlet(1, 1, nil) != nil ||
+			e.Inlet(-1, 0, nil) != nil {
 			t.Error("a way in for a task that is here, or that there is none of")
 		}
 		in := e.Inlet(1, 0, func() {})

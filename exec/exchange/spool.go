@@ -36,7 +36,10 @@ type queuedMessage struct {
 }
 
 func newSpool(mem memory.Allocator, budget *op.Memory) *spool {
-	return &spool{mem: mem, budget: budget, account: budget.Account("shared table"), changed: make(chan struct{}, 1), limit: maxSpoolMemory}
+	return &spool{
+		mem: mem, budget: budget, account: budget.Account("shared table"), changed: make(chan struct{}, 1),
+		limit: maxSpoolMemory,
+	}
 }
 
 func (s *spool) send(ctx context.Context, m Message) (op.Flow, error) {

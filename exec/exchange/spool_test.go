@@ -32,8 +32,14 @@ func wide(t *testing.T, mem memory.Allocator, n int64) *op.Batch {
 	defer values.Release()
 	nulls := vec.NewNulls(mem, 3)
 	nulls.Set(1)
-	b := &op.Batch{Rows: 3, Split: int(n), Cols: []arrow.Array{ints.NewArray(), vec.NewDictionary(mem, []int32{1, 0, 1}, values, &nulls)}}
-	for _, typ := range []struct{ arrow, json string }{{"list", `[[1,null],[],null]`}, {"struct", `[{"a":"x"},null,{"a":null}]`}} {
+	b := &op.Batch{
+		Rows: 3, Split: int(n), Cols: []arrow.Array{
+			ints.NewArray(), vec.NewDictionary(mem, []int32{1, 0, 1}, values, &nulls),
+		},
+	}
+	for _, typ := range []struct{ arrow, json string }{
+		{"list", `[[1,null],[],null]`}, {"struct", `[{"a":"x"},null,{"a":null}]`},
+	} {
 		var dt arrow.DataType = arrow.ListOf(arrow.PrimitiveTypes.Int64)
 		if typ.arrow == "struct" {
 			dt = arrow.StructOf(arrow.Field{Name: "a", Type: arrow.BinaryTypes.StringView, Nullable: true})
@@ -160,7 +166,9 @@ func TestSpoolWithoutDisk(t *testing.T) {
 	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "none"))
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	b := wide(t, mem, 1)
-	for kind, consumers := range map[dag.Kind]int{dag.Gather: 1, dag.BySplit: 1, dag.Forward: 1, dag.Hash: 2, dag.Broadcast: 2, dag.Rebalance: 2} {
+	for kind, consumers := range map[dag.Kind]int{
+		dag.Gather: 1, dag.BySplit: 1, dag.Forward: 1, dag.Hash: 2, dag.Broadcast: 2, dag.Rebalance: 2,
+	} {
 		e := New(dag.Edge{Kind: kind, Spool: true, Keys: []int{0}}, 1, consumers, RemoteEdges{}, mem, op.NewMemory(1))
 		if _, err := e.Sender(0).Send(t.Context(), b); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: %v", kind, err)

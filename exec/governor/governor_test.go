@@ -68,7 +68,8 @@ func TestAdmit(t *testing.T) {
 			t.Helper()
 			began := time.Now()
 			_, err := g.Admit(t.Context())
-			if waited := time.Since(began).Round(time.Second); waited != wantWait || errors.As(err, new(*op.ExhaustedError)) != wantErr {
+			if waited := time.Since(began).Round(time.Second); waited != wantWait ||
+				errors.As(err, new(*op.ExhaustedError)) != wantErr {
 				t.Errorf("waited %v, %v; want %v, error: %t", waited, err, wantWait, wantErr)
 			}
 		}

@@ -58,7 +58,9 @@ func (g *Governor) Admit(ctx context.Context) (release func(), err error) {
 // tryAdmit admits a query if the process would stay below ceiling. A query is always admitted if no
 // others are running, because waiting would free nothing. The warm-up estimate is only meant to
 // delay queries, so the last try ignores it.
-func (g *Governor) tryAdmit(buffers *op.Reservation, size, ceiling int64, isLastTry bool) (ok bool, changed <-chan struct{}) {
+func (g *Governor) tryAdmit(
+	buffers *op.Reservation, size, ceiling int64, isLastTry bool,
+) (ok bool, changed <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	usage := g.memory.ProcessUsage() + size

@@ -31,7 +31,9 @@ type Merge struct {
 
 // New returns a merge of n streams. next returns the next batch of stream p, or nil at its end.
 // Batches must be non-empty and have no selection.
-func New(n int, keys []dag.SortKey, mem memory.Allocator, next func(ctx context.Context, p int) (*op.Batch, error)) *Merge {
+func New(
+	n int, keys []dag.SortKey, mem memory.Allocator, next func(ctx context.Context, p int) (*op.Batch, error),
+) *Merge {
 	m := &Merge{next: next, keys: keys, mem: mem, batches: make([]*op.Batch, n), at: make([]int, n)}
 	m.compare = make([][]func(i, j int) int, n)
 	for i := range m.compare {

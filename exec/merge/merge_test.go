@@ -38,15 +38,16 @@ func mergeAll(t *testing.T, r *rand.Rand, desc bool, streams [][]row) []row {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
 	rest := slices.Clone(streams)
-	m := New(len(streams), []dag.SortKey{{Column: 0, Desc: desc}}, mem, func(_ context.Context, p int) (*op.Batch, error) {
-		if len(rest[p]) == 0 {
-			return nil, nil
-		}
-		n := 1 + r.IntN(len(rest[p]))
-		b := batchOf(mem, rest[p][:n])
-		rest[p] = rest[p][n:]
-		return b, nil
-	})
+	m := New(len(streams), []dag.SortKey{{Column: 0, Desc: desc}}, mem,
+		func(_ context.Context, p int) (*op.Batch, error) {
+			if len(rest[p]) == 0 {
+				return nil, nil
+			}
+			n := 1 + r.IntN(len(rest[p]))
+			b := batchOf(mem, rest[p][:n])
+			rest[p] = rest[p][n:]
+			return b, nil
+		})
 	defer m.Close()
 	var out []row
 	for {
@@ -61,7 +62,9 @@ func mergeAll(t *testing.T, r *rand.Rand, desc bool, streams [][]row) []row {
 			t.Errorf("a batch of %d rows", b.Rows)
 		}
 		for i := range b.Rows {
-			out = append(out, row{vec.Values[int64](b.Cols[0])[i], vec.Values[int64](b.Cols[1])[i], vec.Values[int64](b.Cols[2])[i]})
+			out = append(out, row{
+				vec.Values[int64](b.Cols[0])[i], vec.Values[int64](b.Cols[1])[i], vec.Values[int64](b.Cols[2])[i],
+			})
 		}
 		b.Release()
 	}

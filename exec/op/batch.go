@@ -107,7 +107,10 @@ func (b *Batch) Compact(mem memory.Allocator) (*Batch, error) {
 
 // Take returns a new batch with the given rows.
 func (b *Batch) Take(mem memory.Allocator, rows []int32) (*Batch, error) {
-	out := &Batch{Rows: len(rows), Split: b.Split, Origin: b.Origin, OriginRows: b.originOf(rows), Cols: make([]arrow.Array, 0, len(b.Cols))}
+	out := &Batch{
+		Rows: len(rows), Split: b.Split, Origin: b.Origin, OriginRows: b.originOf(rows),
+		Cols: make([]arrow.Array, 0, len(b.Cols)),
+	}
 	for _, c := range b.Cols {
 		t, err := vec.Take(mem, c, rows)
 		if err != nil {

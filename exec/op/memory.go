@@ -145,7 +145,8 @@ func (m *Memory) isExceeded(together, used int64) bool {
 		if m.smallHeld.Load() <= limit/spareMemoryShare {
 			return false
 		}
-		// Small queries must work even if the overhead alone, such as a large namespace, fills the process.
+		// Small queries must work even if the overhead alone, such as a large namespace, fills the
+		// process.
 		overhead = min(overhead, processLimit/2)
 		limit += limit / spareMemoryShare
 		processLimit += processLimit / spareMemoryShare
@@ -194,15 +195,19 @@ func (e *ExhaustedError) Error() string {
 	}
 	switch {
 	case e.All && e.Holds > e.Limit:
-		return fmt.Sprintf("the server is out of memory (--memory = %s), and this query's %s alone needs %s; %s, or start the server with more --memory",
+		return fmt.Sprintf("the server is out of memory (--memory = %s), and this query's %s alone needs %s; %s, "+
+			"or start the server with more --memory",
 			limit, e.Operator, holds, reduce)
 	case e.All:
-		return fmt.Sprintf("the server is out of memory (--memory = %s), and this query's %s needs %s; retry when other queries have finished",
+		return fmt.Sprintf("the server is out of memory (--memory = %s), and this query's %s needs %s; "+
+			"retry when other queries have finished",
 			limit, e.Operator, holds)
 	case e.Most:
-		return fmt.Sprintf("the query needs more than memory_limit = %s, the server's maximum per query: its %s holds %s; %s, or start the server with more --query-memory", limit, e.Operator, holds, reduce)
+		return fmt.Sprintf("the query needs more than memory_limit = %s, the server's maximum per query: "+
+			"its %s holds %s; %s, or start the server with more --query-memory", limit, e.Operator, holds, reduce)
 	}
-	return fmt.Sprintf("the query needs more than memory_limit = %s: its %s holds %s; raise it with SET memory_limit, or %s",
+	return fmt.Sprintf("the query needs more than memory_limit = %s: its %s holds %s; "+
+		"raise it with SET memory_limit, or %s",
 		limit, e.Operator, holds, reduce)
 }
 

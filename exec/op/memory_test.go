@@ -45,7 +45,8 @@ func TestShares(t *testing.T) {
 		{y.Set(60), ""},
 		{b.Hold("repeat", 1, 1), "--memory"},
 	} {
-		if tc.want == "" && tc.err != nil || tc.want != "" && (tc.err == nil || !strings.Contains(tc.err.Error(), tc.want)) {
+		if tc.want == "" && tc.err != nil ||
+			tc.want != "" && (tc.err == nil || !strings.Contains(tc.err.Error(), tc.want)) {
 			t.Errorf("%v; want %q", tc.err, tc.want)
 		}
 	}

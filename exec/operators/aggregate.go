@@ -121,7 +121,8 @@ func (a *Aggregate) Push(ctx context.Context, _ int, b *op.Batch, out op.Output)
 	}
 	if a.spec.Mode == dag.Partial {
 		a.rows += b.Len()
-		if a.table.Len() >= maxPartialGroups || rowstore.AccountAndCheckSpill(a.env, a.account, a.groupBytes()+a.scratchBytes()) {
+		if a.table.Len() >= maxPartialGroups ||
+			rowstore.AccountAndCheckSpill(a.env, a.account, a.groupBytes()+a.scratchBytes()) {
 			a.passes = a.table.Len() > a.rows/4*3
 			a.rows = 0
 			return op.More, a.flush(ctx, out)
@@ -332,7 +333,9 @@ func (a *Aggregate) aggregateColumns() (cols []arrow.Array, err error) {
 }
 
 // emitInBatches pushes n rows in batches, calling part to get each batch's columns.
-func (a *Aggregate) emitInBatches(ctx context.Context, n int, out op.Output, part func(from, to int) []arrow.Array) error {
+func (a *Aggregate) emitInBatches(
+	ctx context.Context, n int, out op.Output, part func(from, to int) []arrow.Array,
+) error {
 	for from := 0; from < n; from += a.env.BatchRows() {
 		to := min(from+a.env.BatchRows(), n)
 		b := &op.Batch{Rows: to - from, Split: -1, Cols: part(from, to)}

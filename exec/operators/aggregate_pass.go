@@ -16,7 +16,9 @@ const passedRowsBeforeRetry = 16 * maxPartialGroups
 
 // emitRowsAsGroups emits each row as its own group. The next step merges groups anyway, so when few
 // rows share a key, grouping them here would only double the work. It takes ownership of keys.
-func (a *Aggregate) emitRowsAsGroups(ctx context.Context, b *op.Batch, keys []arrow.Array, out op.Output) (op.Flow, error) {
+func (a *Aggregate) emitRowsAsGroups(
+	ctx context.Context, b *op.Batch, keys []arrow.Array, out op.Output,
+) (op.Flow, error) {
 	cols := keys
 	defer func() { vec.ReleaseAll(cols) }()
 	if a.rows += b.Len(); a.rows > passedRowsBeforeRetry {
@@ -39,5 +41,7 @@ func (a *Aggregate) emitRowsAsGroups(ctx context.Context, b *op.Batch, keys []ar
 			return op.Enough, err
 		}
 	}
-	return op.More, a.emitInBatches(ctx, b.Len(), out, func(from, to int) []arrow.Array { return slicesOf(cols, from, to) })
+	return op.More, a.emitInBatches(ctx, b.Len(), out, func(from, to int) []arrow.Array {
+		return slicesOf(cols, from, to)
+	})
 }

@@ -15,7 +15,8 @@ import (
 
 // spillIfShort is called after each batch. When memory is short, the table first stops taking new
 // groups, which is enough for states of a fixed size. If its groups keep growing (lists, distinct
-// values), they are evicted. The query fails only if a group that is alone in the table is too large.
+// values), they are evicted. The query fails only if a group that is alone in the table is too
+// large.
 func (a *Aggregate) spillIfShort() (err error) {
 	bytes := a.groupBytes()
 	divisible := a.canPartition() && a.table.Len() > 1

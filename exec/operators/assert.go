@@ -69,7 +69,9 @@ func (a *Assert) assertionError(b *op.Batch, passing []int32) error {
 		}
 		lines = append(lines, "  "+a.describeRow(b, int(row)))
 	}
-	return &expr.RowError{Row: first, Err: errkind.Assertion.New("ASSERT failed: " + a.spec.Message + "\n" + strings.Join(lines, "\n"))}
+	return &expr.RowError{
+		Row: first, Err: errkind.Assertion.New("ASSERT failed: " + a.spec.Message + "\n" + strings.Join(lines, "\n")),
+	}
 }
 
 func (a *Assert) describeRow(b *op.Batch, row int) string {

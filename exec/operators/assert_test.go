@@ -35,15 +35,23 @@ func TestAssertNamesRows(t *testing.T) {
 		{"the first row", []int64{-1, 2, -3}, nil, "f.csv:100: ", "  n = -1\n  n = -3"},
 		{"a later row", []int64{1, 2, -3, -4}, nil, "f.csv:102: ", "  n = -3\n  n = -4"},
 		{"a selected row", []int64{-1, 2, -3, 4, -5}, []int32{1, 2, 3}, "f.csv:102: ", "  n = -3"},
-		{"as many as are shown", []int64{-1, -2, -3, -4, -5}, nil, "f.csv:100: ", "  n = -1\n  n = -2\n  n = -3\n  n = -4\n  n = -5"},
-		{"more than are shown", []int64{-1, -2, -3, -4, -5, -6, -7}, nil, "f.csv:100: ", "  n = -1\n  n = -2\n  n = -3\n  n = -4\n  n = -5\n  …"},
+		{"as many as are shown", []int64{-1, -2, -3, -4, -5}, nil, "f.csv:100: ",
+			"  n = -1\n  n = -2\n  n = -3\n  n = -4\n  n = -5"},
+		{"more than are shown", []int64{-1, -2, -3, -4, -5, -6, -7}, nil, "f.csv:100: ",
+			"  n = -1\n  n = -2\n  n = -3\n  n = -4\n  n = -5\n  …"},
 		{"none", []int64{1, 2}, nil, "", ""},
 	} {
 		numbers := array.NewInt64Builder(mem)
 		numbers.AppendValues(tt.numbers, nil)
-		b := &op.Batch{Rows: len(tt.numbers), Sel: tt.selected, Cols: []arrow.Array{numbers.NewArray()}, Split: 7, Origin: linesFrom(100)}
+		b := &op.Batch{
+			Rows: len(tt.numbers), Sel: tt.selected, Cols: []arrow.Array{numbers.NewArray()}, Split: 7,
+			Origin: linesFrom(100),
+		}
 		numbers.Release()
-		o := operators.NewAssert(&dag.Assert{Cond: dag.Expr{Expr: call(t, ">", column, expr.Constant(int64(0)))}, Message: "n > 0", Columns: []int{0}, Names: []string{"n"}})
+		o := operators.NewAssert(&dag.Assert{
+			Cond: dag.Expr{Expr: call(t, ">", column, expr.Constant(int64(0)))}, Message: "n > 0", Columns: []int{0},
+			Names: []string{"n"},
+		})
 		if err := o.Open(t.Context(), &op.Env{Alloc: mem, Eval: &expr.Env{}}); err != nil {
 			t.Fatal(err)
 		}

@@ -44,13 +44,17 @@ func TestOperatorsStopAtEnough(t *testing.T) {
 		}
 	}
 	for _, maker := range everyOperator(t, domains()[2], asItIs) {
-		if strings.HasPrefix(maker.name, "aggregate") && !strings.HasSuffix(maker.name, "steps") || maker.name == "sort" || maker.name == "window" {
+		if strings.HasPrefix(maker.name, "aggregate") && !strings.HasSuffix(maker.name, "steps") ||
+			maker.name == "sort" || maker.name == "window" {
 			check(maker.name, maker.make(), 1, few)
 		}
 	}
 	all := []types.Type{types.INT, types.STRING, types.STRING, types.STRING}
 	join := func(kind dag.JoinKind) op.Operator {
-		return join.New(&dag.Join{Kind: kind, ProbeTypes: all, BuildTypes: all, Probe: []int{0}, Build: []int{0}, NullSafe: []bool{false}, Out: []int{0, 4}}, true)
+		return join.New(&dag.Join{
+			Kind: kind, ProbeTypes: all, BuildTypes: all, Probe: []int{0}, Build: []int{0}, NullSafe: []bool{false},
+			Out: []int{0, 4},
+		}, true)
 	}
 	check("a join with many partners", join(dag.InnerJoin), 0, equal, equal)
 	check("a join with many rows without a partner", join(dag.RightJoin), 0, &op.Batch{}, many)

@@ -79,14 +79,20 @@ func TestKeysOfEqualHashes(t *testing.T) {
 			t.Fatal(err)
 		}
 		b := withEqualHashes(t, mem, values)
-		half := &op.Batch{Rows: keys / 2, Split: -1, Cols: []arrow.Array{array.NewSlice(b.Cols[0], 0, keys/2), array.NewSlice(b.Cols[1], 0, keys/2)}}
+		half := &op.Batch{
+			Rows: keys / 2, Split: -1, Cols: []arrow.Array{
+				array.NewSlice(b.Cols[0], 0, keys/2), array.NewSlice(b.Cols[1], 0, keys/2),
+			},
+		}
 		columns := []expr.Expr{&expr.Column{ID: 0, Name: "a", T: c.t}, &expr.Column{ID: 1, Name: "b", T: types.INT}}
 		count, err := expr.NewAgg("count", nil, false, nil, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		both, all := []int{0, 1}, []types.Type{c.t, types.INT}
-		joinSpec := &dag.Join{ProbeTypes: all, BuildTypes: all, Probe: both, Build: both, NullSafe: make([]bool, 2), Out: both}
+		joinSpec := &dag.Join{
+			ProbeTypes: all, BuildTypes: all, Probe: both, Build: both, NullSafe: make([]bool, 2), Out: both,
+		}
 		for _, o := range []struct {
 			name string
 			op.Operator
@@ -94,16 +100,25 @@ func TestKeysOfEqualHashes(t *testing.T) {
 			rows    int
 			numbers int // expected value of the last column, if it is a count
 		}{
-			{"aggregate", operators.NewAggregate(&dag.Aggregate{Mode: dag.Whole, Keys: []dag.Expr{{Expr: columns[0]}, {Expr: columns[1]}}, Aggs: []dag.Agg{{AggCall: count}}}), []*op.Batch{b}, keys, 2},
+			{"aggregate", operators.NewAggregate(&dag.Aggregate{
+				Mode: dag.Whole, Keys: []dag.Expr{{Expr: columns[0]}, {Expr: columns[1]}},
+				Aggs: []dag.Agg{{AggCall: count}},
+			}), []*op.Batch{b}, keys, 2},
 			{"limit by", operators.NewLimitBy(both, 1, 0), []*op.Batch{b}, keys, 0},
 			{"join", join.New(joinSpec, false), []*op.Batch{b, half}, keys, 0},
 			{"except", operators.NewSetOp(true, false), []*op.Batch{b, half}, keys - keys/2, 0},
 			{"intersect", operators.NewSetOp(false, false), []*op.Batch{b, half}, keys / 2, 0},
-			{"window", window.New(&dag.Window{Partition: both, Items: []dag.WindowItem{{Name: "n", Agg: &dag.Agg{AggCall: count}, Type: types.INT, Frame: dag.Frame{Unit: "rows",
-				Start: dag.Bound{Kind: dag.UnboundedPreceding}, End: dag.Bound{Kind: dag.UnboundedFollowing}}}}}), []*op.Batch{b}, 2 * keys, 2},
+			{"window", window.New(&dag.Window{
+				Partition: both, Items: []dag.WindowItem{
+					{Name: "n", Agg: &dag.Agg{AggCall: count}, Type: types.INT, Frame: dag.Frame{Unit: "rows",
+						Start: dag.Bound{Kind: dag.UnboundedPreceding}, End: dag.Bound{Kind: dag.UnboundedFollowing}}},
+				},
+			}),
+				[]*op.Batch{b}, 2 * keys, 2},
 		} {
 			out := &collect{}
-			if err := runOperator(t.Context(), o, &op.Env{Alloc: mem, Memory: op.NewMemory(0), Eval: &expr.Env{}}, o.inputs, &chosenRows{out}); err != nil {
+			if err := runOperator(t.Context(), o, &op.Env{Alloc: mem, Memory: op.NewMemory(0), Eval: &expr.Env{}},
+				o.inputs, &chosenRows{out}); err != nil {
 				t.Fatalf("%s of %v: %v", o.name, c.t, err)
 			}
 			if len(out.rows) != o.rows {

@@ -67,7 +67,10 @@ func everyOperator(t *testing.T, d domain, change func(expr.Expr) expr.Expr) (li
 	add("filter", 1, func() op.Operator { return operators.NewFilter(condition) })
 	projected := []expr.Expr{use(col(0)), use(text(col(1))), use(text(text(col(1))))}
 	add("project", 1, func() op.Operator { return operators.NewProject(projected) })
-	asserted := &dag.Assert{Cond: dag.Expr{Expr: use(call(t, "not", call(t, "is_null", text(col(0)))))}, Message: "m", Columns: []int{0}, Names: []string{"c0"}}
+	asserted := &dag.Assert{
+		Cond: dag.Expr{Expr: use(call(t, "not", call(t, "is_null", text(col(0)))))}, Message: "m", Columns: []int{0},
+		Names: []string{"c0"},
+	}
 	add("assert", 1, func() op.Operator { return operators.NewAssert(asserted) })
 	elements := use(call(t, "list_value", text(col(1)), text(col(2))))
 	add("unnest", 1, func() op.Operator { return operators.NewUnnest(elements, []int{0, 3}) })
@@ -76,7 +79,9 @@ func everyOperator(t *testing.T, d domain, change func(expr.Expr) expr.Expr) (li
 	add("limit", 1, func() op.Operator { return operators.NewLimit(70, 20) })
 	add("limit by", 1, func() op.Operator { return operators.NewLimitBy([]int{0, 1}, 2, 1) })
 	add("result", 1, func() op.Operator {
-		return operators.NewResultSink([]int{2, 0}, func(context.Context, []arrow.Array, int) (op.Flow, error) { return op.More, nil })
+		return operators.NewResultSink([]int{2, 0}, func(context.Context, []arrow.Array, int) (op.Flow, error) {
+			return op.More, nil
+		})
 	})
 	keys := []dag.SortKey{{Column: 1, Desc: true}, {Column: 2, NullsFirst: true}}
 	add("sort", 1, func() op.Operator { return operators.NewSort(keys) })
@@ -85,14 +90,19 @@ func everyOperator(t *testing.T, d domain, change func(expr.Expr) expr.Expr) (li
 	for by := range 4 {
 		keys := []dag.SortKey{{Column: (by + 1) % 4, Desc: true}, {Column: 2, NullsFirst: true}}
 		add(fmt.Sprint("first rows of each key in column ", by), 1, func() op.Operator {
-			some := operators.KeepFirstRows(operators.NewSort(keys), operators.FirstRowsSpec{By: []int{by}, Keys: keys, Most: 2})
+			some := operators.KeepFirstRows(operators.NewSort(keys),
+				operators.FirstRowsSpec{By: []int{by}, Keys: keys, Most: 2})
 			return &twoSteps{Operator: some, last: operators.NewLimitBy([]int{by}, 2, 0)}
 		})
 	}
-	for i, by := range [][]expr.Expr{nil, {col(0), text(col(1))}, {col(1)}, {col(1), col(2)}, {call(t, "list_value", col(1))}} {
+	for i, by := range [][]expr.Expr{
+		nil, {col(0), text(col(1))}, {col(1)}, {col(1), col(2)}, {call(t, "list_value", col(1))},
+	} {
 		spec := &dag.Aggregate{Mode: dag.Whole, Aggs: []dag.Agg{
-			aggregate("count", false, nil), aggregate("sum", false, nil, col(0)), aggregate("max", false, nil, text(col(2))), aggregate("min", false, less(1, 2), text(col(2))),
-			aggregate("list", false, nil, col(3)), aggregate("quantile_disc", false, nil, col(3), expr.Constant(0.7)), aggregate("count", true, nil, col(1)), aggregate("first", false, less(1, 2), text(col(3))),
+			aggregate("count", false, nil), aggregate("sum", false, nil, col(0)),
+			aggregate("max", false, nil, text(col(2))), aggregate("min", false, less(1, 2), text(col(2))),
+			aggregate("list", false, nil, col(3)), aggregate("quantile_disc", false, nil, col(3), expr.Constant(0.7)),
+			aggregate("count", true, nil, col(1)), aggregate("first", false, less(1, 2), text(col(3))),
 		}}
 		for _, key := range by {
 			spec.Keys = append(spec.Keys, dag.Expr{Expr: use(key)})
@@ -108,12 +118,17 @@ func everyOperator(t *testing.T, d domain, change func(expr.Expr) expr.Expr) (li
 		})
 	}
 	for _, except := range []bool{false, true} {
-		add(fmt.Sprint("set operation, except: ", except), 2, func() op.Operator { return operators.NewSetOp(except, true) })
+		add(fmt.Sprint("set operation, except: ", except), 2, func() op.Operator {
+			return operators.NewSetOp(except, true)
+		})
 	}
 	all := []types.Type{types.INT, d.t, d.t, d.t}
 	for i, kind := range []dag.JoinKind{dag.InnerJoin, dag.FullJoin, dag.SemiJoin, dag.MarkJoin} {
 		for _, residual := range []expr.Expr{nil, less(2, 6), call(t, "not", less(2, 6))}[:3-i%2] {
-			spec := &dag.Join{Kind: kind, ProbeTypes: all, BuildTypes: all, Probe: []int{0, 1}[:1+i%2], Build: []int{0, 1}[:1+i%2], NullSafe: []bool{true, false}[:1+i%2], Out: []int{0, 1, 2, 3, 4, 5, 6, 7}}
+			spec := &dag.Join{
+				Kind: kind, ProbeTypes: all, BuildTypes: all, Probe: []int{0, 1}[:1+i%2], Build: []int{0, 1}[:1+i%2],
+				NullSafe: []bool{true, false}[:1+i%2], Out: []int{0, 1, 2, 3, 4, 5, 6, 7},
+			}
 			if !kind.Pairs() {
 				spec.Out = []int{0, 1, 2, 3}
 			}
@@ -124,30 +139,53 @@ func everyOperator(t *testing.T, d domain, change func(expr.Expr) expr.Expr) (li
 			add("ordered "+dag.Describe(spec), 2, func() op.Operator { return join.New(spec, false) })
 		}
 	}
-	in := &dag.Join{Kind: dag.MarkJoin, ProbeTypes: all, BuildTypes: all, Probe: []int{1, 2}, Build: []int{1, 2}, NullSafe: []bool{false, true}, In: true, Out: []int{0, 1, 2, 3}}
+	in := &dag.Join{
+		Kind: dag.MarkJoin, ProbeTypes: all, BuildTypes: all, Probe: []int{1, 2}, Build: []int{1, 2},
+		NullSafe: []bool{false, true}, In: true, Out: []int{0, 1, 2, 3},
+	}
 	add("ordered IN", 2, func() op.Operator { return join.New(in, true) })
 	rest := allOf(t, []expr.Expr{less(2, 6), use(less(3, 7))})
-	ranges := &dag.Join{Kind: dag.InnerJoin, ProbeTypes: all, BuildTypes: all, Out: []int{0, 4}, Residual: &dag.Expr{Expr: rest}}
+	ranges := &dag.Join{
+		Kind: dag.InnerJoin, ProbeTypes: all, BuildTypes: all, Out: []int{0, 4}, Residual: &dag.Expr{Expr: rest},
+	}
 	add("join by a range and more", 2, func() op.Operator { return join.New(ranges, true) })
 	program := &dag.Exec{Columns: []int{2, 0}}
 	add("exec", 1, func() op.Operator {
-		return operators.NewExec(program, func(context.Context, *connect.Program, memory.Allocator) (connect.Process, error) { return echo{}, nil })
+		return operators.NewExec(program,
+			func(context.Context, *connect.Program, memory.Allocator) (connect.Process, error) { return echo{}, nil })
 	})
 	window := func(items ...dag.WindowItem) {
 		spec := &dag.Window{Partition: []int{0}, Order: keys[:1], Items: items}
 		add(strings.TrimSpace("window "+items[0].Name), 1, func() op.Operator { return window.New(spec) })
 	}
-	window(dag.WindowItem{Fn: "row_number", Type: types.INT}, dag.WindowItem{Fn: "lag", Type: types.STRING, Args: []dag.Expr{{Expr: use(text(col(2)))}}})
-	window(dag.WindowItem{Fn: "lead", Type: types.STRING, Args: []dag.Expr{{Expr: use(text(col(2)))}, {Expr: use(col(0))}, {Expr: use(text(col(3)))}}})
+	window(dag.WindowItem{Fn: "row_number", Type: types.INT}, dag.WindowItem{
+		Fn: "lag", Type: types.STRING, Args: []dag.Expr{{Expr: use(text(col(2)))}},
+	})
+	window(dag.WindowItem{
+		Fn: "lead", Type: types.STRING, Args: []dag.Expr{
+			{Expr: use(text(col(2)))}, {Expr: use(col(0))}, {Expr: use(text(col(3)))},
+		},
+	})
 	window(dag.WindowItem{Fn: "ntile", Type: types.INT, Args: []dag.Expr{{Expr: use(expr.Constant(int64(3)))}}})
-	sliding := dag.Frame{Unit: "rows", Start: dag.Bound{Kind: dag.Preceding, Offset: 3}, End: dag.Bound{Kind: dag.CurrentRow}}
-	window(dag.WindowItem{Name: "of first_value", Fn: "first_value", Type: types.STRING, Args: []dag.Expr{{Expr: use(text(col(2)))}}, Frame: sliding})
-	window(dag.WindowItem{Name: "of nth_value", Fn: "nth_value", Type: types.STRING, Args: []dag.Expr{{Expr: use(text(col(2)))}, {Expr: use(expr.Constant(int64(2)))}}, Frame: sliding})
+	sliding := dag.Frame{
+		Unit: "rows", Start: dag.Bound{Kind: dag.Preceding, Offset: 3}, End: dag.Bound{Kind: dag.CurrentRow},
+	}
+	window(dag.WindowItem{
+		Name: "of first_value", Fn: "first_value", Type: types.STRING, Args: []dag.Expr{{Expr: use(text(col(2)))}},
+		Frame: sliding,
+	})
+	window(dag.WindowItem{
+		Name: "of nth_value", Fn: "nth_value", Type: types.STRING,
+		Args: []dag.Expr{{Expr: use(text(col(2)))}, {Expr: use(expr.Constant(int64(2)))}}, Frame: sliding,
+	})
 	number := &expr.Cast{Arg: col(0), T: types.FLOAT}
 	for _, start := range []dag.Bound{{Kind: dag.UnboundedPreceding}, {Kind: dag.Preceding, Offset: 3}} {
 		over := func(fn string, distinct bool, filter expr.Expr, args ...expr.Expr) {
 			a := aggregate(fn, distinct, filter, args...)
-			window(dag.WindowItem{Name: fmt.Sprint("of ", fn, " from ", start.Kind), Agg: &a, Frame: dag.Frame{Unit: "rows", Start: start, End: dag.Bound{Kind: dag.CurrentRow}}, Type: a.T})
+			window(dag.WindowItem{
+				Name: fmt.Sprint("of ", fn, " from ", start.Kind), Agg: &a,
+				Frame: dag.Frame{Unit: "rows", Start: start, End: dag.Bound{Kind: dag.CurrentRow}}, Type: a.T,
+			})
 		}
 		over("max", false, nil, text(col(2)))
 		over("count", true, less(1, 2), text(col(3)))

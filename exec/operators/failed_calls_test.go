@@ -97,7 +97,9 @@ func TestFailedCallsOfOperators(t *testing.T) {
 			numbers[i] = r.IntN(10) - 1
 		}
 		sides[0].Cols[c].Release()
-		sides[0].Cols[c] = keyColumn(t, mem, d.t, func(i int) any { return fmt.Sprint("the text of number ", i) }, numbers, true)
+		sides[0].Cols[c] = keyColumn(t, mem, d.t, func(i int) any {
+			return fmt.Sprint("the text of number ", i)
+		}, numbers, true)
 	}
 	long, different := joinSide(t, r, mem, d, 250), differentRows(mem, 60, 60)
 	defer long.Release()
@@ -113,9 +115,13 @@ func TestFailedCallsOfOperators(t *testing.T) {
 		for _, spillAt := range places {
 			budget := op.NewMemory(0)
 			run := func() ([]string, error) {
-				env := &op.Env{Alloc: &vec.Limited{Allocator: mem, Budget: calls}, Memory: budget, Eval: &expr.Env{}, SpillAt: spillAt}
+				env := &op.Env{
+					Alloc: &vec.Limited{Allocator: mem, Budget: calls}, Memory: budget, Eval: &expr.Env{},
+					SpillAt: spillAt,
+				}
 				rows := &collect{}
-				err := runOperator(&failingContext{Context: t.Context(), calls: calls}, maker.make(), env, inputs, &failingOutput{chosenRows{rows}, calls})
+				err := runOperator(&failingContext{Context: t.Context(), calls: calls}, maker.make(), env, inputs,
+					&failingOutput{chosenRows{rows}, calls})
 				return inOrder(rows.rows), err
 			}
 			calls.failed = true // disables failures
@@ -126,16 +132,20 @@ func TestFailedCallsOfOperators(t *testing.T) {
 			for calls.failed {
 				calls.failed = false
 				got, err := run()
-				if calls.failed && !errors.Is(err, errCall) || !calls.failed && (err != nil || !slices.Equal(got, want)) {
-					t.Errorf("%s, on disk from %d bytes on: a call fails: %v, and the operator gives %v\n%v\nwant\n%v", maker.name, spillAt, calls.failed, err, got, want)
+				if calls.failed && !errors.Is(err, errCall) ||
+					!calls.failed && (err != nil || !slices.Equal(got, want)) {
+					t.Errorf("%s, on disk from %d bytes on: a call fails: %v, and the operator gives %v\n%v\nwant\n%v",
+						maker.name, spillAt, calls.failed, err, got, want)
 				}
 			}
 			calls.failed = true
 			for peak, eighths := budget.Peak(), int64(1); eighths < 8; eighths += 3 {
 				budget = op.NewMemory(max(1, peak*eighths/8))
 				var exhausted *op.ExhaustedError
-				if got, err := run(); err == nil && !slices.Equal(got, want) || err != nil && !errors.As(err, &exhausted) {
-					t.Fatalf("%s, on disk from %d bytes on, with %d of %d bytes: %v\n%v\nwant\n%v", maker.name, spillAt, budget.Limit(), peak, err, got, want)
+				if got, err := run(); err == nil && !slices.Equal(got, want) ||
+					err != nil && !errors.As(err, &exhausted) {
+					t.Fatalf("%s, on disk from %d bytes on, with %d of %d bytes: %v\n%v\nwant\n%v",
+						maker.name, spillAt, budget.Limit(), peak, err, got, want)
 				}
 				if budget.Used() != 0 {
 					t.Errorf("%s holds %d bytes at its end", maker.name, budget.Used())
@@ -160,11 +170,13 @@ func TestOperatorsAreCancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	for _, maker := range everyOperator(t, d, asItIs) {
-		if !strings.Contains(maker.name, "inner join") && !slices.Contains([]string{"unnest", "sort", "window"}, maker.name) {
+		if !strings.Contains(maker.name, "inner join") &&
+			!slices.Contains([]string{"unnest", "sort", "window"}, maker.name) {
 			continue
 		}
 		env := &op.Env{Alloc: mem, Memory: op.NewMemory(0), Eval: &expr.Env{}}
-		if err := runOperator(ctx, maker.make(), env, sides[:maker.inputs], &chosenRows{&collect{}}); !errors.Is(err, context.Canceled) {
+		if err := runOperator(ctx, maker.make(), env, sides[:maker.inputs], &chosenRows{&collect{}}); !errors.Is(err,
+			context.Canceled) {
 			t.Errorf("%s: %v", maker.name, err)
 		}
 	}
@@ -182,7 +194,11 @@ func TestOperatorsPassOnErrorsOfExpressions(t *testing.T) {
 	for want, broken := range map[string]func(expr.Expr) expr.Expr{
 		"invalid constant in expression": func(e expr.Expr) expr.Expr { return &expr.Literal{Value: e, T: e.Type()} },
 		"cannot read 'perhaps' as BOOL": func(e expr.Expr) expr.Expr {
-			return &expr.Case{Whens: []expr.When{{If: &expr.Cast{Arg: expr.Constant("perhaps"), T: types.BOOL}, Then: e}}, T: e.Type()}
+			return &expr.Case{
+				Whens: []expr.When{
+					{If: &expr.Cast{Arg: expr.Constant("perhaps"), T: types.BOOL}, Then: e},
+				}, T: e.Type(),
+			}
 		},
 	} {
 		for i, done := 1, false; !done; i++ {
@@ -191,7 +207,8 @@ func TestOperatorsPassOnErrorsOfExpressions(t *testing.T) {
 				if n++; n != i {
 					return e
 				}
-				if _, constant := e.(*expr.Literal); constant && e.Type().Kind == types.Float64 { // the fraction argument of a quantile
+				// the fraction argument of a quantile
+				if _, constant := e.(*expr.Literal); constant && e.Type().Kind == types.Float64 {
 					want = "from 0 to 1"
 					return expr.Constant(7.0)
 				}
@@ -200,7 +217,8 @@ func TestOperatorsPassOnErrorsOfExpressions(t *testing.T) {
 			done = i == n
 			at := slices.IndexFunc(all, func(m operatorMaker) bool { return m.expressions >= i })
 			env := &op.Env{Alloc: mem, Memory: op.NewMemory(0), Eval: &expr.Env{}}
-			if err := runOperator(t.Context(), all[at].make(), env, sides[:all[at].inputs], &chosenRows{&collect{}}); err == nil || !strings.Contains(err.Error(), want) {
+			if err := runOperator(t.Context(), all[at].make(), env, sides[:all[at].inputs],
+				&chosenRows{&collect{}}); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s, of which expression %d is broken: %v, want %q", all[at].name, i, err, want)
 			}
 		}

@@ -28,7 +28,9 @@ func KeepFirstRows(sort op.Operator, f FirstRowsSpec) op.Operator {
 	const worth = 100
 	for _, k := range f.Keys {
 		if !slices.Contains(f.By, k.Column) && f.Most > 0 && f.Most <= worth {
-			return &firstRowsOperator{Operator: sort, rows: firstRowsFilter{FirstRowsSpec: f, sort: k, most: int(f.Most)}}
+			return &firstRowsOperator{
+				Operator: sort, rows: firstRowsFilter{FirstRowsSpec: f, sort: k, most: int(f.Most)},
+			}
 		}
 	}
 	return sort

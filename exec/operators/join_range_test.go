@@ -30,7 +30,9 @@ type domain struct {
 func domains() []domain {
 	long := strings.Repeat("a", 20)
 	out := []domain{
-		{types.FLOAT, []any{nil, math.Copysign(0, -1), 0.0, -1.5, 2.0, math.Inf(1), math.Inf(-1), math.NaN(), math.MaxFloat64}},
+		{types.FLOAT, []any{
+			nil, math.Copysign(0, -1), 0.0, -1.5, 2.0, math.Inf(1), math.Inf(-1), math.NaN(), math.MaxFloat64,
+		}},
 		{types.BOOL, []any{nil, false, true}},
 		{types.STRING, []any{nil, "", "é", "a", "ab", long, long + "b", long + "c"}},
 	}
@@ -147,10 +149,14 @@ func TestRangeJoin(t *testing.T) {
 				if r.IntN(2) == 0 {
 					x, y = y, x
 				}
-				c := call(t, []string{"<", "<=", ">", ">="}[r.IntN(4)], &expr.Column{ID: x, Name: fmt.Sprint("c", x), T: d.t}, &expr.Column{ID: y, Name: fmt.Sprint("c", y), T: d.t})
+				c := call(t, []string{"<", "<=", ">", ">="}[r.IntN(4)],
+					&expr.Column{ID: x, Name: fmt.Sprint("c", x), T: d.t},
+					&expr.Column{ID: y, Name: fmt.Sprint("c", y), T: d.t})
 				conds, hidden = append(conds, c), append(hidden, call(t, "not", call(t, "not", c)))
 			}
-			for _, kind := range []dag.JoinKind{dag.InnerJoin, dag.LeftJoin, dag.RightJoin, dag.FullJoin, dag.SemiJoin, dag.AntiJoin, dag.MarkJoin} {
+			for _, kind := range []dag.JoinKind{
+				dag.InnerJoin, dag.LeftJoin, dag.RightJoin, dag.FullJoin, dag.SemiJoin, dag.AntiJoin, dag.MarkJoin,
+			} {
 				spec.Kind, spec.Out = kind, []int{0, 1, 2, 3, 4}
 				if kind.Pairs() {
 					spec.Out = []int{0, 1, 2, 3, 4, 5, 6, 7}
@@ -165,7 +171,8 @@ func TestRangeJoin(t *testing.T) {
 				spec.Residual = &dag.Expr{Expr: allOf(t, conds)}
 				got := runJoin(t, mem, spec, sides, 0)
 				if !slices.EqualFunc(got, want, func(a, b []any) bool { return fmt.Sprint(a) == fmt.Sprint(b) }) {
-					t.Fatalf("%s of %d and %d rows of %s:\n%v\nwant\n%v", dag.Describe(spec), sides[0].Rows, sides[1].Rows, d.t, got, want)
+					t.Fatalf("%s of %d and %d rows of %s:\n%v\nwant\n%v",
+						dag.Describe(spec), sides[0].Rows, sides[1].Rows, d.t, got, want)
 				}
 			}
 			sides[0].Release()

@@ -31,9 +31,14 @@ func TestJoinOnDisk(t *testing.T) {
 				spec.NullSafe = append(spec.NullSafe, r.IntN(2) == 0)
 			}
 			if r.IntN(2) == 0 {
-				spec.Residual = &dag.Expr{Expr: call(t, "<", &expr.Column{ID: 3, Name: "c3", T: d.t}, &expr.Column{ID: 7, Name: "c7", T: d.t})}
+				spec.Residual = &dag.Expr{
+					Expr: call(t, "<", &expr.Column{ID: 3, Name: "c3", T: d.t},
+						&expr.Column{ID: 7, Name: "c7", T: d.t}),
+				}
 			}
-			for _, kind := range []dag.JoinKind{dag.InnerJoin, dag.LeftJoin, dag.RightJoin, dag.FullJoin, dag.SemiJoin, dag.AntiJoin, dag.MarkJoin} {
+			for _, kind := range []dag.JoinKind{
+				dag.InnerJoin, dag.LeftJoin, dag.RightJoin, dag.FullJoin, dag.SemiJoin, dag.AntiJoin, dag.MarkJoin,
+			} {
 				spec.Kind, spec.Out = kind, []int{0, 1, 2, 3, 4}
 				if kind.Pairs() {
 					spec.Out = []int{0, 1, 2, 3, 4, 5, 6, 7}
@@ -43,7 +48,8 @@ func TestJoinOnDisk(t *testing.T) {
 				want := inOrder(runJoin(t, mem, spec, sides, 0))
 				for _, at := range []int64{1, 20_000, 40_000} {
 					if got := inOrder(runJoin(t, mem, spec, sides, at)); !slices.Equal(got, want) {
-						t.Fatalf("%s of %d and %d rows of %s, on disk from %d bytes on:\n%v\nwant\n%v", dag.Describe(spec), sides[0].Rows, sides[1].Rows, d.t, at, got, want)
+						t.Fatalf("%s of %d and %d rows of %s, on disk from %d bytes on:\n%v\nwant\n%v",
+							dag.Describe(spec), sides[0].Rows, sides[1].Rows, d.t, at, got, want)
 					}
 				}
 			}

@@ -21,7 +21,9 @@ import (
 
 // keyColumn maps numbers to values, and negative numbers to NULL. A dictionary's values are in
 // descending order.
-func keyColumn(t *testing.T, mem memory.Allocator, kind types.Type, value func(int) any, numbers []int, inDictionary bool) arrow.Array {
+func keyColumn(
+	t *testing.T, mem memory.Allocator, kind types.Type, value func(int) any, numbers []int, inDictionary bool,
+) arrow.Array {
 	t.Helper()
 	parts := make([]arrow.Array, len(numbers))
 	codes, nulls := make([]int32, len(numbers)), vec.Nulls{}
@@ -145,18 +147,25 @@ func TestKeysOfEveryLayout(t *testing.T) {
 				want = append(want, append([]any{value(k[0]), value(k[1])}[:keys:keys], n))
 			}
 			if got := push(operators.NewAggregate(spec), batches); !slices.Equal(got, inOrder(want)) {
-				t.Errorf("%s: groups by %d keys are\n%s\nwant\n%s", c.name, keys, strings.Join(got, "\n"), strings.Join(inOrder(want), "\n"))
+				t.Errorf("%s: groups by %d keys are\n%s\nwant\n%s",
+					c.name, keys, strings.Join(got, "\n"), strings.Join(inOrder(want), "\n"))
 			}
 
 			// Join the last batch with the first. NULL keys never match.
 			all := []types.Type{c.t, c.t}
-			joinSpec := &dag.Join{Kind: dag.InnerJoin, ProbeTypes: all, BuildTypes: all, Probe: []int{0, 1}[:keys], Build: []int{0, 1}[:keys], NullSafe: make([]bool, keys), Out: []int{0, 1, 2, 3}}
+			joinSpec := &dag.Join{
+				Kind: dag.InnerJoin, ProbeTypes: all, BuildTypes: all, Probe: []int{0, 1}[:keys],
+				Build: []int{0, 1}[:keys], NullSafe: make([]bool, keys), Out: []int{0, 1, 2, 3},
+			}
 			probe, build := numbers[2], numbers[0]
 			want = nil
 			for i := range probe[0] {
 				for j := range build[0] {
-					if probe[0][i] == build[0][j] && probe[0][i] >= 0 && (keys == 1 || probe[1][i] == build[1][j] && probe[1][i] >= 0) {
-						want = append(want, []any{value(probe[0][i]), value(probe[1][i]), value(build[0][j]), value(build[1][j])})
+					if probe[0][i] == build[0][j] && probe[0][i] >= 0 &&
+						(keys == 1 || probe[1][i] == build[1][j] && probe[1][i] >= 0) {
+						want = append(want, []any{
+							value(probe[0][i]), value(probe[1][i]), value(build[0][j]), value(build[1][j]),
+						})
 					}
 				}
 			}

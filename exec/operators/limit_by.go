@@ -174,7 +174,9 @@ func (l *LimitBy) Finish(ctx context.Context, _ int, out op.Output) error {
 		if s.waiting.IsEmpty(i) {
 			continue
 		}
-		if err := s.results.Write(func(put func(*op.Batch) error) error { return l.finishPartition(ctx, i, put) }); err != nil {
+		if err := s.results.Write(func(put func(*op.Batch) error) error {
+			return l.finishPartition(ctx, i, put)
+		}); err != nil {
 			return err
 		}
 	}
@@ -204,7 +206,9 @@ func (l *LimitBy) finishPartition(ctx context.Context, i int, put func(*op.Batch
 		defer rows.Release()
 		return put(rows)
 	})
-	if err := l.spilled.waiting.EachBatch(i, func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, 0, b, to) }); err != nil {
+	if err := l.spilled.waiting.EachBatch(i, func(b *op.Batch) (op.Flow, error) {
+		return part.Push(ctx, 0, b, to)
+	}); err != nil {
 		return err
 	}
 	return part.Finish(ctx, 0, to)

@@ -80,7 +80,8 @@ func TestOperatorsAccountForMemory(t *testing.T) {
 			t.Errorf("%s gets no memory, and there is some", maker.name)
 		}
 		if says > 1<<20 {
-			if less, refused := push(says / 2); less > says*9/10 && !refused { // groups in a frozen table may still grow
+			// groups in a frozen table may still grow
+			if less, refused := push(says / 2); less > says*9/10 && !refused {
 				t.Errorf("%s holds %d bytes, and %d are the limit", maker.name, less, says/2)
 			}
 		}
@@ -128,9 +129,13 @@ func TestOperatorsHeedRefusals(t *testing.T) {
 		}
 		run := func(call int) (*greedyNeighbor, error) {
 			budget := op.NewMemory(limit)
-			other := &greedyNeighbor{Allocator: mem, budget: budget, holds: budget.Account("neighbour"), call: call, used: make([]int64, 1)}
+			other := &greedyNeighbor{
+				Allocator: mem, budget: budget, holds: budget.Account("neighbour"), call: call, used: make([]int64, 1),
+			}
 			defer other.holds.Close()
-			return other, runOperator(t.Context(), maker.make(), &op.Env{Alloc: other, Memory: budget, Eval: &expr.Env{}}, []*op.Batch{b, b}[:maker.inputs], &counter{new(int)})
+			return other, runOperator(t.Context(), maker.make(), &op.Env{
+				Alloc: other, Memory: budget, Eval: &expr.Env{},
+			}, []*op.Batch{b, b}[:maker.inputs], &counter{new(int)})
 		}
 		alone, err := run(-1)
 		if err != nil {

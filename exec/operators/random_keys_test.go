@@ -22,9 +22,13 @@ func TestRandomKeysStayInMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	key := call(t, "floor", call(t, "*", call(t, "random"), expr.Constant(100.0)))
-	o := operators.NewAggregate(&dag.Aggregate{Mode: dag.Whole, Keys: []dag.Expr{{Expr: key}}, Aggs: []dag.Agg{{AggCall: count}}})
+	o := operators.NewAggregate(&dag.Aggregate{
+		Mode: dag.Whole, Keys: []dag.Expr{{Expr: key}}, Aggs: []dag.Agg{{AggCall: count}},
+	})
 	out := &collect{}
-	if err := runOperator(t.Context(), o, &op.Env{Alloc: mem, Memory: op.NewMemory(0), Eval: &expr.Env{}, SpillAt: 1}, []*op.Batch{b}, &chosenRows{out}); err != nil {
+	if err := runOperator(t.Context(), o, &op.Env{
+		Alloc: mem, Memory: op.NewMemory(0), Eval: &expr.Env{}, SpillAt: 1,
+	}, []*op.Batch{b}, &chosenRows{out}); err != nil {
 		t.Fatal(err)
 	}
 	rows, seen := int64(0), map[any]bool{}

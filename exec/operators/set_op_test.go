@@ -28,7 +28,8 @@ func TestSetOpOnDisk(t *testing.T) {
 				out := &collect{}
 				runSetOp(t, mem, operators.NewSetOp(except, all), sides, columns, at, &chosenRows{out})
 				if got := inOrder(out.rows); !slices.Equal(got, want) {
-					t.Fatalf("except %t, all %t of %d and %d rows of %s, on disk from %d bytes on:\n%v\nwant\n%v", except, all, sides[0].Rows, sides[1].Rows, d.t, at, got, want)
+					t.Fatalf("except %t, all %t of %d and %d rows of %s, on disk from %d bytes on:\n%v\nwant\n%v",
+						except, all, sides[0].Rows, sides[1].Rows, d.t, at, got, want)
 				}
 			}
 			sides[0].Release()
@@ -67,7 +68,10 @@ func (f *fewPushes) Push(context.Context, *op.Batch) (op.Flow, error) {
 }
 
 // runSetOp pushes the leading columns of both sides to an operator in small batches.
-func runSetOp(t *testing.T, mem memory.Allocator, s *operators.SetOp, sides [2]*op.Batch, columns int, spillAt int64, out op.Output) {
+func runSetOp(
+	t *testing.T, mem memory.Allocator, s *operators.SetOp, sides [2]*op.Batch, columns int, spillAt int64,
+	out op.Output,
+) {
 	t.Helper()
 	ctx := context.Background()
 	if err := s.Open(ctx, &op.Env{Alloc: mem, Memory: op.NewMemory(0), SpillAt: spillAt}); err != nil {

@@ -20,7 +20,8 @@ type sinkToOutput struct {
 func newSinkToOutput(together bool, columns ...int) *sinkToOutput {
 	s := &sinkToOutput{}
 	if together {
-		s.Operator = operators.NewJointTargetSink(columns, operators.TextForm{}, func() (connect.TaskTarget, error) { return partOfTarget{s}, nil })
+		s.Operator = operators.NewJointTargetSink(columns, operators.TextForm{},
+			func() (connect.TaskTarget, error) { return partOfTarget{s}, nil })
 	} else {
 		s.Operator = operators.NewSink(columns, operators.TextForm{}, func() (connect.Sink, error) { return s, nil })
 	}

@@ -97,7 +97,9 @@ func (s *Sort) Close() error {
 }
 
 // emitRows pushes the given rows of cols in batches, and reports the count so far to emitted.
-func emitRows(ctx context.Context, env *op.Env, cols []arrow.Array, rows []int32, out op.Output, emitted func(rows int)) error {
+func emitRows(
+	ctx context.Context, env *op.Env, cols []arrow.Array, rows []int32, out op.Output, emitted func(rows int),
+) error {
 	step := rowstore.RowsPerBatch(env, cols)
 	for from := 0; from < len(rows); from += step {
 		part := rows[from:min(from+step, len(rows))]

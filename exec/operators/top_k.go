@@ -96,7 +96,8 @@ func rowsWithinBound(rows []int32, a arrow.Array, scan *connect.Bound) []int32 {
 		if a.DataType().ID() == arrow.STRING_VIEW {
 			texts, valid := vec.Strings(a), vec.ValidityOf(a)
 			return keepRows(rows, func(r int) bool {
-				return !valid.Null(r) && (scan.Greatest && string(texts.At(r)) >= v || !scan.Greatest && string(texts.At(r)) <= v)
+				return !valid.Null(r) &&
+					(scan.Greatest && string(texts.At(r)) >= v || !scan.Greatest && string(texts.At(r)) <= v)
 			})
 		}
 	}

@@ -64,7 +64,9 @@ func (u *Unnest) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (o
 	return u.emit(ctx, b, list.ListValues(), rows, elems, out)
 }
 
-func (u *Unnest) emit(ctx context.Context, b *op.Batch, values arrow.Array, rows, elems []int32, out op.Output) (op.Flow, error) {
+func (u *Unnest) emit(
+	ctx context.Context, b *op.Batch, values arrow.Array, rows, elems []int32, out op.Output,
+) (op.Flow, error) {
 	if len(rows) == 0 {
 		return op.More, nil
 	}

@@ -49,7 +49,9 @@ func randomRows(r *rand.Rand, n int) []row {
 	}
 	for i := range out {
 		key := maybe(int64(r.IntN(1 + n/4)))
-		out[i] = row{maybe(int64(r.IntN(2))), key, maybe(int64(r.IntN(7) - 3)), maybe(float64(r.IntN(64)) / 4), nil, nil}
+		out[i] = row{
+			maybe(int64(r.IntN(2))), key, maybe(int64(r.IntN(7) - 3)), maybe(float64(r.IntN(64)) / 4), nil, nil,
+		}
 		if k, ok := key.(int64); ok {
 			out[i][colLow], out[i][colHigh] = k-2, k+3
 		}
@@ -92,7 +94,9 @@ func batch(t *testing.T, mem memory.Allocator, rows []row) *op.Batch {
 	return b
 }
 
-func runWindow(ctx context.Context, t *testing.T, mem memory.Allocator, limit int64, spec *dag.Window, rows []row) ([][]any, error) {
+func runWindow(
+	ctx context.Context, t *testing.T, mem memory.Allocator, limit int64, spec *dag.Window, rows []row,
+) ([][]any, error) {
 	t.Helper()
 	w := window.New(spec)
 	defer func() {
@@ -123,17 +127,21 @@ func testFrames() []dag.Frame {
 	first, last, here := bound(dag.UnboundedPreceding, 0), bound(dag.UnboundedFollowing, 0), bound(dag.CurrentRow, 0)
 	var out []dag.Frame
 	for _, unit := range []string{"rows", "groups", "range"} {
-		out = append(out, dag.Frame{Unit: unit, Start: first, End: here}, dag.Frame{Unit: unit, Start: here, End: last}, dag.Frame{Unit: unit, Start: first, End: last})
+		out = append(out, dag.Frame{Unit: unit, Start: first, End: here}, dag.Frame{Unit: unit, Start: here, End: last},
+			dag.Frame{Unit: unit, Start: first, End: last})
 		if unit != "range" {
 			for _, n := range [][2]int64{{2, 1}, {50, 3}, {0, 90}} {
-				out = append(out, dag.Frame{Unit: unit, Start: bound(dag.Preceding, n[0]), End: bound(dag.Following, n[1])})
+				out = append(out, dag.Frame{
+					Unit: unit, Start: bound(dag.Preceding, n[0]), End: bound(dag.Following, n[1]),
+				})
 			}
 			out = append(out, dag.Frame{Unit: unit, Start: bound(dag.Preceding, 1), End: bound(dag.Preceding, 3)},
 				dag.Frame{Unit: unit, Start: bound(dag.Following, 2), End: bound(dag.Following, 1<<40)})
 		}
 	}
 	low, high := dag.Bound{Kind: dag.Preceding, Limit: at(colLow)}, dag.Bound{Kind: dag.Following, Limit: at(colHigh)}
-	return append(out, dag.Frame{Unit: "range", Start: low, End: high}, dag.Frame{Unit: "range", Start: first, End: high}, dag.Frame{Unit: "range", Start: low, End: last})
+	return append(out, dag.Frame{Unit: "range", Start: low, End: high},
+		dag.Frame{Unit: "range", Start: first, End: high}, dag.Frame{Unit: "range", Start: low, End: last})
 }
 
 func testAggregates(t *testing.T) []*expr.AggCall {
@@ -179,10 +187,15 @@ func TestWindowAggregates(t *testing.T) {
 		calls := testAggregates(t)
 		o := newOracle(t, rows, calls)
 		for _, frame := range testFrames() {
-			order := dag.SortKey{Column: colKey, Desc: r.IntN(2) == 0 && frame.Start.Limit == nil && frame.End.Limit == nil, NullsFirst: r.IntN(2) == 0}
+			order := dag.SortKey{
+				Column: colKey, Desc: r.IntN(2) == 0 && frame.Start.Limit == nil && frame.End.Limit == nil,
+				NullsFirst: r.IntN(2) == 0,
+			}
 			spec := &dag.Window{Partition: []int{colPart}, Order: []dag.SortKey{order}}
 			for _, c := range calls {
-				spec.Items = append(spec.Items, dag.WindowItem{Name: c.Fn, Agg: &dag.Agg{AggCall: c}, Frame: frame, Type: c.T})
+				spec.Items = append(spec.Items, dag.WindowItem{
+					Name: c.Fn, Agg: &dag.Agg{AggCall: c}, Frame: frame, Type: c.T,
+				})
 			}
 			var inside []int
 			checkWindow(t, spec, rows, func(row int, part []int, k int) any {
@@ -296,7 +309,8 @@ func checkWindow(t *testing.T, spec *dag.Window, rows []row, want func(row int, 
 		slices.SortStableFunc(part, func(a, b int) int { return compareKeys(rows[a][colKey], rows[b][colKey], order) })
 		for k, it := range spec.Items {
 			if w := want(i, part, k); !close64(got[i][columns+k], w) {
-				t.Fatalf("%s over %+v, row %d of %d (%v): %v, want %v", it.Name, it.Frame, i, len(rows), rows[i], got[i][columns+k], w)
+				t.Fatalf("%s over %+v, row %d of %d (%v): %v, want %v",
+					it.Name, it.Frame, i, len(rows), rows[i], got[i][columns+k], w)
 			}
 		}
 	}
@@ -440,7 +454,9 @@ func close64(a, b any) bool {
 // A window operator that fails or is canceled frees all of its memory.
 func TestWindowFails(t *testing.T) {
 	rows := randomRows(rand.New(rand.NewPCG(5, 6)), 300)
-	frame := dag.Frame{Unit: "rows", Start: dag.Bound{Kind: dag.Preceding, Offset: 100}, End: dag.Bound{Kind: dag.CurrentRow}}
+	frame := dag.Frame{
+		Unit: "rows", Start: dag.Bound{Kind: dag.Preceding, Offset: 100}, End: dag.Bound{Kind: dag.CurrentRow},
+	}
 	var items []dag.WindowItem
 	for _, c := range testAggregates(t) {
 		items = append(items, dag.WindowItem{Name: c.Fn, Agg: &dag.Agg{AggCall: c}, Frame: frame, Type: c.T})
@@ -461,7 +477,8 @@ func TestWindowFails(t *testing.T) {
 	run("stopped", ended, 0, items)
 	run("a wrong argument", context.Background(), 0, append(items[:len(items):len(items)], ntile))
 	for limit := int64(10_000); limit < 60_000; limit += 1_000 {
-		run(fmt.Sprintf("memory of %d bytes", limit), context.Background(), limit, append(items[:len(items):len(items)], ntile))
+		run(fmt.Sprintf("memory of %d bytes", limit), context.Background(), limit,
+			append(items[:len(items):len(items)], ntile))
 	}
 }
 
@@ -492,13 +509,17 @@ func TestWindowHeedsEachLook(t *testing.T) {
 		{Unit: "rows", Start: dag.Bound{Kind: dag.Preceding, Offset: 45}, End: dag.Bound{Kind: dag.CurrentRow}},
 	} {
 		for _, c := range testAggregates(t) {
-			spec := &dag.Window{Partition: []int{colPart}, Order: []dag.SortKey{{Column: colKey}}, Items: []dag.WindowItem{{Name: c.Fn, Agg: &dag.Agg{AggCall: c}, Frame: frame, Type: c.T}}}
+			spec := &dag.Window{
+				Partition: []int{colPart}, Order: []dag.SortKey{{Column: colKey}},
+				Items: []dag.WindowItem{{Name: c.Fn, Agg: &dag.Agg{AggCall: c}, Frame: frame, Type: c.T}},
+			}
 			all := &endedAtLook{Context: ended, look: -1}
 			if _, err := runWindow(all, t, memory.DefaultAllocator, 0, spec, rows); err != nil || all.looks == 0 {
 				t.Fatalf("%s: %d looks, %v", c.Fn, all.looks, err)
 			}
 			for look := 1; look <= all.looks; look++ {
-				if _, err := runWindow(&endedAtLook{Context: ended, look: look}, t, memory.DefaultAllocator, 0, spec, rows); !errors.Is(err, context.Canceled) {
+				if _, err := runWindow(&endedAtLook{Context: ended, look: look}, t, memory.DefaultAllocator, 0, spec,
+					rows); !errors.Is(err, context.Canceled) {
 					t.Errorf("%s over %s runs on after look %d of %d: %v", c.Fn, frame.Unit, look, all.looks, err)
 				}
 			}

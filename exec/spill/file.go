@@ -50,7 +50,8 @@ func New() (*File, error) {
 	}
 	f, err := vfs.CreateUnnamed("rainsql-spill-")
 	if err != nil {
-		return nil, diskError("cannot create a temporary file for the query: %w; set TMPDIR to a writable directory", err)
+		return nil, diskError("cannot create a temporary file for the query: %w; set TMPDIR to a writable directory",
+			err)
 	}
 	return &File{f: f}, nil
 }

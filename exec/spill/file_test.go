@@ -48,12 +48,14 @@ func TestCutFile(t *testing.T) {
 		tag, b, next, err := f.Read(mem, 0)
 		if err != nil {
 			failed++
-			if size == f.Size() || !strings.HasPrefix(err.Error(), "cannot read the query's temporary file: ") || size < header && !errors.Is(err, io.ErrUnexpectedEOF) {
+			if size == f.Size() || !strings.HasPrefix(err.Error(), "cannot read the query's temporary file: ") ||
+				size < header && !errors.Is(err, io.ErrUnexpectedEOF) {
 				t.Fatalf("%d bytes of %d: %v", size, f.Size(), err)
 			}
 			continue
 		}
-		if b == nil || tag != (BatchTag{1, 2}) || next != f.Size() || b.Rows != 3 || len(b.Cols) != 1 || vec.ValueAt(b.Cols[0], 2) != "seven" {
+		if b == nil || tag != (BatchTag{1, 2}) || next != f.Size() || b.Rows != 3 || len(b.Cols) != 1 ||
+			vec.ValueAt(b.Cols[0], 2) != "seven" {
 			t.Fatalf("%d bytes of %d: the tag %v, and the batch %v up to %d", size, f.Size(), tag, b, next)
 		}
 		b.Release()
@@ -70,7 +72,8 @@ func TestFailedWrite(t *testing.T) {
 	if err := f.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := f.Append(mem, BatchTag{}, nil); !errors.Is(err, os.ErrClosed) || !strings.Contains(err.Error(), "TMPDIR") || f.Size() != size {
+	if err := f.Append(mem, BatchTag{}, nil); !errors.Is(err, os.ErrClosed) ||
+		!strings.Contains(err.Error(), "TMPDIR") || f.Size() != size {
 		t.Errorf("%v, and the file has %d bytes, %d before", err, f.Size(), size)
 	}
 }

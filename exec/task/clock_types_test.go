@@ -24,7 +24,8 @@ type wallClocks struct {
 	done *bool
 }
 
-var nestedClock = types.ListOf(types.StructOf(types.Field{Name: "a", Type: types.INT}, types.Field{Name: "b", Type: types.DATETIME}))
+var nestedClock = types.ListOf(types.StructOf(types.Field{Name: "a", Type: types.INT},
+	types.Field{Name: "b", Type: types.DATETIME}))
 
 func (w wallClocks) OpenSource(context.Context, string, connect.Options) (connect.Source, error) {
 	return w, nil
@@ -56,7 +57,9 @@ func TestPlannedClocks(t *testing.T) {
 	defer mem.AssertSize(t, 0)
 	source := wallClocks{mem: mem, done: new(bool)}
 	scan := &dag.Scan{Stored: source.Schema().WithTimestamps(), Columns: []connect.Column{{Index: 0}, {Index: 1}}}
-	q, err := newSplitQueue(t.Context(), scan, nil, func([]connect.Split, bool) Splits { return NewSplitCoordinator(splitsOf(1)) }, source, 0, mem)
+	q, err := newSplitQueue(t.Context(), scan, nil, func([]connect.Split, bool) Splits {
+		return NewSplitCoordinator(splitsOf(1))
+	}, source, 0, mem)
 	if err != nil {
 		t.Fatal(err)
 	}

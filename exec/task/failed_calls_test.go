@@ -51,11 +51,14 @@ func (r failingReader) Close() error { return r.close }
 
 // A query returns the errors of its source and its sink.
 func TestFailedCallsOfOpener(t *testing.T) {
-	for name, o := range map[string]failingOpener{"a split": {open: errShut}, "the end of a reader": {closeReader: errShut}, "the sink": {newSink: errShut}} {
+	for name, o := range map[string]failingOpener{
+		"a split": {open: errShut}, "the end of a reader": {closeReader: errShut}, "the sink": {newSink: errShut},
+	} {
 		o.opener = opener{&numbers{splits: 2}, &memorySink{}}
 		rt := runtimeFor(t, o.opener, nil)
 		rt.Opener = o
-		if _, err := RunGraph(t.Context(), pipeline(1, nil, toSink), rt, &Stats{}); !errors.Is(err, errShut) || o.sink.committed {
+		if _, err := RunGraph(t.Context(), pipeline(1, nil, toSink), rt, &Stats{}); !errors.Is(err, errShut) ||
+			o.sink.committed {
 			t.Errorf("%s: %v, committed: %t", name, err, o.sink.committed)
 		}
 	}
@@ -74,7 +77,8 @@ func TestSplitCannotBeReadAgain(t *testing.T) {
 // A graph is validated before anything is opened.
 func TestWrongGraphDoesNotStart(t *testing.T) {
 	g := pipeline(1, nil, &dag.Result{Columns: []int{7}})
-	if r, err := Start(t.Context(), g, Part{}, runtimeFor(t, opener{source: &numbers{}}, nil), &Stats{}); r != nil || err == nil {
+	if r, err := Start(t.Context(), g, Part{}, runtimeFor(t, opener{source: &numbers{}}, nil),
+		&Stats{}); r != nil || err == nil {
 		t.Errorf("it runs: %v", err)
 	}
 }
@@ -112,9 +116,13 @@ func TestNothingIsReadAgain(t *testing.T) {
 	}{"other splits": {chain(scan), []int{-1, 1, 2}}, "a program": {chain(scan, &dag.Exec{}), []int{0}}} {
 		src := &numbers{splits: 3}
 		q := &splitQueue{source: src, splits: splitsOf(3), assigner: fixedSplits{list: tc.left}}
-		r := &execution{rt: runtimeFor(t, opener{source: src}, nil), stats: &Stats{}, queues: []map[int]*splitQueue{{0: q}}}
+		r := &execution{
+			rt: runtimeFor(t, opener{source: src}, nil), stats: &Stats{}, queues: []map[int]*splitQueue{{0: q}},
+		}
 		r.env = r.rt.Env
-		if err := r.firstRowError(t.Context(), &rowError{stage: tc.stage, queue: q, split: 1, err: errShut}); !errors.Is(err, errShut) || src.opened.Load() > 0 {
+		if err := r.firstRowError(t.Context(), &rowError{
+			stage: tc.stage, queue: q, split: 1, err: errShut,
+		}); !errors.Is(err, errShut) || src.opened.Load() > 0 {
 			t.Errorf("%s: %v, after %d splits", name, err, src.opened.Load())
 		}
 	}

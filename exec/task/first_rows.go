@@ -121,7 +121,9 @@ func (r *execution) newWindow(st *dag.Stage, at int, s *dag.Window) op.Operator 
 	}
 	for _, e := range conjuncts(f.Cond.Expr) {
 		if column, most := upperLimitOf(e); column != nil {
-			return operators.KeepFirstRows(w, operators.FirstRowsSpec{By: s.Partition, Keys: s.Order, Most: most, Added: next.columnOf(column)})
+			return operators.KeepFirstRows(w, operators.FirstRowsSpec{
+				By: s.Partition, Keys: s.Order, Most: most, Added: next.columnOf(column),
+			})
 		}
 	}
 	return w

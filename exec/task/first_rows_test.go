@@ -19,7 +19,8 @@ func TestUpperLimitOf(t *testing.T) {
 		{">", []expr.Expr{column, five}, 0}, {">=", []expr.Expr{column, five}, 0}, {"<>", []expr.Expr{column, five}, 0},
 		{">", []expr.Expr{five, column}, 4}, {">=", []expr.Expr{five, column}, 5}, {"=", []expr.Expr{five, column}, 5},
 		{"<", []expr.Expr{five, column}, 0}, {"<=", []expr.Expr{five, column}, 0},
-		{"<", []expr.Expr{column, column}, 0}, {"<", []expr.Expr{five, five}, 0}, {"<", []expr.Expr{column, half}, 0}, {"is_null", []expr.Expr{column}, 0},
+		{"<", []expr.Expr{column, column}, 0}, {"<", []expr.Expr{five, five}, 0}, {"<", []expr.Expr{column, half}, 0},
+		{"is_null", []expr.Expr{column}, 0},
 	} {
 		e := &expr.Call{Fn: c.fn, Args: c.args, T: types.BOOL}
 		got, limit := upperLimitOf(e)

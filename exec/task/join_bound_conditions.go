@@ -58,7 +58,8 @@ func (r *execution) boundConditions(st *dag.Stage, at int, s *dag.Scan) (where [
 	return nil, nil
 }
 
-// joinKeyConditions returns the conditions for the integer keys of a join whose probe side is a scan.
+// joinKeyConditions returns the conditions for the integer keys of a join whose probe side is a
+// scan.
 func (r *execution) joinKeyConditions(a downstreamOperator, j *dag.Join, s *dag.Scan) (where []connect.Condition) {
 	if j.Kind != dag.InnerJoin && j.Kind != dag.SemiJoin && j.Kind != dag.RightJoin {
 		return nil // the join emits unmatched probe rows
@@ -75,7 +76,8 @@ func (r *execution) joinKeyConditions(a downstreamOperator, j *dag.Join, s *dag.
 		}
 		b := &join.KeyBounds{Key: i, Least: &connect.Bound{Greatest: true}, Most: &connect.Bound{}}
 		r.keys[at] = append(r.keys[at], b)
-		where = append(where, connect.Condition{Index: index, Op: connect.GreaterEqual, Value: b.Least}, connect.Condition{Index: index, Op: connect.LessEqual, Value: b.Most})
+		where = append(where, connect.Condition{Index: index, Op: connect.GreaterEqual, Value: b.Least},
+			connect.Condition{Index: index, Op: connect.LessEqual, Value: b.Most})
 	}
 	return where
 }

@@ -14,7 +14,8 @@ type operatorID struct{ stage, op int }
 // one in-memory copy. A retry builds a separate copy.
 func (r *execution) newJoin(st *dag.Stage, op int, s *dag.Join, isRetry bool) *join.Join {
 	at := operatorID{st.ID, op}
-	together := !isRetry && !s.In && !s.Kind.KeepsBuild() && s.ParseRange() == nil && r.receivesBroadcast(st, st.Ops[op].Inputs[1])
+	together := !isRetry && !s.In && !s.Kind.KeepsBuild() && s.ParseRange() == nil &&
+		r.receivesBroadcast(st, st.Ops[op].Inputs[1])
 	j := join.New(s, !together && r.isHashPartitioned(st, st.Ops[op].Inputs[0]))
 	if !isRetry {
 		j.SetKeyBounds(r.keys[at])

@@ -128,7 +128,11 @@ func (l *listingLeaf) next(ctx context.Context) (exchange.Message, error) {
 	}
 	cells := l.spec.Cells[l.at : l.at+n]
 	l.at += n
-	return exchange.Message{Batch: &op.Batch{Rows: n, Split: -1, Cols: listing.Columns(l.mem, l.spec.Schema, cells, l.spec.Chosen)}, Split: -1}, nil
+	return exchange.Message{
+		Batch: &op.Batch{
+			Rows: n, Split: -1, Cols: listing.Columns(l.mem, l.spec.Schema, cells, l.spec.Chosen),
+		}, Split: -1,
+	}, nil
 }
 
 func (*listingLeaf) close() error { return nil }
@@ -203,7 +207,9 @@ func (p *asyncLeaf) run(ctx context.Context) {
 
 // recoverPanic calls next and converts a panic into an error, so that a corrupt file cannot crash
 // the process.
-func recoverPanic(ctx context.Context, next func(context.Context) (exchange.Message, error)) (m exchange.Message, err error) {
+func recoverPanic(
+	ctx context.Context, next func(context.Context) (exchange.Message, error),
+) (m exchange.Message, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = PanicError(r)

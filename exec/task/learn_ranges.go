@@ -25,14 +25,19 @@ type rangeLearner struct {
 // ranges or the readers may skip rows.
 func (q *splitQueue) newRangeLearner() *rangeLearner {
 	if q.topK == nil || q.topK.column.Pseudo != "" || q.topK.column.Path != nil || len(q.scan.OneOf) > 0 ||
-		slices.ContainsFunc(q.scan.Where, func(c connect.Condition) bool { _, isBound := c.Value.(*connect.Bound); return !isBound }) {
+		slices.ContainsFunc(q.scan.Where, func(c connect.Condition) bool {
+			_, isBound := c.Value.(*connect.Bound)
+			return !isBound
+		}) {
 		return nil
 	}
 	src, ok := unwrapSource(q.source).(connect.RangeLearner)
 	if t := q.source.Schema()[q.topK.column.Index].Type; !ok || !src.LearnsRanges() || !t.IsInt() && !t.IsTemporal() {
 		return nil
 	}
-	l := &rangeLearner{source: src, column: q.topK.column.Index, at: slices.IndexFunc(q.scan.Columns, q.topK.column.Equal)}
+	l := &rangeLearner{
+		source: src, column: q.topK.column.Index, at: slices.IndexFunc(q.scan.Columns, q.topK.column.Equal),
+	}
 	l.begin()
 	return l
 }

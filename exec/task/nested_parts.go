@@ -16,7 +16,8 @@ import (
 // planner requests fields only from formats that support them, but a wrapper such as
 // clockTypeSource may support only whole columns.
 func withPartColumns(src connect.Source, asked []connect.Column) connect.Source {
-	if n, ok := src.(connect.NestedSource); ok && n.CanReadFields() || !slices.ContainsFunc(asked, func(c connect.Column) bool { return c.Type != nil || c.Path != nil }) {
+	if n, ok := src.(connect.NestedSource); ok && n.CanReadFields() ||
+		!slices.ContainsFunc(asked, func(c connect.Column) bool { return c.Type != nil || c.Path != nil }) {
 		return src
 	}
 	return partSource{src}

@@ -16,11 +16,14 @@ import (
 // A wrapped source returns the same nested fields as the original.
 func TestWithParts(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "t.jsonl")
-	rows := `{"a":{"l":[{"x":1,"y":"b"},{"x":2}],"n":5},"c":1}` + "\n" + `{"a":null}` + "\n" + `{"a":{"l":[]}}` + "\n" + `{"a":{"l":[null,{"y":"d"}],"n":7}}`
+	rows := `{"a":{"l":[{"x":1,"y":"b"},{"x":2}],"n":5},"c":1}` + "\n" + `{"a":null}` + "\n" + `{"a":{"l":[]}}` + "\n" +
+		`{"a":{"l":[null,{"y":"d"}],"n":7}}`
 	if err := os.WriteFile(file, []byte(rows), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	part := types.StructOf(types.Field{Name: "l", Type: types.ListOf(types.StructOf(types.Field{Name: "y", Type: types.STRING}))})
+	part := types.StructOf(types.Field{
+		Name: "l", Type: types.ListOf(types.StructOf(types.Field{Name: "y", Type: types.STRING})),
+	})
 	asked := []connect.Column{{Index: 1}, {Index: 0, Type: &part}, {Index: -1, Pseudo: connect.PseudoLine}}
 	alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer alloc.AssertSize(t, 0)

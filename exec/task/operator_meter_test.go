@@ -86,7 +86,8 @@ func TestSize(t *testing.T) {
 		{make(texts, `[]`), nil, 0},
 		{make(words, `["abcd", "abcd", "abcd"]`), nil, 12}, // the shared value counts for each row
 		{make(arrow.ListOf(arrow.PrimitiveTypes.Int64), `[[1, 2], [], null, [3]]`), nil, 24},
-		{make(arrow.StructOf(arrow.Field{Name: "x", Type: arrow.PrimitiveTypes.Int64, Nullable: true}, arrow.Field{Name: "y", Type: texts, Nullable: true}),
+		{make(arrow.StructOf(arrow.Field{Name: "x", Type: arrow.PrimitiveTypes.Int64, Nullable: true},
+			arrow.Field{Name: "y", Type: texts, Nullable: true}),
 			`[{"x": 1, "y": "abc"}, {"x": 2, "y": "d"}]`), nil, 20},
 	} {
 		tt.batch.Sel = tt.sel

@@ -58,7 +58,8 @@ func (r *execution) firstRowError(ctx context.Context, e *rowError) (err error) 
 	left, err := e.queue.assigner.UnclaimedBefore(ctx, e.split)
 	left = slices.DeleteFunc(left, func(i int) bool { return i < 0 || i >= e.split })
 	runs := func(o dag.Op) bool { _, program := o.Spec.(*dag.Exec); return program }
-	if err != nil || len(left) == 0 || slices.ContainsFunc(e.stage.Ops, runs) { // external programs must not be run again
+	// external programs must not be run again
+	if err != nil || len(left) == 0 || slices.ContainsFunc(e.stage.Ops, runs) {
 		return e.err
 	}
 	again := &rereadLeaf{queue: e.queue, splits: left, stats: &Stats{}}

@@ -19,7 +19,8 @@ func withRowLimit(to operators.RowReceiver, limit int64) operators.RowReceiver {
 	var got int64
 	return func(ctx context.Context, cols []arrow.Array, rows int) (op.Flow, error) {
 		if got += int64(rows); got > limit {
-			return op.Enough, fmt.Errorf("the query returns more than row_limit = %d rows; add a LIMIT, or raise the limit with SET row_limit", limit)
+			return op.Enough, fmt.Errorf("the query returns more than row_limit = %d rows; add a LIMIT, "+
+				"or raise the limit with SET row_limit", limit)
 		}
 		return to(ctx, cols, rows)
 	}

@@ -26,7 +26,8 @@ type Opener interface {
 	// NewJoint starts a target that the tasks of a stage write in parallel. tasks lists the local
 	// ones. ctx is the context passed to Start, and stays valid until the target is committed or
 	// aborted.
-	NewJoint(ctx context.Context, path string, schema types.Schema, o connect.Options, sharing connect.Sharing, tasks []int) (connect.JointTarget, error)
+	NewJoint(ctx context.Context, path string, schema types.Schema, o connect.Options, sharing connect.Sharing,
+		tasks []int) (connect.JointTarget, error)
 	// StartProgram starts an external program, if programs are allowed.
 	StartProgram(ctx context.Context, p *connect.Program, mem memory.Allocator) (connect.Process, error)
 	// Commit is called once, after all sinks have committed. Storage that can publish several files

@@ -122,7 +122,9 @@ func (o opener) NewSink(context.Context, string, types.Schema, connect.Options) 
 	return o.sink, nil
 }
 
-func (opener) NewJoint(context.Context, string, types.Schema, connect.Options, connect.Sharing, []int) (connect.JointTarget, error) {
+func (opener) NewJoint(
+	context.Context, string, types.Schema, connect.Options, connect.Sharing, []int,
+) (connect.JointTarget, error) {
 	return nil, errors.ErrUnsupported
 }
 
@@ -132,7 +134,9 @@ var one = types.Schema{{Name: "n", Type: types.INT}}
 // the end operator.
 func pipeline(tasks int, middle []dag.Spec, end dag.Spec) *dag.Graph {
 	scan := &dag.Stage{ID: 0, Tasks: tasks, Outputs: []dag.Edge{{ID: 0, To: 1, Kind: dag.BySplit}}}
-	scan.Ops = append(scan.Ops, dag.Op{Spec: &dag.Scan{Path: "n", Stored: one, Columns: []connect.Column{{Index: 0}}, Names: []string{"n"}}})
+	scan.Ops = append(scan.Ops, dag.Op{
+		Spec: &dag.Scan{Path: "n", Stored: one, Columns: []connect.Column{{Index: 0}}, Names: []string{"n"}},
+	})
 	for i, m := range middle {
 		scan.Ops = append(scan.Ops, dag.Op{Spec: m, Inputs: []int{i}})
 	}
@@ -291,7 +295,8 @@ func TestCommit(t *testing.T) {
 	sink := &memorySink{}
 	stats := &Stats{}
 	rt := runtimeFor(t, opener{source: &numbers{splits: 10}, sink: sink}, nil)
-	if _, err := RunGraph(context.Background(), pipeline(2, []dag.Spec{&dag.Limit{Count: 5000}}, toSink), rt, stats); err != nil {
+	if _, err := RunGraph(context.Background(), pipeline(2, []dag.Spec{&dag.Limit{Count: 5000}}, toSink), rt,
+		stats); err != nil {
 		t.Fatal(err)
 	}
 	if !sink.committed || sink.rows != 1000 || len(stats.WrittenFiles()) != 1 || stats.WrittenFiles()[0].Rows != 1000 {
@@ -300,7 +305,9 @@ func TestCommit(t *testing.T) {
 }
 
 func TestMemoryLimit(t *testing.T) {
-	rt := runtimeFor(t, opener{source: &numbers{splits: 1000}}, func(int64, int) (op.Flow, error) { return op.More, nil })
+	rt := runtimeFor(t, opener{source: &numbers{splits: 1000}}, func(int64, int) (op.Flow, error) {
+		return op.More, nil
+	})
 	rt.Env.Memory = op.NewMemory(100_000)
 	top := &dag.TopK{Keys: []dag.SortKey{{Column: 0, Desc: true}}, Count: 1 << 20}
 	_, err := RunGraph(context.Background(), pipeline(2, []dag.Spec{top}, toCaller), rt, &Stats{})

@@ -144,13 +144,15 @@ func TestPatience(t *testing.T) {
 		began := time.Now()
 		for i := range 2 {
 			sum, upto, err := s.Before(t.Context(), 3)
-			if want := 12*maxCountWait - time.Second; err != nil || upto != 2 || sum != tally(3) || time.Since(began) != want {
+			if want := 12*maxCountWait - time.Second; err != nil || upto != 2 || sum != tally(3) ||
+				time.Since(began) != want {
 				t.Errorf("%d: %v before %d after %v, want %v, %v", i, sum, upto, time.Since(began), want, err)
 			}
 		}
 		s.Publish(2, tally(3))
 		s.Publish(3, tally(4))
-		if _, upto, err := s.Before(t.Context(), 5); err != nil || upto != 4 || time.Since(began) != 12*maxCountWait-time.Second {
+		if _, upto, err := s.Before(t.Context(), 5); err != nil || upto != 4 ||
+			time.Since(began) != 12*maxCountWait-time.Second {
 			t.Errorf("before %d after %v, %v: nobody is waited for twice", upto, time.Since(began), err)
 		}
 	})

@@ -41,7 +41,9 @@ func (r *execution) newSink(ctx context.Context, st *dag.Stage, s *dag.Sink, ind
 		}}
 		r.joints[st.ID] = sh
 	}
-	o := operators.NewJointTargetSink(s.Columns, textFormOf(s), func() (connect.TaskTarget, error) { return sh.openShare(index) })
+	o := operators.NewJointTargetSink(s.Columns, textFormOf(s), func() (connect.TaskTarget, error) {
+		return sh.openShare(index)
+	})
 	r.sinks = append(r.sinks, fileOperator{path: s.Path, op: o})
 	return o
 }

@@ -32,10 +32,14 @@ type splitState struct {
 
 // NewSplitCoordinator returns a coordinator that assigns splits in order.
 func NewSplitCoordinator(splits []connect.Split) *SplitCoordinator {
-	s := &SplitCoordinator{splitsInOrder: splitsInOrder{ended: make([]bool, len(splits))}, splits: make([]splitState, len(splits)), changed: make(chan struct{})}
+	s := &SplitCoordinator{
+		splitsInOrder: splitsInOrder{ended: make([]bool, len(splits))}, splits: make([]splitState, len(splits)),
+		changed: make(chan struct{}),
+	}
 	for i, split := range splits {
 		s.splits[i].first, s.splits[i].summed = split.First, split.First == i
-		s.splits[i].done = i+1 == len(splits) || splits[i+1].First == i+1 // the count of a file's last split is never needed
+		// the count of a file's last split is never needed
+		s.splits[i].done = i+1 == len(splits) || splits[i+1].First == i+1
 	}
 	return s
 }
@@ -154,7 +158,9 @@ func (s *SplitCoordinator) Before(ctx context.Context, split int) (connect.Split
 
 // countsOrChange returns the current result of Before, or a channel to wait on. free reports
 // whether the awaited split is unclaimed.
-func (s *SplitCoordinator) countsOrChange(split int) (t connect.SplitCounts, upto int, changed <-chan struct{}, free bool) {
+func (s *SplitCoordinator) countsOrChange(
+	split int,
+) (t connect.SplitCounts, upto int, changed <-chan struct{}, free bool) {
 	s.counting.Lock()
 	defer s.counting.Unlock()
 	at := min(max(split, 0), len(s.splits)-1)

@@ -42,7 +42,10 @@ type claimedSplit struct {
 
 // newSplitQueue opens a source. Its readers may skip rows that fail the given conditions or the
 // scan's filter.
-func newSplitQueue(ctx context.Context, s *dag.Scan, conditions []connect.Condition, assign func(splits []connect.Split, counted bool) Splits, open Opener, splitBytes int64, mem memory.Allocator) (*splitQueue, error) {
+func newSplitQueue(
+	ctx context.Context, s *dag.Scan, conditions []connect.Condition,
+	assign func(splits []connect.Split, counted bool) Splits, open Opener, splitBytes int64, mem memory.Allocator,
+) (*splitQueue, error) {
 	options := s.Options
 	options.KnownColumns = s.Stored // reuse the schema from planning
 	src, err := open.OpenSource(ctx, s.Path, options)
@@ -54,14 +57,21 @@ func newSplitQueue(ctx context.Context, s *dag.Scan, conditions []connect.Condit
 	case have.WithTimestamps().Equal(s.Stored.WithTimestamps()):
 		src = clockTypeSource{src, s.Stored}
 	default:
-		return nil, errors.Join(fmt.Errorf("%s: columns changed after the query was planned; run the query again", s.Path), src.Close())
+		return nil, errors.Join(fmt.Errorf("%s: columns changed after the query was planned; run the query again",
+			s.Path), src.Close())
 	}
 	src = withPartColumns(src, s.Columns)
 	splits, err := src.Splits(splitBytes)
 	if err != nil {
 		return nil, errors.Join(err, src.Close())
 	}
-	q := &splitQueue{turn: make(chan struct{}, 1), source: src, kept: s.Kept, splits: splits, scan: connect.Scan{Columns: s.Columns, All: s.All, Where: append(readerConditions(s), conditions...), OneOf: readerAlternatives(s), Alloc: mem}}
+	q := &splitQueue{
+		turn: make(chan struct{}, 1), source: src, kept: s.Kept, splits: splits,
+		scan: connect.Scan{
+			Columns: s.Columns, All: s.All, Where: append(readerConditions(s), conditions...),
+			OneOf: readerAlternatives(s), Alloc: mem,
+		},
+	}
 	q.scan.BatchRows = scanBatchRows(s)
 	c, counting := src.(connect.CountingSource)
 	counting = counting && c.NeedsCounts(q.scan)
@@ -123,7 +133,8 @@ func (q *splitQueue) claimNextSplit(ctx context.Context) (claimedSplit, error) {
 		}
 		for _, at := range append(got.Splits, got.Count...) {
 			if at < 0 || at >= len(q.splits) {
-				return claimedSplit{}, fmt.Errorf("split %d is out of range for a source with %d splits: the source changed while it was being read; run the query again", at, len(q.splits))
+				return claimedSplit{}, fmt.Errorf("split %d is out of range for a source with %d splits: "+
+					"the source changed while it was being read; run the query again", at, len(q.splits))
 			}
 		}
 		q.have = newClaimedSplits(got.Splits)

@@ -35,7 +35,8 @@ func (shut) Open(context.Context, connect.Split, connect.Scan) (connect.Reader, 
 func TestCountOfUnopened(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewSplitCoordinator(splitsOf(3))
-		q, err := newSplitQueue(t.Context(), &dag.Scan{}, nil, func([]connect.Split, bool) Splits { return s }, shut{}, 0, nil)
+		q, err := newSplitQueue(t.Context(), &dag.Scan{}, nil, func([]connect.Split, bool) Splits { return s },
+			shut{}, 0, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,8 +9,14 @@ import (
 )
 
 func TestSnapshots(t *testing.T) {
-	a := Snapshot{Bytes: 1, Rows: 2, Made: 3, Skipped: 4, Nulled: 5, Pruned: 6, Covered: 7, Total: 8, Written: []WrittenFile{{Path: "a", Rows: 9}}}
-	b := Snapshot{Bytes: 10, Rows: 20, Made: 30, Skipped: 40, Nulled: 50, Pruned: 60, Covered: 70, Total: 80, Endless: true, Written: []WrittenFile{{Path: "b", Rows: 90}}}
+	a := Snapshot{
+		Bytes: 1, Rows: 2, Made: 3, Skipped: 4, Nulled: 5, Pruned: 6, Covered: 7, Total: 8,
+		Written: []WrittenFile{{Path: "a", Rows: 9}},
+	}
+	b := Snapshot{
+		Bytes: 10, Rows: 20, Made: 30, Skipped: 40, Nulled: 50, Pruned: 60, Covered: 70, Total: 80, Endless: true,
+		Written: []WrittenFile{{Path: "b", Rows: 90}},
+	}
 	want := Snapshot{
 		Bytes: 11, Rows: 22, Made: 33, Skipped: 44, Nulled: 55, Pruned: 66, Covered: 77, Total: 88, Endless: true,
 		Written: []WrittenFile{{Path: "a", Rows: 9}, {Path: "b", Rows: 90}},

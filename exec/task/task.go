@@ -131,7 +131,10 @@ func (r *execution) buildTask(ctx context.Context, st *dag.Stage, index int, rep
 		}
 	}
 	for i, spec := range st.Ops {
-		n := &opNode{inputs: len(spec.Inputs), open: max(1, len(spec.Inputs)), send: t.out, meter: r.meters.opMeter(st.ID, i), clock: t.clock}
+		n := &opNode{
+			inputs: len(spec.Inputs), open: max(1, len(spec.Inputs)), send: t.out, meter: r.meters.opMeter(st.ID, i),
+			clock: t.clock,
+		}
 		n.batchRows = vec.RowsPerBatch(r.widths[st.ID][i])
 		t.nodes = append(t.nodes, n)
 		for k, in := range spec.Inputs {
@@ -153,15 +156,20 @@ func (r *execution) buildOperator(ctx context.Context, n *opNode, st *dag.Stage,
 	case *dag.Scan:
 		n.queue, n.leaf = r.queues[st.ID][at], replay
 		if replay == nil {
-			n.leaf = readAsync(r.env.Turns.With(ctx), withMeter(&scanLeaf{queue: n.queue, stats: r.stats, count: n.send.count}, n.meter))
+			n.leaf = readAsync(r.env.Turns.With(ctx),
+				withMeter(&scanLeaf{queue: n.queue, stats: r.stats, count: n.send.count}, n.meter))
 		}
 		if s.Filter != nil {
 			n.op = operators.NewFilter(s.Filter.Expr)
 		}
 	case *dag.Range:
-		n.leaf = withMeter(&rangeLeaf{at: s.From, to: s.To, step: s.Step, closed: s.Closed, columns: s.Columns, mem: r.env.Alloc, stats: r.stats}, n.meter)
+		n.leaf = withMeter(&rangeLeaf{
+			at: s.From, to: s.To, step: s.Step, closed: s.Closed, columns: s.Columns, mem: r.env.Alloc, stats: r.stats,
+		}, n.meter)
 	case *dag.Nexmark:
-		n.leaf = withMeter(&nexmarkLeaf{spec: s, block: index, step: st.Tasks, mem: r.env.Alloc, stats: r.stats}, n.meter)
+		n.leaf = withMeter(&nexmarkLeaf{
+			spec: s, block: index, step: st.Tasks, mem: r.env.Alloc, stats: r.stats,
+		}, n.meter)
 	case *dag.Listing:
 		n.leaf = &listingLeaf{spec: s, batchRows: n.batchRows, mem: r.env.Alloc}
 	case *dag.Values:

@@ -36,7 +36,10 @@ func (p *Running) Counts() []TaskCount {
 	list := make([]TaskCount, 0, len(p.r.tasks))
 	for _, t := range p.r.tasks {
 		c := t.count
-		n := TaskCount{Stage: t.stage.ID, Task: t.index, In: c.in.Load(), Out: c.out.Load(), Bytes: c.bytes.Load(), Waited: c.waited.Total(now)}
+		n := TaskCount{
+			Stage: t.stage.ID, Task: t.index, In: c.in.Load(), Out: c.out.Load(), Bytes: c.bytes.Load(),
+			Waited: c.waited.Total(now),
+		}
 		end := c.ended.Load()
 		if began := c.began.Load(); began != 0 {
 			n.Began, n.Over, n.Failed = time.UnixMicro(began), end != 0, c.failed.Load()

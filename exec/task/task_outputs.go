@@ -63,7 +63,8 @@ func (f *taskOutputs) sendSplitMark(ctx context.Context, m exchange.Message) err
 // sendError forwards the error that ended a split. It returns false if some receiver would not get
 // it.
 func (f *taskOutputs) sendError(ctx context.Context, split int, cause error) bool {
-	return len(f.to) > 0 && !slices.ContainsFunc(f.to, func(s exchange.Sender) bool { return !s.Fail(ctx, split, cause) })
+	return len(f.to) > 0 &&
+		!slices.ContainsFunc(f.to, func(s exchange.Sender) bool { return !s.Fail(ctx, split, cause) })
 }
 
 func (f *taskOutputs) close() {

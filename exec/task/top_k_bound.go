@@ -84,7 +84,8 @@ func (r *execution) findTopKBound(ctx context.Context, st *dag.Stage, scan int, 
 		return
 	}
 	order := q.promisingSplits()
-	for n := 1; n <= max(min(1, len(order)), len(order)/minSplits) && n <= maxSplitsForBound && !q.topK.IsSet() && ctx.Err() == nil; n *= 8 {
+	for n := 1; n <= max(min(1, len(order)), len(order)/minSplits) && n <= maxSplitsForBound && !q.topK.IsSet() &&
+		ctx.Err() == nil; n *= 8 {
 		splits := slices.Clone(order[:n])
 		slices.Sort(splits)
 		r.runTopK(ctx, st, q, splits)
@@ -156,7 +157,10 @@ func (q *splitQueue) promisingSplits() []int {
 func (r *execution) runTopK(ctx context.Context, st *dag.Stage, q *splitQueue, splits []int) {
 	// Other tasks may still be under construction, so share only the fields that are already
 	// complete.
-	own := &execution{rt: r.rt, part: r.part, graph: r.graph, widths: r.widths, env: r.env, queues: r.queues, bounds: r.bounds, stats: &Stats{}}
+	own := &execution{
+		rt: r.rt, part: r.part, graph: r.graph, widths: r.widths, env: r.env, queues: r.queues, bounds: r.bounds,
+		stats: &Stats{},
+	}
 	upToTopK := *st
 	upToTopK.Ops, upToTopK.Outputs = st.Ops[:q.topK.operator+1], nil
 	t, err := own.buildTask(ctx, &upToTopK, 0, &rereadLeaf{queue: q, splits: splits, stats: own.stats})

@@ -52,7 +52,11 @@ func TestBoundsOfStoredColumns(t *testing.T) {
 
 // An initial bound is computed only if the operators before the top-k are deterministic.
 func TestRandomRowsGiveNoBound(t *testing.T) {
-	random := &dag.Expr{Expr: &expr.Call{Fn: "<", T: types.BOOL, Args: []expr.Expr{&expr.Call{Fn: "random", T: types.FLOAT}, expr.Constant(0.5)}}}
+	random := &dag.Expr{
+		Expr: &expr.Call{
+			Fn: "<", T: types.BOOL, Args: []expr.Expr{&expr.Call{Fn: "random", T: types.FLOAT}, expr.Constant(0.5)},
+		},
+	}
 	top := &dag.TopK{Keys: []dag.SortKey{{Desc: true}}, Count: 1}
 	for name, tc := range map[string]struct {
 		middle []dag.Spec
@@ -79,7 +83,9 @@ type learningSource struct {
 }
 
 func (*learningSource) Schema() types.Schema {
-	return types.Schema{{Name: "n", Type: types.INT}, {Name: "at", Type: types.TIMESTAMP}, {Name: "s", Type: types.STRING}}
+	return types.Schema{
+		{Name: "n", Type: types.INT}, {Name: "at", Type: types.TIMESTAMP}, {Name: "s", Type: types.STRING},
+	}
 }
 
 func (*learningSource) LearnsRanges() bool { return true }
@@ -107,7 +113,10 @@ func TestLearnedRanges(t *testing.T) {
 		"some rows": {connect.Column{Index: 0}, []connect.OneOf{{Index: 2, Values: []string{"x"}}}, false},
 	} {
 		src := &learningSource{}
-		q := &splitQueue{source: src, topK: &topKBound{column: tc.key}, scan: connect.Scan{Columns: []connect.Column{tc.key}, OneOf: tc.oneOf}}
+		q := &splitQueue{
+			source: src, topK: &topKBound{column: tc.key},
+			scan: connect.Scan{Columns: []connect.Column{tc.key}, OneOf: tc.oneOf},
+		}
 		l := q.newRangeLearner()
 		if (l != nil) != tc.learns {
 			t.Errorf("%s: it learns: %t", name, l != nil)

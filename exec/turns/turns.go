@@ -61,7 +61,10 @@ type user struct {
 
 // NewPool returns a pool with count slots for short tasks and count slots for long tasks.
 func NewPool(count int) *Pool {
-	return &Pool{short: turnClass{free: count}, long: turnClass{free: count}, holders: map[*Turn]struct{}{}, users: map[string]*user{}}
+	return &Pool{
+		short: turnClass{free: count}, long: turnClass{free: count}, holders: map[*Turn]struct{}{},
+		users: map[string]*user{},
+	}
 }
 
 // A Share is a query's membership in a Pool. A nil *Share means that the query is not scheduled.
@@ -279,7 +282,8 @@ func (p *Pool) grantFree(now time.Time) {
 			t := slices.MinFunc(c.waiting, func(a, b *Turn) int {
 				order := cmp.Compare(a.share.user.worked, b.share.user.worked)
 				if order == 0 && c == &p.short {
-					order = cmp.Compare(a.worked, b.worked) // least run time first; older tasks may belong to a long query
+					// least run time first; older tasks may belong to a long query
+					order = cmp.Compare(a.worked, b.worked)
 				}
 				return order
 			})

@@ -51,13 +51,15 @@ func TestFairness(t *testing.T) {
 			}
 			return all
 		}
-		if a, b, c := sum(times[:8]), sum(times[8:10]), sum(times[10:]); !near(a, b) || !near(c, b/10) || !near(a+b+c, 20*time.Second) {
+		if a, b, c := sum(times[:8]), sum(times[8:10]), sum(times[10:]); !near(a, b) || !near(c, b/10) ||
+			!near(a+b+c, 20*time.Second) {
 			t.Errorf("%v, %v and %v", a, b, c)
 		}
 		ann.Close()
 		bob.Close()
 		low.Close()
-		if len(p.users) != 0 || p.short.free != 2 || p.long.free != 2 || len(p.holders) != 0 || len(p.long.waiting) != 0 {
+		if len(p.users) != 0 || p.short.free != 2 || p.long.free != 2 || len(p.holders) != 0 ||
+			len(p.long.waiting) != 0 {
 			t.Errorf("%+v", p)
 		}
 	})

@@ -151,7 +151,9 @@ func (d *distinctAccumulator) newRowsUnindexed(groups []uint32, hashes []uint64,
 	})
 	for i := range groups {
 		if !known[i] {
-			d.rows = append(d.rows, distinctRow{group: groups[i], chunk: int32(len(d.chunks)), row: int32(len(newRows)), next: -1})
+			d.rows = append(d.rows, distinctRow{
+				group: groups[i], chunk: int32(len(d.chunks)), row: int32(len(newRows)), next: -1,
+			})
 			newRows = append(newRows, int32(i))
 		}
 	}
@@ -191,7 +193,9 @@ func (d *distinctAccumulator) newRows(groups []uint32, hashes []uint64, keys []a
 		}
 		if at < 0 {
 			d.first[hashes[i]] = int32(len(d.rows))
-			d.rows = append(d.rows, distinctRow{group: g, chunk: int32(len(d.chunks)), row: int32(len(fresh)), next: head})
+			d.rows = append(d.rows, distinctRow{
+				group: g, chunk: int32(len(d.chunks)), row: int32(len(fresh)), next: head,
+			})
 			fresh = append(fresh, int32(i))
 		}
 	}

@@ -26,7 +26,9 @@ type Function struct {
 }
 
 func agg(name, description, example, result string, sigs ...string) *Function {
-	return &Function{Name: name, Description: description, Example: example, Result: result, Signatures: sigs, Distinct: true}
+	return &Function{
+		Name: name, Description: description, Example: example, Result: result, Signatures: sigs, Distinct: true,
+	}
 }
 
 func stateOf(ts ...types.Type) func(*Call) []types.Type {
@@ -34,7 +36,9 @@ func stateOf(ts ...types.Type) func(*Call) []types.Type {
 }
 
 // withGroupState configures f to keep a small state for each group.
-func (f *Function) withGroupState(states func(*Call) []types.Type, make func(*Call, memory.Allocator) (Accumulator, error)) *Function {
+func (f *Function) withGroupState(
+	states func(*Call) []types.Type, make func(*Call, memory.Allocator) (Accumulator, error),
+) *Function {
 	f.Split, f.states, f.make = true, states, make
 	return f
 }
@@ -67,36 +71,58 @@ func argTypes(c *Call) []types.Type { return c.Args }
 // Functions returns all aggregate functions.
 func Functions() []*Function {
 	return append(append([]*Function{
-		agg("count", "number of rows, or number of non-NULL values of the argument", "count(*)", "3", " -> INT", "any -> INT").
+		agg("count", "number of rows, or number of non-NULL values of the argument", "count(*)", "3", " -> INT",
+			"any -> INT").
 			withGroupState(stateOf(types.INT), newCount),
-		agg("count_if", "number of rows for which the condition is true", "count_if(x > 1)", "2", "BOOL -> INT").withAliases("countif").withGroupState(stateOf(types.INT), newCountIf),
+		agg("count_if", "number of rows for which the condition is true", "count_if(x > 1)", "2", "BOOL -> INT").
+			withAliases("countif").withGroupState(stateOf(types.INT), newCountIf),
 		sumEntry(), avgEntry(),
-		agg("product", "product of all values", "product(x)", "6.0", "FLOAT -> FLOAT").withGroupState(stateOf(types.FLOAT), newProduct),
+		agg("product", "product of all values", "product(x)", "6.0", "FLOAT -> FLOAT").
+			withGroupState(stateOf(types.FLOAT), newProduct),
 		agg("min", "minimum value", "min(x)", "1", "T -> T").withGroupState(argTypes, newExtreme(-1)).ignoreDistinct(),
 		agg("max", "maximum value", "max(x)", "3", "T -> T").withGroupState(argTypes, newExtreme(1)).ignoreDistinct(),
-		agg("bool_and", "true if all values are true", "bool_and(x > 0)", "true", "BOOL -> BOOL").withAliases("every").withGroupState(stateOf(types.BOOL), newBoolAgg(false)).ignoreDistinct(),
-		agg("bool_or", "true if any value is true", "bool_or(x > 2)", "true", "BOOL -> BOOL").withAliases("some").withGroupState(stateOf(types.BOOL), newBoolAgg(true)).ignoreDistinct(),
-		agg("any_value", "an arbitrary non-NULL value: the first one encountered", "any_value(x)", "1", "T -> T").withAliases("arbitrary").
-			withKeptRow(keepStates, keepFirstValue).withCollectedRows(collectPick(pickFirstValue)).withPartialStates().ignoreDistinct(),
-		agg("first", "value from the first row", "first(x)", "1", "T -> T").withKeptRow(keepStates, keepFirst).withCollectedRows(collectPick(pickFirst)).ignoreDistinct(),
-		agg("last", "value from the last row", "last(x)", "3", "T -> T").withKeptRow(keepStates, keepLast).withCollectedRows(collectPick(pickLast)).ignoreDistinct(),
-		agg("arg_min", "value of the first argument in the row where the second argument is smallest", "arg_min(x, -x)", "3", "any, any -> any").withAliases("argmin", "min_by").
-			withKeptRow(keepStates, keepArg(-1)).withCollectedRows(collectPick(pickArg(-1))).withPartialStates().ignoreDistinct(),
-		agg("arg_max", "value of the first argument in the row where the second argument is largest", "arg_max(x, -x)", "1", "any, any -> any").withAliases("argmax", "max_by").
-			withKeptRow(keepStates, keepArg(1)).withCollectedRows(collectPick(pickArg(1))).withPartialStates().ignoreDistinct(),
-		agg("list", "collects all values, including NULLs, into a list", "list(x)", "[1,2,3]", "T -> LIST<T>").withAliases("array_agg").withCollectedRows(collectList),
-		agg("string_agg", "concatenates strings with a separator (a comma by default)", "string_agg(x::STRING, '-')", "1-2-3", "STRING -> STRING", "STRING, STRING -> STRING").
+		agg("bool_and", "true if all values are true", "bool_and(x > 0)", "true", "BOOL -> BOOL").withAliases("every").
+			withGroupState(stateOf(types.BOOL), newBoolAgg(false)).ignoreDistinct(),
+		agg("bool_or", "true if any value is true", "bool_or(x > 2)", "true", "BOOL -> BOOL").withAliases("some").
+			withGroupState(stateOf(types.BOOL), newBoolAgg(true)).ignoreDistinct(),
+		agg("any_value", "an arbitrary non-NULL value: the first one encountered", "any_value(x)", "1", "T -> T").
+			withAliases("arbitrary").
+			withKeptRow(keepStates, keepFirstValue).withCollectedRows(collectPick(pickFirstValue)).withPartialStates().
+			ignoreDistinct(),
+		agg("first", "value from the first row", "first(x)", "1", "T -> T").withKeptRow(keepStates, keepFirst).
+			withCollectedRows(collectPick(pickFirst)).ignoreDistinct(),
+		agg("last", "value from the last row", "last(x)", "3", "T -> T").withKeptRow(keepStates, keepLast).
+			withCollectedRows(collectPick(pickLast)).ignoreDistinct(),
+		agg("arg_min", "value of the first argument in the row where the second argument is smallest", "arg_min(x, -x)",
+			"3", "any, any -> any").withAliases("argmin", "min_by").
+			withKeptRow(keepStates, keepArg(-1)).withCollectedRows(collectPick(pickArg(-1))).withPartialStates().
+			ignoreDistinct(),
+		agg("arg_max", "value of the first argument in the row where the second argument is largest", "arg_max(x, -x)",
+			"1", "any, any -> any").withAliases("argmax", "max_by").
+			withKeptRow(keepStates, keepArg(1)).withCollectedRows(collectPick(pickArg(1))).withPartialStates().
+			ignoreDistinct(),
+		agg("list", "collects all values, including NULLs, into a list", "list(x)", "[1,2,3]", "T -> LIST<T>").
+			withAliases("array_agg").withCollectedRows(collectList),
+		agg("string_agg", "concatenates strings with a separator (a comma by default)", "string_agg(x::STRING, '-')",
+			"1-2-3", "STRING -> STRING", "STRING, STRING -> STRING").
 			withAliases("listagg", "group_concat").withCollectedRows(collectText),
-		agg("median", "median: the middle value, or the average of the two middle values", "median(x)", "2.0", "FLOAT -> FLOAT", "TIMESTAMP -> TIMESTAMP", "INTERVAL -> INTERVAL").withUnorderedValues(newQuantiles),
-		agg("quantile_cont", "continuous quantile (percentile) at a fraction from 0 to 1, with linear interpolation", "quantile_cont(x, 0.25)", "1.5", "FLOAT, FLOAT -> FLOAT", "TIMESTAMP, FLOAT -> TIMESTAMP", "INTERVAL, FLOAT -> INTERVAL").withAliases("percentile_cont").
+		agg("median", "median: the middle value, or the average of the two middle values", "median(x)", "2.0",
+			"FLOAT -> FLOAT", "TIMESTAMP -> TIMESTAMP", "INTERVAL -> INTERVAL").withUnorderedValues(newQuantiles),
+		agg("quantile_cont", "continuous quantile (percentile) at a fraction from 0 to 1, with linear interpolation",
+			"quantile_cont(x, 0.25)", "1.5", "FLOAT, FLOAT -> FLOAT", "TIMESTAMP, FLOAT -> TIMESTAMP",
+			"INTERVAL, FLOAT -> INTERVAL").withAliases("percentile_cont").
 			withUnorderedValues(newQuantiles),
-		agg("quantile_disc", "discrete quantile (percentile), which is always one of the input values; a negative fraction counts from the largest value", "quantile_disc(x, 0.5)", "2", "T, FLOAT -> T").withAliases("quantile", "percentile_disc").
+		agg("quantile_disc", "discrete quantile (percentile), which is always one of the input values; "+
+			"a negative fraction counts from the largest value", "quantile_disc(x, 0.5)", "2", "T, FLOAT -> T").
+			withAliases("quantile", "percentile_disc").
 			withUnorderedValues(newRankedValues),
 		agg("mode", "most frequent value; ties go to the value encountered first", "mode(x)", "1", "T -> T").
 			withValueCounts(newMode).withCollectedRows(collectPick(pickMode)),
-		agg("approx_count_distinct", "approximate number of distinct values (HyperLogLog), typically within 2%", "approx_count_distinct(x)", "3", "any -> INT").
+		agg("approx_count_distinct", "approximate number of distinct values (HyperLogLog), typically within 2%",
+			"approx_count_distinct(x)", "3", "any -> INT").
 			withGroupState(stateOf(types.BYTES), newHyperLogLog).ignoreDistinct(),
-		agg("approx_quantile", "approximate quantile (percentile), computed in constant memory with a t-digest", "approx_quantile(x, 0.5)", "2.0", "FLOAT, FLOAT -> FLOAT").
+		agg("approx_quantile", "approximate quantile (percentile), computed in constant memory with a t-digest",
+			"approx_quantile(x, 0.5)", "2.0", "FLOAT, FLOAT -> FLOAT").
 			withGroupState(stateOf(types.BYTES), newDigest),
 	}, momentEntries()...), pairEntries()...)
 }
@@ -121,13 +147,15 @@ func (f *Function) withValueCounts(make func(*Call, memory.Allocator) (Accumulat
 }
 
 func sumEntry() *Function {
-	e := agg("sum", "sum of all values; an INT sum is exact, and overflow is an error", "sum(x)", "6", "INT -> INT", "DECIMAL -> DECIMAL", "FLOAT -> FLOAT", "INTERVAL -> INTERVAL")
+	e := agg("sum", "sum of all values; an INT sum is exact, and overflow is an error", "sum(x)", "6", "INT -> INT",
+		"DECIMAL -> DECIMAL", "FLOAT -> FLOAT", "INTERVAL -> INTERVAL")
 	e.BoolAsInt = true
 	return e.withGroupState(sumStates, newSum)
 }
 
 func avgEntry() *Function {
-	e := agg("avg", "average (arithmetic mean)", "avg(x)", "2.0", "INT -> FLOAT", "DECIMAL -> FLOAT", "FLOAT -> FLOAT", "INTERVAL -> INTERVAL").withAliases("mean")
+	e := agg("avg", "average (arithmetic mean)", "avg(x)", "2.0", "INT -> FLOAT", "DECIMAL -> FLOAT", "FLOAT -> FLOAT",
+		"INTERVAL -> INTERVAL").withAliases("mean")
 	e.BoolAsInt = true
 	return e.withGroupState(func(c *Call) []types.Type {
 		if c.Args[0].Kind == types.Interval {

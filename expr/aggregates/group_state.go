@@ -61,7 +61,9 @@ func (f *stateAccumulator[S]) Bytes() int64 {
 
 // perGroup builds a fixed-width column with one value per group. The value is NULL if f returns
 // false.
-func perGroup[T vec.FixedWidth, S any](mem memory.Allocator, t types.Type, s []S, f func(S) (v T, ok bool)) arrow.Array {
+func perGroup[T vec.FixedWidth, S any](
+	mem memory.Allocator, t types.Type, s []S, f func(S) (v T, ok bool),
+) arrow.Array {
 	return eachGroup(mem, t, len(s), func(g int) (T, bool) { return f(s[g]) })
 }
 
@@ -117,7 +119,9 @@ func newCountIf(_ *Call, mem memory.Allocator) (Accumulator, error) {
 }
 
 // newCountAccumulator returns an accumulator whose state is a counter.
-func newCountAccumulator(mem memory.Allocator, update func(s []int64, groups []uint32, args []arrow.Array) error) Accumulator {
+func newCountAccumulator(
+	mem memory.Allocator, update func(s []int64, groups []uint32, args []arrow.Array) error,
+) Accumulator {
 	f := &stateAccumulator[int64]{mem: mem, update: update}
 	f.merge = func(s []int64, groups []uint32, state []arrow.Array) error {
 		if err := checkStates(state, arrow.INT64); err != nil {
@@ -137,7 +141,9 @@ func newCountAccumulator(mem memory.Allocator, update func(s []int64, groups []u
 }
 
 // oneState returns the state function for an aggregate whose state is its result.
-func oneState[S any](result func(memory.Allocator, []S) (arrow.Array, error)) func(memory.Allocator, []S) ([]arrow.Array, error) {
+func oneState[S any](
+	result func(memory.Allocator, []S) (arrow.Array, error),
+) func(memory.Allocator, []S) ([]arrow.Array, error) {
 	return func(mem memory.Allocator, s []S) ([]arrow.Array, error) {
 		a, err := result(mem, s)
 		if err != nil {
@@ -166,7 +172,9 @@ func newExtreme(sign int) func(c *Call, mem memory.Allocator) (Accumulator, erro
 		case types.Int64, types.Timestamp, types.Datetime:
 			return extremeOf(c.T, mem, lessInt[int64](sign)), nil
 		case types.Float32:
-			return extremeOf(c.T, mem, func(a, b float32) bool { return vec.CompareFloats(float64(a), float64(b))*sign > 0 }), nil
+			return extremeOf(c.T, mem, func(a, b float32) bool {
+				return vec.CompareFloats(float64(a), float64(b))*sign > 0
+			}), nil
 		case types.Float64:
 			return extremeOf(c.T, mem, func(a, b float64) bool { return vec.CompareFloats(a, b)*sign > 0 }), nil
 		case types.Decimal:

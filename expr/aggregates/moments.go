@@ -205,7 +205,8 @@ func newPairMoments(of func(pairMoments) (float64, bool)) func(*Call, memory.All
 		f.state = func(mem memory.Allocator, s []pairMoments) ([]arrow.Array, error) {
 			out := []arrow.Array{perGroup(mem, types.INT, s, func(m pairMoments) (int64, bool) { return m.n, true })}
 			for k := range 5 {
-				out = append(out, perGroup(mem, types.FLOAT, s, func(m pairMoments) (float64, bool) { return m.floats()[k], true }))
+				out = append(out,
+					perGroup(mem, types.FLOAT, s, func(m pairMoments) (float64, bool) { return m.floats()[k], true }))
 			}
 			return out, nil
 		}

@@ -97,13 +97,16 @@ func (q *intervalQuantiles) Result() (arrow.Array, error) {
 
 // mixedOfCounts computes an interpolated quantile from rows that may each represent several
 // occurrences of a value.
-func mixedOfCounts[T vec.FixedWidth](q *valueCollector, part float64, mix func(lo, hi T, part float64) T) (arrow.Array, error) {
+func mixedOfCounts[T vec.FixedWidth](
+	q *valueCollector, part float64, mix func(lo, hi T, part float64) T,
+) (arrow.Array, error) {
 	all, err := q.gather(false)
 	if err != nil {
 		return nil, err
 	}
 	defer all.release()
-	compare, valid, vals := vec.Comparer(all.cols[0], all.cols[0]), vec.ValidityOf(all.cols[0]), vec.Values[T](all.cols[0])
+	compare, valid, vals := vec.Comparer(all.cols[0], all.cols[0]), vec.ValidityOf(all.cols[0]),
+		vec.Values[T](all.cols[0])
 	return eachGroup(q.mem, q.call.T, q.n, func(g int) (v T, ok bool) {
 		values := q.runs(all, all.rows(g), compare, valid)
 		if len(values) == 0 {

@@ -35,7 +35,8 @@ func newSum(c *Call, mem memory.Allocator) (Accumulator, error) {
 	case types.Decimal:
 		return newExactSums(c, mem, false, func(s *exactSums) (arrow.Array, error) {
 			if !s.isDecimal() {
-				return nil, errkind.OutOfRange.Errorf("sum: the result is out of range for %s: cast the values to FLOAT", c.T)
+				return nil,
+					errkind.OutOfRange.Errorf("sum: the result is out of range for %s: cast the values to FLOAT", c.T)
 			}
 			return eachGroup(mem, c.T, s.groups, func(g int) (decimal128.Num, bool) { return s.num(g), s.has(g) }), nil
 		}), nil
@@ -43,7 +44,8 @@ func newSum(c *Call, mem memory.Allocator) (Accumulator, error) {
 	return newExactSums(c, mem, false, func(s *exactSums) (arrow.Array, error) {
 		for g, high := range s.high.V {
 			if high != 0 {
-				return nil, errkind.OutOfRange.Errorf("sum: %s is out of range for INT (64 bits): cast the values to DECIMAL or FLOAT", s.num(g).BigInt())
+				return nil, errkind.OutOfRange.Errorf("sum: %s is out of range for INT (64 bits): "+
+					"cast the values to DECIMAL or FLOAT", s.num(g).BigInt())
 			}
 		}
 		return eachGroup(mem, c.T, s.groups, func(g int) (int64, bool) { return s.low.V[g], s.has(g) }), nil
@@ -56,7 +58,9 @@ func newAvg(c *Call, mem memory.Allocator) (Accumulator, error) {
 	}
 	if c.Args[0].Kind == types.Float64 {
 		return newFloatSums(mem, true, func(s *floatSums) arrow.Array {
-			return eachGroup(mem, c.T, s.groups, func(g int) (float64, bool) { return s.sums.V[g].value() / float64(s.counts.V[g]), s.has(g) })
+			return eachGroup(mem, c.T, s.groups, func(g int) (float64, bool) {
+				return s.sums.V[g].value() / float64(s.counts.V[g]), s.has(g)
+			})
 		}), nil
 	}
 	scale := c.Args[0].Scale

@@ -26,7 +26,9 @@ type exactSums struct {
 
 var errSum = errkind.OutOfRange.New("the sum overflows 128 bits: cast the values to FLOAT")
 
-func newExactSums(c *Call, mem memory.Allocator, counted bool, result func(s *exactSums) (arrow.Array, error)) *exactSums {
+func newExactSums(
+	c *Call, mem memory.Allocator, counted bool, result func(s *exactSums) (arrow.Array, error),
+) *exactSums {
 	return &exactSums{sum: sumStates(c)[0], valueTally: valueTally{mem: mem, counted: counted}, result: result}
 }
 

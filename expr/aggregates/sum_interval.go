@@ -17,7 +17,8 @@ const microsPerDay = 24 * 3600 * 1_000_000
 
 func (s *intervalSum) add(o intervalSum) {
 	s.months, s.days, s.micros, s.count = s.months+o.months, s.days+o.days, s.micros+o.micros, s.count+o.count
-	if most := int64(1) << 61; s.micros > most || s.micros < -most { // about 73,000 years; carry into days to avoid overflow
+	// about 73,000 years; carry into days to avoid overflow
+	if most := int64(1) << 61; s.micros > most || s.micros < -most {
 		s.days, s.micros = s.days+s.micros/microsPerDay, s.micros%microsPerDay
 	}
 }
@@ -41,7 +42,8 @@ func newIntervalSums(c *Call, mem memory.Allocator, mean bool) Accumulator {
 		if err := checkStates(state, arrow.INT64, arrow.INT64, arrow.INT64, arrow.INT64); err != nil {
 			return err
 		}
-		months, days, micros, counts := vec.Values[int64](state[0]), vec.Values[int64](state[1]), vec.Values[int64](state[2]), vec.Values[int64](state[3])
+		months, days, micros, counts := vec.Values[int64](state[0]), vec.Values[int64](state[1]),
+			vec.Values[int64](state[2]), vec.Values[int64](state[3])
 		for i, g := range groups {
 			s[g].add(intervalSum{months[i], days[i], micros[i], counts[i]})
 		}
@@ -68,13 +70,15 @@ func newIntervalSums(c *Call, mem memory.Allocator, mean bool) Accumulator {
 			}
 			// Only the remainder of the microseconds is divided as a float, because a large sum
 			// would lose precision.
-			v, fits := vec.IntervalOf(float64(g.months)/float64(n), float64(g.days)/float64(n), float64(g.micros%n)/float64(n))
+			v, fits := vec.IntervalOf(float64(g.months)/float64(n), float64(g.days)/float64(n),
+				float64(g.micros%n)/float64(n))
 			if !fits {
 				over = true
 				return v, false
 			}
 			whole := g.micros / n
-			if most := int64(1) << 52; whole > most || whole < -most { // about 142 years, roughly half the range of the nanoseconds field
+			// about 142 years, roughly half the range of the nanoseconds field
+			if most := int64(1) << 52; whole > most || whole < -most {
 				days := int64(v.Days) + whole/microsPerDay
 				whole, v.Days = whole%microsPerDay, int32(days)
 				over = over || int64(v.Days) != days

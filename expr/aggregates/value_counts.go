@@ -16,7 +16,10 @@ import (
 
 // valueCounts returns the type of a state that lists values with their counts.
 func valueCounts(c *Call) []types.Type {
-	return []types.Type{types.ListOf(types.StructOf(types.Field{Name: "c0", Type: c.Inputs[0]}, types.Field{Name: "times", Type: types.INT}))}
+	return []types.Type{
+		types.ListOf(types.StructOf(types.Field{Name: "c0", Type: c.Inputs[0]},
+			types.Field{Name: "times", Type: types.INT})),
+	}
 }
 
 // A valueCollector is a collector whose state lists values with their counts. A row merged from
@@ -95,7 +98,9 @@ type valueRun struct {
 }
 
 // runs returns the distinct non-NULL values of a group in ascending order.
-func (v *valueCollector) runs(c *groupedRows, rows []int32, compare func(i, j int) int, valid vec.Validity) (list []valueRun) {
+func (v *valueCollector) runs(
+	c *groupedRows, rows []int32, compare func(i, j int) int, valid vec.Validity,
+) (list []valueRun) {
 	for _, row := range c.values(rows, compare, valid) { // the sort is stable, so the first occurrence comes first
 		if n := len(list); n > 0 && compare(int(list[n-1].row), int(row)) == 0 {
 			list[n-1].times += v.rowCountOf(row)
@@ -108,7 +113,9 @@ func (v *valueCollector) runs(c *groupedRows, rows []int32, compare func(i, j in
 
 func newMode(c *Call, mem memory.Allocator) (Accumulator, error) {
 	return newValueCollector(c, mem, func(values []valueRun) valueRun {
-		return slices.MaxFunc(values, func(a, b valueRun) int { return cmp.Or(cmp.Compare(a.times, b.times), cmp.Compare(b.row, a.row)) })
+		return slices.MaxFunc(values, func(a, b valueRun) int {
+			return cmp.Or(cmp.Compare(a.times, b.times), cmp.Compare(b.row, a.row))
+		})
 	}), nil
 }
 
@@ -162,7 +169,8 @@ func (v *valueCollector) State() ([]arrow.Array, error) {
 	copy(numbers.Values, times)
 	counts := numbers.Finish()
 	defer counts.Release()
-	shape := arrow.StructOf(arrow.Field{Name: "c0", Type: values.DataType(), Nullable: true}, arrow.Field{Name: "times", Type: counts.DataType(), Nullable: true})
+	shape := arrow.StructOf(arrow.Field{Name: "c0", Type: values.DataType(), Nullable: true},
+		arrow.Field{Name: "times", Type: counts.DataType(), Nullable: true})
 	pairs := vec.NewStruct(shape, len(order), []arrow.Array{values, counts}, nil)
 	defer pairs.Release()
 	return []arrow.Array{vec.NewList(v.mem, pairs, bounds, nil)}, nil

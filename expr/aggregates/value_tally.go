@@ -90,7 +90,9 @@ func (t *valueTally) state() []arrow.Array {
 	if !t.counted {
 		return nil
 	}
-	return []arrow.Array{eachGroup(t.mem, types.INT, t.groups, func(g int) (int64, bool) { return t.counts.V[g], true })}
+	return []arrow.Array{
+		eachGroup(t.mem, types.INT, t.groups, func(g int) (int64, bool) { return t.counts.V[g], true }),
+	}
 }
 
 // checkSums returns an error unless state consists of sum columns of the given types, followed by

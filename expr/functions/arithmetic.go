@@ -12,8 +12,10 @@ import (
 )
 
 var (
-	errZeroDivision = errkind.DivisionByZero.New("division by zero: check the divisor with CASE WHEN x <> 0 THEN … END, or use /, which returns inf")
-	errOverflow     = errkind.OutOfRange.New("the result is out of range for INT (64 bits): cast an operand to FLOAT or DECIMAL")
+	errZeroDivision = errkind.DivisionByZero.New("division by zero: check the divisor with CASE WHEN x <> 0 THEN … " +
+		"END, or use /, which returns inf")
+	errOverflow = errkind.OutOfRange.New("the result is out of range for INT (64 bits): " +
+		"cast an operand to FLOAT or DECIMAL")
 )
 
 // nullsOf marks in b every row in which an operand is NULL. Constant NULL operands are handled
@@ -29,7 +31,9 @@ func (c *kernelCall) nullsOf(b *vec.Nulls) {
 // intKernel builds a kernel for an INT operation. fast computes all rows, including NULL ones, and
 // reports whether any may have overflowed. Only in that case does exact recompute the non-NULL
 // rows.
-func intKernel(sign string, fast func(z []int64, x, y *column[int64]) bool, exact func(x, y int64) (int64, bool)) kernel {
+func intKernel(
+	sign string, fast func(z []int64, x, y *column[int64]) bool, exact func(x, y int64) (int64, bool),
+) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		b := vec.NewFixedBuilder[int64](c.mem, c.t.Arrow(), c.n)
 		x, y := fixed[int64](c.args[0]), fixed[int64](c.args[1])

@@ -108,7 +108,10 @@ func Cast(mem memory.Allocator, a arrow.Array, from, to types.Type, try bool, zo
 // castDictionary converts each dictionary value once. If a row cannot be converted, it returns nil,
 // nil so that the row-by-row path reports the error.
 func castDictionary(c *kernelCall, d *array.Dictionary, run kernel, try bool) (arrow.Array, error) {
-	vals, err := run(&kernelCall{mem: c.mem, n: d.Dictionary().Len(), args: []Vector{{Arr: d.Dictionary(), zone: c.args[0].zone}}, t: c.t, memo: c.memo})
+	vals, err := run(&kernelCall{
+		mem: c.mem, n: d.Dictionary().Len(), args: []Vector{{Arr: d.Dictionary(), zone: c.args[0].zone}},
+		t: c.t, memo: c.memo,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -165,7 +168,9 @@ func castStruct(mem memory.Allocator, a arrow.Array, from, to types.Type, try bo
 
 // castField converts field k of a struct, or returns NULLs if k is -1. Field values in rows where
 // the struct is NULL are ignored.
-func castField(mem memory.Allocator, s *array.Struct, k int, of, to types.Type, try bool, zone string) (arrow.Array, error) {
+func castField(
+	mem memory.Allocator, s *array.Struct, k int, of, to types.Type, try bool, zone string,
+) (arrow.Array, error) {
 	if k < 0 {
 		return vec.FromLiteral(mem, nil, to, s.Len())
 	}

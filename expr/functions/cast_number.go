@@ -59,7 +59,9 @@ func shortFloatIn(v Vector) func(i int) float64 {
 }
 
 func rangeError(v any, t types.Type) error {
-	return &HintError{errkind.OutOfRange, fmt.Sprintf("%v is out of range for %s", v, t), "use TRY_CAST to return NULL instead"}
+	return &HintError{
+		errkind.OutOfRange, fmt.Sprintf("%v is out of range for %s", v, t), "use TRY_CAST to return NULL instead",
+	}
 }
 
 func fromIntKernel(from, to types.Type, try bool, read argumentReader[int64]) kernel {

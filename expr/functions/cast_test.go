@@ -28,13 +28,20 @@ func TestCastCanFail(t *testing.T) {
 		some []any
 	}{
 		{types.BOOL, []any{true, false}},
-		{types.INT8, []any{int64(-128), int64(127), int64(0)}}, {types.INT32, []any{int64(math.MinInt32), int64(math.MaxInt32)}}, {types.INT, []any{int64(math.MinInt64), int64(math.MaxInt64), int64(1)}},
-		{types.FLOAT32, []any{math.Inf(1), math.NaN(), float64(math.MaxFloat32), 0.5}}, {types.FLOAT, []any{math.MaxFloat64, math.Inf(-1), math.NaN(), 0.5}},
-		{types.DecimalOf(1, 1), digits(1)}, {types.DecimalOf(3, 0), digits(3)}, {types.DecimalOf(5, 2), digits(5)}, {types.DecimalOf(4, 2), digits(4)}, {types.DecimalOf(20, 1), digits(20)}, {types.DecimalOf(38, 10), digits(38)},
-		{types.DATE, []any{arrow.Date32(-719528), arrow.Date32(0), arrow.Date32(2932896)}}, {types.TIMESTAMP, []any{arrow.Timestamp(-62135596800000000), arrow.Timestamp(253402300799999999)}},
+		{types.INT8, []any{int64(-128), int64(127), int64(0)}},
+		{types.INT32, []any{int64(math.MinInt32), int64(math.MaxInt32)}},
+		{types.INT, []any{int64(math.MinInt64), int64(math.MaxInt64), int64(1)}},
+		{types.FLOAT32, []any{math.Inf(1), math.NaN(), float64(math.MaxFloat32), 0.5}},
+		{types.FLOAT, []any{math.MaxFloat64, math.Inf(-1), math.NaN(), 0.5}},
+		{types.DecimalOf(1, 1), digits(1)}, {types.DecimalOf(3, 0), digits(3)}, {types.DecimalOf(5, 2), digits(5)},
+		{types.DecimalOf(4, 2), digits(4)}, {types.DecimalOf(20, 1), digits(20)}, {types.DecimalOf(38, 10), digits(38)},
+		{types.DATE, []any{arrow.Date32(-719528), arrow.Date32(0), arrow.Date32(2932896)}},
+		{types.TIMESTAMP, []any{arrow.Timestamp(-62135596800000000), arrow.Timestamp(253402300799999999)}},
 		{types.STRING, []any{"", "x", "7"}},
-		{types.ListOf(types.INT), []any{[]any{int64(math.MaxInt64), nil}, []any{}}}, {types.ListOf(types.INT8), []any{[]any{int64(-128)}}}, {types.ListOf(types.STRING), []any{[]any{"x"}}},
-		{types.StructOf(types.Field{Name: "a", Type: types.INT}), []any{[]any{int64(math.MaxInt64)}}}, {types.StructOf(types.Field{Name: "a", Type: types.INT8}), []any{[]any{int64(-1)}}},
+		{types.ListOf(types.INT), []any{[]any{int64(math.MaxInt64), nil}, []any{}}},
+		{types.ListOf(types.INT8), []any{[]any{int64(-128)}}}, {types.ListOf(types.STRING), []any{[]any{"x"}}},
+		{types.StructOf(types.Field{Name: "a", Type: types.INT}), []any{[]any{int64(math.MaxInt64)}}},
+		{types.StructOf(types.Field{Name: "a", Type: types.INT8}), []any{[]any{int64(-1)}}},
 	}
 	mem := checked(t)
 	safe, failing := 0, 0
@@ -64,7 +71,8 @@ func TestCastCanFail(t *testing.T) {
 				failing++
 			case !can:
 				safe++
-			case from.t.Kind != types.Decimal || to.t.Kind == types.Decimal: // CastCanFail is conservative for DECIMAL to INT or FLOAT32
+			case from.t.Kind != types.Decimal || to.t.Kind == types.Decimal:
+				// CastCanFail is conservative for DECIMAL to INT or FLOAT32
 				t.Errorf("%s to %s never fails", from.t, to.t)
 			}
 		}
@@ -86,7 +94,8 @@ func TestRowsOfFailedCasts(t *testing.T) {
 		return list
 	}
 	for want, rows := range [][]any{
-		{wide(300), wide(1)}, {wide(1, 2), wide(300)}, {wide(1), wide(), wide(2, 300, 3), wide(300)}, {nil, wide(), wide(7), wide(300)}, {wide(), wide(), wide(), wide(), wide(1, 300)},
+		{wide(300), wide(1)}, {wide(1, 2), wide(300)}, {wide(1), wide(), wide(2, 300, 3), wide(300)},
+		{nil, wide(), wide(7), wide(300)}, {wide(), wide(), wide(), wide(), wide(1, 300)},
 	} {
 		parts := make([]arrow.Array, len(rows))
 		for i, row := range rows {

@@ -206,7 +206,8 @@ func parseError(s []byte, t types.Type) error {
 	}
 	msg, trimmed := fmt.Sprintf("cannot read '%s' as %s", shown, t), bytes.TrimSpace(s)
 	if t.IsNumeric() && text.IsNullWord(trimmed) {
-		hint := fmt.Sprintf("use TRY_CAST to return NULL instead, or add (null = '%s') after the CSV file name", trimmed)
+		hint := fmt.Sprintf("use TRY_CAST to return NULL instead, or add (null = '%s') after the CSV file name",
+			trimmed)
 		return &HintError{errkind.InvalidText, msg, hint}
 	}
 	return &HintError{errkind.InvalidText, msg, parseHint(trimmed, t) + "use TRY_CAST to return NULL instead"}
@@ -214,7 +215,8 @@ func parseError(s []byte, t types.Type) error {
 
 func parseHint(s []byte, t types.Type) string {
 	if name, offset := text.AmbiguousZone(s); name != "" && t.IsTemporal() {
-		return fmt.Sprintf("the time zone abbreviation %s is ambiguous: substitute the UTC offset, as in replace(x, '%s', '%s'), or ", name, name, offset)
+		return fmt.Sprintf("the time zone abbreviation %s is ambiguous: substitute the UTC offset, as in replace(x, "+
+			"'%s', '%s'), or ", name, name, offset)
 	}
 	switch {
 	case t.Kind == types.Date:
@@ -228,7 +230,8 @@ func parseHint(s []byte, t types.Type) string {
 	case forms().thousands.Match(s):
 		return fmt.Sprintf("remove the thousands separators with replace(x, ',', '')::%s, or ", t)
 	case forms().european.Match(s):
-		return fmt.Sprintf("convert the thousands separators and the decimal comma with replace(replace(x, '.', ''), ',', '.')::%s, or ", t)
+		return fmt.Sprintf("convert the thousands separators and the decimal comma with replace(replace(x, '.', ''), "+
+			"',', '.')::%s, or ", t)
 	case forms().comma.Match(s):
 		return fmt.Sprintf("convert the decimal comma with replace(x, ',', '.')::%s, or ", t)
 	}
@@ -239,7 +242,10 @@ func parseHint(s []byte, t types.Type) string {
 // it returns "".
 func spelledHint(s []byte, cast string) string {
 	var fit []string
-	for _, date := range []string{"%d.%m.%Y", "%d/%m/%Y", "%m/%d/%Y", "%d-%m-%Y", "%m-%d-%Y", "%Y/%m/%d", "%Y%m%d", "%Y%m%d%H%M", "%Y%m%d%H%M%S", "%d %B %Y", "%B %d, %Y", "%d-%b-%Y", "%d.%m.%y", "%d/%m/%y", "%m/%d/%y"} {
+	for _, date := range []string{
+		"%d.%m.%Y", "%d/%m/%Y", "%m/%d/%Y", "%d-%m-%Y", "%m-%d-%Y", "%Y/%m/%d", "%Y%m%d", "%Y%m%d%H%M", "%Y%m%d%H%M%S",
+		"%d %B %Y", "%B %d, %Y", "%d-%b-%Y", "%d.%m.%y", "%d/%m/%y", "%m/%d/%y",
+	} {
 		for _, clock := range []string{"", " %H:%M:%S", " %H:%M", " %I:%M:%S %p", " %I:%M %p"} {
 			f, err := parseFormat(date + clock)
 			if err != nil {

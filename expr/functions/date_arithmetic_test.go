@@ -13,7 +13,9 @@ import (
 // A result outside the TIMESTAMP range must be an error.
 func TestTimesAtTheirBounds(t *testing.T) {
 	times := []int64{math.MinInt64, math.MinInt64 + 1, -usDay, -1, 0, 1, usDay, math.MaxInt64 - 1, math.MaxInt64}
-	days := []int32{math.MinInt32, math.MinInt32 + 1, -106_751_992, -106_751_991, -1, 0, 1, 106_751_991, 106_751_992, math.MaxInt32}
+	days := []int32{
+		math.MinInt32, math.MinInt32 + 1, -106_751_992, -106_751_991, -1, 0, 1, 106_751_991, 106_751_992, math.MaxInt32,
+	}
 	nanos := []int64{math.MinInt64, math.MinInt64 + 1, -1001, -1000, -1, 0, 1, 999, 1000, math.MaxInt64}
 	thousand := big.NewInt(1000)
 	for _, at := range times {
@@ -39,7 +41,9 @@ func TestTimesAtTheirBounds(t *testing.T) {
 			}
 		}
 	}
-	for _, v := range []arrow.MonthDayNanoInterval{{Months: math.MinInt32}, {Days: math.MinInt32}, {Nanoseconds: math.MinInt64}} {
+	for _, v := range []arrow.MonthDayNanoInterval{
+		{Months: math.MinInt32}, {Days: math.MinInt32}, {Nanoseconds: math.MinInt64},
+	} {
 		if _, err := subInterval(0, v); !errors.Is(err, errIntervalRange) {
 			t.Errorf("less %v: %v", v, err)
 		}
@@ -49,7 +53,9 @@ func TestTimesAtTheirBounds(t *testing.T) {
 			t.Errorf("%d months from 1970: %d, %v", months, got, err)
 		}
 	}
-	for d, n := range map[int64]int64{math.MaxInt32: 1, math.MinInt32: -1, 0: math.MaxInt64, 1: math.MaxInt64, -1: math.MinInt64} {
+	for d, n := range map[int64]int64{
+		math.MaxInt32: 1, math.MinInt32: -1, 0: math.MaxInt64, 1: math.MaxInt64, -1: math.MinInt64,
+	} {
 		if got, err := addDays(arrow.Date32(d), n); err == nil {
 			t.Errorf("day %d and %d days: %d", d, n, got)
 		}
@@ -63,12 +69,17 @@ func TestTimesAtTheirBounds(t *testing.T) {
 // fails if the result is before the earliest TIMESTAMP.
 func TestTruncateAtBounds(t *testing.T) {
 	const year = 366 * usDay
-	for _, name := range []string{"millisecond", "second", "minute", "hour", "day", "week", "month", "quarter", "year", "isoyear", "decade", "century", "millennium"} {
+	for _, name := range []string{
+		"millisecond", "second", "minute", "hour", "day", "week", "month", "quarter", "year", "isoyear", "decade",
+		"century", "millennium",
+	} {
 		p, err := parseUnit(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, after := range []int64{0, 1, usHour, usDay, 40 * usDay, year, 12 * year, 120 * year, 1200 * year, -1 << 63, -1} {
+		for _, after := range []int64{
+			0, 1, usHour, usDay, 40 * usDay, year, 12 * year, 120 * year, 1200 * year, -1 << 63, -1,
+		} {
 			at := arrow.Timestamp(math.MinInt64 + after)
 			start, err := p.truncate(at)
 			if err != nil {
@@ -77,7 +88,8 @@ func TestTruncateAtBounds(t *testing.T) {
 				}
 				continue
 			}
-			if again, err := p.truncate(start); start > at || int64(at)-int64(start) > 1000*year || again != start || err != nil {
+			if again, err := p.truncate(start); start > at || int64(at)-int64(start) > 1000*year ||
+				again != start || err != nil {
 				t.Errorf("%s of %d begins at %d, and that at %d: %v", name, at, start, again, err)
 			}
 		}

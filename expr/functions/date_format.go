@@ -14,13 +14,20 @@ import (
 
 func dateFormatFunctions() []*Entry {
 	return []*Entry{
-		newEntry("strptime", "parses a string as a timestamp using a format such as %Y-%m-%d %H:%M:%S, or the first matching format in a list", "strptime('31.01.2026', '%d.%m.%Y')", "2026-01-31 00:00:00").
-			addFailingOverload("STRING, STRING -> TIMESTAMP", readTimes(false, oneFormat)).setArgumentCheck(checkReading).
-			addFailingOverload("STRING, LIST<STRING> -> TIMESTAMP", readTimes(false, listOfFormats)).setArgumentCheck(checkReading),
-		newEntry("try_strptime", "like strptime, but returns NULL if the string does not match the format", "try_strptime('x', '%Y')", "NULL").
-			addFailingOverload("STRING, STRING -> TIMESTAMP", readTimes(true, oneFormat)).setArgumentCheck(checkReading).
-			addFailingOverload("STRING, LIST<STRING> -> TIMESTAMP", readTimes(true, listOfFormats)).setArgumentCheck(checkReading),
-		newEntry("strftime", "formats a date or timestamp as a string", "strftime(DATE '2026-01-31', '%d.%m.%y')", "31.01.26").
+		newEntry("strptime", "parses a string as a timestamp using a format such as %Y-%m-%d %H:%M:%S, "+
+			"or the first matching format in a list", "strptime('31.01.2026', '%d.%m.%Y')", "2026-01-31 00:00:00").
+			addFailingOverload("STRING, STRING -> TIMESTAMP", readTimes(false, oneFormat)).
+			setArgumentCheck(checkReading).
+			addFailingOverload("STRING, LIST<STRING> -> TIMESTAMP", readTimes(false, listOfFormats)).
+			setArgumentCheck(checkReading),
+		newEntry("try_strptime", "like strptime, but returns NULL if the string does not match the format",
+			"try_strptime('x', '%Y')", "NULL").
+			addFailingOverload("STRING, STRING -> TIMESTAMP", readTimes(true, oneFormat)).
+			setArgumentCheck(checkReading).
+			addFailingOverload("STRING, LIST<STRING> -> TIMESTAMP", readTimes(true, listOfFormats)).
+			setArgumentCheck(checkReading),
+		newEntry("strftime", "formats a date or timestamp as a string",
+			"strftime(DATE '2026-01-31', '%d.%m.%y')", "31.01.26").
 			addFailingOverload("TIMESTAMP, STRING -> STRING", printTimes).setArgumentCheck(checkFormat),
 	}
 }
@@ -58,7 +65,8 @@ type formatPart struct {
 	short bool // omit leading zeros, as in %-d
 }
 
-var errFormat = errors.New("valid specifiers are %Y, %y, %m, %d, %H, %I, %M, %S, %f, %g, %n, %p, %a, %A, %b, %B, %j, %w, %u, %U, %W, %V, %G, %z, %Z, %c, %x, %X, %T, %%, %-d, %-m, %-y, %-j, %-H, %-I, %-M and %-S")
+var errFormat = errors.New("valid specifiers are %Y, %y, %m, %d, %H, %I, %M, %S, %f, %g, %n, %p, %a, %A, %b, %B, %j, " +
+	"%w, %u, %U, %W, %V, %G, %z, %Z, %c, %x, %X, %T, %%, %-d, %-m, %-y, %-j, %-H, %-I, %-M and %-S")
 
 // formatsOf maps shorthand specifiers to the formats that they expand to.
 var formatsOf = map[byte]string{'c': "%Y-%m-%d %H:%M:%S", 'x': "%Y-%m-%d", 'X': "%H:%M:%S", 'T': "%H:%M:%S"}

@@ -37,54 +37,78 @@ var datePartDescriptions = [...]string{
 }
 
 func dateFunctions() []*Entry {
-	parts := newEntry("date_part", "extracts a field, such as year, from a date, timestamp or interval; also written extract(year FROM d); epoch is returned as FLOAT", "date_part('year', DATE '2026-01-31')", "2026").alias("extract", "datepart").
-		addFailingOverload("STRING, TIMESTAMP -> INT", partKernel(stampIn, inZone(partsOf), epochOf)).setResultType(partType).setArgumentCheck(checkPart).
-		addFailingOverload("STRING, INTERVAL -> INT", partKernel(intervalIn, tryBinaryKernel(textIn, intervalIn, intOut, intervalPart), intervalSeconds)).setResultType(partType).setArgumentCheck(checkIntervalPart)
-	trunc := newEntry("date_trunc", "truncates a date, timestamp or interval to a unit such as year, month, week, day or hour", "date_trunc('month', DATE '2026-01-31')", "2026-01-01").alias("datetrunc").
-		addFailingOverload("STRING, DATE -> DATE", tryBinaryKernel(textIn, dateIn, dateOut, func(name string, d arrow.Date32) (arrow.Date32, error) {
-			p, err := parseUnit(name)
-			if err != nil {
-				return 0, err
-			}
-			start, err := p.truncate(dateToTimestamp(d))
-			return timestampToDate(start), err
-		})).setArgumentCheck(checkUnit).
+	parts := newEntry("date_part",
+		"extracts a field, such as year, from a date, timestamp or interval; also written extract(year FROM d); "+
+			"epoch is returned as FLOAT", "date_part('year', DATE '2026-01-31')", "2026").alias("extract", "datepart").
+		addFailingOverload("STRING, TIMESTAMP -> INT", partKernel(stampIn, inZone(partsOf), epochOf)).
+		setResultType(partType).setArgumentCheck(checkPart).
+		addFailingOverload("STRING, INTERVAL -> INT",
+			partKernel(intervalIn, tryBinaryKernel(textIn, intervalIn, intOut, intervalPart), intervalSeconds)).
+		setResultType(partType).setArgumentCheck(checkIntervalPart)
+	trunc := newEntry("date_trunc",
+		"truncates a date, timestamp or interval to a unit such as year, month, week, day or hour",
+		"date_trunc('month', DATE '2026-01-31')", "2026-01-01").alias("datetrunc").
+		addFailingOverload("STRING, DATE -> DATE",
+			tryBinaryKernel(textIn, dateIn, dateOut, func(name string, d arrow.Date32) (arrow.Date32, error) {
+				p, err := parseUnit(name)
+				if err != nil {
+					return 0, err
+				}
+				start, err := p.truncate(dateToTimestamp(d))
+				return timestampToDate(start), err
+			})).setArgumentCheck(checkUnit).
 		addFailingOverload("STRING, TIMESTAMP -> TIMESTAMP", inZone(truncateTimestamps)).setArgumentCheck(checkUnit).
-		addFailingOverload("STRING, INTERVAL -> INTERVAL", tryBinaryKernel(textIn, intervalIn, intervalOut, truncateInterval)).setArgumentCheck(checkUnit)
+		addFailingOverload("STRING, INTERVAL -> INTERVAL",
+			tryBinaryKernel(textIn, intervalIn, intervalOut, truncateInterval)).setArgumentCheck(checkUnit)
 	out := []*Entry{
 		parts, trunc,
-		newEntry("date_diff", "number of unit boundaries between two timestamps; weeks are counted as periods of seven days", "date_diff('month', DATE '2026-01-31', DATE '2026-03-01')", "2").alias("datediff").
-			addFailingOverload("STRING, TIMESTAMP, TIMESTAMP -> INT", inZone(dateDifferenceKernel(func(p datePart, a, b arrow.Timestamp) (int64, error) {
-				if _, fits := subInts(int64(b), int64(a)); p == partMicrosecond && !fits {
-					return 0, errDateRange
-				}
-				return p.boundaries(a, b), nil
-			}))).setArgumentCheck(checkUnit),
-		newEntry("date_sub", "number of complete units between two timestamps", "date_sub('month', DATE '2026-01-31', DATE '2026-03-01')", "1").alias("datesub").
-			addFailingOverload("STRING, TIMESTAMP, TIMESTAMP -> INT", inZone(dateDifferenceKernel(wholeUnits))).setArgumentCheck(checkUnit),
-		newEntry("date_add", "adds an interval to a date or timestamp", "date_add(DATE '2026-01-31', INTERVAL '1 month')", "2026-02-28 00:00:00").
+		newEntry("date_diff", "number of unit boundaries between two timestamps; weeks are counted as periods of "+
+			"seven days", "date_diff('month', DATE '2026-01-31', DATE '2026-03-01')", "2").alias("datediff").
+			addFailingOverload("STRING, TIMESTAMP, TIMESTAMP -> INT",
+				inZone(dateDifferenceKernel(func(p datePart, a, b arrow.Timestamp) (int64, error) {
+					if _, fits := subInts(int64(b), int64(a)); p == partMicrosecond && !fits {
+						return 0, errDateRange
+					}
+					return p.boundaries(a, b), nil
+				}))).setArgumentCheck(checkUnit),
+		newEntry("date_sub", "number of complete units between two timestamps",
+			"date_sub('month', DATE '2026-01-31', DATE '2026-03-01')", "1").alias("datesub").
+			addFailingOverload("STRING, TIMESTAMP, TIMESTAMP -> INT", inZone(dateDifferenceKernel(wholeUnits))).
+			setArgumentCheck(checkUnit),
+		newEntry("date_add", "adds an interval to a date or timestamp",
+			"date_add(DATE '2026-01-31', INTERVAL '1 month')", "2026-02-28 00:00:00").
 			addFailingOverload("TIMESTAMP, INTERVAL -> TIMESTAMP", inZone(addToTimestamps)),
 		newEntry("make_date", "creates a date from a year, month and day", "make_date(2026, 1, 31)", "2026-01-31").
 			addFailingOverload("INT, INT, INT -> DATE", tryTernaryKernel(intIn, intIn, intIn, dateOut, makeDate)),
-		newEntry("make_timestamp", "creates a timestamp from a year, month, day, hour, minute and second, or from microseconds since the Unix epoch", "make_timestamp(2026, 1, 31, 10, 0, 0.5)", "2026-01-31 10:00:00.5").
+		newEntry("make_timestamp", "creates a timestamp from a year, month, day, hour, minute and second, or from "+
+			"microseconds since the Unix epoch", "make_timestamp(2026, 1, 31, 10, 0, 0.5)", "2026-01-31 10:00:00.5").
 			addFailingOverload("INT, INT, INT, INT, INT, FLOAT -> TIMESTAMP", makeTimestamp).
 			addOverload("INT -> TIMESTAMP", reinterpretMicros),
-		newEntry("to_timestamp", "converts seconds since the Unix epoch (1970-01-01 UTC) to a timestamp", "to_timestamp(1.5)", "1970-01-01 00:00:01.5").
+		newEntry("to_timestamp", "converts seconds since the Unix epoch (1970-01-01 UTC) to a timestamp",
+			"to_timestamp(1.5)", "1970-01-01 00:00:01.5").
 			addFailingOverload("FLOAT -> TIMESTAMP", tryUnaryKernel(floatIn, stampOut, fromSeconds)),
-		newEntry("epoch_ms", "milliseconds since the Unix epoch; given an INT, converts milliseconds to a timestamp", "epoch_ms(TIMESTAMP '1970-01-01 00:00:01')", "1000").
-			addOverload("TIMESTAMP -> INT", unaryKernel(stampIn, intOut, func(t arrow.Timestamp) int64 { return divideRounded(int64(t), 1000) })).
-			addOverload("INTERVAL -> INT", unaryKernel(intervalIn, intOut, func(v arrow.MonthDayNanoInterval) int64 { return intervalMicros(v) / 1000 })).
-			addFailingOverload("INT -> TIMESTAMP", tryUnaryKernel(intIn, stampOut, func(ms int64) (arrow.Timestamp, error) {
-				us, ok := mulInts(ms, 1000)
-				if !ok {
-					return 0, errDateRange
-				}
-				return arrow.Timestamp(us), nil
-			})),
-		newEntry("epoch_us", "microseconds since the Unix epoch", "epoch_us(TIMESTAMP '1970-01-01 00:00:01')", "1000000").
+		newEntry("epoch_ms", "milliseconds since the Unix epoch; given an INT, converts milliseconds to a timestamp",
+			"epoch_ms(TIMESTAMP '1970-01-01 00:00:01')", "1000").
+			addOverload("TIMESTAMP -> INT",
+				unaryKernel(stampIn, intOut, func(t arrow.Timestamp) int64 { return divideRounded(int64(t), 1000) })).
+			addOverload("INTERVAL -> INT",
+				unaryKernel(intervalIn, intOut, func(v arrow.MonthDayNanoInterval) int64 {
+					return intervalMicros(v) / 1000
+				})).
+			addFailingOverload("INT -> TIMESTAMP",
+				tryUnaryKernel(intIn, stampOut, func(ms int64) (arrow.Timestamp, error) {
+					us, ok := mulInts(ms, 1000)
+					if !ok {
+						return 0, errDateRange
+					}
+					return arrow.Timestamp(us), nil
+				})),
+		newEntry("epoch_us", "microseconds since the Unix epoch",
+			"epoch_us(TIMESTAMP '1970-01-01 00:00:01')", "1000000").
 			addOverload("TIMESTAMP -> INT", reinterpretMicros).
 			addOverload("INTERVAL -> INT", unaryKernel(intervalIn, intOut, intervalMicros)),
-		newEntry("epoch", "seconds since the Unix epoch (Unix time), including the fraction", "epoch(TIMESTAMP '1970-01-01 00:00:01.5')", "1.5").
+		newEntry("epoch", "seconds since the Unix epoch (Unix time), including the fraction",
+			"epoch(TIMESTAMP '1970-01-01 00:00:01.5')", "1.5").
 			addOverload("TIMESTAMP -> FLOAT", tryUnaryKernel(stampIn, floatOut, nullIfInfinite(epochOf))).
 			addOverload("INTERVAL -> FLOAT", unaryKernel(intervalIn, floatOut, intervalSeconds)),
 		newEntry("date", "date part of a timestamp", "date(TIMESTAMP '2026-01-31 10:20:00')", "2026-01-31").
@@ -95,36 +119,56 @@ func dateFunctions() []*Entry {
 				return arrow.Date32(floorDiv(time.Date(y, m, daysIn(y, m), 0, 0, 0, 0, time.UTC).Unix(), 86400))
 			})),
 		newEntry("dayname", "English name of the day of the week", "dayname(DATE '2026-01-31')", "Saturday").
-			addOverload("TIMESTAMP -> STRING", tryUnaryKernel(wallIn, textOut, nullIfInfinite(func(t arrow.Timestamp) string { return timeOf(t).Weekday().String() }))),
+			addOverload("TIMESTAMP -> STRING",
+				tryUnaryKernel(wallIn, textOut,
+					nullIfInfinite(func(t arrow.Timestamp) string { return timeOf(t).Weekday().String() }))),
 		newEntry("monthname", "English name of the month", "monthname(DATE '2026-01-31')", "January").
-			addOverload("TIMESTAMP -> STRING", tryUnaryKernel(wallIn, textOut, nullIfInfinite(func(t arrow.Timestamp) string { return timeOf(t).Month().String() }))),
-		newEntry("time_bucket", "rounds a timestamp down to the start of a bucket of the given width; buckets are aligned to 2000-01-03 (2000-01-01 for months) unless the third argument specifies an offset or an origin", "time_bucket(INTERVAL '15 minutes', TIMESTAMP '2026-01-31 10:20:00')", "2026-01-31 10:15:00").
+			addOverload("TIMESTAMP -> STRING",
+				tryUnaryKernel(wallIn, textOut,
+					nullIfInfinite(func(t arrow.Timestamp) string { return timeOf(t).Month().String() }))),
+		newEntry("time_bucket", "rounds a timestamp down to the start of a bucket of the given width; "+
+			"buckets are aligned to 2000-01-03 (2000-01-01 for months) unless the third argument specifies an offset "+
+			"or an origin", "time_bucket(INTERVAL '15 minutes', TIMESTAMP '2026-01-31 10:20:00')",
+			"2026-01-31 10:15:00").
 			addFailingOverload("INTERVAL, TIMESTAMP -> TIMESTAMP", inZone(func(z *text.Zone) kernel {
-				return tryBinaryKernel(intervalIn, stampIn, stampOut, func(w arrow.MonthDayNanoInterval, t arrow.Timestamp) (arrow.Timestamp, error) {
-					return bucketIn(z, w, t, func(t arrow.Timestamp) (arrow.Timestamp, error) { return timeBucket(w, t) })
-				})
+				return tryBinaryKernel(intervalIn, stampIn, stampOut,
+					func(w arrow.MonthDayNanoInterval, t arrow.Timestamp) (arrow.Timestamp, error) {
+						return bucketIn(z, w, t, func(t arrow.Timestamp) (arrow.Timestamp, error) {
+							return timeBucket(w, t)
+						})
+					})
 			})).
-			addFailingOverload("INTERVAL, DATE -> DATE", tryBinaryKernel(intervalIn, dateIn, dateOut, func(w arrow.MonthDayNanoInterval, d arrow.Date32) (arrow.Date32, error) {
-				t, err := timeBucket(w, dateToTimestamp(d))
-				return timestampToDate(t), err
-			})).
+			addFailingOverload("INTERVAL, DATE -> DATE",
+				tryBinaryKernel(intervalIn, dateIn, dateOut,
+					func(w arrow.MonthDayNanoInterval, d arrow.Date32) (arrow.Date32, error) {
+						t, err := timeBucket(w, dateToTimestamp(d))
+						return timestampToDate(t), err
+					})).
 			addFailingOverload("INTERVAL, TIMESTAMP, INTERVAL -> TIMESTAMP", inZone(func(z *text.Zone) kernel {
-				return tryTernaryKernel(intervalIn, stampIn, intervalIn, stampOut, func(w arrow.MonthDayNanoInterval, t arrow.Timestamp, step arrow.MonthDayNanoInterval) (arrow.Timestamp, error) {
-					return bucketIn(z, w, t, func(t arrow.Timestamp) (arrow.Timestamp, error) { return bucketMoved(w, t, step) })
-				})
+				return tryTernaryKernel(intervalIn, stampIn, intervalIn, stampOut,
+					func(w arrow.MonthDayNanoInterval, t arrow.Timestamp,
+						step arrow.MonthDayNanoInterval) (arrow.Timestamp, error) {
+						return bucketIn(z, w, t, func(t arrow.Timestamp) (arrow.Timestamp, error) {
+							return bucketMoved(w, t, step)
+						})
+					})
 			})).
 			addFailingOverload("INTERVAL, TIMESTAMP, TIMESTAMP -> TIMESTAMP", inZone(func(z *text.Zone) kernel {
-				return tryTernaryKernel(intervalIn, stampIn, stampIn, stampOut, func(w arrow.MonthDayNanoInterval, t, from arrow.Timestamp) (arrow.Timestamp, error) {
-					return bucketIn(z, w, t, func(t arrow.Timestamp) (arrow.Timestamp, error) {
-						if w.Nanoseconds == 0 {
-							from = wallOf(z, from)
-						}
-						return bucketFrom(w, t, from)
+				return tryTernaryKernel(intervalIn, stampIn, stampIn, stampOut,
+					func(w arrow.MonthDayNanoInterval, t, from arrow.Timestamp) (arrow.Timestamp, error) {
+						return bucketIn(z, w, t, func(t arrow.Timestamp) (arrow.Timestamp, error) {
+							if w.Nanoseconds == 0 {
+								from = wallOf(z, from)
+							}
+							return bucketFrom(w, t, from)
+						})
 					})
-				})
 			})),
-		nowEntry("now", "current timestamp: the time at which the query started or, in a stream, the time at which the current epoch started", "now() = now()", "TIMESTAMP", nowStamp).alias("current_timestamp", "get_current_timestamp"),
-		nowEntry("current_date", "current date, taken from now()", "current_date() = current_date()", "DATE", nowDate).alias("today"),
+		nowEntry("now", "current timestamp: the time at which the query started or, in a stream, "+
+			"the time at which the current epoch started", "now() = now()", "TIMESTAMP", nowStamp).
+			alias("current_timestamp", "get_current_timestamp"),
+		nowEntry("current_date", "current date, taken from now()", "current_date() = current_date()", "DATE", nowDate).
+			alias("today"),
 	}
 	for _, p := range []struct {
 		name  string
@@ -134,11 +178,13 @@ func dateFunctions() []*Entry {
 	}{
 		{"year", nil, partYear, "2026"}, {"month", nil, partMonth, "1"}, {"quarter", nil, partQuarter, "1"},
 		{"week", []string{"weekofyear"}, partWeek, "5"}, {"day", []string{"dayofmonth"}, partDay, "31"},
-		{"dayofweek", []string{"weekday"}, partDayOfWeek, "6"}, {"isodow", nil, partISODayOfWeek, "6"}, {"dayofyear", nil, partDayOfYear, "31"},
+		{"dayofweek", []string{"weekday"}, partDayOfWeek, "6"}, {"isodow", nil, partISODayOfWeek, "6"},
+		{"dayofyear", nil, partDayOfYear, "31"},
 		{"isoyear", nil, partISOYear, "2026"}, {"yearweek", nil, partYearWeek, "202605"},
 		{"hour", nil, partHour, "10"}, {"minute", nil, partMinute, "20"}, {"second", nil, partSecond, "30"},
 		{"millisecond", nil, partMillisecond, "30500"}, {"microsecond", nil, partMicrosecond, "30500000"},
-		{"decade", nil, partDecade, "202"}, {"century", nil, partCentury, "21"}, {"millennium", nil, partMillennium, "3"}, {"era", nil, partEra, "1"},
+		{"decade", nil, partDecade, "202"}, {"century", nil, partCentury, "21"},
+		{"millennium", nil, partMillennium, "3"}, {"era", nil, partEra, "1"},
 	} {
 		description := cmp.Or(datePartDescriptions[p.part], "extracts the "+p.name+" from a date or timestamp")
 		e := newEntry(p.name, description, p.name+"(TIMESTAMP '2026-01-31 10:20:30.5')", p.shown).alias(p.alias...).
@@ -165,7 +211,8 @@ func checkPart(args []Arg) (int, error) {
 func parseUnit(name string) (datePart, error) {
 	p, err := parsePart(name)
 	if err == nil && (p == partEra || p == partTimezone) {
-		err = fmt.Errorf("'%s' is not a unit of time: use a unit such as year, quarter, month, week, day, hour, minute or second", name)
+		err = fmt.Errorf("'%s' is not a unit of time: use a unit such as year, quarter, month, week, day, hour, "+
+			"minute or second", name)
 	}
 	return p, err
 }
@@ -187,7 +234,8 @@ func intervalPart(name string, v arrow.MonthDayNanoInterval) (int64, error) {
 	return p.ofInterval(v), err
 }
 
-var errIntervalPart = errors.New("this date part is not supported for INTERVAL: use a part such as year, month, day, hour, minute, second or epoch")
+var errIntervalPart = errors.New("this date part is not supported for INTERVAL: use a part such as year, month, day, " +
+	"hour, minute, second or epoch")
 
 // inIntervals reports whether p can be extracted from an INTERVAL.
 func (p datePart) inIntervals() bool {
@@ -295,7 +343,8 @@ func makeTimestamp(c *kernelCall) (arrow.Array, error) {
 		if h < 0 || h > 23 || m < 0 || m > 59 || !(s >= 0 && s < 60) {
 			return 0, fmt.Errorf("invalid time: hour %d, minute %d, second %v", h, m, s)
 		}
-		return inRange(z.Moment(dateToTimestamp(d) + arrow.Timestamp(h*usHour+m*usMinute) + arrow.Timestamp(math.Round(s*usSecond))))
+		return inRange(z.Moment(dateToTimestamp(d) + arrow.Timestamp(h*usHour+m*usMinute) +
+			arrow.Timestamp(math.Round(s*usSecond))))
 	})
 }
 
@@ -316,7 +365,9 @@ func timeBucket(w arrow.MonthDayNanoInterval, t arrow.Timestamp) (arrow.Timestam
 }
 
 // bucketMoved is like timeBucket but shifts all bucket boundaries by step.
-func bucketMoved(w arrow.MonthDayNanoInterval, t arrow.Timestamp, step arrow.MonthDayNanoInterval) (arrow.Timestamp, error) {
+func bucketMoved(
+	w arrow.MonthDayNanoInterval, t arrow.Timestamp, step arrow.MonthDayNanoInterval,
+) (arrow.Timestamp, error) {
 	back, err := subInterval(t, step)
 	if err != nil {
 		return 0, err

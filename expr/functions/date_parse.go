@@ -68,9 +68,11 @@ func readTimes(nullIfInvalid bool, read func(Vector) (formats, func())) kernel {
 				return 0, errNull
 			}
 			if whole := c.formatWithTime(s(i), forms[0], here); whole != "" {
-				return 0, fmt.Errorf("'%s' includes a time of day, but the format '%s' does not: use '%s'", s(i), forms[0], whole)
+				return 0, fmt.Errorf("'%s' includes a time of day, but the format '%s' does not: use '%s'",
+					s(i), forms[0], whole)
 			}
-			return 0, fmt.Errorf("'%s' does not match the format '%s': use try_strptime to return NULL instead", s(i), strings.Join(forms, "' or '"))
+			return 0, fmt.Errorf("'%s' does not match the format '%s': use try_strptime to return NULL instead",
+				s(i), strings.Join(forms, "' or '"))
 		})
 	}
 }
@@ -102,7 +104,9 @@ func checkReading(args []Arg) (int, error) {
 // day.
 func checkReadableFormat(parts []formatPart) error {
 	has := func(specs string) bool {
-		return slices.ContainsFunc(parts, func(p formatPart) bool { return p.spec != 0 && strings.IndexByte(specs, p.spec) >= 0 })
+		return slices.ContainsFunc(parts, func(p formatPart) bool {
+			return p.spec != 0 && strings.IndexByte(specs, p.spec) >= 0
+		})
 	}
 	if has("mdbhB") {
 		return nil
@@ -117,7 +121,8 @@ func checkReadableFormat(parts []formatPart) error {
 		}
 	}
 	if ways > 1 {
-		return errors.New("the format specifies the day in more than one way: use only one of %j, %U, %W, or %G with %V")
+		return errors.New("the format specifies the day in more than one way: use only one of %j, %U, %W, " +
+			"or %G with %V")
 	}
 	return nil
 }

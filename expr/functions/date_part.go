@@ -91,7 +91,8 @@ func parsePart(name string) (datePart, error) {
 	case "millennia":
 		return partMillennium, nil
 	}
-	return 0, fmt.Errorf("unknown date part '%s': use a part such as year, quarter, month, week, day, hour, minute or second", name)
+	return 0, fmt.Errorf("unknown date part '%s': use a part such as year, quarter, month, week, day, hour, "+
+		"minute or second", name)
 }
 
 // extract returns field p of t.

@@ -27,7 +27,8 @@ func decimalSum(args []types.Type) (types.Type, error) {
 func decimalProduct(args []types.Type) (types.Type, error) {
 	a, b := args[0], args[1]
 	if a.Scale+b.Scale > types.MaxPrecision {
-		return types.Type{}, fmt.Errorf("%s * %s needs %d decimal places, but a DECIMAL has at most %d: cast an operand to a smaller scale or to FLOAT",
+		return types.Type{}, fmt.Errorf("%s * %s needs %d decimal places, but a DECIMAL has at most %d: "+
+			"cast an operand to a smaller scale or to FLOAT",
 			a, b, a.Scale+b.Scale, types.MaxPrecision)
 	}
 	return types.DecimalOf(a.Precision+b.Precision, a.Scale+b.Scale), nil
@@ -80,7 +81,10 @@ func Rescale(x decimal128.Num, from, to, precision int) (decimal128.Num, bool) {
 // If wide is not nil, the operands are converted to the result's scale before f is called. When a
 // rescaled operand exceeds 38 digits, wide computes the row instead, because the result may still
 // fit.
-func decimalKernel(sign string, fast fastDecimals, f func(x, y decimal128.Num) (decimal128.Num, error), wide func(x, y *big.Int) (*big.Int, error)) kernel {
+func decimalKernel(
+	sign string, fast fastDecimals, f func(x, y decimal128.Num) (decimal128.Num, error),
+	wide func(x, y *big.Int) (*big.Int, error),
+) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		sx, sy := ScaleOf(c.args[0].Arr), ScaleOf(c.args[1].Arr)
 		if fast != nil {
@@ -104,7 +108,8 @@ func decimalKernel(sign string, fast fastDecimals, f func(x, y decimal128.Num) (
 			var err error
 			if okx && oky {
 				z, err = f(p, q)
-			} else if exact, wideErr := wide(scaledUp(x(i), c.t.Scale-sx), scaledUp(y(i), c.t.Scale-sy)); wideErr != nil {
+			} else if exact, wideErr := wide(scaledUp(x(i), c.t.Scale-sx),
+				scaledUp(y(i), c.t.Scale-sy)); wideErr != nil {
 				err = wideErr
 			} else if small, ok := DecimalFromBig(exact); ok {
 				z = small

@@ -13,16 +13,19 @@ import (
 // intervalFunctions returns the functions that create and measure intervals.
 func intervalFunctions() []*Entry {
 	out := []*Entry{
-		newEntry("age", "subtracts the second timestamp from the first, as an interval of years, months, days and time", "age(DATE '2001-04-10', DATE '1957-06-13')", "43 years 9 months 27 days").
+		newEntry("age", "subtracts the second timestamp from the first, as an interval of years, months, days and time",
+			"age(DATE '2001-04-10', DATE '1957-06-13')", "43 years 9 months 27 days").
 			addFailingOverload("TIMESTAMP, TIMESTAMP -> INTERVAL", tryBinaryKernel(wallIn, wallIn, intervalOut, age)),
-		newEntry("epoch_ns", "nanoseconds since the Unix epoch", "epoch_ns(TIMESTAMP '1970-01-01 00:00:01')", "1000000000").
-			addFailingOverload("TIMESTAMP -> INT", tryUnaryKernel(stampIn, intOut, func(t arrow.Timestamp) (int64, error) {
-				ns, ok := mulInts(int64(t), 1000)
-				if !ok {
-					return 0, errOverflow
-				}
-				return ns, nil
-			})),
+		newEntry("epoch_ns", "nanoseconds since the Unix epoch", "epoch_ns(TIMESTAMP '1970-01-01 00:00:01')",
+			"1000000000").
+			addFailingOverload("TIMESTAMP -> INT",
+				tryUnaryKernel(stampIn, intOut, func(t arrow.Timestamp) (int64, error) {
+					ns, ok := mulInts(int64(t), 1000)
+					if !ok {
+						return 0, errOverflow
+					}
+					return ns, nil
+				})),
 	}
 	for _, u := range []struct {
 		name         string
@@ -31,32 +34,38 @@ func intervalFunctions() []*Entry {
 		shown        string
 	}{
 		{"years", 12, 0, 0, "2 years"}, {"quarters", 3, 0, 0, "6 months"}, {"months", 1, 0, 0, "2 months"},
-		{"decades", 120, 0, 0, "20 years"}, {"centuries", 1200, 0, 0, "200 years"}, {"millennia", 12000, 0, 0, "2000 years"},
+		{"decades", 120, 0, 0, "20 years"}, {"centuries", 1200, 0, 0, "200 years"},
+		{"millennia", 12000, 0, 0, "2000 years"},
 		{"weeks", 0, 7, 0, "14 days"}, {"days", 0, 1, 0, "2 days"},
-		{"hours", 0, 0, usHour * 1000, "02:00:00"}, {"minutes", 0, 0, usMinute * 1000, "00:02:00"}, {"microseconds", 0, 0, 1000, "00:00:00.000002"},
+		{"hours", 0, 0, usHour * 1000, "02:00:00"}, {"minutes", 0, 0, usMinute * 1000, "00:02:00"},
+		{"microseconds", 0, 0, 1000, "00:00:00.000002"},
 	} {
-		out = append(out, newEntry("to_"+u.name, "converts a number of "+u.name+" to an interval", "to_"+u.name+"(2)", u.shown).
-			addFailingOverload("INT -> INTERVAL", tryUnaryKernel(intIn, intervalOut, func(n int64) (arrow.MonthDayNanoInterval, error) {
-				months, ok1 := mulInts(u.months, n)
-				days, ok2 := mulInts(u.days, n)
-				nanos, ok3 := mulInts(u.nanos, n)
-				return makeInterval(months, days, nanos, ok1 && ok2 && ok3)
-			})))
+		out = append(out,
+			newEntry("to_"+u.name, "converts a number of "+u.name+" to an interval", "to_"+u.name+"(2)", u.shown).
+				addFailingOverload("INT -> INTERVAL",
+					tryUnaryKernel(intIn, intervalOut, func(n int64) (arrow.MonthDayNanoInterval, error) {
+						months, ok1 := mulInts(u.months, n)
+						days, ok2 := mulInts(u.days, n)
+						nanos, ok3 := mulInts(u.nanos, n)
+						return makeInterval(months, days, nanos, ok1 && ok2 && ok3)
+					})))
 	}
 	for _, u := range []struct {
 		name  string
 		nanos float64
 		shown string
 	}{{"seconds", 1e9, "00:00:01.5"}, {"milliseconds", 1e6, "00:00:00.0015"}} {
-		out = append(out, newEntry("to_"+u.name, "converts a number of "+u.name+" to an interval", "to_"+u.name+"(1.5)", u.shown).
-			addFailingOverload("FLOAT -> INTERVAL", tryUnaryKernel(floatIn, intervalOut, func(x float64) (arrow.MonthDayNanoInterval, error) {
-				us := math.Round(x * u.nanos / 1000)
-				ok := us > math.MinInt64/1000 && us < math.MaxInt64/1000
-				if !ok {
-					us = 0
-				}
-				return makeInterval(0, 0, int64(us)*1000, ok)
-			})))
+		out = append(out,
+			newEntry("to_"+u.name, "converts a number of "+u.name+" to an interval", "to_"+u.name+"(1.5)", u.shown).
+				addFailingOverload("FLOAT -> INTERVAL",
+					tryUnaryKernel(floatIn, intervalOut, func(x float64) (arrow.MonthDayNanoInterval, error) {
+						us := math.Round(x * u.nanos / 1000)
+						ok := us > math.MinInt64/1000 && us < math.MaxInt64/1000
+						if !ok {
+							us = 0
+						}
+						return makeInterval(0, 0, int64(us)*1000, ok)
+					})))
 	}
 	return out
 }

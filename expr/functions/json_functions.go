@@ -16,13 +16,21 @@ import (
 // treated as its JSON text. Invalid JSON yields NULL, except in parse_json.
 func jsonFunctions() []*Entry {
 	return []*Entry{
-		newEntry("json_extract", "extracts JSON at a path, which is a JSONPath such as $.a.b[0], a JSON Pointer such as /a/b/0, a key or an index; a path with the wildcard .* or [*] returns a list of all matches; like most JSON functions, returns NULL for invalid JSON", `json_extract('{"a": [1, {"b": "x"}]}', '$.a[1]')`, `{"b":"x"}`).alias("json_extract_path", "->").
-			addFailingOverload("STRING, STRING -> STRING", extractJSON(text.AppendMinifiedJSON, false)).setResultType(pathType).setArgumentCheck(checkPath).
+		newEntry("json_extract",
+			"extracts JSON at a path, which is a JSONPath such as $.a.b[0], a JSON Pointer such as /a/b/0, "+
+				"a key or an index; a path with the wildcard .* or [*] returns a list of all matches; "+
+				"like most JSON functions, returns NULL for invalid JSON",
+			`json_extract('{"a": [1, {"b": "x"}]}', '$.a[1]')`, `{"b":"x"}`).alias("json_extract_path", "->").
+			addFailingOverload("STRING, STRING -> STRING", extractJSON(text.AppendMinifiedJSON, false)).
+			setResultType(pathType).setArgumentCheck(checkPath).
 			addFailingOverload("STRING, INT -> STRING", extractJSON(text.AppendMinifiedJSON, false)),
-		newEntry("json_extract_string", "like json_extract, but returns strings without quotes and JSON null as NULL", `json_extract_string('{"a": "x"}', '$.a')`, "x").alias("json_extract_path_text", "->>").
-			addFailingOverload("STRING, STRING -> STRING", extractJSON(appendJSONPlain, true)).setResultType(pathType).setArgumentCheck(checkPath).
+		newEntry("json_extract_string", "like json_extract, but returns strings without quotes and JSON null as NULL",
+			`json_extract_string('{"a": "x"}', '$.a')`, "x").alias("json_extract_path_text", "->>").
+			addFailingOverload("STRING, STRING -> STRING", extractJSON(appendJSONPlain, true)).setResultType(pathType).
+			setArgumentCheck(checkPath).
 			addFailingOverload("STRING, INT -> STRING", extractJSON(appendJSONPlain, true)),
-		newEntry("json_value", "like json_extract, but returns only scalar values; NULL for an object or array", `json_value('{"a": [1]}', '$.a[0]')`, "1").
+		newEntry("json_value", "like json_extract, but returns only scalar values; NULL for an object or array",
+			`json_value('{"a": [1]}', '$.a[0]')`, "1").
 			addFailingOverload("STRING, STRING -> STRING", jsonAt(textOut, func(v []byte) (string, error) {
 				if v == nil || v[0] == '{' || v[0] == '[' || v[0] == 'n' { // 'n' starts null
 					return "", errNull
@@ -30,42 +38,59 @@ func jsonFunctions() []*Entry {
 				return string(v), nil
 			})).setArgumentCheck(checkOnePath),
 		newEntry("json_exists", "true if the path exists in the JSON", `json_exists('{"a": null}', '$.a')`, "true").
-			addFailingOverload("STRING, STRING -> BOOL", jsonAt(boolOut, func(v []byte) (bool, error) { return v != nil, nil })).setArgumentCheck(checkOnePath),
+			addFailingOverload("STRING, STRING -> BOOL",
+				jsonAt(boolOut, func(v []byte) (bool, error) { return v != nil, nil })).setArgumentCheck(checkOnePath),
 		newEntry("json_valid", "true if the string is valid JSON", "json_valid('[1, 2]')", "true").
 			addOverload("STRING -> BOOL", unaryKernel(bytesIn, boolOut, func(s []byte) bool {
 				_, err := trimJSON(s)
 				return err == nil
 			})),
-		newEntry("json", "minifies JSON by removing insignificant whitespace", "json('[1, 2]')", "[1,2]").alias("json_minify").
-			addOverload("STRING -> STRING", jsonAt(bytesOut, func(v []byte) ([]byte, error) { return text.AppendMinifiedJSON(nil, v), nil })),
-		addPathOverloads(newEntry("json_type", "type of a JSON value: OBJECT, ARRAY, VARCHAR, BIGINT, UBIGINT, DOUBLE, BOOLEAN or NULL", "json_type('[1, 2]')", "ARRAY"), "STRING", jsonAt(textOut, func(v []byte) (string, error) {
+		newEntry("json", "minifies JSON by removing insignificant whitespace", "json('[1, 2]')", "[1,2]").
+			alias("json_minify").
+			addOverload("STRING -> STRING", jsonAt(bytesOut, func(v []byte) ([]byte, error) {
+				return text.AppendMinifiedJSON(nil, v), nil
+			})),
+		addPathOverloads(newEntry("json_type",
+			"type of a JSON value: OBJECT, ARRAY, VARCHAR, BIGINT, UBIGINT, DOUBLE, BOOLEAN or NULL",
+			"json_type('[1, 2]')", "ARRAY"), "STRING", jsonAt(textOut, func(v []byte) (string, error) {
 			if v == nil {
 				return "", errNull
 			}
 			return jsonTypeOf(v), nil
 		})),
-		addPathOverloads(newEntry("json_array_length", "number of elements in a JSON array; 0 if the value is not an array", "json_array_length('[1, 2]')", "2"), "INT", jsonAt(intOut, func(v []byte) (int64, error) {
-			switch {
-			case v == nil:
-				return 0, errNull
-			case v[0] != '[':
-				return 0, nil
-			}
-			return int64(countJSONItems(v)), nil
-		})),
-		addPathOverloads(newEntry("json_keys", "list of the keys of a JSON object; empty if the value is not an object", `json_keys('{"b": 1, "a": 2}')`, `["b","a"]`), "LIST<STRING>", jsonKeys),
-		newEntry("json_contains", "true if the first JSON value contains the second at any depth; arrays and objects match if they are a subset", `json_contains('{"a": [1, 2]}', '{"a": [2]}')`, "true").
+		addPathOverloads(newEntry("json_array_length",
+			"number of elements in a JSON array; 0 if the value is not an array", "json_array_length('[1, 2]')", "2"),
+			"INT", jsonAt(intOut, func(v []byte) (int64, error) {
+				switch {
+				case v == nil:
+					return 0, errNull
+				case v[0] != '[':
+					return 0, nil
+				}
+				return int64(countJSONItems(v)), nil
+			})),
+		addPathOverloads(newEntry("json_keys", "list of the keys of a JSON object; empty if the value is not an object",
+			`json_keys('{"b": 1, "a": 2}')`, `["b","a"]`), "LIST<STRING>", jsonKeys),
+		newEntry("json_contains", "true if the first JSON value contains the second at any depth; "+
+			"arrays and objects match if they are a subset", `json_contains('{"a": [1, 2]}', '{"a": [2]}')`, "true").
 			addOverload("STRING, STRING -> BOOL", containsJSON),
-		newEntry("to_json", "converts any value to a JSON string", "to_json({a: 1, b: ['x', NULL]})", `{"a":1,"b":["x",null]}`).alias("json_quote", "array_to_json", "row_to_json").
+		newEntry("to_json", "converts any value to a JSON string", "to_json({a: 1, b: ['x', NULL]})",
+			`{"a":1,"b":["x",null]}`).alias("json_quote", "array_to_json", "row_to_json").
 			addOverload("any -> STRING", writeJSON),
-		newEntry("parse_json", "parses a string into a value of type JSON; also written s::JSON", `list_extract(parse_json('["a", 2]'), 2)`, "2").
+		newEntry("parse_json", "parses a string into a value of type JSON; also written s::JSON",
+			`list_extract(parse_json('["a", 2]'), 2)`, "2").
 			addFailingOverload("STRING -> JSON", parseJSON),
-		newEntry("try_parse_json", "like parse_json, but returns NULL for invalid JSON; also written TRY_CAST(s AS JSON)", "try_parse_json('{')", "NULL").
+		newEntry("try_parse_json", "like parse_json, but returns NULL for invalid JSON; "+
+			"also written TRY_CAST(s AS JSON)", "try_parse_json('{')", "NULL").
 			addOverload("STRING -> JSON", tryParseJSON),
-		newEntry("json_order", "binary sort key for a JSON value; booleans sort first, then numbers, strings, arrays and objects", "json_order(parse_json('9')) < json_order(parse_json('10'))", "true").
-			addOverload("JSON -> BYTES", unaryKernel(bytesIn, bytesOut, func(v []byte) []byte { return vec.AppendJSONOrder(nil, v) })),
-		newEntry("json_object", "builds a JSON object from alternating keys and values", "json_object('a', 1, 'b', 'x')", `{"a":1,"b":"x"}`).
-			addNullOverload("any… -> STRING", writeObject).markCanFail().setResultType(objectType).addNullOverload(" -> STRING", writeObject),
+		newEntry("json_order", "binary sort key for a JSON value; booleans sort first, then numbers, strings, "+
+			"arrays and objects", "json_order(parse_json('9')) < json_order(parse_json('10'))", "true").
+			addOverload("JSON -> BYTES",
+				unaryKernel(bytesIn, bytesOut, func(v []byte) []byte { return vec.AppendJSONOrder(nil, v) })),
+		newEntry("json_object", "builds a JSON object from alternating keys and values",
+			"json_object('a', 1, 'b', 'x')", `{"a":1,"b":"x"}`).
+			addNullOverload("any… -> STRING", writeObject).markCanFail().setResultType(objectType).
+			addNullOverload(" -> STRING", writeObject),
 		newEntry("json_array", "builds a JSON array from the arguments", "json_array(1, 'x', NULL)", `[1,"x",null]`).
 			addNullOverload("any… -> STRING", writeArray).addNullOverload(" -> STRING", writeArray),
 	}
@@ -74,7 +99,8 @@ func jsonFunctions() []*Entry {
 // addPathOverloads adds two overloads of a JSON function: one for the whole document and one that
 // takes a path.
 func addPathOverloads(e *Entry, result string, run kernel) *Entry {
-	return e.addOverload("STRING -> "+result, run).addFailingOverload("STRING, STRING -> "+result, run).setArgumentCheck(checkOnePath)
+	return e.addOverload("STRING -> "+result, run).addFailingOverload("STRING, STRING -> "+result, run).
+		setArgumentCheck(checkOnePath)
 }
 
 // pathType returns the result type of json_extract, which is a list if the path is a constant with
@@ -110,7 +136,8 @@ func checkOnePath(args []Arg) (int, error) {
 	return 0, nil
 }
 
-var errWildcard = errors.New("a wildcard is only supported in a constant path passed to json_extract or json_extract_string")
+var errWildcard = errors.New("a wildcard is only supported in a constant path passed to json_extract or " +
+	"json_extract_string")
 
 // path returns a function that parses the path argument of a row and caches the most recent one.
 // Without a path argument, the path refers to the whole document.

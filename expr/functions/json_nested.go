@@ -150,7 +150,8 @@ func jsonToStruct(mem memory.Allocator, docs arrow.Array, to types.Type, try boo
 		if err != nil {
 			return nil, err
 		}
-		fields, names = append(fields, x), append(names, arrow.Field{Name: to.Fields[k].Name, Type: x.DataType(), Nullable: true})
+		fields, names = append(fields, x),
+			append(names, arrow.Field{Name: to.Fields[k].Name, Type: x.DataType(), Nullable: true})
 	}
 	return vec.NewStruct(arrow.StructOf(names...), docs.Len(), fields, &nulls), nil
 }

@@ -12,13 +12,16 @@ import (
 // FuzzJSON checks that trimJSON accepts the same input as encoding/json, and that no JSON function
 // panics on that input.
 func FuzzJSON(f *testing.F) {
-	for _, s := range []string{`{"a":[1,-2.5e3,"x\u00e4\\"],"b":null}`, `[[],{},""]`, `"\ud83d"`, "[1,]", "{", `{"a" :`, "-", "01", " true "} {
+	for _, s := range []string{
+		`{"a":[1,-2.5e3,"x\u00e4\\"],"b":null}`, `[[],{},""]`, `"\ud83d"`, "[1,]", "{", `{"a" :`, "-", "01", " true ",
+	} {
 		f.Add([]byte(s), "$.a[0]")
 		f.Add([]byte(s), "/a/0")
 	}
 	f.Fuzz(func(t *testing.T, s []byte, path string) {
 		v, err := trimJSON(s)
-		if (err == nil) != json.Valid(s) && bytes.Count(s, []byte("["))+bytes.Count(s, []byte("{")) < text.MaxJSONDepth {
+		if (err == nil) != json.Valid(s) &&
+			bytes.Count(s, []byte("["))+bytes.Count(s, []byte("{")) < text.MaxJSONDepth {
 			t.Fatalf("%q: %v, encoding/json says %v", s, err, json.Valid(s))
 		}
 		p, pathErr := parseJSONPath(path)

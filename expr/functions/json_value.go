@@ -21,12 +21,16 @@ func jsonCastKernel(to types.Type, try bool) kernel {
 		return nil
 	}
 	return func(c *kernelCall) (arrow.Array, error) {
-		texts, err := printKernel(types.JSON)(&kernelCall{mem: c.mem, n: c.n, args: c.args, t: types.STRING, env: c.env, memo: c.memo})
+		texts, err := printKernel(types.JSON)(&kernelCall{
+			mem: c.mem, n: c.n, args: c.args, t: types.STRING, env: c.env, memo: c.memo,
+		})
 		if err != nil {
 			return nil, err
 		}
 		defer texts.Release()
-		return read(&kernelCall{mem: c.mem, n: c.n, args: []Vector{{Arr: texts, zone: c.args[0].zone}}, t: c.t, env: c.env, memo: c.memo})
+		return read(&kernelCall{
+			mem: c.mem, n: c.n, args: []Vector{{Arr: texts, zone: c.args[0].zone}}, t: c.t, env: c.env, memo: c.memo,
+		})
 	}
 }
 

@@ -72,7 +72,9 @@ type Memo struct {
 
 // Run calls the kernel on n rows. t is the result type, and zone the session's time zone if the
 // function depends on it. The caller owns the result.
-func (o *Overload) Run(mem memory.Allocator, env *Env, memo *Memo, args []Vector, n int, t types.Type, zone string) (arrow.Array, error) {
+func (o *Overload) Run(
+	mem memory.Allocator, env *Env, memo *Memo, args []Vector, n int, t types.Type, zone string,
+) (arrow.Array, error) {
 	for i := 0; zone != "" && i < len(args) && len(o.params) > 0; i++ {
 		if p := o.param(i); p.kind != exactly || p.t.Kind == types.Timestamp {
 			if dt, ok := args[i].Arr.DataType().(*arrow.TimestampType); ok && dt.TimeZone != "" {
@@ -285,7 +287,9 @@ const rowsPerStopCheck = 16
 
 // mapRowsExceptNull is like mapRows but uses null to determine which rows are NULL. If null is nil,
 // f is called for every row.
-func mapRowsExceptNull[R any](c *kernelCall, null func(i int) bool, s rowSink[R], f func(i int) (R, error)) (arrow.Array, error) {
+func mapRowsExceptNull[R any](
+	c *kernelCall, null func(i int) bool, s rowSink[R], f func(i int) (R, error),
+) (arrow.Array, error) {
 	for i := range c.n {
 		if i%rowsPerStopCheck == 0 && c.env.IsStopped() {
 			s.release()
@@ -332,21 +336,27 @@ func binaryKernel[A, B, R any](a argumentReader[A], b argumentReader[B], r resul
 	}
 }
 
-func tryBinaryKernel[A, B, R any](a argumentReader[A], b argumentReader[B], r resultWriter[R], f func(A, B) (R, error)) kernel {
+func tryBinaryKernel[A, B, R any](
+	a argumentReader[A], b argumentReader[B], r resultWriter[R], f func(A, B) (R, error),
+) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		x, y := a(c.args[0]), b(c.args[1])
 		return mapRows(c, r(c), func(i int) (R, error) { return f(x(i), y(i)) })
 	}
 }
 
-func ternaryKernel[A, B, C, R any](a argumentReader[A], b argumentReader[B], d argumentReader[C], r resultWriter[R], f func(A, B, C) R) kernel {
+func ternaryKernel[A, B, C, R any](
+	a argumentReader[A], b argumentReader[B], d argumentReader[C], r resultWriter[R], f func(A, B, C) R,
+) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		x, y, z := a(c.args[0]), b(c.args[1]), d(c.args[2])
 		return mapRows(c, r(c), func(i int) (R, error) { return f(x(i), y(i), z(i)), nil })
 	}
 }
 
-func tryTernaryKernel[A, B, C, R any](a argumentReader[A], b argumentReader[B], d argumentReader[C], r resultWriter[R], f func(A, B, C) (R, error)) kernel {
+func tryTernaryKernel[A, B, C, R any](
+	a argumentReader[A], b argumentReader[B], d argumentReader[C], r resultWriter[R], f func(A, B, C) (R, error),
+) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		x, y, z := a(c.args[0]), b(c.args[1]), d(c.args[2])
 		return mapRows(c, r(c), func(i int) (R, error) { return f(x(i), y(i), z(i)) })

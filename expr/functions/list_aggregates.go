@@ -24,17 +24,32 @@ type ListAggregate func(mem memory.Allocator, env *Env, elems arrow.Array, group
 // listAggregateFunctions returns the functions that aggregate the elements of each list.
 func listAggregateFunctions(bind ListAggregateBinder) []*Entry {
 	out := []*Entry{
-		newEntry("list_aggregate", "applies the named aggregate function to the elements of a list; any further arguments are passed to the aggregate", "list_aggregate([1, 2, 3], 'quantile_cont', 0.5)", "2.0").alias("list_aggr", "array_aggregate", "array_aggr", "aggregate").
-			addOverload("LIST<T>, STRING -> any", aggregateKernel(bind, "")).markCanFail().setResultType(aggregateType(bind, "")).
-			addOverload("LIST<T>, STRING, any… -> any", aggregateKernel(bind, "")).markCanFail().setResultType(aggregateType(bind, "")),
-		newEntry("list_string_agg", "joins the non-NULL elements into a string with a separator (a comma by default); NULL if there are no such elements", "list_string_agg(['a', 'b'])", "a,b").alias("array_string_agg").
+		newEntry("list_aggregate",
+			"applies the named aggregate function to the elements of a list; any further arguments are passed to "+
+				"the aggregate", "list_aggregate([1, 2, 3], 'quantile_cont', 0.5)", "2.0").alias("list_aggr",
+			"array_aggregate", "array_aggr", "aggregate").
+			addOverload("LIST<T>, STRING -> any", aggregateKernel(bind, "")).markCanFail().
+			setResultType(aggregateType(bind, "")).
+			addOverload("LIST<T>, STRING, any… -> any", aggregateKernel(bind, "")).markCanFail().
+			setResultType(aggregateType(bind, "")),
+		newEntry("list_string_agg",
+			"joins the non-NULL elements into a string with a separator (a comma by default); "+
+				"NULL if there are no such elements", "list_string_agg(['a', 'b'])", "a,b").alias("array_string_agg").
 			addOverload("LIST<T> -> STRING", joinElements).addOverload("LIST<T>, STRING -> STRING", joinElements),
-		newEntry("array_to_string", "joins the non-NULL elements into a string with a separator", "array_to_string([1, NULL, 2], '-')", "1-2").alias("list_to_string").
+		newEntry("array_to_string", "joins the non-NULL elements into a string with a separator",
+			"array_to_string([1, NULL, 2], '-')", "1-2").alias("list_to_string").
 			addNullOverload("LIST<T>, STRING -> STRING", elementsToText),
-		vectorEntry("list_inner_product", "inner product (dot product) of two vectors", "list_inner_product([1, 2], [3, 4])", "11.0", func(xy, _, _ float64, _ float64) float64 { return xy }).alias("list_dot_product", "array_inner_product", "array_dot_product"),
-		vectorEntry("list_distance", "Euclidean distance between two vectors", "list_distance([0, 0], [3, 4])", "5.0", func(_, _, _, dd float64) float64 { return math.Sqrt(dd) }).alias("array_distance"),
-		vectorEntry("list_cosine_similarity", "cosine similarity of two vectors", "list_cosine_similarity([1, 0], [0, 1])", "0.0", cosine).alias("array_cosine_similarity"),
-		vectorEntry("list_cosine_distance", "cosine distance between two vectors: 1 minus the cosine similarity", "list_cosine_distance([1, 0], [0, 1])", "1.0", func(xy, xx, yy, dd float64) float64 { return 1 - cosine(xy, xx, yy, dd) }).alias("array_cosine_distance"),
+		vectorEntry("list_inner_product", "inner product (dot product) of two vectors",
+			"list_inner_product([1, 2], [3, 4])", "11.0", func(xy, _, _ float64, _ float64) float64 { return xy }).
+			alias("list_dot_product", "array_inner_product", "array_dot_product"),
+		vectorEntry("list_distance", "Euclidean distance between two vectors", "list_distance([0, 0], [3, 4])", "5.0",
+			func(_, _, _, dd float64) float64 { return math.Sqrt(dd) }).alias("array_distance"),
+		vectorEntry("list_cosine_similarity", "cosine similarity of two vectors",
+			"list_cosine_similarity([1, 0], [0, 1])", "0.0", cosine).alias("array_cosine_similarity"),
+		vectorEntry("list_cosine_distance", "cosine distance between two vectors: 1 minus the cosine similarity",
+			"list_cosine_distance([1, 0], [0, 1])", "1.0", func(xy, xx, yy, dd float64) float64 {
+				return 1 - cosine(xy, xx, yy, dd)
+			}).alias("array_cosine_distance"),
 	}
 	for _, f := range []struct{ agg, does, example, result string }{
 		{"sum", "sum of the elements", "[1, 2, NULL]", "3"},
@@ -56,8 +71,10 @@ func listAggregateFunctions(bind ListAggregateBinder) []*Entry {
 		{"stddev_pop", "population standard deviation of the elements", "[1, 3]", "1.0"},
 		{"approx_count_distinct", "approximate number of distinct elements", "[1, 2, 2]", "2"},
 	} {
-		out = append(out, newEntry("list_"+f.agg, f.does, "list_"+f.agg+"("+f.example+")", f.result).alias("array_"+f.agg).
-			addOverload("LIST<T> -> any", aggregateKernel(bind, f.agg)).markCanFail().setResultType(aggregateType(bind, f.agg)))
+		out = append(out,
+			newEntry("list_"+f.agg, f.does, "list_"+f.agg+"("+f.example+")", f.result).alias("array_"+f.agg).
+				addOverload("LIST<T> -> any", aggregateKernel(bind, f.agg)).markCanFail().
+				setResultType(aggregateType(bind, f.agg)))
 	}
 	return out
 }
@@ -212,29 +229,30 @@ func (c *kernelCall) elementTexts(l *ListReader) func(dst []byte, i int, between
 // vectorEntry defines a function of two vectors x and y. f receives the dot products x·y, x·x and
 // y·y, and the squared distance.
 func vectorEntry(name, description, example, result string, f func(xy, xx, yy, dd float64) float64) *Entry {
-	return newEntry(name, description, example, result).addFailingOverload("LIST<FLOAT>, LIST<FLOAT> -> FLOAT", func(c *kernelCall) (arrow.Array, error) {
-		x, y := NewListReader(c.args[0]), NewListReader(c.args[1])
-		defer x.Release()
-		defer y.Release()
-		xs, ys := vec.Values[float64](x.Elems), vec.Values[float64](y.Elems)
-		xv, yv := vec.ValidityOf(x.Elems), vec.ValidityOf(y.Elems)
-		return mapRows(c, floatOut(c), func(i int) (float64, error) {
-			p, pe := x.At(i)
-			q, qe := y.At(i)
-			if pe-p != qe-q {
-				return 0, fmt.Errorf("%s requires lists of the same length, not %d and %d", name, pe-p, qe-q)
-			}
-			var xy, xx, yy, dd float64
-			for ; p < pe; p, q = p+1, q+1 {
-				if xv.Null(p) || yv.Null(q) {
-					return 0, fmt.Errorf("%s does not accept lists that contain NULL", name)
+	return newEntry(name, description, example, result).addFailingOverload("LIST<FLOAT>, LIST<FLOAT> -> FLOAT",
+		func(c *kernelCall) (arrow.Array, error) {
+			x, y := NewListReader(c.args[0]), NewListReader(c.args[1])
+			defer x.Release()
+			defer y.Release()
+			xs, ys := vec.Values[float64](x.Elems), vec.Values[float64](y.Elems)
+			xv, yv := vec.ValidityOf(x.Elems), vec.ValidityOf(y.Elems)
+			return mapRows(c, floatOut(c), func(i int) (float64, error) {
+				p, pe := x.At(i)
+				q, qe := y.At(i)
+				if pe-p != qe-q {
+					return 0, fmt.Errorf("%s requires lists of the same length, not %d and %d", name, pe-p, qe-q)
 				}
-				a, b := xs[p], ys[q]
-				xy, xx, yy, dd = xy+float64(a*b), xx+float64(a*a), yy+float64(b*b), dd+float64((a-b)*(a-b))
-			}
-			return f(xy, xx, yy, dd), nil
+				var xy, xx, yy, dd float64
+				for ; p < pe; p, q = p+1, q+1 {
+					if xv.Null(p) || yv.Null(q) {
+						return 0, fmt.Errorf("%s does not accept lists that contain NULL", name)
+					}
+					a, b := xs[p], ys[q]
+					xy, xx, yy, dd = xy+float64(a*b), xx+float64(a*a), yy+float64(b*b), dd+float64((a-b)*(a-b))
+				}
+				return f(xy, xx, yy, dd), nil
+			})
 		})
-	})
 }
 
 // cosine returns the cosine similarity, clamped to [-1, 1] to correct for rounding.

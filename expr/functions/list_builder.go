@@ -93,7 +93,9 @@ func makeLists(c *kernelCall, all arrow.Array, f func(m *listMaker, i int) error
 		case err != nil:
 			return nil, &RowError{Row: i, Err: err}
 		case len(m.idx) > MaxBatchElements:
-			return nil, &RowError{Row: i, Err: fmt.Errorf("the lists would contain more than %d elements in total", MaxBatchElements)}
+			return nil, &RowError{
+				Row: i, Err: fmt.Errorf("the lists would contain more than %d elements in total", MaxBatchElements),
+			}
 		}
 		if n := len(m.idx) - asked; n > elementsPerRequest {
 			if err := c.requestMemory(n * each); err != nil {

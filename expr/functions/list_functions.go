@@ -9,28 +9,41 @@ import (
 
 func listFunctions() []*Entry {
 	return []*Entry{
-		newEntry("list_value", "creates a list from the arguments; also written [a, b]", "list_value(1, 2)", "[1,2]").alias("list_pack").
+		newEntry("list_value", "creates a list from the arguments; also written [a, b]", "list_value(1, 2)", "[1,2]").
+			alias("list_pack").
 			addNullOverload("T… -> LIST<T>", makeList).addOverload(" -> LIST<NULL>", emptyList),
-		newEntry("list_extract", "element at a 1-based index; a negative index counts from the end; also written l[i]", "list_extract([4, 5, 6], -1)", "6").alias("list_element", "array_extract").
-			addOverload("LIST<T>, INT -> T", listElement).shareList().addOverload("STRING, INT -> STRING", binaryKernel(textIn, intIn, textOut, func(s string, i int64) string { return substr(s, i, 1) })).
+		newEntry("list_extract", "element at a 1-based index; a negative index counts from the end; also written l[i]",
+			"list_extract([4, 5, 6], -1)", "6").alias("list_element", "array_extract").
+			addOverload("LIST<T>, INT -> T", listElement).shareList().addOverload("STRING, INT -> STRING",
+			binaryKernel(textIn, intIn, textOut, func(s string, i int64) string { return substr(s, i, 1) })).
 			addOverload("STRUCT, STRING -> any", structField).setResultType(structFieldType).
 			addOverload("JSON, INT -> JSON", jsonElement).addOverload("JSON, STRING -> JSON", jsonField),
-		newEntry("list_contains", "true if the list contains the value", "list_contains([1, 2], 2)", "true").alias("array_contains", "list_has", "array_has").
+		newEntry("list_contains", "true if the list contains the value", "list_contains([1, 2], 2)", "true").
+			alias("array_contains", "list_has", "array_has").
 			addOverload("LIST<T>, T -> BOOL", listContains).shareList(),
-		newEntry("list_position", "1-based index of the first occurrence of the value; NULL if not found", "list_position([7, 8], 8)", "2").alias("list_indexof", "array_position", "array_indexof").
+		newEntry("list_position", "1-based index of the first occurrence of the value; NULL if not found",
+			"list_position([7, 8], 8)", "2").alias("list_indexof", "array_position", "array_indexof").
 			addNullOverload("LIST<T>, T -> INT", listPosition).shareList(),
-		newEntry("list_concat", "concatenates lists, skipping NULL arguments", "list_concat([1], [2, 3])", "[1,2,3]").alias("list_cat", "array_concat", "array_cat").
+		newEntry("list_concat", "concatenates lists, skipping NULL arguments", "list_concat([1], [2, 3])", "[1,2,3]").
+			alias("list_cat", "array_concat", "array_cat").
 			addNullOverload("LIST<T>… -> LIST<T>", concatLists),
-		newEntry("list_append", "appends a value to the end of a list", "list_append([1, 2], 3)", "[1,2,3]").alias("array_append", "array_push_back").
+		newEntry("list_append", "appends a value to the end of a list", "list_append([1, 2], 3)", "[1,2,3]").
+			alias("array_append", "array_push_back").
 			addNullOverload("LIST<T>, T -> LIST<T>", appendElement(0, 1)),
-		newEntry("list_prepend", "prepends a value to the start of a list", "list_prepend(1, [2, 3])", "[1,2,3]").alias("array_prepend").
+		newEntry("list_prepend", "prepends a value to the start of a list", "list_prepend(1, [2, 3])", "[1,2,3]").
+			alias("array_prepend").
 			addNullOverload("T, LIST<T> -> LIST<T>", appendElement(1, 0)),
-		newEntry("array_push_front", "like list_prepend, but takes the list as the first argument", "array_push_front([2, 3], 1)", "[1,2,3]").
+		newEntry("array_push_front", "like list_prepend, but takes the list as the first argument",
+			"array_push_front([2, 3], 1)", "[1,2,3]").
 			addNullOverload("LIST<T>, T -> LIST<T>", func(c *kernelCall) (arrow.Array, error) {
-				return appendElement(1, 0)(&kernelCall{mem: c.mem, n: c.n, args: []Vector{c.args[1], c.args[0]}, t: c.t, env: c.env, memo: c.memo})
+				return appendElement(1, 0)(&kernelCall{
+					mem: c.mem, n: c.n, args: []Vector{c.args[1], c.args[0]}, t: c.t, env: c.env, memo: c.memo,
+				})
 			}),
-		newEntry("array_pop_back", "removes the last element of a list", "array_pop_back([1, 2, 3])", "[1,2]").addOverload("LIST<T> -> LIST<T>", trimListEnds(0, 1)),
-		newEntry("array_pop_front", "removes the first element of a list", "array_pop_front([1, 2, 3])", "[2,3]").addOverload("LIST<T> -> LIST<T>", trimListEnds(1, 0)),
+		newEntry("array_pop_back", "removes the last element of a list", "array_pop_back([1, 2, 3])", "[1,2]").
+			addOverload("LIST<T> -> LIST<T>", trimListEnds(0, 1)),
+		newEntry("array_pop_front", "removes the first element of a list", "array_pop_front([1, 2, 3])", "[2,3]").
+			addOverload("LIST<T> -> LIST<T>", trimListEnds(1, 0)),
 	}
 }
 
@@ -195,9 +208,11 @@ func trimListEnds(dropFirst, dropLast int) kernel {
 // have no kernels.
 func lambdaFunctions() []*Entry {
 	list := []*Entry{
-		newEntry("list_transform", "applies a lambda to each element (map); write x -> …, or (x, i) -> … to include the 1-based index", "list_transform([1, 2], x -> x * 10)", "[10,20]").
+		newEntry("list_transform", "applies a lambda to each element (map); write x -> …, or (x, "+
+			"i) -> … to include the 1-based index", "list_transform([1, 2], x -> x * 10)", "[10,20]").
 			alias("array_transform", "list_apply", "array_apply", "apply"),
-		newEntry("list_filter", "keeps the elements for which a lambda returns true; write x -> …, or (x, i) -> … to include the 1-based index", "list_filter([1, 5, 7], x -> x > 4)", "[5,7]").
+		newEntry("list_filter", "keeps the elements for which a lambda returns true; write x -> …, or (x, "+
+			"i) -> … to include the 1-based index", "list_filter([1, 5, 7], x -> x > 4)", "[5,7]").
 			alias("array_filter"),
 	}
 	list[0].Signatures = []string{"LIST<T>, lambda -> LIST"}

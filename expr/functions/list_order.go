@@ -28,25 +28,40 @@ func listOrderFunctions() []*Entry {
 			addOverload("LIST<T> -> LIST<T>", sortLists(reverse, -1, -1, false))
 	}
 	return []*Entry{
-		newEntry("list_slice", "slice of a list or string between two inclusive 1-based indexes; negative indexes count from the end; lists also accept a step", "list_slice([1, 2, 3, 4], 2, -1)", "[2,3,4]").alias("array_slice").
-			addOverload("LIST<T>, INT, INT -> LIST<T>", sliceLists).addFailingOverload("LIST<T>, INT, INT, INT -> LIST<T>", sliceLists).
+		newEntry("list_slice",
+			"slice of a list or string between two inclusive 1-based indexes; negative indexes count from the end; "+
+				"lists also accept a step", "list_slice([1, 2, 3, 4], 2, -1)", "[2,3,4]").alias("array_slice").
+			addOverload("LIST<T>, INT, INT -> LIST<T>", sliceLists).
+			addFailingOverload("LIST<T>, INT, INT, INT -> LIST<T>", sliceLists).
 			addOverload("STRING, INT, INT -> STRING", ternaryKernel(textIn, intIn, intIn, textOut, slice3)),
-		sorted("list_sort", "sorts a list in ascending order with NULLs last; pass 'desc' and 'nulls first' to change the order", "list_sort([3, 1, 2], 'desc')", "[3,2,1]", false).alias("array_sort").
-			addFailingOverload("LIST<T>, STRING -> LIST<T>", sortLists(false, 1, -1, false)).setArgumentCheck(checkOrder).
-			addFailingOverload("LIST<T>, STRING, STRING -> LIST<T>", sortLists(false, 1, 2, false)).setArgumentCheck(checkOrder),
-		sorted("list_reverse_sort", "sorts a list in descending order with NULLs last", "list_reverse_sort([1, 3, 2])", "[3,2,1]", true).alias("array_reverse_sort").
-			addFailingOverload("LIST<T>, STRING -> LIST<T>", sortLists(true, -1, 1, false)).setArgumentCheck(checkOrder),
-		newEntry("list_grade_up", "1-based indexes that would sort the list (argsort); takes the same options as list_sort", "list_grade_up([30, 10, 20])", "[2,3,1]").alias("array_grade_up", "grade_up").
+		sorted("list_sort", "sorts a list in ascending order with NULLs last; pass 'desc' and 'nulls first' to "+
+			"change the order", "list_sort([3, 1, 2], 'desc')", "[3,2,1]", false).alias("array_sort").
+			addFailingOverload("LIST<T>, STRING -> LIST<T>", sortLists(false, 1, -1, false)).
+			setArgumentCheck(checkOrder).
+			addFailingOverload("LIST<T>, STRING, STRING -> LIST<T>", sortLists(false, 1, 2, false)).
+			setArgumentCheck(checkOrder),
+		sorted("list_reverse_sort", "sorts a list in descending order with NULLs last", "list_reverse_sort([1, 3, 2])",
+			"[3,2,1]", true).alias("array_reverse_sort").
+			addFailingOverload("LIST<T>, STRING -> LIST<T>", sortLists(true, -1, 1, false)).
+			setArgumentCheck(checkOrder),
+		newEntry("list_grade_up", "1-based indexes that would sort the list (argsort); takes the same options "+
+			"as list_sort", "list_grade_up([30, 10, 20])", "[2,3,1]").alias("array_grade_up", "grade_up").
 			addOverload("LIST<T> -> LIST<INT>", sortLists(false, -1, -1, true)).
-			addFailingOverload("LIST<T>, STRING -> LIST<INT>", sortLists(false, 1, -1, true)).setArgumentCheck(checkOrder).
-			addFailingOverload("LIST<T>, STRING, STRING -> LIST<INT>", sortLists(false, 1, 2, true)).setArgumentCheck(checkOrder),
+			addFailingOverload("LIST<T>, STRING -> LIST<INT>", sortLists(false, 1, -1, true)).
+			setArgumentCheck(checkOrder).
+			addFailingOverload("LIST<T>, STRING, STRING -> LIST<INT>", sortLists(false, 1, 2, true)).
+			setArgumentCheck(checkOrder),
 		newEntry("list_reverse", "reverses a list", "list_reverse([1, 2, 3])", "[3,2,1]").alias("array_reverse").
 			addOverload("LIST<T> -> LIST<T>", reverseLists),
-		newEntry("list_resize", "resizes a list to the given length by truncating it or padding it with the third argument (NULL by default)", "list_resize([1, 2], 3, 0)", "[1,2,0]").alias("array_resize").
-			addNullOverload("LIST<T>, INT -> LIST<T>", resizeLists).markCanFail().addNullOverload("LIST<T>, INT, T -> LIST<T>", resizeLists).markCanFail(),
-		newEntry("list_select", "selects elements by the 1-based indexes in the second list; an index that is out of range selects NULL", "list_select([7, 8, 9], [3, 1])", "[9,7]").alias("array_select").
+		newEntry("list_resize", "resizes a list to the given length by truncating it or padding it with the third "+
+			"argument (NULL by default)", "list_resize([1, 2], 3, 0)", "[1,2,0]").alias("array_resize").
+			addNullOverload("LIST<T>, INT -> LIST<T>", resizeLists).markCanFail().
+			addNullOverload("LIST<T>, INT, T -> LIST<T>", resizeLists).markCanFail(),
+		newEntry("list_select", "selects elements by the 1-based indexes in the second list; an index that is out of "+
+			"range selects NULL", "list_select([7, 8, 9], [3, 1])", "[9,7]").alias("array_select").
 			addFailingOverload("LIST<T>, LIST<INT> -> LIST<T>", selectElements),
-		newEntry("list_where", "keeps the elements whose corresponding value in the second list (the mask) is true", "list_where([7, 8, 9], [true, false, true])", "[7,9]").alias("array_where").
+		newEntry("list_where", "keeps the elements whose corresponding value in the second list (the mask) is true",
+			"list_where([7, 8, 9], [true, false, true])", "[7,9]").alias("array_where").
 			addFailingOverload("LIST<T>, LIST<BOOL> -> LIST<T>", whereElements),
 		newEntry("flatten", "flattens a list of lists by one level", "flatten([[1, 2], [3]])", "[1,2,3]").
 			addOverload("LIST<T> -> T", flattenLists).setResultType(flatType),
@@ -91,7 +106,8 @@ func sliceLists(c *kernelCall) (arrow.Array, error) {
 		a, b := sliceBounds(from(i), to(i), int64(last-first), by)
 		switch {
 		case by == 0:
-			return errors.New("the slice step cannot be 0: use a positive step to go forward or a negative step to go backward")
+			return errors.New("the slice step cannot be 0: use a positive step to go forward or a negative step " +
+				"to go backward")
 		case by > 0:
 			for ; a <= b; a += by {
 				m.add(first + int(a) - 1)

@@ -13,12 +13,16 @@ import (
 func seriesFunctions() []*Entry {
 	series := func(name, description, example, result string, last bool) *Entry {
 		return newEntry(name, description, example, result).
-			addFailingOverload("INT -> LIST<INT>", intSeries(last)).addFailingOverload("INT, INT -> LIST<INT>", intSeries(last)).addFailingOverload("INT, INT, INT -> LIST<INT>", intSeries(last)).
+			addFailingOverload("INT -> LIST<INT>", intSeries(last)).addFailingOverload("INT, INT -> LIST<INT>",
+			intSeries(last)).addFailingOverload("INT, INT, INT -> LIST<INT>", intSeries(last)).
 			addFailingOverload("TIMESTAMP, TIMESTAMP, INTERVAL -> LIST<TIMESTAMP>", stampSeries(last))
 	}
 	return []*Entry{
-		series("range", "list of integers or timestamps from start (default 0) up to but not including stop, in increments of step (default 1); the arguments are (stop), (start, stop) or (start, stop, step)", "range(2, 5)", "[2,3,4]", false),
-		series("generate_series", "like range, but includes the stop value", "generate_series(2, 5)", "[2,3,4,5]", true),
+		series("range", "list of integers or timestamps from start (default 0) up to but not including stop, "+
+			"in increments of step (default 1); the arguments are (stop), (start, stop) or (start, stop, step)",
+			"range(2, 5)", "[2,3,4]", false),
+		series("generate_series", "like range, but includes the stop value", "generate_series(2, 5)",
+			"[2,3,4,5]", true),
 	}
 }
 
@@ -131,7 +135,11 @@ func seriesLists(c *kernelCall, values *[]int64, f func(i int) error) (arrow.Arr
 			return nil, &RowError{Row: i, Err: err}
 		}
 		if len(*values) > MaxBatchElements {
-			return nil, &RowError{Row: i, Err: errors.New("the lists in these rows have too many elements in total: use shorter lists or read fewer rows")}
+			return nil, &RowError{
+				Row: i,
+				Err: errors.New("the lists in these rows have too many elements in total: " +
+					"use shorter lists or read fewer rows"),
+			}
 		}
 		offs = append(offs, int32(len(*values)))
 	}

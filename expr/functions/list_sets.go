@@ -14,17 +14,24 @@ import (
 // with list_zip.
 func listSetFunctions() []*Entry {
 	return []*Entry{
-		newEntry("list_distinct", "removes duplicates and NULLs, keeping the order of first occurrence", "list_distinct([2, 1, 2, NULL])", "[2,1]").alias("array_distinct").
+		newEntry("list_distinct", "removes duplicates and NULLs, keeping the order of first occurrence",
+			"list_distinct([2, 1, 2, NULL])", "[2,1]").alias("array_distinct").
 			addOverload("LIST<T> -> LIST<T>", distinctElements),
-		newEntry("list_unique", "number of distinct non-NULL elements", "list_unique([2, 1, 2, NULL])", "2").alias("array_unique").
+		newEntry("list_unique", "number of distinct non-NULL elements", "list_unique([2, 1, 2, NULL])", "2").
+			alias("array_unique").
 			addOverload("LIST<T> -> INT", countDistinct),
-		newEntry("list_has_any", "true if the two lists have an element in common (overlap)", "list_has_any([1, 2], [2, 3])", "true").alias("array_has_any").
+		newEntry("list_has_any", "true if the two lists have an element in common (overlap)",
+			"list_has_any([1, 2], [2, 3])", "true").alias("array_has_any").
 			addOverload("LIST<T>, LIST<T> -> BOOL", hasElements(false)),
-		newEntry("list_has_all", "true if the first list contains every element of the second", "list_has_all([1, 2], [2, 3])", "false").alias("array_has_all").
+		newEntry("list_has_all", "true if the first list contains every element of the second",
+			"list_has_all([1, 2], [2, 3])", "false").alias("array_has_all").
 			addOverload("LIST<T>, LIST<T> -> BOOL", hasElements(true)),
-		newEntry("list_intersect", "intersection: the distinct elements that are in both lists, in the order of the first", "list_intersect([3, 1, 2], [2, 3])", "[3,2]").alias("array_intersect").
+		newEntry("list_intersect", "intersection: the distinct elements that are in both lists, "+
+			"in the order of the first", "list_intersect([3, 1, 2], [2, 3])", "[3,2]").alias("array_intersect").
 			addOverload("LIST<T>, LIST<T> -> LIST<T>", intersectLists),
-		newEntry("list_zip", "zips lists into a list of structs, padding shorter lists with NULL; a final argument of true truncates to the shortest list instead", "list_zip([1, 2], ['a'])", `[{"list_1":1,"list_2":"a"},{"list_1":2,"list_2":null}]`).alias("array_zip").
+		newEntry("list_zip", "zips lists into a list of structs, padding shorter lists with NULL; "+
+			"a final argument of true truncates to the shortest list instead", "list_zip([1, 2], ['a'])",
+			`[{"list_1":1,"list_2":"a"},{"list_1":2,"list_2":null}]`).alias("array_zip").
 			addNullOverload("any… -> any", zipLists).setResultType(zipType),
 	}
 }
@@ -43,7 +50,10 @@ func newElemSet(c *kernelCall, elems arrow.Array) (*elementSet, error) {
 	if err := c.requestMemory(8 * elems.Len()); err != nil {
 		return nil, err
 	}
-	s := &elementSet{c: c, hash: make([]uint64, elems.Len()), same: vec.Comparer(elems, elems), first: map[uint64]int32{}, next: map[int32]int32{}}
+	s := &elementSet{
+		c: c, hash: make([]uint64, elems.Len()), same: vec.Comparer(elems, elems), first: map[uint64]int32{},
+		next: map[int32]int32{},
+	}
 	vec.Hash(elems, s.hash, false)
 	return s, nil
 }
@@ -266,7 +276,9 @@ func zipLists(c *kernelCall) (arrow.Array, error) {
 			most = least
 		}
 		if size += most; size > MaxBatchElements {
-			return nil, &RowError{Row: i, Err: fmt.Errorf("the lists would contain more than %d elements in total", MaxBatchElements)}
+			return nil, &RowError{
+				Row: i, Err: fmt.Errorf("the lists would contain more than %d elements in total", MaxBatchElements),
+			}
 		}
 		if err := c.requestMemory(most * len(lists) * (4 + zippedBytes)); err != nil {
 			return nil, err

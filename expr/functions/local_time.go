@@ -35,8 +35,10 @@ func HasTimestamps(t types.Type) bool {
 // calendarFunctions lists the functions, other than date part extractors such as year, that depend
 // on the time zone because they use the calendar or convert timestamps to or from strings.
 var calendarFunctions = map[string]bool{
-	"date_part": true, "date_trunc": true, "date_diff": true, "date_sub": true, "date_add": true, "time_bucket": true, "age": true, "date": true, "last_day": true,
-	"dayname": true, "monthname": true, "current_date": true, "make_timestamp": true, "strptime": true, "try_strptime": true, "strftime": true,
+	"date_part": true, "date_trunc": true, "date_diff": true, "date_sub": true, "date_add": true, "time_bucket": true,
+	"age": true, "date": true, "last_day": true,
+	"dayname": true, "monthname": true, "current_date": true, "make_timestamp": true, "strptime": true,
+	"try_strptime": true, "strftime": true,
 	"+": true, "-": true, "||": true, "concat": true, "concat_ws": true, "range": true, "generate_series": true,
 }
 
@@ -128,19 +130,20 @@ func truncateTimestamps(z *text.Zone) kernel {
 // local calendar. Smaller units do not depend on the time zone.
 func dateDifferenceKernel(count func(p datePart, a, b arrow.Timestamp) (int64, error)) func(z *text.Zone) kernel {
 	return func(z *text.Zone) kernel {
-		return tryTernaryKernel(textIn, stampIn, stampIn, intOut, func(name string, a, b arrow.Timestamp) (int64, error) {
-			p, err := parseUnit(name)
-			if err != nil {
-				return 0, err
-			}
-			if isInfinite(a) || isInfinite(b) {
-				return 0, errNull
-			}
-			if unit := p.fixed(); unit == 0 || unit >= usDay {
-				a, b = wallOf(z, a), wallOf(z, b)
-			}
-			return count(p, a, b)
-		})
+		return tryTernaryKernel(textIn, stampIn, stampIn, intOut,
+			func(name string, a, b arrow.Timestamp) (int64, error) {
+				p, err := parseUnit(name)
+				if err != nil {
+					return 0, err
+				}
+				if isInfinite(a) || isInfinite(b) {
+					return 0, errNull
+				}
+				if unit := p.fixed(); unit == 0 || unit >= usDay {
+					a, b = wallOf(z, a), wallOf(z, b)
+				}
+				return count(p, a, b)
+			})
 	}
 }
 
@@ -163,7 +166,9 @@ func partsOf(z *text.Zone) kernel {
 
 // bucketIn implements time_bucket in zone z. start returns the start of the bucket for a given
 // time. Buckets of whole days or months follow the local calendar.
-func bucketIn(z *text.Zone, w arrow.MonthDayNanoInterval, t arrow.Timestamp, start func(arrow.Timestamp) (arrow.Timestamp, error)) (arrow.Timestamp, error) {
+func bucketIn(
+	z *text.Zone, w arrow.MonthDayNanoInterval, t arrow.Timestamp, start func(arrow.Timestamp) (arrow.Timestamp, error),
+) (arrow.Timestamp, error) {
 	if z.Location == time.UTC || w.Nanoseconds != 0 {
 		return start(t)
 	}

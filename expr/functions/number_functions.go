@@ -24,41 +24,58 @@ func numberFunctions() []*Entry {
 			addOverload("DECIMAL -> DECIMAL", decimalMap(decimal128.Num.Abs)).
 			addOverload("FLOAT -> FLOAT", floatMap(math.Abs)),
 		newEntry("sign", "sign of a number: -1, 0 or 1", "sign(-3)", "-1").
-			addOverload("INT -> INT", unaryKernel(intIn, intOut, func(x int64) int64 { return int64(signOf(x > 0, x < 0)) })).
-			addOverload("DECIMAL -> INT", unaryKernel(fixedIn[decimal128.Num], intOut, func(x decimal128.Num) int64 { return int64(x.Sign()) })).
-			addOverload("FLOAT -> INT", unaryKernel(floatIn, intOut, func(x float64) int64 { return int64(signOf(x > 0, x < 0)) })),
-		roundingEntry("ceil", "rounds up to the nearest integer, or to the given number of decimal places", "ceil(1.2)", "2", roundUp).alias("ceiling"),
-		roundingEntry("floor", "rounds down to the nearest integer, or to the given number of decimal places", "floor(-1.2)", "-2", roundDown),
-		roundingEntry("trunc", "truncates toward zero to an integer, or to the given number of decimal places", "trunc(-1.7)", "-1", roundToZero),
-		roundingEntry("round", "rounds to the nearest integer, or to the given number of decimal places; ties round away from zero", "round(2.345, 2)", "2.35", roundNearest),
+			addOverload("INT -> INT",
+				unaryKernel(intIn, intOut, func(x int64) int64 { return int64(signOf(x > 0, x < 0)) })).
+			addOverload("DECIMAL -> INT",
+				unaryKernel(fixedIn[decimal128.Num], intOut, func(x decimal128.Num) int64 { return int64(x.Sign()) })).
+			addOverload("FLOAT -> INT",
+				unaryKernel(floatIn, intOut, func(x float64) int64 { return int64(signOf(x > 0, x < 0)) })),
+		roundingEntry("ceil", "rounds up to the nearest integer, or to the given number of decimal places", "ceil(1.2)",
+			"2", roundUp).alias("ceiling"),
+		roundingEntry("floor", "rounds down to the nearest integer, or to the given number of decimal places",
+			"floor(-1.2)", "-2", roundDown),
+		roundingEntry("trunc", "truncates toward zero to an integer, or to the given number of decimal places",
+			"trunc(-1.7)", "-1", roundToZero),
+		roundingEntry("round", "rounds to the nearest integer, or to the given number of decimal places; "+
+			"ties round away from zero", "round(2.345, 2)", "2.35", roundNearest),
 		floatEntry("sqrt", "square root", "sqrt(2.25)", "1.5", requireNonNegative(math.Sqrt, "square root")),
 		mathEntry("cbrt", "cube root", "cbrt(27)", "3.0", math.Cbrt),
 		mathEntry("exp", "exponential function: e raised to the power of the argument", "exp(0)", "1.0", math.Exp),
 		floatEntry("ln", "natural logarithm", "ln(1)", "0.0", requirePositive(ln)),
-		floatEntry("log10", "base-10 logarithm; log(b, x) is the logarithm of x to base b", "log(1000)", "3.0", requirePositive(log10)).alias("log").
+		floatEntry("log10", "base-10 logarithm; log(b, x) is the logarithm of x to base b", "log(1000)", "3.0",
+			requirePositive(log10)).alias("log").
 			addFailingOverload("FLOAT, FLOAT -> FLOAT", tryBinaryKernel(floatIn, floatIn, floatOut, logBase)),
 		floatEntry("log2", "base-2 logarithm", "log2(8)", "3.0", requirePositive(math.Log2)),
-		newEntry("pow", "first argument raised to the power of the second (exponentiation)", "pow(2, 10)", "1024.0").alias("power").
+		newEntry("pow", "first argument raised to the power of the second (exponentiation)", "pow(2, 10)", "1024.0").
+			alias("power").
 			addOverload("FLOAT, FLOAT -> FLOAT", binaryKernel(floatIn, floatIn, floatOut, math.Pow)),
-		newEntry("pi", "the constant pi (3.14159…)", "round(pi(), 4)", "3.1416").addOverload(" -> FLOAT", constantKernel(math.Pi)),
+		newEntry("pi", "the constant pi (3.14159…)", "round(pi(), 4)", "3.1416").addOverload(" -> FLOAT",
+			constantKernel(math.Pi)),
 		mathEntry("sin", "sine of an angle in radians", "sin(0)", "0.0", math.Sin),
 		mathEntry("cos", "cosine of an angle in radians", "cos(0)", "1.0", math.Cos),
 		mathEntry("tan", "tangent of an angle in radians", "tan(0)", "0.0", math.Tan),
 		floatEntry("asin", "inverse sine (arcsine), in radians", "asin(0)", "0.0", requireWithinOne(math.Asin)),
 		floatEntry("acos", "inverse cosine (arccosine), in radians", "acos(1)", "0.0", requireWithinOne(math.Acos)),
 		mathEntry("atan", "inverse tangent (arctangent), in radians", "atan(0)", "0.0", math.Atan),
-		newEntry("atan2", "atan2(y, x) is the inverse tangent of y / x: the angle of the point (x, y), in radians", "atan2(0, 1)", "0.0").
+		newEntry("atan2", "atan2(y, x) is the inverse tangent of y / x: the angle of the point (x, y), in radians",
+			"atan2(0, 1)", "0.0").
 			addOverload("FLOAT, FLOAT -> FLOAT", binaryKernel(floatIn, floatIn, floatOut, math.Atan2)),
 		mathEntry("sinh", "hyperbolic sine", "sinh(0)", "0.0", math.Sinh),
 		mathEntry("cosh", "hyperbolic cosine", "cosh(0)", "1.0", math.Cosh),
 		mathEntry("tanh", "hyperbolic tangent", "tanh(0)", "0.0", math.Tanh),
-		mathEntry("degrees", "converts radians to degrees", "degrees(0)", "0.0", func(x float64) float64 { return x * 180 / math.Pi }),
-		mathEntry("radians", "converts degrees to radians", "radians(0)", "0.0", func(x float64) float64 { return x * math.Pi / 180 }),
-		newEntry("isnan", "true if the number is NaN", "isnan('nan'::FLOAT)", "true").addOverload("FLOAT -> BOOL", unaryKernel(floatIn, boolOut, math.IsNaN)),
-		newEntry("isinf", "true if the number is infinite", "isinf(1 / 0)", "true").addOverload("FLOAT -> BOOL", unaryKernel(floatIn, boolOut, func(x float64) bool { return math.IsInf(x, 0) })),
+		mathEntry("degrees", "converts radians to degrees", "degrees(0)", "0.0",
+			func(x float64) float64 { return x * 180 / math.Pi }),
+		mathEntry("radians", "converts degrees to radians", "radians(0)", "0.0",
+			func(x float64) float64 { return x * math.Pi / 180 }),
+		newEntry("isnan", "true if the number is NaN", "isnan('nan'::FLOAT)", "true").addOverload("FLOAT -> BOOL",
+			unaryKernel(floatIn, boolOut, math.IsNaN)),
+		newEntry("isinf", "true if the number is infinite", "isinf(1 / 0)", "true").addOverload("FLOAT -> BOOL",
+			unaryKernel(floatIn, boolOut, func(x float64) bool { return math.IsInf(x, 0) })),
 		newEntry("isfinite", "true if the number is neither infinite nor NaN", "isfinite(1.5)", "true").
-			addOverload("FLOAT -> BOOL", unaryKernel(floatIn, boolOut, func(x float64) bool { return !math.IsInf(x, 0) && !math.IsNaN(x) })),
-		newEntry("gcd", "greatest common divisor", "gcd(12, 18)", "6").addFailingOverload("INT, INT -> INT", tryBinaryKernel(intIn, intIn, intOut, gcd)),
+			addOverload("FLOAT -> BOOL",
+				unaryKernel(floatIn, boolOut, func(x float64) bool { return !math.IsInf(x, 0) && !math.IsNaN(x) })),
+		newEntry("gcd", "greatest common divisor", "gcd(12, 18)", "6").addFailingOverload("INT, INT -> INT",
+			tryBinaryKernel(intIn, intIn, intOut, gcd)),
 	}, randomEntry())
 }
 
@@ -79,7 +96,8 @@ func mathEntry(name, description, example, result string, f func(float64) float6
 }
 
 func floatEntry(name, description, example, result string, f func(float64) (float64, error)) *Entry {
-	return newEntry(name, description, example, result).addFailingOverload("FLOAT -> FLOAT", tryUnaryKernel(floatIn, floatOut, f))
+	return newEntry(name, description, example, result).addFailingOverload("FLOAT -> FLOAT",
+		tryUnaryKernel(floatIn, floatOut, f))
 }
 
 func requireNonNegative(f func(float64) float64, what string) func(float64) (float64, error) {
@@ -154,7 +172,8 @@ func constantKernel(v float64) kernel {
 }
 
 func randomEntry() *Entry {
-	e := newEntry("random", "random number that is at least 0 and less than 1, generated separately for each row", "random() < 1", "true").addOverload(" -> FLOAT", func(c *kernelCall) (arrow.Array, error) {
+	e := newEntry("random", "random number that is at least 0 and less than 1, generated separately for each row",
+		"random() < 1", "true").addOverload(" -> FLOAT", func(c *kernelCall) (arrow.Array, error) {
 		b := vec.NewFixedBuilder[float64](c.mem, c.t.Arrow(), c.n)
 		for i := range b.Values {
 			b.Values[i] = rand.Float64()
@@ -168,8 +187,12 @@ func randomEntry() *Entry {
 func bitFunctions() []*Entry {
 	pairwise := func(f func(x, y int64) int64) kernel { return binaryKernel(intIn, intIn, intOut, f) }
 	return []*Entry{
-		newEntry("&", "bitwise AND", "6 & 3", "2").addOverload("INT, INT -> INT", pairwise(func(x, y int64) int64 { return x & y })),
-		newEntry("xor", "bitwise exclusive OR (XOR)", "xor(6, 3)", "5").addOverload("INT, INT -> INT", pairwise(func(x, y int64) int64 { return x ^ y })),
-		newEntry("bit_count", "number of bits that are set (population count)", "bit_count(7)", "3").addOverload("INT -> INT", unaryKernel(intIn, intOut, func(x int64) int64 { return int64(bits.OnesCount64(uint64(x))) })),
+		newEntry("&", "bitwise AND", "6 & 3", "2").addOverload("INT, INT -> INT",
+			pairwise(func(x, y int64) int64 { return x & y })),
+		newEntry("xor", "bitwise exclusive OR (XOR)", "xor(6, 3)", "5").addOverload("INT, INT -> INT",
+			pairwise(func(x, y int64) int64 { return x ^ y })),
+		newEntry("bit_count", "number of bits that are set (population count)", "bit_count(7)", "3").
+			addOverload("INT -> INT",
+				unaryKernel(intIn, intOut, func(x int64) int64 { return int64(bits.OnesCount64(uint64(x))) })),
 	}
 }

@@ -20,16 +20,19 @@ func operators() []*Entry {
 			addOverload("BYTES, BYTES -> BYTES", joinText).
 			addOverload("LIST<T>, LIST<T> -> LIST<T>", joinLists).
 			addOverload("STRING, any -> STRING", joinAny).addOverload("any, STRING -> STRING", joinAny),
-		likeEntry("like", "true if the whole string matches the pattern, in which % matches any sequence of characters and _ matches a single character", "'rain' like 'r%n'", "true", false),
+		likeEntry("like", "true if the whole string matches the pattern, in which % matches any sequence of "+
+			"characters and _ matches a single character", "'rain' like 'r%n'", "true", false),
 		likeEntry("ilike", "case-insensitive LIKE", "'RAIN' ilike 'r%n'", "true", true),
 	)
 }
 
 func arithmetic() []*Entry {
 	return []*Entry{
-		newEntry("+", "addition; also adds an interval to a date or timestamp, or a number of days to a date", "1 + 2", "3").
+		newEntry("+", "addition; also adds an interval to a date or timestamp, or a number of days to a date",
+			"1 + 2", "3").
 			addFailingOverload("INT, INT -> INT", intKernel("+", addFast, addInts)).
-			addTypedOverload("DECIMAL, DECIMAL -> DECIMAL", decimalSum, true, decimalKernel("+", addSmall(1), addDecimal, addBig)).
+			addTypedOverload("DECIMAL, DECIMAL -> DECIMAL", decimalSum, true,
+				decimalKernel("+", addSmall(1), addDecimal, addBig)).
 			addOverload("FLOAT, FLOAT -> FLOAT", floatKernel(addFloats)).
 			addFailingOverload("DATE, INT -> DATE", tryBinaryKernel(dateIn, intIn, dateOut, addDays)).
 			addFailingOverload("INT, DATE -> DATE", tryBinaryKernel(intIn, dateIn, dateOut, swapArguments(addDays))).
@@ -37,44 +40,63 @@ func arithmetic() []*Entry {
 			addFailingOverload("INTERVAL, TIMESTAMP -> TIMESTAMP", inZone(func(z *text.Zone) kernel {
 				return tryBinaryKernel(intervalIn, stampIn, stampOut, swapArguments(intervalAdder(z)))
 			})).
-			addFailingOverload("INTERVAL, INTERVAL -> INTERVAL", tryBinaryKernel(intervalIn, intervalIn, intervalOut, sumIntervals)),
-		newEntry("-", "subtraction or negation; the difference between dates is a number of days, and between timestamps an interval", "5 - 2", "3").
+			addFailingOverload("INTERVAL, INTERVAL -> INTERVAL",
+				tryBinaryKernel(intervalIn, intervalIn, intervalOut, sumIntervals)),
+		newEntry("-", "subtraction or negation; the difference between dates is a number of days, "+
+			"and between timestamps an interval", "5 - 2", "3").
 			addFailingOverload("INT, INT -> INT", intKernel("-", subFast, subInts)).
-			addTypedOverload("DECIMAL, DECIMAL -> DECIMAL", decimalSum, true, decimalKernel("-", addSmall(-1), subDecimal, subBig)).
+			addTypedOverload("DECIMAL, DECIMAL -> DECIMAL", decimalSum, true,
+				decimalKernel("-", addSmall(-1), subDecimal, subBig)).
 			addOverload("FLOAT, FLOAT -> FLOAT", floatKernel(subFloats)).
-			addOverload("DATE, DATE -> INT", binaryKernel(dateIn, dateIn, intOut, func(a, b arrow.Date32) int64 { return int64(a) - int64(b) })).
-			addFailingOverload("DATE, INT -> DATE", tryBinaryKernel(dateIn, intIn, dateOut, func(d arrow.Date32, n int64) (arrow.Date32, error) {
-				if n == math.MinInt64 {
-					return 0, errDateRange
-				}
-				return addDays(d, -n)
-			})).
-			addFailingOverload("TIMESTAMP, TIMESTAMP -> INTERVAL", tryBinaryKernel(stampIn, stampIn, intervalOut, intervalBetween)).
+			addOverload("DATE, DATE -> INT",
+				binaryKernel(dateIn, dateIn, intOut, func(a, b arrow.Date32) int64 { return int64(a) - int64(b) })).
+			addFailingOverload("DATE, INT -> DATE",
+				tryBinaryKernel(dateIn, intIn, dateOut, func(d arrow.Date32, n int64) (arrow.Date32, error) {
+					if n == math.MinInt64 {
+						return 0, errDateRange
+					}
+					return addDays(d, -n)
+				})).
+			addFailingOverload("TIMESTAMP, TIMESTAMP -> INTERVAL",
+				tryBinaryKernel(stampIn, stampIn, intervalOut, intervalBetween)).
 			addFailingOverload("TIMESTAMP, INTERVAL -> TIMESTAMP", inZone(func(z *text.Zone) kernel {
-				return tryBinaryKernel(stampIn, intervalIn, stampOut, func(t arrow.Timestamp, v arrow.MonthDayNanoInterval) (arrow.Timestamp, error) { return subIn(z, t, v) })
+				return tryBinaryKernel(stampIn, intervalIn, stampOut,
+					func(t arrow.Timestamp, v arrow.MonthDayNanoInterval) (arrow.Timestamp, error) {
+						return subIn(z, t, v)
+					})
 			})).
-			addFailingOverload("INTERVAL, INTERVAL -> INTERVAL", tryBinaryKernel(intervalIn, intervalIn, intervalOut, diffIntervals)).
+			addFailingOverload("INTERVAL, INTERVAL -> INTERVAL",
+				tryBinaryKernel(intervalIn, intervalIn, intervalOut, diffIntervals)).
 			addFailingOverload("INT -> INT", tryUnaryKernel(intIn, intOut, negInt)).
 			addOverload("DECIMAL -> DECIMAL", decimalMap(decimal128.Num.Negate)).
 			addOverload("FLOAT -> FLOAT", unaryKernel(floatIn, floatOut, func(x float64) float64 { return -x })).
 			addFailingOverload("INTERVAL -> INTERVAL", tryUnaryKernel(intervalIn, intervalOut, negInterval)),
 		newEntry("*", "multiplication", "6 * 7", "42").
 			addFailingOverload("INT, INT -> INT", intKernel("*", mulFast, mulInts)).
-			addTypedOverload("DECIMAL, DECIMAL -> DECIMAL", decimalProduct, true, decimalKernel("*", mulSmall, mulDecimal, nil)).
+			addTypedOverload("DECIMAL, DECIMAL -> DECIMAL", decimalProduct, true,
+				decimalKernel("*", mulSmall, mulDecimal, nil)).
 			addOverload("FLOAT, FLOAT -> FLOAT", floatKernel(mulFloats)).
-			addFailingOverload("INTERVAL, INT -> INTERVAL", tryBinaryKernel(intervalIn, intIn, intervalOut, mulInterval)).
-			addFailingOverload("INT, INTERVAL -> INTERVAL", tryBinaryKernel(intIn, intervalIn, intervalOut, swapArguments(mulInterval))).
-			addFailingOverload("INTERVAL, FLOAT -> INTERVAL", tryBinaryKernel(intervalIn, floatIn, intervalOut, scaleInterval)).
-			addFailingOverload("FLOAT, INTERVAL -> INTERVAL", tryBinaryKernel(floatIn, intervalIn, intervalOut, swapArguments(scaleInterval))),
-		newEntry("/", "division with a FLOAT result, in which dividing by zero returns inf, -inf or nan; also divides an interval, for which dividing by zero is an error", "7 / 2", "3.5").
+			addFailingOverload("INTERVAL, INT -> INTERVAL",
+				tryBinaryKernel(intervalIn, intIn, intervalOut, mulInterval)).
+			addFailingOverload("INT, INTERVAL -> INTERVAL",
+				tryBinaryKernel(intIn, intervalIn, intervalOut, swapArguments(mulInterval))).
+			addFailingOverload("INTERVAL, FLOAT -> INTERVAL",
+				tryBinaryKernel(intervalIn, floatIn, intervalOut, scaleInterval)).
+			addFailingOverload("FLOAT, INTERVAL -> INTERVAL",
+				tryBinaryKernel(floatIn, intervalIn, intervalOut, swapArguments(scaleInterval))),
+		newEntry("/", "division with a FLOAT result, in which dividing by zero returns inf, -inf or nan; "+
+			"also divides an interval, for which dividing by zero is an error", "7 / 2", "3.5").
 			addOverload("FLOAT, FLOAT -> FLOAT", floatKernel(quoFloats)).
-			addFailingOverload("INTERVAL, FLOAT -> INTERVAL", tryBinaryKernel(intervalIn, floatIn, intervalOut, divideInterval)),
+			addFailingOverload("INTERVAL, FLOAT -> INTERVAL",
+				tryBinaryKernel(intervalIn, floatIn, intervalOut, divideInterval)),
 		newEntry("//", "integer division, truncated toward zero; dividing by zero is an error", "7 // 2", "3").
 			addFailingOverload("INT, INT -> INT", tryBinaryKernel(intIn, intIn, intOut, divInts)).
 			addFailingOverload("FLOAT, FLOAT -> FLOAT", tryBinaryKernel(floatIn, floatIn, floatOut, divFloats)),
-		newEntry("%", "remainder (modulo), with the sign of the dividend; dividing by zero is an error", "-7 % 3", "-1").alias("mod").
+		newEntry("%", "remainder (modulo), with the sign of the dividend; dividing by zero is an error", "-7 % 3",
+			"-1").alias("mod").
 			addFailingOverload("INT, INT -> INT", modKernel).
-			addTypedOverload("DECIMAL, DECIMAL -> DECIMAL", decimalRemainder, true, decimalKernel("%", nil, modDecimal, modBig)).
+			addTypedOverload("DECIMAL, DECIMAL -> DECIMAL", decimalRemainder, true,
+				decimalKernel("%", nil, modDecimal, modBig)).
 			addFailingOverload("FLOAT, FLOAT -> FLOAT", tryBinaryKernel(floatIn, floatIn, floatOut, modFloats)),
 	}
 }
@@ -89,7 +111,8 @@ func comparisons() []*Entry {
 		k := compareKernel(CompareOps[name])
 		return newEntry(name, description, example, result).alias(alias...).
 			addOverload("DECIMAL, DECIMAL -> BOOL", k).addOverload("T, T -> BOOL", k).
-			addOverload("JSON, INT -> BOOL", compareJSONKernel(CompareOps[name], jsonWithInt)).addOverload("JSON, FLOAT -> BOOL", compareJSONKernel(CompareOps[name], jsonWithFloat))
+			addOverload("JSON, INT -> BOOL", compareJSONKernel(CompareOps[name], jsonWithInt)).
+			addOverload("JSON, FLOAT -> BOOL", compareJSONKernel(CompareOps[name], jsonWithFloat))
 	}
 	return []*Entry{
 		compare("=", "equal", "1 = 1.0", "true", "=="),
@@ -98,11 +121,15 @@ func comparisons() []*Entry {
 		compare("<=", "less than or equal", "2 <= 2", "true"),
 		compare(">", "greater than; NaN is greater than all other numbers", "2 > 1", "true"),
 		compare(">=", "greater than or equal", "'b' >= 'a'", "true"),
-		newEntry("is_null", "true if the argument is NULL; also written x IS NULL", "is_null(NULL)", "true").addNullOverload("any -> BOOL", nullKernel(true)),
-		newEntry("is_not_null", "true if the argument is not NULL; also written x IS NOT NULL", "is_not_null(1)", "true").addNullOverload("any -> BOOL", nullKernel(false)),
-		newEntry("is_distinct", "null-safe inequality, which treats NULL as an ordinary value; also written x IS DISTINCT FROM y", "is_distinct(1, NULL)", "true").
+		newEntry("is_null", "true if the argument is NULL; also written x IS NULL", "is_null(NULL)", "true").
+			addNullOverload("any -> BOOL", nullKernel(true)),
+		newEntry("is_not_null", "true if the argument is not NULL; also written x IS NOT NULL", "is_not_null(1)",
+			"true").addNullOverload("any -> BOOL", nullKernel(false)),
+		newEntry("is_distinct", "null-safe inequality, which treats NULL as an ordinary value; "+
+			"also written x IS DISTINCT FROM y", "is_distinct(1, NULL)", "true").
 			addNullOverload("T, T -> BOOL", distinctKernel(true)),
-		newEntry("is_not_distinct", "null-safe equality, which treats NULL as an ordinary value; also written x IS NOT DISTINCT FROM y", "is_not_distinct(NULL, NULL)", "true").
+		newEntry("is_not_distinct", "null-safe equality, which treats NULL as an ordinary value; "+
+			"also written x IS NOT DISTINCT FROM y", "is_not_distinct(NULL, NULL)", "true").
 			addNullOverload("T, T -> BOOL", distinctKernel(false)),
 	}
 }
@@ -134,17 +161,22 @@ func joinAny(c *kernelCall) (arrow.Array, error) {
 
 // conditionalFunctions returns the functions that select one of their arguments.
 func conditionalFunctions() []*Entry {
-	coalesce := newEntry("coalesce", "first non-NULL argument; later arguments are not evaluated", "coalesce(NULL, 2, 3)", "2").
+	coalesce := newEntry("coalesce", "first non-NULL argument; later arguments are not evaluated",
+		"coalesce(NULL, 2, 3)", "2").
 		alias("ifnull", "nvl").addNullOverload("T… -> T", nil)
 	coalesce.Lazy = true
-	choose := newEntry("if", "second argument if the condition is true, otherwise the third", "if(1 > 2, 'a', 'b')", "b").
+	choose := newEntry("if", "second argument if the condition is true, otherwise the third",
+		"if(1 > 2, 'a', 'b')", "b").
 		alias("iff").addNullOverload("BOOL, T, T -> T", nil)
 	choose.Lazy = true
 	return []*Entry{
 		coalesce, choose,
-		newEntry("nullif", "NULL if the two arguments are equal, otherwise the first", "nullif(3, 3)", "NULL").addNullOverload("T, T -> T", nullIf),
-		newEntry("greatest", "largest argument, ignoring NULLs", "greatest(1, 3, 2)", "3").addNullOverload("T… -> T", extremeKernel(1)),
-		newEntry("least", "smallest argument, ignoring NULLs", "least(1, 3, 2)", "1").addNullOverload("T… -> T", extremeKernel(-1)),
+		newEntry("nullif", "NULL if the two arguments are equal, otherwise the first", "nullif(3, 3)", "NULL").
+			addNullOverload("T, T -> T", nullIf),
+		newEntry("greatest", "largest argument, ignoring NULLs", "greatest(1, 3, 2)", "3").addNullOverload("T… -> T",
+			extremeKernel(1)),
+		newEntry("least", "smallest argument, ignoring NULLs", "least(1, 3, 2)", "1").addNullOverload("T… -> T",
+			extremeKernel(-1)),
 	}
 }
 

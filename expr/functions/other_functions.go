@@ -11,15 +11,18 @@ import (
 
 func otherFunctions() []*Entry {
 	return []*Entry{
-		newEntry("typeof", "name of the argument's data type", "typeof(1.5)", "DECIMAL(2,1)").addNullOverload("any -> STRING", typeKernel),
+		newEntry("typeof", "name of the argument's data type", "typeof(1.5)", "DECIMAL(2,1)").
+			addNullOverload("any -> STRING", typeKernel),
 		sleepEntry(),
-		newEntry("hash", "hash of the arguments; equal values of the same type have the same hash on every machine", "hash(1) = hash(1.0::INT)", "true").addNullOverload("any… -> INT", hashKernel),
+		newEntry("hash", "hash of the arguments; equal values of the same type have the same hash on every machine",
+			"hash(1) = hash(1.0::INT)", "true").addNullOverload("any… -> INT", hashKernel),
 	}
 }
 
 // sleepEntry defines pg_sleep, which sleeps once per row and is useful for testing timeouts.
 func sleepEntry() *Entry {
-	e := newEntry("pg_sleep", "sleeps for the given number of seconds and returns an empty string", "pg_sleep(0.001)", "").addOverload("FLOAT -> STRING", func(c *kernelCall) (arrow.Array, error) {
+	e := newEntry("pg_sleep", "sleeps for the given number of seconds and returns an empty string", "pg_sleep(0.001)",
+		"").addOverload("FLOAT -> STRING", func(c *kernelCall) (arrow.Array, error) {
 		seconds := floatIn(c.args[0])
 		return mapRows(c, textOut(c), func(i int) (string, error) {
 			wait := time.NewTimer(time.Duration(max(0, min(seconds(i), maxSleep)) * float64(time.Second)))

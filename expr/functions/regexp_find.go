@@ -82,7 +82,9 @@ func (c *kernelCall) compilePattern(expr, options string) (*pattern, error) {
 	}
 	tree = tree.Simplify()
 	needle := match.NeedleOf(tree)
-	return &pattern{re: re, size: size, needle: needle, sought: []byte(needle.Text), lines: lineMatcher{tree: tree}}, nil
+	return &pattern{
+		re: re, size: size, needle: needle, sought: []byte(needle.Text), lines: lineMatcher{tree: tree},
+	}, nil
 }
 
 // estimateInstructions estimates the size of the compiled pattern, with counted repetitions
@@ -111,7 +113,8 @@ func (p *pattern) match(env *Env, s []byte) (bool, error) {
 		s = s[p.earliest(0, at):]
 	}
 	if p.lines.ready(p) && bytes.IndexByte(s, '\n') < 0 {
-		if found := p.lines.Match(s); found && p.lines.exact || !found && utf8.Valid(s) { // package regexp treats an invalid UTF-8 byte as a character
+		// package regexp treats an invalid UTF-8 byte as a character
+		if found := p.lines.Match(s); found && p.lines.exact || !found && utf8.Valid(s) {
 			return found, nil
 		}
 	}

@@ -20,8 +20,10 @@ func TestPatternShortcuts(t *testing.T) {
 	pieces := []string{"id=", "id", "=", "a", "b", "&", "é", "𝄞", " ", "\n", "\xc3", "\xa9", "x1", "-"}
 	env := &Env{}
 	for _, expr := range []string{
-		`(&|^)id=([^&]*)`, `^id=`, `\bid\b`, `(?m)^id=(.*)$`, `.id`, `[^a]{1,2}id`, `(a|é)?.id=x`, `id=$`, `(a|^)b*id`, `(?i)ID=`, `a.*b`, `[ab]+é`, `(a|b)+x1`, `(?s)a.{3}id`,
-		`a{2}$`, `\Bid`, `(?:^|[^a])id=`, `𝄞{1,3}.id`, `\s|id=\S`, `(b|&)(id)?(=|x1)`, `id=`, `a*`, `[^\n]id`, `\x{FFFD}id`, `\Aid|a\z`,
+		`(&|^)id=([^&]*)`, `^id=`, `\bid\b`, `(?m)^id=(.*)$`, `.id`, `[^a]{1,2}id`, `(a|é)?.id=x`, `id=$`, `(a|^)b*id`,
+		`(?i)ID=`, `a.*b`, `[ab]+é`, `(a|b)+x1`, `(?s)a.{3}id`,
+		`a{2}$`, `\Bid`, `(?:^|[^a])id=`, `𝄞{1,3}.id`, `\s|id=\S`, `(b|&)(id)?(=|x1)`, `id=`, `a*`, `[^\n]id`,
+		`\x{FFFD}id`, `\Aid|a\z`,
 	} {
 		re := regexp.MustCompile(expr)
 		p, err := (&kernelCall{mem: memory.DefaultAllocator}).compilePattern(expr, "")
@@ -88,7 +90,10 @@ func TestStoppedSearch(t *testing.T) {
 // TestStoppablePattern compares cancelable searches with package regexp.
 func TestStoppablePattern(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	pieces := []string{"a", "b", "ä", ".", "^", "$", `\b`, `\B`, "(a|b)", "(a*)", "b+?", "x?", "(?m:^)", "(?m:$)", `\z`, "(?i:A)", "ab", "[^a]", "|"}
+	pieces := []string{
+		"a", "b", "ä", ".", "^", "$", `\b`, `\B`, "(a|b)", "(a*)", "b+?", "x?", "(?m:^)", "(?m:$)", `\z`, "(?i:A)",
+		"ab", "[^a]", "|",
+	}
 	letters := []string{"a", "b", "ab", "ä", "\n", " ", "\xff", "x", "A"}
 	some := func(from []string, n int) string {
 		var b strings.Builder
@@ -110,7 +115,10 @@ func TestStoppablePattern(t *testing.T) {
 		for _, size := range []int{1 << 40, quickWork / 20} { // cover the reader path and the match-by-match path
 			p.size = size
 			var got [][]int
-			if err := p.each(nil, []byte(s), func(at []int) error { got = append(got, slices.Clone(at)); return nil }); err != nil {
+			if err := p.each(nil, []byte(s), func(at []int) error {
+				got = append(got, slices.Clone(at))
+				return nil
+			}); err != nil {
 				t.Fatal(err)
 			}
 			if fmt.Sprint(got) != want {

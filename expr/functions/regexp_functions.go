@@ -13,23 +13,36 @@ import (
 
 func regexpFunctions() []*Entry {
 	return []*Entry{
-		newEntry("regexp_matches", "true if the regular expression (RE2 syntax) matches anywhere in the string; also written x ~ y", "regexp_matches('rainsql', '^r.*l$')", "true").alias("~").
+		newEntry("regexp_matches", "true if the regular expression (RE2 syntax) matches anywhere in the string; "+
+			"also written x ~ y", "regexp_matches('rainsql', '^r.*l$')", "true").alias("~").
 			addFailingOverload("STRING, STRING -> BOOL", matchKernel(false)).setArgumentCheck(checkPattern(-1)).
 			addFailingOverload("STRING, STRING, STRING -> BOOL", matchKernel(false)).setArgumentCheck(checkPattern(2)),
-		newEntry("regexp_full_match", "true if the regular expression matches the entire string", "regexp_full_match('rain', 'r..')", "false").
+		newEntry("regexp_full_match", "true if the regular expression matches the entire string",
+			"regexp_full_match('rain', 'r..')", "false").
 			addFailingOverload("STRING, STRING -> BOOL", matchKernel(true)).setArgumentCheck(checkPattern(-1)).
 			addFailingOverload("STRING, STRING, STRING -> BOOL", matchKernel(true)).setArgumentCheck(checkPattern(2)),
-		newEntry("regexp_extract", "extracts the first match of a regular expression, or the given capture group; empty string if there is no match", `regexp_extract('a=12', '=(\d+)', 1)`, "12").
+		newEntry("regexp_extract", "extracts the first match of a regular expression, or the given capture group; "+
+			"empty string if there is no match", `regexp_extract('a=12', '=(\d+)', 1)`, "12").
 			addFailingOverload("STRING, STRING -> STRING", extractKernel).setArgumentCheck(checkPattern(-1)).
 			addFailingOverload("STRING, STRING, INT -> STRING", extractKernel).setArgumentCheck(checkPattern(-1)),
-		newEntry("regexp_extract_all", "list of all matches of a regular expression, or of the given capture group in each match", `regexp_extract_all('a1b22', '\d+')`, `["1","22"]`).
+		newEntry("regexp_extract_all",
+			"list of all matches of a regular expression, or of the given capture group in each match",
+			`regexp_extract_all('a1b22', '\d+')`, `["1","22"]`).
 			addFailingOverload("STRING, STRING -> LIST<STRING>", extractAllKernel).setArgumentCheck(checkPattern(-1)).
-			addFailingOverload("STRING, STRING, INT -> LIST<STRING>", extractAllKernel).setArgumentCheck(checkPattern(-1)),
-		newEntry("regexp_groups", "struct of the named capture groups in the first match of a regular expression; the fields are strings, or NULL if there is no match; see also PARSE", `regexp_groups('a=12', '(?P<k>\w)=(?P<v>\d+)')`, `{"k":"a","v":"12"}`).
-			addFailingOverload("STRING, STRING -> any", groupsKernel).setResultType(groupsType).setArgumentCheck(checkPattern(-1)),
-		newEntry("regexp_replace", `replaces the first match of a regular expression, or all matches with the 'g' option; \1 in the replacement refers to the first capture group`, `regexp_replace('a1b2', '\d', '#', 'g')`, "a#b#").
-			addFailingOverload("STRING, STRING, STRING -> STRING", replaceKernel).setArgumentCheck(checkReplacement(-1)).
-			addFailingOverload("STRING, STRING, STRING, STRING -> STRING", replaceKernel).setArgumentCheck(checkReplacement(3)),
+			addFailingOverload("STRING, STRING, INT -> LIST<STRING>", extractAllKernel).
+			setArgumentCheck(checkPattern(-1)),
+		newEntry("regexp_groups", "struct of the named capture groups in the first match of a regular expression; "+
+			"the fields are strings, or NULL if there is no match; see also PARSE",
+			`regexp_groups('a=12', '(?P<k>\w)=(?P<v>\d+)')`, `{"k":"a","v":"12"}`).
+			addFailingOverload("STRING, STRING -> any", groupsKernel).setResultType(groupsType).
+			setArgumentCheck(checkPattern(-1)),
+		newEntry("regexp_replace",
+			`replaces the first match of a regular expression, or all matches with the 'g' option; \1 in the replacement refers to the first capture group`,
+			`regexp_replace('a1b2', '\d', '#', 'g')`, "a#b#").
+			addFailingOverload("STRING, STRING, STRING -> STRING", replaceKernel).
+			setArgumentCheck(checkReplacement(-1)).
+			addFailingOverload("STRING, STRING, STRING, STRING -> STRING", replaceKernel).
+			setArgumentCheck(checkReplacement(3)),
 	}
 }
 
@@ -258,7 +271,8 @@ func appendReplacement(c *kernelCall, dst []byte, replacement string, text []byt
 func groupsType(args []Arg) (types.Type, error) {
 	pattern, ok := constantText(args[1])
 	if !ok {
-		return types.Type{}, errors.New("the regular expression must be a constant, because its named groups determine the fields")
+		return types.Type{},
+			errors.New("the regular expression must be a constant, because its named groups determine the fields")
 	}
 	_, tree, err := parsePattern(pattern, "")
 	if err != nil {

@@ -252,7 +252,8 @@ func (o *Overload) ResultType(have []types.Type, args []Arg) (types.Type, error)
 // fromJSON holds the costs of implicit casts from JSON. STRING is preferred, and FLOAT is preferred
 // to INT, which would round the value.
 var fromJSON = map[types.Kind]int{
-	types.String: 5, types.Float64: 6, types.Int64: 12, types.Bool: 13, types.Date: 16, types.Timestamp: 14, types.Datetime: 15, types.Interval: 18,
+	types.String: 5, types.Float64: 6, types.Int64: 12, types.Bool: 13, types.Date: 16, types.Timestamp: 14,
+	types.Datetime: 15, types.Interval: 18,
 }
 
 func constantText(a Arg) (string, bool) {

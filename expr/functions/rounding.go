@@ -159,7 +159,9 @@ func (r roundingMode) drop(x decimal128.Num, digits int) decimal128.Num {
 // wholeDecimals is the kernel that rounds a DECIMAL to scale 0.
 func (r roundingMode) wholeDecimals(c *kernelCall) (arrow.Array, error) {
 	x, scale := fixedIn[decimal128.Num](c.args[0]), ScaleOf(c.args[0].Arr)
-	return mapRows(c, fixedOut[decimal128.Num](c), func(i int) (decimal128.Num, error) { return r.drop(x(i), scale), nil })
+	return mapRows(c, fixedOut[decimal128.Num](c), func(i int) (decimal128.Num, error) {
+		return r.drop(x(i), scale), nil
+	})
 }
 
 // wholeDecimal returns the result type DECIMAL(p-s+1, 0), which has an extra digit because rounding

@@ -41,7 +41,10 @@ func TestRoundedFloats(t *testing.T) {
 			name string
 			by   roundingMode
 			want *big.Int
-		}{{"nearest", roundNearest, nearest}, {"to zero", roundToZero, toZero}, {"up", roundUp, up}, {"down", roundDown, down}} {
+		}{
+			{"nearest", roundNearest, nearest}, {"to zero", roundToZero, toZero}, {"up", roundUp, up},
+			{"down", roundDown, down},
+		} {
 			want, _ := new(big.Rat).Quo(new(big.Rat).SetInt(tc.want), scale).Float64()
 			if got := tc.by.float(x, int64(digits)); got != want {
 				t.Fatalf("%v to %d digits, %s: %v, not %v", x, digits, tc.name, got, want)
@@ -59,9 +62,13 @@ func TestRoundedAway(t *testing.T) {
 		want      int64
 		fails     bool
 	}{
-		{roundUp, 0, -20, 0, false}, {roundUp, 0, -2, 0, false}, {roundUp, 1, -20, 0, true}, {roundUp, -1, -20, 0, false}, {roundDown, 0, -20, 0, false}, {roundDown, -1, -20, 0, true},
-		{roundNearest, 4_999_999_999_999_999_999, -19, 0, false}, {roundNearest, 5_000_000_000_000_000_000, -19, 0, true}, {roundNearest, math.MaxInt64, -20, 0, false}, {roundToZero, math.MinInt64, -20, 0, false},
-		{roundUp, 1, -18, 1e18, false}, {roundUp, math.MaxInt64, -18, 0, true}, {roundDown, -101, -2, -200, false}, {roundNearest, 150, -2, 200, false}, {roundNearest, 149, -2, 100, false}, {roundUp, 100, -2, 100, false},
+		{roundUp, 0, -20, 0, false}, {roundUp, 0, -2, 0, false}, {roundUp, 1, -20, 0, true},
+		{roundUp, -1, -20, 0, false}, {roundDown, 0, -20, 0, false}, {roundDown, -1, -20, 0, true},
+		{roundNearest, 4_999_999_999_999_999_999, -19, 0, false},
+		{roundNearest, 5_000_000_000_000_000_000, -19, 0, true}, {roundNearest, math.MaxInt64, -20, 0, false},
+		{roundToZero, math.MinInt64, -20, 0, false},
+		{roundUp, 1, -18, 1e18, false}, {roundUp, math.MaxInt64, -18, 0, true}, {roundDown, -101, -2, -200, false},
+		{roundNearest, 150, -2, 200, false}, {roundNearest, 149, -2, 100, false}, {roundUp, 100, -2, 100, false},
 	} {
 		if got, err := tt.by.int(tt.x, tt.digits); got != tt.want || err != nil != tt.fails {
 			t.Errorf("%d to %d digits by %v: %d, %v, want %d", tt.x, tt.digits, tt.by, got, err, tt.want)

@@ -14,10 +14,13 @@ import (
 
 func structFunctions() []*Entry {
 	return []*Entry{
-		newEntry("struct_pack", "creates a struct from alternating constant field names and values; also written {a: x, b: y}", "struct_pack('a', 1, 'b', 'x')", `{"a":1,"b":"x"}`).
+		newEntry("struct_pack", "creates a struct from alternating constant field names and values; "+
+			"also written {a: x, b: y}", "struct_pack('a', 1, 'b', 'x')", `{"a":1,"b":"x"}`).
 			addNullOverload("any… -> any", makeStruct).setResultType(structType),
-		newEntry("struct_extract", "extracts a struct field by name; also written s.name or s['name']", "struct_extract(struct_pack('a', 1), 'a')", "1").
-			addOverload("STRUCT, STRING -> any", structField).setResultType(structFieldType).addOverload("JSON, STRING -> JSON", jsonField).
+		newEntry("struct_extract", "extracts a struct field by name; also written s.name or s['name']",
+			"struct_extract(struct_pack('a', 1), 'a')", "1").
+			addOverload("STRUCT, STRING -> any", structField).setResultType(structFieldType).
+			addOverload("JSON, STRING -> JSON", jsonField).
 			addOverload("LIST<T>, STRING -> any", listField).setResultType(listFieldType),
 	}
 }
@@ -167,7 +170,10 @@ func listField(c *kernelCall) (arrow.Array, error) {
 	case c.t.Elem.Kind == types.Json && id != arrow.STRUCT:
 		field = jsonField
 	}
-	inner := &kernelCall{mem: c.mem, n: lists.Elems.Len(), args: []Vector{{Arr: lists.Elems}, c.args[1]}, t: *c.t.Elem, env: c.env, memo: c.memo}
+	inner := &kernelCall{
+		mem: c.mem, n: lists.Elems.Len(), args: []Vector{{Arr: lists.Elems}, c.args[1]}, t: *c.t.Elem,
+		env: c.env, memo: c.memo,
+	}
 	if !inner.args[1].IsConstant { // a non-constant name would have one value per row, not per element
 		return nil, fmt.Errorf("struct_extract requires a constant field name")
 	}

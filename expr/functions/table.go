@@ -35,13 +35,14 @@ type Function struct {
 // An Entry is a function and its overloads. It is immutable once the function table is built.
 type Entry struct {
 	Function
-	Overloads    []Overload
-	Impl         *aggregates.Function // set for an aggregate, whose overloads have no kernels
-	TakesLambda  bool                 // the second argument is a lambda; implemented by the evaluator
-	Lazy         bool                 // evaluates arguments only for the rows that need them; implemented by the evaluator
-	Stable       bool                 // constant within a query, but not known before it starts
-	UsesTimeZone bool                 // depends on the session's time zone
-	zoned        bool                 // converts between timestamps and local times
+	Overloads   []Overload
+	Impl        *aggregates.Function // set for an aggregate, whose overloads have no kernels
+	TakesLambda bool                 // the second argument is a lambda; implemented by the evaluator
+	// evaluates arguments only for the rows that need them; implemented by the evaluator
+	Lazy         bool
+	Stable       bool // constant within a query, but not known before it starts
+	UsesTimeZone bool // depends on the session's time zone
+	zoned        bool // converts between timestamps and local times
 }
 
 // Overload is one signature of a function, with its kernel.
@@ -50,9 +51,10 @@ type Overload struct {
 	params    []param
 	variadic  bool // the last parameter may be repeated
 	result    param
-	typeOf    func(args []types.Type) (types.Type, error) // computes the result type from the argument types; overrides result
-	typeWith  func(args []Arg) (types.Type, error)        // like typeOf, but can also inspect constant arguments
-	check     func(args []Arg) (at int, err error)        // validates constant arguments at planning time
+	// computes the result type from the argument types; overrides result
+	typeOf    func(args []types.Type) (types.Type, error)
+	typeWith  func(args []Arg) (types.Type, error) // like typeOf, but can also inspect constant arguments
+	check     func(args []Arg) (at int, err error) // validates constant arguments at planning time
 	run       kernel
 	CanFail   bool
 	SeesNulls bool // the kernel handles NULL arguments; otherwise any NULL yields NULL
@@ -107,7 +109,9 @@ func (e *Entry) addNullOverload(sig string, run kernel) *Entry {
 }
 
 // addTypedOverload adds an overload whose result type is computed.
-func (e *Entry) addTypedOverload(sig string, typeOf func([]types.Type) (types.Type, error), fails bool, run kernel) *Entry {
+func (e *Entry) addTypedOverload(
+	sig string, typeOf func([]types.Type) (types.Type, error), fails bool, run kernel,
+) *Entry {
 	return e.add(Overload{Signature: sig, run: run, typeOf: typeOf, CanFail: fails})
 }
 

@@ -16,44 +16,64 @@ import (
 // codeFunctions returns the functions that encode, decode and hash strings and bytes.
 func codeFunctions() []*Entry {
 	return []*Entry{
-		newEntry("chr", "character with the given Unicode code point", "chr(65)", "A").addFailingOverload("INT -> STRING", tryUnaryKernel(intIn, textOut, func(n int64) (string, error) {
-			if n < 0 || n > unicode.MaxRune || n >= 0xD800 && n < 0xE000 {
-				return "", fmt.Errorf("%d is not a valid Unicode code point", n)
-			}
-			return string(rune(n)), nil
-		})),
-		newEntry("unicode", "Unicode code point of the first character; -1 for an empty string", "unicode('ä')", "228").alias("ord").addOverload("STRING -> INT", unaryKernel(textIn, intOut, func(s string) int64 { return firstRune(s, -1) })),
-		newEntry("ascii", "Unicode code point of the first character; 0 for an empty string", "ascii('A')", "65").addOverload("STRING -> INT", unaryKernel(textIn, intOut, func(s string) int64 { return firstRune(s, 0) })),
-		newEntry("url_encode", "percent-encodes a string for a URL, escaping everything except ASCII letters, digits and -_.~ as %XX", "url_encode('a b/c')", "a%20b%2Fc").addOverload("STRING -> STRING", appendText(3, encodeURL)),
-		newEntry("url_decode", "decodes the percent-encoding (%XX) of a URL", "url_decode('a%20b%2Fc')", "a b/c").addOverload("STRING -> STRING", appendText(1, decodeURL)),
-		newEntry("format_bytes", "formats a number of bytes as a human-readable size in binary units (KiB, MiB, …)", "format_bytes(16000)", "15.6 KiB").addOverload("INT -> STRING", unaryKernel(intIn, textOut, formatBytes)),
-		newEntry("format_fixed", "formats a number with a fixed number of decimal places, from 0 to 30, like %.2f in printf", "format_fixed(2 / 3, 2)", "0.67").
+		newEntry("chr", "character with the given Unicode code point", "chr(65)", "A").
+			addFailingOverload("INT -> STRING", tryUnaryKernel(intIn, textOut, func(n int64) (string, error) {
+				if n < 0 || n > unicode.MaxRune || n >= 0xD800 && n < 0xE000 {
+					return "", fmt.Errorf("%d is not a valid Unicode code point", n)
+				}
+				return string(rune(n)), nil
+			})),
+		newEntry("unicode", "Unicode code point of the first character; -1 for an empty string", "unicode('ä')", "228").
+			alias("ord").addOverload("STRING -> INT",
+			unaryKernel(textIn, intOut, func(s string) int64 { return firstRune(s, -1) })),
+		newEntry("ascii", "Unicode code point of the first character; 0 for an empty string", "ascii('A')", "65").
+			addOverload("STRING -> INT", unaryKernel(textIn, intOut, func(s string) int64 { return firstRune(s, 0) })),
+		newEntry("url_encode", "percent-encodes a string for a URL, escaping everything except ASCII letters, "+
+			"digits and -_.~ as %XX", "url_encode('a b/c')", "a%20b%2Fc").addOverload("STRING -> STRING",
+			appendText(3, encodeURL)),
+		newEntry("url_decode", "decodes the percent-encoding (%XX) of a URL", "url_decode('a%20b%2Fc')", "a b/c").
+			addOverload("STRING -> STRING", appendText(1, decodeURL)),
+		newEntry("format_bytes", "formats a number of bytes as a human-readable size in binary units (KiB, MiB, …)",
+			"format_bytes(16000)", "15.6 KiB").addOverload("INT -> STRING", unaryKernel(intIn, textOut, formatBytes)),
+		newEntry("format_fixed", "formats a number with a fixed number of decimal places, from 0 to 30, "+
+			"like %.2f in printf", "format_fixed(2 / 3, 2)", "0.67").
 			addFailingOverload("FLOAT, INT -> STRING", tryBinaryKernel(floatIn, intIn, textOut, formatFixed)),
 		newEntry("md5", "MD5 hash, in hexadecimal", "md5('')", "d41d8cd98f00b204e9800998ecf8427e").
-			addOverload("STRING -> STRING", appendText(1, hexMD5)).addOverload("BYTES -> STRING", appendText(1, hexMD5)),
+			addOverload("STRING -> STRING", appendText(1, hexMD5)).addOverload("BYTES -> STRING",
+			appendText(1, hexMD5)),
 		newEntry("sha256", "SHA-256 hash, in hexadecimal", "left(sha256('abc'), 8)", "ba7816bf").
-			addOverload("STRING -> STRING", appendText(1, hexSHA)).addOverload("BYTES -> STRING", appendText(1, hexSHA)),
-		newEntry("hex", "converts a string, BYTES or an integer to hexadecimal", "hex('rain')", "7261696E").alias("to_hex").
-			addOverload("STRING -> STRING", appendText(2, hexText)).addOverload("BYTES -> STRING", appendText(2, hexText)).
-			addOverload("INT -> STRING", unaryKernel(intIn, textOut, func(n int64) string { return strings.ToUpper(fmt.Sprintf("%x", uint64(n))) })),
-		newEntry("unhex", "converts a hexadecimal string to BYTES; an odd number of digits is padded with a leading zero", "unhex('4142')", "AB").alias("from_hex").addFailingOverload("STRING -> BYTES", tryUnaryKernel(textIn, bytesOut, func(s string) ([]byte, error) {
-			digits := s
-			if len(s)%2 == 1 {
-				digits = "0" + s
-			}
-			b, err := hex.DecodeString(digits)
-			if err != nil {
-				return nil, fmt.Errorf("'%s' is not valid hexadecimal", s)
-			}
-			return b, nil
-		})),
-		newEntry("encode", "encodes a string as UTF-8 BYTES", "encode('ab')", "ab").addOverload("STRING -> BYTES", unaryKernel(bytesIn, bytesOut, func(b []byte) []byte { return b })),
-		newEntry("decode", "decodes UTF-8 BYTES to a string", "decode(unhex('4142'))", "AB").addFailingOverload("BYTES -> STRING", tryUnaryKernel(bytesIn, bytesOut, func(b []byte) ([]byte, error) {
-			if !utf8.Valid(b) {
-				return nil, errors.New("the bytes are not valid UTF-8")
-			}
-			return b, nil
-		})),
+			addOverload("STRING -> STRING", appendText(1, hexSHA)).addOverload("BYTES -> STRING",
+			appendText(1, hexSHA)),
+		newEntry("hex", "converts a string, BYTES or an integer to hexadecimal", "hex('rain')", "7261696E").
+			alias("to_hex").
+			addOverload("STRING -> STRING", appendText(2, hexText)).addOverload("BYTES -> STRING",
+			appendText(2, hexText)).
+			addOverload("INT -> STRING", unaryKernel(intIn, textOut, func(n int64) string {
+				return strings.ToUpper(fmt.Sprintf("%x", uint64(n)))
+			})),
+		newEntry("unhex",
+			"converts a hexadecimal string to BYTES; an odd number of digits is padded with a leading zero",
+			"unhex('4142')", "AB").alias("from_hex").addFailingOverload("STRING -> BYTES",
+			tryUnaryKernel(textIn, bytesOut, func(s string) ([]byte, error) {
+				digits := s
+				if len(s)%2 == 1 {
+					digits = "0" + s
+				}
+				b, err := hex.DecodeString(digits)
+				if err != nil {
+					return nil, fmt.Errorf("'%s' is not valid hexadecimal", s)
+				}
+				return b, nil
+			})),
+		newEntry("encode", "encodes a string as UTF-8 BYTES", "encode('ab')", "ab").addOverload("STRING -> BYTES",
+			unaryKernel(bytesIn, bytesOut, func(b []byte) []byte { return b })),
+		newEntry("decode", "decodes UTF-8 BYTES to a string", "decode(unhex('4142'))", "AB").
+			addFailingOverload("BYTES -> STRING", tryUnaryKernel(bytesIn, bytesOut, func(b []byte) ([]byte, error) {
+				if !utf8.Valid(b) {
+					return nil, errors.New("the bytes are not valid UTF-8")
+				}
+				return b, nil
+			})),
 	}
 }
 

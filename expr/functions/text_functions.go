@@ -31,40 +31,71 @@ func textFunctions() []*Entry {
 		return 0
 	})
 	return append([]*Entry{
-		newEntry("length", "number of characters in a string, bytes in BYTES, or elements in a list", "length('Köln')", "4").alias("len", "char_length", "character_length", "array_length").
-			addOverload("STRING -> INT", count).addOverload("BYTES -> INT", size).addOverload("LIST<T> -> INT", listLength),
-		newEntry("strlen", "length of a string in UTF-8 bytes", "strlen('Köln')", "5").alias("octet_length", "byte_length").addOverload("STRING -> INT", size).addOverload("BYTES -> INT", size),
-		newEntry("lower", "converts a string to lowercase", "lower('ÄBC')", "äbc").alias("lcase").addOverload("STRING -> STRING", appendText(1, lower)),
-		newEntry("upper", "converts a string to uppercase", "upper('äbc')", "ÄBC").alias("ucase").addOverload("STRING -> STRING", appendText(1, upper)),
-		trimEntry("trim", "removes spaces (but not other whitespace) from both ends of a string, or removes any of the characters in the second argument", "trim('  rain ')", "rain", strings.Trim, strings.TrimFunc),
-		trimEntry("ltrim", "like trim, but removes only leading characters", "ltrim('xxa', 'x')", "a", strings.TrimLeft, strings.TrimLeftFunc),
-		trimEntry("rtrim", "like trim, but removes only trailing characters", "rtrim('axx', 'x')", "a", strings.TrimRight, strings.TrimRightFunc),
-		newEntry("substring", "substring that starts at a 1-based position and has an optional length; a negative position counts from the end", "substring('rainsql', 5, 3)", "sql").alias("substr").
+		newEntry("length", "number of characters in a string, bytes in BYTES, or elements in a list", "length('Köln')",
+			"4").alias("len", "char_length", "character_length", "array_length").
+			addOverload("STRING -> INT", count).addOverload("BYTES -> INT", size).
+			addOverload("LIST<T> -> INT", listLength),
+		newEntry("strlen", "length of a string in UTF-8 bytes", "strlen('Köln')", "5").alias("octet_length",
+			"byte_length").addOverload("STRING -> INT", size).addOverload("BYTES -> INT", size),
+		newEntry("lower", "converts a string to lowercase", "lower('ÄBC')", "äbc").alias("lcase").
+			addOverload("STRING -> STRING", appendText(1, lower)),
+		newEntry("upper", "converts a string to uppercase", "upper('äbc')", "ÄBC").alias("ucase").
+			addOverload("STRING -> STRING", appendText(1, upper)),
+		trimEntry("trim", "removes spaces (but not other whitespace) from both ends of a string, or removes any of "+
+			"the characters in the second argument", "trim('  rain ')", "rain", strings.Trim, strings.TrimFunc),
+		trimEntry("ltrim", "like trim, but removes only leading characters", "ltrim('xxa', 'x')", "a", strings.TrimLeft,
+			strings.TrimLeftFunc),
+		trimEntry("rtrim", "like trim, but removes only trailing characters", "rtrim('axx', 'x')", "a",
+			strings.TrimRight, strings.TrimRightFunc),
+		newEntry("substring", "substring that starts at a 1-based position and has an optional length; "+
+			"a negative position counts from the end", "substring('rainsql', 5, 3)", "sql").alias("substr").
 			addOverload("STRING, INT -> STRING", sub2).addOverload("STRING, INT, INT -> STRING", sub3),
-		newEntry("left", "first n characters; if n is negative, all but the last -n characters", "left('rainsql', 4)", "rain").addOverload("STRING, INT -> STRING", binaryKernel(textIn, intIn, textOut, left)),
-		newEntry("right", "last n characters; if n is negative, all but the first -n characters", "right('rainsql', 3)", "sql").addOverload("STRING, INT -> STRING", binaryKernel(textIn, intIn, textOut, right)),
-		newEntry("lpad", "pads a string on the left with the third argument to the given length, or truncates it to that length", "lpad('7', 3, '0')", "007").
+		newEntry("left", "first n characters; if n is negative, all but the last -n characters", "left('rainsql', 4)",
+			"rain").addOverload("STRING, INT -> STRING", binaryKernel(textIn, intIn, textOut, left)),
+		newEntry("right", "last n characters; if n is negative, all but the first -n characters", "right('rainsql', 3)",
+			"sql").addOverload("STRING, INT -> STRING", binaryKernel(textIn, intIn, textOut, right)),
+		newEntry("lpad", "pads a string on the left with the third argument to the given length, "+
+			"or truncates it to that length", "lpad('7', 3, '0')", "007").
 			addFailingOverload("STRING, INT, STRING -> STRING", padKernel(true)),
-		newEntry("rpad", "pads a string on the right with the third argument to the given length, or truncates it to that length", "rpad('a', 3, '.')", "a..").
+		newEntry("rpad", "pads a string on the right with the third argument to the given length, "+
+			"or truncates it to that length", "rpad('a', 3, '.')", "a..").
 			addFailingOverload("STRING, INT, STRING -> STRING", padKernel(false)),
-		newEntry("replace", "replaces every occurrence of the second argument with the third", "replace('a-b-c', '-', '+')", "a+b+c").
+		newEntry("replace", "replaces every occurrence of the second argument with the third",
+			"replace('a-b-c', '-', '+')", "a+b+c").
 			addOverload("STRING, STRING, STRING -> STRING", replaceText),
-		newEntry("translate", "replaces each character listed in the second argument with the corresponding character in the third, or deletes it if the third is too short", "translate('12.5', '.', ',')", "12,5").
+		newEntry("translate", "replaces each character listed in the second argument with the corresponding "+
+			"character in the third, or deletes it if the third is too short", "translate('12.5', '.', ',')", "12,5").
 			addOverload("STRING, STRING, STRING -> STRING", translate),
-		newEntry("reverse", "reverses a string", "reverse('abc')", "cba").addOverload("STRING -> STRING", appendText(1, reverse)),
-		newEntry("message_kind", "template of a log message, for grouping similar messages: replaces numbers, times and IDs with <n>, IP addresses with <ip>, UUIDs with <uuid> and quoted strings with <text>; uses the first 1000 bytes",
-			"message_kind('request 7 of \"ann\" took 12 ms')", `request <n> of "<text>" took <n> ms`).addOverload("STRING -> STRING", appendText(1, messageKind)),
-		newEntry("repeat", "repeats a string the given number of times", "repeat('ab', 3)", "ababab").addFailingOverload("STRING, INT -> STRING", repeat),
-		newEntry("concat", "concatenates the arguments as strings, skipping NULLs; also concatenates lists", "concat('a', NULL, 1)", "a1").
+		newEntry("reverse", "reverses a string", "reverse('abc')", "cba").addOverload("STRING -> STRING",
+			appendText(1, reverse)),
+		newEntry("message_kind", "template of a log message, for grouping similar messages: replaces numbers, "+
+			"times and IDs with <n>, IP addresses with <ip>, UUIDs with <uuid> and quoted strings with <text>; "+
+			"uses the first 1000 bytes",
+			"message_kind('request 7 of \"ann\" took 12 ms')", `request <n> of "<text>" took <n> ms`).
+			addOverload("STRING -> STRING", appendText(1, messageKind)),
+		newEntry("repeat", "repeats a string the given number of times", "repeat('ab', 3)", "ababab").
+			addFailingOverload("STRING, INT -> STRING", repeat),
+		newEntry("concat", "concatenates the arguments as strings, skipping NULLs; also concatenates lists",
+			"concat('a', NULL, 1)", "a1").
 			addNullOverload("LIST<T>… -> LIST<T>", concatLists).addNullOverload("any… -> STRING", concatKernel),
-		newEntry("concat_ws", "concatenates the remaining arguments with the first as the separator, skipping NULLs", "concat_ws('-', 'a', NULL, 'b')", "a-b").addNullOverload("STRING, any… -> STRING", concatWithKernel),
-		newEntry("contains", "true if the string contains the substring, or the list contains the value", "contains('rainsql', 'ins')", "true").addOverload("STRING, STRING -> BOOL", binaryKernel(textIn, textIn, boolOut, strings.Contains)).addOverload("LIST<T>, T -> BOOL", listContains),
-		newEntry("starts_with", "true if the string starts with the prefix", "starts_with('rainsql', 'rain')", "true").alias("^@", "prefix").addOverload("STRING, STRING -> BOOL", binaryKernel(textIn, textIn, boolOut, strings.HasPrefix)),
-		newEntry("ends_with", "true if the string ends with the suffix", "ends_with('rainsql', 'sql')", "true").alias("suffix").addOverload("STRING, STRING -> BOOL", binaryKernel(textIn, textIn, boolOut, strings.HasSuffix)),
-		newEntry("strpos", "1-based position of the first occurrence of a substring; 0 if not found", "strpos('rainsql', 'sql')", "5").alias("instr", "position").addOverload("STRING, STRING -> INT", position),
-		newEntry("split_part", "splits a string on a delimiter and returns the part at a 1-based index; a negative index counts from the end", "split_part('a,b,c', ',', 2)", "b").
+		newEntry("concat_ws", "concatenates the remaining arguments with the first as the separator, skipping NULLs",
+			"concat_ws('-', 'a', NULL, 'b')", "a-b").addNullOverload("STRING, any… -> STRING", concatWithKernel),
+		newEntry("contains", "true if the string contains the substring, or the list contains the value",
+			"contains('rainsql', 'ins')", "true").addOverload("STRING, STRING -> BOOL",
+			binaryKernel(textIn, textIn, boolOut, strings.Contains)).addOverload("LIST<T>, T -> BOOL", listContains),
+		newEntry("starts_with", "true if the string starts with the prefix", "starts_with('rainsql', 'rain')", "true").
+			alias("^@", "prefix").addOverload("STRING, STRING -> BOOL",
+			binaryKernel(textIn, textIn, boolOut, strings.HasPrefix)),
+		newEntry("ends_with", "true if the string ends with the suffix", "ends_with('rainsql', 'sql')", "true").
+			alias("suffix").addOverload("STRING, STRING -> BOOL",
+			binaryKernel(textIn, textIn, boolOut, strings.HasSuffix)),
+		newEntry("strpos", "1-based position of the first occurrence of a substring; 0 if not found",
+			"strpos('rainsql', 'sql')", "5").alias("instr", "position").addOverload("STRING, STRING -> INT", position),
+		newEntry("split_part", "splits a string on a delimiter and returns the part at a 1-based index; "+
+			"a negative index counts from the end", "split_part('a,b,c', ',', 2)", "b").
 			addOverload("STRING, STRING, INT -> STRING", ternaryKernel(textIn, textIn, intIn, textOut, splitPart)),
-		newEntry("string_split", "splits a string on a delimiter into a list", "string_split('a,b', ',')", `["a","b"]`).alias("split", "str_split", "string_to_array").
+		newEntry("string_split", "splits a string on a delimiter into a list", "string_split('a,b', ',')", `["a","b"]`).
+			alias("split", "str_split", "string_to_array").
 			addOverload("STRING, STRING -> LIST<STRING>", splitKernel),
 	}, codeFunctions()...)
 }
@@ -135,7 +166,10 @@ func reverse(dst, s []byte) []byte {
 	return dst
 }
 
-func trimEntry(name, description, example, result string, f func(s, cutset string) string, by func(s string, f func(rune) bool) string) *Entry {
+func trimEntry(
+	name, description, example, result string, f func(s, cutset string) string,
+	by func(s string, f func(rune) bool) string,
+) *Entry {
 	return newEntry(name, description, example, result).
 		addOverload("STRING -> STRING", unaryKernel(textIn, textOut, func(s string) string { return f(s, " ") })).
 		addOverload("STRING, STRING -> STRING", binaryKernel(textIn, textIn, textOut, func(s, cutset string) string {

@@ -19,14 +19,24 @@ import (
 
 func zoneFunctions() []*Entry {
 	return []*Entry{
-		newEntry("timezone", "converts a TIMESTAMP to local time (DATETIME) in a time zone, or a local DATETIME in that zone to a TIMESTAMP; also written t AT TIME ZONE z", "timezone('Europe/Berlin', TIMESTAMP '2026-07-01 12:00:00Z')", "2026-07-01 14:00:00").
+		newEntry("timezone",
+			"converts a TIMESTAMP to local time (DATETIME) in a time zone, or a local DATETIME in that zone to a "+
+				"TIMESTAMP; also written t AT TIME ZONE z",
+			"timezone('Europe/Berlin', TIMESTAMP '2026-07-01 12:00:00Z')", "2026-07-01 14:00:00").
 			addFailingOverload("STRING, TIMESTAMP -> TIMESTAMP", func(c *kernelCall) (arrow.Array, error) {
 				z, t := textIn(c.args[0]), stampIn(c.args[1])
-				return mapRows(c, stampOut(c), func(i int) (arrow.Timestamp, error) { return c.memo.zone.local(z(i), t(i)) })
+				return mapRows(c, stampOut(c), func(i int) (arrow.Timestamp, error) {
+					return c.memo.zone.local(z(i), t(i))
+				})
 			}).setArgumentCheck(checkZone(0)).zones("STRING, TIMESTAMP -> DATETIME", "STRING, DATETIME -> TIMESTAMP"),
-		newEntry("to_utc_timestamp", "converts a local time in a time zone to a UTC timestamp; at a daylight saving transition, an ambiguous time resolves to the later instant, and a skipped time uses the offset from before the transition", "to_utc_timestamp(TIMESTAMP '2026-07-01 14:00:00', 'Europe/Berlin')", "2026-07-01 12:00:00").
+		newEntry("to_utc_timestamp",
+			"converts a local time in a time zone to a UTC timestamp; at a daylight saving transition, "+
+				"an ambiguous time resolves to the later instant, and a skipped time uses the offset from before the "+
+				"transition", "to_utc_timestamp(TIMESTAMP '2026-07-01 14:00:00', 'Europe/Berlin')",
+			"2026-07-01 12:00:00").
 			addFailingOverload("DATETIME, STRING -> TIMESTAMP", localToUTC).setArgumentCheck(checkZone(1)).
-			addFailingOverload("TIMESTAMP, STRING -> TIMESTAMP", localToUTC).setArgumentCheck(checkZone(1)).zones("DATETIME, STRING -> TIMESTAMP"),
+			addFailingOverload("TIMESTAMP, STRING -> TIMESTAMP", localToUTC).setArgumentCheck(checkZone(1)).
+			zones("DATETIME, STRING -> TIMESTAMP"),
 	}
 }
 
@@ -92,9 +102,12 @@ func findZone(name string) (*time.Location, error) {
 
 // cityOf maps common abbreviations that are not IANA names to a zone to suggest instead.
 var cityOf = map[string]string{
-	"PST": "America/Los_Angeles", "PDT": "America/Los_Angeles", "MDT": "America/Denver", "CST": "America/Chicago", "CDT": "America/Chicago",
-	"EDT": "America/New_York", "BST": "Europe/London", "CEST": "Europe/Berlin", "MEZ": "Europe/Berlin", "MESZ": "Europe/Berlin", "EEST": "Europe/Athens",
-	"IST": "Asia/Kolkata", "SGT": "Asia/Singapore", "JST": "Asia/Tokyo", "KST": "Asia/Seoul", "AEST": "Australia/Sydney", "AEDT": "Australia/Sydney",
+	"PST": "America/Los_Angeles", "PDT": "America/Los_Angeles", "MDT": "America/Denver", "CST": "America/Chicago",
+	"CDT": "America/Chicago",
+	"EDT": "America/New_York", "BST": "Europe/London", "CEST": "Europe/Berlin", "MEZ": "Europe/Berlin",
+	"MESZ": "Europe/Berlin", "EEST": "Europe/Athens",
+	"IST": "Asia/Kolkata", "SGT": "Asia/Singapore", "JST": "Asia/Tokyo", "KST": "Asia/Seoul",
+	"AEST": "Australia/Sydney", "AEDT": "Australia/Sydney",
 }
 
 func unknownZone(name string) error {

@@ -143,7 +143,8 @@ func (a *Automaton) addTransition(from uint32, b byte, to uint32) uint32 {
 // IsExact reports whether the automaton for prog has no false positives.
 func IsExact(prog *syntax.Prog) bool {
 	return !slices.ContainsFunc(prog.Inst, func(inst syntax.Inst) bool {
-		return inst.Op == syntax.InstEmptyWidth && syntax.EmptyOp(inst.Arg)&^(syntax.EmptyBeginText|syntax.EmptyEndText) != 0
+		return inst.Op == syntax.InstEmptyWidth &&
+			syntax.EmptyOp(inst.Arg)&^(syntax.EmptyBeginText|syntax.EmptyEndText) != 0
 	})
 }
 

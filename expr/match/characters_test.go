@@ -26,7 +26,10 @@ func automatonOf(t *testing.T, expr string, kilobytes int) *Automaton {
 // or a continuation byte wraps around.
 func TestRangesOfCharacters(t *testing.T) {
 	var edges []rune
-	for _, r := range []rune{0, 'm', 0x7F, 0xBF, 0x7FF, 0xFFF, 0xD7FF, 0xD900, 0xDFFE, 0xDFFF, 0xE03F, 0xFFFF, 0x1003F, 0x10FFF, 0x3FFFF, utf8.MaxRune - 1} {
+	for _, r := range []rune{
+		0, 'm', 0x7F, 0xBF, 0x7FF, 0xFFF, 0xD7FF, 0xD900, 0xDFFE, 0xDFFF, 0xE03F, 0xFFFF, 0x1003F, 0x10FFF, 0x3FFFF,
+		utf8.MaxRune - 1,
+	} {
 		edges = append(edges, r, r+1)
 	}
 	for i, low := range edges {
@@ -48,9 +51,13 @@ func TestRangesOfCharacters(t *testing.T) {
 
 // TestKindsOfCharacters compares wildcards, character classes and case folding with package regexp.
 func TestKindsOfCharacters(t *testing.T) {
-	texts := []string{"", "a", "A", "k", "K", "\u212A", "s", "ſ", "é", "É", "ß", "ẞ", "世", "𝄞", "\U0010FFFF", "ab", "世x", "7", "-", " "}
+	texts := []string{
+		"", "a", "A", "k", "K", "\u212A", "s", "ſ", "é", "É", "ß", "ẞ", "世", "𝄞", "\U0010FFFF", "ab", "世x",
+		"7", "-", " ",
+	}
 	for _, expr := range []string{
-		"^.$", "(?s)^.$", "^..$", "^a$", "(?i)^a$", "(?i)^k$", "(?i)^S$", "(?i)^é$", "^é$", "^[^a]$", "^[aé世]$", "(?i)^[k-s]$", `^\d$`, `^\W$`, `^\pL$`, "^[a-c世𝄞]$", "世", "^$", "^(a|世)x?b?$",
+		"^.$", "(?s)^.$", "^..$", "^a$", "(?i)^a$", "(?i)^k$", "(?i)^S$", "(?i)^é$", "^é$", "^[^a]$", "^[aé世]$",
+		"(?i)^[k-s]$", `^\d$`, `^\W$`, `^\pL$`, "^[a-c世𝄞]$", "世", "^$", "^(a|世)x?b?$",
 	} {
 		a, want := automatonOf(t, expr, 1000), regexp.MustCompile(expr)
 		for _, s := range texts {
@@ -99,7 +106,10 @@ func TestRun(t *testing.T) {
 	for _, tt := range []struct {
 		expr, text string
 		at         int
-	}{{"b", "abc", 1}, {"b", "ab\n", 1}, {"b$", "abc\n", -1}, {"b$", "ab\nx", 2}, {"b", "aaa", -1}, {"b", "a\nxb\n", 3}, {"^$", "x\n\n", 2}, {"b", "", -1}} {
+	}{
+		{"b", "abc", 1}, {"b", "ab\n", 1}, {"b$", "abc\n", -1}, {"b$", "ab\nx", 2}, {"b", "aaa", -1},
+		{"b", "a\nxb\n", 3}, {"^$", "x\n\n", 2}, {"b", "", -1},
+	} {
 		a := automatonOf(t, tt.expr, 1000)
 		for range 2 { // the second run uses cached states
 			s, at := a.Run(a.Start(), []byte(tt.text))
@@ -113,7 +123,10 @@ func TestRun(t *testing.T) {
 // TestIsExact checks that patterns with word boundary or multiline assertions are reported as
 // inexact.
 func TestIsExact(t *testing.T) {
-	for expr, want := range map[string]bool{"a.*b": true, "^a$": true, `\Aa\z`: true, `\ba`: false, `a\B`: false, "(?m)^a": false, "(?m)a$": false, "^(a|b+)$": true} {
+	for expr, want := range map[string]bool{
+		"a.*b": true, "^a$": true, `\Aa\z`: true, `\ba`: false, `a\B`: false, "(?m)^a": false, "(?m)a$": false,
+		"^(a|b+)$": true,
+	} {
 		re, err := syntax.Parse(expr, syntax.Perl)
 		if err != nil {
 			t.Fatal(err)

@@ -19,7 +19,8 @@ type Needle struct {
 func NeedleOf(re *syntax.Regexp) Needle {
 	switch re.Op {
 	case syntax.OpLiteral:
-		if re.Flags&syntax.FoldCase == 0 && !slices.Contains(re.Rune, utf8.RuneError) { // RuneError also matches invalid UTF-8
+		// RuneError also matches invalid UTF-8
+		if re.Flags&syntax.FoldCase == 0 && !slices.Contains(re.Rune, utf8.RuneError) {
 			return Needle{Text: string(re.Rune), All: true}
 		}
 	case syntax.OpCapture:

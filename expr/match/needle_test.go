@@ -11,10 +11,14 @@ func TestNeedleOf(t *testing.T) {
 		all        bool
 		before     int
 	}{
-		{"timeout", "timeout", true, 0}, {"(timeout)", "timeout", true, 0}, {"connection.*out", "connection", false, 0}, {"a|b", "", false, 0},
-		{"(?i)abc", "", false, 0}, {"x(abc)+y", "abc", false, 1}, {"x(abc)*yz", "yz", false, -1}, {"x?", "", false, 0}, {"^ab$", "ab", false, 0},
-		{"ab{3}", "a", false, 0}, {"a(?i)bc(?-i)def", "def", false, 9}, {"(&|^)id=([^&]*)", "id=", false, 1}, {"(x|yz|ä?)?.[a-c]{2,3}needle", "needle", false, 9},
-		{"[é][ab]needle", "needle", false, 3}, {"[é-ü]needle", "needle", false, 4}, {`a\x{FFFD}b`, "", false, 0}, {"(a|b+)needle", "needle", false, -1}, {"a{2,}needle", "needle", false, -1},
+		{"timeout", "timeout", true, 0}, {"(timeout)", "timeout", true, 0}, {"connection.*out", "connection", false, 0},
+		{"a|b", "", false, 0},
+		{"(?i)abc", "", false, 0}, {"x(abc)+y", "abc", false, 1}, {"x(abc)*yz", "yz", false, -1}, {"x?", "", false, 0},
+		{"^ab$", "ab", false, 0},
+		{"ab{3}", "a", false, 0}, {"a(?i)bc(?-i)def", "def", false, 9}, {"(&|^)id=([^&]*)", "id=", false, 1},
+		{"(x|yz|ä?)?.[a-c]{2,3}needle", "needle", false, 9},
+		{"[é][ab]needle", "needle", false, 3}, {"[é-ü]needle", "needle", false, 4}, {`a\x{FFFD}b`, "", false, 0},
+		{"(a|b+)needle", "needle", false, -1}, {"a{2,}needle", "needle", false, -1},
 	} {
 		re, err := syntax.Parse(tc.expr, syntax.Perl)
 		if err != nil {
@@ -27,7 +31,10 @@ func TestNeedleOf(t *testing.T) {
 }
 
 func TestNeedleOfLike(t *testing.T) {
-	for pattern, want := range map[string]string{"%timeout%": "timeout", "ab_cd%ef": "ab", "a_bc%d": "bc", "%": "", "": "", `50\%%off`: "", "as it stands": "as it stands"} {
+	for pattern, want := range map[string]string{
+		"%timeout%": "timeout", "ab_cd%ef": "ab", "a_bc%d": "bc", "%": "", "": "", `50\%%off`: "",
+		"as it stands": "as it stands",
+	} {
 		if got := NeedleOfLike(pattern); got != want {
 			t.Errorf("%s: %q", pattern, got)
 		}

@@ -14,7 +14,9 @@ import (
 type DateSpelling uint16
 
 // spellings holds the name of each format, indexed by bit.
-var spellings = [...]string{"d/m/y", "m/d/y", "y/m/d", "d.m.y", "m.d.y", "y.m.d", "d-m-y", "m-d-y", "y-m-d", "d b y", "d-b-y"}
+var spellings = [...]string{
+	"d/m/y", "m/d/y", "y/m/d", "d.m.y", "m.d.y", "y.m.d", "d-m-y", "m-d-y", "y-m-d", "d b y", "d-b-y",
+}
 
 // These are the bits for formats separated by '/'. The bits for '.' and '-' are shifted left by 3
 // and 6.
@@ -81,7 +83,8 @@ func cutNamed(b []byte) (s spelledDate, rest []byte, ok bool) {
 		return s, nil, false
 	}
 	end := bytes.IndexByte(b[at+1:], b[at]) + at + 1
-	if end < at+4 || len(b) < end+5 || !IsDigits(b[:at]) || !IsDigits(b[end+1:end+5]) || len(b) > end+5 && b[end+5]-'0' <= 9 {
+	if end < at+4 || len(b) < end+5 || !IsDigits(b[:at]) || !IsDigits(b[end+1:end+5]) ||
+		len(b) > end+5 && b[end+5]-'0' <= 9 {
 		return s, nil, false
 	}
 	for _, c := range b[:at] {
@@ -91,7 +94,8 @@ func cutNamed(b []byte) (s spelledDate, rest []byte, ok bool) {
 		s.year = s.year*10 + int(c-'0')
 	}
 	for m := time.January; m <= time.December; m++ {
-		if name := b[at+1 : end]; bytes.EqualFold(name, []byte(m.String())) || bytes.EqualFold(name, []byte(m.String()[:3])) {
+		if name := b[at+1 : end]; bytes.EqualFold(name, []byte(m.String())) ||
+			bytes.EqualFold(name, []byte(m.String()[:3])) {
 			s.two = int(m)
 		}
 	}

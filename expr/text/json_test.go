@@ -16,7 +16,8 @@ func randomJSON(r *rand.Rand, depth int) string {
 	text := func() string {
 		var b strings.Builder
 		for range r.IntN(4) {
-			b.WriteString(pick("a", "ä", "😀", " ", "]", "'", `\"`, `\\`, `\/`, `\b\f\n\r\t`, `\u00e4`, `\u001F`, `\u0022`, `\u005c`, `\uD83D\uDE00`, `\ud83d`, `\ude00`, `\ud83d\n`, `\ud83d\u0041`))
+			b.WriteString(pick("a", "ä", "😀", " ", "]", "'", `\"`, `\\`, `\/`, `\b\f\n\r\t`, `\u00e4`, `\u001F`,
+				`\u0022`, `\u005c`, `\uD83D\uDE00`, `\ud83d`, `\ude00`, `\ud83d\n`, `\ud83d\u0041`))
 		}
 		return `"` + b.String() + `"`
 	}
@@ -40,7 +41,8 @@ func randomJSON(r *rand.Rand, depth int) string {
 	case n == 4:
 		return pick("true", "false", "null")
 	}
-	return pick("", "-") + pick("0", "7", "10", "123456789012345678901") + pick("", "", ".0", ".25") + pick("", "", "e5", "E-05", "e+1")
+	return pick("", "-") + pick("0", "7", "10", "123456789012345678901") + pick("", "", ".0", ".25") +
+		pick("", "", "e5", "E-05", "e+1")
 }
 
 // TestJSONLikeThePackage compares validation and decoding with encoding/json.
@@ -80,7 +82,8 @@ func TestJSONLikeThePackage(t *testing.T) {
 			continue // a number overflows float64
 		}
 		kept := AppendHeldJSON(nil, v)
-		if err := json.Unmarshal(kept, &held); err != nil || !reflect.DeepEqual(held, want) || !bytes.Equal(AppendHeldJSON(nil, kept), kept) {
+		if err := json.Unmarshal(kept, &held); err != nil || !reflect.DeepEqual(held, want) ||
+			!bytes.Equal(AppendHeldJSON(nil, kept), kept) {
 			t.Fatalf("%q is held as %q, %v", s, kept, err)
 		}
 		text, ok := want.(string)

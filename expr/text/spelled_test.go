@@ -21,10 +21,12 @@ func TestSpelledDates(t *testing.T) {
 	read := 0
 	for range 20_000 {
 		number := func() string {
-			return pick("0", "1", "02", "2", "12", "13", "28", "29", "30", "31", "32", "1900", "2000", "2023", "2024", "0000", "Feb", "february", "APR", "dec", "Mai", "")
+			return pick("0", "1", "02", "2", "12", "13", "28", "29", "30", "31", "32", "1900", "2000", "2023", "2024",
+				"0000", "Feb", "february", "APR", "dec", "Mai", "")
 		}
 		sep := pick("/", ".", "-", " ", ",")
-		s := number() + sep + number() + pick(sep, sep, sep, sep, "/", "") + number() + pick("", "", "", "", "", "0", "x", "/")
+		s := number() + sep + number() + pick(sep, sep, sep, sep, "/", "") + number() +
+			pick("", "", "", "", "", "0", "x", "/")
 		var want DateSpelling
 		for way, list := range layouts {
 			for _, layout := range list {
@@ -37,7 +39,8 @@ func TestSpelledDates(t *testing.T) {
 				if got, ok := ParseSpelledDate([]byte(s), way); !ok || int64(got) != at.Unix()/86400 {
 					t.Fatalf("%q as %s: %d, %v, not %s", s, way, got, ok, at)
 				}
-				if got, ok := ParseSpelledTimestamp([]byte(s+" 10:00"), way); !ok || int64(got) != (at.Unix()+36000)*1e6 {
+				if got, ok := ParseSpelledTimestamp([]byte(s+" 10:00"), way); !ok ||
+					int64(got) != (at.Unix()+36000)*1e6 {
 					t.Fatalf("%q 10:00 as %s: %d, %v, not %s", s, way, got, ok, at)
 				}
 			}
@@ -61,11 +64,15 @@ func TestSpelledDates(t *testing.T) {
 
 func TestSpelledClocks(t *testing.T) {
 	for clock, want := range map[string]string{
-		" 9:05": "9h5m", "T09:05": "9h5m", " 23:59:59.999999": "23h59m59.999999s", " 12:30 AM": "30m", " 12:30 PM": "12h30m", " 1:05:09pm": "13h5m9s", " 11:59 am": "11h59m", " 1:00 AM": "1h0m", " 12:59 PM": "12h59m",
-		" 0:30 AM": "", " 1:05 ax": "", " 1:05 pp": "", " 13:00 PM": "", " 9:5": "", " 9:05x": "", " 9:05 XM": "", " 9:05 M": "", " 25:00": "", " 9:60": "", "x9:05": "", " :05": "", " 9.05": "", " PM": "",
+		" 9:05": "9h5m", "T09:05": "9h5m", " 23:59:59.999999": "23h59m59.999999s", " 12:30 AM": "30m",
+		" 12:30 PM": "12h30m", " 1:05:09pm": "13h5m9s", " 11:59 am": "11h59m", " 1:00 AM": "1h0m",
+		" 12:59 PM": "12h59m",
+		" 0:30 AM":  "", " 1:05 ax": "", " 1:05 pp": "", " 13:00 PM": "", " 9:5": "", " 9:05x": "", " 9:05 XM": "",
+		" 9:05 M": "", " 25:00": "", " 9:60": "", "x9:05": "", " :05": "", " 9.05": "", " PM": "",
 	} {
 		got, ok := ParseSpelledTimestamp([]byte("1/2/1970"+clock), SpellingNamed("m/d/y"))
-		if s := fmt.Sprint(strings.TrimSuffix((time.Duration(got)*time.Microsecond - 24*time.Hour).String(), "0s")); ok != (want != "") || ok && s != want {
+		if s := fmt.Sprint(strings.TrimSuffix((time.Duration(got)*time.Microsecond - 24*time.Hour).String(),
+			"0s")); ok != (want != "") || ok && s != want {
 			t.Errorf("%q: %s, %v, not %q", clock, s, ok, want)
 		}
 		if ways, timed := DateSpellings([]byte("1/2/1970" + clock)); timed != ok || (ways != 0) != ok {
@@ -78,7 +85,8 @@ func TestSpelledClocks(t *testing.T) {
 // corresponding strptime format.
 func TestNamesOfSpellings(t *testing.T) {
 	for name, pattern := range map[string]string{
-		"d/m/y": "%d/%m/%Y", "m/d/y": "%m/%d/%Y", "y/m/d": "%Y/%m/%d", "d.m.y": "%d.%m.%Y", "y-m-d": "%Y-%m-%d", "d b y": "%d %b %Y", "d-b-y": "%d-%b-%Y",
+		"d/m/y": "%d/%m/%Y", "m/d/y": "%m/%d/%Y", "y/m/d": "%Y/%m/%d", "d.m.y": "%d.%m.%Y", "y-m-d": "%Y-%m-%d",
+		"d b y": "%d %b %Y", "d-b-y": "%d-%b-%Y",
 	} {
 		way := SpellingNamed(name)
 		if way.String() != name || way.Pattern() != pattern || !way.IsSingle() || (way|1<<15).String() != name {
@@ -97,7 +105,9 @@ func TestNamesOfSpellings(t *testing.T) {
 // rejected.
 func TestNearlyDates(t *testing.T) {
 	for _, s := range []string{
-		"2025/0001/01", "2025/01/0001", "01/0002/2025", "0001/02/2025", "01/02/20255", "01/02/202", ": Jan 2025", "1 Jan 202", "1 Jan ", "1 Jan 20255", "1 Jan 202x", "1 Ja 2025", "1 Jan-2025", "1-Jan 2025", " Jan 2025", "0 Jan 2025", "30 Feb 2025", "1 Jan 0000",
+		"2025/0001/01", "2025/01/0001", "01/0002/2025", "0001/02/2025", "01/02/20255", "01/02/202", ": Jan 2025",
+		"1 Jan 202", "1 Jan ", "1 Jan 20255", "1 Jan 202x", "1 Ja 2025", "1 Jan-2025", "1-Jan 2025", " Jan 2025",
+		"0 Jan 2025", "30 Feb 2025", "1 Jan 0000",
 	} {
 		if ways, clock := DateSpellings([]byte(s)[:len(s):len(s)]); ways != 0 || clock {
 			t.Errorf("%q: %s", s, ways)

@@ -15,12 +15,18 @@ import (
 )
 
 func TestParseInt(t *testing.T) {
-	for s, want := range map[string]int64{"0": 0, "-1": -1, "+7": 7, "007": 7, "9223372036854775807": math.MaxInt64, "-9223372036854775808": math.MinInt64, "00000000000000000000012": 12} {
+	for s, want := range map[string]int64{
+		"0": 0, "-1": -1, "+7": 7, "007": 7, "9223372036854775807": math.MaxInt64,
+		"-9223372036854775808": math.MinInt64, "00000000000000000000012": 12,
+	} {
 		if v, ok := ParseInt([]byte(s)); !ok || v != want {
 			t.Errorf("%q: %d, %v", s, v, ok)
 		}
 	}
-	for _, s := range []string{"", "-", "+", " 1", "1 ", "1.0", "1e3", "--1", "9223372036854775808", "-9223372036854775809", "99999999999999999999", "0x1", "1_0"} {
+	for _, s := range []string{
+		"", "-", "+", " 1", "1 ", "1.0", "1e3", "--1", "9223372036854775808", "-9223372036854775809",
+		"99999999999999999999", "0x1", "1_0",
+	} {
 		if v, ok := ParseInt([]byte(s)); ok {
 			t.Errorf("%q: accepted as %d", s, v)
 		}
@@ -28,7 +34,10 @@ func TestParseInt(t *testing.T) {
 }
 
 func TestParseFloat(t *testing.T) {
-	for _, s := range []string{"0", "-0", "1.", ".5", "0.1", "123456789012345.678", "-9822752.01226842", "1e22", "1E-7", "4.9e-324", "1.7976931348623157e308", "9007199254740993", "0.000000000000000000000000000000000001"} {
+	for _, s := range []string{
+		"0", "-0", "1.", ".5", "0.1", "123456789012345.678", "-9822752.01226842", "1e22", "1E-7", "4.9e-324",
+		"1.7976931348623157e308", "9007199254740993", "0.000000000000000000000000000000000001",
+	} {
 		want, err := strconv.ParseFloat(s, 64)
 		if err != nil {
 			t.Fatal(err)
@@ -45,7 +54,9 @@ func TestParseFloat(t *testing.T) {
 	if v, ok := ParseFloat([]byte("NaN")); !ok || v == v {
 		t.Error("NaN is not read")
 	}
-	for _, s := range []string{"", ".", "-", "e5", "1e", "1e+", "1e999", "0x1p4", "1_0", " 1", "1 ", "1.2.3", "infin", "1f"} {
+	for _, s := range []string{
+		"", ".", "-", "e5", "1e", "1e+", "1e999", "0x1p4", "1_0", " 1", "1 ", "1.2.3", "infin", "1f",
+	} {
 		if v, ok := ParseFloat([]byte(s)); ok {
 			t.Errorf("%q: accepted as %v", s, v)
 		}
@@ -54,8 +65,10 @@ func TestParseFloat(t *testing.T) {
 
 func TestAppendFloat(t *testing.T) {
 	for want, v := range map[string]float64{
-		"1.0": 1, "-0.0": math.Copysign(0, -1), "0.1": 0.1, "1e+20": 1e20, "1000000000000000.0": 1e15, "1e+16": 1e16, "0.0001": 0.0001, "1e-05": 0.00001,
-		"1.5e+300": 1.5e300, "inf": math.Inf(1), "-inf": math.Inf(-1), "nan": math.NaN(), "-9822752.01226842": -9822752.01226842,
+		"1.0": 1, "-0.0": math.Copysign(0, -1), "0.1": 0.1, "1e+20": 1e20, "1000000000000000.0": 1e15, "1e+16": 1e16,
+		"0.0001": 0.0001, "1e-05": 0.00001,
+		"1.5e+300": 1.5e300, "inf": math.Inf(1), "-inf": math.Inf(-1), "nan": math.NaN(),
+		"-9822752.01226842": -9822752.01226842,
 	} {
 		if got := string(AppendFloat(nil, v)); got != want {
 			t.Errorf("%v: %s, want %s", v, got, want)
@@ -83,7 +96,10 @@ func TestDates(t *testing.T) {
 	if got := string(AppendDate(nil, arrow.Date32(daysFromCivil(-43, 3, 15)))); got != "0044-03-15 (BC)" {
 		t.Error(got)
 	}
-	for _, s := range []string{"2021-02-29", "1900-02-29", "2020-13-01", "2020-00-01", "2020-01-00", "2020-04-31", "2020-1-1", "20200101", "2020/01/01", "2020-01-01 ", "a020-01-01"} {
+	for _, s := range []string{
+		"2021-02-29", "1900-02-29", "2020-13-01", "2020-00-01", "2020-01-00", "2020-04-31", "2020-1-1", "20200101",
+		"2020/01/01", "2020-01-01 ", "a020-01-01",
+	} {
 		if _, ok := ParseDate([]byte(s)); ok {
 			t.Errorf("%q: accepted", s)
 		}
@@ -92,7 +108,9 @@ func TestDates(t *testing.T) {
 
 // TestLongDates checks that dates and timestamps round-trip across their whole range.
 func TestLongDates(t *testing.T) {
-	days := []int{math.MinInt32, math.MinInt32 + 1, -719_529, -719_528, -719_163, -719_162, 2_932_896, 2_932_897, math.MaxInt32}
+	days := []int{
+		math.MinInt32, math.MinInt32 + 1, -719_529, -719_528, -719_163, -719_162, 2_932_896, 2_932_897, math.MaxInt32,
+	}
 	for day := math.MinInt32; day <= math.MaxInt32-2_999_999; day += 2_999_999 {
 		days = append(days, day)
 	}
@@ -102,23 +120,33 @@ func TestLongDates(t *testing.T) {
 			t.Errorf("day %d: %s reads back as %d, %v", day, s, back, ok)
 		}
 	}
-	for _, us := range []int64{math.MinInt64, math.MinInt64 + 1, -62_135_596_800_000_001, 0, 253_402_300_800_000_000, math.MaxInt64} {
-		for _, s := range [][]byte{AppendTimestamp(nil, arrow.Timestamp(us)), AppendTimestampSpace(nil, arrow.Timestamp(us))} {
+	for _, us := range []int64{
+		math.MinInt64, math.MinInt64 + 1, -62_135_596_800_000_001, 0, 253_402_300_800_000_000, math.MaxInt64,
+	} {
+		for _, s := range [][]byte{
+			AppendTimestamp(nil, arrow.Timestamp(us)), AppendTimestampSpace(nil, arrow.Timestamp(us)),
+		} {
 			if back, ok := ParseTimestampOrDate(s); !ok || int64(back) != us {
 				t.Errorf("%d: %s reads back as %d, %v", us, s, back, ok)
 			}
 		}
 	}
 	for s, want := range map[string]string{
-		"-0043-03-15": "0044-03-15 (BC)", "0000-12-31": "0001-12-31 (BC)", "12345-06-07": "12345-06-07", "5881580-07-11": "5881580-07-11", // DuckDB agrees, except that it treats the last date as infinity
-		"5881580-07-12": "", "0000-01-01 (BC)": "", "-0043-03-15 (BC)": "", "123-01-01": "", "0044-03-15 (AD)": "", "12345-02-30": "", "99999999-01-01": "", "-": "",
+		// DuckDB agrees, except that it treats the last date as infinity
+		"-0043-03-15": "0044-03-15 (BC)", "0000-12-31": "0001-12-31 (BC)", "12345-06-07": "12345-06-07",
+		"5881580-07-11": "5881580-07-11",
+		"5881580-07-12": "", "0000-01-01 (BC)": "", "-0043-03-15 (BC)": "", "123-01-01": "", "0044-03-15 (AD)": "",
+		"12345-02-30": "", "99999999-01-01": "", "-": "",
 	} {
 		d, ok := ParseLongDate([]byte(s))
 		if got := string(AppendDate(nil, d)); ok != (want != "") || ok && got != want {
 			t.Errorf("%q: %s, %v, want %s", s, got, ok, want)
 		}
 	}
-	for s, want := range map[string]string{"0044-03-15 (BC) 10:00:00": "0044-03-15 (BC)T10:00:00Z", "12345-06-07T10:00:00+01:00": "12345-06-07T09:00:00Z", "12345-06-07t10:00:00Z": "12345-06-07T10:00:00Z", "300000-01-01": "", "12345-06-07x": ""} {
+	for s, want := range map[string]string{
+		"0044-03-15 (BC) 10:00:00": "0044-03-15 (BC)T10:00:00Z", "12345-06-07T10:00:00+01:00": "12345-06-07T09:00:00Z",
+		"12345-06-07t10:00:00Z": "12345-06-07T10:00:00Z", "300000-01-01": "", "12345-06-07x": "",
+	} {
 		v, ok := ParseTimestampOrDate([]byte(s))
 		if got := string(AppendTimestamp(nil, v)); ok != (want != "") || ok && got != want {
 			t.Errorf("%q: %s, %v, want %s", s, got, ok, want)
@@ -130,9 +158,12 @@ func TestLongDates(t *testing.T) {
 // written without separators are rejected.
 func TestEpochs(t *testing.T) {
 	for s, want := range map[string]string{
-		"1767261603": "2026-01-01T10:00:03Z", "1767261603000": "2026-01-01T10:00:03Z", "1767261603000001": "2026-01-01T10:00:03.000001Z",
-		"1767261603000001000": "2026-01-01T10:00:03.000001Z", "2026-01-01 10:00:03": "2026-01-01T10:00:03Z", "4102444799": "2099-12-31T23:59:59Z",
-		"20260101100000": "", "202601011000": "", "20260101": "", "20260101100000000": "", "4102444800": "", "9999999999999": "", "9223372036854775807": "",
+		"1767261603": "2026-01-01T10:00:03Z", "1767261603000": "2026-01-01T10:00:03Z",
+		"1767261603000001":    "2026-01-01T10:00:03.000001Z",
+		"1767261603000001000": "2026-01-01T10:00:03.000001Z", "2026-01-01 10:00:03": "2026-01-01T10:00:03Z",
+		"4102444799":     "2099-12-31T23:59:59Z",
+		"20260101100000": "", "202601011000": "", "20260101": "", "20260101100000000": "", "4102444800": "",
+		"9999999999999": "", "9223372036854775807": "",
 		"0000000001": "", "-176726160": "", "176726160": "", "17672616030": "", "1767261603.5": "", "": "",
 	} {
 		v, ok := ParseTimestampOrEpoch([]byte(s))
@@ -160,7 +191,11 @@ func TestTimestamps(t *testing.T) {
 			t.Errorf("%q: %s, %v, want %s", s, got, ok, want)
 		}
 	}
-	for _, s := range []string{"2026-01-31", "2026-01-31T", "2026-01-31T24:00", "2026-01-31T10:60", "2026-01-31T10:00:61", "2026-01-31T10:00:00.", "2026-01-31T10:00Zx", "2026-01-31T10:00+1", "2026-01-31x10:00:00", "2026-02-30T10:00:00"} {
+	for _, s := range []string{
+		"2026-01-31", "2026-01-31T", "2026-01-31T24:00", "2026-01-31T10:60", "2026-01-31T10:00:61",
+		"2026-01-31T10:00:00.", "2026-01-31T10:00Zx", "2026-01-31T10:00+1", "2026-01-31x10:00:00",
+		"2026-02-30T10:00:00",
+	} {
 		if v, ok := ParseTimestamp([]byte(s)); ok {
 			t.Errorf("%q: accepted as %s", s, AppendTimestamp(nil, v))
 		}
@@ -178,14 +213,22 @@ func TestDecimals(t *testing.T) {
 		want    string
 		refused bool
 	}{
-		{"1.5", 18, 3, "1.500", false}, {"-0.0005", 18, 3, "-0.001", false}, {"0.00049", 18, 3, "0.000", false}, {"2.5", 3, 0, "3", false}, {"-2.5", 3, 0, "-3", false},
-		{"1e3", 18, 0, "1000", false}, {"12345e-3", 18, 2, "12.35", false}, {".5", 2, 1, "0.5", false}, {"5.", 2, 1, "5.0", false},
+		{"1.5", 18, 3, "1.500", false}, {"-0.0005", 18, 3, "-0.001", false}, {"0.00049", 18, 3, "0.000", false},
+		{"2.5", 3, 0, "3", false}, {"-2.5", 3, 0, "-3", false},
+		{"1e3", 18, 0, "1000", false}, {"12345e-3", 18, 2, "12.35", false}, {".5", 2, 1, "0.5", false},
+		{"5.", 2, 1, "5.0", false},
 		{"99999999999999999999999999999999999999", 38, 0, "99999999999999999999999999999999999999", false},
 		{"-0.1234567890123456789012345678901234567", 38, 37, "-0.1234567890123456789012345678901234567", false},
-		{"+1.5", 5, 2, "1.50", false}, {"18446744073709551616e1", 38, 0, "184467440737095516160", false}, {"18446744073709551615.5", 38, 0, "18446744073709551616", false}, {"36893488147419103232.5", 38, 0, "36893488147419103233", false},
-		{"340282366920938463463374607431768211457", 38, 0, "", true}, {"340282366920938463463374607431768211460", 38, 0, "", true}, {"1:5", 5, 2, "", true}, {"1/5", 5, 2, "", true}, {"1", 39, 0, "", true},
-		{"99.5", 2, 0, "", true}, {"100", 2, 0, "", true}, {"999999999999999999999999999999999999999", 38, 0, "", true}, {"1e40", 38, 0, "", true}, {"0e999999999", 5, 2, "0.00", false},
-		{"", 5, 2, "", true}, {".", 5, 2, "", true}, {"1.2.3", 5, 2, "", true}, {"1,5", 5, 2, "", true}, {"1e", 5, 2, "", true}, {"nan", 5, 2, "", true},
+		{"+1.5", 5, 2, "1.50", false}, {"18446744073709551616e1", 38, 0, "184467440737095516160", false},
+		{"18446744073709551615.5", 38, 0, "18446744073709551616", false},
+		{"36893488147419103232.5", 38, 0, "36893488147419103233", false},
+		{"340282366920938463463374607431768211457", 38, 0, "", true},
+		{"340282366920938463463374607431768211460", 38, 0, "", true}, {"1:5", 5, 2, "", true}, {"1/5", 5, 2, "", true},
+		{"1", 39, 0, "", true},
+		{"99.5", 2, 0, "", true}, {"100", 2, 0, "", true}, {"999999999999999999999999999999999999999", 38, 0, "", true},
+		{"1e40", 38, 0, "", true}, {"0e999999999", 5, 2, "0.00", false},
+		{"", 5, 2, "", true}, {".", 5, 2, "", true}, {"1.2.3", 5, 2, "", true}, {"1,5", 5, 2, "", true},
+		{"1e", 5, 2, "", true}, {"nan", 5, 2, "", true},
 	}
 	for _, tt := range tests {
 		v, ok := ParseDecimal([]byte(tt.in), tt.p, tt.s)
@@ -232,7 +275,12 @@ func TestIntervals(t *testing.T) {
 			t.Errorf("%q: %s, %v, want %s", s, got, ok, want)
 		}
 	}
-	for _, s := range []string{"", " ", "ago", "5 ago", "1 day 5", "5 1:00", "1e3", ".", "-", "days", "5 lightyears", "99999999999 days", "1:2", "04:60", "04:05:60", "04:05:6", "04:05:061", "2147483648 days", "2147483648 months", "9223372036854775807 hours", "2500000 hours 2500000 hours", "-2500000 hours -2500000 hours", "2500000:00 2500000:00", "1 day x", "04:05:06x", "04:051 day", "5 abcdefghijklmnopqrst"} {
+	for _, s := range []string{
+		"", " ", "ago", "5 ago", "1 day 5", "5 1:00", "1e3", ".", "-", "days", "5 lightyears", "99999999999 days",
+		"1:2", "04:60", "04:05:60", "04:05:6", "04:05:061", "2147483648 days", "2147483648 months",
+		"9223372036854775807 hours", "2500000 hours 2500000 hours", "-2500000 hours -2500000 hours",
+		"2500000:00 2500000:00", "1 day x", "04:05:06x", "04:051 day", "5 abcdefghijklmnopqrst",
+	} {
 		if v, ok := ParseInterval([]byte(s)); ok {
 			t.Errorf("%q: accepted as %s", s, AppendInterval(nil, v))
 		}
@@ -241,8 +289,12 @@ func TestIntervals(t *testing.T) {
 
 func TestJSON(t *testing.T) {
 	dt := arrow.StructOf(
-		arrow.Field{Name: "f", Type: arrow.PrimitiveTypes.Float64, Nullable: true}, arrow.Field{Name: "s\"", Type: arrow.BinaryTypes.StringView, Nullable: true},
-		arrow.Field{Name: "l", Type: arrow.ListOf(arrow.FixedWidthTypes.Date32), Nullable: true}, arrow.Field{Name: "d", Type: &arrow.Decimal128Type{Precision: 5, Scale: 2}, Nullable: true})
+		arrow.Field{
+			Name: "f", Type: arrow.PrimitiveTypes.Float64, Nullable: true,
+		}, arrow.Field{Name: "s\"", Type: arrow.BinaryTypes.StringView, Nullable: true},
+		arrow.Field{
+			Name: "l", Type: arrow.ListOf(arrow.FixedWidthTypes.Date32), Nullable: true,
+		}, arrow.Field{Name: "d", Type: &arrow.Decimal128Type{Precision: 5, Scale: 2}, Nullable: true})
 	b := array.NewStructBuilder(memory.DefaultAllocator, dt)
 	defer b.Release()
 	for _, f := range []float64{math.NaN(), 2} {
@@ -279,8 +331,14 @@ func FuzzParse(f *testing.F) {
 // TestParsedValues runs the checks of FuzzParse on generated input that is valid or nearly valid.
 func TestParsedValues(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
-	pieces := []string{"0", "1", "7", "9", "12", "28", "59", "2024", "1969", "9999999999999999999", "000000000000", ".", "-", "+", ":", " ", "T", "Z", "e", "E-", "inf", "nan", " days", " hours", "m"}
-	forms := []string{"d.d", "-d", "d.de-d", "yyyy-dd-dd", "yyyy-dd-dd dd:dd:dd.ddddd", "yyyy-dd-ddTdd:dd:ddZ", "yyyy-dd-dd dd:dd+dd:dd", "d years -d months dd:dd:dd.d"}
+	pieces := []string{
+		"0", "1", "7", "9", "12", "28", "59", "2024", "1969", "9999999999999999999", "000000000000", ".", "-", "+", ":",
+		" ", "T", "Z", "e", "E-", "inf", "nan", " days", " hours", "m",
+	}
+	forms := []string{
+		"d.d", "-d", "d.de-d", "yyyy-dd-dd", "yyyy-dd-dd dd:dd:dd.ddddd", "yyyy-dd-ddTdd:dd:ddZ",
+		"yyyy-dd-dd dd:dd+dd:dd", "d years -d months dd:dd:dd.d",
+	}
 	for range 50_000 {
 		var s strings.Builder
 		if r.IntN(3) == 0 {
@@ -336,7 +394,8 @@ func checkParsed(t *testing.T, s string) {
 		}
 	}
 	if v, ok := ParseInterval(b); ok && v.Nanoseconds != math.MinInt64 {
-		if back, ok := ParseInterval(AppendInterval(nil, v)); v.Months%12 == 0 && (!ok && v != (arrow.MonthDayNanoInterval{}) || back != v) {
+		if back, ok := ParseInterval(AppendInterval(nil, v)); v.Months%12 == 0 &&
+			(!ok && v != (arrow.MonthDayNanoInterval{}) || back != v) {
 			t.Fatalf("%q: %v reads back as %v", s, v, back)
 		}
 	}

@@ -85,13 +85,24 @@ func TestOneWrongByte(t *testing.T) {
 		parse     func([]byte) (int64, bool)
 		reference func(string) (int64, bool)
 	}{
-		{[]string{"2026-01-31", "2000-02-29", "1900-02-28", "0000-12-01", "9999-11-30"}, func(b []byte) (int64, bool) { d, ok := ParseDate(b); return int64(d), ok }, referenceDate},
-		{[]string{"2024-02-29", "12026-06-30", "-0044-03-15", "0044-03-15 (BC)", "0001-01-01 (BC)", "1234567-10-31"}, func(b []byte) (int64, bool) { d, ok := ParseLongDate(b); return int64(d), ok }, referenceLongDate},
+		{[]string{"2026-01-31", "2000-02-29", "1900-02-28", "0000-12-01", "9999-11-30"}, func(b []byte) (int64, bool) {
+			d, ok := ParseDate(b)
+			return int64(d), ok
+		}, referenceDate},
+		{[]string{"2024-02-29", "12026-06-30", "-0044-03-15", "0044-03-15 (BC)", "0001-01-01 (BC)", "1234567-10-31"},
+			func(b []byte) (int64, bool) { d, ok := ParseLongDate(b); return int64(d), ok }, referenceLongDate},
 		{
-			[]string{"2026-01-31 10:20", "1969-12-31T23:59:59.123456789", "2026-01-31 23:59:60Z", "2026-01-31t00:00:00 +05:30", "2026-01-31 10:00:00.5-0930", "2026-06-15T19:09:09-23", "2026-01-31 10:20 Z"},
+			[]string{
+				"2026-01-31 10:20", "1969-12-31T23:59:59.123456789", "2026-01-31 23:59:60Z",
+				"2026-01-31t00:00:00 +05:30", "2026-01-31 10:00:00.5-0930", "2026-06-15T19:09:09-23",
+				"2026-01-31 10:20 Z",
+			},
 			func(b []byte) (int64, bool) { us, ok := ParseTimestamp(b); return int64(us), ok }, referenceTime,
 		},
-		{[]string{"0", "-7", "+12", "9223372036854775807", "-9223372036854775808", "999999999999999999", "0000000000000000000012"}, ParseInt, func(s string) (int64, bool) {
+		{[]string{
+			"0", "-7", "+12", "9223372036854775807", "-9223372036854775808", "999999999999999999",
+			"0000000000000000000012",
+		}, ParseInt, func(s string) (int64, bool) {
 			n, err := strconv.ParseInt(s, 10, 64)
 			return n, err == nil
 		}},
@@ -134,13 +145,19 @@ func TestIntervalUnits(t *testing.T) {
 		names               string
 		months, days, nanos int64
 	}{
-		{"ns nanosecond nanoseconds", 0, 0, 1}, {"us usec usecs microsecond microseconds", 0, 0, 1000}, {"ms msec msecs millisecond milliseconds", 0, 0, 1_000_000},
-		{"s sec secs second seconds", 0, 0, second}, {"m min mins minute minutes", 0, 0, 60 * second}, {"h hr hrs hour hours", 0, 0, 3600 * second},
-		{"d day days", 0, 1, 0}, {"w week weeks", 0, 7, 0}, {"mon mons month months", 1, 0, 0}, {"quarter quarters", 3, 0, 0}, {"y yr yrs year years", 12, 0, 0},
+		{"ns nanosecond nanoseconds", 0, 0, 1}, {"us usec usecs microsecond microseconds", 0, 0, 1000},
+		{"ms msec msecs millisecond milliseconds", 0, 0, 1_000_000},
+		{"s sec secs second seconds", 0, 0, second}, {"m min mins minute minutes", 0, 0, 60 * second},
+		{"h hr hrs hour hours", 0, 0, 3600 * second},
+		{"d day days", 0, 1, 0}, {"w week weeks", 0, 7, 0}, {"mon mons month months", 1, 0, 0},
+		{"quarter quarters", 3, 0, 0}, {"y yr yrs year years", 12, 0, 0},
 		{"decade decades", 120, 0, 0}, {"century centuries", 1200, 0, 0}, {"millennium millennia", 12000, 0, 0},
 	}
 	r := rand.New(rand.NewPCG(5, 6))
-	numbers := []int64{0, 1, 2, 59, 178_956_970, 178_956_971, 2_147_483_647, 2_147_483_648, 9_223_372_036, 9_223_372_037, 9_223_372_036_854_775_807}
+	numbers := []int64{
+		0, 1, 2, 59, 178_956_970, 178_956_971, 2_147_483_647, 2_147_483_648, 9_223_372_036, 9_223_372_037,
+		9_223_372_036_854_775_807,
+	}
 	held := 0
 	for range 20_000 {
 		var sum [3]big.Int
@@ -176,7 +193,8 @@ func TestIntervalUnits(t *testing.T) {
 		if !fits && !ok || between {
 			continue
 		}
-		if !ok || !fits || int64(got.Months) != sum[0].Int64() || int64(got.Days) != sum[1].Int64() || got.Nanoseconds != sum[2].Int64() {
+		if !ok || !fits || int64(got.Months) != sum[0].Int64() || int64(got.Days) != sum[1].Int64() ||
+			got.Nanoseconds != sum[2].Int64() {
 			t.Fatalf("%q: %v, %v; want %v, %v", text, got, ok, sum, fits)
 		}
 		held++
@@ -189,7 +207,10 @@ func TestIntervalUnits(t *testing.T) {
 // TestEscapesOfJSON compares unescaping with encoding/json for sequences of escapes and of text
 // that resembles part of an escape.
 func TestEscapesOfJSON(t *testing.T) {
-	pieces := []string{`\ud83d`, `\ude00`, `\uD83D`, `\uDE00`, `\u00e9`, `\u0041`, `\n`, `\b`, `\t`, `\r`, `\f`, `\\`, `\"`, `\/`, "de00", "dc00", "u", "\\\\ude00", "é", "😀", "a", "0"}
+	pieces := []string{
+		`\ud83d`, `\ude00`, `\uD83D`, `\uDE00`, `\u00e9`, `\u0041`, `\n`, `\b`, `\t`, `\r`, `\f`, `\\`, `\"`, `\/`,
+		"de00", "dc00", "u", "\\\\ude00", "é", "😀", "a", "0",
+	}
 	for _, a := range pieces {
 		for _, b := range pieces {
 			for _, c := range pieces {
@@ -211,7 +232,10 @@ func TestEscapesOfJSON(t *testing.T) {
 func TestWordsInAnyCase(t *testing.T) {
 	isFloat := func(b []byte) bool { _, ok := ParseFloat(b); return ok }
 	isBool := func(b []byte) bool { _, ok := ParseBoolLoose(b); return ok }
-	for word, parse := range map[string]func([]byte) bool{"inf": isFloat, "infinity": isFloat, "nan": isFloat, "true": isBool, "false": isBool, "yes": isBool, "no": isBool} {
+	for word, parse := range map[string]func([]byte) bool{
+		"inf": isFloat, "infinity": isFloat, "nan": isFloat, "true": isBool, "false": isBool,
+		"yes": isBool, "no": isBool,
+	} {
 		for i := range word {
 			for c := range byte(128) {
 				b := []byte(word)

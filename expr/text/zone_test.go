@@ -11,13 +11,19 @@ import (
 // around daylight saving transitions.
 func TestMomentsOfClocks(t *testing.T) {
 	const step = 15 * time.Minute
-	for _, name := range []string{"", "UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Asia/Kolkata"} {
+	for _, name := range []string{
+		"", "UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Asia/Kolkata",
+	} {
 		loc, err := Location(name)
 		if err != nil {
 			t.Fatal(err)
 		}
 		z := ZoneOf(name)
-		for _, day := range []time.Time{time.Date(2026, 3, 8, 0, 0, 0, 0, time.UTC), time.Date(2026, 3, 29, 0, 0, 0, 0, time.UTC), time.Date(2026, 4, 5, 0, 0, 0, 0, time.UTC), time.Date(2026, 10, 4, 0, 0, 0, 0, time.UTC), time.Date(2026, 10, 25, 0, 0, 0, 0, time.UTC), time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC)} {
+		for _, day := range []time.Time{
+			time.Date(2026, 3, 8, 0, 0, 0, 0, time.UTC), time.Date(2026, 3, 29, 0, 0, 0, 0, time.UTC),
+			time.Date(2026, 4, 5, 0, 0, 0, 0, time.UTC), time.Date(2026, 10, 4, 0, 0, 0, 0, time.UTC),
+			time.Date(2026, 10, 25, 0, 0, 0, 0, time.UTC), time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC),
+		} {
 			for wall := day; wall.Before(day.Add(4 * time.Hour)); wall = wall.Add(step) {
 				var fit []time.Time
 				var leap time.Time // first instant whose local time is after wall
@@ -50,9 +56,12 @@ func TestMomentsOfClocks(t *testing.T) {
 // parsed.
 func TestWhatIsLost(t *testing.T) {
 	for s, want := range map[string][3]bool{ // results of IsWhole, HasNeedlessZero and FitsFloat
-		"0": {true, false, true}, "-7": {true, false, true}, "+7": {false, false, true}, "007": {false, true, false}, "-01": {false, true, false}, "+00.5": {false, true, false},
-		"0.5": {false, false, true}, "-0.5": {false, false, true}, "10": {true, false, true}, "1.50": {false, false, true},
-		"9007199254740992": {true, false, true}, "9007199254740993": {true, false, false}, "-9007199254740993": {true, false, false}, "99999999999999999999": {true, false, false},
+		"0": {true, false, true}, "-7": {true, false, true}, "+7": {false, false, true}, "007": {false, true, false},
+		"-01": {false, true, false}, "+00.5": {false, true, false},
+		"0.5": {false, false, true}, "-0.5": {false, false, true}, "10": {true, false, true},
+		"1.50":             {false, false, true},
+		"9007199254740992": {true, false, true}, "9007199254740993": {true, false, false},
+		"-9007199254740993": {true, false, false}, "99999999999999999999": {true, false, false},
 		"1234567890123456.5": {false, false, true},
 	} {
 		b := []byte(s)
@@ -61,9 +70,11 @@ func TestWhatIsLost(t *testing.T) {
 		}
 	}
 	for s, want := range map[string]bool{
-		"2026-01-31T10:00:00.123456": false, "2026-01-31T10:00:00.1234560": false, "2026-01-31T10:00:00.1234567": true, "2026-01-31T10:00:00.123456001Z": true,
-		"2026-01-31T10:00:00.123456Z": false, "2026-01-31T10:00:00.123456+01": false, "2026-01-31T10:00:00 +01:00:07": false,
-		"2026-01-31T10:00:00.1234567Z": true, "2026-01-31T10:00:00,1234567": false, "2026-01-31": false, "": false,
+		"2026-01-31T10:00:00.123456": false, "2026-01-31T10:00:00.1234560": false, "2026-01-31T10:00:00.1234567": true,
+		"2026-01-31T10:00:00.123456001Z": true,
+		"2026-01-31T10:00:00.123456Z":    false, "2026-01-31T10:00:00.123456+01": false,
+		"2026-01-31T10:00:00 +01:00:07": false,
+		"2026-01-31T10:00:00.1234567Z":  true, "2026-01-31T10:00:00,1234567": false, "2026-01-31": false, "": false,
 	} {
 		if got := HasNanoseconds([]byte(s)); got != want {
 			t.Errorf("%s: nanoseconds %v, not %v", s, got, want)

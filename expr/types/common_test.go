@@ -6,15 +6,26 @@ import "testing"
 // common type, and an empty compared field means that it equals common.
 func TestCommonType(t *testing.T) {
 	for _, c := range []struct{ a, b, common, compared string }{
-		{"INT8", "INT16", "INT16", ""}, {"INT32", "INT", "INT", ""}, {"INT8", "INT8", "INT8", ""}, {"INT8", "FLOAT32", "FLOAT", ""}, {"FLOAT32", "FLOAT32", "FLOAT32", ""}, {"FLOAT32", "FLOAT", "FLOAT", ""},
-		{"DECIMAL(5,2)", "FLOAT32", "FLOAT", ""}, {"DECIMAL(5,2)", "INT8", "DECIMAL(5,2)", ""}, {"DECIMAL(4,2)", "INT8", "DECIMAL(5,2)", ""}, {"DECIMAL(2,1)", "INT16", "DECIMAL(6,1)", ""},
-		{"DECIMAL(2,1)", "INT32", "DECIMAL(11,1)", ""}, {"DECIMAL(2,1)", "INT", "DECIMAL(20,1)", ""}, {"DECIMAL(5,0)", "DECIMAL(5,5)", "DECIMAL(10,5)", ""}, {"DECIMAL(38,0)", "DECIMAL(38,38)", "DECIMAL(38,38)", ""},
-		{"NULL", "BYTES", "BYTES", ""}, {"NULL", "NULL", "NULL", ""}, {"NULL", "JSON", "JSON", ""}, {"JSON", "JSON", "JSON", ""}, {"JSON", "INT", "JSON", "STRING"}, {"JSON", "LIST<INT>", "JSON", "STRING"},
-		{"DATE", "TIMESTAMP", "TIMESTAMP", ""}, {"DATE", "DATETIME", "DATETIME", ""}, {"DATETIME", "TIMESTAMP", "TIMESTAMP", ""}, {"DATE", "DATE", "DATE", ""},
-		{"INT", "STRING", "", ""}, {"DATE", "INT", "", ""}, {"INTERVAL", "DATE", "", ""}, {"STRING", "BYTES", "", ""}, {"BOOL", "INT", "", ""}, {"LIST<INT>", "INT", "", ""},
-		{"LIST<INT>", "LIST<FLOAT>", "LIST<FLOAT>", ""}, {"LIST<INT>", "LIST<STRING>", "", ""}, {"LIST<LIST<NULL>>", "LIST<LIST<DATE>>", "LIST<LIST<DATE>>", ""},
-		{"STRUCT<a INT>", "STRUCT<a FLOAT>", "STRUCT<a FLOAT>", ""}, {"STRUCT<a INT, b INT>", "STRUCT<a INT>", "STRUCT<a INT, b INT>", ""}, {"STRUCT<a INT>", "STRUCT<b INT>", "", ""}, {"STRUCT<a INT>", "STRUCT<a STRING>", "", ""},
-		{"STRUCT<>", "STRUCT<b INT>", "STRUCT<b INT>", ""}, {"STRUCT<a INT, b STRING>", "STRUCT<a INT, b DATE>", "", ""}, {"STRUCT<a INT>", "LIST<INT>", "", ""},
+		{"INT8", "INT16", "INT16", ""}, {"INT32", "INT", "INT", ""}, {"INT8", "INT8", "INT8", ""},
+		{"INT8", "FLOAT32", "FLOAT", ""}, {"FLOAT32", "FLOAT32", "FLOAT32", ""}, {"FLOAT32", "FLOAT", "FLOAT", ""},
+		{"DECIMAL(5,2)", "FLOAT32", "FLOAT", ""}, {"DECIMAL(5,2)", "INT8", "DECIMAL(5,2)", ""},
+		{"DECIMAL(4,2)", "INT8", "DECIMAL(5,2)", ""}, {"DECIMAL(2,1)", "INT16", "DECIMAL(6,1)", ""},
+		{"DECIMAL(2,1)", "INT32", "DECIMAL(11,1)", ""}, {"DECIMAL(2,1)", "INT", "DECIMAL(20,1)", ""},
+		{"DECIMAL(5,0)", "DECIMAL(5,5)", "DECIMAL(10,5)", ""},
+		{"DECIMAL(38,0)", "DECIMAL(38,38)", "DECIMAL(38,38)", ""},
+		{"NULL", "BYTES", "BYTES", ""}, {"NULL", "NULL", "NULL", ""}, {"NULL", "JSON", "JSON", ""},
+		{"JSON", "JSON", "JSON", ""}, {"JSON", "INT", "JSON", "STRING"}, {"JSON", "LIST<INT>", "JSON", "STRING"},
+		{"DATE", "TIMESTAMP", "TIMESTAMP", ""}, {"DATE", "DATETIME", "DATETIME", ""},
+		{"DATETIME", "TIMESTAMP", "TIMESTAMP", ""}, {"DATE", "DATE", "DATE", ""},
+		{"INT", "STRING", "", ""}, {"DATE", "INT", "", ""}, {"INTERVAL", "DATE", "", ""}, {"STRING", "BYTES", "", ""},
+		{"BOOL", "INT", "", ""}, {"LIST<INT>", "INT", "", ""},
+		{"LIST<INT>", "LIST<FLOAT>", "LIST<FLOAT>", ""}, {"LIST<INT>", "LIST<STRING>", "", ""},
+		{"LIST<LIST<NULL>>", "LIST<LIST<DATE>>", "LIST<LIST<DATE>>", ""},
+		{"STRUCT<a INT>", "STRUCT<a FLOAT>", "STRUCT<a FLOAT>", ""},
+		{"STRUCT<a INT, b INT>", "STRUCT<a INT>", "STRUCT<a INT, b INT>", ""},
+		{"STRUCT<a INT>", "STRUCT<b INT>", "", ""}, {"STRUCT<a INT>", "STRUCT<a STRING>", "", ""},
+		{"STRUCT<>", "STRUCT<b INT>", "STRUCT<b INT>", ""},
+		{"STRUCT<a INT, b STRING>", "STRUCT<a INT, b DATE>", "", ""}, {"STRUCT<a INT>", "LIST<INT>", "", ""},
 	} {
 		a, err := Parse(c.a)
 		if err != nil {

@@ -10,9 +10,11 @@ import (
 // quoted only when necessary.
 func TestNamesOfFields(t *testing.T) {
 	for name, want := range map[string]string{
-		"a": "a", "Z_9": "Z_9", "azAZ": "azAZ", "_": "_", "a0": "a0", "0a": `"0a"`, "a-b": `"a-b"`, "a:b": `"a:b"`, "": `""`, "é": `"é"`, `a"b`: `"a""b"`, "a b": `"a b"`, "a,b>": `"a,b>"`, "{": `"{"`, "@": `"@"`, "a[": `"a["`,
+		"a": "a", "Z_9": "Z_9", "azAZ": "azAZ", "_": "_", "a0": "a0", "0a": `"0a"`, "a-b": `"a-b"`, "a:b": `"a:b"`,
+		"": `""`, "é": `"é"`, `a"b`: `"a""b"`, "a b": `"a b"`, "a,b>": `"a,b>"`, "{": `"{"`, "@": `"@"`, "a[": `"a["`,
 	} {
-		s := types.StructOf(types.Field{Name: name, Type: types.INT}, types.Field{Name: "last", Type: types.ListOf(types.STRING)})
+		s := types.StructOf(types.Field{Name: name, Type: types.INT},
+			types.Field{Name: "last", Type: types.ListOf(types.STRING)})
 		if got := s.String(); got != "STRUCT<"+want+" INT, last LIST<STRING>>" {
 			t.Errorf("%q is written %s", name, got)
 		}

@@ -11,7 +11,8 @@ var synonyms = map[string]Type{
 	"NULL": NULL, "BOOL": BOOL, "BOOLEAN": BOOL, "LOGICAL": BOOL,
 	"INT8": INT8, "TINYINT": INT8, "INT16": INT16, "SMALLINT": INT16, "INT2": INT16, "INT32": INT32, "INT4": INT32,
 	"INT": INT, "INTEGER": INT, "INT64": INT, "BIGINT": INT, "LONG": INT,
-	"FLOAT32": FLOAT32, "REAL": FLOAT32, "FLOAT4": FLOAT32, "FLOAT8": FLOAT, "FLOAT": FLOAT, "FLOAT64": FLOAT, "DOUBLE": FLOAT,
+	"FLOAT32": FLOAT32, "REAL": FLOAT32, "FLOAT4": FLOAT32, "FLOAT8": FLOAT, "FLOAT": FLOAT, "FLOAT64": FLOAT,
+	"DOUBLE":  FLOAT,
 	"DECIMAL": DecimalOf(18, 3), "NUMERIC": DecimalOf(18, 3),
 	"STRING": STRING, "VARCHAR": STRING, "TEXT": STRING, "CHAR": STRING, "BPCHAR": STRING,
 	"BYTES": BYTES, "BLOB": BYTES, "BYTEA": BYTES, "BINARY": BYTES, "VARBINARY": BYTES,
@@ -21,7 +22,10 @@ var synonyms = map[string]Type{
 }
 
 // catalogTypes maps the types used in PostgreSQL's system catalogs to RQL types.
-var catalogTypes = map[string]Type{"OID": INT, "REGCLASS": INT, "REGTYPE": INT, "REGPROC": INT, "REGNAMESPACE": INT, "REGROLE": INT, "XID": INT, "NAME": STRING, "UNKNOWN": STRING}
+var catalogTypes = map[string]Type{
+	"OID": INT, "REGCLASS": INT, "REGTYPE": INT, "REGPROC": INT, "REGNAMESPACE": INT, "REGROLE": INT, "XID": INT,
+	"NAME": STRING, "UNKNOWN": STRING,
+}
 
 // Names returns the type names that Parse accepts, for use in suggestions.
 func Names() []string {
@@ -164,7 +168,8 @@ func (p *typeParser) base(depth int) (Type, error) {
 	switch t.Kind {
 	case Decimal:
 		if n < 1 || n > MaxPrecision || scale > n {
-			return Type{}, fmt.Errorf("DECIMAL(%d,%d): the precision must be from 1 to %d, and the scale from 0 to the precision", n, scale, MaxPrecision)
+			return Type{}, fmt.Errorf("DECIMAL(%d,%d): the precision must be from 1 to %d, "+
+				"and the scale from 0 to the precision", n, scale, MaxPrecision)
 		}
 		return DecimalOf(n, scale), nil
 	case String:

@@ -21,7 +21,8 @@ func schemaOf(t *testing.T, fields string) types.Schema {
 // match.
 func TestEqual(t *testing.T) {
 	all := []string{
-		"", "a INT", "a INT8", "A INT", "b INT", "a INT, b INT", "b INT, a INT", "a DECIMAL(5,2)", "a DECIMAL(6,2)", "a DECIMAL(5,3)", "a LIST<INT>", "a LIST<INT8>", "a LIST<LIST<INT>>",
+		"", "a INT", "a INT8", "A INT", "b INT", "a INT, b INT", "b INT, a INT", "a DECIMAL(5,2)", "a DECIMAL(6,2)",
+		"a DECIMAL(5,3)", "a LIST<INT>", "a LIST<INT8>", "a LIST<LIST<INT>>",
 		"a STRUCT<x INT>", "a STRUCT<y INT>", "a STRUCT<x DATE>", "a STRUCT<x INT, y INT>", "a STRUCT<>",
 	}
 	for _, a := range all {
@@ -42,7 +43,8 @@ func TestIndex(t *testing.T) {
 		at            int
 		ok, ambiguous bool
 	}{
-		"id": {0, true, false}, "Id": {1, true, false}, "ID": {0, true, true}, "name": {2, true, false}, "x": {3, true, true}, "X": {3, true, true}, "y": {6, true, false}, "Y": {5, true, true},
+		"id": {0, true, false}, "Id": {1, true, false}, "ID": {0, true, true}, "name": {2, true, false},
+		"x": {3, true, true}, "X": {3, true, true}, "y": {6, true, false}, "Y": {5, true, true},
 		"z": {-1, false, false}, "": {-1, false, false},
 	} {
 		if i, ok, ambiguous := s.Index(name); i != want.at || ok != want.ok || ambiguous != want.ambiguous {
@@ -73,8 +75,11 @@ func TestFieldSources(t *testing.T) {
 		at       []int
 		ok       bool
 	}{
-		{"a INT, b INT", "a INT, b INT", []int{0, 1}, true}, {"a INT, b INT", "b INT, a INT", []int{1, 0}, true}, {"a INT, b INT", "b INT, x INT, a INT", []int{1, -1, 0}, true},
-		{"a INT, b INT", "b INT, x INT", []int{0, 1}, true}, {"a INT", "x INT", []int{0}, true}, {"a INT, b INT", "a INT", nil, false}, {"a INT", "x INT, y INT", nil, false}, {"", "x INT", []int{-1}, true}, {"a INT", "", nil, false},
+		{"a INT, b INT", "a INT, b INT", []int{0, 1}, true}, {"a INT, b INT", "b INT, a INT", []int{1, 0}, true},
+		{"a INT, b INT", "b INT, x INT, a INT", []int{1, -1, 0}, true},
+		{"a INT, b INT", "b INT, x INT", []int{0, 1}, true}, {"a INT", "x INT", []int{0}, true},
+		{"a INT, b INT", "a INT", nil, false}, {"a INT", "x INT, y INT", nil, false}, {"", "x INT", []int{-1}, true},
+		{"a INT", "", nil, false},
 	} {
 		at, ok := types.FieldSources(types.StructOf(schemaOf(t, tt.from)...), types.StructOf(schemaOf(t, tt.to)...))
 		if ok != tt.ok || ok && !slices.Equal(at, tt.at) {
@@ -86,15 +91,20 @@ func TestFieldSources(t *testing.T) {
 // TestKinds checks the type predicates, such as IsNumeric and IsTemporal.
 func TestKinds(t *testing.T) {
 	for text, want := range map[string]string{
-		"NULL": "", "BOOL": "", "INT8": "int numeric", "INT16": "int numeric", "INT32": "int numeric", "INT": "int numeric", "FLOAT32": "float numeric", "FLOAT": "float numeric", "DECIMAL(3,1)": "numeric",
-		"STRING": "", "BYTES": "", "DATE": "temporal", "TIMESTAMP": "temporal clock", "DATETIME": "temporal clock", "INTERVAL": "", "JSON": "", "LIST<INT>": "nested", "STRUCT<a INT>": "nested",
+		"NULL": "", "BOOL": "", "INT8": "int numeric", "INT16": "int numeric", "INT32": "int numeric",
+		"INT": "int numeric", "FLOAT32": "float numeric", "FLOAT": "float numeric", "DECIMAL(3,1)": "numeric",
+		"STRING": "", "BYTES": "", "DATE": "temporal", "TIMESTAMP": "temporal clock", "DATETIME": "temporal clock",
+		"INTERVAL": "", "JSON": "", "LIST<INT>": "nested", "STRUCT<a INT>": "nested",
 	} {
 		typ := schemaOf(t, "a "+text)[0].Type
 		got := ""
 		for _, is := range []struct {
 			yes  bool
 			name string
-		}{{typ.IsInt(), "int"}, {typ.IsFloat(), "float"}, {typ.IsNumeric(), "numeric"}, {typ.IsTemporal(), "temporal"}, {typ.HasClock(), "clock"}, {typ.IsNested(), "nested"}} {
+		}{
+			{typ.IsInt(), "int"}, {typ.IsFloat(), "float"}, {typ.IsNumeric(), "numeric"},
+			{typ.IsTemporal(), "temporal"}, {typ.HasClock(), "clock"}, {typ.IsNested(), "nested"},
+		} {
 			if is.yes {
 				if got != "" {
 					got += " "

@@ -11,7 +11,8 @@ const (
 	maxBatchValues    = 1 << 20
 )
 
-// RowsPerBatch returns the number of rows in a full batch whose rows have the given number of values.
+// RowsPerBatch returns the number of rows in a full batch whose rows have the given number of
+// values.
 func RowsPerBatch(valuesPerRow int) int {
 	valuesPerRow = max(1, valuesPerRow)
 	rows := min(MaxBatchRows, max(minEfficientRows, targetBatchValues/valuesPerRow))

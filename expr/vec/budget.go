@@ -57,7 +57,8 @@ const minRequest = 256 << 10
 func NewMeteredAllocator(mem memory.Allocator, function string) *MeteredAllocator {
 	switch m := mem.(type) {
 	case *MeteredAllocator:
-		return &MeteredAllocator{Allocator: m.Allocator, Function: m.Function, budget: m.budget} // keep the outer function's name
+		// keep the outer function's name
+		return &MeteredAllocator{Allocator: m.Allocator, Function: m.Function, budget: m.budget}
 	case *Limited:
 		return &MeteredAllocator{Allocator: m.Allocator, Function: function, budget: m.Budget}
 	}
@@ -114,7 +115,8 @@ func ReserveMemory(mem memory.Allocator, bytes int64) (release func(), err error
 		if bytes <= UnmeteredBytes {
 			break
 		}
-		if err := m.Budget.Hold(m.Function, bytes, bytes); err != nil || bytes == 0 { // bytes can be 0 here only in tests
+		// bytes can be 0 here only in tests
+		if err := m.Budget.Hold(m.Function, bytes, bytes); err != nil || bytes == 0 {
 			return releaseNothing, err
 		}
 		return func() { _ = m.Budget.Hold(m.Function, -bytes, 0) }, nil // releasing memory never fails

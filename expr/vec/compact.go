@@ -82,7 +82,9 @@ func sequence(n int) []int32 {
 }
 
 // rebuild applies f to the children of a list or struct.
-func rebuild(mem memory.Allocator, a arrow.Array, f func(memory.Allocator, arrow.Array) (arrow.Array, error)) (arrow.Array, error) {
+func rebuild(
+	mem memory.Allocator, a arrow.Array, f func(memory.Allocator, arrow.Array) (arrow.Array, error),
+) (arrow.Array, error) {
 	valid, num := copyValidity(mem, a)
 	nulls := &Nulls{mem: mem, n: a.Len(), buf: valid, num: num}
 	defer nulls.Release()

@@ -169,7 +169,8 @@ func CompareDecimals(x decimal128.Num, sx int32, y decimal128.Num, sy int32) int
 // scale of x. ok is false unless both fit in 64 bits.
 func compareSmall(x, y decimal128.Num, digits int) (c int, ok bool) {
 	const most = 18 // 10^18 fits in 64 bits
-	if x.HighBits() != int64(x.LowBits())>>63 || y.HighBits() != int64(y.LowBits())>>63 || digits > most || digits < -most {
+	if x.HighBits() != int64(x.LowBits())>>63 || y.HighBits() != int64(y.LowBits())>>63 || digits > most ||
+		digits < -most {
 		return 0, false
 	}
 	xl, yl := x.Abs().LowBits(), y.Abs().LowBits()

@@ -34,7 +34,8 @@ func DecimalToFloat(x decimal128.Num, scale int) float64 {
 // can be off by one unit in the last place, which makes ties such as 0.35 / 10 round incorrectly.
 func DecimalQuotient(x decimal128.Num, scaleX int, y decimal128.Num, scaleY int) float64 {
 	const most = 15 // decimal digits that a float64 represents exactly
-	if up, down := max(0, scaleY-scaleX), max(0, scaleX-scaleY); up <= most && down <= most && IsSmall(x) && IsSmall(y) {
+	if up, down := max(0, scaleY-scaleX), max(0, scaleX-scaleY); up <= most && down <= most &&
+		IsSmall(x) && IsSmall(y) {
 		a, b := float64(int64(x.LowBits()))*pow10[up], float64(int64(y.LowBits()))*pow10[down]
 		if math.Abs(a) < 1<<53 && math.Abs(b) < 1<<53 {
 			return a / b // both operands are exact, so this rounds only once

@@ -28,7 +28,8 @@ func TestDecimalsAsFractions(t *testing.T) {
 			n.Neg(n)
 		}
 		scale := r.IntN(39)
-		return decimal128.FromBigInt(n), scale, new(big.Rat).SetFrac(n, new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(scale)), nil))
+		return decimal128.FromBigInt(n), scale, new(big.Rat).SetFrac(n,
+			new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(scale)), nil))
 	}
 	for range 20_000 {
 		x, sx, a := random()
@@ -59,8 +60,11 @@ func TestAddDecimals(t *testing.T) {
 		x, y, want decimal128.Num
 		ok         bool
 	}{
-		{dec(-3), dec(5), dec(2), true}, {most, dec(0), most, true}, {most, dec(1), most, false}, {most.Negate(), dec(0), most.Negate(), true}, {most.Negate(), dec(-1), most, false}, {most.Negate(), dec(-2), most, false},
-		{most, most.Negate(), dec(0), true}, {dec(math.MaxInt64), dec(1), decimal128.New(0, 1<<63), true}, {most, most, most, false}, {most.Negate(), most.Negate(), most, false},
+		{dec(-3), dec(5), dec(2), true}, {most, dec(0), most, true}, {most, dec(1), most, false},
+		{most.Negate(), dec(0), most.Negate(), true}, {most.Negate(), dec(-1), most, false},
+		{most.Negate(), dec(-2), most, false},
+		{most, most.Negate(), dec(0), true}, {dec(math.MaxInt64), dec(1), decimal128.New(0, 1<<63), true},
+		{most, most, most, false}, {most.Negate(), most.Negate(), most, false},
 	} {
 		if got, ok := AddDecimals(tt.x, tt.y); ok != tt.ok || ok && got != tt.want {
 			t.Errorf("%v + %v: %v, %v", tt.x, tt.y, got, ok)

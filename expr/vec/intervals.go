@@ -32,7 +32,8 @@ func InterpolateIntervals(lo, hi arrow.MonthDayNanoInterval, part float64) arrow
 		return lo
 	}
 	mix := func(a, b int64) float64 { return float64(a) + float64((float64(b)-float64(a))*part) }
-	v, ok := IntervalOf(mix(int64(lo.Months), int64(hi.Months)), mix(int64(lo.Days), int64(hi.Days)), mix(lo.Nanoseconds/1000, hi.Nanoseconds/1000))
+	v, ok := IntervalOf(mix(int64(lo.Months), int64(hi.Months)), mix(int64(lo.Days), int64(hi.Days)),
+		mix(lo.Nanoseconds/1000, hi.Nanoseconds/1000))
 	if !ok {
 		return lo
 	}

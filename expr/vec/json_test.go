@@ -10,7 +10,10 @@ import (
 
 // TestOrderOfJSON checks that Comparer and the JSON sort keys both produce the expected order.
 func TestOrderOfJSON(t *testing.T) {
-	ordered := []any{"false", "true", "-1e300", "-2", "-1.5", "-0.25", "0", "1e-300", "0.5", "1", "1.0", "9", "10", "1e300", `""`, `"Z"`, `"a"`, `"aa"`, `"b"`, `["a"]`, "[1]", `{"a":1}`, "null"}
+	ordered := []any{
+		"false", "true", "-1e300", "-2", "-1.5", "-0.25", "0", "1e-300", "0.5", "1", "1.0", "9", "10", "1e300", `""`,
+		`"Z"`, `"a"`, `"aa"`, `"b"`, `["a"]`, "[1]", `{"a":1}`, "null",
+	}
 	mem := checked(t)
 	all := build(t, mem, types.JSON, ordered)
 	defer all.Release()
@@ -21,7 +24,8 @@ func TestOrderOfJSON(t *testing.T) {
 			if got := compare(i, k); got != want {
 				t.Errorf("%s and %s: %d", v, w, got)
 			}
-			if got := bytes.Compare(AppendJSONOrder(nil, []byte(v.(string))), AppendJSONOrder(nil, []byte(w.(string)))); got != want {
+			if got := bytes.Compare(AppendJSONOrder(nil, []byte(v.(string))),
+				AppendJSONOrder(nil, []byte(w.(string)))); got != want {
 				t.Errorf("%s and %s by their bytes: %d", v, w, got)
 			}
 		}

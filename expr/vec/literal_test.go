@@ -17,7 +17,8 @@ func TestLiteralsOfTypes(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
 	all := []types.Type{
-		types.BOOL, types.INT8, types.INT16, types.INT32, types.INT, types.FLOAT32, types.FLOAT, types.DecimalOf(5, 2), types.DATE, types.TIMESTAMP, types.DATETIME, types.INTERVAL, types.STRING, types.JSON, types.BYTES,
+		types.BOOL, types.INT8, types.INT16, types.INT32, types.INT, types.FLOAT32, types.FLOAT, types.DecimalOf(5, 2),
+		types.DATE, types.TIMESTAMP, types.DATETIME, types.INTERVAL, types.STRING, types.JSON, types.BYTES,
 		types.ListOf(types.INT), types.StructOf(types.Field{Name: "a", Type: types.INT}),
 	}
 	for _, c := range []struct {
@@ -25,10 +26,14 @@ func TestLiteralsOfTypes(t *testing.T) {
 		of    []types.Type
 	}{
 		{true, all[:1]},
-		{int64(math.MinInt8), all[1:5]}, {int64(math.MaxInt8), all[1:5]}, {int64(math.MaxInt8 + 1), all[2:5]}, {int64(math.MinInt8 - 1), all[2:5]},
-		{int64(math.MaxInt16), all[2:5]}, {int64(math.MaxInt16 + 1), all[3:5]}, {int64(math.MinInt32), all[3:5]}, {int64(math.MaxInt32 + 1), all[4:5]}, {int64(math.MinInt64), all[4:5]},
-		{1.5, all[5:7]}, {decimal128.FromI64(150), all[7:8]}, {arrow.Date32(1), all[8:9]}, {arrow.Timestamp(1), all[9:11]}, {arrow.MonthDayNanoInterval{Days: 1}, all[11:12]},
-		{"x", all[12:14]}, {[]byte("x"), all[14:15]}, {[]any{int64(1)}, all[15:]}, {[]any{int64(1), nil}, all[15:16]}, {[]any{}, all[15:16]}, {[]any{"x"}, nil}, {7, nil},
+		{int64(math.MinInt8), all[1:5]}, {int64(math.MaxInt8), all[1:5]}, {int64(math.MaxInt8 + 1), all[2:5]},
+		{int64(math.MinInt8 - 1), all[2:5]},
+		{int64(math.MaxInt16), all[2:5]}, {int64(math.MaxInt16 + 1), all[3:5]}, {int64(math.MinInt32), all[3:5]},
+		{int64(math.MaxInt32 + 1), all[4:5]}, {int64(math.MinInt64), all[4:5]},
+		{1.5, all[5:7]}, {decimal128.FromI64(150), all[7:8]}, {arrow.Date32(1), all[8:9]},
+		{arrow.Timestamp(1), all[9:11]}, {arrow.MonthDayNanoInterval{Days: 1}, all[11:12]},
+		{"x", all[12:14]}, {[]byte("x"), all[14:15]}, {[]any{int64(1)}, all[15:]}, {[]any{int64(1), nil}, all[15:16]},
+		{[]any{}, all[15:16]}, {[]any{"x"}, nil}, {7, nil},
 	} {
 		for _, typ := range all {
 			fits := false

@@ -39,7 +39,8 @@ func TestTextsAsWords(t *testing.T) {
 				continue
 			}
 			head, tail := TextWords([]byte(v))
-			if long := len(v) > 12; w[0] != head || IsLong(head) != long || long && (tail != 0 || w[1] != uint64(i)) || !long && w[1] != tail {
+			if long := len(v) > 12; w[0] != head || IsLong(head) != long || long && (tail != 0 || w[1] != uint64(i)) ||
+				!long && w[1] != tail {
 				t.Fatalf("%s: %.20q is %x, %x in row %d, and %x, %x alone", name, v, w[0], w[1], i, head, tail)
 			}
 			if IsLong(head) {
@@ -61,7 +62,10 @@ func TestTextsAsWords(t *testing.T) {
 					nulls.Set(i)
 				}
 			}
-			col := heap.Column(arrow.BinaryTypes.StringView, n, func(i int) (head, tail uint64) { w := words[(begin+i)*stride:]; return w[0], w[1] }, &nulls)
+			col := heap.Column(arrow.BinaryTypes.StringView, n, func(i int) (head, tail uint64) {
+				w := words[(begin+i)*stride:]
+				return w[0], w[1]
+			}, &nulls)
 			if got := read(col); !reflect.DeepEqual(got, append([]any{}, vals[from+begin:]...)) {
 				t.Errorf("%s: from row %d on they come back as others", name, begin)
 			}

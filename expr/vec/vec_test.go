@@ -36,7 +36,9 @@ var samples = []struct {
 	{types.FLOAT32, []any{1.5, nil, -0.25}},
 	{types.FLOAT, []any{math.Inf(1), nil, -1.5, 0.0}},
 	{types.DecimalOf(38, 2), []any{dec(150), nil, dec(-1)}},
-	{types.STRING, []any{"", nil, "exactly twelv", "short", "a text that is too large to be a view definition to hold", "short"}},
+	{types.STRING, []any{
+		"", nil, "exactly twelv", "short", "a text that is too large to be a view definition to hold", "short",
+	}},
 	{types.BYTES, []any{[]byte{}, nil, []byte{0xff, 0}, []byte("thirteen byte")}},
 	{types.DATE, []any{arrow.Date32(-1), nil, arrow.Date32(20000)}},
 	{types.TIMESTAMP, []any{arrow.Timestamp(-1), nil, arrow.Timestamp(1)}},
@@ -183,9 +185,12 @@ func TestLayouts(t *testing.T) {
 // accepted a wrong layout would read out of bounds.
 func TestLayoutsOfTypes(t *testing.T) {
 	all := []types.Type{
-		types.NULL, types.BOOL, types.INT8, types.INT16, types.INT32, types.INT, types.FLOAT32, types.FLOAT, types.DATE, types.INTERVAL, types.STRING, types.BYTES, types.JSON,
-		types.TIMESTAMP, types.DecimalOf(5, 2), types.DecimalOf(5, 3), types.ListOf(types.INT), types.ListOf(types.STRING), types.ListOf(types.ListOf(types.INT)),
-		types.StructOf(types.Field{Name: "a", Type: types.INT}), types.StructOf(types.Field{Name: "a", Type: types.STRING}),
+		types.NULL, types.BOOL, types.INT8, types.INT16, types.INT32, types.INT, types.FLOAT32, types.FLOAT, types.DATE,
+		types.INTERVAL, types.STRING, types.BYTES, types.JSON,
+		types.TIMESTAMP, types.DecimalOf(5, 2), types.DecimalOf(5, 3), types.ListOf(types.INT),
+		types.ListOf(types.STRING), types.ListOf(types.ListOf(types.INT)),
+		types.StructOf(types.Field{Name: "a", Type: types.INT}),
+		types.StructOf(types.Field{Name: "a", Type: types.STRING}),
 		types.StructOf(types.Field{Name: "a", Type: types.INT}, types.Field{Name: "b", Type: types.INT}),
 	}
 	for i, a := range all {
@@ -195,7 +200,8 @@ func TestLayoutsOfTypes(t *testing.T) {
 			}
 		}
 	}
-	if layout := types.DecimalOf(5, 2).Arrow(); !HasLayoutOf(layout, types.DecimalOf(9, 2)) || HasLayoutOf(layout, types.DecimalOf(4, 2)) {
+	if layout := types.DecimalOf(5, 2).Arrow(); !HasLayoutOf(layout, types.DecimalOf(9, 2)) ||
+		HasLayoutOf(layout, types.DecimalOf(4, 2)) {
 		t.Error("a DECIMAL may have fewer digits than its type, not more")
 	}
 }
@@ -238,7 +244,8 @@ func TestHashGolden(t *testing.T) {
 		{types.FLOAT, types.FLOAT32, 1.5, 1.5},
 		{types.FLOAT, types.FLOAT, math.NaN(), math.Float64frombits(0xfff8000000000123)},
 		{types.DecimalOf(5, 1), types.DecimalOf(20, 3), dec(15), dec(1500)},
-		{types.INTERVAL, types.INTERVAL, arrow.MonthDayNanoInterval{Months: 1}, arrow.MonthDayNanoInterval{Days: 29, Nanoseconds: dayNanos}},
+		{types.INTERVAL, types.INTERVAL, arrow.MonthDayNanoInterval{Months: 1},
+			arrow.MonthDayNanoInterval{Days: 29, Nanoseconds: dayNanos}},
 	} {
 		if x, y := hash(tt.a, tt.x), hash(tt.b, tt.y); x != y {
 			t.Errorf("%v hashes to %#x, %v to %#x", tt.x, x, tt.y, y)
@@ -250,13 +257,18 @@ func TestHashGolden(t *testing.T) {
 // types.
 func TestFoldedHashes(t *testing.T) {
 	mem := checked(t)
-	for _, typ := range []types.Type{types.BOOL, types.INT8, types.INT32, types.INT, types.FLOAT, types.DATE, types.TIMESTAMP, types.STRING, types.DecimalOf(5, 2)} {
+	for _, typ := range []types.Type{
+		types.BOOL, types.INT8, types.INT32, types.INT, types.FLOAT, types.DATE, types.TIMESTAMP, types.STRING,
+		types.DecimalOf(5, 2),
+	} {
 		for _, null := range []bool{false, true} {
 			a, err := FromLiteral(mem, nil, typ, 2)
 			if !null {
 				a.Release()
 				a, err = FromLiteral(mem, map[types.Kind]any{
-					types.Bool: true, types.Int8: int64(7), types.Int32: int64(-7), types.Int64: int64(7), types.Float64: 1.5, types.Date: arrow.Date32(7), types.Timestamp: arrow.Timestamp(7), types.String: "text", types.Decimal: dec(7),
+					types.Bool: true, types.Int8: int64(7), types.Int32: int64(-7), types.Int64: int64(7),
+					types.Float64: 1.5, types.Date: arrow.Date32(7), types.Timestamp: arrow.Timestamp(7),
+					types.String: "text", types.Decimal: dec(7),
 				}[typ.Kind], typ, 2)
 			}
 			if err != nil {
@@ -283,7 +295,10 @@ func TestOrder(t *testing.T) {
 		{types.STRING, []any{"", "B", "a", "a text that is too long A", "a text that is too long B", "ä", nil}},
 		{types.BOOL, []any{false, true, nil}},
 		{types.DecimalOf(38, 2), []any{decimal128.GetMaxValue(38).Negate(), dec(-1), dec(0), dec(1), nil}},
-		{types.INTERVAL, []any{arrow.MonthDayNanoInterval{Nanoseconds: -1}, arrow.MonthDayNanoInterval{Days: 29}, arrow.MonthDayNanoInterval{Months: 1}, nil}},
+		{types.INTERVAL, []any{
+			arrow.MonthDayNanoInterval{Nanoseconds: -1}, arrow.MonthDayNanoInterval{Days: 29},
+			arrow.MonthDayNanoInterval{Months: 1}, nil,
+		}},
 		{types.ListOf(types.INT), []any{[]any{}, []any{int64(1)}, []any{int64(1), int64(0)}, []any{nil}, nil}},
 	} {
 		mem := checked(t)
@@ -445,7 +460,9 @@ func TestStructOrder(t *testing.T) {
 	st := types.StructOf(types.Field{Name: "a", Type: types.INT}, types.Field{Name: "b", Type: types.STRING})
 	var parts []arrow.Array
 	defer func() { ReleaseAll(parts) }()
-	for _, v := range []any{[]any{int64(2), "x"}, []any{int64(1), nil}, nil, []any{int64(1), "y"}, []any{nil, "a"}, []any{int64(2), "a"}} {
+	for _, v := range []any{
+		[]any{int64(2), "x"}, []any{int64(1), nil}, nil, []any{int64(1), "y"}, []any{nil, "a"}, []any{int64(2), "a"},
+	} {
 		a, err := FromLiteral(mem, v, st, 1)
 		if err != nil {
 			t.Fatal(err)

@@ -30,7 +30,8 @@ func withZoneData(d arrow.ArrayData, t types.Type, zone string) arrow.ArrayData 
 		if !t.HasClock() || dt.TimeZone == zone {
 			return nil
 		}
-		return array.NewData(&arrow.TimestampType{Unit: dt.Unit, TimeZone: zone}, d.Len(), d.Buffers(), nil, d.NullN(), d.Offset())
+		return array.NewData(&arrow.TimestampType{Unit: dt.Unit, TimeZone: zone}, d.Len(), d.Buffers(), nil,
+			d.NullN(), d.Offset())
 	case *arrow.ListType:
 		if t.Kind != types.List {
 			return nil
@@ -40,7 +41,8 @@ func withZoneData(d arrow.ArrayData, t types.Type, zone string) arrow.ArrayData 
 			return nil
 		}
 		defer elem.Release()
-		return array.NewData(arrow.ListOf(elem.DataType()), d.Len(), d.Buffers(), []arrow.ArrayData{elem}, d.NullN(), d.Offset())
+		return array.NewData(arrow.ListOf(elem.DataType()), d.Len(), d.Buffers(), []arrow.ArrayData{elem},
+			d.NullN(), d.Offset())
 	case *arrow.StructType:
 		if t.Kind != types.Struct || len(t.Fields) != len(d.Children()) {
 			return nil

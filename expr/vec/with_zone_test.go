@@ -13,8 +13,10 @@ import (
 func TestWithZone(t *testing.T) {
 	mem := checked(t)
 	for text, want := range map[string]string{
-		"TIMESTAMP": "timestamp[us, tz=Europe/Rome]", "DATETIME": "", "DATE": "", "INT": "", "LIST<INT>": "", "STRUCT<a INT>": "", "LIST<DATETIME>": "",
-		"LIST<TIMESTAMP>": "list<item: timestamp[us, tz=Europe/Rome], nullable>", "STRUCT<a INT, b TIMESTAMP, c DATETIME>": "struct<a: int64 nullable, b: timestamp[us, tz=Europe/Rome] nullable, c: timestamp[us] nullable>",
+		"TIMESTAMP": "timestamp[us, tz=Europe/Rome]", "DATETIME": "", "DATE": "", "INT": "", "LIST<INT>": "",
+		"STRUCT<a INT>": "", "LIST<DATETIME>": "",
+		"LIST<TIMESTAMP>":                        "list<item: timestamp[us, tz=Europe/Rome], nullable>",
+		"STRUCT<a INT, b TIMESTAMP, c DATETIME>": "struct<a: int64 nullable, b: timestamp[us, tz=Europe/Rome] nullable, c: timestamp[us] nullable>",
 	} {
 		typ, err := types.Parse(text)
 		if err != nil {
@@ -59,16 +61,23 @@ func TestPartsOfIntervals(t *testing.T) {
 		want                 arrow.MonthDayNanoInterval
 		ok                   bool
 	}{
-		{1.5, 2.25, 3 * hour, arrow.MonthDayNanoInterval{Months: 1, Days: 17, Nanoseconds: 9 * hour * 1000}, true}, {-0.5, 0, -hour, arrow.MonthDayNanoInterval{Days: -15, Nanoseconds: -hour * 1000}, true},
-		{0, 0, 1e6 * 24 * hour, arrow.MonthDayNanoInterval{Days: 1_000_000}, true}, {1 << 31, 0, 0, arrow.MonthDayNanoInterval{}, false}, {0, 1 << 31, 0, arrow.MonthDayNanoInterval{}, false}, {0, -1 << 31, 0, arrow.MonthDayNanoInterval{}, false},
+		{1.5, 2.25, 3 * hour, arrow.MonthDayNanoInterval{Months: 1, Days: 17, Nanoseconds: 9 * hour * 1000}, true},
+		{-0.5, 0, -hour, arrow.MonthDayNanoInterval{Days: -15, Nanoseconds: -hour * 1000}, true},
+		{0, 0, 1e6 * 24 * hour, arrow.MonthDayNanoInterval{Days: 1_000_000}, true},
+		{1 << 31, 0, 0, arrow.MonthDayNanoInterval{}, false}, {0, 1 << 31, 0, arrow.MonthDayNanoInterval{}, false},
+		{0, -1 << 31, 0, arrow.MonthDayNanoInterval{}, false},
 		{1<<31 - 1, 1<<31 - 1, 0, arrow.MonthDayNanoInterval{Months: 1<<31 - 1, Days: 1<<31 - 1}, true},
 	} {
 		if got, ok := IntervalOf(tt.months, tt.days, tt.micros); got != tt.want || ok != tt.ok {
 			t.Errorf("%v months, %v days, %v: %+v, %v", tt.months, tt.days, tt.micros, got, ok)
 		}
 	}
-	lo, hi := arrow.MonthDayNanoInterval{Months: 2, Days: 10, Nanoseconds: 1000}, arrow.MonthDayNanoInterval{Months: 4, Days: 20, Nanoseconds: 9000}
-	for part, want := range map[float64]arrow.MonthDayNanoInterval{0: lo, 0.5: {Months: 3, Days: 15, Nanoseconds: 5000}, 1: hi} {
+	lo, hi := arrow.MonthDayNanoInterval{
+		Months: 2, Days: 10, Nanoseconds: 1000,
+	}, arrow.MonthDayNanoInterval{Months: 4, Days: 20, Nanoseconds: 9000}
+	for part, want := range map[float64]arrow.MonthDayNanoInterval{
+		0: lo, 0.5: {Months: 3, Days: 15, Nanoseconds: 5000}, 1: hi,
+	} {
 		if got := InterpolateIntervals(lo, hi, part); got != want {
 			t.Errorf("%v on the way: %+v", part, got)
 		}

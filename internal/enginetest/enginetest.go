@@ -23,7 +23,8 @@ var Now = time.Date(2026, 1, 31, 10, 0, 0, 0, time.UTC)
 // script's name in error messages. Run fails the test if any buffer is leaked.
 func Run(t testing.TB, cfg engine.Config, params map[string]string, file, src string) (string, error) {
 	t.Helper()
-	mem := memory.NewCheckedAllocator(offheap.New(memory.DefaultAllocator, 64<<10)) // off-heap memory makes a use after free crash the test
+	// off-heap memory makes a use after free crash the test
+	mem := memory.NewCheckedAllocator(offheap.New(memory.DefaultAllocator, 64<<10))
 	cfg.Alloc = mem
 	cfg.Now = func() time.Time { return Now }
 	h := &collector{}

@@ -30,7 +30,8 @@ func TestOf(t *testing.T) {
 			t.Errorf("Of(%v) = %q, want %q", c.err, got, c.want)
 		}
 	}
-	if err := Unavailable.Errorf("retrying: %w", sentinel); !errors.Is(err, sentinel) || errors.Is(err, Conflict.New("changed")) {
+	if err := Unavailable.Errorf("retrying: %w", sentinel); !errors.Is(err, sentinel) ||
+		errors.Is(err, Conflict.New("changed")) {
 		t.Error("sentinels must match by identity")
 	}
 }

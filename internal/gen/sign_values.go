@@ -95,19 +95,24 @@ var supplements = lazyTable(
 	weighted[string]{934, " "}, weighted[string]{22, "4-Way"}, weighted[string]{9, ""},
 	weighted[string]{5, "20 mph"}, weighted[string]{5, "Cross Traffic Does Not Stop"}, weighted[string]{5, "Ahead"},
 	weighted[string]{4, "3-Way"}, weighted[string]{4, "Arrow"}, weighted[string]{3, "East"},
-	weighted[string]{3, `"25 mph, 18"" X 18"""`}, weighted[string]{3, "Except Bicycles"}, weighted[string]{3, "When Children Are Present"},
+	weighted[string]{3, `"25 mph, 18"" X 18"""`}, weighted[string]{3, "Except Bicycles"},
+	weighted[string]{3, "When Children Are Present"},
 )
 
 var years = lazyTable(
-	weighted[string]{821, " "}, weighted[string]{102, "2010"}, weighted[string]{17, "2014"}, weighted[string]{12, "2015"},
-	weighted[string]{12, "2019"}, weighted[string]{10, "2013"}, weighted[string]{6, "2018"}, weighted[string]{5, "2023"},
-	weighted[string]{4, "2016"}, weighted[string]{4, "2008"}, weighted[string]{3, "2012"}, weighted[string]{2, ""}, weighted[string]{2, "2021"},
+	weighted[string]{821, " "}, weighted[string]{102, "2010"}, weighted[string]{17, "2014"},
+	weighted[string]{12, "2015"},
+	weighted[string]{12, "2019"}, weighted[string]{10, "2013"}, weighted[string]{6, "2018"},
+	weighted[string]{5, "2023"},
+	weighted[string]{4, "2016"}, weighted[string]{4, "2008"}, weighted[string]{3, "2012"}, weighted[string]{2, ""},
+	weighted[string]{2, "2021"},
 )
 
 var notes = lazyTable(
 	weighted[string]{900, " "}, weighted[string]{83, ""}, weighted[string]{4, "Folded and locked"},
 	weighted[string]{3, `"Post only, sign missing"`}, weighted[string]{3, `"Leaning, reported"`},
-	weighted[string]{2, `"Says ""Slow"" by hand"`}, weighted[string]{2, "151"}, weighted[string]{1, "Behind a tree"}, weighted[string]{1, "Faded"},
+	weighted[string]{2, `"Says ""Slow"" by hand"`}, weighted[string]{2, "151"}, weighted[string]{1, "Behind a tree"},
+	weighted[string]{1, "Faded"},
 )
 
 var owners = lazyTable(

@@ -10,7 +10,9 @@ import (
 )
 
 // SignsHeader is the header line that Signs writes, without the line ending.
-const SignsHeader = "X,Y,OBJECTID,Sign_Type,Size_,Supplement,Sign_Post,Year_Insta,Category,Notes,MUTCD,Ownership,FACILITYID,Schools,Location_Adjusted,Replacement_Zone,Sign_Text,Set_ID,FieldVerifiedDate,GlobalID"
+const SignsHeader = "X,Y,OBJECTID,Sign_Type,Size_,Supplement,Sign_Post,Year_Insta,Category,Notes," +
+	"MUTCD,Ownership,FACILITYID,Schools,Location_Adjusted,Replacement_Zone,Sign_Text,Set_ID," +
+	"FieldVerifiedDate,GlobalID"
 
 // flushBytes is the number of bytes to buffer before writing.
 const flushBytes = 128 << 10

@@ -40,7 +40,8 @@ func TestSignsAreReproducible(t *testing.T) {
 
 func TestSignsLookLikeSigns(t *testing.T) {
 	data := generate(t, 20000, 1)
-	if !bytes.Contains(data, []byte(`""`)) || !bytes.Contains(data, []byte(", ,")) || !bytes.Contains(data, []byte(",,")) {
+	if !bytes.Contains(data, []byte(`""`)) || !bytes.Contains(data, []byte(", ,")) ||
+		!bytes.Contains(data, []byte(",,")) {
 		t.Error("the odd cases are missing")
 	}
 	r := csv.NewReader(bytes.NewReader(data))

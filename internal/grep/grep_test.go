@@ -77,8 +77,10 @@ func needGNU(t *testing.T) {
 // flags returns the equivalent grep command-line arguments.
 func flags(p Pattern, o Options) []string {
 	args := []string{"-a"}
-	for flag, on := range map[string]bool{"-i": p.IgnoreCase, "-w": p.Words, "-x": p.Lines, "-E": p.Dialect == Extended, "-F": p.Dialect == Fixed,
-		"-v": o.Invert, "-c": o.Count, "-o": o.Only, "-n": o.Numbers} {
+	for flag, on := range map[string]bool{
+		"-i": p.IgnoreCase, "-w": p.Words, "-x": p.Lines, "-E": p.Dialect == Extended, "-F": p.Dialect == Fixed,
+		"-v": o.Invert, "-c": o.Count, "-o": o.Only, "-n": o.Numbers,
+	} {
 		if on {
 			args = append(args, flag)
 		}
@@ -96,19 +98,28 @@ func TestAgainstGNU(t *testing.T) {
 	needGNU(t)
 	rnd := rand.New(rand.NewPCG(1, 2))
 	pick := func(from []string) string { return from[rnd.IntN(len(from))] }
-	atoms := []string{"a", "b", "ab", "ä", "Ä", "ß", " ", ".", "[ab]", "[^a]", "[[:alpha:]]", "[[:space:]]", `\w`, `\W`, `\b`, `\<`, `\>`, "^", "$", "-", "é", "error", "_", "1", `\.`, "[]a]", "[a-]", `\B`}
+	atoms := []string{
+		"a", "b", "ab", "ä", "Ä", "ß", " ", ".", "[ab]", "[^a]", "[[:alpha:]]", "[[:space:]]", `\w`, `\W`, `\b`, `\<`,
+		`\>`, "^", "$", "-", "é", "error", "_", "1", `\.`, "[]a]", "[a-]", `\B`,
+	}
 	operators := map[Dialect][]string{
 		Basic:    {"", "", "", "*", `\+`, `\?`, `\{2\}`, `\{1,2\}`, `\|`, "+", "|", "{"},
 		Extended: {"", "", "", "*", "+", "?", "{2}", "{1,}", "|", `\+`},
 		Fixed:    {"", "", "*"},
 	}
-	pieces := []string{"a", "b", "ab", "aab", "ä", "Ä", "ß", " ", " ", "error", "ERROR", "-", "_", "1", "x", "é", "\n", "\n", "\xc4", "\x00", "\r", ".", "–", "*", "+", "|", "{"}
+	pieces := []string{
+		"a", "b", "ab", "aab", "ä", "Ä", "ß", " ", " ", "error", "ERROR", "-", "_", "1", "x", "é", "\n", "\n", "\xc4",
+		"\x00", "\r", ".", "–", "*", "+", "|", "{",
+	}
 	for n := range 300 {
 		var text strings.Builder
 		for range rnd.IntN(60) {
 			text.WriteString(pick(pieces))
 		}
-		p := Pattern{Dialect: Dialect(rnd.IntN(3)), IgnoreCase: rnd.IntN(4) == 0, Words: rnd.IntN(6) == 0, Lines: rnd.IntN(8) == 0}
+		p := Pattern{
+			Dialect: Dialect(rnd.IntN(3)), IgnoreCase: rnd.IntN(4) == 0, Words: rnd.IntN(6) == 0,
+			Lines: rnd.IntN(8) == 0,
+		}
 		for range 1 + rnd.IntN(4) {
 			atom := pick(atoms)
 			p.Text += atom
@@ -141,7 +152,9 @@ func TestAgainstGNU(t *testing.T) {
 // cache overflows.
 func TestAutomaton(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(3, 4))
-	for _, expr := range []string{"a.*b", "(a|b)*abb", "[a-f]{2,4}[^a]$", "^(x|ab)+", "ä+b", "[^ab]ä", "(a|b).{8}a", "a.{10}b", "(a|b).{13}a"} {
+	for _, expr := range []string{
+		"a.*b", "(a|b)*abb", "[a-f]{2,4}[^a]$", "^(x|ab)+", "ä+b", "[^ab]ä", "(a|b).{8}a", "a.{10}b", "(a|b).{13}a",
+	} {
 		r, err := Compile(Pattern{Text: expr, Dialect: Extended})
 		if err != nil {
 			t.Fatal(err)
@@ -197,8 +210,10 @@ func TestLongLines(t *testing.T) {
 // TestRefused checks the error messages for invalid and unsupported patterns.
 func TestRefused(t *testing.T) {
 	for text, want := range map[string]string{
-		`\(a\)\1`: "backreference", `a\(b`: "unclosed group", `a\)`: "unmatched closing parenthesis", "[a": "missing closing ]", `a\`: "backslash", `a\{3,2\}`: "less than the first",
-		"[b-a]": "wrong order", "[[:word:]]": "unknown character class", `a\{2000\}`: "more than 1000", "\xff": "not valid UTF-8",
+		`\(a\)\1`: "backreference", `a\(b`: "unclosed group", `a\)`: "unmatched closing parenthesis",
+		"[a": "missing closing ]", `a\`: "backslash", `a\{3,2\}`: "less than the first",
+		"[b-a]": "wrong order", "[[:word:]]": "unknown character class", `a\{2000\}`: "more than 1000",
+		"\xff": "not valid UTF-8",
 	} {
 		if _, err := Compile(Pattern{Text: text}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, not %q", text, err, want)

@@ -46,7 +46,10 @@ const window = 1 << 20
 
 // Search reports the selected lines of a file and returns their count. reopen opens the file at an
 // offset and is used for lines that are longer than the window.
-func Search(ctx context.Context, m *Matcher, o Options, in io.Reader, reopen func(off int64) (io.ReadCloser, error), report func(Line) error) (int64, error) {
+func Search(
+	ctx context.Context, m *Matcher, o Options, in io.Reader, reopen func(off int64) (io.ReadCloser, error),
+	report func(Line) error,
+) (int64, error) {
 	s := &search{ctx: ctx, m: m, o: o, reopen: reopen, report: report, number: 1}
 	err := s.run(in)
 	if errors.Is(err, errEnough) {

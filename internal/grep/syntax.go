@@ -102,8 +102,10 @@ func literal(r rune) string {
 
 // classes maps POSIX character class names to their Go syntax within brackets.
 var classes = map[string]string{
-	"alpha": `\pL`, "digit": `0-9`, "alnum": `\pL\p{Nd}`, "upper": `\p{Lu}`, "lower": `\p{Ll}`, "space": ` \t\n\r\f\v\x{2028}\x{2029}\p{Zs}`, "blank": ` \t\p{Zs}`,
-	"punct": `\pP\pS`, "cntrl": `\p{Cc}`, "xdigit": `0-9A-Fa-f`, "print": `\pL\pM\pN\pP\pS\p{Zs}`, "graph": `\pL\pM\pN\pP\pS`,
+	"alpha": `\pL`, "digit": `0-9`, "alnum": `\pL\p{Nd}`, "upper": `\p{Lu}`, "lower": `\p{Ll}`,
+	"space": ` \t\n\r\f\v\x{2028}\x{2029}\p{Zs}`, "blank": ` \t\p{Zs}`,
+	"punct": `\pP\pS`, "cntrl": `\p{Cc}`, "xdigit": `0-9A-Fa-f`, "print": `\pL\pM\pN\pP\pS\p{Zs}`,
+	"graph": `\pL\pM\pN\pP\pS`,
 }
 
 // escapes maps the backslash escapes that both dialects support to Go syntax.

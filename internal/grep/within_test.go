@@ -36,25 +36,28 @@ func TestWithin(t *testing.T) {
 			}
 		}
 		o := Options{
-			Invert: rnd.IntN(4) == 0, Count: rnd.IntN(4) == 0, Numbers: rnd.IntN(2) == 0, Before: rnd.IntN(3) * rnd.IntN(2), After: rnd.IntN(3) * rnd.IntN(2), Max: int64(rnd.IntN(2) * rnd.IntN(100)),
+			Invert: rnd.IntN(4) == 0, Count: rnd.IntN(4) == 0, Numbers: rnd.IntN(2) == 0,
+			Before: rnd.IntN(3) * rnd.IntN(2), After: rnd.IntN(3) * rnd.IntN(2),
+			Max: int64(rnd.IntN(2) * rnd.IntN(100)),
 		}
 		search := func(text string, o Options) (list []string, count int64) {
 			r, err := Compile(Pattern{Text: "error"})
 			if err != nil {
 				t.Fatal(err)
 			}
-			count, err = Search(context.Background(), r.Matcher(), o, strings.NewReader(text), func(off int64) (io.ReadCloser, error) {
-				return io.NopCloser(strings.NewReader(text[off:])), nil
-			}, func(l Line) error {
-				number := l.Number
-				if !o.Numbers {
-					number = 0
-				} else if o.Within == nil && l.Kind != Gap {
-					number = numbers[number-1]
-				}
-				list = append(list, fmt.Sprint(l.Kind, number, l.More, string(l.Text)))
-				return nil
-			})
+			count, err = Search(context.Background(), r.Matcher(), o, strings.NewReader(text),
+				func(off int64) (io.ReadCloser, error) {
+					return io.NopCloser(strings.NewReader(text[off:])), nil
+				}, func(l Line) error {
+					number := l.Number
+					if !o.Numbers {
+						number = 0
+					} else if o.Within == nil && l.Kind != Gap {
+						number = numbers[number-1]
+					}
+					list = append(list, fmt.Sprint(l.Kind, number, l.More, string(l.Text)))
+					return nil
+				})
 			if err != nil {
 				t.Fatal(err)
 			}

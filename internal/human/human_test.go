@@ -6,7 +6,9 @@ import (
 )
 
 func TestShort(t *testing.T) {
-	for n, want := range map[int64]string{0: "0", 999: "999", 1500: "1.5K", 2_000_000: "2M", 12_345_678: "12.3M", 5e9: "5G"} {
+	for n, want := range map[int64]string{
+		0: "0", 999: "999", 1500: "1.5K", 2_000_000: "2M", 12_345_678: "12.3M", 5e9: "5G",
+	} {
 		if got := ShortNumber(n); got != want {
 			t.Errorf("%d: %q, want %q", n, got, want)
 		}

@@ -40,7 +40,8 @@ func Columns(mem memory.Allocator, schema types.Schema, cells [][]*string, chose
 		texts, isText := b.(*array.StringViewBuilder)
 		for _, r := range cells {
 			switch {
-			case r[c] != nil && isText: // fast path that bypasses add, because a recursive query can have a million rows
+			case r[c] != nil && isText:
+				// fast path that bypasses add, because a recursive query can have a million rows
 				texts.AppendString(*r[c])
 			case r[c] == nil || !add(b, *r[c]):
 				b.AppendNull()

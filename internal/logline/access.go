@@ -37,7 +37,8 @@ func ParseAccess(message, fields []byte) Access {
 		a := noAccess
 		var more []byte
 		a.Address, more, _ = bytes.Cut(before, []byte{' '})
-		if next, _, _ := bytes.Cut(more, []byte{' '}); len(next) > 1 && isAddress(next) { // the line starts with the virtual host name
+		// the line starts with the virtual host name
+		if next, _, _ := bytes.Cut(more, []byte{' '}); len(next) > 1 && isAddress(next) {
 			a.Address = next
 		}
 		rest = a.parseRequest(rest[len(`] "`):])
@@ -210,12 +211,16 @@ const (
 
 // accessNames lists the log field names for each field of an Access, in order of preference.
 var accessNames = [parts][]string{
-	address: {"remote_addr", "client_ip", "clientip", "client.ip", "remote_ip", "client_addr", "remote_address", "client", "clienthost", "remote_host", "source_ip", "ip", "addr", "address", "remote"},
-	method:  {"method", "request_method", "http_method", "http.request.method", "requestmethod", "requestverb"},
-	path:    {"path", "uri", "request_uri", "url", "url.path", "requestpath", "request_path", "request"},
-	status:  {"status", "status_code", "statuscode", "http_status", "response_code", "http.response.status_code", "downstreamstatus", "response_status", "code"},
-	size:    {"bytes", "body_bytes_sent", "bytes_sent", "size", "response_size", "bytes_out", "resp_size", "downstreamcontentsize", "content_length"},
-	elapsed: {"duration", "request_time", "duration_ms", "latency", "elapsed", "took", "response_time", "responsetime", "latency_ms", "elapsed_ms", "took_ms", "time_taken", "duration_us", "duration_ns", "ms"},
+	address: {"remote_addr", "client_ip", "clientip", "client.ip", "remote_ip", "client_addr", "remote_address",
+		"client", "clienthost", "remote_host", "source_ip", "ip", "addr", "address", "remote"},
+	method: {"method", "request_method", "http_method", "http.request.method", "requestmethod", "requestverb"},
+	path:   {"path", "uri", "request_uri", "url", "url.path", "requestpath", "request_path", "request"},
+	status: {"status", "status_code", "statuscode", "http_status", "response_code", "http.response.status_code",
+		"downstreamstatus", "response_status", "code"},
+	size: {"bytes", "body_bytes_sent", "bytes_sent", "size", "response_size", "bytes_out", "resp_size",
+		"downstreamcontentsize", "content_length"},
+	elapsed: {"duration", "request_time", "duration_ms", "latency", "elapsed", "took", "response_time", "responsetime",
+		"latency_ms", "elapsed_ms", "took_ms", "time_taken", "duration_us", "duration_ns", "ms"},
 }
 
 // A namePosition is the location of a name in accessNames.
@@ -234,7 +239,9 @@ var accessPositions = func() map[string]namePosition {
 // accessOfFields extracts an Access from a JSON object. It ignores a non-numeric status, as in
 // {"status":"ok"}.
 func accessOfFields(fields []byte) Access {
-	if !bytes.Contains(fields, []byte("tatus")) && !bytes.Contains(fields, []byte("ethod")) && !bytes.Contains(fields, []byte("code")) { // fast path: most lines are not from an access log
+	// fast path: most lines are not from an access log
+	if !bytes.Contains(fields, []byte("tatus")) && !bytes.Contains(fields, []byte("ethod")) &&
+		!bytes.Contains(fields, []byte("code")) {
 		return noAccess
 	}
 	a := noAccess

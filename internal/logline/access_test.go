@@ -24,7 +24,8 @@ func TestAccessOf(t *testing.T) {
 	} {
 		l := Parse([]byte(line), time.Unix(0, 0))
 		a := ParseAccess(l.Message, l.Fields)
-		if got := fmt.Sprintf("%s %s %s %d %d %g", a.Address, a.Method, a.Path, a.Status, a.Bytes, a.Seconds); got != want {
+		if got := fmt.Sprintf("%s %s %s %d %d %g",
+			a.Address, a.Method, a.Path, a.Status, a.Bytes, a.Seconds); got != want {
 			t.Errorf("%s\n%q, not %q", line, got, want)
 		}
 	}

@@ -10,11 +10,14 @@ func Level(line []byte) string {
 	if level, ok := levelOfObject(line); ok {
 		return level
 	}
-	if at := bytes.IndexByte(line[:min(len(line), levelDistance)], '='); at >= 0 && bytes.IndexByte(line[:at], ' ') < 0 { // the line may be logfmt
+	// the line may be logfmt
+	if at := bytes.IndexByte(line[:min(len(line), levelDistance)], '='); at >= 0 &&
+		bytes.IndexByte(line[:at], ' ') < 0 {
 		return Parse(line, defaultTime).Level
 	}
 	at, _ := findStamp(line, defaultTime)
-	if at.from == 0 && at.to > 0 && at.to+3 < len(line) && line[at.to] == ' ' { // TIME LEVEL message, the most common format
+	// TIME LEVEL message, the most common format
+	if at.from == 0 && at.to > 0 && at.to+3 < len(line) && line[at.to] == ' ' {
 		rest := line[at.to+1:]
 		end := 0
 		for end < len(rest) && isCapital(rest[end]) {
@@ -41,7 +44,8 @@ func levelOfObject(line []byte) (level string, ok bool) {
 	}
 	for _, key := range []string{`"level":"`, `"severity":"`, `"lvl":"`} {
 		at := bytes.Index(line, []byte(key))
-		if at < 0 || line[at-1] != '{' && line[at-1] != ',' && line[at-1] != ' ' || bytes.IndexByte(line[1:at], '{') >= 0 {
+		if at < 0 || line[at-1] != '{' && line[at-1] != ',' && line[at-1] != ' ' ||
+			bytes.IndexByte(line[1:at], '{') >= 0 {
 			continue
 		}
 		value := line[at+len(key):]
@@ -62,9 +66,11 @@ const SeverePattern = `warn|wrn|err|ero|fail|fat|ftl|crit|sever|alert|emerg|pan|
 
 // levels maps common severity names, and the numeric levels of JSON loggers, to normalized levels.
 var levels = map[string]string{
-	"trace": "trace", "debug": "debug", "info": "info", "information": "info", "informational": "info", "notice": "info",
-	"warn": "warn", "warning": "warn", "error": "error", "err": "error", "severe": "error",
-	"fatal": "fatal", "critical": "fatal", "crit": "fatal", "panic": "fatal", "dpanic": "fatal", "alert": "fatal", "emerg": "fatal", "emergency": "fatal",
+	"trace": "trace", "debug": "debug", "info": "info", "information": "info", "informational": "info",
+	"notice": "info",
+	"warn":   "warn", "warning": "warn", "error": "error", "err": "error", "severe": "error",
+	"fatal": "fatal", "critical": "fatal", "crit": "fatal", "panic": "fatal", "dpanic": "fatal", "alert": "fatal",
+	"emerg": "fatal", "emergency": "fatal",
 	"10": "trace", "20": "debug", "30": "info", "40": "warn", "50": "error", "60": "fatal",
 }
 
@@ -72,8 +78,10 @@ var levels = map[string]string{
 // positions where a level is expected.
 var shortLevels = map[string]string{
 	"fine": "debug", "finer": "debug", "finest": "trace", "config": "debug", // Java
-	"log": "info", "note": "info", "system": "info", "verbose": "debug", "default": "info", "deprecated": "warn", "success": "info", "failure": "error", "fail": "error",
-	"trc": "trace", "trce": "trace", "trac": "trace", "vrb": "trace", "dbg": "debug", "dbug": "debug", "debu": "debug", "inf": "info", "wrn": "warn", "wrng": "warn", "eror": "error", "erro": "error",
+	"log": "info", "note": "info", "system": "info", "verbose": "debug", "default": "info", "deprecated": "warn",
+	"success": "info", "failure": "error", "fail": "error",
+	"trc": "trace", "trce": "trace", "trac": "trace", "vrb": "trace", "dbg": "debug", "dbug": "debug", "debu": "debug",
+	"inf": "info", "wrn": "warn", "wrng": "warn", "eror": "error", "erro": "error",
 	"ftl": "fatal", "fata": "fatal", "pnc": "fatal", "pani": "fatal", "noti": "info",
 }
 
@@ -81,7 +89,10 @@ var shortLevels = map[string]string{
 var priorities = [...]string{"fatal", "fatal", "fatal", "error", "warn", "info", "info", "debug"}
 
 // letters maps single-letter levels to normalized levels.
-var letters = map[byte]string{'T': "trace", 'V': "trace", 'D': "debug", 'I': "info", 'N': "info", 'W': "warn", 'E': "error", 'F': "fatal", 'C': "fatal"}
+var letters = map[byte]string{
+	'T': "trace", 'V': "trace", 'D': "debug", 'I': "info", 'N': "info", 'W': "warn", 'E': "error",
+	'F': "fatal", 'C': "fatal",
+}
 
 // A levelWord is a level and its byte range in a line.
 type levelWord struct {
@@ -138,7 +149,8 @@ func isLevel(line []byte, from, to int, at timestamp, usual, capitals bool) bool
 	if to < len(line) {
 		after = line[to]
 	}
-	if before == '=' || before == '/' || before == '_' || after == '_' || after == '=' || isDigit(before) || isDigit(after) {
+	if before == '=' || before == '/' || before == '_' || after == '_' || after == '=' || isDigit(before) ||
+		isDigit(after) {
 		return false
 	}
 	open := before == '[' || before == '<' || before == '(' || before == '{' || before == '|' || before == '\t'
@@ -149,20 +161,26 @@ func isLevel(line []byte, from, to int, at timestamp, usual, capitals bool) bool
 	case open && (closed || usual && before == '['), after == '[' && capitals: // ERRO[0001]
 		return true
 	case after == ':':
-		return usual || capitals || from == 0 || bytes.HasPrefix(line[:from], []byte("PHP ")) || bytes.HasSuffix(line[:from], []byte("PHP "))
+		return usual || capitals || from == 0 || bytes.HasPrefix(line[:from], []byte("PHP ")) ||
+			bytes.HasSuffix(line[:from], []byte("PHP "))
 	case closed && isDigit(lastNonSpace(line[:from])): // [01:02:03 ERR]
 		return capitals
 	case usual && capitals:
 		return true
 	}
-	between := bytes.HasSuffix(line[:from], []byte("- ")) && bytes.HasPrefix(line[to:], []byte(" -")) || bytes.HasSuffix(line[:from], []byte("| ")) && bytes.Contains(line[to:min(len(line), to+8)], []byte(" |"))
-	first := at.to > 0 && at.to <= from && len(bytes.Trim(line[at.to:from], " ]\t-|")) == 0 // the first word after the timestamp
+	between := bytes.HasSuffix(line[:from], []byte("- ")) && bytes.HasPrefix(line[to:], []byte(" -")) ||
+		bytes.HasSuffix(line[:from], []byte("| ")) && bytes.Contains(line[to:min(len(line), to+8)], []byte(" |"))
+	// the first word after the timestamp
+	first := at.to > 0 && at.to <= from && len(bytes.Trim(line[at.to:from], " ]\t-|")) == 0
 	return between || first && after == ' ' && (capitals || usual && levelWords[string(bytes.ToLower(line[from:to]))])
 }
 
 // levelWords lists the levels that are recognized in lowercase directly after the timestamp,
 // because messages rarely start with these words.
-var levelWords = map[string]bool{"trace": true, "debug": true, "info": true, "warn": true, "warning": true, "error": true, "err": true, "fatal": true, "critical": true, "crit": true}
+var levelWords = map[string]bool{
+	"trace": true, "debug": true, "info": true, "warn": true, "warning": true, "error": true, "err": true,
+	"fatal": true, "critical": true, "crit": true,
+}
 
 func lastNonSpace(text []byte) byte {
 	text = bytes.TrimRight(text, " ")
@@ -197,10 +215,13 @@ func findLetterLevel(line []byte, at timestamp) levelWord {
 		return levelWord{}
 	}
 	from := at.to + i
-	if level := letters[rest[i]]; level != "" && (isCapital(rest[i+2]) && isCapital(rest[min(i+3, len(rest)-1)]) || rest[i+2] == '-' || i > 6) {
+	if level := letters[rest[i]]; level != "" &&
+		(isCapital(rest[i+2]) && isCapital(rest[min(i+3, len(rest)-1)]) || rest[i+2] == '-' || i > 6) {
 		return levelWord{level, from, from + 1}
 	}
-	if colon := bytes.IndexByte(line[:at.from], ':'); colon > 0 && isDigit(line[0]) || at.from > 0 && line[0] == '[' && isDigit(line[1]) { // Redis: 7:M 22 Dec 2026 01:02:03.123 #
+	// Redis: 7:M 22 Dec 2026 01:02:03.123 #
+	if colon := bytes.IndexByte(line[:at.from], ':'); colon > 0 && isDigit(line[0]) || at.from > 0 &&
+		line[0] == '[' && isDigit(line[1]) {
 		if level := signs[rest[i]]; level != "" {
 			return levelWord{level, from, from + 1}
 		}

@@ -56,14 +56,17 @@ var keyKinds = map[string]int{
 	"level": levelKey, "lvl": levelKey, "severity": levelKey, "loglevel": levelKey, "log.level": levelKey,
 	"msg": textKey, "message": textKey,
 
-	"__realtime_timestamp": timeKey, "asctime": timeKey, "time_iso8601": timeKey, "time_local": timeKey, "date": timeKey, "eventtime": timeKey, "log_time": timeKey, "@t": timeKey,
-	"levelname": levelKey, "level_name": levelKey, "log_level": levelKey, "severity_text": levelKey, "severitytext": levelKey, "priority": levelKey, "s": levelKey, "@l": levelKey,
+	"__realtime_timestamp": timeKey, "asctime": timeKey, "time_iso8601": timeKey, "time_local": timeKey,
+	"date": timeKey, "eventtime": timeKey, "log_time": timeKey, "@t": timeKey,
+	"levelname": levelKey, "level_name": levelKey, "log_level": levelKey, "severity_text": levelKey,
+	"severitytext": levelKey, "priority": levelKey, "s": levelKey, "@l": levelKey,
 }
 
 // columnKeys lists the keys in keyKinds that are omitted from Fields, because they have their own
 // column.
 var columnKeys = map[string]bool{
-	"time": true, "ts": true, "timestamp": true, "@timestamp": true, "t": true, "datetime": true, "level": true, "lvl": true, "severity": true, "loglevel": true, "log.level": true, "msg": true, "message": true,
+	"time": true, "ts": true, "timestamp": true, "@timestamp": true, "t": true, "datetime": true, "level": true,
+	"lvl": true, "severity": true, "loglevel": true, "log.level": true, "msg": true, "message": true,
 }
 
 // addField adds a field to l. value is its JSON encoding and text is its unquoted form. Only the

@@ -35,7 +35,9 @@ func parseHeadAt(line []byte, at timestamp, reference time.Time) (h lineHead) {
 		h.text = textStart(line, from, h.level)
 		return h
 	}
-	first := h.at.from <= from+len("[Tue ") || h.at.from < 16 && len(bytes.TrimLeft(line[:h.at.from], "0123456789:XCSM ")) == 0 // allow for the process prefix of Redis
+	// allow for the process prefix of Redis
+	first := h.at.from <= from+len("[Tue ") ||
+		h.at.from < 16 && len(bytes.TrimLeft(line[:h.at.from], "0123456789:XCSM ")) == 0
 	if !first {
 		if isAccess(line, h.at) {
 			h.text = h.at.to + len("] ")
@@ -246,7 +248,8 @@ func textStart(line []byte, from int, level levelWord) int {
 		if from < len(line) && isDigit(line[from]) { // DEBUG1
 			from++
 		}
-		if from < len(line) && line[from] == ':' && from+1 < len(line) && line[from+1] != ' ' { // Python: WARNING:root:message
+		// Python: WARNING:root:message
+		if from < len(line) && line[from] == ':' && from+1 < len(line) && line[from+1] != ' ' {
 			if end := bytes.IndexAny(line[from+1:], ": "); end > 0 && line[from+1+end] == ':' {
 				return from + 1 + end + 1
 			}
@@ -286,7 +289,8 @@ func isHeader(text []byte) bool {
 		if end < 0 {
 			end = len(text)
 		}
-		if !bytes.ContainsAny(text[:end], ".@#:/_0123456789") && string(text[:end]) != "PHP" && !bytes.HasPrefix(text[end:], []byte(" -")) {
+		if !bytes.ContainsAny(text[:end], ".@#:/_0123456789") && string(text[:end]) != "PHP" &&
+			!bytes.HasPrefix(text[end:], []byte(" -")) {
 			words++
 		}
 		if words > 1 && !bytes.Equal(text[:end], []byte("Fatal")) {
@@ -316,7 +320,8 @@ func headerPartLength(text []byte) int {
 		if bytes.HasPrefix(text, []byte("-- ")) || bytes.HasPrefix(text, []byte("--- ")) {
 			return 3
 		}
-		if digits := len(text[1:]) - len(bytes.TrimLeft(text[1:], "0123456789")); text[0] == '*' && digits > 0 { // nginx connection number: *1
+		// nginx connection number: *1
+		if digits := len(text[1:]) - len(bytes.TrimLeft(text[1:], "0123456789")); text[0] == '*' && digits > 0 {
 			return 1 + digits
 		}
 		return 0
@@ -334,14 +339,21 @@ func headerPartLength(text []byte) int {
 	after := bytes.TrimLeft(rest, " ")
 	isLogger := isCapital(name[0]) || bytes.IndexAny(name, ".:$") > 0
 	switch {
-	case isLogger && (bytes.HasPrefix(after, []byte("- ")) || bytes.HasPrefix(after, []byte("-- ")) || bytes.HasPrefix(after, []byte(": "))), // com.example.App - message
-		len(after) > 0 && after[0] == '[' && bytes.Equal(name, bytes.ToUpper(name)) && isCapital(name[0]): // MongoDB: NETWORK  [conn1] message
+	case isLogger && (bytes.HasPrefix(after, []byte("- ")) || bytes.HasPrefix(after, []byte("-- ")) ||
+		bytes.HasPrefix(after, []byte(": "))),
+		// com.example.App - message
+		// MongoDB: NETWORK  [conn1] message
+		len(after) > 0 && after[0] == '[' && bytes.Equal(name, bytes.ToUpper(name)) && isCapital(name[0]):
 		return len(text) - len(after)
-	case name[end-1] == ']' && bytes.IndexByte(name, ':') > 0 && bytes.IndexByte(name, '[') < 0: // klog: reflector.go:138] message
+	case name[end-1] == ']' && bytes.IndexByte(name, ':') > 0 && bytes.IndexByte(name, '[') < 0:
+		// klog: reflector.go:138] message
 		return end + 1
-	case name[end-1] == ':' && bytes.IndexAny(name[:end-1], ".#[") > 0 && parseNumber(name[:1]) <= 9 && bytes.IndexByte(name, '/') < 0 && bytes.IndexByte(name, '(') < 0: // "com.example.App: message", or "7#7: message" in nginx
+	case name[end-1] == ':' && bytes.IndexAny(name[:end-1], ".#[") > 0 && parseNumber(name[:1]) <= 9 &&
+		bytes.IndexByte(name, '/') < 0 && bytes.IndexByte(name, '(') < 0:
+		// "com.example.App: message", or "7#7: message" in nginx
 		return end + 1
-	case parseNumber(name) >= 0 && (bytes.HasPrefix(rest, []byte("--- ")) || rest[0] == '[' || isSourceLocation(rest)): // 1 --- [main], 0 [ERROR], 12 reflector.go:138]
+	case parseNumber(name) >= 0 && (bytes.HasPrefix(rest, []byte("--- ")) || rest[0] == '[' || isSourceLocation(rest)):
+		// 1 --- [main], 0 [ERROR], 12 reflector.go:138]
 		return end + 1
 	}
 	return 0

@@ -10,8 +10,13 @@ import (
 
 // Common field names for the message and for the service that wrote it, in order of preference.
 var (
-	textNames    = []string{"msg", "message", "@message", "log", "event", "@m", "@mt", "short_message", "text", "body", "error", "err"}
-	serviceNames = []string{"service", "service.name", "app", "application", "app_name", "logger", "unit", "container", "container_name", "syslog_identifier", "_systemd_unit", "logger_name", "program", "component", "module", "name", "c"}
+	textNames = []string{
+		"msg", "message", "@message", "log", "event", "@m", "@mt", "short_message", "text", "body", "error", "err",
+	}
+	serviceNames = []string{
+		"service", "service.name", "app", "application", "app_name", "logger", "unit", "container", "container_name",
+		"syslog_identifier", "_systemd_unit", "logger_name", "program", "component", "module", "name", "c",
+	}
 )
 
 // defaultTime is the reference time used when the value of the timestamp does not matter.
@@ -72,7 +77,8 @@ func mayHaveProgram(line []byte) bool {
 		return len(line) > 0
 	}
 	line = line[:min(len(line), searchedBytes)]
-	return bytes.Contains(line, []byte("]: ")) || bytes.Contains(line, []byte("kernel: ")) || bytes.Contains(line, []byte("sudo: ")) ||
+	return bytes.Contains(line, []byte("]: ")) || bytes.Contains(line, []byte("kernel: ")) ||
+		bytes.Contains(line, []byte("sudo: ")) ||
 		bytes.IndexByte(line, '{') >= 0 || bytes.Contains(line, []byte("level="))
 }
 
@@ -83,7 +89,8 @@ func parseInner(line []byte, h lineHead) (inner Line, ok bool) {
 		return inner, false
 	}
 	rest := line[h.text:]
-	return inner, rest[0] == '{' && inner.parseObject(rest, defaultTime) || bytes.Contains(rest, []byte("level=")) && inner.parsePairs(rest, defaultTime)
+	return inner, rest[0] == '{' && inner.parseObject(rest, defaultTime) ||
+		bytes.Contains(rest, []byte("level=")) && inner.parsePairs(rest, defaultTime)
 }
 
 // firstNamedField finds the field of object whose name is earliest in names. It returns that name's

@@ -54,7 +54,8 @@ func timeOfObject(line []byte, reference time.Time) (time.Time, bool) {
 				continue
 			}
 			rest = bytes.TrimLeft(rest[1:], ` "`)
-			if s, ok := findStamp(rest[:min(len(rest), 64)], reference); ok { // also matches MongoDB's {"$date":"2026-…"}
+			// also matches MongoDB's {"$date":"2026-…"}
+			if s, ok := findStamp(rest[:min(len(rest), 64)], reference); ok {
 				return s.at, true
 			}
 		}
@@ -93,7 +94,8 @@ func findStamp(line []byte, reference time.Time) (timestamp, bool) {
 			continue
 		}
 		s := timestamp{at, i, i + size}
-		if i == 0 || line[i-1] != '=' && (line[i-1] != '"' || i < 2 || line[i-2] != '=') || isTimeKey(keyBefore(line[:i])) {
+		if i == 0 || line[i-1] != '=' && (line[i-1] != '"' || i < 2 || line[i-2] != '=') ||
+			isTimeKey(keyBefore(line[:i])) {
 			return s, true
 		}
 		if other.to == 0 {
@@ -127,14 +129,21 @@ func parseTimestamp(line []byte, i int, reference time.Time) (t time.Time, size 
 	}
 	first := i == 0 || i == 1 && (line[0] == '[' || line[0] == '(' || line[0] == '<')
 	switch {
-	case digits == 4 && i > 0 && isKlogLevel(line[i-1]) && (i == 1 || line[i-2] == ' ') && len(text) > 5 && text[4] == ' ': // klog: E1222 01:02:03.123456
+	case digits == 4 && i > 0 && isKlogLevel(line[i-1]) && (i == 1 || line[i-2] == ' ') && len(text) > 5 &&
+		text[4] == ' ':
+		// klog: E1222 01:02:03.123456
 		return timeOnDay(day{month: parseNumber(text[:2]), day: parseNumber(text[2:4])}, text, 4, reference)
 	case digits == 4 && len(text) > 11 && text[7] == text[4] && (text[4] == '-' || text[4] == '/' || text[4] == '.'):
-		return timeOnDay(day{parseNumber(text[:4]), parseNumber(text[5:7]), parseNumber(text[8:10])}, text, 10, reference)
+		return timeOnDay(day{
+			parseNumber(text[:4]), parseNumber(text[5:7]), parseNumber(text[8:10]),
+		}, text, 10, reference)
 	case digits == 8 && len(text) > 9:
 		return timeOnDay(day{parseNumber(text[:4]), parseNumber(text[4:6]), parseNumber(text[6:8])}, text, 8, reference)
-	case digits == 6 && (first || i > 2 && line[0] == '[' && line[2] == ' ') && len(text) > 6 && text[6] == ' ': // MySQL 5: "261222  1:02:03"; Tornado: "[E 261222 01:02:03"
-		return timeOnDay(day{2000 + parseNumber(text[:2]), parseNumber(text[2:4]), parseNumber(text[4:6])}, text, 6, reference)
+	case digits == 6 && (first || i > 2 && line[0] == '[' && line[2] == ' ') && len(text) > 6 && text[6] == ' ':
+		// MySQL 5: "261222  1:02:03"; Tornado: "[E 261222 01:02:03"
+		return timeOnDay(day{
+			2000 + parseNumber(text[:2]), parseNumber(text[2:4]), parseNumber(text[4:6]),
+		}, text, 6, reference)
 	case digits <= 2 && len(text) > digits+4 && (i == 0 || bytes.IndexByte([]byte("-/.:"), line[i-1]) < 0):
 		return shortDate(text, digits, first, reference)
 	case digits == 10 || digits == 13 || digits == 16 || digits == 19:
@@ -178,7 +187,8 @@ type day struct{ year, month, day int }
 // timeOnDay parses the time of day that follows date d at offset at. size is measured from the
 // start of text.
 func timeOnDay(d day, text []byte, at int, reference time.Time) (t time.Time, size int) {
-	if at >= len(text) || text[at] != ' ' && text[at] != 'T' && text[at] != 't' && text[at] != ':' && text[at] != '_' && text[at] != '|' && text[at] != ',' && text[at] != '-' {
+	if at >= len(text) || text[at] != ' ' && text[at] != 'T' && text[at] != 't' && text[at] != ':' && text[at] != '_' &&
+		text[at] != '|' && text[at] != ',' && text[at] != '-' {
 		return t, 0
 	}
 	before := text[at]
@@ -191,7 +201,9 @@ func timeOnDay(d day, text []byte, at int, reference time.Time) (t time.Time, si
 	at += c.size
 	loc, more := parseZone(text[at:])
 	at += more
-	if d.year == 0 && d.month > 0 && len(text) >= at+5 && text[at] == ' ' && (len(text) == at+5 || !isLetterOrDigit(text[at+5])) { // Dec 22 01:02:03 2026
+	// Dec 22 01:02:03 2026
+	if d.year == 0 && d.month > 0 && len(text) >= at+5 && text[at] == ' ' &&
+		(len(text) == at+5 || !isLetterOrDigit(text[at+5])) {
 		if year := parseNumber(text[at+1 : at+5]); year > 1970 && year < 2100 {
 			d.year, at = year, at+5
 		}
@@ -215,7 +227,8 @@ func (d day) valid(reference time.Time) bool {
 	if d.month == 0 && d.day == 0 {
 		return !reference.IsZero()
 	}
-	return year > 0 && d.month >= 1 && d.month <= 12 && d.day >= 1 && (d.day <= 28 || time.Date(year, time.Month(d.month), d.day, 0, 0, 0, 0, time.UTC).Day() == d.day)
+	return year > 0 && d.month >= 1 && d.month <= 12 && d.day >= 1 &&
+		(d.day <= 28 || time.Date(year, time.Month(d.month), d.day, 0, 0, 0, 0, time.UTC).Day() == d.day)
 }
 
 // halfYear is the maximum distance between a timestamp without a year and the reference time.
@@ -355,7 +368,8 @@ func shortDate(text []byte, digits int, first bool, reference time.Time) (t time
 
 // isNearer reports whether a is closer to reference than b is.
 func isNearer(a, b day, reference time.Time) bool {
-	return reference.Sub(a.time(clock{}, time.UTC, reference)).Abs() < reference.Sub(b.time(clock{}, time.UTC, reference)).Abs()
+	return reference.Sub(a.time(clock{}, time.UTC, reference)).
+		Abs() < reference.Sub(b.time(clock{}, time.UTC, reference)).Abs()
 }
 
 // parseNumber parses decimal digits. It returns -1 if text contains anything else.
@@ -398,8 +412,10 @@ func parseClock(text []byte, short bool) (c clock, ok bool) {
 	nanos, more := parseFraction(text[c.size:])
 	c.nanos, c.size = int(nanos), c.size+more
 	rest := text[c.size:]
-	trimmed := bytes.TrimPrefix(bytes.TrimPrefix(rest, []byte{' '}), []byte("\u202f")) // Java writes a narrow no-break space before AM or PM
-	if c.hour <= 12 && len(trimmed) >= 2 && trimmed[1] == 'M' && (trimmed[0] == 'A' || trimmed[0] == 'P') && (len(trimmed) == 2 || !isLetterOrDigit(trimmed[2])) {
+	// Java writes a narrow no-break space before AM or PM
+	trimmed := bytes.TrimPrefix(bytes.TrimPrefix(rest, []byte{' '}), []byte("\u202f"))
+	if c.hour <= 12 && len(trimmed) >= 2 && trimmed[1] == 'M' && (trimmed[0] == 'A' || trimmed[0] == 'P') &&
+		(len(trimmed) == 2 || !isLetterOrDigit(trimmed[2])) {
 		c.size += len(rest) - len(trimmed) + 2
 		c.hour %= 12
 		if trimmed[0] == 'P' {

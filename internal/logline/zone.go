@@ -11,10 +11,13 @@ import (
 // ambiguous abbreviation maps to the zone most likely in English-language logs, but the local zone
 // takes precedence if it uses that abbreviation.
 var abbreviations = map[string]int{
-	"UTC": 0, "GMT": 0, "UCT": 0, "WET": 0, "WEST": 100, "BST": 100, "CET": 100, "CEST": 200, "MEZ": 100, "MESZ": 200, "EET": 200, "EEST": 300, "MSK": 300, "TRT": 300,
-	"SAST": 200, "WAT": 100, "CAT": 200, "IDT": 300, "GST": 400, "PKT": 500, "IST": 530, "NPT": 545, "WIB": 700, "ICT": 700, "HKT": 800, "SGT": 800, "AWST": 800, "PHT": 800, "JST": 900, "KST": 900,
+	"UTC": 0, "GMT": 0, "UCT": 0, "WET": 0, "WEST": 100, "BST": 100, "CET": 100, "CEST": 200, "MEZ": 100, "MESZ": 200,
+	"EET": 200, "EEST": 300, "MSK": 300, "TRT": 300,
+	"SAST": 200, "WAT": 100, "CAT": 200, "IDT": 300, "GST": 400, "PKT": 500, "IST": 530, "NPT": 545, "WIB": 700,
+	"ICT": 700, "HKT": 800, "SGT": 800, "AWST": 800, "PHT": 800, "JST": 900, "KST": 900,
 	"ACST": 930, "ACDT": 1030, "AEST": 1000, "AEDT": 1100, "NZST": 1200, "NZDT": 1300,
-	"NST": -330, "NDT": -230, "BRT": -300, "AST": -400, "ADT": -300, "EST": -500, "EDT": -400, "CST": -600, "CDT": -500, "MST": -700, "MDT": -600, "PST": -800, "PDT": -700,
+	"NST": -330, "NDT": -230, "BRT": -300, "AST": -400, "ADT": -300, "EST": -500, "EDT": -400, "CST": -600, "CDT": -500,
+	"MST": -700, "MDT": -600, "PST": -800, "PDT": -700,
 	"AKST": -900, "AKDT": -800, "HST": -1000,
 }
 
@@ -86,7 +89,8 @@ const maxZoneName = 40
 
 func namedZone(text []byte) (*time.Location, int) {
 	size, slash := 0, false
-	for size < len(text) && size < maxZoneName && (isLetter(text[size]) || size > 0 && slash && (text[size] == '_' || text[size] == '-') || text[size] == '/') {
+	for size < len(text) && size < maxZoneName &&
+		(isLetter(text[size]) || size > 0 && slash && (text[size] == '_' || text[size] == '-') || text[size] == '/') {
 		slash = slash || text[size] == '/'
 		size++
 	}

@@ -59,7 +59,8 @@ func paragraph(t *testing.T, text string, meaning func(t *testing.T, setting, sc
 		}
 	}
 	out := append(head, script...)
-	for line := range strings.SplitSeq(strings.TrimSuffix(meaning(t, setting, strings.Join(script, "\n")), "\n"), "\n") {
+	for line := range strings.SplitSeq(strings.TrimSuffix(meaning(t, setting, strings.Join(script, "\n")),
+		"\n"), "\n") {
 		out = append(out, strings.TrimRight("  "+line, " "))
 	}
 	return strings.Join(out, "\n")

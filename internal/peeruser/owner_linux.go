@@ -58,7 +58,9 @@ func ownerByNetlink(local, remote netip.AddrPort) (uint32, error) {
 	if local.Addr().Is4() {
 		request.Family = unix.AF_INET
 	}
-	request.Header = unix.NlMsghdr{Len: uint32(binary.Size(request)), Type: unix.SOCK_DIAG_BY_FAMILY, Flags: unix.NLM_F_REQUEST}
+	request.Header = unix.NlMsghdr{
+		Len: uint32(binary.Size(request)), Type: unix.SOCK_DIAG_BY_FAMILY, Flags: unix.NLM_F_REQUEST,
+	}
 	request.ID.Cookie = [2]uint32{noCookie, noCookie}
 	binary.BigEndian.PutUint16(request.ID.LocalPort[:], local.Port())
 	binary.BigEndian.PutUint16(request.ID.RemotePort[:], remote.Port())
@@ -117,7 +119,8 @@ func scanTable(path string, local, remote netip.AddrPort) (uint32, error) {
 	wantLocal, wantRemote := tableAddress(local), tableAddress(remote)
 	for lines := bufio.NewScanner(f); lines.Scan(); {
 		row := strings.Fields(lines.Text())
-		if len(row) > inodeField && row[localField] == wantLocal && row[remoteField] == wantRemote && row[inodeField] != "0" {
+		if len(row) > inodeField && row[localField] == wantLocal && row[remoteField] == wantRemote &&
+			row[inodeField] != "0" {
 			uid, err := strconv.ParseUint(row[userField], 10, 32)
 			return uint32(uid), err
 		}

@@ -58,7 +58,9 @@ func check(t *testing.T, m Map[int], want map[string]int) {
 				t.Fatalf("%q is %d, want %d", k, v, want[string(k)])
 			}
 		}
-		left := slices.DeleteFunc(slices.Sorted(maps.Keys(want)), func(k string) bool { return !strings.HasPrefix(k, prefix) })
+		left := slices.DeleteFunc(slices.Sorted(maps.Keys(want)), func(k string) bool {
+			return !strings.HasPrefix(k, prefix)
+		})
 		if !slices.Equal(keys, left) {
 			t.Fatalf("keys with prefix %q: %q, want %q", prefix, keys, left)
 		}

@@ -12,8 +12,10 @@ import (
 const minTokenBytes = 20
 
 var (
-	addressPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[a-zA-Z][a-zA-Z0-9+.-]*://[^\s'"]*`) })
-	secretOption   = sync.OnceValue(func() *regexp.Regexp {
+	addressPattern = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`[a-zA-Z][a-zA-Z0-9+.-]*://[^\s'"]*`)
+	})
+	secretOption = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?i)((?:[?&]|\\u0026)[^=&#]*(?:sig|token|key|secret|pass|pwd|auth|credential|code|session|jwt)[^=&#]*=)([^&#\\]*)`)
 	})
 )

@@ -38,7 +38,10 @@ func TestNames(t *testing.T) {
 			t.Error(sdfs.CheckName(name))
 		}
 	}
-	for _, name := range []string{"x", "system/logs/n1", "system/logs/n1/2026-12-20.jsonl", "system/logs/n1/a/b.jsonl", "system/logs/n1/a/2026-12-20"} {
+	for _, name := range []string{
+		"x", "system/logs/n1", "system/logs/n1/2026-12-20.jsonl", "system/logs/n1/a/b.jsonl",
+		"system/logs/n1/a/2026-12-20",
+	} {
 		if f, ok := Parse(name); ok {
 			t.Errorf("%q: %+v", name, f)
 		}
@@ -46,7 +49,10 @@ func TestNames(t *testing.T) {
 }
 
 func TestTimes(t *testing.T) {
-	for _, at := range []time.Time{time.Date(1990, 1, 2, 3, 4, 5, 6789, time.UTC), time.Date(2026, 12, 31, 23, 59, 59, 999_999_000, time.UTC), time.Date(2026, 10, 20, 0, 0, 0, 0, time.UTC)} {
+	for _, at := range []time.Time{
+		time.Date(1990, 1, 2, 3, 4, 5, 6789, time.UTC), time.Date(2026, 12, 31, 23, 59, 59, 999_999_000, time.UTC),
+		time.Date(2026, 10, 20, 0, 0, 0, 0, time.UTC),
+	} {
 		if got, want := string(appendTime(nil, at)), at.Format("2006-01-02T15:04:05.000000Z"); got != want {
 			t.Errorf("%s, not %s", got, want)
 		}
@@ -62,8 +68,10 @@ func (text) Forget(int64) {}
 // read.
 func TestRowsAreRead(t *testing.T) {
 	lines := []string{
-		"plain", "", "\x00\x7f\t\\ \" \u2028", "\xff", `{"msg":"\ud800 \u0000","a":"\ud800","b":1e999,"c":12345678901234567890123}`, `{"":1,"":2}`,
-		`{"a":` + strings.Repeat("[", 90) + strings.Repeat("]", 90) + `}`, `a=\x b="\q"`, `{"time":1,"node":"other","file":{},"line":"x"}`, strings.Repeat("long ", 100_000),
+		"plain", "", "\x00\x7f\t\\ \" \u2028", "\xff",
+		`{"msg":"\ud800 \u0000","a":"\ud800","b":1e999,"c":12345678901234567890123}`, `{"":1,"":2}`,
+		`{"a":` + strings.Repeat("[", 90) + strings.Repeat("]", 90) + `}`, `a=\x b="\q"`,
+		`{"time":1,"node":"other","file":{},"line":"x"}`, strings.Repeat("long ", 100_000),
 	}
 	var all []byte
 	messages := make([]string, len(lines))
@@ -72,7 +80,9 @@ func TestRowsAreRead(t *testing.T) {
 		messages[i] = string(l.Message)
 		all = Row{Number: int64(i + 1), Line: l}.Append(all)
 	}
-	src, err := json.Open(context.Background(), text{strings.NewReader(string(all))}, "x", "jsonl", connect.Options{Columns: Schema, PlanningNotes: connect.PlanningNotes{KnownColumns: Schema}})
+	src, err := json.Open(context.Background(), text{strings.NewReader(string(all))}, "x", "jsonl", connect.Options{
+		Columns: Schema, PlanningNotes: connect.PlanningNotes{KnownColumns: Schema},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

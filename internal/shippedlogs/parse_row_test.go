@@ -13,7 +13,8 @@ import (
 func TestRead(t *testing.T) {
 	at := time.Date(2026, 12, 22, 14, 30, 0, 5000, time.UTC)
 	for _, line := range []string{
-		"plain", "", `with "quotes" and \ and	tab`, "\xff", "ends with \\", `{"msg":"x","arrived":"soon","a":{"b":"},"}}`, `{"msg":"a \"b\"","level":"error"}`, "level=warn msg=x n=1",
+		"plain", "", `with "quotes" and \ and	tab`, "\xff", "ends with \\",
+		`{"msg":"x","arrived":"soon","a":{"b":"},"}}`, `{"msg":"a \"b\"","level":"error"}`, "level=warn msg=x n=1",
 		strings.Repeat("long ", 1000), `{"msg":"}"}`,
 	} {
 		for _, arrived := range []time.Time{{}, at} {
@@ -26,7 +27,8 @@ func TestRead(t *testing.T) {
 				t.Fatal(err)
 			}
 			got, ok := ParseRow(row)
-			if !ok || string(got.Time) != want.Time || string(got.Level) != want.Level || string(got.Message) != want.Message || string(got.Fields) != string(want.Fields) {
+			if !ok || string(got.Time) != want.Time || string(got.Level) != want.Level ||
+				string(got.Message) != want.Message || string(got.Fields) != string(want.Fields) {
 				t.Errorf("%s: %q %q %q %q, %v", row, got.Time, got.Level, got.Message, got.Fields, ok)
 			}
 			if _, quick := readWritten(row[:len(row)-1]); !quick {
@@ -34,7 +36,8 @@ func TestRead(t *testing.T) {
 			}
 		}
 	}
-	if got, ok := ParseRow([]byte(`{"message": "by hand", "level": "warn"}`)); !ok || string(got.Message) != "by hand" || string(got.Level) != "warn" {
+	if got, ok := ParseRow([]byte(`{"message": "by hand", "level": "warn"}`)); !ok ||
+		string(got.Message) != "by hand" || string(got.Level) != "warn" {
 		t.Errorf("%q", got)
 	}
 	if _, ok := ParseRow([]byte(`{"time":"`)); ok {

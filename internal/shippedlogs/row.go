@@ -67,7 +67,10 @@ func appendTime(to []byte, t time.Time) []byte {
 	for _, part := range [...]struct {
 		n, digits int
 		then      byte
-	}{{year, 4, '-'}, {int(month), 2, '-'}, {day, 2, 'T'}, {hour, 2, ':'}, {minute, 2, ':'}, {second, 2, '.'}, {t.Nanosecond() / 1000, 6, 'Z'}} {
+	}{
+		{year, 4, '-'}, {int(month), 2, '-'}, {day, 2, 'T'}, {hour, 2, ':'}, {minute, 2, ':'}, {second, 2, '.'},
+		{t.Nanosecond() / 1000, 6, 'Z'},
+	} {
 		at := len(to) + part.digits
 		to = append(to, "000000"[:part.digits]...)
 		for n := part.n; n > 0; n /= 10 {

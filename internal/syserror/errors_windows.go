@@ -9,7 +9,8 @@ import (
 
 // IsBrokenPipe reports whether err is from writing to a pipe whose reader has closed it.
 func IsBrokenPipe(err error) bool {
-	return errors.Is(err, windows.ERROR_BROKEN_PIPE) || errors.Is(err, windows.ERROR_NO_DATA) || errors.Is(err, syscall.EPIPE)
+	return errors.Is(err, windows.ERROR_BROKEN_PIPE) || errors.Is(err, windows.ERROR_NO_DATA) ||
+		errors.Is(err, syscall.EPIPE)
 }
 
 // IsRefused reports whether err is a "connection refused" error.

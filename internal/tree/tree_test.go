@@ -16,7 +16,9 @@ func TestWalk(t *testing.T) {
 		{"limit", []node{{"c", nil}}},
 	}}
 	var sb strings.Builder
-	Walk(root, func(n node) []node { return n.in }, func(before string, n node) { sb.WriteString(before + n.name + "\n") })
+	Walk(root, func(n node) []node {
+		return n.in
+	}, func(before string, n node) { sb.WriteString(before + n.name + "\n") })
 	const want = `union
 ├─ join
 │  ├─ a

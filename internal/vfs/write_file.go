@@ -22,7 +22,8 @@ func WriteFile(disk FS, name string, data []byte) error {
 // WriteFrom is like WriteFile but streams the first size bytes of from.
 func WriteFrom(disk FS, name string, from io.Reader, size int64) error {
 	return writeAndRename(disk, name, func(f File) error {
-		n, err := io.CopyBuffer(struct{ io.Writer }{io.NewOffsetWriter(f, 0)}, io.LimitReader(from, size), make([]byte, 256<<10))
+		n, err := io.CopyBuffer(struct{ io.Writer }{io.NewOffsetWriter(f, 0)}, io.LimitReader(from, size),
+			make([]byte, 256<<10))
 		if err == nil && n < size {
 			err = io.ErrUnexpectedEOF
 		}

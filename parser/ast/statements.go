@@ -40,8 +40,8 @@ type CreateJob struct {
 	Value     *Pipeline `parser:"AS @@"`
 }
 
-// Control is DROP JOB | SOURCE | FUNCTION | TABLE | VIEW [IF EXISTS] name [DRAIN] [CASCADE], PAUSE JOB name
-// or RESUME JOB name.
+// Control is DROP JOB | SOURCE | FUNCTION | TABLE | VIEW [IF EXISTS] name [DRAIN] [CASCADE], PAUSE
+// JOB name or RESUME JOB name.
 type Control struct {
 	Span
 	Action   string `parser:"( @( DROP | 'PAUSE' | 'RESUME' )"`

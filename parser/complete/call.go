@@ -7,7 +7,9 @@ import (
 )
 
 // datePartFuncs lists the functions whose first argument names a date part.
-var datePartFuncs = []string{"DATE_TRUNC", "DATETRUNC", "DATE_PART", "DATEPART", "DATE_DIFF", "DATEDIFF", "DATE_SUB", "DATESUB"}
+var datePartFuncs = []string{
+	"DATE_TRUNC", "DATETRUNC", "DATE_PART", "DATEPART", "DATE_DIFF", "DATEDIFF", "DATE_SUB", "DATESUB",
+}
 
 // extract reads extract(part FROM x), or an ordinary call.
 func (w *walker) extract() {
@@ -65,7 +67,8 @@ func (w *walker) call(function string) {
 	w.nulls()
 	w.needOp(")")
 	w.nulls()
-	if lex.WordOf(w.peek(0)) == "FILTER" && isOp(w.peek(1), "(") && (w.at+2 == len(w.toks) || lex.WordOf(w.peek(2)) == "WHERE") {
+	if lex.WordOf(w.peek(0)) == "FILTER" && isOp(w.peek(1), "(") &&
+		(w.at+2 == len(w.toks) || lex.WordOf(w.peek(2)) == "WHERE") {
 		w.filterClause(grouping)
 	}
 	if w.exprs&Windows != 0 {

@@ -114,7 +114,8 @@ func At(text string, cursor int) Expected {
 		return Expected{From: cursor, To: cursor}
 	}
 	want := expectedAt(text[:p.from], p.from)
-	if n := len(want.Pipelines); n > 0 && want.Pipelines[n-1].Select && want.Pipelines[n-1].From == want.Pipelines[n-1].To {
+	if n := len(want.Pipelines); n > 0 && want.Pipelines[n-1].Select &&
+		want.Pipelines[n-1].From == want.Pipelines[n-1].To {
 		want.Pipelines[n-1].findFrom(text, p.to)
 	}
 	want.From, want.To, want.Typed, want.Quote = p.from, p.to, text[p.inner:cursor], p.quote

@@ -15,7 +15,8 @@ func TestPipelines(t *testing.T) {
 		want       []string // text of each enclosing pipeline
 	}{
 		{"a verb begun", "FROM a FILTER ▮", []string{"FROM a"}},
-		{"verbs before it", "FROM a FILTER x = 1 |> EXTEND y AS z SORT ▮", []string{"FROM a FILTER x = 1 |> EXTEND y AS z"}},
+		{"verbs before it", "FROM a FILTER x = 1 |> EXTEND y AS z SORT ▮",
+			[]string{"FROM a FILTER x = 1 |> EXTEND y AS z"}},
 		{"another statement before", "FROM a FILTER x; FROM b FILTER ▮", []string{"FROM b"}},
 		{"a LET", "LET l = (FROM a DROP b FILTER ▮", []string{"FROM a DROP b"}},
 		{"an EXPLAIN", "EXPLAIN ANALYZE FROM a FILTER ▮", []string{"FROM a"}},
@@ -24,7 +25,8 @@ func TestPipelines(t *testing.T) {
 		{"after a subquery", "FROM a FILTER x IN (FROM b FILTER y) AND ▮", []string{"FROM a"}},
 		{"a JOIN's condition", "FROM a JOIN b AS c ON ▮", []string{"FROM a JOIN b AS c"}},
 		{"after a JOIN", "FROM a JOIN b ON x = y FILTER ▮", []string{"FROM a JOIN b ON x = y"}},
-		{"a parenthesis left open", "FROM a FILTER (x = = 1 SORT x LIMIT 1 EXTEND ▮", []string{"FROM a FILTER (x = = 1 SORT x LIMIT 1"}},
+		{"a parenthesis left open", "FROM a FILTER (x = = 1 SORT x LIMIT 1 EXTEND ▮",
+			[]string{"FROM a FILTER (x = = 1 SORT x LIMIT 1"}},
 		{"FILTER of an aggregate", "FROM a AGGREGATE sum(x) FILTER (WHERE ▮", []string{"FROM a"}},
 		{"EXCEPT of a star", "FROM a EXTEND b AS c TRANSFORM * EXCEPT (▮", []string{"FROM a EXTEND b AS c"}},
 		{"EXCEPT of sets", "FROM a EXCEPT (FROM b FILTER ▮", []string{"FROM a", "FROM b"}},

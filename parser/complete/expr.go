@@ -181,7 +181,8 @@ func (w *walker) named() []string {
 		case "INTERVAL":
 			w.at++
 			w.offer("SECOND", "MINUTE", "HOUR", "DAY", "WEEK", "MONTH", "YEAR")
-			w.acceptWord("YEAR", "QUARTER", "MONTH", "WEEK", "DAY", "HOUR", "MINUTE", "SECOND", "MILLISECOND", "MICROSECOND")
+			w.acceptWord("YEAR", "QUARTER", "MONTH", "WEEK", "DAY", "HOUR", "MINUTE", "SECOND", "MILLISECOND",
+				"MICROSECOND")
 			return nil
 		}
 	}

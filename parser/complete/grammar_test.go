@@ -44,7 +44,8 @@ func TestWordsFitTheGrammar(t *testing.T) {
 				begin := head[want.Statement:]
 				text := begin + " " + w.Text
 				d := errorIn(text, len(begin), len(text))
-				if d != nil && errorIn(text+" (FROM y)", len(begin), len(text)) != nil { // distinguishes * EXCEPT from the EXCEPT verb
+				// distinguishes * EXCEPT from the EXCEPT verb
+				if d != nil && errorIn(text+" (FROM y)", len(begin), len(text)) != nil {
 					t.Errorf("%s\n%s is offered: %s", tail(head), w.Text, d.Msg)
 				}
 			}
@@ -78,7 +79,8 @@ func TestWordsOfTheGrammar(t *testing.T) {
 				text := strings.TrimLeft(w.Text, "(")
 				offered = offered || strings.HasPrefix(text, word)
 			}
-			if !offered && want.Kinds&complete.Values == 0 && !strings.HasSuffix(head, "CREATE JOB hot ") { // FROM SAVEPOINT is not offered yet
+			// FROM SAVEPOINT is not offered yet
+			if !offered && want.Kinds&complete.Values == 0 && !strings.HasSuffix(head, "CREATE JOB hot ") {
 				t.Errorf("%s\n%s is not offered", tail(head), word)
 			}
 		}
@@ -90,7 +92,8 @@ func TestWordsOfTheGrammar(t *testing.T) {
 func unlikely(word, src string, tok lexer.Token) bool {
 	head := strings.TrimRight(src[:tok.Pos.Offset], " \n\t")
 	rest := strings.TrimSpace(src[tok.Pos.Offset+len(tok.Value):])
-	return strings.HasSuffix(head, ".") || (word == "LEFT" || word == "RIGHT") && strings.HasPrefix(rest, "(") || word == "FILTER" && strings.HasSuffix(head, ",") ||
+	return strings.HasSuffix(head, ".") || (word == "LEFT" || word == "RIGHT") && strings.HasPrefix(rest, "(") ||
+		word == "FILTER" && strings.HasSuffix(head, ",") ||
 		strings.HasPrefix(rest, ":") || strings.HasPrefix(rest, "=") && word == "NULL"
 }
 

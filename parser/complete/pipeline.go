@@ -19,7 +19,8 @@ func verbs() []Word {
 		}
 	}
 	add(false, "FILTER", "TRANSFORM", "EXTEND", "SET", "DROP", "RENAME", "AGGREGATE", "JOIN", "LEFT JOIN", "RIGHT JOIN",
-		"FULL JOIN", "SEMI JOIN", "ANTI JOIN", "CROSS JOIN", "DISTINCT", "SORT", "LIMIT", "UNION", "INTERSECT", "EXCEPT", "UNNEST")
+		"FULL JOIN", "SEMI JOIN", "ANTI JOIN", "CROSS JOIN", "DISTINCT", "SORT", "LIMIT", "UNION", "INTERSECT",
+		"EXCEPT", "UNNEST")
 	for _, v := range ast.SoftVerbs {
 		add(false, v.Word)
 	}
@@ -33,7 +34,8 @@ var verbKeywords = map[string]bool{
 	"FILTER": true, "WHERE": true, "TRANSFORM": true, "SELECT": true, "EXTEND": true, "SET": true, "DROP": true,
 	"RENAME": true, "AGGREGATE": true, "GROUP": true, "INNER": true, "LEFT": true, "RIGHT": true, "FULL": true,
 	"SEMI": true, "ANTI": true, "CROSS": true, "JOIN": true, "DISTINCT": true, "SORT": true, "ORDER": true,
-	"LIMIT": true, "UNION": true, "INTERSECT": true, "EXCEPT": true, "UNNEST": true, "TEE": true, "AS": true, "INTO": true,
+	"LIMIT": true, "UNION": true, "INTERSECT": true, "EXCEPT": true, "UNNEST": true, "TEE": true,
+	"AS": true, "INTO": true,
 }
 
 // softVerb returns the entry of ast.SoftVerbs for a word, or nil.
@@ -84,7 +86,8 @@ func (w *walker) pipeline(use pipelineUse) {
 	w.open = append(w.open, p)
 	level := len(w.open)
 	if w.end() {
-		w.want.Words = append(w.want.Words, Word{Text: "FROM", Verb: true}, Word{Text: "TRANSFORM", Verb: true}, Word{Text: "SELECT", Verb: true, Rarely: true})
+		w.want.Words = append(w.want.Words, Word{Text: "FROM", Verb: true}, Word{Text: "TRANSFORM", Verb: true},
+			Word{Text: "SELECT", Verb: true, Rarely: true})
 		w.fail()
 	}
 	if !w.startsPipeline() {

@@ -104,7 +104,8 @@ func closing(text string, cursor int, q byte) int {
 func barePath(head string) (from int, ok bool) {
 	from = strings.LastIndexAny(head, " \t\r\n(,;") + 1
 	for _, p := range []string{"./", "../", "~/", "/"} {
-		if strings.HasPrefix(head[from:], p) && !strings.HasPrefix(head[from:], "/*") && !strings.ContainsAny(head[from:], "'\"`") {
+		if strings.HasPrefix(head[from:], p) && !strings.HasPrefix(head[from:], "/*") &&
+			!strings.ContainsAny(head[from:], "'\"`") {
 			return from, true
 		}
 	}

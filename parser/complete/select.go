@@ -11,7 +11,8 @@ var clauses = []struct {
 	word, next string
 	exprs      Kind
 }{
-	{"WHERE", "", ofRows}, {"GROUP", "BY", ofRows}, {"HAVING", "", ofGroups}, {"QUALIFY", "", ofWindows}, {"ORDER", "BY", ofWindows},
+	{"WHERE", "", ofRows}, {"GROUP", "BY", ofRows}, {"HAVING", "", ofGroups}, {"QUALIFY", "", ofWindows},
+	{"ORDER", "BY", ofWindows},
 }
 
 // selectQuery reads an SQL query through ORDER BY. The columns of its FROM clause are in scope in
@@ -84,7 +85,9 @@ func (w *walker) joinOfQuery(p *Pipeline) bool {
 
 // bareAlias reads an alias without AS, which SQL allows.
 func (w *walker) bareAlias() {
-	if t := w.peek(0); w.sql && !w.end() && (t.Type == lex.Quoted || t.Type == lex.Ident && !slices.Contains([]string{"HAVING", "QUALIFY", "WINDOW", "NATURAL"}, wordOf(t))) {
+	if t := w.peek(0); w.sql && !w.end() &&
+		(t.Type == lex.Quoted ||
+			t.Type == lex.Ident && !slices.Contains([]string{"HAVING", "QUALIFY", "WINDOW", "NATURAL"}, wordOf(t))) {
 		w.at++
 	}
 }
@@ -105,7 +108,9 @@ func (p *Pipeline) findFrom(text string, at int) {
 		case word == "FROM" && p.From == p.To:
 			p.From, p.Starts = offset, []int{offset}
 			p.To = len(text)
-		case t.EOF(), t.Value == ";", t.Value == ")", word == "WHERE", word == "GROUP", word == "ORDER", word == "LIMIT", word == "UNION", word == "EXCEPT", word == "INTERSECT", word == "INTO", wordOf(t) == "HAVING":
+		case t.EOF(), t.Value == ";", t.Value == ")", word == "WHERE", word == "GROUP", word == "ORDER",
+			word == "LIMIT", word == "UNION", word == "EXCEPT", word == "INTERSECT", word == "INTO",
+			wordOf(t) == "HAVING":
 			if p.To > p.From {
 				p.To = offset
 			}

@@ -7,7 +7,9 @@ import (
 )
 
 // statementKeywords lists the keywords offered at the start of a statement.
-var statementKeywords = []string{"FROM", "LET", "SET", "EXPLAIN", "DESCRIBE", "SUMMARIZE", "SHOW", "CREATE FUNCTION", "DROP FUNCTION", "TRANSFORM"}
+var statementKeywords = []string{
+	"FROM", "LET", "SET", "EXPLAIN", "DESCRIBE", "SUMMARIZE", "SHOW", "CREATE FUNCTION", "DROP FUNCTION", "TRANSFORM",
+}
 
 func (w *walker) statement() {
 	if w.end() {

@@ -65,7 +65,8 @@ func TestConformance(t *testing.T) {
 // are case-insensitive.
 func TestKeepsQuotesOfTableNames(t *testing.T) {
 	for _, src := range []string{
-		`FROM "Sales"`, `SELECT * FROM "sales"`, `SELECT * FROM t JOIN "Sales" USING (k)`, `SELECT * FROM public."Sales"`,
+		`FROM "Sales"`, `SELECT * FROM "sales"`, `SELECT * FROM t JOIN "Sales" USING (k)`,
+		`SELECT * FROM public."Sales"`,
 		`CREATE TABLE "Sales" AS SELECT 1`, `CREATE VIEW "Sales" AS SELECT 1`, `INSERT INTO "Sales" SELECT 1`,
 		`DROP TABLE "Sales"`, `DROP VIEW "Sales"`, `DESCRIBE "Sales"`, `COPY "Sales" TO './s.csv'`,
 	} {
@@ -155,7 +156,9 @@ func TestCommentsAnywhere(t *testing.T) {
 				}
 				sb.WriteString(tok.Value + " ")
 				if rnd.IntN(often) == 0 {
-					sb.WriteString(strings.ReplaceAll([]string{"\n", "/* # */", "-- #\n", "\n-- #\n", "\n\n/* # */ -- #\n", "/* #\n# */\n\n"}[rnd.IntN(6)], "#", strconv.Itoa(i)))
+					sb.WriteString(strings.ReplaceAll([]string{
+						"\n", "/* # */", "-- #\n", "\n-- #\n", "\n\n/* # */ -- #\n", "/* #\n# */\n\n",
+					}[rnd.IntN(6)], "#", strconv.Itoa(i)))
 				}
 			}
 			t.Run(fmt.Sprintf("%s/%d", filepath.Base(file), seed), func(t *testing.T) { check(t, sb.String()) })

@@ -10,8 +10,9 @@ import (
 // contextual lists the unreserved words that have a special meaning in some positions. If such a
 // name is quoted in the source, the quotes are preserved.
 var contextual = map[string]bool{
-	"DATE": true, "TIMESTAMP": true, "DATETIME": true, "INTERVAL": true, "TRY_CAST": true, "EXTRACT": true, "UNBOUNDED": true,
-	"CURRENT": true, "ALL": true, "OUTER": true, "EVENT": true, "REPLACE": true, "AT": true,
+	"DATE": true, "TIMESTAMP": true, "DATETIME": true, "INTERVAL": true, "TRY_CAST": true, "EXTRACT": true,
+	"UNBOUNDED": true,
+	"CURRENT":   true, "ALL": true, "OUTER": true, "EVENT": true, "REPLACE": true, "AT": true,
 }
 
 // Name formats text as an identifier, quoting it if it is a reserved word or not a plain

@@ -166,7 +166,8 @@ func (b *builder) setOperation(v *ast.SetOp) *doc {
 		head += " BY NAME"
 	}
 	in := v.Inputs[0]
-	if at := selectPosition(in); at == len(in.Verbs)-1 && at >= 0 && len(in.With) == 0 && len(in.Verbs[at].(*ast.Select).OrderBy) == 0 {
+	if at := selectPosition(in); at == len(in.Verbs)-1 && at >= 0 && len(in.With) == 0 &&
+		len(in.Verbs[at].(*ast.Select).OrderBy) == 0 {
 		return cat(append([]*doc{text(head), hardBreak(in.Pos.Offset)}, b.query(in, at)...)...)
 	}
 	return cat(text(head+" "), b.nested(in))

@@ -35,7 +35,9 @@ func (b *builder) statement(st *ast.Statement) *doc {
 	end := text(";")
 	semicolon := b.toks.at(st.EndPos.Offset)
 	last := b.toks.lastEnd(semicolon)
-	for _, c := range b.comments[sort.Search(len(b.comments), func(i int) bool { return b.comments[i].Start >= last }):] {
+	for _, c := range b.comments[sort.Search(len(b.comments), func(i int) bool {
+		return b.comments[i].Start >= last
+	}):] {
 		if c.Start >= semicolon || semicolon == b.toks.start[len(b.toks.start)-1] {
 			break
 		}
@@ -67,13 +69,15 @@ func (b *builder) body(body ast.Body) *doc {
 	case *ast.Let:
 		return cat(text("LET "+name(s.Name)+" = "), b.nested(s.Value))
 	case *ast.CreateView:
-		return cat(text(createHead("VIEW", s.Replace, s.IfNotExists, s.Name)), hardBreak(s.Value.Pos.Offset), b.pipeline(s.Value))
+		return cat(text(createHead("VIEW", s.Replace, s.IfNotExists, s.Name)), hardBreak(s.Value.Pos.Offset),
+			b.pipeline(s.Value))
 	case *ast.CreateFunction:
 		params := make([]*doc, len(s.Params))
 		for i, c := range s.Params {
 			params[i] = text(columnDef(c))
 		}
-		return cat(text("CREATE FUNCTION "+name(s.Name)), b.bracketed("(", params, starts(s.Params), closeOf(b.toks, s.Params), ")"), text(" = "), b.expr(s.Body))
+		return cat(text("CREATE FUNCTION "+name(s.Name)),
+			b.bracketed("(", params, starts(s.Params), closeOf(b.toks, s.Params), ")"), text(" = "), b.expr(s.Body))
 	case *ast.CreateSource:
 		return cat(text("CREATE SOURCE "+name(s.Name)+" FROM "), b.source(s.Source))
 	case *ast.CreateJob:
@@ -112,7 +116,8 @@ func (b *builder) body(body ast.Body) *doc {
 }
 
 func createHead(object string, replace, ifNotExists bool, n *ast.Name) string {
-	return "CREATE " + optional(replace, "OR REPLACE ") + object + optional(ifNotExists, " IF NOT EXISTS") + " " + tableName(n) + " AS"
+	return "CREATE " + optional(replace, "OR REPLACE ") + object + optional(ifNotExists, " IF NOT EXISTS") + " " +
+		tableName(n) + " AS"
 }
 
 func optional(isPresent bool, words string) string {
@@ -148,7 +153,8 @@ func (b *builder) pipeline(p *ast.Pipeline) *doc {
 			combined, d = true, b.setOperation(set)
 		} else if sort, ok := v.(*ast.Sort); ok && combined {
 			combined, d = false, b.clause("ORDER BY", start, b.sortKeys(sort.Keys), starts(sort.Keys))
-		} else if _, ok := v.(*ast.As); ok && takesAlias(p, i) || block >= 0 && !followsQuery(v, len(p.Verbs[block].(*ast.Select).OrderBy) > 0) {
+		} else if _, ok := v.(*ast.As); ok && takesAlias(p, i) ||
+			block >= 0 && !followsQuery(v, len(p.Verbs[block].(*ast.Select).OrderBy) > 0) {
 			start, d = b.toks.before(start), cat(text("|> "), d)
 		}
 		if len(kids) > 0 {
@@ -222,7 +228,8 @@ func (b *builder) source(s *ast.Source) *doc {
 				args[i] = cat(text(name(a.Name)+" = "), args[i])
 			}
 		}
-		kids = append(kids, text(sourceName(s)), b.bracketed("(", args, starts(s.Call.List), closeOf(b.toks, s.Call.List), ")"))
+		kids = append(kids, text(sourceName(s)),
+			b.bracketed("(", args, starts(s.Call.List), closeOf(b.toks, s.Call.List), ")"))
 	default:
 		kids = append(kids, text(sourceName(s)))
 	}

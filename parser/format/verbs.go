@@ -68,11 +68,13 @@ func (b *builder) verb(v ast.Verb) *doc {
 	case *ast.Pivot:
 		kids := []*doc{text("PIVOT "), joined(b.items(v.Items)), text(" FOR " + name(v.Key))}
 		if len(v.Values) > 0 {
-			kids = append(kids, text(" IN "), b.bracketed("(", b.items(v.Values), starts(v.Values), closeOf(b.toks, v.Values), ")"))
+			kids = append(kids, text(" IN "),
+				b.bracketed("(", b.items(v.Values), starts(v.Values), closeOf(b.toks, v.Values), ")"))
 		}
 		return cat(kids...)
 	case *ast.Unpivot:
-		return cat(text("UNPIVOT "+name(v.Value)+" FOR "+name(v.Key)+" IN "), b.bracketed("(", b.items(v.Items), starts(v.Items), closeOf(b.toks, v.Items), ")"))
+		return cat(text("UNPIVOT "+name(v.Value)+" FOR "+name(v.Key)+" IN "),
+			b.bracketed("(", b.items(v.Items), starts(v.Items), closeOf(b.toks, v.Items), ")"))
 	case *ast.Sample:
 		kids := []*doc{text("SAMPLE "), b.expr(v.Count)}
 		if v.Percent {
@@ -191,7 +193,8 @@ func (b *builder) join(v *ast.Join) *doc {
 		kids = append(kids, nest(lineBreak(b.toks.before(exprStart(v.On))), text("ON "), b.chain(v.On)))
 	}
 	if len(v.Using) > 0 {
-		kids = append(kids, text(" USING "), b.bracketed("(", names(v.Using), starts(v.Using), closeOf(b.toks, v.Using), ")"))
+		kids = append(kids, text(" USING "),
+			b.bracketed("(", names(v.Using), starts(v.Using), closeOf(b.toks, v.Using), ")"))
 	}
 	if v.Within != nil {
 		kids = append(kids, text(" WITHIN "), b.expr(v.Within))
@@ -217,14 +220,16 @@ func (b *builder) star(s *ast.Star) *doc {
 		kids[0] = text(name(s.Table) + ".*")
 	}
 	if len(s.Except) > 0 {
-		kids = append(kids, text(" EXCEPT "), b.bracketed("(", names(s.Except), starts(s.Except), closeOf(b.toks, s.Except), ")"))
+		kids = append(kids, text(" EXCEPT "),
+			b.bracketed("(", names(s.Except), starts(s.Except), closeOf(b.toks, s.Except), ")"))
 	}
 	if len(s.Replace) > 0 {
 		list := make([]*doc, len(s.Replace))
 		for i, r := range s.Replace {
 			list[i] = cat(b.expr(r.Expr), text(" AS "+name(r.Name)))
 		}
-		kids = append(kids, text(" REPLACE "), b.bracketed("(", list, starts(s.Replace), closeOf(b.toks, s.Replace), ")"))
+		kids = append(kids, text(" REPLACE "),
+			b.bracketed("(", list, starts(s.Replace), closeOf(b.toks, s.Replace), ")"))
 	}
 	return cat(kids...)
 }

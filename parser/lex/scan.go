@@ -83,7 +83,8 @@ func (s *Scanner) scan() (lexer.Token, *Error) {
 		n := strings.Index(rest[2:], "*/")
 		if n < 0 {
 			if path := s.barePattern(); path != "" {
-				err := s.fail(len(rest), "/* starts a comment that is never closed", fmt.Sprintf("file names must be enclosed in single quotes: '%s'", path))
+				err := s.fail(len(rest), "/* starts a comment that is never closed",
+					fmt.Sprintf("file names must be enclosed in single quotes: '%s'", path))
 				err.NeedsQuotes = true
 				return lexer.Token{}, err
 			}
@@ -108,7 +109,8 @@ func (s *Scanner) scan() (lexer.Token, *Error) {
 		if n := max(wordLen(rest[1:]), digitsLen(rest[1:])); n > 0 {
 			return s.token(Param, n+1), nil
 		}
-		return lexer.Token{}, s.failAs(Param, 1, "missing parameter name after $", "write $name and pass --param name=value")
+		return lexer.Token{}, s.failAs(Param, 1, "missing parameter name after $",
+			"write $name and pass --param name=value")
 	}
 	if strings.HasPrefix(rest, "&&") {
 		return lexer.Token{}, s.fail(2, `unexpected "&&"`, "write AND")
@@ -123,7 +125,8 @@ func (s *Scanner) scan() (lexer.Token, *Error) {
 
 // operators is ordered so that each operator comes before its prefixes.
 var operators = []string{
-	"->>", "->", "|>", "||", "::", "<=", ">=", "<>", "!=", "!~", "==", "//", "+", "-", "*", "/", "%", "=", "<", ">", "~",
+	"->>", "->", "|>", "||", "::", "<=", ">=", "<>", "!=", "!~", "==", "//", "+", "-", "*", "/", "%", "=",
+	"<", ">", "~",
 	"(", ")", "[", "]", "{", "}", ",", ".", ";", ":", "|", "&",
 }
 
@@ -140,7 +143,8 @@ func (s *Scanner) strayTextError(rest string) *Error {
 	r, w := utf8.DecodeRuneInString(rest)
 	switch {
 	case r == utf8.RuneError && w == 1, r < ' ':
-		return s.fail(n, "script contains binary data or invalid UTF-8", "check that this is the right file, and save it as UTF-8")
+		return s.fail(n, "script contains binary data or invalid UTF-8",
+			"check that this is the right file, and save it as UTF-8")
 	case r == '“' || r == '”' || r == '‘' || r == '’':
 		if end := strings.IndexAny(rest[w:], "“”‘’\n"); end >= 0 && rest[w+end] != '\n' {
 			_, last := utf8.DecodeRuneInString(rest[w+end:])
@@ -153,9 +157,11 @@ func (s *Scanner) strayTextError(rest string) *Error {
 		return s.badName(rest[:lettersLen(rest)])
 	case strings.HasPrefix(rest, "@{"):
 		hints, _, _ := strings.Cut(rest, "}")
-		return s.fail(min(len(hints)+1, len(rest)), "RQL does not support @{…} hints", "remove the hints; use SET to change parallelism and limits")
+		return s.fail(min(len(hints)+1, len(rest)), "RQL does not support @{…} hints",
+			"remove the hints; use SET to change parallelism and limits")
 	case r == '@' && len(rest) > 1 && isLetter(rest[1]):
-		return s.failAs(Param, 1+wordLen(rest[1:]), `unexpected "@"`, fmt.Sprintf("write the parameter as $%s and set it with --param %[1]s=value", rest[1:1+wordLen(rest[1:])]))
+		return s.failAs(Param, 1+wordLen(rest[1:]), `unexpected "@"`,
+			fmt.Sprintf("write the parameter as $%s and set it with --param %[1]s=value", rest[1:1+wordLen(rest[1:])]))
 	case r == '?':
 		return s.failAs(Param, 1, `unexpected "?"`, "write a parameter as $name and set it with --param name=value")
 	case r == '^':
@@ -163,7 +169,8 @@ func (s *Scanner) strayTextError(rest string) *Error {
 	case r == '#':
 		return s.fail(1, `unexpected "#"`, "comments start with --")
 	case r == '\\':
-		return s.fail(1, `unexpected "\"`, "backslash escapes are not supported; to include a quote in a string, double it")
+		return s.fail(1, `unexpected "\"`,
+			"backslash escapes are not supported; to include a quote in a string, double it")
 	}
 	return s.fail(n, fmt.Sprintf("unexpected character %q", r), "")
 }
@@ -172,7 +179,8 @@ func (s *Scanner) strayTextError(rest string) *Error {
 func (s *Scanner) badName(word string) *Error {
 	i := strings.IndexFunc(word, func(r rune) bool { return r >= utf8.RuneSelf })
 	r, _ := utf8.DecodeRuneInString(word[i:])
-	return s.failAs(Ident, len(word), fmt.Sprintf("%q is not allowed in an unquoted name", r), fmt.Sprintf(`write "%s"`, word))
+	return s.failAs(Ident, len(word), fmt.Sprintf("%q is not allowed in an unquoted name", r),
+		fmt.Sprintf(`write "%s"`, word))
 }
 
 // lettersLen returns the length in bytes of the word at the start of s, allowing any Unicode letter
@@ -248,7 +256,8 @@ func (s *Scanner) number(rest string) (lexer.Token, *Error) {
 	if len(rest) > 2 && rest[0] == '0' && rest[1]|0x20 == 'x' && isHex(rest[2]) {
 		n := digits(2, isHex)
 		if n < len(rest) && isLetter(rest[n]) {
-			return lexer.Token{}, s.failAs(Number, n+wordLen(rest[n:]), fmt.Sprintf("%q is not a hexadecimal number", rest[:n+wordLen(rest[n:])]), "")
+			return lexer.Token{}, s.failAs(Number, n+wordLen(rest[n:]), fmt.Sprintf("%q is not a hexadecimal number",
+				rest[:n+wordLen(rest[n:])]), "")
 		}
 		return s.token(Number, n), nil
 	}
@@ -293,7 +302,8 @@ func (s *Scanner) quoted(rest string, typ lexer.TokenType, what string) (lexer.T
 			continue
 		}
 		if typ == Quoted && i == 1 {
-			return lexer.Token{}, s.failAs(Quoted, 2, "quoted name is empty", "for an empty string, use single quotes: ''")
+			return lexer.Token{}, s.failAs(Quoted, 2, "quoted name is empty",
+				"for an empty string, use single quotes: ''")
 		}
 		if !utf8.ValidString(rest[:i]) {
 			return lexer.Token{}, s.failAs(typ, i+1, "invalid UTF-8 in "+what, "save the script as UTF-8")
@@ -305,7 +315,8 @@ func (s *Scanner) quoted(rest string, typ lexer.TokenType, what string) (lexer.T
 	if n < 0 {
 		n = len(rest)
 	}
-	return lexer.Token{}, s.failAs(typ, max(n, 1), "unterminated "+what, fmt.Sprintf("close it with %c; to include that character, double it", q))
+	return lexer.Token{}, s.failAs(typ, max(n, 1), "unterminated "+what,
+		fmt.Sprintf("close it with %c; to include that character, double it", q))
 }
 
 // Unquote removes the quotes of a String or Quoted token.

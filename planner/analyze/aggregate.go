@@ -63,7 +63,8 @@ func (a *Analyzer) bindAggregateVerb(t *boundTable, v *ast.Aggregate) {
 		a.errorf(v.Emit, "remove EMIT; a bounded query returns each group once, at the end", "EMIT requires a stream")
 	}
 	if len(v.Items) == 0 && len(keys) == 0 {
-		a.errorf(v, "for example, write AGGREGATE count(*) AS n BY column", "AGGREGATE requires at least one aggregate or grouping key")
+		a.errorf(v, "for example, write AGGREGATE count(*) AS n BY column",
+			"AGGREGATE requires at least one aggregate or grouping key")
 		return
 	}
 	if block := selectOfGroupingSets(v, keys); block != nil && t.flow.kind == bounded {
@@ -134,7 +135,9 @@ func selectOfGroupingSets(v *ast.Aggregate, keys []*ast.Item) *ast.Select {
 	add = func(k *ast.GroupingKey) {
 		if k.Kind == "" {
 			it := &ast.Item{Span: k.Span, Expr: k.Expr}
-			if !slices.ContainsFunc(block.Items, func(have *ast.Item) bool { return format.Expr(have.Expr) == format.Expr(k.Expr) }) {
+			if !slices.ContainsFunc(block.Items, func(have *ast.Item) bool {
+				return format.Expr(have.Expr) == format.Expr(k.Expr)
+			}) {
 				addItem(it)
 			}
 		}
@@ -162,7 +165,9 @@ func selectOfGroupingSets(v *ast.Aggregate, keys []*ast.Item) *ast.Select {
 // renameAggregate names an aggregate after its item if the item consists of only that aggregate.
 // This makes plans easier to read.
 func (g *aggregateContext) renameAggregate(item logical.Item, name string) {
-	i, found := slices.BinarySearchFunc(g.aggs.items, item.ID, func(agg logical.AggItem, id int) int { return cmp.Compare(agg.ID, id) })
+	i, found := slices.BinarySearchFunc(g.aggs.items, item.ID, func(agg logical.AggItem, id int) int {
+		return cmp.Compare(agg.ID, id)
+	})
 	if found && item.IsPassThrough() {
 		g.aggs.items[i].Name = name
 	}
@@ -215,11 +220,14 @@ func (b *exprBinder) bindAggregateCall(c *ast.Call) expr.Expr {
 		}
 		switch {
 		case b.scope.names == nil:
-			b.a.errorf(c, b.aggregateHint(c), "aggregate function %s is only allowed in AGGREGATE", strings.ToLower(c.Name.Text))
+			b.a.errorf(c, b.aggregateHint(c), "aggregate function %s is only allowed in AGGREGATE",
+				strings.ToLower(c.Name.Text))
 		case b.inAggregate:
-			b.a.errorf(c, "compute the inner aggregate in a subquery: FROM (SELECT … GROUP BY …)", "aggregate function calls cannot be nested")
+			b.a.errorf(c, "compute the inner aggregate in a subquery: FROM (SELECT … GROUP BY …)",
+				"aggregate function calls cannot be nested")
 		default:
-			b.a.errorf(c, "to filter groups, write HAVING "+text+" … after GROUP BY", "aggregate function %s is not allowed in %s", strings.ToLower(c.Name.Text), b.where)
+			b.a.errorf(c, "to filter groups, write HAVING "+text+" … after GROUP BY",
+				"aggregate function %s is not allowed in %s", strings.ToLower(c.Name.Text), b.where)
 		}
 		return nil
 	}
@@ -271,7 +279,10 @@ func (b *exprBinder) newAggCall(c *ast.Call, inner *exprBinder) *expr.AggCall {
 			ok = false
 			continue
 		}
-		order = append(order, expr.SortKey{Expr: expr.SortedBy(x), Desc: strings.EqualFold(k.Dir, "DESC"), NullsFirst: strings.EqualFold(k.Nulls, "FIRST")})
+		order = append(order, expr.SortKey{
+			Expr: expr.SortedBy(x), Desc: strings.EqualFold(k.Dir, "DESC"),
+			NullsFirst: strings.EqualFold(k.Nulls, "FIRST"),
+		})
 	}
 	if !ok {
 		return nil
@@ -291,7 +302,8 @@ func (b *exprBinder) aggregateHint(c *ast.Call) string {
 		return "name the inner aggregate with AGGREGATE … AS s BY …, then use EXTEND sum(s) OVER () or AGGREGATE sum(s)"
 	case b.where == "FILTER":
 		return "move the FILTER after the AGGREGATE"
-	case b.where == "EXTEND", b.where == "SET", b.whole != nil && b.whole != ast.Expr(c): // such as a percentage of the total
+	case b.where == "EXTEND", b.where == "SET", b.whole != nil && b.whole != ast.Expr(c):
+		// such as a percentage of the total
 		return "write " + text + " OVER () to add the aggregate of all rows to each row"
 	}
 	return "write AGGREGATE " + text

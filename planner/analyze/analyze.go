@@ -188,7 +188,8 @@ type Analyzer struct {
 func New(ctx context.Context, catalog Catalog, env *Env, params map[string]string, src string) *Analyzer {
 	return &Analyzer{
 		ctx: ctx, catalog: catalog, params: params, env: env, src: src,
-		diags: &parser.Diagnostics{Source: src}, written: map[string]bool{}, names: map[*ast.Statement]Env{}, reads: map[int]textParsing{},
+		diags: &parser.Diagnostics{Source: src}, written: map[string]bool{}, names: map[*ast.Statement]Env{},
+		reads: map[int]textParsing{},
 		epoch: Epoch{Watermark: NoWatermark, First: true},
 	}
 }

@@ -68,7 +68,8 @@ func (a *Analyzer) parseAsofCondition(t, right *boundTable, e ast.Expr) (on asof
 	for _, part := range parts {
 		bin, is := part.(*ast.Binary)
 		if !is || flipped[bin.Op] == "" {
-			a.errorf(part, "apply other conditions with FILTER, before or after the join", "an ASOF JOIN condition must consist of equalities and one inequality, as in a.k = b.k AND a.t >= b.t")
+			a.errorf(part, "apply other conditions with FILTER, before or after the join",
+				"an ASOF JOIN condition must consist of equalities and one inequality, as in a.k = b.k AND a.t >= b.t")
 			return on, false
 		}
 		x, y, op := b.bind(bin.X), b.bind(bin.Y), bin.Op
@@ -81,7 +82,8 @@ func (a *Analyzer) parseAsofCondition(t, right *boundTable, e ast.Expr) (on asof
 		common, comparable := types.ComparisonType(x.Type(), y.Type())
 		switch {
 		case !readsOnly(x, t.node) || !readsOnly(y, right.node):
-			a.errorf(part, "use columns of the left table on one side and columns of the right table on the other", "each ASOF JOIN condition must compare the two tables")
+			a.errorf(part, "use columns of the left table on one side and columns of the right table on the other",
+				"each ASOF JOIN condition must compare the two tables")
 			return on, false
 		case !comparable:
 			a.errorf(part, "cast one side to the type of the other", "cannot compare %s with %s", x.Type(), y.Type())
@@ -93,13 +95,15 @@ func (a *Analyzer) parseAsofCondition(t, right *boundTable, e ast.Expr) (on asof
 			continue
 		}
 		if on.op != "" {
-			a.errorf(part, "apply the other inequality with FILTER after the join", "ASOF JOIN allows only one inequality")
+			a.errorf(part, "apply the other inequality with FILTER after the join",
+				"ASOF JOIN allows only one inequality")
 			return on, false
 		}
 		on.op, last = op, [2]expr.Expr{x, y}
 	}
 	if on.op == "" {
-		a.errorf(e, "add AND a.t >= b.t to match the latest earlier row, or AND a.t NEAREST b.t to match the closest row", "ASOF JOIN requires an inequality or NEAREST condition")
+		a.errorf(e, "add AND a.t >= b.t to match the latest earlier row, or AND a.t NEAREST b.t to match the "+
+			"closest row", "ASOF JOIN requires an inequality or NEAREST condition")
 		return on, false
 	}
 	on.left, on.right = append(on.left, last[0]), append(on.right, last[1])
@@ -145,7 +149,8 @@ func (a *Analyzer) bindWithin(v *ast.Join, on asofCondition) (expr.Expr, bool) {
 			return d, true
 		}
 	}
-	a.errorf(v.Within, "WITHIN is the maximum distance: use a duration such as 5m for timestamps, or a number for numbers", "WITHIN of type %s cannot be used with values of type %s", d.Type(), value.Type())
+	a.errorf(v.Within, "WITHIN is the maximum distance: use a duration such as 5m for timestamps, "+
+		"or a number for numbers", "WITHIN of type %s cannot be used with values of type %s", d.Type(), value.Type())
 	return nil, false
 }
 
@@ -234,10 +239,14 @@ func (a *Analyzer) matchedRightRow(m *mergedTables, on asofCondition, within exp
 	}
 	var wrong []expr.When
 	for _, e := range m.scope.entries[:m.keys+1] {
-		wrong = append(wrong, expr.When{If: expr.MustBuild(expr.NewCall("is_null", e.col.Ref())), Then: expr.Null(match.Type())})
+		wrong = append(wrong, expr.When{
+			If: expr.MustBuild(expr.NewCall("is_null", e.col.Ref())), Then: expr.Null(match.Type()),
+		})
 	}
 	if within != nil {
-		wrong = append(wrong, expr.When{If: expr.MustBuild(expr.NewCall(">", distance(match), within)), Then: expr.Null(match.Type())})
+		wrong = append(wrong, expr.When{
+			If: expr.MustBuild(expr.NewCall(">", distance(match), within)), Then: expr.Null(match.Type()),
+		})
 	}
 	return expr.MustBuild(expr.NewCase(wrong, match))
 }
@@ -254,13 +263,17 @@ func (a *Analyzer) nearestRightRow(m *mergedTables, next, strictly bool) expr.Ex
 	}
 	over := &ast.Over{
 		OrderBy: []*ast.SortKey{{Expr: ref("at"), Dir: dir(next)}, {Expr: ref("side"), Dir: dir(strictly)}},
-		Frame:   &ast.Frame{Unit: "ROWS", Start: &ast.Bound{Kind: "UNBOUNDED PRECEDING"}, End: &ast.Bound{Kind: "CURRENT ROW"}},
+		Frame: &ast.Frame{
+			Unit: "ROWS", Start: &ast.Bound{Kind: "UNBOUNDED PRECEDING"}, End: &ast.Bound{Kind: "CURRENT ROW"},
+		},
 	}
 	for i := range m.keys {
 		over.Partition = append(over.Partition, ref(fmt.Sprint("k", i)))
 	}
 	there := &ast.Is{X: ref("other"), What: "NULL", Not: true}
-	return a.bind(m.boundTable, &ast.Call{Name: ast.Name{Text: "last"}, Args: []ast.Expr{ref("other")}, Filter: there, Over: over}, "ASOF JOIN")
+	return a.bind(m.boundTable, &ast.Call{
+		Name: ast.Name{Text: "last"}, Args: []ast.Expr{ref("other")}, Filter: there, Over: over,
+	}, "ASOF JOIN")
 }
 
 // restoreLeftRows sets t to the left rows of m, extended with the columns of the matching right
@@ -269,7 +282,9 @@ func (a *Analyzer) restoreLeftRows(t *boundTable, m *mergedTables, match expr.Ex
 	found := a.newColumn("match", match.Type())
 	node := extendNode(m.node, []logical.Item{{Column: found, Expr: match}})
 	side, _ := m.scope.lookup("", "side")
-	node = &logical.Filter{Input: node, Cond: expr.MustBuild(expr.NewCall("=", side.col.Ref(), expr.Constant(int64(1))))}
+	node = &logical.Filter{
+		Input: node, Cond: expr.MustBuild(expr.NewCall("=", side.col.Ref(), expr.Constant(int64(1)))),
+	}
 	if !all {
 		node = &logical.Filter{Input: node, Cond: not(expr.MustBuild(expr.NewCall("is_null", found.Ref())))}
 	}
@@ -283,7 +298,8 @@ func (a *Analyzer) restoreLeftRows(t *boundTable, m *mergedTables, match expr.Ex
 		out.entries = append(out.entries, e)
 	}
 	for i, e := range m.fields {
-		_, item, _ := a.columnFor(e.name, expr.MustBuild(expr.NewCall("struct_extract", found.Ref(), expr.Constant(fmt.Sprint("c", i)))))
+		_, item, _ := a.columnFor(e.name,
+			expr.MustBuild(expr.NewCall("struct_extract", found.Ref(), expr.Constant(fmt.Sprint("c", i)))))
 		e.col = item.Column
 		items, out.entries = append(items, item), append(out.entries, e)
 	}

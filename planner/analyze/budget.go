@@ -157,7 +157,8 @@ func (a *Analyzer) checkTypeSize(x expr.Expr) {
 		return
 	}
 	if !slices.ContainsFunc(call.Args, func(arg expr.Expr) bool { return countFields(arg.Type()) >= fields }) {
-		a.abortAtLimit("avoid nesting multiple copies of a struct", "a value has more than %d nested fields", maxTypeFields)
+		a.abortAtLimit("avoid nesting multiple copies of a struct", "a value has more than %d nested fields",
+			maxTypeFields)
 	}
 }
 

@@ -59,7 +59,8 @@ func (b *exprBinder) reportCallError(n ast.Expr, args []ast.Expr, err error) {
 		hint = b.numberHint(fe.Fn, args, i, hint)
 	}
 	hint = cmp.Or(b.parseTextHint(fe, args), hint)
-	if fe.Fn == "+" && len(args) == 2 && !slices.ContainsFunc(fe.Args, func(t types.Type) bool { return t.Kind != types.String }) {
+	if fe.Fn == "+" && len(args) == 2 &&
+		!slices.ContainsFunc(fe.Args, func(t types.Type) bool { return t.Kind != types.String }) {
 		hint = fmt.Sprintf("to concatenate strings, write %s || %s", b.a.nodeText(args[0]), b.a.nodeText(args[1]))
 	}
 	b.a.report(errkind.Of(err), at, hint, "%s", msg)
@@ -75,7 +76,8 @@ func (b *exprBinder) numberHint(fn string, args []ast.Expr, i int, otherwise str
 		}
 		return otherwise
 	}
-	return fmt.Sprintf("cast the string to a number: %s::INT; with thousands commas use replace(%[1]s, ',', '')::FLOAT, and with decimal commas use replace(replace(%[1]s, '.', ''), ',', '.')::FLOAT", text)
+	return fmt.Sprintf("cast the string to a number: %s::INT; with thousands commas use replace(%[1]s, ',', "+
+		"'')::FLOAT, and with decimal commas use replace(replace(%[1]s, '.', ''), ',', '.')::FLOAT", text)
 }
 
 func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
@@ -100,7 +102,8 @@ func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
 		b.a.errorf(c, "", "unnest takes exactly one list")
 		return nil
 	case name == "unnest":
-		b.a.errorf(c, "add UNNEST list AS x as an earlier step, and use x here", "unnest is only allowed in a SELECT list")
+		b.a.errorf(c, "add UNNEST list AS x as an earlier step, and use x here",
+			"unnest is only allowed in a SELECT list")
 		return nil
 	case c.Over != nil:
 		return b.bindOver(c)
@@ -116,7 +119,8 @@ func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
 		if !expr.IsFunction(name) {
 			break
 		}
-		b.a.errorf(c, "", "%s is not an aggregate function, so it does not accept *, DISTINCT, ORDER BY or FILTER", name)
+		b.a.errorf(c, "", "%s is not an aggregate function, so it does not accept *, DISTINCT, ORDER BY or FILTER",
+			name)
 		return nil
 	}
 	if args := b.reorderDateArguments(name, c.Args); args != nil {
@@ -143,7 +147,8 @@ func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
 // date_diff(to, from, DAY), to the native order. It returns nil if no conversion is needed.
 func (b *exprBinder) reorderDateArguments(name string, args []ast.Expr) []ast.Expr {
 	n := len(args)
-	if trunc := name == "date_trunc" || name == "datetrunc"; !(trunc && n == 2 || (name == "date_diff" || name == "datediff") && n == 3) {
+	if trunc := name == "date_trunc" ||
+		name == "datetrunc"; !(trunc && n == 2 || (name == "date_diff" || name == "datediff") && n == 3) {
 		return nil
 	}
 	if first, ok := args[0].(*ast.Ref); ok && b.isDateUnit(first) { // an unquoted date part
@@ -184,7 +189,8 @@ func (b *exprBinder) bindAtTimeZone(e *ast.AtTimeZone) expr.Expr {
 	inner, ok := ast.Unparen(e.X).(*ast.AtTimeZone)
 	if ok && x != nil && x.Type().Kind == types.Timestamp && isUTC(inner.Zone) && !isUTC(e.Zone) {
 		t, zone := b.a.nodeText(inner.X), b.a.nodeText(e.Zone)
-		b.a.warn(fmt.Sprintf("%s is a TIMESTAMP, so AT TIME ZONE 'UTC' AT TIME ZONE %s converts from that zone to UTC; to get the local time, write %[1]s AT TIME ZONE %[2]s", t, zone))
+		b.a.warn(fmt.Sprintf("%s is a TIMESTAMP, so AT TIME ZONE 'UTC' AT TIME ZONE %s converts from that zone to "+
+			"UTC; to get the local time, write %[1]s AT TIME ZONE %[2]s", t, zone))
 	}
 	return x
 }

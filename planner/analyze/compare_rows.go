@@ -21,7 +21,8 @@ func rowItems(e ast.Expr) []ast.Expr {
 func (b *exprBinder) expandRowComparison(e *ast.Binary) ast.Expr {
 	x, y := rowItems(e.X), rowItems(e.Y)
 	if len(x) != len(y) {
-		b.a.report(errkind.TypeMismatch, e, "", "cannot compare rows with different numbers of values: %d and %d", max(len(x), 1), max(len(y), 1))
+		b.a.report(errkind.TypeMismatch, e, "", "cannot compare rows with different numbers of values: %d and %d",
+			max(len(x), 1), max(len(y), 1))
 		return nil
 	}
 	pair := func(op string, i int) ast.Expr {
@@ -78,7 +79,8 @@ func (b *exprBinder) bindRowInSubquery(e *ast.In) expr.Expr {
 		}
 		cols := in.table.scope.visible()
 		if len(cols) != len(row) {
-			b.a.errorf(e.Sub, "", "IN has %d values on the left, but the subquery returns %d columns", len(row), len(cols))
+			b.a.errorf(e.Sub, "", "IN has %d values on the left, but the subquery returns %d columns",
+				len(row), len(cols))
 			return nil
 		}
 		j := &logical.Join{Kind: logical.MarkJoin, Mark: logical.NewMark(b.a.newID())}
@@ -86,7 +88,8 @@ func (b *exprBinder) bindRowInSubquery(e *ast.In) expr.Expr {
 		for i, x := range row {
 			common, ok := types.ComparisonType(x.Type(), cols[i].col.Type)
 			if !ok {
-				b.a.report(errkind.TypeMismatch, e, "cast one side to the type of the other", "cannot compare %s with a subquery column of type %s", x.Type(), cols[i].col.Type)
+				b.a.report(errkind.TypeMismatch, e, "cast one side to the type of the other",
+					"cannot compare %s with a subquery column of type %s", x.Type(), cols[i].col.Type)
 				return nil
 			}
 			left, right := mustCast(x, common), mustCast(cols[i].col.Ref(), common)
@@ -209,7 +212,8 @@ func (b *exprBinder) bindQuantified(e *ast.Quantified) expr.Expr {
 	}
 	known = &expr.Logic{Args: []expr.Expr{b.negate(known, true), all}}
 	return expr.MustBuild(expr.NewCase([]expr.When{
-		{If: found, Then: expr.Constant(true)}, {If: &expr.Logic{Or: true, Args: []expr.Expr{none, known}}, Then: expr.Constant(false)},
+		{If: found, Then: expr.Constant(true)},
+		{If: &expr.Logic{Or: true, Args: []expr.Expr{none, known}}, Then: expr.Constant(false)},
 	}, expr.Null(types.BOOL)))
 }
 
@@ -246,7 +250,9 @@ func (b *exprBinder) listOfText(e, element ast.Expr) *ast.ListLit {
 }
 
 // extremes lists the aggregates of a subquery that determine the result of a comparison with ANY.
-var extremes = []struct{ name, function string }{{"least", "min"}, {"greatest", "max"}, {"rows", "count"}, {"known", "count"}}
+var extremes = []struct{ name, function string }{
+	{"least", "min"}, {"greatest", "max"}, {"rows", "count"}, {"known", "count"},
+}
 
 // extremesOf returns a query that computes the extremes of sub's only column, as one row with one
 // struct column.
@@ -263,9 +269,11 @@ func extremesOf(sub *ast.Pipeline) *ast.Pipeline {
 	}
 	table := ast.Name{Span: sub.Span, Text: "values", Quoted: true}
 	return &ast.Pipeline{
-		Span:  sub.Span,
-		From:  &ast.Source{Span: sub.Span, Sub: sub, Alias: &table, Columns: []*ast.Name{&value}},
-		Verbs: []ast.Verb{&ast.Aggregate{Span: sub.Span, Items: []*ast.Item{{Span: sub.Span, Expr: facts, Alias: &table}}}},
+		Span: sub.Span,
+		From: &ast.Source{Span: sub.Span, Sub: sub, Alias: &table, Columns: []*ast.Name{&value}},
+		Verbs: []ast.Verb{
+			&ast.Aggregate{Span: sub.Span, Items: []*ast.Item{{Span: sub.Span, Expr: facts, Alias: &table}}},
+		},
 	}
 }
 
@@ -280,16 +288,29 @@ func (b *exprBinder) bindAnyOfList(e *ast.Quantified, x expr.Expr) expr.Expr {
 		body := &ast.Binary{Span: e.Span, Op: op, X: e.X, Y: &ast.Ref{Span: e.Span, Name: element}}
 		var cond ast.Expr = body
 		if op == "" {
-			cond = &ast.Is{Span: e.Span, X: &ast.Binary{Span: e.Span, Op: e.Op, X: e.X, Y: &ast.Ref{Span: e.Span, Name: element}}, What: "NULL"}
+			cond = &ast.Is{
+				Span: e.Span, X: &ast.Binary{
+					Span: e.Span, Op: e.Op, X: e.X, Y: &ast.Ref{Span: e.Span, Name: element},
+				}, What: "NULL",
+			}
 		}
-		list := &ast.Call{Span: e.Span, Name: ast.Name{Span: e.Span, Text: "list_filter"}, Args: []ast.Expr{e.List, &ast.Lambda{Span: e.Span, Params: []ast.Name{element}, Body: cond}}}
-		return &ast.Binary{Span: e.Span, Op: ">", X: &ast.Call{Span: e.Span, Name: ast.Name{Span: e.Span, Text: "len"}, Args: []ast.Expr{list}}, Y: &ast.NumberLit{Span: e.Span, Text: "0"}}
+		list := &ast.Call{
+			Span: e.Span, Name: ast.Name{Span: e.Span, Text: "list_filter"},
+			Args: []ast.Expr{e.List, &ast.Lambda{Span: e.Span, Params: []ast.Name{element}, Body: cond}},
+		}
+		return &ast.Binary{
+			Span: e.Span, Op: ">", X: &ast.Call{
+				Span: e.Span, Name: ast.Name{Span: e.Span, Text: "len"}, Args: []ast.Expr{list},
+			}, Y: &ast.NumberLit{Span: e.Span, Text: "0"},
+		}
 	}
 	found, unknown := b.bind(test(e.Op)), b.bind(test(""))
 	if found == nil || unknown == nil {
 		return nil
 	}
-	return expr.MustBuild(expr.NewCase([]expr.When{{If: found, Then: expr.Constant(true)}, {If: unknown, Then: expr.Null(types.BOOL)}}, expr.Constant(false)))
+	return expr.MustBuild(expr.NewCase([]expr.When{
+		{If: found, Then: expr.Constant(true)}, {If: unknown, Then: expr.Null(types.BOOL)},
+	}, expr.Constant(false)))
 }
 
 // anyOfConstantList binds x = ANY ($1) and x = ANY ('{…}'::type[]) as IN, which uses a lookup

@@ -20,7 +20,9 @@ type emptySource struct {
 // suitable source. The statement must then be bound again.
 func (a *Analyzer) assumeColumn(s *scope, table, name string) bool {
 	for _, r := range s.emptySources {
-		if table != "" && !slices.ContainsFunc(s.entries, func(e scopeEntry) bool { return e.col.ID == r.file && strings.EqualFold(e.table, table) }) {
+		if table != "" && !slices.ContainsFunc(s.entries, func(e scopeEntry) bool {
+			return e.col.ID == r.file && strings.EqualFold(e.table, table)
+		}) {
 			continue
 		}
 		if _, has, _ := a.assumed[r.path].Index(name); has { // already assumed, but not visible in this scope

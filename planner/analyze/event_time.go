@@ -71,7 +71,8 @@ func (a *Analyzer) bindDeferredEventTime(l deferredEventTime, t *boundTable) {
 		return
 	}
 	name := l.event.Column.Text
-	if e, err := t.scope.lookup("", name); err == nil && !e.poison && e.col.Type.IsTemporal() && t.flow.kind == unbounded && t.flow.event == 0 {
+	if e, err := t.scope.lookup("", name); err == nil && !e.poison && e.col.Type.IsTemporal() &&
+		t.flow.kind == unbounded && t.flow.event == 0 {
 		a.bindEventTime(l.event, t)
 		a.noticeImpliedTime(name, "EVENT TIME "+name+" WATERMARK 5s")
 	}
@@ -124,7 +125,8 @@ func worksRowByRow(v ast.Verb) bool {
 	switch v := v.(type) {
 	case *ast.Transform:
 		return !v.Distinct
-	case *ast.Filter, *ast.Extend, *ast.Set, *ast.Drop, *ast.Rename, *ast.As, *ast.Parse, *ast.Unnest, *ast.Tee, *ast.Assert:
+	case *ast.Filter, *ast.Extend, *ast.Set, *ast.Drop, *ast.Rename, *ast.As, *ast.Parse, *ast.Unnest,
+		*ast.Tee, *ast.Assert:
 		return true
 	}
 	return false
@@ -135,7 +137,8 @@ func (a *Analyzer) makesColumn(v ast.Verb, name string) bool {
 	is := func(n *ast.Name) bool { return n != nil && strings.EqualFold(n.Text, name) }
 	items := func(list []*ast.Item) bool {
 		return slices.ContainsFunc(list, func(it *ast.Item) bool {
-			return it.Star == nil && it.Alias != nil && is(it.Alias) || it.Star != nil && slices.ContainsFunc(it.Star.Replace, func(r *ast.Replace) bool { return is(r.Name) })
+			return it.Star == nil && it.Alias != nil && is(it.Alias) ||
+				it.Star != nil && slices.ContainsFunc(it.Star.Replace, func(r *ast.Replace) bool { return is(r.Name) })
 		})
 	}
 	switch v := v.(type) {
@@ -151,7 +154,8 @@ func (a *Analyzer) makesColumn(v ast.Verb, name string) bool {
 		return is(v.Alias) || is(v.OrdinalityAlias)
 	case *ast.Parse:
 		pattern, _ := a.constantText(v.Pattern.Value)
-		return slices.ContainsFunc(namedGroup.FindAllStringSubmatch(pattern, -1), func(g []string) bool { return strings.EqualFold(g[1], name) })
+		return slices.ContainsFunc(namedGroup.FindAllStringSubmatch(pattern, -1),
+			func(g []string) bool { return strings.EqualFold(g[1], name) })
 	}
 	return false
 }
@@ -167,7 +171,9 @@ func (a *Analyzer) checkCanBeTime(t *boundTable, ev *ast.EventTime, e scopeEntry
 	}
 	const sample = 100
 	known := &logical.Filter{Input: scan, Cond: not(expr.MustCall("is_null", e.col.Ref()))}
-	found, err := a.catalog.QueryValues(a.ctx, &logical.Sink{Input: &logical.Limit{Input: known, Count: sample}, Cols: []logical.Column{e.col}, Names: []string{e.name}})
+	found, err := a.catalog.QueryValues(a.ctx, &logical.Sink{
+		Input: &logical.Limit{Input: known, Count: sample}, Cols: []logical.Column{e.col}, Names: []string{e.name},
+	})
 	if err != nil || len(found) == 0 || slices.ContainsFunc(found, canBeTime) {
 		return true
 	}
@@ -186,7 +192,9 @@ func (a *Analyzer) checkCanBeTime(t *boundTable, ev *ast.EventTime, e scopeEntry
 // dateFormatOfDigits returns the strptime format for a date written only with digits, or "" if s is
 // not such a date.
 func dateFormatOfDigits(s string) string {
-	for _, f := range []struct{ layout, form string }{{"20060102150405", "%Y%m%d%H%M%S"}, {"200601021504", "%Y%m%d%H%M"}, {"20060102", "%Y%m%d"}} {
+	for _, f := range []struct{ layout, form string }{
+		{"20060102150405", "%Y%m%d%H%M%S"}, {"200601021504", "%Y%m%d%H%M"}, {"20060102", "%Y%m%d"},
+	} {
 		if _, err := time.Parse(f.layout, s); err == nil && len(s) == len(f.layout) {
 			return f.form
 		}
@@ -239,7 +247,8 @@ func (a *Analyzer) convertToTimestamp(t *boundTable, ev *ast.EventTime, e scopeE
 	case is.Kind == types.String:
 		x = expr.MustCall("coalesce", tryCast(from, types.TIMESTAMP), timestampFromEpoch(tryCast(from, types.FLOAT)))
 	default:
-		a.errorf(ev.Column, "use a TIMESTAMP, string or numeric column", "EVENT TIME requires a timestamp, but column %q has type %s", e.name, e.col.Type)
+		a.errorf(ev.Column, "use a TIMESTAMP, string or numeric column",
+			"EVENT TIME requires a timestamp, but column %q has type %s", e.name, e.col.Type)
 		return e, false
 	}
 	made := e
@@ -341,7 +350,8 @@ func (a *Analyzer) useWindowTime(t *boundTable, at ast.Expr, x expr.Expr) expr.E
 }
 
 func (a *Analyzer) noticeImpliedTime(time, clause string) {
-	s, text := a.useStream(), "windows close based on the latest value of "+time+"; to wait for out-of-order rows, write "+clause+" before AGGREGATE"
+	s, text := a.useStream(), "windows close based on the latest value of "+time+
+		"; to wait for out-of-order rows, write "+clause+" before AGGREGATE"
 	if !slices.Contains(s.Notices, text) {
 		s.Notices = append(s.Notices, text)
 	}
@@ -365,13 +375,16 @@ func timestampFromEpoch(x expr.Expr) expr.Expr {
 		us := x
 		switch {
 		case !whole:
-			us = tryCast(expr.MustCall("round", expr.MustCall("*", x, expr.Constant(float64(unit.up)/float64(unit.down)))), types.INT)
+			us = tryCast(expr.MustCall("round",
+				expr.MustCall("*", x, expr.Constant(float64(unit.up)/float64(unit.down)))), types.INT)
 		case unit.up > 1:
 			us = expr.MustCall("*", x, expr.Constant(unit.up))
 		case unit.down > 1:
 			us = expr.MustCall("//", x, expr.Constant(unit.down))
 		}
-		is := &expr.Logic{Args: []expr.Expr{expr.MustCall(">=", x, number(unit.least)), expr.MustCall("<", x, number(unit.below))}}
+		is := &expr.Logic{
+			Args: []expr.Expr{expr.MustCall(">=", x, number(unit.least)), expr.MustCall("<", x, number(unit.below))},
+		}
 		whens = append(whens, expr.When{If: is, Then: us})
 	}
 	return expr.MustCall("make_timestamp", expr.MustBuild(expr.NewCase(whens, expr.Null(types.INT))))

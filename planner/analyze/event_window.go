@@ -59,12 +59,15 @@ func (a *Analyzer) bindEventWindow(t *boundTable, k *ast.Item, c *ast.Call, g *a
 	}
 }
 
-func (a *Analyzer) bindWindowColumns(t *boundTable, k *ast.Item, c *ast.Call, name string, g *aggregateContext, start, end *logical.Column) bool {
+func (a *Analyzer) bindWindowColumns(
+	t *boundTable, k *ast.Item, c *ast.Call, name string, g *aggregateContext, start, end *logical.Column,
+) bool {
 	b := &exprBinder{a: a, table: t, scope: t.scope, where: "BY"}
 	want := strings.Count(eventWindows[name], ",") + 1
 	switch {
 	case k.Alias != nil:
-		a.errorf(k.Alias, "remove AS, and RENAME the columns afterward", "%s() cannot have an alias because it produces two columns, window_start and window_end", name)
+		a.errorf(k.Alias, "remove AS, and RENAME the columns afterward",
+			"%s() cannot have an alias because it produces two columns, window_start and window_end", name)
 		return false
 	case c.Star || c.Distinct || len(c.OrderBy) > 0 || c.Filter != nil || c.Over != nil || len(c.Args) != want:
 		a.errorf(c, "", "invalid call of %s(); expected %s", name, eventWindows[name])
@@ -86,7 +89,8 @@ func (a *Analyzer) bindWindowColumns(t *boundTable, k *ast.Item, c *ast.Call, na
 		return false
 	}
 	if !ts.Type().IsTemporal() && ts.Type().Kind != types.Null {
-		a.errorf(c.Args[0], "cast it, or parse it with strptime", "%s() requires a TIMESTAMP or DATE, not %s", name, ts.Type())
+		a.errorf(c.Args[0], "cast it, or parse it with strptime", "%s() requires a TIMESTAMP or DATE, not %s",
+			name, ts.Type())
 		return false
 	}
 	m := a.newWindowMath(name, ts.Type(), d, t.flow.kind)
@@ -98,12 +102,15 @@ func (a *Analyzer) bindWindowColumns(t *boundTable, k *ast.Item, c *ast.Call, na
 		g.session = &sessionKey{at: c, time: ts, gap: d[0], start: *start, end: *end}
 		return true
 	}
-	return a.unnestWindows(t, c, name, m.windowedTime(ts), d, *start, *end, m) && a.setWindowClose(t, g, c, name, d, *start, *end, m)
+	return a.unnestWindows(t, c, name, m.windowedTime(ts), d, *start, *end, m) &&
+		a.setWindowClose(t, g, c, name, d, *start, *end, m)
 }
 
 // unnestWindows produces one row for each window that an input row belongs to, with the window's
 // start and end.
-func (a *Analyzer) unnestWindows(t *boundTable, c *ast.Call, name string, ts expr.Expr, d [2]int64, start, end logical.Column, e *windowMath) bool {
+func (a *Analyzer) unnestWindows(
+	t *boundTable, c *ast.Call, name string, ts expr.Expr, d [2]int64, start, end logical.Column, e *windowMath,
+) bool {
 	switch name {
 	case "tumble":
 		known := not(expr.MustCall("is_null", ts))
@@ -117,7 +124,8 @@ func (a *Analyzer) unnestWindows(t *boundTable, c *ast.Call, name string, ts exp
 			return a.reportTooManyWindows(c, name, count)
 		}
 		us := expr.MustCall("epoch_us", ts)
-		first := expr.MustCall("+", floorToMultiple(expr.MustCall("-", us, expr.Constant(d[0])), d[1]), expr.Constant(d[1]))
+		first := expr.MustCall("+", floorToMultiple(expr.MustCall("-", us, expr.Constant(d[0])), d[1]),
+			expr.Constant(d[1]))
 		at := a.unnestNumbers(t, first, us, d[1], (d[0]-1)/d[1]+1)
 		t.node = extendNode(t.node, []logical.Item{
 			{Column: start, Expr: e.timeFromMicros(at)},
@@ -133,7 +141,8 @@ func (a *Analyzer) unnestWindows(t *boundTable, c *ast.Call, name string, ts exp
 		}
 		us := expr.MustCall("epoch_us", ts)
 		base := floorToMultiple(us, d[0])
-		first := expr.MustCall("+", floorToMultiple(us, d[1]), expr.Constant(d[1])) // aligned with base, since size is a multiple of step
+		// aligned with base, since size is a multiple of step
+		first := expr.MustCall("+", floorToMultiple(us, d[1]), expr.Constant(d[1]))
 		last := expr.MustCall("+", base, expr.Constant(d[0]))
 		at := a.unnestNumbers(t, first, last, d[1], d[0]/d[1])
 		t.node = extendNode(t.node, []logical.Item{
@@ -155,14 +164,17 @@ func (a *Analyzer) reportTooManyWindows(c *ast.Call, name string, n int64) bool 
 func (a *Analyzer) unnestNumbers(t *boundTable, first, last expr.Expr, step, most int64) expr.Expr {
 	if most > windowBlock {
 		block := a.newColumn("block", types.INT)
-		blocks := expr.MustCall("range", expr.Constant(int64(0)), expr.Constant(most*step), expr.Constant(windowBlock*step))
+		blocks := expr.MustCall("range", expr.Constant(int64(0)), expr.Constant(most*step),
+			expr.Constant(windowBlock*step))
 		t.node = &logical.Unnest{Input: t.node, List: blocks, Element: block}
 		from := expr.MustCall("+", first, block.Ref())
 		to := expr.MustCall("+", from, expr.Constant((windowBlock-1)*step))
 		first, last = from, expr.MustCall("least", last, to)
 	}
 	at := a.newColumn("window", types.INT)
-	t.node = &logical.Unnest{Input: t.node, List: expr.MustCall("generate_series", first, last, expr.Constant(step)), Element: at}
+	t.node = &logical.Unnest{
+		Input: t.node, List: expr.MustCall("generate_series", first, last, expr.Constant(step)), Element: at,
+	}
 	return at.Ref()
 }
 
@@ -183,9 +195,11 @@ func (b *exprBinder) bindMicroseconds(at ast.Expr, name string) (int64, bool) {
 	us := int64(iv.Days)*day + iv.Nanoseconds/1000
 	switch {
 	case !ok:
-		b.a.errorf(at, "write a duration such as 10s, 5m, 1h or 7d", "%s() requires a duration here, not %s", name, lit.T)
+		b.a.errorf(at, "write a duration such as 10s, 5m, 1h or 7d",
+			"%s() requires a duration here, not %s", name, lit.T)
 	case iv.Months != 0:
-		b.a.errorf(at, "specify the duration in days, or group BY date_trunc('month', …)", "%s() does not support months, which vary in length", name)
+		b.a.errorf(at, "specify the duration in days, or group BY date_trunc('month', …)",
+			"%s() does not support months, which vary in length", name)
 	case iv.Nanoseconds%1000 != 0:
 		b.a.errorf(at, "", "the duration in %s() must be a multiple of one microsecond", name)
 	case us <= 0:
@@ -273,19 +287,31 @@ func (a *Analyzer) numberSessions(t *boundTable, g *aggregateContext) {
 	t.node = &logical.Window{Input: t.node, Partition: by, Order: order, Items: []logical.WindowItem{
 		{Column: before, Fn: "lag", Args: []expr.Expr{ts.Ref()}},
 	}}
-	apart := expr.MustCall(">", expr.MustCall("-", expr.MustCall("epoch_us", ts.Ref()), expr.MustCall("epoch_us", before.Ref())), expr.Constant(s.gap))
-	begins := expr.MustBuild(expr.NewCase([]expr.When{{If: apart, Then: expr.Constant(int64(1))}}, expr.Constant(int64(0))))
+	apart := expr.MustCall(">", expr.MustCall("-", expr.MustCall("epoch_us", ts.Ref()),
+		expr.MustCall("epoch_us", before.Ref())), expr.Constant(s.gap))
+	begins := expr.MustBuild(expr.NewCase([]expr.When{{If: apart, Then: expr.Constant(int64(1))}},
+		expr.Constant(int64(0))))
 	began := a.newColumn("begins", types.INT)
 	t.node = extendNode(t.node, []logical.Item{{Column: began, Expr: begins}})
-	number := a.newWindowAggregate("sum", began, logical.Frame{Unit: "rows", Start: logical.Bound{Kind: logical.UnboundedPreceding}, End: logical.Bound{Kind: logical.CurrentRow}})
-	whole := logical.Frame{Unit: "rows", Start: logical.Bound{Kind: logical.UnboundedPreceding}, End: logical.Bound{Kind: logical.UnboundedFollowing}}
+	number := a.newWindowAggregate("sum", began, logical.Frame{
+		Unit: "rows", Start: logical.Bound{Kind: logical.UnboundedPreceding},
+		End: logical.Bound{Kind: logical.CurrentRow},
+	})
+	whole := logical.Frame{
+		Unit: "rows", Start: logical.Bound{Kind: logical.UnboundedPreceding},
+		End: logical.Bound{Kind: logical.UnboundedFollowing},
+	}
 	first := a.newWindowAggregate("min", ts, whole)
 	last := a.newWindowAggregate("max", ts, whole)
 	t.node = &logical.Window{Input: t.node, Partition: by, Order: order, Items: []logical.WindowItem{number}}
-	t.node = &logical.Window{Input: t.node, Partition: append(append([]logical.Column(nil), by...), number.Column), Items: []logical.WindowItem{first, last}}
+	t.node = &logical.Window{
+		Input: t.node, Partition: append(append([]logical.Column(nil), by...), number.Column),
+		Items: []logical.WindowItem{first, last},
+	}
 	t.node = extendNode(t.node, []logical.Item{
 		{Column: s.start, Expr: e.timeFromMicros(expr.MustCall("epoch_us", first.Ref()))},
-		{Column: s.end, Expr: e.timeFromMicros(expr.MustCall("+", expr.MustCall("epoch_us", last.Ref()), expr.Constant(s.gap)))},
+		{Column: s.end,
+			Expr: e.timeFromMicros(expr.MustCall("+", expr.MustCall("epoch_us", last.Ref()), expr.Constant(s.gap)))},
 	})
 }
 

@@ -29,7 +29,8 @@ func (a *Analyzer) bindExec(t *boundTable, v *ast.Exec) {
 	}
 	for _, arg := range v.Args {
 		if name, ok := arg.(*ast.Ref); ok {
-			a.errorf(arg, "strings must be enclosed in single quotes: '"+name.Name.Text+"'", "program arguments must be literals, not columns")
+			a.errorf(arg, "strings must be enclosed in single quotes: '"+name.Name.Text+"'",
+				"program arguments must be literals, not columns")
 			a.markNeedsQuotes()
 		} else if text, ok := a.constantText(arg); ok {
 			p.Args = append(p.Args, text)
@@ -56,7 +57,8 @@ func (a *Analyzer) bindExec(t *boundTable, v *ast.Exec) {
 	p.Options.Columns = nil
 	for _, f := range append(slices.Clone(p.In), p.Out...) {
 		if f.Type.IsNested() && p.Options.Format != "jsonl" {
-			a.errorf(v, "use format = 'jsonl'", "column %q has type %s, which %s cannot represent", f.Name, f.Type, p.Options.Format)
+			a.errorf(v, "use format = 'jsonl'", "column %q has type %s, which %s cannot represent",
+				f.Name, f.Type, p.Options.Format)
 			t.scope = &scope{poison: true}
 			return
 		}
@@ -66,7 +68,8 @@ func (a *Analyzer) bindExec(t *boundTable, v *ast.Exec) {
 		name = repeatedName(p.In)
 	}
 	if name != "" {
-		a.errorf(v, "use RENAME or AS to make the names unique", "a program requires unique column names, but %q appears more than once", name)
+		a.errorf(v, "use RENAME or AS to make the names unique",
+			"a program requires unique column names, but %q appears more than once", name)
 		t.scope = &scope{poison: true}
 		return
 	}

@@ -44,7 +44,8 @@ func (b *exprBinder) bindAll(list []ast.Expr) (out []expr.Expr, ok bool) {
 func (b *exprBinder) bindCondition(e ast.Expr, where string) expr.Expr {
 	x := b.bind(e)
 	if x != nil && x.Type().Kind != types.Bool && x.Type().Kind != types.Null {
-		b.a.report(errkind.TypeMismatch, e, "use a comparison to get a BOOL value", "the condition in %s must be BOOL, not %s", where, x.Type())
+		b.a.report(errkind.TypeMismatch, e, "use a comparison to get a BOOL value",
+			"the condition in %s must be BOOL, not %s", where, x.Type())
 		return nil
 	}
 	return x
@@ -77,7 +78,8 @@ func (b *exprBinder) bindNode(e ast.Expr) expr.Expr {
 		return b.bindColumn(e, "", e.Name)
 	case *ast.Field:
 		return b.bindField(e)
-	case *ast.NumberLit, *ast.UnitLit, *ast.StringLit, *ast.BoolLit, *ast.NullLit, *ast.TypedLit, *ast.IntervalLit, *ast.Param:
+	case *ast.NumberLit, *ast.UnitLit, *ast.StringLit, *ast.BoolLit, *ast.NullLit, *ast.TypedLit,
+		*ast.IntervalLit, *ast.Param:
 		return b.bindLiteral(e)
 	case *ast.Unary:
 		return b.bindUnary(e)
@@ -127,7 +129,8 @@ func (b *exprBinder) bindNode(e ast.Expr) expr.Expr {
 	case *ast.GroupingKey:
 		b.a.errorf(e, "", "%s is only allowed in GROUP BY and AGGREGATE … BY", e.Kind)
 	case *ast.Row:
-		b.a.errorf(e, "write {a: 1, b: 2} for a struct, or [1, 2] for a list", "a row constructor is only allowed in a comparison or before IN")
+		b.a.errorf(e, "write {a: 1, b: 2} for a struct, or [1, 2] for a list",
+			"a row constructor is only allowed in a comparison or before IN")
 	default:
 		b.a.errorf(e, "", "unknown expression %T", e)
 	}
@@ -161,7 +164,8 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 		}
 	}
 	switch {
-	case err != nil && (b.a.assumeColumn(b.scope, table, name.Text) || len(b.scope.entries) > 0 && b.a.rebindWithKey(name.Text)):
+	case err != nil &&
+		(b.a.assumeColumn(b.scope, table, name.Text) || len(b.scope.entries) > 0 && b.a.rebindWithKey(name.Text)):
 		return nil
 	case err != nil && (b.a.inLet > 0 || b.a.hasManyErrors()):
 		b.a.errorf(n, "", "%s", err)
@@ -170,7 +174,8 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 		_, hint, _ := b.scope.find(table, name.Text)
 		if near := b.a.quotingHint(n, b.scope); near != "" && !name.Quoted {
 			hint = near
-		} else if table == "" && !name.Quoted && expr.IsFunction(strings.ToLower(name.Text)) && !b.scope.hasCorrection(table, name.Text) {
+		} else if table == "" && !name.Quoted && expr.IsFunction(strings.ToLower(name.Text)) &&
+			!b.scope.hasCorrection(table, name.Text) {
 			hint = "to call the function, add parentheses: " + name.Text + "()"
 		} else if b.where == "INTO" || len(b.scope.entries) == 0 && !b.scope.poison && table == "" ||
 			name.Quoted && !b.scope.hasCorrection(table, name.Text) {
@@ -193,7 +198,8 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 	t, ok := e.X.(*ast.Ref)
 	if inner, nested := e.X.(*ast.Field); nested { // a schema-qualified column, as in public.orders.id
-		if schema, isName := inner.X.(*ast.Ref); isName && catalogSchemas[strings.ToLower(schema.Name.Text)] && !b.hasTable(schema.Name.Text) && b.hasTable(inner.Name.Text) {
+		if schema, isName := inner.X.(*ast.Ref); isName && catalogSchemas[strings.ToLower(schema.Name.Text)] &&
+			!b.hasTable(schema.Name.Text) && b.hasTable(inner.Name.Text) {
 			return b.bindColumn(e, inner.Name.Text, e.Name)
 		}
 	}
@@ -294,7 +300,8 @@ func (b *exprBinder) bindBinary(e *ast.Binary) expr.Expr {
 		return b.negate(b.bindOperator(e, fn), true)
 	}
 	if e.Op == "NEAREST" {
-		b.a.errorf(e.OpAt, "use ORDER BY abs(a - b) to sort by distance", "NEAREST is only allowed in the ON condition of an ASOF JOIN")
+		b.a.errorf(e.OpAt, "use ORDER BY abs(a - b) to sort by distance",
+			"NEAREST is only allowed in the ON condition of an ASOF JOIN")
 		return nil
 	}
 	if e.Op == "IS DISTINCT FROM" {
@@ -374,7 +381,8 @@ func (b *exprBinder) bindIs(e *ast.Is) expr.Expr {
 	if e.What == "FALSE" {
 		x = b.negate(x, true)
 	}
-	return b.negate(expr.MustBuild(expr.NewCase([]expr.When{{If: x, Then: expr.Constant(true)}}, expr.Constant(false))), e.Not)
+	return b.negate(expr.MustBuild(expr.NewCase([]expr.When{{If: x, Then: expr.Constant(true)}}, expr.Constant(false))),
+		e.Not)
 }
 
 func (b *exprBinder) bindIn(e *ast.In) expr.Expr {

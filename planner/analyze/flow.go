@@ -77,7 +77,8 @@ func (a *Analyzer) checkStreamVerb(t *boundTable, v ast.Verb) bool {
 	}
 	msg, hint := "", ""
 	switch v.(type) {
-	case *ast.Transform, *ast.Extend, *ast.Set, *ast.Drop, *ast.Rename, *ast.As, *ast.Into, *ast.Insert, *ast.Tee, *ast.Parse, *ast.Assert, *ast.EventTime:
+	case *ast.Transform, *ast.Extend, *ast.Set, *ast.Drop, *ast.Rename, *ast.As, *ast.Into, *ast.Insert, *ast.Tee,
+		*ast.Parse, *ast.Assert, *ast.EventTime:
 		return true
 	case *ast.Filter, *ast.SetOp:
 	case *ast.Select, *ast.Values, *ast.Aggregate, *ast.Distinct, *ast.Sort, *ast.Limit, *ast.Join, *ast.Unnest,
@@ -90,7 +91,9 @@ func (a *Analyzer) checkStreamVerb(t *boundTable, v ast.Verb) bool {
 	switch v := v.(type) {
 	case *ast.Limit:
 		if t.flow.kind == windowed && len(v.Keys) == 0 {
-			msg, hint = "LIMIT cannot run across the windows of an unbounded stream", "limit each window instead: EXTEND row_number() OVER (PARTITION BY window_end ORDER BY …) AS n FILTER n <= 10"
+			msg, hint = "LIMIT cannot run across the windows of an unbounded stream",
+				"limit each window instead: EXTEND row_number() OVER (PARTITION BY window_end ORDER BY …) AS n "+
+					"FILTER n <= 10"
 		}
 	case *ast.Sort:
 		if t.flow.kind == unbounded {
@@ -98,7 +101,8 @@ func (a *Analyzer) checkStreamVerb(t *boundTable, v ast.Verb) bool {
 		}
 	}
 	if msg == "" && t.flow.last {
-		msg, hint = "LIMIT must come last in a continuous query", "only TRANSFORM, EXTEND, SET, DROP, RENAME and INTO may follow it"
+		msg, hint = "LIMIT must come last in a continuous query",
+			"only TRANSFORM, EXTEND, SET, DROP, RENAME and INTO may follow it"
 	}
 	if msg != "" {
 		a.errorf(v, hint, "%s", msg)
@@ -109,7 +113,8 @@ func (a *Analyzer) checkStreamVerb(t *boundTable, v ast.Verb) bool {
 // checkSortOfStream checks that a SORT of windowed results orders by window first, because windows
 // arrive in ascending order and are sorted one at a time.
 func (a *Analyzer) checkSortOfStream(t *boundTable, v *ast.Sort, keys []logical.SortKey) {
-	if t.flow.kind == windowed && len(keys) > 0 && (keys[0].Desc || !t.flow.hasWindowColumn([]logical.Column{keys[0].Column})) {
+	if t.flow.kind == windowed && len(keys) > 0 &&
+		(keys[0].Desc || !t.flow.hasWindowColumn([]logical.Column{keys[0].Column})) {
 		a.errorf(v, "make window_end the first sort key", "SORT cannot run across the windows of an unbounded stream")
 	}
 }
@@ -120,13 +125,15 @@ func (a *Analyzer) checkJoinOfStream(t, right *boundTable, v *ast.Join, kind str
 	switch {
 	case right.scope.poison || t.scope.poison:
 	case right.flow.kind != bounded && t.flow.kind != bounded:
-		a.report(errkind.Unsupported, v, "join each stream with a table, or write one of them to a file first", "joining two streams is not supported yet")
+		a.report(errkind.Unsupported, v, "join each stream with a table, or write one of them to a file first",
+			"joining two streams is not supported yet")
 		return false
 	case right.flow.kind != bounded:
 		a.errorf(v, "put the stream in FROM and the table in JOIN", "a stream cannot be the right side of a join")
 		return false
 	case t.flow.kind != bounded && t.flow.kind != updating && (kind == "RIGHT" || kind == "FULL"):
-		a.errorf(v, "use JOIN or LEFT JOIN", "%s JOIN cannot run on an unbounded stream, because a matching row could still arrive", kind)
+		a.errorf(v, "use JOIN or LEFT JOIN",
+			"%s JOIN cannot run on an unbounded stream, because a matching row could still arrive", kind)
 		return false
 	}
 	return true
@@ -134,7 +141,9 @@ func (a *Analyzer) checkJoinOfStream(t, right *boundTable, v *ast.Join, kind str
 
 // flowOfSetOp checks a set operation with output columns out and returns the combined flow of its
 // inputs.
-func (a *Analyzer) flowOfSetOp(t, other *boundTable, kind logical.SetKind, out []logical.Column, at ast.Node) streamFlow {
+func (a *Analyzer) flowOfSetOp(
+	t, other *boundTable, kind logical.SetKind, out []logical.Column, at ast.Node,
+) streamFlow {
 	l, r := t.flow.kind, other.flow.kind
 	if (l == bounded || l == updating) && r == bounded {
 		return t.flow.withColumns(func(int) int { return 0 })
@@ -148,7 +157,8 @@ func (a *Analyzer) flowOfSetOp(t, other *boundTable, kind logical.SetKind, out [
 		a.errorf(at, "use UNION ALL to combine streams", "this set operation cannot run on an unbounded stream")
 		return streamFlow{}
 	case l == windowed || l == updating || r == windowed || r == updating:
-		a.errorf(at, "combine the streams with UNION ALL first, then AGGREGATE", "UNION cannot combine the aggregated results of a stream")
+		a.errorf(at, "combine the streams with UNION ALL first, then AGGREGATE",
+			"UNION cannot combine the aggregated results of a stream")
 		return streamFlow{}
 	case l != r:
 		a.errorf(at, "add FOLLOW to both sources", "UNION cannot combine a stream with a bounded source")
@@ -156,7 +166,8 @@ func (a *Analyzer) flowOfSetOp(t, other *boundTable, kind logical.SetKind, out [
 	}
 	both := streamFlow{
 		kind: unbounded, read: true, counted: t.flow.counted || other.flow.counted,
-		clocks: append(slices.Clone(t.flow.clocks), other.flow.clocks...), counters: append(slices.Clone(t.flow.counters), other.flow.counters...),
+		clocks:   append(slices.Clone(t.flow.clocks), other.flow.clocks...),
+		counters: append(slices.Clone(t.flow.counters), other.flow.counters...),
 	}
 	if both.time = t.flow.time; other.flow.time != both.time {
 		both.time += " or " + other.flow.time
@@ -175,10 +186,12 @@ func (a *Analyzer) flowOfSetOp(t, other *boundTable, kind logical.SetKind, out [
 // window.
 func (a *Analyzer) checkDistinctOfStream(t *boundTable, v *ast.Distinct, on []logical.Column) bool {
 	switch {
-	case t.flow.kind == bounded || t.flow.kind == updating || t.scope.poison || t.flow.kind == windowed && t.flow.hasWindowColumn(on):
+	case t.flow.kind == bounded || t.flow.kind == updating || t.scope.poison ||
+		t.flow.kind == windowed && t.flow.hasWindowColumn(on):
 		return false
 	case len(v.On) > 0:
-		a.errorf(v, "use AGGREGATE first(x) AS x BY "+a.nodeText(v.On[0])+" to get an updating result", "DISTINCT ON cannot run on an unbounded stream")
+		a.errorf(v, "use AGGREGATE first(x) AS x BY "+a.nodeText(v.On[0])+" to get an updating result",
+			"DISTINCT ON cannot run on an unbounded stream")
 		return false
 	}
 	agg := &logical.Aggregate{Input: t.node}
@@ -204,7 +217,8 @@ func (b *exprBinder) checkWindowOfStream(at ast.Node, partition []expr.Expr) boo
 	case f.kind == windowed:
 		b.a.errorf(at, "add window_end to PARTITION BY", "OVER cannot run across the windows of an unbounded stream")
 	default:
-		b.a.errorf(at, "use AGGREGATE first, either by window or as an updating result", "OVER cannot run on an unbounded stream")
+		b.a.errorf(at, "use AGGREGATE first, either by window or as an updating result",
+			"OVER cannot run on an unbounded stream")
 	}
 	return false
 }
@@ -239,7 +253,8 @@ func (a *Analyzer) setFlowAfterAggregate(t *boundTable, v *ast.Aggregate, g *agg
 		if !strings.EqualFold(v.Emit.On, "CLOSE") {
 			a.report(errkind.Unsupported, v.Emit, "", "only EMIT ON CLOSE is supported")
 		} else if g.closes == nil {
-			a.errorf(v.Emit, "group by tumble(), hop() or cumulate(), or remove EMIT to get an updating result", "EMIT ON CLOSE requires a window")
+			a.errorf(v.Emit, "group by tumble(), hop() or cumulate(), or remove EMIT to get an updating result",
+				"EMIT ON CLOSE requires a window")
 		}
 	}
 	switch {

@@ -10,7 +10,8 @@ import (
 // isWithinTarget reports whether path is the target itself or is inside a target that is a
 // directory.
 func isWithinTarget(path, target string) bool {
-	return path == target || strings.HasSuffix(target, "/") && registry.Lookup(target).WorkersWrite && strings.HasPrefix(path, target)
+	return path == target || strings.HasSuffix(target, "/") &&
+		registry.Lookup(target).WorkersWrite && strings.HasPrefix(path, target)
 }
 
 // canBePartitionOf reports whether path could be one of the files that partition_by creates for

@@ -61,7 +61,8 @@ type braceField struct {
 	spec string
 }
 
-// parseBracePattern splits a pattern into fields. ok is false if a brace is not part of a valid field.
+// parseBracePattern splits a pattern into fields. ok is false if a brace is not part of a valid
+// field.
 func parseBracePattern(pattern string) (fields []braceField, ok bool) {
 	for rest, next := pattern, 0; ; {
 		at := strings.IndexAny(rest, "{}")
@@ -121,7 +122,8 @@ func (b *exprBinder) bindPercentFormat(c *ast.Call, pattern *ast.StringLit) expr
 		case len(args) > 0 && kind == "L":
 			parts = append(parts, call("coalesce", call("quote_literal", args[0]), text("NULL")))
 		default:
-			b.a.errorf(pattern, "use %s, %I or %L, with one argument for each", "format specifier %q is invalid or has no matching argument", "%"+kind)
+			b.a.errorf(pattern, "use %s, %I or %L, with one argument for each",
+				"format specifier %q is invalid or has no matching argument", "%"+kind)
 			return nil
 		}
 		args = args[1:]
@@ -137,7 +139,8 @@ func (b *exprBinder) bindBraceFormat(c *ast.Call, pattern *ast.StringLit) expr.E
 	}
 	fields, ok := parseBracePattern(pattern.Value)
 	if !ok || slices.ContainsFunc(fields, func(f braceField) bool { return f.arg >= len(args) }) {
-		b.a.errorf(pattern, "", "the format pattern has a brace with no matching argument; write {{ and }} for literal braces")
+		b.a.errorf(pattern, "",
+			"the format pattern has a brace with no matching argument; write {{ and }} for literal braces")
 		return nil
 	}
 	var out expr.Expr = expr.Constant("")
@@ -149,7 +152,8 @@ func (b *exprBinder) bindBraceFormat(c *ast.Call, pattern *ast.StringLit) expr.E
 		b.a.reserveCopies(x, 1)
 		value := formatField(x, f.spec)
 		if value == nil {
-			b.a.errorf(pattern, "", "format does not support {:%s} for %s; use {}, {:d}, {:,} or {:.2f}", f.spec, x.Type())
+			b.a.errorf(pattern, "", "format does not support {:%s} for %s; use {}, {:d}, {:,} or {:.2f}",
+				f.spec, x.Type())
 			return nil
 		}
 		out = expr.MustCall("||", out, value)
@@ -166,7 +170,8 @@ func formatField(x expr.Expr, spec string) expr.Expr {
 		return mustCast(x, types.STRING)
 	case (spec == "," || spec == "_") && t.IsInt():
 		reversed := expr.MustCall("reverse", mustCast(x, types.STRING))
-		grouped := expr.MustCall("regexp_replace", reversed, expr.Constant(`(\d{3})\B`), expr.Constant(`\1`+spec), expr.Constant("g"))
+		grouped := expr.MustCall("regexp_replace", reversed, expr.Constant(`(\d{3})\B`), expr.Constant(`\1`+spec),
+			expr.Constant("g"))
 		return expr.MustCall("reverse", grouped)
 	case isFixed && spec[0] == '.' && t.IsNumeric():
 		scale, err := strconv.Atoi(digits)

@@ -49,8 +49,13 @@ func (a *Analyzer) addGrandTotals(agg *logical.Aggregate, g *selectGroups) logic
 		return agg
 	}
 	number := a.newColumn("grouping_set", types.INT)
-	sets := &logical.Unnest{Input: &logical.Values{Rows: 1}, List: expr.MustBuild(expr.NewCall("list_value", all...)), Element: number}
-	join := &logical.Join{Kind: logical.RightJoin, Left: agg, Right: sets, Keys: []logical.JoinKey{{Left: g.set.Ref(), Right: number.Ref()}}}
+	sets := &logical.Unnest{
+		Input: &logical.Values{Rows: 1}, List: expr.MustBuild(expr.NewCall("list_value", all...)), Element: number,
+	}
+	join := &logical.Join{
+		Kind: logical.RightJoin, Left: agg, Right: sets,
+		Keys: []logical.JoinKey{{Left: g.set.Ref(), Right: number.Ref()}},
+	}
 	found := not(expr.MustBuild(expr.NewCall("is_null", g.set.Ref())))
 	exists := &expr.Logic{Or: true, Args: []expr.Expr{found, expr.MustBuild(expr.NewIn(number.Ref(), empty, false))}}
 	var items []logical.Item
@@ -102,7 +107,8 @@ func (b *exprBinder) bindGrouping(c *ast.Call) expr.Expr {
 	for _, arg := range c.Args {
 		at := g.keyPosition(b.bindSilently(arg, g.input))
 		if at < 0 {
-			b.a.errorf(arg, "", "the arguments of %s must be GROUP BY keys, but %s is not", strings.ToLower(c.Name.Text), b.a.nodeText(arg))
+			b.a.errorf(arg, "", "the arguments of %s must be GROUP BY keys, but %s is not",
+				strings.ToLower(c.Name.Text), b.a.nodeText(arg))
 			return nil
 		}
 		var bit expr.Expr = expr.Constant(int64(0))

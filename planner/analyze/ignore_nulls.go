@@ -13,8 +13,10 @@ func (b *exprBinder) rewriteIgnoreNulls(c *ast.Call) ast.Expr {
 	name := strings.ToLower(c.Name.Text)
 	out := *c
 	out.NoNulls = false
-	if len(c.Args) == 0 || !expr.IsAggregate(name) && !windowFunctions[name].framed && name != "lag" && name != "lead" || name == "nth_value" {
-		b.a.errorf(c, "IGNORE NULLS works with first_value, last_value, lag, lead and aggregate functions", "%s does not support IGNORE NULLS", name)
+	if len(c.Args) == 0 || !expr.IsAggregate(name) && !windowFunctions[name].framed &&
+		name != "lag" && name != "lead" || name == "nth_value" {
+		b.a.errorf(c, "IGNORE NULLS works with first_value, last_value, lag, lead and aggregate functions",
+			"%s does not support IGNORE NULLS", name)
 		return nil
 	}
 	if !expr.IsAggregate(name) && c.Over == nil {
@@ -46,13 +48,20 @@ func (b *exprBinder) rewriteLagIgnoreNulls(c, out *ast.Call, name string) ast.Ex
 	}
 	over := *c.Over
 	one := &ast.NumberLit{Span: c.Span, Text: "1"}
-	out.Name.Text, over.Frame = "last", &ast.Frame{Unit: "ROWS", Start: &ast.Bound{Kind: "UNBOUNDED PRECEDING"}, End: &ast.Bound{Kind: "PRECEDING", Offset: one}}
+	out.Name.Text, over.Frame = "last", &ast.Frame{
+		Unit: "ROWS", Start: &ast.Bound{Kind: "UNBOUNDED PRECEDING"}, End: &ast.Bound{Kind: "PRECEDING", Offset: one},
+	}
 	if name == "lead" {
-		out.Name.Text, over.Frame = "first", &ast.Frame{Unit: "ROWS", Start: &ast.Bound{Kind: "FOLLOWING", Offset: one}, End: &ast.Bound{Kind: "UNBOUNDED FOLLOWING"}}
+		out.Name.Text, over.Frame = "first", &ast.Frame{
+			Unit: "ROWS", Start: &ast.Bound{Kind: "FOLLOWING", Offset: one},
+			End: &ast.Bound{Kind: "UNBOUNDED FOLLOWING"},
+		}
 	}
 	out.Args, out.Over = c.Args[:1], &over
 	if len(c.Args) < 3 {
 		return out
 	}
-	return &ast.Call{Span: c.Span, Name: ast.Name{Span: c.Name.Span, Text: "coalesce"}, Args: []ast.Expr{out, c.Args[2]}}
+	return &ast.Call{
+		Span: c.Span, Name: ast.Name{Span: c.Name.Span, Text: "coalesce"}, Args: []ast.Expr{out, c.Args[2]},
+	}
 }

@@ -14,7 +14,9 @@ import (
 
 // bindItems binds a select list, expanding stars. It returns the new scope entries and the
 // projection items that compute them.
-func (a *Analyzer) bindItems(t *boundTable, list []*ast.Item, where string) (entries []scopeEntry, items []logical.Item) {
+func (a *Analyzer) bindItems(
+	t *boundTable, list []*ast.Item, where string,
+) (entries []scopeEntry, items []logical.Item) {
 	for _, it := range list {
 		if it.Star != nil {
 			es, is := a.bindStar(t, it.Star)
@@ -108,7 +110,8 @@ func (a *Analyzer) bindStar(t *boundTable, st *ast.Star) (entries []scopeEntry, 
 				a.errorf(st.Table, "", "cannot expand %q with *: type %s has no fields", st.Table.Text, e.col.Type)
 				return nil, nil
 			}
-			a.report(errkind.NotFound, st.Table, t.scope.nearestNameHint("", st.Table.Text), "table or STRUCT column %q does not exist", st.Table.Text)
+			a.report(errkind.NotFound, st.Table, t.scope.nearestNameHint("", st.Table.Text),
+				"table or STRUCT column %q does not exist", st.Table.Text)
 			return nil, nil
 		}
 	}
@@ -149,12 +152,14 @@ func (a *Analyzer) bindStar(t *boundTable, st *ast.Star) (entries []scopeEntry, 
 	}
 	for _, n := range st.Except {
 		if !used[strings.ToLower(n.Text)] && !s.isOfGroupedRows(n.Text) {
-			a.report(errkind.UndefinedColumn, n, s.nearestNameHint("", n.Text), "%s", s.missingColumnMessage("", n.Text))
+			a.report(errkind.UndefinedColumn, n, s.nearestNameHint("", n.Text), "%s",
+				s.missingColumnMessage("", n.Text))
 		}
 	}
 	for _, r := range st.Replace {
 		if !used[strings.ToLower(r.Name.Text)] {
-			a.report(errkind.UndefinedColumn, r.Name, s.nearestNameHint("", r.Name.Text), "%s", s.missingColumnMessage("", r.Name.Text))
+			a.report(errkind.UndefinedColumn, r.Name, s.nearestNameHint("", r.Name.Text), "%s",
+				s.missingColumnMessage("", r.Name.Text))
 		}
 	}
 	return entries, items
@@ -208,7 +213,9 @@ func (a *Analyzer) findColumnPosition(s *scope, c *ast.Column) (int, bool) {
 		a.errorf(c, hint, "%s", err)
 		return 0, false
 	}
-	i := slices.IndexFunc(s.entries, func(have scopeEntry) bool { return have.name == e.name && have.table == e.table && !have.hidden })
+	i := slices.IndexFunc(s.entries, func(have scopeEntry) bool {
+		return have.name == e.name && have.table == e.table && !have.hidden
+	})
 	if i < 0 && !s.poison { // a key merged by USING, or a pseudo-column
 		name := c.Table.Text + "." + c.Name.Text
 		a.errorf(c, "EXTEND "+name+" AS … adds it as a regular column", "%q is not one of the output columns", name)

@@ -51,16 +51,19 @@ func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
 	}
 	switch {
 	case a.stream == nil:
-		a.errorf(b.Value, "add FOLLOW after the source: FROM 'events/*.jsonl' FOLLOW …", "a job must read a stream, but this query is bounded")
+		a.errorf(b.Value, "add FOLLOW after the source: FROM 'events/*.jsonl' FOLLOW …",
+			"a job must read a stream, but this query is bounded")
 		return nil
 	case a.stream.Limit >= 0:
-		a.errorf(b.Value, "remove LIMIT, and use DROP JOB to stop the job", "LIMIT is not allowed in a job, which runs continuously")
+		a.errorf(b.Value, "remove LIMIT, and use DROP JOB to stop the job",
+			"LIMIT is not allowed in a job, which runs continuously")
 		return nil
 	case plan.Target == nil:
 		a.errorf(b.Value, "end the pipeline with INTO 'name.csv'", "a job must write its rows to a file")
 		return nil
 	case !registry.Lookup(plan.Target.Path).Shared:
-		a.errorf(b.Value, "write to a file in SDFS, and download it with fs get", "a job cannot write to the local file '%s', because it outlives this session", plan.Target.Path)
+		a.errorf(b.Value, "write to a file in SDFS, and download it with fs get",
+			"a job cannot write to the local file '%s', because it outlives this session", plan.Target.Path)
 		return nil
 	}
 	var text strings.Builder
@@ -72,10 +75,14 @@ func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
 	start, end := b.Value.Extent()
 	text.WriteString(a.src[start.Offset:end.Offset])
 	if secrets.Mask(text.String()) != text.String() {
-		a.errorf(b.Value, "remove the secret, and put it in the servers' --secrets file", "a job cannot contain a secret in a URL, because the cluster stores its query text")
+		a.errorf(b.Value, "remove the secret, and put it in the servers' --secrets file",
+			"a job cannot contain a secret in a URL, because the cluster stores its query text")
 		return nil
 	}
-	return &CreateJob{Name: b.Name.Text, Text: text.String(), Replace: b.Replace, Keeps: a.stream.Groups, Appends: a.stream.Appends, Notices: a.stream.Notices}
+	return &CreateJob{
+		Name: b.Name.Text, Text: text.String(), Replace: b.Replace, Keeps: a.stream.Groups, Appends: a.stream.Appends,
+		Notices: a.stream.Notices,
+	}
 }
 
 func (a *Analyzer) bindControlJob(b *ast.Control) *ControlJob {
@@ -95,7 +102,8 @@ func (a *Analyzer) bindControlJob(b *ast.Control) *ControlJob {
 
 func (a *Analyzer) checkCluster(n ast.Node) bool {
 	if !a.catalog.HasCluster() {
-		a.errorf(n, "start one with 'rainsql server --data DIR' and use --connect, or run FROM … FOLLOW here until you press Ctrl-C", "jobs require a server")
+		a.errorf(n, "start one with 'rainsql server --data DIR' and use --connect, or run FROM … FOLLOW here until "+
+			"you press Ctrl-C", "jobs require a server")
 		return false
 	}
 	return true

@@ -27,7 +27,8 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 		return
 	}
 	if v.Within != nil {
-		a.errorf(v.Within, "remove WITHIN; bounded tables are joined regardless of time", "WITHIN only applies to a join of two streams")
+		a.errorf(v.Within, "remove WITHIN; bounded tables are joined regardless of time",
+			"WITHIN only applies to a join of two streams")
 	}
 	switch conditional := v.On != nil || len(v.Using) > 0; {
 	case kind == "CROSS" && conditional:
@@ -37,7 +38,8 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 	case v.Natural:
 		v = a.joinNaturally(t, right, v)
 	case kind != "CROSS" && !conditional && len(used) == 0:
-		a.errorf(v, "use CROSS JOIN to get every combination of rows", "%s requires ON or USING", strings.TrimSpace(kind+" JOIN"))
+		a.errorf(v, "use CROSS JOIN to get every combination of rows", "%s requires ON or USING",
+			strings.TrimSpace(kind+" JOIN"))
 	}
 	if t.scope.poison || right.scope.poison {
 		t.scope = &scope{poison: true}
@@ -64,7 +66,8 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 		both, merged = a.bindUsing(t, right, j, v.Using)
 	case v.On != nil:
 		if c, ok := v.On.(*ast.Ref); ok && t.scope.hasColumn(c.Name.Text) && right.scope.hasColumn(c.Name.Text) {
-			a.report(errkind.TypeMismatch, c, "write JOIN … USING ("+a.nodeText(c)+")", "ON requires a condition, not just a column name")
+			a.report(errkind.TypeMismatch, c, "write JOIN … USING ("+a.nodeText(c)+")",
+				"ON requires a condition, not just a column name")
 			t.scope = &scope{poison: true}
 			return
 		}
@@ -107,7 +110,8 @@ func (a *Analyzer) correlate(at ast.Node, t *boundTable, j *logical.Join, used [
 	right, cols, unsupported := decorrelate.Subquery(planBuilder{a}, &t.node, used, j.Right)
 	j.Left = t.node
 	if unsupported != "" {
-		a.report(errkind.Unsupported, at, "rewrite the subquery as a JOIN", "%s is not supported in a correlated subquery", unsupported)
+		a.report(errkind.Unsupported, at, "rewrite the subquery as a JOIN",
+			"%s is not supported in a correlated subquery", unsupported)
 		return false
 	}
 	j.Right = right
@@ -174,7 +178,9 @@ func withComputed(n logical.Node, items []logical.Item) logical.Node {
 // bindUsing binds USING (k, …). Each key appears once, before the other columns. The two columns
 // that it replaces remain accessible by their qualified names. merged holds the keys of a FULL
 // JOIN, which are computed from both sides.
-func (a *Analyzer) bindUsing(t, right *boundTable, j *logical.Join, names []*ast.Name) (out *scope, merged []logical.Item) {
+func (a *Analyzer) bindUsing(
+	t, right *boundTable, j *logical.Join, names []*ast.Name,
+) (out *scope, merged []logical.Item) {
 	var keys, leftKeys, rightKeys []scopeEntry
 	var leftItems, rightItems []logical.Item
 	ok := true
@@ -187,7 +193,8 @@ func (a *Analyzer) bindUsing(t, right *boundTable, j *logical.Join, names []*ast
 		}
 		common, comparable := types.ComparisonType(l.col.Type, r.col.Type)
 		if !comparable {
-			a.errorf(n, "cast one side to the type of the other", "USING column %q is %s on the left but %s on the right", n.Text, l.col.Type, r.col.Type)
+			a.errorf(n, "cast one side to the type of the other",
+				"USING column %q is %s on the left but %s on the right", n.Text, l.col.Type, r.col.Type)
 			ok = false
 			continue
 		}

@@ -62,7 +62,8 @@ func (s *joinSides) attach(a *Analyzer, at ast.Node, in boundSubquery, j *logica
 // deferCondition saves cond for later and returns true if cond can only be checked after the join.
 // s may be nil.
 func (s *joinSides) deferCondition(cond expr.Expr) bool {
-	if s == nil || len(s.after) == 0 || !slices.ContainsFunc(expr.Columns(cond), func(id int) bool { return s.results[id] }) {
+	if s == nil || len(s.after) == 0 ||
+		!slices.ContainsFunc(expr.Columns(cond), func(id int) bool { return s.results[id] }) {
 		return false
 	}
 	s.conditions = append(s.conditions, cond)

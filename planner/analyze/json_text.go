@@ -59,7 +59,8 @@ func asJSON(x expr.Expr) expr.Expr {
 	case !t.ContainsJSONText():
 		return x
 	case t.Kind == types.List:
-		return expr.MustBuild(expr.NewLambda("list_transform", x, []string{"x"}, asJSON(&expr.Element{Name: "x", T: *t.Elem})))
+		return expr.MustBuild(expr.NewLambda("list_transform", x, []string{"x"},
+			asJSON(&expr.Element{Name: "x", T: *t.Elem})))
 	case t.Kind == types.Struct:
 		names, values := make([]string, len(t.Fields)), make([]expr.Expr, len(t.Fields))
 		for i, f := range t.Fields {
@@ -73,5 +74,6 @@ func asJSON(x expr.Expr) expr.Expr {
 		return parsed
 	}
 	// UNION, CASE and coalesce may have mixed in plain text, which becomes a JSON string.
-	return expr.MustBuild(expr.NewCase([]expr.When{{If: expr.MustCall("json_valid", x), Then: parsed}}, mustCast(x, types.JSON)))
+	return expr.MustBuild(expr.NewCase([]expr.When{{If: expr.MustCall("json_valid", x), Then: parsed}},
+		mustCast(x, types.JSON)))
 }

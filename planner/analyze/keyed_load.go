@@ -87,7 +87,8 @@ func (a *Analyzer) assertUniqueKeys(t *boundTable, at *ast.Options, keys []ast.E
 	}
 	check := &logical.Assert{
 		Input: t.node, Cond: expr.MustBuild(expr.NewCall("=", number, expr.Constant(int64(1)))),
-		Message: "different rows have the same key; add LIMIT 1 BY " + strings.Join(exprTexts(a, keys), ", ") + " before INTO to keep the first row for each key",
+		Message: "different rows have the same key; add LIMIT 1 BY " + strings.Join(exprTexts(a, keys), ", ") +
+			" before INTO to keep the first row for each key",
 	}
 	check.Cols, check.Names = t.scope.columns()
 	t.node = check
@@ -140,7 +141,8 @@ func textColumns(file *Table, rows *scope) (list types.Schema) {
 			t = rows.schema()[i].Type
 		}
 		switch {
-		case isCSV && !t.HasClock() && !t.IsNested() && t.Kind != types.Interval, !isCSV && t.Kind == types.String && f.Type.IsTemporal():
+		case isCSV && !t.HasClock() && !t.IsNested() && t.Kind != types.Interval, !isCSV && t.Kind == types.String &&
+			f.Type.IsTemporal():
 			list = append(list, types.Field{Name: f.Name, Type: types.STRING})
 		}
 	}
@@ -171,7 +173,9 @@ func (a *Analyzer) excludeKeys(t, others *boundTable, at ast.Node, keys []ast.Ex
 			from = guessed[i].Type
 		}
 		if from.IsInt() && right.Type().IsFloat() {
-			a.errorf(at, "SET "+name+" = "+name+"::INT before INTO", "key column %q is %s in the file but %s in the new rows, which could lose precision", name, from, right.Type())
+			a.errorf(at, "SET "+name+" = "+name+"::INT before INTO",
+				"key column %q is %s in the file but %s in the new rows, which could lose precision",
+				name, from, right.Type())
 			t.scope = &scope{poison: true}
 			return
 		}

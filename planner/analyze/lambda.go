@@ -37,11 +37,13 @@ func (b *exprBinder) findLambdaParameter(name string) expr.Expr {
 // bindLambdaCall binds a call whose second argument is a lambda.
 func (b *exprBinder) bindLambdaCall(c *ast.Call, l *ast.Lambda) expr.Expr {
 	if len(l.Params) > 2 {
-		b.a.errorf(l.Params[2], "the first parameter is the element and the second is its 1-based index", "a lambda must have one or two parameters")
+		b.a.errorf(l.Params[2], "the first parameter is the element and the second is its 1-based index",
+			"a lambda must have one or two parameters")
 		return nil
 	}
 	if len(l.Params) == 2 && strings.EqualFold(l.Params[0].Text, l.Params[1].Text) {
-		b.a.errorf(l.Params[1], "rename the index parameter", "parameter name %q is used more than once", l.Params[1].Text)
+		b.a.errorf(l.Params[1], "rename the index parameter", "parameter name %q is used more than once",
+			l.Params[1].Text)
 		return nil
 	}
 	list := b.bind(c.Args[0])
@@ -76,7 +78,8 @@ func (b *exprBinder) bindLambdaCall(c *ast.Call, l *ast.Lambda) expr.Expr {
 
 // reportMisplacedLambda reports an error for a lambda where none is accepted.
 func (b *exprBinder) reportMisplacedLambda(l *ast.Lambda) expr.Expr {
-	b.a.errorf(l, "pass the lambda after the list: list_filter(l, x -> x > 1)", "a lambda is only allowed in list_transform and list_filter")
+	b.a.errorf(l, "pass the lambda after the list: list_filter(l, x -> x > 1)",
+		"a lambda is only allowed in list_transform and list_filter")
 	return nil
 }
 

@@ -133,7 +133,8 @@ func (a *Analyzer) renameColumns(t *boundTable, names []*ast.Name) {
 	}
 	entries := t.scope.visible()
 	if len(names) > len(entries) {
-		a.errorf(names[len(entries)], "", "%d column names were specified, but the table has only %d", len(names), len(entries))
+		a.errorf(names[len(entries)], "", "%d column names were specified, but the table has only %d",
+			len(names), len(entries))
 		t.scope = &scope{poison: true}
 		return
 	}

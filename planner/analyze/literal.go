@@ -124,7 +124,8 @@ func (b *exprBinder) bindUnitLiteral(e *ast.UnitLit) expr.Expr {
 	if n, err := setting.ParseSize(e.Text); err == nil {
 		return expr.Constant(n)
 	}
-	b.a.errorf(e, "write a duration such as 250ms, 10s, 5m, 1h or 7d, or a size such as 64MB", "%q is not a valid duration or size", e.Text)
+	b.a.errorf(e, "write a duration such as 250ms, 10s, 5m, 1h or 7d, or a size such as 64MB",
+		"%q is not a valid duration or size", e.Text)
 	return nil
 }
 

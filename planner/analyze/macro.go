@@ -74,13 +74,16 @@ func (a *Analyzer) bindDropFunction(n *ast.Name) Statement {
 func (b *exprBinder) expandMacro(c *ast.Call, m *macro) expr.Expr {
 	switch {
 	case c.Over != nil:
-		b.a.errorf(c, "put OVER after a built-in function in its definition", "OVER cannot be used with the user-defined function %s", m.name)
+		b.a.errorf(c, "put OVER after a built-in function in its definition",
+			"OVER cannot be used with the user-defined function %s", m.name)
 		return nil
 	case c.Star, c.Distinct, len(c.OrderBy) > 0, c.Filter != nil:
-		b.a.errorf(c, "", "%s is not an aggregate function, so it does not accept *, DISTINCT, ORDER BY or FILTER", m.name)
+		b.a.errorf(c, "", "%s is not an aggregate function, so it does not accept *, DISTINCT, ORDER BY or FILTER",
+			m.name)
 		return nil
 	case len(c.Args) != len(m.params):
-		b.a.errorf(c, "the signature is "+m.signature(), "%s takes %d arguments, not %d", m.name, len(m.params), len(c.Args))
+		b.a.errorf(c, "the signature is "+m.signature(), "%s takes %d arguments, not %d",
+			m.name, len(m.params), len(c.Args))
 		return nil
 	}
 	args, ok := b.bindAll(c.Args)
@@ -97,7 +100,8 @@ func (b *exprBinder) expandMacro(c *ast.Call, m *macro) expr.Expr {
 		by[p.ID] = x
 	}
 	if m.expandedSize(by) > maxExpansion {
-		b.a.errorf(c, "compute intermediate results with EXTEND", "%s expands to more than %d expression nodes", m.name, maxExpansion)
+		b.a.errorf(c, "compute intermediate results with EXTEND", "%s expands to more than %d expression nodes",
+			m.name, maxExpansion)
 		return nil
 	}
 	b.a.reserveCopies(m.body, 1)

@@ -58,12 +58,16 @@ func (c typedCatalog) Table(ctx context.Context, path string, o connect.Options)
 	switch strings.TrimPrefix(path, "./") {
 	case "all.csv":
 		t.Schema = append(t.Schema, types.Schema{
-			{Name: "f", Type: types.FLOAT}, {Name: "m", Type: types.DecimalOf(12, 2)}, {Name: "d", Type: types.DATE}, {Name: "b", Type: types.BOOL},
-			{Name: "s", Type: types.StructOf(types.Field{Name: "x", Type: types.INT}, types.Field{Name: "y", Type: types.STRING})},
+			{Name: "f", Type: types.FLOAT}, {Name: "m", Type: types.DecimalOf(12, 2)}, {Name: "d", Type: types.DATE},
+			{Name: "b", Type: types.BOOL},
+			{Name: "s", Type: types.StructOf(types.Field{Name: "x", Type: types.INT},
+				types.Field{Name: "y", Type: types.STRING})},
 			{Name: "j", Type: types.JSON}, {Name: "c", Type: types.DATETIME},
 		}...)
 	case "digits.csv", "names.csv", "seconds.csv", "huge.csv", "/dev/stdin":
-		t.Schema = types.Schema{{Name: "day", Type: types.INT}, {Name: "text", Type: types.STRING}, {Name: "flag", Type: types.BOOL}}
+		t.Schema = types.Schema{
+			{Name: "day", Type: types.INT}, {Name: "text", Type: types.STRING}, {Name: "flag", Type: types.BOOL},
+		}
 	case "semicolons.csv", "semicolons.tsv", "semicolons.parquet":
 		t.Schema = types.Schema{{Name: "a;b", Type: types.STRING}}
 	case "two.csv":
@@ -135,7 +139,8 @@ func (c typedCatalog) QueryValues(_ context.Context, plan *logical.Sink) ([]stri
 	logical.Walk(plan, func(n logical.Node) {
 		if s, ok := n.(*logical.Scan); ok {
 			found = map[string][]string{
-				"digits.csv": {"20260131", "20260201"}, "names.csv": {"31", "x"}, "seconds.csv": {"x", "1769853600"}, "huge.csv": {"9e18"},
+				"digits.csv": {"20260131", "20260201"}, "names.csv": {"31", "x"}, "seconds.csv": {"x", "1769853600"},
+				"huge.csv":   {"9e18"},
 				"/dev/stdin": {"x"}, "kinds.csv": {"a", "b"}, "many.csv": make([]string, maxPivot+1),
 			}[s.Path]
 		}
@@ -146,7 +151,8 @@ func (c typedCatalog) QueryValues(_ context.Context, plan *logical.Sink) ([]stri
 // SystemTable returns a minimal subset of the PostgreSQL catalogs.
 func (c typedCatalog) SystemTable(ctx context.Context, name string) (*listing.Table, []string, error) {
 	cells, ok := map[string][][]any{
-		"pg_catalog.pg_class":           {{"oid", "relname", "relpages"}, {"20001", "orders", "3"}, {"20002", "people", nil}},
+		"pg_catalog.pg_class": {{"oid", "relname", "relpages"}, {"20001", "orders", "3"},
+			{"20002", "people", nil}},
 		"pg_catalog.pg_roles":           {{"oid", "rolname"}, {"10", "ann"}},
 		"pg_catalog.pg_type":            {{"oid", "typname"}, {"23", "int4"}, {"1007", "_int4"}},
 		"pg_catalog.rainsql_type_names": {{"oid", "name"}, {"23", "integer"}, {"1007", "integer[]"}},
@@ -338,7 +344,8 @@ func fields(v reflect.Value) string {
 		if f.Kind() == reflect.Pointer && !f.IsNil() {
 			f = f.Elem()
 		}
-		if _, isPlan := f.Interface().(logical.Sink); isPlan || f.IsZero() || f.Kind() == reflect.Slice && f.Len() == 0 {
+		if _, isPlan := f.Interface().(logical.Sink); isPlan || f.IsZero() ||
+			f.Kind() == reflect.Slice && f.Len() == 0 {
 			continue
 		}
 		text := fmt.Sprint(f.Interface())

@@ -33,7 +33,8 @@ func (a *Analyzer) tableOfName(n *ast.Name) (file string, found, ok bool) {
 	case len(paths) == 0:
 		return "", false, true
 	case len(paths) > 1:
-		a.errorf(n, "write the full file name in single quotes", "table name %q is ambiguous: it matches both '%s' and '%s'", n.Text, paths[0], paths[1])
+		a.errorf(n, "write the full file name in single quotes",
+			"table name %q is ambiguous: it matches both '%s' and '%s'", n.Text, paths[0], paths[1])
 		a.markNeedsQuotes()
 		return "", false, false
 	}
@@ -57,7 +58,8 @@ func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
 		case !ok:
 			return
 		case !found:
-			a.report(errkind.NotFound, v.Table, "CREATE TABLE "+v.Table.Text+" AS SELECT … creates it", "table %q does not exist", v.Table.Text)
+			a.report(errkind.NotFound, v.Table, "CREATE TABLE "+v.Table.Text+" AS SELECT … creates it",
+				"table %q does not exist", v.Table.Text)
 			return
 		}
 		file = p
@@ -72,7 +74,8 @@ func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
 	}
 	if connect.HasPattern(file) {
 		dir, _, _ := strings.Cut(file, "/*")
-		a.errorf(v, "end the query with INTO '"+dir+"/NAME"+path.Ext(file)+"'", "cannot insert into a table that is a directory of files")
+		a.errorf(v, "end the query with INTO '"+dir+"/NAME"+path.Ext(file)+"'",
+			"cannot insert into a table that is a directory of files")
 		return
 	}
 	there, err := a.catalog.Table(a.ctx, file, connect.Options{})
@@ -89,7 +92,8 @@ func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
 	}
 	text := func(s string) *ast.StringLit { return &ast.StringLit{Span: v.Span, Value: s} }
 	how := "append"
-	if format := formatOf(file); matchesColumnsByName(format) && format != "jsonl" { // rewrite the file with its existing rows first
+	// rewrite the file with its existing rows first
+	if format := formatOf(file); matchesColumnsByName(format) && format != "jsonl" {
 		how = "replace"
 		if !isNew {
 			rows := *t
@@ -98,7 +102,12 @@ func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
 		}
 	}
 	mode := &ast.Option{Span: v.Span, Name: &ast.Name{Span: v.Span, Text: "mode"}, Value: text(how)}
-	a.bindInto(t, &ast.Into{Span: v.Span, Sink: &ast.Sink{Span: v.Span, Path: &ast.Text{Span: v.Span, Value: text(file)}, Options: &ast.Options{Span: v.Span, List: []*ast.Option{mode}}}})
+	a.bindInto(t, &ast.Into{
+		Span: v.Span, Sink: &ast.Sink{
+			Span: v.Span, Path: &ast.Text{Span: v.Span, Value: text(file)},
+			Options: &ast.Options{Span: v.Span, List: []*ast.Option{mode}},
+		},
+	})
 	if t.target != nil {
 		t.target.KeepsRows = true
 	}

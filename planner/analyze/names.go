@@ -44,7 +44,9 @@ func (a *Analyzer) bindNames(pipes []*ast.Pipeline) []Name {
 			}
 		}
 		for _, e := range s.entries {
-			n := Name{Table: e.table, Name: e.name, Type: e.col.Type, Hidden: e.hidden, Twice: twice[e.name] && !e.hidden}
+			n := Name{
+				Table: e.table, Name: e.name, Type: e.col.Type, Hidden: e.hidden, Twice: twice[e.name] && !e.hidden,
+			}
 			if e.poison {
 				n.Type = types.NULL
 			}

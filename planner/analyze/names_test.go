@@ -65,11 +65,14 @@ func TestDefinedNames(t *testing.T) {
 	for _, st := range script.Statements {
 		a.Check(st)
 	}
-	if got, want := fmt.Sprint(env.Lets(), env.Functions()), "[B a] [F() g(x INT, y STRING)]"; got != want || a.Err() != nil {
+	if got, want := fmt.Sprint(env.Lets(), env.Functions()), "[B a] [F() g(x INT, y STRING)]"; got != want ||
+		a.Err() != nil {
 		t.Errorf("%s, %v, want %s", got, a.Err(), want)
 	}
 	for _, list := range [][]Usage{WindowFunctions(), EventWindows()} {
-		if len(list) < 4 || !slices.IsSortedFunc(list, func(a, b Usage) int { return strings.Compare(a.Name, b.Name) }) || !strings.HasPrefix(list[0].Usage, list[0].Name+"(") {
+		if len(list) < 4 || !slices.IsSortedFunc(list, func(a, b Usage) int {
+			return strings.Compare(a.Name, b.Name)
+		}) || !strings.HasPrefix(list[0].Usage, list[0].Name+"(") {
 			t.Errorf("%v", list)
 		}
 	}
@@ -100,7 +103,8 @@ func TestQuotingHints(t *testing.T) {
 		a.AddQuotingHints(script.Statements[0], grammar.List)
 		got := ""
 		if d := grammar.List[0]; d.Msg == "this column name must be enclosed in double quotes" {
-			got = fmt.Sprintf("%d:%d-%d:%d %s", d.Start.Line, d.Start.Column, d.End.Line, d.End.Column, src[d.Start.Offset:d.End.Offset])
+			got = fmt.Sprintf("%d:%d-%d:%d %s",
+				d.Start.Line, d.Start.Column, d.End.Line, d.End.Column, src[d.Start.Offset:d.End.Offset])
 		}
 		if got != want {
 			t.Errorf("%s: %q, want %q", src, got, want)

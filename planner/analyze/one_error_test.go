@@ -54,14 +54,30 @@ var statementsOverColumns = []string{
 // verbsOverItems are verbs that use the columns a, b, c and d, which the test derives from k, n, at
 // and l.
 var verbsOverItems = []string{
-	"SORT 1, b DISTINCT ON (a, b)", "SORT b LIMIT 3 BY a", "UNNEST d AS x FILTER x > 1 AND b > 1", "SET b = b + 1, a = a || 'x' FILTER b > 1", "RENAME b AS x, a AS y FILTER x > 1 AND y = 'a'", "DROP a, b FILTER c > c",
-	"TRANSFORM * REPLACE (b + 1 AS b) FILTER b > 1", "TRANSFORM * EXCEPT (a, b)", "TRANSFORM {x: a, y: b} AS s TRANSFORM s.*, s.x, s.y", "TRANSFORM a, b UNION ALL (FROM 'u.csv' TRANSFORM k, n) FILTER b > 1",
-	"AGGREGATE count(*) AS x, max(b) AS y BY a FILTER y > 1 AND a = 'a'", "AGGREGATE max(b) + 1 AS y, b BY b, c", "AGGREGATE count(*) AS x BY tumble(c, 1h), a FILTER a = 'a' AND window_end > window_start", "AGGREGATE count(*) AS x BY session(c, 1h), a",
-	"AS t JOIN 'u.csv' AS u ON t.a = u.k AND u.n > t.b FILTER t.b > u.n", "AS t JOIN (FROM 'u.csv' TRANSFORM k AS a, n AS b) AS u USING (a, b) FILTER b > 1", "AS t NATURAL JOIN (FROM 'u.csv' TRANSFORM k AS a, n AS b) AS u FILTER b > 1",
-	"AS t ASOF JOIN 'u.csv' AS u ON t.a = u.k AND t.c >= u.at FILTER u.n > t.b", "AS t EXTEND (FROM 'u.csv' AS u FILTER u.k = t.a AGGREGATE max(u.n + t.b)) AS x FILTER x > 1", "AS t FILTER EXISTS (FROM 'u.csv' AS u FILTER u.k = t.a) AND b IN (FROM 'u.csv' TRANSFORM n)",
-	"EXTEND rank() OVER (PARTITION BY a ORDER BY b) AS r, lag(b, 1, b) OVER (ORDER BY c RANGE 1h PRECEDING) AS s FILTER r > s", "PIVOT max(b) FOR a IN ('x', 'y')", "DROP d, c UNPIVOT v FOR w IN (b) FILTER v > 1", "PARSE a WITH '(?P<x>.)' FILTER x = a",
-	"ASSERT b > 1 SAMPLE 5 FILTER b > 1", "INTO 'missing.csv' (key = (a, b), delete = b > 1)", "INTO 'by/{a}/x.csv'", "TEE INTO 'new.csv' TRANSFORM a, b", "TRANSFORM DISTINCT a, b SORT a", "TRANSFORM CASE WHEN b > 1 THEN 1 ELSE b END AS x, coalesce(b, 1) AS y, (a, b) = ('x', 1) AS z FILTER x > y AND z",
-	"TRANSFORM list_transform(d, x -> x + b) AS x FILTER x[1] > 1", "DISTINCT EXCEPT (FROM 'u.csv' TRANSFORM k, n, at, l)", "TRANSFORM USING EXEC './p' (columns = (x INT)) FILTER x > 1", "EVENT TIME c AGGREGATE count(*) AS x BY tumble(c, 1h)",
+	"SORT 1, b DISTINCT ON (a, b)", "SORT b LIMIT 3 BY a", "UNNEST d AS x FILTER x > 1 AND b > 1",
+	"SET b = b + 1, a = a || 'x' FILTER b > 1", "RENAME b AS x, a AS y FILTER x > 1 AND y = 'a'",
+	"DROP a, b FILTER c > c",
+	"TRANSFORM * REPLACE (b + 1 AS b) FILTER b > 1", "TRANSFORM * EXCEPT (a, b)",
+	"TRANSFORM {x: a, y: b} AS s TRANSFORM s.*, s.x, s.y",
+	"TRANSFORM a, b UNION ALL (FROM 'u.csv' TRANSFORM k, n) FILTER b > 1",
+	"AGGREGATE count(*) AS x, max(b) AS y BY a FILTER y > 1 AND a = 'a'", "AGGREGATE max(b) + 1 AS y, b BY b, c",
+	"AGGREGATE count(*) AS x BY tumble(c, 1h), a FILTER a = 'a' AND window_end > window_start", "AGGREGATE count(*) AS x BY session(c, 1h), a",
+	"AS t JOIN 'u.csv' AS u ON t.a = u.k AND u.n > t.b FILTER t.b > u.n",
+	"AS t JOIN (FROM 'u.csv' TRANSFORM k AS a, n AS b) AS u USING (a, b) FILTER b > 1",
+	"AS t NATURAL JOIN (FROM 'u.csv' TRANSFORM k AS a, n AS b) AS u FILTER b > 1",
+	"AS t ASOF JOIN 'u.csv' AS u ON t.a = u.k AND t.c >= u.at FILTER u.n > t.b",
+	"AS t EXTEND (FROM 'u.csv' AS u FILTER u.k = t.a AGGREGATE max(u.n + t.b)) AS x FILTER x > 1",
+	"AS t FILTER EXISTS (FROM 'u.csv' AS u FILTER u.k = t.a) AND b IN (FROM 'u.csv' TRANSFORM n)",
+	"EXTEND rank() OVER (PARTITION BY a ORDER BY b) AS r, lag(b, 1, b) OVER (ORDER BY c RANGE 1h PRECEDING) AS s FILTER r > s",
+	"PIVOT max(b) FOR a IN ('x', 'y')", "DROP d, c UNPIVOT v FOR w IN (b) FILTER v > 1",
+	"PARSE a WITH '(?P<x>.)' FILTER x = a",
+	"ASSERT b > 1 SAMPLE 5 FILTER b > 1", "INTO 'missing.csv' (key = (a, b), delete = b > 1)", "INTO 'by/{a}/x.csv'",
+	"TEE INTO 'new.csv' TRANSFORM a, b", "TRANSFORM DISTINCT a, b SORT a",
+	"TRANSFORM CASE WHEN b > 1 THEN 1 ELSE b END AS x, coalesce(b, 1) AS y, (a, b) = ('x', 1) AS z FILTER x > y AND z",
+	"TRANSFORM list_transform(d, x -> x + b) AS x FILTER x[1] > 1",
+	"DISTINCT EXCEPT (FROM 'u.csv' TRANSFORM k, n, at, l)",
+	"TRANSFORM USING EXEC './p' (columns = (x INT)) FILTER x > 1",
+	"EVENT TIME c AGGREGATE count(*) AS x BY tumble(c, 1h)",
 }
 
 // TestNoErrorForWhatFollows misspells the column that an item is computed from and checks that uses
@@ -78,11 +94,13 @@ func TestNoErrorForWhatFollows(t *testing.T) {
 			}
 			for _, item := range []string{"k AS a", "n AS b", "at AS c", "l AS d"} {
 				wrong := strings.Replace(right, item, "zzz"+item[strings.Index(item, " "):], 1)
-				if got := scriptErrors(t, wrong); !strings.HasPrefix(got, `zzz: column "zzz" does not exist`) || strings.Contains(got, "\n") {
+				if got := scriptErrors(t, wrong); !strings.HasPrefix(got, `zzz: column "zzz" does not exist`) ||
+					strings.Contains(got, "\n") {
 					t.Errorf("%s\n%s", wrong, got)
 				}
 			}
-			if wrong := strings.Replace(right, "'t.csv'", "'missing.csv'", 1); scriptErrors(t, wrong) != "'missing.csv': file does not exist" {
+			if wrong := strings.Replace(right, "'t.csv'", "'missing.csv'", 1); scriptErrors(t,
+				wrong) != "'missing.csv': file does not exist" {
 				t.Errorf("%s\n%s", wrong, scriptErrors(t, wrong))
 			}
 		}

@@ -33,8 +33,10 @@ var otherOptions = map[string]string{
 }
 
 var optionNames = map[optionTarget][]string{
-	forSource: {"format", "header", "delimiter", "quote", "null", "columns", "on_error", "skip", "comment", "escape", "encoding", "sheet", "member"},
-	forSink:   {"format", "header", "delimiter", "quote", "null", "mode", "partition_by", "key", "delete", "roll", "sheet", "escape_formulas"},
+	forSource: {"format", "header", "delimiter", "quote", "null", "columns", "on_error", "skip", "comment", "escape",
+		"encoding", "sheet", "member"},
+	forSink: {"format", "header", "delimiter", "quote", "null", "mode", "partition_by", "key", "delete", "roll",
+		"sheet", "escape_formulas"},
 
 	forProgram: {"columns", "format", "header", "delimiter", "quote", "null", "on_error", "timeout"},
 }
@@ -121,13 +123,15 @@ func (a *Analyzer) bindOption(out *connect.Options, opt *ast.Option, name string
 	case "skip":
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 0 {
-			a.errorf(opt, "specify the number of lines before the header, such as skip = 3", "invalid value: skip = %s", text)
+			a.errorf(opt, "specify the number of lines before the header, such as skip = 3",
+				"invalid value: skip = %s", text)
 		}
 		out.Skip = &n
 	case "encoding":
 		out.Encoding = strings.ToLower(text)
 		if !slices.Contains(connect.Encodings(), out.Encoding) {
-			a.errorf(opt, "valid choices are "+strings.Join(connect.Encodings(), ", ")+"; convert other encodings with iconv -f NAME -t UTF-8", "unknown encoding '%s'", text)
+			a.errorf(opt, "valid choices are "+strings.Join(connect.Encodings(), ", ")+
+				"; convert other encodings with iconv -f NAME -t UTF-8", "unknown encoding '%s'", text)
 		}
 	case "on_error":
 		out.OnError = strings.ToLower(text)
@@ -165,7 +169,8 @@ func (a *Analyzer) columnNamesOption(opt *ast.Option, example string) (names []s
 		names = []string{n.Name.Text}
 	}
 	if len(names) == 0 {
-		a.errorf(opt, "write "+strings.ToLower(opt.Name.Text)+" = ("+example+")", "%s requires a list of column names", strings.ToLower(opt.Name.Text))
+		a.errorf(opt, "write "+strings.ToLower(opt.Name.Text)+" = ("+example+")", "%s requires a list of column names",
+			strings.ToLower(opt.Name.Text))
 	}
 	return names
 }

@@ -49,5 +49,6 @@ func (a *Analyzer) isOuterColumn(id int) bool {
 
 // hasTable reports whether name is a table in the current or an enclosing query.
 func (b *exprBinder) hasTable(name string) bool {
-	return b.scope.hasTable(name) || slices.ContainsFunc(b.a.outer, func(f *outerTable) bool { return f.scope.hasTable(name) })
+	return b.scope.hasTable(name) ||
+		slices.ContainsFunc(b.a.outer, func(f *outerTable) bool { return f.scope.hasTable(name) })
 }

@@ -43,7 +43,8 @@ func (a *Analyzer) findOuterAggregates(rows *scope, v *ast.Select) {
 			if names != nil && slices.Contains(clausesOverGroups, f.clause) {
 				a.outerAggregates.add(c, names.block)
 			} else if names != nil && f.clause == "WHERE" { // probably a column missing from the subquery's table
-				a.errorf(c, "", "%s uses only columns of the outer query, and aggregates are not allowed in that query's WHERE", a.nodeText(c))
+				a.errorf(c, "", "%s uses only columns of the outer query, and aggregates are not allowed in that "+
+					"query's WHERE", a.nodeText(c))
 			}
 			break
 		}
@@ -87,7 +88,8 @@ func readsColumnOf(e ast.Expr, s *scope) (found bool) {
 				parameters[foldName(p.Text)] = true
 			}
 		case *ast.Field:
-			if table, ok := e.X.(*ast.Ref); ok && s.hasTable(table.Name.Text) && !parameters[foldName(table.Name.Text)] {
+			if table, ok := e.X.(*ast.Ref); ok && s.hasTable(table.Name.Text) &&
+				!parameters[foldName(table.Name.Text)] {
 				found = true
 			}
 		case *ast.Ref:
@@ -112,7 +114,9 @@ func (a *Analyzer) retryWithOuterAggregates(t *boundTable, v *ast.Select, bind f
 		*t = table
 		t.scope.entries, t.scope.index = t.scope.entries[:entries], nil
 		a.diags.List, a.shared, a.window = a.diags.List[:errors], a.shared[:shared], nil
-		maps.DeleteFunc(a.letUses, func(_ *ast.Pipeline, u *usedLet) bool { return u.shared == nil || u.shared.ID > shared })
+		maps.DeleteFunc(a.letUses, func(_ *ast.Pipeline, u *usedLet) bool {
+			return u.shared == nil || u.shared.ID > shared
+		})
 	}
 }
 

@@ -71,7 +71,8 @@ func (a *Analyzer) bindParse(t *boundTable, v *ast.Parse) {
 	for _, f := range groups.Type().Fields {
 		x := expr.MustBuild(expr.NewCall("struct_extract", found.Ref(), expr.Constant(f.Name)))
 		if to, typed := want[f.Name]; typed && to.Kind != types.String {
-			x = expr.MustBuild(expr.NewCall("nullif", x, expr.Constant(""))) // an empty match is NULL, like an empty field in a file
+			// an empty match is NULL, like an empty field in a file
+			x = expr.MustBuild(expr.NewCall("nullif", x, expr.Constant("")))
 			cast, err := expr.NewCast(x, to, false)
 			if err != nil {
 				a.errorf(v.Pattern, "", "group %q: %s", f.Name, err)

@@ -93,7 +93,9 @@ func (t *boundTable) dropDeadColumns() {
 		return
 	}
 	live := t.liveColumns()
-	items := slices.DeleteFunc(slices.Clone(p.Items), func(it logical.Item) bool { return !live[it.ID] && it.IsPassThrough() })
+	items := slices.DeleteFunc(slices.Clone(p.Items), func(it logical.Item) bool {
+		return !live[it.ID] && it.IsPassThrough()
+	})
 	t.node = &logical.Project{Input: p.Input, Items: items}
 }
 
@@ -194,7 +196,8 @@ func (a *Analyzer) bindCondition(t *boundTable, e ast.Expr, where string) expr.E
 	case types.Null:
 		return expr.Null(types.BOOL)
 	}
-	a.report(errkind.TypeMismatch, e, "use a comparison to get a BOOL value", "the condition in %s must be BOOL, not %s", where, cond.Type())
+	a.report(errkind.TypeMismatch, e, "use a comparison to get a BOOL value",
+		"the condition in %s must be BOOL, not %s", where, cond.Type())
 	return nil
 }
 
@@ -288,7 +291,9 @@ func (a *Analyzer) bindSort(t *boundTable, v *ast.Sort) {
 	var keys []logical.SortKey
 	var items []logical.Item
 	add := func(k *ast.SortKey, c logical.Column) {
-		keys = append(keys, logical.SortKey{Column: c, Desc: strings.EqualFold(k.Dir, "DESC"), NullsFirst: strings.EqualFold(k.Nulls, "FIRST")})
+		keys = append(keys, logical.SortKey{
+			Column: c, Desc: strings.EqualFold(k.Dir, "DESC"), NullsFirst: strings.EqualFold(k.Nulls, "FIRST"),
+		})
 	}
 	visible := &scope{entries: t.scope.visible()}
 	for _, k := range v.Keys {
@@ -350,7 +355,8 @@ func (a *Analyzer) bindLimitBy(t *boundTable, v *ast.Limit, n, off int64) {
 	switch {
 	case len(keys) == 0:
 	case t.flow.kind == unbounded || t.flow.kind == windowed && !t.flow.hasWindowColumn(keys):
-		a.errorf(v, "use AGGREGATE first, either by window or as an updating result", "LIMIT … BY cannot run on an unbounded stream")
+		a.errorf(v, "use AGGREGATE first, either by window or as an updating result",
+			"LIMIT … BY cannot run on an unbounded stream")
 	case n == 0:
 		t.node = &logical.Filter{Input: t.node, Cond: expr.Constant(false)}
 	default:

@@ -33,7 +33,9 @@ func (a *Analyzer) bindPivot(t *boundTable, v *ast.Pivot) {
 	agg := &ast.Aggregate{Span: v.Span}
 	for _, e := range t.scope.visible() {
 		if !used[e.col.ID] {
-			agg.Keys = append(agg.Keys, &ast.Item{Span: v.Span, Expr: columnReference(v.Span, e), Alias: &ast.Name{Text: e.name}})
+			agg.Keys = append(agg.Keys, &ast.Item{
+				Span: v.Span, Expr: columnReference(v.Span, e), Alias: &ast.Name{Text: e.name},
+			})
 		}
 	}
 	values, text, ok := a.pivotValues(t, v, key)
@@ -77,7 +79,9 @@ func columnReference(at ast.Span, e scopeEntry) ast.Expr {
 	if e.table == "" {
 		return &ast.Ref{Span: at, Name: name}
 	}
-	return &ast.Field{Span: at, X: &ast.Ref{Span: at, Name: ast.Name{Span: at, Text: e.table, Quoted: true}}, Name: name}
+	return &ast.Field{
+		Span: at, X: &ast.Ref{Span: at, Name: ast.Name{Span: at, Text: e.table, Quoted: true}}, Name: name,
+	}
 }
 
 // checkPivot checks the aggregates and the key, and returns the columns that the aggregates read.
@@ -93,7 +97,8 @@ func (a *Analyzer) checkPivot(t *boundTable, v *ast.Pivot) (used map[int]bool, o
 	for _, it := range v.Items {
 		call, is := it.Expr.(*ast.Call)
 		if !is || !expr.IsAggregate(strings.ToLower(call.Name.Text)) || call.Over != nil {
-			a.errorf(it, "do further calculations in an EXTEND after the PIVOT", "PIVOT requires aggregate function calls, as in PIVOT sum(x) FOR c")
+			a.errorf(it, "do further calculations in an EXTEND after the PIVOT",
+				"PIVOT requires aggregate function calls, as in PIVOT sum(x) FOR c")
 			continue
 		}
 		g, probe := &aggregateContext{}, *t
@@ -139,7 +144,8 @@ func (a *Analyzer) pivotValues(t *boundTable, v *ast.Pivot, key scopeEntry) (lis
 		a.errorf(v.Key, "", "cannot read the values of %q: %s", key.name, err)
 		return nil, false, false
 	case len(found) > maxPivot:
-		a.errorf(v.Key, "list the values you need: PIVOT … FOR "+key.name+" IN ('a', 'b')", "cannot pivot on %q: it has more than %d distinct values", key.name, maxPivot)
+		a.errorf(v.Key, "list the values you need: PIVOT … FOR "+key.name+" IN ('a', 'b')",
+			"cannot pivot on %q: it has more than %d distinct values", key.name, maxPivot)
 		return nil, false, false
 	}
 	for _, value := range found {
@@ -151,9 +157,12 @@ func (a *Analyzer) pivotValues(t *boundTable, v *ast.Pivot, key scopeEntry) (lis
 // columnValuesQuery returns a query for the sorted distinct values of a column, as strings.
 func (a *Analyzer) columnValuesQuery(t *boundTable, key scopeEntry) *logical.Sink {
 	there := not(expr.MustBuild(expr.NewCall("is_null", key.col.Ref())))
-	rows := newProject(&logical.Filter{Input: t.node, Cond: there}, []logical.Item{{Column: key.col, Expr: key.col.Ref()}})
+	rows := newProject(&logical.Filter{Input: t.node, Cond: there},
+		[]logical.Item{{Column: key.col, Expr: key.col.Ref()}})
 	distinct := &logical.Distinct{Input: rows, On: []logical.Column{key.col}}
-	first := &logical.Limit{Input: &logical.Sort{Input: distinct, Keys: []logical.SortKey{{Column: key.col}}}, Count: maxPivot + 1}
+	first := &logical.Limit{
+		Input: &logical.Sort{Input: distinct, Keys: []logical.SortKey{{Column: key.col}}}, Count: maxPivot + 1,
+	}
 	text := mustCast(key.col.Ref(), types.STRING)
 	col := a.newColumn(key.name, types.STRING)
 	return &logical.Sink{

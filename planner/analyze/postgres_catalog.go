@@ -117,7 +117,10 @@ func (b *exprBinder) lookUp(n ast.Expr, which string, oid expr.Expr) expr.Expr {
 
 // oidTypes maps each of PostgreSQL's OID alias types, whose values are displayed as names, to the
 // catalog that holds the names.
-var oidTypes = map[string]string{"regclass": "pg_class", "regtype": "pg_type", "regproc": "pg_proc", "regnamespace": "pg_namespace", "regrole": "pg_roles"}
+var oidTypes = map[string]string{
+	"regclass": "pg_class", "regtype": "pg_type", "regproc": "pg_proc", "regnamespace": "pg_namespace",
+	"regrole": "pg_roles",
+}
 
 // inCatalogType casts x to t if their Catalog or HoldsJSON annotations differ.
 func inCatalogType(x expr.Expr, t types.Type) expr.Expr {
@@ -170,7 +173,8 @@ func (b *exprBinder) castOID(e *ast.Cast, x expr.Expr, to types.Type) (out expr.
 	}
 	if ok {
 		noun := map[string]string{
-			"pg_class": "relation", "pg_type": "type", "pg_proc": "function", "pg_namespace": "schema", "pg_roles": "role",
+			"pg_class": "relation", "pg_type": "type", "pg_proc": "function", "pg_namespace": "schema",
+			"pg_roles": "role",
 		}[which]
 		b.a.report(errkind.NotFound, e.X, "", "%s %q does not exist", noun, name)
 	}
@@ -220,7 +224,8 @@ func (b *exprBinder) castWrittenValue(e *ast.Cast, x expr.Expr, to types.Type) (
 	return mustCast(out, to), true
 }
 
-// hexBytes converts a string such as '\x00ff' to BYTES, as clients of the PostgreSQL protocol expect.
+// hexBytes converts a string such as '\x00ff' to BYTES, as clients of the PostgreSQL protocol
+// expect.
 func (a *Analyzer) hexBytes(text string, to types.Type) (expr.Expr, bool) {
 	digits, isHex := strings.CutPrefix(text, `\x`)
 	if !a.Postgres || !isHex || to.Kind != types.Bytes {
@@ -251,7 +256,10 @@ func (b *exprBinder) bindArrayQuery(e *ast.Subquery) expr.Expr {
 	value, place, table := name("value"), name("place of the row"), name("values")
 	ref := func(n ast.Name) ast.Expr { return &ast.Ref{Span: e.Span, Name: n} }
 	number := &ast.Call{Span: e.Span, Name: ast.Name{Span: e.Span, Text: "row_number"}, Over: &ast.Over{Span: e.Span}}
-	list := &ast.Call{Span: e.Span, Name: ast.Name{Span: e.Span, Text: "list"}, Args: []ast.Expr{ref(value)}, OrderBy: []*ast.SortKey{{Span: e.Span, Expr: ref(place)}}}
+	list := &ast.Call{
+		Span: e.Span, Name: ast.Name{Span: e.Span, Text: "list"}, Args: []ast.Expr{ref(value)},
+		OrderBy: []*ast.SortKey{{Span: e.Span, Expr: ref(place)}},
+	}
 	found := b.bindScalarSubquery(&ast.Subquery{Span: e.Span, Sub: &ast.Pipeline{
 		Span: e.Span,
 		From: &ast.Source{Span: e.Span, Sub: e.Sub, Alias: &table, Columns: []*ast.Name{&value}},
@@ -274,7 +282,8 @@ func (b *exprBinder) bindArrayQuery(e *ast.Subquery) expr.Expr {
 // subscript, such as of a column named array.
 func (b *exprBinder) singleElementArray(e *ast.Index) ast.Expr {
 	r, ok := e.X.(*ast.Ref)
-	if !ok || r.Name.Quoted || !strings.EqualFold(r.Name.Text, "array") || b.scope.hasColumn(r.Name.Text) || b.a.hasOuterColumn("", r.Name.Text) {
+	if !ok || r.Name.Quoted || !strings.EqualFold(r.Name.Text, "array") || b.scope.hasColumn(r.Name.Text) ||
+		b.a.hasOuterColumn("", r.Name.Text) {
 		return nil
 	}
 	return &ast.ListLit{Span: e.Span, Items: []ast.Expr{e.I}}
@@ -312,7 +321,8 @@ func (a *Analyzer) showOIDsAsNames(t *boundTable) {
 		var x expr.Expr = e.col.Ref()
 		if which := oidTypes[e.col.Type.Catalog]; which != "" && t.target == nil {
 			b := &exprBinder{a: a, table: t, scope: t.scope}
-			if named := b.lookUp(&ast.Ref{Name: ast.Name{Text: e.name}}, which, &expr.Cast{Arg: x, T: types.INT}); named != nil {
+			if named := b.lookUp(&ast.Ref{Name: ast.Name{Text: e.name}}, which,
+				&expr.Cast{Arg: x, T: types.INT}); named != nil {
 				x, changed = named, true
 			}
 		}

@@ -14,8 +14,10 @@ type datePart struct{ postgres, ours string }
 // dateParts maps to_char template patterns to strftime specifiers. Each pattern comes before its
 // prefixes.
 var dateParts = []datePart{
-	{"YYYY", "%Y"}, {"YY", "%y"}, {"MM", "%m"}, {"MONTH", "%B"}, {"MON", "%b"}, {"MI", "%M"}, {"MS", "%g"}, {"DDD", "%j"}, {"DD", "%d"}, {"DAY", "%A"}, {"DY", "%a"},
-	{"HH24", "%H"}, {"HH12", "%I"}, {"HH", "%I"}, {"SS", "%S"}, {"US", "%f"}, {"AM", "%p"}, {"PM", "%p"}, {"IYYY", "%G"}, {"IW", "%V"}, {"ID", "%u"},
+	{"YYYY", "%Y"}, {"YY", "%y"}, {"MM", "%m"}, {"MONTH", "%B"}, {"MON", "%b"}, {"MI", "%M"}, {"MS", "%g"},
+	{"DDD", "%j"}, {"DD", "%d"}, {"DAY", "%A"}, {"DY", "%a"},
+	{"HH24", "%H"}, {"HH12", "%I"}, {"HH", "%I"}, {"SS", "%S"}, {"US", "%f"}, {"AM", "%p"}, {"PM", "%p"},
+	{"IYYY", "%G"}, {"IW", "%V"}, {"ID", "%u"},
 }
 
 // unsupportedDateParts lists the patterns that must be rejected explicitly, because they would
@@ -112,7 +114,8 @@ func (b *exprBinder) bindDateFormat(c *ast.Call, name string) expr.Expr {
 	text, _ := pattern.Value.(string)
 	segments, wrong := splitDatePattern(text)
 	if wrong != "" {
-		b.a.errorf(c.Args[1], "write strftime(x, '%Y-%m') or strptime(x, '%Y-%m')", "%s does not support %q in the pattern %q", name, wrong, text)
+		b.a.errorf(c.Args[1], "write strftime(x, '%Y-%m') or strptime(x, '%Y-%m')",
+			"%s does not support %q in the pattern %q", name, wrong, text)
 		return nil
 	}
 	if name == "to_char" {

@@ -20,17 +20,26 @@ var postgresFunctions = map[string]string{
 	"localtimestamp":   "now()::DATETIME",
 	"current_schemas":  "CASE WHEN $1 THEN ['pg_catalog', 'public'] ELSE ['public'] END",
 	"current_database": "current_setting('rainsql.database')", "current_catalog": "current_setting('rainsql.database')",
-	"current_user": "current_setting('rainsql.user')", "session_user": "current_setting('rainsql.user')", "current_role": "current_setting('rainsql.user')", "user": "current_setting('rainsql.user')", "pg_get_userbyid": "CASE WHEN $1 = 10 THEN current_setting('rainsql.user') ELSE 'unknown (OID=' || $1 || ')' END",
+	"current_user": "current_setting('rainsql.user')", "session_user": "current_setting('rainsql.user')",
+	"current_role": "current_setting('rainsql.user')", "user": "current_setting('rainsql.user')",
+	"pg_get_userbyid": "CASE WHEN $1 = 10 THEN current_setting('rainsql.user') ELSE 'unknown (OID=' || $1 || ')' END",
 
 	"pg_table_is_visible": "$1 < 13000 OR $1 >= 16384", // excludes the OIDs of information_schema
-	"pg_type_is_visible":  "$1 IS NOT NULL", "pg_function_is_visible": "$1 IS NOT NULL", "pg_collation_is_visible": "$1 IS NOT NULL",
-	"pg_relation_is_publishable": "false", "pg_is_in_recovery": "false", "pg_my_temp_schema": "0", "pg_backend_pid": "1",
+	"pg_type_is_visible":  "$1 IS NOT NULL", "pg_function_is_visible": "$1 IS NOT NULL",
+	"pg_collation_is_visible":    "$1 IS NOT NULL",
+	"pg_relation_is_publishable": "false", "pg_is_in_recovery": "false", "pg_my_temp_schema": "0",
+	"pg_backend_pid": "1",
 
-	"pg_get_expr": "$1::STRING", "pg_get_constraintdef": "NULL::STRING", "pg_get_indexdef": "NULL::STRING", "pg_get_ruledef": "NULL::STRING",
-	"pg_get_triggerdef": "NULL::STRING", "pg_get_partkeydef": "NULL::STRING", "pg_get_statisticsobjdef_columns": "NULL::STRING",
-	"pg_get_function_result": "NULL::STRING", "pg_get_function_arguments": "NULL::STRING", "pg_get_function_identity_arguments": "NULL::STRING",
-	"pg_get_functiondef": "NULL::STRING", "pg_get_serial_sequence": "NULL::STRING", "pg_tablespace_location": "''", "pg_stat_get_numscans": "0",
-	"obj_description": "NULL::STRING", "col_description": "NULL::STRING", "shobj_description": "NULL::STRING",
+	"pg_get_expr": "$1::STRING", "pg_get_constraintdef": "NULL::STRING", "pg_get_indexdef": "NULL::STRING",
+	"pg_get_ruledef":    "NULL::STRING",
+	"pg_get_triggerdef": "NULL::STRING", "pg_get_partkeydef": "NULL::STRING",
+	"pg_get_statisticsobjdef_columns": "NULL::STRING",
+	"pg_get_function_result":          "NULL::STRING", "pg_get_function_arguments": "NULL::STRING",
+	"pg_get_function_identity_arguments": "NULL::STRING",
+	"pg_get_functiondef":                 "NULL::STRING", "pg_get_serial_sequence": "NULL::STRING",
+	"pg_tablespace_location": "''",
+	"pg_stat_get_numscans":   "0",
+	"obj_description":        "NULL::STRING", "col_description": "NULL::STRING", "shobj_description": "NULL::STRING",
 
 	"pg_encoding_to_char":    "CASE WHEN $1 = 6 THEN 'UTF8' ELSE '' END",
 	"pg_relation_size":       "coalesce(try_cast(pg_catalog.lookup('pg_class.relpages', $1) AS INT), 0) * 8192",
@@ -54,7 +63,8 @@ var postgresFunctions = map[string]string{
 	"txid_current":        "1",
 	"pg_char_to_encoding": "CASE WHEN upper($1) IN ('UTF8', 'UTF-8') THEN 6 ELSE -1 END",
 
-	"has_table_privilege": "true", "has_schema_privilege": "true", "has_any_column_privilege": "true", "has_column_privilege": "true", "has_database_privilege": "true",
+	"has_table_privilege": "true", "has_schema_privilege": "true", "has_any_column_privilege": "true",
+	"has_column_privilege": "true", "has_database_privilege": "true",
 	"has_function_privilege": "true", "has_sequence_privilege": "true", "pg_has_role": "true",
 	"pg_advisory_unlock_all": "''", // advisory locks are never taken
 }
@@ -77,7 +87,8 @@ const quoteIdent = `CASE WHEN $1 ~ '^[a-z_][a-z0-9_]*$' AND NOT contains(' ` +
 
 // postgresValues lists the functions that are called without parentheses.
 var postgresValues = map[string]bool{
-	"current_user": true, "session_user": true, "current_role": true, "current_catalog": true, "current_schema": true, "user": true,
+	"current_user": true, "session_user": true, "current_role": true, "current_catalog": true,
+	"current_schema": true, "user": true,
 	"current_date": true, "current_timestamp": true, "localtimestamp": true,
 }
 

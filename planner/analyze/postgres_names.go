@@ -9,7 +9,10 @@ import (
 
 // postgresTypes maps the type names that have a different meaning in PostgreSQL to the equivalent
 // rainsql types.
-var postgresTypes = map[string]string{"INT8": "INT", "INT": "INT32", "INTEGER": "INT32", "TIMESTAMP": "DATETIME", "NUMERIC": anyNumeric, "DECIMAL": anyNumeric}
+var postgresTypes = map[string]string{
+	"INT8": "INT", "INT": "INT32", "INTEGER": "INT32", "TIMESTAMP": "DATETIME", "NUMERIC": anyNumeric,
+	"DECIMAL": anyNumeric,
+}
 
 // anyNumeric is the type used for NUMERIC without a precision, which in PostgreSQL has arbitrary
 // precision and scale.
@@ -114,7 +117,10 @@ func postgresTypeName(text string) string {
 	name, _, _ := strings.Cut(text, "(")
 	name, _, isList := strings.Cut(name, "[")
 	name = strings.Trim(strings.ToLower(name), `"`)
-	if own := map[string]string{"int": "int4", "integer": "int4", "bigint": "int8", "smallint": "int2", "real": "float4", "float": "float8", "double": "float8", "boolean": "bool", "decimal": "numeric"}[name]; own != "" {
+	if own := map[string]string{
+		"int": "int4", "integer": "int4", "bigint": "int8", "smallint": "int2", "real": "float4", "float": "float8",
+		"double": "float8", "boolean": "bool", "decimal": "numeric",
+	}[name]; own != "" {
 		name = own
 	}
 	if isList {

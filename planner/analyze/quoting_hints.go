@@ -43,7 +43,8 @@ func (a *Analyzer) addQuotingHints(st *ast.Statement, diags []*parser.Diagnostic
 			d.End = d.Start
 			d.End.Offset += len(e.name)
 			d.End.Column += utf8.RuneCountInString(e.name)
-			d.Msg, d.Hint = "this column name must be enclosed in double quotes", quotedNameHint(e.name)+a.otherUnquotedNames(st, pipe, e.name)
+			d.Msg, d.Hint = "this column name must be enclosed in double quotes", quotedNameHint(e.name)+
+				a.otherUnquotedNames(st, pipe, e.name)
 			break
 		}
 	}
@@ -98,7 +99,8 @@ func (a *Analyzer) scopeAt(pipe *ast.Pipeline, offset int) *scope {
 			break
 		}
 		t := a.bindPipeline(before)
-		if t != nil && !t.scope.poison && !slices.ContainsFunc(t.scope.entries, func(e scopeEntry) bool { return e.poison }) {
+		if t != nil && !t.scope.poison &&
+			!slices.ContainsFunc(t.scope.entries, func(e scopeEntry) bool { return e.poison }) {
 			return t.scope
 		}
 		// The unquoted name may have truncated the last verb, so retry without that verb.
@@ -110,12 +112,15 @@ func (a *Analyzer) scopeAt(pipe *ast.Pipeline, offset int) *scope {
 // isNameAt reports whether offset at in src is inside an unquoted occurrence of name, and returns
 // the start of that occurrence. It reports false if name does not need quotes.
 func isNameAt(src string, at int, name string) (from int, ok bool) {
-	plain := !strings.ContainsFunc(name, func(r rune) bool { return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	plain := !strings.ContainsFunc(name, func(r rune) bool {
+		return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r)
+	})
 	if name == "" || plain && lex.Word(strings.ToUpper(name)) == lex.Ident {
 		return 0, false
 	}
 	for from = max(at-len(name)+1, 0); from <= at && from+len(name) <= len(src); from++ {
-		if strings.EqualFold(src[from:from+len(name)], name) && !isInsideWord(src, from) && !isInsideWord(src, from+len(name)) {
+		if strings.EqualFold(src[from:from+len(name)], name) && !isInsideWord(src, from) &&
+			!isInsideWord(src, from+len(name)) {
 			return from, true
 		}
 	}
@@ -126,7 +131,8 @@ func isNameAt(src string, at int, name string) (from int, ok bool) {
 func isInsideWord(src string, at int) bool {
 	before, _ := utf8.DecodeLastRuneInString(src[:at])
 	after, _ := utf8.DecodeRuneInString(src[at:])
-	return inWord(before) && inWord(after) || strings.ContainsRune("\"`'", before) || strings.ContainsRune("\"`'", after)
+	return inWord(before) && inWord(after) || strings.ContainsRune("\"`'", before) ||
+		strings.ContainsRune("\"`'", after)
 }
 
 func inWord(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }

@@ -124,7 +124,8 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 	steps := 0
 	for rows = add(rows); len(rows) > 0; rows = add(rows) {
 		if steps++; len(found.cells) > maxRecursiveRows || steps > maxRecursiveSteps {
-			a.errorf(step, "add a termination condition, or use UNION instead of UNION ALL", "WITH RECURSIVE exceeded the limit of %d iterations or %d rows", maxRecursiveSteps, maxRecursiveRows)
+			a.errorf(step, "add a termination condition, or use UNION instead of UNION ALL",
+				"WITH RECURSIVE exceeded the limit of %d iterations or %d rows", maxRecursiveSteps, maxRecursiveRows)
 			return unknownTable()
 		}
 		last := &textRows{names: found.names, types: found.types, cells: rows, outer: found.outer}
@@ -137,7 +138,8 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 			return unknownTable()
 		}
 		if n := len(next.scope.visible()); n != len(found.names) {
-			a.errorf(step, "", "both sides of UNION must have the same number of columns, but they have %d and %d", len(found.names), n)
+			a.errorf(step, "", "both sides of UNION must have the same number of columns, but they have %d and %d",
+				len(found.names), n)
 			return unknownTable()
 		}
 		rows, ok = a.queryRows(next, step, found)
@@ -180,7 +182,9 @@ func (a *Analyzer) findOuterOfRecursion(at ast.Node, found *textRows) bool {
 	last := len(a.outer) - 1
 	for _, f := range a.outer[:last] {
 		if len(f.used) > 0 {
-			a.errorf(at, "rewrite the subquery as a JOIN", "WITH RECURSIVE cannot use column %q, which is not from the immediately enclosing query", f.used[0].Name)
+			a.errorf(at, "rewrite the subquery as a JOIN",
+				"WITH RECURSIVE cannot use column %q, which is not from the immediately enclosing query",
+				f.used[0].Name)
 			return false
 		}
 	}
@@ -202,7 +206,8 @@ func (a *Analyzer) queryRows(t *boundTable, at ast.Node, found *textRows) (rows 
 		around := a.outer[len(a.outer)-1].table
 		below, by, unsupported := decorrelate.Subquery(planBuilder{a}, &around.node, found.outer, node)
 		if unsupported != "" {
-			a.report(errkind.Unsupported, at, "rewrite the subquery as a JOIN", "%s is not supported in a correlated recursive query", unsupported)
+			a.report(errkind.Unsupported, at, "rewrite the subquery as a JOIN",
+				"%s is not supported in a correlated recursive query", unsupported)
 			return nil, false
 		}
 		node = below

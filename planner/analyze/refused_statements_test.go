@@ -26,7 +26,8 @@ func (clusterCatalog) Table(_ context.Context, path string, o connect.Options) (
 		o.Format = "csv"
 	}
 	return &Table{Options: o, Size: -1, Schema: types.Schema{
-		{Name: "k", Type: types.STRING}, {Name: "n", Type: types.INT}, {Name: "at", Type: types.TIMESTAMP}, {Name: "l", Type: types.ListOf(types.INT)},
+		{Name: "k", Type: types.STRING}, {Name: "n", Type: types.INT}, {Name: "at", Type: types.TIMESTAMP},
+		{Name: "l", Type: types.ListOf(types.INT)},
 	}}, nil
 }
 
@@ -51,7 +52,10 @@ func (clusterCatalog) TablesOfName(_ context.Context, name string) ([]string, er
 	return []string{file}, nil
 }
 
-var views = map[string]string{"few": "FROM 't.csv' LIMIT 3", "itself": "FROM itself", "setting": "SET row_limit = 1", "wrong": "FROM 't.csv' FILTER m > 1"}
+var views = map[string]string{
+	"few": "FROM 't.csv' LIMIT 3", "itself": "FROM itself", "setting": "SET row_limit = 1",
+	"wrong": "FROM 't.csv' FILTER m > 1",
+}
 
 func (clusterCatalog) ReadView(_ context.Context, path string) (string, error) {
 	return views[strings.TrimSuffix(path, ViewEnding)], nil
@@ -218,7 +222,8 @@ func TestMostGroupingSets(t *testing.T) {
 // right length.
 func TestDatesOfDigits(t *testing.T) {
 	for s, want := range map[string]string{
-		"20260102": "%Y%m%d", "202601021030": "%Y%m%d%H%M", "20260102103059": "%Y%m%d%H%M%S", "2026010": "", "202601021": "", "20261302": "", "20260102103059.5": "", "": "",
+		"20260102": "%Y%m%d", "202601021030": "%Y%m%d%H%M", "20260102103059": "%Y%m%d%H%M%S", "2026010": "",
+		"202601021": "", "20261302": "", "20260102103059.5": "", "": "",
 	} {
 		if got := dateFormatOfDigits(s); got != want {
 			t.Errorf("%q: %q, want %q", s, got, want)

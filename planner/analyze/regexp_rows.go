@@ -38,7 +38,8 @@ func regexpMatchRows(at ast.Span, args []ast.Expr) ast.Expr {
 	var groups, fields []ast.Expr
 	for i := min(1, re.NumSubexp()); i <= re.NumSubexp(); i++ {
 		group := &ast.NumberLit{Span: at, Text: strconv.Itoa(i)}
-		groups = append(groups, call("regexp_extract_all", args[0], &ast.StringLit{Span: pattern.Span, Value: text}, group))
+		groups = append(groups,
+			call("regexp_extract_all", args[0], &ast.StringLit{Span: pattern.Span, Value: text}, group))
 		field := ast.Name{Span: at, Text: "list_" + strconv.Itoa(len(groups))}
 		fields = append(fields, &ast.Field{Span: at, X: &ast.Ref{Span: at, Name: match}, Name: field})
 	}
@@ -63,7 +64,8 @@ func postgresArrayText(list expr.Expr) expr.Expr {
 	escaped := expr.MustCall("regexp_replace", x, text(`(["\\])`), text(`\\\1`), text("g"))
 	element := expr.MustBuild(expr.NewCase([]expr.When{
 		{If: expr.MustCall("is_null", x), Then: text("NULL")},
-		{If: expr.MustCall("regexp_matches", x, text(`(?i)^(null)?$|[\s{},"\\]`)), Then: concat(text(`"`), escaped, text(`"`))},
+		{If: expr.MustCall("regexp_matches", x, text(`(?i)^(null)?$|[\s{},"\\]`)),
+			Then: concat(text(`"`), escaped, text(`"`))},
 	}, x))
 	elements := expr.MustBuild(expr.NewLambda("list_transform", list, []string{"x"}, element))
 	return concat(text("{"), expr.MustCall("array_to_string", elements, text(",")), text("}"))

@@ -38,9 +38,11 @@ func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *stri
 	if t.flow.kind == bounded {
 		switch {
 		case o.Roll != "":
-			a.errorf(s.Options, "remove the roll option", "the roll option is only supported in queries that FOLLOW a source")
+			a.errorf(s.Options, "remove the roll option",
+				"the roll option is only supported in queries that FOLLOW a source")
 		case target.Files && !target.Appendable && strings.HasSuffix(*path, "/") && len(o.PartitionBy) == 0:
-			a.errorf(s.Path, "add a file name such as result.parquet", "'%s' is a directory, not a file", secrets.Mask(*path))
+			a.errorf(s.Path, "add a file name such as result.parquet", "'%s' is a directory, not a file",
+				secrets.Mask(*path))
 		default:
 			return true
 		}
@@ -50,7 +52,8 @@ func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *stri
 		return true
 	}
 	if where != "INTO" {
-		a.errorf(s.Path, "write to a file in the store", "only INTO can write to remote storage or rolling files, not %s", where)
+		a.errorf(s.Path, "write to a file in the store",
+			"only INTO can write to remote storage or rolling files, not %s", where)
 		return false
 	}
 	if o.Roll == "" {
@@ -61,19 +64,22 @@ func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *stri
 	case !target.Files:
 		return true
 	case t.flow.kind == updating && isDir:
-		a.errorf(s.Path, "add a file name such as totals.parquet", "an updating result must be written to a single file, not a directory")
+		a.errorf(s.Path, "add a file name such as totals.parquet",
+			"an updating result must be written to a single file, not a directory")
 		return false
 	case t.flow.kind == updating:
 		return true
 	case !isDir:
-		a.errorf(s.Path, "end the path with /", "the query writes a sequence of files, so '%s' must be a directory", secrets.Mask(*path))
+		a.errorf(s.Path, "end the path with /", "the query writes a sequence of files, so '%s' must be a directory",
+			secrets.Mask(*path))
 		return false
 	}
 	for _, name := range o.PartitionBy {
 		*path += "{" + name + "}/"
 	}
 	if a.isFollowed(partition.Pattern(*path) + "1." + cmp.Or(o.Format, "parquet")) {
-		a.errorf(s.Path, "write to a different location, or narrow the source's glob", "the query would read its own output in an endless loop")
+		a.errorf(s.Path, "write to a different location, or narrow the source's glob",
+			"the query would read its own output in an endless loop")
 		return false
 	}
 	return true

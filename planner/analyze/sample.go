@@ -17,14 +17,17 @@ func (a *Analyzer) bindSample(t *boundTable, v *ast.Sample) {
 		if !ok || !a.requireBounded(t, v, "SAMPLE … SEED", "remove SEED") {
 			return
 		}
-		place := &ast.Call{Span: v.Span, Name: ast.Name{Span: v.Span, Text: "row_number"}, Over: &ast.Over{Span: v.Span}}
+		place := &ast.Call{
+			Span: v.Span, Name: ast.Name{Span: v.Span, Text: "row_number"}, Over: &ast.Over{Span: v.Span},
+		}
 		at := a.bind(t, place, "SAMPLE")
 		if at == nil {
 			return
 		}
-		a.filterByRandomNumber(t, v, expr.MustBuild(expr.NewCall("hash", at, expr.Constant(seed))), func(share float64) expr.Expr {
-			return expr.Constant(int64(math.Min(math.Ldexp(share, 64)-math.Ldexp(1, 63), math.MaxInt64-1023)))
-		})
+		a.filterByRandomNumber(t, v, expr.MustBuild(expr.NewCall("hash", at, expr.Constant(seed))),
+			func(share float64) expr.Expr {
+				return expr.Constant(int64(math.Min(math.Ldexp(share, 64)-math.Ldexp(1, 63), math.MaxInt64-1023)))
+			})
 		return
 	}
 	if x := a.bind(t, draw, "SAMPLE"); x != nil {
@@ -35,7 +38,9 @@ func (a *Analyzer) bindSample(t *boundTable, v *ast.Sample) {
 // filterByRandomNumber samples rows using a random number per row. For a percentage, it keeps the
 // rows whose number is below the corresponding limit. For a row count, it keeps the rows with the
 // smallest numbers.
-func (a *Analyzer) filterByRandomNumber(t *boundTable, v *ast.Sample, number expr.Expr, limit func(share float64) expr.Expr) {
+func (a *Analyzer) filterByRandomNumber(
+	t *boundTable, v *ast.Sample, number expr.Expr, limit func(share float64) expr.Expr,
+) {
 	if v.Percent {
 		percent, ok := a.parseNumber(v.Count, "SAMPLE")
 		if !ok {
@@ -60,6 +65,8 @@ func (a *Analyzer) filterByRandomNumber(t *boundTable, v *ast.Sample, number exp
 	}
 	_, item, _ := a.columnFor("drawn", number)
 	t.node = extendNode(t.node, []logical.Item{item})
-	t.node = &logical.Limit{Input: &logical.Sort{Input: t.node, Keys: []logical.SortKey{{Column: item.Column}}}, Count: n}
+	t.node = &logical.Limit{
+		Input: &logical.Sort{Input: t.node, Keys: []logical.SortKey{{Column: item.Column}}}, Count: n,
+	}
 	t.sorted = false
 }

@@ -143,7 +143,9 @@ func (s *scope) lookup(table, name string) (e scopeEntry, err error) {
 // matches returns the entries that best match the name.
 func (s *scope) matches(table, name string) []scopeEntry {
 	entries := s.candidates(table, name)
-	for _, same := range []func(a, b string) bool{func(a, b string) bool { return a == b }, strings.EqualFold, equalTrimmed} {
+	for _, same := range []func(a, b string) bool{
+		func(a, b string) bool { return a == b }, strings.EqualFold, equalTrimmed,
+	} {
 		for _, hidden := range []bool{false, true} {
 			if found := matchingEntries(entries, table, name, hidden, same); len(found) > 0 {
 				return found
@@ -195,7 +197,9 @@ func describeEntries(es []scopeEntry) string {
 // isSameTable reports whether all entries have the same table and column name, as happens when a
 // file is joined with itself.
 func isSameTable(es []scopeEntry) bool {
-	return es[0].table != "" && !slices.ContainsFunc(es, func(e scopeEntry) bool { return e.table != es[0].table || e.name != es[0].name })
+	return es[0].table != "" && !slices.ContainsFunc(es, func(e scopeEntry) bool {
+		return e.table != es[0].table || e.name != es[0].name
+	})
 }
 
 func ambiguityHint(es []scopeEntry) string {
@@ -224,7 +228,8 @@ func (s *scope) missingColumnMessage(table, name string) string {
 // correction returns the likely fix for an unknown column, or "".
 func (s *scope) correction(table, name string) string {
 	if s.other != "" && len(s.entries) > 0 && connect.OtherDelimiter(s.entries[0].name) == s.other {
-		return fmt.Sprintf("did you mean to add (delimiter = '%s') after the file name? The only column is %q", s.other, s.entries[0].name)
+		return fmt.Sprintf("did you mean to add (delimiter = '%s') after the file name? The only column is %q",
+			s.other, s.entries[0].name)
 	}
 	var names []string
 	for _, e := range s.entries {

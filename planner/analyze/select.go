@@ -33,7 +33,8 @@ func (a *Analyzer) selectBlock(t *boundTable, verbs []ast.Verb) (*ast.Select, in
 	block := &ast.Select{Span: v.Span, Distinct: v.Distinct, Items: v.Items}
 	a.findOuterAggregates(t.scope, block)
 	calls := a.aggregatesOf(block)
-	if len(calls) == 0 || slices.ContainsFunc(calls, func(c *ast.Call) bool { return t.scope.hasColumn(a.nodeText(c)) }) {
+	if len(calls) == 0 ||
+		slices.ContainsFunc(calls, func(c *ast.Call) bool { return t.scope.hasColumn(a.nodeText(c)) }) {
 		return nil, 0
 	}
 	if len(verbs) == 1 {
@@ -148,14 +149,19 @@ func (a *Analyzer) bindDistinctOn(t *boundTable, keys []ast.Expr, selected *scop
 
 // bindSelectOrder binds ORDER BY. Each key is the position or name of an output column, or an
 // expression over the input. computed holds the additional items needed for the keys.
-func (a *Analyzer) bindSelectOrder(t *boundTable, v *ast.Select, entries []scopeEntry, items []logical.Item) (keys []logical.SortKey, computed []logical.Item, ok bool) {
+func (a *Analyzer) bindSelectOrder(
+	t *boundTable, v *ast.Select, entries []scopeEntry, items []logical.Item,
+) (keys []logical.SortKey, computed []logical.Item, ok bool) {
 	add := func(k *ast.SortKey, x expr.Expr) {
 		x = expr.SortedBy(x)
 		_, item, _ := a.columnFor(a.nodeText(k.Expr), x)
 		if !item.IsPassThrough() {
 			computed = append(computed, item)
 		}
-		keys = append(keys, logical.SortKey{Column: item.Column, Desc: strings.EqualFold(k.Dir, "DESC"), NullsFirst: strings.EqualFold(k.Nulls, "FIRST")})
+		keys = append(keys, logical.SortKey{
+			Column: item.Column, Desc: strings.EqualFold(k.Dir, "DESC"),
+			NullsFirst: strings.EqualFold(k.Nulls, "FIRST"),
+		})
 	}
 	selected := &scope{entries: entries}
 	var distinct computedColumns
@@ -189,7 +195,8 @@ func (a *Analyzer) bindSelectOrder(t *boundTable, v *ast.Select, entries []scope
 		if v.Distinct && len(v.On) == 0 {
 			col, ok := distinct.find(x)
 			if !ok {
-				a.errorf(k, "add it to the select list", "with SELECT DISTINCT, ORDER BY expressions must appear in the select list")
+				a.errorf(k, "add it to the select list",
+					"with SELECT DISTINCT, ORDER BY expressions must appear in the select list")
 				return nil, nil, false
 			}
 			x = col.Ref()
@@ -216,7 +223,8 @@ func (a *Analyzer) findOrdered(e ast.Expr, s *scope) (found scopeEntry, ok, vali
 		}
 		n, err := strconv.Atoi(e.Text)
 		if err != nil || n < 1 || n > len(entries) {
-			a.report(errkind.UndefinedColumn, e, "", "column position %s is out of range: the select list has %d columns", e.Text, len(entries))
+			a.report(errkind.UndefinedColumn, e, "",
+				"column position %s is out of range: the select list has %d columns", e.Text, len(entries))
 			return found, false, false
 		}
 		return entries[n-1], true, true
@@ -252,7 +260,8 @@ func (b *exprBinder) bindAlias(name string) (expr.Expr, bool) {
 		defer delete(names.within, it)
 		x := b.bind(it.Expr)
 		if x != nil && expr.Volatile(x) { // evaluating it again would yield a different value
-			b.a.errorf(it, "compute it in a subquery: FROM (SELECT …)", "cannot refer to the alias %s, because its expression is volatile", it.Alias.Text)
+			b.a.errorf(it, "compute it in a subquery: FROM (SELECT …)",
+				"cannot refer to the alias %s, because its expression is volatile", it.Alias.Text)
 			return nil, true
 		}
 		return x, true

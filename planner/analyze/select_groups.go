@@ -68,7 +68,8 @@ func (a *Analyzer) aggregatesOf(v *ast.Select) (calls []*ast.Call) {
 			return false
 		}
 		c, ok := e.(*ast.Call)
-		if !ok || c.Over != nil || !expr.IsAggregate(strings.ToLower(c.Name.Text)) || a.env.macros.get(c.Name.Text) != nil {
+		if !ok || c.Over != nil || !expr.IsAggregate(strings.ToLower(c.Name.Text)) ||
+			a.env.macros.get(c.Name.Text) != nil {
 			return true
 		}
 		if a.outerAggregates.owner[c] == nil {
@@ -99,7 +100,8 @@ func (a *Analyzer) bindGroups(t *boundTable, v *ast.Select) bool {
 		return false
 	}
 	if t.flow.kind == unbounded || t.flow.kind == windowed { // streamVerbs could not translate this SELECT
-		a.errorf(v, "use a single set of GROUP BY keys and no DISTINCT ON", "this kind of grouping cannot run on an unbounded stream")
+		a.errorf(v, "use a single set of GROUP BY keys and no DISTINCT ON",
+			"this kind of grouping cannot run on an unbounded stream")
 		return false
 	}
 	if !a.addSessions(t, g) {
@@ -166,9 +168,13 @@ func (a *Analyzer) checkGroupedStars(v *ast.Select, rows, groups *scope) bool {
 			continue
 		}
 		for _, e := range rows.starEntries(it.Star.Table) {
-			excepted := slices.ContainsFunc(it.Star.Except, func(n *ast.Name) bool { return strings.EqualFold(n.Text, e.name) })
+			excepted := slices.ContainsFunc(it.Star.Except, func(n *ast.Name) bool {
+				return strings.EqualFold(n.Text, e.name)
+			})
 			if _, missing := groups.lookup(e.table, e.name); !excepted && missing != nil {
-				a.errorf(it, "list the columns explicitly", "column %s, selected by *, must appear in GROUP BY or be used in an aggregate such as any_value(%[1]s)", e.name)
+				a.errorf(it, "list the columns explicitly",
+					"column %s, selected by *, must appear in GROUP BY or be used in an aggregate such as "+
+						"any_value(%[1]s)", e.name)
 				return false
 			}
 		}
@@ -194,7 +200,8 @@ func (a *Analyzer) bindSelectKeys(t *boundTable, v *ast.Select, g *selectGroups)
 				a.errorf(it, "list the columns explicitly", "GROUP BY ALL cannot be used with *")
 				return nil, false
 			}
-			if len(a.aggregatesOf(&ast.Select{Items: []*ast.Item{it}})) > 0 || isConstantItem(it.Expr) && len(a.aggregatesOf(v)) > 0 {
+			if len(a.aggregatesOf(&ast.Select{Items: []*ast.Item{it}})) > 0 ||
+				isConstantItem(it.Expr) && len(a.aggregatesOf(v)) > 0 {
 				continue
 			}
 			i, ok := a.addSelectKey(t, it.Expr, g)

@@ -12,7 +12,9 @@ import (
 )
 
 func (a *Analyzer) bindSetOp(t *boundTable, v *ast.SetOp) {
-	kinds := map[string]logical.SetKind{"UNION": logical.UnionAll, "INTERSECT": logical.Intersect, "EXCEPT": logical.Except}
+	kinds := map[string]logical.SetKind{
+		"UNION": logical.UnionAll, "INTERSECT": logical.Intersect, "EXCEPT": logical.Except,
+	}
 	op, all := strings.ToUpper(v.Op), strings.EqualFold(v.Mode, "ALL")
 	kind := kinds[op]
 	if all && op != "UNION" {
@@ -113,7 +115,8 @@ func (a *Analyzer) newSetOp(t, other *boundTable, kind logical.SetKind, op strin
 		return
 	}
 	if len(left) != len(right) {
-		a.errorf(at, "use SELECT to choose the columns", "both sides of %s must have the same number of columns, but they have %d and %d", op, len(left), len(right))
+		a.errorf(at, "use SELECT to choose the columns",
+			"both sides of %s must have the same number of columns, but they have %d and %d", op, len(left), len(right))
 		t.scope = &scope{poison: true}
 		return
 	}
@@ -127,7 +130,8 @@ func (a *Analyzer) newSetOp(t, other *boundTable, kind logical.SetKind, op strin
 		}
 		c, ok := types.CommonType(left[i].col.Type, right[i].col.Type)
 		if !ok {
-			a.errorf(at, "cast one side to the type of the other", "%s types do not match in column %d: %q is %s, but %q is %s", op, i+1,
+			a.errorf(at, "cast one side to the type of the other",
+				"%s types do not match in column %d: %q is %s, but %q is %s", op, i+1,
 				left[i].name, left[i].col.Type, right[i].name, right[i].col.Type)
 			t.scope = &scope{poison: true}
 			return

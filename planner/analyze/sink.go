@@ -36,7 +36,8 @@ func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.T
 		return logical.Target{}, false
 	}
 	if t.flow.kind != bounded && a.isFollowed(p) {
-		a.errorf(s.Path, "write to a different location, or narrow the source's glob", "the query would read its own output in an endless loop")
+		a.errorf(s.Path, "write to a different location, or narrow the source's glob",
+			"the query would read its own output in an endless loop")
 		return logical.Target{}, false
 	}
 	before := len(a.diags.List)
@@ -55,7 +56,8 @@ func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.T
 		p = partition.InFolder(p, o.PartitionBy, o.Format)
 	}
 	if names := partition.Names(p); len(o.PartitionBy) == 0 &&
-		(t.scope.poison || len(o.Key) > 0 || !slices.ContainsFunc(names, func(n string) bool { return !t.scope.hasColumn(n) })) {
+		(t.scope.poison || len(o.Key) > 0 ||
+			!slices.ContainsFunc(names, func(n string) bool { return !t.scope.hasColumn(n) })) {
 		o.PartitionBy = names // if the columns are unknown, the sink is bound again later
 	}
 	switch deletes := hasOption(s.Options, "delete"); {
@@ -69,11 +71,13 @@ func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.T
 			return logical.Target{}, false
 		}
 	case deletes:
-		a.errorf(s.Options, "write (key = id, delete = gone)", "the delete option requires the key option to identify the rows")
+		a.errorf(s.Options, "write (key = id, delete = gone)",
+			"the delete option requires the key option to identify the rows")
 		return logical.Target{}, false
 	}
 	if len(o.PartitionBy) > 0 && t.flow.kind != bounded && o.Roll == "" {
-		a.errorf(at, "write to a single file, or to a directory with (roll = '1h') for one file per hour", "a continuous query cannot append to partitioned files")
+		a.errorf(at, "write to a single file, or to a directory with (roll = '1h') for one file per hour",
+			"a continuous query cannot append to partitioned files")
 		return logical.Target{}, false
 	}
 	if t.flow.kind != bounded && t.flow.kind != updating && o.Mode == "" && o.Roll == "" {
@@ -93,7 +97,8 @@ func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.T
 		for _, f := range columns {
 			if seen[f.Name] {
 				a.errorf(s, "use RENAME or AS to make the names unique",
-					"%s '%s': %s requires unique column names, but %q appears more than once", where, path.Base(p), o.Format, f.Name)
+					"%s '%s': %s requires unique column names, but %q appears more than once",
+					where, path.Base(p), o.Format, f.Name)
 				return logical.Target{}, false
 			}
 			seen[f.Name] = true
@@ -103,7 +108,9 @@ func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.T
 }
 
 func hasOption(o *ast.Options, name string) bool {
-	return o != nil && slices.ContainsFunc(o.List, func(opt *ast.Option) bool { return strings.EqualFold(opt.Name.Text, name) })
+	return o != nil && slices.ContainsFunc(o.List, func(opt *ast.Option) bool {
+		return strings.EqualFold(opt.Name.Text, name)
+	})
 }
 
 // matchesColumnsByName reports whether format identifies columns by name rather than by position.

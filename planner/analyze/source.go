@@ -101,7 +101,8 @@ func (a *Analyzer) bindSourceRows(s *ast.Source) *boundTable {
 		t = a.bindNamedSource(s)
 	}
 	if s.Ordinality && s.Call == nil {
-		a.errorf(s, "", "WITH ORDINALITY only applies to functions; use row_number() OVER () to number the rows of a table")
+		a.errorf(s, "",
+			"WITH ORDINALITY only applies to functions; use row_number() OVER () to number the rows of a table")
 	}
 	if s.Follow && s.Path == nil && s.Stdin == nil && t.flow.kind != unbounded && !t.scope.poison {
 		a.errorf(s, "put FOLLOW directly after the path, inside the subquery or LET", "FOLLOW only applies to files")
@@ -159,11 +160,13 @@ func (a *Analyzer) existsInCurrentDirectory(p string, o connect.Options) bool {
 // file with the same path. The local file is not modified.
 func (a *Analyzer) warnIfHidingLocalFile(p string, o connect.Options) {
 	if local, ok := registry.LocalFallback(p); ok && a.existsInCurrentDirectory(local, o) {
-		a.warn(fmt.Sprintf("'%s' will be created in the file store and will shadow the local file; to modify the local file, write './%[1]s'", p))
+		a.warn(fmt.Sprintf("'%s' will be created in the file store and will shadow the local file; "+
+			"to modify the local file, write './%[1]s'", p))
 	}
 }
 
-// readsWrittenFiles reports whether a path can match a file that an earlier statement writes or drops.
+// readsWrittenFiles reports whether a path can match a file that an earlier statement writes or
+// drops.
 func (a *Analyzer) readsWrittenFiles(p string) bool {
 	return a.isWritten(p) || connect.HasPattern(p) && len(a.written) > 0 || a.hasDropped && registry.Lookup(p).Managed
 }
@@ -198,7 +201,9 @@ func (a *Analyzer) bindFiles(s *ast.Source, at ast.Node, p string, o connect.Opt
 		a.reportFileError(at, err)
 		return unknownTable()
 	}
-	scan := &logical.Scan{Path: p, Options: found.Options, Size: found.Size, Figures: found.Figures, Schema: found.Schema}
+	scan := &logical.Scan{
+		Path: p, Options: found.Options, Size: found.Size, Figures: found.Figures, Schema: found.Schema,
+	}
 	name := path.Base(connect.FileName(p))
 	sc := &scope{source: name, other: found.OtherDelimiter()}
 	stem, _, _ := strings.Cut(name, ".")
@@ -259,7 +264,8 @@ func (a *Analyzer) reportFileError(n ast.Node, err error) {
 // table.
 func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 	if s.Options != nil {
-		a.errorf(s.Options, "put the options after the path inside the LET", "options can only follow a path, not a name")
+		a.errorf(s.Options, "put the options after the path inside the LET",
+			"options can only follow a path, not a name")
 	}
 	l := a.env.lets.get(s.Name.Text)
 	if l == nil {
@@ -317,7 +323,8 @@ func (a *Analyzer) reportUnknownName(n *ast.Name, what string) {
 		a.report(errkind.NotFound, n, "did you mean "+near+"?", "%s %q does not exist", what, n.Text)
 		return
 	}
-	hint := fmt.Sprintf("to read a file, use single quotes: './%s.csv'; to define a name, write LET %s = (FROM …);", n.Text, n.Text)
+	hint := fmt.Sprintf("to read a file, use single quotes: './%s.csv'; to define a name, write LET %s = (FROM …);",
+		n.Text, n.Text)
 	if n.Quoted {
 		hint = fileHint(n.Text)
 	}

@@ -183,7 +183,9 @@ func fileWrittenTwice(plan *logical.Sink) (path string) {
 	var seen []string
 	for _, t := range Targets(plan) {
 		clean := registry.Identity(t.Path)
-		if slices.ContainsFunc(seen, func(other string) bool { return isWithinTarget(clean, other) || isWithinTarget(other, clean) }) {
+		if slices.ContainsFunc(seen, func(other string) bool {
+			return isWithinTarget(clean, other) || isWithinTarget(other, clean)
+		}) {
 			path = t.Path
 		}
 		seen = append(seen, clean)
@@ -196,7 +198,8 @@ func fileWrittenTwice(plan *logical.Sink) (path string) {
 func OverwrittenSources(plan *logical.Sink) []string {
 	var targets []string
 	for _, t := range Targets(plan) {
-		if mode, err := t.Options.WriteMode(); err == nil && mode == connect.Replace && len(t.Options.Key) == 0 && !t.KeepsRows {
+		if mode, err := t.Options.WriteMode(); err == nil && mode == connect.Replace && len(t.Options.Key) == 0 &&
+			!t.KeepsRows {
 			targets = append(targets, t.Path)
 		}
 	}

@@ -62,7 +62,9 @@ type Clock struct {
 	Event      bool   // the rows have an event time
 	Used       bool   // counts the rows that have passed the filters
 	Superseded bool   // a later EVENT TIME tracks the same rows
-	Read       int    // weight of each row in the rows-read total: 1, 0 if already counted, or -1 if counted again later
+	// weight of each row in the rows-read total: 1, 0 if already counted, or -1 if counted again
+	// later
+	Read int
 
 	Delay time.Duration // allowed lateness
 	Idle  time.Duration // how long an idle file holds back the watermark
@@ -114,7 +116,8 @@ func (a *Analyzer) statePlace(kind string) (name string, at logical.Target, ther
 // isFollowed reports whether target matches one of the paths that the statement follows.
 func (a *Analyzer) isFollowed(target string) bool {
 	for _, path := range a.useStream().Paths {
-		if found, err := doublestar.Match(registry.Identity(path), registry.Identity(target)); found && err == nil || registry.Identity(path) == registry.Identity(target) {
+		if found, err := doublestar.Match(registry.Identity(path), registry.Identity(target)); found && err == nil ||
+			registry.Identity(path) == registry.Identity(target) {
 			return true
 		}
 	}
@@ -135,7 +138,9 @@ func (a *Analyzer) countRows(t *boundTable, used bool) {
 	} else {
 		c.Read = 1
 	}
-	if i := slices.IndexFunc(t.node.Columns(), func(c logical.Column) bool { return c.ID == t.flow.event }); used && i >= 0 {
+	if i := slices.IndexFunc(t.node.Columns(), func(c logical.Column) bool {
+		return c.ID == t.flow.event
+	}); used && i >= 0 {
 		n.Time = &t.node.Columns()[i]
 	}
 	t.node = n

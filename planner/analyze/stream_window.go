@@ -54,11 +54,13 @@ func (b *exprBinder) bindWindowTime(c *ast.Call, name string) expr.Expr {
 		return a.useWindowTime(b.table, at, ts)
 	}
 	if f.event == 0 {
-		a.errorf(at, "declare it after the source: … FOLLOW EVENT TIME "+a.nodeText(at)+" WATERMARK 5s", "%s() over a stream requires an event time column, but this argument has type %s", name, ts.Type())
+		a.errorf(at, "declare it after the source: … FOLLOW EVENT TIME "+a.nodeText(at)+" WATERMARK 5s",
+			"%s() over a stream requires an event time column, but this argument has type %s", name, ts.Type())
 		return nil
 	}
 	if col, ok := ts.(*expr.Column); !ok || col.ID != f.event {
-		a.errorf(at, "use the EVENT TIME column here, or add EVENT TIME after the verb that computes this value", "%s() over a stream must use the event time column", name)
+		a.errorf(at, "use the EVENT TIME column here, or add EVENT TIME after the verb that computes this value",
+			"%s() over a stream must use the event time column", name)
 		return nil
 	}
 	return ts
@@ -80,11 +82,16 @@ func timestampLiteral(us int64) expr.Expr { return expr.Constant(arrow.Timestamp
 
 // setWindowClose records when the windows of a stream close, and filters out rows whose windows are
 // already closed.
-func (a *Analyzer) setWindowClose(t *boundTable, g *aggregateContext, c *ast.Call, name string, d [2]int64, start, end logical.Column, math *windowMath) bool {
+func (a *Analyzer) setWindowClose(
+	t *boundTable, g *aggregateContext, c *ast.Call, name string, d [2]int64, start, end logical.Column,
+	math *windowMath,
+) bool {
 	if t.flow.kind != unbounded {
 		return true
 	}
-	g.closes = &closingWindow{end: end.ID, until: a.epoch.windowsClosedUntil(a.epoch.Watermark), window: []int{start.ID, end.ID}}
+	g.closes = &closingWindow{
+		end: end.ID, until: a.epoch.windowsClosedUntil(a.epoch.Watermark), window: []int{start.ID, end.ID},
+	}
 	of := t.flow.time
 	if isArrivalTime(c.Args[0]) {
 		of = "proc_time()"
@@ -121,11 +128,16 @@ func (a *Analyzer) setWindowClose(t *boundTable, g *aggregateContext, c *ast.Cal
 		last = d[1]
 	}
 	a.defineLateRows(t.flow.clocks, func(time expr.Expr) expr.Expr {
-		ends := expr.MustCall("+", floorToMultiple(expr.MustCall("epoch_us", math.windowedTime(mustCast(time, types.TIMESTAMP))), last), expr.Constant(d[0]))
+		ends := expr.MustCall("+", floorToMultiple(expr.MustCall("epoch_us",
+			math.windowedTime(mustCast(time, types.TIMESTAMP))), last), expr.Constant(d[0]))
 		if math.onCalendar {
 			ends = expr.MustCall("epoch_us", math.timeFromMicros(ends))
 		}
-		return &expr.Logic{Args: []expr.Expr{not(expr.MustCall("is_null", time)), expr.MustCall("<=", ends, expr.Constant(a.epoch.Watermark))}}
+		return &expr.Logic{
+			Args: []expr.Expr{
+				not(expr.MustCall("is_null", time)), expr.MustCall("<=", ends, expr.Constant(a.epoch.Watermark)),
+			},
+		}
 	})
 	return true
 }

@@ -36,13 +36,15 @@ func (b *exprBinder) bindSubquery(p *ast.Pipeline, what string) (boundSubquery, 
 		b.a.errorf(p, "remove INTO", "a subquery that ends with INTO returns no rows to read")
 		return boundSubquery{}, false
 	}
-	if t.scope.poison || !b.a.requireBounded(t, p, what, "write the stream to a file, and read that file in the subquery") {
+	if t.scope.poison ||
+		!b.a.requireBounded(t, p, what, "write the stream to a file, and read that file in the subquery") {
 		return boundSubquery{}, false
 	}
 	if b.group != nil {
 		for _, c := range f.used {
 			if !b.group.isPlainKey(c) {
-				b.a.errorf(p, "add it to BY", "%s uses column %q, which is neither a grouping key nor inside an aggregate", what, c.Name)
+				b.a.errorf(p, "add it to BY",
+					"%s uses column %q, which is neither a grouping key nor inside an aggregate", what, c.Name)
 				return boundSubquery{}, false
 			}
 		}
@@ -65,7 +67,8 @@ func (g *aggregateContext) isPlainKey(c logical.Column) bool {
 func (b *exprBinder) singleColumn(p *ast.Pipeline, t *boundTable, what string) (logical.Column, bool) {
 	visible := t.scope.visible()
 	if len(visible) != 1 {
-		b.a.errorf(p, "use SELECT to choose one column", "%s requires exactly one column, but the query returns %d", what, len(visible))
+		b.a.errorf(p, "use SELECT to choose one column", "%s requires exactly one column, but the query returns %d",
+			what, len(visible))
 		return logical.Column{}, false
 	}
 	return visible[0].col, !visible[0].poison
@@ -138,7 +141,8 @@ func (b *exprBinder) bindInSubquery(e *ast.In) expr.Expr {
 	}
 	common, ok := types.ComparisonType(x.Type(), col.Type)
 	if !ok {
-		b.a.report(errkind.TypeMismatch, e, "cast one side to the type of the other", "cannot compare %s with a subquery column of type %s", x.Type(), col.Type)
+		b.a.report(errkind.TypeMismatch, e, "cast one side to the type of the other",
+			"cannot compare %s with a subquery column of type %s", x.Type(), col.Type)
 		return nil
 	}
 	j := &logical.Join{Kind: logical.MarkJoin, Mark: logical.NewMark(b.a.newID()), In: true}

@@ -62,7 +62,9 @@ func (a *Analyzer) bindSummarize(b *ast.Summarize) Statement {
 		call := expr.MustAggregate(fn, nil, args...)
 		col := a.newColumn(fn, call.T)
 		agg.Aggs = append(agg.Aggs, logical.AggItem{Column: col, Call: call})
-		items = append(items, logical.Item{Column: a.newColumn(fn, types.STRING), Expr: mustCast(col.Ref(), types.STRING)})
+		items = append(items, logical.Item{
+			Column: a.newColumn(fn, types.STRING), Expr: mustCast(col.Ref(), types.STRING),
+		})
 	}
 	add("count")
 	for _, e := range t.scope.visible() {
@@ -70,7 +72,9 @@ func (a *Analyzer) bindSummarize(b *ast.Summarize) Statement {
 			if st.takes(e.col.Type) {
 				add(st.fn, append([]expr.Expr{e.col.Ref()}, st.more...)...)
 			} else {
-				items = append(items, logical.Item{Column: a.newColumn(st.name, types.STRING), Expr: expr.Null(types.STRING)})
+				items = append(items, logical.Item{
+					Column: a.newColumn(st.name, types.STRING), Expr: expr.Null(types.STRING),
+				})
 			}
 		}
 	}

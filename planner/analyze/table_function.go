@@ -87,7 +87,8 @@ func (a *Analyzer) newRange(s *ast.Source, function, name string, last bool) *bo
 		if last {
 			end = "included"
 		}
-		a.errorf(s.Call, fmt.Sprintf("write %s(from, to); the end is %s", function, end), "%s takes 1 to 3 arguments, not %d", function, len(given))
+		a.errorf(s.Call, fmt.Sprintf("write %s(from, to); the end is %s", function, end),
+			"%s takes 1 to 3 arguments, not %d", function, len(given))
 		return unknownTable()
 	}
 	for i, arg := range given {
@@ -121,8 +122,10 @@ func (a *Analyzer) newRange(s *ast.Source, function, name string, last bool) *bo
 	}
 	col := a.newColumn(name, types.INT)
 	return &boundTable{
-		node:  &logical.Range{From: args[0], To: args[1], Step: args[2], Closed: closed, Out: []logical.Column{col}},
-		scope: &scope{source: function, entries: []scopeEntry{{table: function, name: name, synonym: function, col: col}}},
+		node: &logical.Range{From: args[0], To: args[1], Step: args[2], Closed: closed, Out: []logical.Column{col}},
+		scope: &scope{
+			source: function, entries: []scopeEntry{{table: function, name: name, synonym: function, col: col}},
+		},
 	}
 }
 
@@ -133,7 +136,9 @@ func (a *Analyzer) bindGenerateSeries(s *ast.Source) *boundTable {
 	if s.Alias != nil {
 		name = s.Alias.Text
 	}
-	if !slices.ContainsFunc(s.Call.List, func(arg *ast.Argument) bool { return arg.Name != nil || !isNumberLiteral(arg.Value) }) {
+	if !slices.ContainsFunc(s.Call.List, func(arg *ast.Argument) bool {
+		return arg.Name != nil || !isNumberLiteral(arg.Value)
+	}) {
 		return a.newRange(s, "generate_series", name, true)
 	}
 	args := make([]ast.Expr, len(s.Call.List))

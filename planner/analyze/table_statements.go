@@ -141,7 +141,8 @@ func (a *Analyzer) bindDropStored(b *ast.Control) Statement {
 	case b.Object == "TABLE" && isView:
 		a.errorf(n, "write DROP VIEW "+n.Text, "%q is a view", n.Text)
 	case b.Object == "TABLE" && !registry.Lookup(file).Managed:
-		a.errorf(n, "delete the file with your operating system's tools", "DROP TABLE only removes tables in the store, but %q refers to %s", n.Text, file)
+		a.errorf(n, "delete the file with your operating system's tools",
+			"DROP TABLE only removes tables in the store, but %q refers to %s", n.Text, file)
 	default:
 		if b.Cascade {
 			a.warn("CASCADE has no effect: views that read " + n.Text + " are not dropped")

@@ -70,8 +70,11 @@ func (a *Analyzer) bindUnnest(t *boundTable, v *ast.Unnest) {
 // 1-based position.
 func (a *Analyzer) unnestWithPositions(in logical.Node, list expr.Expr, element, position logical.Column) logical.Node {
 	names := []string{"x", "n"}
-	fields := []expr.Expr{&expr.Element{Name: "x", T: element.Type}, &expr.Element{Name: "n", Place: true, T: types.INT}}
-	pairs := expr.MustBuild(expr.NewLambda("list_transform", list, names, expr.MustBuild(expr.NewStruct(names, fields))))
+	fields := []expr.Expr{
+		&expr.Element{Name: "x", T: element.Type}, &expr.Element{Name: "n", Place: true, T: types.INT},
+	}
+	pairs := expr.MustBuild(expr.NewLambda("list_transform", list, names,
+		expr.MustBuild(expr.NewStruct(names, fields))))
 	pair := a.newColumn("pair", *pairs.Type().Elem)
 	return extendNode(&logical.Unnest{Input: in, List: pairs, Element: pair}, []logical.Item{
 		{Column: element, Expr: expr.MustCall("struct_extract", pair.Ref(), expr.Constant("x"))},
@@ -102,10 +105,15 @@ func (a *Analyzer) rowFunction(name string, args []ast.Expr) ast.Expr {
 	case "generate_subscripts":
 		return call("generate_series", &ast.NumberLit{Span: at, Text: "1"}, call("len", args[0]))
 	case "_pg_expandarray":
-		row := &ast.StructLit{Span: at, Names: []ast.Name{x, n}, Values: []ast.Expr{&ast.Ref{Span: at, Name: x}, &ast.Ref{Span: at, Name: n}}}
+		row := &ast.StructLit{
+			Span: at, Names: []ast.Name{x, n},
+			Values: []ast.Expr{&ast.Ref{Span: at, Name: x}, &ast.Ref{Span: at, Name: n}},
+		}
 		return call("list_transform", args[0], &ast.Lambda{Span: at, Params: []ast.Name{x, n}, Body: row})
 	case "pg_partition_ancestors": // tables are never partitions
-		return call("list_filter", &ast.ListLit{Span: at, Items: []ast.Expr{&ast.Cast{Span: at, X: args[0], Type: &ast.TypeName{Span: at, Text: "OID"}}}}, &ast.Lambda{Span: at, Params: []ast.Name{x}, Body: &ast.BoolLit{Span: at}})
+		return call("list_filter", &ast.ListLit{
+			Span: at, Items: []ast.Expr{&ast.Cast{Span: at, X: args[0], Type: &ast.TypeName{Span: at, Text: "OID"}}},
+		}, &ast.Lambda{Span: at, Params: []ast.Name{x}, Body: &ast.BoolLit{Span: at}})
 	}
 	return nil
 }
@@ -128,12 +136,14 @@ func (a *Analyzer) unfoldItems(t *boundTable, v *ast.Select) []*ast.Item {
 			if ok {
 				name = strings.ToLower(c.Name.Text)
 			}
-			if !ok || c.Over != nil || name == "range" || name == "generate_series" && !a.Postgres { // these return a list, as in DuckDB
+			// these return a list, as in DuckDB
+			if !ok || c.Over != nil || name == "range" || name == "generate_series" && !a.Postgres {
 				return true
 			}
 			if rows := a.rowFunction(name, c.Args); rows != nil {
 				if c.Distinct || c.Filter != nil || len(c.OrderBy) > 0 {
-					a.errorf(c, "", "%s is not an aggregate function, so it does not accept *, DISTINCT, ORDER BY or FILTER", name)
+					a.errorf(c, "",
+						"%s is not an aggregate function, so it does not accept *, DISTINCT, ORDER BY or FILTER", name)
 				}
 				calls, lists = append(calls, c), append(lists, rows)
 				if it.Alias != nil && !t.scope.hasColumn(it.Alias.Text) {
@@ -158,7 +168,9 @@ func (a *Analyzer) unfoldItems(t *boundTable, v *ast.Select) []*ast.Item {
 	if len(lists) > 1 {
 		rows = &ast.Call{Span: at, Name: ast.Name{Span: at, Text: "list_zip"}, Args: lists}
 	}
-	a.bindUnnest(t, &ast.Unnest{Span: at, Expr: rows, Alias: &ast.Name{Span: at, Text: a.nodeText(calls[0]), Quoted: true}})
+	a.bindUnnest(t, &ast.Unnest{
+		Span: at, Expr: rows, Alias: &ast.Name{Span: at, Text: a.nodeText(calls[0]), Quoted: true},
+	})
 	last := &t.scope.entries[len(t.scope.entries)-1]
 	if last.hidden = true; last.poison {
 		return nil
@@ -166,7 +178,8 @@ func (a *Analyzer) unfoldItems(t *boundTable, v *ast.Select) []*ast.Item {
 	for i, c := range calls {
 		a.unfolded[c] = last.col.Ref()
 		if len(lists) > 1 {
-			a.unfolded[c] = expr.MustBuild(expr.NewCall("struct_extract", last.col.Ref(), expr.Constant(fmt.Sprintf("list_%d", i+1))))
+			a.unfolded[c] = expr.MustBuild(expr.NewCall("struct_extract", last.col.Ref(),
+				expr.Constant(fmt.Sprintf("list_%d", i+1))))
 		}
 		if strings.EqualFold(c.Name.Text, "regexp_matches") {
 			a.unfolded[c] = asPostgresArray(a.unfolded[c])
@@ -177,7 +190,9 @@ func (a *Analyzer) unfoldItems(t *boundTable, v *ast.Select) []*ast.Item {
 
 // bindWindowsBeforeUnfolding binds the window functions of a SELECT, which must see its rows before
 // unnest multiplies them. A window function that reads an unnested value is bound later.
-func (a *Analyzer) bindWindowsBeforeUnfolding(t *boundTable, v *ast.Select, unfolding []*ast.Call, names map[string]bool) bool {
+func (a *Analyzer) bindWindowsBeforeUnfolding(
+	t *boundTable, v *ast.Select, unfolding []*ast.Call, names map[string]bool,
+) bool {
 	readsUnfolded := func(e ast.Expr) (found bool) {
 		ast.Walk(e, func(e ast.Expr) bool {
 			c, isCall := e.(*ast.Call)
@@ -225,7 +240,11 @@ func (a *Analyzer) bindRowFunction(s *ast.Source, name string) (t *boundTable, o
 		if !expr.IsFunction(name) && postgresFunctions[name] == "" {
 			return nil, false
 		}
-		rows = &ast.ListLit{Span: s.Call.Span, Items: []ast.Expr{&ast.Call{Span: s.Call.Span, Name: *s.Name, Args: args, Brackets: s.Call.Span}}}
+		rows = &ast.ListLit{
+			Span: s.Call.Span, Items: []ast.Expr{
+				&ast.Call{Span: s.Call.Span, Name: *s.Name, Args: args, Brackets: s.Call.Span},
+			},
+		}
 	}
 	column := ast.Name{Span: s.Name.Span, Text: name, Quoted: true}
 	if s.Alias != nil {

@@ -21,7 +21,9 @@ func (a *Analyzer) bindUnpivot(t *boundTable, v *ast.Unpivot) {
 	for _, e := range from {
 		var ok bool
 		if common, ok = types.CommonType(common, e.col.Type); !ok {
-			a.errorf(v, "cast it first: SET "+e.name+" = "+e.name+"::STRING", "UNPIVOT columns must have a common type, but %q is %s and %q is %s", from[0].name, from[0].col.Type, e.name, e.col.Type)
+			a.errorf(v, "cast it first: SET "+e.name+" = "+e.name+"::STRING",
+				"UNPIVOT columns must have a common type, but %q is %s and %q is %s",
+				from[0].name, from[0].col.Type, e.name, e.col.Type)
 			t.scope = &scope{poison: true}
 			return
 		}
@@ -30,7 +32,8 @@ func (a *Analyzer) bindUnpivot(t *boundTable, v *ast.Unpivot) {
 	t.node = extendNode(t.node, items)
 	list := make([]expr.Expr, len(from))
 	for i, e := range from {
-		list[i] = expr.MustBuild(expr.NewStruct([]string{"k", "v"}, []expr.Expr{expr.Constant(e.name), mustCast(e.col.Ref(), common)}))
+		list[i] = expr.MustBuild(expr.NewStruct([]string{"k", "v"},
+			[]expr.Expr{expr.Constant(e.name), mustCast(e.col.Ref(), common)}))
 	}
 	pairs := expr.MustBuild(expr.NewCall("list_value", list...))
 	pair := a.newColumn("pair", *pairs.Type().Elem)

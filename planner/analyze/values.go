@@ -86,7 +86,8 @@ func (b *exprBinder) bindValueTypes(v *ast.Values) (unpacked [][]expr.Expr, comm
 	mismatchColumn := len(v.Rows[0])
 	for written, packed := range parser.ValueRows(v) {
 		if count++; len(written) != len(v.Rows[0]) {
-			b.a.errorf(written[0], "", "all VALUES rows must have the same length, but found %d and %d values", len(v.Rows[0]), len(written))
+			b.a.errorf(written[0], "", "all VALUES rows must have the same length, but found %d and %d values",
+				len(v.Rows[0]), len(written))
 			return nil, nil, 0, false
 		}
 		mark := b.a.used
@@ -106,7 +107,8 @@ func (b *exprBinder) bindValueTypes(v *ast.Values) (unpacked [][]expr.Expr, comm
 			c, fits := types.CommonType(common[i], x.Type())
 			if !fits {
 				mismatchColumn, mismatch = i, func() {
-					b.a.errorf(written[i], "cast one side to the type of the other", "column %d of VALUES has type %s, but this value is %s", i+1, common[i], x.Type())
+					b.a.errorf(written[i], "cast one side to the type of the other",
+						"column %d of VALUES has type %s, but this value is %s", i+1, common[i], x.Type())
 				}
 				break
 			}

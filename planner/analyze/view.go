@@ -71,7 +71,9 @@ func (a *Analyzer) bindView(n *ast.Name, file string) *boundTable {
 			a.errorf(n, "recreate it with CREATE OR REPLACE VIEW", "view %s does not contain a valid query", n.Text)
 			return unknownTable()
 		}
-		view = letDefinition{name: strings.TrimSuffix(path.Base(file), ViewEnding), pipe: pipe, src: text, unchecked: true}
+		view = letDefinition{
+			name: strings.TrimSuffix(path.Base(file), ViewEnding), pipe: pipe, src: text, unchecked: true,
+		}
 		if a.views == nil {
 			a.views = map[string]letDefinition{}
 		}

@@ -54,7 +54,8 @@ func (b *exprBinder) bindOver(c *ast.Call) expr.Expr {
 		b.a.errorf(c, "", "%s() is only allowed in BY", name)
 		return nil
 	case b.scope.names != nil && (b.where == "WHERE" || b.where == "GROUP BY" || b.where == "HAVING"):
-		b.a.errorf(c, "use QUALIFY, after HAVING, to filter on a window function", "window functions are not allowed in %s, because they are computed after %[1]s", b.where)
+		b.a.errorf(c, "use QUALIFY, after HAVING, to filter on a window function",
+			"window functions are not allowed in %s, because they are computed after %[1]s", b.where)
 		return nil
 	case b.inOver:
 		b.a.errorf(c, "compute the inner function in an earlier EXTEND", "window function calls cannot be nested")
@@ -102,7 +103,8 @@ func (b *exprBinder) reportUnknownWindowFunction(c *ast.Call) {
 		names = append(names, n)
 	}
 	if near := suggest.Nearest(strings.ToLower(c.Name.Text), names); near != "" {
-		b.a.report(errkind.UndefinedFunction, c.Name.Span, "did you mean "+near+"?", "function %q does not exist", c.Name.Text)
+		b.a.report(errkind.UndefinedFunction, c.Name.Span, "did you mean "+near+"?",
+			"function %q does not exist", c.Name.Text)
 		return
 	}
 	_, err := expr.NewAgg(c.Name.Text, nil, false, nil, nil)
@@ -115,10 +117,13 @@ func (b *exprBinder) reportMissingOver(c *ast.Call, name string) {
 }
 
 // bindWindowArgs binds the arguments of a window function that is not an aggregate.
-func (b *exprBinder) bindWindowArgs(c *ast.Call, name string, shape windowShape) (args []expr.Expr, t types.Type, ok bool) {
+func (b *exprBinder) bindWindowArgs(
+	c *ast.Call, name string, shape windowShape,
+) (args []expr.Expr, t types.Type, ok bool) {
 	switch {
 	case c.Star || c.Distinct || len(c.OrderBy) > 0 || c.Filter != nil:
-		b.a.errorf(c, "", "%s is not an aggregate function, so it does not accept *, DISTINCT, ORDER BY or FILTER", name)
+		b.a.errorf(c, "", "%s is not an aggregate function, so it does not accept *, DISTINCT, ORDER BY or FILTER",
+			name)
 		return nil, t, false
 	case len(c.Args) < shape.least || len(c.Args) > shape.most:
 		b.a.errorf(c, "write "+shape.usage, "wrong number of arguments for %s: got %d", name, len(c.Args))
@@ -312,7 +317,9 @@ func (p *columnMaker) window(w *boundWindow, item logical.WindowItem) *logical.W
 		out.Partition = append(out.Partition, p.columnFor(e))
 	}
 	for _, k := range w.order {
-		out.Order = append(out.Order, logical.SortKey{Column: p.columnFor(k.Expr), Desc: k.Desc, NullsFirst: k.NullsFirst})
+		out.Order = append(out.Order, logical.SortKey{
+			Column: p.columnFor(k.Expr), Desc: k.Desc, NullsFirst: k.NullsFirst,
+		})
 	}
 	it := logical.WindowItem{Fn: item.Fn, Frame: w.frame}
 	for i, bound := range []*logical.Bound{&it.Frame.Start, &it.Frame.End} {
@@ -423,7 +430,8 @@ func equalWindows(a, b *logical.Window) bool {
 }
 
 func equalWindowItems(a, b logical.WindowItem) bool {
-	if a.Fn != b.Fn || a.Frame.String() != b.Frame.String() || (a.Agg == nil) != (b.Agg == nil) || len(a.Args) != len(b.Args) {
+	if a.Fn != b.Fn || a.Frame.String() != b.Frame.String() || (a.Agg == nil) != (b.Agg == nil) ||
+		len(a.Args) != len(b.Args) {
 		return false
 	}
 	for i, l := range a.Limits() {

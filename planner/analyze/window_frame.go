@@ -29,12 +29,18 @@ func (b *exprBinder) bindWindow(o *ast.Over) (*boundWindow, bool) {
 		if x == nil {
 			return nil, false
 		}
-		w.order = append(w.order, expr.SortKey{Expr: expr.SortedBy(x), Desc: strings.EqualFold(k.Dir, "DESC"), NullsFirst: strings.EqualFold(k.Nulls, "FIRST")})
+		w.order = append(w.order, expr.SortKey{
+			Expr: expr.SortedBy(x), Desc: strings.EqualFold(k.Dir, "DESC"),
+			NullsFirst: strings.EqualFold(k.Nulls, "FIRST"),
+		})
 	}
 	if o.Frame != nil {
 		return w, b.bindFrame(w, o)
 	}
-	w.frame = logical.Frame{Unit: "range", Start: logical.Bound{Kind: logical.UnboundedPreceding}, End: logical.Bound{Kind: logical.CurrentRow}}
+	w.frame = logical.Frame{
+		Unit: "range", Start: logical.Bound{Kind: logical.UnboundedPreceding},
+		End: logical.Bound{Kind: logical.CurrentRow},
+	}
 	if len(w.order) == 0 {
 		w.frame.End.Kind = logical.UnboundedFollowing
 	}
@@ -100,7 +106,8 @@ func (b *exprBinder) warnOfOverriddenClauses(o, base *ast.Over) {
 
 // boundOrder ranks the kinds of frame bounds from earliest to latest.
 var boundOrder = map[logical.BoundKind]int{
-	logical.UnboundedPreceding: 0, logical.Preceding: 1, logical.CurrentRow: 2, logical.Following: 3, logical.UnboundedFollowing: 4,
+	logical.UnboundedPreceding: 0, logical.Preceding: 1, logical.CurrentRow: 2, logical.Following: 3,
+	logical.UnboundedFollowing: 4,
 }
 
 func (b *exprBinder) bindFrame(w *boundWindow, o *ast.Over) bool {
@@ -153,7 +160,8 @@ func (b *exprBinder) bindRowOffset(bound *logical.Bound, at *ast.Bound, unit str
 	}
 	n, ok := lit.Value.(int64)
 	if !ok || n < 0 {
-		b.a.errorf(at.Offset, "", "the offset of a %s frame must be a non-negative integer, not %s", unit, b.a.nodeText(at.Offset))
+		b.a.errorf(at.Offset, "", "the offset of a %s frame must be a non-negative integer, not %s",
+			unit, b.a.nodeText(at.Offset))
 		return false
 	}
 	bound.Offset = n
@@ -194,7 +202,8 @@ func (b *exprBinder) bindRangeFrame(w *boundWindow, o *ast.Over) bool {
 		}
 		offset = true
 		if len(w.order) != 1 {
-			b.a.errorf(at, "use one sort key, or use ROWS or GROUPS instead", "RANGE with an offset requires exactly one ORDER BY key, not %d", len(w.order))
+			b.a.errorf(at, "use one sort key, or use ROWS or GROUPS instead",
+				"RANGE with an offset requires exactly one ORDER BY key, not %d", len(w.order))
 			return false
 		}
 		if w.limits[i] = b.frameLimit(at, o, w.order[0], kinds[i]); w.limits[i] == nil {
@@ -226,7 +235,8 @@ func (b *exprBinder) bindRangeFrame(w *boundWindow, o *ast.Over) bool {
 func (b *exprBinder) frameLimit(at *ast.Bound, o *ast.Over, key expr.SortKey, kind logical.BoundKind) expr.Expr {
 	t := key.Expr.Type()
 	if !t.IsNumeric() && !t.IsTemporal() {
-		b.a.errorf(o.OrderBy[0], "use ROWS or GROUPS, which accept any key type", "RANGE with an offset requires a numeric, DATE or TIMESTAMP sort key, not %s", t)
+		b.a.errorf(o.OrderBy[0], "use ROWS or GROUPS, which accept any key type",
+			"RANGE with an offset requires a numeric, DATE or TIMESTAMP sort key, not %s", t)
 		return nil
 	}
 	lit, ok := b.bindConstant(at.Offset, "the frame offset")
@@ -243,7 +253,8 @@ func (b *exprBinder) frameLimit(at *ast.Bound, o *ast.Over, key expr.SortKey, ki
 		b.a.errorf(at.Offset, "", "RANGE over %s requires a numeric offset, not %s", t, ot)
 		return nil
 	case t.IsTemporal() && ot.Kind != types.Interval && !(t.Kind == types.Date && ot.IsInt()):
-		b.a.errorf(at.Offset, "write a duration such as 10s, 1h or 7d", "RANGE over %s requires a duration as its offset, not %s", t, ot)
+		b.a.errorf(at.Offset, "write a duration such as 10s, 1h or 7d",
+			"RANGE over %s requires a duration as its offset, not %s", t, ot)
 		return nil
 	}
 	fn := "-"

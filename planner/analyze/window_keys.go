@@ -16,7 +16,9 @@ func withWindowStarts(s *ast.Select) *ast.Select {
 		return s
 	}
 	isKey := func(e ast.Expr) bool {
-		return isEventWindow(e) && slices.ContainsFunc(s.GroupBy.Keys, func(k *ast.GroupingKey) bool { return k.Expr != nil && format.Expr(k.Expr) == format.Expr(e) })
+		return isEventWindow(e) && slices.ContainsFunc(s.GroupBy.Keys, func(k *ast.GroupingKey) bool {
+			return k.Expr != nil && format.Expr(k.Expr) == format.Expr(e)
+		})
 	}
 	name := ast.Name{Text: "window_start"}
 	out := *s
@@ -25,7 +27,9 @@ func withWindowStarts(s *ast.Select) *ast.Select {
 		if it.Star != nil || !isKey(it.Expr) {
 			continue
 		}
-		out.Items[i] = &ast.Item{Span: it.Span, Expr: &ast.Ref{Span: it.Span, Name: ast.Name{Text: "window_start"}}, Alias: it.Alias}
+		out.Items[i] = &ast.Item{
+			Span: it.Span, Expr: &ast.Ref{Span: it.Span, Name: ast.Name{Text: "window_start"}}, Alias: it.Alias,
+		}
 		if it.Alias != nil {
 			name = *it.Alias // ORDER BY must use the alias
 		}
@@ -42,7 +46,8 @@ func withWindowStarts(s *ast.Select) *ast.Select {
 
 // hasEventWindow reports whether s groups by an event-time window such as tumble.
 func hasEventWindow(s *ast.Select) bool {
-	return s.GroupBy != nil && slices.ContainsFunc(s.GroupBy.Keys, func(k *ast.GroupingKey) bool { return isEventWindow(k.Expr) })
+	return s.GroupBy != nil &&
+		slices.ContainsFunc(s.GroupBy.Keys, func(k *ast.GroupingKey) bool { return isEventWindow(k.Expr) })
 }
 
 func isEventWindow(e ast.Expr) bool {
@@ -78,7 +83,9 @@ func (a *Analyzer) addWindowKeys(t *boundTable, c *ast.Call, g *selectGroups) ([
 	if g.window != nil && g.window.text == text {
 		return g.window.keys[:], true
 	}
-	w := &groupWindow{text: text, keys: [2]int{len(g.keys), len(g.keys) + 1}, of: &aggregateContext{windowed: g.window != nil}}
+	w := &groupWindow{
+		text: text, keys: [2]int{len(g.keys), len(g.keys) + 1}, of: &aggregateContext{windowed: g.window != nil},
+	}
 	a.bindEventWindow(t, &ast.Item{Span: c.Span, Expr: c}, c, w.of, &scope{})
 	if len(w.of.keys) == 0 { // an error was reported
 		return nil, false
@@ -97,7 +104,8 @@ func (a *Analyzer) addSessions(t *boundTable, g *selectGroups) bool {
 		return true
 	}
 	if len(g.sets) > 1 {
-		a.errorf(g.window.of.session.at, "write one query per grouping set, and combine them with UNION ALL", "session() cannot be used with multiple grouping sets")
+		a.errorf(g.window.of.session.at, "write one query per grouping set, and combine them with UNION ALL",
+			"session() cannot be used with multiple grouping sets")
 		return false
 	}
 	for i, k := range g.keys {

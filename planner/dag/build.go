@@ -26,7 +26,9 @@ func Build(plan *logical.Sink, cfg Config) (*Graph, error) {
 
 // BuildContext is like Build, but stops and returns the context's cause if ctx is done.
 func BuildContext(ctx context.Context, plan *logical.Sink, cfg Config) (*Graph, error) {
-	b := &builder{ctx: ctx, cfg: cfg, graph: &Graph{}, plan: plan, shared: map[int]*stageOutput{}, sizes: logical.NewSizes(plan)}
+	b := &builder{
+		ctx: ctx, cfg: cfg, graph: &Graph{}, plan: plan, shared: map[int]*stageOutput{}, sizes: logical.NewSizes(plan),
+	}
 	b.sharedInputs = make(map[int]logical.Node, len(plan.Shared))
 	for _, sh := range plan.Shared {
 		b.sharedInputs[sh.ID] = sh.Input

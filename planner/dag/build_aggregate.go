@@ -45,7 +45,9 @@ func (b *builder) newAggregateSpec(s *stageOutput, n *logical.Aggregate) *Aggreg
 		spec.Keys = append(spec.Keys, b.bindColumns(s, k.Expr))
 	}
 	for _, a := range n.Aggs {
-		spec.Aggs = append(spec.Aggs, Agg{a.Call.Rewrite(func(e expr.Expr) expr.Expr { return b.bindColumns(s, e).Expr })})
+		spec.Aggs = append(spec.Aggs, Agg{
+			a.Call.Rewrite(func(e expr.Expr) expr.Expr { return b.bindColumns(s, e).Expr }),
+		})
 	}
 	return spec
 }
@@ -164,7 +166,8 @@ func (b *builder) aggregateDistinctValues(n *logical.Aggregate) *stageOutput {
 		for _, of := range branches {
 			parts = append(parts, b.distinctBranch(b.addEdge(s, b.newStage(s.stage.Tasks), Edge{Kind: Forward}), n, of))
 		}
-		s = b.addMultiInput(&Union{InOrder: !parallel}, tasks, edge, parts...) // keeps the group order stable for small files
+		// keeps the group order stable for small files
+		s = b.addMultiInput(&Union{InOrder: !parallel}, tasks, edge, parts...)
 	}
 	s.addOperator(last.forStates(n, Final))
 	s.cols = n.Columns()
@@ -179,7 +182,9 @@ func (b *builder) distinctBranch(s *stageOutput, n *logical.Aggregate, one *expr
 		if one.Filter != nil {
 			s.addOperator(&Filter{Cond: b.bindColumns(s, one.Filter)})
 		}
-		value := logical.Item{Column: logical.Column{ID: -1, Name: expr.String(one.Args[0]), Type: one.Args[0].Type()}, Expr: one.Args[0]}
+		value := logical.Item{
+			Column: logical.Column{ID: -1, Name: expr.String(one.Args[0]), Type: one.Args[0].Type()}, Expr: one.Args[0],
+		}
 		s = b.addAggregate(s, &logical.Aggregate{Keys: append(slices.Clone(n.Keys), value), Partial: true})
 		states.Keys = nil
 		for _, k := range n.Keys {

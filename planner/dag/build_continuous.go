@@ -18,7 +18,8 @@ import (
 // one task, earlier states first.
 func (b *builder) buildResumedAggregate(n *logical.Aggregate) *stageOutput {
 	s := b.aggregateInput(n)
-	rows, ordered := n.Resume.Rows && !n.HasMergeableStates(), slices.ContainsFunc(n.Aggs, func(a logical.AggItem) bool { return a.Call.Ordered() })
+	rows, ordered := n.Resume.Rows &&
+		!n.HasMergeableStates(), slices.ContainsFunc(n.Aggs, func(a logical.AggItem) bool { return a.Call.Ordered() })
 	if rows || ordered {
 		s = b.gatherInOneTask(s)
 	}
@@ -46,7 +47,10 @@ func (b *builder) unionKeptStates(r *logical.Resume, s *stageOutput, tasks int, 
 	if !r.From {
 		return b.addExchange(s, tasks, e)
 	}
-	scan := &Scan{Path: r.At.Path, Options: r.At.Options, Stored: schema, Columns: []connect.Column{}, Names: schema.Names(), Kept: true}
+	scan := &Scan{
+		Path: r.At.Path, Options: r.At.Options, Stored: schema, Columns: []connect.Column{},
+		Names: schema.Names(), Kept: true,
+	}
 	for i := range schema {
 		scan.Columns = append(scan.Columns, connect.Column{Index: i})
 	}
@@ -74,7 +78,9 @@ func (b *builder) writeKeptState(s *stageOutput, r *logical.Resume) *stageOutput
 	if r.End != 0 {
 		to.addOperator(&Filter{Cond: b.compareWindowEnd(to, r, ">")})
 	}
-	to.addOperator(&Sink{Path: r.At.Path, Options: r.At.Options, Columns: firstIntegers(len(s.cols)), Schema: keptSchema(s.cols)})
+	to.addOperator(&Sink{
+		Path: r.At.Path, Options: r.At.Options, Columns: firstIntegers(len(s.cols)), Schema: keptSchema(s.cols),
+	})
 	s = b.addExchange(s, s.stage.Tasks, Edge{Kind: Forward})
 	if r.End != 0 {
 		s.addOperator(&Filter{Cond: b.compareWindowEnd(s, r, "<=")})
@@ -86,7 +92,10 @@ func (b *builder) writeKeptState(s *stageOutput, r *logical.Resume) *stageOutput
 // windows are closed.
 func (b *builder) compareWindowEnd(s *stageOutput, r *logical.Resume, op string) Expr {
 	at := b.positionOf(s, r.End, "window_end")
-	return Expr{expr.MustCall(op, &expr.Column{ID: at, Name: s.cols[at].Name, T: s.cols[at].Type}, expr.Constant(arrow.Timestamp(r.Until)))}
+	return Expr{
+		expr.MustCall(op, &expr.Column{ID: at, Name: s.cols[at].Name, T: s.cols[at].Type},
+			expr.Constant(arrow.Timestamp(r.Until))),
+	}
 }
 
 // buildClock records a stream's event times in a side branch and separates out the late rows. Rows
@@ -122,5 +131,7 @@ func (b *builder) writeClockNotes(s *stageOutput, n *logical.Clock) {
 		s.addOperator(spec.forStates(agg, Final))
 	}
 	schema := logical.ClockSchema()
-	s.addOperator(&Sink{Path: n.Notes.Path, Options: n.Notes.Options, Columns: firstIntegers(len(schema)), Schema: schema})
+	s.addOperator(&Sink{
+		Path: n.Notes.Path, Options: n.Notes.Options, Columns: firstIntegers(len(schema)), Schema: schema,
+	})
 }

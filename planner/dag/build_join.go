@@ -136,7 +136,8 @@ func (b *builder) computeColumns(s *stageOutput, exprs []expr.Expr) []int {
 	for i, at := range out {
 		if at >= len(s.cols) {
 			name := fmt.Sprintf("key %d", i+1)
-			p.Names, cols = append(p.Names, name), append(cols, logical.Column{ID: -1, Name: name, Type: p.Exprs[at].Type()})
+			p.Names, cols = append(p.Names, name),
+				append(cols, logical.Column{ID: -1, Name: name, Type: p.Exprs[at].Type()})
 		}
 	}
 	if s.hasPosition { // keep the row position as the last column
@@ -155,7 +156,8 @@ func (b *builder) computeColumns(s *stageOutput, exprs []expr.Expr) []int {
 // shuffling the probe side. A larger build side is partitioned, which also allows it to spill to
 // disk.
 func (b *builder) maxBroadcastRows() float64 {
-	const unknown, most, perRow = 1_000_000, 10_000_000, 1 << 10 // perRow is 10× a typical row's bytes, as estimates can be wrong
+	// perRow is 10× a typical row's bytes, as estimates can be wrong
+	const unknown, most, perRow = 1_000_000, 10_000_000, 1 << 10
 	if b.cfg.Memory <= 0 {
 		return unknown
 	}
@@ -198,5 +200,7 @@ func (b *builder) joinInPlace(p *plannedJoin, spec *Join) *stageOutput {
 	build := b.addEdge(p.build, st, e)
 	st.Ops = append(st.Ops, Op{Spec: spec, Inputs: []int{p.probe.op, build.op}})
 	keeps := !p.kind.KeepsBuild()
-	return &stageOutput{stage: st, op: len(st.Ops) - 1, inFile: p.probe.inFile && keeps, hasPosition: p.probe.hasPosition && keeps}
+	return &stageOutput{
+		stage: st, op: len(st.Ops) - 1, inFile: p.probe.inFile && keeps, hasPosition: p.probe.hasPosition && keeps,
+	}
 }

@@ -10,7 +10,10 @@ import (
 func (b *builder) buildScan(n *logical.Scan) *stageOutput {
 	tasks := b.scanTasks(n)
 	s := &stageOutput{stage: b.newStage(tasks), cols: n.Columns(), inFile: tasks > 1}
-	spec := &Scan{Path: n.Path, Options: n.Options, Stored: n.Schema, Columns: []connect.Column{}, Names: namesOf(s.cols), All: n.All}
+	spec := &Scan{
+		Path: n.Path, Options: n.Options, Stored: n.Schema, Columns: []connect.Column{},
+		Names: namesOf(s.cols), All: n.All,
+	}
 	for _, c := range n.Out {
 		spec.Columns = append(spec.Columns, c.From)
 	}
@@ -41,7 +44,8 @@ func (b *builder) scanTasks(n *logical.Scan) int {
 // isLight reports whether a plan consists only of operators that are cheap per input row.
 func isLight(n logical.Node) bool {
 	switch n.(type) {
-	case *logical.Sink, *logical.Scan, *logical.Filter, *logical.Project, *logical.Aggregate, *logical.TopK, *logical.Limit, *logical.Sort:
+	case *logical.Sink, *logical.Scan, *logical.Filter, *logical.Project, *logical.Aggregate, *logical.TopK,
+		*logical.Limit, *logical.Sort:
 	default:
 		return false
 	}

@@ -37,19 +37,24 @@ func (b *builder) buildTee(n *logical.Tee) *stageOutput {
 	return b.addExchange(s, s.stage.Tasks, Edge{Kind: Forward})
 }
 
-func (b *builder) newSink(s *stageOutput, t *logical.Target, sharing connect.Sharing, cols []logical.Column, schema types.Schema) *Sink {
+func (b *builder) newSink(
+	s *stageOutput, t *logical.Target, sharing connect.Sharing, cols []logical.Column, schema types.Schema,
+) *Sink {
 	return &Sink{Path: t.Path, Options: t.Options, Columns: b.positions(s, cols), Schema: schema, Sharing: sharing}
 }
 
 // chooseSharing decides whether all tasks of s write the target or only one does. A single task is
 // used if the row order could not be restored from separate parts, if the format cannot be split,
 // if there is little data, or if the file would need too many parts.
-func (b *builder) chooseSharing(s *stageOutput, t *logical.Target, n logical.Node) (sharing connect.Sharing, byAllTasks bool) {
+func (b *builder) chooseSharing(
+	s *stageOutput, t *logical.Target, n logical.Node,
+) (sharing connect.Sharing, byAllTasks bool) {
 	if len(t.Options.PartitionBy) > 0 {
 		return "", false
 	}
 	isDir := strings.HasSuffix(t.Path, "/")
-	byAllTasks = s.stage.Tasks > 1 && !s.hasPosition && registry.Lookup(t.Path).WorkersWrite && (isDir || t.Options.CanBeWrittenInPieces()) && (s.inFile || !b.fitsOneSplit(n))
+	byAllTasks = s.stage.Tasks > 1 && !s.hasPosition && registry.Lookup(t.Path).WorkersWrite &&
+		(isDir || t.Options.CanBeWrittenInPieces()) && (s.inFile || !b.fitsOneSplit(n))
 	switch {
 	case isDir:
 		return connect.InFolder, byAllTasks

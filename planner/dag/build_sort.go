@@ -17,7 +17,8 @@ func (b *builder) buildSort(s *stageOutput, by []logical.SortKey, count, offset 
 		keys = append(keys, SortKey{Column: width})
 	case parallel && s.inFile:
 		s.addOperator(&Position{})
-		s.cols = append(append([]logical.Column(nil), s.cols...), logical.Column{ID: -1, Name: "position", Type: types.INT})
+		s.cols = append(append([]logical.Column(nil), s.cols...),
+			logical.Column{ID: -1, Name: "position", Type: types.INT})
 		keys = append(keys, SortKey{Column: width})
 	}
 	if count >= 0 {

@@ -22,7 +22,8 @@ func (s *Sink) checkSharing(tasks int) error {
 		possible = isDir
 	}
 	if !possible || s.Sharing != "" && !registry.Lookup(s.Path).WorkersWrite {
-		return fmt.Errorf("cannot write sink '%s' (%s) in %d tasks with sharing mode %q", s.Path, s.Options.Format, tasks, s.Sharing)
+		return fmt.Errorf("cannot write sink '%s' (%s) in %d tasks with sharing mode %q",
+			s.Path, s.Options.Format, tasks, s.Sharing)
 	}
 	return nil
 }

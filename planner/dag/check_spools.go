@@ -27,7 +27,8 @@ func (g *Graph) checkSpools() error {
 					in = op.Inputs[order[i]]
 					for id := range of[in].waiting {
 						if of[j].all[id] {
-							return fmt.Errorf("stage %d: operator %d waits for stage %d twice, without a spool", st.ID, j, id)
+							return fmt.Errorf("stage %d: operator %d waits for stage %d twice, without a spool",
+								st.ID, j, id)
 						}
 					}
 				}
@@ -40,7 +41,8 @@ func (g *Graph) checkSpools() error {
 		}
 		for _, e := range st.Outputs {
 			if tracked += len(out.all); tracked > maxPaths {
-				return fmt.Errorf("too many stages depend on each other (more than %d pairs); split the query into several statements", maxPaths)
+				return fmt.Errorf("too many stages depend on each other (more than %d pairs); "+
+					"split the query into several statements", maxPaths)
 			}
 			sent := upstream{all: maps.Clone(out.all)}
 			if !e.Spool {

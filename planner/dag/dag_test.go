@@ -172,11 +172,12 @@ func TestSmallTablesKeepOrder(t *testing.T) {
 // side and fits in memory, and that both sides are partitioned otherwise.
 func TestDividedJoins(t *testing.T) {
 	for src, want := range map[string]bool{
-		"FROM './large' JOIN range(1000000) AS r ON i = r.value":       false,
-		"FROM './large' JOIN range(1000001) AS r ON i = r.value":       true,
-		"FROM range(1000000) AS r JOIN './large' ON i = r.value":       false,
-		"FROM './large' LEFT JOIN range(1000000) AS r ON i = r.value":  false,
-		"FROM './large' RIGHT JOIN range(1000000) AS r ON i = r.value": true, // unmatched build rows must be found in one task
+		"FROM './large' JOIN range(1000000) AS r ON i = r.value":      false,
+		"FROM './large' JOIN range(1000001) AS r ON i = r.value":      true,
+		"FROM range(1000000) AS r JOIN './large' ON i = r.value":      false,
+		"FROM './large' LEFT JOIN range(1000000) AS r ON i = r.value": false,
+		// unmatched build rows must be found in one task
+		"FROM './large' RIGHT JOIN range(1000000) AS r ON i = r.value": true,
 		"FROM './t' JOIN './t' AS u ON t.i = u.i":                      true,
 	} {
 		g, got := build(t, src, 3), false
@@ -215,7 +216,8 @@ func TestRoundTrip(t *testing.T) {
 // inputs sets the input files of a graph that reads './t', as the engine would.
 func inputs(g *dag.Graph) *dag.Graph {
 	g.Inputs = []dag.Input{{Path: "./t", Files: []dag.InputFile{
-		{Name: "t/1.csv", ID: 1<<64 - 1, Generation: 3, Size: 1 << 40}, {Name: "t/2.csv", ID: 7, Generation: 1}, {Name: "t/3.csv", ID: 8, Generation: 1, Size: 9, From: 9, Lines: 2},
+		{Name: "t/1.csv", ID: 1<<64 - 1, Generation: 3, Size: 1 << 40}, {Name: "t/2.csv", ID: 7, Generation: 1},
+		{Name: "t/3.csv", ID: 8, Generation: 1, Size: 9, From: 9, Lines: 2},
 	}}}
 	return g
 }
@@ -231,7 +233,8 @@ func TestInputs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !reflect.DeepEqual(back.Inputs, g.Inputs) || back.Input("./t") != &back.Inputs[0] || back.Input("t") != nil || !slices.Equal(back.Scans(), []string{"./t"}) {
+	if !reflect.DeepEqual(back.Inputs, g.Inputs) || back.Input("./t") != &back.Inputs[0] || back.Input("t") != nil ||
+		!slices.Equal(back.Scans(), []string{"./t"}) {
 		t.Errorf("inputs %v of %v, not %v", back.Inputs, back.Scans(), g.Inputs)
 	}
 	if wire, err := dag.Encode(build(t, `FROM './t'`, 1)); err != nil || bytes.Contains(wire, []byte(`"inputs":[{`)) {
@@ -249,7 +252,9 @@ func TestInputs(t *testing.T) {
 		"a size":       {func(in *dag.Input) { in.Files[1].Size = -1 }, "-1 bytes"},
 		"sizes":        {func(in *dag.Input) { in.Files[1].Size = 1<<63 - 1 }, "9223372036854775807 bytes"},
 		"before 0":     {func(in *dag.Input) { in.Files[2].From = -1 }, "cannot be read from offset -1"},
-		"behind it":    {func(in *dag.Input) { in.Files[2].From = 10 }, `file "t/3.csv" of 9 bytes cannot be read from offset 10`},
+		"behind it": {func(in *dag.Input) {
+			in.Files[2].From = 10
+		}, `file "t/3.csv" of 9 bytes cannot be read from offset 10`},
 		"lines":        {func(in *dag.Input) { in.Files[2].Lines = 10 }, "after 10 lines"},
 		"no lines":     {func(in *dag.Input) { in.Files[2].Lines = -1 }, "after -1 lines"},
 		"a file twice": {func(in *dag.Input) { in.Files[1] = in.Files[0] }, `file "t/1.csv" is listed twice`},
@@ -297,7 +302,8 @@ func TestDecodeRefuses(t *testing.T) {
 		{`"op":"sort","inputs":[1]`, `"op":"sort","inputs":[0]`, "operator 2 cannot read operator 0"},
 		{`"names":["i","s"]`, `"names":["i"]`, "1 names for 2 columns"},
 		{`"types":["STRING","INT"]`, `"types":["STRING"]`, "got 1 columns, want 2"},
-		{`"kind":"ordered merge","sort":[{"column":1}]`, `"kind":"ordered merge"`, "ordered merge exchange has no keys"},
+		{`"kind":"ordered merge","sort":[{"column":1}]`, `"kind":"ordered merge"`,
+			"ordered merge exchange has no keys"},
 		{`"kind":"hash","keys":[0]`, `"kind":"hash"`, "hash exchange has no keys"},
 		{`"kind":"hash","keys":[0]`, `"kind":"gather"`, "gather to 2 tasks"},
 		{`"kind":"ordered merge","sort":[{"column":1}]`, `"kind":"forward"`, "forward from 2 tasks to 1"},
@@ -336,7 +342,8 @@ func TestDecodeRefusesJoins(t *testing.T) {
 		{`"kind":"inner"`, `"kind":"semi"`, "column 3 is out of range for 2 columns"},
 	} {
 		broken := strings.Replace(string(wire), c.old, c.new, 1)
-		if _, err := dag.Decode([]byte(broken)); broken == string(wire) || err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := dag.Decode([]byte(broken)); broken == string(wire) || err == nil ||
+			!strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s for %s: %v, want %q", c.new, c.old, err, c.want)
 		}
 	}
@@ -346,7 +353,11 @@ func TestDecodeRefusesJoins(t *testing.T) {
 // first key.
 func TestSortsNeedKeys(t *testing.T) {
 	for _, spec := range []dag.Spec{&dag.Sort{}, &dag.TopK{Count: 3}} {
-		st := &dag.Stage{Tasks: 1, Ops: []dag.Op{{Spec: &dag.Range{Step: 1}}, {Spec: spec, Inputs: []int{0}}, {Spec: &dag.Result{}, Inputs: []int{1}}}}
+		st := &dag.Stage{
+			Tasks: 1, Ops: []dag.Op{
+				{Spec: &dag.Range{Step: 1}}, {Spec: spec, Inputs: []int{0}}, {Spec: &dag.Result{}, Inputs: []int{1}},
+			},
+		}
 		if err := (&dag.Graph{Stages: []*dag.Stage{st}}).Check(); err == nil || !strings.Contains(err.Error(), "keys") {
 			t.Errorf("%s: %v", dag.Describe(spec), err)
 		}
@@ -380,7 +391,8 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			t.Fatalf("not decoded again: %v\n%s", err, wire)
 		}
-		if back.String() != g.String() || len(back.Inputs)+len(g.Inputs) > 0 && !reflect.DeepEqual(back.Inputs, g.Inputs) {
+		if back.String() != g.String() ||
+			len(back.Inputs)+len(g.Inputs) > 0 && !reflect.DeepEqual(back.Inputs, g.Inputs) {
 			t.Fatalf("changed by a round trip:\n%s\n%s", g, back)
 		}
 	})
@@ -393,21 +405,29 @@ func TestSmallButVast(t *testing.T) {
 	for i := range 3000 {
 		wide.Ops = append(wide.Ops, dag.Op{Spec: &dag.Position{}, Inputs: []int{i}})
 	}
-	// Each stage sends its rows to the next one twice, so every later stage depends on it by two paths.
+	// Each stage sends its rows to the next one twice, so every later stage depends on it by two
+	// paths.
 	long := &dag.Graph{}
 	for i := range 3001 {
 		st := &dag.Stage{ID: i, Tasks: 1, Ops: []dag.Op{{Spec: &dag.Range{Step: 1}}}}
 		if i > 0 {
-			st.Ops = []dag.Op{{Spec: &dag.Receive{Edge: 2*i - 2}}, {Spec: &dag.Receive{Edge: 2*i - 1}}, {Spec: &dag.Union{}, Inputs: []int{0, 1}}}
+			st.Ops = []dag.Op{
+				{Spec: &dag.Receive{Edge: 2*i - 2}}, {Spec: &dag.Receive{Edge: 2*i - 1}},
+				{Spec: &dag.Union{}, Inputs: []int{0, 1}},
+			}
 		}
 		if i < 3000 {
-			st.Outputs = []dag.Edge{{ID: 2 * i, To: i + 1, Kind: dag.Forward}, {ID: 2*i + 1, To: i + 1, Kind: dag.Forward}}
+			st.Outputs = []dag.Edge{
+				{ID: 2 * i, To: i + 1, Kind: dag.Forward}, {ID: 2*i + 1, To: i + 1, Kind: dag.Forward},
+			}
 		} else {
 			st.Ops = append(st.Ops, dag.Op{Spec: &dag.Result{}, Inputs: []int{2}})
 		}
 		long.Stages = append(long.Stages, st)
 	}
-	for want, g := range map[string]*dag.Graph{"more than 2097152 columns": {Stages: []*dag.Stage{wide}}, "too many stages": long} {
+	for want, g := range map[string]*dag.Graph{
+		"more than 2097152 columns": {Stages: []*dag.Stage{wide}}, "too many stages": long,
+	} {
 		if err := g.Check(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}

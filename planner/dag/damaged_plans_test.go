@@ -35,7 +35,9 @@ func TestDamagedPlans(t *testing.T) {
 // TestPlanTooLarge checks that input over the size limit is rejected before it is parsed.
 func TestPlanTooLarge(t *testing.T) {
 	text := make([]byte, dag.MaxWireBytes+1)
-	for size, want := range map[int]string{dag.MaxWireBytes: "not a plan: ", dag.MaxWireBytes + 1: "plan of 67108865 bytes exceeds the limit of 67108864"} {
+	for size, want := range map[int]string{
+		dag.MaxWireBytes: "not a plan: ", dag.MaxWireBytes + 1: "plan of 67108865 bytes exceeds the limit of 67108864",
+	} {
 		if _, err := dag.Decode(text[:size]); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%d bytes: %v", size, err)
 		}

@@ -27,7 +27,8 @@ func (s *Exec) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 }
 
 func (s *Exec) describe(inputNames) string {
-	return fmt.Sprintf("exec '%s' %q (%s) [%s] -> [%s]", s.Path, s.Args, s.Options.Format, strings.Join(s.In.Names(), ", "), strings.Join(s.Out.Names(), ", "))
+	return fmt.Sprintf("exec '%s' %q (%s) [%s] -> [%s]",
+		s.Path, s.Args, s.Options.Format, strings.Join(s.In.Names(), ", "), strings.Join(s.Out.Names(), ", "))
 }
 
 func (s *Exec) columnNames(inputNames) []string { return s.Out.Names() }

@@ -12,8 +12,10 @@ import (
 func TestOnlyCountsRows(t *testing.T) {
 	for src, want := range map[string]bool{
 		"FROM './t' AGGREGATE count(*)": true, "FROM './t' AGGREGATE count(*) AS a, count(*) AS b": true,
-		"FROM './t' AGGREGATE count(i)": false, "FROM './t' AGGREGATE count(DISTINCT i)": false, "FROM './t' AGGREGATE count(*) FILTER (WHERE b)": false,
-		"FROM './t' AGGREGATE max(i)": false, "FROM './t' AGGREGATE count(*) BY s": false, "FROM './t' AGGREGATE count(*), sum(i)": false,
+		"FROM './t' AGGREGATE count(i)": false, "FROM './t' AGGREGATE count(DISTINCT i)": false,
+		"FROM './t' AGGREGATE count(*) FILTER (WHERE b)": false,
+		"FROM './t' AGGREGATE max(i)":                    false, "FROM './t' AGGREGATE count(*) BY s": false,
+		"FROM './t' AGGREGATE count(*), sum(i)": false,
 	} {
 		var modes []string
 		for _, st := range build(t, src, 3).Stages {
@@ -31,8 +33,10 @@ func TestOnlyCountsRows(t *testing.T) {
 
 func TestJoinKinds(t *testing.T) {
 	for kind, want := range map[dag.JoinKind][3]bool{
-		dag.InnerJoin: {true, false, false}, dag.LeftJoin: {true, true, false}, dag.RightJoin: {true, false, true}, dag.FullJoin: {true, true, true},
-		dag.Single: {true, true, false}, dag.SemiJoin: {false, false, false}, dag.AntiJoin: {false, false, false}, dag.MarkJoin: {false, false, false},
+		dag.InnerJoin: {true, false, false}, dag.LeftJoin: {true, true, false}, dag.RightJoin: {true, false, true},
+		dag.FullJoin: {true, true, true},
+		dag.Single:   {true, true, false}, dag.SemiJoin: {false, false, false}, dag.AntiJoin: {false, false, false},
+		dag.MarkJoin: {false, false, false},
 	} {
 		if got := [3]bool{kind.Pairs(), kind.KeepsProbe(), kind.KeepsBuild()}; got != want {
 			t.Errorf("%s: pairs, keeps the probe side, keeps the build side: %v, want %v", kind, got, want)
@@ -43,7 +47,10 @@ func TestJoinKinds(t *testing.T) {
 // TestResultStages checks that one stage returns rows to the caller, unless the query ends in a
 // sink.
 func TestResultStages(t *testing.T) {
-	for src, want := range map[string]int{"FROM './t' FILTER b": 1, "FROM './t' AGGREGATE count(*) BY s": 2, "FROM './t' TEE INTO './a' FILTER b": 3, "FROM './t' INTO './a'": -1} {
+	for src, want := range map[string]int{
+		"FROM './t' FILTER b": 1, "FROM './t' AGGREGATE count(*) BY s": 2, "FROM './t' TEE INTO './a' FILTER b": 3,
+		"FROM './t' INTO './a'": -1,
+	} {
 		g, got := build(t, src, 3), -1
 		for i, st := range g.Stages {
 			if st.ReturnsRows() {

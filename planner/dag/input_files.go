@@ -67,11 +67,14 @@ func (g *Graph) checkInputs() error {
 		total := int64(0)
 		seen := map[string]bool{}
 		for _, f := range in.Files {
-			if f.Name == "" || (f.ID == 0 || f.Generation == 0) != registry.Lookup(f.Name).Versioned || f.Size < 0 || f.Size > math.MaxInt64-total {
-				return fmt.Errorf("input %q: invalid file %q with id %d, generation %d, %d bytes", in.Path, f.Name, f.ID, f.Generation, f.Size)
+			if f.Name == "" || (f.ID == 0 || f.Generation == 0) != registry.Lookup(f.Name).Versioned || f.Size < 0 ||
+				f.Size > math.MaxInt64-total {
+				return fmt.Errorf("input %q: invalid file %q with id %d, generation %d, %d bytes",
+					in.Path, f.Name, f.ID, f.Generation, f.Size)
 			}
 			if f.From < 0 || f.From > f.Size || f.Lines < 0 || f.Lines > f.From {
-				return fmt.Errorf("input %q: file %q of %d bytes cannot be read from offset %d after %d lines", in.Path, f.Name, f.Size, f.From, f.Lines)
+				return fmt.Errorf("input %q: file %q of %d bytes cannot be read from offset %d after %d lines",
+					in.Path, f.Name, f.Size, f.From, f.Lines)
 			}
 			if other, ok := known[f.Name]; seen[f.Name] || ok && other != f {
 				return fmt.Errorf("input %q: file %q is listed twice", in.Path, f.Name)

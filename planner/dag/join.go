@@ -119,7 +119,8 @@ func (s *Join) describe(in inputNames) string {
 			op = "is"
 		}
 		sb.WriteString(map[bool]string{true: " on ", false: ", "}[i == 0])
-		fmt.Fprintf(&sb, "probe %s %s build %s", columnLabel(in.first, s.Probe[i]), op, columnLabel(in.second, s.Build[i]))
+		fmt.Fprintf(&sb, "probe %s %s build %s",
+			columnLabel(in.first, s.Probe[i]), op, columnLabel(in.second, s.Build[i]))
 	}
 	if r := s.ParseRange(); r != nil {
 		sb.WriteString(r.describe())

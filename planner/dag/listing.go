@@ -29,7 +29,8 @@ func (s *Listing) check(c *graphChecker, _ []types.Type) ([]types.Type, error) {
 			t = *t.Elem
 		}
 		switch t.Kind {
-		case types.String, types.Bool, types.Int16, types.Int32, types.Int64, types.Float32, types.Float64, types.Timestamp:
+		case types.String, types.Bool, types.Int16, types.Int32, types.Int64, types.Float32, types.Float64,
+			types.Timestamp:
 		default:
 			return nil, fmt.Errorf("a listing cannot have a column of type %s", f.Type)
 		}

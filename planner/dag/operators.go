@@ -63,7 +63,9 @@ func (b *builder) buildOperator(n logical.Node) *stageOutput {
 		return s.addOperator(&Filter{Cond: b.bindColumns(s, n.Cond)})
 	case *logical.Assert:
 		s := b.buildNode(n.Input)
-		return s.addOperator(&Assert{Cond: b.bindColumns(s, n.Cond), Message: n.Message, Columns: b.positions(s, n.Cols), Names: n.Names})
+		return s.addOperator(&Assert{
+			Cond: b.bindColumns(s, n.Cond), Message: n.Message, Columns: b.positions(s, n.Cols), Names: n.Names,
+		})
 	case *logical.Project:
 		return b.addProject(b.buildNode(n.Input), n)
 	case *logical.Extend:
@@ -90,7 +92,9 @@ func (b *builder) buildOperator(n logical.Node) *stageOutput {
 		return b.dropPosition(b.buildWindow(n))
 	case *logical.Unnest:
 		s := b.buildNode(n.Input)
-		s.addOperator(&Unnest{List: b.bindColumns(s, n.List), Name: n.Element.Name, Columns: b.positions(s, n.KeptColumns())})
+		s.addOperator(&Unnest{
+			List: b.bindColumns(s, n.List), Name: n.Element.Name, Columns: b.positions(s, n.KeptColumns()),
+		})
 		s.cols = n.Columns()
 		return s
 	case *logical.Exec:

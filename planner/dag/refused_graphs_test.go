@@ -37,7 +37,8 @@ func value(v any) dag.Expr { return dag.Expr{Expr: expr.Constant(v)} }
 // TestCheckedOperators checks that invalid operators are rejected and that valid boundary cases are
 // accepted.
 func TestCheckedOperators(t *testing.T) {
-	n, s, l, b := column(0, types.INT), column(1, types.STRING), column(2, types.ListOf(types.INT)), column(3, types.BOOL)
+	n, s, l, b := column(0, types.INT), column(1, types.STRING), column(2, types.ListOf(types.INT)),
+		column(3, types.BOOL)
 	sum, err := expr.NewAgg("sum", []expr.Expr{n.Expr}, false, nil, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -56,14 +57,20 @@ func TestCheckedOperators(t *testing.T) {
 		return &dag.Window{Order: key, Items: []dag.WindowItem{{Name: "w", Fn: fn, Type: t, Args: args}}}
 	}
 	frame := func(f dag.Frame) *dag.Window {
-		return &dag.Window{Order: key, Items: []dag.WindowItem{{Name: "w", Agg: &dag.Agg{AggCall: sum}, Type: types.INT, Frame: f}}}
+		return &dag.Window{
+			Order: key, Items: []dag.WindowItem{{Name: "w", Agg: &dag.Agg{AggCall: sum}, Type: types.INT, Frame: f}},
+		}
 	}
-	rows, first, last, here := dag.Frame{Unit: "rows"}, dag.Bound{Kind: dag.UnboundedPreceding}, dag.Bound{Kind: dag.UnboundedFollowing}, dag.Bound{Kind: dag.CurrentRow}
+	rows, first, last, here := dag.Frame{Unit: "rows"}, dag.Bound{Kind: dag.UnboundedPreceding},
+		dag.Bound{Kind: dag.UnboundedFollowing}, dag.Bound{Kind: dag.CurrentRow}
 	between := func(unit string, from, to dag.Bound) *dag.Window {
 		return frame(dag.Frame{Unit: unit, Start: from, End: to})
 	}
 	join := func(change func(j *dag.Join)) *dag.Join {
-		j := &dag.Join{Kind: dag.MarkJoin, Probe: []int{0, 1}, Build: []int{0, 1}, NullSafe: []bool{false, true}, In: true, ProbeTypes: inputTypes, BuildTypes: inputTypes, Out: []int{4}}
+		j := &dag.Join{
+			Kind: dag.MarkJoin, Probe: []int{0, 1}, Build: []int{0, 1}, NullSafe: []bool{false, true}, In: true,
+			ProbeTypes: inputTypes, BuildTypes: inputTypes, Out: []int{4},
+		}
 		change(j)
 		return j
 	}
@@ -117,15 +124,25 @@ func TestCheckedOperators(t *testing.T) {
 		{&dag.Project{Exprs: []dag.Expr{n, s}, Names: []string{"n"}}, "1 names for 2 columns"},
 		{&dag.Project{Exprs: []dag.Expr{{}}, Names: []string{"n"}}, "missing expression"},
 		{&dag.Project{Exprs: []dag.Expr{column(1, types.INT)}, Names: []string{"n"}}, "column 1 is STRING, not INT"},
-		{&dag.Aggregate{Mode: dag.Whole, Keys: []dag.Expr{s}, Aggs: []dag.Agg{{AggCall: sum}}, Names: []string{"s", "n"}}, ""},
-		{&dag.Aggregate{Mode: dag.Whole, Keys: []dag.Expr{s}, Aggs: []dag.Agg{{AggCall: sum}}, Names: []string{"s"}}, "1 names for 2 columns"},
+		{&dag.Aggregate{
+			Mode: dag.Whole, Keys: []dag.Expr{s}, Aggs: []dag.Agg{{AggCall: sum}}, Names: []string{"s", "n"},
+		}, ""},
+		{&dag.Aggregate{
+			Mode: dag.Whole, Keys: []dag.Expr{s}, Aggs: []dag.Agg{{AggCall: sum}}, Names: []string{"s"},
+		}, "1 names for 2 columns"},
 		{&dag.Aggregate{Mode: dag.Whole, Keys: []dag.Expr{{}}, Names: []string{"s"}}, "missing expression"},
 		{&dag.Aggregate{Mode: dag.Whole, Aggs: []dag.Agg{{}}, Names: []string{"s"}}, "missing aggregate function"},
-		{&dag.Aggregate{Mode: dag.Whole, Aggs: []dag.Agg{{AggCall: beyond}}, Names: []string{"s"}}, "column 4 is out of range for 4 columns"},
+		{&dag.Aggregate{
+			Mode: dag.Whole, Aggs: []dag.Agg{{AggCall: beyond}}, Names: []string{"s"},
+		}, "column 4 is out of range for 4 columns"},
 		{&dag.Aggregate{Mode: "half", Aggs: []dag.Agg{{AggCall: sum}}, Names: []string{"s"}}, `unknown mode "half"`},
 		{&dag.Aggregate{Mode: dag.Final, Keys: []dag.Expr{n, s, l, b}, Names: []string{"n", "s", "l", "b"}}, ""},
-		{&dag.Aggregate{Mode: dag.Final, Keys: []dag.Expr{n}, Names: []string{"n"}}, "3 extra columns after the states"},
-		{&dag.Aggregate{Mode: dag.Final, Keys: []dag.Expr{n, s, l, b}, Aggs: []dag.Agg{{AggCall: sum}}, Names: []string{"n", "s", "l", "b", "x"}}, "missing state columns for sum"},
+		{&dag.Aggregate{Mode: dag.Final, Keys: []dag.Expr{n}, Names: []string{"n"}},
+			"3 extra columns after the states"},
+		{&dag.Aggregate{
+			Mode: dag.Final, Keys: []dag.Expr{n, s, l, b}, Aggs: []dag.Agg{{AggCall: sum}},
+			Names: []string{"n", "s", "l", "b", "x"},
+		}, "missing state columns for sum"},
 		{&dag.Aggregate{Mode: dag.Combine, Aggs: []dag.Agg{{AggCall: sum}}, Names: []string{"x"}}, "column"},
 		{&dag.Distinct{Keys: []int{3}}, ""},
 		{&dag.Distinct{Keys: []int{4}}, "column 4 is out of range for 4 columns"},
@@ -142,9 +159,15 @@ func TestCheckedOperators(t *testing.T) {
 		{&dag.Exec{Program: connect.Program{Out: two}}, `exec of ""`},
 		{&dag.Exec{Program: connect.Program{Path: "p"}}, "for 0 columns"},
 		{&dag.Exec{Program: connect.Program{Path: "p", Out: two, Timeout: -time.Second}}, "exec of"},
-		{&dag.Exec{Program: connect.Program{Path: "p", Out: two, In: two}, Columns: []int{0}}, "1 columns for a schema of 2"},
-		{&dag.Exec{Program: connect.Program{Path: "p", Out: two, In: two}, Columns: []int{0, 0}}, `column "b" is INT, not STRING`},
-		{&dag.Exec{Program: connect.Program{Path: "p", Out: two, In: two}, Columns: []int{0, 4}}, "column 4 is out of range for 4 columns"},
+		{&dag.Exec{
+			Program: connect.Program{Path: "p", Out: two, In: two}, Columns: []int{0},
+		}, "1 columns for a schema of 2"},
+		{&dag.Exec{
+			Program: connect.Program{Path: "p", Out: two, In: two}, Columns: []int{0, 0},
+		}, `column "b" is INT, not STRING`},
+		{&dag.Exec{
+			Program: connect.Program{Path: "p", Out: two, In: two}, Columns: []int{0, 4},
+		}, "column 4 is out of range for 4 columns"},
 		{&dag.Unnest{List: l, Columns: []int{0}}, ""},
 		{&dag.Unnest{}, "unnest requires a list"},
 		{&dag.Unnest{List: n}, "unnest requires a list"},
@@ -181,24 +204,32 @@ func TestCheckedOperators(t *testing.T) {
 		{&dag.Window{Position: at(4)}, "position 4 is not an INT column"},
 		{&dag.Window{Items: []dag.WindowItem{{Agg: &dag.Agg{}}}}, "missing aggregate function"},
 		{&dag.Window{Items: []dag.WindowItem{{Agg: &dag.Agg{AggCall: sum}, Fn: "lag"}}}, "missing aggregate function"},
-		{&dag.Window{Items: []dag.WindowItem{{Agg: &dag.Agg{AggCall: sum}, Args: []dag.Expr{n}}}}, "missing aggregate function"},
-		{&dag.Window{Items: []dag.WindowItem{{Agg: &dag.Agg{AggCall: beyond}}}}, "column 4 is out of range for 4 columns"},
-		{&dag.Window{Items: []dag.WindowItem{{Agg: &dag.Agg{AggCall: sum}, Type: types.FLOAT}}}, "sum returns INT, not FLOAT"},
+		{&dag.Window{
+			Items: []dag.WindowItem{{Agg: &dag.Agg{AggCall: sum}, Args: []dag.Expr{n}}},
+		}, "missing aggregate function"},
+		{&dag.Window{Items: []dag.WindowItem{{Agg: &dag.Agg{AggCall: beyond}}}},
+			"column 4 is out of range for 4 columns"},
+		{&dag.Window{
+			Items: []dag.WindowItem{{Agg: &dag.Agg{AggCall: sum}, Type: types.FLOAT}},
+		}, "sum returns INT, not FLOAT"},
 		{frame(rows), `unknown frame bound ""`},
 		{between("rows", first, last), ""},
 		{between("columns", first, last), `unknown frame unit "columns"`},
 		{between("groups", last, last), "from unbounded following"},
 		{between("rows", first, first), "to unbounded preceding"},
 		{between("rows", dag.Bound{Kind: dag.CurrentRow, Offset: 1}, last), "current row cannot have an offset"},
-		{between("range", dag.Bound{Kind: dag.UnboundedPreceding, Limit: at(0)}, last), "unbounded preceding cannot have an offset"},
+		{between("range", dag.Bound{Kind: dag.UnboundedPreceding, Limit: at(0)}, last),
+			"unbounded preceding cannot have an offset"},
 		{between("rows", dag.Bound{Kind: dag.Preceding}, dag.Bound{Kind: dag.Following, Offset: math.MaxInt64}), ""},
 		{between("rows", dag.Bound{Kind: dag.Preceding, Offset: -1}, here), "-1 preceding"},
 		{between("groups", here, dag.Bound{Kind: dag.Following, Limit: at(0)}), "0 following"},
 		{between("range", dag.Bound{Kind: dag.Preceding, Limit: at(0)}, here), ""},
 		{between("range", dag.Bound{Kind: dag.Preceding}, here), "range frame requires a limit column"},
-		{between("range", dag.Bound{Kind: dag.Preceding, Limit: at(0), Offset: 1}, here), "range frame requires a limit column"},
+		{between("range", dag.Bound{Kind: dag.Preceding, Limit: at(0), Offset: 1}, here),
+			"range frame requires a limit column"},
 		{between("range", dag.Bound{Kind: dag.Preceding, Limit: at(4)}, here), "range frame requires a limit column"},
-		{between("range", dag.Bound{Kind: dag.Preceding, Limit: at(1)}, here), "range frame has a key of type INT but a limit of type STRING"},
+		{between("range", dag.Bound{Kind: dag.Preceding, Limit: at(1)}, here),
+			"range frame has a key of type INT but a limit of type STRING"},
 	} {
 		inputs := 1
 		switch c.spec.(type) {
@@ -208,13 +239,15 @@ func TestCheckedOperators(t *testing.T) {
 			inputs = 2
 		}
 		name := fmt.Sprintf("%d: %s %+v", i, dag.Name(c.spec), c.spec)
-		if err := graphOf(c.spec, inputs).Check(); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+		if err := graphOf(c.spec, inputs).Check(); (err == nil) != (c.want == "") ||
+			err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 		if c.want != "" {
 			continue
 		}
-		if err := graphOf(c.spec, inputs+1).Check(); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("with %d inputs", inputs+1)) {
+		if err := graphOf(c.spec, inputs+1).Check(); err == nil ||
+			!strings.Contains(err.Error(), fmt.Sprintf("with %d inputs", inputs+1)) {
 			t.Errorf("%s with an input more: %v", name, err)
 		}
 	}
@@ -226,49 +259,73 @@ func TestCheckedStages(t *testing.T) {
 		return &dag.Stage{Tasks: 1, Ops: []dag.Op{{Spec: &dag.Range{Step: 1, Columns: 1}}}, Outputs: outputs}
 	}
 	end := func(id, edge int) *dag.Stage {
-		return &dag.Stage{ID: id, Tasks: 1, Ops: []dag.Op{{Spec: &dag.Receive{Edge: edge, Types: []types.Type{types.INT}}}, {Spec: &dag.Result{Columns: []int{0}}, Inputs: []int{0}}}}
+		return &dag.Stage{
+			ID: id, Tasks: 1, Ops: []dag.Op{
+				{Spec: &dag.Receive{Edge: edge, Types: []types.Type{types.INT}}},
+				{Spec: &dag.Result{Columns: []int{0}}, Inputs: []int{0}},
+			},
+		}
 	}
 	number := types.Schema{{Name: "n", Type: types.INT}}
 	for name, c := range map[string]struct {
 		change func(g *dag.Graph)
 		want   string
 	}{
-		"as it is":            {func(*dag.Graph) {}, ""},
-		"no stages":           {func(g *dag.Graph) { g.Stages = nil }, "0 stages"},
-		"no stage":            {func(g *dag.Graph) { g.Stages[1] = nil }, "invalid destination stage 1"},
-		"no first stage":      {func(g *dag.Graph) { g.Stages[0] = nil }, "stage 0 is missing"},
-		"no tasks":            {func(g *dag.Graph) { g.Stages[0].Tasks = 0 }, "0 tasks"},
-		"all tasks":           {func(g *dag.Graph) { manyTasks(g, 4096) }, ""},
-		"more tasks":          {func(g *dag.Graph) { manyTasks(g, 4097) }, "4097 tasks"},
-		"no operators":        {func(g *dag.Graph) { g.Stages[0].Ops = nil }, "no operators"},
-		"an operator unread":  {func(g *dag.Graph) { g.Stages[0].Ops = append(g.Stages[0].Ops, g.Stages[0].Ops[0]) }, "output of operator 0 is unused"},
-		"no way out":          {func(g *dag.Graph) { g.Stages[0].Outputs = nil }, "0 outputs after range"},
-		"a way out of an end": {func(g *dag.Graph) { g.Stages[1].Outputs = g.Stages[0].Outputs }, "1 outputs after result"},
+		"as it is":       {func(*dag.Graph) {}, ""},
+		"no stages":      {func(g *dag.Graph) { g.Stages = nil }, "0 stages"},
+		"no stage":       {func(g *dag.Graph) { g.Stages[1] = nil }, "invalid destination stage 1"},
+		"no first stage": {func(g *dag.Graph) { g.Stages[0] = nil }, "stage 0 is missing"},
+		"no tasks":       {func(g *dag.Graph) { g.Stages[0].Tasks = 0 }, "0 tasks"},
+		"all tasks":      {func(g *dag.Graph) { manyTasks(g, 4096) }, ""},
+		"more tasks":     {func(g *dag.Graph) { manyTasks(g, 4097) }, "4097 tasks"},
+		"no operators":   {func(g *dag.Graph) { g.Stages[0].Ops = nil }, "no operators"},
+		"an operator unread": {func(g *dag.Graph) {
+			g.Stages[0].Ops = append(g.Stages[0].Ops, g.Stages[0].Ops[0])
+		}, "output of operator 0 is unused"},
+		"no way out": {func(g *dag.Graph) { g.Stages[0].Outputs = nil }, "0 outputs after range"},
+		"a way out of an end": {func(g *dag.Graph) { g.Stages[1].Outputs = g.Stages[0].Outputs },
+			"1 outputs after result"},
 		"one way received": {func(g *dag.Graph) {
 			g.Stages[0].Outputs = append(g.Stages[0].Outputs, dag.Edge{ID: 1, To: 1, Kind: dag.Gather})
 		}, "edge 1 has no receiver"},
 		"a way back": {func(g *dag.Graph) { g.Stages[0].Outputs[0].To = -1 }, "invalid destination stage -1"},
 		"a way received twice": {func(g *dag.Graph) {
-			g.Stages[1].Ops = []dag.Op{g.Stages[1].Ops[0], g.Stages[1].Ops[0], {Spec: &dag.Union{}, Inputs: []int{0, 1}}, {Spec: &dag.Result{Columns: []int{0}}, Inputs: []int{2}}}
+			g.Stages[1].Ops = []dag.Op{
+				g.Stages[1].Ops[0], g.Stages[1].Ops[0], {Spec: &dag.Union{}, Inputs: []int{0, 1}},
+				{Spec: &dag.Result{Columns: []int{0}}, Inputs: []int{2}},
+			}
 		}, "edge 0 does not lead to this stage or is already received"},
-		"a key":        {func(g *dag.Graph) { g.Stages[0].Outputs[0] = dag.Edge{To: 1, Kind: dag.Hash, Keys: []int{0}} }, ""},
-		"a key beyond": {func(g *dag.Graph) { g.Stages[0].Outputs[0] = dag.Edge{To: 1, Kind: dag.Hash, Keys: []int{1}} }, "column 1 is out of range for 1 columns"},
+		"a key": {func(g *dag.Graph) {
+			g.Stages[0].Outputs[0] = dag.Edge{To: 1, Kind: dag.Hash, Keys: []int{0}}
+		}, ""},
+		"a key beyond": {func(g *dag.Graph) {
+			g.Stages[0].Outputs[0] = dag.Edge{To: 1, Kind: dag.Hash, Keys: []int{1}}
+		}, "column 1 is out of range for 1 columns"},
 		"an order beyond": {func(g *dag.Graph) {
 			g.Stages[0].Outputs[0] = dag.Edge{To: 1, Kind: dag.Merge, Sort: []dag.SortKey{{Column: 1}}}
 		}, "column 1 is out of range for 1 columns"},
-		"other types":     {func(g *dag.Graph) { g.Stages[1].Ops[0].Spec = &dag.Receive{Types: []types.Type{types.STRING}} }, "column 0 is STRING, not INT"},
-		"no schema":       {func(g *dag.Graph) { g.Schema = nil }, "1 columns for a schema of 0"},
-		"another schema":  {func(g *dag.Graph) { g.Schema = types.Schema{{Name: "n", Type: types.STRING}} }, `column "n" is INT, not STRING`},
-		"nothing to show": {func(g *dag.Graph) { g.Schema, g.Stages[1].Ops[1].Spec = nil, &dag.Result{} }, "1 results for a schema of 0 columns"},
+		"other types": {func(g *dag.Graph) {
+			g.Stages[1].Ops[0].Spec = &dag.Receive{Types: []types.Type{types.STRING}}
+		}, "column 0 is STRING, not INT"},
+		"no schema": {func(g *dag.Graph) { g.Schema = nil }, "1 columns for a schema of 0"},
+		"another schema": {func(g *dag.Graph) {
+			g.Schema = types.Schema{{Name: "n", Type: types.STRING}}
+		}, `column "n" is INT, not STRING`},
+		"nothing to show": {func(g *dag.Graph) {
+			g.Schema, g.Stages[1].Ops[1].Spec = nil, &dag.Result{}
+		}, "1 results for a schema of 0 columns"},
 		"two results": {func(g *dag.Graph) {
 			g.Stages[0].Outputs = append(g.Stages[0].Outputs, dag.Edge{ID: 1, To: 2, Kind: dag.Gather})
 			g.Stages = append(g.Stages, end(2, 1))
 		}, "2 results"},
-		"a result of two tasks": {func(g *dag.Graph) { g.Stages[1].Tasks, g.Stages[0].Outputs[0].Kind = 2, dag.Rebalance }, "a result in 2 tasks"},
-		"a range of two tasks":  {func(g *dag.Graph) { g.Stages[0].Tasks = 2 }, "in 2 tasks"},
-		"no input of a union":   {func(g *dag.Graph) { g.Stages[0].Ops[0].Spec = &dag.Union{} }, "union with 0 inputs"},
+		"a result of two tasks": {func(g *dag.Graph) {
+			g.Stages[1].Tasks, g.Stages[0].Outputs[0].Kind = 2, dag.Rebalance
+		}, "a result in 2 tasks"},
+		"a range of two tasks": {func(g *dag.Graph) { g.Stages[0].Tasks = 2 }, "in 2 tasks"},
+		"no input of a union":  {func(g *dag.Graph) { g.Stages[0].Ops[0].Spec = &dag.Union{} }, "union with 0 inputs"},
 		"a union of two types": {func(g *dag.Graph) {
-			g.Stages[0].Ops = append(g.Stages[0].Ops, dag.Op{Spec: &dag.Values{Types: []types.Type{types.STRING}}}, dag.Op{Spec: &dag.Union{}, Inputs: []int{0, 1}})
+			g.Stages[0].Ops = append(g.Stages[0].Ops, dag.Op{Spec: &dag.Values{Types: []types.Type{types.STRING}}},
+				dag.Op{Spec: &dag.Union{}, Inputs: []int{0, 1}})
 		}, "input 1: column 0 is STRING, not INT"},
 	} {
 		g := &dag.Graph{Stages: []*dag.Stage{source(dag.Edge{To: 1, Kind: dag.Gather}), end(1, 0)}, Schema: number}
@@ -284,5 +341,8 @@ func manyTasks(g *dag.Graph, n int) {
 	last := g.Stages[1]
 	last.ID, last.Ops[0].Spec = 2, &dag.Receive{Edge: 1, Types: []types.Type{types.INT}}
 	g.Stages[0].Outputs[0].Kind = dag.Rebalance
-	g.Stages = []*dag.Stage{g.Stages[0], {ID: 1, Tasks: n, Ops: []dag.Op{{Spec: &dag.Receive{Types: []types.Type{types.INT}}}}, Outputs: []dag.Edge{{ID: 1, To: 2, Kind: dag.Gather}}}, last}
+	g.Stages = []*dag.Stage{
+		g.Stages[0], {ID: 1, Tasks: n, Ops: []dag.Op{{Spec: &dag.Receive{Types: []types.Type{types.INT}}}},
+			Outputs: []dag.Edge{{ID: 1, To: 2, Kind: dag.Gather}}}, last,
+	}
 }

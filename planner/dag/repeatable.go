@@ -44,7 +44,8 @@ var exprType = reflect.TypeFor[expr.Expr]()
 // hasChangingExpr reports whether v contains an expression whose value can differ between queries.
 // It uses reflection so that new operators are covered automatically.
 func hasChangingExpr(v reflect.Value) bool {
-	if t := v.Type(); t == exprType || t.Kind() == reflect.Pointer && t.Elem().PkgPath() == exprType.PkgPath() && t.Implements(exprType) {
+	if t := v.Type(); t == exprType || t.Kind() == reflect.Pointer &&
+		t.Elem().PkgPath() == exprType.PkgPath() && t.Implements(exprType) {
 		return !v.IsNil() && expr.ChangesBetweenQueries(v.Interface().(expr.Expr))
 	}
 	switch v.Kind() {

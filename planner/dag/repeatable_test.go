@@ -49,8 +49,12 @@ func TestRepeatable(t *testing.T) {
 // modification time.
 func TestRepeatableOutside(t *testing.T) {
 	g := build(t, "FROM './t' TRANSFORM i", 2)
-	for version, want := range map[string]bool{`tag "abc"`: true, "": false, connect.InexactVersion + "modified yesterday": false} {
-		g.Inputs = []dag.Input{{Path: "./t", Files: []dag.InputFile{{Name: "https://example.org/t.csv", Version: version}}}}
+	for version, want := range map[string]bool{
+		`tag "abc"`: true, "": false, connect.InexactVersion + "modified yesterday": false,
+	} {
+		g.Inputs = []dag.Input{
+			{Path: "./t", Files: []dag.InputFile{{Name: "https://example.org/t.csv", Version: version}}},
+		}
 		if g.IsRepeatable() != want {
 			t.Errorf("%q: %v", version, !want)
 		}

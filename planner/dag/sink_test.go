@@ -25,32 +25,58 @@ func sinks(g *dag.Graph) (list []string) {
 // right order.
 func TestSharing(t *testing.T) {
 	for src, want := range map[string][]string{
-		`FROM './t' FILTER i > 1 INTO 'a'`:                                                            {"3 'a' by split"},
-		`FROM './t' INTO 'a' (format = 'jsonl', mode = 'append')`:                                     {"3 'a' by split"},
-		`FROM './t' TRANSFORM s INTO 'a' (format = 'text')`:                                           {"3 'a' by split"},
-		`FROM './large' FILTER i > 1 INTO 'a'`:                                                        {"1 'a'"},
-		`FROM './large' FILTER i > 1 INTO 'a/'`:                                                       {"3 'a/' in parts"},
-		`FROM './large' AGGREGATE count(*) AS n BY s INTO 'a'`:                                        {"3 'a' by task"},
-		`FROM './t' INTO './a'`:                                                                       {"1 './a'"},
-		`FROM './t' INTO 'a' (format = 'csv.gz')`:                                                     {"1 'a'"},
-		`FROM './t' INTO 'a' (format = 'json')`:                                                       {"1 'a'"},
-		`FROM './t' INTO 'a' (format = 'parquet')`:                                                    {"1 'a'"},
-		`FROM './t' INTO 'a/' (format = 'parquet')`:                                                   {"3 'a/' in parts"},
-		`FROM './t' INTO 'a/' (format = 'csv.zst')`:                                                   {"3 'a/' in parts"},
-		`FROM './t' SORT i INTO 'a'`:                                                                  {"1 'a'"},
-		`FROM './t' SORT i INTO 'a/'`:                                                                 {"1 'a/' in parts"},
-		`FROM './t' LIMIT 5 INTO 'a'`:                                                                 {"1 'a'"},
-		`FROM './t' AGGREGATE count(*) AS n BY s INTO 'a'`:                                            {"3 'a' by task"},
-		`FROM './t' AGGREGATE count(*) AS n BY s INTO 'a/'`:                                           {"3 'a/' in parts"},
-		`FROM './t' AGGREGATE count(*) AS n INTO 'a/'`:                                                {"1 'a/' in parts"},
+		`FROM './t' FILTER i > 1 INTO 'a'`: {
+			"3 'a' by split",
+		},
+		`FROM './t' INTO 'a' (format = 'jsonl', mode = 'append')`: {
+			"3 'a' by split",
+		},
+		`FROM './t' TRANSFORM s INTO 'a' (format = 'text')`: {
+			"3 'a' by split",
+		},
+		`FROM './large' FILTER i > 1 INTO 'a'`: {"1 'a'"},
+		`FROM './large' FILTER i > 1 INTO 'a/'`: {
+			"3 'a/' in parts",
+		},
+		`FROM './large' AGGREGATE count(*) AS n BY s INTO 'a'`: {
+			"3 'a' by task",
+		},
+		`FROM './t' INTO './a'`:                    {"1 './a'"},
+		`FROM './t' INTO 'a' (format = 'csv.gz')`:  {"1 'a'"},
+		`FROM './t' INTO 'a' (format = 'json')`:    {"1 'a'"},
+		`FROM './t' INTO 'a' (format = 'parquet')`: {"1 'a'"},
+		`FROM './t' INTO 'a/' (format = 'parquet')`: {
+			"3 'a/' in parts",
+		},
+		`FROM './t' INTO 'a/' (format = 'csv.zst')`: {
+			"3 'a/' in parts",
+		},
+		`FROM './t' SORT i INTO 'a'`: {"1 'a'"},
+		`FROM './t' SORT i INTO 'a/'`: {
+			"1 'a/' in parts",
+		},
+		`FROM './t' LIMIT 5 INTO 'a'`: {"1 'a'"},
+		`FROM './t' AGGREGATE count(*) AS n BY s INTO 'a'`: {
+			"3 'a' by task",
+		},
+		`FROM './t' AGGREGATE count(*) AS n BY s INTO 'a/'`: {
+			"3 'a/' in parts",
+		},
+		`FROM './t' AGGREGATE count(*) AS n INTO 'a/'`: {
+			"1 'a/' in parts",
+		},
 		`FROM range(100) AS r JOIN range(9) AS s ON r.value = s.value INTO 'a'`:                       {"1 'a'"},
 		`FROM './t' FILTER i = 1 AND f = 1 AND s = 'a' AND b AGGREGATE first(d) BY m = 1, t INTO 'a'`: {"1 'a'"},
 		`FROM './t' EXTEND row_number() OVER (PARTITION BY s) AS n INTO 'a'`:                          {"1 'a'"},
 		`FROM './t' EXTEND row_number() OVER (PARTITION BY s) AS n TEE INTO 'a/'`:                     {"1 'a/' in parts"},
 		`FROM './t' AS t JOIN range(100) AS r ON t.i = r.value TRANSFORM i INTO 'a'`:                  {"3 'a' by split"},
-		`FROM './t' TRANSFORM i UNION ALL (FROM './t' TRANSFORM i) INTO 'a'`:                          {"3 'a' by task"},
-		`FROM './t' TEE INTO 'a' TEE INTO './b' TEE INTO 'c/' SORT i TEE INTO 'd'`:                    {"1 './b'", "1 'd'", "3 'a' by split", "3 'c/' in parts"},
-		`FROM './t' AGGREGATE count(*) AS n BY s TEE INTO 'a' FILTER n > 1 INTO 'b/'`:                 {"3 'a' by task", "3 'b/' in parts"},
+		`FROM './t' TRANSFORM i UNION ALL (FROM './t' TRANSFORM i) INTO 'a'`: {
+			"3 'a' by task",
+		},
+		`FROM './t' TEE INTO 'a' TEE INTO './b' TEE INTO 'c/' SORT i TEE INTO 'd'`: {"1 './b'",
+			"1 'd'", "3 'a' by split", "3 'c/' in parts"},
+		`FROM './t' AGGREGATE count(*) AS n BY s TEE INTO 'a' FILTER n > 1 INTO 'b/'`: {"3 'a' by task",
+			"3 'b/' in parts"},
 	} {
 		g := build(t, src, 3)
 		if got := sinks(g); !slices.Equal(got, want) {
@@ -85,7 +111,8 @@ func TestSharingRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 		spoil(st, s)
-		want := fmt.Sprintf("cannot write sink '%s' (%s) in %d tasks with sharing mode %q", s.Path, s.Options.Format, st.Tasks, s.Sharing)
+		want := fmt.Sprintf("cannot write sink '%s' (%s) in %d tasks with sharing mode %q",
+			s.Path, s.Options.Format, st.Tasks, s.Sharing)
 		if err := g.Check(); err == nil || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("%s: %v", name, err)
 		}

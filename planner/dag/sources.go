@@ -18,7 +18,8 @@ type Range struct {
 
 func (s *Range) check(c *graphChecker, _ []types.Type) ([]types.Type, error) {
 	if s.Step == 0 || s.Columns < 0 || s.Columns > 1 || c.stage.Tasks != 1 {
-		return nil, fmt.Errorf("invalid range with step %d and %d columns in %d tasks", s.Step, s.Columns, c.stage.Tasks)
+		return nil, fmt.Errorf("invalid range with step %d and %d columns in %d tasks",
+			s.Step, s.Columns, c.stage.Tasks)
 	}
 	return []types.Type{types.INT}[:s.Columns], nil
 }

@@ -65,7 +65,8 @@ func (s *Window) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 	if err := checkSortKeys(s.Order, in); err != nil {
 		return nil, err
 	}
-	if s.Position != nil && (checkPositions([]int{*s.Position}, len(in)) != nil || in[*s.Position].Kind != types.Int64) {
+	if s.Position != nil &&
+		(checkPositions([]int{*s.Position}, len(in)) != nil || in[*s.Position].Kind != types.Int64) {
 		return nil, fmt.Errorf("position %d is not an INT column", *s.Position)
 	}
 	out := slices.Clone(in)
@@ -85,7 +86,8 @@ func (s *Window) describe(in inputNames) string {
 		if items[i] != it.Name {
 			items[i] += " AS " + it.Name
 		}
-		if f := it.Frame; f.Unit != "" && !(f.Unit == "range" && f.Start.Kind == UnboundedPreceding && f.End.Kind == CurrentRow) {
+		if f := it.Frame; f.Unit != "" &&
+			!(f.Unit == "range" && f.Start.Kind == UnboundedPreceding && f.End.Kind == CurrentRow) {
 			items[i] += " over " + f.text()
 		}
 	}
@@ -208,7 +210,8 @@ func (f Frame) check(in []types.Type, order []SortKey) error {
 		case b.Limit == nil || b.Offset != 0 || len(order) != 1 || checkPositions([]int{*b.Limit}, len(in)) != nil:
 			return fmt.Errorf("range frame requires a limit column and exactly one sort key")
 		case !in[*b.Limit].Equal(in[order[0].Column]):
-			return fmt.Errorf("range frame has a key of type %s but a limit of type %s", in[order[0].Column], in[*b.Limit])
+			return fmt.Errorf("range frame has a key of type %s but a limit of type %s",
+				in[order[0].Column], in[*b.Limit])
 		}
 	}
 	return nil

@@ -77,7 +77,9 @@ func (n *Aggregate) describe() string {
 // HasMergeableStates reports whether the aggregate can be computed in phases, by building partial
 // states and merging them later.
 func (n *Aggregate) HasMergeableStates() bool {
-	return !slices.ContainsFunc(n.Aggs, func(a AggItem) bool { return !a.Call.HasMergeableStates() || a.Call.Ordered() })
+	return !slices.ContainsFunc(n.Aggs, func(a AggItem) bool {
+		return !a.Call.HasMergeableStates() || a.Call.Ordered()
+	})
 }
 
 // SameValues reports whether a and b are both DISTINCT with the same arguments and filter, or are

@@ -11,7 +11,8 @@ import (
 )
 
 // A continuous query is replanned for each epoch, as a bounded query over the rows that have
-// arrived since the previous epoch. This file defines the additional nodes and fields that it needs.
+// arrived since the previous epoch. This file defines the additional nodes and fields that it
+// needs.
 
 // Clock records the progress of a stream's event time and separates out late rows.
 type Clock struct {
@@ -40,7 +41,8 @@ type Clock struct {
 //   - furthest: the latest time among those rows
 func ClockSchema() types.Schema {
 	return types.Schema{
-		{Name: "file", Type: types.STRING}, {Name: "latest", Type: types.TIMESTAMP}, {Name: "rows", Type: types.INT}, {Name: "late", Type: types.INT},
+		{Name: "file", Type: types.STRING}, {Name: "latest", Type: types.TIMESTAMP}, {Name: "rows", Type: types.INT},
+		{Name: "late", Type: types.INT},
 		{Name: "untimed", Type: types.INT}, {Name: "ahead", Type: types.INT}, {Name: "furthest", Type: types.TIMESTAMP},
 	}
 }
@@ -79,7 +81,8 @@ func (n *Clock) NotesQuery() *Aggregate {
 	}
 	agg := &Aggregate{Keys: []Item{file}}
 	none := expr.Constant(false)
-	time, timely, late, untimed, ahead := expr.Expr(expr.Null(types.TIMESTAMP)), expr.Expr(none), expr.Expr(none), expr.Expr(none), expr.Expr(none)
+	time, timely, late, untimed, ahead := expr.Expr(expr.Null(types.TIMESTAMP)), expr.Expr(none), expr.Expr(none),
+		expr.Expr(none), expr.Expr(none)
 	if n.Late != nil {
 		late = n.Late
 	}
@@ -95,9 +98,14 @@ func (n *Clock) NotesQuery() *Aggregate {
 		fn    string
 		args  []expr.Expr
 		where expr.Expr
-	}{{"max", []expr.Expr{time}, timely}, {"count", nil, nil}, {"count", nil, late}, {"count", nil, untimed}, {"count", nil, ahead}, {"max", []expr.Expr{time}, ahead}} {
+	}{
+		{"max", []expr.Expr{time}, timely}, {"count", nil, nil}, {"count", nil, late}, {"count", nil, untimed},
+		{"count", nil, ahead}, {"max", []expr.Expr{time}, ahead},
+	} {
 		call := expr.MustAggregate(a.fn, a.where, a.args...)
-		agg.Aggs = append(agg.Aggs, AggItem{Column: Column{ID: -2 - i, Name: schema[i+1].Name, Type: call.T}, Call: call})
+		agg.Aggs = append(agg.Aggs, AggItem{
+			Column: Column{ID: -2 - i, Name: schema[i+1].Name, Type: call.T}, Call: call,
+		})
 	}
 	return agg
 }

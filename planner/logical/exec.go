@@ -26,5 +26,6 @@ func (n *Exec) Inputs() []Node { return []Node{n.Input} }
 func (n *Exec) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
 
 func (n *Exec) describe() string {
-	return fmt.Sprintf("exec '%s' %q (%s) [%s] -> [%s]", n.Program.Path, n.Program.Args, n.Program.Options.Format, strings.Join(n.Program.In.Names(), ", "), columnNames(n.Out))
+	return fmt.Sprintf("exec '%s' %q (%s) [%s] -> [%s]", n.Program.Path, n.Program.Args, n.Program.Options.Format,
+		strings.Join(n.Program.In.Names(), ", "), columnNames(n.Out))
 }

@@ -41,7 +41,8 @@ type Node interface {
 // be pruned below it.
 type PassThrough interface {
 	Node
-	// Reads returns the input columns that the node itself uses, apart from those in its expressions.
+	// Reads returns the input columns that the node itself uses, apart from those in its
+	// expressions.
 	Reads() []Column
 }
 

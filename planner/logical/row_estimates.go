@@ -174,7 +174,9 @@ func (s *Sizes) groupCount(rows float64, keys []expr.Expr) float64 {
 
 // distinctJoinKeys is like DistinctKeys, but for a join whose sides have the given row counts.
 func (s *Sizes) distinctJoinKeys(n *Join, left, right float64) float64 {
-	if !slices.ContainsFunc(n.Keys, func(k JoinKey) bool { return columnOf(k.Left) != nil || columnOf(k.Right) != nil }) {
+	if !slices.ContainsFunc(n.Keys, func(k JoinKey) bool {
+		return columnOf(k.Left) != nil || columnOf(k.Right) != nil
+	}) {
 		return math.Max(1, math.Min(left, right))
 	}
 	return s.DistinctKeys(n.Keys, []Node{n.Left}, []Node{n.Right})

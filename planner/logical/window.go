@@ -139,7 +139,8 @@ func (n *Window) describe() string {
 	items := make([]string, len(n.Items))
 	for i, it := range n.Items {
 		items[i] = withAlias(it.Text(), it.Name)
-		if f := it.Frame; f.Unit != "" && !(f.Unit == "range" && f.Start.Kind == UnboundedPreceding && f.End.Kind == CurrentRow) {
+		if f := it.Frame; f.Unit != "" &&
+			!(f.Unit == "range" && f.Start.Kind == UnboundedPreceding && f.End.Kind == CurrentRow) {
 			items[i] += " over " + f.String()
 		}
 	}

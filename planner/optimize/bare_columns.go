@@ -83,7 +83,8 @@ func compareDecimals(c *expr.Call) expr.Expr {
 	}
 	from, to := lit.T, c.Args[0].Type()
 	v, ok := lit.Value.(decimal128.Num)
-	if !ok || to.Kind != types.Decimal || from.Scale >= to.Scale || !v.FitsInPrecision(int32(types.MaxPrecision-to.Scale+from.Scale)) {
+	if !ok || to.Kind != types.Decimal || from.Scale >= to.Scale ||
+		!v.FitsInPrecision(int32(types.MaxPrecision-to.Scale+from.Scale)) {
 		return nil
 	}
 	scaled, err := v.Rescale(int32(from.Scale), int32(to.Scale))

@@ -27,7 +27,9 @@ func commonExpressions(ctx context.Context, plan *logical.Sink) *logical.Sink {
 				next = greatestColumnID(plan)
 			}
 			next++
-			it := logical.Item{Column: logical.Column{ID: next, Name: expr.String(found), Type: found.Type()}, Expr: found}
+			it := logical.Item{
+				Column: logical.Column{ID: next, Name: expr.String(found), Type: found.Type()}, Expr: found,
+			}
 			items = append(items, it)
 			agg = replaceExpr(agg, exprKey(found), it.Ref())
 		}

@@ -58,14 +58,17 @@ func (g *joinGraph) cheapestJoins(inOrder bool) logical.Node {
 			if left < right || near[left]&right == 0 || l.isMissing(left) || r.isMissing(right) {
 				continue
 			}
-			if inOrder && (left&leftmost != 0 && r.rows > logical.SmallTable || right&leftmost != 0 && l.rows > logical.SmallTable) {
+			if inOrder && (left&leftmost != 0 && r.rows > logical.SmallTable ||
+				right&leftmost != 0 && l.rows > logical.SmallTable) {
 				continue
 			}
 			t := &trees[all]
 			if t.rows == 0 {
 				t.rows, t.cost = math.Max(1, l.rows*r.rows/g.distinctKeys(links, left, right)), math.Inf(1)
 			}
-			if cost := l.cost + r.cost + math.Max(l.rows, r.rows) + buildCost*math.Min(l.rows, r.rows) + t.rows; cost <= t.cost { // ties favor the order in the query
+			// ties favor the order in the query
+			if cost := l.cost + r.cost + math.Max(l.rows, r.rows) + buildCost*math.Min(l.rows, r.rows) +
+				t.rows; cost <= t.cost {
 				t.left, t.right, t.cost = left, right, cost
 			}
 		}

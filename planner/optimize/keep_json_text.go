@@ -11,7 +11,8 @@ import (
 // does not inspect can then be copied as raw text.
 func copiesJSONRows(plan *logical.Sink) bool {
 	t := plan.Target
-	if t == nil || !strings.HasPrefix(t.Options.Format, "json") || t.Options.TimeZone != "" || len(t.Options.PartitionBy)+len(t.Options.Key)+len(plan.Beside) > 0 {
+	if t == nil || !strings.HasPrefix(t.Options.Format, "json") || t.Options.TimeZone != "" ||
+		len(t.Options.PartitionBy)+len(t.Options.Key)+len(plan.Beside) > 0 {
 		return false
 	}
 	for n := plan.Input; ; n = n.Inputs()[0] {

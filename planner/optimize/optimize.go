@@ -47,7 +47,9 @@ func Rules() []Rule {
 // ApplyRules applies all rules except those named in off. If trace is not nil, it is called after
 // each rule that changes the plan. Once ctx is done, the rules skip their remaining work and the
 // caller must discard the result.
-func ApplyRules(ctx context.Context, plan *logical.Sink, off map[string]bool, trace func(rule string, plan *logical.Sink)) *logical.Sink {
+func ApplyRules(
+	ctx context.Context, plan *logical.Sink, off map[string]bool, trace func(rule string, plan *logical.Sink),
+) *logical.Sink {
 	for _, r := range Rules() {
 		if off[r.Name] || ctx.Err() != nil {
 			continue

@@ -41,7 +41,8 @@ func (catalog) Table(_ context.Context, path string, o connect.Options) (*analyz
 	name, format, _ := strings.Cut(filepath.Base(path), ".")
 	size, kind, _ := strings.Cut(name, "_")
 	t := &analyze.Table{Options: o, Schema: types.Schema{
-		{Name: "i", Type: types.INT}, {Name: "f", Type: types.FLOAT}, {Name: "s", Type: types.STRING}, {Name: "d", Type: types.DATE}, {Name: "m", Type: types.DecimalOf(12, 2)},
+		{Name: "i", Type: types.INT}, {Name: "f", Type: types.FLOAT}, {Name: "s", Type: types.STRING},
+		{Name: "d", Type: types.DATE}, {Name: "m", Type: types.DecimalOf(12, 2)},
 	}}
 	var err error
 	if t.Size, err = setting.ParseSize(size); err != nil {
@@ -54,7 +55,8 @@ func (catalog) Table(_ context.Context, path string, o connect.Options) (*analyz
 	if format == "jsonl" {
 		inner := types.StructOf(types.Field{Name: "z", Type: types.INT}, types.Field{Name: "w", Type: types.STRING})
 		object := types.StructOf(types.Field{Name: "x", Type: types.INT}, types.Field{Name: "y", Type: inner})
-		t.Schema = append(t.Schema[:1:1], types.Field{Name: "o", Type: object}, types.Field{Name: "l", Type: types.ListOf(inner)})
+		t.Schema = append(t.Schema[:1:1], types.Field{Name: "o", Type: object},
+			types.Field{Name: "l", Type: types.ListOf(inner)})
 	}
 	return t, nil
 }

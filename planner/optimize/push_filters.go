@@ -226,7 +226,8 @@ const (
 // pushUnion pushes the conditions into each input of a union.
 func pushUnion(n *logical.SetOp, conds []expr.Expr) logical.Node {
 	all := conjunction(conds)
-	if most := max(maxCopiedNodes/len(n.Parts), shortConditionNodes); len(n.Parts) > 2 && logical.CountNodes(all, most) > most {
+	if most := max(maxCopiedNodes/len(n.Parts), shortConditionNodes); len(n.Parts) > 2 &&
+		logical.CountNodes(all, most) > most {
 		return &logical.Filter{Input: n, Cond: all}
 	}
 	parts := make([]logical.Node, len(n.Parts))

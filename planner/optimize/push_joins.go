@@ -49,7 +49,8 @@ func pushIntoJoin(n *logical.Join, conds []joinCondition) logical.Node {
 		case safe && intoRight && readsOnly(c, right):
 			toRight = append(toRight, c)
 		case safe && n.Kind == logical.InnerJoin && addKey(&out, c):
-		case n.Kind == logical.InnerJoin && !expr.Volatile(c) && !onlyLeft && !readsOnly(c, right) && (safe || len(above) == 0 && !isJoinOfJoins(n)):
+		case n.Kind == logical.InnerJoin && !expr.Volatile(c) && !onlyLeft && !readsOnly(c, right) &&
+			(safe || len(above) == 0 && !isJoinOfJoins(n)):
 			within = append(within, c)
 		default:
 			above = append(above, c)
@@ -90,7 +91,8 @@ func pushResidual(n *logical.Join) logical.Node {
 	for _, c := range logical.Conjuncts(n.Residual) {
 		safe := !expr.CanFail(c) && !expr.Volatile(c)
 		switch {
-		case safe && logical.ReadsOnly(c, n.Left) && (n.Kind == logical.InnerJoin || n.Kind == logical.SemiJoin || n.Kind == logical.RightJoin):
+		case safe && logical.ReadsOnly(c, n.Left) &&
+			(n.Kind == logical.InnerJoin || n.Kind == logical.SemiJoin || n.Kind == logical.RightJoin):
 			toLeft = append(toLeft, c)
 		case safe && readsOnly(c, right) && n.Kind != logical.RightJoin && n.Kind != logical.FullJoin && !n.In:
 			toRight = append(toRight, c)

@@ -23,7 +23,8 @@ func readAgain(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	}
 	kept := slices.DeleteFunc(slices.Clone(plan.Shared), func(sh *logical.Shared) bool {
 		s, ok := sh.Input.(*logical.Scan)
-		if !ok || asked[sh.ID] || s.Filter != nil || s.Size < 0 || s.Options.Format != "parquet" || s.Options.FixedColumns || connect.HasPattern(s.Path) {
+		if !ok || asked[sh.ID] || s.Filter != nil || s.Size < 0 || s.Options.Format != "parquet" ||
+			s.Options.FixedColumns || connect.HasPattern(s.Path) {
 			return false
 		}
 		again[sh.ID] = s

@@ -21,10 +21,14 @@ func TestUnknownNodeIsBarrier(t *testing.T) {
 	read := func(id int) logical.Node {
 		return &logical.SharedScan{ID: 1, Out: []logical.SharedColumn{{Column: column(id), From: 1}}}
 	}
-	for _, cond := range []expr.Expr{expr.Constant(false), expr.MustCall(">", column(2).Ref(), expr.Constant(int64(3)))} {
+	for _, cond := range []expr.Expr{
+		expr.Constant(false), expr.MustCall(">", column(2).Ref(), expr.Constant(int64(3))),
+	} {
 		unknown := &unknownNode{&logical.Limit{Input: read(2), Count: 5}}
 		plan := optimize.ApplyRules(t.Context(), &logical.Sink{
-			Input:  &logical.Join{Kind: logical.InnerJoin, Left: &logical.Filter{Input: unknown, Cond: cond}, Right: read(3)},
+			Input: &logical.Join{
+				Kind: logical.InnerJoin, Left: &logical.Filter{Input: unknown, Cond: cond}, Right: read(3),
+			},
 			Shared: []*logical.Shared{{ID: 1, Input: &logical.Range{To: 9, Step: 1, Out: []logical.Column{column(1)}}}},
 		}, nil, nil)
 		var below logical.Node
@@ -33,7 +37,8 @@ func TestUnknownNodeIsBarrier(t *testing.T) {
 				below = n.Inputs()[0]
 			}
 		})
-		if scan, ok := below.(*logical.SharedScan); !ok || len(scan.Out) != 1 || len(plan.Shared[0].Input.Columns()) != 1 {
+		if scan, ok := below.(*logical.SharedScan); !ok || len(scan.Out) != 1 ||
+			len(plan.Shared[0].Input.Columns()) != 1 {
 			t.Errorf("with the condition %s the plan is\n%s", expr.String(cond), logical.String(plan))
 		}
 	}

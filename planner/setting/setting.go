@@ -26,7 +26,8 @@ func All() []Info {
 		{"time_limit", "none", "maximum run time of a query, such as 30s"},
 		{"row_limit", "none", "maximum number of rows that a query may return"},
 		{"timezone", "UTC", "time zone for dates and for timestamps written without a zone, such as Europe/Berlin"},
-		{"checkpoint_interval", "20ms", "minimum time between the epochs of a continuous query; defaults to 50ms on a cluster"},
+		{"checkpoint_interval", "20ms",
+			"minimum time between the epochs of a continuous query; defaults to 50ms on a cluster"},
 		{"priority", "normal", "normal or low; on a cluster, low lets other queries run first"},
 	}
 }

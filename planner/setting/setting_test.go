@@ -34,7 +34,8 @@ func TestSettingsAtTheirBounds(t *testing.T) {
 // TestUnits checks every size and duration unit.
 func TestUnits(t *testing.T) {
 	for text, want := range map[string]int64{
-		"7": 7, "7B": 7, "7K": 7_000, "7KB": 7_000, "7kib": 7 << 10, "7M": 7_000_000, "7MB": 7_000_000, "7MiB": 7 << 20, "7G": 7_000_000_000, "7GB": 7_000_000_000, "7GiB": 7 << 30,
+		"7": 7, "7B": 7, "7K": 7_000, "7KB": 7_000, "7kib": 7 << 10, "7M": 7_000_000, "7MB": 7_000_000, "7MiB": 7 << 20,
+		"7G": 7_000_000_000, "7GB": 7_000_000_000, "7GiB": 7 << 30,
 		"7T": 7_000_000_000_000, "7TB": 7_000_000_000_000, "7TiB": 7 << 40, "0.5 KiB": 512, "1_000": 1000,
 	} {
 		if got, err := ParseSize(text); got != want || err != nil {
@@ -42,7 +43,8 @@ func TestUnits(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]time.Duration{
-		"7us": 7 * time.Microsecond, "7ms": 7 * time.Millisecond, "7s": 7 * time.Second, "7m": 7 * time.Minute, "7h": 7 * time.Hour, "7d": 7 * 24 * time.Hour, "7w": 49 * 24 * time.Hour, "0.5 S": time.Second / 2,
+		"7us": 7 * time.Microsecond, "7ms": 7 * time.Millisecond, "7s": 7 * time.Second, "7m": 7 * time.Minute,
+		"7h": 7 * time.Hour, "7d": 7 * 24 * time.Hour, "7w": 49 * 24 * time.Hour, "0.5 S": time.Second / 2,
 	} {
 		if got, err := ParseDuration(text); got != want || err != nil {
 			t.Errorf("%s: %s, %v", text, got, err)

@@ -14,7 +14,9 @@ func openBench(b *testing.B) *Store {
 	for _, dir := range Dirs() {
 		must(b, disk.Mkdir(dir))
 	}
-	s := openAll(b, Options{FS: disk, SegmentBytes: 64 << 20, BlockBytes: 64 << 20, CacheBytes: 64 << 20, MemoryBytes: 64 << 20})
+	s := openAll(b, Options{
+		FS: disk, SegmentBytes: 64 << 20, BlockBytes: 64 << 20, CacheBytes: 64 << 20, MemoryBytes: 64 << 20,
+	})
 	b.Cleanup(func() { must(b, s.Close()) })
 	return s
 }

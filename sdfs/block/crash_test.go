@@ -186,7 +186,9 @@ func TestCrash(t *testing.T) {
 		}
 	}
 	for n := 1; n <= ops; n++ {
-		for kind, fault := range map[string]disks.Fault{"before": {Stop: true}, "after": {Stop: true, Done: true}, "within": {Stop: true, Tear: 1500}} {
+		for kind, fault := range map[string]disks.Fault{
+			"before": {Stop: true}, "after": {Stop: true, Done: true}, "within": {Stop: true, Tear: 1500},
+		} {
 			disk, hit := newDisk(t), false
 			disk.SetHook(at(disk.Ops()+n-newDisk(t).Ops(), fault, &hit))
 			p, _ := run(disk)

@@ -67,8 +67,10 @@ func TestCheckSums(t *testing.T) {
 		longer := b
 		longer.Length++
 		for what, ok := range map[string]bool{
-			"too many": MatchesChecksums(b, append(slices.Clone(sums), 0)), "too few": MatchesChecksums(b, sums[:len(sums)-1]), "none": MatchesChecksums(b, nil),
-			"another block's": MatchesChecksums(other, sums), "a longer block's": len(sums) > 1 && MatchesChecksums(longer, sums),
+			"too many": MatchesChecksums(b, append(slices.Clone(sums), 0)),
+			"too few":  MatchesChecksums(b, sums[:len(sums)-1]), "none": MatchesChecksums(b, nil),
+			"another block's": MatchesChecksums(other, sums), "a longer block's": len(sums) > 1 &&
+				MatchesChecksums(longer, sums),
 		} {
 			if ok {
 				t.Errorf("%d bytes: %s checksums are accepted", length, what)

@@ -15,17 +15,21 @@ func TestExamine(t *testing.T) {
 	}
 	large, err := writeFile(s, idOf(1), dataOf(1, 3*Chunk))
 	must(t, err)
-	list, err := s.PutAll(t.Context(), []SmallBlock{{ID: idOf(2), Data: dataOf(2, 100)}, {ID: idOf(3), Data: dataOf(3, 100)}})
+	list, err := s.PutAll(t.Context(), []SmallBlock{
+		{ID: idOf(2), Data: dataOf(2, 100)}, {ID: idOf(3), Data: dataOf(3, 100)},
+	})
 	must(t, err)
 	for _, b := range append(list, large) {
 		if got, here, err := s.QuarantineIfDamaged(t.Context(), b.ID); got != b || !here || err != nil {
 			t.Errorf("%v: %v, %v, %v", b, got, here, err)
 		}
 	}
-	must(t, disk.FlipBit(blockName(large.ID), (2*Chunk+5)*8), disk.FlipBit(inDir(disk, segmentDir)[0], (segHeader+60)*8))
+	must(t, disk.FlipBit(blockName(large.ID), (2*Chunk+5)*8),
+		disk.FlipBit(inDir(disk, segmentDir)[0], (segHeader+60)*8))
 	var corrupt *CorruptError
 	for _, b := range append(list[:1:1], large) {
-		if _, here, err := s.QuarantineIfDamaged(t.Context(), b.ID); !here || !errors.As(err, &corrupt) || corrupt.Block != b.ID || corrupt.Path == "" {
+		if _, here, err := s.QuarantineIfDamaged(t.Context(), b.ID); !here || !errors.As(err, &corrupt) ||
+			corrupt.Block != b.ID || corrupt.Path == "" {
 			t.Errorf("damaged: %v, %v", here, err)
 		}
 		if _, here, err := s.QuarantineIfDamaged(t.Context(), b.ID); here || err != nil {

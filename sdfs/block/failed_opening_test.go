@@ -57,7 +57,8 @@ func TestFailedOpening(t *testing.T) {
 				if err != nil {
 					refused++
 				} else {
-					if err := p.verify(s); err != nil && write { // unreadable blocks are unavailable until the disk recovers
+					// unreadable blocks are unavailable until the disk recovers
+					if err := p.verify(s); err != nil && write {
 						t.Errorf("killed at %d, operation %d fails: %v", killed, n, err)
 					}
 					_ = s.Close()

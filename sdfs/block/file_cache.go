@@ -113,7 +113,10 @@ func readFooter(f vfs.File, path string, want namespace.Block) (footer, error) {
 }
 
 func wrongBlockError(want namespace.Block, path string) error {
-	return &CorruptError{Block: want.ID, Chunk: -1, Path: path, Offset: int64(want.Length), Reason: "the disk file contains a different block"}
+	return &CorruptError{
+		Block: want.ID, Chunk: -1, Path: path, Offset: int64(want.Length),
+		Reason: "the disk file contains a different block",
+	}
 }
 
 // loadFooter reads and validates the footer of a large block with the given ID and length.

@@ -70,7 +70,8 @@ func (s *Store) findRecords(seg *segment) error {
 		seg.gaps = layout.gaps
 		if seg.sealed {
 			seg.damaged = true
-			s.addFault(seg, layout.firstGap(seg.size), "the segment index is invalid; its blocks were recovered by scanning")
+			s.addFault(seg, layout.firstGap(seg.size),
+				"the segment index is invalid; its blocks were recovered by scanning")
 		}
 	}
 	if !seg.sealed || seg.damaged {

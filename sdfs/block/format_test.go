@@ -10,13 +10,19 @@ import (
 )
 
 func TestLengthOf(t *testing.T) {
-	for _, length := range []uint32{1, 2, Chunk - 1, Chunk, Chunk + 1, 7*Chunk - 3, 7 * Chunk, 100*Chunk + 5, namespace.MaxBlock - 1, namespace.MaxBlock} {
+	for _, length := range []uint32{
+		1, 2, Chunk - 1, Chunk, Chunk + 1, 7*Chunk - 3, 7 * Chunk, 100*Chunk + 5, namespace.MaxBlock - 1,
+		namespace.MaxBlock,
+	} {
 		if got, ok := blockLength(int64(length) + footerSize(length)); !ok || got != length {
 			t.Errorf("a block of %d bytes is taken for one of %d (%t)", length, got, ok)
 		}
 	}
-	for _, size := range []int64{0, largeEnd, largeEnd + 4, Chunk + 1 + 4 + largeEnd, Chunk + 4 + 4 + largeEnd, namespace.MaxBlock + 1 + footerSize(namespace.MaxBlock),
-		namespace.MaxBlock * 2} {
+	for _, size := range []int64{
+		0, largeEnd, largeEnd + 4, Chunk + 1 + 4 + largeEnd, Chunk + 4 + 4 + largeEnd,
+		namespace.MaxBlock + 1 + footerSize(namespace.MaxBlock),
+		namespace.MaxBlock * 2,
+	} {
 		if got, ok := blockLength(size); ok {
 			t.Errorf("a file of %d bytes is taken for a block of %d", size, got)
 		}
@@ -33,10 +39,12 @@ func TestForgedFigures(t *testing.T) {
 		want   bool
 	}{
 		{segHeader, MaxSmall, true}, {segHeader, 1, true}, {segHeader, 0, false}, {segHeader, MaxSmall + 1, false},
-		{segHeader - 1, 1, false}, {segHeader + 1, MaxSmall, false}, {indexAt - recordSize(1), 1, true}, {indexAt - recordSize(1) + 1, 1, false}, {-1, 1, false},
+		{segHeader - 1, 1, false}, {segHeader + 1, MaxSmall, false}, {indexAt - recordSize(1), 1, true},
+		{indexAt - recordSize(1) + 1, 1, false}, {-1, 1, false},
 	} {
 		records := []segmentRecord{{blk: namespace.Block{ID: namespace.BlockID{1}, Length: tt.length}, off: tt.off}}
-		if got, ok := parseIndex(encodeSegEnd(records, indexAt), indexAt); ok != tt.want || ok && !slices.Equal(got, records) {
+		if got, ok := parseIndex(encodeSegEnd(records, indexAt), indexAt); ok != tt.want ||
+			ok && !slices.Equal(got, records) {
 			t.Errorf("%d bytes at %d: %v, %t", tt.length, tt.off, got, ok)
 		}
 	}
@@ -88,7 +96,8 @@ func TestRecordSizes(t *testing.T) {
 	for _, length := range []int{1, Chunk - 1, Chunk, Chunk + 1, 2 * Chunk, MaxSmall - 1, MaxSmall} {
 		rec, blk := encodeRecord(namespace.BlockID{7}, bytes.Repeat([]byte{5}, length))
 		if got, ok := parseRecord(rec); !ok || got != blk || int64(len(rec)) != recordSize(uint32(length)) {
-			t.Errorf("%d bytes: %v (%t) in a record of %d bytes, want %v in %d", length, got, ok, len(rec), blk, recordSize(uint32(length)))
+			t.Errorf("%d bytes: %v (%t) in a record of %d bytes, want %v in %d",
+				length, got, ok, len(rec), blk, recordSize(uint32(length)))
 		}
 	}
 	for _, length := range []int{0, MaxSmall + 1} {

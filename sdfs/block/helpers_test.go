@@ -74,7 +74,9 @@ func dataOf(n, length int) []byte {
 
 // blockOf returns the namespace's description of a block.
 func blockOf(id namespace.BlockID, data []byte) namespace.Block {
-	return namespace.Block{ID: id, Length: uint32(len(data)), CRC: crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli))}
+	return namespace.Block{
+		ID: id, Length: uint32(len(data)), CRC: crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)),
+	}
 }
 
 // putOne stores one block under a new ID.

@@ -46,7 +46,9 @@ func (s *Store) newLargeBlock(id namespace.BlockID, tmp string) (*LargeBlockWrit
 	if err != nil {
 		return nil, err
 	}
-	return &LargeBlockWriter{store: s, f: f, tmp: tmp, blk: namespace.Block{ID: id}, buf: make([]byte, 0, writeBufferBytes)}, nil
+	return &LargeBlockWriter{
+		store: s, f: f, tmp: tmp, blk: namespace.Block{ID: id}, buf: make([]byte, 0, writeBufferBytes),
+	}, nil
 }
 
 // Remaining returns the number of bytes that still fit in the block.

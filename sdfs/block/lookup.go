@@ -112,7 +112,9 @@ func (s *Store) describe(id namespace.BlockID) (namespace.Block, location, error
 		}
 		last = at
 	}
-	return namespace.Block{}, last, &CorruptError{Block: id, Chunk: -1, Path: s.pathOf(namespace.Block{ID: id}), Reason: fileMissing}
+	return namespace.Block{}, last, &CorruptError{
+		Block: id, Chunk: -1, Path: s.pathOf(namespace.Block{ID: id}), Reason: fileMissing,
+	}
 }
 
 func (s *Store) describeAt(id namespace.BlockID, at location, name string) (namespace.Block, error) {
@@ -173,7 +175,10 @@ func (s *Store) readChecksums(b namespace.Block) ([]uint32, error) {
 		sums[i] = h.footer.sum(i)
 	}
 	if !MatchesChecksums(b, sums) {
-		return nil, &CorruptError{Block: b.ID, Chunk: -1, Path: where, Offset: int64(b.Length), Reason: "the chunk checksums do not match the block checksum"}
+		return nil, &CorruptError{
+			Block: b.ID, Chunk: -1, Path: where, Offset: int64(b.Length),
+			Reason: "the chunk checksums do not match the block checksum",
+		}
 	}
 	return sums, nil
 }

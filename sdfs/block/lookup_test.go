@@ -104,7 +104,10 @@ func TestDescribeAndSums(t *testing.T) {
 		if got, err := s.ChunkChecksums(want); !slices.Equal(got, sums) || err != nil {
 			t.Errorf("%d bytes: sums %x, %v, want %x", length, got, err, sums)
 		}
-		for _, other := range []namespace.Block{{ID: want.ID, Length: want.Length, CRC: want.CRC ^ 1}, {ID: want.ID, Length: want.Length + 1, CRC: want.CRC}} {
+		for _, other := range []namespace.Block{
+			{ID: want.ID, Length: want.Length, CRC: want.CRC ^ 1},
+			{ID: want.ID, Length: want.Length + 1, CRC: want.CRC},
+		} {
 			if got, err := s.ChunkChecksums(other); !errors.As(err, &corrupt) {
 				t.Errorf("%d bytes: sums of another block: %x, %v", length, got, err)
 			}

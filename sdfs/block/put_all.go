@@ -112,8 +112,9 @@ func (s *Store) checkExisting(b namespace.Block) (bool, error) {
 		case err != nil:
 			return false, err
 		case found != b:
-			return false, fmt.Errorf("%w: block %s has %d bytes with checksum %08x, expected %d bytes with checksum %08x",
-				ErrOtherContent, b.ID, found.Length, found.CRC, b.Length, b.CRC)
+			return false,
+				fmt.Errorf("%w: block %s has %d bytes with checksum %08x, expected %d bytes with checksum %08x",
+					ErrOtherContent, b.ID, found.Length, found.CRC, b.Length, b.CRC)
 		default:
 			return true, s.syncNames(at)
 		}

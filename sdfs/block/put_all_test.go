@@ -68,11 +68,15 @@ func TestPutAll(t *testing.T) {
 		t.Error(err)
 	}
 	must(t, holds(s, twice.ID, twice.Data))
-	if _, err := s.PutAll(t.Context(), []SmallBlock{{idOf(52), []byte("a")}, {idOf(52), []byte("b")}}); !errors.Is(err, ErrOtherContent) {
+	if _, err := s.PutAll(t.Context(), []SmallBlock{{idOf(52), []byte("a")}, {idOf(52), []byte("b")}}); !errors.Is(err,
+		ErrOtherContent) {
 		t.Errorf("two contents in a group: %v", err)
 	}
-	for what, data := range map[string][]byte{"longer": dataOf(5, 301), "shorter": dataOf(5, 299), "other": dataOf(6, 300)} {
-		if _, err := s.PutAll(t.Context(), []SmallBlock{{idOf(5), data}}); !errors.Is(err, ErrOtherContent) || !strings.Contains(err.Error(), idOf(5).String()) {
+	for what, data := range map[string][]byte{
+		"longer": dataOf(5, 301), "shorter": dataOf(5, 299), "other": dataOf(6, 300),
+	} {
+		if _, err := s.PutAll(t.Context(), []SmallBlock{{idOf(5), data}}); !errors.Is(err, ErrOtherContent) ||
+			!strings.Contains(err.Error(), idOf(5).String()) {
 			t.Errorf("%s content: %v", what, err)
 		}
 	}

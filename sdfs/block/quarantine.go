@@ -47,7 +47,9 @@ func (s *Store) QuarantineIfDifferent(ctx context.Context, b namespace.Block) er
 
 // QuarantineIfDamaged is like QuarantineIfDifferent, but takes only a block ID and verifies the
 // copy against the checksums in its own disk file.
-func (s *Store) QuarantineIfDamaged(ctx context.Context, id namespace.BlockID) (b namespace.Block, found bool, err error) {
+func (s *Store) QuarantineIfDamaged(
+	ctx context.Context, id namespace.BlockID,
+) (b namespace.Block, found bool, err error) {
 	for range lookupTries {
 		var at location
 		b, at, err = s.describe(id)
@@ -111,7 +113,9 @@ func (s *Store) removeCopy(id namespace.BlockID, at location, to string, damage 
 	if at.segment != 0 {
 		seg := s.segments[at.segment]
 		if damage.Err != nil {
-			seg.addHole(unreadableRange{segmentRange{at.off, at.off + recordSize(at.length)}, &readError{damage.Offset, damage.Err}})
+			seg.addHole(unreadableRange{
+				segmentRange{at.off, at.off + recordSize(at.length)}, &readError{damage.Offset, damage.Err},
+			})
 		}
 		return true, s.dropIfUnused(seg)
 	}

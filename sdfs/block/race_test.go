@@ -25,7 +25,8 @@ func TestEverythingAtOnce(t *testing.T) {
 	defer cancel()
 	fine := func(err error) {
 		var corrupt *CorruptError
-		if err == nil || errors.Is(err, context.DeadlineExceeded) || errors.As(err, &corrupt) && (corrupt.Reason == notHere || corrupt.Reason == fileMissing) {
+		if err == nil || errors.Is(err, context.DeadlineExceeded) ||
+			errors.As(err, &corrupt) && (corrupt.Reason == notHere || corrupt.Reason == fileMissing) {
 			return
 		}
 		t.Error(err)
@@ -115,7 +116,8 @@ func TestEverythingAtOnce(t *testing.T) {
 			delete(live, number)
 		}
 		if len(live) > 0 || own != s.diskBytes || count != s.Len() {
-			t.Errorf("blocks in segments that are gone: %v; %d bytes in files, %d noted; %d blocks, %d noted", live, own, s.diskBytes, count, s.Len())
+			t.Errorf("blocks in segments that are gone: %v; %d bytes in files, %d noted; %d blocks, %d noted",
+				live, own, s.diskBytes, count, s.Len())
 		}
 		for n := range blocks {
 			if _, ok := s.Has(idOf(n)); ok {

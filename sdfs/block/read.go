@@ -106,14 +106,19 @@ func readRecord(h *cachedFile, want namespace.Block, off int64, path string) ([]
 		return nil, err
 	}
 	if found.CRC != want.CRC {
-		return nil, &CorruptError{Block: want.ID, Chunk: -1, Path: path, Offset: off, Reason: "the block does not match the checksum in the namespace"}
+		return nil, &CorruptError{
+			Block: want.ID, Chunk: -1, Path: path, Offset: off,
+			Reason: "the block does not match the checksum in the namespace",
+		}
 	}
 	return rec[len(rec)-int(want.Length):], nil
 }
 
 // loadRecord reads and verifies the record of a small block with the given ID and length. It
 // returns the block's description and the raw record.
-func loadRecord(f vfs.File, path string, id namespace.BlockID, length uint32, off int64) (namespace.Block, []byte, error) {
+func loadRecord(
+	f vfs.File, path string, id namespace.BlockID, length uint32, off int64,
+) (namespace.Block, []byte, error) {
 	bad := func(chunk int, at int64, reason string) (namespace.Block, []byte, error) {
 		return namespace.Block{}, nil, &CorruptError{Block: id, Chunk: chunk, Path: path, Offset: at, Reason: reason}
 	}

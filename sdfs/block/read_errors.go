@@ -46,7 +46,8 @@ func isDiskError(err error) bool {
 		return false
 	}
 	switch errno {
-	case syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.ENOBUFS, syscall.EINTR, syscall.EAGAIN, syscall.EBADF, syscall.EINVAL, syscall.EFAULT:
+	case syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.ENOBUFS, syscall.EINTR, syscall.EAGAIN, syscall.EBADF,
+		syscall.EINVAL, syscall.EFAULT:
 		return false
 	}
 	return true
@@ -95,7 +96,9 @@ type unreadableRange struct {
 // addHole records a hole that was found after Open. The store's mu must be held.
 func (s *segment) addHole(h unreadableRange) {
 	if firstHole(s.holes, h.start, h.end) == nil {
-		at, _ := slices.BinarySearchFunc(s.holes, h.start, func(have unreadableRange, start int64) int { return cmp.Compare(have.start, start) })
+		at, _ := slices.BinarySearchFunc(s.holes, h.start, func(have unreadableRange, start int64) int {
+			return cmp.Compare(have.start, start)
+		})
 		s.holes = slices.Insert(s.holes, at, h)
 	}
 }
@@ -202,5 +205,7 @@ func (s *Store) readSegment(f vfs.File, seg *segment) ([]byte, error) {
 }
 
 func (s *Store) holeFault(seg *segment, h unreadableRange) *CorruptError {
-	return &CorruptError{Chunk: -1, Path: s.disk.Path(seg.name()), Offset: h.err.off, Reason: h.err.reason(), Err: h.err.err}
+	return &CorruptError{
+		Chunk: -1, Path: s.disk.Path(seg.name()), Offset: h.err.off, Reason: h.err.reason(), Err: h.err.err,
+	}
 }

@@ -133,7 +133,8 @@ func (f sectorFile) Truncate(size int64) error {
 func unreadableAt(t *testing.T, what string, err error, id namespace.BlockID, file string, off int64) {
 	t.Helper()
 	var corrupt *CorruptError
-	if !errors.As(err, &corrupt) || !errors.Is(err, syscall.EIO) || corrupt.Block != id || path.Base(corrupt.Path) != path.Base(file) ||
+	if !errors.As(err, &corrupt) || !errors.Is(err, syscall.EIO) || corrupt.Block != id ||
+		path.Base(corrupt.Path) != path.Base(file) ||
 		corrupt.Offset != off || !strings.Contains(err.Error(), "disk read error: input/output error") {
 		t.Errorf("%s: %v", what, err)
 	}
@@ -161,7 +162,9 @@ func putCopy(s *Store, length int) (namespace.Block, error) {
 	return list[0], nil
 }
 
-func ruinedCopy(t *testing.T, kind string, opts Options, d *sectors) (s *Store, b namespace.Block, file string, off int64) {
+func ruinedCopy(
+	t *testing.T, kind string, opts Options, d *sectors,
+) (s *Store, b namespace.Block, file string, off int64) {
 	t.Helper()
 	c := copies[kind]
 	opts.FS, opts.BlockBytes, opts.MemoryBytes = d, 8<<20, 1
@@ -201,7 +204,9 @@ func TestUnreadable(t *testing.T) {
 func TestUnreadableIsTakenOut(t *testing.T) {
 	for kind, c := range copies {
 		for by, look := range map[string]func(*Store, namespace.Block) error{
-			"Condemn": func(s *Store, b namespace.Block) error { return s.QuarantineIfDifferent(context.Background(), b) },
+			"Condemn": func(s *Store, b namespace.Block) error {
+				return s.QuarantineIfDifferent(context.Background(), b)
+			},
 			"Examine": func(s *Store, b namespace.Block) error {
 				_, _, err := s.QuarantineIfDamaged(context.Background(), b.ID)
 				return err
@@ -457,7 +462,8 @@ func TestOpenUnreadable(t *testing.T) {
 					s = openAll(t, opts)
 					sameList(t, what, present(t, s, length, 20), c.want)
 					if !slices.ContainsFunc(s.Faults(), func(e *CorruptError) bool {
-						return e.Path == file && e.Offset == c.at[0]/4096*4096 && errors.Is(e, syscall.EIO) && strings.Contains(e.Reason, "disk read error")
+						return e.Path == file && e.Offset == c.at[0]/4096*4096 && errors.Is(e, syscall.EIO) &&
+							strings.Contains(e.Reason, "disk read error")
 					}) {
 						t.Errorf("faults %v", s.Faults())
 					}
@@ -481,7 +487,8 @@ func TestOpenUnreadable(t *testing.T) {
 					must(t, err)
 				}
 				sameList(t, "put again", present(t, s, length, 20), count(0, c.blocks))
-				if kept := inDir(disk, DamagedDir); len(kept) != 1 || !strings.HasSuffix(kept[0], path.Base(file)) || slices.Contains(disk.Files(), file) {
+				if kept := inDir(disk, DamagedDir); len(kept) != 1 || !strings.HasSuffix(kept[0], path.Base(file)) ||
+					slices.Contains(disk.Files(), file) {
 					t.Errorf("kept: %v, files %v", kept, disk.Files())
 				}
 				must(t, s.Close())
@@ -502,7 +509,9 @@ func TestOpenUnreadable(t *testing.T) {
 // TestOpenUnreadableAlone is like TestOpenUnreadable, but for a store without other replicas, whose
 // live blocks are known.
 func TestOpenUnreadableAlone(t *testing.T) {
-	for what, at := range map[string]int64{"content": 5000, "head": 20 + 3*recordSize(20000) + 10, "behind all that is wanted": 150_000} {
+	for what, at := range map[string]int64{
+		"content": 5000, "head": 20 + 3*recordSize(20000) + 10, "behind all that is wanted": 150_000,
+	} {
 		disk := newDisk(t)
 		opts := tiny(disk)
 		opts.SegmentBytes, opts.MemoryBytes = 1<<20, 1
@@ -535,7 +544,8 @@ func TestOpenUnreadableAlone(t *testing.T) {
 					bad = append(bad, n)
 				}
 			}
-			want := map[string][]int{"content": {0}, "head": {2, 3}}[what] // the header of block 3 is in the last page of block 2
+			// the header of block 3 is in the last page of block 2
+			want := map[string][]int{"content": {0}, "head": {2, 3}}[what]
 			sameList(t, what, bad, want)
 			if len(s.Faults()) != 1 || !errors.Is(s.Faults()[0], syscall.EIO) || s.Faults()[0].Path != openFile {
 				t.Errorf("%s: faults %v", what, s.Faults())
@@ -591,11 +601,13 @@ func TestSalvage(t *testing.T) {
 		must(t, err)
 		for page := range int64(pages) {
 			start, end := page*pageBytes, min((page+1)*pageBytes, int64(len(want)))
-			if (firstHole(holes, start, end) != nil) != bad[page] || !bad[page] && string(got[start:end]) != string(want[start:end]) {
+			if (firstHole(holes, start, end) != nil) != bad[page] ||
+				!bad[page] && string(got[start:end]) != string(want[start:end]) {
 				t.Errorf("seed %d, page %d: bad %t, holes %v", seed, page, bad[page], holes)
 			}
 		}
-		if _, _, err := readSalvageable(r, int64(len(want))+1, holes); !bad[pages-1] && !errors.Is(err, io.ErrUnexpectedEOF) {
+		if _, _, err := readSalvageable(r, int64(len(want))+1, holes); !bad[pages-1] &&
+			!errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Error("a file that is cut short is taken for whole")
 		}
 	}
@@ -604,7 +616,9 @@ func TestSalvage(t *testing.T) {
 // TestErrorsOfDisk checks that missing files and resource exhaustion are not mistaken for bad
 // sectors.
 func TestErrorsOfDisk(t *testing.T) {
-	for errno, want := range map[syscall.Errno]bool{syscall.EIO: true, syscall.ENOENT: false, syscall.EACCES: false, syscall.EMFILE: false} {
+	for errno, want := range map[syscall.Errno]bool{
+		syscall.EIO: true, syscall.ENOENT: false, syscall.EACCES: false, syscall.EMFILE: false,
+	} {
 		if got := isDiskError(fmt.Errorf("read: %w", errno)); got != want {
 			t.Errorf("%v: %t", errno, got)
 		}

@@ -80,7 +80,9 @@ func (s *Store) quarantineInvalidFiles() error {
 			return err
 		}
 		id, _ := parseBlockName(name)
-		s.faults = append(s.faults, &CorruptError{Block: id, Chunk: -1, Path: s.disk.Path(to), Reason: "invalid size for a block file"})
+		s.faults = append(s.faults, &CorruptError{
+			Block: id, Chunk: -1, Path: s.disk.Path(to), Reason: "invalid size for a block file",
+		})
 		if err := s.syncDamagedDir(blockDir); err != nil {
 			return err
 		}
@@ -145,11 +147,15 @@ func (s *Store) recoverSegment(seg *segment) error {
 // holes.
 func checkRecord(data []byte, r segmentRecord, holes []unreadableRange) *CorruptError {
 	if h := firstHole(holes, r.off, r.off+recordSize(r.blk.Length)); h != nil {
-		return &CorruptError{Block: r.blk.ID, Chunk: -1, Offset: max(r.off, h.start), Reason: h.err.reason(), Err: h.err.err}
+		return &CorruptError{
+			Block: r.blk.ID, Chunk: -1, Offset: max(r.off, h.start), Reason: h.err.reason(), Err: h.err.err,
+		}
 	}
 	rec := data[r.off : r.off+recordSize(r.blk.Length)]
 	head := len(rec) - int(r.blk.Length)
-	wrong := &CorruptError{Block: r.blk.ID, Chunk: firstBadChunk(rec, r.blk), Offset: r.off, Reason: "checksum mismatch"}
+	wrong := &CorruptError{
+		Block: r.blk.ID, Chunk: firstBadChunk(rec, r.blk), Offset: r.off, Reason: "checksum mismatch",
+	}
 	switch {
 	case wrong.Chunk >= 0:
 		wrong.Offset += int64(head + wrong.Chunk*Chunk)

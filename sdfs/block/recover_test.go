@@ -97,7 +97,8 @@ func TestTornTail(t *testing.T) {
 				t.Fatalf("no segment is full: %v", files)
 			}
 			s = openAll(t, tiny(left))
-			sameList(t, "after another opening", present(t, s, length, 20), []int{0, 1, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13})
+			sameList(t, "after another opening", present(t, s, length, 20),
+				[]int{0, 1, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13})
 			if len(s.Faults()) > 0 {
 				t.Errorf("faults: %v", s.Faults())
 			}
@@ -134,7 +135,9 @@ func TestLongTornTail(t *testing.T) {
 // survive, the damage must be reported, and compaction must remove it.
 func TestDamagedRecord(t *testing.T) {
 	const length, record = 1000, 32 + 4 + 1000
-	for what, off := range map[string]int64{"content": 20 + record + 500, "head": 20 + record + 9, "checksum": 20 + record + 33, "header": 3} {
+	for what, off := range map[string]int64{
+		"content": 20 + record + 500, "head": 20 + record + 9, "checksum": 20 + record + 33, "header": 3,
+	} {
 		disk := newDisk(t)
 		s := openAll(t, tiny(disk))
 		putSmall(t, s, length, 0, 1, 2)
@@ -226,7 +229,8 @@ func TestFlippedBits(t *testing.T) {
 				if id == idOf(99) {
 					err = s.QuarantineIfDifferent(t.Context(), blockOf(id, large))
 				} else {
-					err = s.QuarantineIfDifferent(t.Context(), blockOf(id, dataOf(int(binary.BigEndian.Uint64(id[8:])), length)))
+					err = s.QuarantineIfDifferent(t.Context(),
+						blockOf(id, dataOf(int(binary.BigEndian.Uint64(id[8:])), length)))
 				}
 				var corrupt *CorruptError
 				if err != nil && (!errors.As(err, &corrupt) || corrupt.Path != name) {
@@ -254,7 +258,8 @@ func TestImpossibleSize(t *testing.T) {
 	disk = disk.Restart(true, 0)
 	edit(t, disk, blockName(idOf(1)), func(data []byte) []byte { return data[:20] })
 	s = openAll(t, tiny(disk))
-	if _, ok := s.Has(idOf(1)); ok || len(s.Faults()) != 1 || s.Faults()[0].Block != idOf(1) || !strings.HasPrefix(s.Faults()[0].Path, DamagedDir) {
+	if _, ok := s.Has(idOf(1)); ok || len(s.Faults()) != 1 || s.Faults()[0].Block != idOf(1) ||
+		!strings.HasPrefix(s.Faults()[0].Path, DamagedDir) {
 		t.Errorf("Has says %t, faults %v", ok, s.Faults())
 	}
 	_, err = writeFile(s, idOf(1), data)
@@ -316,7 +321,8 @@ func TestFileAndRecord(t *testing.T) {
 	must(t, outOfUse(s, blockOf(idOf(0), data)))
 	putSmall(t, s, 1000, 0)
 	bad := disk.Files()[0]
-	must(t, disk.Rename(bad, blockName(idOf(0))), disk.SyncDir(DamagedDir), disk.SyncDir(blockDir)) // undo the quarantine, as if it had not been durable
+	// undo the quarantine, as if it had not been durable
+	must(t, disk.Rename(bad, blockName(idOf(0))), disk.SyncDir(DamagedDir), disk.SyncDir(blockDir))
 	must(t, s.Close())
 	s = openAll(t, tiny(disk.Restart(true, 0)))
 	sameList(t, "both", present(t, s, 1000, 3), []int{0})
@@ -346,7 +352,8 @@ func TestLeftOverIsClaimed(t *testing.T) {
 			got = append(got, idOf(n))
 		}
 	}
-	if !slices.Equal(got, []namespace.BlockID{idOf(0), idOf(1), idOf(9)}) { // a freed small block lasts as long as its segment
+	// a freed small block lasts as long as its segment
+	if !slices.Equal(got, []namespace.BlockID{idOf(0), idOf(1), idOf(9)}) {
 		t.Errorf("there are %v", got)
 	}
 	if u := s.Usage(); u.TrashBytes < 100000 {

@@ -146,7 +146,10 @@ func (r *player) sayOnce(say scripts.Say, errs []error) {
 	for i, err := range errs {
 		if text := fmt.Sprint(err); text != last {
 			last = text
-			say("%s: %v", []string{"Read", "Read a part", "Read the end", "Read again", "Read the second half", "Verify", "Describe", "ChunkChecksums"}[i], err)
+			say("%s: %v", []string{
+				"Read", "Read a part", "Read the end", "Read again", "Read the second half", "Verify", "Describe",
+				"ChunkChecksums",
+			}[i], err)
 		}
 	}
 }
@@ -246,7 +249,8 @@ func (r *player) Run(verb string, args []string, say scripts.Say) error {
 	case "read-others": // read with a wrong length, a wrong checksum, and invalid offsets
 		for _, n := range numbers(args) {
 			b := r.put[n]
-			r.sayOnce(say, r.readAll(namespace.Block{ID: b.ID, Length: b.Length + 1, CRC: b.CRC}, make([]byte, b.Length+1)))
+			r.sayOnce(say,
+				r.readAll(namespace.Block{ID: b.ID, Length: b.Length + 1, CRC: b.CRC}, make([]byte, b.Length+1)))
 			r.sayOnce(say, r.readAll(namespace.Block{ID: b.ID, Length: b.Length, CRC: 1}, make([]byte, b.Length)))
 			say("%v; %v", s.Read(b, -1, make([]byte, 1), true), s.Read(b, 1, make([]byte, b.Length), true))
 		}
@@ -272,7 +276,8 @@ func (r *player) Run(verb string, args []string, say scripts.Say) error {
 			}
 		}
 	case "room": // arguments: free bytes, bytes in the trash, and compactable bytes
-		r.size, r.trash, r.compactable = r.Disk.Used()+int64(scripts.Number(args[0])), int64(scripts.Number(args[1])), int64(scripts.Number(args[2]))
+		r.size, r.trash, r.compactable = r.Disk.Used()+int64(scripts.Number(args[0])), int64(scripts.Number(args[1])),
+			int64(scripts.Number(args[2]))
 		r.Disk.SetCapacity(r.size)
 	case "keep-space":
 		s.KeepSpaceForCompaction(args[0] == "on")

@@ -132,7 +132,8 @@ func (s *Store) emptiestSegment(maxWanted int64) *segment {
 	var worst *segment
 	for _, seg := range s.segments {
 		worth := isWorthCompacting(seg) && !seg.damaged || s.claimsAll && seg.damaged
-		if (seg.sealed || seg.retired) && worth && !seg.unopenable && seg.usedBytes <= maxWanted && (worst == nil || seg.usedBytes < worst.usedBytes) {
+		if (seg.sealed || seg.retired) && worth && !seg.unopenable && seg.usedBytes <= maxWanted &&
+			(worst == nil || seg.usedBytes < worst.usedBytes) {
 			worst = seg
 		}
 	}

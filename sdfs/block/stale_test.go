@@ -10,7 +10,9 @@ import (
 // little space, well before a segment fills up.
 func TestStaleSegment(t *testing.T) {
 	disk := newDisk(t)
-	s := openAll(t, Options{FS: disk, SegmentBytes: 1 << 20, BlockBytes: 1 << 20, CacheBytes: 1 << 20, MemoryBytes: 16 << 10})
+	s := openAll(t, Options{
+		FS: disk, SegmentBytes: 1 << 20, BlockBytes: 1 << 20, CacheBytes: 1 << 20, MemoryBytes: 16 << 10,
+	})
 	defer func() { must(t, s.Close()) }()
 	kept := putOne(t, s, dataOf(0, 5000))
 	last := putOne(t, s, dataOf(1, 8000))

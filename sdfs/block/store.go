@@ -326,7 +326,8 @@ func (s *Store) writeAt(f vfs.File, p []byte, off int64) error {
 
 // shouldRetryWrite reports whether a failed write should be retried.
 func (s *Store) shouldRetryWrite(err error) bool {
-	return errors.Is(err, syscall.ENOSPC) && s.Err() == nil && s.opts.CompactOnFullDisk != nil && s.opts.CompactOnFullDisk()
+	return errors.Is(err, syscall.ENOSPC) && s.Err() == nil && s.opts.CompactOnFullDisk != nil &&
+		s.opts.CompactOnFullDisk()
 }
 
 // create creates a disk file, recreating its directory if that was removed.

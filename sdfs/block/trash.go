@@ -87,7 +87,8 @@ func (s *Store) EmptyTrash() error {
 // would fill the disk with them. It may run concurrently with any other method.
 func (s *Store) EmptyTrashBefore(t time.Time) error {
 	return s.emptyTrash(func(name string) bool {
-		return strings.Contains(name, sealedSuffix) || strings.Contains(name, openSuffix) || s.trash.timeOf(name).Before(t)
+		return strings.Contains(name, sealedSuffix) || strings.Contains(name, openSuffix) ||
+			s.trash.timeOf(name).Before(t)
 	})
 }
 

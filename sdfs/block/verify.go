@@ -66,7 +66,9 @@ func (s *Store) verify(ctx context.Context, b namespace.Block) error {
 		sum = crc32.Update(sum, castagnoli, buf)
 	}
 	if sum != b.CRC {
-		return &CorruptError{Block: b.ID, Chunk: -1, Path: where, Reason: "the block does not match the checksum in the namespace"}
+		return &CorruptError{
+			Block: b.ID, Chunk: -1, Path: where, Reason: "the block does not match the checksum in the namespace",
+		}
 	}
 	return nil
 }
@@ -94,7 +96,10 @@ func (s *Store) CheckSegments(ctx context.Context, report func(*CorruptError), d
 			if !s.isUnchanged(seg) {
 				continue // dropped or sealed since; live records are checked with their files
 			}
-			report(&CorruptError{Chunk: -1, Path: s.disk.Path(seg.name()), Offset: seg.size, Reason: "the disk file is missing or truncated"})
+			report(&CorruptError{
+				Chunk: -1, Path: s.disk.Path(seg.name()), Offset: seg.size,
+				Reason: "the disk file is missing or truncated",
+			})
 			err = nil
 		}
 		if err != nil {
@@ -185,7 +190,8 @@ func (s *Store) StrayFiles() ([]string, error) {
 			if path.Ext(name) == tmpSuffix || s.isKnownFile(name) {
 				continue
 			}
-			if _, err := s.disk.Stat(name); err == nil && !s.isKnownFile(name) { // recheck, since it may have just been removed or indexed
+			// recheck, since it may have just been removed or indexed
+			if _, err := s.disk.Stat(name); err == nil && !s.isKnownFile(name) {
 				strays = append(strays, s.disk.Path(name))
 			}
 		}

@@ -38,7 +38,9 @@ func ApplyAll(s *State, index uint64, entries []Entry, admit func(i int) error) 
 	results := make([]Result, len(entries))
 	if index <= s.index {
 		for i := range results {
-			results[i].Err = &Refusal{Reason: ErrEntry, Detail: fmt.Sprintf("log index %d does not follow %d", index, s.index)}
+			results[i].Err = &Refusal{
+				Reason: ErrEntry, Detail: fmt.Sprintf("log index %d does not follow %d", index, s.index),
+			}
 		}
 		return s, results
 	}
@@ -98,7 +100,9 @@ func (s *State) apply(e Entry) Result {
 	if e.Kind == Commit {
 		parts = e.List
 		if len(parts) == 0 || len(parts) > MaxList {
-			return Result{Err: &Refusal{Reason: ErrEntry, Detail: fmt.Sprintf("a commit cannot have %d changes", len(parts))}}
+			return Result{
+				Err: &Refusal{Reason: ErrEntry, Detail: fmt.Sprintf("a commit cannot have %d changes", len(parts))},
+			}
 		}
 	}
 	if err := s.checkLeases(e, parts); err != nil {

@@ -105,10 +105,12 @@ func Decode(data []byte) (Entry, error) {
 func encodeEntry(e Entry) encodedEntry {
 	w := encodedEntry{
 		Kind: e.Kind, Time: e.Time, Client: e.Client, Seq: e.Seq, Lease: e.Lease, Name: e.Name, To: e.To,
-		File: e.File, Generation: e.Generation, Version: e.Version, Blocks: PackBlocks(e.Blocks), Until: e.Until, Leases: e.Leases,
+		File: e.File, Generation: e.Generation, Version: e.Version, Blocks: PackBlocks(e.Blocks), Until: e.Until,
+		Leases: e.Leases,
 	}
 	if e.Kind == Merge {
-		w.Offset, w.First, w.Last, w.Count = e.Offset, e.First[:], e.Last[:], uint32(min(max(e.Count, 0), math.MaxUint32))
+		w.Offset, w.First, w.Last, w.Count = e.Offset, e.First[:], e.Last[:],
+			uint32(min(max(e.Count, 0), math.MaxUint32))
 	}
 	for _, part := range e.List {
 		w.List = append(w.List, encodeEntry(part))

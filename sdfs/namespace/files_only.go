@@ -6,7 +6,8 @@ import "math"
 // another store.
 func (s *State) FilesOnly() *State {
 	return &State{
-		index: s.index, logTime: s.logTime, lastID: s.lastID, blocks: s.blocks, bytes: s.bytes, files: s.files, nextEnd: math.MaxInt64,
+		index: s.index, logTime: s.logTime, lastID: s.lastID, blocks: s.blocks, bytes: s.bytes, files: s.files,
+		nextEnd: math.MaxInt64,
 	}
 }
 

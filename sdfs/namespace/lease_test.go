@@ -8,8 +8,14 @@ import (
 // TestTwoLeases checks that blocks written under several leases can be committed only while all of
 // those leases are open.
 func TestTwoLeases(t *testing.T) {
-	create := Entry{Kind: Create, Name: "a", Client: 1, Seq: 1, Lease: 7, Leases: []uint64{8, 9}, Blocks: []Block{blk(1, 10), blk(2, 20), blk(3, 30)}}
-	commit := Entry{Kind: Commit, Client: 1, Seq: 1, Lease: 7, Leases: []uint64{8, 9}, List: []Entry{{Kind: Create, Name: "a", Blocks: create.Blocks}}}
+	create := Entry{
+		Kind: Create, Name: "a", Client: 1, Seq: 1, Lease: 7, Leases: []uint64{8, 9},
+		Blocks: []Block{blk(1, 10), blk(2, 20), blk(3, 30)},
+	}
+	commit := Entry{
+		Kind: Commit, Client: 1, Seq: 1, Lease: 7, Leases: []uint64{8, 9},
+		List: []Entry{{Kind: Create, Name: "a", Blocks: create.Blocks}},
+	}
 	for _, e := range []Entry{create, commit} {
 		for _, ended := range []uint64{0, 7, 8, 9} {
 			s := New()

@@ -26,7 +26,10 @@ func lengths(f *File) []uint32 {
 // TestApply applies a sequence of entries and checks the result of each.
 func TestApply(t *testing.T) {
 	const lease = 7
-	run := Entry{Kind: Merge, Name: "a", Lease: lease, Offset: 10, First: BlockID{2}, Last: BlockID{3}, Count: 2, Blocks: []Block{blk(9, 50)}}
+	run := Entry{
+		Kind: Merge, Name: "a", Lease: lease, Offset: 10, First: BlockID{2}, Last: BlockID{3}, Count: 2,
+		Blocks: []Block{blk(9, 50)},
+	}
 	steps := []struct {
 		name  string
 		entry Entry
@@ -39,23 +42,35 @@ func TestApply(t *testing.T) {
 		{"create", Entry{Kind: Create, Name: "a", Lease: lease, Blocks: []Block{blk(1, 10)}}, nil, "a 1 [10]"},
 		{"exists", Entry{Kind: Create, Name: "a"}, ErrExists, "a 1 [10]"},
 		{"exists though there was none", Entry{Kind: Create, Name: "a", Generation: 1}, ErrConflict, "a 1 [10]"},
-		{"append", Entry{Kind: Append, Name: "a", Lease: lease, Generation: 1, Blocks: []Block{blk(2, 20), blk(3, 30)}}, nil, "a 1 [10 20 30]"},
-		{"append to another generation", Entry{Kind: Append, Name: "a", Lease: lease, Generation: 2, Blocks: []Block{blk(4, 20)}}, ErrConflict, "a 1 [10 20 30]"},
+		{"append", Entry{Kind: Append, Name: "a", Lease: lease, Generation: 1, Blocks: []Block{blk(2, 20), blk(3, 30)}},
+			nil, "a 1 [10 20 30]"},
+		{"append to another generation", Entry{
+			Kind: Append, Name: "a", Lease: lease, Generation: 2, Blocks: []Block{blk(4, 20)},
+		}, ErrConflict, "a 1 [10 20 30]"},
 		{"merge of another run", func() Entry { e := run; e.Count = 1; return e }(), ErrConflict, "a 1 [10 20 30]"},
 		{"merge at another place", func() Entry { e := run; e.Offset = 11; return e }(), ErrConflict, "a 1 [10 20 30]"},
-		{"merge of another size", func() Entry { e := run; e.Blocks = []Block{blk(9, 51)}; return e }(), ErrConflict, "a 1 [10 20 30]"},
+		{"merge of another size", func() Entry {
+			e := run
+			e.Blocks = []Block{blk(9, 51)}
+			return e
+		}(), ErrConflict, "a 1 [10 20 30]"},
 		{"merge", run, nil, "a 1 [10 50]"},
 		{"merge again", run, ErrConflict, "a 1 [10 50]"},
 		{"replace", Entry{Kind: Replace, Name: "a", Lease: lease, Blocks: []Block{blk(5, 5)}}, nil, "a 2 [5]"},
-		{"all or none", Entry{Kind: Commit, List: []Entry{{Kind: Create, Name: "b"}, {Kind: Remove, Name: "nope"}}}, ErrNotFound, "a 2 [5]"},
-		{"commit", Entry{Kind: Commit, List: []Entry{{Kind: Rename, Name: "a", To: "c"}, {Kind: Create, Name: "a"}}}, nil, "a 1 [], c 2 [5]"},
+		{"all or none", Entry{Kind: Commit, List: []Entry{{Kind: Create, Name: "b"}, {Kind: Remove, Name: "nope"}}},
+			ErrNotFound, "a 2 [5]"},
+		{"commit", Entry{Kind: Commit, List: []Entry{{Kind: Rename, Name: "a", To: "c"}, {Kind: Create, Name: "a"}}},
+			nil, "a 1 [], c 2 [5]"},
 		{"rename onto a file", Entry{Kind: Rename, Name: "a", To: "c"}, ErrExists, "a 1 [], c 2 [5]"},
 		{"a bad name", Entry{Kind: Create, Name: "./x"}, ErrName, "a 1 [], c 2 [5]"},
-		{"a commit in a commit", Entry{Kind: Commit, List: []Entry{{Kind: Commit, Name: "x"}}}, ErrEntry, "a 1 [], c 2 [5]"},
-		{"an empty block", Entry{Kind: Append, Name: "a", Lease: lease, Blocks: []Block{{}}}, ErrEntry, "a 1 [], c 2 [5]"},
+		{"a commit in a commit", Entry{Kind: Commit, List: []Entry{{Kind: Commit, Name: "x"}}}, ErrEntry,
+			"a 1 [], c 2 [5]"},
+		{"an empty block", Entry{Kind: Append, Name: "a", Lease: lease, Blocks: []Block{{}}}, ErrEntry,
+			"a 1 [], c 2 [5]"},
 		{"an unknown kind", Entry{Kind: 99, Name: "a"}, ErrEntry, "a 1 [], c 2 [5]"},
 		{"remove", Entry{Kind: Remove, Name: "a", Time: 1000}, nil, "c 2 [5]"},
-		{"the lease has ended", Entry{Kind: Append, Name: "c", Lease: lease, Blocks: []Block{blk(6, 6)}, Time: 1}, ErrLeaseEnded, "c 2 [5]"},
+		{"the lease has ended", Entry{Kind: Append, Name: "c", Lease: lease, Blocks: []Block{blk(6, 6)}, Time: 1},
+			ErrLeaseEnded, "c 2 [5]"},
 		{"a lease in the past", Entry{Kind: LeaseOpen, Lease: 8, Until: 999}, ErrLeaseEnded, "c 2 [5]"},
 		{"append to what is gone", Entry{Kind: Append, Name: "a", Generation: 1}, ErrConflict, "c 2 [5]"},
 	}
@@ -107,7 +122,8 @@ func TestIdentity(t *testing.T) {
 	replaced := apply(Entry{Kind: Replace, Name: "b", Time: 7})
 	apply(Entry{Kind: Remove, Name: "b"})
 	again := apply(Entry{Kind: Create, Name: "b", Time: 4})
-	if renamed.ID != a.ID || replaced.ID != a.ID || replaced.Generation != 2 || again.ID == a.ID || again.Generation != 1 {
+	if renamed.ID != a.ID || replaced.ID != a.ID || replaced.Generation != 2 || again.ID == a.ID ||
+		again.Generation != 1 {
 		t.Errorf("ids and generations: %+v %+v %+v %+v", a, renamed, replaced, again)
 	}
 	if renamed.Modified != 5 || replaced.Created != 5 || replaced.Modified != 7 || again.Created != 7 {
@@ -249,7 +265,9 @@ func TestSnapshot(t *testing.T) {
 	}
 	apply(Entry{Kind: LeaseOpen, Lease: 3, Time: 50, Until: 99})
 	for i := range 3000 {
-		apply(Entry{Kind: Append, Name: fmt.Sprint("f", i%3), Lease: 3, Blocks: []Block{blk(byte(i), uint32(i+1))}, Time: 60})
+		apply(Entry{
+			Kind: Append, Name: fmt.Sprint("f", i%3), Lease: 3, Blocks: []Block{blk(byte(i), uint32(i+1))}, Time: 60,
+		})
 	}
 	apply(Entry{Kind: Create, Name: "empty"})
 	var buf bytes.Buffer
@@ -269,10 +287,14 @@ func TestSnapshot(t *testing.T) {
 		t.Errorf("%d blocks, %d bytes, index %d, time %d", b, n, got.Index(), got.Time())
 	}
 	// The restored lease is valid until it expires.
-	if _, res := Apply(got, got.Index()+1, Entry{Kind: Append, Name: "x", Lease: 3, Time: 98, Blocks: []Block{blk(1, 1)}}); res.Err != nil {
+	if _, res := Apply(got, got.Index()+1, Entry{
+		Kind: Append, Name: "x", Lease: 3, Time: 98, Blocks: []Block{blk(1, 1)},
+	}); res.Err != nil {
 		t.Error(res.Err)
 	}
-	if _, res := Apply(got, got.Index()+1, Entry{Kind: Append, Name: "x", Lease: 3, Time: 99, Blocks: []Block{blk(1, 1)}}); !errors.Is(res.Err, ErrLeaseEnded) {
+	if _, res := Apply(got, got.Index()+1, Entry{
+		Kind: Append, Name: "x", Lease: 3, Time: 99, Blocks: []Block{blk(1, 1)},
+	}); !errors.Is(res.Err, ErrLeaseEnded) {
 		t.Error(res.Err)
 	}
 	for cut := 0; cut < len(data); cut += 997 {
@@ -289,12 +311,18 @@ func TestSnapshot(t *testing.T) {
 // that is accepted must have valid names and must round-trip.
 func TestDamagedBytes(t *testing.T) {
 	s, _ := Apply(New(), 1, Entry{Kind: LeaseOpen, Lease: 1, Until: 1 << 40})
-	s, _ = Apply(s, 2, Entry{Kind: Append, Name: "a", Lease: 1, Client: 4, Seq: 1, Blocks: []Block{blk(1, 10), blk(2, 20)}})
+	s, _ = Apply(s, 2, Entry{
+		Kind: Append, Name: "a", Lease: 1, Client: 4, Seq: 1, Blocks: []Block{blk(1, 10), blk(2, 20)},
+	})
 	var snapshot bytes.Buffer
 	if err := s.Snapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	entry, err := Encode(Entry{Kind: Commit, List: []Entry{{Kind: Append, Name: "b", Lease: 1, Blocks: []Block{blk(3, 30)}}, {Kind: Rename, Name: "a", To: "c"}}})
+	entry, err := Encode(Entry{
+		Kind: Commit, List: []Entry{
+			{Kind: Append, Name: "b", Lease: 1, Blocks: []Block{blk(3, 30)}}, {Kind: Rename, Name: "a", To: "c"},
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -322,7 +350,8 @@ func TestDamagedBytes(t *testing.T) {
 				return nil, err
 			}
 			for _, part := range e.List {
-				if _, res := Apply(s, 3, part); res.Err == nil && errors.Join(CheckName(part.Name), CheckName(cmp.Or(part.To, "a"))) != nil {
+				if _, res := Apply(s, 3, part); res.Err == nil &&
+					errors.Join(CheckName(part.Name), CheckName(cmp.Or(part.To, "a"))) != nil {
 					t.Errorf("%x: %+v is applied", data, part)
 				}
 			}
@@ -341,7 +370,8 @@ func TestDamagedBytes(t *testing.T) {
 					continue
 				}
 				if got, err := tt.again(first); err != nil || !bytes.Equal(got, first) {
-					t.Errorf("a %s with byte %d changed by %#x gives\n%x, and that\n%x: %v", what, at, change, first, got, err)
+					t.Errorf("a %s with byte %d changed by %#x gives\n%x, and that\n%x: %v",
+						what, at, change, first, got, err)
 				}
 			}
 		}
@@ -354,7 +384,10 @@ func TestCheckName(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	for _, name := range []string{"", "/a", "./a", "../a", "a/../b", "a/./b", "a//b", "a/", "~/a", "file://a", "kafka://b/t", "a\x00b", "a\nb", "a*", "a?", "[a]", `a\b`, "\xff", strings.Repeat("x", MaxName+1), ".", ".."} {
+	for _, name := range []string{
+		"", "/a", "./a", "../a", "a/../b", "a/./b", "a//b", "a/", "~/a", "file://a", "kafka://b/t", "a\x00b", "a\nb",
+		"a*", "a?", "[a]", `a\b`, "\xff", strings.Repeat("x", MaxName+1), ".", "..",
+	} {
 		if err := CheckName(name); !errors.Is(err, ErrName) {
 			t.Errorf("%q: %v", name, err)
 		}
@@ -369,7 +402,9 @@ func TestLongFile(t *testing.T) {
 		t.Fatal(res.Err)
 	}
 	appendOne := func() {
-		if s, res = Apply(s, s.Index()+1, Entry{Kind: Append, Name: "f", Lease: 1, Blocks: []Block{blk(1, 1)}}); res.Err != nil {
+		if s, res = Apply(s, s.Index()+1, Entry{
+			Kind: Append, Name: "f", Lease: 1, Blocks: []Block{blk(1, 1)},
+		}); res.Err != nil {
 			t.Fatal(res.Err)
 		}
 	}
@@ -449,7 +484,9 @@ func FuzzApply(f *testing.F) {
 
 func FuzzRestore(f *testing.F) {
 	s, _ := Apply(New(), 1, Entry{Kind: LeaseOpen, Lease: 1, Until: 1 << 40})
-	s, _ = Apply(s, 2, Entry{Kind: Append, Name: "a", Lease: 1, Client: 4, Seq: 1, Blocks: []Block{blk(1, 10), blk(2, 20)}})
+	s, _ = Apply(s, 2, Entry{
+		Kind: Append, Name: "a", Lease: 1, Client: 4, Seq: 1, Blocks: []Block{blk(1, 10), blk(2, 20)},
+	})
 	var buf bytes.Buffer
 	if err := s.Snapshot(&buf); err != nil {
 		f.Fatal(err)
@@ -484,7 +521,8 @@ func TestLeft(t *testing.T) {
 		do(Entry{Kind: Replace, Name: "system/jobs/1/frontier"})
 	}
 	for generation, want := range []bool{false, true, true, false} {
-		if f, ok := s.LastGeneration(1, uint64(generation)); ok != want || ok && f.Version != []uint64{0, 1, 4}[generation] {
+		if f, ok := s.LastGeneration(1, uint64(generation)); ok != want ||
+			ok && f.Version != []uint64{0, 1, 4}[generation] {
 			t.Errorf("generation %d: %v, %v", generation, f, ok)
 		}
 	}

@@ -28,7 +28,10 @@ func TestRefusals(t *testing.T) {
 		}
 	}
 	merge := func(offset int64, count int, first, last byte, by ...Block) Entry {
-		return Entry{Kind: Merge, Name: "a", Lease: lease, Offset: offset, Count: count, First: BlockID{first}, Last: BlockID{last}, Blocks: by}
+		return Entry{
+			Kind: Merge, Name: "a", Lease: lease, Offset: offset, Count: count, First: BlockID{first},
+			Last: BlockID{last}, Blocks: by,
+		}
 	}
 	write := func(kind Kind, name string, blocks ...Block) Entry {
 		return Entry{Kind: kind, Name: name, Lease: lease, Blocks: blocks}
@@ -49,14 +52,17 @@ func TestRefusals(t *testing.T) {
 		{Entry{Kind: Replace, Name: "c", File: 1}, `"c": the file was changed concurrently: it was removed`},
 		{Entry{Kind: Replace, Name: "c", Version: 1}, `"c": the file was changed concurrently: it was removed`},
 		{Entry{Kind: Create, Name: "a"}, `"a": the file already exists`},
-		{Entry{Kind: Create, Name: "a", Version: 1}, `"a": the file was changed concurrently: another writer created it`},
+		{Entry{Kind: Create, Name: "a", Version: 1},
+			`"a": the file was changed concurrently: another writer created it`},
 		{Entry{Kind: Rename, Name: "c", To: "d"}, `"c": no such file in the store`},
 		{Entry{Kind: Remove, Name: "c", Version: 1}, `"c": no such file in the store`},
 		{Entry{Kind: Rename, Name: "a", To: "b"}, `"b": the file already exists`},
 		{Entry{Kind: Rename, Name: "a", To: "a/"}, `"a/": invalid file name: names that end with '/' refer to directories; add a file name`},
 		{Entry{Kind: Create}, `"": invalid file name: the name is empty`},
-		{Entry{Kind: Remove, Name: strings.Repeat("x", 100)}, `"` + strings.Repeat("x", 100) + `": no such file in the store`},
-		{Entry{Kind: Remove, Name: strings.Repeat("x", 101)}, `"` + strings.Repeat("x", 100) + `…": no such file in the store`},
+		{Entry{Kind: Remove, Name: strings.Repeat("x", 100)},
+			`"` + strings.Repeat("x", 100) + `": no such file in the store`},
+		{Entry{Kind: Remove, Name: strings.Repeat("x", 101)},
+			`"` + strings.Repeat("x", 100) + `…": no such file in the store`},
 
 		{write(Create, "c", blk(4, MaxBlock)), "c 1 [67108864]"},
 		{write(Create, "c", blk(4, MaxBlock+1)), `"c": invalid request: block 04000000000000000000000000000000 has 67108865 bytes, but must have between 1 and 67108864`},
@@ -76,15 +82,18 @@ func TestRefusals(t *testing.T) {
 		{merge(10, 2, 2, 3, blk(9, 49)), gone},
 		{merge(10, 2, 2, 3), gone},
 		{merge(10, 2, 2, 3, blk(9, 50), blk(8, 50)), gone},
-		{Entry{Kind: Merge, Name: "c", Lease: lease, Count: 1, Blocks: []Block{blk(9, 50)}}, `"c": no such file in the store`},
+		{Entry{Kind: Merge, Name: "c", Lease: lease, Count: 1, Blocks: []Block{blk(9, 50)}},
+			`"c": no such file in the store`},
 
 		{commit(), "invalid request: a commit cannot have 0 changes"},
 		{commit(slices.Repeat([]Entry{{Kind: Remove, Name: "c"}}, MaxList)...), `"c": no such file in the store`},
-		{commit(slices.Repeat([]Entry{{Kind: Remove, Name: "c"}}, MaxList+1)...), "invalid request: a commit cannot have 65537 changes"},
+		{commit(slices.Repeat([]Entry{{Kind: Remove, Name: "c"}}, MaxList+1)...),
+			"invalid request: a commit cannot have 65537 changes"},
 		{commit(merge(10, 2, 2, 3, blk(9, 50))), "the lease has expired"},
 		{commit(Entry{Kind: Merge, Name: "a"}), `"a": invalid request: a commit can contain only creates, replaces, appends, renames and removes`},
 		{commit(Entry{Kind: Commit, Name: "a"}), `"a": invalid request: a commit can contain only creates, replaces, appends, renames and removes`},
-		{commit(Entry{Kind: Append, Name: "a", List: []Entry{{}}}), `"a": invalid request: a commit can contain only creates, replaces, appends, renames and removes`},
+		{commit(Entry{Kind: Append, Name: "a", List: []Entry{{}}}),
+			`"a": invalid request: a commit can contain only creates, replaces, appends, renames and removes`},
 		{commit(Entry{Kind: Tick, Name: "a"}), `"a": invalid request: unknown kind 11 in a commit`},
 		{Entry{Kind: 12}, "invalid request: unknown kind 12"},
 
@@ -110,7 +119,8 @@ func TestRefusals(t *testing.T) {
 			t.Errorf("%+v:\n%s, want\n%s", tt.entry, got, tt.want)
 		}
 	}
-	if same, res := Apply(start, 3, Entry{Kind: Tick}); same != start || res.Err == nil || res.Err.Error() != "invalid request: log index 3 does not follow 4" {
+	if same, res := Apply(start, 3, Entry{Kind: Tick}); same != start || res.Err == nil ||
+		res.Err.Error() != "invalid request: log index 3 does not follow 4" {
 		t.Errorf("an entry that was applied before: %v", res.Err)
 	}
 }
@@ -118,7 +128,8 @@ func TestRefusals(t *testing.T) {
 // TestEncodedEntries checks that all fields used by an entry's kind survive encoding and decoding.
 func TestEncodedEntries(t *testing.T) {
 	part := Entry{
-		Kind: Append, Time: 1, Client: 2, Seq: 3, Lease: 4, Leases: []uint64{5, 6}, Name: "name", To: "to", File: 7, Generation: 8, Version: 9,
+		Kind: Append, Time: 1, Client: 2, Seq: 3, Lease: 4, Leases: []uint64{5, 6}, Name: "name", To: "to", File: 7,
+		Generation: 8, Version: 9,
 		Blocks: []Block{{BlockID{1, 15: 2}, 3, 4}, {BlockID{5}, 6, 7}}, Until: 10,
 	}
 	merge, commit := part, part
@@ -142,7 +153,8 @@ func TestEncodedEntries(t *testing.T) {
 		"half a block":                {Kind: Append, Blocks: make([]byte, 30)},
 		"half a block in a list":      {Kind: Commit, List: []encodedEntry{{Kind: Append, Blocks: make([]byte, 30)}}},
 		"a list in what is no commit": {Kind: Append, List: []encodedEntry{{Kind: Append}}},
-		"a commit in a commit":        {Kind: Commit, List: []encodedEntry{{Kind: Commit, List: []encodedEntry{{Kind: Append}}}}},
+		"a commit in a commit": {Kind: Commit,
+			List: []encodedEntry{{Kind: Commit, List: []encodedEntry{{Kind: Append}}}}},
 	} {
 		data, err := strictcbor.Enc.Marshal(w)
 		if err != nil {

@@ -28,7 +28,10 @@ func TestScale(t *testing.T) {
 		for i := range list {
 			n := done + i
 			b := Block{ID: BlockID{byte(n), byte(n >> 8), byte(n >> 16), byte(n >> 24), 1}, Length: 100, CRC: uint32(n)}
-			list[i] = Entry{Kind: Create, Name: fmt.Sprintf("logs/2026/%06d/part-%08d.jsonl", n/perFolder, n), Blocks: []Block{b}, Lease: 1}
+			list[i] = Entry{
+				Kind: Create, Name: fmt.Sprintf("logs/2026/%06d/part-%08d.jsonl", n/perFolder, n),
+				Blocks: []Block{b}, Lease: 1,
+			}
 		}
 		index++
 		if index == 1 {
@@ -44,7 +47,8 @@ func TestScale(t *testing.T) {
 	runtime.GC()
 	runtime.ReadMemStats(&after)
 	files := float64(s.Len())
-	t.Logf("%d files: %.0f bytes of memory each, %.1f µs to make one", s.Len(), float64(after.HeapAlloc-before.HeapAlloc)/files, float64(took.Microseconds())/files)
+	t.Logf("%d files: %.0f bytes of memory each, %.1f µs to make one",
+		s.Len(), float64(after.HeapAlloc-before.HeapAlloc)/files, float64(took.Microseconds())/files)
 	began = time.Now()
 	found := 0
 	for range s.Files(fmt.Sprintf("logs/2026/%06d/", *scaleFiles/perFolder/2)) {

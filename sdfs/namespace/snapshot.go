@@ -113,7 +113,8 @@ func restore(dec *cbor.Decoder) (*State, error) {
 		return nil, err
 	}
 	if h.Format != snapshotFormat {
-		return nil, fmt.Errorf("unsupported format %d; this version of rainsql reads format %d", h.Format, snapshotFormat)
+		return nil, fmt.Errorf("unsupported format %d; this version of rainsql reads format %d",
+			h.Format, snapshotFormat)
 	}
 	s := New()
 	s.index, s.logTime, s.lastID = h.Index, h.LogTime, h.LastID
@@ -124,7 +125,8 @@ func restore(dec *cbor.Decoder) (*State, error) {
 		return nil, err
 	}
 	var err error
-	s.retries, err = dedup.RestoreTable(h.Sweep, h.Clients, uint8(len(reasons)), func(item *dedup.ClientItem) error { return dec.Decode(item) })
+	s.retries, err = dedup.RestoreTable(h.Sweep, h.Clients, uint8(len(reasons)),
+		func(item *dedup.ClientItem) error { return dec.Decode(item) })
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +175,10 @@ func (s *State) restoreFiles(dec *cbor.Decoder, count int) error {
 		if item.ID == 0 || item.ID > s.lastID || item.Generation == 0 || item.Version > s.index {
 			return fmt.Errorf("%q: invalid ID, generation or version", item.Name)
 		}
-		f := &File{ID: item.ID, Generation: item.Generation, Version: item.Version, Created: item.Created, Modified: item.Modified}
+		f := &File{
+			ID: item.ID, Generation: item.Generation, Version: item.Version, Created: item.Created,
+			Modified: item.Modified,
+		}
 		for f.Blocks.Len() < item.Blocks {
 			var packed []byte
 			if err := dec.Decode(&packed); err != nil {

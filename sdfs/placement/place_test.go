@@ -112,7 +112,8 @@ func checkPlace(t *testing.T, m *Map, order []Member, pos uint64) {
 	// The nodes that remain after all joins and leaves, including down nodes that will return.
 	stays := func(n Member) bool { return !n.AskedToLeave && (n.OnRing || n.Status == Pending) }
 	same("owners", m.Owners(pos), ids(owners, m.Copies(), all))
-	same("targets", slices.Collect(m.WriteTargets(pos)), ids(owners, 99, func(n Member) bool { return n.Status == Active }))
+	same("targets", slices.Collect(m.WriteTargets(pos)),
+		ids(owners, 99, func(n Member) bool { return n.Status == Active }))
 	same("future owners", m.FutureOwners(pos), ids(spread(order, stays), m.Copies(), all))
 	checkReaders(t, m, ids(owners, 99, all), pos)
 }
@@ -298,15 +299,24 @@ func TestFew(t *testing.T) {
 		{"nobody", nil, 0, 0, 0, 0},
 		{"one", []Member{{ID: id(1), Status: Active, OnRing: true}}, 1, 1, 1, 1},
 		{"one that joins", []Member{{ID: id(1), Status: Pending}}, 0, 0, 1, 0},
-		{"two", []Member{{ID: id(1), Status: Active, OnRing: true}, {ID: id(2), Status: Active, OnRing: true}}, 2, 2, 2, 2},
-		{"both down", []Member{{ID: id(1), Status: Down, OnRing: true}, {ID: id(2), Status: Down, OnRing: true}}, 2, 0, 2, 2},
-		{"all leave", []Member{{ID: id(1), Status: Leaving, OnRing: true}, {ID: id(2), Status: Leaving, OnRing: true}}, 2, 0, 0, 2},
+		{"two", []Member{
+			{ID: id(1), Status: Active, OnRing: true}, {ID: id(2), Status: Active, OnRing: true},
+		}, 2, 2, 2, 2},
+		{"both down", []Member{
+			{ID: id(1), Status: Down, OnRing: true}, {ID: id(2), Status: Down, OnRing: true},
+		}, 2, 0, 2, 2},
+		{"all leave", []Member{
+			{ID: id(1), Status: Leaving, OnRing: true}, {ID: id(2), Status: Leaving, OnRing: true},
+		}, 2, 0, 0, 2},
 		{"all evicted", []Member{{ID: id(1), Status: Evicted}, {ID: id(2), Status: Evicted, OnRing: true}}, 0, 0, 0, 0},
-		{"one twice", []Member{{ID: id(1), Status: Down, OnRing: true}, {ID: id(1), Status: Active, OnRing: true}}, 1, 1, 1, 1},
+		{"one twice", []Member{
+			{ID: id(1), Status: Down, OnRing: true}, {ID: id(1), Status: Active, OnRing: true},
+		}, 1, 1, 1, 1},
 	} {
 		given := slices.Clone(c.members)
 		m := NewMap(1, c.members, 3)
-		got := fmt.Sprint(len(m.Owners(7)), len(slices.Collect(m.WriteTargets(7))), len(m.FutureOwners(7)), len(m.Readers(7, id(1))))
+		got := fmt.Sprint(len(m.Owners(7)), len(slices.Collect(m.WriteTargets(7))), len(m.FutureOwners(7)),
+			len(m.Readers(7, id(1))))
 		if want := fmt.Sprint(c.owners, c.targets, c.future, c.readers); got != want {
 			t.Errorf("%s: %s owners, targets, future owners and readers, not %s", c.name, got, want)
 		}

@@ -81,7 +81,9 @@ func (m *Map) Copies() int { return m.copies }
 
 // Member returns the node with the given ID, even if it has been evicted.
 func (m *Map) Member(id [16]byte) (Member, bool) {
-	k, found := slices.BinarySearchFunc(m.members, id, func(n Member, id [16]byte) int { return bytes.Compare(n.ID[:], id[:]) })
+	k, found := slices.BinarySearchFunc(m.members, id, func(n Member, id [16]byte) int {
+		return bytes.Compare(n.ID[:], id[:])
+	})
 	if !found {
 		return Member{}, false
 	}

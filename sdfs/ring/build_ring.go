@@ -41,7 +41,10 @@ func nodePositions(node [16]byte) (list [Positions]uint64) {
 // Equal positions are ordered by node.
 func build(nodes [][16]byte, places []position) *Ring {
 	width := bits.Len(uint(len(places) / 4))
-	r := &Ring{nodes: nodes, positions: make([]position, len(places)), buckets: make([]uint32, 1<<width+1), shift: uint(64 - width)}
+	r := &Ring{
+		nodes: nodes, positions: make([]position, len(places)), buckets: make([]uint32, 1<<width+1),
+		shift: uint(64 - width),
+	}
 	for _, p := range places {
 		r.buckets[p.value>>r.shift+1]++
 	}
@@ -56,7 +59,9 @@ func build(nodes [][16]byte, places []position) *Ring {
 	}
 	for b := range len(r.buckets) - 1 {
 		if bucket := r.positions[r.buckets[b]:r.buckets[b+1]]; len(bucket) > 1 {
-			slices.SortFunc(bucket, func(x, y position) int { return cmp.Or(cmp.Compare(x.value, y.value), cmp.Compare(x.node, y.node)) })
+			slices.SortFunc(bucket, func(x, y position) int {
+				return cmp.Or(cmp.Compare(x.value, y.value), cmp.Compare(x.node, y.node))
+			})
 		}
 	}
 	return r
@@ -68,7 +73,9 @@ func (r *Ring) firstAtOrAfter(at uint64) int {
 		return 0
 	}
 	low, high := r.buckets[at>>r.shift], r.buckets[at>>r.shift+1]
-	i, _ := slices.BinarySearchFunc(r.positions[low:high], at, func(p position, at uint64) int { return cmp.Compare(p.value, at) })
+	i, _ := slices.BinarySearchFunc(r.positions[low:high], at, func(p position, at uint64) int {
+		return cmp.Compare(p.value, at)
+	})
 	if i += int(low); i < len(r.positions) {
 		return i
 	}

@@ -59,7 +59,8 @@ func (r *Ring) NodesFrom(from uint64) iter.Seq2[int, uint64] {
 		var nodes nodeSet
 		i := r.firstAtOrAfter(from)
 		for range r.positions {
-			if p := r.positions[i]; nodes.add(p.node, len(r.nodes)) && (!yield(int(p.node), p.value) || nodes.count == len(r.nodes)) {
+			if p := r.positions[i]; nodes.add(p.node, len(r.nodes)) &&
+				(!yield(int(p.node), p.value) || nodes.count == len(r.nodes)) {
 				return
 			}
 			if i++; i == len(r.positions) {

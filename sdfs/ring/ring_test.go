@@ -50,7 +50,9 @@ func plainOwners(all [][16]byte, key uint64, n int) [][16]byte {
 		}
 		list = append(list, f)
 	}
-	slices.SortFunc(list, func(a, b far) int { return cmp.Or(cmp.Compare(a.way, b.way), bytes.Compare(a.node[:], b.node[:])) })
+	slices.SortFunc(list, func(a, b far) int {
+		return cmp.Or(cmp.Compare(a.way, b.way), bytes.Compare(a.node[:], b.node[:]))
+	})
 	var first [][16]byte
 	for _, f := range slices.CompactFunc(list, func(a, b far) bool { return a.node == b.node }) {
 		if len(first) < n {
@@ -106,7 +108,8 @@ func TestMembers(t *testing.T) {
 	rand.New(rand.NewPCG(1, 2)).Shuffle(len(mixed), func(i, j int) { mixed[i], mixed[j] = mixed[j], mixed[i] })
 	given := slices.Clone(mixed)
 	a, b := NewRing(all), NewRing(mixed)
-	if !slices.Equal(a.positions, b.positions) || !slices.Equal(a.Nodes(), b.Nodes()) || len(a.positions) != 10*Positions {
+	if !slices.Equal(a.positions, b.positions) || !slices.Equal(a.Nodes(), b.Nodes()) ||
+		len(a.positions) != 10*Positions {
 		t.Error("the ring depends on how its members are listed")
 	}
 	if !slices.Equal(given, mixed) {
@@ -124,7 +127,9 @@ func TestOrder(t *testing.T) {
 		}
 		r := build(nodes(3), places)
 		want := slices.Clone(places)
-		slices.SortFunc(want, func(a, b position) int { return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(a.node, b.node)) })
+		slices.SortFunc(want, func(a, b position) int {
+			return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(a.node, b.node))
+		})
 		if !slices.Equal(r.positions, want) {
 			t.Errorf("not in order when %d bits are alike", alike)
 		}
@@ -141,8 +146,12 @@ func TestOrder(t *testing.T) {
 // TestEnds checks positions at the numeric limits, and two nodes at the same position.
 func TestEnds(t *testing.T) {
 	all := nodes(3)
-	r := build(all, []position{{value: math.MaxUint64, node: 2}, {value: 100, node: 1}, {value: 0, node: 0}, {value: 100, node: 0}})
-	for at, want := range map[uint64][]int{0: {0, 1, 2}, 1: {0, 1, 2}, 100: {0, 1, 2}, 101: {2, 0, 1}, math.MaxUint64: {2, 0, 1}} {
+	r := build(all, []position{
+		{value: math.MaxUint64, node: 2}, {value: 100, node: 1}, {value: 0, node: 0}, {value: 100, node: 0},
+	})
+	for at, want := range map[uint64][]int{
+		0: {0, 1, 2}, 1: {0, 1, 2}, 100: {0, 1, 2}, 101: {2, 0, 1}, math.MaxUint64: {2, 0, 1},
+	} {
 		for k, node := range r.Owners(at, 3) {
 			if node != all[want[k]] {
 				t.Errorf("owner %d of %x is %x", k, at, node[:4])
@@ -154,7 +163,8 @@ func TestEnds(t *testing.T) {
 			t.Errorf("from 101 on node %d comes at %x first, not %x", node, at, want)
 		}
 	}
-	if s := r.Shares(); s[all[1]] != 0 || math.Abs(s[all[0]]+s[all[2]]-1) > 1e-9 { // nodes 0 and 1 share a position, and node 0 comes first
+	// nodes 0 and 1 share a position, and node 0 comes first
+	if s := r.Shares(); s[all[1]] != 0 || math.Abs(s[all[0]]+s[all[2]]-1) > 1e-9 {
 		t.Errorf("the shares are %v", s)
 	}
 }

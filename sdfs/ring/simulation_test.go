@@ -55,7 +55,8 @@ func TestBalance(t *testing.T) {
 		theory float64
 	}{"shares": {shares, theory}, "blocks": {held, math.Sqrt(theory*theory + 1.0/(3*perNode))}} {
 		spread, most := spreadOf(c.load)
-		t.Logf("%d nodes, %s: deviation/mean %.4f, in theory %.4f; most/mean %.3f", simulated, name, spread, c.theory, most)
+		t.Logf("%d nodes, %s: deviation/mean %.4f, in theory %.4f; most/mean %.3f",
+			simulated, name, spread, c.theory, most)
 		if math.Abs(spread/c.theory-1) > 0.1 || most > 1+6*c.theory {
 			t.Errorf("%s: deviation/mean %.4f, in theory %.4f; most/mean %.3f", name, spread, c.theory, most)
 		}
@@ -90,7 +91,8 @@ func TestMovement(t *testing.T) {
 		{"100 leave and 100 join", NewRing(all[100:])},
 	} {
 		moved, ideal := movement(t, before, c.after)
-		t.Logf("%d nodes, %s: %.6f of the bytes move, ideal %.6f, over it %.4f", simulated, c.name, moved, ideal, moved/ideal)
+		t.Logf("%d nodes, %s: %.6f of the bytes move, ideal %.6f, over it %.4f",
+			simulated, c.name, moved, ideal, moved/ideal)
 		if moved == 0 || moved > 1.05*ideal {
 			t.Errorf("%s: %.6f moves, ideal %.6f", c.name, moved, ideal)
 		}

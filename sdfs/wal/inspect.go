@@ -67,7 +67,9 @@ func (l *Log) Check(ctx context.Context) ([]*DamageError, int64, error) {
 			end = 0
 		}
 		if end < file.size && l.isNeeded(file.start, walSuffix) {
-			faults = append(faults, &DamageError{Path: disk.Path(name), Offset: end, Reason: "invalid record checksum or length"})
+			faults = append(faults, &DamageError{
+				Path: disk.Path(name), Offset: end, Reason: "invalid record checksum or length",
+			})
 		}
 	}
 	l.markLock.Lock()

@@ -125,7 +125,8 @@ func (r *logContent) readSnapshot(disk vfs.FS, dir string, t StateMachine) error
 		case frames.failed != nil:
 			err = frames.failed // prefer the original error to the state machine's version of it
 		case err != nil:
-			err = &DamageError{Path: disk.Path(name), Offset: frames.off, Reason: err.Error()} // the state machine could not decode the snapshot
+			// the state machine could not decode the snapshot
+			err = &DamageError{Path: disk.Path(name), Offset: frames.off, Reason: err.Error()}
 		default:
 			err = frames.checkEnd()
 		}
@@ -160,7 +161,9 @@ func (r *logContent) readFile(disk vfs.FS, dir string, i int, isFirst bool, t St
 		expect = start // the file starts with records that the snapshot already covers
 	}
 	if start != expect {
-		r.addFault(where, 0, fmt.Sprintf("the file starts at entry %d, expected entry %d; a log file is missing or truncated", start, expect))
+		r.addFault(where, 0,
+			fmt.Sprintf("the file starts at entry %d, expected entry %d; a log file is missing or truncated",
+				start, expect))
 		expect = start
 	}
 	reason := "invalid record checksum or length"
@@ -182,7 +185,9 @@ func (r *logContent) readFile(disk vfs.FS, dir string, i int, isFirst bool, t St
 		r.bytes += recordHeader + int64(len(rec.payload))
 		if len(r.faults) == 0 { // entries after a fault cannot be applied
 			if err := t.Apply(rec.index, rec.payload); err != nil {
-				r.addFault(where, off, fmt.Sprintf("cannot decode entry %d (it may have been written by a newer version): %v", rec.index, err))
+				r.addFault(where, off,
+					fmt.Sprintf("cannot decode entry %d (it may have been written by a newer version): %v",
+						rec.index, err))
 			}
 		}
 		return true

@@ -88,14 +88,17 @@ func (p *player) State() [][2]string {
 		failed = err.Error()
 	}
 	return [][2]string{
-		{"log", fmt.Sprintf("%d entries, %d bytes, snapshot of %d", p.log.Last(), p.log.Bytes(), p.log.SnapshotBytes())},
+		{"log", fmt.Sprintf("%d entries, %d bytes, snapshot of %d",
+			p.log.Last(), p.log.Bytes(), p.log.SnapshotBytes())},
 		{"writing fails", failed},
 	}
 }
 
 func (p *player) Run(verb string, args []string, say scripts.Say) error {
 	opts, l := Options{FS: p.Disk, Dir: "log", FileBytes: 300}, p.log
-	if l == nil && !slices.Contains([]string{"create", "open", "open-with-long-files", "inspect", "forge", "header", "kill", "cut-power"}, verb) {
+	if l == nil && !slices.Contains([]string{
+		"create", "open", "open-with-long-files", "inspect", "forge", "header", "kill", "cut-power",
+	}, verb) {
 		return errors.New("no log is open")
 	}
 	switch verb {
@@ -129,7 +132,8 @@ func (p *player) Run(verb string, args []string, say scripts.Say) error {
 	case "append-group": // arguments: the size of each entry
 		var group [][]byte
 		for i, size := range args {
-			group = append(group, append([]byte{byte(int(l.Last()) + i + 1)}, make([]byte, scripts.Number(size))...)[:scripts.Number(size)])
+			group = append(group, append([]byte{byte(int(l.Last()) + i + 1)},
+				make([]byte, scripts.Number(size))...)[:scripts.Number(size)])
 		}
 		return l.Append(group...)
 	case "append-odd":
@@ -153,7 +157,9 @@ func (p *player) Run(verb string, args []string, say scripts.Say) error {
 			return err
 		})
 	case "snapshot-fails":
-		return l.Snapshot(uint64(scripts.Number(args[0])), func(io.Writer) error { return errors.New("there is no state") })
+		return l.Snapshot(uint64(scripts.Number(args[0])), func(io.Writer) error {
+			return errors.New("there is no state")
+		})
 	case "check":
 		faults, size, err := l.Check(p.Context)
 		for _, e := range faults {
@@ -179,7 +185,9 @@ func (p *player) Run(verb string, args []string, say scripts.Say) error {
 			return err
 		}
 		index := scripts.Number(args[1])
-		_, err = f.WriteAt(appendRecord(nil, record{index: uint64(index), durable: uint64(scripts.Number(args[2])), payload: []byte{byte(index)}}), size)
+		_, err = f.WriteAt(appendRecord(nil, record{
+			index: uint64(index), durable: uint64(scripts.Number(args[2])), payload: []byte{byte(index)},
+		}), size)
 		return errors.Join(err, f.Close())
 	case "header": // overwrite a header; arguments: file, "log" or "snapshot", and index
 		f, err := p.Disk.OpenWrite(p.File(args[0]))

@@ -121,7 +121,8 @@ func TestCheckOpenLog(t *testing.T) {
 			if err := disk.FlipBit(name, bit); err != nil {
 				t.Fatal(err)
 			}
-			if faults, _, err := l.Check(t.Context()); err != nil || len(faults) != 1 || faults[0].Path != name || faults[0].Offset != fileHeader {
+			if faults, _, err := l.Check(t.Context()); err != nil || len(faults) != 1 || faults[0].Path != name ||
+				faults[0].Offset != fileHeader {
 				t.Errorf("%d records, %s: %v, %v", n, name, faults, err)
 			}
 			if err := disk.FlipBit(name, bit); err != nil {
@@ -171,7 +172,9 @@ func TestSnapshotsOfAnySize(t *testing.T) {
 func TestLastRecord(t *testing.T) {
 	changes := map[string]func(disk *disks.Disk, name string, size int64) error{
 		"a bit of the payload": func(d *disks.Disk, name string, size int64) error { return d.FlipBit(name, size*8-5) },
-		"a bit of the length":  func(d *disks.Disk, name string, size int64) error { return d.FlipBit(name, (size-65)*8+1) },
+		"a bit of the length": func(d *disks.Disk, name string, size int64) error {
+			return d.FlipBit(name, (size-65)*8+1)
+		},
 		"cut within": func(d *disks.Disk, name string, size int64) error {
 			f, err := d.OpenWrite(name)
 			return errors.Join(err, f.Truncate(size-9), f.Close())
@@ -247,7 +250,8 @@ func TestMissingFiles(t *testing.T) {
 		if len(missing) > 0 {
 			want = "log/" + missing[0]
 		}
-		if !slices.Equal(m.entries, entries(3)) || damage == nil != (want == "") || damage != nil && damage.Path != want {
+		if !slices.Equal(m.entries, entries(3)) || damage == nil != (want == "") ||
+			damage != nil && damage.Path != want {
 			t.Errorf("without %v: %v, %v", missing, m.entries, damage)
 		}
 	}
@@ -378,7 +382,8 @@ func TestOneFailure(t *testing.T) {
 				failed := ""
 				disk.SetHook(func(op disks.Op) disks.Fault {
 					if op.N == n {
-						failed = fmt.Sprintf("%s of %s fails (%v), and the process ends %d operations later", op.Kind, op.Path, fault, later)
+						failed = fmt.Sprintf("%s of %s fails (%v), and the process ends %d operations later",
+							op.Kind, op.Path, fault, later)
 						return fault
 					}
 					return disks.Fault{Stop: op.N == n+later}
@@ -388,7 +393,8 @@ func TestOneFailure(t *testing.T) {
 					opts.FS = disk.Restart(seed == 9, seed*uint64(n+i))
 					m := &memo{}
 					again, err := Open(t.Context(), opts, m)
-					if err != nil || len(m.entries) < int(l.Last()) || !slices.Equal(m.entries, entries(len(m.entries))) {
+					if err != nil || len(m.entries) < int(l.Last()) ||
+						!slices.Equal(m.entries, entries(len(m.entries))) {
 						t.Errorf("%s: %d entries were acknowledged, read %v, %v", failed, l.Last(), m.entries, err)
 						continue
 					}
@@ -445,7 +451,10 @@ func FuzzSnapshotFile(f *testing.F) {
 	disk := disks.New()
 	opts := newLog(f, disk)
 	l, _ := open(f, opts)
-	if err := l.Snapshot(1, func(w io.Writer) error { _, err := w.Write(make([]byte, 70<<10)); return err }); err != nil {
+	if err := l.Snapshot(1, func(w io.Writer) error {
+		_, err := w.Write(make([]byte, 70<<10))
+		return err
+	}); err != nil {
 		f.Fatal(err)
 	}
 	data, err := readAll(disk, "log/0000000000000001.snap")

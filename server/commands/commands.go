@@ -109,15 +109,18 @@ func nodeCommands() []Command {
 			Short: "Transfer cluster leadership to a node", Long: leadText,
 		},
 		{
-			Name: "cordon", Args: "NODE", MinArgs: 1, MaxArgs: 1, Role: identity.Admin, run: oneArg((*admin.Admin).Cordon),
+			Name: "cordon", Args: "NODE", MinArgs: 1, MaxArgs: 1, Role: identity.Admin,
+			run:   oneArg((*admin.Admin).Cordon),
 			Short: "Stop scheduling new work on a node", Long: cordonText,
 		},
 		{
-			Name: "uncordon", Args: "NODE", MinArgs: 1, MaxArgs: 1, Role: identity.Admin, run: oneArg((*admin.Admin).Uncordon),
+			Name: "uncordon", Args: "NODE", MinArgs: 1, MaxArgs: 1, Role: identity.Admin,
+			run:   oneArg((*admin.Admin).Uncordon),
 			Short: "Resume scheduling work on a cordoned or drained node",
 		},
 		{
-			Name: "drain", Args: "NODE", MinArgs: 1, MaxArgs: 1, Role: identity.Admin, run: oneArg((*admin.Admin).Drain),
+			Name: "drain", Args: "NODE", MinArgs: 1, MaxArgs: 1, Role: identity.Admin,
+			run:   oneArg((*admin.Admin).Drain),
 			Wait:  5 * time.Minute,
 			Short: "Move all work off a node and wait until it is idle", Long: drainText,
 		},
@@ -131,19 +134,23 @@ func jobCommands() []Command {
 			Short: "List a cluster's continuous jobs and queries", Long: jobsText,
 		},
 		{
-			Name: "job show", Args: "NAME|ID", MinArgs: 1, MaxArgs: 1, Role: identity.Read, HasFormat: true, bind: bindJobShow,
+			Name: "job show", Args: "NAME|ID", MinArgs: 1, MaxArgs: 1, Role: identity.Read, HasFormat: true,
+			bind:  bindJobShow,
 			Short: "Show a job and the progress of its stages", Long: showText,
 		},
 		{
-			Name: "job cancel", Args: "ID", MinArgs: 1, MaxArgs: 1, Role: identity.Write, run: oneArg((*admin.Admin).CancelJob),
+			Name: "job cancel", Args: "ID", MinArgs: 1, MaxArgs: 1, Role: identity.Write,
+			run:   oneArg((*admin.Admin).CancelJob),
 			Short: "Cancel a query by ID", Long: cancelText,
 		},
 		{
-			Name: "job pause", Args: "NAME", MinArgs: 1, MaxArgs: 1, Role: identity.Write, run: oneArg((*admin.Admin).PauseJob),
+			Name: "job pause", Args: "NAME", MinArgs: 1, MaxArgs: 1, Role: identity.Write,
+			run:   oneArg((*admin.Admin).PauseJob),
 			Short: "Pause a continuous job", Long: pauseText,
 		},
 		{
-			Name: "job resume", Args: "NAME", MinArgs: 1, MaxArgs: 1, Role: identity.Write, run: oneArg((*admin.Admin).ResumeJob),
+			Name: "job resume", Args: "NAME", MinArgs: 1, MaxArgs: 1, Role: identity.Write,
+			run:   oneArg((*admin.Admin).ResumeJob),
 			Short: "Resume a continuous job", Long: resumeText,
 		},
 		{
@@ -151,11 +158,13 @@ func jobCommands() []Command {
 			Short: "Delete a continuous job", Long: dropText,
 		},
 		{
-			Name: "tasks", Args: "[JOB]", MaxArgs: 1, Role: identity.Read, HasFormat: true, run: oneArg((*admin.Admin).Tasks),
+			Name: "tasks", Args: "[JOB]", MaxArgs: 1, Role: identity.Read, HasFormat: true,
+			run:   oneArg((*admin.Admin).Tasks),
 			Short: "List running query tasks", Long: tasksText,
 		},
 		{
-			Name: "task kill", Args: "ID", MinArgs: 1, MaxArgs: 1, Role: identity.Admin, run: oneArg((*admin.Admin).KillTask),
+			Name: "task kill", Args: "ID", MinArgs: 1, MaxArgs: 1, Role: identity.Admin,
+			run:   oneArg((*admin.Admin).KillTask),
 			Short: "Kill a task as if its node had failed", Long: killText,
 		},
 	}
@@ -164,7 +173,8 @@ func jobCommands() []Command {
 func otherCommands() []Command {
 	return []Command{
 		{
-			Name: "grep", Args: "PATTERN [FILE…]", MinArgs: 1, MaxArgs: 1024, Role: identity.Read, IsStreamed: true, bind: bindGrep,
+			Name: "grep", Args: "PATTERN [FILE…]", MinArgs: 1, MaxArgs: 1024, Role: identity.Read, IsStreamed: true,
+			bind:  bindGrep,
 			Short: "Search the log files on all servers", Long: grepText,
 		},
 		{
@@ -184,7 +194,8 @@ func otherCommands() []Command {
 			Short: "List the tokens, without their secrets",
 		},
 		{
-			Name: "token rm", Args: "NAME", MinArgs: 1, MaxArgs: 1, Role: identity.None, run: oneArg((*admin.Admin).RemoveToken),
+			Name: "token rm", Args: "NAME", MinArgs: 1, MaxArgs: 1, Role: identity.None,
+			run:   oneArg((*admin.Admin).RemoveToken),
 			Short: "Revoke a token",
 		},
 	}
@@ -217,7 +228,8 @@ func set(ctx context.Context, a *admin.Admin, args []string) error {
 	case 0:
 		return a.Settings(ctx)
 	case 1:
-		return errkind.Usage.Errorf("usage: rainsql set %s VALUE; run 'rainsql set' to list the current values", args[0])
+		return errkind.Usage.Errorf("usage: rainsql set %s VALUE; run 'rainsql set' to list the current values",
+			args[0])
 	}
 	return a.Set(ctx, args[0], args[1])
 }

@@ -56,12 +56,15 @@ func Handler(connect func(token string) *admin.Admin) func(http.ResponseWriter, 
 		role, _ := identity.ParseRole(caller.Role) // on error, the role is None, which allows nothing
 		switch {
 		case !known:
-			return httpapi.Refuse(http.StatusNotFound, "unknown command %q: use status, nodes, jobs, job/show, tasks, grep, logs or another cluster command from 'rainsql --help'", name)
+			return httpapi.Refuse(http.StatusNotFound,
+				"unknown command %q: use status, nodes, jobs, job/show, tasks, grep, logs or another cluster command "+
+					"from 'rainsql --help'", name)
 		case c.Role > identity.Read && r.Method != http.MethodPost:
 			w.Header().Set("Allow", http.MethodPost)
 			return httpapi.Refuse(http.StatusMethodNotAllowed, "%s modifies the cluster; use POST", name)
 		case !role.Allows(c.Role):
-			return fmt.Errorf("%w: this command requires the %s role, but %s has the %s role", session.ErrDenied, c.Role, caller.Name, role)
+			return fmt.Errorf("%w: this command requires the %s role, but %s has the %s role",
+				session.ErrDenied, c.Role, caller.Name, role)
 		}
 		run, err := c.bindParams(params)
 		if err != nil {
@@ -81,7 +84,8 @@ func Handler(connect func(token string) *admin.Admin) func(http.ResponseWriter, 
 		body, notices := &responseBody{w: w}, &noticeBuffer{}
 		a.Out = stdio.Printer{Out: body, Err: notices}
 		switch err := run(ctx, a, params["arg"]); {
-		case err == nil, errors.Is(err, admin.ErrNoMatch), errors.Is(err, admin.ErrProblems): // the body already describes the outcome
+		case err == nil, errors.Is(err, admin.ErrNoMatch), errors.Is(err, admin.ErrProblems):
+			// the body already describes the outcome
 			return nil
 		case body.isStarted:
 			panic(http.ErrAbortHandler)
@@ -113,7 +117,8 @@ func (c Command) bindParams(params url.Values) (Action, error) {
 		}
 	}
 	if n := len(params["arg"]); n < c.MinArgs || n > c.MaxArgs {
-		return nil, errkind.Usage.Errorf("%s takes %s; pass each argument as a parameter named arg", c.Name, cmp.Or(c.Args, "no arguments"))
+		return nil, errkind.Usage.Errorf("%s takes %s; pass each argument as a parameter named arg",
+			c.Name, cmp.Or(c.Args, "no arguments"))
 	}
 	return run, nil
 }

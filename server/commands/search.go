@@ -57,7 +57,8 @@ func bindLogs(fl *pflag.FlagSet) Action {
 	var around int64
 	var since, until timeFlag
 	r := &api.OwnRequest{}
-	fl.BoolVarP(&r.Follow, "follow", "f", false, "follow new lines until Ctrl-C; earlier lines are shown only with --since")
+	fl.BoolVarP(&r.Follow, "follow", "f", false,
+		"follow new lines until Ctrl-C; earlier lines are shown only with --since")
 	fl.StringSliceVar(&r.Nodes, "node", nil, "show logs only from the servers with these names")
 	fl.StringVar(&r.Level, "level", "", "minimum level to show: debug, info, warn or error")
 	fl.Uint64Var(&r.Job, "job", 0, "show only server log lines about the job with this ID")
@@ -75,7 +76,8 @@ func bindLogs(fl *pflag.FlagSet) Action {
 		case r.Follow && !until.at.IsZero():
 			return errkind.Usage.Errorf("--follow and --until cannot be used together")
 		case r.Job != 0 && (len(files) > 0 || r.Before+r.After > 0):
-			return errkind.Usage.Errorf("--job applies only to the servers' own logs and cannot be used with FILE, -A, -B or -C")
+			return errkind.Usage.Errorf("--job applies only to the servers' own logs and cannot be used with FILE, " +
+				"-A, -B or -C")
 		}
 		if err := checkSpan(&since, &until); err != nil {
 			return err

@@ -35,7 +35,8 @@ type handler struct {
 
 // policy is the Content Security Policy. It allows scripts and requests only from the same origin,
 // and forbids converting strings to HTML. The nonce is for the styles that the editor injects.
-const policy = "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-%s'; img-src 'self'; connect-src 'self'; " +
+const policy = "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-%s'; img-src 'self'; " +
+	"connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
 // servePage sends the page with a new nonce.
@@ -50,11 +51,15 @@ func (*handler) servePage(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Security-Policy", fmt.Sprintf(policy, nonce))
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
-	_, _ = w.Write(bytes.Replace(page, []byte("NONCE"), []byte(nonce), 1)) // an error means that the browser disconnected
+	// an error means that the browser disconnected
+	_, _ = w.Write(bytes.Replace(page, []byte("NONCE"), []byte(nonce), 1))
 }
 
 // mediaTypes maps asset extensions to media types, because the system's MIME table may differ.
-var mediaTypes = map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".svg": "image/svg+xml", ".txt": "text/plain; charset=utf-8"}
+var mediaTypes = map[string]string{
+	".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".svg": "image/svg+xml",
+	".txt": "text/plain; charset=utf-8",
+}
 
 // serveAsset serves an asset. Browsers cache it and revalidate it by ETag.
 func (h *handler) serveAsset(w http.ResponseWriter, r *http.Request) {

@@ -35,7 +35,8 @@ func TestPolicy(t *testing.T) {
 			t.Fatalf("the page has no nonce of its own: %s", policy)
 		}
 		nonces[nonce[1]] = true
-		if strings.Contains(policy, "unsafe") || !strings.Contains(policy, "frame-ancestors 'none'") || strings.Contains(body, "<style") || regexp.MustCompile(`<script[^>]*>[^<]`).MatchString(body) {
+		if strings.Contains(policy, "unsafe") || !strings.Contains(policy, "frame-ancestors 'none'") ||
+			strings.Contains(body, "<style") || regexp.MustCompile(`<script[^>]*>[^<]`).MatchString(body) {
 			t.Errorf("the policy allows too much, or the page needs more: %s", policy)
 		}
 	}
@@ -52,7 +53,8 @@ func TestParts(t *testing.T) {
 	packed := 0
 	for _, part := range parts {
 		answer := get(t, h, part, "Accept-Encoding", "gzip")
-		if answer.Code != http.StatusOK || answer.Header().Get("Content-Encoding") != "gzip" || answer.Header().Get("X-Content-Type-Options") != "nosniff" {
+		if answer.Code != http.StatusOK || answer.Header().Get("Content-Encoding") != "gzip" ||
+			answer.Header().Get("X-Content-Type-Options") != "nosniff" {
 			t.Errorf("%s: status %d, %v", part, answer.Code, answer.Header())
 		}
 		packed += answer.Body.Len()

@@ -19,7 +19,8 @@ import (
 
 // actionNames lists the actions that DoAction supports.
 var actionNames = [...]string{
-	"CreatePreparedStatement", "ClosePreparedStatement", "BeginTransaction", "EndTransaction", "CancelFlightInfo", "CancelQuery", "SetSessionOptions",
+	"CreatePreparedStatement", "ClosePreparedStatement", "BeginTransaction", "EndTransaction", "CancelFlightInfo",
+	"CancelQuery", "SetSessionOptions",
 	"GetSessionOptions", "CloseSession",
 }
 
@@ -84,7 +85,8 @@ func (s *server) prepare(ctx context.Context, c caller, body []byte) ([]byte, er
 	}
 	isUpdate := len(schema.Fields()) == 0
 	return pack("ActionCreatePreparedStatementResult", &messages.PreparedStatement{
-		Handle: messages.Marshal(&statement{Text: q.Query}), DatasetSchema: schemaBytes(schema), ParameterSchema: schemaBytes(arrowipc.PlainSchema(given)), IsUpdate: &isUpdate,
+		Handle: messages.Marshal(&statement{Text: q.Query}), DatasetSchema: schemaBytes(schema),
+		ParameterSchema: schemaBytes(arrowipc.PlainSchema(given)), IsUpdate: &isUpdate,
 	}), nil
 }
 
@@ -161,7 +163,8 @@ func (s *server) setOptions(ctx context.Context, c caller, body []byte) ([]byte,
 			fault = messages.InvalidValue
 		}
 		if fault != 0 {
-			answer.Errors = append(answer.Errors, messages.OptionError{Name: o.Name, Value: messages.OptionFault{Value: fault}})
+			answer.Errors = append(answer.Errors,
+				messages.OptionError{Name: o.Name, Value: messages.OptionFault{Value: fault}})
 			continue
 		}
 		c.mu.Lock()

@@ -27,9 +27,13 @@ func (s *server) handleCall(_ any, raw grpc.ServerStream) (err error) {
 	case service + "Handshake":
 		err = s.handshake(c, stream)
 	case service + "GetFlightInfo":
-		err = handleUnary(stream, func(d *messages.FlightDescriptor) (any, error) { return s.flightInfo(stream.Context(), c, d) })
+		err = handleUnary(stream, func(d *messages.FlightDescriptor) (any, error) {
+			return s.flightInfo(stream.Context(), c, d)
+		})
 	case service + "GetSchema":
-		err = handleUnary(stream, func(d *messages.FlightDescriptor) (any, error) { return s.schema(stream.Context(), c, d) })
+		err = handleUnary(stream, func(d *messages.FlightDescriptor) (any, error) {
+			return s.schema(stream.Context(), c, d)
+		})
 	case service + "DoGet":
 		err = s.get(c, stream)
 	case service + "DoPut":
@@ -43,7 +47,8 @@ func (s *server) handleCall(_ any, raw grpc.ServerStream) (err error) {
 			}
 		}
 	default:
-		err = status.Errorf(codes.Unimplemented, "unknown method %s: this port serves Arrow Flight SQL and HTTP", method)
+		err = status.Errorf(codes.Unimplemented, "unknown method %s: this port serves Arrow Flight SQL and HTTP",
+			method)
 	}
 	return statusOf(err)
 }
@@ -89,5 +94,7 @@ func (c command) decode(to any) error {
 
 // pack encodes a Flight SQL message as a protobuf Any.
 func pack(name string, m any) []byte {
-	return messages.Marshal(&messages.Any{TypeURL: "type.googleapis.com/arrow.flight.protocol.sql." + name, Value: messages.Marshal(m)})
+	return messages.Marshal(&messages.Any{
+		TypeURL: "type.googleapis.com/arrow.flight.protocol.sql." + name, Value: messages.Marshal(m),
+	})
 }

@@ -21,13 +21,16 @@ import (
 
 // ingest writes the batches that a client sends to a table and returns the row count. The batches
 // are staged in a file in the store and then inserted by a single statement.
-func (s *server) ingest(c caller, stream grpc.ServerStream, cmd command, first *messages.FlightData) (rows int64, err error) {
+func (s *server) ingest(
+	c caller, stream grpc.ServerStream, cmd command, first *messages.FlightData,
+) (rows int64, err error) {
 	var q messages.Ingest
 	if err := cmd.decode(&q); err != nil {
 		return 0, err
 	}
 	if !isCatalog(q.Catalog) || !matches(q.Schema, schemaName) || q.Temporary || q.Table == "" {
-		return 0, invalid("the table must have a name, be in schema %s of catalog %s, and not be temporary", schemaName, catalogName)
+		return 0, invalid("the table must have a name, be in schema %s of catalog %s, and not be temporary",
+			schemaName, catalogName)
 	}
 	ctx := stream.Context()
 	if err := session.RequireWriter(ctx); err != nil {

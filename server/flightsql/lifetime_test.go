@@ -93,7 +93,8 @@ func TestCancel(t *testing.T) {
 	if err := <-a.ended; err == nil {
 		t.Error("the query has ended well")
 	}
-	if _, err := c.CancelFlightInfo(t.Context(), &flight.CancelFlightInfoRequest{Info: info}); status.Code(err) != codes.NotFound {
+	if _, err := c.CancelFlightInfo(t.Context(),
+		&flight.CancelFlightInfoRequest{Info: info}); status.Code(err) != codes.NotFound {
 		t.Errorf("cancelled twice: %v", err)
 	}
 }
@@ -137,7 +138,8 @@ func TestDisconnectEndsBlockedQuery(t *testing.T) {
 	if _, err := c.Execute(t.Context(), "FROM range(1000000000000)"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.ExecuteUpdate(t.Context(), "FROM range(1000000) INTO './meanwhile.csv'"); err != nil || <-a.ended != nil {
+	if _, err := c.ExecuteUpdate(t.Context(), "FROM range(1000000) INTO './meanwhile.csv'"); err != nil ||
+		<-a.ended != nil {
 		t.Fatal(err)
 	}
 	if err := c.Close(); err != nil {
@@ -161,7 +163,8 @@ func TestForgottenResults(t *testing.T) {
 			ended := make(chan error, 1)
 			ctx, end := context.WithCancel(context.Background())
 			go func() { ended <- flightsql.Serve(ctx, l, a) }()
-			c, err := client.NewClient("passthrough:///pipe", nil, nil, grpc.WithContextDialer(l.Dial), grpc.WithTransportCredentials(insecure.NewCredentials()))
+			c, err := client.NewClient("passthrough:///pipe", nil, nil, grpc.WithContextDialer(l.Dial),
+				grpc.WithTransportCredentials(insecure.NewCredentials()))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -201,7 +204,8 @@ func TestSilentClients(t *testing.T) {
 		l := pipes.New("127.0.0.1")
 		ended := make(chan error, 1)
 		go func() { ended <- flightsql.Serve(t.Context(), l, a) }()
-		c, err := client.NewClient("passthrough:///pipe", nil, nil, grpc.WithContextDialer(l.Dial), grpc.WithTransportCredentials(insecure.NewCredentials()))
+		c, err := client.NewClient("passthrough:///pipe", nil, nil, grpc.WithContextDialer(l.Dial),
+			grpc.WithTransportCredentials(insecure.NewCredentials()))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -229,10 +233,12 @@ func TestLogin(t *testing.T) {
 	if got := query(t.Context()); got != "Unauthenticated" {
 		t.Errorf("without a token: %s", got)
 	}
-	if got := query(metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer wrong")); got != "Unauthenticated" {
+	if got := query(metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer wrong")); got !=
+		"Unauthenticated" {
 		t.Errorf("with a wrong token: %s", got)
 	}
-	if _, err := c.Client.AuthenticateBasicToken(t.Context(), "anna", "wrong"); status.Code(err) != codes.Unauthenticated {
+	if _, err := c.Client.AuthenticateBasicToken(t.Context(), "anna",
+		"wrong"); status.Code(err) != codes.Unauthenticated {
 		t.Errorf("a wrong password gives %v", err)
 	}
 	ctx, err := c.Client.AuthenticateBasicToken(t.Context(), "anna", "secret")
@@ -250,11 +256,14 @@ func TestLogin(t *testing.T) {
 
 // Without authentication, the server accepts only local clients.
 func TestOtherMachines(t *testing.T) {
-	for peer, want := range map[string]codes.Code{"127.0.0.1": codes.OK, "::1": codes.OK, "192.0.2.1": codes.PermissionDenied} {
+	for peer, want := range map[string]codes.Code{
+		"127.0.0.1": codes.OK, "::1": codes.OK, "192.0.2.1": codes.PermissionDenied,
+	} {
 		l, a := pipes.New(peer), newFollowed(t)
 		ended := make(chan error, 1)
 		go func() { ended <- flightsql.Serve(t.Context(), l, a) }()
-		c, err := client.NewClient("passthrough:///pipe", nil, nil, grpc.WithContextDialer(l.Dial), grpc.WithTransportCredentials(insecure.NewCredentials()))
+		c, err := client.NewClient("passthrough:///pipe", nil, nil, grpc.WithContextDialer(l.Dial),
+			grpc.WithTransportCredentials(insecure.NewCredentials()))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -342,7 +351,8 @@ func TestIdentitiesAreSeparate(t *testing.T) {
 	if _, err := c.DoGet(bob, info.Endpoint[0].Ticket); status.Code(err) != codes.NotFound {
 		t.Errorf("bob uses ann's ticket: %v", err)
 	}
-	if _, err := c.CancelFlightInfo(bob, &flight.CancelFlightInfoRequest{Info: info}); status.Code(err) != codes.NotFound {
+	if _, err := c.CancelFlightInfo(bob,
+		&flight.CancelFlightInfoRequest{Info: info}); status.Code(err) != codes.NotFound {
 		t.Errorf("bob cancels ann's query: %v", err)
 	}
 	r, err := c.DoGet(ann, info.Endpoint[0].Ticket)
@@ -358,7 +368,8 @@ func TestRequestBeyondMemory(t *testing.T) {
 	a := newFollowed(t)
 	a.ended, a.Access.(*session.LocalAccess).Budget = nil, budget
 	c := connect(t, listen(t, a))
-	if _, err := c.Execute(t.Context(), "SELECT 1"+strings.Repeat(" ", 8<<20)); status.Code(err) != codes.ResourceExhausted {
+	if _, err := c.Execute(t.Context(),
+		"SELECT 1"+strings.Repeat(" ", 8<<20)); status.Code(err) != codes.ResourceExhausted {
 		t.Errorf("a large request: %v", err)
 	}
 	if _, err := c.ExecuteUpdate(t.Context(), "SET parallelism = 1"+strings.Repeat(" ", 100<<10)); err != nil {

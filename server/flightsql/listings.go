@@ -43,37 +43,50 @@ func (c command) listing() (listing, error) {
 	case "CommandGetSqlInfo":
 		return c.serverInfo()
 	case "CommandGetCatalogs":
-		return listing{newSchema(column("catalog_name", text)), func(_ context.Context, _ *engine.Session, b *array.RecordBuilder) error {
-			appendTexts(b, catalogName)
-			return nil
-		}}, nil
+		return listing{
+			newSchema(column("catalog_name", text)),
+			func(_ context.Context, _ *engine.Session, b *array.RecordBuilder) error {
+				appendTexts(b, catalogName)
+				return nil
+			},
+		}, nil
 	case "CommandGetDbSchemas":
 		var q messages.GetTables
 		err := c.decode(&q)
-		return listing{newSchema(column("catalog_name", text, optional), column("db_schema_name", text)), func(_ context.Context, _ *engine.Session, b *array.RecordBuilder) error {
-			if isCatalog(q.Catalog) && matches(q.SchemaPattern, schemaName) {
-				appendTexts(b, catalogName, schemaName)
-			}
-			return nil
-		}}, err
+		return listing{
+			newSchema(column("catalog_name", text, optional), column("db_schema_name", text)),
+			func(_ context.Context, _ *engine.Session, b *array.RecordBuilder) error {
+				if isCatalog(q.Catalog) && matches(q.SchemaPattern, schemaName) {
+					appendTexts(b, catalogName, schemaName)
+				}
+				return nil
+			},
+		}, err
 	case "CommandGetTableTypes":
-		return listing{newSchema(column("table_type", text)), func(_ context.Context, _ *engine.Session, b *array.RecordBuilder) error {
-			appendTexts(b, tableType)
-			appendTexts(b, viewType)
-			return nil
-		}}, nil
+		return listing{
+			newSchema(column("table_type", text)),
+			func(_ context.Context, _ *engine.Session, b *array.RecordBuilder) error {
+				appendTexts(b, tableType)
+				appendTexts(b, viewType)
+				return nil
+			},
+		}, nil
 	case "CommandGetTables":
 		return c.tables()
 	case "CommandGetPrimaryKeys":
 		return listing{schema: newSchema(
-			column("catalog_name", text, optional), column("db_schema_name", text, optional), column("table_name", text), column("column_name", text),
+			column("catalog_name", text, optional), column("db_schema_name", text, optional),
+			column("table_name", text), column("column_name", text),
 			column("key_sequence", arrow.PrimitiveTypes.Int32), column("key_name", text, optional),
 		)}, nil
 	case "CommandGetImportedKeys", "CommandGetExportedKeys", "CommandGetCrossReference":
 		return listing{schema: newSchema(
-			column("pk_catalog_name", text, optional), column("pk_db_schema_name", text, optional), column("pk_table_name", text), column("pk_column_name", text),
-			column("fk_catalog_name", text, optional), column("fk_db_schema_name", text, optional), column("fk_table_name", text), column("fk_column_name", text),
-			column("key_sequence", arrow.PrimitiveTypes.Int32), column("fk_key_name", text, optional), column("pk_key_name", text, optional),
+			column("pk_catalog_name", text, optional), column("pk_db_schema_name", text, optional),
+			column("pk_table_name", text), column("pk_column_name", text),
+			column("fk_catalog_name", text, optional), column("fk_db_schema_name", text, optional),
+			column("fk_table_name", text), column("fk_column_name", text),
+			column("key_sequence", arrow.PrimitiveTypes.Int32), column("fk_key_name", text, optional),
+			column("pk_key_name", text, optional),
 			column("update_rule", arrow.PrimitiveTypes.Uint8), column("delete_rule", arrow.PrimitiveTypes.Uint8),
 		)}, nil
 	case "CommandGetXdbcTypeInfo":
@@ -95,7 +108,10 @@ func (c command) tables() (listing, error) {
 		return listing{}, err
 	}
 	text := arrow.BinaryTypes.String
-	fields := []arrow.Field{column("catalog_name", text, true), column("db_schema_name", text, true), column("table_name", text), column("table_type", text)}
+	fields := []arrow.Field{
+		column("catalog_name", text, true), column("db_schema_name", text, true), column("table_name", text),
+		column("table_type", text),
+	}
 	if q.IncludeSchema {
 		fields = append(fields, column("table_schema", arrow.BinaryTypes.Binary))
 	}

@@ -27,8 +27,8 @@ type caller struct {
 	connected context.Context // canceled when the connection closes
 }
 
-// authenticate is a tap handler, which gRPC runs on the headers of each call before it accepts any of
-// the call's messages.
+// authenticate is a tap handler, which gRPC runs on the headers of each call before it accepts any
+// of the call's messages.
 func (s *server) authenticate(ctx context.Context, _ *tap.Info) (context.Context, error) {
 	p, ok := peer.FromContext(ctx)
 	if !ok {

@@ -51,13 +51,15 @@ func parseTemplate(text string) (template, error) {
 		p := placeholder{index: t.values}
 		end := at + 1
 		if text[at] == '$' {
-			for end < len(text) && (text[end] == '_' || text[end]|0x20 >= 'a' && text[end]|0x20 <= 'z' || text[end] >= '0' && text[end] <= '9') {
+			for end < len(text) && (text[end] == '_' || text[end]|0x20 >= 'a' && text[end]|0x20 <= 'z' ||
+				text[end] >= '0' && text[end] <= '9') {
 				end++
 			}
 			p.name = text[at+1 : end]
 			if n, err := strconv.Atoi(p.name); err == nil {
 				if n < 1 || n > maxParameterNumber {
-					return t, invalid("parameter numbers must be between 1 and %d, found $%s", maxParameterNumber, p.name)
+					return t, invalid("parameter numbers must be between 1 and %d, found $%s",
+						maxParameterNumber, p.name)
 				}
 				p.index, p.name = n-1, ""
 			} else if known, ok := named[p.name]; ok {
@@ -133,7 +135,8 @@ func literal(a arrow.Array, row int) (string, error) {
 		return "NULL", nil
 	case *array.Boolean:
 		return strings.ToUpper(a.ValueStr(row)), nil
-	case *array.Int8, *array.Int16, *array.Int32, *array.Int64, *array.Uint8, *array.Uint16, *array.Uint32, *array.Uint64:
+	case *array.Int8, *array.Int16, *array.Int32, *array.Int64, *array.Uint8, *array.Uint16, *array.Uint32,
+		*array.Uint64:
 		if text := a.ValueStr(row); text[0] != '-' {
 			return text, nil
 		}

@@ -94,7 +94,8 @@ func (s *server) flightInfo(ctx context.Context, c caller, d *messages.FlightDes
 
 func newInfo(schema *arrow.Schema, d *messages.FlightDescriptor, ticket []byte) *messages.FlightInfo {
 	return &messages.FlightInfo{
-		Schema: schemaBytes(schema), FlightDescriptor: d, Endpoint: []messages.FlightEndpoint{{Ticket: messages.Ticket{Ticket: ticket}}},
+		Schema: schemaBytes(schema), FlightDescriptor: d,
+		Endpoint:     []messages.FlightEndpoint{{Ticket: messages.Ticket{Ticket: ticket}}},
 		TotalRecords: -1, TotalBytes: -1, Ordered: true,
 	}
 }

@@ -43,18 +43,20 @@ func (s *server) start(c caller, text string) (*result, error) {
 	defer s.mu.Unlock()
 	if len(s.results) == maxResults {
 		memory.Release()
-		return nil, status.Errorf(codes.ResourceExhausted, "too many open results (%d); fetch or cancel existing results first", maxResults)
+		return nil, status.Errorf(codes.ResourceExhausted,
+			"too many open results (%d); fetch or cancel existing results first", maxResults)
 	}
 	s.results[r.handle] = r
 	s.queries.Add(1)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(c.call))
 	stop := context.AfterFunc(c.connected, cancel)
-	r.Cursor = session.StartCursor(ctx, session.CursorOptions{ReadAhead: true}, func(ctx context.Context, h engine.Handler) error {
-		defer s.queries.Done()
-		defer memory.Release()
-		defer stop()
-		return s.run(ctx, c, text, h)
-	})
+	r.Cursor = session.StartCursor(ctx, session.CursorOptions{ReadAhead: true},
+		func(ctx context.Context, h engine.Handler) error {
+			defer s.queries.Done()
+			defer memory.Release()
+			defer stop()
+			return s.run(ctx, c, text, h)
+		})
 	return r, nil
 }
 
@@ -93,7 +95,8 @@ func (s *server) find(c caller, handle string, taken bool) (*result, error) {
 	defer s.mu.Unlock()
 	r := s.results[handle]
 	if r == nil || r.owner != c.identity || taken && !r.expiry.Stop() {
-		return nil, status.Error(codes.NotFound, "result not found: it was already fetched, was canceled, or expired after a minute; run the query again")
+		return nil, status.Error(codes.NotFound,
+			"result not found: it was already fetched, was canceled, or expired after a minute; run the query again")
 	}
 	return r, nil
 }

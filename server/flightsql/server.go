@@ -44,7 +44,9 @@ func Serve(ctx context.Context, l net.Listener, access session.Access) error {
 		grpc.InTapHandle(s.authenticate), grpc.MaxHeaderListSize(maxHeaderBytes), grpc.ConnectionTimeout(maxPause),
 		grpc.StaticStreamWindowSize(streamWindow), grpc.StaticConnWindowSize(maxRequestBytes),
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: maxPause / 2, Timeout: maxPause / 3}),
-		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 10 * time.Second, PermitWithoutStream: true}),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{
+			MinTime: 10 * time.Second, PermitWithoutStream: true,
+		}),
 	)
 	defer context.AfterFunc(ctx, g.Stop)()
 	err := g.Serve(&listener{l, ctx, access.Memory()})

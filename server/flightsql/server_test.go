@@ -150,7 +150,8 @@ func TestQueries(t *testing.T) {
 		{"", ""},
 	} {
 		info, err := c.Execute(t.Context(), tt.text)
-		if got := rowsOf(c, info, err); got != tt.want && (!strings.Contains(tt.want, ": ") || !strings.HasPrefix(got, tt.want)) {
+		if got := rowsOf(c, info, err); got != tt.want &&
+			(!strings.Contains(tt.want, ": ") || !strings.HasPrefix(got, tt.want)) {
 			t.Errorf("%s: %s", tt.text, got)
 		}
 	}
@@ -158,7 +159,8 @@ func TestQueries(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if fields, err := flight.DeserializeSchema(schema.Schema, memory.DefaultAllocator); err != nil || fields.NumFields() != 2 {
+	if fields, err := flight.DeserializeSchema(schema.Schema, memory.DefaultAllocator); err != nil ||
+		fields.NumFields() != 2 {
 		t.Errorf("%v, %v", fields, err)
 	}
 }
@@ -167,7 +169,8 @@ func TestPreparedStatements(t *testing.T) {
 	c := serve(t)
 	bind := func(p *client.PreparedStatement, fields []arrow.Field, rows string) {
 		t.Helper()
-		batch, _, err := array.RecordFromJSON(memory.DefaultAllocator, arrow.NewSchema(fields, nil), strings.NewReader(rows))
+		batch, _, err := array.RecordFromJSON(memory.DefaultAllocator, arrow.NewSchema(fields, nil),
+			strings.NewReader(rows))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -183,13 +186,18 @@ func TestPreparedStatements(t *testing.T) {
 		want   string
 	}{
 		{"FROM a FILTER n = ?", []arrow.Field{number}, `[{"1": 2}]`, "n int64, s utf8\n2,y"},
-		{"SELECT 5 -? AS x, $2 || '?' AS y", []arrow.Field{number, text}, `[{"1": -3, "2": "it's"}]`, "x int64, y utf8\n8,it's?"},
+		{"SELECT 5 -? AS x, $2 || '?' AS y", []arrow.Field{number, text}, `[{"1": -3, "2": "it's"}]`,
+			"x int64, y utf8\n8,it's?"},
 		{"FROM a LIMIT ?", []arrow.Field{number}, `[{"1": 1}]`, "n int64, s utf8\n1,x"},
-		{"FROM a FILTER n = $least OR s = $name", []arrow.Field{{Name: "name", Type: arrow.BinaryTypes.String}, {Name: "least", Type: arrow.PrimitiveTypes.Int32}}, `[{"name": "y", "least": 5}]`, "n int64, s utf8\n2,y"},
+		{"FROM a FILTER n = $least OR s = $name", []arrow.Field{
+			{Name: "name", Type: arrow.BinaryTypes.String}, {Name: "least", Type: arrow.PrimitiveTypes.Int32},
+		}, `[{"name": "y", "least": 5}]`, "n int64, s utf8\n2,y"},
 		{"SELECT ? AS x", []arrow.Field{text}, `[{"2": null}]`, "x utf8\n(null)"},
 		{"FROM a FILTER n = ?", nil, "", "InvalidArgument: the statement has 1 unbound parameters"},
-		{"FROM a FILTER n = ?", []arrow.Field{number, text}, `[{"1": 1, "2": "x"}]`, "InvalidArgument: the statement has 1 parameters, but 2 values were supplied"},
-		{"FROM a FILTER n = ?", []arrow.Field{number}, `[{"1": 1}, {"1": 2}]`, "InvalidArgument: a query accepts only one row of parameters"},
+		{"FROM a FILTER n = ?", []arrow.Field{number, text}, `[{"1": 1, "2": "x"}]`,
+			"InvalidArgument: the statement has 1 parameters, but 2 values were supplied"},
+		{"FROM a FILTER n = ?", []arrow.Field{number}, `[{"1": 1}, {"1": 2}]`,
+			"InvalidArgument: a query accepts only one row of parameters"},
 		{"FROM a", nil, "", "n int64, s utf8\n1,x\n2,y"},
 	} {
 		p, err := c.Prepare(t.Context(), tt.text)
@@ -219,7 +227,8 @@ func TestPreparedStatements(t *testing.T) {
 	if rows, err := p.ExecuteUpdate(t.Context()); rows != 2 || err != nil {
 		t.Errorf("%d rows, %v", rows, err)
 	}
-	if rows, err := c.ExecuteUpdate(t.Context(), "SELECT 6 AS x INTO 'b.csv' (mode = 'append')"); rows != 1 || err != nil {
+	if rows, err := c.ExecuteUpdate(t.Context(), "SELECT 6 AS x INTO 'b.csv' (mode = 'append')"); rows != 1 ||
+		err != nil {
 		t.Errorf("%d rows, %v", rows, err)
 	}
 	for _, text := range []string{"CREATE TABLE one AS SELECT 1 AS x", "INSERT INTO one SELECT 2"} {
@@ -238,14 +247,18 @@ func TestPreparedStatements(t *testing.T) {
 
 func TestIngest(t *testing.T) {
 	c := serve(t)
-	batch, _, err := array.RecordFromJSON(memory.DefaultAllocator, arrow.NewSchema([]arrow.Field{{Name: "x", Type: arrow.PrimitiveTypes.Int64}}, nil), strings.NewReader(`[{"x": 1}, {"x": 2}]`))
+	batch, _, err := array.RecordFromJSON(memory.DefaultAllocator,
+		arrow.NewSchema([]arrow.Field{{Name: "x", Type: arrow.PrimitiveTypes.Int64}}, nil),
+		strings.NewReader(`[{"x": 1}, {"x": 2}]`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer batch.Release()
 	const (
-		create, missing    = client.TableDefinitionOptionsTableNotExistOptionCreate, client.TableDefinitionOptionsTableNotExistOptionFail
-		fail, add, replace = client.TableDefinitionOptionsTableExistsOptionFail, client.TableDefinitionOptionsTableExistsOptionAppend, client.TableDefinitionOptionsTableExistsOptionReplace
+		create, missing = client.TableDefinitionOptionsTableNotExistOptionCreate,
+			client.TableDefinitionOptionsTableNotExistOptionFail
+		fail, add, replace = client.TableDefinitionOptionsTableExistsOptionFail,
+			client.TableDefinitionOptionsTableExistsOptionAppend, client.TableDefinitionOptionsTableExistsOptionReplace
 	)
 	for _, tt := range []struct {
 		ifNotExist client.TableDefinitionOptionsTableNotExistOption
@@ -264,7 +277,9 @@ func TestIngest(t *testing.T) {
 			t.Fatal(err)
 		}
 		n, err := c.ExecuteIngest(t.Context(), rows, &client.ExecuteIngestOpts{
-			Table: "it's", TableDefinitionOptions: &client.TableDefinitionOptions{IfNotExist: tt.ifNotExist, IfExists: tt.ifExists},
+			Table: "it's", TableDefinitionOptions: &client.TableDefinitionOptions{
+				IfNotExist: tt.ifNotExist, IfExists: tt.ifExists,
+			},
 		})
 		if status.Code(err) != tt.code || err == nil && n != 2 {
 			t.Errorf("%+v: %d rows, %v", tt, n, err)
@@ -315,7 +330,9 @@ func TestListings(t *testing.T) {
 			return c.GetSqlInfo(ctx, []client.SqlInfo{client.SqlInfoFlightSqlServerTransaction})
 		}, "8,1"},
 		{"catalogs", func() (*flight.FlightInfo, error) { return c.GetCatalogs(ctx) }, "rainsql"},
-		{"schemas", func() (*flight.FlightInfo, error) { return c.GetDBSchemas(ctx, &client.GetDBSchemasOpts{}) }, "rainsql,public"},
+		{"schemas", func() (*flight.FlightInfo, error) {
+			return c.GetDBSchemas(ctx, &client.GetDBSchemasOpts{})
+		}, "rainsql,public"},
 		{"types of tables", func() (*flight.FlightInfo, error) { return c.GetTableTypes(ctx) }, "BASE TABLE\nVIEW"},
 		{"tables", func() (*flight.FlightInfo, error) {
 			return c.GetTables(ctx, &client.GetTablesOpts{TableNameFilterPattern: &pattern, IncludeSchema: true})
@@ -324,7 +341,9 @@ func TestListings(t *testing.T) {
 			return c.GetTables(ctx, &client.GetTablesOpts{TableTypes: []string{"VIEW"}})
 		}, "rainsql,public,v,VIEW"},
 		{"keys", func() (*flight.FlightInfo, error) { return c.GetPrimaryKeys(ctx, client.TableRef{Table: "a"}) }, ""},
-		{"keys of others", func() (*flight.FlightInfo, error) { return c.GetImportedKeys(ctx, client.TableRef{Table: "a"}) }, ""},
+		{"keys of others", func() (*flight.FlightInfo, error) {
+			return c.GetImportedKeys(ctx, client.TableRef{Table: "a"})
+		}, ""},
 		{"types", func() (*flight.FlightInfo, error) {
 			date := int32(91)
 			return c.GetXdbcTypeInfo(ctx, &date)

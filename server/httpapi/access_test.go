@@ -75,8 +75,10 @@ func TestRequestsOfBrowsers(t *testing.T) {
 		{"GET", read, []string{"Referer", "http://other.example/"}, 403},
 		{"POST", read, []string{"Origin", "null"}, 403},
 		{"POST", read, []string{"Origin", "http://localhost:1"}, 403},
-		{"POST", write, []string{"Origin", at, "Referer", at + "/", "Sec-Fetch-Site", "same-origin"}, 200}, // the console
-		{"GET", read, []string{"Sec-Fetch-Site", "none"}, 200},                                             // a link in an email
+		// the console
+		{"POST", write, []string{"Origin", at, "Referer", at + "/", "Sec-Fetch-Site", "same-origin"}, 200},
+		// a link in an email
+		{"GET", read, []string{"Sec-Fetch-Site", "none"}, 200},
 		{"GET", write, []string{"Sec-Fetch-Site", "none"}, 403},
 		{"GET", run, []string{"User-Agent", "Mozilla/5.0 (Macintosh)"}, 403},
 		{"GET", "CREATE VIEW v AS SELECT 1", []string{"User-Agent", "Slackbot-LinkExpanding 1.0"}, 403},
@@ -117,13 +119,16 @@ func TestOtherUsers(t *testing.T) {
 // A request is rejected without waiting for its declared body.
 func TestRefusalPrecedesBody(t *testing.T) {
 	s := serveAccess(t, &session.LocalAccess{IsOwner: func(session.Credentials) bool { return false }})
-	for _, route := range []string{"POST /query", "POST /format", "POST /describe", "POST /complete?cursor=0", "PUT /files/a"} {
+	for _, route := range []string{
+		"POST /query", "POST /format", "POST /describe", "POST /complete?cursor=0", "PUT /files/a",
+	} {
 		conn, err := net.Dial("tcp", s.Listener.Addr().String())
 		if err != nil {
 			t.Fatal(err)
 		}
 		_ = conn.SetDeadline(time.Now().Add(30 * time.Second))
-		if _, err := fmt.Fprintf(conn, "%s HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\n", route); err != nil {
+		if _, err := fmt.Fprintf(conn, "%s HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\n",
+			route); err != nil {
 			t.Fatal(err)
 		}
 		if line, err := bufio.NewReader(conn).ReadString('\n'); !strings.Contains(line, " 401 ") {
@@ -138,9 +143,11 @@ func TestRequestsBeyondMemory(t *testing.T) {
 	s := serveAccess(t, &session.LocalAccess{Budget: budget})
 	long, manyTokens := "SELECT 1"+strings.Repeat(" ", 8<<20), "SELECT ["+strings.Repeat("1,", 100_000)+"1]"
 	for _, tt := range [][3]string{
-		{"POST", "/query", long}, {"POST", "/describe", long}, {"POST", "/complete?cursor=0", long}, {"POST", "/format", manyTokens},
+		{"POST", "/query", long}, {"POST", "/describe", long}, {"POST", "/complete?cursor=0", long},
+		{"POST", "/format", manyTokens},
 	} {
-		if status, text := respond(t, tt[0], s.URL+tt[1], tt[2]); status != 503 || !strings.Contains(text, "out of memory") {
+		if status, text := respond(t, tt[0], s.URL+tt[1], tt[2]); status != 503 ||
+			!strings.Contains(text, "out of memory") {
 			t.Errorf("%s: %d %s", tt[1], status, text)
 		}
 	}

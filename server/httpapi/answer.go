@@ -44,14 +44,17 @@ func (a *queryResponse) Watch(p *engine.Progress) (done func()) {
 // Write implements io.Writer.
 func (a *queryResponse) Write(p []byte) (int, error) {
 	a.sent = true
-	_ = http.NewResponseController(a.w).SetWriteDeadline(time.Now().Add(maxClientPause)) // httptest recorders do not support deadlines
+	// httptest recorders do not support deadlines
+	_ = http.NewResponseController(a.w).SetWriteDeadline(time.Now().Add(maxClientPause))
 	return a.w.Write(p)
 }
 
 // Rows implements engine.Handler.
 func (a *queryResponse) Rows(schema types.Schema) (connect.Sink, error) {
 	if a.results++; a.results > 1 {
-		return nil, &requestError{http.StatusBadRequest, "only one statement in a request may return rows; end the other pipelines with INTO"}
+		return nil, &requestError{
+			http.StatusBadRequest, "only one statement in a request may return rows; end the other pipelines with INTO",
+		}
 	}
 	a.setHeader(typeOf(a.format))
 	to, err := formats.NewWriter(a, a.format, schema, connect.Options{})
@@ -97,7 +100,10 @@ type wholeTable struct {
 // Write implements connect.Sink.
 func (t *wholeTable) Write(cols []arrow.Array, rows int) error {
 	if t.bytes.Len() > maxTableBytes {
-		return &requestError{http.StatusBadRequest, "the table is too large to resend after each change; end the query with LIMIT 1000, or write it to a file with INTO"}
+		return &requestError{
+			http.StatusBadRequest, "the table is too large to resend after each change; " +
+				"end the query with LIMIT 1000, or write it to a file with INTO",
+		}
 	}
 	return t.Sink.Write(cols, rows)
 }

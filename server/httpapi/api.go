@@ -86,7 +86,9 @@ func (a *API) authenticate(r *http.Request) (*http.Request, error) {
 	if err := checkSite(r, a.access.IsLocalOnly()); err != nil {
 		return nil, err
 	}
-	credentials := session.Credentials{Token: httpauth.Token(r), RemoteAddr: r.RemoteAddr, LocalAddr: httpauth.LocalAddr(r)}
+	credentials := session.Credentials{
+		Token: httpauth.Token(r), RemoteAddr: r.RemoteAddr, LocalAddr: httpauth.LocalAddr(r),
+	}
 	ctx, err := session.Authenticate(r.Context(), a.access, credentials)
 	if err != nil {
 		return nil, err

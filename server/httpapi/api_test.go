@@ -35,11 +35,14 @@ func TestPaths(t *testing.T) {
 		want               string // expected prefix of the response
 	}{
 		{"POST", "/complete?cursor=28", "FROM './a.csv' |> FILTER n >", 200, `{"from":28,`},
-		{"POST", "/complete?cursor=24", "FROM './a.csv' |> WHERE ", 200, `{"from":24,"items":[{"text":"n","kind":"column","detail":"INT"},`},
+		{"POST", "/complete?cursor=24", "FROM './a.csv' |> WHERE ", 200,
+			`{"from":24,"items":[{"text":"n","kind":"column","detail":"INT"},`},
 		{"POST", "/complete", "FROM", 400, `{"error":"/complete requires cursor=N`},
-		{"POST", "/describe", "FROM './a.csv'", 200, `{"columns":[{"name":"n","type":"INT"},{"name":"s","type":"STRING"}]}`},
+		{"POST", "/describe", "FROM './a.csv'", 200,
+			`{"columns":[{"name":"n","type":"INT"},{"name":"s","type":"STRING"}]}`},
 		{"POST", "/describe", "FROM './a.csv' INTO 'b.csv'", 200, `{"columns":[]}`},
-		{"POST", "/describe", "FROM './a.csv' FILTER m", 400, `{"error":"column \"m\" does not exist in a.csv","line":1,"column":23,`},
+		{"POST", "/describe", "FROM './a.csv' FILTER m", 400,
+			`{"error":"column \"m\" does not exist in a.csv","line":1,"column":23,`},
 		{"POST", "/format", "from './a.csv' filter n>1", 200, "FROM './a.csv'\nFILTER n > 1;\n"},
 		{"GET", "/complete", "", 405, ""},
 		{"GET", "/nothing", "", 404, ""},
@@ -55,7 +58,9 @@ func TestPaths(t *testing.T) {
 		{"PUT", "/files/a//b", "", 307, ""},
 		{"GET", "/query/nope", "", 404, `{"error":"no query with this id is running"`},
 	} {
-		client := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+		client := http.Client{
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		}
 		r, err := http.NewRequest(tt.method, at+tt.path, strings.NewReader(tt.body))
 		if err != nil {
 			t.Fatal(err)
@@ -65,7 +70,8 @@ func TestPaths(t *testing.T) {
 			t.Fatal(err)
 		}
 		body, err := io.ReadAll(answer.Body)
-		if answer.StatusCode != tt.status || !strings.HasPrefix(string(body), tt.want) || err != nil || answer.Body.Close() != nil {
+		if answer.StatusCode != tt.status || !strings.HasPrefix(string(body), tt.want) || err != nil ||
+			answer.Body.Close() != nil {
 			t.Errorf("%s %s: %d %s, %v", tt.method, tt.path, answer.StatusCode, body, err)
 		}
 	}
@@ -76,7 +82,8 @@ func TestControl(t *testing.T) {
 	at := serve(t)
 	ended := make(chan string, 1)
 	go func() {
-		answer, err := http.Post(at+"/query?id=one", "text/plain", strings.NewReader("FROM './a.csv' TRANSFORM pg_sleep(600) AS s"))
+		answer, err := http.Post(at+"/query?id=one", "text/plain",
+			strings.NewReader("FROM './a.csv' TRANSFORM pg_sleep(600) AS s"))
 		if err != nil {
 			ended <- err.Error()
 			return

@@ -19,7 +19,8 @@ func checkSite(r *http.Request, localOnly bool) error {
 	site := r.Header.Get("Sec-Fetch-Site")
 	// Referer is not checked when tokens are required, because another site has no token and a
 	// proxy may not rewrite the header.
-	if site != "" && site != "none" && site != "same-origin" || isForeign("Origin") || localOnly && isForeign("Referer") {
+	if site != "" && site != "none" && site != "same-origin" || isForeign("Origin") ||
+		localOnly && isForeign("Referer") {
 		return Refuse(http.StatusForbidden, "cross-site requests are not allowed")
 	}
 	host := r.Host

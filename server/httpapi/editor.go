@@ -22,7 +22,9 @@ type completionItem struct {
 func (a *API) complete(w http.ResponseWriter, r *http.Request) error {
 	cursor, err := strconv.Atoi(r.URL.Query().Get("cursor"))
 	if err != nil {
-		return &requestError{http.StatusBadRequest, "/complete requires cursor=N, where N is the cursor's byte offset in the query"}
+		return &requestError{
+			http.StatusBadRequest, "/complete requires cursor=N, where N is the cursor's byte offset in the query",
+		}
 	}
 	memory := a.access.Memory().Reserve("request")
 	defer memory.Release()

@@ -14,7 +14,8 @@ import (
 
 // mediaTypes maps media types in the Accept header to output formats.
 var mediaTypes = map[string]string{
-	"application/x-ndjson": "jsonl", "application/jsonl": "jsonl", "application/json": "json", "text/csv": "csv", "text/tab-separated-values": "tsv",
+	"application/x-ndjson": "jsonl", "application/jsonl": "jsonl", "application/json": "json", "text/csv": "csv",
+	"text/tab-separated-values":           "tsv",
 	"application/vnd.apache.arrow.stream": "arrows", "application/vnd.apache.parquet": "parquet",
 	"application/vnd.openxmlformats-officedocument.spreadsheetml.sheet": "xlsx",
 }
@@ -80,7 +81,9 @@ func readQuery(w http.ResponseWriter, r *http.Request, memory *op.Reservation) (
 	if r.Method == http.MethodGet {
 		text := r.URL.Query().Get("q")
 		if text == "" {
-			return "", &requestError{http.StatusBadRequest, "missing query: use /query?q=…, or send the query with POST"}
+			return "", &requestError{
+				http.StatusBadRequest, "missing query: use /query?q=…, or send the query with POST",
+			}
 		}
 		return text, nil
 	}
@@ -104,7 +107,11 @@ func chooseFormat(r *http.Request) (format string, tables bool, err error) {
 			return "arrows", format == "arrow-tables", nil // use the streaming variant of Arrow
 		}
 		if !formats.CanWrite(format) {
-			return "", false, &requestError{http.StatusBadRequest, fmt.Sprintf("unknown format %q: use jsonl, json, csv, tsv, arrow, parquet or xlsx", secrets.Mask(format))}
+			return "", false, &requestError{
+				http.StatusBadRequest,
+				fmt.Sprintf("unknown format %q: use jsonl, json, csv, tsv, arrow, parquet or xlsx",
+					secrets.Mask(format)),
+			}
 		}
 		return format, false, nil
 	}

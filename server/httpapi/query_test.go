@@ -47,14 +47,17 @@ func TestAnswers(t *testing.T) {
 	}{
 		{"FROM './a.csv'", "", "", 200, "application/x-ndjson", `{"n":1,"s":"x"}` + "\n" + `{"n":2,"s":"<b>"}` + "\n"},
 		{"FROM './a.csv'", "?format=csv", "application/json", 200, "text/csv", "n,s\n1,x\n2,<b>\n"},
-		{"FROM './a.csv' FILTER n = $least", "?least=2", "text/html, application/json;q=0.9", 200, "application/json", "[\n{\"n\":2,\"s\":\"<b>\"}\n]\n"},
+		{"FROM './a.csv' FILTER n = $least", "?least=2", "text/html, application/json;q=0.9", 200, "application/json",
+			"[\n{\"n\":2,\"s\":\"<b>\"}\n]\n"},
 		{"SELECT 1 AS x WHERE false", "?format=csv", "", 200, "text/csv", "x\n"},
 		{"FROM './a.csv' INTO 'b.csv'", "", "", 200, "application/json", `{"notices":["wrote 2 rows to b.csv in the file store; run 'rainsql fs get b.csv .' to download it"]}
 `},
-		{"FROM './a.csv'\nFILTER m > 1", "", "", 400, "application/json", `{"error":"column \"m\" does not exist in a.csv","line":2,"column":8,"hint":"available columns: n, s","text":`},
+		{"FROM './a.csv'\nFILTER m > 1", "", "", 400, "application/json",
+			`{"error":"column \"m\" does not exist in a.csv","line":2,"column":8,"hint":"available columns: n, s","text":`},
 		{"FROM './a.csv'", "?format=syslog", "", 400, "application/json", `{"error":"unknown format \"syslog\"`},
 		{"FROM './a.csv'; FROM './a.csv'", "", "", 0, "", ""}, // the response is aborted
-		{"FROM './a.csv' INTO 'c.csv'; SELECT zz FROM 'c.csv'", "", "", 400, "application/json", `{"error":"column \"zz\" does not exist`},
+		{"FROM './a.csv' INTO 'c.csv'; SELECT zz FROM 'c.csv'", "", "", 400, "application/json",
+			`{"error":"column \"zz\" does not exist`},
 		{" ", "", "", 400, "application/json", `{"error":"missing query in the request body`},
 		{"FROM stdin", "", "", 400, "application/json", `{"error":"cannot read rows from standard input`},
 	} {
@@ -75,7 +78,8 @@ func TestAnswers(t *testing.T) {
 			}
 			continue
 		}
-		if answer.StatusCode != tt.status || answer.Header.Get("Content-Type") != tt.mediaType || !strings.HasPrefix(string(body), tt.want) || tt.status == 200 && string(body) != tt.want || err != nil {
+		if answer.StatusCode != tt.status || answer.Header.Get("Content-Type") != tt.mediaType ||
+			!strings.HasPrefix(string(body), tt.want) || tt.status == 200 && string(body) != tt.want || err != nil {
 			t.Errorf("%s: %d, %s, %s, %v", tt.query, answer.StatusCode, answer.Header.Get("Content-Type"), body, err)
 		}
 	}
@@ -92,7 +96,9 @@ func TestAnswers(t *testing.T) {
 // Cross-site requests and DNS rebinding must be rejected.
 func TestOtherSites(t *testing.T) {
 	at := serve(t)
-	for header, value := range map[string]string{"Origin": "https://evil.example", "Sec-Fetch-Site": "cross-site", "Host": "evil.example:80"} {
+	for header, value := range map[string]string{
+		"Origin": "https://evil.example", "Sec-Fetch-Site": "cross-site", "Host": "evil.example:80",
+	} {
 		r, err := http.NewRequest(http.MethodPost, at+"/query", strings.NewReader("FROM './a.csv'"))
 		if err != nil {
 			t.Fatal(err)
@@ -152,9 +158,11 @@ func TestLiveTables(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer changes.Body.Close()
-	time.AfterFunc(time.Minute, func() { _, _ = tables.Body.Close(), changes.Body.Close() }) // keep a bug from hanging the test
+	// keep a bug from hanging the test
+	time.AfterFunc(time.Minute, func() { _, _ = tables.Body.Close(), changes.Body.Close() })
 	if tables.Header.Get("Rainsql-Live") != "tables" || changes.Header.Get("Rainsql-Live") != "true" {
-		t.Fatalf("the answers are live in the ways %q and %q", tables.Header.Get("Rainsql-Live"), changes.Header.Get("Rainsql-Live"))
+		t.Fatalf("the answers are live in the ways %q and %q",
+			tables.Header.Get("Rainsql-Live"), changes.Header.Get("Rainsql-Live"))
 	}
 	from := bufio.NewReader(tables.Body)
 	lines := bufio.NewScanner(changes.Body)
@@ -191,7 +199,8 @@ func TestLiveTables(t *testing.T) {
 // TestLateErrors checks that a client can retrieve the error that aborted a response.
 func TestLateErrors(t *testing.T) {
 	at := serve(t)
-	answer, err := http.Post(at+"/query?id=late", "", strings.NewReader("FROM range(300000) TRANSFORM CAST(CASE WHEN value = 290000 THEN 'no' ELSE '1' END AS INT) AS x"))
+	answer, err := http.Post(at+"/query?id=late", "",
+		strings.NewReader("FROM range(300000) TRANSFORM CAST(CASE WHEN value = 290000 THEN 'no' ELSE '1' END AS INT) AS x"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -69,7 +69,9 @@ type runningQuery struct {
 var errStopped = errkind.Canceled.New("the query was stopped")
 
 // begin registers a query until end is called. It does nothing if id is empty.
-func (q *runningQueries) begin(ctx context.Context, id string, out *queryResponse) (_ context.Context, end func(), err error) {
+func (q *runningQueries) begin(
+	ctx context.Context, id string, out *queryResponse,
+) (_ context.Context, end func(), err error) {
 	if id == "" {
 		return ctx, func() {}, nil
 	}
@@ -138,7 +140,9 @@ func (a *API) control(w http.ResponseWriter, r *http.Request) error {
 	var now progressOfQuery
 	if progress != nil {
 		s := progress.Snapshot()
-		now = progressOfQuery{int64(s.Elapsed / time.Millisecond), s.Waiting, s.Rows, s.Done, s.Total, s.Memory, s.Spilled}
+		now = progressOfQuery{
+			int64(s.Elapsed / time.Millisecond), s.Waiting, s.Rows, s.Done, s.Total, s.Memory, s.Spilled,
+		}
 	}
 	return WriteJSON(w, now)
 }

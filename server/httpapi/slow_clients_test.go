@@ -26,10 +26,14 @@ func TestSlowClients(t *testing.T) {
 		whole   bool // expect a complete response
 		want    string
 	}{
-		{"stops within the request", []string{head + "Content-Length: 100\r\n\r\nFROM"}, 0, true, false, "HTTP/1.1 408 Request Timeout"},
-		{"pauses within the request", []string{head + "Content-Length: 13\r\n\r\nFROM", " rang", "e(2)"}, 50 * time.Second, true, true, "HTTP/1.1 200 OK"},
-		{"takes nothing", []string{head + "Content-Length: 19\r\n\r\nFROM range(1000000)"}, 2 * time.Minute, false, false, ""},
-		{"takes it later", []string{head + "Content-Length: 19\r\n\r\nFROM range(1000000)"}, 50 * time.Second, false, true, "HTTP/1.1 200 OK"},
+		{"stops within the request", []string{head + "Content-Length: 100\r\n\r\nFROM"}, 0, true, false,
+			"HTTP/1.1 408 Request Timeout"},
+		{"pauses within the request", []string{head + "Content-Length: 13\r\n\r\nFROM", " rang", "e(2)"},
+			50 * time.Second, true, true, "HTTP/1.1 200 OK"},
+		{"takes nothing", []string{head + "Content-Length: 19\r\n\r\nFROM range(1000000)"}, 2 * time.Minute,
+			false, false, ""},
+		{"takes it later", []string{head + "Content-Length: 19\r\n\r\nFROM range(1000000)"}, 50 * time.Second, false,
+			true, "HTTP/1.1 200 OK"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -53,7 +57,8 @@ func TestSlowClients(t *testing.T) {
 				if took := time.Since(began); err != nil || took > time.Minute {
 					t.Errorf("the answer ends after %v: %v", took, err)
 				}
-				if !strings.HasPrefix(string(answer), tt.want) || tt.whole != strings.HasSuffix(string(answer), "\r\n0\r\n\r\n") {
+				if !strings.HasPrefix(string(answer), tt.want) ||
+					tt.whole != strings.HasSuffix(string(answer), "\r\n0\r\n\r\n") {
 					t.Errorf("%d bytes: %.200q … %q", len(answer), answer, answer[max(0, len(answer)-20):])
 				}
 				if err := s.Close(); err != nil {

@@ -27,7 +27,12 @@ func TestSplit(t *testing.T) {
 			encryption = &session.TLS{Config: conf}
 		}
 		port := mux.Split(l, encryption)
-		site := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) })}
+		site := &http.Server{
+			ReadHeaderTimeout: time.Minute,
+			Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				_, _ = io.Copy(w, r.Body)
+			}),
+		}
 		ended := make(chan error, 1)
 		go func() { ended <- site.Serve(port.HTTP) }()
 
@@ -41,19 +46,26 @@ func TestSplit(t *testing.T) {
 				t.Error(err)
 			}
 		}
-		answer, err := client.Post(scheme+l.Addr().String(), "text/plain", strings.NewReader("PRI is how this body begins"))
+		answer, err := client.Post(scheme+l.Addr().String(), "text/plain",
+			strings.NewReader("PRI is how this body begins"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if body, err := io.ReadAll(answer.Body); string(body) != "PRI is how this body begins" || err != nil || answer.Body.Close() != nil {
+		if body, err := io.ReadAll(answer.Body); string(body) != "PRI is how this body begins" || err != nil ||
+			answer.Body.Close() != nil {
 			t.Errorf("%q, %v", body, err)
 		}
 		client.CloseIdleConnections()
 
-		for first, to := range map[string]net.Listener{"\x00\x00\x00\x08more": port.Postgres, "PRI * HTTP/2.0\r\n": port.GRPC} {
+		for first, to := range map[string]net.Listener{
+			"\x00\x00\x00\x08more": port.Postgres, "PRI * HTTP/2.0\r\n": port.GRPC,
+		} {
 			var conn net.Conn
 			if conn, err = net.Dial("tcp", l.Addr().String()); err == nil && conf != nil && to == port.GRPC {
-				conn = tls.Client(conn, &tls.Config{RootCAs: lend.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs, ServerName: "example.com", NextProtos: []string{"h2"}, MinVersion: tls.VersionTLS12})
+				conn = tls.Client(conn, &tls.Config{
+					RootCAs:    lend.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs,
+					ServerName: "example.com", NextProtos: []string{"h2"}, MinVersion: tls.VersionTLS12,
+				})
 			}
 			if err != nil {
 				t.Fatal(err)

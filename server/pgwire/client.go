@@ -52,7 +52,8 @@ func (s *server) serve(ctx context.Context, conn net.Conn) {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	c := &client{
-		connection: newConnection(ctx, conn), server: s, statements: map[string]*prepared{}, portals: map[string]*portal{}, actualColumns: map[string]types.Schema{},
+		connection: newConnection(ctx, conn), server: s, statements: map[string]*prepared{},
+		portals: map[string]*portal{}, actualColumns: map[string]types.Schema{},
 		tx: transaction{status: 'I'}, budget: s.access.Memory(),
 	}
 	c.retained, c.definitions = c.budget.Reserve("prepared statement or cursor"), c.budget.Reserve("session")
@@ -79,7 +80,9 @@ func (s *server) serve(ctx context.Context, conn net.Conn) {
 func (c *client) messageLoop() (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = &sqlError{code: internalError, message: fmt.Sprint("internal error: ", p), detail: string(debug.Stack())}
+			err = &sqlError{
+				code: internalError, message: fmt.Sprint("internal error: ", p), detail: string(debug.Stack()),
+			}
 		}
 	}()
 	defer c.server.remove(c)
@@ -130,7 +133,8 @@ func (c *client) handle(m pgproto3.FrontendMessage) error {
 	case *pgproto3.PasswordMessage:
 		return newError(protocolViolation, "", "unexpected password message")
 	case *pgproto3.FunctionCall:
-		if err := c.fail(newError(featureNotSupported, "use SELECT f(x)", "fast-path function calls are not supported")); err != nil {
+		if err := c.fail(newError(featureNotSupported, "use SELECT f(x)",
+			"fast-path function calls are not supported")); err != nil {
 			return err
 		}
 		return c.ready()

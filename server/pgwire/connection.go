@@ -165,7 +165,8 @@ func (c *connection) receiveBody(limit int) ([]byte, error) {
 	}
 	n := int(binary.BigEndian.Uint32(size[:])) - len(size)
 	if n < 0 || n > limit {
-		return nil, newError(protocolViolation, fmt.Sprintf("the maximum message size is %d bytes", limit), "invalid message length")
+		return nil, newError(protocolViolation, fmt.Sprintf("the maximum message size is %d bytes", limit),
+			"invalid message length")
 	}
 	body := make([]byte, 0, min(n, flushBytes))
 	for len(body) < n {

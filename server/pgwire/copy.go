@@ -187,7 +187,8 @@ func (w *words) copyOption(o *copyOptions, name string) error {
 		}
 	default:
 		w.at--
-		return w.fail("the supported options are FORMAT, HEADER, DELIMITER, NULL, QUOTE, ESCAPE, FORCE_QUOTE and ENCODING")
+		return w.fail("the supported options are FORMAT, HEADER, DELIMITER, NULL, QUOTE, ESCAPE, " +
+			"FORCE_QUOTE and ENCODING")
 	}
 	return nil
 }
@@ -224,7 +225,8 @@ func (o *copyOptions) complete(w *words) error {
 		o.escape = o.quote
 	}
 	if len(o.delimiter) != 1 || len(o.quote) != 1 || len(o.escape) != 1 || strings.ContainsAny(o.delimiter, "\r\n") {
-		return newError(featureNotSupported, "", "COPY delimiter, quote and escape must each be a single one-byte character")
+		return newError(featureNotSupported, "",
+			"COPY delimiter, quote and escape must each be a single one-byte character")
 	}
 	return nil
 }
@@ -332,7 +334,8 @@ func (o *copyOptions) appendHeader(dst []byte, columns types.Schema) []byte {
 
 // appendField appends a CSV field, quoting it if necessary.
 func (o *copyOptions) appendField(dst, v []byte, force, alone bool) []byte {
-	if !force && string(v) != o.null && !bytes.ContainsAny(v, o.delimiter+o.quote+"\r\n") && !(alone && string(v) == `\.`) {
+	if !force && string(v) != o.null && !bytes.ContainsAny(v, o.delimiter+o.quote+"\r\n") &&
+		!(alone && string(v) == `\.`) {
 		return append(dst, v...)
 	}
 	dst = append(dst, o.quote...)

@@ -70,7 +70,9 @@ func (q *copyIn) insert(ctx context.Context, name string) error {
 	if q.source.columns != "*" {
 		into += " (" + q.source.columns + ")"
 	}
-	r := q.client.run(&engineText{sql: into + " SELECT * FROM '" + name + "'", sent: q.source.sent, from: q.source.at, replaced: true}, nil)
+	r := q.client.run(&engineText{
+		sql: into + " SELECT * FROM '" + name + "'", sent: q.source.sent, from: q.source.at, replaced: true,
+	}, nil)
 	defer r.Close(errCanceled)
 	defer r.CancelWith(ctx)()
 	return r.explain(r.Wait())
@@ -85,7 +87,9 @@ const maxCopyBatchBytes = 512 << 10
 const copiesOfRow = 5
 
 // receive requests the rows from the client and writes them to the sink that open returns.
-func (q *copyIn) receive(ctx context.Context, columns types.Schema, open func() (connect.Sink, error)) (n int64, err error) {
+func (q *copyIn) receive(
+	ctx context.Context, columns types.Schema, open func() (connect.Sink, error),
+) (n int64, err error) {
 	c := q.client
 	hello := &pgproto3.CopyInResponse{ColumnFormatCodes: make([]uint16, len(columns))}
 	if q.options.format == "binary" {

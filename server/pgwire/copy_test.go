@@ -17,9 +17,12 @@ func TestCopy(t *testing.T) {
 		{"COPY './a.csv' (s, n) TO STDOUT WITH (FORMAT 'csv', HEADER)", "s,n\nx,1\n<b>,2\n,3\n", "COPY 3"},
 		{odd, "1\tx,\"\\\\\\n\t\\N\t\n", "COPY 1"},
 		{odd + "csv", "1,\"x,\"\"\\\n\",,\"\"\n", "COPY 1"},
-		{odd + "WITH CSV HEADER DELIMITER ';' NULL 'nil' QUOTE '|' FORCE QUOTE a", "a;b;c;d\n|1|;|x,\"\\\n|;nil;\n", "COPY 1"},
-		{"COPY (SELECT 1::int8 AS a, NULL AS b) TO STDOUT (FORMAT binary)", "0x5047434f50590aff0d0a0000000000000000000002000000080000000000000001ffffffffffff", "COPY 1"},
-		{"COPY (SELECT 1 AS a WHERE false) TO STDOUT WITH BINARY", "0x5047434f50590aff0d0a000000000000000000ffff", "COPY 0"},
+		{odd + "WITH CSV HEADER DELIMITER ';' NULL 'nil' QUOTE '|' FORCE QUOTE a",
+			"a;b;c;d\n|1|;|x,\"\\\n|;nil;\n", "COPY 1"},
+		{"COPY (SELECT 1::int8 AS a, NULL AS b) TO STDOUT (FORMAT binary)",
+			"0x5047434f50590aff0d0a0000000000000000000002000000080000000000000001ffffffffffff", "COPY 1"},
+		{"COPY (SELECT 1 AS a WHERE false) TO STDOUT WITH BINARY",
+			"0x5047434f50590aff0d0a000000000000000000ffff", "COPY 0"},
 		{"COPY (SELECT nope) TO STDOUT", "42703", ""},
 		{"COPY (SELECT 1) TO STDOUT (FORMAT xml)", "22023", ""},
 	} {
@@ -51,7 +54,8 @@ func TestCopyIn(t *testing.T) {
 		{"COPY t (n) FROM STDIN", "8\nx\n", `22P02: column "n": cannot read 'x' as INT32; use TRY_CAST to return NULL instead`},
 		{"COPY t (n) FROM STDIN", "8\t9\n", "22P04: extra data after last expected column: expected 1 columns, found 2"},
 		{"COPY t (n) FROM STDIN CSV", "\"8", "22P04: unterminated CSV quoted field"},
-		{"COPY t (n) FROM STDIN BINARY", "nothing of the kind, and long enough", "22P04: COPY file signature not recognized"},
+		{"COPY t (n) FROM STDIN BINARY", "nothing of the kind, and long enough",
+			"22P04: COPY file signature not recognized"},
 		{"COPY t (nope) FROM STDIN", "1\n", `42703: column "nope" does not exist in t.parquet`},
 	} {
 		tag, err := c.CopyFrom(t.Context(), strings.NewReader(tt.sent), tt.query)

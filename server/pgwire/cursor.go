@@ -49,7 +49,9 @@ func (c *client) planCursor(w *words) (*plan, error) {
 	declared.begin = func(params []parameter) (action, error) {
 		return commandAction(func() (string, error) {
 			if c.tx.status == 'I' && !c.multiStatement && !p.holds {
-				return "", newError(noActiveTransaction, "start a transaction with BEGIN, or declare the cursor WITH HOLD", "DECLARE CURSOR can only be used in transaction blocks")
+				return "", newError(noActiveTransaction,
+					"start a transaction with BEGIN, or declare the cursor WITH HOLD",
+					"DECLARE CURSOR can only be used in transaction blocks")
 			}
 			a, err := rows.begin(params)
 			if err != nil {
@@ -96,7 +98,8 @@ func (c *client) planFetch(w *words) (*plan, error) {
 			f.left = math.MaxInt64
 		case !forward && w.accept("NEXT"):
 		case !forward && w.is("PRIOR", "FIRST", "LAST", "ABSOLUTE", "RELATIVE", "BACKWARD"), w.is("-"):
-			return nil, newError(objectNotInPrerequisite, "use FETCH n, FETCH NEXT or FETCH ALL", "cursor can only scan forward")
+			return nil, newError(objectNotInPrerequisite, "use FETCH n, FETCH NEXT or FETCH ALL",
+				"cursor can only scan forward")
 		default:
 			if n, err := strconv.ParseInt(w.tokens[w.at].Value, 10, 64); err == nil {
 				f.left = n

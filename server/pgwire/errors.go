@@ -64,7 +64,8 @@ var (
 // response converts e to an ErrorResponse message.
 func (e *sqlError) response(severity string) *pgproto3.ErrorResponse {
 	return &pgproto3.ErrorResponse{
-		Severity: severity, SeverityUnlocalized: severity, Code: e.code, Message: e.message, Detail: e.detail, Hint: e.hint, Position: int32(e.position),
+		Severity: severity, SeverityUnlocalized: severity, Code: e.code, Message: e.message, Detail: e.detail,
+		Hint: e.hint, Position: int32(e.position),
 	}
 }
 
@@ -90,7 +91,10 @@ func explain(err error, from *engineText) *sqlError {
 // explainDiagnostics returns an error for the first diagnostic, with the others as its detail.
 func explainDiagnostics(code string, diags *parser.Diagnostics, from *engineText) *sqlError {
 	first := diags.List[0]
-	e := &sqlError{code: code, message: from.restoreNames(first.Msg), hint: from.restoreNames(first.Hint), position: from.position(first.Start.Offset)}
+	e := &sqlError{
+		code: code, message: from.restoreNames(first.Msg), hint: from.restoreNames(first.Hint),
+		position: from.position(first.Start.Offset),
+	}
 	const most = 10
 	var more []string
 	for _, d := range diags.List[1:min(len(diags.List), most)] {

@@ -92,7 +92,8 @@ func (c *client) parse(m *pgproto3.Parse) error {
 		return err
 	}
 	if len(list) > 1 {
-		return newError(syntaxError, "send each statement separately", "cannot insert multiple commands into a prepared statement")
+		return newError(syntaxError, "send each statement separately",
+			"cannot insert multiple commands into a prepared statement")
 	}
 	p := &prepared{oids: m.ParameterOIDs, bytes: len(m.Query)}
 	if len(list) == 1 {
@@ -110,7 +111,8 @@ func (c *client) parse(m *pgproto3.Parse) error {
 func (c *client) addStatement(name string, p *prepared) error {
 	switch {
 	case name != "" && c.statements[name] != nil:
-		return newError(duplicateStatement, "remove it first with DEALLOCATE", "prepared statement %q already exists", name)
+		return newError(duplicateStatement, "remove it first with DEALLOCATE",
+			"prepared statement %q already exists", name)
 	case len(c.statements) >= maxStatements:
 		return newError("54000", "run DEALLOCATE ALL", "too many prepared statements (the limit is %d)", maxStatements)
 	}
@@ -119,7 +121,8 @@ func (c *client) addStatement(name string, p *prepared) error {
 		bytes += other.bytes
 	}
 	if bytes+p.bytes > maxStatementBytes {
-		return newError("54000", "run DEALLOCATE ALL", "prepared statements exceed the limit of %d MB", maxStatementBytes>>20)
+		return newError("54000", "run DEALLOCATE ALL", "prepared statements exceed the limit of %d MB",
+			maxStatementBytes>>20)
 	}
 	if p.plan != nil && p.plan.text != nil {
 		for n := range p.plan.text.numbers {
@@ -213,10 +216,13 @@ func (c *client) bind(m *pgproto3.Bind) error {
 // they are needed to decode a value.
 func (c *client) readParameters(st *prepared, m *pgproto3.Bind) ([]parameter, error) {
 	if len(m.Parameters) != len(st.oids) {
-		return nil, newError(protocolViolation, "", "bind message supplies %d parameters, but prepared statement %q requires %d", len(m.Parameters), m.PreparedStatement, len(st.oids))
+		return nil, newError(protocolViolation, "",
+			"bind message supplies %d parameters, but prepared statement %q requires %d",
+			len(m.Parameters), m.PreparedStatement, len(st.oids))
 	}
 	if n := len(m.ParameterFormatCodes); n > 1 && n != len(m.Parameters) {
-		return nil, newError(protocolViolation, "", "bind message has %d parameter formats but %d parameters", n, len(m.Parameters))
+		return nil, newError(protocolViolation, "", "bind message has %d parameter formats but %d parameters",
+			n, len(m.Parameters))
 	}
 	list := make([]parameter, len(m.Parameters))
 	for i, data := range m.Parameters {
@@ -273,7 +279,9 @@ func (c *client) findTypes(st *prepared) error {
 // inspect plans a query without running it. It returns the result columns and the inferred types of
 // the untyped parameters. A parameter without a value gets its declared type, or else a type
 // inferred from its context.
-func (c *client) inspect(ctx context.Context, text *engineText, params []parameter, oids []uint32) (types.Schema, []types.Type, error) {
+func (c *client) inspect(
+	ctx context.Context, text *engineText, params []parameter, oids []uint32,
+) (types.Schema, []types.Type, error) {
 	s, done, err := c.server.access.Open(ctx)
 	if err != nil {
 		return nil, nil, explain(err, nil)

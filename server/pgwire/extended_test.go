@@ -23,13 +23,16 @@ func TestParameters(t *testing.T) {
 		{"SELECT n FROM './a.csv' WHERE n = $1", nil, nil, [][]byte{[]byte("2")}, "n\n2\nSELECT 1"},
 		{"SELECT n FROM './a.csv' WHERE n = $1", nil, []int16{1}, [][]byte{binary8(2)}, "n\n2\nSELECT 1"},
 		{"SELECT n FROM './a.csv' WHERE n = $1", []uint32{21}, []int16{1}, [][]byte{{0, 2}}, "n\n2\nSELECT 1"},
-		{"SELECT n FROM './a.csv' WHERE n <> $1 LIMIT $2", nil, []int16{0, 1}, [][]byte{[]byte("1"), binary8(1)}, "n\n2\nSELECT 1"},
+		{"SELECT n FROM './a.csv' WHERE n <> $1 LIMIT $2", nil, []int16{0, 1}, [][]byte{[]byte("1"), binary8(1)},
+			"n\n2\nSELECT 1"},
 		{"SELECT n FROM './a.csv' WHERE n = ANY($1)", nil, nil, [][]byte{[]byte("{1,3}")}, "n\n1\n3\nSELECT 2"},
 		{"SELECT s FROM './a.csv' WHERE s = ANY($1)", nil, nil, [][]byte{[]byte(`{"x",NULL}`)}, "s\nx\nSELECT 1"},
 		{"SELECT $1::INT + 1 AS x, $2 AS y", nil, nil, [][]byte{[]byte("41"), nil}, "x|y\n42|NULL\nSELECT 1"},
-		{"SELECT $1::INT + 1 AS x", nil, nil, [][]byte{[]byte("a")}, "x\n22P02: cannot read 'a' as INT32; use TRY_CAST to return NULL instead"},
+		{"SELECT $1::INT + 1 AS x", nil, nil, [][]byte{[]byte("a")},
+			"x\n22P02: cannot read 'a' as INT32; use TRY_CAST to return NULL instead"},
 		{"SELECT DATE '2026-01-01' = $1 AS x", nil, nil, [][]byte{[]byte("2026-01-01 +01")}, "x\nt\nSELECT 1"},
-		{"SELECT $2 AS x, $1 AS y", []uint32{25, 1184}, nil, [][]byte{[]byte("1"), []byte("2026-01-01 10:00:00+01")}, "x|y\n2026-01-01 09:00:00+00|1\nSELECT 1"},
+		{"SELECT $2 AS x, $1 AS y", []uint32{25, 1184}, nil, [][]byte{[]byte("1"), []byte("2026-01-01 10:00:00+01")},
+			"x|y\n2026-01-01 09:00:00+00|1\nSELECT 1"},
 	} {
 		r := c.ExecParams(t.Context(), tt.query, tt.values, tt.oids, tt.formats, nil)
 		lines := read(r)
@@ -51,16 +54,22 @@ func TestPrepared(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(st.ParamOIDs) != 3 || st.ParamOIDs[0] != 20 || st.ParamOIDs[1] != 25 || st.ParamOIDs[2] != 20 || len(st.Fields) != 2 || st.Fields[0].DataTypeOID != 20 || st.Fields[1].DataTypeOID != 25 {
+	if len(st.ParamOIDs) != 3 || st.ParamOIDs[0] != 20 || st.ParamOIDs[1] != 25 || st.ParamOIDs[2] != 20 ||
+		len(st.Fields) != 2 || st.Fields[0].DataTypeOID != 20 || st.Fields[1].DataTypeOID != 25 {
 		t.Errorf("%v, %v", st.ParamOIDs, st.Fields)
 	}
 	for _, format := range []int16{0, 1, 0} {
-		r := c.ExecPrepared(t.Context(), "p", [][]byte{[]byte("0"), []byte("x%"), []byte("5")}, nil, []int16{format}).Read()
-		if want := []string{"1", "\x00\x00\x00\x00\x00\x00\x00\x01"}[format]; r.Err != nil || len(r.Rows) != 1 || string(r.Rows[0][0]) != want {
+		r := c.ExecPrepared(t.Context(), "p", [][]byte{[]byte("0"), []byte("x%"), []byte("5")}, nil,
+			[]int16{format}).Read()
+		if want := []string{"1", "\x00\x00\x00\x00\x00\x00\x00\x01"}[format]; r.Err != nil || len(r.Rows) != 1 ||
+			string(r.Rows[0][0]) != want {
 			t.Errorf("%d: %q, %v", format, r.Rows, r.Err)
 		}
 	}
-	for query, columns := range map[string]int{"SHOW search_path": 1, "SHOW FILES": 5, "EXPLAIN SELECT $1": 1, "BEGIN": 0, "": 0, "SELECT 1 AS x INTO 'x.csv'": 0} {
+	for query, columns := range map[string]int{
+		"SHOW search_path": 1, "SHOW FILES": 5, "EXPLAIN SELECT $1": 1, "BEGIN": 0, "": 0,
+		"SELECT 1 AS x INTO 'x.csv'": 0,
+	} {
 		if st, err := c.Prepare(t.Context(), "", query, nil); err != nil || len(st.Fields) != columns {
 			t.Errorf("%q: %+v, %v", query, st, err)
 		}
@@ -85,7 +94,8 @@ func TestMisleadingRows(t *testing.T) {
 		}
 		r := c.ExecPrepared(t.Context(), "", [][]byte{[]byte("false")}, nil, []int16{1}).Read()
 		failure, ok := errors.AsType[*pgconn.PgError](r.Err)
-		if ok != (want != "") || ok && failure.Code != want || !ok && (len(r.Rows) != 1 || string(r.Rows[0][0]) != "x") {
+		if ok != (want != "") || ok && failure.Code != want ||
+			!ok && (len(r.Rows) != 1 || string(r.Rows[0][0]) != "x") {
 			t.Errorf("run %d, %v: %q, %v", i+1, st.Fields, r.Rows, r.Err)
 		}
 	}

@@ -18,7 +18,8 @@ func FuzzParameter(f *testing.F) {
 	f.Add(uint32(oidJSONB), int16(1), []byte("\x01{}"))
 	f.Fuzz(func(t *testing.T, oid uint32, format int16, data []byte) {
 		p, err := newParameter(oid, format, data)
-		if err == nil && p.value != nil && p.value.Value == nil && data != nil && !strings.EqualFold(string(data), "null") {
+		if err == nil && p.value != nil && p.value.Value == nil && data != nil &&
+			!strings.EqualFold(string(data), "null") {
 			t.Errorf("%d, %d: %q became NULL", oid, format, data)
 		}
 	})
@@ -27,14 +28,20 @@ func FuzzParameter(f *testing.F) {
 // FuzzStatement checks that any text is either planned or rejected.
 func FuzzStatement(f *testing.F) {
 	for _, text := range []string{
-		"SELECT $1, $2 /* $3 */; SELECT 'a;b'", "DECLARE \"c\" BINARY CURSOR WITH HOLD FOR SELECT $1::int", "FETCH FORWARD ALL IN c", "MOVE 5 c",
-		"COPY (SELECT (1)) TO STDOUT WITH (FORMAT csv, HEADER, FORCE_QUOTE (a, b))", "COPY t (a) FROM STDIN CSV NULL AS 'x'", "SET TIME ZONE INTERVAL '+02:00' HOUR TO MINUTE",
-		"SET LOCAL a.b TO 1, 2", "PREPARE p (numeric(10, 2), int[]) AS SELECT 1", "BEGIN ISOLATION LEVEL READ COMMITTED, READ ONLY", "ROLLBACK TO SAVEPOINT x", "SHOW ALL", "EXECUTE p (1, 'x')",
+		"SELECT $1, $2 /* $3 */; SELECT 'a;b'", "DECLARE \"c\" BINARY CURSOR WITH HOLD FOR SELECT $1::int",
+		"FETCH FORWARD ALL IN c", "MOVE 5 c",
+		"COPY (SELECT (1)) TO STDOUT WITH (FORMAT csv, HEADER, FORCE_QUOTE (a, b))",
+		"COPY t (a) FROM STDIN CSV NULL AS 'x'", "SET TIME ZONE INTERVAL '+02:00' HOUR TO MINUTE",
+		"SET LOCAL a.b TO 1, 2", "PREPARE p (numeric(10, 2), int[]) AS SELECT 1",
+		"BEGIN ISOLATION LEVEL READ COMMITTED, READ ONLY", "ROLLBACK TO SAVEPOINT x", "SHOW ALL", "EXECUTE p (1, 'x')",
 	} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		c := &client{connection: &connection{ctx: t.Context()}, statements: map[string]*prepared{"p": {}}, portals: map[string]*portal{}, settings: settings{}, tx: transaction{status: 'I'}}
+		c := &client{
+			connection: &connection{ctx: t.Context()}, statements: map[string]*prepared{"p": {}},
+			portals: map[string]*portal{}, settings: settings{}, tx: transaction{status: 'I'},
+		}
 		list, err := splitStatements(text, nil)
 		if err != nil {
 			t.Fatal(err)

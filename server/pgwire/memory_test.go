@@ -71,7 +71,8 @@ func TestMemoryOfConnections(t *testing.T) {
 		if !isOutOfMemory(err) {
 			t.Errorf("%s: %v", name, err)
 		}
-		if got := ask(t, c, "DISCARD ALL") + ask(t, c, "SELECT 1 AS x"+strings.Repeat(padding, 5)); got != "DISCARD ALLx\n1\nSELECT 1" {
+		if got := ask(t, c, "DISCARD ALL") +
+			ask(t, c, "SELECT 1 AS x"+strings.Repeat(padding, 5)); got != "DISCARD ALLx\n1\nSELECT 1" {
 			t.Errorf("after %s: %s", name, got)
 		}
 	}
@@ -83,10 +84,12 @@ func TestIdleCursorUnderPressure(t *testing.T) {
 	budget := op.NewProcessMemory(64<<20, 64<<20)
 	budget.SetProcessUsage(60 << 20)
 	c := connect(t, serveWithBudget(t, budget), "")
-	if got := ask(t, c, "BEGIN; DECLARE k CURSOR FOR FROM range(100000) SORT value; FETCH 1 FROM k"); !strings.HasSuffix(got, "value\n0\nFETCH 1") {
+	if got := ask(t, c,
+		"BEGIN; DECLARE k CURSOR FOR FROM range(100000) SORT value; FETCH 1 FROM k"); !strings.HasSuffix(got, "value\n0\nFETCH 1") {
 		t.Fatal(got)
 	}
-	for deadline := time.Now().Add(30 * time.Second); session.SpilledBytes() < 700_000; time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().
+		Add(30 * time.Second); session.SpilledBytes() < 700_000; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d bytes are on disk", session.SpilledBytes())
 		}
@@ -99,8 +102,10 @@ func TestIdleCursorUnderPressure(t *testing.T) {
 // All parameters of a long statement are found even though most of its tokens are dropped.
 func TestParametersOfLongStatement(t *testing.T) {
 	c := connect(t, serve(t), "")
-	text := "SELECT $1::int" + strings.Repeat(" + 0", 100) + " + len([" + strings.Repeat("1, ", 2000) + "$2::int]) + $3::int AS n"
-	rows := c.ExecParams(t.Context(), text, [][]byte{[]byte("10000"), []byte("7"), []byte("200000")}, nil, nil, nil).Read()
+	text := "SELECT $1::int" + strings.Repeat(" + 0", 100) + " + len([" + strings.Repeat("1, ", 2000) +
+		"$2::int]) + $3::int AS n"
+	rows := c.ExecParams(t.Context(), text, [][]byte{[]byte("10000"), []byte("7"), []byte("200000")}, nil,
+		nil, nil).Read()
 	if rows.Err != nil || string(rows.Rows[0][0]) != "212001" {
 		t.Errorf("%q, %v", rows.Rows, rows.Err)
 	}

@@ -22,11 +22,15 @@ func dialFrontend(t *testing.T, at string) (*pgproto3.Frontend, net.Conn) {
 		t.Fatal(err)
 	}
 	f := pgproto3.NewFrontend(conn, conn)
-	f.Send(&pgproto3.StartupMessage{ProtocolVersion: pgproto3.ProtocolVersion32, Parameters: map[string]string{"user": "me", "client_encoding": "'utf-8'", "_pq_.x": "1"}})
+	f.Send(&pgproto3.StartupMessage{
+		ProtocolVersion: pgproto3.ProtocolVersion32,
+		Parameters:      map[string]string{"user": "me", "client_encoding": "'utf-8'", "_pq_.x": "1"},
+	})
 	if err := f.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	if got := receiveUntil(t, f, "ReadyForQuery"); !strings.HasPrefix(got, "NegotiateProtocolVersion AuthenticationOk ParameterStatus") {
+	if got := receiveUntil(t, f, "ReadyForQuery"); !strings.HasPrefix(got,
+		"NegotiateProtocolVersion AuthenticationOk ParameterStatus") {
 		t.Fatal(got)
 	}
 	return f, conn
@@ -110,7 +114,8 @@ func TestPausedPortal(t *testing.T) {
 	if err := f.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	if got := receiveUntil(t, f, "PortalSuspended"); !strings.HasSuffix(got, "ReadyForQuery ParseComplete BindComplete 0 PortalSuspended") {
+	if got := receiveUntil(t, f, "PortalSuspended"); !strings.HasSuffix(got,
+		"ReadyForQuery ParseComplete BindComplete 0 PortalSuspended") {
 		t.Error(got)
 	}
 }
@@ -128,7 +133,8 @@ func TestCancel(t *testing.T) {
 	if err := r.Close(); err == nil || !strings.Contains(err.Error(), "57014") {
 		t.Error(err)
 	}
-	if got := ask(t, c, "SET statement_timeout = 50; SELECT max(value) AS n FROM range(1000000000000)"); got != "SET\nn\n57014: canceling statement due to statement timeout" {
+	if got := ask(t, c, "SET statement_timeout = 50; SELECT max(value) AS n FROM range(1000000000000)"); got !=
+		"SET\nn\n57014: canceling statement due to statement timeout" {
 		t.Error(got)
 	}
 }

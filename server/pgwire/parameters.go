@@ -102,7 +102,8 @@ func constantText(l *expr.Literal) string {
 // readText parses a value in PostgreSQL's text format.
 func readText(s string, t types.Type) (*expr.Literal, error) {
 	wrong := func() error {
-		return newError(invalidTextRepresents, "", "invalid input syntax for type %s: %q", strings.ToLower(t.String()), s)
+		return newError(invalidTextRepresents, "", "invalid input syntax for type %s: %q",
+			strings.ToLower(t.String()), s)
 	}
 	switch t.Kind {
 	case types.List:
@@ -149,7 +150,8 @@ func readText(s string, t types.Type) (*expr.Literal, error) {
 // hasZonedDay reports whether s is a date with a time zone, such as 2026-01-31 +01.
 func hasZonedDay(s string) bool {
 	day, zone, ok := strings.Cut(s, " ")
-	return ok && len(day) == len("2026-01-31") && strings.Count(day, "-") == 2 && len(zone) >= len("+01") && strings.Trim(zone, "+-:0123456789") == "" && zone[0] < '0'
+	return ok && len(day) == len("2026-01-31") && strings.Count(day, "-") == 2 && len(zone) >= len("+01") &&
+		strings.Trim(zone, "+-:0123456789") == "" && zone[0] < '0'
 }
 
 // readNumber parses s as an exact DECIMAL. It returns a FLOAT if s has an exponent or too many
@@ -174,7 +176,8 @@ func readArray(s string, elem types.Type) ([]any, error) {
 	defer release()
 	elements, ok := text.ParseArray(s)
 	if !ok {
-		return nil, newError(invalidTextRepresents, "write arrays as {1,2}; only one dimension is supported", "malformed array literal: %q", s)
+		return nil, newError(invalidTextRepresents, "write arrays as {1,2}; only one dimension is supported",
+			"malformed array literal: %q", s)
 	}
 	list := make([]any, len(elements))
 	for i, element := range elements {
@@ -219,12 +222,14 @@ func readBinary(oid uint32, data []byte) (*expr.Literal, error) {
 	case oidTimestamp, oidTimestamptz:
 		at := int64(network.Uint64(data))
 		if at == math.MaxInt64 || at == math.MinInt64 {
-			return nil, newError(featureNotSupported, "use a date in the distant past or future", "infinite timestamps are not supported as parameters")
+			return nil, newError(featureNotSupported, "use a date in the distant past or future",
+				"infinite timestamps are not supported as parameters")
 		}
 		return &expr.Literal{Value: arrow.Timestamp(at + epochMicros), T: t}, nil
 	case oidInterval:
 		return &expr.Literal{Value: arrow.MonthDayNanoInterval{
-			Months: int32(network.Uint32(data[12:])), Days: int32(network.Uint32(data[8:])), Nanoseconds: int64(network.Uint64(data)) * 1000,
+			Months: int32(network.Uint32(data[12:])), Days: int32(network.Uint32(data[8:])),
+			Nanoseconds: int64(network.Uint64(data)) * 1000,
 		}, T: t}, nil
 	case oidBytea:
 		return &expr.Literal{Value: data, T: t}, nil
@@ -240,7 +245,8 @@ func readBinary(oid uint32, data []byte) (*expr.Literal, error) {
 	case 0, oidText, oidVarchar, oidBPChar, oidName, oidChar, oidJSON, oidUnknown:
 		return expr.Constant(string(data)), nil
 	}
-	return nil, newError(featureNotSupported, "send the parameter in text format", "binary format is not supported for parameters of type %d", oid)
+	return nil, newError(featureNotSupported, "send the parameter in text format",
+		"binary format is not supported for parameters of type %d", oid)
 }
 
 // binarySize returns the size in bytes of a fixed-size type, or 0 for a variable-size type.

@@ -34,7 +34,9 @@ func (c *client) plan(w *words) (*plan, error) {
 		return &plan{begin: command(do)}, err
 	}
 	w.at = start
-	for _, read := range []func(*words) (*plan, error){c.planShow, c.planPrepared, c.planCursor, c.planFetch, c.planCopy} {
+	for _, read := range []func(*words) (*plan, error){
+		c.planShow, c.planPrepared, c.planCursor, c.planFetch, c.planCopy,
+	} {
 		if p, err := read(w); p != nil || err != nil {
 			return p, err
 		}
@@ -59,7 +61,8 @@ func (c *client) planQuery(w *words, end int) (*plan, error) {
 // checkTransaction rejects every statement except ROLLBACK and COMMIT in a failed transaction.
 func (c *client) checkTransaction(p *plan) error {
 	if c.tx.status == 'E' && !p.exits {
-		return newError(inFailedTransaction, "end the transaction with ROLLBACK", "current transaction is aborted, commands ignored until end of transaction block")
+		return newError(inFailedTransaction, "end the transaction with ROLLBACK",
+			"current transaction is aborted, commands ignored until end of transaction block")
 	}
 	return nil
 }
@@ -179,7 +182,8 @@ func (c *client) planShow(w *words) (*plan, error) {
 		return nil, err
 	}
 	if _, ok := c.setting(name); !ok {
-		return nil, newError(undefinedObject, "run SHOW ALL to list the parameters", "unrecognized configuration parameter %q", name)
+		return nil, newError(undefinedObject, "run SHOW ALL to list the parameters",
+			"unrecognized configuration parameter %q", name)
 	}
 	title := name
 	if i := slices.IndexFunc(reported, func(r string) bool { return strings.EqualFold(r, name) }); i >= 0 {
@@ -192,5 +196,7 @@ func (c *client) planShow(w *words) (*plan, error) {
 }
 
 func (c *client) planTable(tag string, names []string, read func() [][]string) *plan {
-	return &plan{describesLate: true, begin: func([]parameter) (action, error) { return &tableAction{c, tag, names, read}, nil }}
+	return &plan{
+		describesLate: true, begin: func([]parameter) (action, error) { return &tableAction{c, tag, names, read}, nil },
+	}
 }

@@ -126,7 +126,8 @@ func TestSimpleQueries(t *testing.T) {
 			t.Errorf("%s:\n%s\nwant\n%s", tt.query, got, tt.want)
 		}
 	}
-	if c.ParameterStatus("server_version") != pgwire.Version || c.ParameterStatus("TimeZone") != "UTC" || c.ParameterStatus("client_encoding") != "UTF8" {
+	if c.ParameterStatus("server_version") != pgwire.Version || c.ParameterStatus("TimeZone") != "UTC" ||
+		c.ParameterStatus("client_encoding") != "UTF8" {
 		t.Error("settings that clients are told are wrong")
 	}
 }
@@ -136,7 +137,8 @@ func TestErrorPosition(t *testing.T) {
 	c := connect(t, serve(t), "")
 	_, err := c.Exec(t.Context(), "SELECT 1; SELECT 'ä', nope FROM './a.csv'").ReadAll()
 	var failure *pgconn.PgError
-	if !errors.As(err, &failure) || failure.Position != 23 || failure.Code != "42703" || failure.Hint != "available columns: n, s" {
+	if !errors.As(err, &failure) || failure.Position != 23 || failure.Code != "42703" ||
+		failure.Hint != "available columns: n, s" {
 		t.Errorf("%+v", failure)
 	}
 	_, err = c.Prepare(t.Context(), "", "SELECT $1, $2, nope FROM './a.csv'", nil)
@@ -167,7 +169,8 @@ func TestTransactions(t *testing.T) {
 		{"COMMIT AND CHAIN", "COMMIT", 'T'},
 		{"SHOW TimeZone", "TimeZone\nUTC\nSHOW", 'T'},
 		{"end", "COMMIT", 'I'},
-		{"SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL REPEATABLE READ; SHOW transaction_isolation", "SET\ntransaction_isolation\nrepeatable read\nSHOW", 'I'},
+		{"SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL REPEATABLE READ; SHOW transaction_isolation",
+			"SET\ntransaction_isolation\nrepeatable read\nSHOW", 'I'},
 		{"ROLLBACK", "ROLLBACK", 'I'},
 		{"SAVEPOINT a", "25P01: SAVEPOINT can only be used in transaction blocks", 'I'},
 		{"BEGIN; SELECT 1 AS x; COMMIT", "BEGIN\nx\n1\nSELECT 1\nCOMMIT", 'I'},

@@ -58,10 +58,14 @@ func (c *client) planPrepare(w *words) (*plan, error) {
 // typeNames maps the type names that PREPARE accepts to OIDs.
 var typeNames = sync.OnceValue(func() map[string]uint32 {
 	return map[string]uint32{
-		"bool": oidBool, "boolean": oidBool, "int2": oidInt2, "smallint": oidInt2, "int": oidInt4, "int4": oidInt4, "integer": oidInt4, "int8": oidInt8, "bigint": oidInt8,
-		"real": oidFloat4, "float4": oidFloat4, "float8": oidFloat8, "double precision": oidFloat8, "numeric": oidNumeric, "decimal": oidNumeric, "text": oidText,
-		"varchar": oidVarchar, "character varying": oidVarchar, "bytea": oidBytea, "date": oidDate, "timestamp": oidTimestamp, "timestamp without time zone": oidTimestamp,
-		"timestamptz": oidTimestamptz, "timestamp with time zone": oidTimestamptz, "interval": oidInterval, "json": oidJSON, "jsonb": oidJSONB, "uuid": oidUUID,
+		"bool": oidBool, "boolean": oidBool, "int2": oidInt2, "smallint": oidInt2, "int": oidInt4, "int4": oidInt4,
+		"integer": oidInt4, "int8": oidInt8, "bigint": oidInt8,
+		"real": oidFloat4, "float4": oidFloat4, "float8": oidFloat8, "double precision": oidFloat8,
+		"numeric": oidNumeric, "decimal": oidNumeric, "text": oidText,
+		"varchar": oidVarchar, "character varying": oidVarchar, "bytea": oidBytea, "date": oidDate,
+		"timestamp": oidTimestamp, "timestamp without time zone": oidTimestamp,
+		"timestamptz": oidTimestamptz, "timestamp with time zone": oidTimestamptz, "interval": oidInterval,
+		"json": oidJSON, "jsonb": oidJSONB, "uuid": oidUUID,
 		"oid": oidOID, "name": oidName, "unknown": 0,
 	}
 })
@@ -115,12 +119,14 @@ func (c *client) planExecute(w *words) (*plan, error) {
 		}
 	}
 	if len(values) != len(st.oids) {
-		return nil, newError(syntaxError, "", "wrong number of parameters for prepared statement %q: expected %d parameters", name, len(st.oids))
+		return nil, newError(syntaxError, "",
+			"wrong number of parameters for prepared statement %q: expected %d parameters", name, len(st.oids))
 	}
 	if st.plan == nil {
 		return nil, newError(featureNotSupported, "", "prepared statement %q is empty", name)
 	}
 	return &plan{
-		begin: func([]parameter) (action, error) { return st.plan.begin(values) }, exits: st.plan.exits, describesLate: st.plan.describesLate || st.plan.kind.rows,
+		begin: func([]parameter) (action, error) { return st.plan.begin(values) }, exits: st.plan.exits,
+		describesLate: st.plan.describesLate || st.plan.kind.rows,
 	}, w.expectEnd()
 }

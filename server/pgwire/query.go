@@ -59,16 +59,17 @@ type kind struct {
 func (c *client) kindOf(w *words, q *engineText) (kind, error) {
 	memory := c.budget.Reserve("parsing")
 	defer memory.Release()
-	script, err := parser.ParseContext(c.ctx, lexer.Position{Filename: "query", Line: 1, Column: 1}, q.sql, parser.Options{
-		PackRows: true,
-		Reserve: func(bytes int64) error {
-			if bytes < 0 {
-				memory.Shrink(-bytes)
-				return nil
-			}
-			return memory.Grow(bytes)
-		},
-	})
+	script, err := parser.ParseContext(c.ctx, lexer.Position{Filename: "query", Line: 1, Column: 1}, q.sql,
+		parser.Options{
+			PackRows: true,
+			Reserve: func(bytes int64) error {
+				if bytes < 0 {
+					memory.Shrink(-bytes)
+					return nil
+				}
+				return memory.Grow(bytes)
+			},
+		})
 	if err != nil || len(script.Statements) != 1 {
 		return kind{}, err
 	}
@@ -157,7 +158,8 @@ func (q *query) execute(ctx context.Context, to delivery) (string, bool, error) 
 			clear(q.client.actualColumns)
 		}
 		q.client.actualColumns[q.text.sql] = columns
-		return "", false, newError(featureNotSupported, "prepare the statement again", "cached plan must not change result type")
+		return "", false, newError(featureNotSupported, "prepare the statement again",
+			"cached plan must not change result type")
 	}
 	if !to.described {
 		q.client.send(describeColumns(columns, to.formats))
@@ -273,7 +275,9 @@ func finishRow(dst []byte, start int) ([]byte, error) {
 
 // sendRows sends up to limit rows of r, or all rows if limit is 0. more reports whether the limit
 // was reached.
-func (c *client) sendRows(ctx context.Context, r *result, limit int64, format rowFormat) (n int64, more bool, err error) {
+func (c *client) sendRows(
+	ctx context.Context, r *result, limit int64, format rowFormat,
+) (n int64, more bool, err error) {
 	defer r.CancelWith(ctx)()
 	r.Resume()
 	defer r.Pause()
@@ -312,7 +316,8 @@ func (c *client) sendNotices(r *result) {
 		return
 	}
 	for _, text := range list {
-		c.send((*pgproto3.NoticeResponse)((&sqlError{code: successfulCompletionCode, message: text}).response("NOTICE")))
+		c.send(
+			(*pgproto3.NoticeResponse)((&sqlError{code: successfulCompletionCode, message: text}).response("NOTICE")))
 	}
 }
 

@@ -123,7 +123,8 @@ func answerAll(t *testing.T, at string, sent map[string][]string) map[string]str
 		statements := sent[name]
 		c := connect(t, at, "application_name=test")
 		oids := map[string]string{}
-		for row := range strings.SplitSeq(ask(t, c, "SELECT relname, oid FROM pg_class WHERE relname IN ('orders', 'customers', 'order_totals')"), "\n") {
+		for row := range strings.SplitSeq(ask(t, c,
+			"SELECT relname, oid FROM pg_class WHERE relname IN ('orders', 'customers', 'order_totals')"), "\n") {
 			if table, oid, _ := strings.Cut(row, "|"); strings.Trim(oid, "0123456789") == "" && oid != "" {
 				oids[table] = oid
 			}
@@ -167,10 +168,14 @@ func askAll(t *testing.T, c *pgconn.PgConn, text string) string {
 // parameterValues chooses a value for each parameter based on the text that precedes it. The last
 // entry is the default.
 var parameterValues = []struct{ before, value string }{
-	{`(relkind|contype)\s*=\s*any\s*\(\s*$`, `'{r,v,c,p,u}'`}, {`any\s*\(\s*$`, `'{1007}'`}, {`(typ|rel|pro)namespace\s*(=|in\s*\()\s*$`, "2200"},
-	{`(nspname|schema)\W[^$']{0,40}$`, "'public'"}, {`(relid|indrelid|attrelid|conrelid)\s*(=|in\s*\(|operator\(pg_catalog.=\))\s*$`, "{oid:orders}"},
-	{`oid\s*(=|operator\(pg_catalog.=\))\s*$`, "1007"}, {`attname\W[^$']{0,30}$`, `'%'`}, {`proname\W[^$']{0,30}$`, `'abs'`}, {`attnum > $`, "0"}, {`regtype\($`, "'int4'"},
-	{`^select $`, "'int4'"}, {`limit\s*$`, "10"}, {`id\s*<\s*$`, "5"}, {`jit', $`, "'off'"}, {`upper\($`, "'a'"}, {``, `'orders'`},
+	{`(relkind|contype)\s*=\s*any\s*\(\s*$`, `'{r,v,c,p,u}'`}, {`any\s*\(\s*$`, `'{1007}'`},
+	{`(typ|rel|pro)namespace\s*(=|in\s*\()\s*$`, "2200"},
+	{`(nspname|schema)\W[^$']{0,40}$`, "'public'"},
+	{`(relid|indrelid|attrelid|conrelid)\s*(=|in\s*\(|operator\(pg_catalog.=\))\s*$`, "{oid:orders}"},
+	{`oid\s*(=|operator\(pg_catalog.=\))\s*$`, "1007"}, {`attname\W[^$']{0,30}$`, `'%'`},
+	{`proname\W[^$']{0,30}$`, `'abs'`}, {`attnum > $`, "0"}, {`regtype\($`, "'int4'"},
+	{`^select $`, "'int4'"}, {`limit\s*$`, "10"}, {`id\s*<\s*$`, "5"}, {`jit', $`, "'off'"}, {`upper\($`, "'a'"},
+	{``, `'orders'`},
 }
 
 // shortened removes sleeps from statements and replaces an unsupported encoding.

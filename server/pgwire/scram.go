@@ -45,7 +45,8 @@ func (c *client) checkByScram(keys session.ScramKeys) error {
 	}
 	withoutProof, _, _ := strings.Cut(string(last.Data), ",p=")
 	proof, err := base64.StdEncoding.DecodeString(scramField(string(last.Data), "p"))
-	if err != nil || scramField(withoutProof, "r") != nonce || scramField(withoutProof, "c") != base64.StdEncoding.EncodeToString([]byte(binding)) {
+	if err != nil || scramField(withoutProof, "r") != nonce ||
+		scramField(withoutProof, "c") != base64.StdEncoding.EncodeToString([]byte(binding)) {
 		return newError(protocolViolation, "", "malformed SCRAM message")
 	}
 	signed := name + "," + challenge + "," + withoutProof
@@ -57,7 +58,9 @@ func (c *client) checkByScram(keys session.ScramKeys) error {
 	if found := sha256.Sum256(clientKey); !hmac.Equal(found[:], keys.StoredKey) {
 		return errWrongPassword
 	}
-	c.send(&pgproto3.AuthenticationSASLFinal{Data: []byte("v=" + base64.StdEncoding.EncodeToString(sumHMAC(keys.ServerKey, signed)))})
+	c.send(&pgproto3.AuthenticationSASLFinal{
+		Data: []byte("v=" + base64.StdEncoding.EncodeToString(sumHMAC(keys.ServerKey, signed))),
+	})
 	return nil
 }
 

@@ -34,7 +34,10 @@ func (a *scramAccess) Identify(c session.Credentials) (session.Caller, error) {
 }
 
 func (a *scramAccess) ScramKeys(name string) (session.ScramKeys, string, bool) {
-	return session.ScramKeys{Salt: a.keys.Salt, StoredKey: a.keys.StoredKey, ServerKey: a.keys.ServerKey, Iterations: identity.ScramIterations}, "ticket", name == "reports"
+	return session.ScramKeys{
+		Salt: a.keys.Salt, StoredKey: a.keys.StoredKey, ServerKey: a.keys.ServerKey,
+		Iterations: identity.ScramIterations,
+	}, "ticket", name == "reports"
 }
 
 // A client can authenticate with SCRAM without sending its token.

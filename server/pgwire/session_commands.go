@@ -117,7 +117,8 @@ func (c *client) readSet(w *words) (func() (string, error), error) {
 		return func() (string, error) { return "SET CONSTRAINTS", nil }, nil
 	}
 	name, err := "", error(nil)
-	bare := w.is("NAMES", "ROLE", "SCHEMA") || w.is("TIME") || w.is("SESSION") // these forms take a value without TO or =
+	// these forms take a value without TO or =
+	bare := w.is("NAMES", "ROLE", "SCHEMA") || w.is("TIME") || w.is("SESSION")
 	switch {
 	case w.accept("NAMES"):
 		name = "client_encoding"

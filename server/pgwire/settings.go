@@ -26,30 +26,43 @@ const Version = "15.18"
 // statement_timeout have an effect.
 var defaults = sync.OnceValue(func() map[string]string {
 	return map[string]string{
-		"application_name": "", "bytea_output": "hex", "client_encoding": "UTF8", "client_min_messages": "notice", "datestyle": "ISO, MDY",
-		"default_transaction_deferrable": "off", "default_transaction_isolation": "read committed", "default_transaction_read_only": "off",
-		"extra_float_digits": "1", "idle_in_transaction_session_timeout": "0", "idle_session_timeout": "0", "intervalstyle": "postgres", "jit": "off", "lock_timeout": "0",
-		"max_identifier_length": "63", "max_index_keys": "32", "role": "none", "row_security": "on", "search_path": `"$user", public`, "server_encoding": "UTF8", "server_version": Version,
-		"server_version_num": "150018", "session_authorization": "", "standard_conforming_strings": "on", "statement_timeout": "0", "synchronous_commit": "on",
-		"transaction_deferrable": "off", "transaction_isolation": "read committed", "transaction_read_only": "off", "integer_datetimes": "on", "is_superuser": "off",
-		"work_mem": "4MB", "maintenance_work_mem": "64MB", "enable_seqscan": "on", "enable_nestloop": "on", "enable_hashjoin": "on", "enable_mergejoin": "on",
-		"enable_sort": "on", "geqo": "on", "lc_collate": "C", "lc_ctype": "C", "lc_messages": "C", "lc_monetary": "C", "lc_numeric": "C", "lc_time": "C",
-		"escape_string_warning": "on", "backslash_quote": "safe_encoding", "cursor_tuple_fraction": "0.1", "xmloption": "content", "gin_fuzzy_search_limit": "0",
-		"constraint_exclusion": "partition", "default_tablespace": "", "default_table_access_method": "heap", "check_function_bodies": "on", "max_parallel_workers_per_gather": "2",
-		"password_encryption": "scram-sha-256", "ssl": "off", "max_connections": strconv.Itoa(maxClients), "block_size": "8192", "in_hot_standby": "off",
+		"application_name": "", "bytea_output": "hex", "client_encoding": "UTF8", "client_min_messages": "notice",
+		"datestyle":                      "ISO, MDY",
+		"default_transaction_deferrable": "off", "default_transaction_isolation": "read committed",
+		"default_transaction_read_only": "off",
+		"extra_float_digits":            "1", "idle_in_transaction_session_timeout": "0", "idle_session_timeout": "0",
+		"intervalstyle": "postgres", "jit": "off", "lock_timeout": "0",
+		"max_identifier_length": "63", "max_index_keys": "32", "role": "none", "row_security": "on",
+		"search_path": `"$user", public`, "server_encoding": "UTF8", "server_version": Version,
+		"server_version_num": "150018", "session_authorization": "", "standard_conforming_strings": "on",
+		"statement_timeout": "0", "synchronous_commit": "on",
+		"transaction_deferrable": "off", "transaction_isolation": "read committed", "transaction_read_only": "off",
+		"integer_datetimes": "on", "is_superuser": "off",
+		"work_mem": "4MB", "maintenance_work_mem": "64MB", "enable_seqscan": "on", "enable_nestloop": "on",
+		"enable_hashjoin": "on", "enable_mergejoin": "on",
+		"enable_sort": "on", "geqo": "on", "lc_collate": "C", "lc_ctype": "C", "lc_messages": "C", "lc_monetary": "C",
+		"lc_numeric": "C", "lc_time": "C",
+		"escape_string_warning": "on", "backslash_quote": "safe_encoding", "cursor_tuple_fraction": "0.1",
+		"xmloption": "content", "gin_fuzzy_search_limit": "0",
+		"constraint_exclusion": "partition", "default_tablespace": "", "default_table_access_method": "heap",
+		"check_function_bodies": "on", "max_parallel_workers_per_gather": "2",
+		"password_encryption": "scram-sha-256", "ssl": "off", "max_connections": strconv.Itoa(maxClients),
+		"block_size": "8192", "in_hot_standby": "off",
 	}
 })
 
 // fixed lists the read-only settings.
 var fixed = []string{
-	"server_version", "server_version_num", "server_encoding", "integer_datetimes", "max_identifier_length", "max_index_keys", "is_superuser", "ssl", "max_connections", "block_size", "in_hot_standby",
+	"server_version", "server_version_num", "server_encoding", "integer_datetimes", "max_identifier_length",
+	"max_index_keys", "is_superuser", "ssl", "max_connections", "block_size", "in_hot_standby",
 	"lc_collate", "lc_ctype",
 }
 
 // reported lists the settings that are sent to clients at startup and after each change, with
 // PostgreSQL's capitalization.
 var reported = []string{
-	"application_name", "client_encoding", "DateStyle", "default_transaction_read_only", "in_hot_standby", "integer_datetimes", "IntervalStyle", "is_superuser",
+	"application_name", "client_encoding", "DateStyle", "default_transaction_read_only", "in_hot_standby",
+	"integer_datetimes", "IntervalStyle", "is_superuser",
 	"server_encoding", "server_version", "session_authorization", "standard_conforming_strings", "TimeZone",
 }
 
@@ -142,7 +155,8 @@ func (c *client) changed(name, value string, reset bool) (engine.SessionState, s
 	_, known := defaults()[name]
 	switch {
 	case !known && !strings.Contains(name, "."): // names with a dot are custom settings
-		return c.state, nil, newError(undefinedObject, "run SHOW ALL to list the parameters", "unrecognized configuration parameter %q", name)
+		return c.state, nil, newError(undefinedObject, "run SHOW ALL to list the parameters",
+			"unrecognized configuration parameter %q", name)
 	case slices.Contains(fixed, name):
 		return c.state, nil, newError("55P02", "", "parameter %q cannot be changed", name)
 	}
@@ -168,7 +182,8 @@ func checkValue(name, value string) (string, error) {
 		if slices.ContainsFunc(list, func(v string) bool { return strings.EqualFold(v, strings.Trim(value, "' ")) }) {
 			return list[0], nil
 		}
-		return "", newError(invalidParameterValue, "this server supports only "+list[0], "invalid value for parameter %q: %q", name, value)
+		return "", newError(invalidParameterValue, "this server supports only "+list[0],
+			"invalid value for parameter %q: %q", name, value)
 	}
 	switch name {
 	case "client_encoding":
@@ -179,7 +194,8 @@ func checkValue(name, value string) (string, error) {
 			style, order = "ISO", style
 		}
 		if style != "ISO" || !slices.Contains([]string{"", "MDY", "DMY", "YMD", "US", "EUROPEAN"}, order) {
-			return "", newError(invalidParameterValue, "only the ISO date style is supported", "invalid value for parameter %q: %q", name, value)
+			return "", newError(invalidParameterValue, "only the ISO date style is supported",
+				"invalid value for parameter %q: %q", name, value)
 		}
 		return "ISO, MDY", nil
 	case "standard_conforming_strings":
@@ -204,11 +220,13 @@ func parseTimeout(value string) (time.Duration, error) {
 		n = len(text)
 	}
 	unit, ok := map[string]time.Duration{
-		"": time.Millisecond, "us": time.Microsecond, "ms": time.Millisecond, "s": time.Second, "min": time.Minute, "h": time.Hour, "d": 24 * time.Hour,
+		"": time.Millisecond, "us": time.Microsecond, "ms": time.Millisecond, "s": time.Second, "min": time.Minute,
+		"h": time.Hour, "d": 24 * time.Hour,
 	}[strings.TrimSpace(text[n:])]
 	number, err := strconv.ParseFloat(text[:n], 64)
 	if !ok || err != nil || number*float64(unit) > math.MaxInt32*float64(time.Millisecond) {
-		return 0, newError(invalidParameterValue, `valid units are "us", "ms", "s", "min", "h", and "d"`, "invalid value for parameter \"statement_timeout\": %q", value)
+		return 0, newError(invalidParameterValue, `valid units are "us", "ms", "s", "min", "h", and "d"`,
+			"invalid value for parameter \"statement_timeout\": %q", value)
 	}
 	return time.Duration(number * float64(unit)), nil
 }

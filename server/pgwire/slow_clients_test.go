@@ -68,7 +68,9 @@ func TestSlowClients(t *testing.T) {
 
 func logIn(t *testing.T, c net.Conn) {
 	t.Helper()
-	start, err := (&pgproto3.StartupMessage{ProtocolVersion: pgproto3.ProtocolVersion30, Parameters: map[string]string{"user": "me"}}).Encode(nil)
+	start, err := (&pgproto3.StartupMessage{
+		ProtocolVersion: pgproto3.ProtocolVersion30, Parameters: map[string]string{"user": "me"},
+	}).Encode(nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -48,7 +48,8 @@ func (c *client) startUp() (ready bool, err error) {
 				return false, err
 			}
 		case code>>16 != 3:
-			return false, newError(featureNotSupported, "", "unsupported frontend protocol %d.%d: server supports 3.0", code>>16, code&0xffff)
+			return false, newError(featureNotSupported, "", "unsupported frontend protocol %d.%d: server supports 3.0",
+				code>>16, code&0xffff)
 		default:
 			return true, c.greet(code, body)
 		}
@@ -94,7 +95,8 @@ func (c *client) greet(version uint32, body []byte) error {
 		return err
 	}
 	if !c.server.add(c) {
-		return newError(tooManyConnections, "close unused connections", "too many connections (the limit is %d)", maxClients)
+		return newError(tooManyConnections, "close unused connections",
+			"too many connections (the limit is %d)", maxClients)
 	}
 	c.send(&pgproto3.AuthenticationOk{})
 	c.settings = settings{}
@@ -116,7 +118,9 @@ func (c *client) login(user string) error {
 	ctx, err := session.Authenticate(c.ctx, c.server.access, credentials)
 	if errors.Is(err, session.ErrLogin) {
 		if c.server.needsTLS && !c.isSecure() {
-			return newError(invalidAuthorization, "connect with sslmode=require or, preferably, sslmode=verify-full and the cluster's ca.pem", "token authentication requires TLS")
+			return newError(invalidAuthorization,
+				"connect with sslmode=require or, preferably, sslmode=verify-full and the cluster's ca.pem",
+				"token authentication requires TLS")
 		}
 		if credentials.Token, err = c.askPassword(user); err != nil {
 			return err
@@ -125,7 +129,8 @@ func (c *client) login(user string) error {
 	}
 	switch {
 	case errors.Is(err, session.ErrRemote):
-		return newError(invalidAuthorization, "create certificates so that remote clients can log in; see rainsql cert --help", "%v", err)
+		return newError(invalidAuthorization,
+			"create certificates so that remote clients can log in; see rainsql cert --help", "%v", err)
 	case errors.Is(err, session.ErrLogin), errors.Is(err, session.ErrDenied):
 		return newError(invalidPassword, passwordHint, "password authentication failed: %v", err)
 	case err != nil:
@@ -174,7 +179,8 @@ func (c *client) applyStartup(wanted map[string]string) error {
 		all[name] = value
 	}
 	for name, value := range wanted {
-		if name = strings.ToLower(name); name != "user" && name != "database" && name != "options" && name != "replication" && !strings.HasPrefix(name, "_pq_.") {
+		if name = strings.ToLower(name); name != "user" && name != "database" && name != "options" &&
+			name != "replication" && !strings.HasPrefix(name, "_pq_.") {
 			all[name] = strings.Trim(value, "'")
 		}
 	}

@@ -27,7 +27,8 @@ const keptTokens = 1000
 // isForEngine reports whether a statement that starts with this token is passed to the engine in
 // full.
 func isForEngine(first lexer.Token) bool {
-	return slices.Contains([]string{"SELECT", "INSERT", "WITH", "VALUES", "FROM", "CREATE"}, strings.ToUpper(first.Value))
+	return slices.Contains([]string{"SELECT", "INSERT", "WITH", "VALUES", "FROM", "CREATE"},
+		strings.ToUpper(first.Value))
 }
 
 // splitStatements splits text at semicolons and drops empty statements. It charges the tokens of a

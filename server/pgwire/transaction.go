@@ -165,7 +165,8 @@ func (w *words) transactionModes() (settings, error) {
 		switch {
 		case w.acceptAll("ISOLATION", "LEVEL"):
 			from := w.at
-			if !w.accept("SERIALIZABLE") && !w.acceptAll("REPEATABLE", "READ") && !w.acceptAll("READ", "COMMITTED") && !w.acceptAll("READ", "UNCOMMITTED") {
+			if !w.accept("SERIALIZABLE") && !w.acceptAll("REPEATABLE", "READ") && !w.acceptAll("READ", "COMMITTED") &&
+				!w.acceptAll("READ", "UNCOMMITTED") {
 				return nil, w.fail("")
 			}
 			modes["transaction_isolation"] = strings.Join(strings.Fields(strings.ToLower(w.textOf(from, w.at))), " ")

@@ -102,7 +102,10 @@ func describeColumns(columns types.Schema, formats []int16) *pgproto3.RowDescrip
 	m := &pgproto3.RowDescription{Fields: make([]pgproto3.FieldDescription, len(columns))}
 	for i, c := range columns {
 		t := typeOf(c.Type)
-		m.Fields[i] = pgproto3.FieldDescription{Name: []byte(c.Name), DataTypeOID: t.oid, DataTypeSize: t.size, TypeModifier: t.modifier, Format: formatOf(formats, i)}
+		m.Fields[i] = pgproto3.FieldDescription{
+			Name: []byte(c.Name), DataTypeOID: t.oid, DataTypeSize: t.size, TypeModifier: t.modifier,
+			Format: formatOf(formats, i),
+		}
 	}
 	return m
 }

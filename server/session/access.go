@@ -77,7 +77,8 @@ func CallerOf(ctx context.Context) Caller {
 // an upload before reading it. The cluster checks the role again.
 func RequireWriter(ctx context.Context) error {
 	if caller := CallerOf(ctx); caller.Role != "write" && caller.Role != "admin" {
-		return fmt.Errorf("%w: this operation requires the write role, but %s has the %s role", ErrDenied, caller.Name, caller.Role)
+		return fmt.Errorf("%w: this operation requires the write role, but %s has the %s role",
+			ErrDenied, caller.Name, caller.Role)
 	}
 	return nil
 }

@@ -200,7 +200,8 @@ type cursorHandler Cursor
 
 func (h *cursorHandler) Rows(schema types.Schema) (connect.Sink, error) {
 	if h.hasRows {
-		return nil, errkind.Usage.New("only one statement in a request may return rows; end the other pipelines with INTO")
+		return nil,
+			errkind.Usage.New("only one statement in a request may return rows; end the other pipelines with INTO")
 	}
 	h.schema, h.hasRows = schema, true
 	close(h.started)

@@ -25,7 +25,8 @@ type LocalAccess struct {
 var (
 	owner = Caller{Name: "you", Role: "admin"}
 
-	errOtherUser = fmt.Errorf("%w: this server belongs to another user, who can share it with 'rainsql serve --token-file FILE'", ErrLogin)
+	errOtherUser = fmt.Errorf("%w: this server belongs to another user, who can share it with 'rainsql serve "+
+		"--token-file FILE'", ErrLogin)
 )
 
 // Open returns an Access that treats every local client as the owner.

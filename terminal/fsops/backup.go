@@ -28,7 +28,8 @@ func (f *Ops) Backup(ctx context.Context, args []string) error {
 		}
 		began := time.Now()
 		line := f.startTransferLine("backup", -1)
-		report, err := sdfs.Backup(ctx, s.Store, sdfs.Config{Dir: dir}, sdfs.BackupOptions{Replace: f.Force, Check: f.Repair, Progress: line.Set})
+		report, err := sdfs.Backup(ctx, s.Store, sdfs.Config{Dir: dir},
+			sdfs.BackupOptions{Replace: f.Force, Check: f.Repair, Progress: line.Set})
 		line.Close()
 		if err == nil && s.client != nil {
 			err = f.finishClusterBackup(ctx, s, dir, began, len(report.Damaged) == 0)
@@ -40,7 +41,8 @@ func (f *Ops) Backup(ctx context.Context, args []string) error {
 		if err != nil {
 			return err
 		}
-		f.Out.Noticef("backed up %s, %s (%s new)", human.Count(int64(report.Files), "file"), human.Bytes(report.Bytes), human.Bytes(report.Copied))
+		f.Out.Noticef("backed up %s, %s (%s new)",
+			human.Count(int64(report.Files), "file"), human.Bytes(report.Bytes), human.Bytes(report.Copied))
 		if len(report.Damaged) > 0 {
 			f.Out.Noticef("the following files cannot be read; the backup keeps any earlier versions of them:")
 		}
@@ -109,7 +111,8 @@ func (f *Ops) Restore(ctx context.Context, args []string) error {
 		if err != nil {
 			return err
 		}
-		f.Out.Noticef("%s restored, %s already present", human.Count(int64(report.Files), "file"), human.Thousands(int64(report.Unchanged)))
+		f.Out.Noticef("%s restored, %s already present",
+			human.Count(int64(report.Files), "file"), human.Thousands(int64(report.Unchanged)))
 		if f.Force && report.Files > 0 && s.client != nil {
 			if err := warnAboutExistingJobs(ctx, s.client, f.Out.Err); err != nil {
 				return err
@@ -137,7 +140,8 @@ func (f *Ops) Restore(ctx context.Context, args []string) error {
 // skipped, since it could be mistaken for another job's state. Other system files, such as shipped
 // logs, are still being written and are skipped unless pattern starts with system/.
 func isClusterFile(name, pattern string) bool {
-	return strings.HasPrefix(name, "system/jobs/") || strings.HasPrefix(name, "system/") && !strings.HasPrefix(pattern, "system/")
+	return strings.HasPrefix(name, "system/jobs/") ||
+		strings.HasPrefix(name, "system/") && !strings.HasPrefix(pattern, "system/")
 }
 
 // showDamaged lists the unreadable files and returns admin.ErrProblems if there are any.

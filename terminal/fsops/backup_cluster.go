@@ -94,8 +94,9 @@ func saveCluster(ctx context.Context, c *client.Client, dir string, made time.Ti
 			return err
 		}
 		saved.Jobs = append(saved.Jobs, savedJob{
-			ID: full.GetId(), Name: full.GetName(), Text: full.GetText(), Params: full.GetParams(), Settings: full.GetSettings(),
-			Paused: full.GetStatus() == "paused", WithoutAdmin: full.GetWithoutAdmin(),
+			ID: full.GetId(), Name: full.GetName(), Text: full.GetText(), Params: full.GetParams(),
+			Settings: full.GetSettings(),
+			Paused:   full.GetStatus() == "paused", WithoutAdmin: full.GetWithoutAdmin(),
 		})
 	}
 	text, err := json.MarshalIndent(saved, "", "  ")
@@ -121,7 +122,8 @@ func readClusterBackup(dir string) (*clusterBackup, error) {
 		err = json.Unmarshal(text, saved)
 	}
 	if err == nil && saved.Format != clusterBackupFormat {
-		err = fmt.Errorf("format version %d is not supported; this version of rainsql reads version %d", saved.Format, clusterBackupFormat)
+		err = fmt.Errorf("format version %d is not supported; this version of rainsql reads version %d",
+			saved.Format, clusterBackupFormat)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", filepath.Join(dir, clusterBackupName), err)
@@ -131,7 +133,8 @@ func readClusterBackup(dir string) (*clusterBackup, error) {
 
 // describe returns a summary of the number of settings, tokens and jobs in b.
 func (b *clusterBackup) describe() string {
-	return fmt.Sprintf("%s, %s and %s", human.Count(int64(len(b.Settings)), "setting"), human.Count(int64(len(b.Tokens)), "token"), human.Count(int64(len(b.Jobs)), "continuous job"))
+	return fmt.Sprintf("%s, %s and %s", human.Count(int64(len(b.Settings)), "setting"),
+		human.Count(int64(len(b.Tokens)), "token"), human.Count(int64(len(b.Jobs)), "continuous job"))
 }
 
 // warnAboutExistingJobs warns that replacing a job's output does not rewind the job.
@@ -144,8 +147,10 @@ func warnAboutExistingJobs(ctx context.Context, c *client.Client, w io.Writer) e
 	for _, j := range list.GetJobs() {
 		names = append(names, j.GetName())
 	}
-	fmt.Fprintf(w, "warning: existing jobs keep their progress (%s). If a job's output was replaced, it now lacks the rows "+
-		"written since the backup; drop the job and run restore --cluster -f to rewind it\n", strings.Join(names, ", "))
+	fmt.Fprintf(w,
+		"warning: existing jobs keep their progress (%s). If a job's output was replaced, it now lacks the rows "+
+			"written since the backup; drop the job and run restore --cluster -f to rewind it\n",
+		strings.Join(names, ", "))
 	return nil
 }
 
@@ -176,7 +181,9 @@ func (r clusterRestorer) restore(ctx context.Context) error {
 			r.report("skipping token %s: it was backed up from an older version of rainsql", t.Name)
 			continue
 		}
-		if err := admin.Propose(ctx, r.to.client, state.Entry{Kind: state.TokenAdd, Name: t.Name, Value: t.Role, Hash: [32]byte(t.Hash)}); err != nil {
+		if err := admin.Propose(ctx, r.to.client, state.Entry{
+			Kind: state.TokenAdd, Name: t.Name, Value: t.Role, Hash: [32]byte(t.Hash),
+		}); err != nil {
 			return fmt.Errorf("token %s: %w", t.Name, err)
 		}
 	}
@@ -226,7 +233,11 @@ func (r clusterRestorer) restoreJob(ctx context.Context, job savedJob, before, n
 		if !ok {
 			continue
 		}
-		in := sdfs.InputFile{Name: to + part, Size: info.Size, Replace: true, Copy: func(ctx context.Context, w io.Writer) error { return copyStoreFile(ctx, r.from, name, w) }}
+		in := sdfs.InputFile{
+			Name: to + part, Size: info.Size, Replace: true, Copy: func(ctx context.Context, w io.Writer) error {
+				return copyStoreFile(ctx, r.from, name, w)
+			},
+		}
 		if part == engine.ProgressFile {
 			var text strings.Builder
 			if err := copyStoreFile(ctx, r.from, name, &text); err != nil {
@@ -236,7 +247,10 @@ func (r clusterRestorer) restoreJob(ctx context.Context, job savedJob, before, n
 			if err != nil {
 				return fmt.Errorf("cannot read its saved progress: %w", err)
 			}
-			in.Size, in.Copy = int64(len(moved)), func(_ context.Context, w io.Writer) error { _, err := w.Write(moved); return err }
+			in.Size, in.Copy = int64(len(moved)), func(_ context.Context, w io.Writer) error {
+				_, err := w.Write(moved)
+				return err
+			}
 		}
 		list = append(list, in)
 	}

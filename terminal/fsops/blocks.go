@@ -54,7 +54,8 @@ func (f *Ops) Locate(ctx context.Context, args []string) error {
 				if c.Position != nil {
 					pos = formatRingPosition(c.GetPosition())
 				}
-				t.Add(at.GetOffset(), at.GetBlock().GetLength(), namespace.BlockID(at.GetBlock().GetId()), formatRingPosition(at.GetPosition()), c.GetName(), pos, c.GetState())
+				t.Add(at.GetOffset(), at.GetBlock().GetLength(), namespace.BlockID(at.GetBlock().GetId()),
+					formatRingPosition(at.GetPosition()), c.GetName(), pos, c.GetState())
 			}
 		}
 		return f.show(t)
@@ -83,12 +84,16 @@ func (f *Ops) Storage(ctx context.Context, args []string) error {
 		t := listing.NewTextTable("node", "state", "answers")
 		t.Column("positions", types.INT)
 		t.Column("share", types.FLOAT)
-		for _, name := range []string{"blocks", "disk_bytes", "dead_bytes", "trash_bytes", "memory_bytes", "cache_bytes", "free_bytes", "missing", "bad"} {
+		for _, name := range []string{
+			"blocks", "disk_bytes", "dead_bytes", "trash_bytes", "memory_bytes", "cache_bytes", "free_bytes",
+			"missing", "bad",
+		} {
 			t.Column(name, types.INT)
 		}
 		if s.remote == nil {
 			u := s.embedded.Usage()
-			t.Add(localNode, "active", "yes", nil, 1, u.Blocks, u.DiskBytes, u.DeadBytes, u.TrashBytes, u.MemoryBytes, u.CacheBytes, nil, nil, nil)
+			t.Add(localNode, "active", "yes", nil, 1, u.Blocks, u.DiskBytes, u.DeadBytes, u.TrashBytes, u.MemoryBytes,
+				u.CacheBytes, nil, nil, nil)
 			return f.show(t)
 		}
 		all, err := s.remote.ServerUsage(ctx)
@@ -96,9 +101,13 @@ func (f *Ops) Storage(ctx context.Context, args []string) error {
 			return err
 		}
 		for _, n := range all.GetServers() {
-			row := []any{n.GetName(), n.GetStatus(), "no", n.GetPositions(), fmt.Sprintf("%.4f", n.GetShare()), nil, nil, nil, nil, nil, nil, nil, nil, nil}
+			row := []any{
+				n.GetName(), n.GetStatus(), "no", n.GetPositions(), fmt.Sprintf("%.4f", n.GetShare()), nil, nil, nil,
+				nil, nil, nil, nil, nil, nil,
+			}
 			if u := n.GetUsage(); u != nil {
-				row = append(row[:5], u.GetBlocks(), u.GetDiskBytes(), u.GetDeadBytes(), u.GetTrashBytes(), u.GetMemoryBytes(), u.GetCacheBytes(), nullIfNegative(u.GetFreeBytes()), u.GetMissing(), u.GetBad())
+				row = append(row[:5], u.GetBlocks(), u.GetDiskBytes(), u.GetDeadBytes(), u.GetTrashBytes(),
+					u.GetMemoryBytes(), u.GetCacheBytes(), nullIfNegative(u.GetFreeBytes()), u.GetMissing(), u.GetBad())
 				row[2] = "yes"
 			}
 			t.Add(row...)

@@ -28,7 +28,8 @@ func (f *Ops) Check(ctx context.Context, _ []string) error {
 	case f.Cluster != nil:
 		return f.withCluster(ctx, f.checkCluster)
 	case f.Repair:
-		return errkind.Usage.Errorf("--repair copies replicas from other nodes, so it requires a cluster; specify one with --connect")
+		return errkind.Usage.Errorf("--repair copies replicas from other nodes, so it requires a cluster; " +
+			"specify one with --connect")
 	}
 	return f.checkEmbedded(ctx)
 }
@@ -44,7 +45,8 @@ func (f *Ops) checkEmbedded(ctx context.Context) error {
 	f.Out.Noticef("%s, %s, %s read; %s", human.Count(int64(report.Files), "file"), human.Count(report.Blocks, "block"),
 		human.Bytes(report.Bytes), human.Count(int64(len(report.Faults)), "problem"))
 	if len(report.Orphans) > 0 {
-		f.Out.Noticef("found %s not referenced by the store; unreferenced files are removed the next time the store is opened", human.Count(int64(len(report.Orphans)), "disk file"))
+		f.Out.Noticef("found %s not referenced by the store; unreferenced files are removed the next time the "+
+			"store is opened", human.Count(int64(len(report.Orphans)), "disk file"))
 	}
 	if len(report.Faults) == 0 {
 		return nil
@@ -67,20 +69,24 @@ func (f *Ops) checkCluster(ctx context.Context, s *fileStore) error {
 	if err != nil {
 		return err
 	}
-	f.Out.Noticef("%s, %s, %s on %s, %s read; %s", human.Count(report.GetFiles(), "file"), human.Count(report.GetBlocks(), "block"),
-		human.Count(report.GetCopies(), "intact replica"), human.Count(report.GetServers(), "node"), human.Bytes(report.GetBytes()),
+	f.Out.Noticef("%s, %s, %s on %s, %s read; %s",
+		human.Count(report.GetFiles(), "file"), human.Count(report.GetBlocks(), "block"),
+		human.Count(report.GetCopies(), "intact replica"), human.Count(report.GetServers(), "node"),
+		human.Bytes(report.GetBytes()),
 		human.Count(int64(len(faults)), "problem"))
 	if down := report.GetDown(); len(down) > 0 {
 		f.Out.Noticef("skipped nodes that are down: %s", strings.Join(down, ", "))
 	}
 	if full := report.GetFull(); len(full) > 0 {
-		f.Out.Noticef("nodes with no space for new blocks, which are stored on other nodes instead: %s; free up disk space or add a node", strings.Join(full, ", "))
+		f.Out.Noticef("nodes with no space for new blocks, which are stored on other nodes instead: %s; "+
+			"free up disk space or add a node", strings.Join(full, ", "))
 	}
 	if n := report.GetSurplus(); n > 0 {
 		f.Out.Noticef("%s stored on other nodes until the owners have a replica", human.Count(n, "replica"))
 	}
 	if n := report.GetOrphans(); n > 0 {
-		f.Out.Noticef("%s not referenced by any file when the check started; unreferenced replicas are removed automatically", human.Count(n, "replica"))
+		f.Out.Noticef("%s not referenced by any file when the check started; unreferenced replicas are removed "+
+			"automatically", human.Count(n, "replica"))
 	}
 	if len(faults) == 0 {
 		return nil

@@ -75,9 +75,12 @@ func dirInputs(dir, prefix string) (list []sdfs.InputFile, left int, err error) 
 		if err != nil {
 			return err
 		}
-		in := sdfs.InputFile{Name: path.Join(prefix, filepath.ToSlash(below)), Size: info.Size(), Copy: func(_ context.Context, to io.Writer) error {
-			return copyLocal(name, info.Size(), to)
-		}}
+		in := sdfs.InputFile{
+			Name: path.Join(prefix, filepath.ToSlash(below)), Size: info.Size(),
+			Copy: func(_ context.Context, to io.Writer) error {
+				return copyLocal(name, info.Size(), to)
+			},
+		}
 		list = append(list, in)
 		return sdfs.CheckName(in.Name)
 	})
@@ -114,7 +117,8 @@ type localCopy struct {
 // skipped and reported.
 func (f *Ops) getDir(ctx context.Context, s *sdfs.Store, name string, list []sdfs.FileInfo, dir string) error {
 	if dir == "-" {
-		return fmt.Errorf("%q is a directory; specify a local directory for its %s", name, human.Count(int64(len(list)), "file"))
+		return fmt.Errorf("%q is a directory; specify a local directory for its %s",
+			name, human.Count(int64(len(list)), "file"))
 	}
 	if info, err := os.Stat(dir); err == nil && info.IsDir() && !strings.HasSuffix(name, "/") {
 		dir = filepath.Join(dir, path.Base(name))
@@ -152,7 +156,8 @@ func (f *Ops) getDir(ctx context.Context, s *sdfs.Store, name string, list []sdf
 		err = ctx.Err()
 	}
 	if err != nil && copied.Load() > 0 {
-		return fmt.Errorf("copied only %d of %s to %s; use -f to copy all files again: %w", copied.Load(), human.Count(int64(len(list)), "file"), dir, err)
+		return fmt.Errorf("copied only %d of %s to %s; use -f to copy all files again: %w",
+			copied.Load(), human.Count(int64(len(list)), "file"), dir, err)
 	}
 	if err != nil {
 		return fmt.Errorf("nothing was copied: %w", err)
@@ -176,7 +181,8 @@ func (f *Ops) localCopies(list []sdfs.FileInfo, prefix, dir string) ([]localCopy
 	for i, info := range list {
 		for parent := path.Dir(info.Name); len(parent) > len(prefix); parent = path.Dir(parent) {
 			if names[parent] {
-				return nil, fmt.Errorf("%q is both a file and a directory, which a local file system does not allow; nothing was copied; copy the file first, then rename it in the store", parent)
+				return nil, fmt.Errorf("%q is both a file and a directory, which a local file system does not allow; "+
+					"nothing was copied; copy the file first, then rename it in the store", parent)
 			}
 		}
 		below := filepath.FromSlash(strings.TrimPrefix(info.Name, prefix))

@@ -69,7 +69,8 @@ func (f *Ops) Merge(ctx context.Context, args []string) error {
 		if err != nil {
 			return err
 		}
-		f.Out.Noticef("%s: %s before merging, %s after", args[0], human.Count(before, "block"), human.Count(after, "block"))
+		f.Out.Noticef("%s: %s before merging, %s after",
+			args[0], human.Count(before, "block"), human.Count(after, "block"))
 		return nil
 	})
 }

@@ -97,7 +97,8 @@ func (f *Ops) moveDir(ctx context.Context, s *fileStore, from, to string, list [
 	for some := range slices.Chunk(renamings, sdfs.MaxRename) {
 		if err := s.RenameAll(ctx, some); err != nil {
 			return fmt.Errorf("moved only %d of %s to %s; rerun the command with %s to move the rest: %w",
-				moved, human.Count(int64(len(list)), "file"), target, places.ShellWord(source)+" "+places.ShellWord(target), err)
+				moved, human.Count(int64(len(list)), "file"), target,
+				places.ShellWord(source)+" "+places.ShellWord(target), err)
 		}
 		moved += len(some)
 	}
@@ -118,7 +119,8 @@ func (f *Ops) Remove(ctx context.Context, args []string) error {
 			}
 			if _, skipped := errors.AsType[skippedNameError](err); err != nil && !skipped {
 				if removed > 0 {
-					errs = append(errs, fmt.Errorf("%s removed before the error; the remaining files were not removed", human.Count(int64(removed), "file")))
+					errs = append(errs, fmt.Errorf("%s removed before the error; the remaining files were not removed",
+						human.Count(int64(removed), "file")))
 				}
 				break
 			}
@@ -168,7 +170,10 @@ func (f *Ops) removeNamed(ctx context.Context, s *sdfs.Store, name string) (remo
 func (f *Ops) listToRemove(ctx context.Context, s *sdfs.Store, name string) ([]string, error) {
 	list, err := listDir(ctx, s, name)
 	if len(list) > 0 && !f.Recursive {
-		return nil, skippedNameError{fmt.Errorf("%q is a directory; use -r to remove it and its %s", name, human.Count(int64(len(list)), "file"))}
+		return nil, skippedNameError{
+			fmt.Errorf("%q is a directory; use -r to remove it and its %s",
+				name, human.Count(int64(len(list)), "file")),
+		}
 	}
 	if len(list) == 0 && err == nil && connect.HasPattern(name) {
 		pattern := name

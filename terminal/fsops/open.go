@@ -81,7 +81,8 @@ func (s *fileStore) node(ctx context.Context, text string) (state.ID, error) {
 // embeddedNode returns an error unless text names the embedded store's node.
 func embeddedNode(text string) error {
 	if text != localNode {
-		return errkind.Usage.Errorf("unknown node %q: the embedded store's only node is %s; use --connect for a cluster", text, localNode)
+		return errkind.Usage.Errorf("unknown node %q: the embedded store's only node is %s; "+
+			"use --connect for a cluster", text, localNode)
 	}
 	return nil
 }

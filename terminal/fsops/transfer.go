@@ -32,7 +32,8 @@ func (f *Ops) Put(ctx context.Context, args []string) error {
 		intoDir := strings.HasSuffix(name, "/")
 		if info, err := os.Stat(from); err == nil && info.IsDir() {
 			if !intoDir {
-				return fmt.Errorf("%s is a directory; end the destination with /, as in 'rainsql fs put %[1]s %s/'", from, name)
+				return fmt.Errorf("%s is a directory; end the destination with /, as in 'rainsql fs put %[1]s %s/'",
+					from, name)
 			}
 			return f.putDir(ctx, s, from, name)
 		}
@@ -56,7 +57,8 @@ func truncatedFileError(name string, got, size int64) error {
 	if got >= size {
 		return nil
 	}
-	return fmt.Errorf("%s was truncated while it was being read (got %d of %d bytes) and was not stored", name, got, size)
+	return fmt.Errorf("%s was truncated while it was being read (got %d of %d bytes) and was not stored",
+		name, got, size)
 }
 
 // upload atomically copies a local file into the store.
@@ -225,7 +227,8 @@ func (f *Ops) source(ctx context.Context, s *fileStore) (from *sdfs.Store, done 
 		return nil, nil, err
 	}
 	from = s.remote.ReadingOnlyFrom(id, func(at time.Time) {
-		f.Out.Noticef("the cluster has no leader; this result is based on one node's log, which ends at %s, and may be stale", at.Format(time.DateTime))
+		f.Out.Noticef("the cluster has no leader; this result is based on one node's log, which ends at %s, "+
+			"and may be stale", at.Format(time.DateTime))
 	})
 	return from, func() { _ = from.Close() }, nil // the store was only read from
 }

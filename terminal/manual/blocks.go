@@ -93,7 +93,8 @@ func (r *reader) take(belongs func(i int, line string) bool) []string {
 func startsBlock(line string) bool {
 	level, _ := headingOf(line)
 	number, _ := listItem(line)
-	return strings.TrimSpace(line) == "" || level > 0 || number >= 0 || strings.HasPrefix(line, fence) || strings.HasPrefix(line, "<!--")
+	return strings.TrimSpace(line) == "" || level > 0 || number >= 0 || strings.HasPrefix(line, fence) ||
+		strings.HasPrefix(line, "<!--")
 }
 
 // headingOf returns the level and title of a heading. The level is 0 if line is not a heading.
@@ -151,7 +152,9 @@ func (r *reader) list() {
 		if number < 0 || (number == 0) != (b.first == 0) {
 			break
 		}
-		text := r.take(func(i int, line string) bool { return i == 0 || !startsBlock(line) && strings.HasPrefix(line, "  ") })
+		text := r.take(func(i int, line string) bool {
+			return i == 0 || !startsBlock(line) && strings.HasPrefix(line, "  ")
+		})
 		text[0] = text[0][at:]
 		b.items = append(b.items, r.inline(joinTrimmed(text), 0))
 	}

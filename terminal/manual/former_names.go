@@ -1,6 +1,7 @@
 package manual
 
-// formerNames maps section titles to their topic names in earlier releases, which must keep working.
+// formerNames maps section titles to their topic names in earlier releases, which must keep
+// working.
 var formerNames = map[string][]string{
 	"Authentication and roles":              {"access"},
 	"Backup and restore":                    {"backup"},

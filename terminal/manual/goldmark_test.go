@@ -17,7 +17,8 @@ import (
 // simplify the page's Markdown or extend the parser in blocks.go.
 func TestAgainstGoldmark(t *testing.T) {
 	texts := map[string]string{
-		"code": "```\nopen\n\n", "code 2": "    a\n\n      b\n\n\ntext\n    goes on", "code 3": "text\n```sh\n\n a\n```\ntext", "none": "", "blank": "\n \n",
+		"code": "```\nopen\n\n", "code 2": "    a\n\n      b\n\n\ntext\n    goes on",
+		"code 3": "text\n```sh\n\n a\n```\ntext", "none": "", "blank": "\n \n",
 		"spans":  "`a` `` b`c `` ``` ` `` ` ``` `no ``end` `` ` `` a`` `x\ny`",
 		"stars":  "2 * 3 * 4, **a** *b*, *c `d*` e* `f` **g `h`** **`count(*)` i \\* j**, **no end",
 		"escape": "\\`a\\` \\*b\\* \\[c](d) \\\\ \\e \\",
@@ -38,7 +39,8 @@ func TestAgainstGoldmark(t *testing.T) {
 			wants, gots := dump(want.blocks), dump(read(page, color))
 			for i := range max(len(wants), len(gots)) {
 				if i >= len(wants) || i >= len(gots) || wants[i] != gots[i] {
-					t.Errorf("%s: block %d is read as %v, and by goldmark as %v", name, i, gots[i:min(i+1, len(gots))], wants[i:min(i+1, len(wants))])
+					t.Errorf("%s: block %d is read as %v, and by goldmark as %v",
+						name, i, gots[i:min(i+1, len(gots))], wants[i:min(i+1, len(wants))])
 					break
 				}
 			}
@@ -162,7 +164,10 @@ func (k *known) spans(n ast.Node, s style) []span {
 	for c := n.FirstChild(); c != nil; c = c.NextSibling() {
 		switch c := c.(type) {
 		case *ast.Text:
-			list = append(list, span{string(util.ResolveEntityNames(util.ResolveNumericReferences(util.UnescapePunctuations(c.Segment.Value(k.src))))), s})
+			list = append(list, span{
+				string(util.ResolveEntityNames(
+					util.ResolveNumericReferences(util.UnescapePunctuations(c.Segment.Value(k.src))))), s,
+			})
 			if c.HardLineBreak() {
 				k.unknown(c)
 			} else if c.SoftLineBreak() {

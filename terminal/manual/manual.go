@@ -106,8 +106,8 @@ func Topics() []Topic { return slices.Clone(openIndex().topics) }
 func Names() []string { return slices.Clone(openIndex().names) }
 
 // Find returns the topic with the given name or synonym, ignoring case. If the name has several
-// meanings (SET is both a verb and a statement), the result contains all of their texts. If no topic
-// has the name, Find searches the text of the manual. The error is a *NotFoundError.
+// meanings (SET is both a verb and a statement), the result contains all of their texts. If no
+// topic has the name, Find searches the text of the manual. The error is a *NotFoundError.
 func Find(name string) (Topic, error) {
 	b, key := openIndex(), normalizeName(name)
 	at := b.byName[key]

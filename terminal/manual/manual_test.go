@@ -15,8 +15,12 @@ import (
 )
 
 func TestEverythingHasATopic(t *testing.T) {
-	names := append([]string{"LET", "CREATE FUNCTION", "DROP FUNCTION", "DESCRIBE", "EXPLAIN", "EXPLAIN ANALYZE", "SUMMARIZE", "SHOW", "topics",
-		"tutorial", "types", "row_number", "lag", "tumble", "csv", "parquet", "delimiter", "on_error", "timeout", "DECIMAL"}, parser.Verbs()...)
+	names := append([]string{
+		"LET", "CREATE FUNCTION", "DROP FUNCTION", "DESCRIBE", "EXPLAIN", "EXPLAIN ANALYZE", "SUMMARIZE",
+		"SHOW", "topics",
+		"tutorial", "types", "row_number", "lag", "tumble", "csv", "parquet", "delimiter", "on_error", "timeout",
+		"DECIMAL",
+	}, parser.Verbs()...)
 	for _, f := range expr.Functions() {
 		names = append(append(names, f.Name), f.Aliases...)
 	}
@@ -186,7 +190,9 @@ func TestWidth(t *testing.T) {
 					t.Errorf("%s: stray sequences", topic.Name)
 				}
 				for line := range strings.Lines(plain) {
-					if line = strings.TrimSuffix(line, "\n"); runes(line) > width && len(new(query).parts(strings.TrimSpace(line), 8)) > 1 && !strings.Contains(topic.Markdown(), line) {
+					if line = strings.TrimSuffix(line, "\n"); runes(line) > width &&
+						len(new(query).parts(strings.TrimSpace(line), 8)) > 1 &&
+						!strings.Contains(topic.Markdown(), line) {
 						t.Errorf("%s: got %d columns, want %d: %q", topic.Name, runes(line), width, line)
 					}
 					if strings.HasSuffix(line, " ") && strings.TrimSpace(line) == "" {

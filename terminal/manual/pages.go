@@ -54,7 +54,9 @@ func pageTopics() []Topic {
 			reference = append(reference, sections...)
 		}
 		for _, s := range sections[1:] {
-			t := Topic{Name: sectionName(s.title), Title: s.title, Kind: p.sectionKind, Also: s.names(), text: s.markdown()}
+			t := Topic{
+				Name: sectionName(s.title), Title: s.title, Kind: p.sectionKind, Also: s.names(), text: s.markdown(),
+			}
 			if s.under == statementSection {
 				t.Title, t.Kind = statementTitles[s.title], Statement
 			}
@@ -93,14 +95,18 @@ func commands(page string) []Topic {
 	var list []Topic
 	for _, row := range table.FindAllStringSubmatch(page, -1) {
 		name, description := row[1], row[3]
-		text := "# " + codeMarkup(name) + "\n\n" + codeMarkup(strings.ReplaceAll(name+row[2], `\|`, "|")) + ": " + description + ".\n"
+		text := "# " + codeMarkup(name) + "\n\n" + codeMarkup(strings.ReplaceAll(name+row[2], `\|`, "|")) + ": " +
+			description + ".\n"
 		for part := range strings.SplitSeq(page, "\n\n") {
 			about := strings.Contains(part, "`"+name+"`") || strings.Contains(part, "`"+name+" ")
 			if about && !strings.HasPrefix(part, "|") && !strings.HasPrefix(part, "#") {
 				text += "\n" + part + "\n"
 			}
 		}
-		list = append(list, Topic{Name: name, Title: strings.ReplaceAll(description, "`", ""), Kind: Command, text: text + "\nSee also `prompt`.\n"})
+		list = append(list, Topic{
+			Name: name, Title: strings.ReplaceAll(description, "`", ""), Kind: Command,
+			text: text + "\nSee also `prompt`.\n",
+		})
 	}
 	return list
 }

@@ -42,7 +42,8 @@ func Categories() []FunctionCategory {
 func settings() []Topic {
 	var list []Topic
 	for _, s := range setting.All() {
-		text := fmt.Sprintf("# %s\n\nSetting: %s. Default: %s.\n\n```sh\nrainsql --set %s=…\n```\n```rql\nSET %s = …;\n```\n\n"+
+		text := fmt.Sprintf("# %s\n\nSetting: %s. Default: %s.\n\n```sh\nrainsql --set %s=…\n```\n```rql\n"+
+			"SET %s = …;\n```\n\n"+
 			"See also `SET`. `SHOW SETTINGS` lists all settings.\n", s.Name, s.Description, s.Default, s.Name, s.Name)
 		list = append(list, Topic{Name: s.Name, Title: s.Description, Kind: Setting, text: text})
 	}
@@ -62,12 +63,16 @@ func functions() []Topic {
 			if f.Category != c.Name {
 				continue
 			}
-			list = append(list, Topic{Name: f.Name, Title: f.Description, Kind: Function, Also: f.Aliases, text: functionPage(f, c)})
+			list = append(list, Topic{
+				Name: f.Name, Title: f.Description, Kind: Function, Also: f.Aliases, text: functionPage(f, c),
+			})
 			names = append(names, codeMarkup(f.Name))
 			table += "| " + cell(codeMarkup(f.Name)) + " | " + cell(escapeMarkdown(f.Description)) + " |\n"
 		}
 		fmt.Fprintf(&index, "\n## %s\n\n%s\n", c.Title, strings.Join(names, ", "))
-		list = append(list, Topic{Name: c.topic(), Title: c.Title, Kind: Category, text: "# " + c.Title + "\n\n" + table})
+		list = append(list, Topic{
+			Name: c.topic(), Title: c.Title, Kind: Category, text: "# " + c.Title + "\n\n" + table,
+		})
 	}
 	index.WriteString("\nEach function has its own help topic. For window functions, see `OVER`.\n")
 	return append(list, Topic{Name: "functions", Title: "All functions, by category", Kind: Category,
@@ -144,8 +149,11 @@ func contentsTopic(topics []Topic) Topic {
 			fmt.Fprintf(&sb, "\n## %s\n\n| | |\n| --- | --- |\n%s", k.title, rows)
 		}
 	}
-	sb.WriteString("\nFunctions, options, formats and types are topics too. Any other term is searched for in the manual.\n")
-	return Topic{Name: "topics", Title: "List of help topics", Kind: Page, Also: []string{"contents", "help"}, text: sb.String()}
+	sb.WriteString("\nFunctions, options, formats and types are topics too. Any other term is searched for in " +
+		"the manual.\n")
+	return Topic{
+		Name: "topics", Title: "List of help topics", Kind: Page, Also: []string{"contents", "help"}, text: sb.String(),
+	}
 }
 
 // signature formats an overload, such as substring(STRING, INT) -> STRING or INT + INT -> INT.
@@ -176,7 +184,8 @@ func codeMarkup(s string) string {
 }
 
 func escapeMarkdown(s string) string {
-	return strings.NewReplacer("\\", "\\\\", "*", "\\*", "_", "\\_", "`", "\\`", "[", "\\[", "<", "\\<", "&", "\\&").Replace(s)
+	return strings.NewReplacer("\\", "\\\\", "*", "\\*", "_", "\\_", "`", "\\`", "[", "\\[", "<", "\\<", "&",
+		"\\&").Replace(s)
 }
 
 // cell escapes s for use in a table cell.

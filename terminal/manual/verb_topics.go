@@ -44,8 +44,10 @@ var verbNames = []verbName{
 	{"DISTINCT", "DISTINCT", []string{"DISTINCT ON"}},
 	{"SORT", "SORT and LIMIT", []string{"ORDER BY", "ORDER", "ASC", "DESC", "NULLS FIRST", "NULLS LAST"}},
 	{"LIMIT", "SORT and LIMIT", []string{"OFFSET"}},
-	{"JOIN", "JOIN", []string{"INNER JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN", "SEMI JOIN", "ANTI JOIN", "CROSS JOIN",
-		"INNER", "LEFT", "RIGHT", "FULL", "SEMI", "ANTI", "CROSS", "ON", "USING"}},
+	{"JOIN", "JOIN", []string{
+		"INNER JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN", "SEMI JOIN", "ANTI JOIN", "CROSS JOIN",
+		"INNER", "LEFT", "RIGHT", "FULL", "SEMI", "ANTI", "CROSS", "ON", "USING",
+	}},
 	{"TRANSFORM USING EXEC", "TRANSFORM USING EXEC", []string{"EXEC", "USING EXEC", "ARGS", "timeout"}},
 	{"SAMPLE", "SAMPLE", []string{"TABLESAMPLE", "SEED"}},
 	{"ASOF JOIN", "ASOF JOIN", []string{"ASOF", "NEAREST", "WITHIN"}},

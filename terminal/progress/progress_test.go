@@ -84,7 +84,9 @@ func TestQuery(t *testing.T) {
 		room int
 		want string
 	}{
-		{Query{Elapsed: 2300 * time.Millisecond, Rows: 1_150_000, Bytes: 310e6, Done: 310e6, Total: 740e6, Memory: 120e6}, 0,
+		{Query{
+			Elapsed: 2300 * time.Millisecond, Rows: 1_150_000, Bytes: 310e6, Done: 310e6, Total: 740e6, Memory: 120e6,
+		}, 0,
 			"   41%  1.1M rows  310MB of 740MB  500K rows/s  2.3s, 4s left  memory 120MB  spilled 0B"},
 		{Query{Elapsed: 65 * time.Second, Rows: 65, Bytes: 1234, Total: -1, Spilled: 5e9}, 54,
 			"  65 rows  1.2KB  1 rows/s  1m05s  memory 0B"},

@@ -34,7 +34,8 @@ func (t *Transfer) text(elapsed time.Duration) string {
 	rate := human.Bytes(int64(float64(done)/max(elapsed.Seconds(), 1e-3))) + "/s"
 	switch {
 	case total > 0:
-		return fmt.Sprintf("%s: %3d%%  %s of %s  %s", t.what, min(100*done/total, 100), human.Bytes(done), human.Bytes(total), rate)
+		return fmt.Sprintf("%s: %3d%%  %s of %s  %s",
+			t.what, min(100*done/total, 100), human.Bytes(done), human.Bytes(total), rate)
 	default:
 		return fmt.Sprintf("%s: %s  %s", t.what, human.Bytes(done), rate)
 	}

@@ -17,7 +17,8 @@ import (
 // format implements \format, which shows or changes the output format.
 func (s *Shell) format(_ context.Context, argument string) error {
 	if argument == "" {
-		fmt.Fprintf(s.cfg.Err, "output format is %s; the formats are %s\n", s.display.Format, strings.Join(render.Names(), ", "))
+		fmt.Fprintf(s.cfg.Err, "output format is %s; the formats are %s\n",
+			s.display.Format, strings.Join(render.Names(), ", "))
 		return nil
 	}
 	name := strings.ToLower(argument)
@@ -76,7 +77,8 @@ func (s *Shell) output(_ context.Context, argument string) error {
 	}
 	format, ok := formats.DetectByName(path)
 	if !ok {
-		return fmt.Errorf("%s: cannot determine the format from the file name; use an extension such as .csv, .jsonl or .parquet", path)
+		return fmt.Errorf("%s: cannot determine the format from the file name; use an extension such as .csv, "+
+			".jsonl or .parquet", path)
 	}
 	if err := formats.CheckWritableName(path); err != nil {
 		return err

@@ -44,7 +44,10 @@ const (
 // ReadPipe returns a PipedScript that reads from in. If commands is set, lines that start with \
 // are treated as commands. Reading stops when ctx is done, and any blocked read is abandoned.
 func ReadPipe(ctx context.Context, name string, in *os.File, commands bool) *PipedScript {
-	p := &PipedScript{name: name, chunks: make(chan chunk), at: beginOf(name), finder: partFinder{commands: commands, lineStart: true}}
+	p := &PipedScript{
+		name: name, chunks: make(chan chunk), at: beginOf(name),
+		finder: partFinder{commands: commands, lineStart: true},
+	}
 	go func() {
 		buf := make([]byte, chunkSize)
 		for {
@@ -104,7 +107,8 @@ func (p *PipedScript) Next(ctx context.Context) (at lexer.Position, part string,
 			}
 		}
 		if len(p.text) > maxUnfinished {
-			return p.at, "", fmt.Errorf("%s:%d:%d: no semicolon found in the first %d MB of a statement; check that the input is a script", p.name, p.at.Line, p.at.Column, maxUnfinished>>20)
+			return p.at, "", fmt.Errorf("%s:%d:%d: no semicolon found in the first %d MB of a statement; "+
+				"check that the input is a script", p.name, p.at.Line, p.at.Column, maxUnfinished>>20)
 		}
 	}
 }

@@ -15,7 +15,10 @@ func beginOf(name string) lexer.Position { return lexer.Position{Filename: name,
 
 // each splits text into inputs and calls run on each in order. at is the position of text in its
 // script, so that errors report the script's line numbers.
-func (s *Shell) each(ctx context.Context, at lexer.Position, text string, run func(ctx context.Context, at lexer.Position, text string) error) error {
+func (s *Shell) each(
+	ctx context.Context, at lexer.Position, text string,
+	run func(ctx context.Context, at lexer.Position, text string) error,
+) error {
 	if strings.ContainsRune(text, 0) || !utf8.ValidString(text) {
 		return fmt.Errorf("%s is not a script: it is not UTF-8 text", at.Filename)
 	}

@@ -53,7 +53,8 @@ func TestFinished(t *testing.T) {
 func TestParts(t *testing.T) {
 	script := "-- first\n\\format json\nFROM a\n  LIMIT 1;\nFROM b; FROM\n\\d\n;\nhelp\nFROM c"
 	want := []input{
-		{"-- first\n", 0}, {`\format json`, 1}, {"FROM a\n  LIMIT 1;\nFROM b; FROM\n\\d\n;\n", 2}, {"help", 7}, {"FROM c", 8},
+		{"-- first\n", 0}, {`\format json`, 1}, {"FROM a\n  LIMIT 1;\nFROM b; FROM\n\\d\n;\n", 2}, {"help", 7},
+		{"FROM c", 8},
 	}
 	if got := inputs(script); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v", got)
@@ -182,7 +183,8 @@ func TestCommandsAreDocumented(t *testing.T) {
 	}
 	var want strings.Builder
 	for _, c := range commands() {
-		want.WriteString("| `" + strings.ReplaceAll(strings.TrimSpace(c.name+" "+c.argument), "|", `\|`) + "` | " + c.description + " |\n")
+		want.WriteString("| `" + strings.ReplaceAll(strings.TrimSpace(c.name+" "+c.argument), "|", `\|`) + "` | " +
+			c.description + " |\n")
 	}
 	if !strings.Contains(string(b), "| --- | --- |\n"+want.String()) {
 		t.Errorf("docs/PROMPT.md does not list the commands as they are:\n%s", want.String())

@@ -26,8 +26,10 @@ func TestArrange(t *testing.T) {
 		{"a name longer than its numbers", []column{number(40, 5), number(3, 18)}, 40, []int{0, 1}, []int{15, 18}},
 		// At the minimum width of 12, four columns need 4*15+1 = 61. Of the 50 available, the last
 		// border takes 1 and the ellipsis takes 4, leaving 45 for three columns.
-		{"columns left out", []column{text(1, 50), text(1, 50), text(1, 50), text(1, 50)}, 50, []int{0, 1, -1, 3}, []int{12, 12, 1, 12}},
-		{"what is free is shared", []column{text(1, 50), text(1, 50), text(1, 50), text(1, 50)}, 40, []int{0, -1, 3}, []int{15, 1, 14}},
+		{"columns left out", []column{text(1, 50), text(1, 50), text(1, 50), text(1, 50)}, 50, []int{0, 1, -1, 3},
+			[]int{12, 12, 1, 12}},
+		{"what is free is shared", []column{text(1, 50), text(1, 50), text(1, 50), text(1, 50)}, 40, []int{0, -1, 3},
+			[]int{15, 1, 14}},
 		{"one is always shown", []column{number(1, 18), number(1, 18), number(1, 18)}, 20, []int{0, -1}, []int{12, 1}},
 		{"no columns", nil, 10, []int{}, []int{}},
 		{"a very narrow terminal", []column{text(1, 30)}, 3, []int{0}, []int{1}},

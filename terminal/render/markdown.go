@@ -63,7 +63,8 @@ func escapeMarkdown(s string) string {
 	var sb strings.Builder
 	for i := range len(s) {
 		c := s[i]
-		if c < utf8.RuneSelf && strings.IndexByte(markup, c) >= 0 && !(c == '_' && i > 0 && i+1 < len(s) && isAlphanumeric(s[i-1]) && isAlphanumeric(s[i+1])) {
+		if c < utf8.RuneSelf && strings.IndexByte(markup, c) >= 0 &&
+			!(c == '_' && i > 0 && i+1 < len(s) && isAlphanumeric(s[i-1]) && isAlphanumeric(s[i+1])) {
 			sb.WriteByte('\\')
 		}
 		sb.WriteByte(c)

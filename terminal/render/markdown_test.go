@@ -15,12 +15,14 @@ import (
 // TestMarkdownIsText checks that a Markdown parser reads escaped cells as plain text.
 func TestMarkdownIsText(t *testing.T) {
 	for _, s := range []string{
-		"**b** _i_ ~~s~~ `c`", "![x](http://a.example/x.png)", "<b>x</b> <http://a.example>", "[x][y] [z]", "a|b", `\|a\`, "&copy; &#65; a & b",
+		"**b** _i_ ~~s~~ `c`", "![x](http://a.example/x.png)", "<b>x</b> <http://a.example>", "[x][y] [z]", "a|b",
+		`\|a\`, "&copy; &#65; a & b",
 		"sign_post_name", "_a_ a_ _b", "*", "# x", "1. y", "- z", "$x$", `\\*x*`, "a\u202eb", "é*è*",
 	} {
 		src := []byte("| h |\n| --- |\n| " + escapeMarkdown(replaceControlCharacters(s)) + " |\n")
 		var got strings.Builder
-		err := ast.Walk(goldmark.New(goldmark.WithExtensions(extension.Table, extension.Strikethrough)).Parser().Parse(text.NewReader(src)), func(n ast.Node, enter bool) (ast.WalkStatus, error) {
+		err := ast.Walk(goldmark.New(goldmark.WithExtensions(extension.Table, extension.Strikethrough)).Parser().
+			Parse(text.NewReader(src)), func(n ast.Node, enter bool) (ast.WalkStatus, error) {
 			if _, ok := n.(*east.TableHeader); ok {
 				return ast.WalkSkipChildren, nil
 			}

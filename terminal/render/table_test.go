@@ -191,9 +191,12 @@ name │ x
 func TestManyRows(t *testing.T) {
 	want := ""
 	for _, batch := range []int{1, 7, 8192} {
-		got := feed(t, Options{MaxRows: 40, Width: 60}, 20_000, batch, func(n int) string { return fmt.Sprint("row ", n) })
+		got := feed(t, Options{MaxRows: 40, Width: 60}, 20_000, batch, func(n int) string {
+			return fmt.Sprint("row ", n)
+		})
 		lines := strings.Split(got, "\n")
-		if len(lines) != 4+40+3+3 || !strings.Contains(lines[23], " 20 │ row 20") || !strings.Contains(lines[27], " 19981 │ row 19981") {
+		if len(lines) != 4+40+3+3 || !strings.Contains(lines[23], " 20 │ row 20") ||
+			!strings.Contains(lines[27], " 19981 │ row 19981") {
 			t.Fatalf("in batches of %d:\n%s", batch, got)
 		}
 		if want == "" {
@@ -252,19 +255,25 @@ func TestPage(t *testing.T) {
 		// A 24-line screen fits 17 rows, after 4 header lines, 2 footer lines and the prompt.
 		{"just fits", with(func(o *Options) { o.MaxRows = 40 }), 17, short, 0, "17 rows in 7 ms", ""},
 		{"is too long", with(func(o *Options) { o.MaxRows = 40 }), 18, short, 1, "18 rows in 7 ms", "18 rows"},
-		{"is too long, and to be shown whole", with(func(o *Options) { o.MaxRows = 0 }), 21, short, 1, "21 rows (17 shown) in 7 ms", "21 rows"},
+		{"is too long, and to be shown whole", with(func(o *Options) { o.MaxRows = 0 }), 21, short, 1,
+			"21 rows (17 shown) in 7 ms", "21 rows"},
 		{"no size", Options{MaxRows: 4}, 8, short, 1, "8 rows (4 shown) in 7 ms", "8 rows"},
 		{"is cut", screen, 2, long, 0, "2 rows in 7 ms", ""},
 		{"is too wide", with(func(o *Options) { o.Width = 18 }), 2, long, 0, "2 rows, 2 columns (1 shown) in 7 ms", ""},
-		{"is cut, and to be paged", with(func(o *Options) { o.PageWide = true }), 2, long, 1, "2 rows in 7 ms", "2 rows"},
-		{"is too wide, and to be paged", with(func(o *Options) { o.Width, o.PageWide = 18, true }), 2, long, 1, "2 rows, 2 columns (1 shown) in 7 ms", "2 rows"},
-		{"fits, and is to be paged if too wide", with(func(o *Options) { o.PageWide = true }), 2, short, 0, "2 rows in 7 ms", ""},
+		{"is cut, and to be paged", with(func(o *Options) { o.PageWide = true }), 2, long, 1,
+			"2 rows in 7 ms", "2 rows"},
+		{"is too wide, and to be paged", with(func(o *Options) { o.Width, o.PageWide = 18, true }), 2, long, 1,
+			"2 rows, 2 columns (1 shown) in 7 ms", "2 rows"},
+		{"fits, and is to be paged if too wide", with(func(o *Options) { o.PageWide = true }), 2, short, 0,
+			"2 rows in 7 ms", ""},
 		// Each record takes three lines.
 		{"expanded fits", with(func(o *Options) { o.Expanded = true }), 7, short, 0, "7 rows in 7 ms", ""},
 		// A 300-column value wraps to 5 lines of 73 columns, so each record takes seven lines.
 		{"expanded and wrapped", with(func(o *Options) { o.Expanded = true }), 3, long, 0, "3 rows in 7 ms", ""},
-		{"expanded and wrapped too often", with(func(o *Options) { o.Expanded = true }), 4, long, 1, "4 rows in 7 ms", "4 rows"},
-		{"expanded does not fit", with(func(o *Options) { o.Expanded = true }), 20, short, 1, "20 rows (7 shown) in 7 ms", "20 rows"},
+		{"expanded and wrapped too often", with(func(o *Options) { o.Expanded = true }), 4, long, 1,
+			"4 rows in 7 ms", "4 rows"},
+		{"expanded does not fit", with(func(o *Options) { o.Expanded = true }), 20, short, 1,
+			"20 rows (7 shown) in 7 ms", "20 rows"},
 	} {
 		for _, batch := range []int{1, 8192} {
 			tt.o.Elapsed = func() time.Duration { return 7 * time.Millisecond }
@@ -276,11 +285,13 @@ func TestPage(t *testing.T) {
 			p := &pager{}
 			tt.o.Page = p.page
 			got := feed(t, tt.o, tt.rows, batch, tt.text)
-			got = regexp.MustCompile(` in [0-9.]+ ms`).ReplaceAllString(got, " in 7 ms") // time spent in the pager changes the elapsed time
+			// time spent in the pager changes the elapsed time
+			got = regexp.MustCompile(` in [0-9.]+ ms`).ReplaceAllString(got, " in 7 ms")
 			if !strings.HasSuffix(got, "\n"+tt.out+"\n") {
 				t.Errorf("%s: on the screen\n%s", tt.name, got)
 			}
-			if paged := p.String(); !strings.HasSuffix(paged, tt.paged) && !strings.HasSuffix(paged, "\n"+tt.paged+"\n") || (tt.paged == "") != (paged == "") {
+			if paged := p.String(); !strings.HasSuffix(paged, tt.paged) && !strings.HasSuffix(paged,
+				"\n"+tt.paged+"\n") || (tt.paged == "") != (paged == "") {
 				t.Errorf("%s: the pager got\n%s", tt.name, paged)
 			}
 			rows := strings.Count(p.String(), " x") + strings.Count(p.String(), " long…")
@@ -358,7 +369,8 @@ func TestPageAbort(t *testing.T) {
 		t.Fatal(err)
 	}
 	cols := columns(memory.DefaultAllocator, 0, 100, func(int) string { return "x" })
-	if err := errors.Join(sink.Write(cols, 100), sink.Abort(), sink.Abort()); err != nil || p.closed != 1 || out.Len() > 0 {
+	if err := errors.Join(sink.Write(cols, 100), sink.Abort(), sink.Abort()); err != nil || p.closed != 1 ||
+		out.Len() > 0 {
 		t.Errorf("%v, closed %d times, %q", err, p.closed, out.String())
 	}
 }
@@ -402,7 +414,8 @@ func TestWrap(t *testing.T) {
 		{"0 23456789abc", []string{"0 23456789", "abc"}, true}, // the space is too far back to break at
 		{"日本語日本語", []string{"日本語日本", "語"}, true},
 		{strings.Repeat("0123456789", 20), slices.Repeat([]string{"0123456789"}, 20), true},
-		{strings.Repeat("0123456789", 20) + "a", append(slices.Repeat([]string{"0123456789"}, 19), "012345678…"), false},
+		{strings.Repeat("0123456789", 20) + "a",
+			append(slices.Repeat([]string{"0123456789"}, 19), "012345678…"), false},
 	} {
 		if lines, whole := r.wrap(textCell(tt.text)); !slices.Equal(lines, tt.lines) || whole != tt.whole {
 			t.Errorf("%q: %q, %v", tt.text, lines, whole)

@@ -19,7 +19,9 @@ func TestAppendsToNewFile(t *testing.T) {
 		put(t, s, "empty.csv", nil)
 		put(t, s, "unended.csv", []byte("n\n-1"))
 		c.slowScans(50 * time.Millisecond)
-		for name, head := range map[string]string{"new.csv": "n\n", "empty.csv": "n\n", "new.jsonl": "", "unended.csv": "n\n-1\n"} {
+		for name, head := range map[string]string{
+			"new.csv": "n\n", "empty.csv": "n\n", "new.jsonl": "", "unended.csv": "n\n-1\n",
+		} {
 			query := "FROM 'numbers.csv' FILTER n % 1000 = 0 TRANSFORM n INTO '" + name + "' (mode = 'append')"
 			first, second := ask(t, c, 0, 6, query), ask(t, c, 1, 6, query)
 			errs := []error{(<-first).err, (<-second).err}

@@ -125,7 +125,8 @@ func TestCheckBadSectors(t *testing.T) {
 			if !f.GetRepaired() {
 				t.Errorf("not mended: %v", f)
 			}
-			found = found || f.GetNode() == bad.Name && f.GetFile() == "big" && strings.Contains(f.GetPath(), "blocks/") &&
+			found = found || f.GetNode() == bad.Name && f.GetFile() == "big" &&
+				strings.Contains(f.GetPath(), "blocks/") &&
 				strings.Contains(f.GetReason(), "disk read error: input/output error")
 		}
 		if !found {
@@ -170,13 +171,15 @@ func TestNoSuccessUnread(t *testing.T) {
 		defer r.Close()
 		bad, _ := badHolder(t, c, r, syscall.ENOMEM)
 		n := 0
-		for _, f := range c.Leader().Node().Coordinator().State().Files().Files("") { // a follower may not have applied the writes yet
+		// a follower may not have applied the writes yet
+		for _, f := range c.Leader().Node().Coordinator().State().Files().Files("") {
 			for _, b := range f.Blocks.All() {
 				if local := bad.Node().Blocks().Local(); !local.Has(b) {
 					continue
 				}
 				n++
-				if err := bad.Node().Blocks().FetchCopy(t.Context(), blocks.WriteHeader{}, b, nil); !errors.Is(err, syscall.ENOMEM) || !strings.Contains(err.Error(), "cannot be verified") {
+				if err := bad.Node().Blocks().FetchCopy(t.Context(), blocks.WriteHeader{}, b, nil); !errors.Is(err,
+					syscall.ENOMEM) || !strings.Contains(err.Error(), "cannot be verified") {
 					t.Errorf("block of %d bytes: %v", b.Length, err)
 				}
 				if !bad.Node().Blocks().Local().Has(b) {
@@ -212,7 +215,8 @@ func TestLeaveWithBadSectors(t *testing.T) {
 					leaves = others[0]
 				}
 				id := leaves.Node().ID()
-				if o, err := cl.Propose(t.Context(), state.Entry{Kind: state.Leave, Node: id}); err != nil || o.Err != nil {
+				if o, err := cl.Propose(t.Context(), state.Entry{Kind: state.Leave, Node: id}); err != nil ||
+					o.Err != nil {
 					t.Fatal(err, o.Err)
 				}
 				c.WaitUntil("it has left", 5*time.Minute, func() bool {

@@ -46,15 +46,18 @@ func newReader(c *Cluster, server int) *reader {
 	cl := c.Client(server)
 	s := files.OpenStore(cl)
 	run := queryclient.NewRunner(cl)
-	r.engine = engine.New(engine.Config{Parallelism: 2, Files: s, Remote: true, Run: func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
-		report, err := run(ctx, g, rt, stats)
-		if len(rt.Validate) > 0 && err == nil {
-			r.validated.Add(1)
-		} else if len(rt.Validate) > 0 && errors.Is(err, dag.ErrChanged) {
-			r.refused.Add(1)
-		}
-		return report, err
-	}})
+	r.engine = engine.New(engine.Config{
+		Parallelism: 2, Files: s, Remote: true,
+		Run: func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
+			report, err := run(ctx, g, rt, stats)
+			if len(rt.Validate) > 0 && err == nil {
+				r.validated.Add(1)
+			} else if len(rt.Validate) > 0 && errors.Is(err, dag.ErrChanged) {
+				r.refused.Add(1)
+			}
+			return report, err
+		},
+	})
 	r.session = r.engine.NewSession(nil)
 	r.close = func() error { return errors.Join(r.engine.Close(), s.Close()) }
 	return r
@@ -97,20 +100,34 @@ func TestCachedFiles(t *testing.T) {
 		query := func(text string) func() error {
 			return func() error { return writer.session.Run(t.Context(), "test", text, &csvResult{}) }
 		}
-		const all, sum, text, many, parquet = "FROM 'a.csv' SORT n", "FROM 'a.csv' AGGREGATE sum(n) AS s", "SELECT word FROM 'a.csv' WHERE n = 2", "FROM 'd/*.csv' AGGREGATE count(*) AS n", "FROM 'p.parquet'"
+		const all, sum, text, many, parquet = "FROM 'a.csv' SORT n", "FROM 'a.csv' AGGREGATE sum(n) AS s",
+			"SELECT word FROM 'a.csv' WHERE n = 2", "FROM 'd/*.csv' AGGREGATE count(*) AS n", "FROM 'p.parquet'"
 		for _, step := range []struct {
 			what   string
 			change func() error
 			want   map[string]string
 		}{
-			{"new", write("a.csv", "n,word\n1,x\n2,y\n", sdfs.Replace), map[string]string{all: "n,word\n1,x\n2,y\n", sum: "s\n3\n", text: "word\ny\n"}},
-			{"replaced by as many bytes", write("a.csv", "n,word\n5,x\n2,z\n", sdfs.Replace), map[string]string{all: "n,word\n2,z\n5,x\n", sum: "s\n7\n", text: "word\nz\n"}},
-			{"longer", write("a.csv", "3,w\n", sdfs.Append), map[string]string{all: "n,word\n2,z\n3,w\n5,x\n", sum: "s\n10\n", text: "word\nz\n"}},
-			{"other columns", write("a.csv", "word,n\nv,2\n", sdfs.Replace), map[string]string{all: "word,n\nv,2\n", sum: "s\n2\n", text: "word\nv\n"}},
-			{"one column less", write("a.csv", "n,m\n2,3\n", sdfs.Replace), map[string]string{all: "n,m\n2,3\n", sum: "s\n2\n", text: `error: test:1:8: column "word" does not exist in a.csv`}},
-			{"text for numbers", write("a.csv", "n,word\none,u\n", sdfs.Replace), map[string]string{all: "n,word\none,u\n", sum: "error: test:1:24: sum"}},
-			{"removed", func() error { return other.Remove(t.Context(), "a.csv") }, map[string]string{all: `error: test:1:6: file "a.csv" does not exist in the file store`, sum: `error: test:1:6: file "a.csv" does not exist in the file store`}},
-			{"made anew", write("a.csv", "n,word\n1,x\n2,y\n", sdfs.MustNotExist), map[string]string{all: "n,word\n1,x\n2,y\n", sum: "s\n3\n", text: "word\ny\n"}},
+			{"new", write("a.csv", "n,word\n1,x\n2,y\n", sdfs.Replace),
+				map[string]string{all: "n,word\n1,x\n2,y\n", sum: "s\n3\n", text: "word\ny\n"}},
+			{"replaced by as many bytes", write("a.csv", "n,word\n5,x\n2,z\n", sdfs.Replace),
+				map[string]string{all: "n,word\n2,z\n5,x\n", sum: "s\n7\n", text: "word\nz\n"}},
+			{"longer", write("a.csv", "3,w\n", sdfs.Append),
+				map[string]string{all: "n,word\n2,z\n3,w\n5,x\n", sum: "s\n10\n", text: "word\nz\n"}},
+			{"other columns", write("a.csv", "word,n\nv,2\n", sdfs.Replace),
+				map[string]string{all: "word,n\nv,2\n", sum: "s\n2\n", text: "word\nv\n"}},
+			{"one column less", write("a.csv", "n,m\n2,3\n", sdfs.Replace), map[string]string{
+				all: "n,m\n2,3\n", sum: "s\n2\n", text: `error: test:1:8: column "word" does not exist in a.csv`,
+			}},
+			{"text for numbers", write("a.csv", "n,word\none,u\n", sdfs.Replace),
+				map[string]string{all: "n,word\none,u\n", sum: "error: test:1:24: sum"}},
+			{"removed", func() error {
+				return other.Remove(t.Context(), "a.csv")
+			}, map[string]string{
+				all: `error: test:1:6: file "a.csv" does not exist in the file store`,
+				sum: `error: test:1:6: file "a.csv" does not exist in the file store`,
+			}},
+			{"made anew", write("a.csv", "n,word\n1,x\n2,y\n", sdfs.MustNotExist),
+				map[string]string{all: "n,word\n1,x\n2,y\n", sum: "s\n3\n", text: "word\ny\n"}},
 			{"another file of the name", func() error {
 				if err := write("b.csv", "n,word\n2,b\n", sdfs.Replace)(); err != nil {
 					return err
@@ -123,10 +140,14 @@ func TestCachedFiles(t *testing.T) {
 			{"a file in a folder", write("d/1.csv", "n\n1\n", sdfs.Replace), map[string]string{many: "n\n1\n"}},
 			{"two files", write("d/2.csv", "n\n1\n2\n", sdfs.Replace), map[string]string{many: "n\n3\n"}},
 			{"one replaced", write("d/1.csv", "n\n1\n5\n6\n", sdfs.Replace), map[string]string{many: "n\n5\n"}},
-			{"one removed", func() error { return other.Remove(t.Context(), "d/2.csv") }, map[string]string{many: "n\n3\n"}},
+			{"one removed", func() error {
+				return other.Remove(t.Context(), "d/2.csv")
+			}, map[string]string{many: "n\n3\n"}},
 			{"Parquet", query("TRANSFORM 1 AS a INTO 'p.parquet'"), map[string]string{parquet: "a\n1\n"}},
-			{"another name", query("TRANSFORM 1 AS b INTO 'p.parquet' (mode = 'replace')"), map[string]string{parquet: "b\n1\n"}},
-			{"more columns", query("TRANSFORM 'x' AS a, 2 AS b INTO 'p.parquet' (mode = 'replace')"), map[string]string{parquet: "a,b\nx,2\n"}},
+			{"another name", query("TRANSFORM 1 AS b INTO 'p.parquet' (mode = 'replace')"),
+				map[string]string{parquet: "b\n1\n"}},
+			{"more columns", query("TRANSFORM 'x' AS a, 2 AS b INTO 'p.parquet' (mode = 'replace')"),
+				map[string]string{parquet: "a,b\nx,2\n"}},
 		} {
 			if err := step.change(); err != nil {
 				t.Fatalf("%s: %v", step.what, err)
@@ -134,7 +155,8 @@ func TestCachedFiles(t *testing.T) {
 			for range 4 { // the third run hits the cache
 				for query, want := range step.want {
 					for i, u := range users {
-						if got := u.ask(t, query); got != want && !(strings.HasPrefix(want, "error: ") && strings.HasPrefix(got, want)) {
+						if got := u.ask(t, query); got != want &&
+							!(strings.HasPrefix(want, "error: ") && strings.HasPrefix(got, want)) {
 							t.Errorf("%s, user %d: %s: %q, not %q", step.what, i, query, got, want)
 						}
 					}
@@ -143,7 +165,8 @@ func TestCachedFiles(t *testing.T) {
 		}
 		for i, u := range users {
 			if u.validated.Load() < 20 || u.refused.Load() < 3 {
-				t.Errorf("user %d: %d queries with cached files, and %d refused", i, u.validated.Load(), u.refused.Load())
+				t.Errorf("user %d: %d queries with cached files, and %d refused",
+					i, u.validated.Load(), u.refused.Load())
 			}
 		}
 	})
@@ -171,7 +194,8 @@ func TestCachedFilesWhileWriting(t *testing.T) {
 				for ctx.Err() == nil {
 					least := written.Load()
 					var got int64
-					if answer := u.ask(t, "FROM 'count.csv'"); scan(answer, &got) != nil || got < least || got > written.Load()+1 {
+					if answer := u.ask(t, "FROM 'count.csv'"); scan(answer, &got) != nil || got < least ||
+						got > written.Load()+1 {
 						t.Errorf("%q, after %d was written", answer, least)
 					}
 					time.Sleep(time.Duration(5+i) * time.Millisecond)

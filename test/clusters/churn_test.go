@@ -58,7 +58,9 @@ func TestChurn(t *testing.T) {
 			work.Go(func() {
 				one := files.OpenStore(c.Client(0, 1))
 				defer one.Close()
-				if err := l.Write(context.Background(), one, "log", w, 60, func() { time.Sleep(rand.N(time.Second)) }); err != nil {
+				if err := l.Write(context.Background(), one, "log", w, 60, func() {
+					time.Sleep(rand.N(time.Second))
+				}); err != nil {
 					t.Error(err)
 				}
 			})

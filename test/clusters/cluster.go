@@ -99,7 +99,11 @@ func New(t testing.TB, n int) *Cluster {
 
 // Add adds a machine with an empty disk. It does not start the server.
 func (c *Cluster) Add(name string) *Server {
-	s := &Server{Name: name, Host: c.Net.Host(name), c: c, disk: disks.New(), alloc: memory.NewCheckedAllocator(memory.DefaultAllocator), log: raft.NewInmemStore(), snaps: raft.NewInmemSnapshotStore()}
+	s := &Server{
+		Name: name, Host: c.Net.Host(name), c: c, disk: disks.New(),
+		alloc: memory.NewCheckedAllocator(memory.DefaultAllocator), log: raft.NewInmemStore(),
+		snaps: raft.NewInmemSnapshotStore(),
+	}
 	if len(c.Servers) > 0 {
 		s.join = []string{c.Servers[0].addr()}
 	}
@@ -127,13 +131,17 @@ func (s *Server) TryStart() error {
 	s.killed.Wait()
 	g := &gate{open: make(chan struct{})}
 	cfg := server.Config{AllowPrograms: true, External: places.NewExternalClients(external.Access{}), Node: node.Config{
-		Dir: "/" + s.Name, Name: s.Name, Listen: s.addr(), Join: s.join, Recover: s.recovers, Zone: s.zone, Insecure: true, Drain: time.Second, ReserveBytes: 1 << 12, MinFreeBytes: 1 << 15,
+		Dir: "/" + s.Name, Name: s.Name, Listen: s.addr(), Join: s.join, Recover: s.recovers, Zone: s.zone,
+		Insecure: true, Drain: time.Second, ReserveBytes: 1 << 12, MinFreeBytes: 1 << 15,
 		Alloc: s.alloc, Slots: 4, QueryTime: queryTime,
 		Now: func() time.Time { return time.Now().Add(time.Duration(s.clockAhead.Load())) },
 		FS:  slowFS{s.disk, &s.syncDelay, &s.listDelay}, Net: network{s.Host.Process()}, OnFatal: s.fatal,
 		PrivateFiles: true, // test directories are private
 		Stores: func() (coordinator.Stores, error) {
-			return coordinator.Stores{Log: gatedLog{s.log, g, s.logDisk, &s.cutsDeletions}, Stable: gatedStable{s.log, g}, Snapshots: s.snaps, Close: func() error { return nil }}, nil
+			return coordinator.Stores{
+				Log: gatedLog{s.log, g, s.logDisk, &s.cutsDeletions}, Stable: gatedStable{s.log, g}, Snapshots: s.snaps,
+				Close: func() error { return nil },
+			}, nil
 		},
 	}}.NodeConfig()
 	open := cfg.Opener
@@ -318,7 +326,8 @@ func (c *Cluster) WaitReady() {
 			}
 			voters = len(n.Coordinator().Info().Voters)
 		}
-		return c.Leader() != nil && voters == map[bool]int{true: 5, false: map[bool]int{true: 3, false: 1}[running >= 3]}[running >= 5]
+		return c.Leader() != nil &&
+			voters == map[bool]int{true: 5, false: map[bool]int{true: 3, false: 1}[running >= 3]}[running >= 5]
 	})
 }
 
@@ -364,7 +373,8 @@ var lostClients atomic.Int64
 func (c *Cluster) lostClient(server int) separateClient {
 	h := c.Net.Host(fmt.Sprintf("client %d of %s", lostClients.Add(1), c.Servers[server].Name))
 	return separateClient{host: h, client: client.New(client.Config{
-		Addrs: []string{c.Servers[server].addr()}, NodeTimeout: 2 * time.Second, RetryTimeout: 5 * time.Second, Dialer: wire.Dialer{Net: network{h.Process()}.Dial},
+		Addrs: []string{c.Servers[server].addr()}, NodeTimeout: 2 * time.Second, RetryTimeout: 5 * time.Second,
+		Dialer: wire.Dialer{Net: network{h.Process()}.Dial},
 	})}
 }
 
@@ -412,7 +422,8 @@ func (c *Cluster) compareStates() {
 		if err != nil {
 			c.t.Error(s.Name, err)
 		}
-		for _, own := range append(n.Coordinator().StateChecksums(), coordinator.StateChecksum{Index: now.Index(), Sum: sum}) {
+		for _, own := range append(n.Coordinator().StateChecksums(),
+			coordinator.StateChecksum{Index: now.Index(), Sum: sum}) {
 			at := entry{now.Cluster().String(), own.Index}
 			if other, known := sums[at]; known && other != own.Sum {
 				c.t.Errorf("%s and %s have other states after entry %d", s.Name, of[at], own.Index)

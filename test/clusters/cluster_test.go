@@ -128,7 +128,8 @@ func TestPartition(t *testing.T) {
 			t.Errorf("the minority says %v", err)
 		}
 		t.Log("the minority says:", err)
-		local, err := c.Client(two...).Read(t.Context(), &api.ReadRequest{Local: true, What: &api.ReadRequest_Files{Files: ""}})
+		local, err := c.Client(two...).Read(t.Context(),
+			&api.ReadRequest{Local: true, What: &api.ReadRequest_Files{Files: ""}})
 		if err != nil || len(local.GetFiles()) != 0 {
 			t.Errorf("the minority's own copy: %v, %v", local, err)
 		}
@@ -252,7 +253,8 @@ func TestFifty(t *testing.T) {
 		agree(50)
 		cl := c.Client(20, 30)
 		for _, s := range c.Servers[40:] {
-			if o, err := cl.Propose(t.Context(), state.Entry{Kind: state.Leave, Node: s.Node().ID()}); err != nil || o.Err != nil {
+			if o, err := cl.Propose(t.Context(), state.Entry{Kind: state.Leave, Node: s.Node().ID()}); err != nil ||
+				o.Err != nil {
 				t.Fatal(err, o.Err)
 			}
 		}

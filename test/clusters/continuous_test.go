@@ -39,7 +39,10 @@ type counting struct {
 }
 
 func (c *Cluster) counting(every time.Duration) *counting {
-	l := &counting{c: c, every: every, runs: map[string]int{}, at: map[string]int{}, drained: map[string]int{}, by: map[string]string{}}
+	l := &counting{
+		c: c, every: every, runs: map[string]int{}, at: map[string]int{}, drained: map[string]int{},
+		by: map[string]string{},
+	}
 	c.SetLoops(func(s *Server) continuousjobs.LoopFunc {
 		return func(ctx context.Context, job continuousjobs.Job, tell func(continuousjobs.Status)) error {
 			return l.run(ctx, s, job, tell)
@@ -116,14 +119,18 @@ func (l *counting) run(ctx context.Context, s *Server, job continuousjobs.Job, t
 		case <-time.After(l.every):
 		}
 		epoch, err := l.epoch(ctx, cl, job)
-		if errors.Is(err, namespace.ErrConflict) || errors.Is(err, namespace.ErrExists) { // another driver committed this epoch
+		// another driver committed this epoch
+		if errors.Is(err, namespace.ErrConflict) || errors.Is(err, namespace.ErrExists) {
 			l.overtaken.Add(1)
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		tell(continuousjobs.Status{Epoch: epoch, LagBytes: 7, LagTime: 3 * time.Second, StateBytes: 100, Read: 10, Used: 4, Filtered: 3, Late: 2, Skipped: 1, Files: 1})
+		tell(continuousjobs.Status{
+			Epoch: epoch, LagBytes: 7, LagTime: 3 * time.Second, StateBytes: 100, Read: 10, Used: 4, Filtered: 3,
+			Late: 2, Skipped: 1, Files: 1,
+		})
 		if drained {
 			l.mu.Lock()
 			defer l.mu.Unlock()
@@ -143,14 +150,18 @@ func (l *counting) epoch(ctx context.Context, cl *client.Client, job continuousj
 	next := namespace.Entry{Kind: namespace.Create, Name: name}
 	epoch := uint64(1)
 	if list := resp.GetFiles(); len(list) > 0 {
-		next, epoch = namespace.Entry{Kind: namespace.Replace, Name: name, Version: list[0].GetVersion()}, list[0].GetGeneration()+1
+		next, epoch = namespace.Entry{
+			Kind: namespace.Replace, Name: name, Version: list[0].GetVersion(),
+		}, list[0].GetGeneration()+1
 	}
 	if err := l.failing(job.Name, epoch); err != nil {
 		return 0, err
 	}
-	o, err := cl.Propose(ctx, state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Commit, List: []namespace.Entry{
-		next, {Kind: namespace.Create, Name: fmt.Sprintf("%s/%06d", job.Name, epoch)},
-	}}})
+	o, err := cl.Propose(ctx, state.Entry{
+		Kind: state.Files, Files: namespace.Entry{Kind: namespace.Commit, List: []namespace.Entry{
+			next, {Kind: namespace.Create, Name: fmt.Sprintf("%s/%06d", job.Name, epoch)},
+		}},
+	})
 	return epoch, errors.Join(err, o.Err)
 }
 
@@ -216,19 +227,25 @@ func TestContinuousJob(t *testing.T) {
 				t.Fatal(action, err)
 			}
 		}
-		if err := jobs.Create(ctx, "hot", pipeline, map[string]string{"x": "1"}, map[string]string{"parallelism": "2"}); err != nil {
+		if err := jobs.Create(ctx, "hot", pipeline, map[string]string{"x": "1"},
+			map[string]string{"parallelism": "2"}); err != nil {
 			t.Fatal(err)
 		}
 		c.waitProgress("hot", time.Second)
 		time.Sleep(100 * time.Millisecond)
 		one, _, err := jobs.Find(ctx, "hot")
-		if err != nil || one.GetStatus() != "running" || one.GetText() != pipeline || one.GetParams()["x"] != "1" || one.GetSettings()["parallelism"] != "2" || one.GetUser() != "anyone" ||
-			one.GetProgress().GetEpoch() < 3 || one.GetProgress().GetRead() != 10 || one.GetDriver() != l.driver("hot") {
+		if err != nil || one.GetStatus() != "running" || one.GetText() != pipeline || one.GetParams()["x"] != "1" ||
+			one.GetSettings()["parallelism"] != "2" || one.GetUser() != "anyone" ||
+			one.GetProgress().GetEpoch() < 3 || one.GetProgress().GetRead() != 10 ||
+			one.GetDriver() != l.driver("hot") {
 			t.Errorf("%v, %v", one, err)
 		}
 		var page exposition.Page
 		c.server(one.GetDriver()).Node().Streams().WriteMetrics(&page)
-		for _, line := range []string{`rainsql_streams{status="running"} 1`, `rainsql_stream_failures{job="hot"} 0`, `rainsql_stream_lag_seconds{job="hot"} 3`, `rainsql_stream_rows_late_total{job="hot"} 2`} {
+		for _, line := range []string{
+			`rainsql_streams{status="running"} 1`, `rainsql_stream_failures{job="hot"} 0`,
+			`rainsql_stream_lag_seconds{job="hot"} 3`, `rainsql_stream_rows_late_total{job="hot"} 2`,
+		} {
 			if !strings.Contains(string(page.Bytes()), "\n"+line+"\n") {
 				t.Errorf("no %s in %s", line, page.Bytes())
 			}
@@ -236,17 +253,20 @@ func TestContinuousJob(t *testing.T) {
 		if err := jobs.Create(ctx, "hot", pipeline, nil, nil); !errors.Is(err, state.ErrJobName) {
 			t.Error("of the same name:", err)
 		}
-		if created, err := jobs.Ensure(ctx, "hot", pipeline, map[string]string{"x": "1"}, map[string]string{"parallelism": "2"}); err != nil || created {
+		if created, err := jobs.Ensure(ctx, "hot", pipeline, map[string]string{"x": "1"},
+			map[string]string{"parallelism": "2"}); err != nil || created {
 			t.Error("the same once more:", created, err)
 		}
-		if _, err := jobs.Ensure(ctx, "hot", pipeline+" ", map[string]string{"x": "1"}, map[string]string{"parallelism": "2"}); !errors.Is(err, state.ErrJobName) {
+		if _, err := jobs.Ensure(ctx, "hot", pipeline+" ", map[string]string{"x": "1"},
+			map[string]string{"parallelism": "2"}); !errors.Is(err, state.ErrJobName) {
 			t.Error("another text:", err)
 		}
 		do("PAUSE")
 		time.Sleep(100 * time.Millisecond)
 		n := c.epochs("hot")
 		time.Sleep(time.Minute)
-		if one, _, err := jobs.Find(ctx, fmt.Sprint(one.GetId())); err != nil || one.GetStatus() != "paused" || c.epochs("hot") != n {
+		if one, _, err := jobs.Find(ctx, fmt.Sprint(one.GetId())); err != nil || one.GetStatus() != "paused" ||
+			c.epochs("hot") != n {
 			t.Errorf("%d epochs after %d: %v, %v", c.epochs("hot"), n, one, err)
 		}
 		do("RESUME")
@@ -287,7 +307,8 @@ func TestContinuousFaults(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		l := c.counting(250 * time.Millisecond)
 		for i := range 5 {
-			if err := (queryclient.ContinuousJobs{Client: c.Client(4)}).Create(t.Context(), fmt.Sprint("job", i), pipeline, nil, nil); err != nil {
+			if err := (queryclient.ContinuousJobs{Client: c.Client(4)}).Create(t.Context(), fmt.Sprint("job", i),
+				pipeline, nil, nil); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -347,7 +368,8 @@ func TestContinuousTwice(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		l := c.counting(50 * time.Millisecond)
 		l.roams = true
-		if err := (queryclient.ContinuousJobs{Client: c.Client()}).Create(t.Context(), "hot", pipeline, nil, nil); err != nil {
+		if err := (queryclient.ContinuousJobs{Client: c.Client()}).Create(t.Context(), "hot", pipeline, nil,
+			nil); err != nil {
 			t.Fatal(err)
 		}
 		c.waitProgress("hot", 5*time.Second)
@@ -390,9 +412,13 @@ func TestContinuousFailures(t *testing.T) {
 			}
 		}
 		time.Sleep(65 * time.Second) // attempts at 0, 1, 3, 7, 15, 31 and 63 seconds
-		for name, reason := range map[string]string{"fails": "bad.csv:7: no number", "panics": "internal error: no such thing"} {
+		for name, reason := range map[string]string{
+			"fails": "bad.csv:7: no number", "panics": "internal error: no such thing",
+		} {
 			one, _, err := jobs.Find(t.Context(), name)
-			if err != nil || one.GetStatus() != "failing" || one.GetFailures() != 7 || !strings.HasPrefix(one.GetReason(), reason) || one.GetRetryMicros() <= time.Now().UnixMicro() || l.began(name) != 7 {
+			if err != nil || one.GetStatus() != "failing" || one.GetFailures() != 7 ||
+				!strings.HasPrefix(one.GetReason(), reason) || one.GetRetryMicros() <= time.Now().UnixMicro() ||
+				l.began(name) != 7 {
 				t.Errorf("%d tries: %v, %v", l.began(name), one, err)
 			}
 		}

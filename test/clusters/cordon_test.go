@@ -32,14 +32,18 @@ func spread(t *testing.T, c *Cluster, cl *client.Client) (gateway string, slots 
 	go func() {
 		s := files.OpenStore(cl)
 		defer s.Close()
-		rows, err := enginetest.Run(t, engine.Config{Parallelism: 12, SplitBytes: 10000, Files: s, Remote: true, Run: queryclient.NewRunner(cl)}, nil, "test.rql", freshSumQuery())
+		rows, err := enginetest.Run(t, engine.Config{
+			Parallelism: 12, SplitBytes: 10000, Files: s, Remote: true, Run: queryclient.NewRunner(cl),
+		}, nil, "test.rql", freshSumQuery())
 		done <- answer{rows, err}
 	}()
 	c.WaitUntil("it runs", time.Minute, func() bool {
 		list := listJobs(t, c.Client())
 		return len(list) > before && list[len(list)-1].GetStatus() == "running"
 	})
-	resp, err := c.Client().Read(t.Context(), &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{Id: last(t, c.Client()).GetId()}}})
+	resp, err := c.Client().Read(t.Context(), &api.ReadRequest{
+		What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{Id: last(t, c.Client()).GetId()}},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +68,8 @@ func TestDrain(t *testing.T) {
 		s, job := c.Leader(), ""
 		place := c.indexOf(s)
 		for _, name := range []string{"a", "b", "c"} { // one job per server
-			if err := (queryclient.ContinuousJobs{Client: c.Client()}).Create(t.Context(), name, pipeline, nil, nil); err != nil {
+			if err := (queryclient.ContinuousJobs{Client: c.Client()}).Create(t.Context(), name, pipeline, nil,
+				nil); err != nil {
 				t.Fatal(err)
 			}
 			c.waitProgress(name, time.Minute)
@@ -93,13 +98,15 @@ func TestDrain(t *testing.T) {
 
 		c.cordon(c.Client(), s, state.NoWork)
 		c.WaitUntil("others have its work", 3*time.Second, func() bool {
-			return loops.driver(job) != s.Name && loops.running(job) == 1 && c.Leader() != nil && c.Leader() != s && s.Node().Worker().RunningParts() == 0
+			return loops.driver(job) != s.Name && loops.running(job) == 1 && c.Leader() != nil && c.Leader() != s &&
+				s.Node().Worker().RunningParts() == 0
 		})
 		c.waitProgress(job, time.Second)
 		store := files.OpenStore(c.Client(place))
 		defer store.Close()
 		put(t, store, "more.csv", []byte("n\n1\n"))
-		if held, err := files.NewClusterStore(c.Client()).HeldBlocks(t.Context(), s.Node().ID()); err != nil || len(held) < 2 {
+		if held, err := files.NewClusterStore(c.Client()).HeldBlocks(t.Context(), s.Node().ID()); err != nil ||
+			len(held) < 2 {
 			t.Errorf("it holds %v, %v", held, err)
 		}
 

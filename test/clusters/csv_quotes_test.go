@@ -83,7 +83,8 @@ func TestQuotesLoseServer(t *testing.T) {
 					out := fmt.Sprintf("out%d.csv", round)
 					h := newRows()
 					close(h.gate)
-					done := asking(c, c.Client(0, 1, 2, 3, 4), t.Context(), "FROM 'quoted.csv' TEE INTO '"+out+"'"+strings.TrimPrefix(quotedQuery, "FROM 'quoted.csv'")+" INTO 'sum.csv'", h)
+					done := asking(c, c.Client(0, 1, 2, 3, 4), t.Context(), "FROM 'quoted.csv' TEE INTO '"+out+"'"+
+						strings.TrimPrefix(quotedQuery, "FROM 'quoted.csv'")+" INTO 'sum.csv'", h)
 					c.WaitUntil("it runs", time.Minute, func() bool {
 						list := listJobs(t, cl)
 						return len(list) > round && list[round].GetStatus() == "running"
@@ -148,8 +149,11 @@ func TestQuotesOfChangedFile(t *testing.T) {
 				Put(t, s, "copy.csv", []byte("before"))
 				Put(t, s, "sum.csv", []byte("before"))
 				c.slowScans(20 * time.Millisecond)
-				done := ask(t, c, 0, 6, "FROM 'quoted.csv' TEE INTO 'copy.csv'"+strings.TrimPrefix(quotedQuery, "FROM 'quoted.csv'")+" INTO 'sum.csv'")
-				c.WaitUntil("a part reads", time.Minute, func() bool { return c.Servers[3].Node().Worker().RunningParts() > 0 })
+				done := ask(t, c, 0, 6, "FROM 'quoted.csv' TEE INTO 'copy.csv'"+
+					strings.TrimPrefix(quotedQuery, "FROM 'quoted.csv'")+" INTO 'sum.csv'")
+				c.WaitUntil("a part reads", time.Minute, func() bool {
+					return c.Servers[3].Node().Worker().RunningParts() > 0
+				})
 				time.Sleep(70 * time.Millisecond)
 				if err := change(); err != nil {
 					t.Fatal(err)
@@ -195,7 +199,8 @@ func TestQuotesRemembered(t *testing.T) {
 				sum += i
 			}
 			for server := range 3 {
-				(<-ask(t, c, server, 6, "FROM 'quoted.csv' AGGREGATE count(*) AS c, sum(n) AS s")).want(t, fmt.Sprintf("c,s\n%d,%d\n", len(rows), sum), "")
+				(<-ask(t, c, server, 6, "FROM 'quoted.csv' AGGREGATE count(*) AS c, sum(n) AS s")).want(t,
+					fmt.Sprintf("c,s\n%d,%d\n", len(rows), sum), "")
 			}
 		}
 		Put(t, s, "quoted.csv", text[:half])
@@ -204,7 +209,9 @@ func TestQuotesRemembered(t *testing.T) {
 			t.Fatal(err)
 		}
 		check(text)
-		moved := slices.Concat([]byte("n,text\n9,"), bytes.Repeat([]byte("x"), 30_000), text[bytes.IndexByte(text, '\n'):]) // shift the data so that different splits start inside quotes
+		// shift the data so that different splits start inside quotes
+		moved := slices.Concat([]byte("n,text\n9,"), bytes.Repeat([]byte("x"), 30_000),
+			text[bytes.IndexByte(text, '\n'):])
 		Put(t, s, "quoted.csv", moved)
 		check(moved)
 	})
@@ -242,7 +249,8 @@ func TestQuotesOfManyJobs(t *testing.T) {
 				(<-ch).want(t, want, "")
 			}
 			for i, a := range []answer{
-				{rows: "n\n0\n1\n2\n"}, {rows: "n\n5000\n"}, {rows: fmt.Sprintf("c,s\n%d,%d\n", quotedRows+1, sum)}, {rows: fmt.Sprintf("n\n%d\n", quotedRows-1)},
+				{rows: "n\n0\n1\n2\n"}, {rows: "n\n5000\n"}, {rows: fmt.Sprintf("c,s\n%d,%d\n", quotedRows+1, sum)},
+				{rows: fmt.Sprintf("n\n%d\n", quotedRows-1)},
 				{err: errors.New("division by zero")}, {},
 			} {
 				why := ""

@@ -127,10 +127,14 @@ func TestLostServersHoldUpNobody(t *testing.T) {
 					})
 				}
 				c.Net.Partition(append(c.Hosts(others[1:]...), c.outside), c.Hosts(leader, others[0]))
-				for _, at := range []time.Duration{0, 500 * time.Millisecond, 2 * time.Second, 5 * time.Second, 15 * time.Second} {
+				for _, at := range []time.Duration{
+					0, 500 * time.Millisecond, 2 * time.Second, 5 * time.Second, 15 * time.Second,
+				} {
 					time.Sleep(at - time.Since(began))
 					when := fmt.Sprint(" at ", at)
-					one("append"+when, func(s *sdfs.Store, _ *client.Client) error { return s.Append(t.Context(), "log.txt", []byte("x\n")) })
+					one("append"+when, func(s *sdfs.Store, _ *client.Client) error {
+						return s.Append(t.Context(), "log.txt", []byte("x\n"))
+					})
 					one("put"+when, func(s *sdfs.Store, _ *client.Client) error {
 						w, err := s.Create(t.Context(), "put"+when, sdfs.Replace)
 						if err == nil {
@@ -200,7 +204,9 @@ func TestWritesWithoutOthers(t *testing.T) {
 						time.Sleep(20 * time.Millisecond)
 						continue
 					}
-					if took := time.Since(began); took > 14*time.Second || strings.Contains(err.Error(), "there is no leader") && !strings.Contains(err.Error(), "and this node can reach 1") {
+					if took := time.Since(began); took > 14*time.Second ||
+						strings.Contains(err.Error(), "there is no leader") && !strings.Contains(err.Error(),
+							"and this node can reach 1") {
 						t.Errorf("writer %d has failed after %v: %v", i, took, err)
 					}
 					return
@@ -208,7 +214,8 @@ func TestWritesWithoutOthers(t *testing.T) {
 			})
 		}
 		time.Sleep(time.Second)
-		c.Net.Partition(append(c.Hosts(others[0]), h), append(c.Hosts(append(others[1:], c.indexOf(c.Leader()))...), c.outside))
+		c.Net.Partition(append(c.Hosts(others[0]), h),
+			append(c.Hosts(append(others[1:], c.indexOf(c.Leader()))...), c.outside))
 		l.work.Wait()
 		c.Net.Heal()
 	})

@@ -64,7 +64,8 @@ func TestDamagedState(t *testing.T) {
 				})
 			}
 			commit(t, c.Client(), "file-4")
-			t.Logf("replaced after %v", c.WaitUntil("the state is replaced", 3*time.Minute, func() bool { return damaged.hasFile("file-2") }))
+			t.Logf("replaced after %v",
+				c.WaitUntil("the state is replaced", 3*time.Minute, func() bool { return damaged.hasFile("file-2") }))
 			c.WaitUntil("the server is ready again", time.Minute, isReady)
 			damaged.Kill()
 			damaged.Start()

@@ -30,9 +30,11 @@ func queries(epochs *atomic.Int64) continuousjobs.LoopFunc {
 				return nil
 			case <-time.After(50 * time.Millisecond):
 			}
-			src := "FROM '" + job.Folder + "n.csv' TRANSFORM n + 1 AS n TEE INTO '" + job.Name + ".csv' (mode = 'append') INTO '" + job.Folder + "n.csv'"
+			src := "FROM '" + job.Folder + "n.csv' TRANSFORM n + 1 AS n TEE INTO '" + job.Name +
+				".csv' (mode = 'append') INTO '" + job.Folder + "n.csv'"
 			if _, err := job.Store.Stat(ctx, job.Folder+"n.csv"); err != nil {
-				src = "TRANSFORM 1 AS n TEE INTO '" + job.Name + ".csv' (mode = 'append') INTO '" + job.Folder + "n.csv'"
+				src = "TRANSFORM 1 AS n TEE INTO '" + job.Name + ".csv' (mode = 'append') INTO '" +
+					job.Folder + "n.csv'"
 			}
 			e := engine.New(engine.Config{Parallelism: 2, Files: job.Store, Remote: true, Run: job.RunQuery})
 			if err := errors.Join(e.NewSession(nil).Run(ctx, job.Name, src, newOpenRows()), e.Close()); err != nil {
@@ -85,7 +87,9 @@ func TestEpochs(t *testing.T) {
 			if list := listJobs(t, cl); len(list) != 0 {
 				t.Errorf("queries: %v", list)
 			}
-			resp, err := cl.Read(t.Context(), &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{Stream: one.GetId()}}})
+			resp, err := cl.Read(t.Context(), &api.ReadRequest{
+				What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{Stream: one.GetId()}},
+			})
 			if n := len(resp.GetJobs()); err != nil || n < 4 || n > 5 || resp.GetJobs()[0].GetUser() != "anyone" {
 				t.Errorf("%d epochs: %v, %v", n, resp.GetJobs(), err)
 			}

@@ -21,7 +21,10 @@ import (
 func drives(*Server) continuousjobs.LoopFunc {
 	return func(ctx context.Context, job continuousjobs.Job, _ func(continuousjobs.Status)) error {
 		e := engine.New(engine.Config{Files: job.Store, Remote: true, Run: job.RunQuery, Parallelism: 2})
-		err := e.RunJob(ctx, engine.Job{Text: job.Text, Folder: job.Folder, Drain: job.Drain, Watch: job.NewFileWatcher, Report: func(engine.JobStatus) {}})
+		err := e.RunJob(ctx, engine.Job{
+			Text: job.Text, Folder: job.Folder, Drain: job.Drain, Watch: job.NewFileWatcher,
+			Report: func(engine.JobStatus) {},
+		})
 		return errors.Join(err, e.Close())
 	}
 }
@@ -35,7 +38,8 @@ func TestFollowedFiles(t *testing.T) {
 		s := files.OpenStore(cl)
 		defer s.Close()
 		jobs := queryclient.ContinuousJobs{Client: cl}
-		if err := jobs.Create(t.Context(), "hot", "FROM 'in/*.log' (format = 'text') FOLLOW INTO 'out.csv'", nil, nil); err != nil {
+		if err := jobs.Create(t.Context(), "hot", "FROM 'in/*.log' (format = 'text') FOLLOW INTO 'out.csv'", nil,
+			nil); err != nil {
 			t.Fatal(err)
 		}
 		random := rand.New(rand.NewPCG(1, 2))

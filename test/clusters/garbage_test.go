@@ -57,7 +57,9 @@ func TestRemoved(t *testing.T) {
 				server.Start()
 			}
 		}
-		took := c.WaitUntil("no disk has anything", 2*time.Hour, func() bool { return c.Leader() != nil && c.strays() == 0 })
+		took := c.WaitUntil("no disk has anything", 2*time.Hour, func() bool {
+			return c.Leader() != nil && c.strays() == 0
+		})
 		t.Logf("gone %v after the reader", took)
 	})
 }

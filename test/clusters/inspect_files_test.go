@@ -92,7 +92,8 @@ func TestLocate(t *testing.T) {
 			t.Fatal(err)
 		}
 		holders(c, list[0])[0].Kill()
-		if list, err = r.Locate(t.Context(), "big"); err != nil || states(list[0])[files.CopyUnknown] != 1 || states(list[0])[files.CopyHere] != 2 {
+		if list, err = r.Locate(t.Context(), "big"); err != nil || states(list[0])[files.CopyUnknown] != 1 ||
+			states(list[0])[files.CopyHere] != 2 {
 			t.Errorf("with a server dead: %v, %v", list, err)
 		}
 	})
@@ -123,7 +124,8 @@ func TestHeld(t *testing.T) {
 		}
 		c.Servers[4].Kill()
 		u, err := r.ServerUsage(t.Context())
-		if err != nil || u.GetFiles() != 2 || u.GetBlocks() != 4 || u.GetBytes() != 33<<20+5 || len(u.GetServers()) != 5 {
+		if err != nil || u.GetFiles() != 2 || u.GetBlocks() != 4 || u.GetBytes() != 33<<20+5 ||
+			len(u.GetServers()) != 5 {
 			t.Fatalf("%v, %v", u, err)
 		}
 		share, blocks := 0.0, int64(0)
@@ -166,7 +168,8 @@ func TestCheck(t *testing.T) {
 		put(t, r.Store, "other", random(2, 1<<20))
 		put(t, r.Store, "small", []byte("small"))
 		faults, report := checked(t, r, false)
-		if len(faults) > 0 || report.GetBlocks() != 4 || report.GetCopies() != 12 || report.GetFiles() != 3 || report.GetServers() != 5 || report.GetBytes() != 3*(21<<20+5) {
+		if len(faults) > 0 || report.GetBlocks() != 4 || report.GetCopies() != 12 || report.GetFiles() != 3 ||
+			report.GetServers() != 5 || report.GetBytes() != 3*(21<<20+5) {
 			t.Fatalf("all is well, and the check says %v, %v", faults, report)
 		}
 		list, err := r.Locate(t.Context(), "big")
@@ -184,7 +187,8 @@ func TestCheck(t *testing.T) {
 			}
 			for _, s := range hurt {
 				if !slices.ContainsFunc(faults, func(f *api.FileFault) bool {
-					return f.GetNode() == s.Name && f.GetFile() == "big" && strings.Contains(f.GetPath(), "blocks/") && f.GetOffset() > 0 && f.GetRepaired()
+					return f.GetNode() == s.Name && f.GetFile() == "big" && strings.Contains(f.GetPath(), "blocks/") &&
+						f.GetOffset() > 0 && f.GetRepaired()
 				}) {
 					t.Errorf("%s: not found: %v", s.Name, faults)
 				}
@@ -271,7 +275,8 @@ func TestCheckWhileMoving(t *testing.T) {
 		}
 		c.Add("n6").Start()
 		check()
-		if o, err := c.Client().Propose(t.Context(), state.Entry{Kind: state.Leave, Node: c.Servers[0].Node().ID()}); err != nil || o.Err != nil {
+		if o, err := c.Client().Propose(t.Context(),
+			state.Entry{Kind: state.Leave, Node: c.Servers[0].Node().ID()}); err != nil || o.Err != nil {
 			t.Fatal(err, o.Err)
 		}
 		check()
@@ -366,7 +371,8 @@ func TestAppendLocal(t *testing.T) {
 				t.Fatal(err)
 			}
 			work.Go(func() {
-				if n, err := r.AppendLocal(t.Context(), s.Node().ID(), path, "all"); err != nil || n != int64(len(parts[i])) {
+				if n, err := r.AppendLocal(t.Context(), s.Node().ID(), path, "all"); err != nil ||
+					n != int64(len(parts[i])) {
 					t.Errorf("%s: %d bytes, %v", s.Name, n, err)
 				}
 			})
@@ -381,8 +387,12 @@ func TestAppendLocal(t *testing.T) {
 		if len(got) != len(slices.Concat(parts...)) {
 			t.Errorf("%d bytes", len(got))
 		}
-		for path, want := range map[string]string{dir: "n3: " + dir + ": not a regular file", dir + "/none": "n3: " + dir + "/none: no such file or directory"} {
-			if _, err := r.AppendLocal(t.Context(), c.Servers[2].Node().ID(), path, "all"); err == nil || err.Error() != want {
+		for path, want := range map[string]string{
+			dir:           "n3: " + dir + ": not a regular file",
+			dir + "/none": "n3: " + dir + "/none: no such file or directory",
+		} {
+			if _, err := r.AppendLocal(t.Context(), c.Servers[2].Node().ID(), path, "all"); err == nil ||
+				err.Error() != want {
 				t.Errorf("%s: %v", path, err)
 			}
 		}

@@ -71,7 +71,9 @@ func ask(t *testing.T, c *Cluster, server, width int, src string) <-chan answer 
 		s := files.OpenStore(cl)
 		defer s.Close()
 		var a answer
-		a.rows, a.err = enginetest.Run(t, engine.Config{Parallelism: width, SplitBytes: 10000, Files: s, Remote: true, Run: queryclient.NewRunner(cl)}, nil, "test.rql", src)
+		a.rows, a.err = enginetest.Run(t, engine.Config{
+			Parallelism: width, SplitBytes: 10000, Files: s, Remote: true, Run: queryclient.NewRunner(cl),
+		}, nil, "test.rql", src)
 		ch <- a
 	}()
 	return ch
@@ -170,15 +172,19 @@ func TestJobsListed(t *testing.T) {
 		c.until(cl, "running")
 		second := ask(t, c, 1, 2, sumQuery)
 		list := c.until(cl, "running", "queued")
-		if a, b := list[0], list[1]; a.GetSlots() != 12 || a.GetAttempts() != 1 || a.GetGatewayName() != "n1" || a.GetBeganMicros() == 0 || a.GetEndedMicros() != 0 ||
-			b.GetSlots() != 0 || b.GetAttempts() != 0 || b.GetGatewayName() != "n2" || b.GetWidth() != 2 || b.GetBeganMicros() != 0 || b.GetSubmittedMicros() <= a.GetSubmittedMicros() {
+		if a, b := list[0], list[1]; a.GetSlots() != 12 || a.GetAttempts() != 1 || a.GetGatewayName() != "n1" ||
+			a.GetBeganMicros() == 0 || a.GetEndedMicros() != 0 ||
+			b.GetSlots() != 0 || b.GetAttempts() != 0 || b.GetGatewayName() != "n2" || b.GetWidth() != 2 ||
+			b.GetBeganMicros() != 0 || b.GetSubmittedMicros() <= a.GetSubmittedMicros() {
 			t.Errorf("one runs, one waits: %v", list)
 		}
 		(<-first).want(t, sumAnswer, "")
 		(<-second).want(t, sumAnswer, "")
 		for i, j := range c.until(cl, "done", "done") {
-			if j.GetUser() != "anyone" || j.GetText() != strings.ReplaceAll(sumQuery, "\n", " ") || j.GetRows() != 1 || j.GetSlots() != 0 || j.GetAttempts() != 1 ||
-				j.GetSubmittedMicros() < began.UnixMicro() || j.GetEndedMicros() <= j.GetBeganMicros() || j.GetReason() != "" {
+			if j.GetUser() != "anyone" || j.GetText() != strings.ReplaceAll(sumQuery, "\n", " ") || j.GetRows() != 1 ||
+				j.GetSlots() != 0 || j.GetAttempts() != 1 ||
+				j.GetSubmittedMicros() < began.UnixMicro() || j.GetEndedMicros() <= j.GetBeganMicros() ||
+				j.GetReason() != "" {
 				t.Errorf("job %d: %v", i, j)
 			}
 		}
@@ -192,7 +198,8 @@ func TestJobFileReplaced(t *testing.T) {
 		numbers(t, c)
 		s := files.OpenStore(c.Client(0))
 		defer s.Close()
-		put(t, s, "small.csv", []byte("a\n"+strings.Repeat("1\n", 20_000))) // large enough for two tasks, so that the jobs are queued
+		// large enough for two tasks, so that the jobs are queued
+		put(t, s, "small.csv", []byte("a\n"+strings.Repeat("1\n", 20_000)))
 		c.slowScans(300 * time.Millisecond)
 		cl := c.Client(2)
 		first := ask(t, c, 0, 12, sumQuery)
@@ -233,7 +240,8 @@ func TestJobCancelled(t *testing.T) {
 		began := time.Now()
 		for _, i := range []int{1, 0} { // cancel the queued job first, or it would start running
 			resp := cancelJob(t, cl, list[i].GetId())
-			if !resp.GetEnded() || resp.GetJob().GetStatus() != "cancelled" || resp.GetJob().GetReason() != "anyone ran 'rainsql job cancel'" {
+			if !resp.GetEnded() || resp.GetJob().GetStatus() != "cancelled" ||
+				resp.GetJob().GetReason() != "anyone ran 'rainsql job cancel'" {
 				t.Errorf("%v", resp)
 			}
 			(<-[]<-chan answer{first, second}[i]).want(t, "", "the job was cancelled: anyone ran 'rainsql job cancel'")
@@ -252,7 +260,8 @@ func TestJobCancelled(t *testing.T) {
 		c.slowScans(0)
 		(<-ask(t, c, 0, 4, sumQuery)).want(t, sumAnswer, "")
 		c.until(cl, "cancelled", "cancelled", "done")
-		if resp := cancelJob(t, cl, listJobs(t, cl)[2].GetId()); resp.GetEnded() || resp.GetJob().GetStatus() != "done" {
+		if resp := cancelJob(t, cl, listJobs(t, cl)[2].GetId()); resp.GetEnded() ||
+			resp.GetJob().GetStatus() != "done" {
 			t.Errorf("one that is done: %v", resp)
 		}
 	})
@@ -284,14 +293,16 @@ func TestJobShown(t *testing.T) {
 		id := c.until(cl, "running")[0].GetId()
 		time.Sleep(2 * time.Second)
 		resp := showJob(t, cl, id)
-		if resp.GetNote() != "" || resp.GetJob().GetText() != sumQuery || len(resp.GetJob().GetPlaces()) != 3 || resp.GetAttempt() != resp.GetJob().GetAttempt() || len(resp.GetStages()) != 2 {
+		if resp.GetNote() != "" || resp.GetJob().GetText() != sumQuery || len(resp.GetJob().GetPlaces()) != 3 ||
+			resp.GetAttempt() != resp.GetJob().GetAttempt() || len(resp.GetStages()) != 2 {
 			t.Fatalf("while it runs: %v", resp)
 		}
 		rows, bytes := check(t, resp, 6)
 		if rows == 0 || rows >= numbersRows || bytes == 0 || bytes >= size {
 			t.Errorf("after two seconds %d rows and %d bytes were read", rows, bytes)
 		}
-		if last := resp.GetStages()[1].GetTasks()[0]; last.GetNodeName() != "n1" || last.GetDone().GetWaitedNanos() < int64(time.Second) || last.GetDone().GetOver() {
+		if last := resp.GetStages()[1].GetTasks()[0]; last.GetNodeName() != "n1" ||
+			last.GetDone().GetWaitedNanos() < int64(time.Second) || last.GetDone().GetOver() {
 			t.Errorf("the result waits at the gateway: %v", last)
 		}
 		list := runningTasks(t, c.Client(1), 0)
@@ -300,7 +311,9 @@ func TestJobShown(t *testing.T) {
 		}
 		for i, task := range list.GetTasks() {
 			of := resp.GetStages()[i/6].GetTasks()[i%6]
-			if task.GetJob() != id || task.GetNodeName() != of.GetNodeName() || task.GetDone().GetTask() != int64(i%6) || task.GetOperators() != resp.GetStages()[i/6].GetOperators() || task.GetDone().GetBeganMicros() == 0 {
+			if task.GetJob() != id || task.GetNodeName() != of.GetNodeName() ||
+				task.GetDone().GetTask() != int64(i%6) || task.GetOperators() != resp.GetStages()[i/6].GetOperators() ||
+				task.GetDone().GetBeganMicros() == 0 {
 				t.Errorf("task %d: %v, not %v", i, task, of)
 			}
 		}
@@ -312,7 +325,8 @@ func TestJobShown(t *testing.T) {
 		c.until(cl, "done")
 		resp = showJob(t, cl, id)
 		rows, bytes = check(t, resp, 6)
-		if last := resp.GetStages()[1].GetTasks()[0].GetDone(); rows != numbersRows || bytes != size || last.GetRowsIn() != 6 || last.GetRowsOut() != 1 || resp.GetJob().GetRows() != 1 {
+		if last := resp.GetStages()[1].GetTasks()[0].GetDone(); rows != numbersRows || bytes != size ||
+			last.GetRowsIn() != 6 || last.GetRowsOut() != 1 || resp.GetJob().GetRows() != 1 {
 			t.Errorf("in the end %d rows and %d bytes of %d were read; the result: %v", rows, bytes, size, last)
 		}
 		if left := runningTasks(t, cl, 0).GetTasks(); len(left) != 0 {
@@ -329,7 +343,8 @@ func TestJobShown(t *testing.T) {
 			resp = showJob(t, cl, id)
 			return strings.Contains(resp.GetNote(), "only on node n1, which is down or has been removed")
 		})
-		if gone := showJob(t, cl, read); gone.GetJob() != nil || !strings.Contains(gone.GetNote(), "recorded only on the server that ran it") {
+		if gone := showJob(t, cl, read); gone.GetJob() != nil ||
+			!strings.Contains(gone.GetNote(), "recorded only on the server that ran it") {
 			t.Errorf("a job that wrote nothing: %v", gone)
 		}
 		if resp.GetJob().GetStatus() != "done" || len(resp.GetStages()) != 0 {
@@ -337,7 +352,8 @@ func TestJobShown(t *testing.T) {
 		}
 		c.Servers[0].Start()
 		c.WaitReady()
-		c.WaitUntil("a gateway that was started anew tells that it knows nothing", 5*time.Second, func() bool { // peers reconnect once per second
+		// peers reconnect once per second
+		c.WaitUntil("a gateway that was started anew tells that it knows nothing", 5*time.Second, func() bool {
 			resp = showJob(t, cl, id)
 			return strings.Contains(resp.GetNote(), "no longer available")
 		})
@@ -347,7 +363,8 @@ func TestJobShown(t *testing.T) {
 			resp = showJob(t, cl, id)
 			return resp.GetOld()
 		})
-		if !strings.HasPrefix(resp.GetNote(), "using the local state of node n3 as of Raft log entry ") || resp.GetJob().GetStatus() != "done" {
+		if !strings.HasPrefix(resp.GetNote(), "using the local state of node n3 as of Raft log entry ") ||
+			resp.GetJob().GetStatus() != "done" {
 			t.Errorf("without a leader: %v", resp)
 		}
 	})
@@ -358,7 +375,9 @@ func TestJobShown(t *testing.T) {
 func check(t *testing.T, resp *api.ShowResponse, tasks int) (rows, bytes int64) {
 	t.Helper()
 	scan, result := resp.GetStages()[0], resp.GetStages()[1]
-	if !strings.HasPrefix(scan.GetOperators(), "scan 'numbers.csv'") || !strings.Contains(scan.GetOperators(), " · aggregate") || !strings.HasPrefix(result.GetOperators(), "receive from stage 0") ||
+	if !strings.HasPrefix(scan.GetOperators(), "scan 'numbers.csv'") ||
+		!strings.Contains(scan.GetOperators(), " · aggregate") ||
+		!strings.HasPrefix(result.GetOperators(), "receive from stage 0") ||
 		len(scan.GetTasks()) != tasks || len(result.GetTasks()) != 1 {
 		t.Errorf("stages: %v", resp.GetStages())
 	}
@@ -367,7 +386,8 @@ func check(t *testing.T, resp *api.ShowResponse, tasks int) (rows, bytes int64) 
 		d := task.GetDone()
 		nodes[task.GetNodeName()]++
 		rows, bytes = rows+d.GetRowsIn(), bytes+d.GetBytes()
-		if d.GetStage() != 0 || d.GetTask() != int64(i) || d.GetWaitedNanos() > d.GetNanos() || (d.GetRowsOut() == 1) != d.GetOver() || d.GetFailed() {
+		if d.GetStage() != 0 || d.GetTask() != int64(i) || d.GetWaitedNanos() > d.GetNanos() ||
+			(d.GetRowsOut() == 1) != d.GetOver() || d.GetFailed() {
 			t.Errorf("a scan: %v", task)
 		}
 	}
@@ -412,7 +432,8 @@ func TestTaskKilled(t *testing.T) {
 			second = listJobs(t, cl)[0]
 			return second.GetStatus() == "running" && second.GetAttempts() == 2
 		})
-		if want := fmt.Sprintf("%s: anyone killed task %d.0.1 with 'rainsql task kill'", resp.GetNode(), first.GetId()); second.GetReason() != want {
+		if want := fmt.Sprintf("%s: anyone killed task %d.0.1 with 'rainsql task kill'",
+			resp.GetNode(), first.GetId()); second.GetReason() != want {
 			t.Errorf("the reason is %q, not %q", second.GetReason(), want)
 		}
 		for _, p := range showJob(t, cl, first.GetId()).GetJob().GetPlaces() {

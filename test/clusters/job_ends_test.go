@@ -28,10 +28,15 @@ func TestJobLimits(t *testing.T) {
 		cfg := engine.Config{Parallelism: 6, SplitBytes: 5000, Files: s, Remote: true, Run: queryclient.NewRunner(cl)}
 		for _, tc := range []struct{ src, status, reason string }{
 			{"SET row_limit = 100; FROM 'numbers.csv'", "failed", "more than row_limit = 100 rows"},
-			{"SET row_limit = 10; FROM 'numbers.csv' FILTER n < 11 TEE INTO 'x.csv'", "failed", "more than row_limit = 10 rows"}, // all rows are in one batch
+			// all rows are in one batch
+			{"SET row_limit = 10; FROM 'numbers.csv' FILTER n < 11 TEE INTO 'x.csv'", "failed", "more than row_limit = 10 rows"},
 			{"SET memory_limit = '20KB'; FROM 'numbers.csv' AGGREGATE list(n) AS all", "failed", "more than memory_limit = 20KB"},
-			{"SET memory_limit = '100MB'; FROM 'numbers.csv' TRANSFORM length(replace(repeat('x', 10000000), 'x', repeat('y', 10000000))) AS n", "failed", "memory_limit = 100MB: its replace holds 100.0TB"},
-			{"FROM 'numbers.csv' TRANSFORM 10 // (n - 15000) AS x INTO 'x.csv'", "failed", "numbers.csv:15002: division by zero"},
+			{
+				"SET memory_limit = '100MB'; FROM 'numbers.csv' TRANSFORM length(replace(repeat('x', 10000000), 'x', repeat('y', 10000000))) AS n",
+				"failed", "memory_limit = 100MB: its replace holds 100.0TB",
+			},
+			{"FROM 'numbers.csv' TRANSFORM 10 // (n - 15000) AS x INTO 'x.csv'", "failed",
+				"numbers.csv:15002: division by zero"},
 			{"FROM 'numbers.csv' INTO 'numbers.csv' (mode = 'error')", "failed", "exists already"},
 		} {
 			passTime()
@@ -46,7 +51,8 @@ func TestJobLimits(t *testing.T) {
 				status, reason = j.GetStatus(), j.GetReason()
 				return status != "running" && status != "queued"
 			})
-			if attempts := last(t, cl).GetAttempts(); status != tc.status || !strings.Contains(reason, tc.reason) || attempts != 1 {
+			if attempts := last(t, cl).GetAttempts(); status != tc.status || !strings.Contains(reason, tc.reason) ||
+				attempts != 1 {
 				t.Errorf("%s: %s in %d attempts: %s", tc.src, status, attempts, reason)
 			}
 		}
@@ -67,12 +73,15 @@ func TestJobTooLong(t *testing.T) {
 		for i := range 3 {
 			e := namespace.Entry{Kind: namespace.Commit}
 			for k := range 500 {
-				e.List = append(e.List, namespace.Entry{Kind: namespace.Append, Name: fmt.Sprintf("full/%s%d.%d", strings.Repeat("x", 900), i, k)})
+				e.List = append(e.List, namespace.Entry{
+					Kind: namespace.Append, Name: fmt.Sprintf("full/%s%d.%d", strings.Repeat("x", 900), i, k),
+				})
 			}
 			propose(t, cl, state.Entry{Kind: state.Files, Files: e})
 		}
 		began := time.Now()
-		(<-ask(t, c, 0, 2, sumQuery+" INTO 'full/' (format = 'csv')")).want(t, "", "the change is too large: its log entry would be")
+		(<-ask(t, c, 0, 2, sumQuery+" INTO 'full/' (format = 'csv')")).want(t, "",
+			"the change is too large: its log entry would be")
 		if took := time.Since(began); took > 5*time.Second {
 			t.Errorf("it failed after %v", took)
 		}
@@ -93,7 +102,8 @@ func TestJobEndsByTime(t *testing.T) {
 			s.SlowScan(2 * queryTime)
 		}
 		began := time.Now()
-		(<-ask(t, c, 0, 2, "SET time_limit = 100h; "+sumQuery)).want(t, "", "the query exceeded the server's time limit (--query-time = 30m0s)")
+		(<-ask(t, c, 0, 2, "SET time_limit = 100h; "+sumQuery)).want(t, "",
+			"the query exceeded the server's time limit (--query-time = 30m0s)")
 		if took := time.Since(began); took < queryTime || took > queryTime+time.Minute {
 			t.Errorf("it ended after %v", took)
 		}
@@ -111,7 +121,8 @@ func TestJobPanics(t *testing.T) {
 		numbers(t, c)
 		for i := range 2 {
 			c.Servers[i].SlowScan(faulty)
-			if a := <-ask(t, c, 0, 12, "FROM 'numbers.csv' TRANSFORM 10 // (n - 15000) AS x AGGREGATE sum(x)"); a.err == nil {
+			if a := <-ask(t, c, 0, 12,
+				"FROM 'numbers.csv' TRANSFORM 10 // (n - 15000) AS x AGGREGATE sum(x)"); a.err == nil {
 				t.Error("a query that fails is done")
 			}
 			c.idle()
@@ -155,7 +166,9 @@ func TestJobsLeaveNothing(t *testing.T) {
 			}
 		}
 		c.idle()
-		took := c.WaitUntil("no disk has a block that no file names", 10*time.Minute, func() bool { return c.Leader() != nil && c.strays() == 0 })
+		took := c.WaitUntil("no disk has a block that no file names", 10*time.Minute, func() bool {
+			return c.Leader() != nil && c.strays() == 0
+		})
 		t.Logf("gone after %v", took)
 		want := []string{"n,word,m", ""}
 		for n := range numbersRows {

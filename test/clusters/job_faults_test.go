@@ -30,7 +30,9 @@ func asking(c *Cluster, cl *client.Client, ctx context.Context, src string, h en
 	go func() {
 		s := files.OpenStore(cl)
 		defer s.Close()
-		e := engine.New(engine.Config{Parallelism: 6, SplitBytes: 10000, Files: s, Remote: true, Run: queryclient.NewRunner(cl)})
+		e := engine.New(engine.Config{
+			Parallelism: 6, SplitBytes: 10000, Files: s, Remote: true, Run: queryclient.NewRunner(cl),
+		})
 		err := e.NewSession(nil).Run(ctx, "test.rql", src, h)
 		ch <- errors.Join(err, e.Close())
 	}()
@@ -89,7 +91,9 @@ func (c *Cluster) untilAlive(started *Server) {
 				return false
 			}
 			for _, s := range c.Servers {
-				isAlive := slices.ContainsFunc(resp.GetNodes(), func(n *api.NodeInfo) bool { return n.GetName() == s.Name && n.GetAlive() })
+				isAlive := slices.ContainsFunc(resp.GetNodes(), func(n *api.NodeInfo) bool {
+					return n.GetName() == s.Name && n.GetAlive()
+				})
 				if s.Node() != nil && (by == started || s == started) && !isAlive {
 					return false
 				}
@@ -113,7 +117,8 @@ func TestJobLosesServer(t *testing.T) {
 		"a worker is frozen":    {notLeader(1, 2), frozen, thawed, 20 * time.Second},
 		"the gateway is frozen": {func(*Cluster) int { return 0 }, frozen, thawed, 40 * time.Second},
 		"a worker is cut off":   {notLeader(1, 2), cutOff, healed, 20 * time.Second},
-		"the leader is killed":  {func(c *Cluster) int { return c.indexOf(c.Leader()) }, killed, started, 8 * time.Second},
+		"the leader is killed": {func(c *Cluster) int { return c.indexOf(c.Leader()) }, killed, started,
+			8 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			three(t, func(t *testing.T, c *Cluster) {
@@ -312,7 +317,9 @@ func TestJobAskedAgain(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
 		tee := strings.Replace(sumQuery, "AGGREGATE", "TEE INTO 'tee.csv' AGGREGATE", 1)
-		for src, want := range map[string]string{sumQuery: "done", sumQuery + " INTO 'out.csv' (mode = 'append')": "done", tee: "lost"} {
+		for src, want := range map[string]string{
+			sumQuery: "done", sumQuery + " INTO 'out.csv' (mode = 'append')": "done", tee: "lost",
+		} {
 			var data []byte
 			plan := func(_ context.Context, g *dag.Graph, _ *task.Runtime, _ *task.Stats) (_ *task.Report, err error) {
 				data, err = dag.Encode(g)
@@ -328,9 +335,12 @@ func TestJobAskedAgain(t *testing.T) {
 			if first := runRaw(t, c.Client(0), key, data); first.GetStatus() != "done" {
 				t.Fatal(first)
 			}
-			c.WaitUntil("the log knows of its end", time.Second, func() bool { return last(t, c.Client(2)).GetStatus() == "done" })
+			c.WaitUntil("the log knows of its end", time.Second, func() bool {
+				return last(t, c.Client(2)).GetStatus() == "done"
+			})
 			again := runRaw(t, c.Client(1), key, data)
-			if again.GetStatus() != want || want == "done" && src != sumQuery && again.GetProgress().GetWritten()[0].GetRows() != 1 {
+			if again.GetStatus() != want || want == "done" &&
+				src != sumQuery && again.GetProgress().GetWritten()[0].GetRows() != 1 {
 				t.Errorf("%s: %v", src, again)
 			}
 			if strings.Contains(again.GetReason(), "the query wrote tee.csv") != (src == tee) {
@@ -355,7 +365,9 @@ func runRaw(t *testing.T, cl *client.Client, key, graph []byte) (over *api.JobOv
 			return err
 		}
 		submit := &api.Submit{Key: key, Run: &api.Run{GraphBytes: int64(len(graph)), SplitBytes: 10000}}
-		for _, m := range []*api.RunRequest{{What: &api.RunRequest_Submit{Submit: submit}}, {What: &api.RunRequest_Graph{Graph: graph}}} {
+		for _, m := range []*api.RunRequest{
+			{What: &api.RunRequest_Submit{Submit: submit}}, {What: &api.RunRequest_Graph{Graph: graph}},
+		} {
 			if err := stream.Send(m); err != nil {
 				return err
 			}

@@ -65,6 +65,7 @@ func TestEnoughBeforeFault(t *testing.T) {
 		for range 10 {
 			(<-ask(t, c, 0, 12, "FROM 'bad.csv' (columns = (n INT, k INT)) LIMIT 2")).want(t, "n,k\n1,2\n1,2\n", "")
 		}
-		(<-ask(t, c, 0, 12, "FROM 'bad.csv' (columns = (n INT, k INT)) LIMIT 20000 INTO 'x.csv'")).want(t, "", "bad.csv:5002: ")
+		(<-ask(t, c, 0, 12, "FROM 'bad.csv' (columns = (n INT, k INT)) LIMIT 20000 INTO 'x.csv'")).want(t, "",
+			"bad.csv:5002: ")
 	})
 }

@@ -41,7 +41,9 @@ func propose(t *testing.T, cl *client.Client, e state.Entry) {
 func alone(ctx context.Context, cl *client.Client, src string, h engine.Handler) error {
 	s := files.OpenStore(cl)
 	defer s.Close()
-	e := engine.New(engine.Config{Parallelism: 1, SplitBytes: 10000, Files: s, Remote: true, Run: queryclient.NewRunner(cl)})
+	e := engine.New(engine.Config{
+		Parallelism: 1, SplitBytes: 10000, Files: s, Remote: true, Run: queryclient.NewRunner(cl),
+	})
 	return errors.Join(e.NewSession(nil).Run(ctx, "test.rql", src, h), e.Close())
 }
 
@@ -58,7 +60,8 @@ func tee(t *testing.T, c *Cluster) (gateway *Server, cl *client.Client, done <-c
 	leader := c.Leader()
 	cl = c.Client(c.indexOf(leader))
 	to := c.Client(0)
-	if err := alone(t.Context(), to, sumQuery+" INTO 'before.csv'", newRows()); err != nil { // makes the gateway acquire a write lease
+	// makes the gateway acquire a write lease
+	if err := alone(t.Context(), to, sumQuery+" INTO 'before.csv'", newRows()); err != nil {
 		t.Fatal(err)
 	}
 	// Use an Arrow file. The client holds back rows from a text file while an inferred schema could
@@ -71,7 +74,10 @@ func tee(t *testing.T, c *Cluster) (gateway *Server, cl *client.Client, done <-c
 	ch := make(chan error, 1)
 	go func() { ch <- alone(t.Context(), to, strings.Replace(teeQuery, "numbers.csv", "numbers.arrow", 1), h) }()
 	<-h.seen
-	time.Sleep(1650 * time.Millisecond) // The row was sent 250 ms before it was seen. At this point the other servers have the file and the gateway is still syncing it. The gateway will commit before it notices that the leader is unreachable.
+	// The row was sent 250 ms before it was seen. At this point the other servers have the file and
+	// the gateway is still syncing it. The gateway will commit before it notices that the leader is
+	// unreachable.
+	time.Sleep(1650 * time.Millisecond)
 	c.Net.Block(leader.Host, gateway.Host)
 	return gateway, cl, ch
 }
@@ -88,7 +94,8 @@ func TestTeeOvertaken(t *testing.T) {
 		propose(t, cl, state.Entry{Kind: state.JobSubmit, Key: j.Key, Width: 1, Servers: []state.Holder{j.Gateway}})
 		c.Net.Heal()
 		err := <-done
-		if err == nil || !strings.Contains(err.Error(), "rows had been handed out already, so the query cannot begin anew") {
+		if err == nil ||
+			!strings.Contains(err.Error(), "rows had been handed out already, so the query cannot begin anew") {
 			t.Error(err)
 		}
 		if j := last(t, cl); j.GetStatus() != "failed" || !strings.Contains(j.GetReason(), "rows had been handed out") {
@@ -160,14 +167,16 @@ func TestClientCutOff(t *testing.T) {
 			cl := c.Client(2)
 			cut := c.Net.Host("cut off")
 			client := client.New(client.Config{
-				Addrs: []string{c.Servers[0].addr(), c.Servers[1].addr()}, NodeTimeout: 2 * time.Second, Dialer: wire.Dialer{Net: network{cut.Process()}.Dial},
+				Addrs: []string{c.Servers[0].addr(), c.Servers[1].addr()}, NodeTimeout: 2 * time.Second,
+				Dialer: wire.Dialer{Net: network{cut.Process()}.Dial},
 			})
 			defer client.Close()
 			c.slowScans(10 * time.Second)
 			h := newOpenRows()
 			done := asking(c, client, t.Context(), src, h)
 			gateway := c.until(cl, "running")[0].GetGatewayName()
-			c.Net.Block(cut, c.Servers[slices.IndexFunc(c.Servers, func(s *Server) bool { return s.Name == gateway })].Host)
+			c.Net.Block(cut,
+				c.Servers[slices.IndexFunc(c.Servers, func(s *Server) bool { return s.Name == gateway })].Host)
 			c.WaitUntil("the gateway has noticed, or the client, which comes by the other", time.Minute, func() bool {
 				j := listJobs(t, cl)[0]
 				return j.GetStatus() == "cancelled" || j.GetGatewayName() != gateway
@@ -198,7 +207,8 @@ func TestClientAlone(t *testing.T) {
 		numbers(t, c)
 		cut := c.Net.Host("cut off")
 		client := client.New(client.Config{
-			Addrs: []string{c.Servers[0].addr(), c.Servers[1].addr(), c.Servers[2].addr()}, RetryTimeout: 10 * time.Second, Dialer: wire.Dialer{Net: network{cut.Process()}.Dial},
+			Addrs:        []string{c.Servers[0].addr(), c.Servers[1].addr(), c.Servers[2].addr()},
+			RetryTimeout: 10 * time.Second, Dialer: wire.Dialer{Net: network{cut.Process()}.Dial},
 		})
 		defer client.Close()
 		c.slowScans(time.Hour)
@@ -270,8 +280,10 @@ func TestInterruptFrozen(t *testing.T) {
 		}
 		s := files.OpenStore(cl)
 		e := engine.New(engine.Config{Parallelism: 1, Files: s, Remote: true, Run: frozen})
-		err := e.NewSession(nil).Run(ctx, "test.rql", "FROM 'numbers.csv' FILTER word <> '"+strings.Repeat("x", 20<<20)+"'", newOpenRows())
-		if took := time.Since(began); err == nil || !strings.Contains(err.Error(), "interrupted") || took > 3*time.Second {
+		err := e.NewSession(nil).Run(ctx, "test.rql", "FROM 'numbers.csv' FILTER word <> '"+strings.Repeat("x", 20<<20)+
+			"'", newOpenRows())
+		if took := time.Since(began); err == nil || !strings.Contains(err.Error(), "interrupted") ||
+			took > 3*time.Second {
 			t.Errorf("after %v: %v", took, err)
 		}
 		c.Servers[0].Host.Thaw()
@@ -296,7 +308,10 @@ func TestServerDiesAfterRows(t *testing.T) {
 			c.Servers[0].SlowSync(2 * time.Second)
 			h := newOpenRows()
 			done := asking(c, c.Client(0, 1, 2), t.Context(), teeQuery, h)
-			c.WaitUntil("the row was sent", time.Minute, func() bool { j := jobAt(c.Leader()); return j != nil && j.Status == state.Running })
+			c.WaitUntil("the row was sent", time.Minute, func() bool {
+				j := jobAt(c.Leader())
+				return j != nil && j.Status == state.Running
+			})
 			time.Sleep(200 * time.Millisecond)
 			c.Servers[victim].Kill()
 			if err := <-done; err != nil || h.n != 1 {

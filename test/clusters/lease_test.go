@@ -41,7 +41,8 @@ func TestTwoLeases(t *testing.T) {
 		if _, err = w.Write(data[files.ClientBlockBytes:]); err == nil {
 			err = w.Commit(t.Context())
 		}
-		if _, serr := s.Stat(t.Context(), "big"); !errors.Is(err, namespace.ErrLeaseEnded) || !errors.Is(serr, sdfs.ErrNotFound) {
+		if _, serr := s.Stat(t.Context(), "big"); !errors.Is(err, namespace.ErrLeaseEnded) ||
+			!errors.Is(serr, sdfs.ErrNotFound) {
 			t.Errorf("%v; and then: %v", err, serr)
 		}
 	})
@@ -53,7 +54,8 @@ func TestDeadWriterLeavesNothing(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
 		c.slowScans(30 * time.Millisecond)
-		done := asking(c, c.Client(0), t.Context(), "FROM 'numbers.csv' TRANSFORM n, word INTO 'out/' (format = 'csv')", newRows())
+		done := asking(c, c.Client(0), t.Context(),
+			"FROM 'numbers.csv' TRANSFORM n, word INTO 'out/' (format = 'csv')", newRows())
 		c.WaitUntil("it has written something", time.Minute, func() bool { return c.strays() > 0 })
 		c.Servers[1].Kill()
 		if err := <-done; err != nil {
@@ -98,7 +100,9 @@ func TestLeaseOfWhoWasHeldDead(t *testing.T) {
 		}
 		c.WaitUntil("the server is presumed dead", time.Minute, func() bool { return status() == state.Down })
 		frozen.Host.Thaw()
-		c.WaitUntil("it is active again", time.Minute, func() bool { return c.Leader() != nil && status() == state.Active })
+		c.WaitUntil("it is active again", time.Minute, func() bool {
+			return c.Leader() != nil && status() == state.Active
+		})
 		c.untilAlive(frozen)
 		cl := c.Client(c.indexOf(frozen))
 		(<-ask(t, c, c.indexOf(frozen), 12, into)).want(t, "", "")

@@ -31,7 +31,8 @@ func TestManyFiles(t *testing.T) {
 		put(t, s, "small", []byte("some bytes"))
 		put(t, s, "large", random(1, 3<<20))
 		for pattern, want := range map[string]int{"": many + 2, "many/*": many, "many/*7": many / 10, "none*": 0} {
-			if list, err := s.List(t.Context(), pattern); err != nil || len(list) != want || !slices.IsSortedFunc(list, byName) {
+			if list, err := s.List(t.Context(), pattern); err != nil || len(list) != want ||
+				!slices.IsSortedFunc(list, byName) {
 				t.Errorf("%q: %d files, not %d: %v", pattern, len(list), want, err)
 			}
 		}
@@ -50,7 +51,8 @@ func TestManyFiles(t *testing.T) {
 				continue
 			}
 			data, err := io.ReadAll(io.NewSectionReader(f, 0, f.Size()))
-			if err != nil || int64(len(data)) != size || i == 0 && string(data) != "some bytes" || f.Info().Name != names[i] {
+			if err != nil || int64(len(data)) != size || i == 0 && string(data) != "some bytes" ||
+				f.Info().Name != names[i] {
 				t.Errorf("%s has %d bytes: %v", names[i], len(data), err)
 			}
 			if err := f.Close(); err != nil {

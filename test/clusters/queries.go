@@ -25,7 +25,9 @@ func Queries(t *testing.T, n int, test func(t *testing.T, s *sdfs.Store, cfg eng
 				t.Error(err)
 			}
 		}()
-		test(t, s, engine.Config{Parallelism: 4, SplitBytes: 16, Files: s, Remote: true, Run: queryclient.NewRunner(cl)})
+		test(t, s, engine.Config{
+			Parallelism: 4, SplitBytes: 16, Files: s, Remote: true, Run: queryclient.NewRunner(cl),
+		})
 	})
 }
 

@@ -32,7 +32,8 @@ func TestReadAnew(t *testing.T) {
 			for _, server := range from {
 				for _, b := range list {
 					work.Go(func() {
-						_, err := server.Node().Blocks().ReadRange(t.Context(), b, 0, int64(b.Length), func(int64, []byte) error { return nil })
+						_, err := server.Node().Blocks().ReadRange(t.Context(), b, 0, int64(b.Length),
+							func(int64, []byte) error { return nil })
 						mu.Lock()
 						defer mu.Unlock()
 						if errors.Is(err, blocks.ErrNoAnswer) {

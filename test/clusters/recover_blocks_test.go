@@ -66,7 +66,8 @@ func TestLostBlocks(t *testing.T) {
 		}
 		list := strings.Split(strings.TrimSpace(left.record("missing-files.csv")), "\n")
 		alone := count()
-		if len(list)-1 != len(want)-alone || alone == 0 || alone == len(want) || !strings.HasSuffix(list[1], ",2097152,2097152") {
+		if len(list)-1 != len(want)-alone || alone == 0 || alone == len(want) ||
+			!strings.HasSuffix(list[1], ",2097152,2097152") {
 			t.Errorf("%d files are whole, and the list is %q", alone, list)
 		}
 		missing := func() int { return left.Node().Upkeep().Status().Missing }
@@ -80,14 +81,21 @@ func TestLostBlocks(t *testing.T) {
 			return usage.GetServers()[0].GetUsage().GetLost() == int64(len(want)-alone)
 		})
 		faults, _, err := r.Check(t.Context(), false, nil)
-		if err != nil || len(faults) != len(list)-1 || !slices.ContainsFunc(faults, func(f *api.FileFault) bool { return strings.HasPrefix(list[1], f.GetFile()+",") }) {
+		if err != nil || len(faults) != len(list)-1 || !slices.ContainsFunc(faults, func(f *api.FileFault) bool {
+			return strings.HasPrefix(list[1], f.GetFile()+",")
+		}) {
 			t.Errorf("check: %v, %v", faults, err)
 		}
 
 		other.forgetCluster(left)
 		other.Start()
-		t.Logf("the other is ready after %v", c.WaitUntil("the other is ready", 2*time.Minute, func() bool { ready, _ := other.Node().Ready(); return ready }))
-		c.WaitUntil("they have each other's blocks", 2*time.Minute, func() bool { return missing() == other.Node().Upkeep().Status().Missing })
+		t.Logf("the other is ready after %v", c.WaitUntil("the other is ready", 2*time.Minute, func() bool {
+			ready, _ := other.Node().Ready()
+			return ready
+		}))
+		c.WaitUntil("they have each other's blocks", 2*time.Minute, func() bool {
+			return missing() == other.Node().Upkeep().Status().Missing
+		})
 		both := count()
 		if both <= alone || both+missing() != len(want) {
 			t.Errorf("%d files are whole after %d, and %d blocks missing", both, alone, missing())

@@ -13,7 +13,9 @@ import (
 )
 
 // copied returns a copy of a server's Raft log and snapshots.
-func copied(t *testing.T, log *raft.InmemStore, snaps *raft.InmemSnapshotStore) (*raft.InmemStore, *raft.InmemSnapshotStore) {
+func copied(
+	t *testing.T, log *raft.InmemStore, snaps *raft.InmemSnapshotStore,
+) (*raft.InmemStore, *raft.InmemSnapshotStore) {
 	t.Helper()
 	fatal := func(err error) {
 		t.Helper()
@@ -60,7 +62,8 @@ func TestRecoveryCrash(t *testing.T) {
 		s.Close()
 		left := c.Servers[2]
 		id := left.Node().ID()
-		if _, err := left.Node().Coordinator().WaitApplied(t.Context(), c.Leader().Node().Coordinator().Info().Applied); err != nil {
+		if _, err := left.Node().Coordinator().WaitApplied(t.Context(),
+			c.Leader().Node().Coordinator().Info().Applied); err != nil {
 			t.Fatal(err) // the other two servers form a quorum without this one
 		}
 		for _, s := range c.Servers {
@@ -74,7 +77,8 @@ func TestRecoveryCrash(t *testing.T) {
 			left.log, left.snaps = copied(t, log, snaps)
 			at, stopped := 0, atomic.Bool{} // the server may still be running in the background
 			left.disk.SetHook(func(op disks.Op) disks.Fault {
-				if !op.Mutates() || op.Path != "" && !strings.Contains(op.Path, ".json") && !strings.Contains(op.Path, ".csv") {
+				if !op.Mutates() || op.Path != "" &&
+					!strings.Contains(op.Path, ".json") && !strings.Contains(op.Path, ".csv") {
 					return disks.Fault{}
 				}
 				at++

@@ -52,7 +52,8 @@ func same(t *testing.T, s *sdfs.Store, want map[string][]byte) {
 func TestLostMajority(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		l := c.counting(50 * time.Millisecond)
-		if err := (queryclient.ContinuousJobs{Client: c.Client()}).Create(t.Context(), "hot", pipeline, nil, nil); err != nil {
+		if err := (queryclient.ContinuousJobs{Client: c.Client()}).Create(t.Context(), "hot", pipeline, nil,
+			nil); err != nil {
 			t.Fatal(err)
 		}
 		want := map[string][]byte{"big": random(1, 3<<20), "small": []byte("small"), "log": nil}
@@ -87,7 +88,8 @@ func TestLostMajority(t *testing.T) {
 			t.Error(text)
 		}
 		id, cluster := left.Node().ID(), left.Node().Coordinator().State().Cluster()
-		if text := left.record("recovery.json"); !strings.Contains(text, id.String()) || !strings.Contains(text, `"n1"`) || !strings.Contains(text, `"n2"`) || strings.Contains(was, id.String()) {
+		if text := left.record("recovery.json"); !strings.Contains(text, id.String()) ||
+			!strings.Contains(text, `"n1"`) || !strings.Contains(text, `"n2"`) || strings.Contains(was, id.String()) {
 			t.Error(text)
 		}
 
@@ -100,7 +102,8 @@ func TestLostMajority(t *testing.T) {
 		same(t, s, want)
 
 		for _, back := range lost {
-			if err := back.TryStart(); err == nil || !strings.Contains(err.Error(), "lost quorum and was recovered at ") {
+			if err := back.TryStart(); err == nil ||
+				!strings.Contains(err.Error(), "lost quorum and was recovered at ") {
 				t.Errorf("%s starts again: %v", back.Name, err)
 			}
 		}

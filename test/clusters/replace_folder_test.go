@@ -21,7 +21,8 @@ func TestFoldersAtOnce(t *testing.T) {
 		c.slowScans(50 * time.Millisecond)
 		at := func(mode string) (list []<-chan answer) {
 			for i := range 4 {
-				list = append(list, ask(t, c, i%3, 2+i, "FROM 'numbers.csv' INTO 'into/' (format = 'csv', mode = '"+mode+"')"))
+				list = append(list,
+					ask(t, c, i%3, 2+i, "FROM 'numbers.csv' INTO 'into/' (format = 'csv', mode = '"+mode+"')"))
 			}
 			return list
 		}

@@ -18,7 +18,9 @@ import (
 func answered(t *testing.T, cl *client.Client, src string) (string, error) {
 	s := files.OpenStore(cl)
 	defer s.Close()
-	return enginetest.Run(t, engine.Config{Parallelism: 6, SplitBytes: 10000, Files: s, Remote: true, Run: queryclient.NewRunner(cl)}, nil, "test.rql", src)
+	return enginetest.Run(t, engine.Config{
+		Parallelism: 6, SplitBytes: 10000, Files: s, Remote: true, Run: queryclient.NewRunner(cl),
+	}, nil, "test.rql", src)
 }
 
 // A load is a set of client operations that repeat until the load is stopped.
@@ -138,7 +140,8 @@ func TestRollingRestart(t *testing.T) {
 		}
 		l.end()
 		l.wrote(c)
-		if one, _, err := jobs.Find(t.Context(), "hot"); err != nil || one.GetFailures() > 0 || one.GetStatus() != "running" {
+		if one, _, err := jobs.Find(t.Context(), "hot"); err != nil || one.GetFailures() > 0 ||
+			one.GetStatus() != "running" {
 			t.Errorf("%v, %v", one, err)
 		}
 	})
@@ -166,7 +169,9 @@ func TestStopLongQuery(t *testing.T) {
 			if err := <-done; err != nil || h.n != 1 {
 				t.Errorf("server %d was stopped: %d rows, %v", i, h.n, err)
 			}
-			c.WaitUntil("the log has its end", time.Second, func() bool { return last(t, c.Client(2)).GetStatus() == "done" })
+			c.WaitUntil("the log has its end", time.Second, func() bool {
+				return last(t, c.Client(2)).GetStatus() == "done"
+			})
 			// If the gateway is lost, another gateway starts a new job. If a worker is lost, the
 			// same job makes a second attempt.
 			if j := last(t, c.Client(2)); j.GetAttempts() != int64(i+1) {

@@ -44,13 +44,19 @@ func startWhole(t *testing.T, n int) *Cluster {
 		server := c.Add(fmt.Sprint("n", i+1))
 		_, _ = rand.Read(ids[i][:])
 		at := func(p int) string { return fmt.Sprintf("%s:%d", server.Host.IP(), p) }
-		apply(state.Entry{Kind: state.Join, Node: ids[i], Name: server.Name, Incarnation: 1, Addr: at(port), Gossip: at(port + 1), HTTP: at(port + 2), Slots: 4})
+		apply(state.Entry{
+			Kind: state.Join, Node: ids[i], Name: server.Name, Incarnation: 1, Addr: at(port), Gossip: at(port + 1),
+			HTTP: at(port + 2), Slots: 4,
+		})
 		apply(state.Entry{Kind: state.Ready, Node: ids[i], Incarnation: 1})
 		suffrage := raft.Nonvoter
 		if i < 5 {
 			suffrage = raft.Voter
 		}
-		conf.Servers = append(conf.Servers, raft.Server{Suffrage: suffrage, ID: raft.ServerID(ids[i].String()), Address: raft.ServerAddress(ids[i].String() + "@" + at(port))})
+		conf.Servers = append(conf.Servers, raft.Server{
+			Suffrage: suffrage, ID: raft.ServerID(ids[i].String()),
+			Address: raft.ServerAddress(ids[i].String() + "@" + at(port)),
+		})
 	}
 	var snapshot bytes.Buffer
 	if err := s.Snapshot(&snapshot); err != nil {
@@ -58,7 +64,9 @@ func startWhole(t *testing.T, n int) *Cluster {
 	}
 	_, transport := raft.NewInmemTransport("")
 	for i, server := range c.Servers {
-		identity, err := json.Marshal(map[string]any{"format": 1, "id": ids[i].String(), "cluster": cluster.String(), "incarnation": 1, "logged": true})
+		identity, err := json.Marshal(map[string]any{
+			"format": 1, "id": ids[i].String(), "cluster": cluster.String(), "incarnation": 1, "logged": true,
+		})
 		if err == nil {
 			err = vfs.WriteFile(server.disk, "node.json", identity)
 		}
@@ -116,21 +124,24 @@ func TestScale(t *testing.T) {
 		time.Sleep(span)
 		g2, l2, d2 := sent()
 		perServer := func(bytes int64) float64 { return float64(bytes) / span.Seconds() / float64(*scale) / 1000 }
-		t.Logf("KB a second and server: gossip %.1f, log and calls %.1f; the leader sends %.0f KB/s", perServer(g2-g1), perServer(l2-l1), float64(d2-d1)/span.Seconds()/1000)
+		t.Logf("KB a second and server: gossip %.1f, log and calls %.1f; the leader sends %.0f KB/s",
+			perServer(g2-g1), perServer(l2-l1), float64(d2-d1)/span.Seconds()/1000)
 		lost := c.Servers[len(c.Servers)-1]
 		id := lost.Node().ID()
 		lost.Kill()
-		t.Logf("a killed server is down in the log after %v", c.WaitUntil("the loss is noticed", 5*time.Minute, func() bool {
-			n, _ := leader.Node().Coordinator().State().Node(id)
-			return n.Status == state.Down
-		}))
+		t.Logf("a killed server is down in the log after %v",
+			c.WaitUntil("the loss is noticed", 5*time.Minute, func() bool {
+				n, _ := leader.Node().Coordinator().State().Node(id)
+				return n.Status == state.Down
+			}))
 		frozen := c.Servers[len(c.Servers)-2]
 		id = frozen.Node().ID()
 		frozen.Host.Freeze()
-		t.Logf("a frozen server is down in the log after %v", c.WaitUntil("the loss is noticed", 5*time.Minute, func() bool {
-			n, _ := leader.Node().Coordinator().State().Node(id)
-			return n.Status == state.Down
-		}))
+		t.Logf("a frozen server is down in the log after %v",
+			c.WaitUntil("the loss is noticed", 5*time.Minute, func() bool {
+				n, _ := leader.Node().Coordinator().State().Node(id)
+				return n.Status == state.Down
+			}))
 		frozen.Host.Thaw()
 	})
 }

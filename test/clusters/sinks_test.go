@@ -68,17 +68,22 @@ func TestSinks(t *testing.T) {
 		if err != nil || info.Blocks > 26 {
 			t.Errorf("%d blocks, %v", info.Blocks, err)
 		}
-		if list, err := s.List(t.Context(), "parts/**"); err != nil || len(list) > 6 || slices.ContainsFunc(list, func(i sdfs.FileInfo) bool { return i.Name == "parts/of/before" }) {
+		if list, err := s.List(t.Context(), "parts/**"); err != nil || len(list) > 6 ||
+			slices.ContainsFunc(list, func(i sdfs.FileInfo) bool { return i.Name == "parts/of/before" }) {
 			t.Error(list, err)
 		}
-		(<-ask(t, c, 1, 6, "FROM 'third.csv' FILTER n = 0 INTO 'third.csv' (mode = 'append'); FROM 'third.csv' AGGREGATE count(*) AS c, sum(n) AS s")).want(t, "c,s\n6668,66663333\n", "")
-		(<-ask(t, c, 1, 6, "FROM 'third.csv' FILTER n < 9 TRANSFORM n INTO 'parts/' (mode = 'error')")).want(t, "", "parts/: directory is not empty")
-		(<-ask(t, c, 1, 6, "FROM 'numbers.csv' TEE INTO 'never.csv' TRANSFORM 1 // (n - 15000) AS n INTO 'parts/'")).want(t, "", "division by zero")
+		(<-ask(t, c, 1, 6,
+			"FROM 'third.csv' FILTER n = 0 INTO 'third.csv' (mode = 'append'); FROM 'third.csv' AGGREGATE count(*) AS c, sum(n) AS s")).want(t, "c,s\n6668,66663333\n", "")
+		(<-ask(t, c, 1, 6, "FROM 'third.csv' FILTER n < 9 TRANSFORM n INTO 'parts/' (mode = 'error')")).want(t, "",
+			"parts/: directory is not empty")
+		(<-ask(t, c, 1, 6,
+			"FROM 'numbers.csv' TEE INTO 'never.csv' TRANSFORM 1 // (n - 15000) AS n INTO 'parts/'")).want(t, "", "division by zero")
 		if _, err := s.Stat(t.Context(), "never.csv"); err == nil {
 			t.Error("a file of a query that failed")
 		}
 		c.idle()
-		took := c.WaitUntil("what was replaced or given up is on no disk", 10*time.Minute, func() bool { return c.strays() == 0 })
+		took := c.WaitUntil("what was replaced or given up is on no disk", 10*time.Minute,
+			func() bool { return c.strays() == 0 })
 		t.Logf("gone after %v", took)
 	})
 }
@@ -146,7 +151,8 @@ func TestSinksLoseServer(t *testing.T) {
 				for _, wait := range moments {
 					h := newRows()
 					close(h.gate)
-					done := asking(c, c.Client(0, 1, 2), t.Context(), "FROM 'numbers.csv' FILTER n % 3 = 0 TEE INTO 'parts/' (format = 'csv') TEE INTO 'log.csv' (mode = 'append') INTO 'third.csv'", h)
+					done := asking(c, c.Client(0, 1, 2), t.Context(),
+						"FROM 'numbers.csv' FILTER n % 3 = 0 TEE INTO 'parts/' (format = 'csv') TEE INTO 'log.csv' (mode = 'append') INTO 'third.csv'", h)
 					c.WaitUntil("it runs", time.Minute, func() bool {
 						j, ok := latest(c)
 						return ok && j.Status == state.Running
@@ -171,7 +177,9 @@ func TestSinksLoseServer(t *testing.T) {
 				if race.Enabled {
 					return // hours of heartbeats are too slow with the race detector
 				}
-				c.WaitUntil("what attempts left is on no disk", 4*time.Hour, func() bool { return c.Leader() != nil && c.strays() == 0 })
+				c.WaitUntil("what attempts left is on no disk", 4*time.Hour, func() bool {
+					return c.Leader() != nil && c.strays() == 0
+				})
 			})
 		})
 	}

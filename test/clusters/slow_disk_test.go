@@ -84,7 +84,9 @@ func TestSlowDisk(t *testing.T) {
 			most = max(most, onTheWay())
 		}
 		t.Logf("%d appends, %d of them waited; %d groups on their way at most", all.Load(), waited.Load(), most)
-		if most > 6*4 { // Allow for the groups that each healthy server sent before it noticed the slow disk, plus those that are not yet overdue.
+		// Allow for the groups that each healthy server sent before it noticed the slow disk, plus
+		// those that are not yet overdue.
+		if most > 6*4 {
 			t.Errorf("%d groups are on their way", most)
 		}
 		if n := waited.Load(); n > all.Load()/10 {

@@ -45,7 +45,8 @@ func TestLead(t *testing.T) {
 				continue
 			}
 			was := c.Leader()
-			if resp := lead(t, c.Client((i+1)%4), s.Node().ID()); resp.GetRefusal() != "" || resp.GetLeads() != (was == s) {
+			if resp := lead(t, c.Client((i+1)%4), s.Node().ID()); resp.GetRefusal() != "" ||
+				resp.GetLeads() != (was == s) {
 				t.Errorf("%s: %v", s.Name, resp)
 			}
 			c.WaitUntil(s.Name+" leads", time.Second, func() bool { return c.Leader() == s })

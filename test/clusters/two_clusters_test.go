@@ -21,7 +21,9 @@ func TestOnlyVoterComesBack(t *testing.T) {
 			s.Close()
 			gone := followers(c)[0]
 			gone.Kill()
-			c.WaitUntil("one voter is left", time.Hour, func() bool { return len(c.Leader().Node().Coordinator().Info().Voters) == 1 })
+			c.WaitUntil("one voter is left", time.Hour, func() bool {
+				return len(c.Leader().Node().Coordinator().Info().Voters) == 1
+			})
 			voter := c.Leader()
 			left := c.Servers[slices.IndexFunc(c.Servers, func(s *Server) bool { return s != gone && s != voter })]
 			voter.Kill()
@@ -33,7 +35,8 @@ func TestOnlyVoterComesBack(t *testing.T) {
 			}
 			err := voter.TryStart()
 			if !meetsLater {
-				if err == nil || !strings.Contains(err.Error(), "was recovered at "+left.addr()+" without this server") {
+				if err == nil ||
+					!strings.Contains(err.Error(), "was recovered at "+left.addr()+" without this server") {
 					t.Errorf("the voter starts again: %v", err)
 				}
 				return

@@ -47,20 +47,24 @@ func TestFromUnled(t *testing.T) {
 			if list, err := from.List(t.Context(), ""); err != nil || len(list) != len(want) {
 				t.Error(list, err)
 			}
-			if len(told) != len(want)+1 || told[0].Before(wrote.Add(-time.Second)) || told[0].After(wrote.Add(time.Minute)) {
+			if len(told) != len(want)+1 || told[0].Before(wrote.Add(-time.Second)) ||
+				told[0].After(wrote.Add(time.Minute)) {
 				t.Errorf("told to be as of %v, and written at %v", told, wrote)
 			}
 			if _, err := from.OpenFile(t.Context(), "none"); !errors.Is(err, sdfs.ErrNotFound) {
 				t.Error("a file that there is not:", err)
 			}
-			resp, err := c.Client(2).Read(t.Context(), &api.ReadRequest{Local: true, What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}})
+			resp, err := c.Client(2).Read(t.Context(), &api.ReadRequest{
+				Local: true, What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}},
+			})
 			if err != nil || len(resp.GetNodes()) != 3 {
 				t.Errorf("%d nodes, %v", len(resp.GetNodes()), err)
 			}
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
-		if _, err := files.OpenStore(c.Client(2)).OpenFile(ctx, "small"); err == nil || errors.Is(err, sdfs.ErrNotFound) {
+		if _, err := files.OpenStore(c.Client(2)).OpenFile(ctx, "small"); err == nil ||
+			errors.Is(err, sdfs.ErrNotFound) {
 			t.Error("without --from:", err)
 		}
 	})

@@ -33,7 +33,8 @@ func TestAgainstDuckDB(t *testing.T) {
 			t.Errorf("seed %d: of %d queries only %d could be compared", seed, res.Queries, res.Agreed)
 		}
 		if res.SameText < res.Agreed/2 || res.SelectsAgreed < res.Selects/2 {
-			t.Errorf("seed %d: only %d texts of %d, and %d of %d of SQL alone, ran as they are", seed, res.SameText, res.Agreed, res.SelectsAgreed, res.Selects)
+			t.Errorf("seed %d: only %d texts of %d, and %d of %d of SQL alone, ran as they are",
+				seed, res.SameText, res.Agreed, res.SelectsAgreed, res.Selects)
 		}
 	}
 }

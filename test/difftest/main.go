@@ -29,12 +29,15 @@ func run() (err error) {
 	n := flag.Int("n", 2000, "number of queries to run; 0 means run until -duration elapses")
 	seed := flag.Uint64("seed", 0, "random seed; 0 means derive it from the clock")
 	duration := flag.Duration("duration", 0, "maximum run time; 0 means no limit")
-	features := flag.String("features", "", "comma-separated optional language features to use; empty means all that rainsql supports")
-	replay := flag.String("replay", "", "rerun the query with this ID from a report: SEED:WORLD:QUERY or sql:SEED:WORLD:QUERY")
+	features := flag.String("features", "",
+		"comma-separated optional language features to use; empty means all that rainsql supports")
+	replay := flag.String("replay", "",
+		"rerun the query with this ID from a report: SEED:WORLD:QUERY or sql:SEED:WORLD:QUERY")
 	all := flag.Bool("all", false, "run each query in every configuration instead of two")
 	maxDiffs := flag.Int("max", 20, "stop after this many distinct differences")
 	strict := flag.Bool("strict", false, "treat coverage gaps as an error; always on for 50,000 queries or more")
-	without := flag.String("without", "", "comma-separated functions to exclude, for known differences that are not fixed yet")
+	without := flag.String("without", "",
+		"comma-separated functions to exclude, for known differences that are not fixed yet")
 	pass := flag.String("pass", "", "comma-separated IDs (SEED:WORLD:QUERY) of queries whose differences to ignore")
 	brief := flag.Bool("brief", false, "do not shrink queries whose results differ")
 	sqlText := flag.String("sql", "", "run this query in DuckDB and print the result")

@@ -28,11 +28,13 @@ func TestParquetForDuckDB(t *testing.T) {
 				t.Fatal(err)
 			}
 			from, to := table.Name+".parquet", table.Name+".ours.parquet"
-			if a := both.Rain(both.Setup{Parallelism: 2}, fmt.Sprintf("FROM './%s' INTO './%s'", from, to)); a.Err != nil {
+			if a := both.Rain(both.Setup{Parallelism: 2}, fmt.Sprintf("FROM './%s' INTO './%s'",
+				from, to)); a.Err != nil {
 				t.Fatal(a.Err)
 			}
 			for _, pair := range [][2]string{{from, to}, {to, from}} {
-				a := duck.Query(fmt.Sprintf("SELECT count(*) FROM (SELECT * FROM '%s' EXCEPT ALL SELECT * FROM '%s')", pair[0], pair[1]), false)
+				a := duck.Query(fmt.Sprintf("SELECT count(*) FROM (SELECT * FROM '%s' EXCEPT ALL SELECT * FROM '%s')",
+					pair[0], pair[1]), false)
 				if a.Err != nil || a.Rows[0][0] != int64(0) {
 					t.Errorf("%s has %v rows that are not in %s: %v", pair[0], a.Rows, pair[1], a.Err)
 				}

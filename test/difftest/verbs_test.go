@@ -17,16 +17,22 @@ var verbs = [][2]string{
 	{"FROM './a.csv' SORT t, id LIMIT 2 OFFSET 1 BY k", "SELECT * FROM a QUALIFY row_number() OVER (PARTITION BY k ORDER BY t NULLS LAST, id) BETWEEN 2 AND 3"},
 	{"FROM './a.csv' UNPIVOT v FOR n IN (t, x)", "UNPIVOT a ON t, x INTO NAME n VALUE v"},
 	{"FROM './a.csv' TRANSFORM t, k, x PIVOT max(x) FOR k", "PIVOT (SELECT t, k, x FROM a) ON k USING max(x)"},
-	{"FROM './a.csv' TRANSFORM t, k, x PIVOT count(*), min(x) AS low FOR k IN ('a', 'c')", `SELECT t, count(*) FILTER (k = 'a') AS "a_count(*)", min(x) FILTER (k = 'a') AS a_low, count(*) FILTER (k = 'c') AS "c_count(*)", min(x) FILTER (k = 'c') AS c_low FROM a GROUP BY t`},
+	{"FROM './a.csv' TRANSFORM t, k, x PIVOT count(*), min(x) AS low FOR k IN ('a', 'c')",
+		`SELECT t, count(*) FILTER (k = 'a') AS "a_count(*)", min(x) FILTER (k = 'a') AS a_low, count(*) FILTER (k = 'c') AS "c_count(*)", min(x) FILTER (k = 'c') AS c_low FROM a GROUP BY t`},
 	{
 		"FROM './a.csv' TRANSFORM id, first_value(x IGNORE NULLS) OVER w, last_value(x IGNORE NULLS) OVER w, lag(x IGNORE NULLS) OVER w, lead(x, 1, -1 IGNORE NULLS) OVER w",
 		"SELECT id, first_value(x IGNORE NULLS) OVER w, last_value(x IGNORE NULLS) OVER w, lag(x IGNORE NULLS) OVER w, lead(x, 1, -1 IGNORE NULLS) OVER w FROM a",
 	},
-	{"FROM './a.csv' PARSE k WITH '(?P<early>[ab])|(?P<late>c)' TRANSFORM id, early, late", "SELECT id, nullif(regexp_extract(k, '[ab]'), ''), nullif(regexp_extract(k, 'c'), '') FROM a"},
-	{"FROM './a.csv' TRANSFORM id, {k: k, t: t} AS s TRANSFORM id, s.*", "SELECT id, s.* FROM (SELECT id, {k: k, t: t} AS s FROM a)"},
-	{"FROM './a.csv' AS a JOIN './b.csv' AS b ON a.t BETWEEN b.t AND b.t + 2 TRANSFORM id, y", "SELECT id, y FROM a JOIN b ON a.t BETWEEN b.t AND b.t + 2"},
-	{"FROM './a.csv' AS a LEFT JOIN './b.csv' AS b ON a.k = b.k AND a.t > b.t AND a.t < b.y TRANSFORM id, y", "SELECT id, y FROM a LEFT JOIN b ON a.k = b.k AND a.t > b.t AND a.t < b.y"},
-	{"FROM generate_series(2, 20, 3) AS s LEFT JOIN './a.csv' AS a ON s.s = a.t TRANSFORM s.s AS value, id", "SELECT value, id FROM generate_series(2, 20, 3) AS s(value) LEFT JOIN a ON value = a.t"},
+	{"FROM './a.csv' PARSE k WITH '(?P<early>[ab])|(?P<late>c)' TRANSFORM id, early, late",
+		"SELECT id, nullif(regexp_extract(k, '[ab]'), ''), nullif(regexp_extract(k, 'c'), '') FROM a"},
+	{"FROM './a.csv' TRANSFORM id, {k: k, t: t} AS s TRANSFORM id, s.*",
+		"SELECT id, s.* FROM (SELECT id, {k: k, t: t} AS s FROM a)"},
+	{"FROM './a.csv' AS a JOIN './b.csv' AS b ON a.t BETWEEN b.t AND b.t + 2 TRANSFORM id, y",
+		"SELECT id, y FROM a JOIN b ON a.t BETWEEN b.t AND b.t + 2"},
+	{"FROM './a.csv' AS a LEFT JOIN './b.csv' AS b ON a.k = b.k AND a.t > b.t AND a.t < b.y TRANSFORM id, y",
+		"SELECT id, y FROM a LEFT JOIN b ON a.k = b.k AND a.t > b.t AND a.t < b.y"},
+	{"FROM generate_series(2, 20, 3) AS s LEFT JOIN './a.csv' AS a ON s.s = a.t TRANSFORM s.s AS value, id",
+		"SELECT value, id FROM generate_series(2, 20, 3) AS s(value) LEFT JOIN a ON value = a.t"},
 	{"FROM './a.csv' SAMPLE 100 PERCENT SEED 3", "SELECT * FROM a"},
 	{"FROM './a.csv' SAMPLE 7 SEED 3 AGGREGATE count(*) AS n", "SELECT least(count(*), 7) FROM a"},
 	{
@@ -76,7 +82,9 @@ func TestVerbs(t *testing.T) {
 		for _, pair := range pairs {
 			rql, sql := inWindow(pair[0]), inWindow(pair[1])
 			want := duck.Query(sql, false)
-			for _, setup := range []both.Setup{{Parallelism: 1}, {Parallelism: 3}, {Parallelism: 3, SplitBytes: 64, On: servers}} {
+			for _, setup := range []both.Setup{
+				{Parallelism: 1}, {Parallelism: 3}, {Parallelism: 3, SplitBytes: 64, On: servers},
+			} {
 				got := both.Rain(setup, rql)
 				if got.Err != nil || want.Err != nil {
 					t.Fatalf("%s\n%v\n%s\n%v", rql, got.Err, sql, want.Err)
@@ -123,7 +131,9 @@ func tables(seed int) []string {
 		}
 	}
 	return []string{
-		"CREATE OR REPLACE TABLE a (id BIGINT, k VARCHAR, t BIGINT, x BIGINT)", "INSERT INTO a VALUES " + strings.Join(a, ", "), "COPY a TO 'a.csv'",
-		"CREATE OR REPLACE TABLE b (k VARCHAR, t BIGINT, y BIGINT)", "INSERT INTO b VALUES " + strings.Join(b, ", "), "COPY b TO 'b.csv'",
+		"CREATE OR REPLACE TABLE a (id BIGINT, k VARCHAR, t BIGINT, x BIGINT)",
+		"INSERT INTO a VALUES " + strings.Join(a, ", "), "COPY a TO 'a.csv'",
+		"CREATE OR REPLACE TABLE b (k VARCHAR, t BIGINT, y BIGINT)", "INSERT INTO b VALUES " + strings.Join(b, ", "),
+		"COPY b TO 'b.csv'",
 	}
 }

@@ -151,7 +151,8 @@ func (f *file) WriteAt(p []byte, off int64) (int, error) {
 			return err
 		}
 		part, full := p[:most], false
-		if grow := off + int64(len(part)) - int64(len(f.node.data)); f.d.capacity > 0 && grow > 0 && f.d.used+grow > f.d.capacity {
+		if grow := off + int64(len(part)) - int64(len(f.node.data)); f.d.capacity > 0 && grow > 0 &&
+			f.d.used+grow > f.d.capacity {
 			room := max(0, f.d.capacity-f.d.used-max(0, off-int64(len(f.node.data))))
 			part, full = part[:max(0, min(int64(len(part)), int64(len(f.node.data))-off+room))], true
 		}

@@ -49,7 +49,8 @@ func (d *Disk) copyTo(next *Disk) {
 					old[p] = slices.Clone(versions)
 				}
 				clones[node] = &inode{
-					data: bytes.Clone(node.data), synced: node.synced, sizes: slices.Clone(node.sizes), old: old, failed: maps.Clone(node.failed),
+					data: bytes.Clone(node.data), synced: node.synced, sizes: slices.Clone(node.sizes), old: old,
+					failed: maps.Clone(node.failed),
 				}
 			}
 			out[name] = clones[node]

@@ -70,7 +70,9 @@ func ofPlaces(b *block) bool {
 	if strings.Contains(b.text, "EXEC") || strings.Contains(b.text, "time_limit") {
 		return true
 	}
-	return slices.ContainsFunc([]string{"SDFS", "no file", "directory", "its folder does not", "stands in single quotes"}, func(s string) bool { return strings.Contains(b.want, s) })
+	return slices.ContainsFunc([]string{
+		"SDFS", "no file", "directory", "its folder does not", "stands in single quotes",
+	}, func(s string) bool { return strings.Contains(b.want, s) })
 }
 
 // sizes returns the cluster sizes to test. A single node adds little coverage, so it is tested only
@@ -165,7 +167,8 @@ func TestConformanceOnCluster(t *testing.T) {
 	}
 	t.Chdir(filepath.Join(shared, "data"))
 	// The zstd decoder is created once per process, so initialize it outside the synctest bubble.
-	if _, err := enginetest.Run(t, engine.Config{}, nil, "test.rql", "FROM './flights-3m.parquet' LIMIT 1"); err != nil {
+	if _, err := enginetest.Run(t, engine.Config{}, nil, "test.rql",
+		"FROM './flights-3m.parquet' LIMIT 1"); err != nil {
 		t.Fatal(err)
 	}
 	for _, nodes := range sizes() {

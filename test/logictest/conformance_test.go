@@ -36,7 +36,9 @@ func TestConformance(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			ways := []engine.Config{{}, {Parallelism: 1}, {Parallelism: 4, SplitBytes: 1000}, {Parallelism: 4, Run: tasktest.InParts(3)}}
+			ways := []engine.Config{
+				{}, {Parallelism: 1}, {Parallelism: 4, SplitBytes: 1000}, {Parallelism: 4, Run: tasktest.InParts(3)},
+			}
 			if testing.Short() { // one configuration per query; "make test-all" runs them all
 				ways = ways[i%len(ways) : i%len(ways)+1]
 			}
@@ -107,7 +109,8 @@ func TestConformanceInOtherFormats(t *testing.T) {
 					if !made[to] {
 						made[to] = true
 						from := filepath.Join(shared, "data", m[1]+"."+m[2])
-						if _, err := execute(t, engine.Config{}, fmt.Sprintf("FROM '%s' INTO '%s'", from, to)); err != nil {
+						if _, err := execute(t, engine.Config{}, fmt.Sprintf("FROM '%s' INTO '%s'",
+							from, to)); err != nil {
 							t.Fatal(err)
 						}
 					}

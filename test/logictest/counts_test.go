@@ -24,7 +24,9 @@ func TestQuotesOnCluster(t *testing.T) {
 	stray := strings.Replace(good, "\n4000,\"a", "\n4000,\"a\"b", 1)
 	for _, nodes := range []int{3, 6} { // with six nodes, servers count splits that others read
 		clusters.Queries(t, nodes, func(t *testing.T, s *sdfs.Store, cfg engine.Config) {
-			for name, text := range map[string]string{"good.csv": good, "stray.csv": stray, "plain.csv": strings.ReplaceAll(good, "\"", "'")} {
+			for name, text := range map[string]string{
+				"good.csv": good, "stray.csv": stray, "plain.csv": strings.ReplaceAll(good, "\"", "'"),
+			} {
 				for at := 0; at < len(text); at += 7000 { // each append creates a block
 					if err := s.Append(t.Context(), name, []byte(text[at:min(at+7000, len(text))])); err != nil {
 						t.Fatal(err)
@@ -42,9 +44,11 @@ func quotes(t *testing.T, cfg engine.Config) {
 	cfg.Parallelism = 7
 	for _, q := range []struct{ text, want string }{
 		{"FROM 'good.csv' AGGREGATE count(*) AS n, sum(n) AS s, sum(_line) AS l, sum(length(text)) AS t", "n,s,l,t\n5000,12497500,37502500,53890\n"},
-		{"FROM 'good.csv' FILTER n % 1000 = 7 SELECT n, _line AS l", "n,l\n7,23\n1007,3023\n2007,6023\n3007,9023\n4007,12023\n"},
+		{"FROM 'good.csv' FILTER n % 1000 = 7 SELECT n, _line AS l",
+			"n,l\n7,23\n1007,3023\n2007,6023\n3007,9023\n4007,12023\n"},
 		{"FROM 'good.csv' LIMIT 3 OFFSET 2000 SELECT n, _line AS l", "n,l\n2000,6002\n2001,6005\n2002,6008\n"},
-		{"FROM 'stray.csv' (columns = (n INT, text STRING)) AGGREGATE sum(n) AS s", "stray.csv:12002: unexpected text after a closing quote"},
+		{"FROM 'stray.csv' (columns = (n INT, text STRING)) AGGREGATE sum(n) AS s",
+			"stray.csv:12002: unexpected text after a closing quote"},
 		{"FROM 'plain.csv' (quote = '', on_error = 'skip', columns = (n STRING)) AGGREGATE count(*) AS n", "n\n10000\n"},
 	} {
 		for _, bytes := range []int64{100, 3000, 50_000} {

@@ -114,7 +114,9 @@ func (o failingOpener) OpenSource(ctx context.Context, path string, opts connect
 	return failingSource{src, o.call}, nil
 }
 
-func (o failingOpener) NewSink(ctx context.Context, path string, schema types.Schema, opts connect.Options) (connect.Sink, error) {
+func (o failingOpener) NewSink(
+	ctx context.Context, path string, schema types.Schema, opts connect.Options,
+) (connect.Sink, error) {
 	if err := o.call.next(); err != nil {
 		return nil, err
 	}
@@ -125,7 +127,9 @@ func (o failingOpener) NewSink(ctx context.Context, path string, schema types.Sc
 	return failingSink{sink, o.call}, nil
 }
 
-func (o failingOpener) NewJoint(ctx context.Context, path string, schema types.Schema, opts connect.Options, sharing connect.Sharing, tasks []int) (connect.JointTarget, error) {
+func (o failingOpener) NewJoint(
+	ctx context.Context, path string, schema types.Schema, opts connect.Options, sharing connect.Sharing, tasks []int,
+) (connect.JointTarget, error) {
 	if err := o.call.next(); err != nil {
 		return nil, err
 	}
@@ -136,7 +140,9 @@ func (o failingOpener) NewJoint(ctx context.Context, path string, schema types.S
 	return failingJoint{joint, o.call}, nil
 }
 
-func (o failingOpener) StartProgram(ctx context.Context, p *connect.Program, mem memory.Allocator) (connect.Process, error) {
+func (o failingOpener) StartProgram(
+	ctx context.Context, p *connect.Program, mem memory.Allocator,
+) (connect.Process, error) {
 	if err := o.call.next(); err != nil {
 		return nil, err
 	}

@@ -79,7 +79,9 @@ func variants(line int) map[string]engine.Config {
 		rules = rules[line%len(rules):][:1]
 	}
 	for _, r := range rules {
-		out["without "+r.Name] = engine.Config{Parallelism: 2, SplitBytes: 32, DisableRules: map[string]bool{r.Name: true}}
+		out["without "+r.Name] = engine.Config{
+			Parallelism: 2, SplitBytes: 32, DisableRules: map[string]bool{r.Name: true},
+		}
 	}
 	return out
 }
@@ -112,7 +114,8 @@ func run(t *testing.T, b *block) string {
 	base := outcome(t, b, engine.Config{Parallelism: 2})
 	for name, cfg := range variants(b.line) {
 		if got := outcome(t, b, cfg); got != base {
-			t.Errorf("line %d: %s gives something else:\n%s--- %s\n%s--- usual\n%s", b.line, name, b.text, name, got, base)
+			t.Errorf("line %d: %s gives something else:\n%s--- %s\n%s--- usual\n%s",
+				b.line, name, b.text, name, got, base)
 		}
 	}
 	return base

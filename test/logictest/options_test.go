@@ -55,9 +55,18 @@ func TestBadOptions(t *testing.T) {
 		t.Fatal(err)
 	}
 	refused := 0
-	for _, option := range []string{"format", "header", "delimiter", "quote", "null", "columns", "on_error", "skip", "comment", "escape", "encoding", "mode", "partition_by", "key", "delete", "timeout", "nonsense"} {
-		for _, value := range []string{"''", "'x'", "'xyz'", "'é'", "'\n'", "-1", "0", "1.5", "9999999999999999999999", "true", "NULL", "a", "(a, b)", "(a INT)", "()", "(a INT, a INT)", "1 + 1"} {
-			for _, place := range []string{"FROM './t.csv' (%s)", "FROM './t.csv' INTO './out.csv' (%s)", "FROM './t.csv' INTO './out.jsonl' (mode = 'replace', %s)"} {
+	for _, option := range []string{
+		"format", "header", "delimiter", "quote", "null", "columns", "on_error", "skip", "comment", "escape",
+		"encoding", "mode", "partition_by", "key", "delete", "timeout", "nonsense",
+	} {
+		for _, value := range []string{
+			"''", "'x'", "'xyz'", "'é'", "'\n'", "-1", "0", "1.5", "9999999999999999999999", "true", "NULL", "a",
+			"(a, b)", "(a INT)", "()", "(a INT, a INT)", "1 + 1",
+		} {
+			for _, place := range []string{
+				"FROM './t.csv' (%s)", "FROM './t.csv' INTO './out.csv' (%s)",
+				"FROM './t.csv' INTO './out.jsonl' (mode = 'replace', %s)",
+			} {
 				text := fmt.Sprintf(place, option+" = "+value)
 				_, err := execute(t, engine.Config{}, text)
 				if err == nil {

@@ -29,9 +29,12 @@ func TestAnswersInOtherFormats(t *testing.T) {
 			run(t, b)
 			name := b.arg[:len(b.arg)-len(".csv")]
 			for _, place := range tableInFormats {
-				for part, rows := range []string{"id % 3 = 1", "id % 3 = 2 AND id < 7", "id % 3 = 0", "id % 3 = 2 AND id >= 7"} {
+				for part, rows := range []string{
+					"id % 3 = 1", "id % 3 = 2 AND id < 7", "id % 3 = 0", "id % 3 = 2 AND id >= 7",
+				} {
 					to := regexp.MustCompile(`\*`).ReplaceAllString(fmt.Sprintf(place, name), fmt.Sprint(part))
-					if _, err := execute(t, engine.Config{}, fmt.Sprintf("FROM './%s' FILTER %s INTO '%s'", b.arg, rows, to)); err != nil {
+					if _, err := execute(t, engine.Config{}, fmt.Sprintf("FROM './%s' FILTER %s INTO '%s'",
+						b.arg, rows, to)); err != nil {
 						t.Fatal(err)
 					}
 				}

@@ -36,7 +36,8 @@ func TestAnswersOfDuckDB(t *testing.T) {
 				n++
 				got := outcome(t, b, ways[way])
 				if err := compare(got, b.want, b.kind == "ordered"); err != nil {
-					t.Errorf("%s:%d, %s: %v\n%s--- got\n%s--- want\n%s", filepath.Base(p), b.line, way, err, b.text, got, b.want)
+					t.Errorf("%s:%d, %s: %v\n%s--- got\n%s--- want\n%s",
+						filepath.Base(p), b.line, way, err, b.text, got, b.want)
 				}
 			}
 			if n < 20 {

@@ -23,7 +23,10 @@ type refDecimal float64
 
 // refColumns covers several kinds of keys, because operators have separate code paths for small
 // dictionaries, dense integers, sparse integers and other keys.
-var refColumns = []string{"id INT", "k INT", "w INT", "g STRING", "u STRING", "f FLOAT", "d DATE", "b BOOL", "x DECIMAL(9,2)", "t TIMESTAMP", "s INT8"}
+var refColumns = []string{
+	"id INT", "k INT", "w INT", "g STRING", "u STRING", "f FLOAT", "d DATE", "b BOOL", "x DECIMAL(9,2)",
+	"t TIMESTAMP", "s INT8",
+}
 
 const (
 	colID = iota
@@ -49,8 +52,10 @@ func refTable(r *rand.Rand, rows, values int) []refRow {
 	for i := range out {
 		n := int64(r.IntN(values))
 		out[i] = refRow{
-			int64(i), n - 5, (n - 7) * 1_000_003_000_017, texts[r.IntN(len(texts))], fmt.Sprintf("text number %d", n), float64(n-20) / 4,
-			fmt.Sprintf("19%02d-%02d-%02d", 69+n%3, 1+n%12, 1+n%28), r.IntN(2) == 0, refDecimal(n*3-50) / 4, fmt.Sprintf("19%02d-12-31T23:59:%02dZ", 69+n%3, n%60), n%256 - 128,
+			int64(i), n - 5, (n - 7) * 1_000_003_000_017, texts[r.IntN(len(texts))], fmt.Sprintf("text number %d", n),
+			float64(n-20) / 4,
+			fmt.Sprintf("19%02d-%02d-%02d", 69+n%3, 1+n%12, 1+n%28), r.IntN(2) == 0, refDecimal(n*3-50) / 4,
+			fmt.Sprintf("19%02d-12-31T23:59:%02dZ", 69+n%3, n%60), n%256 - 128,
 		}
 		for c := 1; c < len(out[i]); c++ {
 			if r.IntN(9) == 0 {
@@ -185,15 +190,20 @@ func (r *reference) queries() []refQuery {
 			}
 			return out
 		}},
-		{"FROM @left EXTEND row_number() OVER (PARTITION BY " + names + ` ORDER BY id DESC) AS r, sum(id) OVER (PARTITION BY ` + names +
-			` ORDER BY id ROWS 2 PRECEDING) AS sum, lag(u, 2) OVER (PARTITION BY ` + names + ` ORDER BY id) AS before TRANSFORM id, r, sum, before`, r.over},
+		{"FROM @left EXTEND row_number() OVER (PARTITION BY " + names +
+			` ORDER BY id DESC) AS r, sum(id) OVER (PARTITION BY ` + names +
+			` ORDER BY id ROWS 2 PRECEDING) AS sum, lag(u, 2) OVER (PARTITION BY ` + names +
+			` ORDER BY id) AS before TRANSFORM id, r, sum, before`, r.over},
 	}
 	for i, limit := range []refLimit{{"", 0, 1 << 20}, {" LIMIT 10", 0, 10}, {" LIMIT 5000 OFFSET 3000", 3000, 5000}} {
 		var keys []string
 		for k, name := range r.names {
 			keys = append(keys, name+refOrders[(i+k+r.cols[0])%len(refOrders)])
 		}
-		list = append(list, refQuery{"FROM @left SORT " + strings.Join(keys, ", ") + ", id DESC" + limit.text + " TRANSFORM id", func() []refRow { return r.sort(i, limit) }})
+		list = append(list, refQuery{
+			"FROM @left SORT " + strings.Join(keys, ", ") + ", id DESC" + limit.text + " TRANSFORM id",
+			func() []refRow { return r.sort(i, limit) },
+		})
 	}
 	for _, kind := range []string{"INNER", "LEFT", "RIGHT", "FULL", "SEMI", "ANTI"} {
 		sums := "count(*) AS n, count(l.id) AS nl, count(r.id) AS nr, sum(l.id * (r.id + 7)) AS pairs, sum(l.id) AS l, sum(r.id) AS r"
@@ -201,15 +211,22 @@ func (r *reference) queries() []refQuery {
 			sums = "count(*) AS n, sum(id) AS ids"
 		}
 		for i, f := range refFilters {
-			if (kind == "SEMI" || kind == "ANTI") && strings.Contains(f.behind, "r.") || i != len(r.cols)%3 && i != 3+(len(kind)+r.cols[0])%4 {
+			if (kind == "SEMI" || kind == "ANTI") && strings.Contains(f.behind, "r.") ||
+				i != len(r.cols)%3 && i != 3+(len(kind)+r.cols[0])%4 {
 				continue // use two of the filters for each key
 			}
 			on := r.each("l.% = r.%", " AND ") + f.on
-			list = append(list, refQuery{"FROM @left AS l " + kind + " JOIN @right AS r ON " + on + f.behind + " AGGREGATE " + sums, func() []refRow { return r.join(kind, f) }})
+			list = append(list, refQuery{
+				"FROM @left AS l " + kind + " JOIN @right AS r ON " + on + f.behind + " AGGREGATE " + sums,
+				func() []refRow { return r.join(kind, f) },
+			})
 		}
 	}
 	for _, verb := range []string{"UNION", "INTERSECT", "INTERSECT ALL", "EXCEPT", "EXCEPT ALL"} {
-		list = append(list, refQuery{fmt.Sprintf("FROM @left TRANSFORM %s %s (FROM @right TRANSFORM %s)", names, verb, names), func() []refRow { return r.set(verb) }})
+		list = append(list, refQuery{
+			fmt.Sprintf("FROM @left TRANSFORM %s %s (FROM @right TRANSFORM %s)", names, verb, names),
+			func() []refRow { return r.set(verb) },
+		})
 	}
 	return list
 }
@@ -301,7 +318,8 @@ func (r *reference) aggregate() (out []refRow) {
 				shorts[v] = true
 			}
 		}
-		out = append(out, append(r.keyCells(rows[0]), n, nf, ids, lo, hi, first, x, f, b, rows[0][colFewTexts], int64(len(shorts))))
+		out = append(out,
+			append(r.keyCells(rows[0]), n, nf, ids, lo, hi, first, x, f, b, rows[0][colFewTexts], int64(len(shorts))))
 	}
 	return out
 }
@@ -454,8 +472,10 @@ func TestEveryOperatorWithEveryKey(t *testing.T) {
 	t.Chdir(t.TempDir())
 	r := rand.New(rand.NewPCG(1, 2))
 	keys := [][]int{
-		{colClose}, {colScattered}, {colFewTexts}, {colManyTexts}, {colFloat}, {colDate}, {colBool}, {colDecimal}, {colTime}, {colShort},
-		{colFewTexts, colBool}, {colFewTexts, colManyTexts}, {colClose, colFewTexts}, {colScattered, colManyTexts, colFloat}, {colDate, colShort}, {colBool, colFloat, colDecimal, colTime},
+		{colClose}, {colScattered}, {colFewTexts}, {colManyTexts}, {colFloat}, {colDate}, {colBool}, {colDecimal},
+		{colTime}, {colShort},
+		{colFewTexts, colBool}, {colFewTexts, colManyTexts}, {colClose, colFewTexts},
+		{colScattered, colManyTexts, colFloat}, {colDate, colShort}, {colBool, colFloat, colDecimal, colTime},
 	}
 	type pair struct {
 		left, right []refRow
@@ -464,7 +484,8 @@ func TestEveryOperatorWithEveryKey(t *testing.T) {
 	var pairs []pair
 	for i, rows := range []int{0, 1, 8191, 8192, 8193, 20} {
 		p := pair{left: refTable(r, rows, 300), right: refTable(r, 60, 100)}
-		l, s := refFile(t, fmt.Sprintf("./left%d.jsonl", i), p.left), refFile(t, fmt.Sprintf("./right%d.jsonl", i), p.right)
+		l, s := refFile(t, fmt.Sprintf("./left%d.jsonl", i), p.left),
+			refFile(t, fmt.Sprintf("./right%d.jsonl", i), p.right)
 		if rows < 100 { // use JSON only for small tables; each query scans its keys
 			p.files = [][2]string{{l, s}}
 		}
@@ -480,7 +501,10 @@ func TestEveryOperatorWithEveryKey(t *testing.T) {
 		}
 		pairs = append(pairs, p)
 	}
-	ways := []engine.Config{{Parallelism: 1}, {Parallelism: 3, SplitBytes: 100_000}, {Parallelism: 2, Run: tasktest.OnDisk}, {Parallelism: 2, SplitBytes: 50_000, Run: tasktest.InParts(2)}}
+	ways := []engine.Config{
+		{Parallelism: 1}, {Parallelism: 3, SplitBytes: 100_000}, {Parallelism: 2, Run: tasktest.OnDisk},
+		{Parallelism: 2, SplitBytes: 50_000, Run: tasktest.InParts(2)},
+	}
 	n := 0
 	for _, cols := range keys {
 		for i := range newReference(cols, nil, nil).queries() {
@@ -510,7 +534,8 @@ func TestEveryOperatorWithEveryKey(t *testing.T) {
 			}
 			for i := range max(len(got), len(want)) {
 				if i >= len(got) || i >= len(want) || got[i] != want[i] {
-					t.Errorf("%s\n%+v: %d rows, want %d; the first that differ are\n%q\nwant\n%q", text, cfg, len(got), len(want), got[i:min(i+3, len(got))], want[i:min(i+3, len(want))])
+					t.Errorf("%s\n%+v: %d rows, want %d; the first that differ are\n%q\nwant\n%q",
+						text, cfg, len(got), len(want), got[i:min(i+3, len(got))], want[i:min(i+3, len(want))])
 					break
 				}
 			}

@@ -11,7 +11,10 @@ import (
 )
 
 // edgeSizes lists row counts at and around the sizes of batches, blocks, bit masks and sorted runs.
-var edgeSizes = []int{0, 1, 2, 23, 24, 25, 31, 32, 33, 63, 64, 65, 511, 512, 513, 1023, 1024, 1025, 8191, 8192, 8193, 16384, 16385, 65535, 65536, 65537}
+var edgeSizes = []int{
+	0, 1, 2, 23, 24, 25, 31, 32, 33, 63, 64, 65, 511, 512, 513, 1023, 1024, 1025, 8191, 8192, 8193, 16384, 16385,
+	65535, 65536, 65537,
+}
 
 // A sizedRow is row n of a test table. Column r is a permutation of n, g has seven distinct values,
 // and z is NULL in every fifth row.
@@ -58,7 +61,9 @@ var sizedAnswers = map[string]func(rows []sizedRow) []int{
 		}
 		return out
 	},
-	"AGGREGATE count(*) AS c BY r AGGREGATE count(*), coalesce(max(c), 0)": func(rows []sizedRow) []int { return []int{len(rows), min(1, len(rows))} },
+	"AGGREGATE count(*) AS c BY r AGGREGATE count(*), coalesce(max(c), 0)": func(rows []sizedRow) []int {
+		return []int{len(rows), min(1, len(rows))}
+	},
 	"EXTEND row_number() OVER (ORDER BY r) - 1 - r AS k AGGREGATE coalesce(sum(k * k), 0), count(*)": func(rows []sizedRow) []int {
 		return []int{0, len(rows)}
 	},
@@ -83,8 +88,12 @@ var sizedAnswers = map[string]func(rows []sizedRow) []int{
 	"AS a FULL JOIN './t' AS b ON a.n = b.n + 10 AGGREGATE count(*), count(a.n), count(b.n)": func(rows []sizedRow) []int {
 		return []int{len(rows) + min(10, len(rows)), len(rows), len(rows)}
 	},
-	"TRANSFORM r EXCEPT (FROM './t' FILTER n % 3 = 0 TRANSFORM n) AGGREGATE count(*)": func(rows []sizedRow) []int { return []int{len(rows) - (len(rows)+2)/3} },
-	"TRANSFORM n UNION ALL (FROM './t' TRANSFORM r) DISTINCT AGGREGATE count(*)":      func(rows []sizedRow) []int { return []int{len(rows)} },
+	"TRANSFORM r EXCEPT (FROM './t' FILTER n % 3 = 0 TRANSFORM n) AGGREGATE count(*)": func(rows []sizedRow) []int {
+		return []int{len(rows) - (len(rows)+2)/3}
+	},
+	"TRANSFORM n UNION ALL (FROM './t' TRANSFORM r) DISTINCT AGGREGATE count(*)": func(rows []sizedRow) []int {
+		return []int{len(rows)}
+	},
 	"UNNEST [n, r, NULL] AS x AGGREGATE count(*), count(x), coalesce(sum(x), 0)": func(rows []sizedRow) []int {
 		return []int{3 * len(rows), 2 * len(rows), len(rows) * (len(rows) - 1)}
 	},
@@ -116,9 +125,11 @@ func TestSizes(t *testing.T) {
 		}
 		source := "'./" + name + "' (columns = (n INT, r INT, g INT, z INT, s STRING))"
 		for query, answer := range sizedAnswers {
-			got, err := execute(t, engine.Config{Parallelism: 1 + at%2}, "FROM "+source+" "+strings.ReplaceAll(query, "'./t'", source))
+			got, err := execute(t, engine.Config{Parallelism: 1 + at%2},
+				"FROM "+source+" "+strings.ReplaceAll(query, "'./t'", source))
 			_, got, _ = strings.Cut(strings.TrimSpace(got), "\n")
-			if want := strings.Trim(strings.ReplaceAll(fmt.Sprint(answer(rows)), " ", ","), "[]"); err != nil || got != want {
+			if want := strings.Trim(strings.ReplaceAll(fmt.Sprint(answer(rows)), " ", ","),
+				"[]"); err != nil || got != want {
 				t.Errorf("%d rows: %s\n%s, not %s: %v", size, query, got, want, err)
 			}
 		}
@@ -127,13 +138,16 @@ func TestSizes(t *testing.T) {
 		for n := range size {
 			sorted.WriteString(strconv.Itoa(n) + "\n")
 		}
-		if got, err := execute(t, engine.Config{Parallelism: 2}, "FROM "+source+" SORT r TRANSFORM r AS n"); err != nil || got != sorted.String() {
+		if got, err := execute(t, engine.Config{Parallelism: 2},
+			"FROM "+source+" SORT r TRANSFORM r AS n"); err != nil || got != sorted.String() {
 			t.Errorf("%d rows are not in order: %v", size, err)
 		}
 		for _, n := range []int{size - 1, size, size + 1} {
-			got, err := execute(t, engine.Config{}, fmt.Sprintf("FROM %s SORT r LIMIT %d AGGREGATE count(*); FROM %[1]s LIMIT 5 OFFSET %[2]d AGGREGATE count(*)", source, max(0, n)))
+			got, err := execute(t, engine.Config{},
+				fmt.Sprintf("FROM %s SORT r LIMIT %d AGGREGATE count(*); FROM %[1]s LIMIT 5 OFFSET %[2]d AGGREGATE count(*)", source, max(0, n)))
 			want := []string{fmt.Sprint(min(size, max(0, n))), fmt.Sprint(min(5, size-min(size, max(0, n))))}
-			if lines := strings.Fields(got); err != nil || len(lines) != 4 || !slices.Equal([]string{lines[1], lines[3]}, want) {
+			if lines := strings.Fields(got); err != nil || len(lines) != 4 ||
+				!slices.Equal([]string{lines[1], lines[3]}, want) {
 				t.Errorf("%d rows, limit %d: %q, not %q: %v", size, n, got, want, err)
 			}
 		}

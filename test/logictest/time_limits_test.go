@@ -21,7 +21,8 @@ func TestTimeLimits(t *testing.T) {
 	file.WriteString("at,zone,y,mo,d,h,mi,s\n")
 	want.WriteString("read,parsed,zoned,made\n")
 	for range 2000 {
-		y, mo, d := one(2, 1899, 1900, 1970, 2000, 2023, 2024, 9999), one(1, 1, 2, 2, 3, 4, 12, 12, 0, 13), one(1, 1, 9, 28, 28, 29, 30, 31, 0, 32)
+		y, mo, d := one(2, 1899, 1900, 1970, 2000, 2023, 2024, 9999), one(1, 1, 2, 2, 3, 4, 12, 12, 0, 13),
+			one(1, 1, 9, 28, 28, 29, 30, 31, 0, 32)
 		h, mi, s := one(0, 1, 12, 23, 23, 24), one(0, 30, 59, 59, 60), one(0, 30, 59, 59, 60)
 		ahead, minutes, sign := one(0, 1, 14, 23, 23, 24), one(0, 30, 59, 59, 60), []string{"+", "-"}[r.IntN(2)]
 		at := fmt.Sprintf("%04d-%02d-%02d %02d:%02d:%02d", y, mo, d, h, mi, s)
@@ -57,7 +58,8 @@ func TestTimeLimits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	given, gots, wants := strings.Split(file.String(), "\n"), strings.Split(got, "\n"), strings.Split(want.String(), "\n")
+	given, gots, wants := strings.Split(file.String(), "\n"), strings.Split(got, "\n"),
+		strings.Split(want.String(), "\n")
 	wrong := 0
 	for i := range min(len(gots), len(wants)) {
 		if gots[i] != wants[i] && wrong < 10 {

@@ -67,7 +67,8 @@ func TestWrongColumns(t *testing.T) {
 				if b.kind == "file" {
 					run(t, b)
 				}
-				if b.kind != "ordered" && b.kind != "rows" || strings.Contains(b.text, "none.json") { // an empty file accepts any column name
+				// an empty file accepts any column name
+				if b.kind != "ordered" && b.kind != "rows" || strings.Contains(b.text, "none.json") {
 					continue
 				}
 				script, err := parser.Parse("test.rql", b.text)
@@ -83,7 +84,8 @@ func TestWrongColumns(t *testing.T) {
 						continue
 					}
 					text := b.text[:at.Pos.Offset] + "nowhere " + b.text[at.EndPos.Offset:]
-					if _, err := execute(t, engine.Config{Parallelism: 1}, text); err == nil || !strings.Contains(err.Error(), "nowhere") {
+					if _, err := execute(t, engine.Config{Parallelism: 1}, text); err == nil ||
+						!strings.Contains(err.Error(), "nowhere") {
 						t.Errorf("line %d: %v\n%s", b.line, err, text)
 					}
 				}
@@ -93,7 +95,8 @@ func TestWrongColumns(t *testing.T) {
 				n++
 				at := places[i%len(places)]
 				from, to := at.Pos.Offset, at.EndPos.Offset
-				text := fmt.Sprintf("%s(CASE WHEN 'x'::BOOL THEN %s END) %s", b.text[:from], b.text[from:to], b.text[to:])
+				text := fmt.Sprintf("%s(CASE WHEN 'x'::BOOL THEN %s END) %s",
+					b.text[:from], b.text[from:to], b.text[to:])
 				out, err := execute(t, engine.Config{Parallelism: 2}, text)
 				if err != nil {
 					failed++

@@ -46,7 +46,10 @@ func Damage(t *testing.T, wire []byte, step int, again func([]byte) ([]byte, err
 }
 
 // damagedValues lists the values that are substituted for a part of a message.
-var damagedValues = []any{nil, true, json.Number("7"), json.Number("-1"), "x", "INT", []any{}, map[string]any{}, []any{map[string]any{"x": nil}}}
+var damagedValues = []any{
+	nil, true, json.Number("7"), json.Number("-1"), "x", "INT", []any{}, map[string]any{},
+	[]any{map[string]any{"x": nil}},
+}
 
 // eachDamage calls do for each variant of message[0] in which one part is removed, replaced, or
 // given an extra field.
@@ -87,11 +90,13 @@ func eachDamage(message []any, do func(where string)) {
 // the type NULL is treated as absent.
 func sameJSON(a, b []byte) bool {
 	var x, y any
-	return json.Unmarshal(a, &x) == nil && json.Unmarshal(b, &y) == nil && reflect.DeepEqual(withoutEmptyFields(x), withoutEmptyFields(y))
+	return json.Unmarshal(a, &x) == nil && json.Unmarshal(b, &y) == nil &&
+		reflect.DeepEqual(withoutEmptyFields(x), withoutEmptyFields(y))
 }
 
 func isNone(v any) bool {
-	return slices.ContainsFunc([]any{nil, false, 0.0, "", "NULL", []any{}, map[string]any{}}, func(none any) bool { return reflect.DeepEqual(v, none) })
+	return slices.ContainsFunc([]any{nil, false, 0.0, "", "NULL", []any{}, map[string]any{}},
+		func(none any) bool { return reflect.DeepEqual(v, none) })
 }
 
 func withoutEmptyFields(v any) any {

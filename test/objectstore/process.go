@@ -96,8 +96,8 @@ func (p *Process) createBucket() {
 	}
 }
 
-// serializeConditionalWrites puts a proxy in front of the server. moto checks If-Match and stores the
-// object in two steps without a lock, so two writers can both succeed, which S3 does not allow.
+// serializeConditionalWrites puts a proxy in front of the server. moto checks If-Match and stores
+// the object in two steps without a lock, so two writers can both succeed, which S3 does not allow.
 func (p *Process) serializeConditionalWrites() {
 	server := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: "127.0.0.1:" + p.port})
 	var writing sync.Mutex

@@ -65,7 +65,9 @@ func Start(t testing.TB) *Server {
 
 // Getenv returns the value of an environment variable that configures clients for this server.
 func (s *Server) Getenv(name string) string {
-	return map[string]string{"AWS_ENDPOINT_URL": s.URL, "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "secret-of-test"}[name]
+	return map[string]string{
+		"AWS_ENDPOINT_URL": s.URL, "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "secret-of-test",
+	}[name]
 }
 
 // Put stores an object.
@@ -228,7 +230,9 @@ func (s *Server) list(w http.ResponseWriter, bucket string, query url.Values) {
 			continue
 		}
 		if below, _, deeper := strings.Cut(rest, query.Get("delimiter")); deeper && query.Get("delimiter") != "" {
-			if f := (commonPrefix{encode(query.Get("prefix") + below + query.Get("delimiter"))}); !slices.Contains(page.CommonPrefixes, f) {
+			if f := (commonPrefix{
+				encode(query.Get("prefix") + below + query.Get("delimiter")),
+			}); !slices.Contains(page.CommonPrefixes, f) {
 				page.CommonPrefixes = append(page.CommonPrefixes, f)
 			}
 			continue

@@ -61,7 +61,8 @@ type World struct {
 // Test runs the scripts in testdata. If rewrite is true, it updates their expected output instead
 // of comparing it.
 func Test(t *testing.T, rewrite bool, start func(*World) Player) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // Handoffs between a store's goroutines are several times faster on a single processor.
+	// Handoffs between a store's goroutines are several times faster on a single processor.
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatal("no scripts", err)
@@ -122,8 +123,10 @@ func play(t *testing.T, script string, start func(*World) Player) string {
 }
 
 var failures = map[string]syscall.Errno{
-	"each fails": syscall.EIO, "each finds no room": syscall.ENOSPC, "each finds no memory": syscall.ENOMEM, "each finds no memory once": syscall.ENOMEM,
-	"each is forbidden": syscall.EACCES, "each fails, in any order": syscall.EIO, "each finds no room, in any order": syscall.ENOSPC,
+	"each fails": syscall.EIO, "each finds no room": syscall.ENOSPC, "each finds no memory": syscall.ENOMEM,
+	"each finds no memory once": syscall.ENOMEM,
+	"each is forbidden":         syscall.EACCES, "each fails, in any order": syscall.EIO,
+	"each finds no room, in any order": syscall.ENOSPC,
 }
 
 // A call identifies the nth disk operation of a given kind on a given file.

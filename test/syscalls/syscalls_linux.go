@@ -124,7 +124,9 @@ func RunWithoutSync(t testing.TB, run func()) {
 
 // BPF instructions for seccomp filters.
 const (
-	load   = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS // load reads the system call number at offset 0, or an argument at offset 16 plus 8 bytes per argument.
+	// load reads the system call number at offset 0, or an argument at offset 16 plus 8 bytes per
+	// argument.
+	load   = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS
 	equals = unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K
 	result = unix.BPF_RET | unix.BPF_K
 )
@@ -136,18 +138,21 @@ func listen() (int, error) {
 		{Code: load},
 		{Code: equals, K: unix.SYS_NEWFSTATAT, Jf: 3},
 		{Code: load, K: 16 + 3*8},
-		{Code: unix.BPF_JMP | unix.BPF_JSET | unix.BPF_K, K: unix.AT_SYMLINK_NOFOLLOW, Jf: 1}, // allow the lstat calls made by filepath.EvalSymlinks
+		// allow the lstat calls made by filepath.EvalSymlinks
+		{Code: unix.BPF_JMP | unix.BPF_JSET | unix.BPF_K, K: unix.AT_SYMLINK_NOFOLLOW, Jf: 1},
 		{Code: result, K: unix.SECCOMP_RET_ALLOW},
 		{Code: load, K: 16},
 	}
 	for _, fd := range descriptorsOfRuntime() { // the runtime must not block on these descriptors
 		code = append(code, unix.SockFilter{Code: equals, K: fd, Jf: 4}, unix.SockFilter{Code: load},
-			unix.SockFilter{Code: equals, K: unix.SYS_WRITE, Jt: 1}, unix.SockFilter{Code: equals, K: unix.SYS_READ, Jf: 1},
+			unix.SockFilter{Code: equals, K: unix.SYS_WRITE, Jt: 1},
+			unix.SockFilter{Code: equals, K: unix.SYS_READ, Jf: 1},
 			unix.SockFilter{Code: result, K: unix.SECCOMP_RET_ALLOW}, unix.SockFilter{Code: load, K: 16})
 	}
 	code = append(code, unix.SockFilter{Code: load})
 	for call := range names {
-		code = append(code, unix.SockFilter{Code: equals, K: uint32(call), Jf: 1}, unix.SockFilter{Code: result, K: unix.SECCOMP_RET_USER_NOTIF})
+		code = append(code, unix.SockFilter{Code: equals, K: uint32(call), Jf: 1},
+			unix.SockFilter{Code: result, K: unix.SECCOMP_RET_USER_NOTIF})
 	}
 	code = append(code, unix.SockFilter{Code: result, K: unix.SECCOMP_RET_ALLOW})
 	return install(unix.SECCOMP_FILTER_FLAG_NEW_LISTENER, code)
@@ -159,7 +164,8 @@ func install(flags uintptr, code []unix.SockFilter) (listener int, err error) {
 		return 0, err
 	}
 	program := unix.SockFprog{Len: uint16(len(code)), Filter: &code[0]}
-	fd, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(&program)))
+	fd, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags,
+		uintptr(unsafe.Pointer(&program)))
 	if errno != 0 {
 		return 0, errno
 	}
@@ -180,7 +186,8 @@ func answer(listener int, ended *os.File, fail func(int, string) syscall.Errno) 
 		}
 		var asked notification
 		if err := ioctl(listener, unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(&asked)); err != nil {
-			if errors.Is(err, unix.EINTR) || errors.Is(err, unix.ENOENT) { // a signal interrupted the call, which will be restarted
+			// a signal interrupted the call, which will be restarted
+			if errors.Is(err, unix.EINTR) || errors.Is(err, unix.ENOENT) {
 				continue
 			}
 			return err
@@ -198,7 +205,8 @@ func answer(listener int, ended *os.File, fail func(int, string) syscall.Errno) 
 		case name != "sync":
 			reply.continues = unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE
 		}
-		if err := ioctl(listener, unix.SECCOMP_IOCTL_NOTIF_SEND, unsafe.Pointer(&reply)); err != nil && !errors.Is(err, unix.ENOENT) {
+		if err := ioctl(listener, unix.SECCOMP_IOCTL_NOTIF_SEND, unsafe.Pointer(&reply)); err != nil &&
+			!errors.Is(err, unix.ENOENT) {
 			return err
 		}
 	}

@@ -32,7 +32,8 @@ func TestRun(t *testing.T) {
 				err = errors.Join(f.Sync(), f.Close(), os.Remove(name))
 			}
 		})
-		want := []string{"open", "sync", "close", "remove", "remove"}[:map[string]int{"open": 1, "remove": 5}[failing]+map[bool]int{true: 4}[failing != "open" && failing != "remove"]]
+		want := []string{"open", "sync", "close", "remove", "remove"}[:map[string]int{"open": 1, "remove": 5}[failing]+
+			map[bool]int{true: 4}[failing != "open" && failing != "remove"]]
 		if !slices.Equal(calls, want) || errors.Is(err, syscall.EIO) != (failing != "") {
 			t.Errorf("%q fails: %q, not %q: %v", failing, calls, want, err)
 		}

@@ -68,7 +68,8 @@ func (l *setShipper) nextBatch(ctx context.Context) (*batch, error) {
 			src.close()
 			src.file.Size = src.offset // the follower reports the file again if it has more data
 		case errors.As(err, &damaged):
-			l.log.Warn("a compressed log is damaged; skipping the rest of it", zap.String("file", src.file.Name), zap.Error(err))
+			l.log.Warn("a compressed log is damaged; skipping the rest of it", zap.String("file", src.file.Name),
+				zap.Error(err))
 			src.skipRest()
 		default:
 			return nil, err
@@ -127,7 +128,8 @@ func (l *setShipper) addLines(ctx context.Context, src *source, b *batch, now ti
 			l.shipper.counts.expired.Add(1)
 			continue
 		}
-		if to.name == "" || row.Time.Before(to.file.From) || !row.Time.Before(to.file.End()) || l.sizes[to.name] >= fileBytes && to.file.Span != shippedlogs.Minutes {
+		if to.name == "" || row.Time.Before(to.file.From) || !row.Time.Before(to.file.End()) ||
+			l.sizes[to.name] >= fileBytes && to.file.Span != shippedlogs.Minutes {
 			to = l.targetFor(ctx, src.log, row.Time)
 		}
 		text := b.files[to.name]

@@ -56,9 +56,10 @@ const (
 func (l *setShipper) prepareNumbering(ctx context.Context, src *source, now time.Time) bool {
 	n, known := l.position.Numbers[src.log]
 	at := l.position.Logs[src.file.ID]
-	if begun := at.Lines > 0 || at.Unpacked > 0; !begun && now.Sub(src.foundAt) < maxNumberWait && slices.ContainsFunc(l.follower.Unread(), func(f follow.File) bool {
-		return f.ID < src.file.ID && l.logPath(f, l.position.Logs[f.ID]) == src.log
-	}) {
+	if begun := at.Lines > 0 || at.Unpacked > 0; !begun && now.Sub(src.foundAt) < maxNumberWait &&
+		slices.ContainsFunc(l.follower.Unread(), func(f follow.File) bool {
+			return f.ID < src.file.ID && l.logPath(f, l.position.Logs[f.ID]) == src.log
+		}) {
 		return false
 	}
 	if known && n >= 0 {
@@ -67,7 +68,8 @@ func (l *setShipper) prepareNumbering(ctx context.Context, src *source, now time
 	last, err := lastNumber(ctx, l.shipper.cfg.Files, shippedlogs.LogFolder(l.shipper.cfg.Node, src.log), known)
 	if err != nil {
 		if ctx.Err() == nil {
-			l.log.Warn("log shipping is delayed: cannot read the last line number from the store", zap.String("log", src.log), zap.Error(err))
+			l.log.Warn("log shipping is delayed: cannot read the last line number from the store",
+				zap.String("log", src.log), zap.Error(err))
 		}
 		return false
 	}
@@ -103,7 +105,8 @@ func lastNumber(ctx context.Context, store *sdfs.Store, dir string, restarted bo
 			from = max(info.Size-tailBytes, 0)
 		}
 		n, err := highestNumber(ctx, store, info.Name, from)
-		for ; err == nil && n == 0 && from > 0; n, err = highestNumber(ctx, store, info.Name, from) { // the last row is longer than the range that was read
+		// the last row is longer than the range that was read
+		for ; err == nil && n == 0 && from > 0; n, err = highestNumber(ctx, store, info.Name, from) {
 			from = max(info.Size-8*(info.Size-from), 0)
 		}
 		if err != nil {

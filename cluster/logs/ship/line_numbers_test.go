@@ -40,7 +40,8 @@ func TestHistory(t *testing.T) {
 	s.write("release-1.2", "of no log\n")
 	s.start()
 	want := []string{
-		"app.log:1:one", "app.log:2:two", "app.log:3:three", "web.log:1:one", "db.log:1:one", "db.log:2:two", "db.log:3:three",
+		"app.log:1:one", "app.log:2:two", "app.log:3:three", "web.log:1:one", "db.log:1:one", "db.log:2:two",
+		"db.log:3:three",
 		"messages:1:one", "messages:2:two", "release-1.2:1:of no log",
 	}
 	s.until(want...)
@@ -100,7 +101,9 @@ func TestEarlierPosition(t *testing.T) {
 	s.write("a.log.1", "late\n")
 	s.write("a.log", "two\n")
 	s.start()
-	want := []string{"a.log.1:1:old 0", "a.log.1:2:old 1", "a.log.1:3:old 2", "a.log.1:4:late", "a.log:1:one", "a.log:2:two"}
+	want := []string{
+		"a.log.1:1:old 0", "a.log.1:2:old 1", "a.log.1:3:old 2", "a.log.1:4:late", "a.log:1:one", "a.log:2:two",
+	}
 	s.until(want...)
 	s.rename("a.log.1", "a.log.2")
 	s.rename("a.log", "a.log.1")

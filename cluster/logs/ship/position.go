@@ -90,9 +90,11 @@ func readPosition(ctx context.Context, store *sdfs.Store, path string) (p positi
 func (l *setShipper) addPosition(b *batch) error {
 	b.number = rand.Uint64()
 	p := &l.position
-	p.Format, p.Node, p.Batch, p.Pattern, p.Keep = positionFormat, l.shipper.cfg.Self, b.number, l.set().Pattern, l.set().Keep
+	p.Format, p.Node, p.Batch, p.Pattern, p.Keep = positionFormat, l.shipper.cfg.Self, b.number,
+		l.set().Pattern, l.set().Keep
 	p.Follow = l.follower.State()
-	known, numbers := make(map[uint64]logPosition, len(p.Follow.Files)), map[string]int64{} // numbers of dropped logs can be recovered from the store
+	// numbers of dropped logs can be recovered from the store
+	known, numbers := make(map[uint64]logPosition, len(p.Follow.Files)), map[string]int64{}
 	for _, f := range p.Follow.Files {
 		if log, ok := p.Logs[f.ID]; ok {
 			known[f.ID] = log

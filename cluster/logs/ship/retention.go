@@ -23,7 +23,8 @@ const retentionInterval = 10 * time.Minute
 // runRetention periodically removes lines that exceed the retention limits.
 func (s *Shipper) runRetention(ctx context.Context) {
 	for {
-		_ = backoff.Sleep(ctx, retentionInterval/2+rand.N(retentionInterval)) // jitter spreads out servers that started together
+		// jitter spreads out servers that started together
+		_ = backoff.Sleep(ctx, retentionInterval/2+rand.N(retentionInterval))
 		if ctx.Err() != nil {
 			return
 		}

@@ -31,9 +31,10 @@ type setShipper struct {
 	position position
 	version  uint64 // version of the position file
 	sources  []*source
-	sizes    map[string]int64 // sizes of destination files by name; a key for a log's directory marks its sizes as loaded
-	pending  *batch           // batch that may not be committed yet
-	waiting  bool             // a source is waiting for something other than new lines
+	// sizes of destination files by name; a key for a log's directory marks its sizes as loaded
+	sizes   map[string]int64
+	pending *batch // batch that may not be committed yet
+	waiting bool   // a source is waiting for something other than new lines
 }
 
 func (l *setShipper) set() Set { return l.shipper.cfg.Sets[l.index] }
@@ -83,15 +84,18 @@ func (l *setShipper) resume(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	if at.Node != "" && at.Node != l.shipper.cfg.Self && l.shipper.cfg.IsAlive(at.Node) {
-		return false, fmt.Errorf("server %s is already shipping logs under the same name; choose another name with --name", at.Node)
+		return false, fmt.Errorf("server %s is already shipping logs under the same name; "+
+			"choose another name with --name", at.Node)
 	}
 	o := follow.Options{
-		Whole: func(name string) bool { return compressionSuffix(name) != "" }, Quiet: l.shipper.cfg.Quiet, Open: openFiles,
+		Whole: func(name string) bool { return compressionSuffix(name) != "" }, Quiet: l.shipper.cfg.Quiet,
+		Open:   openFiles,
 		Notice: func(err error) { l.log.Warn("cannot ship a log", zap.Error(err)) },
 		Truncated: func(name string, unread int64) {
 			l.shipper.counts.truncated.Add(1)
 			l.shipper.counts.lost.Add(unread)
-			l.log.Warn("a log was truncated, so its most recent lines may not have been shipped; rotate it by renaming instead", zap.String("file", name), zap.Int64("lost_bytes", unread))
+			l.log.Warn("a log was truncated, so its most recent lines may not have been shipped; "+
+				"rotate it by renaming instead", zap.String("file", name), zap.Int64("lost_bytes", unread))
 		},
 	}
 	l.follower, err = follow.Resume(l.set().Pattern, at.Follow, o)
@@ -133,13 +137,16 @@ func (l *setShipper) shipBatches(ctx context.Context) error {
 			_ = l.follower.Wait(ctx, wait) // the loop condition checks ctx
 			continue
 		}
-		full, position := l.pending.isFull(), time.Duration(len(l.pending.position)) // each batch rewrites the position, which is large for thousands of files, so limit it to 1 MB/s
+		// each batch rewrites the position, which is large for thousands of files, so limit it to 1
+		// MB/s
+		full, position := l.pending.isFull(), time.Duration(len(l.pending.position))
 		switch err := l.commit(ctx); {
 		case errors.Is(err, errOtherShipper):
 			return err
 		case err != nil:
 			if ctx.Err() == nil {
-				l.log.Warn("log shipping is delayed: cannot write to the store", zap.Int64("backlog_bytes", l.backlog.Load()), zap.Error(err))
+				l.log.Warn("log shipping is delayed: cannot write to the store",
+					zap.Int64("backlog_bytes", l.backlog.Load()), zap.Error(err))
 			}
 			_ = backoff.Sleep(ctx, shortPause)
 			continue
@@ -149,7 +156,8 @@ func (l *setShipper) shipBatches(ctx context.Context) error {
 			pause = min(pauseFactor*worked, pause)
 		}
 		_ = backoff.Sleep(ctx, max(pause, position*time.Microsecond))
-		for waited := time.Duration(0); full && waited < maxBusyWait && l.shipper.cfg.IsBusy() && ctx.Err() == nil; waited += busyPollInterval {
+		for waited := time.Duration(0); full && waited < maxBusyWait && l.shipper.cfg.IsBusy() &&
+			ctx.Err() == nil; waited += busyPollInterval {
 			_ = backoff.Sleep(ctx, busyPollInterval)
 		}
 	}
@@ -169,7 +177,8 @@ func (l *setShipper) findNewText(ctx context.Context) error {
 		}
 		l.addSource(f)
 	}
-	slices.SortFunc(l.sources, func(a, b *source) int { return cmp.Compare(a.file.ID, b.file.ID) }) // older files of a log come first
+	// older files of a log come first
+	slices.SortFunc(l.sources, func(a, b *source) int { return cmp.Compare(a.file.ID, b.file.ID) })
 	l.skipRemoved()
 	return nil
 }
@@ -219,7 +228,8 @@ func (l *setShipper) skipRemoved() {
 		}
 		if left := src.file.Size - src.offset; src.file.Removed && left > 0 {
 			l.shipper.counts.lost.Add(left)
-			l.log.Error("lines of a removed log were lost because the shipping backlog exceeds its limit", zap.String("file", src.file.Name), zap.Int64("lost_bytes", left))
+			l.log.Error("lines of a removed log were lost because the shipping backlog exceeds its limit",
+				zap.String("file", src.file.Name), zap.Int64("lost_bytes", left))
 			src.skipRest()
 			l.follower.Read(src.file.ID, src.offset)
 			all, removed = all-left, removed-left
@@ -227,7 +237,8 @@ func (l *setShipper) skipRemoved() {
 	}
 	l.backlog.Store(all)
 	if limit > 0 && all > limit {
-		l.log.Warn("the log shipping backlog exceeds its limit", zap.String("backlog", human.Bytes(all)), zap.String("limit", human.Bytes(limit)))
+		l.log.Warn("the log shipping backlog exceeds its limit", zap.String("backlog", human.Bytes(all)),
+			zap.String("limit", human.Bytes(limit)))
 	}
 }
 

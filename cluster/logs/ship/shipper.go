@@ -109,11 +109,18 @@ func (s *Shipper) Backlog() (sum int64) {
 // WriteMetrics writes the log shipping metrics.
 func (s *Shipper) WriteMetrics(p *exposition.Page) {
 	c := &s.counts
-	p.Counter("rainsql_logs_shipped_lines_total", "Log lines that this node has shipped to the store.", float64(c.lines.Load()))
-	p.Counter("rainsql_logs_shipped_bytes_total", "Size of the shipped log lines in their source files, in bytes.", float64(c.bytes.Load()))
+	p.Counter("rainsql_logs_shipped_lines_total", "Log lines that this node has shipped to the store.",
+		float64(c.lines.Load()))
+	p.Counter("rainsql_logs_shipped_bytes_total", "Size of the shipped log lines in their source files, in bytes.",
+		float64(c.bytes.Load()))
 	p.Gauge("rainsql_logs_backlog_bytes", "Bytes of logs waiting to be shipped.", float64(s.Backlog()))
-	p.Gauge("rainsql_logs_backlog_limit_bytes", "Backlog size in bytes above which logs that were removed from disk are abandoned.", float64(s.cfg.MaxBacklog))
-	p.Counter("rainsql_logs_lost_bytes_total", "Bytes of logs that were lost before they could be shipped.", float64(c.lost.Load()))
-	p.Counter("rainsql_logs_truncated_total", "Number of log truncations, which can lose lines. Rotate logs by renaming instead.", float64(c.truncated.Load()))
-	p.Counter("rainsql_logs_expired_lines_total", "Lines that were not shipped because they are older than the retention period.", float64(c.expired.Load()))
+	p.Gauge("rainsql_logs_backlog_limit_bytes",
+		"Backlog size in bytes above which logs that were removed from disk are abandoned.", float64(s.cfg.MaxBacklog))
+	p.Counter("rainsql_logs_lost_bytes_total", "Bytes of logs that were lost before they could be shipped.",
+		float64(c.lost.Load()))
+	p.Counter("rainsql_logs_truncated_total",
+		"Number of log truncations, which can lose lines. Rotate logs by renaming instead.",
+		float64(c.truncated.Load()))
+	p.Counter("rainsql_logs_expired_lines_total",
+		"Lines that were not shipped because they are older than the retention period.", float64(c.expired.Load()))
 }

@@ -60,7 +60,8 @@ func (s *scene) must(err error) {
 
 func (s *scene) config() Config {
 	return Config{
-		Node: "n1", Self: "1", Sets: s.sets, Files: s.store, IsAlive: func(string) bool { return false }, MaxBacklog: s.keep, Logger: zap.NewNop(), Now: s.now,
+		Node: "n1", Self: "1", Sets: s.sets, Files: s.store, IsAlive: func(string) bool { return false },
+		MaxBacklog: s.keep, Logger: zap.NewNop(), Now: s.now,
 		Interval: time.Millisecond, Quiet: 100 * time.Millisecond,
 	}
 }
@@ -119,7 +120,8 @@ func (s *scene) shipped() []string {
 			if row.Time.Before(name.From) || !row.Time.Before(name.End()) {
 				s.Errorf("%s has a line of %v", info.Name, row.Time)
 			}
-			list = append(list, fmt.Sprintf("%s:%d:%s", strings.TrimPrefix(name.Log, shippedlogs.LogPath(s.dir)+"/"), row.Line, row.Message))
+			list = append(list, fmt.Sprintf("%s:%d:%s",
+				strings.TrimPrefix(name.Log, shippedlogs.LogPath(s.dir)+"/"), row.Line, row.Message))
 		}
 	}
 	slices.Sort(list)
@@ -181,7 +183,8 @@ func TestRestarted(t *testing.T) {
 		sh.Close()
 	}
 	s.start()
-	for began := time.Now(); len(s.shipped()) < len(want) && time.Since(began) < deadline; time.Sleep(5 * time.Millisecond) {
+	for began := time.Now(); len(s.shipped()) < len(want) &&
+		time.Since(began) < deadline; time.Sleep(5 * time.Millisecond) {
 	}
 	got := s.shipped()
 	slices.Sort(want)
@@ -308,7 +311,8 @@ func TestPackedResumed(t *testing.T) {
 		t.Errorf("%d lines in %d batches", len(got), batches)
 	}
 	for i, line := range got {
-		if number, _, _ := strings.Cut(strings.TrimPrefix(line, "a.log:"), ":"); !strings.HasPrefix(line, "a.log:"+number+":") || !strings.Contains(line, fmt.Sprintf(":%s:%d ", number, atoi(t, number)-1)) {
+		if number, _, _ := strings.Cut(strings.TrimPrefix(line, "a.log:"), ":"); !strings.HasPrefix(line,
+			"a.log:"+number+":") || !strings.Contains(line, fmt.Sprintf(":%s:%d ", number, atoi(t, number)-1)) {
 			t.Errorf("line %d is %.40q", i, line)
 		}
 	}
@@ -373,7 +377,10 @@ func TestClockAhead(t *testing.T) {
 func TestSurplus(t *testing.T) {
 	now := time.Date(2026, 12, 20, 12, 0, 0, 0, time.UTC)
 	file := func(node, log string, days, size int64) sdfs.FileInfo {
-		return sdfs.FileInfo{Name: shippedlogs.NewFile(node, log, now.Add(-time.Duration(days)*24*time.Hour), shippedlogs.Day).Name(), Size: size}
+		return sdfs.FileInfo{
+			Name: shippedlogs.NewFile(node, log, now.Add(-time.Duration(days)*24*time.Hour), shippedlogs.Day).Name(),
+			Size: size,
+		}
 	}
 	day := 24 * time.Hour
 	sets := map[string][]Set{
@@ -381,7 +388,8 @@ func TestSurplus(t *testing.T) {
 		"n2": {{Pattern: "/a/*"}},
 	}
 	files := []sdfs.FileInfo{
-		file("n1", "/a/x", 0, 1), file("n1", "/a/x", 2, 1), file("n1", "/a/x", 3, 1), // the third file ended two and a half days ago
+		// the third file ended two and a half days ago
+		file("n1", "/a/x", 0, 1), file("n1", "/a/x", 2, 1), file("n1", "/a/x", 3, 1),
 		file("n1", "/b/x", 0, 20), file("n1", "/b/x", 1, 1), file("n1", "/b/y", 0, 1),
 		file("n2", "/a/x", 900, 1), file("n3", "/a/x", 900, 1),
 	}

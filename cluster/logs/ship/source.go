@@ -63,7 +63,8 @@ func (s *source) open(unpacked int64) error {
 
 // writtenAt estimates when the next lines were written, to complete timestamps that have no year.
 func (s *source) writtenAt(now time.Time) time.Time {
-	if info, err := os.Stat(s.file.Name); err == nil && info.ModTime().Before(now) { // after a rotation, this is a newer file with the same name
+	// after a rotation, this is a newer file with the same name
+	if info, err := os.Stat(s.file.Name); err == nil && info.ModTime().Before(now) {
 		return info.ModTime()
 	}
 	return now

@@ -8,7 +8,8 @@ import (
 // EncodeProgress converts a query's progress to its wire format.
 func EncodeProgress(s task.Snapshot) *api.Progress {
 	m := &api.Progress{
-		Bytes: s.Bytes, Rows: s.Rows, Made: s.Made, Skipped: s.Skipped, Nulled: s.Nulled, Pruned: s.Pruned, Covered: s.Covered, Total: s.Total, Endless: s.Endless,
+		Bytes: s.Bytes, Rows: s.Rows, Made: s.Made, Skipped: s.Skipped, Nulled: s.Nulled, Pruned: s.Pruned,
+		Covered: s.Covered, Total: s.Total, Endless: s.Endless,
 		Sorting: s.Sorting, Sorted: s.Sorted,
 	}
 	for _, w := range s.Written {
@@ -20,8 +21,10 @@ func EncodeProgress(s task.Snapshot) *api.Progress {
 // DecodeProgress converts a query's progress from its wire format.
 func DecodeProgress(m *api.Progress) task.Snapshot {
 	s := task.Snapshot{
-		Bytes: m.GetBytes(), Rows: m.GetRows(), Made: m.GetMade(), Skipped: m.GetSkipped(), Nulled: m.GetNulled(), Pruned: m.GetPruned(),
-		Covered: m.GetCovered(), Total: m.GetTotal(), Endless: m.GetEndless(), Sorting: m.GetSorting(), Sorted: m.GetSorted(),
+		Bytes: m.GetBytes(), Rows: m.GetRows(), Made: m.GetMade(), Skipped: m.GetSkipped(), Nulled: m.GetNulled(),
+		Pruned:  m.GetPruned(),
+		Covered: m.GetCovered(), Total: m.GetTotal(), Endless: m.GetEndless(), Sorting: m.GetSorting(),
+		Sorted: m.GetSorted(),
 	}
 	for _, w := range m.GetWritten() {
 		s.Written = append(s.Written, task.WrittenFile{Path: w.GetPath(), Rows: w.GetRows()})

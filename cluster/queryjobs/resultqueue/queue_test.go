@@ -43,7 +43,8 @@ func TestStoppedReader(t *testing.T) {
 		}
 		q.End()
 		for n := range put {
-			if f, err := q.Take(t.Context()); err != nil || !bytes.Equal(f.Data, frameOf(n, 10).Data) || f.Rows != int64(n) {
+			if f, err := q.Take(t.Context()); err != nil || !bytes.Equal(f.Data, frameOf(n, 10).Data) ||
+				f.Rows != int64(n) {
 				t.Fatal(n, f, err)
 			}
 		}
@@ -147,7 +148,8 @@ func TestOrder(t *testing.T) {
 			wait := pace(2*seed + 1)
 			for n := range 100 {
 				f, err := q.Take(t.Context())
-				if err != nil || f.Rows != int64(n) || len(f.Data) == 0 || !bytes.Equal(f.Data, frameOf(n, len(f.Data)).Data) {
+				if err != nil || f.Rows != int64(n) || len(f.Data) == 0 ||
+					!bytes.Equal(f.Data, frameOf(n, len(f.Data)).Data) {
 					t.Fatal(n, f, err)
 				}
 				wait()
@@ -178,7 +180,8 @@ func TestFailedDisk(t *testing.T) {
 				defer cancel()
 				return q.Put(ctx, frameOf(n, 100))
 			}
-			if first, second := put(1), put(2); first != nil || !errors.Is(second, context.DeadlineExceeded) || space.Used() != 0 {
+			if first, second := put(1), put(2); first != nil || !errors.Is(second, context.DeadlineExceeded) ||
+				space.Used() != 0 {
 				t.Errorf("%v, %v, %d bytes on disk", first, second, space.Used())
 			}
 			if f, err := q.Take(t.Context()); err != nil || f.Rows != 1 {
@@ -200,7 +203,8 @@ func TestFailedDisk(t *testing.T) {
 	if f, err := q.Take(t.Context()); err != nil || f.Rows != 0 {
 		t.Errorf("from memory: %v, %v", f.Rows, err)
 	}
-	if _, err := q.Take(t.Context()); err == nil || !strings.HasPrefix(err.Error(), "reading the rows of the result back from a temporary file: ") {
+	if _, err := q.Take(t.Context()); err == nil ||
+		!strings.HasPrefix(err.Error(), "reading the rows of the result back from a temporary file: ") {
 		t.Errorf("from a file that is closed: %v", err)
 	}
 }

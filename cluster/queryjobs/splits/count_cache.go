@@ -82,7 +82,10 @@ func (s *Splitter) eachFile(f func(of countKey, first, last int)) {
 			last++
 		}
 		if file, ok := fileOf(s.splits[first]); ok && last > first {
-			f(countKey{file: file.ID, generation: file.Generation, name: file.Name, length: s.splits[first].Length, options: string(options), lines: lines}, first, last)
+			f(countKey{
+				file: file.ID, generation: file.Generation, name: file.Name, length: s.splits[first].Length,
+				options: string(options), lines: lines,
+			}, first, last)
 		}
 		first = last + 1
 	}

@@ -26,10 +26,16 @@ func TestTallies(t *testing.T) {
 	// known runs a scan that publishes the counts of the first learn splits, and returns which
 	// splits already had counts.
 	known := func(generation uint64, name string, s dag.Scan, splits []connect.Split, learn int) (list []bool) {
-		g := &dag.Graph{Inputs: []dag.Input{{Path: "t.csv", Files: []dag.InputFile{{Name: name, ID: 1, Generation: generation, From: from}}}}}
+		g := &dag.Graph{
+			Inputs: []dag.Input{
+				{Path: "t.csv", Files: []dag.InputFile{{Name: name, ID: 1, Generation: generation, From: from}}},
+			},
+		}
 		at := &dag.Stage{Tasks: 1, Ops: []dag.Op{{Spec: &s}}}
 		g.Stages = []*dag.Stage{at}
-		sp := NewSplitter(PartHost{}, Scan{Graph: g, Stage: at, Splits: splits, NeedsCounts: true, Readers: make([]state.ID, 1), Cache: all})
+		sp := NewSplitter(PartHost{}, Scan{
+			Graph: g, Stage: at, Splits: splits, NeedsCounts: true, Readers: make([]state.ID, 1), Cache: all,
+		})
 		for i := range splits {
 			list = append(list, sp.Counted(i))
 		}
@@ -51,7 +57,8 @@ func TestTallies(t *testing.T) {
 		learn      int
 		want       []bool
 	}{
-		{1, "t.csv", *scan, splitsOf(10, 4), 2, []bool{false, false, false, true}}, // the last split's counts are never needed
+		// the last split's counts are never needed
+		{1, "t.csv", *scan, splitsOf(10, 4), 2, []bool{false, false, false, true}},
 		{1, "t.csv", *scan, splitsOf(10, 4), 0, []bool{true, true, false, true}},
 		{1, "t.csv", *scan, splitsOf(10, 6), 5, []bool{true, true, false, false, false, true}}, // the file has grown
 		{1, "t.csv", *scan, splitsOf(10, 6), 0, []bool{true, true, true, true, true, true}},
@@ -75,7 +82,8 @@ func TestTallies(t *testing.T) {
 	elsewhere := *scan
 	elsewhere.Path = "of another system.csv" // not an input of the graph
 	for range 2 {
-		if got := known(1, "t.csv", elsewhere, splitsOf(10, 4), 2); !slices.Equal(got, []bool{false, false, false, true}) {
+		if got := known(1, "t.csv", elsewhere, splitsOf(10, 4), 2); !slices.Equal(got,
+			[]bool{false, false, false, true}) {
 			t.Errorf("no file of the store: %v", got)
 		}
 	}
@@ -106,10 +114,23 @@ func TestTalliesBound(t *testing.T) {
 // split are cached.
 func TestTalliesOfFolder(t *testing.T) {
 	cache := NewCountCache()
-	g := &dag.Graph{Inputs: []dag.Input{{Path: "d/", Files: []dag.InputFile{{Name: "d/a", ID: 1}, {Name: "d/one split", ID: 2}, {Name: "d/b", ID: 3}}}}, Stages: []*dag.Stage{{Tasks: 1, Ops: []dag.Op{{Spec: &dag.Scan{Path: "d/"}}}}}}
-	splits := []connect.Split{{File: "d/a"}, {File: "d/a"}, {File: "d/a"}, {File: "d/one split", First: 3}, {File: "d/b", First: 4}, {File: "d/b", First: 4}, {File: "d/b", First: 4}}
-	for _, want := range []string{"[{0 0} {0 0} {0 0} {0 0} {0 0} {0 0} {0 0}]", "[{0 0} {1 0} {3 0} {0 0} {0 0} {5 0} {11 0}]"} {
-		s := NewSplitter(PartHost{}, Scan{Graph: g, Stage: g.Stages[0], Splits: splits, NeedsCounts: true, Readers: make([]state.ID, 1), Cache: cache})
+	g := &dag.Graph{
+		Inputs: []dag.Input{
+			{Path: "d/", Files: []dag.InputFile{
+				{Name: "d/a", ID: 1}, {Name: "d/one split", ID: 2}, {Name: "d/b", ID: 3},
+			}},
+		}, Stages: []*dag.Stage{{Tasks: 1, Ops: []dag.Op{{Spec: &dag.Scan{Path: "d/"}}}}},
+	}
+	splits := []connect.Split{
+		{File: "d/a"}, {File: "d/a"}, {File: "d/a"}, {File: "d/one split", First: 3}, {File: "d/b", First: 4},
+		{File: "d/b", First: 4}, {File: "d/b", First: 4},
+	}
+	for _, want := range []string{
+		"[{0 0} {0 0} {0 0} {0 0} {0 0} {0 0} {0 0}]", "[{0 0} {1 0} {3 0} {0 0} {0 0} {5 0} {11 0}]",
+	} {
+		s := NewSplitter(PartHost{}, Scan{
+			Graph: g, Stage: g.Stages[0], Splits: splits, NeedsCounts: true, Readers: make([]state.ID, 1), Cache: cache,
+		})
 		var before []connect.SplitCounts
 		for i := range splits {
 			t, _ := s.CountsBefore(i)

@@ -45,7 +45,9 @@ func needsPlainOrder(g *dag.Graph, st *dag.Stage) bool {
 // localServers returns, for each split, a bitmask of the servers that store the block at the
 // split's midpoint. If a file has been replaced since planning, its splits are not local to any
 // server.
-func localServers(in *dag.Input, files *namespace.State, splits []connect.Split, bits func(namespace.Block) uint64) []uint64 {
+func localServers(
+	in *dag.Input, files *namespace.State, splits []connect.Split, bits func(namespace.Block) uint64,
+) []uint64 {
 	near := make([]uint64, len(splits))
 	if in == nil {
 		return near
@@ -81,7 +83,10 @@ func fileFinder(in *dag.Input) func(connect.Split) (dag.InputFile, bool) {
 }
 
 // localServersOfFile is like localServers for the splits of one file.
-func localServersOfFile(blocks iter.Seq2[int64, namespace.Block], splits []connect.Split, localServers []uint64, bits func(namespace.Block) uint64) {
+func localServersOfFile(
+	blocks iter.Seq2[int64, namespace.Block], splits []connect.Split, localServers []uint64,
+	bits func(namespace.Block) uint64,
+) {
 	i := 0
 	for start, b := range blocks {
 		have, asked := uint64(0), false

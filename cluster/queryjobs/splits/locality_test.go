@@ -87,7 +87,10 @@ func TestInTurn(t *testing.T) {
 	graph := func(kinds ...dag.Kind) *dag.Graph {
 		g := &dag.Graph{}
 		for i, kind := range kinds {
-			g.Stages = append(g.Stages, &dag.Stage{ID: i, Tasks: 1, Ops: []dag.Op{{Spec: &dag.Scan{}}}, Outputs: []dag.Edge{{ID: i, To: i + 1, Kind: kind}}})
+			g.Stages = append(g.Stages, &dag.Stage{
+				ID: i, Tasks: 1, Ops: []dag.Op{{Spec: &dag.Scan{}}},
+				Outputs: []dag.Edge{{ID: i, To: i + 1, Kind: kind}},
+			})
 		}
 		g.Stages = append(g.Stages, &dag.Stage{ID: len(kinds), Tasks: 1, Ops: []dag.Op{{Spec: &dag.Result{}}}})
 		return g
@@ -95,7 +98,10 @@ func TestInTurn(t *testing.T) {
 	for _, c := range []struct {
 		kinds []dag.Kind
 		want  bool
-	}{{[]dag.Kind{dag.Gather}, false}, {[]dag.Kind{dag.BySplit}, true}, {[]dag.Kind{dag.Forward, dag.BySplit}, true}, {[]dag.Kind{dag.Forward, dag.Gather, dag.BySplit}, false}} {
+	}{
+		{[]dag.Kind{dag.Gather}, false}, {[]dag.Kind{dag.BySplit}, true}, {[]dag.Kind{dag.Forward, dag.BySplit}, true},
+		{[]dag.Kind{dag.Forward, dag.Gather, dag.BySplit}, false},
+	} {
 		g := graph(c.kinds...)
 		if got := needsPlainOrder(g, g.Stages[0]); got != c.want {
 			t.Errorf("%v: %v", c.kinds, got)
@@ -139,7 +145,9 @@ func TestScanOrder(t *testing.T) {
 	in.Files[3].Generation = 1 // same generation as the new file
 	do(namespace.Entry{Kind: namespace.Remove, Name: "d/removed"})
 	var splits []connect.Split
-	for _, name := range []string{"d/a", "d/a", "d/a", "d/b", "d/replaced", "d/made anew", "d/removed", "d/unplanned", "d/b"} {
+	for _, name := range []string{
+		"d/a", "d/a", "d/a", "d/b", "d/replaced", "d/made anew", "d/removed", "d/unplanned", "d/b",
+	} {
 		splits = append(splits, connect.Split{File: name, Length: 60})
 	}
 	splits[1].Offset, splits[2].Offset = 70, 130
@@ -167,17 +175,23 @@ func TestScanOrder(t *testing.T) {
 		unknown bool     // the owners are unknown
 		near    []uint64 // nil if any server may take any split
 	}{
-		"two servers":        {[]*dag.Stage{stage(dag.Gather, 1, scan), {}}, 2, false, []uint64{3, 2, 2, 1, any, any, any, any, 1}},
-		"64 servers":         {[]*dag.Stage{stage(dag.Forward, 1, scan), {}}, 64, false, []uint64{3, 2, 2, last | 1, any, any, any, any, last | 1}},
+		"two servers": {[]*dag.Stage{stage(dag.Gather, 1, scan), {}}, 2, false,
+			[]uint64{3, 2, 2, 1, any, any, any, any, 1}},
+		"64 servers": {[]*dag.Stage{stage(dag.Forward, 1, scan), {}}, 64, false,
+			[]uint64{3, 2, 2, last | 1, any, any, any, any, last | 1}},
 		"one server":         {[]*dag.Stage{stage(dag.Gather, 1, scan), {}}, 1, false, nil},
 		"65 servers":         {[]*dag.Stage{stage(dag.Gather, 1, scan), {}}, 65, false, nil},
 		"no owners":          {[]*dag.Stage{stage(dag.Gather, 1, scan), {}}, 2, true, nil},
 		"in order":           {[]*dag.Stage{stage(dag.BySplit, 1, scan), {}}, 2, false, nil},
 		"in order, later on": {[]*dag.Stage{stage(dag.Forward, 1, scan), stage(dag.BySplit, 2), {}}, 2, false, nil},
-		"order lost between": {[]*dag.Stage{stage(dag.Hash, 1, scan), stage(dag.BySplit, 2), {}}, 2, false, []uint64{3, 2, 2, 1, any, any, any, any, 1}},
-		"a program":          {[]*dag.Stage{stage(dag.Gather, 1, scan, &dag.Exec{}), {}}, 2, false, nil},
+		"order lost between": {[]*dag.Stage{stage(dag.Hash, 1, scan), stage(dag.BySplit, 2), {}}, 2, false,
+			[]uint64{3, 2, 2, 1, any, any, any, any, 1}},
+		"a program": {[]*dag.Stage{stage(dag.Gather, 1, scan, &dag.Exec{}), {}}, 2, false, nil},
 	} {
-		of := Scan{Graph: &dag.Graph{Stages: tc.stages}, Stage: tc.stages[0], Splits: splits, Readers: servers(tc.readers), Files: files, Owners: func(b namespace.Block) []state.ID { return owners[b.ID] }}
+		of := Scan{
+			Graph: &dag.Graph{Stages: tc.stages}, Stage: tc.stages[0], Splits: splits, Readers: servers(tc.readers),
+			Files: files, Owners: func(b namespace.Block) []state.ID { return owners[b.ID] },
+		}
 		if tc.unknown {
 			of.Owners = nil
 		}

@@ -37,7 +37,8 @@ func (s *Splitter) HandleCount(ctx context.Context, req *api.CountRequest) (*api
 
 func (s *Splitter) sumBefore(ctx context.Context, split int64) (*api.CountResponse, error) {
 	if split < 0 || split >= int64(len(s.splits)) {
-		return nil, status.Errorf(codes.InvalidArgument, "split %d is out of range: the scan has %d splits", split, len(s.splits))
+		return nil, status.Errorf(codes.InvalidArgument, "split %d is out of range: the scan has %d splits",
+			split, len(s.splits))
 	}
 	wait, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
@@ -162,7 +163,8 @@ func (r *remoteCounts) Before(ctx context.Context, split int) (connect.SplitCoun
 		t := connect.SplitCounts{Quotes: resp.GetQuotes(), Lines: resp.GetLines()}
 		if upto := int(resp.GetUpto()); upto != at {
 			if upto < r.splits[at].First || upto > at {
-				return t, 0, r.translateError(ctx, status.Errorf(codes.Internal, "returned the sum before split %d instead of split %d", upto, at))
+				return t, 0, r.translateError(ctx,
+					status.Errorf(codes.Internal, "returned the sum before split %d instead of split %d", upto, at))
 			}
 			return t, upto, nil
 		}

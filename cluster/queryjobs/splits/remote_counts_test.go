@@ -37,7 +37,8 @@ func TestCountedHere(t *testing.T) {
 	counts.Publish(0, connect.SplitCounts{Quotes: 3})
 	counts.Withdraw(1)
 	counts.Withdraw(2)
-	idle := PartHost{RunInBackground: func(func()) bool { return false }} // no background work, so counts are sent only with requests
+	// no background work, so counts are sent only with requests
+	idle := PartHost{RunInBackground: func(func()) bool { return false }}
 	r := remoteCounts{remoteScan: remoteScan{PartHost: idle, conn: adder{counts: counts}}, splits: splits}
 	r.Publish(1, connect.SplitCounts{Quotes: 4})
 	if sum, upto, err := r.Before(t.Context(), 3); err != nil || sum.Quotes != 7 || upto != 2 {

@@ -41,7 +41,10 @@ func (f replies) NewStream(context.Context, *grpc.StreamDesc, string, ...grpc.Ca
 // remoteOf returns remote splits whose splitter is simulated by f. Errors that fail the tasks are
 // appended to failed, and background work runs in work.
 func remoteOf(t *testing.T, splits []connect.Split, work *sync.WaitGroup, failed *[]string, f replies) *remoteSplits {
-	host := PartHost{Ctx: t.Context(), Self: state.ID{1}, EndedError: func() error { return errors.New("the part has ended") }, FailTasks: func(err error) { *failed = append(*failed, err.Error()) }}
+	host := PartHost{
+		Ctx: t.Context(), Self: state.ID{1}, EndedError: func() error { return errors.New("the part has ended") },
+		FailTasks: func(err error) { *failed = append(*failed, err.Error()) },
+	}
 	host.RunInBackground = func(f func()) bool {
 		if work != nil {
 			work.Go(f)
@@ -66,7 +69,8 @@ func TestFailedCalls(t *testing.T) {
 		want string
 	}{
 		{t.Context(), broken, "n2: broken"},
-		{t.Context(), status.Error(codes.FailedPrecondition, "the file has changed"), "the file has changed"}, // not attributed to the server
+		// not attributed to the server
+		{t.Context(), status.Error(codes.FailedPrecondition, "the file has changed"), "the file has changed"},
 		{ended, broken, "killed"},
 		{late, broken, "n2: broken"},
 	} {
@@ -77,7 +81,8 @@ func TestFailedCalls(t *testing.T) {
 		} {
 			var work sync.WaitGroup
 			var failed []string
-			r := remoteOf(t, make([]connect.Split, 3), &work, &failed, func(context.Context, proto.Message) (proto.Message, error) { return nil, tc.err })
+			r := remoteOf(t, make([]connect.Split, 3), &work, &failed,
+				func(context.Context, proto.Message) (proto.Message, error) { return nil, tc.err })
 			if err := call(r); err == nil || err.Error() != tc.want {
 				t.Errorf("%s: %v, not %s", name, err, tc.want)
 			}
@@ -88,7 +93,8 @@ func TestFailedCalls(t *testing.T) {
 		}
 	}
 	var failed []string
-	if _, err := remoteOf(t, nil, nil, &failed, nil).Take(t.Context(), 1); err == nil || err.Error() != "the part has ended" {
+	if _, err := remoteOf(t, nil, nil, &failed, nil).Take(t.Context(), 1); err == nil ||
+		err.Error() != "the part has ended" {
 		t.Errorf("after the end of the part: %v", err)
 	}
 }
@@ -111,7 +117,8 @@ func TestFailedCallsBeside(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var work sync.WaitGroup
 			var failed []string
-			f(t, remoteOf(t, make([]connect.Split, 3), &work, &failed, func(context.Context, proto.Message) (proto.Message, error) { return nil, errors.New("broken") }))
+			f(t, remoteOf(t, make([]connect.Split, 3), &work, &failed,
+				func(context.Context, proto.Message) (proto.Message, error) { return nil, errors.New("broken") }))
 			work.Wait()
 			if !slices.Equal(failed, []string{"n2: broken"}) {
 				t.Errorf("%s: %q", name, failed)
@@ -125,18 +132,23 @@ func TestFailedCallsBeside(t *testing.T) {
 func TestTakeRemote(t *testing.T) {
 	var work sync.WaitGroup
 	var failed, asked []string
-	answers := []*api.TakeResponse{{Splits: []int64{0, 2}, Count: []int64{1}, Before: []*api.Tally{{Split: 2, Quotes: 5, Lines: 6}}}, {}}
-	r := remoteOf(t, make([]connect.Split, 4), &work, &failed, func(_ context.Context, req proto.Message) (proto.Message, error) {
-		if left, ok := req.(*api.LeftRequest); ok {
-			return &api.LeftResponse{Splits: []int64{0, 1, 2}[:left.GetBefore()]}, nil
-		}
-		take := req.(*api.TakeRequest)
-		asked = append(asked, fmt.Sprint(take.GetMost(), take.GetEnded(), state.ID(take.GetNode()) == state.ID{1}))
-		one := answers[0]
-		answers = answers[1:]
-		return one, nil
-	})
-	for i, want := range []task.TakenSplits{{Splits: []int{0, 2}, Count: []int{1}}, {Splits: []int{}, Count: []int{}}, {}} {
+	answers := []*api.TakeResponse{
+		{Splits: []int64{0, 2}, Count: []int64{1}, Before: []*api.Tally{{Split: 2, Quotes: 5, Lines: 6}}}, {},
+	}
+	r := remoteOf(t, make([]connect.Split, 4), &work, &failed,
+		func(_ context.Context, req proto.Message) (proto.Message, error) {
+			if left, ok := req.(*api.LeftRequest); ok {
+				return &api.LeftResponse{Splits: []int64{0, 1, 2}[:left.GetBefore()]}, nil
+			}
+			take := req.(*api.TakeRequest)
+			asked = append(asked, fmt.Sprint(take.GetMost(), take.GetEnded(), state.ID(take.GetNode()) == state.ID{1}))
+			one := answers[0]
+			answers = answers[1:]
+			return one, nil
+		})
+	for i, want := range []task.TakenSplits{
+		{Splits: []int{0, 2}, Count: []int{1}}, {Splits: []int{}, Count: []int{}}, {},
+	} {
 		if got, err := r.Take(t.Context(), 7+i); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%d: %+v, %v, not %+v", i, got, err, want)
 		}
@@ -154,13 +166,15 @@ func TestTakeRemote(t *testing.T) {
 	if r.Counted(1) || !r.Counted(2) || r.Counted(3) {
 		t.Error("what the other server has counted is not known")
 	}
-	if sum, upto, err := r.Before(t.Context(), 2); err != nil || upto != 2 || sum != (connect.SplitCounts{Quotes: 5, Lines: 6}) {
+	if sum, upto, err := r.Before(t.Context(), 2); err != nil || upto != 2 ||
+		sum != (connect.SplitCounts{Quotes: 5, Lines: 6}) {
 		t.Errorf("%+v before %d, %v", sum, upto, err)
 	}
 	for _, at := range []int64{-1, 4} {
 		answers = []*api.TakeResponse{{Count: []int64{at}}}
 		r.exhausted = false
-		if got, err := r.Take(t.Context(), 1); err == nil || err.Error() != fmt.Sprintf("n2: assigned split %d, but the scan has 4 splits", at) {
+		if got, err := r.Take(t.Context(), 1); err == nil ||
+			err.Error() != fmt.Sprintf("n2: assigned split %d, but the scan has 4 splits", at) {
 			t.Errorf("%v, %v", got, err)
 		}
 	}
@@ -181,14 +195,17 @@ func TestBeforeRemote(t *testing.T) {
 		want    string
 		asked   string // splits for which a sum was requested
 	}{
-		"the first of its file":       {[]int{0, 1, 2}, 3, nil, "{0 0} before 3", "[]"},
-		"all counted here":            {[]int{2, 3, 4, 5}, 6, nil, "{3 30} before 6", "[]"},
-		"counted there, then here":    {[]int{5, 6}, 7, []answer{{4, 5}}, "{6 24} before 7", "[5]"},
-		"up to the file's first":      {nil, 5, []answer{{0, 3}}, "{0 4} before 3", "[5]"},
-		"up to the one before":        {[]int{5}, 6, []answer{{2, 4}}, "{2 4} before 4", "[5]"},
-		"of the file before":          {nil, 5, []answer{{2, 2}}, "n2: returned the sum before split 2 instead of split 5", "[5]"},
-		"beyond what it is asked for": {nil, 5, []answer{{2, 6}}, "n2: returned the sum before split 6 instead of split 5", "[5]"},
-		"asked again":                 {nil, 5, []answer{{-1, 0}, {2, 5}}, "{2 4} before 5", "[5 5]"}, // the splitter does not know the sum at first
+		"the first of its file":    {[]int{0, 1, 2}, 3, nil, "{0 0} before 3", "[]"},
+		"all counted here":         {[]int{2, 3, 4, 5}, 6, nil, "{3 30} before 6", "[]"},
+		"counted there, then here": {[]int{5, 6}, 7, []answer{{4, 5}}, "{6 24} before 7", "[5]"},
+		"up to the file's first":   {nil, 5, []answer{{0, 3}}, "{0 4} before 3", "[5]"},
+		"up to the one before":     {[]int{5}, 6, []answer{{2, 4}}, "{2 4} before 4", "[5]"},
+		"of the file before": {nil, 5, []answer{{2, 2}},
+			"n2: returned the sum before split 2 instead of split 5", "[5]"},
+		"beyond what it is asked for": {nil, 5, []answer{{2, 6}},
+			"n2: returned the sum before split 6 instead of split 5", "[5]"},
+		// the splitter does not know the sum at first
+		"asked again": {nil, 5, []answer{{-1, 0}, {2, 5}}, "{2 4} before 5", "[5 5]"},
 	} {
 		var failed []string
 		var asked []int64
@@ -228,25 +245,38 @@ func TestKnownBound(t *testing.T) {
 // and requests for nonexistent splits.
 func TestAnswers(t *testing.T) {
 	here, there := state.ID{1}, state.ID{2}
-	g := &dag.Graph{Inputs: []dag.Input{{Path: "t.csv"}}, Stages: []*dag.Stage{{Tasks: 2, Ops: []dag.Op{{Spec: &dag.Scan{Path: "t.csv"}}}}}}
+	g := &dag.Graph{
+		Inputs: []dag.Input{{Path: "t.csv"}},
+		Stages: []*dag.Stage{{Tasks: 2, Ops: []dag.Op{{Spec: &dag.Scan{Path: "t.csv"}}}}},
+	}
 	partCtx, end := context.WithCancel(t.Context())
 	host := PartHost{Ctx: partCtx, Self: there, EndedError: func() error { return errors.New("the part has ended") }}
-	s := NewSplitter(host, Scan{Graph: g, Stage: g.Stages[0], Splits: make([]connect.Split, 40), NeedsCounts: true, Readers: []state.ID{here, there}, Cache: NewCountCache()})
-	if got, err := s.HandleTake(here, &api.TakeRequest{Most: 3}); err != nil || !slices.Equal(got.GetSplits(), []int64{0, 1, 2}) || len(got.GetCount()) > 0 {
+	s := NewSplitter(host, Scan{
+		Graph: g, Stage: g.Stages[0], Splits: make([]connect.Split, 40), NeedsCounts: true,
+		Readers: []state.ID{here, there}, Cache: NewCountCache(),
+	})
+	if got, err := s.HandleTake(here, &api.TakeRequest{Most: 3}); err != nil ||
+		!slices.Equal(got.GetSplits(), []int64{0, 1, 2}) || len(got.GetCount()) > 0 {
 		t.Errorf("%v, %v, not the first three, and none to be counted ahead", got, err)
 	}
-	if got, err := s.HandleTake(state.ID{3}, &api.TakeRequest{Most: 3}); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "a stage in which it has no task") {
+	if got, err := s.HandleTake(state.ID{3}, &api.TakeRequest{Most: 3}); status.Code(err) != codes.InvalidArgument ||
+		!strings.Contains(err.Error(), "a stage in which it has no task") {
 		t.Errorf("a server without tasks gets %v, %v", got, err)
 	}
 	before := func(split int64) *api.CountRequest {
-		return &api.CountRequest{Tallies: []*api.Tally{{Split: 0, Quotes: 2, Lines: 3}, {Split: 1, Withdrawn: true}}, Before: &split}
+		return &api.CountRequest{
+			Tallies: []*api.Tally{{Split: 0, Quotes: 2, Lines: 3}, {Split: 1, Withdrawn: true}}, Before: &split,
+		}
 	}
 	for split, want := range map[int64]string{
-		0: "0 quotes, 0 lines before 0, <nil>", 1: "2 quotes, 3 lines before 1, <nil>", 2: "2 quotes, 3 lines before 1, <nil>",
-		-1: "0 quotes, 0 lines before 0, rpc error: code = InvalidArgument desc = split -1 is out of range: the scan has 40 splits", 40: "0 quotes, 0 lines before 0, rpc error: code = InvalidArgument desc = split 40 is out of range: the scan has 40 splits",
+		0: "0 quotes, 0 lines before 0, <nil>", 1: "2 quotes, 3 lines before 1, <nil>",
+		2:  "2 quotes, 3 lines before 1, <nil>",
+		-1: "0 quotes, 0 lines before 0, rpc error: code = InvalidArgument desc = split -1 is out of range: the scan has 40 splits",
+		40: "0 quotes, 0 lines before 0, rpc error: code = InvalidArgument desc = split 40 is out of range: the scan has 40 splits",
 	} {
 		resp, err := s.HandleCount(t.Context(), before(split))
-		if got := fmt.Sprintf("%d quotes, %d lines before %d, %v", resp.GetQuotes(), resp.GetLines(), resp.GetUpto(), err); got != want || resp.GetKnown() != (err == nil) {
+		if got := fmt.Sprintf("%d quotes, %d lines before %d, %v",
+			resp.GetQuotes(), resp.GetLines(), resp.GetUpto(), err); got != want || resp.GetKnown() != (err == nil) {
 			t.Errorf("%s, not %s", got, want)
 		}
 	}

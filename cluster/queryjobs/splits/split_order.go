@@ -25,7 +25,10 @@ const (
 // newSplitOrder returns an order for up to 64 servers. A split that is not local to any server is
 // treated as local to all.
 func newSplitOrder(servers int, localServers []uint64, window int) *splitOrder {
-	o := &splitOrder{local: localServers, window: window, next: make([]int, servers), taken: make([]bool, len(localServers)), free: len(localServers)}
+	o := &splitOrder{
+		local: localServers, window: window, next: make([]int, servers), taken: make([]bool, len(localServers)),
+		free: len(localServers),
+	}
 	for i, n := range localServers {
 		if n == 0 {
 			localServers[i] = ^uint64(0)

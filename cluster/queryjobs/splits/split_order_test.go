@@ -144,7 +144,10 @@ func TestOrder(t *testing.T) {
 func TestOrderLeavesNothing(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(7, 7))
 	for range 300 {
-		s := scanned{splits: rnd.IntN(300), block: 1 + rnd.IntN(20), copies: 1 + rnd.IntN(3), of: 3 + rnd.IntN(8), window: rnd.IntN(100)}
+		s := scanned{
+			splits: rnd.IntN(300), block: 1 + rnd.IntN(20), copies: 1 + rnd.IntN(3), of: 3 + rnd.IntN(8),
+			window: rnd.IntN(100),
+		}
 		s.servers = 1 + rnd.IntN(s.of)
 		near := s.nearTo(rnd)
 		o := newSplitOrder(s.servers, near, s.window)
@@ -253,7 +256,10 @@ func TestCountAssignment(t *testing.T) {
 		splits int
 		near   uint64
 		server int
-	}{{64, 0b011, 0}, {64, 0b011, 1}, {2, 0b011, 0}, {3, 0b100, 2}, {4, 0, 2}, {1, 0b011, 1}, {1, 0b001, 0}, {1, 0b011, 1}} {
+	}{
+		{64, 0b011, 0}, {64, 0b011, 1}, {2, 0b011, 0}, {3, 0b100, 2}, {4, 0, 2}, {1, 0b011, 1}, {1, 0b001, 0},
+		{1, 0b011, 1},
+	} {
 		near = append(near, slices.Repeat([]uint64{run.near}, run.splits)...)
 		want = append(want, slices.Repeat([]int{run.server}, run.splits)...)
 	}

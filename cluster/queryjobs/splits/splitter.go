@@ -71,7 +71,8 @@ func NewSplitter(h PartHost, of Scan) *Splitter {
 	scan := of.Stage.Ops[of.Op].Spec.(*dag.Scan)
 	in := of.Graph.Input(scan.Path)
 	s := &Splitter{
-		SplitCoordinator: task.NewSplitCoordinator(of.Splits), PartHost: h, scan: scan, input: in, splits: of.Splits, cache: of.Cache,
+		SplitCoordinator: task.NewSplitCoordinator(of.Splits), PartHost: h, scan: scan, input: in, splits: of.Splits,
+		cache:        of.Cache,
 		cachesCounts: of.NeedsCounts && !readsSlices(in), tasks: of.Stage.Tasks, readers: of.Readers,
 	}
 	s.loadCounts()
@@ -99,7 +100,8 @@ func (s *Splitter) Take(context.Context, int) (task.TakenSplits, error) {
 func (s *Splitter) takeFor(server state.ID, maxSplits int) (taken task.TakenSplits, err error) {
 	reader := slices.Index(s.readers, server)
 	if reader < 0 {
-		return taken, status.Errorf(codes.InvalidArgument, "node %s requested splits for a stage in which it has no task", server.Short())
+		return taken, status.Errorf(codes.InvalidArgument,
+			"node %s requested splits for a stage in which it has no task", server.Short())
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -173,8 +175,14 @@ type remoteSplits struct {
 
 // NewRemoteSplits returns the splits of a scan whose splitter is on the server at conn. blame
 // attributes an error to that server.
-func NewRemoteSplits(h PartHost, conn grpc.ClientConnInterface, name *api.ScanName, splits []connect.Split, blame func(error) error) task.Splits {
-	return &remoteSplits{requestLock: make(chan struct{}, 1), remoteCounts: remoteCounts{remoteScan: remoteScan{PartHost: h, conn: conn, name: name, blame: blame}, splits: splits}}
+func NewRemoteSplits(
+	h PartHost, conn grpc.ClientConnInterface, name *api.ScanName, splits []connect.Split, blame func(error) error,
+) task.Splits {
+	return &remoteSplits{
+		requestLock: make(chan struct{}, 1), remoteCounts: remoteCounts{
+			remoteScan: remoteScan{PartHost: h, conn: conn, name: name, blame: blame}, splits: splits,
+		},
+	}
 }
 
 // Take implements task.Splits. The splitter expects counts for every split that it assigns. The
@@ -235,8 +243,12 @@ func (r *remoteSplits) requestSplits(maxSplits int) (taken task.TakenSplits, err
 	ended := r.unreported
 	r.unreported = nil
 	r.mu.Unlock()
-	ctx := r.Ctx // no timeout, since the splitter may have to open thousands of files first; losing its server ends the attempt
-	resp, err := api.NewWorkersClient(r.conn).Take(ctx, &api.TakeRequest{Scan: r.name, Ended: ended, Most: int64(maxSplits), Node: r.Self[:]})
+	// no timeout, since the splitter may have to open thousands of files first; losing its server
+	// ends the attempt
+	ctx := r.Ctx
+	resp, err := api.NewWorkersClient(r.conn).Take(ctx, &api.TakeRequest{
+		Scan: r.name, Ended: ended, Most: int64(maxSplits), Node: r.Self[:],
+	})
 	if err != nil {
 		return taken, r.translateError(ctx, err)
 	}
@@ -246,7 +258,9 @@ func (r *remoteSplits) requestSplits(maxSplits int) (taken task.TakenSplits, err
 		}
 	}
 	for _, t := range resp.GetBefore() {
-		r.recordSum(int(t.GetSplit()), knownSum{SplitCounts: connect.SplitCounts{Quotes: t.GetQuotes(), Lines: t.GetLines()}, counted: true})
+		r.recordSum(int(t.GetSplit()), knownSum{
+			SplitCounts: connect.SplitCounts{Quotes: t.GetQuotes(), Lines: t.GetLines()}, counted: true,
+		})
 	}
 	taken = task.TakenSplits{Splits: convertInts[int](resp.GetSplits()), Count: convertInts[int](resp.GetCount())}
 	r.mu.Lock()

@@ -46,8 +46,14 @@ func (c toSplitter) Invoke(ctx context.Context, _ string, req, resp any, _ ...gr
 func TestSplitsOfEndedTask(t *testing.T) {
 	here, there := state.ID{1}, state.ID{2}
 	splits := make([]connect.Split, 40)
-	g := &dag.Graph{Inputs: []dag.Input{{Path: "t.csv"}}, Stages: []*dag.Stage{{Tasks: 2, Ops: []dag.Op{{Spec: &dag.Scan{Path: "t.csv"}}}}}}
-	s := NewSplitter(PartHost{Ctx: t.Context(), Self: there}, Scan{Graph: g, Stage: g.Stages[0], Splits: splits, NeedsCounts: true, Readers: []state.ID{here, there}, Cache: NewCountCache()})
+	g := &dag.Graph{
+		Inputs: []dag.Input{{Path: "t.csv"}},
+		Stages: []*dag.Stage{{Tasks: 2, Ops: []dag.Op{{Spec: &dag.Scan{Path: "t.csv"}}}}},
+	}
+	s := NewSplitter(PartHost{Ctx: t.Context(), Self: there}, Scan{
+		Graph: g, Stage: g.Stages[0], Splits: splits, NeedsCounts: true, Readers: []state.ID{here, there},
+		Cache: NewCountCache(),
+	})
 	first, end := context.WithCancel(t.Context())
 	var beside sync.WaitGroup
 	returned := make(chan struct{})
@@ -55,8 +61,14 @@ func TestSplitsOfEndedTask(t *testing.T) {
 		end()
 		<-returned
 	}}
-	host := PartHost{Ctx: t.Context(), Self: here, RunInBackground: func(f func()) bool { beside.Go(f); return true }, FailTasks: func(err error) { t.Error(err) }}
-	r := NewRemoteSplits(host, conn, &api.ScanName{Count: int64(len(splits))}, splits, func(err error) error { return err })
+	host := PartHost{
+		Ctx: t.Context(), Self: here, RunInBackground: func(f func()) bool {
+			beside.Go(f)
+			return true
+		}, FailTasks: func(err error) { t.Error(err) },
+	}
+	r := NewRemoteSplits(host, conn, &api.ScanName{Count: int64(len(splits))}, splits,
+		func(err error) error { return err })
 	if got, err := r.Take(first, 3); !errors.Is(err, context.Canceled) {
 		t.Fatalf("the task that has ended gets %v, %v", got, err)
 	}

@@ -33,7 +33,9 @@ func (e *Error) Error() string { return e.Msg }
 
 // FromBytes converts a binary column to type t by applying f to each value. For a
 // dictionary-encoded column, f is applied once per dictionary value.
-func FromBytes[R vec.FixedWidth](mem memory.Allocator, a arrow.Array, t types.Type, f func([]byte) (R, bool)) (arrow.Array, error) {
+func FromBytes[R vec.FixedWidth](
+	mem memory.Allocator, a arrow.Array, t types.Type, f func([]byte) (R, bool),
+) (arrow.Array, error) {
 	out := vec.NewFixedBuilder[R](mem, t.Arrow(), a.Len())
 	out.Merge(vec.ValidityOf(a))
 	r := vec.Strings(a)

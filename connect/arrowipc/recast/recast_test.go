@@ -59,7 +59,8 @@ func TestParseHalfFloat(t *testing.T) {
 			want = -want
 		}
 		got, ok := ParseHalfFloat(binary.LittleEndian.AppendUint16(nil, uint16(n)))
-		if !ok || float64(got) != want && !math.IsNaN(want) || math.IsNaN(want) != math.IsNaN(float64(got)) || math.Signbit(float64(got)) != (n>>15 == 1) {
+		if !ok || float64(got) != want && !math.IsNaN(want) || math.IsNaN(want) != math.IsNaN(float64(got)) ||
+			math.Signbit(float64(got)) != (n>>15 == 1) {
 			t.Fatalf("%016b: %v, want %v", n, got, want)
 		}
 	}
@@ -81,15 +82,35 @@ func column(t *testing.T, mem memory.Allocator, typ types.Type, values string) a
 // value, which is the invalid one.
 func TestCast(t *testing.T) {
 	for _, c := range []struct{ from, values, to, want string }{
-		{"INT", `[1, null, -300]`, "FLOAT", "1.0 ∅ -300.0"}, {"INT", `[1, null, -300]`, "INT16", "1 ∅ -300"}, {"INT", `[1, -300]`, "INT8", `1: "-300" cannot be read as INT8`}, {"INT", `[1, 0]`, "BOOL", ""}, {"INT", `[7, null]`, "STRING", "7 ∅"},
-		{"INT", `[99999, 5]`, "DECIMAL(7,2)", "99999.00 5.00"}, {"INT", `[5, 100000]`, "DECIMAL(7,2)", `1: "100000" cannot be read as DECIMAL(7,2)`}, {"INT", `[1]`, "DATE", ""}, {"INT", `[1, null]`, "JSON", "1 ∅"},
-		{"FLOAT32", `[1.5, null]`, "FLOAT", "1.5 ∅"}, {"FLOAT", `[1.5, 1e300]`, "FLOAT32", "1.5 inf"}, {"FLOAT", `[1.5]`, "INT", ""}, {"FLOAT", `[1.5]`, "STRING", "1.5"}, {"DECIMAL(5,2)", `["1.50"]`, "FLOAT", "1.5"},
-		{"BOOL", `[true, null]`, "STRING", "true ∅"}, {"BOOL", `[true]`, "INT", ""}, {"DATE", `["2026-01-31", null]`, "TIMESTAMP", "2026-01-31T00:00:00Z ∅"}, {"TIMESTAMP", `[0]`, "STRING", "1970-01-01 00:00:00"}, {"TIMESTAMP", `[0]`, "INT", ""},
-		{"STRING", `["yes", "F", null]`, "BOOL", "true false ∅"}, {"STRING", `["yes", "maybe"]`, "BOOL", `1: "maybe" cannot be read as BOOL`}, {"STRING", `["7", "x"]`, "INT32", `1: "x" cannot be read as INT32`}, {"STRING", `["1.5", "x"]`, "FLOAT32", `1: "x" cannot be read as FLOAT32`},
-		{"STRING", `["` + strings.Repeat("x", 70) + `"]`, "INT", `0: "` + strings.Repeat("x", 60) + `…" cannot be read as INT`}, {"STRING", `["a"]`, "BYTES", "a"}, {"STRING", `["{}"]`, "LIST<INT>", ""}, {"STRING", `["2 days"]`, "INTERVAL", "2 days"},
-		{"STRING", `["` + strings.Repeat("x", 60) + `"]`, "INT", `0: "` + strings.Repeat("x", 60) + `" cannot be read as INT`},
-		{"LIST<INT>", `[[1, null], null, []]`, "LIST<FLOAT>", "[1.0,null] ∅ []"}, {"LIST<INT>", `[[1], [300]]`, "LIST<INT8>", `1: "300" cannot be read as INT8`}, {"LIST<INT>", `[[1, 2]]`, "STRING", "[1,2]"}, {"LIST<INT>", `[[1]]`, "INT", ""}, {"LIST<INT>", `[[1]]`, "LIST<DATE>", ""}, {"LIST<INT>", `[[1]]`, "STRUCT<a INT>", ""},
-		{"STRUCT<a INT, b INT>", `[{"a": 1, "b": 2}, null]`, "STRUCT<b FLOAT, a INT, c DATE>", `{"b":2.0,"a":1,"c":null} ∅`}, {"STRUCT<a INT>", `[{"a": 300}]`, "STRUCT<a INT8>", `0: "300" cannot be read as INT8`}, {"STRUCT<a INT>", `[{"a": 1}]`, "STRUCT<a DATE>", ""}, {"STRUCT<a INT>", `[{"a": 1}]`, "JSON", `{"a":1}`},
+		{"INT", `[1, null, -300]`, "FLOAT", "1.0 ∅ -300.0"}, {"INT", `[1, null, -300]`, "INT16", "1 ∅ -300"},
+		{"INT", `[1, -300]`, "INT8", `1: "-300" cannot be read as INT8`}, {"INT", `[1, 0]`, "BOOL", ""},
+		{"INT", `[7, null]`, "STRING", "7 ∅"},
+		{"INT", `[99999, 5]`, "DECIMAL(7,2)", "99999.00 5.00"},
+		{"INT", `[5, 100000]`, "DECIMAL(7,2)", `1: "100000" cannot be read as DECIMAL(7,2)`},
+		{"INT", `[1]`, "DATE", ""}, {"INT", `[1, null]`, "JSON", "1 ∅"},
+		{"FLOAT32", `[1.5, null]`, "FLOAT", "1.5 ∅"}, {"FLOAT", `[1.5, 1e300]`, "FLOAT32", "1.5 inf"},
+		{"FLOAT", `[1.5]`, "INT", ""}, {"FLOAT", `[1.5]`, "STRING", "1.5"},
+		{"DECIMAL(5,2)", `["1.50"]`, "FLOAT", "1.5"},
+		{"BOOL", `[true, null]`, "STRING", "true ∅"}, {"BOOL", `[true]`, "INT", ""},
+		{"DATE", `["2026-01-31", null]`, "TIMESTAMP", "2026-01-31T00:00:00Z ∅"},
+		{"TIMESTAMP", `[0]`, "STRING", "1970-01-01 00:00:00"}, {"TIMESTAMP", `[0]`, "INT", ""},
+		{"STRING", `["yes", "F", null]`, "BOOL", "true false ∅"},
+		{"STRING", `["yes", "maybe"]`, "BOOL", `1: "maybe" cannot be read as BOOL`},
+		{"STRING", `["7", "x"]`, "INT32", `1: "x" cannot be read as INT32`},
+		{"STRING", `["1.5", "x"]`, "FLOAT32", `1: "x" cannot be read as FLOAT32`},
+		{"STRING", `["` + strings.Repeat("x", 70) + `"]`, "INT",
+			`0: "` + strings.Repeat("x", 60) + `…" cannot be read as INT`}, {"STRING", `["a"]`, "BYTES", "a"},
+		{"STRING", `["{}"]`, "LIST<INT>", ""}, {"STRING", `["2 days"]`, "INTERVAL", "2 days"},
+		{"STRING", `["` + strings.Repeat("x", 60) + `"]`, "INT",
+			`0: "` + strings.Repeat("x", 60) + `" cannot be read as INT`},
+		{"LIST<INT>", `[[1, null], null, []]`, "LIST<FLOAT>", "[1.0,null] ∅ []"},
+		{"LIST<INT>", `[[1], [300]]`, "LIST<INT8>", `1: "300" cannot be read as INT8`},
+		{"LIST<INT>", `[[1, 2]]`, "STRING", "[1,2]"}, {"LIST<INT>", `[[1]]`, "INT", ""},
+		{"LIST<INT>", `[[1]]`, "LIST<DATE>", ""}, {"LIST<INT>", `[[1]]`, "STRUCT<a INT>", ""},
+		{"STRUCT<a INT, b INT>", `[{"a": 1, "b": 2}, null]`, "STRUCT<b FLOAT, a INT, c DATE>",
+			`{"b":2.0,"a":1,"c":null} ∅`},
+		{"STRUCT<a INT>", `[{"a": 300}]`, "STRUCT<a INT8>", `0: "300" cannot be read as INT8`},
+		{"STRUCT<a INT>", `[{"a": 1}]`, "STRUCT<a DATE>", ""}, {"STRUCT<a INT>", `[{"a": 1}]`, "JSON", `{"a":1}`},
 	} {
 		from, err := types.Parse(c.from)
 		to, wrong := types.Parse(c.to)

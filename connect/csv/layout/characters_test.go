@@ -52,7 +52,8 @@ func TestCharFrequency(t *testing.T) {
 	}
 	sjis := byName[ShiftJIS]
 	for text, want := range map[string]string{
-		"": "0", "only ASCII": "0", "\x93\xFA\x96\x7B": "1", "a\x93\xFAb\x81\x41": "0.85", "\x93\xFA\xB1": "0.5", "\x93\xFA\x96": "1", "\x80\x93\xFA": "0", "\x93\xFA\x80\x80": "0",
+		"": "0", "only ASCII": "0", "\x93\xFA\x96\x7B": "1", "a\x93\xFAb\x81\x41": "0.85", "\x93\xFA\xB1": "0.5",
+		"\x93\xFA\x96": "1", "\x80\x93\xFA": "0", "\x93\xFA\x80\x80": "0",
 	} {
 		if got := fmt.Sprint(sjis.textFrequency([]byte(text))); got != want {
 			t.Errorf("%x: %s, not %s", text, got, want)
@@ -107,20 +108,25 @@ func TestLetterFrequency(t *testing.T) {
 
 // TestCharactersOfText checks isText, isStray and HasPadding.
 func TestCharactersOfText(t *testing.T) {
-	for text, want := range map[string]bool{"a é\n\t": true, "soft\u00ADhyphen": true, "zero\u200Bwidth": true, "\x01": false, "\x7F": false, "\uFFFD": false, "": true} {
+	for text, want := range map[string]bool{
+		"a é\n\t": true, "soft\u00ADhyphen": true, "zero\u200Bwidth": true, "\x01": false, "\x7F": false,
+		"\uFFFD": false, "": true,
+	} {
 		if got := isText([]byte(text)); got != want {
 			t.Errorf("%q is text: %t", text, got)
 		}
 	}
 	for r, want := range map[rune]bool{
-		'a': false, 'ſ': false, 'ƀ': true, 'ɐ': true, 'Я': false, 'ω': false, '東': false, 'ー': false, 'ｱ': false, 'Ａ': false, '！': false, '€': false, '٣': false, '𐌰': true, '\uFB01': true,
+		'a': false, 'ſ': false, 'ƀ': true, 'ɐ': true, 'Я': false, 'ω': false, '東': false, 'ー': false, 'ｱ': false,
+		'Ａ': false, '！': false, '€': false, '٣': false, '𐌰': true, '\uFB01': true,
 	} {
 		if got := isStray(r); got != want {
 			t.Errorf("%c is stray: %t", r, got)
 		}
 	}
 	for text, want := range map[string]bool{
-		"ab\x00\x00,c\n": true, "\"ab\x00\",c\n": true, "a,b\x00\n": true, "a,b\x00": true, "a\x00 ,b\n": true, "a\x00b,c\n": false, "\x00a,b\n": false, "a\x00,\x01\n": false, "a\x00,b\nc\x01": true,
+		"ab\x00\x00,c\n": true, "\"ab\x00\",c\n": true, "a,b\x00\n": true, "a,b\x00": true, "a\x00 ,b\n": true,
+		"a\x00b,c\n": false, "\x00a,b\n": false, "a\x00,\x01\n": false, "a\x00,b\nc\x01": true,
 	} {
 		if got := HasPadding([]byte(text)); got != want {
 			t.Errorf("%q has padding: %t", text, got)
@@ -145,7 +151,8 @@ func TestEncodingOfOddText(t *testing.T) {
 		{"a\x00", false, UTF8},
 		{"a\x00b\x00", false, UTF16LE},
 		{"\x00a\x00b", false, UTF16BE},
-		{"ab\n\x00cd\n\x00", false, UTF8},                      // NUL padding, although each byte pair is a Chinese character
+		// NUL padding, although each byte pair is a Chinese character
+		{"ab\n\x00cd\n\x00", false, UTF8},
 		{"P\x02\n\x00", false, UTF8},                           // not the letter ɐ
 		{"\x1C\x048\x04@\x04 \x005\x00\n\x00", false, UTF16LE}, // Мир 5
 		{"\x1C\x048\x04@\x04 \x005\x00", false, UTF8},          // one unterminated line is not enough evidence
@@ -164,8 +171,10 @@ func TestEncodingOfOddText(t *testing.T) {
 		want     string
 		took     int
 	}{
-		{Windows1252, "K\xF6ln é \xC3", false, "Köln é ", 8}, {Windows1252, "K\xF6ln é \xC3", true, "Köln é Ã", 9}, {Windows1252, "\x80\x9F\xA0\x81", true, "€Ÿ\u00A0\u0081", 4},
-		{UTF16BE, "\x00a\x00", false, "a", 2}, {UTF16BE, "\x00a\x00", true, "a\uFFFD", 3}, {GBK, "a\xB5\xC4\xB5", false, "a的", 3},
+		{Windows1252, "K\xF6ln é \xC3", false, "Köln é ", 8}, {Windows1252, "K\xF6ln é \xC3", true, "Köln é Ã", 9},
+		{Windows1252, "\x80\x9F\xA0\x81", true, "€Ÿ\u00A0\u0081", 4},
+		{UTF16BE, "\x00a\x00", false, "a", 2}, {UTF16BE, "\x00a\x00", true, "a\uFFFD", 3},
+		{GBK, "a\xB5\xC4\xB5", false, "a的", 3},
 	} {
 		if got, took := tt.encoding.decode(nil, []byte(tt.text), tt.last); string(got) != tt.want || took != tt.took {
 			t.Errorf("%q of %d: %q, %d bytes, not %q, %d", tt.text, tt.encoding, got, took, tt.want, tt.took)

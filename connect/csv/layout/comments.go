@@ -81,7 +81,8 @@ func (l *Layout) widthBeside(rows []numberedRow) (usualWidth int) {
 func (l *Layout) noticeComments(rows []numberedRow, above int) {
 	for _, r := range rows {
 		if r.mayBeComment() && !r.isComment() {
-			l.notice("skipped lines that start with %c, such as line %d; specify comment = '%[1]c' to confirm, or (comment = '', on_error = 'null') to read them as rows", mark, above+r.line+1)
+			l.notice("skipped lines that start with %c, such as line %d; specify comment = '%[1]c' to confirm, "+
+				"or (comment = '', on_error = 'null') to read them as rows", mark, above+r.line+1)
 			return
 		}
 	}
@@ -99,6 +100,7 @@ func (l *Layout) checkCommentLine(text []byte, line int64) error {
 	}
 	return &connect.Error{
 		Line: line, Msg: fmt.Sprintf("this row starts with %c, like the comments above it", l.Comment),
-		Hint: fmt.Sprintf("use comment = '%c' to skip it too, or (comment = '', on_error = 'skip') to read it and skip the others", l.Comment),
+		Hint: fmt.Sprintf("use comment = '%c' to skip it too, or (comment = '', on_error = 'skip') to read it and "+
+			"skip the others", l.Comment),
 	}
 }

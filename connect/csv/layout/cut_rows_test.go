@@ -10,29 +10,36 @@ import (
 
 // oddRows are rows in various nonstandard styles, including some malformed ones.
 var oddRows = []string{
-	"a,b\r\n1,2\r\n", "\"a\"\"b\",c\n", "\"a\\\"b\",c\\\n\"\\\\\",\\\"\n", "\"a\" ,\"b\"\t\r\n\"c\" x,d\n", "a, \"b\" , c \n", "\"two\nlines\",x\r\n\"\r\n\"\r\n", "\"open,b\nc\n", "x,\"open\n\"y\",z\n",
-	"\"a\"b\",c\n", "\"\",\"\"\n\"\"\n\n,\n", "a\rb,\"c\"\r,d\"\n", "\"x\"\ry\n", " \"a\"\n\t\"b\"\t,\t\n", "\"a\"\t\"b\"\nc\t d\n", "'a','b''c'\n", "\"a \" \",b\n\"c\"  \n",
+	"a,b\r\n1,2\r\n", "\"a\"\"b\",c\n", "\"a\\\"b\",c\\\n\"\\\\\",\\\"\n", "\"a\" ,\"b\"\t\r\n\"c\" x,d\n",
+	"a, \"b\" , c \n", "\"two\nlines\",x\r\n\"\r\n\"\r\n", "\"open,b\nc\n", "x,\"open\n\"y\",z\n",
+	"\"a\"b\",c\n", "\"\",\"\"\n\"\"\n\n,\n", "a\rb,\"c\"\r,d\"\n", "\"x\"\ry\n", " \"a\"\n\t\"b\"\t,\t\n",
+	"\"a\"\t\"b\"\nc\t d\n", "'a','b''c'\n", "\"a \" \",b\n\"c\"  \n",
 }
 
 // TestCutRows checks that text truncated at any point yields the same rows as the full text, except
 // for rows that may be incomplete.
 func TestCutRows(t *testing.T) {
 	for _, l := range []Layout{
-		{Delimiter: ',', Quote: '"'}, {Delimiter: ',', Quote: '"', Escape: '\\'}, {Delimiter: ',', Quote: '"', Blanks: true}, {Delimiter: '\t', Quote: '"', Blanks: true},
-		{Delimiter: ',', Quote: '"', Escape: '"'}, {Delimiter: ',', Quote: '\''}, {Delimiter: ','}, {Delimiter: ' ', Quote: '"'},
+		{Delimiter: ',', Quote: '"'}, {Delimiter: ',', Quote: '"', Escape: '\\'},
+		{Delimiter: ',', Quote: '"', Blanks: true}, {Delimiter: '\t', Quote: '"', Blanks: true},
+		{Delimiter: ',', Quote: '"', Escape: '"'}, {Delimiter: ',', Quote: '\''}, {Delimiter: ','},
+		{Delimiter: ' ', Quote: '"'},
 	} {
 		for _, text := range oddRows {
 			read := func(text string, last bool) (rows []string) {
 				l.eachRow([]byte(text), last, func(r *row, at, next int) bool {
-					rows = append(rows, fmt.Sprintf("%q %t %t %d %d from %d to %d", r.fields, r.quoted, r.odd, r.broken, r.open, at, next))
+					rows = append(rows, fmt.Sprintf("%q %t %t %d %d from %d to %d",
+						r.fields, r.quoted, r.odd, r.broken, r.open, at, next))
 					return true
 				})
 				return rows
 			}
 			whole := read(text, true)
 			for cut := range len(text) + 1 {
-				if rows := read(text[:cut], false); len(rows) > len(whole) || strings.Join(rows, "\n") != strings.Join(whole[:len(rows)], "\n") {
-					t.Errorf("%q with %c, %c, %c, blanks %t, has %s\nbut cut at %d %s", text, l.Delimiter, l.Quote, l.Escape, l.Blanks, strings.Join(whole, "\n"), cut, strings.Join(rows, "\n"))
+				if rows := read(text[:cut], false); len(rows) > len(whole) ||
+					strings.Join(rows, "\n") != strings.Join(whole[:len(rows)], "\n") {
+					t.Errorf("%q with %c, %c, %c, blanks %t, has %s\nbut cut at %d %s", text, l.Delimiter, l.Quote,
+						l.Escape, l.Blanks, strings.Join(whole, "\n"), cut, strings.Join(rows, "\n"))
 				}
 			}
 		}
@@ -46,7 +53,9 @@ func TestPieces(t *testing.T) {
 		for before := -3; before <= 1; before++ {
 			first := strings.Repeat("x", pieceBytes+before-2) + ",1"
 			text := first + end + "y,\"2" + end + "3\"" + end + "z,4" + end
-			out, err := io.ReadAll(NewRewriter(strings.NewReader(text), Layout{Encoding: UTF8, Delimiter: ',', Quote: '"', Width: 2, Returns: true}))
+			out, err := io.ReadAll(NewRewriter(strings.NewReader(text), Layout{
+				Encoding: UTF8, Delimiter: ',', Quote: '"', Width: 2, Returns: true,
+			}))
 			want := strings.ReplaceAll(first+"\ny,\"2"+end+"3\"\nz,4\n", ",", string(rune(Separator)))
 			if err != nil || !bytes.Equal(out, []byte(want)) {
 				t.Errorf("%q ends at %d of a piece: %q, %v", end, before, out[min(len(out), len(first)-3):], err)
@@ -58,7 +67,8 @@ func TestPieces(t *testing.T) {
 // TestParse parses single rows and checks their fields and any nonstandard syntax. Quoted fields
 // are marked with an asterisk.
 func TestParse(t *testing.T) {
-	plain, escape, blanks, tabs := Layout{Delimiter: ',', Quote: '"'}, Layout{Delimiter: ',', Quote: '"', Escape: '\\'}, Layout{Delimiter: ',', Quote: '"', Blanks: true}, Layout{Delimiter: '\t', Quote: '"', Blanks: true}
+	plain, escape, blanks, tabs := Layout{Delimiter: ',', Quote: '"'}, Layout{Delimiter: ',', Quote: '"', Escape: '\\'},
+		Layout{Delimiter: ',', Quote: '"', Blanks: true}, Layout{Delimiter: '\t', Quote: '"', Blanks: true}
 	for _, tt := range []struct {
 		text   string
 		layout Layout
@@ -106,7 +116,8 @@ func TestParse(t *testing.T) {
 		next, ok := tt.layout.parse(&r, []byte(tt.text), 0, true)
 		var fields []string
 		for i, f := range r.fields {
-			fields = append(fields, fmt.Sprintf("%q", f)+strings.Repeat("*", strings.Count(fmt.Sprint(r.quoted[i]), "true")))
+			fields = append(fields, fmt.Sprintf("%q", f)+strings.Repeat("*",
+				strings.Count(fmt.Sprint(r.quoted[i]), "true")))
 		}
 		got := strings.Join(fields, " ")
 		if r.odd {

@@ -67,7 +67,8 @@ func skipLines(text []byte, n int) []byte {
 
 // sepLineOf parses a first line such as "sep=;" and returns its length and its delimiter.
 func sepLineOf(text []byte) (n int, sep byte) {
-	if len(text) < 6 || !bytes.EqualFold(text[:4], sepLine) || unicode.IsLetter(rune(text[4])) || unicode.IsDigit(rune(text[4])) {
+	if len(text) < 6 || !bytes.EqualFold(text[:4], sepLine) || unicode.IsLetter(rune(text[4])) ||
+		unicode.IsDigit(rune(text[4])) {
 		return 0, 0
 	}
 	switch rest := text[5:]; {
@@ -138,7 +139,8 @@ func (l *Layout) chooseDialect(text []byte, atEOF bool, g GivenLayout) {
 
 // hasOpeningQuote reports whether the quote character appears at the start of any field.
 func hasOpeningQuote(text []byte, delimiter, quote byte) bool {
-	return len(text) > 0 && text[0] == quote || bytes.Contains(text, []byte{'\n', quote}) || bytes.Contains(text, []byte{delimiter, quote})
+	return len(text) > 0 && text[0] == quote || bytes.Contains(text, []byte{'\n', quote}) ||
+		bytes.Contains(text, []byte{delimiter, quote})
 }
 
 func (l *Layout) countBrokenFields(text []byte, atEOF bool) (n int) {
@@ -198,7 +200,8 @@ func (l *Layout) score(text []byte, atEOF bool, usual byte, worth float64) float
 		return 0
 	}
 	pattern := 0.0
-	for _, width := range slices.Sorted(maps.Keys(widths)) { // a fixed order keeps rounding, and therefore ties, deterministic
+	// a fixed order keeps rounding, and therefore ties, deterministic
+	for _, width := range slices.Sorted(maps.Keys(widths)) {
 		pattern += float64(widths[width]) * float64(width-1) / float64(width)
 	}
 	pattern /= float64(rows * len(widths))

@@ -15,7 +15,8 @@ func (l *Layout) noticeDialect(rows []numberedRow, g GivenLayout) {
 			n := bytes.Count(rows[0].fields[0], []byte{other})
 			differs := func(r numberedRow) bool { return r.quoted[0] || bytes.Count(r.fields[0], []byte{other}) != n }
 			if n > 0 && !slices.ContainsFunc(rows, differs) {
-				l.notice("the delimiter %q appears only at the end of each line; use delimiter = %q to split the values", l.Delimiter, other)
+				l.notice("the delimiter %q appears only at the end of each line; "+
+					"use delimiter = %q to split the values", l.Delimiter, other)
 				break
 			}
 		}
@@ -41,7 +42,8 @@ func (l *Layout) noticeDetachedOffset(rows []numberedRow) {
 	const dateAndTime = len("2015-03-15 15:02")
 	for i, f := range rows[len(rows)-1].fields {
 		at := bytes.LastIndexByte(f, ' ')
-		if at < dateAndTime || at+1 == len(f) || f[at+1] != '+' && f[at+1] != '-' || len(bytes.Trim(f[at+2:], "0:")) == 0 {
+		if at < dateAndTime || at+1 == len(f) || f[at+1] != '+' && f[at+1] != '-' ||
+			len(bytes.Trim(f[at+2:], "0:")) == 0 {
 			continue
 		}
 		if columns := guessTypes(rows[len(rows)/2:]); columns[i].HasType() {

@@ -46,9 +46,12 @@ const (
 
 // xtextEncodings are the encodings that are decoded by golang.org/x/text.
 var xtextEncodings = map[Encoding]encoding.Encoding{
-	Windows1250: charmap.Windows1250, Windows1251: charmap.Windows1251, Windows1253: charmap.Windows1253, Windows1254: charmap.Windows1254,
-	GBK: simplifiedchinese.GB18030, Big5: traditionalchinese.Big5, ShiftJIS: japanese.ShiftJIS, EUCKR: korean.EUCKR,
-	EUCJP: japanese.EUCJP, ISO8859_2: charmap.ISO8859_2, KOI8R: charmap.KOI8R, CP850: charmap.CodePage850, CP852: charmap.CodePage852, CP866: charmap.CodePage866,
+	Windows1250: charmap.Windows1250, Windows1251: charmap.Windows1251, Windows1253: charmap.Windows1253,
+	Windows1254: charmap.Windows1254,
+	GBK:         simplifiedchinese.GB18030, Big5: traditionalchinese.Big5, ShiftJIS: japanese.ShiftJIS,
+	EUCKR: korean.EUCKR,
+	EUCJP: japanese.EUCJP, ISO8859_2: charmap.ISO8859_2, KOI8R: charmap.KOI8R, CP850: charmap.CodePage850,
+	CP852: charmap.CodePage852, CP866: charmap.CodePage866,
 	Macintosh: charmap.Macintosh,
 }
 
@@ -58,7 +61,8 @@ func EncodingNamed(name string) Encoding { return names[name] }
 
 // names maps the names in connect.Encodings to encodings.
 var names = map[string]Encoding{
-	"utf-8": UTF8, "utf-16": UTF16LE, "utf-16le": UTF16LE, "utf-16be": UTF16BE, "windows-1252": Windows1252, "latin1": Windows1252,
+	"utf-8": UTF8, "utf-16": UTF16LE, "utf-16le": UTF16LE, "utf-16be": UTF16BE, "windows-1252": Windows1252,
+	"latin1":       Windows1252,
 	"windows-1250": Windows1250, "windows-1251": Windows1251, "windows-1253": Windows1253, "windows-1254": Windows1254,
 	"gbk": GBK, "gb18030": GBK, "big5": Big5, "shift_jis": ShiftJIS, "euc-kr": EUCKR, "euc-jp": EUCJP,
 	"iso-8859-2": ISO8859_2, "koi8-r": KOI8R, "cp850": CP850, "cp852": CP852, "cp866": CP866, "macintosh": Macintosh,
@@ -152,7 +156,8 @@ func detectNonASCIIUTF16(head []byte) Encoding {
 // as UTF-16.
 func isStray(r rune) bool {
 	return r >= 0x180 && !unicode.IsOneOf([]*unicode.RangeTable{
-		unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Cyrillic, unicode.Greek, unicode.Arabic, unicode.Hebrew, unicode.Thai,
+		unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Cyrillic, unicode.Greek,
+		unicode.Arabic, unicode.Hebrew, unicode.Thai,
 		unicode.Devanagari, unicode.P, unicode.S, unicode.Z, unicode.Nd, unicode.Cf, unicode.M,
 	}, r) && (r < 0xFF00 || r > 0xFFEF) && r != 'ー'
 }

@@ -60,14 +60,17 @@ func hasShapeOfRows(head numberedRow, rows []numberedRow) bool {
 	}
 	for i, name := range head.fields {
 		all := func(alike func(f []byte) bool) bool {
-			return !slices.ContainsFunc(rows, func(r numberedRow) bool { return i >= len(r.fields) || !alike(r.fields[i]) })
+			return !slices.ContainsFunc(rows, func(r numberedRow) bool {
+				return i >= len(r.fields) || !alike(r.fields[i])
+			})
 		}
 		for _, sign := range [][]byte{[]byte("@"), []byte("://")} {
 			if bytes.Contains(name, sign) && all(func(f []byte) bool { return bytes.Contains(f, sign) }) {
 				return true
 			}
 		}
-		if shape := shapeOf(name); bytes.ContainsAny(shape, "0-:/.") && all(func(f []byte) bool { return bytes.Equal(shapeOf(f), shape) }) {
+		if shape := shapeOf(name); bytes.ContainsAny(shape, "0-:/.") &&
+			all(func(f []byte) bool { return bytes.Equal(shapeOf(f), shape) }) {
 			return true
 		}
 	}
@@ -220,7 +223,9 @@ func isYear(f []byte) bool {
 
 // yearsBelow reports whether all values in column at are years.
 func yearsBelow(rows []numberedRow, at int) bool {
-	return !slices.ContainsFunc(rows, func(r numberedRow) bool { return at < len(r.fields) && len(r.fields[at]) > 0 && !isYear(r.fields[at]) })
+	return !slices.ContainsFunc(rows, func(r numberedRow) bool {
+		return at < len(r.fields) && len(r.fields[at]) > 0 && !isYear(r.fields[at])
+	})
 }
 
 // noticeHeader adds a notice if the decision whether the first row is a header might surprise the
@@ -233,13 +238,17 @@ func (l *Layout) noticeHeader(rows []numberedRow) {
 		skip := l.Skip + rows[titles].line - head.line
 		l.notice("the column names may be on line %d; use skip = %d to skip the lines above it", skip+1, skip)
 	case l.Header && head.countFilledFields() == 1 && len(head.fields) > 2:
-		l.notice("the first line names only one of %d columns; if it is a title, use skip = %d to skip it", len(head.fields), l.Skip+1)
+		l.notice("the first line names only one of %d columns; if it is a title, use skip = %d to skip it",
+			len(head.fields), l.Skip+1)
 	case l.Header && head.mayBeComment() && len(below) > 0 && (head.isComment() || len(head.fields) == 1):
-		l.notice("the first line was used as the header; use skip = %d to skip it, or header = false to read it as a row", l.Skip+1)
-	case l.Header && (indexColumns(head, below) > 0 && !hasRowNumbers(below) || looksLikeRows(head, below) || repeatsName(head, below) || hasShapeOfRows(head, below)):
+		l.notice("the first line was used as the header; use skip = %d to skip it, "+
+			"or header = false to read it as a row", l.Skip+1)
+	case l.Header && (indexColumns(head, below) > 0 && !hasRowNumbers(below) || looksLikeRows(head, below) ||
+		repeatsName(head, below) || hasShapeOfRows(head, below)):
 		l.notice("the first line was used as the header; use header = false to read it as a row")
 	case !l.Header:
-		l.notice("the first line looks like data, so the columns are named column0, column1, …; use header = true to read it as the header")
+		l.notice("the first line looks like data, so the columns are named column0, column1, …; " +
+			"use header = true to read it as the header")
 	case len(below) > 0 && len(first) > 0 && first[0]-'0' <= 9 && !isYear(first):
 		l.notice("the first line was used as the header; use header = false to read it as a row")
 	}

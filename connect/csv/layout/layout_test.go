@@ -52,14 +52,15 @@ func TestDetect(t *testing.T) {
 		"single quotes":              {"'a','b'\n'1,5','x'\n", ',', 0, []string{"a", "b"}, 2},
 	} {
 		l := detect(t, tc.text, GivenLayout{Skip: -1})
-		if l.Delimiter != tc.delimiter || l.Skip != tc.skip || l.Header != (tc.names != nil) || !slices.Equal(l.Names, tc.names) || l.Width != tc.width {
+		if l.Delimiter != tc.delimiter || l.Skip != tc.skip || l.Header != (tc.names != nil) ||
+			!slices.Equal(l.Names, tc.names) || l.Width != tc.width {
 			t.Errorf("%s: %c, skip %d, header %t %q, width %d", name, l.Delimiter, l.Skip, l.Header, l.Names, l.Width)
 		}
 	}
 }
 
-// Titles that a spreadsheet has padded are skipped if the header below them is unambiguous. Otherwise
-// the first line stays the header, and a notice suggests the other reading.
+// Titles that a spreadsheet has padded are skipped if the header below them is unambiguous.
+// Otherwise the first line stays the header, and a notice suggests the other reading.
 func TestPaddedTitles(t *testing.T) {
 	for text, want := range map[string]struct{ skipped, suggested int }{
 		"Report,,\nid,name,kg\n1,Ann,5\n2,Bob,6\n":            {1, 0},
@@ -87,7 +88,8 @@ func TestPaddedTitles(t *testing.T) {
 			strings.Contains(notices, suggestion) != (want.suggested > 0) {
 			t.Errorf("%q: skipped %d lines, want %+v: %s", text, l.Skip, want, notices)
 		}
-		if l = detect(t, text, GivenLayout{Skip: -1, Header: new(false)}); l.Skip > 0 && !strings.HasPrefix(text, "for") {
+		if l = detect(t, text, GivenLayout{Skip: -1, Header: new(false)}); l.Skip > 0 &&
+			!strings.HasPrefix(text, "for") {
 			t.Errorf("%q: header = false skipped %d lines", text, l.Skip)
 		}
 	}
@@ -95,7 +97,8 @@ func TestPaddedTitles(t *testing.T) {
 
 func TestIsComment(t *testing.T) {
 	for text, want := range map[string]bool{
-		"#": true, "# x": true, "##": true, "#!": true, "#x": false, "#Z": false, "#a": false, "#0": false, "#9": false, "#{": true, "#ä": false, "#\x80": false,
+		"#": true, "# x": true, "##": true, "#!": true, "#x": false, "#Z": false, "#a": false, "#0": false, "#9": false,
+		"#{": true, "#ä": false, "#\x80": false,
 	} {
 		if got := (&row{fields: [][]byte{[]byte(text)}}).isComment(); got != want {
 			t.Errorf("%q: %t", text, got)
@@ -135,12 +138,14 @@ func TestGiven(t *testing.T) {
 		t.Errorf("names of other columns: %+v", l)
 	}
 	for delimiter, skip := range map[byte]int{';': 1, ',': 0} {
-		if l := detect(t, "sep=;\na;b\n1;2\n", GivenLayout{Delimiter: delimiter, Skip: -1}); l.Skip != skip || l.Delimiter != delimiter {
+		if l := detect(t, "sep=;\na;b\n1;2\n", GivenLayout{Delimiter: delimiter, Skip: -1}); l.Skip != skip ||
+			l.Delimiter != delimiter {
 			t.Errorf("delimiter %c below sep=; %+v", delimiter, l)
 		}
 	}
 	for _, usual := range []byte{',', ';'} { // either delimiter splits the rows into two fields
-		if l := detect(t, "a,b;c\nx,y;z\nu,v;w\n", GivenLayout{Usual: usual, Skip: -1}); l.Delimiter != usual || l.Width != 2 {
+		if l := detect(t, "a,b;c\nx,y;z\nu,v;w\n", GivenLayout{Usual: usual, Skip: -1}); l.Delimiter != usual ||
+			l.Width != 2 {
 			t.Errorf("usually %c: %+v", usual, l)
 		}
 	}
@@ -196,7 +201,9 @@ func TestNamedEncodings(t *testing.T) {
 		}
 	}
 	for _, name := range connect.Encodings() {
-		want := map[string]string{"latin1": "windows-1252", "gb18030": "gbk", "utf-8": "", "utf-16": "", "utf-16le": "", "utf-16be": ""}
+		want := map[string]string{
+			"latin1": "windows-1252", "gb18030": "gbk", "utf-8": "", "utf-16": "", "utf-16le": "", "utf-16be": "",
+		}
 		legacy, other := want[name]
 		if !other {
 			legacy = name
@@ -208,7 +215,9 @@ func TestNamedEncodings(t *testing.T) {
 	for name, tc := range known {
 		want := [][]string{{tc[1], "x"}, {"y", tc[1]}}
 		text := tc[0] + ",x\ny," + tc[0] + "\n"
-		rows, _ := rewrite(t, iotest.OneByteReader(strings.NewReader(text)), Layout{Encoding: EncodingNamed(name), Delimiter: ',', Quote: '"', Width: 2})
+		rows, _ := rewrite(t, iotest.OneByteReader(strings.NewReader(text)), Layout{
+			Encoding: EncodingNamed(name), Delimiter: ',', Quote: '"', Width: 2,
+		})
 		if !slices.EqualFunc(rows, want, slices.Equal) {
 			t.Errorf("%s: %q", name, rows)
 		}
@@ -233,7 +242,9 @@ func rewrite(t *testing.T, in io.Reader, l Layout) (rows [][]string, lines int) 
 
 func TestRewriter(t *testing.T) {
 	const text = "a; b; c\n# none\n1; \"x; \"\"y\"\"\nz\"; 5\" pipe\n\n2;\"say \\\"hi\\\"\";\n3;a\x1Fb;c\rd\n"
-	l := Layout{Encoding: UTF8, Delimiter: ';', Quote: '"', Escape: '\\', Comment: '#', Blanks: true, Header: true, Width: 3}
+	l := Layout{
+		Encoding: UTF8, Delimiter: ';', Quote: '"', Escape: '\\', Comment: '#', Blanks: true, Header: true, Width: 3,
+	}
 	want := [][]string{{"1", "x; \"y\"\nz", `5" pipe`}, {"2", `say "hi"`, ""}, {"3", "a\x1Fb", "c\rd"}}
 	for _, in := range []io.Reader{strings.NewReader(text), iotest.OneByteReader(strings.NewReader(text))} {
 		rows, lines := rewrite(t, in, l)
@@ -241,7 +252,9 @@ func TestRewriter(t *testing.T) {
 			t.Errorf("%q in %d lines", rows, lines)
 		}
 	}
-	_, err := io.ReadAll(NewRewriter(strings.NewReader("a;b\n1;\"x\n2;3\n"), Layout{Encoding: UTF8, Delimiter: ';', Quote: '"', Header: true, Width: 2}))
+	_, err := io.ReadAll(NewRewriter(strings.NewReader("a;b\n1;\"x\n2;3\n"), Layout{
+		Encoding: UTF8, Delimiter: ';', Quote: '"', Header: true, Width: 2,
+	}))
 	if err == nil || !strings.Contains(err.Error(), "unterminated quoted field") {
 		t.Errorf("an open quote: %v", err)
 	}
@@ -250,7 +263,10 @@ func TestRewriter(t *testing.T) {
 // FuzzLayout checks that detection terminates on any input and that rewriting preserves the number
 // of lines.
 func FuzzLayout(f *testing.F) {
-	for _, s := range []string{"a,b\n1,2\n", "sep=;\na;b\n", "# x\n\na\tb\n1\t\"2\n3\"\n", "'a','b'\n'c\\'',1", "\"a\"\n\"b\"c\n\"", "\xff\xfea\x00", "a\rb\r"} {
+	for _, s := range []string{
+		"a,b\n1,2\n", "sep=;\na;b\n", "# x\n\na\tb\n1\t\"2\n3\"\n", "'a','b'\n'c\\'',1", "\"a\"\n\"b\"c\n\"",
+		"\xff\xfea\x00", "a\rb\r",
+	} {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -265,7 +281,8 @@ func FuzzLayout(f *testing.F) {
 		}
 		l.Encoding, l.Returns = e, returns
 		out, err := io.ReadAll(NewRewriter(bytes.NewReader(data[mark:]), l))
-		if have := bytes.Count(text, newline); err == nil && (bytes.Count(out, newline) < have || bytes.Count(out, newline) > have+1) {
+		if have := bytes.Count(text, newline); err == nil &&
+			(bytes.Count(out, newline) < have || bytes.Count(out, newline) > have+1) {
 			t.Fatalf("%d lines of %d: %q", bytes.Count(out, newline), have, out)
 		}
 	})

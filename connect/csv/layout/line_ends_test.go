@@ -45,7 +45,8 @@ func TestReturnsAsLineEnds(t *testing.T) {
 		}
 	}
 	var e lineEnds
-	for _, piece := range []struct{ text, want string }{{"a\r", "a\r"}, {"\nb\rc", "\nb\nc"}} { // a CRLF split across two chunks
+	// a CRLF split across two chunks
+	for _, piece := range []struct{ text, want string }{{"a\r", "a\r"}, {"\nb\rc", "\nb\nc"}} {
 		got := []byte(piece.text)
 		if e.convert(got, false); string(got) != piece.want {
 			t.Errorf("%q becomes %q, want %q", piece.text, got, piece.want)

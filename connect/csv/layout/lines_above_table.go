@@ -13,7 +13,8 @@ import (
 // noticeLinesAbove adds a notice about the lines that were skipped in addition to those that the
 // skip option specifies.
 func (l *Layout) noticeLinesAbove(declared int) {
-	l.notice("skipped %s above the table; specify skip = %d to confirm, or skip = 0 to keep them", lines(l.Skip-declared), l.Skip)
+	l.notice("skipped %s above the table; specify skip = %d to confirm, or skip = 0 to keep them",
+		lines(l.Skip-declared), l.Skip)
 }
 
 func lines(n int) string {
@@ -68,19 +69,23 @@ func (l *Layout) countTitles(rows []numberedRow, g GivenLayout) int {
 func (l *Layout) checkTitles(rows []numberedRow, first int, g GivenLayout) *connect.Error {
 	head, below, above := rows[first], rows[first+1:], rows[first-1]
 	filled, width := above.countFilledFields(), len(head.fields)
-	named := l.isHeader(head, below, true) && !slices.ContainsFunc(head.fields, isNumber) // 447,045 may be a single number
+	// 447,045 may be a single number
+	named := l.isHeader(head, below, true) && !slices.ContainsFunc(head.fields, isNumber)
 	switch {
 	case head.line > above.nextRow: // a blank line separates the title from the table
 	case named && (first > 1 || hasTypedColumn(below)), !distinct(above.fields):
 	case filled < 2 && (width > 2 || g.Delimiter != 0):
 	case filled < 2:
 		return &connect.Error{
-			Line: int64(l.Skip), Msg: "a line with one field precedes rows with two, so it could be a title or the header of a single column",
+			Line: int64(l.Skip), Msg: "a line with one field precedes rows with two, " +
+				"so it could be a title or the header of a single column",
 			Hint: fmt.Sprintf("use skip = %d to skip it, or delimiter = '' to read one column", l.Skip),
 		}
 	default:
 		return &connect.Error{
-			Line: int64(l.Skip), Msg: fmt.Sprintf("a line with %d fields precedes rows with %d, so it could be a title or an incomplete header", filled, width),
+			Line: int64(l.Skip),
+			Msg: fmt.Sprintf("a line with %d fields precedes rows with %d, "+
+				"so it could be a title or an incomplete header", filled, width),
 			Hint: fmt.Sprintf("use skip = %d to skip it", l.Skip),
 		}
 	}

@@ -16,7 +16,8 @@ func oddText(r *rand.Rand) string {
 	d, width := pick(",", ";", "\t", "|"), 1+r.IntN(4)
 	var text strings.Builder
 	for range max(0, r.IntN(5)-2) {
-		text.WriteString(pick("Report", "for 2025", "# made by x", "#1", "", "a title"+d+"of two", "Report"+strings.Repeat(d, width-1), strings.Repeat(d, width-1)) + "\n")
+		text.WriteString(pick("Report", "for 2025", "# made by x", "#1", "", "a title"+d+"of two",
+			"Report"+strings.Repeat(d, width-1), strings.Repeat(d, width-1)) + "\n")
 	}
 	kinds := make([]int, width)
 	for i := range kinds {
@@ -36,7 +37,10 @@ func oddText(r *rand.Rand) string {
 			if width == 1 {
 				empty = "z"
 			}
-			row[c] = []string{strconv.Itoa(i), pick("Anna", "Ulm", "name", "x"), pick("1.5", "2,5", "7"), pick("31.12.2026", "5 €", "2025"), pick("a, b", "one; two", empty)}[kind]
+			row[c] = []string{
+				strconv.Itoa(i), pick("Anna", "Ulm", "name", "x"), pick("1.5", "2,5", "7"),
+				pick("31.12.2026", "5 €", "2025"), pick("a, b", "one; two", empty),
+			}[kind]
 		}
 		text.WriteString(strings.Join(row, d) + "\n")
 	}
@@ -75,28 +79,40 @@ func TestNoticesHold(t *testing.T) {
 			}
 			same := func(l Layout) bool {
 				unsure := len(found.Notices) > 1 // the presence of a header is uncertain
-				return l.Delimiter == found.Delimiter && l.Width == found.Width && (unsure || l.Below == found.Below && l.Header == found.Header && slices.EqualFunc(l.Names, found.Names, func(a, b string) bool { return strings.TrimSpace(a) == strings.TrimSpace(b) }))
+				return l.Delimiter == found.Delimiter && l.Width == found.Width &&
+					(unsure || l.Below == found.Below && l.Header == found.Header && slices.EqualFunc(l.Names,
+						found.Names, func(a, b string) bool { return strings.TrimSpace(a) == strings.TrimSpace(b) }))
 			}
-			if skip, ok := number(notice, `skip = (\d+) to confirm`); ok && strings.Contains(notice, "above the table") {
+			if skip, ok := number(notice, `skip = (\d+) to confirm`); ok &&
+				strings.Contains(notice, "above the table") {
 				check("skip", GivenLayout{Skip: skip}, same)
 			}
 			if strings.Contains(notice, "skip = 0 to keep them") {
 				check("skip = 0", GivenLayout{Skip: 0}, func(l Layout) bool { return l.Skip == 0 })
 			}
 			if skip, ok := number(notice, `skip = (\d+) to skip`); ok {
-				check("skip", GivenLayout{Skip: skip}, func(l Layout) bool { return l.Skip >= skip && l.Below > bytes.IndexByte([]byte(text), '\n') })
+				check("skip", GivenLayout{Skip: skip}, func(l Layout) bool {
+					return l.Skip >= skip && l.Below > bytes.IndexByte([]byte(text), '\n')
+				})
 			}
 			if strings.Contains(notice, "header = false to read it as a row") {
-				check("header = false", GivenLayout{Skip: -1, Header: &no}, func(l Layout) bool { return !l.Header && l.Below < found.Below })
+				check("header = false", GivenLayout{Skip: -1, Header: &no}, func(l Layout) bool {
+					return !l.Header && l.Below < found.Below
+				})
 			}
 			if strings.Contains(notice, "header = true to read it") {
-				check("header = true", GivenLayout{Skip: -1, Header: &yes}, func(l Layout) bool { return l.Header && l.Below > found.Below && l.Width == found.Width })
+				check("header = true", GivenLayout{Skip: -1, Header: &yes}, func(l Layout) bool {
+					return l.Header && l.Below > found.Below && l.Width == found.Width
+				})
 			}
 			if strings.Contains(notice, "comment = '#' to confirm") {
-				check("comment", GivenLayout{Skip: -1, Comment: &mark}, func(l Layout) bool { return l.Width == found.Width && l.Comment == mark })
+				check("comment", GivenLayout{Skip: -1, Comment: &mark}, func(l Layout) bool {
+					return l.Width == found.Width && l.Comment == mark
+				})
 			}
 			if at := strings.Index(notice, "delimiter = '"); at >= 0 {
-				check("delimiter", GivenLayout{Skip: -1, Delimiter: notice[at+len("delimiter = '")]}, func(l Layout) bool { return l.Width > 1 })
+				check("delimiter", GivenLayout{Skip: -1, Delimiter: notice[at+len("delimiter = '")]},
+					func(l Layout) bool { return l.Width > 1 })
 			}
 		}
 	}

@@ -98,7 +98,8 @@ func hasGaps(r numberedRow) bool {
 }
 
 // commonNames are words that are frequent in headers and rare as values.
-const commonNames = " address author category city code comment company country date department description email id key " +
+const commonNames = " address author category city code comment company country date department description " +
+	"email id key " +
 	"label name note phone product region role state status title type url user value "
 
 // isTitleOfText decides between a title and a header with one name, above a table without typed

@@ -75,7 +75,8 @@ func (w *Rewriter) fill() {
 	w.text = w.text[:copy(w.text, w.text[w.at:])]
 	w.at = 0
 	have := len(w.raw)
-	w.raw = append(w.raw, make([]byte, max(pieceBytes, len(w.text)))...) // grow geometrically to avoid reparsing a long row too often
+	// grow geometrically to avoid reparsing a long row too often
+	w.raw = append(w.raw, make([]byte, max(pieceBytes, len(w.text)))...)
 	var err error
 	for n := 0; have < len(w.raw) && err == nil; have += n { // io.ReadFull would hide whether src is truncated
 		n, err = w.src.Read(w.raw[have:])
@@ -158,7 +159,10 @@ func (w *Rewriter) next() bool {
 // precedes the quote.
 func (w *Rewriter) open(before []byte) {
 	line := w.lines + int64(bytes.Count(before, newline)) + 1
-	w.fail(&connect.Error{Line: line, Msg: "unterminated quoted field", Hint: "add the closing quote, or use quote = '' to disable quoting"})
+	w.fail(&connect.Error{
+		Line: line, Msg: "unterminated quoted field",
+		Hint: "add the closing quote, or use quote = '' to disable quoting",
+	})
 }
 
 // fail stops the rewriter. err is returned after the rows that have already been written.

@@ -176,7 +176,8 @@ func (l *Layout) endsField(text []byte, i int) bool {
 			return false
 		}
 	}
-	return i >= len(text) || text[i] == l.Delimiter || text[i] == '\n' || text[i] == '\r' && (i+1 >= len(text) || text[i+1] == '\n')
+	return i >= len(text) || text[i] == l.Delimiter || text[i] == '\n' ||
+		text[i] == '\r' && (i+1 >= len(text) || text[i+1] == '\n')
 }
 
 func (r *row) copyFields() []string {

@@ -29,7 +29,8 @@ func (l *Layout) isSingleColumn(rows []numberedRow, g GivenLayout) bool {
 	if len(rows[0].fields) > 1 { // a comment, which counts as a row in a single-column table
 		return alone == len(below)
 	}
-	if g.Skip < 0 && l.countTitles(rows, g) > 0 && (len(below) > 1 && len(below[0].fields) > 2 || rows[1].line > rows[0].nextRow) {
+	if g.Skip < 0 && l.countTitles(rows, g) > 0 &&
+		(len(below) > 1 && len(below[0].fields) > 2 || rows[1].line > rows[0].nextRow) {
 		return false
 	}
 	inText := l.hasDelimitersInText(below)
@@ -40,9 +41,11 @@ func (l *Layout) isSingleColumn(rows []numberedRow, g GivenLayout) bool {
 	}
 	switch parted := slices.IndexFunc(rows, func(r numberedRow) bool { return len(r.fields) > 1 }); {
 	case parted >= 0 && alike:
-		l.notice("the file was read as a single column whose values contain '%c'; use delimiter = '%[1]c' to split them", l.Delimiter)
+		l.notice("the file was read as a single column whose values contain '%c'; "+
+			"use delimiter = '%[1]c' to split them", l.Delimiter)
 	case parted >= 0 && !inText:
-		l.notice("the file was read as a single column; if a table starts further down, use skip = %d", l.Skip+rows[parted].line)
+		l.notice("the file was read as a single column; if a table starts further down, use skip = %d",
+			l.Skip+rows[parted].line)
 	}
 	return true
 }

@@ -72,7 +72,9 @@ type Result struct {
 
 // Read scans a source sequentially, using splits of the given size. It checks that a reader that
 // has failed returns the same error on the next call.
-func Read(src connect.Source, split int64, alloc memory.Allocator, cols []connect.Column, batchRows int) (Result, error) {
+func Read(
+	src connect.Source, split int64, alloc memory.Allocator, cols []connect.Column, batchRows int,
+) (Result, error) {
 	return Scan(src, split, connect.Scan{Columns: cols, BatchRows: batchRows, Alloc: alloc})
 }
 
@@ -92,7 +94,9 @@ func Scan(src connect.Source, split int64, scan connect.Scan) (Result, error) {
 }
 
 // ReadConcurrently is like Read but uses several concurrent readers.
-func ReadConcurrently(src connect.Source, split int64, alloc memory.Allocator, cols []connect.Column, workers int) (Result, error) {
+func ReadConcurrently(
+	src connect.Source, split int64, alloc memory.Allocator, cols []connect.Column, workers int,
+) (Result, error) {
 	var all Result
 	splits, err := src.Splits(split)
 	if err != nil {

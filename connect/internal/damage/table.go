@@ -39,9 +39,11 @@ func Every() types.Schema {
 	add("iv", types.INTERVAL)
 	add("l", types.ListOf(types.INT))
 	add("ls", types.ListOf(types.STRING))
-	st := types.StructOf(types.Field{Name: "x", Type: types.FLOAT}, types.Field{Name: "y z", Type: types.ListOf(types.STRING)})
+	st := types.StructOf(types.Field{Name: "x", Type: types.FLOAT},
+		types.Field{Name: "y z", Type: types.ListOf(types.STRING)})
 	add("st", st)
-	add("deep", types.ListOf(types.ListOf(types.StructOf(types.Field{Name: "in", Type: st}, types.Field{Name: "iv", Type: types.INTERVAL}))))
+	add("deep", types.ListOf(types.ListOf(types.StructOf(types.Field{Name: "in", Type: st},
+		types.Field{Name: "iv", Type: types.INTERVAL}))))
 	return s
 }
 
@@ -102,14 +104,17 @@ func value(r *rand.Rand, t types.Type) any {
 	case types.Int64:
 		return pick[int64](r, math.MinInt64, math.MaxInt64, 0, r.Int64())
 	case types.Float32:
-		return pick(r, math.NaN(), math.Inf(-1), math.Copysign(0, -1), 0, math.MaxFloat32, float64(float32(r.NormFloat64())))
+		return pick(r, math.NaN(), math.Inf(-1), math.Copysign(0, -1), 0, math.MaxFloat32,
+			float64(float32(r.NormFloat64())))
 	case types.Float64:
 		return pick(r, math.NaN(), math.Inf(1), math.Copysign(0, -1), 0, math.SmallestNonzeroFloat64, r.NormFloat64())
 	case types.Decimal:
 		most := decimal128.GetMaxValue(int32(t.Precision))
-		return pick(r, most, most.Negate(), decimal128.FromI64(0), decimal128.FromI64(-1), decimal128.FromI64(int64(r.IntN(1e6))))
+		return pick(r, most, most.Negate(), decimal128.FromI64(0), decimal128.FromI64(-1),
+			decimal128.FromI64(int64(r.IntN(1e6))))
 	case types.String:
-		return pick(r, "", "a", "zwölf Zeich", "🚀 goes well beyond twelve bytes", strings.Repeat("long ", r.IntN(60)), string(rune('a'+r.IntN(26))))
+		return pick(r, "", "a", "zwölf Zeich", "🚀 goes well beyond twelve bytes", strings.Repeat("long ", r.IntN(60)),
+			string(rune('a'+r.IntN(26))))
 	case types.Bytes:
 		return pick(r, []byte{}, []byte{0, 0xff}, bytes.Repeat([]byte{0xfe}, r.IntN(40)))
 	case types.Date:
@@ -117,7 +122,9 @@ func value(r *rand.Rand, t types.Type) any {
 	case types.Timestamp:
 		return arrow.Timestamp(r.Int64N(1<<52) - 1<<51)
 	case types.Interval:
-		return arrow.MonthDayNanoInterval{Months: int32(r.IntN(20)), Days: int32(r.IntN(40)), Nanoseconds: r.Int64N(1<<31) * 1_000_000}
+		return arrow.MonthDayNanoInterval{
+			Months: int32(r.IntN(20)), Days: int32(r.IntN(40)), Nanoseconds: r.Int64N(1<<31) * 1_000_000,
+		}
 	case types.List:
 		out := make([]any, pick(r, 0, 0, 1, 2, 5))
 		for i := range out {

@@ -69,7 +69,8 @@ func newColumn(r *rand.Rand, o Options, name string, depth int) *Column {
 			if i == 0 {
 				k = newColumn(r, o, "f0", depth-1)
 			}
-			c.kids, in, fields = append(c.kids, k), append(in, k.Field), append(fields, types.Field{Name: k.Field.Name, Type: k.Type})
+			c.kids, in, fields = append(c.kids, k), append(in, k.Field),
+				append(fields, types.Field{Name: k.Field.Name, Type: k.Type})
 		}
 		c.Field.Type, c.Type = arrow.StructOf(in...), types.StructOf(fields...)
 	case kind == 2:
@@ -77,7 +78,8 @@ func newColumn(r *rand.Rand, o Options, name string, depth int) *Column {
 		key.Field.Nullable = false
 		m := arrow.MapOfFields(key.Field, val.Field)
 		c.kids, c.Field.Type = []*Column{key, val}, m
-		c.Type = types.ListOf(types.StructOf(types.Field{Name: "key", Type: key.Type}, types.Field{Name: "value", Type: val.Type}))
+		c.Type = types.ListOf(types.StructOf(types.Field{Name: "key", Type: key.Type},
+			types.Field{Name: "value", Type: val.Type}))
 	default:
 		k := newColumn(r, o, "element", depth-1)
 		c.kids, c.Type = []*Column{k}, types.ListOf(k.Type)

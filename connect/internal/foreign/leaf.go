@@ -27,7 +27,9 @@ type Leaf struct {
 
 // leaf builds a Leaf from functions over a Go type. If want is nil, values are expected to be read
 // unchanged.
-func leaf[T any](dt arrow.DataType, t types.Type, gen func(r *rand.Rand) T, want func(T) any, put func(array.Builder, T)) Leaf {
+func leaf[T any](
+	dt arrow.DataType, t types.Type, gen func(r *rand.Rand) T, want func(T) any, put func(array.Builder, T),
+) Leaf {
 	l := Leaf{Stored: dt, Type: t, Make: func(r *rand.Rand) any { return gen(r) }, Want: func(v any) any { return v }}
 	if want != nil {
 		l.Want = func(v any) any { return want(v.(T)) }
@@ -61,8 +63,10 @@ func ints[T number](dt arrow.DataType, t types.Type) Leaf {
 func add[T any](b array.Builder, v T) { b.(appender[T]).Append(v) }
 
 func text(r *rand.Rand) string {
-	return pick(r, "", "a", "ab", "zwölf Zeiche", "dreizehn Zei.", "🚀 goes well beyond twelve bytes", strings.Repeat("x", r.IntN(300)),
-		fmt.Sprintf("a long common beginning %d", r.IntN(1000)), fmt.Sprint(r.Uint64()), "\x00", strings.Repeat("\U0010ffff", r.IntN(20)))
+	return pick(r, "", "a", "ab", "zwölf Zeiche", "dreizehn Zei.", "🚀 goes well beyond twelve bytes",
+		strings.Repeat("x", r.IntN(300)),
+		fmt.Sprintf("a long common beginning %d", r.IntN(1000)), fmt.Sprint(r.Uint64()), "\x00",
+		strings.Repeat("\U0010ffff", r.IntN(20)))
 }
 
 func raw(r *rand.Rand) []byte {
@@ -74,24 +78,28 @@ func raw(r *rand.Rand) []byte {
 }
 
 func floats(r *rand.Rand) float64 {
-	return pick(r, math.NaN(), math.Inf(1), math.Inf(-1), math.Copysign(0, -1), 0, 1.5, r.NormFloat64(), math.Float64frombits(r.Uint64()))
+	return pick(r, math.NaN(), math.Inf(1), math.Inf(-1), math.Copysign(0, -1), 0, 1.5, r.NormFloat64(),
+		math.Float64frombits(r.Uint64()))
 }
 
 func float32s(r *rand.Rand) float32 {
-	return pick(r, float32(math.NaN()), float32(math.Copysign(0, -1)), 0, math.MaxFloat32, float32(r.NormFloat64()), 2.5)
+	return pick(r, float32(math.NaN()), float32(math.Copysign(0, -1)), 0, math.MaxFloat32,
+		float32(r.NormFloat64()), 2.5)
 }
 
 // DecimalOf returns a Leaf for 128-bit decimals.
 func DecimalOf(precision, scale int32) Leaf {
 	most := decimal128.GetMaxValue(precision)
 	gen := func(r *rand.Rand) decimal128.Num {
-		v := pick(r, most, most.Negate(), decimal128.FromI64(0), decimal128.FromI64(-1), decimal128.FromI64(r.Int64N(100)-50))
+		v := pick(r, most, most.Negate(), decimal128.FromI64(0), decimal128.FromI64(-1),
+			decimal128.FromI64(r.Int64N(100)-50))
 		if n := decimal128.New(r.Int64()>>r.IntN(64), r.Uint64()); r.IntN(2) == 0 && n.FitsInPrecision(precision) {
 			v = n
 		}
 		return v
 	}
-	return leaf(&arrow.Decimal128Type{Precision: precision, Scale: scale}, types.DecimalOf(int(precision), int(scale)), gen, nil, add[decimal128.Num])
+	return leaf(&arrow.Decimal128Type{Precision: precision, Scale: scale}, types.DecimalOf(int(precision), int(scale)),
+		gen, nil, add[decimal128.Num])
 }
 
 type num128 = decimal128.Num
@@ -146,22 +154,30 @@ func timestamps(unit arrow.TimeUnit, nanos int64) Leaf {
 func Common() []Leaf {
 	fixed := &arrow.FixedSizeBinaryType{ByteWidth: 7}
 	return []Leaf{
-		leaf(arrow.FixedWidthTypes.Boolean, types.BOOL, func(r *rand.Rand) bool { return r.IntN(2) == 0 }, nil, add[bool]),
+		leaf(arrow.FixedWidthTypes.Boolean, types.BOOL, func(r *rand.Rand) bool { return r.IntN(2) == 0 },
+			nil, add[bool]),
 		ints[int8](arrow.PrimitiveTypes.Int8, types.INT8), ints[int16](arrow.PrimitiveTypes.Int16, types.INT16),
 		ints[int32](arrow.PrimitiveTypes.Int32, types.INT32), ints[int64](arrow.PrimitiveTypes.Int64, types.INT),
 		ints[uint8](arrow.PrimitiveTypes.Uint8, types.INT16), ints[uint16](arrow.PrimitiveTypes.Uint16, types.INT32),
-		ints[uint32](arrow.PrimitiveTypes.Uint32, types.INT), ints[uint64](arrow.PrimitiveTypes.Uint64, types.DecimalOf(20, 0)),
-		leaf(arrow.FixedWidthTypes.Float16, types.FLOAT32, func(r *rand.Rand) float16.Num { return float16.New(pick(r, float32(r.IntN(500))/4, -1.5, 0)) },
+		ints[uint32](arrow.PrimitiveTypes.Uint32, types.INT),
+		ints[uint64](arrow.PrimitiveTypes.Uint64, types.DecimalOf(20, 0)),
+		leaf(arrow.FixedWidthTypes.Float16, types.FLOAT32, func(r *rand.Rand) float16.Num {
+			return float16.New(pick(r, float32(r.IntN(500))/4, -1.5, 0))
+		},
 			func(v float16.Num) any { return float64(v.Float32()) }, add[float16.Num]),
-		leaf(arrow.PrimitiveTypes.Float32, types.FLOAT32, float32s, func(v float32) any { return float64(v) }, add[float32]),
+		leaf(arrow.PrimitiveTypes.Float32, types.FLOAT32, float32s, func(v float32) any { return float64(v) },
+			add[float32]),
 		leaf(arrow.PrimitiveTypes.Float64, types.FLOAT, floats, nil, add[float64]),
 		DecimalOf(5, 2), DecimalOf(18, 0), DecimalOf(38, 37), DecimalOf(21, 3),
 		textLeaf(arrow.BinaryTypes.String), bytesLeaf(arrow.BinaryTypes.Binary, raw),
 		textLeaf(arrow.BinaryTypes.LargeString), bytesLeaf(arrow.BinaryTypes.LargeBinary, raw),
 		bytesLeaf(fixed, func(r *rand.Rand) []byte { return []byte(fmt.Sprintf("%07d", r.IntN(1e7))) }),
-		leaf(arrow.FixedWidthTypes.Date32, types.DATE, func(r *rand.Rand) arrow.Date32 { return arrow.Date32(bits[int32](r)) }, nil, add[arrow.Date32]),
+		leaf(arrow.FixedWidthTypes.Date32, types.DATE, func(r *rand.Rand) arrow.Date32 {
+			return arrow.Date32(bits[int32](r))
+		}, nil, add[arrow.Date32]),
 		timestamps(arrow.Millisecond, 1_000_000), timestamps(arrow.Microsecond, 1000), timestamps(arrow.Nanosecond, 1),
-		clock[arrow.Time32](arrow.FixedWidthTypes.Time32ms, 1000), clock[arrow.Time64](arrow.FixedWidthTypes.Time64us, 1_000_000),
+		clock[arrow.Time32](arrow.FixedWidthTypes.Time32ms, 1000),
+		clock[arrow.Time64](arrow.FixedWidthTypes.Time64us, 1_000_000),
 		clock[arrow.Time64](arrow.FixedWidthTypes.Time64ns, 1_000_000_000),
 	}
 }

@@ -36,7 +36,9 @@ var kinds = []Kind{
 // processes as within one, and in the same order if the edge is ordered. move sends the rows over
 // one edge (see [SendAndReceive]) and returns the rows of each consumer. Each consumer stops after
 // wants rows.
-func CheckSameAcrossProcesses(t *testing.T, processes []int, move func(t *testing.T, k Kind, processes, wants int) [][]string) {
+func CheckSameAcrossProcesses(
+	t *testing.T, processes []int, move func(t *testing.T, k Kind, processes, wants int) [][]string,
+) {
 	t.Helper()
 	const all = 1 << 30
 	for _, k := range kinds {
@@ -46,7 +48,8 @@ func CheckSameAcrossProcesses(t *testing.T, processes []int, move func(t *testin
 				got := k.comparableRows(move(t, k, n, all))
 				for c := range want {
 					if len(want[c]) == 0 || !slices.Equal(got[c], want[c]) {
-						t.Errorf("%d processes: consumer %d received different rows: got %d, want %d", n, c, len(got[c]), len(want[c]))
+						t.Errorf("%d processes: consumer %d received different rows: got %d, want %d",
+							n, c, len(got[c]), len(want[c]))
 					}
 				}
 				move(t, k, n, 70) // stopping early must not hang or leak

@@ -25,7 +25,8 @@ func (s *bufferSection) readViews(b *arrayBuilder) error {
 		return errDescription
 	}
 	refs := make([]*receivedText, named)
-	b.bufs = append(append(make([]*memory.Buffer, 0, 2+named), b.bufs...), nil) // placeholder for the views, which are read below
+	// placeholder for the views, which are read below
+	b.bufs = append(append(make([]*memory.Buffer, 0, 2+named), b.bufs...), nil)
 	for i := range refs {
 		b.bufs = append(b.bufs, nil)
 		r, err := s.number(len(s.texts))

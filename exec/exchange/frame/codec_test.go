@@ -120,7 +120,8 @@ func TestStream(t *testing.T) {
 		b.Release()
 		m.Batch.Release()
 	}
-	if err := st.SendMsg(&emptypb.Empty{}); err == nil || !strings.Contains(err.Error(), "frame: cannot send a *emptypb.Empty on a frame stream") {
+	if err := st.SendMsg(&emptypb.Empty{}); err == nil ||
+		!strings.Contains(err.Error(), "frame: cannot send a *emptypb.Empty on a frame stream") {
 		t.Errorf("err = %v", err)
 	}
 	cancel()
@@ -186,10 +187,12 @@ func TestMarshal(t *testing.T) {
 }
 
 func TestNotFrames(t *testing.T) {
-	if _, err := (Codec{}).Marshal(&op.Batch{}); err == nil || err.Error() != "frame: cannot send a *op.Batch on a frame stream" {
+	if _, err := (Codec{}).Marshal(&op.Batch{}); err == nil ||
+		err.Error() != "frame: cannot send a *op.Batch on a frame stream" {
 		t.Errorf("err = %v", err)
 	}
-	if err := (Codec{}).Unmarshal(nil, new(int)); err == nil || err.Error() != "frame: cannot receive a frame into *int" {
+	if err := (Codec{}).Unmarshal(nil, new(int)); err == nil ||
+		err.Error() != "frame: cannot receive a frame into *int" {
 		t.Errorf("err = %v", err)
 	}
 	f := New(checked(t))
@@ -198,7 +201,8 @@ func TestNotFrames(t *testing.T) {
 	long := append(slices.Repeat(mem.BufferSlice{piece}, MaxBytes>>20), piece[:1])
 	for _, data := range []mem.BufferSlice{nil, {piece[:headSize-1]}, {piece[:headSize]}, long} {
 		want := fmt.Sprintf("frame: invalid frame size %d", data.Len())
-		if err := (Codec{}).Unmarshal(data, f); (err == nil) != (data.Len() == headSize) || err != nil && err.Error() != want {
+		if err := (Codec{}).Unmarshal(data, f); (err == nil) != (data.Len() == headSize) ||
+			err != nil && err.Error() != want {
 			t.Errorf("%d bytes: %v", data.Len(), err)
 		}
 	}

@@ -100,7 +100,8 @@ func agreeInType(t testing.TB, a arrow.Array) {
 func same(t testing.TB, got, want *op.Batch) {
 	t.Helper()
 	if got.Rows != want.Rows || got.Split != want.Split || len(got.Cols) != len(want.Cols) {
-		t.Fatalf("a batch of %d rows of split %d, %d columns; want %d of %d, %d", got.Rows, got.Split, len(got.Cols), want.Rows, want.Split, len(want.Cols))
+		t.Fatalf("a batch of %d rows of split %d, %d columns; want %d of %d, %d",
+			got.Rows, got.Split, len(got.Cols), want.Rows, want.Split, len(want.Cols))
 	}
 	for c := range want.Cols {
 		if g, w := valuesOf(got.Cols[c]), valuesOf(want.Cols[c]); !reflect.DeepEqual(g, w) {
@@ -148,7 +149,9 @@ func TestEveryScalar(t *testing.T) {
 	mem := checked(t)
 	r := rand.New(rand.NewPCG(7, 7))
 	for _, typ := range scalars {
-		for _, typ := range []types.Type{typ, types.ListOf(typ), types.StructOf(types.Field{Name: "x", Type: typ}), types.ListOf(types.ListOf(typ))} {
+		for _, typ := range []types.Type{
+			typ, types.ListOf(typ), types.StructOf(types.Field{Name: "x", Type: typ}), types.ListOf(types.ListOf(typ)),
+		} {
 			for range 10 {
 				l := newLink(t, mem, typ)
 				b := randomBatch(t, r, mem, []types.Type{typ}, 1+r.IntN(70))
@@ -179,7 +182,8 @@ func TestSigns(t *testing.T) {
 		}
 	}
 	for _, n := range []int{-1, 0, MaxCredit + 1} {
-		if _, err := newLink(t, l.mem).e.Encode(Message{Kind: Credit, Split: n}); err == nil || err.Error() != fmt.Sprintf("frame: invalid credit %d", n) {
+		if _, err := newLink(t, l.mem).e.Encode(Message{Kind: Credit, Split: n}); err == nil ||
+			err.Error() != fmt.Sprintf("frame: invalid credit %d", n) {
 			t.Errorf("err = %v", err)
 		}
 	}
@@ -204,7 +208,11 @@ func TestNoColumns(t *testing.T) {
 func TestNullsOfAnyType(t *testing.T) {
 	mem := checked(t)
 	l := newLink(t, mem, types.INT, types.STRING, types.ListOf(types.STRING))
-	m, _ := l.pass(t, Message{Kind: Batch, Batch: &op.Batch{Rows: 3, Cols: []arrow.Array{array.NewNull(3), array.NewNull(3), array.NewNull(3)}}})
+	m, _ := l.pass(t, Message{
+		Kind: Batch, Batch: &op.Batch{
+			Rows: 3, Cols: []arrow.Array{array.NewNull(3), array.NewNull(3), array.NewNull(3)},
+		},
+	})
 	defer m.Batch.Release()
 	for i, c := range m.Batch.Cols {
 		if id := c.DataType().ID(); id != l.d.cols[i].dt.ID() || c.NullN() != 3 {
@@ -223,12 +231,16 @@ func TestRefused(t *testing.T) {
 		return a
 	}
 	for want, b := range map[string]*op.Batch{
-		"frame: a batch with a selection must be compacted before it is sent":      {Rows: 2, Sel: []int32{1}, Cols: []arrow.Array{ints(2)}},
-		"frame: batch has 2 columns, expected 1":                                   {Rows: 2, Cols: []arrow.Array{ints(2), ints(2)}},
-		"frame: column 1 (INT): has 3 rows, but the batch has 2":                   {Rows: 2, Cols: []arrow.Array{ints(3)}},
-		"frame: batch of 4194305 rows is too large to send":                        {Rows: MaxRows + 1},
-		"frame: missing batch":                                                     nil,
-		"frame: column 1 (INT): unexpected Arrow type list<item: int64, nullable>": {Rows: 0, Cols: []arrow.Array{array.MakeArrayOfNull(mem, arrow.ListOf(arrow.PrimitiveTypes.Int64), 0)}},
+		"frame: a batch with a selection must be compacted before it is sent": {Rows: 2, Sel: []int32{1},
+			Cols: []arrow.Array{ints(2)}},
+		"frame: batch has 2 columns, expected 1": {Rows: 2,
+			Cols: []arrow.Array{ints(2), ints(2)}},
+		"frame: column 1 (INT): has 3 rows, but the batch has 2": {Rows: 2,
+			Cols: []arrow.Array{ints(3)}},
+		"frame: batch of 4194305 rows is too large to send": {Rows: MaxRows + 1},
+		"frame: missing batch":                              nil,
+		"frame: column 1 (INT): unexpected Arrow type list<item: int64, nullable>": {Rows: 0,
+			Cols: []arrow.Array{array.MakeArrayOfNull(mem, arrow.ListOf(arrow.PrimitiveTypes.Int64), 0)}},
 	} {
 		e, err := NewEncoder(mem, []types.Type{types.INT})
 		if err != nil {
@@ -267,7 +279,8 @@ func TestRefusedTypes(t *testing.T) {
 		{types.ListOf(types.Type{Kind: types.List}), "frame: column 1[]: list has no element type"},
 		{field(types.Type{Kind: types.List}), "frame: column 1.x: list has no element type"},
 	} {
-		if _, err := NewDecoder(memory.DefaultAllocator, []types.Type{c.t}); (err == nil) != (c.want == "") || err != nil && !strings.HasSuffix(err.Error(), c.want) {
+		if _, err := NewDecoder(memory.DefaultAllocator, []types.Type{c.t}); (err == nil) != (c.want == "") ||
+			err != nil && !strings.HasSuffix(err.Error(), c.want) {
 			t.Errorf("%.60s: %v, want %s", c.t, err, c.want)
 		}
 	}
@@ -283,15 +296,32 @@ func TestArraysOfAColumn(t *testing.T) {
 		t       types.Type
 		yes, no []arrow.DataType
 	}{
-		{types.INT, []arrow.DataType{arrow.PrimitiveTypes.Int64}, []arrow.DataType{arrow.PrimitiveTypes.Int32, arrow.PrimitiveTypes.Float64, arrow.BinaryTypes.StringView}},
-		{types.STRING, []arrow.DataType{arrow.BinaryTypes.String, arrow.BinaryTypes.LargeString, arrow.BinaryTypes.StringView, codes(arrow.BinaryTypes.StringView)},
-			[]arrow.DataType{arrow.BinaryTypes.Binary, arrow.BinaryTypes.BinaryView, codes(arrow.BinaryTypes.BinaryView), codes(arrow.PrimitiveTypes.Int64), arrow.PrimitiveTypes.Int64}},
-		{types.BYTES, []arrow.DataType{arrow.BinaryTypes.Binary, arrow.BinaryTypes.LargeBinary, arrow.BinaryTypes.BinaryView, codes(arrow.BinaryTypes.BinaryView)},
-			[]arrow.DataType{arrow.BinaryTypes.String, arrow.BinaryTypes.StringView, codes(arrow.BinaryTypes.StringView)}},
+		{types.INT, []arrow.DataType{arrow.PrimitiveTypes.Int64},
+			[]arrow.DataType{arrow.PrimitiveTypes.Int32, arrow.PrimitiveTypes.Float64, arrow.BinaryTypes.StringView}},
+		{types.STRING, []arrow.DataType{
+			arrow.BinaryTypes.String, arrow.BinaryTypes.LargeString, arrow.BinaryTypes.StringView,
+			codes(arrow.BinaryTypes.StringView),
+		},
+			[]arrow.DataType{
+				arrow.BinaryTypes.Binary, arrow.BinaryTypes.BinaryView, codes(arrow.BinaryTypes.BinaryView),
+				codes(arrow.PrimitiveTypes.Int64), arrow.PrimitiveTypes.Int64,
+			}},
+		{types.BYTES, []arrow.DataType{
+			arrow.BinaryTypes.Binary, arrow.BinaryTypes.LargeBinary, arrow.BinaryTypes.BinaryView,
+			codes(arrow.BinaryTypes.BinaryView),
+		},
+			[]arrow.DataType{
+				arrow.BinaryTypes.String, arrow.BinaryTypes.StringView, codes(arrow.BinaryTypes.StringView),
+			}},
 		{types.DecimalOf(10, 2), []arrow.DataType{types.DecimalOf(10, 2).Arrow(), types.DecimalOf(9, 2).Arrow()},
-			[]arrow.DataType{types.DecimalOf(11, 2).Arrow(), types.DecimalOf(10, 3).Arrow(), types.DecimalOf(10, 1).Arrow(), arrow.PrimitiveTypes.Int64}},
-		{types.TIMESTAMP, []arrow.DataType{&arrow.TimestampType{Unit: arrow.Microsecond}}, []arrow.DataType{&arrow.TimestampType{Unit: arrow.Second}, arrow.PrimitiveTypes.Int64}},
-		{types.StructOf(a, b), []arrow.DataType{types.StructOf(b, a).Arrow()}, []arrow.DataType{types.StructOf(a).Arrow(), arrow.PrimitiveTypes.Int64}},
+			[]arrow.DataType{
+				types.DecimalOf(11, 2).Arrow(), types.DecimalOf(10, 3).Arrow(), types.DecimalOf(10, 1).Arrow(),
+				arrow.PrimitiveTypes.Int64,
+			}},
+		{types.TIMESTAMP, []arrow.DataType{&arrow.TimestampType{Unit: arrow.Microsecond}},
+			[]arrow.DataType{&arrow.TimestampType{Unit: arrow.Second}, arrow.PrimitiveTypes.Int64}},
+		{types.StructOf(a, b), []arrow.DataType{types.StructOf(b, a).Arrow()},
+			[]arrow.DataType{types.StructOf(a).Arrow(), arrow.PrimitiveTypes.Int64}},
 	} {
 		l, err := newColumnLayout("x", c.t, 0)
 		if err != nil {
@@ -318,7 +348,8 @@ func TestTooLarge(t *testing.T) {
 		ts, b.Cols = append(ts, typ), append(b.Cols, array.MakeFromData(data))
 	}
 	defer b.Release()
-	if _, err := newLink(t, mem, ts...).e.Encode(Message{Kind: Batch, Batch: b}); err == nil || !strings.HasSuffix(err.Error(), "bytes is too large to send") {
+	if _, err := newLink(t, mem, ts...).e.Encode(Message{Kind: Batch, Batch: b}); err == nil ||
+		!strings.HasSuffix(err.Error(), "bytes is too large to send") {
 		t.Errorf("err = %v", err)
 	}
 }

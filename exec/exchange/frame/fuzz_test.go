@@ -15,7 +15,8 @@ import (
 // fuzzed is a schema that covers every layout. The fuzzer mutates bytes, not types.
 var fuzzed = []types.Type{
 	types.INT, types.BOOL, types.STRING, types.BYTES, types.NULL, types.DecimalOf(20, 3), types.STRING,
-	types.ListOf(types.STRING), types.StructOf(types.Field{Name: "a", Type: types.ListOf(types.NULL)}, types.Field{Name: "b", Type: types.STRING}, types.Field{Name: "c", Type: types.StructOf()}),
+	types.ListOf(types.STRING), types.StructOf(types.Field{Name: "a", Type: types.ListOf(types.NULL)},
+		types.Field{Name: "b", Type: types.STRING}, types.Field{Name: "c", Type: types.StructOf()}),
 	types.ListOf(types.ListOf(types.BOOL)), types.INTERVAL, types.DATE, types.TIMESTAMP, types.FLOAT32,
 }
 
@@ -91,7 +92,8 @@ func FuzzDecode(f *testing.F) {
 			if err != nil {
 				continue
 			}
-			if m.Kind == Credit && (m.Split < 1 || m.Split > MaxCredit) || m.Kind == Enough && m.Split != -1 || m.Kind > Enough {
+			if m.Kind == Credit && (m.Split < 1 || m.Split > MaxCredit) || m.Kind == Enough && m.Split != -1 ||
+				m.Kind > Enough {
 				t.Fatalf("%s comes as %+v", m.Kind, m)
 			}
 			if m.Batch != nil {

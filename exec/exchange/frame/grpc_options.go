@@ -45,7 +45,8 @@ func ServerOptions() []grpc.ServerOption {
 // maximum frame size, and disable buffering for retries.
 func CallOptions() []grpc.CallOption {
 	return []grpc.CallOption{
-		grpc.CallContentSubtype(CodecName), grpc.MaxCallRecvMsgSize(MaxBytes), grpc.MaxCallSendMsgSize(MaxBytes), grpc.MaxRetryRPCBufferSize(0),
+		grpc.CallContentSubtype(CodecName), grpc.MaxCallRecvMsgSize(MaxBytes), grpc.MaxCallSendMsgSize(MaxBytes),
+		grpc.MaxRetryRPCBufferSize(0),
 	}
 }
 

@@ -67,7 +67,11 @@ func textOfSize(t testing.TB, mem memory.Allocator, size int, more ...string) *F
 	l := newLink(t, mem, types.STRING)
 	n := size
 	for {
-		b := &op.Batch{Rows: 1 + len(more), Cols: []arrow.Array{textsOf(mem, append(more, strings.Repeat("some text ", n/10+1)[:n])...)}}
+		b := &op.Batch{
+			Rows: 1 + len(more), Cols: []arrow.Array{
+				textsOf(mem, append(more, strings.Repeat("some text ", n/10+1)[:n])...),
+			},
+		}
 		f, err := l.e.Encode(Message{Kind: Batch, Batch: b})
 		b.Release()
 		if err != nil {
@@ -142,10 +146,12 @@ func TestLongDamaged(t *testing.T) {
 		"frame: invalid size 268435457 for a multi-message frame":     {announce(MaxBytes + 1), full},
 		"frame: invalid size -1 for a multi-message frame":            {announce(-1), full},
 		"frame: a multi-message header has unexpected data":           {append(announce(2*MaxMessage), 0), full},
-		`frame: invalid magic number or version "xF\x01"`:             {append([]byte("x"), announce(2 * MaxMessage)[1:]...), full},
-		"frame: invalid message size 3":                               {{1, 2, 3}},
-		"frame: invalid message size 1572865":                         {make([]byte, MaxMessage+1)},
-		"frame: continuation message has 32 bytes, expected 1572864":  {announce(2 * MaxMessage), announce(2 * MaxMessage)},
+		`frame: invalid magic number or version "xF\x01"`: {append([]byte("x"),
+			announce(2 * MaxMessage)[1:]...), full},
+		"frame: invalid message size 3":       {{1, 2, 3}},
+		"frame: invalid message size 1572865": {make([]byte, MaxMessage+1)},
+		"frame: continuation message has 32 bytes, expected 1572864": {announce(2 * MaxMessage),
+			announce(2 * MaxMessage)},
 	} {
 		mem := &counting{Allocator: memory.NewGoAllocator()}
 		_, err := (&messages{list: list}).receive(mem)
@@ -157,7 +163,8 @@ func TestLongDamaged(t *testing.T) {
 		}
 	}
 	l := newLink(t, checked(t), types.INT)
-	if _, err := decodeBytes(t, l.mem, l.d, announce(2*MaxMessage)); err == nil || err.Error() != "frame: multi-message frame was not assembled" {
+	if _, err := decodeBytes(t, l.mem, l.d, announce(2*MaxMessage)); err == nil ||
+		err.Error() != "frame: multi-message frame was not assembled" {
 		t.Errorf("err = %v", err)
 	}
 }

@@ -136,7 +136,8 @@ func parseHead(b []byte) (h head, err error) {
 	case Batch:
 		return h, nil
 	case EndSplit, Close, Error, Credit, Enough, inPieces:
-		if rows != 0 || columns != 0 || describe != headSize || h.Kind != Error && len(b) != headSize || !h.Kind.usesSplit() && split != -1 {
+		if rows != 0 || columns != 0 || describe != headSize || h.Kind != Error && len(b) != headSize ||
+			!h.Kind.usesSplit() && split != -1 {
 			return h, fmt.Errorf("%s has unexpected data", h.Kind)
 		}
 		switch {

@@ -23,7 +23,8 @@ func checked(t testing.TB) *memory.CheckedAllocator {
 
 var scalars = []types.Type{
 	types.NULL, types.BOOL, types.INT8, types.INT16, types.INT32, types.INT, types.FLOAT32, types.FLOAT,
-	types.DecimalOf(38, 2), types.DecimalOf(9, 9), types.STRING, types.BYTES, types.DATE, types.TIMESTAMP, types.INTERVAL,
+	types.DecimalOf(38, 2), types.DecimalOf(9, 9), types.STRING, types.BYTES, types.DATE, types.TIMESTAMP,
+	types.INTERVAL,
 }
 
 // randomType returns a type with at most depth levels of nesting.
@@ -41,7 +42,11 @@ func randomType(r *rand.Rand, depth int) types.Type {
 	return types.StructOf(fields...)
 }
 
-var words = []string{"", "a", "four", "fünf!", "exactly 12 b", "thirteen byte", "a text that is too large to be a view definition to hold", "日本語のとても長いテキスト", "😀", "some 🌧 rain falls on the sea, and no one is there"}
+var words = []string{
+	"", "a", "four", "fünf!", "exactly 12 b", "thirteen byte",
+	"a text that is too large to be a view definition to hold", "日本語のとても長いテキスト", "😀",
+	"some 🌧 rain falls on the sea, and no one is there",
+}
 
 // randomColumn returns a column of n rows in a random layout, often a slice of a longer array.
 func randomColumn(t testing.TB, r *rand.Rand, mem memory.Allocator, typ types.Type, n int) arrow.Array {
@@ -112,14 +117,18 @@ func randomWhole(t testing.TB, r *rand.Rand, mem memory.Allocator, typ types.Typ
 		return fill(r, mem, dt, n, &nulls, func() int64 { return int64(r.Uint64()) })
 	}
 	if typ.Kind == types.Decimal {
-		return fill(r, mem, dt, n, &nulls, func() decimal128.Num { return decimal128.FromI64(int64(r.Uint64() >> r.IntN(64))) })
+		return fill(r, mem, dt, n, &nulls, func() decimal128.Num {
+			return decimal128.FromI64(int64(r.Uint64() >> r.IntN(64)))
+		})
 	}
 	return fill(r, mem, dt, n, &nulls, func() arrow.MonthDayNanoInterval {
 		return arrow.MonthDayNanoInterval{Months: r.Int32N(100), Days: r.Int32N(100), Nanoseconds: r.Int64N(1e15)}
 	})
 }
 
-func fill[T vec.FixedWidth](_ *rand.Rand, mem memory.Allocator, dt arrow.DataType, n int, nulls *vec.Nulls, value func() T) arrow.Array {
+func fill[T vec.FixedWidth](
+	_ *rand.Rand, mem memory.Allocator, dt arrow.DataType, n int, nulls *vec.Nulls, value func() T,
+) arrow.Array {
 	b := vec.NewFixedBuilder[T](mem, dt, n)
 	b.Merge(nulls.Validity())
 	for i := range b.Values {

@@ -85,7 +85,9 @@ func TestCutSizes(t *testing.T) {
 		}
 		b.Release()
 	}
-	few := &op.Batch{Rows: 3, Cols: []arrow.Array{textsOf(mem, strings.Repeat("a", 5000), "b", strings.Repeat("c", 5000))}}
+	few := &op.Batch{
+		Rows: 3, Cols: []arrow.Array{textsOf(mem, strings.Repeat("a", 5000), "b", strings.Repeat("c", 5000))},
+	}
 	defer few.Release()
 	n := 0
 	for p := range SplitBatch(few, 100) {

@@ -58,7 +58,8 @@ func (t *receivedText) isValidUTF8(off, end int) bool {
 	for last > end-utf8.UTFMax && !utf8.RuneStart(t.bytes[last]) {
 		last--
 	}
-	return utf8.Valid(t.bytes[last:end]) && (t.state == valid || t.invalid.countBefore(last) == t.invalid.countBefore(off))
+	return utf8.Valid(t.bytes[last:end]) &&
+		(t.state == valid || t.invalid.countBefore(last) == t.invalid.countBefore(off))
 }
 
 // invalidBytes records the invalid UTF-8 in a buffer, with one bit per byte and a prefix count for

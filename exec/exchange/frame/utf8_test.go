@@ -10,7 +10,10 @@ import (
 // buffers.
 func TestUTF8(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 5))
-	scraps := []string{"a", "plain text", "é", "日本", "😀", "\x80", "\xff", "\xe6\x97", "\xf0\x9f\x98", "\xc0\x80", "\xed\xa0\x80", "\xf4\x90\x80\x80", "\uFFFD"}
+	scraps := []string{
+		"a", "plain text", "é", "日本", "😀", "\x80", "\xff", "\xe6\x97", "\xf0\x9f\x98", "\xc0\x80", "\xed\xa0\x80",
+		"\xf4\x90\x80\x80", "\uFFFD",
+	}
 	for round := range 400 {
 		var b []byte
 		for range 1 + r.IntN(60) {

@@ -62,7 +62,8 @@ func (k *groupKeys) add(mem memory.Allocator, keys []arrow.Array, newRows []int3
 // isRestorable reports whether a value of this type can be reconstructed from its words.
 func isRestorable(dt arrow.DataType) bool {
 	switch dt.ID() {
-	case arrow.BOOL, arrow.INT8, arrow.INT16, arrow.INT32, arrow.DATE32, arrow.INT64, arrow.TIMESTAMP, arrow.DECIMAL128, arrow.STRING_VIEW, arrow.BINARY_VIEW:
+	case arrow.BOOL, arrow.INT8, arrow.INT16, arrow.INT32, arrow.DATE32, arrow.INT64, arrow.TIMESTAMP, arrow.DECIMAL128,
+		arrow.STRING_VIEW, arrow.BINARY_VIEW:
 		return true
 	}
 	return false
@@ -119,7 +120,8 @@ func (t *Table) Keys(from, to int) []arrow.Array {
 // wordsOfType returns the number of key words per value.
 func wordsOfType(dt arrow.DataType) int {
 	switch dt.ID() {
-	case arrow.BOOL, arrow.INT8, arrow.INT16, arrow.INT32, arrow.DATE32, arrow.INT64, arrow.TIMESTAMP, arrow.FLOAT32, arrow.FLOAT64, arrow.NULL:
+	case arrow.BOOL, arrow.INT8, arrow.INT16, arrow.INT32, arrow.DATE32, arrow.INT64, arrow.TIMESTAMP, arrow.FLOAT32,
+		arrow.FLOAT64, arrow.NULL:
 		return 1
 	}
 	return 2
@@ -166,7 +168,9 @@ func (t *Table) restoreColumn(i int, dt arrow.DataType, at, from, to int, nulls 
 	}, &nulls)
 }
 
-func restoreIntegers[T int8 | int16 | int32 | int64](t *Table, dt arrow.DataType, at, from, to int, nulls vec.Nulls) arrow.Array {
+func restoreIntegers[T int8 | int16 | int32 | int64](
+	t *Table, dt arrow.DataType, at, from, to int, nulls vec.Nulls,
+) arrow.Array {
 	b := vec.NewFixedBuilder[T](t.mem, dt, to-from)
 	b.Nulls = nulls
 	for g := range b.Values {

@@ -26,13 +26,29 @@ func TestNestedKeys(t *testing.T) {
 		values []any
 		keys   []int // expected group of each value
 	}{
-		{"zeros and NaN", types.ListOf(types.FLOAT), []any{[]any{0.0}, []any{math.Copysign(0, -1)}, []any{math.NaN()}, []any{math.Float64frombits(0x7ff8000000000099)}, []any{nil}, []any{}, nil}, []int{0, 0, 1, 1, 2, 3, 4}},
-		{"intervals", types.ListOf(types.INTERVAL), []any{[]any{month}, []any{days}, []any{hours}, []any{arrow.MonthDayNanoInterval{}}}, []int{0, 0, 0, 1}},
-		{"text", types.ListOf(types.STRING), []any{[]any{"\xff"}, []any{"\xfe"}, []any{"\uFFFD"}, []any{"null"}, []any{nil}, []any{"NaN"}, []any{`","`}, []any{"", ""}, []any{"a", "b"}, []any{"ab"}, []any{"ab", ""}}, []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10}},
-		{"bytes", types.ListOf(types.BYTES), []any{[]any{[]byte{0}}, []any{[]byte(`\x00`)}, []any{[]byte{0, 0}}, []any{[]byte{0}, []byte{0}}}, []int{0, 1, 2, 3}},
-		{"structs", pair(types.STRING, types.INT), []any{[]any{"1", int64(1)}, []any{nil, int64(1)}, []any{"1", nil}, []any{nil, nil}, nil, []any{"1", int64(1)}}, []int{0, 1, 2, 3, 4, 0}},
-		{"lists of lists", types.ListOf(types.ListOf(types.INT)), []any{[]any{[]any{}, []any{int64(1)}}, []any{[]any{int64(1)}, []any{}}, []any{nil, []any{int64(1)}}, []any{}, []any{[]any{}}}, []int{0, 1, 2, 3, 4}},
-		{"decimals", types.ListOf(types.DecimalOf(9, 2)), []any{[]any{decimal128.FromI64(150)}, []any{decimal128.FromI64(150)}, []any{decimal128.FromI64(-150)}}, []int{0, 0, 1}},
+		{"zeros and NaN", types.ListOf(types.FLOAT), []any{
+			[]any{0.0}, []any{math.Copysign(0, -1)}, []any{math.NaN()}, []any{math.Float64frombits(0x7ff8000000000099)},
+			[]any{nil}, []any{}, nil,
+		}, []int{0, 0, 1, 1, 2, 3, 4}},
+		{"intervals", types.ListOf(types.INTERVAL),
+			[]any{[]any{month}, []any{days}, []any{hours}, []any{arrow.MonthDayNanoInterval{}}}, []int{0, 0, 0, 1}},
+		{"text", types.ListOf(types.STRING), []any{
+			[]any{"\xff"}, []any{"\xfe"}, []any{"\uFFFD"}, []any{"null"}, []any{nil}, []any{"NaN"}, []any{`","`},
+			[]any{"", ""}, []any{"a", "b"}, []any{"ab"}, []any{"ab", ""},
+		}, []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10}},
+		{"bytes", types.ListOf(types.BYTES), []any{
+			[]any{[]byte{0}}, []any{[]byte(`\x00`)}, []any{[]byte{0, 0}}, []any{[]byte{0}, []byte{0}},
+		}, []int{0, 1, 2, 3}},
+		{"structs", pair(types.STRING, types.INT), []any{
+			[]any{"1", int64(1)}, []any{nil, int64(1)}, []any{"1", nil}, []any{nil, nil}, nil, []any{"1", int64(1)},
+		}, []int{0, 1, 2, 3, 4, 0}},
+		{"lists of lists", types.ListOf(types.ListOf(types.INT)), []any{
+			[]any{[]any{}, []any{int64(1)}}, []any{[]any{int64(1)}, []any{}}, []any{nil, []any{int64(1)}}, []any{},
+			[]any{[]any{}},
+		}, []int{0, 1, 2, 3, 4}},
+		{"decimals", types.ListOf(types.DecimalOf(9, 2)), []any{
+			[]any{decimal128.FromI64(150)}, []any{decimal128.FromI64(150)}, []any{decimal128.FromI64(-150)},
+		}, []int{0, 0, 1}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -79,7 +79,8 @@ func findSparse[T int8 | int16 | int32 | int64, G int32 | uint32](s *sparseKeys,
 	there, low, none := s.bits.V, uint64(s.low), null.None()
 	for i := range out {
 		g := uint32(Rejected)
-		if at := uint64(int64(v[i])) - low; at/64 < uint64(len(there)) && there[at/64]>>(at%64)&1 == 1 && (none || null.Valid(i)) {
+		if at := uint64(int64(v[i])) - low; at/64 < uint64(len(there)) && there[at/64]>>(at%64)&1 == 1 &&
+			(none || null.Valid(i)) {
 			g = s.groups.V[s.valuesBefore(at)]
 		}
 		out[i] = G(g)

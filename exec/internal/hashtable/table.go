@@ -192,7 +192,8 @@ func (t *Table) findOrAddHashed(first int, hashes []uint64, out []uint32) error 
 				size := t.addGroup(key, h)
 				t.fresh = append(t.fresh, int32(first+from+i))
 				if asked += size; size > 0 {
-					if err := vec.RequestMemory(t.mem, asked); err != nil { // the operator's account is updated only after the batch
+					// the operator's account is updated only after the batch
+					if err := vec.RequestMemory(t.mem, asked); err != nil {
 						return err
 					}
 				}

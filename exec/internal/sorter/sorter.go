@@ -17,7 +17,9 @@ import (
 )
 
 // Order returns the indexes of the n rows of cols, sorted stably by keys. progress may be nil.
-func Order(ctx context.Context, progress *op.SortProgress, cols []arrow.Array, n int, keys []dag.SortKey) ([]int32, error) {
+func Order(
+	ctx context.Context, progress *op.SortProgress, cols []arrow.Array, n int, keys []dag.SortKey,
+) ([]int32, error) {
 	rows := vec.RowIndexes(n)
 	New(ctx, progress, cols, keys).Sort(rows)
 	return rows, context.Cause(ctx)

@@ -192,7 +192,8 @@ func (j *Join) buildRangeIndex(ctx context.Context) (err error) {
 
 // probeBatch joins a batch of probe rows.
 func (j *Join) probeBatch(ctx context.Context, b *op.Batch, out op.Output) (op.Flow, error) {
-	if j.spilled == nil && j.build.rowCount() == 0 && (j.spec.Kind == dag.InnerJoin || j.spec.Kind == dag.SemiJoin || j.spec.Kind == dag.RightJoin) {
+	if j.spilled == nil && j.build.rowCount() == 0 &&
+		(j.spec.Kind == dag.InnerJoin || j.spec.Kind == dag.SemiJoin || j.spec.Kind == dag.RightJoin) {
 		return op.Enough, nil // no probe row can match
 	}
 	keys, err := b.DenseColumns(j.env.Alloc, j.spec.Probe)
@@ -227,7 +228,9 @@ func (j *Join) probeBatch(ctx context.Context, b *op.Batch, out op.Output) (op.F
 
 // findPairs enumerates the candidate pairs for a probe batch in chunks, using the index if there is
 // one, and keeps the pairs that satisfy cond.
-func (j *Join) findPairs(ctx context.Context, b *op.Batch, keys []arrow.Array, index *rangeIndex, cond *pairCondition, out op.Output) (op.Flow, error) {
+func (j *Join) findPairs(
+	ctx context.Context, b *op.Batch, keys []arrow.Array, index *rangeIndex, cond *pairCondition, out op.Output,
+) (op.Flow, error) {
 	n := b.Len()
 	j.matched = vec.Scratch(j.matched, n)
 	clear(j.matched)
@@ -263,7 +266,9 @@ func (j *Join) findPairs(ctx context.Context, b *op.Batch, keys []arrow.Array, i
 
 // emitMatchingPairs filters the pending pairs and emits the matches. The probe rows before end have
 // no further pairs.
-func (j *Join) emitMatchingPairs(ctx context.Context, b *op.Batch, end int, cond *pairCondition, out op.Output) (op.Flow, error) {
+func (j *Join) emitMatchingPairs(
+	ctx context.Context, b *op.Batch, end int, cond *pairCondition, out op.Output,
+) (op.Flow, error) {
 	turns.Of(ctx).Yield(ctx)
 	if err := ctx.Err(); err != nil {
 		return op.Enough, context.Cause(ctx)
@@ -296,7 +301,8 @@ func (j *Join) emitMatchingPairs(ctx context.Context, b *op.Batch, end int, cond
 	return j.emitPairs(ctx, b, out)
 }
 
-var errMoreThanOne = errkind.TooManyRows.New("a scalar subquery returned more than one row; AGGREGATE it or add LIMIT 1")
+var errMoreThanOne = errkind.TooManyRows.New("a scalar subquery returned more than one row; " +
+	"AGGREGATE it or add LIMIT 1")
 
 // pairCondition is a condition over the columns of both sides.
 type pairCondition struct {

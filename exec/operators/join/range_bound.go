@@ -81,7 +81,8 @@ func (b *rangeBound) computeProbeValues(batch *op.Batch) error {
 	if err != nil {
 		return err
 	}
-	b.probeValues, b.missing, b.prefix, b.compare = asked, vec.ValidityOf(asked), sorter.ValuePrefixes(asked), vec.Comparer(asked, b.values)
+	b.probeValues, b.missing, b.prefix, b.compare = asked, vec.ValidityOf(asked), sorter.ValuePrefixes(asked),
+		vec.Comparer(asked, b.values)
 	return nil
 }
 

@@ -32,7 +32,9 @@ const indexBytesPerRow = 64
 
 // newRangeIndex returns an index over the build side. It returns nil if evaluating a bound fails
 // for some row, because that is an error only if the row is actually compared.
-func newRangeIndex(ctx context.Context, env *op.Env, r *dag.JoinRange, probeColumns int, t *buildSide) (*rangeIndex, error) {
+func newRangeIndex(
+	ctx context.Context, env *op.Env, r *dag.JoinRange, probeColumns int, t *buildSide,
+) (*rangeIndex, error) {
 	x := &rangeIndex{}
 	add := func(spec *dag.JoinBound, after bool) (*rangeBound, error) {
 		b := &rangeBound{env: env, after: after}

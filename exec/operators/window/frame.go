@@ -38,7 +38,8 @@ func (r *windowRows) framesOf(f dag.Frame) (*rowFrames, error) {
 		out.hi[at] = max(out.hi[at], out.lo[at])
 		last := len(out.from) - 1
 		if last < 0 || out.from[last] != out.lo[at] || out.to[last] != out.hi[at] || out.inPart[last] != r.part[at] {
-			out.from, out.to, out.inPart = append(out.from, out.lo[at]), append(out.to, out.hi[at]), append(out.inPart, r.part[at])
+			out.from, out.to, out.inPart = append(out.from, out.lo[at]), append(out.to, out.hi[at]),
+				append(out.inPart, r.part[at])
 			last++
 		}
 		out.id[at] = int32(last)

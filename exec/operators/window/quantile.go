@@ -95,7 +95,9 @@ func (a *windowAggregate) quantilesOfFrames() (arrow.Array, error) {
 }
 
 // interpolate computes, for each frame, a value between the values of two rows.
-func interpolate[T vec.FixedWidth](a *windowAggregate, lower, upper []int32, part []float64, mix func(lo, hi T, part float64) T) arrow.Array {
+func interpolate[T vec.FixedWidth](
+	a *windowAggregate, lower, upper []int32, part []float64, mix func(lo, hi T, part float64) T,
+) arrow.Array {
 	values := vec.Values[T](a.args[0])
 	b := vec.NewFixedBuilder[T](a.w.env.Alloc, a.call.T.Arrow(), len(lower))
 	var none T

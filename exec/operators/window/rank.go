@@ -31,7 +31,9 @@ func (r *windowRows) compute(it *dag.WindowItem) (arrow.Array, error) {
 			return float64(r.rank(at, from)-1) / float64(to-from-1)
 		})
 	case "cume_dist":
-		return r.fractions(func(at, from, to int) float64 { return float64(int(r.peers[r.peer[at]+1])-from) / float64(to-from) })
+		return r.fractions(func(at, from, to int) float64 {
+			return float64(int(r.peers[r.peer[at]+1])-from) / float64(to-from)
+		})
 	case "ntile":
 		return r.ntile(it)
 	case "lag", "lead":

@@ -93,7 +93,9 @@ func (w *Window) finishSpilled(ctx context.Context, out op.Output) error {
 		if a.rows.IsEmpty(i) {
 			continue
 		}
-		if err := a.results.Write(func(put func(*op.Batch) error) error { return w.finishPartition(ctx, i, put) }); err != nil {
+		if err := a.results.Write(func(put func(*op.Batch) error) error {
+			return w.finishPartition(ctx, i, put)
+		}); err != nil {
 			return err
 		}
 	}
@@ -119,7 +121,9 @@ func (w *Window) finishPartition(ctx context.Context, i int, put func(*op.Batch)
 	if err := part.Open(ctx, w.env); err != nil {
 		return err
 	}
-	if err := w.spilled.rows.EachBatch(i, func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, 0, b, nil) }); err != nil {
+	if err := w.spilled.rows.EachBatch(i, func(b *op.Batch) (op.Flow, error) {
+		return part.Push(ctx, 0, b, nil)
+	}); err != nil {
 		return err
 	}
 	if part.spilled != nil {

@@ -137,7 +137,8 @@ func (a *windowAggregate) resultsOfSums(of func(frame int) (wideSum, int64)) (ar
 		if !ok {
 			sums.Release()
 			counts.Release()
-			return nil, errkind.OutOfRange.Errorf("%s: window sum overflows 128 bits; cast the values to FLOAT", a.call.Fn)
+			return nil, errkind.OutOfRange.Errorf("%s: window sum overflows 128 bits; cast the values to FLOAT",
+				a.call.Fn)
 		}
 		sums.Values[i], counts.Values[i] = v, n
 		if n == 0 {
@@ -173,7 +174,8 @@ func (a *windowAggregate) runningSums() (arrow.Array, error) {
 	st := a.call.StateTypes()
 	values, null := vec.Values[float64](a.args[0]), vec.ValidityOf(a.args[0])
 	mem := a.w.env.Alloc
-	sums, rests := vec.NewFixedBuilder[float64](mem, types.FLOAT.Arrow(), len(a.from)), vec.NewFixedBuilder[float64](mem, types.FLOAT.Arrow(), len(a.from))
+	sums, rests := vec.NewFixedBuilder[float64](mem, types.FLOAT.Arrow(), len(a.from)),
+		vec.NewFixedBuilder[float64](mem, types.FLOAT.Arrow(), len(a.from))
 	counts := vec.NewFixedBuilder[int64](mem, types.INT.Arrow(), len(a.from))
 	var sum, rest float64
 	var n int64

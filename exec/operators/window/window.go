@@ -109,7 +109,8 @@ func (w *Window) emitResults(ctx context.Context, rows *windowRows, results []ar
 	var order []int32
 	if w.spec.Position != nil {
 		var err error
-		if order, err = sorter.Order(ctx, w.env.Sorts, rows.cols, rows.n, []dag.SortKey{{Column: *w.spec.Position}}); err != nil {
+		if order, err = sorter.Order(ctx, w.env.Sorts, rows.cols, rows.n,
+			[]dag.SortKey{{Column: *w.spec.Position}}); err != nil {
 			return err
 		}
 	}
@@ -143,7 +144,9 @@ func (w *Window) emitResults(ctx context.Context, rows *windowRows, results []ar
 }
 
 // emitBatchWithResults appends the results to b, pushes it and releases it.
-func (w *Window) emitBatchWithResults(ctx context.Context, b *op.Batch, results []arrow.Array, at []int32, out op.Output) (op.Flow, error) {
+func (w *Window) emitBatchWithResults(
+	ctx context.Context, b *op.Batch, results []arrow.Array, at []int32, out op.Output,
+) (op.Flow, error) {
 	defer b.Release()
 	for _, r := range results {
 		col, err := vec.Take(w.env.Alloc, r, at)

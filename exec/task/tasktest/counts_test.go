@@ -64,7 +64,8 @@ func (c counted) ReadAt(p []byte, off int64) (int, error) {
 
 func (o *opener) OpenSource(ctx context.Context, _ string, _ connect.Options) (connect.Source, error) {
 	o.read = append(o.read, &atomic.Int64{})
-	return csv.Open(ctx, counted{bytes.NewReader(o.data), o.read[len(o.read)-1]}, "t.csv", "csv", connect.Options{Columns: stored})
+	return csv.Open(ctx, counted{bytes.NewReader(o.data), o.read[len(o.read)-1]}, "t.csv", "csv",
+		connect.Options{Columns: stored})
 }
 
 func (*opener) Commit(context.Context) error { return nil }
@@ -76,14 +77,20 @@ var stored = types.Schema{{Name: "n", Type: types.INT}, {Name: "the\ntext", Type
 func scanOf(tasks int, kind dag.Kind, middle ...dag.Spec) *dag.Graph {
 	columns := []connect.Column{{Index: 0}, {Index: -1, Pseudo: connect.PseudoLine}}
 	scan := &dag.Stage{ID: 0, Tasks: tasks, Outputs: []dag.Edge{{ID: 0, To: 1, Kind: kind}}}
-	scan.Ops = append(scan.Ops, dag.Op{Spec: &dag.Scan{Path: "t.csv", Stored: stored, Columns: columns, Names: []string{"n", "l"}}})
+	scan.Ops = append(scan.Ops, dag.Op{
+		Spec: &dag.Scan{Path: "t.csv", Stored: stored, Columns: columns, Names: []string{"n", "l"}},
+	})
 	for i, m := range middle {
 		scan.Ops = append(scan.Ops, dag.Op{Spec: m, Inputs: []int{i}})
 	}
 	last := &dag.Stage{ID: 1, Tasks: 1, Ops: []dag.Op{
-		{Spec: &dag.Receive{Edge: 0, Types: []types.Type{types.INT, types.INT}}}, {Spec: &dag.Result{Columns: []int{0, 1}}, Inputs: []int{0}},
+		{Spec: &dag.Receive{Edge: 0, Types: []types.Type{types.INT, types.INT}}},
+		{Spec: &dag.Result{Columns: []int{0, 1}}, Inputs: []int{0}},
 	}}
-	return &dag.Graph{Stages: []*dag.Stage{scan, last}, Schema: types.Schema{{Name: "n", Type: types.INT}, {Name: "l", Type: types.INT}}}
+	return &dag.Graph{
+		Stages: []*dag.Stage{scan, last},
+		Schema: types.Schema{{Name: "n", Type: types.INT}, {Name: "l", Type: types.INT}},
+	}
 }
 
 // run runs a graph in three parts and returns the numbers and line numbers.

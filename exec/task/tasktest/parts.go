@@ -44,7 +44,10 @@ type partitionedRun struct {
 }
 
 func run(outer context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats, n int) (err error) {
-	c := &partitionedRun{base: assignStages(g), n: n, ready: make(chan struct{}), splits: map[[2]int]*task.SplitCoordinator{}, types: map[int][]types.Type{}, mem: rt.Env.Alloc}
+	c := &partitionedRun{
+		base: assignStages(g), n: n, ready: make(chan struct{}), splits: map[[2]int]*task.SplitCoordinator{},
+		types: map[int][]types.Type{}, mem: rt.Env.Alloc,
+	}
 	for _, st := range g.Stages {
 		for _, o := range st.Ops {
 			if r, ok := o.Spec.(*dag.Receive); ok {
@@ -167,7 +170,10 @@ type partLink struct {
 const maxCredit = 100
 
 func (c *partitionedRun) newLink(edge, producer, consumer int) exchange.RemoteOutput {
-	w := &partLink{c: c, types: c.types[edge], way: make(chan exchange.Message, maxCredit), credit: make(chan struct{}, maxCredit), there: make(chan struct{})}
+	w := &partLink{
+		c: c, types: c.types[edge], way: make(chan exchange.Message, maxCredit), credit: make(chan struct{}, maxCredit),
+		there: make(chan struct{}),
+	}
 	c.wires.Go(func() {
 		select {
 		case <-c.ready:
@@ -229,7 +235,9 @@ func (w *partLink) forwardMessages() {
 
 // encodeAndDecode round-trips a message through a frame. It preserves the origin of the rows, which
 // frames do not carry.
-func (w *partLink) encodeAndDecode(m exchange.Message, enc *frame.Encoder, dec *frame.Decoder) (exchange.Message, error) {
+func (w *partLink) encodeAndDecode(
+	m exchange.Message, enc *frame.Encoder, dec *frame.Decoder,
+) (exchange.Message, error) {
 	if m.Batch == nil {
 		return m, nil
 	}

@@ -60,7 +60,8 @@ func objects(mem memory.Allocator, g *Generator, k Kind, from int64, n int) arro
 			f.Release()
 		}
 	}()
-	return vec.NewStruct(types.Type{Kind: types.Struct, Fields: schemas[k]}.Arrow().(*arrow.StructType), n, fields, &nulls)
+	return vec.NewStruct(types.Type{Kind: types.Struct, Fields: schemas[k]}.Arrow().(*arrow.StructType), n,
+		fields, &nulls)
 }
 
 // A builder builds the chosen columns for events of one kind, one row at a time.

@@ -116,8 +116,9 @@ type PersonEvent struct {
 var (
 	firstNames = strings.Fields("peter paul luke john saul vicky kate julie sarah deiter walter")
 	lastNames  = strings.Fields("shultz abrams spencer white bartels walton smith jones noris")
-	cities     = strings.Split("phoenix,los angeles,san francisco,boise,portland,bend,redmond,seattle,kent,cheyenne", ",")
-	states     = strings.Fields("az ca id or wa wy")
+	cities     = strings.Split("phoenix,los angeles,san francisco,boise,portland,bend,redmond,seattle,kent,cheyenne",
+		",")
+	states = strings.Fields("az ca id or wa wy")
 )
 
 func choose(r *random, list []string) string { return list[r.pick(uint32(len(list)))] }

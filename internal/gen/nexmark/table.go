@@ -66,16 +66,23 @@ func (t Table) Rows() int64 {
 
 var schemas = [3]types.Schema{
 	Person: {
-		{Name: "id", Type: types.INT}, {Name: "name", Type: types.STRING}, {Name: "emailAddress", Type: types.STRING}, {Name: "creditCard", Type: types.STRING},
-		{Name: "city", Type: types.STRING}, {Name: "state", Type: types.STRING}, {Name: "dateTime", Type: types.TIMESTAMP}, {Name: "extra", Type: types.STRING},
+		{Name: "id", Type: types.INT}, {Name: "name", Type: types.STRING}, {Name: "emailAddress", Type: types.STRING},
+		{Name: "creditCard", Type: types.STRING},
+		{Name: "city", Type: types.STRING}, {Name: "state", Type: types.STRING},
+		{Name: "dateTime", Type: types.TIMESTAMP}, {Name: "extra", Type: types.STRING},
 	},
 	Auction: {
-		{Name: "id", Type: types.INT}, {Name: "itemName", Type: types.STRING}, {Name: "description", Type: types.STRING}, {Name: "initialBid", Type: types.INT}, {Name: "reserve", Type: types.INT},
-		{Name: "dateTime", Type: types.TIMESTAMP}, {Name: "expires", Type: types.TIMESTAMP}, {Name: "seller", Type: types.INT}, {Name: "category", Type: types.INT}, {Name: "extra", Type: types.STRING},
+		{Name: "id", Type: types.INT}, {Name: "itemName", Type: types.STRING},
+		{Name: "description", Type: types.STRING}, {Name: "initialBid", Type: types.INT},
+		{Name: "reserve", Type: types.INT},
+		{Name: "dateTime", Type: types.TIMESTAMP}, {Name: "expires", Type: types.TIMESTAMP},
+		{Name: "seller", Type: types.INT}, {Name: "category", Type: types.INT}, {Name: "extra", Type: types.STRING},
 	},
 	Bid: {
-		{Name: "auction", Type: types.INT}, {Name: "bidder", Type: types.INT}, {Name: "price", Type: types.INT}, {Name: "channel", Type: types.STRING},
-		{Name: "url", Type: types.STRING}, {Name: "dateTime", Type: types.TIMESTAMP}, {Name: "extra", Type: types.STRING},
+		{Name: "auction", Type: types.INT}, {Name: "bidder", Type: types.INT}, {Name: "price", Type: types.INT},
+		{Name: "channel", Type: types.STRING},
+		{Name: "url", Type: types.STRING}, {Name: "dateTime", Type: types.TIMESTAMP},
+		{Name: "extra", Type: types.STRING},
 	},
 }
 

@@ -79,7 +79,8 @@ func check() error {
 		return err
 	}
 	if problems := applyExceptions(changes, string(exceptions)); len(problems) > 0 {
-		return fmt.Errorf("the Go API is not compatible with earlier releases:\n%s\nkeep each old name in its package's deprecated.go, as an alias or a wrapper",
+		return fmt.Errorf("the Go API is not compatible with earlier releases:\n%s\n"+
+			"keep each old name in its package's deprecated.go, as an alias or a wrapper",
 			strings.Join(problems, "\n"))
 	}
 	return nil

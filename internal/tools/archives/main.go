@@ -85,7 +85,9 @@ func writeTar(to io.Writer, files []packedFile, at time.Time) error {
 	}
 	w := tar.NewWriter(packed)
 	for _, f := range files {
-		if err := w.WriteHeader(&tar.Header{Name: f.name, Mode: int64(f.mode), Size: f.size, ModTime: at, Format: tar.FormatUSTAR}); err != nil {
+		if err := w.WriteHeader(&tar.Header{
+			Name: f.name, Mode: int64(f.mode), Size: f.size, ModTime: at, Format: tar.FormatUSTAR,
+		}); err != nil {
 			return err
 		}
 		if err := copyFile(w, f.path); err != nil {

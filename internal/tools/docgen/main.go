@@ -14,14 +14,16 @@ import (
 )
 
 const introduction = "# Functions\n\n" +
-	"Run `rainsql help NAME` to see the argument types of a function and whether it can fail. Most `list_…` functions are also\n" +
+	"Run `rainsql help NAME` to see the argument types of a function and whether it can fail. " +
+	"Most `list_…` functions are also\n" +
 	"available as `array_…`. The language reference describes [operators](LANGUAGE.md#expressions),\n" +
 	"[window functions](LANGUAGE.md#window-functions) and [time windows](LANGUAGE.md#time-windows).\n"
 
 // procTimeNote follows the date functions. The planner implements proc_time, so it is not in the
 // function table.
 const procTimeNote = "\n" +
-	"In a [stream](STREAMS.md), `proc_time()` is the processing time: the start of the epoch that reads the row. It is valid\n" +
+	"In a [stream](STREAMS.md), `proc_time()` is the processing time: the start of the epoch that reads the row. " +
+	"It is valid\n" +
 	"only as the time argument of a time window, as in `tumble(proc_time(), 1m)`. Elsewhere, use `now()`.\n"
 
 func main() {
@@ -33,7 +35,8 @@ func main() {
 		}
 		fmt.Fprintf(w, "\n## %s\n\nfunction | description | example | result\n--- | --- | --- | ---\n", t.Title)
 		for _, r := range rows(t.Name) {
-			fmt.Fprintf(w, "%s | %s | %s | %s\n", strings.Join(r.names, ", "), escape(r.description), code(r.example), code(r.result))
+			fmt.Fprintf(w, "%s | %s | %s | %s\n",
+				strings.Join(r.names, ", "), escape(r.description), code(r.example), code(r.result))
 		}
 		if t.Name == "date" {
 			fmt.Fprint(w, procTimeNote)
@@ -70,7 +73,8 @@ func rows(category string) []*row {
 		part := strings.TrimPrefix(f.Name, "to_")
 		switch after, isList := strings.CutPrefix(f.Name, "list_"); {
 		case isList && aggregates[after]:
-			r.family, r.description = "list", "applies the corresponding [aggregate function](#aggregates) to the elements of a list"
+			r.family, r.description = "list",
+				"applies the corresponding [aggregate function](#aggregates) to the elements of a list"
 		case f.Description == "extracts the "+part+" from a date or timestamp":
 			r.family, r.description = "part", "extracts the named part from a date or timestamp"
 		case f.Description == "converts a number of "+part+" to an interval":
@@ -79,7 +83,9 @@ func rows(category string) []*row {
 		if also := aliases(f); len(also) > 0 {
 			r.names[0] += ", also " + code(strings.Join(also, ", "))
 		}
-		if i := slices.IndexFunc(list, func(other *row) bool { return r.family != "" && other.family == r.family }); i >= 0 {
+		if i := slices.IndexFunc(list, func(other *row) bool {
+			return r.family != "" && other.family == r.family
+		}); i >= 0 {
 			list[i].names = append(list[i].names, r.names...)
 			continue
 		}

@@ -85,7 +85,10 @@ func (f *errorTextFinder) isSearch(call *ast.CallExpr) bool {
 	if fn == nil || fn.Pkg() == nil || fn.Pkg().Path() != "strings" && fn.Pkg().Path() != "regexp" {
 		return false
 	}
-	prefixes := []string{"Contains", "Has", "Cut", "Index", "LastIndex", "TrimPrefix", "TrimSuffix", "EqualFold", "Split", "Match", "Find"}
+	prefixes := []string{
+		"Contains", "Has", "Cut", "Index", "LastIndex", "TrimPrefix", "TrimSuffix", "EqualFold", "Split",
+		"Match", "Find",
+	}
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(fn.Name(), prefix) })
 }
 

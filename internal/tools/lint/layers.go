@@ -13,7 +13,10 @@ func layers() (*analysis.Analyzer, error) {
 		"parser": {
 			ListMode: "lax",
 			Files:    []string{"**/parser/**", "!$test"},
-			Allow:    []string{module + "/parser", module + "/internal/errkind", module + "/internal/secrets", module + "/internal/suggest"},
+			Allow: []string{
+				module + "/parser", module + "/internal/errkind", module + "/internal/secrets",
+				module + "/internal/suggest",
+			},
 			Deny: map[string]string{
 				module: "the parser must not depend on other layers",
 			},
@@ -29,7 +32,9 @@ func layers() (*analysis.Analyzer, error) {
 		"aggregates": {
 			ListMode: "lax",
 			Files:    []string{"**/expr/aggregates/**", "!$test"},
-			Allow:    []string{module + "/expr/types", module + "/expr/text", module + "/expr/vec", module + "/internal/errkind"},
+			Allow: []string{
+				module + "/expr/types", module + "/expr/text", module + "/expr/vec", module + "/internal/errkind",
+			},
 			Deny: map[string]string{
 				module: "aggregates may depend on types and columns, but not on expressions",
 			},
@@ -45,7 +50,10 @@ func layers() (*analysis.Analyzer, error) {
 		"expr": {
 			ListMode: "lax",
 			Files:    []string{"**/expr/*.go", "!$test"},
-			Allow:    []string{module + "/expr", module + "/internal/errkind", module + "/internal/headroom", module + "/internal/suggest"},
+			Allow: []string{
+				module + "/expr", module + "/internal/errkind", module + "/internal/headroom",
+				module + "/internal/suggest",
+			},
 			Deny: map[string]string{
 				module: "expr must not depend on other layers",
 			},
@@ -53,7 +61,12 @@ func layers() (*analysis.Analyzer, error) {
 		"connect": {
 			ListMode: "lax",
 			Files:    []string{"**/connect/**", "!$test"},
-			Allow:    []string{module + "/connect", module + "/expr/types", module + "/expr/text", module + "/expr/vec", module + "/internal/errkind", module + "/internal/headroom", module + "/internal/human", module + "/internal/secrets", module + "/internal/syserror", module + "/internal/vfs", module + "/internal/suggest", module + "/internal/lru", module + "/internal/backoff"},
+			Allow: []string{
+				module + "/connect", module + "/expr/types", module + "/expr/text", module + "/expr/vec",
+				module + "/internal/errkind", module + "/internal/headroom", module + "/internal/human",
+				module + "/internal/secrets", module + "/internal/syserror", module + "/internal/vfs",
+				module + "/internal/suggest", module + "/internal/lru", module + "/internal/backoff",
+			},
 			Deny: map[string]string{
 				module: "connect must not depend on query planning or execution",
 			},
@@ -69,7 +82,10 @@ func layers() (*analysis.Analyzer, error) {
 		"sdfs": {
 			ListMode: "lax",
 			Files:    []string{"**/sdfs/**", "**/internal/vfs/**", "!$test"},
-			Allow:    []string{module + "/sdfs", module + "/internal/errkind", module + "/internal/persistent", module + "/internal/vfs", module + "/internal/strictcbor", module + "/internal/lru"},
+			Allow: []string{
+				module + "/sdfs", module + "/internal/errkind", module + "/internal/persistent",
+				module + "/internal/vfs", module + "/internal/strictcbor", module + "/internal/lru",
+			},
 			Deny: map[string]string{
 				module: "the file store must not depend on the query engine",
 			},
@@ -84,10 +100,13 @@ func layers() (*analysis.Analyzer, error) {
 		},
 		"dag": {
 			ListMode: "lax",
-			Files:    []string{"**/planner/dag/**", "!**/planner/dag/build*.go", "!**/planner/dag/operators.go", "!$test"},
+			Files: []string{
+				"**/planner/dag/**", "!**/planner/dag/build*.go", "!**/planner/dag/operators.go", "!$test",
+			},
 			Deny: map[string]string{
-				module + "/parser":          "the stage graph must remain plain data",
-				module + "/planner/logical": "the stage graph must remain plain data; only its builder may use the logical plan",
+				module + "/parser": "the stage graph must remain plain data",
+				module + "/planner/logical": "the stage graph must remain plain data; " +
+					"only its builder may use the logical plan",
 				module + "/planner/analyze": "the stage graph must remain plain data",
 			},
 		},
@@ -132,7 +151,9 @@ func layers() (*analysis.Analyzer, error) {
 		},
 		"terminal": {
 			ListMode: "lax",
-			Files:    []string{"!**/cmd/**", "!**/terminal/**", "!**/server/commands/**", "!**/test/**", "!**/internal/**", "!$test"},
+			Files: []string{
+				"!**/cmd/**", "!**/terminal/**", "!**/server/commands/**", "!**/test/**", "!**/internal/**", "!$test",
+			},
 			Deny: map[string]string{
 				module + "/terminal": "only commands may interact with the terminal",
 			},
@@ -148,13 +169,18 @@ func layers() (*analysis.Analyzer, error) {
 			ListMode: "lax",
 			Files:    []string{"!$test"},
 			Deny: map[string]string{
-				"github.com/yuin/goldmark": "its package initialization would slow down every query; use terminal/manual to render the manual",
-				"github.com/prometheus":    "its package initialization would slow down every query; use cluster/exposition to write metrics",
+				"github.com/yuin/goldmark": "its package initialization would slow down every query; " +
+					"use terminal/manual to render the manual",
+				"github.com/prometheus": "its package initialization would slow down every query; " +
+					"use cluster/exposition to write metrics",
 			},
 		},
 		"flags": {
 			ListMode: "lax",
-			Files:    []string{"!**/cmd/**", "!**/server/commands/**", "!$test", "!**/bench/**", "!**/difftest/**", "!**/internal/tools/**"},
+			Files: []string{
+				"!**/cmd/**", "!**/server/commands/**", "!$test", "!**/bench/**", "!**/difftest/**",
+				"!**/internal/tools/**",
+			},
 			Deny: map[string]string{
 				"flag":             "only commands may parse flags",
 				"github.com/spf13": "only commands may parse flags",

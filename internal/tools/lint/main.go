@@ -37,13 +37,19 @@ func main() {
 	skipForeign()
 	debug.SetGCPercent(-1) // a package needs only a second and a few hundred MB, and GC took a third of that time
 	debug.SetMemoryLimit(1 << 30)
-	errcheck.DefaultExcludedSymbols = append(errcheck.DefaultExcludedSymbols, "fmt.Fprint", "fmt.Fprintf", "fmt.Fprintln")
+	errcheck.DefaultExcludedSymbols = append(errcheck.DefaultExcludedSymbols, "fmt.Fprint", "fmt.Fprintf",
+		"fmt.Fprintln")
 	layers, err := layers()
 	if err != nil {
 		log.Fatal(err)
 	}
-	inTests := []*analysis.Analyzer{errorlint.NewAnalyzer(), ineffassign.Analyzer, nilerr.Analyzer, bodyclose.Analyzer, layers, unused, spelling, conversions, documented, questions}
-	for _, of := range [][]*lint.Analyzer{staticcheck.Analyzers, simple.Analyzers, stylecheck.Analyzers, quickfix.Analyzers} {
+	inTests := []*analysis.Analyzer{
+		errorlint.NewAnalyzer(), ineffassign.Analyzer, nilerr.Analyzer, bodyclose.Analyzer, layers, unused, spelling,
+		conversions, documented, questions,
+	}
+	for _, of := range [][]*lint.Analyzer{
+		staticcheck.Analyzers, simple.Analyzers, stylecheck.Analyzers, quickfix.Analyzers,
+	} {
 		for _, a := range of {
 			if !slices.Contains(disabledChecks, a.Analyzer.Name) {
 				inTests = append(inTests, a.Analyzer)
@@ -56,7 +62,8 @@ func main() {
 	silence(errcheck.Analyzer, false)
 	silence(storageKind, false)
 	silence(errorText, false)
-	unitchecker.Main(slices.Concat(vet.Suite, inTests, []*analysis.Analyzer{errcheck.Analyzer, storageKind, errorText})...)
+	unitchecker.Main(slices.Concat(vet.Suite, inTests,
+		[]*analysis.Analyzer{errcheck.Analyzer, storageKind, errorText})...)
 }
 
 // skipForeign exits early if go vet is requesting facts about a package outside this module.

@@ -17,13 +17,15 @@ var questions = &analysis.Analyzer{
 		for _, f := range pass.Files {
 			for _, d := range f.Decls {
 				m, ok := d.(*ast.FuncDecl)
-				if !ok || m.Recv == nil || m.Body == nil || len(m.Recv.List[0].Names) == 0 || !questionName.MatchString(m.Name.Name) {
+				if !ok || m.Recv == nil || m.Body == nil || len(m.Recv.List[0].Names) == 0 ||
+					!questionName.MatchString(m.Name.Name) {
 					continue
 				}
 				receiver := m.Recv.List[0].Names[0].Name
 				check := func(target ast.Expr) {
 					if isPartOf(target, receiver) {
-						pass.Reportf(m.Name.Pos(), "%s is named like a predicate but modifies %s: rename it to start with a verb that describes the change", m.Name.Name, receiver)
+						pass.Reportf(m.Name.Pos(), "%s is named like a predicate but modifies %s: "+
+							"rename it to start with a verb that describes the change", m.Name.Name, receiver)
 					}
 				}
 				ast.Inspect(m.Body, func(n ast.Node) bool {

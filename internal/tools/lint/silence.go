@@ -42,7 +42,8 @@ func silence(a *analysis.Analyzer, inTests bool) {
 		own := *pass
 		own.Report = func(d analysis.Diagnostic) {
 			at := pass.Fset.Position(d.Pos)
-			if permitted[line{at.Filename, at.Line}] || generated[at.Filename] || !inTests && testFiles.MatchString(at.Filename) {
+			if permitted[line{at.Filename, at.Line}] || generated[at.Filename] ||
+				!inTests && testFiles.MatchString(at.Filename) {
 				return
 			}
 			d.Message += " (" + name + ")"

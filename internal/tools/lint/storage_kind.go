@@ -37,8 +37,10 @@ var storageKind = &analysis.Analyzer{
 		}
 		for _, f := range pass.Files {
 			for n := range ast.Preorder(f) {
-				if namesStorageKind(pass.TypesInfo, n) || searchesForScheme(pass.TypesInfo, n) && !isWithin(pass.Pkg, pathSyntaxPackages) {
-					pass.Reportf(n.Pos(), "code depends on the kind of storage: use a capability from registry.Lookup or a method of the connector")
+				if namesStorageKind(pass.TypesInfo, n) ||
+					searchesForScheme(pass.TypesInfo, n) && !isWithin(pass.Pkg, pathSyntaxPackages) {
+					pass.Reportf(n.Pos(), "code depends on the kind of storage: "+
+						"use a capability from registry.Lookup or a method of the connector")
 				}
 			}
 		}
@@ -47,7 +49,9 @@ var storageKind = &analysis.Analyzer{
 }
 
 func isWithin(pkg *types.Package, dirs []string) bool {
-	return slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(pkg.Path()+"/", module+"/"+dir+"/") })
+	return slices.ContainsFunc(dirs, func(dir string) bool {
+		return strings.HasPrefix(pkg.Path()+"/", module+"/"+dir+"/")
+	})
 }
 
 func namesStorageKind(info *types.Info, n ast.Node) bool {

@@ -21,8 +21,11 @@ func (s stubPackages) Import(path string) (*types.Package, error) {
 
 func (s stubPackages) load(path string) (*analysis.Pass, error) {
 	pass := &analysis.Pass{
-		Fset:      token.NewFileSet(),
-		TypesInfo: &types.Info{Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{}, Types: map[ast.Expr]types.TypeAndValue{}},
+		Fset: token.NewFileSet(),
+		TypesInfo: &types.Info{
+			Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{},
+			Types: map[ast.Expr]types.TypeAndValue{},
+		},
 	}
 	f, err := parser.ParseFile(pass.Fset, "a.go", s[path], 0)
 	if err == nil {

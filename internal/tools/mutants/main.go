@@ -40,9 +40,12 @@ func main() {
 	tests := flag.String("tests", "./...", "space-separated `packages` whose tests to run")
 	tags := flag.String("tags", "", "build tags")
 	unreached := flag.Bool("unreached", false, "list the mutants that no test reaches instead of testing any")
-	only := flag.String("only", "", "test only the mutants with these comma-separated `IDs`; for a single mutant, also show the test output")
+	only := flag.String("only", "",
+		"test only the mutants with these comma-separated `IDs`; for a single mutant, also show the test output")
 	where := flag.String("where", "", "choose only mutants whose file name matches this `regexp`")
-	limit := flag.Duration("limit", 10*time.Second, "maximum `duration` of tests to run for each mutant, fastest first; the remaining tests run once with all surviving mutants")
+	limit := flag.Duration("limit", 10*time.Second,
+		"maximum `duration` of tests to run for each mutant, fastest first; the remaining tests run once with all "+
+			"surviving mutants")
 	quick := flag.Bool("quick", false, "skip the tests that exceed -limit")
 	dir := flag.String("folder", ".cache/mutants", "directory for the test binaries and cached coverage")
 	flag.Parse()
@@ -113,14 +116,16 @@ func run(work string, o options, in []string) error {
 	var found findings
 	suite.tryEach(chosen, o.limit, &found)
 	if !o.quick {
-		log.Printf("%d mutants remain for the slow tests after %v", len(found.missed(chosen)), time.Since(begun).Round(time.Second))
+		log.Printf("%d mutants remain for the slow tests after %v",
+			len(found.missed(chosen)), time.Since(begun).Round(time.Second))
 		suite.tryTogether(chosen, &found)
 	}
 	left := found.missed(chosen)
 	for _, f := range left {
 		fmt.Println(f)
 	}
-	fmt.Printf("%d of %d mutants were killed; %d of the survivors are not reached by any test\n", len(chosen)-len(left), len(chosen), unreached)
+	fmt.Printf("%d of %d mutants were killed; %d of the survivors are not reached by any test\n",
+		len(chosen)-len(left), len(chosen), unreached)
 	return found.write(filepath.Join(work, "found.txt"), chosen)
 }
 
@@ -141,9 +146,13 @@ func (o options) choose(mutants []mutant) ([]mutant, error) {
 	if err != nil {
 		return nil, err
 	}
-	chosen := slices.DeleteFunc(slices.Clone(mutants), func(f mutant) bool { return !pattern.MatchString(f.where.Filename) })
+	chosen := slices.DeleteFunc(slices.Clone(mutants), func(f mutant) bool {
+		return !pattern.MatchString(f.where.Filename)
+	})
 	if !o.unreached {
-		rand.New(rand.NewPCG(o.seed, 0)).Shuffle(len(chosen), func(i, j int) { chosen[i], chosen[j] = chosen[j], chosen[i] })
+		rand.New(rand.NewPCG(o.seed, 0)).Shuffle(len(chosen), func(i, j int) {
+			chosen[i], chosen[j] = chosen[j], chosen[i]
+		})
 		chosen = chosen[:min(o.n, len(chosen))]
 	}
 	return chosen, nil

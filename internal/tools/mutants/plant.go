@@ -41,7 +41,8 @@ func plant(dir, tags string, patterns []string) (mutants []mutant, err error) {
 		return nil, err
 	}
 	loaded, err := packages.Load(&packages.Config{
-		Mode:       packages.NeedName | packages.NeedFiles | packages.NeedSyntax | packages.NeedTypes | packages.NeedTypesInfo | packages.NeedModule | packages.NeedImports | packages.NeedDeps,
+		Mode: packages.NeedName | packages.NeedFiles | packages.NeedSyntax | packages.NeedTypes |
+			packages.NeedTypesInfo | packages.NeedModule | packages.NeedImports | packages.NeedDeps,
 		BuildFlags: []string{"-tags=" + tags},
 	}, patterns...)
 	if err != nil {
@@ -70,7 +71,10 @@ func plant(dir, tags string, patterns []string) (mutants []mutant, err error) {
 			if ast.IsGenerated(file) {
 				continue
 			}
-			e := &editor{info: p.TypesInfo, fset: p.Fset, text: text, loops: map[ast.Expr]bool{}, capacities: map[ast.Node]bool{}, next: len(mutants)}
+			e := &editor{
+				info: p.TypesInfo, fset: p.Fset, text: text, loops: map[ast.Expr]bool{},
+				capacities: map[ast.Node]bool{}, next: len(mutants),
+			}
 			ast.Inspect(file, e.visit)
 			if len(e.mutants) == 0 {
 				continue
@@ -96,7 +100,8 @@ func plant(dir, tags string, patterns []string) (mutants []mutant, err error) {
 	for _, f := range mutants {
 		fmt.Fprintln(&all, f)
 	}
-	return mutants, errors.Join(os.WriteFile(filepath.Join(dir, "overlay.json"), list, 0o600), os.WriteFile(filepath.Join(dir, "faults.txt"), []byte(all.String()), 0o600))
+	return mutants, errors.Join(os.WriteFile(filepath.Join(dir, "overlay.json"), list, 0o600),
+		os.WriteFile(filepath.Join(dir, "faults.txt"), []byte(all.String()), 0o600))
 }
 
 // An edit replaces a range of bytes with text.

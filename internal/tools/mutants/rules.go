@@ -75,7 +75,8 @@ func (e *editor) binary(n *ast.BinaryExpr) {
 			e.wrap(n, fmt.Sprintf("(mutant.On(%d) != (", e.addMutant(n, "negated")), "))")
 		}
 	case token.LSS, token.GTR:
-		if pure(n.X) && pure(n.Y) && !(n.Op == token.GTR && e.isLength(n.X) && e.source(n.Y) == "0") { // len(x) >= 0 is always true, so it is not a boundary mutation
+		// len(x) >= 0 is always true, so it is not a boundary mutation
+		if pure(n.X) && pure(n.Y) && !(n.Op == token.GTR && e.isLength(n.X) && e.source(n.Y) == "0") {
 			id := e.addMutant(n, n.Op.String()+"=")
 			e.wrap(n, "(", fmt.Sprintf(" || %s == %s && mutant.On(%d))", e.source(n.X), e.source(n.Y), id))
 		}
@@ -133,7 +134,9 @@ func (e *editor) overwrite(n *ast.AssignStmt) {
 		return
 	}
 	id, at := e.addMutant(n, "="), e.offset(n.TokPos)
-	e.edits = append(e.edits, edit{at, at + len(op), fmt.Sprintf("= mutant.Keep(%d, %s) %s", id, e.source(n.Lhs[0]), op[:1]), 0})
+	e.edits = append(e.edits, edit{
+		at, at + len(op), fmt.Sprintf("= mutant.Keep(%d, %s) %s", id, e.source(n.Lhs[0]), op[:1]), 0,
+	})
 	e.wrap(n.Rhs[0], "(", ")")
 }
 

@@ -52,7 +52,9 @@ const longTest = 3 * time.Second
 
 // compile builds the test binaries with all mutants inserted.
 func compile(work, patterns, tags string) (list []*testPackage, err error) {
-	args := []string{"list", "-tags=" + tags, "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} {{.Dir}}{{end}}"}
+	args := []string{
+		"list", "-tags=" + tags, "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} {{.Dir}}{{end}}",
+	}
 	lines, err := exec.Command("go", append(args, strings.Fields(patterns)...)...).Output()
 	if err != nil {
 		return nil, explained(err)
@@ -66,18 +68,22 @@ func compile(work, patterns, tags string) (list []*testPackage, err error) {
 		if !ok {
 			continue
 		}
-		list = append(list, &testPackage{path: path, dir: dir, program: filepath.Join(programs, strings.ReplaceAll(path, "/", "_"))})
+		list = append(list, &testPackage{
+			path: path, dir: dir, program: filepath.Join(programs, strings.ReplaceAll(path, "/", "_")),
+		})
 	}
 	overlay := "-overlay=" + filepath.Join(work, "overlay", "overlay.json")
 	errs := make([]error, len(list))
 	// Compile the packages first, because concurrent go commands would each compile their shared
 	// dependencies.
-	if out, err := exec.Command("go", append([]string{"list", "-export", "-tags=" + tags, overlay}, strings.Fields(patterns)...)...).CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", append([]string{"list", "-export", "-tags=" + tags, overlay},
+		strings.Fields(patterns)...)...).CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, out)
 	}
 	inParallel(len(list), func(i int) {
 		p := list[i]
-		if out, err := exec.Command("go", "test", "-c", "-vet=off", "-tags="+tags, overlay, "-o", p.program, p.path).CombinedOutput(); err != nil {
+		if out, err := exec.Command("go", "test", "-c", "-vet=off", "-tags="+tags, overlay, "-o", p.program, p.path).
+			CombinedOutput(); err != nil {
 			errs[i] = fmt.Errorf("%s: %w\n%s", p.path, err, out)
 		}
 	})
@@ -119,7 +125,9 @@ func observe(packages []*testPackage, mutants int, known reached) (s suite, err 
 		if err != nil {
 			return nil, explained(err)
 		}
-		names := slices.DeleteFunc(strings.Fields(string(list)), func(name string) bool { return strings.HasPrefix(name, "Benchmark") })
+		names := slices.DeleteFunc(strings.Fields(string(list)), func(name string) bool {
+			return strings.HasPrefix(name, "Benchmark")
+		})
 		groups, err := p.observe("", names, mutants)
 		if err != nil {
 			return nil, err
@@ -248,7 +256,9 @@ func took(tests []*test) (sum time.Duration) {
 func testTimeout(tests []*test) time.Duration { return 3*took(tests) + 10*time.Second }
 
 // run runs the given tests, or the given subtests of parent.
-func (p *testPackage) run(most time.Duration, parent string, tests []*test, env string, flags ...string) ([]byte, error) {
+func (p *testPackage) run(
+	most time.Duration, parent string, tests []*test, env string, flags ...string,
+) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), most)
 	defer cancel()
 	dir, err := os.MkdirTemp("", "mutant")

@@ -46,7 +46,8 @@ func (g *group) search(mutants []int, all *findings) {
 				name = g.parent + "/" + name
 			}
 			switch {
-			case bytes.Contains(out, []byte("--- PASS: "+name+" (")), bytes.Contains(out, []byte("--- SKIP: "+name+" (")):
+			case bytes.Contains(out, []byte("--- PASS: "+name+" (")),
+				bytes.Contains(out, []byte("--- SKIP: "+name+" (")):
 			case bytes.Contains(out, []byte("=== RUN   "+name+"\n")):
 				left := slices.DeleteFunc(t.reached(mutants), func(id int) bool { return slices.Contains(found, id) })
 				if g.failsWith(t, left) { // another test may have crashed the process, so confirm the failure

@@ -50,7 +50,8 @@ var pictures = []picture{
 		command: []string{"rainsql"}, ready: "rainsql>",
 		steps: []step{
 			{"FROM './visits.csv' LIMIT 2;\r", "2 rows"},
-			{"FROM './visits.csv'\rFILTER ms IS NOT NULL\rAGGREGATE count(*) AS visits, max(ms) AS slowest BY page\rSORT slowest DESC;\r", "480"},
+			{"FROM './visits.csv'\rFILTER ms IS NOT NULL\rAGGREGATE count(*) AS visits, " +
+				"max(ms) AS slowest BY page\rSORT slowest DESC;\r", "480"},
 			{"FROM './visits.csv' FILTER vi", "FILTER vi"},
 			{"\t", "visitor"},
 		},
@@ -94,7 +95,8 @@ func (p picture) draw(program, outDir string) (err error) {
 			return err
 		}
 	}
-	if out, err := exec.Command(program, "gen", "signs", "--rows", "200000", "-o", filepath.Join(home, "signs.csv")).CombinedOutput(); err != nil {
+	if out, err := exec.Command(program, "gen", "signs", "--rows", "200000", "-o", filepath.Join(home, "signs.csv")).
+		CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}
 	cmd := exec.Command(p.command[0], p.command[1:]...)
@@ -102,7 +104,10 @@ func (p picture) draw(program, outDir string) (err error) {
 		cmd = exec.Command(program, p.command[1:]...)
 	}
 	cmd.Dir = home
-	cmd.Env = []string{"HOME=" + home, "PATH=" + filepath.Dir(program) + ":/usr/bin:/bin", "TERM=xterm-256color", "LC_ALL=C.UTF-8", "PS1=$ "}
+	cmd.Env = []string{
+		"HOME=" + home, "PATH=" + filepath.Dir(program) + ":/usr/bin:/bin", "TERM=xterm-256color",
+		"LC_ALL=C.UTF-8", "PS1=$ ",
+	}
 	t, err := terminals.Start(cmd, p.columns, p.lines)
 	if err != nil {
 		return err

@@ -105,7 +105,10 @@ type style struct {
 // styleOf returns the style of a cell. Box-drawing characters are drawn faint, because the emulator
 // does not record the faint attribute, and bar characters are drawn in color.
 func styleOf(g vt10x.Glyph) style {
-	s := style{text: cssColor(g.FG, plain), back: cssColor(g.BG, ""), bold: g.Mode&emboldened != 0, underlined: g.Mode&underlined != 0}
+	s := style{
+		text: cssColor(g.FG, plain), back: cssColor(g.BG, ""), bold: g.Mode&emboldened != 0,
+		underlined: g.Mode&underlined != 0,
+	}
 	if g.Mode&reversed != 0 && s.back == "" {
 		s.text, s.back = ground, plain
 	}
@@ -149,7 +152,8 @@ func drawCells(sb *strings.Builder, cells []vt10x.Glyph, x, top float64) {
 	s := styleOf(cells[0])
 	width := float64(len(cells)) * cellWidth
 	if s.back != "" {
-		fmt.Fprintf(sb, `<rect x="%.1f" y="%.0f" width="%.1f" height="%d" fill="%s"/>`+"\n", x, top, width, cellHeight, s.back)
+		fmt.Fprintf(sb, `<rect x="%.1f" y="%.0f" width="%.1f" height="%d" fill="%s"/>`+"\n",
+			x, top, width, cellHeight, s.back)
 	}
 	var text strings.Builder
 	for _, g := range cells {
@@ -169,5 +173,6 @@ func drawCells(sb *strings.Builder, cells []vt10x.Glyph, x, top float64) {
 		attributes += ` text-decoration="underline"`
 	}
 	fmt.Fprintf(sb, `<text x="%.1f" y="%.1f" fill="%s" textLength="%.1f" lengthAdjust="spacingAndGlyphs" xml:space="preserve"%s>%s</text>`+"\n",
-		x+float64(lead)*cellWidth, top+13.5, s.text, float64(len([]rune(words)))*cellWidth, attributes, html.EscapeString(words))
+		x+float64(lead)*cellWidth, top+13.5, s.text, float64(len([]rune(words)))*cellWidth, attributes,
+		html.EscapeString(words))
 }

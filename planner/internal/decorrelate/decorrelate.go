@@ -44,7 +44,9 @@ type decorrelator struct {
 func Subquery(plan Plan, outer *logical.Node, used []logical.Column, subquery logical.Node) (
 	result logical.Node, values map[int]logical.Column, unsupported string,
 ) {
-	d := &decorrelator{plan: plan, used: used, ids: map[int]bool{}, carried: map[int]map[int]logical.Column{}, known: map[int]bool{}}
+	d := &decorrelator{
+		plan: plan, used: used, ids: map[int]bool{}, carried: map[int]map[int]logical.Column{}, known: map[int]bool{},
+	}
 	for _, c := range used {
 		d.ids[c.ID] = true
 	}
@@ -341,7 +343,9 @@ func (d *decorrelator) pushIntoLimit(n *logical.Limit) (logical.Node, map[int]lo
 		return nil, nil, unsupported
 	}
 	number := d.plan.NewColumn("row_number()", types.INT)
-	w := &logical.Window{Input: below, Partition: d.outerColumns(by), Items: []logical.WindowItem{{Column: number, Fn: "row_number"}}}
+	w := &logical.Window{
+		Input: below, Partition: d.outerColumns(by), Items: []logical.WindowItem{{Column: number, Fn: "row_number"}},
+	}
 	if sorted {
 		w.Order = sort.Keys
 	}

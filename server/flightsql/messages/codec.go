@@ -125,7 +125,8 @@ func appendValue(b []byte, number protowire.Number, v reflect.Value) []byte {
 	case reflect.String:
 		return protowire.AppendString(protowire.AppendTag(b, number, protowire.BytesType), v.String())
 	case reflect.Float64:
-		return protowire.AppendFixed64(protowire.AppendTag(b, number, protowire.Fixed64Type), math.Float64bits(v.Float()))
+		return protowire.AppendFixed64(protowire.AppendTag(b, number, protowire.Fixed64Type),
+			math.Float64bits(v.Float()))
 	}
 	if v.Type() == reflect.TypeFor[Fixed64]() {
 		return protowire.AppendFixed64(protowire.AppendTag(b, number, protowire.Fixed64Type), uint64(v.Int()))

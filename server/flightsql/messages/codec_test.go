@@ -16,22 +16,43 @@ func samples() map[any]proto.Message {
 	text, yes, number, half, id := "it's", false, messages.Fixed64(-5), 0.5, int32(-5)
 	return map[any]proto.Message{
 		&messages.FlightInfo{
-			Schema: []byte("s"), FlightDescriptor: &messages.FlightDescriptor{Type: messages.CommandDescriptor, Cmd: []byte{0, 200}},
-			Endpoint: []messages.FlightEndpoint{{Ticket: messages.Ticket{Ticket: []byte("t")}}, {}}, TotalRecords: -1, TotalBytes: 1 << 40, Ordered: true,
+			Schema: []byte("s"), FlightDescriptor: &messages.FlightDescriptor{
+				Type: messages.CommandDescriptor, Cmd: []byte{0, 200},
+			},
+			Endpoint: []messages.FlightEndpoint{{Ticket: messages.Ticket{Ticket: []byte("t")}},
+				{}}, TotalRecords: -1, TotalBytes: 1 << 40, Ordered: true,
 		}: &flight.FlightInfo{
-			Schema: []byte("s"), FlightDescriptor: &flight.FlightDescriptor{Type: pb.FlightDescriptor_CMD, Cmd: []byte{0, 200}},
-			Endpoint: []*flight.FlightEndpoint{{Ticket: &flight.Ticket{Ticket: []byte("t")}}, {}}, TotalRecords: -1, TotalBytes: 1 << 40, Ordered: true,
+			Schema:           []byte("s"),
+			FlightDescriptor: &flight.FlightDescriptor{Type: pb.FlightDescriptor_CMD, Cmd: []byte{0, 200}},
+			Endpoint:         []*flight.FlightEndpoint{{Ticket: &flight.Ticket{Ticket: []byte("t")}}, {}},
+			TotalRecords:     -1,
+			TotalBytes:       1 << 40, Ordered: true,
 		},
-		&messages.SessionOptions{Options: []messages.SessionOption{{Name: "o", Value: messages.OptionValue{String: &text}}}}: &flight.SetSessionOptionsRequest{
-			SessionOptions: map[string]*flight.SessionOptionValue{"o": {OptionValue: &pb.SessionOptionValue_StringValue{StringValue: text}}},
+		&messages.SessionOptions{Options: []messages.SessionOption{{Name: "o",
+			Value: messages.OptionValue{String: &text}}}}: &flight.SetSessionOptionsRequest{
+			SessionOptions: map[string]*flight.SessionOptionValue{
+				"o": {OptionValue: &pb.SessionOptionValue_StringValue{StringValue: text}},
+			},
 		},
-		&messages.OptionValue{Bool: &yes}:                                                       &flight.SessionOptionValue{OptionValue: &pb.SessionOptionValue_BoolValue{}},
-		&messages.OptionValue{Int64: &number}:                                                   &flight.SessionOptionValue{OptionValue: &pb.SessionOptionValue_Int64Value{Int64Value: -5}},
-		&messages.OptionValue{Double: &half}:                                                    &flight.SessionOptionValue{OptionValue: &pb.SessionOptionValue_DoubleValue{DoubleValue: 0.5}},
-		&messages.GetSQLInfo{Info: []uint32{1, 300}}:                                            &pb.CommandGetSqlInfo{Info: []uint32{1, 300}},
-		&messages.GetTables{NamePattern: &text, Types: []string{"a", "b"}, IncludeSchema: true}: &pb.CommandGetTables{TableNameFilterPattern: &text, TableTypes: []string{"a", "b"}, IncludeSchema: true},
-		&messages.GetXdbcTypeInfo{DataType: &id}:                                                &pb.CommandGetXdbcTypeInfo{DataType: &id},
-		&messages.FlightData{DataHeader: []byte("h"), DataBody: []byte("b")}:                    &flight.FlightData{DataHeader: []byte("h"), DataBody: []byte("b")},
+		&messages.OptionValue{Bool: &yes}: &flight.SessionOptionValue{
+			OptionValue: &pb.SessionOptionValue_BoolValue{},
+		},
+		&messages.OptionValue{Int64: &number}: &flight.SessionOptionValue{
+			OptionValue: &pb.SessionOptionValue_Int64Value{Int64Value: -5},
+		},
+		&messages.OptionValue{Double: &half}: &flight.SessionOptionValue{
+			OptionValue: &pb.SessionOptionValue_DoubleValue{DoubleValue: 0.5},
+		},
+		&messages.GetSQLInfo{Info: []uint32{1, 300}}: &pb.CommandGetSqlInfo{
+			Info: []uint32{1, 300},
+		},
+		&messages.GetTables{NamePattern: &text, Types: []string{"a", "b"}, IncludeSchema: true}: &pb.CommandGetTables{
+			TableNameFilterPattern: &text, TableTypes: []string{"a", "b"}, IncludeSchema: true,
+		},
+		&messages.GetXdbcTypeInfo{DataType: &id}: &pb.CommandGetXdbcTypeInfo{DataType: &id},
+		&messages.FlightData{DataHeader: []byte("h"), DataBody: []byte("b")}: &flight.FlightData{
+			DataHeader: []byte("h"), DataBody: []byte("b"),
+		},
 	}
 }
 

@@ -43,8 +43,10 @@ func (m *model) shown() string { return m.buf.text[:m.buf.at] + "▮" + m.buf.te
 // press sends the named keys. A string that is not a key name is typed literally.
 func press(m *model, names ...string) {
 	special := map[string]rune{
-		"left": tea.KeyLeft, "right": tea.KeyRight, "up": tea.KeyUp, "down": tea.KeyDown, "home": tea.KeyHome, "end": tea.KeyEnd,
-		"enter": tea.KeyEnter, "tab": tea.KeyTab, "backspace": tea.KeyBackspace, "delete": tea.KeyDelete, "pgup": tea.KeyPgUp, "esc": tea.KeyEscape,
+		"left": tea.KeyLeft, "right": tea.KeyRight, "up": tea.KeyUp, "down": tea.KeyDown, "home": tea.KeyHome,
+		"end":   tea.KeyEnd,
+		"enter": tea.KeyEnter, "tab": tea.KeyTab, "backspace": tea.KeyBackspace, "delete": tea.KeyDelete,
+		"pgup": tea.KeyPgUp, "esc": tea.KeyEscape,
 	}
 	for _, name := range names {
 		k := tea.Key{}
@@ -233,7 +235,8 @@ func TestColours(t *testing.T) {
 	if got, want := RenderInput(m.cfg, m.buf.text, 10), ">>>>> \x1b[1mFROM\x1b[0m \x1b[32mabc\x1b[0m"; got != want {
 		t.Errorf("%q, not %q", got, want)
 	}
-	if got, want := RenderInput(m.cfg, "FROMFROMFROM", 16), ">>>>> \x1b[1mFROM\x1b[0mF\x1b[32mROM\x1b[0mFR\n      OM"; got != want {
+	if got, want := RenderInput(m.cfg, "FROMFROMFROM", 16),
+		">>>>> \x1b[1mFROM\x1b[0mF\x1b[32mROM\x1b[0mFR\n      OM"; got != want {
 		t.Errorf("%q, not %q", got, want)
 	}
 }

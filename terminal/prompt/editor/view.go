@@ -166,7 +166,8 @@ func (m *model) menuRows() []string {
 		rows = append(rows, "  "+sgr(style, name)+"  "+sgr(m.cfg.style(styleDim), detail))
 	}
 	if len(mn.items) > n {
-		rows = append(rows, sgr(m.cfg.style(styleDim), fmt.Sprintf("  %d of %d; Tab for more, Esc to close", max(mn.chosen+1, n), len(mn.items))))
+		rows = append(rows, sgr(m.cfg.style(styleDim), fmt.Sprintf("  %d of %d; Tab for more, Esc to close",
+			max(mn.chosen+1, n), len(mn.items))))
 	}
 	return rows
 }

@@ -175,7 +175,8 @@ func (h *History) Check() error {
 func checkLinearizable(m porcupine.Model, ops []porcupine.Operation) error {
 	switch porcupine.CheckOperationsTimeout(m, ops, 5*time.Minute) {
 	case porcupine.Illegal:
-		return fmt.Errorf("these %d operations fit no order of events: the history is not linearizable; the last of these does not fit%s", len(ops), explainMisfit(m, ops))
+		return fmt.Errorf("these %d operations fit no order of events: the history is not linearizable; "+
+			"the last of these does not fit%s", len(ops), explainMisfit(m, ops))
 	case porcupine.Unknown:
 		return fmt.Errorf("no order of events was found in time for these %d operations; there may be one", len(ops))
 	}
@@ -198,7 +199,8 @@ func explainMisfit(m porcupine.Model, ops []porcupine.Operation) string {
 		list, begin := answered(part, n+1), part[0].Call
 		var sb strings.Builder
 		for _, op := range list[max(0, len(list)-shown):] {
-			fmt.Fprintf(&sb, "\n%10.3f to %10.3f s, client %d: %+v: %+v", float64(op.Call-begin)/1e9, float64(op.Return-begin)/1e9, op.ClientId, op.Input, op.Output)
+			fmt.Fprintf(&sb, "\n%10.3f to %10.3f s, client %d: %+v: %+v",
+				float64(op.Call-begin)/1e9, float64(op.Return-begin)/1e9, op.ClientId, op.Input, op.Output)
 		}
 		return sb.String()
 	}

@@ -69,7 +69,8 @@ func Mount(backing, at string) (*FS, error) {
 	if err != nil {
 		return nil, &os.PathError{Op: "open", Path: "/dev/fuse", Err: err}
 	}
-	options := fmt.Sprintf("fd=%d,rootmode=%o,user_id=%d,group_id=%d,allow_other", dev, syscall.S_IFDIR, os.Geteuid(), os.Getegid())
+	options := fmt.Sprintf("fd=%d,rootmode=%o,user_id=%d,group_id=%d,allow_other",
+		dev, syscall.S_IFDIR, os.Geteuid(), os.Getegid())
 	if err := unix.Mount("hungfs", at, "fuse.hungfs", unix.MS_NOSUID|unix.MS_NODEV, options); err != nil {
 		_ = unix.Close(dev)
 		return nil, &os.PathError{Op: "mount", Path: at, Err: err}
@@ -77,14 +78,15 @@ func Mount(backing, at string) (*FS, error) {
 	f := &FS{at: at, changed: make(chan struct{})}
 	root, err := fs.NewLoopbackRoot(backing)
 	if err == nil {
-		f.server, err = fs.Mount(fmt.Sprintf("/dev/fd/%d", dev), &node{LoopbackNode: root.(*fs.LoopbackNode), fs: f}, &fs.Options{
-			MountOptions: fuse.MountOptions{
-				// With passthrough, the kernel would bypass this server and write directly to the
-				// backing files.
-				DisabledCapabilities: fuse.CAP_PASSTHROUGH,
-				IgnoreSecurityLabels: true,
-			},
-		})
+		f.server, err = fs.Mount(fmt.Sprintf("/dev/fd/%d", dev),
+			&node{LoopbackNode: root.(*fs.LoopbackNode), fs: f}, &fs.Options{
+				MountOptions: fuse.MountOptions{
+					// With passthrough, the kernel would bypass this server and write directly to
+					// the backing files.
+					DisabledCapabilities: fuse.CAP_PASSTHROUGH,
+					IgnoreSecurityLabels: true,
+				},
+			})
 	}
 	if err == nil {
 		err = f.endPolls()

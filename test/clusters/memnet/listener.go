@@ -23,7 +23,8 @@ func newListener(p *Process, addr *net.TCPAddr) *listener {
 // connect creates both ends of a connection, queues the server's end for Accept and returns the
 // client's end. The network's lock must be held.
 func (l *listener) connect(from *Process) *conn {
-	near := newConn(from, from.tcp(from.host.freePort(func(port int) bool { return from.listeners[port] != nil })), l.addr)
+	near := newConn(from,
+		from.tcp(from.host.freePort(func(port int) bool { return from.listeners[port] != nil })), l.addr)
 	far := newConn(l.proc, l.addr, near.local)
 	join(near, far)
 	join(far, near)

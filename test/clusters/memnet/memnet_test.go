@@ -401,7 +401,8 @@ func TestFreeze(t *testing.T) {
 			t.Fatal("thawed after", took)
 		}
 		buf := make([]byte, 10)
-		if k, from, err := pb.ReadFrom(buf); err != nil || string(buf[:k]) != "packet" || from.String() != "10.0.0.1:1" {
+		if k, from, err := pb.ReadFrom(buf); err != nil || string(buf[:k]) != "packet" ||
+			from.String() != "10.0.0.1:1" {
 			t.Fatal(k, from, err)
 		}
 		// Data written by a frozen host is sent when the host is thawed.

@@ -47,7 +47,9 @@ func (p *Process) ListenPacket(port int) (net.PacketConn, error) {
 		addr.Port = p.host.freePort(func(port int) bool { return p.packets[port] != nil })
 	}
 	if p.packets[addr.Port] != nil {
-		return nil, &net.OpError{Op: "listen", Net: "udp", Addr: addr, Err: os.NewSyscallError("bind", syscall.EADDRINUSE)}
+		return nil, &net.OpError{
+			Op: "listen", Net: "udp", Addr: addr, Err: os.NewSyscallError("bind", syscall.EADDRINUSE),
+		}
 	}
 	c := &packetConn{proc: p, addr: addr, cond: sync.NewCond(&n.mu)}
 	p.packets[addr.Port] = c

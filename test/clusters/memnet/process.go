@@ -21,7 +21,9 @@ type Process struct {
 }
 
 func newProcess(h *Host) *Process {
-	return &Process{host: h, listeners: map[int]*listener{}, packets: map[int]*packetConn{}, conns: map[*conn]struct{}{}}
+	return &Process{
+		host: h, listeners: map[int]*listener{}, packets: map[int]*packetConn{}, conns: map[*conn]struct{}{},
+	}
 }
 
 // IP returns the host's IP address.
@@ -71,7 +73,9 @@ func (p *Process) Listen(port int) (net.Listener, error) {
 		addr = p.tcp(port)
 	}
 	if p.listeners[port] != nil {
-		return nil, &net.OpError{Op: "listen", Net: "tcp", Addr: addr, Err: os.NewSyscallError("bind", syscall.EADDRINUSE)}
+		return nil, &net.OpError{
+			Op: "listen", Net: "tcp", Addr: addr, Err: os.NewSyscallError("bind", syscall.EADDRINUSE),
+		}
 	}
 	l := newListener(p, addr)
 	p.listeners[port] = l

@@ -99,7 +99,9 @@ func TestGRPC(t *testing.T) {
 		stop := serve()
 		conn, err := grpc.NewClient("passthrough:///10.0.0.2:7400",
 			grpc.WithTransportCredentials(insecure.NewCredentials()),
-			grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) { return a.Dial(ctx, addr) }))
+			grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
+				return a.Dial(ctx, addr)
+			}))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -143,7 +143,9 @@ func (nw *Net) makeNode(i int) error {
 }
 
 // bringUp assigns addr to a link, unless addr is empty, and brings the link up.
-func bringUp(up func(netlink.Link) error, add func(netlink.Link, *netlink.Addr) error, link netlink.Link, addr string) error {
+func bringUp(
+	up func(netlink.Link) error, add func(netlink.Link, *netlink.Addr) error, link netlink.Link, addr string,
+) error {
 	name := link.Attrs().Name
 	if addr != "" {
 		a := &netlink.Addr{IPNet: &net.IPNet{IP: net.ParseIP(addr).To4(), Mask: net.CIDRMask(24, 32)}}

@@ -24,7 +24,8 @@ import (
 type busyServer struct{ addr string }
 
 func (s busyServer) viaHTTP(ctx context.Context, query string) (string, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+s.addr+"/query?format=csv", strings.NewReader(query))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+s.addr+"/query?format=csv",
+		strings.NewReader(query))
 	if err != nil {
 		return "", err
 	}
@@ -67,7 +68,8 @@ func (s busyServer) viaPostgres(ctx context.Context, query string) (string, erro
 func (s busyServer) viaIdleCursors(ctx context.Context, query string) (string, error) {
 	return s.withPostgres(ctx, func(c *pgconn.PgConn) (string, error) {
 		for i := range 4 {
-			if _, err := lastResult(ctx, c, fmt.Sprintf("DECLARE k%d CURSOR WITH HOLD FOR %s; FETCH 1 FROM k%[1]d", i, query)); err != nil {
+			if _, err := lastResult(ctx, c, fmt.Sprintf("DECLARE k%d CURSOR WITH HOLD FOR %s; FETCH 1 FROM k%[1]d",
+				i, query)); err != nil {
 				return "", err
 			}
 		}
@@ -114,7 +116,8 @@ func TestMemoryOfBusyServer(t *testing.T) {
 	}
 	c := New(t, program(t), Options{Servers: 1, Args: []string{"--memory", "256MB"}})
 	s := busyServer{c.Servers[0].httpAddr()}
-	if _, err := s.viaHTTP(t.Context(), fmt.Sprintf("SELECT value AS id, 'customer-' || value::STRING || '-abcdefghijklmnopqrstuvwxyz' AS s FROM range(%d) INTO 'big.parquet'", rows)); err != nil {
+	if _, err := s.viaHTTP(t.Context(),
+		fmt.Sprintf("SELECT value AS id, 'customer-' || value::STRING || '-abcdefghijklmnopqrstuvwxyz' AS s FROM range(%d) INTO 'big.parquet'", rows)); err != nil {
 		t.Fatal(err)
 	}
 	var values, inList strings.Builder
@@ -127,7 +130,8 @@ func TestMemoryOfBusyServer(t *testing.T) {
 		{"join", "SELECT count(*) FROM big a JOIN big b ON a.s = b.s WHERE a.id <> {n}", fmt.Sprint(rows)},
 		{"sort", fmt.Sprintf("SELECT count(r) FROM (SELECT row_number() OVER (%s ORDER BY s DESC, id) AS r FROM big WHERE id <> {n})",
 			partitions), fmt.Sprint(rows)},
-		{"VALUES", "SELECT count(*) FROM (VALUES " + values.String() + "({n},'',0)) v(a, b, c)", fmt.Sprint(rows/10 + 1)},
+		{"VALUES", "SELECT count(*) FROM (VALUES " + values.String() + "({n},'',0)) v(a, b, c)",
+			fmt.Sprint(rows/10 + 1)},
 		{"IN list", "SELECT count(*) FROM big WHERE id IN (" + inList.String() + "{n})", fmt.Sprint(rows / 10)},
 		{"long literal", "SELECT length('" + strings.Repeat("x", 8*rows) + "') + 0 * {n}", fmt.Sprint(8 * rows)},
 		{"idle cursors", "SELECT id, s FROM big WHERE id <> {n}", "1"},
@@ -167,7 +171,8 @@ func TestMemoryOfBusyServer(t *testing.T) {
 	}
 	// If no memory has leaked, every workload succeeds when run alone.
 	for _, w := range workloads[:len(workloads)-1] {
-		if got, err := s.viaPostgres(t.Context(), strings.Replace(w.query, "{n}", "-1", 1)); err != nil || got != w.want {
+		if got, err := s.viaPostgres(t.Context(), strings.Replace(w.query, "{n}", "-1", 1)); err != nil ||
+			got != w.want {
 			t.Errorf("%s afterwards: %q, %.500v", w.name, got, err)
 		}
 	}
@@ -192,10 +197,12 @@ func TestMemoryOfWideRows(t *testing.T) {
 			}
 			row := strings.Repeat(value+"\t", columns-1) + value + "\n"
 			return s.withPostgres(t.Context(), func(c *pgconn.PgConn) (string, error) {
-				if err := c.Exec(t.Context(), "CREATE TABLE "+table+" ("+strings.Join(definitions, ",")+")").Close(); err != nil {
+				if err := c.Exec(t.Context(), "CREATE TABLE "+table+" ("+strings.Join(definitions, ",")+")").
+					Close(); err != nil {
 					return "", err
 				}
-				if _, err := c.CopyFrom(t.Context(), strings.NewReader(strings.Repeat(row, rows)), "COPY "+table+" FROM STDIN"); err != nil {
+				if _, err := c.CopyFrom(t.Context(), strings.NewReader(strings.Repeat(row, rows)),
+					"COPY "+table+" FROM STDIN"); err != nil {
 					return "", err
 				}
 				return lastResult(t.Context(), c, "SELECT count(*) FROM "+table)

@@ -47,7 +47,8 @@ func TestChangedBytes(t *testing.T) {
 	if withSnapshot {
 		c.WaitUntil("all servers have a snapshot", 10*time.Minute, func() string {
 			for _, s := range c.Servers {
-				if list, err := filepath.Glob(filepath.Join(s.Dir, "raft", "snapshots", "*", "meta.crc32c")); err != nil || len(list) == 0 {
+				if list, err := filepath.Glob(filepath.Join(s.Dir, "raft", "snapshots", "*",
+					"meta.crc32c")); err != nil || len(list) == 0 {
 					return s.Name
 				}
 			}
@@ -96,7 +97,11 @@ func fillStore(t *testing.T, c *Cluster, entries int) map[string][]byte {
 	for w := range clients {
 		writers.Go(func() {
 			for i := range entries / clients {
-				e := state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Create, Name: fmt.Sprintf("gone/%d/%d", w, i)}}
+				e := state.Entry{
+					Kind: state.Files, Files: namespace.Entry{
+						Kind: namespace.Create, Name: fmt.Sprintf("gone/%d/%d", w, i),
+					},
+				}
 				if i%2 == 1 {
 					e.Files = namespace.Entry{Kind: namespace.Remove, Name: fmt.Sprintf("gone/%d/%d", w, i-1)}
 				}
@@ -174,7 +179,8 @@ func changeByte(t *testing.T, dir string, rnd *rand.Rand) string {
 	t.Helper()
 	var list []string
 	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-		if err == nil && e.Type().IsRegular() && e.Name() != "reserve" && e.Name() != "LOCK" && filepath.Base(filepath.Dir(path)) != "logs" {
+		if err == nil && e.Type().IsRegular() && e.Name() != "reserve" && e.Name() != "LOCK" &&
+			filepath.Base(filepath.Dir(path)) != "logs" {
 			list = append(list, path)
 		}
 		return err

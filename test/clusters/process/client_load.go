@@ -63,7 +63,9 @@ var loads atomic.Int32
 func (l *Load) replace(cl *client.Client, name string, mine *count) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	o, err := cl.Propose(ctx, state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Replace, Name: name}})
+	o, err := cl.Propose(ctx, state.Entry{
+		Kind: state.Files, Files: namespace.Entry{Kind: namespace.Replace, Name: name},
+	})
 	err = errors.Join(err, o.Err)
 	now := time.Now()
 	l.mu.Lock()
@@ -126,7 +128,8 @@ func (l *Load) verify(s *Server, name string, n *count) error {
 		return fmt.Errorf("%s: %w", s.Name, err)
 	}
 	if generation < n.acknowledged || generation > n.acknowledged+n.unknown {
-		return fmt.Errorf("%s: %s has been replaced %d times; %d times was acknowledged, %d times is not known", s.Name, name, generation, n.acknowledged, n.unknown)
+		return fmt.Errorf("%s: %s has been replaced %d times; %d times was acknowledged, %d times is not known",
+			s.Name, name, generation, n.acknowledged, n.unknown)
 	}
 	own := uint64(0)
 	for began := time.Now(); own != generation; time.Sleep(10 * time.Millisecond) {

@@ -139,7 +139,10 @@ func (c *Cluster) add(i int) {
 		host = block + fmt.Sprint(made.Add(1))
 	}
 	s.addr, s.gossip = host+":7400", host+":7401"
-	s.args = []string{"server", "--data", s.Dir, "--name", s.Name, "--listen", s.addr, "--quiet", "--drain", "2s", "--down-after", "2s"}
+	s.args = []string{
+		"server", "--data", s.Dir, "--name", s.Name, "--listen", s.addr, "--quiet", "--drain", "2s",
+		"--down-after", "2s",
+	}
 	if c.Net != nil {
 		s.args = append(s.args, "--certs", filepath.Join(c.dir, "certs-"+s.Name))
 	}
@@ -171,7 +174,8 @@ func (c *Cluster) close() {
 	for _, s := range c.Servers {
 		s.Kill()
 		if c.t.Failed() {
-			c.t.Logf("%s said:\n%sand the end of its log is\n%s", s.Name, s.Stderr(), tail(filepath.Join(s.Dir, "logs", "rainsql.log")))
+			c.t.Logf("%s said:\n%sand the end of its log is\n%s",
+				s.Name, s.Stderr(), tail(filepath.Join(s.Dir, "logs", "rainsql.log")))
 		}
 	}
 }

@@ -69,7 +69,8 @@ func TestCompose(t *testing.T) {
 				arg = s.addr
 			case i > 0 && service.Command[i-1] != "--name": // replace container host names with addresses
 				for _, other := range c.Servers {
-					arg = regexp.MustCompile(`^`+other.Name+`\b`).ReplaceAllString(arg, strings.TrimSuffix(other.addr, ":7400"))
+					arg = regexp.MustCompile(`^`+other.Name+`\b`).ReplaceAllString(arg,
+						strings.TrimSuffix(other.addr, ":7400"))
 				}
 			}
 			s.args = append(s.args, arg)
@@ -105,13 +106,15 @@ func TestUnit(t *testing.T) {
 		if err := os.WriteFile(copied, []byte(strings.ReplaceAll(unit, command[0], program(t))), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if out, err := exec.CommandContext(t.Context(), tool, "verify", "--man=no", copied).CombinedOutput(); err != nil || len(out) > 0 {
+		if out, err := exec.CommandContext(t.Context(), tool, "verify", "--man=no", copied).
+			CombinedOutput(); err != nil || len(out) > 0 {
 			t.Errorf("%v\n%s", err, out)
 		}
 	}
 
 	example := map[string]any{}
-	if err := toml.Unmarshal(regexp.MustCompile(`(?m)^#(\S+ = )`).ReplaceAll([]byte(deployed(t, "server.toml")), []byte("$1")), &example); err != nil || len(example) < 8 {
+	if err := toml.Unmarshal(regexp.MustCompile(`(?m)^#(\S+ = )`).ReplaceAll([]byte(deployed(t, "server.toml")),
+		[]byte("$1")), &example); err != nil || len(example) < 8 {
 		t.Fatal(err, example)
 	}
 	ca := filepath.Join(dir, "ca")
@@ -128,7 +131,8 @@ func TestUnit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	example["name"], example["listen"], example["advertise"], example["certs"] = "n1", s.addr, host, filepath.Join(dir, "certs")
+	example["name"], example["listen"], example["advertise"], example["certs"] = "n1", s.addr, host,
+		filepath.Join(dir, "certs")
 	delete(example, "join") // the first server has no join address
 	settings, err := toml.Marshal(example)
 	if err == nil {

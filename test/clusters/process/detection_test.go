@@ -23,7 +23,9 @@ func BenchmarkDetection(b *testing.B) {
 	for _, profile := range []string{"lan", "local"} {
 		for _, load := range []string{"idle", "busy"} {
 			b.Run(profile+"/"+load, func(b *testing.B) {
-				c := New(b, program(b), Options{Servers: observers, Args: []string{"--profile", profile, "--down-after", "5s"}})
+				c := New(b, program(b), Options{
+					Servers: observers, Args: []string{"--profile", profile, "--down-after", "5s"},
+				})
 				if load == "busy" {
 					burn(b)
 				}

@@ -145,7 +145,9 @@ func partition(t *testing.T, c *Cluster) {
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), lasts)
 	defer cancel()
-	_, err := c.Client(minority...).Propose(ctx, state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Create, Name: "minority"}})
+	_, err := c.Client(minority...).Propose(ctx, state.Entry{
+		Kind: state.Files, Files: namespace.Entry{Kind: namespace.Create, Name: "minority"},
+	})
 	if !errors.Is(err, client.ErrUnavailable) {
 		t.Errorf("the minority says %v", err)
 	}
@@ -180,9 +182,11 @@ func (c *Cluster) term() uint64 {
 func oneWayLoss(t *testing.T, c *Cluster) {
 	load := c.Load(4)
 	for name, blocked := range map[string]func(from, to, leader, victim *Server) bool{
-		"is deaf":                  func(_, to, _, victim *Server) bool { return to == victim },
-		"is mute":                  func(from, _, _, victim *Server) bool { return from == victim },
-		"does not hear the leader": func(from, to, leader, victim *Server) bool { return from == leader && to == victim },
+		"is deaf": func(_, to, _, victim *Server) bool { return to == victim },
+		"is mute": func(from, _, _, victim *Server) bool { return from == victim },
+		"does not hear the leader": func(from, to, leader, victim *Server) bool {
+			return from == leader && to == victim
+		},
 	} {
 		leader, victim := victims(c)
 		term := c.term()
@@ -217,7 +221,9 @@ func frozenLeader(t *testing.T, c *Cluster) {
 	replace := func(cl *client.Client, name string) error {
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
 		defer cancel()
-		o, err := cl.Propose(ctx, state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Replace, Name: name}})
+		o, err := cl.Propose(ctx, state.Entry{
+			Kind: state.Files, Files: namespace.Entry{Kind: namespace.Replace, Name: name},
+		})
 		return errors.Join(err, o.Err)
 	}
 	var others []int
@@ -297,12 +303,14 @@ func frozenLeader(t *testing.T, c *Cluster) {
 
 // hungDisk makes all of the leader's disk writes hang.
 func hungDisk(t *testing.T, c *Cluster) {
-	hurtDisk(t, c, func(s *Server) { s.Disk.Hang(true) }, func(s *Server) { s.Disk.Hang(false) }, "the disk is not responding")
+	hurtDisk(t, c, func(s *Server) { s.Disk.Hang(true) }, func(s *Server) { s.Disk.Hang(false) },
+		"the disk is not responding")
 }
 
 // failingDisk makes all of the leader's disk writes fail.
 func failingDisk(t *testing.T, c *Cluster) {
-	hurtDisk(t, c, func(s *Server) { s.Disk.Fail(syscall.EIO) }, func(s *Server) { s.Disk.Fail(0) }, "input/output error")
+	hurtDisk(t, c, func(s *Server) { s.Disk.Fail(syscall.EIO) }, func(s *Server) { s.Disk.Fail(0) },
+		"input/output error")
 }
 
 func hurtDisk(t *testing.T, c *Cluster, hurt, mend func(*Server), says string) {

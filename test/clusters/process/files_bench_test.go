@@ -55,7 +55,8 @@ func BenchmarkFiles(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			if n, err := io.CopyBuffer(onlyWriter{io.Discard}, io.NewSectionReader(f, 0, f.Size()), make([]byte, 1<<20)); err != nil || n != size {
+			if n, err := io.CopyBuffer(onlyWriter{io.Discard}, io.NewSectionReader(f, 0, f.Size()),
+				make([]byte, 1<<20)); err != nil || n != size {
 				b.Fatal(n, err)
 			}
 			_ = f.Close()
@@ -103,7 +104,8 @@ func BenchmarkRefill(b *testing.B) {
 		}
 		b.StartTimer()
 		one.Start()
-		c.WaitUntil("it has what belongs to it", time.Minute, func() string { // the server is ready only once it has all of its blocks
+		// the server is ready only once it has all of its blocks
+		c.WaitUntil("it has what belongs to it", time.Minute, func() string {
 			if st, err := one.Status(); err != nil || !st.GetReady() {
 				return "not yet"
 			}
@@ -149,7 +151,8 @@ func appendAll(b *testing.B, stores []*sdfs.Store, writers int) {
 	for w := range writers {
 		work.Go(func() {
 			for i := w; i < b.N; i += writers {
-				if err := stores[w%len(stores)].Append(context.Background(), fmt.Sprint("log", writers), line); err != nil {
+				if err := stores[w%len(stores)].Append(context.Background(), fmt.Sprint("log", writers),
+					line); err != nil {
 					b.Error(err)
 					return
 				}

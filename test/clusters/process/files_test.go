@@ -300,7 +300,8 @@ func (k *keeper) churn(t *testing.T, c *Cluster, _ *keeper) {
 		c.WaitReady()
 		k.reads(t, s)
 		k.put(t, s)
-		gone := c.Servers[1+slices.IndexFunc(c.Servers[1:], (*Server).Running)] // the oldest running server apart from the first
+		// the oldest running server apart from the first
+		gone := c.Servers[1+slices.IndexFunc(c.Servers[1:], (*Server).Running)]
 		gone.Leave()
 		gone.left = true
 		k.reads(t, s)

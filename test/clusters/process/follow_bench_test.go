@@ -31,7 +31,8 @@ func BenchmarkFollow(b *testing.B) {
 			if err := store.Append(b.Context(), source, []byte("k,n\na,0\n")); err != nil {
 				b.Fatal(err)
 			}
-			if err := jobs.Create(b.Context(), name, "FROM '"+source+"' FOLLOW "+pipeline+" INTO 'out-"+source+"'", nil, nil); err != nil {
+			if err := jobs.Create(b.Context(), name, "FROM '"+source+"' FOLLOW "+pipeline+" INTO 'out-"+source+"'", nil,
+				nil); err != nil {
 				b.Fatal(err)
 			}
 			version := func() uint64 {

@@ -132,7 +132,8 @@ func TestFollowStaysSmall(t *testing.T) {
 	var memory, disk []float64
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	for n, done := 0, uint64(0); done < epochs; n++ {
-		row := fmt.Sprintf("%s,%c,%d\n", begin.Add(time.Duration(n)*time.Second).Format(time.DateTime), 'a'+rune(n%8), n%10)
+		row := fmt.Sprintf("%s,%c,%d\n",
+			begin.Add(time.Duration(n)*time.Second).Format(time.DateTime), 'a'+rune(n%8), n%10)
 		if err := store.Append(t.Context(), "events.csv", []byte(row)); err != nil {
 			t.Fatal(err)
 		}

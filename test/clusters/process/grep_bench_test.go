@@ -38,7 +38,8 @@ func writeLog(b *testing.B, path string, bytes int) {
 			more = " connection timeout"
 		}
 		k, err := fmt.Fprintf(w, "%s INFO request %d from 10.0.%d.%d took %d ms path=/api/v1/items/%d%s\n",
-			at.Add(time.Duration(i)*step).Format("2006-01-02T15:04:05.000Z"), i, i%256, i%7, rnd.IntN(5000), rnd.IntN(100_000), more)
+			at.Add(time.Duration(i)*step).Format("2006-01-02T15:04:05.000Z"), i, i%256, i%7, rnd.IntN(5000),
+			rnd.IntN(100_000), more)
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -141,7 +142,8 @@ func BenchmarkSystemLogs(b *testing.B) {
 	writeLog(b, log, 1_000_000_000)
 	c := New(b, bin, Options{Servers: 1, Args: []string{"--ship-logs", "--watch-logs", log}})
 	count := func(filter string) (time.Duration, int) {
-		return timed(b, bin, "--connect", c.Servers[0].Addr(), "-c", "FROM system.logs FILTER "+filter+" AGGREGATE count(*) AS n")
+		return timed(b, bin, "--connect", c.Servers[0].Addr(), "-c",
+			"FROM system.logs FILTER "+filter+" AGGREGATE count(*) AS n")
 	}
 	_, lines := timed(b, "grep", "-c", "", log)
 	for began := time.Now(); ; time.Sleep(time.Second) {

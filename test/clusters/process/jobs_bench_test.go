@@ -78,7 +78,8 @@ func BenchmarkJobs(b *testing.B) {
 						options = fmt.Sprintf(" (null = 'none %d')", again)
 					}
 					alone = append(alone, run("-c", fmt.Sprintf("FROM './big.%s'%s %s", format, options, query)))
-					together = append(together, run("--connect", c.Servers[0].Addr(), "-c", fmt.Sprintf("FROM 'big.%s'%s %s", format, options, query)))
+					together = append(together, run("--connect", c.Servers[0].Addr(), "-c",
+						fmt.Sprintf("FROM 'big.%s'%s %s", format, options, query)))
 				}
 				slices.Sort(alone)
 				slices.Sort(together)

@@ -14,7 +14,8 @@ import (
 func TestJobsFullDisk(t *testing.T) {
 	long(t)
 	t.Parallel()
-	c := New(t, program(t), Options{Servers: 3, DiskBytes: 600 << 20}) // 256 MB of each disk is reserved for the Raft log
+	// 256 MB of each disk is reserved for the Raft log
+	c := New(t, program(t), Options{Servers: 3, DiskBytes: 600 << 20})
 	q := newQuerying(t, c, 100_000)
 	run := func() error {
 		_, err := enginetest.Run(t, q.cfg, nil, "test.rql", adds)

@@ -160,7 +160,8 @@ func TestJobsKilled(t *testing.T) {
 		})
 		took = append(took, max(0, q.check(src)-usual))
 		<-killed
-		t.Logf("%s killed after %v of about %v: %v later than usual: %.50s", what, after.Round(time.Millisecond), usual.Round(time.Millisecond), took[i].Round(time.Millisecond), src)
+		t.Logf("%s killed after %v of about %v: %v later than usual: %.50s",
+			what, after.Round(time.Millisecond), usual.Round(time.Millisecond), took[i].Round(time.Millisecond), src)
 		q.appended(times)
 		if t.Failed() {
 			return
@@ -219,7 +220,8 @@ func TestJobsSoak(t *testing.T) {
 		used = append(used, c.Servers[0].metric(t, "process_resident_memory_bytes")/(1<<20))
 	}
 	work.Wait()
-	t.Logf("%d queries, the slowest took %v; %d servers were hurt", done.Load(), time.Duration(slowest.Load()).Round(time.Millisecond), len(used))
+	t.Logf("%d queries, the slowest took %v; %d servers were hurt",
+		done.Load(), time.Duration(slowest.Load()).Round(time.Millisecond), len(used))
 	flat(t, used)
 	c.WaitUntil("all that queries needed is gone", time.Minute, func() string {
 		return moreStacks(before, c.stacks(t))

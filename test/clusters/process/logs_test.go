@@ -64,7 +64,8 @@ func (l *logger) run(turn time.Duration) {
 		}
 		var text strings.Builder
 		for due := int(time.Since(began).Seconds() * rate); l.lines < due; l.lines++ {
-			fmt.Fprintf(&text, "%s INFO request %d took %d ms\n", time.Now().UTC().Format(time.RFC3339Nano), l.lines, l.lines%7)
+			fmt.Fprintf(&text, "%s INFO request %d took %d ms\n",
+				time.Now().UTC().Format(time.RFC3339Nano), l.lines, l.lines%7)
 		}
 		half := text.Len() / 2
 		for _, part := range []string{text.String()[:half], text.String()[half:]} {
@@ -130,7 +131,8 @@ func TestLogsShipped(t *testing.T) {
 	t.Cleanup(func() { _ = store.Close() })
 	ask := func(text string) []string {
 		t.Helper()
-		got, err := enginetest.Run(t, engine.Config{Files: store, Remote: true, Run: queryclient.NewRunner(cl)}, nil, "test.rql", text)
+		got, err := enginetest.Run(t, engine.Config{Files: store, Remote: true, Run: queryclient.NewRunner(cl)}, nil,
+			"test.rql", text)
 		if err != nil {
 			t.Fatal(err)
 		}

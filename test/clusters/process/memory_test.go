@@ -88,8 +88,10 @@ var heavy = []string{
 }
 
 var texts = []string{
-	"value::STRING", "repeat('x', 1000) || value::STRING", "repeat(value::STRING, 10000)", "repeat('x', 1000000)", "replace(repeat('ab', 500), 'a', value::STRING)",
-	"regexp_replace(repeat('a-', 300), '-', value::STRING, 'g')", "md5(value::STRING)", "to_json(range(value % 1000))", "lpad(value::STRING, 5000, 'x')",
+	"value::STRING", "repeat('x', 1000) || value::STRING", "repeat(value::STRING, 10000)", "repeat('x', 1000000)",
+	"replace(repeat('ab', 500), 'a', value::STRING)",
+	"regexp_replace(repeat('a-', 300), '-', value::STRING, 'g')", "md5(value::STRING)", "to_json(range(value % 1000))",
+	"lpad(value::STRING, 5000, 'x')",
 }
 
 var numeral = regexp.MustCompile(`\d{4,}`)
@@ -124,7 +126,8 @@ func randomQuery(rnd *rand.Rand) string {
 		}
 		return fmt.Sprintf("%sFROM range(1, %d) %s %s AS x", settings, 1+power(6), verb, call)
 	}
-	return settings + strings.NewReplacer("{n}", strconv.Itoa(power(8)), "{t}", texts[rnd.IntN(len(texts))]).Replace(heavy[rnd.IntN(len(heavy))])
+	return settings + strings.NewReplacer("{n}", strconv.Itoa(power(8)), "{t}", texts[rnd.IntN(len(texts))]).
+		Replace(heavy[rnd.IntN(len(heavy))])
 }
 
 // TestMemory runs queries that need more memory than is available. No server may crash or exceed
@@ -153,13 +156,17 @@ func TestMemory(t *testing.T) {
 	var work sync.WaitGroup
 	for i := range clients {
 		work.Go(func() {
-			cfg := engine.Config{Files: q.store, Remote: true, MaxTasks: state.MaxSlots, Run: queryclient.NewRunner(c.Client(i % len(c.Servers)))}
+			cfg := engine.Config{
+				Files: q.store, Remote: true, MaxTasks: state.MaxSlots,
+				Run: queryclient.NewRunner(c.Client(i % len(c.Servers))),
+			}
 			rnd := rand.New(rand.NewPCG(seed, uint64(i)))
 			for ctx.Err() == nil {
 				src := randomQuery(rnd)
 				asked.Store(i, src)
 				e := engine.New(cfg)
-				err := e.NewSession(nil).Run(ctx, "heavy.rql", src, discard{time.Duration(rnd.IntN(2)*rnd.IntN(100)) * time.Millisecond})
+				err := e.NewSession(nil).Run(ctx, "heavy.rql", src,
+					discard{time.Duration(rnd.IntN(2)*rnd.IntN(100)) * time.Millisecond})
 				if err := e.Close(); err != nil {
 					t.Error(err)
 				}

@@ -49,7 +49,10 @@ func objectsCluster(t *testing.T, s *objectstore.Process) (*Cluster, *client.Cli
 	cl := c.Client()
 	store := files.OpenStore(cl)
 	t.Cleanup(func() { _ = store.Close() })
-	return c, cl, engine.Config{Files: store, Remote: true, Run: queryclient.NewRunner(cl), External: places.NewExternalClients(external.Access{Getenv: s.Getenv})}
+	return c, cl, engine.Config{
+		Files: store, Remote: true, Run: queryclient.NewRunner(cl),
+		External: places.NewExternalClients(external.Access{Getenv: s.Getenv}),
+	}
 }
 
 func kills(t *testing.T) int {
@@ -70,8 +73,10 @@ func TestObjectsClientKilled(t *testing.T) {
 	usual := 2 * time.Second
 	for i := range all {
 		name := fmt.Sprintf("s3://bucket/w/%d.csv", i)
-		writer := exec.Command(program(t), "-c", fmt.Sprintf("FROM range(%d) AS r TRANSFORM value AS n, value * 7 AS m INTO '%s'", rows, name))
-		writer.Env = append(os.Environ(), "AWS_ENDPOINT_URL="+s.URL, "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=testtest", "AWS_REGION=us-east-1")
+		writer := exec.Command(program(t), "-c",
+			fmt.Sprintf("FROM range(%d) AS r TRANSFORM value AS n, value * 7 AS m INTO '%s'", rows, name))
+		writer.Env = append(os.Environ(), "AWS_ENDPOINT_URL="+s.URL, "AWS_ACCESS_KEY_ID=test",
+			"AWS_SECRET_ACCESS_KEY=testtest", "AWS_REGION=us-east-1")
 		began := time.Now()
 		if err := writer.Start(); err != nil {
 			t.Fatal(err)
@@ -99,7 +104,8 @@ func TestObjectsClientKilled(t *testing.T) {
 		case missing == nil:
 			whole++
 			text, err := os.ReadFile(filepath.Join(s.Dir, "bucket", "w", info.Name()))
-			if err != nil || strings.Count(string(text), "\n") != rows+1 || !strings.HasSuffix(string(text), fmt.Sprintf("\n%d,%d\n", rows-1, 7*(rows-1))) {
+			if err != nil || strings.Count(string(text), "\n") != rows+1 ||
+				!strings.HasSuffix(string(text), fmt.Sprintf("\n%d,%d\n", rows-1, 7*(rows-1))) {
 				t.Errorf("%s is not whole: %d bytes, %v", name, len(text), err)
 			}
 		}
@@ -138,7 +144,8 @@ func TestObjectsServersKilled(t *testing.T) {
 		}
 	}
 	ask("FROM range(1) AS r TRANSFORM value AS n INTO 'numbers.csv'")
-	runJob := exec.Command(program(t), "--connect", c.Servers[0].Addr(), "-c", "CREATE JOB copy AS FROM 'numbers.csv' FOLLOW INTO 's3://bucket/out/' (format = 'csv', roll = '0s')")
+	runJob := exec.Command(program(t), "--connect", c.Servers[0].Addr(), "-c",
+		"CREATE JOB copy AS FROM 'numbers.csv' FOLLOW INTO 's3://bucket/out/' (format = 'csv', roll = '0s')")
 	if out, err := runJob.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -161,7 +168,8 @@ func TestObjectsServersKilled(t *testing.T) {
 	}
 	want := fmt.Sprintf("c,d,s\n%d,%d,%d\n", next, next, next*(next-1)/2)
 	c.WaitUntil("all rows are in the store, each once", time.Minute, func() string {
-		got, err := enginetest.Run(t, cfg, nil, "test.rql", "FROM 's3://bucket/out/*.csv' AGGREGATE count(*) AS c, count(DISTINCT n) AS d, sum(n) AS s")
+		got, err := enginetest.Run(t, cfg, nil, "test.rql",
+			"FROM 's3://bucket/out/*.csv' AGGREGATE count(*) AS c, count(DISTINCT n) AS d, sum(n) AS s")
 		if got == want && err == nil {
 			return ""
 		}

@@ -41,7 +41,9 @@ func TestReleased(t *testing.T) {
 	if err := embedded.Close(); err != nil {
 		t.Error(err)
 	}
-	c := New(t, program(t), Options{Servers: 3, Before: func(dir string) { unpack(t, filepath.Join(samples, "cluster-f7d52f5.tar.zst"), dir) }})
+	c := New(t, program(t), Options{
+		Servers: 3, Before: func(dir string) { unpack(t, filepath.Join(samples, "cluster-f7d52f5.tar.zst"), dir) },
+	})
 	whole(t, store(t, c), filepath.Join(samples, "cluster-f7d52f5.sha256"))
 }
 

@@ -70,7 +70,8 @@ func TestSample(t *testing.T) {
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
-	if !strings.Contains(out.String(), "│ Streetname │ 82598 │") { // counted with awk on `rainsql gen signs --rows 200000`
+	// counted with awk on `rainsql gen signs --rows 200000`
+	if !strings.Contains(out.String(), "│ Streetname │ 82598 │") {
 		t.Errorf("it does not show the answer:\n%s", &out)
 	}
 	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {

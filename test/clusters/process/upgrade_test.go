@@ -101,7 +101,11 @@ func TestUpgrade(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, e := range []state.Entry{state.NoWork.SettingEntry(state.ID(st.GetId())), {Kind: state.Set, Name: state.LogLevelSetting, Value: "debug"}, state.NoCordon.SettingEntry(state.ID(st.GetId()))} {
+			for _, e := range []state.Entry{
+				state.NoWork.SettingEntry(state.ID(st.GetId())),
+				{Kind: state.Set, Name: state.LogLevelSetting, Value: "debug"},
+				state.NoCordon.SettingEntry(state.ID(st.GetId())),
+			} {
 				if o, err := c.Client(i).Propose(t.Context(), e); err != nil || o.Err != nil {
 					t.Errorf("%s=%s: %v, %v", e.Name, e.Value, err, o.Err)
 				}

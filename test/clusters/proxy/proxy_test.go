@@ -138,7 +138,8 @@ func TestDelayOfStreams(t *testing.T) {
 	there := time.Since(begin)
 	send(t, far, "pong")
 	expect(t, near, "pong")
-	if whole := time.Since(begin); there < 60*time.Millisecond || whole < 150*time.Millisecond || whole > 2*time.Second {
+	if whole := time.Since(begin); there < 60*time.Millisecond || whole < 150*time.Millisecond ||
+		whole > 2*time.Second {
 		t.Fatal(there, whole)
 	}
 	// The delays of consecutive pieces must overlap instead of adding up.

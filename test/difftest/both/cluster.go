@@ -39,7 +39,8 @@ func StartCluster(dir string, n int) (c *Cluster, err error) {
 	var addrs []string
 	for i := range n {
 		one, err := node.Start(node.Config{
-			Dir: filepath.Join(dir, fmt.Sprint("n", i+1)), Name: fmt.Sprint("n", i+1), Profile: "local", ReserveBytes: 1 << 12, Drain: time.Second,
+			Dir: filepath.Join(dir, fmt.Sprint("n", i+1)), Name: fmt.Sprint("n", i+1), Profile: "local",
+			ReserveBytes: 1 << 12, Drain: time.Second,
 			Listen: "127.0.0.1:0", GossipListen: "127.0.0.1:0", HTTPListen: "127.0.0.1:0", Join: addrs, Slots: 8,
 			Opener: func(f *sdfs.Store, g *dag.Graph) queryjobs.Opener { return places.NewWorkerOpener(f, g, true) },
 		})

@@ -13,7 +13,9 @@ import (
 
 // A Difference describes a mismatch between the results of the two engines.
 type Difference struct {
-	Kind   string // Kind is "value", "count", "order", "type", "error" (only rainsql failed), "missing error" (only DuckDB failed), "internal error", "duckdb refuses" or "leak".
+	// Kind is "value", "count", "order", "type", "error" (only rainsql failed), "missing error"
+	// (only DuckDB failed), "internal error", "duckdb refuses" or "leak".
+	Kind   string
 	Detail string
 }
 
@@ -44,11 +46,17 @@ func Compare(shape gen.Shape, rain, duck Answer, wide bool) (d *Difference, skip
 		return compareErrors(rain.Err, duck.Err)
 	}
 	if len(rain.Types) != len(shape.Cols) || len(duck.Kinds) != len(shape.Cols) {
-		return &Difference{"type", fmt.Sprintf("%d columns, DuckDB %d, expected %d", len(rain.Types), len(duck.Kinds), len(shape.Cols))}, false
+		return &Difference{
+			"type", fmt.Sprintf("%d columns, DuckDB %d, expected %d",
+				len(rain.Types), len(duck.Kinds), len(shape.Cols)),
+		}, false
 	}
 	for i, c := range shape.Cols {
 		if !sameType(rain.Types[i], c.T, wide) {
-			return &Difference{"type", fmt.Sprintf("column %s is %s, expected %s (DuckDB: %s)", c.Name, rain.Types[i], c.T, duck.Kinds[i])}, false
+			return &Difference{
+				"type", fmt.Sprintf("column %s is %s, expected %s (DuckDB: %s)",
+					c.Name, rain.Types[i], c.T, duck.Kinds[i]),
+			}, false
 		}
 	}
 	if len(rain.Rows) != len(duck.Rows) {
@@ -70,7 +78,9 @@ func Compare(shape gen.Shape, rain, duck Answer, wide bool) (d *Difference, skip
 			if a, b := compareBags(shape, rain.Rows, duck.Rows); a != nil || b != nil {
 				kind = "value"
 			}
-			return &Difference{kind, fmt.Sprintf("row %d:\nrainsql: %s\nDuckDB:  %s", from, val.ShowRow(i), val.ShowRow(j))}, false
+			return &Difference{
+				kind, fmt.Sprintf("row %d:\nrainsql: %s\nDuckDB:  %s", from, val.ShowRow(i), val.ShowRow(j)),
+			}, false
 		}
 		from = to
 	}
@@ -90,7 +100,8 @@ func compareErrors(rain, duck error) (*Difference, bool) {
 	case rain != nil:
 		return &Difference{"error", rain.Error()}, false
 	}
-	if strings.Contains(duck.Error(), "Binder Error") || strings.Contains(duck.Error(), "Parser Error") || strings.Contains(duck.Error(), "Catalog Error") {
+	if strings.Contains(duck.Error(), "Binder Error") || strings.Contains(duck.Error(), "Parser Error") ||
+		strings.Contains(duck.Error(), "Catalog Error") {
 		return &Difference{"duckdb refuses", duck.Error()}, false
 	}
 	return &Difference{"missing error", duck.Error()}, false
@@ -118,7 +129,9 @@ func sameType(a, b types.Type, wide bool) bool {
 	case a.Kind == types.List:
 		return sameType(*a.Elem, *b.Elem, wide) || a.Elem.Kind == types.Null
 	case a.Kind == types.Struct:
-		return slices.EqualFunc(a.Fields, b.Fields, func(f, g types.Field) bool { return sameType(f.Type, g.Type, wide) })
+		return slices.EqualFunc(a.Fields, b.Fields, func(f, g types.Field) bool {
+			return sameType(f.Type, g.Type, wide)
+		})
 	}
 	return true
 }
@@ -149,7 +162,9 @@ func compareBags(shape gen.Shape, a, b [][]any) (x, y []any) {
 	}
 	for i := range a {
 		if !equalRows(shape, a[i], b[i]) {
-			if k := slices.IndexFunc(b[i:min(len(b), i+50)], func(r []any) bool { return equalRows(shape, a[i], r) }); k > 0 && shape.Cols != nil {
+			if k := slices.IndexFunc(b[i:min(len(b), i+50)], func(r []any) bool {
+				return equalRows(shape, a[i], r)
+			}); k > 0 && shape.Cols != nil {
 				b[i], b[i+k] = b[i+k], b[i]
 				continue
 			}

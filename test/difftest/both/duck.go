@@ -47,7 +47,10 @@ func OpenDuck() (*Duck, error) {
 		return nil, errors.Join(err, db.Close())
 	}
 	d := &Duck{db: db, c: c}
-	for _, s := range []string{"SET threads = 1", "SET TimeZone = 'UTC'", "SET memory_limit = '2GB'", "SET order_by_non_integer_literal = true"} {
+	for _, s := range []string{
+		"SET threads = 1", "SET TimeZone = 'UTC'", "SET memory_limit = '2GB'",
+		"SET order_by_non_integer_literal = true",
+	} {
 		if err := d.Exec(s); err != nil {
 			return nil, errors.Join(err, d.Close())
 		}
@@ -81,12 +84,14 @@ func (d *Duck) Load(t *gen.Table, write bool) error {
 	names := make([]string, len(t.Cols))
 	for i, c := range t.Cols {
 		names[i] = val.Name(c.Name)
-		if c.T.Kind == types.Timestamp && (t.File == "parquet" || t.File == "arrow") { // DuckDB's TIMESTAMP would be read as DATETIME
+		// DuckDB's TIMESTAMP would be read as DATETIME
+		if c.T.Kind == types.Timestamp && (t.File == "parquet" || t.File == "arrow") {
 			names[i] = fmt.Sprintf("CAST(%[1]s AS TIMESTAMPTZ) AS %[1]s", names[i])
 		}
 	}
 	option := map[string]string{
-		"parquet": "FORMAT parquet, ROW_GROUP_SIZE 2048", "arrow": "FORMAT parquet", "csv": "FORMAT csv, HEADER", "jsonl": "FORMAT json",
+		"parquet": "FORMAT parquet, ROW_GROUP_SIZE 2048", "arrow": "FORMAT parquet", "csv": "FORMAT csv, HEADER",
+		"jsonl": "FORMAT json",
 	}[t.File]
 	file := t.Name + "." + t.File
 	if t.File == "arrow" {

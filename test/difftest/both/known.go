@@ -28,24 +28,31 @@ var knowns = []*Known{
 		is: func(_ *gen.Query, d *Difference, _, _ Answer) bool {
 			_, values, _ := strings.Cut(strings.ReplaceAll(d.Detail, "-nan", "nan"), "rainsql:")
 			here, there, ok := strings.Cut(values, "\nDuckDB:")
-			return ok && d.Kind == "value" && strings.Contains(d.Detail, "-nan") && strings.TrimSpace(here) == strings.TrimSpace(there)
+			return ok && d.Kind == "value" && strings.Contains(d.Detail, "-nan") &&
+				strings.TrimSpace(here) == strings.TrimSpace(there)
 		},
 	},
 	{
 		Name:   "DuckDB loses the type of a NULL",
 		Reason: "DuckDB folds CAST(NULL AS T) || … to an untyped NULL and then finds no matching function",
 		is: func(q *gen.Query, d *Difference, _, _ Answer) bool {
-			if d.Kind == "duckdb refuses" && (strings.Contains(d.Detail, "Cannot mix values of type") || strings.Contains(d.Detail, "Cannot concatenate lists of types") || strings.Contains(d.Detail, "No matching aggregate function")) && strings.Contains(q.SQL(), "CAST(NULL AS") {
+			if d.Kind == "duckdb refuses" &&
+				(strings.Contains(d.Detail, "Cannot mix values of type") ||
+					strings.Contains(d.Detail, "Cannot concatenate lists of types") ||
+					strings.Contains(d.Detail, "No matching aggregate function")) &&
+				strings.Contains(q.SQL(), "CAST(NULL AS") {
 				return true
 			}
-			return (d.Kind == "duckdb refuses" || strings.Contains(d.Detail, "Unimplemented type for cast")) && strings.Contains(d.Detail, `"NULL"`)
+			return (d.Kind == "duckdb refuses" || strings.Contains(d.Detail, "Unimplemented type for cast")) &&
+				strings.Contains(d.Detail, `"NULL"`)
 		},
 	},
 	{
 		Name:   "DuckDB cannot flatten a subquery",
 		Reason: "DuckDB does not implement some joins inside correlated subqueries",
 		is: func(_ *gen.Query, d *Difference, _, _ Answer) bool {
-			return strings.Contains(d.Detail, "Not implemented Error: Unsupported join type for flattening correlated subquery")
+			return strings.Contains(d.Detail,
+				"Not implemented Error: Unsupported join type for flattening correlated subquery")
 		},
 	},
 	{
@@ -59,17 +66,21 @@ var knowns = []*Known{
 		Name:   "the variance of infinite values",
 		Reason: "rainsql returns NaN, even for a single value, but DuckDB returns 0 or fails",
 		is: func(q *gen.Query, d *Difference, _, _ Answer) bool {
-			if d.Kind == "missing error" && (strings.Contains(d.Detail, "VAR") || strings.Contains(d.Detail, "STDDEV") || strings.Contains(d.Detail, "CO")) && strings.Contains(d.Detail, "is out of range!") {
+			if d.Kind == "missing error" &&
+				(strings.Contains(d.Detail, "VAR") || strings.Contains(d.Detail, "STDDEV") ||
+					strings.Contains(d.Detail, "CO")) && strings.Contains(d.Detail, "is out of range!") {
 				return true
 			}
 			text := q.RQL()
 			return d.Kind == "value" && strings.Contains(d.Detail, "NaN") &&
-				(strings.Contains(text, "stddev_") || strings.Contains(text, "var_") || strings.Contains(text, "covar_") || strings.Contains(text, "corr("))
+				(strings.Contains(text, "stddev_") || strings.Contains(text, "var_") ||
+					strings.Contains(text, "covar_") || strings.Contains(text, "corr("))
 		},
 	},
 	{
-		Name:   "DuckDB drops the sign of zero when sorting",
-		Reason: "DuckDB turns -0.0 into 0.0 in a sorted column, which also changes the sign of a division by that value",
+		Name: "DuckDB drops the sign of zero when sorting",
+		Reason: "DuckDB turns -0.0 into 0.0 in a sorted column, which also changes the sign of a division " +
+			"by that value",
 		is: func(q *gen.Query, d *Difference, _, _ Answer) bool {
 			signs := []string{"-0.0", "0.0"}
 			if strings.Contains(q.SQL(), " / ") {
@@ -77,21 +88,27 @@ var knowns = []*Known{
 			}
 			_, values, _ := strings.Cut(strings.NewReplacer(signs...).Replace(d.Detail), "rainsql:")
 			here, there, ok := strings.Cut(values, "\nDuckDB:")
-			return ok && d.Kind == "value" && strings.Contains(q.SQL(), "ORDER BY") && strings.TrimSpace(here) == strings.TrimSpace(there)
+			return ok && d.Kind == "value" && strings.Contains(q.SQL(), "ORDER BY") &&
+				strings.TrimSpace(here) == strings.TrimSpace(there)
 		},
 	},
 	{
-		Name:   breaks,
-		Reason: "an internal DuckDB assertion fails, or a function that is translated to a list comprehension has a subquery argument",
+		Name: breaks,
+		Reason: "an internal DuckDB assertion fails, or a function that is translated to a list comprehension has a " +
+			"subquery argument",
 		is: func(_ *gen.Query, d *Difference, _, _ Answer) bool {
-			return d.Kind == "missing error" && (strings.Contains(d.Detail, "INTERNAL Error") || strings.Contains(d.Detail, "FATAL Error")) || strings.Contains(d.Detail, "subqueries in lambda expressions")
+			return d.Kind == "missing error" && (strings.Contains(d.Detail, "INTERNAL Error") ||
+				strings.Contains(d.Detail, "FATAL Error")) ||
+				strings.Contains(d.Detail, "subqueries in lambda expressions")
 		},
 	},
 	{
-		Name:   "DECIMAL results are wider in rainsql",
-		Reason: "DuckDB computes with the precision of the operands and fails on overflow, but rainsql widens the result to up to 38 digits",
+		Name: "DECIMAL results are wider in rainsql",
+		Reason: "DuckDB computes with the precision of the operands and fails on overflow, " +
+			"but rainsql widens the result to up to 38 digits",
 		is: func(_ *gen.Query, d *Difference, _, _ Answer) bool {
-			return d.Kind == "missing error" && strings.Contains(d.Detail, "Overflow in") && strings.Contains(d.Detail, "of DECIMAL(18)")
+			return d.Kind == "missing error" && strings.Contains(d.Detail, "Overflow in") &&
+				strings.Contains(d.Detail, "of DECIMAL(18)")
 		},
 	},
 	{

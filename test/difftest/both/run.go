@@ -81,8 +81,13 @@ func Run(o Options) (*Result, error) {
 		line, _, _ := strings.Cut(off[name], "\n")
 		fmt.Fprintf(o.Out, "feature %s is off: %s\n", name, line)
 	}
-	r := &runner{o: o, on: on, cover: gen.NewCover(), seen: map[string]bool{}, classes: map[string]int{}, begin: time.Now(),
-		res: &Result{Known: map[string]int{}, LaterMessages: map[string]int{}, SkippedMessages: map[string]int{}, Dialects: map[string]int{}, SelectsSkipped: map[string]int{}}}
+	r := &runner{
+		o: o, on: on, cover: gen.NewCover(), seen: map[string]bool{}, classes: map[string]int{}, begin: time.Now(),
+		res: &Result{
+			Known: map[string]int{}, LaterMessages: map[string]int{}, SkippedMessages: map[string]int{},
+			Dialects: map[string]int{}, SelectsSkipped: map[string]int{},
+		},
+	}
 	r.without, r.pass = Set(o.Without), Set(o.Pass)
 	r.verbs = gen.Verbs()
 	for _, f := range gen.Features() {
@@ -286,7 +291,8 @@ func (r *runner) different(w *World, q *gen.Query, out Outcome, id string) {
 		return
 	}
 	if r.o.Brief {
-		report := fmt.Sprintf("difference (%s) in query %s, %s\n%s\n%s", out.Diff.Kind, id, out.Setup, out.Diff.Detail, q.RQL())
+		report := fmt.Sprintf("difference (%s) in query %s, %s\n%s\n%s",
+			out.Diff.Kind, id, out.Setup, out.Diff.Detail, q.RQL())
 		r.res.Reports = append(r.res.Reports, report)
 		fmt.Fprintf(r.o.Out, "---- difference %d, after %d queries\n%s\n", len(r.res.Reports), r.res.Queries, report)
 		return
@@ -308,10 +314,13 @@ func (r *runner) different(w *World, q *gen.Query, out Outcome, id string) {
 
 // Print writes a summary.
 func (r *Result) Print(w io.Writer) {
-	fmt.Fprintf(w, "\n%d queries in %d runs, in %s (%.0f queries/s), %d rows: %d agreed (%d failed in both engines), %d differed (%d reported), %d skipped, %d not supported yet\n",
-		r.Queries, r.Runs, r.Elapsed.Round(time.Millisecond), float64(r.Queries)/r.Elapsed.Seconds(), r.Rows, r.Agreed, r.Failed,
+	fmt.Fprintf(w, "\n%d queries in %d runs, in %s (%.0f queries/s), %d rows: %d agreed (%d failed in both engines), "+
+		"%d differed (%d reported), %d skipped, %d not supported yet\n",
+		r.Queries, r.Runs, r.Elapsed.Round(time.Millisecond), float64(r.Queries)/r.Elapsed.Seconds(), r.Rows,
+		r.Agreed, r.Failed,
 		len(r.Reports)+r.Repeats, len(r.Reports), r.Skipped, r.Later)
-	fmt.Fprintf(w, "as SQL: %d agreed using DuckDB's SQL, %d using rainsql's functions, %d could not run\n", r.SameText, r.Agreed-r.SameText-r.noSQL(), r.noSQL())
+	fmt.Fprintf(w, "as SQL: %d agreed using DuckDB's SQL, %d using rainsql's functions, %d could not run\n",
+		r.SameText, r.Agreed-r.SameText-r.noSQL(), r.noSQL())
 	fmt.Fprintf(w, "SQL only: %d of %d queries agreed\n", r.SelectsAgreed, r.Selects)
 	for _, m := range slices.Sorted(maps.Keys(r.Dialects)) {
 		fmt.Fprintf(w, "dialect difference, %d times: %s\n", r.Dialects[m], m)

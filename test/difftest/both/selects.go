@@ -53,8 +53,10 @@ func (s *Selects) Query(n int) *sqlgen.Query {
 func (s *Selects) Check(q *sqlgen.Query, setup Setup) (d *Difference, skip string) {
 	duck := s.duck.Query(q.Text, false)
 	if duck.Err != nil {
-		if text := duck.Err.Error(); !strings.Contains(text, "Conversion Error") && !strings.Contains(text, "Out of Range Error") {
-			if d, _ := compareErrors(Rain(setup, q.Text).Err, duck.Err); d != nil && (d.Kind == "leak" || d.Kind == "internal error") {
+		if text := duck.Err.Error(); !strings.Contains(text, "Conversion Error") &&
+			!strings.Contains(text, "Out of Range Error") {
+			if d, _ := compareErrors(Rain(setup, q.Text).Err, duck.Err); d != nil &&
+				(d.Kind == "leak" || d.Kind == "internal error") {
 				return d, ""
 			}
 			return nil, "DuckDB: " + classOf(text)
@@ -208,7 +210,8 @@ func (r *runner) noteSelect(s *Selects, q *sqlgen.Query, d *Difference, skip str
 	}
 	signature := small.class()
 	if !strings.Contains(signature, "error") {
-		signature += variable.ReplaceAllString(strings.NewReplacer("0", "", "1", "", "2", "", "3", "", "4", "", "5", "", "6", "", "7", "", "8", "", "9", "").Replace(q.Text), "")
+		signature += variable.ReplaceAllString(strings.NewReplacer("0", "", "1", "", "2", "", "3", "", "4", "", "5", "",
+			"6", "", "7", "", "8", "", "9", "").Replace(q.Text), "")
 	}
 	if r.seen[signature] {
 		r.res.Repeats++
@@ -217,5 +220,6 @@ func (r *runner) noteSelect(s *Selects, q *sqlgen.Query, d *Difference, skip str
 	r.seen[signature] = true
 	report := s.Report(q, small, setup, id)
 	r.res.Reports = append(r.res.Reports, report)
-	fmt.Fprintf(r.o.Out, "---- difference %d, after %d SQL-only queries\n%s\n", len(r.res.Reports), r.res.Selects, report)
+	fmt.Fprintf(r.o.Out, "---- difference %d, after %d SQL-only queries\n%s\n",
+		len(r.res.Reports), r.res.Selects, report)
 }

@@ -40,7 +40,8 @@ func Store(path string, seed uint64, queries int) error {
 	}
 	defer duck.Close() //nolint:errcheck // in-memory database
 	var out strings.Builder
-	fmt.Fprintf(&out, "# Random queries, with answers on which DuckDB agreed. Made by: difftest -seed %d -n %d -store FILE\n", seed, queries)
+	fmt.Fprintf(&out, "# Random queries, with answers on which DuckDB agreed. Made by: "+
+		"difftest -seed %d -n %d -store FILE\n", seed, queries)
 	for number := range storedWorlds {
 		w, err := NewWorld(duck, nil, seed, number, on, nil)
 		if err != nil {
@@ -74,7 +75,8 @@ func StoreCalls(path string, seed uint64, times int) error {
 	}
 	defer duck.Close() //nolint:errcheck // in-memory database
 	var out strings.Builder
-	fmt.Fprintf(&out, "# Calls of all functions, with answers on which DuckDB agreed. Made by: difftest -seed %d -calls %d -store FILE\n", seed, times)
+	fmt.Fprintf(&out, "# Calls of all functions, with answers on which DuckDB agreed. Made by: "+
+		"difftest -seed %d -calls %d -store FILE\n", seed, times)
 	for number := range times {
 		g := gen.New(seed, uint64(number)<<32, on)
 		w := &World{duck: duck, seed: seed, number: number, features: on}
@@ -118,7 +120,8 @@ func (w *World) storeCalls(out *strings.Builder, calls []*gen.Query) error {
 			continue
 		}
 		rain := Rain(Setups()[0], src)
-		if d, skip := Compare(q.Main.Shape(), rain, w.duck.Query(q.SQL(), true), false); d != nil || skip || rain.Err != nil {
+		if d, skip := Compare(q.Main.Shape(), rain, w.duck.Query(q.SQL(), true), false); d != nil || skip ||
+			rain.Err != nil {
 			continue
 		}
 		_, call, _ := strings.Cut(src, "TRANSFORM ")
@@ -170,7 +173,8 @@ func (w *World) store(out *strings.Builder, queries int) error {
 	for n, stored := 0, 0; stored < queries && n < 50*queries; n++ {
 		q := w.Query(n)
 		src := q.RQL()
-		if len(src) > mostText || byTime.MatchString(src) || slices.ContainsFunc(q.Tables(), func(t *gen.Table) bool { return paths[t.Path] == "" }) {
+		if len(src) > mostText || byTime.MatchString(src) ||
+			slices.ContainsFunc(q.Tables(), func(t *gen.Table) bool { return paths[t.Path] == "" }) {
 			continue
 		}
 		for from, to := range paths {
@@ -179,7 +183,8 @@ func (w *World) store(out *strings.Builder, queries int) error {
 		shape := q.Main.Shape()
 		duck := w.duck.Query(q.SQL(), shape.Order != gen.NoOrder)
 		rain := Rain(Setups()[0], src)
-		if d, skip := Compare(shape, rain, duck, false); d != nil || skip || rain.Err != nil || len(rain.Rows) == 0 || len(rain.Rows) > mostRows {
+		if d, skip := Compare(shape, rain, duck, false); d != nil || skip || rain.Err != nil || len(rain.Rows) == 0 ||
+			len(rain.Rows) > mostRows {
 			continue
 		}
 		text, err := textOf(src, "csv")

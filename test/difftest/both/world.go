@@ -28,7 +28,9 @@ type World struct {
 
 // NewWorld creates a world's tables and their files. If cluster is not nil, it also copies the
 // files to the cluster.
-func NewWorld(duck *Duck, cluster *Cluster, seed uint64, number int, features, without map[string]bool) (*World, error) {
+func NewWorld(
+	duck *Duck, cluster *Cluster, seed uint64, number int, features, without map[string]bool,
+) (*World, error) {
 	w := &World{duck: duck, cluster: cluster, seed: seed, number: number, features: features, without: without}
 	g := gen.New(seed, uint64(number)<<32, features)
 	w.tables = g.Tables(number)
@@ -90,7 +92,10 @@ func (w *World) Query(n int) *gen.Query {
 
 // Setups returns the configurations in which queries are run. The first is the simplest.
 func Setups() []Setup {
-	out := []Setup{{Parallelism: 1}, {Parallelism: 4}, {Parallelism: 1, SplitBytes: 64}, {Parallelism: 4, SplitBytes: 64}, {Parallelism: 3, SplitBytes: 64, OnDisk: true}}
+	out := []Setup{
+		{Parallelism: 1}, {Parallelism: 4}, {Parallelism: 1, SplitBytes: 64}, {Parallelism: 4, SplitBytes: 64},
+		{Parallelism: 3, SplitBytes: 64, OnDisk: true},
+	}
 	for _, r := range optimize.Rules() {
 		out = append(out, Setup{Parallelism: 2, Off: r.Name})
 	}
@@ -107,7 +112,9 @@ type Outcome struct {
 	Rows  int
 	Error bool // both engines returned an error
 
-	Dialect string // Dialect is the reason why the SQL had to use rainsql's functions. The prefix "none: " means that this variant could not run either.
+	// Dialect is the reason why the SQL had to use rainsql's functions. The prefix "none: " means
+	// that this variant could not run either.
+	Dialect string
 }
 
 // Check runs a query in DuckDB and compares the result with rainsql's in each setup.
@@ -133,7 +140,8 @@ func (w *World) Check(q *gen.Query, setups []Setup) Outcome {
 			rain = s.answer(q)
 			d, skip = Compare(shape, rain, duck, s.Notation != RQL)
 			if d != nil && q.Ordered() {
-				dialect, d, skip = "none: an aggregate depends on row order, which a subquery does not preserve", nil, false
+				dialect, d, skip = "none: an aggregate depends on row order, which a subquery does not preserve", nil,
+					false
 			}
 			if isDialect(rain.Err) {
 				dialect, d, skip = "none: "+classOf(rain.Err.Error()), nil, false

@@ -89,7 +89,8 @@ func (a *Aggregate) withWindows(in string, sc *scope) string {
 	for _, it := range a.Items {
 		it.E.walk(func(e *Expr) {
 			if e.Before != "" {
-				extra += ", " + strings.ReplaceAll(fill(e.Before, e, func(k *Expr) string { return sc.sql(k) }, nil), "{by}", by)
+				extra += ", " +
+					strings.ReplaceAll(fill(e.Before, e, func(k *Expr) string { return sc.sql(k) }, nil), "{by}", by)
 			}
 		})
 	}

@@ -53,8 +53,10 @@ var aggregates = []spec{
 	{"quantile_cont", "F tame %0.25|0.5|0.9|0|1", "F", "", "", "ni"},
 	{"quantile_cont", "M<4e9 %0.25|0.5|0.9", "M", "", "", "ni"},
 	{"quantile_disc", "T %0.25|0.5|0.9|0|1", "", "", "", "nr0<"},
-	{"approx_count_distinct", "T", "B", "(abs({f}({0}) - count(DISTINCT {0})) <= 2 + count(DISTINCT {0}) / 10)", "(count(*) >= 0)", "w"},
-	{"approx_quantile", "F tame %0.25|0.5|0.9", "B", "({f}({0}, {1}) BETWEEN min({0}) AND max({0}))", "CASE WHEN count({0}) > 0 THEN TRUE END", "n"},
+	{"approx_count_distinct", "T", "B", "(abs({f}({0}) - count(DISTINCT {0})) <= 2 + count(DISTINCT {0}) / 10)",
+		"(count(*) >= 0)", "w"},
+	{"approx_quantile", "F tame %0.25|0.5|0.9", "B", "({f}({0}, {1}) BETWEEN min({0}) AND max({0}))",
+		"CASE WHEN count({0}) > 0 THEN TRUE END", "n"},
 }
 
 // aggregate generates a call of a random aggregate function.
@@ -115,7 +117,8 @@ func (g *Gen) aggregateOf(s Shape, sp *spec) *Expr {
 		e.Inexact = distinguishable(&Col{T: e.T})
 		e.Loose = e.Inexact
 	}
-	if k := e.Kids; len(k) > 0 && strings.Contains(sp.args, "T") && k[0].T.Kind == types.Interval && k[0].Op != opColumn && k[0].Op != opLiteral {
+	if k := e.Kids; len(k) > 0 && strings.Contains(sp.args, "T") && k[0].T.Kind == types.Interval &&
+		k[0].Op != opColumn && k[0].Op != opLiteral {
 		return nil
 	}
 	sp.texts(g, e)
@@ -140,7 +143,8 @@ func (g *Gen) aggregateOf(s Shape, sp *spec) *Expr {
 		pre := ""
 		if distinct {
 			pre = "DISTINCT "
-			inside, sqlInside = strings.Replace(inside, "DISTINCT", "", 1), strings.Replace(sqlInside, "DISTINCT", "", 1)
+			inside, sqlInside = strings.Replace(inside, "DISTINCT", "", 1), strings.Replace(sqlInside,
+				"DISTINCT", "", 1)
 		}
 		e.RQL = name + "(" + pre + args + inside + ")"
 		e.SQL = sp.name + "(" + pre + args + sqlInside + ")"
@@ -254,9 +258,15 @@ func (g *Gen) aggregateItem(s Shape) *Expr {
 	}
 	switch {
 	case g.chance(0.5):
-		return &Expr{Op: "coalesce", T: e.T, Kids: []*Expr{e, Literal(g.value(e.T, few), e.T)}, RQL: "coalesce({0}, {1})", SQL: "coalesce({0}, {1})", Max: max(e.Max, 1e4)}
+		return &Expr{
+			Op: "coalesce", T: e.T, Kids: []*Expr{e, Literal(g.value(e.T, few), e.T)}, RQL: "coalesce({0}, {1})",
+			SQL: "coalesce({0}, {1})", Max: max(e.Max, 1e4),
+		}
 	case e.T.Kind == types.Int64 && e.Max < 1e18:
-		return &Expr{Op: "+", T: e.T, Kids: []*Expr{e, Literal(int64(g.n(9)), e.T)}, RQL: "({0} + {1})", SQL: "({0} + {1})", Null: e.Null, Max: e.Max + 9}
+		return &Expr{
+			Op: "+", T: e.T, Kids: []*Expr{e, Literal(int64(g.n(9)), e.T)}, RQL: "({0} + {1})", SQL: "({0} + {1})",
+			Null: e.Null, Max: e.Max + 9,
+		}
 	}
 	return &Expr{Op: "is_null", T: types.BOOL, Kids: []*Expr{e}, RQL: "({0} IS NULL)", SQL: "({0} IS NULL)", Max: 1}
 }

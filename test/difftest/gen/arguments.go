@@ -42,7 +42,9 @@ func (g *Gen) argument(s Shape, word string, t types.Type, depth int, sp *spec) 
 		return e
 	case '@':
 		text := strings.ReplaceAll(pick(g, strings.Split(word[1:], "|")), "_", " ")
-		return &Expr{Op: opLiteral, T: types.INTERVAL, RQL: "INTERVAL '" + text + "'", SQL: "INTERVAL '" + text + "'", Max: 1e8}
+		return &Expr{
+			Op: opLiteral, T: types.INTERVAL, RQL: "INTERVAL '" + text + "'", SQL: "INTERVAL '" + text + "'", Max: 1e8,
+		}
 	}
 	if word[0] == '[' {
 		text := pick(g, strings.Split(word, "|"))
@@ -68,9 +70,17 @@ func (g *Gen) argument(s Shape, word string, t types.Type, depth int, sp *spec) 
 		return e
 	case "E":
 		k := g.expr(s, want{t: types.STRING, bare: true}, depth)
-		return &Expr{Op: "encode", T: types.BYTES, Kids: []*Expr{k}, RQL: "encode({0})", SQL: "encode({0})", Null: k.Null, Max: k.Max}
-	case "J": // Avoid values whose JSON differs from DuckDB's. rainsql keeps all digits of a DECIMAL, writes timestamps with T and Z, and does not write NaN.
-		w.t = pick(g, []types.Type{types.BOOL, types.INT, types.FLOAT, types.STRING, types.BYTES, types.DATE, types.INTERVAL, types.ListOf(types.INT), types.ListOf(types.STRING)})
+		return &Expr{
+			Op: "encode", T: types.BYTES, Kids: []*Expr{k}, RQL: "encode({0})", SQL: "encode({0})",
+			Null: k.Null, Max: k.Max,
+		}
+	case "J":
+		// Avoid values whose JSON differs from DuckDB's. rainsql keeps all digits of a DECIMAL,
+		// writes timestamps with T and Z, and does not write NaN.
+		w.t = pick(g, []types.Type{
+			types.BOOL, types.INT, types.FLOAT, types.STRING, types.BYTES, types.DATE, types.INTERVAL,
+			types.ListOf(types.INT), types.ListOf(types.STRING),
+		})
 		w.tame = w.t.Kind == types.Float64
 	case "X":
 		w.t = g.anyType(s)
@@ -117,7 +127,10 @@ func (g *Gen) narrow(s Shape, w want) *Expr {
 		if w.limit > 0 && m > w.limit || w.tame && !c.Tame {
 			continue
 		}
-		return &Expr{Op: "widen", T: w.t, Kids: []*Expr{column(c)}, RQL: "{0}", SQL: "CAST({0} AS " + val.SQLType(w.t) + ")", Null: c.Null, Max: m, Tame: c.Tame}
+		return &Expr{
+			Op: "widen", T: w.t, Kids: []*Expr{column(c)}, RQL: "{0}", SQL: "CAST({0} AS " + val.SQLType(w.t) + ")",
+			Null: c.Null, Max: m, Tame: c.Tame,
+		}
 	}
 	return nil
 }

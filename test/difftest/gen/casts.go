@@ -36,7 +36,9 @@ func (g *Gen) cast(s Shape, w want, depth int) *Expr {
 			if t.IsInt() { // DuckDB parses ' - ' as zero
 				out.SQL = "CASE WHEN regexp_matches({0}, '[0-9]') THEN " + out.SQL + " END"
 			}
-			if k == types.Interval { // A number is parsed as seconds. rainsql can represent 292 years, and DuckDB a thousand times as much.
+			// A number is parsed as seconds. rainsql can represent 292 years, and DuckDB a thousand
+			// times as much.
+			if k == types.Interval {
 				out.SQL = "CASE WHEN coalesce(abs(TRY_CAST({0} AS DOUBLE)), 0) < 9223372036 THEN " + out.SQL + " END"
 			}
 			if k == types.Bool { // DuckDB rejects whitespace around booleans
@@ -70,7 +72,10 @@ func (g *Gen) cast(s Shape, w want, depth int) *Expr {
 }
 
 func (g *Gen) castNumber(e *Expr, t types.Type) *Expr {
-	limit := map[types.Kind]float64{types.Int8: 127, types.Int16: 32767, types.Int32: 2147483647, types.Int64: 9.2e18, types.Float32: 1e38, types.Float64: math.Inf(1)}[t.Kind]
+	limit := map[types.Kind]float64{
+		types.Int8: 127, types.Int16: 32767, types.Int32: 2147483647, types.Int64: 9.2e18, types.Float32: 1e38,
+		types.Float64: math.Inf(1),
+	}[t.Kind]
 	if t.Kind == types.Decimal {
 		limit = math.Pow10(t.Precision-t.Scale) - 1
 	}
@@ -101,7 +106,9 @@ func (g *Gen) decimal(s Shape, w want, depth int) *Expr {
 		var out []*Expr
 		for range n {
 			t := pick(g, []types.Type{types.DecimalOf(9, 2), types.DecimalOf(4, 1), types.DecimalOf(18, 3)})
-			out = append(out, g.expr(s, want{t: t, limit: min(limit, math.Pow10(t.Precision-t.Scale)-1), bare: true}, depth-1))
+			out = append(out, g.expr(s, want{
+				t: t, limit: min(limit, math.Pow10(t.Precision-t.Scale)-1), bare: true,
+			}, depth-1))
 		}
 		return out
 	}

@@ -108,8 +108,10 @@ func kindName(k types.Kind) string {
 	return name
 }
 
-var kinds = []types.Kind{types.Bool, types.Int8, types.Int16, types.Int32, types.Int64, types.Float32, types.Float64, types.Decimal,
-	types.String, types.Bytes, types.Date, types.Timestamp, types.Interval, types.List, types.Struct}
+var kinds = []types.Kind{
+	types.Bool, types.Int8, types.Int16, types.Int32, types.Int64, types.Float32, types.Float64, types.Decimal,
+	types.String, types.Bytes, types.Date, types.Timestamp, types.Interval, types.List, types.Struct,
+}
 
 // Print writes the coverage tables and returns the gaps.
 func (c *Cover) Print(w io.Writer, verbs []string) (holes []string) {
@@ -172,7 +174,10 @@ func senseless(verb string, k types.Kind) string {
 }
 
 // generic lists the types that are substituted for T and any when computing function coverage.
-var generic = []types.Kind{types.Bool, types.Int64, types.Float64, types.Decimal, types.String, types.Bytes, types.Date, types.Timestamp, types.Interval}
+var generic = []types.Kind{
+	types.Bool, types.Int64, types.Float64, types.Decimal, types.String, types.Bytes, types.Date, types.Timestamp,
+	types.Interval,
+}
 
 // never lists signatures that always fail, in both rainsql and DuckDB.
 var never = []string{

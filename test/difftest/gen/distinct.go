@@ -70,7 +70,8 @@ func (d *Distinct) SQL(in string, sc *scope) string {
 	for i, e := range d.On {
 		parts[i] = sc.sql(e)
 	}
-	return fmt.Sprintf("SELECT %s FROM %s QUALIFY row_number() OVER (PARTITION BY %s ORDER BY o) = 1", s.sqlCols(), in, strings.Join(parts, ", "))
+	return fmt.Sprintf("SELECT %s FROM %s QUALIFY row_number() OVER (PARTITION BY %s ORDER BY o) = 1",
+		s.sqlCols(), in, strings.Join(parts, ", "))
 }
 
 // Uses implements Step.

@@ -20,9 +20,12 @@ type want struct {
 }
 
 // roots lists the possible types of a computed column.
-var roots = []types.Type{types.BOOL, types.INT, types.INT, types.FLOAT, types.FLOAT, types.DecimalOf(18, 3), types.STRING, types.STRING, types.BYTES,
+var roots = []types.Type{
+	types.BOOL, types.INT, types.INT, types.FLOAT, types.FLOAT, types.DecimalOf(18, 3), types.STRING,
+	types.STRING, types.BYTES,
 	types.DATE, types.TIMESTAMP, types.INTERVAL, types.ListOf(types.INT), types.ListOf(types.STRING),
-	types.ListOf(types.FLOAT), types.ListOf(types.TIMESTAMP), types.ListOf(types.BOOL)}
+	types.ListOf(types.FLOAT), types.ListOf(types.TIMESTAMP), types.ListOf(types.BOOL),
+}
 
 // byReturn indexes the scalar functions by return type.
 var byReturn = sync.OnceValue(func() map[string][]*spec {
@@ -36,7 +39,8 @@ var byReturn = sync.OnceValue(func() map[string][]*spec {
 })
 
 var letters = map[string]types.Type{
-	"B": types.BOOL, "I": types.INT, "F": types.FLOAT, "D": types.DecimalOf(18, 3), "S": types.STRING, "Y": types.BYTES, "A": types.DATE,
+	"B": types.BOOL, "I": types.INT, "F": types.FLOAT, "D": types.DecimalOf(18, 3), "S": types.STRING, "Y": types.BYTES,
+	"A": types.DATE,
 	"M": types.TIMESTAMP, "V": types.INTERVAL, "LI": types.ListOf(types.INT), "LS": types.ListOf(types.STRING),
 	"LF": types.ListOf(types.FLOAT), "LB": types.ListOf(types.BOOL), "LM": types.ListOf(types.TIMESTAMP),
 }
@@ -174,7 +178,8 @@ func (g *Gen) apply(s Shape, sp *spec, t types.Type, depth int) *Expr {
 		}
 		t = types.INT
 	}
-	for strings.Contains(sp.how, "<") && t.Kind == types.Struct && !g.features["structorder"] || strings.Contains(sp.how, "x") && t.IsNested() {
+	for strings.Contains(sp.how, "<") && t.Kind == types.Struct && !g.features["structorder"] ||
+		strings.Contains(sp.how, "x") && t.IsNested() {
 		t = pick(g, roots)
 	}
 	e := &Expr{Op: sp.name, T: t}
@@ -211,7 +216,8 @@ func (g *Gen) apply(s Shape, sp *spec, t types.Type, depth int) *Expr {
 		e.Inexact = e.Inexact || k.Inexact
 	}
 	e.Null = e.Null && !strings.Contains(sp.how, "w") || strings.Contains(sp.how, "n")
-	e.Inexact = e.Inexact || strings.Contains(sp.how, "i") || strings.Contains(sp.how, "r") && distinguishable(&Col{T: e.T})
+	e.Inexact = e.Inexact || strings.Contains(sp.how, "i") ||
+		strings.Contains(sp.how, "r") && distinguishable(&Col{T: e.T})
 	e.Loose = strings.Contains(sp.how, "r") && distinguishable(&Col{T: e.T})
 	if strings.Contains(sp.how, "t") && e.Max < 1e7 {
 		e.Tame = !slices.ContainsFunc(e.Kids, func(k *Expr) bool { return !k.Tame })
@@ -251,8 +257,11 @@ func (g *Gen) otherNumber(s Shape, before types.Type) types.Type {
 }
 
 // noAlias lists aliases that do not use call syntax or that take fewer arguments.
-var noAlias = map[string]bool{"extract": true, "position": true, "^@": true, "aggregate": true, "~": true, "mod": true, "!=": true, "==": true, "->": true, "->>": true,
-	"current_timestamp": true, "ifnull": true, "nvl": true, "quantile": true}
+var noAlias = map[string]bool{
+	"extract": true, "position": true, "^@": true, "aggregate": true, "~": true, "mod": true, "!=": true, "==": true,
+	"->": true, "->>": true,
+	"current_timestamp": true, "ifnull": true, "nvl": true, "quantile": true,
+}
 
 var aliases = sync.OnceValue(func() map[string][]string {
 	out := map[string][]string{}

@@ -17,15 +17,17 @@ import (
 
 // A Col is a column at some point in a pipeline. It is identified by its ID.
 type Col struct {
-	ID      int
-	Name    string // name in RQL
-	Qual    string // table qualifier in RQL; "" if the column has none
-	T       types.Type
-	Null    bool    // may contain NULL
-	Max     float64 // upper bound on the values; see Expr.Max
-	Tame    bool    // sums of this FLOAT column are exact
-	Inexact bool    // Inexact columns may differ slightly between engines. They are passed through and compared but never used in expressions.
-	Loose   bool    // an engine may keep any one of several equal values
+	ID   int
+	Name string // name in RQL
+	Qual string // table qualifier in RQL; "" if the column has none
+	T    types.Type
+	Null bool    // may contain NULL
+	Max  float64 // upper bound on the values; see Expr.Max
+	Tame bool    // sums of this FLOAT column are exact
+	// Inexact columns may differ slightly between engines. They are passed through and compared but
+	// never used in expressions.
+	Inexact bool
+	Loose   bool // an engine may keep any one of several equal values
 }
 
 func (c *Col) sql() string { return "x" + strconv.Itoa(c.ID) }
@@ -134,16 +136,18 @@ func (s Shape) sqlCols() string {
 // An Expr is a node in an expression tree. Its RQL and SQL templates use {0}, {1} and so on for its
 // children, and {f} for the function name. Columns and subqueries have no templates.
 type Expr struct {
-	Op      string // function or operation name, used for coverage
-	T       types.Type
-	Kids    []*Expr
-	RQL     string
-	SQL     string
-	Col     int // column ID if Op is "column"
-	Sub     *Rel
-	Value   any     // value if Op is "literal"
-	Null    bool    // may be NULL
-	Max     float64 // Max bounds the size of the value: the magnitude of a number, the length of a string, the days of a date, or the seconds of a timestamp or interval.
+	Op    string // function or operation name, used for coverage
+	T     types.Type
+	Kids  []*Expr
+	RQL   string
+	SQL   string
+	Col   int // column ID if Op is "column"
+	Sub   *Rel
+	Value any  // value if Op is "literal"
+	Null  bool // may be NULL
+	// Max bounds the size of the value: the magnitude of a number, the length of a string, the days
+	// of a date, or the seconds of a timestamp or interval.
+	Max     float64
 	Tame    bool
 	Inexact bool
 	Loose   bool
@@ -245,7 +249,9 @@ func Literal(v any, t types.Type) *Expr {
 }
 
 func column(c *Col) *Expr {
-	return &Expr{Op: opColumn, T: c.T, Col: c.ID, Null: c.Null, Max: c.Max, Tame: c.Tame, Inexact: c.Inexact, Loose: c.Loose}
+	return &Expr{
+		Op: opColumn, T: c.T, Col: c.ID, Null: c.Null, Max: c.Max, Tame: c.Tame, Inexact: c.Inexact, Loose: c.Loose,
+	}
 }
 
 // A Step is one verb of a pipeline.

@@ -131,7 +131,8 @@ func (j *Join) SQL(in string, sc *scope) string {
 	left := sc.shape
 	left.Order = NoOrder
 	if j.half() {
-		return "SELECT " + left.sqlCols() + " FROM (SELECT " + left.sqlCols() + " FROM " + in + ") AS l " + j.Kind + " JOIN " + right + " AS r ON " + cond
+		return "SELECT " + left.sqlCols() + " FROM (SELECT " + left.sqlCols() + " FROM " + in + ") AS l " + j.Kind +
+			" JOIN " + right + " AS r ON " + cond
 	}
 	var parts []string
 	for _, c := range j.Apply(sc.shape).Cols {
@@ -150,7 +151,8 @@ func (j *Join) SQL(in string, sc *scope) string {
 		}
 		parts = append(parts, text)
 	}
-	text := "SELECT " + strings.Join(parts, ", ") + " FROM (SELECT " + left.sqlCols() + " FROM " + in + ") AS l " + j.Kind + " JOIN " + right + " AS r"
+	text := "SELECT " + strings.Join(parts, ", ") + " FROM (SELECT " + left.sqlCols() + " FROM " + in + ") AS l " +
+		j.Kind + " JOIN " + right + " AS r"
 	if cond != "" {
 		text += " ON " + cond
 	}
@@ -186,10 +188,14 @@ func (g *Gen) join(s Shape) Step {
 	if g.depth > 2 {
 		return nil
 	}
-	j := &Join{Kind: pick(g, []string{"INNER", "INNER", "LEFT", "LEFT", "RIGHT", "FULL", "SEMI", "ANTI", "CROSS"}), Alias: fmt.Sprintf("j%d", g.nextID())}
+	j := &Join{
+		Kind:  pick(g, []string{"INNER", "INNER", "LEFT", "LEFT", "RIGHT", "FULL", "SEMI", "ANTI", "CROSS"}),
+		Alias: fmt.Sprintf("j%d", g.nextID()),
+	}
 	j.Right = g.rel(pick(g, []int{0, 0, 0, 1, 2}))
 	rs := j.Right.Shape()
-	if pairs := max(1, s.Rows) * max(1, rs.Rows); pairs > 150_000 || j.Kind == "CROSS" && pairs > 5000 || len(s.Cols)+len(rs.Cols) > 24 {
+	if pairs := max(1, s.Rows) * max(1, rs.Rows); pairs > 150_000 || j.Kind == "CROSS" && pairs > 5000 ||
+		len(s.Cols)+len(rs.Cols) > 24 {
 		return nil
 	}
 	if j.Kind == "CROSS" {
@@ -219,7 +225,9 @@ func (g *Gen) join(s Shape) Step {
 	}
 	j.On = conds[0]
 	for _, c := range conds[1:] {
-		j.On = &Expr{Op: "and", T: types.BOOL, Kids: []*Expr{j.On, c}, RQL: "({0} AND {1})", SQL: "({0} AND {1})", Null: true}
+		j.On = &Expr{
+			Op: "and", T: types.BOOL, Kids: []*Expr{j.On, c}, RQL: "({0} AND {1})", SQL: "({0} AND {1})", Null: true,
+		}
 	}
 	return j
 }
@@ -233,7 +241,8 @@ func (g *Gen) using(s, rs Shape, j *Join) bool {
 		}
 		named := Shape{Cols: requalify(rs.Cols, j.Alias)}
 		for _, r := range named.plain() {
-			if same, _ := s.ref(l); same == val.Name(l.Name) && l.Name == r.Name && l.T.Equal(r.T) && !distinguishable(l) && !r.Inexact && g.chance(0.7) {
+			if same, _ := s.ref(l); same == val.Name(l.Name) && l.Name == r.Name && l.T.Equal(r.T) &&
+				!distinguishable(l) && !r.Inexact && g.chance(0.7) {
 				out := *l
 				out.ID, out.Qual, out.Max = g.nextID(), "", max(l.Max, r.Max)
 				if j.half() {

@@ -40,5 +40,10 @@ func (g *Gen) within(s, rs, both Shape) []*Expr {
 		return []*Expr{compare(pick(g, []string{">", ">="}), low), compare(pick(g, []string{"<", "<="}), high)}
 	}
 	text := "({0} BETWEEN {1} AND {2})"
-	return []*Expr{{Op: "between", T: types.BOOL, Kids: []*Expr{column(point), column(low), column(high)}, RQL: text, SQL: text, Null: true}}
+	return []*Expr{
+		{
+			Op: "between", T: types.BOOL, Kids: []*Expr{column(point), column(low), column(high)}, RQL: text,
+			SQL: text, Null: true,
+		},
+	}
 }

@@ -73,8 +73,11 @@ func (g *Gen) literal(w want) *Expr {
 }
 
 func castTo(e *Expr, t types.Type, op string) *Expr {
-	return &Expr{Op: op, T: t, Kids: []*Expr{e}, RQL: "CAST({0} AS " + t.String() + ")", SQL: "CAST({0} AS " + val.SQLType(t) + ")",
-		Null: e.Null, Max: e.Max, Inexact: e.Inexact, Tame: e.Tame}
+	return &Expr{
+		Op: op, T: t, Kids: []*Expr{e}, RQL: "CAST({0} AS " + t.String() + ")",
+		SQL:  "CAST({0} AS " + val.SQLType(t) + ")",
+		Null: e.Null, Max: e.Max, Inexact: e.Inexact, Tame: e.Tame,
+	}
 }
 
 func tryCast(e *Expr, t types.Type) *Expr {
@@ -92,7 +95,10 @@ func (g *Gen) field(s Shape, w want) *Expr {
 	for _, c := range s.usable() {
 		for _, f := range c.T.Fields {
 			if f.Type.Equal(w.t) && w.limit == 0 {
-				e := &Expr{Op: "struct_extract", T: f.Type, Kids: []*Expr{column(c), Literal(f.Name, types.STRING)}, SQL: "struct_extract({0}, {1})", Null: true, Max: c.Max}
+				e := &Expr{
+					Op: "struct_extract", T: f.Type, Kids: []*Expr{column(c), Literal(f.Name, types.STRING)},
+					SQL: "struct_extract({0}, {1})", Null: true, Max: c.Max,
+				}
 				e.RQL = pick(g, []string{e.SQL, "{0}." + f.Name, "list_extract({0}, {1})"})
 				if strings.HasPrefix(e.RQL, "list") {
 					e.Op = "list_extract"

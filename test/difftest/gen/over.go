@@ -97,7 +97,9 @@ func (g *Gen) over(s Shape) *Expr {
 	if strings.Contains(sp.how, "r") && distinguishable(&Col{T: e.T}) {
 		e.Inexact, e.Loose = true, true
 	}
-	if t.Kind == types.Interval && slices.ContainsFunc(e.Kids, func(k *Expr) bool { return k.T.Kind == types.Interval && k.Op != opColumn }) {
+	if t.Kind == types.Interval && slices.ContainsFunc(e.Kids, func(k *Expr) bool {
+		return k.T.Kind == types.Interval && k.Op != opColumn
+	}) {
 		return nil // the interval might have mixed signs
 	}
 	rql, sql := sp.rql, sp.sql
@@ -196,13 +198,18 @@ func (g *Gen) rangeFrame(list []*Col, use func(*Expr) string) (rql, sql string) 
 		case c.T.Kind == types.Decimal && c.Max < 1e9 && c.T.Precision <= 18:
 			far, key = []string{"0.5", "2", "10"}, fmt.Sprintf("DECIMAL(30,%d)", max(c.T.Scale, 1))
 		case c.T.Kind == types.Date && c.Max < 1e5 || c.T.Kind == types.Timestamp && c.Max < 1e10:
-			far, key = []string{"INTERVAL '1 day'", "INTERVAL '36 hours'", "INTERVAL '1 month'", "INTERVAL '400 days'"}, "TIMESTAMP"
+			far, key = []string{
+				"INTERVAL '1 day'", "INTERVAL '36 hours'", "INTERVAL '1 month'", "INTERVAL '400 days'",
+			}, "TIMESTAMP"
 		default:
 			continue
 		}
 		at := use(column(c))
 		dir, nulls := pick(g, []string{"", "", " DESC"}), pick(g, []string{"", "", " NULLS FIRST"})
-		bounds := []string{"UNBOUNDED PRECEDING", pick(g, far) + " PRECEDING", "CURRENT ROW", pick(g, far) + " FOLLOWING", "UNBOUNDED FOLLOWING"}
+		bounds := []string{
+			"UNBOUNDED PRECEDING", pick(g, far) + " PRECEDING", "CURRENT ROW", pick(g, far) + " FOLLOWING",
+			"UNBOUNDED FOLLOWING",
+		}
 		from, to := g.n(4), g.n(5)
 		from, to = min(from, to), max(from, to, 1)
 		frame := " RANGE BETWEEN " + bounds[from] + " AND " + bounds[to]

@@ -205,7 +205,9 @@ func (g *Gen) failing() *Rel {
 		mk(op, types.INT, "({0} "+op+" {1})", "", of(types.INT), of(types.INT))
 	case 1:
 		op := pick(g, []string{"%", "//"})
-		mk(op, types.INT, "({0} "+op+" {1})", "CASE WHEN {1} = 0 AND {0} IS NOT NULL THEN error('division by zero') ELSE ({0} "+op+" {1}) END", of(types.INT), of(types.INT))
+		mk(op, types.INT, "({0} "+op+" {1})",
+			"CASE WHEN {1} = 0 AND {0} IS NOT NULL THEN error('division by zero') ELSE ({0} "+op+" {1}) END",
+			of(types.INT), of(types.INT))
 	case 2:
 		mk("-", types.INT, "(- {0})", "", of(types.INT))
 	case 3:
@@ -216,7 +218,9 @@ func (g *Gen) failing() *Rel {
 	case 5:
 		mk("cast", types.INT, "CAST({0} AS INT)", "CAST({0} AS BIGINT)", of(types.FLOAT))
 	case 6:
-		to := pick(g, []types.Type{types.INT, types.DATE, types.TIMESTAMP, types.BOOL, types.INTERVAL, types.DecimalOf(9, 2)})
+		to := pick(g, []types.Type{
+			types.INT, types.DATE, types.TIMESTAMP, types.BOOL, types.INTERVAL, types.DecimalOf(9, 2),
+		})
 		mk("cast", to, "CAST({0} AS "+to.String()+")", "CAST({0} AS "+val.SQLType(to)+")", str())
 	case 7:
 		fn := pick(g, []string{"ln", "log10", "log2", "sqrt", "acos", "asin"})
@@ -225,7 +229,8 @@ func (g *Gen) failing() *Rel {
 	case 8:
 		mk("chr", types.STRING, "chr({0})", "chr(CAST({0} AS INTEGER))", g.expr(s, want{t: types.INT, limit: 2e9}, 1))
 	case 9:
-		mk("make_date", types.DATE, "make_date({0}, {1}, {2})", "", g.expr(s, want{t: types.INT, limit: 3000}, 1), g.expr(s, want{t: types.INT, limit: 14}, 1), g.expr(s, want{t: types.INT, limit: 33}, 1))
+		mk("make_date", types.DATE, "make_date({0}, {1}, {2})", "", g.expr(s, want{t: types.INT, limit: 3000}, 1),
+			g.expr(s, want{t: types.INT, limit: 14}, 1), g.expr(s, want{t: types.INT, limit: 33}, 1))
 	case 10:
 		mk("strptime", types.TIMESTAMP, "strptime({0}, '%Y-%m-%d')", "", str())
 	case 11:

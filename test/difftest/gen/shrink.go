@@ -242,7 +242,9 @@ func (r *Rel) repair(outer *scope) bool {
 			}
 		case *Join:
 			rs := x.Right.Shape()
-			x.Using = slices.DeleteFunc(x.Using, func(u Using) bool { return s.find(u.Left) == nil || rs.find(u.Right) == nil })
+			x.Using = slices.DeleteFunc(x.Using, func(u Using) bool {
+				return s.find(u.Left) == nil || rs.find(u.Right) == nil
+			})
 			if x.On == nil && len(x.Using) == 0 && x.Kind != "CROSS" {
 				return false
 			}
@@ -405,7 +407,8 @@ func (q *Query) NarrowTo(t *Table, name string) (*Query, *Table) {
 func mentions(text, name string) bool {
 	n := 0
 	for i := 0; i+len(name) <= len(text); i++ {
-		if text[i:i+len(name)] == name && (i+len(name) == len(text) || text[i+len(name)] < '0' || text[i+len(name)] > '9') {
+		if text[i:i+len(name)] == name &&
+			(i+len(name) == len(text) || text[i+len(name)] < '0' || text[i+len(name)] > '9') {
 			n++
 		}
 	}

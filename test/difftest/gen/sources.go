@@ -67,7 +67,9 @@ type fromRange struct {
 }
 
 func (f *fromRange) Shape() Shape {
-	return Shape{Cols: []*Col{f.col}, Order: TotalOrder, Key: []int{f.col.ID}, Rows: float64(max(0, (f.to-f.from)/f.step+1))}
+	return Shape{
+		Cols: []*Col{f.col}, Order: TotalOrder, Key: []int{f.col.ID}, Rows: float64(max(0, (f.to-f.from)/f.step+1)),
+	}
 }
 
 func (f *fromRange) RQL(*scope) string {
@@ -79,7 +81,8 @@ func (f *fromRange) SQL(*scope) string {
 	if f.step < 0 {
 		dir = " DESC"
 	}
-	return fmt.Sprintf("SELECT range AS %s, row_number() OVER (ORDER BY range%s) AS o FROM range(%d, %d, %d) AS r(range)", f.col.sql(), dir, f.from, f.to, f.step)
+	return fmt.Sprintf("SELECT range AS %s, row_number() OVER (ORDER BY range%s) AS o FROM range(%d, %d, "+
+		"%d) AS r(range)", f.col.sql(), dir, f.from, f.to, f.step)
 }
 
 func (f *fromRange) Copy() Source { return f }

@@ -126,7 +126,9 @@ func (g *Gen) correlate(r *Rel, outer Shape) {
 		sign = "="
 	}
 	text := "({0} " + sign + " {1})"
-	r.Steps = append(r.Steps, &Filter{&Expr{Op: sign, T: types.BOOL, Kids: []*Expr{column(p[0]), column(p[1])}, RQL: text, SQL: text, Null: true}})
+	r.Steps = append(r.Steps, &Filter{
+		&Expr{Op: sign, T: types.BOOL, Kids: []*Expr{column(p[0]), column(p[1])}, RQL: text, SQL: text, Null: true},
+	})
 }
 
 // shadowed reports whether an outer column is hidden inside r by a column or table with the same

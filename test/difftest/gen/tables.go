@@ -67,12 +67,22 @@ func tameValue(v any) bool {
 }
 
 var (
-	words = []string{"", "a", "b", "A", "ab", "abc", "rain", "rainsql", "Köln", "ß", "ÄÖÜ", "日本語", "🙂", "e\u0301", " x ", "a,b,c",
-		"a\"b", "it's", "%", "_", "a_b", "100%", "1", "-7", "2.5", "1e3", "true", "NaN", "2026-01-31", "10:00", "x\ty", "line\nbreak", "null", "\\", "a\\b"}
-	extremeInts   = []int64{0, 1, -1, math.MaxInt64, math.MinInt64, math.MaxInt64 - 1, math.MinInt64 + 1, 1 << 53, 1<<53 + 1, math.MaxInt32, math.MinInt32, 9999999999}
-	extremeFloats = []float64{0, math.Copysign(0, -1), 1, -1, math.NaN(), math.Inf(1), math.Inf(-1), math.MaxFloat64, -math.MaxFloat64,
-		math.SmallestNonzeroFloat64, 0.1, 0.5, -0.5, 1.5, 2.5, 1e15, 1e16, 1e17, 123456789.125, 1e-7, 9007199254740993, 9.223372036854775e18, 1e300}
-	extremeDays = []val.Date{0, -1, 1, 11016, -719162, 2932896, 19782, 20484, -25567} // includes 2000-02-29, 0001-01-01 and 9999-12-31
+	words = []string{
+		"", "a", "b", "A", "ab", "abc", "rain", "rainsql", "Köln", "ß", "ÄÖÜ", "日本語", "🙂", "e\u0301", " x ", "a,b,c",
+		"a\"b", "it's", "%", "_", "a_b", "100%", "1", "-7", "2.5", "1e3", "true", "NaN", "2026-01-31", "10:00", "x\ty",
+		"line\nbreak", "null", "\\", "a\\b",
+	}
+	extremeInts = []int64{
+		0, 1, -1, math.MaxInt64, math.MinInt64, math.MaxInt64 - 1, math.MinInt64 + 1, 1 << 53, 1<<53 + 1, math.MaxInt32,
+		math.MinInt32, 9999999999,
+	}
+	extremeFloats = []float64{
+		0, math.Copysign(0, -1), 1, -1, math.NaN(), math.Inf(1), math.Inf(-1), math.MaxFloat64, -math.MaxFloat64,
+		math.SmallestNonzeroFloat64, 0.1, 0.5, -0.5, 1.5, 2.5, 1e15, 1e16, 1e17, 123456789.125, 1e-7, 9007199254740993,
+		9.223372036854775e18, 1e300,
+	}
+	// includes 2000-02-29, 0001-01-01 and 9999-12-31
+	extremeDays = []val.Date{0, -1, 1, 11016, -719162, 2932896, 19782, 20484, -25567}
 )
 
 func (g *Gen) text() string {
@@ -124,7 +134,10 @@ func (g *Gen) value(t types.Type, profile int) any {
 		digits := t.Precision
 		switch profile {
 		case few:
-			return val.Dec{Unscaled: big.NewInt(int64(min(g.n(5), 9)) * int64(math.Pow10(min(t.Scale, max(0, t.Precision-1), 15)))), Scale: t.Scale}
+			return val.Dec{
+				Unscaled: big.NewInt(int64(min(g.n(5), 9)) *
+					int64(math.Pow10(min(t.Scale, max(0, t.Precision-1), 15)))), Scale: t.Scale,
+			}
 		case wide:
 			digits = min(digits, 6)
 		}
@@ -172,11 +185,19 @@ func (g *Gen) value(t types.Type, profile int) any {
 		switch profile {
 		case few:
 			return pick(g, []val.Span{{}, {Months: 1}, {Days: 1}, {Days: 20}, {Micros: 3_600_000_000}})
-		case wide: // Use the same sign for all fields. DuckDB's comparison of mixed signs contradicts its documentation.
+		case wide:
+			// Use the same sign for all fields. DuckDB's comparison of mixed signs contradicts its
+			// documentation.
 			sign := int64(1 - 2*g.n(2))
-			return val.Span{Months: int32(sign) * int32(g.n(25)), Days: int32(sign) * int32(g.n(30)), Micros: sign * g.rng.Int64N(86_400_000) * 1000}
+			return val.Span{
+				Months: int32(sign) * int32(g.n(25)), Days: int32(sign) * int32(g.n(30)),
+				Micros: sign * g.rng.Int64N(86_400_000) * 1000,
+			}
 		}
-		return pick(g, []val.Span{{Months: 1200}, {Days: -1}, {Micros: -1000}, {Micros: 1000}, {Months: 1}, {Days: 29}, {Months: 1200, Days: 29}})
+		return pick(g, []val.Span{
+			{Months: 1200}, {Days: -1}, {Micros: -1000}, {Micros: 1000}, {Months: 1}, {Days: 29},
+			{Months: 1200, Days: 29},
+		})
 	case types.List:
 		out := make([]any, g.n(4))
 		for i := range out {
@@ -223,15 +244,20 @@ func (g *Gen) intValue(t types.Type, profile int) int64 {
 
 // columnType returns a random type for a table column.
 func (g *Gen) columnType(lists bool) types.Type {
-	list := []types.Type{types.BOOL, types.INT, types.INT, types.INT8, types.INT16, types.INT32, types.FLOAT, types.FLOAT, types.FLOAT32,
-		types.DecimalOf(4, 1), types.DecimalOf(9, 2), types.DecimalOf(18, 3), types.DecimalOf(38, 10), types.STRING, types.STRING, types.STRING, types.BYTES,
-		types.DATE, types.DATE, types.TIMESTAMP, types.TIMESTAMP, types.INTERVAL}
+	list := []types.Type{
+		types.BOOL, types.INT, types.INT, types.INT8, types.INT16, types.INT32, types.FLOAT, types.FLOAT, types.FLOAT32,
+		types.DecimalOf(4, 1), types.DecimalOf(9, 2), types.DecimalOf(18, 3), types.DecimalOf(38,
+			10), types.STRING, types.STRING, types.STRING, types.BYTES,
+		types.DATE, types.DATE, types.TIMESTAMP, types.TIMESTAMP, types.INTERVAL,
+	}
 	if g.chance(0.25) { // favor types that are otherwise rare
 		list = []types.Type{types.INT8, types.INT16, types.FLOAT32, types.BYTES, types.INTERVAL, types.INT32}
 	}
 	if lists && g.chance(0.2) {
 		if g.chance(0.5) {
-			return types.ListOf(pick(g, []types.Type{types.INT, types.STRING, types.FLOAT, types.DATE, types.DecimalOf(9, 2)}))
+			return types.ListOf(pick(g, []types.Type{
+				types.INT, types.STRING, types.FLOAT, types.DATE, types.DecimalOf(9, 2),
+			}))
 		}
 		return types.StructOf(types.Field{Name: "a", Type: types.INT}, types.Field{Name: "b", Type: types.STRING})
 	}
@@ -312,7 +338,10 @@ func (g *Gen) fillColumn(t *Table, j int, c *Col) {
 			if s, ok := v.(val.Span); ok && nested(t) {
 				// Parquet cannot store negative intervals, and DuckDB's dictionary encoding treats
 				// a month as equal to 30 days.
-				v = val.Span{Months: max(s.Months, -s.Months), Days: max(s.Days, -s.Days) % 30, Micros: max(s.Micros, -s.Micros) % 86_400_000_000}
+				v = val.Span{
+					Months: max(s.Months, -s.Months), Days: max(s.Days, -s.Days) % 30,
+					Micros: max(s.Micros, -s.Micros) % 86_400_000_000,
+				}
 			}
 		}
 		t.Rows[i][j] = v

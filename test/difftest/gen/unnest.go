@@ -10,7 +10,9 @@ type Unnest struct {
 	E   *Expr
 	Out *Col
 
-	joined bool // joined puts the unnest call in the SQL FROM clause. rainsql does not support it in the SELECT list, but DuckDB accepts fewer lists in FROM.
+	// joined puts the unnest call in the SQL FROM clause. rainsql does not support it in the SELECT
+	// list, but DuckDB accepts fewer lists in FROM.
+	joined bool
 }
 
 // Verb implements Step.
@@ -35,7 +37,8 @@ func (u *Unnest) SQL(in string, sc *scope) string {
 	if !u.joined {
 		return "SELECT " + s.sqlCols() + ", unnest(" + sc.sql(u.E) + ") AS " + u.Out.sql() + " FROM " + in
 	}
-	return "SELECT " + s.sqlCols() + ", " + u.Out.sql() + " FROM " + in + " AS l, unnest(" + sc.sql(u.E) + ") AS u(" + u.Out.sql() + ")"
+	return "SELECT " + s.sqlCols() + ", " + u.Out.sql() + " FROM " + in + " AS l, unnest(" + sc.sql(u.E) + ") AS u(" +
+		u.Out.sql() + ")"
 }
 
 // Uses implements Step.

@@ -41,7 +41,10 @@ func (g *Gen) items(s Shape, n int, hand bool) []Item {
 		g.subqueries = false
 		if g.chance(0.06) && !e.T.HasClock() { // rainsql may report a TIMESTAMP as DATETIME
 			t := e.T
-			e = &Expr{Op: "typeof", T: types.STRING, Kids: []*Expr{e}, RQL: "typeof({0})", SQL: val.Text(t.String()), Max: 100}
+			e = &Expr{
+				Op: "typeof", T: types.STRING, Kids: []*Expr{e}, RQL: "typeof({0})",
+				SQL: val.Text(t.String()), Max: 100,
+			}
 		}
 		out = append(out, Item{e, g.fresh(e)})
 	}
@@ -53,7 +56,8 @@ func (g *Gen) transform(s Shape) Step {
 	if g.chance(0.6) && s.keyed() { // keep the key so that LIMIT and similar verbs can follow
 		for _, id := range s.Key {
 			c := s.find(id)
-			if _, ok := s.ref(c); ok && !c.Inexact && !slices.ContainsFunc(items, func(it Item) bool { return it.Out.Name == c.Name }) {
+			if _, ok := s.ref(c); ok && !c.Inexact &&
+				!slices.ContainsFunc(items, func(it Item) bool { return it.Out.Name == c.Name }) {
 				o := *c
 				o.ID, o.Qual = g.nextID(), ""
 				items = append(items, Item{column(c), &o})
@@ -186,7 +190,8 @@ func (g *Gen) distinctOn(s Shape) Step {
 func (g *Gen) sort(s Shape) Step {
 	out := &Sort{}
 	add := func(e *Expr) {
-		if !e.uses() || e.T.Kind == types.Struct && !g.features["structorder"] || e.T.Kind == types.Interval && e.Op != opColumn {
+		if !e.uses() || e.T.Kind == types.Struct && !g.features["structorder"] ||
+			e.T.Kind == types.Interval && e.Op != opColumn {
 			return
 		}
 		out.Keys = append(out.Keys, Key{E: e, Desc: g.chance(0.4), NullsFirst: g.chance(0.2)})
@@ -280,7 +285,10 @@ func (g *Gen) setOp(s Shape) Step {
 		if e.T.Kind == types.Date && c.T.Kind == types.Timestamp {
 			m = max(c.Max, e.Max*86400)
 		}
-		op.Out = append(op.Out, &Col{ID: g.nextID(), Name: c.Name, T: common, Null: c.Null || e.Null, Max: m, Tame: c.Tame && e.Tame, Inexact: c.Inexact || e.Inexact, Loose: c.Loose || e.Loose})
+		op.Out = append(op.Out, &Col{
+			ID: g.nextID(), Name: c.Name, T: common, Null: c.Null || e.Null, Max: m, Tame: c.Tame && e.Tame,
+			Inexact: c.Inexact || e.Inexact, Loose: c.Loose || e.Loose,
+		})
 	}
 	right.Steps = append(right.Steps, t)
 	op.Right = right

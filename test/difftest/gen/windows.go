@@ -68,12 +68,15 @@ func (w *Windowed) SQL(in string, sc *scope) string {
 	}
 	switch w.Kind {
 	case "tumble":
-		in = fmt.Sprintf("SELECT *, %s AS ws, %s + %d AS we FROM (%s) WHERE wt IS NOT NULL", floor(long), floor(long), long, in)
+		in = fmt.Sprintf("SELECT *, %s AS ws, %s + %d AS we FROM (%s) WHERE wt IS NOT NULL",
+			floor(long), floor(long), long, in)
 	case "hop":
-		in = fmt.Sprintf("SELECT * FROM (%s) AS l, unnest(range(%s, wt - %d, -%d)) AS u(ws) WHERE wt IS NOT NULL", in, floor(short), long, short)
+		in = fmt.Sprintf("SELECT * FROM (%s) AS l, unnest(range(%s, wt - %d, -%d)) AS u(ws) WHERE wt IS NOT NULL",
+			in, floor(short), long, short)
 		in = fmt.Sprintf("SELECT *, ws + %d AS we FROM (%s)", long, in)
 	case "cumulate":
-		in = fmt.Sprintf("SELECT *, %s AS ws FROM (%s) AS l, unnest(range(%s + %d, %s + %d + 1, %d)) AS u(we) WHERE wt IS NOT NULL",
+		in = fmt.Sprintf("SELECT *, %s AS ws FROM (%s) AS l, unnest(range(%s + %d, %s + %d + 1, "+
+			"%d)) AS u(we) WHERE wt IS NOT NULL",
 			floor(long), in, floor(short), short, floor(long), long, short)
 	case "session":
 		over := strings.Join(by, ", ")
@@ -81,7 +84,8 @@ func (w *Windowed) SQL(in string, sc *scope) string {
 			over = "PARTITION BY " + over
 		}
 		in = fmt.Sprintf("SELECT *, lag(wt) OVER (%s ORDER BY wt) AS wl FROM (%s) WHERE wt IS NOT NULL", over, in)
-		in = fmt.Sprintf("SELECT *, count(*) FILTER (WHERE wl IS NULL OR wt - wl > %d) OVER (%s ORDER BY wt) AS we FROM (%s)", long, over, in)
+		in = fmt.Sprintf("SELECT *, count(*) FILTER (WHERE wl IS NULL OR wt - wl > %d) OVER (%s ORDER BY wt) AS "+
+			"we FROM (%s)", long, over, in)
 		start, end = "min(wt)", fmt.Sprintf("max(wt) + %d", long)
 	}
 	by = append(by, "we")
@@ -129,11 +133,19 @@ const (
 )
 
 var (
-	sizes = []length{{"10s", 10 * second}, {"90m", 90 * 60 * second}, {"1h", hour}, {"6h", 6 * hour}, {"1d", day}, {"7d", 7 * day}, {"365d", 365 * day}}
+	sizes = []length{
+		{"10s", 10 * second}, {"90m", 90 * 60 * second}, {"1h", hour}, {"6h", 6 * hour}, {"1d", day}, {"7d", 7 * day},
+		{"365d", 365 * day},
+	}
 	// hops holds pairs of size and slide, where the slide may exceed the size. In steps, the step
 	// always divides the size.
-	hops  = [][2]length{{sizes[2], {"20m", hour / 3}}, {sizes[3], sizes[2]}, {sizes[4], {"5h", 5 * hour}}, {sizes[2], sizes[4]}, {sizes[5], {"2d", 2 * day}}, {sizes[6], {"100d", 100 * day}}}
-	steps = [][2]length{{sizes[2], {"20m", hour / 3}}, {sizes[4], sizes[3]}, {sizes[5], sizes[4]}, {sizes[6], {"73d", 73 * day}}}
+	hops = [][2]length{
+		{sizes[2], {"20m", hour / 3}}, {sizes[3], sizes[2]}, {sizes[4], {"5h", 5 * hour}}, {sizes[2], sizes[4]},
+		{sizes[5], {"2d", 2 * day}}, {sizes[6], {"100d", 100 * day}},
+	}
+	steps = [][2]length{
+		{sizes[2], {"20m", hour / 3}}, {sizes[4], sizes[3]}, {sizes[5], sizes[4]}, {sizes[6], {"73d", 73 * day}},
+	}
 )
 
 func (g *Gen) windowStep(s Shape) Step {
@@ -224,7 +236,8 @@ func (x *Exec) RQL(sc *scope) string {
 		items = append(items, name+" AS "+val.Name(to[i].Name))
 		cols = append(cols, val.Name(to[i].Name)+" "+to[i].T.String())
 	}
-	return fmt.Sprintf("TRANSFORM %s TRANSFORM USING EXEC 'cat' (format = '%s', columns = (%s))", strings.Join(items, ", "), x.Format, strings.Join(cols, ", "))
+	return fmt.Sprintf("TRANSFORM %s TRANSFORM USING EXEC 'cat' (format = '%s', columns = (%s))",
+		strings.Join(items, ", "), x.Format, strings.Join(cols, ", "))
 }
 
 // SQL implements Step.

@@ -39,7 +39,11 @@ func run() error {
 		return err
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // temporary
-	t := &trial{dir: dir, root: *root, args: []string{"-n", fmt.Sprint(*n), "-seed", fmt.Sprint(*seed), "-without", *without, "-brief"}}
+	t := &trial{
+		dir: dir, root: *root, args: []string{
+			"-n", fmt.Sprint(*n), "-seed", fmt.Sprint(*seed), "-without", *without, "-brief",
+		},
+	}
 	fmt.Println("running without a planted bug …")
 	clean, err := t.try(bug{}, "-max", "100000")
 	if err != nil {

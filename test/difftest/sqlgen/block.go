@@ -52,9 +52,12 @@ func (g *generator) block(kinds []byte, outer *frame, order string) (text string
 			tail = " WINDOW " + over + " AS (" + keys + ")"
 		}
 		if cols[i].kind == 'i' {
-			fn := pick(g.choices, "row_number()", "rank()", "count(*)", "sum("+g.value(f, 'i', 1)+")", "lag("+g.value(f, 'i', 1)+")", "frame")
+			fn := pick(g.choices, "row_number()", "rank()", "count(*)", "sum("+g.value(f, 'i', 1)+")",
+				"lag("+g.value(f, 'i', 1)+")", "frame")
 			if fn == "frame" {
-				fn, over = "sum("+g.value(f, 'i', 1)+")", "("+keys+pick(g.choices, " ROWS BETWEEN 1 PRECEDING AND 1 FOLLOWING", " ROWS 2 PRECEDING", " ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING")+")"
+				fn, over = "sum("+g.value(f, 'i', 1)+")", "("+keys+
+					pick(g.choices, " ROWS BETWEEN 1 PRECEDING AND 1 FOLLOWING", " ROWS 2 PRECEDING",
+						" ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING")+")"
 				tail = ""
 			}
 			items[i] = fn + " OVER " + over
@@ -62,7 +65,8 @@ func (g *generator) block(kinds []byte, outer *frame, order string) (text string
 			items[i] = pick(g.choices, "max(", "min(", "first_value(") + g.value(f, cols[i].kind, 1) + ") OVER " + over
 		}
 		if g.chance(2) {
-			tail += " QUALIFY " + pick(g.choices, "row_number()", "count(*)", "dense_rank()") + " OVER " + over + pick(g.choices, " = 1", " <= 2", " > 1")
+			tail += " QUALIFY " + pick(g.choices, "row_number()", "count(*)", "dense_rank()") + " OVER " + over +
+				pick(g.choices, " = 1", " <= 2", " > 1")
 		}
 	case where == "" && g.chance(3): // reference an alias in WHERE
 		c := cols[g.n(len(cols))]
@@ -74,7 +78,8 @@ func (g *generator) block(kinds []byte, outer *frame, order string) (text string
 	} else if order != "" && tail == "" && g.chance(10) { // DISTINCT ON, ordered so that only identical rows tie
 		key := g.n(len(cols)) + 1
 		distinct = fmt.Sprintf("DISTINCT ON (%s) ", pick(g.choices, cols[key-1].name, fmt.Sprint(key)))
-		return "SELECT " + distinct + g.named(items, cols) + from + where + fmt.Sprintf(" ORDER BY %d, ", key) + order, cols
+		return "SELECT " + distinct + g.named(items, cols) + from + where + fmt.Sprintf(" ORDER BY %d, ",
+			key) + order, cols
 	}
 	text = "SELECT " + distinct + g.named(items, cols) + from + where + tail
 	if order != "" {
@@ -134,7 +139,8 @@ func (g *generator) values(kinds []byte, order string) (string, []column) {
 		cols = append(cols, column{g.id("v"), k})
 		names = append(names, cols[len(cols)-1].name)
 	}
-	text := "SELECT * FROM (VALUES " + strings.Join(rows, ", ") + ") AS " + g.id("t") + "(" + strings.Join(names, ", ") + ")"
+	text := "SELECT * FROM (VALUES " + strings.Join(rows, ", ") + ") AS " + g.id("t") + "(" +
+		strings.Join(names, ", ") + ")"
 	if order != "" {
 		text += " ORDER BY " + order
 	}
@@ -144,14 +150,17 @@ func (g *generator) values(kinds []byte, order string) (string, []column) {
 // grouped generates a SELECT with GROUP BY.
 func (g *generator) grouped(f *frame, cols []column, from, order string) string {
 	var keys []column
-	rows := &frame{cols: f.cols} // Exclude outer columns. As a grouping key, an outer column would be NULL in some grouping sets even though the column itself is not.
+	// Exclude outer columns. As a grouping key, an outer column would be NULL in some grouping sets
+	// even though the column itself is not.
+	rows := &frame{cols: f.cols}
 	for range g.n(4) {
 		k := pick(g.choices, byte('i'), 's', 'b', 'd')
 		e := g.plain(rows, k)
 		if g.chance(3) {
 			e = g.value(rows, k, 1)
 		}
-		if !strings.ContainsAny(e, ".") || strings.Contains(e, "SELECT") || slices.ContainsFunc(keys, func(c column) bool { return c.name == e }) {
+		if !strings.ContainsAny(e, ".") || strings.Contains(e, "SELECT") ||
+			slices.ContainsFunc(keys, func(c column) bool { return c.name == e }) {
 			continue
 		}
 		keys = append(keys, column{e, k})
@@ -179,12 +188,16 @@ func (g *generator) grouped(f *frame, cols []column, from, order string) string 
 		}
 		by = " GROUP BY "
 		form := g.n(9)
-		if f.outer != nil { // In a correlated subquery, DuckDB omits the row for an empty grouping set if there are no input rows.
+		// In a correlated subquery, DuckDB omits the row for an empty grouping set if there are no
+		// input rows.
+		if f.outer != nil {
 			form = 0
 		}
 		switch list := strings.Join(parts, ", "); form {
 		case 8:
-			by += "ROLLUP ((" + list + "), coalesce(" + g.plain(rows, 'i') + ", 7))" // Add a distinct key, because DuckDB aggregates only one of two identical grouping sets.
+			// Add a distinct key, because DuckDB aggregates only one of two identical grouping
+			// sets.
+			by += "ROLLUP ((" + list + "), coalesce(" + g.plain(rows, 'i') + ", 7))"
 		case 7:
 			by += "ROLLUP (" + list + ")"
 		case 6:
@@ -210,12 +223,14 @@ func (g *generator) grouped(f *frame, cols []column, from, order string) string 
 	}
 	having := ""
 	if g.chance(3) {
-		having = " HAVING " + g.groupValue(f, groups, 'i') + pick(g.choices, " > 1", " IS NOT NULL", " <> 2", " IS NULL")
+		having = " HAVING " + g.groupValue(f, groups, 'i') +
+			pick(g.choices, " > 1", " IS NOT NULL", " <> 2", " IS NULL")
 	}
 	text := "SELECT " + g.named(items, cols) + from + by + having
 	if order != "" {
 		if g.chance(2) {
-			order = pick(g.choices, "count(*)", "max("+g.plain(&frame{cols: f.cols}, 'i')+")", "count(*) + 1") + g.direction() + ", " + order
+			order = pick(g.choices, "count(*)", "max("+g.plain(&frame{cols: f.cols}, 'i')+")", "count(*) + 1") +
+				g.direction() + ", " + order
 		}
 		text += " ORDER BY " + order
 	}
@@ -250,13 +265,15 @@ func (g *generator) aggregate(f *frame, kind byte) string {
 	switch kind {
 	case 'i':
 		x := g.value(f, 'i', 1)
-		return pick(g.choices, "count(*)", "sum("+x+")", "count("+x+")", "count(DISTINCT "+x+")", "max("+x+")", "sum(DISTINCT "+x+")") + filter
+		return pick(g.choices, "count(*)", "sum("+x+")", "count("+x+")", "count(DISTINCT "+x+")", "max("+x+")",
+			"sum(DISTINCT "+x+")") + filter
 	case 'b':
 		return pick(g.choices, "bool_or(", "bool_and(") + g.condition(f, 1) + ")" + filter
 	}
 	if kind == 's' && g.chance(4) {
 		x := g.plain(f, 's')
-		return "string_agg(" + pick(g.choices, "", "DISTINCT ") + x + ", '-' ORDER BY " + x + pick(g.choices, "", " DESC") + ")" + filter
+		return "string_agg(" + pick(g.choices, "", "DISTINCT ") + x + ", '-' ORDER BY " + x +
+			pick(g.choices, "", " DESC") + ")" + filter
 	}
 	return pick(g.choices, "min(", "max(") + g.value(f, kind, 1) + ")" + filter
 }

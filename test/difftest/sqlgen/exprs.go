@@ -57,7 +57,8 @@ func (g *generator) value(f *frame, kind byte, depth int) string {
 		case 's':
 			return "json_object('a', json_array(" + a + ", json_object('b', " + b + ")))::VARCHAR"
 		case 'd':
-			return "(" + a + " + INTERVAL " + pick(g.choices, "1 DECADE", "2 weeks", "'3' DAY", "1 CENTURY", "(1 + 1) MONTH") + ")::DATE"
+			return "(" + a + " + INTERVAL " + pick(g.choices, "1 DECADE", "2 weeks", "'3' DAY", "1 CENTURY",
+				"(1 + 1) MONTH") + ")::DATE"
 		}
 	}
 	switch g.n(4) {
@@ -83,7 +84,8 @@ func (g *generator) comparison(f *frame, depth int) string {
 	switch g.n(8) {
 	case 7:
 		if k == 's' {
-			return a + pick(g.choices, " LIKE ", " NOT LIKE ", " ILIKE ") + pick(g.choices, "'a%'", "'%b'", "'_'", "NULL", "'#a%' ESCAPE '#'")
+			return a + pick(g.choices, " LIKE ", " NOT LIKE ", " ILIKE ") + pick(g.choices, "'a%'", "'%b'", "'_'",
+				"NULL", "'#a%' ESCAPE '#'")
 		}
 	case 4:
 		return a + pick(g.choices, " IS NULL", " IS NOT NULL")
@@ -134,7 +136,8 @@ func (g *generator) subquery(f *frame) string {
 		// Avoid NULLs, because DuckDB deviates from the SQL standard when comparing rows that
 		// contain them.
 		some := map[byte]string{'i': "0", 's': "''"}[k]
-		return "(coalesce(" + left + ", " + some + "), coalesce(" + g.plain(f, 'i') + ", 0))" + pick(g.choices, " IN (", " NOT IN (") +
+		return "(coalesce(" + left + ", " + some + "), coalesce(" + g.plain(f, 'i') + ", 0))" +
+			pick(g.choices, " IN (", " NOT IN (") +
 			"SELECT coalesce(r1, " + some + "), coalesce(r2, 0) FROM (" + body + ") AS r(r1, r2))"
 	}
 	switch g.n(4) {

@@ -171,7 +171,8 @@ func (g *generator) setOperation(kinds []byte, outer *frame) string {
 		if i > 0 && g.chance(6) {
 			text = "(" + text + ")"
 		}
-		text += pick(g.choices, " UNION ALL ", " UNION ", " INTERSECT ", " EXCEPT ", " INTERSECT ALL ", " EXCEPT ALL ") + next
+		text += pick(g.choices, " UNION ALL ", " UNION ", " INTERSECT ", " EXCEPT ", " INTERSECT ALL ",
+			" EXCEPT ALL ") + next
 	}
 	return text
 }

@@ -47,14 +47,17 @@ func SQLType(t types.Type) string {
 
 // Name quotes an identifier if either language requires it.
 func Name(name string) string {
-	plain := name != "" && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz_0123456789") == "" && (name[0] < '0' || name[0] > '9')
+	plain := name != "" && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz_0123456789") == "" &&
+		(name[0] < '0' || name[0] > '9')
 	if plain && !reserved[name] {
 		return name
 	}
 	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
 }
 
-var reserved = map[string]bool{"from": true, "in": true, "order": true, "group": true, "on": true, "left": true, "right": true}
+var reserved = map[string]bool{
+	"from": true, "in": true, "order": true, "group": true, "on": true, "left": true, "right": true,
+}
 
 // Text returns s as a string literal that is valid in both languages.
 func Text(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }

@@ -212,7 +212,8 @@ func Equal(a, b any, inexact, loose bool) bool {
 		return slices.EqualFunc(a, b.([]any), func(x, y any) bool { return Equal(x, y, inexact, loose) })
 	case Row:
 		o := b.(Row)
-		return slices.Equal(a.Names, o.Names) && slices.EqualFunc(a.Values, o.Values, func(x, y any) bool { return Equal(x, y, inexact, loose) })
+		return slices.Equal(a.Names, o.Names) &&
+			slices.EqualFunc(a.Values, o.Values, func(x, y any) bool { return Equal(x, y, inexact, loose) })
 	}
 	return a == b
 }

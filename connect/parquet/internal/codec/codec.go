@@ -57,7 +57,8 @@ func MaxUnpacked(c meta.Codec, packed int) int64 {
 // zstdDecoder is shared, because DecodeAll is safe for concurrent use. It decodes on the caller's
 // goroutine.
 var zstdDecoder = sync.OnceValues(func() (*zstd.Decoder, error) {
-	return zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxWindow(256<<20))
+	return zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecodeAllCapLimit(true),
+		zstd.WithDecoderMaxWindow(256<<20))
 })
 
 // MaxPage is the maximum decompressed size of a page.

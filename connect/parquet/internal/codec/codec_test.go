@@ -102,7 +102,8 @@ func TestUnpack(t *testing.T) {
 		codec  meta.Codec
 		packed []byte
 	}{
-		"none": {meta.Uncompressed, want}, "snappy": {meta.Snappy, Pack(nil, want)}, "lz4": {meta.LZ4Raw, block(t, want)},
+		"none": {meta.Uncompressed, want}, "snappy": {meta.Snappy, Pack(nil, want)},
+		"lz4":    {meta.LZ4Raw, block(t, want)},
 		"gzip":   {meta.Gzip, written(func(w io.Writer) io.WriteCloser { return gzip.NewWriter(w) })},
 		"brotli": {meta.Brotli, written(func(w io.Writer) io.WriteCloser { return brotli.NewWriter(w) })},
 		"zstd": {meta.Zstd, written(func(w io.Writer) io.WriteCloser {

@@ -36,7 +36,8 @@ func (d *Delta) Reset(data []byte) (int, error) {
 	}
 	block, mini, count := d.uvarint(), d.uvarint(), d.uvarint()
 	first := d.uvarint()
-	if d.pos < 0 || block == 0 || block > 1<<20 || block%128 != 0 || mini == 0 || mini > block/8 || block%mini != 0 || block/mini%8 != 0 || count > 1<<31-1 {
+	if d.pos < 0 || block == 0 || block > 1<<20 || block%128 != 0 || mini == 0 || mini > block/8 || block%mini != 0 ||
+		block/mini%8 != 0 || count > 1<<31-1 {
 		return 0, errDelta
 	}
 	d.perBlock, d.miniCount, d.left = int(block), int(mini), int(count)

@@ -92,7 +92,8 @@ func TestDelta(t *testing.T) {
 		want []int64
 	}{
 		{[]byte{0x80, 0x01, 0x04, 0x05, 0x02, 0x02, 0, 0, 0, 0}, []int64{1, 2, 3, 4, 5}},
-		{append([]byte{0x80, 0x01, 0x04, 0x08, 0x0E, 0x03, 2, 0, 0, 0, 0xC0, 0x3F}, make([]byte, 6)...), []int64{7, 5, 3, 1, 2, 3, 4, 5}},
+		{append([]byte{0x80, 0x01, 0x04, 0x08, 0x0E, 0x03, 2, 0, 0, 0, 0xC0, 0x3F}, make([]byte, 6)...),
+			[]int64{7, 5, 3, 1, 2, 3, 4, 5}},
 	} {
 		var d Delta
 		n, err := d.Reset(append(slices.Clone(c.data), make([]byte, Padding)...)[:len(c.data)])
@@ -111,7 +112,8 @@ func TestNoValues(t *testing.T) {
 	header := []byte{0x80, 1, 4, 0, 0} // block size 128, four miniblocks, no values
 	for name, data := range map[string][]byte{
 		"nothing": {}, "header": header, "two headers": append(bytes.Clone(header), header...),
-		"header and an empty block": append(bytes.Clone(header), append(make([]byte, 5), header...)...), // as written by arrow-go
+		// as written by arrow-go
+		"header and an empty block": append(bytes.Clone(header), append(make([]byte, 5), header...)...),
 	} {
 		data = append(data, make([]byte, Padding)...)[:len(data)]
 		var s Strings
@@ -157,7 +159,8 @@ func TestDeltaWidths(t *testing.T) {
 		}
 		var d Delta
 		got := make([]int64, len(want))
-		if n, err := d.Reset(append(append(data, packed...), make([]byte, Padding)...)[:len(data)+len(packed)]); err != nil || n != len(want) {
+		if n, err := d.Reset(append(append(data, packed...), make([]byte, Padding)...)[:len(data)+
+			len(packed)]); err != nil || n != len(want) {
 			t.Fatalf("%d bits: %d numbers, %v", width, n, err)
 		}
 		if err := DecodeDelta(&d, got); err != nil || !slices.Equal(got, want) {
@@ -173,12 +176,14 @@ func TestDeltaHeaders(t *testing.T) {
 		valid                     bool
 	}{
 		{128, 4, 1, true}, {128, 1, 1<<31 - 1, true}, {1 << 20, 4, 1, true},
-		{0, 1, 1, false}, {64, 2, 1, false}, {1 << 40, 4, 1, false}, {128, 0, 1, false}, {128, 256, 1, false}, {128, 15, 1, false},
+		{0, 1, 1, false}, {64, 2, 1, false}, {1 << 40, 4, 1, false}, {128, 0, 1, false}, {128, 256, 1, false},
+		{128, 15, 1, false},
 		{384, 32, 1, false}, {128, 4, 1 << 31, false},
 	} {
 		header := binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(nil, c.block), c.miniblocks), c.values)
 		var d Delta
-		if n, err := d.Reset(padded(string(header) + "\x00")); c.valid && (err != nil || n != int(c.values)) || !c.valid && !errors.Is(err, errDelta) {
+		if n, err := d.Reset(padded(string(header) + "\x00")); c.valid && (err != nil || n != int(c.values)) ||
+			!c.valid && !errors.Is(err, errDelta) {
 			t.Errorf("%+v: %d values, %v", c, n, err)
 		}
 	}
@@ -189,7 +194,8 @@ func TestDeltaAfterEmptyRead(t *testing.T) {
 	var d Delta
 	_, err := d.Reset(padded(string(appendDelta(nil, []int64{7, 9}))))
 	got := make([]int64, 2)
-	if err := errors.Join(err, DecodeDelta(&d, got[:0]), DecodeDelta(&d, got)); err != nil || !slices.Equal(got, []int64{7, 9}) {
+	if err := errors.Join(err, DecodeDelta(&d, got[:0]), DecodeDelta(&d, got)); err != nil ||
+		!slices.Equal(got, []int64{7, 9}) {
 		t.Error(got, err)
 	}
 }
@@ -198,13 +204,15 @@ func TestDeltaAfterEmptyRead(t *testing.T) {
 func TestHybridLimits(t *testing.T) {
 	var h Hybrid
 	got := make([]int32, 1)
-	if err := errors.Join(h.Reset(padded("\x02\x78\x56\x34\x12"), 32), Decode(&h, got)); err != nil || got[0] != 0x12345678 {
+	if err := errors.Join(h.Reset(padded("\x02\x78\x56\x34\x12"), 32), Decode(&h, got)); err != nil ||
+		got[0] != 0x12345678 {
 		t.Errorf("32 bits: %x, %v", got, err)
 	}
 	if err := h.Skip(1); !errors.Is(err, ErrEnd) {
 		t.Errorf("a skip beyond the end: %v", err)
 	}
-	if err := errors.Join(h.Reset(padded(string(binary.AppendUvarint(nil, 1<<32))+"\x01"), 1), Decode(&h, got)); !errors.Is(err, ErrEnd) {
+	if err := errors.Join(h.Reset(padded(string(binary.AppendUvarint(nil, 1<<32))+"\x01"), 1),
+		Decode(&h, got)); !errors.Is(err, ErrEnd) {
 		t.Errorf("a run of 2^31 values: %v", err)
 	}
 }

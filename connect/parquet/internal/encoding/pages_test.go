@@ -82,17 +82,20 @@ func boolReader() pageReader {
 func stringReader(width, values int) pageReader {
 	var p Strings
 	p.SetWidth(width)
-	return pageReader{func(enc meta.Encoding, data []byte) error { return p.Page(enc, data, values) }, func(n int) (out []string, err error) {
-		dst := make([]Span, n)
-		arena, err := p.Read(dst, func(n int) []byte { return make([]byte, n) })
-		if arena == nil {
-			arena = p.data
-		}
-		for _, s := range dst {
-			out = append(out, string(arena[s.Off:s.Off+s.Len]))
-		}
-		return out, err
-	}, p.Skip}
+	return pageReader{
+		func(enc meta.Encoding, data []byte) error { return p.Page(enc, data, values) },
+		func(n int) (out []string, err error) {
+			dst := make([]Span, n)
+			arena, err := p.Read(dst, func(n int) []byte { return make([]byte, n) })
+			if arena == nil {
+				arena = p.data
+			}
+			for _, s := range dst {
+				out = append(out, string(arena[s.Off:s.Off+s.Len]))
+			}
+			return out, err
+		}, p.Skip,
+	}
 }
 
 // readCutPage reads a truncated page one value at a time, and also tries to skip all of its values.
@@ -155,7 +158,8 @@ func TestPagesInPieces(t *testing.T) {
 		texts, lengths = append(texts, s), append(lengths, int64(len(s)))
 		plainTexts = append(binary.LittleEndian.AppendUint32(plainTexts, uint32(len(s))), s...)
 		joined = append(joined, s...)
-		shared, rest, suffixes = append(shared, int64(common)), append(rest, int64(len(s)-common)), append(suffixes, s[common:]...)
+		shared, rest, suffixes = append(shared, int64(common)), append(rest, int64(len(s)-common)),
+			append(suffixes, s[common:]...)
 		last = s
 	}
 	for _, tc := range []struct {
@@ -172,9 +176,12 @@ func TestPagesInPieces(t *testing.T) {
 		{"bits", boolReader, meta.Plain, plainBits, bits},
 		{"texts", func() pageReader { return stringReader(0, values) }, meta.Plain, plainTexts, texts},
 		{"texts of one length", func() pageReader { return stringReader(5, values) }, meta.Plain, fixed, codes},
-		{"split texts", func() pageReader { return stringReader(5, values) }, meta.ByteStreamSplit, splitBytes(fixed, 5), codes},
-		{"lengths first", func() pageReader { return stringReader(0, values) }, meta.DeltaLengthByteArray, append(appendDelta(nil, lengths), joined...), texts},
-		{"front-coded", func() pageReader { return stringReader(0, values) }, meta.DeltaByteArray, append(appendDelta(appendDelta(nil, shared), rest), suffixes...), texts},
+		{"split texts", func() pageReader { return stringReader(5, values) }, meta.ByteStreamSplit,
+			splitBytes(fixed, 5), codes},
+		{"lengths first", func() pageReader { return stringReader(0, values) }, meta.DeltaLengthByteArray,
+			append(appendDelta(nil, lengths), joined...), texts},
+		{"front-coded", func() pageReader { return stringReader(0, values) }, meta.DeltaByteArray,
+			append(appendDelta(appendDelta(nil, shared), rest), suffixes...), texts},
 	} {
 		data := append(slices.Clone(tc.data), make([]byte, Padding)...)[:len(tc.data)]
 		for range 20 {
@@ -201,7 +208,8 @@ func TestPagesInPieces(t *testing.T) {
 			}
 		}
 		for cut := 0; cut < len(data); cut += 1 + len(data)/150 {
-			readCutPage(t, tc.name, tc.open, tc.enc, append(slices.Clone(data[:cut]), make([]byte, Padding)...)[:cut], tc.want)
+			readCutPage(t, tc.name, tc.open, tc.enc,
+				append(slices.Clone(data[:cut]), make([]byte, Padding)...)[:cut], tc.want)
 		}
 	}
 }
@@ -230,7 +238,9 @@ func TestWrongLengths(t *testing.T) {
 	if err := coded.Dictionary(padded("\x07\x00\x00\x00"), 1); err != nil {
 		t.Fatal(err)
 	}
-	codes := pageReader{page: coded.Page, read: func(n int) ([]string, error) { return nil, coded.Read(make([]int32, n)) }}
+	codes := pageReader{
+		page: coded.Page, read: func(n int) ([]string, error) { return nil, coded.Read(make([]int32, n)) },
+	}
 	for _, c := range []struct {
 		name   string
 		reader pageReader
@@ -239,8 +249,10 @@ func TestWrongLengths(t *testing.T) {
 		want   error
 	}{
 		{"a whole prefix", stringReader(0, 2), meta.DeltaByteArray, frontCoded([]int64{0, 2}, []int64{2, 1}), nil},
-		{"a prefix longer than the value before", stringReader(0, 2), meta.DeltaByteArray, frontCoded([]int64{0, 3}, []int64{2, 1}), ErrEnd},
-		{"a negative suffix", stringReader(0, 2), meta.DeltaByteArray, frontCoded([]int64{0, 2}, []int64{2, -1}), ErrEnd},
+		{"a prefix longer than the value before", stringReader(0, 2), meta.DeltaByteArray,
+			frontCoded([]int64{0, 3}, []int64{2, 1}), ErrEnd},
+		{"a negative suffix", stringReader(0, 2), meta.DeltaByteArray,
+			frontCoded([]int64{0, 2}, []int64{2, -1}), ErrEnd},
 		{"lengths with a damaged header", stringReader(0, 2), meta.DeltaLengthByteArray, "\x01\x01\x02\x00", errDelta},
 		{"booleans", boolReader(), meta.RLE, "\x02\x00\x00\x00\x04\x01", nil},
 		{"booleans beyond the page", boolReader(), meta.RLE, "\x03\x00\x00\x00\x04\x01", ErrEnd},

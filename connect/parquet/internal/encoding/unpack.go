@@ -79,8 +79,10 @@ func unpackEights[T Number, W packed](dst []T, data []byte) (n int) {
 	for ; len(dst)-n >= 8; n += 8 {
 		from := data[:len(w)+padded]
 		to := dst[n : n+8 : n+8]
-		to[0], to[1], to[2], to[3] = T(value[W](from, 0)), T(value[W](from, 1)), T(value[W](from, 2)), T(value[W](from, 3))
-		to[4], to[5], to[6], to[7] = T(value[W](from, 4)), T(value[W](from, 5)), T(value[W](from, 6)), T(value[W](from, 7))
+		to[0], to[1], to[2], to[3] = T(value[W](from, 0)), T(value[W](from, 1)), T(value[W](from, 2)),
+			T(value[W](from, 3))
+		to[4], to[5], to[6], to[7] = T(value[W](from, 4)), T(value[W](from, 5)), T(value[W](from, 6)),
+			T(value[W](from, 7))
 		data = data[len(w):]
 	}
 	return n

@@ -20,8 +20,10 @@ func elementOf(fields func(w *thrift.Writer)) (Element, error) {
 // from parquet.thrift.
 func TestConvertedTypes(t *testing.T) {
 	for number, want := range map[int32]Logical{
-		-1: Foreign, 0: String, 1: Map, 2: Map, 3: List, 4: Enum, 5: Decimal, 6: Date, 7: TimeMillis, 8: TimeMicros, 9: TimestampMillis, 10: TimestampMicros,
-		11: Uint8, 12: Uint16, 13: Uint32, 14: Uint64, 15: Int8, 16: Int16, 17: PlainInt32, 18: PlainInt64, 19: JSON, 20: BSON, 21: Interval, 22: Foreign,
+		-1: Foreign, 0: String, 1: Map, 2: Map, 3: List, 4: Enum, 5: Decimal, 6: Date, 7: TimeMillis, 8: TimeMicros,
+		9: TimestampMillis, 10: TimestampMicros,
+		11: Uint8, 12: Uint16, 13: Uint32, 14: Uint64, 15: Int8, 16: Int16, 17: PlainInt32, 18: PlainInt64, 19: JSON,
+		20: BSON, 21: Interval, 22: Foreign,
 	} {
 		e, err := elementOf(func(w *thrift.Writer) { w.I32(6, number) })
 		if err != nil || e.Logical != want || (want == Foreign) != (e.LogicalName != "") {
@@ -42,7 +44,9 @@ func TestElementBounds(t *testing.T) {
 		{"repetition", 3, 0, 2},
 		{"children", 5, 0, 1 << 30},
 	} {
-		for n, valid := range map[int32]bool{tc.first - 1: false, tc.first: true, tc.last: true, tc.last + 1: tc.field == 5} {
+		for n, valid := range map[int32]bool{
+			tc.first - 1: false, tc.first: true, tc.last: true, tc.last + 1: tc.field == 5,
+		} {
 			if _, err := elementOf(func(w *thrift.Writer) { w.I32(tc.field, n) }); (err == nil) != valid {
 				t.Errorf("%s %d: %v", tc.what, n, err)
 			}
@@ -74,15 +78,21 @@ func TestLogicalTypes(t *testing.T) {
 		return e, e.Logical
 	}
 	for kind, want := range map[int16]Logical{
-		1: String, 2: Map, 3: List, 4: Enum, 5: Decimal, 6: Date, 9: Foreign, 11: Unknown, 12: JSON, 13: BSON, 14: UUID, 15: Float16, 16: Foreign, 17: Foreign, 18: Foreign, 19: Foreign,
+		1: String, 2: Map, 3: List, 4: Enum, 5: Decimal, 6: Date, 9: Foreign, 11: Unknown, 12: JSON, 13: BSON, 14: UUID,
+		15: Float16, 16: Foreign, 17: Foreign, 18: Foreign, 19: Foreign,
 	} {
 		e, got := read(kind, func(*thrift.Writer) {})
-		name := map[int16]string{9: "logical type 9", 16: "VARIANT", 17: "GEOMETRY", 18: "GEOGRAPHY", 19: "logical type 19"}[kind]
+		name := map[int16]string{
+			9: "logical type 9", 16: "VARIANT", 17: "GEOMETRY", 18: "GEOGRAPHY", 19: "logical type 19",
+		}[kind]
 		if got != want || e.LogicalName != name {
 			t.Errorf("logical type %d: %d %q, not %d %q", kind, got, e.LogicalName, want, name)
 		}
 	}
-	if e, got := read(5, func(w *thrift.Writer) { w.I32(1, 2); w.I32(2, 9) }); got != Decimal || e.Scale != 2 || e.Precision != 9 {
+	if e, got := read(5, func(w *thrift.Writer) {
+		w.I32(1, 2)
+		w.I32(2, 9)
+	}); got != Decimal || e.Scale != 2 || e.Precision != 9 {
 		t.Errorf("DECIMAL(9,2) is %+v", e)
 	}
 	for kind, first := range map[int16]Logical{7: TimeMillis, 8: TimestampMillis} {
@@ -102,12 +112,15 @@ func TestLogicalTypes(t *testing.T) {
 					want = failed
 				}
 				if got != want || got != failed && e.LocalTime == utc {
-					t.Errorf("logical type %d in unit %d: %d, not %d; without a zone: %t", kind, unit, got, want, e.LocalTime)
+					t.Errorf("logical type %d in unit %d: %d, not %d; without a zone: %t",
+						kind, unit, got, want, e.LocalTime)
 				}
 			}
 		}
 	}
-	for bits, want := range map[int8][2]Logical{8: {Uint8, Int8}, 16: {Uint16, Int16}, 32: {Uint32, PlainInt32}, 64: {Uint64, PlainInt64}, 24: {failed, failed}} {
+	for bits, want := range map[int8][2]Logical{
+		8: {Uint8, Int8}, 16: {Uint16, Int16}, 32: {Uint32, PlainInt32}, 64: {Uint64, PlainInt64}, 24: {failed, failed},
+	} {
 		for i, signed := range []bool{false, true} {
 			if _, got := read(10, func(w *thrift.Writer) { w.I8(1, bits); w.Bool(2, signed) }); got != want[i] {
 				t.Errorf("integers of %d bits, signed: %t: %d, not %d", bits, signed, got, want[i])
@@ -120,7 +133,9 @@ func TestLogicalTypes(t *testing.T) {
 // 8, for readers that do not support logical types.
 func TestDecimalForOldReaders(t *testing.T) {
 	var got thrift.Writer
-	writeElement(&got, Element{Name: "a", IsLeaf: true, Physical: Int32, Logical: Decimal, Precision: 9, Scale: 2}, false)
+	writeElement(&got, Element{
+		Name: "a", IsLeaf: true, Physical: Int32, Logical: Decimal, Precision: 9, Scale: 2,
+	}, false)
 	// In the compact protocol, 0x15 starts an i32 field with an ID delta of 1, and 0x25 starts one
 	// with a delta of 2. Zigzag encoding doubles the values.
 	want := []byte{'a', 0x25, 2 * 5, 0x15, 2 * 2, 0x15, 2 * 9}

@@ -66,7 +66,9 @@ func writeElement(w *thrift.Writer, e Element, root bool) {
 }
 
 func writeLogical(w *thrift.Writer, e Element) {
-	number := map[Logical]int16{String: 1, List: 3, Decimal: 5, Date: 6, TimestampMicros: 8, Int8: 10, Int16: 10, Unknown: 11, JSON: 12}[e.Logical]
+	number := map[Logical]int16{
+		String: 1, List: 3, Decimal: 5, Date: 6, TimestampMicros: 8, Int8: 10, Int16: 10, Unknown: 11, JSON: 12,
+	}[e.Logical]
 	if number == 0 {
 		return
 	}

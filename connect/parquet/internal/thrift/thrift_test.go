@@ -135,12 +135,20 @@ func TestWrongValues(t *testing.T) {
 		read  func(r *Reader)
 		want  string
 	}{
-		{"\x00", func(r *Reader) { r.Int(Binary) }, "metadata has type 8, expected a number"}, {"\x00", func(r *Reader) { r.Bool(I8) }, "metadata has type 3, expected a boolean"},
-		{"\x00", func(r *Reader) { r.Bytes(List) }, "metadata has type 9, expected a string"}, {"\x00", func(r *Reader) { r.Fields(Binary, nil) }, "metadata has type 8, expected a struct"},
-		{"\x00", func(r *Reader) { r.Elements(Struct, nil) }, "metadata has type 12, expected a list"}, {"\x00", func(r *Reader) { r.Skip(14) }, "metadata has type 14, expected a known type"},
-		{"\xfe\xff\xff\xff\x0f", func(r *Reader) { r.Int32(I64) }, ""}, {"\x80\x80\x80\x80\x10", func(r *Reader) { r.Int32(I64) }, "metadata value 2147483648 does not fit in 32 bits"},
-		{strings.Repeat("\xff", 11), func(r *Reader) { r.Int(I64) }, "metadata contains a number larger than 64 bits"}, {deep(maxDepth + 1), func(r *Reader) { r.Skip(Struct) }, "metadata is nested more than 32 levels deep"}, {deep(maxDepth), func(r *Reader) { r.Skip(Struct) }, ""},
-		{strings.Repeat("\x01\x3b\x00", maxDepth+1) + "\x00", func(r *Reader) { r.Skip(Map) }, "metadata is nested more than 32 levels deep"}, // deeply nested maps
+		{"\x00", func(r *Reader) { r.Int(Binary) }, "metadata has type 8, expected a number"},
+		{"\x00", func(r *Reader) { r.Bool(I8) }, "metadata has type 3, expected a boolean"},
+		{"\x00", func(r *Reader) { r.Bytes(List) }, "metadata has type 9, expected a string"},
+		{"\x00", func(r *Reader) { r.Fields(Binary, nil) }, "metadata has type 8, expected a struct"},
+		{"\x00", func(r *Reader) { r.Elements(Struct, nil) }, "metadata has type 12, expected a list"},
+		{"\x00", func(r *Reader) { r.Skip(14) }, "metadata has type 14, expected a known type"},
+		{"\xfe\xff\xff\xff\x0f", func(r *Reader) { r.Int32(I64) }, ""},
+		{"\x80\x80\x80\x80\x10", func(r *Reader) { r.Int32(I64) }, "metadata value 2147483648 does not fit in 32 bits"},
+		{strings.Repeat("\xff", 11), func(r *Reader) { r.Int(I64) }, "metadata contains a number larger than 64 bits"},
+		{deep(maxDepth + 1), func(r *Reader) { r.Skip(Struct) }, "metadata is nested more than 32 levels deep"},
+		{deep(maxDepth), func(r *Reader) { r.Skip(Struct) }, ""},
+		// deeply nested maps
+		{strings.Repeat("\x01\x3b\x00", maxDepth+1) + "\x00", func(r *Reader) { r.Skip(Map) },
+			"metadata is nested more than 32 levels deep"},
 	} {
 		r := NewReader([]byte(c.bytes))
 		c.read(r)
