@@ -1,9 +1,9 @@
 package connect
 
-// A Condition is a predicate of the form "column op value" that every row needed by the query
-// satisfies. A reader may omit rows that fail it, for example by skipping row groups based on their
-// statistics, but is not required to. NULL satisfies only IsNull. Multiple conditions are combined
-// with AND.
+// A Condition is a predicate of the form "column op value". Every row that the query needs
+// satisfies it. A reader may omit rows that fail it, for example by skipping row groups based on
+// their statistics, but is not required to. NULL satisfies only IsNull. Multiple conditions are
+// combined with AND.
 type Condition struct {
 	Index int // column index in Source.Schema
 	Op    Comparison

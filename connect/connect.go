@@ -37,8 +37,9 @@ type Source interface {
 	Schema() types.Schema
 	// Size returns the total number of bytes to read, or -1 if it is unknown.
 	Size() int64
-	// Splits divides the source into ranges of about target bytes, or of a format-specific size if
-	// target is 0. The splits are in file order: the rows of split i precede those of split i+1.
+	// Splits divides the source into ranges of about the target size in bytes, or of a
+	// format-specific size if target is 0. The splits are in file order: the rows of split i
+	// precede those of split i+1.
 	//
 	// The splits of a source must be opened in order, but may be read concurrently. A reader may
 	// wait for information from an earlier split, such as whether it ends inside quotes, but never
@@ -103,7 +104,8 @@ func (c Column) TypeIn(stored types.Schema) (t types.Type, ok bool) {
 	return t, true
 }
 
-// isPart reports whether t is JSON, or is u with some fields removed or replaced by JSON.
+// isPart reports whether type t is JSON, or is the same as type u with some fields removed or
+// replaced by JSON.
 func isPart(t, u types.Type) bool {
 	switch {
 	case t.Kind == types.Json:
@@ -121,8 +123,9 @@ func isPart(t, u types.Type) bool {
 
 // Scan selects the data to read. If Columns is empty, batches contain only a row count.
 type Scan struct {
-	Columns   []Column
-	All       bool             // a column that is missing from Schema causes an error that matches ErrGuess
+	Columns []Column
+	// all columns are needed, so a column missing from Schema causes an error that matches ErrGuess
+	All       bool
 	Where     []Condition      // the reader may omit rows that fail these conditions
 	OneOf     []OneOf          // more conditions, combined with Where
 	BatchRows int              // maximum rows per batch; 0 means the default of 8192
@@ -171,7 +174,7 @@ type Stats struct {
 	Skipped int64 // rows skipped by on_error = 'skip'
 	Nulled  int64 // rows in which on_error = 'null' replaced a value
 	Pruned  int64 // row groups skipped because no row satisfies Scan.Where
-	Packed  int64 // bytes of Split.Packed that are decompressed or about to be
+	Packed  int64 // bytes of Split.Packed that have been or are about to be decompressed
 }
 
 // ErrEmpty indicates that a file has no rows yet, and therefore no columns.

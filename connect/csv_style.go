@@ -4,7 +4,7 @@ package connect
 // file.
 type CSVStyle struct {
 	CSVDialect
-	Changes []string // formatting that a rewrite loses, worded for a warning
+	Changes []string // formatting that a rewrite would lose, described for use in a warning
 }
 
 // CSVDialect is the part of a file's formatting that a rewrite preserves. It excludes anything that

@@ -27,8 +27,8 @@ type JointTarget interface {
 // A TaskTarget is one task's part of a JointTarget. It is used by one goroutine at a time. It may
 // block on disk I/O, but not on other tasks.
 type TaskTarget interface {
-	// Write appends rows. It borrows the columns. With BySplit, split is the source split that the
-	// rows came from, and it never decreases within a task.
+	// Write appends rows. It borrows the columns. With BySplit, the split argument is the source
+	// split that the rows came from, and it never decreases within a task.
 	Write(cols []arrow.Array, rows, split int) error
 	// EndSplit signals that a split has no more rows. The split may have had no rows at all.
 	EndSplit(split int) error

@@ -20,7 +20,7 @@ import (
 type Options struct {
 	Format    string  `json:"format,omitempty"`    // one of formats.Names; inferred from the path if empty
 	Header    *bool   `json:"header,omitempty"`    // CSV, TSV: the first line contains column names
-	Delimiter *string `json:"delimiter,omitempty"` // CSV, TSV: one byte, or
+	Delimiter *string `json:"delimiter,omitempty"` // CSV, TSV: one byte, or \t
 	Quote     *string `json:"quote,omitempty"`     // CSV, TSV: one byte; empty disables quoting
 	// CSV, TSV: one byte; if empty, quotes are escaped only by doubling
 	Escape *string `json:"escape,omitempty"`
@@ -111,8 +111,8 @@ type PlanningNotes struct {
 	// exist only in the other files.
 	PartialColumns bool `json:"-"`
 
-	// ReplacedVersion is the only version of a file in the store that the sink may replace. Version
-	// 0 means that the file must not exist.
+	// ReplacedVersion is the version that a file in the store must have for the sink to replace it.
+	// Version 0 means that the file must not exist.
 	ReplacedVersion *uint64 `json:"over,omitempty"`
 
 	// BOM makes a CSV sink start with a byte order mark.
@@ -125,8 +125,8 @@ type PlanningNotes struct {
 	Optional []string `json:"optional,omitempty"`
 
 	// KnownColumns holds the columns of the first file of a multi-file source, or the columns that
-	// a file had when the query was planned. Columns with the same names use these types without
-	// sampling.
+	// a file had when the query was planned. A column that is listed here takes the listed type
+	// without being sampled.
 	KnownColumns types.Schema `json:"-"`
 
 	// HasOtherColumns indicates that the file may have columns that are not in KnownColumns.
@@ -142,15 +142,15 @@ type PlanningNotes struct {
 	// Splits lists the splits to scan. It is used only by connectors that are not file-based.
 	Splits []TableSplit `json:"splits,omitempty"`
 
-	// Delivery is set if a sink's rows come from the outbox of a stream. It is used only by
+	// Delivery is non-nil if a sink's rows come from the outbox of a stream. It is used only by
 	// connectors that are not file-based.
 	Delivery *Delivery `json:"-"`
 }
 
-// Reading holds the properties of a text source, other than its columns, that were detected during
-// planning. It is plain data.
+// Reading holds the properties of a text source that were detected during planning, excluding its
+// columns. It is plain data.
 type Reading struct {
-	// the fast reader would misread quotes or bytes after the sample
+	// the fast reader would misread quotes or bytes beyond the sample
 	Careful bool     `json:"careful,omitempty"`
 	Values  bool     `json:"values,omitempty"`  // the JSONL file does not have exactly one value per line
 	Folders []string `json:"folders,omitempty"` // trailing columns that are derived from directory names
@@ -165,7 +165,7 @@ var ErrGuess = errors.New("the sampled rows are not representative of the other 
 
 // ErrOdd is an ErrGuess about the layout of the text rather than its types. Setting Reading.Careful
 // selects a reader that handles such text.
-var ErrOdd = fmt.Errorf("the text layout changes after the sample: %w", ErrGuess)
+var ErrOdd = fmt.Errorf("the text layout differs from that of the sampled rows: %w", ErrGuess)
 
 // encodings lists the valid values of the encoding option. The first is the default.
 var encodings = []string{"utf-8", "utf-16", "utf-16le", "utf-16be", "windows-1252", "latin1",
@@ -287,8 +287,8 @@ func WithFile(err error, file string) error {
 	return err
 }
 
-// Suggest returns a hint for a mistyped name. The hint is the closest match in names (did you mean
-// "x"?) or, if there is no close match, a list of the names.
+// Suggest returns a hint for a mistyped name. The hint suggests the closest valid name (did you
+// mean "x"?), or lists all valid names if none is close.
 func Suggest(name string, names []string) string {
 	if near := suggest.Nearest(name, names); near != "" {
 		return fmt.Sprintf("did you mean %q?", near)

@@ -8,8 +8,9 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// ReadBatches calls visit for each batch of the given splits, in order, until visit returns an
-// error. If visit returns ErrEnough, ReadBatches stops and returns nil. visit borrows each batch.
+// ReadBatches calls the visit function for each batch of the given splits, in order, until it
+// returns an error. If that error is ErrEnough, ReadBatches stops and returns nil. The visit
+// function only borrows each batch.
 func ReadBatches(ctx context.Context, src Source, splits []Split, scan Scan, visit func(*Batch) error) error {
 	for _, split := range splits {
 		r, err := src.Open(ctx, split, scan)

@@ -8,8 +8,8 @@ import (
 )
 
 // A SampleCache caches the results of sampling files, so that a file is not sampled again for every
-// query. It does not rely on modification times or sizes: an entry is valid only for a file that
-// starts with the same bytes. It is safe for concurrent use.
+// query. It does not rely on file modification times or sizes: an entry is valid only for a file
+// that starts with the same bytes. It is safe for concurrent use.
 type SampleCache struct {
 	lru *lru.Cache[string, sampledHead]
 }
@@ -69,8 +69,8 @@ func (c *SampleCache) Find(in any, display string, o Options) (found any, ok boo
 	return s.found, ok && head == s.head
 }
 
-// Add caches the sample of a file. bytes is the length of a prefix that includes all the sampled
-// data. found must not be modified afterward.
+// Add caches the sample of a file. The bytes argument is the length of a prefix that includes all
+// the sampled data. The caller must not modify the sample afterward.
 func (c *SampleCache) Add(in any, display string, o Options, bytes int64, found any) {
 	file, can := in.(HeadIdentifier)
 	key := c.key(display, o)

@@ -11,12 +11,12 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// identified is a fake file that identifies a prefix by its literal bytes. If stream is set, its
-// size is unknown.
+// identified is a fake file that identifies a prefix by its literal bytes. If its stream field is
+// set, its size is unknown.
 type identified struct {
 	text   string
 	stream bool
-	lost   bool // IdentifyHead fails
+	lost   bool // makes IdentifyHead fail
 }
 
 func (f identified) Size() int64 {

@@ -2,10 +2,10 @@ package connect
 
 import "context"
 
-// SplitCounts holds the counts of one split that the readers of later splits need.
+// SplitCounts holds the quote and line counts of one split, which the readers of later splits need.
 type SplitCounts struct {
 	Quotes int64 // number of opening and closing quote characters
-	Lines  int64 // newlines
+	Lines  int64 // number of newlines
 }
 
 // Add returns the sum of t and o.
@@ -13,8 +13,8 @@ func (t SplitCounts) Add(o SplitCounts) SplitCounts {
 	return SplitCounts{Quotes: t.Quotes + o.Quotes, Lines: t.Lines + o.Lines}
 }
 
-// Counts shares split counts between the readers of one source that run in different processes. It
-// is safe for concurrent use.
+// Counts shares the SplitCounts of one source among readers that run in different processes. It is
+// safe for concurrent use.
 type Counts interface {
 	// Counted reports whether the counts of a split are already known, in which case its reader
 	// need not compute and publish them. It does not block.
@@ -23,10 +23,11 @@ type Counts interface {
 	Publish(split int, t SplitCounts)
 	// Withdraw signals that the reader of a split will not count it. It does not block.
 	Withdraw(split int)
-	// Before returns the sum of the counts of the preceding splits of the same file, and upto
-	// equals split. It waits for splits that a reader is about to count. If it reaches a split that
-	// no reader will count, it returns that split as upto, together with the sum of the splits
-	// before it. The caller must then count and publish split upto.
+	// Before returns the sum of the counts of the preceding splits of the same file. It waits for
+	// splits that a reader is about to count. Normally the upto result equals the split argument.
+	// If Before reaches a split that no reader will count, it returns that split as upto, together
+	// with the sum of the splits before it. The caller must then count that split and publish the
+	// counts.
 	Before(ctx context.Context, split int) (t SplitCounts, upto int, err error)
 }
 

@@ -19,7 +19,8 @@ type SplitRanges struct {
 // every row.
 type splitRange struct{ length, least, most int64 }
 
-// maxSplitRanges is the maximum number of cached ranges. They take 40 MB and cover 512 GB of text.
+// maxSplitRanges is the maximum number of cached ranges. A full cache takes 40 MB and covers 512 GB
+// of text.
 const maxSplitRanges = 1 << 20
 
 // NewSplitRanges returns an empty cache.
@@ -27,8 +28,8 @@ func NewSplitRanges() *SplitRanges {
 	return &SplitRanges{lru: lru.New[string, map[int64]splitRange](maxSplitRanges)}
 }
 
-// Find returns the range of a column in a split. key identifies the file, the column and how the
-// column is read.
+// Find returns the range of a column in a split. The key identifies the file, the column and how
+// the column is read.
 func (r *SplitRanges) Find(key string, s Split) (least, most int64, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

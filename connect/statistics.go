@@ -1,15 +1,15 @@
 package connect
 
-// SplitStatistics is an optional interface for sources that have statistics about a split without
-// reading its rows.
+// SplitStatistics is an optional interface for sources that can provide statistics about a split
+// without reading its rows.
 type SplitStatistics interface {
 	// SplitRange returns lower and upper bounds for the values of a column in a split. The bounds
 	// of a stored column may be rounded. ok is false if they are unknown.
 	SplitRange(s Split, c Column) (least, most float64, ok bool)
 }
 
-// Statistics is an optional interface for sources that have statistics about their rows without
-// reading them. Its methods may be called after the source is closed.
+// Statistics is an optional interface for sources that can provide statistics about their rows
+// without reading them. Its methods may be called after the source is closed.
 type Statistics interface {
 	// Rows returns the number of rows.
 	Rows() int64

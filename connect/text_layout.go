@@ -8,7 +8,7 @@ import (
 // TextLayout is the layout that a CSV file had when a streaming query started reading it. Later
 // rows are read with the same layout.
 type TextLayout struct {
-	Delimiter string `json:"delimiter,omitempty"` // empty if undetected because the rows have only one field
+	Delimiter string `json:"delimiter,omitempty"` // empty if the rows have only one field, so that none was detected
 	Quote     string `json:"quote,omitempty"`     // empty if there is no quote character
 	Header    bool   `json:"header,omitempty"`
 	Skip      int    `json:"skip,omitempty"` // lines before the header or the first row
@@ -19,7 +19,7 @@ type TextLayout struct {
 	Odd     bool   `json:"odd,omitempty"`
 	Escape  string `json:"escape,omitempty"`  // makes the following quote a literal character
 	Comment string `json:"comment,omitempty"` // starts a comment line
-	// Comment was detected, so a comment that could be a row is an error
+	// Comment was auto-detected, so a comment line that could be a row is an error
 	CommentGuessed bool `json:"comment_guessed,omitempty"`
 	Blanks         bool `json:"blanks,omitempty"` // trim whitespace around fields
 }
@@ -37,8 +37,8 @@ func (w *TextLayout) AdaptTo(other *TextLayout) {
 // character.
 const noDelimiter = "\x1f"
 
-// CheckSame returns an error if otherLayout differs from w. reference is the subject and verb that
-// describe w in the message, such as "a.csv has".
+// CheckSame returns an error if otherLayout differs from w. The reference argument is the phrase
+// that introduces w in the error message, such as "a.csv has".
 func (w *TextLayout) CheckSame(reference, otherFile string, otherLayout *TextLayout) error {
 	var is, has, option string
 	switch {

@@ -5,12 +5,13 @@ import (
 	"sync/atomic"
 )
 
-// A Bound is the constant of a condition whose value is determined while the query runs, such as
-// the last row that a top-k operator holds. It only ever becomes tighter. Its operator is
-// LessEqual, or GreaterEqual if Greatest is set. It is safe for concurrent use.
+// A Bound is a comparison value that is determined while the query runs, such as the last row that
+// a top-k operator holds. It takes the place of a condition's constant and only ever becomes
+// tighter. Its operator is LessEqual, or GreaterEqual if Greatest is set. It is safe for concurrent
+// use.
 type Bound struct {
 	Greatest bool
-	Sole     bool // rows beyond the bound are otherwise unused, so their other columns may hold any value
+	Sole     bool // rows beyond the bound are not used, so their other columns may hold any value
 	value    atomic.Pointer[any]
 }
 
@@ -31,7 +32,7 @@ func (b *Bound) IsSet() bool { return b.value.Load() != nil }
 // Value returns the value that was passed to Tighten. The bound must be set.
 func (b *Bound) Value() any { return *b.value.Load() }
 
-// Excludes reports whether all integers from least to most are beyond the bound.
+// Excludes reports whether all integers in [least, most] are beyond the bound.
 func (b *Bound) Excludes(least, most int64) bool {
 	v := b.value.Load()
 	if v == nil {

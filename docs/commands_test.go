@@ -93,8 +93,8 @@ func (s surroundings) write(t *testing.T, p *part) {
 	}
 }
 
-// logServers starts three servers, each of which ships the page's files from the directory with its
-// name. It returns the address of one server.
+// logServers starts three servers. Each server ships the page's files from the directory named
+// after that server. logServers returns the address of one of them.
 func logServers(t *testing.T, doc *document, home surroundings) string {
 	t.Helper()
 	for _, p := range doc.parts {
@@ -137,7 +137,7 @@ func stay(t *testing.T, cmd *exec.Cmd, output string) (end func()) {
 	}
 	return func() {
 		_ = cmd.Process.Signal(os.Interrupt)
-		_ = cmd.Wait() // fails because of the interrupt
+		_ = cmd.Wait() // returns an error because of the interrupt
 	}
 }
 
@@ -146,7 +146,8 @@ func readAll(r io.Reader) string {
 	return string(b)
 }
 
-// commands runs one block and checks its output. If again is true, it retries for up to a minute.
+// commands runs one block and checks its output. If the again flag is set, it retries for up to a
+// minute.
 func commands(t *testing.T, name string, p, answer *part, home surroundings, again bool) {
 	t.Helper()
 	out, err := shell(p, home).CombinedOutput()

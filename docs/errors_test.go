@@ -42,15 +42,15 @@ var selfEvident = []string{
 	"the values of IN have no common type", "the branches of CASE have no common type",
 }
 
-// inner lists the files of package expr whose errors report an invalid plan, which no query can
-// cause.
+// inner lists the files in package expr whose errors indicate an invalid plan. No query can cause
+// these errors.
 var inner = []string{
 	"marshal_", "unmarshal_", "compile", "eval.go", "kernel.go", "convert_argument.go", "resolve_overload.go",
 }
 
-// TestErrorsAreDocumented checks that ERRORS.md matches the code. It must cover every error kind,
-// and every message about a file, program or value that has no hint. Every message that it quotes
-// must exist in the code.
+// TestErrorsAreDocumented checks that ERRORS.md matches the code. The page must cover every error
+// kind. It must also cover every message that is about a file, program or value and has no hint.
+// Every message that the page quotes must exist in the code.
 func TestErrorsAreDocumented(t *testing.T) {
 	b, err := os.ReadFile("ERRORS.md")
 	if err != nil {
@@ -104,7 +104,7 @@ func readSource(t *testing.T) *source {
 			return err
 		}
 		if d.IsDir() {
-			// make mutants keeps copies of the sources in .cache
+			// `make mutants` keeps copies of the sources in .cache
 			hidden := strings.HasPrefix(d.Name(), ".") && path != ".."
 			if hidden || slices.Contains([]string{
 				"tools", "difftest", "bench", "testdata", "out", "bin", "conntest", "docgen",
@@ -130,8 +130,8 @@ func readSource(t *testing.T) *source {
 	return src
 }
 
-// joinLiterals merges each string literal that is concatenated with the one before it into that
-// one, so that a message reads the same however it is wrapped.
+// joinLiterals merges adjacent string literals that are joined with +, so that a message is the
+// same however it is wrapped.
 func joinLiterals(f *ast.File) {
 	for n := range ast.Preorder(f) {
 		sum, ok := n.(*ast.BinaryExpr)
@@ -206,7 +206,7 @@ func (s *source) read(f *ast.File, files *token.FileSet) {
 	})
 }
 
-// createsError reports whether e calls errors.New or the New of an error kind.
+// createsError reports whether e calls errors.New or the New method of an error kind.
 func createsError(e ast.Expr) bool {
 	name := text(e)
 	return name == "errors.New" || strings.HasPrefix(name, "errkind.") && strings.HasSuffix(name, ".New")

@@ -53,7 +53,7 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// examples runs the examples of a page and returns their number.
+// examples runs the examples of a page and returns how many there are.
 func examples(t *testing.T, name string, doc *document) int {
 	t.Helper()
 	answers := map[*part]bool{}

@@ -16,16 +16,16 @@ import (
 )
 
 // A catalog implements analyze.Catalog. It describes a script's sources and targets to the planner
-// and collects notices about them. The files that it opens stay open in opener for the run that
-// follows.
+// and collects notices about them. Its opener keeps the files open for the subsequent run.
 type catalog struct {
 	opener      *places.SessionOpener
-	tables      map[string]*analyze.Table      // cache of sources that were already described
-	storedNames map[string][]string            // cached store listings for table names, by glob
-	userTables  map[bool][]pgcatalog.UserTable // tables in pg_catalog, keyed by whether columns are included
-	streams     map[string]*plannedPipe        // sources that can be read only once, by path
-	sources     *stream.Sources                // streaming (FOLLOW) sources
-	faults      []error                        // store errors encountered during planning
+	tables      map[string]*analyze.Table // cache of sources that were already described
+	storedNames map[string][]string       // cached store listings for table names, by glob
+	// tables listed in pg_catalog, keyed by whether their columns are included
+	userTables map[bool][]pgcatalog.UserTable
+	streams    map[string]*plannedPipe // sources that can be read only once, by path
+	sources    *stream.Sources         // streaming (FOLLOW) sources
+	faults     []error                 // store errors encountered during planning
 
 	session           *Session // provides the settings and cluster for system tables
 	budget            *planningBudget
@@ -33,7 +33,7 @@ type catalog struct {
 	shipped           []sdfs.FileInfo // files of system.logs when the current statement was planned
 	notices           []string        // pending notices about the files seen during planning
 	reportedNotices   []string        // notices already shown to the user
-	planned           []plannedFile   // files that earlier explained statements would have written
+	planned           []plannedFile   // files that earlier statements would have written if not run with EXPLAIN
 	wrongGuesses      wrongGuesses
 	forEarlierServers bool // some servers are too old to support all plan features
 }
@@ -65,7 +65,8 @@ func newCatalog(s *Session) *catalog {
 	return cat
 }
 
-// close releases everything that planning opened and no statement took ownership of.
+// close releases everything that planning opened, except for what a statement has taken ownership
+// of.
 func (cat *catalog) close() {
 	cat.sources.Files.Close()
 	_ = cat.opener.Close() // the files were only read
@@ -141,7 +142,7 @@ func (cat *catalog) CheckTarget(path string, o connect.Options, columns types.Sc
 		o = cat.withStyleOfTarget(path, o)
 	}
 	if mode, _ := o.WriteMode(); mode == connect.Append && cat.opener.Store.HidesLocalFile(context.Background(), path) {
-		cat.notices = append(cat.notices, fmt.Sprintf( // INSERT emits the same text, so the two are deduplicated
+		cat.notices = append(cat.notices, fmt.Sprintf( // INSERT emits an identical notice, so the duplicate is dropped
 			"'%s' will be created in the file store and will shadow the local file; to modify the local file, "+
 				"write './%[1]s'", path))
 	}

@@ -21,8 +21,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// A localTarget is the single local file written by a query that runs on a cluster. The cluster
-// returns the rows to this process, which writes the file.
+// A localTarget is the one local file that a cluster query writes. The cluster returns the rows to
+// this process, which writes the file.
 type localTarget struct {
 	path string
 	sink connect.Sink
@@ -53,9 +53,9 @@ func (cat *catalog) prepareForCluster(ctx context.Context, g *dag.Graph) (*dag.G
 	return g, &localTarget{path: sink.Path, sink: out, show: func() error { return cat.opener.Commit(ctx) }}, nil
 }
 
-// withRowsToCaller returns a copy of g that sends the rows of its local sink to the caller, along
-// with the replaced sink. checkSingleResult has already verified that the query has no other
-// result.
+// withRowsToCaller returns a copy of g in which the rows of the local sink go to the caller
+// instead. It also returns the replaced sink. checkSingleResult has already verified that the query
+// has no other result.
 func withRowsToCaller(g *dag.Graph) (*dag.Graph, *dag.Sink) {
 	c := *g
 	for i, st := range g.Stages {

@@ -134,7 +134,7 @@ func content(t *testing.T, s *sdfs.Store, name string) string {
 }
 
 // client returns an engine that runs its graphs on a fakeCluster whose store contains a few files.
-// It also changes to an empty temporary directory.
+// It also makes an empty temporary directory the working directory.
 func client(t *testing.T) (*engine.Engine, *fakeCluster) {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -238,7 +238,7 @@ func TestRemoteChanged(t *testing.T) {
 	replaced := "l/1.csv: was replaced while the query was starting; run it again"
 	for name, tc := range map[string]struct {
 		query  string
-		times  int // number of times to call change
+		times  int // number of times to call the change function
 		change func(t *testing.T, s *sdfs.Store)
 		want   string
 		wrong  string
@@ -322,8 +322,8 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// A script reads the files written by its earlier statements, and the original versions of all
-// other files.
+// A script reads the files written by its earlier statements, and reads the original versions of
+// all other files.
 func TestRemoteScript(t *testing.T) {
 	e, far := client(t)
 	h := &recorder{}
@@ -391,7 +391,7 @@ func TestRemoteIntoThisMachine(t *testing.T) {
 	script := `FROM 'a.csv' SORT n DESC TRANSFORM n INTO './x.csv'; FROM 'a.csv' FILTER n = 3 TRANSFORM n INTO './old.csv' (mode = 'append');
 		FROM 'a.csv' TEE INTO './t.jsonl' FILTER n < 3 INTO 'b.csv'; EXPLAIN ANALYZE FROM 'a.csv' INTO './e.csv'`
 	s := e.NewSession(nil)
-	check(t, s.Set("row_limit", "1")) // does not apply to files
+	check(t, s.Set("row_limit", "1")) // the limit does not apply to files
 	if err := s.Run(t.Context(), "test", script, h); err != nil {
 		t.Fatal(err)
 	}
@@ -527,8 +527,8 @@ func TestOpenerRefuses(t *testing.T) {
 	check(t, src.Close())
 }
 
-// Files committed by sinks stay pending until TakeWriters, and Abort discards them. Appending works
-// even if the file is not an input.
+// Files committed by sinks stay pending until TakeWriters is called, and Abort discards them.
+// Appending works even if the file is not an input.
 func TestOpenerWriters(t *testing.T) {
 	_, far := client(t)
 	schema := types.Schema{{Name: "n", Type: types.INT}}
@@ -649,7 +649,7 @@ func TestOpenerIsCancelled(t *testing.T) {
 	check(t, errors.Join(r.Close(), late.Close(), src.Close()))
 }
 
-// Neither a query nor completion keeps waiting for the store after its context is canceled.
+// Both queries and completion stop waiting for the store when their context is canceled.
 func TestRemoteIsCancelled(t *testing.T) {
 	b := hanging{asked: make(chan struct{}, 1)}
 	s := sdfs.NewStore(b, sdfs.BlockSizes{Block: 1 << 20, Small: 1 << 10})
@@ -730,8 +730,8 @@ func TestOnlyTheLocalFileFails(t *testing.T) {
 	}
 }
 
-// appendingHandler adds the first rows when it receives the notice that the query is waiting for
-// them.
+// appendingHandler appends the first rows to the source when it is notified that the query is
+// waiting for them.
 type appendingHandler struct {
 	*recorder
 	add func()

@@ -19,7 +19,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// newCounter creates a counter that has already ended, so that streams over it terminate.
+// newCounter creates a counter that has already ended, so that streams that read it terminate.
 func newCounter(t *testing.T, url string, size int64) *counter {
 	c := &counter{delivered: map[string]int64{}}
 	c.size.Store(size)

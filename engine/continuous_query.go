@@ -99,8 +99,8 @@ func (s *Session) runContinuousQuery(ctx context.Context, q *analyze.Query, host
 	return err
 }
 
-// streamHost implements stream.Host and stream.Output. It does not report progress when used as a
-// Handler.
+// streamHost implements stream.Host and stream.Output. When used as a Handler, it does not report
+// progress.
 type streamHost struct {
 	Handler
 	cat      *catalog
@@ -184,7 +184,7 @@ func (s *Session) canWaitForSources(script *ast.Script, h Handler) bool {
 // errNoRowsInTime ends a stream that spent its entire time_limit waiting for rows.
 var errNoRowsInTime = errors.New("the stream had no rows within the time limit")
 
-// waitForFirstRows calls wait outside the planning phase, under a separate time limit.
+// waitForFirstRows calls the wait function outside the planning phase, under a separate time limit.
 func (s *Session) waitForFirstRows(
 	ctx context.Context, cat *catalog, wait func(context.Context, func(string)) error, h Handler,
 ) error {

@@ -72,8 +72,8 @@ var appended = []string{
 	"FILTER k <> 'b' AGGREGATE count(*) AS c BY tumble(ts, 10s), k JOIN './t.csv' AS t USING (k) TRANSFORM window_start, name, c SORT window_start, c, name",
 }
 
-// Once its input has ended, a stream has produced the same rows as the bounded query, regardless of
-// epoch boundaries.
+// Once its input has ended, a stream must have produced the same rows as the equivalent bounded
+// query, regardless of epoch boundaries.
 func TestStreamIsBounded(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("t.csv", []byte("k,name\na,Anna\nb,Bert\nc,Carl\n"), 0o600); err != nil {

@@ -135,7 +135,7 @@ type counterFollower struct {
 }
 
 func (f *counterFollower) Next(context.Context) ([]connect.TableSplit, error) {
-	ended := f.polled && f.ended.Load() // never end on the first poll, so FROM END gets a checkpoint
+	ended := f.polled && f.ended.Load() // never end on the first poll, so that FROM END can checkpoint
 	f.polled = true
 	if f.next = f.size.Load(); f.next == f.at && ended {
 		return nil, io.EOF

@@ -23,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// query reads one stored file and writes three others atomically.
+// query is a test query that reads one stored file and writes three others atomically.
 const query = `
 FROM 'in.csv'
 TEE INTO 'all.jsonl'
@@ -100,7 +100,7 @@ func contents(t *testing.T, disk *disks.Disk) map[string]string {
 	return all
 }
 
-// prepared returns a disk that contains the files that query reads and replaces.
+// prepared returns a disk that contains the files that the test query reads and replaces.
 func prepared(t *testing.T) *disks.Disk {
 	t.Helper()
 	disk := disks.New()

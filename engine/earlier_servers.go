@@ -4,9 +4,9 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// planForEarlierServers switches to plans that the previous release can decode if err indicates
-// that a server could not decode a plan. This keeps existing queries working during a rolling
-// upgrade. It reports whether it made the switch.
+// planForEarlierServers checks whether err indicates that a server could not decode a plan. If so,
+// it switches to plans that the previous release can decode, which keeps existing queries working
+// during a rolling upgrade. It reports whether it made the switch.
 func (cat *catalog) planForEarlierServers(err error) bool {
 	if cat.forEarlierServers || !isUnknownPlan(err) {
 		return false

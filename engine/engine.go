@@ -29,9 +29,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// remoteTaskValues is the number of values that one cluster task reads from a table with a known
-// row count, about 50 ms of work. Distributing smaller amounts costs about as much as it saves and
-// takes slots from other queries.
+// remoteTaskValues is the number of values that one cluster task reads if the table's row count is
+// known. It amounts to about 50 ms of work. Distributing smaller amounts costs about as much as it
+// saves and takes slots from other queries.
 const remoteTaskValues = 16 << 20
 
 // Config configures an Engine. The zero value of each field selects its default.
@@ -48,22 +48,22 @@ type Config struct {
 	Run          GraphRunner      // runs graphs; default: task.RunGraph, in this process
 	Store        sdfs.Config      // embedded file store, opened on first use; disabled if Dir is empty
 	Files        *sdfs.Store      // file store to use instead of Store; the caller closes it
-	Remote       bool             // Run executes on other machines, which cannot read local files
+	Remote       bool             // the Run function executes on other machines, which cannot read local files
 	Listings     ClusterListing   // cluster listings for SHOW; nil without a cluster
 	Jobs         Jobs             // the cluster's continuous jobs; nil without a cluster
 
 	StoreOnly bool // queries come from other users and may write only to Files
 
-	External *places.ExternalClients // remote storage clients; default: all, with secrets from the environment
+	External *places.ExternalClients // remote storage clients; default: all kinds, with secrets from the environment
 
 	// SharedMemory is a budget for the whole process. Parsing and planning count against it, and so
-	// does execution unless the engine is Remote. nil means none.
+	// does execution unless the engine is Remote. If it is nil, there is no shared budget.
 	SharedMemory *op.Memory
 
-	// OnPlanning is called at the start of each phase that parses, binds or optimizes a script.
-	// text is the start of the script, with secrets masked. The phase stops with context.Cause when
-	// the returned context is canceled (its values are not used), and calls the returned function
-	// when it finishes. nil means no hook.
+	// OnPlanning is called at the start of each phase that parses, binds or optimizes a script. The
+	// text argument is the start of the script, with secrets masked. If the returned context is
+	// canceled, the phase stops with the context's cause. The context's values are not used. The
+	// phase calls the returned function when it finishes. OnPlanning may be nil.
 	OnPlanning func(ctx context.Context, text string) (context.Context, func())
 
 	// overrides how sources are followed, for tests
@@ -95,8 +95,8 @@ type Engine struct {
 	samples *connect.SampleCache // samples of the text files that queries have read
 }
 
-// New returns an engine. It does not open files or start goroutines. Close releases the resources
-// that its sessions open later.
+// New returns an engine. It does not open files or start goroutines. Call Close to release the
+// resources that the engine's sessions open later.
 func New(cfg Config) *Engine {
 	if cfg.Log == nil {
 		cfg.Log = zap.NewNop()
@@ -147,7 +147,7 @@ type Handler interface {
 	Text(text string) error
 	// Notice receives an informational message, for example about files written or rows skipped.
 	Notice(text string)
-	// Done is called after each statement that ran.
+	// Done is called after each statement has run.
 	Done(stats Summary)
 }
 

@@ -86,7 +86,7 @@ type explainingHandler struct {
 	format  string
 }
 
-// isExplaining reports whether queries are explained rather than run for h.
+// isExplaining reports whether h makes the session explain queries instead of running them.
 func isExplaining(h Handler) bool { _, ok := h.(*explainingHandler); return ok }
 
 // Watch implements ProgressWatcher.

@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// An explained statement can read exactly the files that earlier statements would write, however
-// the path is spelled. No file is written.
+// Under EXPLAIN, a statement can read exactly those files that earlier statements would write,
+// however the path is spelled. No file is written.
 func TestExplainScript(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const write = "FROM range(3) TRANSFORM value AS n, value % 2 AS k INTO "
@@ -49,7 +49,7 @@ func TestExplainScript(t *testing.T) {
 	}
 }
 
-// A streaming query can be explained, but not analyzed.
+// A streaming query supports EXPLAIN, but not EXPLAIN ANALYZE.
 func TestExplainedStream(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, os.WriteFile("n.csv", []byte("n\n1\n"), 0o600))

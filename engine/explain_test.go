@@ -24,8 +24,8 @@ func explained(t *testing.T, query string) string {
 
 const explainInput = "n,s\n1,aa\n2,bbb\n3,c\n"
 
-// The expected sizes are derived as follows: a number is 8 bytes and a string is its length. The
-// scan returns two of three rows, so its size is two thirds of 3·8 + 6 bytes.
+// The expected sizes are derived as follows: a number counts as 8 bytes and a string as its length.
+// The scan returns two of three rows, so its size is two thirds of 3·8 + 6 bytes.
 func TestExplainAnalyze(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("a.csv", []byte(explainInput), 0o644); err != nil {

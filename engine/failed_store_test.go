@@ -52,7 +52,8 @@ type storeUse struct {
 	do     func(ctx context.Context, s *engine.Session, h *recorder) error
 }
 
-// storeUses returns scripts and the Session methods that other packages call.
+// storeUses returns the operations to test: scripts, and the Session methods that other packages
+// call.
 func storeUses() (list []storeUse) {
 	for _, text := range []string{
 		"FROM 'in.csv' AGGREGATE count(*) AS n, sum(n) AS sum BY k SORT k",

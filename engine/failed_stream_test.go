@@ -15,8 +15,8 @@ import (
 	"github.com/rainsql/rainsql/test/stores"
 )
 
-// joinedRows merges the files of each directory, because their names and contents are
-// nondeterministic. It omits stream state.
+// joinedRows merges the files of each directory, because the names and contents of individual files
+// are nondeterministic. It omits stream state.
 func joinedRows(files map[string]string) map[string]string {
 	all := map[string]string{}
 	for name, text := range files {
@@ -51,7 +51,7 @@ func TestStreamSurvivesFailedStore(t *testing.T) {
 	for _, tc := range []struct {
 		text  string
 		job   bool
-		other string // a different stream to run first, instead of this one
+		other string // a different stream to use for the first run
 	}{
 		{text: "FROM './ev.csv' FOLLOW TEE INTO 'tee.csv' FILTER n > 3 INTO 'out.csv'"},
 		{text: "FROM './ev.csv' " + windows + "INTO 'out/' (format = 'csv', roll = '200B')"},

@@ -20,7 +20,7 @@ import (
 // failingTail is a Tail that finds no data and returns the configured errors.
 type failingTail struct {
 	find, skip, wait, close error
-	waits                   int // number of waits that succeed first
+	waits                   int // number of waits that succeed before the error
 }
 
 func (t *failingTail) FindNewRanges(context.Context) ([]tails.FileRange, error) { return nil, t.find }
@@ -48,7 +48,7 @@ func TestFailedTail(t *testing.T) {
 		text  string
 		tail  failingTail
 		want  error
-		begun int // expected number of starts
+		begun int // expected number of times that the query starts
 	}{
 		"no error":                       {"FOLLOW", failingTail{find: io.EOF}, nil, 1},
 		"it cannot be read":              {"FOLLOW", failingTail{find: broken}, broken, 1},

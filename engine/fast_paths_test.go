@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// in runs a script on two cores, with % replaced by dir, and returns the rows without the header.
+// in is a test helper that runs a script on two cores, with % replaced by dir, and returns the rows
+// without the header.
 func in(t *testing.T, dir, text string) string {
 	t.Helper()
 	out, err := enginetest.Run(t, engine.Config{Parallelism: 2}, nil, "test.rql",
@@ -27,12 +28,12 @@ func in(t *testing.T, dir, text string) string {
 	return rows
 }
 
-// row is a row of the table that sample writes.
+// row is a row of the table that the sample helper writes.
 type row struct {
 	n, v int64  // v is shuffled and has duplicates
 	null bool   // v and the columns derived from it are NULL
 	nan  bool   // f is NaN
-	text string // v in decimal; the suffix of s
+	text string // v in decimal, which is also the suffix of column s
 }
 
 func (r row) f() float64 {

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/test/stores"
 )
 
-// replaceBoth atomically replaces a.csv and b.csv with files whose only value is n.
+// replaceBoth atomically replaces a.csv and b.csv with files that contain only the value n.
 func replaceBoth(t *testing.T, s *sdfs.Store, n int) {
 	t.Helper()
 	var writers []*sdfs.Writer

@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// A query resumes if the directory of its files is renamed or moved to another disk, but restarts
-// from scratch on a copy of the files.
+// A query resumes if the directory that holds its files is renamed or moved to another disk. If the
+// files are copied instead, it restarts from scratch.
 func TestMovedFolder(t *testing.T) {
 	base := t.TempDir()
 	t.Chdir(base)

@@ -19,7 +19,8 @@ func (h *afterFirstStatement) Done(sum engine.Summary) {
 	}
 }
 
-// A script is planned before it runs, so the file appears after planning found none.
+// A script is planned before it runs, so the target file is missing during planning and appears
+// only afterward.
 func TestUpsertOfFileCreatedAfterPlanning(t *testing.T) {
 	_, _, e, _ := outside(t)
 	for _, file := range []string{

@@ -139,7 +139,8 @@ func TestGoesOnAsWritten(t *testing.T) {
 	}
 }
 
-// FOLLOW warns that it reads only UTF-8 columns if and only if the file has other columns.
+// FOLLOW warns that it reads only UTF-8 columns. The warning appears if and only if the file has
+// columns in another encoding.
 func TestNoticeOfOtherBytes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for text, want := range map[string]bool{"a;b\n1;K\xF6ln\n": true, "a;b\n1;Köln\n": false} {

@@ -14,8 +14,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// Rows from a pipe are delivered even if the input never pauses, lacks a final newline, or starts
-// with a lone first line.
+// Rows from a pipe are delivered even if the input never pauses, lacks a final newline, or
+// initially has only one line.
 func TestPipeBeginsAndEnds(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, tc := range []struct{ text, query, want string }{

@@ -16,8 +16,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// TestFollowedFormats appends to a file in parts, separated by ~, while a query follows it. A LIMIT
-// ends the query at the last row, which exposes duplicates.
+// TestFollowedFormats appends to a file in several steps while a query follows it. In the test
+// data, ~ separates the steps. A LIMIT ends the query at the last row, which exposes duplicates.
 func TestFollowedFormats(t *testing.T) {
 	folder := t.TempDir()
 	var all sync.WaitGroup // run cases concurrently, because they mostly sleep

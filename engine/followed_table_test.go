@@ -19,7 +19,8 @@ type writtenTables struct {
 
 func (j writtenTables) Tables(context.Context) (map[string]string, error) { return j.tables, j.err }
 
-// FOLLOW is rejected for a file that a job rewrites, and when the cluster cannot list such files.
+// FOLLOW is rejected for a file that a job rewrites. It is also rejected if the cluster cannot list
+// such files.
 func TestFollowedTable(t *testing.T) {
 	t.Chdir(t.TempDir())
 	sums := map[string]string{"sums.csv": "totals"}

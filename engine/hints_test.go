@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/parser"
 )
 
-// TestHintsRun runs the queries suggested by the hints for syntax borrowed from other languages.
+// TestHintsRun checks the hints for syntax borrowed from other languages by running the queries
+// that they suggest.
 func TestHintsRun(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{"a.csv": "k,v\nx,1\nx,2\ny,3\n", "b.csv": "k,w\nx,5\n"} {

@@ -33,9 +33,9 @@ type Jobs interface {
 	Control(ctx context.Context, action, name string) error
 }
 
-// tableJobs is implemented by Jobs that know which files are rewritten in every epoch.
+// tableJobs is a Jobs implementation that knows which files are rewritten in every epoch.
 type tableJobs interface {
-	// Tables maps the path of each such file to the name of the job that writes it.
+	// Tables maps the path of each rewritten file to the name of the job that writes it.
 	Tables(ctx context.Context) (map[string]string, error)
 }
 
@@ -72,7 +72,7 @@ func (cat *catalog) checkNoTableFollowed(ctx context.Context, paths []string) er
 type Job struct {
 	Text             string // a script whose last statement uses FOLLOW
 	Params, Settings map[string]string
-	Folder           string          // store directory for the job's frontier and state
+	Folder           string          // store directory for the job's checkpoint and state
 	Drain            <-chan struct{} // closed to make the job emit its open windows and stop
 	Report           func(JobStatus) // called after each epoch
 	// Watch returns a function that blocks until the store's namespace may have changed since the
@@ -83,8 +83,8 @@ type Job struct {
 	Tell func(JobStatus)
 }
 
-// JobStatus describes the progress of a job. The counters cover the job's entire lifetime. Read
-// includes rows that were used, filtered out, late, missing an event time, or skipped.
+// JobStatus describes the progress of a job. The counters cover the job's entire lifetime. The Read
+// counter includes rows that were used, filtered out, late, missing an event time, or skipped.
 type JobStatus struct {
 	StreamCounts
 	Filtered  int64
@@ -115,14 +115,14 @@ func (j *Job) report(s stream.Status) {
 // the job's state.
 const ProgressFile = stream.CheckpointFile
 
-// MoveJobProgress rewrites a job's checkpoint after its files were copied to another store. before
-// and now map names to files in the old and the new store.
+// MoveJobProgress rewrites a job's checkpoint after its files were copied to another store. The
+// before and now arguments map names to files in the old and the new store, respectively.
 func MoveJobProgress(text []byte, before, now map[string]sdfs.FileInfo) ([]byte, error) {
 	return stream.MoveCheckpoint(text, before, now)
 }
 
-// RunJob runs a job until ctx is canceled or the job is drained or fails. It resumes from the
-// frontier in the job's directory.
+// RunJob runs a job until ctx is canceled, the job is drained, or the job fails. It resumes from
+// the checkpoint in the job's directory.
 func (e *Engine) RunJob(ctx context.Context, job Job) error {
 	if job.Report == nil {
 		job.Report = job.Tell
@@ -221,9 +221,8 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 	return nil
 }
 
-// paramsToStore returns the parameters to store with a job, where any reader can see them. A
-// parameter that contains a URL with a secret is an error if the job uses it and is omitted
-// otherwise.
+// paramsToStore returns the parameters to store with a job, where any reader can see them. If a
+// parameter contains a URL with a secret, it is omitted, or causes an error if the job uses it.
 func paramsToStore(text string, params map[string]string) (map[string]string, error) {
 	stored := maps.Clone(params)
 	maps.DeleteFunc(stored, func(_, value string) bool { return secrets.Mask(value) != value })

@@ -5,8 +5,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// keptRows returns the number of existing rows that an INSERT writes again. Inserting into a
-// Parquet file rewrites the whole file.
+// keptRows returns the number of existing rows that an INSERT rewrites. Inserting into a Parquet
+// file rewrites the whole file.
 func keptRows(plan *logical.Sink) (rows int64) {
 	if plan.Target == nil || !plan.Target.KeepsRows {
 		return 0

@@ -14,8 +14,8 @@ import (
 // The latest rows of a time-ordered file are found by reading from its end. Ties keep file order,
 // and out-of-order rows are not missed.
 //
-// t is value // 3 for rows 0 to 199,999, except that row 500 has 66,666, like the last two rows,
-// and row 777 has NULL.
+// In rows 0 to 199,999, t is the row number divided by 3, with two exceptions: row 500 has 66,666,
+// like the last two rows, and row 777 has NULL.
 func TestLastRows(t *testing.T) {
 	t.Chdir(t.TempDir())
 	rows := int64(0)

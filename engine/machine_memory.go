@@ -33,7 +33,7 @@ func cgroupMemoryLimit(root fs.FS) (least int64) {
 		return 0
 	}
 	for line := range strings.Lines(string(groups)) {
-		parts := strings.SplitN(strings.TrimSpace(line), ":", 3) // number:controllers:path
+		parts := strings.SplitN(strings.TrimSpace(line), ":", 3) // the line format is number:controllers:path
 		if len(parts) < 3 {
 			continue
 		}

@@ -81,8 +81,8 @@ func TestUsableMemory(t *testing.T) {
 	}
 }
 
-// The setting overrides the configuration. If neither is set, cluster servers use their own memory
-// size, not the client's.
+// The session setting overrides the engine configuration. If neither is set, cluster servers use
+// their own memory size, not the client's.
 func TestMemoryLimitOfSession(t *testing.T) {
 	for _, tc := range []struct {
 		cfg     Config

@@ -50,8 +50,8 @@ func nameMatcher(name string, anyCase bool) func(string) bool {
 }
 
 // storedTables returns the tables and views in the store with the given name. The store lists by
-// prefix, so each case of the first letter needs one listing. All lookups in a statement share the
-// listings.
+// prefix, so the first letter needs one listing in uppercase and one in lowercase. All lookups in a
+// statement share the listings.
 func (cat *catalog) storedTables(ctx context.Context, name string, anyCase bool) ([]string, error) {
 	_, size := utf8.DecodeRuneInString(name)
 	var rest strings.Builder
@@ -116,10 +116,10 @@ func (cat *catalog) findTables(ctx context.Context, name string, anyCase bool) (
 	return found, nil
 }
 
-// tablesAmong returns the files whose names match once the extension is removed, plus a glob for
-// each matching directory whose files all have the same format.
+// tablesAmong returns the files whose names match, ignoring the extension. It also returns a glob
+// for each matching directory, provided that all files in the directory have the same format.
 func tablesAmong(names []string, isName func(string) bool) (found []string) {
-	extensions := map[string][]string{} // by directory
+	extensions := map[string][]string{} // keyed by directory
 	for _, file := range names {
 		if _, known := formats.DetectByName(file); !known && !strings.HasSuffix(file, analyze.ViewEnding) {
 			continue

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/terminal/render"
 )
 
-// noticing records the notices of a run.
+// noticing is a handler that records the notices of a run.
 type noticing struct{ list []string }
 
 func (*noticing) Rows(s types.Schema) (connect.Sink, error) {

@@ -61,7 +61,8 @@ func TestS3ConcurrentPartitionedUpserts(t *testing.T) {
 	})
 }
 
-// A script is planned before it runs, so the upsert has not read the new partition.
+// A script is planned before it runs, so the upsert has not read a partition that is created after
+// planning.
 func TestUpsertKeepsPartitionCreatedAfterPlanning(t *testing.T) {
 	_, _, e, _ := outside(t)
 	for _, dir := range []string{"./t/", "t/", "s3://b/t/"} {

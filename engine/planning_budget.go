@@ -16,10 +16,11 @@ import (
 )
 
 const (
-	// freePlanningBytes do not count against memory_limit, so that small statements run under any
-	// limit.
+	// freePlanningBytes is the planning memory that does not count against memory_limit, so that
+	// small statements run under any limit.
 	freePlanningBytes = 1 << 20
-	// sharedPlanningStep batches the updates of Config.SharedMemory.
+	// sharedPlanningStep is the granularity of reservations in Config.SharedMemory, which batches
+	// the updates.
 	sharedPlanningStep = 32 << 10
 	// maxPlanningText bounds the text that Config.OnPlanning receives.
 	maxPlanningText = 4 << 10
@@ -36,7 +37,7 @@ type planningBudget struct {
 	exempt      int64 // bytes that do not count against memoryLimit
 	used        int64 // the sum of the parts below
 	shared      *op.Memory
-	sharedBytes int64 // bytes reserved in shared: used, rounded up
+	sharedBytes int64 // bytes reserved in the shared budget, equal to the used field rounded up
 	exhausted   error // the first failed reservation
 
 	syntax    int64 // tokens and syntax trees
@@ -78,14 +79,14 @@ func (b *planningBudget) close() {
 	}
 }
 
-// phase runs plan under time_limit and Config.OnPlanning. A nested phase counts as part of the
-// outer phase.
+// phase runs the plan function under time_limit and Config.OnPlanning. A nested phase counts as
+// part of the outer phase.
 func (b *planningBudget) phase(plan func() error) error {
 	if b.ctx == nil || b.endPhase != nil || b.untimed {
 		return plan()
 	}
 	b.beginPhase()
-	defer func() { b.endPhase() }() // suspend and applySetting may replace endPhase
+	defer func() { b.endPhase() }() // b.suspend and b.applySetting may replace endPhase
 	err := plan()
 	if b.ctx.Err() != nil {
 		return context.Cause(b.ctx)
@@ -126,15 +127,15 @@ func (b *planningBudget) suspend() (resume func()) {
 	return b.beginPhase
 }
 
-// useSessionLimits is called before each statement runs, because earlier ones may have changed the
-// settings. The statement's own planning then has the whole memory_limit.
+// useSessionLimits is called before each statement runs, because earlier statements may have
+// changed the settings. The whole memory_limit is then available for planning the statement.
 func (b *planningBudget) useSessionLimits() {
 	b.memoryLimit, b.timeLimit = b.session.memoryLimit(), b.session.settings["time_limit"]
 	b.exempt = freePlanningBytes + b.syntax + b.bound
 }
 
-// applySetting applies a SET of a limit to the statements after it, which are bound before the SET
-// runs.
+// applySetting applies a limit from a SET statement early, because the later statements are bound
+// before the SET runs.
 func (b *planningBudget) applySetting(set *analyze.Setting) {
 	switch set.Name {
 	case "memory_limit":

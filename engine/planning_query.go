@@ -63,9 +63,9 @@ func (funcSink) Commit() error                              { return nil }
 func (funcSink) Abort() error                               { return nil }
 func (funcSink) Bytes() int64                               { return 0 }
 
-// textRowSink passes each row to add as text, with nil for NULL. It allocates each row separately:
-// a recursion with UNION may keep only a few rows of a batch, and shared buffers would retain the
-// others without accounting for them.
+// textRowSink passes each row to the add callback as strings, with nil for NULL. It allocates each
+// row separately: a recursion with UNION may keep only a few rows of a batch, and shared buffers
+// would retain the others without accounting for them.
 func textRowSink(add func(row []*string) error) funcSink {
 	return func(cols []arrow.Array, rows int) error {
 		var buf []byte

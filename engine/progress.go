@@ -28,7 +28,7 @@ type Snapshot struct {
 	Elapsed     time.Duration
 	Waiting     bool  // waiting for cluster slots
 	Rows, Bytes int64 // amounts read so far
-	Done, Total int64 // input bytes processed and in total; Total is -1 if unknown
+	Done, Total int64 // processed and total input bytes; Total is -1 if unknown
 	Sorting     int64 // rows to sort
 	Sorted      int64 // rows sorted so far
 	Memory      int64 // bytes currently held by operators

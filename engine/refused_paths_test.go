@@ -95,7 +95,7 @@ func TestRefusedFiles(t *testing.T) {
 		if want == "" && (err != nil || got != "one\n1\n") {
 			t.Errorf("%s: %q, %v", query, got, err)
 		}
-		for part := range strings.SplitSeq(want, "; ") { // the message and the hint
+		for part := range strings.SplitSeq(want, "; ") { // check the message and the hint separately
 			if want != "" && (err == nil || !strings.Contains(err.Error(), part)) {
 				t.Errorf("%s: %q, %v, without %q", query, got, err, part)
 			}

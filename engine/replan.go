@@ -24,9 +24,10 @@ const maxReplans, maxConflicts = 5, 30
 // errReplan is returned by an attempt whose plan is out of date.
 var errReplan = errors.New("the statement must be planned again")
 
-// replan is the only loop that plans a statement or script more than once. While attempt returns
-// errReplan, it drops all cached file information and tries again. Each reason for replanning must
-// either be counted or change the catalog so that it cannot recur.
+// replan is the only loop that plans a statement or script more than once. Whenever the attempt
+// function returns errReplan, replan drops all cached file information and tries again. Each reason
+// for replanning must either count against a retry limit or change the catalog so that it cannot
+// recur.
 func (cat *catalog) replan(attempt func() error) error {
 	for {
 		if err := attempt(); !errors.Is(err, errReplan) {
@@ -38,8 +39,9 @@ func (cat *catalog) replan(attempt func() error) error {
 	}
 }
 
-// bindStable calls bind through replan. It also retries in two cases common to all binding: a query
-// run during planning disproved an inferred type, or a file was replaced between two reads.
+// bindStable calls the bind function in the replan loop. It also retries in two cases common to all
+// binding: a query run during planning disproved an inferred type, or a file was replaced between
+// two reads.
 func (cat *catalog) bindStable(ctx context.Context, bind func() error) error {
 	changes := 0
 	return cat.replan(func() error {
@@ -140,8 +142,8 @@ func addsToFile(meaning analyze.Statement) bool {
 	})
 }
 
-// canReplanAfter reports whether a failed statement can be retried because a file that it reads or
-// writes changed concurrently or an inferred type was wrong. Statements that run programs are never
+// canReplanAfter reports whether a failed statement can be retried. It can be if one of its files
+// changed concurrently, or if an inferred type was wrong. Statements that run programs are never
 // retried, because programs may have side effects. A write conflict is not retried if rows were
 // written to a pipe.
 func canReplanAfter(meaning analyze.Statement, err error) bool {

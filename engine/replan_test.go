@@ -18,7 +18,7 @@ import (
 // A statement is retried if its files change concurrently. Writers retry many times and readers
 // only a few. There is no retry once rows have been returned or the context is canceled.
 func TestReplannedStatements(t *testing.T) {
-	const many = 10 // more failures than a reader retries
+	const many = 10 // more failures than a reader's retry limit
 	const piped = "FROM t TEE INTO '" + os.DevNull + "' (format = 'csv') INTO 'out.csv'"
 	unknownPlan := errors.New("not a graph: not a plan: json: unknown field")
 	wrongGuess := &connect.Error{File: "t.csv", Msg: "a row does not fit", Err: connect.ErrGuess}
@@ -90,7 +90,8 @@ func TestReplannedStatements(t *testing.T) {
 	}
 }
 
-// isError reports whether err contains text or, if text is empty, whether err is nil.
+// isError reports whether err contains the given text. If the text is empty, it reports whether err
+// is nil.
 func isError(err error, text string) bool {
 	return text == "" && err == nil || text != "" && err != nil && strings.Contains(err.Error(), text)
 }

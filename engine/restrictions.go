@@ -32,8 +32,8 @@ func (cat *catalog) checkMayChange() error {
 }
 
 // checkMayAdminister guards the statements that change tables, views and jobs directly. A job's
-// text runs with the server's own access to the store, and any writer can submit one without CREATE
-// JOB.
+// script runs with the server's own access to the store, and any writer can submit such a script
+// without CREATE JOB.
 func (cat *catalog) checkMayAdminister() error {
 	if cat.session.job != nil {
 		return cat.refuseFor("a job can only define names and run a query")

@@ -41,7 +41,7 @@ func (s *Session) planQuery(
 // reservation for the previous graph.
 func (s *Session) reserveGraph(b *planningBudget, plan *logical.Sink) error {
 	structure, data := logical.PlanBytes(plan)
-	bytes := 2 * structure // a rule's input and output, or the optimized plan and the graph
+	bytes := 2 * structure // room for a rule's input and output, or for the optimized plan and the graph
 	if s.engine.cfg.Remote {
 		bytes += structure + 2*data // the encoded graph and its decoded copy
 	}
@@ -166,7 +166,7 @@ func (s *Session) runGraph(
 		},
 	}
 	if here == nil {
-		rt.RowLimit = s.rowLimit() // the limit does not apply to files
+		rt.RowLimit = s.rowLimit() // the row limit does not apply to files
 	}
 	var rows int64
 	rt.Result = func(ctx context.Context, cols []arrow.Array, n int) (op.Flow, error) {

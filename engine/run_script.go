@@ -121,8 +121,9 @@ func (cat *catalog) bindAgain(
 	return m, err
 }
 
-// bindScript binds the statements that can be bound before any statement has run. wrong holds the
-// syntax errors. h receives notices while bindScript waits for the first rows of a stream.
+// bindScript binds the statements that can be bound before any statement has run. The wrong
+// argument holds the syntax errors. h receives notices while bindScript waits for the first rows of
+// a stream.
 func (s *Session) bindScript(
 	ctx context.Context, cat *catalog, script *ast.Script, src string, wrong error, h Handler,
 ) (a *analyze.Analyzer, ready []analyze.Statement, err error) {
@@ -155,7 +156,7 @@ func (s *Session) bindScript(
 		if err == nil {
 			return nil
 		}
-		// the only errors are streams that have no rows yet
+		// the only errors come from streams that have no rows yet
 		if all, ok := errors.AsType[*parser.Diagnostics](err); ok && len(all.List) == awaited {
 			return cmp.Or(s.waitForFirstRows(ctx, cat, wait, h), errReplan)
 		}
@@ -183,8 +184,8 @@ func statementText(st *ast.Statement, src string) string {
 	return secrets.Mask(strings.TrimSpace(src[st.Pos.Offset:st.EndPos.Offset]))
 }
 
-// checkScript binds every statement that can be bound before any statement has run. It adds a hint
-// to the syntax errors in wrong that may be caused by an unquoted column name.
+// checkScript binds every statement that can be bound before any statement has run. It also adds a
+// hint to each given syntax error that may be caused by an unquoted column name.
 func (s *Session) checkScript(
 	a *analyze.Analyzer, budget *planningBudget, script *ast.Script, wrong error,
 ) []analyze.Statement {

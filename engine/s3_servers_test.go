@@ -87,7 +87,8 @@ func TestS3MultipartUpsert(t *testing.T) {
 	})
 }
 
-// Another writer commits just before the final request of each kind of read-modify-write.
+// In each kind of read-modify-write operation, another writer commits just before the final
+// request.
 func TestS3WriteAfterOtherWriter(t *testing.T) {
 	for _, c := range []struct{ query, before, want string }{
 		{"TRANSFORM 3 AS id INTO 's3://b/t.csv' (key = id)", "id\n1\n", "id\n1\n2\n3\n"},
@@ -114,7 +115,7 @@ func TestS3WriteAfterOtherWriter(t *testing.T) {
 	}
 }
 
-// The object appears after planning found none, but before the sink lists the directory.
+// The object is missing during planning, but appears before the sink lists the directory.
 func TestS3UpsertOfObjectCreatedAfterPlanning(t *testing.T) {
 	s := objectstore.Start(t)
 	var once sync.Once
@@ -130,7 +131,7 @@ func TestS3UpsertOfObjectCreatedAfterPlanning(t *testing.T) {
 	}
 }
 
-// A write whose response is lost must not be applied twice, even if another writer follows it.
+// A write whose response is lost must not be applied twice, even if another write comes after it.
 func TestS3LostResponse(t *testing.T) {
 	for _, followed := range []bool{false, true} {
 		s := objectstore.Start(t)

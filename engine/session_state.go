@@ -58,8 +58,8 @@ func (s *Session) SetTypedParam(name string, value *expr.Literal) {
 	s.typed.Values[name] = value
 }
 
-// Describe returns the result columns of text, like Schema, and the inferred types of the
-// parameters listed in unknown.
+// Describe returns the result columns of the given query, like Schema. It also returns the inferred
+// types of the parameters listed in the unknown argument.
 func (s *Session) Describe(
 	ctx context.Context, text string, unknown []string,
 ) (columns types.Schema, params []types.Type, err error) {

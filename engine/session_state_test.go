@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// A state can be restored in another session. Neither an invalid value nor later changes to the
-// original session affect it.
+// A saved state can be restored in another session. It is not affected by an invalid value or by
+// later changes to the original session.
 func TestSessionState(t *testing.T) {
 	e := New(Config{Store: sdfs.Config{FS: disks.New()}})
 	defer e.Close()
@@ -67,8 +67,8 @@ func TestDisabledRules(t *testing.T) {
 	}
 }
 
-// A query run during planning triggers one replan if it finds that the files do not match the plan,
-// and none for other errors.
+// A query that runs during planning triggers one replan if it finds that the files do not match the
+// plan. Other errors trigger no replan.
 func TestWrongGuessOfPlanning(t *testing.T) {
 	s := New(Config{Store: sdfs.Config{FS: disks.New()}}).NewSession(nil)
 	cat := newCatalog(s)

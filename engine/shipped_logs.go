@@ -70,9 +70,9 @@ func (cat *catalog) pruneShippedLogs(ctx context.Context, plan *logical.Sink, no
 // maxPlanningDelay is the longest expected time between planning a query and evaluating its now().
 const maxPlanningDelay = 24 * time.Hour
 
-// canHaveMatchingLines reports whether any line of a log file can pass the scan's filter. No line
-// can pass if the filter is false for the values in the file's name at every time at which the
-// query might run.
+// canHaveMatchingLines reports whether any line of a log file can pass the scan's filter. It
+// evaluates the filter with the values in the file's name. No line can pass if the result is false
+// regardless of when the query runs.
 func canHaveMatchingLines(ctx context.Context, s *logical.Scan, log shippedlogs.File, now time.Time) bool {
 	for _, at := range []time.Time{now, now.Add(maxPlanningDelay)} {
 		cond, err := expr.Fold(ctx, expr.Rewrite(s.Filter, func(e expr.Expr) expr.Expr {

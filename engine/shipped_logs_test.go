@@ -14,7 +14,7 @@ import (
 )
 
 // TestPrunedLogTimes compares the time column with timestamps around both ends of a file's range.
-// The file must be read if and only if some time in its range passes.
+// The file must be read if and only if some timestamp in its range passes the filter.
 func TestPrunedLogTimes(t *testing.T) {
 	file := shippedlogs.NewFile("n1", "/var/log/app.log", time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC), shippedlogs.Day)
 	first, last := file.From.UnixMicro(), file.End().UnixMicro()-1

@@ -155,7 +155,7 @@ func TestFailedTogether(t *testing.T) {
 }
 
 // An empty result produces a file with only a header, or an empty file if the format has no header.
-// Appending it changes nothing.
+// Appending an empty result changes nothing.
 func TestNothingTogether(t *testing.T) {
 	several(t, 1000, func(t *testing.T, e *engine.Engine, s *sdfs.EmbeddedStore) {
 		put(t, s.Store, "in.csv", numbered(500), sdfs.Replace)

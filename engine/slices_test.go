@@ -74,7 +74,7 @@ func slicing(run engine.GraphRunner, logs []*logFile) engine.GraphRunner {
 	}
 }
 
-// follow reads two growing files slice by slice, and in full after each slice.
+// follow reads two growing files slice by slice. After each slice, it also reads the files in full.
 func follow(t *testing.T, s *sdfs.Store, cfg engine.Config, epochs int) {
 	t.Helper()
 	r := rand.New(rand.NewPCG(1, 1))
@@ -105,7 +105,7 @@ func follow(t *testing.T, s *sdfs.Store, cfg engine.Config, epochs int) {
 			complete += strings.Count(got[l.name], "\n")
 			l.from = 0
 		}
-		// cached counts of slices must not be used for the whole file
+		// counts cached for slices must not be used for the whole file
 		count, err := enginetest.Run(t, cfg, nil, "test", source+"AGGREGATE count(*) AS c")
 		check(t, err)
 		if want := fmt.Sprintf("c\n%d\n", complete); count != want {
@@ -128,8 +128,8 @@ func follow(t *testing.T, s *sdfs.Store, cfg engine.Config, epochs int) {
 	}
 }
 
-// A graph whose inputs are slices returns the rows that start in those slices, whether it runs
-// whole or in parts.
+// A graph whose inputs are slices returns the rows that start in those slices, whether the graph
+// runs as a whole or in parts.
 func TestSlices(t *testing.T) {
 	for name, run := range map[string]engine.GraphRunner{"whole": task.RunGraph, "parts": tasktest.InParts(3)} {
 		t.Run(name, func(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// pipeWith creates a FIFO that yields text and then closes. The returned function waits for the
-// writer.
+// pipeWith creates a FIFO that yields the given text and then closes. The returned function waits
+// for the writer.
 func pipeWith(t *testing.T, name, text string) (wait func()) {
 	t.Helper()
 	if err := syscall.Mkfifo(name, 0o600); err != nil {

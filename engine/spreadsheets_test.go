@@ -242,7 +242,7 @@ func TestFailedWorkbookKeepsTheOldFile(t *testing.T) {
 	}
 }
 
-// TestSharedSpreadsheetCases runs the reproductions that have a query and its expected rows.
+// TestSharedSpreadsheetCases runs the bug reproductions that have a query and expected rows.
 func TestSharedSpreadsheetCases(t *testing.T) {
 	queries, _ := filepath.Glob("../../shared/faults/spreadsheets/*/query.rql")
 	if len(queries) == 0 {

@@ -16,9 +16,9 @@ import (
 // Handler.Text.
 const ExplainColumn = "plan"
 
-// Schema returns the columns of the rows that text would send to Handler.Rows, without running it
-// or changing the session. If there are several statements, it describes the last one that returns
-// rows. It returns nil if no statement returns rows.
+// Schema returns the columns of the rows that a script would send to Handler.Rows, without running
+// it or changing the session. If there are several statements, it describes the last one that
+// returns rows. It returns nil if no statement returns rows.
 func (s *Session) Schema(ctx context.Context, text string) (types.Schema, error) {
 	names, zone := s.env, s.checkedZone
 	defer func() { s.env, s.checkedZone = names, zone }()

@@ -41,7 +41,7 @@ func TestStreamSurvivesCrashes(t *testing.T) {
 	} {
 		follow := func(disk *disks.Disk) error {
 			cfg := engine.WithCuts(Store(disk), func(string) []int64 { return slices.Clone(cuts) })
-			cfg.Parallelism, cfg.SplitBytes = 1+rnd.IntN(4), 300 // different tasks read the saved state
+			cfg.Parallelism, cfg.SplitBytes = 1+rnd.IntN(4), 300 // vary which tasks read the saved state
 			return run(cfg, "SET checkpoint_interval = 0s; "+source+q)
 		}
 		whole := disks.New()

@@ -157,8 +157,8 @@ func TestDeliveredFileIsGone(t *testing.T) {
 	s.has("out/*", "n\n1\n")
 }
 
-// The count of rows with replaced values persists across runs. A job fails if it cannot store the
-// count.
+// The count of rows with values replaced by NULL persists across runs. A job fails if it cannot
+// store the count.
 func TestJobCountsReplacedValues(t *testing.T) {
 	const text = "FROM './n.csv' (columns = (n INT), on_error = 'null') FOLLOW INTO 'out.csv'"
 	s := newStoredStream(t, "n\n1\n")
@@ -208,8 +208,8 @@ func TestJobLosesHome(t *testing.T) {
 	s.has("out.csv", "n\n1\n")
 }
 
-// The append notice is emitted even if the target's first line is too long to see the rows after
-// it.
+// The append notice is emitted even if the target's first line is too long for the check to reach
+// the rows after it.
 func TestLongFirstRow(t *testing.T) {
 	name := strings.Repeat("n", 70_000)
 	s, h := newStoredStream(t, name+"\n1\n"), &recorder{}

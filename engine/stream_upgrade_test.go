@@ -47,8 +47,8 @@ func unpack(t *testing.T, archive, dir string) {
 	}
 }
 
-// Queries checkpointed by the first release with FOLLOW can resume. The fixture has read a,1 and
-// b,2 of in.csv and has no grouping metadata.
+// Queries checkpointed by the first release with FOLLOW can resume. The fixture's query has read
+// the rows "a,1" and "b,2" from in.csv, and its checkpoint has no grouping metadata.
 func TestFirstStreams(t *testing.T) {
 	dir := t.TempDir()
 	unpack(t, "testdata/streams-format-1.tgz", dir)
@@ -81,9 +81,9 @@ func TestFirstStreams(t *testing.T) {
 	}
 }
 
-// The fixture comes from a release that stored raw rows instead of aggregate states, and has read
-// a,1 b,2 a,1 a,7 of in.csv. The query resumes twice: first from the rows, then from its own
-// states.
+// The fixture comes from a release that stored raw rows instead of aggregate states. Its query has
+// read the rows "a,1", "b,2", "a,1" and "a,7" from in.csv. The query resumes twice: first from the
+// raw rows, then from its own aggregate states.
 func TestKeptRows(t *testing.T) {
 	dir := t.TempDir()
 	unpack(t, "testdata/streams-rows.tgz", dir)

@@ -65,7 +65,7 @@ func TestSystemLogs(t *testing.T) {
 	}
 }
 
-// A query on system.logs returns the error of any failed store call.
+// A query on system.logs fails with the store's error if any store call fails.
 func TestSystemLogsOfBrokenStore(t *testing.T) {
 	cfg := Store(disks.New()).Store
 	own, err := sdfs.Open(t.Context(), cfg)

@@ -27,8 +27,8 @@ func (s *Session) withTimeLimit(ctx context.Context) (context.Context, *timeLimi
 	return withTimeLimitOf(ctx, s.settings["time_limit"])
 }
 
-// withTimeLimitOf is like withTimeLimit for a given value of the setting. An empty value means no
-// limit.
+// withTimeLimitOf is like withTimeLimit, but takes the value of the setting. An empty value means
+// no limit.
 func withTimeLimitOf(ctx context.Context, v string) (context.Context, *timeLimit, context.CancelFunc) {
 	d, err := setting.ParseDuration(v)
 	if err != nil || d == 0 {

@@ -15,8 +15,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// userTables provides the PostgreSQL catalogs with the tables that a session can reference by an
-// unquoted name.
+// userTables supplies the PostgreSQL catalogs with a list of the tables that a session can
+// reference by an unquoted name.
 type userTables struct {
 	ctx context.Context
 	cat *catalog
@@ -69,7 +69,8 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 				table.Columns = found.Schema
 			}
 		}
-		table.Definition = secrets.Mask(table.Definition) // a view file can be uploaded without CREATE VIEW
+		// mask here, since a view file can be uploaded without CREATE VIEW
+		table.Definition = secrets.Mask(table.Definition)
 		out = append(out, table)
 	}
 	u.cat.userTables[withColumns] = slices.Clone(out)
@@ -85,8 +86,8 @@ type namedTable struct {
 	bytes      int64
 }
 
-// tablesOfFiles groups files into tables, sorted by name. Ambiguous names are omitted. prefix is
-// prepended to each path.
+// tablesOfFiles groups files into tables, sorted by name. Ambiguous names are omitted. The prefix
+// is prepended to each path.
 func tablesOfFiles(files []sdfs.FileInfo, prefix string) (tables []namedTable) {
 	names, bytes := map[string][]string{}, map[string]int64{}
 	for _, f := range files {

@@ -35,8 +35,8 @@ func (w *widest) Write(cols []arrow.Array, rows int) error {
 	return nil
 }
 
-// Rows that functions make very wide are sent in small batches, because batches in transit between
-// tasks do not count against any memory budget.
+// If functions make rows very wide, the rows are sent in small batches, because batches in transit
+// between tasks do not count against any memory budget.
 func TestWideRows(t *testing.T) {
 	for _, src := range []string{
 		"FROM range(20000) TRANSFORM repeat('x', 9000) || value::STRING AS t",

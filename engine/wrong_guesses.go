@@ -18,11 +18,11 @@ import (
 // unrepresentative.
 type wrongGuesses struct {
 	files map[string]bool // paths as written in the query or matched by its globs
-	now   map[string]bool // the files found by the current statement
+	now   map[string]bool // the files with wrong guesses that the current statement found
 	odd   bool            // some files change their text layout after the sample
 	all   bool
 
-	planning bool // a query run during planning found such a file, so the plan is invalid
+	planning bool // a query found a wrong guess during planning, so the plan is invalid
 }
 
 // needsAllRows reports whether schema inference must read all rows of path.
@@ -83,7 +83,7 @@ func (cat *catalog) recordWrongGuess(err error) bool {
 	return true
 }
 
-// recordWrongGuessOfPlanning is like recordWrongGuess for a query that runs during planning. A
+// recordWrongGuessOfPlanning is like recordWrongGuess, but for a query that runs during planning. A
 // cluster reports only that some file does not match the plan, so in that case all files are
 // marked.
 func (cat *catalog) recordWrongGuessOfPlanning(err error) bool {
@@ -107,8 +107,8 @@ func (cat *catalog) takeReplanRequest() bool {
 	return again
 }
 
-// invalidateGuesses makes planning read all rows if the cluster rejected the plan even though every
-// file still has the version recorded in before.
+// invalidateGuesses makes planning read all rows if the cluster rejected the plan even though no
+// file has changed since the given versions were recorded.
 func (cat *catalog) invalidateGuesses(err error, before *places.Versions) bool {
 	if !errors.Is(err, dag.ErrChanged) || cat.opener.Seen == nil || before == nil || len(before.Unvalidated()) > 0 ||
 		cat.wrongGuesses.all || !before.Equal(cat.opener.Seen) {

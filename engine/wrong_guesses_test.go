@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// late writes a CSV or JSON Lines file whose last row differs from the 30,000 rows before it.
+// late is a helper that writes a CSV or JSON Lines file whose last row differs from the 30,000 rows
+// before it.
 func late(t *testing.T, name, head, each, last string) {
 	t.Helper()
 	var b bytes.Buffer

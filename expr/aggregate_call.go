@@ -34,8 +34,8 @@ type AggCall struct {
 type Accumulator = aggregates.Accumulator
 
 // NewAgg builds an aggregate call. It resolves the overload, inserts casts, and drops a DISTINCT or
-// ORDER BY that cannot affect the result. filter may be nil. If the function name or the arguments
-// are invalid, the error is a *FuncError.
+// ORDER BY that cannot affect the result. The filter may be nil. If the function name or the
+// arguments are invalid, the error is a *FuncError.
 func NewAgg(name string, args []Expr, distinct bool, filter Expr, orderBy []SortKey) (*AggCall, error) {
 	f, ok := aggEntries()[strings.ToLower(name)]
 	if !ok {
@@ -93,7 +93,7 @@ func (c *AggCall) Inputs() []Expr {
 
 // HasMergeableStates reports whether the aggregate supports partial aggregation, in which states
 // computed from arbitrary subsets of the rows are merged. Other aggregates must see all rows of a
-// group in one task, in input order, and use their states only for spilling and checkpoints.
+// group in one task, in input order. They use their states only for spilling and checkpoints.
 func (c *AggCall) HasMergeableStates() bool {
 	f, ok := aggEntries()[c.Fn]
 	return ok && f.Impl.Split && !c.Distinct && len(c.OrderBy) == 0
@@ -108,7 +108,7 @@ func (c *AggCall) StateTypes() []types.Type {
 	return f.Impl.StateTypes(c.types())
 }
 
-// types describes the call by the types of its expressions.
+// types returns a description of the call that contains only the types of its expressions.
 func (c *AggCall) types() *aggregates.Call {
 	out := &aggregates.Call{Fn: c.Fn, T: c.T, Args: typesOf(c.Args), Inputs: typesOf(c.Inputs()), Distinct: c.Distinct}
 	for _, k := range c.OrderBy {
@@ -215,8 +215,8 @@ func (c *AggCall) aggregateElements(
 	return acc.Result()
 }
 
-// Ordered reports whether the result depends on the order of the input rows, as it does for first
-// and for string_agg without ORDER BY.
+// Ordered reports whether the result depends on the order of the input rows, as it does for first()
+// and for string_agg() without ORDER BY.
 func (c *AggCall) Ordered() bool {
 	f, ok := aggEntries()[c.Fn]
 	return ok && !f.Impl.Split && !f.Impl.Free && len(c.OrderBy) == 0

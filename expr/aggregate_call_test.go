@@ -33,7 +33,7 @@ func tryAgg(t testing.TB, src string, cols ...types.Field) (c *AggCall, err erro
 		case nil:
 		case runtime.Error:
 			panic(r)
-		case error: // must panics with an error for an invalid expression
+		case error: // the must helper panics with an error if the expression is invalid
 			err = r
 		}
 	}()
@@ -52,7 +52,7 @@ func tryAgg(t testing.TB, src string, cols ...types.Field) (c *AggCall, err erro
 	return NewAgg(name, args, distinct, nil, keys)
 }
 
-// inputsOf evaluates the inputs of c over in.
+// inputsOf evaluates the inputs of c over the given batch.
 func inputsOf(t testing.TB, mem memory.Allocator, c *AggCall, in Input) (args []arrow.Array) {
 	t.Helper()
 	for _, e := range c.Inputs() {
@@ -70,7 +70,7 @@ func inputsOf(t testing.TB, mem memory.Allocator, c *AggCall, in Input) (args []
 	return args
 }
 
-// feed evaluates the inputs of c over in and adds them to acc.
+// feed evaluates the inputs of c over the given batch and adds them to acc.
 func feed(t testing.TB, mem memory.Allocator, acc Accumulator, c *AggCall, in Input, groups []uint32) {
 	t.Helper()
 	args := inputsOf(t, mem, c, in)

@@ -110,7 +110,7 @@ func TestBoundariesOfLists(t *testing.T) {
 	})
 }
 
-// TestNullsWithinDictionaries filters rows with a valid code that refers to a NULL dictionary
+// TestNullsWithinDictionaries filters rows whose dictionary code is valid but refers to a NULL
 // value. Arrow files may contain such dictionaries.
 func TestNullsWithinDictionaries(t *testing.T) {
 	mem := checked(t)

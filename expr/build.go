@@ -68,7 +68,7 @@ func castLiteral(l *Literal, t types.Type, try bool) (*Literal, error) {
 }
 
 // HoldForList reserves process memory for parsing a constant of a nested type with at most the
-// given number of elements. On success, the caller must call release.
+// given number of elements. On success, the caller must call the returned release function.
 func HoldForList(elements int, t types.Type) (release func(), err error) {
 	const bytesPerValue = 96 // covers the string, the Arrow array and the Go value
 	return headroom.Hold("list constant", int64(elements)*int64(widestElement(t))*bytesPerValue)
@@ -139,7 +139,7 @@ func coerceArguments(es []Expr, t types.Type) ([]Expr, error) {
 }
 
 // NewCase builds a CASE expression. The conditions must be BOOL, and the results are coerced to
-// their common type. A nil els means ELSE NULL.
+// their common type. If els is nil, the default is ELSE NULL.
 func NewCase(whens []When, els Expr) (Expr, error) {
 	if len(whens) == 0 {
 		return nil, errors.New("CASE requires at least one WHEN")

@@ -101,7 +101,7 @@ func (c *caseNode) eval(f *frame) (vector, error) {
 	return out.finish(c.t)
 }
 
-// evalRows evaluates n for the rows of f at positions pos and adds the result to out.
+// evalRows evaluates n for the rows of f at positions pos and adds the result to the assembler.
 func evalRows(n node, f *frame, pos []int32, out *columnAssembler) error {
 	g := f.sub(pos)
 	defer g.release()
@@ -127,8 +127,8 @@ func filterRows(n node, f *frame, pos []int32) ([]int32, error) {
 	return hit, err
 }
 
-// withoutPositions returns the positions in all that are not in some. Both slices must be sorted,
-// and some must be a subset of all.
+// withoutPositions returns the set difference of two sorted position slices. The second slice must
+// be a subset of the first.
 func withoutPositions(all, some []int32) []int32 {
 	out := make([]int32, 0, len(all)-len(some))
 	for _, p := range all {
@@ -197,7 +197,7 @@ func (c *coalesceNode) eval(f *frame) (vector, error) {
 	return out.finish(c.t)
 }
 
-// fill evaluates a for the rows in left and returns the rows that are still NULL.
+// fill evaluates argument a for the remaining rows and returns those that are still NULL.
 func (c *coalesceNode) fill(a node, f *frame, left []int32, out *columnAssembler) ([]int32, error) {
 	g := f.sub(left)
 	defer g.release()

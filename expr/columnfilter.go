@@ -93,8 +93,8 @@ func filterNulls(f *frame, valid vec.Validity, want bool, dst []int32) []int32 {
 	return dst
 }
 
-// pick writes the positions that satisfy the comparison to out. They may include NULL rows. ok is
-// false if the array layout is not supported.
+// pick writes the positions that satisfy the comparison to the out slice. The positions may include
+// NULL rows. ok is false if the array layout is not supported.
 func (n *columnFilter) pick(a arrow.Array, f *frame, out []int32) (found int, ok bool) {
 	switch k := n.value.(type) {
 	case int64:

@@ -52,7 +52,7 @@ func TestComparedColumns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		rank := func(i int) int { // equal values share the rank of the first
+		rank := func(i int) int { // equal values share the rank of their first occurrence
 			return slices.IndexFunc(tc.values[:], func(v any) bool {
 				return Equal(&Literal{Value: v, T: tc.t}, &Literal{Value: tc.values[i], T: tc.t})
 			})

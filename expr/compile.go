@@ -12,7 +12,7 @@ import (
 )
 
 // compile converts an expression tree to nodes. The nodes own the arrays for their constants and
-// release them in close.
+// release them when they are closed.
 func (ev *Evaluator) compile(e Expr) (node, error) {
 	if len(ev.lambdas) == ev.onceAt || !isEqualForList(e) {
 		return ev.compileNode(e)
@@ -188,7 +188,7 @@ type castNode struct {
 	from, to types.Type
 	try      bool
 	zone     string
-	column   string // for error messages; empty unless arg reads exactly one column
+	column   string // column name for error messages; empty unless arg reads exactly one column
 }
 
 func (c *castNode) eval(f *frame) (vector, error) {
@@ -209,8 +209,8 @@ func (c *castNode) eval(f *frame) (vector, error) {
 }
 func (c *castNode) close() { c.arg.close() }
 
-// emptyVector returns a vector with no rows. It replaces a constant expression that no row reaches,
-// so that an error in the expression is not raised.
+// emptyVector returns a vector with no rows. It is used for a constant expression that no row
+// reaches, so that an error in the expression is not raised.
 func emptyVector(f *frame, t types.Type) (vector, error) {
 	a, err := vec.FromLiteral(f.ev.mem, nil, t, 0)
 	return vector{Arr: a}, err

@@ -79,10 +79,10 @@ func NewEvaluator(e Expr, mem memory.Allocator, env *Env) (*Evaluator, error) {
 	return ev, nil
 }
 
-// Eval evaluates the expression for the rows of in at the ascending positions sel, or for all rows
-// if sel is nil. The result has one value per selected row, in the same order, and is owned by the
-// caller. If the expression is a plain column and sel is nil, the column is shared rather than
-// copied. An error in a row is returned as a *RowError.
+// Eval evaluates the expression for the input rows at the positions in sel, which must be
+// ascending. A nil sel selects all rows. The result has one value per selected row, in the same
+// order, and is owned by the caller. If the expression is a plain column and sel is nil, the column
+// is shared rather than copied. An error in a row is returned as a *RowError.
 func (ev *Evaluator) Eval(in Input, sel []int32) (arrow.Array, error) {
 	f := ev.frame(in, sel)
 	defer f.release()
@@ -96,8 +96,8 @@ func (ev *Evaluator) Eval(in Input, sel []int32) (arrow.Array, error) {
 // AllocatedBytes returns the number of bytes that functions have requested for the current batch.
 func (ev *Evaluator) AllocatedBytes() int64 { return ev.mem.Requested() }
 
-// checkMemory returns a and err, unless a memory request failed while a was built. In that case it
-// releases a and returns the memory error.
+// checkMemory returns its arguments unchanged, unless a memory request failed while the array was
+// being built. In that case it releases the array and returns the memory error.
 func (ev *Evaluator) checkMemory(a arrow.Array, err error) (arrow.Array, error) {
 	if short := ev.mem.Err(); short != nil {
 		if err == nil {
@@ -179,7 +179,7 @@ func (ev *Evaluator) frame(in Input, sel []int32) *frame {
 	return f
 }
 
-// sub returns a frame for the rows of f at positions at. The new frame may retain the slice.
+// sub returns a frame for the rows of f at the given positions. The new frame may retain the slice.
 func (f *frame) sub(at []int32) *frame {
 	var own []lambdaElements
 	for _, e := range f.elements {
@@ -233,8 +233,8 @@ func (f *frame) check(c *columnNode) error {
 	return nil
 }
 
-// column returns input column id restricted to the frame's selection. The column must have been
-// validated by check.
+// column returns the input column with the given ID, restricted to the frame's selection. The
+// column must have been validated by the check method.
 func (f *frame) column(id int) (arrow.Array, error) {
 	if f.sel == nil {
 		f.in.Cols[id].Retain()

@@ -244,7 +244,7 @@ func TestConstants(t *testing.T) {
 		{"list_contains([1, NULL], 3)", "false"},
 		{"length([1, NULL])", "2"},
 		{"[1, 2.5]", "[1.0,2.5]"},
-		// Unmatched capture groups, then invalid expressions.
+		// These cases cover unmatched capture groups, followed by invalid expressions.
 		{"regexp_extract('b', '(a)|(b)', 1)", ""}, {"regexp_extract('b', '(a)|(b)', 2)", "b"},
 		{"lowr('a')", `ERROR: function "lowr" does not exist: did you mean "lower"?`},
 		{"lower(1)", "ERROR: lower does not accept (INT): expected (STRING)"},

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// eachOperand calls visit once for each operand of e, at any depth, with a copy of e in which f has
-// replaced that operand.
+// eachOperand calls the visit function once for each operand of e, at any depth. Each call receives
+// a copy of e in which f has replaced that operand.
 func eachOperand(e Expr, f func(Expr) Expr, visit func(Expr)) {
 	args := children(e)
 	for i, a := range args {

@@ -50,8 +50,8 @@ func grow(dst []int32, n int) (old, room []int32) {
 	return dst, dst[len(dst) : len(dst)+n]
 }
 
-// dropNulls appends to dst the positions in found whose rows are not NULL. found must be the spare
-// capacity of dst, as returned by grow.
+// dropNulls appends to dst those found positions whose rows are not NULL. The found slice must be
+// the spare capacity of dst, as returned by the grow function.
 func dropNulls(dst, found []int32, valid vec.Validity, sel []int32) []int32 {
 	if valid.None() {
 		return dst[:len(dst)+len(found)]

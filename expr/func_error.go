@@ -48,7 +48,7 @@ func (e *FuncError) ErrorKind() errkind.Kind {
 // Unwrap returns the underlying error.
 func (e *FuncError) Unwrap() error { return e.Err }
 
-// comparison lists the operators whose signatures would not help a user.
+// comparison lists the operators for which showing the signatures would not help a user.
 var comparison = map[string]bool{"=": true, "<>": true, "<": true, "<=": true, ">": true, ">=": true}
 
 // Explain returns the message and the hint separately, as diagnostics show them.
@@ -87,8 +87,8 @@ func (e *FuncError) Explain() (msg, hint string) {
 		e.Fn, strings.Join(args, ", "), strings.Join(takes, " or ")), "cast the arguments to one of these types"
 }
 
-// TextForNumber returns the index of a string argument that was passed where only numbers are
-// accepted, or that is compared with a number. It returns -1 if there is no such argument.
+// TextForNumber returns the index of a string argument that is used as a number, either as a
+// numeric parameter or in a comparison with a number. It returns -1 if there is no such argument.
 func (e *FuncError) TextForNumber() int {
 	at, numbers := -1, 0
 	for i, t := range e.Args {

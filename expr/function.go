@@ -21,7 +21,8 @@ var (
 	aggEntries = sync.OnceValue(functions.Aggregates)
 )
 
-// table is assigned in init to avoid an initialization cycle: bindListAggregate looks up functions.
+// The table variable is assigned in init to avoid an initialization cycle, because
+// bindListAggregate looks up functions.
 func init() {
 	table = sync.OnceValue(func() map[string]*functions.Entry { return functions.Scalars(bindListAggregate) })
 }

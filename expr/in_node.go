@@ -173,7 +173,7 @@ func (n *inNode) lookUp(v vector, found []bool) {
 	}
 }
 
-// compare compares list item x with the rows in left and returns the rows that do not match.
+// compare compares list item x with the remaining rows and returns the rows that do not match.
 func (n *inNode) compare(x node, v vector, f *frame, left []int32, found, unknown []bool) ([]int32, error) {
 	g := f.sub(left)
 	defer g.release()

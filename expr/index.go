@@ -12,8 +12,8 @@ type Index struct {
 	positions map[uint64][]int
 }
 
-// Candidates returns the positions that were added with expressions equal to exprs. The result may
-// include false positives.
+// Candidates returns the positions at which expression lists equal to exprs were added. The result
+// may include false positives.
 func (x *Index) Candidates(exprs ...Expr) []int {
 	if x.positions == nil {
 		return nil

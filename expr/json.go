@@ -84,8 +84,8 @@ func SortedBy(e Expr) Expr {
 	return &Call{Fn: "json_order", Args: []Expr{e}, T: types.BYTES}
 }
 
-// ParseJSON builds an expression that parses a string as JSON. If try is set, invalid JSON yields
-// NULL instead of an error.
+// ParseJSON builds an expression that parses a string as JSON. If the try flag is set, invalid JSON
+// yields NULL instead of an error.
 func ParseJSON(e Expr, try bool) (Expr, error) {
 	if try {
 		return NewCall("try_parse_json", e)

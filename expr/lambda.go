@@ -52,7 +52,7 @@ func lambdaFunction(name string) (*functions.Entry, bool) {
 	return lookup(name)
 }
 
-// ElementType returns the type of the element parameter of a lambda over list.
+// ElementType returns the type of the element parameter of a lambda over the given list.
 func ElementType(list Expr) (types.Type, error) {
 	switch t := list.Type(); t.Kind {
 	case types.List:
@@ -64,8 +64,8 @@ func ElementType(list Expr) (types.Type, error) {
 	}
 }
 
-// NewLambda builds a call to a function for which TakesLambda is true. names holds the lambda's
-// parameter names: the element and, optionally, its index.
+// NewLambda builds a call to a function for which TakesLambda is true. The names slice holds the
+// lambda's parameter names: the element and, optionally, its index.
 func NewLambda(fn string, list Expr, names []string, body Expr) (Expr, error) {
 	f, _ := lambdaFunction(fn)
 	elem, err := ElementType(list)
@@ -87,8 +87,8 @@ func NewLambda(fn string, list Expr, names []string, body Expr) (Expr, error) {
 	return l, nil
 }
 
-// readsElement reports whether e reads a parameter of an enclosing lambda. The innermost depth
-// lambdas are ignored.
+// readsElement reports whether e reads a parameter of an enclosing lambda. The depth argument is
+// the number of innermost lambdas to ignore.
 func readsElement(e Expr, depth int) bool {
 	switch e := e.(type) {
 	case *Element:

@@ -19,7 +19,7 @@ type lambdaElements struct {
 	at     []int32     // element index for each frame row; nil means identity
 }
 
-// of returns the elements for the rows at positions at.
+// of returns the elements for the rows at the given positions.
 func (e lambdaElements) of(at []int32) lambdaElements {
 	if e.at != nil {
 		own := make([]int32, len(at))
@@ -223,8 +223,8 @@ func (l *lambdaNode) values(f *frame, offs []int32) (arrow.Array, error) {
 	return vec.Take(f.ev.mem, own, kept)
 }
 
-// eachPart splits a lambda's frame into chunks of at most maxElementsAtOnce rows and calls do for
-// each chunk.
+// eachPart splits a lambda's frame into chunks of at most maxElementsAtOnce rows and calls the
+// given function for each chunk.
 func (f *frame) eachPart(do func(part *frame, from int) error) error {
 	if f.n <= maxElementsAtOnce {
 		return do(f, 0)

@@ -86,7 +86,7 @@ func UnmarshalAgg(data []byte) (*AggCall, error) {
 	return c, c.checkUnchanged(name, args, filter, t)
 }
 
-// checkUnchanged returns an error if resolving the decoded call changed it, for example by
+// checkUnchanged returns an error if overload resolution changed the decoded call, for example by
 // inserting a cast.
 func (c *AggCall) checkUnchanged(name string, args []Expr, filter Expr, t types.Type) error {
 	if c.Fn != name || !c.T.Equal(t) || c.Filter != filter {

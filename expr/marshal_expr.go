@@ -57,8 +57,8 @@ func (w *wireWriter) list(es []Expr) {
 	w.raw("]")
 }
 
-// zone writes the time zone field unless name is empty. Versions that predate SET timezone reject
-// this field.
+// zone writes the time zone field unless the zone name is empty. Versions that predate SET timezone
+// reject this field.
 func (w *wireWriter) zone(name string) {
 	if name != "" {
 		w.raw(`,"zone":`)

@@ -36,8 +36,8 @@ func readsListFromOutside(e Expr) bool {
 	return slices.ContainsFunc(children(e), readsListFromOutside)
 }
 
-// readsOwnElement reports whether e reads a parameter of its innermost enclosing lambda. depth is
-// the number of lambdas entered during the recursion.
+// readsOwnElement reports whether e reads a parameter of its innermost enclosing lambda. The depth
+// argument is the number of lambdas entered during the recursion.
 func readsOwnElement(e Expr, depth int) bool {
 	switch e := e.(type) {
 	case *Element:

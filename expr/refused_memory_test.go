@@ -28,7 +28,7 @@ func (nothing) Hold(_ string, more, _ int64) error {
 // TestRefusedMemory checks that functions do not allocate large scratch space after their memory
 // request is rejected.
 func TestRefusedMemory(t *testing.T) {
-	const most = 2 << 20 // bytes; a function may allocate 1 MiB without a request
+	const most = 2 << 20 // in bytes; a function may allocate 1 MiB without a request
 	distinct := func(n int) string {
 		var b strings.Builder
 		for i := range n {

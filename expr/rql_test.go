@@ -297,7 +297,7 @@ func number(t string) Expr {
 	return must(Constant(f), err)
 }
 
-// show evaluates e over in and formats each row as in query output.
+// show evaluates e over the input and formats each row as in query output.
 func show(t testing.TB, mem memory.Allocator, e Expr, in Input, sel []int32) ([]string, error) {
 	t.Helper()
 	ev, err := NewEvaluator(e, mem, nil)
@@ -335,7 +335,7 @@ func checked(t testing.TB) *memory.CheckedAllocator {
 	return mem
 }
 
-// sliced returns the rows of in in the range [from, to). The caller must release the columns.
+// sliced returns the input rows in the range [from, to). The caller must release the columns.
 func sliced(in Input, from, to int) Input {
 	out := Input{Rows: to - from}
 	for _, c := range in.Cols {

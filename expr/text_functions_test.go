@@ -64,8 +64,9 @@ var textReferences = map[string]func(a, b string, n int) any{
 	},
 }
 
-// translated replaces each character of a that is in from with the corresponding character of to,
-// or deletes it if to is too short.
+// translated is a reference implementation of translate. It replaces each character found in the
+// from string with the corresponding character of the to string, or deletes it if that string is
+// too short.
 func translated(a string, from, to []rune) string {
 	return strings.Map(func(r rune) rune {
 		switch i := slices.Index(from, r); {
@@ -85,8 +86,8 @@ func replaceUnlessEmpty(a, b, with string) string {
 	return strings.ReplaceAll(a, b, with)
 }
 
-// clampTo returns the number of characters that left and right keep. A negative n keeps all but -n
-// characters.
+// clampTo returns the number of characters that left() and right() keep. A negative n keeps all but
+// -n characters.
 func clampTo(r []rune, n int) int {
 	if n < 0 {
 		n = max(0, len(r)+n)

@@ -46,7 +46,7 @@ func readObject(v any) (wireObject, error) {
 	return m, nil
 }
 
-// only returns an error if o has a field that is not in names.
+// only checks that o has no fields other than the named ones.
 func (o wireObject) only(names ...string) error {
 	for k := range o {
 		known := false

@@ -65,8 +65,8 @@ func Rewrite(e Expr, f func(Expr) Expr) Expr {
 	return f(e)
 }
 
-// withChildren returns a copy of e with new operands, given in the order that children returns
-// them.
+// withChildren returns a copy of e with new operands, given in the same order as the children
+// function returns them.
 func withChildren(e Expr, args []Expr) Expr {
 	switch e := e.(type) {
 	case *Call:

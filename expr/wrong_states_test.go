@@ -37,8 +37,8 @@ var aggregatedValues = []struct {
 	{types.BOOL, []string{"true", "false", "true"}},
 }
 
-// TestWrongStates checks that accumulators reject inputs and states of the wrong shape, such as a
-// server of another version might send.
+// TestWrongStates checks that accumulators reject inputs and states of the wrong shape, which a
+// server running another version might send.
 func TestWrongStates(t *testing.T) {
 	mem := checked(t)
 	others := []arrow.Array{

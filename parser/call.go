@@ -60,9 +60,9 @@ func (c *cursor) call(name ast.Name) ast.Expr {
 	return f
 }
 
-// sqlArguments parses arguments that SQL separates with keywords: substring(x FROM 2 FOR 3),
-// position(x IN y) and trim(BOTH 'x' FROM y). For any other argument list, it consumes nothing and
-// returns false.
+// sqlArguments parses the SQL forms in which keywords separate the arguments: substring(x FROM 2
+// FOR 3), position(x IN y) and trim(BOTH 'x' FROM y). For any other argument list, it consumes
+// nothing and returns false.
 func (c *cursor) sqlArguments(f *ast.Call) bool {
 	at, end, name := c.lex.MakeCheckpoint(), c.end, f.Name
 	ok := false

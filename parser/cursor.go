@@ -97,8 +97,8 @@ func (c *cursor) expectOp(op, where string) {
 	}
 }
 
-// expectClose is like expectOp, but for a closing bracket. Its error also shows open, the position
-// of the opening bracket.
+// expectClose is like expectOp, but for a closing bracket. Its error also shows the position of the
+// opening bracket.
 func (c *cursor) expectClose(op, where string, open lexer.Position) {
 	if !c.acceptOp(op) {
 		t := *c.peek()

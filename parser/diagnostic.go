@@ -20,7 +20,7 @@ type Diagnostic struct {
 	Msg        string
 	Hint       string       // suggested fix; may be empty
 	Kind       errkind.Kind // defaults to errkind.Syntax
-	// NeedsQuotes is set if single quotes are missing, which a shell may have removed.
+	// NeedsQuotes is set if single quotes are missing. A shell may have removed them.
 	NeedsQuotes bool
 
 	expected expectation // selects the hints that depend on the preceding tokens

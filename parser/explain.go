@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// explainError converts a participle error into a user-friendly diagnostic. word is the keyword of
-// the verb or statement being parsed.
+// explainError converts a participle error into a user-friendly diagnostic. The word argument is
+// the keyword of the verb or statement being parsed.
 func explainError(err error, word string) *Diagnostic {
 	var unexpected *participle.UnexpectedTokenError
 	if errors.As(err, &unexpected) {
@@ -140,7 +140,7 @@ func expectedText(text, grammar string) string {
 	return text
 }
 
-// reservedHint returns a hint on quoting t if it is a reserved word that may have been meant as a
+// reservedHint returns a hint to quote t if it is a reserved word that may have been meant as a
 // name.
 func reservedHint(t lexer.Token) string {
 	switch w := lex.WordOf(t); w {

@@ -55,7 +55,8 @@ func startsExpr(t lexer.Token) bool {
 	return false
 }
 
-// operand parses a required expression. where describes its context for the error message.
+// operand parses a required expression. The where argument describes its context for the error
+// message.
 func (c *cursor) operand(min int, where string) ast.Expr {
 	if !startsExpr(*c.peek()) && !c.callsFilter() {
 		c.failExpecting(expectedExpr, "expected an expression %s, found %s", where, describe(*c.peek()))
@@ -366,7 +367,7 @@ func (c *cursor) postfix(start lexer.Position, x ast.Expr) ast.Expr {
 					panic(syntaxPanic{
 						sqlConstruct{
 							up + " in subscripts",
-							"write l[n]; indexes start at 1, and an out-of-range index returns NULL",
+							"use list[n] instead; indexes start at 1, and an out-of-range index returns NULL",
 						}.at(t.Pos, after(t)),
 					})
 				}

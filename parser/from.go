@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// sources parses a FROM clause: sources separated by commas or joins. items is the select list of
-// the enclosing SELECT.
+// sources parses a FROM clause: sources separated by commas or joins. The items argument is the
+// select list of the enclosing SELECT.
 func (c *cursor) sources(pipe *ast.Pipeline, items []*ast.Item) {
 	outer := c.selected
 	c.selected = items
@@ -54,14 +54,14 @@ func (c *cursor) joinedSource() (*ast.Source, []ast.Verb) {
 	return s, joins
 }
 
-// asSubquery wraps s and verbs in the subquery (FROM s verbs), positioned at start.
+// asSubquery wraps s and verbs in the subquery (FROM s verbs), at the given start position.
 func (c *cursor) asSubquery(start lexer.Position, s *ast.Source, verbs ...ast.Verb) *ast.Source {
 	return &ast.Source{Span: c.span(start), Sub: &ast.Pipeline{Span: c.span(start), From: s, Verbs: verbs}}
 }
 
 // pivot parses PIVOT (…) or UNPIVOT (…) inside a FROM clause, or returns nil. If the select list
-// names a column that the operation consumes, the operation must be a verb applied after the
-// SELECT, so pivot does not consume it.
+// names a column that the operation removes, the operation must be a verb that applies after the
+// SELECT, so it is left unparsed.
 func (c *cursor) pivot() ast.Verb {
 	word := strings.ToUpper(c.peek().Value)
 	if !c.isWord("PIVOT") && !c.isWord("UNPIVOT") || c.peek2().Value != "(" {
@@ -189,7 +189,7 @@ func (c *cursor) joinedSources() *ast.Pipeline {
 	return p
 }
 
-// callsUnnestOf reports whether schema.unnest( is next.
+// callsUnnestOf reports whether the next tokens are a schema-qualified call of unnest.
 func (c *cursor) callsUnnestOf() bool {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)

@@ -66,7 +66,7 @@ func verbRule[G any, P interface {
 }
 
 // bracketed returns the rule for a verb whose arguments may be enclosed in parentheses, as in
-// GoogleSQL and Spark. Any of words may precede the parentheses and is ignored.
+// GoogleSQL and Spark. Any of the given words may precede the parentheses and is ignored.
 func bracketed[G any, P interface {
 	*G
 	ast.Verb
@@ -159,8 +159,8 @@ var softVerbs = map[string]verbParser{
 	"ASOF": joinRule, "EVENT": eventRule, "HAVING": filterRule, "QUALIFY": filterRule,
 }
 
-// verbAt returns the keyword and rule of the verb that starts at t, where ahead is the token after
-// t. The rule is nil if t does not start a verb.
+// verbAt returns the keyword and rule of the verb that starts at t. The ahead argument is the token
+// after t. The rule is nil if t does not start a verb.
 func verbAt(t, ahead lexer.Token) (string, verbParser) {
 	if word := lex.WordOf(t); word != "" {
 		return word, verbs[word]

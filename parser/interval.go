@@ -18,8 +18,8 @@ var (
 		"MILLENNIUM", "MILLENNIA", "CENTURY", "CENTURIE", "DECADE", "YEAR", "QUARTER", "MONTH", "WEEK", "DAY",
 		"HOUR", "MINUTE", "SECOND", "MILLISECOND", "MICROSECOND", "NANOSECOND",
 	}
-	// unitAbbreviations are units only after a bare number. After INTERVAL '1 day' they are
-	// aliases.
+	// unitAbbreviations count as units only after a bare number. After INTERVAL '1 day', they are
+	// parsed as aliases.
 	unitAbbreviations = []string{
 		"Y", "YR", "MON", "W", "D", "H", "HR", "M", "MIN", "S", "SEC", "MS", "MSEC", "US", "USEC", "NS",
 	}
@@ -60,7 +60,7 @@ func (c *cursor) rejectUnknownUnit() {
 	}
 }
 
-// hasUnitAfterParentheses reports whether INTERVAL (…) UNIT is next.
+// hasUnitAfterParentheses reports whether the next tokens have the form INTERVAL (…) UNIT.
 func (c *cursor) hasUnitAfterParentheses() bool {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)

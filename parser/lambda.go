@@ -30,7 +30,8 @@ func (c *cursor) arguments(function string) []ast.Expr {
 }
 
 // lambda parses x -> e, (x, i) -> e, or DuckDB's lambda x, i: e. It returns nil if no lambda
-// follows. Unless wanted is set, x -> 'a' and x -> 1 are left to be parsed as JSON extraction.
+// follows. Unless the wanted argument is true, x -> 'a' and x -> 1 are left to be parsed as JSON
+// extraction.
 func (c *cursor) lambda(wanted bool) ast.Expr {
 	at, before := c.lex.MakeCheckpoint(), c.end
 	start := c.peek().Pos

@@ -11,8 +11,8 @@ import (
 
 // findLostQuote looks for an error at a word that directly follows the closing quote of a string,
 // as in 'O'Brien'. The quote was meant to be part of the string, so all later errors are spurious
-// and are replaced by a single error about the quote. from is the offset of the string, or -1 if
-// there is no such word.
+// and are replaced by a single error about the quote. The from result is the offset of the string,
+// or -1 if there is no such word.
 func findLostQuote(diags []*Diagnostic, toks []lexer.Token) (list []*Diagnostic, from int) {
 	if len(diags) == 0 {
 		return diags, -1
@@ -40,7 +40,7 @@ func findLostQuote(diags []*Diagnostic, toks []lexer.Token) (list []*Diagnostic,
 	return diags, -1
 }
 
-// maxRepeated is the maximum number of runes of a string that a hint quotes.
+// maxRepeated is the maximum number of runes that a hint quotes from a string.
 const maxRepeated = 30
 
 // indexByOffset returns the indexes of the diagnostics that start at each offset.

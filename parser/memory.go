@@ -90,8 +90,9 @@ func isWordByte(c byte) bool {
 	return c == '_' || c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z'
 }
 
-// lengthThrough returns the length of s up to and including the first occurrence of end after skip
-// bytes. If end does not occur, it returns len(s) for a line comment and 0 otherwise.
+// lengthThrough returns the length of s up to and including the first occurrence of the end marker,
+// ignoring the first skip bytes. If there is no marker, it returns len(s) for a line comment and 0
+// otherwise.
 func lengthThrough(s string, skip int, end string) int {
 	if i := strings.Index(s[skip:], end); i >= 0 {
 		return skip + i + len(end)

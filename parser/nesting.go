@@ -30,7 +30,7 @@ type bracketLevel struct {
 // depth only within one verb.
 func tooDeep(toks []lexer.Token) *Diagnostic {
 	open := []bracketLevel{{}}
-	prefixes := 0 // sum of prefix over all open levels
+	prefixes := 0 // sum of the prefix fields of all open levels
 	dotted := false
 	nestedTokens := 0
 	closeLevel := func() {
@@ -55,7 +55,7 @@ func tooDeep(toks []lexer.Token) *Diagnostic {
 		case word == "CASE":
 			open = append(open, bracketLevel{isCase: true})
 		case t.Type == lex.Op && (t.Value == ")" || t.Value == "]" || t.Value == "}"):
-			for len(open) > 1 && open[len(open)-1].isCase { // an unterminated CASE, or a field named case
+			for len(open) > 1 && open[len(open)-1].isCase { // an unterminated CASE, or a field named "case"
 				closeLevel()
 			}
 			closeLevel()

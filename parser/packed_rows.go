@@ -14,7 +14,7 @@ import (
 // run of VALUES rows is therefore checked, replaced by one lex.Rows token, and parsed again when
 // needed.
 const (
-	unpackedRows  = 16      // leading rows left unpacked, so short lists stay as is
+	unpackedRows  = 16      // leading rows left unpacked, so that short lists are never packed
 	packTokens    = 256     // a run ends with the row that reaches this many tokens
 	maxPackTokens = 1 << 14 // a run is not packed beyond this many tokens
 )
@@ -128,7 +128,7 @@ func isPackable(t lexer.Token) bool {
 type rowLexer struct {
 	lex   *lexer.PeekingLexer
 	start lexer.Checkpoint
-	toks  []lexer.Token // token slice owned by lex
+	toks  []lexer.Token // token slice owned by the lex field
 }
 
 // load returns a cursor over toks, which contain no comments. It invalidates the previous cursor.

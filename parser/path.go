@@ -14,7 +14,7 @@ const aFile = "file names must be enclosed in single quotes"
 func pathHint(path string) string { return "write " + quotePath(path) }
 
 // quotePath formats path as an RQL string literal. It prefixes a bare name with "./", because a
-// user who omits the quotes is thinking of a local file, as in the shell, and not of the file
+// user who omits the quotes probably means a local file, as in the shell, rather than a file in the
 // store.
 func quotePath(path string) string {
 	if !strings.HasPrefix(path, ".") && !strings.HasPrefix(path, "/") && !strings.HasPrefix(path, "~/") &&

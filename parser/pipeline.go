@@ -119,8 +119,8 @@ func (p *statementParser) isSQL(pipe *ast.Pipeline) bool {
 	return (p.hasSelect || p.nested == pipe) && !p.hasOtherVerb
 }
 
-// lastEnd returns the end position that participle recorded for the last verb or the source of
-// pipe, or end if pipe is empty.
+// lastEnd returns the end position that participle recorded for the pipeline's last verb or its
+// source. If the pipeline is empty, it returns the end argument.
 func lastEnd(pipe *ast.Pipeline, end lexer.Position) lexer.Position {
 	if n := len(pipe.Verbs); n > 0 {
 		_, end = pipe.Verbs[n-1].Extent()
@@ -144,9 +144,9 @@ func (p *statementParser) run(c *cursor, word string, f func() error) bool {
 	return false
 }
 
-// skipToVerb advances to the next verb that starts a line or follows a pipe, at or after offset and
-// outside any parentheses opened along the way. After an error, the lexer may be at any position up
-// to offset.
+// skipToVerb advances to the next verb that starts a line or follows a pipe. It ignores verbs
+// before the given offset and verbs in nested parentheses. After an error, the lexer may be at any
+// position up to that offset.
 func skipToVerb(c *cursor, offset int) {
 	depth := 0
 	line := c.peek().Pos.Line
@@ -313,7 +313,7 @@ func (c *cursor) distinctSynonymError() *Diagnostic {
 }
 
 // distinctOf returns the error for a column list directly after DISTINCT or one of its synonyms.
-// start is the position of the keyword.
+// The start argument is the position of the keyword.
 func (c *cursor) distinctOf(start lexer.Position, word string) *Diagnostic {
 	if lex.WordOf(*c.peek()) == "BY" {
 		c.next()

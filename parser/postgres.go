@@ -42,7 +42,7 @@ func (c *cursor) wrappedOperator() (op string, at lexer.Token) {
 }
 
 // matchOperator parses the rest of an operator such as ~* (case-insensitive match) or ~~ (LIKE).
-// first is the token that has already been consumed.
+// Its first token has already been consumed and is passed as the argument.
 func (c *cursor) matchOperator(first string) (op string, ignoresCase bool) {
 	op = first
 	for t := *c.peek(); t.Pos == c.end && (t.Value == "~" || t.Value == "*"); t = *c.peek() {
@@ -122,7 +122,7 @@ func unescape(text string) string {
 }
 
 // isLongTypeOfText reports whether the next tokens are a literal with a multiword type, such as
-// TIMESTAMP WITH TIME ZONE '…' or DOUBLE PRECISION '…'. ahead is the second word.
+// TIMESTAMP WITH TIME ZONE '…' or DOUBLE PRECISION '…'. The ahead argument is the second word.
 func (c *cursor) isLongTypeOfText(ahead lexer.Token) bool {
 	words := map[string]int{"WITH": 4, "WITHOUT": 4, "PRECISION": 2}[strings.ToUpper(ahead.Value)]
 	if words == 0 {
@@ -157,7 +157,7 @@ func (c *cursor) arrayQuery(t lexer.Token) ast.Expr {
 	return &ast.Subquery{Span: c.span(t.Pos), Sub: sub, Array: true}
 }
 
-// isCollation reports whether COLLATE name is next.
+// isCollation reports whether the next tokens are COLLATE and a name.
 func (c *cursor) isCollation() bool { return c.isWord("COLLATE") && isName(c.peek2()) }
 
 // collation parses COLLATE name after a value. Strings are always compared bytewise, so only the

@@ -29,7 +29,8 @@ func (c *cursor) startsBareQuery() bool {
 }
 
 // startsNestedQuery reports whether the next tokens are a parenthesized query that is part of a
-// larger query. If alone is set, a parenthesized query with nothing after it also counts.
+// larger query. If the alone argument is true, a parenthesized query with nothing after it also
+// counts.
 func (c *cursor) startsNestedQuery(alone bool) bool {
 	if !c.isOp("(") {
 		return false
@@ -87,7 +88,8 @@ func (c *cursor) isSQLSelect() bool {
 		case isSetOp(t) && before.Value != "*": // any later FROM belongs to another SELECT
 			return false
 		case isSetOp(t):
-		case word == "UNNEST" && c.peek().Value == "(": // the function, since FROM cannot follow the verb
+		case word == "UNNEST" && c.peek().Value == "(":
+			// this is the unnest function, because FROM cannot follow the UNNEST verb
 		case verbs[word] != nil && word != "LEFT" && word != "RIGHT" && word != "AS" && word != "DISTINCT" &&
 			word != "FILTER":
 			return false
@@ -96,8 +98,8 @@ func (c *cursor) isSQLSelect() bool {
 	}
 }
 
-// selectBlock parses a SELECT up to but not including ORDER BY. It adds the sources in FROM to
-// pipe, followed by a single verb for the remaining clauses.
+// selectBlock parses a SELECT up to but not including ORDER BY. It appends the sources of the FROM
+// clause to the pipeline, followed by a single verb for the remaining clauses.
 func (c *cursor) selectBlock(pipe *ast.Pipeline) {
 	if d := c.sqlPrefix("SELECT"); d != nil {
 		panic(syntaxPanic{d})
@@ -151,8 +153,8 @@ func (c *cursor) selectClauses(s *ast.Select) {
 }
 
 // selectWithoutFrom parses a SELECT that has no FROM. If SQL clauses follow, it returns a SELECT
-// block. Otherwise it returns the SELECT verb, in which AS is optional in this position. An operand
-// of a set operation consumes all its clauses, which would otherwise be parsed as verbs applied to
+// block. Otherwise it returns the SELECT verb; AS is optional here. If the SELECT is an operand of
+// a set operation, it consumes all its clauses. They would otherwise be parsed as verbs applied to
 // the combined rows.
 func (c *cursor) selectWithoutFrom(isOperand bool) ast.Verb {
 	if d := c.sqlPrefix("SELECT"); d != nil {

@@ -122,8 +122,8 @@ func isSetOp(t lexer.Token) bool {
 	return w == "UNION" || w == "INTERSECT" || w == "EXCEPT"
 }
 
-// sqlValueError returns an error if t and the following token, ahead, form an unsupported literal,
-// such as GoogleSQL's or Spark's r'…'. Otherwise it returns nil.
+// sqlValueError returns an error if t and the token after it form an unsupported literal, such as
+// GoogleSQL's or Spark's r'…'. Otherwise it returns nil.
 func sqlValueError(t, ahead lexer.Token) *Diagnostic {
 	switch ahead.Type {
 	case lex.String, lex.Quoted, lex.Number, lex.Unit:
@@ -191,7 +191,7 @@ func sqlArgument(t lexer.Token, function string) *Diagnostic {
 }
 
 // mayBeName reports whether two adjacent words may have been meant as a single name that contains a
-// space. hint is the error's current hint, which identifies the verb.
+// space. The hint argument is the error's current hint, which identifies the verb.
 func mayBeName(hint string, words ...lexer.Token) bool {
 	for _, t := range words {
 		switch strings.ToUpper(t.Value) {
@@ -215,7 +215,7 @@ func addHintsFromTokens(diags []*Diagnostic, toks []lexer.Token) []*Diagnostic {
 	var prev lexer.Token
 	for at, t := range toks {
 		for _, i := range errorsAt[t.Pos.Offset] {
-			if i >= MaxShownErrors { // not shown, so skip the potentially slow hint
+			if i >= MaxShownErrors { // this error will not be shown, so skip the potentially slow hint
 				return diags
 			}
 			d := diags[i]

@@ -16,7 +16,7 @@ import (
 type statementParser struct {
 	nested       *ast.Pipeline // pipeline that starts with a parenthesized query
 	diags        []*Diagnostic
-	spuriousFrom int // offset from which errors are spurious, or -1
+	spuriousFrom int // errors from this offset onward are spurious; -1 if none are
 
 	// State cached by examineVerbs, so that each verb in a chain of set operations is examined only
 	// once.
@@ -140,7 +140,7 @@ func bodyFor(c *cursor) (string, func(*lexer.PeekingLexer) (ast.Body, error)) {
 func MayBeginStatement(text string) bool {
 	toks, _ := lex.Tokens("", text)
 	toks = slices.DeleteFunc(toks, func(t lexer.Token) bool { return t.Type == lex.Comment })
-	const ahead = 3 // tokens needed to identify a statement, except after ( or CREATE
+	const ahead = 3 // number of tokens needed to identify a statement, except after ( or CREATE
 	if len(toks) <= ahead || toks[0].Value == "(" || lex.WordOf(toks[0]) == "CREATE" {
 		return true
 	}

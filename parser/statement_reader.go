@@ -25,7 +25,7 @@ type statementReader struct {
 	lastLine     int           // line on which the previous token ends
 	pending      int64         // bytes not yet passed to Reserve; negative if prepaid
 	reservations int
-	isTrial      bool // dry run by prepay that only counts bytes
+	isTrial      bool // set during prepay's dry run, which only counts bytes
 	packer       rowPacker
 }
 

@@ -88,8 +88,8 @@ func (c *cursor) acceptIfNotExists(replaces bool) bool {
 	return true
 }
 
-// tableName parses the name of a table or view, optionally qualified with public, the schema that
-// contains all of them.
+// tableName parses the name of a table or view, optionally qualified with "public". That schema
+// contains all tables and views.
 func (c *cursor) tableName() ast.Name {
 	name := c.name(false, "the name of a table")
 	if strings.EqualFold(name.Text, "public") && c.acceptOp(".") {

@@ -33,7 +33,7 @@ type Backend interface {
 	// NewBlock starts writing a large block.
 	NewBlock(ctx context.Context) (BlockWriter, error)
 	// PutSmall stores several blocks of at most BlockSizes.Small bytes each. On success all of them
-	// are durable, and on error none is kept. It does not retain data.
+	// are durable, and on error none is kept. It does not retain the data slices.
 	PutSmall(ctx context.Context, data [][]byte) ([]namespace.Block, error)
 	// SyncBlocks makes all previously finished large blocks durable.
 	SyncBlocks(ctx context.Context) error
@@ -59,15 +59,15 @@ type Backend interface {
 
 // Prefetcher is a Backend whose blocks may be on other machines.
 type Prefetcher interface {
-	// Prefetch fetches the small blocks in list, in batches, so that subsequent Reads find them
-	// locally. It does nothing if the first now blocks, which will be read next, are already
-	// available. Errors are left for Read to report.
+	// Prefetch fetches the listed small blocks in batches, so that subsequent Reads find them
+	// locally. The now argument is the number of leading blocks that will be read next. If those
+	// are already available, Prefetch does nothing. Errors are left for Read to report.
 	Prefetch(ctx context.Context, list []namespace.Block, now int)
 }
 
 // A CachingBackend is a Backend that can open a file without checking whether it has changed.
 type CachingBackend interface {
-	// OpenCached returns a recent content of the file, and reports whether it was cached.
+	// OpenCached returns a recent version of the file's content, and reports whether it was cached.
 	OpenCached(name string) (Content, bool)
 }
 

@@ -28,8 +28,8 @@ const (
 	backupText = "rainsql backup, format 1: the file store in this folder is changed by 'rainsql backup' only\n" //nolint:wording // part of the stored format
 )
 
-// incomingName is a file in the backup that references the blocks copied so far. Without it, they
-// would be removed as orphans after a crash.
+// incomingName names the file that references the blocks copied to the backup so far. Without it,
+// they would be removed as orphans after a crash.
 const incomingName = "system/backup/incoming"
 
 // BackupOptions configures Backup.
@@ -78,7 +78,7 @@ func runBackup(ctx context.Context, from *Store, cfg Config, o BackupOptions) (B
 	if err := installFiles(ctx, cfg, files); err != nil {
 		return BackupReport{}, fmt.Errorf("completing the backup: %w", err)
 	}
-	l, err := openBackup(ctx, cfg) // opening frees the blocks that are no longer needed
+	l, err := openBackup(ctx, cfg) // opening the backup frees the blocks that are no longer needed
 	if err != nil {
 		return BackupReport{}, err
 	}
@@ -213,7 +213,7 @@ func markAsBackup(ctx context.Context, l *diskBackend) error {
 }
 
 // explainFullDisk rewrites a disk-full error to name the backup disk. The store's usual advice, to
-// remove files, would be mistaken as applying to the source.
+// remove files, would appear to refer to the store being backed up.
 func explainFullDisk(err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, ErrNoSpace) {
 		return errors.New("the backup disk is full; free up space and run the backup again to resume it")
@@ -232,7 +232,7 @@ type copier struct {
 	unreadable map[string]*CorruptError // files with a missing or damaged block, by name
 	done       int64
 	copied     []namespace.Block // complete blocks that the backup does not reference yet
-	bytes      int64             // total size of copied
+	bytes      int64             // total size of the blocks in the copied field
 }
 
 // Limits for copying blocks.

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// backedUp opens the backup on disk and returns its contents.
+// backedUp opens the backup on the given disk and returns its contents.
 func backedUp(t *testing.T, disk *disks.Disk) contents {
 	t.Helper()
 	s, err := Open(t.Context(), tiny(disk))
@@ -250,8 +250,8 @@ func smallStore(t *testing.T, disk *disks.Disk) (*EmbeddedStore, contents) {
 	return s, c
 }
 
-// failEach calls run repeatedly with a hook that fails the first disk operation, then the second,
-// and so on. Each error must include its cause.
+// failEach calls the given function repeatedly with a hook that fails the first disk operation,
+// then the second, and so on. Each error must include its cause.
 func failEach(t *testing.T, run func(hook func(disks.Op) disks.Fault) error) {
 	t.Helper()
 	for n := 1; !t.Failed(); n++ {

@@ -38,7 +38,7 @@ func TestCheckOnFailingDisk(t *testing.T) {
 				disk, failed := closed.Restart(true, 0), disks.Op{}
 				report, err := check(disk, func(op disks.Op) disks.Fault {
 					switch {
-					case op.Mutates(), op.Path == "trash": // background work
+					case op.Mutates(), op.Path == "trash": // ignore background work
 						return disks.Fault{}
 					case failed.N > 0 && op.Kind == failed.Kind && op.Path == failed.Path: // the failure is persistent
 						return disks.Fault{Err: syscall.EIO}

@@ -21,7 +21,7 @@ func wanted(s *EmbeddedStore) int64 {
 	return u.DiskBytes - u.DeadBytes
 }
 
-// fill checks err and writes content to w.
+// fill checks the given error and writes the content to w.
 func fill(t *testing.T, w *Writer, err error, content string) *Writer {
 	t.Helper()
 	if err == nil {
@@ -83,7 +83,7 @@ func TestSharedSync(t *testing.T) {
 	}
 }
 
-// Pieces are joined in order of place, regardless of commit order or whether they were ended
+// Pieces are joined in order of position, regardless of commit order or whether they were ended
 // earlier.
 func TestPieces(t *testing.T) {
 	ctx := t.Context()

@@ -238,8 +238,8 @@ type lease struct {
 // leaseDuration is the length of a lease in µs. A lease is renewed halfway through.
 const leaseDuration = 30 * 60 * 1e6
 
-// neededEntries returns the lease entries that must precede a group for its blocks to be covered by
-// a lease.
+// neededEntries returns the lease entries that must precede a group so that its blocks are covered
+// by a lease.
 func (l *lease) neededEntries(batch []*proposal, now int64) []namespace.Entry {
 	needed := false
 	for _, p := range batch {
@@ -254,7 +254,7 @@ func (l *lease) neededEntries(batch []*proposal, now int64) []namespace.Entry {
 	}
 	kind := namespace.LeaseRenew
 	if now >= l.end {
-		l.id = rand.Uint64() | 1 // never 0
+		l.id = rand.Uint64() | 1 // the ID is never 0
 		kind = namespace.LeaseOpen
 	}
 	return append(list, namespace.Entry{Kind: kind, Lease: l.id, Until: now + leaseDuration})

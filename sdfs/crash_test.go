@@ -16,8 +16,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// long enables exhaustive testing of every operation, fault variant and many seeds, which takes
-// minutes.
+// long enables testing of every operation and fault variant with many seeds, which takes minutes.
 var long = os.Getenv("SDFS_LONG") != ""
 
 // tiny returns a config with limits small enough that little data triggers multiple blocks, full
@@ -486,7 +485,7 @@ func testIOErrors(t *testing.T, errno syscall.Errno) {
 		runOn(t, disk)
 		all = disk.Ops()
 	}
-	stride := 7 // a sample that shifts with the workload; SDFS_LONG=1 tries all
+	stride := 7 // test a sample that shifts with the workload; SDFS_LONG=1 tests every operation
 	switch {
 	case long:
 		stride = 1

@@ -348,7 +348,7 @@ func TestFullDisk(t *testing.T) {
 func TestPinnedReaders(t *testing.T) {
 	ctx := t.Context()
 	cfg := tiny(disks.New())
-	cfg.MergeBlocks = -1 // only the explicit merge below
+	cfg.MergeBlocks = -1 // disable merges other than the explicit one below
 	s, err := Open(ctx, cfg)
 	if err != nil {
 		t.Fatal(err)

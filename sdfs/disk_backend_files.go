@@ -68,8 +68,8 @@ func (l *diskBackend) Snapshot(context.Context) (Snapshot, error) {
 // allFiles is the pseudo file ID that pins every file.
 const allFiles = 0
 
-// pinFile keeps the current blocks of a file from being freed until release is called. l.mu must be
-// held.
+// pinFile keeps the current blocks of a file from being freed until the returned function is
+// called. l.mu must be held.
 func (l *diskBackend) pinFile(file uint64) (release func()) {
 	p := &pin{at: l.state.Index()}
 	if l.pins[file] == nil {

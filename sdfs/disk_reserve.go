@@ -57,8 +57,8 @@ func (l *diskBackend) ensureReserve() bool {
 	return true
 }
 
-// withoutReserve deletes the reserve file and calls do, which should remove files or compact
-// segments. The reserve is not recreated until do returns.
+// withoutReserve deletes the reserve file and calls the given function, which should remove files
+// or compact segments. The reserve is not recreated until that function returns.
 func (l *diskBackend) withoutReserve(do func() error) error {
 	l.reserve.mu.Lock()
 	defer l.reserve.mu.Unlock()

@@ -27,10 +27,10 @@
 //     blocks share one fsync of the directory. Small blocks go into the open segment, with one
 //     fsync per group.
 //  2. A single log entry references the blocks. If a file has several writers, their blocks are
-//     concatenated in order of place. When writing a directory, the entry either removes the files
-//     being replaced or assigns unused numbers to the new ones. A replacement is conditional on the
-//     versions that were listed, so that two concurrent replacements cannot leave a mix of files
-//     (see combine_outputs.go).
+//     concatenated in order of position. When writing a directory, the entry either removes the
+//     files being replaced or assigns unused numbers to the new ones. A replacement is conditional
+//     on the versions that were listed, so that two concurrent replacements cannot leave a mix of
+//     files (see combine_outputs.go).
 //  3. The write is acknowledged.
 //
 // The process holds one lease, which is opened with the first entry that needs it and closed by

@@ -144,7 +144,8 @@ func TestDamagedTailIsKept(t *testing.T) {
 	disk.Stop()
 	_ = s.Close()
 	disk = disk.Restart(true, 0)
-	const segment, bit = "segments/0000000000000001.open", 8 * (20 + 36 + 700 + 5) // in the record header of b
+	// a bit in the record header of file b
+	const segment, bit = "segments/0000000000000001.open", 8 * (20 + 36 + 700 + 5)
 	for repaired := range 2 {
 		if err := disk.FlipBit(segment, bit); err != nil {
 			t.Fatal(err)

@@ -152,7 +152,7 @@ func TestFailedCalls(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = other.Close() }() // only read from
+	defer func() { _ = other.Close() }() // the store was only read from
 	for name, size := range map[string]int{"new": 100, "large": 5000, "a": 3000} {
 		if err := other.Append(t.Context(), name, []byte(text(name, size))); err != nil {
 			t.Fatal(err)
@@ -178,7 +178,7 @@ func TestFailedCalls(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			defer func() { _ = f.Close() }() // only read from
+			defer func() { _ = f.Close() }() // the file was only read from
 			return f.CopyTo(ctx, func([]byte) error { return nil })
 		},
 		"restoring": func(ctx context.Context, s *Store, _ string) error {

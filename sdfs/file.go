@@ -17,7 +17,7 @@ type FileInfo struct {
 	Name       string
 	ID         uint64 // kept across renames and replacements, and never reused
 	Generation uint64 // starts at 1 and counts replacements; each generation is append-only
-	Version    uint64 // changes with the name or content, but not on a merge
+	Version    uint64 // changes when the name or content changes, but not on a merge
 	Size       int64  // size in bytes
 	Blocks     int
 	Created    time.Time
@@ -112,7 +112,7 @@ func (s *Store) newFile(name string, c Content) *File {
 
 // OpenLastGeneration opens the final content of a generation of a file, even if the file was
 // recently replaced or removed. It returns ErrNotFound if that content is no longer available. Only
-// clusters retain it.
+// clusters retain such content.
 func (s *Store) OpenLastGeneration(ctx context.Context, l LastGeneration) (*File, error) {
 	if err := s.beginCall(); err != nil {
 		return nil, err
@@ -178,7 +178,8 @@ func (f *File) readAt(ctx context.Context, p []byte, off int64, willReread bool)
 	return n, nil
 }
 
-// Limits on one prefetch, which extends past a small read to serve the reads that follow.
+// Limits on the size of one prefetch. A prefetch extends past a small read in order to serve the
+// reads that follow.
 const (
 	prefetchBytes  = 256 << 10
 	prefetchBlocks = 512

@@ -24,7 +24,7 @@ func CheckName(name string) error { return namespace.CheckName(name) }
 //	'**/'     zero or more directories
 //	'\c'      the literal character c
 //
-// A malformed glob is an error regardless of name.
+// A malformed glob is an error regardless of the name.
 func Match(pattern, name string) (bool, error) {
 	m, err := NewMatcher(pattern)
 	if err != nil {

@@ -13,8 +13,9 @@ const (
 	aheadPieces = 8       // maximum pieces being read or waiting for earlier ones
 )
 
-// CopyTo passes the file's bytes to sink in order. It reads ahead to hide disk and network latency.
-// sink must not retain p. If ctx is done, CopyTo stops and returns its cause.
+// CopyTo passes the file's bytes to the sink function in order. It reads ahead to hide disk and
+// network latency. The function must not retain the slice that it is given. If ctx is done, CopyTo
+// stops and returns the context's cause.
 func (f *File) CopyTo(ctx context.Context, sink func(p []byte) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup

@@ -65,8 +65,8 @@ func TestCopyTo(t *testing.T) {
 	}
 }
 
-// TestCopyToEnds checks that a copy stops when its context is canceled, when sink fails, and when
-// the store is closed.
+// TestCopyToEnds checks that a copy stops when its context is canceled, when the sink function
+// fails, and when the store is closed.
 func TestCopyToEnds(t *testing.T) {
 	s, _ := mixed(t)
 	f, err := s.OpenFile(t.Context(), "f")

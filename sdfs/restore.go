@@ -136,7 +136,7 @@ type existingFile struct {
 // findUnreadable returns the files that have a missing block. If readAll is set, it also finds
 // damaged blocks.
 func (s *Store) findUnreadable(ctx context.Context, list []existingFile, readAll bool) (broken []InputFile, err error) {
-	var mu sync.Mutex // guards broken
+	var mu sync.Mutex // guards the list of broken files
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.SetLimit(parallelGroups)
 	for _, f := range list {
@@ -157,7 +157,7 @@ func (s *Store) findUnreadable(ctx context.Context, list []existingFile, readAll
 			return nil
 		})
 	}
-	err = reads.Wait() // wait before reading broken
+	err = reads.Wait() // wait before reading the list of broken files
 	return broken, err
 }
 
@@ -191,7 +191,7 @@ func contentCRC(f *namespace.File) (crc uint32) {
 	return crc
 }
 
-// copyFile writes the content of a pinned file to to.
+// copyFile writes the content of a pinned file to the given writer.
 func (s *Store) copyFile(ctx context.Context, name string, f *namespace.File, to io.Writer) error {
 	in := s.newFile(name, Content{File: f, Release: func() {}})
 	defer in.Close() //nolint:errcheck // read-only

@@ -23,7 +23,7 @@ func TestScripts(t *testing.T) {
 }
 
 // player runs script commands against a store. Commands prefixed with "source" apply to a second
-// store on a separate disk, which the first store may be a backup of.
+// store on a separate disk. The first store may be a backup of the second.
 type player struct {
 	*scripts.World
 	store  *EmbeddedStore

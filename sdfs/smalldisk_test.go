@@ -75,7 +75,7 @@ func TestSmallDisk(t *testing.T) {
 	}
 }
 
-// fillDisk writes until the disk is full, and records the acknowledged writes in want.
+// fillDisk writes until the disk is full, and records the acknowledged writes in the want map.
 func fillDisk(t *testing.T, s *EmbeddedStore, round int, want contents) {
 	t.Helper()
 	var mu sync.Mutex

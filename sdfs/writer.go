@@ -34,7 +34,7 @@ type Writer struct {
 	err         error // first error from Write or End
 	ended       bool  // End was called
 	done        bool
-	mu          sync.Mutex // guards done, since a commit claims several writers
+	mu          sync.Mutex // guards the done field, because a commit claims several writers
 }
 
 // Create starts writing a file. ctx must remain valid until the write is finished. In MustNotExist
@@ -191,8 +191,8 @@ func (w *Writer) Abort() error {
 }
 
 // Commit atomically commits several writers of this store. On success all files are durable and
-// visible, and on error none is. Writers for the same name are applied in order of their places,
-// and then in argument order.
+// visible, and on error none is. Writers for the same name are applied in order of their positions
+// (see CreatePiece), and then in argument order.
 func (s *Store) Commit(ctx context.Context, writers ...*Writer) error {
 	if err := s.beginCall(); err != nil {
 		return err
@@ -283,8 +283,8 @@ func (s *Store) FinishWriters(ctx context.Context, writers ...*Writer) ([]Writer
 }
 
 // Append atomically and durably appends data to a file, creating the file if necessary. Concurrent
-// appends share fsyncs, and each caller's appends stay in order. Append does not retain data. If
-// ctx is done first, the error may match ErrUnknown.
+// appends share fsyncs, and each caller's appends stay in order. Append does not retain the data.
+// If ctx is done first, the error may match ErrUnknown.
 func (s *Store) Append(ctx context.Context, name string, data []byte) error {
 	if err := s.beginCall(); err != nil {
 		return err

@@ -107,7 +107,7 @@ func (a *clusterAccess) ScramKeys(name string) (session.ScramKeys, string, bool)
 	}, ticket, ok
 }
 
-// acquire returns a connection for token. The caller must call release when done.
+// acquire returns a connection for token. The caller must call the release method when done.
 func (a *clusterAccess) acquire(ctx context.Context, token string) (*sharedConnection, error) {
 	a.mu.Lock()
 	c := a.connections[token]
@@ -193,7 +193,8 @@ func (a *clusterAccess) close() error {
 	return errors.Join(errs...)
 }
 
-// preferCause returns the cancellation cause of ctx in place of a non-nil err if ctx is done.
+// preferCause returns the cancellation cause of ctx if err is non-nil and ctx is done. Otherwise it
+// returns err.
 func preferCause(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)

@@ -39,7 +39,8 @@ type LocalConfig struct {
 // maxPendingConnections is lower than on a cluster server, since a request URL here can be 1 MB.
 const maxPendingConnections = 64
 
-// ServeLocal serves clients on l, whose loopback address is at, until ctx is done. It closes l.
+// ServeLocal serves clients on l until ctx is done, and then closes l. The at argument is the
+// listener's loopback address.
 func ServeLocal(ctx context.Context, l net.Listener, at netip.AddrPort, cfg LocalConfig) error {
 	gov := governor.Start(cfg.Memory)
 	defer gov.Close()
@@ -72,7 +73,8 @@ func ServeLocal(ctx context.Context, l net.Listener, at netip.AddrPort, cfg Loca
 	return errors.Join(err, p.stop(), access.Engine.Close(), p.port.Close())
 }
 
-// ownerCheck returns the session.LocalAccess.IsOwner function for a server listening on at.
+// ownerCheck returns the session.LocalAccess.IsOwner function for a server listening on the given
+// address.
 func ownerCheck(at netip.AddrPort, token string) func(session.Credentials) bool {
 	switch {
 	case peeruser.Check(at) == nil:
@@ -87,7 +89,7 @@ func ownerCheck(at netip.AddrPort, token string) func(session.Credentials) bool 
 }
 
 // A query allocates about startBytes of untracked scan buffers during its first startTime. On a
-// cluster, slots limit how many queries start concurrently. Here a semaphore does.
+// cluster, slots limit how many queries start concurrently. Here a semaphore does the same.
 const (
 	startBytes = 128 << 20
 	startTime  = 500 * time.Millisecond

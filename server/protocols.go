@@ -15,8 +15,8 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// protocols serves all client protocols on one port. The caller must serve api on port.HTTP and
-// close port.
+// protocols serves all client protocols on one port. The caller must serve the HTTP API on
+// port.HTTP and must close the port.
 type protocols struct {
 	port    *mux.Port
 	api     *httpapi.API

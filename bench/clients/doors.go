@@ -23,7 +23,8 @@ type httpAsker struct {
 	client *http.Client
 }
 
-// endpointAddress returns the HTTP and PostgreSQL address of the server assigned to user.
+// endpointAddress returns the address on which the given user's server accepts HTTP and PostgreSQL
+// connections.
 func (c *cluster) endpointAddress(user int) string {
 	host, port, _ := net.SplitHostPort(c.addrs[user%len(c.addrs)])
 	n, _ := strconv.Atoi(port)

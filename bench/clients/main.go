@@ -123,9 +123,9 @@ func trivialQuery(rnd *rand.Rand) query {
 	return query{fmt.Sprintf("FROM 'events.parquet' FILTER key = %d AGGREGATE count(*) AS n;", rnd.IntN(10)), 1}
 }
 
-// measure runs queries on all sessions for the given span and returns the latency of each query. If
-// rate is positive, latency is measured from the scheduled start time, even if the query starts
-// late.
+// measure runs queries on all sessions for the given duration and returns the latency of each
+// query. If rate is positive, latency is measured from the scheduled start time, even if the query
+// starts late.
 func measure(sessions []asker, next func(*rand.Rand) query, rate int, span time.Duration) []time.Duration {
 	var mu sync.Mutex
 	var all []time.Duration

@@ -21,10 +21,10 @@ type Admin struct {
 	Client *client.Client
 	// Addrs are the server addresses that Client was created with.
 	Addrs []string
-	// Wait is the caller's timeout for an operation. If the cluster has no leader, a listing falls
-	// back to one node's local state after half of this time.
+	// Wait is the caller's timeout for an operation. If the cluster has no leader, a listing waits
+	// for half of this time and then falls back to one node's local state.
 	Wait time.Duration
-	// Out receives results and notices. It may be nil only for calls to Listing.
+	// Out receives results and notices. It may be nil if only the Listing method is called.
 	Out Output
 	// Format is the output format of tables. If it is empty, Out chooses the format.
 	Format string
@@ -83,7 +83,7 @@ func (a *Admin) readNodes(ctx context.Context) (resp *api.ReadResponse, stale, e
 }
 
 // read reads part of the cluster state for a listing. If the leader cannot be queried, read falls
-// back to one node's local state and returns the original error as stale.
+// back to one node's local state and returns the original error in the stale result.
 func (a *Admin) read(ctx context.Context, req *api.ReadRequest) (resp *api.ReadResponse, stale, err error) {
 	brief, cancel := context.WithTimeout(ctx, a.Wait/2)
 	defer cancel()

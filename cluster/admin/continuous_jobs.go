@@ -52,8 +52,8 @@ func (a *Admin) DropJob(ctx context.Context, name string, drain bool) error {
 	return nil
 }
 
-// explainMissingJob replaces state.ErrNoJob with a more helpful error, which points out if name is
-// the ID of a query. Other errors are returned unchanged.
+// explainMissingJob replaces state.ErrNoJob with a more helpful error, which includes a hint if
+// name is the ID of a query. Other errors are returned unchanged.
 func (a *Admin) explainMissingJob(ctx context.Context, name string, err error) error {
 	if !errors.Is(err, state.ErrNoJob) {
 		return err

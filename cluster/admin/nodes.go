@@ -130,7 +130,7 @@ func (a *Admin) Leave(ctx context.Context, name string) error {
 	}
 	var id state.ID
 	if name == "" {
-		if len(a.Addrs) > 1 { // the client could be connected to any of them
+		if len(a.Addrs) > 1 { // ambiguous: the client could be connected to any of these nodes
 			return errkind.Usage.Errorf("--connect or $RAINSQL_CONNECT lists more than one node; " +
 				"use 'rainsql leave NODE' to specify which to remove")
 		}
@@ -156,8 +156,8 @@ func (a *Admin) Leave(ctx context.Context, name string) error {
 	return nil
 }
 
-// FindNode returns the ID of the node whose name or ID prefix is text. If several nodes match and
-// living is true, it prefers the node that is not down.
+// FindNode returns the ID of the node that has the given name or ID prefix. If several nodes match
+// and the living argument is true, it prefers the node that is not down.
 func FindNode(nodes []*api.NodeInfo, text string, living bool) (state.ID, error) {
 	var live, down []state.ID
 	gone := false

@@ -91,7 +91,7 @@ func nodeProblems(nodes []*api.NodeInfo) (found []problem) {
 	return found
 }
 
-// removalText describes when a down node will be removed, at which point its blocks are replicated
+// removalText describes when a down node will be removed, which triggers replication of its blocks
 // to other nodes.
 func removalText(n *api.NodeInfo) string {
 	switch at := n.GetRemovalMicros(); {
@@ -160,8 +160,8 @@ func storeProblems(nodes []*api.ServerUsage) (found []problem) {
 	return found
 }
 
-// jobProblems returns the problems of continuous jobs that are failing, conflict with another job,
-// or drop most of their rows as late.
+// jobProblems returns a problem for each continuous job that is failing, conflicts with another
+// job, or drops most of its rows because they are late.
 func jobProblems(jobs []*api.StreamInfo) (found []problem) {
 	for _, j := range jobs {
 		if strings.HasPrefix(j.GetStatus(), "failing") {

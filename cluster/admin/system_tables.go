@@ -160,8 +160,8 @@ func listMetrics(ctx context.Context, c *client.Client) (listing.Table, error) {
 	return t, nil
 }
 
-// readMetric parses a line of a metrics page, either NAME VALUE or NAME{LABEL="OF"} VALUE. The
-// results label and of are nil if the line has no label.
+// readMetric parses a line of a metrics page, either NAME VALUE or NAME{LABEL="OF"} VALUE. If the
+// line has no label, the label name and label value are returned as nil.
 func readMetric(line string) (name string, label, of any, value float64, ok bool) {
 	end := strings.LastIndexByte(line, ' ')
 	if end < 0 || line[0] == '#' {

@@ -17,7 +17,7 @@ func newFileCheck(patterns []string) *patternCheck {
 	return &patternCheck{patterns: slices.Clone(patterns), given: len(patterns) > 0}
 }
 
-// has records that a server has a file with the given path.
+// has records that a file with the given path exists on a server.
 func (c *patternCheck) has(path string) {
 	c.any = true
 	c.patterns = slices.DeleteFunc(c.patterns, func(p string) bool { return logs.MatchesFile(p, path) })

@@ -64,8 +64,8 @@ func (l *LocalStore) forgetOrigins(ids ...namespace.BlockID) []namespace.BlockID
 }
 
 // Origin returns the lease under which a block was written (0 if a log entry references the block)
-// and the log index at which that was true. The origin is unknown for blocks written before this
-// server started.
+// and the log index at which the lease or entry existed. The origin is unknown for blocks written
+// before this server started.
 func (l *LocalStore) Origin(id namespace.BlockID) (lease, index uint64, known bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -194,8 +194,8 @@ func TestPowerLost(t *testing.T) {
 	}
 }
 
-// unnamed stores a block like a LocalWriter that stops before a large block's directory entry is
-// durable.
+// unnamed stores a block the way a LocalWriter would if it stopped before a large block's directory
+// entry was durable.
 func unnamed(t *testing.T, l *LocalStore, b namespace.Block, data []byte) {
 	t.Helper()
 	if len(data) <= block.MaxSmall {
@@ -342,7 +342,7 @@ func TestLiar(t *testing.T) {
 		from, to int64
 		said     []*api.BlockData
 		good     int64 // number of bytes passed to the sink
-		whole    bool  // the read succeeds
+		whole    bool  // the read is expected to succeed
 	}{
 		{"the block", b, 0, large, []*api.BlockData{sums(data), part(data)}, large, true},
 		{"the block, bit by bit", b, 0, large,

@@ -28,8 +28,8 @@ func (c *chunkCache) add(k chunkKey, data []byte) { c.ForceAdd(k, data, int64(le
 // A rangeReader reads a chunk-aligned range of a block and passes it to sink in parts.
 type rangeReader func(from, to int64, sink func(at int64, part []byte) error) error
 
-// readThrough fills dst with a block's bytes starting at off. It calls get for data that is not
-// cached.
+// readThrough fills dst with a block's bytes starting at off. It calls the get function to fetch
+// uncached data.
 func (c *chunkCache) readThrough(b namespace.Block, off int64, dst []byte, willReread bool, get rangeReader) error {
 	if off < 0 || off+int64(len(dst)) > int64(b.Length) {
 		return fmt.Errorf("cannot read bytes %d to %d of a %d-byte block", off, off+int64(len(dst)), b.Length)
@@ -44,7 +44,7 @@ func (c *chunkCache) readThrough(b namespace.Block, off int64, dst []byte, willR
 	return nil
 }
 
-// readRun reads either a run of whole chunks directly into dst, or a single chunk through the
+// readRun reads consecutive whole chunks directly into dst, or reads a single chunk through the
 // cache.
 func (c *chunkCache) readRun(b namespace.Block, off int64, dst []byte, willReread bool, get rangeReader) (int, error) {
 	size := int64(block.Chunk)

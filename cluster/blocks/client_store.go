@@ -252,11 +252,12 @@ func (w *clientWriter) run(ctx context.Context) {
 	defer close(w.done)
 	defer w.cancel()
 	w.err = w.store.call(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
-		// waitForPart checks this ctx, so wake it when this ctx is canceled. A parent context is
-		// canceled slightly earlier, and a goroutine woken by the parent would go back to sleep.
+		// Wake waitForPart when this ctx is canceled, since this is the context that it checks.
+		// Using the parent context would not work: the parent is canceled slightly earlier, so
+		// waitForPart would wake too soon and go back to sleep.
 		stop := context.AfterFunc(ctx, w.wake)
 		defer stop()
-		id := block.NewID() // an abandoned server may still be writing the previous ID
+		id := block.NewID() // use a new ID, since an abandoned server may still be writing the previous one
 		stream, err := api.NewFilesClient(conn).Stage(ctx)
 		if err != nil {
 			return err

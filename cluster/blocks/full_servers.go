@@ -11,8 +11,8 @@ import (
 )
 
 // fullServers tracks the servers that recently rejected a block for lack of space. Writers try
-// other servers first, because a large block is not buffered while it is sent and is lost if all
-// its targets reject it. The zero value is an empty set. It is safe for concurrent use.
+// other servers first, because large blocks are streamed without buffering and are lost if all
+// their target servers reject them. The zero value is an empty set. It is safe for concurrent use.
 type fullServers struct {
 	mu        sync.Mutex
 	refusedAt map[state.ID]time.Time
@@ -37,8 +37,8 @@ func (p *ReplicatedStore) writeCandidates(v *Placement, pos uint64) iter.Seq[sta
 	}
 }
 
-// fullWait is how long a writer waits for servers to be marked full in the log when only full
-// servers lack its block. Once they are marked, fewer replicas are required.
+// fullWait is how long a writer waits if all servers that lack its block are full. The wait gives
+// the log time to mark those servers as full, which lowers the required number of replicas.
 const fullWait = 5 * time.Second
 
 // membershipWait returns how long a writer should wait for a membership change after err, given the

@@ -13,7 +13,7 @@ import (
 // exhaust a server's memory.
 const (
 	maxQueuedBytes  = 64 << 20 // total queued bytes; further writes are rejected
-	maxWritingBytes = 16 << 20 // bytes passed to the store: its current and next batch
+	maxWritingBytes = 16 << 20 // bytes in the store's current and next batch
 )
 
 // errBusy is returned when too many blocks are already waiting for the disk.
@@ -71,8 +71,8 @@ func (l *LocalStore) PutSmall(ctx context.Context, h WriteHeader, small []SmallB
 	}
 }
 
-// prepareSmall admits the write, verifies each block's length and checksum, and converts the blocks
-// for the underlying store.
+// prepareSmall checks that the write is allowed, verifies each block's length and checksum, and
+// converts the blocks for the underlying store.
 func (l *LocalStore) prepareSmall(ctx context.Context, h WriteHeader, small []SmallBlock) ([]block.SmallBlock, error) {
 	if err := l.admitWrite(ctx, h); err != nil {
 		return nil, err

@@ -42,15 +42,15 @@ type LocalStore struct {
 	store   *block.Store
 	damages damageLog // damaged replicas found since startup
 
-	// read-locked to confirm replicas to other servers; write-locked to free replicas that belong
-	// elsewhere
+	// read-locked while confirming replicas to other servers; write-locked while freeing misplaced
+	// replicas
 	confirmLock sync.RWMutex
 
 	refusedAt atomic.Int64 // Unix ns of the last out-of-space error; 0 if none
 	wasFull   bool         // last result of CheckFull
 
 	queuedBytes atomic.Int64        // bytes of small blocks received but not yet written
-	writeLimit  *semaphore.Weighted // limits the queued bytes passed to store
+	writeLimit  *semaphore.Weighted // limits the bytes passed to the underlying store
 
 	mu      sync.Mutex
 	origins map[namespace.BlockID]blockOrigin // origins of stored and incoming blocks
@@ -293,7 +293,7 @@ func (w *LocalWriter) Abort() error {
 
 // Read fills p with a block's bytes starting at off, verifying their checksums. A replica that does
 // not match the checksums in its disk file is quarantined, and the error is a *block.CorruptError.
-// A replica that only differs from b is kept, because in that case b is wrong.
+// A replica that is intact but does not match b is kept, because in that case b is wrong.
 func (l *LocalStore) Read(ctx context.Context, b namespace.Block, off int64, p []byte, willReread bool) error {
 	err := l.store.Read(b, off, p, willReread)
 	var corrupt *block.CorruptError
@@ -314,7 +314,7 @@ func (l *LocalStore) ChunkChecksums(ctx context.Context, b namespace.Block) ([]u
 }
 
 // QuarantineIfDifferent reads an entire block from disk and quarantines the replica if it does not
-// match b. b must therefore come from the namespace.
+// match b. The argument b must therefore come from the namespace.
 func (l *LocalStore) QuarantineIfDifferent(ctx context.Context, b namespace.Block) error {
 	err := l.store.QuarantineIfDifferent(ctx, b)
 	var corrupt *block.CorruptError

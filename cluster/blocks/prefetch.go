@@ -22,8 +22,8 @@ import (
 // maxPerRequest is the maximum number of blocks in one request.
 const maxPerRequest = 1024
 
-// Prefetch loads the uncached small blocks in list into the cache for Read, unless the first now
-// blocks are already cached. It ignores failures, which Read reports later.
+// Prefetch loads the uncached small blocks in list into the cache for Read. It does nothing if the
+// blocks in list[:now] are already cached. It ignores failures, which Read reports later.
 func (g *ClientStore) Prefetch(ctx context.Context, list []namespace.Block, now int) {
 	if len(g.readFrom) > 0 || len(g.cache.missing(list[:now])) == 0 {
 		return

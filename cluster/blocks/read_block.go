@@ -109,8 +109,8 @@ func (p *ReplicatedStore) readFromServers(
 		}
 		again := p.Placement()
 		if again == v && !slow && away {
-			// Unresponsive servers will not recover this quickly. If all responded, the block may
-			// have moved to one that was already queried.
+			// Retrying cannot help while servers are unresponsive. If all servers responded, a
+			// retry may find a block that has moved.
 			break
 		}
 		v, patience, away = again, 5*p.slowAfter, false
@@ -190,7 +190,7 @@ func (p *ReplicatedStore) getWithTimeout(
 		err = wire.ErrSilent
 	}
 	if err != nil && errors.Is(context.Cause(ctx), slow) {
-		p.pinger.Ping(v.Addr(id)) // spare the next reader the wait if the server is down
+		p.pinger.Ping(v.Addr(id)) // if the server is down, later readers can skip it
 		err = slow
 	}
 	return n, err
@@ -228,7 +228,7 @@ func (p *ReplicatedStore) ChunkChecksums(ctx context.Context, b namespace.Block)
 	return sums, nil
 }
 
-// FetchCopy copies a block to this server's disk from the given servers or, if from is empty, from
+// FetchCopy copies a block to this server's disk from the given servers or, if none are given, from
 // any server that may have it.
 //
 // If a local replica already exists, FetchCopy verifies it. A damaged replica is quarantined and

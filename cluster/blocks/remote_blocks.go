@@ -145,7 +145,7 @@ func (p *ReplicatedStore) putSmall(
 	return checkHolder(id, resp)
 }
 
-// requestFetch asks a server to fetch a block from the servers in from.
+// requestFetch asks a server to fetch a block from the given source servers.
 func (p *ReplicatedStore) requestFetch(
 	ctx context.Context, v *Placement, id state.ID, h WriteHeader, b namespace.Block, from []state.ID,
 ) (state.Holder, error) {
@@ -168,7 +168,7 @@ func (p *ReplicatedStore) requestFetch(
 }
 
 // getFrom reads the chunk-aligned range [from, to) of a block from one server and passes it to sink
-// in verified parts of whole chunks. done is the number of bytes that sink accepted.
+// in verified parts of whole chunks. It returns the number of bytes that sink accepted.
 func (p *ReplicatedStore) getFrom(
 	ctx context.Context, v *Placement, id state.ID, b namespace.Block, from, to int64, sink func([]byte) error,
 ) (done int64, err error) {
@@ -298,9 +298,9 @@ func checkPiece(b namespace.Block, sums []uint32, off, to int64, data []byte) er
 	return nil
 }
 
-// QueryBlocks asks a server which of the blocks in list it has. If read is set, the server counts
-// only the blocks that it can read intact from disk. QueryBlocks returns an error if the server
-// does not respond or has a newer ring than v.
+// QueryBlocks asks a server which of the blocks in list it has. If the read flag is set, the server
+// counts only the blocks that it can read intact from disk. QueryBlocks returns an error if the
+// server does not respond or has a newer ring than v.
 func (p *ReplicatedStore) QueryBlocks(
 	ctx context.Context, v *Placement, id state.ID, list []namespace.Block, read bool,
 ) ([]bool, error) {

@@ -21,8 +21,8 @@ const maxMessageBytes = 1 << 20
 
 // PutSmall stores small blocks as a group at one random ring position, so that each server can
 // write and sync them together. It returns the blocks in the same order as data, and the servers
-// that store them. If too few servers do, the error matches ErrTooFewCopies. PutSmall does not
-// retain data.
+// that store them. If too few servers store them, the error matches ErrTooFewCopies. PutSmall does
+// not retain data.
 func (p *ReplicatedStore) PutSmall(
 	ctx context.Context, h WriteHeader, data [][]byte,
 ) ([]namespace.Block, []state.Holder, error) {
@@ -90,7 +90,7 @@ func (p *ReplicatedStore) putGroup(
 	if g.inFlight == 0 || err != nil {
 		cancel()
 	} else {
-		// ctx may be long-lived, so a hung target could hold the group forever
+		// ctx may be long-lived, so cancel writes to hung servers after a timeout
 		time.AfterFunc(slowGroupFactor*p.slowAfter, cancel)
 	}
 	return holders, err
@@ -123,7 +123,7 @@ func (g *smallGroup) storeReplicas(ctx context.Context) ([]state.Holder, error) 
 			}
 			complaints = append(complaints, fmt.Sprintf("%s: %v", g.placement.Name(a.node), a.err))
 			g.sendToNext(ctx)
-		case <-slow.C: // keep waiting for slow servers, but also try as many others
+		case <-slow.C: // keep waiting for the slow servers, but also try one substitute for each
 			for range needed - len(holders) {
 				g.sendToNext(ctx)
 			}

@@ -245,7 +245,7 @@ func TestLateCopy(t *testing.T) {
 // or an earlier incarnation stored.
 func TestOtherServer(t *testing.T) {
 	for name, tc := range map[string]struct {
-		first, later state.Holder // responders to the first and the later messages
+		first, later state.Holder // servers that respond to the first message and to later messages
 		why          string
 	}{
 		"the server":             {holder(2), holder(2), ""},

@@ -45,8 +45,8 @@ func (c *sharedPiece) release() {
 	}
 }
 
-// replicaWriter sends a block to one server. Its goroutine drains queue and then finishes the block
-// that it receives on end.
+// replicaWriter sends a block to one server. Its goroutine sends the queued parts and then finishes
+// the block received from the end channel.
 type replicaWriter struct {
 	node   state.ID
 	queue  chan *sharedPiece
@@ -186,7 +186,7 @@ func (w *ReplicatedWriter) flush() error {
 		select {
 		case l.queue <- c:
 		case <-slow.C:
-			slow.Reset(time.Millisecond) // the timeout has expired for the other servers too
+			slow.Reset(time.Millisecond) // don't wait the full timeout again for the other servers
 			l.gaveUp = true
 			l.cancel()
 			c.release()
@@ -228,8 +228,8 @@ func (w *ReplicatedWriter) errorSummary() string {
 	return strings.Join(said, "; ")
 }
 
-// Finish completes the block and returns the servers that store it. If too few servers do, the
-// error matches ErrTooFewCopies.
+// Finish completes the block and returns the servers that store it. If too few servers store it,
+// the error matches ErrTooFewCopies.
 func (w *ReplicatedWriter) Finish() (namespace.Block, []state.Holder, error) {
 	err := w.flush()
 	w.endReplicas(err == nil)
@@ -380,7 +380,7 @@ func (p *ReplicatedStore) ensureWithRetry(
 }
 
 // waitForChange waits until the membership changes or slowAfter elapses. It returns false if the
-// deadline end passes or the wait is canceled first.
+// deadline passes or the wait is canceled first.
 func (p *ReplicatedStore) waitForChange(ctx context.Context, previous *state.State, end time.Time) bool {
 	again := time.Now().Add(p.slowAfter)
 	for time.Now().Before(end) {

@@ -138,7 +138,7 @@ func (s *Service) Get(req *api.GetRequest, stream grpc.ServerStreamingServer[api
 	})
 }
 
-// serveRange responds to a GetRequest with data from read.
+// serveRange responds to a GetRequest with data from the given read function.
 func (p *ReplicatedStore) serveRange(req *api.GetRequest, stream grpc.ServerStreamingServer[api.BlockData],
 	read func(b namespace.Block, from, to int64, sink func([]byte) error) error,
 	sums func(context.Context, namespace.Block) ([]uint32, error),

@@ -32,7 +32,7 @@ func (c *Client) callUntilAnswered(
 		ctx, cancel = context.WithTimeout(ctx, c.cfg.RetryTimeout)
 		defer cancel()
 	}
-	var failing time.Time // time since which an unbounded call has made no progress
+	var failing time.Time // when an unbounded call last made progress
 	reached := false
 	losses := 0 // calls abandoned because the node was silent
 	last := wire.ErrSilent
@@ -73,7 +73,7 @@ func (c *Client) callUntilAnswered(
 				last = fmt.Errorf("%s: %w", addr, why)
 			case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Unknown, codes.Internal:
 				mayHaveTakenEffect = mayHaveTakenEffect || seen.sent.Load() && !isLeaderUnreachable(err)
-				c.pingAll() // immediate failures do not show how long a node has been silent
+				c.pingAll() // a call that fails immediately does not show how long the node has been silent
 			case codes.PermissionDenied, codes.Unauthenticated:
 				denied = why // a lagging node may not know a new token yet
 			default:

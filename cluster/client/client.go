@@ -45,8 +45,8 @@ type Config struct {
 	Token       string        // sent only over TLS
 	NodeTimeout time.Duration // timeout for one node; default 5s
 	// RetryTimeout is how long a call is retried while all nodes fail. If it is 0, the call is
-	// retried until its context is canceled. For an unbounded call, the time is measured from the
-	// last progress.
+	// retried until its context is canceled. For an unbounded call, the timeout restarts whenever
+	// the call makes progress.
 	RetryTimeout time.Duration
 	// Headers are sent with every call.
 	Headers map[string]string

@@ -201,7 +201,7 @@ func TestWindow(t *testing.T) {
 func TestClock(t *testing.T) {
 	type calls = [2]int // Propose and Status calls, including the initial proposal
 	for name, test := range map[string]struct {
-		then  answer // nil means the state machine responds
+		then  answer // if nil, the state machine responds
 		ahead time.Duration
 		want  error
 		calls calls
@@ -247,7 +247,8 @@ func TestClock(t *testing.T) {
 	}
 }
 
-// twice returns an answer that treats the second proposal differently from all the others.
+// twice returns an answer that gives one response to the second proposal and another response to
+// all the rest.
 func twice(one, others answer) answer {
 	return func(ctx context.Context, n int, e state.Entry) (*api.ProposeResponse, error) {
 		if n == 1 {

@@ -150,7 +150,8 @@ func does(code codes.Code, message string) answer {
 	}
 }
 
-// first returns an answer that treats the first proposal differently from all later ones.
+// first returns an answer that gives one response to the first proposal and another response to all
+// later ones.
 func first(one, others answer) answer {
 	return func(ctx context.Context, n int, e state.Entry) (*api.ProposeResponse, error) {
 		if n == 0 {

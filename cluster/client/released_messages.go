@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Released servers identify a few responses only by their text. These strings are part of the
-// protocol: do not reword them.
+// A few responses from released servers can be identified only by their message text. These strings
+// are part of the protocol: do not reword them.
 
 // clockAhead is the text of coordinator.ErrClock.
 const clockAhead = "the clock of who sent the request is too far ahead of the cluster's"
@@ -31,7 +31,7 @@ var noConnection = []string{
 }
 
 // isLeaderUnreachable reports whether the contacted node could not connect to the leader, in which
-// case it forwards gRPC's error.
+// case the node forwards gRPC's error.
 func isLeaderUnreachable(err error) bool {
 	return status.Code(err) == codes.Unavailable && slices.ContainsFunc(noConnection, func(begins string) bool {
 		return strings.HasPrefix(status.Convert(err).Message(), begins)

@@ -109,9 +109,9 @@ func (h *Change) Send(
 	return o, err
 }
 
-// sendOnce sends the change, stamped with the estimated cluster time. retry reports that only the
-// timestamp was rejected. In that case one of the clocks has been changed, and the next attempt
-// fetches the cluster's time again.
+// sendOnce sends the change, stamped with the estimated cluster time. The retry result is true if
+// only the timestamp was rejected. In that case one of the clocks has been changed, and the next
+// attempt fetches the cluster's time again.
 func (h *Change) sendOnce(
 	ctx context.Context, call func(context.Context, grpc.ClientConnInterface, Stamp) (*api.ProposeResponse, error),
 ) (o Outcome, retry bool, err error) {
@@ -138,7 +138,9 @@ func (h *Change) sendOnce(
 		return Outcome{}, ahead && !maybe, err
 	}
 	refusal := DecodeRefusal(resp.GetRefusal())
-	if errors.Is(refusal, state.ErrStale) { // too old to deduplicate, so retry only if no attempt can have been applied
+	// the request is too old to deduplicate, so retry only if no earlier attempt could have been
+	// applied
+	if errors.Is(refusal, state.ErrStale) {
 		c.forgetTime()
 		return Outcome{}, !maybe, fmt.Errorf("%w: %w", ErrUnknown, refusal)
 	}

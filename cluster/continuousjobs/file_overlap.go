@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// overlapReason returns the reason why a job with the files own conflicts with the job named other,
-// which has the files theirs. It returns "" if there is no conflict.
+// overlapReason returns the reason why a job's files conflict with the files of another job, or ""
+// if there is no conflict.
 func overlapReason(own JobFiles, other string, theirs JobFiles) string {
 	for _, path := range own.Writes {
 		for _, their := range theirs.Writes {
@@ -64,8 +64,8 @@ func isFollowed(path, target string) bool {
 	return found && err == nil
 }
 
-// findOverlap returns the first job that conflicts with spec, and the reason. If spec replaces the
-// job before, conflicts that before already had are ignored.
+// findOverlap returns the first job that conflicts with spec, and the reason. If spec replaces an
+// existing job, that job's existing conflicts are ignored.
 func (s *Supervisor) findOverlap(
 	now *state.State, spec state.ContinuousJobSpec, before *state.ContinuousJob,
 ) (other, reason string) {

@@ -53,8 +53,8 @@ type JobFiles struct {
 // QueryFunc runs a graph on the cluster.
 type QueryFunc = func(context.Context, *dag.Graph, *task.Runtime, *task.Stats) (*task.Report, error)
 
-// Status is the progress of a loop, which reports it after each epoch and periodically in between.
-// Counters cover the entire lifetime of the job.
+// Status describes the progress of a loop. The loop reports it after each epoch and periodically in
+// between. Counters cover the entire lifetime of the job.
 type Status struct {
 	Epoch      uint64
 	LagBytes   int64 // input bytes not yet read

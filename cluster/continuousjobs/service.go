@@ -118,7 +118,9 @@ func (s *Service) admitJob(
 		if why := s.unsupportedReason(ctx, e.Kind); why != "" {
 			return e, before, &state.Refusal{Reason: errOldServers, Name: e.Spec.Name, Detail: why}, nil
 		}
-		if !known || e.Stream != 0 { // otherwise the name is taken, possibly by an earlier try of this request
+		// skip the check if the name already exists, possibly from an earlier attempt of this
+		// request
+		if !known || e.Stream != 0 {
 			if other, why := s.Supervisor.findOverlap(before, e.Spec, job); why != "" {
 				return e, before, &state.Refusal{
 					Reason: fmt.Errorf("conflicts with job %s", other), Name: e.Spec.Name, Detail: why,

@@ -213,7 +213,7 @@ type loop struct {
 	drainOnce sync.Once
 	done      chan struct{}
 
-	revoked bool // the job is no longer assigned here; revoked and ended are guarded by s.mu
+	revoked bool // the job is no longer assigned here; s.mu guards this field and the next
 	ended   bool
 
 	mu         sync.Mutex

@@ -10,8 +10,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestAdmissible checks that an entry keeps its client's time unless that is too far ahead, and
-// gets the current time if it has no client. The same applies to each part of a batch.
+// TestAdmissible checks that an entry keeps its client's timestamp unless the timestamp is too far
+// ahead, and that an entry without a client gets the current time. The same applies to each part of
+// a batch.
 func TestAdmissible(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		now := time.Now().UnixMicro()

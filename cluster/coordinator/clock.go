@@ -19,8 +19,9 @@ const ClockSlack = 60 * 1e6
 const clockCheckInterval = time.Minute
 
 // correctClock compares this node's clock with those of the other voters until a majority agrees
-// with it or all have responded. If the clock is far from the majority's, the cluster uses the
-// majority's time. If no majority agrees on a time, the clock is left unchanged.
+// with it or all have responded. If this node's clock is far from the time that a majority agrees
+// on, the cluster uses that time instead. If no majority agrees on a time, the clock is left
+// unchanged.
 func (c *Coordinator) correctClock() {
 	ctx, cancel := context.WithTimeout(c.ctx, c.cfg.Timing.Heartbeat)
 	defer cancel()
@@ -68,7 +69,7 @@ type clock struct {
 	correction time.Duration
 }
 
-// set sets the clock to now plus correction, and returns the previous correction.
+// set updates the clock to the current time plus correction, and returns the previous correction.
 func (c *clock) set(now time.Time, correction time.Duration) (previous time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -85,7 +86,7 @@ func (c *clock) now() int64 {
 }
 
 // fetchClockOffset measures how far another node's clock is ahead of this node's, and sends the
-// result on offset unless ctx is canceled first.
+// result on the offset channel unless ctx is canceled first.
 func (c *Coordinator) fetchClockOffset(ctx context.Context, addr string, offset chan<- time.Duration) {
 	began := c.cfg.Now()
 	standing, err := c.cfg.FetchStatus(ctx, addr)

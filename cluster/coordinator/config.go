@@ -22,8 +22,8 @@ type Config struct {
 	DownAfter  time.Duration // how long a node must be dead in gossip to be marked down
 	EvictAfter time.Duration // how long a node must be down to be evicted; 0 means never
 
-	// MetAddress returns a node's address if this node has seen a newer incarnation of it than the
-	// log has, and "" otherwise. It must be safe for concurrent use.
+	// MetAddress returns a node's address if this node has seen an incarnation of that node that is
+	// newer than the one in the log. Otherwise it returns "". It must be safe for concurrent use.
 	MetAddress func(state.ID) string
 	// IsAlive reports whether this incarnation of a node is alive in gossip.
 	IsAlive func(id state.ID, incarnation uint64) bool

@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// confirmingTransport is a Raft transport that records, for each peer, the start time of the latest
-// call whose response accepted this node as the leader.
+// confirmingTransport is a Raft transport that tracks the calls in which a peer accepted this node
+// as the leader. It records the start time of the latest such call for each peer.
 //
 // Raft's VerifyLeader counts every response that arrives after it is called, even responses to
 // older calls. A leader that was paused would therefore trust stale responses in its socket
@@ -20,11 +20,12 @@ type confirmingTransport struct {
 
 	mu       sync.Mutex
 	term     uint64
-	accepted map[raft.ServerID]time.Time // start of each node's latest accepted call in term
+	accepted map[raft.ServerID]time.Time // start time of each node's latest accepted call in this term
 
-	leads   func(term uint64, id raft.ServerID) bool // reports whether this node leads in term and replicates to id
-	done    <-chan struct{}                          // closed when this node is stopping
-	delayed map[raft.ServerID]chan struct{}          // closed when the node responds
+	// reports whether this node is the leader in the given term and replicates to id
+	leads   func(term uint64, id raft.ServerID) bool
+	done    <-chan struct{}                 // closed when this node is stopping
+	delayed map[raft.ServerID]chan struct{} // closed when the node responds
 }
 
 // AppendEntries implements raft.Transport.
@@ -69,7 +70,7 @@ const delayCheckInterval = time.Second
 
 // waitForHeartbeatAnswer delays the error of a failed call until the node responds to a heartbeat.
 // Raft backs off for up to ten seconds after failed calls. A node that came back during the backoff
-// would receive no entries until it ended, and its clients would have to wait.
+// would receive no entries until the backoff ended, and its clients would have to wait.
 func (t *confirmingTransport) waitForHeartbeatAnswer(id raft.ServerID, term uint64) {
 	if t.leads == nil {
 		return

@@ -35,8 +35,9 @@ type Coordinator struct {
 	lastAtOpen uint64 // last log index at startup
 	inFlight   *semaphore.Weighted
 
-	leadingSince  atomic.Int64  // Unix ns at which this node became leader
-	readyTerm     atomic.Uint64 // term in which this node leads and has applied all earlier terms, or 0
+	leadingSince atomic.Int64 // Unix ns at which this node became leader
+	// term in which this node is leader and has applied all entries from earlier terms; otherwise 0
+	readyTerm     atomic.Uint64
 	reads         *batchqueue.Queue[chan error]
 	wake          chan struct{}
 	notifyRequest chan struct{} // signals runNotifier
@@ -260,9 +261,9 @@ func (c *Coordinator) apply(ctx context.Context, data []byte) (state.Result, uin
 }
 
 // awaitInBackground waits for a Raft future in a goroutine. Some futures never complete once Raft
-// shuts down, such as an entry that is waiting for the state machine. Futures have a shutdown
-// channel for this case, but Raft sets it on only some of them, so it is set here if missing. Only
-// the Error method reads that channel.
+// shuts down, such as those for entries that are waiting for the state machine. Futures have a
+// shutdown channel for this case, but Raft does not always set it, so this function sets it if it
+// is missing. Only the Error method reads that channel.
 func (c *Coordinator) awaitInBackground(f raft.Future) <-chan error {
 	if v := reflect.ValueOf(f); v.Kind() == reflect.Pointer && v.Elem().Kind() == reflect.Struct {
 		if end := v.Elem().FieldByName("ShutdownCh"); end.CanSet() &&
@@ -378,7 +379,7 @@ func (c *Coordinator) Read(ctx context.Context) (*state.State, error) {
 
 // verifyReads confirms leadership with a majority, once for each batch of waiting reads. That is
 // sufficient because this node applies changes of the current term before acknowledging them, and
-// applied those of earlier terms before it became ready.
+// it applied the changes of earlier terms before it became ready.
 func (c *Coordinator) verifyReads() {
 	const most = 1 << 16
 	for {
@@ -407,7 +408,7 @@ func (c *Coordinator) verifyLeadership() error {
 		if err := c.await(c.raft.VerifyLeader()); err != nil {
 			return fmt.Errorf("%w: %w", ErrUnavailable, err)
 		}
-		if c.raft.CurrentTerm() != term { // lost and regained leadership
+		if c.raft.CurrentTerm() != term { // this node lost and regained leadership
 			return c.notLeaderError()
 		}
 		if c.transport.hasMajoritySince(serverID(c.cfg.ID), term, began, c.servers()) {

@@ -13,8 +13,8 @@ import (
 )
 
 // MakeOnlyVoter rewrites a server's stores so that node is the only voter. It must be called before
-// a coordinator is opened on them. change receives the state after all log entries, including
-// possibly uncommitted ones, and returns the state to continue from.
+// a coordinator is opened on them. The change function receives the state after all log entries,
+// including possibly uncommitted ones, and returns the state to continue from.
 //
 // An error or crash before the new snapshot is complete leaves the stores unchanged. After that
 // point, IsOnlyVoter reports true, and an interrupted MakeOnlyVoter must be called again.
@@ -73,7 +73,8 @@ func (n nextIndexStore) Create(
 	return n.SnapshotStore.Create(version, index+1, term, conf, confIndex, trans)
 }
 
-// logReplayer is a state machine that replays the contents of the stores and then applies change.
+// logReplayer is a state machine that replays the contents of the stores and then applies the
+// change function.
 type logReplayer struct {
 	state  *state.State
 	change func(*state.State) (*state.State, error)

@@ -48,7 +48,8 @@ func (r *refusals) record(id state.ID, incarnation uint64, refused bool) {
 	}
 }
 
-// refusedSince reports whether an incarnation of a node is refusing connections, and since when.
+// refusedSince reports whether an incarnation of a node is refusing connections, and returns the
+// time of the first refusal.
 func (r *refusals) refusedSince(id state.ID, incarnation uint64) (time.Time, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

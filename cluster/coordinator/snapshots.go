@@ -150,8 +150,8 @@ const (
 	snapshotCheckInterval = 2 * time.Second
 	snapshotRetryInterval = time.Minute
 	minSnapshotEntries    = 4096
-	// filesPerEntry is roughly the number of files that a snapshot can write in the time it takes
-	// to replay one entry.
+	// filesPerEntry is roughly the number of files that can be written to a snapshot in the time it
+	// takes to replay one entry.
 	filesPerEntry = 16
 )
 

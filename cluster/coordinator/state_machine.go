@@ -102,7 +102,8 @@ func (m *stateMachine) replace(copied *state.State, log raft.LogStore) error {
 	return nil
 }
 
-// applyLogged applies the log entries from first to last to s, and returns the resulting state.
+// applyLogged applies the log entries in the range [first, last] to s, and returns the resulting
+// state.
 func applyLogged(s *state.State, log raft.LogStore, first, last uint64) (*state.State, error) {
 	for i := first; i <= last; i++ {
 		var l raft.Log
@@ -126,7 +127,9 @@ func (m *stateMachine) Snapshot() (raft.FSMSnapshot, error) { return snapshot{m.
 func (m *stateMachine) Restore(r io.ReadCloser) error {
 	s, err := state.Restore(r)
 	if err != nil {
-		if m.open.Load() { // Raft would refetch it forever. At startup, it falls back to the previous snapshot.
+		// A running Raft would refetch the snapshot forever. At startup, Raft falls back to the
+		// previous snapshot.
+		if m.open.Load() {
 			m.watchdog.fail(
 				fmt.Errorf("cannot read a coordinator snapshot; run the same rainsql version as the leader: %w", err))
 		}

@@ -94,7 +94,7 @@ func isReadable(snapshots raft.SnapshotStore, id string) bool {
 	return err == nil && r.Close() == nil
 }
 
-// shortenedLog is a view of a log that hides the entries after last.
+// shortenedLog is a view of a log that hides all entries after a given index.
 type shortenedLog struct {
 	raft.LogStore
 	last uint64

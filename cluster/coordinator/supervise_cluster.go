@@ -79,7 +79,7 @@ func (c *Coordinator) advanceLogTime() {
 }
 
 // proposeEmpty proposes an empty entry, which only advances the log's time. If that fails, it logs
-// onFailure.
+// the onFailure message.
 func (c *Coordinator) proposeEmpty(onFailure string) {
 	if _, _, err := c.Propose(c.ctx, state.Entry{Kind: state.Tick}); err != nil {
 		c.cfg.Logger.Debug(onFailure, zap.Error(err))

@@ -38,7 +38,7 @@ func openLogFile(path string) (*logFile, error) {
 	return &logFile{db}, nil
 }
 
-// guard calls do and converts a bbolt panic or memory fault to an error.
+// guard calls the given function and converts a bbolt panic or memory fault to an error.
 func guard(do func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
@@ -49,8 +49,8 @@ func guard(do func() error) (err error) {
 	return do()
 }
 
-// findDamage scans the entries starting at from, or at the first entry if from is 0. It returns the
-// first damaged or missing entry or, if all are intact, the last index.
+// findDamage scans the entries starting at the given index, or at the first entry if the index is
+// 0. It returns the first damaged or missing entry or, if all are intact, the last index.
 func (f *logFile) findDamage(from uint64) (last uint64, damage *DamagedEntryError) {
 	next := from
 	err := guard(func() error {
@@ -93,7 +93,7 @@ func (f *logFile) findDamage(from uint64) (last uint64, damage *DamagedEntryErro
 	return max(next, 1) - 1, nil
 }
 
-// copyFrom copies the vote and the entries starting at first to a new file.
+// copyFrom writes a new file that contains the vote and all entries from the given index onward.
 func (f *logFile) copyFrom(first uint64, path string) (err error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -60,8 +60,8 @@ func (l watchedLog) GetLog(index uint64, log *raft.Log) error {
 // measured speed.
 const firstDeletion = 64
 
-// DeleteRange deletes entries from either end of the log, working inward so that the remaining log
-// never has a gap.
+// DeleteRange deletes entries from either end of the log, starting with the outermost entries so
+// that the remaining log never has a gap.
 func (l watchedLog) DeleteRange(first, last uint64) error {
 	end, err := l.LastIndex()
 	if err != nil {

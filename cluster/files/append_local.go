@@ -52,7 +52,7 @@ func (s *Service) StageLocal(
 	return blocks.EncodeError(err)
 }
 
-// forwardStage forwards a request to the server that it names.
+// forwardStage forwards a request to the server named in the request.
 func (s *Service) forwardStage(
 	ctx context.Context, v *blocks.Placement, id state.ID, req *api.StageLocalRequest,
 	to grpc.ServerStreamingServer[api.StageLocalResponse],
@@ -96,8 +96,8 @@ func (e *localFileError) Error() string {
 	return fmt.Sprintf("%s: %v", e.path, e.err)
 }
 
-// stageFile stores a local file as blocks and calls report for each block. It reads up to the size
-// that the file had when it was opened.
+// stageFile stores a local file as blocks and calls the report function for each block. It reads up
+// to the size that the file had when it was opened.
 func (s *Service) stageFile(
 	ctx context.Context, h blocks.WriteHeader, path string, report func(*api.StageResponse) error,
 ) error {
@@ -159,7 +159,7 @@ func openRegular(path string, open func(string) (*os.File, error)) (*os.File, in
 	return f, info.Size(), nil
 }
 
-// copyExactly copies exactly n bytes from in to w.
+// copyExactly copies exactly n bytes from the input to w.
 func copyExactly(ctx context.Context, w io.Writer, in io.Reader, n int64) error {
 	buf := make([]byte, min(n, 1<<20))
 	for n > 0 && ctx.Err() == nil {

@@ -19,8 +19,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// answers is a fake cluster whose leader responds to successive batches with the responses in list,
-// until they run out.
+// answers is a fake cluster whose leader replies to successive batches with a scripted list of
+// responses, until the list runs out.
 type answers struct {
 	*leader
 	list  []*api.ProposeResponse
@@ -45,8 +45,9 @@ func (*answers) StateWithoutLeader() (*state.State, error)                      
 func (*answers) Now() time.Time                                                 { return time.Now() }
 func (*answers) MayReadPrivate() bool                                           { return true }
 
-// TestAppender checks that each append in a group gets exactly one response, whatever the leader
-// returns and whether or not a caller is waiting, and that close does not hang.
+// TestAppender checks that each append in a group gets exactly one response, regardless of what the
+// leader returns and whether a caller is waiting. It also checks that closing the appender does not
+// hang.
 func TestAppender(t *testing.T) {
 	refused := func(cause error) *api.ProposeResponse {
 		return &api.ProposeResponse{Refusal: client.EncodeRefusal(cause)}

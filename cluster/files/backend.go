@@ -179,8 +179,8 @@ func (b *Backend) Open(ctx context.Context, name string) (sdfs.Content, error) {
 	return sdfs.Content{File: m.file, Release: func() { b.pins.removePin(pin) }}, nil
 }
 
-// reportCopyTime calls onStale if a response was served from a server's local copy of the log. at
-// is the time of that copy in microseconds, or 0 for an up-to-date response.
+// reportCopyTime calls onStale if a response was served from a server's local copy of the log. The
+// at argument is the time of that copy in microseconds, or 0 for an up-to-date response.
 func (b *Backend) reportCopyTime(at int64) {
 	if at != 0 && b.onStale != nil {
 		b.onStale(time.UnixMicro(at).UTC())
@@ -223,8 +223,8 @@ func (b *Backend) open(ctx context.Context, pinID uint64, req *api.OpenRequest) 
 	return m, err
 }
 
-// openTimeout is the timeout for opening a file. It is half the time for which a new leader retains
-// all blocks in case they are protected by pins that it has not seen yet.
+// openTimeout is the timeout for opening a file. It is half of the period during which a new leader
+// retains all blocks. The leader does so because it may not have seen all pins yet.
 const openTimeout = PinDuration / 2
 
 // NewBlock implements sdfs.Backend.
@@ -478,7 +478,8 @@ func (b *Backend) holdersOf(list []namespace.Block) (leases []uint64, holders st
 // were stored.
 const maxProposals = 8
 
-// ensureCopies replicates each block to enough servers, after a backoff that grows with try.
+// ensureCopies replicates each block to enough servers, after a backoff that grows with the attempt
+// number.
 func (b *Backend) ensureCopies(ctx context.Context, list []namespace.Block, try int) error {
 	if try == maxProposals {
 		return errors.New("the cluster membership is changing too quickly")

@@ -88,7 +88,8 @@ func (c *filesCheck) checkRange(ctx context.Context, from, to uint64) error {
 	p.nodes = slices.DeleteFunc(p.nodes, func(n *state.Node) bool { return c.silent[n.ID] != "" })
 	p.gatherBlocks()
 	// Fetch the damage counts first. A server that finds a damaged replica fetches the block from
-	// the others, which may then detect their own damage before their check starts.
+	// other servers. Those servers may then detect damage in their own replicas before their checks
+	// start.
 	known := make([]*int64, len(p.nodes))
 	forEachServer(p.nodes, func(i int, n *state.Node) { known[i] = p.fetchKnownDamages(ctx, n) })
 	errs := make([]error, len(p.nodes))
@@ -168,7 +169,7 @@ type ringRangeCheck struct {
 
 	names  []string // file names
 	blocks []namedBlock
-	words  int      // number of words in whole per block
+	words  int      // number of bitmap words per block
 	whole  []uint64 // per block, a bitmap of the servers with an intact replica
 	bad    []damagedCopy
 }
@@ -234,8 +235,8 @@ func (p *ringRangeCheck) fetchKnownDamages(ctx context.Context, n *state.Node) *
 	return &bad
 }
 
-// checkServer asks a server to read its replicas and report any damage beyond the first
-// knownDamage.
+// checkServer asks a server to read its replicas and report any damage, skipping the first
+// knownDamage damaged replicas.
 func (p *ringRangeCheck) checkServer(ctx context.Context, i int, n *state.Node, knownDamage *int64) error {
 	store, err := p.s.blocksClient(p.view, n.ID)
 	if err != nil {

@@ -48,7 +48,7 @@ func (r *ClusterStore) ReadingOnlyFrom(node state.ID, onStaleNames func(at time.
 	return sdfs.NewStore(b, ClientBlockSizes)
 }
 
-// Locate returns the servers that store each block of a file, and the servers that should.
+// Locate returns the servers that store each block of a file, and the servers that should store it.
 func (r *ClusterStore) Locate(ctx context.Context, name string) ([]*api.LocateResponse, error) {
 	if err := sdfs.CheckName(name); err != nil {
 		return nil, err
@@ -123,8 +123,8 @@ func (r *ClusterStore) Merge(ctx context.Context, name string) (before, after in
 }
 
 // Check asks all servers to verify all their replicas, and returns the problems found. If repair is
-// set, missing replicas are restored. progress receives the number of bytes read and the estimated
-// total. If the coordinating server fails, another server restarts the check.
+// set, missing replicas are restored. The progress function receives the number of bytes read and
+// the estimated total. If the coordinating server fails, another server restarts the check.
 func (r *ClusterStore) Check(
 	ctx context.Context, repair bool, progress func(done, total int64),
 ) (faults []*api.FileFault, report *api.FilesCheckReport, err error) {
@@ -192,7 +192,7 @@ func (b *Backend) appendLocal(ctx context.Context, node state.ID, path, name str
 		e.Blocks = append(e.Blocks, blk)
 		size += int64(blk.Length)
 	}
-	if len(parts) == 0 { // appending an empty file only creates a missing destination
+	if len(parts) == 0 { // an empty file adds no data, but creates the destination if it is missing
 		if _, err := b.Stat(ctx, name); !errors.Is(err, sdfs.ErrNotFound) {
 			return 0, err
 		}

@@ -20,7 +20,7 @@ import (
 const (
 	leaseTime     = 30 * time.Minute // lifetime after opening or renewal
 	leaseRenew    = 10 * time.Minute // renewal interval
-	leaseRotation = time.Minute      // approximate time that a lease is used for new blocks, or kept while idle
+	leaseRotation = time.Minute      // roughly how long a lease is used for new blocks or kept while idle
 	leaseWait     = 10 * time.Second // timeout for opening a lease
 )
 
@@ -50,10 +50,10 @@ type leaseManager struct {
 type lease struct {
 	index   uint64 // log index at which the lease was opened
 	since   time.Time
-	used    time.Time // time of the last acquire
+	used    time.Time // when the lease was last acquired
 	renewed time.Time
 	users   int  // number of blocks or groups that may still be committed
-	expired bool // close once unused, because it is old or a write failed
+	expired bool // the lease is old or a write failed, so close it once it is unused
 }
 
 func newLeases(cl *client.Client) *leaseManager {
@@ -139,7 +139,7 @@ func (l *leaseManager) hasEndedInLog(id uint64, one *lease) bool {
 	return s.Index() >= one.index && !s.Files().IsLeaseOpen(id)
 }
 
-// release releases one use of a lease.
+// release decrements the user count of a lease.
 func (l *leaseManager) release(id uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -152,8 +152,8 @@ func (l *leaseManager) release(id uint64) {
 	}
 }
 
-// releaseUnnamed releases a use whose blocks will never be committed. It marks the lease as
-// expired, so that the blocks are collected soon.
+// releaseUnnamed releases a lease for a user whose blocks will never be committed. It marks the
+// lease as expired, so that the blocks are collected soon.
 func (l *leaseManager) releaseUnnamed(id uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -209,8 +209,8 @@ func (l *leaseManager) propose(ctx context.Context, kind namespace.Kind, id uint
 	return o.Index, nil
 }
 
-// expiredWait is the delay before expired leases are closed. It batches them and limits the rate at
-// which new leases are opened.
+// expiredWait is the delay before expired leases are closed. The delay lets them be closed in
+// batches and limits the rate at which new leases are opened.
 const expiredWait = time.Second
 
 // renewAll renews the leases that are in use and closes the others.

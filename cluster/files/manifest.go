@@ -61,8 +61,8 @@ func decodeFile(f *api.File) *namespace.File {
 	}
 }
 
-// sendManifest streams a file's manifest to a client. first is the first message, to which
-// sendManifest adds the file.
+// sendManifest streams a file's manifest to a client. It adds the file's metadata to the given
+// first message.
 func sendManifest(
 	stream grpc.ServerStreamingServer[api.OpenResponse], first *api.OpenResponse, name string, f *namespace.File,
 ) error {

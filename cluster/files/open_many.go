@@ -19,7 +19,7 @@ import (
 const (
 	maxOpened       = 4096     // files per request
 	maxInlineBytes  = 64 << 10 // largest file whose contents are included
-	maxListedBlocks = 64       // most blocks that are listed for a file
+	maxListedBlocks = 64       // maximum number of blocks listed for a file
 	maxMessageBytes = 1 << 20  // approximate message size
 	eachFileCost    = 128      // approximate overhead in bytes per file
 )

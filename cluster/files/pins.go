@@ -18,8 +18,8 @@ const (
 	pinRenew    = 20 * time.Second
 )
 
-// pinManager reports to the leader the log index at which the oldest open file was opened. Blocks
-// released after that index are not deleted while the file is open.
+// pinManager tracks open files and reports to the leader the log index at which the oldest one was
+// opened. Blocks released after that index are not deleted while the file is open.
 type pinManager struct {
 	cl      *client.Client
 	session uint64
@@ -37,7 +37,7 @@ type pinManager struct {
 
 // pinnedFile is a file that is open or being opened.
 type pinnedFile struct {
-	index   uint64 // log index of the open, or a lower bound; 0 if unknown
+	index   uint64 // log index at which the file was opened, or a lower bound; 0 if unknown
 	settled bool
 }
 
@@ -48,13 +48,14 @@ func newPins(cl *client.Client) *pinManager {
 }
 
 // addPin records that a file is being opened, and returns the pin's ID and the request to send to
-// the leader. at is the log index of an earlier version of the file, or 0 for the current version.
+// the leader. The at argument is the log index of an earlier version of the file, or 0 for the
+// current version.
 func (p *pinManager) addPin(at uint64) (uint64, *api.PinRequest) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.next++
 	if at == 0 {
-		at = p.latest // the open will see a state at least this recent
+		at = p.latest // the file will be opened in a state at least this recent
 	}
 	p.open[p.next] = pinnedFile{index: at}
 	if !p.renewing {

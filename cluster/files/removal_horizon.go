@@ -34,11 +34,11 @@ type RemovalHorizon struct {
 	pins  map[uint64]sessionPin
 }
 
-// sessionPin is a session's pin.
+// sessionPin is the pin held by one client session.
 type sessionPin struct {
 	index uint64
 	count uint64 // sequence number of the session's latest request
-	ended bool   // released, and kept only to detect stale requests
+	ended bool   // the pin was released, and is kept only to detect stale requests
 	until time.Time
 }
 
@@ -55,14 +55,14 @@ func (h *RemovalHorizon) Pin(ctx context.Context, req *api.PinRequest) (uint64, 
 	if err != nil {
 		return 0, err
 	}
-	return s.Changed(), nil // followers are more likely to have applied this than the last entry
+	return s.Changed(), nil // followers are more likely to have applied this index than the last one
 }
 
 func (h *RemovalHorizon) recordPin(req *api.PinRequest) {
 	now := h.leader.State().Index()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if !h.checkTerm() || req.GetEnd() && req.GetCount() == 0 { // a session without a pin only wants the index
+	if !h.checkTerm() || req.GetEnd() && req.GetCount() == 0 { // a request without a pin only queries the index
 		return
 	}
 	p, known := h.pins[req.GetSession()]

@@ -70,8 +70,8 @@ func newLeader(t *testing.T, b namespace.Block) *leader {
 	return l
 }
 
-// TestMayFree checks how readers and leader changes determine whether a block that is unreferenced
-// at index 6 may be deleted.
+// TestMayFree checks when a block that is unreferenced at index 6 may be deleted, depending on
+// readers and leader changes.
 func TestMayFree(t *testing.T) {
 	b := namespace.Block{ID: namespace.BlockID{7}, Length: 1}
 	tick := state.Entry{Kind: state.Set, Name: "x", Value: "y"}
@@ -278,7 +278,7 @@ func TestPinsEnd(t *testing.T) {
 		if len(h.pins) != before {
 			t.Error("who asked for the index alone is remembered")
 		}
-		pin(session, 2, true) // overtakes the next request
+		pin(session, 2, true) // this request overtakes the next one
 		pin(session, 1, false)
 		if p := h.pins[session]; !p.ended || p.count != 2 {
 			t.Errorf("an opening that was overtaken by the end left %+v", p)

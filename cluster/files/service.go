@@ -221,7 +221,7 @@ func (s *Service) Open(req *api.OpenRequest, stream grpc.ServerStreamingServer[a
 }
 
 // stateWithoutLeader returns the state according to this server's own log if there is no leader.
-// Otherwise, it returns the error noLeader.
+// Otherwise, it returns the given noLeader error.
 func (s *Service) stateWithoutLeader(noLeader error) (*state.State, error) {
 	st, err := s.cluster.StateWithoutLeader()
 	if st == nil && err == nil {
@@ -234,8 +234,8 @@ func (s *Service) stateWithoutLeader(noLeader error) (*state.State, error) {
 func copyTimestamp(st *state.State) int64 { return max(1, st.Time()) }
 
 // openCopy opens a file using this server's own log, if there is no leader and the client accepts
-// stale reads. Otherwise, it returns the error unpinned. No pin is needed, because only a leader
-// can allow blocks to be deleted.
+// stale reads. Otherwise, it returns the error passed as the unpinned argument. No pin is needed,
+// because only a leader can allow blocks to be deleted.
 func (s *Service) openCopy(
 	req *api.OpenRequest, stream grpc.ServerStreamingServer[api.OpenResponse], unpinned error,
 ) error {

@@ -27,8 +27,8 @@ type Bundle struct {
 }
 
 // Load reads the certificate directory of a node or client. It rejects secrets that other users can
-// read, certificates that are not valid at now or were not issued by the CA in the directory, and
-// keys that do not match their certificate.
+// read and keys that do not match their certificate. It also rejects certificates that are not
+// valid at the given time or were not issued by the CA in the directory.
 func Load(dir string, now time.Time) (*Bundle, error) {
 	disk := vfs.OS(dir)
 	name := nodeFile

@@ -49,7 +49,7 @@ func trusting(t *testing.T, dir string) *Bundle {
 	return b
 }
 
-// at returns a copy of b whose clock is fixed at now.
+// at returns a copy of b whose clock is fixed at the given time.
 func at(b *Bundle, now time.Time) *Bundle {
 	moved := &Bundle{roots: b.roots, peer: b.peer, gossip: b.gossip, clock: func() time.Time { return now }}
 	moved.own.Store(b.own.Load())
@@ -261,8 +261,8 @@ func TestLoadRefuses(t *testing.T) {
 			t.Errorf("%s: want %q of %s, got %v", c.name, c.want, c.file, err)
 		}
 	}
-	// A client's certificate and key renamed as a node's would lack the gossip key, and no peer
-	// would accept them as a node.
+	// A client's certificate and key, renamed to look like a node's, must be rejected. The
+	// directory would lack the gossip key, and no peer would accept the certificate as a node's.
 	to := t.TempDir()
 	for name, data := range map[string][]byte{
 		"ca.pem": read(dir, "ca.pem"), "node.pem": client, "node.key": read(dir, "admin", "client.key"),

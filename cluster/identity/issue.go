@@ -101,7 +101,7 @@ func issue(caDir, outDir string, peer Peer, cert *x509.Certificate, now time.Tim
 	cert.SerialNumber, cert.Subject = newSerialNumber(), pkix.Name{CommonName: peer.Name}
 	cert.NotBefore, cert.NotAfter = now.Add(-backdated), now.Add(validLeaf)
 	if cert.NotAfter.After(ca.cert.NotAfter) {
-		cert.NotAfter = ca.cert.NotAfter // so that the certificate shows its effective expiry
+		cert.NotAfter = ca.cert.NotAfter // a certificate cannot outlive its CA
 	}
 	cert.KeyUsage, cert.BasicConstraintsValid = x509.KeyUsageDigitalSignature, true
 	cert.URIs = []*url.URL{peer.uri()}

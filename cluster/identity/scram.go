@@ -65,9 +65,9 @@ func DecodeScramKeys(text string, token [32]byte) (k ScramKeys, ok bool) {
 
 const ticketPrefix = "rst1_"
 
-// Ticket returns a credential that a server sends in place of a token that it has verified but
-// never seen. Only servers can create tickets, because tickets are signed with the gossip key. A
-// ticket is valid for as long as its token.
+// Ticket returns a credential that a server sends in place of a token when it has verified the
+// token without ever receiving it. Only servers can create tickets, because tickets are signed with
+// the gossip key. A ticket is valid for as long as its token.
 func (b *Bundle) Ticket(token [32]byte) string {
 	return ticketPrefix + base64.RawURLEncoding.EncodeToString(append(token[:], b.signTicket(token[:])...))
 }

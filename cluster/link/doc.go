@@ -20,8 +20,8 @@
 // A consumer grants credit for the messages that it has capacity for, and a producer never exceeds
 // its credit. The capacity is four batches, or eight per producer if the streams are kept separate.
 // A link therefore never buffers without bound, and a slow consumer delays only its own producers.
-// Batches from other servers have dedicated capacity that local tasks cannot use. Enough messages
-// travel back the same way as credit.
+// Batches from other servers have dedicated capacity that local tasks cannot use. A consumer's
+// Enough message travels back the same way as its credit.
 //
 // If rows are delivered in file order, the error for an invalid row is sent in place of the rest of
 // its split. The consumer fails when it reaches the error, unless a LIMIT is satisfied first.

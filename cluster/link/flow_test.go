@@ -35,7 +35,7 @@ func soon(t *testing.T, what string, done <-chan struct{}) {
 // receives its own batches when it resumes.
 func TestSlow(t *testing.T) {
 	const rounds = 200
-	// producer 0 is in process 0, consumers 1, 3, 5, 7 in process 1
+	// producer 0 is in process 0; consumers 1, 3, 5 and 7 are in process 1
 	w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 8, 2, types.INT)
 	p, q := w.processes[0], w.processes[1]
 	var ways []exchange.RemoteOutput
@@ -96,7 +96,7 @@ func TestSlow(t *testing.T) {
 	}
 }
 
-// TestEnough checks that a consumer that stops unblocks the producer waiting for its credit,
+// TestEnough checks that stopping a consumer unblocks the producer that is waiting for its credit,
 // without affecting other pairs.
 func TestEnough(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 4, 2, types.INT)
@@ -337,7 +337,7 @@ func TestCancelled(t *testing.T) {
 // TestStalled checks that a peer that never reads cannot keep a producer or its part from
 // finishing.
 func TestStalled(t *testing.T) {
-	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // only for its allocator
+	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // created only for its allocator
 	l := newListener()
 	s := grpc.NewServer(append(serverOptions(), grpc.UnknownServiceHandler(func(_ any, st grpc.ServerStream) error {
 		<-st.Context().Done()

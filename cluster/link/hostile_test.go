@@ -310,7 +310,7 @@ func TestHostileConsumers(t *testing.T) {
 			"the receiver closed the link before everything was sent"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // only for its allocator
+			w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // created only for its allocator
 			sentAll := make(chan struct{})
 			l := newListener()
 			s := grpc.NewServer(append(serverOptions(), grpc.ForceServerCodecV2(raw{}),

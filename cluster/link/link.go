@@ -39,8 +39,8 @@ type Edge struct {
 	Credit    int              // see exchange.Credit; not needed by the consumers' end
 	Allocator memory.Allocator // allocates frames; preferably a recycle.Pool
 	Stats     *Stats           // may be nil
-	// for OpenSender: reports whether a producer's error in a split may be sent to its consumer as
-	// text; nil means never
+	// for OpenSender: reports whether an error in a split may be sent to the consumer as a string;
+	// nil means never
 	SendsError func(error) bool
 	// for OpenSender: all pairs, since their messages may arrive before PairSender is called
 	Pairs []Pair
@@ -106,9 +106,9 @@ func number(md metadata.MD, key string, maxValue uint64) (uint64, error) {
 	return n, nil
 }
 
-// Register registers the link service on s. handler is called for each incoming link, and must find
-// the link's part and call Serve. The server's interceptors authorize callers, using the method
-// name Carry.
+// Register registers the link service on s. The handler is called for each incoming link, and must
+// find the link's part and call Serve. The server's interceptors authorize callers, using the
+// method name Carry.
 func Register(s grpc.ServiceRegistrar, handler func(Header, grpc.ServerStream) error) {
 	desc := carry
 	desc.Handler = func(_ any, stream grpc.ServerStream) error {

@@ -13,7 +13,7 @@ import (
 const targetFrameBytes = 1 << 20
 
 // pairSender sends the messages of one pair. It is used by the producer's goroutine, while the
-// Sender adds credit and closes enough.
+// Sender adds credit and closes the enough channel.
 type pairSender struct {
 	out    *Sender
 	pair   Pair
@@ -54,8 +54,8 @@ func (w *pairSender) send(ctx context.Context, m frame.Message) (op.Flow, error)
 	return op.More, nil
 }
 
-// takeCredit waits for one credit. A result of Enough, with or without an error, means that nothing
-// should be sent.
+// takeCredit waits for one credit. If it returns Enough, with or without an error, the caller must
+// not send anything.
 func (w *pairSender) takeCredit(ctx context.Context) (op.Flow, error) {
 	if w.Stopped() {
 		return op.Enough, nil

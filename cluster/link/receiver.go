@@ -36,9 +36,9 @@ type inlet struct {
 }
 
 // Serve runs the consumers' end of a link, passing messages to the inlets of part until all
-// producers are done. pairs lists the edge's pairs from the sending node to this node. Serve
-// returns early if ctx, the part's context, is canceled. It returns an *Error if the stream breaks
-// or the peer violates the protocol.
+// producers are done. The pairs argument lists the edge's pairs from the sending node to this node.
+// Serve returns early if ctx, the part's context, is canceled. It returns an *Error if the stream
+// breaks or the peer violates the protocol.
 //
 // The stream's handler must return the result of Serve. Until it does, a goroutine may stay blocked
 // on the stream, but that goroutine uses neither the part nor earlier messages.

@@ -53,8 +53,8 @@ type Sender struct {
 // The caller must call Close.
 //
 // ctx is the context of the local part. Canceling it aborts the link, which the peer sees as a
-// broken connection, so a failing part must call MuteDone first. fail is called at most once, when
-// the link breaks, and must not block. Send returns the same *Error.
+// broken connection, so a failing part must call MuteDone first. The fail function is called at
+// most once, when the link breaks, and must not block. Send returns the same *Error.
 func OpenSender(
 	ctx context.Context, conn grpc.ClientConnInterface, to state.ID, h Header, e Edge, fail func(error),
 ) (*Sender, error) {
@@ -73,16 +73,16 @@ func OpenSender(
 	return o, nil
 }
 
-// cancelStream cancels the stream when the link ends. It waits briefly for any frame that is being
-// passed to gRPC, because gRPC leaks a buffer when loopyWriter receives data for a closed stream.
-// The timeout keeps a stalled peer from delaying the cancellation.
+// cancelStream cancels the stream when the link ends. It first waits briefly for any send in
+// progress, because gRPC leaks a buffer when loopyWriter receives data for a closed stream. The
+// timeout keeps a stalled peer from delaying the cancellation.
 func (o *Sender) cancelStream(cancel func()) {
 	<-o.ctx.Done()
 	defer cancel()
 	t := time.NewTimer(patience)
 	defer t.Stop()
 	select {
-	case o.sending <- struct{}{}: // never released, so nothing more is sent
+	case o.sending <- struct{}{}: // the semaphore is never released, so nothing more is sent
 	case <-t.C:
 	}
 }
@@ -265,9 +265,9 @@ func (o *Sender) markDone(pair Pair) {
 	}
 }
 
-// MuteDone stops the sender from reporting finished producers, because the peer could not
-// distinguish them from failed ones. A part that fails must call it before any of its tasks close
-// their outputs. The link stays open, so that the cause of the failure is reported before the
+// MuteDone stops the sender from reporting finished producers, because the peer would not be able
+// to distinguish them from failed ones. A part that fails must call it before any of its tasks
+// close their outputs. The link stays open, so that the cause of the failure is reported before the
 // part's links break.
 func (o *Sender) MuteDone() {
 	o.mu.Lock()
@@ -312,7 +312,7 @@ func (o *Sender) reportDone() {
 	}
 }
 
-// How long to wait for gRPC to write or release in-flight frames after a stream ends.
+// Timeouts for gRPC to write or release in-flight frames after a stream ends.
 const (
 	patience             = 200 * time.Millisecond
 	patienceAfterPeerEnd = 100 * time.Millisecond

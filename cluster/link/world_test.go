@@ -59,7 +59,7 @@ type process struct {
 	received Stats
 
 	mu       sync.Mutex
-	failures []error // errors passed to fail
+	failures []error // errors passed to the fail callback
 	served   []error // errors returned by Serve
 }
 
@@ -204,8 +204,8 @@ func (p *process) handle(h Header, stream grpc.ServerStream) error {
 	return err
 }
 
-// errors waits until the given numbers of errors have been passed to fail and returned by Serve,
-// and returns both lists.
+// errors waits until the fail callback has received, and Serve has returned, the expected number of
+// errors. It returns both lists.
 func (p *process) errors(told, served int) ([]error, []error) {
 	p.w.t.Helper()
 	for range 1000 {

@@ -21,8 +21,8 @@ func NewRaftLogger(to *zap.Logger) hclog.Logger {
 
 type hclogSink struct{ to *zap.SugaredLogger }
 
-// Accept lowers each message by one level. Most describe routine protocol events, which the server
-// also logs in its own words.
+// Accept lowers the level of each message by one. Most messages describe routine protocol events,
+// which the server also logs itself.
 func (s hclogSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	switch level {
 	case hclog.Error:

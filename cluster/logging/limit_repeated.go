@@ -23,7 +23,7 @@ func LimitRepeated(core zapcore.Core) zapcore.Core {
 
 type repeatLimiter struct {
 	zapcore.Core
-	with   string // the part of the cause from fields added by With
+	with   string // the fields added by With, as part of the cause
 	recent *recentWarnings
 }
 
@@ -89,7 +89,7 @@ type recentWarnings struct {
 
 // recentWarning is a cause that was logged less than a minute ago.
 type recentWarning struct {
-	more int                    // number of warnings suppressed since then
+	more int                    // number of warnings suppressed since the cause was logged
 	last func(...zapcore.Field) // writes the latest suppressed warning
 }
 

@@ -31,15 +31,15 @@ type queue struct {
 
 	mu       sync.Mutex
 	lines    [][]byte
-	size     int           // total bytes in lines
+	size     int           // total size of the queued lines
 	lost     int           // number of lines dropped after the queued ones
 	in, out  uint64        // total lines accepted and processed
-	progress chan struct{} // closed when out increases
+	progress chan struct{} // closed when the out counter increases
 	closed   bool
 
 	wake   chan struct{} // signaled when there is work
 	ended  chan struct{}
-	failed error // final error; valid after ended is closed
+	failed error // final error; valid once the ended channel is closed
 }
 
 // newQueue returns a queue that writes to the given writer. The caller must call Close.
@@ -84,7 +84,7 @@ func (q *queue) run() {
 	write := func(line []byte) bool {
 		_, err := q.to.Write(line)
 		if err != nil {
-			why = err // may be temporary, such as a full disk
+			why = err // the error may be temporary, such as a full disk
 		}
 		return err == nil
 	}

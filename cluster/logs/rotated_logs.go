@@ -38,7 +38,7 @@ type rotatedLog struct {
 	text      *bufio.Reader
 	longLine  []byte
 	skipAfter int64  // bytes to read before skipping is possible again
-	matches   bool   // the last line within skipAfter matches the search
+	matches   bool   // the last line in the next skipAfter bytes matches the search
 	buffered  byTime // entries held back in case an older entry follows
 	bytes     int
 	maxBytes  int
@@ -263,9 +263,9 @@ func (c *rotatedLog) close() {
 	c.in, c.text = nil, nil
 }
 
-// readLine reads a line and strips its line ending. It uses long as scratch space for lines that
-// exceed the reader's buffer. It also returns the size of the line in the file and the number of
-// bytes that were truncated.
+// readLine reads a line and strips its line ending. It uses the long buffer as scratch space for
+// lines that exceed the reader's buffer. It also returns the size of the line in the file and the
+// number of bytes that were truncated.
 func readLine(in *bufio.Reader, long *[]byte) (line []byte, size int64, omitted int, err error) {
 	*long = (*long)[:0]
 	for {

@@ -35,7 +35,7 @@ type entryFilter struct {
 	timeWindow
 	level         int           // minimum level, as an index into levelOrder; 0 matches all
 	pattern       *grep.Matcher // nil matches all entries
-	search        *grep.Matcher // prefilter that matches a line of every selected entry; may be nil
+	search        *grep.Matcher // prefilter; every selected entry has a line that matches it; may be nil
 	job           uint64        // if nonzero, match only server log lines about this job
 	before, after int           // number of context entries around each match
 }
@@ -52,7 +52,7 @@ type entrySelector struct {
 	at        time.Time // most recent timestamp seen
 	current   *logFileEntry
 	context   []*logFileEntry // recent unsent entries, kept as leading context
-	bytes     int             // total text size of context
+	bytes     int             // total size of the context entries
 	afterLeft int             // entries still to send as trailing context
 	matched   bool            // the current entry has a matching line
 
@@ -60,10 +60,11 @@ type entrySelector struct {
 	spare         []byte // reusable buffer for the next entry's text
 }
 
-// findSkippable uses the prefilter to find the next entry that might be selected in lines, which
-// must hold complete lines. The caller can skip the first out bytes, and must pass the following in
-// bytes to add. The result matches reports whether the last of those lines matches. Nothing is
-// skipped while a selected entry or its trailing context is being read.
+// findSkippable uses the prefilter to find the next entry that might be selected. The input must
+// consist of complete lines. It returns the number of leading bytes that the caller can skip (out),
+// the number of following bytes that must be passed to the add method (in), and whether the last
+// line in those bytes matches. Nothing is skipped while a selected entry or its trailing context is
+// being read.
 func (s *entrySelector) findSkippable(lines []byte) (out, in int, matches bool) {
 	if s.search == nil || s.afterLeft > 0 || s.matched || s.current != nil && s.current.selected {
 		return 0, 0, s.matched
@@ -95,8 +96,8 @@ func (s *entrySelector) findSkippable(lines []byte) (out, in int, matches bool) 
 	return from, to + 1 - from, matches
 }
 
-// add processes one line, without its line ending. cut is the number of bytes that were truncated
-// from the line.
+// add processes one line, without its line ending. The cut argument is the number of bytes that
+// were truncated from the line.
 func (s *entrySelector) add(line []byte, cut int) error {
 	if s.file == "" && (len(line) < 2 || line[0] != '{' || line[len(line)-1] != '}') {
 		return nil // partial line left by a server crash
@@ -132,8 +133,8 @@ func (s *entrySelector) add(line []byte, cut int) error {
 	return nil
 }
 
-// flush sends the lines read so far of the current entry, if it is wanted. More lines may be added
-// to the entry later.
+// flush sends the current entry's lines that have been read so far, if the entry belongs in the
+// output. More lines may be added to the entry later.
 func (s *entrySelector) flush() error {
 	switch e := s.current; {
 	case e == nil:

@@ -86,8 +86,8 @@ func (s *Service) Grep(req *api.GrepRequest, stream grpc.ServerStreamingServer[a
 }
 
 // selectNodes returns the servers to query, sorted by name. If names is not empty, it returns only
-// those servers. Removed servers are included only if left is true and no other server has taken
-// their name.
+// those servers. Removed servers are included only if the left argument is true and no other server
+// has taken their name.
 func (s *Service) selectNodes(names []string, left bool) ([]*state.Node, error) {
 	var list, gone []*state.Node
 	for n := range s.State().Nodes() {
@@ -149,7 +149,8 @@ func (s *Service) searchOneNode(
 	}, func() error { return s.searchFiles(ctx, pattern, req, send) })
 }
 
-// callNode calls local if n is this server, and otherwise calls remote with a client for n.
+// callNode calls the local function if n is this server. Otherwise it calls the remote function
+// with a client for n.
 func (s *Service) callNode(
 	ctx context.Context, n *state.Node, remote func(context.Context, api.LogsClient) error, local func() error,
 ) error {
@@ -175,7 +176,7 @@ func (s *Service) callNode(
 	return err
 }
 
-// receiveAll calls to for each message until the stream ends.
+// receiveAll passes each message to the given function until the stream ends.
 func receiveAll[T any](stream grpc.ServerStreamingClient[T], err error, to func(*T) error) error {
 	for err == nil {
 		var resp *T

@@ -30,8 +30,8 @@ func (w timeWindow) contains(t time.Time) bool {
 	return !t.Before(w.since) && (w.until.IsZero() || !t.After(w.until))
 }
 
-// containsLine reports whether a line is within the window. known is false if the line has no
-// timestamp.
+// containsLine reports whether a line is within the window. The known result is false if the line
+// has no timestamp.
 func (w timeWindow) containsLine(line []byte) (in, known bool) {
 	t, ok := logline.Time(line, w.near)
 	return ok && w.contains(t), ok

@@ -99,7 +99,7 @@ func (s *Service) sendWatched(ctx context.Context, req *api.OwnRequest, send fun
 	}
 	sel.timeWindow = timeWindow{} // send all new lines, regardless of their timestamps
 	var work sync.WaitGroup
-	var one sync.Mutex // guards send and the matcher
+	var one sync.Mutex // guards the send function and the matcher
 	errs := make([]error, len(tails))
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -131,9 +131,9 @@ func isCompressed(path string) bool {
 // maxOpenFiles is the maximum number of files that a logTail keeps open.
 const maxOpenFiles = 256
 
-// openTails starts following the selected files at their current ends. If fromStart is true, it
-// also records their existing contents in logTail.before. The existing contents of the server's own
-// log are always recorded.
+// openTails starts following each selected file from its current end. If fromStart is true, it also
+// records their existing contents in logTail.before. The existing contents of the server's own log
+// are always recorded.
 func (s *Service) openTails(
 	ctx context.Context, selected []string, fromStart bool, failed func(string, error) error,
 ) (list []*logTail, err error) {

@@ -51,7 +51,7 @@ type member struct {
 
 type memberState struct {
 	alive bool
-	since time.Time // time of the last change to alive
+	since time.Time // when the alive field last changed
 	stops bool      // the member has announced that it is stopping
 }
 

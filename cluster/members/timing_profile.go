@@ -24,13 +24,13 @@ type TimingProfile struct {
 	Name string
 
 	ProbeInterval time.Duration // how often each node probes one other node
-	ProbeTimeout  time.Duration // after this, three other nodes probe indirectly
+	ProbeTimeout  time.Duration // after this timeout, three other nodes probe indirectly
 	SuspicionMult int
 	SuspicionMax  int
 
 	GossipInterval   time.Duration // how often updates are sent to three nodes
 	PushPullInterval time.Duration // how often two nodes exchange their full state
-	DeadTime         time.Duration // how long dead nodes still receive gossip, so they can refute it
+	DeadTime         time.Duration // how long dead nodes still receive gossip, so they can refute their death
 	Reconnect        time.Duration // how often one failed node is retried, which heals partitions
 }
 

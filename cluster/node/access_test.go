@@ -19,7 +19,7 @@ import (
 )
 
 // TestAccess calls every file store, query and continuous job method with every role, and checks
-// that only the insufficient roles are rejected.
+// that a call is rejected only if the role is insufficient.
 func TestAccess(t *testing.T) {
 	t.Parallel()
 	needs := map[string]identity.Role{

@@ -68,7 +68,7 @@ const (
 )
 
 // auditedAction returns the action under which a change is audited, or "". Changes that destroy
-// data are audited for all files, and other changes for protected files.
+// data are audited for all files. Other changes are audited only for protected files.
 func auditedAction(before *state.State, change namespace.Entry) string {
 	if file, ok := state.StreamStateFile(change.Name); ok && change.Kind != namespace.Rename {
 		// A continuous query replaces its state and empties its outbox subdirectory in every epoch.

@@ -118,7 +118,7 @@ func (n *Node) identifyCaller(ctx context.Context) (who identity.Peer, token *st
 }
 
 // findToken looks up a token, or a ticket that represents one. It returns the role None if the
-// token is unknown, and an error if the text is malformed.
+// token is unknown, and an error if the token is malformed.
 func (n *Node) findToken(text string) (token state.Token, role identity.Role, err error) {
 	hash, isTicket := n.cfg.Certs.ReadTicket(text)
 	if !isTicket {

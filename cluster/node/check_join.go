@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// connectionHints maps substrings of connection errors to advice. Entries with certs set apply to
-// nodes that have certificates, and the others to nodes that do not.
+// connectionHints maps substrings of connection errors to advice. An entry applies to nodes with
+// certificates if its certs field is set, and to nodes without them otherwise.
 var connectionHints = []struct {
 	certs             bool
 	substring, advice string
@@ -55,7 +55,7 @@ const (
 // listed nodes has bootstrapped a cluster. It returns when there is nothing left to check.
 func (n *Node) checkJoinAddresses() {
 	ask := slices.DeleteFunc(slices.Clone(n.cfg.Join), func(addr string) bool { return addr == n.addr })
-	var since time.Time // when all listed nodes were first seen without a cluster
+	var since time.Time // when it was first noticed that no listed node has a cluster
 	for wait := joinCheckInterval; len(ask) > 0; {
 		select {
 		case <-n.ctx.Done():
@@ -104,7 +104,7 @@ func (n *Node) checkJoinAddresses() {
 }
 
 // fetchClusterID returns the cluster ID of the node at addr, which is zero if the node has none
-// yet. begun reports whether the node's Raft log has any entries.
+// yet. The begun result reports whether the node's Raft log has any entries.
 func (n *Node) fetchClusterID(addr string) (id state.ID, begun, ok bool) {
 	conn, err := n.pool.Get(addr)
 	if err != nil {

@@ -33,7 +33,8 @@ func bootObserved(
 	return n, logs
 }
 
-// waitForLog waits for a log message that contains words, and returns the number of such messages.
+// waitForLog waits for a log message that contains the given string, and returns the number of such
+// messages.
 func waitForLog(t *testing.T, logs *observer.ObservedLogs, words string) int {
 	t.Helper()
 	count := func() (n int) {

@@ -56,8 +56,8 @@ func (n *Node) compareStates() {
 	}
 }
 
-// someOtherNodes returns up to most other live nodes, starting with the leader and then in random
-// order.
+// someOtherNodes returns other live nodes, up to the given limit. The leader comes first, followed
+// by the rest in random order.
 func (n *Node) someOtherNodes(most int) (list []*state.Node) {
 	leader, _ := n.coord.Leader()
 	for other := range n.coord.State().Nodes() {
@@ -74,7 +74,8 @@ func (n *Node) someOtherNodes(most int) (list []*state.Node) {
 	return list[:min(len(list), most)]
 }
 
-// agreesOnState reports whether none of the nodes has a different checksum for the same entry.
+// agreesOnState reports whether this node's checksum is consistent with the given nodes, meaning
+// that none has a different checksum for the same entry.
 func (n *Node) agreesOnState(own coordinator.StateChecksum, nodes []*state.Node) bool {
 	for sum := range n.checksumsAt(own.Index, nodes) {
 		if sum != own.Sum {

@@ -118,8 +118,8 @@ type Config struct {
 	StreamFiles func(text string, params map[string]string) continuousjobs.JobFiles
 	// ServeClients takes over the HTTPListen listener once the node can run queries. It returns a
 	// handler for the requests that the node does not serve itself, and a listener that yields the
-	// HTTP connections. conf is nil if the node has no certificates. tlsOptional is true on
-	// loopback addresses, where clients may connect without TLS.
+	// HTTP connections. The conf argument is nil if the node has no certificates. tlsOptional is
+	// true on loopback addresses, where clients may connect without TLS.
 	ServeClients func(n *Node, l net.Listener, conf *tls.Config, tlsOptional bool) (http.Handler, net.Listener)
 	// PublicMetrics serves /metrics without a token.
 	PublicMetrics bool

@@ -21,9 +21,9 @@ const maxContacts = 10
 // running.
 const contactRotation = 10 * time.Second
 
-// limitContacts shortens list to maxContacts addresses. It keeps the first address, which may be
-// the leader's, and prefers the addresses from --join. The choice of other addresses changes every
-// contactRotation.
+// limitContacts shortens the list to maxContacts addresses. It keeps the first address, which may
+// be the leader's, and prefers the addresses from --join. The choice of other addresses changes
+// every contactRotation.
 func (n *Node) limitContacts(list []string) []string {
 	if len(list) <= maxContacts {
 		return list

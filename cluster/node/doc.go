@@ -38,8 +38,8 @@
 //
 //  1. The server stops reporting itself as ready and announces the shutdown through gossip. It gets
 //     no new tasks, and its continuous jobs move to other servers.
-//  2. The server rejects new queries and parts. Those in progress may finish, and any that do not
-//     are retried through other servers, as if this one had failed.
+//  2. The server rejects new queries and query parts. Those in progress may finish, and any that do
+//     not are retried through other servers, as if this one had failed.
 //  3. The server closes the file store, transfers leadership to another voter, finishes other
 //     requests, and then stops gossip, the services and Raft. Finally it closes its files and
 //     releases the lock.

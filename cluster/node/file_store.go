@@ -36,7 +36,7 @@ type fileStore struct {
 
 	full atomic.Pointer[error] // why the disk rejects new blocks, as of the last check
 
-	started atomic.Pointer[upkeep.Upkeep] // same as upkeep, but safe to read before it has started
+	started atomic.Pointer[upkeep.Upkeep] // same as the upkeep field, but safe to read before upkeep has started
 }
 
 // wakeUpkeep triggers an upkeep pass after a replica is found to be damaged or missing. It does
@@ -262,7 +262,8 @@ func (c storeCluster) Pin(ctx context.Context, req *api.PinRequest) (*api.PinRes
 
 // readState returns a state that includes all changes acknowledged before the call.
 func (n *Node) readState(ctx context.Context) (*state.State, error) {
-	latest, err := storeCluster{n}.Pin(ctx, &api.PinRequest{End: true}) // pins nothing, because there is no session
+	// called only to get the index; without a session, nothing is pinned
+	latest, err := storeCluster{n}.Pin(ctx, &api.PinRequest{End: true})
 	if err != nil {
 		return nil, err
 	}

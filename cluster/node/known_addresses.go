@@ -52,8 +52,8 @@ func (m *addressBook) all() map[state.ID]nodeAddress {
 	return maps.Clone(m.addresses)
 }
 
-// latestAddress returns a node's address from the address book if it is from a later incarnation
-// than the one in the Raft log. Otherwise it returns "".
+// latestAddress returns a node's address from the address book, provided that it belongs to a later
+// incarnation than the one in the Raft log. Otherwise it returns "".
 func (n *Node) latestAddress(id state.ID) string {
 	n.addresses.mu.Lock()
 	m, met := n.addresses.addresses[id]
@@ -70,9 +70,9 @@ func (n *Node) latestAddress(id state.ID) string {
 // exchangeTimeout limits how long exchangeAddresses waits for responses.
 const exchangeTimeout = 2 * time.Second
 
-// exchangeAddresses sends this node's address to its contacts, and learns their addresses and the
-// addresses that they know. Because nodes pass on what they learn, a few rounds reach every node of
-// a large cluster.
+// exchangeAddresses sends this node's address to its contacts, and learns their addresses along
+// with any others that they know. Because nodes pass on what they learn, a few rounds reach every
+// node of a large cluster.
 func (n *Node) exchangeAddresses() {
 	ctx, cancel := context.WithTimeout(n.ctx, exchangeTimeout)
 	defer cancel()

@@ -246,7 +246,7 @@ func (n *Node) requestJoin(ctx context.Context) error {
 			if errors.As(err, &refusal) && !errors.Is(err, state.ErrCluster) {
 				return err
 			}
-			if refusal != nil { // check whether this node's cluster was recovered into that one
+			if refusal != nil { // check whether the other cluster was recovered from this node's cluster
 				n.checkOwnMembership([]string{addr})
 			}
 			last = fmt.Errorf("%s: %s", addr, n.connectionAdvice(status.Convert(err).Message()))
@@ -306,7 +306,7 @@ func (n *Node) enterCluster(cluster state.ID, peers []peer) error {
 	return n.startGossip(cluster)
 }
 
-// memberSaveInterval is the delay between a state change and the comparison of the members with the
+// memberSaveInterval is how long to wait after a state change before comparing the members with the
 // saved list. In a large cluster, the comparison is too slow to run for every entry.
 const memberSaveInterval = time.Second
 

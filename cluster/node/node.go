@@ -52,9 +52,9 @@ type Node struct {
 	mu        sync.Mutex
 	self      nodeIdentity
 	members   *members.Members              // nil until the cluster is known
-	transport memberlist.NodeAwareTransport // handed over to members when gossip starts
+	transport memberlist.NodeAwareTransport // handed over to the members field when gossip starts
 	draining  bool
-	endDrain  context.CancelFunc // cancels the waits of a drain in progress
+	endDrain  context.CancelFunc // stops a drain in progress from waiting any longer
 
 	addresses addressBook
 	versions  programVersions
@@ -72,7 +72,8 @@ type Node struct {
 	ended   chan error // signals that the node has left the cluster or failed
 }
 
-// An undoStack holds the functions that undo the startup steps. unwind calls them in reverse order.
+// An undoStack holds the functions that undo the startup steps. Its unwind method calls them in
+// reverse order.
 type undoStack []func() error
 
 func (s *undoStack) push(undo func() error) { *s = append(*s, undo) }
@@ -394,7 +395,7 @@ func (n *Node) WaitReady(ctx context.Context) error {
 	}
 }
 
-// Stop drains and stops the node. The node rejects new queries and parts, and waits up to
+// Stop drains and stops the node. The node rejects new queries and query parts, and waits up to
 // Config.Drain for running work to finish. Continuous jobs and leadership move to other nodes. The
 // node remains a member of the cluster. Calling Stop again or canceling ctx cuts the wait short.
 func (n *Node) Stop(ctx context.Context) error {

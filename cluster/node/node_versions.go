@@ -20,8 +20,9 @@ type programVersions struct {
 // versionTime limits how long to wait for nodes to report their versions.
 const versionTime = 500 * time.Millisecond
 
-// nodeVersions returns the versions of the nodes in s. If a version is not cached and ask is true,
-// it is requested from the node. Nodes that are dead or do not respond in time are omitted.
+// nodeVersions returns the versions of the nodes in s. If the ask flag is set, versions that are
+// not cached are requested from the nodes. Nodes that are dead or do not respond in time are
+// omitted.
 func (n *Node) nodeVersions(ctx context.Context, s *state.State, ask bool) map[state.Holder]string {
 	ctx, cancel := context.WithTimeout(ctx, versionTime)
 	defer cancel()

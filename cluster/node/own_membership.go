@@ -82,9 +82,9 @@ func (n *Node) endAsOutdated() {
 // abandonedAfter is how long a cluster must be without a leader before it is considered lost.
 const abandonedAfter = time.Minute
 
-// recoveredWithoutSelf returns an error if the responding node belongs to a cluster that was
-// recovered from this node's cluster after a loss of quorum. Any writes on this node would then go
-// to an abandoned cluster. If this node's cluster has had a leader continuously since before the
+// recoveredWithoutSelf returns an error if this node's cluster lost quorum and was recovered as a
+// new cluster, to which the responding node belongs. Any writes on this node would then go to an
+// abandoned cluster. If this node's cluster has had a leader continuously since before the
 // recovery, the recovery was a mistake and this node keeps running.
 func (n *Node) recoveredWithoutSelf(ctx context.Context, addr string, resp *api.ReadResponse) error {
 	theirs, mine, me := parseID(resp.GetCluster()), n.clusterID(), n.recordOfSelf(resp)

@@ -172,7 +172,8 @@ func (s *coordinatorService) Read(ctx context.Context, req *api.ReadRequest) (*a
 	if leader, _ := n.coord.Leader(); req.GetLocal() && req.GetWhat() != nil && leader.IsZero() &&
 		!n.coord.IsCaughtUp() {
 		var err error
-		if copied, err = n.coord.Unconfirmed(); err != nil { // without a leader, only the last snapshot gets applied
+		// without a leader, the applied state includes only the last snapshot
+		if copied, err = n.coord.Unconfirmed(); err != nil {
 			return nil, encodeError(err)
 		}
 	}

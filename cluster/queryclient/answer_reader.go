@@ -98,8 +98,8 @@ func (a *answerReader) handleMessages(ctx context.Context) error {
 	}
 }
 
-// handleMessage handles one message. over reports whether it was the last one, in which case the
-// query has either finished or must be retried on another server.
+// handleMessage handles one message. The over result reports whether it was the last one, in which
+// case the query has either finished or must be retried on another server.
 func (a *answerReader) handleMessage(ctx context.Context, m *api.RunResponse) (over bool, err error) {
 	switch what := m.GetWhat().(type) {
 	case *api.RunResponse_Begun:

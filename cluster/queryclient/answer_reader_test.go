@@ -25,14 +25,15 @@ func TestEarlierServer(t *testing.T) {
 	}
 }
 
-// TestResubmitted checks that a query whose job had no effect is resubmitted at most five times,
-// and that a query failed by the shutdown of an older server is resubmitted until shutdownTimeout.
+// TestResubmitted checks that a query whose job had no effect is resubmitted at most five times. It
+// also checks that a query that fails because an older server is shutting down is resubmitted until
+// shutdownTimeout.
 func TestResubmitted(t *testing.T) {
 	const stopping = "signs.csv: the file store is closed"
 	for name, tc := range map[string]struct {
 		status, reason string
 		rows           int64
-		tries          int    // expected number of tries, one second apart
+		tries          int    // expected number of attempts, one second apart
 		want           string // expected final error
 	}{
 		"its servers crash": {status: queryjobs.StatusCannotRetry, reason: "n2 is gone", tries: 6,

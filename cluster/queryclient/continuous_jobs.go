@@ -133,7 +133,7 @@ func (c ContinuousJobs) ChangeState(ctx context.Context, action, name string) (*
 	}
 	if errors.Is(err, state.ErrNoJob) && tries > 1 &&
 		(what == api.StreamAction_DROP || what == api.StreamAction_DRAIN) {
-		return job, nil // an earlier try succeeded, but its response was lost
+		return job, nil // an earlier attempt succeeded, but its response was lost
 	}
 	return resp.GetJob(), err
 }
@@ -164,8 +164,8 @@ func (c ContinuousJobs) WaitDrained(ctx context.Context, id uint64) error {
 	}
 }
 
-// Tables returns a map from each file that is rewritten in every epoch to the name of the job that
-// writes it.
+// Tables returns the files that are rewritten in every epoch, each mapped to the name of the job
+// that writes it.
 func (c ContinuousJobs) Tables(ctx context.Context) (map[string]string, error) {
 	resp, err := c.List(ctx)
 	tables := map[string]string{}

@@ -65,7 +65,7 @@ type query struct {
 	serverStops   time.Time // time of the first failure caused by an older server shutting down
 	hasBegun      bool      // a server has accepted the query as a job
 	settled       bool      // the outcome is final, so don't try another server
-	err           error     // the outcome, valid once settled is true
+	err           error     // the outcome; valid once the settled field is true
 	report        *task.Report
 }
 
@@ -81,7 +81,7 @@ const cancelTimeout = time.Second
 // runOn runs the job on one server. It returns an error only if the job may be retried on another
 // server.
 func (q *query) runOn(outer context.Context, conn grpc.ClientConnInterface) error {
-	// keep the stream open to send the reason for canceling
+	// keep the stream open so that the reason for canceling can be sent
 	ctx, cancel := context.WithCancel(context.WithoutCancel(outer))
 	var receiving sync.WaitGroup
 	defer receiving.Wait()

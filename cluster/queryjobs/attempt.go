@@ -34,9 +34,9 @@ type attempt struct {
 	events     chan partEvent
 	background sync.WaitGroup
 
-	seenAlive    map[state.Holder]bool // servers seen alive in gossip during this attempt; owned by run
-	filesChanged bool                  // failed because a file changed after planning; owned by run
-	denied       bool                  // the commit failed with permission denied; owned by run
+	seenAlive    map[state.Holder]bool // servers seen alive in gossip during this attempt; owned by the run method
+	filesChanged bool                  // failed because a file changed after planning; owned by the run method
+	denied       bool                  // the commit failed with permission denied; owned by the run method
 
 	mu         sync.Mutex
 	parts      map[state.ID]*partProgress
@@ -108,7 +108,7 @@ func (a *attempt) run() *api.PartOver {
 	}
 	tick := time.NewTicker(progressInterval)
 	defer tick.Stop()
-	var first *api.PartOver // first infrastructure failure; the faulty server may report details
+	var first *api.PartOver // first infrastructure failure; the faulty server may report details later
 	var by state.ID
 	faultTimeout := make(<-chan time.Time)
 	var outputTimeout <-chan time.Time // timeout for parts whose rows are no longer needed
@@ -209,8 +209,8 @@ func (a *attempt) recordEvent(e partEvent) *api.PartOver {
 	return nil
 }
 
-// hasAllOutput reports whether the result and every file are complete. The tasks that fed them may
-// still run.
+// hasAllOutput reports whether the result and every file are complete. The tasks that produced them
+// may still be running.
 func (a *attempt) hasAllOutput() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -228,7 +228,7 @@ func (a *attempt) hasAllOutput() bool {
 // attributeFailure determines which server caused a part to fail, and names that server in the
 // returned outcome.
 func (a *attempt) attributeFailure(server state.ID, end *api.PartOver) *api.PartOver {
-	if end.GetEnd() != api.PartEnd_SURROUNDINGS { // no server is to blame
+	if end.GetEnd() != api.PartEnd_SURROUNDINGS {
 		return end
 	}
 	id, err := parseNodeID(end.GetPeer())
@@ -277,7 +277,7 @@ func (a *attempt) detectLostServer(s *state.State) (state.ID, error) {
 			a.seenAlive[h] = true
 		case a.seenAlive[h] && a.gatewayJob.gateway.cfg.IsStopping(h.Node, h.Incarnation):
 			return h.Node, errors.New("the server was stopped")
-		case a.seenAlive[h]: // if never seen alive, gossip may not know the server yet
+		case a.seenAlive[h]: // a server that was never seen alive may just be unknown to gossip
 			return h.Node, errors.New("the server is presumed dead")
 		}
 	}
@@ -386,7 +386,7 @@ func (a *attempt) runRemotePart(id state.ID, addr string) {
 		quiet = 2 * progressInterval
 	}
 	ctx, stop := wire.WithSilenceGuard(a.ctx, quiet, func() bool {
-		// keep waiting once rows are sent, since a retry is impossible
+		// once rows have been sent, keep waiting, since a retry is impossible
 		if time.Since(time.Unix(0, heard.Load())) < pingAfter || a.gatewayJob.sentRows.Load() > 0 {
 			return false
 		}

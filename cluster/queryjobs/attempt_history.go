@@ -28,8 +28,8 @@ type attemptHistory struct {
 	mu       sync.Mutex
 	running  map[uint64]*attempt        // keyed by job ID
 	finished map[uint64]*attemptSummary // keyed by job ID; epochs use their continuous job's ID
-	order    []uint64                   // keys of finished, oldest first
-	tasks    int                        // total number of tasks in finished
+	order    []uint64                   // keys of the finished map, oldest first
+	tasks    int                        // total number of tasks in the finished map
 	failed   uint64                     // number of attempts that failed because of a server or link
 }
 
@@ -42,8 +42,8 @@ func (r *attemptHistory) recordStart(a *attempt) {
 	r.running[a.job.ID] = a
 }
 
-// recordEnd stores the summary of an attempt. failed indicates a server or link failure, as opposed
-// to an error in the query.
+// recordEnd stores the summary of an attempt. The failed argument indicates a server or link
+// failure, as opposed to an error in the query.
 func (r *attemptHistory) recordEnd(a *attempt, failed bool) {
 	job := a.job.ID
 	if a.job.EpochOf != 0 {

@@ -2,8 +2,8 @@ package queryjobs
 
 import "testing"
 
-// TestRecentIsBounded checks that a gateway keeps the last attempt of its last 100 jobs, or of
-// fewer jobs if they have many tasks.
+// TestRecentIsBounded checks that a gateway keeps the last attempt of each of its last 100 jobs, or
+// fewer if the jobs have many tasks.
 func TestRecentIsBounded(t *testing.T) {
 	r := attemptHistory{running: map[uint64]*attempt{}, finished: map[uint64]*attemptSummary{}}
 	keep := func(job uint64, tasks int) {
@@ -42,7 +42,7 @@ func TestRecentIsBounded(t *testing.T) {
 }
 
 // TestRunningAttempts checks that the history tracks a job's latest attempt, even if an earlier
-// attempt ends after it has started.
+// attempt ends after the latest one has started.
 func TestRunningAttempts(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1, 2)
 	h, first, next := &r.gateway.history, r.attempt, newAttempt(r.gatewayJob, r.job(t))

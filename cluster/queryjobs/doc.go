@@ -9,7 +9,7 @@
 // the same entries:
 //
 //   - JobSubmit is proposed by the gateway. It creates a job under a random key chosen by the
-//     client. If the key is already known, it moves the job to the new gateway.
+//     client. If the key is already known, the entry moves the job to the new gateway.
 //   - JobAttempt is proposed by the leader. It moves a job from queued to running and assigns a
 //     server to each slot. The index of the entry is the attempt number.
 //   - JobFail is proposed by the gateway when a server or link fails. It requeues the job, which
@@ -24,8 +24,8 @@
 // messages have no effect and duplicates apply only once. Links, split requests and parts also
 // carry their attempt number, and a server ends a part when the log has a newer attempt. Graphs are
 // not stored in the log, because they are too large. The log retains the last 1,000 finished jobs,
-// and up to 10,000 for two minutes, so that a client that reconnects within that time does not run
-// its job twice.
+// or up to 10,000 if they finished in the last two minutes, so that a client that reconnects within
+// that time does not run its job twice.
 //
 // An error in the query ends the job. A failed server, a broken link or a failed commit starts a
 // new attempt from the beginning. A task that fails with a query error leaves its links open and
@@ -85,7 +85,7 @@
 // # Server memory
 //
 // Parts charge their operators to the process's memory budget, and gateways charge their plans to
-// it. Package governor adds the memory that no account covers. A gateway asks the governor to admit
-// each attempt once the attempt has slots. Workers do not wait for admission, because two queries
-// could then deadlock on different servers.
+// it. Package governor adds any memory that is not otherwise accounted for. A gateway asks the
+// governor to admit each attempt once the attempt has slots. Workers do not wait for admission,
+// because two queries could then deadlock on different servers.
 package queryjobs

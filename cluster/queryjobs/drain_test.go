@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// TestStoppedReleased checks that the shutdown errors of older releases, which they report as query
-// errors, are reclassified as server failures.
+// TestStoppedReleased checks that shutdown errors, which older releases report as query errors, are
+// reclassified as server failures.
 func TestStoppedReleased(t *testing.T) {
 	for reason, want := range map[string]api.PartEnd{
 		"base.csv: read failed: the file store is closed": api.PartEnd_SURROUNDINGS,

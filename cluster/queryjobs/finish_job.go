@@ -178,9 +178,9 @@ func (r *gatewayJob) completeJob(ctx context.Context, a *attempt) error {
 }
 
 // isOutcomeUnknown reports whether a change has an unknown outcome or failed only temporarily, in
-// which case the client can learn more by retrying with the job's key. ctx is the context of the
-// change. If it is still live, ErrUnavailable means that the cluster rejected the change and would
-// do so again, for example because a disk is full.
+// which case the client can learn more by retrying with the job's key. If ctx, the context of the
+// change, has not been canceled, ErrUnavailable means that the cluster rejected the change and
+// would do so again, for example because a disk is full.
 func isOutcomeUnknown(ctx context.Context, err error) bool {
 	if errors.Is(err, client.ErrUnavailable) && !errors.Is(err, client.ErrClock) && ctx.Err() == nil {
 		return false
@@ -231,8 +231,8 @@ func (r *gatewayJob) reportLoggedEnd(j *state.Job) error {
 	return r.reportEnd(j, nil)
 }
 
-// reportEnd notifies the client that the job has ended. a is the final attempt, or nil if that
-// attempt did not run on this gateway.
+// reportEnd notifies the client that the job has ended. The argument a is the final attempt, or nil
+// if that attempt did not run on this gateway.
 func (r *gatewayJob) reportEnd(j *state.Job, a *attempt) error {
 	m := r.endMessage(j, a)
 	if a != nil && j.Status == state.Done {
@@ -291,8 +291,8 @@ func (r *gatewayJob) endMessage(j *state.Job, a *attempt) *api.JobOver {
 }
 
 // Job statuses that a client may receive in addition to those in the log. The first two are sent to
-// clients that retry a job. All except the first mean that the job has had no effect and will have
-// none.
+// clients that retry a job. Every status except the first means that the job has had no effect and
+// never will.
 const (
 	StatusResultLost   = "lost"    // the job finished on another gateway, and its rows are lost
 	StatusClientGone   = "unasked" // the job was ended because its client seemed to be gone
@@ -308,7 +308,8 @@ func (r *gatewayJob) stopJob(cause error) error {
 	var by *cancelError
 	switch {
 	case r.gateway.ctx.Err() != nil && !errors.As(cause, &by):
-		return status.Error(codes.Aborted, errStopping.Error()) // the stream closed because of shutdown, not the client
+		// the stream was closed by the shutdown, not by the client
+		return status.Error(codes.Aborted, errStopping.Error())
 	case errors.As(cause, &by), errors.Is(cause, errClientGone):
 	case errors.Is(cause, context.Canceled): // the client's stream was closed
 		cause = errClientGone

@@ -232,8 +232,8 @@ func countDurations(g *Gateway) bool {
 	return strings.Contains(string(p.Bytes()), "seconds_count 1")
 }
 
-// TestDetachedContext checks that the context survives a client disconnect, but is canceled if the
-// server stops, or is cut off before sending rows.
+// TestDetachedContext checks that the context survives a client disconnect. It must be canceled if
+// the server stops, or if the server is cut off before sending rows.
 func TestDetachedContext(t *testing.T) {
 	for name, tc := range map[string]struct {
 		sent        int64

@@ -227,7 +227,7 @@ func (g *Gateway) Run(stream grpc.BidiStreamingServer[api.RunRequest, api.RunRes
 		encodedGraph: data, submittedAt: time.Now(), sendLock: make(chan struct{}, 1), enoughRows: make(chan struct{}),
 	}
 	known := r.findResult()
-	if known == nil { // a graph with a cached result was already checked and needs only the read role
+	if known == nil { // a graph with a cached result was checked earlier and needs only the read role
 		if r.graph, err = decodeGraph(data); err != nil {
 			return err
 		}
@@ -395,7 +395,8 @@ func (r *gatewayJob) submitUnlogged(e state.Entry) error {
 	return nil
 }
 
-// assignFreedSlots periodically assigns slots that other servers have freed to waiting jobs.
+// assignFreedSlots periodically checks for slots that other servers have freed and assigns them to
+// waiting jobs.
 func (g *Gateway) assignFreedSlots() {
 	for {
 		select {

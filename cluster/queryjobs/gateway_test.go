@@ -68,7 +68,8 @@ func TestRunRefused(t *testing.T) {
 	for _, st := range wide.Stages[:len(wide.Stages)-1] {
 		st.Tasks = 1 << 12 // within the limit for a single stage
 	}
-	const key = "the job key must be 16 bytes long" // the error from the next check, if the graph is accepted
+	// the error from the following check, reached only if the graph is accepted
+	const key = "the job key must be 16 bytes long"
 	for name, tc := range map[string]struct {
 		g    *dag.Graph
 		role identity.Role

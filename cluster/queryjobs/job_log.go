@@ -16,8 +16,8 @@ type jobLog interface {
 	propose(ctx context.Context, e state.Entry) (client.Outcome, error)
 }
 
-// replicatedLog is the jobLog backed by Raft. It records the epochs of continuous jobs, and jobs
-// that write, whose files must be committed atomically with their completion.
+// replicatedLog is the jobLog backed by Raft. It records the epochs of continuous jobs and all jobs
+// that write files, because those files must be committed atomically when the job completes.
 type replicatedLog struct {
 	Log
 	client *client.Client

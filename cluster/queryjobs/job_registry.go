@@ -22,7 +22,7 @@ type registeredJob struct {
 }
 
 // register adds a job, after canceling and waiting for any earlier job with the same key. If it
-// succeeds, the caller must call leave.
+// succeeds, the caller must call the returned leave function.
 func (s *jobRegistry) register(ctx context.Context, key state.ID, r *gatewayJob) (leave func(), err error) {
 	for {
 		s.mu.Lock()
@@ -58,8 +58,8 @@ func (s *jobRegistry) hasJob(key state.ID) bool {
 	return ok
 }
 
-// orphanCheckInterval is how often a gateway looks for jobs that the log assigns to it but that it
-// is not running.
+// orphanCheckInterval is how often a gateway looks for jobs that are assigned to it in the log but
+// are not running.
 const orphanCheckInterval = 2 * time.Second
 
 // endOrphanedJobs ends this gateway's jobs that have had no client for some time. This happens, for

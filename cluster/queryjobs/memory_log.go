@@ -43,7 +43,7 @@ var unloggedIDEpoch = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // nextUnloggedID returns a new ID that is greater than last.
 func nextUnloggedID(last uint64, now time.Time, owner uint64) uint64 {
-	// the clock may be earlier than the epoch
+	// the clock may be earlier than unloggedIDEpoch
 	ms := firstUnloggedID>>ownerBits + uint64(max(0, now.Sub(unloggedIDEpoch).Milliseconds()))
 	return max(ms, last>>ownerBits+1)<<ownerBits | owner
 }
@@ -100,8 +100,8 @@ func (l *memoryLog) propose(_ context.Context, e state.Entry) (client.Outcome, e
 	return l.record(e, false), nil
 }
 
-// record applies an entry and then assigns any available slots. If low is true, the job that the
-// entry creates has low priority.
+// record applies an entry and then assigns any available slots. If the low flag is set, the new job
+// has low priority.
 func (l *memoryLog) record(e state.Entry, low bool) client.Outcome {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -20,7 +20,7 @@ type nextEpochs struct {
 // epochChain tracks the epochs of one continuous job.
 type epochChain struct {
 	waiting uint64   // ID of the epoch that is waiting for its graph; 0 if none
-	lastKey state.ID // client key that last took an epoch; differs from the logged key
+	lastKey state.ID // client key of the last request that took an epoch; differs from the key in the log
 	lastID  uint64   // ID of the epoch taken with lastKey
 }
 
@@ -64,7 +64,7 @@ func (n *nextEpochs) dropRemovedJobs(s *state.State) {
 }
 
 // adoptNextEpoch attaches this job to the epoch that the log has already started for it, if any. If
-// it returns no error, the caller must call leave.
+// it returns no error, the caller must call the returned leave function.
 func (r *gatewayJob) adoptNextEpoch(key state.ID) (leave func(), ready bool, err error) {
 	leave = func() {}
 	id, again := r.gateway.nextEpochs.takeEpoch(r.continuous, key)

@@ -216,7 +216,7 @@ func (p *part) runTasks(opener Opener, result operators.RowReceiver) (err error)
 }
 
 // timeLimitError reports that a query exceeded the server's time limit. It is not retried, because
-// another server would not allow more time.
+// the same limit would apply on another server.
 type timeLimitError time.Duration
 
 func (o timeLimitError) Error() string {

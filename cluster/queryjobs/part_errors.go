@@ -34,8 +34,8 @@ func (e *peerError) Unwrap() error { return e.err }
 // the RPC message size would look like a broken connection.
 const maxReasonBytes = 64 << 10
 
-// classifyPartError determines whether a part's error fails the whole query, because it would recur
-// on any server, or only the current attempt.
+// classifyPartError determines whether a part's error fails the whole query or only the current
+// attempt. It fails the whole query if it would recur on any server.
 func classifyPartError(err error) *api.PartOver {
 	if err == nil {
 		return &api.PartOver{}

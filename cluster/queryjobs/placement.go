@@ -102,8 +102,8 @@ func (p *taskPlacement) serversOf(st *dag.Stage) []state.ID {
 	return list
 }
 
-// taskPairs returns the task pairs of an edge whose producer runs on the server producers and whose
-// consumer runs on the server consumers.
+// taskPairs returns the producer-consumer task pairs of an edge that run on the given producing and
+// consuming servers.
 func (p *taskPlacement) taskPairs(from *dag.Stage, e dag.Edge, producers, consumers state.ID) []link.Pair {
 	var list []link.Pair
 	for i := range from.Tasks {

@@ -31,8 +31,9 @@ type planningQuery struct {
 	cancel     context.CancelCauseFunc
 }
 
-// BeginPlanning lists a query as being planned until end is called. The returned context is
-// canceled if the query is cancelled or planning exceeds the server's time limit.
+// BeginPlanning lists a query as being planned until the returned end function is called. The
+// returned context is canceled if the query is canceled or planning exceeds the server's time
+// limit.
 func (g *Gateway) BeginPlanning(ctx context.Context, user, text string) (_ context.Context, end func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stopTimer := func() bool { return true }
@@ -55,8 +56,8 @@ func (g *Gateway) BeginPlanning(ctx context.Context, user, text string) (_ conte
 	}
 }
 
-// planningJobs returns the query being planned whose ID is only. If only is 0, it returns all
-// queries being planned, with their text truncated.
+// planningJobs returns the query with the given ID if it is being planned. If the ID is 0, it
+// returns all queries being planned, with their text truncated.
 func (g *Gateway) planningJobs(only uint64) (list []*api.JobInfo) {
 	self := g.cfg.Self.Node
 	g.planning.mu.Lock()

@@ -8,16 +8,18 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// Released versions identify a few outcomes only by their text, in the Raft log and in their
-// answers. These texts are part of the protocol: do not reword them, and give new outcomes an error
-// kind.
+// Released versions identify a few outcomes only by their message text, both in the Raft log and in
+// responses. These strings are part of the protocol, so do not reword them. Use an error kind for
+// any new outcome.
 const (
-	// rowsSentNote ends the logged error of a job that gets no further attempt.
+	// rowsSentNote is the suffix of the logged error for a job that cannot be retried because it
+	// has sent rows.
 	rowsSentNote = "; rows had been handed out already, so the query cannot begin anew by itself: run it again"
-	// storeClosedReason ends the error of a query whose server, of version 8c8329c or before, was
-	// stopped.
+	// storeClosedReason is the suffix of a query's error when a server running version 8c8329c or
+	// earlier shuts down.
 	storeClosedReason = "the file store is closed"
-	// gatewayGoneReason is reported as a failure of the query by workers of release 993fb5a.
+	// gatewayGoneReason is the message that workers of release 993fb5a report as a query error when
+	// the gateway is gone.
 	gatewayGoneReason = "the server that runs the job is gone"
 )
 
@@ -31,14 +33,14 @@ func endedForLackOfClient(j *state.Job) bool {
 	return j.Status == state.Cancelled && (j.Reason == errClientGone.Error() || j.Reason == schedule.ClientGoneReason)
 }
 
-// IsShutdownFailure reports whether a job has failed only because a server of an early version was
-// stopped.
+// IsShutdownFailure reports whether a job failed only because a server running an older version
+// shut down.
 func IsShutdownFailure(status, reason string) bool {
 	return status == state.Failed.String() && strings.HasSuffix(reason, storeClosedReason)
 }
 
-// correctShutdownFailure reclassifies the failures that earlier releases blame on the query
-// although a server has stopped, so that they are retried during a rolling upgrade.
+// correctShutdownFailure reclassifies server shutdowns, which earlier releases report as query
+// errors, so that the job is retried during a rolling upgrade.
 func correctShutdownFailure(end *api.PartOver) *api.PartOver {
 	reason := end.GetReason()
 	if end.GetEnd() == api.PartEnd_QUERY &&

@@ -72,7 +72,8 @@ func (c *resultCache) find(k resultKey) *cachedResult {
 const maxSharedWait = 250 * time.Millisecond
 
 // begin registers a running query with a cacheable result. If a query with the same key is already
-// running, begin instead waits up to maxSharedWait for it to finish. The caller must call end.
+// running, begin instead waits up to maxSharedWait for it to finish. The caller must call the
+// returned end function.
 func (c *resultCache) begin(ctx context.Context, k resultKey) (end func()) {
 	c.mu.Lock()
 	first := c.inFlight[k]
@@ -124,7 +125,7 @@ func (r *gatewayJob) findResult() *cachedResult {
 }
 
 // shareResult waits briefly for an identical running query and returns its result, or nil if this
-// job must run. The caller must call end when the job has ended.
+// job must run. The caller must call the returned end function when the job has ended.
 func (r *gatewayJob) shareResult() (known *cachedResult, end func()) {
 	if r.log != r.gateway.unlogged || r.spec.GetMeasure() || !r.graph.IsRepeatable() {
 		return nil, func() {}

@@ -33,8 +33,8 @@ type Scheduler struct {
 	work   sync.WaitGroup
 }
 
-// NewScheduler starts a scheduler. alive reports whether a server is alive, and stopping reports
-// whether it has announced its shutdown. The caller must call Close.
+// NewScheduler starts a scheduler. The alive and stopping functions report whether a server is
+// alive and whether it has announced its shutdown. The caller must call Close.
 func NewScheduler(
 	l Leader, alive, stopping func(state.ID, uint64) bool, unlogged func(context.Context) []*state.Job,
 	logger *zap.Logger,

@@ -94,7 +94,8 @@ func (g *Gateway) findOwner(ctx context.Context, job uint64) (grpc.ClientConnInt
 	return g.cfg.Dial(n.Addr)
 }
 
-// forward sends a request to the server that owns the job. err is the error from findOwner, if any.
+// forward sends a request to the server that owns the job. The err argument is the error from
+// findOwner, if any.
 func forward[Req, Resp any](
 	ctx context.Context, to grpc.ClientConnInterface, err error,
 	call func(api.JobsClient, context.Context, Req, ...grpc.CallOption) (Resp, error), req Req,

@@ -20,8 +20,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// aloneGateway returns the gateway of a cluster of one server with two slots. The caller is always
-// ann, who passes every role check except the one for denied.
+// aloneGateway returns the gateway of a single-server cluster with two slots. The caller is always
+// the user "ann", who has every role except the denied one.
 func aloneGateway(t *testing.T, denied identity.Role) *Gateway {
 	l, self := memoryLogOf(t)
 	yes := func(state.ID, uint64) bool { return true }
@@ -110,7 +110,7 @@ func TestKill(t *testing.T) {
 		t.Errorf("a task of another job ends with %v: %v", killed, resp)
 	}
 	if _, err := g.Kill(t.Context(), &api.KillRequest{Job: job, ForwardedFor: "eve"}); err == nil {
-		t.Error("somebody who does not have a node certificate names another user")
+		t.Error("a caller without a node certificate acted as another user")
 	}
 	if _, err := aloneGateway(t, identity.Admin).Kill(t.Context(), &api.KillRequest{Job: job}); err == nil {
 		t.Error("somebody kills a task who may not")
@@ -135,7 +135,7 @@ func TestCancelUnlogged(t *testing.T) {
 		t.Errorf("a job that never was: %v, %v", resp, err)
 	}
 	if _, err := g.Cancel(t.Context(), &api.CancelRequest{Job: job, ForwardedFor: "eve"}); err == nil {
-		t.Error("somebody who does not have a node certificate names another user")
+		t.Error("a caller without a node certificate acted as another user")
 	}
 	if _, err := aloneGateway(t, identity.Write).Cancel(t.Context(), &api.CancelRequest{Job: job}); err == nil {
 		t.Error("somebody cancels a job who may not")

@@ -57,8 +57,8 @@ type sharedRead struct {
 	err   error
 }
 
-// join returns the result of a read that starts after the call. A read that is already in progress
-// could miss the latest changes.
+// join returns the result of a read that starts after the call, because a read that is already in
+// progress could miss the latest changes.
 func (s *sharedReads) join(ctx context.Context) (*state.State, error) {
 	s.mu.Lock()
 	if s.next == nil {

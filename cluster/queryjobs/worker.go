@@ -54,7 +54,7 @@ type Opener interface {
 type Config struct {
 	Self       state.Holder
 	Log        Log
-	IsAlive    func(id state.ID, incarnation uint64) bool // according to gossip
+	IsAlive    func(id state.ID, incarnation uint64) bool // reports whether a node is alive according to gossip
 	IsStopping func(id state.ID, incarnation uint64) bool // whether the node has announced its shutdown
 
 	Pinger *wire.Pinger // detects hung servers; if nil, calls wait indefinitely
@@ -140,8 +140,8 @@ type partSession interface {
 // logCatchUpTimeout limits how long to wait for this server to catch up with the Raft log.
 const logCatchUpTimeout = 10 * time.Second
 
-// RunPart runs a part until its session ends. If the part includes the result task, result receives
-// the rows for the client.
+// RunPart runs a part until its session ends. If the part includes the result task, the rows for
+// the client are sent to the result argument.
 func (w *Worker) RunPart(s partSession, result operators.RowReceiver) error {
 	first, err := s.Recv()
 	if err != nil {
@@ -222,7 +222,7 @@ func (w *Worker) newPart(ctx context.Context, spec *api.Part, g *dag.Graph) (*pa
 		placement: newPlacement(g, j.Slots, gateway),
 		ready:     make(chan struct{}), splitters: map[scanKey]*splits.Splitter{}, links: map[linkKey]*link.Sender{},
 	}
-	if j.EpochOf == 0 { // epochs are exempt, since the first may have a huge backlog
+	if j.EpochOf == 0 { // epochs are exempt, since the first epoch may have a huge backlog
 		p.timeLimit = w.cfg.QueryTimeout
 	}
 	p.turns = w.turns.NewShare(spec.GetUser(), p.spec.GetLowPriority())
@@ -263,7 +263,8 @@ func (w *Worker) logEndError(err error) {
 	}
 }
 
-// checkCurrentAttempt returns the job, or an error if attempt is not its running attempt.
+// checkCurrentAttempt returns the job, or an error if the given attempt is not the job's running
+// attempt.
 func checkCurrentAttempt(s *state.State, job, attempt uint64) (*state.Job, error) {
 	j, ok := s.Job(job)
 	switch {
@@ -291,9 +292,9 @@ func parseNodeID(b []byte) (state.ID, error) {
 }
 
 // waitForPart waits for an attempt's local part to start, because requests from other servers may
-// arrive before the gateway's. It returns an error if the part can no longer start.
+// arrive before the gateway's request. It returns an error if the part can no longer start.
 func (w *Worker) waitForPart(ctx context.Context, job, attempt uint64) (*part, error) {
-	// covers only the start, since opening files may take longer
+	// This timeout covers only the start of the part, since opening files may take longer.
 	fresh, cancel := context.WithTimeout(ctx, logCatchUpTimeout)
 	defer cancel()
 	for {

@@ -110,7 +110,8 @@ func isDirChanged(list []sdfs.WriterOutput, err error) bool {
 }
 
 // adoptBlocks allows this server's store to commit the blocks that the parts wrote. The parts still
-// own the blocks. The caller must call disown, whether or not the commit succeeds.
+// own the blocks. The caller must call the returned disown function, whether or not the commit
+// succeeds.
 func adoptBlocks(b *files.Backend, list []*api.WrittenFile) (all []sdfs.WriterOutput, disown func(), err error) {
 	var ids []namespace.BlockID
 	disown = func() { b.ForgetAdopted(ids) }

@@ -29,8 +29,8 @@ type DriverStep struct {
 }
 
 // SettledTime is how long a server must be active before it takes over jobs from other servers.
-// Rebalancing is needed because the first server to restart briefly gets all jobs, and the delay
-// keeps jobs off unstable servers.
+// Rebalancing is needed because the first server to come back after a restart initially gets all
+// jobs. The delay keeps jobs off unstable servers.
 const SettledTime = 10 * time.Second
 
 // driverCandidate is a server that can drive jobs.
@@ -90,8 +90,8 @@ func newDriverStep(st *state.ContinuousJob, to *driverCandidate) DriverStep {
 	return DriverStep{Stream: st.ID, Changed: st.Changed, Driver: to.holder}
 }
 
-// leastLoaded returns the server with the fewest jobs. It avoids last, the server on which the job
-// last failed, unless there is no other.
+// leastLoaded returns the server with the fewest jobs. It avoids the server on which the job last
+// failed, unless there is no other server.
 func leastLoaded(list []*driverCandidate, last state.Holder) *driverCandidate {
 	var best *driverCandidate
 	for _, d := range list {

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// GatewayWait is how long a job that has lost its gateway waits for its client to reconnect through
-// another server.
+// GatewayWait is how long a job waits for its client to reconnect through another server after the
+// job's gateway is lost.
 const GatewayWait = 10 * time.Second
 
 // ClientGoneReason is the reason recorded for a job whose client did not reconnect within
@@ -212,7 +212,7 @@ func (v JobView) freeSlots(j *state.Job) (list []serverWithSlots, all int) {
 	}
 	var avoided []serverWithSlots
 	avoidedAll := 0
-	others := false // whether any server is not avoided, even if it is full
+	others := false // whether the job may use any server that it does not avoid, even a full one
 	for _, n := range v.Nodes {
 		if n.Status != state.Active || v.Dead[n.ID] || v.Cordoned[n.ID] && !(j.EpochOf != 0 && j.Gateway.Node == n.ID) {
 			continue

@@ -10,10 +10,10 @@ import (
 
 // Limits for entries.
 const (
-	MaxName     = 64  // bytes in the name of a node, token or setting
-	MaxAddr     = 255 // bytes in an address
+	MaxName     = 64  // maximum length of a node, token or setting name
+	MaxAddr     = 255 // maximum length of an address
 	MaxValue    = 4096
-	MaxEntry    = 1 << 20 // bytes in an encoded entry; checked by the proposer
+	MaxEntry    = 1 << 20 // maximum size of an encoded entry; checked by the proposer
 	maxTokens   = 10_000
 	maxSettings = 10_000
 	maxTime     = 1 << 61 // microseconds
@@ -22,7 +22,7 @@ const (
 // Result is the outcome of applying an entry.
 type Result struct {
 	Err      error // a *Refusal, or nil
-	Repeated bool  // a duplicate that changed nothing; Err is the original result
+	Repeated bool  // the entry was a duplicate and changed nothing; Err is the original result
 	Files    namespace.Result
 	Batch    []Result // one result per entry of a batch
 }

@@ -12,8 +12,10 @@ import (
 // entry is applied. A node that has since restarted, or lost its disk and rejoined under a new ID,
 // does not count.
 type BlockHolders struct {
-	Nodes  []Holder
-	Blocks [][]int // for each block of the entry and its parts, in order, the indexes in Nodes of its holders
+	Nodes []Holder
+	// each block's holders, as indexes into Nodes; covers the blocks of the entry and its parts, in
+	// order
+	Blocks [][]int
 }
 
 // Holder identifies one incarnation of a node.

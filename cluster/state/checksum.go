@@ -22,9 +22,9 @@ func (s *State) checksumInterval() int64 {
 	return int64(time.Minute/time.Microsecond) * int64(1+s.files.Len()/filesPerMinute)
 }
 
-// IsChecksumDue reports whether an entry with the time next, in microseconds, starts a new checksum
-// interval. All servers checksum the state after such an entry, so that their checksums are
-// comparable.
+// IsChecksumDue reports whether an entry with the given time, in microseconds, starts a new
+// checksum interval. All servers checksum the state after such an entry, so that their checksums
+// are comparable.
 func (s *State) IsChecksumDue(next int64) bool {
 	interval := s.checksumInterval()
 	return s.logTime > 0 && next/interval != s.logTime/interval

@@ -13,8 +13,8 @@ import (
 // ContinuousJob is the replicated record of a continuous job. It is immutable. docs/CLUSTER.md
 // describes its life cycle.
 type ContinuousJob struct {
-	ID      uint64 // index of the entry that created it
-	Key     ID     // key of the creating request, for deduplication
+	ID      uint64 // index of the entry that created the job
+	Key     ID     // key of the request that created the job, for deduplication
 	Spec    ContinuousJobSpec
 	Created int64 // log time in microseconds, like all times in this struct
 
@@ -54,7 +54,7 @@ const (
 // Limits for continuous jobs.
 const (
 	MaxStreamName  = 128       // length in bytes
-	MaxStreamBytes = 256 << 10 // text, parameters and settings of one job
+	MaxStreamBytes = 256 << 10 // maximum size of one job's query, parameters and settings
 	maxStreams     = 1000
 	allStreamBytes = 32 << 20 // total for all jobs, since every snapshot includes them
 	keptEpochs     = 4        // finished epochs kept per job, for retried requests
@@ -62,9 +62,10 @@ const (
 	minRetryDelay = int64(time.Second / time.Microsecond)
 	maxRetryDelay = int64(5 * time.Minute / time.Microsecond)
 	soonLost      = int64(time.Minute / time.Microsecond)
-	// after this, the leader reassigns slots to reflect membership changes
+	// after this long, the leader reassigns slots to reflect membership changes
 	leaseTime = int64(time.Minute / time.Microsecond)
-	// drivers that may be lost early before backoff starts, in case the job crashes its servers
+	// number of drivers that may die early before backoff starts; guards against jobs that crash
+	// servers
 	toleratedLosses = 2
 )
 
@@ -230,7 +231,7 @@ func (s *State) createContinuousJob(e Entry) error {
 }
 
 // admitSpec rejects a spec that is invalid, has a duplicate name, or exceeds the cluster's limits.
-// old is the job that it replaces, or nil.
+// The old argument is the job being replaced, or nil.
 func (s *State) admitSpec(spec ContinuousJobSpec, old *ContinuousJob) error {
 	refuse := func(reason error, detail string) error {
 		return &Refusal{Reason: reason, Name: spec.Name, Detail: detail}

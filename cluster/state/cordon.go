@@ -5,8 +5,8 @@ import "strings"
 // A Cordon specifies which work is kept off an active node. The node still stores and serves its
 // blocks.
 //
-// It is a setting rather than a field of Node for compatibility. Older servers preserve unknown
-// settings, but stop at an unknown kind of entry.
+// For compatibility, it is stored as a setting rather than a field of Node. Older servers preserve
+// unknown settings, but stop at an unknown kind of entry.
 type Cordon string
 
 // Cordon values. Later versions may add more, and any unknown value also blocks new work.
@@ -16,7 +16,7 @@ const (
 	NoWork    Cordon = "drained"  // also moves continuous jobs and leadership to other nodes
 )
 
-// cordonPrefix followed by a node ID is the name of that node's cordon setting.
+// cordonPrefix is the prefix of a cordon setting's name. The node ID follows it.
 const cordonPrefix = "cordoned."
 
 // SettingEntry returns the entry that applies the cordon to a node.
@@ -30,5 +30,5 @@ func (s *State) Cordon(node ID) Cordon {
 	return Cordon(value)
 }
 
-// IsCordon reports whether a setting name is that of a node's cordon.
+// IsCordon reports whether the named setting is a node's cordon.
 func IsCordon(setting string) bool { return strings.HasPrefix(setting, cordonPrefix) }

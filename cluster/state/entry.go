@@ -14,11 +14,11 @@ type Kind uint8
 const (
 	Found       Kind = 1 // assigns a new cluster its ID
 	Join        Kind = 2 // adds a pending node, or updates its incarnation and addresses
-	Ready       Kind = 3 // pending to active
-	Leave       Kind = 4 // pending or active to leaving; down to evicted
-	MarkDown    Kind = 5 // pending, active or leaving to down
-	MarkUp      Kind = 6 // down to the previous status, in the same incarnation
-	Evict       Kind = 7 // leaving or down to evicted
+	Ready       Kind = 3 // moves a node from pending to active
+	Leave       Kind = 4 // moves a node from pending or active to leaving, or from down to evicted
+	MarkDown    Kind = 5 // marks a pending, active or leaving node as down
+	MarkUp      Kind = 6 // restores the previous status of a down node in the same incarnation
+	Evict       Kind = 7 // evicts a node that is leaving or down
 	Set         Kind = 8 // changes a setting; an empty value removes it
 	TokenAdd    Kind = 9
 	TokenRemove Kind = 10
@@ -27,7 +27,7 @@ const (
 	Drained     Kind = 13 // a leaving node has handed off all its blocks
 	Tick        Kind = 14 // advances log time, which expires leases
 	JobSubmit   Kind = 15 // creates a job, or moves it to another gateway
-	JobAttempt  Kind = 16 // queued to running, in the given slots
+	JobAttempt  Kind = 16 // starts a queued job in the given slots
 	JobFail     Kind = 17 // an attempt failed for external reasons; requeues or fails the job
 	JobEnd      Kind = 18 // ends a job as done, failed or canceled
 	JobCommit   Kind = 19 // commits the attempt's files and marks the job as done
@@ -46,9 +46,9 @@ const (
 	Room Kind = 27 // reports whether a node's disk is full; uses a new field
 	Zone Kind = 28 // sets a node's zone; uses a new field
 
-	// StreamAdmit is a conditional StreamReplace, or StreamCreate if it names no job. It is
-	// rejected if another job has changed since the proposer checked the jobs' files for conflicts.
-	// It also uses a new field.
+	// StreamAdmit is a conditional StreamReplace or, if it names no job, a conditional
+	// StreamCreate. It is rejected if another job has changed since the proposer checked the jobs'
+	// files for conflicts. It also uses a new field.
 	StreamAdmit Kind = 29
 
 	// Latest is the highest kind that this version can decode. A server must stop at an unknown
@@ -67,11 +67,11 @@ var errNoStream = fmt.Errorf("%w: missing continuous job ID", ErrEntry)
 type Entry struct {
 	Kind   Kind
 	Time   int64  // proposer's clock in Unix microseconds; unchanged on retries
-	Client uint64 // identifies retries together with Seq; 0 if never retried
-	Seq    uint64 // increases from 1; within dedup.Window of the client's oldest request in flight
+	Client uint64 // identifies retries, together with Seq; 0 if the entry is never retried
+	Seq    uint64 // starts at 1; stays within dedup.Window of the client's oldest request in flight
 
 	Cluster     ID     // Found: the new ID; Join: the node's previous cluster, if any
-	Node        ID     // Join to Evict: the node; Files: the server that opens a lease, if any
+	Node        ID     // kinds Join through Evict: the node; Files: the server that opens a lease, if any
 	Incarnation uint64 // incarnation of Node, for Join, Ready, MarkDown, MarkUp and Files
 	Name        string // name of the node, setting or token, or the job's user
 	Addr        string // used by Join
@@ -81,13 +81,13 @@ type Entry struct {
 	Value string   // setting value, token role, query text, or reason why a job or attempt ended
 	Hash  [32]byte // hash of the token's secret
 
-	Files namespace.Entry // its Time, Client and Seq replace the entry's, except in JobCommit
+	Files namespace.Entry // its Time, Client and Seq override those of this entry, except in JobCommit
 	Held  BlockHolders    // holders of the blocks; in a batch, the default node list for its entries
 	Batch []Entry         // entries of kind Files
 
 	Key ID     // JobSubmit: the job's key; JobCommit of an epoch: the next epoch's key, if any
-	Job uint64 // job ID, for JobAttempt to JobCommit
-	// JobFail to JobCommit: the attempt (0 in JobEnd matches any). StreamDrive: the expected
+	Job uint64 // job ID, for kinds JobAttempt through JobCommit
+	// JobFail through JobCommit: the attempt (0 in JobEnd matches any). StreamDrive: the expected
 	// ContinuousJob.Changed. StreamFail, StreamEnd: ContinuousJob.Term.
 	Attempt uint64
 	// JobSubmit: the gateway. JobEnd: the only gateway that may end the job. JobAttempt: the slots.
@@ -100,7 +100,8 @@ type Entry struct {
 	Full    bool   // Room: the disk is full
 	Zone    string // Zone: the node's zone, or "" for none
 
-	// StreamWant to StreamReplace: the continuous job; JobSubmit of an epoch: its continuous job
+	// StreamWant through StreamReplace: the continuous job; JobSubmit of an epoch: its continuous
+	// job
 	Stream uint64
 	Wanted WantedJobState    // used by StreamWant
 	Spec   ContinuousJobSpec // used by StreamCreate (with Key), StreamReplace and StreamAdmit
@@ -144,7 +145,7 @@ type encodedEntry struct {
 	NewSpec []byte         `cbor:"29,keyasint,omitempty"` // Entry.Spec for StreamReplace
 
 	Room uint8    `cbor:"30,keyasint,omitempty"` // roomLeft or roomNone
-	Zone []string `cbor:"31,keyasint,omitempty"` // one element, so that an empty zone is still encoded
+	Zone []string `cbor:"31,keyasint,omitempty"` // a one-element slice, so that an empty zone is still encoded
 
 	Since uint64 `cbor:"32,keyasint,omitempty"`
 }
@@ -250,7 +251,8 @@ func Decode(data []byte) (Entry, error) {
 	return decodeEntry(w, nil)
 }
 
-// decodeEntry converts an encoded entry. holders is the node list of the enclosing batch, if any.
+// decodeEntry converts an encoded entry. The holders argument is the node list of the enclosing
+// batch, if any.
 func decodeEntry(w encodedEntry, holders []byte) (Entry, error) {
 	e := Entry{
 		Kind: w.Kind, Time: w.Time, Client: w.Client, Seq: w.Seq, Incarnation: w.Incarnation,

@@ -20,7 +20,7 @@ type Job struct {
 	Width   int    // number of slots that the job can use
 	Gateway Holder // server incarnation that serves the client and runs the attempts
 	EpochOf uint64 // for an epoch, the ID of its continuous job; otherwise 0
-	Leased  int64  // log time since which consecutive epochs have held these slots
+	Leased  int64  // log time at which this run of consecutive epochs got its slots
 
 	Status   JobStatus
 	Attempt  uint64   // index of the entry that started the latest attempt; 0 if none
@@ -61,10 +61,10 @@ func (s JobStatus) HasEnded() bool { return s >= Done }
 // Limits for jobs.
 const (
 	MaxSlots          = 64     // slots per job
-	MaxText           = 4096   // bytes stored of a query or a reason
+	MaxText           = 4096   // maximum stored length of a query or a reason, in bytes
 	maxOpenJobs       = 1000   // queued and running jobs
 	maxEndedJobs      = 1000   // finished jobs that are retained
-	maxEndedAtPeak    = 10_000 // hard limit on finished jobs within endedJobSpan
+	maxEndedAtPeak    = 10_000 // hard limit on finished jobs retained for endedJobSpan
 	maxRecentFailures = 5      // external failures allowed within failedSpan
 	failedSpan        = int64(time.Minute / time.Microsecond)
 	maxAttempts       = 20                                        // total attempts, in case the job crashes its servers

@@ -84,7 +84,8 @@ func TestJob(t *testing.T) {
 		t.Errorf("the next attempt avoids %v", j.Avoid)
 	}
 	refused(Entry{Kind: JobEnd, Job: id1, Attempt: first, Outcome: Done}, ErrAttempt)
-	refused(Entry{Kind: JobEnd, Job: id1, Outcome: Cancelled, Servers: on(1)}, ErrAttempt) // the previous gateway
+	// the previous gateway may not end the job
+	refused(Entry{Kind: JobEnd, Job: id1, Outcome: Cancelled, Servers: on(1)}, ErrAttempt)
 	refused(Entry{Kind: JobAttempt, Job: id1}, ErrEntry)
 	second := c.attempt(1, 3)
 	c.do(Entry{Kind: JobFail, Job: id1, Attempt: second, Value: "n3 is down", Servers: on(3)})
@@ -228,7 +229,8 @@ func TestJobsForgotten(t *testing.T) {
 			first = j.ID
 		}
 	}
-	if count != maxEndedJobs+1 || first != 2+1+2*5 { // Found, the submission of job 0, and five pairs of entries
+	// one Found entry, the submission of job 0, and five pairs of entries
+	if count != maxEndedJobs+1 || first != 2+1+2*5 {
 		t.Errorf("%d jobs, the oldest that ended is %d", count, first)
 	}
 	if _, ok := c.s.JobByKey(ID{0: 1, 15: 1}); ok {

@@ -123,7 +123,7 @@ func (s *State) join(e Entry, old *Node, known bool) error {
 	if known {
 		n = *old
 		if e.Incarnation > old.Incarnation && old.Status != Leaving && old.Status != Pending {
-			n.Status, n.Since = Pending, s.logTime // until it catches up; the ring is unchanged
+			n.Status, n.Since = Pending, s.logTime // pending until it catches up; the ring is unchanged
 		}
 	}
 	if e.Incarnation > n.Incarnation {
@@ -135,7 +135,7 @@ func (s *State) join(e Entry, old *Node, known bool) error {
 	return nil
 }
 
-// putNode replaces the node record old, which may be nil, with n.
+// putNode replaces the old node record, which may be nil, with n.
 func (s *State) putNode(old, n *Node) {
 	if (old != nil && old.OnRing) != n.OnRing || old != nil && old.Zone != n.Zone {
 		s.epoch = s.index

@@ -37,8 +37,9 @@ func (s *State) LastBackup() time.Time {
 
 const scramPrefix = "scram."
 
-// LoginKeys returns the entry that stores a token's SCRAM keys, or removes them if keys is empty.
-// ok is false if the token's name is too long for the setting. Only servers read this setting.
+// LoginKeys returns the entry that stores a token's SCRAM keys, or removes them if the keys
+// argument is empty. ok is false if the token's name is too long for the setting. Only servers read
+// this setting.
 func LoginKeys(token, keys string) (e Entry, ok bool) {
 	e = Entry{Kind: Set, Name: scramPrefix + token, Value: keys}
 	return e, CheckName(e.Name) == nil

@@ -75,7 +75,7 @@ type (
 	fullItem struct {
 		_        struct{} `cbor:",toarray"`
 		Nodes    []ID
-		Streamed bool // continuous jobs follow
+		Streamed bool // the snapshot includes continuous jobs
 	}
 	zoneItem struct {
 		_    struct{} `cbor:",toarray"`

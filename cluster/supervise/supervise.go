@@ -18,13 +18,14 @@ type View struct {
 	Nodes   []*state.Node
 	Servers []Server               // the Raft configuration
 	Dead    map[state.ID]time.Time // when gossip first reported each node as dead
-	// Refused records since when each node has refused connections, which means that its process
-	// has exited.
+	// Refused records when each node started refusing connections. A refusal means that the node's
+	// process has exited.
 	Refused map[state.ID]time.Time
 	// Behind contains the nodes that are too far behind in the log to become voters, or that do not
 	// respond.
 	Behind map[state.ID]bool
-	// Full contains the nodes whose disks are full. Other nodes matter only if Self is full.
+	// Full contains the nodes whose disks are full. Entries for other nodes matter only if this
+	// node's disk is full.
 	Full map[state.ID]bool
 	// Drained contains the nodes that should not lead if another node can.
 	Drained map[state.ID]bool
@@ -86,7 +87,7 @@ func nextLiveness(v View) (Step, bool) {
 	for _, n := range v.Nodes {
 		since, dead := v.Dead[n.ID]
 		gone, refused := v.Refused[n.ID]
-		silent := v.Now.Sub(since) // counts only this leader's term, so a cluster-wide outage is excluded
+		silent := v.Now.Sub(since) // measured only within this leader's term, which excludes cluster-wide outages
 		switch {
 		case n.Status == state.Evicted || n.ID == v.Self || v.Skip[n.ID]:
 		case n.Status != state.Down && dead && silent >= v.DownAfter:

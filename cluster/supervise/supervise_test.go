@@ -88,7 +88,7 @@ func TestNext(t *testing.T) {
 		{"1aV* 2aV 3aVr", 5, "-"},
 		{"1aV* 2aV 3aVR", 5, "mark down 3"},
 		{"1aV* 2aV 3dVR", 5, "-"},
-		{"1aV* 2aV 3dVQ", 5, "-"},             // not evicted either
+		{"1aV* 2aV 3dVQ", 5, "-"},             // the node is not evicted either
 		{"1aV* 2aV 3dVR 4an", 5, "-"},         // may be restarting, so it keeps its vote
 		{"1aV* 2aV 3dVQ 4an", 5, "promote 4"}, // too long for a restart
 		{"1aV* 2aV 3dV", 5, "mark up 3"},

@@ -17,7 +17,7 @@
 // A pin is the lowest log index at which a session has a file open. The leader keeps pins in memory
 // for a minute, and readers renew them every 20 seconds. A new leader allows no deletions for a
 // minute. A reader that is disconnected for longer may find its blocks deleted, and a reader that
-// takes an hour retains all blocks that were released during that hour.
+// runs for an hour prevents the deletion of all blocks released during that hour.
 //
 // Deleted blocks stay in the trash for a while. Small blocks are reclaimed when their segment is
 // compacted, which happens once it is full, or once it reaches 8 MB and less than an eighth of it

@@ -89,7 +89,7 @@ func (u *Upkeep) askToFree(copies map[namespace.BlockID]uint64) bool {
 			}
 			u.freeBlocks("unreferenced blocks", drop)
 			if all = all && len(drop) == len(ids); len(drop) == 0 {
-				return false // a pin on this state also covers all newer states
+				return false // a pin that blocks this state also blocks all newer states
 			}
 		}
 	}

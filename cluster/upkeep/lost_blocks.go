@@ -16,7 +16,7 @@ type lostBlocks struct {
 	retryAt time.Time // when to retry even if the membership is unchanged
 }
 
-// withoutLost returns list without the lost blocks that are not yet due for a retry.
+// withoutLost returns the list without the lost blocks that are not yet due for a retry.
 func (l *lostBlocks) withoutLost(s *state.State, list []namespace.Block) []namespace.Block {
 	if l.state == nil || !l.state.SameMembers(s) || !time.Now().Before(l.retryAt) {
 		*l = lostBlocks{state: s, ids: map[namespace.BlockID]bool{}}
@@ -31,8 +31,8 @@ func (l *lostBlocks) withoutLost(s *state.State, list []namespace.Block) []names
 	return ask
 }
 
-// recordLost records blocks that no server has. They are retried after 20 times the duration of the
-// search.
+// recordLost records blocks that no server has. They are retried after a delay 20 times as long as
+// the search took.
 func (l *lostBlocks) recordLost(ids []namespace.BlockID, took time.Duration) {
 	for _, id := range ids {
 		l.ids[id] = true

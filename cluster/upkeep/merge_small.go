@@ -53,7 +53,7 @@ func (u *Upkeep) mergeAll() {
 // responsible server is the first write target of a file's first block.
 func (u *Upkeep) mergeFiles(s *state.State, tried map[uint64]mergeResult) {
 	if len(tried) > 10_000 {
-		clear(tried) // drops deleted files; the others are just checked again
+		clear(tried) // drops deleted files; the remaining files are simply checked again
 	}
 	v := u.cfg.Store.PlacementOf(s)
 	for name, f := range s.Files().Files("") {

@@ -58,8 +58,9 @@ func (u *Upkeep) withoutSelf(list [][16]byte) []state.ID {
 	return ids
 }
 
-// drainIfLeaving reports to the cluster once the future owners have all the blocks of this server,
-// if it is leaving. It returns true while the handoff is incomplete.
+// drainIfLeaving does nothing unless this server is leaving. Once the future owners have all of
+// this server's blocks, it reports that to the cluster. It returns true while the handoff is
+// incomplete.
 func (u *Upkeep) drainIfLeaving(f *inventory) bool {
 	me, known := f.state.Node(u.cfg.Self.Node)
 	if !known || me.Status != state.Leaving || me.Drained {
@@ -104,7 +105,7 @@ type drainedBlocks struct {
 }
 
 // confirmedBlocks returns the blocks that at least minOwners owners have verified on disk. To save
-// I/O, owners read only the blocks that enough of them claim to have.
+// I/O, a block is read from disk only if enough owners claim to have it.
 func (u *Upkeep) confirmedBlocks(
 	f *inventory, list []namespace.Block, owners func(namespace.Block) []state.ID, minOwners int,
 ) []namespace.Block {
@@ -124,8 +125,8 @@ func (u *Upkeep) confirmedBlocks(
 	return list
 }
 
-// countHolders queries a server for blocks in batches, and increments holders for each block that
-// it has.
+// countHolders queries a server for blocks in batches, and increments the holder count of each
+// block that the server has.
 func (u *Upkeep) countHolders(
 	f *inventory, id state.ID, list []namespace.Block, verify bool, holders map[namespace.BlockID]int,
 ) {

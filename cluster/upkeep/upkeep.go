@@ -133,8 +133,8 @@ func (u *Upkeep) Wake() {
 	}
 }
 
-// InitialCopyDone returns a channel that is closed once this server, since starting, has had all
-// the blocks that it owns, except those that no server has.
+// InitialCopyDone returns a channel that is closed the first time after startup that this server
+// has all the blocks that it owns. Blocks that no server has are ignored.
 func (u *Upkeep) InitialCopyDone() <-chan struct{} { return u.initialCopyDone }
 
 // Status is the result of the last round.

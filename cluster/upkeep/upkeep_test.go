@@ -342,8 +342,8 @@ func TestNothingGivenUp(t *testing.T) {
 	}
 }
 
-// TestFilled checks that a new server finishes its initial copy only when it has its blocks
-// according to a state that includes it.
+// TestFilled checks that a new server finishes its initial copy only when its state includes the
+// server and it has all the blocks that it owns in that state.
 func TestFilled(t *testing.T) {
 	log := &copied{s: state.New()}
 	b, data := zeroBlock(1000)

@@ -135,7 +135,8 @@ func (p *Pinger) HasAnswered(addr string) bool {
 }
 
 // WithSilenceGuard returns a context for a call to a server. After maxSilence, it polls isLost and
-// cancels the context with ErrSilent if isLost returns true. The caller must call stop.
+// cancels the context with ErrSilent if isLost returns true. The caller must call the returned stop
+// function.
 func WithSilenceGuard(
 	ctx context.Context, maxSilence time.Duration, isLost func() bool,
 ) (guarded context.Context, stop func()) {
@@ -159,7 +160,7 @@ func WithSilenceGuard(
 }
 
 // Guard is like WithSilenceGuard, but considers the server lost once it has not responded to pings
-// for patience.
+// for the given duration.
 func (p *Pinger) Guard(
 	ctx context.Context, addr string, quiet, patience time.Duration,
 ) (guarded context.Context, stop func()) {

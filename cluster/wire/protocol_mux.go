@@ -33,9 +33,9 @@ type Mux struct {
 	work   sync.WaitGroup
 }
 
-// NewMux returns a Mux that serves l until it is closed. self is this node's ID, and Raft
-// connections for any other ID are rejected. If conf is not nil, every connection starts with a TLS
-// handshake, and allow checks the peer's certificate to decide whether it may use Raft.
+// NewMux returns a Mux that serves l until it is closed. Raft connections for any ID other than
+// self are rejected. If conf is not nil, every connection starts with a TLS handshake, and the
+// allow function checks the peer's certificate to decide whether the peer may use Raft.
 func NewMux(l net.Listener, self [16]byte, conf *tls.Config, allow func(*tls.Conn) error) *Mux {
 	m := &Mux{l: l, self: self, tls: conf, allow: allow}
 	m.ctx, m.cancel = context.WithCancel(context.Background())

@@ -57,8 +57,8 @@ type plainInfo struct{ credentials.CommonAuthInfo }
 
 func (plainInfo) AuthType() string { return "none" }
 
-// StopServer stops a server from accepting new calls, and waits up to grace for running calls to
-// finish.
+// StopServer stops a server from accepting new calls, and waits up to the grace period for running
+// calls to finish.
 func StopServer(s *grpc.Server, grace time.Duration) {
 	done := make(chan struct{})
 	go func() {

@@ -85,8 +85,8 @@ func (f *clusterFlags) admin(cl *client.Client) *admin.Admin {
 	return &admin.Admin{Client: cl, Addrs: f.connect, Wait: f.wait, Out: f.std.printer()}
 }
 
-// with calls run with a cluster client. If hasDeadline is set, --wait is the timeout for all of
-// run. Otherwise, --wait limits only how long each RPC is retried.
+// with calls the run function with a cluster client. If hasDeadline is set, --wait is the timeout
+// for the whole call. Otherwise, --wait limits only how long each RPC is retried.
 func (f *clusterFlags) with(
 	ctx context.Context, hasDeadline bool, run func(context.Context, *client.Client) error,
 ) error {
@@ -108,8 +108,8 @@ func (f *clusterFlags) with(
 	return f.explain(ctx, run(waiting, c))
 }
 
-// showWaiting prints a "waiting" message if standard error is a terminal and done is not called
-// within a second.
+// showWaiting prints a "waiting" message if standard error is a terminal and the returned done
+// function is not called within a second.
 func (f *clusterFlags) showWaiting() (done func()) {
 	if !stdio.IsTerminal(f.std.err) {
 		return func() {}
@@ -132,9 +132,9 @@ func (f *clusterFlags) explain(ctx context.Context, err error) error {
 	return err
 }
 
-// client returns a client for the cluster specified by the flags and the environment. perCall
-// limits how long each RPC is retried; if it is 0, only the RPC's context does. The caller must
-// close the client.
+// client returns a client for the cluster specified by the flags and the environment. The perCall
+// argument limits how long each RPC is retried; if it is 0, retries continue until the RPC's
+// context ends. The caller must close the client.
 func (f *clusterFlags) client(perCall time.Duration) (*client.Client, error) {
 	if f.wait <= 0 {
 		return nil, usagef("--wait %v: must be greater than 0", f.wait)

@@ -99,7 +99,7 @@ func (f *formatter) file(file string) error {
 	return err
 }
 
-// read returns the name to use for file in messages, and the file's contents.
+// read returns a file's display name, for use in messages, and its contents.
 func (f *formatter) read(file string) (name, text string, err error) {
 	if file == "-" {
 		b, err := io.ReadAll(f.std.in)

@@ -158,7 +158,7 @@ func (f *fsFlags) prepare(cmd *cobra.Command) error {
 	return err
 }
 
-// names completes a file name in the store, with a short timeout for a cluster.
+// names completes a file name in the store. It uses a short timeout when connecting to a cluster.
 func (f *fsFlags) names(cmd *cobra.Command, word string) []string {
 	if f.prepare(cmd) != nil {
 		return nil

@@ -36,7 +36,8 @@ func makeCerts(t *testing.T) *identity.Bundle {
 	return certs
 }
 
-// serversWith is like servers, but calls change on each configuration before starting the server.
+// serversWith is like servers, but calls the change function on each configuration before starting
+// the server.
 func serversWith(t *testing.T, dir string, change func(*node.Config), names ...string) []string {
 	t.Helper()
 	var addrs []string

@@ -27,7 +27,7 @@ func localFiles(t *testing.T, dir string) (list []string) {
 }
 
 // directorySteps lists commands to run on a store that contains d/one, "d/in {x}/two ü", "d/in
-// {x}/three" and other. Each file contains its own name. In args, ~ represents a space.
+// {x}/three" and "other". Each file contains its own name. In args, ~ represents a space.
 var directorySteps = []struct {
 	args string
 	code int

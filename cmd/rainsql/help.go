@@ -57,8 +57,8 @@ topics' for a list, or 'rainsql help tutorial' to get started.`,
 	}
 }
 
-// page prints before followed by topic. It uses a pager if the output is a terminal and the text
-// does not fit on the screen.
+// page prints the given introductory text followed by a help topic. It uses a pager if the output
+// is a terminal and the text does not fit on the screen.
 func (s streams) page(ctx context.Context, sig *interrupts, before string, topic manual.Topic) error {
 	screen := stdio.IsTerminal(s.out)
 	var sb strings.Builder

@@ -104,7 +104,7 @@ func (s *promptSession) until(what string, ok func(string) bool) {
 	}
 }
 
-// leaves types keys to end the session and checks that rainsql exits successfully.
+// leaves sends the given keystrokes to end the session, and checks that rainsql exits successfully.
 func (s *promptSession) leaves(keys string) {
 	s.Helper()
 	s.types(keys)

@@ -69,7 +69,8 @@ func (q *queryFlags) register(cmd *cobra.Command, rows bool) {
 	fl := cmd.Flags()
 	fl.VarP(scriptFlag{to: &q.scripts}, "file", "f", "run a script file (- for standard input); may be repeated")
 	fl.VarP(scriptFlag{to: &q.scripts, text: true}, "command", "c", "run the given statements; may be repeated")
-	fl.StringArrayVar(&q.params, "param", nil, "set the query parameter $name, as `name=value`")
+	fl.StringArrayVar(&q.params, "param", nil,
+		"set a query parameter with `name=value`; the query refers to it as $name")
 	fl.StringArrayVar(&q.settings, "set", nil,
 		"change a setting, as `key=value`: parallelism, memory_limit, time_limit, row_limit, timezone, "+
 			"checkpoint_interval, priority")
@@ -98,9 +99,9 @@ func parsePairs(list []string, flag string) (map[string]string, error) {
 	return out, nil
 }
 
-// session creates a local or cluster session with the settings from the flags. The caller must call
-// done with the outcome of its work; done closes the session and returns the error to show to the
-// user.
+// session creates a local or cluster session with the settings from the flags. The caller must pass
+// the outcome of its work to the returned done function, which closes the session and returns the
+// error to show to the user.
 func (q *queryFlags) session(cmd *cobra.Command) (s *engine.Session, done func(error) error, err error) {
 	if err := q.commonFlags.check(); err != nil {
 		return nil, nil, err
@@ -144,7 +145,7 @@ func (q *queryFlags) session(cmd *cobra.Command) (s *engine.Session, done func(e
 	return s, done, nil
 }
 
-// read returns the name to use for s in messages, and the script's contents.
+// read returns the script's display name, for use in messages, and its contents.
 func (q *queryFlags) read(s script) (name, text string, err error) {
 	switch s.file {
 	case "-c":

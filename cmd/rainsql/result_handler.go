@@ -23,12 +23,12 @@ type resultHandler struct {
 	out, err  io.Writer
 	format    string
 	file      string                // output path from -o, if any
-	screen    bool                  // out is a terminal
-	outIsFile bool                  // out is a regular file, so progress cannot overlap it
+	screen    bool                  // the output is a terminal
+	outIsFile bool                  // the output is a regular file, so progress cannot overlap it
 	table     func() render.Options // called per result, since the terminal can be resized; may be nil
-	progress  bool                  // show query progress on err
-	width     func() int            // returns the terminal width of err; nil if unknown
-	timer     bool                  // print each query's time and row counts on err
+	progress  bool                  // show query progress on standard error
+	width     func() int            // returns the terminal width of standard error; nil if unknown
+	timer     bool                  // print each query's time and row counts on standard error
 
 	results int   // number of results so far
 	rows    int64 // total rows in all results

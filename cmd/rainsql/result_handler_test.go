@@ -25,7 +25,7 @@ func (s *screen) Write(p []byte) (int, error) {
 }
 
 // The progress line must be cleared before any output and must not reappear. This also applies when
-// out is a pipe, whose reader may write to the same terminal.
+// the output is a pipe, whose reader may write to the same terminal.
 func TestProgressGivesWay(t *testing.T) {
 	for name, write := range map[string]func(*resultHandler) error{
 		"rows": func(h *resultHandler) error {

@@ -34,7 +34,7 @@ const (
 
 func usagef(format string, args ...any) error { return errkind.Usage.Errorf(format, args...) }
 
-// run executes the command line args and returns the exit status.
+// run executes the given command line and returns the exit status.
 func run(args []string, std streams) int {
 	ctx, sig := catchSignals()
 	defer sig.stop()

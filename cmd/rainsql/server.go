@@ -37,8 +37,8 @@ type serverFlags struct {
 	cfg   node.Config
 	file  string
 	certs string
-	// certsFrom records where certs was set, for error messages. Clients also read RAINSQL_CERTS,
-	// so the variable may name a client certificate by mistake.
+	// certsFrom records which flag or variable set the certs field, for use in error messages.
+	// Clients also read RAINSQL_CERTS, so the variable may name a client certificate by mistake.
 	certsFrom string
 	level     string
 	quiet     bool

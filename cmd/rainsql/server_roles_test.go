@@ -27,7 +27,8 @@ import (
 	"github.com/rainsql/rainsql/server/commands"
 )
 
-// Minimum roles for the access rules. nobody marks actions that only servers may perform.
+// Minimum roles for the access rules. The constant nobody marks actions that only servers may
+// perform.
 const (
 	anyone        = identity.None
 	reader        = identity.Read
@@ -36,9 +37,9 @@ const (
 	nobody        = identity.Node
 )
 
-// An accessRule describes one action on one endpoint. try performs the action and returns the
-// response and whether permission was denied. An allowed action may still fail for other reasons,
-// such as an unknown name.
+// An accessRule describes one action on one endpoint. Its try function performs the action and
+// returns the response and whether permission was denied. An allowed action may still fail for
+// other reasons, such as an unknown name.
 type accessRule struct {
 	endpoint, action string
 	least            identity.Role
@@ -305,7 +306,7 @@ func flightAccessRules(t *testing.T, s *testServer, adminToken string) (rules []
 		if st.least >= writer && !strings.HasPrefix(st.text, "FROM") { // an update returns no rows
 			rules = append(rules, grpcRule(t, service+"DoPut", st.text, st.least, func(ctx context.Context) error {
 				_, err := c.ExecuteUpdate(ctx, st.text)
-				if errors.Is(err, io.EOF) { // rejected before the send; Arrow's client drops the status
+				if errors.Is(err, io.EOF) { // rejected before sending; Arrow's client drops the status
 					err = emptyPut(ctx, c)
 				}
 				return err

@@ -80,7 +80,8 @@ func (s *interrupts) handleSignal(sig os.Signal) bool {
 	return s.pressed > 1
 }
 
-// giveTerminal records that a child process controls the terminal until done is called.
+// giveTerminal records that a child process controls the terminal until the returned done function
+// is called.
 func (s *interrupts) giveTerminal() (done func()) {
 	set := func(on bool) {
 		s.mu.Lock()
@@ -100,7 +101,8 @@ func (s *interrupts) atPrompt() <-chan struct{} {
 	return s.idle
 }
 
-// withInterrupt returns a context that Ctrl-C cancels until done is called.
+// withInterrupt returns a context that is canceled by Ctrl-C, until the returned done function is
+// called.
 func (s *interrupts) withInterrupt(ctx context.Context) (_ context.Context, done func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	s.mu.Lock()

@@ -16,7 +16,7 @@ import (
 // IsZip reports whether head starts with the zip signature.
 func IsZip(head []byte) bool { return strings.HasPrefix(string(head), "PK\x03\x04") }
 
-// Open returns the contents and the name of a member of a zip archive. If member is empty, Open
+// Open returns the contents and the name of a member of a zip archive. If no member is named, Open
 // selects the only file for which isData returns true, or the only file in the archive. On success,
 // the result takes ownership of in.
 func Open(in scan.Input, member, display string, isData func(name string) bool) (scan.Input, string, error) {

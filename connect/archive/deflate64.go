@@ -29,7 +29,7 @@ type deflate64Reader struct {
 	err   error // first error; once set, bit reads return zeros
 
 	out  []byte // the window, followed by output not yet returned by Read
-	from int    // index in out of the first unreturned byte
+	from int    // index of the first byte in the out buffer that has not been returned
 
 	inBlock, lastBlock  bool // inBlock is set within a Huffman-coded block
 	literals, distances huffmanCode

@@ -97,8 +97,8 @@ func TestCompressionMethods(t *testing.T) {
 	}
 }
 
-// Deflate data without a match of 258 bytes is valid Deflate64, so the standard library can supply
-// stored, fixed and dynamic blocks.
+// TestDeflate64Blocks uses the standard library to generate stored, fixed and dynamic blocks. This
+// works because Deflate data is valid Deflate64 as long as it has no 258-byte matches.
 func TestDeflate64Blocks(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, size := range []int{0, 10, 600_000} {

@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// dictFields appends the fields, including nested ones, that use dictionary id.
+// dictFields appends the fields, including nested ones, that use the dictionary with the given ID.
 func dictFields(fields []*field, id int64, to []*field) []*field {
 	for _, f := range fields {
 		if f.dict != nil && f.dict.id == id {

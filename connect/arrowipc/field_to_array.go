@@ -156,7 +156,7 @@ func (r fieldRows) group(mem memory.Allocator) (arrow.Array, error) {
 	return vec.NewStruct(r.f.typ.Arrow().(*arrow.StructType), r.len(), fields, &nulls), nil
 }
 
-// element returns the start and the number of the elements of list i.
+// element returns the start offset and the element count of list i.
 func (r fieldRows) element(i int) (from, n int) {
 	if r.isNull(i) {
 		return 0, 0
@@ -176,7 +176,8 @@ func (r fieldRows) element(i int) (from, n int) {
 	return i * r.f.width, r.f.width
 }
 
-// list builds a list array whose elements are contiguous and in order. They usually already are.
+// list builds a list array whose elements are contiguous and in order. The source elements are
+// usually in that form already.
 func (r fieldRows) list(mem memory.Allocator) (arrow.Array, error) {
 	offs := make([]int32, 1, r.len()+1)
 	least, most, total, inOrder := math.MaxInt, 0, 0, true
@@ -256,7 +257,7 @@ func (r fieldRows) decodeDictionary(mem memory.Allocator, mayCode bool) (arrow.A
 			continue
 		}
 		codes[i] = int32(r.code(r.from + i))
-		if absent.Null(int(codes[i])) { // move a NULL dictionary value to the row's validity
+		if absent.Null(int(codes[i])) { // a NULL dictionary value makes the row NULL
 			codes[i] = 0
 			nulls.Set(i)
 			if !coded {

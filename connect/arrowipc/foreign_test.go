@@ -286,7 +286,8 @@ func (x *roundTrip) read(src connect.Source, rows int) error {
 	return err
 }
 
-// back writes the source's rows batch by batch and reads the result with arrow-go.
+// back writes the source's rows with this package, batch by batch, and reads the result with
+// arrow-go.
 func (x *roundTrip) back(src connect.Source, rows int) error {
 	var out damage.Out
 	stream := x.r.IntN(2) == 0

@@ -34,7 +34,7 @@ type readError struct{ err error }
 func (e *readError) Error() string { return fmt.Sprintf("read failed: %v", e.err) }
 func (e *readError) Unwrap() error { return e.err }
 
-// isInFile reports whether the n bytes at off can be within the file.
+// isInFile reports whether the range of n bytes at off may be within the file.
 func (f input) isInFile(off, n int64) bool {
 	size := f.in.Size()
 	return off >= 0 && n >= 0 && (size < 0 || off <= size && n <= size-off)

@@ -20,7 +20,7 @@ type fieldData struct {
 	f        *field
 	n        int
 	nulls    int
-	valid    *memory.Buffer // nil if nulls is 0
+	valid    *memory.Buffer // nil if there are no NULLs
 	b        []*memory.Buffer
 	children []*fieldData
 	dict     arrow.Array // dictionary values, if the field is dictionary-encoded
@@ -122,7 +122,7 @@ type loader struct {
 	at    bufferCounts
 
 	expansion *scan.Expansion
-	expanded  int64 // bytes that this loader has added to expansion
+	expanded  int64 // bytes that this loader has charged to the expansion field
 }
 
 // bodyRange is a byte range of a message body.

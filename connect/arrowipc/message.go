@@ -59,7 +59,7 @@ func readMessage(in input, off int64) (*message, error) {
 	switch {
 	case buf.Err() != nil:
 		return nil, buf.Err()
-	case m.version < 3 || m.version > 4: // V4 and V5
+	case m.version < 3 || m.version > 4: // accept only metadata versions V4 and V5
 		return nil, connect.Unsupported("metadata version %d of a message is not supported", m.version+1)
 	case m.bodySize < 0 || m.bodySize > maxBody || m.body > math.MaxInt64-m.bodySize ||
 		!in.isInFile(m.body, m.bodySize):

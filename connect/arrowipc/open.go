@@ -34,10 +34,10 @@ import (
 
 const magic = "ARROW1"
 
-// Open returns a source that reads from in, and takes ownership of in on success. display is the
-// file name used in messages and in _file. The leading bytes determine whether the input is a file
-// or a stream. ctx applies only to opening. The only option that has an effect is columns, which
-// overrides the types of the named columns.
+// Open returns a source that reads from in, and takes ownership of in on success. The display
+// argument is the file name used in messages and in _file. The leading bytes determine whether the
+// input is a file or a stream. ctx applies only to opening. The only option that has an effect is
+// columns, which overrides the types of the named columns.
 func Open(ctx context.Context, in scan.Input, display string, o connect.Options) (src connect.Source, err error) {
 	defer connect.RecoverPanic(&err, display)
 	head := make([]byte, len(magic))

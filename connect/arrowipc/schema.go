@@ -21,7 +21,7 @@ type layout uint8
 const (
 	noValues  layout = iota
 	bits             // one bit per value
-	fixed            // width bytes per value
+	fixed            // a fixed number of bytes per value
 	offsets32        // bytes with 32-bit offsets
 	offsets64
 	views

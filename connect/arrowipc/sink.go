@@ -52,7 +52,7 @@ type Sink struct {
 		Close() error
 	}
 	held  [][]arrow.Array // buffered plain-layout arrays, by column
-	rows  int             // size of the buffered data
+	rows  int             // number of buffered rows
 	bytes int64           // size of the buffered data
 	done  bool
 	err   error // first error; the sink is unusable once it is set
@@ -70,8 +70,8 @@ func (c *counter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// NewSink returns a sink that writes an Arrow file, or an Arrow stream if stream is set, to out.
-// The options are ignored.
+// NewSink returns a sink that writes an Arrow file, or an Arrow stream if the stream flag is set,
+// to the output. The options are ignored.
 func NewSink(out write.Output, schema types.Schema, _ connect.Options, stream bool) (connect.Sink, error) {
 	if err := Check(schema); err != nil {
 		return nil, err
@@ -144,16 +144,16 @@ func (recordBudget) Hold(_ string, _, all int64) error {
 // PlainSchema returns the Arrow schema of the arrays that PlainRows produces.
 func PlainSchema(schema types.Schema) *arrow.Schema { return arrow.NewSchema(plainFields(schema), nil) }
 
-// PlainRows converts rows to the layout that every Arrow reader supports. If it fails for multiple
-// rows, their strings may be too large for one record batch, and the caller should retry with fewer
-// rows.
+// PlainRows converts rows to the layout that every Arrow reader supports. If converting several
+// rows fails, their strings may be too large for one record batch, and the caller should retry with
+// fewer rows.
 func PlainRows(mem memory.Allocator, cols []arrow.Array, schema types.Schema, rows int) ([]arrow.Array, error) {
 	if rows > 1 {
 		mem = &vec.Limited{Allocator: mem, Budget: recordBudget{}}
 	}
 	plain := make([]arrow.Array, 0, len(cols))
 	for i, c := range cols {
-		c = vec.WithZone(c, schema[i].Type, "UTC") // regardless of the session's time zone
+		c = vec.WithZone(c, schema[i].Type, "UTC") // use UTC regardless of the session's time zone
 		p, err := vec.ToPlainLayout(mem, c)
 		c.Release()
 		if err != nil {
@@ -173,7 +173,7 @@ func (s *Sink) Write(cols []arrow.Array, rows int) error {
 	if len(cols) != len(s.held) {
 		return s.fail(fmt.Errorf("got %d columns, but the file has %d", len(cols), len(s.held)))
 	}
-	if rows > recordRows { // keep 32-bit offsets from overflowing and batches small
+	if rows > recordRows { // keep batches small, so that 32-bit offsets do not overflow
 		for from := 0; from < rows; from += recordRows {
 			if err := s.writePart(cols, from, min(from+recordRows, rows)); err != nil {
 				return err

@@ -29,10 +29,10 @@ type Source struct {
 	blocks  []block // for a file, the record batches
 
 	nulls   sync.Once
-	allNull []bool // by column; initialized under nulls
+	allNull []bool // indexed by column; initialized by nulls.Do
 
 	mu    sync.Mutex
-	first []int64 // first row number of each block computed so far
+	first []int64 // first row number of each block, for the blocks computed so far
 }
 
 // Schema returns the columns of the file.

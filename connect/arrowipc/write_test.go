@@ -17,7 +17,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// writeTable writes a table as a file or a stream, batch rows at a time, and returns the bytes.
+// writeTable writes a table as a file or a stream, in batches of the given size, and returns the
+// bytes.
 func writeTable(t testing.TB, schema types.Schema, cols []arrow.Array, batch int, stream bool) []byte {
 	t.Helper()
 	var out damage.Out
@@ -137,7 +138,7 @@ func TestSplits(t *testing.T) {
 	}
 }
 
-// one is a source that returns a single split.
+// one wraps a source so that it returns a single split.
 type one struct {
 	connect.Source
 	split connect.Split

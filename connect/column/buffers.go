@@ -74,7 +74,7 @@ func (v *fixedVector[T]) setNull(row int) {
 	v.top = row + 1
 }
 
-// Rewind discards the rows starting at index at.
+// Rewind discards all rows from the given index onward.
 func (v *fixedVector[T]) Rewind(at int) {
 	for row := at; row < v.top; row++ {
 		if bit := byte(1) << (row & 7); v.valid[row>>3]&bit == 0 {
@@ -85,7 +85,7 @@ func (v *fixedVector[T]) Rewind(at int) {
 	v.top = min(v.top, at)
 }
 
-// finish builds the array. more holds the buffers that follow the values buffer.
+// finish builds the array. The more argument holds the buffers that follow the values buffer.
 func (v *fixedVector[T]) finish(dt arrow.DataType, rows int, more ...*memory.Buffer) arrow.Array {
 	if v.buf == nil {
 		v.Reserve(1)

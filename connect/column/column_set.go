@@ -41,15 +41,15 @@ func (t *ChunkText) value(s Span) []byte {
 	return s.Bytes(t.Data)
 }
 
-// A Converter builds one column. Rows are added one block at a time, and the at parameter is the
-// row index for spans[0].
+// A Converter builds one column. Rows are added one block at a time, and the parameter named at is
+// the row index of spans[0].
 type Converter interface {
 	// Reserve grows the column to hold the given total number of rows.
 	Reserve(rows int)
 	// Convert adds rows. It returns the index of the first span that is invalid for the column's
 	// type, or -1 if all are valid. The caller may call Convert again starting at that span.
 	Convert(t *ChunkText, spans []Span, at int) int
-	// Rewind discards the rows starting at index at.
+	// Rewind discards all rows from the given index onward.
 	Rewind(at int)
 	// Finish returns a column with the given number of rows and resets the converter. The caller
 	// owns the column.
@@ -75,17 +75,17 @@ type ColumnSet struct {
 // ColumnDetails holds the parsing settings of a column other than its type.
 type ColumnDetails struct {
 	Guessed bool              // the type was inferred, so a value that would change it is invalid
-	Kinds   bool              // only strings are quoted, so an inferred type also fixes the quoting
+	Kinds   bool              // the file quotes only strings, so an inferred type also determines the quoting
 	Padded  bool              // whitespace around a value is ignored if the type is not STRING
-	Odd     bool              // invalid UTF-8 can be retried with another encoding
+	Odd     bool              // on invalid UTF-8, the read can be retried with another encoding
 	Zone    string            // time zone for TIMESTAMP values without one; empty for UTC
 	Dates   text.DateSpelling // date format of the column; 0 for ISO 8601
 	Within  string            // stored column that contains this field; empty at the top level
 	Null    []byte            // quoted text that means NULL unless the type is STRING; may be nil
 }
 
-// NewColumnSet returns a set of columns of the given types. nested creates the converters for LIST
-// and STRUCT columns, and may be nil.
+// NewColumnSet returns a set of columns of the given types. The nested function creates the
+// converters for LIST and STRUCT columns, and may be nil.
 func NewColumnSet(
 	alloc memory.Allocator, fields types.Schema, details []ColumnDetails, policy connect.OnError,
 	nested func(col int) Converter,
@@ -224,8 +224,8 @@ func misfitError(t *ChunkText, f types.Field, details ColumnDetails, s Span, sta
 	return &e
 }
 
-// MisfitError returns the error for a value that is invalid for its column. plain indicates that
-// the value was not quoted.
+// MisfitError returns the error for a value that is invalid for its column. The plain argument
+// indicates that the value was not quoted.
 func MisfitError(f types.Field, details ColumnDetails, v []byte, plain bool) connect.Error {
 	e := connect.Error{Column: f.Name}
 	if details.Guessed {

@@ -25,13 +25,13 @@ type Tree struct {
 	// State of the batch so far.
 	alloc     memory.Allocator
 	leaf      Converter
-	capacity  int // number of values reserved in leaf
+	capacity  int // number of values reserved in the leaf converter
 	rows      int
 	allEnds   []int32
 	nullsSeen []int32
 }
 
-// newTree returns the tree for a type. It increments ordinal for each leaf.
+// newTree returns the tree for a type. It increments the ordinal counter for each leaf.
 func newTree(alloc memory.Allocator, t types.Type, details ColumnDetails, ordinal *int) *Tree {
 	tree := &Tree{Type: t, alloc: alloc}
 	switch t.Kind { //nolint:exhaustive // other kinds have no children

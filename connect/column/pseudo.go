@@ -5,8 +5,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// IntColumn returns an INT column without NULLs whose values are computed by value. The caller owns
-// it.
+// IntColumn returns an INT column without NULLs, calling the value function for each row. The
+// caller owns the column.
 func IntColumn(alloc memory.Allocator, ordinal, rows int, value func(row int) int64) arrow.Array {
 	v := newVector[int64](alloc, ordinal)
 	v.Reserve(max(rows, 1))

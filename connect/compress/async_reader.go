@@ -16,13 +16,13 @@ type asyncReader struct {
 	stop  chan struct{}
 	ended chan struct{}
 	cur   piece
-	rest  []byte // unread part of cur
+	rest  []byte // unread part of the current buffer
 }
 
 type piece struct {
 	buf []byte
 	n   int
-	err error // returned after the n bytes
+	err error // error to return after the n bytes have been read
 }
 
 func newAsyncReader(r io.Reader) *asyncReader {
@@ -82,6 +82,6 @@ func (a *asyncReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// cancel signals the goroutine to exit. Call wait to block until it has exited.
+// cancel signals the goroutine to exit. Call the wait method to block until it has exited.
 func (a *asyncReader) cancel() { close(a.stop) }
 func (a *asyncReader) wait()   { <-a.ended }

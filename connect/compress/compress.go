@@ -36,9 +36,9 @@ const (
 // regardless of what the file declares. `zstd --long` uses a 128 MB window.
 const MaxWindow = 128 << 20
 
-// Open returns the decompressed contents of in as an input of unknown size, and takes ownership of
-// in on success. Memory use is bounded regardless of what the file declares, and data is
-// decompressed on demand.
+// Open returns the decompressed contents of a file as an input of unknown size. On success, it
+// takes ownership of the compressed input. Memory use is bounded regardless of what the file
+// declares, and data is decompressed on demand.
 func Open(in scan.Input, kind, display string) (scan.Input, error) {
 	head := make([]byte, HeadBytes, WindowHeadBytes)
 	if n, err := in.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
@@ -68,9 +68,9 @@ func Open(in scan.Input, kind, display string) (scan.Input, error) {
 	}, nil
 }
 
-// Reader returns a reader that decompresses in, using at most the given number of goroutines. stop
-// releases its resources but does not close in. Memory use is bounded regardless of what the data
-// declares.
+// Reader returns a reader that decompresses its input, using at most the given number of
+// goroutines. The returned stop function releases the reader's resources but does not close the
+// input. Memory use is bounded regardless of what the data declares.
 func Reader(in io.Reader, kind string, goroutines int) (r io.Reader, stop func(), err error) {
 	switch kind {
 	case Gzip:
@@ -189,7 +189,8 @@ func damageError(err error, kind, display string) error {
 // HeadBytes is the number of leading bytes that Detect needs.
 const HeadBytes = 6
 
-// Detect returns the compression format whose signature head starts with, or "" if there is none.
+// Detect returns the compression format whose signature appears at the start of head, or "" if
+// there is none.
 func Detect(head []byte) string {
 	switch {
 	case bytes.HasPrefix(head, []byte("\x1F\x8B")):

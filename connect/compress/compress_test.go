@@ -128,7 +128,7 @@ func TestWindowIsBounded(t *testing.T) {
 	if _, err := z.Write(text()); err != nil {
 		t.Fatal(err)
 	}
-	if err := z.Flush(); err != nil { // so that the header is written before the size is known
+	if err := z.Flush(); err != nil { // flush, so that the header is written before the size is known
 		t.Fatal(err)
 	}
 	if err := z.Close(); err != nil {

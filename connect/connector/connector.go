@@ -29,7 +29,7 @@ type Driver struct {
 	Options []string
 
 	// New is called once per process, on first use. The connector must connect only to addresses
-	// that access allows. The engine has already checked the URL itself.
+	// that the access argument allows. The engine has already checked the URL itself.
 	New func(access external.Access) Connector
 	// FileSystem is set instead of New for a remote file system. The engine adds support for
 	// formats, globs and FOLLOW.
@@ -41,8 +41,8 @@ type Capabilities struct {
 	Shared bool // paths are valid on every node, so workers and jobs can use them
 	Keyed  bool // sinks implement the key option; otherwise an upsert rewrites the table
 
-	// Files indicates that tables are files, so a plan lists their versions and streams can roll
-	// them. The capabilities declared after Remote are implemented only for files.
+	// Files indicates that tables are files, so a plan lists their versions and streams can write
+	// them as rolling files. The capabilities declared after Remote are implemented only for files.
 	Files        bool
 	Remote       bool // reads transfer data from another system; shown by EXPLAIN
 	Versioned    bool // a file is identified by a version string, not by an ID and a generation
@@ -77,14 +77,14 @@ type Table struct {
 	// HasUnsampledKey reports whether JSON rows beyond the sample may contain key, at any depth.
 	HasUnsampledKey func(key string) bool
 	// Reads returns an expression that parses the numbers or dates in a text column, along with its
-	// type. It returns "" if no such expression exists. text is the column reference as written in
-	// the query.
+	// type. It returns "" if no such expression exists. The text argument is the column reference
+	// as written in the query.
 	Reads     func(column, text string) (string, types.Type)
 	CSVStyles []connect.CSVStyle // CSV styles of the table's files, preserved by an upsert
 }
 
 // OtherDelimiter returns a likely delimiter if t is a CSV table with a single column whose name
-// contains one. Otherwise it returns "".
+// contains that delimiter. Otherwise it returns "".
 func (t *Table) OtherDelimiter() string {
 	csv := strings.HasPrefix(t.Options.Format, "csv") || strings.HasPrefix(t.Options.Format, "tsv")
 	if !csv || len(t.Schema) != 1 || t.Options.Header != nil && !*t.Options.Header {
@@ -95,8 +95,8 @@ func (t *Table) OtherDelimiter() string {
 
 // Writer is a Connector that can be the target of INTO.
 type Writer interface {
-	// CheckTarget validates the options and fills in defaults. columns is nil if the schema is not
-	// known yet.
+	// CheckTarget validates the options and fills in defaults. The columns argument is nil if the
+	// schema is not known yet.
 	CheckTarget(path string, o connect.Options, columns types.Schema) (connect.Options, error)
 	// NewSink starts a transaction. The engine commits it after all files of the query, and does
 	// not retry a bounded query after that. A stream may repeat a transaction: see

@@ -24,7 +24,7 @@ type FollowRequest struct {
 	Path    string
 	Table   Table    // the result of Describe
 	From    Position // position from the checkpoint; nil for a new stream
-	FromEnd bool     // skip the rows that exist now; never set together with From
+	FromEnd bool     // skip the rows that already exist; never set together with From
 	// Checkpointed indicates that Advance and Position are called before an epoch reads its splits.
 	Checkpointed bool
 	Notice       func(string) // shows a warning to the user
@@ -74,8 +74,8 @@ type Drainer interface {
 }
 
 // ResumeColumns returns the schema of a stream whose query was edited. It keeps the earlier
-// columns, and takes the types of the explicitly declared (given) columns from now. If an earlier
-// column no longer exists, it returns now unchanged.
+// columns, but explicitly declared columns take their types from the current schema. If an earlier
+// column no longer exists, it returns the current schema unchanged.
 func ResumeColumns(earlier, now, given types.Schema) types.Schema {
 	if earlier == nil {
 		return now

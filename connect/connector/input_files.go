@@ -6,8 +6,8 @@ import (
 )
 
 // Input lists the files that planning found for the path of a scan. Workers read exactly these
-// files, each up to its size, so all tasks read the same bytes even if the files change. A file
-// that several paths match is the same slice for all of them.
+// files, each up to its size, so all tasks read the same bytes even if the files change. If several
+// paths match the same file, they all read the same slice of it.
 type Input struct {
 	Path  string      `json:"path"`  // the path as written in the scan
 	Files []InputFile `json:"files"` // in row order

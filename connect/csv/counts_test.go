@@ -230,9 +230,9 @@ func (f failingOnce) ReadAt(p []byte, off int64) (int, error) {
 	return f.File.ReadAt(p, off)
 }
 
-// TestReadFailsOnce makes each read of a file fail in turn, with the splits opened in order or last
-// first, and with or without counts from other processes. Either the error must be returned, or the
-// rows and line numbers must be correct.
+// TestReadFailsOnce makes each read of a file fail in turn, with the splits opened in order or in
+// reverse, and with or without counts from other processes. Either the error must be returned, or
+// the rows and line numbers must be correct.
 func TestReadFailsOnce(t *testing.T) {
 	data := "a,b\n" + strings.Repeat("1,\"x\ny\"\n\"2\",z\n", 12)
 	for _, size := range []int64{7, 40, 90, 1000} {

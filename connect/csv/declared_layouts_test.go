@@ -100,7 +100,7 @@ func TestDeclaredLayouts(t *testing.T) {
 			row := make([]string, width)
 			for i := range row {
 				if row[i] = words[r.IntN(len(words))]; i == 0 {
-					row[i] = words[1+r.IntN(4)] // so that no row is blank
+					row[i] = words[1+r.IntN(4)] // ensure that no row is blank
 				}
 				text.WriteString(strings.Repeat(l.delimiter, min(i, 1)) + l.field(r, row[i], i == 0))
 			}

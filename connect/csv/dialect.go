@@ -18,15 +18,15 @@ import (
 // dialect describes how a file separates and quotes its fields.
 type dialect struct {
 	sep     byte
-	quote   byte // meaningful only if quoting
+	quote   byte // used only if quoting is enabled
 	quoting bool
 	header  bool
 	null    []byte // unquoted text that means NULL, in addition to an empty field
 	policy  connect.OnError
 	skip    int    // lines before the header or first row, when reusing a detected layout
 	spare   int    // extra fields per row that are not columns of the file
-	odd     error  // cause of misplaced-quote errors; nil if there is no fallback reader
-	other   string // likely delimiter of a first row that has one field; for messages
+	odd     error  // cause to attach to misplaced-quote errors; nil if there is no fallback reader
+	other   string // likely delimiter if the first row has only one field; used in messages
 }
 
 // newDialect builds a dialect from the options. format is "csv" or "tsv".
@@ -89,7 +89,8 @@ func (d *dialect) setLayout(w *connect.TextLayout) {
 }
 
 // strayQuoteHint returns the hint for a misplaced quote. Text with a detected layout can be read by
-// the fallback reader, which any escape option selects, even one that equals the quote character.
+// the fallback reader. Any escape option selects that reader, even if the escape character equals
+// the quote character.
 func (d *dialect) strayQuoteHint() string {
 	if d.odd != nil {
 		return "escape = '" + strings.ReplaceAll(string(rune(d.quote)), "'", "''") +

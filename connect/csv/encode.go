@@ -25,8 +25,8 @@ type Encoder struct {
 	bom, crlf      bool
 }
 
-// NewEncoder returns an encoder for format, which is "csv" or "tsv". The header, delimiter, quote
-// and null options have the same meaning as for reading.
+// NewEncoder returns an encoder for the given format, which is "csv" or "tsv". The header,
+// delimiter, quote and null options have the same meaning as for reading.
 func NewEncoder(format string, schema types.Schema, o connect.Options) (*Encoder, error) {
 	d, err := newDialect(format, o)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 const maxFieldEnds = 16 << 10
 
 // locateEvenRows is the fast path for rows that have the expected number of fields. It locates the
-// requested fields without validating each row separately. more is false if the next row has a
-// different number of fields or is incomplete.
+// requested fields without validating each row separately. The more result is false if the next row
+// has a different number of fields or is incomplete.
 func (w *walker) locateEvenRows(out *column.Spans, max, limit int) (more bool) {
 	want := min(max-out.Rows, maxFieldEnds/w.width)
 	ends := w.m.findEnds(w.pos, want*w.width)
@@ -60,8 +60,8 @@ func (w *walker) locateColumn(spans []column.Span, starts, ends []uint32, col in
 }
 
 // findEnds returns the end positions of the fields from p onward, including the last field of each
-// row. It returns at least want positions if that many exist. The result is valid until the next
-// call.
+// row. It returns at least the requested number of positions if that many exist. The result is
+// valid until the next call.
 func (m *byteMasks) findEnds(p, want int) []uint32 {
 	if m.ends == nil {
 		m.ends = make([]uint32, maxFieldEnds+2*blockBytes)
@@ -74,8 +74,8 @@ func (m *byteMasks) findEnds(p, want int) []uint32 {
 }
 
 // findEndsInWords is the portable implementation of findEnds. It stores the positions of the set
-// bits of sep and nl in ends. The masks must have at least one word. from selects the bits to use
-// in the first word, and base is the position of that word.
+// bits of sep and nl in ends. The masks must have at least one word. The from argument selects the
+// bits to use in the first word, and base is the position of that word.
 func findEndsInWords(ends []uint32, want int, sep, nl []uint64, from uint64, base uint32) (n int) {
 	for b := range sep {
 		for found := (sep[b] | nl[b]) & from; found != 0; found &= found - 1 {

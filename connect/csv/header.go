@@ -7,9 +7,9 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// firstRow splits the first row of data into fields, using a slow but strict parser. next is the
-// offset of the second row. ok is false if data does not contain the whole row and is not the end
-// of the file.
+// firstRow splits the first row of data into fields, using a slow but strict parser. It also
+// returns the offset of the second row. ok is false if data does not contain the whole row and is
+// not the end of the file.
 func (d *dialect) firstRow(data []byte, last bool) (fields []string, next int, ok bool, err error) {
 	line := int64(1)
 	for i := 0; ; {

@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// TestEncodingBehindHead puts the first non-UTF-8 text far past the sample. A careful read must
-// detect its encoding, unless an option specifies one.
+// TestEncodingBehindHead puts the first non-UTF-8 text far past the sample. A read with
+// Reading.Careful set must detect its encoding, unless an option specifies one.
 func TestEncodingBehindHead(t *testing.T) {
 	plain := strings.Repeat("1,"+strings.Repeat("x", 1000)+"\n", 300)
 	for _, c := range []struct{ name, rows, encoding, want string }{

@@ -14,7 +14,7 @@ func classify(data []byte, sep, quote byte, m *byteMasks) chunkSummary {
 }
 
 // classifyAVX2 is the AVX2 version of classifyWords and processes 32 bytes per instruction. Each
-// mask must hold blocks words, and data must hold blocks*64 bytes.
+// mask must hold one word per block, and data must hold 64 bytes per block.
 //
 //go:noescape
 func classifyAVX2(data *byte, blocks int, sep, quote byte, sepMask, nlMask, quoteMask *uint64, sum *chunkSummary)
@@ -29,7 +29,7 @@ func findEnds(ends []uint32, want int, sep, nl []uint64, from uint64, base uint3
 }
 
 // findEndsBMI is the assembly version of findEndsInWords. It may write up to eight entries past the
-// last position that it finds, and at most one block's worth of entries past want.
+// last position that it finds, and at most one block's worth of entries more than requested.
 //
 //go:noescape
 func findEndsBMI(ends *uint32, want int, sep, nl *uint64, blocks int, from uint64, base uint32) int

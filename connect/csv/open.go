@@ -13,9 +13,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Open returns a source that reads from in, and takes ownership of in on success. format is "csv"
-// or "tsv", and display is the file name as written in the query. Column types that the options do
-// not specify are inferred from a sample of the first rows.
+// Open returns a source that reads from the input, and takes ownership of the input on success. The
+// format is "csv" or "tsv", and display is the file name as written in the query. Column types that
+// the options do not specify are inferred from a sample of the first rows.
 func Open(ctx context.Context, in scan.Input, display, format string, o connect.Options) (*scan.Source, error) {
 	o = o.Normalized()
 	d, err := newDialect(format, o)
@@ -109,10 +109,10 @@ func (d *dialect) locateTable(in scan.Input, display, format string, o connect.O
 }
 
 // inferTypes assigns the column types. It takes them from the options or from the plan if possible,
-// and calls guess for the rest.
+// and calls the guess function for the rest.
 func (d *dialect) inferTypes(f *scan.Format, o connect.Options, guess func(unknown []int) error) error {
 	schema := f.Schema
-	known := make(map[string]int, len(o.KnownColumns)) // index plus one
+	known := make(map[string]int, len(o.KnownColumns)) // maps each column name to its index plus one
 	for i, c := range slices.Backward(o.KnownColumns) {
 		known[c.Name] = i + 1
 	}

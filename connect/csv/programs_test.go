@@ -27,7 +27,7 @@ type program struct {
 	index      int    // first value of the unnamed index column; -1 for no index
 	quoteText  bool   // quote all strings and names, but not numbers
 	null       string
-	emptyText  string // how an empty string is written; may equal null
+	emptyText  string // how an empty string is written; may be the same as for NULL
 	yes, no    string
 	day, clock string // time.Format layouts
 	comma      bool   // use a decimal comma

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect/infer"
 )
 
-// styleOf returns the style of a file, for use by a writer that replaces it. text is the decoded
-// start of the file.
+// styleOf returns the style of a file, for use by a writer that replaces it. The text argument is
+// the decoded start of the file.
 func styleOf(l layout.Layout, hasBOM bool, text []byte, o connect.Options) *connect.CSVStyle {
 	above, _ := endOfLines(text, l.Above)
 	firstLine, _, ended := bytes.Cut(text[above:], []byte{'\n'})

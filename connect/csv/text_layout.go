@@ -12,9 +12,9 @@ import (
 )
 
 // layoutToFollow returns the layout for reading text that is appended to a file with layout l, or
-// an error if the file cannot be streamed. whole indicates that all quotes above the table are
-// closed. foreign indicates that some text is not UTF-8 and no encoding was specified, in which
-// case only the columns without such text can be read.
+// an error if the file cannot be streamed. The whole argument indicates that all quotes above the
+// table are closed. The foreign argument indicates that some text is not UTF-8 and no encoding was
+// specified, in which case only the columns without such text can be read.
 func layoutToFollow(l layout.Layout, whole, foreign bool) (*connect.TextLayout, error) {
 	fault := func(msg, hint string) (*connect.TextLayout, error) {
 		return nil, &connect.Error{Msg: msg + ", which FOLLOW does not support", Hint: hint}
@@ -101,7 +101,7 @@ func (d *dialect) findRewrittenTable(in scan.Input, display, format string, w *c
 }
 
 // firstRowOfRewritten returns the fields of the first row, which may be the header, along with the
-// start of the text and the end of that row. fields is nil if the row is incomplete.
+// start of the text and the end of that row. The fields are nil if the row is incomplete.
 func firstRowOfRewritten(
 	in scan.Input, display string, l layout.Layout,
 ) (fields []string, start, end int64, err error) {

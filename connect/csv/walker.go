@@ -22,7 +22,7 @@ type walker struct {
 	data    []byte
 	last    bool
 	pos     int         // offset of the next row
-	bad     int         // offset of fault; math.MaxInt if there is none
+	bad     int         // offset of the misplaced quote; math.MaxInt if there is none
 	fault   *scan.Fault // error for a misplaced quote
 }
 
@@ -93,7 +93,7 @@ func (w *walker) findEnd(p int) (end, seps int, ok bool) {
 	return b*blockBytes + k, seps + bits.OnesCount64(sep&(1<<k-1)), true
 }
 
-// Rows locates the requested fields of up to max rows.
+// Rows locates the requested fields in at most the given number of rows.
 func (w *walker) Rows(out *column.Spans, max, limit int) (more bool, err error) {
 	out.Rows = 0
 	// in wider tables, finding every field end may be wasteful
@@ -198,8 +198,8 @@ func plural(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// locate records the requested fields of the row from p to the newline at end. The row must have
-// the expected number of fields.
+// locate records the requested fields of the row that starts at p and whose newline is at the end
+// offset. The row must have the expected number of fields.
 func (w *walker) locate(out *column.Spans, p, end int) {
 	row := out.Rows
 	out.Starts[row] = uint32(p)
@@ -264,8 +264,8 @@ func (w *walker) field(start, end int) column.Span {
 	return column.NewSpan(start, end, column.Plain)
 }
 
-// padOrCutRow locates the fields of a row that has too few or too many. Missing fields are NULL,
-// and extra fields are ignored.
+// padOrCutRow locates the fields of a row that has too few or too many fields. Missing fields are
+// NULL, and extra fields are ignored.
 func (w *walker) padOrCutRow(out *column.Spans, p, end int) {
 	row := out.Rows
 	out.Starts[row] = uint32(p)
@@ -290,7 +290,8 @@ func (w *walker) padOrCutRow(out *column.Spans, p, end int) {
 	}
 }
 
-// nextSep returns the offset of the first separator at or after p, or end if there is none.
+// nextSep returns the offset of the first separator at or after p, or the end offset if there is
+// none.
 func (w *walker) nextSep(p, end int) int {
 	b := p / blockBytes
 	sep := w.m.sep[b] & (^uint64(0) << (p % blockBytes))

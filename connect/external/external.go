@@ -66,7 +66,8 @@ type Output interface {
 	io.Writer
 	// Prepare finishes uploading the content without making it visible.
 	Prepare() error
-	// Require makes Commit fail with an error that matches ErrChanged unless p holds at that time.
+	// Require makes Commit fail with an error that matches ErrChanged unless the precondition holds
+	// at commit time.
 	Require(p Precondition)
 	// Commit makes the file visible atomically. After Commit, Abort does nothing.
 	Commit() error
@@ -84,8 +85,8 @@ type VersionedOutput interface {
 // DirectoryLocker is a Client that can exclude other rainsql writers from a directory.
 type DirectoryLocker interface {
 	// LockDirectory blocks until it acquires the lock on a directory, whose URL ends with a slash.
-	// held is canceled if the lock is lost. The error is errors.ErrUnsupported if the store or the
-	// credentials do not permit locking.
+	// The returned context is canceled if the lock is lost. The error is errors.ErrUnsupported if
+	// the store or the credentials do not permit locking.
 	LockDirectory(ctx context.Context, address string) (held context.Context, unlock func(), err error)
 }
 

@@ -20,7 +20,7 @@ type hostSlots struct {
 	users int // number of goroutines holding or waiting for a slot
 }
 
-// acquire waits for a slot. release may be called more than once.
+// acquire waits for a slot. The returned release function may be called more than once.
 func (l *hostLimit) acquire(ctx context.Context, host string) (release func(), err error) {
 	l.mu.Lock()
 	slots := l.hosts[host]

@@ -65,7 +65,7 @@ func TransportError(ctx context.Context, err error) error {
 	return err
 }
 
-// WithoutRetryOfDial makes a dial error other than a timeout permanent. When a file is first
+// WithoutRetryOfDial marks a dial error as permanent, unless it is a timeout. When a file is first
 // opened, a refused connection may mean that the URL is wrong, so it should be reported
 // immediately.
 func WithoutRetryOfDial(err error) error {

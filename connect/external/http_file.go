@@ -117,7 +117,7 @@ func wasJustModified(h http.Header) bool {
 	return err != nil || dateErr == nil && !now.After(modified)
 }
 
-// fetch implements File.Fetch. The body may end before end.
+// fetch implements File.Fetch. The body may be shorter than the requested range.
 func (h HTTPFile) fetch(ctx context.Context, f *File, off, end int64) (io.ReadCloser, error) {
 	response, err := h.Get(ctx, off, end, f.Version)
 	if err != nil {

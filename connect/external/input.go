@@ -19,8 +19,8 @@ const (
 	singleBytes = 64 << 10 // minimum request size outside prefetched ranges
 )
 
-// NewInput returns an input that reads f until ctx is done. cache may be nil. explain converts
-// errors from the storage system to user-facing errors.
+// NewInput returns an input that reads f until ctx is done. The cache may be nil. The explain
+// function converts errors from the storage system to user-facing errors.
 func NewInput(ctx context.Context, f *File, address string, cache *Cache, explain func(error) error) scan.Input {
 	ctx, cancel := context.WithCancel(ctx)
 	if f.Ranges && f.Size >= 0 {
@@ -107,7 +107,7 @@ type rangedInput struct {
 // A prefetchRange is a range passed to Prefetch. It is expected to be read sequentially.
 type prefetchRange struct {
 	from, to int64
-	chunks   []*chunk // an element is nil if not yet requested or evicted
+	chunks   []*chunk // an element is nil if it has been evicted or not yet requested
 }
 
 // A chunk is a byte range fetched with a single request.
@@ -207,7 +207,7 @@ func (in *rangedInput) read(b []byte, off int64) (int, error) {
 }
 
 // request returns chunk k of p, starting to fetch it if necessary. It returns nil if the chunk is
-// not needed yet and would exceed maxKept. in.mu must be held.
+// not needed yet and would exceed maxKept. The caller must hold in.mu.
 func (in *rangedInput) request(p *prefetchRange, k int, needed bool) *chunk {
 	in.clock++
 	if have := p.chunks[k]; have != nil {
@@ -237,8 +237,8 @@ func (in *rangedInput) request(p *prefetchRange, k int, needed bool) *chunk {
 	return got
 }
 
-// dropOldest evicts the least recently used chunks and reports whether size more bytes now fit.
-// in.mu must be held.
+// dropOldest evicts the least recently used chunks and reports whether the given number of
+// additional bytes now fits. The caller must hold in.mu.
 func (in *rangedInput) dropOldest(size int64) bool {
 	for in.kept+size > maxKept {
 		var oldest **chunk
@@ -268,7 +268,7 @@ func (p *chunk) isDone() bool {
 	}
 }
 
-// await waits for p to arrive and copies its data, starting at offset at, into b.
+// await waits for chunk p to arrive and copies its data into b, starting from the given offset.
 func (in *rangedInput) await(p *chunk, b []byte, at int64) (int, error) {
 	select {
 	case <-p.done:

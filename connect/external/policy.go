@@ -21,7 +21,8 @@ func AllowOthers(ip netip.Addr) error { return AllowAllBut(nil)(ip) }
 
 // AllowAllBut returns the default IP check for a server's queries. It rejects the server's own
 // machine, link-local addresses and cloud metadata services, because services at those addresses
-// trust local clients. own returns the machine's non-loopback addresses, and may be nil.
+// trust local clients. The own function returns the machine's non-loopback addresses, and may be
+// nil.
 func AllowAllBut(own func() ([]netip.Addr, error)) func(netip.Addr) error {
 	return func(ip netip.Addr) error {
 		ip = ip.Unmap().WithZone("")

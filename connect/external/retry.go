@@ -17,8 +17,9 @@ const (
 	maxPause    = 30 * time.Second
 )
 
-// Retry repeats call while it returns a TemporaryError, using exponential backoff or the delay that
-// the server requested. The attempt count is reset whenever call reports progress.
+// Retry calls the given function repeatedly while it returns a TemporaryError, using exponential
+// backoff or the delay that the server requested. The attempt count is reset whenever the function
+// reports progress.
 func Retry(ctx context.Context, call func() (progress bool, err error)) error {
 	timeouts := 0
 	for attempt := 1; ; attempt++ {

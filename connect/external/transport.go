@@ -28,8 +28,9 @@ var ErrSilence = errors.New("the response stalled; " + timeoutHint)
 
 const timeoutHint = "set " + timeoutVariable + " to a longer timeout, such as 10m"
 
-// NewTransport returns an HTTP transport that connects only to addresses that access allows. It
-// cancels stalled responses. It does not decompress bodies, so offsets refer to the stored bytes.
+// NewTransport returns an HTTP transport that connects only to addresses that the access policy
+// allows. It cancels stalled responses. It does not decompress bodies, so offsets refer to the
+// stored bytes.
 func NewTransport(access Access) http.RoundTripper {
 	d := &dialer{access: access}
 	t := &limitedTransport{timeout: defaultTimeout}
@@ -47,8 +48,8 @@ func NewTransport(access Access) http.RoundTripper {
 	return t
 }
 
-// A dialer connects only to addresses that access allows, and to the operator's proxy, which is
-// always allowed.
+// A dialer connects only to addresses that the access policy allows, and to the operator's proxy,
+// which is always allowed.
 type dialer struct {
 	access  Access
 	proxies sync.Map // set of host:port addresses of the proxies in use

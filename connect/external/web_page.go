@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// pageTags lists the tags that can start an HTML page that omits <html>.
+// pageTags lists the tags with which an HTML page can start if it omits <html>.
 var pageTags = []string{
 	"head", "body", "meta", "title", "script", "style", "link", "form", "div", "h1", "h2", "p", "a", "br", "center",
 	"iframe", "span", "main", "table",

@@ -64,7 +64,7 @@ func (a *changeWatcher) watch(dirs map[string]bool) {
 	})
 }
 
-// wait blocks until the earliest time that w allows for the events received.
+// wait blocks until the earliest wake-up time that w allows, given the events received.
 func (a *changeWatcher) wait(ctx context.Context, w waitWindow) error {
 	if a.f == nil {
 		return sleep(ctx, w.latest)

@@ -43,8 +43,8 @@ func (f *Follower) hasContent(c *content, s fileStat) bool {
 	return c.isIntact(h.f)
 }
 
-// isIntact reports whether in matches the fingerprints of c. Bytes after the committed read offset
-// may change, because some writers roll back an unfinished row.
+// isIntact reports whether the input matches the fingerprints of c. Bytes after the committed read
+// offset may change, because some writers roll back an unfinished row.
 func (c *content) isIntact(in io.ReaderAt) bool {
 	return c.head.matches(in) && c.endFingerprint().matches(in)
 }

@@ -87,8 +87,8 @@ func (c *content) decompressUnread(file *os.File, size int64, ending string) (*o
 	return rest, n, nil
 }
 
-// decompressTo copies the first block of in, and everything starting at offset from, to out. It
-// returns the total size of in.
+// decompressTo copies the first block of the input, and everything from the given offset onward, to
+// the output. It returns the total size of the input.
 func decompressTo(out io.WriterAt, in scan.Input, from int64) (size int64, err error) {
 	b := make([]byte, step)
 	for {

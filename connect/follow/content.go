@@ -12,9 +12,9 @@ type content struct {
 	id       uint64
 	name     string // name when first seen, in the same form as the glob
 	home     string // path at which the glob first matched
-	realHome string // home with symlinks resolved; the origin for rotation
+	realHome string // the home path with symlinks resolved; rotation starts from here
 	path     string // path at which the glob last matched
-	file     string // path with symlinks resolved
+	file     string // the path field with symlinks resolved
 	key      Key
 	whole    bool // the file can be read only in its entirety
 
@@ -22,15 +22,15 @@ type content struct {
 	size    int64           // size at the last poll
 	mod     int64           // modification time; compared only for equality
 	meta    int64           // inode change time
-	settled bool            // mod is old enough that another write would have changed it
+	settled bool            // the modification time is old enough that another write would have changed it
 	head    FileFingerprint // fingerprint of the first bytes; grows with the file
 	tail    FileFingerprint // fingerprint of the bytes just before the read offset
-	last    FileFingerprint // fingerprint of the last bytes when last listed
+	last    FileFingerprint // fingerprint of the final bytes at the time of the last listing
 
 	first       []byte    // the first bytes, if this process has read them
-	predecessor *content  // previous content at this path, which c may turn out to continue
+	predecessor *content  // previous content at this path; this content may turn out to be its continuation
 	since       time.Time // time of the poll that first found the file
-	deferredAt  uint64    // last poll that deferred c because another file may continue it
+	deferredAt  uint64    // last poll that deferred this content because another file may continue it
 
 	round       uint64    // last poll in which the glob matched the file
 	changed     time.Time // time of the last poll that saw a change

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// ago returns the time d before the tests' fixed reference time.
+// ago returns the tests' fixed reference time minus d.
 func ago(d time.Duration) time.Time { return time.Unix(1e9, 0).Add(-d) }
 
 // TestHasNews checks that new bytes are reported once, and that the end of a file is reported only
@@ -43,7 +43,7 @@ func TestHasNews(t *testing.T) {
 func TestEndsAt(t *testing.T) {
 	for i, tt := range []struct {
 		c    content
-		want time.Duration // before the reference time
+		want time.Duration // expected end time, as a duration before the reference time
 		ok   bool
 	}{
 		{content{changed: ago(time.Hour)}, 0, false},
@@ -123,8 +123,8 @@ func TestIsSettled(t *testing.T) {
 	}
 }
 
-// TestContinuedIn checks that a file continues a content if it matches the head fingerprint and
-// every later fingerprint within its size.
+// TestContinuedIn checks that a file is treated as the continuation of a content if it matches the
+// head fingerprint and every later fingerprint within its size.
 func TestContinuedIn(t *testing.T) {
 	text := strings.Repeat("a line of a log\n", 200)
 	in := strings.NewReader(text)

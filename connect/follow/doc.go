@@ -28,5 +28,5 @@
 //     where the file can still be appended to, the row is read when the job is drained.
 //   - If a file in a cluster's store is replaced, renamed or removed, its old content is still read
 //     to the end. The servers keep the last 128 such contents, so a paused or failing job may miss
-//     some, which a notice reports.
+//     some, in which case a notice is issued.
 package follow

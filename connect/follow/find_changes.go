@@ -11,13 +11,13 @@ import (
 // scanState holds the state of one poll.
 type scanState struct {
 	began     time.Time
-	before    time.Time // start of the previous poll, or of this one if it is the first
+	before    time.Time // start time of the previous poll, or of this poll if it is the first
 	changed   bool
 	matched   map[Key]bool    // files that match the glob
 	fresh     []matchedFile   // matching files that were not previously known
 	moved     int             // number of files that moved or disappeared
 	realHomes map[string]bool // unrotated names of all previously known files
-	cut       []*content      // contents that were truncated, or vanished while not open
+	cut       []*content      // contents that were truncated, or that vanished while they were not open
 
 	// These caches are filled on demand, so that a directory is not read once per file when many
 	// files disappear at the same time.

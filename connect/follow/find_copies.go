@@ -50,8 +50,8 @@ func (f *Follower) isCopy(p matchedFile) bool {
 	return false
 }
 
-// beginsWithFile reports whether the first size bytes of in are a prefix of c, judging by the first
-// and last bytes.
+// beginsWithFile reports whether the input, up to the given size, is a prefix of c. It compares
+// only the first and last bytes.
 func (f *Follower) beginsWithFile(c *content, in io.ReaderAt, size int64) bool {
 	if c.gone || size == 0 || size > c.size || size >= c.head.End && !c.head.matches(in) {
 		return false
@@ -109,13 +109,15 @@ func (f *Follower) isUnchanged(c *content) bool {
 	return err == nil && c.isIntact(h.f)
 }
 
-// canBeginWith reports whether first may be a prefix of c, or c a prefix of first.
+// canBeginWith reports whether the given leading bytes may be a prefix of c, or c may be a prefix
+// of them.
 func (c *content) canBeginWith(first []byte) bool {
 	return len(first) > 0 && (len(first) < c.head.Len || c.head.matches(bytes.NewReader(first)))
 }
 
-// isCopyOf reports whether file, whose first bytes already match other, is a copy of other. A
-// compressed file is checked only if verify is set, because that requires decompressing it.
+// isCopyOf reports whether a file is a copy of another content, given that their first bytes
+// already match. A compressed file is checked only if the verify flag is set, because that requires
+// decompressing it.
 func (f *Follower) isCopyOf(file *os.File, c, other *content, verify bool) bool {
 	if compressionExt(c.path) == "" {
 		return f.beginsWithFile(other, file, c.size)

@@ -16,9 +16,9 @@ type FileFingerprint struct {
 	Sum uint64
 }
 
-// fingerprintAt returns the fingerprint of the bytes just before end. It omits trailing NUL bytes,
-// because a writer may preallocate space and fill it later. ok is false if the file is shorter than
-// end.
+// fingerprintAt returns the fingerprint of the bytes just before the end offset. It omits trailing
+// NUL bytes, because a writer may preallocate space and fill it later. ok is false if the file ends
+// before that offset.
 func fingerprintAt(in io.ReaderAt, end int64) (p FileFingerprint, ok bool) {
 	b := make([]byte, min(end, fingerprintBytes))
 	if n, _ := in.ReadAt(b, end-int64(len(b))); n < len(b) {
@@ -29,13 +29,13 @@ func fingerprintAt(in io.ReaderAt, end int64) (p FileFingerprint, ok bool) {
 	return FileFingerprint{End: end - int64(full-len(b)), Len: len(b), Sum: xxh3.Hash(b)}, true
 }
 
-// Fingerprint returns the fingerprint of the bytes just before end. ok is false if the file is
-// shorter than end.
+// Fingerprint returns the fingerprint of the bytes just before the end offset. ok is false if the
+// file ends before that offset.
 func Fingerprint(in io.ReaderAt, end int64) (p FileFingerprint, ok bool) {
 	return fingerprintAt(in, end)
 }
 
-// Matches reports whether in contains the fingerprinted bytes at their original offset.
+// Matches reports whether the input contains the fingerprinted bytes at their original offset.
 func (p FileFingerprint) Matches(in io.ReaderAt) bool { return p.Len > 0 && p.matches(in) }
 
 // matches is like Matches, but an empty fingerprint matches any file.

@@ -22,12 +22,13 @@ type Options struct {
 	// directory. It is called during FindChanges and must not call the follower.
 	Notice func(error)
 	// Truncated is called for each truncated file with the number of unread bytes that were lost.
-	// The number is 0 if a copy has the bytes or none were seen, and does not include bytes written
-	// since the last poll. Truncated has the same restrictions as Notice, and may be nil.
+	// The number is 0 if a copy contains those bytes or no unread bytes were seen. It does not
+	// include bytes written since the last poll. Truncated has the same restrictions as Notice, and
+	// may be nil.
 	Truncated func(name string, unread int64)
-	// Quiet is how long a rotated or removed file must stop growing before it is considered ended,
-	// since its writer may not have noticed the rotation yet. A file that duplicates another is
-	// held back for the same duration, because it may be a copy whose original is about to be
+	// Quiet is how long a rotated or removed file must go without growing before it is considered
+	// ended, since its writer may not have noticed the rotation yet. A file that duplicates another
+	// is held back for the same duration, because it may be a copy whose original is about to be
 	// truncated or removed. The default is 1 second.
 	Quiet time.Duration
 	// Open is the maximum number of files to keep open. The default is half of the process's limit.
@@ -43,7 +44,7 @@ const (
 type Follower struct {
 	pattern string // the glob, after filepath.Clean
 	base    string // leading directories of pattern that contain no wildcards
-	written string // base as written by the caller
+	written string // the base directory as written by the caller
 	o       Options
 	alerts  *changeWatcher
 
@@ -83,9 +84,9 @@ func New(pattern string, o Options) (*Follower, error) {
 	return f, nil
 }
 
-// Read records that the caller has consumed a file up to offset to. The remainder is listed again
-// only after the file grows or ends, so a caller that reads a file in portions must keep using the
-// File it already has.
+// Read records that the caller has consumed a file up to the given offset. The remainder is listed
+// again only after the file grows or ends, so a caller that reads a file in portions must keep
+// using the File it already has.
 func (f *Follower) Read(id uint64, to int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -107,8 +108,8 @@ func (f *Follower) Unread() (list []File) {
 	return list
 }
 
-// Wait blocks until it is worth polling again, atMost elapses, or ctx is done. In the last case it
-// returns ctx.Err().
+// Wait blocks until it is worth polling again, the atMost duration elapses, or ctx is done. If ctx
+// is done, it returns ctx.Err().
 func (f *Follower) Wait(ctx context.Context, atMost time.Duration) error {
 	f.mu.Lock()
 	w := f.pacing.window(time.Now())

@@ -18,7 +18,7 @@ type matchedFile struct {
 	name     string // in the same form as the glob
 	path     string
 	home     string // previous path, if the glob does not match the current one
-	realHome string // home with symlinks resolved
+	realHome string // the home path with symlinks resolved
 	fileStat
 }
 
@@ -67,7 +67,7 @@ func (f *Follower) pathAsInPattern(path string) string {
 	return strings.TrimSuffix(f.written, "/") + "/" + rest
 }
 
-// notice reports a problem, unless the same problem was the last one reported for subject.
+// notice reports a problem, unless the same problem was the last one reported for the same subject.
 func (f *Follower) notice(subject string, err error) {
 	if f.notified[subject] == err.Error() {
 		return

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// endOfHole returns the offset of the first data after a file's leading hole, or size if the entire
-// file is a hole.
+// endOfHole returns the offset of the first data after a file's leading hole, or the file size if
+// the entire file is a hole.
 func endOfHole(f *os.File, size int64) int64 {
 	at, err := unix.Seek(int(f.Fd()), 0, unix.SEEK_DATA)
 	switch {

@@ -17,7 +17,7 @@ import (
 type File struct {
 	ID    uint64 // identifies the content; stable across Resume
 	Name  string // name when first seen, in the same form as the glob
-	From  int64  // next read offset; initially 0, or the end of a hole of 1 MB or more
+	From  int64  // next read offset; initially 0, or the end of a leading hole of 1 MB or more
 	Size  int64  // size at the time of the poll
 	Ended bool   // no more data is expected, so the last row needs no newline
 
@@ -78,8 +78,8 @@ func (in *input) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// acquire returns the open file for c, which stays open until released. It also returns the
-// fingerprints that the file matches unless it has been truncated.
+// acquire returns the open file for c, which stays open until released. It also returns
+// fingerprints that the file will match unless it has been truncated.
 func (f *Follower) acquire(c *content) (*openFileHandle, [2]FileFingerprint, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -62,11 +62,11 @@ type rotatedFileKind int
 const (
 	needless  rotatedFileKind = iota // a copy or an unrelated file
 	undecided                        // deferred to the next poll
-	missed                           // a missed content of the followed name
+	missed                           // a content of the followed file that earlier polls missed
 )
 
-// classifyRotated classifies a rotated file, given the current and previous contents of its
-// unrotated name. Either may be nil.
+// classifyRotated classifies a rotated file, given the current and previous contents at its
+// unrotated name. Either content may be nil.
 func (f *Follower) classifyRotated(p matchedFile, current, previous *content) rotatedFileKind {
 	// use the previous poll's time, since this poll may have been delayed
 	if current != nil && (previous == nil || f.look.before.Sub(previous.away) > f.o.Quiet) {
@@ -83,8 +83,8 @@ func (f *Follower) classifyRotated(p matchedFile, current, previous *content) ro
 	return missed
 }
 
-// needlessUnlessRotated returns undecided if current has been rotated since this poll started, and
-// needless otherwise. current may be nil.
+// needlessUnlessRotated classifies a file as undecided if the current content has been rotated
+// since this poll started, and as needless otherwise. The current content may be nil.
 func (f *Follower) needlessUnlessRotated(current *content) rotatedFileKind {
 	if current == nil {
 		return needless

@@ -48,7 +48,7 @@ type reader struct {
 	got    map[string]int
 	order  []string
 	asleep time.Time // time of the last poll that found changes
-	looks  int       // number of polls since asleep
+	looks  int       // number of polls since the time in the asleep field
 	total  int
 }
 
@@ -143,7 +143,7 @@ func (r *reader) take(x File) error {
 	return in.Close()
 }
 
-// until waits for ok to return true.
+// until waits for the ok function to return true.
 func (r *reader) until(what string, ok func() bool) {
 	r.t.Helper()
 	for end := time.Now().Add(deadline); ; time.Sleep(time.Millisecond) {
@@ -225,7 +225,7 @@ func (r *reader) compare(want map[string]int, exact bool) string {
 	return fmt.Sprintf("%d lines lost, %d too many: %q", lost, extra, examples[:min(len(examples), 5)])
 }
 
-// restart stops the follower, calls meanwhile, and resumes with a new follower.
+// restart stops the follower, calls the given function, and resumes with a new follower.
 func (r *reader) restart(pattern string, o Options, meanwhile func(*State)) {
 	r.t.Helper()
 	r.end()

@@ -11,7 +11,7 @@ import (
 
 const (
 	manyOpenFiles = 10_000      // above this many contents, shorter prefixes are cached
-	copyTime      = time.Minute // how long a file that starts like its predecessor may take to become a full copy
+	copyTime      = time.Minute // time allowed for a file that starts like its predecessor to become a full copy
 	copyPause     = 10          // how long such a copy may stall, as a multiple of Quiet
 )
 
@@ -24,9 +24,9 @@ func (f *Follower) openingBytes() int64 {
 	return fingerprintBytes
 }
 
-// predecessorOf returns the content that was previously read at the path of c and no longer has a
-// file, or nil. The file may have been truncated, removed or replaced, or the file system may have
-// changed its identity on the first write.
+// predecessorOf returns the content that was previously read at the path of c, if that content no
+// longer has a file. Otherwise it returns nil. The file may have been truncated, removed or
+// replaced, or the file system may have changed its identity on the first write.
 func (f *Follower) predecessorOf(c *content) (last *content) {
 	for _, old := range f.rotatedSiblings(c.path) {
 		if old != c && old.path == c.path && old.isReported() && (last == nil || old.id > last.id) {
@@ -133,7 +133,7 @@ func (f *Follower) copyOfRemoved(p matchedFile) *content {
 	return nil
 }
 
-// beginsLike reports whether the first size bytes of a file may be a prefix of c.
+// beginsLike reports whether a file, up to the given size, may be a prefix of c.
 func (c *content) beginsLike(h *openFileHandle, size int64) bool {
 	head := make([]byte, min(size, c.read, int64(len(c.first))))
 	n, _ := h.f.ReadAt(head, 0)

@@ -12,7 +12,7 @@ const minDateDigits = 8
 
 // splitRotatedName splits the name of a rotated file into its original name and its rotation
 // number. It recognizes app.log.1, app.log-20261231, app.log.old and app-2026-12-31T10-00-00.log,
-// each optionally followed by .gz or .zst. number is "" for any other name.
+// each optionally followed by .gz or .zst. For any other name, the number is "".
 func splitRotatedName(path string) (stem, number string) {
 	path = strings.TrimSuffix(path, compressionExt(path))
 	if stem, ok := strings.CutSuffix(path, ".old"); ok {

@@ -11,7 +11,7 @@ import (
 // rotationDir holds the state of a directory in which files are rotated.
 type rotationDir struct {
 	mod     int64       // modification time of the directory
-	settled bool        // mod is old enough that another change would update it
+	settled bool        // the modification time is old enough that another change would update it
 	old     map[Key]int // ignored rotated files, with the last scan that saw each
 	scan    int
 }
@@ -46,9 +46,9 @@ func (d *rotationDir) mayHaveChanged(path string, now time.Time) bool {
 	return !was.settled || was.mod != s.mod
 }
 
-// walk calls each for every regular file in dir that wanted accepts, until each returns false. A
-// directory that is changing is read several times, because a single pass can miss a file that is
-// being renamed.
+// walk calls the each function for every regular file in dir that passes the wanted filter,
+// stopping when the function returns false. A directory that is changing is read several times,
+// because a single pass can miss a file that is being renamed.
 func walk(dir string, wanted func(path string) bool, each func(path string, s fileStat) bool) {
 	for range 4 {
 		before, _ := statPath(dir)
@@ -68,8 +68,8 @@ func walk(dir string, wanted func(path string) bool, each func(path string, s fi
 	}
 }
 
-// rotatedFilesIn returns the files in dir that were rotated from one of names. If names is nil, it
-// returns all rotated files.
+// rotatedFilesIn returns the files in dir that were rotated from one of the given names. If the
+// list of names is nil, it returns all rotated files.
 func rotatedFilesIn(dir string, names map[string]bool) []matchedFile {
 	found := map[Key]matchedFile{}
 	walk(dir, func(path string) bool {

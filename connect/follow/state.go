@@ -118,7 +118,8 @@ func (f *Follower) mayBeCompressedCopy(c *content) bool {
 }
 
 // Recognize reports whether the files that match pattern are the files recorded in s, even if their
-// directory has moved. certain is false if the files match only by content, as copies would.
+// directory has moved. The certain result is false if the files match only by content, as copies
+// would.
 func Recognize(ctx context.Context, pattern string, s State) (same, certain bool, err error) {
 	f, err := Resume(pattern, s, Options{})
 	if err != nil {

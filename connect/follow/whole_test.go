@@ -109,7 +109,7 @@ func TestFilesThatAreReadWhole(t *testing.T) {
 	l.write("moved", line())
 	l.rename("moved", "moved.json")
 	r.has(l.must)
-	for range 2 { // same length, first written in place and then renamed in
+	for range 2 { // same length; first written in place, then renamed into place
 		l.check(os.WriteFile(l.path("moved.json"), []byte(line()), 0o644))
 		r.has(l.must)
 		l.write("next", line())

@@ -96,7 +96,7 @@ type memoryTarget struct {
 	p             *memoryPlace
 	text          strings.Builder
 	done, aborted bool
-	spare         bool // kept only if there is no other file
+	spare         bool // the file is kept only if there is no other file
 }
 
 // failingOld is the existing file that is appended to.
@@ -120,7 +120,7 @@ func (m *memoryTarget) Write(b []byte) (int, error) {
 }
 func (m *memoryTarget) Commit() error {
 	if err := m.p.call(); err != nil {
-		m.aborted = true // like a real Output
+		m.aborted = true // same behavior as a real Output
 		return err
 	}
 	m.done = true

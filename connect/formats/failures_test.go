@@ -134,7 +134,7 @@ func TestFailedCalls(t *testing.T) {
 				lines, err := linesOf(t.Context(), src, alloc)
 				return in.calls, lines, errors.Join(err, src.Close())
 			}
-			// a compressed file would have to be reopened for this
+			// a compressed file would have to be reopened to sample all rows
 			for _, o.SampleAllRows = range []bool{false, !strings.Contains(format, ".")} {
 				calls, want, err := read(0)
 				if err != nil || len(want) != col.Len() || !strings.HasPrefix(want[1], "1 ") {

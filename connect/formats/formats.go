@@ -137,8 +137,8 @@ func chooseKind(path, display string, o connect.Options) (fileKind, error) {
 	return k, nil
 }
 
-// OpenSource opens a file for reading. display is the file name used in messages and in _file. ctx
-// applies only to opening. The caller must close the source.
+// OpenSource opens a file for reading. The display argument is the file name used in messages and
+// in _file. ctx applies only to opening. The caller must close the source.
 func OpenSource(ctx context.Context, place Place, path, display string, o connect.Options) (connect.Source, error) {
 	in, err := place.Open(path, display)
 	if err != nil {
@@ -157,8 +157,8 @@ func OpenSource(ctx context.Context, place Place, path, display string, o connec
 	return src, nil
 }
 
-// Open is like OpenSource for a file that is already open. path is used only to determine the
-// format if the options do not specify one. On success, the source takes ownership of in.
+// Open is like OpenSource for a file that is already open. The path is used only to determine the
+// format if the options do not specify one. On success, the source takes ownership of the input.
 func Open(ctx context.Context, in scan.Input, path, display string, o connect.Options) (connect.Source, error) {
 	o = o.Normalized()
 	k, err := chooseKind(path, display, o)

@@ -16,12 +16,12 @@ type ParallelWritePlace interface {
 	Place
 	// Begin is like Create for a file that is written in pieces. It returns the first piece.
 	Begin(path, display string, mode connect.WriteMode) (FirstWrittenPiece, error)
-	// Piece starts an additional piece. Additional pieces follow the first piece in order of place,
-	// which starts at 0.
+	// Piece starts an additional piece. Additional pieces follow the first piece in order of their
+	// place argument, which starts at 0.
 	Piece(path, display string, place int64) (write.Piece, error)
-	// FolderFile starts file number part in a directory. ending is the extension of its name. mode
-	// applies to the files that are already in the directory. If mode requires that there be none,
-	// part 0 fails for a non-empty directory.
+	// FolderFile starts a numbered part file in a directory. The ending argument is the file's
+	// extension. The mode applies to the files that are already in the directory. If the mode
+	// requires an empty directory and the directory is not empty, starting part 0 fails.
 	FolderFile(dir, ending, display string, part int, mode connect.WriteMode) (FolderFile, error)
 }
 
@@ -38,9 +38,9 @@ type FirstWrittenPiece interface {
 	End() error
 }
 
-// NewJoint creates a target that several tasks write together. tasks lists the tasks that run in
-// this process. The format must already be resolved. The combined output behaves as described for
-// NewSink.
+// NewJoint creates a target that several tasks write together. The tasks argument lists the tasks
+// that run in this process. The format must already be resolved. The combined output behaves as
+// described for NewSink.
 func NewJoint(
 	place ParallelWritePlace, path, display string, schema types.Schema, o connect.Options,
 	sharing connect.Sharing, tasks []int,
@@ -122,7 +122,7 @@ func newDirFile(
 	return sink, out, nil
 }
 
-// fileEnding returns the file extension for this kind, which detect recognizes.
+// fileEnding returns the file extension from which this kind of file is detected.
 func (k fileKind) fileEnding() string {
 	if k.format == "text" {
 		return strings.Replace("."+k.String(), ".text", ".txt", 1)

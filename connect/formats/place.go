@@ -117,8 +117,8 @@ func openDownloaded(
 // rather than its name. Compression returns "" for uncompressed data.
 type compressionDetector interface{ Compression() string }
 
-// decompressByContent decompresses in if it reports that it is compressed. It takes ownership of
-// in.
+// decompressByContent decompresses the input if the input reports that it is compressed. It takes
+// ownership of the input.
 func decompressByContent(in scan.Input, display string) (scan.Input, error) {
 	packed, ok := in.(compressionDetector)
 	if !ok {
@@ -135,7 +135,8 @@ func decompressByContent(in scan.Input, display string) (scan.Input, error) {
 	return unpacked, nil
 }
 
-// decompress returns the uncompressed contents of a file. It takes ownership of in on success.
+// decompress returns the uncompressed contents of a file. It takes ownership of the input on
+// success.
 func decompress(in scan.Input, k fileKind, display string, o connect.Options) (scan.Input, error) {
 	// a server may have compressed or decompressed the file
 	if packed, ok := in.(compressionDetector); ok && k.compression != zipped {
@@ -158,8 +159,8 @@ func hasData(name string) bool {
 }
 
 // OpenPackedFile opens the contents of a compressed file whose name does not indicate the format
-// inside, such as data.zip. format is derived from the name of the archive member, and is empty if
-// it is unknown.
+// inside, such as data.zip. The returned format is derived from the name of the archive member, and
+// is empty if it is unknown.
 func OpenPackedFile(
 	in scan.Input, path, display string, o connect.Options,
 ) (content scan.Input, format string, err error) {

@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// ResolveOptions validates the options for path and returns them with the format filled in. display
-// is the path to use in errors.
+// ResolveOptions validates the options for path and returns them with the format filled in. The
+// display argument is the path to use in errors.
 func ResolveOptions(path, display string, o connect.Options) (connect.Options, error) {
 	o = o.Normalized()
 	k, err := chooseKind(path, display, o)
@@ -78,8 +78,8 @@ func CheckSink(display string, schema types.Schema, o connect.Options) error {
 	return connect.WithFile(err, display)
 }
 
-// CheckWritableName returns an error if the format of a file can be written, but not with the
-// extension that path has.
+// CheckWritableName returns an error if a file's format is writable, but not under the path's
+// extension.
 func CheckWritableName(path string) error {
 	if strings.HasSuffix(strings.ToLower(connect.FileName(path)), ".xlsm") {
 		return &connect.Error{File: path, Msg: "cannot write a workbook with macros", Hint: "use the extension .xlsx"}
@@ -87,8 +87,8 @@ func CheckWritableName(path string) error {
 	return nil
 }
 
-// HoldsOneResult reports whether a format is binary, so that a second table cannot be written after
-// the first.
+// HoldsOneResult reports whether a format is binary, in which case a second table cannot be written
+// after the first.
 func HoldsOneResult(format string) bool {
 	return format == "parquet" || format == "arrow" || format == "xlsx"
 }

@@ -90,9 +90,9 @@ type lineEnder struct{ write.Encoder }
 // Header implements write.Encoder.
 func (lineEnder) Header(dst []byte) []byte { return append(dst, '\n') }
 
-// needsHeader reports whether the new rows start the file (fresh). When appending, it checks that
-// their header matches the existing one. cut is true if a compressed file lacks a final newline.
-// For uncompressed files, the target adds the newline itself.
+// needsHeader reports whether the new rows start the file. When appending, it checks that their
+// header matches the existing one. The cut result is true if a compressed file lacks a final
+// newline. For uncompressed files, the target adds the newline itself.
 func needsHeader(out Target, enc write.Encoder, k fileKind, display string) (fresh, cut bool, err error) {
 	old, err := out.Existing()
 	if old == nil || err != nil {
@@ -131,7 +131,7 @@ func needsHeader(out Target, enc write.Encoder, k fileKind, display string) (fre
 	return false, cut, err
 }
 
-// endsWithinLine reads in to the end and reports whether it lacks a final newline.
+// endsWithinLine reads the input to the end and reports whether it lacks a final newline.
 func endsWithinLine(in scan.Input, display string) (bool, error) {
 	part, last := make([]byte, 64<<10), byte('\n')
 	for at := int64(0); ; in.Forget(at) {

@@ -12,8 +12,9 @@ import (
 )
 
 // WholeRowsEnd determines how far a growing file can be read. It returns the end of the last
-// complete row that starts at or after from, or from itself if there is no such row yet. The next
-// slice starts at that offset. The options must come from ResolveOptions.
+// complete row that starts at or after the given offset, or the given offset itself if there is no
+// such row yet. The next slice starts at the returned offset. The options must come from
+// ResolveOptions.
 //
 // A slice is at most maxBytes long, unless a single row is longer. If maxBytes is 0, there is no
 // limit. Once a file has stopped growing, its last slice may end without a newline.

@@ -31,7 +31,7 @@ type grown struct {
 	lines  int
 }
 
-// add appends a line. fields is nil if the line is not a row.
+// add appends a line. The fields argument is nil if the line is not a row.
 func (g *grown) add(text string, fields []string) {
 	if fields != nil {
 		g.starts = append(g.starts, int64(g.text.Len()))
@@ -178,7 +178,7 @@ type slice struct {
 func (s slice) From() int64        { return s.from }
 func (s slice) LinesBefore() int64 { return s.lines }
 
-// half is a slice whose last row may be incomplete. It implements scan.GrowingInput.
+// half is a file slice whose last row may be incomplete. It implements scan.GrowingInput.
 type half struct {
 	slice
 	mu   sync.Mutex
@@ -252,8 +252,8 @@ func (k fileKind) read(r *rand.Rand, text string, from, to int64, rest *int64) (
 	return slices.Concat(parts...), errors.Join(errs...)
 }
 
-// rowsOf reads a split. If lines is false, the line numbers come from Origin.Locate instead of the
-// _line column.
+// rowsOf reads a split. If the lines flag is false, the line numbers come from Origin.Locate
+// instead of the _line column.
 func rowsOf(src connect.Source, s connect.Split, how connect.Scan, lines bool) (rows [][]string, err error) {
 	r, err := src.Open(context.Background(), s, how)
 	if err != nil {

@@ -19,8 +19,8 @@ func DetectBinary(head []byte) string {
 }
 
 // DetectByContent guesses the format of unnamed text from its first lines. It returns jsonl, json,
-// csv or, by default, text. certain is false if another line could change the result, for example
-// after a line that may be a CSV header.
+// csv or, by default, text. The certain result is false if another line could change the result,
+// for example after a line that may be a CSV header.
 func DetectByContent(head []byte) (format string, certain bool) {
 	head = bytes.TrimLeft(head, " \t\r\n")
 	if bytes.HasPrefix(head, []byte("{")) {

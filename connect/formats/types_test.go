@@ -119,7 +119,7 @@ func cells(t *testing.T, src connect.Source, alloc memory.Allocator) [][]string 
 	return r.Rows
 }
 
-// printed formats columns in the same way as cells.
+// printed formats columns in the same way as the cells function.
 func printed(cols []arrow.Array, rows int) [][]string {
 	out := make([][]string, rows)
 	for i := range out {

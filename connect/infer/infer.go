@@ -18,7 +18,7 @@ const SampleRows = 20480
 // values.
 type ColumnGuess struct {
 	seen      valueForms
-	ruledOut  text.DateSpelling // date formats that some value has ruled out
+	ruledOut  text.DateSpelling // date formats ruled out by at least one value
 	plainText bool              // the column is plain text, regardless of further values
 	n         int               // number of values with a recognized form
 	words     exceptions
@@ -30,8 +30,8 @@ type ColumnGuess struct {
 	forms    []string // strptime formats of the dates
 	unit     string   // unit shared by all numbers that have one
 	marks    string   // other characters that appear in the numbers
-	months   uint8    // languages that some month name has ruled out
-	example  string   // the first such value
+	months   uint8    // languages ruled out by at least one month name
+	example  string   // the first of these numbers or dates
 	blank    bool     // the column contains quoted empty strings
 	finer    bool     // some timestamp has sub-microsecond digits
 }
@@ -60,7 +60,7 @@ const (
 // maxDigits is the maximum precision of a DECIMAL.
 const maxDigits = 38
 
-// Whole is the type of integers that do not fit in 64 bits.
+// Whole is the type used for integers that do not fit in 64 bits.
 var Whole = types.DecimalOf(maxDigits, 0)
 
 // Seen reports whether any non-NULL value was added.
@@ -262,8 +262,8 @@ func (g *ColumnGuess) Type() types.Type {
 	return types.STRING
 }
 
-// TypeWithValue returns a wider type that can represent all values of t as well as v, which is not
-// valid for t. It returns STRING if there is no other such type.
+// TypeWithValue returns a type wider than t that can also represent v, a value that is not valid
+// for t. It returns STRING if no other type can.
 func TypeWithValue(t types.Type, v []byte) types.Type {
 	seen := map[types.Kind]valueForms{
 		types.Bool: isBool, types.Int64: isInt, types.Decimal: isBig, types.Float64: isFloat, types.Date: isDate,

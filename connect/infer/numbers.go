@@ -208,8 +208,8 @@ func (g *ColumnGuess) Grouped() bool {
 		g.seen&^(isInt|isWide|isPlus|isFloat) == 0
 }
 
-// readNumber returns an expression that parses the column's numbers as FLOAT. comma indicates that
-// they use a decimal comma.
+// readNumber returns an expression that parses the column's numbers as FLOAT. The comma argument
+// indicates that they use a decimal comma.
 func (g *ColumnGuess) readNumber(comma bool) string {
 	x := columnPlaceholder
 	if g.notation&wideDigits != 0 {
@@ -240,8 +240,8 @@ func (g *ColumnGuess) readNumber(comma bool) string {
 	return x + "::FLOAT"
 }
 
-// marksOf adds to marks each new character of b that is not a digit, a sign, a parenthesis, a comma
-// or a period.
+// marksOf adds the characters of b to the set of marks, except for digits, signs, parentheses,
+// commas and periods.
 func marksOf(marks string, b []byte) string {
 	for _, r := range string(b) {
 		if !unicode.IsDigit(r) && !strings.ContainsRune(",.-−+()，．－＋（）", r) && !strings.ContainsRune(marks, r) {

@@ -12,9 +12,9 @@ import (
 // placeholders for missing values.
 type exceptions struct {
 	first string
-	other int  // number of exceptions that differ from first
-	code  bool // some may be codes, which are real data
-	dirty bool // some contain numbers that converting to NULL would lose
+	other int  // number of exceptions that differ from the first one
+	code  bool // some exceptions may be codes, which are real data
+	dirty bool // some exceptions contain numbers that would be lost if converted to NULL
 }
 
 func (e *exceptions) merge(o exceptions) {
@@ -71,7 +71,7 @@ func (g *ColumnGuess) withoutExceptions() (rest ColumnGuess, ok bool) {
 }
 
 // Exception returns one of the few values that force the column to STRING, along with the type of
-// the other values. alone is true if all the exceptions are equal.
+// the other values. The alone result is true if all the exceptions are equal.
 func (g *ColumnGuess) Exception() (value string, t types.Type, alone, ok bool) {
 	rest, ok := g.withoutExceptions()
 	if t = rest.Type(); !ok || t.Kind == types.String || g.isPartlyNumbers(t) {

@@ -23,8 +23,8 @@ func (e *tokenEnds) token(b []byte, p int) token {
 	return token{start: p, end: int(e.at[p]), kind: b[p], ends: e}
 }
 
-// eachMember calls each for every key and value of the object t, which must be a validated token of
-// b.
+// eachMember calls the given function for every key and value of the object t, which must be a
+// validated token of b.
 func (t token) eachMember(b []byte, each func(key, value token)) {
 	if t.ends == nil {
 		_, _ = scanObject(b, t.start, 0, each)

@@ -28,8 +28,8 @@ func (w *chunkPosition) At() int { return w.pos }
 // Close does nothing.
 func (w *chunkPosition) Close() {}
 
-// nextValue consumes and returns the next value, which is empty for a blank line. more is false if
-// the chunk has no more values.
+// nextValue consumes and returns the next value, which is empty for a blank line. The more result
+// is false if the chunk has no more values.
 func (w *chunkPosition) nextValue(limit int) (value []byte, more bool, err error) {
 	f, fault := w.frames.next(w.data, w.pos, limit, w.last)
 	w.pos = f.next
@@ -50,7 +50,7 @@ func (w *chunkPosition) nextValue(limit int) (value []byte, more bool, err error
 // rawWalker returns the raw text of each value in a single column. It is used for sampling.
 type rawWalker struct{ chunkPosition }
 
-// Rows locates up to max values.
+// Rows locates at most the given number of values.
 func (w *rawWalker) Rows(out *column.Spans, max, limit int) (more bool, err error) {
 	out.Rows = 0
 	for out.Rows < max {

@@ -171,7 +171,7 @@ func (c *cursor) jsonValue(p int, null bool) (s column.Span, end int) {
 	return column.NewSpan(p, end, kind), end
 }
 
-// isUTF8 reports whether the text from at to c.end is valid UTF-8.
+// isUTF8 reports whether the text from the given offset to c.end is valid UTF-8.
 func (c *cursor) isUTF8(at int) bool {
 	for at = c.marks.nextHigh(at, c.end); at < c.end; at = c.marks.nextHigh(at, c.end) {
 		for at < c.end && c.padded[at] >= utf8.RuneSelf {

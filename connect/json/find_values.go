@@ -5,9 +5,9 @@ import "bytes"
 // A valueFinder finds the boundaries of the values in a file without parsing them. It is used by
 // one goroutine at a time and reads sequentially.
 type valueFinder interface {
-	// next finds the first value at or after pos. The value may be only whitespace. last indicates
-	// that data extends to the end of the file. Values that start at or after limit belong to
-	// another split.
+	// next finds the first value at or after pos. The value may be only whitespace. The last
+	// argument indicates that the data extends to the end of the file. Values that start at or
+	// after limit belong to another split.
 	next(data []byte, pos, limit int, last bool) (valueRange, *syntaxError)
 }
 
@@ -40,7 +40,7 @@ func (lineFinder) next(data []byte, pos, limit int, last bool) (valueRange, *syn
 type lineFilter struct {
 	lineFinder
 	texts [][]byte
-	found []int // last match offset of each string; the chunk length if there are no more
+	found []int // offset of each string's latest match; the chunk length if there are no more matches
 }
 
 // search returns the distance from pos to the first match of any string, or -1 if there is none.

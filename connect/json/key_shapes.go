@@ -47,7 +47,7 @@ const maxNestedKeys = 200_000
 
 // keyBudget limits the number of keys that a sample records.
 type keyBudget struct {
-	left int   // remaining share of maxNestedKeys
+	left int   // how much of the maxNestedKeys limit remains
 	keys int   // keys recorded so far, at any depth
 	err  error // set if there is no memory for more keys
 }
@@ -116,8 +116,8 @@ func (f *keyShapes) schema() types.Schema {
 	return s
 }
 
-// schemaFrom is like schema, but starts with the known columns and keeps their types. unseen marks
-// the columns that had no non-null value.
+// schemaFrom is like schema, but starts with the known columns and keeps their types. The unseen
+// result marks the columns that had no non-null value.
 func (f *keyShapes) schemaFrom(known types.Schema) (s types.Schema, unseen []bool) {
 	s = slices.Clone(known)
 	unseen = make([]bool, len(s))
@@ -135,8 +135,8 @@ func (f *keyShapes) schemaFrom(known types.Schema) (s types.Schema, unseen []boo
 	return s, unseen
 }
 
-// notices returns a notice for each key whose timestamps would be truncated, unless its type is in
-// given.
+// notices returns a notice for each key whose timestamps would be truncated, unless the key's type
+// was given explicitly.
 func (f *keyShapes) notices(given types.Schema) (list []string) {
 	for i, n := range f.names {
 		if _, ok, _ := given.Index(n); !ok && f.shapes[i].list == nil && f.shapes[i].object == nil &&

@@ -6,9 +6,10 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// LastWholeValueEnd returns the end of the last complete value in a JSON file that starts at or
-// after from, or from itself if there is no such value yet. maxBytes has the same meaning as for
-// scan.RowEndFinder.LastRowEnd. from must be 0 or an offset that an earlier call returned.
+// LastWholeValueEnd returns the end of the last complete value that starts at or after the given
+// offset in a JSON file. If there is no such value yet, it returns the offset unchanged. The offset
+// must be 0 or the result of an earlier call. maxBytes has the same meaning as for
+// scan.RowEndFinder.LastRowEnd.
 func LastWholeValueEnd(ctx context.Context, in scan.Input, from, maxBytes int64, display string) (to int64, err error) {
 	f, base, err := documentFinderAt(in, from, display)
 	if err != nil {
@@ -31,9 +32,9 @@ func LastWholeValueEnd(ctx context.Context, in scan.Input, from, maxBytes int64,
 	return to, err
 }
 
-// documentFinderAt returns a finder for the values that start at or after from, and the offset at
-// which to start. That offset is either just after the byte order mark or from itself, which must
-// be the end of a value.
+// documentFinderAt returns a finder for the values that start at or after the given offset, and the
+// position at which to start. That position is either just after the byte order mark or the given
+// offset itself, which must then be the end of a value.
 func documentFinderAt(in scan.Input, from int64, display string) (f *documentFinder, begin int64, err error) {
 	start, err := scan.TextStart(in, display)
 	if err != nil || from <= start {

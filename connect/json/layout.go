@@ -42,8 +42,8 @@ func (l layout) framer(format string, slice bool) valueFinder {
 	return f
 }
 
-// findLayout detects the layout from the first values of a file. spread indicates that later values
-// are already known not to be one per line.
+// findLayout detects the layout from the first values of a file. The spread argument indicates that
+// later values are already known not to be one per line.
 func findLayout(in scan.Input, start int64, format string, spread bool) (layout, error) {
 	head, eof, err := scan.ReadHead(in, start, maxLayoutBytes)
 	if err == nil && !eof && bytes.IndexByte(head[skipSpace(head, 0):], '\n') < 0 {

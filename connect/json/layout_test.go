@@ -184,8 +184,8 @@ func TestNamesInFirstArray(t *testing.T) {
 	}
 }
 
-// TestLongFirstValue uses a multi-line first value and makes layout detection truncate it at each
-// byte of each kind of token.
+// TestLongFirstValue uses a multi-line first value and checks layout detection when the value is
+// truncated at each byte of each kind of token.
 func TestLongFirstValue(t *testing.T) {
 	const head, rest = "{\n \"pad\": \"", "\",\n \"a\": \"\\u00e9\\n\",\n \"b\": [true, null, -Infinity, -1.5e+3]\n}\n"
 	for cut := -3; cut < len(rest); cut++ {

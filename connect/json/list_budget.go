@@ -3,7 +3,7 @@ package json
 import "github.com/rainsql/rainsql/expr/vec"
 
 const (
-	bytesPerValue = 32       // a span and a converted value, in buffers that grow by doubling
+	bytesPerValue = 32       // size of a span plus a converted value, in buffers that grow by doubling
 	freeListBytes = 16 << 20 // more than the lists in a typical chunk need
 	listBytesStep = 1 << 20  // bytes requested at a time
 )

@@ -72,7 +72,7 @@ func (m *marks) markValue(start, end int) {
 }
 
 // nextHigh returns the offset of the first non-ASCII byte at or after i. If there is none before
-// end, the result is at least end.
+// the end offset, the result is at or past that offset.
 func (m *marks) nextHigh(i, end int) int {
 	among := ^uint64(0) << (i % blockBytes)
 	last := min(len(m.blocks), (end-m.from+blockBytes-1)/blockBytes)
@@ -118,8 +118,8 @@ func (m *marks) closingBracket(i int) int {
 }
 
 // findClosingBracket returns the offset within blocks of the bracket that brings the nesting depth
-// to zero, starting from depth. If there is none, it returns -1 and the depth at the end of the
-// blocks. among selects the bits to use in the first block.
+// to zero, starting from the given depth. If there is none, it returns -1 and the depth at the end
+// of the blocks. The among argument selects the bits to use in the first block.
 func findClosingBracket(blocks []blockMarks, among uint64, depth int) (at, left int) {
 	for b := range blocks {
 		open, closed := blocks[b].open&among, blocks[b].close&among
@@ -140,8 +140,8 @@ func findClosingBracket(blocks []blockMarks, among uint64, depth int) (at, left 
 	return -1, depth
 }
 
-// markWords is the portable implementation of mark. It processes eight bytes at a time. first
-// selects the bits to use in the first block.
+// markWords is the portable implementation of mark. It processes eight bytes at a time. The mask
+// named first selects the bits to use in the first block.
 func markWords(data []byte, first uint64, out []blockMarks, before *blockState) {
 	const ones = 0x0101010101010101
 	for b := range out {
@@ -171,9 +171,9 @@ func markWords(data []byte, first uint64, out []blockMarks, before *blockState) 
 	}
 }
 
-// escapedBytes returns the mask of the bytes that are escaped by the backslashes in a block. after
-// is 1 if the block ends with an unescaped backslash, and before is the same value for the previous
-// block.
+// escapedBytes returns the mask of the bytes that are escaped by the backslashes in a block. Its
+// second result is 1 if the block ends with an unescaped backslash. The before argument is that
+// result for the previous block.
 func escapedBytes(slash, before uint64) (escaped, after uint64) {
 	const odd = 0xaaaaaaaaaaaaaaaa
 	// The subtraction propagates a borrow along each run of backslashes, so that every second one

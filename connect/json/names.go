@@ -44,7 +44,7 @@ func (l *layout) readHeader(
 	return start + int64(end), nil, nil
 }
 
-// headerValue is an array element. For a string, text excludes the quotes.
+// headerValue is an array element. For a string, the text field excludes the quotes.
 type headerValue struct {
 	kind byte
 	text []byte
@@ -71,8 +71,8 @@ func nextList(f valueFinder, head []byte, pos int, eof bool) (list []headerValue
 	}
 }
 
-// isHeaderRow reports whether first contains only non-numeric strings and second contains other
-// kinds of values.
+// isHeaderRow reports whether the first row contains only non-numeric strings and the second row
+// contains other kinds of values.
 func isHeaderRow(first, second []headerValue) bool {
 	other := false
 	for i, v := range first {

@@ -25,8 +25,8 @@ type wantedKey struct {
 	next, other *wantedKey // the two most recent successors
 
 	text  string    // raw text including quotes and colon; empty if not predicted
-	words [2]uint64 // the first bytes of text
-	masks [2]uint64 // the valid bits of words
+	words [2]uint64 // the first bytes of the text field
+	masks [2]uint64 // the valid bits of the words field
 }
 
 // maxCachedKeys limits the number of keys that are cached for one object position.
@@ -74,7 +74,7 @@ func (k *wantedKey) setExpectedText(text []byte) {
 }
 
 // findKey returns the key that starts at p and the offset of its value, or -1 if the syntax is
-// invalid. last is the previous key.
+// invalid. The argument named last is the previous key.
 func (w *walker) findKey(o *wantedObject, last *wantedKey, p int) (k *wantedKey, at int) {
 	rest := w.padded[p:]
 	if k = last.next; k.matches(rest) {
@@ -113,7 +113,8 @@ func (w *walker) findKey(o *wantedObject, last *wantedKey, p int) (k *wantedKey,
 }
 
 // readObject reads an object, starting after its opening brace. It returns the end offset, or -1 if
-// the syntax is invalid. Inside a nested column, within is the struct that receives the values.
+// the syntax is invalid. Inside a nested column, the within argument is the struct that receives
+// the values.
 func (w *walker) readObject(o *wantedObject, within *column.Tree, p int) int {
 	data := w.padded
 	last := &o.first

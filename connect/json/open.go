@@ -12,9 +12,10 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Open returns a source that reads from in, and takes ownership of in on success. display is the
-// file name as written in the query. format is "jsonl" for one value per line, or "json" for arrays
-// or sequences of values. A JSONL file that turns out to have the latter layout is read as JSON.
+// Open returns a source that reads from the input, and takes ownership of the input on success. The
+// display argument is the file name as written in the query. The format is "jsonl" for one value
+// per line, or "json" for arrays or sequences of values. A JSONL file that turns out to have the
+// latter layout is read as JSON.
 //
 // The columns are the keys of the sampled rows, in order of first appearance. If a query reads all
 // columns, any other key causes an error that matches connect.ErrGuess; otherwise the key is
@@ -156,7 +157,7 @@ type sampledRows struct {
 	found  bool
 }
 
-// cachedKeys is like keys but uses the sample cache.
+// cachedKeys is like the keys method but uses the sample cache.
 func (s *sampler) cachedKeys(ctx context.Context, format string, o connect.Options) (*keyShapes, error) {
 	if known, ok := o.Samples.Find(s.in, s.display, o); ok {
 		rows := known.(sampledRows)

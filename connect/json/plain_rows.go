@@ -22,8 +22,8 @@ func (l layout) column(i int) string {
 // listColumn returns the default column name for element i, the same as for CSV without a header.
 func listColumn(i int) string { return "column" + strconv.Itoa(i) }
 
-// scanPlainRow validates a row that is not an object. It calls each for every element of an array,
-// or once for a single value.
+// scanPlainRow validates a row that is not an object. It calls the given function for every element
+// of an array, or once for a single value.
 func scanPlainRow(row []byte, kind rowKind, each func(i int, v token)) *syntaxError {
 	i := skipSpace(row, 0)
 	if kind == lists && (i == len(row) || row[i] != '[') {

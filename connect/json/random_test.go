@@ -184,7 +184,7 @@ func expected(t types.Type, v any) any {
 	return v
 }
 
-// got returns element i of an Arrow array as a Go value.
+// got converts element i of an Arrow array to a Go value.
 func got(t *testing.T, typ types.Type, a arrow.Array, i int) any {
 	if a.IsNull(i) {
 		return nil

@@ -18,7 +18,7 @@ type valueNode struct {
 	fields  []*valueNode // columns nested in this object; nil if the node is itself a column
 	field   types.Field
 	details column.ColumnDetails
-	stored  types.Type // type in the file, of which field may be a subset
+	stored  types.Type // type in the file; the field's own type may be a subset
 	written bool       // keep JSON null as a value
 	nested  *column.Nested
 	row     int // last row that had a value at this position
@@ -90,7 +90,7 @@ func (w *walker) clearColumns(list []*valueNode) {
 	}
 }
 
-// replaceNested is like addNested, but first discards any values beyond the first before. This
+// replaceNested is like addNested, but first truncates the node to the given number of values. This
 // makes the last of several duplicate keys win.
 func (w *walker) replaceNested(n *valueNode, before, p int) (end int) {
 	if n.tree.Len > before {

@@ -16,7 +16,7 @@ import (
 // order.
 func (s *sampler) readKeys(r connect.Reader) (*keyShapes, error) {
 	keys := newFields()
-	rows, coming, ended := 0, 0, false // rows counts valid rows; coming counts the rows in pending
+	rows, coming, ended := 0, 0, false // rows counts the valid rows; coming counts the rows in pending batches
 	var pending []*sampledKeys
 	for {
 		enough := ended || !s.whole && rows+coming >= s.rows
@@ -72,7 +72,7 @@ type sampledKeys struct {
 	err  error
 	done chan struct{} // nil if there is no goroutine to wait for
 
-	panicked any // recovered panic, which wait raises again
+	panicked any // recovered panic, which the wait method raises again
 
 	faults bool // some rows were not valid JSON
 	parts  bool // some invalid rows look like partial or multiple values

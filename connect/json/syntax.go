@@ -29,7 +29,7 @@ func (e *syntaxError) Error() string {
 	return fmt.Sprintf("invalid JSON: %s at byte %d of the row", e.msg, e.at+1)
 }
 
-// mayBeCut reports whether the error could be caused merely by text being truncated. For a
+// mayBeCut reports whether the error could have been caused merely by truncation of the text. For a
 // truncated string, literal or escape, the error points to its start.
 func (e *syntaxError) mayBeCut(text []byte) bool {
 	return e.msg == unclosedString || len(text)-e.at < len("Infinity") // the longest literal
@@ -207,8 +207,8 @@ func parseHex4(b []byte) (rune, bool) {
 	return r, true
 }
 
-// scanObject validates the object that starts at i. If each is not nil, it is called with every key
-// and value.
+// scanObject validates the object that starts at i. If the callback is not nil, it is called with
+// every key and value.
 func scanObject(b []byte, i, depth int, each func(key, value token)) (end int, err *syntaxError) {
 	if depth >= maxDepth {
 		return 0, &syntaxError{i, fmt.Sprintf("more than %d levels of nesting", maxDepth)}
@@ -247,8 +247,8 @@ func scanObject(b []byte, i, depth int, each func(key, value token)) (end int, e
 	}
 }
 
-// scanArray validates the array that starts at i. If each is not nil, it is called with every
-// element.
+// scanArray validates the array that starts at i. If the callback is not nil, it is called with
+// every element.
 func scanArray(b []byte, i, depth int, each func(value token)) (end int, err *syntaxError) {
 	if depth >= maxDepth {
 		return 0, &syntaxError{i, fmt.Sprintf("more than %d levels of nesting", maxDepth)}
@@ -276,8 +276,8 @@ func scanArray(b []byte, i, depth int, each func(value token)) (end int, err *sy
 	}
 }
 
-// scanRow validates a row, which must consist of exactly one object, and calls each with its keys
-// and values.
+// scanRow validates a row, which must consist of exactly one object, and calls the given function
+// with its keys and values.
 func scanRow(b []byte, each func(key, value token)) *syntaxError {
 	i := skipSpace(b, 0)
 	if i >= len(b) || b[i] != '{' {

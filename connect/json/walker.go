@@ -99,7 +99,7 @@ func (w *walker) Begin(c scan.Chunk) scan.ChunkSummary {
 	return b
 }
 
-// Rows locates the requested values of up to max rows.
+// Rows locates the requested values in at most the given number of rows.
 func (w *walker) Rows(out *column.Spans, max, limit int) (more bool, err error) {
 	w.rows = 0
 	for _, n := range w.nested {
@@ -139,8 +139,8 @@ func (w *walker) Count(out *column.Spans, limit int) (rows int, err error) {
 	}
 }
 
-// readNextRow reads one row. found is false if the line is blank or is skipped because it is
-// invalid.
+// readNextRow reads one row. The found result is false if the line is blank or is skipped because
+// it is invalid.
 func (w *walker) readNextRow(out *column.Spans, limit int) (found, more bool, err error) {
 	row, more, err := w.nextValue(limit)
 	if !more || len(row) == 0 {

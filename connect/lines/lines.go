@@ -13,9 +13,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Open returns a source that reads from in, and takes ownership of in on success. display is the
-// file name as written in the query. The columns option can give the line column another type, such
-// as BYTES.
+// Open returns a source that reads from the input, and takes ownership of the input on success. The
+// display argument is the file name as written in the query. The columns option can give the line
+// column another type, such as BYTES.
 func Open(_ context.Context, in scan.Input, display string, o connect.Options) (*scan.Source, error) {
 	o = o.Normalized()
 	policy, err := o.ErrorPolicy()

@@ -100,7 +100,7 @@ func endLine(t *os.File, size int64) error {
 type killedAppend struct {
 	end   int64 // size of the target before the append
 	rows  io.ReaderAt
-	size  int64 // size of rows in bytes
+	size  int64 // size of the appended rows in bytes
 	files []*os.File
 	names []string // names of the files that belong to the append
 }
@@ -112,7 +112,7 @@ func (k *killedAppend) close() {
 }
 
 // openOptional opens a file, returning nil and no error if the file does not exist or this process
-// cannot open it with flag.
+// cannot open it with the given flags.
 func openOptional(path string, flag int) (*os.File, error) {
 	f, err := vfs.OpenFile(path, flag, 0)
 	for _, none := range []error{
@@ -213,7 +213,7 @@ func endBeforeKilledAppend(f *os.File, path string) (end int64, ok bool, err err
 	if err != nil {
 		return 0, false, err
 	}
-	if line[0] == '\n' { // possibly added by endLine
+	if line[0] == '\n' { // this newline may have been added by endLine
 		var first [1]byte
 		if _, err := k.rows.ReadAt(first[:], 0); err != nil && !errors.Is(err, io.EOF) {
 			return 0, false, err
@@ -226,7 +226,7 @@ func endBeforeKilledAppend(f *os.File, path string) (end int64, ok bool, err err
 	return k.end, ok, err
 }
 
-// hasPrefix reports whether the contents of have are a prefix of the contents of want.
+// hasPrefix reports whether the contents of the first reader start with the contents of the second.
 func hasPrefix(want, have io.Reader) (bool, error) {
 	a, b := make([]byte, 64<<10), make([]byte, 64<<10)
 	for {

@@ -16,7 +16,7 @@ type Writer struct {
 	f           *os.File
 	display     string
 	target      string      // destination path; "" for a device, which is written directly
-	tail        bool        // Commit appends to target rather than replacing it
+	tail        bool        // Commit appends to the target rather than replacing it
 	lines       bool        // the target is text, so terminate its last line before appending
 	mustBeEmpty bool        // the target must still be empty at Commit
 	origInfo    os.FileInfo // the target's metadata when the append started; nil if unknown
@@ -26,9 +26,9 @@ type Writer struct {
 	flushed     int64       // number of bytes submitted for writeback
 	finished    bool
 
-	txn    *Transaction // transaction that publishes the file; if nil, Commit does
+	txn    *Transaction // transaction that publishes the file; if nil, Commit publishes it
 	locked *os.File     // the locked target, while it is being extended or replaced
-	marked bool         // the rows have been copied to the target, starting at offset end
+	marked bool         // the rows have been copied to the target, starting at the offset in the end field
 	end    int64
 }
 
@@ -119,7 +119,8 @@ func IsDirect(path string) bool {
 }
 
 // resolveLink returns the file that path refers to, following symbolic links even if the file does
-// not exist yet. It returns "" if the links form a loop. missing is the error from Stat.
+// not exist yet. It returns "" if the links form a loop. The missing argument is the error from
+// Stat.
 func resolveLink(path string, missing error) (string, error) {
 	for range 40 {
 		to, err := os.Readlink(path)

@@ -17,8 +17,8 @@ import (
 	"github.com/rainsql/rainsql/test/syscalls"
 )
 
-// A fileChange describes one file that a commit writes. old is the previous content, or "" if the
-// file does not exist.
+// A fileChange describes one file that a commit writes. Its old field is the previous content, or
+// "" if the file does not exist.
 type fileChange struct {
 	name, old, text, want string
 	mode                  connect.WriteMode

@@ -21,9 +21,9 @@ const journalName = ".rainsql-commit"
 
 // A journalEntry describes one file of a commit. Paths are relative to the journal's directory.
 type journalEntry struct {
-	From  string `json:"from,omitempty"` // temporary file; "" for an append, which only removes To's mark
+	From  string `json:"from,omitempty"` // temporary file; "" for an append, which only removes the mark of the To file
 	To    string `json:"to"`
-	Fresh bool   `json:"fresh,omitempty"` // To must not exist
+	Fresh bool   `json:"fresh,omitempty"` // the To file must not exist
 }
 
 // A journal is the open journal file of a commit in progress. It is nil if the commit needs no

@@ -28,8 +28,8 @@ type File struct {
 // OpenStream opens a file for sequential reading, such as /dev/stdin.
 func OpenStream(path string) (*os.File, error) { return openFile(path) }
 
-// Open opens path for reading. Errors refer to the file as display. If the file does not exist, the
-// error matches fs.ErrNotExist.
+// Open opens path for reading. Errors refer to the file by its display name. If the file does not
+// exist, the error matches fs.ErrNotExist.
 func Open(path, display string) (*File, error) {
 	f, err := openFile(path)
 	if err != nil {

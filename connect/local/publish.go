@@ -15,8 +15,8 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// prepare performs the reversible part of a commit. read is the version of the target that the new
-// content was derived from, or nil if the target was not read.
+// prepare performs the reversible part of a commit. The read argument is the version of the target
+// that the new content was derived from, or nil if the target was not read.
 func (w *Writer) prepare(read *fileVersion) error {
 	if w.target == "" {
 		return nil

@@ -23,8 +23,8 @@ const maxSnapshotFiles = 8192
 // constantly.
 const snapshotTries, growthTries = 20, 5
 
-// Snapshot opens the files whose paths list returns. The snapshot is nil if there are too many
-// files, or if a file is missing on every attempt.
+// Snapshot opens the files whose paths are returned by the list function. The snapshot is nil if
+// there are too many files, or if a file is missing on every attempt.
 func (t *Transaction) Snapshot(list func() ([]string, error)) (*Snapshot, []string, error) {
 	names, err := list()
 	if err != nil || len(names) > min(maxSnapshotFiles, descriptorLimit()/4) {
@@ -88,8 +88,8 @@ func dirsOf(names []string) (list []string) {
 	return list
 }
 
-// isCurrent reports whether the paths still refer to the open files. If size is true, the files'
-// sizes must also be unchanged.
+// isCurrent reports whether the paths still refer to the open files. If the size flag is set, the
+// files' sizes must also be unchanged.
 func (s *Snapshot) isCurrent(size bool) bool {
 	for path, f := range s.files {
 		mine, err := f.f.Stat()

@@ -59,12 +59,12 @@ func createBeside(path string, perm fs.FileMode) (*os.File, error) {
 	return nil, fs.ErrExist
 }
 
-// lockTemporary locks a new temporary file to mark it as in use. kept is false if another process
-// has already claimed it as an orphan.
+// lockTemporary locks a new temporary file to mark it as in use. The kept result is false if
+// another process has already claimed it as an orphan.
 func lockTemporary(f *os.File) (kept bool, err error) {
 	if free, err := vfs.TryLock(f, true); !free && err == nil {
 		return false, nil
-	} // locked, or locks are unsupported and removeOrphanedFiles removes nothing
+	} // the file is locked, or locks are unsupported and removeOrphanedFiles removes nothing
 	removed, err := isRemoved(f)
 	return !removed && err == nil, err
 }
@@ -107,15 +107,16 @@ func removeOrphanedFiles(path string) {
 // applies to files from other machines and from earlier releases, some of which do not lock them.
 const unknownAge = time.Hour
 
-// earlierTemporary reports whether name is a temporary file name that earlier releases used for
-// base.
+// earlierTemporary reports whether name is a temporary file name that earlier releases used for the
+// given base name.
 func earlierTemporary(name, base string) bool {
 	number, ok := strings.CutPrefix(name, "."+base+".")
 	number, temporary := strings.CutSuffix(number, ".tmp")
 	return ok && temporary && len(number) == 8 && strings.Trim(number, "0123456789abcdef") == ""
 }
 
-// removeUnlocked removes a file if it is not locked and has not been modified for at least age.
+// removeUnlocked removes a file if it is not locked and has not been modified for at least the
+// given duration.
 func removeUnlocked(name string, age time.Duration) {
 	f, err := openFile(name)
 	if err != nil {

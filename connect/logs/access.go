@@ -59,7 +59,7 @@ func accessLine(dst, line []byte) ([]byte, bool) {
 	return append(dst, '}'), true
 }
 
-// IsAccess reports whether the line at offset at is an access log entry.
+// IsAccess reports whether the line at the given offset is an access log entry.
 func IsAccess(in scan.Input, at int64) bool {
 	const enough = 8 << 10
 	head := make([]byte, enough)

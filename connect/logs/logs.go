@@ -45,8 +45,8 @@ func LineAsObject(name string, line []byte) (_ []byte, ok bool) {
 	return formats()[name].line(nil, line)
 }
 
-// Open returns a source that reads from in, and takes ownership of in on success. name must be one
-// of Names.
+// Open returns a source that reads from the input, and takes ownership of the input on success. The
+// format name must be one of Names.
 func Open(ctx context.Context, in scan.Input, display, name string, o connect.Options) (*scan.Source, error) {
 	o = o.Normalized()
 	f := formats()[name]
@@ -83,11 +83,12 @@ type objectReader struct {
 	line func(dst, line []byte) ([]byte, bool)
 	long []byte // holds a line that exceeds the reader's buffer
 	out  []byte
-	from int // offset of the unread part of out
+	from int // offset of the first unread byte in the output buffer
 	err  error
 }
 
-// misfit replaces a line that does not match the format. It is deliberately invalid JSON.
+// misfit is the replacement for a line that does not match the format. It is deliberately invalid
+// JSON.
 const misfit = "?"
 
 // Read implements io.Reader.
@@ -141,7 +142,7 @@ func member(dst []byte, key string, value []byte) []byte {
 	return text.AppendJSONString(name(dst, key), value)
 }
 
-// numberMember is like member for an integer value.
+// numberMember is like the member function, but for an integer value.
 func numberMember(dst []byte, key string, value []byte) []byte {
 	if !text.IsWhole(value) {
 		return dst

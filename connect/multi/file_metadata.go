@@ -61,7 +61,9 @@ func OpenWithMetadata(
 	o.PartialColumns = o.Header == nil || *o.Header
 	rest := o
 	if o.Header == nil || *o.Header {
-		rest.Columns = nil // checked against the first file only, since other files may lack them
+		// the columns option is checked only against the first file, since other files may lack
+		// those columns
+		rest.Columns = nil
 	}
 	for i, file := range files {
 		s.members = append(s.members, memberFile{file: file, options: rest, metadata: metadata[i]})
@@ -88,7 +90,7 @@ func OpenWithMetadata(
 	return s, nil
 }
 
-// splitsOf returns the splits of the file at index at.
+// splitsOf returns the splits of the file at the given index.
 func (s *Source) splitsOf(at int, target int64) ([]connect.Split, error) {
 	look := s.members[at].metadata
 	if look != nil && look.Length == 0 {

@@ -20,7 +20,7 @@ type filePool struct {
 
 	mu   sync.Mutex
 	live map[int]*pooledFile
-	idle []int // longest idle first
+	idle []int // the file that has been idle longest comes first
 }
 
 type pooledFile struct {
@@ -34,7 +34,8 @@ func newFilePool(open func(ctx context.Context, at int) (connect.Source, error))
 	return &filePool{openFile: open, live: map[int]*pooledFile{}}
 }
 
-// acquire returns the file at index at, opening it if necessary. The caller must call release.
+// acquire returns the file at the given index, opening it if necessary. The caller must call
+// release.
 func (h *filePool) acquire(ctx context.Context, at int) (connect.Source, error) {
 	h.mu.Lock()
 	one := h.live[at]

@@ -91,7 +91,7 @@ func (f *PartitionedSource) CompleteReading(r connect.Reading) connect.Reading {
 }
 
 // scanOfFiles returns the scan without its partition columns. If no column would remain, it adds a
-// placeholder column to keep batches at their usual size, and sets rows.
+// placeholder column to keep batches at their usual size, and the rows result is true.
 func (f *PartitionedSource) scanOfFiles(scan connect.Scan) (own connect.Scan, rows bool) {
 	stored := len(f.schema)
 	own = scan
@@ -130,7 +130,7 @@ func (f *PartitionedSource) Open(ctx context.Context, split connect.Split, scan 
 	own, rows := f.scanOfFiles(scan)
 	if slices.ContainsFunc(scan.Where, func(c connect.Condition) bool { return f.excludes(c, values) }) {
 		if scan.Counts != nil {
-			// only other splits of this file need the counts, and they are skipped too
+			// only this file's splits, all skipped, need the counts
 			scan.Counts.Withdraw(split.Ordinal)
 		}
 		return emptyReader{}, nil
@@ -205,7 +205,7 @@ type partitionedReader struct {
 	of     *PartitionedSource
 	values []*string
 	scan   connect.Scan
-	rows   bool // the reader's only column is a placeholder for the row count
+	rows   bool // the reader's only column is a placeholder, used to count rows
 }
 
 // Next returns the next batch, with the columns of the table.

@@ -72,8 +72,8 @@ func randomText(r *rand.Rand, index int, scan *connect.Scan) func(b string) bool
 	return func(string) bool { return true }
 }
 
-// TestRandomFiles reads files with different columns as one table, both directly and from planning
-// metadata. It also checks that a failure to open any file is returned.
+// TestRandomFiles reads files with different columns as one table, both directly and using the
+// metadata from planning. It also checks that a failure to open any file is returned.
 func TestRandomFiles(t *testing.T) {
 	errOpen := errors.New("cannot be opened")
 	r := rand.New(rand.NewPCG(9, 10))

@@ -38,8 +38,8 @@ func (p *memberFile) scanOfFile(of connect.Scan) connect.Scan {
 	return own
 }
 
-// addMissingColumns returns a function that inserts NULL columns for those that the file lacks. It
-// returns nil if the file has all requested columns.
+// addMissingColumns returns a function that inserts a NULL column for each column that the file
+// lacks. It returns nil if the file has all requested columns.
 func (p *memberFile) addMissingColumns(table types.Schema, of connect.Scan) func([]arrow.Array, int) []arrow.Array {
 	types := make([]arrow.DataType, len(of.Columns))
 	for i, c := range of.Columns {

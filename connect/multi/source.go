@@ -36,7 +36,7 @@ type Source struct {
 type memberFile struct {
 	file            string
 	options         connect.Options
-	columns         []int         // file column for each table column, or -1; nil if they are identical
+	columns         []int         // file column index per table column, or -1; nil if the columns match
 	hasTableColumns bool          // the file's columns match the table's in order and type
 	metadata        *FileMetadata // nil if the file must be opened to compute its splits
 	hasGuessedTypes bool          // types are inferred unless the query declares them
@@ -137,8 +137,8 @@ func openAll(ctx context.Context, files []string, o connect.Options, table table
 	return s, nil
 }
 
-// maxNotices limits the number of files that get a notice about how they are read. The remaining
-// files are usually similar.
+// maxNotices limits the number of files for which parsing notices are shown. The remaining files
+// are usually similar.
 const maxNotices = 3
 
 // addReading merges the read settings detected in one file.
@@ -182,7 +182,7 @@ func (s *Source) CompleteReading(connect.Reading) connect.Reading { return s.rea
 type tableSchema struct {
 	schema   types.Schema
 	at       map[string]int // column index by name
-	unseen   []bool         // whether the column has had no values in any file so far
+	unseen   []bool         // per column, true if no file has had a value in it yet
 	fixed    bool           // the schema is given, so files cannot add columns
 	declared types.Schema   // columns whose types the query declares
 	isolated bool           // infer each file's types independently, since they may differ
@@ -216,7 +216,7 @@ func (t *tableSchema) optionsFor(o connect.Options, at int, reading connect.Read
 // addColumnsOf merges a file's columns into the table.
 func (t *tableSchema) addColumnsOf(src connect.Source) {
 	if t.fixed {
-		return // a mismatched value fails when its row is read
+		return // a type mismatch is reported when the row is read
 	}
 	for i, f := range src.Schema() {
 		seen := hasValues(src, i)

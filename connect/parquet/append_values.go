@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// append writes the slots of a leaf.
+// append writes the slots (values and NULLs) of a leaf column.
 func (w *leafWriter) append(a arrow.Array, s valueSlots) error {
 	put, err := w.valueWriter(a)
 	if err != nil {
@@ -118,8 +118,8 @@ func (w *leafWriter) intervals(v []arrow.MonthDayNanoInterval) func(i int32) err
 	}
 }
 
-// texts returns a function that writes byte array values. For dictionary-encoded input, each
-// distinct value is looked up only once, as long as the chunk also uses a dictionary.
+// texts returns a function that writes byte array values. If both the input and the chunk are
+// dictionary-encoded, each distinct value is looked up only once.
 func (w *leafWriter) texts(a arrow.Array) func(i int32) error {
 	r := vec.Strings(a)
 	one := func(i int32) (int32, bool, error) {
@@ -141,7 +141,7 @@ func (w *leafWriter) texts(a arrow.Array) func(i int32) error {
 		}
 	}
 	codes := vec.Codes(d)
-	ours := make([]int32, d.Dictionary().Len()) // output code plus 1; 0 if not yet looked up
+	ours := make([]int32, d.Dictionary().Len()) // code in the output dictionary plus 1; 0 if not yet looked up
 	return func(i int32) error {
 		theirs := codes[i]
 		if c := ours[theirs]; c > 0 && w.dict != nil {

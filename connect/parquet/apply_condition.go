@@ -121,8 +121,8 @@ func boolToInt(b bool) int {
 	return 0
 }
 
-// textTest returns a predicate for a string column. For a dictionary, it evaluates each distinct
-// value once.
+// textTest returns a predicate for a string column. For a dictionary-encoded column, it evaluates
+// each distinct value once.
 func textTest(a arrow.Array, op connect.Comparison, want []byte) func(i int) bool {
 	if !vec.IsText(a.DataType()) {
 		return nil

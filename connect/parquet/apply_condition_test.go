@@ -20,7 +20,7 @@ func TestApplyCondition(t *testing.T) {
 	whole := []any{int64(-3), int64(5), int64(7), int64(9)}
 	for _, c := range []struct {
 		typ    types.Type
-		values []any // ascending
+		values []any // in ascending order
 	}{
 		{types.INT8, whole}, {types.INT16, whole}, {types.INT32, whole}, {types.INT, whole}, {types.DATE, whole},
 		{types.TIMESTAMP, whole},

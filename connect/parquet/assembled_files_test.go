@@ -28,8 +28,8 @@ type assembledChunk struct {
 	stats  meta.Statistics
 }
 
-// assembleFile builds an uncompressed file. elems excludes the root. order lists the indexes of
-// groups in footer order; if it is nil, the footer uses file order.
+// assembleFile builds an uncompressed file. elems excludes the root. The order argument lists the
+// row group indexes in footer order; if it is nil, the footer uses file order.
 func assembleFile(columns int32, elems []meta.Element, order []int, groups ...assembledGroup) []byte {
 	leaves := slices.DeleteFunc(slices.Clone(elems), func(e meta.Element) bool { return !e.IsLeaf })
 	data, rows := []byte(magic), int64(0)
@@ -64,8 +64,8 @@ func pageV1(values int32, enc meta.Encoding, body string) string {
 	return string(meta.AppendPage(nil, header)) + body
 }
 
-// pageV2 returns a version 2 data page with plain values. unpacked is the uncompressed size that
-// its header declares.
+// pageV2 returns a version 2 data page with plain values. The unpacked argument is the uncompressed
+// size that its header declares.
 func pageV2(values, repBytes, defBytes, unpacked int32, body string) string {
 	w := &thrift.Writer{}
 	w.Begin()
@@ -158,8 +158,8 @@ func TestLevelsOfPages(t *testing.T) {
 	}
 }
 
-// TestDamageInSkippedRows requests a single row and checks that damage is reported in any page that
-// must be decompressed to reach it.
+// TestDamageInSkippedRows requests a single row and checks that damage is reported for every page
+// that is decompressed on the way to that row.
 func TestDamageInSkippedRows(t *testing.T) {
 	const rows, half = 64, 32
 	keys := make([]int32, rows)

@@ -25,7 +25,7 @@ type chunk struct {
 	mem  memory.Allocator
 	win  chunkWindow
 	pos  int64 // file offset of the next page
-	left int64 // values, including NULLs, in the pages not yet started
+	left int64 // number of values, including NULLs, in the remaining pages
 	kind meta.Codec
 
 	page     meta.Page
@@ -40,7 +40,7 @@ type chunk struct {
 	nested   levels
 
 	expansion *scan.Expansion
-	pageBytes int64 // bytes that the current data page has added to expansion
+	pageBytes int64 // bytes charged to the expansion field for the current data page
 }
 
 func newChunk(l *leaf, mem memory.Allocator, c *meta.Chunk, win chunkWindow, expansion *scan.Expansion) *chunk {
@@ -278,8 +278,8 @@ func (c *chunk) loadV2() error {
 	values := int(p.Uncompressed) - n
 	var data []byte
 	var buf *memory.Buffer
-	// Copy the levels, because they are needed for as long as the values and the window may be
-	// reused.
+	// Copy the levels, because they are needed until all values are read, and the window may be
+	// reused before then.
 	lv := make([]byte, n, n+encoding.Padding)
 	copy(lv, b)
 	if values > 0 || len(b) > n {

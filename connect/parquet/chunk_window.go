@@ -11,14 +11,14 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// Read sizes. Each chunk reads ahead by its share of aheadInAll. Small adjacent chunks are fetched
-// with a single read.
+// Read sizes. The aheadInAll read-ahead budget is divided among the chunks. Small adjacent chunks
+// are fetched with a single read.
 const (
 	aheadInAll = 16 << 20 // total for all columns of a row group
 	aheadMost  = 1 << 20
 	aheadLeast = 64 << 10
 	smallChunk = 256 << 10
-	smallGap   = 32 << 10 // cheaper to read than to issue a second request
+	smallGap   = 32 << 10 // reading a gap this small is cheaper than a second request
 )
 
 // chunkWindow is the part of a column chunk that is in memory.
@@ -27,9 +27,9 @@ type chunkWindow struct {
 	read  *int64 // counts the bytes read from the file
 	end   int64  // end offset of the chunk
 	ahead int
-	off   int64 // file offset of data
+	off   int64 // file offset of data[0]
 	data  []byte
-	own   []byte // backing buffer of data, unless it is shared with other chunks
+	own   []byte // buffer that backs the data field; unset if shared with other chunks
 	mem   memory.Allocator
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 )
 
-// claiming returns a file whose footer claims the given number of rows, in columns of the given
-// size that contain no data.
+// claiming returns a file whose footer claims the given number of rows. Its columns have the given
+// size but contain no data.
 func claiming(rows int64, columns, bytes int) []byte {
 	schema := []meta.Element{{Name: "schema", Children: int32(columns)}}
 	group := meta.WrittenGroup{Rows: rows}
@@ -30,8 +30,8 @@ func claiming(rows int64, columns, bytes int) []byte {
 	return append(binary.LittleEndian.AppendUint32(data, uint32(len(footer))), magic...)
 }
 
-// TestClaimedRows checks that row counts that cannot fit in a column's bytes are rejected, and that
-// other row counts are returned without reading the data.
+// TestClaimedRows checks that a row count is rejected if that many rows cannot fit in a column's
+// bytes. Any other row count must be returned without reading the data.
 func TestClaimedRows(t *testing.T) {
 	for _, tc := range []struct {
 		rows           int64

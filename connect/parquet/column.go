@@ -18,13 +18,15 @@ type columnReader interface {
 	// retainsPageData reports whether arrays will share memory with pages that have the given
 	// encoding.
 	retainsPageData(enc meta.Encoding) bool
-	// dictionary sets the chunk's dictionary, and page starts reading the values of a data page.
+	// dictionary sets the chunk's dictionary. The page method starts reading the values of a data
+	// page.
 	dictionary(p *page) error
 	page(p *page) error
 	// reserve sets the expected number of rows in the next batch.
 	reserve(rows int)
-	// read appends rows, of which valid are non-NULL. mask is 1 for each non-NULL row, or nil if
-	// there are no NULLs. The row in a *valueError is relative to the first appended row.
+	// read appends the given number of rows. The valid argument is the number of non-NULL rows.
+	// mask holds a 1 for each non-NULL row, or is nil if there are no NULLs. The row in a
+	// *valueError is relative to the first appended row.
 	read(rows int, mask []uint8, valid int) error
 	// skip discards the given number of non-NULL values.
 	skip(valid int) error
@@ -39,7 +41,7 @@ type columnReader interface {
 type page struct {
 	enc    meta.Encoding
 	data   []byte         // followed by encoding.Padding readable bytes
-	buf    *memory.Buffer // backing buffer of data, if the column retains it
+	buf    *memory.Buffer // buffer that backs the data field, if the column retains it
 	values int            // number of values, including NULLs
 }
 
@@ -107,8 +109,8 @@ func (v *validity) release() {
 	v.buf, v.rows, v.nulls = nil, 0, 0
 }
 
-// spreadValues moves the values that are packed at the front of vals to the positions where mask is
-// 1. The other positions keep arbitrary values.
+// spreadValues moves the values that are packed at the front of vals to the positions that are set
+// in the mask. The other positions keep arbitrary values.
 func spreadValues[T any](vals []T, mask []uint8, valid int) {
 	j := valid - 1
 	for i := len(mask) - 1; i > j && j >= 0; i-- {

@@ -19,7 +19,7 @@ import (
 type fixedColumn[T encoding.Fixed, R vec.FixedWidth] struct {
 	validity
 	typ      types.Type
-	convert  func(T) (R, bool) // nil if R has the same representation as T or widen is set
+	convert  func(T) (R, bool) // nil if R and T have the same representation, or if widen is set
 	widen    func([]R, []T)    // bulk conversion that cannot fail; may be nil
 	src      encoding.Numbers[T]
 	buf      *memory.Buffer

@@ -26,7 +26,7 @@ type textColumn struct {
 	hint  int  // expected rows per batch
 	views bool // always produce views, as nested columns require
 
-	// The dictionary, both as an array and as views into buffer 0.
+	// The dictionary is held both as an array and as views into buffer 0.
 	dict      arrow.Array
 	dictViews []recast.View
 	dictBuf   *memory.Buffer
@@ -147,8 +147,8 @@ func (c *textColumn) skip(valid int) error {
 	return c.src.Skip(valid)
 }
 
-// growValues extends the batch by the given number of rows and returns the new elements. If clean
-// is set, they are zeroed.
+// growValues extends the batch by the given number of rows and returns the new elements. If the
+// clean flag is set, the new elements are zeroed.
 func growValues[T any](c *textColumn, rows int, clean bool) []T {
 	var t T
 	size := int(unsafe.Sizeof(t))

@@ -78,7 +78,8 @@ func TestChecksums(t *testing.T) {
 			got, err := damage.Read(t, Open, broken)
 			if err != nil {
 				noticed++
-			} else if !reflect.DeepEqual(got, want) { // page header statistics have no checksum but are unused
+			} else if !reflect.DeepEqual(got, want) {
+				// statistics in page headers are not checksummed, but are never used
 				t.Fatalf("%s: rows changed without an error", name)
 			}
 		}
@@ -99,8 +100,8 @@ func FuzzParquet(f *testing.F) {
 	})
 }
 
-// TestWrongPageSize checks that an uncompressed page is rejected if its size differs from its
-// header.
+// TestWrongPageSize checks that an uncompressed page is rejected if its size differs from the size
+// in its header.
 func TestWrongPageSize(t *testing.T) {
 	for n, fits := range map[int]bool{4: false, 5: true, 6: false} {
 		c := &chunk{mem: checked(t)}

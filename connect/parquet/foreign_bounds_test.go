@@ -13,7 +13,7 @@ import (
 
 // TestBoundsOfOtherWriters checks pruning with the min/max statistics of various writers. A chunk
 // may be skipped only if its statistics prove that no value satisfies a greater-than or equality
-// condition, which they cannot for some types and writers.
+// condition. For some types and writers, the statistics cannot prove this.
 func TestBoundsOfOtherWriters(t *testing.T) {
 	le := binary.LittleEndian
 	int4 := func(v int32) []byte { return le.AppendUint32(nil, uint32(v)) }
@@ -74,7 +74,8 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 			false, false},
 		{meta.Int64, meta.TimestampNanos, known, between(int8(-1), int8(5999)), whole(5), whole(6), true, true},
 		{meta.Int64, meta.TimestampNanos, known, between(int8(-1), int8(5999)), whole(4), whole(-1), false, false},
-		{meta.Double, meta.None, known, between(double(1), double(2)), 2.5, 0.5, false, true}, // a NaN would be greater
+		// a NaN could be present and would exceed the maximum
+		{meta.Double, meta.None, known, between(double(1), double(2)), 2.5, 0.5, false, true},
 		{meta.Double, meta.None, known, between(double(1), double(2)), 2.5, 1.5, false, false},
 		{meta.Double, meta.None, known, between(double(1), double(math.NaN())), 2.5, 0.5, false, false},
 		{meta.Double, meta.None, known, between(double(math.NaN()), double(2)), 2.5, 0.5, false, false},

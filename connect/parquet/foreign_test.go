@@ -59,8 +59,8 @@ func TestForeign(t *testing.T) {
 }
 
 // exchange round-trips one table that is determined entirely by seed. It returns false if arrow-go
-// failed. Its writer panics on some tables, and for others writes files that it cannot read itself
-// (in version 18.8, RLE booleans that span pages and large chunks of v1 pages).
+// failed. The arrow-go writer panics on some tables, and for others writes files that arrow-go
+// itself cannot read (in version 18.8, RLE booleans that span pages and large chunks of v1 pages).
 func exchange(t *testing.T, seed uint64) bool {
 	r := rand.New(rand.NewPCG(seed, 77))
 	mem := memory.NewCheckedAllocator(memory.NewGoAllocator())
@@ -301,7 +301,8 @@ func (x *roundTrip) conditions(rows int) (where []connect.Condition) {
 	return where
 }
 
-// back writes the source's rows batch by batch and reads the result with arrow-go.
+// back writes the source's rows back to Parquet, batch by batch, and reads the result with
+// arrow-go.
 func (x *roundTrip) back(src connect.Source, rows int) error {
 	var out damage.Out
 	sink, err := NewSink(&out, src.Schema(), connect.Options{})

@@ -23,7 +23,7 @@ type groupReader struct {
 	left   int64 // rows left to read
 	rows   int   // maximum rows per batch
 	cols   []storedColumn
-	filter []int // indexes of the cols that have conditions and are read first
+	filter []int // indexes in cols of the columns with conditions, which are read first
 	sole   bool  // rows that fail the conditions may hold any value in other columns
 }
 
@@ -121,7 +121,7 @@ func (gr *groupReader) prefetch(chunks map[*leaf]*chunk) error {
 	return prefetch(ws, starts)
 }
 
-// batch reads the next batch. It returns nil if no row of the batch satisfies the conditions.
+// batch reads the next batch. It returns nil if no row in the batch satisfies the conditions.
 func (gr *groupReader) batch() (*connect.Batch, error) {
 	if len(gr.cols) == 0 {
 		return gr.count(), nil
@@ -170,12 +170,12 @@ func (gr *groupReader) count() *connect.Batch {
 	return gr.r.finish(nil, first, n)
 }
 
-// maxSelectedRows is the selectivity threshold for reading rows individually: at most one in this
-// many rows of a batch may match.
+// maxSelectedRows is the selectivity threshold for reading rows individually. Rows are read
+// individually only if at most 1 in maxSelectedRows rows of a batch matches.
 const maxSelectedRows = 32
 
-// readFilter reads the columns that have conditions, and returns the rows for which the other
-// columns are needed, or nil for all rows. It stops filtering if that rarely helps.
+// readFilter reads the columns that have conditions. It returns the rows for which the other
+// columns are needed, or nil for all rows. It suspends filtering if filtering rarely saves work.
 func (gr *groupReader) readFilter(arrs []arrow.Array, n int, first int64) (rows []int32, err error) {
 	sifted := &gr.r.src.sifted
 	if len(gr.filter) == 0 || !sifted.isWorthwhile() {

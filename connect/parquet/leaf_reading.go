@@ -17,8 +17,8 @@ import (
 type leafReading struct {
 	typ    types.Type
 	column func(memory.Allocator) columnReader
-	// finish converts the array from column to typ and takes ownership of its input. It is nil if
-	// no conversion is needed.
+	// finish converts an array produced by the column field to type typ, and takes ownership of its
+	// input. It is nil if no conversion is needed.
 	finish func(memory.Allocator, arrow.Array) (arrow.Array, error)
 }
 
@@ -164,8 +164,8 @@ func decimalOf(e meta.Element) (types.Type, error) {
 	return types.DecimalOf(int(e.Precision), int(e.Scale)), nil
 }
 
-// releasingInput adapts a function that borrows its array into a finish function, which releases
-// it.
+// releasingInput wraps a function that only borrows its array, and returns a finish function that
+// also releases the array.
 func releasingInput(
 	f func(memory.Allocator, arrow.Array) (arrow.Array, error),
 ) func(memory.Allocator, arrow.Array) (arrow.Array, error) {

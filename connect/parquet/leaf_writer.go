@@ -30,13 +30,13 @@ type leafWriter struct {
 	// State of the current page.
 	defs, reps []uint8
 	plain      []byte // plain-encoded values, if there is no dictionary
-	bits       int    // number of bits used in plain, for BOOL columns
+	bits       int    // number of bits used in the plain buffer, for BOOL columns
 	codes      []int32
 
 	// State of the current chunk.
 	dict         *dictionary // nil once dictionary encoding is abandoned
 	pages        [][]byte    // compressed pages, including their headers
-	compressed   int         // total size of pages
+	compressed   int         // total size of the compressed pages
 	uncompressed int64
 	values       int64
 	nulls        int64
@@ -77,7 +77,7 @@ func (w *leafWriter) isPageFull() bool {
 	return len(w.defs) >= maxPageValues || len(w.plain) >= w.pageBytes || w.dict != nil && len(w.dict.data) >= dictBytes
 }
 
-// level appends the levels of a slot. value indicates that the slot has a value.
+// level appends the levels of a slot. The value flag is false if the slot has no value.
 func (w *leafWriter) level(rep, def uint8, value bool) {
 	w.defs = append(w.defs, def)
 	if w.maxRep > 0 {
@@ -223,7 +223,8 @@ func (w *leafWriter) endPage() error {
 	return nil
 }
 
-// finish ends the chunk, which starts at file offset at, and returns its metadata and its pages.
+// finish ends the chunk and returns its metadata and its pages. The at argument is the file offset
+// of the chunk.
 func (w *leafWriter) finish(at int64) (meta.Chunk, [][]byte, error) {
 	if err := w.endPage(); err != nil {
 		return meta.Chunk{}, nil, err

@@ -24,7 +24,7 @@ func (s *Source) findValues() {
 		})
 		if err != nil {
 			for k := range s.hasValues {
-				s.hasValues[k] = true // assume values if the metadata is unreadable
+				s.hasValues[k] = true // if the metadata is unreadable, assume the leaf has values
 			}
 		}
 		if left == 0 || err != nil {

@@ -20,9 +20,9 @@ const (
 	trailBytes = 8 // the footer length and the magic bytes
 )
 
-// Open returns a source that reads from in, and takes ownership of in on success. display is the
-// file name used in messages and in _file. ctx applies only to opening. The only option that has an
-// effect is columns, which overrides the types of the named columns.
+// Open returns a source that reads a Parquet file, and takes ownership of the input on success. The
+// display argument is the file name used in messages and in _file. ctx applies only to opening. The
+// only option that has an effect is columns, which overrides the types of the named columns.
 func Open(ctx context.Context, in scan.Input, display string, o connect.Options) (src connect.Source, err error) {
 	defer connect.RecoverPanic(&err, display)
 	if in.Size() < 0 {

@@ -223,8 +223,8 @@ func TestTwoLevelList(t *testing.T) {
 	compare(t, got.Rows, [][]string{{"[10,20]"}, {"[]"}, {conntest.Null}, {"[30]"}})
 }
 
-// fits reports whether v is valid for a column of the given logical type, which is stored as T and
-// read as R.
+// fits reports whether v is valid for a column that has the given logical type and is stored as T
+// and read as R.
 func fits[T encoding.Fixed, R vec.FixedWidth](t *testing.T, p meta.Physical, l meta.Logical, v T) bool {
 	t.Helper()
 	r, err := readingOf(value("v", meta.Optional, p, l))
@@ -268,7 +268,7 @@ func TestValuesBeyondTheirType(t *testing.T) {
 	}
 }
 
-// tailOnly is a scan.Input of which only the last bytes can be read.
+// tailOnly is a scan.Input in which only the last bytes are readable.
 type tailOnly struct{ conntest.File }
 
 func (f tailOnly) ReadAt(p []byte, off int64) (int, error) {
@@ -278,8 +278,8 @@ func (f tailOnly) ReadAt(p []byte, off int64) (int, error) {
 	return f.File.ReadAt(p, off)
 }
 
-// TestFailedReadOfLongFooter checks that a failure of the second read of a long footer is reported
-// as an I/O error, not as damage.
+// TestFailedReadOfLongFooter checks that if a long footer needs a second read and that read fails,
+// an I/O error is reported rather than damage.
 func TestFailedReadOfLongFooter(t *testing.T) {
 	data := smallFileWith(true, func(f *smallFile) { f.elems[0].Name = strings.Repeat("a", tailBytes) })
 	if _, err := Open(t.Context(), tailOnly{conntest.File{Data: data}}, "f", connect.Options{}); !errors.Is(err,

@@ -47,7 +47,8 @@ func (s *Source) excludesChunk(l *leaf, c connect.Condition, m *meta.Chunk) bool
 	if !ok {
 		return false
 	}
-	// below and above are the results of comparing the minimum and the maximum with the constant.
+	// The below and above variables hold the results of comparing the minimum and the maximum with
+	// the constant.
 	switch c.Op {
 	case connect.Equal:
 		return below > 0 || above < 0
@@ -114,8 +115,8 @@ func (s *Source) bounds(l *leaf, c connect.Condition, st meta.Statistics) (below
 }
 
 // reportsNaN reports whether the file's writer reveals NaNs, either by omitting the bounds or by
-// using NaN as a bound. Other writers ignore NaNs when computing bounds. This includes the versions
-// of parquet-mr that record a NaN count.
+// using NaN as a bound. Other writers ignore NaNs when computing bounds, including the versions of
+// parquet-mr that record a NaN count.
 func (s *Source) reportsNaN() bool {
 	minor := 0
 	if n, _ := fmt.Sscanf(s.createdBy, "parquet-mr version 1.%d.", &minor); n == 1 {

@@ -21,8 +21,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// selected reads all columns with the pushed conditions, and returns the rows that satisfy where
-// according to an independent reference implementation.
+// selected reads all columns with the conditions pushed down. It returns the rows that satisfy the
+// where argument, according to an independent reference implementation.
 func selected(
 	t *testing.T, src connect.Source, where, pushed []connect.Condition, batch int,
 ) (rows [][]string, st connect.Stats) {

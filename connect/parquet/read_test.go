@@ -48,8 +48,8 @@ func checked(t testing.TB) *memory.CheckedAllocator {
 	return alloc
 }
 
-// checkedFor is like checked, but first closes src, which pools the memory of its readers until
-// then.
+// checkedFor is like checked, but closes src before checking for leaks, because an open source
+// pools the memory of its readers.
 func checkedFor(t testing.TB, src connect.Source) *memory.CheckedAllocator {
 	t.Helper()
 	alloc := checked(t)
@@ -162,7 +162,7 @@ func TestPseudoColumns(t *testing.T) {
 	}
 }
 
-// TestCancelledRead checks that canceling the context makes a read fail with its cause.
+// TestCancelledRead checks that canceling the context makes a read fail with the context's cause.
 func TestCancelledRead(t *testing.T) {
 	src := open(t, smallFileWith(true, func(*smallFile) {}), connect.Options{})
 	if err := conntest.CheckCancelledRead(t.Context(), src, connect.Scan{

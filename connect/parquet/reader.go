@@ -133,8 +133,8 @@ func (r *reader) closeGroup() {
 	}
 }
 
-// finish assembles a batch of the requested columns and takes ownership of stored. first is the
-// 0-based number of the batch's first row in the file.
+// finish assembles a batch of the requested columns and takes ownership of the stored arrays. The
+// batch starts at the given 0-based row number in the file.
 func (r *reader) finish(stored []arrow.Array, first int64, rows int) *connect.Batch {
 	defer vec.ReleaseAll(stored)
 	b := &connect.Batch{

@@ -32,7 +32,8 @@ func (c *chunk) readRows(n int) error {
 	return nil
 }
 
-// readSelected reads the given rows among the next n, and returns NULL for the others.
+// readSelected reads the next n rows. It decodes only the selected rows and returns NULL for the
+// others.
 func (c *chunk) readSelected(n int, rows []int32) error {
 	next := 0
 	for _, row := range rows {
@@ -129,7 +130,7 @@ func (c *chunk) skipFlat(n int) error {
 // levels holds the repetition and definition levels of a nested leaf for one batch.
 type levels struct {
 	defs, reps []uint8 // levels of the current batch
-	block      int     // number of unconsumed levels at the end of ahead and aheadRep
+	block      int     // number of unconsumed levels at the end of the ahead and aheadRep buffers
 	ahead      []uint8 // decoded definition levels
 	aheadRep   []uint8 // decoded repetition levels
 	mask       []uint8

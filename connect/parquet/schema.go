@@ -64,7 +64,8 @@ func newTree(elems []meta.Element) ([]*node, []*leaf, error) {
 	return cols, t.leaves, nil
 }
 
-// parentLevels holds the levels accumulated from the ancestors of a field.
+// parentLevels holds the repetition and definition levels accumulated from the ancestors of a
+// field.
 type parentLevels struct {
 	def, rep, slotDef int
 	depth             int
@@ -209,7 +210,7 @@ func (t *schemaReader) list(e meta.Element, at parentLevels) (*node, error) {
 }
 
 // isListWrapper reports whether the repeated group of a LIST only wraps the element. This is the
-// standard layout, which only old writers deviate from.
+// standard layout, used by all but old writers.
 func (t *schemaReader) isListWrapper(rep, list meta.Element) bool {
 	if rep.IsLeaf || rep.Children != 1 || t.next >= len(t.elems) {
 		return false

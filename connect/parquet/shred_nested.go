@@ -11,7 +11,7 @@ import (
 )
 
 // valueSlots lists the positions at which a field could have a value. For each position, it holds
-// the levels so far and the index in the field's array, which is -1 if an ancestor is NULL or
+// the levels so far and an index into the field's array. The index is -1 if an ancestor is NULL or
 // empty.
 type valueSlots struct {
 	idx      []int32

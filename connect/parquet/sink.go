@@ -19,11 +19,11 @@ import (
 const (
 	groupRows     = 4 * 122_880 // four times DuckDB's row group size
 	groupBytes    = 64 << 20
-	minGroupBytes = 256 << 10 // used when memory is low, such as with many open files
+	minGroupBytes = 256 << 10 // used when memory is low, for example with many open files
 	rowsPerStep   = 1024      // rows appended between checks of these limits
 )
 
-// createdBy follows the format that other readers parse.
+// createdBy is the writer name in the footer, in the format that other readers parse.
 const createdBy = "rainsql version 1.0.0 (build 0)"
 
 // Sink writes a Parquet file. It implements connect.Sink.

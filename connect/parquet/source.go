@@ -31,9 +31,9 @@ type Source struct {
 	orders    []bool
 	createdBy string
 	values    sync.Once
-	hasValues []bool // by leaf; initialized under values
+	hasValues []bool // indexed by leaf; initialized once, guarded by the values field
 	spread    sync.Once
-	spreads   []valueExtent // by leaf; initialized under spread
+	spreads   []valueExtent // indexed by leaf; initialized once, guarded by the spread field
 	sifted    filterPayoff
 	pools     recycle.Pools // buffer pools shared by the readers
 	readers   atomic.Int64  // number of open readers
@@ -42,7 +42,7 @@ type Source struct {
 // filterPayoff tracks, across all readers, whether evaluating conditions before reading the other
 // columns has recently saved work.
 type filterPayoff struct {
-	misses atomic.Int64 // attempts that saved nothing, minus 8 for each that saved a batch
+	misses atomic.Int64 // +1 per attempt that saved nothing, -8 per attempt that saved a batch
 	left   atomic.Int64 // batches read while filtering was suspended
 }
 
@@ -50,8 +50,8 @@ type filterPayoff struct {
 // tried occasionally, because a bound may have tightened.
 func (s *filterPayoff) isWorthwhile() bool { return s.misses.Load() < 16 || s.left.Add(1)%32 == 0 }
 
-// record updates the statistics after an attempt. saved indicates that the attempt avoided reading
-// a batch.
+// record updates the statistics after an attempt. The saved flag indicates that the attempt avoided
+// reading a batch.
 func (s *filterPayoff) record(saved bool) {
 	switch misses := s.misses.Load(); {
 	case !saved:
@@ -119,7 +119,7 @@ func (s *Source) listGroups(f *meta.File) error {
 		own.length = end - own.offset
 		first += g.Rows
 		if columns == 0 {
-			own.offset, own.length = int64(len(s.groups)), 1 // only needs to be unique
+			own.offset, own.length = int64(len(s.groups)), 1 // the offset only needs to be unique
 		}
 		s.groups = append(s.groups, own)
 	}
@@ -129,9 +129,9 @@ func (s *Source) listGroups(f *meta.File) error {
 	return s.checkOverlap()
 }
 
-// leastPage is the minimum size of a data page in bytes, since its header has seven numbers in two
-// structs. Such a page can declare up to math.MaxInt32 values, which take almost no space if they
-// are all equal or NULL.
+// leastPage is the minimum size of a data page in bytes. It follows from the page header, which has
+// seven numbers in two structs. Such a page can declare up to math.MaxInt32 values, which take
+// almost no space if they are all equal or NULL.
 const leastPage = 16
 
 var errEncrypted = errors.New("encrypted")

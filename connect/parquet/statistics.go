@@ -80,8 +80,9 @@ func (s *Source) extentOf(column int) (valueExtent, bool) {
 	return s.spreads[n.leaf.index], true
 }
 
-// maxGroupsForStatistics limits the number of column chunks whose statistics are read, which takes
-// about a millisecond. Larger files use a sample of the row groups that includes the last one.
+// maxGroupsForStatistics limits the number of column chunks whose statistics are read. Reading that
+// many takes about a millisecond. For larger files, the row groups are sampled, always including
+// the last one.
 const maxGroupsForStatistics = 5000
 
 func (s *Source) readValueRanges() {
@@ -118,7 +119,7 @@ func (s *Source) readValueRanges() {
 	}
 }
 
-// number decodes a bound, falling back to the deprecated one that old writers use.
+// number decodes a bound, falling back to the deprecated min/max statistics of old writers.
 func (l *leaf) number(b, old []byte) (float64, bool) {
 	if b == nil && l.hasSignedStatistics() {
 		b = old

@@ -20,8 +20,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// extremes returns the minimum and maximum of a numeric, date or time column. known is false if
-// there are no values, or if there is a NaN and overNaN is not set.
+// extremes returns the minimum and maximum of a numeric, date or time column. The known result is
+// false if there are no values, or if there is a NaN and overNaN is not set.
 func extremes(a arrow.Array, t types.Type, overNaN bool) (least, most float64, known bool) {
 	least, most = math.Inf(1), math.Inf(-1)
 	for i := range a.Len() {
@@ -52,8 +52,8 @@ func extremes(a arrow.Array, t types.Type, overNaN bool) (least, most float64, k
 	return least, most, least <= most
 }
 
-// TestStatistics compares the footer statistics with the actual values. They must match exactly for
-// files written by this package, and wherever they are present for other files.
+// TestStatistics compares the footer statistics with the actual values. For files written by this
+// package, they must match exactly. For other files, they must match wherever they are present.
 func TestStatistics(t *testing.T) {
 	names, files := samples(t)
 	const each = 20

@@ -18,8 +18,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// writeTable writes a table, batch rows at a time, and returns the file. Row groups have limit
-// rows, or the default size if limit is 0.
+// writeTable writes a table and returns the file. The batch argument is the number of rows per
+// write. The limit argument is the number of rows per row group, or 0 for the default.
 func writeTable(t testing.TB, schema types.Schema, cols []arrow.Array, batch int, limit int64) []byte {
 	t.Helper()
 	var out damage.Out

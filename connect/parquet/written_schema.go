@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Check returns an error if rows of schema cannot be written. Column names must be unique, and
-// every STRUCT must have at least one field.
+// Check returns an error if rows with the given schema cannot be written. Column names must be
+// unique, and every STRUCT must have at least one field.
 func Check(schema types.Schema) error {
 	if len(schema) == 0 {
 		return &connect.Error{

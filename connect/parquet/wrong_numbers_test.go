@@ -27,8 +27,8 @@ type smallFile struct {
 
 func (f *smallFile) chunk() *meta.Chunk { return &f.group.Chunks[0] }
 
-// smallFileWith applies change and returns the encoded file. The change affects the footer if
-// ofFooter is set, and otherwise the data before it.
+// smallFileWith calls the change function and returns the encoded file. The change affects the
+// footer if ofFooter is set, and the data before the footer otherwise.
 func smallFileWith(ofFooter bool, change func(f *smallFile)) []byte {
 	f := &smallFile{
 		elems: []meta.Element{{Name: "a", IsLeaf: true, Physical: meta.Int32}},

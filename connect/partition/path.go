@@ -19,8 +19,8 @@ type pathTemplate struct {
 	keys []int
 }
 
-// parse parses a path such as out/{country}.csv, which must contain a placeholder for each of
-// columns.
+// parse parses a path such as out/{country}.csv, which must contain a placeholder for each of the
+// given columns.
 func parse(path string, columns []string, schema types.Schema) (pathTemplate, error) {
 	var t pathTemplate
 	left := map[string]bool{}

@@ -16,7 +16,8 @@ import (
 
 var errFile = errors.New("this file fails")
 
-// partFile records the rows of one file. The method named by fails returns an error.
+// partFile records the rows of one file. Its fails field names the method that should return an
+// error.
 type partFile struct {
 	rows  []int64
 	fails string

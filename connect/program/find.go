@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// FindExecutable returns the path of a program's executable. name is either a local path in query
-// syntax or a name to look up in PATH.
+// FindExecutable returns the path of a program's executable. The name is either a local path, as
+// written in a query, or a name to look up in PATH.
 func FindExecutable(name string) (string, error) {
 	if name == "" {
 		return "", &connect.ProgramError{Program: "''", Msg: "the program name is empty"}

@@ -49,7 +49,7 @@ type process struct {
 	exited  atomic.Bool
 	late    atomic.Bool                          // killDelay has expired, so only buffered output is read
 	cause   atomic.Pointer[connect.ProgramError] // reason the program was killed
-	alive   *time.Timer                          // fires after Timeout without progress
+	alive   *time.Timer                          // fires if there is no progress for Timeout
 	writing sync.WaitGroup
 }
 
@@ -167,8 +167,8 @@ func (r *process) supervise(mem memory.Allocator) {
 	close(r.done)
 }
 
-// exitError returns the program's error, if any. The reason it was killed takes priority, then its
-// exit status, then any error from reading its output.
+// exitError returns the program's error, if any. In order of priority, the error is the reason the
+// program was killed, its exit status, or an error from reading its output.
 func (r *process) exitError(status, readErr error) error {
 	if why := r.cause.Load(); why != nil {
 		return why

@@ -30,8 +30,8 @@ var (
 	}}
 )
 
-// unknown is the driver for URLs with an unrecognized scheme. Planning treats them as remote files,
-// and the error is reported when they are opened.
+// unknown is the driver for URLs with an unrecognized scheme. Planning treats such URLs as remote
+// files, and the error is reported when they are opened.
 var unknown = fileSystem(&external.System{})
 
 func fileSystem(s *external.System) *connector.Driver {

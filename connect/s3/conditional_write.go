@@ -16,7 +16,7 @@ func (u *upload) objectLock() lock {
 }
 
 // enforcesConditions reports whether the store rejects a write whose If-Match condition fails. It
-// finds out, once per client, by attempting such a write to the lock object.
+// probes this once per client by attempting such a write to the lock object.
 func (u *upload) enforcesConditions() (bool, error) {
 	if u.client.endpoint == nil { // Amazon S3 enforces conditions
 		return true, nil
@@ -40,9 +40,9 @@ func (u *upload) enforcesConditions() (bool, error) {
 	case refused.status == http.StatusNotImplemented, refused.code == "InvalidArgument":
 		enforced = false
 	case refused.status != http.StatusNotFound:
-		// Neither probing nor locking is possible, for example because the credentials cover only
-		// the target. In case the store ignores the condition, check it here, which leaves only a
-		// short race window.
+		// Neither probing nor locking is possible, for example because the credentials grant access
+		// only to the target. The store may ignore the condition, so check it here. This leaves
+		// only a short race window.
 		now, err := u.stat(u.ctx)
 		if err == nil && !u.holds(now) {
 			err = external.ErrChanged

@@ -34,8 +34,8 @@ import (
 // default chain. Unlike that chain, it uses instance metadata only if explicitly enabled.
 type credentialChain struct {
 	*settings
-	// trusted is used for the endpoints named in the settings. restricted applies the server's
-	// access rules and is used for all other requests. Neither follows redirects.
+	// trusted is the client for the endpoints named in the settings. The restricted client applies
+	// the server's access rules and is used for all other requests. Neither follows redirects.
 	trusted, restricted *http.Client
 }
 
@@ -87,7 +87,7 @@ func (c credentialChain) fromProfile(profile *config.SharedConfig) (p aws.Creden
 		p, err = c.fromSource(profile.CredentialSource)
 	case profile.WebIdentityTokenFile != "":
 		return c.webIdentity(profile.WebIdentityTokenFile, profile.RoleARN, profile.RoleSessionName)
-	case profile.CredentialProcess != "": // before SSO, since helpers such as aws-vault share its profile
+	case profile.CredentialProcess != "": // checked before SSO, since helpers such as aws-vault set both in one profile
 		p = credentialProcess(profile.CredentialProcess)
 	case profile.SSOSession != nil, profile.SSOStartURL != "":
 		p, err = c.singleSignOn(profile)

@@ -31,8 +31,8 @@ func signerOf(r *http.Request) string {
 	return parts[0] + " " + parts[2]
 }
 
-// mockAWS serves STS, SSO, instance metadata and container credentials. As S3, it returns the
-// signer of the request as the content of every object.
+// mockAWS serves STS, SSO, instance metadata and container credentials. It also acts as S3 and
+// returns the signer of the request as the content of every object.
 func mockAWS(w http.ResponseWriter, r *http.Request) {
 	expiry := time.Now().Add(time.Hour).UTC()
 	asJSON := func(key string) {
@@ -150,7 +150,7 @@ func TestCredentials(t *testing.T) {
 		".aws/credentials": "[default]\n  aws_access_key_id: file\n  aws_secret_access_key=s=1\n[half]\naws_access_key_id = x\n",
 		fmt.Sprintf(".aws/sso/cache/%x.json", sha1.Sum([]byte("company"))): `{"accessToken":"token","expiresAt":"2999-01-01T00:00:00Z"}`,
 	})
-	// None of the process's own settings may be used.
+	// The client must not use any of the process's own settings.
 	for name, value := range map[string]string{
 		"HOME": home, "AWS_ACCESS_KEY_ID": "process", "AWS_SECRET_ACCESS_KEY": "s", "AWS_PROFILE": "broken",
 		"AWS_CONFIG_FILE": home + "/.aws/config", "AWS_EC2_METADATA_DISABLED": "true",

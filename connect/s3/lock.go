@@ -31,7 +31,7 @@ var errListingsLag = errors.New("the store ignores conditional writes and its li
 // This requires only that listings include all completed writes.
 type lock struct {
 	client                *client
-	address               string // URL of the protected object or directory, for messages
+	address               string // URL of the protected object or directory, for error messages
 	bucket, prefix, owner string
 }
 
@@ -61,8 +61,8 @@ func (l lock) request(method, body string) request {
 	return request{method: method, bucket: l.bucket, key: l.prefix + l.owner, body: []byte(body), header: http.Header{}}
 }
 
-// acquire waits for the lock and renews it until release is called. held is canceled if the lock is
-// lost.
+// acquire waits for the lock and keeps renewing it until the returned release function is called.
+// The held context is canceled if the lock is lost.
 func (l lock) acquire(ctx context.Context) (held context.Context, release func(), err error) {
 	for retry, began := 0, time.Now(); ; retry++ {
 		claimed := time.Now()
@@ -112,8 +112,8 @@ func (l lock) claim(ctx context.Context) (holder string, err error) {
 	return "", nil
 }
 
-// keep renews the lock in the background. claimed is a time just before the lock object was
-// written.
+// keep renews the lock in the background. The claimed argument is a time just before the lock
+// object was written.
 func (l lock) keep(ctx context.Context, claimed time.Time) (held context.Context, release func()) {
 	held, cancel := context.WithCancelCause(ctx)
 	expiry := time.AfterFunc(lockValidity-time.Since(claimed), func() {

@@ -54,7 +54,7 @@ func write(
 	return errors.Join(end(out), out.Abort())
 }
 
-// large is larger than one upload part.
+// large is test data that exceeds the size of one upload part.
 var large = strings.Repeat(strings.Repeat("0123456789", 99_999)+"0123456789\n", 17)
 
 func TestRoundTrip(t *testing.T) {

@@ -35,7 +35,7 @@ func (s scriptedStore) RoundTrip(r *http.Request) (*http.Response, error) {
 // clientOf returns a client for store, with settings as its environment.
 func clientOf(store scriptedStore, settings map[string]string) *client {
 	c := newClient(external.Access{Getenv: func(name string) string { return settings[name] }}).(*client)
-	_ = c.prepare() // each later call returns the same error
+	_ = c.prepare() // later calls return the same error
 	c.http = &http.Client{Transport: store}
 	c.restricted = c.http
 	return c
@@ -122,7 +122,8 @@ func TestListThatIsNoXML(t *testing.T) {
 	}
 }
 
-// TestRefusalInOwnRegion checks that an error naming the request's own region is not retried.
+// TestRefusalInOwnRegion checks that a request is not retried if the error names the region that
+// the request already used.
 func TestRefusalInOwnRegion(t *testing.T) {
 	calls := 0
 	c := clientOf(func(w http.ResponseWriter, _ *http.Request) bool {

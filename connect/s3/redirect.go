@@ -43,7 +43,7 @@ func (c *client) isStore(u *url.URL) bool {
 // maySign reports whether a request to u may include the signature and session token. This is
 // allowed for other ports and subdomains of the endpoint, since clustered stores redirect to them.
 func (c *client) maySign(u *url.URL) bool {
-	if u.Query().Has("X-Amz-Signature") { // presigned
+	if u.Query().Has("X-Amz-Signature") { // the URL is presigned
 		return false
 	}
 	return c.isStore(u) || c.endpoint != nil && strings.HasSuffix("."+u.Hostname(), "."+c.endpoint.Hostname())

@@ -121,7 +121,7 @@ func (c *client) address(r request, region string) *url.URL {
 	}
 	path := "/" + r.key
 	switch {
-	case r.bucket == "" && c.endpoint == nil: // ListBuckets
+	case r.bucket == "" && c.endpoint == nil: // a ListBuckets request
 	case c.endpoint != nil:
 		u.Scheme, u.Host = c.endpoint.Scheme, c.endpoint.Host
 		if r.bucket != "" {
@@ -146,7 +146,8 @@ func (c *client) call(ctx context.Context, r request, into any) (header http.Hea
 	return header, err
 }
 
-// callOnce sends a request and decodes the XML response into into, unless into is nil.
+// callOnce sends a request and decodes the XML response into the given value, unless that value is
+// nil.
 func (c *client) callOnce(ctx context.Context, r request, into any) (http.Header, error) {
 	response, err := c.do(ctx, r)
 	if err != nil {

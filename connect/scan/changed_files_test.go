@@ -18,8 +18,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// changingFile may report a size larger than its data. A read that includes offset unreadable
-// fails, unless unreadable is -1.
+// changingFile is a file that may report a size larger than its data. A read fails if it includes
+// the offset in the unreadable field, unless that field is -1.
 type changingFile struct {
 	conntest.File
 	size, from, unreadable int64
@@ -125,8 +125,8 @@ type growingFile struct {
 
 func (f growingFile) Rest(off int64) { *f.rests = append(*f.rests, off) }
 
-// TestRestOfGrowingFile checks that Rest is called only for an incomplete last row, and never while
-// sampling.
+// TestRestOfGrowingFile checks that the Rest method is called only for an incomplete last row, and
+// never while sampling.
 func TestRestOfGrowingFile(t *testing.T) {
 	for text, want := range map[string][]int64{"one\ntwo\n": nil, "one\ntw": {4}} {
 		var rests []int64

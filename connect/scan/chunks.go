@@ -35,7 +35,7 @@ type chunkReader struct {
 	pos       int64          // offset of the next byte to process
 	mid       bool           // pos may be in the middle of a row
 	inQuote   bool           // pos is inside quotes
-	counts    connect.Counts // receives the quote and line counts; if nil, the source's counters do
+	counts    connect.Counts // receives the quote and line counts; if nil, the source's counters are used
 	counted   bool           // the counts have been published
 	oriented  bool           // the split's initial quote state is known
 	announced bool
@@ -43,8 +43,8 @@ type chunkReader struct {
 
 	buf   *memory.Buffer // buffer for the current chunk, or nil
 	data  []byte
-	base  int64 // file offset of data
-	first int   // index in data of the first row
+	base  int64 // file offset of data[0]
+	first int   // index of the first row in the chunk's data
 	last  bool  // the chunk is the last in the file
 	tail  bool  // the chunk ends a growing file, so its last row may be incomplete
 
@@ -67,7 +67,7 @@ func newChunks(
 		c.pos, c.mid = max(from, s.DataStart), false
 	}
 	if end < s.in.Size() {
-		c.until++ // own the row that starts at end, so the next reader need not fetch the byte before its split
+		c.until++ // also take the row that starts at the split's end, so that the next reader need not look back
 	}
 	if !s.Probe {
 		Prefetch(s.in, from, end+lookahead)
@@ -102,8 +102,8 @@ func (c *chunkReader) eachCounter(f func(*Counter)) {
 // belong to the next split.
 func (c *chunkReader) splitEnd() int { return int(min(c.until-c.base, math.MaxInt32)) }
 
-// load reads the next chunk, or returns io.EOF if there are no more. The chunk's buffer is c.buf,
-// which drop or skipChunk releases.
+// load reads the next chunk, or returns io.EOF if there are no more. The chunk is stored in c.buf,
+// which is released by c.drop or c.skipChunk.
 func (c *chunkReader) load() (Chunk, error) {
 	if err := c.ctx.Err(); err != nil {
 		return Chunk{}, context.Cause(c.ctx)
@@ -211,8 +211,9 @@ func (c *chunkReader) findQuoteState() error {
 	return nil
 }
 
-// publish counts the split and publishes the result, using the chunk if it holds the entire split.
-// It must be called before waiting for other splits, so that no split's counts depend on another's.
+// publish counts the quotes and lines in the split and publishes the counts. It reuses the chunk if
+// the chunk holds the entire split. It must be called before waiting for other splits, so that no
+// split's counts depend on another's.
 func (c *chunkReader) publish() error {
 	if c.counted {
 		return nil
@@ -223,7 +224,7 @@ func (c *chunkReader) publish() error {
 			c.counted = true
 			c.counts.Publish(c.split.Ordinal, t)
 		}
-		return c.readError(err) // on error, close withdraws the split
+		return c.readError(err) // after an error, the close method withdraws the split
 	}
 	c.counted = true
 	if !c.announced {
@@ -275,7 +276,7 @@ func (c *chunkReader) skipChunk(inQuote bool) {
 	c.release()
 }
 
-// drop discards the chunk and continues at index at, where the next row starts.
+// drop discards the chunk and continues from the given index, where the next row starts.
 func (c *chunkReader) drop(at int) error {
 	c.pos = c.base + int64(at)
 	if c.wantLines {

@@ -18,7 +18,7 @@ type countedChunks struct {
 	closed bool
 }
 
-// A countedChunk is a chunk, as produced by read, that holds an entire split.
+// A countedChunk is a chunk that holds an entire split, as produced by chunkReader.read.
 type countedChunk struct {
 	buf  *memory.Buffer
 	data []byte
@@ -97,7 +97,7 @@ func (c *chunkReader) takeCountedChunk() bool {
 	return true
 }
 
-// countSplit counts the split for the readers of later ones.
+// countSplit counts the quotes and lines in the split, for the readers of later splits.
 func (c *chunkReader) countSplit() (connect.SplitCounts, error) {
 	if whole := c.wholeSplit(); whole != nil {
 		return c.countBytes(whole), nil

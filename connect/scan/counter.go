@@ -18,23 +18,23 @@ type Counter struct {
 	c  byte
 
 	mu      sync.Mutex
-	known   []knownCount            // sorted by offset; the first is the starting offset
-	pending map[int64]*countedRange // by end offset
+	known   []knownCount            // sorted by offset; the first entry is the starting offset
+	pending map[int64]*countedRange // keyed by end offset
 }
 
-// A knownCount is the number of occurrences before an offset.
+// A knownCount is the number of occurrences of the counted byte before an offset.
 type knownCount struct{ off, count int64 }
 
 // A countedRange is a range of the file that a reader is counting or has counted.
 type countedRange struct {
 	from  int64
 	count int64
-	owner int           // number of readers that announced the range and have not withdrawn
+	owner int           // number of readers that have announced the range and not withdrawn it
 	done  chan struct{} // closed when the range is counted or all readers have withdrawn
 	ready bool
 }
 
-// NewCounter returns a counter of the byte c in the file, starting at offset from.
+// NewCounter returns a Counter that counts the byte c in the file, starting at the given offset.
 func NewCounter(in io.ReaderAt, c byte, from int64) *Counter {
 	return &Counter{in: in, c: c, known: []knownCount{{off: from}}, pending: map[int64]*countedRange{}}
 }

@@ -14,15 +14,15 @@ const (
 	freeExpansionBytes    = 16 << 20
 )
 
-// An Expansion charges decompressed data to the query's memory budget when it is out of proportion
-// to the file. Only data beyond usualCompressionRatio, and beyond freeExpansionBytes per reader, is
-// charged, so ordinary files are never rejected however small the budget is. It is safe for
-// concurrent use.
+// An Expansion charges decompressed data to the query's memory budget when the data is
+// disproportionately large for the file. Only data that exceeds both usualCompressionRatio and
+// freeExpansionBytes per reader is charged, so ordinary files are never rejected, however small the
+// budget is. It is safe for concurrent use.
 type Expansion struct {
 	mu      sync.Mutex
 	budget  *vec.MeteredAllocator
 	bytes   int64
-	retired int64 // the portion of bytes that DropRetired frees
+	retired int64 // the part of the bytes field that DropRetired frees
 }
 
 // NewExpansion returns an Expansion for one reader of a file. The caller must call Release.
@@ -30,7 +30,7 @@ func NewExpansion(mem memory.Allocator) *Expansion {
 	return &Expansion{budget: vec.NewMeteredAllocator(mem, "decompressed data")}
 }
 
-// Add is called before a buffer is decompressed. It returns the bytes to pass to Retire later.
+// Add is called before a buffer is decompressed. It returns the byte count to pass to Retire later.
 func (e *Expansion) Add(compressed, decompressed int64) (counted int64, err error) {
 	if counted = decompressed - compressed*usualCompressionRatio; counted <= 0 {
 		return 0, nil
@@ -41,7 +41,7 @@ func (e *Expansion) Add(compressed, decompressed int64) (counted int64, err erro
 	return counted, e.request()
 }
 
-// Retire marks bytes that only the current batch can still refer to.
+// Retire marks bytes as no longer in use, except possibly by the current batch.
 func (e *Expansion) Retire(counted int64) {
 	if counted > 0 {
 		e.mu.Lock()
@@ -73,7 +73,7 @@ func (e *Expansion) Release() {
 func (e *Expansion) request() error {
 	if more := e.bytes - freeExpansionBytes - e.budget.Requested(); more > 0 {
 		if err := e.budget.Request(more); err != nil {
-			return &connect.Error{Msg: err.Error(), Err: err} // so that the file is not reported as damaged
+			return &connect.Error{Msg: err.Error(), Err: err} // wrapped so that the file is not reported as damaged
 		}
 	}
 	return nil

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// ReadError returns a user-facing error for a failed read of the file named display. If err is
-// already a *connect.Error, it only adds the file name.
+// ReadError returns a user-facing error for a failed read of the named file. If err is already a
+// *connect.Error, ReadError only adds the file name.
 func ReadError(err error, display string) error {
 	if known := (*connect.Error)(nil); errors.As(err, &known) {
 		return connect.WithFile(err, display)
@@ -28,7 +28,7 @@ func ReadHead(in Input, off int64, n int) (head []byte, eof bool, err error) {
 	if size := in.Size(); size >= 0 {
 		n = int(min(int64(n), size-off+1))
 	}
-	if err := ClaimMemory("read buffer", 2*int64(n)); err != nil { // callers make a decoded copy
+	if err := ClaimMemory("read buffer", 2*int64(n)); err != nil { // doubled, because callers make a decoded copy
 		return nil, false, err
 	}
 	head = make([]byte, n)
@@ -86,7 +86,8 @@ func CheckHead(head []byte, display string) (bom int, err error) {
 	return bom, checkNUL(head, display)
 }
 
-// CheckText is like CheckHead for a file whose encoding is known. text is head converted to UTF-8.
+// CheckText is like CheckHead for a file whose encoding is known. The text argument holds the same
+// bytes as head, converted to UTF-8.
 func CheckText(head, text []byte, display string) error {
 	if err := checkForeign(head, display); err != nil {
 		return err

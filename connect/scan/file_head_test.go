@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// TestHeadsThatAreNoText checks NUL bytes at the start of a file and inside quotes.
+// TestHeadsThatAreNoText checks the handling of NUL bytes at the start of a file and inside quotes.
 func TestHeadsThatAreNoText(t *testing.T) {
 	for head, want := range map[string]string{
 		"\x00a,b\n":     "f:1: contains NUL bytes",

@@ -20,7 +20,7 @@ type borrowedInput struct{ Input }
 
 func (borrowedInput) Close() error { return nil }
 
-// guessAll is like guess, but examines all rows of a splittable file in parallel.
+// guessAll is like the guess method, but examines all rows of a splittable file in parallel.
 func (f *Format) guessAll(ctx context.Context, in Input) ([]infer.ColumnGuess, error) {
 	own := *f
 	own.How, own.RawBytes = nil, true

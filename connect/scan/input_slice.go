@@ -10,7 +10,7 @@ import (
 // row boundary. Earlier bytes remain readable, for example to get a CSV header.
 type Slice interface{ From() int64 }
 
-// LimitInput returns a view of in that ends at offset end.
+// LimitInput returns a view of the input that ends at the given offset.
 func LimitInput(in Input, end int64) Input { return &limitedInput{in, end} }
 
 type limitedInput struct {
@@ -39,8 +39,8 @@ func (l *limitedInput) ReadAt(p []byte, off int64) (int, error) {
 type NumberedSlice interface{ LinesBefore() int64 }
 
 // A GrowingInput is an Input whose last row may be partially written. The reader skips such a row
-// and calls Rest with its offset. The next slice starts at the smallest offset reported. Rest must
-// be safe for concurrent use.
+// and calls the Rest method with the row's offset. The next slice starts at the smallest offset
+// reported. Rest must be safe for concurrent use.
 type GrowingInput interface{ Rest(off int64) }
 
 // sourceStart describes where a source's rows start in the file.
@@ -49,7 +49,7 @@ type sourceStart struct {
 
 	mu    sync.Mutex // held while counting lines, so that other readers wait for the result
 	known bool
-	lines int64 // number of lines before from
+	lines int64 // number of lines before the start offset
 }
 
 // setStart initializes the start offset from the input, if it is a Slice.

@@ -7,8 +7,8 @@ import (
 	"io"
 )
 
-// MayContain reports whether text appears anywhere in the file. It always returns true for a file
-// that can be read only once.
+// MayContain reports whether the given text appears anywhere in the file. It always returns true
+// for a file that can be read only once.
 func (s *Source) MayContain(ctx context.Context, text string) (bool, error) {
 	if s.in.Size() < 0 {
 		return true, nil

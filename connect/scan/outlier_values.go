@@ -9,18 +9,19 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// outlierColumns describes the columns that were inferred as text only because of a few values.
+// outlierColumns describes the columns that were inferred as STRING only because of a few outlier
+// values.
 type outlierColumns struct {
 	value string // one of the outlier values
-	one   bool   // value is the only outlier
+	one   bool   // there is only one distinct outlier value
 	at    []int
 	names []string
 	types []types.Type
 }
 
-// exceptionsOf finds the columns whose outliers a source option could turn into NULL. If there are
-// several distinct outliers, the columns' types must be declared, so columns of non-ISO 8601 dates
-// are excluded.
+// exceptionsOf finds the columns whose outliers could be turned into NULL by a source option. If
+// there are several distinct outliers, the fix requires declaring the column types, so columns with
+// non-ISO 8601 dates are excluded.
 func exceptionsOf(guesses []infer.ColumnGuess, names []string) *outlierColumns {
 	e := &outlierColumns{one: true}
 	for _, all := range []bool{true, false} {

@@ -10,7 +10,7 @@ type PrefetchingInput interface {
 // prefetchSplitBytes is the split size for a PrefetchingInput.
 const prefetchSplitBytes = 8 * ChunkBytes
 
-// Prefetch calls in.Prefetch if in is a PrefetchingInput.
+// Prefetch calls in.Prefetch if the input is a PrefetchingInput.
 func Prefetch(in Input, from, to int64) {
 	if p, ok := in.(PrefetchingInput); ok {
 		p.Prefetch(from, to)

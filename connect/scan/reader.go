@@ -21,7 +21,7 @@ type reader struct {
 	src   *Source
 	ctx   context.Context
 	scan  connect.Scan
-	slots []int // index in set of each requested column; -1 for a pseudo-column
+	slots []int // index in r.set of each requested column; -1 for a pseudo-column
 	chunkReader
 	walker    Walker
 	set       *column.ColumnSet
@@ -30,8 +30,8 @@ type reader struct {
 	starts    []uint32 // start of each row in the batch
 	lines     []int64  // line number of each row in the batch, if needed
 	rows      int64
-	fault     error // returned after the rows that precede it
-	blockRows int   // capacity of spans, in rows
+	fault     error // a parse error, returned after the rows that precede it
+	blockRows int   // capacity of r.spans, in rows
 	closed    bool
 	stats     connect.Stats // final statistics, set by Close
 }
@@ -133,7 +133,7 @@ func (s *Source) wantedColumns(columns []connect.Column, slots []int) (list []Wa
 	return list, nil
 }
 
-// find returns the index of c in list, which is in file order, or -1 if it is absent.
+// find returns the index of c in the list, or -1 if c is absent. The list must be in file order.
 func find(list []WantedColumn, c connect.Column) int {
 	at, _ := slices.BinarySearchFunc(list, c.Index, func(w WantedColumn, index int) int { return w.From.Index - index })
 	for ; at < len(list) && list[at].From.Index == c.Index; at++ {
@@ -303,7 +303,7 @@ func (r *reader) pseudoColumn(p connect.Pseudo, ordinal, n int) arrow.Array {
 	return column.ConstantColumn(r.scan.Alloc, ordinal, n, r.src.Display)
 }
 
-// lineOf returns the line number of an index in the chunk, for error messages.
+// lineOf returns the line number at an offset in the chunk, for error messages.
 func (r *reader) lineOf(at int) int64 {
 	off := r.base + int64(at)
 	if r.wantLines && off >= r.linesAt {

@@ -5,8 +5,8 @@ import (
 	"io"
 )
 
-// Rewrite returns an input that yields the contents of in, starting at offset from and transformed
-// by read. The result takes ownership of in.
+// Rewrite returns an input that yields the contents of another input, starting at the given offset
+// and transformed by the read function. The result takes ownership of the original input.
 func Rewrite(in Input, from int64, read func(io.Reader) io.Reader) Input {
 	return &rewrittenInput{
 		BufferedStream: NewBufferedStream(read(&inputReader{in: in, off: from})), under: in, from: from,
@@ -40,7 +40,7 @@ func (f *inputReader) Read(p []byte) (int, error) {
 type rewrittenInput struct {
 	*BufferedStream
 	under Input
-	from  int64 // offset in under at which the text starts
+	from  int64 // offset in the underlying input at which the text starts
 }
 
 // linesAbove returns the number of lines before the rewritten text. The result is nonzero only for

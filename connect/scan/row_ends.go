@@ -10,11 +10,11 @@ import (
 )
 
 // WholeRowsEnd returns the end of the last complete row in a growing file, for formats in which
-// quotes and newlines alone do not determine it. It returns from if no row is complete.
+// quotes and newlines alone do not determine it. If no row is complete, it returns the from offset.
 //
-// The search starts at offset begin. next is called with the unconsumed bytes, and returns the
-// number of bytes it consumed and the end of the last complete row in them, or 0. The search stops
-// once the rows reach maxBytes, unless maxBytes is 0.
+// The search starts at the begin offset. The next callback receives the unconsumed bytes. It
+// returns the number of bytes it consumed and the end of the last complete row in them, or 0 if
+// there is none. The search stops once the rows reach maxBytes, unless maxBytes is 0.
 func WholeRowsEnd(
 	ctx context.Context, in Input, display string, begin, from, maxBytes int64, next func(data []byte) (pos, end int),
 ) (to int64, err error) {
@@ -57,9 +57,10 @@ type RowEndFinder struct {
 	Inspect func(head []byte) error
 }
 
-// LastRowEnd returns the end of the last complete row that starts at or after from. It returns from
-// if no row is complete yet. The rows total at most maxBytes, unless the first row alone is larger
-// or maxBytes is 0. A header is not a row, and is included with the first row.
+// LastRowEnd returns the end of the last complete row that starts at or after the from offset. If
+// no row is complete yet, it returns that offset. The rows total at most maxBytes, unless the first
+// row alone is larger or maxBytes is 0. A header does not count as a row, and is included with the
+// first row.
 func (c *RowEndFinder) LastRowEnd(ctx context.Context, in Input, from, maxBytes int64) (to int64, err error) {
 	size := in.Size()
 	begin := from
@@ -105,8 +106,8 @@ func (c *RowEndFinder) begin(ctx context.Context, in Input) (int64, error) {
 	return end, err
 }
 
-// lastRowEnd returns the last row boundary between from and to, or 0 if none exists. from must be
-// the start of a row. inside reports whether to is inside quotes.
+// lastRowEnd returns the last row boundary in the given range, or 0 if none exists. The range must
+// begin at the start of a row. The inside result reports whether the range ends inside quotes.
 func (c *RowEndFinder) lastRowEnd(ctx context.Context, in Input, from, to int64) (end int64, inside bool, err error) {
 	if c.Quote < 0 {
 		end, err = c.lastLine(ctx, in, from, to)
@@ -139,8 +140,8 @@ func (c *RowEndFinder) lastLine(ctx context.Context, in Input, from, to int64) (
 	return end, c.wrapReadError(ctx, err)
 }
 
-// nextRowEnd returns the end of the row that starts at offset row, or 0 if the row is incomplete.
-// The row is known not to end before at.
+// nextRowEnd returns the end of the row that starts at the given offset, or 0 if the row is
+// incomplete. The row is known not to end before the at offset.
 func (c *RowEndFinder) nextRowEnd(ctx context.Context, in Input, row, at int64, inside bool) (end int64, err error) {
 	size := in.Size()
 	err = eachPiece(ctx, in, at, min(size, row+MaxRow), func(part []byte) bool {
@@ -203,7 +204,7 @@ func tooLong(quote int) *connect.Error {
 }
 
 // lastRowEnd returns the length of data up to and including its last unquoted newline, or 0 if it
-// has none. inside specifies whether data ends inside quotes.
+// has none. The inside flag specifies whether data ends inside quotes.
 func lastRowEnd(data []byte, quote byte, inside bool) int {
 	for {
 		at := bytes.LastIndexByte(data, '\n')
@@ -218,8 +219,8 @@ func lastRowEnd(data []byte, quote byte, inside bool) int {
 }
 
 // firstRowEnd returns the length of data up to and including its first unquoted newline, or 0 if it
-// has none. inside specifies whether data starts inside quotes, and the second result reports
-// whether the scan ended inside quotes.
+// has none. The inside flag specifies whether data starts inside quotes, and the second result
+// reports whether the scan ended inside quotes.
 func firstRowEnd(data []byte, quote int, inside bool) (n int, _ bool) {
 	if quote < 0 {
 		return bytes.IndexByte(data, '\n') + 1, false

@@ -7,10 +7,11 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// A RowFilter is a Walker that can skip rows quickly. A Format that sets Sifts must provide one.
+// A RowFilter is a Walker that can skip rows quickly. A Format whose Sifts field is true must
+// provide one.
 type RowFilter interface {
-	// FilterRows restricts the walker to rows that contain at least one of texts. It is called
-	// before the first chunk.
+	// FilterRows restricts the walker to rows that contain at least one of the given strings. It is
+	// called before the first chunk.
 	FilterRows(texts [][]byte)
 }
 

@@ -24,7 +24,7 @@ import (
 const maxSampleBytes = 64 << 20
 
 // MaxCachedColumns is the maximum number of columns in a cached sample. It is needed because the
-// cache limits entries, not bytes.
+// cache is bounded by entry count, not by size.
 const MaxCachedColumns = 1000
 
 // Sample returns a reader for the first rows of the file.
@@ -190,8 +190,8 @@ func (f *Format) guess(
 }
 
 // addColumnSample adds the first n values of a column to g. Empty values and NULL markers, even if
-// quoted, are NULL for every type except STRING and do not affect the type. If check is set, it
-// returns the first row with invalid UTF-8. Otherwise it returns -1.
+// quoted, are NULL for every type except STRING and do not affect the type. If the check flag is
+// set, it returns the index of the first row with invalid UTF-8. Otherwise it returns -1.
 func addColumnSample(g *infer.ColumnGuess, col *array.BinaryView, n int, null []byte, check bool) int {
 	for row := range n {
 		if !col.IsValid(row) {
@@ -202,7 +202,7 @@ func addColumnSample(g *infer.ColumnGuess, col *array.BinaryView, n int, null []
 		case len(v) == 0:
 			g.AddBlank()
 		case null != nil && (bytes.Equal(v, null) || bytes.Equal(trimmed, null)):
-		case len(trimmed) == 0: // a whitespace-only value is text
+		case len(trimmed) == 0: // a whitespace-only value counts as a string
 			g.Add(v)
 		default:
 			g.Add(trimmed)

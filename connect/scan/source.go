@@ -52,7 +52,7 @@ type Format struct {
 	Display string                          // file name as written in the query
 	Schema  types.Schema                    // the file's columns
 	How     []column.ColumnDetails          // parsing details for each column; may be nil
-	Unseen  []bool                          // whether each column had no values in the sample; may be nil
+	Unseen  []bool                          // per column, true if the sample had no values; may be nil
 	Notices []string                        // notices about how the file is read
 	Cures   map[string]*infer.ParsingAdvice // parsing advice for text columns that contain numbers or dates
 	Null    []byte                          // NULL marker for every type except STRING; may be nil
@@ -66,7 +66,7 @@ type Format struct {
 	Policy    connect.OnError
 	Zone      string // time zone for TIMESTAMP values without one; "" means UTC
 	// Walker returns a walker that locates the given schema columns, which are in ascending order.
-	// If all is set, a row with a column that is not in the schema is an error.
+	// If the all flag is set, a row with a column that is not in the schema is an error.
 	Walker func(cols []int, all bool) Walker
 	// Unescape appends the decoded text of a column.Escaped field to dst.
 	Unescape func(dst, src []byte) []byte
@@ -78,9 +78,9 @@ type Format struct {
 	RawBytes bool
 	// CheckedJSON indicates that the fields of a JSON column are already known to be valid JSON.
 	CheckedJSON bool
-	// Sifts enables skipping rows whose raw bytes lack a substring that the scan requires. The
-	// format must write every character literally, except for quotes, backslashes and control
-	// characters. Errors in skipped rows are not detected.
+	// Sifts allows the reader to skip a row if its raw bytes lack a substring that the scan
+	// requires. The format must write every character literally, except for quotes, backslashes and
+	// control characters. Errors in skipped rows are not detected.
 	Sifts bool
 	// Common returns the type that can hold a column's values from two files. If nil,
 	// infer.CommonType is used.
@@ -116,7 +116,7 @@ type Source struct {
 	growing GrowingInput // nil if the last row is complete even without a newline
 }
 
-// NewSource returns a source that takes ownership of in.
+// NewSource returns a source that takes ownership of the input.
 func NewSource(in Input, f Format) *Source {
 	s := &Source{Format: f, in: in}
 	s.setStart()
@@ -127,7 +127,7 @@ func NewSource(in Input, f Format) *Source {
 	return s
 }
 
-// Common returns the type that can hold a column's values if it has types a and b in two files.
+// Common returns the common type for a column that has type a in one file and type b in another.
 func (s *Source) Common(a, b types.Type) types.Type {
 	if s.Format.Common != nil {
 		return s.Format.Common(a, b)
@@ -147,8 +147,8 @@ func (s *Source) CSVStyles() []connect.CSVStyle {
 }
 
 // ParsingAdvice returns an expression that parses the numbers or dates in a text column, along with
-// its type. It returns "" if no such expression is known. text is the column reference as written
-// in the query.
+// its type. It returns "" if no such expression is known. The text argument is the column reference
+// as written in the query.
 func (s *Source) ParsingAdvice(column, text string) (string, types.Type) {
 	if c := s.Cures[column]; c != nil {
 		return c.ExpressionWithNotes(text), c.Type
@@ -197,8 +197,8 @@ func (s *Source) Size() int64 {
 	return -1
 }
 
-// Splits divides the file into splits of target bytes, or ChunkBytes if target is 0. A file that
-// can be read only once, or only as a whole, is a single split.
+// Splits divides the file into splits of the target size in bytes, or of ChunkBytes if the target
+// is 0. A file that can be read only once, or only as a whole, is a single split.
 func (s *Source) Splits(target int64) ([]connect.Split, error) {
 	size := s.in.Size()
 	if size < 0 {

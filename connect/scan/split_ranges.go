@@ -25,11 +25,11 @@ type learnedRange struct {
 	least, most int64
 }
 
-// RememberRanges enables caching of each split's column value ranges, if possible. in and o are the
-// input and options that the source was opened with.
+// RememberRanges enables caching of each split's column value ranges, if possible. The arguments
+// are the input and options that the source was opened with.
 func (s *Source) RememberRanges(in Input, o connect.Options) {
 	ranged, ok := in.(connect.RangedInput)
-	// skipped rows must be counted, so splits cannot be pruned
+	// pruning a split would leave its bad rows uncounted
 	if !ok || s.Whole || s.start.from > 0 || s.in.Size() < 0 || s.Policy != connect.Fail {
 		return
 	}

@@ -44,7 +44,7 @@ func (s *BufferedStream) ReadAt(p []byte, off int64) (int, error) {
 	return n, nil
 }
 
-// fill performs one read to extend the window toward need bytes.
+// fill performs one read to grow the window toward the needed number of bytes.
 func (s *BufferedStream) fill(need int) {
 	n := len(s.window)
 	if cap(s.window) < need {

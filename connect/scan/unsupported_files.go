@@ -67,7 +67,8 @@ func CheckName(path, display string) error {
 	return nil
 }
 
-// checkForeign returns an error if head matches the signature of a known binary or HTML file type.
+// checkForeign returns an error if the first bytes of a file match the signature of a known binary
+// or HTML file type.
 func checkForeign(head []byte, display string) error {
 	for _, k := range kinds {
 		// the signature could also be the start of a text file

@@ -28,11 +28,12 @@ type ChunkSummary struct {
 type Walker interface {
 	// Begin starts processing a chunk, which stays valid until the next call to Begin or Close.
 	Begin(c Chunk) ChunkSummary
-	// Rows locates up to max complete rows that start before limit. more is false when the chunk
-	// has no more rows. If the error is a *Fault, the preceding rows are valid.
+	// Rows locates up to max complete rows that start before the limit offset. The more result is
+	// false when the chunk has no more rows. If the error is a *Fault, the preceding rows are
+	// valid.
 	Rows(out *column.Spans, max, limit int) (more bool, err error)
-	// Count counts the complete rows that start before limit. Malformed rows that were skipped or
-	// padded are tallied in out.
+	// Count counts the complete rows that start before the limit offset. Malformed rows that were
+	// skipped or padded are tallied in the out argument.
 	Count(out *column.Spans, limit int) (rows int, err error)
 	// At returns the start of the first row not yet returned.
 	At() int
@@ -46,7 +47,7 @@ type NestedWalker interface {
 	Column(at int, alloc memory.Allocator) column.Converter
 }
 
-// A Fault is an error at an index in a chunk. The reader adds the file and line.
+// A Fault is an error at an offset in a chunk. The reader adds the file name and line number.
 type Fault struct {
 	At  int
 	Err connect.Error

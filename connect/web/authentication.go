@@ -17,7 +17,7 @@ type authenticator struct {
 // file, which takes precedence over ~/.netrc.
 func (a authenticator) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
-	r.Header.Del("Referer") // it could contain the previous URL's signature
+	r.Header.Del("Referer") // the header could contain the previous URL's signature
 	if user := a.original.User; user != nil && r.URL.User == nil && a.isOriginalServer(r.URL) {
 		password, _ := user.Password()
 		r.SetBasicAuth(user.Username(), password)

@@ -21,7 +21,8 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// content is a file that spans several chunks of external.NewInput.
+// content is a test file that is large enough to span several of the chunks that external.NewInput
+// reads.
 var content = func() []byte {
 	r := rand.New(rand.NewPCG(1, 2))
 	b := make([]byte, 5<<20+123)
@@ -31,8 +32,8 @@ var content = func() []byte {
 	return b
 }()
 
-// serve starts a server that serves content with http.ServeContent, unless before handles the
-// request first.
+// serve starts a server that serves the test file with http.ServeContent, unless the before hook
+// handles the request first.
 func serve(t *testing.T, before func(w http.ResponseWriter, r *http.Request, call int) bool) *httptest.Server {
 	t.Helper()
 	var calls atomic.Int64

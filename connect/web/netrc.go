@@ -30,7 +30,7 @@ func readNetrc(getenv func(string) string) []netrcLogin {
 // parseNetrc returns the entries in the order they should be tried, with the default entry last.
 func parseNetrc(text string) []netrcLogin {
 	var named, fallback []netrcLogin
-	entry := &netrcLogin{} // discards values that precede the first entry
+	entry := &netrcLogin{} // a dummy entry absorbs any values before the first real one
 	for s := netrcScanner(strings.ReplaceAll(text, "\r\n", "\n")); s != ""; {
 		switch word := s.next(); strings.ToLower(word) {
 		case "machine":

@@ -13,13 +13,13 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// maxWaitingText is the maximum number of bytes, across all local tasks, that may wait for earlier
-// splits. Beyond that, a waiting split starts a new piece.
+// maxWaitingText is the maximum number of output bytes, across all local tasks, that may be
+// buffered while waiting for earlier splits. Beyond that, a waiting split starts a new piece.
 const maxWaitingText = 16 << 20
 
 // orderedPieces writes the output of this process's tasks in split order, using as few pieces as
-// possible. A piece continues with the next split, whichever task produces it, and ends at a split
-// that belongs to another process.
+// possible. A piece is extended with the next split, regardless of which task produces it. The
+// piece ends when the next split belongs to another process.
 //
 // Tasks never wait for each other. A slow task only increases the number of pieces, and the rows in
 // each piece are always in order.
@@ -33,10 +33,10 @@ type orderedPieces struct {
 	pending map[int]*splitText // unwritten output by split
 	loose   splitTexts         // splits without a piece; may include stale entries
 	growing map[int]*piece     // open pieces, by the next split they expect
-	toEnd   []*piece           // pieces waiting to be ended
+	toEnd   []*piece           // pieces waiting for their End call
 	held    int                // bytes of pending output
 	busy    int                // number of pieces being written
-	ending  int                // number of pieces being ended
+	ending  int                // number of pieces whose End call is in progress
 	spare   [][]byte           // free buffers
 	err     error              // first error
 }
@@ -202,7 +202,7 @@ func (o *orderedPieces) lowestOpenSplit() int {
 	return least
 }
 
-// write appends texts to a piece, creating the piece on its first write.
+// write appends output buffers to a piece, creating the piece on its first write.
 func (o *orderedPieces) write(p *piece, texts [][]byte) (err error) {
 	if p.out == nil && len(texts) > 0 {
 		if p.from == 0 && o.First != nil {
@@ -220,12 +220,12 @@ func (o *orderedPieces) write(p *piece, texts [][]byte) (err error) {
 }
 
 // maxEndingPieces is the number of pieces per process that may be syncing in the background while
-// others are written. More would only compete for the same disk, and each could exceed its writer's
-// timeout.
+// others are written. Additional syncs would only compete for the same disk and could exceed their
+// writers' timeouts.
 const maxEndingPieces = 1
 
 // maxGrowingPieces is the number of pieces kept open for rows that a slow task may still produce.
-// Each uses memory and streams to servers.
+// Each open piece holds memory and network streams to servers.
 const maxGrowingPieces = 32
 
 // endIdlePieces ends, in the background, the pieces that cannot be extended further. If too many
@@ -263,7 +263,7 @@ func (o *orderedPieces) endIdlePieces() {
 	}
 }
 
-// waitForEnds waits until at most maxEnding pieces are being ended.
+// waitForEnds waits until at most maxEnding End calls are in progress.
 func (o *orderedPieces) waitForEnds(maxEnding int) {
 	for o.ending > maxEnding {
 		o.moved.Wait()

@@ -16,18 +16,19 @@ type Piece interface {
 	End() error
 }
 
-// Pieces describes one process's access to a text file that several tasks write in pieces.
+// Pieces gives one process access to a text file that several tasks write in pieces.
 type Pieces struct {
 	Encoder func() (Encoder, error)
 	// First is the first piece of the file, which holds any header. It is nil if another process
 	// owns that piece.
 	First Piece
-	// Begin creates a piece. Pieces follow First in ascending order of place, which starts at 0.
+	// Begin creates a piece. The pieces come after First in the file, ordered by the place
+	// argument, which starts at 0.
 	Begin func(place int64) (Piece, error)
 }
 
-// NewJoint returns a target for the given tasks of this process, of which there must be at least
-// one. Its Commit commits the pieces individually, in any order.
+// NewJoint returns a target that is shared by the given tasks of this process. There must be at
+// least one task. The target's Commit method commits the pieces individually, in any order.
 func NewJoint(p Pieces, sharing connect.Sharing, tasks []int) connect.JointTarget {
 	made := &begunPieces{Pieces: p}
 	if sharing == connect.BySplit {
@@ -96,7 +97,7 @@ func (m *begunPieces) rows() (rowEncoder, error) {
 	return rowEncoder{enc: enc}, err
 }
 
-// add encodes rows. Whenever buf fills up, it calls full, which must drain buf.
+// add encodes rows. Whenever buf fills up, add calls the full callback, which must drain buf.
 func (r *rowEncoder) add(cols []arrow.Array, n int, full func() error) error {
 	if r.buf == nil {
 		r.buf = newBuffer()

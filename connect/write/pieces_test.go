@@ -104,7 +104,7 @@ type process struct {
 type source struct {
 	mu    sync.Mutex
 	next  int
-	rows  [][]int64 // by split
+	rows  [][]int64 // indexed by split
 	atOne int
 }
 

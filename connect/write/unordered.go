@@ -93,7 +93,7 @@ func (*unorderedTask) EndSplit(int) error { return nil }
 // End implements connect.TaskTarget.
 func (t *unorderedTask) End() error {
 	rest := t.buf
-	if t.buf = nil; t.out != nil && t.out != t.u.First { // First stays open for the other tasks' leftovers
+	if t.buf = nil; t.out != nil && t.out != t.u.First { // the First piece stays open for the other tasks' leftovers
 		if _, err := t.out.Write(rest); err != nil {
 			return err
 		}

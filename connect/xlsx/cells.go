@@ -43,7 +43,8 @@ func (w *workbook) cellOf(cellType string, style int, c content) (cell, error) {
 		textKind = headerCell
 	}
 	switch {
-	case c.inline && (cellType == "inlineStr" || c.value == ""): // some writers add a <v> that differs
+	case c.inline && (cellType == "inlineStr" || c.value == ""):
+		// some writers also add a <v> element with a different value
 		c.value, cellType = c.text, "str"
 	case cellType != "str" && cellType != "inlineStr":
 		c.value = strings.TrimSpace(c.value)
@@ -51,7 +52,7 @@ func (w *workbook) cellOf(cellType string, style int, c content) (cell, error) {
 	switch {
 	case cellType == "e":
 		return cell{kind: errorCell}, nil
-	case c.value == "" && c.formula && cellType != "str": // with "str", the result is an empty string
+	case c.value == "" && c.formula && cellType != "str": // for type "str", an empty value is a valid result
 		return cell{kind: pendingCell}, nil
 	case c.value == "":
 		return cell{}, nil

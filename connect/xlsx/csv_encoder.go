@@ -9,16 +9,16 @@ import (
 // quotes make the CSV reader call unescapeField, and the last byte never occurs in UTF-8.
 const escapedNewline = "\"\"\xFF"
 
-// csvEncoder is the second pass over a sheet. It generates the text that csv.KnownTable describes,
-// in which the titles, the header and missing rows are blank lines.
+// csvEncoder is the second pass over a sheet. It generates CSV text in the form that csv.KnownTable
+// describes, with blank lines in place of the titles, the header and missing rows.
 type csvEncoder struct {
 	rows    *rows
 	table   *table
 	display string
-	plain   bool // generate ordinary CSV of all rows instead
+	plain   bool // generate ordinary CSV that includes every row
 
 	line       int // number of the last row written
-	blankLines int // blank lines to emit before left
+	blankLines int // blank lines to emit before the pending output
 	left       []byte
 	buf        []byte
 }

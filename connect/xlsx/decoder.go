@@ -33,7 +33,7 @@ func (d *decoder) Token() (xml.Token, error) {
 	case xml.StartElement:
 		bytes := d.tokenBytes()
 		if len(d.open) > 0 {
-			bytes += d.open[len(d.open)-1] // their names and namespaces stay in memory
+			bytes += d.open[len(d.open)-1] // the names and namespaces of open elements stay in memory
 		}
 		if d.open = append(d.open, bytes); len(d.open) > maxDepth {
 			return nil, limitError("XML elements are nested more than %d levels deep", maxDepth)

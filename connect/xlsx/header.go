@@ -35,7 +35,7 @@ func (t *table) findHeader(head []row, o connect.Options, ours bool) {
 	hasError := func(r row) bool {
 		return r.number <= l.Above && slices.ContainsFunc(r.cells, func(c cell) bool { return c.kind == errorCell })
 	}
-	if len(head) > 1 && slices.ContainsFunc(head[1:], hasError) { // rows of errors look empty, but they are data
+	if len(head) > 1 && slices.ContainsFunc(head[1:], hasError) { // rows of error cells look empty, but they are data
 		given.Skip, lines = t.above, t.headText(head, false)
 		l, _ = layout.Detect(lines, true, given)
 	}

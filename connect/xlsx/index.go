@@ -48,8 +48,9 @@ func partName(name string) string {
 	return path.Clean("/" + strings.ReplaceAll(name, `\`, "/"))[1:]
 }
 
-// targetOf returns the first part of the given type, or fallback. Only the last segment of the type
-// is compared, because the strict and transitional variants of the format use different prefixes.
+// targetOf returns the first part of the given type, or the fallback if there is none. Only the
+// last segment of the type is compared, because the strict and transitional variants of the format
+// use different prefixes.
 func targetOf(links []relationship, partType, fallback string) string {
 	for _, l := range links {
 		if path.Base(l.Type) == partType {

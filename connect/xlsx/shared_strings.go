@@ -15,15 +15,15 @@ import (
 
 // sharedStrings is the table of strings that cells refer to by index. A workbook is opened during
 // planning, before there is a memory budget, so only the first maxSharedInMemory bytes stay in
-// memory. Writers number strings in order of first use, so the frequent ones tend to be among them.
+// memory. Writers number strings in order of first use, so the frequent ones tend to be in memory.
 type sharedStrings struct {
 	count    int
 	bytes    int // total size of all strings, including stringOverhead
 	inMemory []string
 	held     int // size of inMemory in bytes
 
-	// texts holds the remaining strings, concatenated, and offsets holds the offset of each as a
-	// uint32. Both are nil until needed.
+	// texts is a file that holds the remaining strings, concatenated. The offsets file holds the
+	// offset of each string as a uint32. Both are nil until needed.
 	texts, offsets *tempFile
 }
 
@@ -60,7 +60,7 @@ func (s *sharedStrings) addOffset() error {
 	return tempFileError(err)
 }
 
-// finish must be called after the last call to add and before the first call to at.
+// finish must be called after the last s.add call and before the first s.at call.
 func (s *sharedStrings) finish() error {
 	if s.texts == nil {
 		return nil

@@ -26,7 +26,7 @@ const (
 
 const otherFormatsHint = "write csv or parquet, which have no such limit"
 
-// Check returns an error if rows of schema cannot be written with the options.
+// Check returns an error if rows with the given schema cannot be written with the given options.
 func Check(schema types.Schema, o connect.Options) error {
 	const forbidden = `\/?*[]:`
 	switch name := o.Sheet; {
@@ -58,8 +58,8 @@ func Check(schema types.Schema, o connect.Options) error {
 }
 
 // NewSink returns a sink that writes a workbook with one sheet. Rows are streamed with inline
-// strings, so memory use does not grow with the file. display is the file name used in errors, and
-// may be empty.
+// strings, so memory use does not grow with the file. The display argument is the file name used in
+// errors, and may be empty.
 func NewSink(out write.Output, display string, schema types.Schema, o connect.Options) (connect.Sink, error) {
 	if err := Check(schema, o); err != nil {
 		return nil, err

@@ -22,7 +22,7 @@ const (
 	unixEpochDays      = 25_569
 	firstExactDay      = 61        // 1900-03-01; spreadsheet programs disagree about earlier days
 	endOfDays          = 2_958_466 // 10000-01-01
-	maxMicrosecondDays = 1 << 16   // in 2079; later, a float64 cannot represent microseconds
+	maxMicrosecondDays = 1 << 16   // a day in 2079; beyond it, a float64 cannot represent microseconds
 	microsecondsPerDay = 86_400_000_000
 )
 
@@ -81,7 +81,7 @@ func (w *cellWriter) appendCell(dst, row []byte, i int) ([]byte, error) {
 		if days, ok := serialDate(v); ok {
 			return w.appendValue(dst, row, style, "n", strconv.AppendFloat(v[:0], days, 'f', -1, 64)), nil
 		}
-		if written, ok := text.ParseWritten(v); ok && t.HasClock() { // without an offset, like the other cells
+		if written, ok := text.ParseWritten(v); ok && t.HasClock() { // drop the UTC offset, as in the other cells
 			v = text.AppendDatetime(v[:0], written.Wall)
 		}
 	default:

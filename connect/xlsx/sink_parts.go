@@ -66,7 +66,8 @@ func fixedParts(sheetName string) []part {
 
 func stylesPart() string {
 	const builtinText, firstCustom = 49, 164
-	codes := []string{`yyyy\-mm\-dd`, `yyyy\-mm\-dd\ hh:mm:ss`, "0"} // format codes, starting at dateStyle
+	// number format codes, in style order starting at dateStyle
+	codes := []string{`yyyy\-mm\-dd`, `yyyy\-mm\-dd\ hh:mm:ss`, "0"}
 	for scale := 1; scale <= maxDigits; scale++ {
 		codes = append(codes, "0."+strings.Repeat("0", scale))
 	}

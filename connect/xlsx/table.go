@@ -21,8 +21,8 @@ const (
 	maxHeadBytes = 1 << 20
 	cellBytes    = 24
 
-	// maxGuessedBytes limits the length of the cells that detection examines and that a guess
-	// retains. A longer cell cannot be a number or a date.
+	// maxGuessedBytes limits the length of the cells that are examined for detection and retained
+	// in a type guess. A longer cell cannot be a number or a date.
 	maxGuessedBytes = 256
 )
 
@@ -36,7 +36,7 @@ type table struct {
 	emptyHint string
 
 	null            string      // value of the null option
-	nullColumns     columnRange // the columns that have cells that are read as NULL
+	nullColumns     columnRange // the columns in which some cells are read as NULL
 	errors, pending cellCount
 }
 

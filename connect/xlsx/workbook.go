@@ -26,7 +26,7 @@ import (
 // cell and 65,490 cell styles. docs/FILES.md lists them.
 const (
 	maxPartBytes      = 64 << 20  // decompressed size of each metadata part
-	maxTableBytes     = 8 << 20   // sheets, links or styles retained from such a part
+	maxTableBytes     = 8 << 20   // size of the sheets, links or styles retained from one metadata part
 	maxSharedBytes    = 512 << 20 // total size of the shared strings
 	maxSharedInMemory = 8 << 20   // shared strings held in memory; the rest go to a temporary file
 	maxRowBytes       = 16 << 20  // total size of a row's values, and therefore of one cell
@@ -56,7 +56,7 @@ type workbook struct {
 	// have microsecond precision.
 	ours bool
 
-	tableBytes int // estimated memory used by sheets and dates
+	tableBytes int // estimated memory used by the sheets and dates fields
 }
 
 // sheet is a worksheet and the part that holds its cells.
@@ -66,7 +66,7 @@ type sheet struct {
 }
 
 // OpenSource opens the sheet that o selects, by default the first visible one, and takes ownership
-// of in on success. Opening reads the whole sheet once, and ctx applies only to that pass.
+// of the input on success. Opening reads the whole sheet once, and ctx applies only to that pass.
 func OpenSource(ctx context.Context, in scan.Input, display string, o connect.Options) (*scan.Source, error) {
 	text, err := openSheet(ctx, in, display, o)
 	if err != nil {
@@ -86,7 +86,7 @@ func OpenSource(ctx context.Context, in scan.Input, display string, o connect.Op
 }
 
 // Open returns all rows of a sheet as CSV, and the names of the other sheets. An empty sheetName
-// selects the first visible sheet. On success, the result takes ownership of in.
+// selects the first visible sheet. On success, the result takes ownership of the input.
 //
 // Deprecated: Use OpenSource, which preserves the types of the cells.
 func Open(in scan.Input, sheetName, display string) (text scan.Input, others []string, err error) {

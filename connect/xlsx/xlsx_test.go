@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/connect/xlsx"
 )
 
-// book builds an ISO/IEC 29500 workbook around the cells of a sheet. changes lists pairs of old and
-// new strings to replace in its parts.
+// book builds an ISO/IEC 29500 workbook around the cells of a sheet. The changes argument lists
+// pairs of old and new strings to replace in its parts.
 func book(t testing.TB, sheet, settings string, changes ...string) []byte {
 	t.Helper()
 	var b bytes.Buffer

@@ -129,11 +129,12 @@ func completeJoin(pipe *ast.Pipeline) {
 	}
 }
 
-// anySelect replaces the SELECT clause before a FROM. The original clause is never shorter.
+// anySelect is the replacement for a SELECT clause that precedes FROM. The original clause is
+// always at least this long.
 const anySelect = "SELECT*"
 
-// blankOthers returns the text with everything except the kept ranges of a pipeline replaced by
-// spaces.
+// blankOthers returns a copy of the text in which everything outside the kept ranges of a pipeline
+// is replaced by spaces.
 func (c *completer) blankOthers(p complete.Pipeline, keep func(func(from, to int))) string {
 	blank := bytes.Repeat([]byte{' '}, len(c.text))
 	keep(func(from, to int) {

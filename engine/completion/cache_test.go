@@ -30,7 +30,7 @@ func strictLog(t *testing.T) *zap.Logger {
 	}))
 }
 
-// offered returns up to most completions at the end of text.
+// offered returns the completions at the end of the text, up to the given limit.
 func offered(t *testing.T, s *engine.Session, text string, most int) string {
 	t.Helper()
 	var list []string
@@ -42,8 +42,8 @@ func offered(t *testing.T, s *engine.Session, text string, most int) string {
 	return strings.Join(list, " ")
 }
 
-// Cached metadata is valid until the file changes for local files, and for five seconds for other
-// files.
+// Cached metadata for a local file is valid until the file changes. For other files, it is valid
+// for five seconds.
 func TestCompletionCache(t *testing.T) {
 	t.Chdir(t.TempDir())
 	now := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)

@@ -18,8 +18,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// completions lists texts, with ▮ marking the cursor, and the expected items. A list that ends in …
-// is a prefix of the items. Items after + must appear somewhere, and items after - must not appear.
+// completions lists query texts and their expected items. ▮ marks the cursor. If a list ends in …,
+// further items may follow. Items after + must appear somewhere, and items after - must not appear.
 var completions = []struct{ name, text, want string }{
 	{"nothing typed", "▮", "FROM LET SET EXPLAIN DESCRIBE SUMMARIZE SHOW CREATE_FUNCTION DROP_FUNCTION TRANSFORM"},
 	{"a statement begun", "ex▮", "EXPLAIN"},
@@ -271,7 +271,7 @@ func TestCompletionItems(t *testing.T) {
 	}
 }
 
-// Completion does not create or lock the store, block on a pipe, or define names.
+// Completion must not create or lock the store, block on a pipe, or define names.
 func TestCompletionLeavesNoTrace(t *testing.T) {
 	ctx := context.Background()
 	e := completionEngine(t)
@@ -302,7 +302,7 @@ func TestCompletionLeavesNoTrace(t *testing.T) {
 	}
 
 	if err := exec.Command("mkfifo", "pipe.csv").Run(); err == nil {
-		s.Complete(ctx, "FROM './pipe.csv' FILTER ", 25) // would block forever if it opened the pipe
+		s.Complete(ctx, "FROM './pipe.csv' FILTER ", 25) // would block forever if completion opened the pipe
 	}
 	s.Complete(ctx, "LET a = (FROM './signs.csv'); FROM a FILTER ", 44)
 	if got := s.Complete(ctx, "FROM ", 5).Items; slices.ContainsFunc(got, func(i completion.Item) bool {

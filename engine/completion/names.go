@@ -128,8 +128,8 @@ func typeName(t types.Type) string {
 	return t.String()
 }
 
-// suffixUnlessPresent returns next, or "" if the text after the current word already starts with
-// it.
+// suffixUnlessPresent returns the given suffix, or "" if the text after the current word already
+// starts with that suffix.
 func (c *completer) suffixUnlessPresent(next string) string {
 	if strings.HasPrefix(c.text[c.want.To:], next) {
 		return ""

@@ -38,7 +38,7 @@ func (c *completer) addOptions() {
 		complete.OfSource: analyze.SourceOptions(), complete.OfSink: analyze.SinkOptions(),
 		complete.OfProgram: analyze.ProgramOptions(), complete.OfExplain: {"format"},
 	}[c.want.Use]
-	// An option name is always followed by "=", even null, which is a keyword elsewhere.
+	// An option name is always followed by "=". This includes null, which is a keyword elsewhere.
 	equals := !strings.HasPrefix(strings.TrimLeft(c.text[c.want.To:], " \t"), "=")
 	for _, name := range names {
 		if !c.matchesTyped(name) {

@@ -46,8 +46,8 @@ func compressedZeros(t *testing.T, rows int) string {
 	return file.String()
 }
 
-// Each file is readable with enough memory. Otherwise the query fails with an error that names the
-// limit.
+// Each file must be readable if there is enough memory. Otherwise the query must fail with an error
+// that names the limit.
 func TestExpandingFilesCountAgainstBudget(t *testing.T) {
 	parquet, err := os.ReadFile("testdata/long_value.parquet") // 24 million x characters, written by pyarrow with zstd
 	if err != nil {

@@ -13,14 +13,14 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// givenText and givenList are the arguments of the calls in modest.
+// givenText and givenList are the arguments of the calls in the modest table.
 const (
 	givenText = "repeat('Köln ', 100000)"
 	givenList = "range(100000)"
 )
 
-// modest has a call for each function that returns a string or list that is either tiny or no
-// larger than its input.
+// modest lists a call for each function whose string or list result is either tiny or no larger
+// than its input.
 var modest = map[string]string{
 	"arg_max": "list_aggregate(" + givenList + ", 'max')", "arg_min": "list_aggregate(" + givenList + ", 'min')",
 	"array_pop_back": "array_pop_back(" + givenList + ")", "array_pop_front": "array_pop_front(" + givenList + ")",
@@ -109,7 +109,7 @@ func TestGrowingFunctions(t *testing.T) {
 
 func checkModest(t *testing.T, cfg engine.Config, f expr.Function) {
 	call, ok := modest[f.Name]
-	if !ok && strings.HasPrefix(f.Name, "list_") { // an aggregate of the elements
+	if !ok && strings.HasPrefix(f.Name, "list_") { // the function aggregates the list's elements
 		call, ok = f.Name+"("+givenList+")", true
 		if strings.HasPrefix(f.Name, "list_bool") {
 			call = f.Name + "([true])"
@@ -166,7 +166,7 @@ func TestSharedText(t *testing.T) {
 	}
 }
 
-// Arrow record batches copy a shared string into every row, so they must be short.
+// Arrow record batches copy a shared string into every row, so the batches must be short.
 func TestSharedTextInArrow(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if _, err := enginetest.Run(t, engine.Config{Parallelism: 1}, nil, "test",

@@ -168,7 +168,7 @@ func TestPlanningGrowsLinearly(t *testing.T) {
 						}
 					})
 				}
-				measure(1) // builds the grammar
+				measure(1) // warm up, to build the grammar
 				small, large := measure(q.n), measure(10*q.n)
 				if large > 15*small {
 					t.Errorf("%s: size %d allocates %.0f bytes, and ten times the size %.1f times as many",

@@ -125,8 +125,8 @@ func numberTables(tables []UserTable) {
 	}
 }
 
-// usesTables lists the catalogs that describe user tables, and needsColumns lists the ones that
-// also need their columns.
+// usesTables lists the catalogs that describe user tables. needsColumns lists the catalogs that
+// also need the columns of those tables.
 var (
 	usesTables = map[string]bool{
 		"pg_catalog.pg_class": true, "pg_catalog.pg_attribute": true, "pg_catalog.pg_tables": true,

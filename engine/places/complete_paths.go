@@ -25,8 +25,8 @@ import (
 // A NameCache completes paths. It caches slow listings for a few seconds.
 type NameCache struct {
 	stored   []sdfs.FileInfo
-	listed   time.Time                // when stored was listed
-	external map[string]cachedEntries // by directory
+	listed   time.Time                // when the stored files were listed
+	external map[string]cachedEntries // keyed by directory
 }
 
 type cachedEntries struct {
@@ -42,7 +42,7 @@ const (
 // A NameSearch describes a partial path to complete.
 type NameSearch struct {
 	Prefix            string
-	Targets, Programs bool // what the path is used for; a source if neither is set
+	Targets, Programs bool // what the path is used for; if neither is set, it is a source
 	Limit             int  // maximum number of entries from a local directory
 }
 
@@ -167,7 +167,7 @@ func (s *Store) Peek(path string) (fs.FileInfo, error) {
 	if err != nil {
 		return nil, err
 	}
-	info, _ := os.Stat(local) // describing the table reports the error
+	info, _ := os.Stat(local) // any error is reported when the table is described
 	if info != nil && !info.Mode().IsRegular() {
 		return nil, ReadTwiceError(path)
 	}

@@ -46,7 +46,7 @@ func (p StorePlace) FolderFile(
 	return &storeTarget{Writer: w, place: p, path: w.Name(), display: display}, nil
 }
 
-// explainFolderError is like ExplainError for a directory target.
+// explainFolderError is like ExplainError, but for a directory target.
 func explainFolderError(err error, display string) error {
 	if errors.Is(err, sdfs.ErrExists) {
 		return &connect.Error{

@@ -120,7 +120,7 @@ func (f labelledFile) encoding() string {
 	}
 	text := f.head
 	for i := 1; i < utf8.UTFMax && len(f.head) == labelHeadBytes && !utf8.Valid(text); i++ {
-		text = text[:len(text)-1] // head may end in the middle of a character
+		text = text[:len(text)-1] // the prefix may end in the middle of a character
 	}
 	isASCII := !slices.ContainsFunc(text, func(c byte) bool { return c >= utf8.RuneSelf })
 	// these two encodings are detected anyway
@@ -153,7 +153,8 @@ func (f labelledFile) namesNextPage(in scan.Input) bool {
 	}
 	text, whole := f.head, len(f.head) < labelHeadBytes
 	if !whole {
-		// Avoid blocking on an endless JSON Lines stream, whose first value ends within head.
+		// Avoid blocking on an endless JSON Lines stream. In such a stream, the first value ends
+		// within the bytes already read.
 		if err := json.NewDecoder(bytes.NewReader(text)).Decode(new(json.RawMessage)); !errors.Is(err,
 			io.ErrUnexpectedEOF) {
 			return false

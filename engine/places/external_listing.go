@@ -32,7 +32,7 @@ func listDataFiles(ctx context.Context, client external.Client, pattern string) 
 	}), nil
 }
 
-// isHidden reports whether a component of name starts with a dot that the glob does not match
+// isHidden reports whether a path component starts with a dot and the glob does not match that dot
 // explicitly.
 func isHidden(pattern, name string) bool {
 	for component := range strings.SplitSeq(name, "/") {

@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// openSource is like Open for a URL.
+// openSource is like Open, but for a URL.
 func (p ExternalPlace) openSource(
 	ctx context.Context, path string, o connect.Options,
 ) (connect.Options, connect.Source, error) {

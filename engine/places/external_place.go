@@ -76,8 +76,8 @@ func (p ExternalPlace) Glob(pattern string) ([]string, error) {
 	return p.seen.recordMatches(pattern, names), nil
 }
 
-// Exists implements Place. It always returns false, to avoid a request. Glob finds a file whose
-// name looks like a glob.
+// Exists implements Place. It always returns false, to avoid a request. A file whose name looks
+// like a glob is found by the Glob method instead.
 func (ExternalPlace) Exists(string) bool { return false }
 
 // MissingFileError implements Place. It suggests a similarly named file in the same directory.

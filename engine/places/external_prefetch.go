@@ -15,14 +15,15 @@ type externalPrefetcher struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	names  []string
-	at     map[string]int // index in names, by URL
+	at     map[string]int // index in the names slice, keyed by URL
 
 	mu    sync.Mutex
 	ahead map[string]*openingFile
 	work  sync.WaitGroup
 }
 
-// An openingFile is a file that is being opened. file and err are valid once done is closed.
+// An openingFile is a file that is being opened. Its file and err fields are valid once the done
+// channel is closed.
 type openingFile struct {
 	done chan struct{}
 	file *external.File
@@ -45,7 +46,7 @@ func newExternalPrefetcher(
 	return a
 }
 
-// take returns a file and starts opening the files after it.
+// take returns a file and starts opening the files that follow it.
 func (a *externalPrefetcher) take(ctx context.Context, address string) (*external.File, error) {
 	i, ok := a.at[address]
 	if !ok {

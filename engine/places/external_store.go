@@ -19,7 +19,8 @@ func (s *Store) ListExternal(ctx context.Context, pattern string) ([]external.Fi
 	return listDataFiles(ctx, client, pattern)
 }
 
-// CheckFollow returns an error if the storage at address cannot list files, which FOLLOW requires.
+// CheckFollow returns an error if the storage at the given URL cannot list files, which FOLLOW
+// requires.
 func (s *Store) CheckFollow(address string) error {
 	system, _, err := s.clients.find(address)
 	if err == nil && !system.CanList {
@@ -32,7 +33,7 @@ func (s *Store) CheckFollow(address string) error {
 }
 
 // OpenExternal returns a function that opens the given remote files at their listed versions.
-// Opening one file prefetches the next ones. The caller must call end.
+// Opening one file prefetches the next ones. The caller must call the returned end function.
 func (s *Store) OpenExternal(
 	ctx context.Context, files []external.FileInfo,
 ) (open func(address string) (scan.Input, error), end func() error, err error) {

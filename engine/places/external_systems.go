@@ -29,8 +29,8 @@ type ExternalClients struct {
 	connectors  map[*connector.Driver]connector.Connector
 }
 
-// NewExternalClients returns clients that can reach the URLs that access allows. If access.Getenv
-// is nil, they use the process's environment.
+// NewExternalClients returns clients that can reach only the URLs allowed by the access rules. If
+// access.Getenv is nil, they use the process's environment.
 func NewExternalClients(access external.Access) *ExternalClients {
 	if access.Getenv == nil {
 		access.Getenv = os.Getenv

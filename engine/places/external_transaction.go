@@ -23,7 +23,7 @@ type externalTransaction struct {
 	files []externalTarget
 
 	upsert       *externalUpsert // the query's partitioned upsert, or nil
-	upsertWrites int             // number of leading files that belong to upsert
+	upsertWrites int             // number of leading files that belong to the upsert
 }
 
 func (b *externalTransaction) addUpsert(u *externalUpsert, writes []externalTarget) {
@@ -114,7 +114,7 @@ func (t externalTarget) publish() error {
 		return local.OvertakenError(secrets.Mask(t.address))
 	}
 	if err == nil {
-		t.seen.setOpened(t.address, false) // a later statement of the script may replace it again
+		t.seen.setOpened(t.address, false) // a later statement in the script may replace the file again
 	}
 	return err
 }

@@ -36,7 +36,7 @@ type externalUpsert struct {
 	*partition.Sink
 	upsert
 	place   ExternalPlace
-	old     *oldRows // nil if at most one object has rows; writing that object last suffices
+	old     *oldRows // nil if at most one object has rows, in which case it is simply written last
 	keys    []int    // positions of the key columns in the schema
 	objects []*upsertedObject
 }
@@ -70,7 +70,7 @@ type upsertedObject struct {
 	table   *externalUpsert
 	address string
 	oldKeys []uint64     // sorted hashes; a collision can cause an unsafe order, but not a wrong result
-	kept    []bool       // whether the final version contains each of oldKeys
+	kept    []bool       // for each entry in oldKeys, whether the final version contains it
 	gained  connect.Sink // the interim version; nil until the object gains a key
 
 	final, interim externalTransaction // each receives one prepared version
@@ -239,7 +239,7 @@ func (s *externalUpsert) orderWrites() ([]externalTarget, error) {
 func (s *externalUpsert) Abort() error { return errors.Join(s.Sink.Abort(), s.old.close()) }
 
 // lock excludes other upserts and checks that the table has not changed since the query read it.
-// held is canceled if the lock is lost.
+// The held context is canceled if the lock is lost.
 func (s *externalUpsert) lock() (held context.Context, unlock func(), err error) {
 	p := s.place
 	err = errors.ErrUnsupported

@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/connect/formats"
 )
 
-// maxRemoteLakeChecks limits the number of listings that one glob uses to detect lake tables in the
-// store or an object store. The shallowest directories are checked first.
+// maxRemoteLakeChecks limits the number of directory listings per glob that are used to detect data
+// lake tables in the store or an object store. The shallowest directories are checked first.
 const maxRemoteLakeChecks = 16
 
 // lakeKind describes how to recognize a table format from the files in its metadata directory.
@@ -45,8 +45,8 @@ func (t lakeTable) existsIn(p Place) bool {
 }
 
 // lakeNotice returns a warning if any files matched by a glob belong to a Delta Lake or Iceberg
-// table. Such tables retain files with deleted rows, which can only be identified from the table's
-// metadata.
+// table. Such tables retain files with deleted rows, and only the table's metadata identifies those
+// files.
 func lakeNotice(p Place, files []string) string {
 	candidates := lakeCandidates(files)
 	if _, local := p.(Local); !local {

@@ -16,7 +16,8 @@ import (
 	"github.com/rainsql/rainsql/internal/logline"
 )
 
-// derivedColumns are the columns of system.logs that are computed from message and fields.
+// derivedColumns are the columns of system.logs that are computed from the message and fields
+// columns.
 var derivedColumns = []string{"text", "service", "address", "method", "path", "status", "bytes", "duration"}
 
 func isDerivedColumn(column string) bool { return slices.Contains(derivedColumns, column) }
@@ -66,8 +67,8 @@ func serviceOf(log string) string {
 	return name
 }
 
-// fill stores the derived columns in all. It releases the last two columns of have, message and
-// fields, and returns the others.
+// fill stores the derived columns in the all slice. The last two columns of the have slice are
+// message and fields. fill releases those two and returns the others.
 func (m *logColumnBuilder) fill(alloc memory.Allocator, rows int, have, all []arrow.Array) []arrow.Array {
 	last := len(have) - len(m.from)
 	message, fields := vec.Strings(have[last]), vec.Strings(have[last+1])

@@ -28,7 +28,7 @@ type MemoryTables struct {
 	mu    sync.Mutex
 	now   map[string]*memoryTable
 	next  map[string]*memoryTable
-	bytes int64 // total size of now and next
+	bytes int64 // total size of the current and the new tables
 }
 
 // A memoryTable holds rows in the order in which they were written.

@@ -12,7 +12,7 @@ import (
 
 // oldRows reads the files that an upsert replaces, converted to the columns and types that the
 // upsert writes. A nil *oldRows has no rows. A compressed file can be read only once between calls
-// to close.
+// to the close method.
 type oldRows struct {
 	place    ExternalPlace
 	pattern  string
@@ -21,7 +21,7 @@ type oldRows struct {
 	timeZone string
 
 	source connect.Source             // nil until the next read
-	splits map[string][]connect.Split // by file
+	splits map[string][]connect.Split // keyed by file
 }
 
 func newOldRows(p ExternalPlace, scan connect.Options, u upsert) *oldRows {
@@ -54,7 +54,8 @@ func (r *oldRows) close() error {
 	return source.Close()
 }
 
-// read passes the rows of a file to visit. columns holds positions in the output schema.
+// read passes the rows of a file to the visit function. The columns argument holds positions in the
+// output schema.
 func (r *oldRows) read(file string, columns []int, visit func(cols []arrow.Array, rows int) error) error {
 	if r == nil {
 		return nil

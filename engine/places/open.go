@@ -76,7 +76,8 @@ func Notice(p Place, path string, src connect.Source) string {
 	return ""
 }
 
-// interruptOnCancel interrupts a blocked read when ctx is canceled, until stop is called.
+// interruptOnCancel interrupts a blocked read when ctx is canceled, until the returned stop
+// function is called.
 func interruptOnCancel(ctx context.Context, in scan.Input) (stop func() bool) {
 	if f, ok := in.(interface{ Interrupt() }); ok {
 		return context.AfterFunc(ctx, f.Interrupt)
@@ -87,7 +88,7 @@ func interruptOnCancel(ctx context.Context, in scan.Input) (stop func() bool) {
 // openUnknownFormat opens a pipe, a URL or a file such as data.zip, whose name does not determine
 // the format. It detects the format from the first lines and the server's metadata. The lines are
 // read one byte at a time, to avoid blocking on a pipe for longer than necessary. It takes
-// ownership of in.
+// ownership of the input.
 func openUnknownFormat(
 	ctx context.Context, in scan.Input, there, path string, o connect.Options, labels labelledFile,
 ) (_ connect.Options, _ connect.Source, err error) {
@@ -158,7 +159,7 @@ func openFileRanges(ctx context.Context, p Place, path string, o connect.Options
 			return openFile(ctx, p.WithContext(ctx), there, name, o)
 		})
 	if err != nil {
-		return nil, err // not src, which would be a non-nil interface
+		return nil, err // returning src would yield a non-nil interface
 	}
 	return src, nil
 }
@@ -212,7 +213,7 @@ func openPattern(
 		src, err = multi.OpenWithSchema(ctx, schema, names, o, open)
 	}
 	if err != nil {
-		return o, nil, errors.Join(err, end()) // not src, which would be a non-nil interface
+		return o, nil, errors.Join(err, end()) // returning src would yield a non-nil interface
 	}
 	src.OnClose(end)
 	o.Columns = declared
@@ -225,7 +226,7 @@ func openPattern(
 }
 
 // matchFiles finds the files that match a glob. It returns a Place that snapshots or prefetches
-// those files until end is called.
+// those files until the returned end function is called.
 func matchFiles(p Place, pattern string) (ready Place, names []string, end func() error, err error) {
 	end = func() error { return nil }
 	if in, ok := p.(Local); ok && in.Transaction != nil {

@@ -162,7 +162,7 @@ func (p Local) CreateFolder(path string) error {
 	return p.CheckTarget(path)
 }
 
-// IsFolder reports whether local is a directory on the local disk.
+// IsFolder reports whether a path is a directory on the local disk.
 func IsFolder(local string) bool {
 	info, err := os.Stat(local)
 	return err == nil && info.IsDir()

@@ -14,7 +14,7 @@ type filePrefetcher struct {
 	names []string
 
 	mu   sync.Mutex
-	at   map[string]int // index in names; nil after close
+	at   map[string]int // index in the names slice; nil once the prefetcher is closed
 	open map[string]*sdfs.File
 	read int // files before this index have their first and last blocks prefetched
 }

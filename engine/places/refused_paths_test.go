@@ -40,7 +40,7 @@ func must(t *testing.T, err error) {
 
 func errorOf[T any](_ T, err error) error { return err }
 
-// wantErrors checks that each error contains text.
+// wantErrors checks that each error contains the given text.
 func wantErrors(t *testing.T, text string, errs map[string]error) {
 	t.Helper()
 	for name, err := range errs {
@@ -62,7 +62,7 @@ func TestConfinedSession(t *testing.T) {
 	})
 }
 
-// Every way of writing reports that there is no store.
+// Without a store, every kind of write reports that the store is missing.
 func TestWithoutStore(t *testing.T) {
 	p := NewStore(sdfs.Config{}, nil, false).Place(t.Context())
 	wantErrors(t, "there is no file store", map[string]error{

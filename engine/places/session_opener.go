@@ -19,8 +19,8 @@ import (
 )
 
 // A SessionOpener opens the sources and targets of queries that run in this process: local files,
-// stored files and in-memory tables. A source opened during planning is kept for the run that
-// follows, so that its types are inferred only once and the run reads the same file. It serves one
+// stored files and in-memory tables. A source opened during planning is kept for the subsequent
+// run, so that its types are inferred only once and the run reads the same file. It serves one
 // statement at a time and implements task.Opener.
 type SessionOpener struct {
 	Store    *Store           // the store for non-local paths
@@ -41,7 +41,7 @@ type SessionOpener struct {
 	lockTable func(context.Context) (unlock func(), err error)
 
 	opened   map[string]connect.Source // sources kept for the first run that reads them, by SourceKey
-	once     map[string]connect.Source // pipes and terminals, by path; the value is nil once a run has taken it
+	once     map[string]connect.Source // pipes and terminals, by path; an entry is nil once a run has taken it
 	external *Versions                 // versions of the remote files read, if Seen is nil
 	files    *local.Transaction        // local files that the statement reads and writes
 	batch    storeTransaction          // stored files that the statement writes
@@ -123,7 +123,7 @@ func (h *SessionOpener) Target(ctx context.Context, path string) (connector.Writ
 	return w, nil
 }
 
-// SourcePlace is like Place for a path that is read.
+// SourcePlace is like Place, but for a path that will be read.
 func (h *SessionOpener) SourcePlace(ctx context.Context, path string) (Place, error) {
 	if p := h.Followed[path]; p != nil {
 		return p, nil

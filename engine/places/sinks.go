@@ -51,7 +51,7 @@ func CheckTarget(p Place, path string, o connect.Options, columns types.Schema) 
 	return o, nil
 }
 
-// checkRolledFolder is like CheckTarget for a directory into which a continuous query writes
+// checkRolledFolder is like CheckTarget, but for a directory into which a continuous query writes
 // rolling files.
 func checkRolledFolder(p Place, path string, o connect.Options, columns types.Schema) (connect.Options, error) {
 	folder := path
@@ -72,7 +72,7 @@ func checkRolledFolder(p Place, path string, o connect.Options, columns types.Sc
 	return o, err
 }
 
-// checkFolderTarget is like CheckTarget for a directory with one file per task.
+// checkFolderTarget is like CheckTarget, but for a directory with one file per task.
 func checkFolderTarget(p Place, path string, o connect.Options, columns types.Schema) (connect.Options, error) {
 	if _, ok := p.(formats.ParallelWritePlace); !ok {
 		return o, &connect.Error{
@@ -105,7 +105,7 @@ func newSink(p Place, path string, schema types.Schema, o connect.Options) (conn
 			return newSink(p, path, schema, o)
 		})
 		if err != nil {
-			return nil, err // not sink, which would be a non-nil interface
+			return nil, err // returning sink would yield a non-nil interface
 		}
 		return sink, nil
 	}

@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// countedSource counts calls to Close. It cannot be opened, and needs counts only for line numbers.
+// countedSource counts calls to Close. It cannot be opened, and needs split counts only for line
+// numbers.
 type countedSource struct {
 	connect.Source
 	connect.CountingSource

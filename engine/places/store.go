@@ -35,8 +35,8 @@ type Store struct {
 	open *sdfs.EmbeddedStore
 }
 
-// NewStore returns a Store that wraps existing or, if existing is nil, the embedded store described
-// by cfg. If remote is set, queries run on the store's cluster.
+// NewStore returns a Store that wraps an existing store. If that store is nil, it uses the embedded
+// store described by cfg. If remote is set, queries run on the store's cluster.
 func NewStore(cfg sdfs.Config, existing *sdfs.Store, remote bool) *Store {
 	return &Store{
 		cfg: cfg, given: existing, Remote: remote, ranges: connect.NewSplitRanges(),
@@ -117,8 +117,8 @@ const StreamFolder = "system/streams/"
 // unless it names one explicitly.
 var hiddenDirs = []string{StreamFolder, "system/jobs/", shippedlogs.Folder, shippedlogs.Positions}
 
-// FindInStore returns the files that match a glob in query syntax, sorted by name. An empty glob
-// matches all files.
+// FindInStore returns the files that match a glob as written in a query, sorted by name. An empty
+// glob matches all files.
 func FindInStore(ctx context.Context, s *sdfs.Store, pattern string) ([]sdfs.FileInfo, error) {
 	if pattern == "" {
 		return s.List(ctx, "")
@@ -144,8 +144,8 @@ func FindInStore(ctx context.Context, s *sdfs.Store, pattern string) ([]sdfs.Fil
 	return found, nil
 }
 
-// storePattern converts a glob in query syntax to a store pattern that matches a superset of its
-// names. Everything from the first to the last special character becomes **.
+// storePattern converts a query's glob to a store pattern that matches at least the same names.
+// Everything from the first to the last special character becomes **.
 func storePattern(pattern string) string {
 	const special = `*?[]{}\`
 	i := strings.IndexAny(pattern, special)

@@ -190,8 +190,8 @@ var storeModes = map[connect.WriteMode]sdfs.Mode{
 	connect.Replace: sdfs.Replace, connect.Append: sdfs.Append, connect.MustFail: sdfs.MustNotExist,
 }
 
-// A storeInput reads a stored file, or a slice of one, up to a fixed size. It ignores data appended
-// after that.
+// A storeInput reads a stored file, or a slice of one, up to a fixed size. It ignores any data
+// appended beyond that size.
 type storeInput struct {
 	*sdfs.File
 	size        int64

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// An upsert rewrites every file of its table, on the condition that the file has not changed since
+// An upsert rewrites each file of its table, on the condition that the file has not changed since
 // the query read it. That is not enough for a partitioned table, because another writer can add a
 // file that the query never read. The commit therefore also checks the list of files, while locking
 // out other upserts.
@@ -143,7 +143,7 @@ func newLocalUpsert(p Local, u upsert) (connect.Sink, error) {
 }
 
 // newStoreUpsert needs no lock, because store commits are atomic and two upserts conflict on any
-// file that both have read. The first upserts into a table have no such file, so they use a guard
+// file that both have read. A new table has no such file, so the first upserts into it use a guard
 // file instead.
 func newStoreUpsert(p StorePlace, u upsert) (connect.Sink, error) {
 	onServer := p.seen != nil && p.seen.closed

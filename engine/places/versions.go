@@ -27,7 +27,7 @@ type Versions struct {
 	cached bool // files may be opened from the cache; the cluster validates them later
 
 	mu       sync.Mutex
-	paths    map[string][]string // files matched by each glob; for a graph, also by each plain path
+	paths    map[string][]string // files matched by each glob; in a graph, plain paths are included too
 	files    map[string]connector.InputFile
 	metadata map[string][]*multi.FileMetadata // file metadata by glob, in file order; empty if two scans disagree
 
@@ -189,7 +189,7 @@ func knownMetadata(p Place, pattern string) []*multi.FileMetadata {
 }
 
 // matchedFiles returns the recorded files for a path. If the versions come from a graph, the record
-// is complete and ok is always true.
+// is complete and the ok result is always true.
 func (v *Versions) matchedFiles(path string) (names []string, ok bool) {
 	if v == nil {
 		return nil, false
@@ -228,8 +228,8 @@ func (v *Versions) checkAllowed(name string) error {
 	return nil
 }
 
-// CheckUnchanged records a file's version the first time the file is opened, and returns an error
-// on later calls if the file was replaced. It returns the range of the file to read.
+// CheckUnchanged records a file's version the first time the file is opened. Later calls return an
+// error if the file was replaced. It returns the range of the file to read.
 func (v *Versions) CheckUnchanged(info sdfs.FileInfo) (connector.InputFile, error) {
 	now := connector.InputFile{Name: info.Name, ID: info.ID, Generation: info.Generation, Size: info.Size}
 	if v == nil {
@@ -248,7 +248,7 @@ func (v *Versions) CheckUnchanged(info sdfs.FileInfo) (connector.InputFile, erro
 	return f, nil
 }
 
-// guardReplacement makes the commit of w fail if w replaces a file that the graph reads and that
+// guardReplacement makes the commit of w fail if w replaces one of the graph's input files and that
 // file has changed since planning.
 func (v *Versions) guardReplacement(w *sdfs.Writer, mode connect.WriteMode) error {
 	if v == nil || !v.closed || mode != connect.Replace {
@@ -319,7 +319,7 @@ func (v *Versions) openedVersion(address string) (version string, ok bool) {
 	return v.files[address].Version, v.opened[address]
 }
 
-// lastGeneration reports whether a file must be read as it was before it was replaced or removed,
+// lastGeneration reports whether a replaced or removed file must be read at its earlier generation,
 // and identifies that generation.
 func (v *Versions) lastGeneration(name string) (sdfs.LastGeneration, bool) {
 	if v == nil {

@@ -266,8 +266,8 @@ func TestMetadataOfTwoScans(t *testing.T) {
 	}
 }
 
-// Versions differ if a glob matches different files, and a graph requires a version for every
-// match.
+// Two Versions differ if a glob matches different files in each. A graph requires a version for
+// every matched file.
 func TestMatchesOfVersions(t *testing.T) {
 	one, other := NewVersions(), NewVersions()
 	one.recordMatches("*", []string{"a"})

@@ -39,8 +39,8 @@ func (o *WorkerOpener) RememberRanges(r *connect.SplitRanges) *WorkerOpener {
 	return o
 }
 
-// Reach makes the graph read remote storage through clients, which all graphs on a server share.
-// Without this call, remote storage is not accessible.
+// Reach makes the graph read remote storage through the given clients, which all graphs on a server
+// share. Without this call, remote storage is not accessible.
 func (o *WorkerOpener) Reach(clients *ExternalClients) *WorkerOpener {
 	o.store.clients = clients
 	return o
@@ -124,6 +124,6 @@ func (o *WorkerOpener) Commit(context.Context) error { return nil }
 // ownership and must commit or abort them.
 func (o *WorkerOpener) TakeWriters() []*sdfs.Writer { return o.batch.takeWriters() }
 
-// Abort discards the committed sinks' files that TakeWriters has not returned. It may be called at
-// any time and more than once.
+// Abort discards the files of committed sinks, except for those that TakeWriters has returned. It
+// may be called at any time and more than once.
 func (o *WorkerOpener) Abort() error { return o.batch.abort() }

@@ -9,8 +9,8 @@ import (
 )
 
 // AppendsNotice returns the warning for a stream that starts from scratch and appends to non-empty
-// files, or "" if all the files are empty. name is the subject of the sentence, with a trailing
-// space.
+// files, or "" if all the files are empty. The name argument is the subject of the warning's
+// sentence, with a trailing space.
 func AppendsNotice(ctx context.Context, store *places.Store, name string, paths []string) string {
 	var list []string
 	for _, path := range paths {

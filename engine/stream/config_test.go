@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// Only a query without a LIMIT or a pipe has resumable state. Other queries need a state directory
-// only if servers run their epochs.
+// A query has resumable state only if it has no LIMIT and reads no pipe. Other queries need a state
+// directory only if servers run their epochs.
 func TestPlaceOfStreamState(t *testing.T) {
 	file, rolled := &logical.Target{Path: "out.csv"}, &logical.Target{
 		Path: "out/", Options: connect.Options{Roll: "1h"},

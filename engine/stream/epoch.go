@@ -33,7 +33,7 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	}
 	var at frontier
 	if st.cfg.isStored {
-		st.advanceSources() // the frontier records the new positions; a failed epoch ends the query
+		st.advanceSources() // the frontier has the new positions, and a failed epoch ends the query
 		path := st.cfg.dir + frontierName
 		if st.outbox != nil {
 			q.Plan.Target = st.outbox.fileOfEpoch(st.cfg.dir, st.total.Epochs+1, now)
@@ -117,8 +117,8 @@ func (st *continuousQuery) bytesToRead() (sum int64) {
 	return sum
 }
 
-// countResultRows counts the rows that an epoch returned or wrote to its INTO target, excluding any
-// other files.
+// countResultRows counts the rows that an epoch returned or wrote to its INTO target. Rows written
+// to other files are not counted.
 func countResultRows(done Outcome, target *logical.Target) int64 {
 	rows := done.RowsOut
 	for _, w := range done.Written {

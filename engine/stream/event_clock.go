@@ -94,7 +94,7 @@ func (c *eventClock) watermark(now time.Time) (at int64, waits bool) {
 // clocks and counters.
 func (st *continuousQuery) readClockNotes(ctx context.Context) error {
 	var now clockNote     // totals over all clocks
-	var aheadBefore int64 // future-dated rows seen by superseded clocks; mostly the same rows
+	var aheadBefore int64 // future-dated rows seen by superseded clocks, which mostly overlap
 	before := st.total.Read
 	for _, c := range st.clocks {
 		src, err := st.state.open(ctx, c.Notes)
@@ -155,8 +155,8 @@ func (r *RecentRows) add(read, late int64) {
 // reportedRowKinds records which notices have been emitted, so that each appears only once.
 type reportedRowKinds struct{ late, untimed, ahead bool }
 
-// reportUnusedRows emits notices about rows that are not in any result or do not advance the
-// watermark. Jobs only count such rows.
+// reportUnusedRows emits notices about rows that appear in no result, and about rows that do not
+// advance the watermark. Jobs only count such rows.
 func (st *continuousQuery) reportUnusedRows(n clockNote) {
 	notify := func(rows int64, reported *bool, format string, args ...any) {
 		if rows > 0 && !*reported && st.cfg.report == nil {

@@ -31,9 +31,10 @@ type frontier struct {
 	Columns map[string]types.Schema     `json:",omitempty"`
 	Reading map[string]*connect.Reading `json:",omitempty"` // each source's parsing settings, by path
 	Groups  []analyze.Groups            `json:",omitempty"` // the aggregates whose state is saved with the frontier
-	States  bool                        `json:",omitempty"` // aggregates save states; earlier releases saved raw rows
-	Clocks  []clockState                `json:",omitempty"`
-	Outbox  *outboxState                `json:",omitempty"` // state of the rows awaiting delivery
+	// true if aggregate states are saved; earlier releases saved raw rows
+	States bool         `json:",omitempty"`
+	Clocks []clockState `json:",omitempty"`
+	Outbox *outboxState `json:",omitempty"` // state of the rows awaiting delivery
 	tails.SavedPositions
 }
 
@@ -93,7 +94,7 @@ func (st *continuousQuery) currentFrontier(watermark int64) (frontier, error) {
 }
 
 // writePlan returns a plan that writes the frontier along with the epoch's results. The write is
-// conditional on version over, because another session may be running the same query.
+// conditional on the given file version, because another session may be running the same query.
 func (f frontier) writePlan(path string, over uint64) (*logical.Sink, error) {
 	text, err := json.Marshal(f)
 	if err != nil {

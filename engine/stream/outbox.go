@@ -24,8 +24,8 @@ import (
 // An outbox stages the rows of a continuous query for a target that cannot be committed atomically
 // with the checkpoint, such as remote storage or rolling files.
 //
-// Each epoch writes its rows to a file in the store, atomically with the checkpoint. When the roll
-// time or size is reached, a group of these files is delivered as one target file. The target
+// Each epoch writes its rows to a file in the store, in the same commit as the checkpoint. When the
+// roll time or size is reached, a group of these files is delivered as one target file. The target
 // file's name is derived from the group, so redelivery after a crash writes the same file.
 type outbox struct {
 	target logical.Target
@@ -85,7 +85,7 @@ func (b *outbox) untilDue(now time.Time) (d time.Duration, ok bool) {
 	return max(0, b.state.Began.Add(b.every).Sub(now)), true
 }
 
-// deliver delivers the complete groups. If all is set, it also delivers the current group.
+// deliver delivers the complete groups. If the all flag is set, it also delivers the current group.
 func (st *continuousQuery) deliver(ctx context.Context, now time.Time, all bool) error {
 	b := st.outbox
 	if b == nil {

@@ -19,14 +19,14 @@ type streamOutput struct {
 	kept   bool // each epoch produces a full result
 	schema types.Schema
 	sink   connect.Sink     // nil if no sink is open
-	table  bool             // sink came from Output.Table
+	table  bool             // the sink came from Output.Table
 	diff   *changedRowsSink // nil if all rows go to the sink
 	open   bool             // rows of the current epoch have been emitted
 	held   []connect.Batch  // rows buffered until the epoch ends
 }
 
-// maxHeldEpochBytes is the largest epoch input whose result rows are buffered until the epoch
-// succeeds. Buffering larger epochs would use too much memory.
+// maxHeldEpochBytes is the largest input size for which an epoch's result rows are buffered until
+// the epoch succeeds. Buffering larger epochs would use too much memory.
 const maxHeldEpochBytes = 4 << 20
 
 // A bufferingSink buffers the rows of an epoch until the epoch has succeeded.

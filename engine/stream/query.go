@@ -35,7 +35,7 @@ type continuousQuery struct {
 	target       *logical.Target // the INTO target, or nil
 	outbox       *outbox         // nil if the target commits atomically with each epoch
 	last         frontier        // frontier of the last epoch
-	altered      bool            // resumed from the checkpoint of a different query text
+	altered      bool            // the query resumed from the checkpoint of a different query text
 	epoch        analyze.Epoch   // the last epoch
 	held         bool            // some groups are waiting for their windows to close
 	skipped      bool            // rows were skipped, and the checkpoint does not record that yet
@@ -51,8 +51,8 @@ type streamConfig struct {
 	dir      string // store directory for the state; "" to keep the state in memory
 	earlier  string // state directory used by earlier releases, or ""
 	isStored bool   // the state outlives the query, so that it can resume
-	// isTemporary indicates that the query cannot resume, so its directory is removed once the
-	// outbox is empty, even though isStored is set.
+	// isTemporary indicates that the query cannot resume. Its directory is removed once the outbox
+	// is empty, even though isStored is set.
 	isTemporary bool
 	startOver   bool                   // discard any saved state and start from the beginning
 	drain       <-chan struct{}        // closed to make the query emit its open windows and stop; may be nil
@@ -65,7 +65,7 @@ type Counts struct {
 	Read                int64 // rows read, including skipped rows
 	Used, Late, Skipped int64
 	Untimed             int64 // rows without an event time, which belong to no window
-	Ahead               int64 // rows dated too far in the future to advance the watermark; mostly also in Used
+	Ahead               int64 // rows dated too far ahead to advance the watermark; most are also counted in Used
 	Furthest            int64 // latest future timestamp, in µs since the Unix epoch
 	Nulled              int64 // rows with values replaced by NULL
 }
@@ -158,7 +158,7 @@ func (st *continuousQuery) open(ctx context.Context) (err error) {
 			if err := st.stored.removeAll(ctx); err != nil {
 				return err
 			}
-			st.cfg.startOver = false // a restart after an error resumes instead
+			st.cfg.startOver = false // a restart after an error resumes instead of starting over
 		}
 		if from, err = st.resume(ctx, st.stored); err != nil {
 			return err

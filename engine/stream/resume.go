@@ -52,7 +52,8 @@ func (st *continuousQuery) resume(ctx context.Context, k *storedState) (*frontie
 	before := st.total
 	st.reported = reportedRowKinds{true, true, true} // these rows were already reported
 	err = st.readClockNotes(ctx)
-	if st.reported = (reportedRowKinds{}); st.env.Job == nil { // jobs count over their lifetime, sessions only per run
+	// a job's counts cover its lifetime, a session's only the current run
+	if st.reported = (reportedRowKinds{}); st.env.Job == nil {
 		st.total = Counts{Epochs: before.Epochs}
 	}
 	for _, c := range clocks {
@@ -64,8 +65,8 @@ func (st *continuousQuery) resume(ctx context.Context, k *storedState) (*frontie
 	return f, err
 }
 
-// restoreClocks returns the clocks of the last epoch. now holds the clocks of the current query
-// text.
+// restoreClocks returns the clocks of the last epoch. The now argument holds the clocks of the
+// current query text.
 func (f *frontier) restoreClocks(now []*eventClock, at time.Time) (list []*eventClock) {
 	for i, s := range f.Clocks {
 		c := newClock(analyze.Clock{Notes: s.Name, Used: s.Used, Read: 1})
@@ -137,8 +138,8 @@ func cannotResumeError(reason error) error {
 		"add (mode = 'replace') after the INTO target, or DROP and CREATE the job", reason)
 }
 
-// checkKeptColumns explains the failure of an edited query's epoch if its graph reads different
-// aggregates from the state than the earlier query saved. It returns nil otherwise.
+// checkKeptColumns returns an error that explains why an edited query's epoch failed, if the graph
+// reads aggregates that differ from those in the saved state. It returns nil otherwise.
 func (st *continuousQuery) checkKeptColumns(ctx context.Context, g *dag.Graph) error {
 	for _, stage := range g.Stages {
 		for _, op := range stage.Ops {

@@ -21,14 +21,14 @@ type Sources struct {
 	opener   *places.SessionOpener
 	follows  map[string]*followedPath // sources of the current statement, by path
 	resumed  frontier                 // the checkpoint being resumed, or the zero value
-	edited   bool                     // resumed was written by a different version of the query
+	edited   bool                     // the checkpoint was written by a different version of the query
 	readOnce bool                     // some source cannot be replayed
 }
 
 // followedPath is a path that a statement follows.
 type followedPath struct {
 	connector connector.Followable
-	table     connector.Table      // the first description; its columns never change
+	table     connector.Table      // the table as first described; its columns never change
 	follower  connector.Follower   // nil unless the statement is running
 	splits    []connect.TableSplit // splits of the current epoch
 }
@@ -104,7 +104,8 @@ func (s *Sources) jobFrontier(ctx context.Context, folder string) (*frontier, er
 }
 
 // ResumeJob makes Describe return the checkpointed columns of the job in the given directory, until
-// done is called. text is the job's current script, or "" if the script is about to be replaced.
+// the returned done function is called. The text argument is the job's current script, or "" if the
+// script is about to be replaced.
 func (s *Sources) ResumeJob(ctx context.Context, folder, text string) (done func(), err error) {
 	f, err := s.jobFrontier(ctx, folder)
 	if err != nil {

@@ -50,14 +50,14 @@ func (k memoryState) abort()      { k.tables.Abort() }
 func (k memoryState) close()      { k.tables.Close() }
 func (k memoryState) size() int64 { return k.tables.Size() }
 
-// storedState is a stateStore that keeps its files in a store directory. An epoch replaces them
-// atomically with writing its results.
+// storedState is a stateStore that keeps its files in a store directory. An epoch replaces these
+// files and writes its results in one atomic commit.
 type storedState struct {
 	here  *places.SessionOpener
 	dir   string                   // ends with a slash
 	infos map[string]sdfs.FileInfo // state files after the last epoch, by path
 
-	superseded bool // commit found another session's checkpoint
+	superseded bool // the commit method found another session's checkpoint
 }
 
 // newStoredState lists the existing state files in a directory.
@@ -81,8 +81,8 @@ func (k *storedState) open(ctx context.Context, name string) (connect.Source, er
 	return formats.OpenSource(ctx, k.here.Store.Place(ctx), k.dir+name, k.dir+name, connect.Options{Format: "arrow"})
 }
 
-// commit lists the files that the epoch wrote. It returns a conflict if another session has
-// overwritten the checkpoint since, in which case the query must resume from that checkpoint.
+// commit lists the files that the epoch wrote. It returns a conflict if another session has since
+// overwritten the checkpoint, in which case the query must resume from that checkpoint.
 func (k *storedState) commit(ctx context.Context) error {
 	path := k.dir + frontierName
 	before := k.infos[path].Generation

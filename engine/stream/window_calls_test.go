@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// Checkpoints from releases that did not record the window size still contain the query text, which
-// specifies it.
+// Some earlier releases did not record the window size in the checkpoint. It can be recovered from
+// the saved query text.
 func TestSameWindows(t *testing.T) {
 	const before = "FROM 'a' FOLLOW EVENT TIME at AGGREGATE count(*) BY tumble(at, 1m) INTO 'b'"
 	for text, want := range map[string]bool{

@@ -30,7 +30,8 @@ func (c *endingContext) Err() error {
 	return nil
 }
 
-// remembering is a backend with one file that retains earlier generations, as a cluster does.
+// remembering is a single-file backend that retains the file's earlier generations, as a cluster
+// does.
 type remembering struct {
 	sdfs.Backend
 	contents []string // contents by generation, starting at 1
@@ -115,7 +116,7 @@ func TestCancelledLook(t *testing.T) {
 	}
 }
 
-// A poll returns the error of any failed store call. Later polls find each row once, including the
+// If a store call fails, the poll returns that error. Later polls find each row once, including the
 // rows of replaced generations that the store retains.
 func TestBrokenLook(t *testing.T) {
 	of := analyze.Table{Options: connect.Options{Format: "csv"}, Schema: types.Schema{{Name: "id", Type: types.INT}}}
@@ -176,7 +177,7 @@ func TestLargeReplacedFiles(t *testing.T) {
 	for name, tc := range map[string]struct {
 		now   string
 		want  string // the first range
-		early bool   // the difference is before the last compared bytes
+		early bool   // the files differ before the trailing bytes that are compared
 	}{
 		"more rows":                     {old + row, fmt.Sprintf("%d-%d", size, size+len(row)), false},
 		"the first row is another":      {change(3), fmt.Sprintf("0-%d", size+len(row)), true},

@@ -80,7 +80,7 @@ func (f *Files) pipeTable(ctx context.Context, path string, o connect.Options) (
 }
 
 // tableFromFirstRows infers the columns and text layout of a followed source from its existing
-// rows. earlier and reading come from an earlier run of the query, and may be nil.
+// rows. The earlier and reading arguments come from a previous run of the query, and may be nil.
 func (f *Files) tableFromFirstRows(
 	ctx context.Context, p places.Place, path string, o connect.Options, earlier types.Schema, reading *connect.Reading,
 ) (*connector.Table, error) {

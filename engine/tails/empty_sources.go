@@ -25,7 +25,8 @@ type awaitedSource struct {
 }
 
 // tableWithoutRows returns the table of an empty source if its columns can be determined without
-// rows. Otherwise it returns cause and registers the source so that the script can wait for it.
+// rows. Otherwise it returns the given cause and registers the source so that the script can wait
+// for it.
 func (f *Files) tableWithoutRows(
 	ctx context.Context, p places.Place, path string, o connect.Options, earlier types.Schema, cause error,
 ) (*connector.Table, error) {
@@ -95,8 +96,8 @@ func checkTypesKnown(ctx context.Context, src connect.Source, o connect.Options)
 	return nil // other errors are reported when the rows are read
 }
 
-// TakeAwaited returns the number of sources that could not be described since the last call because
-// they had no rows, and a function that blocks until they all have rows.
+// TakeAwaited returns the number of sources, since the last call, that could not be described
+// because they had no rows. It also returns a function that blocks until they all have rows.
 func (f *Files) TakeAwaited() (count int, wait func(ctx context.Context, notice func(string)) error) {
 	list := f.awaited
 	f.awaited = nil
@@ -124,7 +125,7 @@ func (f *Files) TakeAwaited() (count int, wait func(ctx context.Context, notice 
 func (f *Files) HasAwaited(path string) bool { return slices.Contains(f.begun, path) }
 
 // hasRows reports whether the first rows have arrived. Truncated compressed data is assumed to be
-// still in progress.
+// still being written.
 func (a awaitedSource) hasRows(ctx context.Context) bool {
 	o, src, err := places.Open(ctx, a.place, a.path, a.options)
 	if err == nil {

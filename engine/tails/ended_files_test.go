@@ -45,7 +45,7 @@ func wantRanges(t *testing.T, tail tails.Tail, want ...string) {
 	tail.MarkRead()
 }
 
-// followLocal follows a path in a new working directory, without exact range ends.
+// followLocal follows a path in a new working directory, with exactEnds disabled.
 func followLocal(t *testing.T, path, format string) *tails.LocalTail {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -59,7 +59,7 @@ func followLocal(t *testing.T, path, format string) *tails.LocalTail {
 // A removed file is read completely, including a last row without a newline, before the next file
 // with the same name.
 func TestRemovedFile(t *testing.T) {
-	for _, lines := range []int{1, 5 << 10} { // large growing files skip the scan for the last row
+	for _, lines := range []int{1, 5 << 10} { // for a large growing file, the scan for the last row is skipped
 		synctest.Test(t, func(t *testing.T) {
 			tail := followLocal(t, "./a.log", "text")
 			text := strings.Repeat(strings.Repeat("x", 1023)+"\n", lines) + "y"
@@ -82,7 +82,7 @@ func look(t *testing.T, tail tails.Tail) {
 }
 
 // A file that cannot be read incrementally becomes a single range once it stops changing. Skipping
-// such files respects cancellation.
+// such a file can be canceled.
 func TestWholeLocalFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tail := followLocal(t, "./*.txt.gz", "")

@@ -28,11 +28,11 @@ type ExternalTail struct {
 	pause    time.Duration       // delay before the next listing
 }
 
-// An ExternalPosition identifies the files that have been read: all files modified before Before,
-// plus those in Files.
+// An ExternalPosition identifies the files that have been read: all files modified earlier than the
+// Before field, plus those listed in Files.
 type ExternalPosition struct {
 	Before time.Time
-	Files  map[string]ExternalFile `json:",omitempty"` // by URL
+	Files  map[string]ExternalFile `json:",omitempty"` // keyed by URL
 }
 
 // An ExternalFile identifies the version of a file that was read.
@@ -41,8 +41,8 @@ type ExternalFile struct {
 	Modified time.Time
 }
 
-// lateFileTime is how long after its modification time a file may first appear. A large object's
-// modification time is the start of its upload.
+// lateFileTime is the maximum delay between a file's modification time and its first appearance in
+// a listing. A large object's modification time is the start of its upload.
 const lateFileTime = 7 * 24 * time.Hour
 
 // Limits on the input of one epoch. An epoch always reads at least one file, however large.
@@ -51,7 +51,8 @@ const (
 	maxEpochBytes = 1 << 30
 )
 
-// NewExternalTail returns a tail that follows the files of path, starting at the given position.
+// NewExternalTail returns a tail that follows the files that match path, starting at the given
+// position.
 func NewExternalTail(
 	s *places.Store, path string, of connector.Table, from Positions, notice func(string),
 ) *ExternalTail {

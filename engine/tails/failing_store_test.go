@@ -100,7 +100,8 @@ func TestNewFileWithoutFormat(t *testing.T) {
 	}
 }
 
-// Unread rows are found again by the next poll, even if the file has not changed.
+// Rows that were found but not marked as read are found again by the next poll, even if the file
+// has not changed.
 func TestUnreadRangeIsFoundAgain(t *testing.T) {
 	store, _, tail := followGated(t, "*.csv", "csv")
 	must(t, store.Append(t.Context(), "a.csv", []byte("id\n1\n")))

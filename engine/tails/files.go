@@ -13,7 +13,8 @@ import (
 
 // Files implements FOLLOW for the file connectors of one script.
 type Files struct {
-	// CanWait lets DescribeStream record sources without rows for TakeAwaited.
+	// CanWait allows DescribeStream to record sources that have no rows yet. TakeAwaited reports
+	// them.
 	CanWait bool
 	// SuspendPlanning stops the planning timer while waiting for a pipe.
 	SuspendPlanning func() (resume func())
@@ -23,7 +24,7 @@ type Files struct {
 	NewTail func(path string, o connect.Options, from Positions) Tail
 
 	opener   *places.SessionOpener
-	pipes    map[string]*PipeTail // by path
+	pipes    map[string]*PipeTail // keyed by path
 	awaited  []awaitedSource
 	begun    []string
 	replaced replacedFiles
@@ -78,8 +79,8 @@ func (f *Files) Follow(ctx context.Context, r connector.FollowRequest) (connecto
 	return fl, nil
 }
 
-// A follower adapts a Tail to connector.Follower. Its splits carry no data. Instead, Pin records
-// their file ranges in the opener.
+// A follower adapts a Tail to connector.Follower. Its splits carry no data. Instead, its Pin method
+// records their file ranges in the opener.
 type follower struct {
 	tail   Tail
 	files  *Files

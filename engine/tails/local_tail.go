@@ -19,7 +19,8 @@ import (
 const maxEpochBytesOfFile = 256 << 20
 
 // minBytesReadUnchecked is the amount of new data above which an epoch skips the preliminary scan
-// for the last complete row, provided that it can report its end position afterward.
+// for the last complete row. The scan is skipped only if the epoch can report its end position
+// afterward.
 const minBytesReadUnchecked = 4 << 20
 
 // A LocalTail follows local files. It implements Tail.
@@ -52,8 +53,8 @@ func (n *unreadContent) Rest(off int64) {
 	n.rest = min(n.rest, off)
 }
 
-// NewLocalTail returns a tail that follows the files of path, starting at the given position. If
-// exactEnds is set, an epoch's end offsets are determined before it runs.
+// NewLocalTail returns a tail that follows the files that match path, starting at the given
+// position. If exactEnds is set, an epoch's end offsets are determined before it runs.
 func NewLocalTail(
 	path string, of connector.Table, exactEnds bool, from Positions, notice func(string),
 ) (*LocalTail, error) {

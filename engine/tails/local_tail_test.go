@@ -15,8 +15,8 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// Each poll finds all complete unread rows, including those from earlier polls that were not
-// consumed, and the last row of an ended file.
+// Each poll finds all complete unread rows, including rows that earlier polls found but did not
+// consume. It also finds the last row of a file that has ended.
 func TestLocalTail(t *testing.T) {
 	t.Chdir(t.TempDir())
 	add := func(name, text string) {

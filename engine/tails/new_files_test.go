@@ -40,7 +40,7 @@ func TestEpochFiles(t *testing.T) {
 	}
 }
 
-// New keys are reported once. Checks run at most once per second and stop after about a hundred
+// New keys are reported once. The checks run at most once per second and stop after about a hundred
 // keys.
 func TestNewKeyNotices(t *testing.T) {
 	now := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
@@ -82,8 +82,8 @@ func TestNewKeyNotices(t *testing.T) {
 	}
 }
 
-// A new file must share a column and the delimiters with the earlier files. Extra columns are
-// reported once.
+// A new file must have the same delimiters as the earlier files and share at least one column with
+// them. Extra columns are reported once.
 func TestNewFiles(t *testing.T) {
 	var told []string
 	l := newFileChecker{

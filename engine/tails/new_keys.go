@@ -63,8 +63,8 @@ func (k *newKeyWatcher) checkFirstRows(in scan.Input, p FileRange, o connect.Opt
 		p.Name, strings.Join(keys, ", "), keys[0]))
 }
 
-// jsonObjects yields the rows in text that are objects. The rows are lines, or the elements of a
-// JSON document.
+// jsonObjects yields the rows in the text that are JSON objects. A row is either a line or an
+// element of a JSON document.
 func jsonObjects(text []byte, format string) iter.Seq[map[string]json.RawMessage] {
 	return func(yield func(map[string]json.RawMessage) bool) {
 		if format == "json" {

@@ -19,7 +19,7 @@ import (
 
 const (
 	keptHeadBytes   = 64 << 10 // leading bytes that are retained, because they may hold a header
-	maxWaitingBytes = 16 << 20 // unread bytes at which the writer is blocked; one long row may exceed it
+	maxWaitingBytes = 16 << 20 // the writer blocks at this many unread bytes; one long row may exceed it
 )
 
 // A PipeTail follows a pipe or terminal. It reads ahead of the query and buffers only the bytes
@@ -41,7 +41,7 @@ type PipeTail struct {
 	space         chan struct{} // signaled when the buffer may have space again
 	looked        int64         // size seen by the last FindNewRanges
 	taken         int64         // end of the range from the last FindNewRanges
-	rowIncomplete bool          // window holds only part of a row and may exceed maxWaitingBytes
+	rowIncomplete bool          // the window holds only part of a row and may exceed maxWaitingBytes
 }
 
 // NewPipeTail starts reading a pipe. The caller must close the result.
@@ -94,8 +94,8 @@ func (p *PipeTail) signalSpace() {
 	}
 }
 
-// state returns the number of bytes received and whether the pipe has ended. The channel is closed
-// when either changes.
+// state returns the number of bytes received and whether the pipe has ended. The returned channel
+// is closed when either changes.
 func (p *PipeTail) state() (size int64, ended bool, change chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -113,9 +113,9 @@ func (p *PipeTail) readError() error {
 }
 
 // WaitForFirstRows waits for the rows from which the columns are inferred: the first row and any
-// that arrive shortly after it. If they are not enough, the caller calls it again with seen set to
-// the previous PipeHead.Seen, to wait for more. The returned options include the detected format if
-// o does not specify one.
+// that arrive shortly after it. To wait for more rows, call it again and pass the previous
+// PipeHead.Seen as the seen argument. The returned options include the detected format if o does
+// not specify one.
 func (p *PipeTail) WaitForFirstRows(ctx context.Context, o connect.Options, seen int64) (PipeHead, error) {
 	if p.closed {
 		return PipeHead{}, places.ReadTwiceError(p.path)

@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// unreadReplaced returns the unread range of a generation that was replaced or removed.
-// info.Generation is then a later generation, or 0 after a removal. Once the old generation is
+// unreadReplaced returns the unread range of a file generation that was replaced or removed. In
+// that case info.Generation is a later generation, or 0 after a removal. Once the old generation is
 // fully read, r advances to the next one. Reading continues after the rows that both generations
 // share, or from the start if they share none.
 func (t *StoreTail) unreadReplaced(
@@ -110,7 +110,8 @@ func (t *StoreTail) hasReadRows(ctx context.Context, r *StoreFilePosition, now s
 	return f.Info().Generation == now.Generation && r.Tail.Matches(f), f.Close()
 }
 
-// beginsWith reports whether f is a prefix of next. It compares only the first and last bytes of f.
+// beginsWith reports whether f is a prefix of the next generation. It compares only the first and
+// last bytes of f.
 func beginsWith(next, f *sdfs.File) bool {
 	size := f.Size()
 	return next.Size() >= size && equalBytes(f, next, 0, min(comparedBytes, size)) &&
@@ -127,8 +128,8 @@ func equalBytes(a, b io.ReaderAt, from, to int64) bool {
 	return n == len(one) && m == len(two) && bytes.Equal(one, two)
 }
 
-// maxReplacedContents limits how many replaced generations of a file one poll looks for. Older
-// generations are not retained.
+// maxReplacedContents limits the number of replaced generations of a file that one poll looks up.
+// Older generations are not retained.
 const maxReplacedContents = 100
 
 func (t *StoreTail) openLastGeneration(ctx context.Context, r *StoreFilePosition) (*sdfs.File, error) {

@@ -37,7 +37,7 @@ func TestReplacedBySameRows(t *testing.T) {
 	wantRanges(t, tail, "a.csv 5-7")
 }
 
-// rememberingByName serves earlier generations under only one name.
+// rememberingByName is a backend that serves earlier generations under only one file name.
 type rememberingByName struct {
 	remembering
 	name string
@@ -50,8 +50,8 @@ func (b *rememberingByName) OpenLastGeneration(ctx context.Context, l sdfs.LastG
 	return b.remembering.OpenLastGeneration(ctx, l)
 }
 
-// The rest of a replaced generation is read under its saved name, or under the path if no name was
-// saved.
+// The unread part of a replaced generation is read under its saved name, or under the path if no
+// name was saved.
 func TestNameOfReplacedContent(t *testing.T) {
 	for noted, name := range map[string]string{"old.csv": "old.csv", "": "a.csv"} {
 		b := &rememberingByName{remembering{contents: []string{"id\n1\n2\n", "id\n9\n"}}, name}

@@ -10,8 +10,8 @@ import (
 )
 
 // replacedFiles detects a followed file that is repeatedly rewritten in full, such as another
-// query's updating result. All rows of every version would count as new. Rotation is not counted,
-// because a rotated file still exists under another name.
+// query's updating result. All rows of every version would count as new. Rotation does not count as
+// a rewrite, because a rotated file still exists under another name.
 type replacedFiles struct {
 	last     map[string]fs.FileInfo // each file's identity when it was last read from the start, by name
 	times    map[string]int
@@ -54,7 +54,7 @@ func (r *replacedFiles) recordRead(name string) string {
 func isInDir(file fs.FileInfo, folder string) bool {
 	entries, err := os.ReadDir(folder)
 	if err != nil {
-		return true // unknown; assume rotation
+		return true // cannot be determined, so assume rotation
 	}
 	for _, e := range entries {
 		if info, err := e.Info(); err == nil && os.SameFile(info, file) {

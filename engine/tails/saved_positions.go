@@ -18,8 +18,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// SavedPositions holds the positions of a stream's sources, by path, in checkpoint format. Each
-// file connector has a separate section, for compatibility with released versions.
+// SavedPositions holds the positions of a stream's sources in checkpoint format, keyed by path.
+// Each file connector has a separate section, for compatibility with earlier releases.
 type SavedPositions struct {
 	Local, Store, External, Sources map[string]connector.Position `json:",omitempty"`
 }
@@ -39,7 +39,7 @@ func (s *SavedPositions) section(path string) *map[string]connector.Position {
 // Position returns the position of a path, or nil.
 func (s *SavedPositions) Position(path string) connector.Position { return (*s.section(path))[path] }
 
-// SetPosition records the position of a path, unless it is nil.
+// SetPosition records the position of a path, unless the position is nil.
 func (s *SavedPositions) SetPosition(path string, p connector.Position) {
 	if section := s.section(path); p != nil {
 		if *section == nil {
@@ -76,9 +76,9 @@ func decodePosition(path string, p connector.Position) (from Positions, _ error)
 	return from, nil
 }
 
-// MoveToStore rewrites the positions after the files were copied to another store. before and now
-// map names to files in the old and the new store. A file from a different generation counts as
-// replaced.
+// MoveToStore rewrites the positions after the files were copied to another store. The before and
+// now arguments map names to files in the old and the new store, respectively. A file from a
+// different generation counts as replaced.
 func (s *SavedPositions) MoveToStore(before, now map[string]sdfs.FileInfo) error {
 	for path, p := range s.Store {
 		var list, moved []StoreFilePosition

@@ -17,8 +17,8 @@ import (
 
 // A StoreTail follows stored files. It identifies files by ID rather than by name. When a file is
 // replaced, it reads the old contents to the end and then the new contents from the start. It also
-// finishes reading a file that is removed or renamed to a name outside the path. It implements
-// Tail.
+// finishes reading a file that is removed or renamed so that it no longer matches the path. It
+// implements Tail.
 type StoreTail struct {
 	store   *places.Store
 	path    string
@@ -28,33 +28,33 @@ type StoreTail struct {
 	keys    newKeyWatcher
 	later   newFileChecker
 
-	known map[uint64]*StoreFilePosition // by file ID
+	known map[uint64]*StoreFilePosition // keyed by file ID
 	taken []*StoreFilePosition
 	held  []*sdfs.File  // replaced or removed generations that the epoch is reading
 	pause time.Duration // delay before the next poll
-	ends  bool          // draining, so a final row without a newline counts
+	ends  bool          // the query is draining, so a final row needs no newline
 }
 
 // A StoreFilePosition is the read position in a stored file.
 type StoreFilePosition struct {
 	ID, Generation uint64
-	Name           string `json:",omitempty"` // Name, Version and size are the last values seen
+	Name           string `json:",omitempty"` // Name, Version and size hold the most recently seen values
 	Version        uint64 `json:",omitempty"`
 	From           int64  // start of the next range
 	Lines          int64  // newlines before From; 0 if not counted
 	// fingerprint of the bytes before From, to compare with a replacement
 	Tail *follow.FileFingerprint `json:",omitempty"`
-	// fully read and renamed away; retained in case it returns
+	// fully read and renamed out of the path; kept in case it is renamed back
 	Away bool `json:",omitempty"`
 
 	size   int64                   // 0 if not seen yet
 	halted uint64                  // version known to have no more complete rows
 	to     int64                   // end of the range from the last FindNewRanges
-	toTail *follow.FileFingerprint // fingerprint of the bytes before to
+	toTail *follow.FileFingerprint // fingerprint of the bytes before the end of that range
 }
 
-// NewStoreTail returns a tail that follows the files of path, starting at the given position. watch
-// corresponds to engine.Job.Watch.
+// NewStoreTail returns a tail that follows the files that match path, starting at the given
+// position. The watch argument corresponds to engine.Job.Watch.
 func NewStoreTail(
 	s *places.Store, path string, of connector.Table, from Positions, watch func() func(context.Context) error,
 	notice func(string),
@@ -76,7 +76,7 @@ func NewStoreTail(
 // A storePoll is the result of one poll.
 type storePoll struct {
 	ended, ranges []FileRange
-	names         map[string]bool // names in ranges; a second file with the same name waits for the next poll
+	names         map[string]bool // names already in the poll; a second file with the same name waits for the next poll
 }
 
 func (t *StoreTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
@@ -122,8 +122,8 @@ func (t *StoreTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
 	return append(l.ended, l.ranges...), nil
 }
 
-// pollFile finds the next readable range of a file and reports whether there is one. If last is
-// set, no more rows are expected in the file.
+// pollFile finds the next readable range of a file and reports whether there is one. If the last
+// flag is set, no more rows are expected in the file.
 func (t *StoreTail) pollFile(
 	ctx context.Context, l *storePoll, r *StoreFilePosition, info sdfs.FileInfo, last bool,
 ) (more bool, err error) {

@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// Each poll finds the complete new rows despite renames, and reports which names have ended.
+// Each poll finds the complete new rows, even if files are renamed, and reports which files have
+// ended.
 func TestFilesOfStore(t *testing.T) {
 	at := places.NewStore(sdfs.Config{FS: disks.New()}, nil, false)
 	store, err := at.Open(t.Context())

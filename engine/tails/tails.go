@@ -27,7 +27,7 @@ type Tail interface {
 	SkipPresent(ctx context.Context) error
 	// WaitForChange blocks until FindNewRanges may find new data.
 	WaitForChange(ctx context.Context) error
-	// SavePosition stores the current read position in to.
+	// SavePosition stores the current read position in the given Positions.
 	SavePosition(path string, to Positions)
 	// Lag returns the number of unread bytes and the number of files that may still have rows.
 	Lag() (bytes int64, files int)
@@ -43,7 +43,7 @@ type FileRange struct {
 	Last     bool              // no more data is expected after this range
 	Growing  scan.GrowingInput // non-nil if the last row may be incomplete
 
-	ID, Generation uint64 // identify a stored file; Open is nil in that case
+	ID, Generation uint64 // these identify a stored file, in which case Open is nil
 	Left           bool   // the file has since been replaced or removed
 	Version        string // version of a remote file, which has no ID
 }

@@ -24,14 +24,14 @@ type Edge struct {
 	consumers int
 	remote    RemoteEdges
 	common    []*pipe  // one per local consumer, shared by all producers
-	spools    []*spool // one per consumer; replaces common
+	spools    []*spool // one per consumer; used instead of the common queues
 	inlets    returnedInlets
-	separate  [][]*pipe // [consumer][producer], if producers must be kept separate
+	separate  [][]*pipe // indexed by consumer, then producer, if producers must be kept separate
 }
 
 // New creates the queues of an edge with the given numbers of producer and consumer tasks. All
-// tasks are local unless remote specifies otherwise. Batches buffered in spools count against
-// budget.
+// tasks are local unless the remote argument specifies otherwise. Batches buffered in spools count
+// against the budget.
 func New(spec dag.Edge, producers, consumers int, remote RemoteEdges, mem memory.Allocator, budget *op.Memory) *Edge {
 	e := &Edge{spec: spec, mem: mem, producers: producers, consumers: consumers, remote: remote}
 	if spec.Spool {
@@ -113,7 +113,7 @@ func (e *Edge) Sender(task int) Sender {
 	panic(fmt.Sprintf("unknown exchange kind %q in a checked graph", e.spec.Kind))
 }
 
-// outlet returns the path from a producer to a consumer.
+// outlet returns the connection from a producer to a consumer.
 func (e *Edge) outlet(producer, consumer int) outlet {
 	switch {
 	case e.spools != nil:
@@ -126,7 +126,7 @@ func (e *Edge) outlet(producer, consumer int) outlet {
 	return e.common[consumer]
 }
 
-// outletsToAll returns the paths from a producer to all consumers.
+// outletsToAll returns the connections from a producer to all consumers.
 func (e *Edge) outletsToAll(producer int) multiSender {
 	var to []outlet
 	for c := range e.consumers {

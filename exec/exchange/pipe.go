@@ -30,7 +30,7 @@ type Sender interface {
 	// EndSplit announces that all rows of a split have been sent.
 	EndSplit(ctx context.Context, split int) error
 	// Fail sends the error that ended a split. A receiver that orders splits fails only if it
-	// reaches that split. Fail returns false if no receiver would get the error.
+	// reaches that split. Fail returns false if no receiver would see the error.
 	Fail(ctx context.Context, split int, cause error) bool
 	// Close signals the end of the stream. It is idempotent.
 	Close()
@@ -145,8 +145,8 @@ func (p *pipe) receive(ctx context.Context) (m Message, ok bool, err error) {
 	}
 }
 
-// orRemote returns m if ok is set. Otherwise all writers are done, and it returns any remaining
-// remote message.
+// orRemote returns m if ok is true. Otherwise all writers are done, and it returns the next
+// remaining remote message, if any.
 func (p *pipe) orRemote(m Message, ok bool) (Message, bool) {
 	if ok {
 		return m, true

@@ -13,7 +13,7 @@ import (
 // zero value means that all tasks are local. On a forward edge, each producer always runs in the
 // same process as its consumer.
 type RemoteEdges struct {
-	Producers, Consumers []bool // whether each task is local; nil means all are
+	Producers, Consumers []bool // whether each task is local; nil means that all are local
 
 	// Output returns the connection from a local producer to a remote consumer. It is called once
 	// for each pair.
@@ -55,8 +55,9 @@ type Inlet struct {
 }
 
 // Inlet returns the Inlet for a remote producer and a local consumer. It returns nil if the edge
-// has no such pair or the Inlet was already returned. The consumer's goroutine calls taken for each
-// message that it dequeues, after which the producer may send another. taken must not block.
+// has no such pair or the Inlet was already returned. The consumer's goroutine calls the taken
+// callback for each message that it dequeues, after which the producer may send another. The
+// callback must not block.
 func (e *Edge) Inlet(producer, consumer int, taken func()) *Inlet {
 	switch {
 	case producer < 0 || producer >= e.producers || consumer < 0 || consumer >= e.consumers,

@@ -108,8 +108,8 @@ func TestApart(t *testing.T) {
 		})
 }
 
-// A remote producer that exceeds its credit or sends after its end gets an error, and no memory
-// leaks.
+// A remote producer that exceeds its credit or sends after finishing gets an error, and no memory
+// is leaked.
 func TestCredit(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	for _, spec := range []dag.Edge{{Kind: dag.Gather}, {Kind: dag.BySplit}} {

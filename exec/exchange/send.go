@@ -95,8 +95,8 @@ func (m *multiSender) flow() op.Flow {
 	return op.Enough
 }
 
-// A hashSender routes each row to a receiver by the stable hash of its key. It uses the upper bits
-// of the hash, because the downstream hash tables use the lower bits.
+// A hashSender routes each row to a receiver by the stable hash of its key. It uses the highest
+// bits of the hash, because the downstream hash tables use lower ones.
 type hashSender struct {
 	multiSender
 	mem    memory.Allocator
@@ -143,7 +143,7 @@ func (h *hashSender) Send(ctx context.Context, b *op.Batch) (op.Flow, error) {
 		if err != nil {
 			return op.Enough, err
 		}
-		part.Split, part.Origin, part.OriginRows = -1, nil, nil // OriginRows would alias parts
+		part.Split, part.Origin, part.OriginRows = -1, nil, nil // OriginRows would alias the parts slices
 		if _, err := h.to[i].send(ctx, Message{Batch: part, Split: -1}); err != nil {
 			return op.Enough, err
 		}

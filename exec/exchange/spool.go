@@ -18,12 +18,12 @@ const maxSpoolMemory = 32 << 20
 type spool struct {
 	mem     memory.Allocator
 	budget  *op.Memory
-	account *op.Account // this spool's account in budget
+	account *op.Account // this spool's account in the budget
 
 	mu      sync.Mutex
 	queue   []queuedMessage // the oldest messages, in memory
 	bytes   int64
-	file    *spoolFile // the messages after queue, or nil
+	file    *spoolFile // the newer messages that were spilled, or nil
 	ended   bool
 	stopped bool
 	changed chan struct{} // wakes the reader; has capacity 1

@@ -62,8 +62,8 @@ func row(b *op.Batch, i int) string {
 	return strings.Join(out, "|")
 }
 
-// TestSpool writes far ahead of the reader, with the spool fitting in memory, partly spilling, and
-// having no memory budget at all.
+// TestSpool writes far ahead of the reader, with a spool that fits in memory, one that partly
+// spills, and one that has no memory budget at all.
 func TestSpool(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	for name, budget := range map[string]int64{"in memory": 0, "on disk": 1} {

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/exec/turns"
 )
 
-// WaitTime accumulates the time that a goroutine spends blocked on exchanges, under contexts
-// created by With.
+// WaitTime accumulates the time that a goroutine spends blocked on exchanges. It applies to
+// contexts created by its With method.
 type WaitTime struct{ Spent time.Duration }
 
 type waitingKey struct{}
@@ -37,14 +37,14 @@ func (w *TaskWaitTime) Total(now time.Time) time.Duration {
 
 type waitsKey struct{}
 
-// CountWaits returns a context whose waits are also added to w, in addition to any WaitTime. w may
-// be nil. Only one goroutine that uses the context may wait at a time.
+// CountWaits returns a context whose waits are added to w as well as to any WaitTime. w may be nil.
+// Only one goroutine that uses the context may wait at a time.
 func CountWaits(ctx context.Context, w *TaskWaitTime) context.Context {
 	return context.WithValue(ctx, waitsKey{}, w)
 }
 
-// StartWaitTimer counts the time until the returned function is called as wait time of the task in
-// ctx. The task releases its CPU slot in the meantime.
+// StartWaitTimer starts counting wait time for the task in ctx, until the returned function is
+// called. The task releases its CPU slot in the meantime.
 func StartWaitTimer(ctx context.Context) func() {
 	turn := turns.Of(ctx)
 	turn.Release()

@@ -15,7 +15,7 @@ const (
 	maxClaimWait = 2 * time.Second
 )
 
-// A claim covers memory that is about to be allocated without an account.
+// A claim covers memory that is about to be allocated outside of any op.Account.
 type claim struct {
 	bytes int64
 	made  time.Time
@@ -69,8 +69,8 @@ func (g *Governor) tryClaim(bytes int64) (ok bool, sampled <-chan struct{}) {
 	return true, nil
 }
 
-// claimedBytes drops the claims that a measurement at accurateAt already includes, and returns the
-// sum of the rest. g.mu must be held.
+// claimedBytes drops the claims that were already included in the measurement at time accurateAt,
+// and returns the sum of the rest. g.mu must be held.
 func (g *Governor) claimedBytes(accurateAt time.Time) (sum int64) {
 	for len(g.claims) > 0 && accurateAt.Sub(g.claims[0].made) >= claimLifetime {
 		g.claims = g.claims[1:]

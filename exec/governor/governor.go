@@ -8,9 +8,9 @@
 //   - Above 3/4 of the limit, operators spill and idle results move to disk
 //     (op.Memory.IsUnderPressure).
 //   - Above 7/8, new queries wait (Admit).
-//   - At the limit, accounts that grow get an *op.ExhaustedError.
-//   - Above 17/16, confirmed by a garbage collection, the largest queries are aborted (Track).
-//     Above 19/16, they are aborted without waiting for a collection.
+//   - At the limit, any account that tries to grow gets an *op.ExhaustedError.
+//   - Above 17/16, if a garbage collection confirms the usage, the largest queries are aborted
+//     (Track). Above 19/16, they are aborted without waiting for a collection.
 //
 // Code without an account requests permission before a large allocation (Claim, through package
 // headroom).
@@ -30,7 +30,7 @@ import (
 )
 
 // MinProcessBytes is the smallest limit for a whole process. A lower limit applies to the accounts
-// only, since an idle server already uses about a third of this.
+// only, since an idle server already uses about a third of this amount.
 const MinProcessBytes = 192 << 20
 
 // sampleInterval is how often the process is measured.
@@ -100,8 +100,8 @@ func (g *Governor) Memory() *op.Memory {
 	return g.memory
 }
 
-// CacheBytes returns the size for a cache whose preferred size is wanted. A server has a handful of
-// caches, and each gets at most 1/64 of the limit.
+// CacheBytes returns the size to use for a cache, given its preferred size. A server has a handful
+// of caches, and each gets at most 1/64 of the limit.
 func (g *Governor) CacheBytes(wanted int) int {
 	if g == nil {
 		return wanted

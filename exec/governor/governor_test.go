@@ -14,7 +14,8 @@ import (
 
 const mb = 1 << 20
 
-// fakeProcess reports the usage set by the test, plus garbage until a collection.
+// fakeProcess reports the usage set by the test, plus garbage that remains until the next
+// collection.
 type fakeProcess struct{ used, garbage atomic.Int64 }
 
 func (p *fakeProcess) measure() int64 { return p.used.Load() + p.garbage.Load() }
@@ -182,7 +183,7 @@ func TestBurstIsAdmittedGradually(t *testing.T) {
 				}
 			}()
 		}
-		// 124 MB are free below 7/8 of the limit, and each query counts as 16 MB.
+		// There are 124 MB free below the 7/8 threshold, and each query counts as 16 MB.
 		if synctest.Wait(); admitted.Load() < 6 || admitted.Load() > 8 {
 			t.Errorf("%d queries were admitted at once", admitted.Load())
 		}

@@ -10,13 +10,13 @@ import (
 	"github.com/rainsql/rainsql/expr/vec/offheap"
 )
 
-// A process is the subject of a governor's measurements. Only the governor's goroutine uses it.
+// A process is what a governor measures. Only the governor's goroutine uses it.
 type process interface {
 	// measure returns the bytes in use, excluding garbage.
 	measure() int64
 	// collect runs a garbage collection and reports whether it did. It skips the collection if the
-	// last one was too recent, or if nothing has changed and isUrgent is false. accounted is the
-	// total of all accounts.
+	// last one was too recent, or if nothing has changed and isUrgent is false. The accounted
+	// argument is the total of all accounts.
 	collect(accounted int64, isUrgent bool) bool
 }
 
@@ -24,7 +24,7 @@ type process interface {
 const executableBytes = 28 << 20
 
 // minCollectionPause is the minimum time between forced collections. The interval is extended so
-// that they take at most a tenth of the time.
+// that collections take at most a tenth of the time.
 const minCollectionPause = 100 * time.Millisecond
 
 // Indexes into goProcess.samples.
@@ -83,7 +83,7 @@ func (p *goProcess) adjustSoftLimit(needed, outside int64) {
 	const minRoom = 16 << 20
 	wanted := max(p.limit-outside, needed+max(minRoom, needed/8))
 	change := max(wanted-p.softLimit, p.softLimit-wanted)
-	if p.setsSoftLimit && change > wanted/32 { // each change stops the world
+	if p.setsSoftLimit && change > wanted/32 { // each change causes a stop-the-world pause
 		p.softLimit = wanted
 		debug.SetMemoryLimit(wanted)
 	}

@@ -27,7 +27,7 @@ const (
 
 // Admit waits until the process has enough memory for another query, and reserves memory for its
 // result buffers. It returns an *op.ExhaustedError if the wait times out. Otherwise the caller must
-// call release.
+// call the returned release function.
 func (g *Governor) Admit(ctx context.Context) (release func(), err error) {
 	if g == nil {
 		return func() {}, nil
@@ -55,9 +55,9 @@ func (g *Governor) Admit(ctx context.Context) (release func(), err error) {
 	}
 }
 
-// tryAdmit admits a query if the process would stay below ceiling. A query is always admitted if no
-// others are running, because waiting would free nothing. The warm-up estimate is only meant to
-// delay queries, so the last try ignores it.
+// tryAdmit admits a query if the process would stay below the ceiling. A query is always admitted
+// if no others are running, because waiting would free nothing. The warm-up estimate is only meant
+// to delay queries, so the last attempt ignores it.
 func (g *Governor) tryAdmit(
 	buffers *op.Reservation, size, ceiling int64, isLastTry bool,
 ) (ok bool, changed <-chan struct{}) {
@@ -96,8 +96,9 @@ type query struct {
 	isAborted bool
 }
 
-// Track registers a running query until untrack is called. usage returns the bytes that it holds.
-// abort is called at most once, with an *op.ExhaustedError. Neither may block.
+// Track registers a running query until the returned untrack function is called. The usage callback
+// returns the bytes that the query holds. The abort callback is called at most once, with an
+// *op.ExhaustedError. Neither callback may block.
 func (g *Governor) Track(usage func() int64, abort func(error)) (untrack func()) {
 	if g == nil {
 		return func() {}
@@ -113,8 +114,9 @@ func (g *Governor) Track(usage func() int64, abort func(error)) (untrack func())
 	}
 }
 
-// abortLargest aborts the largest queries until their combined usage reaches excess, counting
-// queries that were aborted earlier and are still stopping. It never aborts small queries.
+// abortLargest aborts the largest queries until their combined usage covers the excess. Queries
+// that were aborted earlier and are still stopping count toward that total. It never aborts small
+// queries.
 func (g *Governor) abortLargest(excess int64) {
 	type candidate struct {
 		*query

@@ -26,11 +26,11 @@ type Merge struct {
 	at      []int       // index of the next row in each batch
 	heap    []int       // min-heap of the unfinished streams, by next row
 	begun   bool
-	compare [][]func(i, j int) int // [p][q], for the current batches of p and q
+	compare [][]func(i, j int) int // compare[p][q] compares rows in the current batches of streams p and q
 }
 
-// New returns a merge of n streams. next returns the next batch of stream p, or nil at its end.
-// Batches must be non-empty and have no selection.
+// New returns a merge of n streams. The next callback returns the next batch of stream p, or nil at
+// the end of that stream. Batches must be non-empty and have no selection.
 func New(
 	n int, keys []dag.SortKey, mem memory.Allocator, next func(ctx context.Context, p int) (*op.Batch, error),
 ) *Merge {

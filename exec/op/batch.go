@@ -65,7 +65,7 @@ func (b *Batch) DenseColumns(mem memory.Allocator, columns []int) ([]arrow.Array
 func (b *Batch) Input() expr.Input { return expr.Input{Cols: b.Cols, Rows: b.Rows} }
 
 // Retain returns a new batch that shares b's columns and can be passed to another goroutine. The
-// selection is shared too, so it must not be modified once it is part of a batch.
+// selection is shared too, so a batch's selection must never be modified.
 func (b *Batch) Retain() *Batch {
 	c := *b
 	c.Cols = append([]arrow.Array(nil), b.Cols...)
@@ -122,8 +122,8 @@ func (b *Batch) Take(mem memory.Allocator, rows []int32) (*Batch, error) {
 	return out, nil
 }
 
-// Gather returns the selected rows of the given columns as a batch without a selection. The other
-// columns are nil.
+// Gather returns the selected rows of the given columns as a batch without a selection. All other
+// columns of the result are nil.
 func (b *Batch) Gather(mem memory.Allocator, cols []int) (*Batch, error) {
 	out := b.WithColumns(make([]arrow.Array, len(b.Cols)))
 	for _, c := range cols {
@@ -172,7 +172,8 @@ func (b *Batch) WithColumns(cols []arrow.Array) *Batch {
 	return out
 }
 
-// Locate adds the file and line to an error about a row of b, if the row's origin is known.
+// Locate adds the file name and line number to an error about a row of b, if the row's origin is
+// known.
 func (b *Batch) Locate(err error) error {
 	var re *expr.RowError
 	if !errors.As(err, &re) {

@@ -12,7 +12,7 @@ type tenthLines struct{}
 
 func (tenthLines) Locate(row int) (string, int64) { return "a.csv", 10 * int64(row) }
 
-// Locate adds the line to a row error, but not for a row outside the batch.
+// Locate adds the line number to a row error, unless the row is outside the batch.
 func TestLocate(t *testing.T) {
 	whole, chosen := &Batch{Origin: tenthLines{}}, &Batch{Origin: tenthLines{}, OriginRows: []int32{4, 7}}
 	for _, c := range []struct {

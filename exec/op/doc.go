@@ -8,8 +8,8 @@
 //
 //   - types.Type is a value's logical type, and the Arrow type is its memory layout. STRING columns
 //     are either dictionary codes or views into the file chunk that they were read from. Strings
-//     are copied only when an operator retains them (a sort or a group key), or when a few rows
-//     would keep a whole chunk alive at an exchange.
+//     are copied only when an operator retains them (in a sort or as a group key), or when a few
+//     rows would keep a whole chunk alive at an exchange.
 //   - A batch has an optional selection, so FILTER copies nothing. A batch passed to Push is
 //     borrowed, and its creator releases it. Freed memory is reused by the query's later batches
 //     (expr/vec/recycle). End-to-end tests overwrite freed memory and use a checked allocator that

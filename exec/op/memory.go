@@ -17,7 +17,7 @@ import (
 // concurrent use.
 type Memory struct {
 	limit       int64
-	isServerCap bool      // limit is the server's cap, which settings cannot raise
+	isServerCap bool      // the limit is the server's cap, which settings cannot raise
 	all         *Memory   // the budget shared by all queries, or nil
 	local       memoryUse // usage of the local accounts
 	remote      memoryUse // usage on other nodes, from SetRemoteUsage
@@ -28,7 +28,7 @@ type Memory struct {
 	// The remaining fields are used only by the budget of a whole process.
 	processLimit int64               // 0 if the process is not measured
 	overhead     atomic.Int64        // bytes used by the process outside of any account
-	smallHeld    atomic.Int64        // bytes held by shares for which IsSmall is true
+	smallHeld    atomic.Int64        // bytes held by small queries; see IsSmall
 	queue        *semaphore.Weighted // limits the bytes held through ReserveQueued
 }
 
@@ -43,9 +43,9 @@ func (m *memoryUse) updatePeak(used int64) {
 // NewMemory returns a budget of limit bytes. A limit of 0 means no limit.
 func NewMemory(limit int64) *Memory { return &Memory{limit: limit} }
 
-// NewProcessMemory returns the budget shared by all work in a process. The accounts may hold limit
-// bytes in total. They also fail to grow if their total plus the overhead would exceed
-// processLimit.
+// NewProcessMemory returns the budget shared by all work in a process. The accounts may hold up to
+// limit bytes in total. In addition, an account cannot grow if that total plus the overhead would
+// exceed processLimit.
 func NewProcessMemory(limit, processLimit int64) *Memory {
 	return &Memory{limit: limit, processLimit: processLimit, queue: semaphore.NewWeighted(limit / 2)}
 }
@@ -66,8 +66,8 @@ func (m *Memory) IsUnderPressure() bool {
 	return m != nil && m.processLimit > 0 && m.ProcessUsage() > m.processLimit-m.processLimit/4
 }
 
-// Share returns a budget for one query whose usage also counts against m. Its limit is the lower of
-// maxBytes and requested, where 0 means no limit. The caller must call Close.
+// Share returns a budget for one query. Its usage also counts against m. Its limit is the lower of
+// maxBytes and the requested limit, where 0 means no limit. The caller must call Close.
 func (m *Memory) Share(maxBytes, requested int64) *Memory {
 	if requested > 0 && (maxBytes <= 0 || requested < maxBytes) {
 		return &Memory{limit: requested, all: m}
@@ -75,7 +75,7 @@ func (m *Memory) Share(maxBytes, requested int64) *Memory {
 	return &Memory{limit: maxBytes, isServerCap: true, all: m}
 }
 
-// Close releases any bytes that the accounts of a share still hold.
+// Close releases any bytes that are still held by the accounts of a budget returned by Share.
 func (m *Memory) Close() {
 	if m.all != nil {
 		held := m.local.used.Swap(0) // the accounts are no longer in use
@@ -106,8 +106,9 @@ func (m *Memory) adjustHeld(bytes int64, operator string, holds int64) error {
 }
 
 // Large queries can take all memory and hold it while a client is slow. To keep them from blocking
-// all other queries, a query that holds at most 1/maxLittleShare of the limit may exceed the limit
-// by 1/spareMemoryShare. A query that holds at most tinyBytes may exceed it by twice that.
+// all other queries, small queries get some spare memory. A query that holds at most
+// 1/maxLittleShare of the limit may exceed the limit by 1/spareMemoryShare. A query that holds at
+// most tinyBytes may exceed it by twice as much.
 const (
 	maxLittleShare   = 64
 	spareMemoryShare = 16
@@ -118,7 +119,7 @@ const (
 // limit.
 func (m *Memory) IsSmall(bytes int64) bool { return bytes <= m.limit/maxLittleShare }
 
-// trackSmall updates smallHeld when a share's usage changes from before to after.
+// trackSmall updates smallHeld when a query's usage changes, given its old and new usage.
 func (m *Memory) trackSmall(before, after int64) {
 	var change int64
 	if m.IsSmall(before) {
@@ -132,21 +133,21 @@ func (m *Memory) trackSmall(before, after int64) {
 	}
 }
 
-// isExceeded reports whether a query must stop growing. used is the query's usage, and together is
-// the usage of all queries.
+// isExceeded reports whether a query must stop growing. The used argument is the query's usage, and
+// the together argument is the usage of all queries.
 func (m *Memory) isExceeded(together, used int64) bool {
 	if m.limit <= 0 {
 		return false
 	}
 	limit, processLimit, overhead := m.limit, m.processLimit, m.overhead.Load()
 	if m.IsSmall(used) {
-		// Large queries may be far past the limit until they fail. That must not consume the spare
-		// memory.
+		// Large queries may be far over the limit before they fail. Their excess must not use up
+		// the spare memory.
 		if m.smallHeld.Load() <= limit/spareMemoryShare {
 			return false
 		}
-		// Small queries must work even if the overhead alone, such as a large namespace, fills the
-		// process.
+		// Small queries must work even if the overhead alone fills the process, for example because
+		// of a large namespace.
 		overhead = min(overhead, processLimit/2)
 		limit += limit / spareMemoryShare
 		processLimit += processLimit / spareMemoryShare
@@ -231,8 +232,8 @@ func (m *Memory) Hold(function string, more, all int64) error {
 // Recycled is the number of bytes of freed memory that a query keeps for reuse by later batches.
 const Recycled = 32 << 20
 
-// Allocator wraps mem for use by the query's operators and expressions. Those whose output can be
-// larger than their input check the budget before allocating.
+// Allocator wraps mem for use by the query's operators and expressions. If their output can be
+// larger than their input, they check the budget before allocating.
 func (m *Memory) Allocator(mem memory.Allocator) memory.Allocator {
 	return &vec.Limited{Allocator: mem, Budget: m, Function: "batch"}
 }
@@ -245,7 +246,7 @@ type Account struct {
 	held     int64
 }
 
-// Account opens an account. operator is the name used in errors.
+// Account opens an account. The operator name is used in error messages.
 func (m *Memory) Account(operator string) *Account { return &Account{memory: m, operator: operator} }
 
 // Set sets the number of bytes that the operator holds. It returns an *ExhaustedError if the

@@ -52,7 +52,7 @@ func TestShares(t *testing.T) {
 	}
 	x.Close()
 	for _, m := range []*Memory{a, b, less} {
-		m.Close() // even with open accounts
+		m.Close() // closing works even with open accounts
 	}
 	if server.Used() != 0 {
 		t.Errorf("%d bytes are held by nobody", server.Used())

@@ -57,7 +57,7 @@ type Env struct {
 // BatchRows returns the maximum number of rows that the operator should put in a batch.
 func (e *Env) BatchRows() int { return cmp.Or(e.batchRows, vec.MaxBatchRows) }
 
-// WithBatchRows returns an environment like e with the given BatchRows.
+// WithBatchRows returns an environment like e, but with the given maximum batch size.
 func (e *Env) WithBatchRows(rows int) *Env {
 	if rows == e.BatchRows() {
 		return e

@@ -25,7 +25,8 @@ type OutputFunc func(*Batch) error
 // Push implements Output.
 func (p OutputFunc) Push(_ context.Context, b *Batch) (Flow, error) { return More, p(b) }
 
-// DropColumn returns an Output that passes batches to out without the column at the given position.
+// DropColumn returns an Output that removes the column at the given position from each batch and
+// forwards the rest.
 func DropColumn(out Output, at int) Output { return &columnDropper{out, at} }
 
 type columnDropper struct {

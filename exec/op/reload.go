@@ -11,8 +11,8 @@ import (
 // further may need the whole budget, so its reload is exclusive: it waits for the query's other
 // reloads and blocks new ones. Otherwise, whether the query fits in memory would depend on timing.
 //
-// If BeginReload succeeds, the caller must call end, and must not wait for other tasks before doing
-// so.
+// If BeginReload succeeds, the caller must call the returned end function, and must not wait for
+// other tasks before doing so.
 func (m *Memory) BeginReload(ctx context.Context, exclusive bool) (end func(), err error) {
 	if m == nil {
 		return func() {}, nil

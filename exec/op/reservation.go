@@ -8,13 +8,13 @@ import (
 
 // Reservation holds part of a process's budget for memory outside of operators, such as a request
 // body or a prepared statement. Unlike an Account, it keeps its size when growing fails. It is safe
-// for concurrent use. A nil Reservation, which a nil budget returns, has no limit.
+// for concurrent use. A nil budget returns a nil Reservation, which has no limit.
 type Reservation struct {
 	mu      sync.Mutex
 	account *Account
 }
 
-// Reserve returns an empty reservation. purpose is the name used in errors. The caller must call
+// Reserve returns an empty reservation. The purpose is used in error messages. The caller must call
 // Release.
 func (m *Memory) Reserve(purpose string) *Reservation {
 	if m == nil {
@@ -26,9 +26,10 @@ func (m *Memory) Reserve(purpose string) *Reservation {
 // maxQueueWait bounds the wait in ReserveQueued, because the holders may be idle clients.
 const maxQueueWait = 10 * time.Second
 
-// ReserveQueued reserves a fixed number of bytes, such as an upload buffer. Large reservations
-// queue once they hold half of the budget in total. If all were admitted, none would have memory
-// for the rest of its work. If ReserveQueued succeeds, the caller must call release.
+// ReserveQueued reserves a fixed number of bytes, such as an upload buffer. Once large reservations
+// hold half of the budget in total, further ones wait in a queue. If all were admitted, none would
+// have memory left for the rest of its work. If ReserveQueued succeeds, the caller must call the
+// returned release function.
 func (m *Memory) ReserveQueued(ctx context.Context, purpose string, bytes int64) (release func(), err error) {
 	r := m.Reserve(purpose)
 	release = r.Release

@@ -2,8 +2,9 @@ package op
 
 import "sync/atomic"
 
-// SortProgress tracks the progress of a query's sorts as Done out of Rows. Each row counts twice:
-// once when it is sorted and once when it is emitted. Both counters only increase.
+// SortProgress tracks the progress of a query's sorts in two counters, Done and Rows (the total).
+// Each row counts twice: once when it is sorted and once when it is emitted. Both counters only
+// increase.
 type SortProgress struct{ Rows, Done atomic.Int64 }
 
 // Start adds n rows to the total and returns a function that records how many of them are done.

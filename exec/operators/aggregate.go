@@ -16,10 +16,10 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Aggregate groups rows by key and computes aggregates. It runs either as a complete aggregation or
-// as the partial, combine or final step of one. Groups are emitted in order of first appearance.
-// When there is no memory for more groups, the rows of new groups are spilled to disk. If the
-// groups in the table keep growing, they are spilled too.
+// Aggregate groups rows by key and computes aggregates. It performs either a complete aggregation
+// or one step (partial, combine or final) of a multi-step aggregation. Groups are emitted in order
+// of first appearance. When there is no memory for more groups, the rows of new groups are spilled
+// to disk. If the groups in the table keep growing, they are spilled too.
 type Aggregate struct {
 	spec    *dag.Aggregate
 	env     *op.Env
@@ -35,7 +35,7 @@ type Aggregate struct {
 	level   int                  // recursion depth of spilling
 	rows    int                  // partial step: rows seen since the last flush
 	passes  bool                 // partial step: keys are mostly unique, so skip grouping
-	counts  bool                 // only counts rows, so a batch may claim more rows than fit in memory
+	counts  bool                 // the operator only counts rows, so a batch may report more rows than fit in memory
 }
 
 // An aggregateState holds the accumulator and input evaluators of one aggregate call.
@@ -43,7 +43,7 @@ type aggregateState struct {
 	call   *expr.AggCall
 	at     []int // indexes of the call's arguments in sharedInputs
 	filter *expr.Evaluator
-	inputs evaluators // arguments evaluated after filter; not shared
+	inputs evaluators // arguments that are evaluated after the filter; not shared
 	acc    expr.Accumulator
 }
 
@@ -151,8 +151,8 @@ func (a *Aggregate) countRows(rows int) error {
 	return nil
 }
 
-// maxPartialGroups is the number of groups at which a partial aggregation flushes. More would not
-// fit in a core's cache, and the final step merges them anyway.
+// maxPartialGroups is the number of groups at which a partial aggregation flushes. More groups
+// would not fit in a core's cache, and the final step merges them anyway.
 const maxPartialGroups = 1 << 17
 
 // groupBytes returns the memory used by the table and the accumulators.
@@ -188,7 +188,7 @@ func (a *Aggregate) updateGroups(b *op.Batch) error {
 	return nil
 }
 
-// addRows adds rows to their groups. groups is the total number of groups.
+// addRows adds rows to their groups. The groups argument is the total number of groups.
 func (a *Aggregate) addRows(b *op.Batch, groups int) error {
 	defer a.inputs.releaseBatch()
 	if err := a.inputs.setBatch(b); err != nil {
@@ -243,8 +243,8 @@ func (c *aggregateState) update(b *op.Batch, groups []uint32, inputs *sharedInpu
 	return c.acc.Update(groupsOfRows(groups, b.Sel, sel), args)
 }
 
-// groupsOfRows returns the groups of the rows in sel. groups is parallel to all, which is a
-// superset of sel. A nil all means every row.
+// groupsOfRows returns the groups of the rows in sel. The groups slice is parallel to the all
+// slice, which is a superset of sel. If the all slice is nil, it stands for every row.
 func groupsOfRows(groups []uint32, all, sel []int32) []uint32 {
 	out := make([]uint32, len(sel))
 	if all == nil {
@@ -286,7 +286,7 @@ func (a *Aggregate) flush(ctx context.Context, out op.Output) error {
 	if n == 0 {
 		return nil
 	}
-	_ = a.account.Set(a.groupBytes()) // drop the scratch reservation; the results request it themselves
+	_ = a.account.Set(a.groupBytes()) // drop the scratch reservation; building the results requests it again
 	if err := a.table.PrepareKeys(); err != nil {
 		return err
 	}
@@ -332,7 +332,7 @@ func (a *Aggregate) aggregateColumns() (cols []arrow.Array, err error) {
 	return cols, nil
 }
 
-// emitInBatches pushes n rows in batches, calling part to get each batch's columns.
+// emitInBatches pushes n rows in batches, calling the part function to get each batch's columns.
 func (a *Aggregate) emitInBatches(
 	ctx context.Context, n int, out op.Output, part func(from, to int) []arrow.Array,
 ) error {

@@ -20,7 +20,8 @@ type evictedGroups struct {
 	calls []evictedAggregate
 }
 
-// evictedAggregate is the content of one accumulator. The first column is the group's new number.
+// evictedAggregate holds the spilled contents of one accumulator. The first column is the group's
+// new number.
 type evictedAggregate struct {
 	data     *rowstore.Partitions
 	isStates bool // the other columns are states rather than input rows

@@ -27,7 +27,7 @@ func (s smallBatches) Push(ctx context.Context, input int, b *op.Batch, out op.O
 }
 
 // TestEvictedGroups covers aggregation in one and in two steps, at several partition levels. Each
-// disk call fails once: the error must surface and all memory must be released.
+// disk call fails in turn. The error must be returned and all memory must be released.
 func TestEvictedGroups(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)

@@ -19,7 +19,7 @@ type sharedInputs struct {
 	evals  evaluators
 	reads  columnReads
 	batch  *op.Batch
-	owned  bool          // batch must be released
+	owned  bool          // the batch must be released
 	values []arrow.Array // nil until computed
 }
 

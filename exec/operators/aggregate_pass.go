@@ -15,7 +15,8 @@ import (
 const passedRowsBeforeRetry = 16 * maxPartialGroups
 
 // emitRowsAsGroups emits each row as its own group. The next step merges groups anyway, so when few
-// rows share a key, grouping them here would only double the work. It takes ownership of keys.
+// rows share a key, grouping them here would only double the work. It takes ownership of the key
+// columns.
 func (a *Aggregate) emitRowsAsGroups(
 	ctx context.Context, b *op.Batch, keys []arrow.Array, out op.Output,
 ) (op.Flow, error) {

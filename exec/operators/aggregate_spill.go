@@ -15,13 +15,12 @@ import (
 
 // spillIfShort is called after each batch. When memory is short, the table first stops taking new
 // groups, which is enough for states of a fixed size. If its groups keep growing (lists, distinct
-// values), they are evicted. The query fails only if a group that is alone in the table is too
-// large.
+// values), they are evicted. The query fails only if a single group is too large on its own.
 func (a *Aggregate) spillIfShort() (err error) {
 	bytes := a.groupBytes()
 	divisible := a.canPartition() && a.table.Len() > 1
 	reserved := bytes
-	if divisible { // only then can spilling free memory for the results
+	if divisible { // spilling can free memory for the results only if the rows can be partitioned
 		reserved += a.scratchBytes()
 	}
 	switch {

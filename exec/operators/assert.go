@@ -51,7 +51,8 @@ func (a *Assert) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (o
 // value.
 const maxShownRows, maxShownBytes = 5, 100
 
-// assertionError describes the selected rows of b that are not in passing, which must be sorted.
+// assertionError describes the selected rows of b that failed the assertion. The passing slice
+// lists the other rows and must be sorted.
 func (a *Assert) assertionError(b *op.Batch, passing []int32) error {
 	var lines []string
 	first := -1

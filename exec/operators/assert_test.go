@@ -29,7 +29,7 @@ func TestAssertNamesRows(t *testing.T) {
 		name     string
 		numbers  []int64
 		selected []int32
-		at       string // where the error leads to
+		at       string // the location that the error reports
 		shown    string
 	}{
 		{"the first row", []int64{-1, 2, -3}, nil, "f.csv:100: ", "  n = -1\n  n = -3"},

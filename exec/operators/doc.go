@@ -1,6 +1,6 @@
-// Package operators implements the operators that tasks run, one per file. Joins and window
-// functions are in subpackages. The shared building blocks are in exec/internal: hashtable, sorter
-// and rowstore.
+// Package operators implements the operators that tasks run. Each operator has its own file. Joins
+// and window functions are in subpackages. The shared building blocks are in exec/internal:
+// hashtable, sorter and rowstore.
 //
 // When only the first rows of each key are needed (LIMIT … BY, DISTINCT ON, or a filter on
 // row_number or rank), the other rows are dropped before the sort (first_rows.go).
@@ -22,13 +22,13 @@
 //   - OVER partitions all rows by the hash of their PARTITION BY key, and merges the results by row
 //     position.
 //
-// Each operator may hold 1/32 of the limit, up to 4 MB, even if other operators have used all of
-// it. Otherwise it would spill row by row.
+// Each operator may hold 1/32 of the limit, up to 4 MB, even if other operators have used up the
+// limit. Otherwise it would spill row by row.
 //
 // Rows that must be processed together have to fit in memory: one group per task (such as a list or
 // the values of a median), the rows of one key in a join, one partition of OVER, and the build side
-// of an order-preserving join, such as the join for a subquery. logictest also runs every query
-// with spilling forced.
+// of an order-preserving join, such as the join for a subquery. The logictest suite also runs every
+// query with spilling forced.
 //
 // The values of count(DISTINCT x) … BY k need not fit in memory. The group-values rule groups the
 // rows by k and x first, which removes duplicates, and then by k. Each distinct x gets its own

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// firstBatchOnly counts batches and returns Enough for each.
+// firstBatchOnly counts batches and returns Enough for each one.
 type firstBatchOnly struct{ batches int }
 
 func (o *firstBatchOnly) Push(context.Context, *op.Batch) (op.Flow, error) {

@@ -29,8 +29,8 @@ type operatorMaker struct {
 	expressions int // cumulative number of expressions, including this operator's
 }
 
-// everyOperator returns every kind of operator, in every mode, over a type. Each expression is
-// passed through change.
+// everyOperator returns every kind of operator, in every mode, for a given value type. Each
+// expression is passed through the change function.
 func everyOperator(t *testing.T, d domain, change func(expr.Expr) expr.Expr) (list []operatorMaker) {
 	t.Helper()
 	expressions := 0

@@ -19,7 +19,7 @@ type Exec struct {
 	process connect.Process
 }
 
-// NewExec returns the operator that spec describes. start launches the program.
+// NewExec returns the operator that spec describes. The start function launches the program.
 func NewExec(spec *dag.Exec, start connect.StartProgram) *Exec {
 	return &Exec{spec: spec, start: start}
 }
@@ -31,7 +31,7 @@ func (e *Exec) Open(ctx context.Context, env *op.Env) (err error) {
 	return err
 }
 
-// errEnoughRows stops reading a process's output when no more rows are wanted.
+// errEnoughRows is returned to stop reading a process's output when no more rows are wanted.
 type errEnoughRows struct{}
 
 func (errEnoughRows) Error() string { return "no more rows are needed" }

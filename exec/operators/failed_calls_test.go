@@ -27,8 +27,8 @@ type failingCalls struct {
 	failed bool // a call has failed in this run
 }
 
-// callersOfCall is the number of stack frames that identify a call site. It is enough to reach the
-// operator.
+// callersOfCall is the number of stack frames that identify a call site. This many frames are
+// enough to include the operator.
 const callersOfCall = 12
 
 func (f *failingCalls) next() error {
@@ -62,7 +62,7 @@ func (o *failingOutput) Push(ctx context.Context, b *op.Batch) (op.Flow, error) 
 	return o.to.Push(ctx, b)
 }
 
-// failingContext reports cancellation on one check, and on the follow-up check by context.Cause.
+// failingContext reports cancellation for only one check and the follow-up call to context.Cause.
 type failingContext struct {
 	context.Context
 	calls *failingCalls
@@ -158,8 +158,8 @@ func TestFailedCallsOfOperators(t *testing.T) {
 	}
 }
 
-// Operators that expand a batch into many rows, or work for long on buffered rows, notice
-// cancellation.
+// Operators notice cancellation while they expand a batch into many rows or do lengthy work on
+// buffered rows.
 func TestOperatorsAreCancelled(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)

@@ -21,8 +21,8 @@ type FirstRowsSpec struct {
 	Added int // if nonzero, the spec applies only if the operator adds this column
 }
 
-// KeepFirstRows wraps a sorting operator so that it drops rows that cannot be among the first
-// f.Most rows of their key before sorting. It returns the operator unchanged if the sort keys do
+// KeepFirstRows wraps a sorting operator so that, before sorting, it drops rows that cannot be
+// among the first f.Most rows of their key. It returns the operator unchanged if the sort keys do
 // not order the rows within a key, or if f.Most is large.
 func KeepFirstRows(sort op.Operator, f FirstRowsSpec) op.Operator {
 	const worth = 100
@@ -36,8 +36,8 @@ func KeepFirstRows(sort op.Operator, f FirstRowsSpec) op.Operator {
 	return sort
 }
 
-// A firstRowsFilter selects rows by the prefix of the first sort key that is not a key column (see
-// sorter.Prefixes). It may keep a few rows too many, but never too few.
+// A firstRowsFilter selects rows by comparing prefixes (see sorter.Prefixes) of the first sort key
+// that is not a key column. It may keep a few rows too many, but never too few.
 type firstRowsFilter struct {
 	FirstRowsSpec
 	sort    dag.SortKey

@@ -13,8 +13,8 @@ type Limit struct {
 	offset int64 // rows left to skip
 }
 
-// NewLimit returns an operator that skips offset rows and passes the next count rows, or all of
-// them if count is negative.
+// NewLimit returns an operator that skips the number of rows given by offset and then passes count
+// rows, or all remaining rows if count is negative.
 func NewLimit(count, offset int64) *Limit { return &Limit{count: count, offset: offset} }
 
 // Push implements op.Operator.

@@ -30,8 +30,8 @@ type LimitBy struct {
 	spilled *spilledLimit // nil while all keys fit in the table
 }
 
-// NewLimitBy returns an operator that skips the first skip rows of each key and passes the next
-// most rows.
+// NewLimitBy returns an operator that applies an offset (skip) and a limit (most) to the rows of
+// each key.
 func NewLimitBy(keys []int, most, skip int64) *LimitBy {
 	return &LimitBy{keys: keys, most: most, skip: skip}
 }
@@ -186,8 +186,8 @@ func (l *LimitBy) Finish(ctx context.Context, _ int, out op.Output) error {
 	return s.results.EmitMerged(ctx, out)
 }
 
-// finishPartition applies the limit to the spilled rows of a partition and passes the result to
-// put, in order.
+// finishPartition applies the limit to the spilled rows of a partition and passes the result to the
+// put callback, in order.
 func (l *LimitBy) finishPartition(ctx context.Context, i int, put func(*op.Batch) error) (err error) {
 	part := NewLimitBy(l.keys, l.most, l.skip)
 	part.level = l.level + 1

@@ -34,9 +34,9 @@ func differentRows(mem memory.Allocator, rows, numbers int) *op.Batch {
 	return b
 }
 
-// TestOperatorsAccountForMemory compares the memory that operators account for with what they have
-// allocated after all input. Retained batches must be counted too. With half of that memory,
-// operators must spill or fail.
+// TestOperatorsAccountForMemory compares the memory that operators account for with the memory that
+// they have allocated once all input is pushed. Retained batches must be counted too. With half of
+// that memory, operators must spill or fail.
 func TestOperatorsAccountForMemory(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)

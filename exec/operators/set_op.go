@@ -13,7 +13,7 @@ import (
 
 // SetOp implements INTERSECT and EXCEPT, with or without ALL. It reads its second input first, and
 // then passes or drops each row of the first input. Rows are compared as in grouping, so NULL
-// equals NULL. When there is no memory for more keys, the rows of new keys from both inputs are
+// equals NULL. When there is no memory for more keys, the rows with new keys in either input are
 // spilled to disk.
 type SetOp struct {
 	except, all bool
@@ -27,7 +27,8 @@ type SetOp struct {
 	enough      bool            // the output wants no more rows
 }
 
-// NewSetOp returns an EXCEPT operator if except is set, and an INTERSECT operator otherwise.
+// NewSetOp returns an EXCEPT operator if the except flag is set, and an INTERSECT operator
+// otherwise.
 func NewSetOp(except, all bool) *SetOp { return &SetOp{except: except, all: all} }
 
 // Open implements op.Operator.
@@ -82,7 +83,7 @@ func (s *SetOp) Push(ctx context.Context, input int, b *op.Batch, out op.Output)
 	return flow, err
 }
 
-// findGroups looks up the groups of n rows. If add is set, it adds new keys to the table.
+// findGroups looks up the groups of n rows. If the add flag is set, it adds new keys to the table.
 func (s *SetOp) findGroups(keys []arrow.Array, n int, add bool) error {
 	s.groups = vec.Scratch(s.groups, n)
 	if !add {

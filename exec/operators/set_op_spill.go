@@ -10,9 +10,9 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// spillIfShort is called after each batch. grown indicates whether the table may have grown. If
-// memory is short, it stops adding keys to the table, so equal rows are either all in memory or all
-// on disk.
+// spillIfShort is called after each batch. The grown flag indicates whether the table may have
+// grown. If memory is short, it stops adding keys to the table, so equal rows are either all in
+// memory or all on disk.
 func (s *SetOp) spillIfShort(grown bool, columns int) (err error) {
 	if !grown {
 		return nil

@@ -95,8 +95,8 @@ func runSetOp(
 	}
 }
 
-// countedSetOp is the reference implementation. Whether a row passes depends on the number of equal
-// rows on the other side and before it.
+// countedSetOp is the reference implementation. Whether a row passes depends on how many equal rows
+// precede it and how many are on the other side.
 func countedSetOp(t *testing.T, except, all bool, sides [2]*op.Batch, columns int) (out [][]any) {
 	t.Helper()
 	key := func(row []any) (k string) {

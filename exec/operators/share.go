@@ -19,7 +19,8 @@ type JointTargetSink struct {
 	rows    int64
 }
 
-// NewJointTargetSink returns an operator that writes columns to the part that open returns.
+// NewJointTargetSink returns an operator that writes columns to the part returned by the open
+// function.
 func NewJointTargetSink(columns []int, form TextForm, open func() (connect.TaskTarget, error)) *JointTargetSink {
 	return &JointTargetSink{columns: columns, form: form, open: open}
 }

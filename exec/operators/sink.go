@@ -28,7 +28,7 @@ type TextForm struct {
 	TimeZone string // time zone for TIMESTAMPs; "" means UTC
 }
 
-// setTimeZone replaces each column with a version in the time zone, and releases the original.
+// setTimeZone converts each column to the time zone, and releases the original column.
 func (f TextForm) setTimeZone(cols []arrow.Array) {
 	if f.TimeZone == "" {
 		return
@@ -39,7 +39,7 @@ func (f TextForm) setTimeZone(cols []arrow.Array) {
 	}
 }
 
-// NewSink returns an operator that writes columns to the sink that open returns.
+// NewSink returns an operator that writes columns to the sink returned by the open function.
 func NewSink(columns []int, form TextForm, open func() (connect.Sink, error)) *Sink {
 	return &Sink{columns: columns, form: form, open: open}
 }

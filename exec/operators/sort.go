@@ -21,7 +21,7 @@ type Sort struct {
 	account *op.Account
 }
 
-// NewSort returns an operator that sorts by keys.
+// NewSort returns an operator that sorts by the given keys.
 func NewSort(keys []dag.SortKey) *Sort { return &Sort{keys: keys} }
 
 // Open implements op.Operator.
@@ -96,7 +96,8 @@ func (s *Sort) Close() error {
 	return s.runs.Close()
 }
 
-// emitRows pushes the given rows of cols in batches, and reports the count so far to emitted.
+// emitRows pushes the given rows of cols in batches, and passes the running count to the emitted
+// callback.
 func emitRows(
 	ctx context.Context, env *op.Env, cols []arrow.Array, rows []int32, out op.Output, emitted func(rows int),
 ) error {

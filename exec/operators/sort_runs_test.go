@@ -33,8 +33,8 @@ func sortInRuns(t *testing.T, mem memory.Allocator, b *op.Batch, beforeFinish fu
 	return out.rows, err
 }
 
-// TestSortOfManyRuns sorts more runs than one merge can take. The sort must be stable, and must
-// fail if the disk fails between merge passes.
+// TestSortOfManyRuns sorts more runs than a single merge pass can handle. The sort must be stable,
+// and must fail if the disk fails between merge passes.
 func TestSortOfManyRuns(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)

@@ -25,7 +25,7 @@ type TopK struct {
 	scan    *connect.Bound // lets the upstream scan skip rows beyond the bound; may be nil
 }
 
-// NewTopK returns an operator that emits the first count rows in the order given by keys.
+// NewTopK returns an operator that emits the first count rows in the order of the given keys.
 func NewTopK(keys []dag.SortKey, count int64, scan *connect.Bound) *TopK {
 	return &TopK{keys: keys, count: int(min(count, 1<<30)), scan: scan}
 }
@@ -122,7 +122,7 @@ func keepRows(rows []int32, keep func(row int) bool) []int32 {
 	return kept
 }
 
-// keepBestRows sorts the buffer and trims it to the best count rows.
+// keepBestRows sorts the buffer and trims it to the requested number of rows.
 func (t *TopK) keepBestRows(ctx context.Context) error {
 	cols, err := t.buffer.Merge()
 	if err != nil || cols == nil {

@@ -23,7 +23,7 @@ type Unnest struct {
 	eval *expr.Evaluator
 }
 
-// NewUnnest returns an operator that emits the columns cols alongside each element of list.
+// NewUnnest returns an operator that emits the given columns alongside each element of the list.
 func NewUnnest(list expr.Expr, cols []int) *Unnest { return &Unnest{list: list, cols: cols} }
 
 // Open implements op.Operator.
@@ -89,7 +89,7 @@ func (u *Unnest) emit(
 		return op.Enough, err
 	}
 	next.Cols = append(next.Cols, col)
-	if next.OriginRows != nil { // may alias rows, which is reused
+	if next.OriginRows != nil { // OriginRows may alias the rows slice, which is reused
 		next.OriginRows = append([]int32(nil), next.OriginRows...)
 	}
 	return out.Push(ctx, next)

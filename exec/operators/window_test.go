@@ -282,8 +282,8 @@ func TestWindowRanks(t *testing.T) {
 	})
 }
 
-// checkWindow runs a window operator and compares each result with want, which takes the row, the
-// sorted rows of its partition, and the item index.
+// checkWindow runs a window operator and compares each result with the value from the want
+// function. That function receives the row, the sorted rows of its partition, and the item index.
 func checkWindow(t *testing.T, spec *dag.Window, rows []row, want func(row int, part []int, item int) any) {
 	t.Helper()
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -482,8 +482,8 @@ func TestWindowFails(t *testing.T) {
 	}
 }
 
-// endedAtLook reports cancellation on only one check, and on the follow-up check by context.Cause.
-// Code that ignores that check keeps running.
+// endedAtLook is a context that reports cancellation for only one check and the follow-up call to
+// context.Cause. Code that ignores that check keeps running.
 type endedAtLook struct {
 	context.Context // already canceled
 	look, looks     int

@@ -41,7 +41,7 @@ func checkFault() error {
 // A BatchTag is caller-defined data stored with a batch.
 type BatchTag [2]int64
 
-const header = 16 + 8 + 8 // tag, row count, and payload length or -1 for no batch
+const header = 16 + 8 + 8 // tag, row count and payload length (-1 if there is no batch)
 
 // New creates a spill file in TMPDIR.
 func New() (*File, error) {

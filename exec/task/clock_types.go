@@ -9,7 +9,7 @@ import (
 )
 
 // A clockTypeSource adapts a source whose TIMESTAMPs were planned as DATETIMEs, or vice versa.
-// Releases without DATETIME plan and store such columns as TIMESTAMPs.
+// Releases that predate DATETIME treat such columns as TIMESTAMPs in plans and stored data.
 type clockTypeSource struct {
 	connect.Source
 	schema types.Schema // the planned schema

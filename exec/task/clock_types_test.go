@@ -51,7 +51,8 @@ func (w wallClocks) Next() (*connect.Batch, error) {
 	return &connect.Batch{Columns: []arrow.Array{t, l}, Rows: 1}, err
 }
 
-// Releases without DATETIME plan such a column as a TIMESTAMP, so it must be read as one.
+// Releases that predate DATETIME treat such a column as a TIMESTAMP in their plans, so it must be
+// read as one.
 func TestPlannedClocks(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)

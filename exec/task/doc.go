@@ -8,8 +8,9 @@
 //	FROM './visits.csv' FILTER status >= 500
 //	AGGREGATE count(*) AS n BY host INTO './out.csv'
 //
-// The plan has three stages: scan, filter and partial counts; final counts; and writing. A file
-// with a single split needs only one stage.
+// The plan has three stages. The first scans, filters and computes partial counts, the second
+// computes the final counts, and the third writes them. A file with a single split needs only one
+// stage.
 //
 //   - The session plans the statement, which opens the file, and runs the graph
 //     (engine/run_script.go, engine/run_query.go, engine/catalog.go).

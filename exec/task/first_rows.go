@@ -11,12 +11,12 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// A downstreamOperator is an operator reached by following the output of a starting operator. It
-// tracks how its input columns map to the columns of that starting operator.
+// A downstreamOperator is an operator downstream of some starting operator. It tracks how its input
+// columns map to the columns of the starting operator.
 type downstreamOperator struct {
 	stage *dag.Stage
 	at    int
-	from  []int // starting operator's column for each column, or -1; nil if unchanged
+	from  []int // for each column, the starting operator's column or -1; nil if unchanged
 }
 
 // nextOperator returns the operator that consumes a's output. ok is false if the rows go to several
@@ -67,7 +67,7 @@ func (a downstreamOperator) positionOf(column int) int {
 	if a.from == nil {
 		return column
 	}
-	if column >= len(a.from) { // added by Position
+	if column >= len(a.from) { // a column added by the Position operator
 		return -1
 	}
 	return a.from[column]
@@ -129,8 +129,9 @@ func (r *execution) newWindow(st *dag.Stage, at int, s *dag.Window) op.Operator 
 	return w
 }
 
-// upperLimitOf returns the column that a condition bounds from above by an integer constant, and
-// the greatest value that passes. column is nil for any other condition.
+// upperLimitOf matches a condition that bounds a column from above by an integer constant. It
+// returns the column and the greatest value that passes. For any other condition, the returned
+// column is nil.
 func upperLimitOf(e expr.Expr) (column *expr.Column, limit int64) {
 	c, ok := e.(*expr.Call)
 	if !ok || len(c.Args) != 2 {

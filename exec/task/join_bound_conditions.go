@@ -11,9 +11,9 @@ import (
 )
 
 // boundConditions returns the scan conditions whose values are determined at run time. Rows that
-// feed a top-k must not sort after its worst row, and the keys of rows that probe a join must be
-// within the range of its build side. The bounds are registered in r for the operators to update.
-// first is the top-k bound, or nil.
+// feed a top-k must not sort after its worst row. Rows that probe a join must have keys within the
+// range of its build side. The bounds are registered in r for the operators to update. The result
+// named first is the top-k bound, or nil.
 func (r *execution) boundConditions(st *dag.Stage, at int, s *dag.Scan) (where []connect.Condition, first *topKBound) {
 	sole := s.Filter == nil
 	a, ok := r.nextOperator(downstreamOperator{stage: st, at: at})

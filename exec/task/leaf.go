@@ -23,7 +23,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// A leaf is a source of a task's rows. next returns the next message, or io.EOF.
+// A leaf is a source of a task's rows. Its next method returns the next message, or io.EOF.
 type leaf interface {
 	next(ctx context.Context) (exchange.Message, error)
 	close() error
@@ -32,7 +32,7 @@ type leaf interface {
 // rangeLeaf yields the numbers of range().
 type rangeLeaf struct {
 	at, to, step int64
-	closed       bool // the range includes to
+	closed       bool // the range includes its upper bound
 	columns      int
 	mem          memory.Allocator
 	stats        *Stats
@@ -84,7 +84,7 @@ func (l *rangeLeaf) nextBatchSize() int {
 
 func (*rangeLeaf) close() error { return nil }
 
-// valuesLeaf yields a given number of rows without columns, which may be zero.
+// valuesLeaf yields a given number of rows, possibly zero, that have no columns.
 type valuesLeaf struct {
 	rows      int64
 	batchRows int
@@ -141,8 +141,8 @@ func (*listingLeaf) close() error { return nil }
 type receiveLeaf struct{ from exchange.Receiver }
 
 // next returns the context's cause instead of io.EOF if the query was canceled. A task that fails
-// or is stopped closes its edges after ctx is canceled, which must not be mistaken for the end of
-// the rows.
+// or is stopped closes its edges after ctx is canceled. That must not be mistaken for the normal
+// end of the rows.
 func (l *receiveLeaf) next(ctx context.Context) (exchange.Message, error) {
 	m, err := l.from.Next(ctx)
 	if errors.Is(err, io.EOF) && ctx.Err() != nil {
@@ -205,8 +205,8 @@ func (p *asyncLeaf) run(ctx context.Context) {
 	}
 }
 
-// recoverPanic calls next and converts a panic into an error, so that a corrupt file cannot crash
-// the process.
+// recoverPanic calls the given function and converts a panic into an error, so that a corrupt file
+// cannot crash the process.
 func recoverPanic(
 	ctx context.Context, next func(context.Context) (exchange.Message, error),
 ) (m exchange.Message, err error) {
@@ -218,8 +218,8 @@ func recoverPanic(
 	return next(ctx)
 }
 
-// PanicError converts a recovered panic into an error. It must be called from the function that
-// recovered, to capture the stack.
+// PanicError converts a recovered panic into an error. To capture the stack, it must be called from
+// the function that called recover.
 func PanicError(r any) error {
 	return &InternalError{Reason: fmt.Sprint(r), Stack: string(debug.Stack())}
 }

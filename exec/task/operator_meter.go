@@ -17,7 +17,7 @@ import (
 type Meter struct {
 	Read  atomic.Int64 // input rows
 	Rows  atomic.Int64 // output rows, or input rows for the final operator
-	Bytes atomic.Int64 // approximate logical size of Rows
+	Bytes atomic.Int64 // approximate logical size of the rows counted in Rows
 	Nanos atomic.Int64 // time in this operator, excluding downstream operators and waits
 }
 

@@ -23,7 +23,7 @@ type rowError struct {
 func (e *rowError) Error() string { return e.err.Error() }
 func (e *rowError) Unwrap() error { return e.err }
 
-// asRowError attributes err to a split that n scans. It returns cancellation errors unchanged.
+// asRowError attributes err to a split scanned by node n. It returns cancellation errors unchanged.
 func (t *task) asRowError(ctx context.Context, n *opNode, split int, err error) error {
 	var fault *rowError
 	switch {
@@ -50,10 +50,10 @@ func (t *task) sendError(ctx context.Context, err error) error {
 }
 
 // firstRowError returns the first error of a source in row order. Tasks read splits concurrently,
-// so the first error to occur is arbitrary. It may also be caused by an earlier problem, such as a
-// stray quote, that another task had not reached yet. firstRowError therefore runs the few earlier,
-// unfinished splits through the stage's operators again. The stage's inputs from other stages are
-// no longer available at that point.
+// so the first error to occur is arbitrary. That error may also be a consequence of an earlier
+// problem, such as a stray quote, that another task had not reached yet. firstRowError therefore
+// reruns the few earlier, unfinished splits through the stage's operators. The stage's inputs from
+// other stages are no longer available at that point.
 func (r *execution) firstRowError(ctx context.Context, e *rowError) (err error) {
 	left, err := e.queue.assigner.UnclaimedBefore(ctx, e.split)
 	left = slices.DeleteFunc(left, func(i int) bool { return i < 0 || i >= e.split })

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/exec/operators"
 )
 
-// withRowLimit returns a receiver that fails instead of passing more than limit rows. A limit of 0
+// withRowLimit returns a receiver that fails if the number of rows exceeds the limit. A limit of 0
 // means no limit.
 func withRowLimit(to operators.RowReceiver, limit int64) operators.RowReceiver {
 	if limit <= 0 {

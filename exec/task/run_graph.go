@@ -23,9 +23,9 @@ type Opener interface {
 	// NewSink starts writing a file. ctx is the context passed to Start, and stays valid until the
 	// sink is committed or aborted.
 	NewSink(ctx context.Context, path string, schema types.Schema, o connect.Options) (connect.Sink, error)
-	// NewJoint starts a target that the tasks of a stage write in parallel. tasks lists the local
-	// ones. ctx is the context passed to Start, and stays valid until the target is committed or
-	// aborted.
+	// NewJoint starts a target that the tasks of a stage write in parallel. The tasks argument
+	// lists the local tasks. ctx is the context passed to Start, and stays valid until the target
+	// is committed or aborted.
 	NewJoint(ctx context.Context, path string, schema types.Schema, o connect.Options, sharing connect.Sharing,
 		tasks []int) (connect.JointTarget, error)
 	// StartProgram starts an external program, if programs are allowed.
@@ -66,15 +66,15 @@ type execution struct {
 	widths [][]int // values per output row of each operator, by stage
 	env    *op.Env
 	edges  map[int]*exchange.Edge
-	queues []map[int]*splitQueue // by stage, then operator
+	queues []map[int]*splitQueue // indexed by stage, then by operator
 	tasks  []*task
 	meters *Report // nil if measurement is disabled
 	stats  *Stats
 	sinks  []fileOperator
-	joints map[int]*jointTarget // by stage
+	joints map[int]*jointTarget // keyed by stage
 	builds map[operatorID]*join.SharedBuild
-	bounds map[operatorID]*connect.Bound    // for each top-k over a scan
-	keys   map[operatorID][]*join.KeyBounds // for each join whose probe side is a scan
+	bounds map[operatorID]*connect.Bound    // one bound for each top-k over a scan
+	keys   map[operatorID][]*join.KeyBounds // key bounds for each join whose probe side is a scan
 }
 
 // RunGraph runs a graph to completion. If an error occurs or ctx is canceled, all tasks stop and

@@ -23,7 +23,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // numbers is a source with the given number of splits, each with one batch of rowsPerSplit numbers.
-// If at is set, it is called before each batch.
+// If its at hook is set, the hook is called before each batch.
 type numbers struct {
 	splits int
 	length int64 // reported length of each split
@@ -130,8 +130,8 @@ func (opener) NewJoint(
 
 var one = types.Schema{{Name: "n", Type: types.INT}}
 
-// pipeline returns a graph with a parallel scan and the middle operators, a gather by split, and
-// the end operator.
+// pipeline returns a graph that consists of a parallel scan, the given middle operators, a gather
+// by split, and the given final operator.
 func pipeline(tasks int, middle []dag.Spec, end dag.Spec) *dag.Graph {
 	scan := &dag.Stage{ID: 0, Tasks: tasks, Outputs: []dag.Edge{{ID: 0, To: 1, Kind: dag.BySplit}}}
 	scan.Ops = append(scan.Ops, dag.Op{
@@ -189,7 +189,7 @@ func TestGatherBySplitKeepsOrder(t *testing.T) {
 	}
 }
 
-// Returning Enough from the caller stops the sources early.
+// If the caller returns Enough, the sources stop early.
 func TestEnoughStopsSources(t *testing.T) {
 	src := &numbers{splits: 1_000_000}
 	rt := runtimeFor(t, opener{source: src}, func(int64, int) (op.Flow, error) { return op.Enough, nil })
@@ -333,7 +333,7 @@ func TestFirstFaultWins(t *testing.T) {
 					<-reached // let another task fail first
 				}
 				return errors.New("fault at 2")
-			case 3: // close enough that no queue fills while split 2 waits
+			case 3: // close enough to split 2 that no queue fills while split 2 waits
 				close(reached)
 				return errors.New("fault at 3")
 			}

@@ -23,21 +23,22 @@ type Part struct {
 	// RemoteOutput returns the connection from a local producer to a remote consumer. See
 	// exchange.RemoteEdges.
 	RemoteOutput func(edge, producer, consumer int) exchange.RemoteOutput
-	// Splits returns the assigner for the splits of a scan, which is operator op of the stage.
-	// Every part computes the same splits for the same source. If the readers need the row counts
-	// of earlier splits and the result also implements connect.Counts, the readers of all parts
-	// share their counts through it. If Splits is nil, this part assigns the splits itself.
+	// Splits returns the split assigner for a scan, which is identified by its stage and operator
+	// index. Every part computes the same splits for the same source. If the readers need the row
+	// counts of earlier splits and the result also implements connect.Counts, the readers of all
+	// parts share their counts through it. If Splits is nil, this part assigns the splits itself.
 	Splits func(stage, op int, splits []connect.Split, counted bool) Splits
-	// Failed is called with the first error of Run, or the cause of its cancellation, before the
-	// failing task closes its edges. This lets the connections to other parts avoid reporting a
-	// normal end of rows. Failed must not block, and must not cancel the context of Run, which may
-	// still look for a better error. It may be nil.
+	// Failed is called with Run's first error or cancellation cause, before the failing task closes
+	// its edges. This keeps the connections to other parts from reporting a normal end of rows.
+	// Failed must not block, and must not cancel the context of Run, which may still look for a
+	// better error. It may be nil.
 	Failed func(error)
 }
 
 func (p Part) isLocal(stage, task int) bool { return p.LocalTasks == nil || p.LocalTasks(stage, task) }
 
-// localTasks returns whether each task of a stage is local, or nil if all tasks are.
+// localTasks reports for each task of a stage whether it is local. It returns nil if all tasks are
+// local.
 func (p Part) localTasks(st *dag.Stage) []bool {
 	if p.LocalTasks == nil {
 		return nil
@@ -59,8 +60,8 @@ func (p Part) hasLocalTask(st *dag.Stage) bool {
 	return false
 }
 
-// Running is a started part of a graph. Except for Inlet, its methods must be called from a single
-// goroutine.
+// Running is a part of a graph that has been started. Except for Inlet, its methods must be called
+// from a single goroutine.
 type Running struct {
 	r   *execution
 	err error // result of Close
@@ -170,8 +171,8 @@ func (p *Running) Run(outer context.Context) error {
 	return first
 }
 
-// errEnoughRows stops the tasks whose rows are no longer needed. A task whose filter drops every
-// row would never receive Enough.
+// errEnoughRows stops the tasks whose rows are no longer needed. It is needed because a task whose
+// filter drops every row would never receive Enough.
 var errEnoughRows = errors.New("all requested rows were produced")
 
 // finalTaskCount returns the number of final tasks, or -1 if any of them is remote.

@@ -96,13 +96,13 @@ func TestFailed(t *testing.T) {
 	}
 }
 
-// closed is a receiver whose producers have all closed it.
+// closed is a receiver whose producers have all finished.
 type closed struct{}
 
 func (closed) Next(context.Context) (exchange.Message, error) { return exchange.Message{}, io.EOF }
 func (closed) Stop()                                          {}
 
-// Edges end when tasks are stopped, which must not look like the end of the rows.
+// Stopping a task closes its edges. This must not look like the normal end of the rows.
 func TestNoEndOfRows(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	l := &receiveLeaf{closed{}}

@@ -28,7 +28,8 @@ func tally(n int) connect.SplitCounts {
 	return connect.SplitCounts{Quotes: int64(n), Lines: int64(10 * n)}
 }
 
-// Before sums the splits of the same file, and waits for the splits that have a reader.
+// Before sums the counts of earlier splits in the same file, and waits for the splits that have a
+// reader.
 func TestBefore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewSplitCoordinator(splitsOf(3, 1, 3))
@@ -87,7 +88,7 @@ func TestBefore(t *testing.T) {
 	})
 }
 
-// Before returns when its context is canceled.
+// The Before method returns when its context is canceled.
 func TestBeforeEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewSplitCoordinator(splitsOf(2))
@@ -129,7 +130,7 @@ func TestBeforeInAnyOrder(t *testing.T) {
 	}
 }
 
-// Before waits for skipped splits, but only for a limited time.
+// The Before method waits for skipped splits, but only for a limited time.
 func TestPatience(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewSplitCoordinator(splitsOf(6))

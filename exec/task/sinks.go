@@ -65,7 +65,7 @@ type jointTarget struct {
 	open func() (connect.JointTarget, error)
 	turn chan struct{} // lock held while opening, which may be slow
 	all  connect.JointTarget
-	err  error // error from open
+	err  error // error from opening the target
 }
 
 // openShare returns a task's part of the target. The first call opens the target.

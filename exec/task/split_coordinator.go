@@ -17,7 +17,7 @@ type SplitCoordinator struct {
 	counting sync.Mutex
 	splits   []splitState
 	changed  chan struct{} // closed when a split is counted, withdrawn or taken
-	hurry    bool          // Before no longer waits for unclaimed splits
+	hurry    bool          // the Before method no longer waits for unclaimed splits
 }
 
 type splitState struct {
@@ -121,13 +121,13 @@ func (s *SplitCoordinator) Withdraw(split int) {
 	}
 }
 
-// wakeWaiters wakes the callers of Before. s.counting must be held.
+// wakeWaiters wakes the callers of the Before method. s.counting must be held.
 func (s *SplitCoordinator) wakeWaiters() {
 	close(s.changed)
 	s.changed = make(chan struct{})
 }
 
-// maxCountWait is how long Before waits for a skipped, unclaimed split to be taken.
+// maxCountWait is how long the Before method waits for a reader to claim a skipped split.
 const maxCountWait = 3 * time.Second
 
 // Before implements connect.Counts.
@@ -156,8 +156,8 @@ func (s *SplitCoordinator) Before(ctx context.Context, split int) (connect.Split
 	}
 }
 
-// countsOrChange returns the current result of Before, or a channel to wait on. free reports
-// whether the awaited split is unclaimed.
+// countsOrChange returns the current result for the Before method, or a channel to wait on. The
+// free result reports whether the awaited split is unclaimed.
 func (s *SplitCoordinator) countsOrChange(
 	split int,
 ) (t connect.SplitCounts, upto int, changed <-chan struct{}, free bool) {

@@ -30,7 +30,7 @@ type splitQueue struct {
 	findTopK func(ctx context.Context) // runs before the first split is opened
 	begin    sync.Once
 
-	turn chan struct{} // lock that keeps splits opening in order; may be held across an RPC
+	turn chan struct{} // lock that ensures splits are opened in order; may be held across an RPC
 	have []claimedSplit
 }
 
@@ -124,7 +124,8 @@ func (q *splitQueue) openNextSplit(ctx context.Context) (connect.Reader, int, er
 	return r, next.split, err
 }
 
-// claimNextSplit returns the next split, or split -1 if none remain. The caller must hold q.turn.
+// claimNextSplit returns the next split, or one with index -1 if none remain. The caller must hold
+// q.turn.
 func (q *splitQueue) claimNextSplit(ctx context.Context) (claimedSplit, error) {
 	if len(q.have) == 0 {
 		got, err := q.assigner.Take(ctx, maxTakenSplits)

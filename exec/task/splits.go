@@ -26,10 +26,10 @@ type Splits interface {
 // TakenSplits holds the splits assigned to a process.
 type TakenSplits struct {
 	Splits []int // splits to read
-	Count  []int // splits to count immediately, whichever process reads them
+	Count  []int // splits to count immediately, regardless of which process reads them
 }
 
-// NewSplits returns a Splits that assigns count splits in order.
+// NewSplits returns a Splits that assigns the given number of splits in order.
 func NewSplits(count int) Splits { return &splitsInOrder{ended: make([]bool, count)} }
 
 type splitsInOrder struct {

@@ -19,7 +19,7 @@ type Stats struct {
 	Sorts           op.SortProgress
 	Waiting         atomic.Bool // waiting for cluster slots
 
-	covered, total atomic.Int64 // bytes of splits processed and in total
+	covered, total atomic.Int64 // processed and total bytes of the splits
 	endless        atomic.Bool  // some split has an unknown length
 
 	mu      sync.Mutex
@@ -33,7 +33,7 @@ type Snapshot struct {
 	Made            int64
 	Skipped, Nulled int64
 	Pruned          int64
-	Sorting, Sorted int64 // Rows and Done of op.SortProgress
+	Sorting, Sorted int64 // the Rows and Done counters of op.SortProgress
 	Covered, Total  int64 // see Stats.Covered; Total is never -1
 	Endless         bool  // Total is incomplete, because some source has an unknown length
 	Written         []WrittenFile

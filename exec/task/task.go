@@ -22,17 +22,17 @@ type opNode struct {
 	leaf      leaf
 	queue     *splitQueue  // non-nil for a scan leaf
 	to        *opNode      // the downstream node; nil for the root
-	input     int          // the input of to that this node feeds
+	input     int          // which input of the downstream node this node feeds
 	inputs    int          // number of inputs
 	open      int          // number of unfinished inputs
 	closed    bool         // all inputs have finished
-	sated     bool         // returned Enough for its only input
+	sated     bool         // the operator returned Enough for its only input
 	send      *taskOutputs // the root's outputs
 	meter     *Meter       // nil if measurement is disabled
 	clock     *stepClock   // shared by the task's nodes
 	turn      *turns.Turn  // shared by the task's nodes
 	batchRows int          // rows in a full output batch
-	last      bool         // writes to a file or to the caller
+	last      bool         // the node writes to a file or to the caller
 }
 
 // Push implements op.Output. It passes a batch to the next operator, or to the task's outputs.
@@ -120,8 +120,8 @@ type task struct {
 	count  *taskCounter
 }
 
-// buildTask creates a task and its operators from the specs of a stage. If replay is not nil, the
-// task reads it instead of its scan and discards its output.
+// buildTask creates a task and its operators from the specs of a stage. If the replay leaf is not
+// nil, the task reads from it instead of from its scan and discards its output.
 func (r *execution) buildTask(ctx context.Context, st *dag.Stage, index int, replay leaf) (*task, error) {
 	t := &task{stage: st, index: index, clock: &stepClock{}, count: &taskCounter{}}
 	t.out = &taskOutputs{meters: r.meters.edgeMeters(st.ID), clock: t.clock, count: t.count}

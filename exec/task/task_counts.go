@@ -25,7 +25,7 @@ type TaskCount struct {
 	Bytes       int64         // bytes read from files
 	Began       time.Time     // zero if the task has not started
 	Spent       time.Duration // time from Began until now or the task's end
-	Waited      time.Duration // part of Spent that was blocked on other tasks
+	Waited      time.Duration // the part of Spent during which the task was blocked on other tasks
 	Over        bool
 	Failed      bool // ended early because this or another task failed
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// The tasks' input rows add up to the source's rows, their output rows equal the next stage's
-// input, and blocked tasks report wait time.
+// The tasks' input rows must add up to the source's rows, and their output rows to the next stage's
+// input. Blocked tasks must report wait time.
 func TestCounts(t *testing.T) {
 	const splits = 200
 	src := &numbers{splits: splits}

@@ -60,8 +60,8 @@ func (f *taskOutputs) sendSplitMark(ctx context.Context, m exchange.Message) err
 	return nil
 }
 
-// sendError forwards the error that ended a split. It returns false if some receiver would not get
-// it.
+// sendError forwards the error that ended a split. It returns false if the error would not reach
+// every receiver.
 func (f *taskOutputs) sendError(ctx context.Context, split int, cause error) bool {
 	return len(f.to) > 0 &&
 		!slices.ContainsFunc(f.to, func(s exchange.Sender) bool { return !s.Fail(ctx, split, cause) })

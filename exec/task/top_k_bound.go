@@ -12,9 +12,10 @@ import (
 
 // A top-k lets its scan skip the rows that sort after the worst row it holds. That alone does not
 // help SORT ts DESC LIMIT n over a time-ordered log, where every batch replaces all held rows. The
-// scan therefore first reads the most promising split, chosen by its statistics or else the last
-// one. Those rows go through a separate top-k whose only effect is to set the bound. All splits are
-// then read as usual, so neither the result nor the order of ties depends on this step.
+// scan therefore first reads the most promising split. It chooses that split by statistics, or
+// takes the last split if there are none. Those rows go through a separate top-k whose only effect
+// is to set the bound. All splits are then read as usual, so neither the result nor the order of
+// ties depends on this step.
 //
 // Text files have no statistics. If a file has a stable identity, as a stored file does, its source
 // caches the key's range in each split (connect.SplitRanges). Later top-k queries skip the splits
@@ -29,9 +30,9 @@ type topKBound struct {
 
 func (q *splitQueue) setTopK(b *topKBound, find func(context.Context)) { q.topK, q.findTopK = b, find }
 
-// isBeyondTopK reports whether the top-k can skip a whole split. Readers use the statistics of
-// stored columns themselves, so this covers cached ranges and position pseudo-columns. Splits whose
-// counts other readers need are never skipped.
+// isBeyondTopK reports whether the top-k can skip a whole split. It checks only cached ranges and
+// position pseudo-columns, because readers apply the statistics of stored columns themselves. A
+// split is never skipped if other readers need its counts.
 func (q *splitQueue) isBeyondTopK(split int) bool {
 	if q.topK == nil || q.counter != nil {
 		return false
@@ -52,7 +53,7 @@ func (q *splitQueue) isBeyondTopK(split int) bool {
 	return ok && q.topK.Excludes(int64(least), int64(most))
 }
 
-// unwrapSource returns the underlying source of a scan's wrappers.
+// unwrapSource strips the wrappers from a scan's source and returns the underlying source.
 func unwrapSource(src connect.Source) connect.Source {
 	for {
 		switch s := src.(type) {
@@ -70,7 +71,7 @@ func unwrapSource(src connect.Source) connect.Source {
 
 const (
 	minSplits               = 8       // with fewer splits, reading them all is just as fast
-	minSplitsWithStatistics = 2       // minimum if the source has split statistics
+	minSplitsWithStatistics = 2       // minimum number of splits if the source has split statistics
 	maxSplitsForBound       = 8       // maximum number of splits that are read twice
 	maxCountedAhead         = 1 << 30 // largest source worth counting just to find a bound
 )
@@ -119,8 +120,8 @@ func isRepeatable(st *dag.Stage, scan, topK int) bool {
 	return true
 }
 
-// promisingSplits returns the splits ordered with the most promising for the top-k first. It
-// returns nil if the natural order is already good or nothing is known about the splits.
+// promisingSplits returns the splits in order of how promising they are for the top-k, best first.
+// It returns nil if the natural order is already good or nothing is known about the splits.
 func (q *splitQueue) promisingSplits() []int {
 	order := make([]int, len(q.splits))
 	middle := make([]float64, len(q.splits)) // midpoint of each split's range; lower is better

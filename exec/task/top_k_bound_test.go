@@ -24,7 +24,7 @@ func chain(specs ...dag.Spec) *dag.Stage {
 	return st
 }
 
-// Top-k and joins bound a scan only by stored columns, not by added position columns.
+// Top-k and join bounds apply only to a scan's stored columns, not to added position columns.
 func TestBoundsOfStoredColumns(t *testing.T) {
 	scan := &dag.Scan{Stored: one, Columns: []connect.Column{{Index: 0}, {Index: -1, Pseudo: connect.PseudoLine}}}
 	top := func(column int) dag.Spec { return &dag.TopK{Keys: []dag.SortKey{{Column: column}}, Count: 1} }

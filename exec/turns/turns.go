@@ -32,7 +32,8 @@ const (
 	checkTime = time.Millisecond
 	// turnTime is how long a task keeps its slot while other tasks are waiting.
 	turnTime = 10 * time.Millisecond
-	// maxTurnTime is when a slot is revoked from a task that does not yield.
+	// maxTurnTime is how long a task that does not yield may keep its slot before the slot is
+	// revoked.
 	maxTurnTime = 10 * turnTime
 	// lowWeight multiplies the CPU time charged for a low-priority query.
 	lowWeight = 10
@@ -45,7 +46,7 @@ type Pool struct {
 	long    turnClass
 	holders map[*Turn]struct{}
 	users   map[string]*user
-	oldest  time.Duration // CPU time of the least served waiting user at the last grant
+	oldest  time.Duration // CPU time of the least-served waiting user when the last slot was granted
 }
 
 // A turnClass holds the slots for either short or long tasks.
@@ -59,7 +60,8 @@ type user struct {
 	shares int
 }
 
-// NewPool returns a pool with count slots for short tasks and count slots for long tasks.
+// NewPool returns a pool with the given number of slots for short tasks, and the same number for
+// long tasks.
 func NewPool(count int) *Pool {
 	return &Pool{
 		short: turnClass{free: count}, long: turnClass{free: count}, holders: map[*Turn]struct{}{},
@@ -104,11 +106,11 @@ func (s *Share) Close() {
 // *Turn means that the goroutine is not scheduled.
 type Turn struct {
 	share  *Share
-	worked time.Duration // run time up to from, excluding waits
+	worked time.Duration // run time before the current run, excluding waits
 	from   time.Time     // start of the current run; zero while waiting
 	check  time.Time     // time of the next check with the pool
-	asked  bool          // has requested a slot since the last Release
-	long   bool          // has run for longTime, or has low priority
+	asked  bool          // the goroutine has requested a slot since the last Release
+	long   bool          // the goroutine has run for longTime, or has low priority
 
 	// The remaining fields are guarded by the pool's mutex.
 	class *turnClass // class of the slot that is held or awaited
@@ -128,7 +130,7 @@ func (s *Share) With(ctx context.Context) context.Context {
 	return context.WithValue(ctx, turnKey{}, &Turn{share: s, from: time.Now()})
 }
 
-// Without returns a context without a Turn, for goroutines that only wait.
+// Without returns a context that has no Turn. It is meant for goroutines that only wait.
 func Without(ctx context.Context) context.Context {
 	return context.WithValue(ctx, turnKey{}, (*Turn)(nil))
 }
@@ -204,8 +206,8 @@ func (t *Turn) Resume() {
 	}
 }
 
-// next returns nil if the goroutine may continue, and otherwise a channel that is closed when it
-// may.
+// next returns nil if the goroutine may continue now. Otherwise it returns a channel that is closed
+// once the goroutine may continue.
 func (p *Pool) next(t *Turn, now time.Time) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 )
 
 // work starts a goroutine that works in 1 ms steps until ctx is canceled, adding its run time to
-// worked.
+// the given counter.
 func work(ctx context.Context, s *Share, wg *sync.WaitGroup, worked *time.Duration) {
 	wg.Go(func() {
 		own := s.With(context.WithoutCancel(ctx))

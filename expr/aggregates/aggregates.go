@@ -40,12 +40,13 @@ type Accumulator interface {
 	// Resize grows the accumulator to the given number of groups. Existing groups are kept and new
 	// groups are empty. It never shrinks the accumulator.
 	Resize(groups int)
-	// Update adds row i of args to group groups[i]. args are equally long columns that match
-	// Call.Inputs, and the caller has already applied any FILTER clause. Update does not take
+	// Update adds row i of args to group groups[i]. The columns in args have equal lengths and
+	// match Call.Inputs. The caller has already applied any FILTER clause. Update does not take
 	// ownership of args.
 	Update(groups []uint32, args []arrow.Array) error
-	// Merge merges row i of state into group groups[i]. The states must come from State for the
-	// same call, possibly on another server. Merge does not take ownership of state.
+	// Merge merges row i of state into group groups[i]. The states must have been produced by the
+	// State method for the same call, possibly on another server. Merge does not take ownership of
+	// state.
 	Merge(groups []uint32, state []arrow.Array) error
 	// State returns one row per group, in columns that match StateTypes. The caller owns the
 	// columns. The accumulator is not modified.

@@ -10,9 +10,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// groupedRows holds the rows of all groups. The rows of group g are the indexes
-// order[bounds[g]:bounds[g+1]] into cols. They are sorted if the call has an ORDER BY, and in input
-// order otherwise.
+// groupedRows holds the rows of all groups. For group g, order[bounds[g]:bounds[g+1]] holds the row
+// indexes into cols. They are sorted if the call has an ORDER BY, and in input order otherwise.
 type groupedRows struct {
 	mem    memory.Allocator
 	cols   []arrow.Array
@@ -111,7 +110,7 @@ func (c *collector) gather(sorted bool) (*groupedRows, error) {
 
 func (c *groupedRows) release() { vec.ReleaseAll(c.cols) }
 
-// sort sorts the rows of each group by the key columns, which start at index from.
+// sort sorts the rows of each group by the key columns, which start at the given column index.
 func (c *groupedRows) sort(from int, keys []vec.SortOrder) {
 	compare := vec.NewComparator(c.cols[from:], c.cols[from:], keys)
 	for g := range c.groups() {

@@ -69,8 +69,8 @@ func collectText(agg *Call) (resultFunc, error) {
 	}, nil
 }
 
-// collectPick returns the value of the row that pick selects from each group. If pick returns -1,
-// the result is NULL.
+// collectPick returns the value of the row that the pick function selects from each group. If that
+// function returns -1, the result is NULL.
 func collectPick(pick func(c *groupedRows, rows []int32) int32) func(*Call) (resultFunc, error) {
 	return func(*Call) (resultFunc, error) {
 		return func(c *groupedRows) (arrow.Array, error) {
@@ -105,10 +105,10 @@ func (c *groupedRows) values(rows []int32, compare func(i, j int) int, valid vec
 	return rows
 }
 
-// pickMode picks the most frequent value. Ties go to the value that appears first in rows.
+// pickMode picks the most frequent value. Ties go to the value that appears first.
 func pickMode(c *groupedRows, rows []int32) int32 {
 	compare, valid := vec.Comparer(c.cols[0], c.cols[0]), vec.ValidityOf(c.cols[0])
-	var positions []int // indexes into rows
+	var positions []int // indexes into the rows slice
 	for i, row := range rows {
 		if valid.Valid(int(row)) {
 			positions = append(positions, i)

@@ -16,22 +16,22 @@ type distinctAccumulator struct {
 	inner  Accumulator
 	mem    memory.Allocator
 	n      int
-	first  map[uint64]int32 // maps a hash of group and arguments to an index into rows
+	first  map[uint64]int32 // maps the hash of a group and its arguments to an index into the rows slice
 	rows   []distinctRow
 	chunks [][]arrow.Array // all input columns of the distinct rows
 
-	// indexed reports whether first is up to date. Rows from merged states are already distinct, so
-	// they are indexed only when many rows must be compared with them.
+	// indexed reports whether the hash index is up to date. Rows from merged states are already
+	// distinct, so they are indexed only when many rows must be compared with them.
 	indexed bool
 	groups  uint32 // groups with this index or higher have no rows
-	scans   int    // number of full scans done in place of index lookups
+	scans   int    // number of full scans performed instead of index lookups
 }
 
 // mostScans is the number of full scans after which building the index is cheaper.
 const mostScans = 4
 
-// A distinctRow locates a row that was passed to the inner accumulator. next is the next row with
-// the same hash, or -1.
+// A distinctRow locates a row that was passed to the inner accumulator. Its next field is the next
+// row with the same hash, or -1.
 type distinctRow struct {
 	group uint32
 	chunk int32
@@ -117,8 +117,8 @@ func (d *distinctAccumulator) index() {
 	})
 }
 
-// eachChunk calls f with the row hashes of each chunk. from is the index in d.rows of the chunk's
-// first row.
+// eachChunk calls f with the row hashes of each chunk. The from argument of f is the index in
+// d.rows of the chunk's first row.
 func (d *distinctAccumulator) eachChunk(f func(from int, hashes []uint64, keys []arrow.Array)) {
 	from := 0
 	for _, chunk := range d.chunks {
@@ -275,8 +275,8 @@ func (d *distinctAccumulator) Merge(groups []uint32, state []arrow.Array) error 
 	return d.addNewRows(of, cols, all)
 }
 
-// firstStates reports whether groups is strictly increasing and contains only groups that have no
-// rows yet. Such states can be stored without checking for duplicates.
+// firstStates reports whether the group numbers are strictly increasing and none of those groups
+// has rows yet. Such states can be stored without checking for duplicates.
 func (d *distinctAccumulator) firstStates(groups []uint32) bool {
 	next := d.groups
 	for _, g := range groups {

@@ -9,11 +9,11 @@ import (
 // A Function describes an aggregate function.
 type Function struct {
 	Name, Description string
-	Example, Result   string   // example over x = 1, 2, 3, and its result
+	Example, Result   string   // an example call over x = 1, 2, 3, and its result
 	Signatures        []string // same format as in the scalar function table
 	Aliases           []string
 	Split             bool // partial states can be merged in any order
-	Free              bool // needs all rows together, but in any order
+	Free              bool // needs all rows of a group together, but in any order
 	Distinct          bool // DISTINCT affects the result
 	Ordered           bool // ORDER BY affects the result
 	BoolAsInt         bool // accepts BOOL as 0 or 1

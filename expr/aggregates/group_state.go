@@ -67,7 +67,7 @@ func perGroup[T vec.FixedWidth, S any](
 	return eachGroup(mem, t, len(s), func(g int) (T, bool) { return f(s[g]) })
 }
 
-// eachGroup is like perGroup for states that are not stored in a single slice.
+// eachGroup is like perGroup, but for states that are not stored in a single slice.
 func eachGroup[T vec.FixedWidth](mem memory.Allocator, t types.Type, n int, f func(g int) (v T, ok bool)) arrow.Array {
 	b := vec.NewFixedBuilder[T](mem, t.Arrow(), n)
 	for i := range n {

@@ -8,9 +8,9 @@ type Rows struct {
 	Args   []arrow.Array
 }
 
-// HeldRows returns the input rows that an accumulator stores, in input order. Passing them to
-// Update of a new accumulator reproduces it exactly, without the copy that State makes. The
-// columns are borrowed. If ok is false, the accumulator can only be saved with State.
+// HeldRows returns the input rows that an accumulator stores, in input order. Passing them to a new
+// accumulator's Update method reproduces the original exactly, and avoids the copy that State
+// makes. The columns are borrowed. If ok is false, the accumulator can only be saved with State.
 func HeldRows(a Accumulator) (rows []Rows, ok bool) {
 	if h, holds := a.(interface{ heldRows() ([]Rows, bool) }); holds {
 		return h.heldRows()
@@ -18,8 +18,8 @@ func HeldRows(a Accumulator) (rows []Rows, ok bool) {
 	return nil, false
 }
 
-// ScratchBytes estimates the memory that Result or State needs in addition to Bytes. It is 0 for
-// accumulators whose groups have a fixed size.
+// ScratchBytes estimates the memory that the Result or State method needs beyond what Bytes
+// reports. It is 0 for accumulators whose groups have a fixed size.
 func ScratchBytes(a Accumulator) int64 {
 	if s, ok := a.(interface{ scratchBytes() int64 }); ok {
 		return s.scratchBytes()

@@ -24,7 +24,7 @@ const (
 
 type hyperLogLog struct {
 	few  []uint64 // sorted
-	regs []byte   // nil while the hashes are stored in few
+	regs []byte   // nil while the sketch still stores exact hashes
 }
 
 func (h *hyperLogLog) add(x uint64) {
@@ -57,7 +57,8 @@ func (h *hyperLogLog) set(x uint64) {
 	}
 }
 
-// count returns the estimate of Ertl (2017), which needs no correction for small or large counts.
+// count returns the cardinality estimate of Ertl (2017), which needs no correction for small or
+// large counts.
 func (h *hyperLogLog) count() int64 {
 	if h.regs == nil {
 		return int64(len(h.few))

@@ -97,7 +97,7 @@ func (k *rowKeeper) Update(groups []uint32, args []arrow.Array) error {
 		k.ref[g] = int64(len(k.chunks))<<32 | int64(i)
 	}
 	k.chunks, k.rows = append(k.chunks, chunk), k.rows+len(rows)
-	replaced := k.rows - 2*len(k.ref) // replaced rows in excess of one per group
+	replaced := k.rows - 2*len(k.ref) // the number of replaced rows beyond one per group
 	if len(k.chunks) > maxChunks || replaced > 1024 || replaced > 0 && k.Bytes() > maxBytesBeforeRewrite {
 		return k.rewrite()
 	}

@@ -22,7 +22,7 @@ func (m *moments) merge(o moments) {
 		return
 	}
 	if m.n == 0 {
-		*m = o // copy to avoid rounding in the division
+		*m = o // copy instead of merging, to avoid rounding in the division
 		return
 	}
 	n := m.n + o.n
@@ -163,7 +163,8 @@ func correlation(m pairMoments) (float64, bool) {
 		return 0, false
 	}
 	both := math.Sqrt(m.xx * m.yy)
-	if both == 0 || math.IsInf(both, 0) { // the product overflowed or underflowed, but the square roots may not
+	// the product overflowed or underflowed, but the product of the square roots may not
+	if both == 0 || math.IsInf(both, 0) {
 		both = math.Sqrt(m.xx) * math.Sqrt(m.yy)
 	}
 	return nanIfInfinite(m.xy / both), true

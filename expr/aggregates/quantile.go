@@ -174,8 +174,8 @@ func newRankedValues(c *Call, mem memory.Allocator) (Accumulator, error) {
 	}), nil
 }
 
-// quantileOf returns the fraction argument of a quantile, which must be a constant between least
-// and 1.
+// quantileOf returns the fraction argument of a quantile, which must be a constant between the
+// given minimum and 1.
 func quantileOf(c *Call, least float64) (float64, error) {
 	if len(c.Args) < 2 {
 		return 0.5, nil // the median

@@ -14,12 +14,12 @@ import (
 )
 
 // exactSums sums INTs and DECIMALs in 128 bits. The sum of group g is high[g]·2⁶⁴ + low[g]. Nearly
-// all sums fit in low, so high is allocated on the first overflow.
+// all sums fit in 64 bits, so the high slice is not allocated until the first overflow.
 type exactSums struct {
 	valueTally
 	sum    types.Type // type of the sum in the state
 	low    vec.ZeroedSlice[int64]
-	high   vec.ZeroedSlice[int64] // empty if all are 0
+	high   vec.ZeroedSlice[int64] // empty if the upper 64 bits of every sum are 0
 	over   bool                   // a sum has overflowed 128 bits
 	result func(s *exactSums) (arrow.Array, error)
 }
@@ -133,7 +133,7 @@ func addInts(sums []int64, groups []uint32, vals []int64) int {
 	return len(groups)
 }
 
-// addAllInts is like addInts for a single sum, which it keeps in a register.
+// addAllInts is like addInts, but for a single sum, which it keeps in a register.
 func addAllInts(s *int64, vals []int64) int {
 	old := *s
 	for i, v := range vals {

@@ -23,7 +23,7 @@ func (s *intervalSum) add(o intervalSum) {
 	}
 }
 
-// newIntervalSums returns the accumulator for sum, or for avg if mean is set.
+// newIntervalSums returns the accumulator for sum, or for avg if the mean flag is set.
 func newIntervalSums(c *Call, mem memory.Allocator, mean bool) Accumulator {
 	f := &stateAccumulator[intervalSum]{mem: mem}
 	f.update = func(s []intervalSum, groups []uint32, args []arrow.Array) error {

@@ -8,8 +8,9 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// valueTally tracks which groups have a value and, if counted is set, how many. Without counts it
-// needs only one bit per group, which matters because summing many groups is memory-bound.
+// valueTally tracks which groups have a value. If its counted field is set, it also tracks how many
+// values each group has. Without counts it needs only one bit per group, which matters because
+// summing many groups is memory-bound.
 type valueTally struct {
 	mem     memory.Allocator
 	counted bool
@@ -50,7 +51,7 @@ func (t *valueTally) add(groups []uint32, valid vec.Validity) {
 	}
 }
 
-// countRows adds the number of non-NULL rows in each group to counts.
+// countRows adds the number of non-NULL rows in each group to the given counts.
 func countRows(counts []int64, groups []uint32, valid vec.Validity) {
 	none := valid.None()
 	if none && len(counts) == 1 {
@@ -95,8 +96,8 @@ func (t *valueTally) state() []arrow.Array {
 	}
 }
 
-// checkSums returns an error unless state consists of sum columns of the given types, followed by
-// the counts if there are any.
+// checkSums returns an error unless the state consists of sum columns of the given types, followed
+// by the counts if there are any.
 func (t *valueTally) checkSums(state []arrow.Array, sums ...arrow.Type) error {
 	if t.counted {
 		sums = append(sums, arrow.INT64)

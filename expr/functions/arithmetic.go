@@ -18,8 +18,8 @@ var (
 		"cast an operand to FLOAT or DECIMAL")
 )
 
-// nullsOf marks in b every row in which an operand is NULL. Constant NULL operands are handled
-// before the kernel runs.
+// nullsOf marks a row as NULL in b if any of its operands is NULL. Constant NULL operands are
+// handled before the kernel runs.
 func (c *kernelCall) nullsOf(b *vec.Nulls) {
 	for _, a := range c.args {
 		if !a.IsConstant {
@@ -28,9 +28,9 @@ func (c *kernelCall) nullsOf(b *vec.Nulls) {
 	}
 }
 
-// intKernel builds a kernel for an INT operation. fast computes all rows, including NULL ones, and
-// reports whether any may have overflowed. Only in that case does exact recompute the non-NULL
-// rows.
+// intKernel builds a kernel for an INT operation. The fast function computes all rows, including
+// NULL ones, and reports whether any may have overflowed. Only in that case are the non-NULL rows
+// recomputed with the exact function.
 func intKernel(
 	sign string, fast func(z []int64, x, y *column[int64]) bool, exact func(x, y int64) (int64, bool),
 ) kernel {

@@ -78,7 +78,8 @@ func CastCanFail(from, to types.Type) bool {
 }
 
 // Cast converts a column in any layout from one type to another, using the given time zone (""
-// means UTC). A value that cannot be converted causes a *RowError, or becomes NULL if try is set.
+// means UTC). A value that cannot be converted causes a *RowError, or becomes NULL if the try flag
+// is set.
 func Cast(mem memory.Allocator, a arrow.Array, from, to types.Type, try bool, zone string) (arrow.Array, error) {
 	switch {
 	case from.Equal(to):
@@ -142,7 +143,7 @@ func castList(mem memory.Allocator, a arrow.Array, from, to types.Type, try bool
 	if err != nil {
 		var r *RowError
 		if errors.As(err, &r) {
-			row, _ := slices.BinarySearch(offs, int32(r.Row)+1) // first list that ends after the element
+			row, _ := slices.BinarySearch(offs, int32(r.Row)+1) // find the first list that ends after the element
 			err = &RowError{Row: row - 1, Err: r.Err}
 		}
 		return nil, err
@@ -193,7 +194,7 @@ func castField(
 	return Cast(mem, f, from, to, try, zone)
 }
 
-// conversionKernel builds a cast kernel from f. If try is set, errors become NULL.
+// conversionKernel builds a cast kernel from f. If the try flag is set, errors become NULL.
 func conversionKernel[A, R any](a argumentReader[A], r resultWriter[R], try bool, f func(A) (R, error)) kernel {
 	if try {
 		g := f

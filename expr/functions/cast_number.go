@@ -106,8 +106,8 @@ func widenKernel(from types.Type, read argumentReader[int64]) kernel {
 	return unaryKernel(read, intOut, func(x int64) int64 { return x })
 }
 
-// floatKernelOf returns the kernel that casts an integer to FLOAT, which / applies to every integer
-// operand.
+// floatKernelOf returns the kernel that casts an integer to FLOAT. The / operator applies this cast
+// to every integer operand.
 func floatKernelOf(from types.Type) kernel {
 	switch from.Kind {
 	case types.Int8:

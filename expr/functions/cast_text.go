@@ -99,8 +99,8 @@ func parseKernel(to types.Type, try bool) kernel {
 	return nil
 }
 
-// withDigitGroups wraps parse to accept underscores between digits, as in the numeric literal
-// 1_000.
+// withDigitGroups wraps a parser so that it accepts underscores between digits, as in the numeric
+// literal 1_000.
 func withDigitGroups[T any](parse func([]byte) (T, bool)) func([]byte) (T, bool) {
 	return func(s []byte) (T, bool) {
 		v, ok := parse(s)
@@ -238,7 +238,7 @@ func parseHint(s []byte, t types.Type) string {
 	return ""
 }
 
-// spelledHint suggests strptime calls that can parse s if it is in a common date format. Otherwise
+// spelledHint suggests strptime calls that can parse s, if s is in a common date format. Otherwise
 // it returns "".
 func spelledHint(s []byte, cast string) string {
 	var fit []string

@@ -32,7 +32,7 @@ func TestTimesAtTheirBounds(t *testing.T) {
 					got, err := addInterval(arrow.Timestamp(at), v)
 					if sign < 0 {
 						got, err = subInterval(arrow.Timestamp(at), v)
-						between = between || d == math.MinInt32 || n == math.MinInt64 // cannot be negated
+						between = between || d == math.MinInt32 || n == math.MinInt64 // the interval cannot be negated
 					}
 					if fits := want.IsInt64() && !between; (err == nil) != fits || fits && int64(got) != want.Int64() {
 						t.Fatalf("%d and %d times %v: %d, %v; want %v", at, sign, v, got, err, want)

@@ -364,7 +364,7 @@ func timeBucket(w arrow.MonthDayNanoInterval, t arrow.Timestamp) (arrow.Timestam
 	return bucketFrom(w, t, monday)
 }
 
-// bucketMoved is like timeBucket but shifts all bucket boundaries by step.
+// bucketMoved is like timeBucket but shifts all bucket boundaries by the given step.
 func bucketMoved(
 	w arrow.MonthDayNanoInterval, t arrow.Timestamp, step arrow.MonthDayNanoInterval,
 ) (arrow.Timestamp, error) {
@@ -379,8 +379,8 @@ func bucketMoved(
 	return addInterval(start, step)
 }
 
-// bucketFrom is like timeBucket but aligns the buckets to origin, or to the start of origin's month
-// if the width is in months.
+// bucketFrom is like timeBucket but aligns the buckets to the given origin, or to the start of the
+// origin's month if the width is in months.
 func bucketFrom(w arrow.MonthDayNanoInterval, t, origin arrow.Timestamp) (arrow.Timestamp, error) {
 	if w.Months != 0 {
 		if w.Days != 0 || w.Nanoseconds != 0 || w.Months < 0 {

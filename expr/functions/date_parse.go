@@ -99,9 +99,9 @@ func checkReading(args []Arg) (int, error) {
 	return 0, nil
 }
 
-// checkReadableFormat returns an error if a format specifies the day ambiguously. The month and day
-// of the month take precedence. Without them, the format may use only one other way to specify the
-// day.
+// checkReadableFormat returns an error if a format specifies the day ambiguously. If the format has
+// a month and a day of the month, they take precedence. Otherwise it may specify the day in only
+// one way.
 func checkReadableFormat(parts []formatPart) error {
 	has := func(specs string) bool {
 		return slices.ContainsFunc(parts, func(p formatPart) bool {
@@ -143,8 +143,8 @@ type parsedTime struct {
 	zone                 string // time zone name
 }
 
-// formatWithTime tries to extend a date format with a time of day so that it matches value. It
-// returns the extended format, or "" if none matches.
+// formatWithTime tries to extend a date format with a time of day so that it matches the given
+// value. It returns the extended format, or "" if none matches.
 func (c *kernelCall) formatWithTime(value, form string, sessionZone *text.Zone) string {
 	for _, clock := range []string{" %H:%M", " %H:%M:%S", "T%H:%M:%S"} {
 		f, err := c.format(form + clock)
@@ -191,8 +191,8 @@ func parseTime(s string, parts []formatPart, zone *cachedZone, sessionZone *text
 	return utc, err == nil
 }
 
-// skipText removes the literal prefix text from s. Whitespace in text matches one or more
-// whitespace characters in s.
+// skipText removes a literal prefix from s. Whitespace in the prefix matches one or more whitespace
+// characters in s.
 func skipText(s, text string) (string, bool) {
 	for text != "" {
 		if bare := trimLeadingSpace(text); len(bare) < len(text) {

@@ -178,7 +178,7 @@ func (p datePart) truncate(t arrow.Timestamp) (arrow.Timestamp, error) {
 	return midnight(p.firstDay(timeOf(t)))
 }
 
-// midnight returns the timestamp for the start of day.
+// midnight returns the timestamp for the start of the given day.
 func midnight(day time.Time) (arrow.Timestamp, error) {
 	us, ok := addDaysTo(0, floorDiv(day.Unix(), 86400))
 	return inRange(arrow.Timestamp(us), ok)
@@ -255,7 +255,7 @@ func (p datePart) fixed() int64 {
 }
 
 // bucket returns the start of the bucket that contains t. Buckets have the given width and are
-// aligned to origin.
+// aligned to the given origin.
 func bucket(width, t, origin int64) (int64, bool) {
 	d, ok := subInts(t, origin)
 	if !ok {

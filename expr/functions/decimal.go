@@ -63,7 +63,7 @@ func DecimalFromBig(v *big.Int) (decimal128.Num, bool) {
 }
 
 // Rescale converts x from one scale to another, rounding half away from zero. It reports false if
-// the result needs more than precision digits.
+// the result exceeds the given precision.
 func Rescale(x decimal128.Num, from, to, precision int) (decimal128.Num, bool) {
 	ok := true
 	switch {
@@ -75,12 +75,12 @@ func Rescale(x decimal128.Num, from, to, precision int) (decimal128.Num, bool) {
 	return x, ok && x.FitsInPrecision(int32(precision))
 }
 
-// decimalKernel builds a kernel for an exact DECIMAL operation. If fast is not nil, it is tried
-// first on the whole batch. Otherwise f computes each row.
+// decimalKernel builds a kernel for an exact DECIMAL operation. If the fast function is not nil, it
+// is tried first on the whole batch. Otherwise f computes each row.
 //
-// If wide is not nil, the operands are converted to the result's scale before f is called. When a
-// rescaled operand exceeds 38 digits, wide computes the row instead, because the result may still
-// fit.
+// If the wide function is not nil, the operands are converted to the result's scale before f is
+// called. When a rescaled operand exceeds 38 digits, the wide function computes the row instead,
+// because the result may still fit.
 func decimalKernel(
 	sign string, fast fastDecimals, f func(x, y decimal128.Num) (decimal128.Num, error),
 	wide func(x, y *big.Int) (*big.Int, error),
@@ -189,8 +189,9 @@ func floatToDecimal(x float64, t types.Type) (decimal128.Num, bool) {
 }
 
 // A fastDecimals function computes all rows of a batch, including NULL ones, assuming that the
-// operands fit in 64 bits. scales holds the scales of x and y. It returns false if an operand is
-// too large or a result does not fit in t, in which case the batch is recomputed on the slow path.
+// operands fit in 64 bits. The scales argument holds the scales of x and y. The function returns
+// false if an operand is too large or a result does not fit in t, in which case the batch is
+// recomputed on the slow path.
 type fastDecimals func(z []decimal128.Num, x, y *column[decimal128.Num], scales [2]int, t types.Type) bool
 
 // addSmall returns the 64-bit fast path for addition, or for subtraction if sign is -1.

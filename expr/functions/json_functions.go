@@ -32,7 +32,7 @@ func jsonFunctions() []*Entry {
 		newEntry("json_value", "like json_extract, but returns only scalar values; NULL for an object or array",
 			`json_value('{"a": [1]}', '$.a[0]')`, "1").
 			addFailingOverload("STRING, STRING -> STRING", jsonAt(textOut, func(v []byte) (string, error) {
-				if v == nil || v[0] == '{' || v[0] == '[' || v[0] == 'n' { // 'n' starts null
+				if v == nil || v[0] == '{' || v[0] == '[' || v[0] == 'n' { // a leading 'n' means null
 					return "", errNull
 				}
 				return string(v), nil
@@ -181,8 +181,8 @@ func jsonOrNull(s []byte) ([]byte, error) {
 	return v, nil
 }
 
-// jsonAt builds a kernel that applies f to the value at the path, or to nil if the path does not
-// exist.
+// jsonAt builds a kernel that applies f to the value at the path. If the path does not exist, f
+// receives nil.
 func jsonAt[R any](r resultWriter[R], f func(v []byte) (R, error)) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		docs, path := bytesIn(c.args[0]), c.path()
@@ -209,7 +209,7 @@ func appendJSONPlain(dst, v []byte) []byte {
 	return text.AppendMinifiedJSON(dst, v)
 }
 
-// extractJSON builds the kernel for json_extract. If plain is set, JSON null becomes NULL.
+// extractJSON builds the kernel for json_extract. If the plain flag is set, JSON null becomes NULL.
 func extractJSON(form func(dst, v []byte) []byte, plain bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		docs, path := bytesIn(c.args[0]), c.path()

@@ -54,12 +54,12 @@ func nestedTextKernel(to types.Type, try bool) kernel {
 	}
 }
 
-// castNestedJSON converts the JSON column docs to a LIST or STRUCT. Extra keys are ignored and
-// missing keys become NULL. If try is set, an element or field that cannot be converted becomes
+// castNestedJSON converts a JSON column to a LIST or STRUCT. Extra keys are ignored and missing
+// keys become NULL. If the try flag is set, an element or field that cannot be converted becomes
 // NULL, as in DuckDB.
 func castNestedJSON(mem memory.Allocator, docs arrow.Array, to types.Type, try bool, zone string) (arrow.Array, error) {
 	if err := vec.RequestMemory(mem, 0); err != nil {
-		return nil, err // a memory request failed while docs was built, so some of its strings are empty
+		return nil, err // a memory request failed while the column was built, so some of its strings are empty
 	}
 	if to.Kind == types.List {
 		return jsonToList(mem, docs, to, try, zone)
@@ -96,7 +96,7 @@ func jsonToList(mem memory.Allocator, docs arrow.Array, to types.Type, try bool,
 	if err != nil {
 		var r *RowError
 		if errors.As(err, &r) {
-			row, _ := slices.BinarySearch(offs, int32(r.Row)+1) // first list that ends after the element
+			row, _ := slices.BinarySearch(offs, int32(r.Row)+1) // find the first list that ends after the element
 			err = &RowError{Row: row - 1, Err: r.Err}
 		}
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// jsonError returns the error for a JSON syntax error at offset at.
+// jsonError returns the error for a JSON syntax error at the given offset.
 func jsonError(s []byte, at int) error {
 	const most = 60
 	if len(s) > most {
@@ -70,8 +70,8 @@ func skipJSONString(s []byte, i int) int {
 	return min(i+1, len(s))
 }
 
-// eachJSON calls f for each member of an object or element of an array, until f returns false. key
-// is the raw quoted key, or nil for an array element.
+// eachJSON calls f for each member of an object or element of an array, until f returns false. The
+// key passed to f is the raw quoted key, or nil for an array element.
 func eachJSON(v []byte, f func(key, value []byte) bool) {
 	if len(v) == 0 || v[0] != '{' && v[0] != '[' {
 		return
@@ -93,7 +93,7 @@ func eachJSON(v []byte, f func(key, value []byte) bool) {
 	}
 }
 
-// isJSONKey reports whether the quoted key decodes to want.
+// isJSONKey reports whether the quoted key decodes to the wanted string.
 func isJSONKey(quoted []byte, want string) bool {
 	if bytes.IndexByte(quoted, '\\') < 0 {
 		return string(quoted[1:len(quoted)-1]) == want
@@ -181,8 +181,8 @@ func countJSONItems(v []byte) (n int) {
 	return n
 }
 
-// covers reports whether every member of small has a match in big. The match must have the same key
-// in an object, but can be at any position in an array.
+// covers reports whether every member of the small value has a match in the big value. In an
+// object, the match must have the same key. In an array, it can be at any position.
 func (j *jsonSearch) covers(big, small []byte, fits func(big, small []byte) bool) bool {
 	all := true
 	eachJSON(small, func(key, want []byte) bool {
@@ -204,8 +204,8 @@ func (j *jsonSearch) covers(big, small []byte, fits func(big, small []byte) bool
 	return all
 }
 
-// within reports whether small equals big or is a subset of big's members. It does not search
-// nested values for small.
+// within reports whether the small value equals the big value or is a subset of its members. It
+// does not search nested values.
 func (j *jsonSearch) within(big, small []byte) bool {
 	if j.equal(big, small) {
 		return true
@@ -213,7 +213,7 @@ func (j *jsonSearch) within(big, small []byte) bool {
 	return big[0] == small[0] && (big[0] == '{' || big[0] == '[') && j.covers(big, small, j.within)
 }
 
-// contains reports whether small is within big or within any value nested in big.
+// contains reports whether the within method holds for the big value or for any value nested in it.
 func (j *jsonSearch) contains(big, small []byte) bool {
 	if j.within(big, small) {
 		return true

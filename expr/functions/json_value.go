@@ -60,8 +60,8 @@ func appendJSONValue(b *vec.ViewBuilder, v []byte) {
 	}
 }
 
-// jsonField extracts the value of a key from an object. For an array, it returns an array of that
-// key's values in the elements, or NULL if no element has the key.
+// jsonField extracts the value of a key from an object. For an array, it collects the key's value
+// from each element into an array, or returns NULL if no element has the key.
 func jsonField(c *kernelCall) (arrow.Array, error) {
 	docs, keys := bytesIn(c.args[0]), textIn(c.args[1])
 	var buf []byte
@@ -87,7 +87,7 @@ func jsonField(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// jsonMember returns the value of key in v, or errNull if the value is missing or null.
+// jsonMember returns the value of the given key in v, or errNull if the value is missing or null.
 func jsonMember(v []byte, key string) (found []byte, err error) {
 	if v[0] == '{' {
 		eachJSON(v, func(k, value []byte) bool {
@@ -157,7 +157,8 @@ func tryParseJSON(c *kernelCall) (arrow.Array, error) {
 }
 
 // compareJSONKernel builds a kernel that compares JSON with a number. A value that is neither a
-// number nor a numeric string is unequal to every number, and ordering it yields NULL.
+// number nor a numeric string is unequal to every number, and an ordering comparison with it yields
+// NULL.
 func compareJSONKernel(op CompareOp, order func(v Vector) func(json []byte, i int) (c int, ok bool)) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		docs, compare := bytesIn(c.args[0]), order(c.args[1])

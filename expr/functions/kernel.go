@@ -59,7 +59,7 @@ type kernelCall struct {
 	zone string // session time zone, if the function depends on it
 }
 
-// Memo caches what one call site has compiled, such as a pattern. The zero value is empty.
+// Memo caches compiled data, such as a pattern, for one call site. The zero value is empty.
 type Memo struct {
 	pattern string
 	options string
@@ -67,10 +67,10 @@ type Memo struct {
 	like    *likeMatcher
 	formats map[string]*timeFormat // parsed strptime and strftime formats
 	zone    cachedZone             // time zone of the previous row
-	path    *jsonPath              // JSON path parsed from pattern
+	path    *jsonPath              // JSON path parsed from the pattern field
 }
 
-// Run calls the kernel on n rows. t is the result type, and zone the session's time zone if the
+// Run calls the kernel on n rows. t is the result type, and zone is the session's time zone if the
 // function depends on it. The caller owns the result.
 func (o *Overload) Run(
 	mem memory.Allocator, env *Env, memo *Memo, args []Vector, n int, t types.Type, zone string,
@@ -180,7 +180,8 @@ var (
 	intervalIn argumentReader[arrow.MonthDayNanoInterval] = fixedIn[arrow.MonthDayNanoInterval]
 )
 
-// A rowSink builds a result column. Either put or null must be called for each row, in order.
+// A rowSink builds a result column. Either its put method or its null method must be called for
+// each row, in order.
 type rowSink[T any] struct {
 	put     func(i int, v T)
 	null    func(i int)
@@ -285,8 +286,8 @@ func mapRows[R any](c *kernelCall, s rowSink[R], f func(i int) (R, error)) (arro
 // cheap function call. Functions that can be slow on a single row do their own checks.
 const rowsPerStopCheck = 16
 
-// mapRowsExceptNull is like mapRows but uses null to determine which rows are NULL. If null is nil,
-// f is called for every row.
+// mapRowsExceptNull is like mapRows, but takes a function that reports which rows are NULL. If that
+// function is nil, f is called for every row.
 func mapRowsExceptNull[R any](
 	c *kernelCall, null func(i int) bool, s rowSink[R], f func(i int) (R, error),
 ) (arrow.Array, error) {
@@ -313,8 +314,8 @@ func mapRowsExceptNull[R any](
 }
 
 // unaryKernel, binaryKernel and ternaryKernel build kernels from per-row functions that cannot
-// fail. Their try variants accept functions that can fail or return errNull. These helpers are for
-// functions that do not need a specialized loop.
+// fail. The variants with "try" in their names accept functions that can fail or return errNull.
+// These helpers are for functions that do not need a specialized loop.
 func unaryKernel[A, R any](a argumentReader[A], r resultWriter[R], f func(A) R) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		x := a(c.args[0])
@@ -363,8 +364,8 @@ func tryTernaryKernel[A, B, C, R any](
 	}
 }
 
-// appendText builds a string-to-string kernel that reuses one output buffer. times is the expected
-// ratio of output length to input length.
+// appendText builds a string-to-string kernel that reuses one output buffer. The times argument is
+// the expected ratio of output length to input length.
 func appendText(times int, f func(dst, s []byte) []byte) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		x := bytesIn(c.args[0])

@@ -40,8 +40,7 @@ type likeItem struct {
 	r        rune
 }
 
-// compileLike compiles a LIKE pattern. escape is the escape character, or negative if there is
-// none.
+// compileLike compiles a LIKE pattern. The escape character is negative if there is none.
 func compileLike(pattern string, escape rune, fold bool) *likeMatcher {
 	m := &likeMatcher{fold: fold}
 	simple, percents := true, 0

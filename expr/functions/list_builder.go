@@ -24,7 +24,7 @@ const MaxBatchElements = 128 << 20
 type ListReader struct {
 	Elems arrow.Array // exactly the elements that the rows span
 	list  *array.List
-	base  int64 // offset of Elems in list's child array
+	base  int64 // offset of Elems in the list's child array
 	mask  int
 	valid vec.Validity
 }
@@ -76,12 +76,12 @@ func (m *listMaker) addAll(from, to, shift int) {
 // row returns the elements added to the current row so far.
 func (m *listMaker) row() []int32 { return m.idx[m.offs[len(m.offs)-1]:] }
 
-// makeLists builds a list column whose elements are taken from all. f adds the elements of row i,
-// or returns errNull for a NULL list.
+// makeLists builds a list column whose elements are taken from the given array. f adds the elements
+// of row i, or returns errNull for a NULL list.
 func makeLists(c *kernelCall, all arrow.Array, f func(m *listMaker, i int) error) (arrow.Array, error) {
 	m := &listMaker{offs: make([]int32, 1, c.n+1), nulls: vec.NewNulls(c.mem, c.n)}
 	defer m.nulls.Release()
-	each, asked := 4+vec.ElementBytes(all.DataType()), 0 // each is the size of an element plus its index
+	each, asked := 4+vec.ElementBytes(all.DataType()), 0 // the each variable is the size of an element plus its index
 	for i := range c.n {
 		if c.env.IsStopped() {
 			return nil, ErrStopped
@@ -113,7 +113,7 @@ func makeLists(c *kernelCall, all arrow.Array, f func(m *listMaker, i int) error
 	return vec.NewList(c.mem, elems, m.offs, &m.nulls), nil
 }
 
-// concatArrays concatenates parts and returns the start offset of each part.
+// concatArrays concatenates the arrays and returns the start offset of each one.
 func (c *kernelCall) concatArrays(parts ...arrow.Array) (all arrow.Array, base []int, err error) {
 	total := 0
 	for _, p := range parts {

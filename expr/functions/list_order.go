@@ -111,7 +111,7 @@ func sliceLists(c *kernelCall) (arrow.Array, error) {
 		case by > 0:
 			for ; a <= b; a += by {
 				m.add(first + int(a) - 1)
-				if a > b-by { // avoid overflowing a
+				if a > b-by { // avoid an integer overflow
 					break
 				}
 			}
@@ -167,8 +167,8 @@ func checkOrder(args []Arg) (int, error) {
 }
 
 // sortLists builds a kernel that sorts each list. If positionsOnly is set, the kernel returns the
-// sorted indexes instead of the elements. order and nulls are the indexes of the corresponding
-// arguments, or -1 if absent.
+// sorted indexes instead of the elements. The order and nulls parameters are the indexes of the
+// corresponding arguments, or -1 if absent.
 func sortLists(desc bool, order, nulls int, positionsOnly bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		l := NewListReader(c.args[0])

@@ -26,7 +26,7 @@ func seriesFunctions() []*Entry {
 	}
 }
 
-// intSeries builds the integer kernel for range, or for generate_series if last is set.
+// intSeries builds the integer kernel for range, or for generate_series if the last flag is set.
 func intSeries(last bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		from, to, step := func(int) int64 { return 0 }, intIn(c.args[0]), func(int) int64 { return 1 }

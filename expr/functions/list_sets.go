@@ -138,8 +138,8 @@ func countDistinct(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// A listPair holds two list operands with their elements concatenated in one column. The elements
-// of the second start at index shift.
+// A listPair holds two list operands with their elements concatenated in one column. The shift
+// field is the index at which the second operand's elements start.
 type listPair struct {
 	x, y  *ListReader
 	all   arrow.Array

@@ -47,7 +47,7 @@ func messageKind(dst, s []byte) []byte {
 		between := s[done:i]
 		i += size
 		done = i
-		if afterValue && isOneValue(between) { // for example 10:00:01.123 or 1, 2, 3
+		if afterValue && isOneValue(between) { // parts of one value, such as 10:00:01.123 or 1, 2, 3
 			continue
 		}
 		if n := len(between); n > 0 && between[n-1] == '-' && (n == 1 || !inWord(between[n-2])) {
@@ -82,8 +82,8 @@ func isOneValue(between []byte) bool {
 	return false
 }
 
-// valueAt returns the length of the word at offset at and its placeholder, or "" if the word is not
-// replaced.
+// valueAt returns the length and placeholder of the word at the given offset. The placeholder is ""
+// if the word is not replaced.
 func valueAt(s []byte, at int) (size int, value string) {
 	end, kinds := at, byte(0)
 	for end < len(s) {
@@ -172,8 +172,8 @@ func sizeOfIPv6(s []byte) int {
 	return end
 }
 
-// quotedSize returns the length of the quoted string at offset at, including the quotes. It returns
-// 0 for an unpaired quote, such as the apostrophe in "can't".
+// quotedSize returns the length of the quoted string at the given offset, including the quotes. It
+// returns 0 for an unpaired quote, such as the apostrophe in "can't".
 func quotedSize(s []byte, at int) int {
 	quote := s[at]
 	if at > 0 && inWord(s[at-1]) {

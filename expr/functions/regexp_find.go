@@ -126,9 +126,9 @@ func (p *pattern) match(env *Env, s []byte) (bool, error) {
 	return found, r.err()
 }
 
-// earliest returns the offset at which to start searching for a match at or after from, given that
-// the needle first occurs at offset at. The result is either from or an offset strictly before any
-// possible match, so it is safe for the search to treat it as the start of the input.
+// earliest returns the offset at which to start searching, given a lower bound (from) and the first
+// occurrence of the needle (at). The result is either the lower bound or an offset strictly before
+// any possible match, so the search can safely treat it as the start of the input.
 func (p *pattern) earliest(from, at int) int {
 	if p.needle.Before < 0 {
 		return from
@@ -136,8 +136,8 @@ func (p *pattern) earliest(from, at int) int {
 	return max(from, at-p.needle.Before-1)
 }
 
-// find returns the first match in s that starts at or after from, in the format of
-// FindSubmatchIndex, or nil.
+// find returns the first match in s that starts at or after the given offset, or nil. The result
+// has the format of FindSubmatchIndex.
 func (p *pattern) find(env *Env, s []byte, from int) ([]int, error) {
 	start := from
 	if p.needle.Text != "" {
@@ -167,7 +167,7 @@ func (p *pattern) find(env *Env, s []byte, from int) ([]int, error) {
 	return shiftMatch(at[2:], from), nil
 }
 
-// shiftMatch adds offset to the indexes of a match.
+// shiftMatch adds an offset to the indexes of a match.
 func shiftMatch(at []int, offset int) []int {
 	for i := range at {
 		if at[i] >= 0 {
@@ -231,7 +231,7 @@ type stoppableReader struct {
 	s        []byte
 	every    int // number of characters between cancellation checks
 	left     int
-	finished bool // canceled before the end of the string
+	finished bool // the query was canceled before the end of the string
 }
 
 func newStoppable(env *Env, p *pattern, s []byte) *stoppableReader {
@@ -272,7 +272,7 @@ type lineMatcher struct {
 const (
 	rowsBeforeLines = 64
 	maxLineStates   = 1024 // each state uses 1 KB
-	maxCompiledSize = 1000 // in instructions; larger patterns have too many states
+	maxCompiledSize = 1000 // measured in instructions; larger patterns have too many states
 	maxRebuilds     = 8
 )
 

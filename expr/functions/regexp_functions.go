@@ -46,8 +46,8 @@ func regexpFunctions() []*Entry {
 	}
 }
 
-// checkPattern returns a function that validates a constant pattern at planning time. options is
-// the index of the options argument, or -1 if there is none.
+// checkPattern returns a function that validates a constant pattern at planning time. The options
+// parameter is the index of the options argument, or -1 if there is none.
 func checkPattern(options int) func(args []Arg) (int, error) {
 	return func(args []Arg) (int, error) {
 		with := ""
@@ -141,7 +141,7 @@ func (c *kernelCall) group() func(row int) int64 {
 	return func(int) int64 { return 0 }
 }
 
-// checkGroup returns an error unless g is between 0 and last.
+// checkGroup returns an error unless g is between 0 and the last group number.
 func checkGroup(last int, g int64) error {
 	if g < 0 || g > int64(last) {
 		return fmt.Errorf("the regular expression has no group %d: valid groups are 0 (the whole match) to %d", g, last)

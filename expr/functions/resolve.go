@@ -30,8 +30,8 @@ func (e *Entry) Resolve(args []Arg) (best *Overload, argTypes []types.Type) {
 	return best, argTypes
 }
 
-// Check validates constant arguments before the query runs. at is the index of the invalid
-// argument.
+// Check validates constant arguments before the query runs. The at result is the index of the
+// invalid argument.
 func (o *Overload) Check(args []Arg) (at int, err error) {
 	if o.check == nil {
 		return 0, nil
@@ -215,7 +215,7 @@ func implicitCost(from, to types.Type) (int, bool) {
 	return 0, false
 }
 
-// ResultType returns the result type of a call whose arguments have been cast to the types in have.
+// ResultType returns the result type of a call whose arguments have been cast to the given types.
 func (o *Overload) ResultType(have []types.Type, args []Arg) (types.Type, error) {
 	if o.typeWith != nil {
 		return o.typeWith(args)

@@ -12,8 +12,8 @@ import (
 
 // A function whose output can be larger than its input must request the memory first, through
 // requestMemory, growSlice or a string column builder. Requests go to the evaluator's
-// vec.MeteredAllocator, which charges the query's budget only for amounts beyond those of an
-// ordinary batch.
+// vec.MeteredAllocator, which charges the query's budget only for memory beyond what an ordinary
+// batch needs.
 
 // requestMemory requests memory for scratch space or other data outside the result builder.
 func (c *kernelCall) requestMemory(bytes int) error { return vec.RequestMemory(c.mem, int64(bytes)) }
@@ -49,8 +49,8 @@ func appendWithMemory[S string | []byte](c *kernelCall, dst []byte, s S) ([]byte
 	return append(dst, s...), nil
 }
 
-// buildTexts builds a string column in place. size returns the length of a row's string, and write
-// writes it to dst.
+// buildTexts builds a string column in place. The size function returns the length of a row's
+// string, and the write function writes the string to dst.
 func buildTexts(c *kernelCall, size func(i int) (int, error), write func(dst []byte, i int)) (arrow.Array, error) {
 	b := vec.NewViewBuilder(c.mem, c.t.Arrow(), c.n)
 	out := rowSink[int]{
@@ -70,7 +70,7 @@ func buildTexts(c *kernelCall, size func(i int) (int, error), write func(dst []b
 // for a column or the memory is not available.
 func (c *kernelCall) textSizeError(size int) error { return vec.RequestText(c.mem, size) }
 
-// printer returns a function that appends the values of a as strings or as JSON.
+// printer returns a function that appends an array's values as strings or as JSON.
 func (c *kernelCall) printer(a arrow.Array, asJSON bool) func(dst []byte, i int) ([]byte, error) {
 	print := text.AppendValue
 	if asJSON {

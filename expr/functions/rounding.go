@@ -14,8 +14,8 @@ import (
 // A roundingMode specifies the direction of rounding.
 type roundingMode struct {
 	whole func(float64) float64
-	// away reports whether an inexact number rounds away from zero. half is set if the dropped
-	// digits amount to at least half a unit.
+	// away reports whether an inexact number rounds away from zero. The half flag is set if the
+	// dropped digits amount to at least half a unit.
 	away func(negative, half bool) bool
 }
 
@@ -38,8 +38,9 @@ func roundingEntry(name, description, example, result string, r roundingMode) *E
 		addFailingOverload("DECIMAL, INT -> DECIMAL", r.decimals).setResultType(roundedType)
 }
 
-// scaled returns y = x * 10^digits. ok reports whether the floating-point error in y is too small
-// to affect rounding to the nearest integer, and inner reports the same for truncation.
+// scaled returns y = x * 10^digits. The ok result reports whether the floating-point error in y is
+// too small to affect rounding to the nearest integer. The inner result reports the same for
+// truncation.
 func scaled(x float64, digits int) (y float64, inner, ok bool) {
 	if digits < 0 || digits >= len(exactPowers) {
 		return 0, false, false
@@ -144,7 +145,7 @@ func (r roundingMode) int(x, digits int64) (int64, error) {
 	return sum, nil
 }
 
-// drop divides x by 10^digits and rounds the result. digits must be at most 38.
+// drop divides x by 10^digits and rounds the result. The number of digits must be at most 38.
 func (r roundingMode) drop(x decimal128.Num, digits int) decimal128.Num {
 	if digits == 0 {
 		return x

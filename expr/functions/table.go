@@ -51,14 +51,14 @@ type Overload struct {
 	params    []param
 	variadic  bool // the last parameter may be repeated
 	result    param
-	// computes the result type from the argument types; overrides result
+	// computes the result type from the argument types; overrides the result field
 	typeOf    func(args []types.Type) (types.Type, error)
 	typeWith  func(args []Arg) (types.Type, error) // like typeOf, but can also inspect constant arguments
 	check     func(args []Arg) (at int, err error) // validates constant arguments at planning time
 	run       kernel
 	CanFail   bool
 	SeesNulls bool // the kernel handles NULL arguments; otherwise any NULL yields NULL
-	// SharesList is set if run reads its first argument, a LIST, through Vector.position. A
+	// SharesList is set if the kernel reads its first argument, a LIST, through Vector.position. A
 	// lambda's body then need not copy the list for each element.
 	SharesList bool
 }

@@ -261,11 +261,11 @@ func right(s string, n int64) string {
 	return s[byteOfCharacter(s, length-min(n, length)):]
 }
 
-// padKernel builds the kernel for lpad if front is set, and for rpad otherwise.
+// padKernel builds the kernel for lpad if the front flag is set, and for rpad otherwise.
 func padKernel(front bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		text, size, filling := textIn(c.args[0]), intIn(c.args[1]), textIn(c.args[2])
-		var s, with string // the current row; its padding is times copies of with, followed by rest
+		var s, with string // per-row state; the padding is whole copies of the fill string plus a remainder
 		var times int
 		var rest string
 		return buildTexts(c, func(i int) (int, error) {
@@ -371,7 +371,7 @@ func translate(c *kernelCall) (arrow.Array, error) {
 type runeTable struct {
 	from, to string
 	ascii    [utf8.RuneSelf]rune
-	others   map[rune]rune // nil until read is called
+	others   map[rune]rune // nil until the read method is called
 }
 
 func (t *runeTable) read(c *kernelCall, from, to string) error {

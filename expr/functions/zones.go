@@ -52,8 +52,8 @@ func (e *Entry) zones(signatures ...string) *Entry {
 	return e
 }
 
-// checkZone returns a function that validates a constant time zone name, the argument at index at,
-// at planning time.
+// checkZone returns a function that validates a constant time zone name at planning time. The name
+// is the argument with the given index.
 func checkZone(at int) func(args []Arg) (int, error) {
 	return func(args []Arg) (int, error) {
 		if name, ok := constantText(args[at]); ok {
@@ -100,7 +100,7 @@ func findZone(name string) (*time.Location, error) {
 	return loc, nil
 }
 
-// cityOf maps common abbreviations that are not IANA names to a zone to suggest instead.
+// cityOf maps common abbreviations that are not IANA names to the zone that is suggested instead.
 var cityOf = map[string]string{
 	"PST": "America/Los_Angeles", "PDT": "America/Los_Angeles", "MDT": "America/Denver", "CST": "America/Chicago",
 	"CDT": "America/Chicago",

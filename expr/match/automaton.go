@@ -32,7 +32,7 @@ const (
 	countedState uint32 = 2 << 8
 )
 
-// New returns an automaton for prog whose table uses about the given number of kilobytes at most.
+// New returns an automaton for prog. Its table is limited to roughly the given number of kilobytes.
 // The automaton ignores word boundary and multiline assertions, so it has no false negatives but
 // may have false positives. See IsExact.
 func New(prog *syntax.Prog, kilobytes int) *Automaton {
@@ -57,7 +57,7 @@ func (a *Automaton) clear() {
 	a.next[matchedState|'\n'] = countedState
 }
 
-// add adds node n and its epsilon closure to set.
+// add adds node n and its epsilon closure to the set.
 func (a *Automaton) add(set []int32, n int32, begin, end bool) []int32 {
 	if a.seen[n] == a.round {
 		return set
@@ -93,7 +93,7 @@ func (a *Automaton) stateOf(set []int32) uint32 {
 	return s
 }
 
-// matches reports whether set contains an accepting node.
+// matches reports whether the set contains an accepting node.
 func (a *Automaton) matches(set []int32) bool {
 	return slices.ContainsFunc(set, func(n int32) bool { return a.p.nodes[n].matches })
 }
@@ -148,7 +148,7 @@ func IsExact(prog *syntax.Prog) bool {
 	})
 }
 
-// Match reports whether text, which must not contain newlines, matches the pattern.
+// Match reports whether the text, which must not contain newlines, matches the pattern.
 func (a *Automaton) Match(text []byte) bool {
 	s, at := a.Run(a.start, text)
 	return at >= 0 || a.nextState(s, '\n') == countedState

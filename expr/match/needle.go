@@ -12,7 +12,7 @@ import (
 type Needle struct {
 	Text   string // empty if the pattern has no such substring
 	All    bool   // the pattern matches exactly Text and nothing else
-	Before int    // maximum bytes in a match before Text; -1 if unbounded
+	Before int    // maximum number of bytes that precede Text in a match; -1 if unbounded
 }
 
 // NeedleOf returns the longest needle that a simple analysis of re can find.

@@ -18,8 +18,8 @@ type node struct {
 	edges   []edge
 	free    []int32
 	matches bool
-	atBegin bool // free applies only at the start of a line
-	atEnd   bool // free applies only at the end of a line
+	atBegin bool // the epsilon transitions apply only at the start of a line
+	atEnd   bool // the epsilon transitions apply only at the end of a line
 }
 
 type edge struct {
@@ -78,7 +78,7 @@ func ranges(inst *syntax.Inst) [][2]rune {
 	return out
 }
 
-// encodings appends to paths the UTF-8 byte ranges that encode the characters from low to high.
+// encodings appends to paths the UTF-8 byte ranges that encode the characters in [low, high].
 func encodings(paths [][]edge, low, high rune) [][]edge {
 	if low > high {
 		return paths
@@ -114,8 +114,8 @@ func encodings(paths [][]edge, low, high rune) [][]edge {
 	return append(paths, path)
 }
 
-// addPaths returns the first edges of paths and creates nodes for the remaining edges. Identical
-// suffixes that lead to the same node are shared.
+// addPaths returns the first edges of the given paths and creates nodes for the remaining edges.
+// Identical suffixes that lead to the same node are shared.
 func (p *program) addPaths(paths [][]edge, to int32, shared map[string]int32) []edge {
 	var out []edge
 	for i := 0; i < len(paths); {

@@ -31,8 +31,8 @@ func ParseArray(s string) (list []*string, ok bool) {
 	}
 }
 
-// cutElement parses the first element of s. quoted reports whether the element contains quotes or
-// escapes. rest starts with the comma after the element.
+// cutElement parses the first element of s. The quoted result reports whether the element contains
+// quotes or escapes. The rest of the input starts with the comma after the element.
 func cutElement(s string) (item string, quoted bool, rest string, ok bool) {
 	s = strings.TrimLeft(s, " \t\r\n")
 	var b strings.Builder
@@ -63,7 +63,8 @@ func cutElement(s string) (item string, quoted bool, rest string, ok bool) {
 	return finishElement(b.String(), literal, quoted, "")
 }
 
-// finishElement trims trailing whitespace from item, but keeps at least literal bytes.
+// finishElement trims trailing whitespace from an element, but never from its quoted or escaped
+// prefix, whose length is given.
 func finishElement(item string, literal int, quoted bool, rest string) (string, bool, string, bool) {
 	item = item[:max(literal, len(strings.TrimRight(item, " \t\r\n")))]
 	return item, quoted, rest, item != "" || quoted

@@ -39,7 +39,7 @@ var tens = func() (t [39]uint128) {
 
 // ParseDecimal parses a decimal number with an optional exponent as a DECIMAL(precision, scale) and
 // returns its value multiplied by 10^scale. Extra fractional digits are rounded half away from
-// zero. It reports false if the result needs more than precision digits.
+// zero. It reports false if the result exceeds the given precision.
 func ParseDecimal(b []byte, precision, scale int) (decimal128.Num, bool) {
 	neg := false
 	if len(b) > 0 && (b[0] == '-' || b[0] == '+') {
@@ -50,7 +50,7 @@ func ParseDecimal(b []byte, precision, scale int) (decimal128.Num, bool) {
 	if !ok {
 		return decimal128.Num{}, false
 	}
-	// place is the power of ten of the next digit, after shifting by scale.
+	// The place variable is the power of ten of the next digit, after shifting by the scale.
 	whole := len(mantissa)
 	for i, c := range mantissa {
 		if c == '.' {
@@ -120,7 +120,7 @@ func cutExponent(b []byte) (mantissa []byte, exp int, ok bool) {
 	return b, 0, true
 }
 
-// AppendDecimal formats n with exactly scale fractional digits, such as 1.50 for scale 2.
+// AppendDecimal formats n with as many fractional digits as its scale, such as 1.50 for scale 2.
 func AppendDecimal(dst []byte, n decimal128.Num, scale int) []byte {
 	if n.Sign() < 0 {
 		dst = append(dst, '-')

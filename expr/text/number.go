@@ -149,7 +149,7 @@ func parseNonFinite(b []byte, neg bool) (float64, bool) {
 	return 0, false
 }
 
-// equalFold reports whether b equals the lowercase ASCII string word, ignoring case.
+// equalFold reports whether b equals the given lowercase ASCII word, ignoring case.
 func equalFold(b []byte, word string) bool {
 	if len(b) != len(word) {
 		return false

@@ -161,7 +161,7 @@ func TestIntervalUnits(t *testing.T) {
 	held := 0
 	for range 20_000 {
 		var sum [3]big.Int
-		text, between := "", false // between records an intermediate overflow, which is also rejected
+		text, between := "", false // the between flag records an intermediate overflow, which is also rejected
 		for range 1 + r.IntN(3) {
 			u := units[r.IntN(len(units))]
 			names := strings.Fields(u.names)
@@ -228,7 +228,7 @@ func TestEscapesOfJSON(t *testing.T) {
 }
 
 // TestWordsInAnyCase substitutes every ASCII character at each position of keywords such as "inf"
-// and "true". Only the original letter, in either case, must be accepted.
+// and "true". Only the original letter, in uppercase or lowercase, may be accepted.
 func TestWordsInAnyCase(t *testing.T) {
 	isFloat := func(b []byte) bool { _, ok := ParseFloat(b); return ok }
 	isBool := func(b []byte) bool { _, ok := ParseBoolLoose(b); return ok }

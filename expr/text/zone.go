@@ -70,7 +70,7 @@ func (z *Zone) Wall(at arrow.Timestamp) (wall arrow.Timestamp, ok bool) {
 	return wall, (wall < at) == (ahead < 0)
 }
 
-// Moment returns the instant that corresponds to the local time wall. As in DuckDB and ICU, an
+// Moment returns the instant that corresponds to the given local time. As in DuckDB and ICU, an
 // ambiguous time resolves to the later instant, and a skipped time uses the offset from before the
 // transition.
 func (z *Zone) Moment(wall arrow.Timestamp) (arrow.Timestamp, bool) {
@@ -84,8 +84,8 @@ func (z *Zone) Moment(wall arrow.Timestamp) (arrow.Timestamp, bool) {
 	return early, ok
 }
 
-// FirstMoment returns the earliest instant whose local time is wall or later. It is used to find
-// the start of a day.
+// FirstMoment returns the earliest instant whose local time is at or after the given one. It is
+// used to find the start of a day.
 func (z *Zone) FirstMoment(wall arrow.Timestamp) (arrow.Timestamp, bool) {
 	early, late, which, ok := z.candidates(wall)
 	switch which {
@@ -96,7 +96,7 @@ func (z *Zone) FirstMoment(wall arrow.Timestamp) (arrow.Timestamp, bool) {
 	case earlyFits:
 		return early, ok
 	}
-	z.Offset(late) // late precedes the transition, so this sets z.to to the transition
+	z.Offset(late) // the late instant precedes the transition, so this call sets z.to to the transition
 	return arrow.Timestamp(z.to), ok
 }
 
@@ -107,8 +107,8 @@ const (
 	bothFit
 )
 
-// candidates converts wall using the offsets in effect a day earlier and a day later, and reports
-// which of the two instants have wall as their local time.
+// candidates converts a local time to two instants, using the offsets in effect a day earlier and a
+// day later. It reports which of them convert back to the same local time.
 func (z *Zone) candidates(wall arrow.Timestamp) (early, late arrow.Timestamp, which int, ok bool) {
 	if z.Location == time.UTC {
 		return wall, wall, bothFit, true

@@ -77,10 +77,10 @@ func fieldIndex(list []Field, name string) int {
 	return slices.IndexFunc(list, func(f Field) bool { return f.Name == name })
 }
 
-// FieldSources maps each field of the STRUCT type to to the index of its source field in from.
-// Fields are matched by name, and -1 marks a field that becomes NULL. If matching by name would
-// drop a source field, fields are matched by position instead, and ok is false unless both types
-// have the same number of fields.
+// FieldSources maps each field of the target STRUCT type to the index of the corresponding field in
+// the source type. Fields are matched by name, and -1 marks a field that becomes NULL. If matching
+// by name would drop a source field, fields are matched by position instead. In that case ok is
+// false unless both types have the same number of fields.
 func FieldSources(from, to Type) (at []int, ok bool) {
 	found := 0
 	at = make([]int, len(to.Fields))

@@ -9,8 +9,9 @@ import (
 
 // A Budget limits the memory that a query may use. It is safe for concurrent use.
 type Budget interface {
-	// Hold changes the memory reserved by the named function by more bytes, which may be negative,
-	// to a new total of all bytes. If it returns an error, the reservation is unchanged.
+	// Hold adjusts the memory reserved by the named function. The more argument is the change in
+	// bytes, which may be negative, and the all argument is the new total. If Hold returns an
+	// error, the reservation is unchanged.
 	Hold(function string, more, all int64) error
 }
 
@@ -105,8 +106,8 @@ func (p *MeteredAllocator) ReturnAll() {
 
 // ReserveMemory reserves part of mem's budget while a large result is built. Other tasks see the
 // reservation, so they cannot all pass the same check and then allocate together. The caller must
-// call release, which is a no-op after an error. The operator that keeps the result then charges it
-// to its own account. If mem has no budget, ReserveMemory always succeeds.
+// call the returned release function, which is a no-op after an error. The operator that keeps the
+// result then charges it to its own account. If mem has no budget, ReserveMemory always succeeds.
 func ReserveMemory(mem memory.Allocator, bytes int64) (release func(), err error) {
 	switch m := mem.(type) {
 	case *MeteredAllocator:
@@ -115,7 +116,7 @@ func ReserveMemory(mem memory.Allocator, bytes int64) (release func(), err error
 		if bytes <= UnmeteredBytes {
 			break
 		}
-		// bytes can be 0 here only in tests
+		// a zero-byte request reaches this point only in tests
 		if err := m.Budget.Hold(m.Function, bytes, bytes); err != nil || bytes == 0 {
 			return releaseNothing, err
 		}
@@ -124,8 +125,8 @@ func ReserveMemory(mem memory.Allocator, bytes int64) (release func(), err error
 	return releaseNothing, nil
 }
 
-// reserveGrowth is like ReserveMemory for the size difference between a result and its input, which
-// may be negative.
+// reserveGrowth is like ReserveMemory, but for the size difference between a result and its input.
+// The difference may be negative.
 func reserveGrowth(mem memory.Allocator, bytes int64) (release func(), err error) {
 	if bytes <= 0 {
 		return releaseNothing, nil

@@ -25,7 +25,7 @@ func (b *fixedBudget) Hold(_ string, more, _ int64) error {
 	return nil
 }
 
-// interruptedAllocator calls interrupt at its first large allocation.
+// interruptedAllocator calls its interrupt hook at its first large allocation.
 type interruptedAllocator struct {
 	memory.Allocator
 	interrupt func()

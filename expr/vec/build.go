@@ -216,8 +216,8 @@ func (b *ViewBuilder) AppendBoth(x, y []byte) {
 	b.finishView()
 }
 
-// AppendWith appends a value of size bytes and calls write to fill it in. size must be less than 2
-// GiB.
+// AppendWith appends a value of the given size and calls the write function to fill it in. The size
+// must be less than 2 GiB.
 func (b *ViewBuilder) AppendWith(size int, write func(dst []byte)) {
 	if dst := b.next(size); len(dst) == size {
 		write(dst)
@@ -228,8 +228,8 @@ func (b *ViewBuilder) AppendWith(size int, write func(dst []byte)) {
 // AppendString is like Append but takes a string.
 func (b *ViewBuilder) AppendString(v string) { b.Append(unsafe.Slice(unsafe.StringData(v), len(v))) }
 
-// next adds a row of size bytes and returns the space for its value, or nil if the memory is not
-// available. The caller must then call finishView.
+// next adds a row of the given size and returns the space for its value, or nil if the memory is
+// not available. The caller must then call finishView.
 func (b *ViewBuilder) next(size int) []byte {
 	if b.n == len(b.views) && !b.grow() {
 		return nil
@@ -316,7 +316,7 @@ func (b *ViewBuilder) Release() {
 }
 
 // NewList returns a LIST column in which row i is elems[offsets[i]:offsets[i+1]]. The caller keeps
-// its reference to elems. nulls may be nil.
+// its reference to elems. The nulls argument may be nil.
 func NewList(mem memory.Allocator, elems arrow.Array, offsets []int32, nulls *Nulls) arrow.Array {
 	buf := memory.NewResizableBuffer(mem)
 	buf.Resize(len(offsets) * 4)
@@ -331,7 +331,7 @@ func NewList(mem memory.Allocator, elems arrow.Array, offsets []int32, nulls *Nu
 }
 
 // NewStruct returns a STRUCT column of type dt with the given fields. The caller keeps its
-// references to the fields. nulls may be nil.
+// references to the fields. The nulls argument may be nil.
 func NewStruct(dt *arrow.StructType, n int, fields []arrow.Array, nulls *Nulls) arrow.Array {
 	var valid *memory.Buffer
 	num := 0
@@ -346,7 +346,7 @@ func NewStruct(dt *arrow.StructType, n int, fields []arrow.Array, nulls *Nulls) 
 }
 
 // NewDictionary returns a dictionary column with the given codes, sharing the memory of dict. The
-// caller keeps its reference to dict. nulls may be nil.
+// caller keeps its reference to dict. The nulls argument may be nil.
 func NewDictionary(mem memory.Allocator, codes []int32, dict arrow.Array, nulls *Nulls) arrow.Array {
 	buf := memory.NewResizableBuffer(mem)
 	buf.Resize(len(codes) * 4)
@@ -370,7 +370,7 @@ func finishDict(dict arrow.Array, n, nulls int, valid, codes *memory.Buffer) arr
 	return array.NewDictionaryData(d)
 }
 
-// Sequence returns an INT column of n consecutive numbers, starting at first.
+// Sequence returns an INT column of n consecutive numbers, starting at the given value.
 func Sequence(mem memory.Allocator, first int64, n int) arrow.Array {
 	f := NewFixedBuilder[int64](mem, types.INT.Arrow(), n)
 	for i := range f.Values {

@@ -12,9 +12,9 @@ import (
 
 func sizeOf[T any](t T) int { return int(unsafe.Sizeof(t)) }
 
-// Compact copies a into memory that is no larger than its rows need. Afterward, views no longer pin
-// the chunk that they were read from, and slices no longer pin the whole array. A dictionary column
-// stays encoded unless it has more dictionary values than rows.
+// Compact copies an array into memory that is no larger than its rows need. Afterward, views no
+// longer pin the chunk that they were read from, and slices no longer pin the whole array. A
+// dictionary column stays encoded unless it has more dictionary values than rows.
 func Compact(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	if d, ok := a.(*array.Dictionary); ok && d.Dictionary().Len() <= d.Len() {
 		dict, err := Compact(mem, d.Dictionary())
@@ -120,9 +120,9 @@ func rebuild(
 	return NewStruct(structOf(s.DataType().(*arrow.StructType), fields), a.Len(), fields, nulls), nil
 }
 
-// ToPlainLayout converts views and dictionaries in a, at any depth, to plain String and Binary
-// columns for consumers outside the engine. It fails if the strings exceed the 2 GiB limit of a
-// plain column.
+// ToPlainLayout converts an array's views and dictionaries, at any depth, to plain String and
+// Binary columns for consumers outside the engine. It fails if the strings exceed the 2 GiB limit
+// of a plain column.
 func ToPlainLayout(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	id := a.DataType().ID()
 	switch {

@@ -48,8 +48,9 @@ func combineHashes(a, b uint64) uint64 { return mixBits(bits.RotateLeft64(a, 23)
 // HashInt returns the hash of an INT, DATE or TIMESTAMP value.
 func HashInt(v int64) uint64 { return mixBits(uint64(v)) }
 
-// Hash writes the hash of each row of a to out, which must have a.Len() elements. If combine is
-// set, each hash is combined with the existing value in out, to hash multicolumn keys.
+// Hash writes the hash of each row of array a to the out slice, which must have a.Len() elements.
+// If the combine flag is set, each hash is combined with the existing value in the slice, to hash
+// multicolumn keys.
 func Hash(a arrow.Array, out []uint64, combine bool) {
 	if combine {
 		hashMore(a, out)
@@ -65,8 +66,8 @@ func Hash(a arrow.Array, out []uint64, combine bool) {
 	}
 }
 
-// hashMore combines the hashes of a into out. Integers, dates and timestamps are common keys, so
-// they have a fast path without a temporary slice.
+// hashMore combines an array's hashes with the existing values in the out slice. Integers, dates
+// and timestamps are common keys, so they have a fast path without a temporary slice.
 func hashMore(a arrow.Array, out []uint64) {
 	null := ValidityOf(a)
 	switch a.DataType().ID() {

@@ -26,7 +26,7 @@ func IntervalOf(months, days, micros float64) (v arrow.MonthDayNanoInterval, ok 
 	return arrow.MonthDayNanoInterval{Months: int32(months), Days: int32(days), Nanoseconds: int64(micros) * 1000}, true
 }
 
-// InterpolateIntervals interpolates linearly between lo and hi at the fraction part.
+// InterpolateIntervals interpolates linearly between lo and hi at the given fraction.
 func InterpolateIntervals(lo, hi arrow.MonthDayNanoInterval, part float64) arrow.MonthDayNanoInterval {
 	if part == 0 || lo == hi {
 		return lo

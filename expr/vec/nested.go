@@ -22,8 +22,8 @@ func Elements(l *array.List) (elems arrow.Array, offsets []int32) {
 	return array.NewSlice(l.ListValues(), first, last), offsets
 }
 
-// WithElements returns a list column like l but with different elements. offsets must come from
-// Elements.
+// WithElements returns a list column like l but with different elements. The offsets must come from
+// the Elements function.
 func WithElements(mem memory.Allocator, l *array.List, elems arrow.Array, offsets []int32) arrow.Array {
 	nulls := NewNulls(mem, l.Len())
 	nulls.Merge(ValidityOf(l))

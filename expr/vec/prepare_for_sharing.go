@@ -5,9 +5,9 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/array"
 )
 
-// PrepareForSharing makes a safe for use by multiple goroutines. Arrow creates and caches the
-// values array of a dictionary on first access, without locking. Concurrent first accesses would
-// create two arrays and leak one.
+// PrepareForSharing makes an array safe for use by multiple goroutines. Arrow creates and caches
+// the values array of a dictionary on first access, without locking. Concurrent first accesses
+// would create two arrays and leak one.
 func PrepareForSharing(a arrow.Array) {
 	switch a := a.(type) {
 	case *array.Dictionary:

@@ -157,7 +157,7 @@ type EqualTo struct {
 	tail uint64 // remaining eight bytes of an inline value
 }
 
-// EqualTo returns a matcher that compares the reader's rows with want.
+// EqualTo returns a matcher that compares the reader's rows with the given constant.
 func (r *StringReader) EqualTo(want []byte) EqualTo {
 	v := view{size: int32(len(want))}
 	if len(want) <= inlineMax {

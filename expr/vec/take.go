@@ -9,8 +9,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// Take gathers rows of a. Row i of the result is row idx[i] of a, or NULL if idx[i] is -1. All
-// other indexes must be in range. The layout is preserved, and views and dictionaries share the
+// Take gathers rows of array a. Row i of the result is row idx[i] of a, or NULL if idx[i] is -1.
+// All other indexes must be in range. The layout is preserved, and views and dictionaries share the
 // memory of a, so only headers and codes are copied.
 //
 // Take fails if the layout is not supported, if plain strings would exceed 2 GiB, or if a memory
@@ -247,7 +247,8 @@ func takeStruct(mem memory.Allocator, a *array.Struct, idx []int32) (arrow.Array
 	return NewStruct(structOf(a.DataType().(*arrow.StructType), fields), len(idx), fields, &nulls), nil
 }
 
-// structOf returns a struct type with the field names of dt and the actual layouts of fields.
+// structOf returns a struct type with the field names of dt and the actual layouts of the given
+// fields.
 func structOf(dt *arrow.StructType, fields []arrow.Array) *arrow.StructType {
 	fs := make([]arrow.Field, len(fields))
 	for i, f := range fields {
@@ -265,7 +266,7 @@ func ReleaseAll(arrays []arrow.Array) {
 	}
 }
 
-// TakeCopy is like Take, but the result shares no buffers with a.
+// TakeCopy is like Take, but the result shares no buffers with the input.
 func TakeCopy(mem memory.Allocator, a arrow.Array, rows []int32) (arrow.Array, error) {
 	taken, err := Take(mem, a, rows)
 	if err != nil {

@@ -24,9 +24,9 @@ type FixedWidth interface {
 		decimal128.Num | arrow.MonthDayNanoInterval | [16]byte
 }
 
-// Values returns the rows of a as a []T without copying. T must have the same width as the array's
-// values, so int64 works for both INT and TIMESTAMP. The slice must not be modified and is valid
-// only until the array is released. The values of NULL rows are undefined.
+// Values returns an array's rows as a []T without copying. T must have the same width as the
+// array's values, so int64 works for both INT and TIMESTAMP. The slice must not be modified and is
+// valid only until the array is released. The values of NULL rows are undefined.
 func Values[T FixedWidth](a arrow.Array) []T {
 	d := a.Data()
 	if d.Len() == 0 {
@@ -67,7 +67,7 @@ type Validity struct {
 	all  bool // all rows are NULL, as in an array of type NULL
 }
 
-// ValidityOf returns the validity of a. It borrows the array's bitmap.
+// ValidityOf returns the validity of an array. It borrows the array's bitmap.
 func ValidityOf(a arrow.Array) Validity {
 	if a.DataType().ID() == arrow.NULL {
 		return Validity{all: true}
@@ -116,8 +116,8 @@ func (b Bools) At(i int) bool {
 	return b.bits[i>>3]>>(i&7)&1 == 1
 }
 
-// Bytes estimates the memory that a keeps alive. It counts entire buffers, children and
-// dictionaries, even if a is a slice that uses only part of them.
+// Bytes estimates the memory that an array keeps alive. It counts entire buffers, children and
+// dictionaries, even if the array is a slice that uses only part of them.
 func Bytes(a arrow.Array) int64 { return dataBytes(a.Data()) }
 
 func dataBytes(d arrow.ArrayData) int64 {
@@ -160,8 +160,8 @@ func finish(dt arrow.DataType, n, nulls int, bufs []*memory.Buffer, children []a
 	return array.MakeFromData(d)
 }
 
-// copyValidity copies the validity of a to a bitmap with offset 0 and returns it with the number of
-// NULLs. The bitmap is nil if there are no NULLs.
+// copyValidity copies an array's validity to a bitmap with offset 0 and returns it with the number
+// of NULLs. The bitmap is nil if there are no NULLs.
 func copyValidity(mem memory.Allocator, a arrow.Array) (*memory.Buffer, int) {
 	v := ValidityOf(a)
 	if v.None() {

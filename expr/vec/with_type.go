@@ -5,9 +5,9 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/array"
 )
 
-// WithType reinterprets a as type dt, which must have the same memory layout. For example, STRING
-// and JSON are interchangeable, including within lists and structs. The caller must release the
-// result.
+// WithType reinterprets an array as type dt, which must have the same memory layout. For example,
+// STRING and JSON are interchangeable, including within lists and structs. The caller must release
+// the result.
 func WithType(a arrow.Array, dt arrow.DataType) arrow.Array {
 	d := withTypeData(a.Data(), dt)
 	defer d.Release()

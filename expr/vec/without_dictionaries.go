@@ -6,8 +6,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// WithoutDictionaries returns a compact copy of a with dictionaries decoded at any depth, for
-// writing to a file.
+// WithoutDictionaries returns a compact copy of an array with dictionaries decoded at any depth,
+// for writing to a file.
 func WithoutDictionaries(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	switch a := a.(type) {
 	case *array.Dictionary:

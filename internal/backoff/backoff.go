@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// Exponential returns the delay before the given retry. The delay starts at first for retry 0 and
-// doubles with each retry, up to limit. Callers that contend with each other should add jitter.
+// Exponential returns the delay before the given retry. Retry 0 uses the initial delay, and each
+// further retry doubles it, up to the limit. Callers that contend with each other should add
+// jitter.
 func Exponential(retry int, first, limit time.Duration) time.Duration {
 	if first > limit>>retry { // also prevents overflow
 		return limit

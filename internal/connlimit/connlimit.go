@@ -21,7 +21,8 @@ import (
 type Limits struct{ Pending, Authenticated int }
 
 // ForProcess returns the limits for one port of this process, leaving most file descriptors for
-// other uses. memory is the process's memory limit in bytes, or 0 if there is no limit.
+// other uses. The memory argument is the process's memory limit in bytes, or 0 if there is no
+// limit.
 func ForProcess(memory int64) Limits {
 	const bytesPerConnection = 256 << 10 // four times the memory of an idle connection
 	files := maxOpenFiles()
@@ -117,7 +118,8 @@ func (l *listener) Close() error {
 	return l.Listener.Close()
 }
 
-// conn is an accepted connection. The listener's mutex guards the fields after accepted.
+// conn is an accepted connection. The listener's mutex guards the fields that follow the accepted
+// field.
 type conn struct {
 	net.Conn
 	listener *listener

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// found searches text and formats the results as grep would.
+// found searches text and formats the results as grep would print them.
 func found(t *testing.T, p Pattern, o Options, text string) string {
 	t.Helper()
 	r, err := Compile(p)
@@ -50,7 +50,6 @@ func found(t *testing.T, p Pattern, o Options, text string) string {
 	return out.String()
 }
 
-// gnu runs GNU grep.
 func gnu(t *testing.T, args []string, text string) string {
 	t.Helper()
 	cmd := exec.Command("grep", args...)

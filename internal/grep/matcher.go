@@ -12,11 +12,11 @@ type Matcher struct {
 	lines *match.Automaton
 	spans *spanFinder
 
-	literalHits, scannedBytes int // occurrences of the literal, and bytes searched for it
+	literalHits, scannedBytes int // occurrences of the literal found, and bytes scanned to find them
 }
 
-// Count returns the number of matching lines in text. As for Next, every line must end with a
-// newline.
+// Count returns the number of matching lines in text. Like Next, it requires every line to end with
+// a newline.
 func (m *Matcher) Count(text []byte) int {
 	if m.r.exact && !m.findsLiteralFirst() {
 		return m.lines.Count(text)
@@ -48,8 +48,8 @@ func (r *Regexp) Matcher() *Matcher {
 	return &Matcher{r: r, lines: match.New(r.prog, maxAutomatonKB), spans: newSpans(r)}
 }
 
-// Next returns the range of the first matching line in text, excluding its newline. from is -1 if
-// no line matches. Every line in text, including the last, must end with a newline.
+// Next returns the range of the first matching line in text, excluding its newline. If no line
+// matches, the from result is -1. Every line in text, including the last, must end with a newline.
 func (m *Matcher) Next(text []byte) (from, to int) {
 	for off := 0; off < len(text); {
 		at := m.nextCandidate(text[off:])
@@ -101,7 +101,7 @@ func (m *Matcher) matches(line []byte) bool {
 	return ok
 }
 
-// Spans calls found with the range of each nonempty match in line.
+// Spans calls the found callback with the range of each nonempty match in line.
 func (m *Matcher) Spans(line []byte, found func(from, to int)) {
 	for at := 0; at <= len(line); {
 		from, to, ok := m.spans.find(line, at)

@@ -17,8 +17,8 @@ type Options struct {
 	Before, After int   // number of context lines before and after a selected line
 	Max           int64 // maximum number of selected lines; 0 means no limit
 	// Within reports whether a line should be searched. Other lines are ignored, except that they
-	// still count toward line numbers. If known is false, the line inherits the result of the
-	// previous line. A nil Within searches all lines.
+	// still count toward line numbers. If the known result is false, the line inherits the result
+	// of the previous line. A nil Within searches all lines.
 	Within func(line []byte) (in, known bool)
 }
 
@@ -44,8 +44,8 @@ type Line struct {
 // time if it must be reported.
 const window = 1 << 20
 
-// Search reports the selected lines of a file and returns their count. reopen opens the file at an
-// offset and is used for lines that are longer than the window.
+// Search reports the selected lines of a file and returns their count. The reopen callback opens
+// the file at an offset. It is used for lines that are longer than the window.
 func Search(
 	ctx context.Context, m *Matcher, o Options, in io.Reader, reopen func(off int64) (io.ReadCloser, error),
 	report func(Line) error,
@@ -78,7 +78,7 @@ type search struct {
 	off      int64 // file offset of the window
 	number   int64 // current line number; valid only with line numbers or context
 	context  []row // most recent lines that have not been reported
-	kept     int   // total bytes in context
+	kept     int   // total size in bytes of the lines in the context field
 	after    int   // remaining lines of trailing context to report
 	gap      bool  // lines were skipped since the last reported line
 	reported bool
@@ -136,10 +136,11 @@ func (s *search) lines(text []byte) error {
 	s.checked = 0
 	if !s.needsEveryLine() {
 		err := s.searchMatching(text)
-		s.within(text, bytes.LastIndexByte(text[:len(text)-1], '\n')+1) // the next window may inherit this result
+		// the first lines of the next window may inherit this result
+		s.within(text, bytes.LastIndexByte(text[:len(text)-1], '\n')+1)
 		return err
 	}
-	for from, at := 0, 0; at < len(text); { // text[from:at] is a run of lines that are within
+	for from, at := 0, 0; at < len(text); { // text[from:at] is a run of lines accepted by Options.Within
 		end := at + bytes.IndexByte(text[at:], '\n') + 1
 		if !s.within(text, at) {
 			if err := s.searchMatching(text[from:at]); err != nil {
@@ -158,8 +159,8 @@ func (s *search) lines(text []byte) error {
 // needsEveryLine reports whether the search must process nonmatching lines too.
 func (s *search) needsEveryLine() bool { return s.o.Invert || s.o.Before+s.o.After > 0 }
 
-// within reports whether the line at offset at should be searched. It calls Options.Within on
-// preceding lines only as far back as needed to get a known result.
+// within reports whether the line at the given offset should be searched. It calls Options.Within
+// on preceding lines only as far back as needed to get a known result.
 func (s *search) within(text []byte, at int) bool {
 	next := at + bytes.IndexByte(text[at:], '\n') + 1
 	for from, to := at, next; from >= s.checked; {
@@ -232,7 +233,7 @@ func (s *search) countSkipped(text []byte) {
 	}
 }
 
-// selectAll processes each line in text as selected or as not selected.
+// selectAll processes every line in text in the same way: either all are selected or none is.
 func (s *search) selectAll(text []byte, selected bool) error {
 	for len(text) > 0 {
 		end := bytes.IndexByte(text, '\n')

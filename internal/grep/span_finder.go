@@ -36,9 +36,9 @@ func isWord(r rune) bool {
 	return r == '_' || r >= '0' && r <= '9' || unicode.IsLetter(r) || r > 0x7F && unicode.IsDigit(r)
 }
 
-// wordBefore reports whether the character before offset at is a word character. broken specifies
-// whether an invalid UTF-8 byte counts as one. GNU grep counts it for word assertions in the
-// pattern, but not for -w.
+// wordBefore reports whether the character before the given offset is a word character. The broken
+// argument specifies whether an invalid UTF-8 byte counts as a word character. In GNU grep it does
+// for word assertions in the pattern, but not for -w.
 func wordBefore(line []byte, at int, broken bool) bool {
 	r, size := utf8.DecodeLastRune(line[:at])
 	return isWord(r) || broken && r == utf8.RuneError && size == 1
@@ -49,7 +49,7 @@ func wordAt(line []byte, at int, broken bool) bool {
 	return isWord(r) || broken && r == utf8.RuneError && size == 1
 }
 
-// find returns the leftmost-longest match that starts at or after from.
+// find returns the leftmost-longest match that starts at or after the given offset.
 func (s *spanFinder) find(line []byte, from int) (begin, end int, ok bool) {
 	s.now.reset()
 	for at := from; ; {
@@ -117,7 +117,7 @@ func (s *spanFinder) add(to *threads, pc uint32, begin int, line []byte, at int)
 	}
 }
 
-// isConditionMet reports whether the zero-width assertion op holds at offset at.
+// isConditionMet reports whether the zero-width assertion op holds at the given offset.
 func isConditionMet(op syntax.EmptyOp, line []byte, at int) bool {
 	if op&syntax.EmptyBeginText != 0 && at > 0 || op&syntax.EmptyEndText != 0 && at < len(line) {
 		return false

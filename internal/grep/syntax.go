@@ -78,7 +78,7 @@ func Compile(p Pattern) (*Regexp, error) {
 }
 
 // Package regexp/syntax has no assertions for the start and end of a word. The input is always a
-// single line, so the line assertions are repurposed for them.
+// single line, so its start-of-line and end-of-line assertions are reused for that purpose.
 const (
 	wordStart = syntax.EmptyBeginLine
 	wordEnd   = syntax.EmptyEndLine
@@ -120,8 +120,8 @@ type translator struct {
 	at       int
 	extended bool
 	out      string
-	atom     int   // offset in out of the last atom, or -1 if there is nothing to repeat
-	open     []int // offsets in out of the open groups
+	atom     int   // offset of the last atom in the output, or -1 if there is nothing to repeat
+	open     []int // offsets of the open groups in the output
 }
 
 func (t *translator) translate() error {

@@ -10,8 +10,8 @@ type Monitor interface {
 	// Claim returns an error if the given number of additional bytes is not available. It may block
 	// briefly.
 	Claim(purpose string, bytes int64) error
-	// Hold reserves bytes until release is called, or returns an error if the memory is not
-	// available.
+	// Hold reserves memory until the returned function is called, or returns an error if the memory
+	// is not available.
 	Hold(purpose string, bytes int64) (release func(), err error)
 	// IsUnderPressure reports whether buffers should be flushed early.
 	IsUnderPressure() bool
@@ -31,9 +31,9 @@ func SetMonitor(m Monitor) {
 // minClaim is the size below which allocations are not checked.
 const minClaim = 4 << 20
 
-// Claim checks that about the given number of bytes can be allocated on the Go heap. purpose
-// describes the allocation in the error message. A claim does not need to be released, because the
-// monitor measures the heap and notices when the memory is freed.
+// Claim checks that about the given number of bytes can be allocated on the Go heap. The purpose
+// argument describes the allocation in the error message. A claim does not need to be released,
+// because the monitor measures the heap and notices when the memory is freed.
 func Claim(purpose string, bytes int64) error {
 	if m := monitor.Load(); m != nil && bytes >= minClaim {
 		return (*m).Claim(purpose, bytes)
@@ -42,7 +42,7 @@ func Claim(purpose string, bytes int64) error {
 }
 
 // Hold is like Claim for work that allocates gradually, such as parsing. The memory stays reserved
-// until release is called, which the caller must do unless Hold fails.
+// until the returned function is called, which the caller must do if Hold succeeds.
 func Hold(purpose string, bytes int64) (release func(), err error) {
 	if m := monitor.Load(); m != nil && bytes >= minClaim {
 		return (*m).Hold(purpose, bytes)

@@ -30,8 +30,8 @@ func (t *Table) Cells() [][]*string {
 	return out
 }
 
-// Columns converts the chosen columns of cells to Arrow arrays. A cell that cannot be converted to
-// its column's type becomes NULL.
+// Columns converts the selected columns of a table of cells to Arrow arrays. A cell that cannot be
+// converted to its column's type becomes NULL.
 func Columns(mem memory.Allocator, schema types.Schema, cells [][]*string, chosen []int) []arrow.Array {
 	out := make([]arrow.Array, len(chosen))
 	for i, c := range chosen {
@@ -41,7 +41,8 @@ func Columns(mem memory.Allocator, schema types.Schema, cells [][]*string, chose
 		for _, r := range cells {
 			switch {
 			case r[c] != nil && isText:
-				// fast path that bypasses add, because a recursive query can have a million rows
+				// fast path that bypasses the add function, because a recursive query can have a
+				// million rows
 				texts.AppendString(*r[c])
 			case r[c] == nil || !add(b, *r[c]):
 				b.AppendNull()

@@ -41,7 +41,8 @@ func (t *Table) Column(name string, typ types.Type) {
 // be given as strings, and a TIMESTAMP must be a time.Time.
 func (t *Table) Add(cells ...any) { t.rows = append(t.rows, cells) }
 
-// WriteTo writes the rows to out and commits it. If the write fails, it aborts out instead.
+// WriteTo writes the rows to the output and commits it. If the write fails, it aborts the output
+// instead.
 func (t *Table) WriteTo(out connect.Sink) error {
 	cols := make([]arrow.Array, len(t.Schema))
 	for i, f := range t.Schema {

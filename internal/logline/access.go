@@ -127,7 +127,7 @@ func (a *Access) parseDuration(text []byte) float64 {
 			continue
 		}
 		word, rest, _ := bytes.Cut(text, []byte{' '})
-		if at := bytes.IndexByte(word, '='); at >= 0 { // rt=0.123
+		if at := bytes.IndexByte(word, '='); at >= 0 { // a key=value field, such as rt=0.123
 			word = bytes.Trim(word[at+1:], `"`)
 		}
 		if s := parseSeconds(string(word), "µs"); s >= 0 {
@@ -190,7 +190,7 @@ func parseHAProxy(client, text []byte) Access {
 	return a.orNoAccess()
 }
 
-// orNoAccess returns a if it has a plausible HTTP status, and noAccess otherwise.
+// orNoAccess returns its argument if the HTTP status is plausible, and noAccess otherwise.
 func (a Access) orNoAccess() Access {
 	if a.Status < 100 || a.Status > 999 {
 		return noAccess
@@ -288,8 +288,8 @@ func accessOfFields(fields []byte) Access {
 	return a
 }
 
-// eachPlain calls take for each string or number field of a JSON object, with strings unquoted. It
-// stops at the first syntax error.
+// eachPlain calls the take callback for each string or number field of a JSON object, with strings
+// unquoted. It stops at the first syntax error.
 func eachPlain(object []byte, take func(key, value []byte)) {
 	for rest := object; len(rest) > 0; {
 		rest = bytes.TrimLeft(rest[1:], " ") // skip the { or comma

@@ -77,7 +77,7 @@ var levels = map[string]string{
 // shortLevels maps abbreviations and ambiguous words to levels. They are recognized only in
 // positions where a level is expected.
 var shortLevels = map[string]string{
-	"fine": "debug", "finer": "debug", "finest": "trace", "config": "debug", // Java
+	"fine": "debug", "finer": "debug", "finest": "trace", "config": "debug", // Java log levels
 	"log": "info", "note": "info", "system": "info", "verbose": "debug", "default": "info", "deprecated": "warn",
 	"success": "info", "failure": "error", "fail": "error",
 	"trc": "trace", "trce": "trace", "trac": "trace", "vrb": "trace", "dbg": "debug", "dbug": "debug", "debu": "debug",
@@ -139,7 +139,8 @@ func findLevel(line []byte, at timestamp) levelWord {
 // isLevel reports whether the level name at line[from:to] is in a position where levels usually
 // appear.
 func isLevel(line []byte, from, to int, at timestamp, usual, capitals bool) bool {
-	if to < len(line) && isDigit(line[to]) && (to+1 == len(line) || !isDigit(line[to+1])) { // DEBUG1, trace8
+	// a level with a digit suffix, such as DEBUG1 or trace8
+	if to < len(line) && isDigit(line[to]) && (to+1 == len(line) || !isDigit(line[to+1])) {
 		to++
 	}
 	before, after := byte(' '), byte(' ')
@@ -158,12 +159,12 @@ func isLevel(line []byte, from, to int, at timestamp, usual, capitals bool) bool
 	switch {
 	case before == ':' && closed: // Apache: [core:error]
 		return true
-	case open && (closed || usual && before == '['), after == '[' && capitals: // ERRO[0001]
+	case open && (closed || usual && before == '['), after == '[' && capitals: // a format such as ERRO[0001]
 		return true
 	case after == ':':
 		return usual || capitals || from == 0 || bytes.HasPrefix(line[:from], []byte("PHP ")) ||
 			bytes.HasSuffix(line[:from], []byte("PHP "))
-	case closed && isDigit(lastNonSpace(line[:from])): // [01:02:03 ERR]
+	case closed && isDigit(lastNonSpace(line[:from])): // a format such as [01:02:03 ERR]
 		return capitals
 	case usual && capitals:
 		return true
@@ -175,8 +176,8 @@ func isLevel(line []byte, from, to int, at timestamp, usual, capitals bool) bool
 	return between || first && after == ' ' && (capitals || usual && levelWords[string(bytes.ToLower(line[from:to]))])
 }
 
-// levelWords lists the levels that are recognized in lowercase directly after the timestamp,
-// because messages rarely start with these words.
+// levelWords lists the level names that are recognized even in lowercase if they directly follow
+// the timestamp. Messages rarely start with these words.
 var levelWords = map[string]bool{
 	"trace": true, "debug": true, "info": true, "warn": true, "warning": true, "error": true, "err": true,
 	"fatal": true, "critical": true, "crit": true,
@@ -232,7 +233,8 @@ func findLetterLevel(line []byte, at timestamp) levelWord {
 // signs maps the level symbols of Redis to levels.
 var signs = map[byte]string{'.': "debug", '-': "debug", '*': "info", '#': "warn"}
 
-// levelOf returns the level that word names, or "". usual is false if the word is from shortLevels.
+// levelOf returns the level that a word denotes, or "". The usual result is false if the word is
+// from shortLevels.
 func levelOf(word []byte) (level string, usual, capitals bool) {
 	var lower [len("informational")]byte
 	if len(word) < len("err") || len(word) > len(lower) {

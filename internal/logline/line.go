@@ -20,8 +20,8 @@ type Line struct {
 	Fields  []byte    // remaining JSON or logfmt fields as a JSON object, or nil
 }
 
-// Parse parses a line without its line ending. reference supplies the year if the timestamp has
-// none. The result may alias line.
+// Parse parses a line without its line ending. The reference time supplies the year if the
+// timestamp has none. The result may alias line.
 func Parse(line []byte, reference time.Time) Line {
 	if !utf8.Valid(line) {
 		line = bytes.ToValidUTF8(line, []byte("\uFFFD"))
@@ -69,8 +69,8 @@ var columnKeys = map[string]bool{
 	"lvl": true, "severity": true, "loglevel": true, "log.level": true, "msg": true, "message": true,
 }
 
-// addField adds a field to l. value is its JSON encoding and text is its unquoted form. Only the
-// first valid time, level and message are extracted.
+// addField adds a field to l. The value argument is the field's JSON encoding, and text is its
+// unquoted form. Only the first valid time, level and message are extracted.
 func (l *Line) addField(key string, value []byte, text string, isText bool, reference time.Time) {
 	lower := strings.ToLower(key)
 	taken := false
@@ -163,8 +163,8 @@ func (l *Line) parseObject(line []byte, reference time.Time) bool {
 	}) && l.finish()
 }
 
-// EachField calls take for each field of object, which must be valid JSON. It stops and returns
-// false if a value is nested too deeply.
+// EachField calls the take callback for each field of object, which must be valid JSON. It stops
+// and returns false if a value is nested too deeply.
 func EachField(object []byte, take func(key string, value []byte)) bool {
 	for i := 1; ; i++ { // the input is valid, so only the ends of keys and values are needed
 		i += leadingSpace(object[i:])

@@ -35,7 +35,7 @@ func parseHeadAt(line []byte, at timestamp, reference time.Time) (h lineHead) {
 		h.text = textStart(line, from, h.level)
 		return h
 	}
-	// allow for the process prefix of Redis
+	// allow for the process ID and role that Redis writes first
 	first := h.at.from <= from+len("[Tue ") ||
 		h.at.from < 16 && len(bytes.TrimLeft(line[:h.at.from], "0123456789:XCSM ")) == 0
 	if !first {
@@ -44,7 +44,8 @@ func parseHeadAt(line []byte, at timestamp, reference time.Time) (h lineHead) {
 			return h
 		}
 		h.level = findLevel(line, h.at)
-		if h.level.level != "" && h.level.from < h.at.from { // ERROR [main] 2026-12-22 01:02:03
+		// the level comes first, as in ERROR [main] 2026-12-22 01:02:03
+		if h.level.level != "" && h.level.from < h.at.from {
 			h.text = textStart(line, h.at.to, levelWord{})
 		}
 		return h
@@ -207,8 +208,8 @@ func containerTextStart(line []byte, at timestamp) int {
 }
 
 // findProgram parses "HOST PROGRAM[7]:" after the timestamp and returns the program name and the
-// offset of the message. text is 0 if there is no match. To avoid false matches, the process ID is
-// usually required unless the timestamp is in the traditional syslog format.
+// offset of the message. The offset is 0 if there is no match. To avoid false matches, the process
+// ID is usually required unless the timestamp is in the traditional syslog format.
 func findProgram(line []byte, at timestamp) (program []byte, text int) {
 	if at.to >= len(line) || line[at.to] != ' ' {
 		return nil, 0
@@ -240,12 +241,12 @@ func findProgram(line []byte, at timestamp) (program []byte, text int) {
 // maxHeaderParts is the maximum number of prefix fields before the message.
 const maxHeaderParts = 12
 
-// textStart returns the offset of the message. Starting at from, it skips the level, if any, as
-// well as process IDs, thread names, logger names and source locations.
+// textStart returns the offset of the message. Starting at the given offset, it skips the level, if
+// any, as well as process IDs, thread names, logger names and source locations.
 func textStart(line []byte, from int, level levelWord) int {
 	if level.level != "" && level.from >= from && isHeader(line[from:level.from]) {
 		from = level.to
-		if from < len(line) && isDigit(line[from]) { // DEBUG1
+		if from < len(line) && isDigit(line[from]) { // a level with a digit suffix, such as DEBUG1
 			from++
 		}
 		// Python: WARNING:root:message
@@ -280,7 +281,7 @@ func isHeader(text []byte) bool {
 		if text[0] == '[' || text[0] == '(' {
 			end := bytes.IndexAny(text, "])")
 			if end < 0 {
-				return true // [core:error]
+				return true // as in Apache's [core:error]
 			}
 			text = text[end+1:]
 			continue
@@ -353,7 +354,7 @@ func headerPartLength(text []byte) int {
 		// "com.example.App: message", or "7#7: message" in nginx
 		return end + 1
 	case parseNumber(name) >= 0 && (bytes.HasPrefix(rest, []byte("--- ")) || rest[0] == '[' || isSourceLocation(rest)):
-		// 1 --- [main], 0 [ERROR], 12 reflector.go:138]
+		// a number, as in "1 --- [main]", "0 [ERROR]" or "12 reflector.go:138]"
 		return end + 1
 	}
 	return 0

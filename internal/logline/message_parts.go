@@ -93,8 +93,8 @@ func parseInner(line []byte, h lineHead) (inner Line, ok bool) {
 		bytes.Contains(rest, []byte("level=")) && inner.parsePairs(rest, defaultTime)
 }
 
-// firstNamedField finds the field of object whose name is earliest in names. It returns that name's
-// index and the field's value, or -1 if no name matches.
+// firstNamedField searches a JSON object for the given field names, preferring earlier names. It
+// returns the index of the matching name and the field's value, or -1 if no name matches.
 func firstNamedField(object []byte, names []string) (place int, found []byte) {
 	place = -1
 	eachPlain(object, func(key, value []byte) {

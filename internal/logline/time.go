@@ -15,8 +15,9 @@ type timestamp struct {
 }
 
 // Time returns the timestamp of a line. For JSON, this is the value of a time key. Otherwise it is
-// the first text that looks like a timestamp. Times without a zone are in the local zone. reference
-// is the approximate time at which the line was written, and supplies a missing year or date.
+// the first text that looks like a timestamp. Times without a zone are in the local zone. The
+// reference argument is the approximate time at which the line was written. It supplies a missing
+// year or date.
 func Time(line []byte, reference time.Time) (time.Time, bool) {
 	if end := bytes.IndexByte(line, '\n'); end >= 0 {
 		line = line[:end]
@@ -114,7 +115,7 @@ func keyBefore(text []byte) []byte {
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
-// parseTimestamp parses a timestamp at offset i of line. size is 0 if there is none.
+// parseTimestamp parses a timestamp at offset i of line. The returned size is 0 if there is none.
 func parseTimestamp(line []byte, i int, reference time.Time) (t time.Time, size int) {
 	text := line[i:]
 	if !isDigit(text[0]) {
@@ -184,8 +185,8 @@ func sinceEpoch(text []byte, digits int) (t time.Time, size int) {
 // A day is a date in which missing parts are 0.
 type day struct{ year, month, day int }
 
-// timeOnDay parses the time of day that follows date d at offset at. size is measured from the
-// start of text.
+// timeOnDay parses the time of day at the given offset, which follows the date d. The returned size
+// is measured from the start of text.
 func timeOnDay(d day, text []byte, at int, reference time.Time) (t time.Time, size int) {
 	if at >= len(text) || text[at] != ' ' && text[at] != 'T' && text[at] != 't' && text[at] != ':' && text[at] != '_' &&
 		text[at] != '|' && text[at] != ',' && text[at] != '-' {
@@ -234,9 +235,9 @@ func (d day) valid(reference time.Time) bool {
 // halfYear is the maximum distance between a timestamp without a year and the reference time.
 const halfYear = 183 * 24 * time.Hour
 
-// time combines d with a time of day. If the year is missing, it picks the year nearest to
-// reference. If the whole date is missing, it picks the latest time that is at most an hour after
-// reference.
+// time combines d with a time of day. If the year is missing, it picks the year nearest to the
+// reference time. If the whole date is missing, it picks the latest time that is at most an hour
+// after the reference time.
 func (d day) time(c clock, loc *time.Location, reference time.Time) time.Time {
 	on := func(year, month, day int) time.Time {
 		return time.Date(year, time.Month(month), day, c.hour, c.minute, c.second, c.nanos, loc)
@@ -262,7 +263,8 @@ func (d day) time(c clock, loc *time.Location, reference time.Time) time.Time {
 	return t
 }
 
-// monthOf returns the number of the month whose abbreviated English name starts text, or 0.
+// monthOf parses an abbreviated English month name at the start of text and returns the month's
+// number, or 0.
 func monthOf(text []byte) int {
 	if len(text) < 4 {
 		return 0
@@ -350,7 +352,7 @@ func shortDate(text []byte, digits int, first bool, reference time.Time) (t time
 		return t, 0
 	}
 	two := parseNumber(rest[:2])
-	if rest[2] != sep { // without a year
+	if rest[2] != sep { // the date has no year
 		if sep != '-' || digits != 2 {
 			return t, 0
 		}
@@ -398,7 +400,7 @@ func parseClock(text []byte, short bool) (c clock, ok bool) {
 		digits++
 	}
 	switch {
-	case digits == 6 && short: // 20261222T010203Z
+	case digits == 6 && short: // the compact format, as in 20261222T010203Z
 		c.hour, c.minute, c.second, c.size = parseNumber(text[:2]), parseNumber(text[2:4]), parseNumber(text[4:6]), 6
 	case (digits == 1 || digits == 2) && len(text) >= digits+3 && text[digits] == ':':
 		c.hour, c.minute, c.size = parseNumber(text[:digits]), parseNumber(text[digits+1:digits+3]), digits+3

@@ -104,7 +104,8 @@ func namedZone(text []byte) (*time.Location, int) {
 	if !ok {
 		return nil, 0
 	}
-	if hours == 0 && size < len(text) && (text[size] == '+' || text[size] == '-') { // GMT+02:00
+	// a name with an offset, such as GMT+02:00
+	if hours == 0 && size < len(text) && (text[size] == '+' || text[size] == '-') {
 		if loc, more := numericZone(text[size:]); loc != nil {
 			return loc, size + more
 		}

@@ -8,7 +8,8 @@ import "slices"
 // ready to use.
 type Buffer[T any] struct{ last []T }
 
-// Extend returns prefix followed by more. The caller must not change the elements of the result.
+// Extend returns the concatenation of its two arguments. The caller must not change the elements of
+// the result.
 func (b *Buffer[T]) Extend(prefix []T, more ...T) []T {
 	if len(prefix) != len(b.last) || !IsShared(prefix, b.last) {
 		b.last = slices.Clip(prefix)

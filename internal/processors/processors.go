@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// count caches the value of GOMAXPROCS from before AddThreads changes it.
+// count caches the original value of GOMAXPROCS, before AddThreads changes it.
 var count = sync.OnceValue(func() int { return runtime.GOMAXPROCS(0) })
 
 // Count returns the number of CPUs available to this process, taking container limits into account.
@@ -16,7 +16,7 @@ func Count() int { return count() }
 // AddThreads raises GOMAXPROCS to three times the number of CPUs, unless the user has set
 // GOMAXPROCS. Package turns allows one long task and one short task per CPU, so the remaining
 // threads are free for incoming requests. The operating system rather than the Go scheduler then
-// shares the CPUs, and it favors short work.
+// divides the CPU time, and it favors short tasks.
 func AddThreads() {
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(3 * Count())

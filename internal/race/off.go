@@ -1,7 +1,7 @@
 //go:build !race
 
-// Package race reports whether the race detector is enabled, so that tests that are not worth
-// running under it can be skipped.
+// Package race reports whether the race detector is enabled, so that tests can skip work that is
+// not worth running under it.
 package race
 
 // Enabled reports whether the race detector is enabled.

@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// minTokenBytes is the minimum length at which a URL's user name without a password is assumed to
-// be an access token.
+// minTokenBytes is the minimum length of an access token. In a URL without a password, a user name
+// of at least this length is assumed to be a token.
 const minTokenBytes = 20
 
 var (

@@ -9,7 +9,7 @@ import (
 )
 
 // Schema lists the columns of system.logs. Most of them are keys in the stored rows. The node and
-// file columns come from the file name, and the columns from text to duration are derived from
+// file columns come from the file name, and the columns "text" through "duration" are derived from
 // message and fields at read time.
 var Schema = types.Schema{
 	{Name: "time", Type: types.TIMESTAMP},

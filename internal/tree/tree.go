@@ -1,8 +1,8 @@
 // Package tree draws trees as text, such as the plans of EXPLAIN.
 package tree
 
-// Walk visits the nodes of a tree in preorder. It passes visit the prefix for each node's line,
-// which is empty for the root and draws the branches for other nodes.
+// Walk visits the nodes of a tree in preorder. It calls the visit function with the prefix for each
+// node's line. The prefix is empty for the root and draws the branches for other nodes.
 //
 //	join
 //	├─ scan 'a.csv'

@@ -61,8 +61,8 @@ func (d osFS) Mkdir(name string) error {
 	return err
 }
 
-// makeRoot creates the root directory. If the root is empty, makeRoot also syncs all its ancestors,
-// because it may have been created manually or by a process that crashed before syncing them.
+// makeRoot creates the root directory. If the root is empty, makeRoot also syncs all its ancestors.
+// The root may have been created manually, or by a process that crashed before syncing them.
 func (d osFS) makeRoot() error {
 	root, err := filepath.Abs(d.root)
 	if err != nil {
@@ -155,7 +155,8 @@ func (d osFS) Lock(name, holder string) (io.Closer, error) {
 	}
 	free, err := TryLock(f, false)
 	if err == nil && !free {
-		text, _ := io.ReadAll(io.LimitReader(f, maxHolderBytes)) // if the read fails, the error omits the holder
+		// if the read fails, the error just omits the lock holder
+		text, _ := io.ReadAll(io.LimitReader(f, maxHolderBytes))
 		err = &LockedError{Path: d.root, Holder: strings.TrimSpace(string(text))}
 	}
 	if err == nil {

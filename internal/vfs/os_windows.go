@@ -59,7 +59,8 @@ func OpenFile(path string, flag int, _ fs.FileMode) (*os.File, error) {
 	return os.NewFile(uintptr(h), path), nil
 }
 
-// shareAll allows other handles to read, write, rename and remove an open file.
+// shareAll is the share mode that allows other handles to read, write, rename and remove an open
+// file.
 const shareAll = windows.FILE_SHARE_READ | windows.FILE_SHARE_WRITE | windows.FILE_SHARE_DELETE
 
 // CreateUnnamed creates a temporary file in %TMP%. Windows deletes it when it is closed or the
@@ -80,7 +81,7 @@ func CreateUnnamed(prefix string) (*os.File, error) {
 }
 
 // Rename renames a file. Both names are relative to dir, and either file may be open. It uses
-// os.Root, which requests POSIX rename semantics, unlike os.Rename.
+// os.Root because, unlike os.Rename, os.Root requests POSIX rename semantics.
 func Rename(dir, from, to string) error {
 	root, err := os.OpenRoot(dir)
 	if err == nil {

@@ -35,9 +35,9 @@ type FS interface {
 	Stat(name string) (Entry, error)
 	// SyncDir makes the changes to a directory durable.
 	SyncDir(dir string) error
-	// Lock locks the named file, creating it if necessary, and writes holder to it. The lock is
-	// held until Close or until the process exits. If the lock is already held, the error is a
-	// *LockedError.
+	// Lock locks the named file, creating it if necessary, and writes the holder string to it. The
+	// lock is held until Close or until the process exits. If the lock is already held, the error
+	// is a *LockedError.
 	Lock(name, holder string) (io.Closer, error)
 	// Path returns the full path of a file, for use in messages.
 	Path(name string) string

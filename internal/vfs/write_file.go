@@ -19,7 +19,7 @@ func WriteFile(disk FS, name string, data []byte) error {
 	})
 }
 
-// WriteFrom is like WriteFile but streams the first size bytes of from.
+// WriteFrom is like WriteFile but streams the first size bytes of a reader.
 func WriteFrom(disk FS, name string, from io.Reader, size int64) error {
 	return writeAndRename(disk, name, func(f File) error {
 		n, err := io.CopyBuffer(struct{ io.Writer }{io.NewOffsetWriter(f, 0)}, io.LimitReader(from, size),

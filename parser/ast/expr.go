@@ -107,7 +107,7 @@ type Binary struct {
 	Escape Expr // ESCAPE operand of LIKE or ILIKE, or nil
 }
 
-// Is represents x IS [NOT] NULL | TRUE | FALSE. What is uppercase.
+// Is represents x IS [NOT] NULL | TRUE | FALSE. The What field is uppercase.
 type Is struct {
 	Span
 	X    Expr
@@ -168,7 +168,7 @@ type Lambda struct {
 }
 
 // Over is OVER (PARTITION BY … ORDER BY … frame). Base, if set, names a window from the WINDOW
-// clause that the other fields extend.
+// clause; the other fields extend that window.
 type Over struct {
 	Span
 	Base      *Name
@@ -192,7 +192,7 @@ type Bound struct {
 	Offset Expr
 }
 
-// Cast is CAST(x AS T), TRY_CAST(x AS T) or x::T (Short).
+// Cast is CAST(x AS T), TRY_CAST(x AS T) or x::T. Short is set for the last form.
 type Cast struct {
 	Span
 	X     Expr

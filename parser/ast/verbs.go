@@ -11,9 +11,9 @@ var SoftVerbs = []SoftVerb{
 }
 
 // A Source is the input of FROM, JOIN or CREATE SOURCE. Exactly one of Path, Stdin, Sub and Name is
-// set. Stdin is the word stdin, which may also be the name of a LET. Call is set if Name is a table
-// function call. For a qualified name such as system.nodes, Name holds the full name and Schema
-// holds the first part. Otherwise Schema is nil.
+// set. Stdin represents the word stdin, which may also refer to a pipeline that LET defined under
+// that name. Call is set if Name is a table function call. For a qualified name such as
+// system.nodes, Name holds the full name and Schema holds the first part. Otherwise Schema is nil.
 type Source struct {
 	Span
 	Path       *Text      `parser:"( ( @@"`
@@ -179,8 +179,8 @@ type Renaming struct {
 	To   *Name   `parser:"@@"`
 }
 
-// Aggregate is AGGREGATE items [BY keys] [EMIT …]. Alone holds the keys of a GROUP BY written
-// without AGGREGATE.
+// Aggregate is AGGREGATE items [BY keys] [EMIT …]. The Alone field holds the keys of a GROUP BY
+// written without AGGREGATE.
 type Aggregate struct {
 	Span
 	Items []*Item `parser:"( AGGREGATE ( @@ ( ',' @@ )* )?"`
@@ -197,9 +197,9 @@ type Emit struct {
 }
 
 // Join is [LEFT | …] [ASOF] JOIN source ON e | USING (k, …) [WITHIN d]. Kind is empty for a plain
-// JOIN. Late holds a join kind written after ASOF; the parser moves it to Kind. A Natural join
-// matches on the columns that have the same name on both sides. The source of a Lateral join can
-// refer to the columns of the left side.
+// JOIN. The Late field holds a join kind written after ASOF; the parser moves it to Kind. A Natural
+// join matches on the columns that have the same name on both sides. The source of a Lateral join
+// can refer to the columns of the left side.
 type Join struct {
 	Span
 	Natural bool
@@ -321,7 +321,7 @@ type Tee struct {
 	Sink *Sink `parser:"TEE INTO @@"`
 }
 
-// As is AS t.
+// As is the verb AS t.
 type As struct {
 	Span
 	Name *Name `parser:"AS @@"`

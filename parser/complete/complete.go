@@ -49,10 +49,10 @@ type Word struct {
 // A Pipeline describes an unfinished pipeline that encloses the cursor.
 type Pipeline struct {
 	From, To int   // byte range of the pipeline before the current verb
-	Starts   []int // start offsets of the source and verbs in From..To
-	Join     bool  // ends in a JOIN's source, so both sides are in scope
+	Starts   []int // start offsets of the source and verbs in that range
+	Join     bool  // the range ends in a JOIN's source, so both sides are in scope
 	Close    bool  // the text needs a ")" appended at To to be complete
-	Sees     bool  // subquery expression that can use outer columns
+	Sees     bool  // a subquery expression, which can refer to outer columns
 	Select   bool  // the FROM clause of an SQL SELECT
 }
 
@@ -67,7 +67,7 @@ type Expected struct {
 	Qualifier []string   // path before the dot; subscripts appear as Element
 	Pipelines []Pipeline // outermost first
 	Arguments []string   // parameters of the function being defined
-	Option    string     // lowercase option being set, DatePart or Zone
+	Option    string     // lowercase name of the option being set, or the constant DatePart or Zone
 	Use       Use        // the construct that the option belongs to
 	Params    []string   // $names used elsewhere in the text
 	Statement int        // start offset of the statement at the cursor
@@ -139,7 +139,7 @@ func (w *Expected) keepMatching() {
 	}
 }
 
-// expectedAt walks head, the text before the word being completed, and returns what may follow.
+// expectedAt walks the text before the word being completed and returns what may follow it.
 func expectedAt(head string, at int) Expected {
 	toks, errs := lex.Tokens("", head)
 	w := &walker{offset: at}
@@ -165,7 +165,7 @@ func expectedAt(head string, at int) Expected {
 	return w.want
 }
 
-// params returns the names of the parameters in text, except for the one at offset but.
+// params returns the names of the parameters in text, except for the one at the given offset.
 func params(text string, but int) []string {
 	toks, errs := lex.Tokens("", text)
 	wrong := map[int]bool{}

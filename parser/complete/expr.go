@@ -6,7 +6,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// fitsExpr offers everything that can start an expression. It offers NOT only if not is set.
+// fitsExpr offers everything that can start an expression. It offers the keyword NOT only if its
+// boolean argument is true.
 func (w *walker) fitsExpr(not bool) {
 	w.offerKinds(w.exprs)
 	if w.exprs&Scalars == 0 {
@@ -248,7 +249,7 @@ func (w *walker) attached(path []string) {
 	}
 }
 
-// in reads (list) or (pipeline).
+// in reads the operand of IN, which is a parenthesized list or pipeline.
 func (w *walker) in() {
 	w.needOp("(")
 	w.offer("FROM")

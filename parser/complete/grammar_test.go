@@ -126,7 +126,7 @@ func corpus(t *testing.T) []string {
 	return all
 }
 
-// errorIn returns the first syntax error that starts in the byte range from..to, or nil.
+// errorIn returns the first syntax error that starts in the given byte range, or nil.
 func errorIn(text string, from, to int) *parser.Diagnostic {
 	_, err := parser.Parse("", text)
 	var diags *parser.Diagnostics

@@ -56,8 +56,8 @@ func (w *walker) parameters() string {
 
 func isName(t lexer.Token) bool { return t.Type == lex.Ident || t.Type == lex.Quoted }
 
-// qualifier returns path with a leading lambda parameter replaced by the path of the list element
-// it is bound to.
+// qualifier resolves a path. If the path starts with a lambda parameter, that name is replaced by
+// the path of the list element that it is bound to.
 func (w *walker) qualifier(path []string) []string {
 	for _, e := range slices.Backward(w.elements) {
 		if len(path) > 0 && strings.EqualFold(e.name, path[0]) {

@@ -123,8 +123,8 @@ func (w *walker) offerVerbs(use pipelineUse) {
 	}
 }
 
-// guarded calls part to read a source or a verb, and recovers from a syntax error by skipping to
-// the next verb. If no verb follows, any expression or verb is offered.
+// guarded calls the given function to read a source or a verb, and recovers from a syntax error by
+// skipping to the next verb. If no verb follows, any expression or verb is offered.
 func (w *walker) guarded(level int, part func()) {
 	begin, depth, exprs := w.at, w.depth, w.exprs
 	defer func() {
@@ -141,8 +141,8 @@ func (w *walker) guarded(level int, part func()) {
 	part()
 }
 
-// skip advances to the next verb outside any parentheses opened along the way, or to the
-// parenthesis that ends the pipeline.
+// skip advances to the next verb, ignoring verbs in nested parentheses, or to the parenthesis that
+// ends the pipeline.
 func (w *walker) skip() {
 	open := 0
 	for !w.end() {
@@ -171,8 +171,8 @@ func (w *walker) skip() {
 	panic(endOfWalk{})
 }
 
-// isVerb reports whether the next token starts a verb. It excludes calls of left and right, and AS,
-// which could be part of the text being skipped.
+// isVerb reports whether the next token starts a verb. It excludes calls of the left and right
+// functions. It also excludes AS, which could be part of the text being skipped.
 func (w *walker) isVerb() bool {
 	switch word := lex.WordOf(w.peek(0)); word {
 	case "LEFT", "RIGHT":
@@ -184,8 +184,8 @@ func (w *walker) isVerb() bool {
 	}
 }
 
-// source reads the source of a FROM or JOIN. For FROM, own is the pipeline that the source starts;
-// otherwise it is nil.
+// source reads the source of a FROM or JOIN. For FROM, the own argument is the pipeline that starts
+// with this source. For JOIN, it is nil.
 func (w *walker) source(own *Pipeline) {
 	w.offerKinds(Sources | Files | Params)
 	soFar := func() {

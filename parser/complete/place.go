@@ -12,7 +12,7 @@ import (
 
 // A place is the word, name or string at the cursor.
 type place struct {
-	from, to int  // byte range; to may extend past the cursor
+	from, to int  // byte range; the end may be past the cursor
 	inner    int  // start of the text after the opening quote
 	quote    byte // see Expected.Quote
 }

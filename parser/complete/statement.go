@@ -98,14 +98,15 @@ func (w *walker) job() {
 	w.pipeline(pipelineUse{top: true})
 }
 
-// options reads (name = value, …). own is the pipeline whose source they belong to, or nil.
+// options reads (name = value, …). If the options belong to a source, the own argument is that
+// source's pipeline. Otherwise it is nil.
 func (w *walker) options(use Use, own *Pipeline) {
 	before := w.peek(0).Pos.Offset
 	w.inParens(func() {
 		first := isOp(w.peek(-1), "(")
 		if own != nil && strings.EqualFold(w.peek(0).Value, "columns") {
-			// The options before columns affect how the file's columns are inferred, so include
-			// them.
+			// The options that precede the "columns" option affect how the file's columns are
+			// inferred, so include them.
 			own.To, own.Close = before, false
 			if !first {
 				own.To, own.Close = w.peek(-1).Pos.Offset, true

@@ -139,7 +139,7 @@ func (w *walker) verb(p *Pipeline) {
 	w.last = word
 }
 
-// close reads the closing parenthesis of a verb if opened is set.
+// close reads the closing parenthesis of a verb if there was an opening one.
 func (w *walker) close(opened bool) {
 	if opened {
 		w.needOp(")")

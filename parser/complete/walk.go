@@ -27,7 +27,7 @@ type walker struct {
 	elements    []elementOf // parameters of the enclosing lambdas
 }
 
-// maxDepth limits recursion. Queries that are nested more deeply get no completions.
+// maxDepth limits recursion. Queries that are nested more deeply than this get no completions.
 const maxDepth = 1000
 
 // endOfWalk is the panic value that ends the walk once all completions have been recorded.
@@ -90,7 +90,8 @@ func (w *walker) fail() {
 	panic(endOfVerb{})
 }
 
-// acceptWord consumes and returns the next token if it is one of words. Otherwise it returns "".
+// acceptWord consumes and returns the next token if it is one of the given words. Otherwise it
+// returns "".
 func (w *walker) acceptWord(words ...string) string {
 	if w.end() {
 		return ""
@@ -144,7 +145,7 @@ func (w *walker) rest(words ...string) {
 	}
 }
 
-// op consumes the next token if it is one of ops, and reports whether it did.
+// op consumes the next token if it is one of the given operators, and reports whether it did.
 func (w *walker) op(ops ...string) bool {
 	if w.end() || w.toks[w.at].Type != lex.Op {
 		return false
@@ -211,7 +212,7 @@ func (w *walker) enter() {
 
 func (w *walker) leave() { w.depth-- }
 
-// within calls part with exprs as the kinds of names that are valid in expressions.
+// within calls the given function with exprs as the kinds of names that are valid in expressions.
 func (w *walker) within(exprs Kind, part func()) {
 	before := w.exprs
 	w.exprs = exprs

@@ -9,7 +9,7 @@ import (
 )
 
 // A printer writes formatted lines and reinserts the comments. Each line break carries the source
-// offset of the next token, which determines the comments that precede the break.
+// offset of the next token. That offset determines which comments precede the break.
 type printer struct {
 	src      string
 	toks     *tokens
@@ -17,7 +17,7 @@ type printer struct {
 	flat     bool          // print everything on one line
 	out      []byte
 	column   int
-	begin    int // offset in out of the current line
+	begin    int // offset of the current line in the output
 	indent   int // indentation for comments above the current line
 }
 
@@ -29,9 +29,9 @@ func (p *printer) write(s string) {
 	p.column += utf8.RuneCountInString(s)
 }
 
-// newline ends the current line and starts a new one, whose first token is at source offset at.
-// Comments before that token are appended to the old line, or placed above the new line if they
-// were on their own lines in the source.
+// newline ends the current line and starts a new one, whose first token is at the given source
+// offset. Comments before that token are appended to the old line, or placed above the new line if
+// they were on their own lines in the source.
 func (p *printer) newline(indent, commentIndent, at int, blank bool) {
 	own := p.endLine(at)
 	p.ownLines(own, commentIndent, at, blank)
@@ -104,7 +104,6 @@ func (p *printer) ownLines(list []ast.Comment, indent, at int, blank bool) {
 	}
 }
 
-// start starts a new statement.
 func (p *printer) start(at int, blank bool) {
 	p.newline(0, 0, at, blank)
 }

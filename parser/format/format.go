@@ -11,8 +11,8 @@ import (
 // Width is the line width beyond which lists are broken into one item per line.
 const Width = 100
 
-// Source formats a script. The result ends in a newline unless the script is empty. file is the
-// name used in error messages. If the script has syntax errors, Source returns a
+// Source formats a script. The result ends in a newline unless the script is empty. The file
+// argument is the name used in error messages. If the script has syntax errors, Source returns a
 // *parser.Diagnostics. It is safe for concurrent use.
 func Source(file, src string) (string, error) {
 	script, err := parser.Parse(file, src)
@@ -29,9 +29,9 @@ func Source(file, src string) (string, error) {
 	return string(p.out), nil
 }
 
-// Expr formats an expression without comments and on one line, as far as its strings and subqueries
-// allow. The result is used as the column name of an item without an alias, so formatting a query
-// does not change its column names.
+// Expr formats an expression without comments. It uses a single line unless a string or subquery
+// requires more. The result is used as the column name of an item without an alias, so formatting a
+// query does not change its column names.
 func Expr(e ast.Expr) string {
 	p := &printer{flat: true}
 	p.doc((&builder{}).expr(e))

@@ -94,8 +94,8 @@ func (p *printer) lineOrBlank(f frame) {
 	}
 }
 
-// fits reports whether d, laid out flat, and the text after it up to the next possible break fit in
-// width columns.
+// fits reports whether d fits in width columns when laid out flat, together with the following text
+// up to the next possible break.
 func fits(width int, d *doc, rest []frame) bool {
 	stack := []frame{{doc: d, flat: true}}
 	for next := len(rest); width >= 0; {

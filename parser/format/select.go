@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// selectPosition returns the index of the SELECT block in p whose FROM clause consists of the
-// source and all earlier verbs. It returns -1 if there is no such block.
+// selectPosition returns the index of a SELECT block in p, provided that the source and all earlier
+// verbs form its FROM clause. It returns -1 if there is no such block.
 func selectPosition(p *ast.Pipeline) int {
 	at := slices.IndexFunc(p.Verbs, func(v ast.Verb) bool { _, ok := v.(*ast.Select); return ok })
 	if at < 0 || slices.ContainsFunc(p.Verbs[:at], func(v ast.Verb) bool { return !isOfFrom(v) }) {
@@ -54,7 +54,8 @@ func columnNames(list []*ast.Name) string {
 	return "(" + strings.Join(names, ", ") + ")"
 }
 
-// query formats the SELECT block at index at in p and its FROM clause, with one clause per line.
+// query formats the SELECT block at the given index in p and its FROM clause, with one clause per
+// line.
 func (b *builder) query(p *ast.Pipeline, at int) (kids []*doc) {
 	v := p.Verbs[at].(*ast.Select)
 	head := "SELECT"
@@ -173,8 +174,8 @@ func (b *builder) setOperation(v *ast.SetOp) *doc {
 	return cat(text(head+" "), b.nested(in))
 }
 
-// bindsTighter reports whether v is an INTERSECT that, without a pipe, would be parsed as part of
-// the previous set operation's operand.
+// bindsTighter reports whether v is an INTERSECT that needs a pipe. Without one, it would be parsed
+// as part of the previous set operation's operand.
 func bindsTighter(v, before ast.Verb) bool {
 	set, ok := v.(*ast.SetOp)
 	last, follows := before.(*ast.SetOp)

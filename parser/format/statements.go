@@ -17,8 +17,8 @@ type builder struct {
 // count.
 //
 // A group that contains a comment is broken across lines, so that the comment stays next to its
-// item. For formatting to be idempotent, to must be the offset of one of the group's breaks, which
-// keeps a moved comment within the range.
+// item. The end of the range must be the offset of one of the group's breaks. This keeps a moved
+// comment within the range, so that formatting is idempotent.
 func (b *builder) commented(from, to int, onlyLine bool) bool {
 	i := sort.Search(len(b.comments), func(i int) bool { return b.comments[i].Start >= from })
 	for ; i < len(b.comments) && b.comments[i].Start < to; i++ {
@@ -140,7 +140,7 @@ func (b *builder) pipeline(p *ast.Pipeline) *doc {
 	case p.From != nil:
 		kids = append(kids, text("FROM "), b.source(p.From))
 	}
-	combined := false // after an SQL set operation, which ORDER BY may follow
+	combined := false // set after an SQL set operation, which may be followed by ORDER BY
 	for i, v := range p.Verbs {
 		if i <= block {
 			continue

@@ -84,8 +84,8 @@ func (Definition) Lex(filename string, r io.Reader) (lexer.Lexer, error) {
 	return newScanner(lexer.Position{Filename: filename, Line: 1, Column: 1}, string(b)), nil
 }
 
-// newScanner returns a scanner for src, skipping the byte order mark that some editors write. at is
-// the position of src in its file.
+// newScanner returns a scanner for src, skipping the byte order mark that some editors write. The
+// at argument is the position of src in its file.
 func newScanner(at lexer.Position, src string) *Scanner {
 	s := &Scanner{file: at.Filename, src: src, line: at.Line, col: at.Column, words: load().words}
 	if strings.HasPrefix(src, "\ufeff") {
@@ -135,8 +135,8 @@ func TokensAt(at lexer.Position, src string) (toks []lexer.Token, errs []*Error)
 // NewScanner returns a scanner for src, which starts at the given line and column of its file.
 func NewScanner(at lexer.Position, src string) *Scanner { return newScanner(at, src) }
 
-// Scan returns the next token. If it also returns an error, the token is a placeholder when the
-// error's Stands field is set and must be ignored otherwise.
+// Scan returns the next token. If it also returns an error, the token must be ignored unless the
+// error's Stands field is set, in which case the token is a placeholder.
 func (s *Scanner) Scan() (lexer.Token, *Error) {
 	t, err := s.scan()
 	if err != nil {

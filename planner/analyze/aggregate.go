@@ -17,11 +17,11 @@ import (
 type aggregateContext struct {
 	keys        []groupKey
 	aggs        aggregateList
-	keysByText  map[string]int // first index in keys[:indexedKeys], by text or lowercase name
+	keysByText  map[string]int // position of the first match among the indexed keys, by text or lowercase name
 	indexedKeys int
 	after       []func(*boundTable) bool // deferred joins of subqueries to the aggregated rows
-	// windowed is set if the keys include an event-time window. session is set if that is a session
-	// window, whose extent depends on the other keys.
+	// windowed is set if the keys include an event-time window. The session field is set if it is a
+	// session window, whose extent depends on the other keys.
 	windowed bool
 	session  *sessionKey
 	closes   *closingWindow // nil unless the window is over a stream
@@ -33,8 +33,8 @@ type aggregateList struct {
 	index expr.Index
 }
 
-// aggregateColumn returns the output column for call, adding call to l unless l already has an
-// equal aggregate.
+// aggregateColumn returns the output column for an aggregate call. It adds the call to the list
+// unless an equal one is already there.
 func (a *Analyzer) aggregateColumn(l *aggregateList, written *ast.Call, call *expr.AggCall) logical.Column {
 	for _, i := range l.index.Candidates(call.Exprs()...) {
 		if expr.AggEqual(l.items[i].Call, call) {
@@ -215,7 +215,7 @@ func (a *Analyzer) bindAggregate(t *boundTable, e ast.Expr, g *aggregateContext)
 func (b *exprBinder) bindAggregateCall(c *ast.Call) expr.Expr {
 	if b.group == nil {
 		text := b.a.nodeText(c)
-		if b.scope.hasColumn(text) && !b.scope.poison { // the unaliased result of an earlier AGGREGATE
+		if b.scope.hasColumn(text) && !b.scope.poison { // refers to the unaliased result of an earlier AGGREGATE
 			return b.bindColumn(c, "", ast.Name{Span: c.Name.Span, Text: text, Quoted: true})
 		}
 		switch {
@@ -239,8 +239,8 @@ func (b *exprBinder) bindAggregateCall(c *ast.Call) expr.Expr {
 	return b.a.aggregateColumn(&b.group.aggs, c, call).Ref()
 }
 
-// withoutAll removes the ALL quantifier from an argument as in sum(ALL -x), which the parser reads
-// as the subtraction ALL - x.
+// withoutAll removes the ALL quantifier from an argument, as in sum(ALL -x). The parser reads that
+// argument as the subtraction ALL - x.
 func withoutAll(e ast.Expr) ast.Expr {
 	bin, ok := e.(*ast.Binary)
 	if !ok {
@@ -254,7 +254,7 @@ func withoutAll(e ast.Expr) ast.Expr {
 	return &out
 }
 
-// newAggCall binds an aggregate call, using inner to bind its arguments.
+// newAggCall binds an aggregate call, using the inner binder for its arguments.
 func (b *exprBinder) newAggCall(c *ast.Call, inner *exprBinder) *expr.AggCall {
 	if len(c.Args) == 1 && !b.scope.hasColumn("all") {
 		bare := *c
@@ -303,7 +303,7 @@ func (b *exprBinder) aggregateHint(c *ast.Call) string {
 	case b.where == "FILTER":
 		return "move the FILTER after the AGGREGATE"
 	case b.where == "EXTEND", b.where == "SET", b.whole != nil && b.whole != ast.Expr(c):
-		// such as a percentage of the total
+		// for example, to compute a percentage of the total
 		return "write " + text + " OVER () to add the aggregate of all rows to each row"
 	}
 	return "write AGGREGATE " + text

@@ -29,8 +29,8 @@ type Catalog interface {
 	// Follow is like Table, but for a stream. The table's size covers only the data that the
 	// current epoch reads.
 	Follow(ctx context.Context, path string, o connect.Options) (*Table, error)
-	// TablesOfName returns the paths that an unquoted table name may refer to: the files, or
-	// directories of files, that have this name apart from their extension.
+	// TablesOfName returns the paths that an unquoted table name may refer to: the files or
+	// directories that have this name, ignoring any extension.
 	TablesOfName(ctx context.Context, name string) ([]string, error)
 	// TablesOfNameInAnyCase is like TablesOfName, but ignores case.
 	TablesOfNameInAnyCase(ctx context.Context, name string) ([]string, error)
@@ -39,7 +39,7 @@ type Catalog interface {
 	// ReadView returns the definition of a view in the file store.
 	ReadView(ctx context.Context, path string) (string, error)
 	// CheckTarget checks that path can be written with the given options and returns the fully
-	// resolved options. columns is nil if the schema is unknown.
+	// resolved options. The columns argument is nil if the schema is unknown.
 	CheckTarget(path string, o connect.Options, columns types.Schema) (connect.Options, error)
 	// QueryValues runs a plan that produces one STRING column and returns its values.
 	QueryValues(ctx context.Context, plan *logical.Sink) ([]string, error)
@@ -57,7 +57,7 @@ type Catalog interface {
 	// is false for all other tables.
 	SystemTableFiles(name string) (path string, o connect.Options, ok bool)
 	// BeginJobReplacement makes Follow return the columns that the named job will resume with, if
-	// that job exists. The effect lasts until done is called.
+	// that job exists. The effect lasts until the returned function is called.
 	BeginJobReplacement(ctx context.Context, job string) (done func(), err error)
 }
 
@@ -81,7 +81,7 @@ type Explain struct {
 // Describe is a bound DESCRIBE statement, which lists the columns of a source.
 type Describe struct{ Schema types.Schema }
 
-// Show is a bound SHOW statement. What is uppercase.
+// Show is a bound SHOW statement. The What field is uppercase.
 type Show struct{ What string }
 
 // Setting is SET name = value.
@@ -106,7 +106,7 @@ type Env struct {
 
 type letDefinition struct {
 	name      string
-	columns   []*ast.Name // new names for the columns of pipe, if any
+	columns   []*ast.Name // new names for the pipeline's columns, if any
 	pipe      *ast.Pipeline
 	src       string
 	env       *definitions[letDefinition] // LETs defined before this one, which it may use
@@ -115,7 +115,7 @@ type letDefinition struct {
 	unchecked bool // defined in WITH, so bound only when used
 	outer     int  // number of outer tables visible at the definition
 	recursive bool
-	rows      *textRows // rows found so far by a recursive query; replaces pipe
+	rows      *textRows // rows found so far by a recursive query; used instead of the pipe field
 }
 
 // An Analyzer binds the statements of one script.
@@ -124,7 +124,7 @@ type Analyzer struct {
 	catalog    Catalog
 	params     map[string]string
 	env        *Env
-	src        string // text being bound; the LET's own text inside a LET
+	src        string // source text being bound; inside a LET, this is the LET's own text
 	diags      *parser.Diagnostics
 	nextID     int
 	nodes      int
@@ -141,9 +141,10 @@ type Analyzer struct {
 	reads      map[int]textParsing        // suggested conversions for string columns, by column ID
 	broken     bool                       // an earlier statement has a syntax error
 	assumed    map[string]types.Schema    // columns inferred from usage for empty sources, by path
-	mustRebind bool                       // a column was added to assumed
+	mustRebind bool                       // a column was added to the assumed map
 
-	unsampledKeys []func(key string) bool // per source, reports whether a key occurs beyond the sample
+	// one function per source, which reports whether a key occurs beyond the sample
+	unsampledKeys []func(key string) bool
 
 	// Reserve is called with an estimate of the memory that binding is about to use, and with a
 	// negative amount to release memory. If Reserve returns an error, binding stops. A nil Reserve
@@ -158,7 +159,7 @@ type Analyzer struct {
 
 	statement ast.Node // statement being bound
 	used      usage
-	widths    map[logical.Node]int // widths of the plan nodes counted in used
+	widths    map[logical.Node]int // widths of the plan nodes that are counted in the used field
 	window    *windowBuilder       // builder for the most recent window function
 	exprDepth int                  // depth of exprBinder.bind calls in the current pipeline
 	stopped   error
@@ -195,8 +196,8 @@ func New(ctx context.Context, catalog Catalog, env *Env, params map[string]strin
 }
 
 // Check binds a statement before the script starts to run. If the statement reads something that an
-// earlier statement will write, Check returns nil and deferred is true. The caller must then call
-// Bind once the earlier statements have run.
+// earlier statement will write, Check returns nil and sets the deferred result. The caller must
+// then call Bind once the earlier statements have run.
 func (a *Analyzer) Check(st *ast.Statement) (meaning Statement, deferred bool) {
 	before := len(a.diags.List)
 	a.names[st] = *a.env
@@ -267,8 +268,8 @@ func (a *Analyzer) resetStatement() {
 	a.unsampledKeys, a.views = nil, nil
 }
 
-// rebindWithKey reports whether a source contains key in rows beyond the sample used for planning.
-// If so, planning restarts.
+// rebindWithKey reports whether a source has the given key in rows beyond the sample used for
+// planning. If so, planning restarts.
 func (a *Analyzer) rebindWithKey(key string) bool {
 	return slices.ContainsFunc(a.unsampledKeys, func(has func(string) bool) bool { return has(key) })
 }

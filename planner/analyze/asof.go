@@ -161,7 +161,7 @@ type mergedTables struct {
 	*boundTable
 	keys   int                    // number of equality keys
 	left   map[int]logical.Column // left columns, keyed by their original IDs
-	fields []scopeEntry           // right columns, stored as fields of "other"
+	fields []scopeEntry           // right columns, stored as fields of the "other" struct
 }
 
 func (a *Analyzer) mergeTables(t, right *boundTable, on asofCondition) *mergedTables {
@@ -251,8 +251,9 @@ func (a *Analyzer) matchedRightRow(m *mergedTables, on asofCondition, within exp
 	return expr.MustBuild(expr.NewCase(wrong, match))
 }
 
-// nearestRightRow returns an expression for the closest right row at or before each row, or at or
-// after it if next is set. If strictly is set, rows with an equal value are excluded.
+// nearestRightRow returns an expression for the closest right row at or before each row. If "next"
+// is true, it looks at or after the row instead. If "strictly" is true, rows with an equal value
+// are excluded.
 func (a *Analyzer) nearestRightRow(m *mergedTables, next, strictly bool) expr.Expr {
 	ref := func(name string) ast.Expr { return &ast.Ref{Name: ast.Name{Text: name}} }
 	dir := func(desc bool) string {
@@ -277,7 +278,7 @@ func (a *Analyzer) nearestRightRow(m *mergedTables, next, strictly bool) expr.Ex
 }
 
 // restoreLeftRows sets t to the left rows of m, extended with the columns of the matching right
-// row. Unmatched rows are kept only if all is set.
+// row. Unmatched rows are kept only if the all argument is true.
 func (a *Analyzer) restoreLeftRows(t *boundTable, m *mergedTables, match expr.Expr, all bool) {
 	found := a.newColumn("match", match.Type())
 	node := extendNode(m.node, []logical.Item{{Column: found, Expr: match}})

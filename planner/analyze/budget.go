@@ -30,7 +30,7 @@ const maxTypeFields = 100_000
 // when it discards a result.
 type usage struct {
 	bytes   int64 // bytes passed to Analyzer.Reserve
-	nodes   int   // expression nodes in this statement, minus the text allowance
+	nodes   int   // expression nodes in this statement, minus those that allowText granted
 	columns int   // total columns of this statement's plan nodes
 }
 
@@ -42,8 +42,8 @@ type stopPanic struct{ err error }
 // error from Reserve. Once it is non-nil, the analyzer binds no more statements.
 func (a *Analyzer) Stopped() error { return a.stopped }
 
-// guard calls bind and recovers from a stopPanic, restoring the analyzer state that nested binding
-// had temporarily replaced.
+// guard calls the given function and recovers from a stopPanic. It then restores any analyzer state
+// that nested binding had temporarily replaced.
 func (a *Analyzer) guard(bind func()) {
 	if a.stopped != nil {
 		return
@@ -196,7 +196,8 @@ func (a *Analyzer) reservePlan(n logical.Node) {
 	a.reserve(logical.NodeBytes(n))
 }
 
-// reserveInsteadOf transfers the reservation of old, made by reservePlan, to its replacement.
+// reserveInsteadOf transfers the reservation that reservePlan made for a node to the node's
+// replacement.
 func (a *Analyzer) reserveInsteadOf(old, replacement logical.Node) {
 	a.used.columns -= a.widths[old]
 	delete(a.widths, old)

@@ -66,7 +66,7 @@ func (b *exprBinder) reportCallError(n ast.Expr, args []ast.Expr, err error) {
 	b.a.report(errkind.Of(err), at, hint, "%s", msg)
 }
 
-// numberHint returns a hint for the case that args[i] is a string but fn expects a number.
+// numberHint returns a hint for when args[i] is a string but fn expects a number.
 func (b *exprBinder) numberHint(fn string, args []ast.Expr, i int, otherwise string) string {
 	text := b.a.nodeText(args[i])
 	if fn == "=" || fn == "<>" {

@@ -65,8 +65,8 @@ func (b *exprBinder) bindRowIn(e *ast.In) expr.Expr {
 	return b.negate(b.bind(any), e.Not)
 }
 
-// bindRowInSubquery binds (a, b) IN (query). The result is true if an equal row exists, NULL if a
-// row could be equal but for NULL values, and false otherwise.
+// bindRowInSubquery binds (a, b) IN (query). The result is true if an equal row exists, NULL if
+// NULL values make a possible match unknown, and false otherwise.
 func (b *exprBinder) bindRowInSubquery(e *ast.In) expr.Expr {
 	row, ok := b.bindAll(rowItems(e.X))
 	if !ok {

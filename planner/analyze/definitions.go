@@ -54,8 +54,8 @@ func (a *Analyzer) recordDefinition(n ast.Node, pipe *ast.Pipeline) {
 	if end.Offset < start.Offset {
 		return // the definition has a syntax error
 	}
-	// Copies of an Env share the backing array, so only the analyzer that appended last may append
-	// in place.
+	// Copies of an Env share the backing array, so only the analyzer that made the most recent
+	// append may append in place.
 	texts := a.env.texts
 	if len(texts) == 0 || &texts[len(texts)-1] != a.lastText {
 		texts = slices.Clip(texts)

@@ -13,7 +13,7 @@ import (
 // still works on a day without events.
 type emptySource struct {
 	path string
-	file int // ID of the _file column, which identifies it in a scope
+	file int // ID of the _file column, which identifies this source in a scope
 }
 
 // assumeColumn adds a missing column to an empty source in s and reports whether it found a
@@ -25,7 +25,8 @@ func (a *Analyzer) assumeColumn(s *scope, table, name string) bool {
 		}) {
 			continue
 		}
-		if _, has, _ := a.assumed[r.path].Index(name); has { // already assumed, but not visible in this scope
+		// the column was already assumed, but is not visible in this scope
+		if _, has, _ := a.assumed[r.path].Index(name); has {
 			continue
 		}
 		if a.assumed == nil {

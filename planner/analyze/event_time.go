@@ -56,7 +56,7 @@ func (a *Analyzer) bindEventTime(ev *ast.EventTime, t *boundTable) {
 // A deferredEventTime is an EVENT TIME clause that is bound after the verb that creates its column.
 type deferredEventTime struct {
 	event   *ast.EventTime
-	maker   ast.Verb // verb that creates the column; nil if the source has it
+	maker   ast.Verb // verb that creates the column; nil if the column comes from the source
 	implied bool     // inferred from a window, not written in the query
 }
 
@@ -101,9 +101,9 @@ func impliedEventTime(verbs []ast.Verb) *ast.EventTime {
 	return nil
 }
 
-// verbMakingTime returns the last of the leading row-by-row verbs that creates the EVENT TIME
-// column, or nil. An explicit clause on a source that already has a timestamp column of that name
-// refers to the source's column.
+// verbMakingTime searches the row-by-row verbs at the start of a pipeline and returns the last one
+// that creates the EVENT TIME column, or nil. If the source already has a timestamp column of that
+// name, an explicit clause refers to that column.
 func (a *Analyzer) verbMakingTime(l deferredEventTime, t *boundTable, verbs []ast.Verb) (maker ast.Verb) {
 	name := l.event.Column.Text
 	if e, err := t.scope.lookup("", name); !l.implied && err == nil && (e.poison || e.col.Type.HasClock()) {
@@ -264,8 +264,9 @@ func (a *Analyzer) convertToTimestamp(t *boundTable, ev *ast.EventTime, e scopeE
 }
 
 // addClock adds a Clock node that tracks the event time of a stream. The query waits for a row
-// until it sees another row that is later by more than WATERMARK. LATE INTO receives read, the
-// column before conversion, so that the user can see a string that failed to parse.
+// until it sees another row that is later by more than WATERMARK. The read argument is the column
+// before conversion. LATE INTO receives that column, so that the user can see a string that failed
+// to parse.
 func (a *Analyzer) addClock(t *boundTable, ev *ast.EventTime, e scopeEntry, read logical.Column) {
 	name, notes, _ := a.statePlace("clock")
 	n := &logical.Clock{Input: t.node, Time: &e.col, Notes: notes}
@@ -311,8 +312,8 @@ func (a *Analyzer) addClock(t *boundTable, ev *ast.EventTime, e scopeEntry, read
 	t.flow.read, t.flow.counted = true, false
 }
 
-// latestPossibleNow returns now or, east of UTC, the local wall-clock time interpreted as UTC. Logs
-// often contain local times without a zone, which are read as UTC.
+// latestPossibleNow returns the current time or, in zones east of UTC, the local wall-clock time
+// interpreted as UTC. Logs often contain local times without a zone, which are read as UTC.
 func latestPossibleNow(now time.Time) time.Time {
 	_, east := now.Zone()
 	return now.Add(time.Duration(max(0, east)) * time.Second)

@@ -141,7 +141,7 @@ func (a *Analyzer) unnestWindows(
 		}
 		us := expr.MustCall("epoch_us", ts)
 		base := floorToMultiple(us, d[0])
-		// aligned with base, since size is a multiple of step
+		// aligned with the base, because the window size is a multiple of the step
 		first := expr.MustCall("+", floorToMultiple(us, d[1]), expr.Constant(d[1]))
 		last := expr.MustCall("+", base, expr.Constant(d[0]))
 		at := a.unnestNumbers(t, first, last, d[1], d[0]/d[1])
@@ -159,8 +159,8 @@ func (a *Analyzer) reportTooManyWindows(c *ast.Call, name string, n int64) bool 
 }
 
 // unnestNumbers produces one row for each of first, first+step, …, last, and returns a reference to
-// that value. most is an upper bound on the number of values. They are generated in blocks to keep
-// batches small.
+// that value. The "most" argument is an upper bound on the number of values. The values are
+// generated in blocks to keep batches small.
 func (a *Analyzer) unnestNumbers(t *boundTable, first, last expr.Expr, step, most int64) expr.Expr {
 	if most > windowBlock {
 		block := a.newColumn("block", types.INT)

@@ -51,7 +51,8 @@ func (b *exprBinder) bindCondition(e ast.Expr, where string) expr.Expr {
 	return x
 }
 
-// bindNode converts one syntax tree node to a typed expression. It must be called only by bind.
+// bindNode converts one syntax tree node to a typed expression. It must be called only by the bind
+// method.
 func (b *exprBinder) bindNode(e ast.Expr) expr.Expr {
 	if r, ok := e.(*ast.Ref); ok {
 		if x := b.findLambdaParameter(r.Name.Text); x != nil {
@@ -237,8 +238,8 @@ func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 	return b.newCall(e, []ast.Expr{e.X, e}, "struct_extract", x, expr.Constant(e.Name.Text))
 }
 
-// isStructField reports whether name.field refers to a field. That is the case if the table with
-// that name has no such column, but a column with that name has such a field.
+// isStructField reports whether name.field refers to a struct field. That is the case if the table
+// with that name has no such column, but a struct column with that name has such a field.
 func (b *exprBinder) isStructField(name, field string) bool {
 	if _, missing := b.scope.lookup(name, field); missing == nil {
 		return false

@@ -18,7 +18,7 @@ const separateExtends = 32
 type extendChain struct {
 	length   int
 	last     *logical.Project
-	computed map[int]bool // IDs of the columns that last computes
+	computed map[int]bool // IDs of the columns that the last projection computes
 	items    prefix.Buffer[logical.Item]
 }
 

@@ -28,9 +28,9 @@ type streamFlow struct {
 	event  int            // ID of the event time column, or 0
 	clocks []string       // state paths of the clocks that track event time
 	path   string         // source path; empty once sources are combined
-	file   logical.Column // _file, kept across TRANSFORM for per-file clocks
+	file   logical.Column // the _file column, kept across TRANSFORM for per-file clocks
 	window []int          // IDs of columns that each identify the window
-	last   bool           // after LIMIT, so the row count must not change
+	last   bool           // the flow follows a LIMIT, so the row count must not change
 
 	read     bool     // input rows are already counted at the source
 	counted  bool     // rows that pass the filters are already counted
@@ -42,7 +42,7 @@ func (f streamFlow) hasWindowColumn(cols []logical.Column) bool {
 	return slices.ContainsFunc(cols, func(c logical.Column) bool { return slices.Contains(f.window, c.ID) })
 }
 
-// withColumns returns a copy of f with its column IDs mapped through to.
+// withColumns returns a copy of f with its column IDs replaced according to the given mapping.
 func (f streamFlow) withColumns(to func(id int) int) streamFlow {
 	if f.event != 0 {
 		f.event = to(f.event)
@@ -139,8 +139,8 @@ func (a *Analyzer) checkJoinOfStream(t, right *boundTable, v *ast.Join, kind str
 	return true
 }
 
-// flowOfSetOp checks a set operation with output columns out and returns the combined flow of its
-// inputs.
+// flowOfSetOp checks a set operation with the given output columns and returns the combined flow of
+// its inputs.
 func (a *Analyzer) flowOfSetOp(
 	t, other *boundTable, kind logical.SetKind, out []logical.Column, at ast.Node,
 ) streamFlow {
@@ -224,7 +224,7 @@ func (b *exprBinder) checkWindowOfStream(at ast.Node, partition []expr.Expr) boo
 }
 
 // withStreamMode sets the write mode for a stream's sink. New rows are appended, whereas an
-// updating result replaces the previous one.
+// updating result replaces the previous result.
 func (a *Analyzer) withStreamMode(t *boundTable, o connect.Options) connect.Options {
 	if a.stream != nil && t.flow.kind != updating && strings.EqualFold(o.Mode, "replace") {
 		a.stream.Anew = true

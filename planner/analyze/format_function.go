@@ -53,8 +53,8 @@ func patternSyntaxes(pattern string, args int) (braces, percents bool) {
 	return ok && used == args, valid && specifiers == args
 }
 
-// A braceField is a segment of a DuckDB-style pattern: literal text followed by {arg:spec}. arg is
-// -1 if there is only text.
+// A braceField is a segment of a DuckDB-style pattern: literal text followed by {arg:spec}. The arg
+// field is -1 if there is only text.
 type braceField struct {
 	text string
 	arg  int
@@ -69,7 +69,7 @@ func parseBracePattern(pattern string) (fields []braceField, ok bool) {
 		if at < 0 {
 			return append(fields, braceField{text: rest, arg: -1}), true
 		}
-		if strings.HasPrefix(rest[at+1:], rest[at:at+1]) { // {{ or }}
+		if strings.HasPrefix(rest[at+1:], rest[at:at+1]) { // an escaped brace, {{ or }}
 			fields, rest = append(fields, braceField{text: rest[:at+1], arg: -1}), rest[at+2:]
 			continue
 		}

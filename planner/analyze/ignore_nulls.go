@@ -20,7 +20,7 @@ func (b *exprBinder) rewriteIgnoreNulls(c *ast.Call) ast.Expr {
 		return nil
 	}
 	if !expr.IsAggregate(name) && c.Over == nil {
-		return &out // binding it will report the missing OVER
+		return &out // binding the call will report the missing OVER
 	}
 	filled := &ast.Is{Span: c.Span, X: c.Args[0], What: "NULL", Not: true}
 	if out.Filter = filled; c.Filter != nil {

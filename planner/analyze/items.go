@@ -104,7 +104,7 @@ func (a *Analyzer) bindStar(t *boundTable, st *ast.Star) (entries []scopeEntry, 
 			e, missing := t.scope.lookup("", st.Table.Text)
 			switch {
 			case missing == nil && e.poison:
-				t.scope.poison = true // its fields are unknown, so accept any name
+				t.scope.poison = true // the struct's fields are unknown, so accept any name
 				return nil, nil
 			case missing == nil:
 				a.errorf(st.Table, "", "cannot expand %q with *: type %s has no fields", st.Table.Text, e.col.Type)
@@ -187,7 +187,7 @@ func newProject(in logical.Node, items []logical.Item) logical.Node {
 	return &logical.Project{Input: in, Items: out}
 }
 
-// extendNode returns a node that outputs all columns of in, followed by more.
+// extendNode returns a node that outputs all columns of its input, followed by the given items.
 func extendNode(in logical.Node, more []logical.Item) logical.Node {
 	if !slices.ContainsFunc(more, func(m logical.Item) bool { return !m.IsPassThrough() }) {
 		return in

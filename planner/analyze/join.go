@@ -52,7 +52,8 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 	}
 	var merged []logical.Item
 	var sides *joinSides
-	// Appending in place keeps a chain of joins linear. Nothing else extends the left scope.
+	// Appending in place keeps the time for a chain of joins linear. Nothing else extends the left
+	// scope.
 	both := &scope{
 		entries:      append(t.scope.entries, right.scope.entries...),
 		source:       t.scope.source,
@@ -91,7 +92,7 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 }
 
 // bindLateral binds the source of a join. A subquery in the source can refer to columns of the left
-// input, and those columns are returned in used.
+// input. The columns that it refers to are also returned.
 func (a *Analyzer) bindLateral(t *boundTable, v *ast.Join) (right *boundTable, used []logical.Column) {
 	kind := strings.ToUpper(v.Kind)
 	if v.Source == nil || v.Source.Sub == nil || t.scope.poison || kind == "RIGHT" || kind == "FULL" {
@@ -104,8 +105,8 @@ func (a *Analyzer) bindLateral(t *boundTable, v *ast.Join) (right *boundTable, u
 	return right, around.used
 }
 
-// correlate turns j into a lateral join. It decorrelates the right side, which uses the left
-// columns in used, and adds those columns as join keys.
+// correlate turns j into a lateral join. It decorrelates the right side, which refers to the given
+// left columns, and adds those columns as join keys.
 func (a *Analyzer) correlate(at ast.Node, t *boundTable, j *logical.Join, used []logical.Column) bool {
 	right, cols, unsupported := decorrelate.Subquery(planBuilder{a}, &t.node, used, j.Right)
 	j.Left = t.node
@@ -137,8 +138,8 @@ func (a *Analyzer) joinNaturally(t, right *boundTable, v *ast.Join) *ast.Join {
 
 // bindJoinCondition splits a join condition into keys, which are equalities between the two sides,
 // and a residual that is checked for each pair. An equality that can fail becomes a key only if it
-// comes first, because an earlier condition may guard it. sides is nil if the condition cannot
-// contain subqueries.
+// comes first, because an earlier condition may guard it. The sides argument is nil if the
+// condition cannot contain subqueries.
 func (a *Analyzer) bindJoinCondition(j *logical.Join, both *scope, sides *joinSides, e ast.Expr) bool {
 	b := &exprBinder{a: a, scope: both, where: "ON", sides: sides}
 	cond := b.bindCondition(e, "ON")
@@ -176,8 +177,8 @@ func withComputed(n logical.Node, items []logical.Item) logical.Node {
 }
 
 // bindUsing binds USING (k, …). Each key appears once, before the other columns. The two columns
-// that it replaces remain accessible by their qualified names. merged holds the keys of a FULL
-// JOIN, which are computed from both sides.
+// that it replaces remain accessible by their qualified names. The merged result holds the keys of
+// a FULL JOIN, which are computed from both sides.
 func (a *Analyzer) bindUsing(
 	t, right *boundTable, j *logical.Join, names []*ast.Name,
 ) (out *scope, merged []logical.Item) {
@@ -219,7 +220,7 @@ func (a *Analyzer) bindUsing(
 	j.Left, j.Right = withComputed(j.Left, leftItems), withComputed(j.Right, rightItems)
 	entries := t.scope.entries
 	if j.Kind.Pairs() && t.scope.fromUsing && startsWithUnqualified(entries, leftKeys) {
-		// Overwriting the previous join's keys in place keeps a chain of joins linear.
+		// Overwriting the previous join's keys in place keeps the time for a chain of joins linear.
 		copy(entries, keys)
 	} else {
 		entries = append(keys, entries...)
@@ -230,8 +231,8 @@ func (a *Analyzer) bindUsing(
 	return &scope{entries: entries, fromUsing: true}, merged
 }
 
-// startsWithUnqualified reports whether entries starts with keys and none of them has a table
-// qualifier.
+// startsWithUnqualified reports whether the entries start with the given keys and none of them has
+// a table qualifier.
 func startsWithUnqualified(entries, keys []scopeEntry) bool {
 	return len(keys) <= len(entries) && slices.EqualFunc(entries[:len(keys)], keys, func(e, key scopeEntry) bool {
 		return e.table == "" && key.table == "" && !e.hidden && e.name == key.name && e.col.ID == key.col.ID

@@ -13,7 +13,7 @@ import (
 // reads both sides is computed on the joined rows, which is correct only for an inner join.
 type joinSides struct {
 	join       *logical.Join
-	after      []func(*boundTable) bool // functions that attach subqueries reading both sides
+	after      []func(*boundTable) bool // functions that attach the subqueries that read both sides
 	results    map[int]bool             // IDs of those subqueries' result columns
 	conditions []expr.Expr              // conditions that read those results
 }
@@ -59,8 +59,8 @@ func (s *joinSides) attach(a *Analyzer, at ast.Node, in boundSubquery, j *logica
 	return true
 }
 
-// deferCondition saves cond for later and returns true if cond can only be checked after the join.
-// s may be nil.
+// deferCondition reports whether cond can only be checked after the join and, if so, saves it for
+// later. The receiver may be nil.
 func (s *joinSides) deferCondition(cond expr.Expr) bool {
 	if s == nil || len(s.after) == 0 ||
 		!slices.ContainsFunc(expr.Columns(cond), func(id int) bool { return s.results[id] }) {

@@ -55,7 +55,8 @@ func (a *Analyzer) scanShared(u *usedLet, name string) *boundTable {
 	return out
 }
 
-// defineCommonTables brings the tables of a WITH clause into scope until undefine is called.
+// defineCommonTables brings the tables of a WITH clause into scope until the returned function is
+// called.
 func (a *Analyzer) defineCommonTables(list []*ast.CommonTable) (undefine func()) {
 	before := a.env.lets
 	for _, c := range list {

@@ -183,8 +183,8 @@ func (typedCatalog) BeginJobReplacement(_ context.Context, job string) (func(), 
 	return func() {}, nil
 }
 
-// setUp configures the analyzer. The default is the first epoch on a server in UTC, and each of
-// words changes one aspect of that.
+// setUp configures the analyzer. The default is the first epoch on a server in UTC, and each of the
+// given words changes one aspect of that.
 func setUp(t *testing.T, a *Analyzer, words string) {
 	t.Helper()
 	hour := func(h int) time.Time { return time.Date(2026, 1, 1, h, 0, 0, 0, time.UTC) }
@@ -211,7 +211,8 @@ func setUp(t *testing.T, a *Analyzer, words string) {
 	}
 }
 
-// meaningOf describes the bound statements of a script, excluding LETs, or else its errors.
+// meaningOf describes the bound statements of a script, excluding LETs. If the script has errors,
+// it describes those instead.
 func meaningOf(t *testing.T, setting, src string) string {
 	t.Helper()
 	script, err := parser.Parse("test", src)

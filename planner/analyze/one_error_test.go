@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// statementsOverColumns are valid statements that use the columns k, n, at and l of 't.csv' in
-// every position where an expression or name can appear. They use those four names for nothing
+// statementsOverColumns are valid statements that use the columns "k", "n", "at" and "l" of 't.csv'
+// in every position where an expression or name can appear. They use those four names for nothing
 // else.
 var statementsOverColumns = []string{
 	"FROM 't.csv' FILTER n > 1 AND (k = 'a' OR NOT n IN (1, n, 2)) AND k LIKE 'a%' AND n BETWEEN n AND n + 1 AND n IS NOT NULL AND (n > 1) IS TRUE",
@@ -51,8 +51,8 @@ var statementsOverColumns = []string{
 	"SELECT format('%s', k), to_char(at, 'YYYY') FROM 't.csv'",
 }
 
-// verbsOverItems are verbs that use the columns a, b, c and d, which the test derives from k, n, at
-// and l.
+// verbsOverItems are verbs that use the columns "a", "b", "c" and "d", which the test derives from
+// "k", "n", "at" and "l".
 var verbsOverItems = []string{
 	"SORT 1, b DISTINCT ON (a, b)", "SORT b LIMIT 3 BY a", "UNNEST d AS x FILTER x > 1 AND b > 1",
 	"SET b = b + 1, a = a || 'x' FILTER b > 1", "RENAME b AS x, a AS y FILTER x > 1 AND y = 'a'",

@@ -22,8 +22,8 @@ type outerAggregates struct {
 // clausesOverGroups are the clauses in which a SELECT can use its aggregates.
 var clausesOverGroups = []string{"SELECT", "HAVING", "QUALIFY", "ORDER BY", "DISTINCT ON"}
 
-// findOuterAggregates records the aggregates in v that belong to an enclosing SELECT. rows is the
-// scope of v's input.
+// findOuterAggregates records the aggregates in v that belong to an enclosing SELECT. The rows
+// argument is the scope of v's input.
 func (a *Analyzer) findOuterAggregates(rows *scope, v *ast.Select) {
 	if len(a.outer) == 0 {
 		return
@@ -58,8 +58,8 @@ func (o *outerAggregates) add(c *ast.Call, owner *ast.Select) {
 	o.owner[c], o.of[owner] = owner, append(o.of[owner], c)
 }
 
-// mayRead reports whether e may depend on a column of rows, either directly, through an item's
-// alias or in a subquery.
+// mayRead reports whether e may depend on a column in the given scope, either directly, through an
+// item's alias or in a subquery.
 func mayRead(e ast.Expr, rows *scope, items []*ast.Item) bool {
 	found := readsColumnOf(e, rows)
 	ast.Walk(e, func(e ast.Expr) bool {
@@ -102,8 +102,8 @@ func readsColumnOf(e ast.Expr, s *scope) (found bool) {
 	return found
 }
 
-// retryWithOuterAggregates calls bind. If bind discovers that a subquery contains aggregates
-// belonging to v, it restores the state and calls bind again.
+// retryWithOuterAggregates calls the bind function. If that finds aggregates in a subquery that
+// belong to v, it restores the state and calls the function again.
 func (a *Analyzer) retryWithOuterAggregates(t *boundTable, v *ast.Select, bind func()) {
 	table, entries, errors, shared := *t, len(t.scope.entries), len(a.diags.List), len(a.shared)
 	for {

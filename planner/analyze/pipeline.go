@@ -41,7 +41,7 @@ func (a *Analyzer) bindPipeline(p *ast.Pipeline) *boundTable {
 		next := *t
 		switch v := v.(type) {
 		case *ast.Filter, *ast.Sort, *ast.Limit, *ast.Tee, *ast.Assert: // these verbs do not modify the scope
-		case *ast.Extend: // only appends, so consecutive EXTENDs can share a scope
+		case *ast.Extend: // EXTEND only appends, so consecutive EXTENDs can share a scope
 			if t.extends == nil {
 				next.scope = t.scope.clone()
 			}
@@ -349,7 +349,7 @@ func (a *Analyzer) bindLimit(t *boundTable, v *ast.Limit) {
 	t.node = &logical.Limit{Input: t.node, Count: n, Offset: off}
 }
 
-// bindLimitBy keeps n rows per key after skipping the first off, in input order.
+// bindLimitBy keeps n rows per key, in input order, after skipping the given number of rows.
 func (a *Analyzer) bindLimitBy(t *boundTable, v *ast.Limit, n, off int64) {
 	keys := distinctColumns(a.bindKeyColumns(t, v.Keys, "LIMIT … BY"))
 	switch {

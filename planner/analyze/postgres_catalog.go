@@ -17,7 +17,7 @@ import (
 // bindCatalogTable binds a PostgreSQL catalog table, such as pg_catalog.pg_class or
 // information_schema.tables.
 func (a *Analyzer) bindCatalogTable(s *ast.Source, full string) (*boundTable, bool) {
-	if len(a.written) > 0 { // it may list files that earlier statements write
+	if len(a.written) > 0 { // the table may list files that earlier statements write
 		a.defers = true
 		return unknownTable(), true
 	}
@@ -36,7 +36,7 @@ func (a *Analyzer) bindCatalogTable(s *ast.Source, full string) (*boundTable, bo
 // catalogSchemas lists the schemas that can qualify a name. They all share one namespace.
 var catalogSchemas = map[string]bool{"pg_catalog": true, "information_schema": true, "public": true}
 
-// publicTable returns the unqualified table name if s is qualified with public, the schema of all
+// publicTable returns the unqualified table name if s is qualified with "public", the schema of all
 // user tables. Otherwise it returns nil.
 func publicTable(s *ast.Source) *ast.Name {
 	if s.Schema == nil || !strings.EqualFold(s.Schema.Text, "public") {
@@ -279,7 +279,7 @@ func (b *exprBinder) bindArrayQuery(e *ast.Subquery) expr.Expr {
 }
 
 // singleElementArray returns the list literal for ARRAY[x]. It returns nil if e is a real
-// subscript, such as of a column named array.
+// subscript, for example on a column named "array".
 func (b *exprBinder) singleElementArray(e *ast.Index) ast.Expr {
 	r, ok := e.X.(*ast.Ref)
 	if !ok || r.Name.Quoted || !strings.EqualFold(r.Name.Text, "array") || b.scope.hasColumn(r.Name.Text) ||

@@ -37,8 +37,8 @@ type dateSegment struct {
 	padded   bool
 }
 
-// splitDatePattern converts a PostgreSQL date template to segments. On failure, wrong is the first
-// part that has no strftime equivalent.
+// splitDatePattern converts a PostgreSQL date template to segments. On failure, it returns the
+// first part that has no strftime equivalent.
 func splitDatePattern(pattern string) (segments []dateSegment, wrong string) {
 	add := func(s dateSegment) {
 		if last := len(segments) - 1; last >= 0 && s.isPlain() && segments[last].isPlain() {

@@ -43,8 +43,8 @@ func postgresItemName(e ast.Expr) string {
 	return name
 }
 
-// postgresNameOf returns PostgreSQL's column name for e. sure is false for a fallback such as a
-// type name, which an enclosing cast overrides.
+// postgresNameOf returns PostgreSQL's column name for e. The sure result is false for a fallback
+// such as a type name, which an enclosing cast overrides.
 func postgresNameOf(e ast.Expr) (name string, sure bool) {
 	switch e := e.(type) {
 	case *ast.Ref:

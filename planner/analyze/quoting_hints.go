@@ -31,7 +31,7 @@ func (a *Analyzer) addQuotingHints(st *ast.Statement, diags []*parser.Diagnostic
 		if at < st.Pos.Offset || at > st.EndPos.Offset {
 			continue
 		}
-		a.allowText(st) // each error binds the statement again
+		a.allowText(st) // the statement is bound again for each error
 		a.nodes, a.used.columns = 0, 0
 		for _, e := range a.scopeAt(pipe, at).visible() {
 			from, ok := isNameAt(a.src, at, e.name)
@@ -82,8 +82,8 @@ func (a *Analyzer) quotingHint(n ast.Node, s *scope) string {
 	return ""
 }
 
-// scopeAt returns the scope after the verbs of pipe that end before offset. It returns an empty
-// scope if those verbs have errors.
+// scopeAt returns the scope after the pipeline's verbs that end before the given offset. It returns
+// an empty scope if those verbs have errors.
 func (a *Analyzer) scopeAt(pipe *ast.Pipeline, offset int) *scope {
 	before := &ast.Pipeline{Span: pipe.Span, From: pipe.From}
 	for _, v := range pipe.Verbs {
@@ -109,8 +109,8 @@ func (a *Analyzer) scopeAt(pipe *ast.Pipeline, offset int) *scope {
 	return &scope{}
 }
 
-// isNameAt reports whether offset at in src is inside an unquoted occurrence of name, and returns
-// the start of that occurrence. It reports false if name does not need quotes.
+// isNameAt reports whether the given offset in src is inside an unquoted occurrence of name, and
+// returns the start of that occurrence. It returns false if the name does not need quotes.
 func isNameAt(src string, at int, name string) (from int, ok bool) {
 	plain := !strings.ContainsFunc(name, func(r rune) bool {
 		return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r)
@@ -127,7 +127,7 @@ func isNameAt(src string, at int, name string) (from int, ok bool) {
 	return 0, false
 }
 
-// isInsideWord reports whether offset at is in the middle of a word or next to a quote.
+// isInsideWord reports whether the given offset is in the middle of a word or next to a quote.
 func isInsideWord(src string, at int) bool {
 	before, _ := utf8.DecodeLastRuneInString(src[:at])
 	after, _ := utf8.DecodeRuneInString(src[at:])

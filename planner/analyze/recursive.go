@@ -65,7 +65,7 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 	errors := len(a.diags.List)
 	t := a.bindPipeline(first)
 	a.renameColumns(t, l.columns)
-	if len(a.diags.List) > errors { // do not run a plan from which an invalid clause is missing
+	if len(a.diags.List) > errors { // do not run the plan, because an invalid clause was omitted from it
 		return unknownTable()
 	}
 	if t.scope.poison || !a.requireBounded(t, first, "WITH RECURSIVE", "remove FOLLOW") {
@@ -157,9 +157,9 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 	return a.bindTextRows(found, l.name)
 }
 
-// saveSharedTables returns a function that discards the shared tables created since this call. It
-// also resets the outer tables, because decorrelation replaces their plans with scans of shared
-// tables, and the ID of a discarded table is reused.
+// saveSharedTables returns a function that discards the shared tables created since this call. That
+// function also resets the outer tables. Decorrelation replaces their plans with scans of shared
+// tables, and the IDs of discarded tables are reused.
 func (a *Analyzer) saveSharedTables() (restore func()) {
 	shared, uses := slices.Clone(a.shared), maps.Clone(a.letUses)
 	plans := map[*boundTable]logical.Node{}
@@ -193,7 +193,7 @@ func (a *Analyzer) findOuterOfRecursion(at ast.Node, found *textRows) bool {
 }
 
 // queryRows runs the plan of t and returns its rows as strings, after casting them to the column
-// types of found.
+// types of the rows found so far.
 func (a *Analyzer) queryRows(t *boundTable, at ast.Node, found *textRows) (rows [][]*string, ok bool) {
 	want, node := found.types, t.node
 	texts := make([]expr.Expr, len(want), len(want)+len(found.outer))

@@ -47,7 +47,8 @@ func regexpMatchRows(at ast.Span, args []ast.Expr) ast.Expr {
 	return call("list_transform", call("list_zip", groups...), row)
 }
 
-// postgresArray is the types.Type.Catalog of a list of strings that is cast to text as {a,b}.
+// postgresArray is the value of types.Type.Catalog that marks a list of strings whose text form is
+// {a,b}.
 const postgresArray = "text[]"
 
 func asPostgresArray(list expr.Expr) expr.Expr {

@@ -14,8 +14,8 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// defaultRoll is how long a continuous query collects rows for each object in remote storage if the
-// roll option is not set.
+// defaultRoll is how long a continuous query collects rows before it starts a new object in remote
+// storage, unless the roll option is set.
 const defaultRoll = "1m"
 
 // ParseRoll parses the roll option, which is either the duration or the size in bytes after which a
@@ -30,9 +30,9 @@ func ParseRoll(text string) (every time.Duration, size int64, err error) {
 	return 0, 0, fmt.Errorf("roll = '%s' is not a valid duration or size: use a value such as 10s, 1h or 128MB", text)
 }
 
-// bindRoll determines whether a continuous query writes its target as a sequence of files, whose
-// path must end with a slash. That is the case if the roll option is set or if the storage does not
-// support appends. It returns false after an error.
+// bindRoll determines whether a continuous query writes its target as a sequence of files. It does
+// so if the roll option is set or if the storage does not support appends, and the target path must
+// then end with a slash. It returns false after an error.
 func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *string, o *connect.Options) bool {
 	target := registry.Lookup(*path)
 	if t.flow.kind == bounded {

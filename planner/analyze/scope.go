@@ -37,7 +37,7 @@ type scope struct {
 	names        *selectNames    // state of the SELECT being bound, or nil
 	index        *nameIndex      // index of entries; nil if not built or invalidated
 	fromUsing    bool            // created by USING; the next USING may overwrite its keys
-	hints        int             // number of hints that find has computed
+	hints        int             // number of hints that the find method has computed
 }
 
 // A nameIndex speeds up lookups by folded name in a large scope.
@@ -98,7 +98,7 @@ func (s *scope) candidates(table, name string) []scopeEntry {
 
 func foldCase(name string) string { return strings.ToLower(strings.ToUpper(name)) }
 
-// foldName returns the same string for all names that lookup can treat as equal.
+// foldName returns the same string for all names that the lookup method can treat as equal.
 func foldName(name string) string { return foldCase(strings.TrimSpace(name)) }
 
 // hasColumn reports whether name resolves to a column.
@@ -108,7 +108,7 @@ func (s *scope) hasColumn(name string) bool {
 }
 
 // find resolves a name, which is qualified if table is not empty. An exact match is preferred to a
-// case-insensitive one, and a regular column to a pseudo-column. On failure, find returns an error
+// case-insensitive one, and a regular column to a pseudo-column. On failure, it returns an error
 // and a hint.
 func (s *scope) find(table, name string) (e scopeEntry, hint string, err error) {
 	if e, err = s.lookup(table, name); err == nil {
@@ -125,7 +125,7 @@ func (s *scope) find(table, name string) (e scopeEntry, hint string, err error) 
 	return e, s.nearestNameHint(table, name), err
 }
 
-// lookup is like find, but does not compute a hint.
+// lookup is like the find method, but does not compute a hint.
 func (s *scope) lookup(table, name string) (e scopeEntry, err error) {
 	if s.poison {
 		return scopeEntry{poison: true}, nil
@@ -243,7 +243,7 @@ func (s *scope) correction(table, name string) string {
 	return ""
 }
 
-// hasCorrection reports whether the hint of find suggests a specific correction.
+// hasCorrection reports whether the hint from the find method suggests a specific correction.
 func (s *scope) hasCorrection(table, name string) bool {
 	return s.hints <= parser.MaxShownErrors && len(s.matches(table, name)) == 0 && s.correction(table, name) != ""
 }

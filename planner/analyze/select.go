@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// selectNames holds the names other than columns that the clauses of one SELECT share, such as
-// aliases and windows.
+// selectNames holds the non-column names, such as aliases and windows, that the clauses of one
+// SELECT share.
 type selectNames struct {
 	block   *ast.Select
 	items   []*ast.Item
@@ -22,9 +22,9 @@ type selectNames struct {
 	groups  *selectGroups          // nil unless the rows have been grouped
 }
 
-// selectBlock converts a leading SELECT verb that contains aggregates, and any GROUP BY after it,
-// to an SQL SELECT block, since the verb cannot compute aggregates. It returns the block and the
-// number of verbs consumed, or nil if the verbs do not have this form.
+// selectBlock converts a leading SELECT verb with aggregates to an SQL SELECT block, because the
+// verb cannot compute aggregates. A GROUP BY after the verb becomes part of the block. It returns
+// the block and the number of verbs consumed, or nil if the verbs do not have this form.
 func (a *Analyzer) selectBlock(t *boundTable, verbs []ast.Verb) (*ast.Select, int) {
 	v, ok := verbs[0].(*ast.Transform)
 	if !ok {
@@ -148,7 +148,7 @@ func (a *Analyzer) bindDistinctOn(t *boundTable, keys []ast.Expr, selected *scop
 }
 
 // bindSelectOrder binds ORDER BY. Each key is the position or name of an output column, or an
-// expression over the input. computed holds the additional items needed for the keys.
+// expression over the input. The computed result holds the additional items needed for the keys.
 func (a *Analyzer) bindSelectOrder(
 	t *boundTable, v *ast.Select, entries []scopeEntry, items []logical.Item,
 ) (keys []logical.SortKey, computed []logical.Item, ok bool) {
@@ -212,8 +212,8 @@ func isWordAll(e ast.Expr) bool {
 	return ok && !r.Name.Quoted && strings.EqualFold(r.Name.Text, "all")
 }
 
-// findOrdered returns the output column that an ORDER BY key refers to by position or name. valid
-// is false after an error.
+// findOrdered returns the output column that an ORDER BY key refers to by position or name. The
+// valid result is false after an error.
 func (a *Analyzer) findOrdered(e ast.Expr, s *scope) (found scopeEntry, ok, valid bool) {
 	entries := s.entries
 	switch e := ast.Unparen(e).(type) {

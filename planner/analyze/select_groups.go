@@ -15,15 +15,16 @@ import (
 type selectGroups struct {
 	input     *scope // scope before grouping
 	keys      []selectKey
-	index     expr.Index // index of the values of keys[:indexed]
+	index     expr.Index // index over the values of the keys that have been indexed so far
 	indexed   int
-	computed  bool                         // one of keys[:indexed] is not a plain column
+	computed  bool                         // at least one indexed key is not a plain column
 	calls     map[*ast.Call]logical.Column // result column of each aggregate call
-	constants map[ast.Expr]int             // index in keys of each constant item grouped by position
+	constants map[ast.Expr]int             // key position of each constant item that GROUP BY refers to by number
 	sets      [][]int                      // grouping sets as indexes into keys; one for a plain GROUP BY
 	setsOfKey [][]expr.Expr                // built by setsWith
 	window    *groupWindow                 // event-time window, or nil
-	set       *logical.Column              // column with each row's index in sets; nil for a single set
+	// column that holds each row's grouping set number; nil if there is only one set
+	set *logical.Column
 }
 
 type selectKey struct {
@@ -31,7 +32,7 @@ type selectKey struct {
 	col   logical.Column
 }
 
-// indexKeys adds the keys that were appended since the last call to the index.
+// indexKeys updates the index with the keys that were appended since the last call.
 func (g *selectGroups) indexKeys() {
 	for ; g.indexed < len(g.keys); g.indexed++ {
 		value := g.keys[g.indexed].value
@@ -393,7 +394,7 @@ func (b *exprBinder) findGrouped(e ast.Expr) (x expr.Expr, ok bool) {
 			return b.bindGrouping(c), true
 		}
 	}
-	if i, isKey := g.constants[e]; isKey && g.set != nil { // NULL in the grouping sets that omit it
+	if i, isKey := g.constants[e]; isKey && g.set != nil { // the key is NULL in the grouping sets that omit it
 		return g.keys[i].col.Ref(), true
 	}
 	if g.indexKeys(); !g.computed {

@@ -110,7 +110,7 @@ func (a *Analyzer) bindSourceRows(s *ast.Source) *boundTable {
 	return t
 }
 
-// setAlias returns a copy of t in which name is the only table qualifier of every column.
+// setAlias returns a copy of t in which the given name is the only table qualifier of every column.
 func (t *boundTable) setAlias(name string) *boundTable {
 	out := *t
 	out.scope = t.scope.clone()
@@ -156,7 +156,7 @@ func (a *Analyzer) existsInCurrentDirectory(p string, o connect.Options) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// warnIfHidingLocalFile warns if writing p creates a new file in the store that shadows a local
+// warnIfHidingLocalFile warns if writing p would create a file in the store that shadows a local
 // file with the same path. The local file is not modified.
 func (a *Analyzer) warnIfHidingLocalFile(p string, o connect.Options) {
 	if local, ok := registry.LocalFallback(p); ok && a.existsInCurrentDirectory(local, o) {
@@ -186,7 +186,7 @@ func (a *Analyzer) bindStdin(s *ast.Source) *boundTable {
 	return a.bindFiles(s, s.Stdin, "/dev/stdin", o)
 }
 
-// bindFiles binds a scan of the files at path p. Errors are reported at the node at.
+// bindFiles binds a scan of the files at path p. Errors are reported at the given node.
 func (a *Analyzer) bindFiles(s *ast.Source, at ast.Node, p string, o connect.Options) *boundTable {
 	if a.readsWrittenFiles(p) {
 		a.defers = true

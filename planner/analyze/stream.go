@@ -27,8 +27,8 @@ type Epoch struct {
 	First     bool      // no output has been written yet
 	Last      bool      // final epoch, which closes all windows
 	Counts    bool      // collect row counts
-	Given     int64     // rows returned by earlier epochs, for LIMIT
-	Rows      bool      // state written by an older version; see logical.Resume
+	Given     int64     // number of rows returned by earlier epochs, for LIMIT
+	Rows      bool      // the state was written by an older version; see logical.Resume
 	// Place returns the path of the file that holds the named state between epochs, and whether the
 	// previous epoch wrote that file.
 	Place func(name string) (path string, there bool)
@@ -82,7 +82,8 @@ type Groups struct {
 	Window string `json:",omitempty"`
 }
 
-// windowsClosedUntil returns the time up to which windows are closed when the clock reads now.
+// windowsClosedUntil returns the time up to which windows are closed when the clock shows the given
+// time.
 func (e Epoch) windowsClosedUntil(now int64) int64 {
 	if e.Last {
 		return math.MaxInt64
@@ -102,7 +103,7 @@ func (a *Analyzer) useStream() *Stream {
 }
 
 // statePlace allocates a name and location for state of the given kind that persists between
-// epochs. there reports whether the previous epoch wrote that state.
+// epochs. It also reports whether the previous epoch wrote that state.
 func (a *Analyzer) statePlace(kind string) (name string, at logical.Target, there bool) {
 	a.stateCount++
 	name = fmt.Sprint(kind, a.stateCount)

@@ -19,7 +19,7 @@ import (
 // A closingWindow is the window that determines when the groups of a stream are final.
 type closingWindow struct {
 	end    int    // column ID of window_end
-	until  int64  // windows that end by this time are closed; in µs
+	until  int64  // windows that end by this time, in µs, are closed
 	window []int  // see streamFlow.window
 	text   string // the window call in normalized form
 }

@@ -11,13 +11,13 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// ClusterTables lists the system tables, other than logs, that exist only on a cluster.
+// ClusterTables lists the system tables, other than system.logs, that exist only on a cluster.
 var ClusterTables = []string{"blocks", "jobs", "metrics", "nodes", "ring", "tasks"}
 
 // bindSystemTable binds a system table such as system.nodes. Its rows are a snapshot taken during
 // planning.
 func (a *Analyzer) bindSystemTable(s *ast.Source) *boundTable {
-	if len(a.written) > 0 { // it may list files that earlier statements write
+	if len(a.written) > 0 { // the table may list files that earlier statements write
 		a.defers = true
 		return unknownTable()
 	}

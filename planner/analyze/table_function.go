@@ -78,7 +78,7 @@ func (a *Analyzer) bindRange(s *ast.Source) *boundTable {
 var rangeArgumentNames = [][]string{{"start", "from"}, {"stop", "end", "to"}, {"step", "by"}}
 
 // newRange binds the series of integers from the first argument to the second. The end is included
-// if last is set.
+// if the argument named "last" is true.
 func (a *Analyzer) newRange(s *ast.Source, function, name string, last bool) *boundTable {
 	args := []int64{0, 0, 1}
 	given := s.Call.List
@@ -87,7 +87,7 @@ func (a *Analyzer) newRange(s *ast.Source, function, name string, last bool) *bo
 		if last {
 			end = "included"
 		}
-		a.errorf(s.Call, fmt.Sprintf("write %s(from, to); the end is %s", function, end),
+		a.errorf(s.Call, fmt.Sprintf("write %s(from, to); the upper bound is %s", function, end),
 			"%s takes 1 to 3 arguments, not %d", function, len(given))
 		return unknownTable()
 	}

@@ -64,7 +64,7 @@ func (a *Analyzer) existingSpelling(n *ast.Name, extension string) string {
 		return wanted
 	}
 	paths, err := a.catalog.TablesOfName(a.ctx, n.Text)
-	if err == nil && len(paths) == 0 { // match tableOfName, so queries find what CREATE wrote
+	if err == nil && len(paths) == 0 { // look up the name as tableOfName does, so that queries find what CREATE wrote
 		paths, err = a.catalog.TablesOfNameInAnyCase(a.ctx, n.Text)
 	}
 	if err != nil {

@@ -6,9 +6,9 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// A textParsing returns the expression that parses the numbers or dates in a string column, and its
-// result type. text is the column reference as written in the query. The expression is "" if there
-// is none.
+// A textParsing returns an expression that parses the numbers or dates in a string column, along
+// with its result type. The text argument is the column reference as written in the query. The
+// expression is "" if there is none.
 type textParsing func(text string) (string, types.Type)
 
 // parseTextHint returns a hint that suggests parsing a string column, if the function would accept
@@ -35,8 +35,8 @@ func (b *exprBinder) parseTextHint(fe *expr.FuncError, args []ast.Expr) string {
 	return ""
 }
 
-// acceptsType reports whether the failed call would be valid if the argument at index at had the
-// type as.
+// acceptsType reports whether the failed call would be valid if the argument at the given index had
+// the given type.
 func (b *exprBinder) acceptsType(fe *expr.FuncError, args []ast.Expr, at int, as types.Type) bool {
 	list := make([]expr.Expr, len(args))
 	for i, t := range fe.Args {

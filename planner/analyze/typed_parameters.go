@@ -15,7 +15,7 @@ import (
 // *TypedParameters is valid and empty.
 type TypedParameters struct {
 	Values  map[string]*expr.Literal
-	Unknown []string // parameters without a value, whose types binding infers
+	Unknown []string // parameters that have no value; binding infers their types
 
 	asked map[string]types.Type // types inferred so far for the Unknown parameters
 }

@@ -136,7 +136,7 @@ func (a *Analyzer) unfoldItems(t *boundTable, v *ast.Select) []*ast.Item {
 			if ok {
 				name = strings.ToLower(c.Name.Text)
 			}
-			// these return a list, as in DuckDB
+			// these functions return a list, as in DuckDB
 			if !ok || c.Over != nil || name == "range" || name == "generate_series" && !a.Postgres {
 				return true
 			}
@@ -211,7 +211,7 @@ func (a *Analyzer) bindWindowsBeforeUnfolding(
 		if !isCall || c.Over == nil || readsUnfolded(c) {
 			return true
 		}
-		delete(a.unfolded, c) // may be left from an earlier binding of this query
+		delete(a.unfolded, c) // the entry may be left over from an earlier binding of this query
 		a.unfolded[c] = a.bind(t, c, "SELECT")
 		ok = ok && a.unfolded[c] != nil
 		return false

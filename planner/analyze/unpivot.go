@@ -56,5 +56,5 @@ func (a *Analyzer) bindUnpivot(t *boundTable, v *ast.Unpivot) {
 	t.node = &logical.Filter{Input: t.node, Cond: expr.MustBuild(expr.NewNot(none))}
 }
 
-// not negates a BOOL expression built by the planner.
+// not returns the negation of a BOOL expression built by the planner.
 func not(x expr.Expr) expr.Expr { return expr.MustBuild(expr.NewNot(x)) }

@@ -68,7 +68,8 @@ func (a *Analyzer) bindValues(t *boundTable, v *ast.Values) {
 	t.node = rows.Unnest(t.node, element, cols)
 }
 
-// packedValueBytes estimates from their text how much memory the values of the packed rows need.
+// packedValueBytes estimates the memory needed for the values of the packed rows, based on their
+// text.
 func packedValueBytes(v *ast.Values) (bytes int64) {
 	columns := len(v.Rows[0])
 	for _, run := range v.Packed {
@@ -82,7 +83,7 @@ func packedValueBytes(v *ast.Values) (bytes int64) {
 // each column, and the number of rows.
 func (b *exprBinder) bindValueTypes(v *ast.Values) (unpacked [][]expr.Expr, common []types.Type, count int, ok bool) {
 	ok = true
-	var mismatch func() // reports the first mismatch in the leftmost bad column
+	var mismatch func() // function that reports the first mismatch in the leftmost invalid column
 	mismatchColumn := len(v.Rows[0])
 	for written, packed := range parser.ValueRows(v) {
 		if count++; len(written) != len(v.Rows[0]) {

@@ -243,7 +243,7 @@ func (b *exprBinder) addWindow(w *boundWindow, item logical.WindowItem) expr.Exp
 // functions over the same window takes linear time.
 type windowBuilder struct {
 	node     *logical.Window
-	input    *logical.Project // node.Input, once the builder has added columns to it
+	input    *logical.Project // the node's input, once the builder has added columns to it
 	computed computedColumns  // computed columns of node.Input
 	index    expr.Index       // index of node.Items
 	made     map[int]bool     // IDs of node.Items
@@ -265,15 +265,15 @@ func windowItemKey(it logical.WindowItem) []expr.Expr {
 	return append(slices.Clip(it.Exprs()), expr.Constant(it.Frame.String()))
 }
 
-// makesInputOf reports whether item or its window w reads the result of a function in b's node.
+// makesInputOf reports whether the item or its window w reads the result of a function in b's node.
 func (b *windowBuilder) makesInputOf(w *boundWindow, item logical.WindowItem) bool {
 	return slices.ContainsFunc(append(w.exprs(), item.Exprs()...), func(e expr.Expr) bool {
 		return slices.ContainsFunc(expr.Columns(e), func(id int) bool { return b.made[id] })
 	})
 }
 
-// add returns the column for item, adding item unless the node already has an equal function. args
-// are the new columns that item reads.
+// add returns the column for the item, adding the item unless the node already has an equal
+// function. The args are the new columns that the item reads.
 func (b *windowBuilder) add(a *Analyzer, item logical.WindowItem, args []logical.Item) logical.Column {
 	for _, i := range b.index.Candidates(windowItemKey(item)...) {
 		if equalWindowItems(b.node.Items[i], item) {
@@ -309,8 +309,8 @@ func (w *boundWindow) exprs() []expr.Expr {
 	return out
 }
 
-// window returns a window node that has no input and has item as its only function. It adds the
-// columns that the node needs to p.added.
+// window returns a window node with no input and with the given item as its only function. It adds
+// the columns that the node needs to p.added.
 func (p *columnMaker) window(w *boundWindow, item logical.WindowItem) *logical.Window {
 	out := &logical.Window{}
 	for _, e := range w.partition {

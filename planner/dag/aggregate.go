@@ -23,7 +23,7 @@ const (
 // ReadsStates reports whether the input consists of states from an earlier phase.
 func (m Mode) ReadsStates() bool { return m == Final || m == Combine }
 
-// GivesStates reports whether another aggregation step follows.
+// GivesStates reports whether the output consists of states for a later aggregation phase.
 func (m Mode) GivesStates() bool { return m == Partial || m == Combine }
 
 // Aggregate groups rows. In Final and Combine mode, the first len(Keys) input columns are the keys

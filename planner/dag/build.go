@@ -14,7 +14,7 @@ import (
 type Config struct {
 	Parallelism int   // maximum tasks per stage; at least 1
 	SplitBytes  int64 // split size; a single-split source is read by one task
-	TaskValues  int64 // minimum values per scan task in a light query; 0 for none
+	TaskValues  int64 // minimum number of values per scan task in a light query (see isLight); 0 for no minimum
 	Memory      int64 // query memory limit per process in bytes; 0 if unknown
 	Expect      bool  // estimate row counts for EXPLAIN ANALYZE
 }
@@ -72,7 +72,7 @@ type stageOutput struct {
 	stage         *Stage
 	op            int
 	cols          []logical.Column // output columns; replaced, never modified in place
-	index         columnIndex      // index of cols
+	index         columnIndex      // index for lookups in the cols field
 	inFile        bool             // rows are in the order of the source's splits
 	hasPosition   bool             // an extra last column holds each row's file position
 	partitionedBy []int            // IDs of the columns that the rows are partitioned by
@@ -184,14 +184,14 @@ func namesOf(cols []logical.Column) []string {
 	return out
 }
 
-// addExchange ends the stage of s with edge e and starts a new stage with the given number of
-// tasks.
+// addExchange ends the stage that produces s with edge e and starts a new stage with the given
+// number of tasks.
 func (b *builder) addExchange(s *stageOutput, tasks int, e Edge) *stageOutput {
 	next := b.newStage(tasks)
 	return b.addEdge(s, next, e)
 }
 
-// addEdge adds an edge from s to the stage next, and a Receive operator in next.
+// addEdge adds an edge from s to the given stage, and adds a Receive operator to that stage.
 func (b *builder) addEdge(s *stageOutput, next *Stage, e Edge) *stageOutput {
 	e.ID, e.To = b.edges, next.ID
 	b.edges++
@@ -300,12 +300,12 @@ func (b *builder) addProject(s *stageOutput, n *logical.Project) *stageOutput {
 	return s.addOperator(&Project{Exprs: exprs, Names: namesOf(cols)})
 }
 
-// columnAt returns an expression that reads c at position at.
+// columnAt returns an expression that reads c at the given position.
 func columnAt(at int, c logical.Column) Expr {
 	return Expr{&expr.Column{ID: at, Name: c.Name, T: c.Type}}
 }
 
-// projectPositions returns the projection that reads each of cols from its position in at.
+// projectPositions returns a projection that reads each of cols from the corresponding position.
 func projectPositions(cols []logical.Column, at []int) *Project {
 	p := &Project{Exprs: []Expr{}, Names: namesOf(cols)}
 	for i, c := range cols {

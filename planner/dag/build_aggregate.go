@@ -174,8 +174,9 @@ func (b *builder) aggregateDistinctValues(n *logical.Aggregate) *stageOutput {
 	return s
 }
 
-// distinctBranch builds the branch for the aggregates that have the same DISTINCT argument as one
-// or, if one is not DISTINCT, for all non-DISTINCT aggregates.
+// distinctBranch builds the branch for all aggregates that have the same DISTINCT argument as the
+// given aggregate. If that aggregate is not DISTINCT, it builds the branch for all non-DISTINCT
+// aggregates.
 func (b *builder) distinctBranch(s *stageOutput, n *logical.Aggregate, one *expr.AggCall) *stageOutput {
 	states := *n.WithoutDistinct()
 	if one.Distinct {

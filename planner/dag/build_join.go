@@ -74,9 +74,9 @@ func (c *chainTypes) of(cols []logical.Column) []types.Type {
 	return c.types
 }
 
-// positionsInOrder returns the positions of cols in the concatenation of first and second, or nil
-// if cols is not a subsequence of it. It avoids building an index, which would dominate the
-// planning time for a long chain of joins.
+// positionsInOrder returns the positions of cols in the concatenation of the two given lists, or
+// nil if cols is not a subsequence of that concatenation. It avoids building an index, which would
+// dominate the planning time for a long chain of joins.
 func positionsInOrder(cols, first, second []logical.Column) []int {
 	out := make([]int, 0, len(cols))
 	for offset, side := range [][]logical.Column{first, second} {
@@ -156,7 +156,7 @@ func (b *builder) computeColumns(s *stageOutput, exprs []expr.Expr) []int {
 // shuffling the probe side. A larger build side is partitioned, which also allows it to spill to
 // disk.
 func (b *builder) maxBroadcastRows() float64 {
-	// perRow is 10× a typical row's bytes, as estimates can be wrong
+	// perRow is 10 times a typical row size, because estimates can be wrong
 	const unknown, most, perRow = 1_000_000, 10_000_000, 1 << 10
 	if b.cfg.Memory <= 0 {
 		return unknown

@@ -6,7 +6,7 @@ import (
 )
 
 // buildSort sorts in every task and merges the results. If count >= 0, it keeps only the first
-// count rows after offset.
+// count rows after skipping the offset.
 func (b *builder) buildSort(s *stageOutput, by []logical.SortKey, count, offset int64) *stageOutput {
 	keys := b.sortKeys(s, by)
 	parallel := s.stage.Tasks > 1

@@ -12,7 +12,7 @@ import (
 const (
 	maxTasks   = 4096
 	maxStages  = 100_000
-	maxColumns = 1 << 21 // total over all operators; can be quadratic in the encoded size
+	maxColumns = 1 << 21 // total over all operators, which can be quadratic in the encoded size
 	maxPaths   = 1 << 22 // pairs of stages where one is upstream of the other
 )
 
@@ -36,8 +36,8 @@ func (g *Graph) CheckWidths() ([][]int, error) {
 	})
 }
 
-// check validates the graph and calls visit with the output column types of each operator, in
-// order.
+// check validates the graph and calls the visit callback with the output column types of each
+// operator, in order.
 func (g *Graph) check(visit func(stage int, columns []types.Type)) error {
 	if len(g.Stages) == 0 || len(g.Stages) > maxStages {
 		return fmt.Errorf("a graph cannot have %d stages", len(g.Stages))

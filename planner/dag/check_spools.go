@@ -54,11 +54,11 @@ func (g *Graph) checkSpools() error {
 	return nil
 }
 
-// upstream holds the tracked stages whose rows reach an operator, and the subset that blocks when
-// the operator stops reading.
+// upstream holds the tracked stages whose rows reach an operator. It also records which of them
+// block when the operator stops reading.
 type upstream struct{ all, waiting map[int]bool }
 
-// absorb adds the stages of other, which must not be used afterwards.
+// absorb adds the stages from its argument, which must not be used afterward.
 func (u *upstream) absorb(other upstream) {
 	u.all, u.waiting = mergeSets(u.all, other.all), mergeSets(u.waiting, other.waiting)
 }

@@ -28,7 +28,7 @@ const (
 // Join joins its first input, the probe side, with its second input, the build side, which it reads
 // first and keeps in memory. Two rows match if their key columns are equal and they satisfy
 // Residual, an expression over the columns of both sides. NULL equals NULL for the keys marked in
-// NullSafe. In indicates that the first key comes from x IN (…), so the mark may be NULL.
+// NullSafe. The In field indicates that the first key comes from x IN (…), so the mark may be NULL.
 type Join struct {
 	Kind       JoinKind     `json:"kind"`
 	Probe      []int        `json:"probe"`
@@ -38,7 +38,7 @@ type Join struct {
 	In         bool         `json:"in,omitempty"`
 	ProbeTypes []types.Type `json:"probe_types"` // types of all probe columns
 	BuildTypes []types.Type `json:"build_types"`
-	Out        []int        `json:"out"` // indexes into the probe columns followed by the build columns or mark
+	Out        []int        `json:"out"` // indexes into the probe columns, followed by the build columns or the mark
 }
 
 // Pairs reports whether the join outputs columns from both sides.

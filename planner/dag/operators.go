@@ -38,9 +38,9 @@ var operatorTypes = []operatorType{
 	{"result", 1, (*Result)(nil)},
 }
 
-// buildOperator converts a logical plan node to operators. Every node type is dispatched here.
-// buildNode leaves an input spread over its tasks, so an operator that needs all rows in order must
-// start from gatherInOneTask(buildWithPosition(input)).
+// buildOperator converts a logical plan node to operators. Every node type is dispatched here. An
+// input built by buildNode remains distributed across tasks, so an operator that needs all rows in
+// order must start from gatherInOneTask(buildWithPosition(input)).
 func (b *builder) buildOperator(n logical.Node) *stageOutput {
 	if b.ctx.Err() != nil { // BuildContext discards the graph
 		return b.buildLeaf(&Values{}, n.Columns())
@@ -141,8 +141,8 @@ func (s *Assert) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 
 func (s *Assert) describe(inputNames) string { return "assert " + expr.String(s.Cond.Expr) }
 
-// Distinct keeps the first row for each key. If Most is set, it instead skips Skip rows per key and
-// keeps the next Most.
+// Distinct keeps the first row for each key. If the Most field is set, it instead skips Skip rows
+// per key and keeps up to that many of the following rows.
 type Distinct struct {
 	Keys []int `json:"keys"`
 	Most int64 `json:"most,omitempty"`

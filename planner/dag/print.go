@@ -27,8 +27,8 @@ func (st *Stage) Title() string {
 	return fmt.Sprintf("stage %d: %s", st.ID, human.Count(int64(st.Tasks), "task"))
 }
 
-// Walk visits the operators of a stage as a tree, starting at the root. before is the prefix that
-// draws the tree on the operator's line.
+// Walk visits the operators of a stage as a tree, starting at the root. The callback also receives
+// the prefix that draws the tree on the operator's line.
 func (st *Stage) Walk(visit func(before string, op int)) {
 	tree.Walk(len(st.Ops)-1, func(op int) []int { return st.Ops[op].Inputs }, visit)
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// IsRepeatable reports whether the graph returns the same rows every time it runs. That requires
-// that it reads fixed versions of its files, calls no function such as random() or now(), and runs
-// no external program.
+// IsRepeatable reports whether the graph returns the same rows every time it runs. The graph must
+// read fixed versions of its files, call no function such as random() or now(), and run no external
+// program.
 func (g *Graph) IsRepeatable() bool {
 	for _, st := range g.Stages {
 		for _, o := range st.Ops {

@@ -18,8 +18,9 @@ type Scan struct {
 	Columns []connect.Column `json:"columns"`
 	Names   []string         `json:"names"`
 	Filter  *Expr            `json:"filter,omitempty"`
-	All     bool             `json:"all,omitempty"`  // the query selects every column
-	Kept    bool             `json:"kept,omitempty"` // the query's own saved state; not counted as rows read
+	All     bool             `json:"all,omitempty"` // the query selects every column
+	// the scan reads the query's own saved state, which is not counted as rows read
+	Kept bool `json:"kept,omitempty"`
 }
 
 func (s *Scan) check(_ *graphChecker, _ []types.Type) ([]types.Type, error) {

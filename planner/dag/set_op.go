@@ -23,8 +23,8 @@ func (s *Union) describe(inputNames) string {
 	return "union"
 }
 
-// SetOp computes the INTERSECT of two inputs, or their EXCEPT if Except is set. All preserves
-// duplicates.
+// SetOp computes the INTERSECT of two inputs, or their EXCEPT if Except is set. If All is set,
+// duplicates are preserved.
 type SetOp struct {
 	Except bool `json:"except,omitempty"`
 	All    bool `json:"all,omitempty"`

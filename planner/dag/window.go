@@ -38,8 +38,8 @@ type Frame struct {
 	End   Bound  `json:"end,omitzero"`
 }
 
-// A Bound is one end of a frame. For a range frame with an offset, the column Limit holds the
-// boundary value for each row and has the same type as the sort key.
+// A Bound is one end of a frame. For a range frame with an offset, the column given by Limit holds
+// the boundary value for each row and has the same type as the sort key.
 type Bound struct {
 	Kind   BoundKind `json:"kind"`
 	Offset int64     `json:"offset,omitempty"`

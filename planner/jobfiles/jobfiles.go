@@ -61,7 +61,7 @@ func runsProgram(text string) bool {
 }
 
 type fileCollector struct {
-	visited map[*ast.Pipeline]rowFlow // cache that keeps repeated uses of LETs linear
+	visited map[*ast.Pipeline]rowFlow // cache that avoids revisiting a LET each time it is used
 
 	params map[string]string
 	lets   map[string]*ast.Pipeline
@@ -76,7 +76,7 @@ const maxLetDepth = 200
 type rowFlow struct {
 	follows bool
 	kept    bool     // each epoch yields the full result
-	windows []string // lowercase columns that identify a window; empty if unwindowed
+	windows []string // lowercase names of the columns that identify a window; empty if there is no window
 }
 
 func (r *fileCollector) pipeline(p *ast.Pipeline) rowFlow {

@@ -16,9 +16,9 @@ type AggItem struct {
 // Aggregate groups rows by its keys and computes aggregates. Without keys, it produces exactly one
 // row, even for empty input. Its columns are the keys followed by the aggregates.
 //
-// Partial allows it to be computed in two phases, before and after an exchange. ValuesFirst means
-// that the rows are first grouped by the arguments of the DISTINCT aggregates. Resume is set for an
-// aggregate over a stream.
+// Partial allows the aggregate to be computed in two phases, before and after an exchange.
+// ValuesFirst means that the rows are first grouped by the arguments of the DISTINCT aggregates.
+// Resume is set for an aggregate over a stream.
 type Aggregate struct {
 	Input       Node
 	Keys        []Item
@@ -91,11 +91,12 @@ func SameValues(a, b *expr.AggCall) bool {
 	return slices.EqualFunc(a.Args, b.Args, expr.Equal) && expr.Equal(a.Filter, b.Filter)
 }
 
-// DistinctBranches returns one aggregate from each group of aggregates that have the SameValues.
+// DistinctBranches partitions the aggregates into groups according to SameValues and returns one
+// aggregate from each group.
 func (n *Aggregate) DistinctBranches() []*expr.AggCall { return n.FirstDistinctBranches(len(n.Aggs)) }
 
-// FirstDistinctBranches returns at most limit of the DistinctBranches. Finding all of them takes
-// quadratic time.
+// FirstDistinctBranches is like DistinctBranches, but returns at most limit results. Finding all of
+// them takes quadratic time.
 func (n *Aggregate) FirstDistinctBranches(limit int) []*expr.AggCall {
 	var out []*expr.AggCall
 	for _, a := range n.Aggs {

@@ -2,8 +2,9 @@ package logical
 
 import "fmt"
 
-// Distinct keeps one row for each combination of values in On. If Ordered is set, it keeps the
-// first such row. If Most is also set, it skips Skip rows per combination and keeps the next Most.
+// Distinct keeps one row for each combination of values in the On columns. If Ordered is set, it
+// keeps the first such row. If the Most field is also set, it skips Skip rows per combination and
+// keeps up to Most of the following rows.
 type Distinct struct {
 	Input      Node
 	On         []Column

@@ -18,10 +18,10 @@ import (
 type Clock struct {
 	Input Node
 	Time  *Column   // event time column; nil to only count rows
-	File  *Column   // _file, if available, to track time per file
-	Late  expr.Expr // true if all of a row's windows have closed; nil if never
+	File  *Column   // the _file column, if available, for tracking time per file
+	Late  expr.Expr // condition that holds if all of a row's windows have closed; nil if no row can be late
 	Notes Target    // receives one row per file; see ClockSchema
-	Into  *Target   // receives Cols of late and untimed rows; nil to only count them
+	Into  *Target   // target for late rows and rows without a time; nil to only count them
 	Cols  []Column
 	Names []string
 	// Windowed is set if the rows are assigned to event-time windows. A row with a NULL time then
@@ -127,11 +127,11 @@ func (n *Clock) describe() string {
 // Resume describes the state that an aggregate over a stream keeps between epochs.
 type Resume struct {
 	From bool   // state from the previous epoch exists
-	Rows bool   // that state is from an older version, which stored raw rows for aggregates without mergeable states
+	Rows bool   // the state is from an older version, which stored raw rows for aggregates without mergeable states
 	At   Target // location of the previous and the next state
-	// End is the ID of the key that holds the end of each group's window. Groups whose windows end
-	// by Until, in microseconds since the Unix epoch, are emitted and then discarded. If End is 0,
-	// every epoch emits and keeps all groups.
+	// End is the ID of the key that holds the end of each group's window. Until is a time in
+	// microseconds since the Unix epoch. Groups whose windows end by that time are emitted and then
+	// discarded. If End is 0, every epoch emits and keeps all groups.
 	End   int
 	Until int64
 }

@@ -13,9 +13,9 @@ type JoinKind string
 // Join kinds. Two rows match if all their keys are equal and they satisfy the residual condition.
 const (
 	InnerJoin JoinKind = "inner" // all matching pairs
-	LeftJoin  JoinKind = "left"  // also unmatched left rows, padded with NULLs
-	RightJoin JoinKind = "right" // also unmatched right rows, padded with NULLs
-	FullJoin  JoinKind = "full"  // also unmatched rows from both sides
+	LeftJoin  JoinKind = "left"  // matching pairs plus unmatched left rows, padded with NULLs
+	RightJoin JoinKind = "right" // matching pairs plus unmatched right rows, padded with NULLs
+	FullJoin  JoinKind = "full"  // matching pairs plus unmatched rows from both sides
 	SemiJoin  JoinKind = "semi"  // left rows that have a match
 	AntiJoin  JoinKind = "anti"  // left rows that have no match
 	// MarkJoin returns every left row once, with a BOOL mark that indicates whether it has a match.
@@ -54,12 +54,12 @@ func Conjuncts(e expr.Expr) []expr.Expr {
 	return []expr.Expr{e}
 }
 
-// KeyOf converts e to a join key if it compares an expression over left with an expression over
-// right using = or IS NOT DISTINCT FROM.
+// KeyOf converts e to a join key if it compares an expression over the left input with one over the
+// right input, using = or IS NOT DISTINCT FROM.
 func KeyOf(e expr.Expr, left, right Node) (JoinKey, bool) {
 	c, ok := e.(*expr.Call)
 	fn, nullSafe := "=", ok && c.Fn == "not"
-	if nullSafe { // NOT x IS DISTINCT FROM y
+	if nullSafe { // the form NOT (x IS DISTINCT FROM y)
 		fn = "is_distinct"
 		c, ok = c.Args[0].(*expr.Call)
 	}

@@ -9,7 +9,7 @@ import (
 // Upper bounds on the memory used by parts of a plan.
 const (
 	nodeBytes         = 512
-	passedColumnBytes = 128 // a column and type listed by a join or exchange
+	passedColumnBytes = 128 // a column and its type, as listed by a join or exchange
 	valueBytes        = 48  // an element of a list or struct constant, or a Listing cell
 )
 

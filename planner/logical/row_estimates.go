@@ -95,7 +95,7 @@ func (s *Sizes) estimateRows(n Node) float64 {
 		return math.Min(s.Rows(n.Input), float64(n.Count))
 	case *Unnest:
 		if l, ok := n.List.(*expr.Literal); ok {
-			if rows, ok := l.Value.([]any); ok && l.T.Elem.Kind == types.Struct { // a RowList
+			if rows, ok := l.Value.([]any); ok && l.T.Elem.Kind == types.Struct { // the list is a RowList
 				return float64(len(rows)) * s.Rows(n.Input)
 			}
 		}

@@ -37,8 +37,9 @@ func (catalog) Table(_ context.Context, path string, _ connect.Options) (*analyz
 	return t, nil
 }
 
-// knownStats describes 1000 rows. id is the row number, n ranges from 0 to 99, f ranges from 0 to
-// 10, k has 5 distinct strings, u has 900, day is within 10,000 days of 1970, and c is always 7.
+// knownStats describes 1000 rows. Column id is the row number, n ranges from 0 to 99, and f ranges
+// from 0 to 10. Column k has 5 distinct strings and u has 900. Column day is within 10,000 days of
+// 1970, and c is always 7.
 type knownStats struct{}
 
 func (knownStats) Rows() int64 { return 1000 }

@@ -46,8 +46,8 @@ func (l *RowList) endRun() {
 	l.constants, l.structs = nil, nil
 }
 
-// Unnest returns a node that outputs the list's rows as cols, once for each row of input. The list
-// must not be empty, and elementID must be an unused column ID.
+// Unnest returns a node that outputs the list's rows as the given columns, once for each input row.
+// The list must not be empty, and elementID must be an unused column ID.
 func (l *RowList) Unnest(input Node, elementID int, cols []Column) Node {
 	l.endRun()
 	list := l.lists[0]

@@ -17,9 +17,9 @@ type SharedColumn struct {
 	From int
 }
 
-// SharedScan reads a Shared table, using its own column IDs. Asks is set if the scan only supplies
-// the outer values for a decorrelated subquery. Such a scan needs only the rows that some other
-// scan of the table also reads.
+// SharedScan reads a Shared table, using its own column IDs. The Asks field is set if the scan only
+// supplies the outer values for a decorrelated subquery. Such a scan needs only the rows that some
+// other scan of the table also reads.
 type SharedScan struct {
 	ID   int // ID of the Shared table
 	Name string

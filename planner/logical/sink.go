@@ -19,8 +19,8 @@ type Target struct {
 // Sink is the root of a plan. It sends the columns Cols, named by Names, to Target or, if Target is
 // nil, to the caller. Cols may contain duplicates.
 //
-// Shared lists the plan's shared tables in dependency order. Beside holds additional plans that
-// write files. All the plans succeed or fail together.
+// Shared lists the plan's shared tables in dependency order. The Beside field holds additional
+// plans that write files. All the plans succeed or fail together.
 type Sink struct {
 	Input  Node
 	Target *Target

@@ -120,7 +120,7 @@ func (d *valueDomains) root(id int) int {
 		if !ok {
 			return id
 		}
-		if above, ok := d.parent[up]; ok { // path halving keeps long chains of joins linear
+		if above, ok := d.parent[up]; ok { // path halving keeps the time linear for long chains of joins
 			d.parent[id], up = above, above
 		}
 		id = up
@@ -139,7 +139,8 @@ func (d *valueDomains) unite(a, b int) {
 }
 
 // add merges a column's estimate into its domain. It keeps the largest exact count or, if there is
-// none, the smallest upper bound, which presumably comes from the table whose key the column is.
+// none, the smallest upper bound, which presumably comes from the table in which the column is a
+// key.
 func (d *valueDomains) add(id int, of valueCount) {
 	id = d.root(id)
 	have, ok := d.of[id]

@@ -3,7 +3,7 @@ package logical
 import "fmt"
 
 // Values outputs Rows rows without columns. It has one row for a pipeline that starts with
-// TRANSFORM, and none in place of a filter that is never true.
+// TRANSFORM, and no rows when it replaces a filter that is never true.
 type Values struct{ Rows int64 }
 
 // Columns implements Node.

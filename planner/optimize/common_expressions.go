@@ -112,7 +112,7 @@ func eachUnconditional(e expr.Expr, f func(expr.Expr)) {
 	}
 }
 
-// replaceExpr returns a copy of agg in which the expression with key id is replaced.
+// replaceExpr returns a copy of agg in which the expression with the given key is replaced.
 func replaceExpr(agg *logical.Aggregate, id string, replacement expr.Expr) *logical.Aggregate {
 	out := *agg
 	out.Aggs = make([]logical.AggItem, len(agg.Aggs))

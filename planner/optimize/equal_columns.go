@@ -15,7 +15,7 @@ type equalColumns map[int]int
 func (g *joinGraph) addImpliedKeys() {
 	g.classes = equalColumns{}
 	var members [][]*expr.Column
-	at := map[int]int{} // index in members, by column ID
+	at := map[int]int{} // position in the members slice, by column ID
 	for _, k := range g.keys {
 		l, r, ok := columnsOfKey(k)
 		if !ok {
@@ -57,7 +57,8 @@ func columnsOfKey(k logical.JoinKey) (l, r *expr.Column, ok bool) {
 	return l, r, ok1 && ok2 && !k.NullSafe && l.ID != r.ID
 }
 
-// isRedundant reports whether k's equivalence class is already in seen, and adds the class to seen.
+// isRedundant reports whether k's equivalence class is already in the seen set, and adds it to that
+// set.
 func (c equalColumns) isRedundant(k logical.JoinKey, seen map[int]bool) bool {
 	l, _, ok := columnsOfKey(k)
 	if !ok {

@@ -49,7 +49,7 @@ func factorCondition(cond expr.Expr) (expr.Expr, bool) {
 }
 
 // splitCommon splits an OR into the conditions common to all branches and an OR of the remainders.
-// rest is nil if some branch has only common conditions.
+// The remainder is nil if some branch has only common conditions.
 func splitCommon(e expr.Expr) (common []expr.Expr, rest expr.Expr) {
 	or, ok := e.(*expr.Logic)
 	if !ok || !or.Or || expr.CanFail(e) || expr.Volatile(e) {

@@ -69,7 +69,7 @@ func (w writtenTables) hasWriter(n logical.Node) bool {
 			found = found || n.Resume != nil
 		case *logical.SharedScan:
 			found = found || w.shared[n.ID]
-		default: // such as TEE and ASSERT; sources have no side effects
+		default: // nodes such as TEE and ASSERT; sources have no side effects
 			found = found || len(n.Inputs()) > 0
 		}
 	})

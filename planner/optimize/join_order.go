@@ -145,8 +145,8 @@ func (g *joinGraph) firstTable() int {
 	return best
 }
 
-// joinNextTable joins current with the best remaining table. It returns that table's index and the
-// join.
+// joinNextTable joins the current tree with the best remaining table. It returns that table's index
+// and the join.
 func (g *joinGraph) joinNextTable(current logical.Node) (best int, joined *logical.Join) {
 	have := columnsOf(current)
 	candidates := g.connectedTables(have)
@@ -186,7 +186,7 @@ func (g *joinGraph) newJoin(left, right logical.Node) *logical.Join {
 	return g.joinWithColumns(left, columnsOf(left), right)
 }
 
-// joinWithColumns is like newJoin, but takes the precomputed column set l of left.
+// joinWithColumns is like newJoin, but takes the precomputed column set of the left input.
 func (g *joinGraph) joinWithColumns(left logical.Node, l map[int]bool, right logical.Node) *logical.Join {
 	j := &logical.Join{Kind: logical.InnerJoin, Left: left, Right: right}
 	r := columnsOf(right)

@@ -133,13 +133,13 @@ func (g *joinGraph) tablesIn(set tableSet) []logical.Node {
 // leftmost is the set that contains only the first table, whose order may have to be preserved.
 const leftmost tableSet = 1
 
-// joinsOfTree builds the plan nodes for the best tree of the tables in all.
+// joinsOfTree builds the plan nodes for the best join tree over the given set of tables.
 func (g *joinGraph) joinsOfTree(trees []joinTree, all tableSet, inOrder bool) logical.Node {
 	t := trees[all]
 	if t.left == 0 {
 		return g.tables[bits.TrailingZeros(uint(all))]
 	}
-	left, right := t.right, t.left // the order in the query
+	left, right := t.right, t.left // start with the order in the query
 	turn := trees[left].rows < trees[right].rows
 	if inOrder && all&leftmost != 0 {
 		turn = right&leftmost != 0

@@ -61,7 +61,7 @@ func canReadFields(s *logical.Scan) bool { return strings.HasPrefix(s.Options.Fo
 // of the value or of its list elements.
 type columnUse struct {
 	whole  bool
-	text   bool // its JSON text is sufficient
+	text   bool // the value's JSON text is sufficient
 	sink   bool // copied to a JSON sink, where null differs from a missing key
 	fields map[string]*columnUse
 }
@@ -152,7 +152,7 @@ func (u columnUses) addExpr(e expr.Expr) {
 	})
 }
 
-// addPassedOn records that the value of e becomes another column, whose use is to.
+// addPassedOn records that the value of e becomes another column, which has the given use.
 func (u columnUses) addPassedOn(e expr.Expr, to *columnUse) {
 	if id, path, ok := fieldOf(e); ok {
 		u.of(id).field(path).merge(to)

@@ -263,8 +263,8 @@ func (p *columnPruner) pruneSetOp(n *logical.SetOp, needed columnSet) logical.No
 }
 
 func (p *columnPruner) pruneJoin(n *logical.Join, needed columnSet) logical.Node {
-	// Modify needed in place and restore it later, because copying it for each join in a chain
-	// would take quadratic time.
+	// Modify the needed set in place and restore it later, because copying it for each join in a
+	// chain would take quadratic time.
 	previous := map[int]bool{}
 	setNeeded := func(id int, value bool) {
 		if _, saved := previous[id]; !saved {

@@ -8,11 +8,11 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// pushShared pushes a filter into the shared outer input of a decorrelated subquery if the filter
-// is above the only scan that reads that input's rows. The other scans only supply outer values to
-// the subquery, and the values of filtered-out rows are not needed.
+// pushShared pushes a filter into the shared outer input of a decorrelated subquery. The filter
+// must be above the only scan that reads that input's rows. The other scans only supply outer
+// values to the subquery, and the values of filtered-out rows are not needed.
 func pushShared(ctx context.Context, plan *logical.Sink) *logical.Sink {
-	readers := map[int]int{} // number of scans without Asks, by shared table ID
+	readers := map[int]int{} // number of scans that do not have the Asks flag, by shared table ID
 	for _, root := range planRoots(plan) {
 		logical.Walk(root, func(n logical.Node) {
 			if s, ok := n.(*logical.SharedScan); ok && !s.Asks {

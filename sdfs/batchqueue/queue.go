@@ -31,8 +31,8 @@ func (q *Queue[T]) Put(items ...T) bool {
 	return true
 }
 
-// Take waits for items and returns the oldest ones, up to a total weight of limit but always at
-// least one. After Close, it returns the remaining items and then nil.
+// Take waits for items and returns the oldest ones, up to the given total weight, but always at
+// least one item. After Close, it returns the remaining items and then nil.
 func (q *Queue[T]) Take(limit int, weight func(T) int) []T {
 	q.mu.Lock()
 	defer q.mu.Unlock()

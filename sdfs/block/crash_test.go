@@ -112,8 +112,8 @@ func (p played) verify(s *Store) error {
 	return nil
 }
 
-// again stores all blocks again, as a client does when the outcome is unknown, and marks them
-// acknowledged.
+// again repeats the write of every block, as a client does when the outcome is unknown, and marks
+// the blocks as acknowledged.
 func (p played) again(s *Store) error {
 	for id, data := range p.data {
 		var err error
@@ -130,8 +130,8 @@ func (p played) again(s *Store) error {
 	return nil
 }
 
-// survives verifies the store left by a run, both as is and after a further power loss. disk must
-// be stopped.
+// survives verifies the store left by a run, both as is and after a further power loss. The disk
+// must be stopped.
 func (p played) survives(t *testing.T, disk *disks.Disk, what string) {
 	t.Helper()
 	open := func(d *disks.Disk, step string, check func(*Store) error) {
@@ -212,7 +212,8 @@ func TestCrash(t *testing.T) {
 	}
 }
 
-// at returns a hook that injects a fault at the nth operation if that operation modifies the disk.
+// at returns a hook that injects a fault at the nth operation, provided that the operation modifies
+// the disk.
 func at(n int, fault disks.Fault, hit *bool) func(disks.Op) disks.Fault {
 	return func(op disks.Op) disks.Fault {
 		if op.N != n || !op.Mutates() || fault.Tear > 0 && op.Kind != "write" {
@@ -260,8 +261,8 @@ func TestFailedOperation(t *testing.T) {
 	}
 }
 
-// TestNewSegmentStays kills a process before a new segment's name is durable, and checks that
-// blocks the next process adds to the segment survive.
+// TestNewSegmentStays kills a process before a new segment's name is durable, and checks that the
+// blocks added to the segment by the next process survive.
 func TestNewSegmentStays(t *testing.T) {
 	disk := newDisk(t)
 	settle := func(claim ...namespace.Block) *Store {

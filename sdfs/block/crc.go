@@ -26,7 +26,7 @@ func multiplyCRC(a, b uint32) uint32 {
 
 // zerosCRC returns x^(8n), computed by repeated squaring.
 func zerosCRC(n uint64) uint32 {
-	power, square := uint32(1)<<31, uint32(1)<<23 // x^0, x^8
+	power, square := uint32(1)<<31, uint32(1)<<23 // the polynomials x^0 and x^8
 	for ; n != 0; n >>= 1 {
 		if n&1 != 0 {
 			power = multiplyCRC(power, square)

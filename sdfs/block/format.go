@@ -23,7 +23,7 @@ const MaxSmall = 4 * Chunk
 //	index:  for each record: id (16) | offset (8) | length (4)
 //	end:    offset of the index (8) | checksum of index and offset (4) | magic (8)
 //
-// The index and end are written when the segment is full. A large block has its own file:
+// The index and end marker are written when the segment is full. A large block has its own file:
 //
 //	the block | checksum of each chunk (4 each) | id (16) | length (8) | checksum of the block (4)
 //	| checksum of the preceding footer fields (4) | magic (8)
@@ -128,7 +128,8 @@ func encodeSegEnd(records []segmentRecord, off int64) []byte {
 	return append(b, segEndMagic...)
 }
 
-// parseSegEnd returns the offset of a sealed segment's index. size is the size of the file.
+// parseSegEnd returns the offset of a sealed segment's index. The size argument is the size of the
+// file.
 func parseSegEnd(end []byte, size int64) (int64, bool) {
 	if len(end) != segEnd || string(end[12:]) != segEndMagic {
 		return 0, false
@@ -138,7 +139,8 @@ func parseSegEnd(end []byte, size int64) (int64, bool) {
 	return off, ok
 }
 
-// parseIndex parses the index and the end marker that follows it. data starts at file offset off.
+// parseIndex parses the index and the end marker that follows it. The data starts at the file
+// offset given by off.
 func parseIndex(data []byte, off int64) ([]segmentRecord, bool) {
 	if len(data) < segEnd {
 		return nil, false

@@ -102,14 +102,15 @@ func (w *LargeBlockWriter) writeAt(p []byte, off int64) error {
 	return err
 }
 
-// Finish completes and claims the block, which must not be empty. Its content is durable on return,
-// but its name is durable only after SyncFolder. If a block with the same ID, length and checksum
-// already exists, Finish discards the new file and returns that block. If the existing block
-// differs, the error matches ErrOtherContent. After an error, the file has been removed.
+// Finish completes and claims the block, which must not be empty. The block's content is durable on
+// return, but its name is durable only after SyncFolder. If a block with the same ID, length and
+// checksum already exists, Finish discards the new file and returns that block. If the existing
+// block differs, the error matches ErrOtherContent. After an error, the file has been removed.
 func (w *LargeBlockWriter) Finish() (namespace.Block, error) { return w.FinishIf(nil) }
 
-// FinishIf is like Finish, but first calls want with the block, before it is synced and renamed. If
-// want returns an error, FinishIf discards the block and returns that error. want may be nil.
+// FinishIf is like Finish, but first passes the block to the want callback, before the block is
+// synced and renamed. If the callback returns an error, FinishIf discards the block and returns
+// that error. The callback may be nil.
 func (w *LargeBlockWriter) FinishIf(want func(namespace.Block) error) (namespace.Block, error) {
 	done, err := w.complete(want)
 	if done || err != nil {
@@ -126,13 +127,13 @@ func (w *LargeBlockWriter) FinishIf(want func(namespace.Block) error) (namespace
 		return namespace.Block{}, errors.Join(err, w.store.disk.Remove(w.tmp))
 	}
 	if done {
-		_ = w.store.disk.Remove(w.tmp) // on failure, the next Open removes it
+		_ = w.store.disk.Remove(w.tmp) // on failure, the next Open removes the file
 	}
 	return w.blk, nil
 }
 
-// complete makes the content durable. done reports that this was unnecessary because the block
-// already exists.
+// complete makes the content durable. The done result is true if this was unnecessary because the
+// block already exists.
 func (w *LargeBlockWriter) complete(want func(namespace.Block) error) (done bool, err error) {
 	if err := w.flush(); err != nil {
 		return false, err
@@ -159,7 +160,8 @@ func (w *LargeBlockWriter) complete(want func(namespace.Block) error) (done bool
 	return false, nil
 }
 
-// publish renames the block into place. done reports that another writer stored the block first.
+// publish renames the block into place. The done result is true if another writer stored the block
+// first.
 func (w *LargeBlockWriter) publish() (done bool, err error) {
 	for {
 		if free, err := w.renameIfFree(); free {

@@ -36,13 +36,12 @@ func isBetween(at, from, to uint64) bool {
 }
 
 // IDs yields, in ascending order, the IDs of the blocks whose positions are in the ring interval
-// (from, to]. The interval wraps around if to is less than from, and covers the entire ring if they
-// are equal. The result is not a snapshot, so a block that is added or removed during the iteration
-// may or may not be included. Any other method may be called concurrently, including from the loop
-// body.
+// (from, to]. The interval wraps around if to < from, and covers the entire ring if to == from. The
+// result is not a snapshot, so a block that is added or removed during the iteration may or may not
+// be included. Any other method may be called concurrently, including from the loop body.
 //
 // IDs scans every index shard that the interval touches, each of which covers 1/256 of the ring,
-// and sorts the matches. Only one shard at a time is buffered or blocks writers.
+// and sorts the matches. It buffers and locks only one shard at a time.
 func (s *Store) IDs(from, to uint64) iter.Seq[namespace.BlockID] {
 	return func(yield func(namespace.BlockID) bool) {
 		var ids []namespace.BlockID

@@ -19,9 +19,9 @@ type SmallBlock struct {
 
 // PutAll stores small blocks under the given IDs and returns them in the same order. On return, all
 // of them are durable and in the memory tier. They share one write and fsync with other pending
-// puts, or a few if they total many megabytes. A block that already exists with the same length and
-// checksum is not rewritten, so retries are safe. If an existing block differs, the error matches
-// ErrOtherContent. PutAll copies the data.
+// puts, although blocks that total many megabytes need several. A block that already exists with
+// the same length and checksum is not rewritten, so retries are safe. If an existing block differs,
+// the error matches ErrOtherContent. PutAll copies the data.
 //
 // After an error, or if ctx is done first, any of the blocks may have been stored or may still be
 // stored later. Calls may run concurrently, even for the same IDs.
@@ -96,7 +96,7 @@ func (s *Store) checkExisting(b namespace.Block) (bool, error) {
 			return false, nil
 		}
 		found, at, err := s.describe(b.ID)
-		if err == nil && found == b && at.segment == 0 { // describe read only the footer
+		if err == nil && found == b && at.segment == 0 { // the describe method read only the footer
 			err = s.Verify(context.Background(), b)
 		}
 		var corrupt *CorruptError

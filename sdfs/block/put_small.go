@@ -18,18 +18,18 @@ const maxGroupBytes = 8 << 20
 type pendingPut struct {
 	blk        namespace.Block
 	record     []byte
-	isMove     bool       // a compaction move, valid only while the block is still at from
+	isMove     bool       // the put is a compaction move, valid only while the block is still at its source location
 	from       location   // source location of a move
 	hasGivenID bool       // the caller chose the ID, so the block may already exist
 	done       chan error // buffered, so sending never blocks
 
-	err       error // the result received from done, for Put and its helpers
+	err       error // the result received from the done channel, for Put and its helpers
 	completed bool
 }
 
 // Put stores small blocks of 1 to MaxSmall bytes each. On return, they are durable, claimed, and in
-// the memory tier. Blocks that fit in one group share an fsync. Put copies data. On error, no block
-// is kept. If ctx is done first, the blocks are freed once they have been written.
+// the memory tier. Blocks that fit in one group share an fsync. Put copies the data. On error, no
+// block is kept. If ctx is done first, the blocks are freed once they have been written.
 func (s *Store) Put(ctx context.Context, data ...[]byte) ([]namespace.Block, error) {
 	blocks, puts := make([]namespace.Block, len(data)), make([]*pendingPut, len(data))
 	for i, d := range data {
@@ -111,9 +111,9 @@ func (s *Store) writeGroups() {
 	}
 }
 
-// writeGroup writes a group and completes the puts that need no write. The caller must send err to
-// the puts in written. It must resubmit the puts in retry, which lost a race with another block of
-// the same ID.
+// writeGroup writes a group and completes the puts that need no write. The caller must send the
+// returned error to the puts in the written list. It must resubmit the puts in the retry list,
+// which lost a race with another block of the same ID.
 func (s *Store) writeGroup(batch []*pendingPut) (written, retry []*pendingPut, err error) {
 	if err := s.Err(); err != nil {
 		return batch, nil, err
@@ -204,7 +204,7 @@ func (s *Store) newSegment() (*segment, error) {
 		s.mu.Unlock()
 	}
 	if err != nil {
-		_ = s.disk.Remove(tmp) // on failure, the next Open removes it
+		_ = s.disk.Remove(tmp) // on failure, the next Open removes the file
 		return nil, err
 	}
 	if err := s.disk.SyncDir(segmentDir); err != nil {

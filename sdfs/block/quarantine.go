@@ -57,7 +57,7 @@ func (s *Store) QuarantineIfDamaged(
 		switch {
 		case at == location{}:
 			return b, false, nil
-		case err == nil && at.segment != 0: // describe already verified the entire block
+		case err == nil && at.segment != 0: // the describe method already verified the entire block
 			return b, true, nil
 		case err == nil:
 			return b, true, s.QuarantineIfDifferent(ctx, b)
@@ -101,8 +101,8 @@ func (s *Store) quarantine(id namespace.BlockID, at location, damage *CorruptErr
 	return true, err
 }
 
-// removeCopy removes a copy from the index. A large block's file is renamed to to, or moved to the
-// trash if to is empty.
+// removeCopy removes a copy from the index. A large block's file is renamed to the given name, or
+// moved to the trash if that name is empty.
 func (s *Store) removeCopy(id namespace.BlockID, at location, to string, damage *CorruptError) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -70,7 +70,7 @@ func TestQuarantineForgets(t *testing.T) {
 	must(t, err, holds(s, b.ID, dataOf(2, 3*Chunk)))
 }
 
-// meddling is a disk that calls a hook right after each Open.
+// meddling is a fake disk that calls a hook right after each Open.
 type meddling struct {
 	vfs.FS
 	opened func(name string)

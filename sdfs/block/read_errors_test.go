@@ -17,8 +17,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// sectors is a disk with bad sectors. A bad sector makes its entire page unreadable, even after the
-// file is renamed.
+// sectors is a fake disk with bad sectors. A bad sector makes its entire page unreadable, even
+// after the file is renamed.
 type sectors struct {
 	vfs.FS
 	whole bool // a failed read returns no data, rather than the data before the bad page
@@ -35,7 +35,7 @@ func newSectors(disk vfs.FS) *sectors {
 	return &sectors{FS: disk, bad: map[string][]int64{}, err: syscall.EIO}
 }
 
-// ruin makes the page that contains offset at unreadable.
+// ruin makes the page that contains the given offset unreadable.
 func (d *sectors) ruin(name string, at int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -22,7 +22,8 @@ func putSmall(t testing.TB, s *Store, length int, numbers ...int) {
 	must(t, err)
 }
 
-// present returns which of the test blocks 0 through most exist, and verifies their contents.
+// present returns the numbers of the test blocks that exist, from 0 up to the given maximum, and
+// verifies their contents.
 func present(t testing.TB, s *Store, length, most int) []int {
 	t.Helper()
 	var list []int
@@ -41,7 +42,7 @@ func present(t testing.TB, s *Store, length, most int) []int {
 	return list
 }
 
-// edit applies change to the content of a file on disk.
+// edit applies the given function to the content of a file on disk.
 func edit(t testing.TB, disk *disks.Disk, name string, change func([]byte) []byte) {
 	t.Helper()
 	f, err := disk.OpenWrite(name)
@@ -332,8 +333,8 @@ func TestFileAndRecord(t *testing.T) {
 	must(t, s.EmptyTrash(), s.Close())
 }
 
-// TestLeftOverIsClaimed checks that OpenWithAll keeps unreferenced blocks and the trash, since the
-// live blocks are not yet known.
+// TestLeftOverIsClaimed checks that OpenWithAll keeps unreferenced blocks and the files in the
+// trash, since the live blocks are not yet known.
 func TestLeftOverIsClaimed(t *testing.T) {
 	disk := newDisk(t)
 	s := openAll(t, tiny(disk))

@@ -79,7 +79,7 @@ func (s *Store) retire(seg *segment) {
 	}
 }
 
-// finishOpenSegment drops or seals the open segment if it is due. s.writeLock must be held.
+// finishOpenSegment drops or seals the open segment if necessary. s.writeLock must be held.
 func (s *Store) finishOpenSegment() error {
 	s.mu.Lock()
 	seg := s.open

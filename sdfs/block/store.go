@@ -106,7 +106,7 @@ type segment struct {
 	damaged    bool              // contains damage, so it is left unmodified
 	size       int64             // size in bytes
 	usedBytes  int64             // total size of the claimed records
-	records    []segmentRecord   // the future index entries, while the segment is open
+	records    []segmentRecord   // entries for the index, collected while the segment is open
 	gaps       []segmentRange    // ranges that are not valid records, found while opening
 	holes      []unreadableRange // known unreadable ranges, sorted; the segment will go to DamagedDir
 	unopenable bool              // could not be opened, so it is skipped until the next Open
@@ -178,9 +178,9 @@ func (s *Store) Claim(b namespace.Block) bool {
 }
 
 // OpenWithClaimed finishes opening the store. It moves unclaimed blocks to the trash, truncates
-// torn segment tails, and enables writing. missing indicates that a claimed block was not found. In
-// that case nothing is truncated or dropped, because the block may be in what looks like a torn
-// tail.
+// torn segment tails, and enables writing. The missing argument indicates that a claimed block was
+// not found. In that case nothing is truncated or dropped, because the block may be in what looks
+// like a torn tail.
 func (s *Store) OpenWithClaimed(missing bool) error {
 	s.FindDamagedSegments()
 	s.duplicates, s.invalidFiles = nil, nil
@@ -203,8 +203,8 @@ func (s *Store) OpenWithClaimed(missing bool) error {
 		return err
 	}
 	// Blocks were made durable before the log referenced them. However, the previous process may
-	// have been killed before syncing the directory entry of the segment that will now receive more
-	// blocks.
+	// have been killed before it synced the directory entry of the open segment, which will now
+	// receive more blocks.
 	if s.open != nil {
 		if err := s.disk.SyncDir(segmentDir); err != nil {
 			return s.setFailed("syncing a segment", err)

@@ -17,8 +17,9 @@ type trashTimes struct {
 	opened    time.Time // time assigned to the files already in the trash at Open
 }
 
-// add returns a unique name for a file moved to the trash at the given time. A name is not reused
-// while it is taken, so that removing the earlier file cannot remove this one.
+// add returns a unique name for a file moved to the trash at the given time. The name of a file
+// that is still in the trash is not reused, so that removing the earlier file cannot remove this
+// one.
 func (t *trashTimes) add(base string, at time.Time) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()

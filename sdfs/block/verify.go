@@ -74,7 +74,7 @@ func (s *Store) verify(ctx context.Context, b namespace.Block) error {
 }
 
 // CheckSegments reads all segments from disk, including their dead blocks, and reports faults. It
-// calls done with the number of bytes read.
+// calls the done callback with the number of bytes read.
 func (s *Store) CheckSegments(ctx context.Context, report func(*CorruptError), done func(int64)) error {
 	s.mu.RLock()
 	var list []segment
@@ -94,7 +94,7 @@ func (s *Store) CheckSegments(ctx context.Context, report func(*CorruptError), d
 		}
 		if err != nil && (isNotFound(err) || errors.Is(err, io.ErrUnexpectedEOF)) {
 			if !s.isUnchanged(seg) {
-				continue // dropped or sealed since; live records are checked with their files
+				continue // the segment has since been dropped or sealed; live records are checked with their files
 			}
 			report(&CorruptError{
 				Chunk: -1, Path: s.disk.Path(seg.name()), Offset: seg.size,

@@ -15,8 +15,8 @@ import (
 // Retention is how long the result of a request is kept, in µs of log time.
 const Retention = 10 * 60 * 1e6
 
-// Window is the number of results kept per client, for the highest sequence numbers. A client must
-// keep its sequence numbers below that of its oldest outstanding request plus Window. Otherwise
+// Window is the number of results kept per client, for the highest sequence numbers. A client's
+// sequence numbers must stay less than Window ahead of its oldest outstanding request. Otherwise
 // that request would be rejected as stale, or forgotten as soon as it is applied.
 const Window = 64
 
@@ -49,10 +49,10 @@ const (
 	Stale                     // too old to determine
 )
 
-// Lookup returns the result of a request if it was already applied. A retry keeps its original
-// timestamp at, and a result is kept for Retention after it was applied, which is no earlier than
-// at. Therefore, a request within the retention period that has no recorded result was never
-// applied.
+// Lookup returns the result of a request if it was already applied. A retry keeps the request's
+// original timestamp. A result is kept for Retention after the request was applied, which is never
+// earlier than that timestamp. Therefore, a request within the retention period that has no
+// recorded result was never applied.
 func (t Table) Lookup(id, seq uint64, at, now int64) (code uint8, v RequestState) {
 	if at < now-Retention || seq == 0 {
 		return 0, Stale
@@ -79,8 +79,8 @@ func (t Table) Lookup(id, seq uint64, at, now int64) (code uint8, v RequestState
 	return 0, Fresh
 }
 
-// Record stores the result of a request, and drops the client's oldest result if it has more than
-// Window.
+// Record stores the result of a request, and drops the client's oldest result if the client has
+// more than Window results.
 func (t Table) Record(id, seq uint64, now int64, code uint8) Table {
 	c := &client{last: now}
 	if old, ok := t.get(id); ok {
@@ -149,8 +149,8 @@ func (t Table) Clients() iter.Seq[ClientItem] {
 	}
 }
 
-// RestoreTable builds a table from count items read by calling next. All codes must be less than
-// maxCode.
+// RestoreTable builds a table from the given number of items, which it reads by calling the next
+// function. All codes must be less than maxCode.
 func RestoreTable(lastSweep int64, count int, maxCode uint8, next func(*ClientItem) error) (Table, error) {
 	if lastSweep > math.MaxInt64-Retention {
 		return Table{}, errors.New("the sweep time is out of range")

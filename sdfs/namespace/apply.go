@@ -12,7 +12,7 @@ import (
 // Result is the outcome of applying an entry.
 type Result struct {
 	Err      error   // a *Refusal, or nil
-	Repeated bool    // the entry was already applied with this Err, and changed nothing now
+	Repeated bool    // the entry is a retry; Err is its original result, and nothing changed this time
 	File     *File   // the resulting file after a single Create, Replace, Append, Rename or Merge
 	Freed    []Freed // blocks that no manifest refers to anymore
 }
@@ -32,8 +32,9 @@ func Apply(s *State, index uint64, e Entry) (*State, Result) {
 }
 
 // ApplyAll is like Apply for several entries at the same log index. The entries are applied in
-// order, and each succeeds or fails independently. If admit is not nil, it is called with the
-// position of each entry that is not a retry, and can reject the entry by returning a *Refusal.
+// order, and each succeeds or fails independently. If the admit callback is not nil, it is called
+// with the position of each entry that is not a retry, and can reject the entry by returning a
+// *Refusal.
 func ApplyAll(s *State, index uint64, entries []Entry, admit func(i int) error) (*State, []Result) {
 	results := make([]Result, len(entries))
 	if index <= s.index {
@@ -54,7 +55,7 @@ func ApplyAll(s *State, index uint64, entries []Entry, admit func(i int) error) 
 	return s, results
 }
 
-// applyNext returns the state after applying an entry whose index is at least that of s.
+// applyNext returns the state after applying an entry whose index is not less than the index of s.
 func (s *State) applyNext(index uint64, e Entry, admit func() error) (*State, Result) {
 	next := *s
 	next.index = index

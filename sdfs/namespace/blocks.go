@@ -23,7 +23,7 @@ type Block struct {
 // empty list.
 type Blocks struct {
 	root   *node
-	height int // height of root; 0 if it is a leaf
+	height int // height of the root; 0 if the root is a leaf
 }
 
 // A node is either a leaf that holds blocks or an inner node with children. It is immutable and
@@ -122,7 +122,7 @@ func push(n, leaf *node) (*node, *node) {
 	last := len(n.kids) - 1
 	kid, over := push(n.kids[last], leaf)
 	if over != nil && len(n.kids) == maxChildren {
-		return n, newInner([]*node{over}) // kid is unchanged, because only a full path overflows
+		return n, newInner([]*node{over}) // the child is unchanged, because only a full path overflows
 	}
 	kids := append(make([]*node, 0, len(n.kids)+1), n.kids...)
 	kids[last] = kid

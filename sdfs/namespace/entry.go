@@ -17,7 +17,7 @@ const (
 	Create     Kind = 1 // creates Name with Blocks; rejected if it exists
 	Replace    Kind = 2 // creates Name, or replaces its content with a new generation
 	Append     Kind = 3 // appends Blocks to Name, creating it unless File or Generation is set
-	Rename     Kind = 4 // renames Name to To; rejected if To exists
+	Rename     Kind = 4 // renames the file from Name to To; rejected if To exists
 	Remove     Kind = 5 // removes Name
 	Commit     Kind = 6 // applies List atomically
 	Merge      Kind = 7 // replaces a run of blocks with one block that has the same bytes
@@ -40,8 +40,8 @@ const (
 type Entry struct {
 	Kind   Kind
 	Time   int64    // the proposer's Unix time in µs; unchanged on a retry
-	Client uint64   // with Seq, identifies retries; 0 if the request is never retried
-	Seq    uint64   // increases from 1; below the client's oldest outstanding Seq + Window
+	Client uint64   // together with Seq, identifies retries; 0 if the request is never retried
+	Seq    uint64   // increases from 1; must be less than the client's oldest outstanding Seq + Window
 	Lease  uint64   // lease under which the blocks were written; required if there are any
 	Leases []uint64 // additional leases under which some blocks were written
 

@@ -2,10 +2,11 @@ package namespace
 
 import "strings"
 
-// maxRemembered is the number of replaced or removed contents that are retained.
+// maxRemembered is the number of replaced or removed file generations that are retained.
 const maxRemembered = 128
 
-// An oldContent is a replaced or removed content, in a linked list ordered from newest to oldest.
+// An oldContent is the content of a replaced or removed file. It is a node in a linked list,
+// ordered from newest to oldest.
 type oldContent struct {
 	file   *File
 	before *oldContent

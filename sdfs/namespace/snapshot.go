@@ -18,8 +18,8 @@ const snapshotFormat = 1
 // blocksPerItem is the maximum number of blocks in one snapshot item.
 const blocksPerItem = 1024
 
-// A snapshot is a sequence of CBOR items: a header, the leases, the clients, and each file
-// followed by its blocks, blocksPerItem at a time.
+// A snapshot is a sequence of CBOR items: a header, the leases, the clients, and each file followed
+// by its blocks in groups of blocksPerItem.
 type (
 	headerItem struct {
 		_       struct{} `cbor:",toarray"`

@@ -36,7 +36,7 @@ type State struct {
 // A File is the namespace's record of a file. It is immutable.
 type File struct {
 	ID         uint64 // never reused, and kept across renames
-	Generation uint64 // starts at 1 and counts replacements; offsets are stable within one
+	Generation uint64 // starts at 1 and counts replacements; offsets are stable within a generation
 	Version    uint64 // index of the last entry that changed the name or content, excluding merges
 	Created    int64  // log time, in µs since the Unix epoch
 	Modified   int64

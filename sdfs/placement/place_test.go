@@ -18,8 +18,8 @@ func id(n int) (id [16]byte) {
 	return id
 }
 
-// plainOrder is a reference implementation of ring order. It sorts nodes by the distance from key
-// to their nearest following position.
+// plainOrder is a reference implementation of ring order. It sorts nodes by the distance from the
+// key to their nearest following position.
 func plainOrder(nodes []Member, key uint64) []Member {
 	way := map[[16]byte]uint64{}
 	for _, n := range nodes {
@@ -109,7 +109,8 @@ func checkPlace(t *testing.T, m *Map, order []Member, pos uint64) {
 		}
 	}
 	owners := spread(order, func(n Member) bool { return n.OnRing })
-	// The nodes that remain after all joins and leaves, including down nodes that will return.
+	// Select the nodes that remain after all joins and leaves, including down nodes that will
+	// return.
 	stays := func(n Member) bool { return !n.AskedToLeave && (n.OnRing || n.Status == Pending) }
 	same("owners", m.Owners(pos), ids(owners, m.Copies(), all))
 	same("targets", slices.Collect(m.WriteTargets(pos)),

@@ -45,8 +45,8 @@ func buildMap(old *Map, epoch uint64, members []Member, copies int) *Map {
 	return m
 }
 
-// newRingMembers returns the ring of the members that satisfy in. It reuses an earlier ring that
-// has the same nodes.
+// newRingMembers returns the ring of the members that satisfy the given predicate. It reuses an
+// earlier ring that has the same nodes.
 func (m *Map) newRingMembers(in func(Member) bool, earlier []*ring.Ring) ringMembers {
 	var s ringMembers
 	var ids [][16]byte

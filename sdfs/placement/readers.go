@@ -16,8 +16,8 @@ type readOrder int
 const (
 	orderSelf readOrder = iota
 	orderOwner
-	orderLeavingOwner // has old blocks but no new ones
-	orderSuccessor    // may hold a block for an owner that was down
+	orderLeavingOwner // the node has old blocks but no new ones
+	orderSuccessor    // the node may hold a block for an owner that was down
 	orderRestarting
 	orderDown // tried last, in case the log's status is out of date
 )

@@ -67,7 +67,8 @@ func build(nodes [][16]byte, places []position) *Ring {
 	return r
 }
 
-// firstAtOrAfter returns the index of the first position at or after at, wrapping around the ring.
+// firstAtOrAfter returns the index of the first position at or after the given value, wrapping
+// around the ring.
 func (r *Ring) firstAtOrAfter(at uint64) int {
 	if len(r.positions) == 0 {
 		return 0

@@ -5,11 +5,12 @@ import "slices"
 // A nodeSet is a set of node indexes. It does not allocate for the small sets that most walks need.
 type nodeSet struct {
 	few   [16]uint32
-	many  []uint64 // bitmap, used once few is full
+	many  []uint64 // bitmap, used once the few field is full
 	count int
 }
 
-// add adds a node and reports whether it was absent. total is the number of nodes in the ring.
+// add adds a node and reports whether it was absent. The total argument is the number of nodes in
+// the ring.
 func (s *nodeSet) add(node uint32, total int) bool {
 	switch {
 	case s.many != nil:

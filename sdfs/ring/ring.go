@@ -19,8 +19,8 @@ const Positions = 64
 // A Ring is the sorted list of all node positions. It depends only on the set of members and not on
 // their order, so every node computes the same owners. The zero value is an empty ring.
 type Ring struct {
-	nodes     [][16]byte // ascending
-	positions []position // ascending
+	nodes     [][16]byte // in ascending order
+	positions []position // in ascending order
 	buckets   []uint32   // start index of each bucket in positions, plus a final sentinel
 	shift     uint       // a position's bucket is its value >> shift
 }
@@ -51,9 +51,9 @@ func (r *Ring) Owners(at uint64, n int) [][16]byte {
 	return list
 }
 
-// NodesFrom yields every node once, in ring order starting at from, so the owners come first and
-// their successors follow. It yields each node's index in Nodes and its first position at or after
-// from.
+// NodesFrom yields every node once, in ring order starting at the given position, so the owners
+// come first and their successors follow. For each node, it yields the node's index in Nodes and
+// its first position at or after the starting point.
 func (r *Ring) NodesFrom(from uint64) iter.Seq2[int, uint64] {
 	return func(yield func(int, uint64) bool) {
 		var nodes nodeSet

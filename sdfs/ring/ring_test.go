@@ -35,8 +35,8 @@ func plainPlaces(node [16]byte) []uint64 {
 	return list
 }
 
-// plainOwners is a reference implementation of Owners. It sorts nodes by the distance from key to
-// their nearest following position.
+// plainOwners is a reference implementation of Owners. It sorts nodes by the distance from the key
+// to their nearest following position.
 func plainOwners(all [][16]byte, key uint64, n int) [][16]byte {
 	type far struct {
 		node [16]byte

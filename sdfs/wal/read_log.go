@@ -18,8 +18,8 @@ import (
 type StateMachine interface {
 	// Restore loads a snapshot. It must read r to the end.
 	Restore(r io.Reader) error
-	// Apply applies an entry. payload is valid only during the call. An error means that the entry
-	// cannot be decoded.
+	// Apply applies an entry. The payload is valid only during the call. An error means that the
+	// entry cannot be decoded.
 	Apply(index uint64, payload []byte) error
 }
 
@@ -48,7 +48,7 @@ const (
 func fileName(index uint64, suffix string) string { return fmt.Sprintf("%016x%s", index, suffix) }
 
 // readLog replays the newest snapshot and the records after it into t, without modifying the disk.
-// Damage is collected in faults, and t receives only the data before the first fault.
+// Damage is collected in the faults field, and t receives only the data before the first fault.
 func readLog(ctx context.Context, disk vfs.FS, dir string, t StateMachine) (*logContent, error) {
 	r := &logContent{}
 	list, err := disk.List(dir)

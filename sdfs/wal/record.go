@@ -13,8 +13,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 //	header: magic (8) | index of the first record (8) | CRC32C of these (4)
 //	record: payload length (4) | CRC32C of other fields (4) | kind (1) | index (8) | durable (8) | payload
 //
-// durable is the highest index known to be on disk when the record was written. A later record thus
-// proves that earlier records were acknowledged.
+// The durable field is the highest index known to be on disk when the record was written. A later
+// record thus proves that earlier records were acknowledged.
 const (
 	fileMagic    = "RSQLWAL\x01"
 	fileHeader   = 8 + 8 + 4
@@ -72,8 +72,8 @@ func recordCRC(rec []byte) uint32 {
 	return crc32.Update(crc32.Checksum(rec[:4], castagnoli), castagnoli, rec[8:])
 }
 
-// parseRecord parses the record at the start of data. n is its size, or 0 if the record is
-// incomplete or invalid.
+// parseRecord parses the record at the start of data. It returns the record's size, which is 0 if
+// the record is incomplete or invalid.
 func parseRecord(data []byte) (r record, n int) {
 	if len(data) < recordHeader {
 		return record{}, 0
@@ -107,8 +107,9 @@ func parseFile(data []byte, fn func(off int64, r record) bool) int64 {
 	return off
 }
 
-// provesDurable searches data, which starts with an invalid record, for a valid record that was
-// written after the record at index was known to be durable.
+// provesDurable reports whether the record with the given index must have been durable. It searches
+// data, which starts with an invalid record, for a valid record that was written after that index
+// was known to be on disk.
 func provesDurable(data []byte, index uint64) bool {
 	for i := 1; i+recordHeader <= len(data); i++ {
 		at := binary.LittleEndian.Uint64(data[i+9:])

@@ -35,7 +35,7 @@ type Log struct {
 	mark markFile
 
 	mu       sync.Mutex // guards the fields below
-	files    []logFile  // in ascending order; the last one is f
+	files    []logFile  // in ascending order; the last one is the open file f
 	snap     uint64     // index of the newest snapshot, or 0
 	snapLen  int64      // size of the newest snapshot in bytes
 	bytes    int64      // total size of the records after the newest snapshot
@@ -86,7 +86,7 @@ func newFile(opts Options, start uint64) error {
 		err = opts.FS.Rename(tmp, name)
 	}
 	if err != nil {
-		_ = opts.FS.Remove(tmp) // on failure, the next Open removes it
+		_ = opts.FS.Remove(tmp) // on failure, the next Open removes the file
 	}
 	return err
 }
@@ -239,8 +239,8 @@ func (l *Log) setFailed(what string, err error) error {
 //
 // If the write finds the disk full, the error matches syscall.ENOSPC, nothing is added, and a later
 // Append may succeed. After any other I/O error, including a full disk reported by fsync, Err
-// returns non-nil and the log accepts no more records. The records may or may not then be found on
-// reopening.
+// returns non-nil and the log accepts no more records. In that case, the records may or may not be
+// found on reopening.
 func (l *Log) Append(payloads ...[]byte) error {
 	if err := l.Err(); err != nil {
 		return err
@@ -338,8 +338,8 @@ func (l *Log) rotate() error {
 	return nil
 }
 
-// Snapshot calls write to save the state as of the given index, makes the snapshot durable, and
-// removes the log files and snapshots that it supersedes. Calls must not overlap.
+// Snapshot calls the write function to save the state as of the given index, makes the snapshot
+// durable, and removes the log files and snapshots that it supersedes. Calls must not overlap.
 func (l *Log) Snapshot(index uint64, write func(io.Writer) error) error {
 	if err := l.Err(); err != nil {
 		return err
@@ -348,7 +348,7 @@ func (l *Log) Snapshot(index uint64, write func(io.Writer) error) error {
 	tmp := name + tmpSuffix
 	size, err := l.writeSnapshot(tmp, index, write)
 	if err != nil {
-		_ = l.opts.FS.Remove(tmp) // on failure, the next Open removes it
+		_ = l.opts.FS.Remove(tmp) // on failure, the next Open removes the file
 		return err
 	}
 	if err := l.opts.FS.Rename(tmp, name); err != nil {

@@ -231,7 +231,7 @@ func TestLastRecord(t *testing.T) {
 }
 
 // TestMissingFiles checks that a log is readable without its state file or its mark, and that the
-// missing file is reported, with the mark taking priority.
+// missing file is reported. If both are missing, the mark is reported.
 func TestMissingFiles(t *testing.T) {
 	for _, missing := range [][]string{nil, {closedName}, {markName}, {markName, closedName}} {
 		disk := disks.New()
@@ -353,9 +353,9 @@ func TestSeenEntryStays(t *testing.T) {
 	}
 }
 
-// TestOneFailure fails each disk operation once, with ENOSPC or a permanent error, and crashes some
-// operations later. Every entry that was acknowledged or replayed must survive both a process crash
-// and a power loss.
+// TestOneFailure fails each disk operation once, with ENOSPC or a permanent error, and then crashes
+// a few operations later. Every entry that was acknowledged or replayed must survive both a process
+// crash and a power loss.
 func TestOneFailure(t *testing.T) {
 	use := func(l *Log) {
 		for range 3 {

@@ -35,15 +35,15 @@ func ByPath() map[string]Command {
 			served[strings.ReplaceAll(c.Name, " ", "/")] = c
 		}
 	}
-	settings := served["set"] // without arguments, set only lists the settings
+	settings := served["set"] // without arguments, the set command only lists the settings
 	settings.Role = identity.Read
 	served["settings"] = settings
 	return served
 }
 
 // Handler returns a handler that runs the command named by an authenticated request and responds
-// with its output. Query parameters are the command's flags, and each parameter named arg is an
-// argument. connect must return a new client that uses the given token.
+// with its output. Query parameters are the command's flags, and each parameter named "arg" is an
+// argument. The connect function must return a new client that uses the given token.
 func Handler(connect func(token string) *admin.Admin) func(http.ResponseWriter, *http.Request) error {
 	served := ByPath()
 	return func(w http.ResponseWriter, r *http.Request) error {

@@ -52,7 +52,7 @@ func (m *timeFlag) micros() int64 {
 	return m.at.UnixMicro()
 }
 
-// checkSpan returns an error if until is before since.
+// checkSpan returns an error if the "until" time is before the "since" time.
 func checkSpan(since, until *timeFlag) error {
 	if !until.at.IsZero() && until.at.Before(since.at) {
 		return errkind.Usage.Errorf("--until %s is before --since %s", until, since)

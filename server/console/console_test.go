@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/server/console"
 )
 
-// get returns the response to a GET request. header holds alternating names and values.
+// get returns the response to a GET request. The header argument holds alternating names and
+// values.
 func get(t *testing.T, h http.Handler, path string, header ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, http.NoBody)

@@ -30,7 +30,7 @@ func (s *server) act(ctx context.Context, c caller, a *messages.Action) (*messag
 	switch a.Type {
 	case "CreatePreparedStatement":
 		body, err = s.prepare(ctx, c, a.Body)
-	case "BeginTransaction": // a no-op, accepted because many clients start one per query
+	case "BeginTransaction": // a no-op, accepted because many clients start a transaction for each query
 		body = pack("ActionBeginTransactionResult", &messages.Handle{Handle: []byte(rand.Text())})
 	case "EndTransaction", "ClosePreparedStatement": // the server keeps no state for either
 	case "CancelFlightInfo":
@@ -139,8 +139,8 @@ func (s *server) cancelQuery(c caller, body []byte) ([]byte, error) {
 	return pack("ActionCancelQueryResult", &messages.CancelResult{Status: messages.Cancelled}), nil
 }
 
-// setOptions sets session options. It accepts any setting that SET does, as well as catalog and
-// schema, each of which has only one valid value.
+// setOptions sets session options. It accepts any setting that SET does, as well as "catalog" and
+// "schema", each of which has only one valid value.
 func (s *server) setOptions(ctx context.Context, c caller, body []byte) ([]byte, error) {
 	var request messages.SessionOptions
 	if err := messages.Unmarshal(body, &request); err != nil {

@@ -77,14 +77,14 @@ func parseCommand(b []byte) (command, error) {
 	if err := messages.Unmarshal(b, &a); err != nil || a.TypeURL == "" {
 		return command{}, invalid("not a Flight SQL command; only Flight SQL is supported")
 	}
-	name := path.Ext(a.TypeURL) // the part from the last dot
+	name := path.Ext(a.TypeURL) // the part that starts at the last dot
 	if name == "" {
 		return command{}, invalid("%q is not a Flight SQL command", a.TypeURL)
 	}
 	return command{name[1:], a.Value}, nil
 }
 
-// decode unmarshals the command's body into to.
+// decode unmarshals the command's body into the given message.
 func (c command) decode(to any) error {
 	if err := messages.Unmarshal(c.body, to); err != nil {
 		return invalid("malformed %s: %v", c.name, err)

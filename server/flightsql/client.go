@@ -29,7 +29,7 @@ type clientSession struct {
 	mu          sync.Mutex
 	state       engine.SessionState             // saved after each query without a result, such as SET or LET
 	options     map[string]messages.OptionValue // set by SetSessionOptions
-	definitions []*op.Reservation               // memory reserved for the definitions in state
+	definitions []*op.Reservation               // memory reserved for the definitions in the session state
 }
 
 func (c *client) sessionOf(who session.Caller) *clientSession {
@@ -49,7 +49,7 @@ func (c *client) sessionOf(who session.Caller) *clientSession {
 func (c caller) keepState(state engine.SessionState, definitions *op.Reservation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.connected.Err() != nil { // the connection is closed, so reset will not run again
+	if c.connected.Err() != nil { // the connection is closed, so the reset method will not run again
 		definitions.Release()
 		return
 	}
@@ -70,7 +70,7 @@ func (s *clientSession) reset() {
 	s.definitions = nil
 }
 
-// listener returns connections whose remote address is a *client.
+// listener is a net.Listener whose connections have a *client as their remote address.
 type listener struct {
 	net.Listener
 	served context.Context

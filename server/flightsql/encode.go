@@ -32,7 +32,7 @@ func newEncoder(columns types.Schema) encoder {
 	return encoder{types: columns, schema: arrowipc.PlainSchema(columns)}
 }
 
-// encode passes the rows to emit as one or more messages. It does not retain cols.
+// encode passes the rows to the emit callback as one or more messages. It does not retain cols.
 func (e *encoder) encode(cols []arrow.Array, rows int, emit func(mem.BufferSlice) error) error {
 	plain, err := arrowipc.PlainRows(e.memory, cols, e.types, rows)
 	if err != nil && rows > 1 {
@@ -99,7 +99,8 @@ const (
 	bodyField   = 1000
 )
 
-// encodePayload encodes p as a FlightData message, copying its body of size bytes only once.
+// encodePayload encodes p as a FlightData message, copying its body, which has the given size, only
+// once.
 func encodePayload(p *ipc.Payload, size int) (mem.BufferSlice, error) {
 	meta := p.Meta()
 	defer meta.Release()

@@ -41,7 +41,7 @@ func (m *inboundMeter) add(n int) {
 }
 
 // begin records that a call is waiting for a message. The returned context is canceled if the
-// memory budget is exceeded. The caller must call end.
+// memory budget is exceeded. The caller must call the end method.
 func (m *inboundMeter) begin() context.Context {
 	m.mu.Lock()
 	defer m.mu.Unlock()

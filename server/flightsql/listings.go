@@ -159,7 +159,7 @@ func matches(pattern *string, name string) bool {
 }
 
 func matchesRunes(pattern, name []rune) bool {
-	resumeAt, from := -1, 0 // positions in pattern and name after the last %
+	resumeAt, from := -1, 0 // positions in the pattern and the name after the last %
 	p, n := 0, 0
 	for n < len(name) {
 		switch {

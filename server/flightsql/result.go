@@ -88,8 +88,8 @@ func (s *server) run(ctx context.Context, c caller, text string, h engine.Handle
 	return nil
 }
 
-// find returns the caller's result with the given handle. If taken is set, it also claims the
-// result for fetching, which can happen only once.
+// find returns the caller's result with the given handle. If the taken argument is true, it also
+// claims the result for fetching, which can happen only once.
 func (s *server) find(c caller, handle string, taken bool) (*result, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -130,8 +130,8 @@ func (*sentMessages) Retain() {}
 // Release implements ipc.MessageReader.
 func (*sentMessages) Release() {}
 
-// bind calls run with the bound statement for each row of parameter values. A statement without
-// parameters is run once.
+// bind calls the given function with the bound statement for each row of parameter values. A
+// statement without parameters is run once.
 func (m *sentMessages) bind(st statement, run func(text string) error) error {
 	t, err := parseTemplate(st.Text)
 	if err != nil {

@@ -34,8 +34,8 @@ func serveAccess(t *testing.T, access *session.LocalAccess) *httptest.Server {
 	return s
 }
 
-// respond sends a request and returns its status and body. headers holds alternating names and
-// values.
+// respond sends a request and returns its status and body. The headers argument holds alternating
+// names and values.
 func respond(t *testing.T, method, at, body string, headers ...string) (int, string) {
 	t.Helper()
 	r, err := http.NewRequest(method, at, strings.NewReader(body))
@@ -66,7 +66,7 @@ func TestRequestsOfBrowsers(t *testing.T) {
 		headers       []string
 		want          int
 	}{
-		{"GET", write, nil, 200}, // a script
+		{"GET", write, nil, 200}, // a request from a script
 		{"GET", read, []string{"Host", "localhost:1"}, 200},
 		{"GET", read, []string{"Host", "[::1]:1"}, 200},
 		{"GET", read, []string{"Host", "0.0.0.0:1"}, 403},
@@ -75,7 +75,7 @@ func TestRequestsOfBrowsers(t *testing.T) {
 		{"GET", read, []string{"Referer", "http://other.example/"}, 403},
 		{"POST", read, []string{"Origin", "null"}, 403},
 		{"POST", read, []string{"Origin", "http://localhost:1"}, 403},
-		// the console
+		// a request from the console
 		{"POST", write, []string{"Origin", at, "Referer", at + "/", "Sec-Fetch-Site", "same-origin"}, 200},
 		// a link in an email
 		{"GET", read, []string{"Sec-Fetch-Site", "none"}, 200},

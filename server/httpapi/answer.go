@@ -165,7 +165,7 @@ type problem struct {
 	Line    int    `json:"line,omitempty"`   // 1-based line in the query
 	Column  int    `json:"column,omitempty"` // 1-based column, in characters
 	Hint    string `json:"hint,omitempty"`
-	Text    string `json:"text"` // the full message, as the prompt prints it
+	Text    string `json:"text"` // the full message, as the interactive prompt prints it
 }
 
 // Error returns the message.

@@ -61,9 +61,9 @@ func (a *API) HandlePage(page http.Handler) {
 // unknown token results in status 401 instead of 403, so that the login form is shown.
 const SessionRoute = "GET /session"
 
-// Handle adds a route. serve is called only for authenticated requests that did not come from
-// another site, and can get the caller with session.CallerOf. Errors returned by serve are sent as
-// JSON.
+// Handle adds a route. The serve function is called only for authenticated requests that did not
+// come from another site. It can get the caller with session.CallerOf. Any error that it returns is
+// sent as JSON.
 func (a *API) Handle(pattern string, serve func(w http.ResponseWriter, r *http.Request) error) {
 	a.routes = append(a.routes, pattern)
 	a.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {

@@ -39,7 +39,7 @@ func isLoopbackName(host string) bool {
 }
 
 // mayBeUnintended reports whether r is a GET request that a browser, link preview or proxy may have
-// sent or repeated without the user's intent. Scripts do not send the headers that it checks.
+// sent or repeated without the user's intent. It checks headers that scripts do not send.
 func mayBeUnintended(r *http.Request) bool {
 	if r.Method != http.MethodGet {
 		return false

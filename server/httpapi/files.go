@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// openStore opens the file store with the caller's permissions. The caller must call done with the
-// outcome of its work.
+// openStore opens the file store with the caller's permissions. The caller must call the returned
+// function with the outcome of its work.
 func (a *API) openStore(r *http.Request) (store *sdfs.Store, done func(error) error, err error) {
 	s, done, err := a.access.Open(r.Context())
 	if err != nil {

@@ -33,7 +33,7 @@ const (
 	maxKeptErrorBytes = 64 << 10
 )
 
-// keepError saves the error of a query that has an ID, so that control can report it.
+// keepError saves the error of a query that has an ID, so that the control handler can report it.
 func (q *runningQueries) keepError(key queryKey, err error) {
 	p := describeError(err)
 	if key.id == "" || len(p.Message)+len(p.Hint)+len(p.Text) > maxKeptErrorBytes {
@@ -68,7 +68,7 @@ type runningQuery struct {
 
 var errStopped = errkind.Canceled.New("the query was stopped")
 
-// begin registers a query until end is called. It does nothing if id is empty.
+// begin registers a query until the returned function is called. It does nothing if id is empty.
 func (q *runningQueries) begin(
 	ctx context.Context, id string, out *queryResponse,
 ) (_ context.Context, end func(), err error) {

@@ -36,9 +36,9 @@ type Port struct {
 	open        sync.WaitGroup
 }
 
-// Split starts accepting connections from l and routes them by protocol. encryption is nil for a
-// port without TLS. The first Accept error closes the port, so l should retry temporary errors, as
-// connlimit.Wrap does.
+// Split starts accepting connections from l and routes them by protocol. The encryption argument is
+// nil for a port without TLS. The first Accept error closes the port, so l should retry temporary
+// errors, as connlimit.Wrap does.
 func Split(l net.Listener, encryption *session.TLS) *Port {
 	p := &Port{from: l, allowsPlain: encryption == nil || encryption.Optional}
 	p.closed, p.end = context.WithCancelCause(context.Background())

@@ -15,7 +15,7 @@ import (
 )
 
 func TestSplit(t *testing.T) {
-	lend := httptest.NewTLSServer(nil) // borrow its certificate
+	lend := httptest.NewTLSServer(nil) // start a test server only to borrow its certificate
 	lend.Close()
 	for _, conf := range []*tls.Config{nil, lend.TLS} {
 		l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -90,9 +90,8 @@ func withPlainNaN[T float32 | float64](v, plain T) T {
 	return v
 }
 
-// appendNumeric appends the decimal string printed in PostgreSQL's binary numeric format. Digits
-// are grouped in fours, aligned at the decimal point, and leading and trailing zero groups are
-// omitted.
+// appendNumeric appends a decimal string in PostgreSQL's binary numeric format. Digits are grouped
+// in fours, aligned at the decimal point, and leading and trailing zero groups are omitted.
 func appendNumeric(dst, printed []byte, scale int) []byte {
 	negative := printed[0] == '-'
 	if negative {

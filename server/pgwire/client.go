@@ -17,8 +17,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// client holds the state of one client's session. Except for interrupt, its methods are called only
-// from the client's goroutine.
+// client holds the state of one client's session. Its methods, except for the interrupt method, are
+// called only from the client's goroutine.
 type client struct {
 	*connection // its context is the parent of all work for this client
 	server      *server
@@ -29,7 +29,7 @@ type client struct {
 	state          engine.SessionState // settings and definitions visible to later statements
 	settings       settings
 	initial        settings           // settings from the startup message, restored by RESET
-	local          map[string]*string // values before SET LOCAL, restored at transaction end; nil is the default
+	local          map[string]*string // values before SET LOCAL, restored at transaction end; nil means the default
 	tx             transaction
 	skipping       bool // a message failed, so ignore messages until Sync
 	multiStatement bool // running a multi-statement query, which is an implicit transaction
@@ -39,9 +39,9 @@ type client struct {
 
 	budget      *op.Memory      // process-wide memory budget; may be nil
 	retained    *op.Reservation // memory for prepared statements and portals
-	definitions *op.Reservation // memory for the definitions in state
+	definitions *op.Reservation // memory for the definitions in the session state
 
-	stopWatch func() // stops watch so that messages can be read again
+	stopWatch func() // stops watching for a disconnect, so that messages can be read again
 
 	mu      sync.Mutex
 	running context.CancelCauseFunc // cancels the running statement; nil if idle
@@ -159,7 +159,7 @@ func (c *client) ready() error {
 	return c.flush()
 }
 
-// fail sends a statement's error to the client. If the error must end the session, fail returns it
+// fail sends a statement's error to the client. If the error must end the session, it is returned
 // instead.
 func (c *client) fail(err error) error {
 	if errors.As(err, new(*lostError)) || c.ctx.Err() != nil {
@@ -197,7 +197,8 @@ func (c *client) work() (ctx context.Context, done func()) {
 	}
 }
 
-// watchAgain resumes watching for a disconnect after stopWatch, until stop is called.
+// watchAgain resumes watching for a disconnect after stopWatch, until the returned function is
+// called.
 func (c *client) watchAgain() (stop func()) {
 	c.stopWatch = sync.OnceFunc(c.watch(c.interrupt))
 	return c.stopWatch

@@ -200,8 +200,8 @@ func (c *connection) readAll(p []byte) error {
 	return nil
 }
 
-// watch calls end if the client disconnects. The caller must call stop before reading another
-// message.
+// watch calls the end function if the client disconnects. The caller must call the returned
+// function before reading another message.
 func (c *connection) watch(end context.CancelCauseFunc) (stop func()) {
 	if c.waitUntil(time.Time{}) != nil {
 		return func() {}

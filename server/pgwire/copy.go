@@ -24,9 +24,9 @@ type copyOptions struct {
 // [from, to).
 type copySource struct {
 	from, to       int
-	table, columns string // as written; columns may be *
+	table, columns string // as written in the query; columns may be "*"
 	sent           string // the full text sent by the client
-	at             int    // offset of the table name in sent
+	at             int    // offset of the table name in the text that the client sent
 }
 
 // selection returns a query that selects the table's rows.

@@ -18,7 +18,7 @@ type copyColumn struct {
 	types.Field
 	isBinary bool
 	texts    *array.StringViewBuilder // nil if values are parsed individually
-	cast     *expr.Evaluator          // casts texts to the column type; nil for STRING
+	cast     *expr.Evaluator          // casts the collected strings to the column type; nil for STRING
 	values   []any
 }
 

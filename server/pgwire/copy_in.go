@@ -86,7 +86,8 @@ const maxCopyBatchBytes = 512 << 10
 // fields, its Arrow arrays, and its page before and after compression.
 const copiesOfRow = 5
 
-// receive requests the rows from the client and writes them to the sink that open returns.
+// receive requests the rows from the client and writes them to the sink that the open function
+// returns.
 func (q *copyIn) receive(
 	ctx context.Context, columns types.Schema, open func() (connect.Sink, error),
 ) (n int64, err error) {

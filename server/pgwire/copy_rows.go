@@ -67,12 +67,12 @@ func (o *copyOptions) reader(from io.Reader) rowReader {
 	return in.readText
 }
 
-// copyFields parses rows. The fields of the current row are stored consecutively in buffer.
+// copyFields parses rows. The fields of the current row are stored consecutively in one buffer.
 type copyFields struct {
 	*copyOptions
 	in     *bufio.Reader
 	buffer []byte
-	ends   []int  // end offset of each field in buffer
+	ends   []int  // end offset of each field in the buffer
 	nulls  []bool // whether each field is NULL
 	begun  bool
 }
@@ -96,7 +96,7 @@ func (f *copyFields) fields() [][]byte {
 
 var errLongRow = newError("54000", "", "COPY row exceeds the limit of %d MB", maxMessageBytes>>20)
 
-// readByte reads the next byte of a row. ended is true at the end of the data.
+// readByte reads the next byte of a row. The ended result is true at the end of the data.
 func (f *copyFields) readByte() (c byte, ended bool, err error) {
 	if len(f.buffer) > maxMessageBytes {
 		return 0, false, errLongRow
@@ -108,7 +108,7 @@ func (f *copyFields) readByte() (c byte, ended bool, err error) {
 	return c, false, err
 }
 
-// escaped returns the character that a backslash followed by letter represents.
+// escaped returns the character that is represented by a backslash followed by the given letter.
 func escaped(letter byte) byte {
 	for c := byte('\b'); c <= '\r'; c++ {
 		if escapeOf(c) == letter {

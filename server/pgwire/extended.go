@@ -27,7 +27,7 @@ type portal struct {
 	plan    *plan
 	formats []int16
 	holds   bool // declared WITH HOLD, so it outlives its transaction
-	isNew   bool // the transaction that created it is still open
+	isNew   bool // the transaction that created the portal is still open
 
 	reserved int64 // bytes reserved in client.retained
 }

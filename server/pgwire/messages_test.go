@@ -36,8 +36,8 @@ func dialFrontend(t *testing.T, at string) (*pgproto3.Frontend, net.Conn) {
 	return f, conn
 }
 
-// receiveUntil returns the names of the messages received, up to and including last. A row is named
-// by its first value and an error by its code.
+// receiveUntil returns the names of the messages received, up to and including the given last
+// message. A row is named by its first value and an error by its code.
 func receiveUntil(t *testing.T, f *pgproto3.Frontend, last string) string {
 	t.Helper()
 	var list []string
@@ -79,7 +79,7 @@ func TestPortals(t *testing.T) {
 	f.Send(&pgproto3.Execute{Portal: "p", MaxRows: 1})
 	f.Send(&pgproto3.Close{ObjectType: 'P', Name: "p"})
 	f.Send(&pgproto3.Execute{Portal: "p"})
-	parseBind(f, "SELECT 1", "") // skipped
+	parseBind(f, "SELECT 1", "") // this statement is skipped
 	f.Send(&pgproto3.Sync{})
 	if err := f.Flush(); err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ import (
 // A parameter is the value bound to a placeholder such as $1.
 type parameter struct {
 	text  string        // used where the grammar requires a literal, such as after LIMIT
-	value *expr.Literal // if nil, text is parsed as the type that its context requires
+	value *expr.Literal // if nil, the text is parsed as the type that its context requires
 }
 
 // set binds the query's parameters in session s.
@@ -37,7 +37,7 @@ func (q *engineText) set(s *engine.Session, params []parameter) {
 	}
 }
 
-// newParameter decodes a value in text (0) or binary (1) format. A nil data means NULL.
+// newParameter decodes a value in text (0) or binary (1) format. A nil value means NULL.
 func newParameter(oid uint32, format int16, data []byte) (parameter, error) {
 	t, known := valueType(oid)
 	if elem, ok := elementOf(oid); ok {

@@ -13,10 +13,10 @@ import (
 // A plan is a parsed statement whose parameters are not bound yet.
 type plan struct {
 	text          *engineText // the part that the engine runs; nil if none
-	kind          kind        // properties of text
+	kind          kind        // properties of the text that the engine runs
 	begin         func(params []parameter) (action, error)
-	exits         bool // allowed in a failed transaction, which it ends
-	describesLate bool // returns rows that can be described only after begin
+	exits         bool // the statement is allowed in a failed transaction and ends it
+	describesLate bool // the statement's rows can be described only after the begin function has run
 
 	cursor bool // the portal was created by DECLARE
 }
@@ -45,7 +45,7 @@ func (c *client) plan(w *words) (*plan, error) {
 	return c.planQuery(w, len(w.tokens)-1)
 }
 
-// planQuery plans the tokens before index end as a statement for the engine.
+// planQuery plans the tokens before the given end index as a statement for the engine.
 func (c *client) planQuery(w *words, end int) (*plan, error) {
 	p := &plan{text: w.engineText(w.at, end)}
 	var err error

@@ -20,10 +20,11 @@ import (
 
 // An action executes a statement with bound parameters.
 type action interface {
-	// describe returns the result columns. rows is false if the statement returns no result.
+	// describe returns the result columns. The rows result is false if the statement returns no
+	// result.
 	describe(ctx context.Context) (columns types.Schema, rows bool, err error)
-	// execute starts or resumes the statement. more reports whether the row limit was reached, even
-	// if no rows remain.
+	// execute starts or resumes the statement. It also reports whether the row limit was reached,
+	// even if no rows remain.
 	execute(ctx context.Context, to delivery) (tag string, more bool, err error)
 	// close stops the statement if it has started.
 	close()
@@ -273,8 +274,8 @@ func finishRow(dst []byte, start int) ([]byte, error) {
 	return dst, nil
 }
 
-// sendRows sends up to limit rows of r, or all rows if limit is 0. more reports whether the limit
-// was reached.
+// sendRows sends up to limit rows of r, or all rows if limit is 0. It reports whether the limit was
+// reached.
 func (c *client) sendRows(
 	ctx context.Context, r *result, limit int64, format rowFormat,
 ) (n int64, more bool, err error) {

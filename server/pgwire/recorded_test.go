@@ -15,7 +15,7 @@ import (
 )
 
 // recordFrom is the address of a PostgreSQL 15 server. If it is set, TestRecordedStatements records
-// those of the server's results that match rainsql's.
+// each result from that server that matches rainsql's result.
 var recordFrom = flag.String("record-answers", "", "HOST:PORT of a PostgreSQL 15 server with an empty database named db and a superuser named me")
 
 // Definitions of the test tables for rainsql and for PostgreSQL.
@@ -36,8 +36,8 @@ INSERT INTO orders VALUES (1, 1, '2026-01-01 10:00Z', 2, 10.25, 'n', 't', '2026-
 )
 
 // TestRecordedStatements replays statements captured from real PostgreSQL clients.
-// testdata/answers.txt holds the PostgreSQL 15 results that rainsql must match. The others differ
-// because rainsql's catalogs have fewer functions, types and databases.
+// testdata/answers.txt holds the PostgreSQL 15 results that rainsql must match. The remaining
+// results differ because rainsql's catalogs have fewer functions, types and databases.
 func TestRecordedStatements(t *testing.T) {
 	const golden = "testdata/answers.txt"
 	files, _ := filepath.Glob("../../../shared/clients/*.sql")
@@ -146,7 +146,7 @@ func answerAll(t *testing.T, at string, sent map[string][]string) map[string]str
 	return answers
 }
 
-// askAll is like ask but also handles COPY.
+// askAll is like the ask function but also handles COPY.
 func askAll(t *testing.T, c *pgconn.PgConn, text string) string {
 	t.Helper()
 	if !strings.HasPrefix(strings.ToUpper(text), "COPY") {

@@ -34,8 +34,8 @@ type server struct {
 	clients map[uint32]*client // keyed by the process ID used in cancel requests
 }
 
-// Serve serves clients on l until l is closed or ctx is done, and then closes all connections.
-// encryption is nil if the server has no certificates.
+// Serve serves clients on l until l is closed or ctx is done, and then closes all connections. The
+// encryption argument is nil if the server has no certificates.
 func Serve(ctx context.Context, l net.Listener, access session.Access, encryption *session.TLS) error {
 	s := &server{access: access, clients: map[uint32]*client{}}
 	if encryption != nil {
@@ -88,7 +88,7 @@ func (s *server) remove(c *client) {
 	}
 }
 
-// cancel cancels the running statement of the client with the given ID if key matches.
+// cancel cancels the running statement of the client with the given ID if the key matches.
 func (s *server) cancel(id uint32, key []byte) {
 	s.mu.Lock()
 	c := s.clients[id]

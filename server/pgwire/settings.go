@@ -22,8 +22,8 @@ import (
 const Version = "15.18"
 
 // defaults returns the default values of the PostgreSQL settings that clients query. Clients can
-// change any setting that is not in fixed, but only rainsql's own settings, TimeZone and
-// statement_timeout have an effect.
+// change any setting that is not read-only (see fixed), but only rainsql's own settings, TimeZone
+// and statement_timeout have an effect.
 var defaults = sync.OnceValue(func() map[string]string {
 	return map[string]string{
 		"application_name": "", "bytea_output": "hex", "client_encoding": "UTF8", "client_min_messages": "notice",

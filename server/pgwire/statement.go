@@ -69,11 +69,11 @@ func splitStatements(text string, memory *op.Reservation) ([]*statement, error) 
 type engineText struct {
 	sql     string
 	sent    string // the full text sent by the client
-	from    int    // offset of the statement in sent
-	added   []int  // offsets of the bytes that were inserted into sql
+	from    int    // offset of the statement in the text that the client sent
+	added   []int  // offsets of the bytes that were inserted into the rewritten text
 	numbers map[int]string
 
-	replaced bool // sql was generated, so errors are reported at offset from
+	replaced bool // the text was generated, so errors are reported at the start of the statement
 }
 
 // engineText returns the text of the tokens in [from, to), rewritten for the engine.
@@ -143,7 +143,7 @@ func (w *words) is(list ...string) bool {
 	return slices.ContainsFunc(list, func(word string) bool { return strings.EqualFold(word, t.Value) })
 }
 
-// accept consumes the next token if it is in list.
+// accept consumes the next token if it is in the list.
 func (w *words) accept(list ...string) bool {
 	if !w.is(list...) {
 		return false
@@ -152,7 +152,7 @@ func (w *words) accept(list ...string) bool {
 	return true
 }
 
-// acceptAll consumes phrase if the next tokens match all of it.
+// acceptAll consumes the given phrase if the next tokens match all of it.
 func (w *words) acceptAll(phrase ...string) bool {
 	before := w.at
 	for _, word := range phrase {

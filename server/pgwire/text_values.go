@@ -18,7 +18,7 @@ import (
 type encoder func(dst []byte, row int) []byte
 
 // textEncoder returns an encoder for a column in PostgreSQL's text format. It prints dates in ISO
-// 8601 format and timestamps in zone.
+// 8601 format and timestamps in the given zone.
 func textEncoder(column arrow.Array, t types.Type, zone *text.Zone) encoder {
 	switch a := column.(type) {
 	case *array.Dictionary:

@@ -13,7 +13,7 @@ import (
 // rollback restores only settings and definitions.
 type transaction struct {
 	status byte     // 'I' if idle, 'T' if open, 'E' if failed
-	modes  settings // set by BEGIN; they affect only SHOW
+	modes  settings // modes set by BEGIN, which affect only SHOW
 	before savepoint
 	saved  []savepoint
 }
@@ -110,8 +110,8 @@ func (c *client) begin(tag string, modes settings) func() (string, error) {
 	}
 }
 
-// end returns a function that executes COMMIT if keep is set, and ROLLBACK otherwise. A failed
-// transaction is always rolled back.
+// end returns a function that executes COMMIT if the keep argument is true, and ROLLBACK otherwise.
+// A failed transaction is always rolled back.
 func (c *client) end(keep, chain bool) func() (string, error) {
 	return func() (string, error) {
 		tag := "COMMIT"

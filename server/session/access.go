@@ -31,8 +31,8 @@ type Access interface {
 	Recheck(Caller) error
 	// Attribute returns a context in which the audit log attributes changes to the client at addr.
 	Attribute(ctx context.Context, addr string) context.Context
-	// Open opens a session with the privileges of the caller in ctx. close ends the session. It
-	// takes the last query's error and returns the error to send to the client.
+	// Open opens a session with the privileges of the caller in ctx. The returned function ends the
+	// session. It takes the last query's error and returns the error to send to the client.
 	Open(ctx context.Context) (s *engine.Session, close func(error) error, err error)
 	// Memory returns the process's memory budget, or nil if it has none.
 	Memory() *op.Memory

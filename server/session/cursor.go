@@ -39,7 +39,7 @@ type Cursor struct {
 	schema  types.Schema
 	hasRows bool
 
-	batches  chan connect.Batch // closed after ended is closed
+	batches  chan connect.Batch // closed after the ended channel is closed
 	consumed chan struct{}      // signals that the last batch is no longer needed
 	ended    chan struct{}      // closed once the fields below are set
 	err      error
@@ -63,7 +63,8 @@ type CursorOptions struct {
 	SplitText bool
 }
 
-// StartCursor calls run in a new goroutine, passing it a handler that feeds the returned cursor.
+// StartCursor calls the run function in a new goroutine, passing it a handler that feeds the
+// returned cursor.
 func StartCursor(ctx context.Context, options CursorOptions, run func(context.Context, engine.Handler) error) *Cursor {
 	c := &Cursor{
 		options: options, started: make(chan struct{}), ended: make(chan struct{}),
@@ -176,7 +177,7 @@ func (c *Cursor) Cancel(cause error) { c.cancel(cause) }
 // Canceled returns the cancellation cause, or nil if the statement was not canceled.
 func (c *Cursor) Canceled() error { return context.Cause(c.ctx) }
 
-// CancelWith cancels the statement if ctx is done before stop is called.
+// CancelWith cancels the statement if ctx is done before the returned function is called.
 func (c *Cursor) CancelWith(ctx context.Context) (stop func() bool) {
 	return context.AfterFunc(ctx, func() { c.cancel(context.Cause(ctx)) })
 }

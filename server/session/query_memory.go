@@ -31,7 +31,7 @@ func Tokens(text string) iter.Seq[lexer.Token] {
 	}
 }
 
-// DefinitionMemory estimates the memory that a session retains after running script. This is the
+// DefinitionMemory estimates the memory that a session retains after running a script. This is the
 // size of the syntax tree if the script defines a name with LET or CREATE FUNCTION, and 0
 // otherwise.
 func DefinitionMemory(script string) int64 {
@@ -52,7 +52,8 @@ func DefinitionMemory(script string) int64 {
 // maxDefinitionWords is the number of words in CREATE OR REPLACE TEMP.
 const maxDefinitionWords = 4
 
-// isDefinition reports whether a statement that starts with words defines a name in the session.
+// isDefinition reports whether a statement that starts with the given words defines a name in the
+// session.
 func isDefinition(words []string) bool {
 	switch strings.Replace(strings.Join(words, " "), " OR REPLACE", "", 1) {
 	case "LET", "CREATE FUNCTION", "CREATE MACRO", "CREATE TEMP", "CREATE TEMPORARY":
@@ -61,8 +62,8 @@ func isDefinition(words []string) bool {
 	return false
 }
 
-// UploadMemory returns the memory to reserve for an upload of size bytes, or of unknown size if
-// size is -1. The cluster client buffers a whole block so that it can retry sending it.
+// UploadMemory returns the memory to reserve for an upload of the given size, which is -1 if
+// unknown. The cluster client buffers a whole block so that it can retry sending it.
 func UploadMemory(size int64) int64 {
 	const blockBytes = 16 << 20
 	if size < 0 {

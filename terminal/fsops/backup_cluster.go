@@ -61,7 +61,7 @@ type savedJob struct {
 }
 
 // saveCluster writes the cluster's settings, tokens and jobs to the backup directory. Only admins
-// can read tokens. For other roles, it omits the tokens and calls notice.
+// can read tokens. For other roles, it omits the tokens and calls the notice function.
 func saveCluster(ctx context.Context, c *client.Client, dir string, made time.Time, notice func(string)) error {
 	saved := clusterBackup{Format: clusterBackupFormat, Made: made.UTC(), Settings: map[string]string{}}
 	resp, err := c.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Settings{Settings: &api.Nothing{}}})

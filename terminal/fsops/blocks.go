@@ -62,7 +62,7 @@ func (f *Ops) Locate(ctx context.Context, args []string) error {
 	})
 }
 
-// eachBlock calls visit for each block of the named file.
+// eachBlock calls the visit callback for each block of the named file.
 func (s *fileStore) eachBlock(ctx context.Context, name string, visit func(off int64, b namespace.Block)) error {
 	file, err := s.OpenFile(ctx, name)
 	if err != nil {
@@ -206,7 +206,8 @@ func (f *Ops) DiskUsage(ctx context.Context, args []string) error {
 // name. Directory names end with /.
 func (f *Ops) sizes(ctx context.Context, pattern string) error {
 	pattern = strings.TrimSuffix(pattern, "/")
-	list, err := f.find(ctx, escapeBraces.Replace(pattern)+"/**") // also matches everything that pattern matches
+	// this glob also matches everything that the original pattern matches
+	list, err := f.find(ctx, escapeBraces.Replace(pattern)+"/**")
 	if len(list) > 0 {
 		pattern = escapeBraces.Replace(pattern)
 	} else if err == nil && strings.Contains(pattern, "{") { // the braces are glob syntax, not part of a name

@@ -110,7 +110,7 @@ const parallelDownloads = 8
 type localCopy struct {
 	sdfs.FileInfo
 	path    string
-	replace bool // a file already exists at path
+	replace bool // a file already exists at the local path
 }
 
 // getDir copies the listed files of a stored directory into a local directory. Unreadable files are
@@ -165,7 +165,7 @@ func (f *Ops) getDir(ctx context.Context, s *sdfs.Store, name string, list []sdf
 	f.Out.Noticef("%s copied to %s", human.Count(copied.Load(), "file"), dir)
 	damaged = slices.DeleteFunc(damaged, func(e *sdfs.CorruptError) bool { return e == nil })
 	if len(damaged) > 0 {
-		f.Out.Noticef("the following files cannot be read and were skipped:")
+		f.Out.Noticef("the following files could not be read and were skipped:")
 	}
 	return f.showDamaged(damaged)
 }

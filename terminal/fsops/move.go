@@ -80,7 +80,7 @@ func (f *Ops) moveDir(ctx context.Context, s *fileStore, from, to string, list [
 	}
 	taken := map[string]bool{}
 	for _, info := range there {
-		taken[info.Name] = !strings.HasPrefix(info.Name, source) // files under source are being moved too
+		taken[info.Name] = !strings.HasPrefix(info.Name, source) // files under the source directory are being moved too
 	}
 	renamings := make([]sdfs.Renaming, len(list))
 	for i, info := range list {
@@ -178,7 +178,7 @@ func (f *Ops) listToRemove(ctx context.Context, s *sdfs.Store, name string) ([]s
 	if len(list) == 0 && err == nil && connect.HasPattern(name) {
 		pattern := name
 		if f.Recursive {
-			pattern = dirPrefix(name) + "**" // also matches everything that name matches
+			pattern = dirPrefix(name) + "**" // this glob also matches everything that the original name matches
 		}
 		list, err = places.FindInStore(ctx, s, pattern)
 	}

@@ -28,7 +28,7 @@ type fileStore struct {
 // localNode is the name of the embedded store's only node.
 const localNode = "local"
 
-// with opens the store, calls run, and closes the store.
+// with opens the store, calls the given function, and closes the store.
 func (f *Ops) with(ctx context.Context, run func(context.Context, *fileStore) error) (err error) {
 	if f.Cluster != nil {
 		return f.withCluster(ctx, run)
@@ -87,8 +87,8 @@ func embeddedNode(text string) error {
 	return nil
 }
 
-// Complete returns the file names that start with word, for shell completion. It returns nil on
-// error. If withDirectories is set, it also returns the next directory level of each name.
+// Complete returns the file names that start with the given word, for shell completion. It returns
+// nil on error. If withDirectories is set, it also returns the next directory level of each name.
 func (f *Ops) Complete(ctx context.Context, word string, withDirectories bool) []string {
 	var list []sdfs.FileInfo
 	var err error

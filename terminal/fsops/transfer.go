@@ -51,8 +51,8 @@ func (f *Ops) Append(ctx context.Context, args []string) error {
 	})
 }
 
-// truncatedFileError returns an error if fewer than size bytes were read from a local file. size is
-// -1 for a pipe.
+// truncatedFileError returns an error if fewer than size bytes were read from a local file. The
+// size is -1 for a pipe.
 func truncatedFileError(name string, got, size int64) error {
 	if got >= size {
 		return nil
@@ -103,7 +103,8 @@ func (c *counter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// input opens a local file, or standard input if path is "-". size is -1 if it is unknown.
+// input opens a local file, or standard input if path is "-". The returned size is -1 if it is
+// unknown.
 func (f *Ops) input(path string) (in io.ReadCloser, size int64, err error) {
 	if path == "-" {
 		return io.NopCloser(f.In), -1, nil
@@ -127,7 +128,7 @@ type sectionCloser struct {
 	io.Closer
 }
 
-// transfer copies in to out until EOF or until ctx is done.
+// transfer copies the input to the output until EOF or until ctx is done.
 func transfer(ctx context.Context, out io.Writer, in io.Reader, line *progress.Transfer) error {
 	buf := make([]byte, transferBytes)
 	for {
@@ -214,7 +215,7 @@ func downloadTo(ctx context.Context, in *sdfs.File, to string, mode connect.Writ
 }
 
 // source returns the store to read from. With --from, that store reads only one node's replicas.
-// The caller must call done.
+// The caller must call the returned function.
 func (f *Ops) source(ctx context.Context, s *fileStore) (from *sdfs.Store, done func(), err error) {
 	switch {
 	case f.From == "":
@@ -256,7 +257,7 @@ func (f *Ops) catFile(ctx context.Context, s *sdfs.Store, name string) error {
 	return download(ctx, in, f.Out, line)
 }
 
-// download copies an open stored file to out.
+// download copies an open stored file to the given writer.
 func download(ctx context.Context, in *sdfs.File, out io.Writer, line *progress.Transfer) error {
 	return in.CopyTo(ctx, func(p []byte) error {
 		_, err := out.Write(p)

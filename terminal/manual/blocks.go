@@ -78,7 +78,8 @@ func (r *reader) next() {
 
 func (r *reader) add(b block) { r.blocks = append(r.blocks, b) }
 
-// take consumes lines as long as belongs returns true, and returns them. The caller owns the slice.
+// take consumes lines as long as the given predicate returns true, and returns them. The caller
+// owns the slice.
 func (r *reader) take(belongs func(i int, line string) bool) []string {
 	n := 0
 	for n < len(r.lines) && belongs(n, r.lines[n]) {

@@ -34,7 +34,8 @@ const (
 	Term      Kind = "term" // a glossary entry
 )
 
-// kindOrder is the order in which topics are listed, and concatenated if they share a name.
+// kindOrder is the order in which topics are listed. Topics that share a name are concatenated in
+// the same order.
 var kindOrder = []Kind{
 	Page, Verb, Statement, Feature, Recipe, Section, Task, Error, Internals, Setting, Command, Category, Function, Term,
 }
@@ -43,7 +44,7 @@ var kindOrder = []Kind{
 type Topic struct {
 	Name  string   // display name, such as FILTER, substring or memory_limit
 	Title string   // one-line description
-	Kind  Kind     // if several topics share the name, the kind of the first
+	Kind  Kind     // if several topics share the name, this is the kind of the first
 	Also  []string // other names that find the topic
 	text  string
 }
@@ -130,8 +131,8 @@ func Find(name string) (Topic, error) {
 	return t, nil
 }
 
-// withUniquePrefix returns the topics of the only name that starts with words. A single word is not
-// enough to match.
+// withUniquePrefix returns the topics for a name if it is the only name that starts with the given
+// words. A single word is not enough to match.
 func (b *topicIndex) withUniquePrefix(words string) (at []int) {
 	if !strings.Contains(words, " ") {
 		return nil
@@ -162,7 +163,7 @@ func normalizeName(name string) string {
 const maxSuggestions = 4
 
 // suggestNames returns names that the user may have meant: first the closest spelling, then names
-// that contain word as a whole word, then names that contain it as a substring.
+// that contain the input as a whole word, then names that contain it as a substring.
 func (b *topicIndex) suggestNames(word string) []string {
 	var found []string
 	add := func(name string) {

@@ -74,7 +74,7 @@ func (r *reader) code(text string, s style) span {
 	return span{text, s | coded}
 }
 
-// emphasis parses text that is enclosed in mark, with no spaces next to the marks.
+// emphasis parses text that is enclosed in the given mark, with no spaces next to the marks.
 func (r *reader) emphasis(text, mark string, s style) (int, []span) {
 	inner := textUntilMark(text[len(mark):], mark)
 	n := len(inner) + 2*len(mark)

@@ -91,7 +91,8 @@ func tableTopics(kind Kind, page string) []Topic {
 // commands returns a topic for each prompt command, made of its row in the table of commands and
 // the paragraphs that mention it.
 func commands(page string) []Topic {
-	table := regexp.MustCompile("(?m)^\\| `(\\\\[^` ]+)([^`]*)` \\| (.*) \\|$") // | `\d [FILE]` | … |
+	// matches a table row such as | `\d [FILE]` | … |
+	table := regexp.MustCompile("(?m)^\\| `(\\\\[^` ]+)([^`]*)` \\| (.*) \\|$")
 	var list []Topic
 	for _, row := range table.FindAllStringSubmatch(page, -1) {
 		name, description := row[1], row[3]

@@ -88,7 +88,7 @@ func relevance(t Topic, words []string) float64 {
 		case inText == 0:
 			return 0
 		}
-		score += inText / (inText + 0.5 + float64(len(text))/200) // saturates, as in BM25
+		score += inText / (inText + 0.5 + float64(len(text))/200) // the score saturates, as in BM25
 	}
 	if len(words) > 1 && countPhrase(text, words) > 0 {
 		score += 2 * float64(len(words))

@@ -31,9 +31,9 @@ const redrawInterval = 200 * time.Millisecond
 // eraseLine is the escape sequence that erases the current line.
 const eraseLine = "\r\x1b[K"
 
-// Show redraws the result of text on w until Close is called. A single background goroutine calls
-// text with the available width, or 0 if that is unknown, and truncates longer results. Nothing is
-// written to w after Close returns.
+// Show redraws a status line on w until Close is called. A single background goroutine gets the
+// line by calling the text function with the available width, or 0 if that is unknown. Longer lines
+// are truncated. Nothing is written to w after Close returns.
 func Show(w io.Writer, o Options, text func(maxWidth int) string) *Line {
 	l := &Line{w: w, o: o, text: text, stop: make(chan struct{})}
 	l.ended.Go(l.run)
@@ -45,7 +45,7 @@ func (l *Line) run() {
 	defer first.Stop()
 	select {
 	case <-l.stop:
-		return // never shown
+		return // the line was never shown
 	case <-first.C:
 	}
 	t := time.NewTicker(redrawInterval)

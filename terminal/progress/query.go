@@ -12,7 +12,7 @@ import (
 type Query struct {
 	Elapsed     time.Duration
 	Waiting     bool  // waiting for cluster slots
-	Rows, Bytes int64 // read so far
+	Rows, Bytes int64 // amounts read so far
 	Done, Total int64 // input bytes processed and in total; Total is -1 if unknown
 	Sorting     int64 // total rows to sort
 	Sorted      int64 // rows sorted so far

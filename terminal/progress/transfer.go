@@ -19,8 +19,8 @@ type Transfer struct {
 	done  atomic.Int64
 }
 
-// Start shows a progress line on w until Close is called. total is the expected number of bytes, or
-// -1 if it is unknown.
+// Start shows a progress line on w until Close is called. The total argument is the expected number
+// of bytes, or -1 if it is unknown.
 func Start(w io.Writer, what string, total int64) *Transfer {
 	t := &Transfer{what: what, begin: time.Now()}
 	t.total.Store(total)

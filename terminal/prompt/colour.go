@@ -65,7 +65,8 @@ func Colour(text string) []editor.Span {
 	return spans
 }
 
-// style returns the style of t. called reports whether a parenthesis immediately follows t.
+// style returns the style of t. The called argument specifies whether a parenthesis immediately
+// follows t.
 func style(t lexer.Token, called bool) string {
 	switch t.Type {
 	case lex.Comment:

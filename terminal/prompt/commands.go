@@ -40,7 +40,7 @@ func commands() []promptCommand {
 	}
 }
 
-// command runs the backslash command named word.
+// command runs the backslash command with the given name.
 func (s *Shell) command(ctx context.Context, word, argument string) error {
 	all := commands()
 	names := make([]string, len(all))

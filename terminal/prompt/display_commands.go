@@ -17,7 +17,7 @@ import (
 // format implements \format, which shows or changes the output format.
 func (s *Shell) format(_ context.Context, argument string) error {
 	if argument == "" {
-		fmt.Fprintf(s.cfg.Err, "output format is %s; the formats are %s\n",
+		fmt.Fprintf(s.cfg.Err, "output format is %s; available formats: %s\n",
 			s.display.Format, strings.Join(render.Names(), ", "))
 		return nil
 	}

@@ -15,7 +15,7 @@ type output struct {
 	used bool   // results have been written to the file
 }
 
-// take calls run with its results directed to the file.
+// take calls the given function with results redirected to the file.
 func (o *output) take(v Display, run func(Display) error) error {
 	mode := connect.Replace
 	if o.used {

@@ -23,7 +23,7 @@ type PipedScript struct {
 	name   string
 	chunks chan chunk
 	text   []byte         // input not yet returned in a part
-	at     lexer.Position // position of text in the script
+	at     lexer.Position // position of the remaining text in the script
 	finder partFinder
 	last   bool // the pipe has reached EOF
 }
@@ -41,8 +41,9 @@ const (
 	maxUnfinished = 256 << 20 // maximum size of an unterminated statement
 )
 
-// ReadPipe returns a PipedScript that reads from in. If commands is set, lines that start with \
-// are treated as commands. Reading stops when ctx is done, and any blocked read is abandoned.
+// ReadPipe returns a PipedScript for the given input. If the commands argument is true, lines that
+// start with \ are treated as commands. Reading stops when ctx is done, and any blocked read is
+// abandoned.
 func ReadPipe(ctx context.Context, name string, in *os.File, commands bool) *PipedScript {
 	p := &PipedScript{
 		name: name, chunks: make(chan chunk), at: beginOf(name),
@@ -187,7 +188,8 @@ type partFinder struct {
 func (f *partFinder) cut(n int) { f.scanned, f.begin = max(0, f.scanned-n), max(0, f.begin-n) }
 
 // find returns the length of the complete statements and commands at the start of text, or 0 if
-// there are none. If last is set, no more input will arrive and all of text is considered complete.
+// there are none. If the last argument is true, no more input will arrive and all of text is
+// considered complete.
 func (f *partFinder) find(text []byte, last bool) (end int) {
 	if last {
 		return len(text)

@@ -8,8 +8,9 @@ import (
 	"io"
 )
 
-// Lines runs the prompt without the line editor, reading plain lines. idle receives a value for
-// each Ctrl-C pressed while no statement is running, which discards the unfinished input.
+// Lines runs the prompt without the line editor, reading plain lines. The idle channel receives a
+// value for each Ctrl-C pressed while no statement is running. Such a Ctrl-C discards the
+// unfinished input.
 func (s *Shell) Lines(ctx context.Context, idle <-chan struct{}) error {
 	if err := s.start(ctx); err != nil {
 		return withoutQuit(err)
@@ -58,7 +59,7 @@ func (s *Shell) Lines(ctx context.Context, idle <-chan struct{}) error {
 	}
 }
 
-// readLines reads one line for each value received on next.
+// readLines reads one line for each value received on the given channel.
 func readLines(in io.Reader, next <-chan struct{}, lines chan<- string, ended chan<- error) {
 	r := bufio.NewReader(in)
 	for range next {

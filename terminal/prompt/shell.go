@@ -28,10 +28,10 @@ type Config struct {
 	// Handler returns the handler that prints the results of one input.
 	Handler func(Display) engine.Handler
 	// Interrupt returns a context for one input. The context is canceled by Ctrl-C or by calling
-	// done.
+	// the returned function.
 	Interrupt func(context.Context) (ctx context.Context, done func())
-	// Aside records that a child process controls the terminal and also receives Ctrl-C, until done
-	// is called.
+	// Aside records that a child process controls the terminal and also receives Ctrl-C, until the
+	// returned function is called.
 	Aside func() (done func())
 	// Size returns the size of the screen.
 	Size func() (columns, lines int)
@@ -66,7 +66,7 @@ type Shell struct {
 	out          output // set by \o
 	screenFormat string // format to restore when \o is turned off
 	last         string // the last statements, for \watch
-	open         string // the unfinished statement, while a command entered within it runs
+	open         string // the unfinished statement, saved while a command typed in the middle of it runs
 	edited       string // the text returned by \e
 	depth        int    // nesting depth of \i
 }
@@ -163,8 +163,8 @@ func withoutQuit(err error) error {
 	return err
 }
 
-// enter runs the text entered at the prompt. If a command follows an unfinished statement, enter
-// runs the command and returns the statement for further editing.
+// enter runs the text entered at the prompt. If a command follows an unfinished statement, it runs
+// the command and returns the statement for further editing.
 func (s *Shell) enter(ctx context.Context, text string) (rest string, err error) {
 	before, last := split(text)
 	defer func() {

@@ -97,7 +97,7 @@ func (b *box) rule(left, middle, right string) {
 	b.w.print(left + strings.Join(parts, middle) + right + "\n")
 }
 
-// line draws one line of cells. The string omitted is drawn in place of omitted columns.
+// line draws one line of cells. The given placeholder string is drawn in place of omitted columns.
 func (b *box) line(at func(column int) (cell, style), omitted string) {
 	var sb strings.Builder
 	for i, column := range b.layout.shown {

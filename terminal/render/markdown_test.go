@@ -43,7 +43,7 @@ func TestMarkdownIsText(t *testing.T) {
 	}
 }
 
-// TestScreen checks that control characters are replaced wherever the input is split between
+// TestScreen checks that control characters are replaced no matter where the input is split between
 // writes.
 func TestScreen(t *testing.T) {
 	const in, want = "a\x1b[31mé\u202e\u0085\tb\r\n\xff", "a·[31mé··\tb·\n\ufffd"

@@ -27,8 +27,8 @@ func (p *pagedTable) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// page starts a pager, if one is available, and sends the full table to it. t then renders only the
-// shortened table that stays on the screen after the pager exits.
+// page starts a pager, if one is available, and sends the full table to it. The receiver then
+// renders only the shortened table that stays on the screen after the pager exits.
 func (t *table) page() {
 	t.asked = true
 	to := t.o.Page()

@@ -21,7 +21,7 @@ type record struct {
 	w     *output
 	o     Options
 	names []string
-	left  int // width of the names
+	left  int // width of the column of names
 }
 
 func newRecord(w *output, schema types.Schema, o Options) *record {

@@ -49,7 +49,7 @@ type table struct {
 	asked   bool        // Page has been called
 	pages   *pagedTable // receives the full table; nil if not paging
 	rows    int64
-	held    [][]cell // unwritten rows; the first rows of a shortened table
+	held    [][]cell // rows not yet written, or the first rows of a shortened table
 	tail    [][]cell // the last rows of a shortened table
 }
 

@@ -211,7 +211,7 @@ func TestManyRows(t *testing.T) {
 	}
 }
 
-// pager is a fake pager that records the table, or declines it if refuse is set.
+// pager is a fake pager that records the table, or declines it if its refuse field is set.
 type pager struct {
 	bytes.Buffer
 	refuse bool

@@ -16,8 +16,8 @@ func Clean(text string) string {
 // wrapIndent is the indentation of continuation lines.
 const wrapIndent = "      "
 
-// Wrap breaks lines wider than columns at spaces and indents the continuation lines. If columns is
-// 0, it returns text unchanged.
+// Wrap breaks lines that are wider than the given number of columns at spaces, and indents the
+// continuation lines. If that number is 0, it returns the text unchanged.
 func Wrap(text string, columns int) string {
 	if columns <= 2*len(wrapIndent) {
 		return text
@@ -42,9 +42,9 @@ func Wrap(text string, columns int) string {
 // lines start at the left margin instead.
 const leastColumn = 24
 
-// Plan writes a query plan to w, wrapping lines wider than columns at spaces. Continuation lines
-// are aligned under the operator, to the right of the statistics and tree branches. If columns is
-// 0, lines are not wrapped.
+// Plan writes a query plan to w. Lines that are wider than the given number of columns are wrapped
+// at spaces. Continuation lines are aligned under the operator, to the right of the statistics and
+// tree branches. If the number of columns is 0, lines are not wrapped.
 func Plan(w io.Writer, text string, columns int) error {
 	if columns > 0 {
 		var sb strings.Builder

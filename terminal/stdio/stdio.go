@@ -30,8 +30,8 @@ func IsTerminal(stream any) bool {
 // SupportsDrawing reports whether the environment allows colors and redrawing lines.
 func SupportsDrawing() bool { return os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb" }
 
-// ScreenSize returns the terminal size of stream. If that is unavailable, it uses $COLUMNS and
-// $LINES, which default to 80 and 24.
+// ScreenSize returns the terminal size of the given stream. If that is unavailable, it uses
+// $COLUMNS and $LINES, which default to 80 and 24.
 func ScreenSize(stream any) (columns, lines int) {
 	if f, ok := stream.(*os.File); ok {
 		if w, h, err := term.GetSize(int(f.Fd())); err == nil && w > 0 {

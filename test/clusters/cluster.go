@@ -80,7 +80,7 @@ type Server struct {
 	node    *node.Node // nil while the server is not running
 	gate    *gate
 	exitErr error          // fatal error that made the server exit
-	killed  sync.WaitGroup // kills in progress; a restart waits for their locks
+	killed  sync.WaitGroup // kills in progress; a restart waits until they release their locks
 }
 
 // New starts n servers and waits until all of them are ready and the cluster has the expected
@@ -159,8 +159,8 @@ func (s *Server) TryStart() error {
 	return nil
 }
 
-// SetLoops sets the function that creates each server's loop for continuous jobs. It must be called
-// before the first job is created.
+// SetLoops sets the factory for each server's continuous job loop. It must be called before the
+// first job is created.
 func (c *Cluster) SetLoops(of func(*Server) continuousjobs.LoopFunc) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -269,7 +269,7 @@ func (s *Server) HangDisk() { s.gate.hang() }
 // LogOnDisk makes subsequent Raft log writes fail with ENOSPC whenever the disk is full.
 func (s *Server) LogOnDisk() { s.logOnDisk.Store(true) }
 
-// SlowLog limits subsequent Raft log writes to rate bytes per second.
+// SlowLog limits subsequent Raft log writes to the given rate in bytes per second.
 func (s *Server) SlowLog(rate int64) { s.logRate.Store(rate) }
 
 // logDisk applies the simulated disk's rate limit and capacity to a Raft log write.
@@ -331,8 +331,8 @@ func (c *Cluster) WaitReady() {
 	})
 }
 
-// WaitUntil polls ok until it returns true and returns the simulated time that elapsed. It fails
-// the test after timeout.
+// WaitUntil polls the condition until it is true, and returns the simulated time that elapsed. It
+// fails the test after the timeout.
 func (c *Cluster) WaitUntil(what string, timeout time.Duration, ok func() bool) time.Duration {
 	c.t.Helper()
 	began := time.Now()

@@ -50,14 +50,14 @@ func long(t *testing.T) {
 	}
 }
 
-// five runs test on a five-server cluster.
+// five runs the given test on a five-server cluster.
 func five(t *testing.T, test func(t *testing.T, c *Cluster)) {
 	t.Helper()
 	servers(t, 5, test)
 }
 
-// servers runs test on a cluster of n servers. A test that simulates hours should use as few
-// servers as possible, because heartbeats dominate its cost.
+// servers runs the given test on a cluster of n servers. A test that simulates hours should use as
+// few servers as possible, because heartbeats dominate its cost.
 func servers(t *testing.T, n int, test func(t *testing.T, c *Cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/memnet"
 )
 
-// first returns a client on host h that tries the given server before the others. The client is
-// configured like the one in the rainsql binary.
+// first returns a client that runs on host h and tries the given server before the others. The
+// client is configured like the one in the rainsql binary.
 func (c *Cluster) first(h *memnet.Host, server int, others ...int) *client.Client {
 	cfg := client.Config{RetryTimeout: 10 * time.Second, Dialer: wire.Dialer{Net: network{h.Process()}.Dial}}
 	for _, i := range append([]int{server}, others...) {
@@ -39,8 +39,8 @@ func (c *Cluster) apart() (leader int, others []int) {
 	return leader, others
 }
 
-// isolate blocks traffic between a server and its peers. If hears is true, only its outgoing
-// traffic is blocked. Clients can still reach every server.
+// isolate blocks traffic between a server and its peers. If the hears argument is true, only its
+// outgoing traffic is blocked. Clients can still reach every server.
 func (c *Cluster) isolate(lost int, hears bool) {
 	for _, s := range c.Servers {
 		if s != c.Servers[lost] {

@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// skipHours skips a test that waits for leases to expire if the race detector is enabled. Other
-// tests cover the remaining code paths under the race detector.
+// skipHours skips the test if the race detector is enabled. It is for tests that wait for leases to
+// expire. Other tests cover the remaining code paths under the race detector.
 func skipHours(t *testing.T) {
 	t.Helper()
 	if race.Enabled {

@@ -22,8 +22,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// asking starts a query through cl, which may be configured with several servers, and returns a
-// channel that receives its error.
+// asking starts a query through cl and returns a channel that receives the query's error. The
+// client may be configured with several servers.
 func asking(c *Cluster, cl *client.Client, ctx context.Context, src string, h engine.Handler) <-chan error {
 	passTime()
 	ch := make(chan error, 1)
@@ -75,9 +75,9 @@ func last(t *testing.T, cl *client.Client) *api.JobInfo {
 	return list[len(list)-1]
 }
 
-// untilAlive waits until gossip shows the started server and all other servers as alive to each
-// other. This can happen after the server reports ready. Until then, a job may get no slots on the
-// server or may need a second attempt.
+// untilAlive waits until gossip shows that the newly started server and all other servers see each
+// other as alive. This can happen after the server reports ready. Until then, a job may get no
+// slots on the server or may need a second attempt.
 func (c *Cluster) untilAlive(started *Server) {
 	c.t.Helper()
 	nodes := &api.ReadRequest{Local: true, What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}}

@@ -53,7 +53,7 @@ func alone(ctx context.Context, cl *client.Client, src string, h engine.Handler)
 func tee(t *testing.T, c *Cluster) (gateway *Server, cl *client.Client, done <-chan error) {
 	t.Helper()
 	numbers(t, c)
-	gateway = c.Servers[0] // gets the task if all servers have equal capacity
+	gateway = c.Servers[0] // this server gets the task if all servers have equal capacity
 	gateway.Kill()
 	gateway.Start()
 	c.WaitReady()

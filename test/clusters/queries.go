@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// Queries starts a cluster of n servers in a synctest bubble. It calls test with the cluster's file
-// store and an engine configuration that runs queries on the cluster.
+// Queries starts a cluster of n servers in a synctest bubble. It calls the test function with the
+// cluster's file store and an engine configuration that runs queries on the cluster.
 func Queries(t *testing.T, n int, test func(t *testing.T, s *sdfs.Store, cfg engine.Config)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

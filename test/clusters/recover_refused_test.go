@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// refuses checks that starting the server with --recover fails with an error that contains why.
+// refuses checks that starting the server with --recover fails with an error that contains the
+// given reason.
 func (s *Server) refuses(why string) {
 	s.c.t.Helper()
 	s.recovers = true

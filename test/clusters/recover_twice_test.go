@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/files"
 )
 
-// TestRecoveredTwice loses the only voter of two servers and recovers the other server. If the
-// cluster loses its majority again, --recover must have no effect until the record of the first
+// TestRecoveredTwice loses the only voter in a two-server cluster and recovers the other server. If
+// the cluster loses its majority again, --recover must have no effect until the record of the first
 // recovery is removed. Otherwise, a forgotten flag would split the cluster when all servers
 // restart.
 func TestRecoveredTwice(t *testing.T) {

@@ -145,7 +145,7 @@ func TestFullAlone(t *testing.T) {
 	})
 }
 
-// one runs test on a single-server cluster.
+// one runs the given test on a single-server cluster.
 func one(t *testing.T, test func(t *testing.T, c *Cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

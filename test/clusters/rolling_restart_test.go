@@ -38,7 +38,7 @@ func newLoad(t *testing.T) *load {
 	return &load{t: t, over: make(chan struct{}), slowest: map[string]time.Duration{}, done: map[string]int{}}
 }
 
-// repeat calls do in a loop until the load is stopped. Any error fails the test.
+// repeat calls the given function in a loop until the load is stopped. Any error fails the test.
 func (l *load) repeat(what string, do func(n int) error) {
 	l.work.Go(func() {
 		for n := 0; ; n++ {

@@ -51,7 +51,7 @@ func TestSmallQuery(t *testing.T) {
 				time.Sleep(time.Second) // avoid staying in phase with any timer
 				began := time.Now()
 				(<-ask(t, c, i, 3, sumQuery)).want(t, sumAnswer, "")
-				// opens its files right after the previous query ends
+				// this query opens its files right after the previous query ends
 				(<-ask(t, c, i, 3, sumQuery)).want(t, sumAnswer, "")
 				if took := time.Since(began); took > 20*time.Millisecond {
 					t.Errorf("by way of %s it took %v", s.Name, took)

@@ -10,9 +10,9 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/memnet"
 )
 
-// TestOnlyVoterComesBack loses the only voter of two servers and recovers the other server. When
-// the old voter returns, it has a quorum by itself. It must still exit before accepting a change,
-// even if it discovers the recovered server only later.
+// TestOnlyVoterComesBack loses the only voter in a two-server cluster and recovers the other
+// server. When the old voter returns, it has a quorum by itself. It must still exit before
+// accepting a change, even if it discovers the recovered server only later.
 func TestOnlyVoterComesBack(t *testing.T) {
 	for _, meetsLater := range []bool{false, true} {
 		three(t, func(t *testing.T, c *Cluster) {

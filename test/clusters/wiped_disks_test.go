@@ -34,7 +34,7 @@ func followers(c *Cluster) []*Server {
 	return list
 }
 
-// three runs test on a three-server cluster.
+// three runs the given test on a three-server cluster.
 func three(t *testing.T, test func(t *testing.T, c *Cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -135,9 +135,10 @@ func TestWipedDiskIsANewNode(t *testing.T) {
 	})
 }
 
-// skipMoves skips a test that changes server addresses if the race detector is enabled. The raft
-// package reads a peer's ID without a lock while it writes the new address (hashicorp/raft#681 and
-// #471, not fixed in any release). The race is harmless because the ID does not change.
+// skipMoves skips the test if the race detector is enabled. It is for tests that change server
+// addresses. The raft package reads a peer's ID without a lock while it writes the new address
+// (hashicorp/raft#681 and #471, not fixed in any release). The race is harmless because the ID does
+// not change.
 func skipMoves(t *testing.T) {
 	t.Helper()
 	if race.Enabled {

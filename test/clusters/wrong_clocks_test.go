@@ -12,9 +12,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestWrongClocks moves one of three clocks an hour forward and another an hour back under load,
-// regardless of which server leads. No acknowledged append may be lost or duplicated, a slow write
-// must keep its blocks, and unreferenced blocks must still be deleted.
+// TestWrongClocks runs three servers under load and moves one clock an hour forward and another an
+// hour back, regardless of which server leads. No acknowledged append may be lost or duplicated, a
+// slow write must keep its blocks, and unreferenced blocks must still be deleted.
 func TestWrongClocks(t *testing.T) {
 	servers(t, 3, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client(0))

@@ -90,7 +90,7 @@ func run() (err error) {
 	}
 	fmt.Println("seed", *seed)
 	recycle.OverwriteFreed = true
-	debug.SetGCPercent(400) // many small queries, so collect less often
+	debug.SetGCPercent(400) // there are many small queries, so collect garbage less often
 	o := both.Options{Queries: *n, Duration: *duration, Seed: *seed, All: *all, MaxDiffs: *maxDiffs, Out: os.Stdout}
 	o.Features, o.Without, o.Pass, o.Brief = split(*features), split(*without), split(*pass), *brief
 	o.Workers = *workers

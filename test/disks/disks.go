@@ -8,7 +8,7 @@
 // Any unsynced change can be lost independently of the others. Each directory change is kept or
 // lost on its own. Each 4 KB page, or sometimes each sector, can revert to any contents that it has
 // had since the last Sync, or to zeros beyond the synced size. Data that a failed Sync did not
-// write stays in memory, but later syncs do not write it either unless it is modified again.
+// write stays in memory, and later syncs skip it unless it is modified again.
 package disks
 
 import (
@@ -157,7 +157,7 @@ func (d *Disk) FlipBit(name string, bit int64) error {
 }
 
 // do assigns a number to an operation, calls the hook, and applies the resulting fault. For a torn
-// write, it calls tear instead of run.
+// write, it calls the tear function instead of the run function.
 func (d *Disk) do(op Op, run func() error, tear func(n int) error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -37,7 +37,7 @@ func (d *Disk) Restart(keepUnsynced bool, seed uint64) *Disk {
 	return next
 }
 
-// copyTo copies the complete state of d to next, including unsynced changes.
+// copyTo copies the complete state of d to the next disk, including unsynced changes.
 func (d *Disk) copyTo(next *Disk) {
 	clones := map[*inode]*inode{}
 	clone := func(t tree) tree {
@@ -63,7 +63,7 @@ func (d *Disk) copyTo(next *Disk) {
 	}
 }
 
-// copyDurableTo copies to next the contents that survive a power failure.
+// copyDurableTo copies the contents that survive a power failure to the next disk.
 func (d *Disk) copyDurableTo(next *Disk, seed uint64) {
 	names := maps.Clone(d.durable)
 	rnd := rand.New(rand.NewPCG(seed, 0))
@@ -93,8 +93,8 @@ func (d *Disk) copyDurableTo(next *Disk, seed uint64) {
 }
 
 // afterPowerLoss returns the file as it is found after a power failure. If keepUnsynced is false,
-// all unsynced data is lost. Otherwise, the file can have any size, and each page or sector any
-// contents, that it has had since the last sync. The result is fully synced.
+// all unsynced data is lost. Otherwise, the file's size and each page or sector can revert to any
+// state that they have had since the last sync. The result is fully synced.
 func (n *inode) afterPowerLoss(rnd *rand.Rand, keepUnsynced bool) *inode {
 	size := n.synced
 	if keepUnsynced && rnd.IntN(2) == 0 {

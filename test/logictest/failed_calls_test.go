@@ -25,7 +25,7 @@ import (
 var errCall = errors.New("this call fails")
 
 // A failedCall injects one error into each run of a script. It fails the first call whose call
-// stack has not failed before.
+// stack has not been chosen in an earlier run.
 type failedCall struct {
 	mu     sync.Mutex
 	places map[[callersOfCall]uintptr]bool

@@ -14,8 +14,8 @@ var tableInFormats = []string{"./%s-*.parquet", "./%s-*.arrow", "./%s-*.jsonl", 
 
 var localCSV = regexp.MustCompile(`'\./([a-z]+)\.csv'`)
 
-// TestAnswersInOtherFormats runs the queries with results recorded from DuckDB on tables converted
-// to other formats. Each query uses one format.
+// TestAnswersInOtherFormats converts the tables to other formats and reruns the queries whose
+// results were recorded from DuckDB. Each query uses one format.
 func TestAnswersInOtherFormats(t *testing.T) {
 	blocks, err := read("testdata/random/sql.test")
 	if err != nil {

@@ -89,7 +89,7 @@ func refCell(v any) string {
 }
 
 // refKeys assigns a number to each row's key. Equal keys get the same number, and NULL equals NULL.
-// The whole result reports for each row whether its key is free of NULLs.
+// The second result reports for each row whether its key is free of NULLs.
 func refKeys(cols []int, tables ...[]refRow) (keys [][]int, whole [][]bool) {
 	numbers := map[string]int{}
 	for _, rows := range tables {
@@ -149,7 +149,7 @@ func (r *reference) groups() map[int][]refRow {
 	return groups
 }
 
-// each expands template once for each key column, replacing % with the column name, and joins the
+// each expands a template once for each key column, replacing % with the column name, and joins the
 // results with sep.
 func (r *reference) each(template, sep string) string {
 	var list []string

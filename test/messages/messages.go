@@ -51,8 +51,8 @@ var damagedValues = []any{
 	[]any{map[string]any{"x": nil}},
 }
 
-// eachDamage calls do for each variant of message[0] in which one part is removed, replaced, or
-// given an extra field.
+// eachDamage calls the given function for each variant of message[0] in which one part is removed,
+// replaced, or given an extra field.
 func eachDamage(message []any, do func(where string)) {
 	var visit func(where string, get func() any, set func(any))
 	visit = func(where string, get func() any, set func(any)) {

@@ -14,7 +14,7 @@ type Listener struct {
 	end   context.CancelFunc
 }
 
-// New returns a listener whose connections appear to come from the IP address peer.
+// New returns a listener whose connections appear to come from the given IP address.
 func New(peer string) *Listener {
 	l := &Listener{peer: peer, conns: make(chan net.Conn)}
 	l.done, l.end = context.WithCancel(context.Background())

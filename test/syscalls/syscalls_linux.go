@@ -60,9 +60,9 @@ type response struct {
 	continues uint32
 }
 
-// Run calls run in a new goroutine and calls fail before each of its file system calls. A nonzero
-// result makes the system call fail with that error. The argument n numbers the calls, starting at
-// 1. Syncs are skipped, because tests do not need them.
+// Run executes the run function in a new goroutine and calls the fail callback before each of its
+// file system calls. A nonzero result makes the system call fail with that error. The argument n
+// numbers the calls, starting at 1. Syncs are skipped, because tests do not need them.
 func Run(t testing.TB, fail func(n int, name string) syscall.Errno, run func()) {
 	t.Helper()
 	type started struct {
@@ -99,7 +99,7 @@ func Run(t testing.TB, fail func(n int, name string) syscall.Errno, run func()) 
 	}
 }
 
-// RunWithoutSync calls run in a goroutine in which fsync and fdatasync do nothing.
+// RunWithoutSync calls the given function in a goroutine in which fsync and fdatasync do nothing.
 func RunWithoutSync(t testing.TB, run func()) {
 	t.Helper()
 	failed := make(chan error)
@@ -172,7 +172,7 @@ func install(flags uintptr, code []unix.SockFilter) (listener int, err error) {
 	return int(fd), nil
 }
 
-// answer responds to seccomp notifications until the write end of the pipe ended is closed.
+// answer responds to seccomp notifications until the write end of the given pipe is closed.
 func answer(listener int, ended *os.File, fail func(int, string) syscall.Errno) error {
 	ready := []unix.PollFd{{Fd: int32(listener), Events: unix.POLLIN}, {Fd: int32(ended.Fd())}}
 	for n := 0; ; {
@@ -199,7 +199,7 @@ func answer(listener int, ended *os.File, fail func(int, string) syscall.Errno) 
 		switch {
 		case errno != 0:
 			reply.errno = -int32(errno)
-			if name == "close" { // close releases the descriptor even if it fails
+			if name == "close" { // the close system call releases the descriptor even if it fails
 				_ = unix.Close(int(asked.arguments[0]))
 			}
 		case name != "sync":

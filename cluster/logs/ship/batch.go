@@ -48,7 +48,7 @@ func (l *setShipper) nextBatch(ctx context.Context) (*batch, error) {
 	b := &batch{files: map[string][]byte{}}
 	now := time.Now()
 	l.waiting = false
-	logs := map[string]bool{} // logs with an unfinished file, whose later files must wait
+	logs := map[string]bool{} // logs that have an unfinished file; their later files must wait
 	for _, src := range l.sources {
 		if b.isFull() {
 			break

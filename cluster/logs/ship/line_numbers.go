@@ -44,8 +44,8 @@ func (l *setShipper) logPath(f follow.File, at logPosition) string {
 	return own
 }
 
-// Timeout and polling interval for a new file that waits for older files of its log to finish. The
-// wait is needed because compressed files and partial last lines are listed late.
+// Timeout and polling interval used while a new file waits for the older files of its log to be
+// shipped. The wait is needed because compressed files and partial last lines are listed late.
 const (
 	maxNumberWait      = 10 * time.Second
 	numberPollInterval = 100 * time.Millisecond
@@ -85,8 +85,8 @@ const (
 
 // lastNumber returns the highest line number that the store has for a log, or 0 if it has no lines.
 // The last row of each file normally has the highest number. Earlier releases restarted the
-// numbering after each rotation, so if restarted is set, all rows are scanned, or an upper bound is
-// returned for a very large log.
+// numbering after each rotation, so all rows are scanned if the restarted flag is set. For a very
+// large log, an upper bound is returned instead.
 func lastNumber(ctx context.Context, store *sdfs.Store, dir string, restarted bool) (last int64, err error) {
 	files, err := store.List(ctx, dir+"*")
 	if err != nil {
@@ -117,8 +117,8 @@ func lastNumber(ctx context.Context, store *sdfs.Store, dir string, restarted bo
 	return last, nil
 }
 
-// highestNumber returns the highest line number among the rows of a file that start after offset
-// from, or among all rows if from is 0. It returns 0 if there are no such rows.
+// highestNumber returns the highest line number among the rows of a file that start after the given
+// offset, or among all rows if the offset is 0. It returns 0 if there are no such rows.
 func highestNumber(ctx context.Context, store *sdfs.Store, name string, from int64) (highest int64, err error) {
 	f, err := store.OpenFile(ctx, name)
 	if err != nil {
@@ -126,7 +126,7 @@ func highestNumber(ctx context.Context, store *sdfs.Store, name string, from int
 	}
 	defer f.Close() //nolint:errcheck // only read
 	in := bufio.NewReaderSize(io.NewSectionReader(f, from, f.Size()-from), tailBytes)
-	for begins := from == 0; ; { // at other offsets, skip the partial first row
+	for begins := from == 0; ; { // at a nonzero offset, skip the partial first row
 		part, err := in.ReadSlice('\n')
 		if begins {
 			highest = max(highest, lineNumber(part))

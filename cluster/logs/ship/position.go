@@ -24,8 +24,8 @@ type position struct {
 	Keep    Retention // lets other servers clean up if this server is lost
 	Follow  follow.State
 	Logs    map[uint64]logPosition // keyed by follow.File.ID
-	// Numbers maps each log path to its last line number. Earlier releases did not record these,
-	// and -1 means that the number must be read from the store.
+	// Numbers maps each log path to its last line number. Earlier releases did not record these
+	// numbers. A value of -1 means that the number must be read from the store.
 	Numbers map[string]int64
 }
 
@@ -110,8 +110,8 @@ func (l *setShipper) addPosition(b *batch) error {
 }
 
 // commit atomically commits the pending batch and its position. After an error, the batch stays
-// pending and may or may not have been committed, which the next call determines. errOtherShipper
-// means that the batch can never be committed.
+// pending, and the next call determines whether it was committed. errOtherShipper means that the
+// batch can never be committed.
 func (l *setShipper) commit(ctx context.Context) error {
 	b, store := l.pending, l.shipper.cfg.Files
 	if b.mayBeCommitted {

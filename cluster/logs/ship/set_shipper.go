@@ -18,8 +18,8 @@ import (
 	"github.com/rainsql/rainsql/internal/human"
 )
 
-// setShipper ships the files of one set. Except for backlog, its fields are used only by its own
-// goroutine.
+// setShipper ships the files of one set. Except for the backlog field, its fields are used only by
+// its own goroutine.
 type setShipper struct {
 	shipper *Shipper
 	index   int // index into Config.Sets
@@ -31,7 +31,7 @@ type setShipper struct {
 	position position
 	version  uint64 // version of the position file
 	sources  []*source
-	// sizes of destination files by name; a key for a log's directory marks its sizes as loaded
+	// sizes of destination files by name; a log's directory is also a key once its sizes are loaded
 	sizes   map[string]int64
 	pending *batch // batch that may not be committed yet
 	waiting bool   // a source is waiting for something other than new lines
@@ -103,8 +103,8 @@ func (l *setShipper) resume(ctx context.Context) (bool, error) {
 	return err == nil, err
 }
 
-// pauseFactor is the ratio of idle time to work time after a full batch, which leaves the CPU to
-// queries. The pause never exceeds Config.Interval.
+// pauseFactor is the ratio of idle time to work time after a full batch, so that CPU time remains
+// available for queries. The pause never exceeds Config.Interval.
 const pauseFactor = 5
 
 // maxBusyWait is how long a batch yields to running queries, and busyPollInterval is how often it
@@ -137,8 +137,8 @@ func (l *setShipper) shipBatches(ctx context.Context) error {
 			_ = l.follower.Wait(ctx, wait) // the loop condition checks ctx
 			continue
 		}
-		// each batch rewrites the position, which is large for thousands of files, so limit it to 1
-		// MB/s
+		// limit position writes to 1 MB/s; each batch rewrites the position, which is large with
+		// thousands of files
 		full, position := l.pending.isFull(), time.Duration(len(l.pending.position))
 		switch err := l.commit(ctx); {
 		case errors.Is(err, errOtherShipper):

@@ -29,8 +29,8 @@ type source struct {
 	long []byte // holds a line that exceeds the reader's buffer
 }
 
-// open positions s.text at the next line. For a compressed file, unpacked is the number of
-// decompressed bytes to skip.
+// open positions s.text at the next line. For a compressed file, the unpacked argument is the
+// number of decompressed bytes to skip.
 func (s *source) open(unpacked int64) error {
 	if s.text != nil && compressionSuffix(s.file.Name) != "" {
 		return nil // continue where the last read stopped
@@ -61,7 +61,8 @@ func (s *source) open(unpacked int64) error {
 	return nil
 }
 
-// writtenAt estimates when the next lines were written, to complete timestamps that have no year.
+// writtenAt estimates when the next lines were written, so that a missing year in their timestamps
+// can be inferred.
 func (s *source) writtenAt(now time.Time) time.Time {
 	// after a rotation, this is a newer file with the same name
 	if info, err := os.Stat(s.file.Name); err == nil && info.ModTime().Before(now) {

@@ -11,7 +11,7 @@ import (
 )
 
 // JobInfos returns either one job in full, or all jobs in submission order. In a list, strings are
-// shortened to one line so that 2,000 jobs fit in a message. Epochs are listed only if query
+// shortened to one line so that 2,000 jobs fit in a message. Epochs are listed only if the request
 // selects a continuous job.
 func JobInfos(s *state.State, query *api.JobQuery) []*api.JobInfo {
 	if id := query.GetId(); id != 0 {

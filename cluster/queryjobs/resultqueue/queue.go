@@ -72,13 +72,13 @@ type storedFrame struct {
 // goroutine.
 type Queue struct {
 	space     *Space
-	onBlocked func(blocked bool) // called when Put blocks on the client and when it resumes
+	onBlocked func(blocked bool) // called when Put starts and stops waiting for the client
 
 	mu       sync.Mutex
 	changed  chan struct{} // closed at the next change
 	memory   []Frame
 	bytes    int64         // total size of the frames in memory
-	stored   []storedFrame // spilled frames, all later than those in memory
+	stored   []storedFrame // spilled frames, which all follow those in memory
 	file     *os.File
 	end      int64 // size of the file
 	diskLost bool  // spilling failed, so Put now waits for the client
@@ -125,7 +125,7 @@ func (q *Queue) Put(ctx context.Context, f Frame) error {
 }
 
 // tryPut appends a frame if there is space. Otherwise, it returns a channel that is closed at the
-// next change, and the time until spilling is allowed, which is 0 if spilling is not possible.
+// next change, and the time until spilling is allowed (0 if spilling is not possible).
 func (q *Queue) tryPut(f Frame) (done bool, changed <-chan struct{}, patience time.Duration, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -21,7 +21,7 @@ func frameOf(n, size int) Frame {
 }
 
 // TestStoppedReader checks that unread rows fill memory first and spill after a delay, and that Put
-// then blocks and reports it.
+// then blocks and reports that it is blocked.
 func TestStoppedReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		space := NewSpace(limits)

@@ -2,17 +2,17 @@ package splits
 
 import "math/bits"
 
-// countAssignment assigns each split of a scan to a server that counts it in advance. When splits
-// are assigned out of order, a reader would otherwise wait a long time for the counts of earlier
-// splits that were skipped.
+// countAssignment assigns each split of a scan to a server, which counts the split's quotes and
+// lines in advance. When splits are assigned out of order, a reader would otherwise wait a long
+// time for the counts of earlier splits that were skipped.
 type countAssignment struct {
 	order    *splitOrder
 	server   []int // counting server for each split
 	assigned []int // per server, the end of the splits assigned so far
 }
 
-// splitsPerCounter is the number of consecutive splits with the same local servers that one server
-// counts. It equals the number of splits in a block.
+// splitsPerCounter is how many consecutive splits one server counts, provided that they are stored
+// on the same servers. It equals the number of splits in a block.
 const splitsPerCounter = 64
 
 func newCountAssignment(o *splitOrder) *countAssignment {

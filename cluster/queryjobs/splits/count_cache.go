@@ -9,13 +9,13 @@ import (
 	"github.com/rainsql/rainsql/internal/lru"
 )
 
-// CountCache caches the counts of file splits, so that each query does not have to recount them. It
-// is safe for concurrent use.
+// CountCache caches the quote and line counts of file splits, so that each query does not have to
+// recount them. It is safe for concurrent use.
 //
 // Storing counts with the blocks would not be enough, because a 64 MB block is read as 128 splits,
 // whose readers would still have to share their counts.
 type CountCache struct {
-	mu  sync.Mutex // makes put atomic
+	mu  sync.Mutex // makes the put method atomic
 	lru *lru.Cache[countKey, []connect.SplitCounts]
 }
 
@@ -43,7 +43,7 @@ func (t *CountCache) get(of countKey) []connect.SplitCounts {
 	return list
 }
 
-// put caches list, unless a longer list is already cached.
+// put caches a list of counts, unless a longer list is already cached.
 func (t *CountCache) put(of countKey, list []connect.SplitCounts) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -23,8 +23,8 @@ func TestTallies(t *testing.T) {
 		return list
 	}
 	from := int64(0) // offset at which the scan starts
-	// known runs a scan that publishes the counts of the first learn splits, and returns which
-	// splits already had counts.
+	// known runs a scan that publishes the counts of the given number of leading splits. It returns
+	// which splits already had counts.
 	known := func(generation uint64, name string, s dag.Scan, splits []connect.Split, learn int) (list []bool) {
 		g := &dag.Graph{
 			Inputs: []dag.Input{

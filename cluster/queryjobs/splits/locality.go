@@ -99,7 +99,7 @@ func localServersOfFile(
 	}
 }
 
-// windowSize returns the number of splits that a server searches for a local one.
+// windowSize returns the number of splits that a server examines when looking for a local one.
 func windowSize(splits []connect.Split) int {
 	var size int64
 	for _, s := range splits {

@@ -172,8 +172,9 @@ func (r *remoteCounts) Before(ctx context.Context, split int) (connect.SplitCoun
 	}
 }
 
-// sumKnown sums the locally known counts of the splits before split in the same file. If a count is
-// missing, known is false and at is the split whose sum must be requested.
+// sumKnown sums the locally known counts of all splits that precede the given split in the same
+// file. If a count is missing, it returns false and the index of the split whose sum must be
+// requested.
 func (r *remoteCounts) sumKnown(split int) (at int, sum connect.SplitCounts, known bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

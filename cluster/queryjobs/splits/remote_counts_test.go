@@ -30,7 +30,7 @@ func (a adder) Invoke(ctx context.Context, _ string, req, resp any, _ ...grpc.Ca
 
 // TestCountedHere uses four splits. The second was counted locally, which the splitter may not know
 // yet, and the third was not counted. A reader that needs the sum before the fourth must count the
-// third, and not recount the second.
+// third split without recounting the second.
 func TestCountedHere(t *testing.T) {
 	splits := make([]connect.Split, 4)
 	counts := task.NewSplitCoordinator(splits)

@@ -39,7 +39,7 @@ func (f replies) NewStream(context.Context, *grpc.StreamDesc, string, ...grpc.Ca
 }
 
 // remoteOf returns remote splits whose splitter is simulated by f. Errors that fail the tasks are
-// appended to failed, and background work runs in work.
+// appended to the failed slice, and the work argument tracks background goroutines.
 func remoteOf(t *testing.T, splits []connect.Split, work *sync.WaitGroup, failed *[]string, f replies) *remoteSplits {
 	host := PartHost{
 		Ctx: t.Context(), Self: state.ID{1}, EndedError: func() error { return errors.New("the part has ended") },
@@ -69,7 +69,7 @@ func TestFailedCalls(t *testing.T) {
 		want string
 	}{
 		{t.Context(), broken, "n2: broken"},
-		// not attributed to the server
+		// the error is not attributed to the server
 		{t.Context(), status.Error(codes.FailedPrecondition, "the file has changed"), "the file has changed"},
 		{ended, broken, "killed"},
 		{late, broken, "n2: broken"},
@@ -189,7 +189,7 @@ func TestBeforeRemote(t *testing.T) {
 	}
 	type answer struct{ quotes, upto int64 }
 	for name, tc := range map[string]struct {
-		counted []int // counted locally, with one quote and ten lines each
+		counted []int // splits counted locally, each with one quote and ten lines
 		before  int
 		answers []answer // the splitter's responses, in order
 		want    string

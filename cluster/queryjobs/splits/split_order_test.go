@@ -28,7 +28,7 @@ func (q *turns) Pop() any {
 // scanned is a simulated scan whose blocks are placed on random servers.
 type scanned struct {
 	splits, block, copies int
-	servers, of           int // number of servers that read, and total number
+	servers, of           int // number of reading servers, and total number of servers
 	window                int
 	slow                  float64 // slowdown factor of the first server
 }
@@ -51,8 +51,8 @@ func (s scanned) nearTo(rnd *rand.Rand) []uint64 {
 }
 
 // run simulates the scan, with each server taking roughly constant time per split. It returns the
-// fraction of splits read locally, the duration relative to the optimum, and the furthest that any
-// split was taken ahead of the first free split.
+// fraction of splits read locally, the duration relative to the optimum, and the maximum distance
+// between an assigned split and the first free split.
 func (s scanned) run(t *testing.T, rnd *rand.Rand) (local, length float64, lead int) {
 	t.Helper()
 	near := s.nearTo(rnd)
@@ -204,7 +204,7 @@ func TestCounters(t *testing.T) {
 				if at := o.takeNext(server); at >= 0 {
 					left--
 					if counts[at] == 0 {
-						counts[at]++ // counted by its reader
+						counts[at]++ // the split's reader counts it
 					}
 				}
 			}

@@ -168,13 +168,13 @@ type remoteSplits struct {
 
 	requestLock chan struct{} // semaphore held during a request
 	mu          sync.Mutex
-	leftover    task.TakenSplits // splits fetched for a task that ended in the meantime
+	leftover    task.TakenSplits // splits fetched for a task that has since ended
 	unreported  []int64          // finished splits not yet reported
 	exhausted   bool             // the splitter has no more splits
 }
 
-// NewRemoteSplits returns the splits of a scan whose splitter is on the server at conn. blame
-// attributes an error to that server.
+// NewRemoteSplits returns the splits of a scan whose splitter is on the server at conn. The blame
+// function attributes an error to that server.
 func NewRemoteSplits(
 	h PartHost, conn grpc.ClientConnInterface, name *api.ScanName, splits []connect.Split, blame func(error) error,
 ) task.Splits {

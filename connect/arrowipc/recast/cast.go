@@ -38,9 +38,9 @@ func CanCast(from, to types.Type) bool {
 	return from.IsTemporal() && to.IsTemporal()
 }
 
-// Cast converts a to another type through the text form of its values, like CAST in a query. If a
-// value cannot be converted, Cast returns an *Error that identifies the row. CanCast must be true
-// for the types.
+// Cast converts an array to another type through the text form of its values, like CAST in a query.
+// If a value cannot be converted, Cast returns an *Error that identifies the row. CanCast must be
+// true for the types.
 func Cast(mem memory.Allocator, a arrow.Array, from, to types.Type) (arrow.Array, error) {
 	switch {
 	case from.Equal(to):

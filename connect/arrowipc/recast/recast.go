@@ -162,7 +162,7 @@ func FormatTimesOfDay(mem memory.Allocator, a arrow.Array) arrow.Array {
 	})
 }
 
-// texts builds a STRING column by calling f to append the value of each non-NULL row of a.
+// texts builds a STRING column by calling f to append the value of each non-NULL row of the array.
 func texts(mem memory.Allocator, a arrow.Array, f func(dst []byte, i int) []byte) arrow.Array {
 	out := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, a.Len())
 	valid := vec.ValidityOf(a)

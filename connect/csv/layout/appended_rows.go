@@ -1,8 +1,8 @@
 package layout
 
-// FirstRow returns the fields and the end offset of the first row after the skipped lines. fields
-// is nil if the row does not end within text. last indicates that text extends to the end of the
-// file.
+// FirstRow returns the fields and the end offset of the first row after the skipped lines. The
+// fields are nil if the row does not end within the text. The last argument indicates that the text
+// extends to the end of the file.
 func (l *Layout) FirstRow(text []byte, last bool) (fields []string, end int) {
 	skipped := len(text) - len(skipLines(text, l.Skip))
 	l.eachRow(text[skipped:], last, func(r *row, _, next int) bool {

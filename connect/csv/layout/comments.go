@@ -32,9 +32,9 @@ func (r *row) couldBeRow(width int) bool {
 	return len(r.fields) == width || len(r.fields) > 1 && !r.isComment()
 }
 
-// findComments counts the comment lines above the table. inTable reports whether the table itself
-// contains comments, all of which are distinguishable from rows. In a single-column table they are
-// never distinguishable, so such lines are treated as rows.
+// findComments counts the comment lines above the table. It also reports whether the table itself
+// contains comments, provided that all of them are distinguishable from rows. In a single-column
+// table they are never distinguishable, so such lines are treated as rows.
 func (l *Layout) findComments(rows []numberedRow) (above int, inTable bool) {
 	width := l.widthBeside(rows)
 	plain := slices.IndexFunc(rows, func(r numberedRow) bool { return !r.mayBeComment() })

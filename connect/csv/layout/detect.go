@@ -12,14 +12,14 @@ import (
 const (
 	mostCompared = 16 << 10
 	mostRows     = 1000
-	mostFields   = 1 << 20 // total across those rows
+	mostFields   = 1 << 20 // maximum total number of fields in those rows
 )
 
 // sepLine is the prefix of the optional first line that Excel uses to declare the delimiter.
 var sepLine = []byte("sep=")
 
-// Detect infers the layout of a file from text, which is the start of the file in UTF-8. ok is
-// false if the first row does not end within text.
+// Detect infers the layout of a file from its leading text, which must be UTF-8. ok is false if the
+// first row does not end within the text.
 func Detect(text []byte, atEOF bool, g GivenLayout) (l Layout, ok bool) {
 	l = Layout{Encoding: UTF8, Delimiter: g.Delimiter, Quote: '"', Padded: g.Padded, Odd: g.Padded}
 	for _, c := range []struct{ to, from *byte }{{&l.Quote, g.Quote}, {&l.Escape, g.Escape}, {&l.Comment, g.Comment}} {

@@ -75,9 +75,9 @@ var (
 	markUTF16BE = []byte("\xFE\xFF")
 )
 
-// EncodingOf detects the encoding of a file from its first bytes. mark is the length of the byte
-// order mark. The result is Unknown if Windows-1252 is the only candidate but the text contains
-// bytes that are undefined in it.
+// EncodingOf detects the encoding of a file from its first bytes. It also returns the length of the
+// byte order mark. The result is Unknown if Windows-1252 is the only candidate but the text
+// contains bytes that are undefined in it.
 func EncodingOf(head []byte, atEOF bool) (e Encoding, mark int) {
 	switch {
 	case bytes.HasPrefix(head, markUTF8):
@@ -182,7 +182,7 @@ func HasPadding(text []byte) bool {
 }
 
 // decode appends src to dst, converted to UTF-8, and returns the number of bytes of src that it
-// consumed. An incomplete character at the end of src is not consumed unless last is set.
+// consumed. An incomplete character at the end of src is not consumed unless the last flag is set.
 func (e Encoding) decode(dst, src []byte, last bool) (_ []byte, took int) {
 	if e == UTF16LE || e == UTF16BE {
 		return e.decode16(dst, src, last)

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect/infer"
 )
 
-// isHeaderOfNamedRows reports whether head is the header of rows that have one extra field. The
-// extra field is either an unnamed column of row names or an empty field after a trailing
+// isHeaderOfNamedRows reports whether head is a header for rows that have one more field than it
+// does. The extra field is either an unnamed column of row names or an empty field after a trailing
 // delimiter.
 func isHeaderOfNamedRows(head numberedRow, rows []numberedRow) bool {
 	if len(rows) == 0 || len(head.fields) < 2 || len(rows[0].fields) != len(head.fields)+1 {
@@ -29,8 +29,8 @@ func isHeaderOfNamedRows(head numberedRow, rows []numberedRow) bool {
 }
 
 // isHeaderOfPaddedRows reports whether head is the header of rows that have more trailing
-// delimiters than it does. It must name every column that has values, and the first row must not be
-// a header itself.
+// delimiters than it does. The header must name every column that has values, and the first row
+// must not be a header itself.
 func isHeaderOfPaddedRows(head numberedRow, rows []numberedRow) bool {
 	named := slices.IndexFunc(head.fields, func(f []byte) bool { return len(f) == 0 })
 	if named < 0 {
@@ -164,7 +164,7 @@ func (l *Layout) isHeader(head numberedRow, rows []numberedRow, behindTitles boo
 	}
 	filled := head.countFilledFields()
 	switch {
-	case len(rows) == 0: // either a header without rows or a row without a header
+	case len(rows) == 0: // a single line could be a header without rows or a row without a header
 		return !slices.ContainsFunc(head.fields, func(f []byte) bool { return len(f) > 0 && f[0]-'0' <= 9 })
 	case empty:
 		return isName(head.fields[0]) && filled >= len(head.fields)-emptyColumns(columns)
@@ -221,15 +221,14 @@ func isYear(f []byte) bool {
 	return err == nil && len(f) == 4 && n >= 1800 && n <= 2100
 }
 
-// yearsBelow reports whether all values in column at are years.
+// yearsBelow reports whether all values in the given column are years.
 func yearsBelow(rows []numberedRow, at int) bool {
 	return !slices.ContainsFunc(rows, func(r numberedRow) bool {
 		return at < len(r.fields) && len(r.fields[at]) > 0 && !isYear(r.fields[at])
 	})
 }
 
-// noticeHeader adds a notice if the decision whether the first row is a header might surprise the
-// user.
+// noticeHeader adds a notice if the result of header detection might surprise the user.
 func (l *Layout) noticeHeader(rows []numberedRow) {
 	head, below := rows[0], rows[1:]
 	titles, _ := l.findPaddedTitles(rows)

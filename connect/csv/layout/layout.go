@@ -32,7 +32,7 @@ type Layout struct {
 	Fault   *connect.Error // set if the layout is ambiguous in a way that affects the rows
 	Odd     bool           // the text must be normalized before it can be read
 	Within  bool           // nonstandard syntax occurs in or below the header
-	Notices []string       // detection results that could have gone another way
+	Notices []string       // notices about detection results that were ambiguous
 }
 
 // GivenLayout holds the parts of the layout that the query specifies. They override detection.

@@ -59,8 +59,8 @@ func TestDetect(t *testing.T) {
 	}
 }
 
-// Titles that a spreadsheet has padded are skipped if the header below them is unambiguous.
-// Otherwise the first line stays the header, and a notice suggests the other reading.
+// Title rows that a spreadsheet has padded with delimiters are skipped if the header below them is
+// unambiguous. Otherwise the first line stays the header, and a notice suggests the other reading.
 func TestPaddedTitles(t *testing.T) {
 	for text, want := range map[string]struct{ skipped, suggested int }{
 		"Report,,\nid,name,kg\n1,Ann,5\n2,Bob,6\n":            {1, 0},
@@ -182,8 +182,8 @@ func TestEncodings(t *testing.T) {
 	}
 }
 
-// TestNamedEncodings decodes explicitly named encodings with reads that end at any byte. The inputs
-// were produced by Python's codecs.
+// TestNamedEncodings decodes text in explicitly named encodings, splitting the reads at every byte.
+// The inputs were produced by Python's codecs.
 func TestNamedEncodings(t *testing.T) {
 	known := map[string][2]string{
 		"windows-1250": {"\xA3\xF3\x64\x9F", "Łódź"},

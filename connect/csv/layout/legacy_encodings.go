@@ -14,7 +14,7 @@ import (
 const maxLegacyBytes = 2000
 
 // An encoding is considered certain if its share of common characters is at least sureShare and
-// exceeds that of the runner-up by at least sureMargin.
+// leads the runner-up by at least sureMargin.
 const (
 	sureShare  = 0.7
 	sureMargin = 0.12
@@ -34,8 +34,8 @@ func detectLegacy(text []byte) Encoding {
 	return EncodingByLetters(text)
 }
 
-// detectWide returns the multibyte encoding that yields the highest share of common characters,
-// that share, and its lead over the other multibyte encodings and Windows-1252.
+// detectWide returns the multibyte encoding that yields the highest share of common characters. It
+// also returns that share, and its lead over the other multibyte encodings and Windows-1252.
 func detectWide(text []byte) (best Encoding, most, lead float64) {
 	next := letterFrequency(text, Windows1252)
 	for _, e := range wide {

@@ -40,7 +40,7 @@ func (e *lineEnds) nextIsQuoted(c byte) bool {
 }
 
 // convert replaces each lone CR that ends a line with LF. A CR at the end of text may be part of a
-// CRLF, so it is replaced only if last is set.
+// CRLF, so it is replaced only if the last flag is set.
 func (e *lineEnds) convert(text []byte, last bool) {
 	for i, c := range text {
 		if !e.nextIsQuoted(c) && c == '\r' && (i+1 == len(text) && last || i+1 < len(text) && text[i+1] != '\n') {
@@ -69,8 +69,8 @@ func hasReturnLineEnds(text []byte) bool {
 	return alone > 0 && (others == 0 || haveEqualWidths(text))
 }
 
-// haveEqualWidths reports whether all lines contain the same number of some delimiter when CR is
-// also treated as a line ending.
+// haveEqualWidths reports whether all lines contain some delimiter the same number of times when CR
+// is also treated as a line ending.
 func haveEqualWidths(text []byte) bool {
 	for _, d := range []byte(",;\t|") {
 		var e lineEnds

@@ -10,8 +10,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// noticeLinesAbove adds a notice about the lines that were skipped in addition to those that the
-// skip option specifies.
+// noticeLinesAbove adds a notice if more lines were skipped than the skip option specifies.
 func (l *Layout) noticeLinesAbove(declared int) {
 	l.notice("skipped %s above the table; specify skip = %d to confirm, or skip = 0 to keep them",
 		lines(l.Skip-declared), l.Skip)
@@ -25,7 +24,7 @@ func lines(n int) string {
 }
 
 // countTitles returns the number of title rows, which precede the table and have fewer fields than
-// it.
+// its rows.
 func (l *Layout) countTitles(rows []numberedRow, g GivenLayout) int {
 	widths := map[int]int{}
 	for _, r := range rows {

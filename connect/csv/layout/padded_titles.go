@@ -13,9 +13,9 @@ import (
 // maxPaddedTitles is the maximum number of titles and empty rows above a header.
 const maxPaddedTitles = 20
 
-// findPaddedTitles returns the number of leading rows that may be titles that a spreadsheet has
-// padded with delimiters to the width of the table. Such rows have fewer values than the header
-// below them. If certain is false, the first row could also be a header with missing names.
+// findPaddedTitles returns the number of leading rows that may be titles, padded with delimiters to
+// the width of the table as spreadsheets do. Such rows have fewer values than the header below
+// them. If the certain result is false, the first row could also be a header with missing names.
 func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool) {
 	width, most := len(rows[0].fields), 0
 	for _, r := range rows {
@@ -24,7 +24,7 @@ func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool)
 	if width == 1 || rows[0].countFilledFields() == most {
 		return 0, false
 	}
-	widest := 0 // most filled fields in any earlier row
+	widest := 0 // largest number of non-empty fields in any earlier row
 	for i, r := range rows[:min(len(rows), maxPaddedTitles+1)] {
 		n, below := r.countFilledFields(), rows[i+1:]
 		if len(r.fields) > width {
@@ -90,8 +90,8 @@ func hasOnlyNames(r numberedRow) bool {
 	return !slices.ContainsFunc(r.fields, func(f []byte) bool { return len(f) > 0 && !couldBeName(f) })
 }
 
-// hasGaps reports whether r has empty fields between filled ones, as the merged cells of column
-// groups produce.
+// hasGaps reports whether r has empty fields between non-empty ones, which happens when merged
+// cells label groups of columns.
 func hasGaps(r numberedRow) bool {
 	first := slices.IndexFunc(r.fields, func(f []byte) bool { return len(f) > 0 })
 	return slices.ContainsFunc(r.fields[first:first+r.countFilledFields()], func(f []byte) bool { return len(f) == 0 })
@@ -102,8 +102,9 @@ const commonNames = " address author category city code comment company country 
 	"email id key " +
 	"label name note phone product region role state status title type url user value "
 
-// isTitleOfText decides between a title and a header with one name, above a table without typed
-// columns. "Staff list" and "Full name" look alike, so the next row must then look like a header.
+// isTitleOfText distinguishes a title from a header that has only one name, in a table without
+// typed columns. "Staff list" and "Full name" look alike, so in such cases the next row must look
+// like a header.
 func isTitleOfText(first, next numberedRow, below []numberedRow) bool {
 	if !slices.ContainsFunc(first.fields, func(f []byte) bool { return len(bytes.Fields(f)) > 1 }) {
 		return false

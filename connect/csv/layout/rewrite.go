@@ -34,7 +34,7 @@ type Rewriter struct {
 	err   error // error from src, returned after all earlier output
 
 	out   []byte
-	from  int // offset of the unread part of out
+	from  int // offset of the first unread byte in the output buffer
 	row   row
 	lines int64 // number of lines consumed
 	skip  int   // lines left to skip
@@ -155,8 +155,8 @@ func (w *Rewriter) next() bool {
 	return true
 }
 
-// open stops the rewriter with an unterminated-quote error. before is the part of the row that
-// precedes the quote.
+// open stops the rewriter with an unterminated-quote error. Its argument is the part of the row
+// that precedes the quote.
 func (w *Rewriter) open(before []byte) {
 	line := w.lines + int64(bytes.Count(before, newline)) + 1
 	w.fail(&connect.Error{
@@ -206,7 +206,7 @@ func needsQuotes(f []byte) bool {
 }
 
 // Text converts the start of a file, after any byte order mark, to the form that Detect expects:
-// UTF-8 with LF line endings. returns is true if the lines ended in a lone CR.
+// UTF-8 with LF line endings. It also reports whether the lines ended in a lone CR.
 func Text(head []byte, e Encoding, atEOF bool) (text []byte, returns bool) {
 	text = head
 	if e != UTF8 {

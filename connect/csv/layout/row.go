@@ -17,7 +17,7 @@ type row struct {
 }
 
 // add appends a field. It keeps at most one field more than the column limit, which is enough to
-// reject the row. That last field is empty only if all the extra fields are.
+// reject the row. That last field is empty only if all the extra fields are empty.
 func (r *row) add(field []byte, quoted bool) {
 	if len(r.fields) > scan.MaxColumns {
 		if len(field) > 0 {
@@ -41,8 +41,8 @@ func (r *row) countFilledFields() (n int) {
 }
 
 // parse parses the row that starts at i and returns the offset of the next row. ok is false if the
-// row may continue past the end of text. last indicates that text extends to the end of the file.
-// Lines end in LF or CRLF.
+// row may continue past the end of text. The last argument indicates that the text extends to the
+// end of the file. Lines end in LF or CRLF.
 func (l *Layout) parse(r *row, text []byte, i int, last bool) (next int, ok bool) {
 	*r = row{fields: r.fields[:0], quoted: r.quoted[:0], open: -1}
 	for {
@@ -114,8 +114,8 @@ func (l *Layout) fieldEnd(text []byte, i int) int {
 
 // quotedField parses the field whose opening quote is at i. If the field would span lines and its
 // closing quote is not at a valid field end, the opening quote is treated as a literal character
-// and closed is false. A stray quote inside a field that closes on the same line is also treated as
-// literal.
+// and the closed result is false. A stray quote inside a field that closes on the same line is also
+// treated as literal.
 func (l *Layout) quotedField(r *row, text []byte, i int, last bool) (field []byte, end int, closed, ok bool) {
 	start := i + 1
 	lines, copied, before := false, false, r.broken
@@ -169,7 +169,7 @@ func (l *Layout) quotedField(r *row, text []byte, i int, last bool) (field []byt
 // mostQuoted is the maximum distance to search for a closing quote.
 const mostQuoted = 16 << 20
 
-// endsField reports whether a field can end at i, which follows a closing quote.
+// endsField reports whether a field can end at offset i, just after a closing quote.
 func (l *Layout) endsField(text []byte, i int) bool {
 	if i < len(text) && isBlank(text[i]) && text[i] != l.Delimiter {
 		if i = l.skipSpaces(text, i); i >= len(text) || text[i] != l.Delimiter && text[i] != '\n' && text[i] != '\r' {

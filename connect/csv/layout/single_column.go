@@ -10,7 +10,7 @@ import (
 const None = Separator
 
 // isSingleColumn reports whether the text is a single column even though some values contain an
-// apparent delimiter. The first line, which is the column name, must not contain one.
+// apparent delimiter. The first line, which is the column name, must not contain that delimiter.
 func (l *Layout) isSingleColumn(rows []numberedRow, g GivenLayout) bool {
 	if g.Skip < 0 && g.Comment == nil {
 		lead, _ := l.findComments(rows)

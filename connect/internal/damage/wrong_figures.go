@@ -20,8 +20,8 @@ type Sample struct {
 }
 
 // CompareWrongFigures corrupts each integer in some small files in turn, and compares the results
-// of reading them with testdata/wrong_figures.txt. width is the size of an integer in bytes, either
-// 1 or 4.
+// of reading them with testdata/wrong_figures.txt. The width argument is the size of an integer in
+// bytes, either 1 or 4.
 //
 // The golden file lists each distinct error or wrong result, followed by the corruptions that cause
 // it, written as offset=value. An offset without a value applies to all values. If rewrite is set,

@@ -25,8 +25,8 @@ type Leaf struct {
 	Put    func(b array.Builder, raw any)
 }
 
-// leaf builds a Leaf from functions over a Go type. If want is nil, values are expected to be read
-// unchanged.
+// leaf builds a Leaf from functions over a Go type. If the want function is nil, values are
+// expected to be read unchanged.
 func leaf[T any](
 	dt arrow.DataType, t types.Type, gen func(r *rand.Rand) T, want func(T) any, put func(array.Builder, T),
 ) Leaf {
@@ -145,7 +145,7 @@ func timestamps(unit arrow.TimeUnit, nanos int64) Leaf {
 		if nanos >= 1000 {
 			return v * arrow.Timestamp(nanos/1000)
 		}
-		return (v - (v%1000+1000)%1000) / 1000 // round down; most leaves space for this
+		return (v - (v%1000+1000)%1000) / 1000 // round down; the generator's range leaves room for this
 	}
 	return leaf(&arrow.TimestampType{Unit: unit, TimeZone: "UTC"}, types.TIMESTAMP, gen, want, add[arrow.Timestamp])
 }

@@ -40,8 +40,8 @@ type Receiver struct {
 }
 
 // SendAndReceive makes each sender send a deterministic sequence of batches, and returns the rows
-// of each receiver in arrival order. Each receiver stops after wants rows. SendAndReceive returns
-// when all senders and receivers have finished.
+// of each receiver in arrival order. The wants argument is the number of rows after which each
+// receiver stops. SendAndReceive returns when all senders and receivers have finished.
 func SendAndReceive(t *testing.T, mem memory.Allocator, senders []Sender, receivers []Receiver, wants int) [][]string {
 	t.Helper()
 	var tasks sync.WaitGroup
@@ -79,8 +79,8 @@ func SendAndReceive(t *testing.T, mem memory.Allocator, senders []Sender, receiv
 	return got
 }
 
-// send sends ascending numbers, disjoint from those of other producers, for each of the producer's
-// splits.
+// send sends ascending numbers for each of the producer's splits. No two producers send the same
+// number.
 func send(ctx context.Context, s Sender, mem memory.Allocator, producer, producers int) error {
 	rnd := rand.New(rand.NewPCG(1, uint64(producer)))
 	at := int64(0)

@@ -159,7 +159,8 @@ func (s *bufferSection) readChild(b *arrayBuilder, c *columnLayout, n int) error
 	return err
 }
 
-// readCodes reads a dictionary-encoded column, preceded by its dictionary if the frame includes it.
+// readCodes reads a dictionary-encoded column. If the frame includes the dictionary, it precedes
+// the codes.
 func (s *bufferSection) readCodes(b *arrayBuilder, codeBytes int) error {
 	slot, err := s.number(maxDictionaries - 1)
 	if err != nil {

@@ -104,7 +104,7 @@ func BenchmarkDecode(b *testing.B) {
 		b.Run(kind, func(b *testing.B) {
 			ts, batch := benchBatch(memory.DefaultAllocator, kind)
 			l := newLink(b, memory.DefaultAllocator, ts...)
-			first := l.received(b, Message{Kind: Batch, Batch: batch}) // includes the dictionary
+			first := l.received(b, Message{Kind: Batch, Batch: batch}) // the first frame includes the dictionary
 			if m, err := l.d.Decode(first); err != nil {
 				b.Fatal(err)
 			} else {

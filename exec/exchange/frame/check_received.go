@@ -15,7 +15,7 @@ import (
 func dictionaryError(slot int, what string) error { return fmt.Errorf("dictionary %d: %s", slot, what) }
 
 // readViews reads a column of views and validates every view, including those of NULLs. A view must
-// lie within its buffer and have a matching prefix, and an inline view must be padded with zeros.
+// be within its buffer and have a matching prefix, and an inline view must be padded with zeros.
 func (s *bufferSection) readViews(b *arrayBuilder) error {
 	named, err := s.number(maxTexts)
 	if err != nil {
@@ -105,8 +105,8 @@ func checkCodes(b *arrayBuilder, n uint32) error {
 	return nil
 }
 
-// greatestCode returns the maximum of codes. It uses four accumulators to shorten the dependency
-// chain.
+// greatestCode returns the largest of the codes. It uses four accumulators to shorten the
+// dependency chain.
 func greatestCode(codes []uint32) uint32 {
 	var a, b, c, d uint32
 	for ; len(codes) >= 4; codes = codes[4:] {

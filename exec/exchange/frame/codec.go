@@ -18,8 +18,8 @@ func init() { encoding.RegisterCodecV2(Codec{}) }
 // it copies once from gRPC's read buffers into an aligned buffer.
 //
 // SendMsg borrows the frame. The caller may release it when SendMsg returns, and its bytes stay
-// alive until they are written. RecvMsg fills either a frame created by New, freeing its previous
-// contents, or a ReceivedMessage, whose bytes stay in gRPC's buffers.
+// alive until they are written. RecvMsg fills either a frame created by New or a ReceivedMessage. A
+// frame's previous contents are freed, and a ReceivedMessage's bytes stay in gRPC's buffers.
 type Codec struct{}
 
 // Name implements encoding.CodecV2.

@@ -23,7 +23,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// The test service has one method, a stream of frames that the server passes to a handler.
+// The test service has one method. It receives a stream of frames, which the server passes to a
+// handler.
 const method = "/frames/Flow"
 
 var flow = &grpc.StreamDesc{StreamName: "Flow", ServerStreams: true, ClientStreams: true}

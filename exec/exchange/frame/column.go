@@ -34,9 +34,9 @@ type columnLayout struct {
 	name     string // for error messages
 	typ      types.Type
 	dt       arrow.DataType
-	dict     *arrow.DictionaryType // dictionary type, for the text layout
+	dict     *arrow.DictionaryType // dictionary type, for string columns
 	layout   layout
-	width    int // bytes per value, for the fixed layout
+	width    int // bytes per value, for fixed-width columns
 	utf8     bool
 	children []*columnLayout
 }
@@ -130,7 +130,7 @@ func (c *columnLayout) errorf(format string, args ...any) error {
 	return &columnError{c: c, err: fmt.Errorf(format, args...)}
 }
 
-// wrapError adds the column to err, unless err already identifies a column.
+// wrapError adds the column's identity to err, unless err already identifies a column.
 func (c *columnLayout) wrapError(err error) error {
 	var named *columnError
 	if errors.As(err, &named) {

@@ -58,7 +58,7 @@ func TestDamage(t *testing.T) {
 	one := []types.Type{types.INT}
 	txt, lst := []types.Type{types.STRING}, []types.Type{types.ListOf(types.INT)}
 	two := short("no") + short("yes")
-	// A dictionary with two inline values: no string buffers and no NULLs.
+	// This dictionary has two inline values, no string buffers and no NULLs.
 	dictionary := "\x00\x00" + "\x02\x00\x05" + "\x02\x20" + "\x00" + "\x00\x00\x00"
 	cut := func(b []byte, n int) []byte { return b[:len(b)-n] }
 	set := func(b []byte, at int, v ...byte) []byte { copy(b[at:], v); return b }

@@ -42,7 +42,7 @@ func (d *Decoder) Release() { d.dicts.release() }
 
 // Decode decodes a received frame, which it borrows. The caller owns the message's batch. The
 // batch's arrays keep the frame's memory alive, so the frame itself may be released immediately. A
-// batch that is retained for a long time for only a few of its rows should be compacted.
+// caller that keeps only a few rows of a batch for a long time should compact the batch.
 //
 // An error means that the frame is malformed. It identifies the problem, the column (counting from
 // 1) and the row (counting from 0). Decode allocates only array metadata and copies of the
@@ -173,7 +173,7 @@ func isZero(b []byte) bool {
 }
 
 // A bufferSection is a sequence of buffers, together with the string data that their views refer
-// to. It belongs to either a frame or a dictionary.
+// to. A section belongs to either a frame or a dictionary.
 type bufferSection struct {
 	*descriptionReader
 	from    *memory.Buffer

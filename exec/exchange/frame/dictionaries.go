@@ -33,8 +33,8 @@ type sentDictionary struct {
 }
 
 // find returns the entry for d's dictionary, or nil if the rows should be sent as views. A
-// dictionary is sent only once as many rows have used it as it has values. This costs at most twice
-// as much as the better choice in hindsight.
+// dictionary is not sent until the number of rows that have used it reaches its number of values.
+// This costs at most twice as much as the optimal choice.
 func (t *sentDictionaries) find(p *framePreparation, d *array.Dictionary) *sentDictionary {
 	values := d.Dictionary()
 	if d.Len() == 0 || values.Len() == 0 || countNulls(values) > 0 {

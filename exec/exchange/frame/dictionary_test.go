@@ -48,7 +48,7 @@ func dictionaryOf(b *op.Batch) arrow.Array {
 	return nil
 }
 
-// A dictionary shared by many batches is sent only with the first.
+// A dictionary shared by many batches is sent only with the first batch.
 func TestDictionaryOnce(t *testing.T) {
 	mem := checked(t)
 	l := newLink(t, mem, types.STRING)
@@ -75,7 +75,7 @@ func TestDictionaryOnce(t *testing.T) {
 	}
 }
 
-// Small batches over a large dictionary are sent as strings until the row count reaches the
+// Small batches that use a large dictionary are sent as strings until the row count reaches the
 // dictionary's size.
 func TestDictionaryWorth(t *testing.T) {
 	mem := checked(t)

@@ -34,7 +34,7 @@ type Frame struct {
 
 	pieces [][]byte // bytes of an encoded frame, in order
 	size   int
-	keep   []arrow.Array    // arrays that pieces point into
+	keep   []arrow.Array    // arrays that back the pieces
 	own    []*memory.Buffer // buffers allocated for this frame
 
 	body *memory.Buffer // bytes of a received frame
@@ -104,8 +104,8 @@ func (f *Frame) resize(n int) []byte {
 	return f.body.Bytes()
 }
 
-// grow extends a received frame by n bytes. all is the frame's final size. The capacity never
-// exceeds twice the number of bytes received.
+// grow extends a received frame by n bytes. The all argument is the frame's final size. The
+// capacity never exceeds twice the number of bytes received.
 func (f *Frame) grow(n, all int) []byte {
 	have := f.size
 	if need := have + n; need > f.body.Cap() {

@@ -75,8 +75,8 @@ func valuesOf(a arrow.Array) []any {
 	return out
 }
 
-// agreeInType checks that the declared types of nested columns match their children, which may be
-// dictionary-encoded.
+// agreeInType checks that the declared types of nested columns match the types of their children,
+// which may be dictionary-encoded.
 func agreeInType(t testing.TB, a arrow.Array) {
 	t.Helper()
 	inner := map[arrow.Array]arrow.DataType{}

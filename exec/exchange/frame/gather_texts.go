@@ -29,7 +29,7 @@ func (h *viewHeader) setPosition(buf, off int) { h[1] = uint64(uint32(buf)) | ui
 type textGatherer struct {
 	f     *Frame
 	all   []viewedMemory
-	at    map[*byte]int // index in all, by the buffer's start address
+	at    map[*byte]int // index in the all slice, keyed by the buffer's start address
 	views []viewColumn
 	sent  [][]byte
 }
@@ -39,14 +39,14 @@ type viewedMemory struct {
 	bytes  []byte
 	lo, hi int // bounds of the referenced bytes
 	need   int // referenced bytes, counting consecutive repeats once
-	number int // 1-based index in sent; 0 if the used bytes are copied instead
+	number int // 1-based index in the sent slice; 0 if the used bytes are copied instead
 }
 
 // viewColumn is a column of views.
 type viewColumn struct {
 	to    *preparedColumn
 	heads []viewHeader
-	from  []int32 // index in all for each of the column's buffers, or -1
+	from  []int32 // index in textGatherer.all for each of the column's buffers, or -1
 	named int     // number of referenced buffers
 	valid vec.Validity
 	dirty bool // some NULL rows have non-empty views
@@ -144,7 +144,7 @@ func (t *textGatherer) chooseSentBytes() error {
 }
 
 // rewriteViews makes a column's views refer to the data that is sent. Views that need no change are
-// sent without copying. It returns the number of bytes used in gathered.
+// sent without copying. It returns the number of bytes used in the gathered buffer.
 func (v *viewColumn) rewriteViews(t *textGatherer, gathered []byte, used int) int {
 	same := !v.dirty && len(v.from) <= 8+2*v.named && len(v.from) <= maxTexts
 	for _, i := range v.from {

@@ -59,7 +59,7 @@ type bufferPool struct{ pool sync.Pool }
 
 const (
 	pooledBytes = 16 << 10
-	unpooled    = 1 << 10 // smaller requests bypass the pool, or a peer could make us hold many full-size buffers
+	unpooled    = 1 << 10 // smaller requests bypass the pool, so that a peer cannot pin many full-size buffers
 )
 
 // Get implements mem.BufferPool.

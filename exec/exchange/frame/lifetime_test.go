@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestLifetimes releases a batch before its frame is sent, a received frame before its batch, and
-// the encoder and decoder before their outputs.
+// TestLifetimes releases objects early: a batch before its frame is sent, a received frame before
+// its batch, and the encoder and decoder before their outputs.
 func TestLifetimes(t *testing.T) {
 	mem := checked(t)
 	e, err := NewEncoder(mem, []types.Type{types.INT, types.STRING})

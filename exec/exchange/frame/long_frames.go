@@ -28,7 +28,7 @@ func Send(st interface{ SendMsg(m any) error }, f *Frame) error {
 	if err != nil {
 		return err
 	}
-	announced := New(nil) // has nothing to free
+	announced := New(nil) // this frame has nothing to free
 	announced.pieces, announced.size = [][]byte{head}, len(head)
 	if err := st.SendMsg(announced); err != nil {
 		return err

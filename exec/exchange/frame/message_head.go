@@ -18,7 +18,7 @@ const (
 	EndSplit                 // all rows of a split have been sent
 	Close                    // the producer has finished
 	Error                    // an error that ends the stream at a split
-	Credit                   // from a consumer: it has consumed this many messages
+	Credit                   // from a consumer: the number of messages that it has consumed
 	Enough                   // from a consumer: it wants no more rows
 
 	inPieces // header of a multi-message frame; see Send
@@ -53,9 +53,9 @@ const (
 type Message struct {
 	Consumer, Producer int // task numbers
 	Kind               Kind
-	Split              int       // for Batch, EndSplit and Error, the split or -1; for Credit, the amount
-	Batch              *op.Batch // for Batch; must not have a selection
-	Text               string    // for Error
+	Split              int       // the split (or -1) for Batch, EndSplit and Error; the amount for Credit
+	Batch              *op.Batch // set for Batch messages; must not have a selection
+	Text               string    // set for Error messages
 }
 
 // Layout of the frame header, whose fields are at fixed offsets.

@@ -61,7 +61,7 @@ func randomWhole(t testing.TB, r *rand.Rand, mem memory.Allocator, typ types.Typ
 	t.Helper()
 	nulls := vec.NewNulls(mem, n)
 	defer nulls.Release()
-	for most, i := r.IntN(3), 0; i < n; i++ { // no, some or mostly NULLs
+	for most, i := r.IntN(3), 0; i < n; i++ { // no NULLs, some NULLs or mostly NULLs
 		if r.IntN(4) < most {
 			nulls.Set(i)
 		}
@@ -137,7 +137,8 @@ func fill[T vec.FixedWidth](
 	return b.Finish()
 }
 
-// randomText returns views, plain strings, or dictionary codes over either.
+// randomText returns a column of views, of plain strings, or of dictionary codes whose dictionary
+// has either layout.
 func randomText(t testing.TB, r *rand.Rand, mem memory.Allocator, typ types.Type, n int, nulls *vec.Nulls) arrow.Array {
 	t.Helper()
 	word := func() []byte {

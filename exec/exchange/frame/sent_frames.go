@@ -12,7 +12,7 @@ import (
 type SentFrames struct {
 	mu     sync.Mutex
 	frames map[*Frame]bool
-	none   chan struct{} // closed when frames becomes empty; nil if there is no waiter
+	none   chan struct{} // closed when no frames remain; nil if there is no waiter
 }
 
 // Add starts tracking a frame. It must be called before the frame is sent.

@@ -11,8 +11,9 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// SplitBatch splits a batch without a selection into batches of at most about size bytes, or of a
-// single row. It does not copy data. Each batch is valid only until the next iteration.
+// SplitBatch splits a batch into smaller batches, each of which has roughly the given size in bytes
+// or less, or has a single row. The input must not have a selection. No data is copied. Each batch
+// is valid only until the next iteration.
 func SplitBatch(b *op.Batch, size int) iter.Seq[*op.Batch] {
 	return func(yield func(*op.Batch) bool) { splitBatch(b, size, yield) }
 }
@@ -41,8 +42,9 @@ func splitBatch(b *op.Batch, size int, yield func(*op.Batch) bool) bool {
 	return true
 }
 
-// estimateBytes estimates the encoded size of n rows of an array, starting at position from in its
-// buffers. It may count string data shared by several columns twice, and it ignores dictionaries.
+// estimateBytes estimates the encoded size of n rows of an array, starting at the given position in
+// its buffers. It may count string data shared by several columns twice, and it ignores
+// dictionaries.
 func estimateBytes(d arrow.ArrayData, from, n int) int {
 	if n == 0 {
 		return 0
@@ -82,7 +84,7 @@ func viewedBytes(d arrow.ArrayData, from, n int) int {
 			most += b.Len()
 		}
 	}
-	if most <= n { // negligible
+	if most <= n { // the size is negligible
 		return most
 	}
 	need := 0

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Splitting a random batch preserves its rows, and no part is much too large.
+// Splitting a random batch preserves its rows, and no part greatly exceeds the target size.
 func TestCut(t *testing.T) {
 	for seed := range uint64(200) {
 		mem := checked(t)

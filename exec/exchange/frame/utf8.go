@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/connect/arrowipc/recast"
 )
 
-// utf8State is the validity of an entire string buffer.
+// utf8State describes whether an entire string buffer is valid UTF-8.
 type utf8State uint8
 
 const (
@@ -63,8 +63,8 @@ func (t *receivedText) isValidUTF8(off, end int) bool {
 }
 
 // invalidBytes records the invalid UTF-8 in a buffer, with one bit per byte and a prefix count for
-// each group of eight words. A scan resynchronizes at every byte that can start a rune. The errors
-// found between two such bytes therefore do not depend on where the scan started.
+// each group of eight words. A UTF-8 scan resynchronizes at every byte that can start a rune. The
+// errors found between two such bytes therefore do not depend on where the scan started.
 type invalidBytes struct {
 	words []uint64
 	sums  []uint32

@@ -19,7 +19,7 @@ func TestUTF8(t *testing.T) {
 		for range 1 + r.IntN(60) {
 			k := len(scraps)
 			if round%2 == 0 {
-				k = 5 // only the valid fragments
+				k = 5 // use only the valid fragments
 			}
 			b = append(b, scraps[r.IntN(k)]...)
 		}

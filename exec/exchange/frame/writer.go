@@ -12,11 +12,11 @@ type frameWriter struct {
 	body  [][]byte
 	size  int    // size of the body
 	small []byte // copies of short buffers, and padding
-	done  int    // bytes of small already added to body
+	done  int    // bytes of the small buffer that were already added to the body
 }
 
-// smallPiece is the size up to which buffers are copied rather than referenced. The overhead of a
-// separate slice is about the cost of copying this many bytes.
+// smallPiece is the size up to which buffers are copied rather than referenced. A separate slice
+// costs about as much as copying this many bytes.
 const smallPiece = 1 << 10
 
 func (w *frameWriter) number(n int) { w.meta = binary.AppendUvarint(w.meta, uint64(n)) }
@@ -81,7 +81,8 @@ func (w *frameWriter) text(c *columnLayout, p *preparedColumn) {
 	case asCodesWithDict:
 		w.number(p.slot)
 		w.number(p.dict.n)
-		// The dictionary's size precedes its description, but is known only after it is written.
+		// The dictionary's size precedes its description, but is known only after the dictionary is
+		// written.
 		outer, at := w.meta, w.size
 		w.meta = nil
 		w.texts(p.dictTexts)

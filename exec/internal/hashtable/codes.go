@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// If all keys are dictionary-encoded, their codes are combined into one number per row, which is
-// less than the product of the dictionary sizes. When that product is small, a row is hashed only
+// If all keys are dictionary-encoded, their codes are combined into one number per row. That number
+// is less than the product of the dictionary sizes. When the product is small, a row is hashed only
 // if its combined code is new. The batches of a row group share their dictionaries, and therefore
 // their combined codes.
 
@@ -23,7 +23,8 @@ func (c *codeGroups) reset() {
 	c.values = nil
 }
 
-// groupsOfCodes returns the cache for the dictionaries of keys, resetting it if they have changed.
+// groupsOfCodes returns the cache for the dictionaries of the key columns, resetting it if the
+// dictionaries have changed.
 func (c *codeGroups) groupsOfCodes(keys []arrow.Array, size int) []uint32 {
 	same := len(c.values) == len(keys)
 	for i, k := range keys {
@@ -127,7 +128,7 @@ func (t *Table) groupNew(keys []arrow.Array, rows []int32, codes, groupOfCode []
 	return nil
 }
 
-// joinCodes combines the codes of one more key into out.
+// joinCodes folds the codes of one more key column into the combined codes.
 func joinCodes(out []uint32, d *array.Dictionary) {
 	codes, null, values := vec.Codes(d), vec.ValidityOf(d), uint32(d.Dictionary().Len())
 	if null.None() {

@@ -18,9 +18,9 @@ type denseKeyTable struct {
 	isInteger bool                    // the key is a single integer
 	sparse    sparseKeys              // used by a sealed table whose values are too far apart
 	low       int64                   // the smallest value that the array covers
-	groups    vec.ZeroedSlice[uint32] // group + 1 for NULL, then for each value; 0 if absent
+	groups    vec.ZeroedSlice[uint32] // group + 1, or 0 if absent; the first entry is for NULL
 	rows      int                     // rows seen so far
-	from      int64                   // from and to are the minimum and maximum seen so far
+	from      int64                   // the from and to fields are the minimum and maximum seen so far
 	to        int64
 }
 
@@ -109,8 +109,8 @@ func (d *denseKeyTable) growRange(mem memory.Allocator) {
 	d.low = low
 }
 
-// IntegerBounds returns the minimum and maximum of an integer column. from is greater than to if
-// all values are NULL. ok is false for other types.
+// IntegerBounds returns the minimum and maximum of an integer column. If all values are NULL, the
+// returned minimum is greater than the maximum. ok is false for other types.
 func IntegerBounds(a arrow.Array) (from, to int64, ok bool) {
 	null := vec.ValidityOf(a)
 	switch a.DataType().ID() {
@@ -180,7 +180,7 @@ func groupDense[T int8 | int16 | int32 | int64](t *Table, v []T, null vec.Validi
 	}
 }
 
-// addDense creates a group for a row at index at of the array.
+// addDense creates a group for a row and stores it at the given index of the array.
 func (t *Table) addDense(row int, at uint64) {
 	word, hash := uint64(0), vec.HashNull
 	if at > 0 {
@@ -192,7 +192,7 @@ func (t *Table) addDense(row int, at uint64) {
 	t.fresh = append(t.fresh, int32(row))
 }
 
-// find writes the group of each row, or NotFound, to out.
+// find writes the group of each row, or NotFound, to the out slice.
 func (d *denseKeyTable) find(a arrow.Array, out []int32) {
 	switch a.DataType().ID() {
 	case arrow.INT8:
@@ -206,8 +206,8 @@ func (d *denseKeyTable) find(a arrow.Array, out []int32) {
 	}
 }
 
-// findDense writes the group of each row to out. For an absent key it writes NotFound or Rejected,
-// which have the same 32-bit representation.
+// findDense writes the group of each row to the out slice. For an absent key it writes NotFound or
+// Rejected, which have the same 32-bit representation.
 func findDense[T int8 | int16 | int32 | int64, G int32 | uint32](d *denseKeyTable, v []T, null vec.Validity, out []G) {
 	if d.sparse.isEnabled() {
 		findSparse(&d.sparse, v, null, out)

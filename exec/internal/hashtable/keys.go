@@ -11,14 +11,15 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// groupKeys stores the information that key words lack, so that the key columns can be
-// reconstructed. It records which values are NULL. For types in which distinct values have the same
-// words (0.0 and -0.0, or a month and 30 days), it keeps the first value seen.
+// groupKeys stores the information that is lost when keys are converted to machine words, so that
+// the key columns can be reconstructed. It records which values are NULL. For types in which
+// distinct values have the same words (0.0 and -0.0, or a month and 30 days), it keeps the first
+// value seen.
 type groupKeys struct {
 	types []arrow.DataType // nil if the keys need not be reconstructed
 	nulls [][]uint32       // per column, the sorted groups whose value is NULL
 	first [][]arrow.Array  // per column, copies of the values if the words are lossy
-	kept  int64            // size of first in bytes
+	kept  int64            // size in bytes of the copied values
 }
 
 func (k *groupKeys) bytes() int64 {
@@ -29,8 +30,8 @@ func (k *groupKeys) bytes() int64 {
 	return n
 }
 
-// add records the keys of the rows that created new groups. next is the number of the first new
-// group.
+// add records the keys of the rows that created new groups. The next argument is the number of the
+// first new group.
 func (k *groupKeys) add(mem memory.Allocator, keys []arrow.Array, newRows []int32, next int) error {
 	if len(newRows) == 0 || k.types == nil {
 		return nil
@@ -76,7 +77,7 @@ func (k *groupKeys) reset() {
 	k.nulls, k.first, k.kept = nil, nil, 0
 }
 
-// PrepareKeys must be called between the last Insert and Keys.
+// PrepareKeys must be called after the last call to Insert and before Keys.
 func (t *Table) PrepareKeys() error {
 	k := &t.keys
 	for i, parts := range k.first {
@@ -117,7 +118,7 @@ func (t *Table) Keys(from, to int) []arrow.Array {
 	return out
 }
 
-// wordsOfType returns the number of key words per value.
+// wordsOfType returns the number of machine words that a value occupies in a key.
 func wordsOfType(dt arrow.DataType) int {
 	switch dt.ID() {
 	case arrow.BOOL, arrow.INT8, arrow.INT16, arrow.INT32, arrow.DATE32, arrow.INT64, arrow.TIMESTAMP, arrow.FLOAT32,
@@ -127,7 +128,7 @@ func wordsOfType(dt arrow.DataType) int {
 	return 2
 }
 
-// restoreColumn reconstructs a key column from the words at offset at.
+// restoreColumn reconstructs a key column from the words at the given offset.
 func (t *Table) restoreColumn(i int, dt arrow.DataType, at, from, to int, nulls vec.Nulls) arrow.Array {
 	word := func(g int) uint64 { return t.rows.row(uint32(from + g))[at] }
 	switch dt.ID() {

@@ -18,7 +18,7 @@ func (t *Table) FindOrInsert(keys []arrow.Array, n int, out []int32) error {
 	return nil
 }
 
-// Find writes the group of each of n rows to out, or NotFound. It adds no groups.
+// Find writes the group of each of n rows, or NotFound, to the out slice. It adds no groups.
 func (t *Table) Find(keys []arrow.Array, n int, out []int32) {
 	if t.Len() == 0 || n == 0 {
 		for i := range out[:n] {

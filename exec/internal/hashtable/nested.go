@@ -21,8 +21,8 @@ func encodeNested(a arrow.Array) *encodedNestedRows {
 	return &encodedNestedRows{write: encoderFor(a)}
 }
 
-// encode replaces the contents with rows [from, to), or fewer if they are long. It returns the
-// index after the last encoded row.
+// encode replaces the contents with the encodings of rows [from, to). It encodes fewer rows if they
+// are long. It returns the index after the last encoded row.
 func (r *encodedNestedRows) encode(from, to int, null vec.Validity) int {
 	r.first, r.buf, r.ends = from, r.buf[:0], r.ends[:0]
 	for i := from; i < to; i++ {
@@ -58,7 +58,7 @@ func (r *encodedNestedRows) words(dst []uint64, stride, from, to int) (long bool
 }
 
 // A valueEncoder appends the encoding of a value. The encoding is prefix-free within a type, and
-// two values have the same encoding exactly if they compare equal.
+// two values have the same encoding if and only if they compare equal.
 type valueEncoder func(dst []byte, i int) []byte
 
 // nullableEncoder returns an encoder for list elements or struct fields, which may be NULL.

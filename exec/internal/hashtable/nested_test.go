@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// List and struct values form the same key exactly if they compare equal.
+// List and struct values form the same key if and only if they compare equal.
 func TestNestedKeys(t *testing.T) {
 	pair := func(a, b types.Type) types.Type {
 		return types.StructOf(types.Field{Name: "a", Type: a}, types.Field{Name: "b", Type: b})

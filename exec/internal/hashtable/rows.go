@@ -25,7 +25,7 @@ func (r *groupRows) row(g uint32) []uint64 {
 	return r.blocks[g>>blockBits].V[int(g&(blockRows-1))*r.width:][:r.width]
 }
 
-// add appends a row that consists of hash followed by key.
+// add appends a row that consists of the hash followed by the key.
 func (r *groupRows) add(hash uint64, key []uint64) []uint64 {
 	if at := r.n >> blockBits; at == len(r.blocks) || at == 0 && len(r.blocks[0].V) < (r.n+1)*r.width {
 		r.addBlock()

@@ -14,8 +14,8 @@ import (
 // memory access.
 type sparseKeys struct {
 	low    int64
-	bits   vec.ZeroedSlice[uint64] // one bit per value, starting at low
-	before vec.ZeroedSlice[uint32] // number of set bits before each word of bits
+	bits   vec.ZeroedSlice[uint64] // one bit per value, starting at the lowest value
+	before vec.ZeroedSlice[uint32] // number of set bits before each word of the bitmap
 	groups vec.ZeroedSlice[uint32] // groups in key order
 }
 

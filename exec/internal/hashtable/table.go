@@ -77,7 +77,7 @@ func (t *Table) Bytes() int64 {
 	return n
 }
 
-// Insert writes the group of each of n rows to out, and adds a group for each new key.
+// Insert writes the group of each of n rows to the out slice, and adds a group for each new key.
 func (t *Table) Insert(keys []arrow.Array, n int, out []uint32) error {
 	if n == 0 {
 		return nil
@@ -98,7 +98,7 @@ func (t *Table) groupRows(keys []arrow.Array, n int, out []uint32) error {
 	before := t.Len()
 	t.keyWords.setColumns(keys)
 	if t.rows.width = 1 + t.width; t.rows.width == 3 {
-		t.rows.width = 4 // pad, or a third of the rows would span two cache lines
+		t.rows.width = 4 // pad the rows, or a third of them would span two cache lines
 	}
 	if t.dense.addKeys(t, keys, n) {
 		t.groupDense(keys[0], n, out)
@@ -166,8 +166,8 @@ func (t *Table) insertSlot(s groupSlot) {
 // overlaps the cache misses when the table is larger than the CPU cache.
 const prefetchedSlots = 64
 
-// findOrAddHashed looks up the groups of the keys from the last call to writeWords, which start at
-// row first, and creates groups for new keys.
+// findOrAddHashed looks up the groups of the keys from the last call to writeWords, and creates
+// groups for new keys. Those keys start at the given row.
 func (t *Table) findOrAddHashed(first int, hashes []uint64, out []uint32) error {
 	slots := t.slots.V
 	mask := uint64(len(slots) - 1)
@@ -179,7 +179,7 @@ func (t *Table) findOrAddHashed(first int, hashes []uint64, out []uint32) error 
 		for i, h := range some {
 			key := t.words[(from+i)*t.width:][:t.width]
 			s, at := seen[i], h>>32&mask
-			if s == 0 { // may have been filled since the prefetch
+			if s == 0 { // the slot may have been filled since the prefetch
 				s = slots[at]
 			}
 			for s != 0 && !(s.mayHaveHash(h) && t.isSameKey(t.rows.row(s.group()), key, h)) {

@@ -16,7 +16,7 @@ import (
 type keyWords struct {
 	columns []wordColumn
 	width   int  // words per key
-	long    bool // the last written rows include a long string
+	long    bool // the most recently converted rows include a long string
 	words   []uint64
 }
 

@@ -38,7 +38,7 @@ const (
 	MaxLevel = 5
 )
 
-// NewPartitions creates partitions backed by a new temporary file. level is the number of times
+// NewPartitions creates partitions backed by a new temporary file. The level is the number of times
 // that the rows have already been partitioned, at most MaxLevel. Each level uses different bits of
 // the hash.
 func NewPartitions(env *op.Env, account *op.Account, level int) (*Partitions, error) {
@@ -57,8 +57,8 @@ func partitionsIn(f *spill.File, env *op.Env, account *op.Account, level int) *P
 	return p
 }
 
-// WriteSibling returns partitions for rows of another schema, which fill adds. The new partitions
-// share p's file and hold no memory afterward, so they need not be closed.
+// WriteSibling returns partitions for rows of another schema. The fill callback adds the rows. The
+// new partitions share p's file and hold no memory afterward, so they need not be closed.
 func (p *Partitions) WriteSibling(fill func(*Partitions) error) (*Partitions, error) {
 	s := partitionsIn(p.file, p.env, p.account, p.level)
 	err := fill(s)
@@ -78,8 +78,8 @@ func (p *Partitions) PartitionOf(hash uint64) int {
 	return int(hash>>(28-partitionBits*p.level)) & (PartitionCount - 1)
 }
 
-// Add stores the selected rows of b for which wanted is true. keys and the argument of wanted are
-// indexed by selected row.
+// Add stores the selected rows of b for which the wanted function returns true. Both the key
+// columns and that function's argument are indexed by selected row.
 func (p *Partitions) Add(b *op.Batch, keys []arrow.Array, wanted func(i int) bool) error {
 	p.hashes = vec.Scratch(p.hashes, b.Len())
 	for i, k := range keys {
@@ -91,7 +91,7 @@ func (p *Partitions) Add(b *op.Batch, keys []arrow.Array, wanted func(i int) boo
 // Hashes returns the key hashes that the last Add computed. They are valid until the next Add.
 func (p *Partitions) Hashes() []uint64 { return p.hashes }
 
-// AddHashed is like Add for rows whose keys are already hashed.
+// AddHashed is like Add, but for rows whose keys are already hashed.
 func (p *Partitions) AddHashed(b *op.Batch, hashes []uint64, wanted func(i int) bool) error {
 	var rows [PartitionCount][]int32
 	for i, h := range hashes {
@@ -197,8 +197,8 @@ func (r *Sides) Close() error {
 	return errors.Join(r.Build.Close(), r.Probe.Close())
 }
 
-// Replay runs partition i through a new two-input operator, the build side (input 1) first, and
-// closes the operator.
+// Replay runs partition i through a new two-input operator and then closes the operator. The build
+// side (input 1) is pushed first.
 func (r *Sides) Replay(ctx context.Context, i int, o op.Operator, out *op.FlowTracker) (err error) {
 	defer func() { err = errors.Join(err, o.Close()) }()
 	if err := o.Open(ctx, r.Build.env); err != nil {

@@ -42,8 +42,8 @@ func sortPrefixesAfter(same int, a arrow.Array, o vec.SortOrder) func(row int32)
 	}
 }
 
-// ValuePrefixes is like Prefixes for ascending non-NULL values. It returns nil for a type without
-// prefixes.
+// ValuePrefixes is like Prefixes, but for ascending non-NULL values. It returns nil for a type
+// without prefixes.
 func ValuePrefixes(a arrow.Array) func(int) uint64 {
 	switch a.DataType().ID() {
 	case arrow.INT64, arrow.TIMESTAMP:

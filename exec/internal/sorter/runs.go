@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Runs is the disk part of an external merge sort: sorted runs in one temporary file.
+// Runs is the on-disk part of an external merge sort. It stores sorted runs in one temporary file.
 type Runs struct {
 	env     *op.Env
 	keys    []dag.SortKey
@@ -24,7 +24,8 @@ type Runs struct {
 	all     []sortedRun
 }
 
-// NewRuns returns an empty set of runs, ordered by keys. Bytes written are reported to account.
+// NewRuns returns an empty set of runs, ordered by the given keys. The number of bytes written is
+// reported to the account.
 func NewRuns(env *op.Env, account *op.Account, keys []dag.SortKey) Runs {
 	return Runs{env: env, keys: keys, account: account}
 }
@@ -40,8 +41,8 @@ const (
 	maxMergedRuns = 128       // maximum fan-in of a merge
 )
 
-// Add writes the given rows of cols as the next run. The rows must be in sort order, and bytes is
-// their total size.
+// Add writes the given rows of cols as the next run. The rows must be in sort order, and the bytes
+// argument is their total size.
 func (r *Runs) Add(cols []arrow.Array, rows []int32, bytes int64) error {
 	return r.Write(func(put func(*op.Batch) error) error {
 		src := &op.Batch{Cols: cols, Split: -1}
@@ -61,7 +62,7 @@ func (r *Runs) Add(cols []arrow.Array, rows []int32, bytes int64) error {
 	})
 }
 
-// Write writes the batches that fill passes to put as the next run. They must be in order.
+// Write writes a new run. The fill callback produces the batches, in sort order, by calling put.
 func (r *Runs) Write(fill func(put func(*op.Batch) error) error) (err error) {
 	if r.file == nil {
 		if r.file, err = spill.New(); err != nil {
@@ -108,7 +109,8 @@ func (r *Runs) mergeRuns(ctx context.Context, of []sortedRun, f func(*op.Batch) 
 	}
 }
 
-// EmitMerged pushes the rows of all runs to out in order. Ties go to the earlier run.
+// EmitMerged merges all runs and pushes the rows to the output in order. Ties go to the earlier
+// run.
 func (r *Runs) EmitMerged(ctx context.Context, out op.Output) error {
 	for len(r.all) > maxMergedRuns {
 		first := r.all[:maxMergedRuns]

@@ -16,7 +16,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Order returns the indexes of the n rows of cols, sorted stably by keys. progress may be nil.
+// Order returns the indexes of the n rows of cols, stably sorted by the given keys. The progress
+// argument may be nil.
 func Order(
 	ctx context.Context, progress *op.SortProgress, cols []arrow.Array, n int, keys []dag.SortKey,
 ) ([]int32, error) {
@@ -43,8 +44,8 @@ type prefixedRow struct {
 	row    int32
 }
 
-// New returns a Sorter for cols. progress may be nil. Once ctx is canceled, Sort returns early and
-// leaves the rows in an undefined order, so the caller must check ctx.
+// New returns a Sorter for cols. The progress argument may be nil. Once ctx is canceled, Sort
+// returns early and leaves the rows in an undefined order, so the caller must check ctx.
 func New(ctx context.Context, progress *op.SortProgress, cols []arrow.Array, keys []dag.SortKey) *Sorter {
 	keyCols, orders := KeyColumns(cols, keys)
 	return &Sorter{
@@ -79,8 +80,9 @@ const (
 	MaxInsertionRows = 24
 )
 
-// sortByPrefix radix sorts part. left is the number of rows from the start of part to the end of
-// the whole sort. spare is scratch space with the same length as part.
+// sortByPrefix radix sorts one part of the rows. The left argument is the number of rows from the
+// start of that part to the end of the whole sort. The spare slice is scratch space of the same
+// length as the part.
 func (s *Sorter) sortByPrefix(part, spare []prefixedRow, left int) {
 	if len(part) <= MaxInsertionRows {
 		s.insertionSort(part)
@@ -173,7 +175,7 @@ func (s *Sorter) sortByKeys(part []prefixedRow) {
 	})
 }
 
-// KeyColumns returns the columns that keys refer to, and the sort order of each.
+// KeyColumns returns the columns that the sort keys refer to, and the sort order of each.
 func KeyColumns(cols []arrow.Array, keys []dag.SortKey) ([]arrow.Array, []vec.SortOrder) {
 	out := make([]arrow.Array, len(keys))
 	orders := make([]vec.SortOrder, len(keys))

@@ -41,8 +41,8 @@ func (j *Join) recordKeyRange(keys []arrow.Array) {
 	}
 }
 
-// publishKeyBounds sets the bounds. It sets none for an empty build side, because the join then
-// needs no probe rows.
+// publishKeyBounds sets the bounds. It sets no bounds if the build side is empty, because the join
+// then needs no probe rows.
 func (j *Join) publishKeyBounds() {
 	for _, r := range j.keyBounds {
 		if j.spilled == nil && r.from <= r.to {

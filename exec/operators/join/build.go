@@ -18,9 +18,9 @@ type buildSide struct {
 	env     *op.Env
 	table   *hashtable.Table
 	buffer  rowstore.Buffer
-	group   []int32 // group of each stored row; freed by finish
+	group   []int32 // group of each stored row; freed by the finish method
 	columns []arrow.Array
-	from    []int32 // start of each group in order
+	from    []int32 // start of each group in the order slice
 	order   []int32 // row indexes, sorted by group
 	single  bool    // every group has exactly one row
 	matched []bool  // whether each row has matched, if tracked
@@ -39,8 +39,8 @@ func (t *buildSide) bytes() int64 {
 	return t.table.Bytes() + t.buffer.Bytes() + 4*int64(cap(t.group)+cap(t.from)+cap(t.order)) + int64(cap(t.matched))
 }
 
-// add adds the selected rows of b, whose keys are given. If keep is false, only the keys are
-// stored. If all is set, rows with NULL keys are stored too.
+// add adds the selected rows of b with the given keys. If the keep flag is false, only the keys are
+// stored. If the all flag is set, rows with NULL keys are stored too.
 func (t *buildSide) add(b *op.Batch, keys []arrow.Array, nullSafe []bool, keep, all bool) error {
 	n := b.Len()
 	usable := rowsWithKey(keys, nullSafe, n)
@@ -168,7 +168,7 @@ func (t *buildSide) compactTexts() error {
 // trackMatches starts recording which rows have matched.
 func (t *buildSide) trackMatches() { t.matched = make([]bool, t.buffer.Len()) }
 
-// findGroups writes the group of each of n probe rows, or hashtable.NotFound, to out.
+// findGroups writes the group of each of n probe rows, or hashtable.NotFound, to the out slice.
 func (t *buildSide) findGroups(keys []arrow.Array, n int, nullSafe []bool, out []int32) {
 	t.table.Find(keys, n, out)
 	for i, k := range keys {
@@ -227,8 +227,8 @@ func (p *rowPairs) add(probe, build int32) {
 	p.probe, p.build = append(p.probe, probe), append(p.build, build)
 }
 
-// addSingle sets the pairs for a build side in which every group has one row. order maps each group
-// to its row.
+// addSingle sets the pairs for a build side in which every group has one row. The order slice maps
+// each group to its row.
 func (p *rowPairs) addSingle(groups, order []int32) {
 	p.probe, p.build = vec.Scratch(p.probe, len(groups)), vec.Scratch(p.build, len(groups))
 	k := 0

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// inListKeys tracks what is needed for the NULL semantics of x IN (…). For each value of the other
-// keys, it records whether the list has any rows and whether one of them is NULL.
+// inListKeys tracks what is needed for the NULL semantics of x IN (…). For each combination of the
+// other join keys, it records whether the list has any rows and whether it contains a NULL.
 type inListKeys struct {
 	table   *hashtable.Table
 	hasNull []bool

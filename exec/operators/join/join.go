@@ -1,15 +1,16 @@
 // Package join implements the hash join and the range join.
 //
-// Where the kind of join allows a choice, the side with the smaller estimate is the build side. It
+// If the join type allows a choice, the side with the smaller estimated size is the build side. It
 // is read first and held in memory as a hash table of its keys and one chunk of rows. Without keys
 // or range conditions, every pair of rows is tested.
 //
 // The planner (planner/dag/build_join.go) runs a join in one of three ways:
 //
-//   - Broadcast, in the tasks of the probe side, which keeps its order. This applies if the build
-//     side has up to 20,000 rows, or up to a million and half of the probe side's; if there is no
-//     key; or if the join is a subquery. It never applies if unmatched build rows are kept. The
-//     tasks of one process share one copy of the build side (shared.go).
+//   - As a broadcast join in the tasks of the probe side, which preserves the probe order. This
+//     applies if the build side is small, if there is no key, or if the join is a subquery. A build
+//     side is small if it has at most 20,000 rows, or if it has at most a million rows and at most
+//     half as many as the probe side. It never applies if unmatched build rows are kept. The tasks
+//     of one process share one copy of the build side (shared.go).
 //   - In one task, if unmatched build rows are kept and there is no key.
 //   - Otherwise with both sides partitioned by the hash of the keys.
 //
@@ -21,8 +22,9 @@
 // logarithmic time per match, however the ranges overlap. The index counts up to 64 bytes per row
 // toward memory_limit.
 //
-// A million points and 200,000 ranges take 2.1 s of CPU time, and 1.3 s in DuckDB 1.5.5 (medians of
-// five alternating runs, including start-up, on two cores of a busy 2.0 GHz Xeon):
+// Joining a million points with 200,000 ranges takes 2.1 s of CPU time, compared with 1.3 s in
+// DuckDB 1.5.5 (medians of five alternating runs, including start-up, on two cores of a busy 2.0
+// GHz Xeon):
 //
 //	rainsql -c "FROM range(1000000) EXTEND value * 104729077 % 200000000 AS x
 //	  JOIN (FROM range(200000) TRANSFORM value * 1000 AS lo, value * 1000 + 899 AS hi) AS r ON x BETWEEN lo AND hi
@@ -59,7 +61,7 @@ type Join struct {
 	env      *op.Env
 	ranges   *dag.JoinRange
 	residual *pairCondition // may be nil
-	rest     *pairCondition // the part of residual that the index does not check
+	rest     *pairCondition // the part of the residual condition that the index does not check
 	account  *op.Account
 
 	scattered bool            // the order of the probe rows does not matter
@@ -78,8 +80,8 @@ type Join struct {
 	through   int    // probe rows before this index are fully emitted
 }
 
-// New returns the join that spec describes. scattered means that the order of the probe rows does
-// not matter, which allows spilling.
+// New returns the join that spec describes. The scattered flag indicates that the order of the
+// probe rows does not matter, which allows spilling.
 func New(spec *dag.Join, scattered bool) *Join { return &Join{spec: spec, scattered: scattered} }
 
 // Open implements op.Operator.
@@ -264,8 +266,8 @@ func (j *Join) findPairs(
 	return op.More, nil
 }
 
-// emitMatchingPairs filters the pending pairs and emits the matches. The probe rows before end have
-// no further pairs.
+// emitMatchingPairs filters the pending pairs and emits the matches. The probe rows before the end
+// index have no further pairs.
 func (j *Join) emitMatchingPairs(
 	ctx context.Context, b *op.Batch, end int, cond *pairCondition, out op.Output,
 ) (op.Flow, error) {
@@ -359,8 +361,8 @@ func dropRowFromError(err error) error {
 	return err
 }
 
-// gatherColumn gathers one column for the pending pairs. at indexes the probe columns followed by
-// the build columns.
+// gatherColumn gathers one column for the pending pairs. The column index counts the probe columns
+// first and then the build columns.
 func (j *Join) gatherColumn(b *op.Batch, at int) (arrow.Array, error) {
 	if at < len(j.spec.ProbeTypes) {
 		return vec.Take(j.env.Alloc, b.Cols[at], j.pairs.probeRows(b.Sel))

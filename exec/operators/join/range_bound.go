@@ -17,12 +17,12 @@ import (
 // probe-side values.
 type rangeBound struct {
 	env      *op.Env
-	after    bool        // search returns the position after equal values, not before
+	after    bool        // the search method returns the position after equal values, not before
 	values   arrow.Array // value of each build row
-	computed int64       // size of values, unless it is a build side column
+	computed int64       // size of the values array, unless it is a build side column
 	null     vec.Validity
 	rows     []int32  // row indexes, sorted by group and then by value
-	prefixes []uint64 // sorter.ValuePrefixes of rows, without common-prefix stripping
+	prefixes []uint64 // prefix of each row (sorter.ValuePrefixes), without common-prefix stripping
 
 	probe       *expr.Evaluator
 	probeValues arrow.Array // value of each row of the current probe batch
@@ -87,7 +87,7 @@ func (b *rangeBound) computeProbeValues(batch *op.Batch) error {
 }
 
 // search returns the first position in [from, to) whose value is greater than the probe row's
-// value, or greater or equal if after is not set.
+// value, or greater than or equal to it if the after field is false.
 func (b *rangeBound) search(from, to, probe int) int {
 	var prefix uint64
 	if b.prefix != nil {

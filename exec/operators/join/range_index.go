@@ -20,9 +20,9 @@ import (
 type rangeIndex struct {
 	low, high *rangeBound // either may be nil
 	bounds    []*rangeBound
-	from      []int32 // start of each group in rows
-	rows      []int32 // sorted by group, then by low or in input order
-	ranks     maxTree // rank of each of rows in the order of high
+	from      []int32 // start of each group in the rows slice
+	rows      []int32 // sorted by group, then by lower bound or, without one, in input order
+	ranks     maxTree // rank of each row when ordered by upper bound
 	found     []int32
 	marks     []uint64
 }
@@ -117,8 +117,8 @@ func (x *rangeIndex) releaseProbeBounds() {
 	}
 }
 
-// candidateRange returns the range of positions in rows that satisfy low, and the minimum rank that
-// satisfies high.
+// candidateRange returns the range of positions in x.rows that satisfy the lower bound, and the
+// minimum rank that satisfies the upper bound.
 func (x *rangeIndex) candidateRange(group int32, probe int) (from, to int, least int32) {
 	if group == hashtable.NotFound || int(group) >= len(x.from)-1 {
 		return 0, 0, 0
@@ -167,7 +167,7 @@ func (x *rangeIndex) matches(group int32, probe int) []int32 {
 }
 
 // sortFound sorts x.found. If there are many rows, it uses a bitmap, which costs one pass over the
-// words of marks.
+// words of x.marks.
 func (x *rangeIndex) sortFound() {
 	if len(x.found) < 2 {
 		return
@@ -190,7 +190,7 @@ func (x *rangeIndex) sortFound() {
 	}
 }
 
-// bytes returns the memory used, including the maximum sizes of found and marks.
+// bytes returns the memory used, including the maximum sizes of x.found and x.marks.
 func (x *rangeIndex) bytes() int64 {
 	if x == nil {
 		return 0

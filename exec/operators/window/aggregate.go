@@ -117,7 +117,7 @@ func (a *windowAggregate) computeFilter() error {
 
 // maskRepeatedValues turns a DISTINCT aggregate into a plain aggregate over the first occurrence of
 // each value in the partition. This is valid only for frames that start at the start of the
-// partition, which contain a value exactly if they contain its first occurrence.
+// partition, because such a frame contains a value if and only if it contains its first occurrence.
 func (a *windowAggregate) maskRepeatedValues() error {
 	kinds, _, err := a.numberDistinctValues()
 	if err != nil {

@@ -26,7 +26,8 @@ func newRanking(rows []int32) *rankTree {
 	return &rankTree{rows: rows, count: make([]int32, len(rows)+1)}
 }
 
-// add adds the row with the given rank to the frame if by is 1, or removes it if by is -1.
+// add updates the frame's count for the row with the given rank. Pass 1 to add the row, or -1 to
+// remove it.
 func (k *rankTree) add(rank int32, by int32) {
 	k.inside += int(by)
 	for i := int(rank) + 1; i < len(k.count); i += i & -i {

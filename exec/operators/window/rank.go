@@ -129,7 +129,7 @@ func (r *windowRows) lagOrLead(it *dag.WindowItem) (arrow.Array, error) {
 			continue
 		}
 		from, to := r.partitionBounds(at)
-		room := int64(at - from) // number of rows before and after this row
+		room := int64(at - from) // room and ahead count the rows before and after this row
 		ahead := int64(to - 1 - at)
 		if it.Fn == "lead" {
 			room, ahead = ahead, room

@@ -31,7 +31,8 @@ func (a *windowAggregate) aggregateByTree() (arrow.Array, error) {
 		vec.ReleaseAll(level.states)
 		_ = a.w.account.Add(-held)
 	}()
-	// lo and hi are the remaining range of each frame, in nodes of the current level.
+	// The lo and hi slices hold the remaining range of each frame, measured in nodes of the current
+	// level.
 	lo, hi := make([]int32, len(a.from)), make([]int32, len(a.from))
 	any := false
 	for i := range lo {
@@ -74,7 +75,7 @@ func (a *windowAggregate) aggregateByTree() (arrow.Array, error) {
 	return acc.Result()
 }
 
-// wholeLeaves returns the range of leaves that lie entirely within a frame, relative to the
+// wholeLeaves returns the range of leaves that are entirely within a frame, relative to the
 // partition's first leaf. The range is empty if the frame contains no complete leaf.
 func (a *windowAggregate) wholeLeaves(frame int) (lo, hi int32) {
 	base := a.parts[a.inPart[frame]]
@@ -86,7 +87,7 @@ func (a *windowAggregate) wholeLeaves(frame int) (lo, hi int32) {
 	return lo, hi
 }
 
-// addFrameEnds adds the rows of each frame that are not in a complete leaf to the accumulator.
+// addFrameEnds passes to the accumulator the rows of each frame that are not in a complete leaf.
 func (a *windowAggregate) addFrameEnds(acc expr.Accumulator) error {
 	f := &frameFeeder{a: a, acc: acc}
 	for i := range a.from {

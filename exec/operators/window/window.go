@@ -3,8 +3,9 @@
 //
 // The algorithm (aggregate.go) depends only on the function and the frame, so rounding does not
 // depend on parallelism. It uses differences of running sums where they are exact, a queue for
-// minimum and maximum, a Fenwick tree for quantiles, and otherwise a tree of merged states. list,
-// string_agg, mode and DISTINCT over FLOAT read every row of each sliding frame.
+// minimum and maximum, a Fenwick tree for quantiles, and otherwise a tree of merged states. The
+// functions list, string_agg and mode, and DISTINCT aggregates over FLOAT, read every row of each
+// sliding frame.
 //
 // Partitions are distributed by hash. Each row carries its position in the source, which orders
 // peers and is used to merge the rows back together (planner/dag/build_window.go). Event-time
@@ -35,7 +36,7 @@ type Window struct {
 	spec    *dag.Window
 	env     *op.Env
 	buffer  rowstore.Buffer
-	spilled *spilledWindow // nil while all rows are in buffer
+	spilled *spilledWindow // nil while all rows are in memory
 	level   int            // recursion depth of spilling
 	account *op.Account
 }
@@ -172,15 +173,15 @@ func (w *Window) Close() error {
 }
 
 // windowRows holds all rows of a task in window order: by partition, and then by the ORDER BY keys.
-// Except for the values in order, row indexes refer to window order.
+// All row indexes refer to window order, except for the values in the order slice.
 type windowRows struct {
 	ctx   context.Context
 	w     *Window
 	cols  []arrow.Array
 	n     int
 	order []int32 // row indexes into cols, in window order
-	parts []int32 // start of each partition, then n
-	peers []int32 // start of each group of rows with equal keys, then n
+	parts []int32 // start of each partition, followed by n
+	peers []int32 // start of each group of rows with equal keys, followed by n
 	part  []int32 // partition of each row
 	peer  []int32 // peer group of each row
 	known map[string]*rowFrames
@@ -286,7 +287,8 @@ func (r *windowRows) evalAll(list []expr.Expr) ([]arrow.Array, error) {
 	return out, nil
 }
 
-// checkStopped yields the CPU slot and checks for cancellation once every 65,536 values of at.
+// checkStopped yields the CPU slot and checks for cancellation once every 65,536 iterations, as
+// counted by the at argument.
 func (r *windowRows) checkStopped(at int) error {
 	if at&0xffff != 0 {
 		return nil

@@ -45,7 +45,7 @@ func quoted(rows int) string {
 type opener struct {
 	task.Opener
 	data []byte
-	read []*atomic.Int64 // by part
+	read []*atomic.Int64 // indexed by part
 }
 
 type counted struct {
@@ -114,7 +114,7 @@ func run(t *testing.T, g *dag.Graph, o *opener, splitBytes int64, enough int) (g
 	return got, err
 }
 
-// check compares rows with the output of quoted.
+// check compares rows with the output of the quoted helper.
 func check(t *testing.T, got [][2]int64, rows int) {
 	t.Helper()
 	slices.SortFunc(got, func(a, b [2]int64) int { return int(a[0] - b[0]) })
@@ -164,8 +164,8 @@ func TestReadOnce(t *testing.T) {
 		t.Logf("%d bytes of %d", n.Load(), len(data))
 		total += n.Load()
 	}
-	// Allow for overread at the end of each split, the file's head in each part, and a separate
-	// count of the first split.
+	// Allow extra bytes for reading past the end of each split, for reading the start of the file
+	// in each part, and for counting the first split separately.
 	splits := int64(len(data)/split + 1)
 	if most := int64(len(data)) + splits*4200 + split + 3*(300<<10); total > most || len(o.read) != 3 {
 		t.Errorf("%d bytes of %d were read, want %d at most", total, len(data), most)

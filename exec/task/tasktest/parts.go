@@ -33,7 +33,7 @@ func InParts(n int) func(context.Context, *dag.Graph, *task.Runtime, *task.Stats
 type partitionedRun struct {
 	ctx    context.Context // the query's context
 	fail   context.CancelCauseFunc
-	base   []int // part of each stage's first task; the rest are round-robin
+	base   []int // the part that runs each stage's first task; later tasks are assigned round-robin
 	n      int
 	parts  []*task.Running
 	ready  chan struct{} // closed once all parts have started
@@ -162,7 +162,7 @@ type partLink struct {
 	types  []types.Type
 	way    chan exchange.Message // closed when the producer is done
 	credit chan struct{}
-	inlet  *exchange.Inlet // valid once the there channel is closed
+	inlet  *exchange.Inlet // valid once the channel in the there field is closed
 	there  chan struct{}
 }
 

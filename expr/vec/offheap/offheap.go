@@ -15,7 +15,7 @@ import (
 const MinBytes = 64 << 10
 
 // A process is limited to about 65,000 mappings, and the Go heap needs some of them. Each allocator
-// therefore creates at most mostSmall mappings of less than small bytes.
+// therefore creates at most mostSmall mappings below the size given by the small constant.
 const (
 	mostSmall = 16_000
 	small     = 4 << 20
@@ -29,8 +29,8 @@ type Allocator struct {
 	smalls atomic.Int32
 }
 
-// New returns an allocator that maps requests of at least minBytes and passes smaller ones to
-// fallback. The caller must free every allocation and must not use it afterward.
+// New returns an allocator that maps requests of at least minBytes and passes smaller ones to the
+// fallback allocator. The caller must free every allocation and must not use it afterward.
 func New(fallback memory.Allocator, minBytes int) *Allocator {
 	return &Allocator{under: fallback, least: minBytes}
 }

@@ -30,7 +30,7 @@ type Pool struct {
 var totalIdle, totalIdleLimit atomic.Int64
 
 // LimitTotalIdle bounds the freed memory that all pools of the process keep together. Without it,
-// idle memory grows with the number of concurrent queries. 0 removes the bound.
+// idle memory grows with the number of concurrent queries. A limit of 0 removes the bound.
 func LimitTotalIdle(bytes int64) { totalIdleLimit.Store(bytes) }
 
 // mayKeep reports whether the process-wide limit allows the given number of additional idle bytes.
@@ -65,7 +65,7 @@ func sizeClass(n int) (index, size int, ok bool) {
 		return 0, n, false
 	}
 	step := 1 << (bits.Len(uint(n-1)) - 3) // a quarter of the next lower power of two
-	steps := (n + step - 1) / step         // 5 to 8
+	steps := (n + step - 1) / step         // always between 5 and 8
 	return 4*(bits.Len(uint(n-1))-10) + steps - 5, steps * step, true
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Columns generates the chosen columns for n rows, starting at row from. The caller must release
-// them.
+// Columns generates the chosen columns for n rows, starting at the given row. The caller must
+// release them.
 func (t Table) Columns(mem memory.Allocator, chosen []int, from int64, n int) []arrow.Array {
 	g := New(t.Rate, t.Seed)
 	if k, ok := t.kind(); ok {

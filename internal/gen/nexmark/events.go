@@ -40,7 +40,7 @@ const (
 	activePeople = 1000 // number of recent people who can sell and bid
 	openAuctions = 100  // number of recent auctions that can receive bids
 	lead         = 10   // number of future IDs that can be referenced, to mimic out-of-order events
-	hotBatch     = 100  // one in this many people and auctions gets most of the activity
+	hotBatch     = 100  // one in every hotBatch people or auctions is hot and gets most of the activity
 )
 
 // First is the time of the first event in Unix milliseconds. It is five seconds before midnight.
@@ -250,7 +250,7 @@ type channel struct{ Channel, URL string }
 
 const coldChannels = 10_000
 
-// channels returns the cold channels, each of which receives few bids.
+// channels returns the cold channels, which each receive only a few bids.
 var channels = sync.OnceValue(func() []channel {
 	all := make([]channel, coldChannels)
 	for i := range all {

@@ -104,8 +104,8 @@ func incompatibleChanges(release string, released, current []*types.Package) (li
 	return lines
 }
 
-// applyExceptions returns the changes that have no exception, and the exceptions that are stale or
-// have no reason. An exception's reason is the comment at the start of its paragraph.
+// applyExceptions returns the changes that have no exception. It also returns the exceptions that
+// are stale or lack a reason. An exception's reason is the comment at the start of its paragraph.
 func applyExceptions(changes []string, exceptions string) (problems []string) {
 	var excepted []string
 	hasReason := false

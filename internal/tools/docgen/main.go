@@ -19,8 +19,8 @@ const introduction = "# Functions\n\n" +
 	"available as `array_…`. The language reference describes [operators](LANGUAGE.md#expressions),\n" +
 	"[window functions](LANGUAGE.md#window-functions) and [time windows](LANGUAGE.md#time-windows).\n"
 
-// procTimeNote follows the date functions. The planner implements proc_time, so it is not in the
-// function table.
+// procTimeNote is printed after the date functions. The planner implements proc_time, so it is not
+// in the function table.
 const procTimeNote = "\n" +
 	"In a [stream](STREAMS.md), `proc_time()` is the processing time: the start of the epoch that reads the row. " +
 	"It is valid\n" +

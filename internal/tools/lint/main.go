@@ -35,7 +35,7 @@ var disabledChecks = []string{
 
 func main() {
 	skipForeign()
-	debug.SetGCPercent(-1) // a package needs only a second and a few hundred MB, and GC took a third of that time
+	debug.SetGCPercent(-1) // linting a package takes about a second and a few hundred MB; GC took a third of that time
 	debug.SetMemoryLimit(1 << 30)
 	errcheck.DefaultExcludedSymbols = append(errcheck.DefaultExcludedSymbols, "fmt.Fprint", "fmt.Fprintf",
 		"fmt.Fprintln")

@@ -11,7 +11,7 @@ import (
 	checkunused "honnef.co/go/tools/unused"
 )
 
-// unused reports unused code.
+// unused is the analyzer that reports unused code.
 var unused = &analysis.Analyzer{
 	Name: "unused", Doc: "report unused code", Requires: []*analysis.Analyzer{checkunused.Analyzer.Analyzer},
 	Run: func(pass *analysis.Pass) (any, error) {
@@ -28,7 +28,7 @@ var unused = &analysis.Analyzer{
 	},
 }
 
-// spelling reports common misspellings.
+// spelling is the analyzer that reports common misspellings.
 var spelling = &analysis.Analyzer{
 	Name: "misspell", Doc: "report misspelled words",
 	Run: func(pass *analysis.Pass) (any, error) {
@@ -46,7 +46,7 @@ var spelling = &analysis.Analyzer{
 	},
 }
 
-// conversions reports conversions of a value to its own type.
+// conversions is the analyzer that reports conversions of a value to its own type.
 var conversions = &analysis.Analyzer{
 	Name: "unconvert", Doc: "report unnecessary conversions",
 	Run: func(pass *analysis.Pass) (any, error) {
@@ -61,7 +61,7 @@ var conversions = &analysis.Analyzer{
 	},
 }
 
-// documented reports exported declarations that have no doc comment.
+// documented is the analyzer that reports exported declarations without a doc comment.
 var documented = &analysis.Analyzer{
 	Name: "documented", Doc: "report exported names without a comment",
 	Run: func(pass *analysis.Pass) (any, error) {

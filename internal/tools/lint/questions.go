@@ -10,7 +10,8 @@ import (
 // questionName matches the names of predicate methods, which should have no side effects.
 var questionName = regexp.MustCompile(`^(is|has|can|Is|Has|Can)\p{Lu}`)
 
-// questions reports predicate methods that assign to a field of their receiver.
+// questions is the analyzer that reports predicate methods that assign to a field of their
+// receiver.
 var questions = &analysis.Analyzer{
 	Name: "questions", Doc: "report predicate methods that modify their receiver",
 	Run: func(pass *analysis.Pass) (any, error) {

@@ -10,12 +10,12 @@ import (
 	"golang.org/x/tools/go/analysis"
 )
 
-// connectorPackages lists the packages that, along with their subpackages, may depend on the kind
-// of storage that a path refers to.
+// connectorPackages lists the packages that may depend on which kind of storage a path refers to.
+// Their subpackages may do so too.
 var connectorPackages = []string{"connect", "engine/places", "engine/tails"}
 
-// pathSyntaxPackages lists packages in layers below the connectors that must recognize a URL in
-// order to mask, quote or reject it.
+// pathSyntaxPackages lists packages that are in layers below the connectors but must recognize URLs
+// in order to mask, quote or reject them.
 var pathSyntaxPackages = []string{"internal/secrets", "parser", "sdfs/namespace"}
 
 // storageKinds lists, by package, the identifiers that refer to a specific kind of storage.

@@ -23,7 +23,7 @@ func (f *findings) add(id int, failure string) {
 	f.failures[id] = failure
 }
 
-// missed returns the given mutants that no test has killed.
+// missed returns the subset of the given mutants that no test has killed.
 func (f *findings) missed(mutants []mutant) []mutant {
 	f.mu.Lock()
 	defer f.mu.Unlock()

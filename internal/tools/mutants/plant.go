@@ -34,7 +34,7 @@ var switches []byte
 
 const switchesPath = "internal/mutant"
 
-// plant writes the sources of the matching packages with all mutants inserted, an overlay file for
+// plant inserts all mutants into the matching packages. It writes the modified sources, a file for
 // the go command's -overlay flag, and a readable list of the mutants.
 func plant(dir, tags string, patterns []string) (mutants []mutant, err error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {

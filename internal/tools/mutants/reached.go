@@ -29,11 +29,11 @@ type keptTest struct {
 	Seen []byte
 }
 
-// file returns the name of the cache file for p, which depends on a hash of its test binary and
+// file returns the name of the cache file for p. The name depends on a hash of the test binary and
 // test data. It also returns a glob that matches all cache files for p.
 func (r reached) file(p *testPackage) (name, all string, err error) {
 	sum := sha256.New()
-	sum.Write(switches) // the switches define the record format, even for a binary without mutants
+	sum.Write(switches) // the switch code defines the record format, so hash it even if the binary has no mutants
 	add := func(path string) error {
 		f, err := os.Open(path)
 		if err != nil {

@@ -28,7 +28,7 @@ type testPackage struct {
 type test struct {
 	name string
 	took time.Duration
-	seen []byte // indexed by mutant ID: 0, evaluated or differs
+	seen []byte // indexed by mutant ID; each entry is 0 or one of the constants evaluated and differs
 }
 
 // The ways in which a test can exercise a mutant.
@@ -208,7 +208,8 @@ func (s suite) reaching(id int) suite {
 }
 
 // try runs the tests that reach a mutant, fastest first, and describes the first failure. A timeout
-// counts as a failure. If limit is positive, try skips the tests that would exceed it in total.
+// counts as a failure. If limit is positive, tests are skipped when they would bring the total time
+// above it.
 func (s suite) try(id int, limit time.Duration) (failure string, out []byte) {
 	var sum time.Duration
 	for _, g := range s.reaching(id) {

@@ -7,9 +7,10 @@ import (
 	"strings"
 )
 
-// tryTogether runs the tests that were too slow to run for each mutant, with all surviving mutants
-// enabled, and records the mutants that they kill. This includes tests that only evaluate a removed
-// condition. Most survivors are never killed, so a single run covers nearly all of them.
+// tryTogether runs the tests that were too slow to run separately for each mutant. It enables all
+// surviving mutants at once and records the ones that are killed. It also runs tests that only
+// evaluate a removed condition. Most survivors are never killed, so a single run covers nearly all
+// of them.
 func (s suite) tryTogether(mutants []mutant, found *findings) {
 	inParallel(len(s), func(i int) {
 		var left []int
@@ -66,8 +67,8 @@ func (g *group) search(mutants []int, all *findings) {
 	}
 }
 
-// split bisects a set of mutants with which t fails, and returns those that make it fail on their
-// own.
+// split bisects a set of mutants that makes t fail, and returns the mutants that cause a failure on
+// their own.
 func (g *group) split(t *test, mutants []int) (found []int) {
 	if len(mutants) < 2 {
 		return mutants

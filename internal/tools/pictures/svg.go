@@ -19,8 +19,8 @@ const (
 	bar        = 30 // height of the title bar
 )
 
-// Colors for the background, title bar, normal text and faint text. The 16 ANSI colors are in
-// palette.
+// Colors for the background, title bar, normal text and faint text. The 16 ANSI colors are in the
+// palette variable.
 const (
 	ground = "#1b1f27"
 	frame  = "#2a303b"

@@ -29,18 +29,17 @@ type decorrelator struct {
 	plan  Plan
 	outer *logical.Shared
 	used  []logical.Column
-	ids   map[int]bool // IDs of the columns in used
-	// carried maps each shared table in the subquery that has been rewritten to its copies of D's
-	// columns.
+	ids   map[int]bool // IDs of the outer columns that the subquery uses
+	// carried maps each rewritten shared table in the subquery to its copies of D's columns.
 	carried map[int]map[int]logical.Column
 	known   map[int]bool // cache of whether each shared table is correlated
 }
 
-// Subquery decorrelates a subquery that refers to the columns of *outer listed in used. The result
-// contains the subquery's rows for every value of D, and values maps the ID of each used column to
+// Subquery decorrelates a subquery that refers to the given columns of *outer. The result contains
+// the subquery's rows for every value of D, and the values map links the ID of each such column to
 // its copy in the result. Because D reads the outer relation a second time, *outer is replaced with
-// a scan of a shared table. If the subquery cannot be decorrelated, unsupported names the offending
-// construct.
+// a scan of a shared table. If the subquery cannot be decorrelated, the unsupported result names
+// the offending construct.
 func Subquery(plan Plan, outer *logical.Node, used []logical.Column, subquery logical.Node) (
 	result logical.Node, values map[int]logical.Column, unsupported string,
 ) {
@@ -174,7 +173,7 @@ func (d *decorrelator) usesSharedTable(id int) bool {
 }
 
 // pushIntoSharedScan adds D's columns to a shared table, which affects all its readers. That is
-// safe because they must all be inside the subquery, the only place where the outer columns are
+// safe because all readers must be inside the subquery, the only place where the outer columns are
 // visible.
 func (d *decorrelator) pushIntoSharedScan(n *logical.SharedScan) (logical.Node, map[int]logical.Column, string) {
 	by := d.carried[n.ID]

@@ -30,7 +30,7 @@ type Config struct {
 	Finished func(text string) bool
 	// Run is called with each complete input. The terminal is restored to its original mode, the
 	// cursor is in the first column, and the input has been erased (RenderInput can redraw it). Run
-	// returns the text with which to resume editing, usually "", and whether to continue.
+	// returns the initial text for the next input, usually "", and whether to continue.
 	Run func(text string) (rest string, again bool)
 	// Complete returns the candidates that can replace text[from:to] around the cursor. It may be
 	// nil.
@@ -55,8 +55,8 @@ type Span struct {
 	Style    string
 }
 
-// Run runs the editor on the terminal given by in and out. It returns when Config.Run requests it,
-// when Ctrl-D is pressed on empty input, or when ctx is done.
+// Run runs the editor on the terminal with the given input and output. It returns when Config.Run
+// requests it, when Ctrl-D is pressed on empty input, or when ctx is done.
 func Run(ctx context.Context, in, out *os.File, cfg Config) error {
 	m := newModel(cfg)
 	screen := &screen{File: out}
@@ -84,7 +84,7 @@ type model struct {
 
 	running bool         // Config.Run is in progress
 	drawn   func() int64 // returns the number of writes to the screen
-	typed   []tea.Msg    // keys typed while running
+	typed   []tea.Msg    // keys typed while Config.Run is in progress
 	failed  error        // error from releasing or restoring the terminal
 }
 
@@ -179,7 +179,8 @@ const settleTime = 3 * time.Millisecond
 func (m *model) runInput() tea.Cmd {
 	run := m.release(func() (again bool) {
 		again = m.finishInput()
-		// Run complete typed-ahead input immediately, without reacquiring the terminal in between.
+		// If the typed-ahead input is complete, run it immediately, without reacquiring the
+		// terminal in between.
 		for again && m.takeTypedAhead() {
 			again = m.finishInput()
 		}
@@ -191,7 +192,7 @@ func (m *model) runInput() tea.Cmd {
 	}
 }
 
-// release releases the terminal, calls do, and reacquires the terminal.
+// release releases the terminal, calls the given function, and reacquires the terminal.
 func (m *model) release(do func() (again bool)) tea.Cmd {
 	m.running = true
 	again := false
@@ -206,12 +207,12 @@ func (m *model) release(do func() (again bool)) tea.Cmd {
 	})
 }
 
-// writesBefore is sent shortly after the terminal is reacquired and holds the write count at the
-// time of reacquisition. If nothing has been written since, the render ticker was stopped too late,
-// and releasing the terminal again restarts it.
+// writesBefore is a message that is sent shortly after the terminal is reacquired and holds the
+// write count at the time of reacquisition. If nothing has been written since, the render ticker
+// was stopped too late, and releasing the terminal again restarts it.
 type writesBefore int64
 
-// unseenAfter is longer than the longest normal delay before a redraw.
+// unseenAfter is a timeout that exceeds the longest normal delay before a redraw.
 const unseenAfter = 100 * time.Millisecond
 
 func (m *model) watch() tea.Cmd {

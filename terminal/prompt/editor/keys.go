@@ -158,7 +158,7 @@ func (m *model) vertical(step int) {
 	m.fromHistory(step)
 }
 
-// rows moves the cursor by step screen rows, stopping at the first or last row.
+// rows moves the cursor by the given number of screen rows, stopping at the first or last row.
 func (m *model) rows(step int) {
 	m.menu = nil
 	l := layoutText(m.buf.text, m.buf.at, m.textWidth())

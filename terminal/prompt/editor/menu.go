@@ -57,7 +57,7 @@ func (m *model) put(from, to int, it Item) {
 	m.menu = nil
 }
 
-// choose moves the selection by step and previews the candidate in the text.
+// choose moves the selection by the given step and previews the candidate in the text.
 func (m *model) choose(step int) {
 	mn := m.menu
 	n := len(mn.items)

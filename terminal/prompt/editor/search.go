@@ -8,11 +8,11 @@ type search struct {
 	at    int    // index of the matching entry
 	found bool   // whether any entry contains the query
 	saved string // the input before the search started
-	place int    // cursor position in saved
+	place int    // cursor position in the saved input
 }
 
-// find searches the entries starting at index from, skipping duplicates of the current match. It
-// reports whether it found a match.
+// find searches the entries starting at the given index, skipping duplicates of the current match.
+// It reports whether it found a match.
 func (s *search) find(entries []string, from, step int) bool {
 	query := strings.ToLower(s.query)
 	for i := from; i >= 0 && i < len(entries); i += step {

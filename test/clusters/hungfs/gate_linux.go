@@ -13,8 +13,8 @@ import (
 )
 
 // gate is called before every modification of a file. The frees argument indicates that the
-// operation needs no disk space. gate blocks while the file system is hung and returns the injected
-// error, if any.
+// operation needs no disk space. The call blocks while the file system is hung and returns the
+// injected error, if any.
 func (f *FS) gate(ctx context.Context, frees bool) syscall.Errno {
 	f.mu.Lock()
 	defer f.mu.Unlock()

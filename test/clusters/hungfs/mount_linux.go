@@ -25,7 +25,7 @@ type FS struct {
 	errno   syscall.Errno
 	gone    bool
 	held    int
-	changed chan struct{} // closed and replaced when hang, errno or gone changes
+	changed chan struct{} // closed and replaced when the hang, errno or gone field changes
 }
 
 // Available returns nil if Mount can work on this machine, or an error that explains why it cannot.
@@ -46,9 +46,9 @@ func Available() error {
 	return nil
 }
 
-// Mount mounts the directory backing at the mount point at, creating both directories if necessary.
-// While the file system is mounted, its contents must be modified only through the mount point,
-// because the kernel caches pages and names. The caller must call Unmount.
+// Mount mounts a backing directory at the given mount point, creating both directories if
+// necessary. While the file system is mounted, its contents must be modified only through the mount
+// point, because the kernel caches pages and names. The caller must call Unmount.
 func Mount(backing, at string) (*FS, error) {
 	backing, err := filepath.Abs(backing)
 	if err != nil {
@@ -134,8 +134,8 @@ func (f *FS) Path() string { return f.at }
 // creations, renames and removals. Reads are unaffected. Hang(false) resumes the blocked
 // operations.
 //
-// As with a real disk, a blocked thread cannot be interrupted. Unlike with a real disk, the thread
-// ends promptly if its process exits or is killed, and its operation is not performed.
+// As with a real disk, a blocked thread cannot be interrupted. However, the thread ends promptly if
+// its process exits or is killed, and its operation is not performed.
 func (f *FS) Hang(hung bool) { f.change(func() { f.hang = hung }) }
 
 // Fail makes the operations that Hang affects fail with errno, including any that are currently

@@ -125,8 +125,8 @@ func (c *conn) Close() error {
 	return nil
 }
 
-// end closes this end of the connection and sends last to the peer. The network's lock must be
-// held.
+// end closes this end of the connection and sends the given final segment to the peer. The
+// network's lock must be held.
 func (c *conn) end(last segment) {
 	if c.closed {
 		return

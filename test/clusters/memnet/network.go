@@ -114,8 +114,8 @@ func (n *Network) Heal() {
 	})
 }
 
-// SetDelay delays subsequent traffic by d plus a random amount up to jitter. Jitter can reorder
-// packets but never reorders a stream.
+// SetDelay delays subsequent traffic by d plus a random amount up to the given jitter. Jitter can
+// reorder packets but never reorders a stream.
 func (n *Network) SetDelay(from, to *Host, d, jitter time.Duration) {
 	n.change(func() {
 		l := n.link(from, to)

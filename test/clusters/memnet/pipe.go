@@ -29,7 +29,7 @@ type pipe struct {
 	src, dst  *conn
 	out, back *link
 	queue     []segment // segments in flight, followed by unsent segments
-	queued    int       // total bytes in queue
+	queued    int       // total bytes in the queue
 	last      time.Time // arrival time of the most recently sent segment
 	timer     *time.Timer
 	buf       bytes.Buffer // data received but not yet read

@@ -140,8 +140,8 @@ func (p *Process) dial(ctx context.Context, addr string) (*conn, error) {
 	}
 }
 
-// waitDial releases the lock and blocks until ctx is done, the network changes, or wait elapses. A
-// wait of 0 means no timeout.
+// waitDial releases the lock and blocks until ctx is done, the network changes, or the given
+// duration elapses. A duration of 0 means no timeout.
 func (n *Network) waitDial(ctx context.Context, wait time.Duration) error {
 	changed := n.changed
 	n.mu.Unlock()

@@ -59,7 +59,7 @@ func TestGossip(t *testing.T) {
 	})
 }
 
-// until waits for ok to return true and returns the elapsed time.
+// until waits for the condition to become true and returns the elapsed time.
 func until(t *testing.T, limit time.Duration, ok func() bool) time.Duration {
 	t.Helper()
 	start := time.Now()

@@ -293,7 +293,7 @@ func sweep() {
 	}
 }
 
-// list calls ask, retrying if a concurrent change interrupts the netlink dump.
+// list calls the given function, retrying if a concurrent change interrupts the netlink dump.
 func list[T any](ask func() ([]T, error)) (all []T, err error) {
 	for range 100 {
 		if all, err = ask(); !errors.Is(err, netlink.ErrDumpInterrupted) {

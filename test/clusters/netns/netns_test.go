@@ -69,8 +69,8 @@ func echo(addr string) {
 	}
 }
 
-// ask reads "network address" lines from standard input and prints whether each address returned an
-// echo.
+// ask reads lines of the form "NETWORK ADDRESS" from standard input and prints whether each address
+// returned an echo.
 func ask() {
 	for s := bufio.NewScanner(os.Stdin); s.Scan(); {
 		network, addr, _ := strings.Cut(s.Text(), " ")
@@ -137,7 +137,7 @@ func (c *child) line(t *testing.T) string {
 }
 
 // reaches checks whether the child can reach addr over both TCP and UDP, and compares the result
-// with want.
+// with the expected one.
 func (c *child) reaches(t *testing.T, addr string, want bool) {
 	t.Helper()
 	for _, network := range []string{"tcp", "udp"} {

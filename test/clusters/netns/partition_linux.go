@@ -44,7 +44,7 @@ func (nw *Net) Heal() error {
 	return nil
 }
 
-// block drops packets for each {from, to} pair in ways.
+// block drops packets for each of the given {from, to} pairs.
 func (nw *Net) block(ways [][2]int) error {
 	nw.mu.Lock()
 	defer nw.mu.Unlock()

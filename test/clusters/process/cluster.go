@@ -55,7 +55,7 @@ type Cluster struct {
 	client *identity.Bundle // nil without TLS
 }
 
-// New starts a cluster using the binary bin and waits until it is ready. The servers are killed
+// New starts a cluster using the given binary and waits until it is ready. The servers are killed
 // when the test ends, and the tails of their logs are printed if it failed. New skips the test if
 // the machine does not support opts.
 func New(t testing.TB, bin string, opts Options) *Cluster {
@@ -86,7 +86,7 @@ func New(t testing.TB, bin string, opts Options) *Cluster {
 	return c
 }
 
-// must fails the test if err is not nil. If what is "skip", it skips the test instead.
+// must fails the test if err is not nil. If the what argument is "skip", it skips the test instead.
 func (c *Cluster) must(err error, what string) {
 	c.t.Helper()
 	switch {
@@ -297,8 +297,8 @@ func (c *Cluster) WaitReady() {
 	})
 }
 
-// WaitUntil polls ok until it returns an empty string and returns the elapsed time. A nonempty
-// string describes what is still missing, and is reported if the wait times out.
+// WaitUntil polls the given function until it returns an empty string, and then returns the elapsed
+// time. A nonempty string describes what is still missing, and is reported if the wait times out.
 func (c *Cluster) WaitUntil(what string, timeout time.Duration, ok func() string) time.Duration {
 	c.t.Helper()
 	began := time.Now()

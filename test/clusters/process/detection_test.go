@@ -201,7 +201,8 @@ func pause(b *testing.B, c *Cluster, w *watcher) {
 	b.ReportMetric(0, "ns/op")
 }
 
-// report reports the median and maximum of times. It suppresses ns/op, which would be meaningless.
+// report records the median and maximum of the given times as benchmark metrics. It suppresses
+// ns/op, which would be meaningless.
 func report(b *testing.B, what string, times []time.Duration) {
 	slices.Sort(times)
 	b.ReportMetric(times[len(times)/2].Seconds(), "s-"+what+"-median")

@@ -124,7 +124,8 @@ func readFile(ctx context.Context, s *sdfs.Store, name string) ([]byte, error) {
 	return data, f.Close()
 }
 
-// appending calls meanwhile while four writers append to a file, and then verifies the file.
+// appending calls the given function while four writers append to a file, and then verifies the
+// file.
 func appending(t *testing.T, c *Cluster, meanwhile func()) {
 	t.Helper()
 	l := history.NewLines()

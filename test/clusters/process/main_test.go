@@ -69,7 +69,7 @@ func long(t *testing.T) {
 	}
 }
 
-// again calls do once, or repeatedly for the duration given by -chaos.
+// again calls the given function once, or repeatedly for the duration set by -chaos.
 func again(t *testing.T, do func(t *testing.T)) {
 	t.Helper()
 	for began := time.Now(); ; {
@@ -80,7 +80,8 @@ func again(t *testing.T, do func(t *testing.T)) {
 	}
 }
 
-// within logs a recovery time and, if -chaos is set, checks that it does not exceed most.
+// within logs a recovery time and, if -chaos is set, checks that it does not exceed the given
+// limit.
 func within(t *testing.T, what string, took, most time.Duration) {
 	t.Helper()
 	t.Logf("%s: %v", what, took.Round(10*time.Millisecond))

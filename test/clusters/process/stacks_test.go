@@ -48,9 +48,9 @@ func (c *Cluster) stacks(t *testing.T) map[string]int {
 // ofConnection matches the stacks of per-connection goroutines by their outermost function.
 var ofConnection = regexp.MustCompile(`grpc/internal/transport\.(NewServerTransport|NewHTTP2Client|\(\*http2(Server|Client)\)\.(keepalive|reader)).*\n$|\(\*http2Server\)\.HandleStreams\n`)
 
-// moreStacks describes the goroutines that were added since before, or returns "" if there are only
-// a few. It allows more growth for connection goroutines, because a client that loses a server
-// discovers other servers and stays connected to them.
+// moreStacks describes the goroutines that were added since an earlier sample, or returns "" if
+// there are only a few. It allows more growth for connection goroutines, because a client that
+// loses a server discovers other servers and stays connected to them.
 func moreStacks(before, now map[string]int) string {
 	const few, some = 20, 100
 	var more, connections int

@@ -62,7 +62,7 @@ type Proxy struct {
 	mu       sync.Mutex
 	closed   bool
 	ways     [2]directionFaults
-	changed  chan struct{} // closed and replaced when ways changes
+	changed  chan struct{} // closed and replaced when the faults change
 	sessions map[*session]struct{}
 	clients  map[string]*client
 	flying   int // number of datagrams in flight
@@ -139,8 +139,8 @@ func (p *Proxy) way(dir int) (directionFaults, <-chan struct{}) {
 	return p.ways[dir], p.changed
 }
 
-// pass waits until the direction is unblocked and the time at has passed. It returns false if the
-// proxy is closed first.
+// pass waits until the direction is unblocked and the given time has passed. It returns false if
+// the proxy is closed first.
 func (p *Proxy) pass(dir int, at time.Time) bool {
 	for {
 		w, changed := p.way(dir)

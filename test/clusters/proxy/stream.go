@@ -17,8 +17,8 @@ const (
 
 // A session is a TCP connection through the proxy.
 type session struct {
-	near, far *net.TCPConn // far is nil until the target accepts
-	ended     bool         // far and ended are guarded by the proxy's lock
+	near, far *net.TCPConn // the far side is nil until the target accepts
+	ended     bool         // the far and ended fields are guarded by the proxy's lock
 }
 
 // end closes both sides. Data that was already forwarded is still delivered. The proxy's lock must
@@ -197,8 +197,8 @@ func (u *pump) push(p piece) bool {
 	return true
 }
 
-// next returns the first queued piece. The piece counts against the buffer limit until done is
-// called.
+// next returns the first queued piece. The piece counts against the buffer limit until the done
+// method is called.
 func (u *pump) next() (piece, bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -116,8 +116,9 @@ func failedRunning(rain, duck error) bool {
 
 // sameType reports whether two types are equivalent. For DECIMAL, only the scale is compared,
 // because the engines derive result precision differently. DuckDB's TIMESTAMP has no time zone and
-// is read from a file as DATETIME, so those types match. If wide is true, all integer types match
-// each other, as do all floating-point types, because INTEGER and FLOAT are narrower in DuckDB.
+// is read from a file as DATETIME, so those types match. If the wide argument is true, all integer
+// types match each other, as do all floating-point types, because INTEGER and FLOAT are narrower in
+// DuckDB.
 func sameType(a, b types.Type, wide bool) bool {
 	switch {
 	case a.HasClock() && b.HasClock():

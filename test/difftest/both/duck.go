@@ -67,8 +67,8 @@ func (d *Duck) Exec(stmt string) error {
 	return err
 }
 
-// Load creates a table in DuckDB. If write is true, it also writes the table's rows to files for
-// rainsql to read.
+// Load creates a table in DuckDB. If the write argument is true, it also writes the table's rows to
+// files for rainsql to read.
 func (d *Duck) Load(t *gen.Table, write bool) error {
 	if err := d.Exec(CreateSQL(t)); err != nil {
 		return err
@@ -182,8 +182,8 @@ func (d *Duck) Query(text string, ordered bool) (a Answer) {
 	return a
 }
 
-// fromDuck converts a value returned by the DuckDB driver. The type name kind is needed to
-// distinguish dates from timestamps.
+// fromDuck converts a value returned by the DuckDB driver. The kind argument, a type name, is
+// needed to distinguish dates from timestamps.
 func fromDuck(v any, kind string) any {
 	switch v := v.(type) {
 	case nil, bool, int64, float64, string:

@@ -14,7 +14,7 @@ type Known struct {
 	is     func(q *gen.Query, d *Difference, rain, duck Answer) bool
 }
 
-// breaks names the known difference after which the DuckDB database may be unusable.
+// breaks is the name of a known difference that may leave the DuckDB database unusable.
 const breaks = "DuckDB breaks"
 
 // Knowns returns the expected differences. Most dialect differences are handled when the SQL is

@@ -32,7 +32,7 @@ type Options struct {
 
 // A Result holds the statistics and reports of a run.
 type Result struct {
-	Queries, Agreed, Skipped, Later, Failed int // Failed counts errors in both engines
+	Queries, Agreed, Skipped, Later, Failed int // Failed counts queries that failed in both engines
 	Runs                                    int // total executions across all setups
 	Rows                                    int
 	Reports                                 []string
@@ -41,9 +41,10 @@ type Result struct {
 	LaterMessages                           map[string]int
 	SkippedMessages                         map[string]int
 	Holes                                   []string
-	Covered                                 int // queries until full coverage, rounded up to 1,000; or 0
-	FirstAt                                 int // 1-based number of the first query that differed
-	Elapsed                                 time.Duration
+	// number of queries needed for full coverage, rounded up to 1,000; 0 if not reached
+	Covered int
+	FirstAt int // 1-based number of the first query that differed
+	Elapsed time.Duration
 
 	SameText       int            // queries that also agreed using DuckDB's exact SQL
 	Dialects       map[string]int // counts of the reasons why DuckDB's SQL could not be used
@@ -55,8 +56,8 @@ type Result struct {
 // perWorld is the number of queries that share one set of tables.
 const perWorld = 250
 
-// Probe detects which features rainsql supports. For each unsupported feature, off holds the error
-// message.
+// Probe detects which features rainsql supports. For each unsupported feature, the off map holds
+// the error message.
 func Probe() (on map[string]bool, off map[string]string) {
 	on, off = map[string]bool{}, map[string]string{}
 	for _, f := range gen.Features() {

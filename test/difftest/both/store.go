@@ -30,8 +30,8 @@ const (
 // byTime matches functions whose results vary from run to run.
 var byTime = regexp.MustCompile(`(?i)\b(now|today|current_\w+|random|localtimestamp)\b`)
 
-// Store writes a logictest file with queries on which both engines agree and their results. The
-// tables are stored as JSON Lines.
+// Store writes a logictest file that holds the queries on which both engines agree, along with
+// their results. The tables are stored as JSON Lines.
 func Store(path string, seed uint64, queries int) error {
 	on, _ := Probe()
 	duck, err := OpenDuck()

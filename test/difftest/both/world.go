@@ -157,7 +157,7 @@ func (w *World) Check(q *gen.Query, setups []Setup) Outcome {
 	return Outcome{Rows: len(duck.Rows), Error: duck.Err != nil, Dialect: dialect}
 }
 
-// Shrink minimizes a failing query and its tables. It runs at most budget queries.
+// Shrink minimizes a failing query and its tables. It runs at most the given number of queries.
 func (w *World) Shrink(q *gen.Query, first Outcome, budget int) (*gen.Query, *Difference) {
 	diff := first.Diff
 	setups := []Setup{first.Setup}

@@ -25,7 +25,8 @@ func (g *Gen) cast(s Shape, w want, depth int) *Expr {
 		return out
 	case f == types.String || k == types.Bytes || f == types.Bytes:
 		switch {
-		case f == types.String && k == types.Bytes: // only rainsql accepts non-ASCII; a backslash may fail
+		case f == types.String && k == types.Bytes:
+			// only rainsql accepts non-ASCII text, and a backslash may cause an error
 			out := tryCast(e, t)
 			out.RQL = "TRY_CAST(CASE WHEN {0} ~ '^[ -~]*$' THEN {0} END AS BYTES)"
 			out.SQL = "TRY_CAST(CASE WHEN regexp_matches({0}, '^[ -~]*$') THEN {0} END AS BLOB)"

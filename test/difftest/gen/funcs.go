@@ -4,8 +4,8 @@ package gen
 // 1.5 returns NULL if the arguments are columns.
 const bothNull = "coalesce(list_concat({0}, {1}), [])"
 
-// anyText keeps DuckDB from detecting that a column is all ASCII. Its ASCII-only substring differs
-// by clamping a start position that is before the string.
+// anyText keeps DuckDB from detecting that a column is all ASCII. DuckDB's ASCII-only substring
+// behaves differently: it clamps a start position that is before the string.
 const anyText = "substring({0} || '', {1}, {2})"
 
 // A spec describes one function overload to the generator.
@@ -41,7 +41,7 @@ type spec struct {
 	args string
 	ret  string
 	rql  string // RQL template; "" means {f}({*})
-	sql  string // SQL template; "" means rql with the function's own name
+	sql  string // SQL template; "" means the RQL template with the function's own name
 	how  string
 }
 
@@ -455,7 +455,7 @@ var scalars = []spec{
 	{"struct_pack", "'a' T", "", "{f}({0}, {1}).a", "({1})", "x"},
 	{"struct_pack", "'a' T 'b' S", "S", "{f}({0}, {1}, {2}, {3}).b", "({3})", "x"},
 
-	// JSON. Results are cast to plain text on both sides; package sqlgen nests them.
+	// JSON. Results are cast to plain text on both sides; package sqlgen covers nested JSON calls.
 	{"json", jsons, "S", "CAST({f}({*}) AS STRING)", "CAST(json({0}) AS VARCHAR)", ""},
 	{"json_array", "J I", "S", "CAST({f}({*}) AS STRING)", "CAST(json_array({0}, {1}) AS VARCHAR)", "w"},
 	{"json_array", "D", "S", "CAST({f}({*}) AS STRING)", "('[' || coalesce(CAST({0} AS VARCHAR), 'null') || ']')", "w"},

@@ -153,7 +153,7 @@ type Expr struct {
 	Loose   bool
 	Fails   bool   // may fail for some rows
 	Agg     bool   // is an aggregate or a window function
-	Before  string // SQL columns to compute before grouping; {by} is the keys
+	Before  string // SQL columns to compute before grouping; {by} expands to the grouping keys
 
 	// InputOrder marks an aggregate that RQL applies in the order of its input. A SQL subquery has
 	// no order, so every SQL rendering needs an explicit ORDER BY in the call.
@@ -260,7 +260,8 @@ type Step interface {
 	Verb() string
 	// Apply returns the shape of the result.
 	Apply(in Shape) Shape
-	// RQL returns the step as an RQL verb, and SQL returns it as a SELECT around the subquery in.
+	// RQL returns the step as an RQL verb, and SQL returns it as a SELECT around the given
+	// subquery.
 	RQL(sc *scope) string
 	SQL(in string, sc *scope) string
 	// Uses returns pointers to the step's expressions so that they can be inspected or replaced.

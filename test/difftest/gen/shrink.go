@@ -345,7 +345,7 @@ func (a *Aggregate) RemovePart(i int) {
 	a.Items = slices.Delete(a.Items, i, i+1)
 }
 
-// Without returns a copy of the table with a new name and only the rows in keep.
+// Without returns a copy of the table with a new name and only the selected rows.
 func (t *Table) Without(name string, keep [][]any) *Table {
 	n := *t
 	n.Name, n.Rows = name, keep

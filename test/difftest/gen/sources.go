@@ -248,7 +248,7 @@ func (q *Query) Rels() []*Rel {
 	return append(out, q.Main.rels()...)
 }
 
-// Replace makes the query read the table with instead of old. Both tables must have the same
+// Replace makes the query read a new table in place of an old one. Both tables must have the same
 // columns.
 func (q *Query) Replace(old, with *Table) {
 	for _, r := range q.Rels() {

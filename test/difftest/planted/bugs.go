@@ -1,7 +1,7 @@
 package main
 
-// A bug is a source change to plant. The string old must occur exactly once in the file and is
-// replaced by new.
+// A bug is a source change to plant. Its old string must occur exactly once in the file and is
+// replaced by its new string.
 type bug struct {
 	name     string
 	file     string

@@ -73,8 +73,8 @@ type Table struct {
 // IsZero reports whether the table is absent.
 func (t Table) IsZero() bool { return t.f == nil }
 
-// field returns the position of field id. It returns false if the field is absent or its n bytes
-// are out of bounds.
+// field returns the position of the field with the given ID. It returns false if the field is
+// absent or its n bytes are out of bounds.
 func (t Table) field(id, n int) (int, bool) {
 	at := 4 + 2*id
 	if t.f == nil || at+2 > len(t.vtable) {
@@ -87,7 +87,7 @@ func (t Table) field(id, n int) (int, bool) {
 	return t.pos + off, true
 }
 
-// Int8 returns the 8-bit field id, or absent if it is not set.
+// Int8 returns the 8-bit field with the given ID, or the given default if the field is not set.
 func (t Table) Int8(id int, absent int8) int8 {
 	if p, ok := t.field(id, 1); ok {
 		return int8(t.f.b[p])
@@ -98,7 +98,7 @@ func (t Table) Int8(id int, absent int8) int8 {
 // Bool returns a boolean field.
 func (t Table) Bool(id int) bool { return t.Int8(id, 0) != 0 }
 
-// Int16 returns the 16-bit field id, or absent if it is not set.
+// Int16 returns the 16-bit field with the given ID, or the given default if the field is not set.
 func (t Table) Int16(id int, absent int16) int16 {
 	if p, ok := t.field(id, 2); ok {
 		return int16(binary.LittleEndian.Uint16(t.f.b[p:]))
@@ -106,7 +106,7 @@ func (t Table) Int16(id int, absent int16) int16 {
 	return absent
 }
 
-// Int32 returns the 32-bit field id, or absent if it is not set.
+// Int32 returns the 32-bit field with the given ID, or the given default if the field is not set.
 func (t Table) Int32(id int, absent int32) int32 {
 	if p, ok := t.field(id, 4); ok {
 		return int32(binary.LittleEndian.Uint32(t.f.b[p:]))
@@ -114,7 +114,7 @@ func (t Table) Int32(id int, absent int32) int32 {
 	return absent
 }
 
-// Int64 returns the 64-bit field id, or absent if it is not set.
+// Int64 returns the 64-bit field with the given ID, or the given default if the field is not set.
 func (t Table) Int64(id int, absent int64) int64 {
 	if p, ok := t.field(id, 8); ok {
 		return int64(binary.LittleEndian.Uint64(t.f.b[p:]))
@@ -122,7 +122,7 @@ func (t Table) Int64(id int, absent int64) int64 {
 	return absent
 }
 
-// Table returns the nested table in field id.
+// Table returns the nested table in the field with the given ID.
 func (t Table) Table(id int) Table {
 	if p, ok := t.field(id, 4); ok {
 		return t.f.table(p)
@@ -130,7 +130,7 @@ func (t Table) Table(id int) Table {
 	return Table{}
 }
 
-// String returns the string in field id.
+// String returns the string in the field with the given ID.
 func (t Table) String(id int) string { return string(t.Vector(id, 1).raw) }
 
 // A Vector is a list of fixed-size elements.
@@ -141,7 +141,8 @@ type Vector struct {
 	size int
 }
 
-// Vector returns the vector in field id, whose elements are size bytes each.
+// Vector returns the vector in the field with the given ID. The size argument is the size of each
+// element in bytes.
 func (t Table) Vector(id, size int) Vector {
 	p, ok := t.field(id, 4)
 	if !ok {

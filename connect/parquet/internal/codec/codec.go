@@ -33,8 +33,8 @@ func Check(c meta.Codec) error {
 	return fmt.Errorf("unknown compression codec (%d)", c)
 }
 
-// MaxUnpacked returns an upper bound on the decompressed size of packed bytes. It is based on the
-// maximum compression ratio of the codec, plus a margin.
+// MaxUnpacked returns an upper bound on the decompressed size of data with the given compressed
+// size. The bound is based on the maximum compression ratio of the codec, plus a margin.
 func MaxUnpacked(c meta.Codec, packed int) int64 {
 	ratio := int64(1)
 	switch c {

@@ -17,7 +17,7 @@ type Delta struct {
 	miniCount int
 	left      int // values not yet returned, based on the header's count
 	last      int64
-	first     bool // the header's first value, in last, has not been returned yet
+	first     bool // the header's first value has not been returned yet
 
 	min    int64  // minimum delta of the current block
 	widths []byte // bit widths of the block's remaining miniblocks

@@ -21,7 +21,7 @@ type Fixed interface {
 type Numbers[T Fixed] struct {
 	dict  []T
 	enc   meta.Encoding
-	plain []byte // unread plain values, or the whole page for BYTE_STREAM_SPLIT
+	plain []byte // unread plain-encoded values, or the whole page for BYTE_STREAM_SPLIT
 	codes Hybrid
 	delta Delta
 	split int     // total number of values, for BYTE_STREAM_SPLIT
@@ -87,7 +87,7 @@ func Codes(h *Hybrid, data []byte, hasDict bool) error {
 	if !hasDict {
 		return errors.New("the page refers to a missing dictionary")
 	}
-	if len(data) == 0 { // an all-NULL page, from which no code is read
+	if len(data) == 0 { // an all-NULL page has no codes to read
 		return h.Reset(data, 1)
 	}
 	return h.Reset(data[1:], int(data[0]))

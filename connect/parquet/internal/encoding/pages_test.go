@@ -269,7 +269,7 @@ func TestWrongLengths(t *testing.T) {
 	}
 }
 
-// TestNoBooleans checks that an all-NULL page may contain a run length prefix of 0.
+// TestNoBooleans checks that an all-NULL page may have RLE data with a length prefix of 0.
 func TestNoBooleans(t *testing.T) {
 	var p Bools
 	if err := errors.Join(p.Page(meta.RLE, padded("\x00\x00\x00\x00")), p.Read(nil)); err != nil {

@@ -10,7 +10,7 @@ import (
 // A Span is the location of a value within a buffer.
 type Span struct{ Off, Len int32 }
 
-// maxArena is the maximum total size to which the front-coded values of one Read may expand.
+// maxArena is the maximum total decoded size of the front-coded values in one Read call.
 const maxArena = 128 << 20
 
 // Strings decodes variable-length and fixed-length byte arrays.
@@ -24,7 +24,7 @@ type Strings struct {
 
 	lens, prefixes Delta
 	scratch        []int32
-	last           []byte // previous value, which the next one may share a prefix with
+	last           []byte // previous value; the next value may share its prefix
 }
 
 // SetWidth sets the length of every value. A width of 0 means that values are length-prefixed.
@@ -82,8 +82,8 @@ func lengths(d *Delta, data []byte, n int) (int, error) {
 	return end, err
 }
 
-// Read locates the next values. The spans refer to the page's data if arena is nil. Otherwise they
-// refer to arena, which was allocated by alloc.
+// Read locates the next values. If the arena result is nil, the spans refer to the page's data.
+// Otherwise they refer to the arena, which was allocated by alloc.
 func (p *Strings) Read(dst []Span, alloc func(n int) []byte) (arena []byte, err error) {
 	switch p.enc {
 	case meta.DeltaLengthByteArray:

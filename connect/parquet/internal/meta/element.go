@@ -57,7 +57,7 @@ func readElement(r *thrift.Reader, t thrift.Type) Element {
 	case e.IsLeaf && (e.Physical < Boolean || e.Physical > FixedByteArray):
 		r.Fail(fmt.Errorf("field %q has unknown physical type %d", e.Name, e.Physical))
 	case e.Children < 0 || e.IsLeaf && e.Children > 0:
-		r.Fail(fmt.Errorf("field %q has %d children", e.Name, e.Children))
+		r.Fail(fmt.Errorf("field %q has an invalid number of child fields: %d", e.Name, e.Children))
 	}
 	return e
 }

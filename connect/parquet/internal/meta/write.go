@@ -2,7 +2,8 @@ package meta
 
 import "github.com/rainsql/rainsql/connect/parquet/internal/thrift"
 
-// oldNames maps logical types to the converted types that are also written for old readers.
+// oldNames maps each logical type to its deprecated converted type, which is also written for old
+// readers.
 var oldNames = map[Logical]int32{
 	String: 0, List: 3, Decimal: 5, Date: 6, TimestampMicros: 10, Int8: 15, Int16: 16, JSON: 19, Interval: 21,
 }
@@ -29,7 +30,7 @@ func AppendFile(dst []byte, schema []Element, leaves int, rows int64, groups []W
 	}
 	w.Bytes(6, []byte(createdBy))
 	w.List(7, thrift.Struct, leaves)
-	for range leaves { // TypeDefinedOrder
+	for range leaves { // write TypeDefinedOrder for each leaf
 		w.Begin()
 		w.Struct(1)
 		w.End()
