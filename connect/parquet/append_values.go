@@ -104,7 +104,7 @@ func (w *leafWriter) intervals(v []arrow.MonthDayNanoInterval) func(i int32) err
 		ms := x.Nanoseconds / 1_000_000
 		switch {
 		case x.Months < 0 || x.Days < 0 || x.Nanoseconds < 0:
-			return errors.New("Parquet cannot store a negative INTERVAL")
+			return errors.New("cannot write a negative INTERVAL to Parquet")
 		case ms*1_000_000 != x.Nanoseconds || ms > math.MaxUint32:
 			return fmt.Errorf("cannot write an INTERVAL with %d ns: Parquet supports only whole milliseconds, "+
 				"up to 49 days", x.Nanoseconds)

@@ -76,7 +76,8 @@ func checkGo(src []byte, isTest bool) []finding {
 		if tok == token.COMMENT {
 			found = append(found, checkComment(line, text)...)
 			// Directives, preformatted blocks and URLs cannot be wrapped.
-			exempt[line] = exempt[line] || !strings.HasPrefix(text, "// ") || strings.Contains(text, "://")
+			hasURL := strings.Contains(text, "://") //nolint:storagekind // a link in a comment, not a path
+			exempt[line] = exempt[line] || !strings.HasPrefix(text, "// ") || hasURL
 			continue
 		}
 		if !isTest && strings.Contains(text, " ") && !strings.Contains(lines[line-1], "//nolint:wording") {

@@ -130,8 +130,8 @@ func (f *FS) endPolls() error {
 // Path returns the mount point.
 func (f *FS) Path() string { return f.at }
 
-// Hang(true) blocks all operations that modify files or make them durable: writes, fsyncs,
-// creations, renames and removals. Reads are unaffected. Hang(false) resumes the blocked
+// Hang blocks all operations that modify files or make them durable when called with true: writes,
+// fsyncs, creations, renames and removals. Reads are unaffected. Hang(false) resumes the blocked
 // operations.
 //
 // As with a real disk, a blocked thread cannot be interrupted. However, the thread ends promptly if
