@@ -27,8 +27,9 @@ var untyped = []string{
 	"is the closing quote missing?",
 	"check that this is the right file, and save it as UTF-8", "write the full file name in single quotes",
 	"recreate it with CREATE OR REPLACE VIEW",
-	"remove the secret, and put it in the servers' --secrets file", "end the path with /", "such as result.parquet",
-	"such as totals.parquet", "write to a file in the store",
+	"remove the secret, and put it in the servers' --secrets file", "end the path with /",
+	"add a file name such as result.parquet",
+	"add a file name such as totals.parquet", "write to a file in the store",
 	"put the password in ~/.netrc or, on a cluster, in the servers' --secrets file",
 }
 
