@@ -21,12 +21,12 @@ func TestStreamTellsOfAppending(t *testing.T) {
 	}
 	for _, step := range []struct{ text, told string }{
 		{"INTO './out.csv'", ""},
-		{"INTO './out.csv'", "starts from the beginning and appends to ./out.csv, which has 6B; add (mode = 'replace') after the file name to overwrite it"},
+		{"INTO './out.csv'", "the query starts from the beginning and appends to ./out.csv, which already has 6B; add (mode = 'replace') after the file name to overwrite it"},
 		{"INTO './out.csv' (mode = 'append')", ""},
 		{"INTO './out.csv' (mode = 'replace')", ""},
 		{"AGGREGATE count(*) INTO './out.csv'", ""},
 		{"INTO '~/out.csv'", ""},
-		{"INTO '~/out.csv'", "starts from the beginning and appends to ~/out.csv, which has 6B; add (mode = 'replace') after the file name to overwrite it"},
+		{"INTO '~/out.csv'", "the query starts from the beginning and appends to ~/out.csv, which already has 6B; add (mode = 'replace') after the file name to overwrite it"},
 		{"FILTER n > 5 INTO './none.csv'", ""},
 		{"FILTER n > 5 INTO './none.csv'", ""},
 		{"FILTER n > 5 INTO './none.tsv'", ""},
@@ -34,7 +34,7 @@ func TestStreamTellsOfAppending(t *testing.T) {
 		{"TEE INTO 'tee.csv' INTO 'out.csv'", ""},
 		{"TEE INTO 'tee.csv' INTO 'out.csv'", ""}, // resumes from the checkpoint
 		{"FILTER n > 1 TEE INTO 'tee.csv' INTO 'out.csv'",
-			"starts from the beginning and appends to tee.csv, which has 6B, and to out.csv, which has 6B; add (mode = 'replace') after the file name to overwrite it"},
+			"the query starts from the beginning and appends to tee.csv, which already has 6B, and to out.csv, which already has 6B; add (mode = 'replace') after the file name to overwrite it"},
 	} {
 		h := &recorder{}
 		e := engine.New(engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: "store"}},
@@ -45,7 +45,9 @@ func TestStreamTellsOfAppending(t *testing.T) {
 		if err := e.Close(); err != nil {
 			t.Fatal(err)
 		}
-		notices := slices.DeleteFunc(h.notices, func(n string) bool { return !strings.Contains(n, "anew") })
+		notices := slices.DeleteFunc(h.notices, func(n string) bool {
+			return !strings.Contains(n, "from the beginning")
+		})
 		if got := strings.Join(notices, "|"); got != step.told {
 			t.Errorf("%s: %q, not %q", step.text, got, step.told)
 		}

@@ -235,7 +235,7 @@ func TestRemoteReadsWhatWasPlanned(t *testing.T) {
 // Replacing a file after planning causes a replan, unless it happens too often or rows were already
 // returned.
 func TestRemoteChanged(t *testing.T) {
-	replaced := "l/1.csv: was replaced while the query was starting; run it again"
+	replaced := "l/1.csv: was replaced while the query was starting; run the query again"
 	for name, tc := range map[string]struct {
 		query  string
 		times  int // number of times to call the change function
@@ -353,7 +353,7 @@ func TestRemoteRefusesThisMachine(t *testing.T) {
 	check(t, os.WriteFile("it's one.csv", []byte("n\n1\n"), 0o600))
 	for script, want := range map[string]string{
 		"FROM './x.csv'":                                 `"./x.csv" is a local file, but the query runs on a cluster|upload it first: rainsql fs put ./x.csv x.csv`,
-		"DESCRIBE './x.csv'":                             `"./x.csv" is on this machine's disk`,
+		"DESCRIBE './x.csv'":                             `"./x.csv" is a local file, but the query runs on a cluster`,
 		"SUMMARIZE '~/x.csv'":                            `"~/x.csv" is a local file, but the query runs on a cluster|upload it first: rainsql fs put ~/x.csv x.csv`,
 		"EXPLAIN FROM 'file:///tmp/x.csv'":               `"file:///tmp/x.csv" is a local file, but the query runs on a cluster|upload it first: rainsql fs put /tmp/x.csv x.csv`,
 		"FROM './it''s one.csv'":                         `upload it first: rainsql fs put './it'\''s one.csv' 'it'\''s one.csv'`,
@@ -362,9 +362,9 @@ func TestRemoteRefusesThisMachine(t *testing.T) {
 		"FROM 'x.csv'":                                   `file "x.csv" does not exist in the file store|a local file with this name exists; upload it first: rainsql fs put ./x.csv x.csv`,
 		"FROM 'b.csv'":                                   `file "b.csv" does not exist in the file store|did you mean 'a.csv'?`,
 		"FROM 'nothing.like.it.csv'":                     `file "nothing.like.it.csv" does not exist in the file store|use SHOW FILES to list the stored files`,
-		"FROM 'kafka://b/t'":                             `kafka:// is not a supported URL scheme|there are: https, http, s3`,
+		"FROM 'kafka://b/t'":                             `kafka:// is not a supported URL scheme|available names: https, http, s3`,
 		"FROM 'a.csv' TEE INTO './y.csv' FILTER n > 1":   `a query on a cluster can return only one result to this machine, but this query has 2: './y.csv' is a local file|TEE INTO a file in the file store instead, then download it: rainsql fs get NAME y.csv`,
-		"FROM 'a.csv' TEE INTO './y.csv' INTO './z.csv'": `this one has 2`,
+		"FROM 'a.csv' TEE INTO './y.csv' INTO './z.csv'": `this query has 2`,
 	} {
 		h := &recorder{}
 		err := e.NewSession(nil).Run(t.Context(), "test", script+"; FROM 'a.csv' INTO 'never.csv'", h)
@@ -432,9 +432,9 @@ func TestRemoteIntoFails(t *testing.T) {
 	put(t, far.files, "bad.csv", "n\n"+strings.Repeat("1\n", 100_000)+"x\n", sdfs.Replace)
 	for _, tc := range []struct{ query, want string }{
 		{"FROM 'bad.csv' TEE INTO 'there.csv' TRANSFORM n + 1 AS m INTO './x.csv'",
-			"bad.csv:100002: column \"n\": value 'x' is not INT"},
+			"bad.csv:100002: column \"n\": value 'x' is not a valid INT"},
 		{"FROM 'a.csv' TRANSFORM n INTO './none/x.csv'", "parent directory does not exist"},
-		{"FROM 'a.csv' TRANSFORM n INTO './old.csv' (mode = 'error')", "exists already"},
+		{"FROM 'a.csv' TRANSFORM n INTO './old.csv' (mode = 'error')", "already exists"},
 	} {
 		check(t, os.WriteFile("old.csv", []byte("n\n0\n"), 0o600))
 		h := &recorder{}
@@ -471,7 +471,7 @@ func TestRemotePrograms(t *testing.T) {
 	const query = "FROM 'a.csv' TRANSFORM n TRANSFORM USING EXEC '/bin/cat' SORT n"
 	h := &recorder{}
 	if err := e.NewSession(nil).Run(t.Context(), "test", query, h); err == nil ||
-		!strings.Contains(err.Error(), "switched off here") {
+		!strings.Contains(err.Error(), "external programs are disabled") {
 		t.Error(err)
 	}
 	far.programs = true
@@ -499,11 +499,13 @@ func TestOpenerRefuses(t *testing.T) {
 	}
 	o := places.NewWorkerOpener(far.files, g, false)
 	for path, want := range map[string]string{
-		"./x.csv": "is on the disk of a machine", "/etc/passwd": "is on the disk of a machine",
-		"file:///etc/passwd": "is on the disk of a machine",
-		"~/x":                "is on the disk of a machine", "l/1.csv": "does not say which files that is",
-		"l/*.csv":  "does not say which files that is",
-		"s3://b/x": "these servers cannot read from outside the cluster",
+		"./x.csv":            "a query on a cluster cannot access local files",
+		"/etc/passwd":        "a query on a cluster cannot access local files",
+		"file:///etc/passwd": "a query on a cluster cannot access local files",
+		"~/x":                "a query on a cluster cannot access local files",
+		"l/1.csv":            "the query plan lists no files for this path",
+		"l/*.csv":            "the query plan lists no files for this path",
+		"s3://b/x":           "these servers cannot read from outside the cluster",
 	} {
 		if src, err := o.OpenSource(t.Context(), path, connect.Options{Format: "csv"}); err == nil ||
 			!strings.Contains(err.Error(), want) {
@@ -512,14 +514,14 @@ func TestOpenerRefuses(t *testing.T) {
 	}
 	schema := types.Schema{{Name: "n", Type: types.INT}}
 	if _, err := o.NewSink(t.Context(), "./y.csv", schema, connect.Options{}); err == nil ||
-		!strings.Contains(err.Error(), "is on the disk of a machine") {
+		!strings.Contains(err.Error(), "a query on a cluster cannot access local files") {
 		t.Error(err)
 	}
 	if _, err := os.Stat("y.csv"); !errors.Is(err, fs.ErrNotExist) {
 		t.Error("it was written")
 	}
 	if _, err := o.StartProgram(t.Context(), &connect.Program{Path: "/bin/cat"}, memory.DefaultAllocator); err == nil ||
-		!strings.Contains(err.Error(), "switched off") {
+		!strings.Contains(err.Error(), "external programs are disabled") {
 		t.Error(err)
 	}
 	src, err := o.OpenSource(t.Context(), "a.csv", connect.Options{Format: "csv"})

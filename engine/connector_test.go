@@ -167,8 +167,10 @@ func TestConnectorObeysAccessRules(t *testing.T) {
 	allowed, err := external.AllowList([]string{"counter://other"})
 	check(t, err)
 	for want, cfg := range map[string]engine.Config{
-		"--allow-places":           {External: places.NewExternalClients(external.Access{CheckAddress: allowed})},
-		"this query may not write": {StoreOnly: true},
+		"--allow-places": {
+			External: places.NewExternalClients(external.Access{CheckAddress: allowed}),
+		},
+		"not allowed to write outside": {StoreOnly: true},
 	} {
 		err := engine.New(cfg).NewSession(nil).Run(t.Context(), "test",
 			"FROM 'counter://x' INTO 'counter://x'", &recorder{})
@@ -194,7 +196,7 @@ func TestSupersededStream(t *testing.T) {
 		},
 	})
 	if err := e.NewSession(nil).Run(t.Context(), "test", query, &recorder{}); !isError(err,
-		"another session runs the same query") {
+		"another session is running the same query") {
 		t.Error(err)
 	}
 	wantRows(t, other, "FROM 'out.csv'", "n\n0\n1\n2\n3\n4\n")

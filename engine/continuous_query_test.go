@@ -197,7 +197,8 @@ func TestStreamKeepsTypes(t *testing.T) {
 	if err := follow(text); err != nil {
 		t.Error(err)
 	}
-	if err := follow(text + "{\"n\":2.5}\n"); err == nil || !strings.Contains(err.Error(), "value '2.5' is not INT") {
+	if err := follow(text + "{\"n\":2.5}\n"); err == nil ||
+		!strings.Contains(err.Error(), "value '2.5' is not a valid INT") {
 		t.Errorf("2.5 among numbers of type INT: %v", err)
 	}
 	got, err := enginetest.Run(t, engine.Config{Store: sdfs.Config{Dir: "store"}}, nil, "test", "FROM 'out.csv'")

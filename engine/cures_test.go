@@ -12,8 +12,8 @@ import (
 )
 
 var (
-	cure   = regexp.MustCompile(`so it is text: (.*) reads it`)
-	option = regexp.MustCompile(`; (\(.*\)) reads`)
+	cure   = regexp.MustCompile(`so it is read as text: (.*) converts it`)
+	option = regexp.MustCompile(`; use (\(.*\)) to read`)
 )
 
 // TestCuresRead applies the fixes that notices suggest for string columns containing numbers or

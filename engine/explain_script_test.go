@@ -58,8 +58,9 @@ func TestExplainedStream(t *testing.T) {
 		out := &texts{}
 		err := e.NewSession(nil).ExplainScript(t.Context(), "test", "FROM './n.csv' FOLLOW FILTER n > 1",
 			analyze, "text", out)
-		if analyze && (err == nil || !strings.Contains(err.Error(), "does not end, and so cannot be analyzed") ||
-			out.String() != "") || !analyze && (err != nil || strings.Count(out.String(), "-- stages") != 1) {
+		if analyze &&
+			(err == nil || !strings.Contains(err.Error(), "cannot analyze a query with FOLLOW because it never ends") ||
+				out.String() != "") || !analyze && (err != nil || strings.Count(out.String(), "-- stages") != 1) {
 			t.Errorf("analyze: %v: %v, %s", analyze, err, out)
 		}
 	}

@@ -118,18 +118,18 @@ func TestExternalTargets(t *testing.T) {
 	}
 	for query, want := range map[string]string{
 		"FROM './a.csv' TEE INTO 's3://b/never.csv' ASSERT n < 2 INTO 's3://b/all.csv'": "ASSERT",
-		"FROM './a.csv' INTO 's3://b/all.csv' (mode = 'error')":                         "exists already",
-		"FROM './a.csv' INTO 's3://b/all.csv' (mode = 'append')":                        "cannot be extended",
-		"FROM './a.csv' INTO 's3://b/folder/'":                                          "specify a file in the directory",
-		"FROM './a.csv' INTO 'https://example.org/a.csv'":                               "no files can be written",
-		"FROM './a.csv' INTO 's3://b/x.csv' (roll = '1m')":                              "roll is for queries that FOLLOW",
-		"FROM './a.csv' FOLLOW INTO 's3://b/x.csv'":                                     "a file after the other",
-		"FROM 's3://b/*.csv' FOLLOW INTO 's3://b/' (format = 'csv')":                    "follow what it writes itself",
-		"FROM './a.csv' FOLLOW TEE INTO 's3://b/x/' INTO 'x.csv'":                       "only INTO writes to other systems",
-		"FROM 's3://b/nothing.csv'":                                                     "no file",
+		"FROM './a.csv' INTO 's3://b/all.csv' (mode = 'error')":                         "already exists",
+		"FROM './a.csv' INTO 's3://b/all.csv' (mode = 'append')":                        "mode = 'append' is not supported for remote files",
+		"FROM './a.csv' INTO 's3://b/folder/'":                                          "add a file name",
+		"FROM './a.csv' INTO 'https://example.org/a.csv'":                               "cannot write files to https://",
+		"FROM './a.csv' INTO 's3://b/x.csv' (roll = '1m')":                              "only supported in queries that FOLLOW",
+		"FROM './a.csv' FOLLOW INTO 's3://b/x.csv'":                                     "writes a sequence of files",
+		"FROM 's3://b/*.csv' FOLLOW INTO 's3://b/' (format = 'csv')":                    "would read its own output",
+		"FROM './a.csv' FOLLOW TEE INTO 's3://b/x/' INTO 'x.csv'":                       "only INTO can write to remote storage",
+		"FROM 's3://b/nothing.csv'":                                                     `file "s3://b/nothing.csv" does not exist`,
 		"FROM '" + web + "/a.csv' FOLLOW":                                               "FOLLOW is not supported because the server cannot list files",
 		"FROM './a.csv' FOLLOW INTO '" + web + "/x/' (roll = '1m', format = 'csv')":     "cannot write files to http",
-		"FROM 'kafka://b/t'":                                                            "not a kind of address",
+		"FROM 'kafka://b/t'":                                                            "not a supported URL scheme",
 	} {
 		if _, err := ask(t, e, query); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", query, err)

@@ -11,14 +11,14 @@ func TestWarningsAboutFilesAndNames(t *testing.T) {
 		script, warning string
 		times           int
 	}{
-		{"FROM './k.csv' (sheet = 'May')", "sheet is ignored", 1},
-		{"FROM './k.csv' (member = 'a.csv')", "member is ignored", 1},
+		{"FROM './k.csv' (sheet = 'May')", "sheet option is ignored", 1},
+		{"FROM './k.csv' (member = 'a.csv')", "member option is ignored", 1},
 		{"FROM './k2.csv.zip' (member = 'a.csv')", "is ignored", 0},
 		{"FROM './*.zip' (member = 'a.csv')", "is ignored", 0},
-		{"TRANSFORM 2 AS id INTO 'k.csv' (mode = 'append')", "will hide the local file", 1},
-		{"INSERT INTO 'k.csv' VALUES (2)", "will hide the local file", 1},
-		{"TRANSFORM 2 AS id INTO './k.csv' (mode = 'append')", "will hide", 0},
-		{"TRANSFORM 2 AS id INTO 'other.csv' (mode = 'append')", "will hide", 0},
+		{"TRANSFORM 2 AS id INTO 'k.csv' (mode = 'append')", "will shadow the local file", 1},
+		{"INSERT INTO 'k.csv' VALUES (2)", "will shadow the local file", 1},
+		{"TRANSFORM 2 AS id INTO './k.csv' (mode = 'append')", "will shadow", 0},
+		{"TRANSFORM 2 AS id INTO 'other.csv' (mode = 'append')", "will shadow", 0},
 		{"CREATE TABLE t AS SELECT 1 AS n; CREATE VIEW t AS SELECT 2 AS n", "t is now ambiguous", 1},
 		{"CREATE VIEW t AS SELECT 1 AS n; CREATE OR REPLACE VIEW t AS SELECT 2 AS n", "ambiguous", 0},
 	} {

@@ -33,8 +33,8 @@ func TestAwaitedSources(t *testing.T) {
 		{name: "a.tsv", first: "n\ts\n", later: "7\tx\n", want: row},
 		{name: "a.csv.gz", first: packed.String()[:12], later: packed.String()[12:], want: row},
 		{name: "a.csv", later: "n\n7\n", want: row},
-		{name: "a.odd", wrong: `no file "a.odd"`},
-		{name: "a.csv", verbs: "JOIN 'none.csv' USING (n)", wrong: `no file "none.csv"`},
+		{name: "a.odd", wrong: `file "a.odd" does not exist`},
+		{name: "a.csv", verbs: "JOIN 'none.csv' USING (n)", wrong: `file "none.csv" does not exist`},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			e := engine.New(Store(disks.New()))
@@ -57,7 +57,7 @@ func TestAwaitedSources(t *testing.T) {
 			if len(ended) == 0 {
 				t.Fatalf("%s %s: it still waits", tc.name, tc.verbs)
 			}
-			waits := strings.Count(strings.Join(h.notices, "|"), "FOLLOW waits")
+			waits := strings.Count(strings.Join(h.notices, "|"), " yet; waiting for ")
 			if err := <-ended; !isError(err, tc.wrong) || h.String() != tc.want || waits != min(1, len(tc.later)) {
 				t.Errorf("%s %s: %q, %v, told %q", tc.name, tc.verbs, h, err, h.notices)
 			}
@@ -99,7 +99,7 @@ func TestDeclaredTypesNeedNoRows(t *testing.T) {
 			s := e.NewSession(nil)
 			check(t, s.Set("time_limit", "1s"))
 			check(t, s.Run(t.Context(), "test", "FROM 'a.csv' (columns = ("+columns+")) FOLLOW", h))
-			if strings.Contains(strings.Join(h.notices, "|"), "FOLLOW waits") != want {
+			if strings.Contains(strings.Join(h.notices, "|"), "waiting for rows") != want {
 				t.Errorf("%s: %q", columns, h.notices)
 			}
 			check(t, e.Close())

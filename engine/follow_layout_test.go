@@ -57,7 +57,7 @@ func TestWhatFollowCannotRead(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), why+", which FOLLOW does not support") {
 			t.Errorf("%q: %v, not %q", text, err, why)
 		}
-		if strings.Contains(why, "one name fewer") && !strings.Contains(err.Error(), "header = false, skip = 1 and") {
+		if strings.Contains(why, "one field fewer") && !strings.Contains(err.Error(), "header = false, skip = 1 and") {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
@@ -112,7 +112,7 @@ func TestPatternsWrittenOtherwise(t *testing.T) {
 		}
 	}
 	_, err := enginetest.Run(t, engine.Config{}, nil, "test", "FROM './*.csv' FOLLOW")
-	if err == nil || !strings.Contains(err.Error(), `has the delimiter ",", and ./a.csv has ";"`) {
+	if err == nil || !strings.Contains(err.Error(), `has the delimiter ",", but ./a.csv has ";"`) {
 		t.Errorf("two delimiters: %v", err)
 	}
 }

@@ -108,7 +108,7 @@ func TestRewrittenArray(t *testing.T) {
 // files.
 func TestLaterFiles(t *testing.T) {
 	for _, tc := range []struct{ later, why string }{
-		{"id;v\n7;70\n", `has the delimiter ";", and earlier files have ","`},
+		{"id;v\n7;70\n", `has the delimiter ";", but earlier files have ","`},
 		{"price,amount\n7,70\n", "has none of the expected columns id, v; its columns are price, amount"},
 		{"v,id\n70,7\n", ""},
 	} {

@@ -29,11 +29,11 @@ func TestFollowedTable(t *testing.T) {
 		path string
 		want string // expected error, or "" for success
 	}{
-		{writtenTables{tables: sums}, "sums.csv", "sums.csv: job totals writes 'sums.csv' anew for each change"},
-		{writtenTables{tables: sums}, "s*.csv", "s*.csv: job totals writes 'sums.csv' anew for each change"},
+		{writtenTables{tables: sums}, "sums.csv", "sums.csv: job totals rewrites 'sums.csv' on every change"},
+		{writtenTables{tables: sums}, "s*.csv", "s*.csv: job totals rewrites 'sums.csv' on every change"},
 		{writtenTables{tables: sums}, "rows.csv", ""},
 		{writtenTables{tables: map[string]string{"s[1].csv": "totals"}}, "s[1].csv",
-			"job totals writes 's[1].csv' anew for each change"},
+			"job totals rewrites 's[1].csv' on every change"},
 		{writtenTables{err: errors.New("no server answers")}, "./rows.csv", ""},
 		{writtenTables{err: errors.New("no server answers")}, "rows.csv", "no server answers"},
 	} {

@@ -24,7 +24,7 @@ func TestUnknownHome(t *testing.T) {
 		"FROM range(2) TRANSFORM USING EXEC '~/program' (format = 'csv', columns = (value INT))",
 	} {
 		if out, err := enginetest.Run(t, engine.Config{}, nil, "test.rql", src); err == nil ||
-			!strings.Contains(err.Error(), "the home directory is not known") {
+			!strings.Contains(err.Error(), "cannot determine the home directory") {
 			t.Errorf("%s: %q, %v", src, out, err)
 		}
 	}

@@ -94,7 +94,7 @@ func TestJobStatements(t *testing.T) {
 			refused: "job counts cannot resume with the new query: the checkpoint has count(*) BY k, but the query has sum(n) BY k; to start over, run DROP JOB counts and then CREATE JOB",
 		},
 		{text: "PAUSE JOB counts", calls: "PAUSE counts", told: "job counts is paused; use RESUME JOB to continue"},
-		{text: "RESUME JOB counts", calls: "RESUME counts", told: "job counts goes on"},
+		{text: "RESUME JOB counts", calls: "RESUME counts", told: "job counts is resumed"},
 		{text: "DROP JOB counts", calls: "DROP counts", told: "job counts is dropped"},
 		{text: "DROP JOB counts DRAIN", calls: "DRAIN counts",
 			told: "job counts is draining; it will write its pending results and then be dropped"},

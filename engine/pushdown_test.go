@@ -36,16 +36,16 @@ func TestRowGroupsArePassedOver(t *testing.T) {
 	}
 	run("FROM range(1500000) TRANSFORM value AS n, value - value // 10 * 10 AS m, 'x' AS s, value::INT32 AS small INTO '%/a.parquet'; FROM range(10) TRANSFORM value AS n INTO '%/b.parquet'")
 	for _, tt := range []struct{ query, pruned, rows string }{
-		{"FROM '%/a.parquet' FILTER n >= 1499990", "row groups passed over", "10 rows out"},
-		{"FROM '%/a.parquet' FILTER 20 > n AND m = 3 RENAME n AS k FILTER k > 5", "row groups passed over", "1 row out"},
-		{"FROM '%/a.parquet' FILTER small < 7", "row groups passed over", "7 rows out"}, // compared as INT
-		{"FROM '%/?.parquet' FILTER n < 5", "row groups passed over", "10 rows out"},
+		{"FROM '%/a.parquet' FILTER n >= 1499990", "row groups skipped", "10 rows out"},
+		{"FROM '%/a.parquet' FILTER 20 > n AND m = 3 RENAME n AS k FILTER k > 5", "row groups skipped", "1 row out"},
+		{"FROM '%/a.parquet' FILTER small < 7", "row groups skipped", "7 rows out"}, // compared as INT
+		{"FROM '%/?.parquet' FILTER n < 5", "row groups skipped", "10 rows out"},
 		{"FROM '%/a.parquet' FILTER n > 2000000 OR m = 11", "", "0 rows out"},
-		{"FROM '%/a.parquet' FILTER n IS NULL", "row groups passed over", "0 rows out"},
+		{"FROM '%/a.parquet' FILTER n IS NULL", "row groups skipped", "0 rows out"},
 		{"FROM '%/a.parquet' EXTEND n + 1 AS n1 FILTER n1 < 4", "", "3 rows out"},
 	} {
 		got := run("EXPLAIN ANALYZE " + tt.query)
-		if !strings.Contains(got, tt.rows) || strings.Contains(got, "passed over") != (tt.pruned != "") {
+		if !strings.Contains(got, tt.rows) || strings.Contains(got, "skipped by statistics") != (tt.pruned != "") {
 			t.Errorf("%s:\n%s", tt.query, got)
 		}
 	}

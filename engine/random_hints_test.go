@@ -75,7 +75,7 @@ func timestampsOf(r *rand.Rand) writtenColumn {
 	}
 }
 
-var columnHint = regexp.MustCompile(`column "(c\d+)" contains .*, so it is read as text: (.*) reads it`)
+var columnHint = regexp.MustCompile(`column "(c\d+)" contains .*, so it is read as text: (.*) converts it`)
 
 // TestRandomCures writes numbers and dates in random human formats and parses them with the
 // expressions that the notices suggest.

@@ -50,7 +50,8 @@ func TestReplannedStatements(t *testing.T) {
 			text: "FROM p", err: unknownPlan, failures: 1, late: true, runs: 1, want: unknownPlan.Error(),
 		},
 		"the table is gone": {
-			text: "FROM 't.csv'", err: unknownPlan, failures: 1, drops: true, runs: 1, want: `no file "t.csv"`,
+			text: "FROM 't.csv'", err: unknownPlan, failures: 1, drops: true, runs: 1,
+			want: `file "t.csv" does not exist`,
 		},
 		"the same wrong guess": {text: "FROM t", err: wrongGuess, failures: many, runs: 2, want: wrongGuess.Msg},
 		"the caller has gone": {

@@ -54,7 +54,7 @@ func TestGoesOnWithOtherOptions(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 { // the second run could infer types from the whole file
-		if err := run("a,x\n", ""); err == nil || !strings.Contains(err.Error(), "value 'x' is not INT") {
+		if err := run("a,x\n", ""); err == nil || !strings.Contains(err.Error(), "value 'x' is not a valid INT") {
 			t.Errorf("x among numbers: %v", err)
 		}
 	}
@@ -79,18 +79,19 @@ func TestJobGoesOn(t *testing.T) {
 	const query = "FROM './n.csv' FOLLOW AGGREGATE count(*) AS c, sum(n) AS s BY k INTO 'out.csv'"
 	for _, step := range []struct{ more, text, refused string }{
 		{more: "k,n\na,1\nb,2\n", text: query},
-		{more: "a,3\nb,x\n", text: query, refused: "value 'x' is not INT"},
+		{more: "a,3\nb,x\n", text: query, refused: "value 'x' is not a valid INT"},
 		{text: strings.Replace(query, "sum(n)", "max(n)", 1),
 			refused: "the checkpoint has count(*), sum(n) BY k, but the query has count(*), max(n) BY k"},
 		{text: strings.Replace(query, "'./n.csv'", "'./n.csv' (columns = (n FLOAT))", 1),
-			refused: "is kept with the types INT, INT, INT, STRING, and the pipeline has INT, FLOAT, FLOAT, STRING"},
-		{text: strings.Replace(query, " AGGREGATE", " FILTER n < 5 AGGREGATE", 1), refused: "value 'x' is not INT"},
-		{text: "FROM './n.csv' (on_error = 'skip') FOLLOW EVENT TIME t FILTER n < 5 INTO 'out.csv'", refused: "no column \"t\""},
+			refused: "with types INT, INT, INT, STRING, but the query has INT, FLOAT, FLOAT, STRING"},
+		{text: strings.Replace(query, " AGGREGATE", " FILTER n < 5 AGGREGATE", 1),
+			refused: "value 'x' is not a valid INT"},
+		{text: "FROM './n.csv' (on_error = 'skip') FOLLOW EVENT TIME t FILTER n < 5 INTO 'out.csv'", refused: `column "t" does not exist`},
 		{text: "FROM './n.csv' FOLLOW INTO 'out.csv'",
 			refused: "the checkpoint has count(*), sum(n) BY k, but the query does not"},
 		{
 			text:    "FROM './n.csv' (on_error = 'skip') FOLLOW AGGREGATE count(*) AS c, sum(n) AS s BY k DROP s INTO 'out.csv'",
-			refused: "it uses different aggregates, and only those in the earlier result were saved; DROP and CREATE a job",
+			refused: "it uses different aggregates, and only those in the earlier result were saved; to start over, add (mode = 'replace') after the INTO target, or DROP and CREATE the job",
 		},
 		{text: "FROM './n.csv' (on_error = 'skip') FOLLOW FILTER n < 5 AGGREGATE count(*) AS c, sum(n) AS s BY k SORT s DESC INTO 'out.csv'"},
 	} {

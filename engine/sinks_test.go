@@ -126,9 +126,9 @@ func TestFailedTogether(t *testing.T) {
 			"FROM 'in.csv' TEE INTO 'a.csv' TEE INTO 'd/' TRANSFORM 1 // (n - 190000) AS n INTO 'old.csv'":    "division by zero",
 			"FROM 'in.csv' TEE INTO 'a.csv' TRANSFORM 1 // (n - 190000) AS n INTO 'old/'":                     "division by zero",
 			"FROM 'in.csv' TEE INTO 'a.csv' TRANSFORM n INTO 'old/' (mode = 'error')":                         "old/: directory is not empty",
-			"FROM 'in.csv' TEE INTO 'd/' INTO 'old.csv' (mode = 'append')":                                    "its header is not",
-			"FROM 'in.csv' TEE INTO 'd/' TRANSFORM n INTO 'old.csv' (mode = 'error')":                         "exists already",
-			"FROM 'in.csv' TRANSFORM CASE WHEN n = 190000 THEN ',' ELSE s END AS s INTO 'a.csv' (quote = '')": "needs quotes",
+			"FROM 'in.csv' TEE INTO 'd/' INTO 'old.csv' (mode = 'append')":                                    "the header does not match",
+			"FROM 'in.csv' TEE INTO 'd/' TRANSFORM n INTO 'old.csv' (mode = 'error')":                         "already exists",
+			"FROM 'in.csv' TRANSFORM CASE WHEN n = 190000 THEN ',' ELSE s END AS s INTO 'a.csv' (quote = '')": "must be quoted",
 		} {
 			h := &recorder{}
 			err := e.NewSession(nil).Run(t.Context(), "test", query, h)

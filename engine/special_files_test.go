@@ -32,10 +32,10 @@ func pipeWith(t *testing.T, name, text string) (wait func()) {
 // again.
 func TestRefusedPipes(t *testing.T) {
 	for _, tc := range []struct{ text, verbs, wrong string }{
-		{"PAR1", "(format = 'parquet') FOLLOW", "format parquet is read whole"},
+		{"PAR1", "(format = 'parquet') FOLLOW", "format parquet must be read in full"},
 		{"", "(format = 'csv') FOLLOW", "is empty"},
 		{"n\n" + strings.Repeat("1234567890\n", 100_000) + "0.5\n", "(format = 'csv') AGGREGATE sum(n)",
-			"value '0.5' is not INT"},
+			"value '0.5' is not a valid INT"},
 	} {
 		t.Chdir(t.TempDir())
 		wait := pipeWith(t, "p", tc.text)

@@ -157,12 +157,12 @@ func TestSpreadsheetFiles(t *testing.T) {
 		},
 		"truncated gzip with padding": {
 			files:  files{"t.csv.gz": padded[:len(padded)-100]},
-			script: "FROM './t.csv.gz' (on_error = 'skip') AGGREGATE count(*)", err: "cut short",
+			script: "FROM './t.csv.gz' (on_error = 'skip') AGGREGATE count(*)", err: "is truncated",
 		},
 		"the chosen member is named": {
 			files:  files{"t.zip": zipArchive(t, "data.txt", "id\n1\n", "codes.csv", "code\nA\n")},
 			script: "FROM './t.zip'", want: "code\nA\n",
-			notice: "read codes.csv from the archive; (member = 'data.txt')",
+			notice: "read codes.csv from the archive; add (member = 'data.txt')",
 		},
 		"a glob of archives": {
 			files:  files{"a.zip": zipArchive(t, "a.csv", "id\n1\n"), "b.zip": zipArchive(t, "b.csv", "id\n2\n")},
@@ -174,7 +174,7 @@ func TestSpreadsheetFiles(t *testing.T) {
 		},
 		"archives of different formats": {
 			files:  files{"a.zip": zipArchive(t, "a.csv", "id\n1\n"), "b.zip": zipArchive(t, "b.json", "{}")},
-			script: "FROM './*.zip'", err: "files of one format",
+			script: "FROM './*.zip'", err: "must have the same format",
 		},
 		"a workbook in an archive": {files: files{"a.zip": zipArchive(t, "a.xlsx", number)}, script: "FROM './a.zip'",
 			want: "v\n2.5\n"},

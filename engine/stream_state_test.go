@@ -124,7 +124,7 @@ func TestDamagedState(t *testing.T) {
 		check(t, s.job(text))
 		put(t, s.own.Store, name, "nonsense", sdfs.Replace)
 		if err := s.add("1\n").job("/* another text */ " + text); !isError(err, name) ||
-			isError(err, "later rainsql") || isError(err, "other figures") {
+			isError(err, "newer version of rainsql") || isError(err, "different aggregates") {
 			t.Errorf("%s: %v", name, err)
 		}
 		s.has("out.csv", "n,c\n1,1\n")
@@ -195,7 +195,7 @@ func TestJobLosesHome(t *testing.T) {
 	check(t, err)
 	drain := make(chan struct{})
 	close(drain)
-	for _, step := range []struct{ home, wrong string }{{dir, ""}, {"", "the home directory is not known"}} {
+	for _, step := range []struct{ home, wrong string }{{dir, ""}, {"", "cannot determine the home directory"}} {
 		t.Setenv("HOME", step.home)
 		job := engine.Job{
 			Text: "FROM '~/n.csv' FOLLOW INTO 'out.csv'", Folder: countsFolder, Drain: drain,

@@ -50,7 +50,7 @@ func TestResponseLabels(t *testing.T) {
 		{"t.csv", csv, "<?xml version=\"1.0\"?>\n<html>", "is a web page"},
 		{"t.parquet", html, "<script>location='/login'</script>", "is a web page"},
 		{"export", html, "<form action=login>", "is a web page"},
-		{"t.csv", html, "Please sign in\n", "labels this response text/html"},
+		{"t.csv", html, "Please sign in\n", "the response has content type text/html"},
 		{"t.csv", html, "<A>,<B>\n1,2\n", "<A>,<B>\n1,2"},
 		{"t.csv", csv, "version https://git-lfs.github.com/spec/v1\noid sha256:a\nsize 1\n", "Git LFS pointer"},
 		{"items", `Link: <a,b>; rel="prev", <?page=2>; rel="next last"`, `[{"id":1}]`, "only one page"},

@@ -64,10 +64,10 @@ func TestLateRows(t *testing.T) {
 		"SET row_limit = 9; FROM './inch.csv' TRANSFORM what PIVOT count(*) FOR what":        "\"5\"\" pipe\",pipe\n1,30000\n",
 		"FROM './n.csv' INTO './out.csv'; FROM './out.csv' TRANSFORM n PIVOT count(*) FOR n": "0.5,1.0\n1,30000\n",
 		// If the query is invalid for the widened type, the error points to the offending row.
-		"FROM './word.csv' AGGREGATE sum(n) AS s": "./word.csv:30002: column \"n\": value 'many' is not INT; columns = (n STRING)",
+		"FROM './word.csv' AGGREGATE sum(n) AS s": "./word.csv:30002: column \"n\": value 'many' is not a valid INT; columns = (n STRING)",
 		// the stray quote has been handled by this point
-		"FROM './size.csv' AGGREGATE sum(n) AS s":                  "sum does not take (STRING)",
-		"FROM './n.csv' (columns = (n INT)) AGGREGATE sum(n) AS s": "./n.csv:30002: column \"n\": value '0.5' is not INT; columns = (n FLOAT) would read it",
+		"FROM './size.csv' AGGREGATE sum(n) AS s":                  "sum does not accept (STRING)",
+		"FROM './n.csv' (columns = (n INT)) AGGREGATE sum(n) AS s": "./n.csv:30002: column \"n\": value '0.5' is not a valid INT; columns = (n FLOAT) would read it",
 		// The error for a mismatched row suggests these options.
 		`FROM './inch.csv' (escape = '"') FILTER id > 29998`:          "id,what\n29999,pipe\n30000,\"5\"\" pipe\"\n",
 		"FROM './inch.csv' (columns = (id INT, what STRING)) LIMIT 1": "id,what\n0,pipe\n",

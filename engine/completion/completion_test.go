@@ -260,7 +260,8 @@ func TestCompletionItems(t *testing.T) {
 		{"FROM './n", completion.Item{Text: "'./notes'", Kind: "file", Detail: "10B"}},
 		{"FROM './d", completion.Item{Text: "'./data/", Kind: "folder", Open: true}},
 		{"SET row", completion.Item{
-			Text: "row_limit", Kind: "setting", Detail: "maximum number of rows that a query may return; now none",
+			Text: "row_limit", Kind: "setting",
+			Detail: "maximum number of rows that a query may return; currently none",
 		}},
 		{"FROM x LIMIT $", completion.Item{Text: "$most", Kind: "parameter", Detail: "2"}},
 	} {

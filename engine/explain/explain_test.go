@@ -31,7 +31,7 @@ func graphOf(t *testing.T, query string) (graph *dag.Graph) {
 }
 
 const analysis = `-- run: 1.00 s, 2 rows and 3KB read, 1 row out, peak memory 4KB, spilled 5KB
-6 row groups passed over by statistics
+6 row groups skipped by statistics
   share of time       time  expected   rows  bytes  operator
 stage 0: 2 tasks
   █░░░░░░░░░  10%    10 ms                2    4KB  => hash on k to stage 1

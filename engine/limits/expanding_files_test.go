@@ -82,7 +82,7 @@ func TestColumnLimit(t *testing.T) {
 	} {
 		writeFile(t, file, content)
 		_, err := enginetest.Run(t, engine.Config{}, nil, "test", "FROM './"+file+"'")
-		if err == nil || !strings.Contains(err.Error(), "has more than 100000 columns") {
+		if err == nil || !strings.Contains(err.Error(), "exceeds the limit of 100000 columns") {
 			t.Errorf("%s: got %.200v", file, err)
 		}
 	}

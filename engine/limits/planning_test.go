@@ -187,9 +187,9 @@ func TestPlanningLimits(t *testing.T) {
 		expand("SELECT 1 FROM range(1) «, range(1)|»", 5000):                                       columns,
 		expand("SELECT value AS a0, «a@ + a@ AS a#|,» FROM range(1)", 40):                          nodes,
 		expand("SELECT «CASE |»value« WHEN 1 THEN 2 WHEN 2 THEN 3 END|» FROM range(1)", 40):        nodes,
-		expand("CREATE FUNCTION f0(x INT) = x; «CREATE FUNCTION f#(x INT) = f@(x) + f@(x);|»", 40): "more than 50000 parts",
+		expand("CREATE FUNCTION f0(x INT) = x; «CREATE FUNCTION f#(x INT) = f@(x) + f@(x);|»", 40): "more than 50000 expression nodes",
 		expand("FROM range(1) «SELECT {x: value, y: value} AS value| »", 40):                       "more than 100000 nested fields",
-		expand("SELECT 1 FROM range(1) GROUP BY ROLLUP («value + #|,»)", 5000):                     "more than 4096 sets",
+		expand("SELECT 1 FROM range(1) GROUP BY ROLLUP («value + #|,»)", 5000):                     "more than 4096 grouping sets",
 		expand("«FROM range(1)| UNION ALL SELECT * »", 20_001):                                     "more than 20000 sources",
 	} {
 		if _, err := runScript(t.Context(), newSession(t, engine.Config{}), text); err == nil ||

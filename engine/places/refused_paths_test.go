@@ -55,7 +55,7 @@ func TestConfinedSession(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s, _ := storeWith(t, nil)
 	h, o := NewSessionOpener(s.Confine(true), false), connect.Options{Format: "csv"}
-	wantErrors(t, "./a.csv: is on the disk of a server", map[string]error{
+	wantErrors(t, "./a.csv: this query is not allowed to access the server's disk", map[string]error{
 		"reading":          errorOf(h.OpenSource(t.Context(), "./a.csv", o)),
 		"writing":          errorOf(h.NewSink(t.Context(), "./a.csv", oneColumn, o)),
 		"writing together": errorOf(h.NewJoint(t.Context(), "./a.csv", oneColumn, o, connect.BySplit, []int{0, 1})),
@@ -65,7 +65,7 @@ func TestConfinedSession(t *testing.T) {
 // Without a store, every kind of write reports that the store is missing.
 func TestWithoutStore(t *testing.T) {
 	p := NewStore(sdfs.Config{}, nil, false).Place(t.Context())
-	wantErrors(t, "there is no file store", map[string]error{
+	wantErrors(t, "no file store directory is configured", map[string]error{
 		"a file":      errorOf(p.Create("a", "a", connect.Replace)),
 		"its first":   errorOf(p.Begin("a", "a", connect.Replace)),
 		"later piece": errorOf(p.Piece("a", "a", 1)),
@@ -81,7 +81,7 @@ func TestWithoutHome(t *testing.T) {
 	epoch := o
 	epoch.FixedColumns, epoch.KnownColumns = true, oneColumn
 	_, _, following := Open(t.Context(), p, "~/*.csv", epoch)
-	wantErrors(t, "the home directory is not known", map[string]error{
+	wantErrors(t, "cannot determine the home directory", map[string]error{
 		"a missing file": p.MissingFileError("~/a.csv"), "a folder": p.CreateFolder("~/d/a.csv"),
 		"a sink": errorOf(newSink(p, "~/a.csv", oneColumn, o)), "an epoch": following,
 	})
@@ -97,7 +97,7 @@ func TestFileInPlaceOfFolder(t *testing.T) {
 	if err = sink.Write([]arrow.Array{b.NewArray()}, 1); err == nil {
 		err = sink.Commit()
 	}
-	wantErrors(t, "./7/a.csv: its folder cannot be made", map[string]error{"writing": err})
+	wantErrors(t, "./7/a.csv: cannot create parent directory", map[string]error{"writing": err})
 	must(t, sink.Abort())
 }
 

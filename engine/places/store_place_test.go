@@ -22,7 +22,7 @@ func TestNamesInMessages(t *testing.T) {
 	must(t, err)
 	must(t, src.Close())
 	wantErrors(t, "shown: no such file", map[string]error{"reading": errorOf(p.Open("b.csv", "shown"))})
-	wantErrors(t, "shown: exists already", map[string]error{
+	wantErrors(t, "shown: already exists", map[string]error{
 		"writing": errorOf(p.Begin("a.csv", "shown", connect.MustFail)),
 	})
 	target, err := p.Create("a.csv", "shown", connect.Append)

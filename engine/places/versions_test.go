@@ -157,8 +157,10 @@ func TestWorkerStaysInStore(t *testing.T) {
 	o := NewWorkerOpener(s.Store, &dag.Graph{}, false)
 	schema, options := types.Schema{{Name: "n", Type: types.INT}}, connect.Options{Format: "csv"}
 	for path, want := range map[string]string{
-		"./a.csv": "is on the disk of a machine", "/etc/hostname": "is on the disk of a machine",
-		"s3://b/a.csv": "is outside of the cluster", "a.csv": "the query plan lists no files for this path",
+		"./a.csv":       "a query on a cluster cannot access local files",
+		"/etc/hostname": "a query on a cluster cannot access local files",
+		"s3://b/a.csv":  "these servers cannot read from outside the cluster",
+		"a.csv":         "the query plan lists no files for this path",
 	} {
 		_, reading := o.OpenSource(t.Context(), path, options)
 		_, writing := o.NewSink(t.Context(), path, schema, options)
@@ -208,7 +210,7 @@ func TestMemoryTables(t *testing.T) {
 			t.Errorf("%d bytes: %v, and it is there before the epoch has ended", most, err)
 		}
 		err = two.Write([]arrow.Array{col}, 3)
-		if (err == nil) != fits || err != nil && !strings.Contains(err.Error(), "outgrows memory_limit") {
+		if (err == nil) != fits || err != nil && !strings.Contains(err.Error(), "state exceeds memory_limit") {
 			t.Errorf("%d bytes: %v", most, err)
 		}
 		if err := two.Abort(); err != nil || m.Size() != bytes {
@@ -275,6 +277,6 @@ func TestMatchesOfVersions(t *testing.T) {
 	if one.Equal(other) {
 		t.Error("one more file makes no difference")
 	}
-	wantErrors(t, "* is read, and planning has not looked at a",
+	wantErrors(t, "scan of * includes a, which planning did not open",
 		map[string]error{"inputs": errorOf(one.Inputs([]string{"*"}))})
 }

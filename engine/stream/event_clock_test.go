@@ -139,9 +139,10 @@ func TestClockNotes(t *testing.T) {
 			st.clocks[1].latest != 20 || st.clocks[3].latest != analyze.NoWatermark {
 			t.Errorf("the clocks are at %d, %d and %d", a.latest, st.clocks[1].latest, st.clocks[3].latest)
 		}
-		if got := strings.Join(told.list, "\n"); !strings.HasPrefix(got, "1,111 rows late: ") ||
-			!strings.Contains(got, "\n222 rows without a time: ") ||
-			!strings.Contains(got, "\n44 rows dated after this machine's clock, up to 1970-01-01T00:00:00Z: ") {
+		if got := strings.Join(told.list, "\n"); !strings.HasPrefix(got,
+			"1,111 rows arrived after the window closed; ") ||
+			!strings.Contains(got, "\n222 rows had no event time ") ||
+			!strings.Contains(got, "\n44 rows had a timestamp in the future, up to 1970-01-01T00:00:00Z, ") {
 			t.Errorf("told %s", got)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // treated as read.
 func TestMovedProgress(t *testing.T) {
 	for text, want := range map[string]string{
-		"{": "unexpected end of JSON input", `{"format":9}`: "written by a later rainsql, in format 9",
+		"{": "unexpected end of JSON input", `{"format":9}`: "written by a newer version of rainsql (format 9)",
 	} {
 		if _, err := MoveCheckpoint([]byte(text), nil, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", text, err)

@@ -45,7 +45,7 @@ func TestCanResume(t *testing.T) {
 		{"a group less", &frontier{Groups: []analyze.Groups{sums, counts}}, []analyze.Groups{sums},
 			"the checkpoint has count(*) BY k, but the query does not"},
 		{"the first release kept them without a note", &frontier{Clocks: []clockState{{}}}, []analyze.Groups{sums},
-			"an earlier rainsql has kept its groups without a note"},
+			"the checkpoint is from an earlier version of rainsql and does not describe its aggregates"},
 		{"the first groups of a query with a clock", &frontier{Clocks: []clockState{{Name: "c"}}},
 			[]analyze.Groups{sums}, "sum(n) BY k is new and would miss the rows that were already read"},
 	} {

@@ -134,7 +134,7 @@ func TestNewLocalFiles(t *testing.T) {
 	tail.MarkRead()
 	write("c.csv", "other,columns\n1,2\n")
 	if list, err := tail.FindNewRanges(t.Context()); err == nil ||
-		!strings.Contains(err.Error(), "./c.csv: has none of the columns id, s") {
+		!strings.Contains(err.Error(), "./c.csv: has none of the expected columns id, s") {
 		t.Errorf("%+v, %v", list, err)
 	}
 	if err := tail.Close(); err != nil {
@@ -148,7 +148,7 @@ func TestLocalTailFails(t *testing.T) {
 	of := analyze.Table{Options: connect.Options{Format: "csv"}, Schema: types.Schema{{Name: "id", Type: types.INT}}}
 	t.Setenv("HOME", "")
 	if tail, err := tails.NewLocalTail("~/*.csv", of, true, tails.Positions{}, nil); err == nil ||
-		!strings.Contains(err.Error(), "the home directory is not known") {
+		!strings.Contains(err.Error(), "cannot determine the home directory") {
 		t.Errorf("%v, %v", tail, err)
 	}
 	tail, err := tails.NewLocalTail("./*.csv", of, true, tails.Positions{}, func(text string) { t.Error(text) })

@@ -50,8 +50,8 @@ func TestNewKeyNotices(t *testing.T) {
 	}
 	notice := func(keys string) string {
 		first, _, _ := strings.Cut(keys, ",")
-		return "a has new keys, which are left out: " + keys + "; columns = (" + first +
-			" TYPE) has them read from then on"
+		return "a has new keys, which are ignored: " + keys + "; add columns = (" + first +
+			" TYPE) to start reading them"
 	}
 	many := "{"
 	for i := range 98 {
@@ -70,7 +70,7 @@ func TestNewKeyNotices(t *testing.T) {
 		{time.Second, "jsonl.gz", `{"c":1}` + "\n", notice("c")},
 		{time.Second, "json", `[{"d":1}, {"n":1,"e":2}]`, notice("d, e")},
 		{time.Second, "logfmt", "n=1 f=2\n", notice("f")},
-		{time.Second, "jsonl", many + `"n":1}` + "\n", "a has new keys, which are left out: k00, k01, "},
+		{time.Second, "jsonl", many + `"n":1}` + "\n", "a has new keys, which are ignored: k00, k01, "},
 		{time.Minute, "jsonl", `{"last":1}` + "\n", ""},
 	} {
 		now, told = now.Add(step.after), nil
@@ -106,7 +106,7 @@ func TestNewFiles(t *testing.T) {
 		{text: "n,more\n1,2\n", reading: written, told: "b.csv has new columns, which are ignored: more"},
 		{text: "n,more\n1,2\n", reading: written},
 		{text: "other,columns\n1,2\n", reading: written,
-			wrong: "b.csv: has none of the expected columns n, s; its columns are other, columns; make the pattern narrower"},
+			wrong: "b.csv: has none of the expected columns n, s; its columns are other, columns; narrow the glob"},
 		{text: "other,columns\n1,2\n", reading: written, from: 3},
 		{text: "other,columns\n1,2\n"},
 		{text: "other,columns\n1,2\n", reading: &connect.Reading{}},
@@ -154,7 +154,7 @@ func TestFileRanges(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := p.Open("c", "c"); !errors.Is(err, fs.ErrNotExist) ||
-		!strings.HasPrefix(err.Error(), "c: is none of the files") {
+		!strings.HasPrefix(err.Error(), "c: is not an input of the current epoch") {
 		t.Error(err)
 	}
 }

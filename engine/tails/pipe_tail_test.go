@@ -232,7 +232,7 @@ func TestFirstRowsOfPipe(t *testing.T) {
 func TestUnreadablePipe(t *testing.T) {
 	t.Setenv("HOME", "")
 	if _, err := tails.NewPipeTail("~/p"); err == nil ||
-		!strings.Contains(err.Error(), "the home directory is not known") {
+		!strings.Contains(err.Error(), "cannot determine the home directory") {
 		t.Error(err)
 	}
 	p, err := tails.NewPipeTail(t.TempDir()) // a directory can be opened but not read

@@ -21,8 +21,8 @@ func TestParseErrors(t *testing.T) {
 		"STRUCT<a INT b INT>": "expected , or > in STRUCT<…", "STRUCT<a INT,>": "expected a field name",
 		"STRUCT<a x>": `unknown type name "X"`, `STRUCT<"a INT>`: "expected a field name",
 		`STRUCT<"a""`: "expected a field name", "LIST": `unknown type name "LIST"`,
-		strings.Repeat("LIST<", 101) + "INT" + strings.Repeat(">", 101):     "nested more than 100",
-		strings.Repeat("STRUCT<a ", 101) + "INT" + strings.Repeat(">", 101): "nested more than 100",
+		strings.Repeat("LIST<", 101) + "INT" + strings.Repeat(">", 101):     "nesting depth exceeds the limit of 100",
+		strings.Repeat("STRUCT<a ", 101) + "INT" + strings.Repeat(">", 101): "nesting depth exceeds the limit of 100",
 	} {
 		if got, err := Parse(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %s, %v", text, got, err)

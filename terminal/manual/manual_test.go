@@ -102,7 +102,7 @@ func TestFind(t *testing.T) {
 		{"not yet", "stream-stream joins"},
 		{"restart", "rainsql drain n1"},
 		{"logs", "watch-logs"},
-		{`\d`, "columns of a file"},
+		{`\d`, "describe a file or LET"},
 		{`\set`, "max_rows"},
 		{"upsert", "new rows replace the existing rows that have the same key"},
 		{"cte", "WITH RECURSIVE"},
