@@ -33,7 +33,7 @@ func TestCert(t *testing.T) {
 		{args: "cert show --format json elsewhere/n2",
 			out: "[\n{\"name\":\"n2\",\"role\":\"node\",\"valid_until\":\"2"},
 		{args: "cert show certs/bob", out: "name,role,valid_until\nbob,read,2"},
-		{args: "cert show certs", code: 1, errs: "certs holds neither node.pem nor client.pem"},
+		{args: "cert show certs", code: 1, errs: "certs contains neither node.pem nor client.pem"},
 		{args: "cert show --format nonsense certs/n1", code: 2, errs: "rainsql: "},
 		{args: "cert node ../n3", code: 2, errs: `rainsql: "../n3" is not a valid name`},
 		{args: "cert node n3 --host db:7400", code: 2, errs: `rainsql: "db:7400" is not a valid host`},

@@ -61,7 +61,7 @@ func TestCordonCommands(t *testing.T) {
 	}
 	code, _, errs := on("drain", "n1", "--wait", "3s")
 	if code != 1 || !strings.HasPrefix(errs, "n1 is cordoned, but after 3s (--wait) it still has:\n  query "+id+
-		", since ") || strings.Contains(errs, "leadership") {
+		", running for ") || strings.Contains(errs, "leadership") {
 		t.Errorf("%d, %s", code, errs)
 	}
 	work("n1,drained\nn2,cordoned\nn3,yes\n")

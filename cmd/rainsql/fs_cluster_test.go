@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -93,20 +94,20 @@ func TestFileStoreOnCluster(t *testing.T) {
 		{args: "fs ls", out: "$"},
 		{args: "fs ls no*", code: 1, errs: "no file matches \"no*\"\n"},
 		{args: "fs put a.csv t/a.csv"},
-		{args: "fs put a.csv t/a.csv", code: 1, errs: `"t/a.csv": the file exists already; use -f to overwrite it`},
+		{args: "fs put a.csv t/a.csv", code: 1, errs: `"t/a.csv": the file already exists; use -f to overwrite it`},
 		{args: "fs put -f a.csv t/a.csv"},
 		{args: "fs put big big"},
 		{args: "fs put empty empty"},
 		{args: "fs put none.csv x.csv", code: 1, errs: "none.csv: no such file"},
-		{args: "fs put . x.csv", code: 1, errs: ".: is a directory"},
-		{args: "fs put a.csv x*.csv", code: 1, errs: `"x*.csv": not a valid file name`},
+		{args: "fs put . x.csv", code: 1, errs: ". is a directory"},
+		{args: "fs put a.csv x*.csv", code: 1, errs: `"x*.csv": invalid file name`},
 		{args: "fs append b.csv t/a.csv"},
 		{args: "fs append - t/new.csv", input: "n\n7\n"},
 		{args: "fs multiappend t/a.csv n1=" + here + "/c.csv n1=" + here + "/c.csv", errs: "n1: "},
 		{args: "fs multiappend t/a.csv n2=" + here + "/c.csv", code: 1,
-			errs: here + "/c.csv was not appended: n2: " + here + "/c.csv: the file is not world-readable"},
+			errs: "cannot append " + here + "/c.csv: n2: " + here + "/c.csv: the file is not world-readable"},
 		{args: "fs multiappend t/a.csv n1=" + here + "/none n2=" + here, code: 1,
-			errs: here + "/none was not appended: n1: " + here + "/none: no such file"},
+			errs: "cannot append " + here + "/none: n1: " + here + "/none: no such file"},
 		{args: "fs multiappend t/a.csv local=c.csv", code: 1,
 			errs: `node "local" does not exist; run 'rainsql nodes' to list nodes (n1, n2)`},
 		{args: "fs multiappend t/a.csv c.csv", code: 2, errs: `rainsql: "c.csv": expected NODE=LOCAL`},
@@ -124,10 +125,10 @@ func TestFileStoreOnCluster(t *testing.T) {
 		{args: "fs store n3", code: 1, errs: `node "n3" does not exist`},
 		{args: "fs du", out: "what,count,bytes\nfiles,4,2000028\nblocks,3,\ncopies,"},
 		{args: "fs get big big2"},
-		{args: "fs get big big2", code: 1, errs: "big2: exists already"},
+		{args: "fs get big big2", code: 1, errs: "big2 already exists"},
 		{args: "fs get --from n2 t/new.csv -", out: "n\n7\n$"},
 		{args: "fs get --from n3 t/new.csv -", code: 1, errs: `node "n3" does not exist`},
-		{args: "fs mv big t/a.csv", code: 1, errs: `"t/a.csv": the file exists already`},
+		{args: "fs mv big t/a.csv", code: 1, errs: `"t/a.csv": the file already exists`},
 		{args: "fs mv big large"},
 		{args: "fs check", errs: "4 files, 3 blocks, 6 intact replicas on 2 nodes, "},
 		{args: "fs check --repair --format json", errs: "4 files, 3 blocks, 6 intact replicas on 2 nodes, "},
@@ -181,7 +182,7 @@ func TestFileStoreOnCluster(t *testing.T) {
 		t.Errorf("--data counts before the environment: %d, %q", code, out)
 	}
 	if code, _, errs := invoke(t, "", "fs", "get", "large", "x", "--connect", "127.0.0.1:1", "--wait",
-		"300ms"); code != exitUnreachable || !strings.HasPrefix(errs, "cannot connect to the cluster: ") {
+		"300ms"); code != exitUnreachable || !strings.HasPrefix(errs, "the cluster cannot be reached: ") {
 		t.Errorf("nobody there: %d, %s", code, errs)
 	}
 	if list, err := filepath.Glob("*x*"); len(list) > 0 || err != nil {
@@ -206,6 +207,7 @@ func TestFileStoreRoles(t *testing.T) {
 		t.Fatal(err)
 	}
 	addrs := servers(t, t.TempDir(), certs, "n1")
+	missingRole := regexp.MustCompile(`not allowed: the (write|admin) role is required`)
 	for _, s := range []struct {
 		who, args string
 		code      int
@@ -226,7 +228,7 @@ func TestFileStoreRoles(t *testing.T) {
 	} {
 		code, _, errs := invoke(t, "",
 			append(strings.Fields(s.args), "--connect", addrs[0], "--certs", "certs/"+s.who)...)
-		if code != s.code || code != 0 && !strings.Contains(errs, "not allowed: this command requires the ") {
+		if code != s.code || code != 0 && !missingRole.MatchString(errs) {
 			t.Errorf("%s: %s: %d, %s", s.who, s.args, code, errs)
 		}
 	}

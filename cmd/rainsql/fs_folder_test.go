@@ -60,7 +60,7 @@ var directorySteps = []struct {
 	{args: "fs mv f/in~{x}/ f/", errs: "3 files moved to f/\n"},
 	{args: "fs mv none/ x", code: 1, errs: `"none/": no such file in the store: the directory has no files`},
 	{args: "fs mv none x", code: 1, errs: `"none": no such file`},
-	{args: "fs mv f x*", code: 1, errs: `"x*": not a valid file name`},
+	{args: "fs mv f x*", code: 1, errs: `"x*": invalid file name`},
 	{args: "fs ls", out: "e/other\nf/one\nf/three\nf/two ü\none\n"},
 
 	{args: "fs rm f", code: 1, errs: `"f" is a directory; use -r to remove it and its 3 files`},
@@ -162,7 +162,7 @@ func TestDamagedFileInFolder(t *testing.T) {
 	}
 	code, out, errs := invoke(t, "", "--data", "s", "fs", "get", "d", "d", "--progress", "off")
 	if code != 1 || !strings.HasPrefix(out, "file,fault\nd/") ||
-		!strings.HasPrefix(errs, "1 file copied to d\nthe following files cannot be read and were skipped:\n") {
+		!strings.HasPrefix(errs, "1 file copied to d\nthe following files could not be read and were skipped:\n") {
 		t.Errorf("%d, %q, %q", code, out, errs)
 	}
 	if got := localFiles(t, "d"); len(got) != 1 {

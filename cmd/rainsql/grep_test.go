@@ -66,8 +66,8 @@ func TestGrep(t *testing.T) {
 		{args: "x --since -5m", code: 2, errs: "must not be negative"},
 		{args: "x --since 5m --until 10m", code: 2, errs: "--until 10m is before --since 5m"},
 		{args: `\(a\)\1`, code: 1, errs: "backreference"},
-		{args: "-E -F x", code: 2, errs: "give one"},
-		{args: "x --node n3", code: 1, errs: `there does not have a node certificate "n3"`},
+		{args: "-E -F x", code: 2, errs: "-E and -F cannot be used together"},
+		{args: "x --node n3", code: 1, errs: `server "n3" does not exist`},
 		{args: "x [a", code: 1, errs: "invalid file pattern"},
 	} {
 		code, out, errs := invoke(t, "",

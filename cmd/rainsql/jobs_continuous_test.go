@@ -85,7 +85,7 @@ func TestContinuousCommands(t *testing.T) {
 		{args: "job show bad", out: "failed     TIME on n1: a.csv:7: no number\n           in column n\n"},
 		{args: "job show --format csv hot", out: "\nhot,running,n1,,12,2048,X,TIME,3145728,2,10,4,3,2,1,0,,,,0,0\n"},
 		{args: "job cancel hot", code: 1, errs: "cannot cancel continuous job hot; use 'rainsql job drop hot' to delete it"},
-		{args: "job pause hot", errs: "job hot is paused\n"},
+		{args: "job pause hot", errs: "job hot paused\n"},
 		{args: "jobs", out: "N,hot,paused,anyone,TIME,X,,,,,,,,FROM"},
 		{args: "job resume hot", errs: "job hot resumed\n"},
 		{args: "jobs --epochs hot", out: "id,name,status,"},

@@ -71,7 +71,7 @@ func TestJobCommands(t *testing.T) {
 			out: "id,stage,task,node,state,since,rows_in,rows_out,bytes,seconds,waited_seconds\n" + first + ".0.0,0,0,n1,ended,TIME,"},
 		{args: "job show 12345", code: 1, errs: "job 12345 does not exist; run 'rainsql jobs' to list jobs\n"},
 		{args: "job show x", code: 1, errs: `continuous job "x" does not exist; run 'rainsql jobs' to list jobs`},
-		{args: "job show", code: 2, errs: "rainsql: write rainsql job show NAME|ID"},
+		{args: "job show", code: 2, errs: "rainsql: usage: rainsql job show NAME|ID"},
 		{args: "job show --format nonsense " + first, code: 2, errs: "rainsql: unknown format"},
 		{args: "job cancel " + first, code: 1, errs: "job " + first + " has already finished with status done\n"},
 		{args: "job cancel " + second, code: 1, errs: "job " + second + " has already failed: "},
@@ -124,10 +124,10 @@ func TestJobRoles(t *testing.T) {
 		{"reader", "jobs", ""},
 		{"reader", "tasks", ""},
 		{"reader", "job show 7", "job 7 does not exist"},
-		{"reader", "job cancel 7", "not allowed: this operation requires the write role, but reader has the read role"},
+		{"reader", "job cancel 7", "not allowed: the write role is required, but reader has the read role"},
 		{"writer", "job cancel 7", "job 7 does not exist"},
-		{"writer", "task kill 7.0.0", "not allowed: this command requires the admin role, but writer has the write role"},
-		{"writer", "lead n1", "not allowed: this command requires the admin role, but writer has the write role"},
+		{"writer", "task kill 7.0.0", "not allowed: the admin role is required, but writer has the write role"},
+		{"writer", "lead n1", "not allowed: the admin role is required, but writer has the write role"},
 		{"boss", "task kill 7.0.0", "cannot kill the task: job 7 does not exist"},
 	} {
 		code, _, errs := invoke(t, "", append(strings.Fields(s.args), "--connect", addr, "--certs", "certs/"+s.who)...)

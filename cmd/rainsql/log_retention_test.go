@@ -22,7 +22,7 @@ func TestKeepLogs(t *testing.T) {
 		{"12h,5GB /var/log/a=b/*.log=1GB",
 			map[string]ship.Retention{"": {Age: 12 * time.Hour, Bytes: 5e9}, "/var/log/a=b/*.log": {Bytes: 1e9}}, ""},
 		{"soon", nil, `"soon" is not an age`},
-		{"/x=", nil, "neither"},
+		{"/x=", nil, `"" is not an age (such as 7d) or a size`},
 	} {
 		f := &serverFlags{keepLogs: strings.Fields(s.flags), logBacklog: "1GB"}
 		f.cfg.ShipLogs = true

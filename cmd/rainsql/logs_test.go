@@ -52,7 +52,7 @@ func TestLogs(t *testing.T) {
 		{args: "--grep be(gan|come)", out: began},
 		{args: "--since 1m"},
 		{args: "--level loud", code: 1, errs: "unrecognized level"},
-		{args: "--grep (", code: 1, errs: "not closed"},
+		{args: "--grep (", code: 1, errs: "unclosed group"},
 	} {
 		code, out, errs := invoke(t, "",
 			append([]string{"logs", "--connect", addrs[i%2]}, strings.Fields(s.args)...)...)

@@ -96,7 +96,7 @@ func TestCommandLine(t *testing.T) {
 		{
 			name: "nothing runs if anything is wrong", args: []string{"-c", "TRANSFORM 1 AS x; FROM './nope.csv'"},
 			code: 1, errsPrefix: true,
-			errs: "command:1:24: no file \"./nope.csv\"",
+			errs: "command:1:24: file \"./nope.csv\" does not exist",
 		},
 		{name: "no such script", args: []string{"-f", "nope.rql"}, code: 1,
 			errs: "cannot read the script: open nope.rql: no such file or directory\n"},
@@ -138,7 +138,7 @@ func TestCommandLine(t *testing.T) {
 		{name: "nor a script", args: []string{"explain", "q.rql"}, code: 2,
 			errs: "rainsql: rainsql explain: unexpected argument \"q.rql\"; for a script, use rainsql explain -f q.rql\n" + useHint},
 		{name: "quotes that the shell took", args: []string{"-c", "FROM ./a.csv LIMIT 1"}, code: 1, errsPrefix: true,
-			errs: "command:1:6: file names must be enclosed in single quotes\n  1 | FROM ./a.csv LIMIT 1\n    |      ^^^^^^^ write './a.csv'\nthe shell removes single quotes inside -c '…'; write it in double quotes"},
+			errs: "command:1:6: file names must be enclosed in single quotes\n  1 | FROM ./a.csv LIMIT 1\n    |      ^^^^^^^ write './a.csv'\nthe shell removes single quotes inside -c '…'; put the query in double quotes"},
 		{name: "quotes of a literal that the shell took", args: []string{"-c", "SELECT abc"}, code: 1, errsPrefix: true,
 			errs: "command:1:8: column \"abc\" does not exist\n  1 | SELECT abc\n    |        ^^^ strings must be enclosed in single quotes: 'abc'\nthe shell removes single quotes"},
 		{

@@ -70,7 +70,7 @@ func TestQueriesOnCluster(t *testing.T) {
 	for _, args := range [][]string{{"-c", "FROM 'l/a.csv'"}, {"explain", "-c", "FROM 'l/a.csv'"}, {}} {
 		args = append(args, "--connect", "127.0.0.1:1", "--wait", "300ms")
 		if code, _, errs := invoke(t, "SHOW FILES;\n", args...); code != exitUnreachable ||
-			!strings.HasPrefix(errs, "cannot connect to the cluster: ") {
+			!strings.HasPrefix(errs, "the cluster cannot be reached: ") {
 			t.Errorf("nobody there: %q: %d, %s", args, code, errs)
 		}
 	}

@@ -135,8 +135,8 @@ func TestTextOnTerminal(t *testing.T) {
 			"explain", "--format", "dot", "-c", "FROM range(10) FILTER value > 1 AND value < 7",
 		}, 30, "range 0 to 10 step 1\"];\n"},
 		{"error", "", []string{"-c", "FROM range(10) FILTER valu > 1"}, 24,
-			"command:1:23: column \"valu\" does not exist in range\n  1 | FROM range(10) FILTER valu > 1\n    |                       ^^^^ did you\n      mean \"value\"?"},
-		{"usage", "", []string{"--help"}, 90, "\n      --timer\n                show wall time,\n                rows and bytes read\n"},
+			"command:1:23: column \"valu\" does not\n      exist in range\n  1 | FROM range(10) FILTER valu > 1\n    |                       ^^^^ did you\n      mean \"value\"?"},
+		{"usage", "", []string{"--help"}, 90, "\n      --timer\n                show elapsed time,\n                row counts and\n                bytes read\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			term := onScreen(t, t.TempDir(), 40, c.lines,

@@ -78,7 +78,7 @@ func TestQueriesByHTTP(t *testing.T) {
 			"modifies the cluster; use POST"},
 		{"reader", http.MethodGet, "/cluster/nodes?data=/etc", http.StatusBadRequest, "not allowed in HTTP requests"},
 		{"reader", http.MethodGet, "/cluster/nodes?nope=1", http.StatusBadRequest, "unknown flag"},
-		{"reader", http.MethodGet, "/cluster/backup?arg=/tmp/x", http.StatusNotFound, "no command"},
+		{"reader", http.MethodGet, "/cluster/backup?arg=/tmp/x", http.StatusNotFound, "unknown command"},
 	} {
 		if status, body := send(tt.who, tt.method, tt.path, ""); status != tt.status ||
 			!strings.Contains(body, tt.want) {

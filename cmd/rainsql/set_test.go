@@ -27,7 +27,7 @@ func TestSetCommand(t *testing.T) {
 		out  string // expected standard output, or standard error on failure
 		have string // expected log levels of the nodes afterward
 	}{
-		{"set", 0, "name,value,description\nlog_level,,\"lowest level logged by all nodes: ", "info error"},
+		{"set", 0, "name,value,description\nlog_level,,\"minimum log level for all nodes: ", "info error"},
 		{"set log_level debug", 0, "", "debug debug"},
 		{"set", 0, "name,value,description\nlog_level,debug,", "debug debug"},
 		{"set log_level loud", 2, `rainsql: log_level must be debug, info, warn or error, not "loud"`, "debug debug"},
@@ -37,7 +37,7 @@ func TestSetCommand(t *testing.T) {
 		{"set --format json", 0, "[\n{\"name\":\"log_level\",\"value\":null,\"description\":", "info error"},
 		{"set replicas 0", 2, `rainsql: replicas must be a number from 1 to 9, not "0"`, "info error"},
 		{"set replicas", 2, "rainsql: usage: rainsql set replicas VALUE", "info error"},
-		{"set replicsa 2", 2, `rainsql: unknown setting "replicsa"; the available settings are log_level and replicas`, "info error"},
+		{"set replicsa 2", 2, `rainsql: unknown setting "replicsa"; the available settings are log_level, replicas, user_slots`, "info error"},
 	} {
 		code, out, errs := invoke(t, "", append(strings.Fields(step.args), "--connect", addrs[i%2])...)
 		if code != 0 {

@@ -37,7 +37,7 @@ func TestAppendsToNewFile(t *testing.T) {
 			for _, err := range errs {
 				if err == nil {
 					want += rows
-				} else if !strings.Contains(err.Error(), "changed meanwhile") {
+				} else if !strings.Contains(err.Error(), "changed concurrently") {
 					t.Errorf("%s: %v", name, err)
 				}
 			}

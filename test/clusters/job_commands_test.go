@@ -219,7 +219,7 @@ func TestJobFileReplaced(t *testing.T) {
 			t.Errorf("it wrote %q", got)
 		}
 		for _, j := range c.until(cl, "done", "failed", "failed", "done", "done")[1:3] {
-			if j.GetReason() != "small.csv: was replaced while the query was starting; run it again" {
+			if j.GetReason() != "small.csv: was replaced while the query was starting; run the query again" {
 				t.Errorf("%v", j)
 			}
 		}

@@ -37,7 +37,7 @@ func TestJobLimits(t *testing.T) {
 			},
 			{"FROM 'numbers.csv' TRANSFORM 10 // (n - 15000) AS x INTO 'x.csv'", "failed",
 				"numbers.csv:15002: division by zero"},
-			{"FROM 'numbers.csv' INTO 'numbers.csv' (mode = 'error')", "failed", "exists already"},
+			{"FROM 'numbers.csv' INTO 'numbers.csv' (mode = 'error')", "failed", "already exists"},
 		} {
 			passTime()
 			_, err := enginetest.Run(t, cfg, nil, "test.rql", tc.src)

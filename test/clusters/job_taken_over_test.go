@@ -148,7 +148,7 @@ func TestTakenOverAfterRows(t *testing.T) {
 			}
 		}
 		propose(t, cl, state.Entry{Kind: state.JobSubmit, Key: j.Key, Width: 1, Servers: []state.Holder{other}})
-		if err := <-done; err == nil || !strings.Contains(err.Error(), "rows had been handed out already") {
+		if err := <-done; err == nil || !strings.Contains(err.Error(), "rows were already returned") {
 			t.Error(err)
 		}
 		time.Sleep(time.Second)

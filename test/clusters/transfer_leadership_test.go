@@ -77,7 +77,7 @@ func TestLead(t *testing.T) {
 					n, _ := c.Leader().Node().Coordinator().State().Node(id)
 					return n.Status == state.Down
 				})
-				refused(id, "the server is down")
+				refused(id, "it is down")
 				break
 			}
 		}

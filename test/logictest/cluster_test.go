@@ -70,10 +70,12 @@ func ofPlaces(b *block) bool {
 	if strings.Contains(b.text, "EXEC") || strings.Contains(b.text, "time_limit") {
 		return true
 	}
-	return slices.ContainsFunc([]string{
-		"SDFS", "no file", "directory", "its folder does not", "stands in single quotes",
-	}, func(s string) bool { return strings.Contains(b.want, s) })
+	return locationErrors.MatchString(b.want)
 }
+
+// locationErrors matches the messages that differ between local files and the file store.
+var locationErrors = regexp.MustCompile(`file store|file "[^"]*" does not exist|no file matches|: is a directory|` +
+	`parent directory does not exist|file names must be enclosed in single quotes`)
 
 // sizes returns the cluster sizes to test. A single node adds little coverage, so it is tested only
 // by "make test-all".
