@@ -56,7 +56,7 @@ def test_writes(folder: Path, capfd: pytest.CaptureFixture[str]) -> None:
 
 
 def test_errors() -> None:
-    with pytest.raises(rainsql.Error, match=r"^query:1:23: no column \"m\""):
+    with pytest.raises(rainsql.Error, match=r"^query:1:23: column \"m\" does not exist"):
         rainsql.sql("FROM './a.csv' SELECT m")
     with pytest.raises(rainsql.Error, match=r"value 99999|by zero"):
         rainsql.sql("FROM range(100000) AS r SELECT 1 % (value - 99999) AS x").arrow()

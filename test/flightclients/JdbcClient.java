@@ -47,7 +47,7 @@ public class JdbcClient {
         s.executeQuery("SELECT m FROM million").close();
         throw new AssertionError("there is no error");
       } catch (SQLException e) {
-        expect(true, e.getMessage().contains("there are: id, name"));
+        expect(true, e.getMessage().contains("available columns: id, name"));
       }
     }
   }

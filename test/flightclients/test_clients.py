@@ -120,7 +120,8 @@ def test_ingests(connection: flight.Connection) -> None:
 
 
 def test_errors(connection: flight.Connection) -> None:
-    with connection.cursor() as cursor, pytest.raises(ProgrammingError, match=r"(?s)no column.*there are: id, name"):
+    message = r"(?s)column .* does not exist.*available columns: id, name"
+    with connection.cursor() as cursor, pytest.raises(ProgrammingError, match=message):
         cursor.execute("SELECT m FROM million")
 
 

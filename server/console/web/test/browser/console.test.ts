@@ -196,7 +196,7 @@ describe.skipIf(chromium === undefined)("the console of a cluster", { timeout: 9
     await page.getByText("3 nodes").waitFor();
     await servers[2]?.end("SIGKILL");
     await page.getByRole("row", { name: "n3" }).getByText(/down|no answer/).waitFor();
-    await page.getByRole("alert").filter({ hasText: "is down since" }).waitFor();
+    await page.getByRole("alert").filter({ hasText: "n3 down since" }).waitFor();
     await page.getByRole("link", { name: "Query", exact: true }).click();
     await run("FROM 'visits.csv' AGGREGATE count(*) AS n");
     await page.getByRole("gridcell", { name: "4" }).waitFor();
