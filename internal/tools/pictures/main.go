@@ -1,6 +1,6 @@
 //go:build unix
 
-// Command pictures generates the screenshots in the README by typing into an emulated terminal and
+// Command pictures generates the screenshots in the manual by typing into an emulated terminal and
 // saving the screen as SVG. Run it with `make pictures`.
 package main
 
@@ -14,15 +14,6 @@ import (
 
 	"github.com/rainsql/rainsql/test/terminals"
 )
-
-// visits is the sample file that the screenshots and the README use.
-const visits = `day,page,visitor,ms
-2026-01-01,/home,anna,120
-2026-01-01,/shop,anna,310
-2026-01-01,/home,bert,95
-2026-01-02,/home,carl,
-2026-01-02,/shop,carl,480
-`
 
 // busiest is the query in the plan screenshot. It reads the generated traffic sign data.
 const busiest = `FROM './signs.csv'
@@ -45,17 +36,6 @@ type picture struct {
 type step struct{ keys, shows string }
 
 var pictures = []picture{
-	{
-		name: "session", title: "A session at the rainsql prompt", columns: 92, lines: 34,
-		command: []string{"rainsql"}, ready: "rainsql>",
-		steps: []step{
-			{"FROM './visits.csv' LIMIT 2;\r", "2 rows"},
-			{"FROM './visits.csv'\rFILTER ms IS NOT NULL\rAGGREGATE count(*) AS visits, " +
-				"max(ms) AS slowest BY page\rSORT slowest DESC;\r", "480"},
-			{"FROM './visits.csv' FILTER vi", "FILTER vi"},
-			{"\t", "visitor"},
-		},
-	},
 	{
 		name: "plan", title: "A query plan with runtime statistics", columns: 118, lines: 34,
 		command: []string{"sh"}, ready: "$",
@@ -90,10 +70,8 @@ func (p picture) draw(program, outDir string) (err error) {
 		return err
 	}
 	defer os.RemoveAll(home) //nolint:errcheck // best-effort cleanup
-	for name, text := range map[string]string{"visits.csv": visits, "busiest.rql": busiest} {
-		if err := os.WriteFile(filepath.Join(home, name), []byte(text), 0o600); err != nil {
-			return err
-		}
+	if err := os.WriteFile(filepath.Join(home, "busiest.rql"), []byte(busiest), 0o600); err != nil {
+		return err
 	}
 	if out, err := exec.Command(program, "gen", "signs", "--rows", "200000", "-o", filepath.Join(home, "signs.csv")).
 		CombinedOutput(); err != nil {
