@@ -33,9 +33,9 @@ topics' for a list, or 'rainsql help tutorial' to get started.`,
 		ValidArgsFunction: completeHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name := strings.Join(args, " ")
-			topic, err := manual.Find(name)
-			found, rest, e := cmd.Root().Find(strings.Fields(strings.ToLower(name)))
-			if e != nil || len(rest) > 0 {
+			found, rest, err := cmd.Root().Find(strings.Fields(strings.ToLower(name)))
+			if err != nil || len(rest) > 0 {
+				topic, err := manual.Find(name)
 				if err != nil {
 					return suggestCommands(cmd.Root(), err)
 				}
@@ -43,7 +43,8 @@ topics' for a list, or 'rainsql help tutorial' to get started.`,
 			}
 			found.InitDefaultHelpFlag()
 			found.InitDefaultVersionFlag()
-			if err != nil || len(args) == 0 {
+			topic, ok := manual.Lookup(name)
+			if !ok {
 				return found.Help()
 			}
 			var usage strings.Builder // the name is both a command and a topic; show both

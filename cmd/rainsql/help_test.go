@@ -45,6 +45,17 @@ func TestHelp(t *testing.T) {
 	}
 }
 
+// TestHelpForCommand checks that a command's help is not followed by a search result.
+func TestHelpForCommand(t *testing.T) {
+	for _, command := range []string{"fs put", "fmt"} {
+		_, want, _ := invoke(t, "", strings.Fields(command+" --help")...)
+		code, got, errs := invoke(t, "", strings.Fields("help "+command)...)
+		if code != exitDone || got != want {
+			t.Errorf("help %s: status %d\n%s%s\nwant\n%s", command, code, got, errs, want)
+		}
+	}
+}
+
 // TestUsageWidth checks that help text is at most 79 columns wide when the output is not a
 // terminal.
 func TestUsageWidth(t *testing.T) {

@@ -46,7 +46,10 @@ type Topic struct {
 	Title string   // one-line description
 	Kind  Kind     // if several topics share the name, this is the kind of the first
 	Also  []string // other names that find the topic
-	text  string
+
+	text   string
+	page   string   // for a section, the name of its page
+	former []string // names in earlier releases, which rank below the current names of all topics
 }
 
 // Markdown returns the text of the topic, which starts with a heading.
@@ -84,12 +87,13 @@ var openIndex = sync.OnceValue(func() *topicIndex {
 		return cmp.Compare(slices.Index(kindOrder, x.Kind), slices.Index(kindOrder, y.Kind))
 	})
 	for i, t := range b.topics {
-		for _, name := range append([]string{t.Name}, t.Also...) {
-			p := normalizeName(name)
-			if !slices.Contains(b.byName[p], i) {
-				b.byName[p] = append(b.byName[p], i)
-			}
-		}
+		b.addNames(i, append([]string{t.Name}, t.Also...))
+	}
+	for name, at := range b.byName {
+		b.byName[name] = b.preferSections(name, at)
+	}
+	for i, t := range b.topics {
+		b.addNames(i, t.former)
 	}
 	for name := range b.byName {
 		b.names = append(b.names, name)
@@ -97,6 +101,26 @@ var openIndex = sync.OnceValue(func() *topicIndex {
 	slices.Sort(b.names)
 	return b
 })
+
+// addNames appends a topic to the matches for each of the names.
+func (b *topicIndex) addNames(topic int, names []string) {
+	for _, name := range names {
+		if key := normalizeName(name); !slices.Contains(b.byName[key], topic) {
+			b.byName[key] = append(b.byName[key], topic)
+		}
+	}
+}
+
+// preferSections removes a page from the matches for a name if one of the page's sections also
+// matches. A page is always found by its own name.
+func (b *topicIndex) preferSections(name string, at []int) []int {
+	return slices.DeleteFunc(slices.Clone(at), func(i int) bool {
+		t := b.topics[i]
+		return t.Kind == Page && name != t.Name && slices.ContainsFunc(at, func(j int) bool {
+			return b.topics[j].page == t.Name
+		})
+	})
+}
 
 // Topics returns all topics, sorted by kind and then in the order of the
 // manual. The caller owns the slice.
@@ -124,11 +148,26 @@ func Find(name string) (Topic, error) {
 		}
 		return Topic{}, &NotFoundError{Name: strings.TrimSpace(name), Near: b.suggestNames(key)}
 	}
+	return b.combine(at), nil
+}
+
+// Lookup is like Find, but matches only exact names and synonyms. It never guesses or searches.
+func Lookup(name string) (Topic, bool) {
+	b := openIndex()
+	at := b.byName[normalizeName(name)]
+	if len(at) == 0 {
+		return Topic{}, false
+	}
+	return b.combine(at), true
+}
+
+// combine returns the first of the given topics, with the texts of the others appended.
+func (b *topicIndex) combine(at []int) Topic {
 	t := b.topics[at[0]]
 	for _, i := range at[1:] {
 		t.text = strings.TrimRight(t.text, "\n") + "\n\n" + b.topics[i].text
 	}
-	return t, nil
+	return t
 }
 
 // withUniquePrefix returns the topics for a name if it is the only name that starts with the given

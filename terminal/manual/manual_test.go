@@ -134,6 +134,43 @@ func TestFind(t *testing.T) {
 	}
 }
 
+// TestFirstMatch checks which topic is shown first when a name could refer to several.
+func TestFirstMatch(t *testing.T) {
+	for name, want := range map[string]string{
+		"limits":  "Limits", // also a former name of "File limits"
+		"COPY":    "Tables",
+		"gzip":    "Compression",
+		"parquet": "Parquet files",
+	} {
+		if topic, ok := Lookup(name); !ok || topic.Title != want {
+			t.Errorf("%q: got %q, want %q", name, topic.Title, want)
+		}
+	}
+	if topic, ok := Lookup("statefulset"); ok {
+		t.Errorf("Lookup searched the text and found %q", topic.Name)
+	}
+}
+
+func TestPreferSections(t *testing.T) {
+	b := &topicIndex{topics: []Topic{
+		{Name: "streams", Kind: Page},
+		{Name: "late rows", Kind: Task, page: "streams"},
+		{Name: "alerts", Kind: Task, page: "logs"},
+	}}
+	for _, c := range []struct {
+		name     string
+		at, want []int
+	}{
+		{"watermark", []int{0, 1}, []int{1}},
+		{"watermark", []int{0, 2}, []int{0, 2}}, // a section of another page
+		{"streams", []int{0, 1}, []int{0, 1}},   // the page's own name
+	} {
+		if got := b.preferSections(c.name, c.at); !slices.Equal(got, c.want) {
+			t.Errorf("%q in %v: got %v, want %v", c.name, c.at, got, c.want)
+		}
+	}
+}
+
 // TestReleasedNames checks that the topic names of earlier releases still exist.
 func TestReleasedNames(t *testing.T) {
 	released, err := os.ReadFile("testdata/released_names.txt")

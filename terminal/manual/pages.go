@@ -56,6 +56,7 @@ func pageTopics() []Topic {
 		for _, s := range sections[1:] {
 			t := Topic{
 				Name: sectionName(s.title), Title: s.title, Kind: p.sectionKind, Also: s.names(), text: s.markdown(),
+				page: p.name, former: formerNames[s.title],
 			}
 			if s.under == statementSection {
 				t.Title, t.Kind = statementTitles[s.title], Statement

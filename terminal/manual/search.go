@@ -77,7 +77,7 @@ func (b *topicIndex) search(query string) (Topic, bool) {
 // relevance scores a topic for a search. It returns 0 unless the topic contains every word. Matches
 // in the topic's names and matches of the whole phrase count most, and long topics are penalized.
 func relevance(t Topic, words []string) float64 {
-	names := stems(t.Name + " " + strings.Join(t.Also, " "))
+	names := stems(t.Name + " " + strings.Join(slices.Concat(t.Also, t.former), " "))
 	text := stems(t.text)
 	score := 0.0
 	for _, word := range words {

@@ -73,10 +73,10 @@ func (s section) markdown() string {
 	return sb.String()
 }
 
-// names returns the names that find the section: its title, its former titles, and the
-// comma-separated terms of a <!-- help: … --> comment at the start of its body.
+// names returns the names that find the section: its title, and the comma-separated terms of a
+// <!-- help: … --> comment at the start of its body.
 func (s section) names() []string {
-	names := append([]string{s.title}, formerNames[s.title]...)
+	names := []string{s.title}
 	if comment, ok := strings.CutPrefix(s.body, "<!-- help:"); ok {
 		terms, _, _ := strings.Cut(comment, " -->")
 		for term := range strings.SplitSeq(terms, ",") {
