@@ -269,7 +269,7 @@ func (e *Error) ErrorKind() errkind.Kind {
 func Unsupported(format string, args ...any) *Error {
 	return &Error{
 		Msg:  fmt.Sprintf(format, args...),
-		Hint: "the file is valid: export it again with different settings from the tool that created it",
+		Hint: "the file is not damaged: export it again from its original tool with different settings",
 		Err:  errors.ErrUnsupported,
 	}
 }
@@ -305,7 +305,7 @@ func Suggest(name string, names []string) string {
 func RecoverPanic(err *error, display string) {
 	if p := recover(); p != nil {
 		*err = &Error{
-			File: display, Msg: fmt.Sprintf("the file is damaged in an unexpected way: %v", p),
+			File: display, Msg: fmt.Sprintf("unexpected error while reading a damaged file: %v", p),
 			Hint: "please report this as a bug", Err: errkind.Internal.Errorf("%v\n%s", p, debug.Stack()),
 		}
 	}

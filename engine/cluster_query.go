@@ -134,7 +134,7 @@ func checkSingleResult(st *ast.Statement, meaning analyze.Statement) *parser.Dia
 	}
 	where := "is a local file"
 	if registry.Lookup(local).Shared {
-		where = "is written from this machine"
+		where = "must be written by the client"
 	}
 	return parser.At(at, "TEE INTO a file in the file store instead, then download it: rainsql fs get NAME "+
 		places.ShellWord(path.Base(local)),

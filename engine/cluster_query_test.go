@@ -505,7 +505,7 @@ func TestOpenerRefuses(t *testing.T) {
 		"~/x":                "a query on a cluster cannot access local files",
 		"l/1.csv":            "the query plan lists no files for this path",
 		"l/*.csv":            "the query plan lists no files for this path",
-		"s3://b/x":           "these servers cannot read from outside the cluster",
+		"s3://b/x":           "these servers cannot read from external storage",
 	} {
 		if src, err := o.OpenSource(t.Context(), path, connect.Options{Format: "csv"}); err == nil ||
 			!strings.Contains(err.Error(), want) {

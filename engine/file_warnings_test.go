@@ -35,7 +35,7 @@ func TestLocalFileBesideStoredTableInOtherCase(t *testing.T) {
 	var h csvAndNotices
 	check(t, e.NewSession(nil).Run(t.Context(), "test", "FROM orders", &h))
 	if h.rows.String() != "n\n2\n" ||
-		!strings.Contains(h.notices.String(), "the file store also has 'Orders.parquet'") {
+		!strings.Contains(h.notices.String(), "not to 'Orders.parquet' in the file store") {
 		t.Errorf("%q, %q", h.rows.String(), h.notices.String())
 	}
 }

@@ -149,7 +149,7 @@ func TestNoticeOfOtherBytes(t *testing.T) {
 		e := engine.New(engine.WithCuts(engine.Config{}, func(string) []int64 { return []int64{int64(len(text))} }))
 		check(t, e.NewSession(nil).Run(t.Context(), "test", "FROM './f.csv' FOLLOW TRANSFORM a", h))
 		check(t, e.Close())
-		if slices.Contains(h.notices, "./f.csv: the file is not valid UTF-8; FOLLOW can read only the columns that are valid") != want {
+		if slices.Contains(h.notices, "./f.csv: the file is not valid UTF-8; FOLLOW can read only columns that contain valid UTF-8") != want {
 			t.Errorf("%q: %q", text, h.notices)
 		}
 	}

@@ -31,7 +31,7 @@ func (cat *catalog) TablesOfName(ctx context.Context, name string) ([]string, er
 	stored, err := cat.storedTables(ctx, name, true)
 	if len(stored) > 0 {
 		cat.notices = append(cat.notices, fmt.Sprintf(
-			"%s means the local '%s', whose name matches exactly; the file store also has '%s'",
+			"%s refers to the local file '%s' (an exact match), not to '%s' in the file store",
 			name, found[0], stored[0]))
 	}
 	return found, err

@@ -36,7 +36,7 @@ func (cat *catalog) checkMayChange() error {
 // without CREATE JOB.
 func (cat *catalog) checkMayAdminister() error {
 	if cat.session.job != nil {
-		return cat.refuseFor("a job can only define names and run a query")
+		return cat.refuseFor("a job can contain only definitions and a query")
 	}
 	return cat.checkMayChange()
 }

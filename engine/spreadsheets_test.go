@@ -188,7 +188,7 @@ func TestSpreadsheetFiles(t *testing.T) {
 				"-1,2300-01-01T00:00:00.000001Z,2026-01-31\n,,\n",
 		},
 		"no upsert into a workbook": {script: "TRANSFORM 1 AS id INTO './t.xlsx' (key = id)",
-			err: "key cannot update a workbook"},
+			err: "the key option cannot update a workbook"},
 		"no macros": {script: "TRANSFORM 1 AS id INTO './t.xlsm'", err: "with macros"},
 		"escape_formulas": {
 			files:  files{"t.csv": "=a,n\n=1,-1\n+x,2\n-x,3\n@x,4\n\" =x\",5\n\"\tx\",6\nx=1,7\nx;=1,8\n\"\",9\n"},

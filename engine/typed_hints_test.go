@@ -21,10 +21,11 @@ var rewrite = flag.Bool("rewrite", false, "write down the hints that are given n
 var untyped = []string{
 	"end the pipeline with INTO 'name.csv'", "add FOLLOW after the source: FROM 'events/*.jsonl' FOLLOW …",
 	"write DROP JOB j DRAIN",
-	"remove LIMIT, and use DROP JOB to stop the job", "write to a file in SDFS, and download it with fs get",
+	"remove LIMIT, and use DROP JOB to stop the job",
+	"write to the file store, and download the file with 'rainsql fs get'",
 	"did you mean $a? Otherwise, x",
 	"compute intermediate results with EXTEND", "a LET that uses another several times multiplies it",
-	"is the closing quote missing?",
+	"is the closing quote missing?", "define the window directly",
 	"check that this is the right file, and save it as UTF-8", "write the full file name in single quotes",
 	"recreate it with CREATE OR REPLACE VIEW",
 	"remove the secret, and put it in the servers' --secrets file", "end the path with /",

@@ -50,7 +50,7 @@ func (cat *catalog) withStyleOfTarget(path string, o connect.Options) connect.Op
 			warn(change)
 		}
 		if s.CSVDialect != styles[0].CSVDialect {
-			warn("writes all files in one CSV dialect, although they currently differ")
+			warn("converts all files to the same CSV dialect")
 		}
 	}
 	if o.Delimiter == nil && dialect.Delimiter != "" {

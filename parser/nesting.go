@@ -83,7 +83,7 @@ func tooDeep(toks []lexer.Token) *Diagnostic {
 				MaxNesting), nestingHint)
 		}
 		if nestedTokens += len(open) - 1; nestedTokens > maxNestedTokens {
-			msg := fmt.Sprintf("statement is too long and too deeply nested: tokens times nesting depth exceeds %d",
+			msg := fmt.Sprintf("statement is too complex: its token count multiplied by its nesting depth exceeds %d",
 				maxNestedTokens)
 			return diagAt(t.Pos, after(t), msg, nestingHint)
 		}

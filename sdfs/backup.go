@@ -150,7 +150,7 @@ func copyMissingBlocks(
 		}
 	}
 	if len(had) > 0 && !known && !o.Replace {
-		return nil, report, fmt.Errorf("%s contains a backup of a different store, or none of its files still exist; "+
+		return nil, report, fmt.Errorf("%s contains a backup that has no files in common with this store; "+
 			"use -f to replace it", cfg.FS.Path(""))
 	}
 	if err := c.copy(ctx, missing); err != nil {

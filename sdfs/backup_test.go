@@ -402,7 +402,7 @@ func TestBackupAgain(t *testing.T) {
 	}
 	defer empty.Close()
 	if _, err := Backup(ctx, empty.Store, tiny(disk), BackupOptions{}); err == nil ||
-		!strings.Contains(err.Error(), "a different store") {
+		!strings.Contains(err.Error(), "no files in common with this store") {
 		t.Error("an empty store replaces the backup:", err)
 	}
 	large := ""

@@ -119,7 +119,7 @@ func (s *Store) filesToRestore(
 		if n := len(other) - 1; n > 0 {
 			more = fmt.Sprintf(" and %d more", n)
 		}
-		return nil, 0, fmt.Errorf("%q%s: %w with content that differs from the backup; "+
+		return nil, 0, fmt.Errorf("%q%s: %w and differs from the backup; "+
 			"nothing was copied (use -f to overwrite)", other[0], more, ErrExists)
 	}
 	broken, err := s.findUnreadable(ctx, alike, o.Replace)

@@ -80,7 +80,7 @@ func nodeProblems(nodes []*api.NodeInfo) (found []problem) {
 		switch status := n.GetStatus(); {
 		case status == state.Down.String():
 			found = append(found, problem{
-				n.GetName(), fmt.Sprintf("down since %s; its blocks are missing one replica until it returns or %s",
+				n.GetName(), fmt.Sprintf("down since %s; its blocks are under-replicated until the node returns or %s",
 					time.UnixMicro(n.GetSinceMicros()).UTC().Format(time.DateTime), removalText(n)),
 				"restart the node, or if it is permanently lost, run: rainsql leave " + nameForCommand(nodes, n),
 			})

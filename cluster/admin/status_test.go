@@ -33,7 +33,7 @@ func TestStatusProblems(t *testing.T) {
 	}
 	found := append(append(nodeProblems(nodes), storeProblems(usage)...), jobProblems(jobs)...)
 	want := []string{
-		"n2 down since 1970-01-01 00:00:00; its blocks are missing one replica until it returns or is removed at 00:10:00",
+		"n2 down since 1970-01-01 00:00:00; its blocks are under-replicated until the node returns or is removed at 00:10:00",
 		"n3 not responding", "n1 5.2MB of disk space left", "n1 2 blocks lost, with no replica on any node",
 		"n1 1 block not yet replicated to this node",
 		"b failing and being retried: no file", "c conflicts with job a",

@@ -156,7 +156,8 @@ func (l *LocalStore) checkFreeBytes(bytes int64) error {
 	if free >= 0 && free < bytes {
 		l.removeTrashAndDamaged()
 		if free = vfs.Free(l.cfg.FS); free < bytes {
-			return fmt.Errorf("%w (%d MB free, %d MB reserved for the log)", ErrFull, free>>20, l.cfg.MinFreeBytes>>20)
+			return fmt.Errorf("%w (%d MB free, %d MB reserved for the "+
+				"Raft log)", ErrFull, free>>20, l.cfg.MinFreeBytes>>20)
 		}
 	}
 	return nil
@@ -205,7 +206,7 @@ func (l *LocalStore) admitWrite(ctx context.Context, h WriteHeader) error {
 		ctx, cancel := context.WithTimeout(ctx, admitTimeout)
 		defer cancel()
 		if _, err := l.cfg.Log.WaitApplied(ctx, h.Index); err != nil {
-			return fmt.Errorf("this server has not caught up with the log: %w", err)
+			return fmt.Errorf("this server has not caught up with the Raft log: %w", err)
 		}
 	}
 	return l.checkSpace()

@@ -217,7 +217,7 @@ func (s *Service) Have(ctx context.Context, req *api.HaveRequest) (*api.HaveResp
 		defer cancel()
 		var err error
 		if st, err = p.log.WaitApplied(wait, index); err != nil {
-			return nil, status.Error(codes.Aborted, "this server has not caught up with the log")
+			return nil, status.Error(codes.Aborted, "this server has not caught up with the Raft log")
 		}
 	}
 	if req.GetRead() { // the caller may delete its replica based on this response

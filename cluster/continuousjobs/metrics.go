@@ -15,7 +15,7 @@ var loopGauges = []struct {
 	{"lag_bytes", "Input bytes not yet read by a continuous job on this node.", func(s Status) float64 {
 		return float64(s.LagBytes)
 	}},
-	{"lag_seconds", "Time by which a continuous job on this node lags behind its input.",
+	{"lag_seconds", "How far a continuous job on this node lags behind its input, in seconds.",
 		func(s Status) float64 { return s.LagTime.Seconds() }},
 	{"state_bytes", "Size of the state of a continuous job on this node.", func(s Status) float64 {
 		return float64(s.StateBytes)
@@ -38,8 +38,8 @@ var loopCounters = []struct {
 	{"untimed", "Rows that a continuous job on this node could not assign to a window because they have no timestamp.",
 		func(s Status) int64 { return s.Untimed }},
 	{
-		"ahead", "Rows read by a continuous job on this node whose timestamps are too far in the future to advance " +
-			"the watermark.", func(s Status) int64 { return s.FutureRows },
+		"ahead", "Rows with timestamps too far in the future to advance the watermark of a continuous job on " +
+			"this node.", func(s Status) int64 { return s.FutureRows },
 	},
 	{"skipped", "Rows that a continuous job on this node skipped because it could not read them.",
 		func(s Status) int64 { return s.Skipped }},

@@ -245,7 +245,7 @@ func (l *loop) run() {
 	case <-l.drain:
 	default:
 		if err == nil {
-			err = errors.New("the job's loop exited unexpectedly; this is a bug, please report it")
+			err = errors.New("the job stopped unexpectedly; this is a bug, please report it")
 		}
 	}
 	if err != nil {
@@ -303,11 +303,11 @@ func (l *loop) proposeEnd(e state.Entry, log *zap.Logger) {
 		o, err := l.s.cfg.Client.Propose(l.ctx, e)
 		if err == nil {
 			if o.Err != nil {
-				log.Info("the end of a continuous job was rejected as outdated", zap.Error(o.Err))
+				log.Info("the leader rejected an outdated report that a continuous job had ended", zap.Error(o.Err))
 			}
 			return
 		}
-		log.Warn("cannot record the end of a continuous job in the Raft log; retrying", zap.Error(err))
+		log.Warn("cannot record in the Raft log that a continuous job has ended; retrying", zap.Error(err))
 		select {
 		case <-time.After(reportRetryDelay):
 		case <-l.ctx.Done():

@@ -54,8 +54,8 @@ func (c *Coordinator) correctClock() {
 		return // too few responses to determine which clock is wrong
 	}
 	if was := c.clock.set(c.cfg.Now(), by); by != 0 && was == 0 {
-		c.cfg.Logger.Error("this node's clock is wrong; using the time of the majority of voters while this node is "+
-			"the leader", zap.Duration("they_are_ahead_by", by))
+		c.cfg.Logger.Error("this node's clock is wrong; as leader, it will use the time reported by the majority "+
+			"of voters", zap.Duration("they_are_ahead_by", by))
 	}
 }
 

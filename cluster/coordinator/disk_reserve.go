@@ -16,7 +16,7 @@ func (c *Coordinator) releaseReserve() bool {
 	if given {
 		c.canYield.Store(c.started.Load() && len(c.Info().Voters) > 1) // an estimate until markFullDisks runs
 		c.diskFull.Store(true)
-		c.cfg.Logger.Error("the disk is full, and the reserve for the coordinator's log has been released; " +
+		c.cfg.Logger.Error("the disk is full, so the space reserved for the Raft log is now in use; " +
 			"remove files or free up disk space")
 		c.WakeLeader() // hand over leadership
 	}

@@ -98,7 +98,7 @@ func (s *snapshotStore) markStarted(index uint64, drop func(id string) error, lo
 			err = errors.Join(err, drop(snap.ID))
 		}
 	}
-	logger.Error("dropped a damaged coordinator snapshot; started from the previous state and the log",
+	logger.Error("discarded a damaged coordinator snapshot and rebuilt the state from the Raft log",
 		zap.Uint64("index", s.tried), zap.Error(err))
 }
 
@@ -117,7 +117,7 @@ func startRaft(
 			return r, nil
 		}
 	}
-	return nil, fmt.Errorf("the newest snapshot is damaged, and the log is not complete enough to replace it (%w): "+
+	return nil, fmt.Errorf("the newest snapshot is damaged, and the state cannot be rebuilt from the Raft log (%w): "+
 		"start the server as a new node with an empty --data directory, and remove the old node with 'rainsql "+
 		"leave'; if no other server has its data, restore the directory from a backup", err)
 }

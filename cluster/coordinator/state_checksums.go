@@ -99,7 +99,7 @@ func (c *Coordinator) ReplaceState(copied *state.State) error {
 	}
 	c.checksums.forget()
 	if err := c.Snapshot(); err != nil { // a restart from the old snapshot detects the mismatch again
-		c.cfg.Logger.Warn("cannot take a snapshot of the replaced state", zap.Error(err))
+		c.cfg.Logger.Warn("cannot take a snapshot after replacing the cluster state", zap.Error(err))
 	}
 	return nil
 }

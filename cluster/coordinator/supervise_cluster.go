@@ -75,7 +75,7 @@ func (c *Coordinator) advanceLogTime() {
 	if s.Files().NextLeaseEnd() > now && !(s.IsChecksumDue(now) && c.hasUncheckedChanges()) {
 		return
 	}
-	c.proposeEmpty("cannot advance the log time")
+	c.proposeEmpty("cannot advance the Raft log's clock")
 }
 
 // proposeEmpty proposes an empty entry, which only advances the log's time. If that fails, it logs
@@ -231,7 +231,7 @@ func (c *Coordinator) waitForPromotion(f raft.Future) error {
 			return err
 		case <-late.C:
 			// this proposal also blocks on the new voter
-			c.work.Go(func() { c.proposeEmpty("cannot propose an entry to complete a voter's promotion") })
+			c.work.Go(func() { c.proposeEmpty("cannot finish promoting a node to voter") })
 		case <-c.raftEnded:
 			return raft.ErrRaftShutdown
 		}

@@ -161,7 +161,7 @@ func repairLog(path string, snapshots raft.SnapshotStore, logger *zap.Logger) (*
 	if err := errors.Join(f.copyFrom(first.Entry+1, rewritten), f.db.Close()); err != nil {
 		return first, nil //nolint:nilerr // it stays as it is
 	}
-	logger.Warn("truncated the log up to a damaged entry that the newest snapshot covers",
+	logger.Warn("removed a damaged Raft log entry and all earlier entries; the latest snapshot already contains them",
 		zap.Uint64("up_to", first.Entry), zap.Error(first.Cause))
 	return nil, os.Rename(rewritten, path)
 }

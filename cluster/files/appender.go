@@ -154,7 +154,8 @@ func (a *groupAppender) nameGroup(
 			return batch, err
 		}
 		if len(resp.GetBatch()) != len(batch) {
-			return batch, status.Error(codes.Unavailable, "the leader did not return a result for each append")
+			return batch, status.Error(codes.Unavailable, "the leader's response is missing the results of some "+
+				"appends")
 		}
 		var rest []*pendingAppend
 		for i, one := range resp.GetBatch() {

@@ -35,7 +35,7 @@ func (s *Service) waitApplied(ctx context.Context, index uint64) (*state.State, 
 	defer cancel()
 	st, err := s.cluster.WaitApplied(wait, index)
 	if err != nil {
-		return nil, status.Errorf(codes.Aborted, "this server has not caught up with the log: %v", err)
+		return nil, status.Errorf(codes.Aborted, "this server has not caught up with the Raft log: %v", err)
 	}
 	return st, nil
 }

@@ -283,7 +283,7 @@ func (p *ringRangeCheck) recordReport(i int, n *state.Node, intact []namespace.B
 			continue
 		case p.blocks[k].Block != b: // not corruption, but a different block with the same ID
 			p.bad = append(p.bad, damagedCopy{
-				k, n, &api.Fault{Reason: "the block differs from the one that the file references"},
+				k, n, &api.Fault{Reason: "the block does not match the file's metadata"},
 			})
 			continue
 		}

@@ -88,7 +88,7 @@ func Load(dir string, now time.Time) (*Bundle, error) {
 // explainMissingFile adds a hint to the error for a missing file.
 func explainMissingFile(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: copy the entire directory again from where 'rainsql cert' wrote it", err)
+		return fmt.Errorf("%w: copy the entire directory again from the original created by 'rainsql cert'", err)
 	}
 	return err
 }
@@ -105,7 +105,7 @@ func readPair(disk vfs.FS, name string) (*tls.Certificate, error) {
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
-		return nil, fmt.Errorf("%s with %s: %w: copy both again from where 'rainsql cert' wrote them",
+		return nil, fmt.Errorf("%s with %s: %w: copy both again from the directory created by 'rainsql cert'",
 			disk.Path(name), disk.Path(keyFile(name)), err)
 	}
 	return &pair, nil

@@ -144,7 +144,7 @@ func loadAuthority(dir string) (authority, error) {
 		}
 	}
 	if ca.cert == nil {
-		return ca, fmt.Errorf("%s is not the key of %s: restore both from where 'rainsql cert ca' wrote them",
+		return ca, fmt.Errorf("%s is not the key of %s: restore the original files created by 'rainsql cert ca'",
 			disk.Path(caKeyFile), disk.Path(caFile))
 	}
 	if ca.gossip, err = readGossip(disk); err != nil {
@@ -169,7 +169,7 @@ func readCAKey(disk vfs.FS) (*ecdsa.PrivateKey, error) {
 	}
 	block, _ := pem.Decode(data)
 	if block == nil {
-		return nil, fmt.Errorf("%s is not a complete PEM key: restore it from where 'rainsql cert ca' wrote it",
+		return nil, fmt.Errorf("%s is not a complete PEM key: restore the original file created by 'rainsql cert ca'",
 			disk.Path(caKeyFile))
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)

@@ -58,7 +58,7 @@ func newLossNotice(enc zapcore.Encoder) func(lost int) []byte {
 	return func(lost int) []byte {
 		e := zapcore.Entry{
 			Level: zapcore.WarnLevel, Time: time.Now(),
-			Message: "log lines were dropped here because the log could not be written for a while",
+			Message: "some log lines were dropped because the log was temporarily not writable",
 		}
 		line, err := enc.EncodeEntry(e, []zapcore.Field{zap.Int("lines", lost)})
 		if err != nil { // unreachable, since the entry is always encodable

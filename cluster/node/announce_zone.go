@@ -31,7 +31,7 @@ func (n *Node) announceZone() {
 			}
 			if text := err.Error(); text != lastWarning {
 				lastWarning = text
-				n.log.Warn("cannot announce this node's zone yet; replica placement ignores the zone until then",
+				n.log.Warn("cannot announce this node's zone yet, so replica placement ignores it for now",
 					zap.String("zone", n.cfg.Zone), zap.Error(err))
 			}
 			changed, again = nil, time.After(zoneRetryDelay)

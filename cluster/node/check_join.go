@@ -79,9 +79,8 @@ func (n *Node) checkJoinAddresses() {
 				return false
 			}
 			if !mine.IsZero() && its != mine {
-				n.log.Error("ignoring a --join address in a different cluster, because this node's data directory "+
-					"already belongs to a cluster; to join the other cluster, set --data to an empty directory; "+
-					"otherwise, remove --join",
+				n.log.Error("ignoring a --join address that belongs to a different cluster; remove --join, or set "+
+					"--data to an empty directory to join that cluster",
 					zap.String("join", addr), zap.String("its_cluster", its.Short()),
 					zap.String("this_cluster", mine.Short()))
 			}
@@ -95,8 +94,8 @@ func (n *Node) checkJoinAddresses() {
 		case since.IsZero():
 			since = time.Now()
 		case time.Since(since) >= foundingTime:
-			n.log.Error("no cluster to join: none of the nodes in --join belongs to a cluster, "+
-				"and a node started with --join never bootstraps one; start one of them without --join",
+			n.log.Error("no cluster to join: none of the nodes in --join belongs to a cluster yet; start one of "+
+				"them without --join to create the cluster",
 				zap.Strings("join", n.cfg.Join))
 			return
 		}

@@ -40,11 +40,12 @@ func (n *Node) watchDiskSpace() {
 			Kind: state.Room, Node: n.self.id, Incarnation: n.self.incarnation, Full: full != nil,
 		}, full == nil)
 		if err == nil {
-			n.log.Info("reported a change in disk space for new blocks to the cluster", zap.Bool("room", full == nil),
+			n.log.Info("notified the cluster of a change in this node's "+
+				"disk-full status", zap.Bool("room", full == nil),
 				zap.Error(full))
 		} else if text := err.Error(); text != lastWarning {
 			lastWarning = text
-			n.log.Warn("cannot report a change in disk space for new blocks to the cluster",
+			n.log.Warn("cannot notify the cluster of a change in this node's disk-full status",
 				zap.Bool("room", full == nil), zap.Error(err))
 		}
 	}

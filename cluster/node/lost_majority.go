@@ -62,8 +62,8 @@ func (n *Node) checkMajorityLost(stores coordinator.Stores, me nodeIdentity) err
 	}
 	for _, s := range q.answered {
 		if s.GetLastIndex() > last {
-			return fmt.Errorf("%s also survived and has a longer Raft log (%d entries, compared to %d on this "+
-				"server); run --recover on that server instead, or stop it if you want to discard its data",
+			return fmt.Errorf("%s has a longer Raft log than this server (%d entries, compared to %d); run "+
+				"--recover on that server instead, or stop that server to recover without its data",
 				s.GetName(), s.GetLastIndex(), last)
 		}
 	}

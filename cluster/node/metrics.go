@@ -46,7 +46,7 @@ func (n *Node) metricsPage() *exposition.Page {
 	gauge := func(name, help string, value float64) { p.Gauge("rainsql_"+name, help, value) }
 	info, s := n.coord.Info(), n.coord.State()
 	ready, _ := n.Ready()
-	gauge("leader", "1 if this node is the leader and is ready to act as leader, otherwise 0.",
+	gauge("leader", "1 if this node is the leader and is ready, otherwise 0.",
 		boolToFloat(n.coord.IsLeader()))
 	gauge("ready", "1 if this node is ready to serve requests, otherwise 0.", boolToFloat(ready))
 	gauge("raft_term", "Current Raft term.", float64(info.Term))
@@ -133,7 +133,8 @@ func (n *Node) addJobMetrics(p *exposition.Page, s *state.State) {
 	p.Gauge("rainsql_slots", "Total query slots on all active nodes.", float64(total))
 	p.Gauge("rainsql_slots_used", "Slots held by the jobs counted in rainsql_jobs. Excludes epochs of continuous jobs.",
 		float64(used))
-	p.Gauge("rainsql_job_parts", "Number of job parts running on this node.", float64(n.queries.worker.RunningParts()))
+	p.Gauge("rainsql_job_parts", "Number of jobs that have tasks running on "+
+		"this node.", float64(n.queries.worker.RunningParts()))
 	p.Histogram("rainsql_query_seconds",
 		"Time from a query's arrival at this node to its completion, including time spent waiting for slots and for "+
 			"the client. Excludes epochs of continuous jobs.", n.queries.gateway.QueryDurations())
@@ -141,11 +142,11 @@ func (n *Node) addJobMetrics(p *exposition.Page, s *state.State) {
 		"Bytes of query results on this node's disk that clients have not read yet.",
 		float64(n.queries.gateway.StoredResults()))
 	p.Counter("rainsql_results_reused_total",
-		"Queries that this node served from the cached result of an earlier query over the same files.",
+		"Queries that this node served from its result cache.",
 		float64(n.queries.gateway.ReusedResults()))
 	p.Counter("rainsql_job_attempts_failed_total",
-		"Job attempts coordinated by this node that failed because of a server or network problem rather than an "+
-			"error in the query.", float64(n.queries.gateway.FailedAttempts()))
+		"Job attempts that failed because of a server or network problem. Counts only jobs coordinated by "+
+			"this node.", float64(n.queries.gateway.FailedAttempts()))
 }
 
 func boolToFloat(b bool) float64 {

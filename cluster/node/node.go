@@ -152,7 +152,8 @@ func (n *Node) startIdentity() (err error) {
 		return err
 	}
 	if err := ensureReserve(disk, n.cfg.ReserveBytes); err != nil {
-		n.log.Warn("not enough space for the disk reserve; the node will stop if the disk fills up", zap.Error(err))
+		n.log.Warn("cannot reserve disk space for the Raft log; the node will stop if the disk "+
+			"fills up", zap.Error(err))
 	}
 	return nil
 }
@@ -371,7 +372,7 @@ func (n *Node) Ready() (bool, string) {
 	case me.Status != state.Active:
 		return false, "the node is " + me.Status.String()
 	case n.coord.IsDiskFull():
-		return false, "the disk is full and the reserve for the Raft log has been released; free up disk space"
+		return false, "the disk is full, so the space reserved for the Raft log is now in use; free up disk space"
 	case info.LastContact > 10*time.Second:
 		return false, fmt.Sprintf("last contact with the leader was %v ago", info.LastContact.Round(time.Second))
 	}

@@ -158,7 +158,7 @@ func (s nodeIdentity) checkLog(disk vfs.FS, stores coordinator.Stores) error {
 	if blank, err := stores.IsBlank(); err != nil || !blank {
 		return err
 	}
-	return fmt.Errorf("%s is missing or empty, but this node has acknowledged entries that were stored in it; %s",
+	return fmt.Errorf("%s is missing or empty, but it should contain entries that this node has acknowledged; %s",
 		disk.Path(logName), missingFileAdvice)
 }
 
@@ -168,7 +168,7 @@ func (s nodeIdentity) damagedLogError(disk vfs.FS, stores coordinator.Stores) er
 	advice := "set --data to an empty directory to start as a new node, and remove the old node with 'rainsql leave'"
 	if voters, _, err := coordinator.ReadVoters(stores); err == nil && len(voters) == 1 && voters[s.id] != "" {
 		advice = "no other server has the complete log; restore the data directory from a copy, " +
-			"or start the server once with --recover to continue from the entries before the damage"
+			"or start the server once with --recover to keep only the entries before the damage"
 	}
 	return fmt.Errorf("%s: %w; %s", disk.Path(logName), stores.Damage, advice)
 }

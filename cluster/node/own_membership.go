@@ -93,7 +93,7 @@ func (n *Node) recoveredWithoutSelf(ctx context.Context, addr string, resp *api.
 	}
 	since := time.Duration(resp.GetNowMicros()-me.GetSinceMicros()) * time.Microsecond
 	if n.clusterHadLeaderFor(ctx) <= since {
-		return fmt.Errorf("this server's cluster lost quorum and was recovered at %s without this server; "+
+		return fmt.Errorf("the cluster lost quorum and was recovered at %s without this server; "+
 			"to join the recovered cluster and keep this server's blocks, remove %s, "+
 			"%s and raft from the data directory and restart with --join %[1]s",
 			addr, identityName, peersName)
@@ -106,7 +106,7 @@ func (n *Node) recoveredWithoutSelf(ctx context.Context, addr string, resp *api.
 	if err := n.updateIdentity(func(me *nodeIdentity) {
 		me.mistaken = append(slices.Clone(me.mistaken), theirs)
 	}); err != nil {
-		n.log.Warn("cannot save the record of the mistaken recovery", zap.Error(err))
+		n.log.Warn("cannot record that another server was started with --recover by mistake", zap.Error(err))
 	}
 	return nil
 }

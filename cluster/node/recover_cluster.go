@@ -59,8 +59,8 @@ func (n *Node) recoverCluster() error {
 	}
 	if r.ID == f.ID {
 		if n.cfg.Recover {
-			n.log.Warn("ignoring --recover because this server has already been recovered; remove the flag or, "+
-				"if quorum was lost again, delete the recovery record and restart",
+			n.log.Warn("ignoring --recover because this server has already been recovered; remove the flag (to "+
+				"recover again, delete the recovery record and restart)",
 				zap.Time("recovered", r.At), zap.String("record", n.cfg.FS.Path(recoveryName)))
 		}
 		return nil
@@ -136,8 +136,8 @@ func (n *Node) recoverFrom(stores coordinator.Stores, f identityFile, r recovery
 		names[i] = p.Name
 	}
 	slices.Sort(names)
-	n.log.Warn("recovered as a new single-node cluster; the other servers were abandoned and can rejoin only as new "+
-		"nodes; any changes acknowledged after the last entry in this server's Raft log are lost",
+	n.log.Warn("recovered as a new single-node cluster; changes that had not reached this server are lost, and the "+
+		"other servers can rejoin only as new nodes",
 		zap.Strings("given_up", names), zap.Uint64("last_entry", r.Entry), zap.Time("last_time", r.Time),
 		zap.String("record", n.cfg.FS.Path(recoveryName)))
 	return nil

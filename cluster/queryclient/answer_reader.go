@@ -132,7 +132,7 @@ func (a *answerReader) handleMessage(ctx context.Context, m *api.RunResponse) (o
 
 // errNotValidated is returned when the server runs an earlier version that cannot validate files.
 var errNotValidated = &jobError{
-	"the server cannot validate the cached file metadata used to plan the query", dag.ErrChanged,
+	"the server cannot check whether the query's cached file metadata is current", dag.ErrChanged,
 }
 
 // beginAttempt resets the reader for a new attempt. No rows from the previous attempt have been

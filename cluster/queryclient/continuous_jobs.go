@@ -158,7 +158,7 @@ func (c ContinuousJobs) WaitDrained(ctx context.Context, id uint64) error {
 		select {
 		case <-time.After(drainPollInterval):
 		case <-ctx.Done():
-			return fmt.Errorf("the job has not finished draining and is still writing its open windows: %w",
+			return fmt.Errorf("the job is still draining (writing the results of its open windows): %w",
 				context.Cause(ctx))
 		}
 	}

@@ -124,8 +124,8 @@ func (q *query) runOn(outer context.Context, conn grpc.ClientConnInterface) erro
 // confirmed the cancellation, the error warns that the query's files may still be written.
 func (q *query) interruptedError(cause error) error {
 	if list := q.graph.Targets(); !q.settled && len(list) > 0 {
-		return fmt.Errorf("%w; no server confirmed the cancellation, so %s may have been written or may still "+
-			"be written", cause, strings.Join(list, ", "))
+		return fmt.Errorf("%w; no server confirmed the cancellation, so the query may still write %s, or may "+
+			"already have done so", cause, strings.Join(list, ", "))
 	}
 	return cause
 }

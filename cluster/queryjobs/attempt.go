@@ -428,7 +428,7 @@ func (a *attempt) runRemotePart(id state.ID, addr string) {
 			}
 		}
 	case errors.Is(err, io.EOF):
-		err = errors.New("the server ended its part unexpectedly")
+		err = errors.New("the server unexpectedly stopped running its part of the query")
 	case wire.IsSilenced(ctx):
 		err = wire.ErrSilent
 	}
@@ -450,7 +450,7 @@ func (a *attempt) runLocalPart() {
 		err = a.runLocalTasks(s, rows)
 	}
 	if err == nil {
-		err = errors.New("the part ended unexpectedly")
+		err = errors.New("this server unexpectedly stopped running its part of the query")
 	}
 	_ = a.sendEvent(partEvent{server: id, err: err})
 }

@@ -102,7 +102,7 @@ func TestAttemptRuns(t *testing.T) {
 		"the link breaks": {n3: scriptedPart{messages: []timedMessage{done(10 * ms)}, err: errors.New("broken")},
 			want: "SURROUNDINGS n3: broken", takes: 10 * ms, faulty: []state.Holder{nodeOf(3)}},
 		"it ends too soon": {n2: scriptedPart{err: io.EOF},
-			want: "SURROUNDINGS n2: the server ended its part unexpectedly", faulty: []state.Holder{nodeOf(2)}},
+			want: "SURROUNDINGS n2: the server unexpectedly stopped running its part of the query", faulty: []state.Holder{nodeOf(2)}},
 		"one notices another": {
 			n3:   scriptedPart{messages: []timedMessage{ends(10*ms, lost, "it is not responding", second[:])}},
 			want: "SURROUNDINGS n2: it is not responding", takes: 310 * ms, faulty: []state.Holder{nodeOf(2)},

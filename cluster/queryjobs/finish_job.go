@@ -171,7 +171,8 @@ func (r *gatewayJob) completeJob(ctx context.Context, a *attempt) error {
 	go func() { sendErr <- r.sendDone(m, a) }()
 	e.Kind, e.Outcome = state.JobEnd, state.Done
 	if _, err := r.log.propose(ctx, e); err != nil {
-		r.gateway.cfg.Logger.Warn("cannot record the end of a job in the log", zap.Uint64("job", r.id), zap.Error(err))
+		r.gateway.cfg.Logger.Warn("cannot record a job's outcome in the "+
+			"Raft log", zap.Uint64("job", r.id), zap.Error(err))
 	}
 	a.close()
 	return <-sendErr

@@ -96,7 +96,7 @@ func TestFinishAttempt(t *testing.T) {
 		"it is to be measured": {&api.PartOver{}, func(r *recordedJob) { r.spec.Measure = true },
 			[]string{"client: done; 30 rows read; 3 tasks", "log: end done"}},
 		"the log is silent": {&api.PartOver{}, silent, []string{
-			"client: done; 30 rows read", "log: end done", `server: {"message":"cannot record the end of a job in the log","job":8,"error":"no answer"}`,
+			"client: done; 30 rows read", "log: end done", `server: {"message":"cannot record a job's outcome in the Raft log","job":8,"error":"no answer"}`,
 		}},
 		"the client had enough": {bad, func(r *recordedJob) {
 			r.attempt.parts[nodeOf(1).Node].end = &api.PartOver{}

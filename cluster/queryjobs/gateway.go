@@ -375,7 +375,7 @@ func (r *gatewayJob) submit(key state.ID, text string) error {
 	}
 	j, ok := s.JobByKey(key)
 	if !ok {
-		return status.Error(codes.Aborted, "the job was removed from the log before it started")
+		return status.Error(codes.Aborted, "the job was removed from the cluster state before it started")
 	}
 	r.id = j.ID
 	return nil

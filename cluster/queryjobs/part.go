@@ -164,7 +164,8 @@ func (p *part) holdTasks() error {
 		return nil
 	}
 	if err := p.memory.Account("exchange").Set(tasks*taskBytes + connections*connectionBytes); err != nil {
-		return fmt.Errorf("%w; this memory is the overhead of %d tasks, and SET parallelism = %d would be just as fast",
+		return fmt.Errorf("%w; the memory is needed to run %d tasks, so use SET parallelism = %d, which is just "+
+			"as fast",
 			err, tasks, state.MaxSlots)
 	}
 	return nil

@@ -76,7 +76,7 @@ func TestPartRequests(t *testing.T) {
 		"a damaged slot": {part(8, unlogged, gateway[:], append(slots(63), gateway[:2])), [][]byte{graph}, false,
 			refused + "invalid server ID length: 2 bytes"},
 		"log behind": {part(8, 9, gateway[:], nil), [][]byte{graph}, true,
-			"rpc error: code = Aborted desc = this server has not caught up with the log"},
+			"rpc error: code = Aborted desc = this server has not caught up with the Raft log"},
 		"no job": {part(7, 9, gateway[:], nil), [][]byte{graph}, false, failed + "job 7 does not exist"},
 		"earlier attempt": {part(8, 7, gateway[:], nil), [][]byte{graph}, false,
 			failed + "attempt 7 of job 8 is no longer running: the current attempt is 9"},

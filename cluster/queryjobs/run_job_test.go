@@ -109,7 +109,7 @@ func TestSubmit(t *testing.T) {
 		}, nil, submit + exhausted + state.ErrEntry.Error()},
 		"log behind": {nil, errNoAnswer, submit + aborted + "no answer"},
 		"forgotten": {func(state.Entry) (client.Outcome, error) { return client.Outcome{Index: 9}, nil }, nil,
-			submit + aborted + "the job was removed from the log before it started"},
+			submit + aborted + "the job was removed from the cluster state before it started"},
 	} {
 		r := recordJob(t, fileGraph(), 1, 2)
 		r.record.answer, r.record.waitErr, r.id = tc.answer, tc.waitErr, 0

@@ -32,7 +32,7 @@ func (g *Gateway) Show(ctx context.Context, req *api.ShowRequest) (*api.ShowResp
 		list, old = g.UnloggedJobs(ctx, req.GetJob()), ""
 	}
 	if len(list) == 0 && isUnlogged(req.GetJob()) {
-		old = "a read-only query is recorded only on the server that ran it, and only until that server stops"
+		old = "read-only queries are recorded only on the server that ran them, and are forgotten when it stops"
 	}
 	if job, ok := s.ContinuousJob(req.GetJob()); ok && len(list) == 0 && job.Driver != (state.Holder{}) {
 		driver := &api.JobInfo{
@@ -107,7 +107,7 @@ func (g *Gateway) fetchTasks(
 	}
 	if len(resp.GetStages()) == 0 {
 		return &api.ShowResponse{}, fmt.Sprintf("task details are no longer available: "+
-			"node %s keeps them only for its last %d jobs, and not across restarts", name, maxRememberedJobs)
+			"node %s keeps them only for its last %d jobs and loses them on restart", name, maxRememberedJobs)
 	}
 	return resp, ""
 }

@@ -180,7 +180,7 @@ func (w *Worker) findJob(ctx context.Context, spec *api.Part, gateway state.ID) 
 	defer cancel()
 	st, err := w.cfg.Log.WaitApplied(fresh, spec.GetAttempt())
 	if err != nil {
-		return nil, status.Error(codes.Aborted, "this server has not caught up with the log")
+		return nil, status.Error(codes.Aborted, "this server has not caught up with the Raft log")
 	}
 	j, err := checkCurrentAttempt(st, spec.GetJob(), spec.GetAttempt())
 	if err != nil {
@@ -259,7 +259,7 @@ func (w *Worker) removePart(p *part) {
 // logEndError logs an error from closing a part, which has no caller to return it to.
 func (w *Worker) logEndError(err error) {
 	if err != nil {
-		w.cfg.Logger.Debug("cannot close a part", zap.Error(err))
+		w.cfg.Logger.Debug("cannot clean up this server's part of a query", zap.Error(err))
 	}
 }
 

@@ -254,7 +254,7 @@ func (s *State) admitSpec(spec ContinuousJobSpec, old *ContinuousJob) error {
 		return refuse(ErrStreams, fmt.Sprintf("the limit is %d; drop a job that is no longer needed", maxStreams))
 	case bytes > allStreamBytes:
 		return refuse(ErrStreams,
-			fmt.Sprintf("their definitions would exceed %d MB in total; drop a job that is no longer needed",
+			fmt.Sprintf("the job definitions would exceed %d MB in total; drop a job that is no longer needed",
 				allStreamBytes>>20))
 	}
 	return nil

@@ -193,14 +193,14 @@ func (s *State) serversToAvoid(j *Job, suspects []Holder) []Holder {
 func (s *State) submitJob(e Entry) error {
 	refuse := func(reason error, detail string) error { return &Refusal{Reason: reason, Detail: detail} }
 	if e.Key.IsZero() || len(e.Servers) != 1 || e.Width < 1 {
-		return refuse(ErrEntry, "a job must have a key, a gateway and a width")
+		return refuse(ErrEntry, "a job must have a key, a gateway and a slot count")
 	}
 	old, known := s.JobByKey(e.Key)
 	switch {
 	case known && old.Status.HasEnded():
 		return nil // the client will see the job's outcome
 	case e.Stream != 0 && !s.isDriver(e.Stream, e.Servers[0]):
-		return refuse(ErrAttempt, "another server now drives the continuous job of this epoch")
+		return refuse(ErrAttempt, "this epoch's continuous job has moved to another server")
 	case known && old.Attempts >= maxAttempts:
 		j := *old
 		s.endJob(&j, Failed, fmt.Sprintf(gatewayLostFormat, j.Attempts), 0)

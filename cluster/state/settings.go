@@ -71,8 +71,8 @@ func SettingInfos() []SettingInfo {
 		{ReplicasSetting, strconv.Itoa(DefaultReplicas), fmt.Sprintf("number of replicas of each block, 1 to %d",
 			MaxReplicas), checkReplicas},
 		{
-			UserSlotsSetting, "", "maximum slots for one user's queries, such as 8, or 8,ann=16,read=4 with limits " +
-				"for users and roles; unlimited by default", checkUserSlots,
+			UserSlotsSetting, "", "maximum query slots per user, such as 8; add overrides for users or roles as in " +
+				"8,ann=16,read=4; unlimited by default", checkUserSlots,
 		},
 	}
 }

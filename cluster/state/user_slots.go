@@ -43,8 +43,8 @@ func parseUserSlots(value string) (map[string]int, error) {
 		}
 		n, err := strconv.Atoi(strings.TrimSpace(number))
 		if err != nil || n < 1 || named && who == "" {
-			return nil, fmt.Errorf("%s must be a number such as 8, name=number for a user or role, "+
-				"or a list of these such as 8,ann=16,read=4, not %q", UserSlotsSetting, value)
+			return nil, fmt.Errorf("%s must be a comma-separated list of numbers and name=number pairs, such as "+
+				"8,ann=16,read=4, not %q", UserSlotsSetting, value)
 		}
 		limits[strings.TrimSpace(who)] = n
 	}

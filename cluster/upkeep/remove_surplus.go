@@ -83,7 +83,7 @@ func (u *Upkeep) drainIfLeaving(f *inventory) bool {
 		u.elsewhere.confirmed[b.ID] = true
 	}
 	if len(done) < len(list) || !u.cfg.Log.State().SameMembers(f.state) {
-		u.cfg.Logger.Info("leaving; waiting for other servers to fetch this server's blocks",
+		u.cfg.Logger.Info("leaving the cluster; waiting for other servers to fetch this server's blocks",
 			zap.Int("left", len(list)-len(done)))
 		return true
 	}
@@ -93,7 +93,7 @@ func (u *Upkeep) drainIfLeaving(f *inventory) bool {
 		u.cfg.Logger.Warn("cannot report to the cluster that all blocks have been handed off", zap.Error(err))
 		return true
 	}
-	u.cfg.Logger.Info("leaving; all blocks have been handed off")
+	u.cfg.Logger.Info("leaving the cluster; all blocks have been handed off")
 	return false
 }
 

@@ -38,7 +38,7 @@ func (f *clusterFlags) registerConnection(fl *pflag.FlagSet, connect string) {
 	fl.StringVar(&f.certs, "certs", "",
 		"client certificate directory, or the CA's ca.pem if you use a token (default $RAINSQL_CERTS)")
 	fl.StringVar(&f.token, "token", "",
-		"authentication token (default $RAINSQL_TOKEN, which keeps it out of process listings)")
+		"authentication token (default $RAINSQL_TOKEN; use the variable to hide the token from ps)")
 	fl.DurationVar(&f.wait, "wait", cmp.Or(f.wait, commands.DefaultWait), "how long to keep retrying")
 }
 
@@ -70,7 +70,7 @@ func addClusterCommands(root *cobra.Command, std streams) {
 			cmd.Args = argumentRange(c.MinArgs, c.MaxArgs)
 		}
 		f.registerConnection(cmd.Flags(),
-			"HOST:PORT of one or more cluster nodes (default $RAINSQL_CONNECT, or 127.0.0.1:7400)")
+			"connect to the cluster at these HOST:PORT addresses (default $RAINSQL_CONNECT, or 127.0.0.1:7400)")
 		run := c.Bind(cmd.Flags())
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
 			return f.with(cmd.Context(), !c.IsStreamed, func(ctx context.Context, cl *client.Client) error {

@@ -46,7 +46,6 @@ func runStatementOnFiles(c *commonFlags, cmd *cobra.Command, statement func(file
 		return q.run(cmd)
 	}
 	q.cluster.registerConnection(cmd.Flags(),
-		"HOST:PORT of one or more cluster nodes, to use the cluster's files (default $RAINSQL_CONNECT; "+
-			"local files if neither is set)")
+		"use the files of the cluster at these HOST:PORT addresses (default $RAINSQL_CONNECT, or local files)")
 	return cmd
 }

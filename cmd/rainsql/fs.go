@@ -13,8 +13,8 @@ import (
 
 // storeConnectUsage is the help text of --connect for commands that also work on the embedded
 // store.
-const storeConnectUsage = "HOST:PORT of one or more cluster nodes (default $RAINSQL_CONNECT; " +
-	"the embedded store if neither is set)"
+const storeConnectUsage = "connect to the cluster at these HOST:PORT addresses (default $RAINSQL_CONNECT, or the " +
+	"embedded store)"
 
 // fsFlags holds the flags of `rainsql fs`.
 type fsFlags struct {
@@ -64,7 +64,7 @@ matches across components.`,
 	ls := add("ls [PATTERN]", "List files", 0, 1, (*fsops.Ops).List)
 	ls.Flags().BoolVarP(&f.ops.Long, "long", "l", false, "show size, block count and modification time")
 	ls.Flags().StringVar(&f.ops.From, "from", "",
-		"list the files that 'get --from' can read from this node; works without a quorum")
+		"list the files that are readable from this node alone; works without a quorum")
 	f.formatFlag(ls)
 	f.formatFlag(add("stat NAME", "Show a file's metadata", 1, 1, (*fsops.Ops).Stat))
 	locate := add("locate NAME", "List a file's blocks and the locations of their replicas", 1, 1, (*fsops.Ops).Locate)

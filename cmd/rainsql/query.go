@@ -76,8 +76,7 @@ func (q *queryFlags) register(cmd *cobra.Command, rows bool) {
 			"checkpoint_interval, priority")
 	q.cluster.std = q.std
 	q.cluster.registerConnection(fl,
-		"HOST:PORT of one or more cluster nodes, to run queries on the cluster and its files (default "+
-			"$RAINSQL_CONNECT; run locally if neither is set)")
+		"run queries on the cluster at these HOST:PORT addresses (default $RAINSQL_CONNECT, or run locally)")
 	if rows {
 		fl.StringVar(&q.format, "format", "", "output format: "+strings.Join(render.Names(), ", ")+
 			" (default: from the -o extension; otherwise table on a terminal and csv elsewhere)")

@@ -137,7 +137,7 @@ func noArgs(cmd *cobra.Command, args []string) error {
 	case cmd.Flags().Changed("command"):
 		return usagef("unexpected argument %q: the -c query ended at a space or a quote; %s", args[0], shellQuotingHint)
 	case strings.ContainsFunc(args[0], unicode.IsSpace):
-		return usagef(`%s expects the query after -c: %s -c "FROM …"`, cmd.CommandPath(), cmd.CommandPath())
+		return usagef(`pass the query with -c: %s -c "FROM …"`, cmd.CommandPath())
 	case cmd.HasParent():
 		return usagef("%s: unexpected argument %q; for a script, use %s -f %s",
 			cmd.CommandPath(), args[0], cmd.CommandPath(), args[0])

@@ -86,15 +86,15 @@ environment, which overrides the file.`,
 	fl.StringVar(&f.cfg.GossipListen, "gossip-listen", "",
 		"HOST:PORT for gossip, UDP and TCP (default --listen's port + 1)")
 	fl.StringVar(&f.cfg.HTTPListen, "http-listen", "",
-		"HOST:PORT for queries over HTTP, PostgreSQL and Flight SQL, the console, health checks and metrics (default "+
+		"HOST:PORT for HTTP (queries, console, health checks, metrics), PostgreSQL and Flight SQL (default "+
 			"--listen's port + 2)")
 	fl.StringVar(&f.cfg.Advertise, "advertise", "",
 		"HOST or HOST:PORT that clients and other nodes use to reach this node, if different from --listen")
 	fl.StringVar(&f.cfg.GossipAdvertise, "gossip-advertise", "", "like --advertise, but for gossip")
 	fl.StringSliceVar(&f.cfg.Join, "join", nil,
-		"HOST:PORT of one or more nodes in the cluster to join (default: start a new cluster)")
+		"join the cluster at these HOST:PORT addresses (default: start a new cluster)")
 	fl.BoolVar(&f.cfg.Recover, "recover", false,
-		"restart as a single-node cluster from this node's data, after a majority of the nodes is permanently lost")
+		"recover from a permanent loss of quorum by restarting this node as a single-node cluster")
 	fl.StringVar(&f.cfg.Name, "name", "", "node name (default the name in the certificate, or the host name)")
 	fl.IntVar(&f.cfg.Voters, "voters", 5, "maximum number of Raft voters: 1, 3 or 5")
 	fl.IntVar(&f.cfg.Replicas, "replicas", 3,
@@ -119,12 +119,12 @@ environment, which overrides the file.`,
 	fl.StringArrayVar(&f.keepLogs, "keep-logs", nil,
 		"retention limits for shipped logs, as [PATTERN=]AGE,SIZE; may be repeated (default 30d,10GB per pattern)")
 	fl.StringVar(&f.logBacklog, "log-backlog", "1GB",
-		"maximum total size of deleted log files to retain until they are shipped")
+		"maximum disk space for deleted log files that have not been shipped yet")
 	fl.BoolVar(&f.programs, "allow-exec", false,
 		"allow queries to run external programs on this node (TRANSFORM USING EXEC)")
 	fl.StringSliceVar(&f.allowPlaces, "allow-places", nil,
-		"HTTP and S3 URL prefixes that queries may access, such as https://*.example.org,s3://logs (default any host "+
-			"except the node's own machine)")
+		"HTTP and S3 URL prefixes that queries may access, such as https://*.example.org,s3://logs (default any "+
+			"remote host)")
 	fl.StringVar(&f.secrets, "secrets", "",
 		"file of NAME=VALUE credentials for remote storage, such as AWS_ACCESS_KEY_ID; read at startup")
 	fl.BoolVar(&f.cfg.PrivateFiles, "allow-private-files", false,

@@ -147,8 +147,8 @@ func TestJobTextGainsNoRights(t *testing.T) {
 	local := filepath.Join(dir, "on_server.csv")
 	for name, tt := range map[string]struct{ text, want string }{
 		"writes": {"SELECT 1 AS a INTO '" + local + "'", "not allowed to access the server's disk"},
-		"drops":  {"DROP TABLE system", "a job can only define names and run a query"},
-		"views":  {"CREATE VIEW v AS SELECT 1 AS a", "a job can only define names and run a query"},
+		"drops":  {"DROP TABLE system", "a job can contain only definitions and a query"},
+		"views":  {"CREATE VIEW v AS SELECT 1 AS a", "a job can contain only definitions and a query"},
 	} {
 		if err := (queryclient.ContinuousJobs{Client: cl}).Create(t.Context(), name, tt.text, nil, nil); err != nil {
 			t.Fatal(err)

@@ -98,7 +98,7 @@ func (s *Source) damaged(err error) error {
 		return &connect.Error{File: s.display, Msg: err.Error(), Err: err}
 	}
 	return &connect.Error{
-		File: s.display, Msg: err.Error(), Hint: "the file is damaged: copy or write it again", Err: err,
+		File: s.display, Msg: err.Error(), Hint: "the file is damaged: copy or export it again", Err: err,
 	}
 }
 

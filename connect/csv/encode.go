@@ -41,7 +41,7 @@ func NewEncoder(format string, schema types.Schema, o connect.Options) (*Encoder
 	if o.EscapeFormulas && len(o.Key) > 0 {
 		return nil, &connect.Error{
 			Msg:  "escape_formulas cannot be combined with key, because escaped keys would not match the new rows",
-			Hint: "write the table without escape_formulas, then create the export from that table",
+			Hint: "upsert without escape_formulas, then export the table to a second file with it",
 		}
 	}
 	e := &Encoder{dialect: d, schema: schema, escapeFormulas: o.EscapeFormulas, bom: o.BOM, crlf: o.CRLF}

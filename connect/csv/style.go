@@ -31,7 +31,8 @@ func styleOf(l layout.Layout, hasBOM bool, text []byte, o connect.Options) *conn
 		{l.Encoding != layout.UTF8, "converts the text to UTF-8"},
 		{l.Escape != 0, "doubles quotes instead of escaping them"},
 		{l.Returns, "changes the line endings from CR to LF"},
-		{l.Delimiter == ' ', "changes the delimiter, which is detected only if all fields are quoted"},
+		{l.Delimiter == ' ', "changes the delimiter, because the current one is detected only if all fields " +
+			"are quoted"},
 		{l.Header && !slices.Equal(l.Names, infer.UsableNames(slices.Clone(l.Names))),
 			"renames columns with empty or duplicate names"},
 	} {

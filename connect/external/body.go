@@ -83,8 +83,7 @@ func (r *bodyReader) Read(p []byte) (n int, err error) {
 // reopen requests the file again and skips the bytes already read.
 func (r *bodyReader) reopen() error {
 	if r.off > 0 && r.file.Version == "" {
-		return errors.New("the response was interrupted and cannot be resumed, because the server supports neither " +
-			"range requests nor change detection")
+		return errors.New("the download was interrupted, and the server does not support resuming it")
 	}
 	body, err := r.file.Fetch(r.ctx, 0, -1)
 	if err != nil {

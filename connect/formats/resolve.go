@@ -127,7 +127,7 @@ func (k fileKind) checkWritable() error {
 	case k.compression != "" && k.compression != compress.Gzip && k.compression != compress.Zstd:
 		return &connect.Error{
 			Msg:  "." + k.compression + " can be read but not written",
-			Hint: "write .zst, which compresses equally well, or .gz instead",
+			Hint: "use .zst, which compresses equally well, or .gz",
 		}
 	}
 	return nil

@@ -24,7 +24,7 @@ func TestSheets(t *testing.T) {
 		"xl/worksheets/1.xml", sheet("first"), "xl/worksheets/2.xml", sheet("second"), "xl/worksheets/3.xml",
 		sheet("third"))
 	for name, want := range map[string]string{
-		"":      "name [[first]] [read the first visible sheet, 'One'; add (sheet = 'Two') after the file name to read one of the other sheets: Two, Three]",
+		"":      "name [[first]] [using the first visible sheet, 'One'; add (sheet = 'Two') after the file name to read one of the other sheets: Two, Three]",
 		"one":   "name [[first]] []",
 		"Three": "name [[third]] []",
 	} {

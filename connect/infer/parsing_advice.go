@@ -58,7 +58,7 @@ func ParsingAdviceFor(columns []ColumnGuess) []*ParsingAdvice {
 			}
 		case comma && g.Grouped():
 			list[i] = &ParsingAdvice{
-				Holds: "numbers whose periods may be thousands separators, since other columns use decimal commas",
+				Holds: "numbers with periods that may be thousands separators (other columns use decimal commas)",
 				Reads: "replace(" + columnPlaceholder + ", '.', '')::FLOAT", Type: types.FLOAT,
 			}
 		case g.keepsText():
@@ -84,7 +84,7 @@ func (g *ColumnGuess) numberAdvice(comma, point bool) *ParsingAdvice {
 		return c
 	case own, g.notation&points != 0:
 	case g.notation&(commaEither|pointEither) == commaEither|pointEither:
-		c.Holds = "numbers with commas and periods that could be decimal separators"
+		c.Holds = "numbers with ambiguous commas and periods"
 		return c
 	case g.notation&commaEither != 0:
 		if own = comma; !comma && !point {
@@ -96,7 +96,7 @@ func (g *ColumnGuess) numberAdvice(comma, point bool) *ParsingAdvice {
 		}
 	}
 	if own && g.typed&fractionCell != 0 { // removing the periods would change the values of the number cells
-		c.Holds, c.If = "number cells and text with a decimal comma", ""
+		c.Holds, c.If = "a mix of numeric cells and text with decimal commas", ""
 		return c
 	}
 	if g.notation != 0 && g.notation&(affixed|accounted|otherGroups|longMinus|wideDigits) == 0 {

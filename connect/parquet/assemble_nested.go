@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-var errShape = errors.New("the levels of a nested column are inconsistent")
+var errShape = errors.New("a nested column has inconsistent repetition or definition levels")
 
 // assembler builds nested arrays from the levels and values of their leaves.
 type assembler struct {

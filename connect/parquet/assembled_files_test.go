@@ -107,7 +107,7 @@ func TestLevelsOfPages(t *testing.T) {
 	const (
 		early    = "the page ends before its last value"
 		tooLong  = "a page's levels are longer than the page"
-		mismatch = "the levels of a nested column are inconsistent"
+		mismatch = "a nested column has inconsistent repetition or definition levels"
 	)
 	number := func(name string, rep meta.Repetition) meta.Element { return value(name, rep, meta.Int32, meta.None) }
 	flat, list := []meta.Element{number("a", meta.Optional)}, []meta.Element{number("a", meta.Repeated)}

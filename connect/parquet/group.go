@@ -289,7 +289,7 @@ func (gr *groupReader) locateError(c storedColumn, err error, first int64) error
 	if described, ok := errors.AsType[*connect.Error](err); ok {
 		e.Msg, e.Hint = described.Msg, described.Hint
 	} else if _, ok := errors.AsType[*readError](err); !ok {
-		e.Hint = "the file is damaged: copy or write it again"
+		e.Hint = "the file is damaged: copy or export it again"
 	}
 	return e
 }

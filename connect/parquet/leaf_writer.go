@@ -183,7 +183,7 @@ func (w *leafWriter) encodePage(p meta.Page, body []byte) []byte {
 	return page
 }
 
-var errLongRow = fmt.Errorf("a row is larger than %d MB, the limit that readers accept", codec.MaxPage>>20)
+var errLongRow = fmt.Errorf("a row is larger than %d MB, the most that Parquet readers accept", codec.MaxPage>>20)
 
 // endPage finishes and compresses the current page, if there is one.
 func (w *leafWriter) endPage() error {

@@ -67,7 +67,7 @@ func Open(ctx context.Context, in scan.Input, display string, o connect.Options)
 }
 
 func damaged(display, msg string) error {
-	return &connect.Error{File: display, Msg: msg, Hint: "copy or write the file again"}
+	return &connect.Error{File: display, Msg: msg, Hint: "copy or export the file again"}
 }
 
 func encrypted(display string) error {

@@ -98,7 +98,7 @@ func (c *chunk) rowsWithValue(k int) (mask []uint8, valid int, err error) {
 	return mask, valid, nil
 }
 
-var errLevel = errors.New("a level exceeds the maximum for the schema")
+var errLevel = errors.New("a repetition or definition level exceeds the maximum for the schema")
 
 // skipFlat skips n rows. Whole pages are skipped without being decompressed.
 func (c *chunk) skipFlat(n int) error {

@@ -31,7 +31,7 @@ const (
 func TooManyColumns() *connect.Error {
 	return &connect.Error{
 		Msg:  fmt.Sprintf("exceeds the limit of %d columns", MaxColumns),
-		Hint: "store the values in rows instead, or read the file as lines with (format = 'text')",
+		Hint: "restructure the file to have fewer columns, or read the file as lines with (format = 'text')",
 		Err:  errors.ErrUnsupported,
 	}
 }

@@ -80,7 +80,7 @@ func (l *tokenLimiter) ReadByte() (byte, error) {
 }
 
 func longTagError() error {
-	return limitError("an XML tag, together with the tags that enclose it, is longer than %d MB", maxTagBytes>>20)
+	return limitError("an XML tag and its parent tags are longer than %d MB", maxTagBytes>>20)
 }
 
 func longTextError() error {

@@ -37,7 +37,7 @@ func Check(schema types.Schema, o connect.Options) error {
 		}
 	case len(o.Key) > 0:
 		return &connect.Error{
-			Msg: "key cannot update a workbook, because rewriting it would lose its other sheets, " +
+			Msg: "the key option cannot update a workbook, because rewriting it would lose its other sheets, " +
 				"formulas and formatting",
 			Hint: "store the table as parquet or csv, and create the workbook from that table",
 		}

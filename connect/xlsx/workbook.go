@@ -79,7 +79,7 @@ func OpenSource(ctx context.Context, in scan.Input, display string, o connect.Op
 	text.table.guesses = nil // no longer needed, and not charged to the budget
 	src.HeldBytes = int64(text.book.shared.held + text.book.tableBytes)
 	if others := text.otherSheets(); len(others) > 0 && o.Sheet == "" {
-		src.Notices = append(src.Notices, fmt.Sprintf("read the first visible sheet, '%s'; %s",
+		src.Notices = append(src.Notices, fmt.Sprintf("using the first visible sheet, '%s'; %s",
 			text.sheet.name, sheetHint(others)))
 	}
 	return src, nil

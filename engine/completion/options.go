@@ -72,7 +72,7 @@ var optionDetails = map[string]string{
 	"on_error": "how to handle invalid rows", "mode": "what to do if the file exists",
 	"sheet": "sheet of an Excel workbook", "member": "file to read from a zip archive",
 	"escape_formulas": "prefix CSV values that look like spreadsheet formulas with an apostrophe",
-	"roll":            "duration or size after which a continuous query starts a new file: 10s, 1h, 128MB",
+	"roll":            "start a new output file after this duration or size, such as 10s, 1h, 128MB",
 	"partition_by":    "write one file per value of these columns, as in 'out/{country}.csv'",
 	"timeout":         "time limit per batch, such as 30s",
 }

@@ -135,8 +135,8 @@ func (f labelledFile) encoding() string {
 func (f labelledFile) notice(in scan.Input, format string) string {
 	switch {
 	case f.HasNextPage || f.declaredFormat() == "json" && f.namesNextPage(in):
-		return "only one page was read: the server reports more pages; combine their URLs with UNION ALL, " +
-			"or request a larger page"
+		return "the response is paginated, and only one page was read; combine the page URLs with UNION ALL, or " +
+			"request a larger page size"
 	case f.MediaType == "text/html" && format != "text":
 		return "the response has content type text/html: check that it is data and not a login or error page"
 	}

@@ -171,8 +171,8 @@ func explainExternalError(err error, address string) error {
 func (p ExternalPlace) Create(path, display string, mode connect.WriteMode) (formats.Target, error) {
 	if p.batch == nil {
 		return nil, &connect.Error{
-			File: secrets.Mask(path), Msg: "servers do not write outside the cluster",
-			Hint: "the client is from an earlier release; restart it",
+			File: secrets.Mask(path), Msg: "servers cannot write to external storage",
+			Hint: "the client runs an older version of rainsql; upgrade and restart it",
 		}
 	}
 	if mode == connect.Append {

@@ -270,8 +270,8 @@ func (s *externalUpsert) lock() (held context.Context, unlock func(), err error)
 // cause, because the query must not be retried automatically: its input may depend on objects that
 // it has already replaced.
 func (s *externalUpsert) incompleteError(cause error, written []string) error {
-	return fmt.Errorf("%s: the upsert into %s is incomplete. No rows were lost, "+
-		"but a row that moves between partitions may be in both. Run the same statement again to complete it, "+
+	return fmt.Errorf("%s: the upsert into %s is incomplete. No rows were lost, but rows that moved between "+
+		"partitions may be duplicated. Run the same statement again to complete it, "+
 		"unless the statement reads that table. Already written: %s",
 		cause, secrets.Mask(s.path), strings.Join(written, ", "))
 }

@@ -107,8 +107,8 @@ func (m *MemoryTables) reserve(n int64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.maxBytes > 0 && m.bytes+n > m.maxBytes {
-		return errors.New("the query's state exceeds memory_limit; group by fewer or shorter keys, " +
-			"group by a window that closes, or raise the limit")
+		return errors.New("the query's state exceeds memory_limit; group by fewer or shorter keys, group by a time " +
+			"window, or raise the limit")
 	}
 	m.bytes += n
 	return nil

@@ -159,7 +159,7 @@ func TestWorkerStaysInStore(t *testing.T) {
 	for path, want := range map[string]string{
 		"./a.csv":       "a query on a cluster cannot access local files",
 		"/etc/hostname": "a query on a cluster cannot access local files",
-		"s3://b/a.csv":  "these servers cannot read from outside the cluster",
+		"s3://b/a.csv":  "these servers cannot read from external storage",
 		"a.csv":         "the query plan lists no files for this path",
 	} {
 		_, reading := o.OpenSource(t.Context(), path, options)

@@ -100,8 +100,8 @@ func (o *WorkerOpener) place(ctx context.Context, path string) (Place, error) {
 	if connect.IsExternal(path) {
 		if o.store.clients == nil {
 			return nil, &connect.Error{
-				File: secrets.Mask(path), Msg: "these servers cannot read from outside the cluster",
-				Hint: "the servers are from an earlier release; restart them",
+				File: secrets.Mask(path), Msg: "these servers cannot read from external storage",
+				Hint: "the servers run an older version of rainsql; upgrade and restart them",
 			}
 		}
 		return newExternalPlace(ctx, o.store.clients, path, o.seen, nil)

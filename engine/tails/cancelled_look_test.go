@@ -120,7 +120,7 @@ func TestCancelledLook(t *testing.T) {
 // rows of replaced generations that the store retains.
 func TestBrokenLook(t *testing.T) {
 	of := analyze.Table{Options: connect.Options{Format: "csv"}, Schema: types.Schema{{Name: "id", Type: types.INT}}}
-	const lost = "a.csv was replaced or removed while it was not being followed; any rows added in that time are lost"
+	const lost = "a.csv was replaced or removed while the query was stopped; rows appended to the old file in that time are lost"
 	for _, forgets := range []bool{false, true} {
 		want := []string{"1: 0-5", "2: 5-7", "3: 7-9", "4: 0-7", "5: 0-9"}
 		if forgets {

@@ -100,7 +100,7 @@ func (f *Files) tableFromFirstRows(
 		t := &connector.Table{Options: resolved, Schema: connector.ResumeColumns(earlier, src.Schema(), o.Columns)}
 		if r := resolved.Reading; r != nil && r.Written != nil && r.Written.Foreign {
 			t.Notices = []string{
-				path + ": the file is not valid UTF-8; FOLLOW can read only the columns that are valid",
+				path + ": the file is not valid UTF-8; FOLLOW can read only columns that contain valid UTF-8",
 			}
 		} else {
 			t.Notices = places.SourceNotices(p, path, src)

@@ -148,7 +148,7 @@ func (t *StoreTail) reportLostRows(r *StoreFilePosition) bool {
 	switch {
 	case r.size == 0:
 		t.notice(name +
-			" was replaced or removed while it was not being followed; any rows added in that time are lost")
+			" was replaced or removed while the query was stopped; rows appended to the old file in that time are lost")
 	case r.size > r.From:
 		t.notice(fmt.Sprintf("%s was replaced or removed before it was fully read; its last %d bytes are lost",
 			name, r.size-r.From))

@@ -46,7 +46,7 @@ func (r *replacedFiles) recordRead(name string) string {
 		return ""
 	}
 	r.reported = true
-	return fmt.Sprintf("%s is replaced repeatedly, and all of its rows count as new each time; "+
+	return fmt.Sprintf("%s keeps being replaced, so FOLLOW reads all of its rows again each time; "+
 		"read it without FOLLOW, or JOIN it", name)
 }
 

@@ -57,8 +57,7 @@ func newSplitQueue(
 	case have.WithTimestamps().Equal(s.Stored.WithTimestamps()):
 		src = clockTypeSource{src, s.Stored}
 	default:
-		return nil, errors.Join(fmt.Errorf("%s: columns changed after the query was planned; run the query again",
-			s.Path), src.Close())
+		return nil, errors.Join(fmt.Errorf("%s: %s; run the query again", s.Path, columnsChangedReason), src.Close())
 	}
 	src = withPartColumns(src, s.Columns)
 	splits, err := src.Splits(splitBytes)

@@ -17,9 +17,8 @@ import (
 func jsonFunctions() []*Entry {
 	return []*Entry{
 		newEntry("json_extract",
-			"extracts JSON at a path, which is a JSONPath such as $.a.b[0], a JSON Pointer such as /a/b/0, "+
-				"a key or an index; a path with the wildcard .* or [*] returns a list of all matches; "+
-				"like most JSON functions, returns NULL for invalid JSON",
+			"extracts the value at a JSONPath ($.a.b[0]), JSON Pointer (/a/b/0), key or index; the wildcards .* and "+
+				"[*] return a list of all matches; like most JSON functions, returns NULL for invalid JSON",
 			`json_extract('{"a": [1, {"b": "x"}]}', '$.a[1]')`, `{"b":"x"}`).alias("json_extract_path", "->").
 			addFailingOverload("STRING, STRING -> STRING", extractJSON(text.AppendMinifiedJSON, false)).
 			setResultType(pathType).setArgumentCheck(checkPath).

@@ -172,7 +172,7 @@ func constantKernel(v float64) kernel {
 }
 
 func randomEntry() *Entry {
-	e := newEntry("random", "random number that is at least 0 and less than 1, generated separately for each row",
+	e := newEntry("random", "random number from 0 (inclusive) to 1 (exclusive), generated for each row",
 		"random() < 1", "true").addOverload(" -> FLOAT", func(c *kernelCall) (arrow.Array, error) {
 		b := vec.NewFixedBuilder[float64](c.mem, c.t.Arrow(), c.n)
 		for i := range b.Values {

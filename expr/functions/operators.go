@@ -42,8 +42,8 @@ func arithmetic() []*Entry {
 			})).
 			addFailingOverload("INTERVAL, INTERVAL -> INTERVAL",
 				tryBinaryKernel(intervalIn, intervalIn, intervalOut, sumIntervals)),
-		newEntry("-", "subtraction or negation; the difference between dates is a number of days, "+
-			"and between timestamps an interval", "5 - 2", "3").
+		newEntry("-", "subtraction or negation; subtracting dates returns a number of days, and subtracting "+
+			"timestamps returns an interval", "5 - 2", "3").
 			addFailingOverload("INT, INT -> INT", intKernel("-", subFast, subInts)).
 			addTypedOverload("DECIMAL, DECIMAL -> DECIMAL", decimalSum, true,
 				decimalKernel("-", addSmall(-1), subDecimal, subBig)).
@@ -84,8 +84,8 @@ func arithmetic() []*Entry {
 				tryBinaryKernel(intervalIn, floatIn, intervalOut, scaleInterval)).
 			addFailingOverload("FLOAT, INTERVAL -> INTERVAL",
 				tryBinaryKernel(floatIn, intervalIn, intervalOut, swapArguments(scaleInterval))),
-		newEntry("/", "division with a FLOAT result, in which dividing by zero returns inf, -inf or nan; "+
-			"also divides an interval, for which dividing by zero is an error", "7 / 2", "3.5").
+		newEntry("/", "floating-point division; dividing a number by zero returns inf, -inf or nan; also divides an "+
+			"interval by a nonzero number", "7 / 2", "3.5").
 			addOverload("FLOAT, FLOAT -> FLOAT", floatKernel(quoFloats)).
 			addFailingOverload("INTERVAL, FLOAT -> INTERVAL",
 				tryBinaryKernel(intervalIn, floatIn, intervalOut, divideInterval)),

@@ -31,7 +31,8 @@ func textFunctions() []*Entry {
 		return 0
 	})
 	return append([]*Entry{
-		newEntry("length", "number of characters in a string, bytes in BYTES, or elements in a list", "length('Köln')",
+		newEntry("length", "length of a string in characters, of a BYTES value in bytes, or of a list in "+
+			"elements", "length('Köln')",
 			"4").alias("len", "char_length", "character_length", "array_length").
 			addOverload("STRING -> INT", count).addOverload("BYTES -> INT", size).
 			addOverload("LIST<T> -> INT", listLength),

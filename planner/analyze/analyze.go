@@ -220,7 +220,7 @@ func (a *Analyzer) Check(st *ast.Statement) (meaning Statement, deferred bool) {
 		return nil, len(a.diags.List) == before
 	}
 	if meaning == nil && len(a.diags.List) == 0 && !a.broken {
-		a.errorf(st, "", "cannot plan this statement: a source has changed since the LET that reads it was defined")
+		a.errorf(st, "", "cannot plan this statement: a source used by a LET has changed since the LET was defined")
 	}
 	return meaning, false
 }

@@ -62,8 +62,9 @@ func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
 		a.errorf(b.Value, "end the pipeline with INTO 'name.csv'", "a job must write its rows to a file")
 		return nil
 	case !registry.Lookup(plan.Target.Path).Shared:
-		a.errorf(b.Value, "write to a file in SDFS, and download it with fs get",
-			"a job cannot write to the local file '%s', because it outlives this session", plan.Target.Path)
+		a.errorf(b.Value, "write to the file store, and download the file with 'rainsql fs get'",
+			"a job cannot write to the local file '%s', because the job keeps running after this "+
+				"session ends", plan.Target.Path)
 		return nil
 	}
 	var text strings.Builder

@@ -27,7 +27,7 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 		return
 	}
 	if v.Within != nil {
-		a.errorf(v.Within, "remove WITHIN; bounded tables are joined regardless of time",
+		a.errorf(v.Within, "remove WITHIN; joins of bounded tables do not need a time limit",
 			"WITHIN only applies to a join of two streams")
 	}
 	switch conditional := v.On != nil || len(v.Using) > 0; {

@@ -74,7 +74,7 @@ func (a *Analyzer) bindDropFunction(n *ast.Name) Statement {
 func (b *exprBinder) expandMacro(c *ast.Call, m *macro) expr.Expr {
 	switch {
 	case c.Over != nil:
-		b.a.errorf(c, "put OVER after a built-in function in its definition",
+		b.a.errorf(c, "move OVER into the function's definition, after the built-in function it applies to",
 			"OVER cannot be used with the user-defined function %s", m.name)
 		return nil
 	case c.Star, c.Distinct, len(c.OrderBy) > 0, c.Filter != nil:

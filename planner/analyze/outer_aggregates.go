@@ -43,8 +43,8 @@ func (a *Analyzer) findOuterAggregates(rows *scope, v *ast.Select) {
 			if names != nil && slices.Contains(clausesOverGroups, f.clause) {
 				a.outerAggregates.add(c, names.block)
 			} else if names != nil && f.clause == "WHERE" { // probably a column missing from the subquery's table
-				a.errorf(c, "", "%s uses only columns of the outer query, and aggregates are not allowed in that "+
-					"query's WHERE", a.nodeText(c))
+				a.errorf(c, "", "%s aggregates over the outer query, so it is not allowed in that query's "+
+					"WHERE clause", a.nodeText(c))
 			}
 			break
 		}
@@ -135,6 +135,6 @@ func (b *exprBinder) bindOuterAggregate(c *ast.Call) expr.Expr {
 		}
 	}
 	// This error is discarded when the owning SELECT is bound again.
-	b.a.errorf(c, "", "%s belongs to the outer query, which cannot use an aggregate here", b.a.nodeText(c))
+	b.a.errorf(c, "", "%s aggregates over the outer query, which is not allowed here", b.a.nodeText(c))
 	return nil
 }

@@ -183,7 +183,7 @@ func (a *Analyzer) findOuterOfRecursion(at ast.Node, found *textRows) bool {
 	for _, f := range a.outer[:last] {
 		if len(f.used) > 0 {
 			a.errorf(at, "rewrite the subquery as a JOIN",
-				"WITH RECURSIVE cannot use column %q, which is not from the immediately enclosing query",
+				"WITH RECURSIVE cannot use column %q, which comes from a query more than one level up",
 				f.used[0].Name)
 			return false
 		}

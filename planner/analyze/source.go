@@ -264,7 +264,7 @@ func (a *Analyzer) reportFileError(n ast.Node, err error) {
 // table.
 func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 	if s.Options != nil {
-		a.errorf(s.Options, "put the options after the path inside the LET",
+		a.errorf(s.Options, "move the options into the LET, after the path",
 			"options can only follow a path, not a name")
 	}
 	l := a.env.lets.get(s.Name.Text)

@@ -57,12 +57,15 @@ func (a *Analyzer) bindTableFunction(s *ast.Source) *boundTable {
 		return t
 	}
 	if a.env.lets.get(s.Name.Text) != nil {
-		a.errorf(s.Call, "put the options after the path inside the LET", "options can only follow a path, not a name")
+		a.errorf(s.Call, "move the options into the LET, after the path", "options can only follow a path, not a name")
 		return unknownTable()
 	}
 	hint := "the table functions are " + strings.Join(calls[:len(calls)-1], ", ") + " and " + calls[len(calls)-1]
 	if near := suggest.Nearest(s.Name.Text, names); near != "" {
 		hint = fmt.Sprintf("did you mean %s?", near)
+	}
+	if strings.HasPrefix(strings.ToLower(s.Name.Text), "read_") { // DuckDB's read_csv, read_parquet, …
+		hint = "use the path as the table, as in FROM './file.csv'"
 	}
 	a.report(errkind.UndefinedFunction, s.Name, hint, "table function %q does not exist", s.Name.Text)
 	return unknownTable()

@@ -130,7 +130,7 @@ func (a *Analyzer) rejectSecretInView(at ast.Node, url string) bool {
 	hasSecret := a.viewDepth > 0 && secrets.Mask(url) != url
 	if hasSecret {
 		a.errorf(at, "put the password in ~/.netrc or, on a cluster, in the servers' --secrets file",
-			"a view cannot contain a password or key, because all its readers can see its definition")
+			"a view cannot contain a password or key, because anyone who can read the view can see its definition")
 	}
 	return hasSecret
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/suggest"
+	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -53,34 +54,44 @@ func (b *exprBinder) resolveWindow(o *ast.Over, resolving ...*ast.Over) (*ast.Ov
 	if o.Base == nil {
 		return o, true
 	}
-	var known []string
+	var windows []*ast.NamedWindow
 	if b.scope.names != nil {
-		for _, w := range b.scope.names.windows {
-			if !strings.EqualFold(w.Name.Text, o.Base.Text) {
-				known = append(known, w.Name.Text)
-				continue
-			}
-			if slices.Contains(resolving, w.Over) {
-				b.a.errorf(o.Base, "", "window %s refers to itself", o.Base.Text)
-				return nil, false
-			}
-			out, ok := b.resolveWindow(w.Over, append(resolving, w.Over)...)
-			if !ok {
-				return nil, false
-			}
-			b.warnOfOverriddenClauses(o, out)
-			merged := *out
-			if len(o.Partition) > 0 {
-				merged.Partition = o.Partition
-			}
-			if len(o.OrderBy) > 0 {
-				merged.OrderBy = o.OrderBy
-			}
-			if o.Frame != nil {
-				merged.Frame = o.Frame
-			}
-			return &merged, true
+		windows = b.scope.names.windows
+	}
+	for _, w := range windows {
+		if !strings.EqualFold(w.Name.Text, o.Base.Text) {
+			continue
 		}
+		if slices.Contains(resolving, w.Over) {
+			b.a.errorf(o.Base, "", "window %s refers to itself", o.Base.Text)
+			return nil, false
+		}
+		resolving = append(resolving, w.Over)
+		if len(resolving) >= parser.MaxNesting {
+			b.a.errorf(o.Base, "define the window directly",
+				"a chain of named windows must have fewer than %d windows", parser.MaxNesting)
+			return nil, false
+		}
+		out, ok := b.resolveWindow(w.Over, resolving...)
+		if !ok {
+			return nil, false
+		}
+		b.warnOfOverriddenClauses(o, out)
+		merged := *out
+		if len(o.Partition) > 0 {
+			merged.Partition = o.Partition
+		}
+		if len(o.OrderBy) > 0 {
+			merged.OrderBy = o.OrderBy
+		}
+		if o.Frame != nil {
+			merged.Frame = o.Frame
+		}
+		return &merged, true
+	}
+	var known []string
+	for _, w := range windows {
+		known = append(known, w.Name.Text)
 	}
 	hint := "define it in a WINDOW clause after HAVING: WINDOW " + o.Base.Text + " AS (ORDER BY …)"
 	if near := suggest.Nearest(o.Base.Text, known); near != "" {

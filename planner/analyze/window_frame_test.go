@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -26,6 +27,33 @@ func TestOverriddenWindowWarns(t *testing.T) {
 		a.Check(script.Statements[0])
 		if err := a.Err(); err != nil || !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: warning %q, error %v; want warning %q", src, got, err, c.want)
+		}
+	}
+}
+
+// TestNamedWindowChainLimit checks the limit on windows that are defined in terms of each other.
+func TestNamedWindowChainLimit(t *testing.T) {
+	chain := func(windows int) string {
+		var src strings.Builder
+		fmt.Fprintf(&src, "SELECT sum(n) OVER w%d FROM 't.csv' WINDOW w1 AS (ORDER BY n)", windows)
+		for i := 2; i <= windows; i++ {
+			fmt.Fprintf(&src, ", w%d AS (w%d)", i, i-1)
+		}
+		return src.String()
+	}
+	if got := scriptErrors(t, chain(parser.MaxNesting-1)); got != "" {
+		t.Errorf("longest allowed chain: got error %q", got)
+	}
+	const want = "a chain of named windows must have fewer than 1000 windows"
+	if got := scriptErrors(t, chain(parser.MaxNesting)); !strings.Contains(got, want) {
+		t.Errorf("got error %q, want %q", got, want)
+	}
+}
+
+func TestReadFunctionHint(t *testing.T) {
+	for _, name := range []string{"read_csv", "READ_PARQUET"} {
+		if got := scriptErrors(t, "SELECT * FROM "+name+"('t')"); !strings.Contains(got, "FROM './file.csv'") {
+			t.Errorf("%s: got error %q, want a hint to use the path", name, got)
 		}
 	}
 }

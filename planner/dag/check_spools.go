@@ -27,7 +27,7 @@ func (g *Graph) checkSpools() error {
 					in = op.Inputs[order[i]]
 					for id := range of[in].waiting {
 						if of[j].all[id] {
-							return fmt.Errorf("stage %d: operator %d waits for stage %d twice, without a spool",
+							return fmt.Errorf("stage %d: operator %d waits for stage %d twice, which requires a spool",
 								st.ID, j, id)
 						}
 					}

@@ -153,7 +153,7 @@ func (t Table) Clients() iter.Seq[ClientItem] {
 // function. All codes must be less than maxCode.
 func RestoreTable(lastSweep int64, count int, maxCode uint8, next func(*ClientItem) error) (Table, error) {
 	if lastSweep > math.MaxInt64-Retention {
-		return Table{}, errors.New("the sweep time is out of range")
+		return Table{}, errors.New("the cleanup timestamp is out of range")
 	}
 	txn := Table{}.clients.Edit()
 	for range count {

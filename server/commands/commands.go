@@ -214,7 +214,7 @@ func bindJobShow(fl *pflag.FlagSet) Action {
 }
 
 func bindJobDrop(fl *pflag.FlagSet) Action {
-	drain := fl.Bool("drain", false, "write the job's pending results first, and wait for that to finish")
+	drain := fl.Bool("drain", false, "wait for the job to write its pending results first")
 	return func(ctx context.Context, a *admin.Admin, args []string) error { return a.DropJob(ctx, args[0], *drain) }
 }
 

@@ -117,7 +117,7 @@ func (c Command) bindParams(params url.Values) (Action, error) {
 		}
 	}
 	if n := len(params["arg"]); n < c.MinArgs || n > c.MaxArgs {
-		return nil, errkind.Usage.Errorf("%s takes %s; pass each argument as a parameter named arg",
+		return nil, errkind.Usage.Errorf("%s takes %s; pass each argument as an arg=VALUE parameter",
 			c.Name, cmp.Or(c.Args, "no arguments"))
 	}
 	return run, nil

@@ -29,7 +29,7 @@ func (s *server) ingest(
 		return 0, err
 	}
 	if !isCatalog(q.Catalog) || !matches(q.Schema, schemaName) || q.Temporary || q.Table == "" {
-		return 0, invalid("the table must have a name, be in schema %s of catalog %s, and not be temporary",
+		return 0, invalid("the target must be a named, non-temporary table in schema %s of catalog %s",
 			schemaName, catalogName)
 	}
 	ctx := stream.Context()

@@ -32,7 +32,7 @@ type caller struct {
 func (s *server) authenticate(ctx context.Context, _ *tap.Info) (context.Context, error) {
 	p, ok := peer.FromContext(ctx)
 	if !ok {
-		return nil, status.Error(codes.Internal, "the call has no connection")
+		return nil, status.Error(codes.Internal, "the request is not associated with a connection")
 	}
 	ctx, err := session.Authenticate(ctx, s.access, session.Credentials{
 		Token: tokenOf(ctx), RemoteAddr: p.Addr.String(), LocalAddr: p.LocalAddr,

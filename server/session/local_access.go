@@ -25,7 +25,7 @@ type LocalAccess struct {
 var (
 	owner = Caller{Name: "you", Role: "admin"}
 
-	errOtherUser = fmt.Errorf("%w: this server belongs to another user, who can share it with 'rainsql serve "+
+	errOtherUser = fmt.Errorf("%w: this server was started by another user; they can share it with 'rainsql serve "+
 		"--token-file FILE'", ErrLogin)
 )
 

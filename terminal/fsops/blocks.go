@@ -287,7 +287,7 @@ func clusterUsageRows(all *api.FilesUsageResponse) [][]any {
 		{"memory tier", nil, sum.GetMemoryBytes()},
 		{"cache", nil, sum.GetCacheBytes()},
 		{"free", nil, sum.GetFreeBytes()},
-		{"nodes that answer", answer, nil},
-		{"nodes that do not", silent, nil},
+		{"nodes responding", answer, nil},
+		{"nodes not responding", silent, nil},
 	}
 }

@@ -78,11 +78,11 @@ func (f *Ops) checkCluster(ctx context.Context, s *fileStore) error {
 		f.Out.Noticef("skipped nodes that are down: %s", strings.Join(down, ", "))
 	}
 	if full := report.GetFull(); len(full) > 0 {
-		f.Out.Noticef("nodes with no space for new blocks, which are stored on other nodes instead: %s; "+
-			"free up disk space or add a node", strings.Join(full, ", "))
+		f.Out.Noticef("these nodes are full, so new blocks are stored on other nodes: %s; free up disk space or "+
+			"add a node", strings.Join(full, ", "))
 	}
 	if n := report.GetSurplus(); n > 0 {
-		f.Out.Noticef("%s stored on other nodes until the owners have a replica", human.Count(n, "replica"))
+		f.Out.Noticef("%s temporarily stored on other nodes until copied to the owner nodes", human.Count(n, "replica"))
 	}
 	if n := report.GetOrphans(); n > 0 {
 		f.Out.Noticef("%s not referenced by any file when the check started; unreferenced replicas are removed "+

@@ -344,7 +344,7 @@ func TestJobShown(t *testing.T) {
 			return strings.Contains(resp.GetNote(), "only on node n1, which is down or has been removed")
 		})
 		if gone := showJob(t, cl, read); gone.GetJob() != nil ||
-			!strings.Contains(gone.GetNote(), "recorded only on the server that ran it") {
+			!strings.Contains(gone.GetNote(), "recorded only on the server that ran them") {
 			t.Errorf("a job that wrote nothing: %v", gone)
 		}
 		if resp.GetJob().GetStatus() != "done" || len(resp.GetStages()) != 0 {

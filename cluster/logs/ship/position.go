@@ -40,7 +40,7 @@ type logPosition struct {
 const positionFormat = 1
 
 // errOtherShipper means that another server has written the position.
-var errOtherShipper = errors.New("another server with the same name has shipped logs in the meantime")
+var errOtherShipper = errors.New("another server is shipping logs under the same name")
 
 func (l *setShipper) positionPath() string {
 	return shippedlogs.Position(l.shipper.cfg.Node, l.set().Pattern)

@@ -228,7 +228,8 @@ func (l *setShipper) skipRemoved() {
 		}
 		if left := src.file.Size - src.offset; src.file.Removed && left > 0 {
 			l.shipper.counts.lost.Add(left)
-			l.log.Error("lines of a removed log were lost because the shipping backlog exceeds its limit",
+			l.log.Error("the log shipping backlog exceeds its limit, so unshipped lines of a deleted log file "+
+				"were lost",
 				zap.String("file", src.file.Name), zap.Int64("lost_bytes", left))
 			src.skipRest()
 			l.follower.Read(src.file.ID, src.offset)

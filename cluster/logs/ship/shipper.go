@@ -115,7 +115,8 @@ func (s *Shipper) WriteMetrics(p *exposition.Page) {
 		float64(c.bytes.Load()))
 	p.Gauge("rainsql_logs_backlog_bytes", "Bytes of logs waiting to be shipped.", float64(s.Backlog()))
 	p.Gauge("rainsql_logs_backlog_limit_bytes",
-		"Backlog size in bytes above which logs that were removed from disk are abandoned.", float64(s.cfg.MaxBacklog))
+		"Limit on the shipping backlog in bytes. Above it, unshipped lines of deleted log files are "+
+			"dropped.", float64(s.cfg.MaxBacklog))
 	p.Counter("rainsql_logs_lost_bytes_total", "Bytes of logs that were lost before they could be shipped.",
 		float64(c.lost.Load()))
 	p.Counter("rainsql_logs_truncated_total",

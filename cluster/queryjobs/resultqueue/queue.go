@@ -225,7 +225,7 @@ func (q *Queue) first() (f Frame, found bool, err error) {
 		s := q.stored[0]
 		f = Frame{Data: make([]byte, s.length), Rows: s.rows}
 		if _, err := q.file.ReadAt(f.Data, s.at); err != nil {
-			return Frame{}, false, fmt.Errorf("reading the rows of the result back from a temporary file: %w", err)
+			return Frame{}, false, fmt.Errorf("reading result rows from a temporary file: %w", err)
 		}
 		if q.stored = q.stored[1:]; len(q.stored) == 0 {
 			err = q.emptyFile()

@@ -204,7 +204,7 @@ func TestFailedDisk(t *testing.T) {
 		t.Errorf("from memory: %v, %v", f.Rows, err)
 	}
 	if _, err := q.Take(t.Context()); err == nil ||
-		!strings.HasPrefix(err.Error(), "reading the rows of the result back from a temporary file: ") {
+		!strings.HasPrefix(err.Error(), "reading result rows from a temporary file: ") {
 		t.Errorf("from a file that is closed: %v", err)
 	}
 }

@@ -164,7 +164,8 @@ func (r *remoteCounts) Before(ctx context.Context, split int) (connect.SplitCoun
 		if upto := int(resp.GetUpto()); upto != at {
 			if upto < r.splits[at].First || upto > at {
 				return t, 0, r.translateError(ctx,
-					status.Errorf(codes.Internal, "returned the sum before split %d instead of split %d", upto, at))
+					status.Errorf(codes.Internal, "received the running total for split %d, expected "+
+						"split %d", upto, at))
 			}
 			return t, upto, nil
 		}

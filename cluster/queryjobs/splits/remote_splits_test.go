@@ -201,9 +201,9 @@ func TestBeforeRemote(t *testing.T) {
 		"up to the file's first":   {nil, 5, []answer{{0, 3}}, "{0 4} before 3", "[5]"},
 		"up to the one before":     {[]int{5}, 6, []answer{{2, 4}}, "{2 4} before 4", "[5]"},
 		"of the file before": {nil, 5, []answer{{2, 2}},
-			"n2: returned the sum before split 2 instead of split 5", "[5]"},
+			"n2: received the running total for split 2, expected split 5", "[5]"},
 		"beyond what it is asked for": {nil, 5, []answer{{2, 6}},
-			"n2: returned the sum before split 6 instead of split 5", "[5]"},
+			"n2: received the running total for split 6, expected split 5", "[5]"},
 		// the splitter does not know the sum at first
 		"asked again": {nil, 5, []answer{{-1, 0}, {2, 5}}, "{2 4} before 5", "[5 5]"},
 	} {

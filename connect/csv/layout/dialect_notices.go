@@ -31,7 +31,7 @@ func (l *Layout) noticeDialect(rows []numberedRow, g GivenLayout) {
 		})
 	}
 	if g.Escape == nil && l.Escape != 0 && slices.ContainsFunc(rows, keepsBackslash) {
-		l.notice("a backslash is read as an escape only before a quote or another backslash; elsewhere it is kept")
+		l.notice("backslashes escape only quotes and other backslashes; all other backslashes are read literally")
 	}
 }
 

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
 	"go/scanner"
 	"go/token"
@@ -31,6 +30,9 @@ type finding struct {
 // this tool's own word list.
 var frozen = regexp.MustCompile(`(^|/)testdata/|released_messages\.go$|former_names\.go$|^internal/tools/wording/`)
 
+// generated matches the standard header of a generated Go file.
+var generated = regexp.MustCompile(`(?m)^// Code generated .* DO NOT EDIT\.$`)
+
 // lineComment matches a comment in the languages other than Go.
 var lineComment = regexp.MustCompile(`(?m)(^|\s)(//|#|--|/?\*+) .*$`)
 
@@ -38,7 +40,7 @@ var lineComment = regexp.MustCompile(`(?m)(^|\s)(//|#|--|/?\*+) .*$`)
 // messages, and other files in their comments.
 func check(path string, src []byte) []finding {
 	switch {
-	case frozen.MatchString(filepath.ToSlash(path)), bytes.Contains(src, []byte("// Code generated ")):
+	case frozen.MatchString(filepath.ToSlash(path)), generated.Match(src):
 		return nil
 	case strings.HasSuffix(path, ".md"):
 		return checkWords(1, string(src))

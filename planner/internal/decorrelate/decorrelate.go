@@ -53,7 +53,7 @@ func Subquery(plan Plan, outer *logical.Node, used []logical.Column, subquery lo
 		d.outer = plan.Shared(s.ID)
 		return d.pushOuterValues(subquery)
 	}
-	d.outer = plan.NewShared("the table around a subquery", *outer)
+	d.outer = plan.NewShared("the subquery's outer table", *outer)
 	back := &logical.SharedScan{ID: d.outer.ID, Name: d.outer.Name}
 	for _, c := range d.outer.Input.Columns() {
 		back.Out = append(back.Out, logical.SharedColumn{Column: c, From: c.ID})

@@ -107,10 +107,17 @@ func compareErrors(rain, duck error) (*Difference, bool) {
 	return &Difference{"missing error", duck.Error()}, false
 }
 
+// isUnimplemented reports whether rainsql rejected a query because it lacks a feature. Many errors
+// for invalid queries also contain "not supported", so that phrase alone would hide differences.
+func isUnimplemented(err error) bool {
+	return err != nil && (strings.Contains(err.Error(), "not supported yet") ||
+		strings.Contains(err.Error(), "not supported in a correlated"))
+}
+
 // failedRunning reports whether both engines failed on the data at run time, rather than rejecting
 // the query.
 func failedRunning(rain, duck error) bool {
-	return !strings.Contains(rain.Error(), "not supported yet") && !strings.Contains(duck.Error(), "Binder Error") &&
+	return !isUnimplemented(rain) && !strings.Contains(duck.Error(), "Binder Error") &&
 		!strings.Contains(duck.Error(), "Parser Error") && !strings.Contains(duck.Error(), "Catalog Error")
 }
 

@@ -84,11 +84,11 @@ func canonical(src string) (string, error) {
 	return text, nil
 }
 
-// dialects matches the errors caused by DuckDB-specific functions in the SQL translation of an RQL
-// verb.
-var dialects = regexp.MustCompile(`unknown function|there is no function`)
-
-func isDialect(err error) bool { return err != nil && dialects.MatchString(err.Error()) }
+// isDialect reports whether err was caused by a DuckDB-specific function in the SQL translation of
+// an RQL verb. The error kind also covers wrong argument types, which are real differences.
+func isDialect(err error) bool {
+	return err != nil && errkind.Of(err) == errkind.UndefinedFunction && strings.Contains(err.Error(), "does not exist")
+}
 
 // detail explains why rainsql's result differs from DuckDB's.
 func (d *Difference) detail(rain Answer) string {

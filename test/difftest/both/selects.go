@@ -71,7 +71,7 @@ func (s *Selects) Check(q *sqlgen.Query, setup Setup) (d *Difference, skip strin
 		src = text
 	}
 	rain := Rain(setup, src)
-	if rain.Err != nil && strings.Contains(rain.Err.Error(), "is not supported") {
+	if isUnimplemented(rain.Err) {
 		return nil, "rainsql: " + classOf(rain.Err.Error())
 	}
 	if rain.Err != nil || duck.Err != nil {

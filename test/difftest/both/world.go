@@ -107,7 +107,7 @@ type Outcome struct {
 	Diff  *Difference
 	Setup Setup
 	Skip  bool   // neither engine can run the query
-	Later string // rainsql's "not supported" error, if any
+	Later string // rainsql's error for an unimplemented feature, if any
 	Known *Known
 	Rows  int
 	Error bool // both engines returned an error
@@ -127,7 +127,7 @@ func (w *World) Check(q *gen.Query, setups []Setup) Outcome {
 	dialect := ""
 	for _, s := range setups {
 		rain := s.answer(q)
-		if rain.Err != nil && strings.Contains(rain.Err.Error(), "not supported") {
+		if isUnimplemented(rain.Err) {
 			return Outcome{Later: rain.Err.Error()}
 		}
 		if s.Off == "prune-columns" && rain.Err != nil && duck.Err == nil {
