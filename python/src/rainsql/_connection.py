@@ -178,9 +178,7 @@ class Connection:
     ) -> Result:
         found = dict(tables)
         if self._cluster and found:
-            raise Error(
-                f"{', '.join(found)}: a cluster cannot read in-memory tables; upload them as files first"
-            )
+            raise Error(f"{', '.join(found)}: a cluster cannot read in-memory tables; upload them as files first")
         if not self._cluster:
             for name in set(NAME.findall(query)) - set(found):
                 if _is_table(variables.get(name)):
