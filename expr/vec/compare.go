@@ -128,8 +128,8 @@ func CompareFloats(x, y float64) int {
 
 // CompareIntervals compares intervals by duration, assuming 30-day months.
 func CompareIntervals(x, y arrow.MonthDayNanoInterval) int {
-	dx, nx := normalInterval(x)
-	dy, ny := normalInterval(y)
+	dx, nx := NormalInterval(x)
+	dy, ny := NormalInterval(y)
 	if c := cmp.Compare(dx, dy); c != 0 {
 		return c
 	}

@@ -129,7 +129,7 @@ func hashValues(a arrow.Array, out []uint64) {
 		}
 	case arrow.INTERVAL_MONTH_DAY_NANO:
 		for i, x := range Values[arrow.MonthDayNanoInterval](a) {
-			days, nanos := normalInterval(x)
+			days, nanos := NormalInterval(x)
 			out[i] = combineHashes(mixBits(uint64(days)), mixBits(uint64(nanos)))
 		}
 	case arrow.LIST:
@@ -199,9 +199,9 @@ func divSmall(x decimal128.Num, by uint64) (decimal128.Num, uint64) {
 
 const dayNanos = 24 * 60 * 60 * 1_000_000_000
 
-// normalInterval converts an interval to whole days and a nonnegative remainder in nanoseconds,
+// NormalInterval converts an interval to whole days and a nonnegative remainder in nanoseconds,
 // assuming 30-day months and 24-hour days.
-func normalInterval(x arrow.MonthDayNanoInterval) (days, nanos int64) {
+func NormalInterval(x arrow.MonthDayNanoInterval) (days, nanos int64) {
 	days = int64(x.Months)*30 + int64(x.Days) + x.Nanoseconds/dayNanos
 	if nanos = x.Nanoseconds % dayNanos; nanos < 0 {
 		days, nanos = days-1, nanos+dayNanos

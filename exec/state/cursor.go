@@ -1,0 +1,198 @@
+package state
+
+import (
+	"bytes"
+	"slices"
+	"sort"
+)
+
+// A Cursor iterates over the entries of a state in order. It adds up the weights of equal entries
+// in different runs and skips those that cancel out. The entries that it returns stay valid after
+// it moves. The zero value is a cursor over an empty state.
+type Cursor struct {
+	// Entry is the current entry, after Next has returned true.
+	Entry Entry
+
+	all    []*sectionCursor
+	active []*sectionCursor // sections with entries left, in descending order of their current entry
+	key    []byte           // key that the cursor is limited to, or nil
+	starts []sectionCursor  // positions of the active sections after SeekKey
+	owners []*sectionCursor // the section for each element of starts
+	err    error
+}
+
+// Plus returns a new cursor over the sum of two states.
+func (c *Cursor) Plus(other *Cursor) *Cursor {
+	sum := &Cursor{}
+	for _, s := range slices.Concat(c.all, other.all) {
+		sum.all = append(sum.all, &sectionCursor{run: s.run, section: s.section, memory: s.memory})
+	}
+	return sum
+}
+
+// Clone returns a new cursor over the same state.
+func (c *Cursor) Clone() *Cursor { return c.Plus(&Cursor{}) }
+
+// Err returns the first error. After an error, Next returns false.
+func (c *Cursor) Err() error { return c.err }
+
+// Seek positions the cursor before the first entry whose key is not less than from.
+func (c *Cursor) Seek(from []byte) {
+	c.key, c.active = nil, c.active[:0]
+	for _, s := range c.all {
+		c.activate(s, s.seek(from, nil))
+	}
+}
+
+// SeekKey positions the cursor before the first entry with the given key, and limits it to that
+// key. The cursor retains key. Seeking the same key again is cheap.
+func (c *Cursor) SeekKey(key []byte) {
+	if c.key != nil && bytes.Equal(key, c.key) {
+		c.active = append(c.active[:0], c.owners...)
+		for i, s := range c.active {
+			*s = c.starts[i]
+		}
+		return
+	}
+	c.key, c.active, c.starts = key, c.active[:0], c.starts[:0]
+	if len(c.all) > 0 {
+		hash := hashKey(key)
+		for _, s := range c.all {
+			c.activate(s, s.seek(key, &hash))
+		}
+	}
+	c.owners = append(c.owners[:0], c.active...)
+	for _, s := range c.active {
+		c.starts = append(c.starts, *s)
+	}
+}
+
+// activate inserts a section that has just moved into c.active, unless it has no more entries in
+// range.
+func (c *Cursor) activate(s *sectionCursor, err error) {
+	if err != nil && c.err == nil {
+		c.err = err
+	}
+	if err != nil || !s.valid || c.key != nil && !bytes.Equal(s.entry.Key(), c.key) {
+		return
+	}
+	at := len(c.active)
+	c.active = append(c.active, s)
+	for ; at > 0 && bytes.Compare(c.active[at-1].entry.Data, s.entry.Data) < 0; at-- {
+		c.active[at] = c.active[at-1]
+	}
+	c.active[at] = s
+}
+
+// Next advances to the next entry and reports whether there is one.
+func (c *Cursor) Next() bool {
+	for len(c.active) > 0 && c.err == nil {
+		c.Entry = c.active[len(c.active)-1].entry
+		c.Entry.Weight = 0
+		for first := true; len(c.active) > 0; first = false {
+			s := c.active[len(c.active)-1]
+			if !first && !bytes.Equal(s.entry.Data, c.Entry.Data) {
+				break
+			}
+			c.Entry.Weight += s.entry.Weight
+			c.active = c.active[:len(c.active)-1]
+			c.activate(s, s.next())
+		}
+		if c.Entry.Weight != 0 {
+			return c.err == nil
+		}
+	}
+	return false
+}
+
+// A sectionCursor is a position in a section of a run, or in a block in memory.
+type sectionCursor struct {
+	run     *run
+	section *section
+	memory  *block // read instead of run and section if it is not nil
+
+	index *chunkIndex // nil until the first seek
+	block *block      // nil until a block of the current chunk is loaded
+	// positions of index in the section, of block in index, and of entry in block
+	chunkAt, blockAt, entryAt int
+
+	entry Entry
+	valid bool
+}
+
+// seek moves to the first entry that is not less than target. If keyHash is not nil, only entries
+// whose key is target are of interest, so the key filter can rule out the section.
+func (s *sectionCursor) seek(target []byte, keyHash *uint64) error {
+	s.valid = false
+	if s.memory != nil {
+		s.block = s.memory
+	} else {
+		if keyHash != nil && bytes.Compare(target, s.section.firstKey) < 0 {
+			return nil
+		}
+		at := findPage(s.section.chunks, target, s.chunkAt)
+		if at == len(s.section.chunks) {
+			return nil
+		}
+		if err := s.loadChunk(at); err != nil || keyHash != nil && !s.index.filter.mayContain(*keyHash) {
+			return err
+		}
+		if at = findPage(s.index.blocks, target, s.blockAt); at == len(s.index.blocks) {
+			return errDamaged
+		}
+		if err := s.loadBlock(at); err != nil {
+			return err
+		}
+	}
+	s.entryAt = s.block.search(target, s.entryAt) - 1
+	return s.next()
+}
+
+// findPage returns the index of the first page whose last key is not less than target.
+func findPage(pages []pageRef, target []byte, hint int) int {
+	reaches := func(i int) bool { return bytes.Compare(pages[i].lastKey, target) >= 0 }
+	if hint < len(pages) && reaches(hint) && (hint == 0 || !reaches(hint-1)) {
+		return hint
+	}
+	return sort.Search(len(pages), reaches)
+}
+
+func (s *sectionCursor) loadChunk(at int) (err error) {
+	if s.index == nil || at != s.chunkAt {
+		s.chunkAt, s.blockAt, s.block = at, 0, nil
+		s.index, err = s.run.chunkIndex(s.section.chunks[at])
+	}
+	return err
+}
+
+func (s *sectionCursor) loadBlock(at int) (err error) {
+	if s.block == nil || at != s.blockAt {
+		s.blockAt, s.entryAt = at, 0
+		s.block, err = s.run.block(s.index.blocks[at])
+	}
+	return err
+}
+
+func (s *sectionCursor) next() error {
+	s.valid = false
+	if s.entryAt++; s.entryAt >= len(s.block.slots) {
+		if s.memory != nil {
+			return nil
+		}
+		at := s.blockAt + 1
+		if at == len(s.index.blocks) {
+			if s.chunkAt+1 == len(s.section.chunks) {
+				return nil
+			}
+			if err := s.loadChunk(s.chunkAt + 1); err != nil {
+				return err
+			}
+			at = 0
+		}
+		if err := s.loadBlock(at); err != nil {
+			return err
+		}
+	}
+	s.entry, s.valid = s.block.entry(s.entryAt), true
+	return nil
+}
