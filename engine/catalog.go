@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/engine/pgcatalog"
@@ -25,6 +26,8 @@ type catalog struct {
 	userTables map[bool][]pgcatalog.UserTable
 	streams    map[string]*plannedPipe // sources that can be read only once, by path
 	sources    *stream.Sources         // streaming (FOLLOW) sources
+	read       stream.Tables           // the bounded tables described since the last forgetFiles
+	epochTime  time.Time               // the value of now() while an epoch runs; otherwise zero
 	faults     []error                 // store errors encountered during planning
 
 	session           *Session // provides the settings and cluster for system tables
@@ -80,6 +83,7 @@ func (cat *catalog) Table(ctx context.Context, path string, o connect.Options) (
 	}
 	o.TimeZone = cat.session.timeZone()
 	asked := places.SourceKey(path, o)
+	cat.noteTable(path, path)
 	if s := cat.streams[path]; s != nil {
 		if s.key != asked {
 			return nil, places.ReadTwiceError(path)
@@ -163,6 +167,7 @@ func (cat *catalog) CheckProgram(path string) error {
 func (cat *catalog) forgetFiles() error {
 	cat.tables, cat.userTables = map[string]*analyze.Table{}, map[bool][]pgcatalog.UserTable{}
 	clear(cat.storedNames)
+	cat.read = stream.Tables{}
 	return cat.opener.CloseKeptSources()
 }
 

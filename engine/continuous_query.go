@@ -10,6 +10,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/registry"
+	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/engine/stream"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
@@ -56,6 +57,27 @@ func (cat *catalog) Follow(ctx context.Context, path string, o connect.Options) 
 	return t, nil
 }
 
+// CanFollowTable implements analyze.TableFollower.
+func (cat *catalog) CanFollowTable(path string) bool {
+	return places.HasTableVersions(path) && !cat.sources.FollowsAsStream(path)
+}
+
+// noteTable records that the statement reads a bounded table, whose version is that of file.
+func (cat *catalog) noteTable(path, file string) {
+	if cat.read.Files == nil {
+		cat.read.Files = map[string]string{}
+	}
+	cat.read.Files[path] = file
+}
+
+// now returns the value of now() for the next graph.
+func (cat *catalog) now() time.Time {
+	if cat.epochTime.IsZero() {
+		return cat.session.engine.cfg.Now()
+	}
+	return cat.epochTime
+}
+
 // epochInterval returns the minimum time between the starts of epochs, each of which has a fixed
 // cost.
 func (s *Session) epochInterval() time.Duration {
@@ -79,11 +101,15 @@ func (s *Session) runContinuousQuery(ctx context.Context, q *analyze.Query, host
 	cfg := &s.engine.cfg
 	env := stream.Env{
 		Text: s.text, Params: s.params, Remote: cfg.Remote, Interval: s.epochInterval(), Alloc: cfg.Alloc,
-		MemoryLimit: s.memoryLimit(),
+		MemoryLimit: s.memoryLimit(), TimeZone: s.timeZone(),
 	}
 	if j := s.job; j != nil {
 		env.Text, env.Job = j.Text, &stream.Job{Folder: j.Folder, Drain: j.Drain, Report: j.report}
+		if j.Watch != nil {
+			env.Job.Watch = j.Watch()
+		}
 	}
+	host.cat.opener.UpsertScan = upsertScanOptions(q.Plan)
 	r, err := stream.Run(ctx, q, host.cat.sources, env, host, host)
 	switch {
 	case r.Interrupted == nil || errors.As(r.Interrupted, new(*timeLimitError)):
@@ -103,22 +129,33 @@ func (s *Session) runContinuousQuery(ctx context.Context, q *analyze.Query, host
 // progress.
 type streamHost struct {
 	Handler
-	cat      *catalog
-	analyzer *analyze.Analyzer
-	bind     func() (analyze.Statement, error)
+	cat  *catalog
+	bind func() (analyze.Statement, error)
 }
 
-func (h streamHost) Bind(e analyze.Epoch) (analyze.Statement, error) {
-	h.analyzer.SetEpoch(e)
-	return h.bind()
+func (h streamHost) Rebind() (*analyze.Stream, error) {
+	meaning, err := h.bind()
+	if err != nil {
+		return nil, err
+	}
+	q, ok := meaning.(*analyze.Query)
+	if !ok || q.Stream == nil {
+		return nil, errkind.Internal.New("internal: a continuous query was rebound as a different kind of statement")
+	}
+	h.cat.opener.UpsertScan = upsertScanOptions(q.Plan)
+	return q.Stream, nil
 }
 
-func (h streamHost) Plan(ctx context.Context, plan *logical.Sink) (*dag.Graph, error) {
-	_, g, err := h.cat.session.planQuery(ctx, h.cat, plan, nil)
-	return g, err
+func (h streamHost) Tables() stream.Tables { return h.cat.read }
+
+func (h streamHost) Build(ctx context.Context, plan *logical.Sink) (*dag.Graph, error) {
+	s := h.cat.session
+	return s.buildGraph(ctx, h.cat.pruneShippedLogs(ctx, plan, s.engine.cfg.Now()), false)
 }
 
-func (h streamHost) Run(ctx context.Context, g *dag.Graph, out connect.Sink) (stream.Outcome, error) {
+func (h streamHost) Run(ctx context.Context, g *dag.Graph, out connect.Sink, now time.Time) (stream.Outcome, error) {
+	h.cat.epochTime = now
+	defer func() { h.cat.epochTime = time.Time{} }()
 	o, err := h.cat.session.runGraph(ctx, h.cat, g, out, h, false)
 	return stream.Outcome{
 		RowsRead: o.RowsRead, RowsOut: o.RowsOut, Skipped: o.skipped, Nulled: o.nulled, Written: o.written,
@@ -142,9 +179,9 @@ func (h streamHost) Copy(ctx context.Context, glob string, target logical.Target
 	}
 	plan := ready[0].(*analyze.Query).Plan
 	plan.Target = &target
-	g, err := h.Plan(ctx, plan)
+	_, g, err := s.planQuery(ctx, h.cat, plan, nil)
 	if err == nil {
-		_, err = h.Run(ctx, g, nil)
+		_, err = h.Run(ctx, g, nil, time.Time{})
 	}
 	return err
 }
@@ -200,7 +237,9 @@ func (s *Session) waitForFirstRows(
 
 // hasStoppedQuery reports whether the last statement of a script resumes from a checkpoint that the
 // binder has not seen yet.
-func (s *Session) hasStoppedQuery(ctx context.Context, cat *catalog, script *ast.Script, src string) (bool, error) {
+func (s *Session) hasStoppedQuery(
+	ctx context.Context, cat *catalog, script *ast.Script, src string, ready []analyze.Statement,
+) (bool, error) {
 	if s.job != nil || len(script.Statements) == 0 {
 		return false, nil
 	}
@@ -213,7 +252,11 @@ func (s *Session) hasStoppedQuery(ctx context.Context, cat *catalog, script *ast
 		hasReplaceMode(into.Sink, src) {
 		return false, nil
 	}
-	return cat.sources.ResumeStatement(ctx, statementText(st, src), s.params)
+	var tables []string
+	if q, ok := ready[len(ready)-1].(*analyze.Query); ok && q.Stream != nil {
+		tables = q.Stream.Tables
+	}
+	return cat.sources.ResumeStatement(ctx, statementText(st, src), s.params, tables)
 }
 
 // isSharedSink reports whether an unbound sink names a target that all nodes can reach.

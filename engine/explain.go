@@ -7,6 +7,8 @@ import (
 	"github.com/rainsql/rainsql/engine/explain"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/dag"
+	"github.com/rainsql/rainsql/planner/incremental"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -16,7 +18,16 @@ import (
 func (s *Session) explain(ctx context.Context, cat *catalog, m *analyze.Explain, h Handler) error {
 	bound := logical.String(m.Plan)
 	var rules []string
-	plan, g, err := s.planQuery(ctx, cat, m.Plan, func(rule string, _ *logical.Sink) { rules = append(rules, rule) })
+	var (
+		plan *logical.Sink
+		g    *dag.Graph
+		err  error
+	)
+	if m.Stream == nil {
+		plan, g, err = s.planQuery(ctx, cat, m.Plan, func(rule string, _ *logical.Sink) { rules = append(rules, rule) })
+	} else if plan, _, err = m.Stream.Plan.Epoch(incremental.Explained(incremental.Options{})); err == nil {
+		g, err = s.buildGraph(ctx, plan, false)
+	}
 	if err != nil {
 		return err
 	}
@@ -40,6 +51,9 @@ func (s *Session) explain(ctx context.Context, cat *catalog, m *analyze.Explain,
 		text = explain.Dot(g, report)
 	default:
 		optimised := "-- optimised plan"
+		if m.Stream != nil {
+			rules = []string{"incremental"}
+		}
 		if len(rules) > 0 {
 			optimised += " (" + strings.Join(rules, ", ") + ")"
 		}

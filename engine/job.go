@@ -60,7 +60,7 @@ func (cat *catalog) checkNoTableFollowed(ctx context.Context, paths []string) er
 					File: path,
 					Msg: fmt.Sprintf("job %s rewrites '%s' on every change, so FOLLOW would read all of its "+
 						"rows each time", tables[table], table),
-					Hint: "read it without FOLLOW, or JOIN it to use its current contents",
+					Hint: "add (snapshot = true) after the path to follow its changes, or use a materialized view",
 				}
 			}
 		}
@@ -175,6 +175,11 @@ func (s *Session) controlJob(ctx context.Context, cat *catalog, m *analyze.Contr
 	if err := cat.checkMayAdminister(); err != nil {
 		return err
 	}
+	if m.Action == "DROP" || m.Action == "DRAIN" {
+		if err := cat.checkNotViewJob(ctx, m.Name); err != nil {
+			return err
+		}
+	}
 	if err := cat.jobs.Control(ctx, m.Action, m.Name); err != nil {
 		return err
 	}
@@ -187,13 +192,19 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 	if err := cat.checkMayAdminister(); err != nil {
 		return err
 	}
+	if m.Stream.View != nil {
+		return s.createMaterializedView(ctx, cat, m, h)
+	}
 	does, create, begins := "is running", cat.jobs.Create, true
 	if m.Replace {
+		if err := cat.checkNotViewJob(ctx, m.Name); err != nil {
+			return err
+		}
 		folder, err := cat.jobs.Folder(ctx, m.Name)
 		if err != nil {
 			return err
 		}
-		if resumes, err := cat.sources.CheckReplacement(ctx, folder, m); err != nil {
+		if resumes, err := cat.sources.CheckReplacement(ctx, folder, m, s.timeZone()); err != nil {
 			return err
 		} else if resumes {
 			does, begins = "is updated", false
@@ -202,7 +213,7 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 	}
 	appends := ""
 	if begins { // check before the job appends any rows
-		appends = stream.AppendsNotice(ctx, cat.opener.Store, "job "+m.Name+" ", m.Appends)
+		appends = stream.AppendsNotice(ctx, cat.opener.Store, "job "+m.Name+" ", m.Stream.Appends)
 	}
 	params, err := paramsToStore(m.Text, s.params)
 	if err != nil {
@@ -214,7 +225,7 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 	if appends != "" {
 		h.Notice(appends)
 	}
-	for _, n := range m.Notices {
+	for _, n := range m.Stream.Notices {
 		h.Notice(n)
 	}
 	h.Notice(fmt.Sprintf("job %s %s; 'rainsql job show %[1]s' shows its progress", m.Name, does))

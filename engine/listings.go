@@ -71,6 +71,7 @@ func (s *Session) systemListing(ctx context.Context, what string) (listing.Table
 
 // SystemTable implements analyze.Catalog.
 func (cat *catalog) SystemTable(ctx context.Context, name string) (*listing.Table, []string, error) {
+	cat.read.Volatile = true
 	if strings.Contains(name, ".") {
 		t, found, err := pgcatalog.Table(name, userTables{ctx, cat})
 		switch {

@@ -121,7 +121,8 @@ func (cat *catalog) findTables(ctx context.Context, name string, anyCase bool) (
 func tablesAmong(names []string, isName func(string) bool) (found []string) {
 	extensions := map[string][]string{} // keyed by directory
 	for _, file := range names {
-		if _, known := formats.DetectByName(file); !known && !strings.HasSuffix(file, analyze.ViewEnding) {
+		if _, known := formats.DetectByName(file); !known && !strings.HasSuffix(file, analyze.ViewEnding) &&
+			!strings.HasSuffix(file, analyze.MaterializedViewEnding) {
 			continue
 		}
 		stem, extension, _ := strings.Cut(path.Base(file), ".")

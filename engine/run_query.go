@@ -65,15 +65,21 @@ func (s *Session) optimizeAndBuild(
 		return nil, nil, err
 	}
 	plan = cat.pruneShippedLogs(ctx, plan, s.engine.cfg.Now())
+	g, err := s.buildGraph(ctx, plan, trace != nil)
+	return plan, g, err
+}
+
+// buildGraph builds the stage graph of an optimized plan. If estimate is set, the graph includes
+// the estimated row counts.
+func (s *Session) buildGraph(ctx context.Context, plan *logical.Sink, estimate bool) (*dag.Graph, error) {
 	cfg := dag.Config{
 		Parallelism: s.parallelism(), SplitBytes: s.engine.cfg.SplitBytes, Memory: s.memoryLimit(),
-		Expect: trace != nil,
+		Expect: estimate,
 	}
 	if s.engine.cfg.Remote {
 		cfg.TaskValues = remoteTaskValues
 	}
-	g, err := dag.BuildContext(ctx, plan, cfg)
-	return plan, g, err
+	return dag.BuildContext(ctx, plan, cfg)
 }
 
 func (s *Session) runQuery(ctx context.Context, cat *catalog, plan *logical.Sink, h Handler) error {
@@ -153,7 +159,7 @@ func (s *Session) runGraph(
 		Opener: cat.opener,
 		Env: &op.Env{
 			Alloc: mem.Allocator(pool), Memory: mem, Sorts: &stats.Sorts,
-			Eval: &expr.Env{Now: s.engine.cfg.Now(), Stop: ctx.Done()},
+			Eval: &expr.Env{Now: cat.now(), Stop: ctx.Done()},
 		},
 		SplitBytes: s.engine.cfg.SplitBytes,
 		Measure:    measure,

@@ -10,12 +10,12 @@ import (
 
 	"github.com/alecthomas/participle/v2/lexer"
 
-	"github.com/rainsql/rainsql/engine/stream"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/incremental"
 )
 
 // Run runs a script. Errors that can be detected before execution are returned together as
@@ -85,9 +85,9 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 		cat.reportNotices(h)
 		s.text = statementText(st, src)
 		if q, ok := meaning.(*analyze.Query); ok && q.Stream != nil && !isExplaining(h) {
-			budget.untimed = true
-			err := s.runContinuousQuery(ctx, q, streamHost{h, cat, a, bind})
-			budget.untimed = false
+			budget.untimed, a.Running = true, true
+			err := s.runContinuousQuery(ctx, q, streamHost{h, cat, bind})
+			budget.untimed, a.Running = false, s.job != nil
 			if err != nil {
 				return withStatementNumber(script, at, st, err)
 			}
@@ -133,7 +133,11 @@ func (s *Session) bindScript(
 		a = analyze.New(ctx, cat, &s.env, s.params, src)
 		a.Zoned, a.Typed, a.Postgres = func() bool { return s.timeZone() != "" }, s.typed, s.postgres != nil
 		a.Warn = func(message string) { cat.notices = append(cat.notices, message) }
-		a.SetEpoch(stream.FirstEpoch(s.job != nil))
+		a.Running, a.StreamConfig = s.job != nil, func() incremental.Config {
+			return incremental.Config{
+				TimeZone: s.timeZone(), DisabledRules: s.disabledRules(cat), CountRows: s.job != nil,
+			}
+		}
 		cat.budget.release(&cat.budget.bound)
 		a.Reserve = cat.budget.reserver(&cat.budget.bound)
 		ready = s.checkScript(a, cat.budget, script, wrong)
@@ -146,7 +150,7 @@ func (s *Session) bindScript(
 			cat.notices, cat.faults = nil, nil
 			return errReplan
 		}
-		if found, err := s.hasStoppedQuery(ctx, cat, script, src); err != nil {
+		if found, err := s.hasStoppedQuery(ctx, cat, script, src, ready); err != nil {
 			return err
 		} else if found {
 			cat.notices, cat.faults = nil, nil
@@ -299,7 +303,9 @@ func (s *Session) runStatement(ctx context.Context, cat *catalog, meaning analyz
 				return errors.New("cannot analyze a query with FOLLOW because it never ends; " +
 					"remove FOLLOW or --analyze")
 			}
-			return s.explain(ctx, cat, &analyze.Explain{Plan: m.Plan, Analyze: x.analyze, Format: x.format}, h)
+			return s.explain(ctx, cat, &analyze.Explain{
+				Plan: m.Plan, Stream: m.Stream, Analyze: x.analyze, Format: x.format,
+			}, h)
 		}
 		return s.runQuery(ctx, cat, m.Plan, h)
 	case *analyze.Explain:
@@ -321,6 +327,8 @@ func (s *Session) runStatement(ctx context.Context, cat *catalog, meaning analyz
 		return s.createView(ctx, cat, m, h)
 	case *analyze.DropTable:
 		return s.dropTable(ctx, cat, m, h)
+	case *analyze.DropMaterializedView:
+		return s.dropMaterializedView(ctx, cat, m, h)
 	case *analyze.CreateJob:
 		return s.createJob(ctx, cat, m, h)
 	case *analyze.ControlJob:

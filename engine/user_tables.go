@@ -10,6 +10,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/engine/pgcatalog"
+	"github.com/rainsql/rainsql/engine/stream"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/sdfs"
@@ -59,7 +60,11 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 				return nil, err
 			}
 		}
-		if withColumns && table.Definition != "" {
+		if strings.HasSuffix(t.path, analyze.MaterializedViewEnding) {
+			if view, err := stream.OpenView(u.ctx, u.cat.opener, t.path); err == nil {
+				table.Columns, table.Bytes = view.Columns, view.Scan.Bytes
+			}
+		} else if withColumns && table.Definition != "" {
 			s := u.cat.session.engine.NewSession(nil)
 			s.ForbidChanges("views are read-only") // planning can run queries, for example for PIVOT
 			s.ReserveStdin()

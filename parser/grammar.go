@@ -127,6 +127,7 @@ var (
 	unnestRule = verbRule[ast.Unnest]()
 	teeRule    = verbRule[ast.Tee]()
 	asRule     = verbRule[ast.As]()
+	emitRule   = verbRule[ast.EmitChanges]()
 	intoRule   = verbRule[ast.Into]()
 	sinkRule   = rule[ast.Sink]()
 
@@ -162,7 +163,9 @@ var softVerbs = map[string]verbParser{
 // verbAt returns the keyword and rule of the verb that starts at t. The ahead argument is the token
 // after t. The rule is nil if t does not start a verb.
 func verbAt(t, ahead lexer.Token) (string, verbParser) {
-	if word := lex.WordOf(t); word != "" {
+	if word := lex.WordOf(t); word == "EMIT" && ahead.Type == lex.Ident && strings.EqualFold(ahead.Value, "CHANGES") {
+		return word, emitRule
+	} else if word != "" {
 		return word, verbs[word]
 	}
 	word := strings.ToUpper(t.Value)
@@ -196,7 +199,7 @@ func Verbs() []string {
 	for _, v := range ast.SoftVerbs {
 		words = append(words, v.Word)
 	}
-	return append(words, "ASOF JOIN", "EVENT TIME")
+	return append(words, "ASOF JOIN", "EVENT TIME", "EMIT CHANGES")
 }
 
 // setOpRule parses a set operation used as a verb.

@@ -34,7 +34,7 @@ func tableStatement(c *cursor) (string, func(*lexer.PeekingLexer) (ast.Body, err
 			return "CREATE TABLE", func(l *lexer.PeekingLexer) (ast.Body, error) {
 				return (&cursor{lex: l}).createTable(), nil
 			}
-		case c.isWord("VIEW"):
+		case c.isWord("VIEW"), c.isWord("MATERIALIZED"):
 			return "CREATE VIEW", func(l *lexer.PeekingLexer) (ast.Body, error) {
 				return (&cursor{lex: l}).createView(), nil
 			}
@@ -147,7 +147,12 @@ func (c *cursor) createView() ast.Body {
 		c.expectWord("REPLACE", "after OR")
 	}
 	temp := c.acceptWord("TEMP") || c.acceptWord("TEMPORARY")
+	materialized := c.acceptWord("MATERIALIZED")
 	c.expectWord("VIEW", "after CREATE")
+	if materialized && (temp || replace) {
+		panic(syntaxPanic{diagAt(start, c.end, "a materialized view cannot be temporary or replaced",
+			"use DROP MATERIALIZED VIEW, and then CREATE MATERIALIZED VIEW")})
+	}
 	ifNotExists := c.acceptIfNotExists(replace)
 	if temp && ifNotExists {
 		panic(syntaxPanic{diagAt(start, c.end, "IF NOT EXISTS is not supported for temporary views", "")})
@@ -158,7 +163,10 @@ func (c *cursor) createView() ast.Body {
 	if temp {
 		return &ast.Let{Span: c.span(start), Name: &name, Value: query}
 	}
-	return &ast.CreateView{Span: c.span(start), Replace: replace, IfNotExists: ifNotExists, Name: &name, Value: query}
+	return &ast.CreateView{
+		Span: c.span(start), Materialized: materialized, Replace: replace, IfNotExists: ifNotExists, Name: &name,
+		Value: query,
+	}
 }
 
 // insert parses INSERT INTO t [(columns)] query, where t is a name or a path.

@@ -15,6 +15,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/engine/places"
+	"github.com/rainsql/rainsql/exec/state"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
 	"github.com/rainsql/rainsql/server/commands"
@@ -31,12 +32,17 @@ type Config struct {
 	External *places.ExternalClients
 }
 
+// maxStateCacheBytes limits the cache for the state of continuous queries.
+const maxStateCacheBytes = 256 << 20
+
 // NodeConfig returns cfg.Node with the functions that run queries and continuous jobs, but without
 // client protocols.
 func (cfg Config) NodeConfig() node.Config {
 	n, ranges := cfg.Node, connect.NewSplitRanges()
+	states := state.NewCache(int64(cfg.Node.Governor.CacheBytes(maxStateCacheBytes)))
 	n.Opener = func(files *sdfs.Store, g *dag.Graph) queryjobs.Opener {
-		return places.NewWorkerOpener(files, g, cfg.AllowPrograms).RememberRanges(ranges).Reach(cfg.External)
+		return places.NewWorkerOpener(files, g, cfg.AllowPrograms).RememberRanges(ranges).CacheState(states).
+			Reach(cfg.External)
 	}
 	n.Streams, n.StreamFiles = cfg.runContinuousJob, filesOfJob
 	return n

@@ -210,3 +210,9 @@ func (c ContinuousJobs) list(
 	})
 	return resp, err
 }
+
+// LastError returns the most recent error of the named job, or "" if it has not failed.
+func (c ContinuousJobs) LastError(ctx context.Context, name string) (string, error) {
+	job, _, err := c.Find(ctx, name)
+	return job.GetReason(), err
+}

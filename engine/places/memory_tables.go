@@ -19,8 +19,9 @@ import (
 // MemoryPath is the path prefix of the in-memory tables of a continuous query.
 const MemoryPath = "memory:"
 
-// MemoryTables holds the in-memory state of a continuous query between epochs. An epoch's output
-// replaces its input only after the whole epoch has succeeded. It is safe for concurrent use.
+// MemoryTables holds the clocks' notes of a continuous query that has no checkpoint. An epoch's
+// output replaces its input only after the whole epoch has succeeded. It is safe for concurrent
+// use.
 type MemoryTables struct {
 	alloc    memory.Allocator
 	maxBytes int64 // size limit in bytes; 0 means no limit
@@ -44,13 +45,6 @@ func NewMemoryTables(alloc memory.Allocator, maxBytes int64) *MemoryTables {
 	return &MemoryTables{
 		alloc: alloc, maxBytes: maxBytes, now: map[string]*memoryTable{}, next: map[string]*memoryTable{},
 	}
-}
-
-// Has reports whether an earlier epoch wrote the table.
-func (m *MemoryTables) Has(path string) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.now[path] != nil
 }
 
 // Size returns the total size of the tables in bytes.
@@ -107,8 +101,7 @@ func (m *MemoryTables) reserve(n int64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.maxBytes > 0 && m.bytes+n > m.maxBytes {
-		return errors.New("the query's state exceeds memory_limit; group by fewer or shorter keys, group by a time " +
-			"window, or raise the limit")
+		return errors.New("the statistics of the query's source files exceed memory_limit; raise the limit")
 	}
 	m.bytes += n
 	return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/connect/local"
 	"github.com/rainsql/rainsql/connect/registry"
+	"github.com/rainsql/rainsql/exec/state"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/secrets"
 )
@@ -26,7 +27,11 @@ type SessionOpener struct {
 	Store    *Store           // the store for non-local paths
 	Seen     *Versions        // file versions that a cluster statement reads; nil to read the latest
 	Followed map[string]Place // the current epoch's view of each followed local source, by path
-	Memory   *MemoryTables    // state kept between epochs; nil for a bounded query
+
+	// The following hold the state of a continuous query, and may be nil.
+	Memory     *MemoryTables
+	TempState  *state.TempFiles
+	StateCache *state.Cache
 
 	// Streams implements FOLLOW for files. engine/tails sets it.
 	Streams FileStreams

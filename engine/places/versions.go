@@ -129,11 +129,27 @@ func (v *Versions) Inputs(paths []string) ([]connector.Input, error) {
 func (v *Versions) SetParts(path string, parts []connector.InputFile) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+	for _, name := range v.paths[path] { // otherwise a long-running query would remember every file
+		if !v.isMatchedByOther(name, path) {
+			delete(v.files, name)
+		}
+	}
 	v.paths[path] = []string{}
 	for _, f := range parts {
 		v.paths[path] = append(v.paths[path], f.Name)
 		v.files[f.Name] = f
 	}
+}
+
+// isMatchedByOther reports whether a path other than the given one refers to a file. The caller
+// must hold v.mu.
+func (v *Versions) isMatchedByOther(name, path string) bool {
+	for other, names := range v.paths {
+		if other != path && slices.Contains(names, name) {
+			return true
+		}
+	}
+	return false
 }
 
 // SetFiles makes path refer to the files of a recent store listing.

@@ -8,6 +8,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/registry"
+	"github.com/rainsql/rainsql/exec/state"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/sdfs"
@@ -22,6 +23,8 @@ type WorkerOpener struct {
 	seen     *Versions
 	batch    storeTransaction
 	programs bool
+
+	stateCache *state.Cache // may be nil
 }
 
 // Graph is the part of a stage graph that a WorkerOpener needs.

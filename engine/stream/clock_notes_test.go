@@ -8,7 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/incremental"
 )
 
 // Clock statistics written by earlier releases may lack columns.
@@ -21,7 +21,7 @@ func TestClockNotesOfEarlierVersions(t *testing.T) {
 	defer file.Release()
 	defer number.Release()
 	for columns, want := range map[int]clockNote{
-		1: {file: "a.log", latest: analyze.NoWatermark},
+		1: {file: "a.log", latest: incremental.NoWatermark},
 		2: {file: "a.log", latest: 7},
 		5: {file: "a.log", latest: 7, rows: 7, late: 7, untimed: 7},
 		7: {file: "a.log", latest: 7, rows: 7, late: 7, untimed: 7, ahead: 7, furthest: 7},

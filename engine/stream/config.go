@@ -19,11 +19,6 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// FirstEpoch returns the epoch used to bind statements before any epoch has run.
-func FirstEpoch(isJob bool) analyze.Epoch {
-	return analyze.Epoch{Watermark: analyze.NoWatermark, First: true, Counts: isJob}
-}
-
 // newStreamConfig determines where a statement keeps its state between epochs.
 //
 // A statement that writes to the store resumes where it stopped when it is run again. It is
@@ -46,15 +41,19 @@ func newStreamConfig(env Env, q *analyze.Query, piped bool) streamConfig {
 		}
 	} else if t != nil && (registry.Lookup(t.Path).Checkpointed || t.Options.Roll != "") && goesOn {
 		return streamConfig{
-			dir:     streamDir(withoutOptions(env.Text), env.Params, slices.Sorted(slices.Values(q.Stream.Paths))),
-			earlier: streamDir(env.Text, env.Params, q.Stream.Paths), isStored: true, startOver: q.Stream.Anew,
+			dir: streamDir(withoutOptions(env.Text), env.Params,
+				slices.Sorted(slices.Values(followedPaths(q.Stream)))),
+			earlier: streamDir(env.Text, env.Params, q.Stream.Paths), isStored: true, startOver: q.Stream.Restart,
 		}
 	}
-	if env.Remote && q.Stream.Keeps { // the epochs run on other machines
+	if env.Remote && len(q.Stream.States)+len(q.Stream.Clocks) > 0 { // the epochs run on other machines
 		return streamConfig{dir: places.StreamFolder + "session-" + strconv.FormatUint(rand.Uint64(), 36) + "/"}
 	}
 	return streamConfig{}
 }
+
+// followedPaths returns the paths of the streams and tables that a query follows.
+func followedPaths(s *analyze.Stream) []string { return slices.Concat(s.Paths, s.Tables) }
 
 // streamDir returns the state directory for a query, derived from its text, its parameters and the
 // paths that it follows.

@@ -11,43 +11,77 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/follow"
-	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/human"
-	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/dag"
+	"github.com/rainsql/rainsql/planner/incremental"
 	"github.com/rainsql/rainsql/planner/logical"
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// runEpoch binds, runs and commits one epoch.
-func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
-	next := st.epoch
-	next.Time, next.Watermark = now, st.watermark(now)
-	meaning, err := st.host.Bind(next)
+// planEpoch returns the plan of the next epoch.
+func (st *continuousQuery) planEpoch(ctx context.Context, now time.Time) (*logical.Sink, incremental.Epoch, error) {
+	e := st.epoch
+	moving, err := st.rebindIfChanged(ctx)
 	if err != nil {
-		return &epochPlanError{err}
+		return nil, e, &epochPlanError{err, moving}
 	}
-	q, ok := meaning.(*analyze.Query)
-	if !ok || q.Stream == nil {
-		return errkind.Internal.New("internal: a continuous query was rebound as a different kind of statement")
+	if err := st.runs.adoptMerges(ctx); err != nil {
+		return nil, e, err
+	}
+	e.Number, e.PreviousTime, e.PreviousWatermark = st.total.Epochs+1, e.Time, e.Watermark
+	if e.Watermark = st.watermark(now); now.UnixMicro() > e.Time.UnixMicro() { // time never moves backward
+		e.Time = now
+	}
+	e.Rewrite = e.Last || st.rewrite.allows(now)
+	e.Inputs, e.StateIDs, e.NotesPrefix = epochInputs{st.sources, st.tables}, st.keyed.IDs, st.state.prefix()
+	e.Files = logical.StateFiles{
+		Runs:   runPaths(st.state.prefix(), st.runs.live),
+		Prefix: st.state.prefix() + runsDir + runPrefix(e.Number, epochRun),
+	}
+	for _, file := range e.Imports { // servers read only the files that the graph lists
+		if _, err := st.sources.opener.Seen.CheckUnchanged(st.stored.infos[file.Path]); err != nil {
+			return nil, e, err
+		}
+	}
+	plan, info, err := st.stream.Plan.Epoch(e)
+	if err == nil && st.stream.View != nil {
+		st.keyed.View = &savedView{State: info.ViewState, Schema: info.ViewSchema}
+	}
+	return plan, e, err
+}
+
+// addCheckpoint makes an epoch's plan write its frontier, and returns that frontier.
+func (st *continuousQuery) addCheckpoint(plan *logical.Sink, e incremental.Epoch, now time.Time) (frontier, error) {
+	st.advanceSources() // the frontier records the new positions; a failed epoch ends the query
+	if st.outbox != nil && plan.Target != nil {
+		plan.Target = st.outbox.fileOfEpoch(st.cfg.dir, e.Number, now)
+	}
+	at, err := st.currentFrontier(e)
+	if err != nil {
+		return at, err
+	}
+	path := st.cfg.dir + frontierName
+	beside, err := writeJSON(path, at, new(st.stored.infos[path].Version))
+	if plan.Beside = append(plan.Beside, beside); err == nil && st.stream.View != nil && !st.hasRun {
+		beside, err = st.writeViewFile()
+		plan.Beside = append(plan.Beside, beside)
+	}
+	return at, err
+}
+
+// runEpoch plans, runs and commits one epoch.
+func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
+	plan, e, err := st.planEpoch(ctx, now)
+	if err != nil {
+		return err
 	}
 	var at frontier
 	if st.cfg.isStored {
-		st.advanceSources() // the frontier has the new positions, and a failed epoch ends the query
-		path := st.cfg.dir + frontierName
-		if st.outbox != nil {
-			q.Plan.Target = st.outbox.fileOfEpoch(st.cfg.dir, st.total.Epochs+1, now)
-		}
-		if at, err = st.currentFrontier(next.Watermark); err != nil {
+		if at, err = st.addCheckpoint(plan, e, now); err != nil {
 			return err
 		}
-		beside, err := at.writePlan(path, st.stored.infos[path].Version)
-		if err != nil {
-			return err
-		}
-		q.Plan.Beside = append(q.Plan.Beside, beside)
 	}
-	done, err := st.runEpochQuery(ctx, q)
+	done, err := st.runEpochQuery(ctx, plan, e.Time)
 	if err != nil {
 		st.state.abort()
 		return err
@@ -58,8 +92,18 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	if !st.cfg.isStored {
 		st.advanceSources()
 	}
-	next.First, next.Rows, next.Given = false, false, next.Given+countResultRows(done, q.Plan.Target)
-	st.epoch = next
+	if st.stored != nil && !st.hasRun {
+		if err := st.removeReplacedFiles(ctx); err != nil {
+			return err
+		}
+	}
+	st.runs.committed(e.Number, st.keyed.IDs, time.Now())
+	st.tables.markRead()
+	if st.info.Rewrites {
+		st.rewrite.record(e.Rewrite, now, time.Now())
+	}
+	e.First, e.Replay, e.Imports, e.Given = false, false, nil, e.Given+countResultRows(done, plan.Target)
+	st.epoch, st.hasRun, st.mustRun = e, true, false
 	st.addCounts(done)
 	if st.env.Job != nil && done.Skipped+done.Nulled > 0 { // otherwise these counts are reported only at the end
 		at.Total.Read += done.Skipped
@@ -81,26 +125,28 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 
 // advanceSources moves each source past the splits of the current epoch.
 func (st *continuousQuery) advanceSources() {
-	for _, path := range st.info.Paths {
+	for _, path := range st.stream.Paths {
 		if fl := st.sources.follows[path]; len(fl.splits) > 0 {
 			fl.follower.Advance()
 		}
 	}
 }
 
-// runEpochQuery plans and runs the query of an epoch.
-func (st *continuousQuery) runEpochQuery(ctx context.Context, q *analyze.Query) (done Outcome, err error) {
-	g, err := st.host.Plan(ctx, q.Plan)
+// runEpochQuery builds and runs the query of an epoch.
+func (st *continuousQuery) runEpochQuery(
+	ctx context.Context, plan *logical.Sink, now time.Time,
+) (done Outcome, err error) {
+	g, err := st.host.Build(ctx, plan)
 	if err != nil {
 		return done, err
 	}
 	var out connect.Sink
-	if q.Plan.Target == nil {
+	if plan.Target == nil && !plan.Discard {
 		if out, err = st.out.newEpochSink(g.Schema, st.env.Alloc, st.bytesToRead()); err != nil {
 			return done, err
 		}
 	}
-	if done, err = st.host.Run(ctx, g, out); err != nil {
+	if done, err = st.host.Run(ctx, g, out, now); err != nil {
 		return done, cmp.Or(st.checkKeptColumns(ctx, g), err)
 	}
 	if out != nil {
@@ -111,7 +157,7 @@ func (st *continuousQuery) runEpochQuery(ctx context.Context, q *analyze.Query) 
 
 // bytesToRead returns the input size of the current epoch.
 func (st *continuousQuery) bytesToRead() (sum int64) {
-	for _, path := range st.info.Paths {
+	for _, path := range st.stream.Paths {
 		sum += connect.SizeOf(st.sources.follows[path].splits)
 	}
 	return sum
@@ -133,7 +179,7 @@ func countResultRows(done Outcome, target *logical.Target) int64 {
 func (st *continuousQuery) addCounts(done Outcome) {
 	t := &st.total
 	t.Epochs++
-	if !st.epoch.Counts {
+	if st.env.Job == nil {
 		t.Read += done.RowsRead
 	}
 	t.Read += done.Skipped
@@ -185,16 +231,26 @@ func (st *continuousQuery) recordFailure(err error, now time.Time) bool {
 		st.failingSince = time.Time{}
 		return false
 	}
-	if !errors.As(err, new(*epochPlanError)) && (st.cfg.isStored || st.out.open || !isFileChange(err)) {
+	planning, isPlanError := errors.AsType[*epochPlanError](err)
+	if !isPlanError && (st.cfg.isStored || st.out.open || !isFileChange(err) || st.hasUncommittedRuns()) {
 		return false
 	}
-	if st.failingSince.IsZero() {
+	if st.failingSince.IsZero() || isPlanError && planning.moving {
 		st.failingSince = now
 	}
-	return !st.epoch.First && now.Sub(st.failingSince) < maxRetryTime
+	return (!st.epoch.First || isPlanError) && now.Sub(st.failingSince) < maxRetryTime
+}
+
+// hasUncommittedRuns reports whether a failed epoch got as far as publishing its runs. Running it
+// again would apply its changes twice.
+func (st *continuousQuery) hasUncommittedRuns() bool {
+	return len(runsOfEpoch(st.state.runFiles(), st.total.Epochs+1)) > 0
 }
 
 // An epochPlanError is an error that occurred while planning an epoch.
-type epochPlanError struct{ error }
+type epochPlanError struct {
+	error
+	moving bool // a table has changed since the previous attempt, so it may still be being written
+}
 
 func (u *epochPlanError) Unwrap() error { return u.error }

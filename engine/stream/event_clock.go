@@ -11,13 +11,13 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/internal/human"
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/incremental"
 )
 
 // An eventClock tracks the progress of event time in a source. It tracks each file separately, so
 // that a file that is further ahead does not make the rows of other files late.
 type eventClock struct {
-	analyze.Clock
+	incremental.Clock
 	files  map[string]*fileEventClock
 	latest int64 // latest event time across all files, in µs
 }
@@ -29,8 +29,8 @@ type fileEventClock struct {
 	unread bool // new data has been found but not read yet
 }
 
-func newClock(c analyze.Clock) *eventClock {
-	return &eventClock{Clock: c, files: map[string]*fileEventClock{}, latest: analyze.NoWatermark}
+func newClock(c incremental.Clock) *eventClock {
+	return &eventClock{Clock: c, files: map[string]*fileEventClock{}, latest: incremental.NoWatermark}
 }
 
 // markActiveFiles records which files have new data.
@@ -44,7 +44,7 @@ func (c *eventClock) markActiveFiles(found []connect.TableSplit, now time.Time) 
 			continue
 		}
 		if f == nil {
-			f = &fileEventClock{latest: analyze.NoWatermark}
+			f = &fileEventClock{latest: incremental.NoWatermark}
 			c.files[p.Partition] = f
 		}
 		f.active, f.ended, f.unread = now, p.Last, f.unread || !p.IsEmpty()
@@ -84,7 +84,7 @@ func (c *eventClock) watermark(now time.Time) (at int64, waits bool) {
 			least, waits = f.latest, true
 		}
 	}
-	if least == analyze.NoWatermark {
+	if least == incremental.NoWatermark {
 		return least, waits
 	}
 	return least - c.Delay.Microseconds(), waits
@@ -116,7 +116,7 @@ func (st *continuousQuery) readClockNotes(ctx context.Context) error {
 					now.ahead += n.ahead
 				}
 			}
-			if st.epoch.Counts {
+			if st.env.Job != nil {
 				st.total.Read += int64(c.Read) * n.rows
 			}
 		})
@@ -208,7 +208,7 @@ func decodeClockNotes(b *connect.Batch, f func(clockNote)) {
 	}
 	for i := range b.Rows {
 		f(clockNote{
-			file: b.Columns[0].ValueStr(i), latest: number(1, i, analyze.NoWatermark), rows: number(2, i, 0),
+			file: b.Columns[0].ValueStr(i), latest: number(1, i, incremental.NoWatermark), rows: number(2, i, 0),
 			late:    number(3, i, 0),
 			untimed: number(4, i, 0), ahead: number(5, i, 0), furthest: number(6, i, 0),
 		})

@@ -15,6 +15,7 @@ import (
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/incremental"
 	"github.com/rainsql/rainsql/planner/logical"
 	"github.com/rainsql/rainsql/sdfs"
 )
@@ -22,9 +23,9 @@ import (
 // The watermark is held back only by files that may still have earlier rows.
 func TestWatermark(t *testing.T) {
 	now := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
-	a := newClock(analyze.Clock{Path: "a", Event: true, Delay: 5 * time.Microsecond, Idle: time.Minute})
-	b := newClock(analyze.Clock{Path: "b", Event: true, Idle: time.Minute})
-	st := &continuousQuery{clocks: []*eventClock{a, b}, epoch: analyze.Epoch{Watermark: analyze.NoWatermark}}
+	a := newClock(incremental.Clock{Path: "a", Event: true, Delay: 5 * time.Microsecond, Idle: time.Minute})
+	b := newClock(incremental.Clock{Path: "b", Event: true, Idle: time.Minute})
+	st := &continuousQuery{clocks: []*eventClock{a, b}, epoch: analyze.Epoch{Watermark: incremental.NoWatermark}}
 	read := func(c *eventClock, name string, latest int64, last bool) {
 		c.markActiveFiles([]connect.TableSplit{{Partition: name, Bytes: 1, Last: last}}, now)
 		if latest > 0 {
@@ -38,7 +39,7 @@ func TestWatermark(t *testing.T) {
 			t.Errorf("%s: %d, not %d", what, got, at)
 		}
 	}
-	want("nothing has come", analyze.NoWatermark)
+	want("nothing has come", incremental.NoWatermark)
 	read(a, "a1", 100, false)
 	want("one source has come", 95)
 	read(b, "b1", 50, false)
@@ -118,7 +119,7 @@ func TestClockNotes(t *testing.T) {
 			info:  &analyze.Stream{Closes: counts},
 			total: Counts{Read: 3, Late: 3, Untimed: 3, Ahead: 3, Used: 3, Furthest: 5},
 		}
-		for _, c := range []analyze.Clock{
+		for _, c := range []incremental.Clock{
 			{Notes: "first", Event: true, Superseded: true, Read: 1}, {Notes: "second", Event: true, Read: -1},
 			{Notes: "plain"}, {Notes: "used", Used: true, Read: 1},
 		} {
@@ -136,7 +137,7 @@ func TestClockNotes(t *testing.T) {
 			t.Errorf("counts: %v: %+v, not %+v", counts, st.total, want)
 		}
 		if a := st.clocks[0]; a.latest != 30 || a.files["a"].latest != 10 || a.files["a"].unread ||
-			st.clocks[1].latest != 20 || st.clocks[3].latest != analyze.NoWatermark {
+			st.clocks[1].latest != 20 || st.clocks[3].latest != incremental.NoWatermark {
 			t.Errorf("the clocks are at %d, %d and %d", a.latest, st.clocks[1].latest, st.clocks[3].latest)
 		}
 		if got := strings.Join(told.list, "\n"); !strings.HasPrefix(got,
@@ -160,7 +161,7 @@ func (n *notices) Notice(text string) { n.list = append(n.list, text) }
 // and holds back the watermark again when it grows.
 func TestIdleFiles(t *testing.T) {
 	now := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
-	c := newClock(analyze.Clock{Event: true, Idle: time.Minute})
+	c := newClock(incremental.Clock{Event: true, Idle: time.Minute})
 	for i := range 50 {
 		name := strconv.Itoa(i)
 		c.markActiveFiles([]connect.TableSplit{{Partition: name, Bytes: 1, Last: i == 0}},
@@ -187,7 +188,7 @@ func TestEpochsOfProcessingTime(t *testing.T) {
 	last := time.Date(2026, 1, 1, 10, 0, 20, 0, time.UTC)
 	st := &continuousQuery{
 		held: true, info: &analyze.Stream{Step: time.Minute.Microseconds()},
-		epoch: analyze.Epoch{Time: last, Watermark: analyze.NoWatermark},
+		epoch: analyze.Epoch{Time: last, Watermark: incremental.NoWatermark},
 	}
 	for after, want := range map[time.Duration]bool{
 		0: false, 40*time.Second - time.Microsecond: false, 40 * time.Second: true, time.Hour: true,

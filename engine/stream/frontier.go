@@ -5,13 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/incremental"
 	"github.com/rainsql/rainsql/planner/logical"
 	"github.com/rainsql/rainsql/sdfs"
 )
@@ -20,7 +21,7 @@ import (
 // results, so that the query can resume from it. The event times of the epoch's own rows are stored
 // separately, in the clocks' statistics files.
 type frontier struct {
-	Format    int    // always 1
+	Format    int    // 2 if Keyed is set; otherwise 1, which earlier releases can read
 	Query     string // text of the query
 	Dir       string `json:",omitempty"` // working directory for relative paths; empty for a job
 	Epoch     int64
@@ -30,8 +31,10 @@ type frontier struct {
 	// each source's columns when the query first started, by path
 	Columns map[string]types.Schema     `json:",omitempty"`
 	Reading map[string]*connect.Reading `json:",omitempty"` // each source's parsing settings, by path
-	Groups  []analyze.Groups            `json:",omitempty"` // the aggregates whose state is saved with the frontier
-	// true if aggregate states are saved; earlier releases saved raw rows
+	Keyed   *keyedState                 `json:",omitempty"` // nil if the query has no stateful operators
+	Time    time.Time                   `json:",omitzero"`  // the value of now() in the epoch
+	Groups  []format1Group              `json:",omitempty"` // only read, from the checkpoints of earlier releases
+	// false only in the checkpoints of release 80ec0ae, which saved raw rows for some aggregates
 	States bool         `json:",omitempty"`
 	Clocks []clockState `json:",omitempty"`
 	Outbox *outboxState `json:",omitempty"` // state of the rows awaiting delivery
@@ -41,7 +44,7 @@ type frontier struct {
 type clockState struct {
 	Name   string `json:",omitempty"` // name of the clock's statistics file
 	Used   bool   `json:",omitempty"`
-	Read   *int   `json:",omitempty"` // analyze.Clock.Read; nil in frontiers from earlier releases
+	Read   *int   `json:",omitempty"` // incremental.Clock.Read; nil in frontiers from earlier releases
 	Latest int64
 	Files  map[string]fileState
 }
@@ -53,16 +56,20 @@ type fileState struct {
 
 const (
 	frontierName   = "frontier"
-	frontierFormat = 1
+	frontierFormat = 2 // the latest format
 )
 
 // currentFrontier returns the frontier for the current epoch to write. It treats the epoch's input
 // as already read.
-func (st *continuousQuery) currentFrontier(watermark int64) (frontier, error) {
+func (st *continuousQuery) currentFrontier(e incremental.Epoch) (frontier, error) {
 	f := frontier{
-		Format: frontierFormat, Query: st.env.Text, Epoch: st.total.Epochs + 1, Watermark: watermark,
-		Given: st.epoch.Given, Total: st.total, Groups: st.keptGroups(), States: true,
+		Format: 1, Query: st.env.Text, Epoch: e.Number, Watermark: e.Watermark, Time: e.Time,
+		Given: st.epoch.Given, Total: st.total, States: true,
 		Columns: map[string]types.Schema{}, Reading: map[string]*connect.Reading{},
+	}
+	if keyed := st.keyed; len(keyed.States) > 0 {
+		keyed.Runs, keyed.Stale, keyed.Views = st.runs.live, st.info.Rewrites && !e.Rewrite, st.tables.viewPositions()
+		f.Format, f.Keyed = frontierFormat, &keyed
 	}
 	if st.env.Job == nil {
 		f.Dir = workingDir()
@@ -78,7 +85,7 @@ func (st *continuousQuery) currentFrontier(watermark int64) (frontier, error) {
 		}
 		f.Clocks = append(f.Clocks, s)
 	}
-	for _, path := range st.info.Paths {
+	for _, path := range st.stream.Paths {
 		fl := st.sources.follows[path]
 		f.Columns[path] = fl.table.Schema
 		if r := fl.table.Options.Reading; r != nil {
@@ -93,10 +100,10 @@ func (st *continuousQuery) currentFrontier(watermark int64) (frontier, error) {
 	return f, nil
 }
 
-// writePlan returns a plan that writes the frontier along with the epoch's results. The write is
-// conditional on the given file version, because another session may be running the same query.
-func (f frontier) writePlan(path string, over uint64) (*logical.Sink, error) {
-	text, err := json.Marshal(f)
+// writeJSON returns a plan that writes a file along with the epoch's results. If over is not nil,
+// the write is conditional on that version of the file.
+func writeJSON(path string, value any, over *uint64) (*logical.Sink, error) {
+	text, err := json.Marshal(value)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +114,7 @@ func (f frontier) writePlan(path string, over uint64) (*logical.Sink, error) {
 		},
 		Target: &logical.Target{
 			Path: path, Options: connect.Options{
-				Format: "text", PlanningNotes: connect.PlanningNotes{ReplacedVersion: &over},
+				Format: "text", PlanningNotes: connect.PlanningNotes{ReplacedVersion: over},
 			},
 		},
 		Cols: []logical.Column{line}, Names: []string{"line"},
@@ -128,7 +135,7 @@ func (k *storedState) parseFrontier(text []byte) (*frontier, error) {
 	if err := json.Unmarshal(text, f); err != nil {
 		return nil, fmt.Errorf("cannot read the query's checkpoint %s: %w", k.dir+frontierName, err)
 	}
-	if f.Format != frontierFormat {
+	if f.Format < 1 || f.Format > frontierFormat {
 		return nil, fmt.Errorf("%s was written by a newer version of rainsql (format %d)", k.dir+frontierName, f.Format)
 	}
 	return f, nil

@@ -16,11 +16,15 @@ import (
 
 // Host plans and runs the bounded queries that a stream consists of.
 type Host interface {
-	// Bind binds the statement for an epoch, using the current splits of Sources.
-	Bind(analyze.Epoch) (analyze.Statement, error)
-	Plan(ctx context.Context, plan *logical.Sink) (*dag.Graph, error)
-	// Run runs a graph and commits its files. out receives the result rows, if any.
-	Run(ctx context.Context, g *dag.Graph, out connect.Sink) (Outcome, error)
+	// Rebind binds the statement again, against the current versions of its tables.
+	Rebind() (*analyze.Stream, error)
+	// Tables returns the bounded tables that the statement read when it was last bound.
+	Tables() Tables
+	// Build builds the graph of an epoch's plan, which is already optimized.
+	Build(ctx context.Context, plan *logical.Sink) (*dag.Graph, error)
+	// Run runs a graph and commits its files. out receives the result rows, if any, and now is the
+	// value of now().
+	Run(ctx context.Context, g *dag.Graph, out connect.Sink, now time.Time) (Outcome, error)
 	// Copy copies the rows of the stored files that match a glob to a target.
 	Copy(ctx context.Context, glob string, target logical.Target) error
 }
@@ -47,7 +51,8 @@ type Env struct {
 	Remote      bool          // the epochs run on a cluster
 	Interval    time.Duration // the minimum time between the starts of epochs
 	Alloc       memory.Allocator
-	MemoryLimit int64 // limit for in-memory state; 0 means no limit
+	MemoryLimit int64  // the query's limit in bytes; 0 means no limit
+	TimeZone    string // the session's time zone; "" means UTC
 }
 
 // A Job is a stream that is run by a server.
@@ -55,6 +60,8 @@ type Job struct {
 	Folder string          // store directory for the checkpoint and the state
 	Drain  <-chan struct{} // closed to make the stream emit its open windows and stop
 	Report func(Status)    // called after each epoch
+	// Watch blocks until the store may have changed. It may be nil.
+	Watch func(context.Context) error
 }
 
 // Status is the progress of a job. engine.JobStatus describes the fields.

@@ -16,11 +16,14 @@ func MoveCheckpoint(text []byte, before, now map[string]sdfs.FileInfo) ([]byte, 
 	if err := json.Unmarshal(text, &f); err != nil {
 		return nil, err
 	}
-	if f.Format != frontierFormat {
+	if f.Format < 1 || f.Format > frontierFormat {
 		return nil, fmt.Errorf("the checkpoint was written by a newer version of rainsql (format %d)", f.Format)
 	}
 	if err := f.MoveToStore(before, now); err != nil {
 		return nil, err
+	}
+	if f.Keyed != nil {
+		f.Keyed.Views = nil // the views are in other directories now
 	}
 	return json.Marshal(f)
 }

@@ -1,28 +1,25 @@
 package stream
 
 import (
-	"strings"
+	"errors"
 
 	"github.com/apache/arrow-go/v18/arrow"
-	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // A streamOutput receives the rows of a continuous query that has no INTO target.
 type streamOutput struct {
-	h      Output
-	kept   bool // each epoch produces a full result
-	schema types.Schema
-	sink   connect.Sink     // nil if no sink is open
-	table  bool             // the sink came from Output.Table
-	diff   *changedRowsSink // nil if all rows go to the sink
-	open   bool             // rows of the current epoch have been emitted
-	held   []connect.Batch  // rows buffered until the epoch ends
+	h       Output
+	schema  types.Schema
+	sink    connect.Sink    // nil if no sink is open
+	redraws bool            // each version of the result has its own sink, from Output.Table
+	used    bool            // an epoch has been given a sink
+	open    bool            // rows of the current epoch have been emitted
+	held    []connect.Batch // rows buffered until the epoch ends
 }
 
 // maxHeldEpochBytes is the largest input size for which an epoch's result rows are buffered until
@@ -60,7 +57,7 @@ func (o *streamOutput) newEpochSink(schema types.Schema, alloc memory.Allocator,
 	o.open = false
 	o.dropHeldRows()
 	to, err := o.nextSink(schema)
-	if err != nil || o.table {
+	if err != nil || o.redraws {
 		return to, err
 	}
 	if bytes > maxHeldEpochBytes {
@@ -77,56 +74,49 @@ func (o *streamOutput) dropHeldRows() {
 	o.held = nil
 }
 
+// canRedraw reports whether the output can show an updating result as a whole. If it can, it starts
+// the first version.
+func (o *streamOutput) canRedraw(schema types.Schema) (bool, error) {
+	t, err := o.h.Table(schema)
+	if o.redraws = t != nil && err == nil; o.redraws {
+		o.sink = t
+	}
+	return o.redraws, err
+}
+
 // nextSink returns the sink for the rows of the next epoch.
-func (o *streamOutput) nextSink(schema types.Schema) (connect.Sink, error) {
+func (o *streamOutput) nextSink(schema types.Schema) (_ connect.Sink, err error) {
 	if o.schema != nil && !o.schema.Equal(schema) {
-		return nil, errkind.Internal.New("internal: the columns of a continuous query changed")
+		return nil, errors.New("the columns of the result have changed, because those of a table have")
 	}
-	o.schema = schema
-	if o.kept && o.diff == nil {
-		t, err := o.h.Table(schema)
-		if t != nil || err != nil {
-			o.sink, o.table = t, true
-			return t, err
-		}
-	}
-	if o.sink == nil {
-		var err error
-		if o.sink, err = o.h.Stream(schema); err != nil {
+	if o.schema = schema; o.redraws && o.used { // the previous attempt failed
+		if err := o.abort(); err != nil {
 			return nil, err
 		}
 	}
-	if !o.kept {
-		return o.sink, nil
+	start := o.h.Stream
+	if o.used = true; o.redraws {
+		start = o.h.Table
 	}
-	if o.diff == nil {
-		o.diff = &changedRowsSink{}
+	if o.sink == nil {
+		o.sink, err = start(schema)
 	}
-	o.diff.Sink = o.sink
-	o.diff.next = map[string]int{}
-	return o.diff, nil
+	return o.sink, err
 }
 
 // flush emits all rows of an epoch.
 func (o *streamOutput) flush() error {
-	if o.table {
+	if o.redraws {
 		t := o.sink
-		o.sink, o.table = nil, false
+		o.sink = nil
 		return t.Commit()
 	}
-	to := o.sink
-	if o.diff != nil {
-		to = o.diff
-	}
 	for _, b := range o.held {
-		if err := to.Write(b.Columns, b.Rows); err != nil {
+		if err := o.sink.Write(b.Columns, b.Rows); err != nil {
 			return err
 		}
 	}
 	o.dropHeldRows()
-	if o.diff != nil {
-		o.diff.before = o.diff.next
-	}
 	if f, ok := o.sink.(interface{ Flush() error }); ok {
 		return f.Flush()
 	}
@@ -136,7 +126,7 @@ func (o *streamOutput) flush() error {
 // end is called after the last epoch. It discards the partial result of an interrupted epoch.
 func (o *streamOutput) end() error {
 	o.dropHeldRows()
-	if o.table {
+	if o.redraws {
 		return o.abort()
 	}
 	if o.sink == nil {
@@ -155,45 +145,4 @@ func (o *streamOutput) abort() error {
 	t := o.sink
 	o.sink = nil
 	return t.Abort()
-}
-
-// A changedRowsSink forwards only the rows that were not in the previous version of the result.
-type changedRowsSink struct {
-	connect.Sink
-	before, next map[string]int // row counts, keyed by the row's text
-}
-
-func (c *changedRowsSink) Write(cols []arrow.Array, rows int) error {
-	var text strings.Builder
-	from := 0
-	pass := func(to int) error {
-		if from == to {
-			return nil
-		}
-		part := make([]arrow.Array, len(cols))
-		for i, col := range cols {
-			part[i] = array.NewSlice(col, int64(from), int64(to))
-			defer part[i].Release()
-		}
-		return c.Sink.Write(part, to-from)
-	}
-	for i := range rows {
-		text.Reset()
-		for _, col := range cols {
-			if col.IsNull(i) {
-				text.WriteByte(1)
-			}
-			text.WriteString(col.ValueStr(i))
-			text.WriteByte(0)
-		}
-		key := text.String()
-		c.next[key]++
-		if c.next[key] <= c.before[key] {
-			if err := pass(i); err != nil {
-				return err
-			}
-			from = i + 1
-		}
-	}
-	return pass(rows)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/incremental"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -23,22 +24,27 @@ type continuousQuery struct {
 	env     Env
 	sources *Sources
 	host    Host
-	info    *analyze.Stream
+	stream  *analyze.Stream
+	info    *incremental.Description // the stream's description for the options in epoch
 	h       Output
 	cfg     streamConfig
 
 	state        stateStore
-	stored       *storedState      // non-nil if the state is in the store
-	names        map[string]string // maps an aggregate's state name to its stored name, if they differ
+	stored       *storedState // non-nil if the state is in the store
+	keyed        keyedState
+	runs         *runSet
+	tables       *tableWatcher
+	rewrite      rewriteSchedule
 	clocks       []*eventClock
 	out          streamOutput
-	target       *logical.Target // the INTO target, or nil
-	outbox       *outbox         // nil if the target commits atomically with each epoch
-	last         frontier        // frontier of the last epoch
-	altered      bool            // the query resumed from the checkpoint of a different query text
-	epoch        analyze.Epoch   // the last epoch
-	held         bool            // some groups are waiting for their windows to close
-	skipped      bool            // rows were skipped, and the checkpoint does not record that yet
+	target       *logical.Target   // the INTO target, or nil
+	outbox       *outbox           // nil if the target commits atomically with each epoch
+	last         frontier          // frontier of the last epoch
+	altered      bool              // the query resumed from the checkpoint of a different query text
+	epoch        incremental.Epoch // the last epoch
+	held         bool              // some groups are waiting for their windows to close
+	mustRun      bool              // an epoch is due even without new rows
+	hasRun       bool              // an epoch has committed since the query started or resumed
 	total        Counts
 	reported     reportedRowKinds
 	recent       RecentRows
@@ -84,7 +90,7 @@ func Run(ctx context.Context, q *analyze.Query, sources *Sources, env Env, host 
 		begin := time.Now()
 		st := &continuousQuery{
 			env: env, sources: sources, host: host, h: h, cfg: cfg,
-			info: q.Stream, target: q.Plan.Target, out: streamOutput{h: h, kept: q.Stream.Kept},
+			stream: q.Stream, target: q.Plan.Target, out: streamOutput{h: h},
 		}
 		err := st.open(ctx)
 		if err == nil {
@@ -139,57 +145,13 @@ func (st *continuousQuery) finishResult(ctx context.Context, err error, took tim
 	return r, err
 }
 
-// open loads any saved state and starts following the sources.
-func (st *continuousQuery) open(ctx context.Context) (err error) {
-	var from *frontier
-	for _, c := range st.info.Clocks {
-		st.clocks = append(st.clocks, newClock(c))
-	}
-	st.epoch, st.names = FirstEpoch(st.env.Job != nil), map[string]string{}
-	if st.cfg.dir == "" {
-		tables := places.NewMemoryTables(st.env.Alloc, st.env.MemoryLimit)
-		st.state, st.sources.opener.Memory = memoryState{tables}, tables
-	} else {
-		if err := st.openStoredState(ctx); err != nil {
-			return err
-		}
-		st.state = st.stored
-		if st.cfg.startOver {
-			if err := st.stored.removeAll(ctx); err != nil {
-				return err
-			}
-			st.cfg.startOver = false // a restart after an error resumes instead of starting over
-		}
-		if from, err = st.resume(ctx, st.stored); err != nil {
-			return err
-		}
-		if from != nil {
-			st.last = *from
-		}
-		if st.outbox, err = newOutbox(st.target, st.info.Kept, from); err != nil {
-			return err
-		}
-	}
-	st.epoch.Place = st.statePlace
-	for _, path := range st.info.Paths {
-		fl := st.sources.follows[path]
-		r := connector.FollowRequest{
-			Path: path, Table: fl.table, From: st.last.Position(path), Checkpointed: st.cfg.isStored,
-			Notice: st.h.Notice,
-		}
-		r.FromEnd = from == nil && slices.Contains(st.info.NewOnly, path) && !st.sources.Files.HasAwaited(path)
-		follower, err := fl.connector.Follow(ctx, r)
-		if err != nil {
-			return err
-		}
-		fl.follower, st.skipped = follower, st.skipped || r.FromEnd
-	}
-	return nil
-}
-
 // close stops following the sources, and removes the state if the query cannot resume from it.
 func (st *continuousQuery) close(ctx context.Context) error {
-	st.sources.opener.Memory = nil
+	opener := st.sources.opener
+	opener.Memory, opener.TempState, opener.StateCache = nil, nil, nil
+	if st.runs != nil {
+		st.runs.close()
+	}
 	var err error
 	if st.stored != nil && !st.cfg.isStored {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), forgetTimeout)
@@ -220,11 +182,7 @@ func (st *continuousQuery) runEpochs(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if st.skipped && st.cfg.isStored { // run an empty epoch to checkpoint the start position
-			news = true
-		}
-		st.skipped = false
-		if err := st.deliver(ctx, began, false); err != nil {
+		if err := errors.Join(st.deliver(ctx, began, false), st.runs.removeGarbage(ctx, began)); err != nil {
 			return err
 		}
 		if !news && draining {
@@ -271,7 +229,7 @@ func (st *continuousQuery) isDraining() bool {
 // drainSources releases the rows that sources are holding back, and reports whether there may be
 // new rows.
 func (st *continuousQuery) drainSources() (first bool) {
-	for _, path := range st.info.Paths {
+	for _, path := range st.stream.Paths {
 		if t, ok := st.sources.follows[path].follower.(connector.Drainer); ok && t.Drain() {
 			first = true
 		}
@@ -279,9 +237,9 @@ func (st *continuousQuery) drainSources() (first bool) {
 	return first
 }
 
-// runLastEpoch closes the remaining open windows.
+// runLastEpoch closes the remaining open windows and writes any pending result.
 func (st *continuousQuery) runLastEpoch(ctx context.Context, now time.Time) error {
-	if !st.held {
+	if !st.held && !st.rewrite.stale && !st.mustRun {
 		return nil
 	}
 	st.epoch.Last = true
@@ -290,13 +248,17 @@ func (st *continuousQuery) runLastEpoch(ctx context.Context, now time.Time) erro
 
 // findNewRows finds the splits for the next epoch. It returns io.EOF when all sources have ended.
 func (st *continuousQuery) findNewRows(ctx context.Context) (news bool, err error) {
+	if news, err = st.tables.haveChanged(ctx, st.stream.Tables); err != nil {
+		return false, err
+	}
+	news = news || st.mustRun
 	ended := 0
-	for _, path := range st.info.Paths {
+	for _, path := range st.stream.Paths {
 		fl := st.sources.follows[path]
 		found, err := fl.follower.Next(ctx)
 		fl.splits = slices.DeleteFunc(slices.Clone(found), connect.TableSplit.IsEmpty)
 		if errors.Is(err, io.EOF) && len(fl.splits) == 0 {
-			if ended++; ended == len(st.info.Paths) {
+			if ended++; ended == len(st.stream.Paths) && len(st.stream.Tables) == 0 {
 				return false, err
 			}
 			continue
@@ -314,8 +276,11 @@ func (st *continuousQuery) findNewRows(ctx context.Context) (news bool, err erro
 	return news, nil
 }
 
-// isEpochDue reports whether windows have closed, which requires an epoch even without new rows.
+// isEpochDue reports whether the passing of time requires an epoch even without new rows.
 func (st *continuousQuery) isEpochDue(now time.Time) bool {
+	if d, ok := st.untilRefresh(now); ok && d == 0 {
+		return true
+	}
 	if !st.held {
 		return false
 	}
@@ -325,9 +290,25 @@ func (st *continuousQuery) isEpochDue(now time.Time) bool {
 	return st.watermark(now) > st.epoch.Watermark
 }
 
+// tickInterval is the time between the epochs of a query whose result depends on now().
+const tickInterval = time.Second
+
+// untilRefresh returns the time until the result must be computed or written again although no rows
+// have arrived. ok is false if that is never necessary.
+func (st *continuousQuery) untilRefresh(now time.Time) (d time.Duration, ok bool) {
+	d = tickInterval
+	if ok = st.info.Ticks && !st.epoch.First; ok {
+		d = min(d, st.epoch.Time.Add(tickInterval).Sub(now))
+	}
+	if st.rewrite.stale {
+		d, ok = min(d, st.rewrite.due.Sub(now)), true
+	}
+	return max(d, 0), ok
+}
+
 // watermark returns the query's watermark in µs.
 func (st *continuousQuery) watermark(now time.Time) int64 {
-	least, latest, any := int64(analyze.NoWatermark), int64(analyze.NoWatermark), false
+	least, latest, any := int64(incremental.NoWatermark), int64(incremental.NoWatermark), false
 	for _, c := range st.clocks {
 		if !c.Event {
 			continue
@@ -357,8 +338,12 @@ func (st *continuousQuery) waitForChange(outer context.Context, now time.Time) e
 			}
 		}()
 	}
-	if d, ok := st.outbox.untilDue(now); ok {
-		defer time.AfterFunc(d, cancel).Stop()
+	for _, until := range []func(time.Time) (time.Duration, bool){
+		st.outbox.untilDue, st.untilRefresh, st.runs.untilRemoval,
+	} {
+		if d, ok := until(now); ok {
+			defer time.AfterFunc(d, cancel).Stop()
+		}
 	}
 	if st.held {
 		if step := st.info.Step; step > 0 {
@@ -371,8 +356,18 @@ func (st *continuousQuery) waitForChange(outer context.Context, now time.Time) e
 		}
 	}
 	var work sync.WaitGroup
-	errs := make([]error, len(st.info.Paths))
-	for i, path := range st.info.Paths {
+	errs := make([]error, len(st.stream.Paths)+1)
+	if len(st.stream.Tables) > 0 {
+		work.Go(func() {
+			defer cancel()
+			var watch func(context.Context) error
+			if st.env.Job != nil {
+				watch = st.env.Job.Watch
+			}
+			errs[len(errs)-1] = st.tables.waitForChange(ctx, st.stream.Tables, watch)
+		})
+	}
+	for i, path := range st.stream.Paths {
 		work.Go(func() {
 			defer cancel() // one source with new data ends the wait
 			errs[i] = st.sources.follows[path].follower.Wait(ctx)
@@ -393,7 +388,7 @@ func (st *continuousQuery) waitForChange(outer context.Context, now time.Time) e
 // status returns the job's current status.
 func (st *continuousQuery) status(now time.Time) Status {
 	s := Status{Counts: st.total, Recent: st.recent, State: st.state.size(), Took: now.Sub(st.epoch.Time)}
-	for _, path := range st.info.Paths {
+	for _, path := range st.stream.Paths {
 		bytes, files := st.sources.follows[path].follower.Lag()
 		s.Lag, s.Files = s.Lag+bytes, s.Files+files
 	}
@@ -405,7 +400,7 @@ func (st *continuousQuery) status(now time.Time) Status {
 	if !st.laggingSince.IsZero() {
 		s.LagTime = now.Sub(st.laggingSince)
 	}
-	if w := st.watermark(now); w != analyze.NoWatermark {
+	if w := st.watermark(now); w != incremental.NoWatermark {
 		s.Watermark = time.UnixMicro(w).UTC()
 	}
 	return s

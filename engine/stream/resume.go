@@ -1,7 +1,6 @@
 package stream
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,71 +9,76 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/connect/connector"
-	"github.com/rainsql/rainsql/internal/errkind"
-	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/dag"
+	"github.com/rainsql/rainsql/planner/incremental"
+	"github.com/rainsql/rainsql/sdfs"
 )
 
-// resume restores the query from the stored frontier and returns that frontier, or nil if there is
-// no checkpoint. The query text may have changed, as long as its aggregates are compatible with the
-// saved state.
-func (st *continuousQuery) resume(ctx context.Context, k *storedState) (*frontier, error) {
-	f, err := k.readFrontier(ctx)
-	if f == nil || err != nil {
-		return nil, err
-	}
-	st.epoch.First, st.epoch.Watermark, st.epoch.Given = false, f.Watermark, f.Given
-	st.total, st.epoch.Rows = f.Total, !f.States
+// resume restores the query from a frontier. The query text may have changed, as long as its states
+// are compatible with the saved ones.
+func (st *continuousQuery) resume(ctx context.Context, f *frontier) error {
+	st.epoch.First, st.epoch.Watermark, st.epoch.Time, st.epoch.Given = false, f.Watermark, f.Time, f.Given
+	st.total, st.last, st.altered = f.Total, *f, !f.isFromQuery(st.env.Text)
 	st.total.Epochs = f.Epoch
-	same := f.isFromQuery(st.env.Text)
-	for path, fl := range st.sources.follows {
-		before := f.Columns[path]
-		switch {
-		case before == nil:
-		case same:
-			fl.table.Schema = before
-		default:
-			fl.table.Schema = connector.ResumeColumns(before, fl.table.Schema, fl.table.Options.Columns)
-		}
+	if st.stored.isSuperseded(ctx, sdfs.ErrConflict) { // another driver committed after the files were listed
+		return fmt.Errorf("%s: %w", st.cfg.dir+frontierName, sdfs.ErrConflict)
 	}
-	if st.altered = !same; st.altered {
-		if err := st.checkKeptGroups(f); err != nil {
-			return nil, err
-		}
+	files := st.stored.runFiles()
+	if err := checkPresent(st.cfg.dir, st.keyed.Runs, files); err != nil {
+		return fmt.Errorf("cannot resume, because the query's saved state is incomplete: %w", err)
 	}
-	for i, g := range f.Groups { // state names depend on the rest of the query text
-		if i < len(st.info.Groups) {
-			st.names[st.info.Groups[i].Name] = g.Name
-		}
-	}
+	st.runs.live = slices.Concat(st.keyed.Runs, runsOfEpoch(files, f.Epoch))
+	st.rewrite.stale, st.tables.viewsRead = st.keyed.Stale, st.keyed.Views
+
 	clocks := st.clocks
-	st.clocks = f.restoreClocks(clocks, time.Now()) // replay the last epoch's statistics with its own clocks
+	// replay the last epoch's statistics with its own clocks
+	st.clocks = f.restoreClocks(clocks, st.stored.names(), time.Now())
 	before := st.total
 	st.reported = reportedRowKinds{true, true, true} // these rows were already reported
-	err = st.readClockNotes(ctx)
+	err := st.readClockNotes(ctx)
 	// a job's counts cover its lifetime, a session's only the current run
 	if st.reported = (reportedRowKinds{}); st.env.Job == nil {
 		st.total = Counts{Epochs: before.Epochs}
 	}
-	for _, c := range clocks {
-		if i := slices.IndexFunc(st.clocks, func(old *eventClock) bool { return old.Notes == c.Notes }); i >= 0 {
-			c.latest, c.files = st.clocks[i].latest, st.clocks[i].files
+	saved := slices.DeleteFunc(st.clocks, func(c *eventClock) bool { return !strings.HasPrefix(c.Notes, "clock") })
+	for _, c := range clocks { // the numbers in the names depend on the counters, but the order does not
+		if c.Event && len(saved) > 0 {
+			c.latest, c.files, saved = saved[0].latest, saved[0].files, saved[1:]
 		}
 	}
 	st.clocks = clocks
-	return f, err
+	return err
+}
+
+// useSavedColumns makes the sources keep the columns that they had in the checkpoint. It reports
+// whether that has changed any of them.
+func (st *continuousQuery) useSavedColumns(f *frontier) (changed bool) {
+	same := f.isFromQuery(st.env.Text)
+	for path, fl := range st.sources.follows {
+		columns := f.Columns[path]
+		if columns == nil {
+			continue
+		}
+		if !same {
+			columns = connector.ResumeColumns(columns, fl.table.Schema, fl.table.Options.Columns)
+		}
+		changed, fl.table.Schema = changed || !columns.Equal(fl.table.Schema), columns
+	}
+	return changed
 }
 
 // restoreClocks returns the clocks of the last epoch. The now argument holds the clocks of the
 // current query text.
-func (f *frontier) restoreClocks(now []*eventClock, at time.Time) (list []*eventClock) {
+func (f *frontier) restoreClocks(now []*eventClock, files []string, at time.Time) (list []*eventClock) {
+	notes := numberedFiles(files, "clock|count")
 	for i, s := range f.Clocks {
-		c := newClock(analyze.Clock{Notes: s.Name, Used: s.Used, Read: 1})
+		c := newClock(incremental.Clock{Notes: s.Name, Used: s.Used, Read: 1})
 		if s.Name == "" { // earlier releases saved no names and required the same text
-			if i >= len(now) {
+			if i >= len(now) || i >= len(notes) {
 				break
 			}
 			c = newClock(now[i].Clock)
+			c.Notes = notes[i]
 		}
 		if s.Read != nil {
 			c.Read = *s.Read
@@ -93,7 +97,8 @@ func (st *continuousQuery) openStoredState(ctx context.Context) (err error) {
 	if st.env.Job != nil || !st.cfg.isStored {
 		st.stored, err = newStoredState(ctx, st.sources.opener, st.cfg.dir)
 	} else {
-		st.stored, err = streamState(ctx, st.sources.opener, st.cfg.dir, withoutOptions(st.env.Text), st.info.Paths)
+		st.stored, err = streamState(ctx, st.sources.opener, st.cfg.dir, withoutOptions(st.env.Text),
+			followedPaths(st.stream))
 	}
 	if err != nil {
 		return err
@@ -114,23 +119,6 @@ func (f *frontier) isFromQuery(text string) bool {
 		return strings.HasSuffix(strings.TrimSpace(text), f.Query)
 	}
 	return f.Query == text
-}
-
-// checkKeptGroups checks that an edited query can resume with the saved aggregate state.
-func (st *continuousQuery) checkKeptGroups(f *frontier) error {
-	meaning, err := st.host.Bind(st.epoch) // bind with the sources' current columns
-	if err != nil {
-		return err
-	}
-	q, ok := meaning.(*analyze.Query)
-	if !ok || q.Stream == nil {
-		return errkind.Internal.New("internal: a continuous query was rebound as a different kind of statement")
-	}
-	if err := f.checkCanResume(q.Stream.Groups, st.env.Text); err != nil {
-		return cannotResumeError(err)
-	}
-	st.info.Groups = q.Stream.Groups
-	return nil
 }
 
 func cannotResumeError(reason error) error {
@@ -161,54 +149,14 @@ func (st *continuousQuery) checkKeptColumns(ctx context.Context, g *dag.Graph) e
 	return nil
 }
 
-// statePlace implements Epoch.Place.
-func (st *continuousQuery) statePlace(name string) (path string, found bool) {
-	if kept := st.names[name]; kept != "" {
-		name = kept
-	}
-	return st.state.statePlace(name)
-}
-
-// keptGroups returns the query's aggregates with the names under which their state is stored.
-func (st *continuousQuery) keptGroups() []analyze.Groups {
-	list := slices.Clone(st.info.Groups)
-	for i, g := range list {
-		if kept := st.names[g.Name]; kept != "" {
-			list[i].Name = kept
+// removeReplacedFiles removes the state files and notes of an earlier release or query text, once
+// an epoch has committed without them.
+func (st *continuousQuery) removeReplacedFiles(ctx context.Context) error {
+	var paths []string
+	for _, name := range numberedFiles(st.stored.names(), "state|clock|count") {
+		if !slices.ContainsFunc(st.clocks, func(c *eventClock) bool { return c.Notes == name }) {
+			paths = append(paths, st.cfg.dir+name)
 		}
 	}
-	return list
-}
-
-// checkCanResume returns an error if a query with the given aggregates and text cannot resume from
-// the frontier. A nil frontier is always acceptable, because the query then starts from scratch.
-func (f *frontier) checkCanResume(groups []analyze.Groups, text string) error {
-	if f == nil {
-		return nil
-	}
-	kept := f.Groups
-	if kept == nil && len(groups) > 0 && len(f.Clocks) > 0 && f.Clocks[0].Name == "" {
-		return errors.New("the checkpoint is from an earlier version of rainsql and does not describe its " +
-			"aggregates; run the original query once first")
-	}
-	for i := range max(len(kept), len(groups)) {
-		switch {
-		case i >= len(kept):
-			return fmt.Errorf("%s is new and would miss the rows that were already read", groups[i].What)
-		case i >= len(groups):
-			return fmt.Errorf("the checkpoint has %s, but the query does not", kept[i].What)
-		case kept[i].What != groups[i].What:
-			return fmt.Errorf("the checkpoint has %s, but the query has %s", kept[i].What, groups[i].What)
-		case kept[i].Window == "" && groups[i].Window != "" && !sameWindows(f.Query, text):
-			return errors.New("the checkpoint is from an earlier version of rainsql and does not record its window " +
-				"size, and the query's windows have changed; run the original query once first")
-		case kept[i].Window != "" && kept[i].Window != groups[i].Window:
-			return fmt.Errorf("the checkpoint has %s with windows of %s, but the query has %s",
-				kept[i].What, kept[i].Window, cmp.Or(groups[i].Window, "none"))
-		case kept[i].Types != groups[i].Types:
-			return fmt.Errorf("the checkpoint has %s with types %s, but the query has %s",
-				kept[i].What, kept[i].Types, groups[i].Types)
-		}
-	}
-	return nil
+	return st.stored.remove(ctx, paths)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/logical"
 )
 
 // Sources tracks the tables that a script's statements follow, from planning until the last epoch.
@@ -38,19 +39,11 @@ func NewSources(opener *places.SessionOpener) *Sources {
 	return &Sources{Files: tails.Attach(opener), opener: opener, follows: map[string]*followedPath{}}
 }
 
-// Describe returns a followed table. While the statement is running, the table contains the rows of
-// the current epoch.
+// Describe returns a followed table. Its columns stay the same until Forget is called.
 func (s *Sources) Describe(ctx context.Context, path string, o connect.Options) (*connector.Table, error) {
 	if fl := s.follows[path]; fl != nil {
 		t := fl.table
-		if t.Notices = nil; fl.follower != nil {
-			t.Size = connect.SizeOf(fl.splits)
-		}
-		if p, ok := fl.follower.(connector.Pinner); ok {
-			p.Pin()
-		} else {
-			t.Options.Splits = fl.splits
-		}
+		t.Notices = nil
 		return &t, nil
 	}
 	c, err := s.opener.Source(ctx, path)
@@ -77,6 +70,26 @@ func (s *Sources) Describe(ctx context.Context, path string, o connect.Options) 
 	s.follows[path], s.readOnce = &followedPath{connector: followable, table: *t}, s.readOnce || t.ReadOnce
 	return t, nil
 }
+
+// newRows implements incremental.Inputs.
+func (s *Sources) newRows(scan *logical.Scan) *logical.Scan {
+	fl := s.follows[scan.Path]
+	if len(fl.splits) == 0 {
+		return nil
+	}
+	rows := *scan
+	rows.Size = connect.SizeOf(fl.splits)
+	if p, ok := fl.follower.(connector.Pinner); ok {
+		p.Pin()
+	} else {
+		rows.Options.Splits = fl.splits
+	}
+	return &rows
+}
+
+// FollowsAsStream reports whether the checkpoint that the statement resumes from follows a
+// path as a stream of new rows.
+func (s *Sources) FollowsAsStream(path string) bool { return s.resumed.Columns[path] != nil }
 
 // Has reports whether a path has been described since the last Forget.
 func (s *Sources) Has(path string) bool { return s.follows[path] != nil }
@@ -121,12 +134,22 @@ func (s *Sources) ResumeJob(ctx context.Context, folder, text string) (done func
 
 // CheckReplacement checks that the job in the given directory can resume with a new script. It
 // reports whether the job has a checkpoint.
-func (s *Sources) CheckReplacement(ctx context.Context, folder string, m *analyze.CreateJob) (resumes bool, err error) {
+func (s *Sources) CheckReplacement(
+	ctx context.Context, folder string, m *analyze.CreateJob, timeZone string,
+) (resumes bool, err error) {
 	f, err := s.jobFrontier(ctx, folder)
 	if err != nil {
 		return false, err
 	}
-	if err := f.checkCanResume(m.Keeps, m.Text); err != nil {
+	info, err := m.Stream.Plan.Describe(f.options())
+	if err == nil && f != nil {
+		dir := &storedState{here: s.opener, dir: folder}
+		if err = dir.listFiles(ctx); err != nil {
+			return false, err
+		}
+		_, err = f.resumeStates(info, Env{Text: m.Text, TimeZone: timeZone}, dir.names())
+	}
+	if err != nil {
 		return false, fmt.Errorf("job %s cannot resume with the new query: %w; to start over, "+
 			"run DROP JOB %[1]s and then CREATE JOB", m.Name, err)
 	}
@@ -134,14 +157,16 @@ func (s *Sources) CheckReplacement(ctx context.Context, folder string, m *analyz
 }
 
 // ResumeStatement looks for the checkpoint of a statement that has just been bound. If it finds
-// one, the statement must be rebound against the source columns in the checkpoint.
+// one, the statement must be rebound against the source columns in the checkpoint. tables
+// holds the paths of the tables that the statement follows.
 func (s *Sources) ResumeStatement(
-	ctx context.Context, statement string, params map[string]string,
+	ctx context.Context, statement string, params map[string]string, tables []string,
 ) (found bool, err error) {
-	if s.resumed.Format != 0 || len(s.follows) == 0 {
+	if s.resumed.Format != 0 || len(s.follows)+len(tables) == 0 {
 		return false, nil
 	}
-	text, paths := withoutOptions(statement), slices.Sorted(maps.Keys(s.follows))
+	text, paths := withoutOptions(statement),
+		slices.Sorted(slices.Values(slices.AppendSeq(slices.Clone(tables), maps.Keys(s.follows))))
 	k, err := streamState(ctx, s.opener, streamDir(text, params, paths), text, paths)
 	if err != nil {
 		return false, err

@@ -7,10 +7,12 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/engine/places"
+	"github.com/rainsql/rainsql/exec/state"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/sdfs"
 )
@@ -18,24 +20,40 @@ import (
 // A stateStore holds the state of a continuous query between epochs, either in memory or durably in
 // the file store.
 type stateStore interface {
-	// statePlace implements Epoch.Place.
-	statePlace(name string) (path string, found bool)
+	// prefix returns the start of the paths of all files.
+	prefix() string
 	// open reads the named state that the last epoch wrote.
 	open(ctx context.Context, name string) (connect.Source, error)
 	// commit is called after an epoch succeeds, and abort after it fails.
 	commit(ctx context.Context) error
 	abort()
+	// runFiles returns the sizes of the files in runsDir after the last commit, by name.
+	runFiles() map[string]int64
+	// mergeFiles returns the files for merging runs, which are safe for concurrent use.
+	mergeFiles() state.Files
+	remove(ctx context.Context, paths []string) error
 	close()
 	size() int64 // in bytes
 }
 
-// memoryState is a stateStore that keeps its tables in memory.
-type memoryState struct{ tables *places.MemoryTables }
-
-func (k memoryState) statePlace(name string) (path string, found bool) {
-	path = places.MemoryPath + name
-	return path, k.tables.Has(path)
+// memoryState is a stateStore that keeps its files in this process.
+type memoryState struct {
+	tables *places.MemoryTables
+	runs   *state.TempFiles
 }
+
+func (k memoryState) prefix() string          { return places.MemoryPath }
+func (k memoryState) mergeFiles() state.Files { return k.runs }
+
+func (k memoryState) runFiles() map[string]int64 {
+	files := map[string]int64{}
+	for path, size := range k.runs.Sizes() {
+		files[strings.TrimPrefix(path, places.MemoryPath+runsDir)] = size
+	}
+	return files
+}
+
+func (k memoryState) remove(_ context.Context, paths []string) error { return k.runs.Remove(paths...) }
 
 func (k memoryState) open(_ context.Context, name string) (connect.Source, error) {
 	return k.tables.Open(places.MemoryPath + name)
@@ -46,9 +64,20 @@ func (k memoryState) commit(context.Context) error {
 	return nil
 }
 
-func (k memoryState) abort()      { k.tables.Abort() }
-func (k memoryState) close()      { k.tables.Close() }
-func (k memoryState) size() int64 { return k.tables.Size() }
+func (k memoryState) abort() { k.tables.Abort() }
+
+func (k memoryState) close() {
+	k.tables.Close()
+	_ = k.runs.Close() // the files are already unlinked
+}
+
+func (k memoryState) size() int64 {
+	bytes := k.tables.Size()
+	for _, size := range k.runs.Sizes() {
+		bytes += size
+	}
+	return bytes
+}
 
 // storedState is a stateStore that keeps its files in a store directory. An epoch replaces these
 // files and writes its results in one atomic commit.
@@ -66,15 +95,26 @@ func newStoredState(ctx context.Context, h *places.SessionOpener, folder string)
 	return k, k.listFiles(ctx)
 }
 
-func (k *storedState) statePlace(name string) (path string, found bool) {
-	path = k.dir + name
-	info, found := k.infos[path]
-	if found && k.here.Seen != nil { // servers read only the files listed in the graph
-		if _, err := k.here.Seen.CheckUnchanged(info); err != nil {
-			return path, found // the read will report the error
+func (k *storedState) prefix() string          { return k.dir }
+func (k *storedState) mergeFiles() state.Files { return k.here.Store.StateFiles() }
+
+func (k *storedState) runFiles() map[string]int64 {
+	files := map[string]int64{}
+	for path, info := range k.infos {
+		if name, ok := strings.CutPrefix(path, k.dir+runsDir); ok {
+			files[name] = info.Size
 		}
 	}
-	return path, found
+	return files
+}
+
+// names returns the names of all files, relative to the directory.
+func (k *storedState) names() []string {
+	names := []string{}
+	for path := range k.infos {
+		names = append(names, strings.TrimPrefix(path, k.dir))
+	}
+	return names
 }
 
 func (k *storedState) open(ctx context.Context, name string) (connect.Source, error) {
@@ -112,7 +152,7 @@ func (k *storedState) listFiles(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	clear(k.infos)
+	k.infos = make(map[string]sdfs.FileInfo, len(found))
 	for _, info := range found {
 		k.infos[info.Name] = info
 	}
@@ -143,17 +183,36 @@ func (k *storedState) readFile(ctx context.Context, name string) ([]byte, error)
 	return text, errors.Join(err, f.Close())
 }
 
-// removeAll removes all state files.
+// removeAll removes all state files. The frontier goes first, because a query cannot resume from a
+// frontier whose runs are missing.
 func (k *storedState) removeAll(ctx context.Context) error {
+	if err := k.listFiles(ctx); err != nil { // a merge may have added a file
+		return err
+	}
+	if _, ok := k.infos[k.dir+frontierName]; ok {
+		if err := k.remove(ctx, []string{k.dir + frontierName}); err != nil {
+			return err
+		}
+	}
+	return k.remove(ctx, slices.Sorted(maps.Keys(k.infos)))
+}
+
+func (k *storedState) remove(ctx context.Context, paths []string) error {
 	open, err := k.here.Store.Open(ctx)
 	if err != nil {
 		return err
 	}
-	for _, path := range slices.Sorted(maps.Keys(k.infos)) {
-		if err := open.Remove(ctx, path); err != nil && !errors.Is(err, sdfs.ErrNotFound) {
-			return places.ExplainError(err, path)
+	for some := range slices.Chunk(paths, sdfs.MaxRemove) {
+		err := open.Remove(ctx, some...)
+		if errors.Is(err, sdfs.ErrNotFound) && len(some) > 1 { // another driver has removed some of them
+			err = errors.Join(k.remove(ctx, some[:len(some)/2]), k.remove(ctx, some[len(some)/2:]))
+		}
+		if err != nil && !errors.Is(err, sdfs.ErrNotFound) {
+			return places.ExplainError(err, some[0])
+		}
+		for _, path := range some {
+			delete(k.infos, path)
 		}
 	}
-	clear(k.infos)
 	return nil
 }

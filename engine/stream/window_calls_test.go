@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/incremental"
 )
 
 // Some earlier releases did not record the window size in the checkpoint. It can be recovered from
@@ -96,7 +97,7 @@ func TestKeptGroups(t *testing.T) {
 // query's clocks by position.
 func TestRestoredClocks(t *testing.T) {
 	at, none := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC), 0
-	now := []*eventClock{newClock(analyze.Clock{Notes: "own", Event: true, Read: -1})}
+	now := []*eventClock{newClock(incremental.Clock{Notes: "own", Event: true, Read: -1})}
 	f := &frontier{Clocks: []clockState{
 		{Latest: 5, Files: map[string]fileState{"a": {Latest: 4, Ended: true}}},
 		{Name: "used", Used: true, Read: &none, Latest: 6}, {Name: "old", Latest: 7}, {Latest: 8},
@@ -105,7 +106,7 @@ func TestRestoredClocks(t *testing.T) {
 	if len(got) != 3 {
 		t.Fatalf("there are %d clocks", len(got))
 	}
-	for i, want := range []analyze.Clock{
+	for i, want := range []incremental.Clock{
 		{Notes: "own", Event: true, Read: -1}, {Notes: "used", Used: true}, {Notes: "old", Read: 1},
 	} {
 		if got[i].Clock != want || got[i].latest != int64(5+i) {

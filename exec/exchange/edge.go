@@ -100,11 +100,13 @@ func (e *Edge) Sender(task int) Sender {
 		return &singleSender{to: e.outlet(task, 0), mem: e.mem, splits: true}
 	case dag.Merge:
 		return &singleSender{to: e.outlet(task, 0), mem: e.mem}
-	case dag.Hash:
+	case dag.Hash, dag.KeyGroup:
 		if e.consumers == 1 {
 			return &singleSender{to: e.outlet(task, 0), mem: e.mem}
 		}
-		return &hashSender{multiSender: e.outletsToAll(task), mem: e.mem, keys: e.spec.Keys}
+		return &hashSender{
+			multiSender: e.outletsToAll(task), mem: e.mem, keys: e.spec.Keys, byKeyGroup: e.spec.Kind == dag.KeyGroup,
+		}
 	case dag.Broadcast:
 		return &broadcastSender{multiSender: e.outletsToAll(task), mem: e.mem}
 	case dag.Rebalance:

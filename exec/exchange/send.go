@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/exec/state"
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
@@ -103,6 +104,8 @@ type hashSender struct {
 	keys   []int
 	hashes []uint64
 	parts  [][]int32
+
+	byKeyGroup bool // the receivers own key groups of a state
 }
 
 func (h *hashSender) Send(ctx context.Context, b *op.Batch) (op.Flow, error) {
@@ -124,6 +127,9 @@ func (h *hashSender) Send(ctx context.Context, b *op.Batch) (op.Flow, error) {
 	}
 	put := func(row int32) {
 		p, _ := bits.Mul64(hashes[row], uint64(len(h.to)))
+		if h.byKeyGroup {
+			p = uint64(state.Owner(state.KeyGroup(hashes[row]), len(h.to)))
+		}
 		h.parts[p] = append(h.parts[p], row)
 	}
 	if b.Sel == nil {

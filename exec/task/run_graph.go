@@ -72,6 +72,7 @@ type execution struct {
 	stats  *Stats
 	sinks  []fileOperator
 	joints map[int]*jointTarget // keyed by stage
+	state  *epochState          // nil unless a local task has a stateful operator
 	builds map[operatorID]*join.SharedBuild
 	bounds map[operatorID]*connect.Bound    // one bound for each top-k over a scan
 	keys   map[operatorID][]*join.KeyBounds // key bounds for each join whose probe side is a scan

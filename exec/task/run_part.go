@@ -204,6 +204,9 @@ func (p *Running) Commit(ctx context.Context) error {
 	if err := r.commitJoints(); err != nil {
 		return err
 	}
+	if err := r.commitState(); err != nil {
+		return err
+	}
 	if err := r.rt.Opener.Commit(ctx); err != nil {
 		return err
 	}
@@ -221,7 +224,7 @@ func (p *Running) Close() error {
 		for _, t := range p.r.tasks {
 			errs = append(errs, t.close())
 		}
-		errs = append(errs, p.r.abortJoints())
+		errs = append(errs, p.r.abortJoints(), p.r.closeState())
 		for _, e := range p.r.edges {
 			e.ReleaseUntaken()
 		}

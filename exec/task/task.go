@@ -9,6 +9,8 @@ import (
 	"github.com/rainsql/rainsql/exec/exchange"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/exec/operators"
+	"github.com/rainsql/rainsql/exec/operators/join"
+	"github.com/rainsql/rainsql/exec/operators/window"
 	"github.com/rainsql/rainsql/exec/turns"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/vec"
@@ -32,6 +34,7 @@ type opNode struct {
 	clock     *stepClock   // shared by the task's nodes
 	turn      *turns.Turn  // shared by the task's nodes
 	batchRows int          // rows in a full output batch
+	stateful  bool         // needs all of its input, even if its output is not wanted
 	last      bool         // the node writes to a file or to the caller
 }
 
@@ -81,7 +84,7 @@ func (n *opNode) pushSlices(ctx context.Context, input int, b *op.Batch) (flow o
 // isUnwanted reports whether a leaf's rows are no longer needed, for example because earlier leaves
 // have satisfied a LIMIT.
 func (n *opNode) isUnwanted() bool {
-	for at := n.to; at != nil; at = at.to {
+	for at := n.to; at != nil && !at.stateful; at = at.to {
 		if at.sated {
 			return true
 		}
@@ -180,36 +183,27 @@ func (r *execution) buildOperator(ctx context.Context, n *opNode, st *dag.Stage,
 			break
 		}
 		n.leaf = withMeter(&receiveLeaf{from: r.edges[s.Edge].Receiver(index)}, n.meter)
-	case *dag.Filter:
-		n.op = operators.NewFilter(s.Cond.Expr)
-	case *dag.Assert:
-		n.op = operators.NewAssert(s)
-	case *dag.Project:
-		n.op = operators.NewProject(expressionsOf(s.Exprs))
-	case *dag.Aggregate:
-		n.op = operators.NewAggregate(s)
-	case *dag.Distinct:
-		n.op = operators.NewLimitBy(s.Keys, max(1, s.Most), s.Skip) // Most is 0 for DISTINCT ON
-	case *dag.Position:
-		n.op = operators.NewPosition()
+	case *dag.ViewScan:
+		rows, err := r.newViewLeaf(ctx, s)
+		if err != nil {
+			return err
+		}
+		n.leaf = withMeter(rows, n.meter)
+	case *dag.Stateful:
+		var err error
+		n.op, err = r.newStateful(ctx, st, s, index)
+		n.stateful = true
+		return err
 	case *dag.Sort:
 		n.op = r.newSort(st, at, s)
 	case *dag.TopK:
 		n.op = operators.NewTopK(s.Keys, s.Count, r.bounds[operatorID{st.ID, at}])
 	case *dag.Window:
 		n.op = r.newWindow(st, at, s)
-	case *dag.Limit:
-		n.op = operators.NewLimit(s.Count, s.Offset)
-	case *dag.Union:
-		n.op = operators.NewUnion()
-	case *dag.SetOp:
-		n.op = operators.NewSetOp(s.Except, s.All)
 	case *dag.Join:
 		n.op = r.newJoin(st, at, s, replay != nil)
 	case *dag.Exec:
 		n.op = operators.NewExec(s, r.rt.Opener.StartProgram)
-	case *dag.Unnest:
-		n.op = operators.NewUnnest(s.List.Expr, s.Columns)
 	case *dag.Sink:
 		if n.last = true; replay != nil {
 			n.op = newDryRunSink(s)
@@ -219,7 +213,45 @@ func (r *execution) buildOperator(ctx context.Context, n *opNode, st *dag.Stage,
 	case *dag.Result:
 		n.op, n.last = operators.NewResultSink(s.Columns, withRowLimit(r.rt.Result, r.rt.RowLimit)), true
 	default:
-		return errkind.Internal.Errorf("internal: no operator for %T", s)
+		if n.op = newPlainOperator(s); n.op == nil {
+			return errkind.Internal.Errorf("internal: no operator for %T", s)
+		}
+	}
+	return nil
+}
+
+// newPlainOperator creates an operator that needs nothing but its spec. It returns nil for other
+// operators.
+func newPlainOperator(spec dag.Spec) op.Operator {
+	switch s := spec.(type) {
+	case *dag.Filter:
+		return operators.NewFilter(s.Cond.Expr)
+	case *dag.Assert:
+		return operators.NewAssert(s)
+	case *dag.Project:
+		return operators.NewProject(expressionsOf(s.Exprs))
+	case *dag.Aggregate:
+		return operators.NewAggregate(s)
+	case *dag.Distinct:
+		return operators.NewLimitBy(s.Keys, max(1, s.Most), s.Skip) // Most is 0 for DISTINCT ON
+	case *dag.Position:
+		return operators.NewPosition()
+	case *dag.Number:
+		return operators.NewNumber(s.Epoch)
+	case *dag.Window:
+		return window.New(s)
+	case *dag.Limit:
+		return operators.NewLimit(s.Count, s.Offset)
+	case *dag.Union:
+		return operators.NewUnion()
+	case *dag.SetOp:
+		return operators.NewSetOp(s.Except, s.All)
+	case *dag.Join:
+		return join.New(s, false)
+	case *dag.Unnest:
+		return operators.NewUnnest(s.List.Expr, s.Columns)
+	case *dag.Discard:
+		return operators.Discard{}
 	}
 	return nil
 }
@@ -274,12 +306,15 @@ func (t *task) run(ctx context.Context, env *op.Env) (err error) {
 // isFinal reports whether the query must wait for the task to finish.
 func (t *task) isFinal() bool { return isFinalStage(t.stage) }
 
-// isFinalStage reports whether a stage writes a file, returns the result, or has an ASSERT that
-// must see all rows.
+// isFinalStage reports whether a stage writes a file, returns the result, updates state, or has an
+// ASSERT that must see all rows.
 func isFinalStage(st *dag.Stage) bool {
 	return len(st.Outputs) == 0 || slices.ContainsFunc(st.Ops, func(o dag.Op) bool {
-		_, checks := o.Spec.(*dag.Assert)
-		return checks
+		switch o.Spec.(type) {
+		case *dag.Assert, *dag.Stateful:
+			return true
+		}
+		return false
 	})
 }
 

@@ -167,6 +167,8 @@ func dateFunctions() []*Entry {
 		nowEntry("now", "current timestamp: the time at which the query started or, in a stream, "+
 			"the time at which the current epoch started", "now() = now()", "TIMESTAMP", nowStamp).
 			alias("current_timestamp", "get_current_timestamp"),
+		nowEntry("proc_time", "processing time: in a stream, the time at which the row was read; otherwise the "+
+			"same as now()", "proc_time() = now()", "TIMESTAMP", nowStamp),
 		nowEntry("current_date", "current date, taken from now()", "current_date() = current_date()", "DATE", nowDate).
 			alias("today"),
 	}

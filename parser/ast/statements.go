@@ -7,13 +7,15 @@ type Let struct {
 	Value *Pipeline `parser:"'(' @@ ')'"`
 }
 
-// CreateView is CREATE [OR REPLACE] VIEW name AS query, which defines a persistent view.
+// CreateView is CREATE [OR REPLACE | MATERIALIZED] VIEW name AS query, which defines a persistent
+// view.
 type CreateView struct {
 	Span
-	Replace     bool
-	IfNotExists bool
-	Name        *Name
-	Value       *Pipeline
+	Materialized bool
+	Replace      bool
+	IfNotExists  bool
+	Name         *Name
+	Value        *Pipeline
 }
 
 // CreateFunction is CREATE FUNCTION f(x TYPE, …) = e, which defines a macro.
@@ -40,16 +42,17 @@ type CreateJob struct {
 	Value     *Pipeline `parser:"AS @@"`
 }
 
-// Control is DROP JOB | SOURCE | FUNCTION | TABLE | VIEW [IF EXISTS] name [DRAIN] [CASCADE], PAUSE
-// JOB name or RESUME JOB name.
+// Control is DROP JOB | SOURCE | FUNCTION | TABLE | [MATERIALIZED] VIEW [IF EXISTS] name [DRAIN]
+// [CASCADE], PAUSE JOB name or RESUME JOB name.
 type Control struct {
 	Span
-	Action   string `parser:"( @( DROP | 'PAUSE' | 'RESUME' )"`
-	Object   string `parser:"@( 'JOB' | 'SOURCE' | 'FUNCTION' | 'TABLE' | 'VIEW' ) )"`
-	IfExists bool   `parser:"@( (?= 'IF' EXISTS ) 'IF' EXISTS )?"`
-	Name     *Name  `parser:"( (?= 'public' '.' ) 'public' '.' )? @@"`
-	Drain    bool   `parser:"@'DRAIN'?"`
-	Cascade  bool   `parser:"@'CASCADE'?"`
+	Action       string `parser:"( @( DROP | 'PAUSE' | 'RESUME' )"`
+	Materialized bool   `parser:"@( (?= 'MATERIALIZED' 'VIEW' ) 'MATERIALIZED' )?"`
+	Object       string `parser:"@( 'JOB' | 'SOURCE' | 'FUNCTION' | 'TABLE' | 'VIEW' ) )"`
+	IfExists     bool   `parser:"@( (?= 'IF' EXISTS ) 'IF' EXISTS )?"`
+	Name         *Name  `parser:"( (?= 'public' '.' ) 'public' '.' )? @@"`
+	Drain        bool   `parser:"@'DRAIN'?"`
+	Cascade      bool   `parser:"@'CASCADE'?"`
 }
 
 // Explain is EXPLAIN [ANALYZE] [(format = …)] pipeline.

@@ -186,7 +186,7 @@ type Aggregate struct {
 	Items []*Item `parser:"( AGGREGATE ( @@ ( ',' @@ )* )?"`
 	Keys  []*Item `parser:"( GROUP? BY @@ ( ',' @@ )* )?"`
 	Alone []*Item `parser:"| GROUP BY @@ ( ',' @@ )* )"`
-	Emit  *Emit   `parser:"@@?"`
+	Emit  *Emit   `parser:"( (?! EMIT 'CHANGES' ) @@ )?"`
 }
 
 // Emit is EMIT ON CLOSE, EMIT ON CHANGE or EMIT EVERY d.
@@ -195,6 +195,15 @@ type Emit struct {
 	On    string `parser:"EMIT ( ON @( 'CLOSE' | 'CHANGE' )"`
 	Every Expr   `parser:"| 'EVERY' @@ )"`
 }
+
+// EmitChanges is EMIT CHANGES, which turns the changes of a result into rows.
+type EmitChanges struct {
+	Span
+	Changes bool `parser:"EMIT @'CHANGES'"`
+}
+
+// Parts implements SimpleVerb.
+func (*EmitChanges) Parts() []any { return []any{"EMIT CHANGES"} }
 
 // Join is [LEFT | …] [ASOF] JOIN source ON e | USING (k, …) [WITHIN d]. Kind is empty for a plain
 // JOIN. The Late field holds a join kind written after ASOF; the parser moves it to Kind. A Natural
@@ -364,3 +373,5 @@ func (*Assert) verb()    {}
 func (*As) verb()        {}
 func (*Into) verb()      {}
 func (*EventTime) verb() {}
+
+func (*EmitChanges) verb() {}

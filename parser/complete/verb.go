@@ -115,6 +115,8 @@ func (w *walker) verb(p *Pipeline) {
 	case "UNNEST":
 		w.within(ofWindows, w.expr)
 		w.alias()
+	case "EMIT":
+		w.expectWord("CHANGES")
 	case "EVENT":
 		w.eventTime(p)
 	case "ASSERT":
@@ -241,6 +243,9 @@ func (w *walker) aggregate() {
 func (w *walker) emit() {
 	w.offerRarely("EMIT ON CLOSE", "EMIT ON CHANGE", "EMIT EVERY")
 	if w.acceptWord("EMIT") == "" {
+		return
+	}
+	if w.offerAndAccept("CHANGES") != "" {
 		return
 	}
 	if w.offerAndAccept("ON") != "" {

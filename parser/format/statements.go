@@ -69,7 +69,8 @@ func (b *builder) body(body ast.Body) *doc {
 	case *ast.Let:
 		return cat(text("LET "+name(s.Name)+" = "), b.nested(s.Value))
 	case *ast.CreateView:
-		return cat(text(createHead("VIEW", s.Replace, s.IfNotExists, s.Name)), hardBreak(s.Value.Pos.Offset),
+		return cat(text(createHead(optional(s.Materialized, "MATERIALIZED ")+"VIEW", s.Replace, s.IfNotExists, s.Name)),
+			hardBreak(s.Value.Pos.Offset),
 			b.pipeline(s.Value))
 	case *ast.CreateFunction:
 		params := make([]*doc, len(s.Params))
@@ -91,7 +92,8 @@ func (b *builder) body(body ast.Body) *doc {
 		}
 		return cat(head, hardBreak(s.Value.Pos.Offset), b.pipeline(s.Value))
 	case *ast.Control:
-		head := strings.ToUpper(s.Action+" "+s.Object) + optional(s.IfExists, " IF EXISTS")
+		head := strings.ToUpper(s.Action+" "+optional(s.Materialized, "MATERIALIZED ")+s.Object) +
+			optional(s.IfExists, " IF EXISTS")
 		return text(head + " " + tableName(s.Name) + optional(s.Drain, " DRAIN") + optional(s.Cascade, " CASCADE"))
 	case *ast.Explain:
 		head := text("EXPLAIN")

@@ -24,7 +24,7 @@ type aggregateContext struct {
 	// session window, whose extent depends on the other keys.
 	windowed bool
 	session  *sessionKey
-	closes   *closingWindow // nil unless the window is over a stream
+	closes   *logical.TimeWindow // nil unless the window is over a stream
 }
 
 // aggregateList collects distinct aggregates.
@@ -67,7 +67,8 @@ func (a *Analyzer) bindAggregateVerb(t *boundTable, v *ast.Aggregate) {
 			"AGGREGATE requires at least one aggregate or grouping key")
 		return
 	}
-	if block := selectOfGroupingSets(v, keys); block != nil && t.flow.kind == bounded {
+	if block := selectOfGroupingSets(v, keys); block != nil {
+		a.checkEmit(t, v.Emit, nil)
 		a.bindSelect(t, block)
 		return
 	}
@@ -107,7 +108,8 @@ func (a *Analyzer) bindAggregateVerb(t *boundTable, v *ast.Aggregate) {
 			agg.Keys = append(agg.Keys, k.item)
 		}
 	}
-	a.setFlowAfterAggregate(t, v, g, agg)
+	a.checkEmit(t, v.Emit, g.closes)
+	noteGroups(t, agg, g.closes)
 	t.node = agg
 	for _, join := range g.after {
 		if !join(t) {

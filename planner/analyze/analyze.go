@@ -17,6 +17,7 @@ import (
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/parser/format"
+	"github.com/rainsql/rainsql/planner/incremental"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -26,8 +27,7 @@ type Catalog interface {
 	// Table opens the source at path just far enough to determine its columns. The returned options
 	// are fully resolved, including the format.
 	Table(ctx context.Context, path string, o connect.Options) (*Table, error)
-	// Follow is like Table, but for a stream. The table's size covers only the data that the
-	// current epoch reads.
+	// Follow is like Table, but for a stream.
 	Follow(ctx context.Context, path string, o connect.Options) (*Table, error)
 	// TablesOfName returns the paths that an unquoted table name may refer to: the files or
 	// directories that have this name, ignoring any extension.
@@ -65,7 +65,7 @@ type Catalog interface {
 type Table = connector.Table
 
 // A Query is a bound pipeline that is ready to be optimized. For a continuous query, Stream is set
-// and Plan is the plan for one epoch.
+// and holds the plan that runs.
 type Query struct {
 	Plan   *logical.Sink
 	Stream *Stream
@@ -75,7 +75,8 @@ type Query struct {
 type Explain struct {
 	Plan    *logical.Sink
 	Analyze bool
-	Format  string // text, json or dot
+	Format  string  // text, json or dot
+	Stream  *Stream // nil unless the query has FOLLOW
 }
 
 // Describe is a bound DESCRIBE statement, which lists the columns of a source.
@@ -91,8 +92,8 @@ type Setting struct{ Name, Value string }
 type Let struct{ Name string }
 
 // A Statement is the result of binding a statement. It is one of *Query, *Explain, *Describe,
-// *Summarize, *Show, *Setting, *Let, *CreateFunction, *CreateView, *DropTable, *Skipped, *CreateJob
-// or *ControlJob.
+// *Summarize, *Show, *Setting, *Let, *CreateFunction, *CreateView, *DropTable, *Skipped,
+// *CreateJob, *ControlJob or *DropMaterializedView.
 type Statement any
 
 // An Env holds the names that LET and CREATE FUNCTION define during a session. The zero value is
@@ -178,11 +179,15 @@ type Analyzer struct {
 	// Typed holds the parameters whose types are declared or need to be inferred. It may be nil.
 	Typed *TypedParameters
 
-	epoch      Epoch
-	stream     *Stream                        // nil unless the current statement reads a stream
-	stateCount int                            // number of states kept between epochs
-	lateRows   map[string][]latenessCondition // lateness conditions, keyed by EventClock.Notes
-	timed      map[string]bool                // clocks used by event-time windows, keyed by EventClock.Notes
+	// StreamConfig returns the settings for planning a continuous query. It may be nil.
+	StreamConfig func() incremental.Config
+
+	// Running is set if the statement is a continuous query that has already been checked and
+	// started.
+	Running bool
+
+	stream        *Stream // nil unless the current statement has FOLLOW
+	streamQueries int     // number of subqueries bound so far that read a stream
 }
 
 // New returns an analyzer for the script src. params holds the values of $name parameters.
@@ -191,7 +196,6 @@ func New(ctx context.Context, catalog Catalog, env *Env, params map[string]strin
 		ctx: ctx, catalog: catalog, params: params, env: env, src: src,
 		diags: &parser.Diagnostics{Source: src}, written: map[string]bool{}, names: map[*ast.Statement]Env{},
 		reads: map[int]textParsing{},
-		epoch: Epoch{Watermark: NoWatermark, First: true},
 	}
 }
 
@@ -264,7 +268,7 @@ func (a *Analyzer) resetStatement() {
 	a.defers, a.afterLet, a.nodes = false, false, 0
 	a.used, a.widths, a.window = usage{bytes: a.used.bytes}, nil, nil
 	a.outer, a.shared, a.letUses = nil, nil, map[*ast.Pipeline]*usedLet{}
-	a.stream, a.stateCount, a.lateRows, a.timed = nil, 0, nil, nil
+	a.stream = nil
 	a.unsampledKeys, a.views = nil, nil
 }
 

@@ -34,7 +34,7 @@ func (a *Analyzer) bindAsofJoin(t *boundTable, v *ast.Join) {
 		poison()
 		return
 	}
-	if !a.checkJoinOfStream(t, right, v, v.Kind) || t.scope.poison || right.scope.poison {
+	if t.scope.poison || right.scope.poison {
 		poison()
 		return
 	}
@@ -54,7 +54,15 @@ func (a *Analyzer) bindAsofJoin(t *boundTable, v *ast.Join) {
 		poison()
 		return
 	}
+	for n := m.node; len(n.Inputs()) == 1; n = n.Inputs()[0] {
+		if w, ok := n.(*logical.Window); ok {
+			w.Asof = true
+		}
+	}
 	a.restoreLeftRows(t, m, match, v.Kind == "LEFT")
+	if right.flow.kind != bounded {
+		t.flow = streamFlow{kind: derivedRows}
+	}
 }
 
 // parseAsofCondition decomposes the condition of an ASOF JOIN, which must consist of equalities
@@ -166,7 +174,7 @@ type mergedTables struct {
 
 func (a *Analyzer) mergeTables(t, right *boundTable, on asofCondition) *mergedTables {
 	m := &mergedTables{boundTable: &boundTable{scope: &scope{}}, keys: len(on.left) - 1, left: map[int]logical.Column{}}
-	set := &logical.SetOp{Kind: logical.UnionAll, Cols: make([][]logical.Column, 2)}
+	set := &logical.SetOp{Kind: logical.UnionAll, Asof: true, Cols: make([][]logical.Column, 2)}
 	var items [2][]logical.Item
 	add := func(name string, l, r expr.Expr) logical.Column {
 		out := a.newColumn(name, l.Type())

@@ -25,8 +25,9 @@ func (a *Analyzer) bindEventTime(ev *ast.EventTime, t *boundTable) {
 	if ev == nil {
 		return
 	}
-	if t.flow.kind == windowed || t.flow.kind == updating {
-		a.errorf(ev, "move EVENT TIME before AGGREGATE", "EVENT TIME applies to source rows, not to aggregated results")
+	if t.flow.kind == derivedRows {
+		a.errorf(ev, "move EVENT TIME before the AGGREGATE, or before the JOIN of two streams",
+			"EVENT TIME applies to source rows, not to aggregated results")
 		return
 	}
 	e, hint, err := t.scope.find("", ev.Column.Text)
@@ -42,7 +43,7 @@ func (a *Analyzer) bindEventTime(ev *ast.EventTime, t *boundTable) {
 			}
 		}
 	}
-	if ok && t.flow.kind == unbounded {
+	if ok && t.flow.kind == sourceRows {
 		a.addClock(t, ev, e, read)
 		return
 	}
@@ -72,9 +73,9 @@ func (a *Analyzer) bindDeferredEventTime(l deferredEventTime, t *boundTable) {
 	}
 	name := l.event.Column.Text
 	if e, err := t.scope.lookup("", name); err == nil && !e.poison && e.col.Type.IsTemporal() &&
-		t.flow.kind == unbounded && t.flow.event == 0 {
+		t.flow.kind == sourceRows && t.flow.event == 0 {
 		a.bindEventTime(l.event, t)
-		a.noticeImpliedTime(name, "EVENT TIME "+name+" WATERMARK 5s")
+		noteImpliedTime(t, name, "EVENT TIME "+name+" WATERMARK 5s")
 	}
 }
 
@@ -165,8 +166,7 @@ func (a *Analyzer) makesColumn(v ast.Verb, name string) bool {
 func (a *Analyzer) checkCanBeTime(t *boundTable, ev *ast.EventTime, e scopeEntry) bool {
 	scan, ok := t.node.(*logical.Scan)
 	isText := e.col.Type.Kind == types.String
-	running := a.epoch.Place != nil || a.epoch.Counts // a job was already checked when it was created
-	if !ok || running || !isText && !e.col.Type.IsNumeric() || scan.Path == "/dev/stdin" || a.inLet > 0 {
+	if !ok || a.Running || !isText && !e.col.Type.IsNumeric() || scan.Path == "/dev/stdin" || a.inLet > 0 {
 		return true
 	}
 	const sample = 100
@@ -268,9 +268,8 @@ func (a *Analyzer) convertToTimestamp(t *boundTable, ev *ast.EventTime, e scopeE
 // before conversion. LATE INTO receives that column, so that the user can see a string that failed
 // to parse.
 func (a *Analyzer) addClock(t *boundTable, ev *ast.EventTime, e scopeEntry, read logical.Column) {
-	name, notes, _ := a.statePlace("clock")
-	n := &logical.Clock{Input: t.node, Time: &e.col, Notes: notes}
-	c := Clock{Path: t.flow.path, Notes: name, Event: true, Idle: DefaultIdle, Ahead: DefaultAhead}
+	c := &logical.EventTime{Path: t.flow.path, Idle: DefaultIdle, Ahead: DefaultAhead}
+	n := &logical.Clock{Input: t.node, Time: &e.col, Settings: c}
 	if file := t.flow.file; t.hasColumn(file) {
 		n.File = &file
 	} else {
@@ -284,7 +283,6 @@ func (a *Analyzer) addClock(t *boundTable, ev *ast.EventTime, e scopeEntry, read
 			*d.to = a.bindDuration(d.of)
 		}
 	}
-	n.Most = latestPossibleNow(a.epoch.Time).Add(c.Ahead).UnixMicro()
 	if ev.Late != nil {
 		if target, ok := a.bindSink(t, ev.Late, "LATE INTO"); ok {
 			n.Into = &target
@@ -296,27 +294,7 @@ func (a *Analyzer) addClock(t *boundTable, ev *ast.EventTime, e scopeEntry, read
 			}
 		}
 	}
-	s := a.useStream()
-	if !t.flow.read || t.flow.counted { // rows may have multiplied since the scan, so count them here
-		c.Read = 1
-	}
-	for i := range s.Clocks {
-		if old := &s.Clocks[i]; t.flow.counted && old.Used && slices.Contains(t.flow.counters, old.Notes) {
-			old.Read, old.Used = -1, false
-		}
-		s.Clocks[i].Superseded = s.Clocks[i].Superseded || slices.Contains(t.flow.clocks, s.Clocks[i].Notes)
-	}
-	s.Clocks = append(s.Clocks, c)
-	t.node = n
-	t.flow.event, t.flow.time, t.flow.clocks, t.flow.counters = e.col.ID, e.name, []string{notes.Path}, nil
-	t.flow.read, t.flow.counted = true, false
-}
-
-// latestPossibleNow returns the current time or, in zones east of UTC, the local wall-clock time
-// interpreted as UTC. Logs often contain local times without a zone, which are read as UTC.
-func latestPossibleNow(now time.Time) time.Time {
-	_, east := now.Zone()
-	return now.Add(time.Duration(max(0, east)) * time.Second)
+	t.node, t.flow.event, t.flow.time = n, e.col.ID, e.name
 }
 
 // hasColumn reports whether the plan still outputs col, even if it is no longer in scope by name.
@@ -341,20 +319,19 @@ func (a *Analyzer) useWindowTime(t *boundTable, at ast.Expr, x expr.Expr) expr.E
 		return nil
 	}
 	a.addClock(t, ev, e, e.col)
-	a.countRows(t, true)
 	clause := "EVENT TIME " + text + " WATERMARK 5s"
 	if _, ok := at.(*ast.Ref); !ok {
 		clause = "EXTEND " + text + " AS at EVENT TIME at WATERMARK 5s"
 	}
-	a.noticeImpliedTime(text, clause)
+	noteImpliedTime(t, text, clause)
 	return e.col.Ref()
 }
 
-func (a *Analyzer) noticeImpliedTime(time, clause string) {
-	s, text := a.useStream(), "windows close based on the latest value of "+time+
-		"; to wait for out-of-order rows, write "+clause+" before AGGREGATE"
-	if !slices.Contains(s.Notices, text) {
-		s.Notices = append(s.Notices, text)
+// noteImpliedTime attaches a notice to the clock that was just added to t for a window's time.
+func noteImpliedTime(t *boundTable, time, clause string) {
+	if clock, ok := t.node.(*logical.Clock); ok {
+		clock.Settings.Notice = "windows close based on the latest value of " + time +
+			"; to wait for out-of-order rows, write " + clause + " before AGGREGATE"
 	}
 }
 

@@ -103,7 +103,7 @@ func (a *Analyzer) bindWindowColumns(
 		return true
 	}
 	return a.unnestWindows(t, c, name, m.windowedTime(ts), d, *start, *end, m) &&
-		a.setWindowClose(t, g, c, name, d, *start, *end, m)
+		a.noteTimeWindow(t, g, c, name, d, *start, *end, m)
 }
 
 // unnestWindows produces one row for each window that an input row belongs to, with the window's
@@ -223,7 +223,7 @@ type windowMath struct {
 // Windows over a stream always use TIMESTAMP.
 func (a *Analyzer) newWindowMath(name string, ts types.Type, d [2]int64, over flowKind) *windowMath {
 	m := &windowMath{clock: types.TIMESTAMP, days: d[1]%microsPerDay == 0}
-	if ts.Kind == types.Datetime && over != unbounded {
+	if ts.Kind == types.Datetime && over != sourceRows {
 		m.clock = types.DATETIME
 		return m
 	}

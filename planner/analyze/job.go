@@ -13,10 +13,8 @@ import (
 // uses.
 type CreateJob struct {
 	Name, Text string
-	Replace    bool     // an existing job of this name resumes with the new text
-	Keeps      []Groups // aggregation state kept between epochs
-	Appends    []string // see Stream.Appends
-	Notices    []string
+	Replace    bool // an existing job of this name resumes with the new text
+	Stream     *Stream
 }
 
 // ControlJob is a bound statement that controls a job. Action is PAUSE, RESUME, DROP or DRAIN.
@@ -33,7 +31,7 @@ func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
 		a.reportUnsupported(b, "CREATE JOB … FROM SAVEPOINT")
 		return nil
 	}
-	if !a.checkCluster(b) {
+	if !a.checkJobsAvailable(b, "jobs") {
 		return nil
 	}
 	before := len(a.diags.List)
@@ -67,27 +65,34 @@ func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
 				"session ends", plan.Target.Path)
 		return nil
 	}
+	text, ok := a.jobText(b.Value)
+	if !ok {
+		return nil
+	}
+	return &CreateJob{Name: b.Name.Text, Text: text, Replace: b.Replace, Stream: a.stream}
+}
+
+// jobText returns a self-contained script that ends with the given statement. ok is false after an
+// error.
+func (a *Analyzer) jobText(statement ast.Node) (script string, ok bool) {
 	var text strings.Builder
 	for _, d := range a.env.texts {
 		if d.pipe == nil || a.letUses[d.pipe] != nil {
 			text.WriteString(d.text + ";\n")
 		}
 	}
-	start, end := b.Value.Extent()
+	start, end := statement.Extent()
 	text.WriteString(a.src[start.Offset:end.Offset])
 	if secrets.Mask(text.String()) != text.String() {
-		a.errorf(b.Value, "remove the secret, and put it in the servers' --secrets file",
+		a.errorf(statement, "remove the secret, and put it in the servers' --secrets file",
 			"a job cannot contain a secret in a URL, because the cluster stores its query text")
-		return nil
+		return "", false
 	}
-	return &CreateJob{
-		Name: b.Name.Text, Text: text.String(), Replace: b.Replace, Keeps: a.stream.Groups, Appends: a.stream.Appends,
-		Notices: a.stream.Notices,
-	}
+	return text.String(), true
 }
 
 func (a *Analyzer) bindControlJob(b *ast.Control) *ControlJob {
-	if !a.checkCluster(b) {
+	if !a.checkJobsAvailable(b, "jobs") {
 		return nil
 	}
 	m := &ControlJob{Action: strings.ToUpper(b.Action), Name: b.Name.Text}
@@ -101,10 +106,10 @@ func (a *Analyzer) bindControlJob(b *ast.Control) *ControlJob {
 	return m
 }
 
-func (a *Analyzer) checkCluster(n ast.Node) bool {
+func (a *Analyzer) checkJobsAvailable(n ast.Node, what string) bool {
 	if !a.catalog.HasCluster() {
-		a.errorf(n, "start one with 'rainsql server --data DIR' and use --connect, or run FROM … FOLLOW here until "+
-			"you press Ctrl-C", "jobs require a server")
+		a.errorf(n, "send the statement to 'rainsql serve', or to a cluster with --connect; "+
+			"a query with FOLLOW also runs here, until you press Ctrl-C", "%s require a server", what)
 		return false
 	}
 	return true

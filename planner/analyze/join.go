@@ -22,13 +22,10 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 	kind := strings.ToUpper(v.Kind)
 	right, used := a.bindLateral(t, v)
 	t.sorted = false
-	if !a.checkJoinOfStream(t, right, v, kind) {
-		t.scope = &scope{poison: true}
-		return
-	}
+	t.flow = t.flow.joinedWith(right.flow)
 	if v.Within != nil {
-		a.errorf(v.Within, "remove WITHIN; joins of bounded tables do not need a time limit",
-			"WITHIN only applies to a join of two streams")
+		a.errorf(v.Within, "compare the times in ON, as in ON … AND b.ts BETWEEN a.ts AND a.ts + 5m",
+			"WITHIN only applies to an ASOF JOIN")
 	}
 	switch conditional := v.On != nil || len(v.Using) > 0; {
 	case kind == "CROSS" && conditional:
@@ -72,12 +69,14 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 			t.scope = &scope{poison: true}
 			return
 		}
-		if t.flow.kind == bounded && right.flow.kind == bounded {
-			sides = &joinSides{join: j}
-		}
+		sides = &joinSides{join: j}
+		before := a.streamQueries
 		if !a.bindJoinCondition(j, both, sides, v.On) {
 			t.scope = &scope{poison: true}
 			return
+		}
+		if a.streamQueries > before {
+			t.flow = streamFlow{kind: derivedRows}
 		}
 	}
 	t.node = withComputed(j, merged)

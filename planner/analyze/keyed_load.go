@@ -17,10 +17,6 @@ import (
 // in the file that have the same keys. The file is rewritten with its remaining rows followed by
 // the new rows. If the file changes in the meantime, the commit fails and the query is retried.
 func (a *Analyzer) bindKeyedLoad(t *boundTable, s *ast.Sink, p string, o *connect.Options) {
-	if t.flow.kind != bounded {
-		a.errorf(s.Options, "remove the key option", "the key option is only supported in bounded queries")
-		return
-	}
 	if o.Mode != "" {
 		a.errorf(s.Options, "remove the mode option", "the key and mode options cannot be used together")
 		return
@@ -29,13 +25,21 @@ func (a *Analyzer) bindKeyedLoad(t *boundTable, s *ast.Sink, p string, o *connec
 	for i, name := range o.Key {
 		keys[i] = &ast.Ref{Span: s.Options.Span, Name: ast.Name{Span: s.Options.Span, Text: name, Quoted: true}}
 	}
-	if t.scope.poison || !a.assertUniqueKeys(t, s.Options, keys) {
+	isStream := t.flow.kind != bounded
+	if t.scope.poison || isStream && !a.keepLastChanges(t, s.Options, o.Key) ||
+		!isStream && !a.assertUniqueKeys(t, s.Options, keys) {
 		return
 	}
 	fresh := &usedLet{table: t, shared: a.newShared("the new rows", t.node)}
 	pattern := partition.Pattern(p)
 	old := connect.Options{Format: o.Format, Header: o.Header, Delimiter: o.Delimiter, Quote: o.Quote, Null: o.Null}
 	rows := a.scanShared(fresh, "new")
+	if isStream {
+		op := rows.scope.entries[len(rows.scope.entries)-1].col
+		rows.node = &logical.Filter{
+			Input: rows.node, Cond: expr.MustCall("=", op.Ref(), expr.Constant(logical.InsertOp)),
+		}
+	}
 	found, err := a.catalog.Table(a.ctx, pattern, old)
 	first := errors.Is(err, fs.ErrNotExist) && !a.isWritten(pattern)
 	var guessed types.Schema
@@ -68,6 +72,20 @@ func (a *Analyzer) bindKeyedLoad(t *boundTable, s *ast.Sink, p string, o *connec
 	a.alignColumns(kept, rows)
 	a.newSetOp(kept, rows, logical.UnionAll, "INTO", s)
 	*t = *kept
+}
+
+// keepLastChanges reduces a stream to the last change of each key in an epoch. The rest of the
+// upsert treats those changes as a bounded relation, whose last column is their hidden operation.
+func (a *Analyzer) keepLastChanges(t *boundTable, at *ast.Options, key []string) bool {
+	cols, ok := a.keyColumns(t, at, key)
+	if !ok {
+		return false
+	}
+	op := a.addChanges(t, cols)
+	a.keepLastRows(t, cols)
+	t.scope.entries, t.scope.index = append(t.scope.visible(), scopeEntry{name: opColumn, col: op, hidden: true}), nil
+	t.flow = streamFlow{}
+	return true
 }
 
 // assertUniqueKeys ensures that each key has one row. It removes identical rows and adds a runtime
@@ -106,23 +124,15 @@ func exprTexts(a *Analyzer, list []ast.Expr) []string {
 // dropDeleted filters out the rows for which the delete option is true. If the option is just a
 // column name, that column is also dropped, unless the file already has it.
 func (a *Analyzer) dropDeleted(t, kept *boundTable, o *ast.Options) bool {
-	for _, opt := range o.List {
-		if !strings.EqualFold(opt.Name.Text, "delete") {
-			continue
-		}
-		if opt.Value == nil {
-			a.errorf(opt, "write delete = gone", "the delete option requires a condition")
-			return false
-		}
-		cond := a.bindCondition(t, opt.Value, "delete")
-		if cond == nil {
-			return false
-		}
-		known := expr.MustBuild(expr.NewCall("coalesce", cond, expr.Constant(false)))
-		t.node = &logical.Filter{Input: t.node, Cond: not(known)}
-		if ref, ok := opt.Value.(*ast.Ref); ok && (kept == t || !kept.scope.hasColumn(ref.Name.Text)) {
-			a.bindDrop(t, &ast.Drop{Span: opt.Span, Names: []*ast.Column{{Span: opt.Span, Name: &ref.Name}}})
-		}
+	opt := findOption(o, "delete")
+	if opt == nil {
+		return true
+	}
+	if !a.dropRowsWhere(t, opt) {
+		return false
+	}
+	if ref, ok := opt.Value.(*ast.Ref); ok && (kept == t || !kept.scope.hasColumn(ref.Name.Text)) {
+		a.bindDrop(t, &ast.Drop{Span: opt.Span, Names: []*ast.Column{{Span: opt.Span, Name: &ref.Name}}})
 	}
 	return true
 }

@@ -64,7 +64,7 @@ func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
 		}
 		file = p
 	}
-	if strings.HasSuffix(file, ViewEnding) {
+	if strings.HasSuffix(file, ViewEnding) || strings.HasSuffix(file, MaterializedViewEnding) {
 		a.errorf(v, "insert into one of its underlying tables", "cannot insert into a view")
 		return
 	}

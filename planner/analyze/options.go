@@ -34,7 +34,7 @@ var otherOptions = map[string]string{
 
 var optionNames = map[optionTarget][]string{
 	forSource: {"format", "header", "delimiter", "quote", "null", "columns", "on_error", "skip", "comment", "escape",
-		"encoding", "sheet", "member"},
+		"encoding", "sheet", "member", "key", "delete", "snapshot"},
 	forSink: {"format", "header", "delimiter", "quote", "null", "mode", "partition_by", "key", "delete", "roll",
 		"sheet", "escape_formulas"},
 
@@ -90,7 +90,7 @@ func (a *Analyzer) bindOption(out *connect.Options, opt *ast.Option, name string
 	case "key":
 		out.Key = a.columnNamesOption(opt, "id")
 		return
-	case "delete": // a row expression, bound by bindKeyedLoad
+	case "delete", "snapshot": // these affect the plan, and the connector does not see them
 		return
 	}
 	text, ok := a.optionText(opt)

@@ -32,9 +32,7 @@ func (a *Analyzer) bindPipeline(p *ast.Pipeline) *boundTable {
 			v, used = block, n
 		}
 		verbs = verbs[used:]
-		if steps := a.streamVerbs(t, v); steps != nil {
-			v, verbs = steps[0], append(steps[1:], verbs...)
-		}
+		v = a.withWindowsWrittenOut(t, v)
 		if _, ok := v.(*ast.Extend); !ok {
 			t.extends = nil
 		}
@@ -52,11 +50,7 @@ func (a *Analyzer) bindPipeline(p *ast.Pipeline) *boundTable {
 		default:
 			next.scope = t.scope.clone()
 		}
-		if a.checkStreamVerb(&next, v) {
-			a.bindVerb(&next, v)
-		} else {
-			next.scope = &scope{poison: true}
-		}
+		a.bindVerb(&next, v)
 		if later.maker != nil && v == later.maker {
 			a.bindDeferredEventTime(later, &next)
 		}
@@ -89,7 +83,7 @@ const maxDeadColumns = 32
 
 func (t *boundTable) dropDeadColumns() {
 	p, ok := t.node.(*logical.Project)
-	if !ok || t.flow.kind != bounded || t.scope.poison || len(p.Items) <= len(t.scope.entries)+maxDeadColumns {
+	if !ok || t.scope.poison || len(p.Items) <= len(t.scope.entries)+maxDeadColumns {
 		return
 	}
 	live := t.liveColumns()
@@ -140,6 +134,8 @@ func (a *Analyzer) bindVerb(t *boundTable, v ast.Verb) {
 		*t = *t.setAlias(v.Name.Text)
 	case *ast.EventTime:
 		a.bindEventTime(v, t)
+	case *ast.EmitChanges:
+		a.bindEmitChanges(t, v)
 	case *ast.Assert:
 		a.bindAssert(t, v)
 	case *ast.Tee:
@@ -274,16 +270,11 @@ func (a *Analyzer) bindRename(t *boundTable, v *ast.Rename) {
 func (a *Analyzer) bindDistinct(t *boundTable, v *ast.Distinct) {
 	if len(v.On) == 0 {
 		cols, _ := t.scope.columns()
-		if !a.checkDistinctOfStream(t, v, distinctColumns(cols)) {
-			t.node = &logical.Distinct{Input: t.node, On: distinctColumns(cols)}
-		}
+		t.node, t.flow = &logical.Distinct{Input: t.node, On: distinctColumns(cols)}, t.flow.grouped()
 		t.scope.entries = t.scope.visible()
 		return
 	}
 	keys := a.bindKeyColumns(t, v.On, "DISTINCT ON")
-	if a.checkDistinctOfStream(t, v, distinctColumns(keys)) {
-		return
-	}
 	t.node = &logical.Distinct{Input: t.node, On: distinctColumns(keys), Ordered: true}
 }
 
@@ -308,7 +299,6 @@ func (a *Analyzer) bindSort(t *boundTable, v *ast.Sort) {
 		}
 	}
 	t.node = extendNode(t.node, items)
-	a.checkSortOfStream(t, v, keys)
 	t.node = &logical.Sort{Input: t.node, Keys: keys}
 	t.sorted = true
 }
@@ -339,13 +329,6 @@ func (a *Analyzer) bindLimit(t *boundTable, v *ast.Limit) {
 		a.bindLimitBy(t, v, n, off)
 		return
 	}
-	if t.flow.kind == unbounded {
-		if off > 0 {
-			a.errorf(v.Offset, "remove OFFSET", "OFFSET cannot run on an unbounded stream")
-		}
-		a.useStream().Limit, t.flow.last = n, true
-		n = max(0, n-a.epoch.Given)
-	}
 	t.node = &logical.Limit{Input: t.node, Count: n, Offset: off}
 }
 
@@ -354,9 +337,6 @@ func (a *Analyzer) bindLimitBy(t *boundTable, v *ast.Limit, n, off int64) {
 	keys := distinctColumns(a.bindKeyColumns(t, v.Keys, "LIMIT … BY"))
 	switch {
 	case len(keys) == 0:
-	case t.flow.kind == unbounded || t.flow.kind == windowed && !t.flow.hasWindowColumn(keys):
-		a.errorf(v, "use AGGREGATE first, either by window or as an updating result",
-			"LIMIT … BY cannot run on an unbounded stream")
 	case n == 0:
 		t.node = &logical.Filter{Input: t.node, Cond: expr.Constant(false)}
 	default:

@@ -134,7 +134,8 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 		mark, sources, widths := a.used, a.nodes, a.widths
 		a.widths = nil
 		next := a.bindPipeline(step)
-		if next.scope.poison || len(a.diags.List) > errors {
+		if next.scope.poison || len(a.diags.List) > errors ||
+			!a.requireBounded(next, step, "WITH RECURSIVE", "remove FOLLOW") {
 			return unknownTable()
 		}
 		if n := len(next.scope.visible()); n != len(found.names) {

@@ -11,6 +11,7 @@ import (
 	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/planner/incremental"
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
@@ -48,6 +49,11 @@ func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *stri
 		}
 		return false
 	}
+	if len(o.Key) > 0 && target.Files && (o.Roll != "" || !target.Appendable) {
+		a.errorf(s.Options, "upsert into a file on disk or in the file store, without the roll option",
+			"a continuous query cannot upsert into remote storage or rolling files")
+		return false
+	}
 	if o.Roll == "" && target.Appendable {
 		return true
 	}
@@ -59,20 +65,8 @@ func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *stri
 	if o.Roll == "" {
 		o.Roll = defaultRoll
 	}
-	isDir := strings.HasSuffix(*path, "/")
-	switch {
-	case !target.Files:
+	if !target.Files || !strings.HasSuffix(*path, "/") {
 		return true
-	case t.flow.kind == updating && isDir:
-		a.errorf(s.Path, "add a file name such as totals.parquet",
-			"an updating result must be written to a single file, not a directory")
-		return false
-	case t.flow.kind == updating:
-		return true
-	case !isDir:
-		a.errorf(s.Path, "end the path with /", "the query writes a sequence of files, so '%s' must be a directory",
-			secrets.Mask(*path))
-		return false
 	}
 	for _, name := range o.PartitionBy {
 		*path += "{" + name + "}/"
@@ -83,4 +77,20 @@ func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *stri
 		return false
 	}
 	return true
+}
+
+// checkRolledTarget checks that an updating result goes to a single file, and other rows to a
+// directory. It returns false after an error.
+func (a *Analyzer) checkRolledTarget(s *ast.Sink, t incremental.Target) bool {
+	switch isDir := strings.HasSuffix(t.Path, "/"); {
+	case !registry.Lookup(t.Path).Files || t.Updating != isDir:
+		return true
+	case isDir:
+		a.errorf(s.Path, "add a file name such as totals.parquet, or write its changes with EMIT CHANGES",
+			"an updating result must be written to a single file, not a directory")
+	default:
+		a.errorf(s.Path, "end the path with /", "the query writes a sequence of files, so '%s' must be a directory",
+			secrets.Mask(t.Path))
+	}
+	return false
 }

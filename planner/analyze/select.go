@@ -113,10 +113,6 @@ func (a *Analyzer) bindSelectClauses(t *boundTable, v *ast.Select) {
 		}
 		t.node = extendNode(t.node, append(items, keyItems...))
 		if len(on) > 0 {
-			if a.checkDistinctOfStream(t, &ast.Distinct{Span: v.Span, On: v.On}, distinctColumns(on)) {
-				t.scope = &scope{poison: true}
-				return
-			}
 			if len(keys) > 0 {
 				t.node = &logical.Sort{Input: t.node, Keys: keys}
 			}

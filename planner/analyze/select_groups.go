@@ -100,11 +100,6 @@ func (a *Analyzer) bindGroups(t *boundTable, v *ast.Select) bool {
 	if g.sets, ok = a.bindSelectKeys(t, v, g); !ok {
 		return false
 	}
-	if t.flow.kind == unbounded || t.flow.kind == windowed { // streamVerbs could not translate this SELECT
-		a.errorf(v, "use a single set of GROUP BY keys and no DISTINCT ON",
-			"this kind of grouping cannot run on an unbounded stream")
-		return false
-	}
 	if !a.addSessions(t, g) {
 		return false
 	}
@@ -123,6 +118,11 @@ func (a *Analyzer) bindGroups(t *boundTable, v *ast.Select) bool {
 		items = a.repeatForSets(t, g, items)
 	}
 	agg := &logical.Aggregate{Input: t.node, Keys: items, Aggs: aggs.items}
+	var window *logical.TimeWindow
+	if g.window != nil && len(g.sets) == 1 {
+		window = g.window.of.closes
+	}
+	noteGroups(t, agg, window)
 	t.node = agg
 	if g.set != nil {
 		t.node = a.addGrandTotals(agg, g)

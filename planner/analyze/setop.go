@@ -34,9 +34,7 @@ func (a *Analyzer) bindSetOp(t *boundTable, v *ast.SetOp) {
 		}
 		if op == "UNION" && !all {
 			cols, _ := t.scope.columns()
-			if !a.checkDistinctOfStream(t, &ast.Distinct{Span: v.Span}, distinctColumns(cols)) {
-				t.node = &logical.Distinct{Input: t.node, On: distinctColumns(cols)}
-			}
+			t.node, t.flow = &logical.Distinct{Input: t.node, On: distinctColumns(cols)}, t.flow.grouped()
 		}
 	}
 	t.sorted = false
@@ -112,7 +110,7 @@ func (a *Analyzer) newSetOp(t, other *boundTable, kind logical.SetKind, op strin
 	case len(right) == 0 && len(other.scope.emptySources) > 0:
 		return
 	case len(left) == 0 && len(t.scope.emptySources) > 0:
-		t.node, t.scope = other.node, other.scope
+		t.node, t.scope, t.flow = other.node, other.scope, other.flow
 		return
 	}
 	if len(left) != len(right) {
@@ -142,7 +140,7 @@ func (a *Analyzer) newSetOp(t, other *boundTable, kind logical.SetKind, op strin
 		set.Out = append(set.Out, col)
 		out.entries = append(out.entries, scopeEntry{name: left[i].name, col: col})
 	}
-	flow := a.flowOfSetOp(t, other, kind, set.Out, at)
+	flow := flowOfSetOp(t, other, kind, set.Out)
 	for _, side := range []*boundTable{t, other} {
 		node, cols := a.castColumns(side, common)
 		set.Parts, set.Cols = append(set.Parts, node), append(set.Cols, cols)

@@ -9,6 +9,7 @@ import (
 	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/planner/incremental"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -60,7 +61,7 @@ func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.T
 			!slices.ContainsFunc(names, func(n string) bool { return !t.scope.hasColumn(n) })) {
 		o.PartitionBy = names // if the columns are unknown, the sink is bound again later
 	}
-	switch deletes := hasOption(s.Options, "delete"); {
+	switch deletes := findOption(s.Options, "delete") != nil; {
 	case len(o.Key) > 0 && where != "INTO":
 		a.errorf(s.Options, "end the query with INTO", "the key option is not supported with TEE INTO")
 		return logical.Target{}, false
@@ -80,14 +81,11 @@ func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.T
 			"a continuous query cannot append to partitioned files")
 		return logical.Target{}, false
 	}
-	if t.flow.kind != bounded && t.flow.kind != updating && o.Mode == "" && o.Roll == "" {
-		a.useStream().Appends = append(a.useStream().Appends, p)
-	}
 	var columns types.Schema
 	if !t.scope.poison {
 		columns = t.scope.schema()
 	}
-	o, err := a.catalog.CheckTarget(p, a.withStreamMode(t, o), columns)
+	o, err := a.catalog.CheckTarget(p, o, columns)
 	if err != nil {
 		a.reportFileError(s.Path, err)
 		return logical.Target{}, false
@@ -104,13 +102,36 @@ func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.T
 			seen[f.Name] = true
 		}
 	}
-	return logical.Target{Path: p, Options: o}, true
+	target := logical.Target{Path: p, Options: o}
+	if t.flow.kind != bounded {
+		a.useStream().sinks[p] = boundSink{s, Output{target, columns}}
+	}
+	return target, true
 }
 
-func hasOption(o *ast.Options, name string) bool {
-	return o != nil && slices.ContainsFunc(o.List, func(opt *ast.Option) bool {
-		return strings.EqualFold(opt.Name.Text, name)
-	})
+// checkStreamTarget checks that a target suits the kind of rows that it receives. It returns false
+// after an error.
+func (a *Analyzer) checkStreamTarget(t incremental.Target) bool {
+	sink, ok := a.stream.sinks[t.Path]
+	if !ok { // an upsert, which was checked as a bounded target
+		return true
+	}
+	o := t.Options
+	if o.Roll != "" && !a.checkRolledTarget(sink.at, t) {
+		return false
+	}
+	if t.Updating {
+		return true
+	}
+	if a.stream.Restart = a.stream.Restart || strings.EqualFold(o.Mode, "replace"); o.Mode == "" && o.Roll == "" {
+		a.stream.Appends = append(a.stream.Appends, t.Path)
+	}
+	o.Mode = t.Mode
+	if _, err := a.catalog.CheckTarget(t.Path, o, sink.output.Schema); err != nil {
+		a.reportFileError(sink.at.Path, err)
+		return false
+	}
+	return true
 }
 
 // matchesColumnsByName reports whether format identifies columns by name rather than by position.

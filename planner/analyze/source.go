@@ -41,7 +41,7 @@ func (a *Analyzer) bindSource(s *ast.Source) *boundTable {
 	}
 	t := a.bindSourceRows(s)
 	a.bindEventTime(s.Event, t)
-	return a.countStreamRows(s, t)
+	return a.withSourceAlias(s, t)
 }
 
 // bindFirstSource binds the source of a pipeline. It also binds the source's EVENT TIME, unless a
@@ -52,7 +52,7 @@ func (a *Analyzer) bindFirstSource(p *ast.Pipeline) (*boundTable, deferredEventT
 	}
 	t := a.bindSourceRows(p.From)
 	later := deferredEventTime{event: p.From.Event}
-	if later.event == nil && t.flow.kind == unbounded && t.flow.event == 0 {
+	if later.event == nil && t.flow.kind == sourceRows && t.flow.event == 0 {
 		later = deferredEventTime{event: impliedEventTime(p.Verbs), implied: true}
 	}
 	if later.event != nil {
@@ -61,15 +61,11 @@ func (a *Analyzer) bindFirstSource(p *ast.Pipeline) (*boundTable, deferredEventT
 	if later.maker == nil {
 		a.bindDeferredEventTime(later, t)
 	}
-	return a.countStreamRows(p.From, t), later
+	return a.withSourceAlias(p.From, t), later
 }
 
-// countStreamRows adds a row counter at the start of a stream and applies the source's alias.
-func (a *Analyzer) countStreamRows(s *ast.Source, t *boundTable) *boundTable {
-	if t.flow.kind == unbounded && !t.flow.read {
-		a.countRows(t, false)
-		t.flow.read = true
-	}
+// withSourceAlias applies the alias of a source.
+func (a *Analyzer) withSourceAlias(s *ast.Source, t *boundTable) *boundTable {
 	if s.Alias != nil {
 		a.renameColumns(t, s.Columns)
 		return t.setAlias(s.Alias.Text)
@@ -104,7 +100,7 @@ func (a *Analyzer) bindSourceRows(s *ast.Source) *boundTable {
 		a.errorf(s, "",
 			"WITH ORDINALITY only applies to functions; use row_number() OVER () to number the rows of a table")
 	}
-	if s.Follow && s.Path == nil && s.Stdin == nil && t.flow.kind != unbounded && !t.scope.poison {
+	if s.Follow && s.Path == nil && s.Stdin == nil && t.flow.kind == bounded && !t.scope.poison {
 		a.errorf(s, "put FOLLOW directly after the path, inside the subquery or LET", "FOLLOW only applies to files")
 	}
 	return t
@@ -131,9 +127,14 @@ func (a *Analyzer) bindFile(s *ast.Source) *boundTable {
 	if len(a.diags.List) > before {
 		return unknownTable()
 	}
+	if strings.HasSuffix(p, MaterializedViewEnding) && registry.Lookup(p).Managed && s.Options == nil {
+		return a.bindMaterializedView(s, s.Path, p)
+	}
 	if local, ok := registry.LocalFallback(p); ok && !s.Follow && !a.readsWrittenFiles(p) {
-		switch _, err := a.catalog.Table(a.ctx, p, o); {
-		case errors.Is(err, fs.ErrNotExist) && a.existsInCurrentDirectory(local, o):
+		read := o
+		read.Key = nil
+		switch _, err := a.catalog.Table(a.ctx, p, read); {
+		case errors.Is(err, fs.ErrNotExist) && a.existsInCurrentDirectory(local, read):
 			p = local
 		case err != nil:
 			a.reportFileError(s.Path, err)
@@ -192,8 +193,14 @@ func (a *Analyzer) bindFiles(s *ast.Source, at ast.Node, p string, o connect.Opt
 		a.defers = true
 		return unknownTable()
 	}
-	look := a.catalog.Table
-	if s.Follow {
+	key := o.Key
+	if !registry.Lookup(p).Files {
+		key = nil // the connector defines its own options
+	} else {
+		o.Key = nil
+	}
+	look, isTable := a.catalog.Table, a.followsTable(s, p, o)
+	if s.Follow && !isTable {
 		look = a.catalog.Follow
 	}
 	found, err := look(a.ctx, p, o)
@@ -203,6 +210,7 @@ func (a *Analyzer) bindFiles(s *ast.Source, at ast.Node, p string, o connect.Opt
 	}
 	scan := &logical.Scan{
 		Path: p, Options: found.Options, Size: found.Size, Figures: found.Figures, Schema: found.Schema,
+		Follow: s.Follow && !isTable,
 	}
 	name := path.Base(connect.FileName(p))
 	sc := &scope{source: name, other: found.OtherDelimiter()}
@@ -234,17 +242,14 @@ func (a *Analyzer) bindFiles(s *ast.Source, at ast.Node, p string, o connect.Opt
 	if found.HasUnsampledKey != nil {
 		a.unsampledKeys = append(a.unsampledKeys, found.HasUnsampledKey)
 	}
-	if s.Follow {
-		t.flow.kind, t.flow.path, t.flow.file = unbounded, p, file
-		if st := a.useStream(); !slices.Contains(st.Paths, p) {
-			st.Paths = append(st.Paths, p)
-			if s.FromEnd {
-				st.NewOnly = append(st.NewOnly, p)
-			}
-		}
-		if found.Size == 0 {
-			t.node = &logical.Empty{Out: scan.Columns()}
-		}
+	if scan.Follow {
+		a.followStream(t, s, p, file)
+	}
+	if registry.Lookup(p).Files {
+		a.bindSourceKey(t, s.Options, key)
+	}
+	if isTable {
+		a.followTable(t, s, p)
 	}
 	return t
 }
@@ -300,6 +305,9 @@ func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 		}
 		if strings.HasSuffix(path, ViewEnding) {
 			return a.bindView(s.Name, path)
+		}
+		if strings.HasSuffix(path, MaterializedViewEnding) {
+			return a.bindMaterializedView(s, s.Name, path)
 		}
 		return a.bindFiles(s, s.Name, path, connect.Options{})
 	}

@@ -27,6 +27,9 @@ func (a *Analyzer) bindStatement(body ast.Body) Statement {
 	case *ast.Let:
 		return a.bindDefinition(b, false)
 	case *ast.CreateView:
+		if b.Materialized {
+			return a.bindCreateMaterializedView(b)
+		}
 		return a.bindCreateView(b)
 	case *ast.Explain:
 		return a.bindExplain(b)
@@ -92,7 +95,9 @@ func (a *Analyzer) noteWrittenFiles(body ast.Body, meaning Statement) {
 			a.written[registry.Identity(t.Path)] = true
 		}
 	}
-	if v, ok := meaning.(*CreateView); ok {
+	if v, ok := body.(*ast.CreateView); ok && v.Materialized {
+		a.written[v.Name.Text+MaterializedViewEnding] = true
+	} else if v, ok := meaning.(*CreateView); ok {
 		a.written[v.Path] = true
 	} else if v, ok := body.(*ast.CreateView); ok && a.defers {
 		a.written[v.Name.Text+ViewEnding] = true
@@ -149,12 +154,15 @@ func Targets(plan *logical.Sink) []logical.Target {
 }
 
 // bindQuery binds a top-level pipeline and adds its sink.
-func (a *Analyzer) bindQuery(p *ast.Pipeline) *logical.Sink {
+func (a *Analyzer) bindQuery(p *ast.Pipeline) *logical.Sink { return a.bindQueryInto(p, nil) }
+
+// bindQueryInto is like bindQuery for a query that maintains the given view, which may be nil.
+func (a *Analyzer) bindQueryInto(p *ast.Pipeline, view *View) *logical.Sink {
+	before := len(a.diags.List)
 	t := a.bindPipeline(p)
 	if t == nil || t.scope.poison {
 		return nil
 	}
-	a.countRows(t, true)
 	for _, scan := range t.scope.all {
 		scan.All = true
 	}
@@ -162,18 +170,17 @@ func (a *Analyzer) bindQuery(p *ast.Pipeline) *logical.Sink {
 	if a.Postgres {
 		a.showOIDsAsNames(t)
 	}
-	sink := &logical.Sink{Input: a.separateLateRows(t.node), Target: t.target, Shared: a.sharedInReadOrder()}
-	for _, sh := range sink.Shared {
-		sh.Input = a.separateLateRows(sh.Input)
-	}
-	if a.stream != nil {
-		a.stream.Kept, a.stream.Keeps = t.flow.kind == updating, a.stateCount > 0
-	}
+	sink := &logical.Sink{Input: t.node, Target: t.target, Shared: a.sharedInReadOrder()}
 	sink.Cols, sink.Names = t.scope.columns()
 	a.Typed.noteTypes(sink)
 	if twice := fileWrittenTwice(sink); twice != "" {
 		a.errorf(p, "use a different name for one of the outputs", "the query writes '%s' twice", twice)
 		return nil
+	}
+	if a.stream != nil {
+		if a.stream.View = view; len(a.diags.List) > before || a.defers || !a.planStream(p, sink) {
+			return nil
+		}
 	}
 	return sink
 }
@@ -264,7 +271,7 @@ func (a *Analyzer) bindExplain(b *ast.Explain) Statement {
 	if e.Plan = a.bindQuery(b.Value); e.Plan == nil {
 		return nil
 	}
-	if a.stream != nil && b.Analyze {
+	if e.Stream = a.stream; a.stream != nil && b.Analyze {
 		a.errorf(b, "remove ANALYZE or FOLLOW", "EXPLAIN ANALYZE cannot run on an unbounded stream")
 		return nil
 	}

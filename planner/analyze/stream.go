@@ -1,152 +1,138 @@
 package analyze
 
 import (
-	"fmt"
-	"math"
+	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/bmatcuk/doublestar/v4"
 
 	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/planner/incremental"
 	"github.com/rainsql/rainsql/planner/logical"
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// A continuous query runs indefinitely as a series of epochs. Each epoch is bound and planned as a
-// bounded query over the rows that have arrived since the previous one.
+// A query with FOLLOW is bound like a bounded query. The binder only marks the followed sources and
+// records the event time. Package incremental decides how each operator runs.
 
-// Epoch holds the inputs that vary between epochs: time, watermark and state locations. Use the
-// zero value for a statement that is only being checked.
-type Epoch struct {
-	Time      time.Time // value of proc_time() for this epoch's rows
-	Watermark int64     // µs since the Unix epoch, or NoWatermark before any rows
-	First     bool      // no output has been written yet
-	Last      bool      // final epoch, which closes all windows
-	Counts    bool      // collect row counts
-	Given     int64     // number of rows returned by earlier epochs, for LIMIT
-	Rows      bool      // the state was written by an older version; see logical.Resume
-	// Place returns the path of the file that holds the named state between epochs, and whether the
-	// previous epoch wrote that file.
-	Place func(name string) (path string, there bool)
-}
-
-// NoWatermark is the initial watermark, which precedes all timestamps.
-const NoWatermark = math.MinInt64
-
-// A Stream describes what a continuous query needs in addition to its plan.
+// A Stream describes a continuous query.
 type Stream struct {
-	Paths   []string // followed paths, without duplicates
+	Plan *incremental.Plan
+	*incremental.Description
+
+	Paths   []string // followed streams, without duplicates
 	NewOnly []string // subset of Paths whose existing rows are skipped
-	Clocks  []Clock  // event-time clocks and row counters
-	Kept    bool     // each epoch yields the full result, not just new rows
-	Closes  bool     // groups are emitted only when their windows close
-	Keeps   bool     // the query keeps state between epochs
-	Anew    bool     // replace the sink's contents when the query starts
-	Limit   int64    // maximum total rows to return; negative if unlimited
-	Groups  []Groups // state of each aggregate
-	// Step is the smallest interval between the ends of processing-time windows, in microseconds.
-	// It is 0 if there are no such windows.
-	Step    int64
-	Notices []string // messages about the assumptions that planning made
+	Tables  []string // followed tables and materialized views
+	Restart bool     // the query discards its checkpoint and replaces its target when it starts
 	Appends []string // files that are appended to without an explicit mode
+	View    *View    // the materialized view that the query maintains, or nil
+
+	sinks map[string]boundSink // by path
 }
 
-// A Clock tracks the progress of event time in a source, or only counts its rows.
-type Clock struct {
-	Path       string // path of the source
-	Notes      string // name of the clock's state, as passed to Epoch.Place
-	Event      bool   // the rows have an event time
-	Used       bool   // counts the rows that have passed the filters
-	Superseded bool   // a later EVENT TIME tracks the same rows
-	// weight of each row in the rows-read total: 1, 0 if already counted, or -1 if counted again
-	// later
-	Read int
-
-	Delay time.Duration // allowed lateness
-	Idle  time.Duration // how long an idle file holds back the watermark
-	Ahead time.Duration // how far ahead of the system clock an event time may be and still advance the watermark
+// A boundSink is a target of a continuous query that is checked again once the kind of its rows is
+// known.
+type boundSink struct {
+	at     *ast.Sink
+	output Output
 }
 
-// Groups describes the state that an aggregate keeps between epochs. It is used to check whether an
-// edited query can resume from that state.
-type Groups struct {
-	Name  string // name of the state, as passed to Epoch.Place
-	What  string // grouping keys and aggregate functions
-	Types string // types of the keys, functions and arguments
-	// Window is the definition of the window in the grouping keys. It is empty if there is no
-	// window or if an older version wrote the state.
-	Window string `json:",omitempty"`
+// flowKind describes how the rows of a relation depend on the followed sources.
+type flowKind uint8
+
+const (
+	bounded     flowKind = iota // the relation reads no followed source
+	sourceRows                  // each row comes from one row of a followed source, and can have an event time
+	derivedRows                 // rows are aggregated, or combined from several followed sources
+)
+
+// A streamFlow holds what the binder must know about a relation in a continuous query.
+type streamFlow struct {
+	kind  flowKind
+	time  string         // name of the column given in EVENT TIME
+	event int            // ID of the event time column, or 0
+	path  string         // source path; empty once sources are combined
+	file  logical.Column // _file, kept across TRANSFORM for per-file clocks
 }
 
-// windowsClosedUntil returns the time up to which windows are closed when the clock shows the given
-// time.
-func (e Epoch) windowsClosedUntil(now int64) int64 {
-	if e.Last {
-		return math.MaxInt64
+// withColumns returns a copy of f with its column IDs mapped by the given function.
+func (f streamFlow) withColumns(to func(id int) int) streamFlow {
+	if f.event != 0 {
+		f.event = to(f.event)
 	}
-	return now
+	if f.file.ID != 0 {
+		f.file.ID = to(f.file.ID)
+	}
+	return f
 }
 
-// SetEpoch sets the epoch for which the next statement is bound.
-func (a *Analyzer) SetEpoch(e Epoch) { a.epoch = e }
+// joinedWith returns the flow of a join.
+func (f streamFlow) joinedWith(other streamFlow) streamFlow {
+	switch {
+	case other.kind == bounded:
+		return f
+	case f.kind == bounded:
+		return other
+	}
+	return streamFlow{kind: derivedRows}
+}
+
+// grouped returns the flow after an aggregate or DISTINCT.
+func (f streamFlow) grouped() streamFlow {
+	if f.kind == bounded {
+		return f
+	}
+	return streamFlow{kind: derivedRows}
+}
+
+// flowOfSetOp returns the flow of a set operation with the output columns out.
+func flowOfSetOp(t, other *boundTable, kind logical.SetKind, out []logical.Column) streamFlow {
+	l, r := t.flow, other.flow
+	both := streamFlow{kind: max(l.kind, r.kind)}
+	if kind != logical.UnionAll || both.kind != sourceRows {
+		return both.grouped()
+	}
+	if both.time = l.time; r.time != l.time {
+		both.time += " or " + r.time
+	}
+	left, right := t.scope.visible(), other.scope.visible()
+	for i, c := range out {
+		if l.event != 0 && left[i].col.ID == l.event && right[i].col.ID == r.event {
+			both.event = c.ID
+		}
+	}
+	return both
+}
+
+// requireBounded reports an error and returns false if t is a stream.
+func (a *Analyzer) requireBounded(t *boundTable, at ast.Node, what, hint string) bool {
+	if t.flow.kind == bounded || t.scope.poison {
+		return true
+	}
+	a.errorf(at, hint, "%s cannot run on an unbounded stream", what)
+	t.scope = &scope{poison: true}
+	return false
+}
 
 // useStream returns the current statement's Stream, creating it if necessary.
 func (a *Analyzer) useStream() *Stream {
 	if a.stream == nil {
-		a.stream = &Stream{Limit: -1}
+		a.stream = &Stream{sinks: map[string]boundSink{}}
 	}
 	return a.stream
 }
 
-// statePlace allocates a name and location for state of the given kind that persists between
-// epochs. It also reports whether the previous epoch wrote that state.
-func (a *Analyzer) statePlace(kind string) (name string, at logical.Target, there bool) {
-	a.stateCount++
-	name = fmt.Sprint(kind, a.stateCount)
-	at.Path, at.Options.Format = name, "arrow"
-	if a.epoch.Place != nil {
-		at.Path, there = a.epoch.Place(name)
-	}
-	return name, at, there
-}
-
 // isFollowed reports whether target matches one of the paths that the statement follows.
 func (a *Analyzer) isFollowed(target string) bool {
-	for _, path := range a.useStream().Paths {
-		if found, err := doublestar.Match(registry.Identity(path), registry.Identity(target)); found && err == nil ||
-			registry.Identity(path) == registry.Identity(target) {
-			return true
-		}
-	}
-	return false
-}
-
-// countRows adds a node that counts the rows of a stream at this point, if the epoch collects row
-// counts.
-func (a *Analyzer) countRows(t *boundTable, used bool) {
-	if !a.epoch.Counts || t.flow.kind != unbounded || t.flow.counted || t.scope.poison {
-		return
-	}
-	name, notes, _ := a.statePlace("count")
-	n := &logical.Clock{Input: t.node, Notes: notes}
-	c := Clock{Notes: name, Used: used}
-	if used {
-		t.flow.counted, t.flow.counters = true, append(slices.Clone(t.flow.counters), notes.Path)
-	} else {
-		c.Read = 1
-	}
-	if i := slices.IndexFunc(t.node.Columns(), func(c logical.Column) bool {
-		return c.ID == t.flow.event
-	}); used && i >= 0 {
-		n.Time = &t.node.Columns()[i]
-	}
-	t.node = n
 	s := a.useStream()
-	s.Clocks = append(s.Clocks, c)
+	return slices.ContainsFunc(slices.Concat(s.Paths, s.Tables), func(path string) bool {
+		found, err := doublestar.Match(registry.Identity(path), registry.Identity(target))
+		return found && err == nil || registry.Identity(path) == registry.Identity(target)
+	})
 }
 
 func (a *Analyzer) bindDuration(e ast.Expr) time.Duration {
@@ -161,82 +147,61 @@ func (a *Analyzer) bindDuration(e ast.Expr) time.Duration {
 	return d
 }
 
-// A latenessCondition builds an expression that is true if a row with the given event time is late.
-type latenessCondition func(time expr.Expr) expr.Expr
-
-// noteWindowed records that the rows of a stream are assigned to event-time windows.
-func (a *Analyzer) noteWindowed(f streamFlow) {
-	if a.timed == nil {
-		a.timed = map[string]bool{}
+// noteGroups marks an aggregate over t as part of a continuous query, if it is.
+func noteGroups(t *boundTable, agg *logical.Aggregate, window *logical.TimeWindow) {
+	if t.flow.kind != bounded {
+		agg.Stream = logical.NewStreamGroups(agg, window)
 	}
-	for _, c := range append(slices.Clone(f.clocks), f.counters...) {
-		a.timed[c] = true
-	}
+	t.flow = t.flow.grouped()
 }
 
-// defineLateRows adds a lateness condition to each of the clocks. A row is late if all of its
-// clock's conditions hold.
-func (a *Analyzer) defineLateRows(clocks []string, cond latenessCondition) {
-	if a.lateRows == nil {
-		a.lateRows = map[string][]latenessCondition{}
+// planStream completes the statement's Stream for its bound plan. It returns false after an error.
+func (a *Analyzer) planStream(at ast.Node, plan *logical.Sink) bool {
+	s := a.stream
+	var cfg incremental.Config
+	if a.StreamConfig != nil {
+		cfg = a.StreamConfig()
 	}
-	for _, c := range clocks {
-		a.lateRows[c] = append(a.lateRows[c], cond)
+	cfg.View = s.View != nil
+	var err error
+	if s.Plan, err = incremental.New(a.ctx, plan, cfg); err == nil {
+		s.Description, err = s.Plan.Describe(incremental.Options{})
 	}
+	if refusal, ok := errors.AsType[*incremental.Error](err); ok {
+		a.errorf(at, refusal.Hint, "%s", refusal.Msg)
+	} else if err != nil {
+		a.errorf(at, "", "%s", err)
+	}
+	return err == nil &&
+		!slices.ContainsFunc(s.Targets, func(t incremental.Target) bool { return !a.checkStreamTarget(t) })
 }
 
-// separateLateRows updates the Clock nodes in a plan to separate out late rows.
-func (a *Analyzer) separateLateRows(n logical.Node) logical.Node {
-	if len(a.timed) == 0 {
-		return n
+// bindEmitChanges binds EMIT CHANGES, which adds the column _op.
+func (a *Analyzer) bindEmitChanges(t *boundTable, v *ast.EmitChanges) {
+	if t.scope.poison {
+		return
 	}
-	return logical.Transform(n, func(n logical.Node) logical.Node {
-		c, ok := n.(*logical.Clock)
-		if !ok || !a.timed[c.Notes.Path] {
-			return n
-		}
-		out, all := *c, &expr.Logic{}
-		if out.Windowed = true; len(a.lateRows[c.Notes.Path]) == 0 {
-			return &out
-		}
-		for _, cond := range a.lateRows[c.Notes.Path] {
-			all.Args = append(all.Args, cond(c.Time.Ref()))
-		}
-		if out.Late = all; len(all.Args) == 1 {
-			out.Late = all.Args[0]
-		}
-		return &out
-	})
+	if _, err := t.scope.lookup("", opColumn); err == nil {
+		a.errorf(v, "RENAME it first", "EMIT CHANGES adds the column %s, which already exists", opColumn)
+		return
+	}
+	op := a.addChanges(t, nil)
+	t.scope.entries = append([]scopeEntry{{name: opColumn, col: op}}, t.scope.visible()...)
+	t.scope.index = nil
 }
 
-// makeResumable makes an aggregate over a stream keep its state between epochs. If there is a
-// window, each group is emitted when its window closes.
-func (a *Analyzer) makeResumable(agg *logical.Aggregate, w closingWindow) {
-	name, at, there := a.statePlace("state")
-	agg.Resume = &logical.Resume{From: there, Rows: there && a.epoch.Rows, At: at, End: w.end, Until: w.until}
-	s := a.useStream()
-	groups := groupsOf(name, agg)
-	groups.Window = w.text
-	s.Groups = append(s.Groups, groups)
-	s.Closes = s.Closes || w.end != 0
-}
+const opColumn = "_op"
 
-func groupsOf(name string, agg *logical.Aggregate) Groups {
-	var keys, calls, kinds []string
-	for _, a := range agg.Aggs {
-		calls = append(calls, expr.AggString(a.Call))
-		kinds = append(kinds, a.Call.T.String())
-		for _, arg := range a.Call.Args {
-			kinds = append(kinds, arg.Type().String())
-		}
+// addChanges converts the changes of t to rows, and returns the column that holds their operation.
+// The rows of a bounded relation are all insertions. See logical.Changes for key.
+func (a *Analyzer) addChanges(t *boundTable, key []logical.Column) logical.Column {
+	op := a.newColumn(opColumn, types.STRING)
+	if t.flow.kind == bounded {
+		t.node = extendNode(t.node, []logical.Item{{Column: op, Expr: expr.Constant(logical.InsertOp)}})
+		return op
 	}
-	for _, k := range agg.Keys {
-		keys = append(keys, expr.String(k.Expr))
-		kinds = append(kinds, k.Type.String())
-	}
-	what := strings.Join(calls, ", ")
-	if len(keys) > 0 {
-		what = strings.TrimSpace(what + " BY " + strings.Join(keys, ", "))
-	}
-	return Groups{Name: name, What: what, Types: strings.Join(kinds, ", ")}
+	cols, _ := t.scope.columns()
+	t.node = &logical.Changes{Input: t.node, Op: op, Cols: distinctColumns(cols), Key: key}
+	t.flow, t.sorted = t.flow.grouped(), false
+	return op
 }

@@ -4,10 +4,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/apache/arrow-go/v18/arrow"
-
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -15,14 +14,6 @@ import (
 // Windows over a stream are computed like windows over bounded input, but they also close. An
 // event-time window closes when the watermark passes its end, and a processing-time window closes
 // when the system clock does.
-
-// A closingWindow is the window that determines when the groups of a stream are final.
-type closingWindow struct {
-	end    int    // column ID of window_end
-	until  int64  // windows that end by this time, in µs, are closed
-	window []int  // see streamFlow.window
-	text   string // the window call in normalized form
-}
 
 // isArrivalTime reports whether e is a call of proc_time.
 func isArrivalTime(e ast.Expr) bool {
@@ -33,21 +24,12 @@ func isArrivalTime(e ast.Expr) bool {
 // bindWindowTime binds the time argument of an event-time window function.
 func (b *exprBinder) bindWindowTime(c *ast.Call, name string) expr.Expr {
 	a, f, at := b.a, b.table.flow, c.Args[0]
-	switch {
-	case isArrivalTime(at) && f.kind != unbounded:
+	if isArrivalTime(at) && f.kind == bounded {
 		a.errorf(at, "use a timestamp column instead", "%s(proc_time(), …) requires a stream", name)
 		return nil
-	case f.kind == windowed:
-		a.reportUnsupported(c, name+"() over the results of another window")
-		return nil
-	case f.kind == unbounded && name == "session":
-		a.reportUnsupported(c, "session() over a stream")
-		return nil
-	case isArrivalTime(at):
-		return timestampLiteral(a.epoch.Time.UnixMicro())
 	}
 	ts := b.bind(at)
-	if ts == nil || f.kind != unbounded {
+	if ts == nil || f.kind != sourceRows || name == "session" || isArrivalTime(at) {
 		return ts
 	}
 	if f.event == 0 && ts.Type().IsTemporal() {
@@ -78,66 +60,57 @@ func shortDuration(us int64) string {
 	return text
 }
 
-func timestampLiteral(us int64) expr.Expr { return expr.Constant(arrow.Timestamp(us)) }
-
-// setWindowClose records when the windows of a stream close, and filters out rows whose windows are
-// already closed.
-func (a *Analyzer) setWindowClose(
+// noteTimeWindow records the window of an aggregate over a stream, so that its groups can close.
+func (a *Analyzer) noteTimeWindow(
 	t *boundTable, g *aggregateContext, c *ast.Call, name string, d [2]int64, start, end logical.Column,
 	math *windowMath,
 ) bool {
-	if t.flow.kind != unbounded {
+	byArrival := isArrivalTime(c.Args[0])
+	if t.flow.kind != sourceRows && !byArrival {
 		return true
 	}
-	g.closes = &closingWindow{
-		end: end.ID, until: a.epoch.windowsClosedUntil(a.epoch.Watermark), window: []int{start.ID, end.ID},
+	w := &logical.TimeWindow{
+		Start: start.ID, End: end.ID, SharedStart: name == "cumulate", Text: name + "(" + t.flow.time,
 	}
-	of := t.flow.time
-	if isArrivalTime(c.Args[0]) {
-		of = "proc_time()"
+	if g.closes = w; byArrival {
+		w.Text = name + "(proc_time()"
 	}
-	g.closes.text = name + "(" + of
 	for _, us := range d[:len(c.Args)-1] {
-		g.closes.text += ", " + shortDuration(us)
+		w.Text += ", " + shortDuration(us)
 	}
-	g.closes.text += ")"
-	step := d[0]
-	if name == "cumulate" {
-		g.closes.window = []int{end.ID} // cumulative windows share their start
-	}
-	if name != "tumble" {
-		step = d[1]
-	}
-	if math.onCalendar {
-		step = 15 * 60 * 1_000_000 // all time zone offsets are multiples of 15 minutes
-	}
-	if isArrivalTime(c.Args[0]) {
-		g.closes.until = a.epoch.windowsClosedUntil(a.epoch.Time.UnixMicro())
-		if s := a.useStream(); s.Step == 0 || step < s.Step {
-			s.Step = step
+	w.Text += ")"
+	switch {
+	case byArrival && math.onCalendar:
+		w.Step = 15 * 60 * 1_000_000 // all time zone offsets are multiples of 15 minutes
+	case byArrival && name == "tumble":
+		w.Step = d[0]
+	case byArrival:
+		w.Step = d[1]
+	default:
+		last := d[0] // a row's last window starts at a multiple of this
+		if name == "hop" {
+			last = d[1]
 		}
-		return true
-	}
-	a.noteWindowed(t.flow)
-	if a.epoch.Watermark == NoWatermark {
-		return true
-	}
-	t.node = &logical.Filter{Input: t.node, Cond: expr.MustCall(">", end.Ref(), timestampLiteral(a.epoch.Watermark))}
-	last := d[0] // a row's last window starts at a multiple of this
-	if name == "hop" {
-		last = d[1]
-	}
-	a.defineLateRows(t.flow.clocks, func(time expr.Expr) expr.Expr {
-		ends := expr.MustCall("+", floorToMultiple(expr.MustCall("epoch_us",
-			math.windowedTime(mustCast(time, types.TIMESTAMP))), last), expr.Constant(d[0]))
+		at := math.windowedTime(&expr.Column{ID: logical.EventTimeID, Name: t.flow.time, T: types.TIMESTAMP})
+		w.LastEnd = expr.MustCall("+", floorToMultiple(expr.MustCall("epoch_us", at), last), expr.Constant(d[0]))
 		if math.onCalendar {
-			ends = expr.MustCall("epoch_us", math.timeFromMicros(ends))
+			w.LastEnd = expr.MustCall("epoch_us", math.timeFromMicros(w.LastEnd))
 		}
-		return &expr.Logic{
-			Args: []expr.Expr{
-				not(expr.MustCall("is_null", time)), expr.MustCall("<=", ends, expr.Constant(a.epoch.Watermark)),
-			},
-		}
-	})
+	}
 	return true
+}
+
+// checkEmit checks the EMIT clause of an aggregate over a stream. window is nil if the aggregate
+// has no window that can close.
+func (a *Analyzer) checkEmit(t *boundTable, emit *ast.Emit, window *logical.TimeWindow) {
+	switch {
+	case emit == nil || t.flow.kind == bounded:
+	case !strings.EqualFold(emit.On, "CLOSE"):
+		a.report(errkind.Unsupported, emit, "", "only EMIT ON CLOSE is supported")
+	case window == nil:
+		a.errorf(emit, "group by tumble(), hop() or cumulate(), or remove EMIT to get an updating result",
+			"EMIT ON CLOSE requires a window")
+	default:
+		window.MustClose = true
+	}
 }

@@ -36,9 +36,11 @@ func (b *exprBinder) bindSubquery(p *ast.Pipeline, what string) (boundSubquery, 
 		b.a.errorf(p, "remove INTO", "a subquery that ends with INTO returns no rows to read")
 		return boundSubquery{}, false
 	}
-	if t.scope.poison ||
-		!b.a.requireBounded(t, p, what, "write the stream to a file, and read that file in the subquery") {
+	if t.scope.poison {
 		return boundSubquery{}, false
+	}
+	if t.flow.kind != bounded {
+		b.a.streamQueries++
 	}
 	if b.group != nil {
 		for _, c := range f.used {
@@ -94,7 +96,9 @@ func (a *Analyzer) attachSubquery(at ast.Node, t *boundTable, in boundSubquery, 
 	if len(in.used) > 0 && !a.correlate(at, t, j, in.used) {
 		return false
 	}
-	t.node = j
+	if t.node = j; in.table.flow.kind != bounded {
+		t.flow = streamFlow{kind: derivedRows}
+	}
 	return true
 }
 

@@ -89,6 +89,8 @@ func (a *Analyzer) existingSpelling(n *ast.Name, extension string) string {
 func (a *Analyzer) bindControl(b *ast.Control) Statement {
 	isDrop := b.Action == "DROP"
 	switch {
+	case b.Materialized && isDrop && !b.Drain:
+		return a.bindDropMaterializedView(b)
 	case b.IfExists && (!isDrop || b.Object == "JOB"):
 		a.reportUnsupported(b, b.Action+" "+b.Object+" IF EXISTS")
 	case b.Cascade && b.Object != "TABLE" && b.Object != "VIEW":
@@ -134,6 +136,8 @@ func (a *Analyzer) bindDropStored(b *ast.Control) Statement {
 	file, found, ok := a.tableOfName(n)
 	switch isView := strings.HasSuffix(file, ViewEnding); {
 	case !ok:
+	case strings.HasSuffix(file, MaterializedViewEnding):
+		a.errorf(n, "write DROP MATERIALIZED VIEW "+n.Text, "%q is a materialized view", n.Text)
 	case b.Object == "VIEW" && !isView:
 		a.reportUnknownName(n, "view")
 	case !found:

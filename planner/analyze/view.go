@@ -38,7 +38,8 @@ func (a *Analyzer) bindCreateView(v *ast.CreateView) Statement {
 	t := a.bindPipeline(v.Value)
 	a.viewDepth--
 	*a.env, a.params = env, params
-	if len(a.diags.List) > before || !a.requireBounded(t, v.Value, "a view", "use LET instead of a view") {
+	if len(a.diags.List) > before ||
+		!a.requireBounded(t, v.Value, "a view", "use CREATE MATERIALIZED VIEW, or a temporary view") {
 		return nil
 	}
 	start, end := v.Value.Extent()

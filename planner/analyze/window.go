@@ -88,9 +88,6 @@ func (b *exprBinder) bindOver(c *ast.Call) expr.Expr {
 	if !ok || !good {
 		return nil
 	}
-	if !b.checkWindowOfStream(c, w.partition) {
-		return nil
-	}
 	if item.Agg == nil && !shape.framed {
 		w.frame, w.limits = logical.Frame{}, [2]expr.Expr{}
 	}

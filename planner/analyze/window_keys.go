@@ -121,3 +121,74 @@ func (a *Analyzer) addSessions(t *boundTable, g *selectGroups) bool {
 func (g *selectGroups) isWindow(e ast.Expr) bool {
 	return g.window != nil && isEventWindow(e) && format.Expr(e) == g.window.text
 }
+
+// withWindowsWrittenOut rewrites a SELECT that groups by an event-time window, so that the window
+// call appears in GROUP BY and nowhere else. It returns any other verb unchanged.
+func (a *Analyzer) withWindowsWrittenOut(t *boundTable, v ast.Verb) ast.Verb {
+	s, ok := v.(*ast.Select)
+	if !ok || s.GroupBy == nil || s.GroupBy.All && hasStar(s.Items) {
+		return v
+	}
+	if s.GroupBy.All {
+		s = a.withAllKeys(t.scope, s)
+	}
+	if s = withKeysWrittenOut(t.scope, s); !hasEventWindow(s) {
+		return v
+	}
+	return withWindowStarts(s)
+}
+
+// withAllKeys expands GROUP BY ALL to all items that contain no aggregate.
+func (a *Analyzer) withAllKeys(rows *scope, s *ast.Select) *ast.Select {
+	out, by := *s, &ast.GroupBy{Span: s.GroupBy.Span}
+	windows := slices.ContainsFunc(s.Items, func(it *ast.Item) bool { return isEventWindow(it.Expr) })
+	for _, it := range s.Items {
+		if r, ok := it.Expr.(*ast.Ref); ok && windows && isWindowBound(r.Name.Text) && !rows.hasColumn(r.Name.Text) {
+			continue // the window already provides this key
+		}
+		if len(a.aggregatesOf(&ast.Select{Items: []*ast.Item{it}})) == 0 {
+			by.Keys = append(by.Keys, &ast.GroupingKey{Span: it.Span, Expr: it.Expr})
+		}
+	}
+	out.GroupBy = by
+	return &out
+}
+
+// withKeysWrittenOut replaces each GROUP BY key that is a position, or the alias of an event-time
+// window, with the expression of that item.
+func withKeysWrittenOut(rows *scope, s *ast.Select) *ast.Select {
+	if s.GroupBy == nil {
+		return s
+	}
+	out, by := *s, *s.GroupBy
+	by.Keys = slices.Clone(by.Keys)
+	for i, k := range by.Keys {
+		key := *k
+		switch e := k.Expr.(type) {
+		case *ast.NumberLit:
+			if it := itemAtPosition(s.Items, e); it != nil {
+				key.Expr = it.Expr
+			}
+		case *ast.Ref:
+			if it := keyOfItems(rows, k, s.Items); isEventWindow(it.Expr) {
+				key.Expr = it.Expr
+			}
+		}
+		by.Keys[i] = &key
+	}
+	out.GroupBy = &by
+	return &out
+}
+
+// keyOfItems converts a GROUP BY key to an item for BY. A name that is not an input column may
+// refer to the alias of a select list item.
+func keyOfItems(rows *scope, k *ast.GroupingKey, items []*ast.Item) *ast.Item {
+	if r, ok := k.Expr.(*ast.Ref); ok && !rows.hasColumn(r.Name.Text) {
+		for _, it := range items {
+			if it.Alias != nil && strings.EqualFold(r.Name.Text, it.Alias.Text) {
+				return &ast.Item{Span: k.Span, Expr: it.Expr, Alias: it.Alias}
+			}
+		}
+	}
+	return &ast.Item{Span: k.Span, Expr: k.Expr}
+}

@@ -27,14 +27,15 @@ func Build(plan *logical.Sink, cfg Config) (*Graph, error) {
 // BuildContext is like Build, but stops and returns the context's cause if ctx is done.
 func BuildContext(ctx context.Context, plan *logical.Sink, cfg Config) (*Graph, error) {
 	b := &builder{
-		ctx: ctx, cfg: cfg, graph: &Graph{}, plan: plan, shared: map[int]*stageOutput{}, sizes: logical.NewSizes(plan),
+		ctx: ctx, cfg: cfg, graph: &Graph{State: plan.State}, plan: plan, shared: map[int]*stageOutput{},
+		sizes: logical.NewSizes(plan),
 	}
 	b.sharedInputs = make(map[int]logical.Node, len(plan.Shared))
 	for _, sh := range plan.Shared {
 		b.sharedInputs[sh.ID] = sh.Input
 	}
 	s := b.buildWithPosition(plan.Input)
-	if plan.Target == nil {
+	if plan.Target == nil && !plan.Discard {
 		s = b.gatherInOneTask(s)
 		b.graph.Schema = plan.Schema()
 		s.addOperator(&Result{Columns: b.positions(s, plan.Cols)})

@@ -9,9 +9,6 @@ import (
 )
 
 func (b *builder) buildAggregate(n *logical.Aggregate) *stageOutput {
-	if n.Resume != nil {
-		return b.buildResumedAggregate(n)
-	}
 	if n.ValuesFirst {
 		return b.aggregateDistinctValues(n)
 	}

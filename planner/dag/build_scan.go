@@ -12,7 +12,7 @@ func (b *builder) buildScan(n *logical.Scan) *stageOutput {
 	s := &stageOutput{stage: b.newStage(tasks), cols: n.Columns(), inFile: tasks > 1}
 	spec := &Scan{
 		Path: n.Path, Options: n.Options, Stored: n.Schema, Columns: []connect.Column{},
-		Names: namesOf(s.cols), All: n.All,
+		Names: namesOf(s.cols), All: n.All, Kept: n.Kept,
 	}
 	for _, c := range n.Out {
 		spec.Columns = append(spec.Columns, c.From)

@@ -11,6 +11,10 @@ import (
 
 // buildFinalSink adds the sink that ends the query.
 func (b *builder) buildFinalSink(s *stageOutput, plan *logical.Sink) {
+	if plan.Discard {
+		s.addOperator(&Discard{})
+		return
+	}
 	how, many := b.chooseSharing(s, plan.Target, plan.Input)
 	if !many {
 		s = b.gatherInOneTask(s)

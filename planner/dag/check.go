@@ -126,7 +126,7 @@ func (c *graphChecker) checkStage(i int, st *Stage) error {
 	last := len(st.Ops) - 1
 	ends := false
 	switch st.Ops[last].Spec.(type) {
-	case *Sink, *Result:
+	case *Sink, *Result, *Discard:
 		ends = true
 	}
 	if ends != (len(st.Outputs) == 0) {
@@ -160,7 +160,7 @@ func (c *graphChecker) checkEdge(i int, st *Stage, e Edge, available []types.Typ
 		if tasks != 1 {
 			return fmt.Errorf("invalid exchange: %s to %d tasks", e.Kind, tasks)
 		}
-	case Hash, Broadcast, Rebalance:
+	case Hash, KeyGroup, Broadcast, Rebalance:
 	default:
 		return fmt.Errorf("unknown exchange %q", e.Kind)
 	}
@@ -170,7 +170,8 @@ func (c *graphChecker) checkEdge(i int, st *Stage, e Edge, available []types.Typ
 	if err := checkSortKeys(e.Sort, available); err != nil {
 		return err
 	}
-	if e.Kind == Merge && len(e.Sort) == 0 || e.Kind == Hash && len(e.Keys) == 0 && len(available) > 0 {
+	if e.Kind == Merge && len(e.Sort) == 0 || e.Kind == KeyGroup && len(e.Keys) == 0 || e.Kind == Hash &&
+		len(e.Keys) == 0 && len(available) > 0 {
 		return fmt.Errorf("%s exchange has no keys", e.Kind)
 	}
 	c.edges[e.ID] = edgeEnd{to: e.To, kind: e.Kind, tasks: st.Tasks}

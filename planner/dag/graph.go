@@ -18,6 +18,7 @@ type Graph struct {
 	Stages []*Stage     `json:"stages"`
 	Schema types.Schema `json:"schema"`           // result schema; nil if all rows go to sinks
 	Inputs []Input      `json:"inputs,omitempty"` // files to scan; empty if the executor resolves paths itself
+	State  *StateFiles  `json:"state,omitempty"`  // nil unless the graph has Stateful operators
 }
 
 // A Stage is a tree of operators that runs as Tasks parallel tasks.
@@ -56,6 +57,7 @@ type Kind string
 const (
 	Forward   Kind = "forward"         // from task i to task i
 	Hash      Kind = "hash"            // partitioned by the hash of the key columns
+	KeyGroup  Kind = "key group"       // like Hash, but each task gets whole key groups of a state
 	Broadcast Kind = "broadcast"       // every row to every task
 	Gather    Kind = "gather"          // all rows to one task, in any order
 	BySplit   Kind = "gather by split" // all rows to one task, in split order
@@ -68,7 +70,7 @@ type Edge struct {
 	ID   int       `json:"id"` // unique within the graph; referenced by a Receive
 	To   int       `json:"to"` // ID of the consuming stage
 	Kind Kind      `json:"kind"`
-	Keys []int     `json:"keys,omitempty"` // key columns of a Hash exchange
+	Keys []int     `json:"keys,omitempty"` // key columns of a Hash or KeyGroup exchange
 	Sort []SortKey `json:"sort,omitempty"` // sort keys of a Merge exchange
 	// Spool makes a Forward exchange buffer the rows that the consumer has not read yet, spilling
 	// to disk if necessary, so that the producer never blocks.

@@ -1,12 +1,16 @@
 package dag
 
-// Targets returns the paths that the graph writes, in stage order.
+// Targets returns the paths that the graph writes, in stage order. The prefix of its state files
+// comes last.
 func (g *Graph) Targets() []string {
 	var list []string
 	for _, st := range g.Stages {
 		if s, ok := st.lastOperator().(*Sink); ok {
 			list = append(list, s.Path)
 		}
+	}
+	if g.State != nil {
+		list = append(list, g.State.Prefix)
 	}
 	return list
 }

@@ -18,6 +18,7 @@ var operatorTypes = []operatorType{
 	{"nexmark", 0, (*Nexmark)(nil)},
 	{"listing", 0, (*Listing)(nil)},
 	{"values", 0, (*Values)(nil)},
+	{"view", 0, (*ViewScan)(nil)},
 	{"receive", 0, (*Receive)(nil)},
 	{"filter", 1, (*Filter)(nil)},
 	{"project", 1, (*Project)(nil)},
@@ -34,6 +35,9 @@ var operatorTypes = []operatorType{
 	{"assert", 1, (*Assert)(nil)},
 	{"exec", 1, (*Exec)(nil)},
 	{"window", 1, (*Window)(nil)},
+	{"number", 1, (*Number)(nil)},
+	{"stateful", oneOrMore, (*Stateful)(nil)},
+	{"discard", 1, (*Discard)(nil)},
 	{"sink", 1, (*Sink)(nil)},
 	{"result", 1, (*Result)(nil)},
 }
@@ -86,6 +90,16 @@ func (b *builder) buildOperator(n logical.Node) *stageOutput {
 		return b.buildTee(n)
 	case *logical.Clock:
 		return b.buildClock(n)
+	case *logical.Stateful:
+		return b.buildStateful(n)
+	case *logical.Feed:
+		return b.buildLeaf(&Values{Types: typesOf(n.Out)}, n.Out) // buildBody removes it
+	case *logical.AggregatePhase:
+		return b.buildAggregatePhase(n)
+	case *logical.Number:
+		return b.buildNumber(n)
+	case *logical.ViewScan:
+		return b.buildViewScan(n)
 	case *logical.Join:
 		return b.dropPosition(b.buildJoin(n))
 	case *logical.Window:

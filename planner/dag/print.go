@@ -39,7 +39,7 @@ func (e Edge) Describe() string { return e.describe(nil) }
 func (e Edge) describe(names []string) string {
 	s := "=> " + string(e.Kind)
 	switch e.Kind {
-	case Hash:
+	case Hash, KeyGroup:
 		s += " on " + positions(e.Keys, names)
 	case Merge:
 		s += " by " + sortText(e.Sort, names)

@@ -17,7 +17,7 @@ func (g *Graph) IsRepeatable() bool {
 	for _, st := range g.Stages {
 		for _, o := range st.Ops {
 			switch s := o.Spec.(type) {
-			case *Exec:
+			case *Exec, *Stateful:
 				return false
 			case *Scan:
 				in := g.Input(s.Path)

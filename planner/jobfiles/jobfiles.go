@@ -5,6 +5,7 @@ package jobfiles
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/alecthomas/participle/v2/lexer"
@@ -13,11 +14,12 @@ import (
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/parser/lex"
+	"github.com/rainsql/rainsql/planner/analyze"
 )
 
 // Files lists the paths that a job uses.
 type Files struct {
-	Follows  []string // followed paths, which may be globs
+	Follows  []string // paths that are followed as streams, which may be globs
 	Writes   []string // targets of INTO, TEE INTO and LATE INTO; directories end in "/"
 	Replaces []string // subset of Writes that every epoch rewrites (updating results)
 
@@ -39,6 +41,9 @@ func InText(text string, params map[string]string) Files {
 			r.lets[strings.ToLower(b.Name.Text)] = b.Value
 		case *ast.Pipeline:
 			r.pipeline(b)
+		case *ast.CreateView:
+			r.pipeline(b.Value)
+			r.files.Writes = append(r.files.Writes, b.Name.Text+analyze.MaterializedViewEnding)
 		}
 	}
 	return r.files
@@ -72,7 +77,8 @@ type fileCollector struct {
 // maxLetDepth limits the length of a chain of LETs that refer to each other.
 const maxLetDepth = 200
 
-// A rowFlow describes how the rows of a pipeline arrive. It mirrors streamFlow in package analyze.
+// A rowFlow describes how the rows of a pipeline arrive. It approximates what package incremental
+// derives from the plan.
 type rowFlow struct {
 	follows bool
 	kept    bool     // each epoch yields the full result
@@ -102,7 +108,10 @@ func (r *fileCollector) source(s *ast.Source) rowFlow {
 	case s.Path != nil:
 		if path := r.path(s.Path); s.Follow && path != "" {
 			of.follows = true
-			r.files.Follows = append(r.files.Follows, path)
+			if of.kept = r.followsTable(path, s.Options); !of.kept {
+				r.files.Follows = append(r.files.Follows, path)
+			}
+			of.kept = of.kept || r.option(s.Options, "key") != nil
 		}
 	case s.Sub != nil:
 		of = r.pipeline(s.Sub)
@@ -132,11 +141,19 @@ func (r *fileCollector) verb(v ast.Verb, now rowFlow) rowFlow {
 	case *ast.Into:
 		r.addSink(v.Sink, now.kept)
 	case *ast.Join:
-		r.source(v.Source)
+		other, kind := r.source(v.Source), strings.ToUpper(v.Kind)
+		onlyGrows := !v.Asof && (kind == "" || kind == "INNER" || kind == "CROSS" || kind == "SEMI")
+		now.kept = now.kept || other.kept || other.follows && !onlyGrows ||
+			now.follows && (kind == "RIGHT" || kind == "FULL")
+		now.follows = now.follows || other.follows
+	case *ast.EmitChanges:
+		now.kept = false
+	case *ast.Sort:
+		now.kept = now.kept || now.follows && len(now.windows) == 0
 	case *ast.SetOp:
 		for _, in := range v.Inputs {
 			other := r.pipeline(in)
-			now.follows = now.follows || other.follows
+			now.follows, now.kept = now.follows || other.follows, now.kept || other.kept
 		}
 	case *ast.Aggregate:
 		return now.afterAggregate(append(slices.Clone(v.Keys), v.Alone...))
@@ -145,7 +162,7 @@ func (r *fileCollector) verb(v ast.Verb, now rowFlow) rowFlow {
 			now.kept = true
 		}
 	case *ast.Distinct:
-		if now.follows && len(now.windows) == 0 {
+		if now.follows && len(v.On) == 0 && len(now.windows) == 0 {
 			now.kept = true
 		}
 	case *ast.Select:
@@ -244,26 +261,44 @@ func (r *fileCollector) addSink(s *ast.Sink, kept bool) {
 		return
 	}
 	r.files.Writes = append(r.files.Writes, path)
-	if kept && !r.hasAppendMode(s.Options) {
+	if kept && !strings.EqualFold(r.optionText(s.Options, "mode"), "append") || r.option(s.Options, "key") != nil {
 		r.files.Replaces = append(r.files.Replaces, path)
 	}
 }
 
-func (r *fileCollector) hasAppendMode(o *ast.Options) bool {
-	return o != nil && slices.ContainsFunc(o.List, func(o *ast.Option) bool {
-		if o.Name == nil || !strings.EqualFold(o.Name.Text, "mode") {
-			return false
+// followsTable reports whether a source with FOLLOW yields the changes of a table.
+func (r *fileCollector) followsTable(path string, o *ast.Options) bool {
+	if r.option(o, "snapshot") != nil {
+		return strings.EqualFold(r.optionText(o, "snapshot"), "true")
+	}
+	return analyze.IsTableFormat(path, strings.ToLower(r.optionText(o, "format")))
+}
+
+// option returns the value of the named option, or nil.
+func (r *fileCollector) option(o *ast.Options, name string) ast.Expr {
+	if o == nil {
+		return nil
+	}
+	for _, opt := range o.List {
+		if opt.Name != nil && strings.EqualFold(opt.Name.Text, name) {
+			return opt.Value
 		}
-		switch v := o.Value.(type) {
-		case *ast.StringLit:
-			return strings.EqualFold(v.Value, "append")
-		case *ast.Ref:
-			return strings.EqualFold(v.Name.Text, "append")
-		case *ast.Param:
-			return strings.EqualFold(r.params[v.Name], "append")
-		}
-		return false
-	})
+	}
+	return nil
+}
+
+func (r *fileCollector) optionText(o *ast.Options, name string) string {
+	switch v := r.option(o, name).(type) {
+	case *ast.StringLit:
+		return v.Value
+	case *ast.BoolLit:
+		return strconv.FormatBool(v.Value)
+	case *ast.Ref:
+		return v.Name.Text
+	case *ast.Param:
+		return r.params[v.Name]
+	}
+	return ""
 }
 
 func (r *fileCollector) path(t *ast.Text) string {

@@ -18,14 +18,14 @@ type AggItem struct {
 //
 // Partial allows the aggregate to be computed in two phases, before and after an exchange.
 // ValuesFirst means that the rows are first grouped by the arguments of the DISTINCT aggregates.
-// Resume is set for an aggregate over a stream.
+// Stream is set for an aggregate over a stream.
 type Aggregate struct {
 	Input       Node
 	Keys        []Item
 	Aggs        []AggItem
 	Partial     bool
 	ValuesFirst bool
-	Resume      *Resume
+	Stream      *StreamGroups
 }
 
 // Columns implements Node.
@@ -45,7 +45,7 @@ func (n *Aggregate) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
 
 func (n *Aggregate) mapExprs(f func(expr.Expr) expr.Expr) Node {
 	c := *n
-	c.Keys = mapItems(n.Keys, f)
+	c.Keys, c.Stream = mapItems(n.Keys, f), n.Stream.mapExprs(f)
 	c.Aggs = make([]AggItem, len(n.Aggs))
 	for i, a := range n.Aggs {
 		c.Aggs[i] = AggItem{Column: a.Column, Call: a.Call.Rewrite(f)}
@@ -71,7 +71,7 @@ func (n *Aggregate) describe() string {
 	if len(n.Keys) > 0 {
 		s += " by " + itemList(n.Keys)
 	}
-	return s + n.Resume.describe()
+	return s
 }
 
 // HasMergeableStates reports whether the aggregate can be computed in phases, by building partial

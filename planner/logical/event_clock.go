@@ -3,16 +3,13 @@ package logical
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 )
-
-// A continuous query is replanned for each epoch, as a bounded query over the rows that have
-// arrived since the previous epoch. This file defines the additional nodes and fields that it
-// needs.
 
 // Clock records the progress of a stream's event time and separates out late rows.
 type Clock struct {
@@ -30,6 +27,20 @@ type Clock struct {
 	// Most is the latest event time that can advance the clock, in microseconds since the Unix
 	// epoch. Later times are assumed to come from a faulty clock.
 	Most int64
+
+	// Settings holds the EVENT TIME clause. It is nil if the node only counts rows.
+	Settings *EventTime
+}
+
+// EventTime holds the settings of an EVENT TIME clause.
+type EventTime struct {
+	Path  string        // path of the source; "" if its files are not tracked separately
+	Delay time.Duration // allowed lateness
+	Idle  time.Duration // how long an idle file holds back the watermark
+	Ahead time.Duration // how far in the future an event time may be and still advance the watermark
+	// Notice is shown to the user if windows close by this clock. It is set if the query does not
+	// have the clause, so that the event time was inferred from a window.
+	Notice string
 }
 
 // ClockSchema returns the schema of the statistics that a Clock records for each file:
@@ -122,28 +133,6 @@ func (n *Clock) describe() string {
 		s += fmt.Sprintf(" into '%s' (%s)", n.Into.Path, n.Into.Options.Format)
 	}
 	return s
-}
-
-// Resume describes the state that an aggregate over a stream keeps between epochs.
-type Resume struct {
-	From bool   // state from the previous epoch exists
-	Rows bool   // the state is from an older version, which stored raw rows for aggregates without mergeable states
-	At   Target // location of the previous and the next state
-	// End is the ID of the key that holds the end of each group's window. Until is a time in
-	// microseconds since the Unix epoch. Groups whose windows end by that time are emitted and then
-	// discarded. If End is 0, every epoch emits and keeps all groups.
-	End   int
-	Until int64
-}
-
-func (r *Resume) describe() string {
-	switch {
-	case r == nil:
-		return ""
-	case r.End == 0:
-		return ", updating"
-	}
-	return ", each window once it has closed"
 }
 
 // Reads implements PassThrough.

@@ -51,6 +51,7 @@ const (
 	defaultSelectivity    = 0.4
 	rowsPerGroup          = 10
 	elementsPerList       = 4
+	viewRowBytes          = 24
 	unknownRows           = 1_000_000
 	twinFilterSelectivity = 0.5
 )
@@ -63,6 +64,8 @@ func (s *Sizes) estimateRows(n Node) float64 {
 		return math.Max(0, math.Ceil((float64(n.To)-float64(n.From))/float64(n.Step)))
 	case *Listing:
 		return float64(len(n.Cells))
+	case *ViewScan:
+		return float64(n.Bytes) / viewRowBytes
 	case *Nexmark:
 		return float64(n.Table.Rows())
 	case *Values:

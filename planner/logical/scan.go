@@ -20,6 +20,8 @@ type Scan struct {
 	Schema  types.Schema       // the stored columns
 	Out     []ScanColumn
 	Filter  expr.Expr
+	Follow  bool // the source is a stream, of which each epoch reads the new rows
+	Kept    bool // the file holds the query's own state, so its rows do not count as input
 	All     bool // the query selects all columns, even those not seen in planning
 }
 
@@ -59,6 +61,9 @@ func (n *Scan) describe() string {
 		cols[i] = c.From.Describe(c.Name, n.Schema)
 	}
 	s := fmt.Sprintf("scan '%s' (%s) [%s]", n.Path, n.Options.Format, strings.Join(cols, ", "))
+	if n.Follow {
+		s = "follow" + strings.TrimPrefix(s, "scan")
+	}
 	if n.Filter != nil {
 		s += " where " + expr.String(n.Filter)
 	}

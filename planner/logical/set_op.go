@@ -19,6 +19,7 @@ type SetOp struct {
 	Parts []Node
 	Cols  [][]Column
 	Out   []Column
+	Asof  bool // the union merges the inputs of an ASOF JOIN
 }
 
 // Columns implements Node.

@@ -28,6 +28,9 @@ type Sink struct {
 	Names  []string
 	Shared []*Shared
 	Beside []*Sink
+
+	State   *StateFiles // nil unless the plan has Stateful nodes
+	Discard bool        // the rows are dropped, because the plan only updates state
 }
 
 // Schema returns the schema of the rows that the sink receives.
@@ -43,6 +46,9 @@ func (n *Sink) Inputs() []Node { return []Node{n.Input} }
 func (n *Sink) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
 
 func (n *Sink) describe() string {
+	if n.Discard {
+		return "discard"
+	}
 	if n.Target == nil {
 		return "result [" + strings.Join(n.Names, ", ") + "]"
 	}

@@ -15,6 +15,7 @@ type Window struct {
 	Partition []Column
 	Order     []SortKey // order within a partition; ties keep their input order
 	Items     []WindowItem
+	Asof      bool // the window finds the matches of an ASOF JOIN
 }
 
 // A WindowItem is a window function and its output column. The function is either Agg or Fn applied

@@ -14,7 +14,7 @@ func commonExpressions(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	next := 0 // highest column ID in use; 0 until computed
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		agg, ok := n.(*logical.Aggregate)
-		if !ok || len(agg.Aggs) < 2 || agg.Resume != nil {
+		if !ok || len(agg.Aggs) < 2 || agg.Stream != nil {
 			return n
 		}
 		var items []logical.Item

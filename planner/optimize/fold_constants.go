@@ -66,7 +66,7 @@ func (w writtenTables) hasWriter(n logical.Node) bool {
 		case *logical.Filter, *logical.Project, *logical.Extend, *logical.Distinct, *logical.Sort, *logical.TopK,
 			*logical.Limit, *logical.SetOp, *logical.Join, *logical.Window, *logical.Unnest, *logical.Exec:
 		case *logical.Aggregate:
-			found = found || n.Resume != nil
+			found = found || n.Stream != nil
 		case *logical.SharedScan:
 			found = found || w.shared[n.ID]
 		default: // nodes such as TEE and ASSERT; sources have no side effects

@@ -31,7 +31,7 @@ const maxBranches = 4
 // canUseBranches reports whether agg has a DISTINCT aggregate and can be computed by merging the
 // states of separate branches. At least one branch must see every group.
 func canUseBranches(agg *logical.Aggregate) bool {
-	if agg.Resume != nil || !agg.WithoutDistinct().HasMergeableStates() {
+	if agg.Stream != nil || !agg.WithoutDistinct().HasMergeableStates() {
 		return false
 	}
 	if slices.ContainsFunc(agg.Keys, func(k logical.Item) bool { return expr.Volatile(k.Expr) }) {

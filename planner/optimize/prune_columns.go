@@ -102,21 +102,22 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 		return &out
 	case *logical.Nexmark:
 		out := &logical.Nexmark{Table: n.Table}
-		for i, c := range n.Out {
-			if needed[c.ID] {
-				out.Out, out.Chosen = append(out.Out, c), append(out.Chosen, n.Chosen[i])
-			}
-		}
+		out.Out, out.Chosen = chosenColumns(n.Out, n.Chosen, needed)
 		return out
 	case *logical.Listing:
 		out := *n
-		out.Out, out.Chosen = nil, nil
-		for i, c := range n.Out {
-			if needed[c.ID] {
-				out.Out, out.Chosen = append(out.Out, c), append(out.Chosen, n.Chosen[i])
-			}
-		}
+		out.Out, out.Chosen = chosenColumns(n.Out, n.Chosen, needed)
 		return &out
+	case *logical.ViewScan:
+		out := *n
+		out.Out, out.Chosen = chosenColumns(n.Out, n.Chosen, needed)
+		return &out
+	case *logical.Number:
+		return withInput(n, p.prune(n.Input, needed))
+	case *logical.Changes:
+		below := columnSet{}
+		below.addColumns(n.Cols) // every column affects which changes cancel out
+		return withInput(n, p.prune(n.Input, below))
 	case *logical.Empty:
 		return &logical.Empty{Out: needed.filter(n.Out)}
 	case *logical.Project:
@@ -166,6 +167,16 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 		inputs = append(inputs, p.prune(in, all))
 	}
 	return n.With(inputs)
+}
+
+// chosenColumns returns the needed columns of a source, and their positions in its schema.
+func chosenColumns(cols []logical.Column, positions []int, needed columnSet) (out []logical.Column, chosen []int) {
+	for i, c := range cols {
+		if needed[c.ID] {
+			out, chosen = append(out, c), append(chosen, positions[i])
+		}
+	}
+	return out, chosen
 }
 
 func withInput(n, input logical.Node) logical.Node { return n.With([]logical.Node{input}) }

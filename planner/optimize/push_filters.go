@@ -192,7 +192,7 @@ func readsAny(e expr.Expr, ids map[int]bool) bool {
 // pushes nothing below a streaming aggregate, whose state must include all groups because the job
 // may resume with a different filter.
 func pushAggregate(n *logical.Aggregate, conds []expr.Expr) logical.Node {
-	if len(n.Keys) == 0 || n.Resume != nil {
+	if len(n.Keys) == 0 || n.Stream != nil {
 		return &logical.Filter{Input: n, Cond: conjunction(conds)}
 	}
 	by := map[int]expr.Expr{}

@@ -1,0 +1,140 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/rainsql/rainsql/engine/stream"
+	"github.com/rainsql/rainsql/engine/tails"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/backoff"
+	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/logical"
+	"github.com/rainsql/rainsql/sdfs"
+)
+
+var _ analyze.ViewCatalog = (*catalog)(nil)
+
+// IsJob implements analyze.ViewCatalog.
+func (cat *catalog) IsJob() bool { return cat.session.job != nil }
+
+// MaterializedView implements analyze.ViewCatalog. All references in a statement see the same
+// version of the view.
+func (cat *catalog) MaterializedView(ctx context.Context, path string) (*logical.ViewScan, types.Schema, error) {
+	view := cat.read.Views[path]
+	if view == nil {
+		var err error
+		if view, err = stream.OpenView(ctx, cat.opener, path); err != nil {
+			return nil, nil, cat.recordFault(err)
+		}
+		if cat.read.Views == nil {
+			cat.read.Views = map[string]*stream.View{}
+		}
+		cat.read.Views[path] = view
+		cat.noteTable(path, view.CheckpointPath())
+	}
+	return &view.Scan, view.Columns, nil
+}
+
+// failingJobs is implemented by Jobs that know why a job is failing.
+type failingJobs interface {
+	// LastError returns the most recent error of a job, or "" if it has not failed.
+	LastError(ctx context.Context, name string) (string, error)
+}
+
+// createMaterializedView creates the job of a view, and waits until the view can be read.
+func (s *Session) createMaterializedView(ctx context.Context, cat *catalog, m *analyze.CreateJob, h Handler) error {
+	params, err := paramsToStore(m.Text, s.params)
+	if err != nil {
+		return err
+	}
+	if err := cat.jobs.Create(ctx, m.Name, m.Text, params, s.settings); err != nil {
+		return err
+	}
+	limited, _, cancel := s.withTimeLimit(ctx)
+	defer cancel()
+	if err := cat.waitForView(limited, m); err != nil {
+		// The statement has failed, so it must not leave a job behind.
+		cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+		defer cancel()
+		return errors.Join(err, cat.removeView(cleanup, m.Name, m.Stream.View.Path))
+	}
+	for _, n := range m.Stream.Notices {
+		h.Notice(n)
+	}
+	h.Notice("materialized view " + m.Name + " is created; the job of the same name keeps it up to date")
+	return nil
+}
+
+// waitForView blocks until the first epoch of a view's job has committed or failed.
+func (cat *catalog) waitForView(ctx context.Context, m *analyze.CreateJob) error {
+	for try := 0; ; try++ {
+		if found, err := cat.opener.Store.List(ctx, m.Stream.View.Path); err != nil || len(found) > 0 {
+			return err
+		}
+		if jobs, ok := cat.jobs.(failingJobs); ok {
+			if reason, err := jobs.LastError(ctx, m.Name); err != nil {
+				return err
+			} else if reason != "" {
+				return fmt.Errorf("materialized view %s could not be computed: %s", m.Name, reason)
+			}
+		}
+		if err := tails.Sleep(ctx, backoff.Exponential(try, 5*time.Millisecond, 200*time.Millisecond)); err != nil {
+			return err
+		}
+	}
+}
+
+// removeView drops the job of a view and removes its file.
+func (cat *catalog) removeView(ctx context.Context, name, path string) error {
+	dir, err := cat.jobs.Folder(ctx, name)
+	if err == nil && dir != "" {
+		err = cat.jobs.Control(ctx, "DROP", name)
+	}
+	if err != nil {
+		return err
+	}
+	store, err := cat.opener.Store.Open(ctx)
+	if err != nil {
+		return err
+	}
+	if err = store.Remove(ctx, path); errors.Is(err, sdfs.ErrNotFound) {
+		return nil
+	}
+	return err
+}
+
+func (s *Session) dropMaterializedView(
+	ctx context.Context, cat *catalog, m *analyze.DropMaterializedView, h Handler,
+) error {
+	if err := cat.checkMayAdminister(); err != nil {
+		return err
+	}
+	found, err := cat.opener.Store.List(ctx, m.Path)
+	switch {
+	case err != nil:
+		return err
+	case len(found) == 0 && m.IfExists:
+		h.Notice("materialized view " + m.Name + " does not exist, skipping")
+		return nil
+	case len(found) == 0: // a job of this name need not belong to a view
+		return errkind.NotFound.Errorf("materialized view %q does not exist", m.Name)
+	}
+	if err := cat.removeView(ctx, m.Name, m.Path); err != nil {
+		return err
+	}
+	h.Notice("materialized view " + m.Name + " is dropped")
+	return nil
+}
+
+// checkNotViewJob returns an error if the named job maintains a materialized view.
+func (cat *catalog) checkNotViewJob(ctx context.Context, name string) error {
+	found, err := cat.opener.Store.List(ctx, name+analyze.MaterializedViewEnding)
+	if err == nil && len(found) > 0 {
+		return fmt.Errorf("job %s maintains a materialized view; use DROP MATERIALIZED VIEW %[1]s", name)
+	}
+	return err
+}

@@ -1,0 +1,70 @@
+package places
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
+)
+
+// A TableVersion identifies the contents of the files that a path refers to.
+type TableVersion struct {
+	// Stamp differs between any two versions. It is empty if the storage has no cheap way to tell.
+	Stamp string
+	// Recent is set if a local file was modified so recently that another change could leave its
+	// modification time as it is.
+	Recent bool
+}
+
+// IsSame reports whether the files are known to be unchanged since an earlier version.
+func (v TableVersion) IsSame(earlier TableVersion) bool {
+	return v.Stamp != "" && v.Stamp == earlier.Stamp && !earlier.Recent
+}
+
+// modTimeResolution is the coarsest resolution of modification times among common file systems.
+const modTimeResolution = 2 * time.Second
+
+// HasTableVersions reports whether TableVersion can detect changes at path.
+func HasTableVersions(path string) bool {
+	d := registry.Lookup(path)
+	return d == registry.Store || d == registry.Disk && !IsPipeOrTerminal(Local{}, path)
+}
+
+// TableVersion returns the current version of the files at path, which may be a glob. It does not
+// open them.
+func (s *Store) TableVersion(ctx context.Context, path string) (v TableVersion, err error) {
+	if !HasTableVersions(path) {
+		return v, nil
+	}
+	var stamp strings.Builder
+	stamp.WriteString("files:")
+	if registry.Lookup(path) == registry.Store {
+		files, err := s.List(ctx, path)
+		for _, f := range files {
+			fmt.Fprintf(&stamp, " %d.%d", f.ID, f.Version)
+		}
+		return TableVersion{Stamp: stamp.String()}, err
+	}
+	names := []string{path}
+	if connect.HasPattern(path) && !(Local{}).Exists(path) {
+		if names, err = (Local{}).Glob(path); err != nil {
+			return v, err
+		}
+	}
+	for _, name := range names {
+		local, err := connect.LocalPath(name)
+		if err != nil {
+			return v, err
+		}
+		if info, err := os.Stat(local); err == nil { // reading the table reports a missing file
+			fmt.Fprintf(&stamp, " %q %d %d", name, info.Size(), info.ModTime().UnixNano())
+			v.Recent = v.Recent || time.Since(info.ModTime()).Abs() < modTimeResolution
+		}
+	}
+	v.Stamp = stamp.String()
+	return v, nil
+}

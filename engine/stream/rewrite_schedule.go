@@ -1,0 +1,27 @@
+package stream
+
+import "time"
+
+// A rewriteSchedule limits how often a large updating result is written as a whole. Writing it
+// takes time in proportion to its size, whereas the epochs in between only update its state.
+type rewriteSchedule struct {
+	stale bool      // the result has changed since it was last written
+	due   time.Time // earliest time for the next rewrite
+}
+
+const (
+	// cheapRewrite is the duration up to which an epoch that rewrites the result delays nothing.
+	cheapRewrite = 100 * time.Millisecond
+	// rewritePause is the factor by which the pause after a rewrite exceeds its duration.
+	rewritePause    = 2
+	maxRewritePause = time.Minute
+)
+
+func (r *rewriteSchedule) allows(now time.Time) bool { return !now.Before(r.due) }
+
+// record records an epoch that ran from began until now.
+func (r *rewriteSchedule) record(rewrote bool, began, now time.Time) {
+	if r.stale = !rewrote; rewrote && now.Sub(began) > cheapRewrite {
+		r.due = now.Add(min(rewritePause*now.Sub(began), maxRewritePause))
+	}
+}

@@ -1,0 +1,265 @@
+package stream
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/bits"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rainsql/rainsql/exec/state"
+)
+
+// The runs of a query (see package state) are in the directory runsDir. The name of a run is
+// EPOCH-KIND-RANDOM.run, where EPOCH is the number of the first epoch that commits after the run
+// was started.
+//
+// The state after an epoch consists of the runs that its frontier lists and the epoch's own runs,
+// which commit with the frontier. A merged run counts only once a frontier lists it. Any other run
+// whose EPOCH has committed can never be listed again, and is garbage. This holds even if a second
+// driver is running, because that driver starts from the same frontier or a later one.
+const (
+	runsDir = "runs/"
+
+	epochRun  = "e" // written by an epoch
+	mergedRun = "m"
+)
+
+// A run is a file of a query's state. Its name is relative to runsDir.
+type run struct {
+	Name string
+	Size int64
+}
+
+func runPrefix(epoch int64, kind string) string { return fmt.Sprintf("%012d-%s-", epoch, kind) }
+
+// parseRunName returns the epoch and the kind in a run's name.
+func parseRunName(name string) (epoch int64, kind string, ok bool) {
+	parts := strings.SplitN(name, "-", 3)
+	epoch, err := strconv.ParseInt(parts[0], 10, 64)
+	if err != nil || len(parts) < 3 || !strings.HasSuffix(name, state.RunExtension) {
+		return 0, "", false
+	}
+	return epoch, parts[1], true
+}
+
+// runsOfEpoch returns the runs among files that an epoch wrote.
+func runsOfEpoch(files map[string]int64, epoch int64) (runs []run) {
+	prefix := runPrefix(epoch, epochRun)
+	for name, size := range files {
+		if strings.HasPrefix(name, prefix) {
+			runs = append(runs, run{name, size})
+		}
+	}
+	slices.SortFunc(runs, func(a, b run) int { return cmp.Compare(a.Name, b.Name) })
+	return runs
+}
+
+func runPaths(dir string, runs []run) []string {
+	paths := make([]string, len(runs))
+	for i, r := range runs {
+		paths[i] = dir + runsDir + r.Name
+	}
+	return paths
+}
+
+func totalSize(runs []run) (bytes int64) {
+	for _, r := range runs {
+		bytes += r.Size
+	}
+	return bytes
+}
+
+// A runSet tracks the runs of a running query, merges them in the background and removes the
+// garbage. Only the query's goroutine calls its methods.
+type runSet struct {
+	store stateStore
+	live  []run
+	// grace is how long garbage is kept for the readers of a materialized view, which may have just
+	// listed it or may still need the changes of its epoch.
+	grace   time.Duration
+	garbage map[string]time.Time // when each run became garbage
+
+	merges []*merge
+	stop   context.CancelFunc // cancels the merges
+	ctx    context.Context
+}
+
+// A merge is a background merge of some of the live runs.
+type merge struct {
+	inputs []run
+	output run // its size is set before done is closed
+	err    error
+	done   chan struct{}
+}
+
+func newRunSet(ctx context.Context, store stateStore, grace time.Duration) *runSet {
+	s := &runSet{store: store, grace: grace, garbage: map[string]time.Time{}}
+	s.ctx, s.stop = context.WithCancel(ctx)
+	return s
+}
+
+const (
+	// mergeWidth is the number of runs of similar size that are merged. Each byte of state is
+	// rewritten about log(size) / log(mergeWidth) times.
+	mergeWidth = 8
+	maxMerges  = 3 // so that small merges need not wait for a large one
+	// maxRuns is the number of runs at which an epoch waits for the merges. Lookups get slower with
+	// each run.
+	maxRuns = 96
+	// minFullMergeBytes is the size from which the state is merged completely whenever it has
+	// doubled. That bounds the space used by entries that cancel out.
+	minFullMergeBytes = 1 << 20
+)
+
+// adoptMerges replaces the inputs of the finished merges with their outputs. It must be called just
+// before an epoch writes its frontier.
+func (s *runSet) adoptMerges(ctx context.Context) error {
+	for i := 0; i < len(s.merges); i++ {
+		m := s.merges[i]
+		select {
+		case <-m.done:
+		default:
+			if len(s.live) < maxRuns {
+				continue
+			}
+			select {
+			case <-m.done:
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			}
+		}
+		if m.err != nil {
+			return fmt.Errorf("cannot merge the query's state: %w", m.err)
+		}
+		s.live = slices.DeleteFunc(slices.Clone(s.live), func(r run) bool { return slices.Contains(m.inputs, r) })
+		if m.output.Size > 0 {
+			s.live = append(s.live, m.output)
+		}
+		s.merges, i = slices.Delete(s.merges, i, i+1), i-1
+	}
+	return nil
+}
+
+// committed adds the runs of an epoch that has committed, and starts any merges that are due.
+// states holds the IDs of the states in use.
+func (s *runSet) committed(epoch int64, states []int, now time.Time) {
+	files := s.store.runFiles()
+	s.live = append(slices.Clip(s.live), runsOfEpoch(files, epoch)...)
+	for _, r := range s.live {
+		delete(files, r.Name)
+	}
+	for _, m := range s.merges {
+		delete(files, m.output.Name)
+	}
+	for name := range files {
+		if number, _, ok := parseRunName(name); ok && number <= epoch && s.garbage[name].IsZero() {
+			s.garbage[name] = now
+		}
+	}
+	for len(s.merges) < maxMerges {
+		inputs := s.nextMerge()
+		if inputs == nil {
+			break
+		}
+		m := &merge{
+			inputs: inputs, output: run{Name: state.NewRunName(runPrefix(epoch+1, mergedRun))},
+			done: make(chan struct{}),
+		}
+		s.merges = append(s.merges, m)
+		dir, files := s.store.prefix(), s.store.mergeFiles()
+		go func() {
+			defer close(m.done)
+			m.output.Size, m.err = state.Merge(s.ctx, files, runPaths(dir, inputs), dir+runsDir+m.output.Name, states)
+		}()
+	}
+}
+
+// nextMerge returns the runs to merge next, or nil.
+func (s *runSet) nextMerge() []run {
+	idle := slices.DeleteFunc(slices.Clone(s.live), func(r run) bool {
+		return slices.ContainsFunc(s.merges, func(m *merge) bool { return slices.Contains(m.inputs, r) })
+	})
+	if len(idle) < 2 {
+		return nil
+	}
+	slices.SortFunc(idle, func(a, b run) int { return cmp.Compare(a.Size, b.Size) })
+	largest := idle[len(idle)-1].Size
+	if len(s.merges) == 0 && largest >= minFullMergeBytes && len(idle) > 2 && totalSize(idle) >= 3*largest {
+		return idle
+	}
+	tier := func(r run) int { return (bits.Len64(uint64(r.Size)>>10) + 2) / 3 } // powers of mergeWidth
+	for from := 0; from < len(idle); {
+		to := from + 1
+		for to < len(idle) && tier(idle[to]) == tier(idle[from]) {
+			to++
+		}
+		if to-from >= mergeWidth {
+			return idle[from:to]
+		}
+		from = to
+	}
+	return nil
+}
+
+// untilRemoval returns the time until removeGarbage has something to do. ok is false if there is no
+// garbage. Waiting for twice the grace period lets one removal cover many epochs.
+func (s *runSet) untilRemoval(now time.Time) (d time.Duration, ok bool) {
+	if len(s.garbage) == 0 {
+		return 0, false
+	}
+	oldest := slices.MinFunc(slices.Collect(maps.Values(s.garbage)), time.Time.Compare)
+	return max(0, oldest.Add(2*s.grace).Sub(now)), true
+}
+
+// removeGarbage removes the runs that have been garbage for the grace period. If there is one, it
+// removes the runs of an epoch all together, so that a reader finds all of them or none.
+func (s *runSet) removeGarbage(ctx context.Context, now time.Time) error {
+	if d, ok := s.untilRemoval(now); !ok || d > 0 {
+		return nil
+	}
+	needed := map[int64]bool{}
+	for name := range s.store.runFiles() {
+		since, isGarbage := s.garbage[name]
+		if epoch, kind, _ := parseRunName(name); kind == epochRun && s.grace > 0 &&
+			(!isGarbage || now.Sub(since) < s.grace) {
+			needed[epoch] = true
+		}
+	}
+	var paths []string
+	for _, name := range slices.Sorted(maps.Keys(s.garbage)) {
+		epoch, kind, _ := parseRunName(name)
+		switch {
+		case now.Sub(s.garbage[name]) < s.grace:
+		case kind == epochRun && needed[epoch]:
+			delete(s.garbage, name) // the next commit finds it again
+		default:
+			delete(s.garbage, name)
+			paths = append(paths, s.store.prefix()+runsDir+name)
+		}
+	}
+	return s.store.remove(ctx, paths)
+}
+
+// close stops the merges.
+func (s *runSet) close() {
+	s.stop()
+	for _, m := range s.merges {
+		<-m.done
+	}
+}
+
+// checkPresent returns an error if a run that a frontier lists is missing.
+func checkPresent(dir string, runs []run, files map[string]int64) (err error) {
+	for _, r := range runs {
+		if size, ok := files[r.Name]; !ok || size != r.Size {
+			err = errors.Join(err, fmt.Errorf("%s is missing or has changed", dir+runsDir+r.Name))
+		}
+	}
+	return err
+}

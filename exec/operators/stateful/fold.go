@@ -1,0 +1,132 @@
+package stateful
+
+import (
+	"bytes"
+	"context"
+
+	"github.com/rainsql/rainsql/exec/state"
+)
+
+// A folding implements dag.Fold.
+type folding struct {
+	*Operator
+	in            *input
+	merge         *feed
+	before, after *feed  // compute the old and the new results
+	closedUntil   []byte // encoding of the latest window end that is closed; nil without windows
+	mergedBytes   int
+
+	// The sorters hold the keys of the current chunk.
+	merged  *sorter // new stored rows
+	updates *sorter // new stored rows minus old ones
+	changes *sorter // new results minus old ones
+}
+
+// maxMergedBytes ends a chunk early if its states are large, as those of list and median can be.
+const maxMergedBytes = 4 << 20
+
+func (o *Operator) fold(ctx context.Context) error {
+	in := o.inputs[0]
+	f := &folding{
+		Operator: o, in: in, updates: o.newSorter(layoutOf(in.spec)),
+		changes: o.newSorter(layout{columns: len(o.spec.Out)}),
+	}
+	if f.merged = f.updates; !f.followsUpdates() {
+		f.merged = o.newSorter(layoutOf(in.spec))
+	}
+	f.merge = o.newFeed(o.spec.Merge, in.spec.Types, f.merged.signed(ctx, 1))
+	f.before = o.newFeed(o.spec.Body, in.spec.Types, f.changes.signed(ctx, -1))
+	f.after = o.newFeed(o.spec.Body, in.spec.Types, f.changes.signed(ctx, 1))
+	sources := o.keysToVisit()
+	if c := o.spec.Closing; c != nil {
+		f.closedUntil = state.AppendInt(nil, c.Until)
+		if c.After < c.Until {
+			sources = append(sources, o.storedKeys(in.stored, state.AppendInt(nil, c.After+1), f.isClosed))
+		}
+	}
+	if err := o.eachKey(ctx, sources, func(key []byte) error { return f.visit(ctx, key) }); err != nil {
+		return err
+	}
+	return f.endChunk(ctx)
+}
+
+// followsUpdates reports whether the output changes exactly when the stored rows do.
+func (f *folding) followsUpdates() bool { return f.spec.Closing == nil && !f.spec.Replay }
+
+// isClosed reports whether the window of a key has closed. The key excludes its key group.
+func (f *folding) isClosed(key []byte) bool {
+	return f.closedUntil != nil && bytes.Compare(key[:min(len(key), len(f.closedUntil))], f.closedUntil) <= 0
+}
+
+// visit passes the stored row of a key and then its input rows to the merge body.
+func (f *folding) visit(ctx context.Context, key []byte) error {
+	for f.in.stored.SeekKey(key); f.in.stored.Next(); {
+		e := f.in.stored.Entry
+		if e.Weight != 1 {
+			return errMissingRow
+		}
+		if err := f.updates.add(ctx, withWeight(e, -1)); err != nil {
+			return err
+		}
+		if err := f.addToMerge(ctx, e.Row()); err != nil {
+			return err
+		}
+	}
+	for f.in.delta.SeekKey(key); f.in.delta.Next(); {
+		if err := f.addToMerge(ctx, f.in.delta.Entry.Row()); err != nil {
+			return err
+		}
+	}
+	if f.merge.total < chunkRows && f.mergedBytes < maxMergedBytes {
+		return nil
+	}
+	return f.endChunk(ctx)
+}
+
+func (f *folding) addToMerge(ctx context.Context, row []byte) error {
+	f.mergedBytes += len(row)
+	return f.merge.add(ctx, row, 1)
+}
+
+func (f *folding) endChunk(ctx context.Context) error {
+	f.mergedBytes = 0
+	err := f.merge.finish(ctx)
+	if err == nil && !f.followsUpdates() {
+		err = f.merged.drain(ctx, func(e state.Entry) error { return f.closeOrReplay(ctx, e) })
+	}
+	if err == nil {
+		err = f.updates.drain(ctx, func(e state.Entry) error { return f.store(ctx, e) })
+	}
+	if err == nil {
+		err = f.before.finish(ctx)
+	}
+	if err == nil {
+		err = f.after.finish(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	return f.changes.drain(ctx, f.out.addEntry(ctx))
+}
+
+// closeOrReplay outputs the result for a merged row if its window has closed or the operator
+// replays. It keeps the row unless the window has closed.
+func (f *folding) closeOrReplay(ctx context.Context, e state.Entry) error {
+	closed := f.isClosed(e.Key()[1:])
+	if closed || f.spec.Closing == nil {
+		if err := f.after.add(ctx, e.Row(), 1); err != nil || closed {
+			return err
+		}
+	}
+	return f.updates.add(ctx, e)
+}
+
+func (f *folding) store(ctx context.Context, e state.Entry) error {
+	switch err := f.in.section.Add(e); {
+	case err != nil || !f.followsUpdates():
+		return err
+	case e.Weight < 0:
+		return f.before.add(ctx, e.Row(), 1)
+	}
+	return f.after.add(ctx, e.Row(), 1)
+}

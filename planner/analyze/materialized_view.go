@@ -1,0 +1,146 @@
+package analyze
+
+import (
+	"context"
+	"path"
+	"strings"
+
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+// A materialized view is a job of the same name that keeps its result in its state. The job writes
+// a small file with the extension MaterializedViewEnding, through which readers find that state.
+
+// MaterializedViewEnding is the file extension of materialized views in the file store.
+const MaterializedViewEnding = ".mview"
+
+// A View is the materialized view that a continuous query maintains.
+type View struct {
+	Path    string
+	Query   string // the text of the view's query
+	Columns types.Schema
+}
+
+// DropMaterializedView is a bound statement that removes a materialized view and its job.
+type DropMaterializedView struct {
+	Name, Path string
+	IfExists   bool
+}
+
+// A ViewCatalog is a Catalog that supports materialized views.
+type ViewCatalog interface {
+	// MaterializedView returns a scan of the current rows of a view, without output columns. The
+	// view's columns are the first columns of the scan's schema.
+	MaterializedView(ctx context.Context, path string) (scan *logical.ViewScan, columns types.Schema, err error)
+	// IsJob reports whether the statement is being run by a job, rather than creating one.
+	IsJob() bool
+}
+
+func (a *Analyzer) bindCreateMaterializedView(v *ast.CreateView) Statement {
+	catalog, ok := a.catalog.(ViewCatalog)
+	isJob := ok && catalog.IsJob()
+	if !isJob {
+		if !a.checkJobsAvailable(v, "materialized views") {
+			return nil
+		}
+		switch file, ok := a.storedTable(v.Name); {
+		case !ok:
+			return nil
+		case file != "" && v.IfNotExists:
+			return &Skipped{Notice: v.Name.Text + " already exists, skipping"}
+		case file != "":
+			a.report(errkind.AlreadyExists, v.Name, "drop it first, or choose another name",
+				"%q already exists as '%s'", v.Name.Text, file)
+			return nil
+		}
+	}
+	view := &View{Path: v.Name.Text + MaterializedViewEnding, Query: a.sourceText(v.Value)}
+	before := len(a.diags.List)
+	plan := a.bindQueryInto(v.Value, view)
+	switch {
+	case plan == nil || len(a.diags.List) > before:
+		return nil
+	case a.stream == nil:
+		a.errorf(v.Value, "add FOLLOW after each source whose changes should update the view, "+
+			"or use CREATE TABLE … AS to store the current result",
+			"a materialized view must follow at least one source")
+		return nil
+	case plan.Target != nil:
+		a.errorf(v.Value, "remove INTO, or use TEE INTO", "a materialized view cannot end with INTO")
+		return nil
+	}
+	view.Columns = plan.Schema()
+	for i, f := range view.Columns {
+		if at, _, ambiguous := view.Columns.Index(f.Name); ambiguous || at != i {
+			a.errorf(v.Value, "use AS to make the names unique", "column %q appears more than once in the view", f.Name)
+			return nil
+		}
+	}
+	if isJob {
+		return &Query{Plan: plan, Stream: a.stream}
+	}
+	text, ok := a.jobText(v)
+	if !ok {
+		return nil
+	}
+	return &CreateJob{Name: v.Name.Text, Text: text, Stream: a.stream}
+}
+
+// bindMaterializedView binds a reference to a materialized view.
+func (a *Analyzer) bindMaterializedView(s *ast.Source, at ast.Node, file string) *boundTable {
+	if a.readsWrittenFiles(file) {
+		a.defers = true
+		return unknownTable()
+	}
+	catalog, ok := a.catalog.(ViewCatalog)
+	if !ok {
+		a.reportUnsupported(at, "a materialized view")
+		return unknownTable()
+	}
+	found, columns, err := catalog.MaterializedView(a.ctx, file)
+	if err != nil {
+		a.reportFileError(at, err)
+		return unknownTable()
+	}
+	scan, name := *found, strings.TrimSuffix(path.Base(file), MaterializedViewEnding)
+	t := &boundTable{node: &scan, scope: &scope{source: name}}
+	for i, f := range columns {
+		col := a.newColumn(f.Name, f.Type)
+		scan.Out, scan.Chosen = append(scan.Out, col), append(scan.Chosen, i)
+		t.scope.entries = append(t.scope.entries, scopeEntry{table: name, name: f.Name, col: col})
+	}
+	if s.Follow {
+		a.followTable(t, s, file)
+	}
+	return t
+}
+
+func (a *Analyzer) bindDropMaterializedView(b *ast.Control) Statement {
+	if !a.checkJobsAvailable(b, "materialized views") {
+		return nil
+	}
+	file, ok := a.storedTable(b.Name)
+	switch a.hasDropped = true; {
+	case !ok:
+		return nil
+	case file == "":
+		file = b.Name.Text + MaterializedViewEnding
+	case !strings.HasSuffix(file, MaterializedViewEnding):
+		a.errorf(b.Name, "use DROP TABLE or DROP VIEW", "%q is not a materialized view", b.Name.Text)
+		return nil
+	}
+	if b.Cascade {
+		a.warn("CASCADE has no effect: views that read " + b.Name.Text + " are not dropped")
+	}
+	return &DropMaterializedView{
+		Name: strings.TrimSuffix(file, MaterializedViewEnding), Path: file, IfExists: b.IfExists,
+	}
+}
+
+func (a *Analyzer) sourceText(n ast.Node) string {
+	start, end := n.Extent()
+	return strings.TrimSpace(a.src[start.Offset:end.Offset])
+}

@@ -1,0 +1,259 @@
+package dag
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+// StateFiles specifies where the Stateful operators of a graph keep their state. They read the
+// files in Runs. Each process writes its changes to a new file whose name starts with Prefix. If
+// EveryEpoch is set, it does so even if nothing has changed.
+type StateFiles = logical.StateFiles
+
+// Closing specifies the windows that close in an epoch.
+type Closing = logical.Closing
+
+// A Rule is the way in which a Stateful operator computes its output.
+type Rule string
+
+const (
+	// Recompute stores its input. For each key that changed, it runs Body over the old rows and
+	// over the new rows, and outputs the difference. If OutputState is set, it stores the output
+	// instead of recomputing the old one, so Body need not be repeatable.
+	Recompute Rule = "recompute"
+	// Fold stores one row per key. Merge combines that row with the key's input rows into at most
+	// one new row, and Body converts a stored row to a result. If Closing is set, the first key is
+	// the end of a window. A result is then output only once, when its window closes.
+	Fold Rule = "fold"
+	// FirstRow stores only keys, and outputs the first row of each new key.
+	FirstRow Rule = "first row"
+	// Hold stores each row until Bound passes its only key. It then outputs the row. If Retract is
+	// set, it instead outputs the row on arrival and deletes it when Bound passes.
+	Hold Rule = "hold"
+	// DeltaJoin stores both inputs. Body is the inner join, and PerLeft and PerRight compute output
+	// that depends on all matches of a row, such as the unmatched rows of an outer join. Each of
+	// them may be absent. Their inputs have two extra INT columns: a tag, which they must join on
+	// instead of the keys, and a weight. Their last output column is a weight too.
+	DeltaJoin Rule = "join"
+	// Update applies changes to a table and outputs their net effect. If the input has no State,
+	// it only computes the net effect.
+	Update Rule = "update"
+	// Snapshot applies changes to a table and outputs the whole table, in order.
+	Snapshot Rule = "snapshot"
+	// Diff receives a whole table and outputs the changes since the previous one.
+	Diff Rule = "diff"
+)
+
+// Stateful is an operator that keeps state between the epochs of a continuous query. It reads all
+// of its input before it produces output. Its columns are Out followed by an INT weight, which is 1
+// for an inserted row and -1 for a deleted one. If it has more than one task, its inputs must be
+// partitioned by a KeyGroup exchange.
+type Stateful struct {
+	Rule   Rule         `json:"rule"`
+	Inputs []StateInput `json:"inputs"`
+	Out    []types.Type `json:"out"`
+	Names  []string     `json:"names"`
+
+	Body     Body `json:"body,omitempty"`
+	Merge    Body `json:"merge,omitempty"`
+	PerLeft  Body `json:"per_left,omitempty"`
+	PerRight Body `json:"per_right,omitempty"`
+
+	OutputState int   `json:"output_state,omitempty"` // ID of the state that holds the output; 0 for none
+	OutputKeys  []int `json:"output_keys,omitempty"`  // positions of the keys in the stored output
+	Total       bool  `json:"total,omitempty"`        // Body produces a row even for empty input
+
+	Closing   *Closing `json:"closing,omitempty"`
+	Bound     *Expr    `json:"bound,omitempty"`
+	Inclusive bool     `json:"inclusive,omitempty"` // Bound passes a key that is equal to it
+	Retract   bool     `json:"retract,omitempty"`
+
+	// ByExistence is set if PerLeft and PerRight depend only on whether the other input has a row
+	// with the same key.
+	ByExistence bool `json:"by_existence,omitempty"`
+	// Replay makes the operator output its whole result as insertions, to rebuild later states.
+	Replay bool `json:"replay,omitempty"`
+}
+
+// A StateInput describes an input of a Stateful operator. The input's columns are Types, followed
+// by a weight if Weighted is set.
+type StateInput struct {
+	State    int          `json:"state,omitempty"` // ID of the state that holds the rows
+	Types    []types.Type `json:"types"`
+	Weighted bool         `json:"weighted,omitempty"`
+	Keys     []int        `json:"keys,omitempty"`
+	NullSafe []bool       `json:"null_safe,omitempty"` // for DeltaJoin, the keys for which NULL equals NULL
+	Order    []SortKey    `json:"order,omitempty"`     // order of the rows of a key
+	// Limit, if positive, indicates that Recompute needs only that many rows of each key and, if
+	// Ties is set, the rows that tie with the last of them. If the input is not weighted, the other
+	// rows are not stored.
+	Limit int64 `json:"limit,omitempty"`
+	Ties  bool  `json:"ties,omitempty"`
+}
+
+// A Body is a chain of bounded operators that a Stateful operator runs on the rows of some keys.
+// Only the first may be a join. An empty Body passes its rows through.
+type Body []Op
+
+func (s *Stateful) check(c *graphChecker, _ []types.Type) ([]types.Type, error) {
+	inputs, wanted := c.inputs, 1
+	if s.Rule == DeltaJoin {
+		wanted = 2
+	}
+	if c.g.State == nil || len(inputs) != wanted || len(s.Inputs) != wanted || len(s.Names) != len(s.Out) {
+		return nil, fmt.Errorf("invalid stateful operator with %d inputs", len(inputs))
+	}
+	for i, in := range s.Inputs {
+		if err := in.check(inputs[i]); err != nil {
+			return nil, err
+		}
+		if c.stage.Tasks > 1 && (len(in.Keys) == 0 || s.Rule == Hold) {
+			return nil, fmt.Errorf("cannot run %s in %d tasks", s.Rule, c.stage.Tasks)
+		}
+	}
+	out := append(slices.Clip(s.Out), types.INT)
+	return out, s.checkRule(c, out)
+}
+
+func (in *StateInput) check(columns []types.Type) error {
+	want := in.Types
+	if in.Weighted {
+		want = append(slices.Clip(want), types.INT)
+	}
+	if in.State < 0 || in.Limit < 0 || len(in.NullSafe) > len(in.Keys) {
+		return errors.New("invalid state input")
+	}
+	return errors.Join(checkSameTypes(want, columns), checkPositions(in.Keys, len(in.Types)),
+		checkSortKeys(in.Order, in.Types))
+}
+
+func (s *Stateful) checkRule(c *graphChecker, weighted []types.Type) error {
+	in := s.Inputs[0]
+	switch s.Rule {
+	case Recompute:
+		if s.OutputState != 0 && len(s.OutputKeys) != len(in.Keys) {
+			return errors.New("the stored output has the wrong keys")
+		}
+		return errors.Join(checkPositions(s.OutputKeys, len(s.Out)), s.Body.check(c, s.Out, in.Types))
+	case Fold:
+		if s.Closing != nil && (len(in.Keys) == 0 || !in.Types[in.Keys[0]].HasClock()) {
+			return errors.New("the first key of a closing aggregate must be a timestamp")
+		}
+		return errors.Join(s.Merge.check(c, in.Types, in.Types), s.Body.check(c, s.Out, in.Types))
+	case DeltaJoin:
+		left := append(slices.Clip(in.Types), types.INT, types.INT)
+		right := append(slices.Clip(s.Inputs[1].Types), types.INT, types.INT)
+		return errors.Join(s.Body.check(c, weighted, left, right), s.PerLeft.check(c, weighted, left, right),
+			s.PerRight.check(c, weighted, right, left))
+	case Hold:
+		if s.Bound == nil || s.Bound.Expr == nil || len(in.Keys) != 1 || !s.Bound.Type().Equal(in.Types[in.Keys[0]]) {
+			return errors.New("hold needs one key and a bound of the same type")
+		}
+		return errors.Join(checkExpr(s.Bound.Expr, nil), checkSameTypes(in.Types, s.Out))
+	case FirstRow, Update, Snapshot, Diff:
+		return checkSameTypes(in.Types, s.Out)
+	}
+	return fmt.Errorf("unknown rule %q", s.Rule)
+}
+
+// check verifies that the body converts inputs to the columns out. The body of a join may be
+// absent.
+func (b Body) check(c *graphChecker, out []types.Type, inputs ...[]types.Type) error {
+	if len(b) == 0 && len(inputs) == 2 {
+		return nil
+	}
+	for _, o := range b {
+		switch o.Spec.(type) {
+		case *Filter, *Project, *Assert, *Aggregate, *Distinct, *Limit, *Window, *Join:
+		default:
+			return fmt.Errorf("cannot run %s in a stateful operator", Name(o.Spec))
+		}
+		columns, err := c.checkOperator(c.stage, o.Spec, inputs)
+		if err != nil {
+			return err
+		}
+		if c.columns += len(columns); c.columns > maxColumns {
+			return fmt.Errorf("operators have more than %d columns in total", maxColumns)
+		}
+		inputs = [][]types.Type{columns}
+	}
+	return checkSameTypes(out, inputs[0])
+}
+
+func (s *Stateful) describe(in inputNames) string {
+	text := "stateful " + string(s.Rule)
+	if keys := s.Inputs[0].Keys; len(keys) > 0 {
+		text += " by " + positions(keys, in.first)
+	}
+	if s.Bound != nil {
+		text += " until " + expr.String(s.Bound.Expr)
+	}
+	return text
+}
+
+func (s *Stateful) columnNames(inputNames) []string { return append(slices.Clip(s.Names), "weight") }
+
+// ViewScan outputs the Chosen columns of the rows in a state. If Weighted is set, Runs hold
+// changes, and the output has an additional last column with their weights.
+type ViewScan struct {
+	Runs     []string     `json:"runs"`
+	State    int          `json:"state"`
+	Schema   types.Schema `json:"schema"`
+	Chosen   []int        `json:"chosen"`
+	Weighted bool         `json:"weighted,omitempty"`
+}
+
+func (s *ViewScan) check(c *graphChecker, _ []types.Type) (out []types.Type, err error) {
+	if c.stage.Tasks != 1 {
+		return nil, fmt.Errorf("cannot scan a materialized view in %d tasks", c.stage.Tasks)
+	}
+	if err := checkPositions(s.Chosen, len(s.Schema)); err != nil {
+		return nil, err
+	}
+	for _, at := range s.Chosen {
+		out = append(out, s.Schema[at].Type)
+	}
+	if s.Weighted {
+		out = append(out, types.INT)
+	}
+	return out, nil
+}
+
+func (s *ViewScan) describe(inputNames) string {
+	return "scan materialized view [" + strings.Join(s.columnNames(inputNames{}), ", ") + "]"
+}
+
+func (s *ViewScan) columnNames(inputNames) (names []string) {
+	for _, at := range s.Chosen {
+		names = append(names, s.Schema[at].Name)
+	}
+	return names
+}
+
+// Number appends two INT columns: Epoch, and the number of each row in its task.
+type Number struct {
+	Epoch int64 `json:"epoch"`
+}
+
+func (s *Number) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
+	return append(slices.Clip(in), types.INT, types.INT), nil
+}
+
+func (s *Number) describe(inputNames) string { return "number rows" }
+
+func (s *Number) columnNames(in inputNames) []string {
+	return append(slices.Clip(in.first), "epoch", "row")
+}
+
+// Discard ends a stage whose only purpose is to update state.
+type Discard struct{}
+
+func (s *Discard) check(*graphChecker, []types.Type) ([]types.Type, error) { return nil, nil }
+
+func (s *Discard) describe(inputNames) string { return "discard" }

@@ -1,0 +1,349 @@
+package incremental
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+func isOrdered(n *logical.Aggregate) bool {
+	return slices.ContainsFunc(n.Aggs, func(a logical.AggItem) bool { return a.Call.Ordered() })
+}
+
+func keyColumns(n *logical.Aggregate) []logical.Column { return n.Columns()[:len(n.Keys):len(n.Keys)] }
+
+func (c *converter) convertAggregate(n *logical.Aggregate, d demand) relation {
+	groups := n.Stream
+	if groups == nil { // the aggregate is part of a correlated subquery, or was added by the optimizer
+		groups = logical.NewStreamGroups(n, nil)
+	}
+	window := groups.Window
+	below := demand{
+		order: isOrdered(n), updating: window == nil, appends: window != nil && (d.appends || window.MustClose),
+	}
+	r := c.repeatable(c.countUsed(c.convert(n.Input, below)), n)
+	if !below.order {
+		r.order = nil
+	}
+	if keys := r.project(n.Keys); !r.stream || keys.isClosedBy(keys.cols) {
+		out := c.perEpoch(r, n)
+		out.timeline, out.origin = timeline{closed: keys.closed, counted: true}, 0
+		return out
+	}
+	s := State{
+		What: groups.What, Types: groups.Types, Importable: !r.updating,
+		Columns: join(n.Aggs, func(a logical.AggItem) string { return expr.AggString(a.Call) }),
+	}
+	switch {
+	case canClose(window, r):
+		s.Window = window.Text
+		return c.closingAggregate(r, n, window, s, d)
+	case window != nil && window.MustClose:
+		c.err = &Error{
+			Msg:  "EMIT ON CLOSE cannot be used here, because the rows in a window can still change",
+			Hint: "remove EMIT to get an updating result",
+		}
+	case window != nil:
+		s.Window = window.Text
+	case len(n.Aggs) == 0 && len(n.Keys) > 0:
+		return c.distinct(r.project(n.Keys), keyColumns(n), d, s)
+	}
+	if !c.epoch.Format1 && canSplitDistinct(n) {
+		r, n = c.splitDistinct(r, n)
+	}
+	return c.aggregate(r, n, s)
+}
+
+// aggregate returns the updating result of n over r. It ignores the input of n.
+func (c *converter) aggregate(r relation, n *logical.Aggregate, s State) relation {
+	switch {
+	case r.weight == nil && r.order == nil:
+		return c.output(c.fold(r, n, s), true)
+	case !slices.ContainsFunc(n.Aggs, func(a logical.AggItem) bool { return !isInvertible(a.Call) }):
+		return c.sumChanges(r, n, s, len(n.Keys) == 0)
+	case n.HasMergeableStates():
+		return c.aggregateInBuckets(r, n, s)
+	}
+	r, n = c.withPlainColumns(r, n)
+	return c.recomputeGroups(r, keyColumns(n), s, func(feed logical.Node) logical.Node { return withInput(n, feed) })
+}
+
+// partial returns a node for the partial phase of n over input.
+func (c *converter) partial(input logical.Node, n *logical.Aggregate) *logical.AggregatePhase {
+	of := *n
+	of.Input, of.Partial, of.ValuesFirst = nil, false, false
+	p := &logical.AggregatePhase{Input: input, Phase: logical.Partial, Of: &of}
+	for _, a := range n.Aggs {
+		for i, t := range a.Call.StateTypes() {
+			p.States = append(p.States, c.newColumn(fmt.Sprintf("%s state %d", a.Name, i+1), t))
+		}
+	}
+	return p
+}
+
+func inPhase(p *logical.AggregatePhase, phase logical.Phase, input logical.Node) *logical.AggregatePhase {
+	return &logical.AggregatePhase{Input: input, Phase: phase, Of: p.Of, States: p.States}
+}
+
+// foldStates returns a node that merges the states in input, which has the columns of p, into the
+// stored states.
+func (c *converter) foldStates(input logical.Node, p *logical.AggregatePhase, s State) *logical.Stateful {
+	cols := p.StateColumns()
+	feed := &logical.Feed{Out: cols}
+	n := &logical.Stateful{
+		Rule:  logical.Fold,
+		From:  []logical.StateInput{{Node: input, State: c.newState(s), Cols: cols, Keys: keyColumns(p.Of)}},
+		Merge: inPhase(p, logical.Combine, feed), Body: inPhase(p, logical.Final, feed), Out: p.Of.Columns(),
+		What: "aggregate " + s.What, Keeps: "one row per group",
+	}
+	if slices.ContainsFunc(p.States, func(col logical.Column) bool { return col.Type.Kind == types.List }) {
+		n.Keeps += ", which holds the group's values"
+	}
+	return n
+}
+
+// fold aggregates an append-only stream.
+func (c *converter) fold(r relation, n *logical.Aggregate, s State) *logical.Stateful {
+	from, imports := c.epoch.Imports[len(c.info.States)]
+	if imports && from.Rows && !n.HasMergeableStates() {
+		r.node, imports = c.withImported(r.node, r.cols, from), false
+	}
+	p := c.partial(r.node, n)
+	if imports {
+		return c.foldStates(c.withImported(p, p.Columns(), from), p, s)
+	}
+	return c.foldStates(p, p, s)
+}
+
+// withImported returns the rows of a format 1 state file followed by those of n.
+func (c *converter) withImported(n logical.Node, cols []logical.Column, from Import) logical.Node {
+	scan := &logical.Scan{Path: from.Path, Options: connect.Options{Format: "arrow"}, Size: -1, Kept: true}
+	for i, col := range c.newColumns(cols) {
+		scan.Schema = append(scan.Schema, types.Field{Name: fmt.Sprint("c", i), Type: col.Type})
+		scan.Out = append(scan.Out, logical.ScanColumn{Column: col, From: connect.Column{Index: i}})
+	}
+	return &logical.SetOp{
+		Kind: logical.UnionAll, Parts: []logical.Node{scan, n},
+		Cols: [][]logical.Column{scan.Columns(), cols}, Out: cols,
+	}
+}
+
+// closingAggregate aggregates an append-only stream by window, and outputs each group once.
+func (c *converter) closingAggregate(
+	r relation, n *logical.Aggregate, w *logical.TimeWindow, s State, d demand,
+) relation {
+	at := slices.IndexFunc(n.Keys, func(k logical.Item) bool { return k.ID == w.End })
+	closing := c.closeWindows(&r, w, n.Keys[at].Expr)
+	node := c.fold(r, n, s)
+	keys := keyColumns(n)
+	keys = slices.Concat(keys[at:at+1], keys[:at], keys[at+1:])
+	node.From[0].Keys, node.Closing = keys, closing
+	node.Keeps += ", until its window closes"
+	out := c.output(node, false)
+	if out.closed = []int{w.End}; !w.SharedStart {
+		out.closed = append(out.closed, w.Start)
+	}
+	for _, k := range keys {
+		out.order = append(out.order, logical.SortKey{Column: k})
+	}
+	return sortedPerEpoch(out, d.order)
+}
+
+// isInvertible reports whether the state of a call consists of exact sums, so that a deletion can
+// subtract from it. Subtracting from a floating-point sum would leave rounding errors behind.
+func isInvertible(call *expr.AggCall) bool {
+	switch call.Fn {
+	case "count", "count_if":
+		return !call.Distinct
+	case "sum", "avg":
+		t := call.Args[0].Type()
+		return !call.Distinct && (t.IsInt() || t.Kind == types.Decimal)
+	}
+	return false
+}
+
+// sumChanges aggregates a changing stream with invertible calls. If total is set, the only group
+// exists even without rows.
+func (c *converter) sumChanges(r relation, n *logical.Aggregate, s State, total bool) relation {
+	counted, results := logical.Aggregate{Keys: n.Keys}, passed(keyColumns(n))
+	count := func(filter expr.Expr, args ...expr.Expr) logical.Column {
+		col := c.newColumn("count", types.INT)
+		counted.Aggs = append(counted.Aggs, logical.AggItem{
+			Column: col, Call: expr.MustAggregate("count", filter, args...),
+		})
+		return col
+	}
+	count(nil) // the first state is the number of rows in the group
+	for _, a := range n.Aggs {
+		inner := logical.AggItem{Column: c.newColumn(a.Name, a.Type), Call: a.Call}
+		counted.Aggs = append(counted.Aggs, inner)
+		var value expr.Expr = inner.Ref()
+		if a.Call.Fn == "sum" { // a sum is NULL again once all of its values are deleted
+			hasValues := expr.MustCall(">", count(a.Call.Filter, a.Call.Args...).Ref(), integer(0))
+			value = expr.MustBuild(expr.NewCase([]expr.When{{If: hasValues, Then: value}}, nil))
+		}
+		results = append(results, logical.Item{Column: a.Column, Expr: value})
+	}
+	p := c.partial(&logical.Empty{Out: r.cols}, &counted)
+
+	// Aggregate insertions and deletions separately, and negate the states of the deletions.
+	signed := counted
+	signed.Keys = append(slices.Clip(n.Keys), passed([]logical.Column{*r.weight})...)
+	bySign := c.partial(r.node, &signed)
+	items := passed(keyColumns(n))
+	for i, state := range bySign.States {
+		value := expr.MustBuild(expr.NewCase([]expr.When{{If: isInsertion(*r.weight), Then: state.Ref()}},
+			expr.MustCall("-", state.Ref())))
+		items = append(items, logical.Item{Column: p.States[i], Expr: value})
+	}
+	var states logical.Node = &logical.Project{Input: bySign, Items: items}
+	if cols := p.Columns(); total {
+		states = &logical.SetOp{
+			Kind: logical.UnionAll, Parts: []logical.Node{p, states}, Cols: [][]logical.Column{cols, cols}, Out: cols,
+		}
+	}
+	s.Derived, s.Importable = true, false
+	node := c.foldStates(states, p, s)
+	if !total {
+		node.Merge = &logical.Filter{Input: node.Merge, Cond: expr.MustCall("<>", p.States[0].Ref(), integer(0))}
+	}
+	node.Body, node.Out = &logical.Project{Input: node.Body, Items: results}, n.Columns()
+	return c.output(node, true)
+}
+
+// withPlainColumns computes the keys and arguments of n as columns of r, and drops the other
+// columns. The state then holds only what n needs, and no expression is evaluated twice.
+func (c *converter) withPlainColumns(r relation, n *logical.Aggregate) (relation, *logical.Aggregate) {
+	items := slices.Clone(n.Keys)
+	out := &logical.Aggregate{Keys: passed(keyColumns(n))}
+	for _, a := range n.Aggs {
+		guard := a.Call.Filter
+		call := a.Call.Rewrite(func(e expr.Expr) expr.Expr {
+			if _, constant := e.(*expr.Literal); constant {
+				return e
+			}
+			if guard != nil && e != guard && expr.CanFail(e) { // the filter may protect the argument
+				e = expr.MustBuild(expr.NewCase([]expr.When{{If: guard, Then: e}}, nil))
+			}
+			at := slices.IndexFunc(items, func(it logical.Item) bool {
+				return expr.Equal(it.Expr, e) && !expr.Volatile(e)
+			})
+			if at < 0 {
+				at, items = len(items),
+					append(items, logical.Item{Column: c.newColumn(expr.String(e), e.Type()), Expr: e})
+			}
+			return items[at].Ref()
+		})
+		out.Aggs = append(out.Aggs, logical.AggItem{Column: a.Column, Call: call})
+	}
+	return r.project(items), out
+}
+
+// recomputeGroups stores the rows of each group, and runs body over the groups that change.
+func (c *converter) recomputeGroups(
+	r relation, keys []logical.Column, s State, body func(feed logical.Node) logical.Node,
+) relation {
+	in := r.input(keys)
+	s.Columns, s.Derived, s.Importable = s.Columns+" of "+columnList(in.Cols)+orderText(in.Order),
+		in.Weight != nil, false
+	in.State = c.newState(s)
+	n := &logical.Stateful{
+		Rule: logical.Recompute, From: []logical.StateInput{in}, Body: body(&logical.Feed{Out: in.Cols}),
+		Total: len(keys) == 0, What: "aggregate " + s.What, Keeps: keptRows(in),
+	}
+	n.Out = n.Body.Columns()
+	c.storeOutput(n, keys)
+	return c.output(n, true)
+}
+
+// groupBuckets is the number of parts into which aggregateInBuckets divides a group. A change to a
+// group of a million rows then reads about 4,000 rows and 256 states.
+const groupBuckets = 256
+
+// aggregateInBuckets aggregates a changing stream with calls such as max, whose states can be
+// merged but not subtracted. A change recomputes the state of one bucket of its group, and then
+// merges the group's buckets.
+func (c *converter) aggregateInBuckets(r relation, n *logical.Aggregate, s State) relation {
+	r, n = c.withPlainColumns(r, n)
+	values := []expr.Expr{integer(0)}
+	for _, col := range r.cols[len(n.Keys):] {
+		values = append(values, col.Ref())
+	}
+	bucket := c.newColumn("bucket", types.INT)
+	number := expr.MustCall("abs", expr.MustCall("%", expr.MustCall("hash", values...), integer(groupBuckets)))
+	r = r.project(append(passed(r.cols), logical.Item{Column: bucket, Expr: number}))
+
+	inBucket := *n
+	inBucket.Keys = passed(append(keyColumns(n), bucket))
+	p := c.partial(nil, &inBucket)
+	buckets := c.recomputeGroups(r, keyColumns(&inBucket), s, func(feed logical.Node) logical.Node {
+		return inPhase(p, logical.Combine, inPhase(p, logical.Partial, feed)) // Partial can split a group
+	})
+	buckets.node.(*logical.Stateful).Keeps = fmt.Sprintf("all rows; a change recomputes 1/%d of its group",
+		groupBuckets)
+
+	whole := &logical.AggregatePhase{Of: n, States: p.States}
+	out := c.recomputeGroups(buckets, keyColumns(n), s, func(feed logical.Node) logical.Node {
+		return inPhase(whole, logical.Final, feed)
+	})
+	out.node.(*logical.Stateful).Keeps = fmt.Sprintf("up to %d partial results per group", groupBuckets)
+	return out
+}
+
+// canSplitDistinct reports whether splitDistinct applies to n.
+func canSplitDistinct(n *logical.Aggregate) bool {
+	const maxBranches = 8
+	branches := n.FirstDistinctBranches(maxBranches + 1)
+	return len(branches) <= maxBranches && !isOrdered(n) && !isOrdered(n.WithoutDistinct()) &&
+		!slices.ContainsFunc(n.Aggs, func(a logical.AggItem) bool {
+			return a.Call.Distinct && len(a.Call.OrderBy) > 0
+		}) &&
+		slices.ContainsFunc(branches, func(call *expr.AggCall) bool { return call.Distinct })
+}
+
+// splitDistinct removes the duplicates for the DISTINCT calls of n in separate operators, so that a
+// new value does not rewrite all values of its group. It returns a union with one branch for each
+// distinct argument list and one for the other calls, and an aggregate without DISTINCT over it.
+func (c *converter) splitDistinct(r relation, n *logical.Aggregate) (relation, *logical.Aggregate) {
+	r, n = c.withPlainColumns(r, n)
+	source, branch := c.share(r, "the rows of a DISTINCT aggregate"), c.newColumn("branch", types.INT)
+	branches := slices.DeleteFunc(n.DistinctBranches(), func(call *expr.AggCall) bool { return !call.Distinct })
+	tagged := func(part relation, number int) relation {
+		items := []logical.Item{{Column: branch, Expr: integer(int64(number))}}
+		for _, col := range r.cols {
+			if items = append(items, logical.Item{Column: col, Expr: expr.Null(col.Type)}); hasColumn(part.cols, col) {
+				items[len(items)-1].Expr = col.Ref()
+			}
+		}
+		return part.project(items)
+	}
+	parts := []relation{tagged(c.readAll(source), 0)} // also creates the groups that no call selects a row of
+	for i, call := range branches {
+		part, on := c.readAll(source), keyColumns(n)
+		if call.Filter != nil {
+			part.node = &logical.Filter{Input: part.node, Cond: call.Filter}
+		}
+		for _, col := range r.cols {
+			if !hasColumn(on, col) &&
+				slices.ContainsFunc(call.Args, func(e expr.Expr) bool { return expr.Equal(e, col.Ref()) }) {
+				on = append(on, col)
+			}
+		}
+		s := State{What: "the values of " + expr.AggString(call) + byText(keyColumns(n)), Types: typeList(on)}
+		parts = append(parts, tagged(c.distinct(part, on, demand{}, s), i+1))
+	}
+	out := n.WithoutDistinct()
+	for i, a := range n.Aggs {
+		number := 1 + slices.IndexFunc(branches, func(b *expr.AggCall) bool { return logical.SameValues(a.Call, b) })
+		filter := expr.MustCall("=", branch.Ref(), integer(int64(number)))
+		if number == 0 && a.Call.Filter != nil {
+			filter = &expr.Logic{Args: []expr.Expr{filter, a.Call.Filter}}
+		}
+		out.Aggs[i].Call.Filter = filter
+	}
+	return c.unionAll(parts, parts[0].cols), out
+}

@@ -1,0 +1,142 @@
+package incremental
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+// A clock is a Clock node of the epoch's plan. The windows above it complete the node later.
+type clock struct {
+	node  *logical.Clock
+	index int // in Description.Clocks
+}
+
+// addClock adds a node that records statistics about the rows of a stream.
+func (c *converter) addClock(r *relation, n logical.Clock, info Clock) *clock {
+	kind := "count"
+	if info.Event {
+		kind = "clock"
+	}
+	info.Notes = fmt.Sprint(kind, len(c.info.Clocks)+1)
+	n.Input, n.Notes.Path, n.Notes.Options.Format = r.node, c.epoch.NotesPrefix+info.Notes, "arrow"
+	r.node, c.info.Clocks = &n, append(c.info.Clocks, info)
+	return &clock{&n, len(c.info.Clocks) - 1}
+}
+
+// countRead counts the rows of a source, unless an EVENT TIME clause will.
+func (c *converter) countRead(r relation, byEventTime bool) relation {
+	if r.uncounted = byEventTime; c.cfg.CountRows && !byEventTime {
+		c.addClock(&r, logical.Clock{}, Clock{Read: 1})
+	}
+	return r
+}
+
+// countUsed counts the rows that have passed the filters. It must be called before any operator
+// that can change the number of rows in another way.
+func (c *converter) countUsed(r relation) relation {
+	if !c.cfg.CountRows || !r.stream || r.counted {
+		return r
+	}
+	var n logical.Clock
+	if i := slices.IndexFunc(r.cols, func(col logical.Column) bool { return col.ID == r.event }); i >= 0 {
+		n.Time = &r.cols[i]
+	}
+	counter := c.addClock(&r, n, Clock{Used: true})
+	r.counted, r.counters = true, append(slices.Clip(r.counters), counter)
+	return r
+}
+
+func (c *converter) convertClock(n *logical.Clock, d demand) relation {
+	d.counted = true
+	r := c.asStream(c.convert(n.Input, d), false)
+	info, node := Clock{EventTime: *n.Settings, Event: true}, *n
+	if r.uncounted || r.counted { // rows may have multiplied since the scan, so count them here
+		info.Read = 1
+	}
+	for _, old := range r.counters {
+		c.info.Clocks[old.index].Read, c.info.Clocks[old.index].Used = -1, false
+	}
+	for _, old := range r.clocks {
+		c.info.Clocks[old.index].Superseded = true
+	}
+	node.Most = latestPossibleNow(c.epoch.Time).Add(info.Ahead).UnixMicro()
+	if n.Into != nil {
+		node.Into = c.addTarget(*n.Into, false, "append")
+	}
+	added := c.addClock(&r, node, info)
+	r.timeline = timeline{event: n.Time.ID, clocks: []*clock{added}}
+	return r
+}
+
+// latestPossibleNow returns now or, east of UTC, the local wall-clock time interpreted as UTC. Logs
+// often contain local times without a zone, which are read as UTC.
+func latestPossibleNow(now time.Time) time.Time {
+	_, east := now.Zone()
+	return now.Add(time.Duration(max(0, east)) * time.Second)
+}
+
+// canClose reports whether the groups of a window over r become final as time passes.
+func canClose(w *logical.TimeWindow, r relation) bool {
+	return w != nil && r.stream && r.weight == nil && r.order == nil && (w.Step > 0 || len(r.clocks) > 0)
+}
+
+// closeWindows returns the windows that close in this epoch. It removes the rows of r whose window
+// has closed, and makes r's clocks report the rows for which all windows have.
+func (c *converter) closeWindows(r *relation, w *logical.TimeWindow, end expr.Expr) *logical.Closing {
+	c.info.Closes = true
+	closing := &logical.Closing{After: c.epoch.PreviousWatermark, Until: c.epoch.Watermark}
+	if w.Step > 0 {
+		closing = &logical.Closing{After: NoWatermark, Until: c.epoch.Time.UnixMicro()}
+		if !c.epoch.PreviousTime.IsZero() {
+			closing.After = c.epoch.PreviousTime.UnixMicro()
+		}
+		if c.info.Step == 0 || w.Step < c.info.Step {
+			c.info.Step = w.Step
+		}
+	} else {
+		c.separateLateRows(r, w, end)
+	}
+	if c.epoch.Last {
+		closing.Until = math.MaxInt64
+	}
+	return closing
+}
+
+func (c *converter) separateLateRows(r *relation, w *logical.TimeWindow, end expr.Expr) {
+	for _, k := range slices.Concat(r.clocks, r.counters) {
+		k.node.Windowed = true
+	}
+	for _, k := range r.clocks {
+		if notice := k.node.Settings.Notice; notice != "" {
+			c.info.Notices = union(c.info.Notices, []string{notice})
+		}
+	}
+	watermark := c.epoch.Watermark
+	if watermark == NoWatermark {
+		return
+	}
+	r.node = &logical.Filter{Input: r.node, Cond: expr.MustCall(">", end, expr.Constant(arrow.Timestamp(watermark)))}
+	for _, k := range r.clocks {
+		at := k.node.Time.Ref()
+		lastEnd := expr.Rewrite(w.LastEnd, func(e expr.Expr) expr.Expr {
+			if _, ok := e.(*expr.Column); ok {
+				return at
+			}
+			return e
+		})
+		late := []expr.Expr{isNotNull(at), expr.MustCall("<=", lastEnd, integer(watermark))}
+		if k.node.Late != nil { // a row is late only if it is late for every window
+			late = append(late, k.node.Late)
+		}
+		k.node.Late = &expr.Logic{Args: late}
+	}
+}
+
+func isNotNull(e expr.Expr) expr.Expr { return expr.MustCall("not", expr.MustCall("is_null", e)) }

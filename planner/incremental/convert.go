@@ -1,0 +1,152 @@
+package incremental
+
+import (
+	"slices"
+
+	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+// A converter builds the plan of one epoch.
+type converter struct {
+	*Plan
+	epoch Epoch
+	info  *Description
+	err   error
+
+	emitsChanges bool // deletions leave the query, so it cannot start over with another result
+
+	lastID, lastShared int
+	newShared          []*logical.Shared
+	beside             []*logical.Sink
+	converted          map[int]*sharedRelation // by ID of the original shared table
+	askedCopies        map[int]int             // see askedRows
+	sourcesOf          map[logical.Node]sources
+}
+
+// A demand describes how the nodes above use a relation.
+type demand struct {
+	order bool // the order of the rows matters
+	// updating is set if the rows feed state that holds a current result. A condition on now() then
+	// applies continuously rather than when a row arrives.
+	updating bool
+	appends  bool // deletions cannot be passed on, so a followed table provides only its insertions
+	last     bool // only projections and sinks follow, so a LIMIT can end the query
+	counted  bool // an EVENT TIME clause follows directly, and counts the rows
+}
+
+// passedOn returns the demand on the input of a node that can drop or multiply rows.
+func (d demand) passedOn() demand {
+	d.last, d.counted = false, false
+	return d
+}
+
+// convert returns the relation for a node of the optimized plan.
+func (c *converter) convert(n logical.Node, d demand) relation {
+	if s := c.sources(n); !s.streams && len(s.asks) == 0 {
+		return c.bounded(n, s)
+	}
+	switch n := n.(type) {
+	case *logical.Scan:
+		return c.convertScan(n, d)
+	case *logical.FollowTable:
+		return c.convertFollowTable(n, d)
+	case *logical.SharedScan:
+		return c.convertSharedScan(n, d)
+	case *logical.Clock:
+		return c.convertClock(n, d)
+	case *logical.Filter:
+		return c.convertFilter(n, d)
+	case *logical.Extend:
+		return c.convert(n.Project(), d)
+	case *logical.Project:
+		return c.repeatable(c.convert(n.Input, d), n).project(n.Items)
+	case *logical.Assert:
+		in := c.repeatable(c.convert(n.Input, d), n)
+		return in.with(withInput(n, in.node))
+	case *logical.Unnest:
+		return c.convertUnnest(n, d)
+	case *logical.Exec:
+		return c.convertExec(n, d)
+	case *logical.Tee:
+		return c.convertTee(n, d)
+	case *logical.Changes:
+		return c.convertChanges(n)
+	case *logical.Number:
+		return c.convertNumber(n, d)
+	case *logical.Sort:
+		return c.convertSort(n, d)
+	case *logical.TopK:
+		return c.convertLimit(&logical.Limit{
+			Input: &logical.Sort{Input: n.Input, Keys: n.Keys}, Count: n.Count, Offset: n.Offset,
+		}, d)
+	case *logical.Limit:
+		return c.convertLimit(n, d)
+	case *logical.Distinct:
+		return c.convertDistinct(n, d)
+	case *logical.Window:
+		return c.convertWindow(n, d, nil)
+	case *logical.Aggregate:
+		return c.convertAggregate(n, d)
+	case *logical.Join:
+		return c.convertJoin(n, d)
+	case *logical.SetOp:
+		return c.convertSetOp(n, d)
+	}
+	c.err = errkind.Internal.Errorf("internal: %T cannot run on a stream", n)
+	return relation{node: n, cols: n.Columns()}
+}
+
+func withInput(n, input logical.Node) logical.Node { return n.With([]logical.Node{input}) }
+
+// perEpoch applies a bounded operator to the rows that r produces in each epoch. That is right if r
+// is bounded, or if each result depends on the rows of only one epoch.
+func (c *converter) perEpoch(r relation, n logical.Node) relation {
+	r.node, r.cols = withInput(n, r.node), n.Columns()
+	r.closed = slices.DeleteFunc(slices.Clone(r.closed), func(id int) bool {
+		return !hasColumn(r.cols, logical.Column{ID: id})
+	})
+	c.noteUnrepeatable(&r, logical.Exprs(n))
+	return r
+}
+
+func (c *converter) convertScan(n *logical.Scan, d demand) relation {
+	scan, cond := *n, n.Filter
+	if cond != nil && (c.cfg.CountRows || usesClock(cond)) {
+		scan.Filter = nil
+	} else {
+		cond = nil
+	}
+	r := relation{node: &scan, cols: n.Columns(), stream: true}
+	if c.epoch.Inputs != nil {
+		if rows := c.epoch.Inputs.NewRows(&scan); rows != nil {
+			r.node = rows
+		} else {
+			r.node = &logical.Empty{Out: r.cols}
+		}
+	}
+	if r = c.countRead(r, d.counted && cond == nil); cond != nil {
+		r = c.filter(r, cond, d)
+	}
+	return r
+}
+
+func (c *converter) convertUnnest(n *logical.Unnest, d demand) relation {
+	in := c.repeatable(c.countUsed(c.convert(n.Input, d.passedOn())), n)
+	out := *n
+	out.Input, out.Out = in.node, n.KeptColumns()
+	out.Out = append(out.Out, in.hidden(out.Out)...)
+	in.node, in.cols = &out, n.Columns()
+	return in
+}
+
+// convertExec runs a program on the new rows of an append-only stream, and otherwise on all rows.
+func (c *converter) convertExec(n *logical.Exec, d demand) relation {
+	in := c.countUsed(c.convert(n.Input, demand{order: true, updating: d.updating, appends: d.appends}))
+	if in.stream && (in.weight != nil || in.order != nil) {
+		in = c.whole(in, "the program reads all rows in every epoch")
+	}
+	in = c.perEpoch(in, n)
+	in.timeline, in.origin, in.unstable = derived, 0, !in.stream
+	return in
+}

@@ -1,0 +1,138 @@
+package incremental
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+// A Description holds what the driver of a continuous query needs besides the plans of its epochs.
+type Description struct {
+	States  []State
+	Clocks  []Clock
+	Targets []Target
+	Notices []string
+
+	Updating       bool         // the result is a table that changes, rather than a sequence of rows
+	Rewrites       bool         // some output is a whole table; see Epoch.Rewrite
+	Closes         bool         // some groups are held until their windows close
+	Ticks          bool         // the result changes as time passes, so epochs must also run without new rows
+	HasInitialRows bool         // the first epoch has output even if the streams have no rows
+	Step           int64        // shortest interval between the ends of processing-time windows in µs; 0 if none
+	Limit          int64        // number of rows after which the query ends; negative if unlimited
+	ViewState      int          // ID of the state that holds the rows of a materialized view
+	ViewSchema     types.Schema // the columns in that state
+	// CannotRebuild is the reason why the derived states cannot be rebuilt, or "" if they can.
+	CannotRebuild string
+}
+
+// A State describes the rows that an operator keeps between epochs.
+type State struct {
+	What   string // the operator, such as its aggregate calls and keys
+	Types  string // the types of its arguments and keys
+	Window string `json:",omitempty"` // the definition of its window, if it has one
+	// Columns lists what is stored, which depends on the columns that the query uses later.
+	Columns string `json:",omitempty"`
+	Derived bool   `json:",omitempty"` // the state can be rebuilt from the states before it
+	// Importable is set for the states that a format 1 checkpoint holds.
+	Importable bool `json:"-"`
+}
+
+// TableState is the What of a state that holds all rows of a relation.
+const TableState = "a table"
+
+// A Clock tracks the progress of event time in a source, or only counts its rows.
+type Clock struct {
+	logical.EventTime
+	Notes      string // name of the file with the clock's statistics
+	Event      bool   // the rows have an event time
+	Used       bool   // counts the rows that have passed the filters
+	Superseded bool   // a later EVENT TIME tracks the same rows
+	// Read is the weight of each row in the total of rows read: 1, 0 if the row was already
+	// counted, or -1 if it is counted again later.
+	Read int
+}
+
+// A Target is a file that the query writes from a stream.
+type Target struct {
+	logical.Target        // with the options that the user wrote
+	Mode           string // the write mode after the first epoch
+	Updating       bool   // the target holds an updating result
+}
+
+// An Error is a reason why a query cannot run as a stream.
+type Error struct {
+	Msg, Hint string
+}
+
+func (e *Error) Error() string { return e.Msg + "; " + e.Hint }
+
+// newState registers a state and returns its ID.
+func (c *converter) newState(s State) int {
+	c.info.States = append(c.info.States, s)
+	if n := len(c.info.States); n <= len(c.epoch.StateIDs) {
+		return c.epoch.StateIDs[n-1]
+	}
+	return len(c.info.States)
+}
+
+// MatchStates finds the saved state for each state of a query. It returns the index in saved for
+// each element of states, or -1 for a derived state that must be rebuilt. If rebuild is set, that
+// applies to all derived states. It returns an error if the query cannot resume.
+func MatchStates(saved, states []State, rebuild bool) (matches []int, err error) {
+	used := make([]bool, len(saved))
+	unmatched := -1
+	for i, s := range states {
+		s.Importable = false
+		at := -1
+		for k, have := range saved {
+			if have.Importable = false; at < 0 && !used[k] && have == s && !(rebuild && s.Derived) {
+				at, used[k] = k, true
+			}
+		}
+		if matches = append(matches, at); at < 0 && !s.Derived && unmatched < 0 {
+			unmatched = i
+		}
+	}
+	for k, have := range saved {
+		switch {
+		case used[k] || have.Derived:
+		case unmatched < 0:
+			return nil, fmt.Errorf("the checkpoint has %s, but the query does not", have.What)
+		default:
+			return nil, stateDifference(have, states[unmatched])
+		}
+	}
+	if unmatched >= 0 {
+		return nil, fmt.Errorf("%s is new and would miss the rows that were already read", states[unmatched].What)
+	}
+	// A rebuild replays every state, so it cannot be limited to some of the derived states.
+	if !rebuild && slices.Contains(matches, -1) {
+		return MatchStates(saved, states, true)
+	}
+	return matches, nil
+}
+
+func stateDifference(saved, now State) error {
+	switch {
+	case saved.What != now.What:
+		return fmt.Errorf("the checkpoint has %s, but the query has %s", saved.What, now.What)
+	case saved.Window != now.Window:
+		return fmt.Errorf("the checkpoint has %s with windows of %s, but the query has %s",
+			saved.What, orNone(saved.Window), orNone(now.Window))
+	case saved.Types != now.Types:
+		return fmt.Errorf("the checkpoint has %s with types %s, but the query has %s",
+			saved.What, saved.Types, now.Types)
+	}
+	return fmt.Errorf("the checkpoint holds only %s for %s, but the query needs %s",
+		orNone(saved.Columns), saved.What, orNone(now.Columns))
+}
+
+func orNone(s string) string {
+	if s == "" {
+		return "none"
+	}
+	return s
+}

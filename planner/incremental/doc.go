@@ -1,0 +1,38 @@
+// Package incremental turns the plan of a bounded query into the plans of a continuous query's
+// epochs. After each epoch, the output equals the bounded query over all input so far, and the work
+// is proportional to the change.
+//
+// A query with FOLLOW is bound and optimized once, like any other. [Plan.Epoch] then rewrites the
+// optimized plan node by node. The rewrite is a pure function that takes microseconds, and only its
+// leaves and constants differ between epochs.
+//
+// # Relations
+//
+// Each node becomes one of three kinds of relation (relation.go):
+//
+//   - An append-only stream produces the rows that are new in the epoch.
+//   - A changing stream also has a weight column, which is 1 for an insertion and -1 for a
+//     deletion. An update is a deletion and an insertion.
+//   - A bounded relation produces all of its rows in every epoch.
+//
+// Filters, projections and UNNEST apply to streams unchanged. The other operators become
+// logical.Stateful nodes, whose bodies are the bounded operators themselves.
+//
+// A deletion must equal the row that it deletes. Expressions such as now() and random() therefore
+// never run over a changing stream. The stream is converted to a bounded relation first.
+//
+// # Order
+//
+// An append-only stream is ordered by arrival, as a file is by position. A SORT does not sort its
+// input but records the keys, and the node that depends on the order stores its rows in that order.
+//
+// # State and edited queries
+//
+// A checkpoint identifies each state by its description (see [State]), so descriptions are part of
+// the checkpoint format. They must not depend on file sizes, which is why New hides the sizes from
+// the optimizer. A change to the optimizer that alters them needs a migration; TestStateIdentities
+// detects such changes.
+//
+// A state that is fed by a changing stream is derived: it can be rebuilt by replaying the states
+// before it. The other states summarize input that is gone, so an edited query must keep them.
+package incremental

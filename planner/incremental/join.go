@@ -1,0 +1,177 @@
+package incremental
+
+import (
+	"slices"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+func (c *converter) convertJoin(n *logical.Join, d demand) relation {
+	left, right := c.convertSides(n, d)
+	switch {
+	case !left.stream && !right.stream:
+		return c.boundedOver(n, []relation{left, right}, n.With)
+	case isLookup(n, left, right, n.Kind != logical.RightJoin && n.Kind != logical.FullJoin):
+		return c.lookup(n, left, []logical.Node{left.node, right.node})
+	case isLookup(n, right, left, n.Kind == logical.InnerJoin || n.Kind == logical.RightJoin):
+		return c.lookup(n, right, []logical.Node{left.node, right.node})
+	case !slices.ContainsFunc(logical.Exprs(n), expr.ChangesBetweenQueries):
+		return c.joinStreams(n, c.asStream(left, d.order && left.updating), c.asStream(right, false))
+	case n.Kind == logical.InnerJoin && !slices.ContainsFunc(keyExprs(n), expr.ChangesBetweenQueries):
+		pairs := *n
+		pairs.Residual, pairs.Out = nil, nil
+		r := c.joinStreams(&pairs, c.asStream(left, false), c.asStream(right, false))
+		return c.filter(r, n.Residual, d).project(passed(n.Columns()))
+	}
+	const reason = "the join's condition on now() or random() is evaluated for all rows in every epoch"
+	return c.boundedOver(n, []relation{c.whole(left, reason), c.whole(right, reason)}, n.With)
+}
+
+func keyExprs(n *logical.Join) (exprs []expr.Expr) {
+	for _, k := range n.Keys {
+		exprs = append(exprs, k.Left, k.Right)
+	}
+	return exprs
+}
+
+func (c *converter) convertSides(n *logical.Join, d demand) (left, right relation) {
+	leftSources, rightSources := c.sources(n.Left), c.sources(n.Right)
+	below := d.passedOn()
+	if leftSources.streams && rightSources.streams {
+		below.updating = !below.appends
+	}
+	convert := func(side logical.Node, other relation, keepOrder bool) relation {
+		if c.isAskedBy(side, other) {
+			return c.askedRows(side)
+		}
+		d := below
+		d.order = keepOrder
+		r := c.countUsed(c.convert(side, d))
+		if !keepOrder {
+			r.order = nil
+		}
+		return r
+	}
+	keepOrder := d.order && n.Kind != logical.RightJoin && n.Kind != logical.FullJoin
+	if !leftSources.streams && n.Kind == logical.InnerJoin {
+		right = convert(n.Right, relation{}, false)
+		return convert(n.Left, right, false), right
+	}
+	left = convert(n.Left, relation{}, keepOrder)
+	if n.Kind == logical.RightJoin || n.Kind == logical.FullJoin {
+		return left, convert(n.Right, relation{}, false)
+	}
+	return left, convert(n.Right, left, false)
+}
+
+// isLookup reports whether each epoch can join the rows of a stream with the current rows of a
+// table, without state. perRow reports whether the join's output is a sum over the stream's rows. A
+// changing stream needs a constant table, because a deletion must find the same matches as the
+// insertion did.
+func isLookup(n *logical.Join, stream, table relation, perRow bool) bool {
+	if !perRow || !stream.stream || table.stream || table.updating {
+		return false
+	}
+	return stream.weight == nil ||
+		table.isConstant() && !slices.ContainsFunc(logical.Exprs(n), expr.ChangesBetweenQueries)
+}
+
+func (c *converter) lookup(n *logical.Join, stream relation, inputs []logical.Node) relation {
+	out := n.With(inputs).(*logical.Join)
+	stream.cols = n.Columns()
+	out.Out = append(append([]logical.Column{}, stream.cols...), stream.hidden(stream.cols)...)
+	stream.node, stream.asof = out, false
+	return stream
+}
+
+// A joinSide is an input of a join of two streams.
+type joinSide struct {
+	logical.StateInput
+	tag, weight logical.Column // see dag.DeltaJoin
+	in          expr.Expr      // the side's part of an IN comparison, or nil
+}
+
+func (s *joinSide) feed() logical.Node {
+	return &logical.Feed{Out: append(slices.Clip(s.Cols), s.tag, s.weight)}
+}
+
+// joinStreams stores both inputs of a join.
+func (c *converter) joinStreams(n *logical.Join, left, right relation) relation {
+	cols := n.Columns()
+	out := relation{order: left.order}
+	outCols := append(slices.Clip(cols), out.hidden(cols)...)
+	l, r := c.newJoinSide(n, left, outCols, true), c.newJoinSide(n, right, outCols, false)
+	node := &logical.Stateful{
+		Rule: logical.DeltaJoin, From: []logical.StateInput{l.StateInput, r.StateInput}, Out: outCols,
+		ByExistence: n.Residual == nil && !n.In && n.Kind != logical.SingleJoin, What: logical.Describe(n),
+		Keeps: "all rows of both inputs",
+	}
+	if len(l.Keys) == 0 {
+		node.Keeps += "; a change reads the whole other input, because there is no key"
+	}
+	grows := n.Kind == logical.InnerJoin || n.Kind == logical.SemiJoin
+	out = c.output(node, !grows || left.weight != nil || right.weight != nil)
+	out.cols, out.order, out.updating = cols, left.order, out.updating || left.updating || right.updating
+
+	body := func(kind logical.JoinKind, probe, build *joinSide, weight expr.Expr) logical.Node {
+		j := &logical.Join{
+			Kind: kind, Left: probe.feed(), Right: build.feed(), Residual: n.Residual, Mark: n.Mark, In: n.In,
+		}
+		if n.In {
+			j.Keys = []logical.JoinKey{{Left: probe.in, Right: build.in}}
+		}
+		j.Keys = append(j.Keys, logical.JoinKey{Left: probe.tag.Ref(), Right: build.tag.Ref(), NullSafe: n.In})
+		items, available := passed(outCols), j.Columns()
+		for i, col := range outCols {
+			if !hasColumn(available, col) {
+				items[i].Expr = expr.Null(col.Type)
+			}
+		}
+		return &logical.Project{Input: j, Items: append(items, logical.Item{Column: node.Weight, Expr: weight})}
+	}
+	switch n.Kind {
+	case logical.SemiJoin, logical.AntiJoin, logical.MarkJoin, logical.SingleJoin:
+		node.PerLeft = body(n.Kind, l, r, l.weight.Ref())
+		return out
+	}
+	node.Body = body(logical.InnerJoin, l, r, expr.MustCall("*", l.weight.Ref(), r.weight.Ref()))
+	if n.Kind == logical.LeftJoin || n.Kind == logical.FullJoin {
+		node.PerLeft = body(logical.AntiJoin, l, r, l.weight.Ref())
+	}
+	if n.Kind == logical.RightJoin || n.Kind == logical.FullJoin {
+		node.PerRight = body(logical.AntiJoin, r, l, r.weight.Ref())
+	}
+	return out
+}
+
+// newJoinSide computes the keys of one input and registers its state. outCols are the columns that
+// the join outputs.
+func (c *converter) newJoinSide(n *logical.Join, r relation, outCols []logical.Column, isLeft bool) *joinSide {
+	var exprs []expr.Expr
+	var nullSafe []bool
+	name := "right"
+	if isLeft {
+		name = "left"
+	}
+	for _, k := range n.Keys {
+		if exprs, nullSafe = append(exprs, k.Right), append(nullSafe, k.NullSafe); isLeft {
+			exprs[len(exprs)-1] = k.Left
+		}
+	}
+	r, keys := c.compute(r, exprs)
+	s := &joinSide{StateInput: r.input(keys), tag: c.newColumn("tag", types.INT), weight: c.newWeight()}
+	var inResidual []int
+	if n.Residual != nil {
+		inResidual = expr.Columns(n.Residual)
+	}
+	s.Cols = slices.DeleteFunc(s.Cols, func(col logical.Column) bool {
+		return !hasColumn(outCols, col) && !hasColumn(keys, col) && !slices.Contains(inResidual, col.ID)
+	})
+	if s.Order, s.NullSafe = nil, nullSafe; n.In { // a NULL on the other side affects rows with any value
+		s.in, s.Keys, s.NullSafe = keys[0].Ref(), keys[1:], nullSafe[1:]
+	}
+	c.storeInput(&s.StateInput, "the "+name+" input of "+logical.Describe(n))
+	return s
+}

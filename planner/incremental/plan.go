@@ -1,0 +1,151 @@
+package incremental
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"github.com/rainsql/rainsql/planner/logical"
+	"github.com/rainsql/rainsql/planner/optimize"
+)
+
+// Config holds the settings for planning a continuous query.
+type Config struct {
+	TimeZone      string          // the session's time zone; "" means UTC
+	DisabledRules map[string]bool // optimizer rules to skip
+	CountRows     bool            // count the rows that are read and used, as jobs do
+	View          bool            // the result is stored as a materialized view
+}
+
+// A Plan is the optimized plan of a continuous query. It is immutable.
+type Plan struct {
+	Optimized *logical.Sink
+
+	cfg    Config
+	shared map[int]*logical.Shared
+	lastID int // highest column ID
+}
+
+// New optimizes the bound plan of a query that has FOLLOW.
+func New(ctx context.Context, bound *logical.Sink, cfg Config) (*Plan, error) {
+	if cfg.TimeZone != "" {
+		bound = optimize.InZone(bound, cfg.TimeZone)
+	}
+	// A negative size means "unknown" to the optimizer. Its value finds the original scan again.
+	var scans []*logical.Scan
+	bound = optimize.ReplaceScans(bound, func(s *logical.Scan) logical.Node {
+		hidden := *s
+		scans = append(scans, s)
+		hidden.Size, hidden.Figures = -int64(len(scans)), nil
+		return &hidden
+	})
+	optimized := optimize.ApplyRules(ctx, bound, cfg.DisabledRules, nil)
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	p := &Plan{cfg: cfg, shared: map[int]*logical.Shared{}}
+	p.Optimized = optimize.ReplaceScans(optimized, func(s *logical.Scan) logical.Node {
+		restored, original := *s, scans[-s.Size-1]
+		restored.Size, restored.Figures = original.Size, original.Figures
+		return &restored
+	})
+	roots := []logical.Node{p.Optimized.Input}
+	for _, sh := range p.Optimized.Shared {
+		p.shared[sh.ID], roots = sh, append(roots, sh.Input)
+	}
+	for _, root := range roots {
+		logical.Walk(root, func(n logical.Node) {
+			for _, c := range n.Columns() {
+				p.lastID = max(p.lastID, c.ID)
+			}
+		})
+	}
+	return p, nil
+}
+
+// Options are the choices that stay the same in all epochs and that determine the query's states.
+type Options struct {
+	// Redraw makes a query without a target return its whole updating result. Otherwise it returns
+	// only the inserted rows.
+	Redraw bool
+	// Format1 keeps the states of a query that started with a format 1 checkpoint. The values of a
+	// DISTINCT aggregate stay in the state of their group, and a condition on now() applies to an
+	// append-only stream only when a row arrives.
+	Format1 bool
+}
+
+// NoWatermark is the initial watermark, which precedes all timestamps.
+const NoWatermark = math.MinInt64
+
+// Epoch holds the inputs that vary between epochs.
+type Epoch struct {
+	Options
+	Number int64 // increases with each epoch
+
+	// Time is the value of now(), and Watermark closes event-time windows. The Previous fields hold
+	// their values in the epoch before. Watermarks are in microseconds since the Unix epoch.
+	Time, PreviousTime           time.Time
+	Watermark, PreviousWatermark int64
+
+	First   bool  // no output has been written yet
+	Last    bool  // the final epoch, which closes all windows
+	Given   int64 // rows returned by earlier epochs, for LIMIT
+	Replay  bool  // the derived states are empty and must be rebuilt
+	Rewrite bool  // updating results are written; otherwise only their state changes
+
+	// Inputs provides the rows of the epoch. If it is nil, the plan is only meant for EXPLAIN.
+	Inputs Inputs
+	// StateIDs holds the ID of each of Description.States. If it is nil, the states are numbered.
+	StateIDs []int
+	// Imports holds state files from a format 1 checkpoint, by index in Description.States.
+	Imports map[int]Import
+	// Files specifies where the states are stored. NotesPrefix starts the paths of the clocks'
+	// notes.
+	Files       logical.StateFiles
+	NotesPrefix string
+}
+
+// Inputs describes what has changed in the sources of a query since the previous epoch.
+type Inputs interface {
+	// NewRows returns a copy of a followed scan that reads the epoch's rows, or nil if there are
+	// none.
+	NewRows(s *logical.Scan) *logical.Scan
+	// HasChanged reports whether the bounded table at path may have changed. The path "" stands for
+	// the rows that were computed during binding.
+	HasChanged(path string) bool
+	// ViewChanges returns the runs that hold the changes of a materialized view. ok is false if
+	// they are not available.
+	ViewChanges(path string) (runs []string, ok bool)
+}
+
+// An Import is the state of an aggregate in a format 1 checkpoint, which is an Arrow file.
+type Import struct {
+	Path string
+	// Rows is set for files from release 80ec0ae, which hold input rows unless the aggregate has
+	// mergeable states.
+	Rows bool
+}
+
+// Epoch returns the plan of an epoch, which is ready for dag.Build.
+func (p *Plan) Epoch(e Epoch) (*logical.Sink, *Description, error) {
+	c := &converter{
+		Plan: p, epoch: e, lastID: p.lastID, info: &Description{Limit: -1},
+		converted: map[int]*sharedRelation{}, askedCopies: map[int]int{}, sourcesOf: map[logical.Node]sources{},
+	}
+	for id := range p.shared {
+		c.lastShared = max(c.lastShared, id)
+	}
+	plan := c.convertSink()
+	return plan, c.info, c.err
+}
+
+// Describe returns the properties of the query that do not depend on the epoch.
+func (p *Plan) Describe(o Options) (*Description, error) {
+	_, info, err := p.Epoch(Explained(o))
+	return info, err
+}
+
+// Explained returns the epoch that EXPLAIN shows.
+func Explained(o Options) Epoch {
+	return Epoch{Options: o, Watermark: NoWatermark, PreviousWatermark: NoWatermark, First: true, Rewrite: true}
+}

@@ -1,0 +1,102 @@
+package incremental
+
+import (
+	"slices"
+
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+// A sharedRelation is a relation that an epoch computes once and reads in several places.
+type sharedRelation struct {
+	relation
+	id   int
+	name string
+}
+
+func (c *converter) share(r relation, name string) *sharedRelation {
+	c.lastShared++
+	c.newShared = append(c.newShared, &logical.Shared{ID: c.lastShared, Name: name, Input: r.node})
+	return &sharedRelation{r, c.lastShared, name}
+}
+
+// read returns a new reader of the relation with the given columns.
+func (c *converter) read(s *sharedRelation, cols []logical.SharedColumn, keepOrder bool) relation {
+	r, scan := s.relation, &logical.SharedScan{ID: s.id, Name: s.name, Out: slices.Clone(cols)}
+	r.node, r.cols, r.order = scan, scan.Columns(), nil
+	add := func(from logical.Column) logical.Column {
+		col := c.newColumn(from.Name, from.Type)
+		scan.Out = append(scan.Out, logical.SharedColumn{Column: col, From: from.ID})
+		return col
+	}
+	if s.weight != nil {
+		r.weight = new(add(*s.weight))
+	}
+	for _, k := range s.order {
+		if keepOrder {
+			k.Column = add(k.Column)
+			r.order = append(r.order, k)
+		}
+	}
+	ids := map[int][]int{}
+	for _, col := range cols {
+		ids[col.From] = append(ids[col.From], col.ID)
+	}
+	r.timeline = r.timeline.renamed(ids)
+	return r
+}
+
+// readAll returns a new reader of the relation with its own column IDs.
+func (c *converter) readAll(s *sharedRelation) relation {
+	cols := make([]logical.SharedColumn, len(s.cols))
+	for i, col := range s.cols {
+		cols[i] = logical.SharedColumn{Column: col, From: col.ID}
+	}
+	return c.read(s, cols, true)
+}
+
+func (c *converter) convertShared(id int, d demand) *sharedRelation {
+	if c.converted[id] == nil {
+		sh := c.shared[id]
+		r := c.convert(sh.Input, demand{order: true, updating: d.updating, appends: d.appends})
+		c.converted[id] = c.share(c.countUsed(r), sh.Name)
+	}
+	return c.converted[id]
+}
+
+func (c *converter) convertSharedScan(n *logical.SharedScan, d demand) relation {
+	r := c.read(c.convertShared(n.ID, d), n.Out, d.order)
+	r.origin = n.ID
+	return r
+}
+
+// isAskedBy reports whether n is a decorrelated subquery over bounded tables whose outer rows are
+// the append-only stream r. Such a subquery is a lookup. It needs no state, because each epoch can
+// evaluate it for just the outer values of that epoch's rows.
+func (c *converter) isAskedBy(n logical.Node, r relation) bool {
+	s := c.sources(n)
+	return !s.streams && len(s.asks) == 1 && s.asks[0] == r.origin && r.stream && r.weight == nil
+}
+
+// askedRows returns a subquery that satisfies isAskedBy as a bounded relation.
+func (c *converter) askedRows(n logical.Node) relation {
+	r := c.bounded(c.withConvertedAsks(n), c.sources(n))
+	r.unstable = true
+	return r
+}
+
+func (c *converter) withConvertedAsks(n logical.Node) logical.Node {
+	return logical.Transform(n, func(n logical.Node) logical.Node {
+		scan, ok := n.(*logical.SharedScan)
+		if !ok || len(c.sources(scan).asks) == 0 {
+			return n
+		}
+		out := *scan
+		if sh := c.shared[scan.ID]; c.sources(sh.Input).streams {
+			out.ID = c.converted[scan.ID].id
+		} else if out.ID = c.askedCopies[scan.ID]; out.ID == 0 {
+			out.ID = c.share(relation{node: c.withConvertedAsks(sh.Input)}, sh.Name).id
+			c.askedCopies[scan.ID] = out.ID
+		}
+		return &out
+	})
+}

@@ -1,0 +1,159 @@
+package logical
+
+import (
+	"slices"
+
+	"github.com/rainsql/rainsql/expr"
+)
+
+// The nodes in this file appear only in the plan of an epoch, which package incremental derives
+// from an optimized plan. The optimizer never sees them.
+
+// A Rule is the way in which a Stateful node derives the changes of its output from the changes of
+// its inputs. dag.Rule describes each one.
+type Rule string
+
+// The rules of a Stateful node.
+const (
+	Recompute Rule = "recompute"
+	Fold      Rule = "fold"
+	FirstRow  Rule = "first row"
+	Hold      Rule = "hold"
+	DeltaJoin Rule = "join"
+	Update    Rule = "update"
+	Snapshot  Rule = "snapshot"
+	Diff      Rule = "diff"
+)
+
+// Stateful keeps rows between epochs. Its columns are Out followed by Weight, which is 1 for an
+// inserted row and -1 for a deleted one. dag.Stateful describes the other fields.
+type Stateful struct {
+	Rule   Rule
+	From   []StateInput
+	Out    []Column
+	Weight Column
+
+	// The bodies are bounded plans over Feed nodes.
+	Body, Merge, PerLeft, PerRight Node
+
+	OutputState int
+	OutputKeys  []Column
+	Total       bool
+	Closing     *Closing
+	Bound       expr.Expr
+	Inclusive   bool
+	Retract     bool
+	ByExistence bool
+	Replay      bool
+
+	What  string // the operator that the node implements, for EXPLAIN
+	Keeps string // the state and what bounds it, for EXPLAIN
+}
+
+// A StateInput is an input of a Stateful node. dag.StateInput describes the fields.
+type StateInput struct {
+	Node     Node
+	State    int
+	Cols     []Column
+	Weight   *Column // nil if rows are only inserted
+	Keys     []Column
+	NullSafe []bool
+	Order    []SortKey
+	Limit    int64
+	Ties     bool
+}
+
+// Closing specifies the windows that close in an epoch: those that end after After and no later
+// than Until. Both are in microseconds since the Unix epoch.
+type Closing struct {
+	After int64 `json:"after"`
+	Until int64 `json:"until"`
+}
+
+// Columns implements Node.
+func (n *Stateful) Columns() []Column { return append(slices.Clip(n.Out), n.Weight) }
+
+// Inputs implements Node.
+func (n *Stateful) Inputs() []Node {
+	inputs := make([]Node, len(n.From))
+	for i, in := range n.From {
+		inputs[i] = in.Node
+	}
+	return inputs
+}
+
+// With implements Node.
+func (n *Stateful) With(in []Node) Node {
+	c := *n
+	c.From = slices.Clone(n.From)
+	for i := range in {
+		c.From[i].Node = in[i]
+	}
+	return &c
+}
+
+func (n *Stateful) describe() string {
+	if n.Keeps == "" {
+		return n.What
+	}
+	return n.What + "; state: " + n.Keeps
+}
+
+// Feed is a leaf of a Stateful node's body. It produces the rows that the node passes to the body.
+type Feed struct{ Out []Column }
+
+// Columns implements Node.
+func (n *Feed) Columns() []Column { return n.Out }
+
+// Inputs implements Node.
+func (n *Feed) Inputs() []Node { return nil }
+
+// With implements Node.
+func (n *Feed) With([]Node) Node { return n }
+
+func (n *Feed) describe() string { return "feed [" + columnNames(n.Out) + "]" }
+
+// A Phase is one step of an aggregation that is computed from intermediate states.
+type Phase string
+
+// The phases of an aggregation.
+const (
+	Partial Phase = "partial" // from rows to states
+	Combine Phase = "combine" // from states to one state per group
+	Final   Phase = "final"   // from states to results
+)
+
+// AggregatePhase computes one phase of the aggregate Of, whose own input is ignored. States are the
+// columns that hold the states of all its aggregate calls, in order.
+type AggregatePhase struct {
+	Input  Node
+	Phase  Phase
+	Of     *Aggregate
+	States []Column
+}
+
+// Columns implements Node.
+func (n *AggregatePhase) Columns() []Column {
+	if n.Phase == Final {
+		return n.Of.Columns()
+	}
+	return n.StateColumns()
+}
+
+// StateColumns returns the keys followed by the states.
+func (n *AggregatePhase) StateColumns() []Column { return append(itemColumns(n.Of.Keys), n.States...) }
+
+// Inputs implements Node.
+func (n *AggregatePhase) Inputs() []Node { return []Node{n.Input} }
+
+// With implements Node.
+func (n *AggregatePhase) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
+
+func (n *AggregatePhase) describe() string { return string(n.Phase) + " " + n.Of.describe() }
+
+// StateFiles specifies where the Stateful nodes of a plan keep their state. See dag.StateFiles.
+type StateFiles struct {
+	Runs       []string `json:"runs,omitempty"`
+	Prefix     string   `json:"prefix"`
+	EveryEpoch bool     `json:"every_epoch,omitempty"`
+}
