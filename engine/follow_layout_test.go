@@ -132,7 +132,7 @@ func TestGoesOnAsWritten(t *testing.T) {
 			t.Fatalf("%.20q: %v", step.more, err)
 		}
 	}
-	g.has("out.csv", "who,s\nAnn,1\n\"a,b,c,d,e,f,g,h,i,j\",120\nBob,4\n")
+	g.has("out.csv", "who,s\nAnn,1\nBob,4\n\"a,b,c,d,e,f,g,h,i,j\",120\n")
 	if got, err := enginetest.Run(t, engine.Config{}, nil, "test", "FROM './n.csv' LIMIT 1"); err == nil &&
 		strings.HasPrefix(got, "who,n\n") {
 		t.Error("the file looks as it did, so this test shows nothing")

@@ -91,7 +91,7 @@ func TestJobGoesOn(t *testing.T) {
 			refused: "the checkpoint has count(*), sum(n) BY k, but the query does not"},
 		{
 			text:    "FROM './n.csv' (on_error = 'skip') FOLLOW AGGREGATE count(*) AS c, sum(n) AS s BY k DROP s INTO 'out.csv'",
-			refused: "it uses different aggregates, and only those in the earlier result were saved; to start over, add (mode = 'replace') after the INTO target, or DROP and CREATE the job",
+			refused: "for count(*), sum(n) BY k, the checkpoint stores count(*), sum(n), but the query uses count(*); to start over, add (mode = 'replace') after the INTO target, or DROP and CREATE the job",
 		},
 		{text: "FROM './n.csv' (on_error = 'skip') FOLLOW FILTER n < 5 AGGREGATE count(*) AS c, sum(n) AS s BY k SORT s DESC INTO 'out.csv'"},
 	} {

@@ -206,11 +206,11 @@ func TestMemoryTables(t *testing.T) {
 		m := NewMemoryTables(mem, most)
 		one, two := m.newSink("memory:a", schema), m.newSink("memory:b", schema)
 		err := errors.Join(one.Write([]arrow.Array{col}, 3), one.Commit())
-		if err != nil || m.Has("memory:a") {
+		if _, early := m.Open("memory:a"); err != nil || early == nil {
 			t.Errorf("%d bytes: %v, and it is there before the epoch has ended", most, err)
 		}
 		err = two.Write([]arrow.Array{col}, 3)
-		if (err == nil) != fits || err != nil && !strings.Contains(err.Error(), "state exceeds memory_limit") {
+		if (err == nil) != fits || err != nil && !strings.Contains(err.Error(), "exceed memory_limit") {
 			t.Errorf("%d bytes: %v", most, err)
 		}
 		if err := two.Abort(); err != nil || m.Size() != bytes {
@@ -218,7 +218,7 @@ func TestMemoryTables(t *testing.T) {
 		}
 		m.Commit()
 		src, err := m.Open("memory:a")
-		if err != nil || !m.Has("memory:a") || src.Size() != bytes {
+		if err != nil || src.Size() != bytes {
 			t.Fatal(err)
 		}
 		if _, err := m.Open("memory:b"); err == nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/incremental"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -18,22 +19,22 @@ func TestPlaceOfStreamState(t *testing.T) {
 	type place struct{ hasFolder, isStored, isTemporary bool }
 	for name, tc := range map[string]struct {
 		target        *logical.Target
-		stream        analyze.Stream
+		stream        incremental.Description
 		piped, remote bool
 		want          place
 	}{
-		"into the store": {target: file, stream: analyze.Stream{Limit: -1}, want: place{true, true, false}},
-		"from a pipe":    {target: file, stream: analyze.Stream{Limit: -1}, piped: true},
+		"into the store": {target: file, stream: incremental.Description{Limit: -1}, want: place{true, true, false}},
+		"from a pipe":    {target: file, stream: incremental.Description{Limit: -1}, piped: true},
 		"LIMIT 0":        {target: file},
-		"rolled":         {target: rolled, stream: analyze.Stream{Limit: -1}, want: place{true, true, false}},
-		"rolled from a pipe": {target: rolled, stream: analyze.Stream{Limit: -1}, piped: true,
+		"rolled":         {target: rolled, stream: incremental.Description{Limit: -1}, want: place{true, true, false}},
+		"rolled from a pipe": {target: rolled, stream: incremental.Description{Limit: -1}, piped: true,
 			want: place{true, true, true}},
-		"groups": {stream: analyze.Stream{Limit: -1, Keeps: true}},
-		"groups on a cluster": {stream: analyze.Stream{Limit: -1, Keeps: true}, remote: true,
+		"groups": {stream: incremental.Description{Limit: -1, States: []incremental.State{{}}}},
+		"groups on a cluster": {stream: incremental.Description{Limit: -1, States: []incremental.State{{}}}, remote: true,
 			want: place{hasFolder: true}},
-		"a filter on a cluster": {stream: analyze.Stream{Limit: -1}, remote: true},
+		"a filter on a cluster": {stream: incremental.Description{Limit: -1}, remote: true},
 	} {
-		q := &analyze.Query{Plan: &logical.Sink{Target: tc.target}, Stream: &tc.stream}
+		q := &analyze.Query{Plan: &logical.Sink{Target: tc.target}, Stream: &analyze.Stream{Description: &tc.stream}}
 		cfg := newStreamConfig(Env{Remote: tc.remote}, q, tc.piped)
 		if got := (place{cfg.dir != "", cfg.isStored, cfg.isTemporary}); got != tc.want {
 			t.Errorf("%s: %+v, not %+v", name, got, tc.want)

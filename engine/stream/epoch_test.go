@@ -10,7 +10,9 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/follow"
+	"github.com/rainsql/rainsql/exec/state"
 	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/incremental"
 )
 
 // screen is a sink that counts rows.
@@ -42,14 +44,15 @@ func TestRepeatedEpochs(t *testing.T) {
 		"too long":             {err: change, after: most},
 		"rows were shown":      {err: change, bytes: maxHeldEpochBytes + 1},
 		"another error":        {err: other},
-		"nothing was planned": {err: &epochPlanError{other},
+		"nothing was planned": {err: &epochPlanError{error: other},
 			bytes: maxHeldEpochBytes + 1, want: true},
-		"nothing was planned for the first":        {err: &epochPlanError{other}, first: true},
+		"nothing was planned for the first":        {err: &epochPlanError{error: other}, first: true, want: true},
+		"a file changed during the first epoch":    {err: change, first: true},
 		"the position is stored with what it gave": {err: change, stored: true},
 		"no error": {},
 	} {
 		shown := &screen{}
-		st := &continuousQuery{out: streamOutput{sink: shown}, epoch: analyze.Epoch{First: tc.first}}
+		st := &continuousQuery{out: streamOutput{sink: shown}, epoch: incremental.Epoch{First: tc.first}, state: memoryState{runs: &state.TempFiles{}}}
 		st.cfg.isStored = tc.stored
 		sink, err := st.out.newEpochSink(nil, memory.DefaultAllocator, tc.bytes)
 		if err != nil {
@@ -75,7 +78,7 @@ func TestRepeatedEpochs(t *testing.T) {
 
 func TestBytesOfEpoch(t *testing.T) {
 	st := &continuousQuery{
-		info: &analyze.Stream{Paths: []string{"a*", "b"}}, sources: &Sources{follows: map[string]*followedPath{
+		stream: &analyze.Stream{Paths: []string{"a*", "b"}}, sources: &Sources{follows: map[string]*followedPath{
 			"a*": {splits: []connect.TableSplit{{Bytes: 1}, {Bytes: 20}}},
 			"b":  {splits: []connect.TableSplit{{Bytes: 300}}},
 		}},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
@@ -164,10 +165,14 @@ func (st *continuousQuery) reportUnusedRows(n clockNote) {
 			st.h.Notice(human.Count(rows, "row") + " " + fmt.Sprintf(format, args...))
 		}
 	}
-	notify(n.late, &st.reported.late,
-		"arrived after the window closed; use LATE INTO to keep late rows, or a longer WATERMARK to wait for them")
-	notify(n.untimed, &st.reported.untimed,
-		"had no event time and went into no window; use LATE INTO to keep such rows")
+	late := "use LATE INTO to keep late rows, or a longer WATERMARK to wait for them"
+	untimed := "use LATE INTO to keep such rows"
+	if slices.ContainsFunc(st.clocks, func(c *eventClock) bool { return c.KeepsLate }) {
+		untimed = "such rows go to the LATE INTO target"
+		late = untimed + "; use a longer WATERMARK to wait for them"
+	}
+	notify(n.late, &st.reported.late, "arrived after the window closed; %s", late)
+	notify(n.untimed, &st.reported.untimed, "had no event time and went into no window; %s", untimed)
 	ahead := time.Until(time.UnixMicro(n.furthest))
 	notify(n.ahead, &st.reported.ahead,
 		"had a timestamp in the future, up to %s, and did not advance the watermark; "+

@@ -14,7 +14,6 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/incremental"
 	"github.com/rainsql/rainsql/planner/logical"
 	"github.com/rainsql/rainsql/sdfs"
@@ -23,9 +22,13 @@ import (
 // The watermark is held back only by files that may still have earlier rows.
 func TestWatermark(t *testing.T) {
 	now := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
-	a := newClock(incremental.Clock{Path: "a", Event: true, Delay: 5 * time.Microsecond, Idle: time.Minute})
-	b := newClock(incremental.Clock{Path: "b", Event: true, Idle: time.Minute})
-	st := &continuousQuery{clocks: []*eventClock{a, b}, epoch: analyze.Epoch{Watermark: incremental.NoWatermark}}
+	a := newClock(incremental.Clock{Event: true, EventTime: logical.EventTime{
+		Path: "a", Delay: 5 * time.Microsecond, Idle: time.Minute,
+	}})
+	b := newClock(incremental.Clock{Event: true, EventTime: logical.EventTime{
+		Path: "b", Idle: time.Minute,
+	}})
+	st := &continuousQuery{clocks: []*eventClock{a, b}, epoch: incremental.Epoch{Watermark: incremental.NoWatermark}}
 	read := func(c *eventClock, name string, latest int64, last bool) {
 		c.markActiveFiles([]connect.TableSplit{{Partition: name, Bytes: 1, Last: last}}, now)
 		if latest > 0 {
@@ -115,9 +118,12 @@ func TestClockNotes(t *testing.T) {
 	for _, counts := range []bool{false, true} {
 		told := &notices{}
 		st := &continuousQuery{
-			h: told, state: memoryState{h.Memory}, epoch: analyze.Epoch{Counts: counts},
-			info:  &analyze.Stream{Closes: counts},
+			h: told, state: memoryState{tables: h.Memory},
+			info:  &incremental.Description{Closes: counts},
 			total: Counts{Read: 3, Late: 3, Untimed: 3, Ahead: 3, Used: 3, Furthest: 5},
+		}
+		if counts {
+			st.env.Job = &Job{}
 		}
 		for _, c := range []incremental.Clock{
 			{Notes: "first", Event: true, Superseded: true, Read: 1}, {Notes: "second", Event: true, Read: -1},
@@ -161,7 +167,7 @@ func (n *notices) Notice(text string) { n.list = append(n.list, text) }
 // and holds back the watermark again when it grows.
 func TestIdleFiles(t *testing.T) {
 	now := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
-	c := newClock(incremental.Clock{Event: true, Idle: time.Minute})
+	c := newClock(incremental.Clock{Event: true, EventTime: logical.EventTime{Idle: time.Minute}})
 	for i := range 50 {
 		name := strconv.Itoa(i)
 		c.markActiveFiles([]connect.TableSplit{{Partition: name, Bytes: 1, Last: i == 0}},
@@ -187,8 +193,8 @@ func TestIdleFiles(t *testing.T) {
 func TestEpochsOfProcessingTime(t *testing.T) {
 	last := time.Date(2026, 1, 1, 10, 0, 20, 0, time.UTC)
 	st := &continuousQuery{
-		held: true, info: &analyze.Stream{Step: time.Minute.Microseconds()},
-		epoch: analyze.Epoch{Time: last, Watermark: incremental.NoWatermark},
+		held: true, info: &incremental.Description{Step: time.Minute.Microseconds()},
+		epoch: incremental.Epoch{Time: last, Watermark: incremental.NoWatermark},
 	}
 	for after, want := range map[time.Duration]bool{
 		0: false, 40*time.Second - time.Microsecond: false, 40 * time.Second: true, time.Hour: true,

@@ -87,19 +87,19 @@ func (o *streamOutput) canRedraw(schema types.Schema) (bool, error) {
 // nextSink returns the sink for the rows of the next epoch.
 func (o *streamOutput) nextSink(schema types.Schema) (_ connect.Sink, err error) {
 	if o.schema != nil && !o.schema.Equal(schema) {
-		return nil, errors.New("the columns of the result have changed, because those of a table have")
+		return nil, errors.New("the columns of the result changed because the columns of a table that the query reads changed")
 	}
 	if o.schema = schema; o.redraws && o.used { // the previous attempt failed
 		if err := o.abort(); err != nil {
 			return nil, err
 		}
 	}
-	start := o.h.Stream
-	if o.used = true; o.redraws {
-		start = o.h.Table
-	}
-	if o.sink == nil {
-		o.sink, err = start(schema)
+	switch o.used = true; {
+	case o.sink != nil:
+	case o.redraws:
+		o.sink, err = o.h.Table(schema)
+	default:
+		o.sink, err = o.h.Stream(schema)
 	}
 	return o.sink, err
 }

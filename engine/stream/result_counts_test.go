@@ -1,11 +1,9 @@
 package stream
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/rainsql/rainsql/exec/task"
-	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -22,36 +20,6 @@ func TestCountResultRows(t *testing.T) {
 		}
 		if got := countResultRows(Outcome{RowsOut: 23, Written: written}, target); got != tt.want {
 			t.Errorf("INTO %q: %d rows, not %d", tt.into, got, tt.want)
-		}
-	}
-}
-
-// A query can resume if its aggregates match the saved ones.
-func TestCanResume(t *testing.T) {
-	sums, counts := analyze.Groups{What: "sum(n) BY k", Types: "INT"}, analyze.Groups{
-		What: "count(*) BY k", Types: "INT",
-	}
-	for _, tt := range []struct {
-		name   string
-		kept   *frontier
-		groups []analyze.Groups
-		why    string // expected error, or "" for success
-	}{
-		{"it is new", nil, []analyze.Groups{sums}, ""},
-		{"no groups", &frontier{}, nil, ""},
-		{"the same groups", &frontier{Groups: []analyze.Groups{sums}}, []analyze.Groups{sums}, ""},
-		{"a group more", &frontier{Groups: []analyze.Groups{sums}}, []analyze.Groups{sums, counts},
-			"count(*) BY k is new and would miss the rows that were already read"},
-		{"a group less", &frontier{Groups: []analyze.Groups{sums, counts}}, []analyze.Groups{sums},
-			"the checkpoint has count(*) BY k, but the query does not"},
-		{"the first release kept them without a note", &frontier{Clocks: []clockState{{}}}, []analyze.Groups{sums},
-			"the checkpoint is from an earlier version of rainsql and does not describe its aggregates"},
-		{"the first groups of a query with a clock", &frontier{Clocks: []clockState{{Name: "c"}}},
-			[]analyze.Groups{sums}, "sum(n) BY k is new and would miss the rows that were already read"},
-	} {
-		err := tt.kept.checkCanResume(tt.groups, "")
-		if (err == nil) != (tt.why == "") || err != nil && !strings.HasPrefix(err.Error(), tt.why) {
-			t.Errorf("%s: %v, not %q", tt.name, err, tt.why)
 		}
 	}
 }

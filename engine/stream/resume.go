@@ -11,7 +11,6 @@ import (
 	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/planner/incremental"
-	"github.com/rainsql/rainsql/sdfs"
 )
 
 // resume restores the query from a frontier. The query text may have changed, as long as its states
@@ -20,8 +19,8 @@ func (st *continuousQuery) resume(ctx context.Context, f *frontier) error {
 	st.epoch.First, st.epoch.Watermark, st.epoch.Time, st.epoch.Given = false, f.Watermark, f.Time, f.Given
 	st.total, st.last, st.altered = f.Total, *f, !f.isFromQuery(st.env.Text)
 	st.total.Epochs = f.Epoch
-	if st.stored.isSuperseded(ctx, sdfs.ErrConflict) { // another driver committed after the files were listed
-		return fmt.Errorf("%s: %w", st.cfg.dir+frontierName, sdfs.ErrConflict)
+	if err := st.stored.checkFrontierUnchanged(ctx); err != nil {
+		return err
 	}
 	files := st.stored.runFiles()
 	if err := checkPresent(st.cfg.dir, st.keyed.Runs, files); err != nil {

@@ -142,9 +142,18 @@ func (k *storedState) isSuperseded(ctx context.Context, err error) bool {
 	if k == nil || !isFileChange(err) && errkind.Of(err) != errkind.Conflict {
 		return false
 	}
+	return k.superseded || errors.Is(k.checkFrontierUnchanged(ctx), sdfs.ErrConflict)
+}
+
+// checkFrontierUnchanged returns a conflict if another driver has committed since the files were
+// listed.
+func (k *storedState) checkFrontierUnchanged(ctx context.Context) error {
 	path := k.dir + frontierName
 	now, err := k.here.Store.List(ctx, path)
-	return k.superseded || err == nil && len(now) == 1 && now[0].Version != k.infos[path].Version
+	if err == nil && len(now) == 1 && now[0].Version != k.infos[path].Version {
+		return fmt.Errorf("%s: %w", path, sdfs.ErrConflict)
+	}
+	return err
 }
 
 func (k *storedState) listFiles(ctx context.Context) error {

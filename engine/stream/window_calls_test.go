@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/incremental"
 )
 
@@ -44,47 +43,56 @@ func TestSameWindows(t *testing.T) {
 func TestKeptGroups(t *testing.T) {
 	const text, wider = "FROM 'a' FOLLOW EVENT TIME at AGGREGATE count(*) BY tumble(at, 1m) INTO 'b'",
 		"FROM 'a' FOLLOW EVENT TIME at AGGREGATE count(*) BY tumble(at, 10m) INTO 'b'"
-	count := analyze.Groups{Name: "g", What: "count(*) BY k", Types: "INT"}
+	count := format1Group{Name: "g", What: "count(*) BY k", Types: "INT"}
 	sum, other, minutes, hours := count, count, count, count
 	sum.What, other.Types, minutes.Window, hours.Window = "sum(n) BY k", "FLOAT", "tumble(at, 1m)", "tumble(at, 1h)"
 	unnamed := []clockState{{}}
 	for name, tc := range map[string]struct {
 		from *frontier
-		now  []analyze.Groups
+		now  []format1Group
 		text string
 		want string
 	}{
-		"it begins": {nil, []analyze.Groups{count}, text, ""},
-		"the same": {&frontier{Query: text, Groups: []analyze.Groups{count, minutes}},
-			[]analyze.Groups{count, minutes}, text, ""},
+		"it begins": {nil, []format1Group{count}, text, ""},
+		"the same": {&frontier{Query: text, Groups: []format1Group{count, minutes}},
+			[]format1Group{count, minutes}, text, ""},
 		"no groups": {&frontier{Query: text, Clocks: unnamed}, nil, text, ""},
-		"one more": {&frontier{Query: text, Groups: []analyze.Groups{count}},
-			[]analyze.Groups{count, sum}, text, "sum(n) BY k is new and would miss the rows that were already read"},
-		"one less": {&frontier{Query: text, Groups: []analyze.Groups{count, sum}},
-			[]analyze.Groups{count}, text, "the checkpoint has sum(n) BY k, but the query does not"},
-		"another function": {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{sum}, text,
+		"one more": {&frontier{Query: text, Groups: []format1Group{count}},
+			[]format1Group{count, sum}, text, "sum(n) BY k is new and would miss the rows that were already read"},
+		"one less": {&frontier{Query: text, Groups: []format1Group{count, sum}},
+			[]format1Group{count}, text, "the checkpoint has sum(n) BY k, but the query does not"},
+		"another function": {&frontier{Query: text, Groups: []format1Group{count}}, []format1Group{sum}, text,
 			"the checkpoint has count(*) BY k, but the query has sum(n) BY k"},
-		"another type": {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{other},
+		"another type": {&frontier{Query: text, Groups: []format1Group{count}}, []format1Group{other},
 			text, "the checkpoint has count(*) BY k with types INT, but the query has FLOAT"},
-		"another window": {&frontier{Query: text, Groups: []analyze.Groups{minutes}}, []analyze.Groups{hours},
+		"another window": {&frontier{Query: text, Groups: []format1Group{minutes}}, []format1Group{hours},
 			text, "the checkpoint has count(*) BY k with windows of tumble(at, 1m), but the query has tumble(at, 1h)"},
-		"no window any more": {&frontier{Query: text, Groups: []analyze.Groups{minutes}}, []analyze.Groups{count},
+		"no window any more": {&frontier{Query: text, Groups: []format1Group{minutes}}, []format1Group{count},
 			text, "the checkpoint has count(*) BY k with windows of tumble(at, 1m), but the query has none"},
-		"no note of a window": {&frontier{Query: text, Groups: []analyze.Groups{count}},
-			[]analyze.Groups{minutes}, text, ""},
-		"groups without windows": {&frontier{Query: text, Groups: []analyze.Groups{count}},
-			[]analyze.Groups{count}, wider, ""},
-		"and the text has wider": {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{minutes},
+		"no note of a window": {&frontier{Query: text, Groups: []format1Group{count}},
+			[]format1Group{minutes}, text, ""},
+		"groups without windows": {&frontier{Query: text, Groups: []format1Group{count}},
+			[]format1Group{count}, wider, ""},
+		"and the text has wider": {&frontier{Query: text, Groups: []format1Group{count}}, []format1Group{minutes},
 			wider, "the checkpoint is from an earlier version of rainsql and does not record its window size, and the query's windows have changed; run the original query once first"},
-		"no note of groups": {&frontier{Query: text, Clocks: unnamed}, []analyze.Groups{count}, text,
+		"no note of groups": {&frontier{Query: text, Clocks: unnamed}, []format1Group{count}, text,
 			"the checkpoint is from an earlier version of rainsql and does not describe its aggregates; run the original query once first"},
-		"no clocks": {&frontier{Query: text}, []analyze.Groups{count}, text,
+		"no clocks": {&frontier{Query: text}, []format1Group{count}, text,
 			"count(*) BY k is new and would miss the rows that were already read"},
-		"no groups before": {&frontier{Query: text, Clocks: []clockState{{Name: "c"}}}, []analyze.Groups{count},
+		"no groups before": {&frontier{Query: text, Clocks: []clockState{{Name: "c"}}}, []format1Group{count},
 			text, "count(*) BY k is new and would miss the rows that were already read"},
 	} {
 		got := ""
-		if err := tc.from.checkCanResume(tc.now, tc.text); err != nil {
+		var info incremental.Description
+		for _, g := range tc.now {
+			info.States = append(info.States,
+				incremental.State{What: g.What, Types: g.Types, Window: g.Window, Importable: true})
+		}
+		var files []string
+		if tc.from != nil && tc.from.Clocks != nil && tc.from.Clocks[0].Name == "" && tc.now != nil {
+			files = []string{"state1"}
+		}
+		if _, err := tc.from.resumeStates(&info, Env{Text: tc.text + " -- edited"}, files); err != nil {
 			got = err.Error()
 		}
 		if got != tc.want {
@@ -102,18 +110,18 @@ func TestRestoredClocks(t *testing.T) {
 		{Latest: 5, Files: map[string]fileState{"a": {Latest: 4, Ended: true}}},
 		{Name: "used", Used: true, Read: &none, Latest: 6}, {Name: "old", Latest: 7}, {Latest: 8},
 	}}
-	got := f.restoreClocks(now, at)
+	got := f.restoreClocks(now, []string{"clock3", "count4"}, at)
 	if len(got) != 3 {
 		t.Fatalf("there are %d clocks", len(got))
 	}
 	for i, want := range []incremental.Clock{
-		{Notes: "own", Event: true, Read: -1}, {Notes: "used", Used: true}, {Notes: "old", Read: 1},
+		{Notes: "clock3", Event: true, Read: -1}, {Notes: "used", Used: true}, {Notes: "old", Read: 1},
 	} {
 		if got[i].Clock != want || got[i].latest != int64(5+i) {
 			t.Errorf("clock %d is %+v, at %d", i, got[i].Clock, got[i].latest)
 		}
 	}
-	if short := (&frontier{Clocks: make([]clockState, 2)}).restoreClocks(now, at); len(short) != 1 {
+	if short := (&frontier{Clocks: make([]clockState, 2)}).restoreClocks(now, []string{"clock3", "count4"}, at); len(short) != 1 {
 		t.Errorf("a text with one clock has %d", len(short))
 	}
 	if a := got[0].files["a"]; a == nil || *a != (fileEventClock{latest: 4, ended: true, active: at}) {

@@ -17,6 +17,7 @@ import (
 	"github.com/rainsql/rainsql/internal/listing"
 	"github.com/rainsql/rainsql/internal/paragraphs"
 	"github.com/rainsql/rainsql/parser"
+	"github.com/rainsql/rainsql/planner/incremental"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -183,23 +184,24 @@ func (typedCatalog) BeginJobReplacement(_ context.Context, job string) (func(), 
 	return func() {}, nil
 }
 
-// setUp configures the analyzer. The default is the first epoch on a server in UTC, and each of the
-// given words changes one aspect of that.
-func setUp(t *testing.T, a *Analyzer, words string) {
+// setUp configures the analyzer, by default for a server in UTC. Each of the given words changes
+// one aspect. Some words select an epoch, whose plan is then shown instead of the bound plan.
+func setUp(t *testing.T, a *Analyzer, words string) (selected *incremental.Epoch) {
 	t.Helper()
 	hour := func(h int) time.Time { return time.Date(2026, 1, 1, h, 0, 0, 0, time.UTC) }
-	a.epoch.Time = hour(12)
+	e := incremental.Explained(incremental.Options{Redraw: true})
+	e.Time, e.NotesPrefix = hour(12), "kept/"
 	for word := range strings.FieldsSeq(words) {
 		switch word {
 		case "later": // state exists, and windows up to 11:00 are closed
-			a.epoch.First, a.epoch.Watermark, a.epoch.Given = false, hour(11).UnixMicro(), 3
-			a.epoch.Place = func(name string) (string, bool) { return "kept/" + name, true }
-		case "rows": // state written by an older version
-			a.epoch.Rows = true
+			e.First, e.Given, selected = false, 3, &e
+			e.Watermark, e.PreviousWatermark = hour(11).UnixMicro(), hour(10).UnixMicro()
+		case "rows": // state written by release 80ec0ae
+			e.Format1, e.Imports, selected = true, map[int]incremental.Import{0: {Path: "kept/state1", Rows: true}}, &e
 		case "last":
-			a.epoch.Last = true
+			e.Last, selected = true, &e
 		case "counted":
-			a.epoch.Counts = true
+			a.StreamConfig, selected = func() incremental.Config { return incremental.Config{CountRows: true} }, &e
 		case "zoned", "utc":
 			a.Zoned = func() bool { return word == "zoned" }
 		case "postgres":
@@ -209,6 +211,22 @@ func setUp(t *testing.T, a *Analyzer, words string) {
 			t.Fatalf("unknown word %q", word)
 		}
 	}
+	return selected
+}
+
+// streamText describes a continuous query with its bound plan, or with the plan of an epoch.
+func streamText(t *testing.T, q *Query, epoch *incremental.Epoch) string {
+	t.Helper()
+	plan, s := q.Plan, *q.Stream
+	if epoch != nil {
+		var err error
+		if plan, _, err = s.Plan.Epoch(*epoch); err != nil {
+			t.Fatal(err)
+		}
+	}
+	info := *s.Description
+	s.Plan, s.Description, info.Targets = nil, nil, nil
+	return planText(plan) + "\nstream " + fields(reflect.ValueOf(s)) + " " + fields(reflect.ValueOf(info))
 }
 
 // meaningOf describes the bound statements of a script, excluding LETs. If the script has errors,
@@ -219,7 +237,7 @@ func meaningOf(t *testing.T, setting, src string) string {
 	grown, steps := false, 0
 	catalog := typedCatalog{grown: &grown, steps: &steps, alone: strings.Contains(setting, "alone")}
 	a := New(t.Context(), catalog, &Env{}, map[string]string{"few": "3", "list": "{1,2}"}, src)
-	setUp(t, a, setting)
+	epoch := setUp(t, a, setting)
 	var list []string
 	for _, st := range script.Statements {
 		switch m, deferred := a.Check(st); m := m.(type) {
@@ -229,9 +247,10 @@ func meaningOf(t *testing.T, setting, src string) string {
 			}
 		case *Let:
 		case *Query:
-			list = append(list, planText(m.Plan))
 			if m.Stream != nil {
-				list = append(list, "stream "+fields(reflect.ValueOf(*m.Stream)))
+				list = append(list, streamText(t, m, epoch))
+			} else {
+				list = append(list, planText(m.Plan))
 			}
 		case *Summarize:
 			list = append(list, "SUMMARIZE", planText(m.Plan))
@@ -302,19 +321,15 @@ func planText(plan *logical.Sink) string {
 				out += fmt.Sprintf("\n%s: %s", n.Path, fields(reflect.ValueOf(o)))
 			}
 		case *logical.Clock:
+			if n.Notes.Path == "" { // the plan of an epoch sets the path
+				break
+			}
 			out += fmt.Sprintf("\n%s: windowed %t, until %s", n.Notes.Path, n.Windowed, clockOf(n.Most))
 			if n.File != nil {
 				out += ", by " + n.File.Name
 			}
 			if n.Into != nil {
 				out += fmt.Sprintf(", late %v", n.Schema())
-			}
-		case *logical.Aggregate:
-			if r := n.Resume; r != nil {
-				out += fmt.Sprintf("\n%s: from before %t, until %s", r.At.Path, r.From, clockOf(r.Until))
-				if r.Rows {
-					out += ", as rows"
-				}
 			}
 		case *logical.Assert:
 			out += "\nelse " + n.Message
@@ -342,6 +357,9 @@ func fields(v reflect.Value) string {
 	var list []string
 	for i := range v.NumField() {
 		f := v.Field(i)
+		if !v.Type().Field(i).IsExported() {
+			continue
+		}
 		if f.Kind() == reflect.Pointer && !f.IsNil() {
 			f = f.Elem()
 		}
@@ -353,6 +371,8 @@ func fields(v reflect.Value) string {
 		switch {
 		case f.Kind() == reflect.String:
 			text = fmt.Sprintf("%q", f.String())
+		case f.Type() == reflect.TypeFor[logical.EventTime]():
+			text = "{" + fields(f) + "}"
 		case f.Kind() == reflect.Slice && f.Type().Elem().Kind() == reflect.Struct:
 			text = ""
 			for j := range f.Len() {

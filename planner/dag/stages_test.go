@@ -12,6 +12,7 @@ import (
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/dag"
+	"github.com/rainsql/rainsql/planner/incremental"
 	"github.com/rainsql/rainsql/planner/optimize"
 	"github.com/rainsql/rainsql/planner/setting"
 )
@@ -53,7 +54,7 @@ func (thousandRows) DistinctTexts(int) (float64, bool)             { return 0, f
 // as in tasks=4 split=1MB. The word "kept" means that a previous epoch has saved state.
 func TestStages(t *testing.T) {
 	paragraphs.Compare(t, *rewrite, func(t *testing.T, config, src string) string {
-		cfg, epoch := dag.Config{Parallelism: 4, SplitBytes: 1e6}, analyze.Epoch{Watermark: analyze.NoWatermark}
+		cfg, epoch := dag.Config{Parallelism: 4, SplitBytes: 1e6}, incremental.Explained(incremental.Options{Redraw: true})
 		for word := range strings.FieldsSeq(config) {
 			name, text, _ := strings.Cut(word, "=")
 			n, _ := setting.ParseSize(text)
@@ -69,8 +70,9 @@ func TestStages(t *testing.T) {
 			case "expect":
 				cfg.Expect = true
 			case "kept", "rows":
-				epoch.Watermark, epoch.Rows = 1e15, name == "rows"
-				epoch.Place = func(name string) (string, bool) { return name, true }
+				if epoch.First, epoch.Watermark = false, 1e15; name == "rows" {
+					epoch.Format1, epoch.Imports = true, map[int]incremental.Import{0: {Path: "state1", Rows: true}}
+				}
 			default:
 				t.Fatalf("unknown setting %q", word)
 			}
@@ -81,7 +83,6 @@ func TestStages(t *testing.T) {
 			return ""
 		}
 		a := analyze.New(t.Context(), sizedCatalog{}, &analyze.Env{}, nil, src)
-		a.SetEpoch(epoch)
 		var meaning analyze.Statement
 		for _, st := range script.Statements {
 			meaning, _ = a.Check(st)
@@ -90,7 +91,14 @@ func TestStages(t *testing.T) {
 			t.Error(err)
 			return ""
 		}
-		g, err := dag.Build(optimize.ApplyRules(t.Context(), meaning.(*analyze.Query).Plan, nil, nil), cfg)
+		q := meaning.(*analyze.Query)
+		plan := optimize.ApplyRules(t.Context(), q.Plan, nil, nil)
+		if q.Stream != nil {
+			if plan, _, err = q.Stream.Plan.Epoch(epoch); err != nil {
+				return err.Error()
+			}
+		}
+		g, err := dag.Build(plan, cfg)
 		if err != nil {
 			return err.Error()
 		}

@@ -56,7 +56,7 @@ func (c *converter) countUsed(r relation) relation {
 func (c *converter) convertClock(n *logical.Clock, d demand) relation {
 	d.counted = true
 	r := c.asStream(c.convert(n.Input, d), false)
-	info, node := Clock{EventTime: *n.Settings, Event: true}, *n
+	info, node := Clock{EventTime: *n.Settings, Event: true, KeepsLate: n.Into != nil}, *n
 	if r.uncounted || r.counted { // rows may have multiplied since the scan, so count them here
 		info.Read = 1
 	}

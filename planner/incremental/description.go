@@ -49,6 +49,7 @@ type Clock struct {
 	Notes      string // name of the file with the clock's statistics
 	Event      bool   // the rows have an event time
 	Used       bool   // counts the rows that have passed the filters
+	KeepsLate  bool   // the query has LATE INTO
 	Superseded bool   // a later EVENT TIME tracks the same rows
 	// Read is the weight of each row in the total of rows read: 1, 0 if the row was already
 	// counted, or -1 if it is counted again later.
@@ -126,8 +127,8 @@ func stateDifference(saved, now State) error {
 		return fmt.Errorf("the checkpoint has %s with types %s, but the query has %s",
 			saved.What, saved.Types, now.Types)
 	}
-	return fmt.Errorf("the checkpoint holds only %s for %s, but the query needs %s",
-		orNone(saved.Columns), saved.What, orNone(now.Columns))
+	return fmt.Errorf("for %s, the checkpoint stores %s, but the query uses %s",
+		saved.What, orNone(saved.Columns), orNone(now.Columns))
 }
 
 func orNone(s string) string {

@@ -23,7 +23,8 @@ type Plan struct {
 
 	cfg    Config
 	shared map[int]*logical.Shared
-	lastID int // highest column ID
+	lastID int  // highest column ID
+	noRows bool // the query ends with LIMIT 0, which the optimizer removes together with its input
 }
 
 // New optimizes the bound plan of a query that has FOLLOW.
@@ -43,7 +44,7 @@ func New(ctx context.Context, bound *logical.Sink, cfg Config) (*Plan, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	p := &Plan{cfg: cfg, shared: map[int]*logical.Shared{}}
+	p := &Plan{cfg: cfg, shared: map[int]*logical.Shared{}, noRows: endsWithLimitZero(bound.Input)}
 	p.Optimized = optimize.ReplaceScans(optimized, func(s *logical.Scan) logical.Node {
 		restored, original := *s, scans[-s.Size-1]
 		restored.Size, restored.Figures = original.Size, original.Figures
@@ -61,6 +62,14 @@ func New(ctx context.Context, bound *logical.Sink, cfg Config) (*Plan, error) {
 		})
 	}
 	return p, nil
+}
+
+func endsWithLimitZero(n logical.Node) bool {
+	if p, ok := n.(*logical.Project); ok {
+		return endsWithLimitZero(p.Input)
+	}
+	limit, ok := n.(*logical.Limit)
+	return ok && limit.Count == 0
 }
 
 // Options are the choices that stay the same in all epochs and that determine the query's states.
@@ -136,6 +145,9 @@ func (p *Plan) Epoch(e Epoch) (*logical.Sink, *Description, error) {
 		c.lastShared = max(c.lastShared, id)
 	}
 	plan := c.convertSink()
+	if p.noRows {
+		c.info.Limit = 0
+	}
 	return plan, c.info, c.err
 }
 

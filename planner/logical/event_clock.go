@@ -35,7 +35,7 @@ type Clock struct {
 // EventTime holds the settings of an EVENT TIME clause.
 type EventTime struct {
 	Path  string        // path of the source; "" if its files are not tracked separately
-	Delay time.Duration // allowed lateness
+	Delay time.Duration // how far the watermark trails the latest event time
 	Idle  time.Duration // how long an idle file holds back the watermark
 	Ahead time.Duration // how far in the future an event time may be and still advance the watermark
 	// Notice is shown to the user if windows close by this clock. It is set if the query does not
