@@ -75,6 +75,22 @@ func addContinuous(ctx context.Context, c *client.Client, t *listing.Table) (sil
 	if err != nil {
 		return err
 	}
+	addContinuousRows(resp, t)
+	if list := resp.GetSilent(); len(list) > 0 {
+		return errors.New("no response from " + strings.Join(list, ", ") +
+			": the progress of the continuous jobs running there is not shown")
+	}
+	return nil
+}
+
+// ContinuousJobsListing returns the given jobs with the columns of SHOW JOBS.
+func ContinuousJobsListing(resp *api.ListStreamsResponse) listing.Table {
+	t := jobsTable()
+	addContinuousRows(resp, &t)
+	return t
+}
+
+func addContinuousRows(resp *api.ListStreamsResponse, t *listing.Table) {
 	for _, j := range resp.GetJobs() {
 		var epoch, lag, rows any
 		if p := j.GetProgress(); p != nil {
@@ -87,11 +103,6 @@ func addContinuous(ctx context.Context, c *client.Client, t *listing.Table) (sil
 			epoch, lag, nullIfEmpty(j.GetReason()), nullIfEmpty(j.GetText()),
 		)
 	}
-	if list := resp.GetSilent(); len(list) > 0 {
-		return errors.New("no response from " + strings.Join(list, ", ") +
-			": the progress of the continuous jobs running there is not shown")
-	}
-	return nil
 }
 
 // continuousStatus returns the status of a continuous job, followed by the time until its next

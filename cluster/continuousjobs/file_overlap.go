@@ -64,29 +64,36 @@ func isFollowed(path, target string) bool {
 	return found && err == nil
 }
 
-// findOverlap returns the first job that conflicts with spec, and the reason. If spec replaces an
-// existing job, that job's existing conflicts are ignored.
-func (s *Supervisor) findOverlap(
-	now *state.State, spec state.ContinuousJobSpec, before *state.ContinuousJob,
-) (other, reason string) {
-	if s.cfg.ParseFiles == nil {
-		return "", ""
-	}
-	own, had := s.cfg.ParseFiles(spec.Text, spec.Params), JobFiles{}
+// CheckOverlap returns a *state.Refusal if the files of spec conflict with those of another job. If
+// spec replaces an existing job, before is that job's definition, and its conflicts are ignored.
+// Otherwise before is nil.
+func CheckOverlap(
+	parse func(text string, params map[string]string) JobFiles,
+	spec state.ContinuousJobSpec, before *state.ContinuousJobSpec, others []state.ContinuousJobSpec,
+) error {
+	own, had := parse(spec.Text, spec.Params), JobFiles{}
 	if before != nil {
-		had = s.cfg.ParseFiles(before.Spec.Text, before.Spec.Params)
+		had = parse(before.Text, before.Params)
 	}
-	for job := range now.ContinuousJobs() {
-		if job.Spec.Name == spec.Name {
-			continue
-		}
-		theirs := s.cfg.ParseFiles(job.Spec.Text, job.Spec.Params)
-		if why := overlapReason(own, job.Spec.Name, theirs); why != "" &&
-			overlapReason(had, job.Spec.Name, theirs) == "" {
-			return job.Spec.Name, why
+	for _, other := range others {
+		theirs := parse(other.Text, other.Params)
+		if why := overlapReason(own, other.Name, theirs); why != "" && overlapReason(had, other.Name, theirs) == "" {
+			return &state.Refusal{Reason: fmt.Errorf("conflicts with job %s", other.Name), Name: spec.Name, Detail: why}
 		}
 	}
-	return "", ""
+	return nil
+}
+
+// checkOverlap applies CheckOverlap to the jobs of the cluster. before may be nil.
+func (s *Supervisor) checkOverlap(now *state.State, spec state.ContinuousJobSpec, before *state.ContinuousJob) error {
+	if s.cfg.ParseFiles == nil {
+		return nil
+	}
+	var replaced *state.ContinuousJobSpec
+	if before != nil {
+		replaced = &before.Spec
+	}
+	return CheckOverlap(s.cfg.ParseFiles, spec, replaced, now.OtherContinuousJobs(before))
 }
 
 // addOverlaps annotates a list of all jobs with their file conflicts, which earlier versions did

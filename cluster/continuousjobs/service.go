@@ -121,10 +121,8 @@ func (s *Service) admitJob(
 		// skip the check if the name already exists, possibly from an earlier attempt of this
 		// request
 		if !known || e.Stream != 0 {
-			if other, why := s.Supervisor.findOverlap(before, e.Spec, job); why != "" {
-				return e, before, &state.Refusal{
-					Reason: fmt.Errorf("conflicts with job %s", other), Name: e.Spec.Name, Detail: why,
-				}, nil
+			if refused := s.Supervisor.checkOverlap(before, e.Spec, job); refused != nil {
+				return e, before, refused, nil
 			}
 			if cfg.ParseFiles != nil && s.unsupportedReason(ctx, state.StreamAdmit) == "" {
 				e.Kind, e.Since = state.StreamAdmit, before.Index()

@@ -189,6 +189,11 @@ func retryDelay(failures int) int64 {
 	return min(minRetryDelay<<min(max(failures, 1)-1, 20), maxRetryDelay)
 }
 
+// RetryDelay returns how long a job waits before it runs again after consecutive failures.
+func RetryDelay(failures int) time.Duration {
+	return time.Duration(retryDelay(failures)) * time.Microsecond
+}
+
 // resolveAdmission converts a StreamAdmit to a StreamCreate or StreamReplace. It fails if another
 // job has changed since the proposer checked for conflicts. Only the proposer can do that check,
 // because the state machine does not know what jobs read and write.
@@ -233,6 +238,22 @@ func (s *State) createContinuousJob(e Entry) error {
 // admitSpec rejects a spec that is invalid, has a duplicate name, or exceeds the cluster's limits.
 // The old argument is the job being replaced, or nil.
 func (s *State) admitSpec(spec ContinuousJobSpec, old *ContinuousJob) error {
+	return AdmitContinuousJob(spec, s.OtherContinuousJobs(old))
+}
+
+// OtherContinuousJobs returns the definitions of all continuous jobs except one, which may be nil.
+func (s *State) OtherContinuousJobs(except *ContinuousJob) (specs []ContinuousJobSpec) {
+	for job := range s.ContinuousJobs() {
+		if except == nil || job.ID != except.ID {
+			specs = append(specs, job.Spec)
+		}
+	}
+	return specs
+}
+
+// AdmitContinuousJob returns an error if spec is invalid, has the name of another job, or would
+// exceed the limits on all jobs together.
+func AdmitContinuousJob(spec ContinuousJobSpec, others []ContinuousJobSpec) error {
 	refuse := func(reason error, detail string) error {
 		return &Refusal{Reason: reason, Name: spec.Name, Detail: detail}
 	}
@@ -240,17 +261,14 @@ func (s *State) admitSpec(spec ContinuousJobSpec, old *ContinuousJob) error {
 		return err
 	}
 	bytes := spec.bytes()
-	for other := range s.ContinuousJobs() {
-		switch {
-		case old != nil && other.ID == old.ID:
-			continue
-		case other.Spec.Name == spec.Name:
+	for _, other := range others {
+		if other.Name == spec.Name {
 			return refuse(ErrJobName, "")
 		}
-		bytes += other.Spec.bytes()
+		bytes += other.bytes()
 	}
 	switch {
-	case old == nil && s.streams.Len() >= maxStreams:
+	case len(others) >= maxStreams:
 		return refuse(ErrStreams, fmt.Sprintf("the limit is %d; drop a job that is no longer needed", maxStreams))
 	case bytes > allStreamBytes:
 		return refuse(ErrStreams,
