@@ -238,6 +238,7 @@ func (l *loop) run() {
 	err := l.runRecovered(log)
 	if l.ctx.Err() != nil {
 		log.Info("continuous job stopped on this server", zap.Error(err))
+		l.removeLeftovers(log)
 		return
 	}
 	e := state.Entry{Kind: state.StreamEnd, Stream: l.job.ID, Attempt: l.job.Term}
@@ -253,6 +254,22 @@ func (l *loop) run() {
 	}
 	log.Info("continuous job ended", zap.Error(err))
 	l.proposeEnd(e, log)
+}
+
+// removeLeftovers removes the files that the loop wrote after its job was dropped. Unlike an epoch,
+// a background merge of the job's state can still commit at that point.
+func (l *loop) removeLeftovers(log *zap.Logger) {
+	cfg, ctx := l.s.cfg, l.s.ctx
+	if _, exists := cfg.Log.State().ContinuousJob(l.job.ID); exists || cfg.Store == nil {
+		return
+	}
+	files, err := cfg.Store.List(ctx, state.ContinuousJobFolder(l.job.ID)+"**")
+	for _, f := range files {
+		err = errors.Join(err, cfg.Store.Remove(ctx, f.Name))
+	}
+	if err != nil && ctx.Err() == nil {
+		log.Warn("cannot remove the files of a dropped continuous job", zap.Error(err))
+	}
 }
 
 // runRecovered runs the loop, converting a panic into an error so that it fails the job instead of
