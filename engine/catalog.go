@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -78,7 +79,7 @@ func (cat *catalog) close() {
 
 // Table implements analyze.Catalog.
 func (cat *catalog) Table(ctx context.Context, path string, o connect.Options) (*analyze.Table, error) {
-	if err := cat.checkStdin(path); err != nil {
+	if err := cat.checkSource(path); err != nil {
 		return nil, err
 	}
 	o.TimeZone = cat.session.timeZone()
@@ -121,20 +122,21 @@ func (cat *catalog) Table(ctx context.Context, path string, o connect.Options) (
 	return found, nil
 }
 
-// checkStdin rejects standard input as a source if the script itself is read from it.
-func (cat *catalog) checkStdin(path string) error {
+// checkSource rejects standard input as a source if the script itself is read from it, and paths
+// that a job cannot use.
+func (cat *catalog) checkSource(path string) error {
 	if path == "/dev/stdin" && cat.session.stdinTaken {
 		return &connect.Error{
 			Msg:  "cannot read rows from standard input because the script is read from it",
 			Hint: "pass the script with -c or -f",
 		}
 	}
-	return nil
+	return cat.checkWorkingDir(path)
 }
 
 // CheckTarget implements analyze.Catalog.
 func (cat *catalog) CheckTarget(path string, o connect.Options, columns types.Schema) (connect.Options, error) {
-	if err := cat.checkMayChange(); err != nil {
+	if err := cmp.Or(cat.checkMayChange(), cat.checkWorkingDir(path)); err != nil {
 		return o, err
 	}
 	o.TimeZone = cat.session.timeZone()
@@ -159,7 +161,7 @@ func (cat *catalog) CheckProgram(path string) error {
 	if err := cat.checkMayRunPrograms(); err != nil || cat.opener.Store.Remote {
 		return err
 	}
-	return cat.opener.CheckProgram(path)
+	return cmp.Or(cat.checkWorkingDir(path), cat.opener.CheckProgram(path))
 }
 
 // forgetFiles drops cached file information, because statements that ran in the meantime may have

@@ -45,7 +45,7 @@ func (s *Stopped) Unwrap() error { return s.error }
 
 // Follow implements analyze.Catalog.
 func (cat *catalog) Follow(ctx context.Context, path string, o connect.Options) (*analyze.Table, error) {
-	if err := cat.checkStdin(path); err != nil {
+	if err := cat.checkSource(path); err != nil {
 		return nil, err
 	}
 	o.TimeZone = cat.session.timeZone()

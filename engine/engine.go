@@ -50,7 +50,7 @@ type Config struct {
 	Files        *sdfs.Store      // file store to use instead of Store; the caller closes it
 	Remote       bool             // the Run function executes on other machines, which cannot read local files
 	Listings     ClusterListing   // cluster listings for SHOW; nil without a cluster
-	Jobs         Jobs             // the cluster's continuous jobs; nil without a cluster
+	Jobs         Jobs             // the server's continuous jobs; nil without a server
 
 	StoreOnly bool // queries come from other users and may write only to Files
 

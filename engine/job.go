@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -16,13 +17,14 @@ import (
 	"github.com/rainsql/rainsql/engine/stream"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/internal/listing"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser/lex"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// Jobs creates and controls the continuous jobs of a cluster.
+// Jobs creates and controls the continuous jobs of a cluster or of a local server.
 type Jobs interface {
 	Create(ctx context.Context, name, text string, params, settings map[string]string) error
 	// Replace changes the query text of a job. It creates the job if it does not exist.
@@ -37,6 +39,12 @@ type Jobs interface {
 type tableJobs interface {
 	// Tables maps the path of each rewritten file to the name of the job that writes it.
 	Tables(ctx context.Context) (map[string]string, error)
+}
+
+// listedJobs is a Jobs implementation that lists its jobs itself, because there is no cluster.
+type listedJobs interface {
+	// Listing returns the result of SHOW JOBS.
+	Listing(ctx context.Context) (listing.Table, error)
 }
 
 // checkNoTableFollowed rejects FOLLOW on a job's updating result, because every version of the file
@@ -68,7 +76,7 @@ func (cat *catalog) checkNoTableFollowed(ctx context.Context, paths []string) er
 	return nil
 }
 
-// A Job is a continuous query that is run by a cluster server.
+// A Job is a continuous query that is run by a server.
 type Job struct {
 	Text             string // a script whose last statement uses FOLLOW
 	Params, Settings map[string]string
@@ -78,6 +86,11 @@ type Job struct {
 	// Watch returns a function that blocks until the store's namespace may have changed since the
 	// previous call. It is nil if change notifications are not available.
 	Watch func() func(ctx context.Context) error
+	// WorkingDir is the directory that the job's relative local paths refer to. If it is set and
+	// the process runs in another directory, using such a path is an error.
+	WorkingDir string
+	// NoPrograms, if set, is the reason why the job may not run programs.
+	NoPrograms string
 
 	// Deprecated: Use Report. Tell is only called if Report is nil.
 	Tell func(JobStatus)
@@ -134,7 +147,28 @@ func (e *Engine) RunJob(ctx context.Context, job Job) error {
 		}
 	}
 	s.job = &job
+	s.ForbidPrograms(job.NoPrograms)
 	return s.Run(ctx, "job", job.Text, &jobHandler{log: e.cfg.Log})
+}
+
+// checkWorkingDir returns an error if a job uses a relative local path that no longer refers to the
+// same file as when the job was created.
+func (cat *catalog) checkWorkingDir(path string) error {
+	job := cat.session.job
+	if job == nil || job.WorkingDir == "" || !registry.IsRelative(path) {
+		return nil
+	}
+	then, errThen := os.Stat(job.WorkingDir)
+	now, errNow := os.Stat(".")
+	if errThen == nil && errNow == nil && os.SameFile(then, now) {
+		return nil
+	}
+	return cat.recordFault(&connect.Error{
+		File: path,
+		Msg: "is relative to " + job.WorkingDir +
+			", where the job was created, but the server runs in another directory",
+		Hint: "restart 'rainsql serve' in that directory, or drop the job and create it again",
+	})
 }
 
 // jobHandler is the Handler of a job's session. It writes notices to the log.
@@ -150,7 +184,10 @@ func (h *jobHandler) Notice(text string) {
 func (h *jobHandler) Done(summary Summary) {}
 
 // HasCluster implements analyze.Catalog.
-func (cat *catalog) HasCluster() bool { return cat.jobs != nil }
+func (cat *catalog) HasCluster() bool { return cat.session.engine.cfg.Listings != nil }
+
+// HasJobs implements analyze.JobCatalog.
+func (cat *catalog) HasJobs() bool { return cat.jobs != nil }
 
 // BeginJobReplacement implements analyze.Catalog.
 func (cat *catalog) BeginJobReplacement(ctx context.Context, job string) (done func(), err error) {
@@ -228,7 +265,11 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 	for _, n := range m.Stream.Notices {
 		h.Notice(n)
 	}
-	h.Notice(fmt.Sprintf("job %s %s; 'rainsql job show %[1]s' shows its progress", m.Name, does))
+	show := "'rainsql job show " + m.Name + "'"
+	if _, ok := cat.jobs.(listedJobs); ok {
+		show = "SHOW JOBS"
+	}
+	h.Notice(fmt.Sprintf("job %s %s; %s shows its progress", m.Name, does, show))
 	return nil
 }
 

@@ -66,6 +66,12 @@ func (s *Session) systemListing(ctx context.Context, what string) (listing.Table
 		}
 		return table, nil
 	}
+	if jobs, ok := s.engine.cfg.Jobs.(listedJobs); ok && what == "JOBS" {
+		return jobs.Listing(ctx)
+	}
+	if s.engine.cfg.Listings == nil {
+		return listing.Table{}, fmt.Errorf("SHOW %s requires a cluster", what)
+	}
 	return s.engine.cfg.Listings(ctx, what)
 }
 
@@ -85,6 +91,8 @@ func (cat *catalog) SystemTable(ctx context.Context, name string) (*listing.Tabl
 	names := []string{"files", "functions", "settings"}
 	if cat.session.engine.cfg.Listings != nil {
 		names = append(names, analyze.ClusterTables...)
+	} else if _, ok := cat.jobs.(listedJobs); ok {
+		names = append(names, "jobs")
 	}
 	if !slices.Contains(names, name) {
 		if cat.opener.Store.Remote {

@@ -48,7 +48,7 @@ type Catalog interface {
 	// CheckProgram checks that an external program exists and is allowed to run here.
 	CheckProgram(path string) error
 	// HasCluster reports whether a cluster is available for listing nodes and tasks and for
-	// creating jobs.
+	// creating jobs. See also JobCatalog.
 	HasCluster() bool
 	// SystemTable returns the named system table. If it does not exist, SystemTable returns the
 	// names of all system tables instead.

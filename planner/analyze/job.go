@@ -106,8 +106,21 @@ func (a *Analyzer) bindControlJob(b *ast.Control) *ControlJob {
 	return m
 }
 
+// A JobCatalog is a Catalog that may be able to run jobs without a cluster.
+type JobCatalog interface {
+	// HasJobs reports whether jobs can be created and listed.
+	HasJobs() bool
+}
+
+func (a *Analyzer) hasJobs() bool {
+	if catalog, ok := a.catalog.(JobCatalog); ok {
+		return catalog.HasJobs()
+	}
+	return a.catalog.HasCluster()
+}
+
 func (a *Analyzer) checkJobsAvailable(n ast.Node, what string) bool {
-	if !a.catalog.HasCluster() {
+	if !a.hasJobs() {
 		a.errorf(n, "send the statement to 'rainsql serve', or to a cluster with --connect; "+
 			"a query with FOLLOW also runs here, until you press Ctrl-C", "%s require a server", what)
 		return false

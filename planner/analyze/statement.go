@@ -286,7 +286,7 @@ func (a *Analyzer) bindShow(b *ast.Show) Statement {
 	case "FUNCTIONS", "SETTINGS", "FILES":
 		return &Show{What: what}
 	case "NODES", "JOBS", "TASKS":
-		if !a.catalog.HasCluster() {
+		if !a.catalog.HasCluster() && (what != "JOBS" || !a.hasJobs()) {
 			a.errorf(b, nameCluster, "SHOW %s requires a cluster", what)
 			return nil
 		}
