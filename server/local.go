@@ -21,6 +21,7 @@ import (
 	"github.com/rainsql/rainsql/internal/peeruser"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
+	"github.com/rainsql/rainsql/server/internal/localjobs"
 	"github.com/rainsql/rainsql/server/session"
 )
 
@@ -34,6 +35,8 @@ type LocalConfig struct {
 	Version string
 	// OnReady is called once clients can connect.
 	OnReady func(admitsEveryone bool)
+	// Warn receives messages about jobs that fail or cannot be started. It may be nil.
+	Warn func(text string)
 }
 
 // maxPendingConnections is lower than on a cluster server, since a request URL here can be 1 MB.
@@ -45,9 +48,12 @@ func ServeLocal(ctx context.Context, l net.Listener, at netip.AddrPort, cfg Loca
 	gov := governor.Start(cfg.Memory)
 	defer gov.Close()
 	access := &session.LocalAccess{Token: cfg.Token, Budget: gov.Memory(), IsOwner: ownerCheck(at, cfg.Token)}
+	jobs := localjobs.New(localjobs.Config{StoreDir: cfg.Store.Dir, Creator: jobCreator, Warn: cfg.Warn})
 	access.Engine = engine.New(engine.Config{
 		Store: cfg.Store, MemoryLimit: cfg.Memory, SharedMemory: gov.Memory(), Run: governedRunner(gov, cfg.Memory),
+		Jobs: jobs,
 	})
+	jobs.Start(access.Engine)
 	limits := connlimit.ForProcess(cfg.Memory)
 	limits.Pending = min(limits.Pending, maxPendingConnections)
 	p := startProtocols(connlimit.Wrap(l, limits), nil, access, sessionInfo{Version: cfg.Version})
@@ -70,7 +76,22 @@ func ServeLocal(ctx context.Context, l net.Listener, at netip.AddrPort, cfg Loca
 		err = nil
 	}
 	endRequests()
-	return errors.Join(err, p.stop(), access.Engine.Close(), p.port.Close())
+	err = errors.Join(err, p.stop())
+	jobs.Close()
+	return errors.Join(err, access.Engine.Close(), p.port.Close())
+}
+
+// jobCreator implements localjobs.Config.Creator. A job has the rights of the client that created
+// it.
+func jobCreator(ctx context.Context) (name string, mayRunPrograms bool) {
+	caller := session.CallerOf(ctx)
+	return caller.Name, session.IsLocalOwner(caller)
+}
+
+// RestoreLocalJobs copies the jobs of ServeLocal from a backup to the embedded store in dir, to
+// which the other files have already been restored. Jobs that exist there keep their progress.
+func RestoreLocalJobs(ctx context.Context, from, to *sdfs.Store, dir string, report func(string, ...any)) error {
+	return localjobs.Restore(ctx, from, to, dir, report)
 }
 
 // ownerCheck returns the session.LocalAccess.IsOwner function for a server listening on the given

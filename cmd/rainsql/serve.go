@@ -71,6 +71,7 @@ func (f *serveFlags) serve(ctx context.Context) (err error) {
 			return errors.Join(fmt.Errorf("--token-file: %w", err), l.Close())
 		}
 	}
+	cfg.Warn = func(text string) { fmt.Fprintln(f.std.err, "warning: "+text) }
 	cfg.OnReady = func(admitsEveryone bool) {
 		fmt.Fprintf(f.std.err, "rainsql is listening at http://%s/ (Ctrl-C to stop); "+
 			"open it in a browser or send queries to /query\n", l.Addr())

@@ -29,6 +29,10 @@ var (
 		"--token-file FILE'", ErrLogin)
 )
 
+// IsLocalOwner reports whether a LocalAccess identified the caller as the user who runs this
+// process.
+func IsLocalOwner(c Caller) bool { return c == owner }
+
 // Open returns an Access that treats every local client as the owner.
 func Open(e *engine.Engine) Access { return &LocalAccess{Engine: e} }
 
