@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/rainsql/rainsql/server"
 	"github.com/rainsql/rainsql/terminal/fsops"
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
@@ -122,6 +123,7 @@ func newBackupCommands(c *commonFlags) []*cobra.Command {
 	backup.Flags().BoolVar(&b.ops.Repair, "check", false, "verify the entire backup and recopy damaged data")
 	restore, f := command("restore DIR [PATTERN]", "Restore files from a backup into the file store", restoreText, 1, 2,
 		(*fsops.Ops).Restore)
+	f.ops.RestoreJobs = server.RestoreLocalJobs
 	restore.Flags().BoolVarP(&f.ops.Force, "force", "f", false,
 		"overwrite files that differ from the backup or cannot be read")
 	restore.Flags().BoolVar(&f.ops.WholeCluster, "cluster", false, "also restore settings, tokens and continuous jobs")

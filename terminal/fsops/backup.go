@@ -103,6 +103,8 @@ func (f *Ops) Restore(ctx context.Context, args []string) error {
 		}
 		if s.remote != nil {
 			o.Skip = func(name string) bool { return isClusterFile(name, o.Pattern) }
+		} else if f.RestoreJobs != nil {
+			o.Skip = func(name string) bool { return strings.HasPrefix(name, "system/jobs/local/") }
 		}
 		line := f.startTransferLine("restore", -1)
 		o.Progress = line.Set
@@ -113,6 +115,11 @@ func (f *Ops) Restore(ctx context.Context, args []string) error {
 		}
 		f.Out.Noticef("%s restored, %s already present",
 			human.Count(int64(report.Files), "file"), human.Thousands(int64(report.Unchanged)))
+		if s.remote == nil && f.RestoreJobs != nil && o.Pattern == "" && len(report.Damaged) == 0 {
+			if err := f.RestoreJobs(ctx, from.Store, s.Store, f.Embedded.Dir, f.Out.Noticef); err != nil {
+				return err
+			}
+		}
 		if f.Force && report.Files > 0 && s.client != nil {
 			if err := warnAboutExistingJobs(ctx, s.client, f.Out.Err); err != nil {
 				return err

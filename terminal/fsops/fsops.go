@@ -32,6 +32,10 @@ type Ops struct {
 	Force, Long, Repair, Recursive bool
 	// WholeCluster makes Restore also restore settings, tokens and jobs.
 	WholeCluster bool
+
+	// RestoreJobs restores the jobs of 'rainsql serve' to the embedded store in dir, after all
+	// other files. If it is nil, their files are restored like any others.
+	RestoreJobs func(ctx context.Context, from, to *sdfs.Store, dir string, report func(string, ...any)) error
 }
 
 func (f *Ops) show(t listing.Table) error { return f.Out.Table(t, f.Format) }
