@@ -56,7 +56,7 @@ func (a *Analyzer) bindCreateTable(p *ast.Pipeline, into *ast.Into) Statement {
 // first for some queries but not others.
 func (a *Analyzer) existingSpelling(n *ast.Name, extension string) string {
 	wanted := n.Text + extension
-	if n.Quoted || a.written[wanted] {
+	if n.Quoted && a.hasDropped || a.written[wanted] {
 		return wanted
 	}
 	if a.hasDropped {
@@ -64,11 +64,21 @@ func (a *Analyzer) existingSpelling(n *ast.Name, extension string) string {
 		return wanted
 	}
 	paths, err := a.catalog.TablesOfName(a.ctx, n.Text)
-	if err == nil && len(paths) == 0 { // look up the name as tableOfName does, so that queries find what CREATE wrote
+	// look up the name as tableOfName does, so that queries find what CREATE wrote
+	if err == nil && len(paths) == 0 && !n.Quoted {
 		paths, err = a.catalog.TablesOfNameInAnyCase(a.ctx, n.Text)
 	}
 	if err != nil {
 		a.reportFileError(n, err)
+	}
+	for _, p := range paths {
+		if strings.HasSuffix(p, MaterializedViewEnding) {
+			a.report(errkind.AlreadyExists, n, "use DROP MATERIALIZED VIEW first, or choose another name",
+				"%q already exists as a materialized view", n.Text)
+		}
+	}
+	if n.Quoted {
+		return wanted
 	}
 	for p := range a.written {
 		paths = append(paths, p)
