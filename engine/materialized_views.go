@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/rainsql/rainsql/engine/stream"
@@ -51,7 +52,9 @@ func (s *Session) createMaterializedView(ctx context.Context, cat *catalog, m *a
 	if err != nil {
 		return err
 	}
-	if err := cat.jobs.Create(ctx, m.Name, m.Text, params, s.settings); err != nil {
+	settings := maps.Clone(s.settings)
+	delete(settings, "time_limit") // it limits this statement, and would otherwise keep stopping the job
+	if err := cat.jobs.Create(ctx, m.Name, m.Text, params, settings); err != nil {
 		return err
 	}
 	limited, _, cancel := s.withTimeLimit(ctx)

@@ -73,7 +73,9 @@ func OpenView(ctx context.Context, opener *places.SessionOpener, path string) (*
 	if err != nil {
 		return nil, err
 	}
-	if f == nil || f.Keyed == nil || f.Keyed.View == nil || len(f.Keyed.View.Schema) < len(file.Columns) {
+	// After a restore to another cluster, the directory can belong to a different job.
+	if f == nil || f.Keyed == nil || f.Keyed.View == nil || len(f.Keyed.View.Schema) < len(file.Columns) ||
+		!strings.Contains(f.Query, file.Query) {
 		name := strings.TrimSuffix(path, analyze.MaterializedViewEnding)
 		return nil, &connect.Error{
 			Msg:  fmt.Sprintf("the job of materialized view %s has been dropped, or has not run since a restore", name),
