@@ -61,8 +61,9 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 			}
 		}
 		if strings.HasSuffix(t.path, analyze.MaterializedViewEnding) {
+			table.Materialized = true
 			if view, err := stream.OpenView(u.ctx, u.cat.opener, t.path); err == nil {
-				table.Columns, table.Bytes = view.Columns, view.Scan.Bytes
+				table.Columns, table.Bytes, table.Definition = view.Columns, view.Scan.Bytes, view.Query
 			}
 		} else if withColumns && table.Definition != "" {
 			s := u.cat.session.engine.NewSession(nil)

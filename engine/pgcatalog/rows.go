@@ -21,6 +21,7 @@ var rowsOf = map[string]func(*session) []row{
 	"pg_catalog.pg_tablespace":       tablespaceRows,
 	"pg_catalog.pg_settings":         settingRows,
 	"pg_catalog.pg_tables":           tableRows,
+	"pg_catalog.pg_matviews":         materializedViewRows,
 	"pg_catalog.pg_views":            viewRows,
 	"pg_catalog.pg_stat_user_tables": tableStatisticsRows,
 	"pg_catalog.pg_rewrite":          ruleRows,
@@ -87,7 +88,10 @@ func tablespaceRows(*session) []row {
 }
 
 func (t *UserTable) kind() string {
-	if t.Definition != "" {
+	switch {
+	case t.Materialized:
+		return "m"
+	case t.Definition != "":
 		return "v"
 	}
 	return "r"
@@ -188,7 +192,7 @@ func innermost(t types.Type) types.Type {
 
 func tableRows(s *session) (rows []row) {
 	for _, t := range s.tables {
-		if t.Definition == "" {
+		if t.kind() == "r" {
 			rows = append(rows, row{"schemaname": "public", "tablename": t.Name, "tableowner": s.User})
 		}
 	}
@@ -197,7 +201,7 @@ func tableRows(s *session) (rows []row) {
 
 func viewRows(s *session) (rows []row) {
 	for _, t := range s.tables {
-		if t.Definition != "" {
+		if t.kind() == "v" {
 			rows = append(rows, row{
 				"schemaname": "public", "viewname": t.Name, "viewowner": s.User, "definition": t.Definition,
 			})
@@ -206,9 +210,21 @@ func viewRows(s *session) (rows []row) {
 	return rows
 }
 
+func materializedViewRows(s *session) (rows []row) {
+	for _, t := range s.tables {
+		if t.Materialized {
+			rows = append(rows, row{
+				"schemaname": "public", "matviewname": t.Name, "matviewowner": s.User, "ispopulated": true,
+				"definition": t.Definition,
+			})
+		}
+	}
+	return rows
+}
+
 func tableStatisticsRows(s *session) (rows []row) {
 	for _, t := range s.tables {
-		if t.Definition == "" {
+		if t.kind() != "v" {
 			rows = append(rows, row{
 				"relid": t.oid, "schemaname": "public", "relname": t.Name, "n_live_tup": max(t.Rows, 0),
 			})
@@ -239,7 +255,7 @@ func schemaRows(s *session) (rows []row) {
 func informationTableRows(s *session) (rows []row) {
 	add := func(schema, name, kind, insertable string) {
 		typ := "BASE TABLE"
-		if kind == "v" {
+		if kind == "v" || kind == "m" { // PostgreSQL omits materialized views, which hides them from many tools
 			typ = "VIEW"
 		}
 		rows = append(rows, row{
@@ -252,7 +268,7 @@ func informationTableRows(s *session) (rows []row) {
 	}
 	for _, t := range s.tables {
 		insertable := "YES"
-		if t.Definition != "" {
+		if t.kind() != "r" {
 			insertable = "NO"
 		}
 		add("public", t.Name, t.kind(), insertable)

@@ -41,6 +41,8 @@ type UserTable struct {
 	Bytes      int64  // -1 if unknown
 	Rows       int64  // -1 if unknown
 	Columns    types.Schema
+	// Materialized is set for a materialized view. Its Definition is empty if it cannot be read.
+	Materialized bool
 
 	oid int64
 }
@@ -130,7 +132,7 @@ func numberTables(tables []UserTable) {
 var (
 	usesTables = map[string]bool{
 		"pg_catalog.pg_class": true, "pg_catalog.pg_attribute": true, "pg_catalog.pg_tables": true,
-		"pg_catalog.pg_views": true, "pg_catalog.pg_stat_user_tables": true,
+		"pg_catalog.pg_views": true, "pg_catalog.pg_matviews": true, "pg_catalog.pg_stat_user_tables": true,
 		"pg_catalog.pg_rewrite": true, "pg_catalog.rainsql_view_texts": true, "information_schema.tables": true,
 		"information_schema.columns": true, "information_schema.views": true,
 	}

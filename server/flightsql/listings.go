@@ -126,7 +126,7 @@ func (c command) tables() (listing, error) {
 		slices.SortFunc(found, func(a, b pgcatalog.UserTable) int { return strings.Compare(a.Name, b.Name) })
 		for _, t := range found {
 			typ := tableType
-			if t.Definition != "" {
+			if t.Definition != "" || t.Materialized {
 				typ = viewType
 			}
 			if !matches(q.NamePattern, t.Name) || len(q.Types) > 0 && !slices.Contains(q.Types, typ) {

@@ -114,6 +114,9 @@ func commandTag(w *words) string {
 	}
 	for ahead.accept("OR", "REPLACE", "TEMP", "TEMPORARY") {
 	}
+	if ahead.accept("MATERIALIZED") {
+		first += " MATERIALIZED"
+	}
 	if ahead.done() {
 		return first
 	}
