@@ -37,6 +37,21 @@ func NewInput(ctx context.Context, f *File, address string, cache *Cache, explai
 	return newStreamInput(&bodyReader{ctx: ctx, file: f, head: f.Head, body: f.Rest}, f, cancel, explain)
 }
 
+// SliceFrom returns an input that implements scan.Slice, and whose rows start at the given offset.
+// ok is false if the input, which must come from NewInput, can only be read sequentially.
+func SliceFrom(in scan.Input, from int64) (slice scan.Input, ok bool) {
+	ranged, ok := in.(*rangedInput)
+	return slicedInput{ranged, from}, ok
+}
+
+type slicedInput struct {
+	*rangedInput
+	from int64
+}
+
+// From implements scan.Slice.
+func (in slicedInput) From() int64 { return in.from }
+
 // streamInput is a file that can only be read sequentially.
 type streamInput struct {
 	*scan.BufferedStream

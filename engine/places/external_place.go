@@ -151,6 +151,14 @@ func (p ExternalPlace) openLabelled(path string) (_ scan.Input, labels external.
 		return nil, labels, errors.Join(explain(err), in.Close())
 	}
 	p.seen.setOpened(path, true)
+	if from := p.seen.startOf(path); from > 0 {
+		slice, ok := external.SliceFrom(in, from)
+		if !ok {
+			return nil, labels,
+				errors.Join(explain(errors.New("the server does not support range requests")), in.Close())
+		}
+		in = slice
+	}
 	return in, f.Labels, nil
 }
 

@@ -288,6 +288,13 @@ func (v *Versions) versionOf(address string) string {
 	return v.files[address].Version
 }
 
+// startOf returns the offset at which the query starts reading a remote file.
+func (v *Versions) startOf(address string) int64 {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.files[address].From
+}
+
 // pin pins a remote file to a version. It returns external.ErrChanged if a different version is
 // already pinned.
 func (v *Versions) pin(address, version string, size int64) error {
@@ -299,7 +306,9 @@ func (v *Versions) pin(address, version string, size int64) error {
 	if ok && (before.Version != version || before.Size != size && (version == "" || bothSizesKnown)) {
 		return external.ErrChanged
 	}
-	v.files[address] = connector.InputFile{Name: address, Version: version, Size: max(size, before.Size)}
+	v.files[address] = connector.InputFile{
+		Name: address, Version: version, Size: max(size, before.Size), From: before.From,
+	}
 	return nil
 }
 

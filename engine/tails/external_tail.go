@@ -1,21 +1,26 @@
 package tails
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
+	"io"
+	"slices"
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/external"
+	"github.com/rainsql/rainsql/connect/follow"
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/engine/places"
 )
 
 // An ExternalTail follows remote files, such as the objects in a bucket. These files appear
-// atomically, so each is read once. A new version of a file counts as a new file. It implements
-// Tail.
+// atomically, so each is read once. If a new version of a file starts with the previous one, only
+// the added rows are read. Any other new version counts as a new file. It implements Tail.
 type ExternalTail struct {
 	store   *places.Store
 	path    string
@@ -24,8 +29,9 @@ type ExternalTail struct {
 
 	position ExternalPosition
 	taken    []external.FileInfo
-	unread   []external.FileInfo // files that were listed but not read yet
-	pause    time.Duration       // delay before the next listing
+	contents map[string]*ExternalContents // contents of the taken files that can grow, by URL
+	unread   []external.FileInfo          // files that were listed but not read yet
+	pause    time.Duration                // delay before the next listing
 }
 
 // An ExternalPosition identifies the files that have been read: all files modified earlier than the
@@ -39,6 +45,15 @@ type ExternalPosition struct {
 type ExternalFile struct {
 	Version  string
 	Modified time.Time
+	// Contents is nil if the file cannot be read incrementally, or was read by an earlier release.
+	Contents *ExternalContents `json:",omitempty"`
+}
+
+// ExternalContents identifies the bytes that were read, so that they can be recognized at the start
+// of a later version.
+type ExternalContents struct {
+	Size       int64
+	Head, Tail follow.FileFingerprint
 }
 
 // lateFileTime is the maximum delay between a file's modification time and its first appearance in
@@ -79,18 +94,21 @@ func (t *ExternalTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
 		return nil, err
 	}
 	var ranges []FileRange
+	t.contents = map[string]*ExternalContents{}
 	for _, f := range t.taken {
 		if f.Size == 0 {
 			continue
 		}
 		r := FileRange{Name: f.Address, To: f.Size, Version: f.Version, Last: true}
-		if err := t.check(ctx, r, open); err != nil {
+		if err := t.inspect(ctx, &r, open); err != nil {
 			return nil, errors.Join(err, end())
 		}
-		ranges = append(ranges, r)
+		if !r.Empty() {
+			ranges = append(ranges, r)
+		}
 	}
 	if len(ranges) == 0 {
-		t.MarkRead() // empty files have nothing to read
+		t.MarkRead() // the files are empty or have no new rows
 	}
 	return ranges, end()
 }
@@ -146,8 +164,9 @@ func (t *ExternalTail) forgetOld() {
 	}
 }
 
-// check verifies that a new file shares some columns with the earlier files.
-func (t *ExternalTail) check(ctx context.Context, r FileRange, open func(address string) (scan.Input, error)) error {
+// inspect moves the start of a range past the rows that were read from an earlier version of the
+// file. It also verifies that a new file shares some columns with the earlier files.
+func (t *ExternalTail) inspect(ctx context.Context, r *FileRange, open func(address string) (scan.Input, error)) error {
 	o, err := formats.ResolveOptions(r.Name, r.Name, t.options)
 	if err != nil {
 		return err
@@ -156,28 +175,149 @@ func (t *ExternalTail) check(ctx context.Context, r FileRange, open func(address
 	if err != nil {
 		return err
 	}
-	defer in.Close() //nolint:errcheck // read-only
-	return t.later.check(ctx, in, r, o)
+	defer in.Close()                                       //nolint:errcheck // read-only
+	if formats.CanFollow(r.Name, o) && in.Size() == r.To { // the sizes differ if the server encodes the file
+		now, err := identifyContents(in)
+		if before := t.position.Files[r.Name].Contents; err == nil && now != nil && before != nil {
+			r.From, err = before.newRowsStart(in)
+		}
+		if err != nil {
+			return err
+		}
+		t.contents[r.Name] = now
+	}
+	return t.later.check(ctx, in, *r, o)
+}
+
+// comparedObjectBytes is the number of bytes that are compared at each end of a remote file.
+const comparedObjectBytes = 1024
+
+// A window is a copy of part of a file. Fingerprints are computed from it rather than from the
+// file, because a fingerprint cannot distinguish a failed request from different contents.
+type window struct {
+	from  int64
+	bytes []byte
+}
+
+// windowBefore reads the bytes that precede an offset.
+func windowBefore(in io.ReaderAt, end int64) (window, error) {
+	w := window{from: max(0, end-comparedObjectBytes)}
+	w.bytes = make([]byte, end-w.from)
+	if n, err := in.ReadAt(w.bytes, w.from); n < len(w.bytes) {
+		return w, cmp.Or(err, io.ErrUnexpectedEOF)
+	}
+	return w, nil
+}
+
+func (w window) ReadAt(p []byte, off int64) (int, error) {
+	return bytes.NewReader(w.bytes).ReadAt(p, off-w.from)
+}
+
+// readEnds returns the identity of the first size bytes of a file, and the last of those bytes. The
+// identity is nil unless the file is plain text.
+func readEnds(in io.ReaderAt, size int64) (*ExternalContents, window, error) {
+	head, err := windowBefore(in, min(size, comparedObjectBytes))
+	if err != nil || bytes.IndexByte(head.bytes, 0) >= 0 { // compressed or UTF-16
+		return nil, head, err
+	}
+	tail, err := windowBefore(in, size)
+	if err != nil {
+		return nil, tail, err
+	}
+	c := &ExternalContents{Size: size}
+	c.Head, _ = follow.Fingerprint(head, int64(len(head.bytes)))
+	c.Tail, _ = follow.Fingerprint(tail, size)
+	return c, tail, nil
+}
+
+func identifyContents(in scan.Input) (*ExternalContents, error) {
+	c, _, err := readEnds(in, in.Size())
+	return c, err
+}
+
+// newRowsStart returns the offset of the first row of a file that was not in the earlier version c.
+// It returns 0 if the file does not start with that version.
+func (c *ExternalContents) newRowsStart(in scan.Input) (int64, error) {
+	if c.Size <= 0 || c.Size > in.Size() {
+		return 0, nil
+	}
+	prefix, tail, err := readEnds(in, c.Size)
+	if err != nil || prefix == nil || *prefix != *c {
+		return 0, err
+	}
+	if c.Size == in.Size() || bytes.HasSuffix(tail.bytes, []byte("\n")) {
+		return c.Size, nil
+	}
+	// The earlier version had no final newline. If its last row has grown since, read that row
+	// again.
+	next := make([]byte, min(2, in.Size()-c.Size))
+	if n, err := in.ReadAt(next, c.Size); n < len(next) {
+		return 0, cmp.Or(err, io.ErrUnexpectedEOF)
+	}
+	if next[0] == '\n' || string(next) == "\r\n" {
+		return c.Size + int64(bytes.IndexByte(next, '\n')) + 1, nil
+	}
+	for {
+		if i := bytes.LastIndexByte(tail.bytes, '\n'); i >= 0 || tail.from == 0 {
+			return tail.from + int64(i) + 1, nil
+		}
+		if tail, err = windowBefore(in, tail.from); err != nil {
+			return 0, err
+		}
+	}
 }
 
 // MarkRead implements Tail.
 func (t *ExternalTail) MarkRead() {
 	for _, f := range t.taken {
-		t.position.Files[f.Address] = ExternalFile{f.Version, f.Modified}
+		t.position.Files[f.Address] = ExternalFile{f.Version, f.Modified, t.contents[f.Address]}
 	}
 	t.unread = t.unread[len(t.taken):]
 	if len(t.taken) > 0 {
 		t.pause = 0
 	}
-	t.taken = nil
+	t.taken, t.contents = nil, nil
 }
 
 // SkipPresent implements Tail.
 func (t *ExternalTail) SkipPresent(ctx context.Context) error {
 	err := t.list(ctx)
-	t.taken = t.unread
+	t.taken, t.contents = t.unread, map[string]*ExternalContents{}
+	latest := slices.SortedFunc(slices.Values(t.taken), func(a, b external.FileInfo) int {
+		return b.Modified.Compare(a.Modified)
+	})
+	latest = latest[:min(len(latest), maxSkippedFingerprints)]
+	if err == nil {
+		err = t.identifySkipped(ctx, latest)
+	}
 	t.MarkRead()
 	return err
+}
+
+// maxSkippedFingerprints limits how many files SkipPresent opens. The most recently modified files
+// are the most likely to grow.
+const maxSkippedFingerprints = 100
+
+// identifySkipped records the contents of files that are not read. A file that cannot be inspected
+// is skipped all the same.
+func (t *ExternalTail) identifySkipped(ctx context.Context, files []external.FileInfo) error {
+	files = slices.DeleteFunc(files, func(f external.FileInfo) bool {
+		o, err := formats.ResolveOptions(f.Address, f.Address, t.options)
+		return f.Size == 0 || err != nil || !formats.CanFollow(f.Address, o)
+	})
+	open, end, err := t.store.OpenExternal(ctx, files)
+	if err != nil {
+		return err
+	}
+	for _, f := range files {
+		if in, err := open(f.Address); err == nil {
+			if in.Size() == f.Size {
+				t.contents[f.Address], _ = identifyContents(in)
+			}
+			_ = in.Close() // read-only
+		}
+	}
+	return end()
 }
 
 // The interval between listings grows while no new files appear, because each listing costs money.
@@ -196,11 +336,11 @@ func (t *ExternalTail) WaitForChange(ctx context.Context) error {
 func (t *ExternalTail) SavePosition(path string, to Positions) { to.External[path] = t.position }
 
 // Lag implements Tail.
-func (t *ExternalTail) Lag() (bytes int64, files int) {
+func (t *ExternalTail) Lag() (size int64, files int) {
 	for _, f := range t.unread {
-		bytes += f.Size
+		size += f.Size
 	}
-	return bytes, len(t.unread)
+	return size, len(t.unread)
 }
 
 // Close implements Tail.

@@ -57,7 +57,13 @@ func TestExternalTail(t *testing.T) {
 	objects.Put("b/log/4.csv", "")
 	look("an empty one has come, of which nothing waits", "0 0", []string{}...)
 	objects.Put("b/log/1.csv", "id\n1\n2\n")
-	look("one has another content", "7 1", "s3://b/log/1.csv 0-7")
+	look("one has grown", "7 1", "s3://b/log/1.csv 5-7")
+	objects.Put("b/log/1.csv", "id\n3\n2\n4")
+	look("one has other rows", "8 1", "s3://b/log/1.csv 0-8")
+	objects.Put("b/log/1.csv", "id\n3\n2\n4\n5")
+	look("the last row gets its newline", "10 1", "s3://b/log/1.csv 9-10")
+	objects.Put("b/log/1.csv", "id\n3\n2\n4\n55\n")
+	look("the last row has grown", "12 1", "s3://b/log/1.csv 9-12")
 	from.External = map[string]tails.ExternalPosition{}
 	tail.SavePosition(path, from)
 	tail = open()
@@ -68,6 +74,16 @@ func TestExternalTail(t *testing.T) {
 	}
 	objects.Put("b/log/6.csv", "id\n6\n")
 	look("what was there is passed over", "5 1", "s3://b/log/6.csv 0-5")
+	objects.Put("b/log/5.csv", "id\n5\n7\n")
+	look("a skipped one has grown", "7 1", "s3://b/log/5.csv 5-7")
+
+	saved := from.External[path].Files["s3://b/log/6.csv"]
+	saved.Contents = nil
+	from.External[path].Files["s3://b/log/6.csv"] = saved
+	tail = open()
+	look("a position of an earlier release", "0 0", []string{}...)
+	objects.Put("b/log/6.csv", "id\n6\n8\n")
+	look("it has no fingerprint", "7 1", "s3://b/log/6.csv 0-7")
 	if err := at.Close(); err != nil {
 		t.Error(err)
 	}
