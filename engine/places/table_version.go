@@ -2,7 +2,9 @@ package places
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"strings"
 	"time"
@@ -31,14 +33,44 @@ const modTimeResolution = 2 * time.Second
 // HasTableVersions reports whether TableVersion can detect changes at path.
 func HasTableVersions(path string) bool {
 	d := registry.Lookup(path)
-	return d == registry.Store || d == registry.Disk && !IsPipeOrTerminal(Local{}, path)
+	return d == registry.Store || d == registry.Disk && !IsPipeOrTerminal(Local{}, path) || IsSingleObject(path)
+}
+
+// IsSingleObject reports whether path names one object in an object store. Finding its version
+// takes a request.
+func IsSingleObject(path string) bool {
+	system := registry.Lookup(path).FileSystem
+	return system != nil && system.CanList && !connect.HasPattern(path) && !strings.HasSuffix(path, "/")
+}
+
+// objectVersion opens an object instead of listing it, which costs more and needs another
+// permission.
+func (s *Store) objectVersion(ctx context.Context, path string) (v TableVersion, err error) {
+	_, client, err := s.clients.find(path)
+	if err != nil {
+		return v, err
+	}
+	f, err := client.Open(ctx, path, "")
+	if errors.Is(err, fs.ErrNotExist) { // reading the table reports this, unless the path is a directory
+		return v, nil
+	}
+	if err != nil {
+		return v, explainExternalError(err, path)
+	}
+	if f.Rest != nil {
+		_ = f.Rest.Close() // read-only
+	}
+	return TableVersion{Stamp: f.Version}, nil
 }
 
 // TableVersion returns the current version of the files at path, which may be a glob. It does not
-// open them.
+// read their rows.
 func (s *Store) TableVersion(ctx context.Context, path string) (v TableVersion, err error) {
 	if !HasTableVersions(path) {
 		return v, nil
+	}
+	if IsSingleObject(path) {
+		return s.objectVersion(ctx, path)
 	}
 	var stamp strings.Builder
 	stamp.WriteString("files:")

@@ -36,6 +36,8 @@ type tableWatcher struct {
 	current map[string]places.TableVersion
 
 	viewsRead map[string]viewPosition // by path
+
+	objectsPolled time.Time // when haveChanged last found the followed objects unchanged
 }
 
 // poll finds the current versions of the tables with the given paths, or of all tables if paths is
@@ -55,8 +57,15 @@ func (w *tableWatcher) poll(ctx context.Context, paths []string) (map[string]pla
 	return versions, nil
 }
 
+// objectPollInterval is the time between requests for the version of a table in an object store.
+const objectPollInterval = time.Second
+
 // haveChanged reports whether one of the followed tables differs from what the last epoch read.
 func (w *tableWatcher) haveChanged(ctx context.Context, followed []string) (bool, error) {
+	objectsDue := time.Since(w.objectsPolled) >= objectPollInterval
+	if !objectsDue {
+		followed = slices.DeleteFunc(slices.Clone(followed), places.IsSingleObject)
+	}
 	if len(followed) == 0 {
 		return false, nil
 	}
@@ -65,6 +74,9 @@ func (w *tableWatcher) haveChanged(ctx context.Context, followed []string) (bool
 		if v != w.read[file] {
 			return true, nil
 		}
+	}
+	if objectsDue && err == nil {
+		w.objectsPolled = time.Now()
 	}
 	return false, err
 }
@@ -82,7 +94,7 @@ func (w *tableWatcher) waitForChange(ctx context.Context, followed []string, wat
 		if changed, err := w.haveChanged(ctx, followed); changed || err != nil {
 			return err
 		}
-		if watch != nil && w.store.Remote {
+		if watch != nil && w.store.Remote && !slices.ContainsFunc(followed, places.IsSingleObject) {
 			if err := watch(ctx); err != nil {
 				return err
 			}
