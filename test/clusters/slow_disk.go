@@ -9,6 +9,8 @@ import (
 
 	"github.com/rainsql/rainsql/cluster/queryjobs"
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/exec/state"
+	"github.com/rainsql/rainsql/exec/task"
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
@@ -98,6 +100,9 @@ func (o slowOpener) OpenSource(ctx context.Context, path string, opts connect.Op
 	}
 	return slow, nil
 }
+
+// States implements task.StateOpener.
+func (o slowOpener) States() *state.Store { return o.Opener.(task.StateOpener).States() }
 
 // slowCounting is a slowSource that supports counting splits. Counting a split has the same delay
 // as reading a batch.
