@@ -364,6 +364,11 @@ bench-clients: build ## Measure query latency for 50 concurrent users on three s
 bench-follow: ## Measure the latency of continuous queries, in one process and on three servers (needs an idle machine)
 	$(GO) test -run '^$$' -bench Follow -benchtime 400x ./bench ./test/clusters/process
 
+.PHONY: bench-state
+bench-state: ## Measure the cost of one new row next to a large state, and recovery with 10 million keys
+	$(GO) test -run '^$$' -bench 'LargeState' -benchtime 400x ./bench
+	$(GO) test -run '^$$' -bench 'Recovery' -benchtime 3x ./test/clusters/process
+
 .PHONY: bench-logs
 bench-logs: ## Compare log search over 1 GB with grep and ripgrep
 	$(GO) test -run '^$$' -bench 'Grep|SystemLogs' -benchtime 5x -timeout 2h ./test/clusters/process

@@ -30,7 +30,12 @@ var untyped = []string{
 	"recreate it with CREATE OR REPLACE VIEW",
 	"remove the secret, and put it in the servers' --secrets file", "end the path with /",
 	"add a file name such as result.parquet",
-	"add a file name such as totals.parquet", "write to a file in the store",
+	"remove the option, or follow a file on disk or in the file store", "use AS to make the names unique",
+	"use DROP TABLE or DROP VIEW", "write DROP MATERIALIZED VIEW v",
+	"use DROP MATERIALIZED VIEW, and then CREATE MATERIALIZED VIEW",
+	"add FOLLOW after each source whose changes should update the view, " +
+		"or use CREATE TABLE … AS to store the current result",
+	"add a file name such as totals.parquet, or write its changes with EMIT CHANGES", "write to a file in the store",
 	"put the password in ~/.netrc or, on a cluster, in the servers' --secrets file",
 }
 

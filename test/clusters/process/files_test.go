@@ -59,7 +59,7 @@ type keeper struct {
 }
 
 // store opens the file store through the servers with the given indexes.
-func store(t *testing.T, c *Cluster, which ...int) *sdfs.Store {
+func store(t testing.TB, c *Cluster, which ...int) *sdfs.Store {
 	t.Helper()
 	s := files.OpenStore(c.Client(which...))
 	t.Cleanup(func() { _ = s.Close() })
