@@ -98,7 +98,7 @@ func (j *keyedJob) addRow(b *testing.B, i int) {
 	}
 	j.awaitCaughtUp(b)
 	j.ms = append(j.ms, time.Since(began).Seconds()*1e3)
-	time.Sleep(15 * time.Millisecond) // the job's minimum epoch interval passes, and its merge ends
+	time.Sleep(25 * time.Millisecond) // the job's minimum epoch interval passes, and its merge ends
 	j.written = append(j.written, bytesWritten(b)-before)
 }
 

@@ -25,8 +25,8 @@ func overlapReason(own JobFiles, other string, theirs JobFiles) string {
 		for _, table := range theirs.Replaces {
 			if isFollowed(path, table) {
 				return fmt.Sprintf("'%s' is rewritten by job %s on every change, so FOLLOW would count all of its "+
-					"rows each time; use JOIN to read its current contents, "+
-					"or move the second AGGREGATE into job %[2]s", table, other)
+					"rows each time; add (snapshot = true) before FOLLOW to follow its changes, "+
+					"or use a materialized view", table, other)
 			}
 		}
 	}

@@ -110,6 +110,9 @@ func Run(ctx context.Context, q *analyze.Query, sources *Sources, env Env, host 
 		}
 		cfg = st.cfg
 		again := cfg.isStored && isFileChange(err) && try < maxRestarts && ctx.Err() == nil
+		if errors.Is(err, errCannotResume) && q.Stream.MayRestart && env.Job == nil && try == 1 {
+			cfg.startOver, again = true, true
+		}
 		err = errors.Join(err, st.close(ctx))
 		if !again {
 			if cfg.isStored && env.Job == nil && st.stored.isSuperseded(ctx, err) {

@@ -120,9 +120,11 @@ func (f *frontier) isFromQuery(text string) bool {
 	return f.Query == text
 }
 
+var errCannotResume = errors.New("cannot resume from the checkpoint with the edited query")
+
 func cannotResumeError(reason error) error {
-	return fmt.Errorf("cannot resume from the checkpoint with the edited query: %w; to start over, "+
-		"add (mode = 'replace') after the INTO target, or DROP and CREATE the job", reason)
+	return fmt.Errorf("%w: %w; to start over, add (mode = 'replace') after the INTO target, or DROP and CREATE the job",
+		errCannotResume, reason)
 }
 
 // checkKeptColumns returns an error that explains why an edited query's epoch failed, if the graph

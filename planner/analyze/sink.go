@@ -121,6 +121,7 @@ func (a *Analyzer) checkStreamTarget(t incremental.Target) bool {
 		return false
 	}
 	if t.Updating {
+		a.stream.MayRestart = a.stream.MayRestart || strings.EqualFold(o.Mode, "replace")
 		return true
 	}
 	if a.stream.Restart = a.stream.Restart || strings.EqualFold(o.Mode, "replace"); o.Mode == "" && o.Roll == "" {

@@ -30,6 +30,8 @@ type Stream struct {
 	Restart bool     // the query discards its checkpoint and replaces its target when it starts
 	Appends []string // files that are appended to without an explicit mode
 	View    *View    // the materialized view that the query maintains, or nil
+	// MayRestart is like Restart, but applies only if the query cannot resume from its checkpoint.
+	MayRestart bool
 
 	sinks map[string]boundSink // by path
 }

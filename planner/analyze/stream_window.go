@@ -107,6 +107,9 @@ func (a *Analyzer) checkEmit(t *boundTable, emit *ast.Emit, window *logical.Time
 	case emit == nil || t.flow.kind == bounded:
 	case !strings.EqualFold(emit.On, "CLOSE"):
 		a.report(errkind.Unsupported, emit, "", "only EMIT ON CLOSE is supported")
+	case window == nil && t.flow.kind == derivedRows:
+		a.errorf(emit, "remove EMIT to get an updating result",
+			"EMIT ON CLOSE is not supported after an aggregate or a join of two streams")
 	case window == nil:
 		a.errorf(emit, "group by tumble(), hop() or cumulate(), or remove EMIT to get an updating result",
 			"EMIT ON CLOSE requires a window")

@@ -49,6 +49,8 @@ func (c *converter) convertAggregate(n *logical.Aggregate, d demand) relation {
 		}
 	case window != nil:
 		s.Window = window.Text
+		c.info.Notices = union(c.info.Notices, []string{"the windows of " + window.Text +
+			" never close, because their rows can be updated or deleted; the result includes the open windows"})
 	case len(n.Aggs) == 0 && len(n.Keys) > 0:
 		return c.distinct(r.project(n.Keys), keyColumns(n), d, s)
 	}

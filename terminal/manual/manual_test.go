@@ -99,7 +99,7 @@ func TestFind(t *testing.T) {
 		{"tail", "FOLLOW"},
 		{"url", "FROM stdin"},
 		{"strftime", "`%M` `%S`"},
-		{"not yet", "stream-stream joins"},
+		{"not yet", "Kafka and other brokers"},
 		{"restart", "rainsql drain n1"},
 		{"logs", "watch-logs"},
 		{`\d`, "describe a file or LET"},
@@ -107,7 +107,7 @@ func TestFind(t *testing.T) {
 		{"upsert", "new rows replace the existing rows that have the same key"},
 		{"cte", "WITH RECURSIVE"},
 		{"retention", "keep-logs"},
-		{"materialized views", "CREATE MATERIALIZED VIEW is not supported"}, // plural
+		{"materialized views", "DROP MATERIALIZED VIEW"},             // plural
 		{"late-data", "LATE INTO"},                                   // punctuation
 		{"tombstone", "A record that a file or server was removed."}, // glossary
 		{"statefulset", "There are no Kubernetes manifests"},         // full-text search

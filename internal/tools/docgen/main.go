@@ -19,12 +19,12 @@ const introduction = "# Functions\n\n" +
 	"available as `array_…`. The language reference describes [operators](LANGUAGE.md#expressions),\n" +
 	"[window functions](LANGUAGE.md#window-functions) and [time windows](LANGUAGE.md#time-windows).\n"
 
-// procTimeNote is printed after the date functions. The planner implements proc_time, so it is not
-// in the function table.
+// procTimeNote is printed after the date functions.
 const procTimeNote = "\n" +
-	"In a [stream](STREAMS.md), `proc_time()` is the processing time: the start of the epoch that reads the row. " +
-	"It is valid\n" +
-	"only as the time argument of a time window, as in `tumble(proc_time(), 1m)`. Elsewhere, use `now()`.\n"
+	"In a [stream](STREAMS.md#the-current-time-in-a-stream), `proc_time()` is the processing time: " +
+	"the start of the epoch\n" +
+	"that reads the row. You can use it in any expression, including a time window such as " +
+	"`tumble(proc_time(), 1m)`.\n"
 
 func main() {
 	w := bufio.NewWriter(os.Stdout)
