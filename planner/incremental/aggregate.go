@@ -335,6 +335,9 @@ func (c *converter) splitDistinct(r relation, n *logical.Aggregate) (relation, *
 				on = append(on, col)
 			}
 		}
+		if len(on) == 0 { // without a key, DISTINCT would produce a row even for empty input
+			part, on = tagged(part, i+1), []logical.Column{branch}
+		}
 		s := State{What: "the values of " + expr.AggString(call) + byText(keyColumns(n)), Types: typeList(on)}
 		parts = append(parts, tagged(c.distinct(part, on, demand{}, s), i+1))
 	}
