@@ -138,7 +138,7 @@ func (c *converter) writeWhole(out *logical.Sink, r relation) {
 // storeView makes out apply the changes of r to the state of a materialized view. The state holds
 // the view's columns, followed by any other columns that it is sorted by.
 func (c *converter) storeView(out *logical.Sink, r relation) {
-	r = c.asStream(r, !r.stream && r.updating)
+	r = c.inArrivalOrder(c.asStream(r, !r.stream && r.updating))
 	items := make([]logical.Item, len(out.Cols))
 	for i, col := range out.Cols {
 		items[i] = logical.Item{Column: c.newColumn(out.Names[i], col.Type), Expr: col.Ref()}
