@@ -26,6 +26,9 @@
 // An append-only stream is ordered by arrival, as a file is by position. A SORT does not sort its
 // input but records the keys, and the node that depends on the order stores its rows in that order.
 //
+// The rows of a keyed source are ordered by the arrival of their latest versions. The rows of a
+// followed table have no order, because deleting one row would otherwise move all later rows.
+//
 // # State and edited queries
 //
 // A checkpoint identifies each state by its description (see [State]), so descriptions are part of

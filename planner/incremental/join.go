@@ -18,7 +18,12 @@ func (c *converter) convertJoin(n *logical.Join, d demand) relation {
 	case isLookup(n, right, left, n.Kind == logical.InnerJoin || n.Kind == logical.RightJoin):
 		return c.lookup(n, right, []logical.Node{left.node, right.node})
 	case !slices.ContainsFunc(logical.Exprs(n), expr.ChangesBetweenQueries):
-		return c.joinStreams(n, c.asStream(left, d.order && left.updating), c.asStream(right, false))
+		left, right = c.asStream(left, d.order && (left.updating || n.Ordered)), c.asStream(right, false)
+		// A subquery preserves the order of the outer rows, unless they are output as they match.
+		if d.order && n.Ordered && (d.updating || !grows(n) || right.weight != nil) {
+			left = c.inArrivalOrder(left)
+		}
+		return c.joinStreams(n, left, right)
 	case n.Kind == logical.InnerJoin && !slices.ContainsFunc(keyExprs(n), expr.ChangesBetweenQueries):
 		pairs := *n
 		pairs.Residual, pairs.Out = nil, nil
@@ -28,6 +33,9 @@ func (c *converter) convertJoin(n *logical.Join, d demand) relation {
 	const reason = "the join's condition on now() or random() is evaluated for all rows in every epoch"
 	return c.boundedOver(n, []relation{c.whole(left, reason), c.whole(right, reason)}, n.With)
 }
+
+// grows reports whether new input rows never remove rows from the result of a join.
+func grows(n *logical.Join) bool { return n.Kind == logical.InnerJoin || n.Kind == logical.SemiJoin }
 
 func keyExprs(n *logical.Join) (exprs []expr.Expr) {
 	for _, k := range n.Keys {
@@ -111,8 +119,7 @@ func (c *converter) joinStreams(n *logical.Join, left, right relation) relation 
 	if len(l.Keys) == 0 {
 		node.Keeps += "; a change reads the whole other input, because there is no key"
 	}
-	grows := n.Kind == logical.InnerJoin || n.Kind == logical.SemiJoin
-	out = c.output(node, !grows || left.weight != nil || right.weight != nil)
+	out = c.output(node, !grows(n) || left.weight != nil || right.weight != nil)
 	out.cols, out.order, out.updating = cols, left.order, out.updating || left.updating || right.updating
 
 	body := func(kind logical.JoinKind, probe, build *joinSide, weight expr.Expr) logical.Node {
