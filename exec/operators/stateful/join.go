@@ -128,7 +128,7 @@ type terms struct {
 
 	build, probe *emitter
 	probeRows    []taggedRow // held until the build side has ended
-	probeBytes   int
+	bytes        int         // of the rows on both sides
 	tag          int64
 	piece        []weightedRow
 }
@@ -269,17 +269,18 @@ func (t *terms) eachPiece(rows rowSet, f func([]weightedRow) error) error {
 }
 
 func (t *terms) addLeft(ctx context.Context, r weightedRow) error {
-	t.probeRows, t.probeBytes = append(t.probeRows, taggedRow{r, t.tag}), t.probeBytes+len(r.row)
+	t.probeRows, t.bytes = append(t.probeRows, taggedRow{r, t.tag}), t.bytes+len(r.row)
 	return t.owner.step(ctx)
 }
 
 func (t *terms) addRight(ctx context.Context, r weightedRow) error {
+	t.bytes += len(r.row)
 	return t.build.addTagged(ctx, r.row, r.weight, t.tag)
 }
 
 // isFull reports whether the collected rows amount to the given number of chunks.
 func (t *terms) isFull(chunks int) bool {
-	return len(t.probeRows)+t.build.total >= chunks*chunkRows || t.probeBytes > chunks*2*maxPieceBytes
+	return len(t.probeRows)+t.build.total >= chunks*chunkRows || t.bytes > chunks*2*maxPieceBytes
 }
 
 func (t *terms) runIfFull(ctx context.Context) error {
@@ -310,7 +311,7 @@ func (t *terms) run(ctx context.Context) error {
 		err = t.body.finish(ctx)
 	}
 	clear(t.probeRows)
-	t.probeRows, t.probeBytes, t.build.total = t.probeRows[:0], 0, 0
+	t.probeRows, t.bytes, t.build.total = t.probeRows[:0], 0, 0
 	if err != nil || t.changes == nil {
 		return err
 	}
