@@ -170,6 +170,15 @@ differential: ## Compare QUERIES (default 100000) random queries with DuckDB (ne
 differential-cluster: ## Compare 5000 random queries on a three-server cluster (10 minutes)
 	cd test/difftest && CGO_ENABLED=1 $(GO) run . -cluster 3 -n 5000
 
+.PHONY: differential-streams
+differential-streams: QUERIES = 10000
+differential-streams: ## Run QUERIES (default 10000) random queries as streams, and compare with bounded results
+	cd test/difftest && $(GO) run ./streams -n $(QUERIES)
+
+.PHONY: differential-streams-short
+differential-streams-short: ## Run 300 fixed random queries as streams
+	cd test/difftest && $(GO) test -vet=off ./streams
+
 .PHONY: differential-short
 differential-short: ## Compare 700 random queries with the race detector on
 	cd test/difftest && CGO_ENABLED=1 $(GO) test -race -short -vet=off ./...

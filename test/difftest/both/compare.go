@@ -63,7 +63,7 @@ func Compare(shape gen.Shape, rain, duck Answer, wide bool) (d *Difference, skip
 		return &Difference{"count", fmt.Sprintf("%d rows, DuckDB %d", len(rain.Rows), len(duck.Rows))}, false
 	}
 	if shape.Order == gen.NoOrder {
-		if i, j := compareBags(shape, rain.Rows, duck.Rows); i != nil || j != nil {
+		if i, j := shape.CompareBags(rain.Rows, duck.Rows); i != nil || j != nil {
 			return &Difference{"value", fmt.Sprintf("rainsql: %s\nDuckDB:  %s", val.ShowRow(i), val.ShowRow(j))}, false
 		}
 		return nil, false
@@ -73,9 +73,9 @@ func Compare(shape gen.Shape, rain, duck Answer, wide bool) (d *Difference, skip
 		for to < len(duck.Rows) && val.Order(duck.Orders[to], duck.Orders[from]) == 0 {
 			to++
 		}
-		if i, j := compareBags(shape, rain.Rows[from:to], duck.Rows[from:to]); i != nil || j != nil {
+		if i, j := shape.CompareBags(rain.Rows[from:to], duck.Rows[from:to]); i != nil || j != nil {
 			kind := "order"
-			if a, b := compareBags(shape, rain.Rows, duck.Rows); a != nil || b != nil {
+			if a, b := shape.CompareBags(rain.Rows, duck.Rows); a != nil || b != nil {
 				kind = "value"
 			}
 			return &Difference{
@@ -140,53 +140,6 @@ func sameType(a, b types.Type, wide bool) bool {
 		return slices.EqualFunc(a.Fields, b.Fields, func(f, g types.Field) bool {
 			return sameType(f.Type, g.Type, wide)
 		})
-	}
-	return true
-}
-
-// compareBags compares two sets of rows, ignoring order, and returns the first pair that differs.
-func compareBags(shape gen.Shape, a, b [][]any) (x, y []any) {
-	if len(a) > 1 {
-		a, b = slices.Clone(a), slices.Clone(b)
-		// Sort by the inexact columns last, because their final digits may differ.
-		var order []int
-		for _, inexact := range []bool{false, true} {
-			for j, c := range shape.Cols {
-				if c.Inexact == inexact {
-					order = append(order, j)
-				}
-			}
-		}
-		by := func(r, s []any) int {
-			for _, j := range order {
-				if c := val.Order(r[j], s[j]); c != 0 {
-					return c
-				}
-			}
-			return 0
-		}
-		slices.SortFunc(a, by)
-		slices.SortFunc(b, by)
-	}
-	for i := range a {
-		if !equalRows(shape, a[i], b[i]) {
-			if k := slices.IndexFunc(b[i:min(len(b), i+50)], func(r []any) bool {
-				return equalRows(shape, a[i], r)
-			}); k > 0 && shape.Cols != nil {
-				b[i], b[i+k] = b[i+k], b[i]
-				continue
-			}
-			return a[i], b[i]
-		}
-	}
-	return nil, nil
-}
-
-func equalRows(shape gen.Shape, a, b []any) bool {
-	for j, c := range shape.Cols {
-		if !val.Equal(a[j], b[j], c.Inexact, c.Loose) {
-			return false
-		}
 	}
 	return true
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
-	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect"
@@ -133,77 +132,8 @@ func (h *handler) Write(cols []arrow.Array, rows int) error {
 			return fmt.Errorf("column %d has %d rows in a batch of %d", j, c.Len(), rows)
 		}
 		for i := range rows {
-			h.rows[at+i][j] = fromArrow(c, i)
+			h.rows[at+i][j] = val.FromArrow(c, i)
 		}
 	}
 	return nil
-}
-
-// fromArrow copies a value out of a column.
-func fromArrow(arr arrow.Array, i int) any {
-	if arr.IsNull(i) {
-		return nil
-	}
-	switch a := arr.(type) {
-	case *array.Boolean:
-		return a.Value(i)
-	case *array.Int8:
-		return int64(a.Value(i))
-	case *array.Int16:
-		return int64(a.Value(i))
-	case *array.Int32:
-		return int64(a.Value(i))
-	case *array.Int64:
-		return a.Value(i)
-	case *array.Float32:
-		return float64(a.Value(i))
-	case *array.Float64:
-		return a.Value(i)
-	case *array.Decimal128:
-		return val.Dec{Unscaled: a.Value(i).BigInt(), Scale: int(a.DataType().(*arrow.Decimal128Type).Scale)}
-	case *array.StringView:
-		return string([]byte(a.Value(i)))
-	case *array.String:
-		return string([]byte(a.Value(i)))
-	case *array.BinaryView:
-		return val.Bytes(a.Value(i))
-	case *array.Binary:
-		return val.Bytes(a.Value(i))
-	case *array.Date32:
-		return val.Date(a.Value(i))
-	case *array.Timestamp:
-		return val.Time(a.Value(i))
-	case *array.MonthDayNanoInterval:
-		v := a.Value(i)
-		if v.Nanoseconds%1000 != 0 {
-			return fmt.Sprintf("interval of %d ns", v.Nanoseconds)
-		}
-		return val.Span{Months: v.Months, Days: v.Days, Micros: v.Nanoseconds / 1000}
-	case *array.Dictionary:
-		return fromArrow(a.Dictionary(), a.GetValueIndex(i))
-	case array.ListLike:
-		from, to := a.ValueOffsets(i)
-		out := make([]any, 0, to-from)
-		for k := from; k < to; k++ {
-			out = append(out, fromArrow(a.ListValues(), int(k)))
-		}
-		return out
-	case *array.Struct:
-		return fromStruct(a, i)
-	}
-	return fmt.Sprintf("unknown array %T", arr)
-}
-
-func fromStruct(a *array.Struct, i int) any {
-	fields := a.DataType().(*arrow.StructType).Fields()
-	r := val.Row{}
-	for k, f := range fields {
-		at := len(r.Names)
-		for at > 0 && r.Names[at-1] > f.Name {
-			at--
-		}
-		r.Names = append(r.Names[:at], append([]string{f.Name}, r.Names[at:]...)...)
-		r.Values = append(r.Values[:at], append([]any{fromArrow(a.Field(k), i)}, r.Values[at:]...)...)
-	}
-	return r
 }

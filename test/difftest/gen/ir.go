@@ -351,12 +351,17 @@ type Let struct {
 
 // RQL returns the query as RQL.
 func (q *Query) RQL() string {
+	lets, main := q.RQLParts()
+	return lets + main
+}
+
+// RQLParts returns the LET statements and the main pipeline as RQL.
+func (q *Query) RQLParts() (lets, main string) {
 	var sb strings.Builder
 	for _, l := range q.Lets {
 		fmt.Fprintf(&sb, "LET %s = (%s);\n", l.Name, l.Body.rql(nil, " "))
 	}
-	sb.WriteString(q.Main.rql(nil, "\n"))
-	return sb.String()
+	return sb.String(), q.Main.rql(nil, "\n")
 }
 
 // SQL returns the query as SQL for DuckDB. If the result is ordered, its last column is the row

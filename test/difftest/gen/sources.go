@@ -15,6 +15,8 @@ type Table struct {
 	Cols []*Col // prototypes, which each FROM copies with new IDs
 	Rows [][]any
 	Key  int // index of the unique key column
+
+	Unordered bool // the rows have no order, as in a followed table
 }
 
 // fromTable reads a table.
@@ -36,7 +38,11 @@ func (g *Gen) instance(protos []*Col, qual string) []*Col {
 }
 
 func (f *fromTable) Shape() Shape {
-	return Shape{Cols: f.cols, Order: TotalOrder, Key: []int{f.cols[f.table.Key].ID}, Rows: float64(len(f.table.Rows))}
+	s := Shape{Cols: f.cols, Order: TotalOrder, Key: []int{f.cols[f.table.Key].ID}, Rows: float64(len(f.table.Rows))}
+	if f.table.Unordered {
+		s.Order = NoOrder
+	}
+	return s
 }
 
 func (f *fromTable) RQL(*scope) string { return "FROM " + f.table.Path + as(f.alias) }

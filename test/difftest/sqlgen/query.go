@@ -75,13 +75,37 @@ func (g *generator) tables() []relation {
 	return append(out, g.with...)
 }
 
+// A Table holds generated rows.
+type Table struct {
+	Name         string
+	Names, Types []string // of the columns
+	Rows         []string // each row as a list of literals in parentheses
+}
+
 // Tables returns the statements that create the tables in DuckDB, and the names of the tables.
 func Tables(seed1, seed2 uint64, prefix string) (statements, names []string) {
+	for _, t := range NewTables(seed1, seed2, prefix) {
+		var defs []string
+		for i, name := range t.Names {
+			defs = append(defs, name+" "+t.Types[i])
+		}
+		statements = append(statements, "CREATE OR REPLACE TABLE "+t.Name+" ("+strings.Join(defs, ", ")+")")
+		if len(t.Rows) > 0 {
+			statements = append(statements, "INSERT INTO "+t.Name+" VALUES "+strings.Join(t.Rows, ", "))
+		}
+		statements = append(statements, "COPY "+t.Name+" TO '"+t.Name+".parquet'")
+		names = append(names, t.Name)
+	}
+	return statements, names
+}
+
+// NewTables generates the tables that the queries with the same prefix read.
+func NewTables(seed1, seed2 uint64, prefix string) (tables []Table) {
 	rnd := rand.New(rand.NewPCG(seed1, seed2))
 	for _, t := range (&generator{prefix: prefix}).tables() {
-		var defs, rows []string
+		table := Table{Name: t.name}
 		for _, c := range t.cols {
-			defs = append(defs, c.name+" "+typeNames[c.kind])
+			table.Names, table.Types = append(table.Names, c.name), append(table.Types, typeNames[c.kind])
 		}
 		for i := range rnd.IntN(14) {
 			var vals []string
@@ -102,16 +126,11 @@ func Tables(seed1, seed2 uint64, prefix string) (statements, names []string) {
 				}
 				vals = append(vals, v)
 			}
-			rows = append(rows, "("+strings.Join(vals, ", ")+")")
+			table.Rows = append(table.Rows, "("+strings.Join(vals, ", ")+")")
 		}
-		statements = append(statements, "CREATE OR REPLACE TABLE "+t.name+" ("+strings.Join(defs, ", ")+")")
-		if len(rows) > 0 {
-			statements = append(statements, "INSERT INTO "+t.name+" VALUES "+strings.Join(rows, ", "))
-		}
-		statements = append(statements, "COPY "+t.name+" TO '"+t.name+".parquet'")
-		names = append(names, t.name)
+		tables = append(tables, table)
 	}
-	return statements, names
+	return tables
 }
 
 // kinds chooses the kinds of a query's output columns.
