@@ -250,6 +250,18 @@ func TestHotKeys(t *testing.T) {
 	}
 }
 
+// TestWideJoinRows joins one key whose right rows do not fit in memory together.
+func TestWideJoinRows(t *testing.T) {
+	tables := newTables(t, []streamtest.TableSpec{
+		{Name: "a", Rows: "FROM range(2) TRANSFORM value AS id, 0 AS k"},
+		{Name: "b", Gentle: true, Rows: "FROM range(8000) TRANSFORM value AS id, 0 AS k"},
+	}, 1)
+	c := newCase("FROM a JOIN (FROM b TRANSFORM k, repeat('x', 3000) || id AS s) AS wide USING (k) "+
+		"AGGREGATE sum(length(s) + id) AS n", tables, []streamtest.Mode{streamtest.Appended, streamtest.Appended}, false)
+	c.MemoryLimit = "24MB"
+	run(t, c)
+}
+
 func newTables(t *testing.T, specs []streamtest.TableSpec, steps int) (tables []*streamtest.Table) {
 	t.Helper()
 	rng := rand.New(rand.NewPCG(1, 2))
