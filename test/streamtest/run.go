@@ -74,6 +74,11 @@ type Stats struct {
 // A Refusal is the error of a stream that does not start although the bounded query runs.
 type Refusal struct{ error }
 
+// A TypeError indicates that the stream has different column types than the bounded query.
+type TypeError struct{ Got, Want types.Schema }
+
+func (e *TypeError) Error() string { return fmt.Sprintf("the columns are %v, want %v", e.Got, e.Want) }
+
 // ErrInvalid indicates that the bounded query fails on the initial contents, as the stream does.
 var ErrInvalid = errors.New("the bounded query fails")
 
@@ -360,7 +365,7 @@ func (r *run) compare() error {
 	case err != nil:
 		return err
 	case !slices.EqualFunc(got.Schema, r.want.Schema, sameType):
-		return fmt.Errorf("the columns are %v, want %v", got.Schema, r.want.Schema)
+		return &TypeError{got.Schema, r.want.Schema}
 	case r.Compare != nil:
 		return r.Compare(got, r.want, r.bounded)
 	}

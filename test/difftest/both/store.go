@@ -217,7 +217,7 @@ func isOrderWhole(src string, shape gen.Shape) bool {
 			return false
 		}
 		for i := range usual.Rows {
-			if !equalRows(shape, usual.Rows[i], other.Rows[i]) {
+			if !shape.EqualRows(usual.Rows[i], other.Rows[i]) {
 				return false
 			}
 		}

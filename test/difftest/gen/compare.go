@@ -31,9 +31,9 @@ func (s Shape) CompareBags(a, b [][]any) (x, y []any) {
 		slices.SortFunc(b, by)
 	}
 	for i := range a {
-		if !s.equalRows(a[i], b[i]) {
+		if !s.EqualRows(a[i], b[i]) {
 			if k := slices.IndexFunc(b[i:min(len(b), i+50)], func(r []any) bool {
-				return s.equalRows(a[i], r)
+				return s.EqualRows(a[i], r)
 			}); k > 0 && s.Cols != nil {
 				b[i], b[i+k] = b[i+k], b[i]
 				continue
@@ -44,7 +44,8 @@ func (s Shape) CompareBags(a, b [][]any) (x, y []any) {
 	return nil, nil
 }
 
-func (s Shape) equalRows(a, b []any) bool {
+// EqualRows reports whether two rows are equal, within the tolerance of their columns.
+func (s Shape) EqualRows(a, b []any) bool {
 	for j, c := range s.Cols {
 		if !val.Equal(a[j], b[j], c.Inexact, c.Loose) {
 			return false

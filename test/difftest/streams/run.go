@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/test/streamtest"
 )
 
@@ -24,8 +25,8 @@ type options struct {
 // A summary holds the totals of a run.
 type summary struct {
 	streamtest.Stats
-	agreed, failed, differed int
-	refused, invalid         map[string]int // by message
+	agreed, failed, differed, known int
+	refused, invalid                map[string]int // by message
 }
 
 // run runs queries until the requested number of them have agreed or differed.
@@ -53,6 +54,8 @@ func run(o options) error {
 			if s.refused[classOf(err)]++; s.refused[classOf(err)] == 1 {
 				fmt.Fprintf(o.out, "---- refused query %d: %v\n", n, err)
 			}
+		case isWindowedDate(q, err):
+			s.known++
 		default:
 			if s.differed++; !o.brief {
 				q, err = shrink(q, err)
@@ -64,6 +67,19 @@ func run(o options) error {
 		}
 	}
 	return s.print(o.out, time.Since(begin))
+}
+
+var timeWindow = regexp.MustCompile(`\b(tumble|hop|cumulate)\(`)
+
+// isWindowedDate reports whether err is a known difference. A time window over a stream makes its
+// argument the event time, which converts a DATE column to TIMESTAMP for the aggregates too.
+func isWindowedDate(q query, err error) bool {
+	e, ok := errors.AsType[*streamtest.TypeError](err)
+	return ok && timeWindow.MatchString(q.Lets+q.Query) &&
+		slices.EqualFunc(e.Got, e.Want, func(got, want types.Field) bool {
+			return got.Type.String() == want.Type.String() ||
+				got.Type.String() == strings.ReplaceAll(want.Type.String(), "DATE", "TIMESTAMP")
+		})
 }
 
 var variable = regexp.MustCompile(`'[^']*'|"[^"]*"|[0-9][^ ]*`)
@@ -113,6 +129,7 @@ func (s *summary) print(w io.Writer, took time.Duration) error {
 	fmt.Fprintf(w,
 		"%d batches with %d rows, %d crashes, %d edits, %d epochs (%d with parallel state, %d spilled, %d deferred)\n",
 		s.Batches, s.Rows, s.Crashes, s.Edits, s.Epochs, s.Parallel, s.Spilled, s.Deferred)
+	fmt.Fprintf(w, "known difference, %d times: a time window converts a DATE column to TIMESTAMP\n", s.known)
 	for _, m := range slices.Sorted(maps.Keys(s.refused)) {
 		fmt.Fprintf(w, "refused, %d times: %s\n", s.refused[m], m)
 	}
