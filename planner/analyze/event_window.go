@@ -293,8 +293,9 @@ func (a *Analyzer) numberSessions(t *boundTable, g *aggregateContext) {
 		expr.Constant(int64(0))))
 	began := a.newColumn("begins", types.INT)
 	t.node = extendNode(t.node, []logical.Item{{Column: began, Expr: begins}})
+	// The frame includes ties, because the two windows need not see them in the same order.
 	number := a.newWindowAggregate("sum", began, logical.Frame{
-		Unit: "rows", Start: logical.Bound{Kind: logical.UnboundedPreceding},
+		Unit: "range", Start: logical.Bound{Kind: logical.UnboundedPreceding},
 		End: logical.Bound{Kind: logical.CurrentRow},
 	})
 	whole := logical.Frame{
