@@ -139,6 +139,8 @@ var unorderedQueries = []string{
 		"AGGREGATE count(*) AS n BY k",
 	"FROM a AGGREGATE count(*) AS n BY k EXTEND random() < 2 AS sure",
 
+	// Rows with the same timestamp were assigned to different sessions.
+	"FROM a EXTEND TIMESTAMP '2026-01-01' + x * INTERVAL '1 day' AS ts AGGREGATE count(*) AS n BY session(ts, 90m)",
 	// EMIT CHANGES failed if the optimizer had removed all streams.
 	"FROM a FILTER FALSE",
 	// A DISTINCT aggregate of a constant saw a value in empty input.
