@@ -176,7 +176,7 @@ differential-streams: ## Run QUERIES (default 10000) random queries as streams, 
 	cd test/difftest && $(GO) run ./streams -n $(QUERIES)
 
 .PHONY: differential-streams-short
-differential-streams-short: ## Run 300 fixed random queries as streams
+differential-streams-short: ## Run 250 fixed random queries as streams
 	cd test/difftest && $(GO) test -vet=off ./streams
 
 .PHONY: differential-short

@@ -259,7 +259,8 @@ func TestWideJoinRows(t *testing.T) {
 		{Name: "b", Gentle: true, Rows: "FROM range(8000) TRANSFORM value AS id, 0 AS k"},
 	}, 1)
 	c := newCase("FROM a JOIN (FROM b TRANSFORM k, repeat('x', 3000) || id AS s) AS wide USING (k) "+
-		"AGGREGATE sum(length(s) + id) AS n", tables, []streamtest.Mode{streamtest.Appended, streamtest.Appended}, false)
+		"AGGREGATE sum(length(s) + id) AS n", tables,
+		[]streamtest.Mode{streamtest.Appended, streamtest.Appended}, false)
 	c.MemoryLimit = "24MB"
 	run(t, c)
 }

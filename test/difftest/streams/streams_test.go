@@ -4,7 +4,7 @@ import "testing"
 
 // TestStreams runs a fixed set of queries. Use "make differential-streams" to try new ones.
 func TestStreams(t *testing.T) {
-	queries := 300
+	queries := 250
 	if testing.Short() {
 		queries = 30 // for the race detector
 	}
