@@ -22,6 +22,7 @@ var untyped = []string{
 	"end the pipeline with INTO 'name.csv'", "add FOLLOW after the source: FROM 'events/*.jsonl' FOLLOW …",
 	"write DROP JOB j DRAIN",
 	"remove LIMIT, and use DROP JOB to stop the job",
+	"connect to a cluster with --connect or RAINSQL_CONNECT, or send the statement to 'rainsql serve'",
 	"write to the file store, and download the file with 'rainsql fs get'",
 	"did you mean $a? Otherwise, x",
 	"compute intermediate results with EXTEND", "a LET that uses another several times multiplies it",

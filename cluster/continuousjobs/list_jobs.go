@@ -133,7 +133,7 @@ func jobInfo(s *state.State, job *state.ContinuousJob) *api.StreamInfo {
 		Id: job.ID, Name: job.Spec.Name, Status: statusRunning, User: job.Spec.User, Text: job.Spec.Text,
 		CreatedMicros: job.Created,
 		Drains:        job.Wanted == state.Drain, Failures: int64(job.ConsecutiveFailures()), FailedMicros: job.Failed,
-		Reason: job.Reason,
+		Reason: report.DisplayReason(job.Reason),
 	}
 	if job.Last != (state.Holder{}) {
 		m.FailedDriver = report.NodeName(s, job.Last.Node)

@@ -195,13 +195,13 @@ func (q *query) handleEnd(m *api.JobOver) error {
 		_, _ = rand.Read(q.key[:]) // cannot fail
 		return status.Error(codes.Aborted, m.GetReason())
 	case m.GetStatus() == "cancelled", m.GetStatus() == queryjobs.StatusClientGone:
-		return q.setResult(errkind.Canceled.Errorf("the job was cancelled: %s", m.GetReason()))
+		return q.setResult(errkind.Canceled.Errorf("the job was cancelled: %s", report.DisplayReason(m.GetReason())))
 	case m.GetStatus() == queryjobs.StatusDenied:
 		return q.setResult(&jobError{m.GetReason(), client.ErrDenied})
 	case m.GetStatus() == queryjobs.StatusFilesChanged && q.rows == 0:
 		return q.setResult(&jobError{m.GetReason(), dag.ErrChanged})
 	}
-	return q.setResult(errkind.Kind(m.GetErrorKind()).New(m.GetReason()))
+	return q.setResult(errkind.Kind(m.GetErrorKind()).New(report.DisplayReason(m.GetReason())))
 }
 
 // maxResubmissions limits how many times a query is resubmitted as a new job, in case the query

@@ -149,7 +149,7 @@ func (s *Source) checkChunk(l *leaf, rows int64, c *meta.Chunk) error {
 	}
 	size := s.in.Size()
 	if from, _ := c.Extent(); from < 0 || c.Compressed < 0 || from > size || c.Compressed > size-from {
-		return fmt.Errorf("column %q is outside the file", l.elem.Name)
+		return fmt.Errorf("the data of column %q is not within the file", l.elem.Name)
 	}
 	if c.Values/math.MaxInt32 > c.Compressed/leastPage {
 		return fmt.Errorf("column %q declares %d values, which cannot fit in %d bytes",

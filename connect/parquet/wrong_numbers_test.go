@@ -93,10 +93,10 @@ func TestWrongNumbers(t *testing.T) {
 		{true, func(f *smallFile) { f.chunk().Values = 2 }, `column "a" declares 2 values for 3 rows`},
 		{true, func(f *smallFile) { f.chunk().Values = 4 }, `column "a" declares 4 values for 3 rows`},
 		{true, func(f *smallFile) { f.chunk().Values = -3 }, `column "a" declares -3 values for 3 rows`},
-		{true, func(f *smallFile) { f.chunk().Compressed = 1000 }, `column "a" is outside the file`},
-		{true, func(f *smallFile) { f.chunk().Compressed = -1 }, `column "a" is outside the file`},
-		{true, func(f *smallFile) { f.chunk().DataPage = 1 << 40 }, `column "a" is outside the file`},
-		{true, func(f *smallFile) { f.chunk().DataPage = -1 }, `column "a" is outside the file`},
+		{true, func(f *smallFile) { f.chunk().Compressed = 1000 }, `the data of column "a" is not within the file`},
+		{true, func(f *smallFile) { f.chunk().Compressed = -1 }, `the data of column "a" is not within the file`},
+		{true, func(f *smallFile) { f.chunk().DataPage = 1 << 40 }, `the data of column "a" is not within the file`},
+		{true, func(f *smallFile) { f.chunk().DataPage = -1 }, `the data of column "a" is not within the file`},
 		{true, func(f *smallFile) { f.elems = append(f.elems, f.elems[0]) }, "it has 1 columns, but the schema has 2"},
 		{true, func(f *smallFile) {
 			f.group.Chunks = append(f.group.Chunks, *f.chunk())

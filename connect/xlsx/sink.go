@@ -50,7 +50,8 @@ func Check(schema types.Schema, o connect.Options) error {
 		strings.Trim(name, "'") != name, strings.ContainsFunc(name, func(r rune) bool { return r < ' ' }):
 		return &connect.Error{
 			Msg: fmt.Sprintf("%q is not a valid sheet name", name),
-			Hint: fmt.Sprintf("use at most %d characters, none of %s, and no apostrophe at either end",
+			Hint: fmt.Sprintf("a sheet name can have at most %d characters, cannot contain any of %s, "+
+				"and cannot start or end with an apostrophe",
 				maxSheetNameLength, forbidden),
 		}
 	}

@@ -286,7 +286,11 @@ func (a *Analyzer) bindShow(b *ast.Show) Statement {
 	case "FUNCTIONS", "SETTINGS", "FILES":
 		return &Show{What: what}
 	case "NODES", "JOBS", "TASKS":
-		if !a.catalog.HasCluster() && (what != "JOBS" || !a.hasJobs()) {
+		if what == "JOBS" && !a.catalog.HasCluster() && !a.hasJobs() {
+			a.errorf(b, nameCluster+", or send the statement to 'rainsql serve'", "SHOW JOBS requires a server")
+			return nil
+		}
+		if what != "JOBS" && !a.catalog.HasCluster() {
 			a.errorf(b, nameCluster, "SHOW %s requires a cluster", what)
 			return nil
 		}

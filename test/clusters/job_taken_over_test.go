@@ -95,10 +95,10 @@ func TestTeeOvertaken(t *testing.T) {
 		c.Net.Heal()
 		err := <-done
 		if err == nil ||
-			!strings.Contains(err.Error(), "rows had been handed out already, so the query cannot begin anew") {
+			!strings.Contains(err.Error(), "cannot be retried automatically") {
 			t.Error(err)
 		}
-		if j := last(t, cl); j.GetStatus() != "failed" || !strings.Contains(j.GetReason(), "rows had been handed out") {
+		if j := last(t, cl); j.GetStatus() != "failed" || !strings.Contains(j.GetReason(), "already returned rows") {
 			t.Errorf("%v", j)
 		}
 		c.idle()

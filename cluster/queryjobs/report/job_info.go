@@ -39,7 +39,8 @@ func JobInfo(s *state.State, j *state.Job) *api.JobInfo {
 		Id: j.ID, Status: j.Status.String(), User: j.User, Text: j.Text,
 		SubmittedMicros: j.Submitted, BeganMicros: j.Began, EndedMicros: j.Ended,
 		Attempt: j.Attempt, Attempts: int64(j.Attempts), Width: int64(j.Width), Slots: int64(len(j.Slots)),
-		Gateway: j.Gateway.Node[:], GatewayName: NodeName(s, j.Gateway.Node), Reason: j.Reason, Rows: j.Rows,
+		Gateway: j.Gateway.Node[:], GatewayName: NodeName(s, j.Gateway.Node), Reason: DisplayReason(j.Reason),
+		Rows: j.Rows,
 	}
 	if j.Status == state.Queued && m.GetReason() == "" {
 		m.Reason = waitReason(s, j)
