@@ -18,9 +18,10 @@ func (c *converter) convertJoin(n *logical.Join, d demand) relation {
 	case isLookup(n, right, left, n.Kind == logical.InnerJoin || n.Kind == logical.RightJoin):
 		return c.lookup(n, right, []logical.Node{left.node, right.node})
 	case !slices.ContainsFunc(logical.Exprs(n), expr.ChangesBetweenQueries):
-		left, right = c.asStream(left, d.order && (left.updating || n.Ordered)), c.asStream(right, false)
+		ordered := d.order && (n.Ordered || c.isOuterValues(n.Right))
+		left, right = c.asStream(left, ordered || d.order && left.updating), c.asStream(right, false)
 		// A subquery preserves the order of the outer rows, unless they are output as they match.
-		if d.order && n.Ordered && (d.updating || !grows(n) || right.weight != nil) {
+		if ordered && (d.updating || !grows(n) || right.weight != nil) {
 			left = c.inArrivalOrder(left)
 		}
 		return c.joinStreams(n, left, right)
@@ -32,6 +33,13 @@ func (c *converter) convertJoin(n *logical.Join, d demand) relation {
 	}
 	const reason = "the join's condition on now() or random() is evaluated for all rows in every epoch"
 	return c.boundedOver(n, []relation{c.whole(left, reason), c.whole(right, reason)}, n.With)
+}
+
+// isOuterValues reports whether n reads no stream but the outer values of a correlated subquery. A
+// join with them must preserve the order of the subquery's own rows, for example for its LIMIT.
+func (c *converter) isOuterValues(n logical.Node) bool {
+	s := c.sources(n)
+	return !s.streams && len(s.asks) > 0
 }
 
 // grows reports whether new input rows never remove rows from the result of a join.

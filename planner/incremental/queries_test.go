@@ -162,6 +162,9 @@ var arrivalQueries = []string{
 	"FROM a EXTEND (FROM b AGGREGATE max(y)) AS m LIMIT 3",
 	"FROM a EXTEND x NOT IN (FROM b TRANSFORM y) AS missing",
 	"FROM a FILTER k IN (FROM b TRANSFORM y) AGGREGATE list(id) AS l",
+	// Correlated subqueries lost the order of their own rows.
+	"FROM b TRANSFORM id, (FROM a FILTER a.k = b.k LIMIT 1 TRANSFORM x) AS x",
+	"FROM b TRANSFORM id, (FROM a FILTER a.id <> y LIMIT 1 OFFSET 1 TRANSFORM x) AS x",
 }
 
 // TestQueries runs each query as a stream over each kind of source, and compares it with the
