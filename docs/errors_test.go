@@ -29,7 +29,7 @@ var notShown = []string{
 	"connect.ErrEnough", "pager.ErrLeft", // the reader stopped early
 	// converted to exit statuses
 	"admin.ErrProblems", "admin.ErrNoMatch", "admin.ErrIncomplete", "admin.ErrNoSuchFile", "stdio.ErrBrokenPipe",
-	"disks.ErrStopped", // used only in tests
+	"disks.ErrStopped", "streamtest.TypeError", "streamtest.ErrInvalid", // used only in tests
 	"aggregate did not resolve to a function call", "cannot add up a column of Arrow", // invalid plans
 	"scan.Fault", "recast.Error", "functions.RowError", "functions.HintError", "functions.ErrStopped", "expr.FuncError",
 	"connect.Error", "manual.NotFoundError",

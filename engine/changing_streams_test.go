@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
@@ -82,4 +83,27 @@ func TestReplaceRestartsUpdatingResult(t *testing.T) {
 	}
 	check(t, run("", floats, "(mode = 'replace')"))
 	g.has("out.csv", "k,s\na,1.5\n")
+}
+
+// A job rejects an edit after which its output would contradict or miss the rows already written.
+func TestEditsThatBreakOutput(t *testing.T) {
+	const sums = "FROM './n.csv' FOLLOW AGGREGATE sum(n) AS s BY k "
+	for _, tc := range []struct{ before, after, want string }{
+		{sums + "EMIT CHANGES INTO 'a.csv'", sums + "SET s = s * 10 EMIT CHANGES INTO 'a.csv'", "would not match"},
+		{sums + "INTO 'a.csv'", sums + "EMIT CHANGES INTO 'b.csv'", "would not match"},
+		{"FROM './n.csv' FOLLOW DISTINCT INTO 'a.csv'", "FROM './n.csv' FOLLOW DISTINCT INTO 'b.csv'", "would miss"},
+	} {
+		t.Chdir(t.TempDir())
+		g := &growing{t: t}
+		run := func(rows, text string) error {
+			e := engine.New(g.add(rows))
+			defer func() { check(t, e.Close()) }()
+			return e.RunJob(t.Context(),
+				engine.Job{Text: text, Folder: "system/jobs/1/", Report: func(engine.JobStatus) {}})
+		}
+		check(t, run("k,n\na,1\n", tc.before))
+		if err := run("a,2\n", tc.after); err == nil || !strings.Contains(err.Error(), tc.want) {
+			t.Errorf("%s: got %v, want %q", tc.after, err, tc.want)
+		}
+	}
 }

@@ -115,7 +115,7 @@ func TestNexmarkOnCluster(t *testing.T) {
 	})
 }
 
-// TestNexmarkFollowed checks which of the NEXMark queries can be planned as continuous queries.
+// TestNexmarkFollowed checks that all NEXMark queries can be planned as continuous queries.
 func TestNexmarkFollowed(t *testing.T) {
 	queries, texts := nexmark(t)
 	t.Chdir(t.TempDir())
@@ -129,7 +129,7 @@ func TestNexmarkFollowed(t *testing.T) {
 			run = append(run, q)
 		}
 	}
-	if got, want := strings.Join(run, " "), "q00 q01 q02 q05 q10 q12 q13 q14 q15 q16 q17 q21 q22"; got != want {
+	if got, want := strings.Join(run, " "), strings.Join(queries, " "); got != want {
 		t.Errorf("%s run, want %s", got, want)
 	}
 }

@@ -54,7 +54,7 @@ func TestJobsOfOneFile(t *testing.T) {
 		t.Error("a job is in its own way:", err)
 	}
 	if err := all.Create(t.Context(), "reader", "FROM '*.csv' FOLLOW INTO 'c/'", nil, nil); err == nil ||
-		!strings.Contains(err.Error(), "use JOIN") {
+		!strings.Contains(err.Error(), "snapshot = true") {
 		t.Error("a job follows a table that is written anew:", err)
 	}
 	if tables, err := all.Tables(t.Context()); err != nil || tables["b.csv"] != kept {

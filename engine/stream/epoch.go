@@ -100,7 +100,7 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	st.runs.committed(e.Number, st.keyed.IDs, time.Now())
 	st.tables.markRead()
 	if st.info.Rewrites {
-		st.rewrite.record(e.Rewrite, now, time.Now())
+		st.rewrite.record(e.Rewrite, done.RowsOut, now, time.Now())
 	}
 	e.First, e.Replay, e.Imports, e.Given = false, false, nil, e.Given+countResultRows(done, plan.Target)
 	st.epoch, st.hasRun, st.mustRun = e, true, false

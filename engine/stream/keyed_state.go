@@ -22,6 +22,8 @@ type keyedState struct {
 
 	Format1  bool   `json:",omitempty"` // see incremental.Options
 	TimeZone string `json:",omitempty"`
+	// Growing lists the targets that hold a whole result but receive only its new rows.
+	Growing []string `json:",omitempty"`
 	// Stale is set if an updating result has changed since it was last written.
 	Stale bool                    `json:",omitempty"`
 	View  *savedView              `json:",omitempty"`
@@ -48,6 +50,11 @@ func (f *frontier) hasFormat1State() bool { return f.Keyed == nil && (len(f.Grou
 // holds the names in the query's directory. It returns an error if the query cannot resume.
 func (f *frontier) resumeStates(info *incremental.Description, env Env, files []string) (r resumption, err error) {
 	r.keyed = keyedState{States: info.States, NextID: 1, Format1: f.options().Format1, TimeZone: env.TimeZone}
+	for _, t := range info.Targets {
+		if t.Updating && t.Mode == "append" && !strings.EqualFold(t.Options.Mode, "append") {
+			r.keyed.Growing = append(r.keyed.Growing, t.Path)
+		}
+	}
 	matches := slices.Repeat([]int{-1}, len(info.States))
 	saved := &keyedState{}
 	switch {
@@ -62,8 +69,15 @@ func (f *frontier) resumeStates(info *incremental.Description, env Env, files []
 		edited := withoutOptions(f.Query) != withoutOptions(env.Text) || saved.TimeZone != env.TimeZone
 		matches, err = incremental.MatchStates(saved.States, info.States, edited)
 		r.replay = err == nil && (slices.Contains(matches, -1) || edited && slices.ContainsFunc(info.States, isDerived))
-		if r.replay && info.CannotRebuild != "" {
+		switch {
+		case err != nil:
+		case r.replay && info.CannotRebuild != "":
 			err = errors.New(info.CannotRebuild)
+		case info.EmitsChanges && (r.replay || edited):
+			err = errors.New("the query or the columns of its tables have changed, " +
+				"so new deletions would not match the rows that were already written")
+		case f.Keyed != nil && !slices.Equal(saved.Growing, r.keyed.Growing) && len(r.keyed.Growing) > 0:
+			err = fmt.Errorf("'%s' would miss the rows that were already written", r.keyed.Growing[0])
 		}
 		if !r.replay {
 			r.keyed.Views = saved.Views

@@ -144,6 +144,9 @@ func (st *continuousQuery) finishResult(ctx context.Context, err error, took tim
 	} else {
 		err = errors.Join(err, st.out.abort())
 	}
+	if st.rewrite.stale && st.cfg.report == nil {
+		st.h.Notice("the query stopped before it wrote its latest result, so the output lacks the most recent rows")
+	}
 	st.reportCounts()
 	return r, err
 }

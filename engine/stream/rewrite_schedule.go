@@ -15,13 +15,16 @@ const (
 	// rewritePause is the factor by which the pause after a rewrite exceeds its duration.
 	rewritePause    = 2
 	maxRewritePause = time.Minute
+	// maxPausePerRow keeps a slow epoch, such as one that reads a backlog, from delaying a small result.
+	maxPausePerRow = 5 * time.Microsecond
 )
 
 func (r *rewriteSchedule) allows(now time.Time) bool { return !now.Before(r.due) }
 
-// record records an epoch that ran from began until now.
-func (r *rewriteSchedule) record(rewrote bool, began, now time.Time) {
-	if r.stale = !rewrote; rewrote && now.Sub(began) > cheapRewrite {
-		r.due = now.Add(min(rewritePause*now.Sub(began), maxRewritePause))
+// record records an epoch that ran from began until now and wrote the given number of rows.
+func (r *rewriteSchedule) record(rewrote bool, rows int64, began, now time.Time) {
+	pause := min(rewritePause*now.Sub(began), time.Duration(rows)*maxPausePerRow, maxRewritePause)
+	if r.stale = !rewrote; rewrote && pause > rewritePause*cheapRewrite {
+		r.due = now.Add(pause)
 	}
 }

@@ -157,6 +157,10 @@ func (in epochInputs) NewRows(s *logical.Scan) *logical.Scan { return in.sources
 
 func (in epochInputs) HasChanged(path string) bool {
 	w := in.tables
+	// A view can commit between the poll and the binding, and markRead records the bound position.
+	if v := w.Views[path]; v != nil && v.position != w.viewsRead[path] {
+		return true
+	}
 	if file, ok := w.Files[path]; ok {
 		return !w.bound[file].IsSame(w.read[file])
 	}

@@ -363,6 +363,9 @@ func fields(v reflect.Value) string {
 		if f.Kind() == reflect.Pointer && !f.IsNil() {
 			f = f.Elem()
 		}
+		if s, ok := f.Interface().(Stream); ok { // its plan and description would print as addresses
+			f = reflect.ValueOf(s.Paths)
+		}
 		if _, isPlan := f.Interface().(logical.Sink); isPlan || f.IsZero() ||
 			f.Kind() == reflect.Slice && f.Len() == 0 {
 			continue

@@ -24,6 +24,8 @@ type Description struct {
 	Limit          int64        // number of rows after which the query ends; negative if unlimited
 	ViewState      int          // ID of the state that holds the rows of a materialized view
 	ViewSchema     types.Schema // the columns in that state
+	// EmitsChanges is set if the output has deletions, which must match the rows written earlier.
+	EmitsChanges bool
 	// CannotRebuild is the reason why the derived states cannot be rebuilt, or "" if they can.
 	CannotRebuild string
 }

@@ -38,9 +38,7 @@ func (c *converter) convertSink() *logical.Sink {
 	default:
 		out.Input = c.insertedRows(r)
 	}
-	if c.info.Ticks = c.info.Ticks || r.usesClock; slices.ContainsFunc(c.info.States, isDerived) && c.emitsChanges {
-		c.info.CannotRebuild = "the changes that it has written depend on the earlier query"
-	}
+	c.info.Ticks, c.info.EmitsChanges = c.info.Ticks || r.usesClock, c.emitsChanges
 	for _, sh := range root.Shared {
 		if s := c.sources(sh.Input); !s.streams && len(s.asks) == 0 {
 			out.Shared = append(out.Shared, sh)
@@ -52,8 +50,6 @@ func (c *converter) convertSink() *logical.Sink {
 	}
 	return out
 }
-
-func isDerived(s State) bool { return s.Derived }
 
 func distinctColumns(cols []logical.Column) (out []logical.Column) {
 	for _, col := range cols {
@@ -101,6 +97,10 @@ func (c *converter) write(out *logical.Sink, r relation, t logical.Target) {
 		mode := t.Options.Mode
 		if strings.EqualFold(mode, "error") {
 			mode = ""
+		}
+		if strings.EqualFold(mode, "append") {
+			c.info.Notices = union(c.info.Notices, []string{"mode = 'append' appends the whole result each time it " +
+				"changes; use EMIT CHANGES to append only the changes"})
 		}
 		out.Target = c.addTarget(t, true, mode)
 		c.writeWhole(out, r)
@@ -203,7 +203,7 @@ func (c *converter) withUniqueKeys(r relation, keys []logical.Column) relation {
 	check := &logical.Assert{
 		Input: &logical.Window{Input: rows, Partition: keys, Items: []logical.WindowItem{number}},
 		Cond:  expr.MustCall("=", number.Ref(), integer(1)), Cols: in.Cols,
-		Message: "different rows have the same key; add LIMIT 1 BY " + nameList(keys) +
+		Message: "cannot upsert different rows that have the same key; add LIMIT 1 BY " + nameList(keys) +
 			" before INTO to keep one row for each key",
 	}
 	for _, col := range in.Cols {

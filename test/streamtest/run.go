@@ -193,7 +193,7 @@ func (r *run) run() error {
 
 // isRefusedEdit reports whether err is one of the reasons why states cannot be rebuilt.
 func isRefusedEdit(err error) bool {
-	return strings.Contains(err.Error(), "depend on the earlier query") ||
+	return strings.Contains(err.Error(), "would not match the rows") ||
 		strings.Contains(err.Error(), "rows that are not stored")
 }
 
