@@ -117,7 +117,9 @@ func (w *walker) offerVerbs(use pipelineUse) {
 		return
 	}
 	for _, v := range verbs() {
-		if v.Text != "INTO" || use.top {
+		// After a SELECT, these words are clauses, which selectQuery offers where they are valid.
+		isClause := w.last == "SELECT" && (v.Text == "WHERE" || v.Text == "GROUP BY")
+		if !isClause && (v.Text != "INTO" || use.top) {
 			w.want.Words = append(w.want.Words, v)
 		}
 	}
