@@ -30,7 +30,9 @@ func TestPlaceOfStreamState(t *testing.T) {
 		"rolled from a pipe": {target: rolled, stream: incremental.Description{Limit: -1}, piped: true,
 			want: place{true, true, true}},
 		"groups": {stream: incremental.Description{Limit: -1, States: []incremental.State{{}}}},
-		"groups on a cluster": {stream: incremental.Description{Limit: -1, States: []incremental.State{{}}}, remote: true,
+		"groups on a cluster": {stream: incremental.Description{
+			Limit: -1, States: []incremental.State{{}},
+		}, remote: true,
 			want: place{hasFolder: true}},
 		"a filter on a cluster": {stream: incremental.Description{Limit: -1}, remote: true},
 	} {

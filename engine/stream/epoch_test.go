@@ -52,7 +52,10 @@ func TestRepeatedEpochs(t *testing.T) {
 		"no error": {},
 	} {
 		shown := &screen{}
-		st := &continuousQuery{out: streamOutput{sink: shown}, epoch: incremental.Epoch{First: tc.first}, state: memoryState{runs: &state.TempFiles{}}}
+		st := &continuousQuery{
+			out: streamOutput{sink: shown}, epoch: incremental.Epoch{First: tc.first},
+			state: memoryState{runs: &state.TempFiles{}},
+		}
 		st.cfg.isStored = tc.stored
 		sink, err := st.out.newEpochSink(nil, memory.DefaultAllocator, tc.bytes)
 		if err != nil {

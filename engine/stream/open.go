@@ -63,7 +63,7 @@ func (st *continuousQuery) describe(from *frontier) (err error) {
 	}
 	options := from.options()
 	if st.target == nil && st.stream.View == nil && st.stream.Updating {
-		if options.Redraw, err = st.out.canRedraw(st.stream.Plan.Optimized.Schema()); err != nil {
+		if options.Redraw, err = st.out.startRedrawing(st.stream.Plan.Optimized.Schema()); err != nil {
 			return err
 		}
 	}

@@ -74,9 +74,9 @@ func (o *streamOutput) dropHeldRows() {
 	o.held = nil
 }
 
-// canRedraw reports whether the output can show an updating result as a whole. If it can, it starts
-// the first version.
-func (o *streamOutput) canRedraw(schema types.Schema) (bool, error) {
+// startRedrawing starts the first version of an updating result, and reports whether the output can
+// show the result as a whole.
+func (o *streamOutput) startRedrawing(schema types.Schema) (bool, error) {
 	t, err := o.h.Table(schema)
 	if o.redraws = t != nil && err == nil; o.redraws {
 		o.sink = t
@@ -87,7 +87,8 @@ func (o *streamOutput) canRedraw(schema types.Schema) (bool, error) {
 // nextSink returns the sink for the rows of the next epoch.
 func (o *streamOutput) nextSink(schema types.Schema) (_ connect.Sink, err error) {
 	if o.schema != nil && !o.schema.Equal(schema) {
-		return nil, errors.New("the columns of the result changed because the columns of a table that the query reads changed")
+		return nil,
+			errors.New("the columns of the result changed because the columns of a table that the query reads changed")
 	}
 	if o.schema = schema; o.redraws && o.used { // the previous attempt failed
 		if err := o.abort(); err != nil {

@@ -15,7 +15,7 @@ const (
 	// rewritePause is the factor by which the pause after a rewrite exceeds its duration.
 	rewritePause    = 2
 	maxRewritePause = time.Minute
-	// maxPausePerRow keeps a slow epoch, such as one that reads a backlog, from delaying a small result.
+	// maxPausePerRow keeps an epoch that reads a backlog from delaying a small result.
 	maxPausePerRow = 5 * time.Microsecond
 )
 

@@ -121,7 +121,8 @@ func TestRestoredClocks(t *testing.T) {
 			t.Errorf("clock %d is %+v, at %d", i, got[i].Clock, got[i].latest)
 		}
 	}
-	if short := (&frontier{Clocks: make([]clockState, 2)}).restoreClocks(now, []string{"clock3", "count4"}, at); len(short) != 1 {
+	if short := (&frontier{Clocks: make([]clockState, 2)}).restoreClocks(now, []string{"clock3", "count4"},
+		at); len(short) != 1 {
 		t.Errorf("a text with one clock has %d", len(short))
 	}
 	if a := got[0].files["a"]; a == nil || *a != (fileEventClock{latest: 4, ended: true, active: at}) {

@@ -184,7 +184,8 @@ func (a *Analyzer) bindEmitChanges(t *boundTable, v *ast.EmitChanges) {
 		return
 	}
 	if _, err := t.scope.lookup("", opColumn); err == nil {
-		a.errorf(v, "use RENAME to give the column another name", "EMIT CHANGES adds the column %s, which already exists", opColumn)
+		a.errorf(v, "use RENAME to give the column another name",
+			"EMIT CHANGES adds the column %s, which already exists", opColumn)
 		return
 	}
 	op := a.addChanges(t, nil)

@@ -27,7 +27,8 @@ func Build(plan *logical.Sink, cfg Config) (*Graph, error) {
 // BuildContext is like Build, but stops and returns the context's cause if ctx is done.
 func BuildContext(ctx context.Context, plan *logical.Sink, cfg Config) (*Graph, error) {
 	b := &builder{
-		ctx: ctx, cfg: cfg, graph: &Graph{State: plan.State}, plan: plan, shared: map[int]*stageOutput{},
+		ctx: ctx, cfg: cfg, graph: &Graph{State: (*StateFiles)(plan.State)},
+		plan: plan, shared: map[int]*stageOutput{},
 		sizes: logical.NewSizes(plan),
 	}
 	b.sharedInputs = make(map[int]logical.Node, len(plan.Shared))

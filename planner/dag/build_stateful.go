@@ -13,7 +13,8 @@ import (
 func (b *builder) buildStateful(n *logical.Stateful) *stageOutput {
 	spec := &Stateful{
 		Rule: Rule(n.Rule), Out: typesOf(n.Out), Names: namesOf(n.Out), OutputState: n.OutputState,
-		OutputKeys: b.positions(&stageOutput{cols: n.Out}, n.OutputKeys), Total: n.Total, Closing: n.Closing,
+		OutputKeys: b.positions(&stageOutput{cols: n.Out}, n.OutputKeys), Total: n.Total,
+		Closing:   (*Closing)(n.Closing),
 		Inclusive: n.Inclusive, Retract: n.Retract, ByExistence: n.ByExistence, Replay: n.Replay,
 	}
 	if n.Bound != nil {

@@ -54,7 +54,8 @@ func (thousandRows) DistinctTexts(int) (float64, bool)             { return 0, f
 // as in tasks=4 split=1MB. The word "kept" means that a previous epoch has saved state.
 func TestStages(t *testing.T) {
 	paragraphs.Compare(t, *rewrite, func(t *testing.T, config, src string) string {
-		cfg, epoch := dag.Config{Parallelism: 4, SplitBytes: 1e6}, incremental.Explained(incremental.Options{Redraw: true})
+		cfg, epoch := dag.Config{Parallelism: 4, SplitBytes: 1e6},
+			incremental.Explained(incremental.Options{Redraw: true})
 		for word := range strings.FieldsSeq(config) {
 			name, text, _ := strings.Cut(word, "=")
 			n, _ := setting.ParseSize(text)

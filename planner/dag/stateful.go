@@ -8,16 +8,23 @@ import (
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/planner/logical"
 )
 
 // StateFiles specifies where the Stateful operators of a graph keep their state. They read the
 // files in Runs. Each process writes its changes to a new file whose name starts with Prefix. If
 // EveryEpoch is set, it does so even if nothing has changed.
-type StateFiles = logical.StateFiles
+type StateFiles struct {
+	Runs       []string `json:"runs,omitempty"`
+	Prefix     string   `json:"prefix"`
+	EveryEpoch bool     `json:"every_epoch,omitempty"`
+}
 
-// Closing specifies the windows that close in an epoch.
-type Closing = logical.Closing
+// Closing specifies the windows that close in an epoch: those that end after After and no later
+// than Until. Both are in microseconds since the Unix epoch.
+type Closing struct {
+	After int64 `json:"after"`
+	Until int64 `json:"until"`
+}
 
 // A Rule is the way in which a Stateful operator computes its output.
 type Rule string

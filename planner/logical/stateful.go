@@ -66,8 +66,8 @@ type StateInput struct {
 // Closing specifies the windows that close in an epoch: those that end after After and no later
 // than Until. Both are in microseconds since the Unix epoch.
 type Closing struct {
-	After int64 `json:"after"`
-	Until int64 `json:"until"`
+	After int64
+	Until int64
 }
 
 // Columns implements Node.
@@ -153,7 +153,7 @@ func (n *AggregatePhase) describe() string { return string(n.Phase) + " " + n.Of
 
 // StateFiles specifies where the Stateful nodes of a plan keep their state. See dag.StateFiles.
 type StateFiles struct {
-	Runs       []string `json:"runs,omitempty"`
-	Prefix     string   `json:"prefix"`
-	EveryEpoch bool     `json:"every_epoch,omitempty"`
+	Runs       []string
+	Prefix     string
+	EveryEpoch bool
 }

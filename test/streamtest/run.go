@@ -205,7 +205,7 @@ func (r *run) classify(err error) error {
 		return fmt.Errorf("%w: %w", ErrInvalid, r.wantErr)
 	case r.wantErr != nil:
 		r.stats.Failed = true
-		return nil
+		return nil //nolint:nilerr // the bounded query fails too, so the two agree
 	case r.graphs == 0:
 		return &Refusal{err}
 	}

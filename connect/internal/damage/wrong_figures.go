@@ -80,8 +80,9 @@ func readWrongFigures(t *testing.T, open Opener, width int, data []byte) map[str
 			rows, err := Read(t, open, changed)
 			outcome := fmt.Sprint(rows)
 			if err != nil {
-				outcome = strings.TrimSuffix(strings.TrimPrefix(err.Error(), "broken: "), "; the file is damaged: "+
-					"copy or export it again") //nolint:errortext // shortens the expected output of tests
+				const hint = "; the file is damaged: copy or export it again"
+				//nolint:errortext // shortens the expected output of tests
+				outcome = strings.TrimSuffix(strings.TrimPrefix(err.Error(), "broken: "), hint)
 			} else if reflect.DeepEqual(rows, whole) {
 				outcome = ""
 			}

@@ -50,7 +50,8 @@ func TestReleasedJobs(t *testing.T) {
 				Before:  func(dir string) { unpack(t, filepath.Join(samples, "jobs-"+release+".tar.zst"), dir) },
 			})
 			query := func(text string) string {
-				out, err := exec.Command(program(t), "--connect", c.Servers[0].Addr(), "--format", "csv", "-c", text).Output()
+				out, err := exec.Command(program(t), "--connect", c.Servers[0].Addr(), "--format", "csv", "-c",
+					text).Output()
 				c.must(err, text)
 				return string(out)
 			}
