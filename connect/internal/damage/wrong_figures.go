@@ -81,8 +81,8 @@ func readWrongFigures(t *testing.T, open Opener, width int, data []byte) map[str
 			outcome := fmt.Sprint(rows)
 			if err != nil {
 				const hint = "; the file is damaged: copy or export it again"
-				//nolint:errortext // shortens the expected output of tests
-				outcome = strings.TrimSuffix(strings.TrimPrefix(err.Error(), "broken: "), hint)
+				outcome = strings.TrimPrefix(err.Error(), "broken: ") //nolint:errortext // shortens the golden file
+				outcome = strings.TrimSuffix(outcome, hint)
 			} else if reflect.DeepEqual(rows, whole) {
 				outcome = ""
 			}
