@@ -94,6 +94,7 @@ func TestServeViews(t *testing.T) {
 	s.await("FROM named SORT name", "name,total Ann,11 Bo,22")
 	s.await("FROM 'top.csv'", "most 22")
 
+	s.run("SELECT 1 AS n INTO 'named.csv'") // a file with the same name must not prevent DROP
 	s.run("DROP JOB top; DROP MATERIALIZED VIEW named; DROP MATERIALIZED VIEW sums")
 	results, err := s.postgres().Exec(t.Context(), "DROP MATERIALIZED VIEW IF EXISTS sums").ReadAll()
 	if err != nil || results[0].CommandTag.String() != "DROP MATERIALIZED VIEW" {

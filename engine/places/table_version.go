@@ -15,7 +15,8 @@ import (
 
 // A TableVersion identifies the contents of the files that a path refers to.
 type TableVersion struct {
-	// Stamp differs between any two versions. It is empty if the storage has no cheap way to tell.
+	// Stamp differs between any two versions. It is empty if the storage cannot report a version
+	// cheaply.
 	Stamp string
 	// Recent is set if a local file was modified so recently that another change could leave its
 	// modification time as it is.

@@ -44,4 +44,6 @@ type Discard struct{ op.Base }
 
 // Push implements op.Operator. It returns op.Enough, which does not stop a stateful operator from
 // updating its state.
-func (Discard) Push(context.Context, int, *op.Batch, op.Output) (op.Flow, error) { return op.Enough, nil }
+func (Discard) Push(context.Context, int, *op.Batch, op.Output) (op.Flow, error) {
+	return op.Enough, nil
+}

@@ -122,7 +122,11 @@ func (a *Analyzer) bindDropMaterializedView(b *ast.Control) Statement {
 	if !a.checkJobsAvailable(b, "materialized views") {
 		return nil
 	}
-	file, ok := a.storedTable(b.Name)
+	// A table file with the same name must not make the view ambiguous, or it could not be dropped.
+	file, ok := b.Name.Text+MaterializedViewEnding, true
+	if !a.isMaterializedView(file) {
+		file, ok = a.storedTable(b.Name)
+	}
 	switch a.hasDropped = true; {
 	case !ok:
 		return nil
@@ -138,6 +142,15 @@ func (a *Analyzer) bindDropMaterializedView(b *ast.Control) Statement {
 	return &DropMaterializedView{
 		Name: strings.TrimSuffix(file, MaterializedViewEnding), Path: file, IfExists: b.IfExists,
 	}
+}
+
+func (a *Analyzer) isMaterializedView(file string) bool {
+	catalog, ok := a.catalog.(ViewCatalog)
+	if !ok {
+		return false
+	}
+	_, _, err := catalog.MaterializedView(a.ctx, file)
+	return err == nil
 }
 
 func (a *Analyzer) sourceText(n ast.Node) string {
