@@ -30,8 +30,8 @@ func newServe(c *commonFlags) *cobra.Command {
 		Use: "serve", Short: "Serve queries over local files to other programs", Args: noArgs,
 		Long: `Serve HTTP, the PostgreSQL protocol, Arrow Flight SQL and the web console on a
 single loopback port. Queries can read and write your files and run programs
-with your permissions. The server also runs the jobs and materialized views that
-you create through it, and resumes them when it restarts.
+with your permissions. The server also runs the jobs and materialized views
+that you create through it, and resumes them when it restarts.
 
 On Linux, only your own processes can connect by default. Other users need the
 token in --token-file and cannot run programs. On other operating systems,

@@ -101,7 +101,7 @@ func TestServeViews(t *testing.T) {
 		t.Error(results, err)
 	}
 	s.fails("FROM sums", "sums")
-	s.await("FROM system.files TRANSFORM name", "name names.parquet top.csv")
+	s.await("FROM system.files TRANSFORM name", "name named.csv names.parquet top.csv")
 }
 
 // TestServeViewChanges follows a view with EMIT CHANGES over each protocol.
