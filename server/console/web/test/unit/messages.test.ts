@@ -30,7 +30,7 @@ test.each([1, 7, 64, 100_000])("a result that comes in pieces of %i bytes has al
 });
 
 test("bytes of another format are refused", () => {
-  expect(() => new Splitter().push(new TextEncoder().encode("<html><body>"))).toThrow("not Arrow");
+  expect(() => new Splitter().push(new TextEncoder().encode("<html><body>"))).toThrow("not an Arrow");
 });
 
 test("a live result keeps its last rows, another one stops when it is full", () => {
