@@ -249,7 +249,7 @@ func TestRemoteChanged(t *testing.T) {
 		"LET":   {query: "LET x = (FROM 'l/*.csv'); LET y = (FROM x); FROM y AGGREGATE max(n) AS m, min(n) AS l", times: 1, want: "m,l\n21,11\n"},
 		"a name that changes": {query: "LET x = (FROM 'l/*.csv'); CREATE FUNCTION f(v INT) = v; FROM x TRANSFORM f(n) AS n SORT n; LET x = (FROM 'a.csv'); DROP FUNCTION f", times: 1,
 			want: "n\n11\n20\n21\n"},
-		"made anew": {query: "FROM 'l/*.csv' AGGREGATE sum(n) AS s", times: 1,
+		"recreated": {query: "FROM 'l/*.csv' AGGREGATE sum(n) AS s", times: 1,
 			change: func(t *testing.T, s *sdfs.Store) {
 				check(t, s.Remove(t.Context(), "l/1.csv"))
 				put(t, s, "l/1.csv", "n\n11\n", sdfs.MustNotExist)

@@ -213,7 +213,7 @@ func TestPins(t *testing.T) {
 			l.confirmed = func() { l.do(state.Entry{Kind: state.Set, Name: "x", Value: what}) }
 			at, err := h.Pin(t.Context(), req)
 			if err != nil || req.GetIndex() != tells || h.lowestPin(l.s.Index()) != pinned {
-				t.Errorf("%s: it tells %d, pinned is %d, %v; want %d, %d",
+				t.Errorf("%s: reported index %d, pinned index %d, %v; want %d, %d",
 					what, req.GetIndex(), h.lowestPin(l.s.Index()), err, tells, pinned)
 			}
 			return at

@@ -37,7 +37,7 @@ func TestAttemptTakes(t *testing.T) {
 		"one fails twice":               {[]partEvent{over(a, bad), over(a, bad)}, runs},
 		"one that failed takes it back": {[]partEvent{over(a, lost), over(a, done), over(b, done),
 			over(c, done)}, runs},
-		"one tells how far it has come": {[]partEvent{
+		"a part reports its progress": {[]partEvent{
 			{server: a, message: &api.PartResponse{What: &api.PartResponse_Progress{Progress: &api.Progress{Rows: 1}}}},
 		}, runs},
 	} {

@@ -16,7 +16,7 @@ func TestLeasesOfServers(t *testing.T) {
 		want []uint64
 	}{
 		"held dead": {Entry{Kind: MarkDown, Node: id(1), Incarnation: 4}, []uint64{7, 21, 22}},
-		"starts anew": {Entry{Kind: Join, Node: id(1), Incarnation: 5, Name: "n1", Addr: "h:1"},
+		"restarts": {Entry{Kind: Join, Node: id(1), Incarnation: 5, Name: "n1", Addr: "h:1"},
 			[]uint64{7, 21, 22}},
 		"moves": {Entry{Kind: Join, Node: id(1), Incarnation: 4, Name: "n1", Addr: "h:2"},
 			[]uint64{7, 11, 12, 21, 22}},

@@ -67,7 +67,7 @@ func TestNodes(t *testing.T) {
 		{"dies", []Entry{{Kind: Ready}, {Kind: MarkDown}}, Down, true, nil},
 		{"was not dead", []Entry{{Kind: Ready}, {Kind: MarkDown}, {Kind: MarkUp}}, Active, true, nil},
 		{"was not dead, and not ready", []Entry{{Kind: MarkDown}, {Kind: MarkUp}}, Pending, false, nil},
-		{"starts anew", []Entry{{Kind: Ready}, {Kind: Join, Incarnation: 2}}, Pending, true, nil},
+		{"restarts", []Entry{{Kind: Ready}, {Kind: Join, Incarnation: 2}}, Pending, true, nil},
 		{"is ready again", []Entry{{Kind: Ready}, {Kind: Join, Incarnation: 2}, {Kind: Ready, Incarnation: 2}},
 			Active, true, nil},
 		{"news of the start before", []Entry{{Kind: Ready}, {Kind: Join, Incarnation: 2}, {Kind: MarkDown}}, Pending,
@@ -78,7 +78,7 @@ func TestNodes(t *testing.T) {
 		{"dies while it leaves", []Entry{{Kind: Ready}, {Kind: Leave}, {Kind: MarkDown}}, Down, true, nil},
 		{"leaves, is held dead, and is not", []Entry{{Kind: Ready}, {Kind: Leave}, {Kind: MarkDown}, {Kind: MarkUp}},
 			Leaving, true, nil},
-		{"leaves, dies, and starts anew", []Entry{
+		{"leaves, dies, and restarts", []Entry{
 			{Kind: Ready}, {Kind: Leave}, {Kind: MarkDown}, {Kind: Join, Incarnation: 2, Name: "n1", Addr: "h:1"},
 			{Kind: Ready, Incarnation: 2},
 		}, Leaving, true, nil},

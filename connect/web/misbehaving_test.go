@@ -154,7 +154,7 @@ func TestServers(t *testing.T) {
 			}
 			return false
 		}},
-		"does not tell the size": {want: "the server sent only part of the file",
+		"does not report the size": {want: "the server sent only part of the file",
 			before: func(w http.ResponseWriter, _ *http.Request, _ int) bool {
 				w.Header().Set("Content-Range", "bytes 0-99/*")
 				w.WriteHeader(http.StatusPartialContent)

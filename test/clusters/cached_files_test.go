@@ -126,7 +126,7 @@ func TestCachedFiles(t *testing.T) {
 				all: `error: test:1:6: file "a.csv" does not exist in the file store`,
 				sum: `error: test:1:6: file "a.csv" does not exist in the file store`,
 			}},
-			{"made anew", write("a.csv", "n,word\n1,x\n2,y\n", sdfs.MustNotExist),
+			{"recreated", write("a.csv", "n,word\n1,x\n2,y\n", sdfs.MustNotExist),
 				map[string]string{all: "n,word\n1,x\n2,y\n", sum: "s\n3\n", text: "word\ny\n"}},
 			{"another file of the name", func() error {
 				if err := write("b.csv", "n,word\n2,b\n", sdfs.Replace)(); err != nil {

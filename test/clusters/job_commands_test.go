@@ -353,7 +353,7 @@ func TestJobShown(t *testing.T) {
 		c.Servers[0].Start()
 		c.WaitReady()
 		// peers reconnect once per second
-		c.WaitUntil("a gateway that was started anew tells that it knows nothing", 5*time.Second, func() bool {
+		c.WaitUntil("a restarted gateway reports no information", 5*time.Second, func() bool {
 			resp = showJob(t, cl, id)
 			return strings.Contains(resp.GetNote(), "no longer available")
 		})

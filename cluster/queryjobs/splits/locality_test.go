@@ -137,16 +137,16 @@ func TestScanOrder(t *testing.T) {
 	add("d/a", block(1), block(2))
 	add("d/b", block(3))
 	add("d/replaced", block(1))
-	add("d/made anew", block(1))
+	add("d/recreated", block(1))
 	add("d/removed", block(1))
 	do(namespace.Entry{Kind: namespace.Replace, Name: "d/replaced", Lease: 1, Blocks: []namespace.Block{block(1)}})
-	do(namespace.Entry{Kind: namespace.Remove, Name: "d/made anew"})
-	do(namespace.Entry{Kind: namespace.Create, Name: "d/made anew", Lease: 1, Blocks: []namespace.Block{block(1)}})
+	do(namespace.Entry{Kind: namespace.Remove, Name: "d/recreated"})
+	do(namespace.Entry{Kind: namespace.Create, Name: "d/recreated", Lease: 1, Blocks: []namespace.Block{block(1)}})
 	in.Files[3].Generation = 1 // same generation as the new file
 	do(namespace.Entry{Kind: namespace.Remove, Name: "d/removed"})
 	var splits []connect.Split
 	for _, name := range []string{
-		"d/a", "d/a", "d/a", "d/b", "d/replaced", "d/made anew", "d/removed", "d/unplanned", "d/b",
+		"d/a", "d/a", "d/a", "d/b", "d/replaced", "d/recreated", "d/removed", "d/unplanned", "d/b",
 	} {
 		splits = append(splits, connect.Split{File: name, Length: 60})
 	}
