@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
@@ -138,6 +139,11 @@ func (cat *catalog) checkSource(path string) error {
 func (cat *catalog) CheckTarget(path string, o connect.Options, columns types.Schema) (connect.Options, error) {
 	if err := cmp.Or(cat.checkMayChange(), cat.checkWorkingDir(path)); err != nil {
 		return o, err
+	}
+	if strings.HasSuffix(path, analyze.MaterializedViewExtension) && cat.isMaterializedView(path) {
+		return o, &connect.Error{
+			File: path, Msg: "is a materialized view, which only its own job can change", Hint: "write to another file",
+		}
 	}
 	o.TimeZone = cat.session.timeZone()
 	w, err := cat.opener.Target(context.Background(), path) // does not open the target

@@ -184,7 +184,11 @@ func (h *jobHandler) Notice(text string) {
 func (h *jobHandler) Done(summary Summary) {}
 
 // HasCluster implements analyze.Catalog.
-func (cat *catalog) HasCluster() bool { return cat.session.engine.cfg.Listings != nil }
+func (cat *catalog) HasCluster() bool {
+	cfg := &cat.session.engine.cfg
+	_, isLocal := cfg.Jobs.(listedJobs)
+	return cfg.Listings != nil || cfg.Jobs != nil && !isLocal
+}
 
 // HasJobs implements analyze.JobCatalog.
 func (cat *catalog) HasJobs() bool { return cat.jobs != nil }
@@ -250,7 +254,7 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 	}
 	appends := ""
 	if begins { // check before the job appends any rows
-		appends = stream.AppendsNotice(ctx, cat.opener.Store, "job "+m.Name+" ", m.Stream.Appends)
+		appends = stream.StartNotice(ctx, cat.opener.Store, "job "+m.Name+" ", m.Stream)
 	}
 	params, err := paramsToStore(m.Text, s.params)
 	if err != nil {
@@ -281,7 +285,7 @@ func paramsToStore(text string, params map[string]string) (map[string]string, er
 	tokens, _ := lex.Tokens("job", text)
 	for _, t := range tokens {
 		if name := strings.TrimPrefix(t.Value, "$"); t.Type == lex.Param && stored[name] != params[name] {
-			return nil, fmt.Errorf("job parameters are stored in the cluster, but $%s contains a URL with a secret: "+
+			return nil, fmt.Errorf("job parameters are stored with the job, but $%s contains a URL with a secret: "+
 				"move the secret to the servers' --secrets file", name)
 		}
 	}

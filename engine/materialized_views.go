@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"strings"
 	"time"
 
 	"github.com/rainsql/rainsql/engine/stream"
@@ -36,14 +37,43 @@ func (cat *catalog) MaterializedView(ctx context.Context, path string) (*logical
 		}
 		cat.read.Views[path] = view
 		cat.noteTable(path, view.CheckpointPath())
+		cat.noteStaleView(ctx, strings.TrimSuffix(path, analyze.MaterializedViewExtension))
 	}
 	return &view.Scan, view.Columns, nil
 }
 
-// failingJobs is implemented by Jobs that know why a job is failing.
-type failingJobs interface {
-	// LastError returns the most recent error of a job, or "" if it has not failed.
-	LastError(ctx context.Context, name string) (string, error)
+func (cat *catalog) isMaterializedView(path string) bool {
+	_, err := stream.OpenView(context.Background(), cat.opener, path)
+	return err == nil
+}
+
+// jobStatusTimeout limits how long a query waits for the status of a view's job.
+const jobStatusTimeout = time.Second
+
+// noteStaleView adds a notice if the job of a view is not running. The view can be read even if the
+// job's status is not available.
+func (cat *catalog) noteStaleView(ctx context.Context, name string) {
+	jobs, ok := cat.jobs.(jobStatuses)
+	if !ok || cat.IsJob() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, jobStatusTimeout)
+	defer cancel()
+	switch status, reason, _ := jobs.Status(ctx, name); status {
+	case "failing":
+		cat.notices = append(cat.notices,
+			fmt.Sprintf("materialized view %s is out of date, because its job is failing: %s", name, reason))
+	case "paused":
+		cat.notices = append(cat.notices,
+			fmt.Sprintf("materialized view %s may be out of date, because its job is paused", name))
+	}
+}
+
+// jobStatuses is implemented by Jobs that can report the status of a job.
+type jobStatuses interface {
+	// Status returns a job's status as shown by SHOW JOBS, and its most recent error, or "" if it
+	// has not failed.
+	Status(ctx context.Context, name string) (status, lastError string, err error)
 }
 
 // createMaterializedView creates the job of a view, and waits until the view can be read.
@@ -78,8 +108,8 @@ func (cat *catalog) waitForView(ctx context.Context, m *analyze.CreateJob) error
 		if found, err := cat.opener.Store.List(ctx, m.Stream.View.Path); err != nil || len(found) > 0 {
 			return err
 		}
-		if jobs, ok := cat.jobs.(failingJobs); ok {
-			if reason, err := jobs.LastError(ctx, m.Name); err != nil {
+		if jobs, ok := cat.jobs.(jobStatuses); ok {
+			if _, reason, err := jobs.Status(ctx, m.Name); err != nil {
 				return err
 			} else if reason != "" {
 				return fmt.Errorf("materialized view %s could not be computed: %s", m.Name, reason)
@@ -135,7 +165,7 @@ func (s *Session) dropMaterializedView(
 
 // checkNotViewJob returns an error if the named job maintains a materialized view.
 func (cat *catalog) checkNotViewJob(ctx context.Context, name string) error {
-	found, err := cat.opener.Store.List(ctx, name+analyze.MaterializedViewEnding)
+	found, err := cat.opener.Store.List(ctx, name+analyze.MaterializedViewExtension)
 	if err == nil && len(found) > 0 {
 		return fmt.Errorf("job %s maintains a materialized view; use DROP MATERIALIZED VIEW %[1]s", name)
 	}

@@ -122,7 +122,7 @@ func tablesAmong(names []string, isName func(string) bool) (found []string) {
 	extensions := map[string][]string{} // keyed by directory
 	for _, file := range names {
 		if _, known := formats.DetectByName(file); !known && !strings.HasSuffix(file, analyze.ViewEnding) &&
-			!strings.HasSuffix(file, analyze.MaterializedViewEnding) {
+			!strings.HasSuffix(file, analyze.MaterializedViewExtension) {
 			continue
 		}
 		stem, extension, _ := strings.Cut(path.Base(file), ".")

@@ -60,7 +60,7 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 				return nil, err
 			}
 		}
-		if strings.HasSuffix(t.path, analyze.MaterializedViewEnding) {
+		if strings.HasSuffix(t.path, analyze.MaterializedViewExtension) {
 			table.Materialized = true
 			if view, err := stream.OpenView(u.ctx, u.cat.opener, t.path); err == nil {
 				table.Columns, table.Bytes, table.Definition = view.Columns, view.Scan.Bytes, view.Query

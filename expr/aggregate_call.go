@@ -108,7 +108,7 @@ func (c *AggCall) StateTypes() []types.Type {
 	return f.Impl.StateTypes(c.types())
 }
 
-// types returns a description of the call that contains only the types of its expressions.
+// types returns a description of the call in which each expression is reduced to its type.
 func (c *AggCall) types() *aggregates.Call {
 	out := &aggregates.Call{Fn: c.Fn, T: c.T, Args: typesOf(c.Args), Inputs: typesOf(c.Inputs()), Distinct: c.Distinct}
 	for _, k := range c.OrderBy {

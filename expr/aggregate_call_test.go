@@ -33,7 +33,7 @@ func tryAgg(t testing.TB, src string, cols ...types.Field) (c *AggCall, err erro
 		case nil:
 		case runtime.Error:
 			panic(r)
-		case error: // the must helper panics with an error if the expression is invalid
+		case error: // the must function panics with an error value if the expression is invalid
 			err = r
 		}
 	}()
@@ -453,8 +453,8 @@ func TestSketches(t *testing.T) {
 	}
 }
 
-// TestDistinctStates checks that merging any number of states keeps each value of a group once, in
-// arrival order.
+// TestDistinctStates checks that after merging any number of states, each group holds each of its
+// values once, in arrival order.
 func TestDistinctStates(t *testing.T) {
 	mem := checked(t)
 	rnd := rand.New(rand.NewPCG(5, 6))

@@ -80,8 +80,8 @@ func nearly(a, b string) bool {
 	return errX == nil && errY == nil && math.Abs(x-y) <= 1e-9*math.Abs(y)
 }
 
-// TestAccountedTexts checks that aggregates that retain strings include them in their reported
-// memory usage.
+// TestAccountedTexts checks that an aggregate's reported memory usage includes the strings that it
+// retains.
 func TestAccountedTexts(t *testing.T) {
 	mem := checked(t)
 	cols := []types.Field{{Name: "s", Type: types.STRING}, {Name: "i", Type: types.INT}}

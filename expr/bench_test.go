@@ -59,7 +59,7 @@ func BenchmarkFilter(b *testing.B) {
 			}
 			defer ev.Close()
 			dst := make([]int32, 0, benchRows)
-			b.SetBytes(benchRows) // makes MB/s mean millions of rows per second
+			b.SetBytes(benchRows) // so that the reported MB/s means millions of rows per second
 			for b.Loop() {
 				if dst, err = ev.Filter(in, nil, dst[:0]); err != nil {
 					b.Fatal(err)

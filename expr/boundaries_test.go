@@ -28,7 +28,7 @@ func TestBoundariesOfNumbers(t *testing.T) {
 // invalid UTF-8, and the Unicode replacement character.
 func TestBoundariesOfTexts(t *testing.T) {
 	const replacement = "\uFFFD"
-	many := strings.Repeat("0123456789", 7) // long enough that trim does not use a linear search
+	many := strings.Repeat("0123456789", 7) // long enough to keep the trim function from using a linear search
 	checkConstants(t, []struct{ src, want string }{
 		{"'a_z' ilike 'A_Z'", "true"}, {"'A-Z' ilike 'a_z'", "true"}, {"'éa' ilike 'ÉA'", "true"},
 		{"'éz' ilike 'ÉZ'", "true"}, {"'É@' ilike 'é`'", "false"},

@@ -29,7 +29,7 @@ func NewCast(e Expr, t types.Type, try bool) (Expr, error) {
 		return nil, err
 	}
 	c := &Cast{Arg: e, T: t, Try: try}
-	// casting a timestamp depends on the time zone, which is set later
+	// Casting a timestamp depends on the time zone, which is not set until later.
 	if l, ok := e.(*Literal); ok && (from.Kind != types.Timestamp || l.Wall || l.Value == nil) {
 		if out, err := castLiteral(l, t, try); err == nil {
 			return out, nil
@@ -67,8 +67,8 @@ func castLiteral(l *Literal, t types.Type, try bool) (*Literal, error) {
 	return &Literal{Value: vec.ValueAt(out, 0), T: t, Wall: t.Kind == types.Timestamp && !isZoned(l)}, nil
 }
 
-// HoldForList reserves process memory for parsing a constant of a nested type with at most the
-// given number of elements. On success, the caller must call the returned release function.
+// HoldForList reserves process memory for parsing a nested constant, given an upper bound on its
+// number of elements. On success, the caller must call the returned release function.
 func HoldForList(elements int, t types.Type) (release func(), err error) {
 	const bytesPerValue = 96 // covers the string, the Arrow array and the Go value
 	return headroom.Hold("list constant", int64(elements)*int64(widestElement(t))*bytesPerValue)

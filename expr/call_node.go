@@ -17,11 +17,12 @@ type callNode struct {
 	t        types.Type
 	zone     string
 	volatile bool
-	// listShared is set inside a lambda body if all elements of a list share the call's first
-	// argument and the kernel can read it without a copy per element.
+	// listShared is set for a call in a lambda body whose first argument is the same for all
+	// elements of a list, provided that the kernel can read that argument without copying it for
+	// each element.
 	listShared bool
-	// dict is the index of the call's only non-constant argument. It is -1 unless that argument is
-	// a string column and the function can be evaluated once per dictionary value.
+	// dict is the index of the call's only non-constant argument, if that argument is a string
+	// column and the function can be evaluated once per dictionary value. Otherwise it is -1.
 	dict int
 	memo functions.Memo
 	last *dictionaryMask

@@ -11,7 +11,7 @@ import (
 type columnAssembler struct {
 	f     *frame
 	parts []arrow.Array
-	at    []int32 // per row, the index into the concatenated parts; -1 for NULL
+	at    []int32 // each row's index into the concatenated parts; -1 for NULL
 	size  int32
 }
 
@@ -23,7 +23,7 @@ func newColumnAssembler(f *frame) *columnAssembler {
 	return p
 }
 
-// add records v as the result for the rows in pos. It takes ownership of v.
+// add records v as the result for the rows at the given positions. It takes ownership of v.
 func (p *columnAssembler) add(v vector, pos []int32) {
 	for i, r := range pos {
 		if v.IsConstant {

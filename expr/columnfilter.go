@@ -186,7 +186,7 @@ func (n *columnFilter) pickInt(a arrow.Array, f *frame, k int64, out []int32) (i
 // mispredictions.
 func pickInts[T int8 | int16 | int32 | int64](vals []T, sel []int32, lo, hi int64, outside bool, out []int32) int {
 	width := uint64(hi) - uint64(lo)
-	if outside { // the complement of a range is a range too, modulo 2^64
+	if outside { // modulo 2^64, the complement of a range is also a range
 		if lo == math.MinInt64 && hi == math.MaxInt64 {
 			return 0
 		}

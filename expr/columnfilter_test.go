@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestComparedColumns compares columns of each type with a constant on either side. The rows are
-// less than, equal to and greater than the constant, or NULL.
+// TestComparedColumns compares columns of each type with a constant on either side. The rows
+// include NULL and values less than, equal to and greater than the constant.
 func TestComparedColumns(t *testing.T) {
 	mem := checked(t)
 	for _, tc := range []struct {

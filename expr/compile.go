@@ -18,7 +18,7 @@ func (ev *Evaluator) compile(e Expr) (node, error) {
 		return ev.compileNode(e)
 	}
 	around := ev.onceAt
-	ev.onceAt = len(ev.lambdas) // subexpressions are already evaluated once per list
+	ev.onceAt = len(ev.lambdas) // do not wrap the subexpressions of e again, because e itself runs once per list
 	n, err := ev.compileNode(e)
 	ev.onceAt = around
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// checkConstants evaluates constant expressions. It then evaluates each one again with the
-// constants replaced by columns, and with memory requests failing.
+// checkConstants evaluates constant expressions. It then repeats each evaluation with the constants
+// replaced by columns, and again with failing memory requests.
 func checkConstants(t *testing.T, tests []struct{ src, want string }) {
 	t.Helper()
 	for _, tt := range tests {
@@ -80,7 +80,8 @@ func checkOverColumns(t *testing.T, e Expr, want string) {
 		if wire, err := MarshalExpr(over); err != nil {
 			t.Fatal(err)
 		} else if over, err = UnmarshalExpr(wire); err == nil {
-			// decoding fails if a function requires a constant argument
+			// Decoding fails if a function requires a constant argument, in which case the checks
+			// are skipped.
 			checkAllRows(t, over, in, want)
 			if len(texts) > 0 {
 				coded := Input{Rows: rows}

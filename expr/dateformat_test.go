@@ -14,7 +14,7 @@ func TestFormats(t *testing.T) {
 		{"strftime(TIMESTAMP '2026-01-02 03:04:05', '%-d.%-m.%-y %-j %-H %-I %-M %-S %%')", "2.1.26 2 3 3 4 5 %"},
 		{"strftime(TIMESTAMP '2026-01-02 03:04:05', '%c|%x|%X|%T')",
 			"2026-01-02 03:04:05|2026-01-02|03:04:05|03:04:05"},
-		// DuckDB does this only for TIMESTAMPTZ, its equivalent of our TIMESTAMP
+		// DuckDB prints the zone only for TIMESTAMPTZ, which is its equivalent of our TIMESTAMP.
 		{"strftime(DATE '2026-01-02', '%Z')", "UTC"},
 		{"strftime(DATE '2026-01-02', '%-a')", "ERROR: invalid format specifier %-a"},
 		{"strftime(DATE '2026-01-02', '')", "ERROR: the format is empty"},
@@ -59,7 +59,7 @@ func TestFormats(t *testing.T) {
 		{"try_strptime('54', '%U')", "NULL"},
 		{"try_strptime('7', '%w')", "NULL"},
 		{"try_strptime('0', '%u')", "NULL"},
-		// DuckDB rejects the input rather than the format
+		// DuckDB reports this as an error in the input rather than in the format.
 		{"strptime('2026 5', '%Y %V')", "ERROR: %V is an ISO week number and must be used with the ISO year %G"},
 		{"strptime('5 6', '%U %j')", "ERROR: more than one way"},
 		// Time zones.

@@ -37,7 +37,7 @@ func randomDecimal(r *rand.Rand) (*Literal, *big.Int) {
 
 func power10(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
 
-// point formats v with scale digits after the decimal point.
+// point formats v with the given number of digits after the decimal point.
 func point(v *big.Int, scale int) string {
 	s := new(big.Int).Abs(v).String()
 	if scale > 0 {

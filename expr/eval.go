@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Env holds the inputs of an expression other than its columns.
+// Env holds everything that an expression needs besides its input columns.
 type Env = functions.Env
 
 // A RowError is an error in a single row, such as an overflow. Row is an index into the input

@@ -235,7 +235,7 @@ func TestConstants(t *testing.T) {
 		{"0.5e0::BOOL", "true"}, {"0e0::BOOL", "false"}, {"'nan'::FLOAT::BOOL", "true"},
 		{"round(2.5e0, 22)", "2.5"}, {"round(2.5e0, 23)", "2.5"}, {"round(2.5e0, 400)", "2.5"},
 		{"hash(-0.0e0) = hash(0.0e0)", "true"},
-		// must stay stable because users store hashes
+		// These hash values must not change, because users store them.
 		{"hash(1)", "-7995527694508729151"}, {"hash(1, 'a')", "4772358084175265697"},
 		{"hash('a', 1)", "-1880421365151134574"},
 		// Lists.
@@ -244,7 +244,7 @@ func TestConstants(t *testing.T) {
 		{"list_contains([1, NULL], 3)", "false"},
 		{"length([1, NULL])", "2"},
 		{"[1, 2.5]", "[1.0,2.5]"},
-		// These cases cover unmatched capture groups, followed by invalid expressions.
+		// The first cases cover unmatched capture groups, and the rest cover invalid expressions.
 		{"regexp_extract('b', '(a)|(b)', 1)", ""}, {"regexp_extract('b', '(a)|(b)', 2)", "b"},
 		{"lowr('a')", `ERROR: function "lowr" does not exist: did you mean "lower"?`},
 		{"lower(1)", "ERROR: lower does not accept (INT): expected (STRING)"},

@@ -12,7 +12,7 @@ import (
 )
 
 // exactOperands returns the operands of a division as they were before being cast to FLOAT. It
-// reports true only if both are exact and at least one is a DECIMAL.
+// reports true only if both have exact numeric types and at least one is a DECIMAL.
 func exactOperands(e *Call) ([]Expr, bool) {
 	if e.Fn != "/" || e.T.Kind != types.Float64 {
 		return nil, false

@@ -33,7 +33,7 @@ type Column struct {
 type Literal struct {
 	Value any
 	T     types.Type
-	Wall  bool // TIMESTAMP from a zoneless string or date; InZone applies the zone
+	Wall  bool // the TIMESTAMP came from a date or a string without a zone; InZone applies the zone
 }
 
 // A Call is a call to a function in the function table. Fn is the canonical name. Operators such as

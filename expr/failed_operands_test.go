@@ -24,8 +24,8 @@ func eachOperand(e Expr, f func(Expr) Expr, visit func(Expr)) {
 	}
 }
 
-// examples maps expressions to their expected results. It includes each function's example and the
-// other kinds of expression nodes.
+// examples maps expressions to their expected results. It includes each function's documented
+// example, plus an example for every other kind of expression node.
 func examples(t *testing.T) map[string]string {
 	t.Helper()
 	list := map[string]string{
@@ -99,7 +99,7 @@ func refuseEachRequest(t *testing.T, e Expr, want string) (requests int) {
 	t.Helper()
 	defer func(bytes int64) { vec.UnmeteredBytes = bytes }(vec.UnmeteredBytes)
 	vec.UnmeteredBytes = -1
-	const most = 20 // long lists make many requests
+	const most = 20 // limit the number of runs, because long lists make many requests
 	for at := 1; at <= most; at++ {
 		budget := &refusing{left: at}
 		got, err := show(t, &vec.Limited{Allocator: checked(t), Budget: budget}, e, Input{Rows: 1}, nil)

@@ -50,8 +50,8 @@ func grow(dst []int32, n int) (old, room []int32) {
 	return dst, dst[len(dst) : len(dst)+n]
 }
 
-// dropNulls appends to dst those found positions whose rows are not NULL. The found slice must be
-// the spare capacity of dst, as returned by the grow function.
+// dropNulls appends the positions in the found slice to dst, skipping those whose rows are NULL.
+// The found slice must be the spare capacity of dst, as returned by the grow function.
 func dropNulls(dst, found []int32, valid vec.Validity, sel []int32) []int32 {
 	if valid.None() {
 		return dst[:len(dst)+len(found)]

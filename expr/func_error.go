@@ -48,7 +48,8 @@ func (e *FuncError) ErrorKind() errkind.Kind {
 // Unwrap returns the underlying error.
 func (e *FuncError) Unwrap() error { return e.Err }
 
-// comparison lists the operators for which showing the signatures would not help a user.
+// comparison lists the operators whose error messages omit the signatures, which would not help a
+// user.
 var comparison = map[string]bool{"=": true, "<>": true, "<": true, "<=": true, ">": true, ">=": true}
 
 // Explain returns the message and the hint separately, as diagnostics show them.

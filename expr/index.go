@@ -58,7 +58,7 @@ func hashValue(h *maphash.Hash, v any) {
 	case []byte:
 		maphash.WriteComparable(h, string(v))
 	case float64:
-		if !math.IsNaN(v) { // NaNs are equal as constants, but hash randomly
+		if !math.IsNaN(v) { // NaN constants compare equal here, but would hash to random values
 			maphash.WriteComparable(h, v)
 		}
 	default:

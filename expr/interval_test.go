@@ -51,7 +51,8 @@ func TestTimes(t *testing.T) {
 		{"time_bucket(INTERVAL '10 minutes', TIMESTAMP '2026-01-31 10:27:00', TIMESTAMP '2026-01-01 00:03:00')", "2026-01-31 10:23:00"},
 		{"time_bucket(INTERVAL '1 month', TIMESTAMP '2026-01-31 10:27:00', TIMESTAMP '2000-01-15 00:00')", "2026-01-01 00:00:00"},
 		{"time_bucket(INTERVAL '1 month', TIMESTAMP '2026-01-31 10:27:00', INTERVAL '5 days')", "2026-01-06 00:00:00"},
-		// DuckDB returns inf; NaN does not depend on how the rows are partitioned
+		// DuckDB returns inf. We return NaN, so that the result does not depend on how the rows are
+		// partitioned.
 		{"list_var_pop([1e200, 2e200])", "nan"},
 		{"list_var_pop([1e308, 1e308])", "0.0"},
 		{"list_stddev_samp([1e308, -1e308])", "nan"},

@@ -38,8 +38,9 @@ func callWithJSON(e *functions.Entry, name string, args []Expr) (Expr, error) {
 	return nil, err
 }
 
-// compareWithJSON resolves a comparison with a JSON operand. JSON is compared with a string as a
-// string, with a number as a number, and with any other type by casting it to that type.
+// compareWithJSON resolves a comparison with a JSON operand. If the other operand is a string, both
+// are compared as strings. If it is a number, they are compared as numbers. Otherwise the JSON is
+// cast to the other operand's type.
 func compareWithJSON(e *functions.Entry, name string, op functions.CompareOp, args []Expr) (Expr, error) {
 	if !isJSON(args[0]) {
 		args[0], args[1] = args[1], args[0]

@@ -147,7 +147,7 @@ func rewriteWithDepth(e Expr, depth int, f func(e Expr, depth int) Expr) Expr {
 	return f(e, depth)
 }
 
-// lambda writes f(list, x -> body).
+// lambda prints a lambda call in the form f(list, x -> body).
 func (p *printer) lambda(e *Lambda) {
 	p.write(e.Fn + "(")
 	p.expr(e.List, 0)

@@ -226,8 +226,8 @@ func quoteText(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") 
 
 func (p *printer) literal(l *Literal) { p.write(literalText(l)) }
 
-// literalText formats a constant so that parsing it yields the same type. Narrow integers are the
-// exception: they parse as INT.
+// literalText formats a constant so that the text parses back to a constant of the same type.
+// Narrow integers are the exception: they parse as INT.
 func literalText(l *Literal) string {
 	switch v := l.Value.(type) {
 	case nil:

@@ -127,7 +127,7 @@ func (g generator) call(f Function, o functions.Overload) (Expr, error) {
 
 // TestRandomCalls calls every overload of every function with random arguments. It checks that
 // batch and row-by-row evaluation agree, that the result has the declared type, and that the
-// expression survives serialization.
+// expression round-trips through serialization.
 func TestRandomCalls(t *testing.T) {
 	g := generator{rand.New(rand.NewPCG(7, 7))}
 	tried, failed := 0, 0

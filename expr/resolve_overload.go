@@ -46,7 +46,8 @@ func NewCall(name string, args ...Expr) (Expr, error) {
 			return q, nil
 		}
 	case "round", "trunc", "floor", "ceil":
-		// round the FLOAT32's shortest decimal form; widening it would add digits
+		// Round a FLOAT32 from its shortest decimal form, because widening it to FLOAT would add
+		// spurious digits.
 		if len(args) == 2 && args[0].Type().Kind == types.Float32 {
 			printed := MustBuild(NewCast(args[0], types.STRING, false))
 			args = []Expr{MustBuild(NewCast(printed, types.FLOAT, false)), args[1]}

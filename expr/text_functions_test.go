@@ -65,8 +65,8 @@ var textReferences = map[string]func(a, b string, n int) any{
 }
 
 // translated is a reference implementation of translate. It replaces each character found in the
-// from string with the corresponding character of the to string, or deletes it if that string is
-// too short.
+// from string with the corresponding character of the to string, or deletes the character if there
+// is no corresponding one.
 func translated(a string, from, to []rune) string {
 	return strings.Map(func(r rune) rune {
 		switch i := slices.Index(from, r); {

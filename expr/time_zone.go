@@ -23,7 +23,7 @@ func InZone(e Expr, zone string) Expr {
 				}
 			}
 		case *Cast:
-			// AT TIME ZONE supplies the zone; see atTimeZone
+			// The zone is already specified by AT TIME ZONE; see atTimeZone.
 			if shown, ok := e.Arg.(*Call); ok && shown.Fn == "timezone" {
 				return e
 			}

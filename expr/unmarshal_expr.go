@@ -46,7 +46,7 @@ func readObject(v any) (wireObject, error) {
 	return m, nil
 }
 
-// only checks that o has no fields other than the named ones.
+// only verifies that every field of o is among the given names.
 func (o wireObject) only(names ...string) error {
 	for k := range o {
 		known := false
@@ -176,7 +176,7 @@ func readCall(o wireObject, depth int) (Expr, error) {
 	if !ok || f.Name != name {
 		return nil, &FuncError{Fn: name, Suggest: suggestFunction(name), Arg: -1}
 	}
-	// Resolving the call again must not change it, which shows that no cast is missing.
+	// Resolve the call again and check that it is unchanged, which proves that no cast is missing.
 	e, err := resolveCall(f, name, args)
 	if err != nil {
 		return nil, err

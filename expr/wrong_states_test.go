@@ -25,7 +25,7 @@ func aggregateExamples() (list []string) {
 		"string_agg(x::STRING, '-' ORDER BY x)", "list(DISTINCT x)")
 }
 
-// aggregatedValues has three values of each type that aggregates handle specially.
+// aggregatedValues holds three values for each type that aggregates handle specially.
 var aggregatedValues = []struct {
 	t      types.Type
 	values []string
@@ -70,7 +70,7 @@ func TestWrongStates(t *testing.T) {
 			ofAnotherType := func(what string, call func([]uint32, []arrow.Array) error, cols []arrow.Array) {
 				for i, col := range cols {
 					for _, other := range others {
-						// the BYTES column is a corrupt sketch
+						// The BYTES column acts as a corrupt sketch.
 						if id := col.DataType().ID(); other.DataType().ID() != id || id == arrow.BINARY_VIEW {
 							wrong := slices.Clone(cols)
 							wrong[i] = other
@@ -110,7 +110,8 @@ func TestAggregatesWithoutMemory(t *testing.T) {
 		if err != nil {
 			return
 		}
-		// life adds rows to two accumulators, merges them, and returns the result.
+		// life exercises the full lifecycle of an accumulator: it adds rows to two accumulators,
+		// merges them, and returns the result.
 		life := func(mem memory.Allocator) (_ string, err error) {
 			plain := memory.DefaultAllocator
 			col := makeColumn(t, plain, of.t, of.values[0], of.values[1], of.values[2], "NULL", of.values[1])

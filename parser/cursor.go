@@ -126,8 +126,8 @@ func (c *cursor) failExpecting(e expectation, format string, args ...any) {
 func (c *cursor) span(start lexer.Position) ast.Span { return ast.Span{Pos: start, EndPos: c.end} }
 
 // maxDepth limits the parser's recursion. One level of nesting in the query takes several levels of
-// recursion, one for each precedence level. This limit is only a safeguard: the tooDeep function
-// checks the query's nesting beforehand, including across nested pipelines.
+// recursion, one for each precedence level. This limit is only a safeguard, because the tooDeep
+// function has already checked the query's nesting, including across nested pipelines.
 const maxDepth = 10 * MaxNesting
 
 func (c *cursor) enter() {

@@ -23,7 +23,7 @@ type Diagnostic struct {
 	// NeedsQuotes is set if single quotes are missing. A shell may have removed them.
 	NeedsQuotes bool
 
-	expected expectation // selects the hints that depend on the preceding tokens
+	expected expectation // what the parser expected; selects hints that depend on the preceding tokens
 }
 
 // An expectation classifies what the parser expected at a syntax error.
@@ -79,8 +79,8 @@ type Diagnostics struct {
 	List   []*Diagnostic
 }
 
-// MaxShownErrors is the maximum number of errors that are shown. Input with more errors is probably
-// the wrong file.
+// MaxShownErrors is the maximum number of errors that are shown. If there are more, the user has
+// probably passed the wrong file.
 const MaxShownErrors = 50
 
 // Error formats the first MaxShownErrors diagnostics.
@@ -165,7 +165,8 @@ func clampRange(src string, start, end, limit int) string {
 
 // window trims a long line to at most width runes around the marked text.
 func window(before, marked, rest string, width int) (string, string, string) {
-	// Converting a line of several megabytes to runes would take four times its size.
+	// Trim the line first, because converting several megabytes to runes would need four times as
+	// much memory.
 	enough := utf8.UTFMax * (width + 2)
 	before, marked, rest = before[max(0, len(before)-enough):], marked[:min(len(marked), enough)],
 		rest[:min(len(rest), enough)]

@@ -62,7 +62,7 @@ func expected(grammar string, t lexer.Token) (want, hint string) {
 	switch {
 	case strings.HasPrefix(grammar, "((<on> ("):
 		want = "ON CLOSE, ON CHANGE or EVERY"
-	case grammar == "": // occurs only for the value after an option's =
+	case grammar == "": // this happens only when an option's value is missing after the =
 		want, hint = "a value", reservedHint(t)
 	case choice(grammar) != "":
 		want = choice(grammar)

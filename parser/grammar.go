@@ -172,7 +172,7 @@ func verbAt(t, ahead lexer.Token) (string, verbParser) {
 	if t.Type != lex.Ident || softVerbs[word] == nil {
 		return "", nil
 	}
-	follows := startsExpr(ahead) // otherwise t is an alias without AS
+	follows := startsExpr(ahead) // if no expression follows, t is an alias without AS
 	switch next := lex.WordOf(ahead); word {
 	case "ASOF":
 		follows = next == "JOIN" || next == "LEFT" || next == "INNER"

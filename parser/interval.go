@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// Interval units, without a trailing S.
+// These lists hold the interval unit names in the singular, without a trailing S.
 var (
 	unitNames = []string{
 		"MILLENNIUM", "MILLENNIA", "CENTURY", "CENTURIE", "DECADE", "YEAR", "QUARTER", "MONTH", "WEEK", "DAY",

@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// overElements lists the functions whose second argument is a lambda. Only in that position is x ->
-// 'a' a lambda; everywhere else it extracts a JSON field.
+// overElements lists the functions whose second argument is a lambda. The text x -> 'a' is a lambda
+// only in that position. Everywhere else it extracts a JSON field.
 var overElements = []string{
 	"list_transform", "array_transform", "list_apply", "array_apply", "apply", "list_filter", "array_filter", "filter",
 }
@@ -29,9 +29,9 @@ func (c *cursor) arguments(function string) []ast.Expr {
 	return list
 }
 
-// lambda parses x -> e, (x, i) -> e, or DuckDB's lambda x, i: e. It returns nil if no lambda
-// follows. Unless the wanted argument is true, x -> 'a' and x -> 1 are left to be parsed as JSON
-// extraction.
+// lambda parses a lambda written as "x -> e", "(x, i) -> e" or DuckDB's "lambda x, i: e". It
+// returns nil if no lambda follows. Unless the wanted argument is true, it does not consume x ->
+// 'a' or x -> 1, which are then parsed as JSON extraction.
 func (c *cursor) lambda(wanted bool) ast.Expr {
 	at, before := c.lex.MakeCheckpoint(), c.end
 	start := c.peek().Pos

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// Upper bounds on live memory in bytes, checked by TestMemoryEstimates.
+// These constants are upper bounds on live memory, in bytes. TestMemoryEstimates checks them.
 const (
 	tokenBytes   = 112 // a lexer.Token in a growing slice
 	literalBytes = 224 // a literal and its enclosing list item
@@ -30,7 +30,7 @@ func treeBytes(t lexer.Token) int64 {
 		return literalBytes
 	case lex.Ident, lex.Quoted:
 		return nameBytes + int64(len(t.Value))
-	case lex.String: // removing doubled quotes copies the text
+	case lex.String: // unquoting copies the text if it contains doubled quotes
 		return nodeBytes + int64(len(t.Value))
 	}
 	return nodeBytes
@@ -91,8 +91,8 @@ func isWordByte(c byte) bool {
 }
 
 // lengthThrough returns the length of s up to and including the first occurrence of the end marker,
-// ignoring the first skip bytes. If there is no marker, it returns len(s) for a line comment and 0
-// otherwise.
+// ignoring the given number of leading bytes. If there is no marker, it returns len(s) for a line
+// comment and 0 otherwise.
 func lengthThrough(s string, skip int, end string) int {
 	if i := strings.Index(s[skip:], end); i >= 0 {
 		return skip + i + len(end)

@@ -16,7 +16,7 @@ const maxHeight = 300 * MaxNesting
 // ahead over a parenthesized query once for each enclosing level.
 const maxNestedTokens = 200_000_000
 
-// bracketLevel is the state of one open bracket or CASE, for tooDeep.
+// A bracketLevel is the state that tooDeep keeps for one open bracket or CASE.
 type bracketLevel struct {
 	isCase  bool // opened by CASE and closed by END
 	run     int  // number of NOTs and signs directly before this token
@@ -45,7 +45,7 @@ func tooDeep(toks []lexer.Token) *Diagnostic {
 	for _, t := range toks {
 		top := &open[len(open)-1]
 		word := ""
-		if t.Type != lex.Op && !dotted { // after a dot, END is a name
+		if t.Type != lex.Op && !dotted { // after a dot, END is a field name rather than a keyword
 			word = lex.WordOf(t)
 		}
 		dotted = t.Type == lex.Op && t.Value == "."

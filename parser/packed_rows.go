@@ -15,8 +15,8 @@ import (
 // needed.
 const (
 	unpackedRows  = 16      // leading rows left unpacked, so that short lists are never packed
-	packTokens    = 256     // a run ends with the row that reaches this many tokens
-	maxPackTokens = 1 << 14 // a run is not packed beyond this many tokens
+	packTokens    = 256     // a run ends after the row that brings it to this many tokens
+	maxPackTokens = 1 << 14 // a run with more tokens than this is not packed
 )
 
 // A rowPacker finds and packs the rows of VALUES lists in the tokens of one statement.
@@ -48,7 +48,7 @@ func (p *rowPacker) next(r *statementReader) lexer.Token {
 	return t
 }
 
-// track advances the state machine that recognizes VALUES (…), (…), … by one emitted token.
+// track feeds one emitted token to the state machine that recognizes VALUES (…), (…), ….
 func (p *rowPacker) track(t lexer.Token) {
 	switch {
 	case !p.inList:
@@ -167,7 +167,7 @@ func ValueRows(v *ast.Values) iter.Seq2[[]ast.Expr, bool] {
 			for ; len(packed) > 0 && packed[0].After == i; packed = packed[1:] {
 				toks = toks[:0]
 				s := lex.NewScanner(packed[0].Pos, packed[0].Text)
-				for t, _ := s.Scan(); !t.EOF(); t, _ = s.Scan() { // readRun found no errors in this text
+				for t, _ := s.Scan(); !t.EOF(); t, _ = s.Scan() { // ignore errors: readRun has already checked this text
 					t.Pos.Offset += packed[0].Pos.Offset
 					toks = append(toks, t)
 				}

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// aFile is the error message for an unquoted path. pathHint returns the matching hint.
+// aFile is the error message for an unquoted path. The pathHint function returns the matching hint.
 const aFile = "file names must be enclosed in single quotes"
 
 func pathHint(path string) string { return "write " + quotePath(path) }

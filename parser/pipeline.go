@@ -29,8 +29,8 @@ func (c *cursor) pipeline() *ast.Pipeline {
 	return pipe
 }
 
-// pipeline parses FROM and the verbs, and reports whether it found no errors. After an error, it
-// resumes at the next verb that starts a line or follows a pipe.
+// pipeline parses FROM and the verbs, and reports whether it succeeded. After an error, it resumes
+// at the next verb that starts a line or follows a pipe.
 func (p *statementParser) pipeline(c *cursor, pipe *ast.Pipeline) bool {
 	before := len(p.diags)
 	pipe.Pos = c.peek().Pos
@@ -120,7 +120,7 @@ func (p *statementParser) isSQL(pipe *ast.Pipeline) bool {
 }
 
 // lastEnd returns the end position that participle recorded for the pipeline's last verb or its
-// source. If the pipeline is empty, it returns the end argument.
+// source. If the pipeline is empty, it returns the position passed as the end argument.
 func lastEnd(pipe *ast.Pipeline, end lexer.Position) lexer.Position {
 	if n := len(pipe.Verbs); n > 0 {
 		_, end = pipe.Verbs[n-1].Extent()
@@ -145,8 +145,8 @@ func (p *statementParser) run(c *cursor, word string, f func() error) bool {
 }
 
 // skipToVerb advances to the next verb that starts a line or follows a pipe. It ignores verbs
-// before the given offset and verbs in nested parentheses. After an error, the lexer may be at any
-// position up to that offset.
+// before the given offset and verbs in nested parentheses. The offset is needed because, after an
+// error, the lexer may be at any earlier position.
 func skipToVerb(c *cursor, offset int) {
 	depth := 0
 	line := c.peek().Pos.Line

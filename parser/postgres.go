@@ -136,8 +136,8 @@ func (c *cursor) isLongTypeOfText(ahead lexer.Token) bool {
 	return c.lex.Peek().Type == lex.String
 }
 
-// arrayLiteral parses ARRAY[a, b]. With a single element, it could also be a subscript of a column
-// named array, so the analyzer resolves that case.
+// arrayLiteral parses ARRAY[a, b]. ARRAY[a] could also be a subscript of a column named "array", so
+// that case is left for the analyzer to resolve.
 func (c *cursor) arrayLiteral(t lexer.Token) ast.Expr {
 	name := c.name(false, "a name")
 	list := c.listLit().(*ast.ListLit)

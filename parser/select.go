@@ -29,7 +29,7 @@ func (c *cursor) startsBareQuery() bool {
 }
 
 // startsNestedQuery reports whether the next tokens are a parenthesized query that is part of a
-// larger query. If the alone argument is true, a parenthesized query with nothing after it also
+// larger query. If its boolean argument is true, a parenthesized query with nothing after it also
 // counts.
 func (c *cursor) startsNestedQuery(alone bool) bool {
 	if !c.isOp("(") {
@@ -81,7 +81,7 @@ func (c *cursor) isSQLSelect() bool {
 		case depth > 0:
 		case isPipe(t):
 			return false
-		case before.Value == ".", lex.WordOf(before) == "AS": // in t.from and AS select, the keyword is a name
+		case before.Value == ".", lex.WordOf(before) == "AS": // in "t.from" and "AS select", the keyword is used as a name
 		case strings.EqualFold(before.Value, "WITHIN"): // WITHIN GROUP is part of an aggregate call
 		case word == "FROM" && lex.WordOf(before) != "DISTINCT": // ignore the FROM in IS DISTINCT FROM
 			return true
@@ -89,7 +89,7 @@ func (c *cursor) isSQLSelect() bool {
 			return false
 		case isSetOp(t):
 		case word == "UNNEST" && c.peek().Value == "(":
-			// this is the unnest function, because FROM cannot follow the UNNEST verb
+			// UNNEST must be the function here, because FROM cannot follow the UNNEST verb.
 		case verbs[word] != nil && word != "LEFT" && word != "RIGHT" && word != "AS" && word != "DISTINCT" &&
 			word != "FILTER":
 			return false
@@ -153,9 +153,9 @@ func (c *cursor) selectClauses(s *ast.Select) {
 }
 
 // selectWithoutFrom parses a SELECT that has no FROM. If SQL clauses follow, it returns a SELECT
-// block. Otherwise it returns the SELECT verb; AS is optional here. If the SELECT is an operand of
-// a set operation, it consumes all its clauses. They would otherwise be parsed as verbs applied to
-// the combined rows.
+// block. Otherwise it returns the SELECT verb, in which aliases may omit AS. If the SELECT is an
+// operand of a set operation, all of its clauses are consumed here, because they would otherwise be
+// parsed as verbs applied to the combined rows.
 func (c *cursor) selectWithoutFrom(isOperand bool) ast.Verb {
 	if d := c.sqlPrefix("SELECT"); d != nil {
 		panic(syntaxPanic{d})
@@ -179,7 +179,7 @@ func (c *cursor) selectWithoutFrom(isOperand bool) ast.Verb {
 var selectClauseWords = []string{"WHERE", "GROUP", "HAVING", "WINDOW", "QUALIFY"}
 
 // mentionsAlias reports whether the clauses before ORDER BY refer to an alias in items. If so,
-// WHERE is parsed as the verb, which filters the output of the SELECT.
+// WHERE is parsed as a separate verb that filters the output of the SELECT.
 func (c *cursor) mentionsAlias(items []*ast.Item) bool {
 	aliases := map[string]bool{}
 	for _, it := range items {

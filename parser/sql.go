@@ -60,7 +60,8 @@ var sqlVerbs = map[string]sqlConstruct{
 }
 
 // sqlVerbError returns an error if t starts an unsupported SQL verb or clause, and nil otherwise. A
-// word with no arguments could be an alias, so it is reported only if it follows a pipe.
+// word with no arguments could be an alias, so it is reported as an error only if it follows a
+// pipe.
 func sqlVerbError(t, ahead lexer.Token, piped bool) *Diagnostic {
 	word := strings.ToUpper(t.Value)
 	n, ok := sqlVerbs[word]

@@ -16,10 +16,10 @@ import (
 type statementParser struct {
 	nested       *ast.Pipeline // pipeline that starts with a parenthesized query
 	diags        []*Diagnostic
-	spuriousFrom int // errors from this offset onward are spurious; -1 if none are
+	spuriousFrom int // errors at or after this offset are spurious; -1 if there is no such offset
 
-	// State cached by examineVerbs, so that each verb in a chain of set operations is examined only
-	// once.
+	// These fields cache the state of examineVerbs, so that each verb in a chain of set operations
+	// is examined only once.
 	examined                int
 	hasSelect, hasOtherVerb bool
 }

@@ -23,9 +23,9 @@ type statementReader struct {
 	errs         []*lex.Error  // lexical errors in the current statement
 	comments     []ast.Comment // all comments in the script so far
 	lastLine     int           // line on which the previous token ends
-	pending      int64         // bytes not yet passed to Reserve; negative if prepaid
+	pending      int64         // bytes not yet passed to Reserve; negative if memory was reserved in advance
 	reservations int
-	isTrial      bool // set during prepay's dry run, which only counts bytes
+	isTrial      bool // set during the prepay method's dry run, which only counts bytes
 	packer       rowPacker
 }
 
@@ -65,9 +65,9 @@ func (r *statementReader) scan() lexer.Token {
 
 const (
 	reserveStep = 64 << 10 // bytes to accumulate before calling Reserve
-	// A script of at least minPrepaidText bytes reserves all its memory up front. Otherwise, large
-	// scripts competing for memory would each allocate part of it and then fail, leaving only
-	// garbage.
+	// A script of at least minPrepaidText bytes reserves all its memory up front. Otherwise,
+	// several large scripts could each allocate part of the available memory and then all fail,
+	// leaving only garbage.
 	minPrepaidText = 128 << 10
 )
 

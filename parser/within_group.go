@@ -43,8 +43,8 @@ func isQuantile(function string) bool {
 }
 
 // descendingFraction converts the fraction p of a quantile over descending values to its ascending
-// equivalent, normally 1 - p. For a discrete quantile, 1 - p would select the neighboring value at
-// a boundary, so it returns -p, which counts from the top.
+// equivalent, normally 1 - p. For a discrete quantile, it returns -p instead, which counts from the
+// top, because 1 - p would be off by one value at a boundary.
 func descendingFraction(function string, p ast.Expr, key *ast.SortKey) ast.Expr {
 	fraction := new(big.Rat)
 	n, ok := p.(*ast.NumberLit)

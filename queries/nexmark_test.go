@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/test/clusters"
 )
 
-// nexmarkEvents sets the number of events that the expected results were computed for.
+// nexmarkEvents sets the number of events. The expected results were computed for this number.
 var nexmarkEvents = map[string]string{"events": "100000"}
 
 // nexmark returns the sorted query names and the contents of all .rql files in the nexmark

@@ -21,7 +21,8 @@ type Backend interface {
 	// Open returns the content of a file, reflecting all previously acknowledged changes. Its
 	// blocks remain readable until Release is called.
 	Open(ctx context.Context, name string) (Content, error)
-	// OpenMany opens several files. File is nil for each name that does not exist.
+	// OpenMany opens several files. For each name that does not exist, the File field of the result
+	// is nil.
 	OpenMany(ctx context.Context, names []string) ([]Content, error)
 	// Snapshot returns a consistent view of all files, reflecting all previously acknowledged
 	// changes. Their blocks remain readable until Release is called.
@@ -60,8 +61,8 @@ type Backend interface {
 // Prefetcher is a Backend whose blocks may be on other machines.
 type Prefetcher interface {
 	// Prefetch fetches the listed small blocks in batches, so that subsequent Reads find them
-	// locally. The now argument is the number of leading blocks that will be read next. If those
-	// are already available, Prefetch does nothing. Errors are left for Read to report.
+	// locally. The argument named now is the number of leading blocks that will be read next. If
+	// those are already available, Prefetch does nothing. Errors are left for Read to report.
 	Prefetch(ctx context.Context, list []namespace.Block, now int)
 }
 

@@ -27,7 +27,7 @@ func (l *diskBackend) runBackground() {
 		if l.logIsLong() {
 			l.takeSnapshot()
 		}
-		if !l.isReserveSpent() { // if the reserve is spent, save the remaining space for removals
+		if !l.isReserveSpent() { // if the disk reserve has been used, save the remaining space for removals
 			l.mergeInBackground()
 			_ = l.compact(math.MaxInt64) // errors are reported as events and retried next time
 		}

@@ -28,8 +28,8 @@ const (
 	backupText = "rainsql backup, format 1: the file store in this folder is changed by 'rainsql backup' only\n" //nolint:wording // part of the stored format
 )
 
-// incomingName names the file that references the blocks copied to the backup so far. Without it,
-// they would be removed as orphans after a crash.
+// incomingName is the name of a file that references the blocks copied to the backup so far.
+// Without this file, those blocks would be removed as orphans after a crash.
 const incomingName = "system/backup/incoming"
 
 // BackupOptions configures Backup.
@@ -58,7 +58,7 @@ func Backup(ctx context.Context, from *Store, cfg Config, o BackupOptions) (Back
 		return BackupReport{}, err
 	}
 	defer from.endCall()
-	cfg.MergeBlocks, cfg.isBackup = -1, true // a merged block would have to be copied again
+	cfg.MergeBlocks, cfg.isBackup = -1, true // disable merging, because a merged block would have to be copied again
 	cfg = cfg.withDefaults()
 	lock, err := acquireLock(cfg)
 	if err != nil {
@@ -100,8 +100,8 @@ func openBackup(ctx context.Context, cfg Config) (*diskBackend, error) {
 	return l, nil
 }
 
-// copyMissingBlocks copies and verifies the blocks that the backup lacks. It returns the files,
-// whose blocks are then all in the backup, and a report of the copied and unreadable data.
+// copyMissingBlocks copies and verifies the blocks that the backup lacks. It returns the files that
+// are now completely in the backup, along with a report of the copied and unreadable data.
 func copyMissingBlocks(
 	ctx context.Context, from *Store, cfg Config, o BackupOptions,
 ) (files *namespace.State, report BackupReport, err error) {
@@ -213,7 +213,7 @@ func markAsBackup(ctx context.Context, l *diskBackend) error {
 }
 
 // explainFullDisk rewrites a disk-full error to name the backup disk. The store's usual advice, to
-// remove files, would appear to refer to the store being backed up.
+// remove files, would wrongly seem to refer to the store being backed up.
 func explainFullDisk(err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, ErrNoSpace) {
 		return errors.New("the backup disk is full; free up space and run the backup again to resume it")
@@ -326,8 +326,8 @@ func (c *copier) copySmall(ctx context.Context, list []fileBlock) error {
 	return c.recordCopied(ctx, readable...)
 }
 
-// skipUnreadable records the file of a missing or damaged block, so that the backup can continue
-// with the other files. It returns false for other errors, which abort the backup.
+// skipUnreadable records the file that contains a missing or damaged block, so that the backup can
+// continue with the other files. It returns false for other errors, which abort the backup.
 func (c *copier) skipUnreadable(b fileBlock, err error) bool {
 	var corrupt *CorruptError
 	if !errors.As(err, &corrupt) {

@@ -116,7 +116,7 @@ func TestBackup(t *testing.T) {
 	if err := target.Append(ctx, "log", []byte("x")); err != nil {
 		t.Fatal(err)
 	}
-	// only this file differs
+	// Only the file named "log" differs.
 	if _, err := target.Restore(ctx, back.Store, RestoreOptions{}); !errors.Is(err, ErrExists) ||
 		!strings.HasPrefix(err.Error(), `"log": `) {
 		t.Error(err)
@@ -435,7 +435,7 @@ func TestBackupAgain(t *testing.T) {
 	}
 }
 
-// A file with a missing block is restored even though its checksum matches.
+// A file with a missing block is restored, even though its checksum matches that of the backup.
 func TestRestoreLost(t *testing.T) {
 	ctx := t.Context()
 	s, first, _ := versions(t)
@@ -469,7 +469,7 @@ func TestRestoreLost(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer own.Close()
-	// two files are large enough to have their own disk files
+	// Two of the files are large enough to have their own disk files.
 	if report, err := own.Restore(ctx, back.Store, RestoreOptions{}); err != nil || report.Files != 2 ||
 		report.Unchanged == 0 {
 		t.Error(report, err)
@@ -531,7 +531,7 @@ func TestBackupPassesOverLostFile(t *testing.T) {
 }
 
 // TestIncompleteBackup checks that a directory holding only an incomplete backup can be completed
-// but not restored. With any other files, it counts as a regular store.
+// but not restored. If the directory also holds other files, it counts as a regular store.
 func TestIncompleteBackup(t *testing.T) {
 	for _, names := range [][]string{{incomingName}, {incomingName, "own"}} {
 		disk, incomplete := disks.New(), len(names) == 1

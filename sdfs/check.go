@@ -59,7 +59,7 @@ func (e *EmbeddedStore) Check(ctx context.Context, progress func(done, total int
 	for name := range state.Files("") {
 		f, err := l.Open(ctx, name)
 		if errors.Is(err, ErrNotFound) {
-			continue // removed since the check started
+			continue // the file was removed after the check started
 		}
 		if err != nil {
 			return c.report, err
@@ -132,7 +132,7 @@ type checker struct {
 func (c *checker) addFault(f Fault) {
 	if f.Block != "" && f.File == "" &&
 		slices.ContainsFunc(c.report.Faults, func(k Fault) bool { return k.Block == f.Block }) {
-		return // already reported along with its file
+		return // the fault was already reported along with its file
 	}
 	same := func(k Fault) bool { return k.Path == f.Path && k.Offset == f.Offset && k.Block == f.Block }
 	if !slices.ContainsFunc(c.report.Faults, same) {

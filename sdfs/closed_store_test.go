@@ -89,7 +89,7 @@ func TestBadNames(t *testing.T) {
 			if !errors.Is(err, ErrName) {
 				t.Errorf("%s(%q): %v", name, bad, err)
 			}
-			// these return no match, or take no file name
+			// These methods either report no match or take no file name.
 		}, "Close", "List", "OpenFiles", "OpenLastGeneration", "Commit", "CombineOutputs", "CreateInFolder",
 			"FinishWriters", "Restore",
 			"OpenLeft", "Together", "CreatePart", "Detach") // deprecated names of the same methods
@@ -106,11 +106,11 @@ func TestCancelledCalls(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	callAll(s.Store, argumentsOf(ctx, s, nil, "new"), func(name string, err error) {
-		// may be detected before the context is checked
+		// ErrNotFound may be detected before the context is checked.
 		if !errors.Is(err, context.Canceled) && !errors.Is(err, ErrNotFound) {
 			t.Errorf("%s: %v", name, err)
 		}
-		// these read only memory or have nothing to do
+		// These methods read only from memory or have nothing to do.
 	}, "Close", "List", "OpenFiles", "Commit", "CombineOutputs", "Together")
 	if got, err := readAllFiles(s); err != nil || !maps.Equal(got, want) {
 		t.Errorf("the store holds %s: %v", sizes(got), err)

@@ -16,8 +16,8 @@ import (
 type WriterOutput struct {
 	Entry       namespace.Entry // the entry that would commit this output alone
 	Position    int64           // sort key among the pieces of one file
-	Folder      Folder          // directory that contains this file as number Position; zero for a standalone file
-	Placeholder bool            // keep the file only if its directory gets no other files
+	Folder      Folder          // the directory in which this file has the number Position; zero for a standalone file
+	Placeholder bool            // keep the file only if no other files are written to its directory
 }
 
 // A Folder is a directory that a commit writes as a unit. It consists of all files whose names
@@ -127,7 +127,8 @@ func (s *Store) combineOutputs(ctx context.Context, list []WriterOutput) (namesp
 	return namespace.Entry{Kind: namespace.Commit, List: entries}, nil
 }
 
-// Spare marks the file as a placeholder, to be kept only if its directory gets no other files.
+// Spare marks the file as a placeholder, which is kept only if no other files are written to its
+// directory.
 func (w *Writer) Spare() { w.placeholder = true }
 
 // splitPlaceholders separates the outputs to keep from the unneeded placeholders.
@@ -166,7 +167,7 @@ func joinPieces(list []WriterOutput) []namespace.Entry {
 			entries[last].Blocks = append(entries[last].Blocks, e.Blocks...)
 			continue
 		}
-		w.Entry.Blocks = slices.Clone(w.Entry.Blocks) // later pieces may be appended
+		w.Entry.Blocks = slices.Clone(w.Entry.Blocks) // clone, because later pieces may be appended to the slice
 		entries = append(entries, w.Entry)
 	}
 	return entries

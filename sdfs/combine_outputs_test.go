@@ -83,8 +83,8 @@ func TestSharedSync(t *testing.T) {
 	}
 }
 
-// Pieces are joined in order of position, regardless of commit order or whether they were ended
-// earlier.
+// Pieces are joined in order of position, regardless of the commit order and of whether End was
+// called on them first.
 func TestPieces(t *testing.T) {
 	ctx := t.Context()
 	s := openTiny(t)
@@ -238,8 +238,8 @@ func TestFolders(t *testing.T) {
 	step(Replace, map[string]string{"d/part-00000.csv": text("a", 9000)}, text("a", 9000), "")
 }
 
-// If a file is added to a directory during a write, that file is kept and none of the written files
-// appear.
+// If another writer adds a file to a directory while the directory is being written, that file is
+// kept and none of the written files appear.
 func TestFolderRefused(t *testing.T) {
 	ctx := t.Context()
 	s := openTiny(t)
@@ -346,7 +346,7 @@ func TestFolderReplacedChanged(t *testing.T) {
 }
 
 // TestFoldersTogether checks that one of two concurrent replacements of a directory fails,
-// whichever has more files.
+// regardless of which one has more files.
 func TestFoldersTogether(t *testing.T) {
 	ctx := t.Context()
 	s := openTiny(t)

@@ -111,7 +111,7 @@ func (l *diskBackend) commitGroup(batch []*proposal) {
 	}
 	if l.isOutOfSpace(err) {
 		batch = l.refuseGrowing(batch, l.ExplainError(err))
-		if err = nil; len(batch) > 0 { // the remaining entries free space
+		if err = nil; len(batch) > 0 { // retry with the remaining entries, which all free space
 			err = l.withoutReserve(func() error { return l.tryCommit(batch) })
 		}
 	}
@@ -120,15 +120,16 @@ func (l *diskBackend) commitGroup(batch []*proposal) {
 			l.cfg.OnEvent(Event{What: "read-only", Err: failed})
 		}
 		for _, p := range batch {
-			// keep the blocks, since the entry may turn up on reopening
+			// Keep the blocks, because the entry may be found in the log when the store is
+			// reopened.
 			p.done <- proposalResult{err: l.ExplainError(err)}
 		}
 	}
 }
 
 // isOutOfSpace reports whether nothing was committed because the disk is full. It returns false if
-// an fsync failed, because the group may then turn up on reopening and must not be reported as
-// rejected.
+// an fsync failed, because the group may then be found in the log when the store is reopened, so it
+// must not be reported as rejected.
 func (l *diskBackend) isOutOfSpace(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) && l.log.Err() == nil
 }
@@ -209,8 +210,8 @@ func (l *diskBackend) tryCommit(batch []*proposal) error {
 	return nil
 }
 
-// recordMergeable marks a file as a merge candidate whenever an entry takes its block count past a
-// multiple of MergeBlocks. l.mu must be held.
+// recordMergeable marks a file as a merge candidate whenever an entry raises the file's block count
+// past a multiple of MergeBlocks. l.mu must be held.
 func (l *diskBackend) recordMergeable(state *namespace.State, e namespace.Entry) {
 	n := l.cfg.MergeBlocks
 	parts := e.List

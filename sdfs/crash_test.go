@@ -184,10 +184,10 @@ const (
 	parAppends = 4
 )
 
-// played holds the expected state of a store after an interrupted run.
+// A played value holds the expected state of a store after an interrupted run.
 type played struct {
 	acked contents
-	maybe contents // if not nil, the state if the unacknowledged step took effect
+	maybe contents // the alternative state in which the unacknowledged step took effect; may be nil
 	lines [parWriters]int
 }
 

@@ -111,7 +111,7 @@ func TestFlippedBits(t *testing.T) {
 			step = max(1, size/20)
 		}
 		if path.Ext(name) == ".open" {
-			step = min(step, 30) // smaller than a record header
+			step = min(step, 30) // keep the step smaller than a record header
 		}
 		for at := int64(0); at < size; at++ {
 			if at%step != 0 && at > 24 && at < size-24 {

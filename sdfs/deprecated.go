@@ -83,9 +83,9 @@ func (w *Writer) Unchanged() {
 // Deprecated: Use WriterOutput.
 type Written struct {
 	Entry  namespace.Entry
-	Place  int64 // WriterOutput.Position
+	Place  int64 // corresponds to WriterOutput.Position
 	Folder Folder
-	Spare  bool // WriterOutput.Placeholder
+	Spare  bool // corresponds to WriterOutput.Placeholder
 }
 
 // Detach is like FinishWriters, but returns values of type Written.

@@ -150,7 +150,7 @@ func (l *diskBackend) blockOptions(clean bool) block.Options {
 }
 
 // claimBlocks claims every block of the namespace in the block store and returns the number of
-// missing blocks. They are identified later, by a read or by Check.
+// missing blocks. The missing blocks are identified later, by a read or by Check.
 func (l *diskBackend) claimBlocks() int {
 	missing := 0
 	for _, f := range l.state.Files("") {

@@ -23,8 +23,8 @@ func fillSmall(t *testing.T, s *EmbeddedStore, size int) int {
 	}
 }
 
-// On a disk no larger than one segment, the space of removed files is reclaimed, both in the same
-// process and after reopening, even if the segment still has live blocks.
+// On a disk that is no larger than one segment, the space of removed files is reclaimed even if the
+// segment still has live blocks. This holds both in the same process and after reopening.
 func TestSpaceOfOpenSegmentComesBack(t *testing.T) {
 	for _, kept := range []string{"none", "first", "last", "some"} {
 		for _, reopen := range []bool{false, true} {

@@ -51,8 +51,8 @@ func TestRefusedForSpaceStaysRefused(t *testing.T) {
 	}
 }
 
-// Some systems report a full disk only on fsync. The entry may then turn up on reopening, in which
-// case its blocks must exist too.
+// Some systems report a full disk only on fsync. The entry may then be found in the log when the
+// store is reopened, in which case its blocks must exist too.
 func TestFsyncFindsDiskFull(t *testing.T) {
 	ctx := t.Context()
 	for file, size := range map[string]int{"log/": 20 << 10, "segments/": 20} {
@@ -144,7 +144,7 @@ func TestDamagedTailIsKept(t *testing.T) {
 	disk.Stop()
 	_ = s.Close()
 	disk = disk.Restart(true, 0)
-	// a bit in the record header of file b
+	// Flip a bit in the record header of file b.
 	const segment, bit = "segments/0000000000000001.open", 8 * (20 + 36 + 700 + 5)
 	for repaired := range 2 {
 		if err := disk.FlipBit(segment, bit); err != nil {

@@ -15,7 +15,7 @@ import (
 // FileInfo describes a file.
 type FileInfo struct {
 	Name       string
-	ID         uint64 // kept across renames and replacements, and never reused
+	ID         uint64 // unchanged by renames and replacements, and never reused
 	Generation uint64 // starts at 1 and counts replacements; each generation is append-only
 	Version    uint64 // changes when the name or content changes, but not on a merge
 	Size       int64  // size in bytes
@@ -185,8 +185,8 @@ const (
 	prefetchBlocks = 512
 )
 
-// prefetch fetches the small blocks covered by a read, plus some that follow, if the read starts
-// with at least two of them.
+// prefetch fetches the small blocks that a read covers, plus some of the following blocks. It does
+// so only if the read starts with at least two small blocks.
 func (f *File) prefetch(ctx context.Context, off int64, size int) {
 	p, ok := f.store.backend.(Prefetcher)
 	if !ok || f.file.Blocks.Len() < 2 {

@@ -66,8 +66,8 @@ func formatError(disk vfs.FS, data []byte) error {
 // nodeFileName is a file that exists in the data directory of every cluster server.
 const nodeFileName = "node.json"
 
-// rejectForeignDir returns an error if a directory without FORMAT contains anything other than the
-// leftovers of an interrupted prepareDir.
+// rejectForeignDir returns an error if a directory without a FORMAT file contains anything other
+// than the leftovers of an interrupted prepareDir.
 func rejectForeignDir(disk vfs.FS) error {
 	list, err := disk.List("")
 	if err != nil {

@@ -25,7 +25,7 @@ func (s *Store) CreateGuard(ctx context.Context, name string) ([]*Writer, error)
 			}
 			continue
 		}
-		// A removal alone would fail with ErrNotFound, which callers do not retry.
+		// On its own, a removal would fail with ErrNotFound, which callers do not retry.
 		removal := &Writer{
 			store: s, ctx: ctx, entry: namespace.Entry{Name: name, Kind: namespace.Remove},
 			content: contentWriter{store: s},

@@ -68,8 +68,8 @@ func TestOpenOnFailingDisk(t *testing.T) {
 				}
 				return err
 			})
-			// Unreadable blocks are unavailable until the disk recovers. The other ignored calls
-			// only measure space usage and are repeated later.
+			// Unreadable blocks are unavailable until the disk recovers. The other calls whose
+			// errors are ignored only measure space usage and are repeated later.
 			want := map[string]int{"list log": 1, "stat log": 1, "stat reserve": 1}
 			delete(ignored, "read segments") // the number of these reads varies
 			if !maps.Equal(ignored, want) {

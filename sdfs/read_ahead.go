@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// Readahead limits for CopyTo, 8 MB in total.
+// These limits bound the readahead of CopyTo to 8 MB in total.
 const (
 	pieceBytes  = 1 << 20 // maximum size of a piece
 	pieceBlocks = 16      // maximum blocks per piece; each may need its own remote request

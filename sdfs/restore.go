@@ -17,11 +17,12 @@ import (
 type RestoreOptions struct {
 	Pattern string                 // glob that selects the files; "" for all
 	Skip    func(name string) bool // reports whether to skip a file; may be nil
-	// replace files that differ or are damaged; files with lost blocks are always replaced
+	// Replace overwrites files that differ or are damaged. Files with lost blocks are always
+	// replaced.
 	Replace  bool
 	Progress func(done, total int64) // called with the bytes copied and the total to copy; may be nil
 
-	// Deprecated: Use Skip. Leave is only called if Skip is nil.
+	// Deprecated: Use Skip. Leave is called only if Skip is nil.
 	Leave func(name string) bool
 }
 
@@ -126,7 +127,8 @@ func (s *Store) filesToRestore(
 	return append(list, broken...), len(alike) - len(broken), err
 }
 
-// An existingFile is a file that is already present, judging by its length and checksum.
+// An existingFile is a file that appears to be restored already, judging by its length and
+// checksum.
 type existingFile struct {
 	name string
 	here *namespace.File

@@ -41,7 +41,7 @@ var randomID = regexp.MustCompile(`\b[0-9a-f]{32}\b`)
 func (p *player) Short(text string) string { return randomID.ReplaceAllString(text, "#") }
 
 func (p *player) File(short string) string {
-	if dir, ok := strings.CutSuffix(short, "/#"); ok { // the only block file in the directory
+	if dir, ok := strings.CutSuffix(short, "/#"); ok { // the path refers to the only block file in the directory
 		for _, name := range p.Disk.Files() {
 			if strings.HasPrefix(name, dir+"/") {
 				return name
@@ -148,7 +148,7 @@ func (p *player) Run(verb string, args []string, say scripts.Say) error {
 		p.want[args[1]] = p.want[args[0]]
 	case "merge":
 		return s.Merge(ctx, args[0])
-	case "put-late": // create a file whose name is taken before the commit
+	case "put-late": // create a file whose name another writer takes before the commit
 		w, err := write(ctx, s, args[1], text(args[1], scripts.Number(args[0])), MustNotExist)
 		if err != nil {
 			return err

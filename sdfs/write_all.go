@@ -22,10 +22,11 @@ type InputFile struct {
 // WriteOptions configures WriteAll.
 type WriteOptions struct {
 	Progress func(done, total int64) // called with the bytes written and the total size; may be nil
-	// reports whether to skip a file whose Copy failed; nil means never
+	// SkipFailed reports whether to skip a file whose Copy function failed. If it is nil, no file
+	// is skipped.
 	SkipFailed func(in InputFile, failed error) bool
 
-	// Deprecated: Use SkipFailed. Pass is only called if SkipFailed is nil.
+	// Deprecated: Use SkipFailed. Pass is called only if SkipFailed is nil.
 	Pass func(in InputFile, failed error) bool
 }
 

@@ -15,7 +15,7 @@ type Mode int
 // Write modes.
 const (
 	Replace      Mode = iota // replace the file's content
-	Append                   // append; ErrConflict if the file was replaced or removed since Create
+	Append                   // append; fails with ErrConflict if the file was replaced or removed since Create
 	MustNotExist             // fail Create or Commit with ErrExists
 )
 

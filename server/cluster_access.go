@@ -126,7 +126,7 @@ func (a *clusterAccess) acquire(ctx context.Context, token string) (*sharedConne
 	if before := a.connections[token]; before != nil && before.users == 0 {
 		err = before.Close()
 	}
-	if a.connections[token] != nil || len(a.connections) < maxConnections { // otherwise the connection is not shared
+	if a.connections[token] != nil || len(a.connections) < maxConnections { // in these cases the connection is not shared
 		a.connections[token] = c
 	}
 	return c, err
@@ -148,9 +148,9 @@ func (a *clusterAccess) release(token string, c *sharedConnection) error {
 	return c.Close()
 }
 
-// ownStreamWindow is the flow-control window for results that the server reads from itself. It is
-// small because there is no network latency to hide, and each result that is waiting for its client
-// holds a full window.
+// ownStreamWindow is the flow-control window for results that the server reads over a connection to
+// itself. It is small because there is no network latency to hide, and each result that is waiting
+// for its client holds a full window.
 const ownStreamWindow = 256 << 10
 
 // newAdmin returns a new client of this server that authenticates with token. The caller must close
@@ -160,7 +160,7 @@ func (a *clusterAccess) newAdmin(token string) *admin.Admin {
 		Addrs: []string{a.node.Addr()}, RetryTimeout: clusterWait, Token: token, StreamWindow: ownStreamWindow,
 	}
 	if certs := a.cfg.Node.Certs; certs != nil {
-		cfg.Dialer.TLS = certs.AnonymousClientTLS() // the node certificate would grant the caller node privileges
+		cfg.Dialer.TLS = certs.AnonymousClientTLS() // do not send the node certificate, which would give the caller the privileges of a node
 	}
 	return &admin.Admin{Client: client.New(cfg), Addrs: cfg.Addrs, Wait: clusterWait}
 }

@@ -39,7 +39,8 @@ type LocalConfig struct {
 	Warn func(text string)
 }
 
-// maxPendingConnections is lower than on a cluster server, since a request URL here can be 1 MB.
+// maxPendingConnections is lower than the limit on a cluster server, because a request URL can be
+// as long as 1 MB here.
 const maxPendingConnections = 64
 
 // ServeLocal serves clients on l until ctx is done, and then closes l. The at argument is the
@@ -88,8 +89,9 @@ func jobCreator(ctx context.Context) (name string, mayRunPrograms bool) {
 	return caller.Name, session.IsLocalOwner(caller)
 }
 
-// RestoreLocalJobs copies the jobs of ServeLocal from a backup to the embedded store in dir, to
-// which the other files have already been restored. Jobs that exist there keep their progress.
+// RestoreLocalJobs copies the jobs of ServeLocal from a backup to the embedded store in dir. All
+// other files must already have been restored there. Jobs that already exist in the store keep
+// their progress.
 func RestoreLocalJobs(ctx context.Context, from, to *sdfs.Store, dir string, report func(string, ...any)) error {
 	return localjobs.Restore(ctx, from, to, dir, report)
 }
@@ -109,8 +111,9 @@ func ownerCheck(at netip.AddrPort, token string) func(session.Credentials) bool 
 	return nil
 }
 
-// A query allocates about startBytes of untracked scan buffers during its first startTime. On a
-// cluster, slots limit how many queries start concurrently. Here a semaphore does the same.
+// A query allocates about startBytes of untracked scan buffers within startTime of starting. On a
+// cluster, slots limit how many queries start concurrently. A local server uses a semaphore for the
+// same purpose.
 const (
 	startBytes = 128 << 20
 	startTime  = 500 * time.Millisecond

@@ -211,8 +211,8 @@ func (c ContinuousJobs) list(
 	return resp, err
 }
 
-// LastError returns the most recent error of the named job, or "" if it has not failed.
-func (c ContinuousJobs) LastError(ctx context.Context, name string) (string, error) {
+// Status returns the status of the named job and its most recent error, or "" if it has not failed.
+func (c ContinuousJobs) Status(ctx context.Context, name string) (string, string, error) {
 	job, _, err := c.Find(ctx, name)
-	return job.GetReason(), err
+	return job.GetStatus(), job.GetReason(), err
 }

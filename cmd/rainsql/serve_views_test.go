@@ -80,6 +80,7 @@ func TestServeViews(t *testing.T) {
 	s.fails("INSERT INTO sums VALUES ('a', 1)", "view")
 	s.fails("CREATE TABLE sums (n INT)", "already exists as a materialized view")
 	s.fails(`CREATE OR REPLACE VIEW "sums" AS SELECT 1 AS n`, "already exists as a materialized view")
+	s.fails("FROM range(1) INTO 'sums.mview' (format = 'csv')", "only its own job")
 	s.fails("DROP TABLE sums", "MATERIALIZED VIEW")
 	s.fails("CREATE MATERIALIZED VIEW top2 AS FROM './in.csv' FOLLOW TRANSFORM 1 // (n - 2) AS x", "division by zero")
 	s.await("FROM system.jobs TRANSFORM name", "name sums named top")
@@ -102,6 +103,45 @@ func TestServeViews(t *testing.T) {
 	}
 	s.fails("FROM sums", "sums")
 	s.await("FROM system.files TRANSFORM name", "name named.csv names.parquet top.csv")
+}
+
+// A reader receives a notice if the job of a view is not running.
+func TestServeStaleView(t *testing.T) {
+	t.Chdir(t.TempDir())
+	s := startLocalServer(t, t.TempDir())
+	appendToFile(t, "in.csv", "n\n1\n")
+	s.run("CREATE MATERIALIZED VIEW v AS FROM './in.csv' FOLLOW TRANSFORM 6 // n AS x")
+	cfg, err := pgconn.ParseConfig("postgres://me@" + s.addr + "/db?sslmode=disable")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var notices string
+	cfg.OnNotice = func(_ *pgconn.PgConn, n *pgconn.Notice) { notices += n.Message }
+	pg, err := pgconn.ConnectConfig(t.Context(), cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer pg.Close(context.Background())
+	read := func() string {
+		notices = ""
+		if got := postgresRows(t, pg, "FROM v"); got != "6" {
+			t.Fatalf("got %q, want 6", got)
+		}
+		return notices
+	}
+	if got := read(); got != "" {
+		t.Errorf("a running job: %s", got)
+	}
+	s.run("PAUSE JOB v")
+	if got := read(); !strings.Contains(got, "its job is paused") {
+		t.Errorf("a paused job: %q", got)
+	}
+	appendToFile(t, "in.csv", "0\n")
+	s.run("RESUME JOB v")
+	s.await("FROM system.jobs TRANSFORM left(status, 7) AS status", "status failing")
+	if got := read(); !strings.Contains(got, "its job is failing: ") || !strings.Contains(got, "division by zero") {
+		t.Errorf("a failing job: %q", got)
+	}
 }
 
 // TestServeViewChanges follows a view with EMIT CHANGES over each protocol.

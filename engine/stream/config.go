@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/alecthomas/participle/v2/lexer"
 
@@ -29,7 +28,7 @@ func newStreamConfig(env Env, q *analyze.Query, piped bool) streamConfig {
 	if j := env.Job; j != nil {
 		return streamConfig{
 			dir: j.Folder, isStored: true, drain: j.Drain, report: func(st *continuousQuery) {
-				j.Report(st.status(time.Now()))
+				j.Report(st.status(env.Now()))
 			},
 		}
 	}

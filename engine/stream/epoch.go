@@ -97,10 +97,10 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 			return err
 		}
 	}
-	st.runs.committed(e.Number, st.keyed.IDs, time.Now())
+	st.runs.committed(e.Number, st.keyed.IDs, st.env.Now())
 	st.tables.markRead()
 	if st.info.Rewrites {
-		st.rewrite.record(e.Rewrite, done.RowsOut, now, time.Now())
+		st.rewrite.record(e.Rewrite, done.RowsOut, now, st.env.Now())
 	}
 	e.First, e.Replay, e.Imports, e.Given = false, false, nil, e.Given+countResultRows(done, plan.Target)
 	st.epoch, st.hasRun, st.mustRun = e, true, false

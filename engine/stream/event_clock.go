@@ -173,7 +173,7 @@ func (st *continuousQuery) reportUnusedRows(n clockNote) {
 	}
 	notify(n.late, &st.reported.late, "arrived after the window closed; %s", late)
 	notify(n.untimed, &st.reported.untimed, "had no event time and went into no window; %s", untimed)
-	ahead := time.Until(time.UnixMicro(n.furthest))
+	ahead := time.UnixMicro(n.furthest).Sub(st.epoch.Time)
 	notify(n.ahead, &st.reported.ahead,
 		"had a timestamp in the future, up to %s, and did not advance the watermark; "+
 			"use EVENT TIME … AHEAD %dd if such timestamps are correct",

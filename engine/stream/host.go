@@ -47,9 +47,10 @@ type Output interface {
 type Env struct {
 	Text        string // statement or job script; identifies the checkpoint, along with Params
 	Params      map[string]string
-	Job         *Job          // nil unless the stream is a job
-	Remote      bool          // the epochs run on a cluster
-	Interval    time.Duration // the minimum time between the starts of epochs
+	Job         *Job             // nil unless the stream is a job
+	Remote      bool             // the epochs run on a cluster
+	Interval    time.Duration    // the minimum time between the starts of epochs
+	Now         func() time.Time // the clock for now(), timers and idle sources
 	Alloc       memory.Allocator
 	MemoryLimit int64  // the query's limit in bytes; 0 means no limit
 	TimeZone    string // the session's time zone; "" means UTC

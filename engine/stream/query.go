@@ -95,11 +95,12 @@ func Run(ctx context.Context, q *analyze.Query, sources *Sources, env Env, host 
 		err := st.open(ctx)
 		if err == nil {
 			if st.epoch.First && try == 1 {
-				if text := AppendsNotice(ctx, sources.opener.Store, "the query ", q.Stream.Appends); text != "" {
+				if text := StartNotice(ctx, sources.opener.Store, "the query ", q.Stream); text != "" {
 					h.Notice(text)
 				}
 			}
 			err = st.runEpochs(ctx)
+			st.writeStaleResult(ctx)
 		}
 		if err == nil || errors.Is(err, connect.ErrEnough) || ctx.Err() != nil && env.Job == nil {
 			if left := st.deliverAtEnd(ctx); left != nil && ctx.Err() != nil {
@@ -156,7 +157,7 @@ func (st *continuousQuery) close(ctx context.Context) error {
 	opener := st.sources.opener
 	opener.Memory, opener.TempState, opener.StateCache = nil, nil, nil
 	if st.runs != nil {
-		st.runs.close()
+		st.runs.stopMerges()
 	}
 	var err error
 	if st.stored != nil && !st.cfg.isStored {
@@ -179,7 +180,7 @@ const retryPause = 50 * time.Millisecond
 // runEpochs runs an epoch whenever there are new rows or windows to close.
 func (st *continuousQuery) runEpochs(ctx context.Context) error {
 	for {
-		began := time.Now()
+		began := st.env.Now()
 		draining := st.isDraining()
 		news, err := st.findNewRows(ctx)
 		if errors.Is(err, io.EOF) {
@@ -216,7 +217,7 @@ func (st *continuousQuery) runEpochs(ctx context.Context) error {
 		if st.info.Limit >= 0 && st.epoch.Given >= st.info.Limit {
 			return nil
 		}
-		if err := tails.Sleep(ctx, time.Until(began.Add(st.env.Interval))); err != nil {
+		if err := tails.Sleep(ctx, st.env.Interval-st.env.Now().Sub(began)); err != nil {
 			return err
 		}
 	}
@@ -252,6 +253,26 @@ func (st *continuousQuery) runLastEpoch(ctx context.Context, now time.Time) erro
 	return st.runEpoch(ctx, now)
 }
 
+// lastRewriteTime limits how long an interrupted query spends on writing its latest result.
+const lastRewriteTime = 30 * time.Second
+
+// writeStaleResult writes the latest result of a query that was interrupted between two rewrites. A
+// query with a checkpoint does that when it resumes instead. If the epoch fails, the result stays
+// stale, which finishResult reports.
+func (st *continuousQuery) writeStaleResult(ctx context.Context) {
+	if ctx.Err() == nil || !st.rewrite.stale || st.cfg.isStored || st.hasUncommittedRuns() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastRewriteTime)
+	defer cancel()
+	for _, path := range st.stream.Paths {
+		st.sources.follows[path].splits = nil
+	}
+	st.runs.stopMerges()
+	st.rewrite.due, st.tables.isFrozen = time.Time{}, true
+	_ = st.runEpoch(ctx, st.env.Now())
+}
+
 // findNewRows finds the splits for the next epoch. It returns io.EOF when all sources have ended.
 func (st *continuousQuery) findNewRows(ctx context.Context) (news bool, err error) {
 	if news, err = st.tables.haveChanged(ctx, st.stream.Tables); err != nil {
@@ -275,7 +296,7 @@ func (st *continuousQuery) findNewRows(ctx context.Context) (news bool, err erro
 		news = news || len(fl.splits) > 0
 		for _, c := range st.clocks {
 			if c.Path == path {
-				c.markActiveFiles(found, time.Now())
+				c.markActiveFiles(found, st.env.Now())
 			}
 		}
 	}

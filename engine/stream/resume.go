@@ -31,7 +31,7 @@ func (st *continuousQuery) resume(ctx context.Context, f *frontier) error {
 
 	clocks := st.clocks
 	// replay the last epoch's statistics with its own clocks
-	st.clocks = f.restoreClocks(clocks, st.stored.names(), time.Now())
+	st.clocks = f.restoreClocks(clocks, st.stored.names(), st.env.Now())
 	before := st.total
 	st.reported = reportedRowKinds{true, true, true} // these rows were already reported
 	err := st.readClockNotes(ctx)

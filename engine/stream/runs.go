@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/exec/state"
+	"github.com/rainsql/rainsql/sdfs"
 )
 
 // The runs of a query (see package state) are in the directory runsDir. The name of a run is
@@ -162,7 +163,7 @@ func (s *runSet) committed(epoch int64, states []int, now time.Time) {
 			s.garbage[name] = now
 		}
 	}
-	for len(s.merges) < maxMerges {
+	for len(s.merges) < maxMerges && s.ctx.Err() == nil {
 		inputs := s.nextMerge()
 		if inputs == nil {
 			break
@@ -232,6 +233,7 @@ func (s *runSet) removeGarbage(ctx context.Context, now time.Time) error {
 		}
 	}
 	var paths []string
+	lastEpoch := int64(-1)
 	for _, name := range slices.Sorted(maps.Keys(s.garbage)) {
 		epoch, kind, _ := parseRunName(name)
 		switch {
@@ -239,19 +241,27 @@ func (s *runSet) removeGarbage(ctx context.Context, now time.Time) error {
 		case kind == epochRun && needed[epoch]:
 			delete(s.garbage, name) // the next commit finds it again
 		default:
+			// One request removes at most MaxRemove files, and must not end in the middle of an epoch.
+			if epoch != lastEpoch && len(paths) >= sdfs.MaxRemove/2 {
+				if err := s.store.remove(ctx, paths); err != nil {
+					return err
+				}
+				paths = nil
+			}
 			delete(s.garbage, name)
-			paths = append(paths, s.store.prefix()+runsDir+name)
+			paths, lastEpoch = append(paths, s.store.prefix()+runsDir+name), epoch
 		}
 	}
 	return s.store.remove(ctx, paths)
 }
 
-// close stops the merges.
-func (s *runSet) close() {
+// stopMerges cancels the merges and discards their results. No further merges start.
+func (s *runSet) stopMerges() {
 	s.stop()
 	for _, m := range s.merges {
 		<-m.done
 	}
+	s.merges = nil
 }
 
 // checkPresent returns an error if a run that a frontier lists is missing.

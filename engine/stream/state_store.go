@@ -90,8 +90,8 @@ type storedState struct {
 }
 
 // newStoredState lists the existing state files in a directory.
-func newStoredState(ctx context.Context, h *places.SessionOpener, folder string) (*storedState, error) {
-	k := &storedState{here: h, dir: folder, infos: map[string]sdfs.FileInfo{}}
+func newStoredState(ctx context.Context, h *places.SessionOpener, dir string) (*storedState, error) {
+	k := &storedState{here: h, dir: dir, infos: map[string]sdfs.FileInfo{}}
 	return k, k.listFiles(ctx)
 }
 

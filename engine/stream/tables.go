@@ -37,6 +37,7 @@ type tableWatcher struct {
 
 	viewsRead map[string]viewPosition // by path
 
+	isFrozen      bool      // the statement has been interrupted, so it cannot be bound again
 	objectsPolled time.Time // when haveChanged last found the followed objects unchanged
 }
 
@@ -106,6 +107,9 @@ func (w *tableWatcher) waitForChange(ctx context.Context, followed []string, wat
 // whether the tables differ from those of the previous call.
 func (st *continuousQuery) rebindIfChanged(ctx context.Context) (moving bool, err error) {
 	w := st.tables
+	if w.isFrozen {
+		return false, nil
+	}
 	versions, err := w.poll(ctx, nil)
 	if err != nil {
 		return false, err
@@ -128,7 +132,8 @@ func (st *continuousQuery) rebindIfChanged(ctx context.Context) (moving bool, er
 		return moving, err
 	}
 	if !slices.Equal(info.States, st.info.States) {
-		return moving, errors.New("the columns of a table have changed, and the query's state does not fit them")
+		return moving, errors.New("the columns of a table have changed, so they no longer match the query's saved " +
+			"state; undo the change, or drop the job or view and create it again")
 	}
 	st.stream, w.Tables, w.bound = stream, st.host.Tables(), versions
 	return moving, nil

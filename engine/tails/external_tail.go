@@ -238,7 +238,8 @@ func identifyContents(in scan.Input) (*ExternalContents, error) {
 // newRowsStart returns the offset of the first row of a file that was not in the earlier version c.
 // It returns 0 if the file does not start with that version.
 func (c *ExternalContents) newRowsStart(in scan.Input) (int64, error) {
-	if c.Size <= 0 || c.Size > in.Size() {
+	// A new version of the same size has changed somewhere, even if its ends have not.
+	if c.Size <= 0 || c.Size > in.Size() || c.Size == in.Size() && c.Size > 2*comparedObjectBytes {
 		return 0, nil
 	}
 	prefix, tail, err := readEnds(in, c.Size)

@@ -64,6 +64,10 @@ func TestExternalTail(t *testing.T) {
 	look("the last row gets its newline", "10 1", "s3://b/log/1.csv 9-10")
 	objects.Put("b/log/1.csv", "id\n3\n2\n4\n55\n")
 	look("the last row has grown", "12 1", "s3://b/log/1.csv 9-12")
+	for _, middle := range []string{"7", "8"} {
+		objects.Put("b/log/6.csv", "id\n"+strings.Repeat("1\n", 1000)+middle+strings.Repeat("\n1", 1000))
+		look("only the middle differs", "4004 1", "s3://b/log/6.csv 0-4004")
+	}
 	from.External = map[string]tails.ExternalPosition{}
 	tail.SavePosition(path, from)
 	tail = open()

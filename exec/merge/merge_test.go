@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// A row holds a key, and the stream and position that it came from.
+// A row holds a key, along with the row's source stream and its position in that stream.
 type row [3]int64
 
 func batchOf(mem memory.Allocator, rows []row) *op.Batch {

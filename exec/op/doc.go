@@ -24,9 +24,8 @@
 //     (expr/listlambda.go).
 //   - A function whose result can be much larger than its input requests the memory from its
 //     allocator first (vec.MeteredAllocator). Every new function must be added to one of the two
-//     lists that engine/limits/growth_test.go checks. A function that can take very long for one
-//     row, such as a regular expression match or a sort of a long list, checks Env.Stop
-//     periodically.
+//     lists in engine/limits/growth_test.go. A function that can take very long for one row, such
+//     as a regular expression match or a sort of a long list, checks Env.Stop periodically.
 //   - Allocations of 64 KB or more bypass the Go heap (expr/vec/offheap). They are returned to the
 //     operating system as soon as they are freed, and can grow without copying. The remaining heap
 //     is small, so garbage is collected less often than by default

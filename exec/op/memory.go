@@ -25,8 +25,8 @@ type Memory struct {
 	reloadsOnce sync.Once
 	reloads     *semaphore.Weighted // see BeginReload
 
-	// The remaining fields are used only by the budget of a whole process.
-	processLimit int64               // 0 if the process is not measured
+	// The remaining fields are used only if this is the process-wide budget.
+	processLimit int64               // 0 if the process's memory usage is not measured
 	overhead     atomic.Int64        // bytes used by the process outside of any account
 	smallHeld    atomic.Int64        // bytes held by small queries; see IsSmall
 	queue        *semaphore.Weighted // limits the bytes held through ReserveQueued
@@ -50,11 +50,12 @@ func NewProcessMemory(limit, processLimit int64) *Memory {
 	return &Memory{limit: limit, processLimit: processLimit, queue: semaphore.NewWeighted(limit / 2)}
 }
 
-// SetProcessUsage records the measured memory usage of the process. Any usage beyond the accounts
-// counts as overhead until the next call.
+// SetProcessUsage records the measured memory usage of the process. Any usage that is not charged
+// to an account counts as overhead until the next call.
 func (m *Memory) SetProcessUsage(bytes int64) { m.overhead.Store(max(0, bytes-m.local.used.Load())) }
 
-// ProcessUsage estimates the current usage of the process: the accounts plus the last overhead.
+// ProcessUsage estimates the current memory usage of the process as the sum of all accounts plus
+// the most recently measured overhead.
 func (m *Memory) ProcessUsage() int64 { return m.local.used.Load() + m.overhead.Load() }
 
 // IsUnderPressure reports whether the process has used three quarters of its memory, in which case
@@ -107,8 +108,8 @@ func (m *Memory) adjustHeld(bytes int64, operator string, holds int64) error {
 
 // Large queries can take all memory and hold it while a client is slow. To keep them from blocking
 // all other queries, small queries get some spare memory. A query that holds at most
-// 1/maxLittleShare of the limit may exceed the limit by 1/spareMemoryShare. A query that holds at
-// most tinyBytes may exceed it by twice as much.
+// limit/maxLittleShare bytes may exceed the limit by limit/spareMemoryShare bytes. A query that
+// holds at most tinyBytes may exceed the limit by twice that amount.
 const (
 	maxLittleShare   = 64
 	spareMemoryShare = 16
@@ -141,8 +142,8 @@ func (m *Memory) isExceeded(together, used int64) bool {
 	}
 	limit, processLimit, overhead := m.limit, m.processLimit, m.overhead.Load()
 	if m.IsSmall(used) {
-		// Large queries may be far over the limit before they fail. Their excess must not use up
-		// the spare memory.
+		// Large queries may go far over the limit before they fail. Their excess usage must not
+		// consume the spare memory that is reserved for small queries.
 		if m.smallHeld.Load() <= limit/spareMemoryShare {
 			return false
 		}
@@ -232,8 +233,8 @@ func (m *Memory) Hold(function string, more, all int64) error {
 // Recycled is the number of bytes of freed memory that a query keeps for reuse by later batches.
 const Recycled = 32 << 20
 
-// Allocator wraps mem for use by the query's operators and expressions. If their output can be
-// larger than their input, they check the budget before allocating.
+// Allocator wraps mem for use by the query's operators and expressions. Those whose output can be
+// larger than their input check the budget before allocating.
 func (m *Memory) Allocator(mem memory.Allocator) memory.Allocator {
 	return &vec.Limited{Allocator: mem, Budget: m, Function: "batch"}
 }

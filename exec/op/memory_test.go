@@ -27,8 +27,8 @@ func TestMemoryReport(t *testing.T) {
 	}
 }
 
-// A query may request less than the server's cap, and the total of all queries has a separate
-// limit.
+// A query may request a limit below the server's per-query cap. A separate limit applies to the
+// total of all queries.
 func TestShares(t *testing.T) {
 	server := NewMemory(150)
 	a, b, less := server.Share(100, 1000), server.Share(100, 0), server.Share(100, 10)

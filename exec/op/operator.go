@@ -14,7 +14,7 @@ import (
 // Flow is an operator's response to a batch. It indicates whether the operator wants more input.
 type Flow uint8
 
-// Flow values. Enough propagates upstream until it stops the sources.
+// These are the possible Flow values. Enough propagates upstream until it stops the sources.
 const (
 	More Flow = iota
 	Enough

@@ -23,13 +23,13 @@ func (m *Memory) Reserve(purpose string) *Reservation {
 	return &Reservation{account: m.Share(0, 0).Account(purpose)}
 }
 
-// maxQueueWait bounds the wait in ReserveQueued, because the holders may be idle clients.
+// maxQueueWait limits how long ReserveQueued waits, because the memory may be held by idle clients.
 const maxQueueWait = 10 * time.Second
 
 // ReserveQueued reserves a fixed number of bytes, such as an upload buffer. Once large reservations
-// hold half of the budget in total, further ones wait in a queue. If all were admitted, none would
-// have memory left for the rest of its work. If ReserveQueued succeeds, the caller must call the
-// returned release function.
+// hold half of the budget in total, further ones wait in a queue. If all of them were admitted at
+// once, no request would have enough memory left to finish its work. If ReserveQueued succeeds, the
+// caller must call the returned release function.
 func (m *Memory) ReserveQueued(ctx context.Context, purpose string, bytes int64) (release func(), err error) {
 	r := m.Reserve(purpose)
 	release = r.Release

@@ -31,11 +31,11 @@ type Aggregate struct {
 	account *op.Account
 	rest    *rowstore.Partitions // spilled rows of groups that are not in the table, or nil
 	evicted *evictedGroups       // groups evicted from the table to disk, or nil
-	frozen  int64                // bytes held when the table was frozen
+	frozen  int64                // bytes held when the table stopped accepting new groups
 	level   int                  // recursion depth of spilling
 	rows    int                  // partial step: rows seen since the last flush
 	passes  bool                 // partial step: keys are mostly unique, so skip grouping
-	counts  bool                 // the operator only counts rows, so a batch may report more rows than fit in memory
+	counts  bool                 // the operator only counts rows, so a batch's row count may exceed what would fit in memory
 }
 
 // An aggregateState holds the accumulator and input evaluators of one aggregate call.
@@ -243,8 +243,8 @@ func (c *aggregateState) update(b *op.Batch, groups []uint32, inputs *sharedInpu
 	return c.acc.Update(groupsOfRows(groups, b.Sel, sel), args)
 }
 
-// groupsOfRows returns the groups of the rows in sel. The groups slice is parallel to the all
-// slice, which is a superset of sel. If the all slice is nil, it stands for every row.
+// groupsOfRows returns the group of each row in sel. The all argument lists a superset of those
+// rows, and groups[i] is the group of row all[i]. A nil all argument means every row.
 func groupsOfRows(groups []uint32, all, sel []int32) []uint32 {
 	out := make([]uint32, len(sel))
 	if all == nil {
@@ -286,7 +286,7 @@ func (a *Aggregate) flush(ctx context.Context, out op.Output) error {
 	if n == 0 {
 		return nil
 	}
-	_ = a.account.Set(a.groupBytes()) // drop the scratch reservation; building the results requests it again
+	_ = a.account.Set(a.groupBytes()) // release the scratch memory; it is reserved again when the results are built
 	if err := a.table.PrepareKeys(); err != nil {
 		return err
 	}

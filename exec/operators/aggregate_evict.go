@@ -24,7 +24,7 @@ type evictedGroups struct {
 // new number.
 type evictedAggregate struct {
 	data     *rowstore.Partitions
-	isStates bool // the other columns are states rather than input rows
+	isStates bool // the remaining columns hold aggregate states rather than input rows
 }
 
 // A groupPlacement maps each group of the table to its position on disk.
@@ -33,7 +33,8 @@ type groupPlacement struct {
 	numbers []uint32 // group numbers within the partition
 }
 
-// evictionStepBytes is roughly how much is copied at a time, since memory is short during eviction.
+// evictionStepBytes is the approximate number of bytes copied at a time. Eviction works in small
+// steps because memory is short.
 const evictionStepBytes = 1 << 20
 
 func everyRow(int) bool { return true }
@@ -140,8 +141,8 @@ func evictionStep(rows int, bytes int64) int {
 	return int(max(1, min(vec.MaxBatchRows, int64(rows)*evictionStepBytes/max(1, bytes))))
 }
 
-// restoreGroups loads one partition into an empty table. It does not spill: the partition is a
-// subset of groups that were all in memory together.
+// restoreGroups loads one partition into an empty table. It never needs to spill, because all of
+// the partition's groups fit in memory together before they were evicted.
 func (a *Aggregate) restoreGroups(e *evictedGroups, partition int) error {
 	err := e.keys.EachBatch(partition, func(b *op.Batch) (op.Flow, error) {
 		a.groups = vec.Scratch(a.groups, b.Rows)

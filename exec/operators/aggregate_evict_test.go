@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// smallBatches pushes ten rows at a time, so that groups keep growing after the table is frozen.
+// smallBatches pushes ten rows at a time, so that groups keep growing after the table has stopped
+// accepting new groups.
 type smallBatches struct{ op.Operator }
 
 func (s smallBatches) Push(ctx context.Context, input int, b *op.Batch, out op.Output) (op.Flow, error) {

@@ -14,13 +14,14 @@ import (
 )
 
 // spillIfShort is called after each batch. When memory is short, the table first stops taking new
-// groups, which is enough for states of a fixed size. If its groups keep growing (lists, distinct
-// values), they are evicted. The query fails only if a single group is too large on its own.
+// groups, which is sufficient if the aggregate states have a fixed size. If the existing groups
+// keep growing, as lists and sets of distinct values do, they are evicted to disk. The query fails
+// only if a single group is too large on its own.
 func (a *Aggregate) spillIfShort() (err error) {
 	bytes := a.groupBytes()
 	divisible := a.canPartition() && a.table.Len() > 1
 	reserved := bytes
-	if divisible { // spilling can free memory for the results only if the rows can be partitioned
+	if divisible { // reserve memory for the results only if the rows can be partitioned and spilled
 		reserved += a.scratchBytes()
 	}
 	switch {

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// linesFrom is an origin whose rows start at the given line.
+// linesFrom is a connect.Origin whose first row is on the given line.
 type linesFrom int
 
 // Locate implements connect.Origin.

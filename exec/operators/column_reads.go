@@ -28,8 +28,8 @@ func (r *columnReads) add(e expr.Expr) {
 	}
 }
 
-// gatherRepeated returns the best batch for evaluating the expressions. This is either b itself or
-// a new batch, which the caller must release.
+// gatherRepeated returns the batch on which the expressions should be evaluated. This is either b
+// itself or a new batch, which the caller must release.
 func (r *columnReads) gatherRepeated(mem memory.Allocator, b *op.Batch) (*op.Batch, error) {
 	if b.Sel == nil || !r.again {
 		return b, nil

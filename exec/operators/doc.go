@@ -22,8 +22,8 @@
 //   - OVER partitions all rows by the hash of their PARTITION BY key, and merges the results by row
 //     position.
 //
-// Each operator may hold 1/32 of the limit, up to 4 MB, even if other operators have used up the
-// limit. Otherwise it would spill row by row.
+// Each operator may hold 1/32 of the memory limit, up to 4 MB, even if other operators have used up
+// the budget. Without this allowance, it would spill one row at a time.
 //
 // Rows that must be processed together have to fit in memory: one group per task (such as a list or
 // the values of a median), the rows of one key in a join, one partition of OVER, and the build side

@@ -23,8 +23,8 @@ func (o *firstBatchOnly) Push(context.Context, *op.Batch) (op.Flow, error) {
 	return op.Enough, nil
 }
 
-// An operator emits no batch after it gets Enough, whether from memory or from disk. Otherwise a
-// LIMIT would wait for all rows.
+// An operator emits no more batches after its output returns Enough, whether its rows are in memory
+// or on disk. Otherwise a LIMIT would wait for all rows.
 func TestOperatorsStopAtEnough(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)

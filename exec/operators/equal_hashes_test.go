@@ -35,7 +35,7 @@ func withEqualHashes(t *testing.T, mem memory.Allocator, a arrow.Array) *op.Batc
 	zeros := array.NewInt64Builder(mem)
 	zeros.AppendValues(make([]int64, a.Len()), nil)
 	zero := zeros.NewArray()
-	vec.Hash(zero, hashes, true) // the hash of f(value) + hash(0)
+	vec.Hash(zero, hashes, true) // computes hash(f(value) + hash(0))
 	zero.Release()
 	const all = 12345
 	for _, h := range hashes {
@@ -66,7 +66,7 @@ func TestKeysOfEqualHashes(t *testing.T) {
 		{types.STRING, func(i int) any { return fmt.Sprint("n", i) }},
 		{types.STRING, func(i int) any { return fmt.Sprint("a long text with the same beginning and length ", 100+i) }},
 	} {
-		parts := make([]arrow.Array, 2*keys) // each key twice, in two batches
+		parts := make([]arrow.Array, 2*keys) // each key appears twice, in two batches
 		for i := range parts {
 			var err error
 			if parts[i], err = vec.FromLiteral(mem, c.value(i%keys), c.t, 1); err != nil {

@@ -21,7 +21,8 @@ import (
 
 var errCall = errors.New("this call fails")
 
-// failingCalls fails one call per run: the first call from a call site that has not failed yet.
+// failingCalls injects one failure per run. It fails the first call that comes from a call site
+// where no failure has been injected yet.
 type failingCalls struct {
 	places map[[callersOfCall]uintptr]bool
 	failed bool // a call has failed in this run
@@ -62,7 +63,8 @@ func (o *failingOutput) Push(ctx context.Context, b *op.Batch) (op.Flow, error) 
 	return o.to.Push(ctx, b)
 }
 
-// failingContext reports cancellation for only one check and the follow-up call to context.Cause.
+// failingContext reports cancellation only once: to a single check, and to the context.Cause call
+// that follows it.
 type failingContext struct {
 	context.Context
 	calls *failingCalls
@@ -207,7 +209,8 @@ func TestOperatorsPassOnErrorsOfExpressions(t *testing.T) {
 				if n++; n != i {
 					return e
 				}
-				// the fraction argument of a quantile
+				// A FLOAT constant is the fraction argument of a quantile, so replace it with one
+				// that is out of range.
 				if _, constant := e.(*expr.Literal); constant && e.Type().Kind == types.Float64 {
 					want = "from 0 to 1"
 					return expr.Constant(7.0)

@@ -36,8 +36,8 @@ func KeepFirstRows(sort op.Operator, f FirstRowsSpec) op.Operator {
 	return sort
 }
 
-// A firstRowsFilter selects rows by comparing prefixes (see sorter.Prefixes) of the first sort key
-// that is not a key column. It may keep a few rows too many, but never too few.
+// A firstRowsFilter selects rows by comparing prefixes (see sorter.Prefixes) of one sort key: the
+// first one that is not among the BY columns. It may keep a few rows too many, but never too few.
 type firstRowsFilter struct {
 	FirstRowsSpec
 	sort    dag.SortKey
@@ -45,7 +45,7 @@ type firstRowsFilter struct {
 	env     *op.Env
 	account *op.Account
 	table   *hashtable.Table
-	best    vec.ZeroedSlice[uint64] // per key, a min-heap of the best inverted prefixes; 0 is an empty entry
+	best    vec.ZeroedSlice[uint64] // a min-heap of each key's best prefixes, stored inverted; 0 marks an empty entry
 	seen    int
 	passed  int
 	off     bool
@@ -81,7 +81,7 @@ func (f *firstRowsFilter) open(env *op.Env) {
 	f.env, f.account, f.table = env, env.Memory.Account("first rows"), hashtable.New(env.Alloc, nil)
 }
 
-// sampledRowsOfFilter is the number of rows between checks that the filter is still effective.
+// sampledRowsOfFilter is how often, in rows, the filter checks whether it is still effective.
 const sampledRowsOfFilter = 1 << 20
 
 // filterBatch returns b restricted to the rows that may be needed.

@@ -93,8 +93,8 @@ func inDictionary(mem memory.Allocator, a arrow.Array) arrow.Array {
 	return vec.NewDictionary(mem, codes, a, &nulls)
 }
 
-// runJoin joins the sides in small batches. It spills above spillAt bytes, or never if spillAt is
-// 0.
+// runJoin joins the sides in small batches. The join spills once it holds more than spillAt bytes.
+// If spillAt is 0, it never spills.
 func runJoin(t *testing.T, mem memory.Allocator, spec *dag.Join, sides [2]*op.Batch, spillAt int64) [][]any {
 	t.Helper()
 	ctx, j, out := context.Background(), join.New(spec, spillAt > 0), &collect{}

@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestJoinOnDisk compares joins that spill, early or late, with in-memory joins.
+// TestJoinOnDisk compares in-memory joins with joins that start spilling early or late in their
+// input.
 func TestJoinOnDisk(t *testing.T) {
 	r, rounds := rand.New(rand.NewPCG(7, 8)), 6
 	if testing.Short() {

@@ -15,8 +15,8 @@ import (
 )
 
 // LimitBy applies a limit and an offset to the rows of each key, preserving their order. When there
-// is no memory for more keys, it spills the rows of new keys to disk and emits all further rows at
-// the end.
+// is no memory for more keys, it spills the rows of new keys to disk and delays all further output
+// until the input ends.
 type LimitBy struct {
 	keys       []int
 	most, skip int64
@@ -30,8 +30,8 @@ type LimitBy struct {
 	spilled *spilledLimit // nil while all keys fit in the table
 }
 
-// NewLimitBy returns an operator that applies an offset (skip) and a limit (most) to the rows of
-// each key.
+// NewLimitBy returns an operator that limits the rows of each key. The skip argument is the offset,
+// and the most argument is the limit.
 func NewLimitBy(keys []int, most, skip int64) *LimitBy {
 	return &LimitBy{keys: keys, most: most, skip: skip}
 }
@@ -105,8 +105,8 @@ func (l *LimitBy) spillIfShort(columns int) (err error) {
 	return nil
 }
 
-// A spilledLimit holds the rows that arrived after the table became full. Their last column is
-// their input position, by which the results are merged.
+// A spilledLimit holds the rows that arrived after the table became full. The last column holds
+// each row's input position, which is used to merge the results in order.
 type spilledLimit struct {
 	waiting  *rowstore.Partitions // rows whose keys are not in the table
 	passed   rowstore.Buffer      // rows within the limit whose keys are in the table

@@ -35,8 +35,8 @@ func differentRows(mem memory.Allocator, rows, numbers int) *op.Batch {
 }
 
 // TestOperatorsAccountForMemory compares the memory that operators account for with the memory that
-// they have allocated once all input is pushed. Retained batches must be counted too. With half of
-// that memory, operators must spill or fail.
+// they have allocated once all input is pushed. Retained batches must be counted too. When given
+// only half of that memory, an operator must spill or fail.
 func TestOperatorsAccountForMemory(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
@@ -80,7 +80,8 @@ func TestOperatorsAccountForMemory(t *testing.T) {
 			t.Errorf("%s gets no memory, and there is some", maker.name)
 		}
 		if says > 1<<20 {
-			// groups in a frozen table may still grow
+			// Allow some excess, because existing groups may grow after the table stops accepting
+			// new ones.
 			if less, refused := push(says / 2); less > says*9/10 && !refused {
 				t.Errorf("%s holds %d bytes, and %d are the limit", maker.name, less, says/2)
 			}
@@ -115,8 +116,8 @@ func (g *greedyNeighbor) beforeCall() {
 	}
 }
 
-// TestOperatorsHeedRefusals denies each memory request of windows and order-preserving joins in
-// turn. They must fail or spill.
+// TestOperatorsHeedRefusals runs window operators and order-preserving joins, and denies each of
+// their memory requests in turn. The operators must fail or spill.
 func TestOperatorsHeedRefusals(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)

@@ -85,8 +85,9 @@ func (p *Project) compute(b *op.Batch) ([]arrow.Array, error) {
 	return p.evals.eval(from)
 }
 
-// shrinkBatches adjusts the batch size according to the memory used by the last evaluation of the
-// given number of rows. It reports whether those rows must be recomputed in smaller batches.
+// shrinkBatches adjusts the batch size based on the memory used by the last evaluation, which
+// covered the given number of rows. It reports whether those rows must be recomputed in smaller
+// batches.
 func (p *Project) shrinkBatches(rows int) bool {
 	made := p.evals.allocatedBytes()
 	if rows > 1 && made > vec.MaxBatchBytes {

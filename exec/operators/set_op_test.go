@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/exec/operators"
 )
 
-// TestSetOpOnDisk compares set operations, in memory and spilling early or late, with a reference
-// implementation.
+// TestSetOpOnDisk compares set operations with a reference implementation. They run in memory, and
+// with spilling that starts early or late in the input.
 func TestSetOpOnDisk(t *testing.T) {
 	r := rand.New(rand.NewPCG(9, 10))
 	for _, d := range domains() {
@@ -39,7 +39,8 @@ func TestSetOpOnDisk(t *testing.T) {
 	}
 }
 
-// A set operation stops emitting rows after Enough, whether from memory or from disk.
+// A set operation stops emitting rows after its output returns Enough, whether the rows are in
+// memory or on disk.
 func TestSetOpStops(t *testing.T) {
 	r := rand.New(rand.NewPCG(11, 12))
 	d := domains()[3]

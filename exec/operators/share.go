@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// JointTargetSink writes selected columns to one task's part of a target that several tasks write
-// in parallel. It does not commit the target.
+// JointTargetSink writes selected columns to a target that several tasks write in parallel. Each
+// task writes its own part. The sink does not commit the target.
 type JointTargetSink struct {
 	columns []int
 	form    TextForm

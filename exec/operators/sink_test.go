@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/exec/operators"
 )
 
-// sinkToOutput wraps a sink operator and redirects the rows that it writes to the output.
+// sinkToOutput wraps a sink operator and redirects the written rows to the operator's output.
 type sinkToOutput struct {
 	op.Operator
 	ctx context.Context

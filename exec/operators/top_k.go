@@ -20,7 +20,7 @@ type TopK struct {
 	count   int
 	env     *op.Env
 	buffer  rowstore.Buffer
-	bound   []arrow.Array // key columns as of the last trim, worst row last; initially nil
+	bound   []arrow.Array // key columns as of the last trim, with the worst row last; initially nil
 	account *op.Account
 	scan    *connect.Bound // lets the upstream scan skip rows beyond the bound; may be nil
 }

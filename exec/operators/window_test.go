@@ -482,8 +482,8 @@ func TestWindowFails(t *testing.T) {
 	}
 }
 
-// endedAtLook is a context that reports cancellation for only one check and the follow-up call to
-// context.Cause. Code that ignores that check keeps running.
+// endedAtLook is a context that reports cancellation only once: to a single check, and to the
+// context.Cause call that follows it. Code that ignores that check keeps running.
 type endedAtLook struct {
 	context.Context // already canceled
 	look, looks     int

@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// fileOfOneBatch returns a file with one batch of three "seven" rows and the tag {1, 2}.
+// fileOfOneBatch returns a file with a single batch, tagged {1, 2}, that holds three rows of the
+// string "seven".
 func fileOfOneBatch(t *testing.T) (*File, memory.Allocator) {
 	t.Helper()
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)

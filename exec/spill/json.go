@@ -10,9 +10,9 @@ import (
 // therefore written as a STRING, and the column's name records the original type so that the marker
 // can be restored.
 
-// layoutWithJSON takes dt, a layout of type t, and returns it with its JSON parts changed. They are
-// marked as JSON if the marked flag is set, and become plain STRING otherwise. The has result
-// reports whether t has any JSON parts.
+// layoutWithJSON rewrites the JSON parts of dt, which is an Arrow layout for type t. Those parts
+// get the JSON marker if the marked flag is set, and become plain STRING otherwise. The boolean
+// result reports whether t has any JSON parts.
 func layoutWithJSON(dt arrow.DataType, t types.Type, marked bool) (_ arrow.DataType, has bool) {
 	switch own := dt.(type) {
 	case *arrow.ListType:

@@ -21,8 +21,8 @@ type Buffer struct {
 // maxBufferBytes is the size at which a Buffer must be spilled, because its offsets have 32 bits.
 const maxBufferBytes = 1 << 30
 
-// maxSpilledRuns is the number of spilled runs at which they are merged, which bounds the open
-// files and the cost of each step of a cursor.
+// maxSpilledRuns is the number of spilled runs that triggers a merge. It bounds the number of open
+// files and the cost of advancing a cursor.
 const maxSpilledRuns = 32
 
 // Add copies an entry into the buffer.
@@ -40,7 +40,7 @@ func (b *Buffer) Add(e Entry) error {
 	return nil
 }
 
-// Bytes returns the memory that the buffer holds, including what sorting it will need.
+// Bytes returns the memory that the buffer holds, including the memory needed to sort it.
 func (b *Buffer) Bytes() int64 {
 	return b.block.bytes() + int64(len(b.block.slots))*(slotBytes+sortItemBytes)
 }
@@ -128,7 +128,8 @@ func (b *Buffer) sortInMemory() *Cursor {
 	return &Cursor{all: []*sectionCursor{{memory: &sorted}}}
 }
 
-// Reset empties the buffer and frees its files. The entries that its cursors returned stay valid.
+// Reset empties the buffer and frees its files. Entries already returned by its cursors remain
+// valid.
 func (b *Buffer) Reset() (err error) {
 	if b.reader != nil {
 		err = b.reader.Close()

@@ -67,8 +67,8 @@ func (c *Cursor) SeekKey(key []byte) {
 	}
 }
 
-// activate inserts a section that has just moved into c.active, unless it has no more entries in
-// range.
+// activate inserts a section into c.active after the section's cursor has advanced, unless it has
+// no more entries in range.
 func (c *Cursor) activate(s *sectionCursor, err error) {
 	if err != nil && c.err == nil {
 		c.err = err
@@ -109,19 +109,21 @@ func (c *Cursor) Next() bool {
 type sectionCursor struct {
 	run     *run
 	section *section
-	memory  *block // read instead of run and section if it is not nil
+	memory  *block // if not nil, entries come from this block instead of a run's section
 
 	index *chunkIndex // nil until the first seek
 	block *block      // nil until a block of the current chunk is loaded
-	// positions of index in the section, of block in index, and of entry in block
+	// chunkAt is the current chunk within the section, blockAt the current block within the chunk,
+	// and entryAt the current entry within the block.
 	chunkAt, blockAt, entryAt int
 
 	entry Entry
 	valid bool
 }
 
-// seek moves to the first entry that is not less than target. If keyHash is not nil, only entries
-// whose key is target are of interest, so the key filter can rule out the section.
+// seek moves to the first entry that is not less than target. A non-nil keyHash means that the
+// caller wants only entries whose key equals target, so the section's Bloom filter can be used to
+// skip it.
 func (s *sectionCursor) seek(target []byte, keyHash *uint64) error {
 	s.valid = false
 	if s.memory != nil {

@@ -16,9 +16,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// DecodeRows converts rows that were written by row encoders to columns of the given types. It
-// overwrites the elements of rows, but not the bytes that they refer to. The caller releases the
-// columns.
+// DecodeRows decodes encoded rows into columns of the given types. It overwrites the elements of
+// the rows slice, but not the bytes that they refer to. The caller releases the columns.
 func DecodeRows(mem memory.Allocator, columns []types.Type, rows [][]byte) (out []arrow.Array, err error) {
 	// Checksums protect the files, so only a forged file has malformed rows. Relying on Go's bounds
 	// checks for that case keeps the loops below simple.

@@ -13,8 +13,8 @@
 // # Format
 //
 // The following are part of the checkpoint format and must not change without a migration: the
-// encoding of values (encode.go), the key group of a key ([KeyGroup], and vec.Hash through it), and
-// the layout of a run file (run_writer.go).
+// encoding of values (encode.go), the key group of a key ([KeyGroup], which depends on vec.Hash),
+// and the layout of a run file (run_writer.go).
 //
 // An entry consists of a key group, a key, optional sort keys and a row. All parts are encoded so
 // that comparing entries bytewise compares their values.

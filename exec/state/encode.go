@@ -14,24 +14,26 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Every encoded value starts with a tag, and no value is a prefix of another.
+// Every encoded value starts with a tag, and no encoded value is a prefix of another.
 const (
 	tagEnd     = 0x00 // ends a string or a list
 	tagValue   = 0x01 // starts a float, string, list or struct
-	tagInteger = 0x80 // plus the byte count of a non-negative integer; negative integers are below
+	tagInteger = 0x80 // base tag: a non-negative integer adds its byte count; negative integers use lower tags
 	tagNull    = 0xff
 
-	escape = 0x01 // in a string, precedes the bytes 0 and 1, which are incremented
+	escape = 0x01 // within a string, bytes 0 and 1 are written as this byte followed by their value plus 1
 )
 
-// An Encoder appends the value in one row of a column to dst. It borrows the column.
+// An Encoder encodes the value at the given row of a column and appends it to dst. It borrows the
+// column.
 type Encoder func(dst []byte, row int) []byte
 
 // NewRowEncoder returns an Encoder whose output DecodeRows converts back to identical values.
 func NewRowEncoder(column arrow.Array) Encoder { return newEncoder(column, false) }
 
-// NewKeyEncoder returns an Encoder whose output compares bytewise as the values do in the given
-// order. Values that are equal but not identical, such as 0.0 and -0.0, have the same encoding.
+// NewKeyEncoder returns an order-preserving Encoder: comparing its output bytewise is equivalent to
+// comparing the values in the given sort order. Values that are equal but not identical, such as
+// 0.0 and -0.0, have the same encoding.
 func NewKeyEncoder(column arrow.Array, order vec.SortOrder) Encoder {
 	encode := newEncoder(column, true)
 	if order == (vec.SortOrder{}) {
@@ -147,7 +149,7 @@ func floatEncoder[T float32 | float64](column arrow.Array, isKey bool) Encoder {
 		v := float64(values[row])
 		raw := math.Float64bits(v)
 		switch {
-		case math.IsNaN(v): // no query can observe the payload, and arithmetic need not preserve it
+		case math.IsNaN(v): // NaN payloads are invisible to queries, and arithmetic may change them
 			raw = math.Float64bits(math.NaN())
 		case isKey && v == 0:
 			raw = 0

@@ -56,7 +56,7 @@ func TestKeysCompareLikeTheirValues(t *testing.T) {
 					if isNull := i == null || j == null; isNull && order.NullsFirst || !isNull && order.Desc {
 						want = -want
 					}
-					// The suffixes stand for a following key, which must not affect the order.
+					// The suffixes simulate a subsequent key, which must not affect the order.
 					a, b := append(encode(nil, i), 0xff), append(encode(nil, j), 0)
 					if got := bytes.Compare(a, b); i != j && got != want {
 						t.Errorf("%s %+v: %s and %s compare as %d", name, order, col.ValueStr(i), col.ValueStr(j), got)
@@ -72,7 +72,7 @@ func TestRowsRoundTrip(t *testing.T) {
 	defer mem.AssertSize(t, 0)
 	for name, values := range ascending {
 		typ, whole := column(t, name, values)
-		col := array.NewSlice(whole, 1, int64(whole.Len())) // an offset must not shift the values
+		col := array.NewSlice(whole, 1, int64(whole.Len())) // encoding must respect the array's offset
 		encode := state.NewRowEncoder(col)
 		rows := make([][]byte, col.Len())
 		for i := range rows {

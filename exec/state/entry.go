@@ -63,8 +63,8 @@ func (b *block) entry(i int) Entry {
 
 func (b *block) bytes() int64 { return int64(cap(b.data) + slotBytes*cap(b.slots)) }
 
-// search returns the index of the first entry that is not less than target. It tries hint first,
-// because keys are usually looked up in ascending order.
+// search returns the index of the first entry that is not less than target. It tries the index in
+// the hint argument first, because keys are usually looked up in ascending order.
 func (b *block) search(target []byte, hint int) int {
 	less := func(i int) bool { return bytes.Compare(b.dataOf(b.slots[i]), target) < 0 }
 	low, high := 0, len(b.slots)

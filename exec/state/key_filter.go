@@ -2,8 +2,8 @@ package state
 
 import "github.com/zeebo/xxh3"
 
-// A keyFilter is a Bloom filter over the keys of a chunk. All bits of a key lie in one cache line.
-// About 1% of the absent keys pass it.
+// A keyFilter is a Bloom filter over the keys of a chunk. All bits for a key are in one cache line.
+// The false positive rate is about 1%.
 type keyFilter []byte
 
 const (
@@ -37,7 +37,8 @@ func (f keyFilter) mayContain(hash uint64) bool {
 	return true
 }
 
-// line returns the cache line of a key and nine bits for each probe in it.
+// line returns the cache line for a key, along with hash bits. Each probe within the line uses nine
+// of those bits.
 func (f keyFilter) line(hash uint64) (line []byte, probes uint64) {
 	at := (hash >> 32) * uint64(len(f)/filterLineBytes) >> 32 * filterLineBytes
 	return f[at : at+filterLineBytes], hash * 0x9e3779b97f4a7c15 >> 10

@@ -9,7 +9,7 @@ import (
 // and omits the entries that cancel out. It does not create the output if no entries remain. It
 // returns the size of the output.
 func Merge(ctx context.Context, files Files, inputs []string, output string, states []int) (size int64, err error) {
-	store := &Store{Files: files} // a merge reads each page once, so caching would only evict others
+	store := &Store{Files: files} // a merge reads each page once, so caching would only evict useful pages
 	r, w := store.NewReader(ctx, inputs), store.NewRunWriter(ctx, output)
 	defer func() { err = errors.Join(err, r.Close(), w.Abort()) }()
 	for _, id := range states {

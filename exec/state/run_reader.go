@@ -76,7 +76,7 @@ type run struct {
 
 	mu    sync.Mutex
 	file  File
-	small []byte // contents of a small run, which is read instead of file
+	small []byte // contents of a small run; used instead of the file field
 }
 
 // A section is a sorted sequence of entries of one state.
@@ -236,7 +236,7 @@ func (r *run) block(ref pageRef) (*block, error) {
 
 const pageRefBytes = 56
 
-// refs reads a non-empty list written by appendRefs.
+// refs reads a non-empty list of pageRefs that was written by appendRefs.
 func (p *parser) refs() (list []pageRef) {
 	for n := p.size(); n > 0 && !p.failed; n-- {
 		list = append(list, pageRef{

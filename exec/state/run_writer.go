@@ -59,12 +59,12 @@ type RunWriter struct {
 	mu        sync.Mutex
 	file      Output
 	size      int64
-	small     []byte // contents of the file, as long as it is at most smallRunBytes
+	small     []byte // contents of the file, kept while its size is at most smallRunBytes
 	directory []byte
 }
 
 // NewRunWriter returns a writer for a new run. The name must never have been used before, because
-// caches identify a run by it. The caller must call Abort, even after Commit.
+// caches identify runs by name. The caller must call Abort, even after Commit.
 func (s *Store) NewRunWriter(ctx context.Context, name string) *RunWriter {
 	return &RunWriter{store: s, name: name, ctx: ctx}
 }
@@ -119,7 +119,7 @@ func (w *RunWriter) Commit(evenIfEmpty bool) error {
 		return err
 	}
 	w.file = nil
-	if w.small != nil { // the next epoch reads the run, and need not fetch it
+	if w.small != nil { // cache the run so that the next epoch need not fetch it
 		w.store.Cache.add(w.name, wholeFile, w.small, int64(cap(w.small)))
 	}
 	return nil

@@ -25,7 +25,7 @@ func entry(data string, weight int64) state.Entry {
 	return state.Entry{Data: []byte(data), KeyEnd: keyBytes, RowAt: keyBytes, Weight: weight}
 }
 
-// read returns the remaining entries of a cursor, in the format of expected.
+// read returns the remaining entries of a cursor, in the same format as the expected function.
 func read(t *testing.T, c *state.Cursor) (list []string) {
 	t.Helper()
 	for c.Next() {
@@ -35,7 +35,7 @@ func read(t *testing.T, c *state.Cursor) (list []string) {
 	return list
 }
 
-// expected returns the entries of a model whose weights are not zero, in order.
+// expected returns the model's entries in order, omitting those with zero weight.
 func expected(model map[string]int64) (list []string) {
 	for _, data := range slices.Sorted(maps.Keys(model)) {
 		if model[data] != 0 {
@@ -45,7 +45,8 @@ func expected(model map[string]int64) (list []string) {
 	return list
 }
 
-// writeRun writes the entries of a buffer as state 1 of a new run, next to an unrelated state 2.
+// writeRun writes a new run in which state 1 holds the buffer's entries and state 2 holds unrelated
+// entries.
 func writeRun(t testing.TB, store *state.Store, b *state.Buffer) string {
 	t.Helper()
 	name := state.NewRunName("")
@@ -61,8 +62,8 @@ func writeRun(t testing.TB, store *state.Store, b *state.Buffer) string {
 	return name
 }
 
-// Random runs, spills and merges have the same contents as a map of weights. Key 7 has enough rows
-// to span several blocks and chunks.
+// After random writes, spills and merges, the runs have the same contents as a reference map of
+// weights. Key 7 has enough rows to span several blocks and chunks.
 func TestRunsMatchModel(t *testing.T) {
 	ctx, random := t.Context(), rand.New(rand.NewPCG(1, 2))
 	files := &state.TempFiles{}
@@ -148,7 +149,8 @@ func sampleRun(t testing.TB) []byte {
 	return data
 }
 
-// mergeBytes merges a run with the given contents, which reads all of its pages.
+// mergeBytes merges a run file with the given contents. Merging forces every page of the run to be
+// read.
 func mergeBytes(t *testing.T, data []byte) error {
 	files := &state.TempFiles{}
 	defer func() { check(t, files.Close()) }()

@@ -28,8 +28,8 @@ type File interface {
 	Size() int64
 }
 
-// An Output is a run file that is being written. Exactly one of Commit and Abort ends it, except
-// that Abort follows a failed Commit.
+// An Output is a run file that is being written. The caller must finish it with either Commit or
+// Abort, and must call Abort if Commit fails.
 type Output interface {
 	io.Writer
 	Commit() error
@@ -39,7 +39,7 @@ type Output interface {
 // RunExtension is the file extension of runs.
 const RunExtension = ".run"
 
-// NewRunName returns a name with the given prefix that no other run has.
+// NewRunName returns a unique run name that starts with the given prefix.
 func NewRunName(prefix string) string {
 	return prefix + strings.ToLower(rand.Text()[:12]) + RunExtension
 }
@@ -53,7 +53,8 @@ type pageID struct {
 	offset int64
 }
 
-// Values of pageID.offset for the items that are not identified by their offset.
+// These special values of pageID.offset identify cached items that are not looked up by file
+// offset.
 const (
 	directoryPage = -1
 	wholeFile     = -2

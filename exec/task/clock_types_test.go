@@ -51,8 +51,8 @@ func (w wallClocks) Next() (*connect.Batch, error) {
 	return &connect.Batch{Columns: []arrow.Array{t, l}, Rows: 1}, err
 }
 
-// Releases that predate DATETIME treat such a column as a TIMESTAMP in their plans, so it must be
-// read as one.
+// Releases that predate DATETIME plan a DATETIME column as a TIMESTAMP, so the column must be
+// readable as a TIMESTAMP.
 func TestPlannedClocks(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)

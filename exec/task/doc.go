@@ -19,9 +19,9 @@
 //     engine/places/session_opener.go).
 //   - A goroutine for each scanning task claims the next split and reads up to three batches ahead
 //     (exec/task/leaf.go, exec/task/splits.go, exec/task/split_queue.go).
-//   - Its reader loads the bytes and finds the rows and fields. Regular rows are processed in bulk,
-//     and the others one at a time (connect/scan/reader.go, connect/scan/chunks.go, and masks.go,
-//     resolve_quotes.go, even_rows.go and walker.go in connect/csv).
+//   - The split's reader loads the bytes and finds the rows and fields. Regular rows are processed
+//     in bulk, and irregular rows one at a time (connect/scan/reader.go, connect/scan/chunks.go,
+//     and masks.go, resolve_quotes.go, even_rows.go and walker.go in connect/csv).
 //   - The reader converts the fields to Arrow columns, which form a batch. The batch is tagged with
 //     its split number, so that file order can be restored (connect/column/column_set.go,
 //     exec/task/splits.go).
@@ -77,8 +77,8 @@
 //   - Local files are synced and locked, and those that the query has read must be unchanged
 //     (connect/local/transaction.go). After a conflict with another writer, the query is replanned
 //     and run again (engine/replan.go).
-//   - All stored files of the query are committed in one log entry. Those that the query has read
-//     must be unchanged too.
+//   - All stored files of the query are committed in one log entry. Again, any file that the query
+//     has read must be unchanged.
 //   - Local files are renamed into place. If there are several, a journal is written to their
 //     common directory (connect/local/journal.go). If the process is killed, the next reader or
 //     writer under that directory completes the renames.

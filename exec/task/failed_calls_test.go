@@ -107,7 +107,8 @@ func TestSplitsOfAnotherSource(t *testing.T) {
 	}
 }
 
-// The search for an earlier error reads no later splits and never reruns a program.
+// When a failed query searches for an earlier error, it reads no later splits and never reruns an
+// external program.
 func TestNothingIsReadAgain(t *testing.T) {
 	scan := pipeline(1, nil, toSink).Stages[0].Ops[0].Spec
 	for name, tc := range map[string]struct {

@@ -16,11 +16,11 @@ import (
 type downstreamOperator struct {
 	stage *dag.Stage
 	at    int
-	from  []int // for each column, the starting operator's column or -1; nil if unchanged
+	from  []int // maps each column to the starting operator's column, or to -1; nil if unchanged
 }
 
-// nextOperator returns the operator that consumes a's output. ok is false if the rows go to several
-// consumers or lose their order.
+// nextOperator returns the operator that consumes the output of the operator a. The ok result is
+// false if the rows go to several consumers or lose their order.
 func (r *execution) nextOperator(a downstreamOperator) (next downstreamOperator, ok bool) {
 	for i, o := range a.stage.Ops {
 		if slices.Contains(o.Inputs, a.at) {

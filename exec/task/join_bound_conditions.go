@@ -12,8 +12,8 @@ import (
 
 // boundConditions returns the scan conditions whose values are determined at run time. Rows that
 // feed a top-k must not sort after its worst row. Rows that probe a join must have keys within the
-// range of its build side. The bounds are registered in r for the operators to update. The result
-// named first is the top-k bound, or nil.
+// range of its build side. The bounds are registered in r for the operators to update. The top-k
+// bound, if there is one, is also returned in the result named first.
 func (r *execution) boundConditions(st *dag.Stage, at int, s *dag.Scan) (where []connect.Condition, first *topKBound) {
 	sole := s.Filter == nil
 	a, ok := r.nextOperator(downstreamOperator{stage: st, at: at})

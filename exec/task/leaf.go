@@ -162,7 +162,7 @@ type asyncLeaf struct {
 	ch     chan asyncMessage
 	cancel context.CancelFunc
 	ended  chan struct{}
-	over   bool // EOF or an error was received; used only by the task
+	over   bool // the task has received EOF or an error; accessed only by the task
 }
 
 type asyncMessage struct {

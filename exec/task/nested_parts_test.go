@@ -62,8 +62,8 @@ func TestWithParts(t *testing.T) {
 	}
 }
 
-// A source that supports only whole columns rejects a request for a field or a different type,
-// instead of returning the whole column.
+// A source that supports only whole columns must reject a request for a nested field or for a
+// different type. It must not return the whole column instead.
 func TestPartsThatAreNotMade(t *testing.T) {
 	for _, c := range []connect.Column{{Path: []string{"a"}}, {Type: &types.STRING}} {
 		asked := []connect.Column{c}

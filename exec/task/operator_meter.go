@@ -24,7 +24,7 @@ type Meter struct {
 // A Report holds the meters of a run, by stage.
 type Report struct {
 	Ops   [][]*Meter   // indexed like the stage's operators
-	Edges [][]*Meter   // indexed like the stage's outputs; the time is for partitioning and copying
+	Edges [][]*Meter   // indexed like the stage's outputs; measures time spent partitioning and copying
 	Tasks []TaskOnNode // per-task statistics of a cluster run, ordered by stage
 }
 

@@ -84,7 +84,7 @@ func TestSize(t *testing.T) {
 		{make(arrow.FixedWidthTypes.Boolean, `[true, false, true, true, true, true, true, true]`), nil, 1},
 		{make(texts, `["a", null, "a text that is not held within its view"]`), nil, 40},
 		{make(texts, `[]`), nil, 0},
-		{make(words, `["abcd", "abcd", "abcd"]`), nil, 12}, // the shared value counts for each row
+		{make(words, `["abcd", "abcd", "abcd"]`), nil, 12}, // a shared string is counted once per row
 		{make(arrow.ListOf(arrow.PrimitiveTypes.Int64), `[[1, 2], [], null, [3]]`), nil, 24},
 		{make(arrow.StructOf(arrow.Field{Name: "x", Type: arrow.PrimitiveTypes.Int64, Nullable: true},
 			arrow.Field{Name: "y", Type: texts, Nullable: true}),

@@ -106,8 +106,8 @@ func readerCondition(c *expr.Call, s *dag.Scan) (connect.Condition, bool) {
 	return connect.Condition{Index: at, Op: op, Value: v}, ok
 }
 
-// textCondition returns a condition for a substring that every matching value of a column must
-// contain.
+// textCondition returns a condition that requires a column to contain a substring. The substring is
+// one that appears in every matching value.
 func textCondition(c *expr.Call, s *dag.Scan) (connect.Condition, bool) {
 	at, ok := storedColumn(c.Args[0], s)
 	lit, isLiteral := c.Args[1].(*expr.Literal)

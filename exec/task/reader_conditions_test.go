@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Readers skip rows based on these conditions, so they must get only conditions that apply directly
-// to a stored column's values.
+// Readers skip rows based on these conditions, so every condition passed to a reader must apply
+// directly to a stored column's values.
 func TestReaderConditions(t *testing.T) {
 	stored := types.Schema{
 		{Name: "s", Type: types.STRING}, {Name: "f", Type: types.Type{Kind: types.Float32}},

@@ -23,7 +23,8 @@ type rowError struct {
 func (e *rowError) Error() string { return e.err.Error() }
 func (e *rowError) Unwrap() error { return e.err }
 
-// asRowError attributes err to a split scanned by node n. It returns cancellation errors unchanged.
+// asRowError marks err as caused by a split that node n scanned. It returns cancellation errors
+// unchanged.
 func (t *task) asRowError(ctx context.Context, n *opNode, split int, err error) error {
 	var fault *rowError
 	switch {
@@ -39,8 +40,8 @@ func (t *task) asRowError(ctx context.Context, n *opNode, split int, err error) 
 // errSentToReceivers ends a task that has forwarded its error to the receivers of its rows.
 var errSentToReceivers = errors.New("the error was forwarded")
 
-// sendError forwards a row error to the receivers, which fail only if they need that row. Tasks
-// read ahead, so a LIMIT may be satisfied by earlier splits.
+// sendError forwards a row error to the receivers, which fail only if they need the bad row. They
+// may not need it, because tasks read ahead and earlier splits may satisfy a LIMIT.
 func (t *task) sendError(ctx context.Context, err error) error {
 	var fault *rowError
 	if errors.As(err, &fault) && t.out.sendError(ctx, fault.split, err) {

@@ -24,8 +24,8 @@ type Opener interface {
 	// sink is committed or aborted.
 	NewSink(ctx context.Context, path string, schema types.Schema, o connect.Options) (connect.Sink, error)
 	// NewJoint starts a target that the tasks of a stage write in parallel. The tasks argument
-	// lists the local tasks. ctx is the context passed to Start, and stays valid until the target
-	// is committed or aborted.
+	// lists those that run in this process. ctx is the context passed to Start, and stays valid
+	// until the target is committed or aborted.
 	NewJoint(ctx context.Context, path string, schema types.Schema, o connect.Options, sharing connect.Sharing,
 		tasks []int) (connect.JointTarget, error)
 	// StartProgram starts an external program, if programs are allowed.
@@ -49,7 +49,7 @@ type Runtime struct {
 	Text        string           // query text or a prefix of it, for job listings
 	MemoryLimit int64            // bytes that the tasks may hold on each server; 0 for the default
 	LowPriority bool             // schedule other queries first
-	OnWaiting   func(waits bool) // called when the query starts and stops waiting for slots; may be nil
+	OnWaiting   func(waits bool) // called when the query starts or stops waiting for slots; may be nil
 	Validate    []dag.InputFile  // file versions that must be current, or the run fails with dag.ErrChanged
 }
 
@@ -63,7 +63,7 @@ type execution struct {
 	rt     *Runtime
 	part   Part
 	graph  *dag.Graph
-	widths [][]int // values per output row of each operator, by stage
+	widths [][]int // number of values in each operator's output rows, by stage
 	env    *op.Env
 	edges  map[int]*exchange.Edge
 	queues []map[int]*splitQueue // indexed by stage, then by operator

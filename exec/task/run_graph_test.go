@@ -23,7 +23,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // numbers is a source with the given number of splits, each with one batch of rowsPerSplit numbers.
-// If its at hook is set, the hook is called before each batch.
+// The function in its at field, if any, is called before each batch.
 type numbers struct {
 	splits int
 	length int64 // reported length of each split
@@ -155,7 +155,7 @@ var (
 	toSink   = &dag.Sink{Path: "out", Columns: []int{0}, Schema: one}
 )
 
-// runtimeFor returns a runtime with a checked allocator, which must end at zero.
+// runtimeFor returns a runtime whose allocator checks that all memory is eventually freed.
 func runtimeFor(t *testing.T, o opener, receive func(first int64, rows int) (op.Flow, error)) *Runtime {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	t.Cleanup(func() { mem.AssertSize(t, 0) })

@@ -24,14 +24,14 @@ type Part struct {
 	// exchange.RemoteEdges.
 	RemoteOutput func(edge, producer, consumer int) exchange.RemoteOutput
 	// Splits returns the split assigner for a scan, which is identified by its stage and operator
-	// index. Every part computes the same splits for the same source. If the readers need the row
-	// counts of earlier splits and the result also implements connect.Counts, the readers of all
-	// parts share their counts through it. If Splits is nil, this part assigns the splits itself.
+	// index. Every part computes the same splits for the same source. Some readers need the row
+	// counts of earlier splits. If the assigner also implements connect.Counts, the readers in all
+	// parts use it to share those counts. If Splits is nil, this part assigns the splits itself.
 	Splits func(stage, op int, splits []connect.Split, counted bool) Splits
 	// Failed is called with Run's first error or cancellation cause, before the failing task closes
 	// its edges. This keeps the connections to other parts from reporting a normal end of rows.
-	// Failed must not block, and must not cancel the context of Run, which may still look for a
-	// better error. It may be nil.
+	// Failed must not block, and must not cancel the context of Run, which may still be searching
+	// for a more accurate error. It may be nil.
 	Failed func(error)
 }
 
@@ -60,8 +60,8 @@ func (p Part) hasLocalTask(st *dag.Stage) bool {
 	return false
 }
 
-// Running is a part of a graph that has been started. Except for Inlet, its methods must be called
-// from a single goroutine.
+// Running is a started Part of a graph. Except for Inlet, its methods must be called from a single
+// goroutine.
 type Running struct {
 	r   *execution
 	err error // result of Close
@@ -126,7 +126,7 @@ func (p *Running) Run(outer context.Context) error {
 		if err != nil && !sated.Load() {
 			once.Do(func() {
 				if outer.Err() != nil {
-					err = context.Cause(outer) // prefer the cause over errors that it triggered
+					err = context.Cause(outer) // report the cause rather than the errors that resulted from it
 				}
 				first = err
 				if r.part.Failed != nil {
@@ -267,7 +267,7 @@ func (r *execution) prepare(ctx context.Context) error {
 				}
 				q.scan.Count = len(s.Columns) == 0 && s.Filter == nil && isOnlyCounted(st, i)
 				queues[i] = q
-				if r.part.isLocal(st.ID, 0) { // all parts find the same splits, so only one counts them
+				if r.part.isLocal(st.ID, 0) { // all parts find the same splits, so only one part adds them to the statistics
 					r.stats.addExpectedBytes(q.splits)
 				}
 			}

@@ -33,8 +33,8 @@ func (w wayOut) Done() {
 	}
 }
 
-// Part.Failed is called before any remote output ends, so that peers can distinguish a failure from
-// the end of the rows.
+// Part.Failed is called before any remote output is closed, so that peers can distinguish a failure
+// from the normal end of the rows.
 func TestFailed(t *testing.T) {
 	boom := errors.New("boom")
 	for name, at := range map[string]func(int, func(error)) error{

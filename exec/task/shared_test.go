@@ -28,8 +28,8 @@ func tally(n int) connect.SplitCounts {
 	return connect.SplitCounts{Quotes: int64(n), Lines: int64(10 * n)}
 }
 
-// Before sums the counts of earlier splits in the same file, and waits for the splits that have a
-// reader.
+// The Before method sums the counts of earlier splits in the same file. It waits for any such split
+// that a reader is still counting.
 func TestBefore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewSplitCoordinator(splitsOf(3, 1, 3))

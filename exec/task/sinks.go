@@ -60,10 +60,11 @@ func newDryRunSink(s *dag.Sink) op.Operator {
 	})
 }
 
-// A jointTarget is the local tasks' handle to a target that all tasks of a stage write in parallel.
+// A jointTarget represents a target that all tasks of a stage write in parallel. The tasks in this
+// process share it.
 type jointTarget struct {
 	open func() (connect.JointTarget, error)
-	turn chan struct{} // lock held while opening, which may be slow
+	turn chan struct{} // acts as a lock while the target is being opened, which may be slow
 	all  connect.JointTarget
 	err  error // error from opening the target
 }

@@ -17,7 +17,7 @@ type SplitCoordinator struct {
 	counting sync.Mutex
 	splits   []splitState
 	changed  chan struct{} // closed when a split is counted, withdrawn or taken
-	hurry    bool          // the Before method no longer waits for unclaimed splits
+	hurry    bool          // if set, the Before method does not wait for unclaimed splits
 }
 
 type splitState struct {
@@ -38,7 +38,8 @@ func NewSplitCoordinator(splits []connect.Split) *SplitCoordinator {
 	}
 	for i, split := range splits {
 		s.splits[i].first, s.splits[i].summed = split.First, split.First == i
-		// the count of a file's last split is never needed
+		// No later split depends on the counts of a file's last split, so treat it as already
+		// counted.
 		s.splits[i].done = i+1 == len(splits) || splits[i+1].First == i+1
 	}
 	return s
@@ -127,7 +128,7 @@ func (s *SplitCoordinator) wakeWaiters() {
 	s.changed = make(chan struct{})
 }
 
-// maxCountWait is how long the Before method waits for a reader to claim a skipped split.
+// maxCountWait is how long the Before method waits for a skipped split to be claimed by a reader.
 const maxCountWait = 3 * time.Second
 
 // Before implements connect.Counts.
@@ -156,15 +157,15 @@ func (s *SplitCoordinator) Before(ctx context.Context, split int) (connect.Split
 	}
 }
 
-// countsOrChange returns the current result for the Before method, or a channel to wait on. The
-// free result reports whether the awaited split is unclaimed.
+// countsOrChange returns the result of the Before method if it is available, or else a channel to
+// wait on. The result named free reports whether the awaited split is unclaimed.
 func (s *SplitCoordinator) countsOrChange(
 	split int,
 ) (t connect.SplitCounts, upto int, changed <-chan struct{}, free bool) {
 	s.counting.Lock()
 	defer s.counting.Unlock()
 	at := min(max(split, 0), len(s.splits)-1)
-	for !s.splits[at].summed { // terminates at the file's first split
+	for !s.splits[at].summed { // the loop ends at the file's first split at the latest
 		at--
 	}
 	one := &s.splits[at]

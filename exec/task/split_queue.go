@@ -21,7 +21,7 @@ type splitQueue struct {
 	splits   []connect.Split
 	assigner Splits
 
-	ctx      context.Context // outlives individual tasks, because counts are shared
+	ctx      context.Context // outlives individual tasks, because they share split counts
 	cancel   context.CancelFunc
 	counter  connect.CountingSource // nil if splits need not be counted in advance
 	counting sync.WaitGroup
@@ -34,7 +34,7 @@ type splitQueue struct {
 	have []claimedSplit
 }
 
-// claimedSplit is a claimed split that no reader has picked up yet.
+// claimedSplit is a split that this process has claimed but that no reader has picked up yet.
 type claimedSplit struct {
 	split   int
 	counted chan struct{} // closed once the split is counted; nil if not counted in advance
@@ -82,8 +82,8 @@ func newSplitQueue(
 	return q, nil
 }
 
-// maxTakenSplits is the number of splits claimed in one remote call. Splits that are counted in
-// advance stay buffered, at half a megabyte each.
+// maxTakenSplits is the number of splits claimed in one remote call. It is limited because each
+// split that is counted in advance keeps half a megabyte buffered.
 const maxTakenSplits = 32
 
 // openNextSplit opens the next split in order. It returns a nil reader when no splits remain.
@@ -159,8 +159,8 @@ func newClaimedSplits(splits []int) []claimedSplit {
 	return list
 }
 
-// countAhead counts splits sequentially in the background. They may not be read for a while, but
-// other readers are waiting for their counts.
+// countAhead counts splits sequentially in the background. These splits might not be read for a
+// while, but other readers are already waiting for their counts.
 func (q *splitQueue) countAhead(list []claimedSplit, keepBytes bool) {
 	for i := range list {
 		list[i].counted = make(chan struct{})

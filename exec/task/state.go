@@ -71,7 +71,7 @@ func (r *execution) newViewLeaf(ctx context.Context, s *dag.ViewScan) (leaf, err
 		return nil, err
 	}
 	runs := store.NewReader(ctx, s.Runs)
-	if err := runs.OpenAll(); err != nil { // the view's job removes runs as it merges them
+	if err := runs.OpenAll(); err != nil { // open the runs now, because the view's job deletes them after merging
 		return nil, errors.Join(err, runs.Close())
 	}
 	return &viewLeaf{stateful.NewViewReader(s, runs, r.env), r.stats}, nil

@@ -58,7 +58,8 @@ type nowhere struct{ exchange.RemoteOutput }
 
 func (nowhere) Done() {}
 
-// When a graph starts in two parts, both find the same splits, but only one counts their size.
+// When a graph is started in two parts, both parts find the same splits, but only one adds their
+// size to its statistics.
 func TestPartsAddUp(t *testing.T) {
 	g := pipeline(4, nil, toCaller)
 	rt := runtimeFor(t, opener{source: &numbers{splits: 7, length: 10}}, nil)

@@ -29,12 +29,12 @@ type opNode struct {
 	open      int          // number of unfinished inputs
 	closed    bool         // all inputs have finished
 	sated     bool         // the operator returned Enough for its only input
-	send      *taskOutputs // the root's outputs
+	send      *taskOutputs // the task's outputs, to which the root node sends its rows
 	meter     *Meter       // nil if measurement is disabled
 	clock     *stepClock   // shared by the task's nodes
 	turn      *turns.Turn  // shared by the task's nodes
 	batchRows int          // rows in a full output batch
-	stateful  bool         // needs all of its input, even if its output is not wanted
+	stateful  bool         // the operator needs all of its input, even if its output is not wanted
 	last      bool         // the node writes to a file or to the caller
 }
 
@@ -73,7 +73,7 @@ func (n *opNode) pushInto(ctx context.Context, input int, b *op.Batch) (flow op.
 	return flow, err
 }
 
-// pushSlices splits a batch for an operator that makes its rows much wider.
+// pushSlices pushes a batch in smaller slices. It is used for operators that make rows much wider.
 func (n *opNode) pushSlices(ctx context.Context, input int, b *op.Batch) (flow op.Flow, err error) {
 	for from := 0; from < b.Len() && flow == op.More && err == nil; from += n.batchRows {
 		flow, err = n.pushInto(ctx, input, b.Slice(from, min(from+n.batchRows, b.Len())))
@@ -178,7 +178,7 @@ func (r *execution) buildOperator(ctx context.Context, n *opNode, st *dag.Stage,
 	case *dag.Values:
 		n.leaf = &valuesLeaf{rows: s.Rows, batchRows: n.batchRows, types: s.Types, mem: r.env.Alloc}
 	case *dag.Receive:
-		if replay != nil { // the edge's rows cannot be replayed
+		if replay != nil { // rows received over an edge cannot be replayed
 			n.leaf = &valuesLeaf{}
 			break
 		}
@@ -233,7 +233,7 @@ func newPlainOperator(spec dag.Spec) op.Operator {
 	case *dag.Aggregate:
 		return operators.NewAggregate(s)
 	case *dag.Distinct:
-		return operators.NewLimitBy(s.Keys, max(1, s.Most), s.Skip) // Most is 0 for DISTINCT ON
+		return operators.NewLimitBy(s.Keys, max(1, s.Most), s.Skip) // s.Most is 0 for DISTINCT ON
 	case *dag.Position:
 		return operators.NewPosition()
 	case *dag.Number:
@@ -388,7 +388,7 @@ func (t *task) pushMessage(ctx context.Context, n *opNode, m exchange.Message) (
 	defer m.Batch.Release()
 	t.count.in.Add(int64(m.Batch.Len()))
 	var flow op.Flow
-	if n.op != nil { // a scan with its filter
+	if n.op != nil { // the leaf is a scan with an attached filter
 		flow, err = n.pushInto(ctx, 0, m.Batch)
 	} else {
 		flow, err = n.Push(ctx, m.Batch)
@@ -412,7 +412,7 @@ func (t *task) readLeavesTogether(ctx context.Context, group []*opNode) error {
 	counted := ctx
 	for _, n := range group {
 		if n.queue != nil {
-			counted = uncounted // waiting for a scan is work or I/O, not an exchange wait
+			counted = uncounted // time spent waiting for a scan counts as work or I/O, not as an exchange wait
 		}
 		pumps++
 		go func() {

@@ -30,9 +30,10 @@ type topKBound struct {
 
 func (q *splitQueue) setTopK(b *topKBound, find func(context.Context)) { q.topK, q.findTopK = b, find }
 
-// isBeyondTopK reports whether the top-k can skip a whole split. It checks only cached ranges and
-// position pseudo-columns, because readers apply the statistics of stored columns themselves. A
-// split is never skipped if other readers need its counts.
+// isBeyondTopK reports whether all rows of a split sort after the top-k's bound, so that the split
+// can be skipped. It checks only cached ranges and position pseudo-columns, because readers apply
+// the statistics of stored columns themselves. A split is never skipped if other readers need its
+// counts.
 func (q *splitQueue) isBeyondTopK(split int) bool {
 	if q.topK == nil || q.counter != nil {
 		return false
@@ -73,7 +74,7 @@ const (
 	minSplits               = 8       // with fewer splits, reading them all is just as fast
 	minSplitsWithStatistics = 2       // minimum number of splits if the source has split statistics
 	maxSplitsForBound       = 8       // maximum number of splits that are read twice
-	maxCountedAhead         = 1 << 30 // largest source worth counting just to find a bound
+	maxCountedAhead         = 1 << 30 // maximum size of a source whose splits are counted just to find a bound
 )
 
 // findTopKBound sets the bound of a top-k by reading the most promising splits.

@@ -98,8 +98,8 @@ func (*learningSource) KnownRange(connect.Split, int) (least, most int64, ok boo
 	return 0, 0, false
 }
 
-// A source learns the range of integer and time columns over all batches of a split, unless its
-// reader may skip rows.
+// A source learns the value range of an integer or time column from all batches of a split. It
+// learns nothing if its reader may skip rows.
 func TestLearnedRanges(t *testing.T) {
 	for name, tc := range map[string]struct {
 		key    connect.Column

@@ -46,7 +46,7 @@ type Pool struct {
 	long    turnClass
 	holders map[*Turn]struct{}
 	users   map[string]*user
-	oldest  time.Duration // CPU time of the least-served waiting user when the last slot was granted
+	oldest  time.Duration // CPU time of the least-served waiting user, as of the most recent slot grant
 }
 
 // A turnClass holds the slots for either short or long tasks.
@@ -106,7 +106,7 @@ func (s *Share) Close() {
 // *Turn means that the goroutine is not scheduled.
 type Turn struct {
 	share  *Share
-	worked time.Duration // run time before the current run, excluding waits
+	worked time.Duration // accumulated run time before the current run, excluding waits
 	from   time.Time     // start of the current run; zero while waiting
 	check  time.Time     // time of the next check with the pool
 	asked  bool          // the goroutine has requested a slot since the last Release
@@ -141,8 +141,8 @@ func Of(ctx context.Context) *Turn {
 	return t
 }
 
-// Yield lets other tasks run if they are due. It blocks until the goroutine may continue or ctx is
-// canceled.
+// Yield lets other tasks run if it is their turn. It blocks until the goroutine may continue or ctx
+// is canceled.
 func (t *Turn) Yield(ctx context.Context) {
 	if t == nil {
 		return
@@ -284,7 +284,8 @@ func (p *Pool) grantFree(now time.Time) {
 			t := slices.MinFunc(c.waiting, func(a, b *Turn) int {
 				order := cmp.Compare(a.share.user.worked, b.share.user.worked)
 				if order == 0 && c == &p.short {
-					// least run time first; older tasks may belong to a long query
+					// Prefer the task with the least run time, because older tasks may belong to a
+					// long query.
 					order = cmp.Compare(a.worked, b.worked)
 				}
 				return order

@@ -24,8 +24,8 @@ func work(ctx context.Context, s *Share, wg *sync.WaitGroup, worked *time.Durati
 
 func near(got, want time.Duration) bool { return got > want*8/10 && got < want*12/10 }
 
-// Users get equal shares of two CPUs regardless of their task counts. Low priority gets a tenth of
-// a normal share.
+// Users get equal shares of two CPUs regardless of their task counts. A low-priority query gets a
+// tenth of a normal share.
 func TestFairness(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPool(2)
@@ -125,7 +125,7 @@ func TestShortBesideLong(t *testing.T) {
 	})
 }
 
-// A task that becomes long immediately frees its slot for the next short task.
+// When a task becomes long-running, it immediately frees its slot for the next short task.
 func TestTurnOfShortTask(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPool(1)

@@ -30,7 +30,7 @@ type collector struct {
 	call   *Call
 	finish resultFunc
 	mem    memory.Allocator
-	result *vec.MeteredAllocator // allocator for results; its reservation lasts until Release
+	result *vec.MeteredAllocator // allocator for results; its memory stays reserved until Release
 	n      int
 	of     vec.ZeroedSlice[uint32] // group of each row
 	chunks [][]arrow.Array

@@ -21,13 +21,14 @@ type distinctAccumulator struct {
 	chunks [][]arrow.Array // all input columns of the distinct rows
 
 	// indexed reports whether the hash index is up to date. Rows from merged states are already
-	// distinct, so they are indexed only when many rows must be compared with them.
+	// distinct, so they are not indexed until many new rows need to be compared with them.
 	indexed bool
 	groups  uint32 // groups with this index or higher have no rows
 	scans   int    // number of full scans performed instead of index lookups
 }
 
-// mostScans is the number of full scans after which building the index is cheaper.
+// mostScans is the number of full scans after which it is cheaper to build the index than to scan
+// again.
 const mostScans = 4
 
 // A distinctRow locates a row that was passed to the inner accumulator. Its next field is the next
@@ -275,8 +276,8 @@ func (d *distinctAccumulator) Merge(groups []uint32, state []arrow.Array) error 
 	return d.addNewRows(of, cols, all)
 }
 
-// firstStates reports whether the group numbers are strictly increasing and none of those groups
-// has rows yet. Such states can be stored without checking for duplicates.
+// firstStates reports whether the states can be stored without checking for duplicates. That is the
+// case if their group numbers are strictly increasing and none of those groups has rows yet.
 func (d *distinctAccumulator) firstStates(groups []uint32) bool {
 	next := d.groups
 	for _, g := range groups {

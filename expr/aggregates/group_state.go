@@ -22,7 +22,7 @@ type stateAccumulator[S any] struct {
 	merge  func(s []S, groups []uint32, state []arrow.Array) error
 	state  func(mem memory.Allocator, s []S) ([]arrow.Array, error)
 	result func(mem memory.Allocator, s []S) (arrow.Array, error)
-	size   func(s S) int // heap memory referenced by an S; nil if S has no pointers
+	size   func(s S) int // returns the heap memory that an S references; nil if S has no pointers
 }
 
 func (f *stateAccumulator[S]) Resize(n int) {

@@ -2,7 +2,7 @@ package aggregates
 
 import "github.com/apache/arrow-go/v18/arrow"
 
-// Rows is a run of input rows in the form that Accumulator.Update takes.
+// Rows is a sequence of input rows in the form that Accumulator.Update accepts.
 type Rows struct {
 	Groups []uint32
 	Args   []arrow.Array

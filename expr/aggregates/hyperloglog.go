@@ -13,9 +13,9 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// A hyperLogLog estimates the number of distinct hashes. For a small number it stores the hashes
-// themselves and is exact. Beyond that it stores the longest run of zeros seen in each of 4,096
-// registers, which has a standard error of 1.6%.
+// A hyperLogLog estimates the number of distinct hashes. While there are few hashes, it stores them
+// all and is exact. Beyond that, it switches to 4,096 registers, each holding the longest run of
+// zeros seen. The estimate then has a standard error of 1.6%.
 const (
 	hllBits  = 12
 	hllRegs  = 1 << hllBits

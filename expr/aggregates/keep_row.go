@@ -39,8 +39,8 @@ type rowKeeper struct {
 	call   *Call
 	rule   keepRule
 	mem    memory.Allocator
-	ref    []int64 // per group, chunk<<32 | row, or -1
-	slot   []int32 // scratch: per group, the best row in the batch, or -1
+	ref    []int64 // location of each group's row, as chunk<<32 | row, or -1
+	slot   []int32 // scratch space: each group's best row in the batch, or -1
 	chunks [][]arrow.Array
 	rows   int
 }
@@ -97,7 +97,7 @@ func (k *rowKeeper) Update(groups []uint32, args []arrow.Array) error {
 		k.ref[g] = int64(len(k.chunks))<<32 | int64(i)
 	}
 	k.chunks, k.rows = append(k.chunks, chunk), k.rows+len(rows)
-	replaced := k.rows - 2*len(k.ref) // the number of replaced rows beyond one per group
+	replaced := k.rows - 2*len(k.ref) // replaced rows, minus an allowance of one per group
 	if len(k.chunks) > maxChunks || replaced > 1024 || replaced > 0 && k.Bytes() > maxBytesBeforeRewrite {
 		return k.rewrite()
 	}

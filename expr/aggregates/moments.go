@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// moments holds the count, mean and sum of squared deviations for Welford's algorithm. Two values
-// are merged with Chan's formula.
+// moments holds the count, mean and sum of squared deviations for Welford's algorithm. Two sets of
+// moments are merged with Chan's formula.
 type moments struct {
 	n        int64
 	mean, m2 float64
@@ -163,7 +163,7 @@ func correlation(m pairMoments) (float64, bool) {
 		return 0, false
 	}
 	both := math.Sqrt(m.xx * m.yy)
-	// the product overflowed or underflowed, but the product of the square roots may not
+	// The product overflowed or underflowed. Multiplying the square roots instead may avoid that.
 	if both == 0 || math.IsInf(both, 0) {
 		both = math.Sqrt(m.xx) * math.Sqrt(m.yy)
 	}

@@ -45,7 +45,7 @@ func interpolateFloats(lo, hi, part float64) float64 {
 		return lo
 	}
 	if math.IsInf(lo, 0) || math.IsInf(hi, 0) {
-		return float64(lo*(1-part)) + float64(hi*part) // subtracting infinities would yield NaN
+		return float64(lo*(1-part)) + float64(hi*part) // avoid hi-lo, because subtracting infinities yields NaN
 	}
 	return lo + float64((hi-lo)*part)
 }

@@ -12,7 +12,7 @@ func selectNth[T cmp.Ordered](vals []T, k int) T {
 	lo, hi := 0, len(vals)-1
 	for rounds := 0; hi-lo > 32; rounds++ {
 		if rounds > 60 {
-			break // bad pivots: sorting has a better worst case
+			break // the pivots are bad, so fall back to sorting, which has a better worst case
 		}
 		pivot := median(vals[lo], vals[lo+(hi-lo)/2], vals[hi])
 		i, j := lo, hi

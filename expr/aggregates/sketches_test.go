@@ -35,8 +35,8 @@ func TestDistinctHashes(t *testing.T) {
 	}
 }
 
-// TestSeries compares the series in Ertl's estimator with their definitions in "New cardinality
-// estimation algorithms for HyperLogLog sketches".
+// TestSeries compares the series used by Ertl's estimator with their definitions in the paper "New
+// cardinality estimation algorithms for HyperLogLog sketches".
 func TestSeries(t *testing.T) {
 	for _, x := range []float64{0, 0.001, 0.25, 0.5, 0.9, 0.999} {
 		sigma, tau := x, 1-x

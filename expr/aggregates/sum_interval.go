@@ -17,7 +17,7 @@ const microsPerDay = 24 * 3600 * 1_000_000
 
 func (s *intervalSum) add(o intervalSum) {
 	s.months, s.days, s.micros, s.count = s.months+o.months, s.days+o.days, s.micros+o.micros, s.count+o.count
-	// about 73,000 years; carry into days to avoid overflow
+	// Beyond about 73,000 years, carry the microseconds into days to avoid overflow.
 	if most := int64(1) << 61; s.micros > most || s.micros < -most {
 		s.days, s.micros = s.days+s.micros/microsPerDay, s.micros%microsPerDay
 	}
@@ -68,8 +68,8 @@ func newIntervalSums(c *Call, mem memory.Allocator, mean bool) Accumulator {
 			if mean {
 				n = g.count
 			}
-			// Only the remainder of the microseconds is divided as a float, because a large sum
-			// would lose precision.
+			// Only the remainder of the microseconds is divided in floating point, because
+			// converting a large sum to a float would lose precision.
 			v, fits := vec.IntervalOf(float64(g.months)/float64(n), float64(g.days)/float64(n),
 				float64(g.micros%n)/float64(n))
 			if !fits {
@@ -77,7 +77,8 @@ func newIntervalSums(c *Call, mem memory.Allocator, mean bool) Accumulator {
 				return v, false
 			}
 			whole := g.micros / n
-			// about 142 years, roughly half the range of the nanoseconds field
+			// The limit is about 142 years, which is roughly half the range of the nanoseconds
+			// field.
 			if most := int64(1) << 52; whole > most || whole < -most {
 				days := int64(v.Days) + whole/microsPerDay
 				whole, v.Days = whole%microsPerDay, int32(days)

@@ -14,10 +14,10 @@ import (
 type valueTally struct {
 	mem     memory.Allocator
 	counted bool
-	counts  vec.ZeroedSlice[int64]  // used if counted is set
-	had     vec.ZeroedSlice[uint64] // one bit per group; used if counted is not set
+	counts  vec.ZeroedSlice[int64]  // used if the counted field is true
+	had     vec.ZeroedSlice[uint64] // one bit per group; used if the counted field is false
 	groups  int
-	empty   int // number of groups without a value; used if counted is not set
+	empty   int // number of groups without a value; used if the counted field is false
 }
 
 func (t *valueTally) resize(n int) {

@@ -57,7 +57,7 @@ func intKernel(
 }
 
 // The loops below have one version for two columns (or two constants) and another for a column and
-// a constant. This avoids masking the index, so they run at memory speed.
+// a constant. Separate versions avoid masking the index, so the loops run at memory speed.
 
 func addFast(z []int64, x, y *column[int64]) bool {
 	var over int64

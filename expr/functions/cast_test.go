@@ -72,7 +72,8 @@ func TestCastCanFail(t *testing.T) {
 			case !can:
 				safe++
 			case from.t.Kind != types.Decimal || to.t.Kind == types.Decimal:
-				// CastCanFail is conservative for DECIMAL to INT or FLOAT32
+				// CastCanFail is deliberately conservative for casts from DECIMAL to INT or
+				// FLOAT32.
 				t.Errorf("%s to %s never fails", from.t, to.t)
 			}
 		}

@@ -40,8 +40,8 @@ func timestampToDate(t arrow.Timestamp) arrow.Date32 {
 	return arrow.Date32(floorDiv(int64(t), usDay))
 }
 
-// isInfinite reports whether t is one of the values that DuckDB stores in files for infinity and
-// -infinity. The extreme DATE values have the same meaning.
+// isInfinite reports whether t is one of the sentinel values that DuckDB writes to files to
+// represent infinity and -infinity. The minimum and maximum DATE values have the same meaning.
 func isInfinite(t arrow.Timestamp) bool { return t == math.MaxInt64 || t == -math.MaxInt64 }
 
 // nullIfInfinite wraps f so that it returns NULL for an infinite timestamp.

@@ -134,7 +134,7 @@ func (c *kernelCall) format(text string) (*timeFormat, error) {
 	if err := c.requestMemory(partBytes * len(text)); err != nil {
 		return nil, err
 	}
-	text = strings.Clone(text) // the cached format outlives the batch that the string points into
+	text = strings.Clone(text) // copy, because the cached format outlives the batch that owns the string
 	f, err := parseFormat(text)
 	if err != nil {
 		return nil, err

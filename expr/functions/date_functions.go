@@ -293,7 +293,7 @@ func (p datePart) ofInterval(v arrow.MonthDayNanoInterval) int64 {
 // wholeUnits counts the complete units from a to b. For example, January 31 to February 1 is 0
 // months.
 func wholeUnits(p datePart, a, b arrow.Timestamp) (int64, error) {
-	if a > b { // the result is antisymmetric
+	if a > b { // swapping the arguments negates the result
 		n, err := wholeUnits(p, b, a)
 		return -n, err
 	}

@@ -99,9 +99,9 @@ func checkReading(args []Arg) (int, error) {
 	return 0, nil
 }
 
-// checkReadableFormat returns an error if a format specifies the day ambiguously. If the format has
-// a month and a day of the month, they take precedence. Otherwise it may specify the day in only
-// one way.
+// checkReadableFormat returns an error if a format specifies the day ambiguously. A month together
+// with a day of the month always takes precedence. A format without them may specify the day in
+// only one way.
 func checkReadableFormat(parts []formatPart) error {
 	has := func(specs string) bool {
 		return slices.ContainsFunc(parts, func(p formatPart) bool {

@@ -76,7 +76,7 @@ func Rescale(x decimal128.Num, from, to, precision int) (decimal128.Num, bool) {
 }
 
 // decimalKernel builds a kernel for an exact DECIMAL operation. If the fast function is not nil, it
-// is tried first on the whole batch. Otherwise f computes each row.
+// is tried first on the whole batch. If it is nil or fails, f computes each row.
 //
 // If the wide function is not nil, the operands are converted to the result's scale before f is
 // called. When a rescaled operand exceeds 38 digits, the wide function computes the row instead,
@@ -143,7 +143,7 @@ func modBig(x, y *big.Int) (*big.Int, error) {
 // ScaleOf returns the scale of a DECIMAL column.
 func ScaleOf(a arrow.Array) int { return int(a.DataType().(*arrow.Decimal128Type).Scale) }
 
-// noDecimal marks an overflowed result. It does not fit in any precision.
+// noDecimal is a sentinel for a result that overflowed. It is too large for any DECIMAL precision.
 var noDecimal = decimal128.New(math.MaxInt64, math.MaxUint64)
 
 func addDecimal(x, y decimal128.Num) (decimal128.Num, error) {

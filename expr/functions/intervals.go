@@ -110,7 +110,7 @@ func mapInterval(v arrow.MonthDayNanoInterval, f func(float64) float64) (arrow.M
 	months, fraction := math.Modf(f(float64(v.Months)))
 	days := f(float64(v.Days)) + math.Round(fraction*30*1e6)/1e6
 	micros := f(float64(v.Nanoseconds / 1000))
-	if days == math.Trunc(days) { // otherwise IntervalOf rounds after adding the fractional day
+	if days == math.Trunc(days) { // a fractional day is left for IntervalOf, which adds it before rounding
 		micros = math.RoundToEven(micros)
 	}
 	out, ok := vec.IntervalOf(months, days, micros)

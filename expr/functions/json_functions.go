@@ -138,8 +138,8 @@ func checkOnePath(args []Arg) (int, error) {
 var errWildcard = errors.New("a wildcard is only supported in a constant path passed to json_extract or " +
 	"json_extract_string")
 
-// path returns a function that parses the path argument of a row and caches the most recent one.
-// Without a path argument, the path refers to the whole document.
+// path returns a function that parses the path argument of a row. The function caches the most
+// recent path. If the call has no path argument, the path refers to the whole document.
 func (c *kernelCall) path() func(i int) (*jsonPath, error) {
 	switch {
 	case len(c.args) < 2:
@@ -156,7 +156,7 @@ func (c *kernelCall) path() func(i int) (*jsonPath, error) {
 	return func(i int) (*jsonPath, error) {
 		s := texts(i)
 		if c.memo.path == nil || c.memo.pattern != s {
-			s = strings.Clone(s) // the cached path outlives the batch that s points into
+			s = strings.Clone(s) // copy, because the cached path outlives the batch that owns s
 			p, err := parseJSONPath(s)
 			if err != nil {
 				return nil, err

@@ -213,7 +213,8 @@ func (j *jsonSearch) within(big, small []byte) bool {
 	return big[0] == small[0] && (big[0] == '{' || big[0] == '[') && j.covers(big, small, j.within)
 }
 
-// contains reports whether the within method holds for the big value or for any value nested in it.
+// contains reports whether the small value matches the big value, or any value nested in it, as
+// defined by the within method.
 func (j *jsonSearch) contains(big, small []byte) bool {
 	if j.within(big, small) {
 		return true
@@ -243,7 +244,7 @@ type jsonStepKind uint8
 const (
 	stepKey      jsonStepKind = iota
 	stepIndex                 // [n]
-	stepEither                // JSON Pointer token that is a key or an index
+	stepEither                // a JSON Pointer token, which can be either a key or an index
 	stepAllKeys               // .*
 	stepAllItems              // [*]
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// Env holds the inputs of an expression other than its columns.
+// Env holds everything that an expression needs besides its input columns.
 type Env struct {
 	Now  time.Time       // value of now() and current_date
 	Stop <-chan struct{} // closed when the query is canceled; may be nil
@@ -40,7 +40,7 @@ func (e *RowError) Unwrap() error { return e.Err }
 type Vector struct {
 	Arr        arrow.Array
 	IsConstant bool
-	Rows       []int32 // index into Arr for each row if rows share values; otherwise nil
+	Rows       []int32 // each row's index into Arr, if rows share values; otherwise nil
 	zone       string  // time zone for casts to and from TIMESTAMP; "" means UTC
 }
 
@@ -135,8 +135,8 @@ func (v Vector) Mask() int {
 	return -1
 }
 
-// position returns the index in v.Arr of row i's value. Rows share values only in the kernels of
-// overloads that set SharesList.
+// position returns the index in v.Arr of row i's value. Several rows can share a value only if the
+// overload sets SharesList.
 func (v Vector) position(i int) int {
 	if v.Rows != nil {
 		return int(v.Rows[i])
@@ -282,8 +282,9 @@ func mapRows[R any](c *kernelCall, s rowSink[R], f func(i int) (R, error)) (arro
 	return mapRowsExceptNull(c, c.anyNull(), s, f)
 }
 
-// rowsPerStopCheck is the number of rows between cancellation checks. A check costs as much as a
-// cheap function call. Functions that can be slow on a single row do their own checks.
+// rowsPerStopCheck is the number of rows between cancellation checks. Checking every row would be
+// too slow, because a check costs as much as a cheap function. Functions that can be slow on a
+// single row do their own checks.
 const rowsPerStopCheck = 16
 
 // mapRowsExceptNull is like mapRows, but takes a function that reports which rows are NULL. If that

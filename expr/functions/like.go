@@ -17,7 +17,7 @@ import (
 // string times the length of the pattern.
 type likeMatcher struct {
 	kind  likeKind
-	lit   []byte   // the literal, for kinds that have only one
+	lit   []byte   // the literal, if the pattern has only one
 	parts [][]byte // the literals, for likeParts
 	items []likeItem
 	fold  bool
@@ -30,11 +30,12 @@ const (
 	likePrefix                   // abc%
 	likeSuffix                   // %abc
 	likeContains                 // %abc%
-	likeParts                    // abc%def%ghi: literals between %
+	likeParts                    // abc%def%ghi: several literals separated by %
 	likeGeneral
 )
 
-// A likeItem is one element of a general pattern: % (any), _ (one), or the literal character r.
+// A likeItem is one element of a general pattern: the % wildcard, the _ wildcard, or the literal
+// character r.
 type likeItem struct {
 	any, one bool
 	r        rune

@@ -81,7 +81,7 @@ func (m *listMaker) row() []int32 { return m.idx[m.offs[len(m.offs)-1]:] }
 func makeLists(c *kernelCall, all arrow.Array, f func(m *listMaker, i int) error) (arrow.Array, error) {
 	m := &listMaker{offs: make([]int32, 1, c.n+1), nulls: vec.NewNulls(c.mem, c.n)}
 	defer m.nulls.Release()
-	each, asked := 4+vec.ElementBytes(all.DataType()), 0 // the each variable is the size of an element plus its index
+	each, asked := 4+vec.ElementBytes(all.DataType()), 0 // each element costs its own size plus 4 bytes for its index
 	for i := range c.n {
 		if c.env.IsStopped() {
 			return nil, ErrStopped

@@ -32,8 +32,8 @@ func HasTimestamps(t types.Type) bool {
 	return false
 }
 
-// calendarFunctions lists the functions, other than date part extractors such as year, that depend
-// on the time zone because they use the calendar or convert timestamps to or from strings.
+// calendarFunctions lists the functions that depend on the time zone because they use the calendar
+// or convert timestamps to or from strings. Date part extractors such as year are not listed.
 var calendarFunctions = map[string]bool{
 	"date_part": true, "date_trunc": true, "date_diff": true, "date_sub": true, "date_add": true, "time_bucket": true,
 	"age": true, "date": true, "last_day": true,
@@ -179,8 +179,8 @@ func bucketIn(
 	return inRange(z.FirstMoment(s))
 }
 
-// toTimestamps builds a kernel that casts to TIMESTAMP or DATETIME. The shown function converts
-// each value to a local time.
+// toTimestamps builds a kernel that casts to TIMESTAMP or DATETIME. The function argument named
+// shown converts each value to a local time.
 func toTimestamps[T any](read argumentReader[T], shown func(T) arrow.Timestamp) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		x, zone := read(c.args[0]), c.args[0].zone

@@ -22,7 +22,7 @@ func messageKind(dst, s []byte) []byte {
 			s = s[:n-1]
 		}
 	}
-	done, afterValue := 0, false // s[:done] has been processed; afterValue is set if it ends with a value
+	done, afterValue := 0, false // s[:done] has been processed; afterValue is set if that prefix ends with a value
 	for i := 0; i < len(s); {
 		c := s[i]
 		if !inWord(c) {

@@ -21,14 +21,14 @@ type pattern struct {
 	re     *regexp.Regexp
 	size   int // approximate number of instructions
 	needle match.Needle
-	sought []byte         // needle.Text, used as a prefilter
+	sought []byte         // needle.Text as bytes, used as a prefilter
 	lines  lineMatcher    // fast matcher for strings without newlines
-	later  *regexp.Regexp // finds the first match after the first character; compiled lazily
+	later  *regexp.Regexp // finds the first match that starts after the first character; compiled lazily
 }
 
 const (
-	// quickWork is the maximum number of steps in an uninterruptible search, which takes tens of
-	// milliseconds.
+	// quickWork is the maximum number of steps in a search that cannot be interrupted. That many
+	// steps take tens of milliseconds.
 	quickWork = 1 << 21
 	// stepBytes is the approximate memory per instruction for compilation and search.
 	stepBytes = 200
@@ -126,9 +126,10 @@ func (p *pattern) match(env *Env, s []byte) (bool, error) {
 	return found, r.err()
 }
 
-// earliest returns the offset at which to start searching, given a lower bound (from) and the first
-// occurrence of the needle (at). The result is either the lower bound or an offset strictly before
-// any possible match, so the search can safely treat it as the start of the input.
+// earliest returns the offset at which to start searching. The from argument is a lower bound, and
+// the at argument is the first occurrence of the needle. The result is either the lower bound or an
+// offset strictly before any possible match, so the search can safely treat it as the start of the
+// input.
 func (p *pattern) earliest(from, at int) int {
 	if p.needle.Before < 0 {
 		return from
@@ -259,8 +260,8 @@ func (r *stoppableReader) ReadRune() (rune, int, error) {
 	return c, size, nil
 }
 
-// A lineMatcher holds the DFA for a pattern, which is ten times faster than package regexp but uses
-// more memory. The DFA is built after the pattern has been used for many rows, and is discarded if
+// A lineMatcher holds the DFA for a pattern. The DFA is ten times faster than package regexp but
+// uses more memory. It is built after the pattern has been used for many rows, and is discarded if
 // its state cache overflows too often.
 type lineMatcher struct {
 	*match.Automaton
@@ -276,7 +277,7 @@ const (
 	maxRebuilds     = 8
 )
 
-// ready counts a use of the pattern and reports whether the DFA is available.
+// ready records one use of the pattern and reports whether the DFA is available.
 func (l *lineMatcher) ready(p *pattern) bool {
 	l.asked++
 	switch {

@@ -31,7 +31,7 @@ func TestPatternShortcuts(t *testing.T) {
 			t.Fatal(err)
 		}
 		long := *p
-		long.size = 1 << 28 // force the match-by-match path for long inputs
+		long.size = 1 << 28 // force the code path for long inputs, which finds one match at a time
 		for range 3000 {
 			var text []byte
 			for range rnd.IntN(9) {
@@ -112,7 +112,7 @@ func TestStoppablePattern(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := fmt.Sprint(p.re.FindAllStringSubmatchIndex(s, -1))
-		for _, size := range []int{1 << 40, quickWork / 20} { // cover the reader path and the match-by-match path
+		for _, size := range []int{1 << 40, quickWork / 20} { // cover both the io.RuneReader path and the path that finds one match at a time
 			p.size = size
 			var got [][]int
 			if err := p.each(nil, []byte(s), func(at []int) error {

@@ -93,8 +93,8 @@ func (o *Overload) match(args []Arg) (want []types.Type, cost int, ok bool) {
 	return want, cost, true
 }
 
-// listAsText is the cost of passing a list as "any". It makes a list signature win over a generic
-// one that would convert the list to a string.
+// listAsText is the cost of passing a list to a parameter of type "any". This cost makes a list
+// signature win over a generic one that would convert the list to a string.
 const listAsText = 100
 
 func (o *Overload) param(i int) param { return o.params[min(i, len(o.params)-1)] }
@@ -194,7 +194,7 @@ func implicitCost(from, to types.Type) (int, bool) {
 		return 2, true
 	case from.Kind == types.Date && to.Kind == types.Datetime:
 		return 3, true
-	case from.Kind == types.Datetime && to.Kind == types.Timestamp: // costs more than DATE to DATETIME
+	case from.Kind == types.Datetime && to.Kind == types.Timestamp: // this cast costs more than DATE to DATETIME
 		return 4, true
 	case from.Kind == types.Json:
 		cost, ok := fromJSON[to.Kind]

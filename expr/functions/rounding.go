@@ -27,7 +27,7 @@ var (
 )
 
 // roundingEntry defines a function that rounds to an integer or to a number of decimal places. The
-// result has the same kind of type as the argument.
+// result type is of the same kind as the argument type.
 func roundingEntry(name, description, example, result string, r roundingMode) *Entry {
 	return newEntry(name, description, example, result).
 		addOverload("INT -> INT", unaryKernel(intIn, intOut, func(x int64) int64 { return x })).
@@ -39,7 +39,7 @@ func roundingEntry(name, description, example, result string, r roundingMode) *E
 }
 
 // scaled returns y = x * 10^digits. The ok result reports whether the floating-point error in y is
-// too small to affect rounding to the nearest integer. The inner result reports the same for
+// too small to affect rounding to the nearest integer. The result named inner reports the same for
 // truncation.
 func scaled(x float64, digits int) (y float64, inner, ok bool) {
 	if digits < 0 || digits >= len(exactPowers) {
@@ -145,7 +145,7 @@ func (r roundingMode) int(x, digits int64) (int64, error) {
 	return sum, nil
 }
 
-// drop divides x by 10^digits and rounds the result. The number of digits must be at most 38.
+// drop divides x by 10^digits and rounds the result. The digits argument must be at most 38.
 func (r roundingMode) drop(x decimal128.Num, digits int) decimal128.Num {
 	if digits == 0 {
 		return x

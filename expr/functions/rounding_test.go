@@ -15,7 +15,7 @@ func TestRoundedFloats(t *testing.T) {
 	for range 30_000 {
 		digits := r.IntN(9) - 2
 		x := float64(r.IntN(2_000_001)-1_000_000) / math.Pow10(r.IntN(8))
-		for range r.IntN(3) { // a float adjacent to a short decimal
+		for range r.IntN(3) { // move to a float that is very close to a short decimal
 			x = math.Nextafter(x, math.Inf(1-2*r.IntN(2)))
 		}
 		exact, _ := new(big.Rat).SetString(strconv.FormatFloat(x, 'g', -1, 64))

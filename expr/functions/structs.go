@@ -119,7 +119,7 @@ func structField(c *kernelCall) (arrow.Array, error) {
 		return vec.FromLiteral(c.mem, nil, c.t, c.n)
 	}
 	null := c.anyNull()
-	if null == nil && !c.args[0].IsConstant { // the field can be used as it is
+	if null == nil && !c.args[0].IsConstant { // the field's column can be returned unchanged
 		f := s.Field(k)
 		f.Retain()
 		return f, nil

@@ -38,7 +38,8 @@ type Entry struct {
 	Overloads   []Overload
 	Impl        *aggregates.Function // set for an aggregate, whose overloads have no kernels
 	TakesLambda bool                 // the second argument is a lambda; implemented by the evaluator
-	// evaluates arguments only for the rows that need them; implemented by the evaluator
+	// The function evaluates its arguments only for the rows that need them. It is implemented by
+	// the evaluator.
 	Lazy         bool
 	Stable       bool // constant within a query, but not known before it starts
 	UsesTimeZone bool // depends on the session's time zone
@@ -51,7 +52,8 @@ type Overload struct {
 	params    []param
 	variadic  bool // the last parameter may be repeated
 	result    param
-	// computes the result type from the argument types; overrides the result field
+	// typeOf computes the result type from the argument types. If set, it overrides the result
+	// field.
 	typeOf    func(args []types.Type) (types.Type, error)
 	typeWith  func(args []Arg) (types.Type, error) // like typeOf, but can also inspect constant arguments
 	check     func(args []Arg) (at int, err error) // validates constant arguments at planning time

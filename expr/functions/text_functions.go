@@ -344,8 +344,8 @@ func replaceText(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// translate implements translate. It reuses the character table while the second and third
-// arguments do not change.
+// translate implements the SQL function of the same name. It reuses the character table while the
+// second and third arguments do not change.
 func translate(c *kernelCall) (arrow.Array, error) {
 	text, olds, withs := textIn(c.args[0]), textIn(c.args[1]), textIn(c.args[2])
 	var t runeTable

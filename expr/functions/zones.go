@@ -45,8 +45,8 @@ func localToUTC(c *kernelCall) (arrow.Array, error) {
 	return mapRows(c, stampOut(c), func(i int) (arrow.Timestamp, error) { return c.memo.zone.utc(z(i), t(i)) })
 }
 
-// zones marks e as converting between timestamps and local times, and replaces its documented
-// signatures.
+// zones marks e as a function that converts between timestamps and local times. It also replaces
+// the documented signatures of e.
 func (e *Entry) zones(signatures ...string) *Entry {
 	e.zoned, e.Signatures = true, signatures
 	return e
@@ -100,7 +100,8 @@ func findZone(name string) (*time.Location, error) {
 	return loc, nil
 }
 
-// cityOf maps common abbreviations that are not IANA names to the zone that is suggested instead.
+// cityOf maps common time zone abbreviations that are not IANA names to the IANA zone to suggest
+// instead.
 var cityOf = map[string]string{
 	"PST": "America/Los_Angeles", "PDT": "America/Los_Angeles", "MDT": "America/Denver", "CST": "America/Chicago",
 	"CDT": "America/Chicago",

@@ -101,7 +101,7 @@ func TestFewStates(t *testing.T) {
 	}
 }
 
-// TestRun checks that Run stops at the byte that establishes a match and returns the start state.
+// TestRun checks that Run stops at the byte that completes a match and returns the start state.
 func TestRun(t *testing.T) {
 	for _, tt := range []struct {
 		expr, text string

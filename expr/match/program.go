@@ -13,7 +13,8 @@ type program struct {
 	start int32
 }
 
-// A node is an NFA state with epsilon transitions (free) and byte transitions (edges).
+// A node is an NFA state. Its free field holds the epsilon transitions, and its edges field holds
+// the byte transitions.
 type node struct {
 	edges   []edge
 	free    []int32
@@ -92,7 +93,7 @@ func encodings(paths [][]edge, low, high rune) [][]edge {
 		return encodings(paths, 0xE000, high)
 	}
 	size := utf8.RuneLen(low)
-	for i := 1; i < size; i++ { // split until all bytes after the first differing one span their full range
+	for i := 1; i < size; i++ { // split the range until every byte after the first differing byte can take any value
 		rest := rune(1)<<(6*i) - 1
 		if low&^rest == high&^rest {
 			continue

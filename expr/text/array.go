@@ -36,7 +36,7 @@ func ParseArray(s string) (list []*string, ok bool) {
 func cutElement(s string) (item string, quoted bool, rest string, ok bool) {
 	s = strings.TrimLeft(s, " \t\r\n")
 	var b strings.Builder
-	inQuotes, literal := false, 0 // literal is the length of b up to its last quoted or escaped byte
+	inQuotes, literal := false, 0 // the literal variable is the length of b up to its last quoted or escaped byte
 	for i := 0; i < len(s); i++ {
 		switch c := s[i]; {
 		case c == '\\':
@@ -63,8 +63,8 @@ func cutElement(s string) (item string, quoted bool, rest string, ok bool) {
 	return finishElement(b.String(), literal, quoted, "")
 }
 
-// finishElement trims trailing whitespace from an element, but never from its quoted or escaped
-// prefix, whose length is given.
+// finishElement trims trailing whitespace from an element. It never trims the quoted or escaped
+// prefix, whose length is passed as an argument.
 func finishElement(item string, literal int, quoted bool, rest string) (string, bool, string, bool) {
 	item = item[:max(literal, len(strings.TrimRight(item, " \t\r\n")))]
 	return item, quoted, rest, item != "" || quoted

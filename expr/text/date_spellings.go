@@ -13,7 +13,7 @@ import (
 // three letters. A date in any of these formats may be followed by a time of day.
 type DateSpelling uint16
 
-// spellings holds the name of each format, indexed by bit.
+// spellings holds the name of each format, indexed by its bit position in a DateSpelling.
 var spellings = [...]string{
 	"d/m/y", "m/d/y", "y/m/d", "d.m.y", "m.d.y", "y.m.d", "d-m-y", "m-d-y", "y-m-d", "d b y", "d-b-y",
 }
@@ -25,7 +25,7 @@ const (
 	monthFirst
 	yearFirst
 
-	named DateSpelling = 1 << 9 // d b y; the next bit is d-b-y
+	named DateSpelling = 1 << 9 // the format "d b y"; the next bit is "d-b-y"
 )
 
 // AllSpellings is the set of all formats.

@@ -262,7 +262,7 @@ func AppendInterval(dst []byte, v arrow.MonthDayNanoInterval) []byte {
 	ns := v.Nanoseconds
 	if ns < 0 {
 		dst = append(dst, '-')
-		if ns == math.MinInt64 { // cannot be negated, so accept an error of 1 ns in 292 years
+		if ns == math.MinInt64 { // MinInt64 cannot be negated, so accept an error of 1 ns in 292 years
 			ns++
 		}
 		ns = -ns

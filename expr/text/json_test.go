@@ -79,7 +79,7 @@ func TestJSONLikeThePackage(t *testing.T) {
 		}
 		var want, held any
 		if err := json.Unmarshal(s, &want); err != nil {
-			continue // a number overflows float64
+			continue // skip input that contains a number too large for float64
 		}
 		kept := AppendHeldJSON(nil, v)
 		if err := json.Unmarshal(kept, &held); err != nil || !reflect.DeepEqual(held, want) ||

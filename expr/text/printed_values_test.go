@@ -40,7 +40,7 @@ func TestPrintedLayouts(t *testing.T) {
 			"2026-01-31T11:00:00+01:00", `"2026-01-31T11:00:00+01:00"`},
 		{&arrow.TimestampType{Unit: arrow.Microsecond, TimeZone: "America/St_Johns"}, "2026-07-31 10:00:00Z",
 			"2026-07-31T07:30:00-02:30", `"2026-07-31T07:30:00-02:30"`},
-		// the offset was +00:53:28
+		// At that time, the zone's UTC offset was +00:53:28.
 		{&arrow.TimestampType{Unit: arrow.Microsecond, TimeZone: "Europe/Berlin"}, "1890-01-01 00:00:00Z",
 			"1890-01-01T00:00:00Z", `"1890-01-01T00:00:00Z"`},
 		{&arrow.TimestampType{Unit: arrow.Nanosecond}, "1969-12-31 23:59:59.999999999", "1969-12-31T23:59:59.999999",

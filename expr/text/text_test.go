@@ -132,7 +132,7 @@ func TestLongDates(t *testing.T) {
 		}
 	}
 	for s, want := range map[string]string{
-		// DuckDB agrees, except that it treats the last date as infinity
+		// These results match DuckDB, except that DuckDB treats the last date as infinity.
 		"-0043-03-15": "0044-03-15 (BC)", "0000-12-31": "0001-12-31 (BC)", "12345-06-07": "12345-06-07",
 		"5881580-07-11": "5881580-07-11",
 		"5881580-07-12": "", "0000-01-01 (BC)": "", "-0043-03-15 (BC)": "", "123-01-01": "", "0044-03-15 (AD)": "",
@@ -154,8 +154,8 @@ func TestLongDates(t *testing.T) {
 	}
 }
 
-// TestEpochs checks that a number is parsed as a Unix time only if its length is unambiguous. Dates
-// written without separators are rejected.
+// TestEpochs checks that a number is parsed as a Unix time only if its digit count identifies the
+// unit. Dates written without separators are rejected.
 func TestEpochs(t *testing.T) {
 	for s, want := range map[string]string{
 		"1767261603": "2026-01-01T10:00:03Z", "1767261603000": "2026-01-01T10:00:03Z",

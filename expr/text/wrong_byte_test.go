@@ -110,7 +110,7 @@ func TestOneWrongByte(t *testing.T) {
 	for _, k := range kinds {
 		check := func(s string) {
 			if zoneName.MatchString(s) && !strings.HasSuffix(s, "Z") {
-				return // might be a zone abbreviation
+				return // the input might end in a zone abbreviation
 			}
 			got, ok := k.parse([]byte(s))
 			if want, fits := k.reference(s); ok != fits || ok && got != want {
@@ -161,7 +161,7 @@ func TestIntervalUnits(t *testing.T) {
 	held := 0
 	for range 20_000 {
 		var sum [3]big.Int
-		text, between := "", false // the between flag records an intermediate overflow, which is also rejected
+		text, between := "", false // the variable named between records an intermediate overflow, which is also rejected
 		for range 1 + r.IntN(3) {
 			u := units[r.IntN(len(units))]
 			names := strings.Fields(u.names)

@@ -26,7 +26,7 @@ func TestMomentsOfClocks(t *testing.T) {
 		} {
 			for wall := day; wall.Before(day.Add(4 * time.Hour)); wall = wall.Add(step) {
 				var fit []time.Time
-				var leap time.Time // first instant whose local time is after the tested one
+				var leap time.Time // the first instant whose local time is later than the local time being tested
 				_, before := wall.Add(-24 * time.Hour).In(loc).Zone()
 				for at := wall.Add(-24 * time.Hour); at.Before(wall.Add(24 * time.Hour)); at = at.Add(step) {
 					_, ahead := at.In(loc).Zone()

@@ -1,7 +1,7 @@
 package text
 
 // abbreviations maps unambiguous time zone abbreviations to their UTC offsets in units of 15
-// minutes. Ambiguous ones such as CST, IST and BST are not accepted. See AmbiguousZone.
+// minutes. Ambiguous abbreviations such as CST, IST and BST are not accepted. See AmbiguousZone.
 var abbreviations = map[string]int{
 	"UTC": 0, "GMT": 0, "UT": 0, "UCT": 0, "Z": 0, "z": 0,
 	"WET": 0, "WEST": 4, "CET": 4, "CEST": 8, "MEZ": 4, "MESZ": 8, "EET": 8, "EEST": 12,

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestFromArrow checks the logical type of each Arrow layout. An empty want means that the layout
-// is not supported.
+// TestFromArrow checks the logical type of each Arrow layout. An empty want field means that the
+// layout is not supported.
 func TestFromArrow(t *testing.T) {
 	p := arrow.PrimitiveTypes
 	field := func(name string, dt arrow.DataType) arrow.Field {

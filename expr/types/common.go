@@ -18,7 +18,7 @@ func CommonType(a, b Type) (t Type, ok bool) {
 	switch {
 	case a.Equal(b) && !b.ContainsJSONText():
 		return a, true
-	case a.Kind == String && b.Kind == String: // Equal ignores HoldsJSON, which either side may set
+	case a.Kind == String && b.Kind == String: // Equal ignores HoldsJSON, which may be set on either type
 		return b, true
 	case a.Kind == Null:
 		return b, true

@@ -68,7 +68,7 @@ type Field struct {
 // A Schema is an ordered list of columns. Names may be duplicated, for example after a join.
 type Schema []Field
 
-// The types without parameters.
+// These are the types that have no parameters.
 var (
 	NULL      = Type{Kind: Null}
 	BOOL      = Type{Kind: Bool}

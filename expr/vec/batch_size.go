@@ -1,8 +1,9 @@
 package vec
 
 // Batches in flight between operators are not charged to any memory account, so their size must not
-// grow with the number of columns. Below minEfficientRows, however, the fixed cost per column
-// outweighs the work on the values, so very wide batches may exceed the target.
+// grow with the number of columns. However, in a batch with fewer than minEfficientRows rows, the
+// fixed cost per column outweighs the work on the values. Very wide batches may therefore exceed
+// the target size.
 const (
 	// MaxBatchRows is the number of rows in a full batch of narrow rows.
 	MaxBatchRows      = 8192

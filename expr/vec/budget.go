@@ -9,9 +9,9 @@ import (
 
 // A Budget limits the memory that a query may use. It is safe for concurrent use.
 type Budget interface {
-	// Hold adjusts the memory reserved by the named function. The more argument is the change in
-	// bytes, which may be negative, and the all argument is the new total. If Hold returns an
-	// error, the reservation is unchanged.
+	// Hold adjusts the memory reserved by the named function. The second argument is the change in
+	// bytes, which may be negative, and the third is the new total. If Hold returns an error, the
+	// reservation is unchanged.
 	Hold(function string, more, all int64) error
 }
 
@@ -104,10 +104,11 @@ func (p *MeteredAllocator) ReturnAll() {
 	p.made, p.held, p.err = 0, 0, nil
 }
 
-// ReserveMemory reserves part of mem's budget while a large result is built. Other tasks see the
-// reservation, so they cannot all pass the same check and then allocate together. The caller must
-// call the returned release function, which is a no-op after an error. The operator that keeps the
-// result then charges it to its own account. If mem has no budget, ReserveMemory always succeeds.
+// ReserveMemory reserves part of mem's budget while a large result is built. The reservation is
+// visible to other tasks, which prevents several tasks from passing the same budget check and then
+// all allocating at once. The caller must call the returned release function, which is a no-op
+// after an error. The operator that keeps the result then charges it to its own account. If mem has
+// no budget, ReserveMemory always succeeds.
 func ReserveMemory(mem memory.Allocator, bytes int64) (release func(), err error) {
 	switch m := mem.(type) {
 	case *MeteredAllocator:
@@ -138,7 +139,7 @@ func releaseNothing() {}
 
 // RequestMemory is like ReserveMemory but has no release function. A MeteredAllocator holds the
 // bytes until ReturnAll. With a shared allocator, RequestMemory only checks that the memory is
-// available, which suits code that repeats the request as it grows.
+// available, which suits code that repeats the request each time its data grows.
 func RequestMemory(mem memory.Allocator, bytes int64) error {
 	release, err := ReserveMemory(mem, bytes)
 	release()

@@ -39,8 +39,9 @@ func (a *interruptedAllocator) Allocate(size int) []byte {
 	return a.Allocator.Allocate(size)
 }
 
-// TestExpansionsHoldTheirBudget starts a second expansion while the first is being built, as a
-// parallel task would. The budget is large enough for either one but not for both.
+// TestExpansionsHoldTheirBudget starts building a second large result while the first is still
+// being built, as a parallel task would. The budget is large enough for either result but not for
+// both.
 func TestExpansionsHoldTheirBudget(t *testing.T) {
 	const size, copies = 1 << 20, 16
 	mem := checked(t)

@@ -51,9 +51,10 @@ func Compact(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	return Take(mem, a, sequence(a.Len()))
 }
 
-// reserveCopies reserves the extra memory needed to give rows that share a string their own copies.
+// reserveCopies reserves the extra memory needed to copy a shared string separately for each row
+// that uses it.
 func reserveCopies(mem memory.Allocator, a arrow.Array, r StringReader) (release func(), err error) {
-	if _, ok := mem.(*Limited); !ok { // a ViewBuilder makes its own requests to a MeteredAllocator
+	if _, ok := mem.(*Limited); !ok { // with a MeteredAllocator, the ViewBuilder requests the memory itself
 		return releaseNothing, nil
 	}
 	total := int64(0)

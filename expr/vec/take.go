@@ -83,7 +83,7 @@ func takeWidth[T FixedWidth](mem memory.Allocator, a arrow.Array, idx []int32) *
 		if j >= 0 {
 			dst[i] = src[j]
 		} else {
-			dst[i] = t // zero it so that a NULL view does not point to data
+			dst[i] = t // zero the entry so that a NULL view does not point to data
 		}
 	}
 	return buf

@@ -10,8 +10,8 @@ import (
 
 // A string can be represented by the two 64-bit words of its view. The first word holds the length
 // and the first four bytes. The second holds the remaining eight bytes of a short string. For a
-// long string, the second word is defined by the code that stores it: a TextHeap uses it for the
-// location.
+// long string, the meaning of the second word depends on where the string is stored. A TextHeap
+// uses it to record the string's location.
 
 // IsLong reports whether the string with the given first word is longer than InlineMax.
 func IsLong(head uint64) bool { return int32(uint32(head)) > inlineMax }
@@ -56,8 +56,8 @@ func (r *StringReader) Words(dst []uint64, stride, from, to int) (long bool) {
 	return long
 }
 
-// A TextHeap stores the data of long strings whose words are stored elsewhere. Only Mem must be set
-// before use.
+// A TextHeap stores the bytes of long strings. The caller stores each string's two words (see
+// TextWords) separately. Only Mem must be set before use.
 type TextHeap struct {
 	Mem    memory.Allocator
 	blocks []*memory.Buffer

@@ -23,7 +23,7 @@ func checked(t testing.TB) *memory.CheckedAllocator {
 
 func dec(v int64) decimal128.Num { return decimal128.FromI64(v) }
 
-// samples has values of every type, each including a NULL.
+// samples holds test values for every type. Each set of values includes a NULL.
 var samples = []struct {
 	t    types.Type
 	vals []any
@@ -76,7 +76,7 @@ func read(a arrow.Array) []any {
 	return out
 }
 
-// dictionary dictionary-encodes a string column.
+// dictionary returns a dictionary-encoded version of a string column.
 func dictionary(t testing.TB, mem memory.Allocator, a arrow.Array) arrow.Array {
 	var idx []int32
 	codes, nulls := make([]int32, a.Len()), NewNulls(mem, a.Len())

@@ -7,9 +7,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// WithZone takes a column of type t and returns it with its TIMESTAMPs labeled with the given time
-// zone and its DATETIMEs with no zone. This affects only how the values are formatted. The caller
-// must release the result.
+// WithZone takes a column of type t and labels its TIMESTAMPs with the given time zone. Its
+// DATETIMEs get no zone. This affects only how the values are formatted. The caller must release
+// the result.
 func WithZone(a arrow.Array, t types.Type, zone string) arrow.Array {
 	data := withZoneData(a.Data(), t, zone)
 	if data == nil {

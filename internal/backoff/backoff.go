@@ -1,4 +1,4 @@
-// Package backoff computes and waits out the delays between retries.
+// Package backoff computes the delays between retries and sleeps for them.
 package backoff
 
 import (
@@ -10,7 +10,7 @@ import (
 // further retry doubles it, up to the limit. Callers that contend with each other should add
 // jitter.
 func Exponential(retry int, first, limit time.Duration) time.Duration {
-	if first > limit>>retry { // also prevents overflow
+	if first > limit>>retry { // this check also prevents overflow
 		return limit
 	}
 	return first << retry

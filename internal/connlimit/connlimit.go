@@ -105,7 +105,7 @@ func (l *listener) addPending(c *conn) bool {
 			return false
 		}
 		oldest.release()
-		_ = oldest.Conn.Close() // the owner sees an error on its next read
+		_ = oldest.Conn.Close() // the connection's owner sees an error on its next read
 	}
 	c.accepted = time.Now()
 	c.element = l.pending.PushBack(c)
@@ -118,13 +118,13 @@ func (l *listener) Close() error {
 	return l.Listener.Close()
 }
 
-// conn is an accepted connection. The listener's mutex guards the fields that follow the accepted
-// field.
+// conn is an accepted connection. The fields declared after the accepted field are guarded by the
+// listener's mutex.
 type conn struct {
 	net.Conn
 	listener *listener
 	accepted time.Time
-	element  *list.Element // in listener.pending; nil once authenticated or closed
+	element  *list.Element // entry in listener.pending; nil once the connection is authenticated or closed
 	counted  bool          // counted in listener.authenticated
 }
 

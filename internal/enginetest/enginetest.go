@@ -16,17 +16,19 @@ import (
 	"github.com/rainsql/rainsql/terminal/render"
 )
 
-// Now is the fixed current time for all scripts.
+// Now is the fixed current time for scripts whose configuration has no clock.
 var Now = time.Date(2026, 1, 31, 10, 0, 0, 0, time.UTC)
 
 // Run runs the script src and returns its standard output, with rows formatted as CSV. file is the
 // script's name in error messages. Run fails the test if any buffer is leaked.
 func Run(t testing.TB, cfg engine.Config, params map[string]string, file, src string) (string, error) {
 	t.Helper()
-	// off-heap memory makes a use after free crash the test
+	// Use off-heap memory so that a use after free crashes the test.
 	mem := memory.NewCheckedAllocator(offheap.New(memory.DefaultAllocator, 64<<10))
 	cfg.Alloc = mem
-	cfg.Now = func() time.Time { return Now }
+	if cfg.Now == nil {
+		cfg.Now = func() time.Time { return Now }
+	}
 	h := &collector{}
 	e := engine.New(cfg)
 	err := e.NewSession(params).Run(context.Background(), file, src, h)

@@ -1,7 +1,8 @@
 package enginetest
 
-// CallsOverMemoryLimit maps each function whose output can be larger than its input to a call that
-// exceeds memory_limit = 100MB. The calls read a column named value, which ranges from 1 to 3.
+// CallsOverMemoryLimit lists the functions whose output can be larger than their input. It maps
+// each one to a call that exceeds memory_limit = 100MB. The calls read a column named value, which
+// ranges from 1 to 3.
 var CallsOverMemoryLimit = map[string]string{
 	"||":                  "repeat('x', 12000000 + value) || repeat('y', 12000000)",
 	"array_push_front":    "array_push_front(range(1000000 + value), 1)",

@@ -16,8 +16,8 @@ import (
 // server may receive an unrecognized kind from a later release.
 type Kind string
 
-// Unknown is the kind of nil and of unclassified errors. Clients treat it as an error in their
-// statement, so every error caused by the server must be classified.
+// Unknown is the kind of nil and of unclassified errors. Clients assume that such an error was
+// caused by their statement, so every error caused by the server must be classified.
 const Unknown Kind = ""
 
 // Errors in the statement or request.
@@ -26,7 +26,7 @@ const (
 	Syntax             Kind = "syntax"
 	UndefinedColumn    Kind = "undefined_column"
 	AmbiguousColumn    Kind = "ambiguous_column"
-	UndefinedFunction  Kind = "undefined_function" // includes argument types that match no overload
+	UndefinedFunction  Kind = "undefined_function" // also used when the argument types match no overload
 	UndefinedParameter Kind = "undefined_parameter"
 	TypeMismatch       Kind = "type_mismatch"
 	Unsupported        Kind = "unsupported"

@@ -63,7 +63,7 @@ func (s *signs) nextSet() {
 	} else if r < 20 {
 		s.left = 3
 	}
-	// Web Mercator coordinates around the town, in units of 1e-8 m.
+	// The coordinates are Web Mercator positions around the town, in units of 1e-8 m.
 	const unit = 100_000_000
 	s.x = 9_822_000*unit + s.rnd.Uint64N(7_400*unit)
 	s.y = 4_879_200*unit + s.rnd.Uint64N(8_600*unit)

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// found searches text and formats the results as grep would print them.
+// found searches the given text and formats the results as grep would print them.
 func found(t *testing.T, p Pattern, o Options, text string) string {
 	t.Helper()
 	r, err := Compile(p)
@@ -186,7 +186,8 @@ func TestAutomaton(t *testing.T) {
 	}
 }
 
-// TestLongLines checks that lines longer than the window are found and reported in full.
+// TestLongLines checks that lines longer than the read buffer (the window constant) are found and
+// reported in full.
 func TestLongLines(t *testing.T) {
 	long := strings.Repeat("x", 3*window+5)
 	text := "one\n" + long + " needle\ntwo\n" + long + "\nneedle " + long

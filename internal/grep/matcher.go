@@ -12,7 +12,7 @@ type Matcher struct {
 	lines *match.Automaton
 	spans *spanFinder
 
-	literalHits, scannedBytes int // occurrences of the literal found, and bytes scanned to find them
+	literalHits, scannedBytes int // number of times the literal was found, and bytes scanned while searching for it
 }
 
 // Count returns the number of matching lines in text. Like Next, it requires every line to end with
@@ -49,7 +49,7 @@ func (r *Regexp) Matcher() *Matcher {
 }
 
 // Next returns the range of the first matching line in text, excluding its newline. If no line
-// matches, the from result is -1. Every line in text, including the last, must end with a newline.
+// matches, the start offset is -1. Every line in text, including the last, must end with a newline.
 func (m *Matcher) Next(text []byte) (from, to int) {
 	for off := 0; off < len(text); {
 		at := m.nextCandidate(text[off:])

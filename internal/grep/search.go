@@ -17,15 +17,16 @@ type Options struct {
 	Before, After int   // number of context lines before and after a selected line
 	Max           int64 // maximum number of selected lines; 0 means no limit
 	// Within reports whether a line should be searched. Other lines are ignored, except that they
-	// still count toward line numbers. If the known result is false, the line inherits the result
-	// of the previous line. A nil Within searches all lines.
+	// still count toward line numbers. If it returns false for its second result (known), the line
+	// is treated like the previous line. A nil Within searches all lines.
 	Within func(line []byte) (in, known bool)
 }
 
 // Kind is the reason that a Line is reported.
 type Kind int
 
-// A Line is a selected line, a context line, or a separator between groups of lines.
+// These kinds indicate whether a Line is a selected line, a context line, or a separator between
+// groups of lines.
 const (
 	Selected Kind = iota
 	Around
@@ -76,7 +77,7 @@ type search struct {
 
 	count    int64
 	off      int64 // file offset of the window
-	number   int64 // current line number; valid only with line numbers or context
+	number   int64 // current line number; maintained only if line numbers or context are requested
 	context  []row // most recent lines that have not been reported
 	kept     int   // total size in bytes of the lines in the context field
 	after    int   // remaining lines of trailing context to report
@@ -84,7 +85,7 @@ type search struct {
 	reported bool
 
 	in      bool // most recent result of Options.Within
-	checked int  // window offset up to which Within has been applied
+	checked int  // offset in the window up to which Options.Within has been applied
 }
 
 func (s *search) run(in io.Reader) error {
@@ -128,7 +129,7 @@ func (s *search) run(in io.Reader) error {
 	}
 }
 
-// lines searches text, which consists of complete lines.
+// lines searches the given text, which consists of complete lines.
 func (s *search) lines(text []byte) error {
 	if s.o.Within == nil {
 		return s.searchMatching(text)
@@ -136,7 +137,8 @@ func (s *search) lines(text []byte) error {
 	s.checked = 0
 	if !s.needsEveryLine() {
 		err := s.searchMatching(text)
-		// the first lines of the next window may inherit this result
+		// Evaluate Options.Within for the last line, because the first lines of the next window may
+		// inherit its result.
 		s.within(text, bytes.LastIndexByte(text[:len(text)-1], '\n')+1)
 		return err
 	}
@@ -233,7 +235,7 @@ func (s *search) countSkipped(text []byte) {
 	}
 }
 
-// selectAll processes every line in text in the same way: either all are selected or none is.
+// selectAll handles a block of lines that are either all selected or all rejected.
 func (s *search) selectAll(text []byte, selected bool) error {
 	for len(text) > 0 {
 		end := bytes.IndexByte(text, '\n')

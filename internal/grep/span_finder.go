@@ -13,11 +13,11 @@ type spanFinder struct {
 	now, then threads
 }
 
-// threads is the set of active instructions, each with the earliest match start that reaches it.
-// The list is ordered by match start.
+// threads is the set of active instructions. Each records the earliest start offset of a match that
+// reaches it, and the list is ordered by that offset.
 type threads struct {
 	list  []thread
-	round []uint32 // per instruction, the last round in which it was added
+	round []uint32 // for each instruction, the last round in which it was added
 	at    uint32
 }
 
@@ -37,8 +37,8 @@ func isWord(r rune) bool {
 }
 
 // wordBefore reports whether the character before the given offset is a word character. The broken
-// argument specifies whether an invalid UTF-8 byte counts as a word character. In GNU grep it does
-// for word assertions in the pattern, but not for -w.
+// argument specifies whether an invalid UTF-8 byte counts as a word character. GNU grep counts it
+// as one for word assertions in the pattern, but not for -w.
 func wordBefore(line []byte, at int, broken bool) bool {
 	r, size := utf8.DecodeLastRune(line[:at])
 	return isWord(r) || broken && r == utf8.RuneError && size == 1

@@ -35,7 +35,7 @@ type Regexp struct {
 	words   bool
 	exact   bool   // the pattern has no word boundary conditions
 	literal string // substring that every matching line contains
-	fixed   bool   // every line that contains literal matches
+	fixed   bool   // every line that contains the literal is a match
 }
 
 // Compile compiles a pattern.
@@ -77,8 +77,9 @@ func Compile(p Pattern) (*Regexp, error) {
 	return r, nil
 }
 
-// Package regexp/syntax has no assertions for the start and end of a word. The input is always a
-// single line, so its start-of-line and end-of-line assertions are reused for that purpose.
+// Package regexp/syntax has no assertions for the start and end of a word. Because the input is
+// always a single line, the start-of-line and end-of-line assertions are free to represent them
+// instead.
 const (
 	wordStart = syntax.EmptyBeginLine
 	wordEnd   = syntax.EmptyEndLine
@@ -282,7 +283,7 @@ func (t *translator) translateInterval() error {
 	if len(from) > 5 || len(to) > 5 {
 		return fmt.Errorf("{%s}: the repetition count cannot be more than %d", body, maxRepeats)
 	}
-	_, _ = fmt.Sscan(from, &least) // an omitted minimum is 0
+	_, _ = fmt.Sscan(from, &least) // an omitted minimum defaults to 0
 	if _, err := fmt.Sscan(to, &most); err != nil && !several {
 		most = least
 	}

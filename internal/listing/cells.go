@@ -41,8 +41,8 @@ func Columns(mem memory.Allocator, schema types.Schema, cells [][]*string, chose
 		for _, r := range cells {
 			switch {
 			case r[c] != nil && isText:
-				// fast path that bypasses the add function, because a recursive query can have a
-				// million rows
+				// This fast path bypasses the add function, because a recursive query can have a
+				// million rows.
 				texts.AppendString(*r[c])
 			case r[c] == nil || !add(b, *r[c]):
 				b.AppendNull()

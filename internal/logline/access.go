@@ -44,7 +44,7 @@ func ParseAccess(message, fields []byte) Access {
 		rest = a.parseRequest(rest[len(`] "`):])
 		a.Status, rest = leadingNumber(rest)
 		if a.Bytes, rest = leadingNumber(rest); a.Bytes < 0 {
-			rest = bytes.TrimPrefix(rest, []byte("- ")) // a response without a body
+			rest = bytes.TrimPrefix(rest, []byte("- ")) // the size is "-" for a response without a body
 		}
 		a.Seconds = a.parseDuration(rest)
 		return a.orNoAccess()
@@ -198,7 +198,7 @@ func (a Access) orNoAccess() Access {
 	return a
 }
 
-// The fields of an Access, used as indexes into accessNames.
+// These constants identify the fields of an Access and are used as indexes into accessNames.
 const (
 	address = iota
 	method
@@ -245,7 +245,7 @@ func accessOfFields(fields []byte) Access {
 		return noAccess
 	}
 	a := noAccess
-	var best [parts]int // rank of the best name found so far, plus 1; 0 if not found
+	var best [parts]int // 1 + the rank of the best name found so far; 0 if none was found
 	eachPlain(fields, func(key, value []byte) {
 		var lower [len("http.response.status_code")]byte
 		if len(key) > len(lower) {
@@ -288,7 +288,7 @@ func accessOfFields(fields []byte) Access {
 	return a
 }
 
-// eachPlain calls the take callback for each string or number field of a JSON object, with strings
+// eachPlain calls a callback for each string or number field of a JSON object, with strings
 // unquoted. It stops at the first syntax error.
 func eachPlain(object []byte, take func(key, value []byte)) {
 	for rest := object; len(rest) > 0; {

@@ -16,7 +16,7 @@ func Level(line []byte) string {
 		return Parse(line, defaultTime).Level
 	}
 	at, _ := findStamp(line, defaultTime)
-	// TIME LEVEL message, the most common format
+	// Try the most common format: TIME LEVEL message.
 	if at.from == 0 && at.to > 0 && at.to+3 < len(line) && line[at.to] == ' ' {
 		rest := line[at.to+1:]
 		end := 0
@@ -58,9 +58,9 @@ func levelOfObject(line []byte) (level string, ok bool) {
 	return Parse(line, defaultTime).Level, true
 }
 
-// SeverePattern is an extended regular expression that, when matched case-insensitively, finds all
-// lines with level warn or higher and few other lines. Searching for it is much faster than parsing
-// the level of each line.
+// SeverePattern is an extended regular expression for finding severe log lines. When matched
+// case-insensitively, it finds all lines with level warn or higher, with few false positives.
+// Searching for it is much faster than parsing the level of each line.
 const SeverePattern = `warn|wrn|err|ero|fail|fat|ftl|crit|sever|alert|emerg|pan|pnc|deprec|` +
 	`(^|[ [])[wefc]([ ,]|[0-9]{4} )|"[wefc]"| # |^<[0-9]+>|(level|severity|priority|lvl|levelno|severity_text)"?[:=] *"?[0-9wefc]`
 
@@ -139,7 +139,7 @@ func findLevel(line []byte, at timestamp) levelWord {
 // isLevel reports whether the level name at line[from:to] is in a position where levels usually
 // appear.
 func isLevel(line []byte, from, to int, at timestamp, usual, capitals bool) bool {
-	// a level with a digit suffix, such as DEBUG1 or trace8
+	// The level may have a digit suffix, as in DEBUG1 or trace8.
 	if to < len(line) && isDigit(line[to]) && (to+1 == len(line) || !isDigit(line[to+1])) {
 		to++
 	}
@@ -171,7 +171,7 @@ func isLevel(line []byte, from, to int, at timestamp, usual, capitals bool) bool
 	}
 	between := bytes.HasSuffix(line[:from], []byte("- ")) && bytes.HasPrefix(line[to:], []byte(" -")) ||
 		bytes.HasSuffix(line[:from], []byte("| ")) && bytes.Contains(line[to:min(len(line), to+8)], []byte(" |"))
-	// the first word after the timestamp
+	// Check whether this is the first word after the timestamp.
 	first := at.to > 0 && at.to <= from && len(bytes.Trim(line[at.to:from], " ]\t-|")) == 0
 	return between || first && after == ' ' && (capitals || usual && levelWords[string(bytes.ToLower(line[from:to]))])
 }
@@ -220,7 +220,7 @@ func findLetterLevel(line []byte, at timestamp) levelWord {
 		(isCapital(rest[i+2]) && isCapital(rest[min(i+3, len(rest)-1)]) || rest[i+2] == '-' || i > 6) {
 		return levelWord{level, from, from + 1}
 	}
-	// Redis: 7:M 22 Dec 2026 01:02:03.123 #
+	// Redis lines start like this: 7:M 22 Dec 2026 01:02:03.123 #
 	if colon := bytes.IndexByte(line[:at.from], ':'); colon > 0 && isDigit(line[0]) || at.from > 0 &&
 		line[0] == '[' && isDigit(line[1]) {
 		if level := signs[rest[i]]; level != "" {
@@ -233,7 +233,7 @@ func findLetterLevel(line []byte, at timestamp) levelWord {
 // signs maps the level symbols of Redis to levels.
 var signs = map[byte]string{'.': "debug", '-': "debug", '*': "info", '#': "warn"}
 
-// levelOf returns the level that a word denotes, or "". The usual result is false if the word is
+// levelOf returns the level that a word denotes, or "". The boolean result is false if the word is
 // from shortLevels.
 func levelOf(word []byte) (level string, usual, capitals bool) {
 	var lower [len("informational")]byte

@@ -91,7 +91,7 @@ func (l *Line) addField(key string, value []byte, text string, isText bool, refe
 	if taken && columnKeys[lower] {
 		return
 	}
-	if lower == "log" && isText && l.Level == "" { // Docker stores a container's output under "log"
+	if lower == "log" && isText && l.Level == "" { // Docker stores a container's output under the "log" key
 		l.Level = Parse([]byte(strings.TrimSuffix(text, "\n")), reference).Level
 	}
 	if l.Fields == nil {
@@ -109,7 +109,7 @@ func levelNamed(key, text string) string {
 		if len(text) == 1 && text[0] >= '0' && text[0] <= '7' {
 			return priorities[text[0]-'0']
 		}
-	case "s": // MongoDB: E, D2
+	case "s": // MongoDB's severity field, such as E or D2
 		if len(text) > 2 || len(text) == 2 && !isDigit(text[1]) {
 			return ""
 		}
@@ -117,7 +117,7 @@ func levelNamed(key, text string) string {
 	if len(text) > 0 && len(text) <= 2 && isCapital(text[0]) {
 		return letters[text[0]]
 	}
-	if i := strings.IndexAny(text, "+-"); i > 0 { // Go's log/slog: ERROR+4
+	if i := strings.IndexAny(text, "+-"); i > 0 { // Go's log/slog can add an offset, as in ERROR+4
 		text = text[:i]
 	}
 	text = strings.ToLower(text)
@@ -155,7 +155,7 @@ func (l *Line) parseObject(line []byte, reference time.Time) bool {
 		case l.Level != "":
 		case gelf && key == "level" && len(value) == 1 && value[0] >= '0' && value[0] <= '7':
 			l.Level = priorities[value[0]-'0']
-		case key == "log" && value[0] == '{': // Elastic's loggers nest the level in "log"
+		case key == "log" && value[0] == '{': // Elastic's loggers nest the level in the "log" object
 			_, level := firstNamedField(value, []string{"level"})
 			l.Level = levelNamed("level", string(level))
 		}
@@ -163,10 +163,10 @@ func (l *Line) parseObject(line []byte, reference time.Time) bool {
 	}) && l.finish()
 }
 
-// EachField calls the take callback for each field of object, which must be valid JSON. It stops
-// and returns false if a value is nested too deeply.
+// EachField calls a callback for each field of object, which must be valid JSON. It stops and
+// returns false if a value is nested too deeply.
 func EachField(object []byte, take func(key string, value []byte)) bool {
-	for i := 1; ; i++ { // the input is valid, so only the ends of keys and values are needed
+	for i := 1; ; i++ { // the input is valid, so it is enough to find where each key and value ends
 		i += leadingSpace(object[i:])
 		if object[i] == '}' {
 			return true

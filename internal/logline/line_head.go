@@ -246,10 +246,10 @@ const maxHeaderParts = 12
 func textStart(line []byte, from int, level levelWord) int {
 	if level.level != "" && level.from >= from && isHeader(line[from:level.from]) {
 		from = level.to
-		if from < len(line) && isDigit(line[from]) { // a level with a digit suffix, such as DEBUG1
+		if from < len(line) && isDigit(line[from]) { // Skip a digit suffix on the level, as in DEBUG1.
 			from++
 		}
-		// Python: WARNING:root:message
+		// Python's logging format is WARNING:root:message.
 		if from < len(line) && line[from] == ':' && from+1 < len(line) && line[from+1] != ' ' {
 			if end := bytes.IndexAny(line[from+1:], ": "); end > 0 && line[from+1+end] == ':' {
 				return from + 1 + end + 1
@@ -269,8 +269,8 @@ func textStart(line []byte, from int, level levelWord) int {
 }
 
 // isHeader reports whether the text between a timestamp and a level looks like prefix fields rather
-// than a message. It allows at most one plain word, not counting words that are in brackets,
-// precede a dash, or contain punctuation or digits.
+// than a message. It allows at most one plain word. A word is not plain if it is in brackets,
+// precedes a dash, or contains punctuation or digits.
 func isHeader(text []byte) bool {
 	words := 0
 	for range maxHeaderParts {
@@ -321,7 +321,7 @@ func headerPartLength(text []byte) int {
 		if bytes.HasPrefix(text, []byte("-- ")) || bytes.HasPrefix(text, []byte("--- ")) {
 			return 3
 		}
-		// nginx connection number: *1
+		// nginx writes a connection number, such as *1.
 		if digits := len(text[1:]) - len(bytes.TrimLeft(text[1:], "0123456789")); text[0] == '*' && digits > 0 {
 			return 1 + digits
 		}
@@ -342,16 +342,15 @@ func headerPartLength(text []byte) int {
 	switch {
 	case isLogger && (bytes.HasPrefix(after, []byte("- ")) || bytes.HasPrefix(after, []byte("-- ")) ||
 		bytes.HasPrefix(after, []byte(": "))),
-		// com.example.App - message
-		// MongoDB: NETWORK  [conn1] message
+		// A logger name, as in "com.example.App - message" or MongoDB's "NETWORK [conn1] message".
 		len(after) > 0 && after[0] == '[' && bytes.Equal(name, bytes.ToUpper(name)) && isCapital(name[0]):
 		return len(text) - len(after)
 	case name[end-1] == ']' && bytes.IndexByte(name, ':') > 0 && bytes.IndexByte(name, '[') < 0:
-		// klog: reflector.go:138] message
+		// A klog source location, as in "reflector.go:138] message".
 		return end + 1
 	case name[end-1] == ':' && bytes.IndexAny(name[:end-1], ".#[") > 0 && parseNumber(name[:1]) <= 9 &&
 		bytes.IndexByte(name, '/') < 0 && bytes.IndexByte(name, '(') < 0:
-		// "com.example.App: message", or "7#7: message" in nginx
+		// A name followed by a colon, as in "com.example.App: message" or nginx's "7#7: message".
 		return end + 1
 	case parseNumber(name) >= 0 && (bytes.HasPrefix(rest, []byte("--- ")) || rest[0] == '[' || isSourceLocation(rest)):
 		// a number, as in "1 --- [main]", "0 [ERROR]" or "12 reflector.go:138]"

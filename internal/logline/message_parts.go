@@ -8,7 +8,8 @@ import (
 // The functions in this file extract further details from the message and fields of a Line, which
 // may have been stored years earlier.
 
-// Common field names for the message and for the service that wrote it, in order of preference.
+// These are the common field names for the message and for the service that wrote it, in order of
+// preference.
 var (
 	textNames = []string{
 		"msg", "message", "@message", "log", "event", "@m", "@mt", "short_message", "text", "body", "error", "err",

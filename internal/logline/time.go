@@ -55,7 +55,7 @@ func timeOfObject(line []byte, reference time.Time) (time.Time, bool) {
 				continue
 			}
 			rest = bytes.TrimLeft(rest[1:], ` "`)
-			// also matches MongoDB's {"$date":"2026-…"}
+			// This also matches MongoDB's {"$date":"2026-…"} format.
 			if s, ok := findStamp(rest[:min(len(rest), 64)], reference); ok {
 				return s.at, true
 			}
@@ -107,7 +107,7 @@ func findStamp(line []byte, reference time.Time) (timestamp, bool) {
 	return other, other.to > 0
 }
 
-// keyBefore returns the key at the end of text, which ends in key= or key=".
+// keyBefore returns the key name at the end of the given text. The text must end in key= or key=".
 func keyBefore(text []byte) []byte {
 	text = bytes.TrimSuffix(bytes.TrimSuffix(text, []byte{'"'}), []byte{'='})
 	return text[bytes.LastIndexAny(text, " \t,;{")+1:]
@@ -132,7 +132,7 @@ func parseTimestamp(line []byte, i int, reference time.Time) (t time.Time, size 
 	switch {
 	case digits == 4 && i > 0 && isKlogLevel(line[i-1]) && (i == 1 || line[i-2] == ' ') && len(text) > 5 &&
 		text[4] == ' ':
-		// klog: E1222 01:02:03.123456
+		// klog writes timestamps such as E1222 01:02:03.123456.
 		return timeOnDay(day{month: parseNumber(text[:2]), day: parseNumber(text[2:4])}, text, 4, reference)
 	case digits == 4 && len(text) > 11 && text[7] == text[4] && (text[4] == '-' || text[4] == '/' || text[4] == '.'):
 		return timeOnDay(day{
@@ -141,7 +141,8 @@ func parseTimestamp(line []byte, i int, reference time.Time) (t time.Time, size 
 	case digits == 8 && len(text) > 9:
 		return timeOnDay(day{parseNumber(text[:4]), parseNumber(text[4:6]), parseNumber(text[6:8])}, text, 8, reference)
 	case digits == 6 && (first || i > 2 && line[0] == '[' && line[2] == ' ') && len(text) > 6 && text[6] == ' ':
-		// MySQL 5: "261222  1:02:03"; Tornado: "[E 261222 01:02:03"
+		// MySQL 5 writes timestamps such as "261222 1:02:03", and Tornado writes "[E 261222
+		// 01:02:03".
 		return timeOnDay(day{
 			2000 + parseNumber(text[:2]), parseNumber(text[2:4]), parseNumber(text[4:6]),
 		}, text, 6, reference)
@@ -202,7 +203,7 @@ func timeOnDay(d day, text []byte, at int, reference time.Time) (t time.Time, si
 	at += c.size
 	loc, more := parseZone(text[at:])
 	at += more
-	// Dec 22 01:02:03 2026
+	// The year may follow the time, as in Dec 22 01:02:03 2026.
 	if d.year == 0 && d.month > 0 && len(text) >= at+5 && text[at] == ' ' &&
 		(len(text) == at+5 || !isLetterOrDigit(text[at+5])) {
 		if year := parseNumber(text[at+1 : at+5]); year > 1970 && year < 2100 {
@@ -393,7 +394,7 @@ type clock struct {
 }
 
 // parseClock parses a time such as 10:00:00, 10:00:00.123, 1:02:03 PM or 10:00 at the start of
-// text. If short is set, it also accepts 100000.
+// text. If the short flag is set, it also accepts the compact form 100000.
 func parseClock(text []byte, short bool) (c clock, ok bool) {
 	digits := 0
 	for digits < len(text) && digits < 7 && isDigit(text[digits]) {
@@ -440,9 +441,9 @@ func parseFraction(text []byte) (nanos int64, size int) {
 	return nanos, size
 }
 
-// ParseUserTime parses a time entered by a user. It accepts a time of day such as 14:30, which
-// means its most recent occurrence, a date such as 2026-12-22, and any timestamp that Time
-// recognizes, such as 2026-12-22 14:30. A time may include a zone.
+// ParseUserTime parses a time entered by a user. It accepts a time of day such as 14:30, a date
+// such as 2026-12-22, and any timestamp that Time recognizes, such as 2026-12-22 14:30. A time of
+// day alone means its most recent occurrence. A time may include a zone.
 func ParseUserTime(text string, now time.Time) (time.Time, bool) {
 	b := []byte(text)
 	if len(b) == 0 {

@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-// Compare calls the meaning function for each script in testdata/*.txt and compares the result with
-// the expected output. If rewrite is set, it updates the files instead. Review the diff before
-// committing it.
+// Compare passes each script in testdata/*.txt to the given function and compares the result with
+// the expected output. If the rewrite flag is set, it updates the files instead. Review the diff
+// before committing it.
 func Compare(t *testing.T, rewrite bool, meaning func(t *testing.T, setting, script string) string) {
 	t.Helper()
 	paths, err := filepath.Glob("testdata/*.txt")

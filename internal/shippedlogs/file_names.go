@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// The directories in the store for shipped log lines and for each server's read positions.
+// These directories in the store hold the shipped log lines and each server's read positions.
 const (
 	Folder    = "system/logs/"
 	Positions = "system/shipping/"

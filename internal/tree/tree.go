@@ -13,8 +13,8 @@ func Walk[N any](root N, inputs func(N) []N, visit func(before string, n N)) {
 	walk("", root, inputs, visit)
 }
 
-// maxIndent is the length in bytes at which indentation stops growing, so that the text of a very
-// deep tree stays linear in its size.
+// maxIndent is the length in bytes at which indentation stops growing, so that the output size
+// stays linear in the number of nodes, even for a very deep tree.
 const maxIndent = 300
 
 func walk[N any](before string, n N, inputs func(N) []N, visit func(string, N)) {

@@ -119,7 +119,7 @@ func (d osFS) List(dir string) ([]Entry, error) {
 		if !entry.Dir {
 			st, err := e.Info()
 			if errors.Is(err, fs.ErrNotExist) {
-				continue // removed since it was listed
+				continue // the entry was removed after it was listed
 			}
 			if err != nil {
 				return nil, err
@@ -155,7 +155,7 @@ func (d osFS) Lock(name, holder string) (io.Closer, error) {
 	}
 	free, err := TryLock(f, false)
 	if err == nil && !free {
-		// if the read fails, the error just omits the lock holder
+		// If the read fails, the error message just omits the lock holder.
 		text, _ := io.ReadAll(io.LimitReader(f, maxHolderBytes))
 		err = &LockedError{Path: d.root, Holder: strings.TrimSpace(string(text))}
 	}
@@ -164,7 +164,7 @@ func (d osFS) Lock(name, holder string) (io.Closer, error) {
 			_, err = f.WriteAt([]byte(holder+"\n"), 0)
 		}
 		if IsNoSpace(err) {
-			err = nil // the lock works without the holder text, and a full disk must not prevent opening a store
+			err = nil // the lock works without this text, and a full disk must not prevent opening a store
 		}
 	}
 	if err != nil {

@@ -19,7 +19,7 @@ func WriteFile(disk FS, name string, data []byte) error {
 	})
 }
 
-// WriteFrom is like WriteFile but streams the first size bytes of a reader.
+// WriteFrom is like WriteFile but copies the given number of bytes from a reader.
 func WriteFrom(disk FS, name string, from io.Reader, size int64) error {
 	return writeAndRename(disk, name, func(f File) error {
 		n, err := io.CopyBuffer(struct{ io.Writer }{io.NewOffsetWriter(f, 0)}, io.LimitReader(from, size),
@@ -58,7 +58,7 @@ func ReadFile(disk FS, name string, maxBytes int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = f.Close() }() // the file was only read
+	defer func() { _ = f.Close() }() // a close error does not matter, because the file was only read
 	info, err := disk.Stat(name)
 	if err != nil {
 		return nil, err

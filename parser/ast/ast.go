@@ -40,7 +40,7 @@ type Comment struct {
 type Statement struct {
 	Span
 	Body   Body // nil if nothing could be parsed
-	Broken bool // has a reported syntax error; Body may be partial
+	Broken bool // the statement has a syntax error that was already reported; Body may be partial
 }
 
 // Body is the content of a statement: a *Pipeline or one of this package's statement types.

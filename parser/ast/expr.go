@@ -150,11 +150,11 @@ type Call struct {
 	Span
 	Schema   *Name // qualifier, as in pg_catalog.now(), or nil
 	Name     Name
-	Star     bool // count(*)
+	Star     bool // set for count(*)
 	Distinct bool
 	Args     []Expr
 	OrderBy  []*SortKey
-	NoNulls  bool // IGNORE NULLS
+	NoNulls  bool // set for IGNORE NULLS
 	Brackets Span // extent of the parenthesized argument list
 	Filter   Expr
 	Over     *Over

@@ -5,8 +5,8 @@ import (
 	"github.com/alecthomas/participle/v2/lexer"
 )
 
-// Productions holds the hand-written parts of the grammar. Package parser sets them once, before
-// any parsing.
+// Productions holds the hand-written parts of the grammar. The parser package sets them once,
+// before any parsing.
 var Productions struct {
 	Expr     func(*lexer.PeekingLexer) (Expr, error)
 	Pipeline func(*lexer.PeekingLexer, *Pipeline) error

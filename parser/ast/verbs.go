@@ -11,9 +11,9 @@ var SoftVerbs = []SoftVerb{
 }
 
 // A Source is the input of FROM, JOIN or CREATE SOURCE. Exactly one of Path, Stdin, Sub and Name is
-// set. Stdin represents the word stdin, which may also refer to a pipeline that LET defined under
-// that name. Call is set if Name is a table function call. For a qualified name such as
-// system.nodes, Name holds the full name and Schema holds the first part. Otherwise Schema is nil.
+// set. Stdin represents the word stdin, which may also refer to a LET of that name. Call is set if
+// the source is a call to the table function Name. For a qualified name such as system.nodes, Name
+// holds the full name and Schema holds the first part. Otherwise Schema is nil.
 type Source struct {
 	Span
 	Path       *Text      `parser:"( ( @@"`
@@ -330,7 +330,7 @@ type Tee struct {
 	Sink *Sink `parser:"TEE INTO @@"`
 }
 
-// As is the verb AS t.
+// As represents the verb "AS t".
 type As struct {
 	Span
 	Name *Name `parser:"AS @@"`

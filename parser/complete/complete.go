@@ -18,7 +18,7 @@ type Kind uint
 
 // Kinds of names.
 const (
-	Columns      Kind = 1 << iota // columns of the innermost pipeline or of Qualifier
+	Columns      Kind = 1 << iota // columns of the innermost pipeline, or of Expected.Qualifier if it is set
 	Tables                        // table names that can qualify a column
 	Scalars                       // scalar functions
 	Aggregates                    // aggregate functions
@@ -51,9 +51,9 @@ type Pipeline struct {
 	From, To int   // byte range of the pipeline before the current verb
 	Starts   []int // start offsets of the source and verbs in that range
 	Join     bool  // the range ends in a JOIN's source, so both sides are in scope
-	Close    bool  // the text needs a ")" appended at To to be complete
-	Sees     bool  // a subquery expression, which can refer to outer columns
-	Select   bool  // the FROM clause of an SQL SELECT
+	Close    bool  // the text is incomplete until a ")" is inserted at offset To
+	Sees     bool  // the pipeline is a subquery expression, so it can refer to outer columns
+	Select   bool  // the pipeline is the FROM clause of an SQL SELECT
 }
 
 // Expected describes what is valid at the cursor. The zero value means that nothing can be
@@ -61,10 +61,10 @@ type Pipeline struct {
 type Expected struct {
 	From, To  int    // byte range that a completion replaces
 	Typed     string // prefix before the cursor, without the opening quote
-	Quote     byte   // opening ', " or `; $ for a parameter; otherwise 0
+	Quote     byte   // the opening quote (', " or `), $ for a parameter, or 0
 	Kinds     Kind
 	Words     []Word
-	Qualifier []string   // path before the dot; subscripts appear as Element
+	Qualifier []string   // the names before the dot; a list subscript is represented by the Element constant
 	Pipelines []Pipeline // outermost first
 	Arguments []string   // parameters of the function being defined
 	Option    string     // lowercase name of the option being set, or the constant DatePart or Zone
@@ -76,7 +76,8 @@ type Expected struct {
 // Element represents a list subscript in Expected.Qualifier.
 const Element = "[]"
 
-// Special values of Expected.Option for string arguments that take one of a fixed set of values.
+// These special values of Expected.Option identify string arguments that accept a fixed set of
+// values.
 const (
 	DatePart = "date part"
 	Zone     = "time zone"

@@ -33,7 +33,7 @@ func (w *walker) expr() {
 	}
 }
 
-// sum reads operands joined by operators with higher precedence than comparisons.
+// sum reads a sequence of operands joined by operators that bind more tightly than comparisons.
 func (w *walker) sum(not bool) {
 	w.operand(not)
 	for w.op("||", "&", "->>", "->", "+", "-", "*", "/", "//", "%") {
@@ -41,7 +41,8 @@ func (w *walker) sum(not bool) {
 	}
 }
 
-// comparison reads an optional comparison after a sum and offers the operators that may follow.
+// comparison reads an optional comparison after an operand has been read by the sum method. It also
+// offers the operators that may follow.
 func (w *walker) comparison() {
 	if w.exprs&Scalars != 0 {
 		w.offer("AND", "OR", "IN", "IS", "LIKE", "BETWEEN", "NOT IN", "NOT LIKE", "NOT BETWEEN")
@@ -249,7 +250,7 @@ func (w *walker) attached(path []string) {
 	}
 }
 
-// in reads the operand of IN, which is a parenthesized list or pipeline.
+// in reads the operand of the IN operator, which is a parenthesized list or pipeline.
 func (w *walker) in() {
 	w.needOp("(")
 	w.offer("FROM")

@@ -39,12 +39,12 @@ func TestWordsFitTheGrammar(t *testing.T) {
 				}
 				tried[key] = true
 				if testing.Short() && len(tried)%4 != 0 {
-					continue // make test-all tries every word
+					continue // skip this word; only "make test-all" tries every word
 				}
 				begin := head[want.Statement:]
 				text := begin + " " + w.Text
 				d := errorIn(text, len(begin), len(text))
-				// distinguishes * EXCEPT from the EXCEPT verb
+				// Appending a pipeline distinguishes the EXCEPT verb from the modifier in * EXCEPT.
 				if d != nil && errorIn(text+" (FROM y)", len(begin), len(text)) != nil {
 					t.Errorf("%s\n%s is offered: %s", tail(head), w.Text, d.Msg)
 				}

@@ -31,8 +31,8 @@ type elementOf struct {
 	path []string // path of the element, as in Expected.Qualifier
 }
 
-// parameters reads x ->, (x, i) -> or lambda x, i: and returns the first parameter's name. It
-// returns "" if no lambda follows.
+// parameters reads the parameter list of a lambda, written as "x ->", "(x, i) ->" or "lambda x,
+// i:", and returns the first parameter's name. It returns "" if no lambda follows.
 func (w *walker) parameters() string {
 	t := w.peek(0)
 	switch {

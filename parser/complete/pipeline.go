@@ -100,7 +100,7 @@ func (w *walker) pipeline(use pipelineUse) {
 		w.guarded(level, func() { w.selectQuery(p) })
 		w.last = "SELECT"
 	} else {
-		p.Starts = nil // no source; the first verb adds its own offset
+		p.Starts = nil // there is no source; the first verb will add its own offset
 	}
 	for !w.end() && !isOp(w.peek(0), ")") {
 		w.guarded(level, func() { w.verb(p) })
@@ -186,8 +186,8 @@ func (w *walker) isVerb() bool {
 	}
 }
 
-// source reads the source of a FROM or JOIN. For FROM, the own argument is the pipeline that starts
-// with this source. For JOIN, it is nil.
+// source reads the source of a FROM or JOIN. For FROM, the argument named own is the pipeline that
+// starts with this source. For JOIN, it is nil.
 func (w *walker) source(own *Pipeline) {
 	w.offerKinds(Sources | Files | Params)
 	soFar := func() {

@@ -40,7 +40,8 @@ func placeAt(text string, cursor int) (p place, ok bool) {
 	case lex.Op:
 		return p, true
 	case lex.Comment:
-		// The cursor is still inside a line comment, but a block comment has been closed.
+		// At the end of a comment, the cursor is still inside it if it is a line comment, but not
+		// if it is a block comment.
 		return p, !strings.HasPrefix(t.Value, "--")
 	case lex.String, lex.Quoted, lex.Number, lex.Unit:
 		return place{}, false
@@ -89,8 +90,8 @@ func wordEnd(text string, cursor int) int {
 }
 
 // closing returns the end offset of the quoted text that contains the cursor. A later quote counts
-// as the closing quote only if no whitespace precedes it; otherwise it probably opens another
-// string.
+// as the closing quote only if no whitespace precedes it. Otherwise that quote probably opens
+// another string.
 func closing(text string, cursor int, q byte) int {
 	n := strings.IndexFunc(text[cursor:], func(r rune) bool { return r == rune(q) || unicode.IsSpace(r) })
 	if n >= 0 && text[cursor+n] == q {

@@ -56,7 +56,7 @@ func (w *walker) statement() {
 	}
 }
 
-// create reads the part after CREATE.
+// create reads the rest of a statement after the CREATE keyword.
 func (w *walker) create() {
 	w.offer("FUNCTION", "JOB")
 	if w.phrase("OR", "REPLACE", "JOB") {
@@ -87,7 +87,7 @@ func (w *walker) create() {
 	}
 }
 
-// job reads the part after CREATE JOB.
+// job reads the rest of a statement after CREATE JOB.
 func (w *walker) job() {
 	w.name(0)
 	if w.acceptWord("FROM") != "" {
@@ -98,8 +98,8 @@ func (w *walker) job() {
 	w.pipeline(pipelineUse{top: true})
 }
 
-// options reads (name = value, …). If the options belong to a source, the own argument is that
-// source's pipeline. Otherwise it is nil.
+// options reads (name = value, …). If the options belong to a source, the argument named own is
+// that source's pipeline. Otherwise it is nil.
 func (w *walker) options(use Use, own *Pipeline) {
 	before := w.peek(0).Pos.Offset
 	w.inParens(func() {

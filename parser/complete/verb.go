@@ -2,8 +2,8 @@ package complete
 
 import "github.com/rainsql/rainsql/parser/lex"
 
-// Kinds of names that are valid in a plain row expression, an expression that may use window
-// functions, an aggregate expression and a grouping key, respectively.
+// These are the kinds of names that are valid in four contexts: a plain row expression, an
+// expression that may use window functions, an aggregate expression, and a grouping key.
 const (
 	ofRows    = Columns | Tables | Scalars | Macros | Params
 	ofWindows = ofRows | Aggregates | Windows
@@ -193,8 +193,8 @@ func (w *walker) alias() {
 	}
 }
 
-// star reads the modifiers after *. If a pipeline follows EXCEPT, it is the verb and not a
-// modifier.
+// star reads the modifiers after *. An EXCEPT that is followed by a pipeline is the EXCEPT verb,
+// not a modifier.
 func (w *walker) star() {
 	w.offer("EXCEPT", "REPLACE")
 	if lex.WordOf(w.peek(0)) == "EXCEPT" && isOp(w.peek(1), "(") {

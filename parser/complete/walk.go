@@ -23,7 +23,7 @@ type walker struct {
 	depth  int
 	sql    bool // inside an SQL SELECT, where AS is optional
 
-	operandPath []string    // column and fields of the last operand, or nil
+	operandPath []string    // column and field names of the last operand, or nil
 	elements    []elementOf // parameters of the enclosing lambdas
 }
 
@@ -202,7 +202,7 @@ func (w *walker) text(t lexer.Token) string {
 	return t.Value
 }
 
-// enter and leave limit the recursion depth.
+// enter and the matching leave method limit the recursion depth.
 func (w *walker) enter() {
 	if w.depth++; w.depth > maxDepth {
 		w.want = Expected{}
@@ -212,7 +212,8 @@ func (w *walker) enter() {
 
 func (w *walker) leave() { w.depth-- }
 
-// within calls the given function with exprs as the kinds of names that are valid in expressions.
+// within calls the given function with the walker's exprs field temporarily set to the given kinds
+// of names.
 func (w *walker) within(exprs Kind, part func()) {
 	before := w.exprs
 	w.exprs = exprs

@@ -93,8 +93,8 @@ func editScript(a, b []string) []edit {
 	return out
 }
 
-// anchors returns the index pairs of lines that occur exactly once in each text and appear in the
-// same order in both.
+// anchors finds the lines that occur exactly once in each text and appear in the same order in
+// both. It returns each line's pair of indexes.
 func anchors(a, b []string) [][2]int {
 	type place struct{ inA, inB, at, to int }
 	seen := map[string]*place{}

@@ -13,8 +13,8 @@ import (
 )
 
 // different describes the first semantic difference between two syntax trees, or returns "". It
-// ignores positions, the quoting of names, the case of function names and of SHOW's argument, and
-// which of the two forms of a bare GROUP BY was used.
+// ignores positions, the quoting of names, and the case of function names and of SHOW's argument.
+// It also treats the two forms of a bare GROUP BY as equal.
 func different(path string, a, b reflect.Value) string {
 	if a.Kind() != b.Kind() || a.IsValid() && a.Type() != b.Type() {
 		return fmt.Sprintf("%s: %s and %s", path, describe(a), describe(b))

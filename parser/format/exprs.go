@@ -97,8 +97,8 @@ func (b *builder) expr(e ast.Expr) *doc {
 	return text("")
 }
 
-// chain formats x op y op z, allowing a line break before each top-level AND or OR. It iterates
-// down the left spine, which may be very deep.
+// chain formats x op y op z, allowing a line break before each top-level AND or OR. It walks the
+// left operands iteratively, because the tree may be very deep on that side.
 func (b *builder) chain(e ast.Expr) *doc {
 	var spine []*ast.Binary
 	x := e

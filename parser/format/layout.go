@@ -7,7 +7,7 @@ import (
 )
 
 // A doc is text with optional line breaks. A group is laid out on one line if it fits; otherwise
-// all of its own breaks are taken.
+// each of its own breaks becomes a newline.
 type doc struct {
 	kind   docKind
 	text   string // content of a docText
@@ -21,10 +21,10 @@ type docKind uint8
 
 const (
 	docText docKind = iota
-	docLine         // a space when flat
-	docSoft         // empty when flat
+	docLine         // a break that is printed as a space if its group fits on one line
+	docSoft         // a break that is omitted if its group fits on one line
 	docHard         // always a newline
-	docEdge         // a docHard just inside a bracket; empty when flat
+	docEdge         // a docHard just inside a bracket; omitted in single-line output
 	docCat
 	docNest // indents its children by one level
 	docGroup

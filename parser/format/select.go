@@ -174,8 +174,8 @@ func (b *builder) setOperation(v *ast.SetOp) *doc {
 	return cat(text(head+" "), b.nested(in))
 }
 
-// bindsTighter reports whether v is an INTERSECT that needs a pipe. Without one, it would be parsed
-// as part of the previous set operation's operand.
+// bindsTighter reports whether v is an INTERSECT that must be preceded by a pipe. Without the pipe,
+// it would be parsed as part of the previous set operation's operand.
 func bindsTighter(v, before ast.Verb) bool {
 	set, ok := v.(*ast.SetOp)
 	last, follows := before.(*ast.SetOp)

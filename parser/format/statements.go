@@ -17,8 +17,8 @@ type builder struct {
 // count.
 //
 // A group that contains a comment is broken across lines, so that the comment stays next to its
-// item. The end of the range must be the offset of one of the group's breaks. This keeps a moved
-// comment within the range, so that formatting is idempotent.
+// item. The end of the range must be the offset of one of the group's line breaks. A comment that
+// the formatter moves then stays within the range, which keeps formatting idempotent.
 func (b *builder) commented(from, to int, onlyLine bool) bool {
 	i := sort.Search(len(b.comments), func(i int) bool { return b.comments[i].Start >= from })
 	for ; i < len(b.comments) && b.comments[i].Start < to; i++ {

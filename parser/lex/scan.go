@@ -123,7 +123,7 @@ func (s *Scanner) scan() (lexer.Token, *Error) {
 	return lexer.Token{}, s.strayTextError(rest)
 }
 
-// operators is ordered so that each operator comes before its prefixes.
+// operators is ordered so that a longer operator comes before any operator that is a prefix of it.
 var operators = []string{
 	"->>", "->", "|>", "||", "::", "<=", ">=", "<>", "!=", "!~", "==", "//", "+", "-", "*", "/", "%", "=",
 	"<", ">", "~",

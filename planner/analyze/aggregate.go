@@ -17,11 +17,11 @@ import (
 type aggregateContext struct {
 	keys        []groupKey
 	aggs        aggregateList
-	keysByText  map[string]int // position of the first match among the indexed keys, by text or lowercase name
+	keysByText  map[string]int // maps a key's text or lowercase name to the position of its first occurrence
 	indexedKeys int
-	after       []func(*boundTable) bool // deferred joins of subqueries to the aggregated rows
-	// windowed is set if the keys include an event-time window. The session field is set if it is a
-	// session window, whose extent depends on the other keys.
+	after       []func(*boundTable) bool // deferred functions that join subqueries to the aggregated rows
+	// windowed is set if the keys include an event-time window. The session field is set if that
+	// window is a session window, whose extent depends on the other keys.
 	windowed bool
 	session  *sessionKey
 	closes   *logical.TimeWindow // nil unless the window is over a stream
@@ -164,8 +164,8 @@ func selectOfGroupingSets(v *ast.Aggregate, keys []*ast.Item) *ast.Select {
 	return block
 }
 
-// renameAggregate names an aggregate after its item if the item consists of only that aggregate.
-// This makes plans easier to read.
+// renameAggregate gives an aggregate the name of its select list item, if the item consists of only
+// that aggregate. This makes plans easier to read.
 func (g *aggregateContext) renameAggregate(item logical.Item, name string) {
 	i, found := slices.BinarySearchFunc(g.aggs.items, item.ID, func(agg logical.AggItem, id int) int {
 		return cmp.Compare(agg.ID, id)
@@ -217,7 +217,7 @@ func (a *Analyzer) bindAggregate(t *boundTable, e ast.Expr, g *aggregateContext)
 func (b *exprBinder) bindAggregateCall(c *ast.Call) expr.Expr {
 	if b.group == nil {
 		text := b.a.nodeText(c)
-		if b.scope.hasColumn(text) && !b.scope.poison { // refers to the unaliased result of an earlier AGGREGATE
+		if b.scope.hasColumn(text) && !b.scope.poison { // the call refers to the unaliased result of an earlier AGGREGATE
 			return b.bindColumn(c, "", ast.Name{Span: c.Name.Span, Text: text, Quoted: true})
 		}
 		switch {
@@ -305,7 +305,7 @@ func (b *exprBinder) aggregateHint(c *ast.Call) string {
 	case b.where == "FILTER":
 		return "move the FILTER after the AGGREGATE"
 	case b.where == "EXTEND", b.where == "SET", b.whole != nil && b.whole != ast.Expr(c):
-		// for example, to compute a percentage of the total
+		// The user may want a total next to each row, for example to compute a percentage.
 		return "write " + text + " OVER () to add the aggregate of all rows to each row"
 	}
 	return "write AGGREGATE " + text

@@ -56,8 +56,9 @@ type Catalog interface {
 	// SystemTableFiles returns the path and options of a system table that is backed by files. ok
 	// is false for all other tables.
 	SystemTableFiles(name string) (path string, o connect.Options, ok bool)
-	// BeginJobReplacement makes Follow return the columns that the named job will resume with, if
-	// that job exists. The effect lasts until the returned function is called.
+	// BeginJobReplacement prepares to replace the named job. If that job exists, Follow then
+	// returns the columns that the job will use when it resumes. The effect lasts until the
+	// returned function is called.
 	BeginJobReplacement(ctx context.Context, job string) (done func(), err error)
 }
 
@@ -110,13 +111,13 @@ type letDefinition struct {
 	columns   []*ast.Name // new names for the pipeline's columns, if any
 	pipe      *ast.Pipeline
 	src       string
-	env       *definitions[letDefinition] // LETs defined before this one, which it may use
+	env       *definitions[letDefinition] // the LETs defined before this one, which this one may use
 	macros    *definitions[macro]
 	broken    bool
 	unchecked bool // defined in WITH, so bound only when used
 	outer     int  // number of outer tables visible at the definition
 	recursive bool
-	rows      *textRows // rows found so far by a recursive query; used instead of the pipe field
+	rows      *textRows // rows that a recursive query has found so far; used instead of the pipe field
 }
 
 // An Analyzer binds the statements of one script.
@@ -142,9 +143,10 @@ type Analyzer struct {
 	reads      map[int]textParsing        // suggested conversions for string columns, by column ID
 	broken     bool                       // an earlier statement has a syntax error
 	assumed    map[string]types.Schema    // columns inferred from usage for empty sources, by path
-	mustRebind bool                       // a column was added to the assumed map
+	mustRebind bool                       // a column was added to the map of assumed columns, so binding must be repeated
 
-	// one function per source, which reports whether a key occurs beyond the sample
+	// unsampledKeys has one function per source. Each reports whether a key occurs in rows beyond
+	// the sample.
 	unsampledKeys []func(key string) bool
 
 	// Reserve is called with an estimate of the memory that binding is about to use, and with a
@@ -160,15 +162,15 @@ type Analyzer struct {
 
 	statement ast.Node // statement being bound
 	used      usage
-	widths    map[logical.Node]int // widths of the plan nodes that are counted in the used field
+	widths    map[logical.Node]int // column counts of the plan nodes that the used field already includes
 	window    *windowBuilder       // builder for the most recent window function
 	exprDepth int                  // depth of exprBinder.bind calls in the current pipeline
 	stopped   error
-	afterLet  bool            // the previous statement was a LET whose bound tables the next LET can reuse
+	afterLet  bool            // the previous statement was a LET, so the next LET can reuse its bound tables
 	lastText  *definitionText // last entry that this analyzer appended to Env.texts
 
-	// Zoned reports whether the session's time zone, which determines when days start, differs from
-	// UTC. A nil Zoned means UTC.
+	// Zoned reports whether the session's time zone differs from UTC. The zone determines when days
+	// start. A nil Zoned means UTC.
 	Zoned func() bool
 	// Postgres is set for PostgreSQL clients. Type names and a few functions then have their
 	// PostgreSQL meaning.
@@ -200,8 +202,8 @@ func New(ctx context.Context, catalog Catalog, env *Env, params map[string]strin
 }
 
 // Check binds a statement before the script starts to run. If the statement reads something that an
-// earlier statement will write, Check returns nil and sets the deferred result. The caller must
-// then call Bind once the earlier statements have run.
+// earlier statement will write, Check returns a nil statement and reports that it was deferred. The
+// caller must then call Bind once the earlier statements have run.
 func (a *Analyzer) Check(st *ast.Statement) (meaning Statement, deferred bool) {
 	before := len(a.diags.List)
 	a.names[st] = *a.env

@@ -10,10 +10,10 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// An asofCondition is the decomposed condition of an ASOF JOIN: the equality keys and the one pair
-// of values that is compared by order.
+// An asofCondition is the decomposed condition of an ASOF JOIN. It consists of the equality keys
+// and one pair of values that are compared with an inequality.
 type asofCondition struct {
-	left, right []expr.Expr // the equality keys, followed by the ordered value
+	left, right []expr.Expr // the equality keys, followed by the value used in the inequality
 	op          string      // left-to-right comparison: >=, >, <=, < or NEAREST
 }
 
@@ -162,9 +162,9 @@ func (a *Analyzer) bindWithin(v *ast.Join, on asofCondition) (expr.Expr, bool) {
 	return nil, false
 }
 
-// mergedTables is the union of both inputs of an ASOF JOIN. Its scope has the keys k0, k1, …, the
-// ordered value "at", "side" (0 for right rows and 1 for left rows) and "other", the right row as a
-// struct.
+// mergedTables is the union of both inputs of an ASOF JOIN. Its scope has these columns: the keys
+// k0, k1, …; "at", the value used in the inequality; "side", which is 0 for right rows and 1 for
+// left rows; and "other", the right row as a struct.
 type mergedTables struct {
 	*boundTable
 	keys   int                    // number of equality keys
@@ -259,9 +259,9 @@ func (a *Analyzer) matchedRightRow(m *mergedTables, on asofCondition, within exp
 	return expr.MustBuild(expr.NewCase(wrong, match))
 }
 
-// nearestRightRow returns an expression for the closest right row at or before each row. If "next"
-// is true, it looks at or after the row instead. If "strictly" is true, rows with an equal value
-// are excluded.
+// nearestRightRow returns an expression for the closest right row at or before each row. If the
+// next flag is set, it looks at or after the row instead. If the strictly flag is set, rows with an
+// equal value are excluded.
 func (a *Analyzer) nearestRightRow(m *mergedTables, next, strictly bool) expr.Expr {
 	ref := func(name string) ast.Expr { return &ast.Ref{Name: ast.Name{Text: name}} }
 	dir := func(desc bool) string {
@@ -286,7 +286,7 @@ func (a *Analyzer) nearestRightRow(m *mergedTables, next, strictly bool) expr.Ex
 }
 
 // restoreLeftRows sets t to the left rows of m, extended with the columns of the matching right
-// row. Unmatched rows are kept only if the all argument is true.
+// row. Unmatched rows are kept only if the flag named all is set.
 func (a *Analyzer) restoreLeftRows(t *boundTable, m *mergedTables, match expr.Expr, all bool) {
 	found := a.newColumn("match", match.Type())
 	node := extendNode(m.node, []logical.Item{{Column: found, Expr: match}})

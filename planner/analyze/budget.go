@@ -22,20 +22,20 @@ const maxExpansionNodes = 1_000_000
 // subquery, window and EXTEND passes along all earlier columns, so the total grows quadratically.
 const maxPlanColumns = 2_000_000
 
-// maxTypeFields limits the number of fields, at any depth, in the result type of a function.
-// Putting two copies of a struct into another struct doubles that number.
+// maxTypeFields limits the number of fields, at any depth, in the result type of a function. The
+// limit is needed because nesting two copies of a struct in another struct doubles that number.
 const maxTypeFields = 100_000
 
 // usage tracks the resources that the binder has used so far. The binder restores an earlier value
 // when it discards a result.
 type usage struct {
 	bytes   int64 // bytes passed to Analyzer.Reserve
-	nodes   int   // expression nodes in this statement, minus those that allowText granted
+	nodes   int   // expression nodes in this statement, minus the allowance from allowText
 	columns int   // total columns of this statement's plan nodes
 }
 
 // stopPanic unwinds the binder to Check, Bind or Names. If errors were returned instead, each level
-// would continue with its remaining work, which may be exponential.
+// of the recursion would go on to finish its work, which may take exponential time.
 type stopPanic struct{ err error }
 
 // Stopped returns the error that interrupted binding, which is either the context's cause or an
@@ -89,7 +89,8 @@ func (a *Analyzer) reserve(bytes int64) {
 	a.used.bytes += bytes
 }
 
-// releaseTo releases everything reserved since a.used was equal to mark.
+// releaseTo releases everything that was reserved since the mark was taken. The mark is an earlier
+// value of a.used.
 func (a *Analyzer) releaseTo(mark usage) {
 	a.reserve(mark.bytes - a.used.bytes)
 	a.used = mark

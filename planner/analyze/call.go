@@ -70,7 +70,8 @@ func (b *exprBinder) reportCallError(n ast.Expr, args []ast.Expr, err error) {
 func (b *exprBinder) numberHint(fn string, args []ast.Expr, i int, otherwise string) string {
 	text := b.a.nodeText(args[i])
 	if fn == "=" || fn == "<>" {
-		// Equality usually compares codes or keys, so the number was probably meant to be a string.
+		// An equality test usually compares codes or keys, so the user probably meant the number to
+		// be a string.
 		if n, ok := args[1-i].(*ast.NumberLit); ok {
 			return fmt.Sprintf("write '%s' to compare strings, or cast to a number: %s::INT", n.Text, text)
 		}
@@ -151,7 +152,7 @@ func (b *exprBinder) reorderDateArguments(name string, args []ast.Expr) []ast.Ex
 		name == "datetrunc"; !(trunc && n == 2 || (name == "date_diff" || name == "datediff") && n == 3) {
 		return nil
 	}
-	if first, ok := args[0].(*ast.Ref); ok && b.isDateUnit(first) { // an unquoted date part
+	if first, ok := args[0].(*ast.Ref); ok && b.isDateUnit(first) { // the first argument is an unquoted date part
 		return append([]ast.Expr{&ast.StringLit{Span: first.Span, Value: first.Name.Text}}, args[1:]...)
 	}
 	unit := ""
@@ -182,8 +183,8 @@ func (b *exprBinder) isDateUnit(e *ast.Ref) bool {
 }
 
 // bindAtTimeZone binds AT TIME ZONE. It warns about t AT TIME ZONE 'UTC' AT TIME ZONE z if t is a
-// TIMESTAMP. In PostgreSQL, that idiom converts a value without a time zone from UTC to z, but a
-// TIMESTAMP already has a time zone, so the idiom shifts it the opposite way.
+// TIMESTAMP. In PostgreSQL, that idiom converts a value without a time zone from UTC to z. Here a
+// TIMESTAMP already has a time zone, so the idiom shifts it in the opposite direction.
 func (b *exprBinder) bindAtTimeZone(e *ast.AtTimeZone) expr.Expr {
 	x := b.bindCall(e, "timezone", e.Zone, e.X)
 	inner, ok := ast.Unparen(e.X).(*ast.AtTimeZone)

@@ -65,8 +65,8 @@ func (b *exprBinder) bindRowIn(e *ast.In) expr.Expr {
 	return b.negate(b.bind(any), e.Not)
 }
 
-// bindRowInSubquery binds (a, b) IN (query). The result is true if an equal row exists, NULL if
-// NULL values make a possible match unknown, and false otherwise.
+// bindRowInSubquery binds (a, b) IN (query). The result is true if an equal row exists. It is NULL
+// if some row might be equal but NULL values leave the comparison unknown, and false otherwise.
 func (b *exprBinder) bindRowInSubquery(e *ast.In) expr.Expr {
 	row, ok := b.bindAll(rowItems(e.X))
 	if !ok {
@@ -249,13 +249,14 @@ func (b *exprBinder) listOfText(e, element ast.Expr) *ast.ListLit {
 	return list
 }
 
-// extremes lists the aggregates of a subquery that determine the result of a comparison with ANY.
+// extremes lists the aggregates that are computed over a subquery to determine the result of a
+// comparison with ANY.
 var extremes = []struct{ name, function string }{
 	{"least", "min"}, {"greatest", "max"}, {"rows", "count"}, {"known", "count"},
 }
 
-// extremesOf returns a query that computes the extremes of sub's only column, as one row with one
-// struct column.
+// extremesOf returns a query that computes the aggregates in the extremes list over the subquery's
+// only column. The result is one row with one struct column.
 func extremesOf(sub *ast.Pipeline) *ast.Pipeline {
 	value := ast.Name{Span: sub.Span, Text: "value", Quoted: true}
 	facts := &ast.StructLit{Span: sub.Span}
@@ -326,7 +327,7 @@ func (b *exprBinder) anyOfConstantList(e *ast.Quantified, x expr.Expr) expr.Expr
 	}
 	errs := len(b.a.diags.List)
 	list, ok := b.bind(e.List).(*expr.Literal)
-	b.a.diags.List = b.a.diags.List[:errs] // the caller binds the list again
+	b.a.diags.List = b.a.diags.List[:errs] // discard these errors, because the caller binds the list again
 	if !ok || list.T.Kind != types.List {
 		return nil
 	}

@@ -16,7 +16,7 @@ import (
 // Defaults for the EVENT TIME clause.
 const (
 	DefaultIdle  = time.Minute // how long an idle file holds back the watermark
-	DefaultAhead = time.Hour   // how far ahead of the system clock an event time may be and still advance the watermark
+	DefaultAhead = time.Hour   // event times further ahead of the system clock do not advance the watermark
 )
 
 // bindEventTime binds an EVENT TIME clause at the current point in the pipeline. Bounded input has
@@ -62,7 +62,7 @@ type deferredEventTime struct {
 }
 
 // bindDeferredEventTime binds a deferred EVENT TIME clause. An implied clause is ignored if its
-// column is not a date or timestamp, which leaves the window to handle it.
+// column is not a date or timestamp. The window then handles that column itself.
 func (a *Analyzer) bindDeferredEventTime(l deferredEventTime, t *boundTable) {
 	if !l.implied {
 		a.bindEventTime(l.event, t)
@@ -202,10 +202,10 @@ func dateFormatOfDigits(s string) string {
 	return ""
 }
 
-// epochUnits lists the units of Unix time: for each unit, the range of values that is interpreted
-// in it and the factor or divisor that converts to microseconds. The ranges cover the years 1973 to
-// 2100. The millisecond range starts in December 1976 to exclude dates written as digits, such as
-// 202601311000.
+// epochUnits lists the units of Unix time. Each entry holds the range of values that are
+// interpreted in that unit, and the factor or divisor that converts them to microseconds. The
+// ranges cover the years 1973 to 2100. The millisecond range starts in December 1976 to exclude
+// dates written as digits, such as 202601311000.
 var epochUnits = []struct{ least, below, up, down int64 }{
 	{1e8, 4_102_444_800, 1e6, 1},
 	{220e9, 4_102_444_800e3, 1e3, 1},
@@ -263,10 +263,10 @@ func (a *Analyzer) convertToTimestamp(t *boundTable, ev *ast.EventTime, e scopeE
 	return made, true
 }
 
-// addClock adds a Clock node that tracks the event time of a stream. The query waits for a row
-// until it sees another row that is later by more than WATERMARK. The read argument is the column
-// before conversion. LATE INTO receives that column, so that the user can see a string that failed
-// to parse.
+// addClock adds a Clock node that tracks the event time of a stream. The query waits for an
+// out-of-order row until it has seen a row whose time is later by more than WATERMARK. The argument
+// named read is the time column before conversion. LATE INTO receives that column, so that the user
+// can see a string that failed to parse.
 func (a *Analyzer) addClock(t *boundTable, ev *ast.EventTime, e scopeEntry, read logical.Column) {
 	c := &logical.EventTime{Path: t.flow.path, Idle: DefaultIdle, Ahead: DefaultAhead}
 	n := &logical.Clock{Input: t.node, Time: &e.col, Settings: c}
@@ -302,7 +302,8 @@ func (t *boundTable) hasColumn(col logical.Column) bool {
 	return col.ID != 0 && slices.ContainsFunc(t.node.Columns(), func(c logical.Column) bool { return c.ID == col.ID })
 }
 
-// useWindowTime makes a window's time argument the event time of a stream that has none.
+// useWindowTime makes a window's time argument the stream's event time, if the stream does not have
+// one yet.
 func (a *Analyzer) useWindowTime(t *boundTable, at ast.Expr, x expr.Expr) expr.Expr {
 	text := a.nodeText(at)
 	e := scopeEntry{name: text}

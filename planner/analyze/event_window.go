@@ -141,7 +141,8 @@ func (a *Analyzer) unnestWindows(
 		}
 		us := expr.MustCall("epoch_us", ts)
 		base := floorToMultiple(us, d[0])
-		// aligned with the base, because the window size is a multiple of the step
+		// The first window is aligned with the base, because the window size is a multiple of the
+		// step.
 		first := expr.MustCall("+", floorToMultiple(us, d[1]), expr.Constant(d[1]))
 		last := expr.MustCall("+", base, expr.Constant(d[0]))
 		at := a.unnestNumbers(t, first, last, d[1], d[0]/d[1])
@@ -159,7 +160,7 @@ func (a *Analyzer) reportTooManyWindows(c *ast.Call, name string, n int64) bool 
 }
 
 // unnestNumbers produces one row for each of first, first+step, …, last, and returns a reference to
-// that value. The "most" argument is an upper bound on the number of values. The values are
+// that value. The argument named most is an upper bound on the number of values. The values are
 // generated in blocks to keep batches small.
 func (a *Analyzer) unnestNumbers(t *boundTable, first, last expr.Expr, step, most int64) expr.Expr {
 	if most > windowBlock {
@@ -293,7 +294,8 @@ func (a *Analyzer) numberSessions(t *boundTable, g *aggregateContext) {
 		expr.Constant(int64(0))))
 	began := a.newColumn("begins", types.INT)
 	t.node = extendNode(t.node, []logical.Item{{Column: began, Expr: begins}})
-	// The frame includes ties, because the two windows need not see them in the same order.
+	// The frame includes ties, because the two window functions may see tied rows in different
+	// orders.
 	number := a.newWindowAggregate("sum", began, logical.Frame{
 		Unit: "range", Start: logical.Bound{Kind: logical.UnboundedPreceding},
 		End: logical.Bound{Kind: logical.CurrentRow},

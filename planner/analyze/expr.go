@@ -154,7 +154,7 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 		if col, ok := b.a.useOuterColumn(table, name.Text); ok {
 			return col.Ref()
 		}
-		if b.a.hasOuterColumn(table, name.Text) { // the column's definition already caused an error
+		if b.a.hasOuterColumn(table, name.Text) { // the column's definition has already caused an error
 			return nil
 		}
 		if table == "" && !name.Quoted && postgresValues[strings.ToLower(name.Text)] {
@@ -238,8 +238,9 @@ func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 	return b.newCall(e, []ast.Expr{e.X, e}, "struct_extract", x, expr.Constant(e.Name.Text))
 }
 
-// isStructField reports whether name.field refers to a struct field. That is the case if the table
-// with that name has no such column, but a struct column with that name has such a field.
+// isStructField reports whether name.field refers to a struct field. That is the case if two
+// conditions hold: the table called name has no such column, and a struct column called name has
+// such a field.
 func (b *exprBinder) isStructField(name, field string) bool {
 	if _, missing := b.scope.lookup(name, field); missing == nil {
 		return false

@@ -28,8 +28,9 @@ func (b *exprBinder) bindFormat(c *ast.Call) expr.Expr {
 	return b.bindPercentFormat(c, pattern)
 }
 
-// patternSyntaxes reports whether the number of arguments matches the pattern's braces (DuckDB
-// syntax) and whether it matches its %s, %I and %L specifiers (PostgreSQL syntax).
+// patternSyntaxes reports which syntaxes are consistent with the number of arguments. It checks
+// that number against the pattern's braces (DuckDB syntax) and against its %s, %I and %L specifiers
+// (PostgreSQL syntax).
 func patternSyntaxes(pattern string, args int) (braces, percents bool) {
 	if args == 0 || !strings.Contains(pattern, "{") {
 		return false, true
@@ -87,7 +88,7 @@ func parseBracePattern(pattern string) (fields []braceField, ok bool) {
 }
 
 // bindPercentFormat binds format('%s is %I', x, y). A NULL argument for %I makes the result NULL.
-// PostgreSQL raises an error instead, but released versions of rainsql accept it.
+// PostgreSQL raises an error instead, but released versions of rainsql accept such an argument.
 func (b *exprBinder) bindPercentFormat(c *ast.Call, pattern *ast.StringLit) expr.Expr {
 	call := func(name string, args ...ast.Expr) ast.Expr {
 		return &ast.Call{Span: c.Span, Name: ast.Name{Span: c.Span, Text: name}, Args: args}
@@ -179,7 +180,7 @@ func formatField(x expr.Expr, spec string) expr.Expr {
 			return nil
 		}
 		const floatDigits = 15
-		if t.IsInt() || t.Kind == types.Decimal && t.Precision > floatDigits { // a FLOAT would lose digits
+		if t.IsInt() || t.Kind == types.Decimal && t.Precision > floatDigits { // converting to FLOAT would lose digits
 			return mustCast(mustCast(x, types.DecimalOf(types.MaxPrecision, scale)), types.STRING)
 		}
 		return expr.MustCall("format_fixed", mustCast(x, types.FLOAT), expr.Constant(int64(scale)))

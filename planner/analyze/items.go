@@ -78,7 +78,8 @@ func (a *Analyzer) itemName(it *ast.Item) string {
 }
 
 // fieldsAsScope returns a scope that presents the fields of a struct column as the columns of a
-// table, and the expression for each of them. It returns nil if there is no such struct column.
+// table. It also returns the expression for each field. It returns nil if there is no such struct
+// column.
 func (a *Analyzer) fieldsAsScope(in *scope, name string) (*scope, map[int]expr.Expr) {
 	e, err := in.lookup("", name)
 	if err != nil || e.poison || e.col.Type.Kind != types.Struct {
@@ -216,7 +217,7 @@ func (a *Analyzer) findColumnPosition(s *scope, c *ast.Column) (int, bool) {
 	i := slices.IndexFunc(s.entries, func(have scopeEntry) bool {
 		return have.name == e.name && have.table == e.table && !have.hidden
 	})
-	if i < 0 && !s.poison { // a key merged by USING, or a pseudo-column
+	if i < 0 && !s.poison { // the name is a key merged by USING, or a pseudo-column
 		name := c.Table.Text + "." + c.Name.Text
 		a.errorf(c, "EXTEND "+name+" AS … adds it as a regular column", "%q is not one of the output columns", name)
 	}

@@ -85,7 +85,7 @@ func (a *Analyzer) jobText(statement ast.Node) (script string, ok bool) {
 	text.WriteString(a.src[start.Offset:end.Offset])
 	if secrets.Mask(text.String()) != text.String() {
 		a.errorf(statement, "remove the secret, and put it in the servers' --secrets file",
-			"a job cannot contain a secret in a URL, because the cluster stores its query text")
+			"a job cannot contain a secret in a URL, because its query text is stored")
 		return "", false
 	}
 	return text.String(), true

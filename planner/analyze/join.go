@@ -49,8 +49,8 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 	}
 	var merged []logical.Item
 	var sides *joinSides
-	// Appending in place keeps the time for a chain of joins linear. Nothing else extends the left
-	// scope.
+	// Appending in place keeps the binding time linear in the length of a chain of joins. It is
+	// safe because nothing else extends the left scope.
 	both := &scope{
 		entries:      append(t.scope.entries, right.scope.entries...),
 		source:       t.scope.source,
@@ -176,8 +176,8 @@ func withComputed(n logical.Node, items []logical.Item) logical.Node {
 }
 
 // bindUsing binds USING (k, …). Each key appears once, before the other columns. The two columns
-// that it replaces remain accessible by their qualified names. The merged result holds the keys of
-// a FULL JOIN, which are computed from both sides.
+// that it replaces remain accessible by their qualified names. The result named merged holds the
+// keys of a FULL JOIN, which are computed from both sides.
 func (a *Analyzer) bindUsing(
 	t, right *boundTable, j *logical.Join, names []*ast.Name,
 ) (out *scope, merged []logical.Item) {
@@ -219,7 +219,8 @@ func (a *Analyzer) bindUsing(
 	j.Left, j.Right = withComputed(j.Left, leftItems), withComputed(j.Right, rightItems)
 	entries := t.scope.entries
 	if j.Kind.Pairs() && t.scope.fromUsing && startsWithUnqualified(entries, leftKeys) {
-		// Overwriting the previous join's keys in place keeps the time for a chain of joins linear.
+		// Overwriting the previous join's keys in place keeps the binding time linear in the length
+		// of a chain of joins.
 		copy(entries, keys)
 	} else {
 		entries = append(keys, entries...)

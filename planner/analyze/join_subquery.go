@@ -13,9 +13,9 @@ import (
 // reads both sides is computed on the joined rows, which is correct only for an inner join.
 type joinSides struct {
 	join       *logical.Join
-	after      []func(*boundTable) bool // functions that attach the subqueries that read both sides
-	results    map[int]bool             // IDs of those subqueries' result columns
-	conditions []expr.Expr              // conditions that read those results
+	after      []func(*boundTable) bool // deferred functions that attach subqueries; used when a subquery reads both sides
+	results    map[int]bool             // IDs of the result columns of the deferred subqueries
+	conditions []expr.Expr              // conditions that read the results of the deferred subqueries
 }
 
 // allPairs returns a relation with the columns of both sides, which a subquery can read.
@@ -29,7 +29,7 @@ func (s *joinSides) attach(a *Analyzer, at ast.Node, in boundSubquery, j *logica
 	for _, c := range in.used {
 		reads = append(reads, c.ID)
 	}
-	for _, e := range logical.Exprs(j) { // the left operand of IN
+	for _, e := range logical.Exprs(j) { // add the columns that the left operand of IN reads
 		reads = append(reads, slices.DeleteFunc(expr.Columns(e), func(id int) bool {
 			return a.isOuterColumn(id) || logical.HasColumn(in.table.node, id)
 		})...)

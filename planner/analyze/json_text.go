@@ -8,9 +8,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// The JSON functions return STRING, and clients and files depend on that. types.Type.HoldsJSON
-// tracks such strings through columns, lists and structs, so that JSON-aware functions can convert
-// them to JSON.
+// The JSON functions return STRING, and clients and files depend on that type. The
+// types.Type.HoldsJSON flag tracks such strings through columns, lists and structs, so that
+// JSON-aware functions can convert them to JSON.
 
 var (
 	jsonProducers = []string{"json_object", "json_array", "to_json", "json", "json_extract"}

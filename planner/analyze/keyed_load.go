@@ -75,7 +75,8 @@ func (a *Analyzer) bindKeyedLoad(t *boundTable, s *ast.Sink, p string, o *connec
 }
 
 // keepLastChanges reduces a stream to the last change of each key in an epoch. The rest of the
-// upsert treats those changes as a bounded relation, whose last column is their hidden operation.
+// upsert treats those changes as a bounded relation. Its last column is hidden and holds each
+// change's operation.
 func (a *Analyzer) keepLastChanges(t *boundTable, at *ast.Options, key []string) bool {
 	cols, ok := a.keyColumns(t, at, key)
 	if !ok {
@@ -137,9 +138,10 @@ func (a *Analyzer) dropDeleted(t, kept *boundTable, o *ast.Options) bool {
 	return true
 }
 
-// textColumns returns the columns of a CSV or JSON file to read as strings so that existing rows
-// are rewritten unchanged. With an inferred type, 1.10 could become 1.1. CSV timestamps are
-// excluded because writing one formats it differently than casting it to a string.
+// textColumns returns the columns of a CSV or JSON file that must be read as strings, so that
+// existing rows are rewritten unchanged. With an inferred type, 1.10 could become 1.1. CSV
+// timestamps are excluded, because the CSV writer formats a timestamp differently from a cast to
+// STRING.
 func textColumns(file *Table, rows *scope) (list types.Schema) {
 	isCSV := strings.HasPrefix(file.Options.Format, "csv") || strings.HasPrefix(file.Options.Format, "tsv")
 	if !isCSV && !strings.HasPrefix(file.Options.Format, "json") {
@@ -160,8 +162,8 @@ func textColumns(file *Table, rows *scope) (list types.Schema) {
 }
 
 // excludeKeys removes from t the rows whose keys also occur in the other table. NULL keys compare
-// equal. The guessed argument holds the inferred types of t's columns, some of which are read as
-// strings.
+// equal. The argument named guessed holds the inferred types of t's columns, some of which are read
+// as strings.
 func (a *Analyzer) excludeKeys(t, others *boundTable, at ast.Node, keys []ast.Expr, guessed types.Schema) {
 	join := &logical.Join{Kind: logical.AntiJoin, Left: t.node, Right: others.node}
 	for _, k := range keys {

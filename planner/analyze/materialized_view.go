@@ -2,6 +2,8 @@ package analyze
 
 import (
 	"context"
+	"errors"
+	"io/fs"
 	"path"
 	"strings"
 
@@ -12,10 +14,10 @@ import (
 )
 
 // A materialized view is a job of the same name that keeps its result in its state. The job writes
-// a small file with the extension MaterializedViewEnding, through which readers find that state.
+// a small file with the extension MaterializedViewExtension, through which readers find that state.
 
-// MaterializedViewEnding is the file extension of materialized views in the file store.
-const MaterializedViewEnding = ".mview"
+// MaterializedViewExtension is the file extension of materialized views in the file store.
+const MaterializedViewExtension = ".mview"
 
 // A View is the materialized view that a continuous query maintains.
 type View struct {
@@ -57,7 +59,7 @@ func (a *Analyzer) bindCreateMaterializedView(v *ast.CreateView) Statement {
 			return nil
 		}
 	}
-	view := &View{Path: v.Name.Text + MaterializedViewEnding, Query: a.sourceText(v.Value)}
+	view := &View{Path: v.Name.Text + MaterializedViewExtension, Query: a.sourceText(v.Value)}
 	before := len(a.diags.List)
 	plan := a.bindQueryInto(v.Value, view)
 	switch {
@@ -105,7 +107,7 @@ func (a *Analyzer) bindMaterializedView(s *ast.Source, at ast.Node, file string)
 		a.reportFileError(at, err)
 		return unknownTable()
 	}
-	scan, name := *found, strings.TrimSuffix(path.Base(file), MaterializedViewEnding)
+	scan, name := *found, strings.TrimSuffix(path.Base(file), MaterializedViewExtension)
 	t := &boundTable{node: &scan, scope: &scope{source: name}}
 	for i, f := range columns {
 		col := a.newColumn(f.Name, f.Type)
@@ -122,8 +124,9 @@ func (a *Analyzer) bindDropMaterializedView(b *ast.Control) Statement {
 	if !a.checkJobsAvailable(b, "materialized views") {
 		return nil
 	}
-	// A table file with the same name must not make the view ambiguous, or it could not be dropped.
-	file, ok := b.Name.Text+MaterializedViewEnding, true
+	// A table file with the same name must not make the view's name ambiguous, because the view
+	// could then not be dropped.
+	file, ok := b.Name.Text+MaterializedViewExtension, true
 	if !a.isMaterializedView(file) {
 		file, ok = a.storedTable(b.Name)
 	}
@@ -131,8 +134,8 @@ func (a *Analyzer) bindDropMaterializedView(b *ast.Control) Statement {
 	case !ok:
 		return nil
 	case file == "":
-		file = b.Name.Text + MaterializedViewEnding
-	case !strings.HasSuffix(file, MaterializedViewEnding):
+		file = b.Name.Text + MaterializedViewExtension
+	case !strings.HasSuffix(file, MaterializedViewExtension):
 		a.errorf(b.Name, "use DROP TABLE or DROP VIEW", "%q is not a materialized view", b.Name.Text)
 		return nil
 	}
@@ -140,7 +143,7 @@ func (a *Analyzer) bindDropMaterializedView(b *ast.Control) Statement {
 		a.warn("CASCADE has no effect: views that read " + b.Name.Text + " are not dropped")
 	}
 	return &DropMaterializedView{
-		Name: strings.TrimSuffix(file, MaterializedViewEnding), Path: file, IfExists: b.IfExists,
+		Name: strings.TrimSuffix(file, MaterializedViewExtension), Path: file, IfExists: b.IfExists,
 	}
 }
 
@@ -150,7 +153,7 @@ func (a *Analyzer) isMaterializedView(file string) bool {
 		return false
 	}
 	_, _, err := catalog.MaterializedView(a.ctx, file)
-	return err == nil
+	return !errors.Is(err, fs.ErrNotExist) // a damaged view can be dropped too
 }
 
 func (a *Analyzer) sourceText(n ast.Node) string {

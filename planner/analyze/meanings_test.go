@@ -24,7 +24,7 @@ import (
 var rewrite = flag.Bool("rewrite", false, "rewrite the golden files")
 
 // TestMeanings compares unoptimized plans and errors with the golden files. Each case's setting
-// lists the keywords that setUp uses to configure the analyzer.
+// line lists keywords, which the setUp function uses to configure the analyzer.
 func TestMeanings(t *testing.T) { paragraphs.Compare(t, *rewrite, meaningOf) }
 
 // typedCatalog adds tables with a column of every type, and tables whose values are queried during
@@ -184,8 +184,9 @@ func (typedCatalog) BeginJobReplacement(_ context.Context, job string) (func(), 
 	return func() {}, nil
 }
 
-// setUp configures the analyzer, by default for a server in UTC. Each of the given words changes
-// one aspect. Some words select an epoch, whose plan is then shown instead of the bound plan.
+// setUp configures the analyzer. By default it simulates a server in UTC, and each of the given
+// keywords changes one aspect of that. Some keywords select an epoch, in which case the test shows
+// that epoch's plan instead of the bound plan.
 func setUp(t *testing.T, a *Analyzer, words string) (selected *incremental.Epoch) {
 	t.Helper()
 	hour := func(h int) time.Time { return time.Date(2026, 1, 1, h, 0, 0, 0, time.UTC) }
@@ -275,8 +276,8 @@ func meaningOf(t *testing.T, setting, src string) string {
 	return strings.Join(list, "\n")
 }
 
-// abbreviations shorten plans. They elide the full column lists of scans, which the optimizer
-// prunes later, and the conversion of numbers to timestamps.
+// abbreviations shorten plans. They elide the conversion of numbers to timestamps, as well as the
+// full column lists of scans, which the optimizer prunes later.
 var abbreviations = []struct {
 	long  *regexp.Regexp
 	short string
@@ -363,7 +364,7 @@ func fields(v reflect.Value) string {
 		if f.Kind() == reflect.Pointer && !f.IsNil() {
 			f = f.Elem()
 		}
-		if s, ok := f.Interface().(Stream); ok { // its plan and description would print as addresses
+		if s, ok := f.Interface().(Stream); ok { // a Stream's plan and description would print as addresses
 			f = reflect.ValueOf(s.Paths)
 		}
 		if _, isPlan := f.Interface().(logical.Sink); isPlan || f.IsZero() ||

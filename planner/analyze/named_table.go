@@ -64,7 +64,7 @@ func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
 		}
 		file = p
 	}
-	if strings.HasSuffix(file, ViewEnding) || strings.HasSuffix(file, MaterializedViewEnding) {
+	if strings.HasSuffix(file, ViewEnding) || strings.HasSuffix(file, MaterializedViewExtension) {
 		a.errorf(v, "insert into one of its underlying tables", "cannot insert into a view")
 		return
 	}
@@ -92,7 +92,7 @@ func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
 	}
 	text := func(s string) *ast.StringLit { return &ast.StringLit{Span: v.Span, Value: s} }
 	how := "append"
-	// rewrite the file with its existing rows first
+	// Rewrite the file, putting its existing rows before the new ones.
 	if format := formatOf(file); matchesColumnsByName(format) && format != "jsonl" {
 		how = "replace"
 		if !isNew {

@@ -19,8 +19,8 @@ type Name struct {
 }
 
 // Names returns, in order, the columns that are in scope at the end of the last pipeline in pipes.
-// The earlier pipelines enclose it, outermost first, and their columns come after its own. Verbs
-// with errors are skipped where possible.
+// The earlier elements of pipes are the pipelines that enclose it, outermost first. Their columns
+// are listed after the last pipeline's columns. Verbs with errors are skipped where possible.
 func (a *Analyzer) Names(pipes []*ast.Pipeline) (names []Name) {
 	a.guard(func() { names = a.bindNames(pipes) })
 	return names

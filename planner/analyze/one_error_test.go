@@ -7,8 +7,8 @@ import (
 )
 
 // statementsOverColumns are valid statements that use the columns "k", "n", "at" and "l" of 't.csv'
-// in every position where an expression or name can appear. They use those four names for nothing
-// else.
+// in every position where an expression or name can appear. Those four names always refer to these
+// columns.
 var statementsOverColumns = []string{
 	"FROM 't.csv' FILTER n > 1 AND (k = 'a' OR NOT n IN (1, n, 2)) AND k LIKE 'a%' AND n BETWEEN n AND n + 1 AND n IS NOT NULL AND (n > 1) IS TRUE",
 	"FROM 't.csv' TRANSFORM n + 1 AS a, -n AS b, +n AS c, CASE WHEN n > 1 THEN n ELSE n + 2 END AS d, CASE n WHEN n THEN k ELSE k END AS e, CAST(n AS STRING) AS f, n::FLOAT AS g, TRY_CAST(k AS INT) AS h",
@@ -80,8 +80,8 @@ var verbsOverItems = []string{
 	"EVENT TIME c AGGREGATE count(*) AS x BY tumble(c, 1h)",
 }
 
-// TestNoErrorForWhatFollows misspells the column that an item is computed from and checks that uses
-// of the item cause no further errors.
+// TestNoErrorForWhatFollows misspells the input column of a computed item. It checks that later
+// uses of the item cause no further errors.
 func TestNoErrorForWhatFollows(t *testing.T) {
 	for _, source := range []string{"FROM 't.csv'", "FROM 't.csv' FOLLOW"} {
 		for _, verbs := range verbsOverItems {

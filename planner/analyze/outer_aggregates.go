@@ -42,7 +42,7 @@ func (a *Analyzer) findOuterAggregates(rows *scope, v *ast.Select) {
 			}
 			if names != nil && slices.Contains(clausesOverGroups, f.clause) {
 				a.outerAggregates.add(c, names.block)
-			} else if names != nil && f.clause == "WHERE" { // probably a column missing from the subquery's table
+			} else if names != nil && f.clause == "WHERE" { // the column was probably meant to come from the subquery's own table
 				a.errorf(c, "", "%s aggregates over the outer query, so it is not allowed in that query's "+
 					"WHERE clause", a.nodeText(c))
 			}
@@ -102,8 +102,9 @@ func readsColumnOf(e ast.Expr, s *scope) (found bool) {
 	return found
 }
 
-// retryWithOuterAggregates calls the bind function. If that finds aggregates in a subquery that
-// belong to v, it restores the state and calls the function again.
+// retryWithOuterAggregates calls the bind function. If binding finds that a subquery contains
+// aggregates that belong to v, retryWithOuterAggregates restores the state and calls the function
+// again.
 func (a *Analyzer) retryWithOuterAggregates(t *boundTable, v *ast.Select, bind func()) {
 	table, entries, errors, shared := *t, len(t.scope.entries), len(a.diags.List), len(a.shared)
 	for {

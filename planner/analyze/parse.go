@@ -18,8 +18,8 @@ var typedGroup = regexp.MustCompile(`\(\?P?<(\w+):([^>]*)>`)
 // namedGroup matches a named capture group with or without a type.
 var namedGroup = regexp.MustCompile(`\(\?P?<(\w+)[:>]`)
 
-// wrapped is a regular expression that matches a line break and indentation, which a terminal or
-// editor may have inserted into a copied pattern.
+// wrapped is a regular expression that matches a line break followed by indentation. A terminal or
+// editor may have inserted these into a pattern that the user copied.
 var wrapped = regexp.MustCompile(`[ \t]*\r?\n[ \t]+`)
 
 // isTextLine reports whether x is a column read from a file in text format. Its values never

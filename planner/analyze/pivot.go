@@ -115,8 +115,8 @@ func (a *Analyzer) checkPivot(t *boundTable, v *ast.Pivot) (used map[int]bool, o
 }
 
 // pivotValues returns the values in the IN list or, without one, all distinct values of the key.
-// The text result is true if the values are strings that must be compared with the key cast to
-// STRING.
+// The result named text is true if the values are strings that must be compared with the key cast
+// to STRING.
 func (a *Analyzer) pivotValues(t *boundTable, v *ast.Pivot, key scopeEntry) (list []pivotValue, text, ok bool) {
 	for _, it := range v.Values {
 		if it.Star != nil {
@@ -136,7 +136,7 @@ func (a *Analyzer) pivotValues(t *boundTable, v *ast.Pivot, key scopeEntry) (lis
 		a.errorf(v, "list the values: PIVOT … FOR "+key.name+" IN ('a', 'b')", "PIVOT on a stream requires an IN list")
 		return nil, false, false
 	}
-	if a.defers { // an earlier statement has yet to write the file
+	if a.defers { // the file will be written by an earlier statement that has not run yet
 		return nil, false, false
 	}
 	found, err := a.catalog.QueryValues(a.ctx, a.columnValuesQuery(t, key))

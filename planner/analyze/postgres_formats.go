@@ -11,8 +11,8 @@ import (
 
 type datePart struct{ postgres, ours string }
 
-// dateParts maps to_char template patterns to strftime specifiers. Each pattern comes before its
-// prefixes.
+// dateParts maps to_char template patterns to strftime specifiers. A longer pattern comes before
+// any pattern that is a prefix of it.
 var dateParts = []datePart{
 	{"YYYY", "%Y"}, {"YY", "%y"}, {"MM", "%m"}, {"MONTH", "%B"}, {"MON", "%b"}, {"MI", "%M"}, {"MS", "%g"},
 	{"DDD", "%j"}, {"DD", "%d"}, {"DAY", "%A"}, {"DY", "%a"},

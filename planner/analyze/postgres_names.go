@@ -43,8 +43,8 @@ func postgresItemName(e ast.Expr) string {
 	return name
 }
 
-// postgresNameOf returns PostgreSQL's column name for e. The sure result is false for a fallback
-// such as a type name, which an enclosing cast overrides.
+// postgresNameOf returns PostgreSQL's column name for e. The boolean result is false if the name is
+// only a fallback, such as a type name. An enclosing cast overrides a fallback.
 func postgresNameOf(e ast.Expr) (name string, sure bool) {
 	switch e := e.(type) {
 	case *ast.Ref:
@@ -54,7 +54,7 @@ func postgresNameOf(e ast.Expr) (name string, sure bool) {
 	case *ast.Paren:
 		return postgresNameOf(e.X)
 	case *ast.Index:
-		if r, ok := e.X.(*ast.Ref); ok && !r.Name.Quoted && strings.EqualFold(r.Name.Text, "array") { // ARRAY[x]
+		if r, ok := e.X.(*ast.Ref); ok && !r.Name.Quoted && strings.EqualFold(r.Name.Text, "array") { // this may be the array literal ARRAY[x]
 			return "array", true
 		}
 		return postgresNameOf(e.X)

@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// postgresPlan plans a query for a PostgreSQL client. The parameters listed in the unknown argument
-// have no value yet.
+// postgresPlan plans a query for a PostgreSQL client. The argument named unknown lists the
+// parameters that have no value yet.
 func postgresPlan(t *testing.T, src string, unknown ...string) (*logical.Sink, *Analyzer) {
 	t.Helper()
 	script, err := parser.Parse("test", src)
@@ -36,7 +36,7 @@ func TestPostgresExpressions(t *testing.T) {
 		"format('%I %I %I %I', 'select', 'name', 'user', 'int')": `"select" name "user" "int"`,
 		"quote_ident('order')":            `"order"`,
 		`format('{"a": %s, "b": {}}', 1)`: `{"a": 1, "b": {}}`, "format('%s_id {}', 'x')": "x_id {}",
-		"format('%s.%I', 'a', NULL)": "NULL", // an error in PostgreSQL
+		"format('%s.%I', 'a', NULL)": "NULL", // PostgreSQL raises an error here
 		"quote_ident('a_1')":         "a_1", "quote_ident('A\"b')": `"A""b"`, "quote_literal(5)": "'5'",
 		"pg_size_pretty(10239)": "10239 bytes", "pg_size_pretty(10240)": "10 kB", "pg_size_pretty(10485760)": "10 MB",
 		"pg_size_pretty(10737418240)": "10 GB",

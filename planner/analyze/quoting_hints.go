@@ -14,8 +14,8 @@ import (
 )
 
 // AddQuotingHints revises the syntax errors of a broken statement in place. If an error is located
-// at a column name that needs quotes, such as order date, the error is replaced by one that says
-// so.
+// at a column name that needs quotes, such as order date, the error is replaced by one that
+// suggests quoting the name.
 func (a *Analyzer) AddQuotingHints(st *ast.Statement, diags []*parser.Diagnostic) {
 	a.statement = st
 	a.guard(func() { a.addQuotingHints(st, diags) })

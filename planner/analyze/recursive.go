@@ -18,7 +18,8 @@ import (
 // recursive term then runs on the rows from the previous step until a step produces no rows. The
 // query reads the accumulated rows.
 
-// These limits apply because the rows are held in memory and each step is a separate query.
+// These limits on recursion are needed because the rows are held in memory and each step is a
+// separate query.
 const (
 	maxRecursiveRows  = 1_000_000
 	maxRecursiveSteps = 10_000
@@ -103,7 +104,7 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 	}
 	if len(a.outer) > 0 {
 		readRows(&textRows{names: found.names, types: found.types})
-		// WITH tables inside the step must not remain bound to these empty rows.
+		// WITH tables inside the recursive step must not stay bound to this empty set of rows.
 		restore := a.saveSharedTables()
 		a.bindPipeline(step)
 		if restore(); len(a.diags.List) > errors || !a.findOuterOfRecursion(step, found) {
@@ -159,8 +160,8 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 }
 
 // saveSharedTables returns a function that discards the shared tables created since this call. That
-// function also resets the outer tables. Decorrelation replaces their plans with scans of shared
-// tables, and the IDs of discarded tables are reused.
+// function also resets the outer tables, because decorrelation replaces their plans with scans of
+// shared tables, and the IDs of discarded tables are reused.
 func (a *Analyzer) saveSharedTables() (restore func()) {
 	shared, uses := slices.Clone(a.shared), maps.Clone(a.letUses)
 	plans := map[*boundTable]logical.Node{}
@@ -246,7 +247,8 @@ func (a *Analyzer) queryRows(t *boundTable, at ast.Node, found *textRows) (rows 
 	return rows, true
 }
 
-// appendRowKey appends an encoding of row that is equal only for equal rows.
+// appendRowKey appends an encoding of the row. Two rows have the same encoding only if they are
+// equal.
 func appendRowKey(key []byte, row []*string) []byte {
 	for _, cell := range row {
 		if cell == nil {

@@ -105,7 +105,7 @@ func scriptErrors(t *testing.T, src string) string {
 
 // errorsOf formats each of the analyzer's errors with the offending text, the message and the hint.
 func errorsOf(a *Analyzer) (list []string) {
-	_ = a.Err() // removes duplicates
+	_ = a.Err() // the Err method removes duplicate errors
 	for _, d := range a.diags.List {
 		text := fmt.Sprintf("%s: %s", a.src[d.Start.Offset:d.End.Offset], d.Msg)
 		if d.Hint != "" {
@@ -124,7 +124,7 @@ func TestRefusedStatements(t *testing.T) {
 		"CREATE JOB j AS FROM 't.csv' FOLLOW LIMIT 3 INTO 'u.csv'":                        "FROM 't.csv' FOLLOW LIMIT 3 INTO 'u.csv': LIMIT is not allowed in a job, which runs continuously / remove LIMIT, and use DROP JOB to stop the job",
 		"CREATE JOB j AS FROM 't.csv' FOLLOW":                                             "FROM 't.csv' FOLLOW: a job must write its rows to a file / end the pipeline with INTO 'name.csv'",
 		"CREATE JOB j AS FROM 't.csv' FOLLOW INTO './u.csv'":                              "FROM 't.csv' FOLLOW INTO './u.csv': a job cannot write to the local file './u.csv', because the job keeps running after this session ends / write to the file store, and download the file with 'rainsql fs get'",
-		"CREATE JOB j AS FROM 'https://ann:secret@example.org/t.csv' FOLLOW INTO 'u.csv'": "FROM 'https://ann:secret@example.org/t.csv' FOLLOW INTO 'u.csv': a job cannot contain a secret in a URL, because the cluster stores its query text / remove the secret, and put it in the servers' --secrets file",
+		"CREATE JOB j AS FROM 'https://ann:secret@example.org/t.csv' FOLLOW INTO 'u.csv'": "FROM 'https://ann:secret@example.org/t.csv' FOLLOW INTO 'u.csv': a job cannot contain a secret in a URL, because its query text is stored / remove the secret, and put it in the servers' --secrets file",
 		"PAUSE JOB j DRAIN":       "PAUSE JOB j DRAIN: DRAIN is only allowed with DROP JOB / write DROP JOB j DRAIN",
 		"DROP JOB j DRAIN":        "",
 		"DROP TABLE stored DRAIN": "DROP TABLE stored DRAIN: DRAIN only applies to jobs / remove DRAIN",

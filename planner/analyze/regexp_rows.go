@@ -12,8 +12,8 @@ import (
 
 // regexpMatchRows returns an expression for the rows of PostgreSQL's regexp_matches(s, 'pattern',
 // 'g'). Each row lists the groups of one match, or the whole match if there are no groups. Without
-// the g flag, the call means DuckDB's function, which returns a BOOL, and regexpMatchRows returns
-// nil.
+// the g flag, the call refers to DuckDB's function of the same name, which returns a BOOL. In that
+// case regexpMatchRows returns nil.
 func regexpMatchRows(at ast.Span, args []ast.Expr) ast.Expr {
 	if len(args) != 3 {
 		return nil
@@ -29,7 +29,7 @@ func regexpMatchRows(at ast.Span, args []ast.Expr) ast.Expr {
 	}
 	re, err := regexp.Compile(text)
 	if err != nil {
-		return nil // binding the scalar function reports the error
+		return nil // the error is reported when the call is bound as a scalar function
 	}
 	call := func(name string, args ...ast.Expr) ast.Expr {
 		return &ast.Call{Span: at, Name: ast.Name{Span: at, Text: name}, Args: args, Brackets: at}

@@ -32,7 +32,7 @@ func ParseRoll(text string) (every time.Duration, size int64, err error) {
 }
 
 // bindRoll determines whether a continuous query writes its target as a sequence of files. It does
-// so if the roll option is set or if the storage does not support appends, and the target path must
+// so if the roll option is set or if the storage does not support appends. The target path must
 // then end with a slash. It returns false after an error.
 func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *string, o *connect.Options) bool {
 	target := registry.Lookup(*path)
@@ -79,8 +79,8 @@ func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *stri
 	return true
 }
 
-// checkRolledTarget checks that an updating result goes to a single file, and other rows to a
-// directory. It returns false after an error.
+// checkRolledTarget checks that an updating result is written to a single file, and that any other
+// result is written to a directory. It returns false after an error.
 func (a *Analyzer) checkRolledTarget(s *ast.Sink, t incremental.Target) bool {
 	switch isDir := strings.HasSuffix(t.Path, "/"); {
 	case !registry.Lookup(t.Path).Files || t.Updating != isDir:

@@ -21,7 +21,7 @@ type scopeEntry struct {
 	name     string
 	col      logical.Column
 	hidden   bool   // accessible by name but omitted from *
-	poison   bool   // its definition had an error, already reported
+	poison   bool   // the column's definition had an error that was already reported
 	usingKey bool   // merged by USING; still included in table.*
 	synonym  string // alternative name, tried only as a last resort
 }
@@ -36,13 +36,13 @@ type scope struct {
 	poison       bool            // the source had an error, so any name is accepted
 	names        *selectNames    // state of the SELECT being bound, or nil
 	index        *nameIndex      // index of entries; nil if not built or invalidated
-	fromUsing    bool            // created by USING; the next USING may overwrite its keys
+	fromUsing    bool            // the scope was created by USING, so the next USING may overwrite its keys
 	hints        int             // number of hints that the find method has computed
 }
 
 // A nameIndex speeds up lookups by folded name in a large scope.
 type nameIndex struct {
-	of      []scopeEntry // entries at the last lookup; appends keep the index valid
+	of      []scopeEntry // the entries at the last lookup; appending entries does not invalidate the index
 	added   int          // number of entries added to the maps
 	tables  map[string]bool
 	at      map[qualifiedName][]int // nil until enough lookups justify building it
@@ -52,10 +52,10 @@ type nameIndex struct {
 // A qualifiedName is a key in a nameIndex. Each entry is indexed both with and without its table.
 type qualifiedName struct{ table, name string }
 
-// fewNames is the scope size up to which a linear search is faster than an index.
+// fewNames is the largest scope size for which a linear search is faster than an index.
 const fewNames = 32
 
-// indexed returns the index for one lookup, or nil if a linear search is cheaper.
+// indexed returns the index to use for the next lookup, or nil if a linear search is cheaper.
 func (s *scope) indexed() *nameIndex {
 	if len(s.entries) <= fewNames {
 		return nil

@@ -19,11 +19,12 @@ type selectGroups struct {
 	indexed   int
 	computed  bool                         // at least one indexed key is not a plain column
 	calls     map[*ast.Call]logical.Column // result column of each aggregate call
-	constants map[ast.Expr]int             // key position of each constant item that GROUP BY refers to by number
-	sets      [][]int                      // grouping sets as indexes into keys; one for a plain GROUP BY
+	constants map[ast.Expr]int             // maps each constant item that GROUP BY refers to by number to its key position
+	sets      [][]int                      // grouping sets, as indexes into keys; a plain GROUP BY has a single set
 	setsOfKey [][]expr.Expr                // built by setsWith
 	window    *groupWindow                 // event-time window, or nil
-	// column that holds each row's grouping set number; nil if there is only one set
+	// set is the column that holds each row's grouping set number. It is nil if there is only one
+	// set.
 	set *logical.Column
 }
 
@@ -240,7 +241,7 @@ func (a *Analyzer) bindSelectKeys(t *boundTable, v *ast.Select, g *selectGroups)
 }
 
 // isConstantItem reports whether e is a constant. GROUP BY ALL skips constants, because grouping by
-// one would drop the row that aggregates return for empty input.
+// a constant would suppress the single row that aggregates return for empty input.
 func isConstantItem(e ast.Expr) bool {
 	switch e := ast.Unparen(e).(type) {
 	case *ast.NumberLit, *ast.StringLit, *ast.BoolLit, *ast.NullLit, *ast.TypedLit, *ast.IntervalLit, *ast.Param:

@@ -113,7 +113,7 @@ func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.T
 // after an error.
 func (a *Analyzer) checkStreamTarget(t incremental.Target) bool {
 	sink, ok := a.stream.sinks[t.Path]
-	if !ok { // an upsert, which was checked as a bounded target
+	if !ok { // the target is an upsert, which was already checked as a bounded target
 		return true
 	}
 	o := t.Options

@@ -127,7 +127,7 @@ func (a *Analyzer) bindFile(s *ast.Source) *boundTable {
 	if len(a.diags.List) > before {
 		return unknownTable()
 	}
-	if strings.HasSuffix(p, MaterializedViewEnding) && registry.Lookup(p).Managed && s.Options == nil {
+	if strings.HasSuffix(p, MaterializedViewExtension) && registry.Lookup(p).Managed && s.Options == nil {
 		return a.bindMaterializedView(s, s.Path, p)
 	}
 	if local, ok := registry.LocalFallback(p); ok && !s.Follow && !a.readsWrittenFiles(p) {
@@ -306,7 +306,7 @@ func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 		if strings.HasSuffix(path, ViewEnding) {
 			return a.bindView(s.Name, path)
 		}
-		if strings.HasSuffix(path, MaterializedViewEnding) {
+		if strings.HasSuffix(path, MaterializedViewExtension) {
 			return a.bindMaterializedView(s, s.Name, path)
 		}
 		return a.bindFiles(s, s.Name, path, connect.Options{})

@@ -96,7 +96,7 @@ func (a *Analyzer) noteWrittenFiles(body ast.Body, meaning Statement) {
 		}
 	}
 	if v, ok := body.(*ast.CreateView); ok && v.Materialized {
-		a.written[v.Name.Text+MaterializedViewEnding] = true
+		a.written[v.Name.Text+MaterializedViewExtension] = true
 	} else if v, ok := meaning.(*CreateView); ok {
 		a.written[v.Path] = true
 	} else if v, ok := body.(*ast.CreateView); ok && a.defers {
@@ -200,8 +200,9 @@ func fileWrittenTwice(plan *logical.Sink) (path string) {
 	return path
 }
 
-// OverwrittenSources returns the files and directories that plan both reads and replaces, spelled
-// as in the plan. It excludes targets whose existing rows are kept, as in an upsert.
+// OverwrittenSources returns the files and directories that the plan both reads and replaces, with
+// their paths as written in the plan. It excludes targets whose existing rows are kept, as in an
+// upsert.
 func OverwrittenSources(plan *logical.Sink) []string {
 	var targets []string
 	for _, t := range Targets(plan) {

@@ -36,8 +36,8 @@ type Stream struct {
 	sinks map[string]boundSink // by path
 }
 
-// A boundSink is a target of a continuous query that is checked again once the kind of its rows is
-// known.
+// A boundSink is a target of a continuous query. It is checked a second time once the kind of rows
+// that it receives is known.
 type boundSink struct {
 	at     *ast.Sink
 	output Output
@@ -58,7 +58,7 @@ type streamFlow struct {
 	time  string         // name of the column given in EVENT TIME
 	event int            // ID of the event time column, or 0
 	path  string         // source path; empty once sources are combined
-	file  logical.Column // _file, kept across TRANSFORM for per-file clocks
+	file  logical.Column // the _file column, kept across TRANSFORM so that each file can have its own clock
 }
 
 // withColumns returns a copy of f with its column IDs mapped by the given function.
@@ -91,7 +91,7 @@ func (f streamFlow) grouped() streamFlow {
 	return streamFlow{kind: derivedRows}
 }
 
-// flowOfSetOp returns the flow of a set operation with the output columns out.
+// flowOfSetOp returns the flow of a set operation with the given output columns.
 func flowOfSetOp(t, other *boundTable, kind logical.SetKind, out []logical.Column) streamFlow {
 	l, r := t.flow, other.flow
 	both := streamFlow{kind: max(l.kind, r.kind)}
@@ -149,7 +149,7 @@ func (a *Analyzer) bindDuration(e ast.Expr) time.Duration {
 	return d
 }
 
-// noteGroups marks an aggregate over t as part of a continuous query, if it is.
+// noteGroups marks an aggregate over t as a streaming aggregate, unless t is bounded.
 func noteGroups(t *boundTable, agg *logical.Aggregate, window *logical.TimeWindow) {
 	if t.flow.kind != bounded {
 		agg.Stream = logical.NewStreamGroups(agg, window)
@@ -195,8 +195,9 @@ func (a *Analyzer) bindEmitChanges(t *boundTable, v *ast.EmitChanges) {
 
 const opColumn = "_op"
 
-// addChanges converts the changes of t to rows, and returns the column that holds their operation.
-// The rows of a bounded relation are all insertions. See logical.Changes for key.
+// addChanges converts the changes of t to rows, and returns the column that holds each row's
+// operation. The rows of a bounded relation are all insertions. See logical.Changes for the meaning
+// of the key argument.
 func (a *Analyzer) addChanges(t *boundTable, key []logical.Column) logical.Column {
 	op := a.newColumn(opColumn, types.STRING)
 	if t.flow.kind == bounded {

@@ -17,13 +17,13 @@ import (
 
 // A TableFollower is a Catalog that can follow the changes of tables.
 type TableFollower interface {
-	// CanFollowTable reports whether a query can follow path as a table, in which case it reads
+	// CanFollowTable reports whether a query can follow the path as a table. Such a query reads
 	// each version of the table with Catalog.Table.
 	CanFollowTable(path string) bool
 }
 
-// followsTable reports whether a source with FOLLOW is a table, each of whose versions replaces the
-// previous one, rather than a stream of new rows.
+// followsTable reports whether a source with FOLLOW is a table rather than a stream of new rows.
+// Each version of a table replaces the previous one.
 func (a *Analyzer) followsTable(s *ast.Source, p string, o connect.Options) bool {
 	wanted, explicit := IsTableFormat(p, o.Format), findOption(s.Options, "snapshot")
 	if explicit != nil {
@@ -43,14 +43,15 @@ func (a *Analyzer) followsTable(s *ast.Source, p string, o connect.Options) bool
 		}
 		return false
 	}
-	// FOLLOW waits for a missing file only as a stream. The statement is bound again once it
-	// exists.
+	// FOLLOW can wait for a missing file only by treating it as a stream. The statement is bound
+	// again once the file exists.
 	_, err := a.catalog.Table(a.ctx, p, o)
 	return !errors.Is(err, fs.ErrNotExist) || len(o.Columns) > 0 && explicit != nil
 }
 
 // IsTableFormat reports whether FOLLOW treats a path as a table by default. That is the case for a
-// single file in a format that can only change by being rewritten. format may be empty.
+// single file in a format that can only change by being rewritten. The format argument may be
+// empty.
 func IsTableFormat(p, format string) bool {
 	if format == "" {
 		format = formatOf(p)
@@ -124,7 +125,8 @@ func (a *Analyzer) keyColumns(t *boundTable, o *ast.Options, key []string) (cols
 	return distinctColumns(cols), true
 }
 
-// keepLastRows keeps the last row of each key, in the order of those rows.
+// keepLastRows keeps only the last row of each key, and preserves the order of the rows that it
+// keeps.
 func (a *Analyzer) keepLastRows(t *boundTable, key []logical.Column) {
 	number := &logical.Number{Input: t.node, Epoch: a.newColumn("epoch", types.INT), Row: a.newColumn("row", types.INT)}
 	latest := &logical.Distinct{Input: &logical.Sort{Input: number, Keys: number.Order(true)}, On: key, Ordered: true}

@@ -87,7 +87,7 @@ func (a *Analyzer) noteTimeWindow(
 	case byArrival:
 		w.Step = d[1]
 	default:
-		last := d[0] // a row's last window starts at a multiple of this
+		last := d[0] // a row's last window starts at a multiple of this duration
 		if name == "hop" {
 			last = d[1]
 		}

@@ -72,7 +72,7 @@ func (a *Analyzer) existingSpelling(n *ast.Name, extension string) string {
 		a.reportFileError(n, err)
 	}
 	for _, p := range paths {
-		if strings.HasSuffix(p, MaterializedViewEnding) {
+		if strings.HasSuffix(p, MaterializedViewExtension) {
 			a.report(errkind.AlreadyExists, n, "use DROP MATERIALIZED VIEW first, or choose another name",
 				"%q already exists as a materialized view", n.Text)
 		}
@@ -146,7 +146,7 @@ func (a *Analyzer) bindDropStored(b *ast.Control) Statement {
 	file, found, ok := a.tableOfName(n)
 	switch isView := strings.HasSuffix(file, ViewEnding); {
 	case !ok:
-	case strings.HasSuffix(file, MaterializedViewEnding):
+	case strings.HasSuffix(file, MaterializedViewExtension):
 		a.errorf(n, "write DROP MATERIALIZED VIEW "+n.Text, "%q is a materialized view", n.Text)
 	case b.Object == "VIEW" && !isView:
 		a.reportUnknownName(n, "view")

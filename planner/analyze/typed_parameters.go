@@ -39,7 +39,7 @@ func (p *TypedParameters) bind(name string) expr.Expr {
 	return nil
 }
 
-// ask records t as the expected type of e if e is a parameter. It only affects unknown parameters
+// ask records t as the expected type of e if e is a parameter. It affects only unknown parameters
 // and must be called before e is bound.
 func (p *TypedParameters) ask(e ast.Expr, t types.Type) {
 	if param, ok := e.(*ast.Param); ok && p != nil {

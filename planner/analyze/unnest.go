@@ -110,7 +110,7 @@ func (a *Analyzer) rowFunction(name string, args []ast.Expr) ast.Expr {
 			Values: []ast.Expr{&ast.Ref{Span: at, Name: x}, &ast.Ref{Span: at, Name: n}},
 		}
 		return call("list_transform", args[0], &ast.Lambda{Span: at, Params: []ast.Name{x, n}, Body: row})
-	case "pg_partition_ancestors": // tables are never partitions
+	case "pg_partition_ancestors": // rainsql tables are never partitions of other tables
 		return call("list_filter", &ast.ListLit{
 			Span: at, Items: []ast.Expr{&ast.Cast{Span: at, X: args[0], Type: &ast.TypeName{Span: at, Text: "OID"}}},
 		}, &ast.Lambda{Span: at, Params: []ast.Name{x}, Body: &ast.BoolLit{Span: at}})
@@ -136,7 +136,7 @@ func (a *Analyzer) unfoldItems(t *boundTable, v *ast.Select) []*ast.Item {
 			if ok {
 				name = strings.ToLower(c.Name.Text)
 			}
-			// these functions return a list, as in DuckDB
+			// These functions return a list, as they do in DuckDB.
 			if !ok || c.Over != nil || name == "range" || name == "generate_series" && !a.Postgres {
 				return true
 			}

@@ -83,7 +83,7 @@ func packedValueBytes(v *ast.Values) (bytes int64) {
 // each column, and the number of rows.
 func (b *exprBinder) bindValueTypes(v *ast.Values) (unpacked [][]expr.Expr, common []types.Type, count int, ok bool) {
 	ok = true
-	var mismatch func() // function that reports the first mismatch in the leftmost invalid column
+	var mismatch func() // reports the first type mismatch in the leftmost invalid column
 	mismatchColumn := len(v.Rows[0])
 	for written, packed := range parser.ValueRows(v) {
 		if count++; len(written) != len(v.Rows[0]) {

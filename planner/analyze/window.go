@@ -175,7 +175,7 @@ func (b *exprBinder) castTo(at ast.Expr, x expr.Expr, t types.Type) expr.Expr {
 	}
 	convert := func(x expr.Expr, t types.Type) (expr.Expr, error) { return expr.NewCast(x, t, false) }
 	if lit, ok := x.(*expr.Literal); ok && lit.T.Kind == types.String {
-		convert = expr.ConvertArgument // parses the string immediately
+		convert = expr.ConvertArgument // parses a string constant immediately
 	}
 	cast, err := convert(x, t)
 	if err == nil && expr.IsConstant(cast) {
@@ -257,7 +257,8 @@ func newWindowBuilder(top *logical.Window) *windowBuilder {
 	return b
 }
 
-// windowItemKey returns expressions that are equal for equal window functions.
+// windowItemKey returns a list of expressions to use as an index key. Equal window functions have
+// equal keys.
 func windowItemKey(it logical.WindowItem) []expr.Expr {
 	return append(slices.Clip(it.Exprs()), expr.Constant(it.Frame.String()))
 }
@@ -270,7 +271,7 @@ func (b *windowBuilder) makesInputOf(w *boundWindow, item logical.WindowItem) bo
 }
 
 // add returns the column for the item, adding the item unless the node already has an equal
-// function. The args are the new columns that the item reads.
+// function. The args slice holds the new columns that the item reads.
 func (b *windowBuilder) add(a *Analyzer, item logical.WindowItem, args []logical.Item) logical.Column {
 	for _, i := range b.index.Candidates(windowItemKey(item)...) {
 		if equalWindowItems(b.node.Items[i], item) {

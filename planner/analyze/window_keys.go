@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// withWindowStarts replaces each select list item or ORDER BY key that repeats the GROUP BY window
-// with window_start.
+// withWindowStarts substitutes window_start for each select list item or ORDER BY key that repeats
+// the window call from GROUP BY.
 func withWindowStarts(s *ast.Select) *ast.Select {
 	if !hasEventWindow(s) {
 		return s
@@ -154,8 +154,8 @@ func (a *Analyzer) withAllKeys(rows *scope, s *ast.Select) *ast.Select {
 	return &out
 }
 
-// withKeysWrittenOut replaces each GROUP BY key that is a position, or the alias of an event-time
-// window, with the expression of that item.
+// withKeysWrittenOut replaces GROUP BY keys that refer to a select list item with that item's
+// expression. This applies to keys that are positions or aliases of an event-time window.
 func withKeysWrittenOut(rows *scope, s *ast.Select) *ast.Select {
 	if s.GroupBy == nil {
 		return s

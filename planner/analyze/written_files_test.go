@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/parser"
 )
 
-// TestWrittenFiles checks which files a query writes, and which it both reads and replaces.
+// TestWrittenFiles checks the list of files that a query writes, and the list of files that it both
+// reads and replaces.
 func TestWrittenFiles(t *testing.T) {
 	for src, want := range map[string]string{
 		"FROM 't.csv'":                                                       "[] []",

@@ -11,8 +11,8 @@ import (
 // Mode specifies which phase of an aggregation an Aggregate performs.
 type Mode string
 
-// Aggregation modes. Whole turns rows into results in one step. Partial turns rows into keys and
-// states, Final turns states into results, and Combine merges states into states.
+// These are the aggregation modes. Whole turns rows into results in one step. Partial turns rows
+// into keys and states. Final turns states into results. Combine merges several states into one.
 const (
 	Whole   Mode = "whole"
 	Partial Mode = "partial"

@@ -163,7 +163,7 @@ func (b *builder) aggregateDistinctValues(n *logical.Aggregate) *stageOutput {
 		for _, of := range branches {
 			parts = append(parts, b.distinctBranch(b.addEdge(s, b.newStage(s.stage.Tasks), Edge{Kind: Forward}), n, of))
 		}
-		// keeps the group order stable for small files
+		// Reading the branches in order keeps the group order stable for small files.
 		s = b.addMultiInput(&Union{InOrder: !parallel}, tasks, edge, parts...)
 	}
 	s.addOperator(last.forStates(n, Final))
@@ -172,8 +172,8 @@ func (b *builder) aggregateDistinctValues(n *logical.Aggregate) *stageOutput {
 }
 
 // distinctBranch builds the branch for all aggregates that have the same DISTINCT argument as the
-// given aggregate. If that aggregate is not DISTINCT, it builds the branch for all non-DISTINCT
-// aggregates.
+// given aggregate. If the given aggregate is not DISTINCT, it builds the branch for all
+// non-DISTINCT aggregates.
 func (b *builder) distinctBranch(s *stageOutput, n *logical.Aggregate, one *expr.AggCall) *stageOutput {
 	states := *n.WithoutDistinct()
 	if one.Distinct {

@@ -21,9 +21,9 @@ type plannedJoin struct {
 	buildRows    float64
 }
 
-// buildJoin builds a join that reads the smaller side first and keeps it in memory. Either that
-// side is broadcast to every task of the other side, or both sides are hash-partitioned by their
-// keys.
+// buildJoin builds a join that reads the smaller side first and keeps it in memory. Either the
+// smaller side is broadcast to every task of the larger side, or both sides are hash-partitioned by
+// their keys.
 func (b *builder) buildJoin(n *logical.Join) *stageOutput {
 	p := b.chooseSides(n)
 	spec := &Join{Kind: p.kind, In: n.In, NullSafe: []bool{}}
@@ -156,7 +156,7 @@ func (b *builder) computeColumns(s *stageOutput, exprs []expr.Expr) []int {
 // shuffling the probe side. A larger build side is partitioned, which also allows it to spill to
 // disk.
 func (b *builder) maxBroadcastRows() float64 {
-	// perRow is 10 times a typical row size, because estimates can be wrong
+	// The perRow constant is ten times a typical row size, because estimates can be wrong.
 	const unknown, most, perRow = 1_000_000, 10_000_000, 1 << 10
 	if b.cfg.Memory <= 0 {
 		return unknown
@@ -168,7 +168,7 @@ func (b *builder) maxBroadcastRows() float64 {
 func (b *builder) exchangeSides(p *plannedJoin, spec *Join) *stageOutput {
 	dividing := 0
 	if p.n.In {
-		dividing = 1 // a NULL in the first key affects every row
+		dividing = 1 // do not partition by the first key, because a NULL in it affects every row
 	}
 	tasks := p.probe.stage.Tasks
 	inPlace := p.n.Ordered || p.buildRows <= logical.SmallTable || b.cfg.Parallelism == 1 ||

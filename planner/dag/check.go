@@ -12,7 +12,7 @@ import (
 const (
 	maxTasks   = 4096
 	maxStages  = 100_000
-	maxColumns = 1 << 21 // total over all operators, which can be quadratic in the encoded size
+	maxColumns = 1 << 21 // limit on the total over all operators, which can be quadratic in the graph's encoded size
 	maxPaths   = 1 << 22 // pairs of stages where one is upstream of the other
 )
 

@@ -11,7 +11,7 @@ import (
 // that stage.
 //
 // Such paths diverge at a stage with several outputs, and only an output without a spool can block
-// it. Only those stages are tracked, so the check takes linear time for most graphs.
+// that stage. The check tracks only these stages, so the check takes linear time for most graphs.
 func (g *Graph) checkSpools() error {
 	arriving := map[int]upstream{} // keyed by edge ID
 	tracked := 0
@@ -58,7 +58,8 @@ func (g *Graph) checkSpools() error {
 // block when the operator stops reading.
 type upstream struct{ all, waiting map[int]bool }
 
-// absorb adds the stages from its argument, which must not be used afterward.
+// absorb merges the stages of another upstream into the receiver. The other upstream must not be
+// used afterward.
 func (u *upstream) absorb(other upstream) {
 	u.all, u.waiting = mergeSets(u.all, other.all), mergeSets(u.waiting, other.waiting)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestDescribedOperators checks the EXPLAIN text of each operator, and of a Result after it, for
-// inputs with the columns n and s.
+// TestDescribedOperators checks the EXPLAIN text of each operator and of a Result operator that
+// follows it. The inputs have the columns n and s.
 func TestDescribedOperators(t *testing.T) {
 	schema := types.Schema{{Name: "n", Type: types.INT}, {Name: "s", Type: types.STRING}}
 	of := func(i int) dag.Expr {

@@ -23,7 +23,7 @@ type Graph struct {
 
 // A Stage is a tree of operators that runs as Tasks parallel tasks.
 type Stage struct {
-	ID      int    `json:"id"` // index in Graph.Stages
+	ID      int    `json:"id"` // position of this stage in Graph.Stages
 	Tasks   int    `json:"tasks"`
 	Ops     []Op   `json:"ops"`               // inputs precede their consumers; the last is the root
 	Outputs []Edge `json:"outputs,omitempty"` // edges from the root; empty for Sink and Result

@@ -12,8 +12,8 @@ import (
 // JoinKind specifies which rows of its probe and build inputs a Join returns.
 type JoinKind string
 
-// Join kinds. InnerJoin through Single return the columns of both sides. LeftJoin and Single keep
-// unmatched probe rows, and RightJoin keeps unmatched build rows.
+// These are the join kinds. The kinds from InnerJoin through Single return the columns of both
+// sides. LeftJoin and Single keep unmatched probe rows, and RightJoin keeps unmatched build rows.
 const (
 	InnerJoin JoinKind = "inner"
 	LeftJoin  JoinKind = "left"
@@ -38,7 +38,7 @@ type Join struct {
 	In         bool         `json:"in,omitempty"`
 	ProbeTypes []types.Type `json:"probe_types"` // types of all probe columns
 	BuildTypes []types.Type `json:"build_types"`
-	Out        []int        `json:"out"` // indexes into the probe columns, followed by the build columns or the mark
+	Out        []int        `json:"out"` // output columns, as indexes into the probe columns followed by the build columns or the mark
 }
 
 // Pairs reports whether the join outputs columns from both sides.

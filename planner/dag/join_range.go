@@ -10,7 +10,7 @@ import (
 // two sides. It lets the join search sorted build rows for matches instead of testing every row. It
 // is derived from the condition and is not part of the wire format.
 type JoinRange struct {
-	Low, High *JoinBound // Low is build <= probe and High is build >= probe; either may be nil
+	Low, High *JoinBound // Low requires build <= probe, and High requires build >= probe; either may be nil
 	Rest      expr.Expr  // remaining condition to check for each pair, or nil
 }
 
@@ -80,8 +80,8 @@ func (r *JoinRange) chooseBounds(low, high []*JoinBound) {
 	}
 }
 
-// parseBound parses an inequality between the two sides. The low result is true if the build value
-// must be the smaller one.
+// parseBound parses an inequality between the two sides. The result named low is true if the build
+// value must be the smaller one.
 func (s *Join) parseBound(e expr.Expr) (b *JoinBound, low bool) {
 	c, ok := e.(*expr.Call)
 	if !ok || len(c.Args) != 2 || expr.Volatile(e) {

@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// operatorTypes lists every Spec. The small ones that keep their input's columns are defined below;
-// the others have their own files.
+// operatorTypes lists every Spec. Small specs that keep their input's columns are defined below.
+// The remaining specs have their own files.
 var operatorTypes = []operatorType{
 	{"scan", 0, (*Scan)(nil)},
 	{"range", 0, (*Range)(nil)},
@@ -43,10 +43,10 @@ var operatorTypes = []operatorType{
 }
 
 // buildOperator converts a logical plan node to operators. Every node type is dispatched here. An
-// input built by buildNode remains distributed across tasks, so an operator that needs all rows in
-// order must start from gatherInOneTask(buildWithPosition(input)).
+// input built by buildNode remains distributed across tasks. An operator that needs all rows in
+// order must therefore start from gatherInOneTask(buildWithPosition(input)).
 func (b *builder) buildOperator(n logical.Node) *stageOutput {
-	if b.ctx.Err() != nil { // BuildContext discards the graph
+	if b.ctx.Err() != nil { // stop early; BuildContext will discard the graph
 		return b.buildLeaf(&Values{}, n.Columns())
 	}
 	switch n := n.(type) {
@@ -93,7 +93,7 @@ func (b *builder) buildOperator(n logical.Node) *stageOutput {
 	case *logical.Stateful:
 		return b.buildStateful(n)
 	case *logical.Feed:
-		return b.buildLeaf(&Values{Types: typesOf(n.Out)}, n.Out) // buildBody removes it
+		return b.buildLeaf(&Values{Types: typesOf(n.Out)}, n.Out) // a placeholder that buildBody removes
 	case *logical.AggregatePhase:
 		return b.buildAggregatePhase(n)
 	case *logical.Number:
@@ -155,8 +155,8 @@ func (s *Assert) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 
 func (s *Assert) describe(inputNames) string { return "assert " + expr.String(s.Cond.Expr) }
 
-// Distinct keeps the first row for each key. If the Most field is set, it instead skips Skip rows
-// per key and keeps up to that many of the following rows.
+// Distinct keeps the first row for each key. If the Most field is set, it instead skips the first
+// Skip rows of each key and keeps up to Most of the following rows.
 type Distinct struct {
 	Keys []int `json:"keys"`
 	Most int64 `json:"most,omitempty"`

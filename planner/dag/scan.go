@@ -19,7 +19,8 @@ type Scan struct {
 	Names   []string         `json:"names"`
 	Filter  *Expr            `json:"filter,omitempty"`
 	All     bool             `json:"all,omitempty"` // the query selects every column
-	// the scan reads the query's own saved state, which is not counted as rows read
+	// Kept is set if the scan reads the query's own saved state. Such rows are not counted as rows
+	// read.
 	Kept bool `json:"kept,omitempty"`
 }
 

@@ -19,7 +19,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "rewrite the golden files")
 
-// sizedCatalog takes each table's size in bytes from the start of its name.
+// sizedCatalog is a catalog in which each table's name starts with its size in bytes.
 type sizedCatalog struct{ catalog }
 
 func (c sizedCatalog) Table(ctx context.Context, path string, o connect.Options) (*analyze.Table, error) {
@@ -50,8 +50,8 @@ func (thousandRows) Rows() int64                                   { return 1000
 func (thousandRows) ValueRange(int) (least, most float64, ok bool) { return 0, 0, false }
 func (thousandRows) DistinctTexts(int) (float64, bool)             { return 0, false }
 
-// TestStages compares stage graphs with the golden files. Each case's setting lists Config fields,
-// as in tasks=4 split=1MB. The word "kept" means that a previous epoch has saved state.
+// TestStages compares stage graphs with the golden files. Each case's setting line lists Config
+// fields, as in tasks=4 split=1MB. The word "kept" means that a previous epoch has saved state.
 func TestStages(t *testing.T) {
 	paragraphs.Compare(t, *rewrite, func(t *testing.T, config, src string) string {
 		cfg, epoch := dag.Config{Parallelism: 4, SplitBytes: 1e6},

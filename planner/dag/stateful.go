@@ -19,20 +19,20 @@ type StateFiles struct {
 	EveryEpoch bool     `json:"every_epoch,omitempty"`
 }
 
-// Closing specifies the windows that close in an epoch: those that end after After and no later
-// than Until. Both are in microseconds since the Unix epoch.
+// Closing specifies the windows that close in an epoch, namely those whose end is in the range
+// (After, Until]. Both bounds are in microseconds since the Unix epoch.
 type Closing struct {
 	After int64 `json:"after"`
 	Until int64 `json:"until"`
 }
 
-// A Rule is the way in which a Stateful operator computes its output.
+// A Rule specifies how a Stateful operator computes its output.
 type Rule string
 
 const (
 	// Recompute stores its input. For each key that changed, it runs Body over the old rows and
-	// over the new rows, and outputs the difference. If OutputState is set, it stores the output
-	// instead of recomputing the old one, so Body need not be repeatable.
+	// over the new rows, and outputs the difference. If OutputState is set, it stores its output
+	// instead of recomputing the old output, so Body need not be deterministic.
 	Recompute Rule = "recompute"
 	// Fold stores one row per key. Merge combines that row with the key's input rows into at most
 	// one new row, and Body converts a stored row to a result. If Closing is set, the first key is
@@ -40,20 +40,22 @@ const (
 	Fold Rule = "fold"
 	// FirstRow stores only keys, and outputs the first row of each new key.
 	FirstRow Rule = "first row"
-	// Hold stores each row until Bound passes its only key. It then outputs the row. If Retract is
-	// set, it instead outputs the row on arrival and deletes it when Bound passes.
+	// Hold delays rows. Each row has a single key, and is stored until the value of Bound exceeds
+	// that key. The row is then output. If Retract is set, the row is instead output on arrival,
+	// and deleted once Bound exceeds its key.
 	Hold Rule = "hold"
-	// DeltaJoin stores both inputs. Body is the inner join, and PerLeft and PerRight compute output
-	// that depends on all matches of a row, such as the unmatched rows of an outer join. Each of
-	// them may be absent. Their inputs have two extra INT columns: a tag, which they must join on
-	// instead of the keys, and a weight. Their last output column is a weight too.
+	// DeltaJoin stores both inputs. Body computes the inner join. PerLeft and PerRight compute
+	// output that depends on all matches of a row, such as the unmatched rows of an outer join. Any
+	// of these three bodies may be absent. Their inputs have two extra INT columns, a tag and a
+	// weight, and they must join on the tag instead of the keys. Their last output column is also a
+	// weight.
 	DeltaJoin Rule = "join"
 	// Update applies changes to a table and outputs their net effect. If the input has no State,
 	// it only computes the net effect.
 	Update Rule = "update"
 	// Snapshot applies changes to a table and outputs the whole table, in order.
 	Snapshot Rule = "snapshot"
-	// Diff receives a whole table and outputs the changes since the previous one.
+	// Diff receives a whole table and outputs the changes since the previous version of that table.
 	Diff Rule = "diff"
 )
 
@@ -78,13 +80,14 @@ type Stateful struct {
 
 	Closing   *Closing `json:"closing,omitempty"`
 	Bound     *Expr    `json:"bound,omitempty"`
-	Inclusive bool     `json:"inclusive,omitempty"` // Bound passes a key that is equal to it
+	Inclusive bool     `json:"inclusive,omitempty"` // a key that equals Bound is treated as if Bound had exceeded it
 	Retract   bool     `json:"retract,omitempty"`
 
 	// ByExistence is set if PerLeft and PerRight depend only on whether the other input has a row
 	// with the same key.
 	ByExistence bool `json:"by_existence,omitempty"`
-	// Replay makes the operator output its whole result as insertions, to rebuild later states.
+	// Replay makes the operator output its whole result as insertions, so that downstream states
+	// can be rebuilt.
 	Replay bool `json:"replay,omitempty"`
 }
 
@@ -96,16 +99,16 @@ type StateInput struct {
 	Weighted bool         `json:"weighted,omitempty"`
 	Keys     []int        `json:"keys,omitempty"`
 	NullSafe []bool       `json:"null_safe,omitempty"` // for DeltaJoin, the keys for which NULL equals NULL
-	Order    []SortKey    `json:"order,omitempty"`     // order of the rows of a key
-	// Limit, if positive, indicates that Recompute needs only that many rows of each key and, if
-	// Ties is set, the rows that tie with the last of them. If the input is not weighted, the other
-	// rows are not stored.
+	Order    []SortKey    `json:"order,omitempty"`     // sort order of the rows within a key
+	// Limit, if positive, indicates that Recompute needs only the first Limit rows of each key. If
+	// Ties is set, it also needs the rows that tie with the last of those. If the input is not
+	// weighted, the remaining rows are not stored.
 	Limit int64 `json:"limit,omitempty"`
 	Ties  bool  `json:"ties,omitempty"`
 }
 
-// A Body is a chain of bounded operators that a Stateful operator runs on the rows of some keys.
-// Only the first may be a join. An empty Body passes its rows through.
+// A Body is a chain of bounded operators that a Stateful operator runs on the rows of a subset of
+// its keys. Only the first operator may be a join. An empty Body passes its rows through.
 type Body []Op
 
 func (s *Stateful) check(c *graphChecker, _ []types.Type) ([]types.Type, error) {
@@ -169,8 +172,8 @@ func (s *Stateful) checkRule(c *graphChecker, weighted []types.Type) error {
 	return fmt.Errorf("unknown rule %q", s.Rule)
 }
 
-// check verifies that the body converts inputs to the columns out. The body of a join may be
-// absent.
+// check verifies that the body accepts the given input types and produces the given output types.
+// The body of a join may be empty.
 func (b Body) check(c *graphChecker, out []types.Type, inputs ...[]types.Type) error {
 	if len(b) == 0 && len(inputs) == 2 {
 		return nil
@@ -243,7 +246,8 @@ func (s *ViewScan) columnNames(inputNames) (names []string) {
 	return names
 }
 
-// Number appends two INT columns: Epoch, and the number of each row in its task.
+// Number appends two INT columns: the value of Epoch, and each row's sequence number within its
+// task.
 type Number struct {
 	Epoch int64 `json:"epoch"`
 }

@@ -25,8 +25,8 @@ func (c *converter) convertAggregate(n *logical.Aggregate, d demand) relation {
 	below := demand{
 		order: isOrdered(n), updating: window == nil, appends: window != nil && (d.appends || window.MustClose),
 	}
-	r := c.repeatable(c.countUsed(c.convert(n.Input, below)), n)
-	if !below.order {
+	r, n := withArrivalTime(c, c.countUsed(c.convert(n.Input, below)), n)
+	if r = c.repeatable(r, n, below); !below.order {
 		r.order = nil
 	}
 	if keys := r.project(n.Keys); !r.stream || keys.isClosedBy(keys.cols) {
@@ -49,8 +49,8 @@ func (c *converter) convertAggregate(n *logical.Aggregate, d demand) relation {
 		}
 	case window != nil:
 		s.Window = window.Text
-		c.info.Notices = union(c.info.Notices, []string{"the windows of " + window.Text +
-			" never close, because their rows can be updated or deleted; the result includes the open windows"})
+		c.addNotice("the windows of " + window.Text +
+			" never close, because their rows can be updated or deleted; the result includes the open windows")
 	case len(n.Aggs) == 0 && len(n.Keys) > 0:
 		return c.distinct(r.project(n.Keys), keyColumns(n), d, s)
 	}
@@ -91,8 +91,8 @@ func inPhase(p *logical.AggregatePhase, phase logical.Phase, input logical.Node)
 	return &logical.AggregatePhase{Input: input, Phase: phase, Of: p.Of, States: p.States}
 }
 
-// foldStates returns a node that merges the states in input, which has the columns of p, into the
-// stored states.
+// foldStates returns a node that merges new aggregate states into the stored states. The input
+// provides the new states and has the columns of p.
 func (c *converter) foldStates(input logical.Node, p *logical.AggregatePhase, s State) *logical.Stateful {
 	cols := p.StateColumns()
 	feed := &logical.Feed{Out: cols}
@@ -121,7 +121,8 @@ func (c *converter) fold(r relation, n *logical.Aggregate, s State) *logical.Sta
 	return c.foldStates(p, p, s)
 }
 
-// withImported returns the rows of a format 1 state file followed by those of n.
+// withImported returns the rows of a state file from a format 1 checkpoint, followed by the rows of
+// n.
 func (c *converter) withImported(n logical.Node, cols []logical.Column, from Import) logical.Node {
 	scan := &logical.Scan{Path: from.Path, Options: connect.Options{Format: "arrow"}, Size: -1, Kept: true}
 	for i, col := range c.newColumns(cols) {
@@ -168,8 +169,8 @@ func isInvertible(call *expr.AggCall) bool {
 	return false
 }
 
-// sumChanges aggregates a changing stream with invertible calls. If total is set, the only group
-// exists even without rows.
+// sumChanges aggregates a changing stream whose aggregate calls are all invertible. If the total
+// flag is set, there is a single group, which exists even if it has no rows.
 func (c *converter) sumChanges(r relation, n *logical.Aggregate, s State, total bool) relation {
 	counted, results := logical.Aggregate{Keys: n.Keys}, passed(keyColumns(n))
 	count := func(filter expr.Expr, args ...expr.Expr) logical.Column {
@@ -184,7 +185,7 @@ func (c *converter) sumChanges(r relation, n *logical.Aggregate, s State, total 
 		inner := logical.AggItem{Column: c.newColumn(a.Name, a.Type), Call: a.Call}
 		counted.Aggs = append(counted.Aggs, inner)
 		var value expr.Expr = inner.Ref()
-		if a.Call.Fn == "sum" { // a sum is NULL again once all of its values are deleted
+		if a.Call.Fn == "sum" { // a sum becomes NULL again once all of its values are deleted
 			hasValues := expr.MustCall(">", count(a.Call.Filter, a.Call.Args...).Ref(), integer(0))
 			value = expr.MustBuild(expr.NewCase([]expr.When{{If: hasValues, Then: value}}, nil))
 		}
@@ -228,7 +229,7 @@ func (c *converter) withPlainColumns(r relation, n *logical.Aggregate) (relation
 			if _, constant := e.(*expr.Literal); constant {
 				return e
 			}
-			if guard != nil && e != guard && expr.CanFail(e) { // the filter may protect the argument
+			if guard != nil && e != guard && expr.CanFail(e) { // the FILTER clause may guard against errors in the argument
 				e = expr.MustBuild(expr.NewCase([]expr.When{{If: guard, Then: e}}, nil))
 			}
 			at := slices.IndexFunc(items, func(it logical.Item) bool {
@@ -245,7 +246,8 @@ func (c *converter) withPlainColumns(r relation, n *logical.Aggregate) (relation
 	return r.project(items), out
 }
 
-// recomputeGroups stores the rows of each group, and runs body over the groups that change.
+// recomputeGroups stores the rows of each group, and runs the given body over the groups that
+// change.
 func (c *converter) recomputeGroups(
 	r relation, keys []logical.Column, s State, body func(feed logical.Node) logical.Node,
 ) relation {
@@ -266,9 +268,9 @@ func (c *converter) recomputeGroups(
 // group of a million rows then reads about 4,000 rows and 256 states.
 const groupBuckets = 256
 
-// aggregateInBuckets aggregates a changing stream with calls such as max, whose states can be
-// merged but not subtracted. A change recomputes the state of one bucket of its group, and then
-// merges the group's buckets.
+// aggregateInBuckets aggregates a changing stream using aggregates such as max, whose states can be
+// merged but not subtracted. When a row changes, the state of one bucket of its group is
+// recomputed, and the group's buckets are then merged.
 func (c *converter) aggregateInBuckets(r relation, n *logical.Aggregate, s State) relation {
 	r, n = c.withPlainColumns(r, n)
 	values := []expr.Expr{integer(0)}
@@ -283,7 +285,7 @@ func (c *converter) aggregateInBuckets(r relation, n *logical.Aggregate, s State
 	inBucket.Keys = passed(append(keyColumns(n), bucket))
 	p := c.partial(nil, &inBucket)
 	buckets := c.recomputeGroups(r, keyColumns(&inBucket), s, func(feed logical.Node) logical.Node {
-		return inPhase(p, logical.Combine, inPhase(p, logical.Partial, feed)) // Partial can split a group
+		return inPhase(p, logical.Combine, inPhase(p, logical.Partial, feed)) // the Partial phase may emit several states for one group
 	})
 	buckets.node.(*logical.Stateful).Keeps = fmt.Sprintf("all rows; a change recomputes 1/%d of its group",
 		groupBuckets)
@@ -307,9 +309,10 @@ func canSplitDistinct(n *logical.Aggregate) bool {
 		slices.ContainsFunc(branches, func(call *expr.AggCall) bool { return call.Distinct })
 }
 
-// splitDistinct removes the duplicates for the DISTINCT calls of n in separate operators, so that a
-// new value does not rewrite all values of its group. It returns a union with one branch for each
-// distinct argument list and one for the other calls, and an aggregate without DISTINCT over it.
+// splitDistinct moves the deduplication for the DISTINCT calls of n into separate operators, so
+// that a new value does not rewrite all values of its group. It returns a union and an aggregate
+// without DISTINCT over that union. The union has one branch for each distinct argument list, and
+// one for the calls without DISTINCT.
 func (c *converter) splitDistinct(r relation, n *logical.Aggregate) (relation, *logical.Aggregate) {
 	r, n = c.withPlainColumns(r, n)
 	source, branch := c.share(r, "the rows of a DISTINCT aggregate"), c.newColumn("branch", types.INT)
@@ -323,7 +326,7 @@ func (c *converter) splitDistinct(r relation, n *logical.Aggregate) (relation, *
 		}
 		return part.project(items)
 	}
-	parts := []relation{tagged(c.readAll(source), 0)} // also creates the groups that no call selects a row of
+	parts := []relation{tagged(c.readAll(source), 0)} // this branch also creates the groups in which no call selects any row
 	for i, call := range branches {
 		part, on := c.readAll(source), keyColumns(n)
 		if call.Filter != nil {

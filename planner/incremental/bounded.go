@@ -10,12 +10,12 @@ import (
 // sources describes the leaves below a node.
 type sources struct {
 	streams bool
-	// asks lists the shared streams from which the node reads only the outer values of a correlated
+	// outerRefs lists the shared streams from which the node reads only the outer values of a correlated
 	// subquery. See logical.SharedScan.
-	asks     []int
-	tables   []string
-	unstable bool // an expression or a program can give different results in each epoch
-	clock    bool // an expression uses now()
+	outerRefs []int
+	tables    []string
+	unstable  bool // an expression or an external program can return different results in each epoch
+	clock     bool // an expression uses now()
 }
 
 func (c *converter) sources(n logical.Node) sources {
@@ -36,7 +36,7 @@ func (c *converter) sources(n logical.Node) sources {
 		s.unstable = true
 	case *logical.SharedScan:
 		if s = c.sources(c.shared[n.ID].Input); n.Asks && s.streams {
-			s = sources{asks: []int{n.ID}}
+			s = sources{outerRefs: []int{n.ID}}
 		}
 	}
 	for _, e := range logical.Exprs(n) {
@@ -46,7 +46,7 @@ func (c *converter) sources(n logical.Node) sources {
 		below := c.sources(in)
 		s.streams, s.unstable, s.clock = s.streams || below.streams, s.unstable ||
 			below.unstable, s.clock || below.clock
-		s.asks, s.tables = union(s.asks, below.asks), union(s.tables, below.tables)
+		s.outerRefs, s.tables = union(s.outerRefs, below.outerRefs), union(s.tables, below.tables)
 	}
 	c.sourcesOf[n] = s
 	return s
@@ -69,25 +69,7 @@ func (c *converter) bounded(n logical.Node, s sources) relation {
 	}
 }
 
-// repeatable returns r in a form over which the expressions of n can be evaluated. See the package
-// documentation.
-func (c *converter) repeatable(r relation, n logical.Node) relation {
-	exprs := logical.Exprs(n)
-	if r.weight != nil && slices.ContainsFunc(exprs, expr.ChangesBetweenQueries) {
-		r = c.whole(r, "now() or random() is evaluated for all rows in every epoch")
-	}
-	c.noteUnrepeatable(&r, exprs)
-	return r
-}
-
-func (c *converter) noteUnrepeatable(r *relation, exprs []expr.Expr) {
-	if !r.stream {
-		r.unstable = r.unstable || slices.ContainsFunc(exprs, expr.ChangesBetweenQueries)
-		r.usesClock = r.usesClock || slices.ContainsFunc(exprs, usesClock)
-	}
-}
-
-// whole converts a stream to a bounded relation, which has all rows so far in every epoch.
+// whole converts a stream to a bounded relation that, in every epoch, contains all rows so far.
 func (c *converter) whole(r relation, reason string) relation {
 	if !r.stream {
 		return r
@@ -104,8 +86,8 @@ func (c *converter) table(r relation, rule logical.Rule) *logical.Stateful {
 	return &logical.Stateful{Rule: rule, From: []logical.StateInput{in}, Out: in.Cols, Weight: c.newWeight()}
 }
 
-// asStream converts a bounded relation to a stream of its changes. If keepOrder is set, the stream
-// records the position of each row.
+// asStream converts a bounded relation to a stream of its changes. If the keepOrder flag is set,
+// the stream records the position of each row.
 func (c *converter) asStream(r relation, keepOrder bool) relation {
 	switch {
 	case r.stream:
@@ -139,7 +121,7 @@ func (c *converter) diff(r relation, isDerived bool) relation {
 	return out
 }
 
-// once returns a stream that has the rows of a bounded relation in its first epoch.
+// once returns a stream that emits the rows of a bounded relation in the first epoch only.
 func (c *converter) once(r relation) relation {
 	if c.info.HasInitialRows = true; !c.epoch.First {
 		r.node = &logical.Empty{Out: r.cols}

@@ -12,10 +12,11 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// A clock is a Clock node of the epoch's plan. The windows above it complete the node later.
+// A clock is a Clock node in the epoch's plan. The node is incomplete until the windows that use it
+// have been converted.
 type clock struct {
 	node  *logical.Clock
-	index int // in Description.Clocks
+	index int // position in Description.Clocks
 }
 
 // addClock adds a node that records statistics about the rows of a stream.
@@ -30,7 +31,8 @@ func (c *converter) addClock(r *relation, n logical.Clock, info Clock) *clock {
 	return &clock{&n, len(c.info.Clocks) - 1}
 }
 
-// countRead counts the rows of a source, unless an EVENT TIME clause will.
+// countRead adds a node that counts the rows read from a source, unless an EVENT TIME clause will
+// count them.
 func (c *converter) countRead(r relation, byEventTime bool) relation {
 	if r.uncounted = byEventTime; c.cfg.CountRows && !byEventTime {
 		c.addClock(&r, logical.Clock{}, Clock{Read: 1})
@@ -38,8 +40,8 @@ func (c *converter) countRead(r relation, byEventTime bool) relation {
 	return r
 }
 
-// countUsed counts the rows that have passed the filters. It must be called before any operator
-// that can change the number of rows in another way.
+// countUsed counts the rows that have passed the filters. It must be called before adding any
+// operator, other than a filter, that can change the number of rows.
 func (c *converter) countUsed(r relation) relation {
 	if !c.cfg.CountRows || !r.stream || r.counted {
 		return r
@@ -75,8 +77,9 @@ func (c *converter) convertClock(n *logical.Clock, d demand) relation {
 	return r
 }
 
-// latestPossibleNow returns now or, east of UTC, the local wall-clock time interpreted as UTC. Logs
-// often contain local times without a zone, which are read as UTC.
+// latestPossibleNow returns the current time. In time zones east of UTC, it returns the local
+// wall-clock time interpreted as UTC, which is later. This is needed because logs often contain
+// local times without a zone, which are read as UTC.
 func latestPossibleNow(now time.Time) time.Time {
 	_, east := now.Zone()
 	return now.Add(time.Duration(max(0, east)) * time.Second)
@@ -87,8 +90,9 @@ func canClose(w *logical.TimeWindow, r relation) bool {
 	return w != nil && r.stream && r.weight == nil && r.order == nil && (w.Step > 0 || len(r.clocks) > 0)
 }
 
-// closeWindows returns the windows that close in this epoch. It removes the rows of r whose window
-// has closed, and makes r's clocks report the rows for which all windows have.
+// closeWindows returns the windows that close in this epoch. It removes from r the rows whose
+// window has already closed. It also makes r's clocks report a row as late if all of its windows
+// have closed.
 func (c *converter) closeWindows(r *relation, w *logical.TimeWindow, end expr.Expr) *logical.Closing {
 	c.info.Closes = true
 	closing := &logical.Closing{After: c.epoch.PreviousWatermark, Until: c.epoch.Watermark}
@@ -115,7 +119,7 @@ func (c *converter) separateLateRows(r *relation, w *logical.TimeWindow, end exp
 	}
 	for _, k := range r.clocks {
 		if notice := k.node.Settings.Notice; notice != "" {
-			c.info.Notices = union(c.info.Notices, []string{notice})
+			c.addNotice(notice)
 		}
 	}
 	watermark := c.epoch.Watermark

@@ -14,17 +14,17 @@ type converter struct {
 	info  *Description
 	err   error
 
-	emitsChanges bool // deletions leave the query, so it cannot start over with another result
+	emitsChanges bool // the output includes deletions, so the query cannot restart with a different result
 
 	lastID, lastShared int
 	newShared          []*logical.Shared
 	beside             []*logical.Sink
 	converted          map[int]*sharedRelation // by ID of the original shared table
-	askedCopies        map[int]int             // see askedRows
+	lookupCopies       map[int]int             // see lookupRows
 	sourcesOf          map[logical.Node]sources
 }
 
-// A demand describes how the nodes above use a relation.
+// A demand describes how the consumers of a relation use it.
 type demand struct {
 	order bool // the order of the rows matters
 	// updating is set if the rows feed state that holds a current result. A condition on now() then
@@ -43,7 +43,7 @@ func (d demand) passedOn() demand {
 
 // convert returns the relation for a node of the optimized plan.
 func (c *converter) convert(n logical.Node, d demand) relation {
-	if s := c.sources(n); !s.streams && len(s.asks) == 0 {
+	if s := c.sources(n); !s.streams && len(s.outerRefs) == 0 {
 		return c.bounded(n, s)
 	}
 	switch n := n.(type) {
@@ -60,9 +60,9 @@ func (c *converter) convert(n logical.Node, d demand) relation {
 	case *logical.Extend:
 		return c.convert(n.Project(), d)
 	case *logical.Project:
-		return c.repeatable(c.convert(n.Input, d), n).project(n.Items)
+		return c.project(c.convert(n.Input, d), n, d)
 	case *logical.Assert:
-		in := c.repeatable(c.convert(n.Input, d), n)
+		in := c.repeatable(c.convert(n.Input, d), n, demand{}) // an assertion applies once to each row
 		return in.with(withInput(n, in.node))
 	case *logical.Unnest:
 		return c.convertUnnest(n, d)
@@ -99,8 +99,8 @@ func (c *converter) convert(n logical.Node, d demand) relation {
 
 func withInput(n, input logical.Node) logical.Node { return n.With([]logical.Node{input}) }
 
-// perEpoch applies a bounded operator to the rows that r produces in each epoch. That is right if r
-// is bounded, or if each result depends on the rows of only one epoch.
+// perEpoch applies a bounded operator to the rows that r produces in each epoch. This is correct if
+// r is bounded, or if each result depends on the rows of only one epoch.
 func (c *converter) perEpoch(r relation, n logical.Node) relation {
 	r.node, r.cols = withInput(n, r.node), n.Columns()
 	r.closed = slices.DeleteFunc(slices.Clone(r.closed), func(id int) bool {
@@ -132,7 +132,7 @@ func (c *converter) convertScan(n *logical.Scan, d demand) relation {
 }
 
 func (c *converter) convertUnnest(n *logical.Unnest, d demand) relation {
-	in := c.repeatable(c.countUsed(c.convert(n.Input, d.passedOn())), n)
+	in := c.repeatable(c.countUsed(c.convert(n.Input, d.passedOn())), n, d)
 	out := *n
 	out.Input, out.Out = in.node, n.KeptColumns()
 	out.Out = append(out.Out, in.hidden(out.Out)...)
@@ -140,7 +140,8 @@ func (c *converter) convertUnnest(n *logical.Unnest, d demand) relation {
 	return in
 }
 
-// convertExec runs a program on the new rows of an append-only stream, and otherwise on all rows.
+// convertExec converts an external program. The program receives only the new rows of an
+// append-only stream. For any other input, it receives all rows.
 func (c *converter) convertExec(n *logical.Exec, d demand) relation {
 	in := c.countUsed(c.convert(n.Input, demand{order: true, updating: d.updating, appends: d.appends}))
 	if in.stream && (in.weight != nil || in.order != nil) {

@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// A Description holds what the driver of a continuous query needs besides the plans of its epochs.
+// A Description holds the information that the driver of a continuous query needs in addition to
+// the plans of its epochs.
 type Description struct {
 	States  []State
 	Clocks  []Clock
@@ -26,23 +27,25 @@ type Description struct {
 	ViewSchema     types.Schema // the columns in that state
 	// EmitsChanges is set if the output has deletions, which must match the rows written earlier.
 	EmitsChanges bool
-	// CannotRebuild is the reason why the derived states cannot be rebuilt, or "" if they can.
+	// DeletesFrom is the path of the target of an upsert that can delete rows, or "".
+	DeletesFrom string
+	// CannotRebuild explains why the derived states cannot be rebuilt. It is "" if they can be.
 	CannotRebuild string
 }
 
 // A State describes the rows that an operator keeps between epochs.
 type State struct {
-	What   string // the operator, such as its aggregate calls and keys
-	Types  string // the types of its arguments and keys
-	Window string `json:",omitempty"` // the definition of its window, if it has one
-	// Columns lists what is stored, which depends on the columns that the query uses later.
+	What   string // a description of the operator, such as its aggregate calls and keys
+	Types  string // the types of the operator's arguments and keys
+	Window string `json:",omitempty"` // the definition of the operator's window, if it has one
+	// Columns lists the stored columns. They depend on which columns the rest of the query uses.
 	Columns string `json:",omitempty"`
-	Derived bool   `json:",omitempty"` // the state can be rebuilt from the states before it
+	Derived bool   `json:",omitempty"` // the state can be rebuilt from the upstream states
 	// Importable is set for the states that a format 1 checkpoint holds.
 	Importable bool `json:"-"`
 }
 
-// TableState is the What of a state that holds all rows of a relation.
+// TableState is the value of State.What for a state that holds all rows of a relation.
 const TableState = "a table"
 
 // A Clock tracks the progress of event time in a source, or only counts its rows.
@@ -53,24 +56,26 @@ type Clock struct {
 	Used       bool   // counts the rows that have passed the filters
 	KeepsLate  bool   // the query has LATE INTO
 	Superseded bool   // a later EVENT TIME tracks the same rows
-	// Read is the weight of each row in the total of rows read: 1, 0 if the row was already
-	// counted, or -1 if it is counted again later.
+	// Read is how much each row adds to the total number of rows read. It is normally 1. It is 0 if
+	// the row was already counted, and -1 if a later clock counts the row again.
 	Read int
 }
 
 // A Target is a file that the query writes from a stream.
 type Target struct {
-	logical.Target        // with the options that the user wrote
+	logical.Target        // includes the options as the user wrote them
 	Mode           string // the write mode after the first epoch
 	Updating       bool   // the target holds an updating result
 }
 
-// An Error is a reason why a query cannot run as a stream.
+// An Error explains why a query cannot run as a stream.
 type Error struct {
 	Msg, Hint string
 }
 
 func (e *Error) Error() string { return e.Msg + "; " + e.Hint }
+
+func (c *converter) addNotice(text string) { c.info.Notices = union(c.info.Notices, []string{text}) }
 
 // newState registers a state and returns its ID.
 func (c *converter) newState(s State) int {
@@ -81,9 +86,10 @@ func (c *converter) newState(s State) int {
 	return len(c.info.States)
 }
 
-// MatchStates finds the saved state for each state of a query. It returns the index in saved for
-// each element of states, or -1 for a derived state that must be rebuilt. If rebuild is set, that
-// applies to all derived states. It returns an error if the query cannot resume.
+// MatchStates matches each state of a query with a saved state. For each element of states, it
+// returns an index into the saved slice, or -1 for a derived state that must be rebuilt. If the
+// rebuild flag is set, all derived states are rebuilt. It returns an error if the query cannot
+// resume.
 func MatchStates(saved, states []State, rebuild bool) (matches []int, err error) {
 	used := make([]bool, len(saved))
 	unmatched := -1
@@ -111,7 +117,7 @@ func MatchStates(saved, states []State, rebuild bool) (matches []int, err error)
 	if unmatched >= 0 {
 		return nil, fmt.Errorf("%s is new and would miss the rows that were already read", states[unmatched].What)
 	}
-	// A rebuild replays every state, so it cannot be limited to some of the derived states.
+	// A rebuild replays every state, so if one derived state must be rebuilt, all of them must.
 	if !rebuild && slices.Contains(matches, -1) {
 		return MatchStates(saved, states, true)
 	}

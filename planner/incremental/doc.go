@@ -1,10 +1,10 @@
 // Package incremental turns the plan of a bounded query into the plans of a continuous query's
-// epochs. After each epoch, the output equals the bounded query over all input so far, and the work
-// is proportional to the change.
+// epochs. After each epoch, the output equals the result of the bounded query over all input so
+// far. The work per epoch is proportional to the size of the change.
 //
 // A query with FOLLOW is bound and optimized once, like any other. [Plan.Epoch] then rewrites the
-// optimized plan node by node. The rewrite is a pure function that takes microseconds, and only its
-// leaves and constants differ between epochs.
+// optimized plan node by node. The rewrite is a pure function that takes microseconds, and the
+// resulting plans differ between epochs only in their leaves and constants.
 //
 // # Relations
 //
@@ -23,8 +23,9 @@
 //
 // # Order
 //
-// An append-only stream is ordered by arrival, as a file is by position. A SORT does not sort its
-// input but records the keys, and the node that depends on the order stores its rows in that order.
+// An append-only stream is ordered by arrival, just as a file is ordered by position. A SORT does
+// not sort its input. It only records the sort keys, and the node that depends on the order stores
+// its rows in that order.
 //
 // The rows of a keyed source are ordered by the arrival of their latest versions. The rows of a
 // followed table have no order, because deleting one row would otherwise move all later rows.
@@ -36,6 +37,7 @@
 // the optimizer. A change to the optimizer that alters them needs a migration; TestStateIdentities
 // detects such changes.
 //
-// A state that is fed by a changing stream is derived: it can be rebuilt by replaying the states
-// before it. The other states summarize input that is gone, so an edited query must keep them.
+// A state that is fed by a changing stream is called derived, because it can be rebuilt by
+// replaying the upstream states. All other states summarize input that is no longer available, so
+// an edited query must keep them.
 package incremental

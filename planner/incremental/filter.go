@@ -8,30 +8,15 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// usesClock reports whether e depends on the current time. proc_time() does not count, because it
-// is the time at which a row arrives.
-func usesClock(e expr.Expr) (found bool) {
-	expr.Walk(e, func(x expr.Expr) bool {
-		found = found || isClockCall(x)
-		return !found
-	})
-	return found
-}
-
-func isClockCall(e expr.Expr) bool {
-	call, ok := e.(*expr.Call)
-	return ok && (call.Fn == "now" || call.Fn == "current_date")
-}
-
 // filter applies a condition to r. If the condition uses now() and the rows are part of a current
 // result, rows enter and leave that result as time passes.
 func (c *converter) filter(r relation, cond expr.Expr, d demand) relation {
-	if !r.stream || !usesClock(cond) || r.weight == nil && (c.epoch.Format1 || !r.updating && !d.updating) {
-		n := &logical.Filter{Cond: cond}
-		r = c.repeatable(r, n)
+	r, n := withArrivalTime(c, r, &logical.Filter{Cond: cond})
+	if !r.stream || !usesClock(cond) || !c.followsClock(r, d) {
+		r = c.repeatable(r, n, d)
 		return r.with(withInput(n, r.node))
 	}
-	for _, part := range logical.Conjuncts(cond) {
+	for _, part := range logical.Conjuncts(n.Cond) {
 		limit, ok := timeLimitOf(part)
 		switch {
 		case ok && r.stream:
@@ -45,7 +30,7 @@ func (c *converter) filter(r relation, cond expr.Expr, d demand) relation {
 	return r
 }
 
-// A timeLimit is a comparison of a row's value with a bound that grows with the current time.
+// A timeLimit is a comparison of a row's value with a bound that increases with the current time.
 type timeLimit struct {
 	value, bound expr.Expr
 	fn           string // <, <=, > or >=
@@ -90,7 +75,7 @@ func growsWithTime(e expr.Expr) bool {
 	return false
 }
 
-// hold keeps each row of r until the bound passes its value.
+// hold keeps each row of r until the time limit's bound has moved past the row's value.
 func (c *converter) hold(r relation, l timeLimit, cond expr.Expr) relation {
 	r = c.countUsed(r)
 	cols := r.cols

@@ -19,7 +19,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite testdata/states.golden")
 
-// identityQueries use the rules that the TPC-H queries do not.
+// identityQueries cover the rules that the TPC-H queries do not use.
 var identityQueries = []string{
 	"FROM a AGGREGATE count(*) AS n, sum(x) AS t, max(f) AS m BY k",
 	"FROM a AGGREGATE median(x) AS m, count(DISTINCT s) AS n BY k",
@@ -36,7 +36,7 @@ var identityQueries = []string{
 //
 // A checkpoint identifies each state by its description. If this test fails, running jobs cannot
 // resume after an upgrade, so the change needs a checkpoint migration. Run the test with -update
-// only after adding one, or to record new queries.
+// only after adding such a migration, or to record new queries.
 func TestStateIdentities(t *testing.T) {
 	here, err := os.Getwd()
 	if err != nil {

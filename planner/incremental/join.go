@@ -13,14 +13,15 @@ func (c *converter) convertJoin(n *logical.Join, d demand) relation {
 	switch {
 	case !left.stream && !right.stream:
 		return c.boundedOver(n, []relation{left, right}, n.With)
-	case isLookup(n, left, right, n.Kind != logical.RightJoin && n.Kind != logical.FullJoin):
+	case c.isLookup(n, left, right, d, n.Kind != logical.RightJoin && n.Kind != logical.FullJoin):
 		return c.lookup(n, left, []logical.Node{left.node, right.node})
-	case isLookup(n, right, left, n.Kind == logical.InnerJoin || n.Kind == logical.RightJoin):
+	case c.isLookup(n, right, left, d, n.Kind == logical.InnerJoin || n.Kind == logical.RightJoin):
 		return c.lookup(n, right, []logical.Node{left.node, right.node})
 	case !slices.ContainsFunc(logical.Exprs(n), expr.ChangesBetweenQueries):
 		ordered := d.order && (n.Ordered || c.isOuterValues(n.Right))
 		left, right = c.asStream(left, ordered || d.order && left.updating), c.asStream(right, false)
-		// A subquery preserves the order of the outer rows, unless they are output as they match.
+		// A subquery must preserve the order of the outer rows, unless those rows are output as
+		// soon as they match.
 		if ordered && (d.updating || !grows(n) || right.weight != nil) {
 			left = c.inArrivalOrder(left)
 		}
@@ -28,21 +29,28 @@ func (c *converter) convertJoin(n *logical.Join, d demand) relation {
 	case n.Kind == logical.InnerJoin && !slices.ContainsFunc(keyExprs(n), expr.ChangesBetweenQueries):
 		pairs := *n
 		pairs.Residual, pairs.Out = nil, nil
-		r := c.joinStreams(&pairs, c.asStream(left, false), c.asStream(right, false))
+		var r relation
+		if c.isLookup(&pairs, left, right, d, true) {
+			r = c.lookup(&pairs, left, []logical.Node{left.node, right.node})
+		} else {
+			r = c.joinStreams(&pairs, c.asStream(left, false), c.asStream(right, false))
+		}
 		return c.filter(r, n.Residual, d).project(passed(n.Columns()))
 	}
 	const reason = "the join's condition on now() or random() is evaluated for all rows in every epoch"
 	return c.boundedOver(n, []relation{c.whole(left, reason), c.whole(right, reason)}, n.With)
 }
 
-// isOuterValues reports whether n reads no stream but the outer values of a correlated subquery. A
-// join with them must preserve the order of the subquery's own rows, for example for its LIMIT.
+// isOuterValues reports whether the only stream that n reads is the outer values of a correlated
+// subquery. A join with those values must preserve the order of the subquery's own rows, which
+// matters if the subquery has a LIMIT, for example.
 func (c *converter) isOuterValues(n logical.Node) bool {
 	s := c.sources(n)
-	return !s.streams && len(s.asks) > 0
+	return !s.streams && len(s.outerRefs) > 0
 }
 
-// grows reports whether new input rows never remove rows from the result of a join.
+// grows reports whether the result of a join only grows, meaning that new input rows never remove
+// rows from it.
 func grows(n *logical.Join) bool { return n.Kind == logical.InnerJoin || n.Kind == logical.SemiJoin }
 
 func keyExprs(n *logical.Join) (exprs []expr.Expr) {
@@ -59,8 +67,8 @@ func (c *converter) convertSides(n *logical.Join, d demand) (left, right relatio
 		below.updating = !below.appends
 	}
 	convert := func(side logical.Node, other relation, keepOrder bool) relation {
-		if c.isAskedBy(side, other) {
-			return c.askedRows(side)
+		if c.isLookupFor(side, other) && !(c.sources(side).clock && c.followsClock(other, d)) {
+			return c.lookupRows(side)
 		}
 		d := below
 		d.order = keepOrder
@@ -82,12 +90,15 @@ func (c *converter) convertSides(n *logical.Join, d demand) (left, right relatio
 	return left, convert(n.Right, left, false)
 }
 
-// isLookup reports whether each epoch can join the rows of a stream with the current rows of a
-// table, without state. perRow reports whether the join's output is a sum over the stream's rows. A
-// changing stream needs a constant table, because a deletion must find the same matches as the
-// insertion did.
-func isLookup(n *logical.Join, stream, table relation, perRow bool) bool {
+// isLookup reports whether the join needs no state, because each epoch can join the rows of a
+// stream with the current rows of a table. The perRow flag indicates that each row of the stream
+// contributes to the output independently. If the stream has deletions, the table must be constant,
+// because a deletion must find the same matches as the insertion did.
+func (c *converter) isLookup(n *logical.Join, stream, table relation, d demand, perRow bool) bool {
 	if !perRow || !stream.stream || table.stream || table.updating {
+		return false
+	}
+	if c.followsClock(stream, d) && (table.usesClock || slices.ContainsFunc(logical.Exprs(n), usesClock)) {
 		return false
 	}
 	return stream.weight == nil ||
@@ -106,7 +117,7 @@ func (c *converter) lookup(n *logical.Join, stream relation, inputs []logical.No
 type joinSide struct {
 	logical.StateInput
 	tag, weight logical.Column // see dag.DeltaJoin
-	in          expr.Expr      // the side's part of an IN comparison, or nil
+	in          expr.Expr      // this side's operand of an IN comparison, or nil
 }
 
 func (s *joinSide) feed() logical.Node {
@@ -161,8 +172,8 @@ func (c *converter) joinStreams(n *logical.Join, left, right relation) relation 
 	return out
 }
 
-// newJoinSide computes the keys of one input and registers its state. outCols are the columns that
-// the join outputs.
+// newJoinSide computes the keys of one input and registers its state. The outCols argument lists
+// the columns that the join outputs.
 func (c *converter) newJoinSide(n *logical.Join, r relation, outCols []logical.Column, isLeft bool) *joinSide {
 	var exprs []expr.Expr
 	var nullSafe []bool
@@ -184,7 +195,7 @@ func (c *converter) newJoinSide(n *logical.Join, r relation, outCols []logical.C
 	s.Cols = slices.DeleteFunc(s.Cols, func(col logical.Column) bool {
 		return !hasColumn(outCols, col) && !hasColumn(keys, col) && !slices.Contains(inResidual, col.ID)
 	})
-	if s.Order, s.NullSafe = nil, nullSafe; n.In { // a NULL on the other side affects rows with any value
+	if s.Order, s.NullSafe = nil, nullSafe; n.In { // with IN, a NULL on the other side affects all rows, whatever their value
 		s.in, s.Keys, s.NullSafe = keys[0].Ref(), keys[1:], nullSafe[1:]
 	}
 	c.storeInput(&s.StateInput, "the "+name+" input of "+logical.Describe(n))

@@ -17,7 +17,8 @@ func (c *converter) number(input logical.Node, epoch int64) *logical.Number {
 	}
 }
 
-// inArrivalOrder makes the order of an append-only stream explicit, so that it survives in a state.
+// inArrivalOrder makes the order of an append-only stream explicit, so that the order is preserved
+// when the rows are stored in a state.
 func (c *converter) inArrivalOrder(r relation) relation {
 	if r.weight == nil && r.order == nil {
 		n := c.number(r.node, c.epoch.Number)
@@ -86,7 +87,7 @@ func (c *converter) convertLimit(n *logical.Limit, d demand) relation {
 	})
 }
 
-// sumOrUnlimited returns count plus offset, or 0 for no limit.
+// sumOrUnlimited returns the sum of a count and an offset, or 0 if there is no limit.
 func sumOrUnlimited(count, offset int64) int64 {
 	if count < 0 || count > math.MaxInt64-offset || count == math.MaxInt64 {
 		return 0
@@ -94,7 +95,7 @@ func sumOrUnlimited(count, offset int64) int64 {
 	return max(1, count+offset)
 }
 
-// firstRows describes an operator that selects rows from the start of each key.
+// firstRows describes an operator that selects the first rows of each key.
 type firstRows struct {
 	what  string
 	keys  []logical.Column
@@ -103,7 +104,7 @@ type firstRows struct {
 }
 
 func (c *converter) firstRows(r relation, d demand, f firstRows) relation {
-	// A row that is among the first in order of arrival stays among them.
+	// In arrival order, a row that is among the first rows of its key can never be displaced.
 	appendOnly := r.weight == nil && r.order == nil
 	in := c.inArrivalOrder(r)
 	input := in.input(f.keys)
@@ -124,7 +125,7 @@ func (c *converter) firstRows(r relation, d demand, f firstRows) relation {
 }
 
 // bestRowsOfEpoch drops the rows of an append-only stream that cannot be among the first of their
-// key. Bounded operators do that faster than a stateful one.
+// key. Bounded operators can do this faster than a stateful operator.
 func bestRowsOfEpoch(r relation, keys []logical.Column, limit int64, sorted bool) logical.Node {
 	const maxTopK = 100_000
 	switch {

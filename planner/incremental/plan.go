@@ -32,7 +32,8 @@ func New(ctx context.Context, bound *logical.Sink, cfg Config) (*Plan, error) {
 	if cfg.TimeZone != "" {
 		bound = optimize.InZone(bound, cfg.TimeZone)
 	}
-	// A negative size means "unknown" to the optimizer. Its value finds the original scan again.
+	// The optimizer treats any negative size as unknown. Each scan gets a different negative size,
+	// which is used later to find the original scan.
 	var scans []*logical.Scan
 	bound = optimize.ReplaceScans(bound, func(s *logical.Scan) logical.Node {
 		hidden := *s
@@ -72,14 +73,14 @@ func endsWithLimitZero(n logical.Node) bool {
 	return ok && limit.Count == 0
 }
 
-// Options are the choices that stay the same in all epochs and that determine the query's states.
+// Options are the settings that determine the query's states. They stay the same in all epochs.
 type Options struct {
 	// Redraw makes a query without a target return its whole updating result. Otherwise it returns
 	// only the inserted rows.
 	Redraw bool
-	// Format1 keeps the states of a query that started with a format 1 checkpoint. The values of a
-	// DISTINCT aggregate stay in the state of their group, and a condition on now() applies to an
-	// append-only stream only when a row arrives.
+	// Format1 preserves the state layout of a query that started with a format 1 checkpoint. In
+	// that layout, the values of a DISTINCT aggregate are stored in the state of their group, and a
+	// condition on now() is applied to an append-only stream only when a row arrives.
 	Format1 bool
 }
 
@@ -91,8 +92,9 @@ type Epoch struct {
 	Options
 	Number int64 // increases with each epoch
 
-	// Time is the value of now(), and Watermark closes event-time windows. The Previous fields hold
-	// their values in the epoch before. Watermarks are in microseconds since the Unix epoch.
+	// Time is the value of now(), and Watermark closes event-time windows. The fields that start
+	// with Previous hold the values from the previous epoch. Watermarks are in microseconds since
+	// the Unix epoch.
 	Time, PreviousTime           time.Time
 	Watermark, PreviousWatermark int64
 
@@ -100,16 +102,17 @@ type Epoch struct {
 	Last    bool  // the final epoch, which closes all windows
 	Given   int64 // rows returned by earlier epochs, for LIMIT
 	Replay  bool  // the derived states are empty and must be rebuilt
-	Rewrite bool  // updating results are written; otherwise only their state changes
+	Rewrite bool  // write the updating results; if false, only their state is updated
 
 	// Inputs provides the rows of the epoch. If it is nil, the plan is only meant for EXPLAIN.
 	Inputs Inputs
-	// StateIDs holds the ID of each of Description.States. If it is nil, the states are numbered.
+	// StateIDs holds the ID of each state in Description.States. If it is nil, the states are
+	// numbered sequentially.
 	StateIDs []int
 	// Imports holds state files from a format 1 checkpoint, by index in Description.States.
 	Imports map[int]Import
-	// Files specifies where the states are stored. NotesPrefix starts the paths of the clocks'
-	// notes.
+	// Files specifies where the states are stored. NotesPrefix is the path prefix for the files in
+	// which clocks record their statistics.
 	Files       logical.StateFiles
 	NotesPrefix string
 }
@@ -130,8 +133,8 @@ type Inputs interface {
 // An Import is the state of an aggregate in a format 1 checkpoint, which is an Arrow file.
 type Import struct {
 	Path string
-	// Rows is set for files from release 80ec0ae, which hold input rows unless the aggregate has
-	// mergeable states.
+	// Rows is set for files written by release 80ec0ae. Those files hold input rows unless the
+	// aggregate has mergeable states.
 	Rows bool
 }
 
@@ -139,7 +142,7 @@ type Import struct {
 func (p *Plan) Epoch(e Epoch) (*logical.Sink, *Description, error) {
 	c := &converter{
 		Plan: p, epoch: e, lastID: p.lastID, info: &Description{Limit: -1},
-		converted: map[int]*sharedRelation{}, askedCopies: map[int]int{}, sourcesOf: map[logical.Node]sources{},
+		converted: map[int]*sharedRelation{}, lookupCopies: map[int]int{}, sourcesOf: map[logical.Node]sources{},
 	}
 	for id := range p.shared {
 		c.lastShared = max(c.lastShared, id)

@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/test/streamtest"
 )
 
-// smallTables have few distinct values, so that keys collide and sort keys tie. The sums of f are
-// exact.
+// smallTables have few distinct values, so that keys collide and sort keys tie. Sums of column f
+// are exact.
 var smallTables = []streamtest.TableSpec{
 	{Name: "a", Rows: `FROM range(40) TRANSFORM value AS id, nullif(value % 5, 4) AS k, nullif(value * 7 % 6, 0) AS x,
 		nullif(value % 9, 8) / 4 AS f, ['p', 'q', NULL, ''][value // 3 % 4 + 1] AS s`},
@@ -26,7 +26,7 @@ var smallTables = []streamtest.TableSpec{
 		[1e16, 1.0, -1e16, 0.1][value % 4 + 1] AS big`},
 }
 
-// orderedQueries define the order of their results, whatever the order of their sources is.
+// orderedQueries have a defined result order, regardless of the order of their sources.
 var orderedQueries = []string{
 	// top-n, ties and OFFSET
 	"FROM a SORT x DESC NULLS FIRST, id",
@@ -139,17 +139,17 @@ var unorderedQueries = []string{
 		"AGGREGATE count(*) AS n BY k",
 	"FROM a AGGREGATE count(*) AS n BY k EXTEND random() < 2 AS sure",
 
-	// Rows with the same timestamp were assigned to different sessions.
+	// Regression: rows with the same timestamp were assigned to different sessions.
 	"FROM a EXTEND TIMESTAMP '2026-01-01' + x * INTERVAL '1 day' AS ts AGGREGATE count(*) AS n BY session(ts, 90m)",
-	// EMIT CHANGES failed if the optimizer had removed all streams.
+	// Regression: EMIT CHANGES failed if the optimizer had removed all streams.
 	"FROM a FILTER FALSE",
-	// A DISTINCT aggregate of a constant saw a value in empty input.
+	// Regression: a DISTINCT aggregate of a constant saw a value even though its input was empty.
 	"FROM a FILTER id < 0 AGGREGATE avg(DISTINCT 1.5) AS m, count(DISTINCT 1) AS n",
 }
 
 // arrivalQueries depend on the order of their sources, so they do not run over followed tables.
 var arrivalQueries = []string{
-	"FROM a", // a materialized view lost the order of arrival
+	"FROM a", // regression: a materialized view lost the arrival order
 	"FROM a SORT x LIMIT 6 OFFSET 3",
 	"FROM a LIMIT 5 OFFSET 3",
 	"FROM a LIMIT 30",
@@ -158,11 +158,11 @@ var arrivalQueries = []string{
 	"FROM a AGGREGATE first(x) AS p, last(x) AS q, list(s) AS l BY k SORT k",
 	"FROM a EXTEND row_number() OVER (PARTITION BY k) AS n",
 	"FROM a EXTEND lag(x) OVER (PARTITION BY k) AS p",
-	// Subqueries lost the order of the outer rows.
+	// Regression: subqueries lost the order of the outer rows.
 	"FROM a EXTEND (FROM b AGGREGATE max(y)) AS m LIMIT 3",
 	"FROM a EXTEND x NOT IN (FROM b TRANSFORM y) AS missing",
 	"FROM a FILTER k IN (FROM b TRANSFORM y) AGGREGATE list(id) AS l",
-	// Correlated subqueries lost the order of their own rows.
+	// Regression: correlated subqueries lost the order of their own rows.
 	"FROM b TRANSFORM id, (FROM a FILTER a.k = b.k LIMIT 1 TRANSFORM x) AS x",
 	"FROM b TRANSFORM id, (FROM a FILTER a.id <> y LIMIT 1 OFFSET 1 TRANSFORM x) AS x",
 }
@@ -222,8 +222,8 @@ func TestUpserts(t *testing.T) {
 	}
 }
 
-// TestHotKeys uses keys with more rows than the operators process in one chunk, and a memory limit
-// that makes them spill.
+// TestHotKeys uses keys that have more rows than the operators process in one chunk. It also sets a
+// memory limit that makes the operators spill.
 func TestHotKeys(t *testing.T) {
 	tables := newTables(t, []streamtest.TableSpec{
 		{Name: "a", Gentle: true, Rows: `FROM range(14000) TRANSFORM value AS id, (value % 50 = 0)::INT AS k,
@@ -255,7 +255,7 @@ func TestHotKeys(t *testing.T) {
 	}
 }
 
-// TestWideJoinRows joins one key whose right rows do not fit in memory together.
+// TestWideJoinRows joins on a single key whose right-side rows do not all fit in memory.
 func TestWideJoinRows(t *testing.T) {
 	tables := newTables(t, []streamtest.TableSpec{
 		{Name: "a", Rows: "FROM range(2) TRANSFORM value AS id, 0 AS k"},
@@ -282,7 +282,7 @@ func newTables(t *testing.T, specs []streamtest.TableSpec, steps int) (tables []
 	return tables
 }
 
-// newCase returns a case that reads the tables in the query, in the given modes.
+// newCase returns a test case for a query. The query's tables are read in the given modes.
 func newCase(query string, tables []*streamtest.Table, modes []streamtest.Mode, ordered bool) streamtest.Case {
 	seed := fnv.New32()
 	seed.Write([]byte(query))

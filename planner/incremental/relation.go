@@ -12,8 +12,8 @@ import (
 // A relation is a converted node together with what is known about its rows.
 type relation struct {
 	node logical.Node
-	// cols are the columns of the original node. The converted node also has the weight and the
-	// columns of order.
+	// cols are the columns of the original node. The converted node also has the weight column and
+	// the columns that the order field refers to.
 	cols []logical.Column
 
 	stream   bool
@@ -22,30 +22,32 @@ type relation struct {
 	order    []logical.SortKey // order of a stream's rows, if it is not their order of arrival
 
 	timeline
-	origin int  // ID of the shared table whose rows of this epoch the relation derives from, or 0
+	origin int  // ID of the shared table from whose rows in this epoch the relation is derived, or 0
 	asof   bool // the relation is the merged input of an ASOF JOIN with a bounded table
 
 	// The remaining fields apply to bounded relations.
 	tables    []string // paths of the tables that the rows depend on
 	unstable  bool     // the rows can differ in every epoch
-	upsert    bool     // the rows are the new contents of the target of an upsert
+	upsert    bool     // the rows are the new contents of an upsert's target
 	usesClock bool     // the rows depend on now()
 }
 
-// A timeline relates an append-only stream to the clocks that its rows have passed.
+// A timeline records the event time of an append-only stream and the clocks that its rows have
+// passed through.
 type timeline struct {
 	event     int      // ID of the event time column, or 0
 	clocks    []*clock // the clocks whose watermark applies to the event time column
-	closed    []int    // IDs of the columns for which all rows with the same value arrive in one epoch
+	closed    []int    // IDs of columns in which all rows with the same value arrive in the same epoch
 	uncounted bool     // the source has not counted its rows
 	counted   bool     // the rows that pass the filters have been counted
-	counters  []*clock // the clocks that counted them
+	counters  []*clock // the clocks that counted those rows
 }
 
 // derived is the timeline of an operator that combines rows from different epochs.
 var derived = timeline{counted: true}
 
-// renamed returns the timeline for new column IDs. ids maps an old ID to the new ones.
+// renamed returns a copy of the timeline with new column IDs. The ids argument maps each old ID to
+// its new IDs.
 func (t timeline) renamed(ids map[int][]int) timeline {
 	event, closed := ids[t.event], t.closed
 	if t.event, t.closed = 0, nil; len(event) > 0 {
@@ -67,7 +69,7 @@ func (r *relation) isClosedBy(cols []logical.Column) bool {
 
 func (r *relation) isConstant() bool { return !r.stream && !r.unstable && len(r.tables) == 0 }
 
-// with returns a relation like r for a node that passes its columns through.
+// with returns a copy of r whose node is n. The new node must pass the columns of r through.
 func (r relation) with(n logical.Node) relation {
 	r.node = n
 	return r
@@ -86,7 +88,7 @@ func (r *relation) hidden(cols []logical.Column) (extra []logical.Column) {
 	return extra
 }
 
-// stored returns the columns that an operator must keep of each row.
+// stored returns the columns that an operator must store for each row.
 func (r *relation) stored() []logical.Column {
 	cols := slices.Clone(r.cols)
 	for _, k := range r.order {
@@ -143,7 +145,8 @@ func (c *converter) newColumns(like []logical.Column) []logical.Column {
 
 func (c *converter) newWeight() logical.Column { return c.newColumn("weight", types.INT) }
 
-// compute returns r with a column for each expression, and those columns.
+// compute extends r with a column for each expression. It returns the new relation and those
+// columns.
 func (c *converter) compute(r relation, exprs []expr.Expr) (relation, []logical.Column) {
 	items, cols := passed(r.cols), make([]logical.Column, len(exprs))
 	for i, e := range exprs {
@@ -160,8 +163,8 @@ func (c *converter) compute(r relation, exprs []expr.Expr) (relation, []logical.
 	return r, cols
 }
 
-// output returns the relation for a stateful node whose inputs are set. If changes is not set, the
-// node only ever inserts rows.
+// output returns the relation for a stateful node whose inputs have already been set. If the
+// changes flag is false, the node only ever inserts rows.
 func (c *converter) output(n *logical.Stateful, changes bool) relation {
 	n.Weight = c.newWeight()
 	r := relation{node: n, cols: n.Out, stream: true, updating: changes, timeline: derived}

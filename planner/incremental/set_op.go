@@ -38,7 +38,7 @@ func (c *converter) convertSetOp(n *logical.SetOp, d demand) relation {
 	}
 	for i, part := range parts {
 		if n.Kind == logical.UnionAll && !n.Asof && !updating && !part.stream {
-			parts[i] = c.once(part) // typically the history that precedes a stream
+			parts[i] = c.once(part) // a bounded input is typically the history that precedes a stream
 		} else {
 			parts[i] = c.asStream(part, false)
 		}
@@ -104,7 +104,7 @@ func (c *converter) unionAll(parts []relation, cols []logical.Column) relation {
 	return out
 }
 
-// compareCounts computes INTERSECT or EXCEPT from the number of copies of each row on each side.
+// compareCounts computes INTERSECT or EXCEPT by counting the copies of each row on each side.
 func (c *converter) compareCounts(n *logical.SetOp, parts []relation) relation {
 	isLeft := c.newColumn("left", types.BOOL)
 	for i, part := range parts {

@@ -69,33 +69,33 @@ func (c *converter) convertSharedScan(n *logical.SharedScan, d demand) relation 
 	return r
 }
 
-// isAskedBy reports whether n is a decorrelated subquery over bounded tables whose outer rows are
+// isLookupFor reports whether n is a decorrelated subquery over bounded tables whose outer rows are
 // the append-only stream r. Such a subquery is a lookup. It needs no state, because each epoch can
 // evaluate it for just the outer values of that epoch's rows.
-func (c *converter) isAskedBy(n logical.Node, r relation) bool {
+func (c *converter) isLookupFor(n logical.Node, r relation) bool {
 	s := c.sources(n)
-	return !s.streams && len(s.asks) == 1 && s.asks[0] == r.origin && r.stream && r.weight == nil
+	return !s.streams && len(s.outerRefs) == 1 && s.outerRefs[0] == r.origin && r.stream && r.weight == nil
 }
 
-// askedRows returns a subquery that satisfies isAskedBy as a bounded relation.
-func (c *converter) askedRows(n logical.Node) relation {
-	r := c.bounded(c.withConvertedAsks(n), c.sources(n))
+// lookupRows returns a subquery that satisfies isLookupFor as a bounded relation.
+func (c *converter) lookupRows(n logical.Node) relation {
+	r := c.bounded(c.withConvertedOuterRefs(n), c.sources(n))
 	r.unstable = true
 	return r
 }
 
-func (c *converter) withConvertedAsks(n logical.Node) logical.Node {
+func (c *converter) withConvertedOuterRefs(n logical.Node) logical.Node {
 	return logical.Transform(n, func(n logical.Node) logical.Node {
 		scan, ok := n.(*logical.SharedScan)
-		if !ok || len(c.sources(scan).asks) == 0 {
+		if !ok || len(c.sources(scan).outerRefs) == 0 {
 			return n
 		}
 		out := *scan
 		if sh := c.shared[scan.ID]; c.sources(sh.Input).streams {
 			out.ID = c.converted[scan.ID].id
-		} else if out.ID = c.askedCopies[scan.ID]; out.ID == 0 {
-			out.ID = c.share(relation{node: c.withConvertedAsks(sh.Input)}, sh.Name).id
-			c.askedCopies[scan.ID] = out.ID
+		} else if out.ID = c.lookupCopies[scan.ID]; out.ID == 0 {
+			out.ID = c.share(relation{node: c.withConvertedOuterRefs(sh.Input)}, sh.Name).id
+			c.lookupCopies[scan.ID] = out.ID
 		}
 		return &out
 	})

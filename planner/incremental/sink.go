@@ -40,7 +40,7 @@ func (c *converter) convertSink() *logical.Sink {
 	}
 	c.info.Ticks, c.info.EmitsChanges = c.info.Ticks || r.usesClock, c.emitsChanges
 	for _, sh := range root.Shared {
-		if s := c.sources(sh.Input); !s.streams && len(s.asks) == 0 {
+		if s := c.sources(sh.Input); !s.streams && len(s.outerRefs) == 0 {
 			out.Shared = append(out.Shared, sh)
 		}
 	}
@@ -60,7 +60,7 @@ func distinctColumns(cols []logical.Column) (out []logical.Column) {
 	return out
 }
 
-// onlyAppends reports whether a target can only receive more rows.
+// onlyAppends reports whether a target supports only appending rows.
 func onlyAppends(t *logical.Target) bool {
 	return len(t.Options.Key) == 0 && (strings.HasSuffix(t.Path, "/") || strings.EqualFold(t.Options.Mode, "append"))
 }
@@ -82,12 +82,15 @@ func (c *converter) insertedRows(r relation) logical.Node {
 	return c.insertions(c.consolidated(r)).node
 }
 
-// write makes out write r to a target.
+// write configures the given sink to write r to a target.
 func (c *converter) write(out *logical.Sink, r relation, t logical.Target) {
 	switch {
 	case r.upsert:
 		out.Input, out.Target = r.node, &t
 		c.info.Targets = append(c.info.Targets, Target{Target: t, Updating: true})
+		if c.emitsChanges {
+			c.info.DeletesFrom = t.Path
+		}
 	case !r.updating:
 		out.Input, out.Target = r.node, c.addTarget(t, false, "append")
 	case r.stream && r.weight == nil && r.order == nil && t.Options.CanBeWrittenInPieces() &&
@@ -99,28 +102,29 @@ func (c *converter) write(out *logical.Sink, r relation, t logical.Target) {
 			mode = ""
 		}
 		if strings.EqualFold(mode, "append") {
-			c.info.Notices = union(c.info.Notices, []string{"mode = 'append' appends the whole result each time it " +
-				"changes; use EMIT CHANGES to append only the changes"})
+			c.addNotice("mode = 'append' appends the whole result each time it changes; " +
+				"use EMIT CHANGES to append only the changes")
 		}
 		out.Target = c.addTarget(t, true, mode)
 		c.writeWhole(out, r)
 	}
 }
 
-// addTarget registers a target and returns it with the write mode of this epoch. mode applies after
-// the first epoch.
+// addTarget registers a target and returns it with the write mode for the current epoch. The mode
+// argument is the write mode after the first epoch.
 func (c *converter) addTarget(t logical.Target, updating bool, mode string) *logical.Target {
 	c.info.Targets = append(c.info.Targets, Target{Target: t, Mode: mode, Updating: updating})
 	starts := c.epoch.First || updating && len(c.epoch.Imports) > 0
 	if !starts || t.Options.Mode == "" && !updating {
 		t.Options.Mode = mode
 	} else if !c.epoch.First {
-		t.Options.Mode = "" // an import outputs the whole result again
+		t.Options.Mode = "" // after importing old state, the query outputs its whole result again
 	}
 	return &t
 }
 
-// writeWhole makes out receive all rows of an updating result, in the epochs that rewrite it.
+// writeWhole configures the given sink to receive all rows of an updating result in every epoch
+// that rewrites the result.
 func (c *converter) writeWhole(out *logical.Sink, r relation) {
 	c.info.Rewrites = true
 	if out.Input = r.node; r.stream {
@@ -135,8 +139,8 @@ func (c *converter) writeWhole(out *logical.Sink, r relation) {
 	}
 }
 
-// storeView makes out apply the changes of r to the state of a materialized view. The state holds
-// the view's columns, followed by any other columns that it is sorted by.
+// storeView configures the given sink to apply the changes of r to the state of a materialized
+// view. The state holds the view's columns, followed by any other columns that it is sorted by.
 func (c *converter) storeView(out *logical.Sink, r relation) {
 	r = c.inArrivalOrder(c.asStream(r, !r.stream && r.updating))
 	items := make([]logical.Item, len(out.Cols))

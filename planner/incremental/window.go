@@ -8,17 +8,17 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// convertWindow converts window functions. cond is the filter that follows them, or nil. If it
-// keeps only the first rows of each partition, the result may omit the other rows.
+// convertWindow converts window functions. The cond argument is the filter that follows them, or
+// nil. If that filter keeps only the first rows of each partition, the result may omit the other
+// rows.
 func (c *converter) convertWindow(n *logical.Window, d demand, cond expr.Expr) relation {
-	r := c.countUsed(c.convert(n.Input, demand{
-		order: true, updating: d.updating || !n.Asof, appends: d.appends && n.Asof,
-	}))
-	if r = c.repeatable(r, n); !r.stream || n.Asof && r.asof || r.isClosedBy(n.Partition) {
+	below := demand{order: true, updating: d.updating || !n.Asof, appends: d.appends && n.Asof}
+	r := c.countUsed(c.convert(n.Input, below))
+	if r = c.repeatable(r, n, below); !r.stream || n.Asof && r.asof || r.isClosedBy(n.Partition) {
 		return c.perEpoch(r, n)
 	}
 	limit, ties := rankLimit(n, cond)
-	// In order of arrival, the number of a row never changes.
+	// When rows are numbered in arrival order, a row's number never changes.
 	appendOnly := r.weight == nil && r.order == nil && len(n.Order) == 0 &&
 		!slices.ContainsFunc(n.Items, func(it logical.WindowItem) bool { return it.Fn != "row_number" })
 	ordered := c.inArrivalOrder(r)
@@ -45,7 +45,8 @@ func (c *converter) convertWindow(n *logical.Window, d demand, cond expr.Expr) r
 		Keeps: keptRows(in),
 	}
 	if slices.ContainsFunc(n.Items, func(it logical.WindowItem) bool { return it.Agg != nil }) {
-		// A floating-point aggregate can round differently when it is computed again.
+		// Store the output, because a floating-point aggregate can round differently when it is
+		// recomputed.
 		c.storeOutput(node, n.Partition)
 	}
 	out := c.output(node, !appendOnly)
@@ -59,7 +60,8 @@ func (c *converter) convertWindow(n *logical.Window, d demand, cond expr.Expr) r
 	return out
 }
 
-// storeOutput makes a Recompute node store its output, in which keys are the columns of its keys.
+// storeOutput makes a Recompute node store its output. The keys argument lists the output columns
+// that hold the node's keys.
 func (c *converter) storeOutput(n *logical.Stateful, keys []logical.Column) {
 	s := c.info.States[len(c.info.States)-1]
 	s.What, s.Columns = "the result of "+s.What, columnList(n.Out)
@@ -87,14 +89,15 @@ func (c *converter) convertFiltered(n logical.Node, d demand, cond expr.Expr) re
 			return e
 		})
 		if _, ok := n.Input.(*logical.Window); ok {
-			return c.repeatable(c.convertFiltered(n.Input, d, below), n).project(n.Items)
+			return c.project(c.convertFiltered(n.Input, d, below), n, d)
 		}
 	}
 	return c.convert(n, d)
 }
 
-// rankLimit returns the greatest row number or rank of n that can satisfy cond, or 0 if cond does
-// not limit them. ties is set if rows that tie with the last one also satisfy it.
+// rankLimit returns the greatest row number or rank computed by n that can satisfy cond, or 0 if
+// cond sets no such limit. The ties result is true if rows that tie with the last row also satisfy
+// cond.
 func rankLimit(n *logical.Window, cond expr.Expr) (limit int64, ties bool) {
 	only := func(fns ...string) bool {
 		return !slices.ContainsFunc(n.Items, func(it logical.WindowItem) bool { return !slices.Contains(fns, it.Fn) })
@@ -112,8 +115,8 @@ func rankLimit(n *logical.Window, cond expr.Expr) (limit int64, ties bool) {
 	return 0, false
 }
 
-// upperLimitOf returns the column that a condition bounds by an integer constant, and the greatest
-// value that passes. id is 0 for any other condition.
+// upperLimitOf matches a condition that bounds a column from above by an integer constant. It
+// returns the column's ID and the greatest value that passes. For any other condition, the ID is 0.
 func upperLimitOf(cond expr.Expr) (id int, limit int64) {
 	call, ok := cond.(*expr.Call)
 	if !ok || len(call.Args) != 2 {

@@ -43,7 +43,7 @@ func InText(text string, params map[string]string) Files {
 			r.pipeline(b)
 		case *ast.CreateView:
 			r.pipeline(b.Value)
-			r.files.Writes = append(r.files.Writes, b.Name.Text+analyze.MaterializedViewEnding)
+			r.files.Writes = append(r.files.Writes, b.Name.Text+analyze.MaterializedViewExtension)
 		}
 	}
 	return r.files

@@ -16,9 +16,9 @@ type AggItem struct {
 // Aggregate groups rows by its keys and computes aggregates. Without keys, it produces exactly one
 // row, even for empty input. Its columns are the keys followed by the aggregates.
 //
-// Partial allows the aggregate to be computed in two phases, before and after an exchange.
-// ValuesFirst means that the rows are first grouped by the arguments of the DISTINCT aggregates.
-// Stream is set for an aggregate over a stream.
+// The Partial field allows the aggregate to be computed in two phases, before and after an
+// exchange. ValuesFirst means that the rows are first grouped by the arguments of the DISTINCT
+// aggregates. Stream is set for an aggregate over a stream.
 type Aggregate struct {
 	Input       Node
 	Keys        []Item

@@ -16,7 +16,7 @@ type Clock struct {
 	Input Node
 	Time  *Column   // event time column; nil to only count rows
 	File  *Column   // the _file column, if available, for tracking time per file
-	Late  expr.Expr // condition that holds if all of a row's windows have closed; nil if no row can be late
+	Late  expr.Expr // condition that is true if all of a row's windows have closed; nil if no row can be late
 	Notes Target    // receives one row per file; see ClockSchema
 	Into  *Target   // target for late rows and rows without a time; nil to only count them
 	Cols  []Column
@@ -38,8 +38,8 @@ type EventTime struct {
 	Delay time.Duration // how far the watermark trails the latest event time
 	Idle  time.Duration // how long an idle file holds back the watermark
 	Ahead time.Duration // how far in the future an event time may be and still advance the watermark
-	// Notice is shown to the user if windows close by this clock. It is set if the query does not
-	// have the clause, so that the event time was inferred from a window.
+	// Notice is a message that is shown to the user if this clock closes windows. It is set if the
+	// query has no EVENT TIME clause and the event time was inferred from a window.
 	Notice string
 }
 

@@ -79,7 +79,7 @@ func KeyOf(e expr.Expr, left, right Node) (JoinKey, bool) {
 // ReadsOnly reports whether e reads at least one column and all its columns come from n.
 func ReadsOnly(e expr.Expr, n Node) bool {
 	ids := expr.Columns(e)
-	if len(ids) > 4 { // one pass over the columns instead of one for each ID
+	if len(ids) > 4 { // for many IDs, make one pass over the columns instead of one pass per ID
 		have := map[int]bool{}
 		for _, c := range n.Columns() {
 			have[c.ID] = true

@@ -46,7 +46,7 @@ func NodeBytes(n Node) int64 {
 	return nodeBytes + int64(columns)*ColumnBytes
 }
 
-// Width returns the number of columns of n, using ofInput for the widths of its inputs. Unlike
+// Width returns the number of columns of n, calling ofInput to get the widths of its inputs. Unlike
 // len(n.Columns()), it does not recurse.
 func Width(n Node, ofInput func(Node) int) int {
 	switch n := n.(type) {

@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// catalog provides tables with seven columns. './known' has statistics, and the others have a size
-// of 1,400,000 bytes or an unknown size.
+// catalog provides tables with seven columns. The table './known' has statistics. The other tables
+// have either a size of 1,400,000 bytes or an unknown size.
 type catalog struct{ analyze.Catalog }
 
 func (catalog) Table(_ context.Context, path string, _ connect.Options) (*analyze.Table, error) {

@@ -9,8 +9,8 @@ import (
 // The nodes in this file appear only in the plan of an epoch, which package incremental derives
 // from an optimized plan. The optimizer never sees them.
 
-// A Rule is the way in which a Stateful node derives the changes of its output from the changes of
-// its inputs. dag.Rule describes each one.
+// A Rule specifies how a Stateful node derives the changes in its output from the changes in its
+// inputs. See dag.Rule for a description of each rule.
 type Rule string
 
 // The rules of a Stateful node.
@@ -47,7 +47,7 @@ type Stateful struct {
 	Replay      bool
 
 	What  string // the operator that the node implements, for EXPLAIN
-	Keeps string // the state and what bounds it, for EXPLAIN
+	Keeps string // describes the state and what limits its size, for EXPLAIN
 }
 
 // A StateInput is an input of a Stateful node. dag.StateInput describes the fields.
@@ -63,8 +63,8 @@ type StateInput struct {
 	Ties     bool
 }
 
-// Closing specifies the windows that close in an epoch: those that end after After and no later
-// than Until. Both are in microseconds since the Unix epoch.
+// Closing specifies the windows that close in an epoch, namely those whose end is in the range
+// (After, Until]. Both bounds are in microseconds since the Unix epoch.
 type Closing struct {
 	After int64
 	Until int64
@@ -123,8 +123,8 @@ const (
 	Final   Phase = "final"   // from states to results
 )
 
-// AggregatePhase computes one phase of the aggregate Of, whose own input is ignored. States are the
-// columns that hold the states of all its aggregate calls, in order.
+// AggregatePhase computes one phase of the aggregate in its Of field. That aggregate's own input is
+// ignored. States lists the columns that hold the states of all the aggregate calls, in order.
 type AggregatePhase struct {
 	Input  Node
 	Phase  Phase

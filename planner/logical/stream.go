@@ -8,7 +8,7 @@ import (
 )
 
 // A continuous query is bound and optimized like a bounded one. The nodes and fields in this file
-// record what the query says about time and change, for package incremental.
+// record how the query handles time and changes, for use by package incremental.
 
 // FollowTable marks a bounded input whose changes a continuous query follows. Each version of the
 // input's files is a complete table. If FromEnd is set, the rows of the first version are skipped.
@@ -32,7 +32,7 @@ func (n *FollowTable) Reads() []Column { return nil }
 
 func (n *FollowTable) describe() string { return "follow table" }
 
-// Changes turns the changes of its input into rows. Its columns are Op, which is 'insert' or
+// Changes converts each change in its input into a row. Its columns are Op, which is 'insert' or
 // 'delete', followed by Cols. The deletions of an epoch precede its insertions.
 //
 // If Key is set, the changes are applied to a table by an upsert. The nodes above then process each
@@ -61,8 +61,8 @@ func (n *Changes) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
 
 func (n *Changes) describe() string { return "changes [" + columnNames(n.Cols) + "]" }
 
-// Number appends two INT columns that together sort in the order in which rows arrive: the number
-// of the epoch, and the number of the row within it. A bounded query has one epoch.
+// Number appends two INT columns: the epoch number and the row number within the epoch. Sorting by
+// both columns yields the arrival order of the rows. A bounded query has one epoch.
 type Number struct {
 	Input      Node
 	Epoch, Row Column
@@ -78,7 +78,8 @@ func (n *Number) Inputs() []Node { return []Node{n.Input} }
 // With implements Node.
 func (n *Number) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
 
-// Order returns the sort keys for the order of arrival or, if desc is set, its reverse.
+// Order returns the sort keys for arrival order, or for reverse arrival order if the desc flag is
+// set.
 func (n *Number) Order(desc bool) []SortKey {
 	return []SortKey{{Column: n.Epoch, Desc: desc}, {Column: n.Row, Desc: desc}}
 }
@@ -121,14 +122,15 @@ type TimeWindow struct {
 	// Step is the interval between the ends of processing-time windows, in microseconds. It is 0
 	// for event-time windows.
 	Step int64
-	// LastEnd is the end of the last window of a row, in microseconds. Its only column has the ID
-	// EventTimeID and stands for the row's event time. It is nil for processing-time windows.
+	// LastEnd is an expression for the end of a row's last window, in microseconds. It reads a
+	// single column, which has the ID EventTimeID and represents the row's event time. LastEnd is
+	// nil for processing-time windows.
 	LastEnd expr.Expr
 	// MustClose is set for EMIT ON CLOSE.
 	MustClose bool
 }
 
-// EventTimeID is the column ID of the event time in TimeWindow.LastEnd. No real column has it.
+// EventTimeID is the column ID of the event time in TimeWindow.LastEnd. No real column has this ID.
 const EventTimeID = -1
 
 func (g *StreamGroups) mapExprs(f func(expr.Expr) expr.Expr) *StreamGroups {

@@ -138,9 +138,9 @@ func (d *valueDomains) unite(a, b int) {
 	}
 }
 
-// add merges a column's estimate into its domain. It keeps the largest exact count or, if there is
-// none, the smallest upper bound, which presumably comes from the table in which the column is a
-// key.
+// add merges a column's estimate into its domain. It keeps the largest exact count. If there is no
+// exact count, it keeps the smallest upper bound, which presumably comes from the table in which
+// the column is a key.
 func (d *valueDomains) add(id int, of valueCount) {
 	id = d.root(id)
 	have, ok := d.of[id]

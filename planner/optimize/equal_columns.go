@@ -6,8 +6,7 @@ import (
 )
 
 // equalColumns maps each column to the first column of its equivalence class under the join keys.
-// Given a = b and b = c, the implied key a = c may let a table be joined earlier with a more
-// selective one.
+// Given a = b and b = c, the implied key a = c may allow a more selective join to run earlier.
 type equalColumns map[int]int
 
 // addImpliedKeys adds the keys that follow by transitivity. A join then needs only one key per
@@ -57,8 +56,8 @@ func columnsOfKey(k logical.JoinKey) (l, r *expr.Column, ok bool) {
 	return l, r, ok1 && ok2 && !k.NullSafe && l.ID != r.ID
 }
 
-// isRedundant reports whether k's equivalence class is already in the seen set, and adds it to that
-// set.
+// isRedundant reports whether k's equivalence class has been seen before, and marks the class as
+// seen.
 func (c equalColumns) isRedundant(k logical.JoinKey, seen map[int]bool) bool {
 	l, _, ok := columnsOfKey(k)
 	if !ok {

@@ -66,7 +66,7 @@ func (g *joinGraph) cheapestJoins(inOrder bool) logical.Node {
 			if t.rows == 0 {
 				t.rows, t.cost = math.Max(1, l.rows*r.rows/g.distinctKeys(links, left, right)), math.Inf(1)
 			}
-			// ties favor the order in the query
+			// On a tie, prefer the order in which the query lists the tables.
 			if cost := l.cost + r.cost + math.Max(l.rows, r.rows) + buildCost*math.Min(l.rows, r.rows) +
 				t.rows; cost <= t.cost {
 				t.left, t.right, t.cost = left, right, cost
@@ -139,7 +139,7 @@ func (g *joinGraph) joinsOfTree(trees []joinTree, all tableSet, inOrder bool) lo
 	if t.left == 0 {
 		return g.tables[bits.TrailingZeros(uint(all))]
 	}
-	left, right := t.right, t.left // start with the order in the query
+	left, right := t.right, t.left // start with the order in which the query lists the tables
 	turn := trees[left].rows < trees[right].rows
 	if inOrder && all&leftmost != 0 {
 		turn = right&leftmost != 0

@@ -37,7 +37,7 @@ func markJoins(ctx context.Context, plan *logical.Sink) *logical.Sink {
 		}
 		out := *j
 		out.Kind, out.Mark, out.In = kind, nil, false
-		// Nodes above may still read the mark, which is now the same for all rows.
+		// Parent nodes may still read the mark, which now has the same value for all rows.
 		mark := logical.Item{Column: *j.Mark, Expr: expr.Constant(kind == logical.SemiJoin)}
 		return filterUnlessEmpty(&logical.Extend{Input: &out, Items: []logical.Item{mark}}, rest)
 	})

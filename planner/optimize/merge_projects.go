@@ -27,8 +27,8 @@ func mergeProjects(ctx context.Context, plan *logical.Sink) *logical.Sink {
 			by[it.ID] = it.Expr
 		}
 		uses := map[int]int{}
-		// Inlining into a plain column reference evaluates an expression on exactly the same rows
-		// as before.
+		// It is safe to inline an expression into a plain column reference, because the expression
+		// is then evaluated on exactly the same rows as before.
 		passedOn := map[int]bool{}
 		for _, it := range p.Items {
 			if c, ok := it.Expr.(*expr.Column); ok {

@@ -25,7 +25,7 @@ func nestedFields(ctx context.Context, plan *logical.Sink) *logical.Sink {
 		u.addWhole(plan.Cols)
 	}
 	logical.Walk(plan.Input, u.addNode)
-	for i := len(plan.Shared) - 1; i >= 0; i-- { // visit readers before the tables they read
+	for i := len(plan.Shared) - 1; i >= 0; i-- { // visit the readers of a shared table before the table itself
 		logical.Walk(plan.Shared[i].Input, u.addNode)
 	}
 	r := &typeNarrower{uses: u, types: map[int]types.Type{}, copied: map[int]bool{}}
@@ -62,7 +62,7 @@ func canReadFields(s *logical.Scan) bool { return strings.HasPrefix(s.Options.Fo
 type columnUse struct {
 	whole  bool
 	text   bool // the value's JSON text is sufficient
-	sink   bool // copied to a JSON sink, where null differs from a missing key
+	sink   bool // the value is copied to a JSON sink, where null differs from a missing key
 	fields map[string]*columnUse
 }
 
@@ -152,7 +152,8 @@ func (u columnUses) addExpr(e expr.Expr) {
 	})
 }
 
-// addPassedOn records that the value of e becomes another column, which has the given use.
+// addPassedOn records that the value of e is passed on as another column, and that the other column
+// has the given use.
 func (u columnUses) addPassedOn(e expr.Expr, to *columnUse) {
 	if id, path, ok := fieldOf(e); ok {
 		u.of(id).field(path).merge(to)

@@ -44,9 +44,9 @@ func Rules() []Rule {
 	}
 }
 
-// ApplyRules applies all rules except those named in the off argument. If trace is not nil, it is
-// called after each rule that changes the plan. Once ctx is done, the rules skip their remaining
-// work and the caller must discard the result.
+// ApplyRules applies all rules except the disabled ones, which the argument named off lists. If
+// trace is not nil, it is called after each rule that changes the plan. Once ctx is done, the rules
+// skip their remaining work and the caller must discard the result.
 func ApplyRules(
 	ctx context.Context, plan *logical.Sink, off map[string]bool, trace func(rule string, plan *logical.Sink),
 ) *logical.Sink {

@@ -70,8 +70,8 @@ func (catalog) CheckTarget(path string, o connect.Options, _ types.Schema) (conn
 	return o, nil
 }
 
-// TestPlans compares optimized plans with the golden files. Each case's setting lists the rules to
-// disable and the session's time zone.
+// TestPlans compares optimized plans with the golden files. Each case's setting line lists the
+// rules to disable and the session's time zone.
 func TestPlans(t *testing.T) {
 	paragraphs.Compare(t, *rewrite, func(t *testing.T, setting, src string) string {
 		script, err := parser.Parse("test", src)

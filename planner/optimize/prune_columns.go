@@ -116,7 +116,7 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 		return withInput(n, p.prune(n.Input, needed))
 	case *logical.Changes:
 		below := columnSet{}
-		below.addColumns(n.Cols) // every column affects which changes cancel out
+		below.addColumns(n.Cols) // all columns are needed, because each affects which changes cancel out
 		return withInput(n, p.prune(n.Input, below))
 	case *logical.Empty:
 		return &logical.Empty{Out: needed.filter(n.Out)}
@@ -142,7 +142,7 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 	case *logical.Unnest:
 		below := needed.with(func(s columnSet) { s.addColumnsOf(n.List) })
 		out := *n
-		out.Out = needed.filter(n.KeptColumns()) // avoids copying the list for each of its elements
+		out.Out = needed.filter(n.KeptColumns()) // dropping unneeded columns avoids copying the list once per element
 		return withInput(&out, p.prune(n.Input, below))
 	case *logical.Exec:
 		below := columnSet{}
@@ -274,8 +274,8 @@ func (p *columnPruner) pruneSetOp(n *logical.SetOp, needed columnSet) logical.No
 }
 
 func (p *columnPruner) pruneJoin(n *logical.Join, needed columnSet) logical.Node {
-	// Modify the needed set in place and restore it later, because copying it for each join in a
-	// chain would take quadratic time.
+	// Modify the set of needed columns in place and restore it later, because copying it for each
+	// join in a chain would take quadratic time.
 	previous := map[int]bool{}
 	setNeeded := func(id int, value bool) {
 		if _, saved := previous[id]; !saved {

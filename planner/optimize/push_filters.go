@@ -55,7 +55,7 @@ func mergeFilters(n logical.Node) logical.Node {
 		}
 		return n
 	}
-	var chain []expr.Expr // in reverse order of evaluation
+	var chain []expr.Expr // the conditions, in reverse order of evaluation
 	under := n
 	for ok {
 		chain = append(chain, f.Cond)

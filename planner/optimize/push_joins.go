@@ -20,7 +20,8 @@ func pushJoin(n *logical.Join, conds []expr.Expr) logical.Node {
 	return pushIntoJoin(n, list)
 }
 
-// A joinCondition is a condition with precomputed properties that every join in a chain needs.
+// A joinCondition is a condition together with precomputed properties. Every join in a chain needs
+// these properties.
 type joinCondition struct {
 	expr    expr.Expr
 	columns []int

@@ -7,9 +7,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// pushSemi moves a semi or anti join below an inner join, onto the side that it filters, if that
-// side has no more rows than the inner join. A join whose condition can fail is not moved, because
-// the condition would be evaluated on unmatched rows.
+// pushSemi moves a semi or anti join below an inner join, onto the input that it filters. It does
+// so only if that input has no more rows than the inner join produces. A join whose condition can
+// fail is not moved, because the condition would be evaluated on unmatched rows.
 func pushSemi(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	sizes := logical.NewSizes(plan)
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {

@@ -40,8 +40,8 @@ func pushShared(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	out := *plan
 	out.Input = logical.Transform(plan.Input, removeFilter)
 	out.Shared = slices.Clone(plan.Shared)
-	// A table precedes its readers, so iterating backward collects its conditions before it is
-	// visited.
+	// A shared table precedes its readers in the list, so iterating backward collects all of its
+	// conditions before the table is visited.
 	for i, sh := range slices.Backward(plan.Shared) {
 		input := logical.Transform(pushConditions(sh.Input, moved[sh.ID]), removeFilter)
 		out.Shared[i] = &logical.Shared{ID: sh.ID, Name: sh.Name, Input: input}

@@ -7,10 +7,10 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Free releases blocks that are no longer referenced or being read. Their space is reclaimed by
-// EmptyTrash, and for small blocks only after their entire segment is dropped. An error means only
-// that space was not reclaimed. A store opened with OpenWithAll may rediscover freed small blocks
-// the next time it is opened.
+// Free releases blocks that are no longer referenced or being read. EmptyTrash reclaims their
+// space. The space of a small block can be reclaimed only after its entire segment is dropped. An
+// error means only that space was not reclaimed. A store opened with OpenWithAll may rediscover
+// freed small blocks the next time it is opened.
 func (s *Store) Free(ids ...namespace.BlockID) error {
 	var errs []error
 	for _, id := range ids {
@@ -50,7 +50,8 @@ func (s *Store) removeFromIndex(id namespace.BlockID, p location) {
 
 // dropIfUnused drops a segment that is no longer being filled and has no live blocks. A damaged
 // segment is kept because it may hold a missing block, unless such blocks can be recovered from
-// other servers. A segment with holes is left for compaction to quarantine. s.mu must be held.
+// other servers. A segment with unreadable ranges is left for compaction to quarantine. s.mu must
+// be held.
 func (s *Store) dropIfUnused(seg *segment) error {
 	if seg.usedBytes == 0 && (seg.sealed || seg.retired) && (!seg.damaged || s.claimsAll) && len(seg.holes) == 0 {
 		return s.dropSegment(seg)

@@ -16,7 +16,7 @@ import (
 // long enables all seeds, which takes about a minute.
 var long = os.Getenv("SDFS_LONG") != ""
 
-// played records the blocks that a run stored and which of them were acknowledged.
+// A played value records the blocks that a run stored and which of them were acknowledged.
 type played struct {
 	data  map[namespace.BlockID][]byte // every block that the run tried to store
 	acked map[namespace.BlockID]bool   // blocks that must exist
@@ -130,8 +130,8 @@ func (p played) again(s *Store) error {
 	return nil
 }
 
-// survives verifies the store left by a run, both as is and after a further power loss. The disk
-// must be stopped.
+// survives verifies the store left by a run, both in its current state and after a further power
+// loss. The disk must be stopped.
 func (p played) survives(t *testing.T, disk *disks.Disk, what string) {
 	t.Helper()
 	open := func(d *disks.Disk, step string, check func(*Store) error) {
@@ -245,7 +245,7 @@ func TestFailedOperation(t *testing.T) {
 				continue
 			}
 			p, err := play(s)
-			disk.SetHook(nil) // this run may have been shorter, and verification must not hit the fault
+			disk.SetHook(nil) // remove the hook: this run may not have reached the fault, and verification must not hit it
 			if verr := p.verify(s); verr != nil {
 				t.Fatalf("operation %d failed: %v", n, verr)
 			}

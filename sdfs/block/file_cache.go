@@ -19,7 +19,7 @@ type cachedFile struct {
 	f      vfs.File
 	footer footer
 	refs   int
-	closed bool // evicted from the cache, so the last user closes f
+	closed bool // the file was evicted from the cache, so its last user must close f
 }
 
 // fileCache keeps disk files open between reads.

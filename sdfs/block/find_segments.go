@@ -54,7 +54,7 @@ func (s *Store) findRecords(seg *segment) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = f.Close() }() // read-only
+	defer func() { _ = f.Close() }() // the file is read-only, so the error does not matter
 	records, ok, err := readIndex(f, seg.size)
 	var unread *readError
 	if err != nil && !errors.As(err, &unread) {
@@ -95,9 +95,9 @@ func (s *Store) addRecords(seg *segment, records []segmentRecord) {
 	}
 }
 
-// FindDamagedSegments marks the segments whose invalid bytes cannot be explained by a torn write.
-// That is the case if the bytes precede a live block, or if the store was closed cleanly. It must
-// be called after all blocks have been claimed.
+// FindDamagedSegments marks the segments whose invalid bytes cannot be explained by a torn write. A
+// torn write is ruled out if the bytes precede a live block, or if the store was closed cleanly. It
+// must be called after all blocks have been claimed.
 func (s *Store) FindDamagedSegments() {
 	for _, seg := range s.sortedSegments() {
 		if seg.sealed || seg.damaged || len(seg.gaps) == 0 {

@@ -139,8 +139,8 @@ func parseSegEnd(end []byte, size int64) (int64, bool) {
 	return off, ok
 }
 
-// parseIndex parses the index and the end marker that follows it. The data starts at the file
-// offset given by off.
+// parseIndex parses the index and the end marker that follows it. The off argument is the file
+// offset at which the data starts.
 func parseIndex(data []byte, off int64) ([]segmentRecord, bool) {
 	if len(data) < segEnd {
 		return nil, false
@@ -201,7 +201,7 @@ func blockLength(size int64) (uint32, bool) {
 	if rest < 1+4 || rest > namespace.MaxBlock+4*namespace.MaxBlock/Chunk {
 		return 0, false
 	}
-	// length + 4*ceil(length/Chunk) = rest has at most one solution.
+	// The equation length + 4*ceil(length/Chunk) = rest has at most one solution.
 	length := rest - 4*((rest+Chunk+3)/(Chunk+4))
 	if length < 1 || length+4*int64(chunkCount(uint32(length))) != rest {
 		return 0, false

@@ -128,7 +128,7 @@ func TestParseSegment(t *testing.T) {
 	if !slices.Equal(l.records, records) || len(l.gaps) > 0 {
 		t.Errorf("found %v, gaps %v", l.records, l.gaps)
 	}
-	// A damaged header hides only its own record.
+	// A damaged header makes only its own record unreadable.
 	bad := slices.Clone(data[:body])
 	bad[records[1].off+9] ^= 1
 	l = parseSegment(bad, 1)

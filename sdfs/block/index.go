@@ -20,7 +20,7 @@ type location struct {
 	segment uint64 // 0 for a large block with its own file
 	off     int64
 	length  uint32
-	serial  uint16 // distinguishes a large block's file from earlier ones with the same name
+	serial  uint16 // distinguishes a large block's file from earlier files with the same name
 	claimed bool   // the block is live
 }
 

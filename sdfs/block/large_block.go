@@ -108,9 +108,9 @@ func (w *LargeBlockWriter) writeAt(p []byte, off int64) error {
 // block differs, the error matches ErrOtherContent. After an error, the file has been removed.
 func (w *LargeBlockWriter) Finish() (namespace.Block, error) { return w.FinishIf(nil) }
 
-// FinishIf is like Finish, but first passes the block to the want callback, before the block is
-// synced and renamed. If the callback returns an error, FinishIf discards the block and returns
-// that error. The callback may be nil.
+// FinishIf is like Finish, but first passes the block to a callback, before the block is synced and
+// renamed. If the callback returns an error, FinishIf discards the block and returns that error.
+// The callback may be nil.
 func (w *LargeBlockWriter) FinishIf(want func(namespace.Block) error) (namespace.Block, error) {
 	done, err := w.complete(want)
 	if done || err != nil {
@@ -132,8 +132,8 @@ func (w *LargeBlockWriter) FinishIf(want func(namespace.Block) error) (namespace
 	return w.blk, nil
 }
 
-// complete makes the content durable. The done result is true if this was unnecessary because the
-// block already exists.
+// complete makes the content durable. The result named done is true if this was unnecessary because
+// the block already exists.
 func (w *LargeBlockWriter) complete(want func(namespace.Block) error) (done bool, err error) {
 	if err := w.flush(); err != nil {
 		return false, err
@@ -160,8 +160,8 @@ func (w *LargeBlockWriter) complete(want func(namespace.Block) error) (done bool
 	return false, nil
 }
 
-// publish renames the block into place. The done result is true if another writer stored the block
-// first.
+// publish renames the block into place. The result named done is true if another writer stored the
+// block first.
 func (w *LargeBlockWriter) publish() (done bool, err error) {
 	for {
 		if free, err := w.renameIfFree(); free {

@@ -47,7 +47,7 @@ func (s *Store) IDs(from, to uint64) iter.Seq[namespace.BlockID] {
 		var ids []namespace.BlockID
 		for part := range uint64(256) {
 			if !isBetween(part<<56, from, to) && from>>56 != part {
-				continue // an overlapping interval contains the shard's start or starts inside it
+				continue // no overlap: the interval neither contains the shard's start nor starts inside the shard
 			}
 			ids = s.appendIDs(ids[:0], byte(part), from, to)
 			for _, id := range ids {
@@ -121,7 +121,7 @@ func (s *Store) describeAt(id namespace.BlockID, at location, name string) (name
 	if err != nil {
 		return namespace.Block{}, err
 	}
-	defer func() { _ = f.Close() }() // read-only
+	defer func() { _ = f.Close() }() // the file is read-only, so the error does not matter
 	if at.segment == 0 {
 		foot, err := loadFooter(f, s.disk.Path(name), id, at.length)
 		return foot.blk, err

@@ -19,9 +19,9 @@ type SmallBlock struct {
 
 // PutAll stores small blocks under the given IDs and returns them in the same order. On return, all
 // of them are durable and in the memory tier. They share one write and fsync with other pending
-// puts, although blocks that total many megabytes need several. A block that already exists with
-// the same length and checksum is not rewritten, so retries are safe. If an existing block differs,
-// the error matches ErrOtherContent. PutAll copies the data.
+// puts, unless their total size is many megabytes. A block that already exists with the same length
+// and checksum is not rewritten, so retries are safe. If an existing block differs, the error
+// matches ErrOtherContent. PutAll copies the data.
 //
 // After an error, or if ctx is done first, any of the blocks may have been stored or may still be
 // stored later. Calls may run concurrently, even for the same IDs.
@@ -79,8 +79,8 @@ func (s *Store) submitAndWaitAll(ctx context.Context, puts []*pendingPut) error 
 				first = err
 			}
 		case <-ctx.Done():
-			// Unlike in Put, the blocks must be kept, because their existence may already have been
-			// reported to another server.
+			// Unlike Put, PutAll must keep the blocks, because their existence may already have
+			// been reported to another server.
 			return ctx.Err()
 		}
 	}

@@ -18,7 +18,7 @@ const maxGroupBytes = 8 << 20
 type pendingPut struct {
 	blk        namespace.Block
 	record     []byte
-	isMove     bool       // the put is a compaction move, valid only while the block is still at its source location
+	isMove     bool       // a compaction move; valid only while the block is still at its source location
 	from       location   // source location of a move
 	hasGivenID bool       // the caller chose the ID, so the block may already exist
 	done       chan error // buffered, so sending never blocks
@@ -111,9 +111,9 @@ func (s *Store) writeGroups() {
 	}
 }
 
-// writeGroup writes a group and completes the puts that need no write. The caller must send the
-// returned error to the puts in the written list. It must resubmit the puts in the retry list,
-// which lost a race with another block of the same ID.
+// writeGroup writes a group of puts and completes those that need no write. It returns two lists.
+// The caller must send the returned error to each put in the written list, and must resubmit each
+// put in the retry list. The latter lost a race with another block that has the same ID.
 func (s *Store) writeGroup(batch []*pendingPut) (written, retry []*pendingPut, err error) {
 	if err := s.Err(); err != nil {
 		return batch, nil, err
@@ -130,9 +130,9 @@ func (s *Store) writeGroup(batch []*pendingPut) (written, retry []*pendingPut, e
 	return batch, retry, err
 }
 
-// write makes a group durable. It returns the puts whose ID was taken after they were checked, or
-// by an earlier put in the group. The records written for those puts are dead. s.writeLock must be
-// held.
+// write makes a group durable. It returns the puts whose ID turned out to be in use, either by a
+// block stored after the check or by an earlier put in the group. The records written for those
+// puts are dead. s.writeLock must be held.
 func (s *Store) write(batch []*pendingPut) (taken []*pendingPut, err error) {
 	if err := s.finishOpenSegment(); err != nil {
 		return nil, err
@@ -291,7 +291,7 @@ func (s *Store) sealSegment(seg *segment) error {
 		return s.failed
 	}
 	s.handles.forget(open)
-	_ = seg.f.Close() // already synced
+	_ = seg.f.Close() // the file is already synced
 	seg.sealed, seg.records, seg.f = true, nil, nil
 	seg.size += int64(len(end))
 	if s.open == seg {

@@ -12,7 +12,7 @@ import (
 )
 
 // DamagedDir is the directory where damaged large blocks and partly unreadable segments are kept
-// for inspection. It is created on demand and is not included in Dirs.
+// for inspection. It is created on demand and is not included in the result of Dirs.
 const DamagedDir = "bad"
 
 // maxDamagedFiles limits the number of files in DamagedDir. Options.MaxDamagedBytes limits their
@@ -79,8 +79,8 @@ func (s *Store) reportDamage(damage *CorruptError) {
 	}
 }
 
-// quarantine takes a copy out of use and reports whether it was still in use. If it was not, the
-// error is nil.
+// quarantine takes a copy of a block out of use. It reports whether the copy was still in use. If
+// it was not, the error is nil.
 func (s *Store) quarantine(id namespace.BlockID, at location, damage *CorruptError) (bool, error) {
 	s.damagedLock.Lock()
 	defer s.damagedLock.Unlock()

@@ -234,8 +234,8 @@ func TestCondemn(t *testing.T) {
 	must(t, s.QuarantineIfDifferent(t.Context(), b)) // the copy is intact
 	must(t, holds(s, b.ID, data))
 	must(t, disk.FlipBit(blockName(b.ID), 70000*8))
-	// Another goroutine detects the damage first and the block is stored again, before this one
-	// acts on its stale location.
+	// Simulate a race: before this goroutine acts on its stale location, another one detects the
+	// damage and the block is stored again.
 	at, _, _ := s.locate(b.ID)
 	var corrupt *CorruptError
 	if err := s.QuarantineIfDifferent(t.Context(), b); !errors.As(err, &corrupt) {
@@ -275,7 +275,7 @@ func TestBadIsBounded(t *testing.T) {
 		}
 		return list
 	}
-	if got := names(); got != "6 7 8 9 " { // 1044 bytes each
+	if got := names(); got != "6 7 8 9 " { // each file has 1044 bytes
 		t.Errorf("kept: %s", got)
 	}
 	must(t, s.Close())

@@ -95,7 +95,7 @@ func TestEverythingAtOnce(t *testing.T) {
 		fine(s.EmptyTrashBefore(time.Now().Add(-10 * time.Millisecond)))
 	})
 	wg.Wait()
-	// Canceled calls may have left puts in the queue. This put drains it.
+	// Canceled calls may have left puts in the queue. This final put waits for the queue to drain.
 	_, err := s.PutAll(t.Context(), []SmallBlock{{NewID(), []byte("last")}})
 	must(t, err)
 

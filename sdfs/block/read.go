@@ -176,8 +176,8 @@ func (s *Store) readLarge(b namespace.Block, name string, off int64, p []byte, w
 	return nil
 }
 
-// chunkBuffers pools the buffers for chunks that a large read needs only part of. These chunks are
-// not cached, because a scan reads everything once and would flood the cache.
+// chunkBuffers pools the buffers that are used when a large read needs only part of a chunk. These
+// chunks are not cached, because a scan reads everything once and would flood the cache.
 var chunkBuffers = sync.Pool{New: func() any { return new([Chunk]byte) }}
 
 // readPart fills p with bytes from a single chunk, starting at off.
@@ -206,7 +206,7 @@ func (s *Store) readPart(h *cachedFile, b namespace.Block, name string, off int6
 // fileCache.release.
 func (s *Store) openLargeBlock(name string, b namespace.Block) (*cachedFile, error) {
 	h, err := s.handles.acquire(name, &b)
-	if err == nil && h.footer.blk != b { // cached by a caller that expected a different block
+	if err == nil && h.footer.blk != b { // the file was cached by a caller that expected a different block
 		s.handles.release(h)
 		return nil, wrongBlockError(b, s.disk.Path(name))
 	}

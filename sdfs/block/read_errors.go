@@ -138,8 +138,8 @@ func (v *partialReader) read(from, to int64) error {
 		if !isDiskError(err) {
 			return err
 		}
-		// A failed read either stops just before the bad page, or returns nothing from the entire
-		// range that contains it.
+		// After a failed read, there are two possibilities: the read stopped just before the bad
+		// page, or it returned no data for the entire range that contains the page.
 		page := from / pageBytes * pageBytes
 		end := min(page+pageBytes, to)
 		var unread *readError
@@ -195,7 +195,7 @@ func (s *Store) readSegment(f vfs.File, seg *segment) ([]byte, error) {
 	}
 	for _, h := range holes {
 		if firstHole(seg.holes, h.start, h.end) != nil {
-			continue // already reported
+			continue // the hole was already reported
 		}
 		seg.damaged = true
 		s.faults = append(s.faults, s.holeFault(seg, h))

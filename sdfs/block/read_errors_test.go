@@ -140,7 +140,7 @@ func unreadableAt(t *testing.T, what string, err error, id namespace.BlockID, fi
 	}
 }
 
-// copies lists the kinds of data that a bad sector can hit.
+// copies lists the kinds of stored data that a bad sector can affect.
 var copies = map[string]struct {
 	length int
 	off    int64 // file offset of the unreadable page
@@ -395,7 +395,7 @@ func TestCompactUnreadableAlone(t *testing.T) {
 	}
 }
 
-// unsync makes a file's content unsynced, so that a power loss discards it.
+// unsync marks a file's content as not synced, so that a power loss discards it.
 func unsync(t *testing.T, disk *disks.Disk, name string) {
 	t.Helper()
 	var good []byte
@@ -558,8 +558,8 @@ func TestOpenUnreadableAlone(t *testing.T) {
 	}
 }
 
-// TestOpenUnreadableZeros checks that an unreadable page is not mistaken for zeros that match the
-// checksum.
+// TestOpenUnreadableZeros stores a block of zeros and makes one of its pages unreadable. The block
+// must not count as intact, even though filling the page with zeros would match the checksum.
 func TestOpenUnreadableZeros(t *testing.T) {
 	disk := newDisk(t)
 	s := openAll(t, tiny(disk))

@@ -129,7 +129,7 @@ func (s *Store) recoverSegment(seg *segment) error {
 		}
 	}
 	for _, wrong := range bad {
-		if wrong.Offset < end || seg.sealed { // otherwise it may just be a torn write
+		if wrong.Offset < end || seg.sealed { // otherwise the damage may just be a torn write
 			s.faults = append(s.faults, wrong)
 			seg.damaged = true
 		}
@@ -197,7 +197,7 @@ func (s *Store) rewriteDurably(seg *segment, content []byte) error {
 		err = s.writeAt(f, content[from:], from)
 	}
 	if errors.Is(err, syscall.ENOSPC) {
-		err = nil // some file systems need space to overwrite; prefer staying available
+		err = nil // some file systems need free space to overwrite data; ignore the error to stay available
 	}
 	if err == nil && int64(len(content)) < seg.size {
 		err = f.Truncate(int64(len(content)))

@@ -37,7 +37,7 @@ type player struct {
 	now   time.Time
 	put   map[int]namespace.Block
 
-	size, trash, compactable int64 // disk capacity, and the bytes gained by emptying the trash and by compacting
+	size, trash, compactable int64 // disk capacity, and the bytes that emptying the trash and compacting would each free
 }
 
 // id returns the ID of block n, which the store may have chosen.
@@ -72,7 +72,8 @@ func (r *player) File(short string) string {
 	return strings.TrimSuffix(dir+"/"+r.id(scripts.Number(n)).String()+"."+suffix, ".")
 }
 
-// capacity adds *more to the disk's capacity and reports whether it grew.
+// capacity increases the disk's capacity by the number of bytes that its argument points to, and
+// reports whether the capacity grew.
 func (r *player) capacity(more *int64) bool {
 	gives := *more > 0
 	if gives {

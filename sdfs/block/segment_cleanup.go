@@ -13,7 +13,7 @@ func (s *Store) KeepSpaceForCompaction(on bool) {
 	s.spaceKept.Store(on)
 }
 
-// rejectNew fails the puts of new blocks if space is reserved for compaction, and returns the
+// rejectNew rejects puts of new blocks if the free space is reserved for compaction. It returns the
 // remaining puts.
 func (s *Store) rejectNew(batch []*pendingPut) []*pendingPut {
 	if !s.spaceKept.Load() {
@@ -68,11 +68,11 @@ func (s *Store) dropOpenSegment() error {
 	return s.dropIfUnused(seg)
 }
 
-// retire stops writing to a segment without adding an index, because an index would be useless or
-// would not fit on the disk. The next Open seals the segment. s.mu and s.writeLock must be held,
-// except during Open.
+// retire stops writing to a segment without adding an index. It is used when an index would be
+// useless or would not fit on the disk. The next Open seals the segment. s.mu and s.writeLock must
+// be held, except during Open.
 func (s *Store) retire(seg *segment) {
-	_ = seg.f.Close() // already synced
+	_ = seg.f.Close() // the file is already synced
 	seg.retired, seg.records, seg.f = true, nil, nil
 	if s.open == seg {
 		s.open = nil

@@ -18,7 +18,7 @@ type trashTimes struct {
 }
 
 // add returns a unique name for a file moved to the trash at the given time. The name of a file
-// that is still in the trash is not reused, so that removing the earlier file cannot remove this
+// that is still in the trash is not reused, so that removing the earlier file cannot remove the new
 // one.
 func (t *trashTimes) add(base string, at time.Time) string {
 	t.mu.Lock()

@@ -43,7 +43,7 @@ func (s *Store) verify(ctx context.Context, b namespace.Block) error {
 		}
 		return err
 	}
-	defer func() { _ = f.Close() }() // read-only
+	defer func() { _ = f.Close() }() // the file is read-only, so the error does not matter
 	where := s.disk.Path(name)
 	h := &cachedFile{f: f}
 	if !large {
@@ -190,7 +190,7 @@ func (s *Store) StrayFiles() ([]string, error) {
 			if path.Ext(name) == tmpSuffix || s.isKnownFile(name) {
 				continue
 			}
-			// recheck, since it may have just been removed or indexed
+			// Check again, because the file may have just been removed or indexed.
 			if _, err := s.disk.Stat(name); err == nil && !s.isKnownFile(name) {
 				strays = append(strays, s.disk.Path(name))
 			}

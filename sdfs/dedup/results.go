@@ -15,9 +15,9 @@ import (
 // Retention is how long the result of a request is kept, in µs of log time.
 const Retention = 10 * 60 * 1e6
 
-// Window is the number of results kept per client, for the highest sequence numbers. A client's
-// sequence numbers must stay less than Window ahead of its oldest outstanding request. Otherwise
-// that request would be rejected as stale, or forgotten as soon as it is applied.
+// Window is the number of results kept per client, for the highest sequence numbers. The difference
+// between a client's newest sequence number and its oldest outstanding one must be less than
+// Window. Otherwise that request would be rejected as stale, or forgotten as soon as it is applied.
 const Window = 64
 
 // A Table holds the recorded results. It is immutable and safe for concurrent reads, and each
@@ -45,14 +45,14 @@ type RequestState int
 // Request states.
 const (
 	Fresh RequestState = iota // never applied
-	Done                      // already applied, with the returned code
-	Stale                     // too old to determine
+	Done                      // already applied; Lookup also returns its result code
+	Stale                     // too old to determine whether it was applied
 )
 
 // Lookup returns the result of a request if it was already applied. A retry keeps the request's
 // original timestamp. A result is kept for Retention after the request was applied, which is never
-// earlier than that timestamp. Therefore, a request within the retention period that has no
-// recorded result was never applied.
+// earlier than that timestamp. So if a request's timestamp is within the retention period and no
+// result is recorded, the request was never applied.
 func (t Table) Lookup(id, seq uint64, at, now int64) (code uint8, v RequestState) {
 	if at < now-Retention || seq == 0 {
 		return 0, Stale

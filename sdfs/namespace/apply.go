@@ -81,7 +81,7 @@ func (s *State) applyNext(index uint64, e Entry, admit func() error) (*State, Re
 }
 
 // mayChangeAndRetry reports whether a rejected request may be resent with different blocks or a
-// different lease. Such a rejection must not be recorded as the request's result.
+// different lease. The rejection of such a request must not be recorded as the request's result.
 func mayChangeAndRetry(err error) bool {
 	return errors.Is(err, ErrHolders) || errors.Is(err, ErrLeaseEnded)
 }

@@ -122,7 +122,7 @@ func push(n, leaf *node) (*node, *node) {
 	last := len(n.kids) - 1
 	kid, over := push(n.kids[last], leaf)
 	if over != nil && len(n.kids) == maxChildren {
-		return n, newInner([]*node{over}) // the child is unchanged, because only a full path overflows
+		return n, newInner([]*node{over}) // reuse n unchanged, because a child overflows only if it was already full
 	}
 	kids := append(make([]*node, 0, len(n.kids)+1), n.kids...)
 	kids[last] = kid

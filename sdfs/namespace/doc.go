@@ -18,6 +18,6 @@
 // # Memory
 //
 // Every file uses memory on every server. A million small files take 0.7 GB, or 1.3 GB of process
-// memory including garbage. Such a server is ready 8 seconds after it starts and uses 0.4% of a
-// core while idle (measured on two cores, December 2026).
+// memory including garbage. A server with that many files is ready 8 seconds after it starts and
+// uses 0.4% of a core while idle (measured on two cores, December 2026).
 package namespace

@@ -40,31 +40,31 @@ const (
 type Entry struct {
 	Kind   Kind
 	Time   int64    // the proposer's Unix time in µs; unchanged on a retry
-	Client uint64   // together with Seq, identifies retries; 0 if the request is never retried
+	Client uint64   // identifies retries, together with Seq; 0 if the request is never retried
 	Seq    uint64   // increases from 1; must be less than the client's oldest outstanding Seq + Window
 	Lease  uint64   // lease under which the blocks were written; required if there are any
 	Leases []uint64 // additional leases under which some blocks were written
 
 	Name, To string
 
-	// Preconditions for Append, Replace, Rename, Remove and Merge, where 0 matches anything. On a
-	// Create, any nonzero value means that the proposer saw no file, so an existing file is a
-	// conflict.
+	// These fields are preconditions for Append, Replace, Rename, Remove and Merge. A value of 0
+	// matches anything. On a Create, any nonzero value means that the proposer saw no file, so an
+	// existing file is a conflict.
 	File       uint64 // file ID
 	Generation uint64
 	Version    uint64
 
 	Blocks []Block
 
-	// The run that a Merge replaces with its single block. It starts at Offset and has Count
-	// blocks.
+	// These fields identify the run of blocks that a Merge replaces with its single block. The run
+	// starts at Offset and has Count blocks.
 	Offset      int64
 	First, Last BlockID
 	Count       int
 
 	Until int64 // lease expiry in log time, in µs
 
-	List []Entry // Create, Replace, Append, Rename and Remove only
+	List []Entry // the entries of a Commit; only Create, Replace, Append, Rename and Remove are allowed
 }
 
 // encodedEntry is the log representation of an entry.

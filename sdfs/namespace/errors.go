@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// Reasons for rejecting an entry. A rejected entry changes nothing.
+// These errors are the reasons for rejecting an entry. A rejected entry changes nothing.
 var (
 	ErrNotFound   = errkind.NotFound.New("no such file in the store")
 	ErrExists     = errkind.AlreadyExists.New("the file already exists")

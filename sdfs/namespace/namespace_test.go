@@ -169,7 +169,7 @@ func TestRetries(t *testing.T) {
 	if _, res := Apply(restored, restored.Index()+1, create); !res.Repeated {
 		t.Error("forgotten by the snapshot")
 	}
-	// Make a request stale by sequence number, and then by time.
+	// Make a request stale, first by its sequence number and then by its age.
 	for seq := uint64(3); seq < 3+Window; seq++ {
 		apply(Entry{Kind: Create, Name: fmt.Sprint(seq), Client: 1, Seq: seq, Time: 2000})
 	}

@@ -120,7 +120,7 @@ func TestSnapshotWithoutRoom(t *testing.T) {
 		}
 	}
 	w := &fullWriter{}
-	// a header, 2 leases, 2 clients, and 2 files with 3 block lists each
+	// The snapshot has a header, 2 leases, 2 clients, and 2 files with 3 block lists each.
 	if err := s.Snapshot(w); err != nil || w.left != -13 {
 		t.Fatalf("%d writes, %v", -w.left, err)
 	}

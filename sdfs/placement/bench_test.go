@@ -32,7 +32,7 @@ func BenchmarkNew(b *testing.B) {
 	}
 }
 
-// BenchmarkNext measures the cost of a change that affects only a status.
+// BenchmarkNext measures the cost of a change that affects only a node's status.
 func BenchmarkNext(b *testing.B) {
 	list := large()
 	m := NewMap(1, list, 3)

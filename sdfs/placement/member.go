@@ -15,7 +15,7 @@ type Status uint8
 
 // Node statuses.
 const (
-	Pending Status = 1 // joining or restarting; not counted yet
+	Pending Status = 1 // joining or restarting; not counted as active yet
 	Active  Status = 2
 	Leaving Status = 3 // gets no new blocks, and is removed once its blocks have moved
 	Down    Status = 4 // failed, but keeps its positions on the ring

@@ -33,8 +33,8 @@ func plainOrder(nodes []Member, key uint64) []Member {
 	return list
 }
 
-// spread reorders members from ring order to placement order: the first of each zone, then the
-// second of each zone, and so on.
+// spread reorders members from ring order to placement order: the first member of each zone, then
+// the second member of each zone, and so on.
 func spread(order []Member, as func(Member) bool) []Member {
 	list := slices.DeleteFunc(slices.Clone(order), func(n Member) bool { return !as(n) })
 	turn, had := map[[16]byte]int{}, map[string]int{}

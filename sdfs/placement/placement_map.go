@@ -68,7 +68,7 @@ func (m *Map) newRingMembers(in func(Member) bool, earlier []*ring.Ring) ringMem
 // sortMembers returns the members sorted by ID, keeping only the last entry for each ID.
 func sortMembers(members []Member) []Member {
 	list := slices.Clone(members)
-	slices.Reverse(list) // the stable sort and CompactFunc then keep the last duplicate
+	slices.Reverse(list) // reverse the list, so that the stable sort and CompactFunc keep the last duplicate
 	slices.SortStableFunc(list, func(a, b Member) int { return bytes.Compare(a.ID[:], b.ID[:]) })
 	return slices.CompactFunc(list, func(a, b Member) bool { return a.ID == b.ID })
 }

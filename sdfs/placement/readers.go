@@ -31,9 +31,9 @@ const (
 //   - nodes that are down, since the log may be out of date
 //
 // The candidates are the first 2R active nodes on the ring, plus up to 2R inactive nodes that
-// precede the last of them. Writers also count only active nodes, so a new block is found however
-// many nodes are down or leaving. A block is also found if up to R of the currently active nodes
-// were down when it was written.
+// precede the last of those active nodes. Writers also count only active nodes, so a new block is
+// found however many nodes are down or leaving. A block is also found if up to R of the currently
+// active nodes were down when it was written.
 //
 // Active owners are not ordered by proximity, so a caller with that information may reorder them. A
 // node does not need Readers to look for a block on its own disk.

@@ -37,7 +37,8 @@ func newZoneTable(members []Member) *zoneTable {
 // blockOrder yields the index of every member once, in placement order for a block at pos. Without
 // zones, this is ring order. With zones, it yields the first member of each zone, then the second
 // of each zone, and so on, with each round in ring order. This spreads replicas across as many
-// zones as possible. The order does not depend on which members are down, which Readers relies on.
+// zones as possible. The order does not depend on which members are down, and the Readers method
+// relies on that.
 func (s ringMembers) blockOrder(pos uint64) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		if s.zones == nil {

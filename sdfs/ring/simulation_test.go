@@ -23,8 +23,8 @@ func (s source) nodes(n int) [][16]byte {
 }
 
 // TestBalance checks how evenly the ring and random blocks are distributed with R = 3. In theory, a
-// node holds 64 × 3 gaps of exponentially distributed width, so the standard deviation is 1/√192 of
-// the mean. Sampling blocks adds a deviation of 1/√blocks.
+// node is responsible for 64 × 3 ring intervals whose widths are exponentially distributed, so the
+// standard deviation is 1/√192 of the mean. Sampling blocks adds a deviation of 1/√blocks.
 func TestBalance(t *testing.T) {
 	rnd := newSource(2)
 	r := NewRing(rnd.nodes(simulated))

@@ -26,8 +26,8 @@ const (
 	markSize  = 4 + 8 + 8 + 4
 )
 
-// The name of an empty file records whether the log was closed cleanly. A rename is atomic and
-// needs no disk space.
+// Whether the log was closed cleanly is recorded in the name of an empty file, because a rename is
+// atomic and needs no disk space.
 const (
 	closedName  = "closed"
 	runningName = "running"
@@ -68,7 +68,7 @@ func readMark(disk vfs.FS, name string, clean bool) (commitMark, *DamageError, e
 	if err != nil {
 		return commitMark{}, nil, err
 	}
-	defer func() { _ = f.Close() }() // read-only
+	defer func() { _ = f.Close() }() // the file is read-only, so the error does not matter
 	buf := make([]byte, 2*markPage+1)
 	n, err := f.ReadAt(buf, 0)
 	if err != nil && !errors.Is(err, io.EOF) {

@@ -105,7 +105,7 @@ func checkSnapshot(disk vfs.FS, name string, index uint64) (int64, *DamageError,
 	if err != nil {
 		return 0, nil, err
 	}
-	defer func() { _ = f.Close() }() // read-only
+	defer func() { _ = f.Close() }() // the file is read-only, so the error does not matter
 	frames, err := newFrameReader(f, disk.Path(name), index)
 	var n int64
 	if err == nil {

@@ -117,15 +117,15 @@ func (r *logContent) readSnapshot(disk vfs.FS, dir string, t StateMachine) error
 	if err != nil {
 		return err
 	}
-	defer func() { _ = f.Close() }() // read-only
+	defer func() { _ = f.Close() }() // the file is read-only, so the error does not matter
 	frames, err := newFrameReader(f, disk.Path(name), r.last)
 	if err == nil {
 		err = t.Restore(frames)
 		switch {
 		case frames.failed != nil:
-			err = frames.failed // prefer the original error to the state machine's version of it
+			err = frames.failed // prefer the original read error to the one that the state machine returned
 		case err != nil:
-			// the state machine could not decode the snapshot
+			// The state machine could not decode the snapshot.
 			err = &DamageError{Path: disk.Path(name), Offset: frames.off, Reason: err.Error()}
 		default:
 			err = frames.checkEnd()
@@ -208,7 +208,7 @@ func readAll(disk vfs.FS, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = f.Close() }() // read-only
+	defer func() { _ = f.Close() }() // the file is read-only, so the error does not matter
 	size, err := f.Size()
 	if err != nil {
 		return nil, err

@@ -320,7 +320,8 @@ func (l *Log) rotate() error {
 		}
 		return l.setFailed("starting a new log file", err)
 	}
-	// The new file now exists, so continuing with the previous file would break the sequence.
+	// The new file now exists, so appending to the previous file would break the sequence of
+	// indexes.
 	err := l.opts.FS.SyncDir(l.opts.Dir)
 	var f vfs.File
 	if err == nil {
@@ -329,7 +330,7 @@ func (l *Log) rotate() error {
 	if err != nil {
 		return l.setFailed("starting a new log file", err)
 	}
-	_ = l.f.Close() // already synced
+	_ = l.f.Close() // the file is already synced
 	l.f = f
 	l.mu.Lock()
 	l.files = append(l.files, logFile{start: start, size: fileHeader})
@@ -438,7 +439,7 @@ func (l *Log) Close(clean bool) error {
 		l.markLock.Lock()
 		err = l.mark.sync(l.last)
 		l.markLock.Unlock()
-		if err == nil { // if a power loss undoes this, damage at the end may merely look like a torn write
+		if err == nil { // if a power loss undoes this step, damage at the end may be mistaken for a torn write
 			err = l.opts.FS.Rename(l.opts.path(runningName), l.opts.path(closedName))
 		}
 	}

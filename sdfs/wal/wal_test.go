@@ -117,7 +117,7 @@ func TestCheckOpenLog(t *testing.T) {
 			if !strings.HasSuffix(name, walSuffix) {
 				continue
 			}
-			const bit = 8 * (fileHeader + recordHeader + 5) // a bit in the first record's payload
+			const bit = 8 * (fileHeader + recordHeader + 5) // Flip a bit in the first record's payload.
 			if err := disk.FlipBit(name, bit); err != nil {
 				t.Fatal(err)
 			}
@@ -231,7 +231,7 @@ func TestLastRecord(t *testing.T) {
 }
 
 // TestMissingFiles checks that a log is readable without its state file or its mark, and that the
-// missing file is reported. If both are missing, the mark is reported.
+// missing file is reported. If both are missing, the missing mark is the one reported.
 func TestMissingFiles(t *testing.T) {
 	for _, missing := range [][]string{nil, {closedName}, {markName}, {markName, closedName}} {
 		disk := disks.New()
@@ -322,8 +322,8 @@ func TestFailedSync(t *testing.T) {
 	}
 }
 
-// TestSeenEntryStays checks that an entry whose fsync failed survives a power loss once the next
-// process has read it.
+// TestSeenEntryStays covers an entry whose fsync failed. Once the next process has read that entry,
+// it must survive a power loss.
 func TestSeenEntryStays(t *testing.T) {
 	disk := disks.New()
 	opts := newLog(t, disk)

@@ -41,7 +41,7 @@ type Command struct {
 	// Wait overrides DefaultWait if it is nonzero.
 	Wait time.Duration
 
-	// A command sets the bind field if it defines flags, and the run field otherwise.
+	// A command must set the bind field if it defines flags, and the run field otherwise.
 	run  Action
 	bind func(*pflag.FlagSet) Action
 }

@@ -85,7 +85,7 @@ func Handler(connect func(token string) *admin.Admin) func(http.ResponseWriter, 
 		a.Out = stdio.Printer{Out: body, Err: notices}
 		switch err := run(ctx, a, params["arg"]); {
 		case err == nil, errors.Is(err, admin.ErrNoMatch), errors.Is(err, admin.ErrProblems):
-			// the body already describes the outcome
+			// The response body already describes the outcome.
 			return nil
 		case body.isStarted:
 			panic(http.ErrAbortHandler)

@@ -19,15 +19,15 @@ type client struct {
 	inbound   *inboundMeter
 
 	mu sync.Mutex
-	// A proxy may multiplex several users over one connection. Each user has a separate session so
-	// that they cannot define names for each other.
+	// sessions holds a separate session for each user, because a proxy may multiplex several users
+	// over one connection. One user must not be able to define names for another.
 	sessions map[session.Caller]*clientSession
 }
 
 // clientSession holds the state that persists between calls by one user on one connection.
 type clientSession struct {
 	mu          sync.Mutex
-	state       engine.SessionState             // saved after each query without a result, such as SET or LET
+	state       engine.SessionState             // saved after each statement that returns no result, such as SET or LET
 	options     map[string]messages.OptionValue // set by SetSessionOptions
 	definitions []*op.Reservation               // memory reserved for the definitions in the session state
 }

@@ -25,7 +25,7 @@ const maxBatchBytes = 2 << 20
 type encoder struct {
 	types  types.Schema
 	schema *arrow.Schema    // the schema sent to clients
-	memory memory.Allocator // allocates batches converted to that schema
+	memory memory.Allocator // allocates the batches that are converted to that schema
 }
 
 func newEncoder(columns types.Schema) encoder {
@@ -99,8 +99,8 @@ const (
 	bodyField   = 1000
 )
 
-// encodePayload encodes p as a FlightData message, copying its body, which has the given size, only
-// once.
+// encodePayload encodes p as a FlightData message. The body of p has the given size and is copied
+// only once.
 func encodePayload(p *ipc.Payload, size int) (mem.BufferSlice, error) {
 	meta := p.Meta()
 	defer meta.Release()

@@ -14,7 +14,8 @@ import (
 
 // inboundMeter charges the bytes of a connection's partially received messages to the memory
 // budget. gRPC reveals a message's size only after buffering all of it, so bytes are counted as
-// they are read from the connection. When no call is receiving, flow control limits them instead.
+// they are read from the connection. While no call is receiving a message, flow control limits the
+// incoming bytes instead.
 type inboundMeter struct {
 	memory *op.Reservation
 

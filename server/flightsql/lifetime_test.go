@@ -53,7 +53,7 @@ func (a access) Open(ctx context.Context) (*engine.Session, func(error) error, e
 	}, err
 }
 
-// followed is an unbounded query that initially returns one row.
+// followed is a streaming query that initially returns one row.
 const followed = "FROM './a.csv' FOLLOW"
 
 func newFollowed(t *testing.T) access {

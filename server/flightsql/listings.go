@@ -18,7 +18,7 @@ import (
 	"github.com/rainsql/rainsql/server/flightsql/messages"
 )
 
-// All tables are in one schema of one catalog.
+// These constants name the single catalog and schema that contain all tables.
 const (
 	catalogName = "rainsql"
 	schemaName  = "public"
@@ -159,7 +159,7 @@ func matches(pattern *string, name string) bool {
 }
 
 func matchesRunes(pattern, name []rune) bool {
-	resumeAt, from := -1, 0 // positions in the pattern and the name after the last %
+	resumeAt, from := -1, 0 // backtracking positions in the pattern and the name, just after the last %
 	p, n := 0, 0
 	for n < len(name) {
 		switch {

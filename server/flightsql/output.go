@@ -7,8 +7,8 @@ import (
 	"google.golang.org/grpc/mem"
 )
 
-// output sends messages to a client in order. It fails if the client reads nothing for a minute.
-// The pending send is then aborted when the call ends.
+// output sends messages to a client in order. It fails if the client reads nothing for a minute. In
+// that case, the pending send is aborted when the call ends.
 type output struct {
 	stream  grpc.ServerStream
 	sending chan error // receives the result of the pending send; nil if none

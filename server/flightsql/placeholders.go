@@ -140,7 +140,7 @@ func literal(a arrow.Array, row int) (string, error) {
 		if text := a.ValueStr(row); text[0] != '-' {
 			return text, nil
 		}
-		return cast("INT") // two adjacent minus signs would start a comment
+		return cast("INT") // use a cast, because two adjacent minus signs would start a comment
 	case *array.Float32, *array.Float64, *array.Float16:
 		return cast("DOUBLE")
 	case *array.String:

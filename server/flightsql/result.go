@@ -23,7 +23,7 @@ import (
 type result struct {
 	*session.Cursor
 	handle  string
-	owner   session.Caller // the only identity that may fetch or cancel it
+	owner   session.Caller // the only caller that may fetch or cancel the result
 	schema  *arrow.Schema  // set by awaitSchema; empty if the query returns no result
 	encoder encoder
 	expiry  *time.Timer // removes the result if no client fetches it
@@ -88,7 +88,7 @@ func (s *server) run(ctx context.Context, c caller, text string, h engine.Handle
 	return nil
 }
 
-// find returns the caller's result with the given handle. If the taken argument is true, it also
+// find returns the caller's result with the given handle. If its boolean argument is true, it also
 // claims the result for fetching, which can happen only once.
 func (s *server) find(c caller, handle string, taken bool) (*result, error) {
 	s.mu.Lock()

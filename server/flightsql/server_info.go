@@ -27,9 +27,9 @@ func sqlInfos() []sqlInfo {
 	}
 	list := []sqlInfo{
 		{0, "rainsql"}, {1, version}, {2, arrow.PkgVersion},
-		{3, false},    // read-only server
-		{4, true},     // SQL support
-		{5, false},    // Substrait support
+		{3, false},    // whether the server is read-only
+		{4, true},     // whether SQL is supported
+		{5, false},    // whether Substrait is supported
 		{8, int32(1)}, // transactions are accepted
 		{9, true},     // queries can be canceled
 		{10, true},    // bulk ingestion (CommandStatementIngest)
@@ -49,11 +49,11 @@ func sqlInfos() []sqlInfo {
 		{522, int32(0b11)},        // GROUP BY accepts unselected columns
 		{523, true}, {524, false}, // LIKE supports ESCAPE; no NOT NULL columns
 		{525, int32(0b11)}, {526, int32(0b1)}, {527, false}, // core SQL grammar; SQL-92 entry level
-		{528, int32(0b110)}, // all outer joins
+		{528, int32(0b110)}, // all kinds of outer joins are supported
 		{529, "schema"}, {530, "procedure"}, {531, "catalog"}, {532, true},
 		{533, int32(0)}, {534, int32(0)}, {535, int32(0)}, // schema and catalog qualifiers; positioned commands
 		{536, false}, {537, false}, // SELECT FOR UPDATE; stored procedures
-		{538, int32(0b1111)}, {539, true}, // all kinds of subqueries
+		{538, int32(0b1111)}, {539, true}, // all kinds of subqueries are supported
 		{540, int32(0b11)}, // UNION and UNION ALL
 		{556, true},
 		{562, int64(0)}, {563, true}, {564, int32(0b1)}, {565, false}, {566, false}, // transactions without isolation

@@ -138,7 +138,7 @@ func TestQueries(t *testing.T) {
 		{"SELECT n FROM a WHERE false", "n int64"},
 		{"CREATE TABLE b AS SELECT 7 AS x", ""},
 		{"FROM b", "x int64\n7"},
-		{"SET row_limit = 1", ""}, // applies to later calls on the same connection
+		{"SET row_limit = 1", ""}, // the setting applies to later calls on the same connection
 		{"FROM a", "InvalidArgument: the query returns more than row_limit = 1 rows"},
 		{"SET row_limit = 0", ""},
 		{"LET one = (FROM a FILTER n = 1)", ""},

@@ -38,8 +38,9 @@ func New(access session.Access) *API {
 // ServeHTTP implements http.Handler.
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.ContentLength != 0 {
-		// Before responding, net/http reads the rest of the body unless the connection will be
-		// closed. Handle removes this header once the client is authenticated.
+		// Unless the connection is marked for closing, net/http reads the rest of the request body
+		// before it responds. The Handle method removes this header once the client is
+		// authenticated.
 		w.Header().Set("Connection", "close")
 	}
 	a.mux.ServeHTTP(w, r)
@@ -57,8 +58,9 @@ func (a *API) HandlePage(page http.Handler) {
 	}
 }
 
-// SessionRoute is the route from which the console gets the current user. On this route only, an
-// unknown token results in status 401 instead of 403, so that the login form is shown.
+// SessionRoute is the route from which the console gets the current user. It is the only route on
+// which an unknown token results in status 401 instead of 403, so that the console shows the login
+// form.
 const SessionRoute = "GET /session"
 
 // Handle adds a route. The serve function is called only for authenticated requests that did not

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// checkSite rejects cross-site browser requests. Browsers omit Sec-Fetch-Site for some hosts and
-// Origin for images, so every available header is checked.
+// checkSite rejects cross-site browser requests. Browsers omit the Sec-Fetch-Site header for some
+// hosts and the Origin header for images, so every available header is checked.
 func checkSite(r *http.Request, localOnly bool) error {
 	isForeign := func(header string) bool {
 		value := r.Header.Get(header)
@@ -39,7 +39,7 @@ func isLoopbackName(host string) bool {
 }
 
 // mayBeUnintended reports whether r is a GET request that a browser, link preview or proxy may have
-// sent or repeated without the user's intent. It checks headers that scripts do not send.
+// sent or repeated without the user's intent. It looks for headers that scripts do not send.
 func mayBeUnintended(r *http.Request) bool {
 	if r.Method != http.MethodGet {
 		return false

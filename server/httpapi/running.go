@@ -100,8 +100,8 @@ func (q *runningQueries) begin(
 	}, nil
 }
 
-// progressOfQuery is the JSON representation of a query's progress. Done and Total are bytes of
-// input files, and Total is -1 if unknown.
+// progressOfQuery is the JSON representation of a query's progress. Done and Total are measured in
+// bytes of input files, and Total is -1 if unknown.
 type progressOfQuery struct {
 	Milliseconds int64 `json:"ms"`
 	Waiting      bool  `json:"waiting"` // waiting for cluster slots

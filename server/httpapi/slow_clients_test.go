@@ -20,7 +20,7 @@ func TestSlowClients(t *testing.T) {
 	head := "POST /query HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
 	for _, tt := range []struct {
 		name    string
-		request []string // sent with a pause after each part
+		request []string // parts of the request; the client pauses after each
 		pause   time.Duration
 		reads   bool // read the response immediately
 		whole   bool // expect a complete response

@@ -86,7 +86,7 @@ func (p *Port) route(raw net.Conn, web, grpc, postgres *listener) (*listener, ne
 	switch {
 	case err != nil:
 		return nil, conn, err
-	case first[0] == 0: // high byte of a startup message's length
+	case first[0] == 0: // the high byte of a PostgreSQL startup message's length
 		return postgres, conn, raw.SetDeadline(time.Time{})
 	case p.allowsPlain && first[0] == 'P':
 		preface, err := conn.ahead.Peek(3)

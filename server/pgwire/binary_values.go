@@ -77,7 +77,7 @@ func binaryEncoder(column arrow.Array, t types.Type) encoder {
 	return textEncoder(column, t, nil) // text and JSON are the same in both formats
 }
 
-// The NaN bit patterns that PostgreSQL sends. Go's NaN has an extra bit set.
+// These are the NaN bit patterns that PostgreSQL sends. Go's NaN has an extra bit set.
 var (
 	plainNaN   = math.Float64frombits(0x7ff8 << 48)
 	plainNaN32 = math.Float32frombits(0x7fc0 << 16)

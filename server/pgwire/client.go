@@ -20,7 +20,7 @@ import (
 // client holds the state of one client's session. Its methods, except for the interrupt method, are
 // called only from the client's goroutine.
 type client struct {
-	*connection // its context is the parent of all work for this client
+	*connection // the connection's context is the parent of all work for this client
 	server      *server
 	id          uint32 // id and key authorize cancel requests from other connections
 	key         []byte
@@ -35,7 +35,7 @@ type client struct {
 	multiStatement bool // running a multi-statement query, which is an implicit transaction
 	statements     map[string]*prepared
 	portals        map[string]*portal
-	actualColumns  map[string]types.Schema // actual columns, keyed by query, when they differed from the plan
+	actualColumns  map[string]types.Schema // the actual result columns of queries whose columns differed from the plan, keyed by query
 
 	budget      *op.Memory      // process-wide memory budget; may be nil
 	retained    *op.Reservation // memory for prepared statements and portals
@@ -128,7 +128,7 @@ func (c *client) handle(m pgproto3.FrontendMessage) error {
 		return c.ready()
 	case *pgproto3.Flush:
 		return c.flush()
-	case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail: // left over from a rejected COPY
+	case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail: // messages left over from a rejected COPY
 		return nil
 	case *pgproto3.PasswordMessage:
 		return newError(protocolViolation, "", "unexpected password message")
@@ -172,8 +172,8 @@ func (c *client) fail(err error) error {
 	return nil
 }
 
-// work starts a cancelable operation. The context is canceled on a cancel request, on disconnect,
-// or when statement_timeout expires.
+// work starts a cancelable operation. The returned context is canceled on a cancel request, on
+// disconnect, or when statement_timeout expires.
 func (c *client) work() (ctx context.Context, done func()) {
 	ctx, end := context.WithCancelCause(c.ctx)
 	c.mu.Lock()

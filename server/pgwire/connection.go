@@ -47,8 +47,9 @@ func newConnection(ctx context.Context, conn net.Conn) *connection {
 	return &connection{Conn: conn, ctx: ctx, in: bufio.NewReaderSize(conn, 16<<10)}
 }
 
-// waitUntil sets the read deadline and then checks the context. Cancellation interrupts reads by
-// setting a past deadline, which this call may have overwritten.
+// waitUntil sets the read deadline and then checks the context. The check is needed because
+// cancellation interrupts reads by setting a deadline in the past, which this call may have
+// overwritten.
 func (c *connection) waitUntil(t time.Time) error {
 	if err := c.SetReadDeadline(t); err != nil {
 		return err

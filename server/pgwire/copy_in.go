@@ -82,8 +82,8 @@ func (q *copyIn) insert(ctx context.Context, name string) error {
 // as its text.
 const maxCopyBatchBytes = 512 << 10
 
-// copiesOfRow is the number of in-memory copies of a row that is being written, including its
-// fields, its Arrow arrays, and its page before and after compression.
+// copiesOfRow is the number of in-memory copies of a row that is being written, namely its fields,
+// its Arrow arrays, and its page before and after compression.
 const copiesOfRow = 5
 
 // receive requests the rows from the client and writes them to the sink that the open function
@@ -112,7 +112,7 @@ func (q *copyIn) receive(
 		}
 		batch = append(batch, column)
 	}
-	c.stopWatch() // this goroutine reads the following messages
+	c.stopWatch() // stop watching, because this goroutine reads the following messages
 	c.send(hello)
 	if err := c.flush(); err != nil {
 		return 0, err

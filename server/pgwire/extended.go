@@ -240,8 +240,8 @@ func (c *client) readParameters(st *prepared, m *pgproto3.Bind) ([]parameter, er
 	return list, nil
 }
 
-// dependsOnType reports whether s needs a known type to be parsed as PostgreSQL would parse it.
-// This applies to arrays, and to dates with a time zone, which JDBC sends.
+// dependsOnType reports whether the type of s must be known in order to parse s as PostgreSQL
+// would. This applies to arrays, and to dates with a time zone, which JDBC sends.
 func dependsOnType(s string) bool { return strings.HasPrefix(s, "{") || hasZonedDay(s) }
 
 // findTypes infers the statement's result columns and the types of its undeclared parameters.

@@ -79,8 +79,8 @@ func TestPrepared(t *testing.T) {
 	}
 }
 
-// If the types inferred from a file's first rows are wrong, the client is asked to prepare the
-// statement again, as it is in PostgreSQL when a table changes.
+// If the types inferred from a file's first rows turn out to be wrong, the client is asked to
+// prepare the statement again. PostgreSQL does the same when a table changes.
 func TestMisleadingRows(t *testing.T) {
 	c := connect(t, serve(t), "")
 	if err := os.WriteFile("late.csv", []byte("n\n"+strings.Repeat("12345678\n", 1_000_000)+"x\n"), 0o600); err != nil {

@@ -39,7 +39,7 @@ func (c *client) rejectDropped(m *droppedMessage) error {
 			return err
 		}
 		return c.ready()
-	case c.skipping, m.kind == 'd': // data for a COPY that has already failed
+	case c.skipping, m.kind == 'd': // 'd' is data for a COPY that has already failed
 		return nil
 	}
 	c.skipping = true

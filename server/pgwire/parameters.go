@@ -308,7 +308,8 @@ func readBinaryArray(data []byte, elem types.Type) (*expr.Literal, error) {
 			return nil, err
 		}
 		if x, ok := v.Value.(decimal128.Num); ok {
-			// ToFloat64 divides by a power of ten, so its result is not always the nearest FLOAT.
+			// Parse the decimal text instead of calling ToFloat64, which divides by a power of ten
+			// and does not always return the nearest FLOAT.
 			if v.Value, err = strconv.ParseFloat(x.BigInt().String()+"e-"+strconv.Itoa(v.T.Scale), 64); err != nil {
 				return nil, err
 			}

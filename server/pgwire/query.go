@@ -20,7 +20,7 @@ import (
 
 // An action executes a statement with bound parameters.
 type action interface {
-	// describe returns the result columns. The rows result is false if the statement returns no
+	// describe returns the result columns. The boolean result is false if the statement returns no
 	// result.
 	describe(ctx context.Context) (columns types.Schema, rows bool, err error)
 	// execute starts or resumes the statement. It also reports whether the row limit was reached,
@@ -52,8 +52,8 @@ type kind struct {
 	tag     string // tag for CommandComplete
 	counted bool   // the tag includes the row count
 	rows    bool
-	pure    bool // has no side effects, so it can start before Execute
-	defines bool // changes session state that later statements use
+	pure    bool // the statement has no side effects, so it can start before Execute
+	defines bool // the statement changes session state that later statements use
 }
 
 // kindOf parses an engine statement and returns its kind, or its syntax errors.

@@ -14,8 +14,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// recordFrom is the address of a PostgreSQL 15 server. If it is set, TestRecordedStatements records
-// each result from that server that matches rainsql's result.
+// recordFrom is the address of a PostgreSQL 15 server. If it is set, TestRecordedStatements runs
+// the statements on that server and records each result that matches rainsql's.
 var recordFrom = flag.String("record-answers", "", "HOST:PORT of a PostgreSQL 15 server with an empty database named db and a superuser named me")
 
 // Definitions of the test tables for rainsql and for PostgreSQL.
@@ -107,8 +107,8 @@ func TestRecordedStatements(t *testing.T) {
 	}
 }
 
-// refused is the recorded result of a statement that PostgreSQL also rejects, with a different
-// message.
+// refused is the recorded result for a statement that both rainsql and PostgreSQL reject, but with
+// different messages.
 const refused = "refused"
 
 // refusal matches an error line that starts with an SQLSTATE.
@@ -165,8 +165,8 @@ func askAll(t *testing.T, c *pgconn.PgConn, text string) string {
 	return fmt.Sprintf("%q", out.String())
 }
 
-// parameterValues chooses a value for each parameter based on the text that precedes it. The last
-// entry is the default.
+// parameterValues chooses a value for each parameter based on the text that precedes the parameter.
+// The last entry is the default.
 var parameterValues = []struct{ before, value string }{
 	{`(relkind|contype)\s*=\s*any\s*\(\s*$`, `'{r,v,c,p,u}'`}, {`any\s*\(\s*$`, `'{1007}'`},
 	{`(typ|rel|pro)namespace\s*(=|in\s*\()\s*$`, "2200"},

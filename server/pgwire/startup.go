@@ -23,7 +23,7 @@ const (
 )
 
 // startUp negotiates TLS and the protocol version, authenticates the client and applies its
-// settings. The ready result is false if no session was started, as for a cancel request.
+// settings. The boolean result is false if no session was started, as happens for a cancel request.
 func (c *client) startUp() (ready bool, err error) {
 	late := time.AfterFunc(maxLoginTime, func() { _ = c.Close() })
 	defer late.Stop()

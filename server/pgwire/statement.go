@@ -20,8 +20,8 @@ type statement struct {
 	tokens []lexer.Token
 }
 
-// keptTokens is the number of leading tokens kept for an engine statement. After that, only
-// parameters are kept, because a bulk INSERT can have millions of tokens.
+// keptTokens is the number of leading tokens that are kept for a statement that the engine runs.
+// Beyond that, only parameter tokens are kept, because a bulk INSERT can have millions of tokens.
 const keptTokens = 1000
 
 // isForEngine reports whether a statement that starts with this token is passed to the engine in
@@ -134,7 +134,7 @@ type words struct {
 	at int
 }
 
-// is reports whether the next token is one of the given keywords or operators, ignoring case.
+// is reports whether the next token matches one of the given keywords or operators, ignoring case.
 func (w *words) is(list ...string) bool {
 	t := w.tokens[w.at]
 	if w.done() || t.Type == lex.String || t.Type == lex.Quoted {

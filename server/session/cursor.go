@@ -39,7 +39,7 @@ type Cursor struct {
 	schema  types.Schema
 	hasRows bool
 
-	batches  chan connect.Batch // closed after the ended channel is closed
+	batches  chan connect.Batch // closed after the channel named ended is closed
 	consumed chan struct{}      // signals that the last batch is no longer needed
 	ended    chan struct{}      // closed once the fields below are set
 	err      error
@@ -120,7 +120,7 @@ func (c *Cursor) Next(flush func() error) (bool, error) {
 	if c.Row < c.Batch.Rows {
 		return true, nil
 	}
-	if c.Batch.Rows > 0 { // otherwise Row may refer to the first spilled batch
+	if c.Batch.Rows > 0 { // if the batch is empty, Row may refer to the first spilled batch
 		c.releaseBatch()
 		c.Row = 0
 	}
@@ -211,7 +211,7 @@ func (h *cursorHandler) Rows(schema types.Schema) (connect.Sink, error) {
 
 func (h *cursorHandler) Stream(schema types.Schema) (connect.Sink, error) { return h.Rows(schema) }
 
-// Table returns nil so that the engine sends changed rows to Stream instead.
+// Table returns nil so that the engine sends changed rows to the Stream method instead.
 func (*cursorHandler) Table(types.Schema) (connect.Sink, error) { return nil, nil }
 
 func (h *cursorHandler) Text(text string) error {

@@ -17,8 +17,8 @@ import (
 // it.
 var SpillAfter = time.Minute
 
-// pressureCheckInterval is how often a paused cursor checks for memory pressure, which makes it
-// spill early. A client that is actively fetching does not pause for this long.
+// pressureCheckInterval is how often a paused cursor checks for memory pressure. Under pressure,
+// the cursor spills early. A client that is actively fetching does not pause for this long.
 const pressureCheckInterval = time.Second
 
 // Per-cursor and per-process limits on spilled rows.

@@ -33,7 +33,7 @@ func (f *Ops) Backup(ctx context.Context, args []string) error {
 		line.Close()
 		if err == nil && s.client != nil {
 			err = f.finishClusterBackup(ctx, s, dir, began, len(report.Damaged) == 0)
-		} else if err == nil { // with -f, the directory may have held a cluster backup
+		} else if err == nil { // with -f, the directory may previously have held a cluster backup
 			if err = os.Remove(filepath.Join(dir, clusterBackupName)); errors.Is(err, fs.ErrNotExist) {
 				err = nil
 			}
@@ -145,7 +145,7 @@ func (f *Ops) Restore(ctx context.Context, args []string) error {
 
 // isClusterFile reports whether name is a system file that restore should skip. Job state is always
 // skipped, since it could be mistaken for another job's state. Other system files, such as shipped
-// logs, are still being written and are skipped unless pattern starts with system/.
+// logs, are still being written, so they are skipped unless the pattern starts with system/.
 func isClusterFile(name, pattern string) bool {
 	return strings.HasPrefix(name, "system/jobs/") ||
 		strings.HasPrefix(name, "system/") && !strings.HasPrefix(pattern, "system/")

@@ -55,8 +55,8 @@ type savedJob struct {
 	Params   map[string]string `json:"params,omitempty"`
 	Settings map[string]string `json:"settings,omitempty"`
 	Paused   bool              `json:"paused,omitempty"`
-	// WithoutAdmin prevents a job created by a writer from gaining the privileges of the admin who
-	// restores it.
+	// WithoutAdmin prevents a job that was created by a user with the write role from gaining the
+	// privileges of the admin who restores it.
 	WithoutAdmin bool `json:"without_admin,omitempty"`
 }
 

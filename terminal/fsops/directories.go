@@ -87,8 +87,7 @@ func dirInputs(dir, prefix string) (list []sdfs.InputFile, left int, err error) 
 	return list, left, err
 }
 
-// copyLocal copies the first size bytes of a local file, where size is the file's size when it was
-// listed.
+// copyLocal copies a local file, up to the size that the file had when it was listed.
 func copyLocal(name string, size int64, to io.Writer) error {
 	in, err := os.Open(name)
 	if err != nil {
@@ -214,7 +213,7 @@ func (c localCopy) download(ctx context.Context, s *sdfs.Store, line *progress.T
 	if err := os.MkdirAll(filepath.Dir(c.path), 0o777); err != nil {
 		return err
 	}
-	mode := connect.MustFail // even with -f, since names can collide on a case-insensitive disk
+	mode := connect.MustFail // fail even with -f, because two names can collide on a case-insensitive disk
 	if c.replace {
 		mode = connect.Replace
 	}

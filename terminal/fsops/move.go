@@ -133,9 +133,9 @@ func (f *Ops) Remove(ctx context.Context, args []string) error {
 // still processed.
 type skippedNameError struct{ error }
 
-// removeNamed removes the named file. If it does not exist, removeNamed removes the directory with
-// that name (with -r) or the files that match name as a glob. It returns the number of files
-// removed.
+// removeNamed removes the named file. If there is no such file, it removes the directory with that
+// name (with -r), or treats the name as a glob and removes the matching files. It returns the
+// number of files removed.
 func (f *Ops) removeNamed(ctx context.Context, s *sdfs.Store, name string) (removed int, err error) {
 	missing := noDirError(name)
 	if !strings.HasSuffix(name, "/") {

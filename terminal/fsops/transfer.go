@@ -51,8 +51,8 @@ func (f *Ops) Append(ctx context.Context, args []string) error {
 	})
 }
 
-// truncatedFileError returns an error if fewer than size bytes were read from a local file. The
-// size is -1 for a pipe.
+// truncatedFileError returns an error if fewer bytes were read from a local file than its expected
+// size. The expected size is -1 for a pipe.
 func truncatedFileError(name string, got, size int64) error {
 	if got >= size {
 		return nil

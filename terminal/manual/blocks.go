@@ -31,8 +31,9 @@ type block struct {
 // fenced and indented code, tables, comments, code spans, emphasis, links and <br>. Unknown markup
 // is kept as text.
 //
-// Complete Markdown libraries do work at initialization, which would slow down every query. A test
-// checks that this parser agrees with goldmark on every page.
+// A full Markdown library is not used, because such libraries do work during package
+// initialization, which would slow down every query. A test checks that this parser agrees with
+// goldmark on every page.
 type reader struct {
 	quote  bool     // keep backticks around code, because color is off
 	lines  []string // remaining input

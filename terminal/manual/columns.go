@@ -9,7 +9,7 @@ func (p *printer) table(rows [][][]span) {
 	for _, cells := range rows {
 		for _, text := range cells {
 			if len(text) == 1 && text[0].style&coded != 0 {
-				text[0].text = strings.Trim(text[0].text, "`") // omit backticks in a column of names
+				text[0].text = strings.Trim(text[0].text, "`") // omit backticks in a column that lists names
 			}
 		}
 	}
@@ -31,7 +31,7 @@ func (p *printer) table(rows [][][]span) {
 			p.w.WriteByte('\n')
 		}
 		if i == 0 && empty(rows[0]) {
-			continue // Markdown requires a header, even an empty one
+			continue // skip the header if it is empty; Markdown requires one anyway
 		}
 		p.row(cells, widths)
 		if i == 0 {

@@ -1,7 +1,7 @@
 package manual
 
-// formerNames maps section titles to their topic names in earlier releases, which must keep
-// working.
+// formerNames maps section titles to the topic names that they had in earlier releases. Those names
+// must keep working.
 var formerNames = map[string][]string{
 	"Authentication and roles":              {"access"},
 	"Backup and restore":                    {"backup"},

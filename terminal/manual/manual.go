@@ -44,12 +44,12 @@ var kindOrder = []Kind{
 type Topic struct {
 	Name  string   // display name, such as FILTER, substring or memory_limit
 	Title string   // one-line description
-	Kind  Kind     // if several topics share the name, this is the kind of the first
+	Kind  Kind     // if several topics share the name, this is the kind of the first one
 	Also  []string // other names that find the topic
 
 	text   string
 	page   string   // for a section, the name of its page
-	former []string // names in earlier releases, which rank below the current names of all topics
+	former []string // names from earlier releases; any topic's current name takes precedence over these
 }
 
 // Markdown returns the text of the topic, which starts with a heading.

@@ -78,8 +78,8 @@ func TestFind(t *testing.T) {
 		{"filter", "FILTER e"},
 		{" Where ", "FILTER e"},
 		{"order by", "NULLs come last"},
-		{"set", "replaces the values of columns"}, // the verb …
-		{"set", "memory_limit"},                   // … and the statement
+		{"set", "replaces the values of columns"}, // "set" is both a verb …
+		{"set", "memory_limit"},                   // … and a statement
 		{"substr", "substring(STRING, INT) -> STRING"},
 		{"count()", "count"},
 		{"'csv';", "delimiter"},
@@ -107,9 +107,9 @@ func TestFind(t *testing.T) {
 		{"upsert", "new rows replace the existing rows that have the same key"},
 		{"cte", "WITH RECURSIVE"},
 		{"retention", "keep-logs"},
-		{"materialized views", "DROP MATERIALIZED VIEW"},             // plural
-		{"late-data", "LATE INTO"},                                   // punctuation
-		{"tombstone", "A record that a file or server was removed."}, // glossary
+		{"materialized views", "DROP MATERIALIZED VIEW"},             // a plural form
+		{"late-data", "LATE INTO"},                                   // different punctuation
+		{"tombstone", "A record that a file or server was removed."}, // a glossary entry
 		{"statefulset", "There are no Kubernetes manifests"},         // full-text search
 		{"uppercase", "upper(STRING)"},
 	} {
@@ -162,7 +162,7 @@ func TestPreferSections(t *testing.T) {
 		at, want []int
 	}{
 		{"watermark", []int{0, 1}, []int{1}},
-		{"watermark", []int{0, 2}, []int{0, 2}}, // a section of another page
+		{"watermark", []int{0, 2}, []int{0, 2}}, // the name also matches a section of another page
 		{"streams", []int{0, 1}, []int{0, 1}},   // the page's own name
 	} {
 		if got := b.preferSections(c.name, c.at); !slices.Equal(got, c.want) {

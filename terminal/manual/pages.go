@@ -89,8 +89,8 @@ func tableTopics(kind Kind, page string) []Topic {
 	return list
 }
 
-// commands returns a topic for each prompt command, made of its row in the table of commands and
-// the paragraphs that mention it.
+// commands returns a topic for each prompt command. A topic consists of the command's row in the
+// table of commands and the paragraphs that mention it.
 func commands(page string) []Topic {
 	// matches a table row such as | `\d [FILE]` | … |
 	table := regexp.MustCompile("(?m)^\\| `(\\\\[^` ]+)([^`]*)` \\| (.*) \\|$")

@@ -48,7 +48,7 @@ func (b *topicIndex) search(query string) (Topic, bool) {
 	var matches []match
 	for _, t := range b.topics {
 		if t.Kind == Page || t.Kind == Category {
-			continue // their contents are also in smaller topics
+			continue // skip pages and categories, whose contents also appear in smaller topics
 		}
 		if score := relevance(t, words); score > 0 {
 			matches = append(matches, match{t, score})

@@ -105,7 +105,7 @@ func sectionName(title string) string {
 		return short
 	}
 	if strings.ToUpper(title) == title {
-		return title // a verb or a statement
+		return title // the section describes a verb or a statement
 	}
 	return strings.ToLower(title)
 }

@@ -40,8 +40,8 @@ type Pager struct {
 
 // Start starts a pager on the given screen. It returns nil if no pager is available. The pager is
 // sent SIGTERM when ctx is done. If suspend is non-nil, it is called when the pager takes over the
-// terminal, and the function that it returns is called when the pager exits. The first headerLines
-// lines stay visible while scrolling, if the pager supports that.
+// terminal, and the function that it returns is called when the pager exits. The given number of
+// header lines stay visible while scrolling, if the pager supports that.
 func Start(ctx context.Context, screen *os.File, suspend func() (done func()), headerLines int) *Pager {
 	line := command()
 	words := strings.Fields(line)

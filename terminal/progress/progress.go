@@ -32,8 +32,8 @@ const redrawInterval = 200 * time.Millisecond
 const eraseLine = "\r\x1b[K"
 
 // Show redraws a status line on w until Close is called. A single background goroutine gets the
-// line by calling the text function with the available width, or 0 if that is unknown. Longer lines
-// are truncated. Nothing is written to w after Close returns.
+// line by calling the text function. It passes the available width, or 0 if the width is unknown.
+// Longer lines are truncated. Nothing is written to w after Close returns.
 func Show(w io.Writer, o Options, text func(maxWidth int) string) *Line {
 	l := &Line{w: w, o: o, text: text, stop: make(chan struct{})}
 	l.ended.Go(l.run)

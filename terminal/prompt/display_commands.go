@@ -111,7 +111,7 @@ func (s *Shell) set(ctx context.Context, argument string) error {
 		return nil
 	case name == "null":
 		if s.display.Null = value; value == "" {
-			s.display.Null = " " // "" would select the default, NULL
+			s.display.Null = " " // use a space, because "" would select the default text NULL
 		}
 		return nil
 	case value == "":

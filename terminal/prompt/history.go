@@ -109,7 +109,7 @@ func (h *history) Add(text string) {
 	if h.torn {
 		entry = append([]byte("\n"), entry...)
 	}
-	_, werr := f.Write(entry) // a single write keeps sessions from interleaving
+	_, werr := f.Write(entry) // a single write keeps concurrent sessions from interleaving their entries
 	h.torn = werr != nil
 	if errors.Join(werr, f.Close()) != nil {
 		h.path = "" // stop saving, since the disk is probably full

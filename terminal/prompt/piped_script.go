@@ -28,7 +28,7 @@ type PipedScript struct {
 	last   bool // the pipe has reached EOF
 }
 
-// A chunk is the data from one burst of reads, and the error that ended it, if any.
+// A chunk holds the data from one burst of reads, and the error that ended the burst, if any.
 type chunk struct {
 	text []byte
 	err  error
@@ -37,7 +37,7 @@ type chunk struct {
 const (
 	chunkSize     = 64 << 10
 	headSize      = 4 << 10   // bytes examined to decide whether input looks like a statement
-	maxTogether   = 16 << 20  // maximum bytes read before looking for a part
+	maxTogether   = 16 << 20  // maximum bytes to read before looking for a complete part
 	maxUnfinished = 256 << 20 // maximum size of an unterminated statement
 )
 
@@ -89,7 +89,7 @@ func (p *PipedScript) Next(ctx context.Context) (at lexer.Position, part string,
 			return p.at, "", io.EOF
 		}
 		if !p.checkBeginning() {
-			n := min(len(p.text), p.finder.begin+headSize) // enough for the parser to report an error
+			n := min(len(p.text), p.finder.begin+headSize) // take just enough text for the parser to report an error
 			at, part, err := p.take(n)
 			p.text, p.last = nil, true
 			return at, part, err
@@ -188,7 +188,7 @@ type partFinder struct {
 func (f *partFinder) cut(n int) { f.scanned, f.begin = max(0, f.scanned-n), max(0, f.begin-n) }
 
 // find returns the length of the complete statements and commands at the start of text, or 0 if
-// there are none. If the last argument is true, no more input will arrive and all of text is
+// there are none. If the flag named last is set, no more input will arrive and all of text is
 // considered complete.
 func (f *partFinder) find(text []byte, last bool) (end int) {
 	if last {

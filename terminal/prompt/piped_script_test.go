@@ -13,7 +13,7 @@ import (
 // A script split into two writes at any point must produce the same inputs and positions as a
 // single write.
 func TestPartsOfPipedScript(t *testing.T) {
-	for _, c := range []struct{ text, finished string }{ // the finished field is the prefix that is complete before EOF
+	for _, c := range []struct{ text, finished string }{ // the field named finished holds the prefix that is complete before EOF
 		{"FROM a;", "FROM a;"},
 		{"FROM a;\n\nFROM b", "FROM a;\n"},
 		{"FILTER ';' -- ;\n;FROM", "FILTER ';' -- ;\n;"},
@@ -38,8 +38,8 @@ func TestPartsOfPipedScript(t *testing.T) {
 	}
 }
 
-// readParts writes each text to a pipe after the previous text's parts have been read. It returns
-// each part with its position.
+// readParts writes each string to a pipe, waiting until the parts of the previous string have been
+// read. It returns each part with its position.
 func readParts(t *testing.T, texts ...string) (parts []string) {
 	t.Helper()
 	in, out, err := os.Pipe()

@@ -30,8 +30,8 @@ type Config struct {
 	// Interrupt returns a context for one input. The context is canceled by Ctrl-C or by calling
 	// the returned function.
 	Interrupt func(context.Context) (ctx context.Context, done func())
-	// Aside records that a child process controls the terminal and also receives Ctrl-C, until the
-	// returned function is called.
+	// Aside is called when a child process takes over the terminal and therefore also receives
+	// Ctrl-C. The returned function is called when the child is done.
 	Aside func() (done func())
 	// Size returns the size of the screen.
 	Size func() (columns, lines int)
@@ -66,7 +66,7 @@ type Shell struct {
 	out          output // set by \o
 	screenFormat string // format to restore when \o is turned off
 	last         string // the last statements, for \watch
-	open         string // the unfinished statement, saved while a command typed in the middle of it runs
+	open         string // the unfinished statement, saved while running a command that was typed in the middle of it
 	edited       string // the text returned by \e
 	depth        int    // nesting depth of \i
 }

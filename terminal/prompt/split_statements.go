@@ -65,7 +65,7 @@ func command(text string) (word, argument string, ok bool) {
 		return word, argument, true // a dot command from another SQL shell, never a statement
 	}
 	if strings.HasPrefix(word, `\`) {
-		if word != `\!` { // users often add a semicolon, which matters only to \!
+		if word != `\!` { // users often add a trailing semicolon, which is significant only for \!
 			word, argument = strings.TrimSuffix(word, ";"), strings.TrimSpace(strings.TrimSuffix(argument, ";"))
 		}
 		return word, argument, true

@@ -19,7 +19,8 @@ func TestArrange(t *testing.T) {
 		{"just fits", []column{number(3, 5), text(6, 10)}, 22, []int{0, 1}, []int{5, 10}},
 		// The string column gets what is left: 80 - 7 (frame) - 5.
 		{"text is cut", []column{number(3, 5), text(6, 300)}, 80, []int{0, 1}, []int{5, 68}},
-		// Columns of width 20 and 100 share 60 - 10 - 5 = 45, and the narrow one keeps its width.
+		// Columns of width 20 and 100 share 60 - 10 - 5 = 45, and the narrow column keeps its
+		// width.
 		{"the widest first", []column{text(1, 20), number(1, 5), text(1, 100)}, 60, []int{0, 1, 2}, []int{20, 5, 25}},
 		// Two wide columns share 60 - 10 - 5 = 45 evenly, as 23 and 22.
 		{"evenly", []column{text(1, 90), number(1, 5), text(1, 100)}, 60, []int{0, 1, 2}, []int{23, 5, 22}},

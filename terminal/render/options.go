@@ -12,9 +12,9 @@ type Options struct {
 	// ellipsis, starting with the widest columns. If that is not enough, columns in the middle are
 	// omitted.
 	Width int
-	// MaxRows is the number of rows to show, half from the start and half from the end, or 0 for
-	// all. A table with up to three extra rows is shown in full, since the gap marker would take as
-	// much space.
+	// MaxRows is the number of rows to show, or 0 to show all. Half are taken from the start and
+	// half from the end. A table with up to three extra rows is shown in full, since the gap marker
+	// would take as much space.
 	MaxRows int
 	// Expanded shows each column of a row on its own line. Long values are wrapped, up to wrapLines
 	// lines, instead of truncated.
@@ -25,11 +25,11 @@ type Options struct {
 	Null string
 	// Elapsed returns the time to show in the footer. If it is nil, no time is shown.
 	Elapsed func() time.Duration
-	// Page, if non-nil, is called once when a table exceeds MaxRows or the screen's Height in
-	// lines. The full table, with only very long values truncated, is written to the returned
-	// writer, which is then closed. The shortened table is also written to the normal output, even
-	// if Page returns nil. A write error from the pager stops the query, and only the first rows
-	// are shown.
+	// Page, if non-nil, is called once when a table has more than MaxRows rows or is taller than
+	// the screen's Height. The full table is written to the returned writer, which is then closed.
+	// Only very long values are truncated there. The shortened table is also written to the normal
+	// output, even if Page returns nil. A write error from the pager stops the query, and only the
+	// first rows are shown.
 	Page   func() io.WriteCloser
 	Height int
 	// PageWide also calls Page when values would be truncated or columns omitted.

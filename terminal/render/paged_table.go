@@ -67,7 +67,7 @@ func (p *pagedTable) finish(t *table) error {
 	return err
 }
 
-// beginning writes the first rows of a table after the user quits the pager early.
+// beginning writes only the first rows of a table. It is used after the user quits the pager early.
 func (t *table) beginning() error {
 	head := t.held[:min(len(t.held), (t.o.MaxRows+1)/2)]
 	t.draw.begin(head)

@@ -20,8 +20,8 @@ import (
 
 var twoColumns = types.Schema{{Name: "n", Type: types.INT}, {Name: "name", Type: types.STRING}}
 
-// feed renders a table of rows numbered from 1, each with a string ("" for NULL), written in
-// batches of the given size.
+// feed renders a table whose rows are numbered from 1 and each hold one of the given strings, where
+// "" means NULL. It writes the rows in batches of the given size.
 func feed(t testing.TB, o Options, rows, batch int, text func(n int) string) string {
 	t.Helper()
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -285,7 +285,7 @@ func TestPage(t *testing.T) {
 			p := &pager{}
 			tt.o.Page = p.page
 			got := feed(t, tt.o, tt.rows, batch, tt.text)
-			// time spent in the pager changes the elapsed time
+			// Ignore the elapsed time, which depends on the time spent in the pager.
 			got = regexp.MustCompile(` in [0-9.]+ ms`).ReplaceAllString(got, " in 7 ms")
 			if !strings.HasSuffix(got, "\n"+tt.out+"\n") {
 				t.Errorf("%s: on the screen\n%s", tt.name, got)

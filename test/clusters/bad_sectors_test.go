@@ -17,7 +17,7 @@ import (
 
 // sectors simulates bad sectors under the blocks that are currently on the disk. All reads of small
 // blocks fail. For large blocks, reads of the data fail, and reads of the footer also fail for
-// every second block. The errors stop once a file is renamed.
+// every other block. The errors stop once a file is renamed.
 func (s *Server) sectors(t *testing.T, why error) {
 	t.Helper()
 	const footer = 4096 // upper bound on the size of a footer

@@ -91,7 +91,7 @@ func TestChurn(t *testing.T) {
 			}
 		})
 		var moved float64
-		var ideal float64 // minimum bytes to move for all joins and departures
+		var ideal float64 // the minimum number of bytes that all joins and departures must move
 		share := func() float64 {
 			_, bytes := c.Leader().Node().Coordinator().State().Files().Size()
 			return float64(bytes) * 3

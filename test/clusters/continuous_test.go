@@ -19,9 +19,10 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// counting is a fake loop for continuous jobs. Each epoch replaces the job's frontier, conditional
-// on the version that it read, and creates a file named after the epoch number. Both changes are in
-// one log entry, so two drivers can never commit the same epoch.
+// counting is a fake loop for continuous jobs. Each epoch replaces the job's frontier, provided
+// that the frontier still has the version that the epoch read. The epoch also creates a file named
+// after its number. Both changes are in one log entry, so two drivers can never commit the same
+// epoch.
 type counting struct {
 	c     *Cluster
 	every time.Duration

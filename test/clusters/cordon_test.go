@@ -21,8 +21,9 @@ func (c *Cluster) cordon(cl *client.Client, s *Server, cordon state.Cordon) {
 	}
 }
 
-// spread runs a query that is large enough to use all slots. It returns the gateway, which is the
-// first of the client's servers to accept the query, and the number of slots used on each server.
+// spread runs a query that is large enough to use all slots. It returns the gateway and the number
+// of slots used on each server. The gateway is the first of the client's servers to accept the
+// query.
 func spread(t *testing.T, c *Cluster, cl *client.Client) (gateway string, slots map[string]int64) {
 	t.Helper()
 	c.slowScans(100 * time.Millisecond)

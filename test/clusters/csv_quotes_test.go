@@ -61,9 +61,9 @@ func quotedAnswer(text []byte, sum int64) string {
 	return fmt.Sprintf("c,s,l\n%d,%d,%d\n", quotedRows, sum, lines)
 }
 
-// TestQuotesLoseServer kills, freezes or isolates a server at various points while the servers
-// count quotes for each other. The result must be correct, and no server may wait forever for
-// counts from the failed server.
+// TestQuotesLoseServer kills, freezes or isolates a server at various points while the servers are
+// counting CSV quotes and exchanging the counts. The result must be correct, and no server may wait
+// forever for counts from the failed server.
 func TestQuotesLoseServer(t *testing.T) {
 	text, sum := quotedFile()
 	want := quotedAnswer(text, sum)
@@ -90,7 +90,7 @@ func TestQuotesLoseServer(t *testing.T) {
 						return len(list) > round && list[round].GetStatus() == "running"
 					})
 					time.Sleep(time.Duration(10+40*round) * time.Millisecond)
-					victim := c.Servers[1+(i+round)%4] // not the gateway
+					victim := c.Servers[1+(i+round)%4] // choose any server except the gateway
 					tc.hurt(c, victim)
 					began := time.Now()
 					if err := <-done; err != nil {

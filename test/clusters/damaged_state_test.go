@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// changeLogged replaces a string in the entries of a server's Raft log. The log has no checksums
-// here, like the logs written by earlier versions.
+// changeLogged replaces a string in the entries of a server's Raft log. In this test the log has no
+// checksums, like the logs written by earlier versions.
 func (s *Server) changeLogged(old, with string) {
 	s.c.t.Helper()
 	first, _ := s.log.FirstIndex()

@@ -46,9 +46,9 @@ func queries(epochs *atomic.Int64) continuousjobs.LoopFunc {
 	}
 }
 
-// TestEpochs checks that epochs that run queries are committed exactly once and in order while
-// servers are killed and control actions are applied to the job. Epochs are hidden from the query
-// list, except that a request for epochs returns the latest one.
+// TestEpochs runs a job whose epochs execute queries, while servers are killed and control actions
+// are applied to the job. Each epoch must be committed exactly once and in order. Epochs must be
+// hidden from the query list, except that an explicit request for epochs returns the latest one.
 func TestEpochs(t *testing.T) {
 	for seed := range *histories {
 		five(t, func(t *testing.T, c *Cluster) {
@@ -117,8 +117,8 @@ func TestEpochs(t *testing.T) {
 	}
 }
 
-// TestEpochEntries checks that an epoch needs one log entry, plus any entries that only propagate
-// its commit. Epochs must run back to back even if the driver is not the leader.
+// TestEpochEntries checks that each epoch needs only one log entry, apart from entries that merely
+// propagate its commit. Epochs must run back to back even if the driver is not the leader.
 func TestEpochEntries(t *testing.T) {
 	long(t)
 	three(t, func(t *testing.T, c *Cluster) {

@@ -13,7 +13,7 @@ import (
 )
 
 // skipHours skips the test if the race detector is enabled. It is for tests that wait for leases to
-// expire. Other tests cover the remaining code paths under the race detector.
+// expire. Their other code paths are covered under the race detector by other tests.
 func skipHours(t *testing.T) {
 	t.Helper()
 	if race.Enabled {
@@ -43,7 +43,7 @@ func TestRemoved(t *testing.T) {
 			}
 		}
 		time.Sleep(3 * time.Minute)
-		c.Leader().Kill() // pins are kept only in the leader's memory
+		c.Leader().Kill() // the pins are lost, because they are kept only in the leader's memory
 		time.Sleep(3 * time.Minute)
 		got, err := io.ReadAll(io.NewSectionReader(f, 0, f.Size()))
 		if err != nil || !bytes.Equal(got, want) {

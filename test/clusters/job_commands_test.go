@@ -83,8 +83,8 @@ func ask(t *testing.T, c *Cluster, server, width int, src string) <-chan answer 
 // not otherwise advance between two submissions.
 func passTime() { time.Sleep(time.Millisecond) }
 
-// want checks that the query returned the given rows and that its error contains err. An empty err
-// means that no error is expected.
+// want checks that the query returned the given rows and that its error message contains the given
+// string. An empty string means that no error is expected.
 func (a answer) want(t *testing.T, rows, err string) {
 	t.Helper()
 	if a.rows != rows || (err == "") != (a.err == nil) || a.err != nil && !strings.Contains(a.err.Error(), err) {
@@ -192,7 +192,7 @@ func TestJobsListed(t *testing.T) {
 }
 
 // TestJobFileReplaced replaces the input file of two queued jobs. The jobs must be replanned and
-// read the new contents, and the original plans must be listed as failed with a reason.
+// read the new contents, and the original plans must be listed as failed, together with the reason.
 func TestJobFileReplaced(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)

@@ -64,8 +64,8 @@ func (*rows) Commit() error { return nil }
 func (*rows) Abort() error  { return nil }
 func (*rows) Bytes() int64  { return 0 }
 
-// last returns the most recent job. It returns nil, whose status is empty, while the server that
-// knows the job is not responding.
+// last returns the most recent job. While the server that knows the job is not responding, it
+// returns a nil job, whose status is empty.
 func last(t *testing.T, cl *client.Client) *api.JobInfo {
 	t.Helper()
 	list := listJobs(t, cl)
@@ -311,8 +311,8 @@ func TestSlowReader(t *testing.T) {
 }
 
 // TestJobAskedAgain resubmits a finished job through another server, which must report the original
-// outcome. An output file is written only once, and any rows that the job also returned are
-// reported as lost. A read-only query is simply run again.
+// outcome. If the job wrote a file, the file must not be written again, and any rows that the job
+// also returned are reported as lost. A read-only query is simply run again.
 func TestJobAskedAgain(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)

@@ -47,9 +47,9 @@ func alone(ctx context.Context, cl *client.Client, src string, h engine.Handler)
 	return errors.Join(e.NewSession(nil).Run(ctx, "test.rql", src, h), e.Close())
 }
 
-// tee starts teeQuery on a gateway. After the row has been returned and just before the file is
-// committed, it blocks traffic from the leader to the gateway. The gateway then sees neither new
-// log entries nor the outcome of its commit.
+// tee starts teeQuery on a gateway. After the query has returned its row, and just before its file
+// is committed, the helper blocks traffic from the leader to the gateway. The gateway then sees
+// neither new log entries nor the outcome of its commit.
 func tee(t *testing.T, c *Cluster) (gateway *Server, cl *client.Client, done <-chan error) {
 	t.Helper()
 	numbers(t, c)
@@ -60,12 +60,12 @@ func tee(t *testing.T, c *Cluster) (gateway *Server, cl *client.Client, done <-c
 	leader := c.Leader()
 	cl = c.Client(c.indexOf(leader))
 	to := c.Client(0)
-	// makes the gateway acquire a write lease
+	// Run a write first so that the gateway acquires a write lease.
 	if err := alone(t.Context(), to, sumQuery+" INTO 'before.csv'", newRows()); err != nil {
 		t.Fatal(err)
 	}
-	// Use an Arrow file. The client holds back rows from a text file while an inferred schema could
-	// still turn out to be wrong.
+	// Use an Arrow file, because the client holds back rows from a text file as long as its
+	// inferred schema could still turn out to be wrong.
 	if err := alone(t.Context(), to, "FROM 'numbers.csv' INTO 'numbers.arrow'", newRows()); err != nil {
 		t.Fatal(err)
 	}
@@ -74,17 +74,17 @@ func tee(t *testing.T, c *Cluster) (gateway *Server, cl *client.Client, done <-c
 	ch := make(chan error, 1)
 	go func() { ch <- alone(t.Context(), to, strings.Replace(teeQuery, "numbers.csv", "numbers.arrow", 1), h) }()
 	<-h.seen
-	// The row was sent 250 ms before it was seen. At this point the other servers have the file and
-	// the gateway is still syncing it. The gateway will commit before it notices that the leader is
-	// unreachable.
+	// The row was sent 250 ms before the client saw it. After this sleep, the other servers have
+	// the file and the gateway is still syncing it. The gateway will commit before it notices that
+	// the leader is unreachable.
 	time.Sleep(1650 * time.Millisecond)
 	c.Net.Block(leader.Host, gateway.Host)
 	return gateway, cl, ch
 }
 
-// TestTeeOvertaken delays the commit of a query that returns rows and writes a file until its
-// attempt has been superseded. The query must fail with a clear error instead of restarting, even
-// though the gateway still owns the job.
+// TestTeeOvertaken runs a query that both returns rows and writes a file, and delays its commit
+// until the attempt has been superseded. The query must fail with a clear error instead of
+// restarting, even though the gateway still owns the job.
 func TestTeeOvertaken(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		gateway, cl, done := tee(t, c)
@@ -114,9 +114,9 @@ func TestTeeOvertaken(t *testing.T) {
 	})
 }
 
-// TestTeeUnanswered covers a commit that may reach the log while the gateway receives neither the
-// response nor the log entry. The cluster then rejects a retry because the job has already ended.
-// The query must succeed in either case.
+// TestTeeUnanswered covers a commit that may reach the log even though the gateway receives neither
+// the response nor the log entry. If it does, the cluster rejects a retry because the job has
+// already ended. The query must succeed whether or not the first commit reached the log.
 func TestTeeUnanswered(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		_, cl, done := tee(t, c)
@@ -131,8 +131,9 @@ func TestTeeUnanswered(t *testing.T) {
 	})
 }
 
-// TestTakenOverAfterRows checks that a gateway that has sent rows does not end a job that another
-// gateway has taken over, because the client may not have received any of those rows.
+// TestTakenOverAfterRows covers a gateway that has already sent rows when another gateway takes
+// over its job. The first gateway must not end the job, because the client may not have received
+// any of those rows.
 func TestTakenOverAfterRows(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
@@ -254,7 +255,7 @@ func TestSlowReaderCancelled(t *testing.T) {
 		h := newRows()
 		done := asking(c, c.Client(1), t.Context(), "FROM 'numbers.csv' AS a JOIN 'numbers.csv' AS b ON a.word = b.word AND a.n < 200", h)
 		<-h.seen
-		time.Sleep(500 * time.Millisecond) // any longer and the query would spool its result and finish
+		time.Sleep(500 * time.Millisecond) // with a longer sleep, the query would spool its result and finish
 		cancelJob(t, cl, last(t, cl).GetId())
 		c.idle()
 		close(h.gate)

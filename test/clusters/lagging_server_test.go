@@ -15,7 +15,7 @@ func TestBehindLargeEntries(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		leader, away := c.Leader(), followers(c)[0]
 		away.Kill()
-		// rejected, but still appended to the log
+		// This entry is rejected, but it is still appended to the log.
 		large := state.Entry{Kind: state.Set, Name: "x", Value: strings.Repeat("x", 900_000)}
 		var last uint64
 		for range 100 {
@@ -47,7 +47,7 @@ func TestBackSoon(t *testing.T) {
 		for _, long := range []time.Duration{15 * time.Second, 8 * time.Minute} {
 			away.Kill()
 			time.Sleep(long)
-			// rejected, but still appended to the log
+			// This entry is rejected, but it is still appended to the log.
 			_, last, err := c.Leader().Node().Coordinator().Propose(t.Context(),
 				state.Entry{Kind: state.Set, Name: "x"})
 			if err != nil {

@@ -77,8 +77,8 @@ func TestDeadWriterLeavesNothing(t *testing.T) {
 	})
 }
 
-// TestLeaseOfWhoWasHeldDead checks that a server whose lease ended while it was considered dead
-// acquires a new lease as soon as it returns.
+// TestLeaseOfWhoWasHeldDead covers a server whose lease ended while the cluster considered it dead.
+// The server must acquire a new lease as soon as it returns.
 func TestLeaseOfWhoWasHeldDead(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)

@@ -10,7 +10,7 @@ import (
 )
 
 // TestManyWriters checks that a client can still read and write when it has more files open for
-// writing than the server allows streams per connection.
+// writing than the server's limit on streams per connection.
 func TestManyWriters(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client(0))

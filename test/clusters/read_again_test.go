@@ -63,7 +63,7 @@ func TestReadAnew(t *testing.T) {
 		for _, server := range c.Servers {
 			server.Kill()
 		}
-		for _, server := range c.Servers[:2] { // no majority
+		for _, server := range c.Servers[:2] { // too few servers for a majority
 			server.Start()
 		}
 		time.Sleep(time.Second)

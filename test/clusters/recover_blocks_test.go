@@ -26,9 +26,9 @@ func (s *Server) forgetCluster(join *Server) {
 	}
 }
 
-// TestLostBlocks loses three of five servers, and with them every replica of some blocks. The
-// recovered server must list the affected files. After the other survivor joins with its blocks,
-// only the blocks that neither server holds may be missing.
+// TestLostBlocks permanently kills three of five servers, which destroys every replica of some
+// blocks. The recovered server must list the affected files. After the other survivor joins with
+// its blocks, only the blocks that neither server holds may be missing.
 func TestLostBlocks(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		s := files.OpenStore(c.Client())

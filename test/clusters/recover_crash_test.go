@@ -64,7 +64,7 @@ func TestRecoveryCrash(t *testing.T) {
 		id := left.Node().ID()
 		if _, err := left.Node().Coordinator().WaitApplied(t.Context(),
 			c.Leader().Node().Coordinator().Info().Applied); err != nil {
-			t.Fatal(err) // the other two servers form a quorum without this one
+			t.Fatal(err) // this server may lag, because the other two form a quorum without it
 		}
 		for _, s := range c.Servers {
 			s.Kill()

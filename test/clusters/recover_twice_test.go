@@ -7,10 +7,10 @@ import (
 	"github.com/rainsql/rainsql/cluster/files"
 )
 
-// TestRecoveredTwice loses the only voter in a two-server cluster and recovers the other server. If
-// the cluster loses its majority again, --recover must have no effect until the record of the first
-// recovery is removed. Otherwise, a forgotten flag would split the cluster when all servers
-// restart.
+// TestRecoveredTwice kills the only voter in a two-server cluster and runs recovery on the other
+// server. If the cluster loses its majority again, --recover must have no effect until the record
+// of the first recovery is removed. Otherwise, a forgotten flag would split the cluster when all
+// servers restart.
 func TestRecoveredTwice(t *testing.T) {
 	servers(t, 2, func(t *testing.T, c *Cluster) {
 		want := map[string][]byte{"a": random(1, 1<<20)}

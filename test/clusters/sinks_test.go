@@ -116,10 +116,10 @@ func TestSinksOfTwoAttempts(t *testing.T) {
 	})
 }
 
-// TestSinksLoseServer fails a server at various points while all servers are writing. The output
-// file must contain every row exactly once and in order, and the output directory must also contain
-// every row exactly once. A frozen server must not add rows when it resumes, and the blocks of
-// failed attempts must eventually be deleted.
+// TestSinksLoseServer makes a server fail at various points while all servers are writing. The
+// output file must contain every row exactly once and in order, and the output directory must also
+// contain every row exactly once. A frozen server must not add rows when it resumes, and the blocks
+// of failed attempts must eventually be deleted.
 func TestSinksLoseServer(t *testing.T) {
 	for name, tc := range map[string]struct {
 		victim     func(c *Cluster) int // the gateway is server 0

@@ -43,7 +43,7 @@ func TestSlowStart(t *testing.T) {
 	}
 }
 
-// onTheWay returns the number of in-flight writes of groups of small blocks.
+// onTheWay returns the number of small-block groups whose writes are in flight.
 func onTheWay() int {
 	var b bytes.Buffer
 	_ = pprof.Lookup("goroutine").WriteTo(&b, 2)

@@ -29,8 +29,9 @@ func lead(t *testing.T, cl *client.Client, id state.ID) (resp *api.LeadResponse)
 	return resp
 }
 
-// TestLead transfers leadership to each of the three voters in a four-server cluster, through any
-// server, while a client writes. A transfer to an ineligible server must be rejected with a reason.
+// TestLead transfers leadership to each of the three voters in a four-server cluster while a client
+// writes. The request may be sent to any server. A transfer to an ineligible server must be
+// rejected with a reason.
 func TestLead(t *testing.T) {
 	servers(t, 4, func(t *testing.T, c *Cluster) {
 		l := newLoad(t)

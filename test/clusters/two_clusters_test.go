@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/test/clusters/memnet"
 )
 
-// TestOnlyVoterComesBack loses the only voter in a two-server cluster and recovers the other
-// server. When the old voter returns, it has a quorum by itself. It must still exit before
+// TestOnlyVoterComesBack kills the only voter in a two-server cluster and runs recovery on the
+// other server. When the old voter returns, it has a quorum by itself. It must still exit before
 // accepting a change, even if it discovers the recovered server only later.
 func TestOnlyVoterComesBack(t *testing.T) {
 	for _, meetsLater := range []bool{false, true} {
@@ -58,8 +58,9 @@ func TestOnlyVoterComesBack(t *testing.T) {
 	}
 }
 
-// TestMistakenRecovery recovers a server that was only partitioned. The original majority must keep
-// running when it encounters the recovered cluster, including during a rolling restart.
+// TestMistakenRecovery runs recovery on a server that was merely partitioned from the others. The
+// original majority must keep running when it encounters the recovered cluster, including during a
+// rolling restart.
 func TestMistakenRecovery(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		time.Sleep(5 * time.Minute)

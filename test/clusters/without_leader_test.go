@@ -12,8 +12,8 @@ import (
 )
 
 // TestFromUnled checks that, without a quorum, a surviving server's replicas can be read using its
-// local log, even after a restart. The reader must be notified of how stale the data may be.
-// Ordinary reads must still fail, and there must be no notice while a leader exists.
+// local log, even after a restart. The reader must get a notice that indicates how stale the data
+// may be. Ordinary reads must still fail. While a leader exists, there must be no such notice.
 func TestFromUnled(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		want := map[string][]byte{"big": random(1, 3<<20), "small": []byte("small")}

@@ -7,8 +7,8 @@
 //
 // Any unsynced change can be lost independently of the others. Each directory change is kept or
 // lost on its own. Each 4 KB page, or sometimes each sector, can revert to any contents that it has
-// had since the last Sync, or to zeros beyond the synced size. Data that a failed Sync did not
-// write stays in memory, and later syncs skip it unless it is modified again.
+// had since the last Sync, or to zeros beyond the synced size. If a Sync fails, the unwritten data
+// stays in memory, and later syncs skip it unless it is modified again.
 package disks
 
 import (

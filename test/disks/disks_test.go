@@ -110,8 +110,8 @@ func TestPartialLoss(t *testing.T) {
 		}
 		seen[strings.ReplaceAll(kind, "\x00", "0")] = true
 	}
-	// Pages below the synced size are old or new, and pages above it are zeros or new. The size is
-	// also either old or new.
+	// Each page below the synced size has its old or its new contents, and each page above it has
+	// zeros or its new contents. The file has either its old or its new size.
 	for _, kind := range []string{"11", "12", "21", "22", "1100", "1122", "2202", "2222"} {
 		if !seen[kind] {
 			t.Errorf("never saw %s", kind)
@@ -155,7 +155,7 @@ func TestFailedSync(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.SetHook(nil)
-	must(t, f.Sync()) // succeeds without writing anything
+	must(t, f.Sync()) // this Sync succeeds without writing anything
 	killed := d.Restart(true, 0)
 	if got := content(t, killed, "x"); got != "new" {
 		t.Errorf("killed: %q", got)

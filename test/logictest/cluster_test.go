@@ -60,12 +60,12 @@ func clear(t *testing.T, s *sdfs.Store) {
 var unlocal = strings.NewReplacer("./", "")
 
 // unplaced matches the position and the source excerpt in an error message, both of which change
-// when "./" is removed.
+// when "./" is removed from a path.
 var unplaced = regexp.MustCompile(`(?m)^test\.rql:\d+:\d+|^ *\d* \|.*\n`)
 
-// ofPlaces reports whether a block cannot run on the simulated cluster. External programs do not
-// use the synctest clock, time limits never expire while a query is running in a bubble, and some
-// messages differ between local files and the file store.
+// ofPlaces reports whether a block cannot run on the simulated cluster. There are three possible
+// reasons: external programs do not use the synctest clock, time limits never expire while a query
+// is running in a bubble, and some messages differ between local files and the file store.
 func ofPlaces(b *block) bool {
 	if strings.Contains(b.text, "EXEC") || strings.Contains(b.text, "time_limit") {
 		return true

@@ -22,7 +22,7 @@ func TestQuotesOnCluster(t *testing.T) {
 	}
 	good := b.String()
 	stray := strings.Replace(good, "\n4000,\"a", "\n4000,\"a\"b", 1)
-	for _, nodes := range []int{3, 6} { // with six nodes, servers count splits that others read
+	for _, nodes := range []int{3, 6} { // with six nodes, some servers count splits that other servers read
 		clusters.Queries(t, nodes, func(t *testing.T, s *sdfs.Store, cfg engine.Config) {
 			for name, text := range map[string]string{
 				"good.csv": good, "stray.csv": stray, "plain.csv": strings.ReplaceAll(good, "\"", "'"),

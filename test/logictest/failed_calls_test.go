@@ -24,8 +24,8 @@ import (
 
 var errCall = errors.New("this call fails")
 
-// A failedCall injects one error into each run of a script. It fails the first call whose call
-// stack has not been chosen in an earlier run.
+// A failedCall injects one error into each run of a script. It fails the first call that comes from
+// a call site where no earlier run has injected an error.
 type failedCall struct {
 	mu     sync.Mutex
 	places map[[callersOfCall]uintptr]bool
@@ -316,7 +316,7 @@ func TestFailedCalls(t *testing.T) {
 							case b.kind == "ordered" && out != b.want:
 								t.Errorf("line %d: a call fails, and the script gives\n%s", b.line, out)
 							}
-							again = call.failed // the final, clean run creates files that later scripts need
+							again = call.failed // the last run, in which no call fails, creates files that later scripts need
 							if kind == "accounts" {
 								call.limit, again = max(1, call.peak/5), try < 2
 							}

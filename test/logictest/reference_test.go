@@ -486,7 +486,7 @@ func TestEveryOperatorWithEveryKey(t *testing.T) {
 		p := pair{left: refTable(r, rows, 300), right: refTable(r, 60, 100)}
 		l, s := refFile(t, fmt.Sprintf("./left%d.jsonl", i), p.left),
 			refFile(t, fmt.Sprintf("./right%d.jsonl", i), p.right)
-		if rows < 100 { // use JSON only for small tables; each query scans its keys
+		if rows < 100 { // use JSON only for small tables, because each query has to scan the JSON keys
 			p.files = [][2]string{{l, s}}
 		}
 		for _, format := range []string{"parquet", "arrow"} {

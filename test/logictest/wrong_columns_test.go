@@ -47,8 +47,8 @@ func columnsOf(script *ast.Script) (places []ast.Span) {
 
 // TestWrongColumns replaces each column reference in each script. An unknown name must produce an
 // error that mentions it, and a qualified name must never cause a crash. For one column per script,
-// the test also substitutes an expression that fails, which must produce an error unless the result
-// does not depend on it. Short mode tests only every third column.
+// the test also substitutes an expression that fails. The query must then fail too, unless its
+// result does not depend on that expression. Short mode tests only every third column.
 func TestWrongColumns(t *testing.T) {
 	paths, err := filepath.Glob("testdata/*.test")
 	if err != nil {
@@ -67,7 +67,7 @@ func TestWrongColumns(t *testing.T) {
 				if b.kind == "file" {
 					run(t, b)
 				}
-				// an empty file accepts any column name
+				// An empty file accepts any column name.
 				if b.kind != "ordered" && b.kind != "rows" || strings.Contains(b.text, "none.json") {
 					continue
 				}

@@ -12,9 +12,10 @@ import (
 	"testing"
 )
 
-// Damage corrupts each part of a message in turn, testing every step-th variant. The again function
-// must decode a message and encode it again. If it accepts a message, the round trip must preserve
-// it. Damage returns the number of rejected and accepted variants.
+// Damage corrupts each part of a message in turn. It tests one in every n variants, where n is the
+// step argument. The function argument must decode a message and encode it again. If that function
+// accepts a message, the round trip must preserve the message. Damage returns the number of
+// rejected and accepted variants.
 func Damage(t *testing.T, wire []byte, step int, again func([]byte) ([]byte, error)) (refused, taken int) {
 	t.Helper()
 	in := json.NewDecoder(bytes.NewReader(wire))

@@ -30,7 +30,8 @@ type Process struct {
 	cmd           *exec.Cmd
 }
 
-// StartProcess runs versitygw, rclone or moto_server until the test ends. attr may be nil.
+// StartProcess runs versitygw, rclone or moto_server until the test ends. The attr argument may be
+// nil.
 func StartProcess(t testing.TB, program string, attr *syscall.SysProcAttr) *Process {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

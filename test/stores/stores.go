@@ -26,8 +26,8 @@ func NewGated(of *sdfs.EmbeddedStore, sizes sdfs.BlockSizes) (*sdfs.Store, *Gate
 }
 
 // SetGate installs f to decide whether each subsequent call fails, and resets the call count. A nil
-// f allows all calls. The argument n is the call number, starting at 1, and the call argument is
-// the name of the sdfs.Backend method.
+// f allows all calls. The function receives the call number, starting at 1, and the name of the
+// sdfs.Backend method.
 func (b *Gated) SetGate(f func(n int, call string) error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

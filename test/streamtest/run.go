@@ -1,8 +1,8 @@
 // Package streamtest runs a query as a stream over tables that change at random, and compares its
 // output with the bounded query after each batch of changes.
 //
-// The stream runs as a job on a file store in memory. Between and during its epochs, the job is
-// canceled at random. It resumes from its checkpoint with a different parallelism, and sometimes
+// The stream runs as a job on an in-memory file store. The job is canceled at random, both between
+// and during its epochs. It resumes from its checkpoint with a different parallelism, and sometimes
 // with an edit that makes it rebuild its derived states. The seed determines the batches and the
 // crashes, but not the scheduling of the tasks.
 package streamtest
@@ -28,15 +28,15 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// An Output is the way in which the stream writes its result.
+// An Output specifies how the stream writes its result.
 type Output int
 
-// The outputs of a stream.
+// These are the kinds of output.
 const (
-	File    Output = iota // INTO a file, or a directory if the rows are only appended
+	File    Output = iota // INTO a file, or INTO a directory if rows are only appended
 	View                  // CREATE MATERIALIZED VIEW
 	Changes               // EMIT CHANGES
-	Upsert                // INTO a file, by Case.Key
+	Upsert                // INTO a file, as an upsert on Case.Key
 )
 
 func (o Output) String() string { return []string{"file", "view", "changes", "upsert"}[o] }
@@ -50,28 +50,29 @@ type Case struct {
 	Key     string
 	Seed    uint64
 
-	Ordered     bool   // the default comparison includes the order of the rows
+	Ordered     bool   // the default comparison also checks the order of the rows
 	Spill       bool   // operators spill whenever they can
 	MemoryLimit string // the stream's memory_limit, or "" for the default
 
 	Checkpoint *[]byte // if not nil, receives the last checkpoint
 
 	Value ValueFunc // by default, the values are formatted as strings
-	// Compare returns an error if the stream's rows differ from those of the bounded query. bounded
-	// runs another query over the same sources. By default, the rows must be identical.
+	// Compare returns an error if the stream's rows differ from those of the bounded query. The
+	// function argument named bounded runs another query over the same sources. If Compare is nil,
+	// the rows must be identical.
 	Compare func(got, want Result, bounded func(query string) (Result, error)) error
 }
 
 // Stats describes what a Case has exercised.
 type Stats struct {
-	Batches, Rows          int // comparisons, and the rows in them
+	Batches, Rows          int // number of comparisons, and total number of rows compared
 	Epochs, Crashes, Edits int
-	Parallel, Spilled      int  // epochs with a stateful stage in several tasks, and epochs that spilled
-	Deferred               int  // epochs whose output was right only after the job had ended or resumed
+	Parallel, Spilled      int  // epochs that ran a stateful stage in several tasks, and epochs that spilled
+	Deferred               int  // epochs whose output was correct only after the job had ended or resumed
 	Failed                 bool // the stream and the bounded query failed on the same batch
 }
 
-// A Refusal is the error of a stream that does not start although the bounded query runs.
+// A Refusal is the error returned when a stream fails to start even though the bounded query runs.
 type Refusal struct{ error }
 
 // A TypeError indicates that the stream has different column types than the bounded query.
@@ -79,7 +80,8 @@ type TypeError struct{ Got, Want types.Schema }
 
 func (e *TypeError) Error() string { return fmt.Sprintf("the columns are %v, want %v", e.Got, e.Want) }
 
-// ErrInvalid indicates that the bounded query fails on the initial contents, as the stream does.
+// ErrInvalid indicates that both the bounded query and the stream fail on the initial contents of
+// the tables.
 var ErrInvalid = errors.New("the bounded query fails")
 
 // Run runs the case, and returns an error for the first difference.
@@ -113,7 +115,7 @@ type run struct {
 	rng                     *rand.Rand
 	streamLets, boundedLets string
 	toDirectory             bool
-	edits                   int // edits to the query that do not change its meaning, but make it rebuild its states
+	edits                   int // number of edits to the query; they keep its meaning but force a rebuild of its states
 	refusesEdits            bool
 
 	steps       []int // the last step of each source
@@ -178,7 +180,7 @@ func (r *run) run() error {
 				return err
 			}
 		case r.graphs == 0 && r.Output == File && !r.toDirectory && strings.Contains(err.Error(), "append"):
-			// CREATE JOB rejects a LIMIT that ends the job
+			// CREATE JOB rejects a LIMIT that would end the job, so use a view for such a query.
 			if r.toDirectory = true; strings.Contains(r.Query, "LIMIT") {
 				r.Output, r.toDirectory = View, false
 			}
@@ -191,7 +193,8 @@ func (r *run) run() error {
 	return nil
 }
 
-// isRefusedEdit reports whether err is one of the reasons why states cannot be rebuilt.
+// isRefusedEdit reports whether err indicates that an edit was rejected because the query's states
+// cannot be rebuilt.
 func isRefusedEdit(err error) bool {
 	return strings.Contains(err.Error(), "would not match the rows") ||
 		strings.Contains(err.Error(), "rows that are not stored")
@@ -212,18 +215,19 @@ func (r *run) classify(err error) error {
 	return fmt.Errorf("batch %d: the stream fails: %w", r.stats.Batches, err)
 }
 
-// A harnessError ends a case even if the job has crashed.
+// A harnessError ends a test case even if the job has crashed.
 type harnessError struct{ error }
 
-// runJob runs the job until it crashes, fails or has no more input. It adds the next batch whenever
-// an epoch has produced the right result. Otherwise it adds no more, so the job ends, and the
-// caller compares the result again. That allows for an epoch that defers rewriting a large file.
+// runJob runs the job until it crashes, fails or has no more input. Whenever an epoch produces the
+// correct result, runJob adds the next batch. After an incorrect result, it adds no more input, so
+// the job ends and the caller compares the result again. This allows for an epoch that defers
+// rewriting a large file.
 func (r *run) runJob() (crashed bool, err error) {
 	limited, stop := context.WithTimeout(context.Background(), time.Minute)
 	defer stop()
 	ctx, cancel := context.WithCancelCause(limited)
 	defer cancel(nil)
-	r.parallelism = 1 + (r.parallelism+r.rng.IntN(3))%4 // never the same as before
+	r.parallelism = 1 + (r.parallelism+r.rng.IntN(3))%4 // always differs from the previous parallelism
 	mem := &allocator{Allocator: memory.DefaultAllocator, crash: func() { cancel(errCrash) }}
 	e := engine.New(engine.Config{
 		Files: r.w.store.Store, Alloc: mem, Parallelism: r.parallelism, SplitBytes: 64, Run: r.graphRunner(mem),
@@ -266,7 +270,8 @@ func (r *run) runJob() (crashed bool, err error) {
 
 func (r *run) chanceOfCrash() bool { return !r.done && r.rng.IntN(10) == 0 }
 
-// graphRunner returns a runner that can crash during an epoch, or between its work and its commit.
+// graphRunner returns a runner that can simulate a crash during an epoch, or just before the epoch
+// commits.
 func (r *run) graphRunner(mem *allocator) engine.GraphRunner {
 	return func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
 		r.graphs++
@@ -412,8 +417,8 @@ func sumOfChanges(changes Result) (Result, error) {
 	return sum, nil
 }
 
-// sameRows returns an error unless two results have identical rows. If ordered is set, they must
-// also be in the same order, unless the output has none.
+// sameRows returns an error unless two results have identical rows. If the ordered flag is set, the
+// rows must also be in the same order, unless the output does not record an order.
 func sameRows(got, want Result, ordered bool) error {
 	lines := func(r Result) (out []string) {
 		for _, row := range r.Rows {

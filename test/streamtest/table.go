@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// A Mode is the way in which a query reads a table.
+// A Mode specifies how a query reads a table.
 type Mode int
 
-// The modes of a table.
+// These are the ways to read a table.
 const (
 	Static   Mode = iota // without FOLLOW; the table never changes
 	Appended             // as a stream of new files
@@ -32,16 +32,16 @@ type TableSpec struct {
 	Gentle bool
 }
 
-// A Table is a table with two random histories: one only inserts its rows, and the other also
-// updates and deletes them. An update copies values from another row, so the table never has more
-// rows or other values than its TableSpec. A Table is immutable.
+// A Table is a table with two random histories. One only inserts rows, and the other also updates
+// and deletes them. An update copies values from another row, so the table never has more rows than
+// its TableSpec, or any values that are not in the TableSpec. A Table is immutable.
 type Table struct {
 	Name              string
 	all               []byte
 	inserted, changed history
 }
 
-// A history holds two Arrow files for each step.
+// A history holds two Arrow files for each step: the new events, and the resulting table contents.
 type history struct {
 	events   [][]byte // the rows that arrive in the step
 	contents [][]byte // the table after the step
@@ -49,7 +49,7 @@ type history struct {
 
 // An event sets or deletes a row.
 type event struct {
-	row, donor int // the row takes some of its values from the donor
+	row, donor int // the row takes some of its values from the donor row
 	gone       bool
 }
 
@@ -173,8 +173,9 @@ func (s Source) history() history {
 	return s.changed
 }
 
-// lets returns the definitions of the source for the stream and for the bounded query. The bounded
-// query reads contents that were computed without the key option.
+// lets returns the LET statements that define the source, one for the stream and one for the
+// bounded query. The bounded query reads precomputed contents, so it does not rely on the key
+// option.
 func (s Source) lets() (stream, bounded string) {
 	from := "'%[1]s.arrow'"
 	switch s.Mode {
@@ -189,7 +190,7 @@ func (s Source) lets() (stream, bounded string) {
 		fmt.Sprintf("LET %[1]s = (FROM '%[1]s.arrow');\n", s.Name)
 }
 
-// advance applies the steps from first to last.
+// advance applies the steps in the range [first, last].
 func (s Source) advance(w *workspace, first, last int) error {
 	if s.Mode == Static {
 		return w.put(s.Name+".arrow", s.all)

@@ -62,14 +62,14 @@ type response struct {
 
 // Run executes the run function in a new goroutine and calls the fail callback before each of its
 // file system calls. A nonzero result makes the system call fail with that error. The argument n
-// numbers the calls, starting at 1. Syncs are skipped, because tests do not need them.
+// numbers the calls, starting at 1. Sync calls are not executed, because tests do not need them.
 func Run(t testing.TB, fail func(n int, name string) syscall.Errno, run func()) {
 	t.Helper()
 	type started struct {
 		listener int
 		err      error
 	}
-	ended, end, err := os.Pipe() // signals completion, since the main thread never exits
+	ended, end, err := os.Pipe() // the pipe signals completion, since the main thread never exits
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,8 +124,8 @@ func RunWithoutSync(t testing.TB, run func()) {
 
 // BPF instructions for seccomp filters.
 const (
-	// load reads the system call number at offset 0, or an argument at offset 16 plus 8 bytes per
-	// argument.
+	// load reads a word of the seccomp data. The system call number is at offset 0, and argument i
+	// is at offset 16 + 8*i.
 	load   = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS
 	equals = unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K
 	result = unix.BPF_RET | unix.BPF_K

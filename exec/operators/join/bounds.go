@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/exec/internal/hashtable"
 )
 
-// KeyBounds passes the range of an integer key on the build side to a scan on the probe side.
+// KeyBounds passes the value range of an integer join key from the build side to a scan on the
+// probe side.
 type KeyBounds struct {
 	Key         int // index of the join key
 	Least, Most *connect.Bound

@@ -12,8 +12,9 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// buildSide holds the build rows of a join, indexed by key. A row with a NULL in a key that is not
-// null-safe never matches, and is stored only if the join emits unmatched build rows.
+// buildSide holds the build rows of a join, indexed by key. A row with a NULL key never matches,
+// unless that key is compared null-safely. Rows that cannot match are stored only if the join emits
+// unmatched build rows.
 type buildSide struct {
 	env     *op.Env
 	table   *hashtable.Table
@@ -168,7 +169,8 @@ func (t *buildSide) compactTexts() error {
 // trackMatches starts recording which rows have matched.
 func (t *buildSide) trackMatches() { t.matched = make([]bool, t.buffer.Len()) }
 
-// findGroups writes the group of each of n probe rows, or hashtable.NotFound, to the out slice.
+// findGroups looks up n probe rows and writes each row's group to the out slice. A row without a
+// match gets hashtable.NotFound.
 func (t *buildSide) findGroups(keys []arrow.Array, n int, nullSafe []bool, out []int32) {
 	t.table.Find(keys, n, out)
 	for i, k := range keys {
@@ -215,8 +217,9 @@ func (t *buildSide) close() {
 	}
 }
 
-// rowPairs holds candidate pairs of rows. Probe entries are indexes among the selected rows. Build
-// entries are row indexes, or -1 for no match.
+// rowPairs holds candidate pairs of a probe row and a build row. A probe row is identified by its
+// index among the batch's selected rows. A build row is identified by its row index, which is -1 if
+// there is no match.
 type rowPairs struct {
 	probe, build []int32
 	rows         []int32 // see probeRows

@@ -7,10 +7,10 @@
 // The planner (planner/dag/build_join.go) runs a join in one of three ways:
 //
 //   - As a broadcast join in the tasks of the probe side, which preserves the probe order. This
-//     applies if the build side is small, if there is no key, or if the join is a subquery. A build
-//     side is small if it has at most 20,000 rows, or if it has at most a million rows and at most
-//     half as many as the probe side. It never applies if unmatched build rows are kept. The tasks
-//     of one process share one copy of the build side (shared.go).
+//     method is used if the build side is small, if there is no key, or if the join is a subquery.
+//     A build side is small if it has at most 20,000 rows, or if it has at most a million rows and
+//     at most half as many as the probe side. It never applies if unmatched build rows are kept.
+//     The tasks of one process share one copy of the build side (shared.go).
 //   - In one task, if unmatched build rows are kept and there is no key.
 //   - Otherwise with both sides partitioned by the hash of the keys.
 //
@@ -77,7 +77,7 @@ type Join struct {
 	groups    []int32     // groups of the current probe batch
 	pairs     rowPairs
 	matched   []bool // whether each row of the current probe batch has matched
-	through   int    // probe rows before this index are fully emitted
+	through   int    // all output for the probe rows before this index has been emitted
 }
 
 // New returns the join that spec describes. The scattered flag indicates that the order of the
@@ -175,7 +175,7 @@ func (j *Join) Finish(ctx context.Context, input int, out op.Output) error {
 	return nil
 }
 
-// minMatchesForIndex is the group size up to which testing each row is faster than an index lookup.
+// minMatchesForIndex is the group size above which an index lookup is faster than testing each row.
 const minMatchesForIndex = 4
 
 // buildRangeIndex builds the range index after all build rows have arrived.
@@ -266,8 +266,8 @@ func (j *Join) findPairs(
 	return op.More, nil
 }
 
-// emitMatchingPairs filters the pending pairs and emits the matches. The probe rows before the end
-// index have no further pairs.
+// emitMatchingPairs filters the pending pairs and emits the matches. The end argument indicates
+// that all pairs for the probe rows before that index have been found.
 func (j *Join) emitMatchingPairs(
 	ctx context.Context, b *op.Batch, end int, cond *pairCondition, out op.Output,
 ) (op.Flow, error) {

@@ -19,7 +19,7 @@ type rangeBound struct {
 	env      *op.Env
 	after    bool        // the search method returns the position after equal values, not before
 	values   arrow.Array // value of each build row
-	computed int64       // size of the values array, unless it is a build side column
+	computed int64       // size of the values array in bytes; not counted if the array is a build side column
 	null     vec.Validity
 	rows     []int32  // row indexes, sorted by group and then by value
 	prefixes []uint64 // prefix of each row (sorter.ValuePrefixes), without common-prefix stripping
@@ -87,7 +87,7 @@ func (b *rangeBound) computeProbeValues(batch *op.Batch) error {
 }
 
 // search returns the first position in [from, to) whose value is greater than the probe row's
-// value, or greater than or equal to it if the after field is false.
+// value. If the after field is false, an equal value also qualifies.
 func (b *rangeBound) search(from, to, probe int) int {
 	var prefix uint64
 	if b.prefix != nil {

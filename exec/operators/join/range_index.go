@@ -13,15 +13,15 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// A rangeIndex finds the build rows of a group that satisfy the bounds of a probe row. The rows
-// that satisfy the lower bound form a prefix in that bound's order. Within the prefix, a maxTree
+// A rangeIndex finds the build rows of a group that satisfy the bounds of a probe row. The rows are
+// sorted by their lower bound, so those that satisfy it form a prefix. Within the prefix, a maxTree
 // finds the rows that satisfy the upper bound. The cost is therefore proportional to the number of
 // matches, even for wide and overlapping ranges. A row with a NULL bound never matches.
 type rangeIndex struct {
 	low, high *rangeBound // either may be nil
 	bounds    []*rangeBound
 	from      []int32 // start of each group in the rows slice
-	rows      []int32 // sorted by group, then by lower bound or, without one, in input order
+	rows      []int32 // sorted by group, then by lower bound (or by input order if there is no lower bound)
 	ranks     maxTree // rank of each row when ordered by upper bound
 	found     []int32
 	marks     []uint64
@@ -30,8 +30,9 @@ type rangeIndex struct {
 // indexBytesPerRow is the approximate memory per row needed to build a rangeIndex.
 const indexBytesPerRow = 64
 
-// newRangeIndex returns an index over the build side. It returns nil if evaluating a bound fails
-// for some row, because that is an error only if the row is actually compared.
+// newRangeIndex returns an index over the build side. If evaluating a bound fails for some row, it
+// returns nil instead of an error, because the query must fail only if that row is actually
+// compared.
 func newRangeIndex(
 	ctx context.Context, env *op.Env, r *dag.JoinRange, probeColumns int, t *buildSide,
 ) (*rangeIndex, error) {

@@ -28,9 +28,9 @@ func (j *Join) canPartition() bool {
 	return j.scattered && len(j.spec.Build) > 0 && !j.spec.In && j.level <= rowstore.MaxLevel
 }
 
-// recordMemory sets the join's memory usage. If the join could have spilled, an exceeded budget is
-// ignored. In that case the join holds little memory, and other operators are responsible for the
-// excess.
+// recordMemory sets the join's memory usage. It ignores an exceeded budget if the join is able to
+// spill but has not done so. Such a join holds little memory, so other operators are responsible
+// for the excess.
 func (j *Join) recordMemory(bytes int64) error {
 	if err := j.account.Set(bytes); !j.canPartition() {
 		return err

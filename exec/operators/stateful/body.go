@@ -9,12 +9,13 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// chunkRows is the number of rows after which a body's run ends at the next key boundary. It
-// amortizes the cost of starting the operators while keeping their tables in the CPU's cache.
+// chunkRows is the target number of rows for one run of a body. Once it is reached, the run ends at
+// the next key boundary. The value is large enough to amortize the cost of starting the operators,
+// and small enough to keep their tables in the CPU cache.
 const chunkRows = 8192
 
-// A body runs a dag.Body repeatedly. A run starts when the first batch is pushed, and ends with
-// finish.
+// A body runs a dag.Body repeatedly. A run starts when the first batch is pushed, and ends when the
+// finish method is called.
 type body struct {
 	spec  dag.Body
 	owner *Operator

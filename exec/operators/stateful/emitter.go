@@ -49,7 +49,7 @@ func (e *emitter) addTagged(ctx context.Context, row []byte, weight, tag int64) 
 	return nil
 }
 
-// addEntry is add for an entry.
+// addEntry returns a function that adds an entry's row with the entry's weight.
 func (e *emitter) addEntry(ctx context.Context) func(state.Entry) error {
 	return func(entry state.Entry) error { return e.add(ctx, entry.Row(), entry.Weight) }
 }
@@ -72,7 +72,7 @@ func (e *emitter) flush(ctx context.Context) error {
 	if e.weighted {
 		b.Cols = append(b.Cols, intColumn(e.env.Alloc, e.weights))
 	}
-	clear(e.rows) // do not keep their blocks alive
+	clear(e.rows) // allow the rows' blocks to be garbage collected
 	e.rows, e.tags, e.weights, e.bytes = e.rows[:0], e.tags[:0], e.weights[:0], 0
 	if _, err := e.Push(ctx, b); err != nil {
 		return err

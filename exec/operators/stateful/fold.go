@@ -12,8 +12,8 @@ type folding struct {
 	*Operator
 	in            *input
 	merge         *feed
-	before, after *feed  // compute the old and the new results
-	closedUntil   []byte // encoding of the latest window end that is closed; nil without windows
+	before, after *feed  // these feeds compute the old and the new results
+	closedUntil   []byte // encoded end of the latest closed window; nil if there are no windows
 	mergedBytes   int
 
 	// The sorters hold the keys of the current chunk.
@@ -22,7 +22,8 @@ type folding struct {
 	changes *sorter // new results minus old ones
 }
 
-// maxMergedBytes ends a chunk early if its states are large, as those of list and median can be.
+// maxMergedBytes is the size at which a chunk ends early. It matters for large aggregate states,
+// such as those of list and median.
 const maxMergedBytes = 4 << 20
 
 func (o *Operator) fold(ctx context.Context) error {
@@ -50,15 +51,16 @@ func (o *Operator) fold(ctx context.Context) error {
 	return f.endChunk(ctx)
 }
 
-// followsUpdates reports whether the output changes exactly when the stored rows do.
+// followsUpdates reports whether the output changes when, and only when, the stored rows change.
 func (f *folding) followsUpdates() bool { return f.spec.Closing == nil && !f.spec.Replay }
 
-// isClosed reports whether the window of a key has closed. The key excludes its key group.
+// isClosed reports whether the window of a key has closed. The key must not include its key group
+// prefix.
 func (f *folding) isClosed(key []byte) bool {
 	return f.closedUntil != nil && bytes.Compare(key[:min(len(key), len(f.closedUntil))], f.closedUntil) <= 0
 }
 
-// visit passes the stored row of a key and then its input rows to the merge body.
+// visit passes a key's stored row to the merge body, followed by the key's input rows.
 func (f *folding) visit(ctx context.Context, key []byte) error {
 	for f.in.stored.SeekKey(key); f.in.stored.Next(); {
 		e := f.in.stored.Entry
@@ -109,8 +111,8 @@ func (f *folding) endChunk(ctx context.Context) error {
 	return f.changes.drain(ctx, f.out.addEntry(ctx))
 }
 
-// closeOrReplay outputs the result for a merged row if its window has closed or the operator
-// replays. It keeps the row unless the window has closed.
+// closeOrReplay outputs the result for a merged row if its window has closed or the operator is
+// replaying its state. The row stays in the state unless the window has closed.
 func (f *folding) closeOrReplay(ctx context.Context, e state.Entry) error {
 	closed := f.isClosed(e.Key()[1:])
 	if closed || f.spec.Closing == nil {

@@ -53,7 +53,7 @@ func boundEntry(bound []byte, weight int64) state.Entry {
 func (o *Operator) holdRows(ctx context.Context, key []byte, passed bool) error {
 	in := o.inputs[0]
 	for v := range in.versions(key) {
-		stored, shown := v.after, v.before // copies in the state after the epoch, and in the output before it
+		stored, shown := v.after, v.before // the row's count in the new state, and in the previous output
 		if passed {
 			stored = 0
 		}

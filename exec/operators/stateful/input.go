@@ -42,13 +42,13 @@ func (in *input) storeDelta(ctx context.Context, o *Operator) error {
 	return nil
 }
 
-// A version is an entry with its number of copies before and after the epoch.
+// A version is an entry together with the number of copies of its row before and after the epoch.
 type version struct {
 	state.Entry
 	before, after int64
 }
 
-// versions yields the rows of a key that are stored or have changed, in order.
+// versions yields, in order, all stored or changed rows of a key.
 func (in *input) versions(key []byte) iter.Seq[version] {
 	return func(yield func(version) bool) {
 		stored, delta := in.stored, in.delta
@@ -88,8 +88,9 @@ type keySource struct {
 	cursor *state.Cursor
 	key    []byte // the current key; nil at the end
 
-	// For stored keys, the source covers a range of each key group from group to lastGroup. The
-	// range starts at from and continues while within is true. Both exclude the key group.
+	// When iterating over stored keys, the source scans the same key range in each key group from
+	// group to lastGroup. The range starts at the from key and continues as long as the within
+	// function returns true. Neither of these includes the key group prefix.
 	group, lastGroup int
 	from             []byte
 	within           func(key []byte) bool
@@ -103,7 +104,8 @@ func (in *input) changedKeys() *keySource {
 	return s
 }
 
-// storedKeys returns the task's stored keys that are at least from and satisfy within.
+// storedKeys returns the task's stored keys that are not less than the from key and that the within
+// function accepts.
 func (o *Operator) storedKeys(stored *state.Cursor, from []byte, within func(key []byte) bool) *keySource {
 	s := &keySource{cursor: stored.Clone(), group: -1, from: from, within: within}
 	for g := range state.KeyGroups {

@@ -9,9 +9,9 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// The change of a join is a sum of terms. For one key, let K be the left rows that the epoch leaves
-// unchanged, and R and R' the right rows before and after the epoch. For a join f whose output is a
-// sum over its left rows, the change is
+// The change in a join's output during an epoch is a sum of terms. For one key, let K be the left
+// rows that the epoch leaves unchanged, and R and R' the right rows before and after the epoch. For
+// a join f whose output is a sum over its left rows, the change is
 //
 //	f(inserted, R') - f(deleted, R) + f(K, R') - f(K, R)
 //
@@ -25,8 +25,8 @@ type weightedRow struct {
 	weight int64
 }
 
-// A rowSet yields some rows of one key. It can be iterated repeatedly, but not while another set of
-// the same input is being iterated.
+// A rowSet yields a subset of one key's rows. It can be iterated repeatedly, but not concurrently
+// with another set from the same input.
 type rowSet = iter.Seq[weightedRow]
 
 // A joinSide provides the row sets of one input for the current key.
@@ -118,8 +118,8 @@ func (o *Operator) join(ctx context.Context) error {
 	return errors.Join(left.storeDelta(ctx, o), right.storeDelta(ctx, o))
 }
 
-// terms collects terms of many keys for one run of a body. Each term has its own tag, and the body
-// joins the rows with equal tags.
+// terms collects the join terms of many keys, so that one run of a body can compute all of them.
+// Each term has its own tag, and the body joins the rows with equal tags.
 type terms struct {
 	owner       *Operator
 	left, right *joinSide
@@ -128,7 +128,7 @@ type terms struct {
 
 	build, probe *emitter
 	probeRows    []taggedRow // held until the build side has ended
-	bytes        int         // of the rows on both sides
+	bytes        int         // total size of the rows on both sides
 	tag          int64
 	piece        []weightedRow
 }
@@ -168,8 +168,9 @@ func (t *terms) addPairTerms(ctx context.Context) error {
 	return t.addProduct(ctx, right.changes(0), left.unchanged(), true)
 }
 
-// addProduct adds all pairs of changed and other rows, as a block nested loop, so that neither set
-// has to fit in memory. If swapped is set, the changed rows are from the right input.
+// addProduct adds every pairing of a changed row with a row from the other input. It uses a block
+// nested loop, so neither set has to fit in memory. If the swapped flag is set, the changed rows
+// are from the right input.
 func (t *terms) addProduct(ctx context.Context, changed, other rowSet, swapped bool) error {
 	addChanged, addOther := t.addLeft, t.addRight
 	if swapped {
@@ -199,7 +200,8 @@ func (t *terms) addProduct(ctx context.Context, changed, other rowSet, swapped b
 	})
 }
 
-// addRowTerms adds the terms for the current key of a join that must see all matches of a left row.
+// addRowTerms adds the terms for the current key. It is used for joins that must see all matches of
+// a left row together.
 func (t *terms) addRowTerms(ctx context.Context) error {
 	if t == nil {
 		return nil
@@ -226,7 +228,8 @@ func (t *terms) addRowTerms(ctx context.Context) error {
 	if err != nil || !changed {
 		return err
 	}
-	// Both terms of a piece are in the same run, so the rows that they share cancel out.
+	// The positive and negative terms for a piece are computed in the same run, so their common
+	// rows cancel out.
 	return add(left.unchanged(), func(piece []weightedRow) error {
 		return errors.Join(t.addTerm(ctx, piece, 1, after), t.addTerm(ctx, piece, -1, before))
 	})
@@ -278,7 +281,7 @@ func (t *terms) addRight(ctx context.Context, r weightedRow) error {
 	return t.build.addTagged(ctx, r.row, r.weight, t.tag)
 }
 
-// isFull reports whether the collected rows amount to the given number of chunks.
+// isFull reports whether enough rows have been collected to fill the given number of chunks.
 func (t *terms) isFull(chunks int) bool {
 	return len(t.probeRows)+t.build.total >= chunks*chunkRows || t.bytes > chunks*2*maxPieceBytes
 }

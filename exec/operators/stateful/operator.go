@@ -7,8 +7,8 @@
 // bodies, which are ordinary bounded operators, so a stream has the same semantics as a bounded
 // query by construction.
 //
-// An operator never outputs a row that is neither in the old nor in the new result. Later
-// expressions therefore cannot fail on a transient value, such as a count that is briefly zero.
+// Every row that an operator outputs belongs to the old result or to the new one. Later expressions
+// therefore cannot fail on a transient value, such as a count that is briefly zero.
 package stateful
 
 import (

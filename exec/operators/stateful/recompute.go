@@ -152,7 +152,8 @@ type rowLimit struct {
 	reached         bool   // no later row is selected
 }
 
-// take returns how many of the given copies of the next row are selected.
+// take returns how many copies of the next row fit within the limit, given the number of copies
+// available.
 func (l *rowLimit) take(e *state.Entry, copies int64) int64 {
 	order := e.Data[e.KeyEnd:e.RowAt]
 	switch {

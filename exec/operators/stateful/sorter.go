@@ -21,8 +21,9 @@ type layout struct {
 	inArrivalOrder bool // the rows of a key keep their order, and equal rows stay separate
 	ungrouped      bool // all keys are in key group 0, so that they are totally ordered
 
-	// joinSide is 1 or 2 for the inputs of a join, and 0 otherwise. A join's keys end with an extra
-	// byte. It is joinSide if a NULL prevents the key from matching, and 0 otherwise.
+	// joinSide is 1 or 2 for the inputs of a join, and 0 otherwise. Each join key ends with an
+	// extra byte, which equals joinSide if a NULL prevents the key from matching, and is 0
+	// otherwise.
 	joinSide byte
 	nullSafe []bool
 }
@@ -42,8 +43,8 @@ type sorter struct {
 	hashes  []uint64
 }
 
-// maxSorterBytes limits a sorter even if memory is plentiful, because larger sorts are not faster
-// than merging.
+// maxSorterBytes limits the size of a sorter even if memory is plentiful, because one larger sort
+// is no faster than merging several smaller ones.
 const maxSorterBytes = 256 << 20
 
 func (o *Operator) newSorter(l layout) *sorter {
@@ -128,7 +129,8 @@ const largeRowBytes = 16 << 10
 
 func (s *sorter) checkMemory(ctx context.Context) error {
 	bytes := s.buffer.Bytes()
-	// The buffer is on the Go heap, where growing it and collecting it can double its size.
+	// The buffer is on the Go heap, where reallocation and garbage collection overhead can double
+	// its memory usage.
 	if !rowstore.AccountAndCheckSpill(s.env, s.account, 2*bytes) && bytes < maxSorterBytes || bytes == 0 {
 		return nil
 	}

@@ -127,7 +127,7 @@ func (a *windowAggregate) maskRepeatedValues() error {
 	plain.Distinct = false
 	a.call = &plain
 	mask := make([]bool, a.n)
-	seen := make([]int32, 0, a.n) // per value: 1 + the last partition that contained it
+	seen := make([]int32, 0, a.n) // for each value, 1 + the index of the last partition that contained it
 	for at, k := range kinds {
 		if !a.isIncluded(at) {
 			continue

@@ -6,7 +6,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// pickingFunctions are the aggregates that return their first argument from a single row.
+// pickingFunctions are the aggregates that pick a single row and return the value of their first
+// argument in that row.
 var pickingFunctions = map[string]bool{
 	"first": true, "last": true, "any_value": true, "min": true, "max": true, "arg_min": true, "arg_max": true,
 }

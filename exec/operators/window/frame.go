@@ -113,9 +113,9 @@ func (r *windowRows) setRangeEnds(f dag.Frame, out *rowFrames) error {
 	return nil
 }
 
-// moveEndsToLimit moves each row's bound to the first key that is at or after the row's limit, or
-// strictly after it if the beyond flag is set. Rows with a NULL key keep their bound and are never
-// within another row's limit.
+// moveEndsToLimit moves each row's frame bound to the first key that is at or after the row's limit
+// value. If the beyond flag is set, the key must be strictly after the limit. Rows with a NULL key
+// keep their bound and are never within another row's limit.
 func (r *windowRows) moveEndsToLimit(column int, beyond bool, ends []int32) error {
 	key := r.w.spec.Order[0]
 	compare := vec.Comparer(r.cols[key.Column], r.cols[column])

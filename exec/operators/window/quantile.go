@@ -26,7 +26,7 @@ func newRanking(rows []int32) *rankTree {
 	return &rankTree{rows: rows, count: make([]int32, len(rows)+1)}
 }
 
-// add updates the frame's count for the row with the given rank. Pass 1 to add the row, or -1 to
+// add adds the row with the given rank to the frame, or removes it. Pass 1 to add the row, or -1 to
 // remove it.
 func (k *rankTree) add(rank int32, by int32) {
 	k.inside += int(by)
@@ -89,7 +89,7 @@ func (a *windowAggregate) quantilesOfFrames() (arrow.Array, error) {
 		case part == 0 || lo == hi:
 			return lo
 		case math.IsInf(lo, 0) || math.IsInf(hi, 0):
-			return float64(lo*(1-part)) + float64(hi*part) // hi-lo could be NaN
+			return float64(lo*(1-part)) + float64(hi*part) // avoid computing hi-lo, which could be NaN
 		}
 		return lo + float64((hi-lo)*part)
 	}), nil

@@ -64,7 +64,8 @@ func (r *windowRows) fractions(f func(at, from, to int) float64) (arrow.Array, e
 	return b.Finish(), nil
 }
 
-// ntile divides each partition into n buckets. The first buckets get the remainder.
+// ntile divides each partition into n buckets. If the rows do not divide evenly, the first buckets
+// get one extra row each.
 func (r *windowRows) ntile(it *dag.WindowItem) (arrow.Array, error) {
 	n, err := r.eval(it.Args[0].Expr)
 	if err != nil {
@@ -129,7 +130,7 @@ func (r *windowRows) lagOrLead(it *dag.WindowItem) (arrow.Array, error) {
 			continue
 		}
 		from, to := r.partitionBounds(at)
-		room := int64(at - from) // room and ahead count the rows before and after this row
+		room := int64(at - from) // room is the number of rows before this one; ahead is the number after it
 		ahead := int64(to - 1 - at)
 		if it.Fn == "lead" {
 			room, ahead = ahead, room

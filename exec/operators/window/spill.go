@@ -19,7 +19,7 @@ import (
 // Each spill partition is processed separately, and the results are merged by row position.
 type spilledWindow struct {
 	rows     *rowstore.Partitions
-	spec     dag.Window // spec for the spill partitions; always has a position
+	spec     dag.Window // spec used for the spill partitions; always has a position column
 	numbered bool       // a position column was appended to the input
 	next     int64      // next position to assign
 	results  sorter.Runs
@@ -127,7 +127,7 @@ func (w *Window) finishPartition(ctx context.Context, i int, put func(*op.Batch)
 		return err
 	}
 	if part.spilled != nil {
-		endReload() // spilled again; each subpartition is a separate reload
+		endReload() // the partition spilled again, so each subpartition is reloaded separately
 	}
 	return part.Finish(ctx, 0, op.OutputFunc(put))
 }

@@ -87,7 +87,8 @@ func (a *windowAggregate) wholeLeaves(frame int) (lo, hi int32) {
 	return lo, hi
 }
 
-// addFrameEnds passes to the accumulator the rows of each frame that are not in a complete leaf.
+// addFrameEnds passes the rows at both ends of each frame to the accumulator. These are the rows
+// that no complete leaf covers.
 func (a *windowAggregate) addFrameEnds(acc expr.Accumulator) error {
 	f := &frameFeeder{a: a, acc: acc}
 	for i := range a.from {
@@ -172,7 +173,8 @@ func (a *windowAggregate) parentLevel(l *treeLevel) (*treeLevel, error) {
 	return up, err
 }
 
-// mergeNodes merges nodes into the frames that contain them, in batches.
+// mergeNodes merges the states of tree nodes into the states of the frames that cover them, in
+// batches.
 func (a *windowAggregate) mergeNodes(acc expr.Accumulator, states []arrow.Array, nodes []int32, groups []uint32) error {
 	for from := 0; from < len(nodes); from += maxRowsPerUpdate {
 		if err := a.checkStopped(0); err != nil {

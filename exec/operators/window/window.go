@@ -287,8 +287,8 @@ func (r *windowRows) evalAll(list []expr.Expr) ([]arrow.Array, error) {
 	return out, nil
 }
 
-// checkStopped yields the CPU slot and checks for cancellation once every 65,536 iterations, as
-// counted by the at argument.
+// checkStopped yields the CPU slot and checks for cancellation once every 65,536 iterations. The at
+// argument is the iteration number.
 func (r *windowRows) checkStopped(at int) error {
 	if at&0xffff != 0 {
 		return nil

@@ -162,11 +162,11 @@ type partLink struct {
 	types  []types.Type
 	way    chan exchange.Message // closed when the producer is done
 	credit chan struct{}
-	inlet  *exchange.Inlet // valid once the channel in the there field is closed
+	inlet  *exchange.Inlet // valid once the channel named there has been closed
 	there  chan struct{}
 }
 
-// maxCredit exceeds the credit of any edge.
+// maxCredit is larger than the flow control credit of any edge.
 const maxCredit = 100
 
 func (c *partitionedRun) newLink(edge, producer, consumer int) exchange.RemoteOutput {
@@ -276,7 +276,7 @@ func (w *partLink) Send(ctx context.Context, m exchange.Message) (op.Flow, error
 	}
 	select {
 	case <-w.credit:
-		w.way <- m // never blocks: the capacity covers the credit
+		w.way <- m // never blocks, because the channel's capacity is at least the credit
 		return op.More, nil
 	case <-w.inlet.Stopped():
 		m.Release()

@@ -1,7 +1,7 @@
 // Package offheap provides an allocator that maps large blocks directly from the operating system
-// instead of using the Go heap. The garbage collector allows as much garbage as live memory, and
-// growing a heap block requires a copy. Mapped memory is returned as soon as it is freed and grows
-// by remapping pages.
+// instead of using the Go heap. The garbage collector lets the heap grow to twice the live data,
+// and growing a heap block requires a copy. Mapped memory is returned as soon as it is freed and
+// grows by remapping pages.
 package offheap
 
 import (
@@ -15,7 +15,8 @@ import (
 const MinBytes = 64 << 10
 
 // A process is limited to about 65,000 mappings, and the Go heap needs some of them. Each allocator
-// therefore creates at most mostSmall mappings below the size given by the small constant.
+// therefore creates at most mostSmall small mappings. The constant named small is the size below
+// which a mapping counts as small.
 const (
 	mostSmall = 16_000
 	small     = 4 << 20

@@ -1,6 +1,6 @@
 // Package recycle provides an allocator that reuses freed memory. Processing a stream of batches
-// allocates the same few sizes repeatedly, and new memory would have to be mapped, zeroed and
-// garbage collected each time and would not be in the CPU cache.
+// allocates the same few sizes repeatedly. Fresh memory would have to be mapped, zeroed and garbage
+// collected each time, and it would not be in the CPU cache.
 package recycle
 
 import (
@@ -26,7 +26,8 @@ type Pool struct {
 	closed bool
 }
 
-// The idle memory of all pools in the process, and its limit (0 means unlimited).
+// totalIdle is the idle memory of all pools in the process, and totalIdleLimit is its limit. A
+// limit of 0 means unlimited.
 var totalIdle, totalIdleLimit atomic.Int64
 
 // LimitTotalIdle bounds the freed memory that all pools of the process keep together. Without it,
@@ -69,7 +70,7 @@ func sizeClass(n int) (index, size int, ok bool) {
 	return 4*(bits.Len(uint(n-1))-10) + steps - 5, steps * step, true
 }
 
-// Allocate implements memory.Allocator. The capacity of the result is that of its size class.
+// Allocate implements memory.Allocator. The capacity of the result is rounded up to its size class.
 func (p *Pool) Allocate(size int) []byte {
 	b := p.allocate(size)
 	p.lent.Add(int64(cap(b)))
@@ -147,7 +148,8 @@ func (p *Pool) Free(b []byte) {
 // Buffer returns a buffer of n bytes.
 func (p *Pool) Buffer(n int) *memory.Buffer { return memory.NewBufferWithAllocator(p.Allocate(n), p) }
 
-// Close frees all idle memory. Blocks that are still in use are released when they are freed.
+// Close frees all idle memory. Blocks that are still in use go back to the underlying allocator
+// when they are freed.
 func (p *Pool) Close() {
 	p.mu.Lock()
 	p.closed = true // set before Trim so that blocks freed from now on are not pooled

@@ -53,7 +53,7 @@ const Rate = 10_000
 type Generator struct {
 	rate uint64
 	salt uint64
-	bare bool // omit Extra, the most expensive field
+	bare bool // omit the Extra field, which is the most expensive to generate
 }
 
 // New returns a generator for rate events per second. Seed 1 reproduces the events of the Rust
@@ -230,8 +230,8 @@ func (r *random) price() int64 {
 	return int64(math.Round(float64(powerOfTen(r.fraction()*6) * 100)))
 }
 
-// extra appends random letters that pad an event of the given size to about want bytes. The amount
-// of padding varies by ±20%.
+// extra appends random letters to pad an event from the given size to about the wanted size in
+// bytes. The amount of padding varies by ±20%.
 func (g *Generator) extra(r *random, b []byte, want, size int) []byte {
 	if size > want || g.bare {
 		return b
@@ -245,7 +245,7 @@ func (g *Generator) extra(r *random, b []byte, want, size int) []byte {
 	return r.letters(b, n)
 }
 
-// channel is the source of a bid.
+// A channel is the source that a bid came from.
 type channel struct{ Channel, URL string }
 
 const coldChannels = 10_000

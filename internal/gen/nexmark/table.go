@@ -12,7 +12,7 @@ type Table struct {
 	Events int64  `json:"events"`         // total number of events of all kinds
 	Rate   int64  `json:"rate"`           // events per second
 	Seed   uint64 `json:"seed"`           // see New
-	Kind   string `json:"kind,omitempty"` // one of Kinds, or empty for all kinds in the format of Lines
+	Kind   string `json:"kind,omitempty"` // one of Kinds; if empty, the table has events of all kinds, in the format that Lines writes
 }
 
 // Kinds holds the name of each Kind, indexed by its value.

@@ -53,7 +53,7 @@ func main() {
 }
 
 func check() error {
-	// The compiler's export data is already in the build cache after `make build`.
+	// Load the compiler's export data, which is already in the build cache after `make build`.
 	current, err := load(".", packages.NeedTypes)
 	if err != nil {
 		return err

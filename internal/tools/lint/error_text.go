@@ -99,7 +99,8 @@ func (f *errorTextFinder) isBlank(e ast.Expr) bool {
 	return v != nil && v.Kind() == constant.String && strings.TrimSpace(constant.StringVal(v)) == ""
 }
 
-// isWording reports whether e is a nonblank constant or another error message.
+// isWording reports whether e is a string constant that is not just whitespace, or is another error
+// message.
 func (f *errorTextFinder) isWording(e ast.Expr) bool {
 	return f.pass.TypesInfo.Types[e].Value != nil && !f.isBlank(e) || f.isMessage(e)
 }

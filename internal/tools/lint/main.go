@@ -29,13 +29,13 @@ const module = "github.com/rainsql/rainsql"
 
 // disabledChecks lists the staticcheck checks that this project does not use.
 var disabledChecks = []string{
-	"ST1003",           // initialisms in names
-	"QF1001", "QF1008", // De Morgan's laws, embedded fields in selectors: the longer form is often clearer
+	"ST1003",           // requires uppercase initialisms in names
+	"QF1001", "QF1008", // simplifications of conditions and selectors; the longer form is often clearer
 }
 
 func main() {
 	skipForeign()
-	debug.SetGCPercent(-1) // linting a package takes about a second and a few hundred MB; GC took a third of that time
+	debug.SetGCPercent(-1) // GC took a third of the time, and one package needs only a few hundred MB
 	debug.SetMemoryLimit(1 << 30)
 	errcheck.DefaultExcludedSymbols = append(errcheck.DefaultExcludedSymbols, "fmt.Fprint", "fmt.Fprintf",
 		"fmt.Fprintln")

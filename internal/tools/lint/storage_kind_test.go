@@ -10,8 +10,8 @@ import (
 	"golang.org/x/tools/go/analysis"
 )
 
-// stubPackages maps import paths to the source of single-file packages, which it type-checks on
-// demand.
+// stubPackages maps import paths to the source code of single-file packages. The packages are
+// type-checked on demand.
 type stubPackages map[string]string
 
 func (s stubPackages) Import(path string) (*types.Package, error) {

@@ -14,8 +14,9 @@
 // mutants, which do not change behavior.
 //
 // A test reaches a mutant if it executes the line with values for which the mutation changes the
-// result, such as equal operands when < becomes <=. With -unreached, the command runs the tests
-// only once and lists the mutants that no test reaches, which shows where tests are missing.
+// result. For example, if < becomes <=, the operands must be equal. With -unreached, the command
+// runs the tests only once and lists the mutants that no test reaches, which shows where tests are
+// missing.
 package main
 
 import (

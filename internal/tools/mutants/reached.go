@@ -33,7 +33,7 @@ type keptTest struct {
 // test data. It also returns a glob that matches all cache files for p.
 func (r reached) file(p *testPackage) (name, all string, err error) {
 	sum := sha256.New()
-	sum.Write(switches) // the switch code defines the record format, so hash it even if the binary has no mutants
+	sum.Write(switches) // always hash the code that switches mutants on, because it defines the record format
 	add := func(path string) error {
 		f, err := os.Open(path)
 		if err != nil {

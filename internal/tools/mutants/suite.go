@@ -28,13 +28,13 @@ type testPackage struct {
 type test struct {
 	name string
 	took time.Duration
-	seen []byte // indexed by mutant ID; each entry is 0 or one of the constants evaluated and differs
+	seen []byte // indexed by mutant ID; each entry is 0, or the evaluated or differs constant
 }
 
-// The ways in which a test can exercise a mutant.
+// These constants describe how a test exercises a mutant.
 const (
-	evaluated = 1 // the removed condition never changes the result, but may have side effects
-	differs   = 2 // the mutation changes a value, so the test reaches it
+	evaluated = 1 // the test ran the removed condition, which did not change the result but may have side effects
+	differs   = 2 // the mutation changed a value, so the test reached the mutant
 )
 
 // A group is a set of tests that one process can run: the tests of a package, or the subtests of a
@@ -208,8 +208,8 @@ func (s suite) reaching(id int) suite {
 }
 
 // try runs the tests that reach a mutant, fastest first, and describes the first failure. A timeout
-// counts as a failure. If limit is positive, tests are skipped when they would bring the total time
-// above it.
+// counts as a failure. If the time limit is positive, it skips tests that would bring the total
+// time above that limit.
 func (s suite) try(id int, limit time.Duration) (failure string, out []byte) {
 	var sum time.Duration
 	for _, g := range s.reaching(id) {
@@ -289,9 +289,9 @@ func (p *testPackage) run(
 }
 
 // removeLeftovers removes a temporary directory after unmounting anything that tests mounted in it.
-// A test that a mutant crashes does not clean up.
+// This is needed because a test cannot clean up if a mutant makes it crash.
 func removeLeftovers(dir string) {
-	mounts, _ := os.ReadFile("/proc/self/mounts") // exists only on Linux
+	mounts, _ := os.ReadFile("/proc/self/mounts") // this file exists only on Linux
 	for line := range strings.Lines(string(mounts)) {
 		if at := strings.Fields(line)[1]; strings.HasPrefix(at, dir+"/") {
 			_ = exec.Command("umount", at).Run()

@@ -8,9 +8,9 @@ import (
 )
 
 // tryTogether runs the tests that were too slow to run separately for each mutant. It enables all
-// surviving mutants at once and records the ones that are killed. It also runs tests that only
-// evaluate a removed condition. Most survivors are never killed, so a single run covers nearly all
-// of them.
+// surviving mutants at once and records the ones that are killed. It also runs tests that evaluate
+// a removed condition without reaching the mutant. Most survivors are never killed, so a single run
+// settles nearly all of them.
 func (s suite) tryTogether(mutants []mutant, found *findings) {
 	inParallel(len(s), func(i int) {
 		var left []int
@@ -67,8 +67,8 @@ func (g *group) search(mutants []int, all *findings) {
 	}
 }
 
-// split bisects a set of mutants that makes t fail, and returns the mutants that cause a failure on
-// their own.
+// split bisects a set of mutants that together make test t fail. It returns the mutants that cause
+// a failure on their own.
 func (g *group) split(t *test, mutants []int) (found []int) {
 	if len(mutants) < 2 {
 		return mutants

@@ -32,7 +32,8 @@ type picture struct {
 	steps          []step
 }
 
-// A step is input to type and the text that appears once it has been processed.
+// A step consists of the input to type and the text that appears once that input has been
+// processed.
 type step struct{ keys, shows string }
 
 var pictures = []picture{

@@ -141,7 +141,7 @@ func appendValue(b []byte, number protowire.Number, v reflect.Value) []byte {
 	return protowire.AppendVarint(b, v.Uint())
 }
 
-// Fixed64 is an integer that is encoded as a fixed 8-byte value.
+// Fixed64 is an integer that is always encoded in 8 bytes.
 type Fixed64 int64
 
 var errWrongType = errors.New("wrong wire type")

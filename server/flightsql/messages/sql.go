@@ -37,8 +37,8 @@ type GetSQLInfo struct {
 	Info []uint32 `pb:"1"`
 }
 
-// GetTables requests a list of tables. Its first two fields also represent GetDbSchemas. A nil
-// filter matches everything.
+// GetTables requests a list of tables. The same struct also represents GetDbSchemas, which uses
+// only the first two fields. A nil filter matches everything.
 type GetTables struct {
 	Catalog       *string  `pb:"1"`
 	SchemaPattern *string  `pb:"2"`
@@ -70,7 +70,7 @@ type TableDefinition struct {
 
 // Values for the fields of a TableDefinition.
 const (
-	FailIfMissing = 2 // IfNotExist value; any other value creates the table
-	AppendToTable = 2 // IfExists value
-	ReplaceTable  = 3 // IfExists value; any other value fails the call
+	FailIfMissing = 2 // a value of IfNotExist; any other value creates the table
+	AppendToTable = 2 // a value of IfExists
+	ReplaceTable  = 3 // a value of IfExists; any value other than these two fails the call
 )

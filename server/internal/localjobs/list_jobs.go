@@ -38,18 +38,18 @@ func (m *Manager) Folder(ctx context.Context, name string) (string, error) {
 	return "", nil
 }
 
-// LastError returns the most recent error of the named job, or "" if it has not failed since the
-// server started.
-func (m *Manager) LastError(ctx context.Context, name string) (string, error) {
+// Status returns the status of the named job and its most recent error, or "" if it has not failed
+// since the server started.
+func (m *Manager) Status(ctx context.Context, name string) (status, lastError string, err error) {
 	if err := m.load(ctx); err != nil {
-		return "", err
+		return "", "", err
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if j := m.find(name); j != nil {
-		return j.reason, nil
+		return j.info().GetStatus(), j.reason, nil
 	}
-	return "", noJobError(name)
+	return "", "", noJobError(name)
 }
 
 // Tables returns the files that are rewritten in every epoch, each mapped to the name of the job

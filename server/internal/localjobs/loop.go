@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// A loop runs one definition of a job, and retries it after errors.
+// A loop runs a job with one particular definition, and retries the job after errors.
 type loop struct {
 	cancel context.CancelFunc
 	done   chan struct{} // closed once the loop no longer uses the job's files
@@ -47,7 +47,8 @@ func (m *Manager) stopLoop(j *job) {
 	j.status, j.retryAt = nil, time.Time{}
 }
 
-// dropDrained drops a job that l has drained, unless a client has changed the job in the meantime.
+// dropDrained drops a job that the loop l has finished draining, unless a client has changed the
+// job in the meantime.
 func (m *Manager) dropDrained(j *job, l *loop) {
 	m.changes.Lock()
 	defer m.changes.Unlock()

@@ -41,12 +41,12 @@ type Manager struct {
 	work   sync.WaitGroup
 	warnMu sync.Mutex
 
-	// changes serializes loading and changing jobs. Its holder may wait for a loop to stop, so a
-	// running loop must never need it.
+	// changes is a mutex that serializes the loading and modification of jobs. Its holder may wait
+	// for a loop to stop, so a running loop must never need it.
 	changes sync.Mutex
 
-	// Writing isLoaded, jobs or a job's definition requires both changes and mu. Reading them
-	// requires either.
+	// Writing to isLoaded, the jobs slice or a job's definition requires holding both the changes
+	// and mu mutexes. Reading them requires holding either one.
 	mu       sync.Mutex
 	isLoaded bool
 	jobs     []*job // in creation order
@@ -101,7 +101,7 @@ func (m *Manager) Start(e *engine.Engine) {
 // Close stops all jobs and waits for them. Epochs in progress are discarded.
 func (m *Manager) Close() {
 	m.changes.Lock()
-	m.cancel() // under the lock, so that no loop starts after Wait has begun
+	m.cancel() // cancel under the lock, so that no loop starts after Wait has begun
 	m.changes.Unlock()
 	m.work.Wait()
 }
@@ -177,7 +177,7 @@ func (m *Manager) Replace(ctx context.Context, name, text string, params, settin
 }
 
 func (m *Manager) define(ctx context.Context, spec state.ContinuousJobSpec, replace bool) error {
-	spec.Params, spec.Settings = maps.Clone(spec.Params), maps.Clone(spec.Settings) // the session changes its maps
+	spec.Params, spec.Settings = maps.Clone(spec.Params), maps.Clone(spec.Settings) // clone the maps, because the session may modify them
 	spec.User, spec.Programs = m.cfg.Creator(ctx)
 	dir, err := os.Getwd()
 	if err != nil {
@@ -216,7 +216,8 @@ func (m *Manager) define(ctx context.Context, spec state.ContinuousJobSpec, repl
 	return nil
 }
 
-// admit applies a cluster's checks to a definition. old is the job that it replaces, or nil.
+// admit applies the same checks to a definition as a cluster would. The old argument is the job
+// that the definition replaces, or nil.
 func (m *Manager) admit(spec state.ContinuousJobSpec, old *job) error {
 	var others []state.ContinuousJobSpec
 	var before *state.ContinuousJobSpec

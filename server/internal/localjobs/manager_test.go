@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// start starts a manager whose clients are guests. If run is nil, the engine runs the jobs.
+// start starts a manager whose clients are guests. If the run function is nil, the engine runs the
+// jobs.
 func start(t *testing.T, dir string, run func(context.Context, engine.Job) error) (m *Manager, stop func()) {
 	m = New(Config{StoreDir: dir, Creator: func(context.Context) (string, bool) { return "guest", false }})
 	m.runJob = run
@@ -45,7 +46,7 @@ func await(t *testing.T, what string, ok func() bool) {
 func awaitError(t *testing.T, m *Manager, job, want string) {
 	t.Helper()
 	await(t, "the job fails with "+want, func() bool {
-		reason, err := m.LastError(t.Context(), job)
+		_, reason, err := m.Status(t.Context(), job)
 		check(t, err)
 		return strings.Contains(reason, want)
 	})
@@ -91,7 +92,7 @@ func TestResumesOnceStoreIsUnlocked(t *testing.T) {
 
 	other, err := sdfs.Open(t.Context(), sdfs.Config{Dir: dir})
 	check(t, err)
-	check(t, writeFile(t.Context(), other.Store, first+"left", nil)) // as after an interrupted DROP
+	check(t, writeFile(t.Context(), other.Store, first+"left", nil)) // simulate the state left by an interrupted DROP
 	resumed := make(chan string, 1)
 	m, _ = start(t, dir, func(ctx context.Context, job engine.Job) error {
 		resumed <- job.Folder

@@ -12,9 +12,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// Restore copies the jobs in a backup to the embedded store in dir, to which the other files have
-// already been restored. A job whose name exists there is skipped. Restore can be run again after
-// an error.
+// Restore copies the jobs in a backup to the embedded store in dir. All other files must already
+// have been restored there. A job is skipped if the store already has a job of that name. Restore
+// can be run again after an error.
 func Restore(ctx context.Context, from, to *sdfs.Store, dir string, report func(string, ...any)) error {
 	before, err := fileInfos(ctx, from)
 	if err != nil {
@@ -78,7 +78,7 @@ func restoreJob(ctx context.Context, from, to *sdfs.Store, key string, before, n
 			})
 		}
 	}
-	var leftovers []sdfs.FileInfo // from an interrupted DROP or restore
+	var leftovers []sdfs.FileInfo // files left by an interrupted DROP or restore
 	for path, info := range now {
 		if strings.HasPrefix(path, stateDir(key)) {
 			leftovers = append(leftovers, info)

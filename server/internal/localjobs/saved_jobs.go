@@ -21,10 +21,10 @@ import (
 )
 
 const (
-	jobsDir          = "system/jobs/local/"
-	definitionEnding = ".json"
-	definitionFormat = 1
-	markerName       = "JOBS"
+	jobsDir             = "system/jobs/local/"
+	definitionExtension = ".json"
+	definitionFormat    = 1
+	markerName          = "JOBS"
 )
 
 // A definition is the saved form of a job.
@@ -38,11 +38,11 @@ type definition struct {
 }
 
 func stateDir(key string) string       { return jobsDir + key + "/" }
-func definitionPath(key string) string { return jobsDir + key + definitionEnding }
+func definitionPath(key string) string { return jobsDir + key + definitionExtension }
 
 // keyOfDefinition is the inverse of definitionPath. ok is false for any other path.
 func keyOfDefinition(path string) (key string, ok bool) {
-	key = strings.TrimSuffix(strings.TrimPrefix(path, jobsDir), definitionEnding)
+	key = strings.TrimSuffix(strings.TrimPrefix(path, jobsDir), definitionExtension)
 	return key, path == definitionPath(key) && !strings.Contains(key, "/")
 }
 
@@ -112,7 +112,7 @@ func readDefinition(ctx context.Context, store *sdfs.Store, name string) (def de
 }
 
 // save creates or replaces the definition of a job. It ignores cancellation, because the caller
-// could not know whether a canceled commit had taken effect.
+// would have no way to know whether a canceled commit had taken effect.
 func (m *Manager) save(ctx context.Context, key string, def definition) error {
 	ctx = context.WithoutCancel(ctx)
 	text, err := json.Marshal(def)

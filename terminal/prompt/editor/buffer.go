@@ -14,7 +14,7 @@ type buffer struct {
 	text string
 	at   int
 
-	goal   int // column kept during vertical movement; -1 after any other move
+	goal   int // the column to return to during vertical movement; -1 after any other move
 	cut    string
 	past   []snapshot
 	future []snapshot

@@ -5,7 +5,8 @@
 //
 // Existing editors are single-line or unmaintained, except for reeflective/readline, which redraws
 // all text on every keystroke and cannot scroll text that is taller than the screen. Pasting a
-// 200-line script made it write 2.7 MB to the terminal, compared with 1 KB for this editor.
+// 200-line script made that library write 2.7 MB to the terminal, compared with 1 KB for this
+// editor.
 package editor
 
 import (
@@ -171,8 +172,8 @@ func (m *model) runAction(a action) tea.Cmd {
 	return nil
 }
 
-// settleTime is a delay for the key reader to deliver keys that it has already read. Without this
-// delay, releasing the terminal would block on the reader for much longer.
+// settleTime is a short delay that lets the key reader deliver the keys that it has already read.
+// Without this delay, releasing the terminal would block on the reader for much longer.
 const settleTime = 3 * time.Millisecond
 
 // runInput releases the terminal and passes the input to Config.Run.
@@ -207,9 +208,9 @@ func (m *model) release(do func() (again bool)) tea.Cmd {
 	})
 }
 
-// writesBefore is a message that is sent shortly after the terminal is reacquired and holds the
-// write count at the time of reacquisition. If nothing has been written since, the render ticker
-// was stopped too late, and releasing the terminal again restarts it.
+// writesBefore is a message that is sent shortly after the terminal is reacquired. It holds the
+// write count at the time of reacquisition. If nothing has been written since then, the render
+// ticker was stopped too late, and the editor restarts it by releasing the terminal again.
 type writesBefore int64
 
 // unseenAfter is a timeout that exceeds the longest normal delay before a redraw.

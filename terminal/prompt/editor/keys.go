@@ -177,8 +177,8 @@ func (m *model) fromHistory(step int) {
 	}
 }
 
-// searchKey handles a key during history search and reports whether it consumed the key. Any other
-// key accepts the match and is then handled normally.
+// searchKey handles a key during history search and reports whether it consumed the key. A key that
+// is not consumed accepts the current match and is then handled normally.
 func (m *model) searchKey(k tea.KeyPressMsg, name string) bool {
 	s, entries := m.search, m.cfg.History.Entries()
 	switch {

@@ -23,8 +23,8 @@ type Appends struct {
 	wrong []error
 }
 
-// An appendOrRead appends a token to a file, or reads the file if the token is empty. Its result
-// has the type content.
+// An appendOrRead appends a token to a file, or reads the file if the token is empty. Its result is
+// a value of the type named content.
 type appendOrRead struct{ file, token string }
 
 type content struct {
@@ -40,8 +40,8 @@ func (content) open(in any) any {
 }
 
 // appendModel specifies that a file contains all of its appends in a single order. The final
-// contents of the files reveal that order, so the checker does not need to try any other. The state
-// is the length of the prefix of the final contents written so far.
+// contents of the files reveal that order, so the checker does not need to try any other order. The
+// state is the number of bytes of the final contents that have been written so far.
 func appendModel(final map[string]string) porcupine.Model {
 	return porcupine.Model{
 		Partition: func(history []porcupine.Operation) [][]porcupine.Operation {
@@ -163,8 +163,8 @@ func (h *Appends) Count() (all, unknown int) {
 	return len(h.ops), unknown
 }
 
-// Check returns an error if the history is not linearizable. The argument named "final" is the
-// result of Finish.
+// Check returns an error if the history is not linearizable. The argument named final is the result
+// of Finish.
 func (h *Appends) Check(final map[string]string) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

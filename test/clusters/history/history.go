@@ -34,7 +34,7 @@ type History struct {
 // files is the number of file names that the clients share.
 const files = 3
 
-// A call is an operation on one file. Its result has the type answer.
+// A call is an operation on one file. Its result is a value of the type named answer.
 type call struct {
 	kind namespace.Kind // 0 for a read
 	name string
@@ -207,8 +207,8 @@ func explainMisfit(m porcupine.Model, ops []porcupine.Operation) string {
 	return ""
 }
 
-// answered returns the history as of the nth response. Changes that were still in progress, and so
-// may have taken effect, come before the completed operations.
+// answered returns the history as of the nth response. Changes that were still in progress at that
+// point may have taken effect, so they are listed before the completed operations.
 func answered(part []porcupine.Operation, n int) (list []porcupine.Operation) {
 	for _, op := range part[n:] {
 		if out := op.Output.(interface{ open(in any) any }).open(op.Input); out != nil && op.Call < part[n-1].Return {

@@ -25,7 +25,7 @@ type FS struct {
 	errno   syscall.Errno
 	gone    bool
 	held    int
-	changed chan struct{} // closed and replaced when the hang, errno or gone field changes
+	changed chan struct{} // closed and replaced whenever the field hang, errno or gone changes
 }
 
 // Available returns nil if Mount can work on this machine, or an error that explains why it cannot.
@@ -130,9 +130,9 @@ func (f *FS) endPolls() error {
 // Path returns the mount point.
 func (f *FS) Path() string { return f.at }
 
-// Hang blocks all operations that modify files or make them durable when called with true: writes,
-// fsyncs, creations, renames and removals. Reads are unaffected. Hang(false) resumes the blocked
-// operations.
+// Hang, when called with true, blocks all operations that modify files or make them durable:
+// writes, fsyncs, creations, renames and removals. Reads are unaffected. Hang(false) resumes the
+// blocked operations.
 //
 // As with a real disk, a blocked thread cannot be interrupted. However, the thread ends promptly if
 // its process exits or is killed, and its operation is not performed.

@@ -170,7 +170,7 @@ func (h *handle) Writev(ctx context.Context, data [][]byte, off int64) (uint32, 
 	return h.LoopbackFile.Writev(ctx, data, off)
 }
 
-// Fsync implements fs.FileFsyncer, for fdatasync too.
+// Fsync implements fs.FileFsyncer. It also handles fdatasync.
 func (h *handle) Fsync(ctx context.Context, flags uint32) syscall.Errno {
 	if errno := h.fs.gate(ctx, false); errno != 0 {
 		return errno

@@ -20,7 +20,7 @@ type conn struct {
 	in, out       *pipe
 	closed        bool
 	finished      bool // CloseWrite was called
-	writing       bool // not a mutex, since waiting for one stops the synctest clock
+	writing       bool // used instead of a mutex, because waiting for a mutex stops the synctest clock
 	read, write   deadline
 }
 

@@ -44,8 +44,8 @@ func (h *Host) Name() string { return h.name }
 func (h *Host) IP() string { return h.ip }
 
 // Process returns the host's current process, which is valid until the next Kill. Code that a test
-// will kill should hold the Process instead of the Host. Its goroutines survive Kill and must not
-// open connections on behalf of a later process.
+// will kill should hold the Process instead of the Host. That code's goroutines survive Kill and
+// must not open connections on behalf of a later process.
 func (h *Host) Process() *Process {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()

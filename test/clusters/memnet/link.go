@@ -34,8 +34,8 @@ func (l *link) transit() time.Duration {
 	return l.delay + time.Duration(l.rng.Int64N(int64(l.jitter)))
 }
 
-// resendDelay returns the extra delay of a segment caused by losing it and any of its
-// retransmissions.
+// resendDelay returns the extra delay that a segment suffers if it, or any of its retransmissions,
+// is lost.
 func (l *link) resendDelay(wait time.Duration) time.Duration {
 	var late time.Duration
 	for !l.closed() && l.isLost() {

@@ -111,7 +111,7 @@ func TestMemoryOfBusyServer(t *testing.T) {
 	const clients, maxResident = 32, 384_000_000
 	rows, span, partitions := 300_000, 3*time.Second, ""
 	if *chaos > 0 {
-		// One partition must fit into --query-memory.
+		// The rows of one partition must fit within --query-memory.
 		rows, span, partitions = 1_000_000, min(*chaos, time.Minute), "PARTITION BY id % 4"
 	}
 	c := New(t, program(t), Options{Servers: 1, Args: []string{"--memory", "256MB"}})

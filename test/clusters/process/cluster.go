@@ -37,8 +37,8 @@ type Options struct {
 	Disks bool
 	// DiskBytes, if nonzero, puts each data directory on a separate file system of that size.
 	DiskBytes int64
-	// Before is called before any server starts, to populate the parent of the data directories n1,
-	// n2, and so on.
+	// Before is called before any server starts. It can populate the directory that contains the
+	// data directories n1, n2, and so on.
 	Before func(folder string)
 }
 
@@ -86,7 +86,8 @@ func New(t testing.TB, bin string, opts Options) *Cluster {
 	return c
 }
 
-// must fails the test if err is not nil. If the what argument is "skip", it skips the test instead.
+// must fails the test if err is not nil. If its second argument is "skip", it skips the test
+// instead.
 func (c *Cluster) must(err error, what string) {
 	c.t.Helper()
 	switch {

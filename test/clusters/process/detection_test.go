@@ -145,7 +145,7 @@ func (w *watcher) seen() (suspect, down time.Time, wrong int) {
 	return w.suspect, w.down, len(w.wrong)
 }
 
-// measure fails a follower b.N times and reports the detection times.
+// measure makes a follower fail b.N times and reports the detection times.
 func measure(b *testing.B, c *Cluster, w *watcher, hurt, mend func(*Server)) {
 	var first, logged []time.Duration
 	_, _, before := w.seen()

@@ -50,7 +50,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// in binds the cluster to a subtest and returns the cluster.
+// in associates the cluster with a subtest and returns the cluster.
 func (c *Cluster) in(t testing.TB) *Cluster {
 	c.t = t
 	for _, s := range c.Servers {

@@ -210,7 +210,7 @@ func TestJobsSoak(t *testing.T) {
 			if err := os.RemoveAll(victim.Dir); err != nil {
 				t.Fatal(err)
 			}
-			victim.Start() // rejoins as a new node
+			victim.Start() // the server rejoins as a new node
 		default:
 			victim.Kill()
 			time.Sleep(rand.N(time.Second))

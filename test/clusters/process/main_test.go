@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// chaos is how long to inject each kind of fault. "make chaos" sets it and assumes an otherwise
-// idle machine, so recovery times are enforced. In a regular test run, they are only logged.
+// chaos is how long to inject each kind of fault. It is set by "make chaos", which assumes an
+// otherwise idle machine and therefore enforces recovery times. In a regular test run, recovery
+// times are only logged.
 var chaos = flag.Duration("chaos", 0, "how long to inject each kind of fault (0 runs a few kinds once)")
 
 var scratch string // temporary directory for the rainsql binary

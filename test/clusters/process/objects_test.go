@@ -23,7 +23,7 @@ import (
 	"github.com/rainsql/rainsql/test/objectstore"
 )
 
-// newRealStore starts the first server that RAINSQL_TEST_S3 lists (make objects sets it).
+// newRealStore starts the first S3 server listed in RAINSQL_TEST_S3, which "make objects" sets.
 func newRealStore(t *testing.T) *objectstore.Process {
 	t.Helper()
 	programs := objectstore.Programs()

@@ -12,10 +12,11 @@ import (
 	"github.com/rainsql/rainsql/cluster/queryclient"
 )
 
-// BenchmarkRecovery counts the rows of 10 million keys in a job with memory_limit = '256MB'. It
-// then kills the server repeatedly, and measures the time from each kill until the job has
-// processed a new row. The job writes only the keys that it has seen twice, so each result proves
-// that the state has survived. It also reports the peak memory of the server that built the state.
+// BenchmarkRecovery runs a job with memory_limit = '256MB' that counts the rows for each of 10
+// million keys. It then kills the server repeatedly, and measures the time from each kill until the
+// job has processed a new row. The job writes only the keys that it has seen twice, so each result
+// proves that the state has survived. The benchmark also reports the peak memory of the server that
+// built the state.
 func BenchmarkRecovery(b *testing.B) {
 	const keys, keysPerAppend = 10_000_000, 500_000
 	c := New(b, program(b), Options{Servers: 1})

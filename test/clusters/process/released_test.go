@@ -39,8 +39,8 @@ func TestReleased(t *testing.T) {
 	whole(t, store(t, c), filepath.Join(samples, "cluster-f7d52f5.sha256"))
 }
 
-// The jobs in the clusters that earlier releases wrote resume from their checkpoints, and then
-// agree with the same queries over the whole file.
+// Jobs in cluster data written by earlier releases must resume from their checkpoints. Their
+// results must then match those of the same queries run over the whole file.
 func TestReleasedJobs(t *testing.T) {
 	samples := compatSamples(t)
 	for _, release := range []string{"80ec0ae", "993fb5a"} {
@@ -55,7 +55,7 @@ func TestReleasedJobs(t *testing.T) {
 				c.must(err, text)
 				return string(out)
 			}
-			// The first row belongs to the window that was open in the checkpoint.
+			// The first new row belongs to the window that was still open at the checkpoint.
 			last := query("FROM 'logs/in.csv' AGGREGATE strftime(max(at), '%Y-%m-%d %H:%M:%S') AS at")
 			rows := strings.Fields(last)[1] + " " + strings.Fields(last)[2] + ",k0,1000\n2026-03-01 12:00:00,k1,7\n"
 			c.must(store(t, c).Append(t.Context(), "logs/in.csv", []byte(rows)), "append")

@@ -70,7 +70,8 @@ func TestSample(t *testing.T) {
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
-	// counted with awk on `rainsql gen signs --rows 200000`
+	// The expected counts were computed with awk from the output of `rainsql gen signs --rows
+	// 200000`.
 	if !strings.Contains(out.String(), "│ Streetname │ 82598 │") {
 		t.Errorf("it does not show the answer:\n%s", &out)
 	}

@@ -82,7 +82,7 @@ func (s *Server) Start() {
 		s.c.t.Fatal(s.Name, "runs already")
 	}
 	cmd := exec.Command(cmp.Or(s.bin, s.c.bin), s.args...)
-	cmd.Stderr = &s.output // only panics and fatal errors, because of --quiet
+	cmd.Stderr = &s.output // receives only panics and fatal errors, because of --quiet
 	cmd.SysProcAttr = endWithParent()
 	over, started := make(chan struct{}), make(chan error, 1)
 	run := func() error {

@@ -37,8 +37,8 @@ func earlier(t *testing.T, commit string) string {
 	return bin
 }
 
-// refused runs a command of the current version against a server and checks that it fails with a
-// message that contains the given reason.
+// refused uses the current version of rainsql to run a command against a server, and checks that it
+// fails with a message that contains the given reason.
 func refused(t *testing.T, s *Server, why string, command ...string) {
 	t.Helper()
 	out, err := exec.Command(program(t), append(command, "--connect", s.Addr())...).CombinedOutput()

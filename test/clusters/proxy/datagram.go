@@ -9,7 +9,7 @@ import (
 const (
 	maxDatagram = 65507
 	maxInFlight = 4096 // limit on datagrams in flight; any excess is dropped
-	maxClients  = 256  // beyond this, the least recently active client is evicted
+	maxClients  = 256  // beyond this many clients, the least recently active one is evicted
 )
 
 // A client is a sender of datagrams. Its conn is the proxy's socket to the target.

@@ -21,7 +21,7 @@ const (
 	maxResend = time.Second            // lower than in TCP, so that high loss rates can be tested
 )
 
-// Directions, relative to the target.
+// These constants identify the two directions of traffic, relative to the target.
 const (
 	to = iota
 	from

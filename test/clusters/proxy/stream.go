@@ -10,7 +10,7 @@ import (
 
 const (
 	pieceSize   = 16 << 10
-	bufferSize  = 256 << 10 // per direction of a connection
+	bufferSize  = 256 << 10 // buffer size for each direction of a connection
 	overhead    = 256       // buffer space charged per piece on top of its data
 	maxSessions = 4096
 )
@@ -49,7 +49,7 @@ func (p *Proxy) accept() {
 			select {
 			case <-p.ctx.Done():
 				return
-			case <-time.After(10 * time.Millisecond): // for example, out of file descriptors
+			case <-time.After(10 * time.Millisecond): // retry after an error, such as running out of file descriptors
 				continue
 			}
 		}

@@ -85,7 +85,8 @@ func canonical(src string) (string, error) {
 }
 
 // isDialect reports whether err was caused by a DuckDB-specific function in the SQL translation of
-// an RQL verb. The error kind also covers wrong argument types, which are real differences.
+// an RQL verb. Checking the error kind is not enough, because the same kind also covers wrong
+// argument types, which are real differences.
 func isDialect(err error) bool {
 	return err != nil && errkind.Of(err) == errkind.UndefinedFunction && strings.Contains(err.Error(), "does not exist")
 }

@@ -20,7 +20,7 @@ type Options struct {
 	Seed     uint64
 	Features []string // nil means all features that rainsql supports
 	Without  []string // functions to exclude
-	All      bool     // use every setup instead of the simplest and a random one
+	All      bool     // use every setup, instead of only the simplest one and a random one
 	Pass     []string // IDs (SEED:WORLD:QUERY) of differences to ignore
 	Brief    bool     // do not shrink failing queries
 	MaxDiffs int      // stop after this many distinct differences
@@ -41,12 +41,13 @@ type Result struct {
 	LaterMessages                           map[string]int
 	SkippedMessages                         map[string]int
 	Holes                                   []string
-	// number of queries needed for full coverage, rounded up to 1,000; 0 if not reached
+	// Covered is the number of queries that were needed for full coverage, rounded up to a multiple
+	// of 1,000. It is 0 if full coverage was not reached.
 	Covered int
 	FirstAt int // 1-based number of the first query that differed
 	Elapsed time.Duration
 
-	SameText       int            // queries that also agreed using DuckDB's exact SQL
+	SameText       int            // number of queries that also agreed when rainsql ran DuckDB's exact SQL
 	Dialects       map[string]int // counts of the reasons why DuckDB's SQL could not be used
 	Selects        int            // number of SQL-only queries
 	SelectsAgreed  int

@@ -65,8 +65,9 @@ const (
 // columnOfCalls matches the column names of gen.TableForCalls.
 var columnOfCalls = regexp.MustCompile(`\b(id|c\d+)\b`)
 
-// StoreCalls writes a logictest file with calls of every function and the results on which both
-// engines agree. Each function is called the given number of times, on different rows each time.
+// StoreCalls writes a logictest file that calls every function. It includes only the results on
+// which both engines agree. Each function is called the given number of times, on different rows
+// each time.
 func StoreCalls(path string, seed uint64, times int) error {
 	on, _ := Probe()
 	duck, err := OpenDuck()

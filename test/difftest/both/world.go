@@ -112,8 +112,8 @@ type Outcome struct {
 	Rows  int
 	Error bool // both engines returned an error
 
-	// Dialect is the reason why the SQL had to use rainsql's functions. The prefix "none: " means
-	// that this variant could not run either.
+	// Dialect explains why the SQL had to be rewritten to use rainsql's functions. The prefix
+	// "none: " means that the rewritten SQL could not run either.
 	Dialect string
 }
 

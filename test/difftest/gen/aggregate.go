@@ -11,7 +11,7 @@ import (
 type Aggregate struct {
 	Keys   []Item
 	Items  []Item
-	Behind bool // follows an AGGREGATE, so GROUP BY would be ambiguous
+	Behind bool // this step follows another AGGREGATE, so GROUP BY would be ambiguous
 }
 
 // Verb implements Step.

@@ -18,7 +18,7 @@ func (g *Gen) cast(s Shape, w want, depth int) *Expr {
 	k, f := t.Kind, from.Kind
 	switch {
 	case k == types.String && from.IsNested():
-		return nil // rainsql produces JSON, but DuckDB has its own format
+		return nil // rainsql would produce JSON here, but DuckDB has its own format
 	case k == types.String:
 		out := castTo(e, t, "cast")
 		out.Max = max(100, e.Max)
@@ -26,7 +26,7 @@ func (g *Gen) cast(s Shape, w want, depth int) *Expr {
 	case f == types.String || k == types.Bytes || f == types.Bytes:
 		switch {
 		case f == types.String && k == types.Bytes:
-			// only rainsql accepts non-ASCII text, and a backslash may cause an error
+			// Only rainsql accepts non-ASCII text in this cast, and a backslash may cause an error.
 			out := tryCast(e, t)
 			out.RQL = "TRY_CAST(CASE WHEN {0} ~ '^[ -~]*$' THEN {0} END AS BYTES)"
 			out.SQL = "TRY_CAST(CASE WHEN regexp_matches({0}, '^[ -~]*$') THEN {0} END AS BLOB)"
@@ -37,8 +37,8 @@ func (g *Gen) cast(s Shape, w want, depth int) *Expr {
 			if t.IsInt() { // DuckDB parses ' - ' as zero
 				out.SQL = "CASE WHEN regexp_matches({0}, '[0-9]') THEN " + out.SQL + " END"
 			}
-			// A number is parsed as seconds. rainsql can represent 292 years, and DuckDB a thousand
-			// times as much.
+			// A bare number is parsed as seconds. rainsql can represent up to 292 years, and DuckDB
+			// can represent a thousand times as much.
 			if k == types.Interval {
 				out.SQL = "CASE WHEN coalesce(abs(TRY_CAST({0} AS DOUBLE)), 0) < 9223372036 THEN " + out.SQL + " END"
 			}

@@ -179,7 +179,7 @@ var generic = []types.Kind{
 	types.Interval,
 }
 
-// never lists signatures that always fail, in both rainsql and DuckDB.
+// never lists the signatures that always fail in both rainsql and DuckDB.
 var never = []string{
 	"dayofweek(INTERVAL -> INT)", "dayofyear(INTERVAL -> INT)", "era(INTERVAL -> INT)", "isodow(INTERVAL -> INT)",
 	"isoyear(INTERVAL -> INT)", "week(INTERVAL -> INT)", "yearweek(INTERVAL -> INT)",
@@ -224,8 +224,8 @@ func (c *Cover) signature(name, sig string) (holes []string) {
 	return holes
 }
 
-// fits reports whether argument types match a signature, with t substituted for every T and for at
-// least one "any".
+// fits reports whether argument types match a signature in which the type t is substituted for
+// every T and for at least one "any".
 func fits(have, params []string, variadic bool, t string) bool {
 	if len(have) < len(params) || !variadic && len(have) > len(params)+1 {
 		return false

@@ -61,7 +61,7 @@ func defaultMax(t types.Type) float64 {
 		return 9.3e18
 	case types.String, types.Bytes:
 		return 1e5
-	case types.List: // bounds the elements, which UNNEST turns into a column
+	case types.List: // the bound applies to the elements, because UNNEST turns them into a column
 		return defaultMax(*t.Elem)
 	case types.Date:
 		return 3e6
@@ -256,7 +256,8 @@ func (g *Gen) otherNumber(s Shape, before types.Type) types.Type {
 	return pick(g, list)
 }
 
-// noAlias lists aliases that do not use call syntax or that take fewer arguments.
+// noAlias lists the aliases that cannot be substituted for a function's name, because they do not
+// use call syntax or take fewer arguments.
 var noAlias = map[string]bool{
 	"extract": true, "position": true, "^@": true, "aggregate": true, "~": true, "mod": true, "!=": true, "==": true,
 	"->": true, "->>": true,

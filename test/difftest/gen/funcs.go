@@ -4,15 +4,16 @@ package gen
 // 1.5 returns NULL if the arguments are columns.
 const bothNull = "coalesce(list_concat({0}, {1}), [])"
 
-// anyText keeps DuckDB from detecting that a column is all ASCII. DuckDB's ASCII-only substring
-// behaves differently: it clamps a start position that is before the string.
+// anyText keeps DuckDB from detecting that a column is all ASCII. For such a column, DuckDB's
+// substring function behaves differently: it clamps a start position that is before the string.
 const anyText = "substring({0} || '', {1}, {2})"
 
 // A spec describes one function overload to the generator.
 //
 // The args field has one word per argument. A word is either a set of literals to choose from or a
 // type code. A type code can be followed by a bound on the value's size (see Expr.Max) and by
-// "tame". T is any type, but the same type throughout a call. X is any type.
+// "tame". The code T stands for any type that is the same throughout a call, and X stands for any
+// type.
 //
 //	B BOOL  I INT  F FLOAT  D DECIMAL  S STRING  Y BYTES  A DATE  M TIMESTAMP  V INTERVAL
 //	LI LIST<INT>  LS LIST<STRING>  LF LIST<FLOAT>  LB LIST<BOOL>  LM LIST<TIMESTAMP>
@@ -22,8 +23,8 @@ const anyText = "substring({0} || '', {1}, {2})"
 //	[1,2]|[3] list literals, written the same way in both languages
 //
 // The ret field is a word of the same form, or empty for T. Its bound can also be derived from the
-// arguments' bounds: + is their sum, * their product, ^ their maximum, and 0 the bound of the first
-// argument.
+// bounds of the arguments: + means their sum, * their product, ^ their maximum, and 0 the bound of
+// the first argument.
 //
 // The how field is a set of flags:
 //
@@ -294,7 +295,7 @@ var scalars = []spec{
 	{"date_trunc", "'year|month|week|day|hour|minute|second|quarter|millisecond|microsecond' M", "M<0", "", "", "1"},
 	{"epoch", "M", "F<1e12", "", "", ""},
 	{"epoch", "V", "F<1e12", "", "", "i"},
-	// rounds like DuckDB 2.0
+	// The SQL template rounds the same way as DuckDB 2.0.
 	{"epoch_ms", "M", "I<1e16", "",
 		"((epoch_us({0}) + CASE WHEN epoch_us({0}) < 0 THEN -500 ELSE 500 END) // 1000)", ""},
 	{"epoch_ms", "I<1e14", "M<1e11", "", "", ""},

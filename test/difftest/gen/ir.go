@@ -24,8 +24,8 @@ type Col struct {
 	Null bool    // may contain NULL
 	Max  float64 // upper bound on the values; see Expr.Max
 	Tame bool    // sums of this FLOAT column are exact
-	// Inexact columns may differ slightly between engines. They are passed through and compared but
-	// never used in expressions.
+	// Inexact marks a column whose values may differ slightly between engines. Such columns are
+	// passed through and compared, but never used in expressions.
 	Inexact bool
 	Loose   bool // an engine may keep any one of several equal values
 }
@@ -380,8 +380,8 @@ func (q *Query) SQL() string {
 	return strings.TrimSpace(sb.String())
 }
 
-// Ordered reports whether an aggregate depends on the order of its input, which a SQL subquery does
-// not preserve.
+// Ordered reports whether the query has an aggregate that depends on the order of its input. A SQL
+// subquery does not preserve that order.
 func (q *Query) Ordered() (found bool) {
 	for _, r := range q.Rels() {
 		for _, s := range r.Steps {

@@ -180,8 +180,8 @@ func (g *Gen) source() Source {
 	return f
 }
 
-// failing generates a pipeline with a single expression that may fail on some rows. Either both
-// engines or neither must fail.
+// failing generates a pipeline with a single expression that may fail on some rows. The engines
+// must agree on whether it fails.
 func (g *Gen) failing() *Rel {
 	t := pick(g, g.tables)
 	f := &fromTable{table: t, cols: g.instance(t.Cols, "")}

@@ -12,7 +12,7 @@ type Table struct {
 	Name string // table name in DuckDB
 	Path string // RQL source with its options, such as './t0.parquet'
 	File string // file format
-	Cols []*Col // prototypes, which each FROM copies with new IDs
+	Cols []*Col // column prototypes; each FROM copies them and assigns new IDs
 	Rows [][]any
 	Key  int // index of the unique key column
 

@@ -52,7 +52,8 @@ func size(v any) float64 {
 	return 0
 }
 
-// tame reports whether a few thousand values like f can be summed exactly, in any order.
+// tame reports whether a few thousand values similar to f can be summed without rounding error, in
+// any order.
 func tame(f float64) bool { return math.Abs(f) <= 1e5 && f*8 == math.Trunc(f*8) }
 
 // tameValue reports whether every FLOAT in a value or list is tame.

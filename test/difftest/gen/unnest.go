@@ -10,8 +10,8 @@ type Unnest struct {
 	E   *Expr
 	Out *Col
 
-	// joined puts the unnest call in the SQL FROM clause. rainsql does not support the call in the
-	// SELECT list, but DuckDB accepts fewer kinds of lists in FROM.
+	// joined puts the unnest call in the SQL FROM clause instead of the SELECT list. DuckDB
+	// accepts fewer kinds of lists there.
 	joined bool
 }
 

@@ -137,8 +137,8 @@ var (
 		{"10s", 10 * second}, {"90m", 90 * 60 * second}, {"1h", hour}, {"6h", 6 * hour}, {"1d", day}, {"7d", 7 * day},
 		{"365d", 365 * day},
 	}
-	// hops holds pairs of size and slide, where the slide may exceed the size. In the steps list,
-	// the step always divides the size.
+	// hops holds pairs of window size and slide, where the slide may exceed the size. The steps
+	// list holds pairs of size and step, where the step always divides the size.
 	hops = [][2]length{
 		{sizes[2], {"20m", hour / 3}}, {sizes[3], sizes[2]}, {sizes[4], {"5h", 5 * hour}}, {sizes[2], sizes[4]},
 		{sizes[5], {"2d", 2 * day}}, {sizes[6], {"100d", 100 * day}},

@@ -1,5 +1,6 @@
-// Planted verifies that the differential tester finds bugs. It plants one bug at a time, builds the
-// tester, and runs it until it reports a difference. Run it from the difftest module's directory:
+// Planted is a command that verifies that the differential tester finds bugs. It plants one bug at
+// a time, builds the tester, and runs it until it reports a difference. Run it from the difftest
+// module's directory:
 //
 //	go run ./planted [-n QUERIES] [-seed N] [-only WORDS]
 //

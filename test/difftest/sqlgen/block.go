@@ -7,7 +7,7 @@ import (
 )
 
 // block generates a SELECT or VALUES with columns of the given kinds. The order argument holds the
-// final ORDER BY keys, or is empty for no ORDER BY.
+// final ORDER BY keys. If it is empty, there is no ORDER BY.
 func (g *generator) block(kinds []byte, outer *frame, order string) (text string, cols []column) {
 	if g.chance(12) {
 		return g.values(kinds, order)

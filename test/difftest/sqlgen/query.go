@@ -78,7 +78,7 @@ func (g *generator) tables() []relation {
 // A Table holds generated rows.
 type Table struct {
 	Name         string
-	Names, Types []string // of the columns
+	Names, Types []string // names and types of the columns
 	Rows         []string // each row as a list of literals in parentheses
 }
 

@@ -1,5 +1,5 @@
-// Streams runs the random queries of difftest as streams, and compares their output with the
-// bounded query after each batch of changes. It does not link DuckDB.
+// Streams is a command that runs the random queries of difftest as streams. It compares their
+// output with the result of the bounded query after each batch of changes. It does not link DuckDB.
 package main
 
 import (

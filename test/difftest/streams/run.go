@@ -26,7 +26,7 @@ type options struct {
 type summary struct {
 	streamtest.Stats
 	agreed, failed, differed, known int
-	refused, invalid                map[string]int // by message
+	refused, invalid                map[string]int // counts by error message
 }
 
 // run runs queries until the requested number of them have agreed or differed.
@@ -71,8 +71,9 @@ func run(o options) error {
 
 var timeWindow = regexp.MustCompile(`\b(tumble|hop|cumulate)\(`)
 
-// isWindowedDate reports whether err is a known difference. A time window over a stream makes its
-// argument the event time, which converts a DATE column to TIMESTAMP for the aggregates too.
+// isWindowedDate reports whether err is caused by a known difference involving DATE columns. A time
+// window over a stream makes its argument the event time. This converts a DATE column to TIMESTAMP,
+// and the aggregates then see the converted column too.
 func isWindowedDate(q query, err error) bool {
 	e, ok := errors.AsType[*streamtest.TypeError](err)
 	return ok && timeWindow.MatchString(q.Lets+q.Query) &&
@@ -90,7 +91,7 @@ func classOf(err error) string {
 	return variable.ReplaceAllString(line, "…")
 }
 
-// shrink minimizes a query while it fails in the same way.
+// shrink minimizes a query as long as it keeps failing in the same way.
 func shrink(q query, first error) (query, error) {
 	last := first
 	small := q.shrink(func(c query) bool {

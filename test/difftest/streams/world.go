@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	perWorld = 100 // queries that share one set of tables
-	steps    = 6   // changes to each table
+	perWorld = 100 // number of queries that share one set of tables
+	steps    = 6   // number of changes to each table
 	maxRows  = 100
-	prefix   = "t_" // of the SQL tables
-	attempts = 300  // limits the queries that shrinking tries
+	prefix   = "t_" // name prefix of the SQL tables
+	attempts = 300  // maximum number of queries that shrinking tries
 )
 
 // A world is a set of tables with their histories.
@@ -77,7 +77,7 @@ func specOf(t sqlgen.Table) streamtest.TableSpec {
 	}
 }
 
-// A query is a case together with a way to minimize it.
+// A query is a test case together with a way to minimize it.
 type query struct {
 	streamtest.Case
 	shrink func(fails func(query) bool) query
@@ -91,7 +91,7 @@ func (q query) String() string {
 	return text + "\n" + q.Lets + q.Query
 }
 
-// query returns query number n. Two of three queries are RQL, and the others are SQL.
+// query returns query number n. Two out of every three queries are RQL, and the rest are SQL.
 func (w *world) query(n int) query {
 	rng := rand.New(rand.NewPCG(w.seed, uint64(n)))
 	for {
@@ -115,8 +115,8 @@ func (q query) isStream() bool {
 	return slices.ContainsFunc(q.Sources, func(s streamtest.Source) bool { return s.Mode != streamtest.Static })
 }
 
-// sources chooses the modes of some tables. Append-only streams have their own rules, so a quarter
-// of the queries read nothing that can delete rows.
+// sources chooses a random mode for each of the named tables. Append-only streams are planned with
+// different rules, so a quarter of the queries read only sources that never delete rows.
 func (w *world) sources(rng *rand.Rand, names []string) (out []streamtest.Source) {
 	modes := []streamtest.Mode{
 		streamtest.Static, streamtest.Appended, streamtest.Appended, streamtest.Appended,
@@ -131,7 +131,8 @@ func (w *world) sources(rng *rand.Rand, names []string) (out []streamtest.Source
 	return out
 }
 
-// withText returns c for the given query, without the sources that it does not read.
+// withText returns a copy of the test case c that runs the given query. It drops the sources that
+// the query does not read.
 func withText(c streamtest.Case, lets, text string) streamtest.Case {
 	c.Lets, c.Query = fixedClock.Replace(lets), fixedClock.Replace(text)
 	c.Sources = slices.DeleteFunc(slices.Clone(c.Sources), func(s streamtest.Source) bool {
@@ -185,7 +186,7 @@ func isLarge(q *gen.Query) bool {
 	})
 }
 
-// fixedClock replaces the current time with expressions that have a fixed value, but that the
+// fixedClock replaces calls such as now() with expressions that have a fixed value, but that the
 // planner must still treat as changing.
 var fixedClock = strings.NewReplacer(
 	"now()", "least(now(), TIMESTAMP '2026-01-31 10:00:00')",
@@ -220,7 +221,8 @@ func rqlQuery(c streamtest.Case, q *gen.Query) query {
 	return out
 }
 
-// compare compares the rows of an RQL query, in order as far as the query and the output define it.
+// compare compares the actual and expected rows of an RQL query. It also checks their order, to the
+// extent that the query and the output define one.
 func compare(
 	q *gen.Query, output streamtest.Result, want [][]any, bounded func(string) (streamtest.Result, error),
 ) error {
@@ -231,7 +233,7 @@ func compare(
 	if a, b := shape.CompareBags(got, want); a != nil || b != nil {
 		return fmt.Errorf("different values\nstream:  %s\nbounded: %s", val.ShowRow(a), val.ShowRow(b))
 	}
-	var ranks [][]any // nil for a total order
+	var ranks [][]any // nil if the order is total
 	switch ranked := q.RankedRQL(); {
 	case output.Unordered || shape.Order == gen.NoOrder:
 		return nil

@@ -101,7 +101,7 @@ func rank(v any) int {
 }
 
 // Order compares two values in a total order. Numbers are ordered by value, with NaN greatest.
-// Values that compare as equal are not necessarily Equal.
+// Values that compare as equal here may still differ according to the Equal function.
 func Order(a, b any) int {
 	if c := cmp.Compare(rank(a), rank(b)); c != 0 {
 		return c

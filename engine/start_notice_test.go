@@ -13,18 +13,22 @@ import (
 )
 
 // A query that starts from scratch and appends to a non-empty file emits exactly one notice.
-func TestStreamTellsOfAppending(t *testing.T) {
+func TestStartNotices(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("HOME", t.TempDir())
 	if err := os.WriteFile("n.csv", []byte("n\n1\n2\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, step := range []struct{ text, told string }{
+	for _, step := range []struct{ text, want string }{
 		{"INTO './out.csv'", ""},
 		{"INTO './out.csv'", "the query starts from the beginning and appends to ./out.csv, which already has 6B; add (mode = 'replace') after the file name to overwrite it"},
 		{"INTO './out.csv' (mode = 'append')", ""},
 		{"INTO './out.csv' (mode = 'replace')", ""},
 		{"AGGREGATE count(*) INTO './out.csv'", ""},
+		{"AGGREGATE count(*) AS c BY n INTO './keyed.csv' (key = n)", ""},
+		{"AGGREGATE count(*) AS c BY n INTO './keyed.csv' (key = n)",
+			"the query starts from the beginning, and does not delete the rows that ./keyed.csv already has; " +
+				"remove the file first if it should contain only the query's result"},
 		{"INTO '~/out.csv'", ""},
 		{"INTO '~/out.csv'", "the query starts from the beginning and appends to ~/out.csv, which already has 6B; add (mode = 'replace') after the file name to overwrite it"},
 		{"FILTER n > 5 INTO './none.csv'", ""},
@@ -48,8 +52,8 @@ func TestStreamTellsOfAppending(t *testing.T) {
 		notices := slices.DeleteFunc(h.notices, func(n string) bool {
 			return !strings.Contains(n, "from the beginning")
 		})
-		if got := strings.Join(notices, "|"); got != step.told {
-			t.Errorf("%s: %q, not %q", step.text, got, step.told)
+		if got := strings.Join(notices, "|"); got != step.want {
+			t.Errorf("%s: %q, not %q", step.text, got, step.want)
 		}
 	}
 }
@@ -65,7 +69,7 @@ func (j newJobs) Create(context.Context, string, string, map[string]string, map[
 }
 
 // The append notice is emitted only if the job is actually created.
-func TestRefusedJobTellsNothing(t *testing.T) {
+func TestRejectedJobHasNoNotice(t *testing.T) {
 	refused := errors.New("another job writes out.csv")
 	for _, err := range []error{nil, refused} {
 		h := &recorder{}
@@ -80,8 +84,8 @@ func TestRefusedJobTellsNothing(t *testing.T) {
 			h); !errors.Is(got, err) {
 			t.Errorf("%v, not %v", got, err)
 		}
-		if told := strings.Contains(strings.Join(h.notices, "|"),
-			"job j starts from the beginning and appends to out.csv"); told != (err == nil) {
+		if want := strings.Contains(strings.Join(h.notices, "|"),
+			"job j starts from the beginning and appends to out.csv"); want != (err == nil) {
 			t.Errorf("with the error %v the notices are %q", err, h.notices)
 		}
 		if err := e.Close(); err != nil {
