@@ -143,7 +143,7 @@ func (w *Expected) keepMatching() {
 // expectedAt walks the text before the word being completed and returns what may follow it.
 func expectedAt(head string, at int) Expected {
 	toks, errs := lex.Tokens("", head)
-	w := &walker{offset: at}
+	w := &walker{offset: at, toks: toks[:0]} // filters the tokens in place
 	for _, t := range toks {
 		switch {
 		case t.EOF(), t.Type == lex.Comment:
