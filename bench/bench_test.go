@@ -76,9 +76,9 @@ func BenchmarkQuery(b *testing.B) {
 	}
 }
 
-// script benchmarks a query over the signs file. Each % in the query is replaced by the file's
-// path. Throughput is based on the size of the CSV file, regardless of the format that the query
-// reads.
+// script benchmarks a query over the sample file of traffic signs. Each % in the query is replaced
+// by the file's path. Throughput is based on the size of the CSV file, regardless of the format
+// that the query reads.
 func script(b *testing.B, text string) {
 	path, err := makeSigns()
 	if err != nil {
@@ -113,7 +113,7 @@ func BenchmarkFormat(b *testing.B) {
 	}
 }
 
-// nothing is a result handler that discards all output.
+// nothing is a no-op result handler that discards all output.
 type nothing struct{}
 
 func (nothing) Rows(schema types.Schema) (connect.Sink, error) {

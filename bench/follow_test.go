@@ -17,8 +17,8 @@ import (
 
 // BenchmarkFollow measures the end-to-end latency of a continuous query. It appends a row every 25
 // ms to a file in an embedded store and times how long the row takes to appear in the output file.
-// It reports p50 and p99 in milliseconds for that latency and for the epochs alone. As a baseline
-// for the machine, it also times a small write with fsync and the SHA-256 of 64 KB.
+// It reports the p50 and p99 of that latency and of the epoch duration, in milliseconds. As a
+// baseline for the machine, it also times a small write with fsync and the SHA-256 of 64 KB.
 func BenchmarkFollow(b *testing.B) {
 	for name, query := range map[string]string{
 		"filter":  "FILTER n >= 0 INTO 'out.csv'",

@@ -13,10 +13,11 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// BenchmarkLargeState compares the cost of one new row next to a state of a thousand keys and of a
-// million keys. The two jobs take turns, and each row has a different existing key. It reports the
-// median time from the append to the commit of the result, and the bytes that the process writes
-// per row. These include the append, the checkpoint and the background merges.
+// BenchmarkLargeState compares the cost of processing one new row in two jobs, one with a thousand
+// keys in its state and one with a million. The jobs take turns, and each row updates a different
+// existing key. The benchmark reports the median time from appending a row to committing the
+// result. It also reports the bytes that the process writes per row, including the append, the
+// checkpoint and the background merges.
 func BenchmarkLargeState(b *testing.B) {
 	for name, query := range map[string]string{
 		"groups": "FROM 'a.csv' FOLLOW AGGREGATE count(*) AS c, sum(n) AS s BY k EMIT CHANGES INTO 'out.csv'",
@@ -47,7 +48,7 @@ type keyedJob struct {
 	keys        int
 	store       *sdfs.Store
 	reports     chan engine.JobStatus
-	ms, written []float64 // for each added row
+	ms, written []float64 // one sample per added row
 }
 
 func startKeyedJob(b *testing.B, query string, keys int) *keyedJob {
@@ -98,7 +99,7 @@ func (j *keyedJob) addRow(b *testing.B, i int) {
 	}
 	j.awaitCaughtUp(b)
 	j.ms = append(j.ms, time.Since(began).Seconds()*1e3)
-	time.Sleep(25 * time.Millisecond) // the job's minimum epoch interval passes, and its merge ends
+	time.Sleep(25 * time.Millisecond) // wait for the job's minimum epoch interval and its background merge
 	j.written = append(j.written, bytesWritten(b)-before)
 }
 

@@ -1,9 +1,9 @@
 package connect
 
 // A Condition is a predicate of the form "column op value". Every row that the query needs
-// satisfies it. A reader may omit rows that fail it, for example by skipping row groups based on
-// their statistics, but is not required to. NULL satisfies only IsNull. Multiple conditions are
-// combined with AND.
+// satisfies it. A reader may, but need not, omit rows that fail the condition, for example by
+// skipping row groups based on their statistics. NULL satisfies only IsNull. Multiple conditions
+// are combined with AND.
 type Condition struct {
 	Index int // column index in Source.Schema
 	Op    Comparison
@@ -33,5 +33,5 @@ const (
 	GreaterEqual
 	IsNull
 	NotNull
-	Contains // the column value contains Value as a substring
+	Contains // the column's value contains the condition's Value as a substring
 )

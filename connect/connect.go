@@ -45,7 +45,8 @@ type Source interface {
 	// wait for information from an earlier split, such as whether it ends inside quotes, but never
 	// waits for a split that has not been opened yet.
 	Splits(target int64) ([]Split, error)
-	// Open returns a reader for one split. ctx applies to the entire lifetime of the reader.
+	// Open returns a reader for one split. The context applies to the entire lifetime of the
+	// reader.
 	Open(ctx context.Context, s Split, scan Scan) (Reader, error)
 	// Close releases the source's resources. All of its readers must already be closed.
 	Close() error
@@ -70,7 +71,8 @@ type Column struct {
 	Pseudo Pseudo `json:"pseudo,omitempty"`
 
 	Path []string `json:"path,omitempty"` // path of a nested field within the stored STRUCT column
-	// type to read: JSON, or the stored type with fewer fields; nil for the stored type
+	// Type is the type to read the column as: either JSON, or the stored type with fewer fields. If
+	// it is nil, the stored type is used.
 	Type      *types.Type `json:"type,omitempty"`
 	AsWritten bool        `json:"as_written,omitempty"` // keep JSON null as a value; only missing values become NULL
 }
@@ -84,8 +86,8 @@ func (c Column) Equal(d Column) bool {
 		(c.Type == nil) == (d.Type == nil) && (c.Type == nil || c.Type.Equal(*d.Type))
 }
 
-// TypeIn returns the type that the column has in a source with the given schema. ok is false if the
-// source has no such column or cannot read it as the requested type.
+// TypeIn returns the type that the column has in a source with the given schema. It returns false
+// if the source has no such column or cannot read it as the requested type.
 func (c Column) TypeIn(stored types.Schema) (t types.Type, ok bool) {
 	if c.Index < 0 || c.Index >= len(stored) {
 		return t, false
@@ -124,7 +126,8 @@ func isPart(t, u types.Type) bool {
 // Scan selects the data to read. If Columns is empty, batches contain only a row count.
 type Scan struct {
 	Columns []Column
-	// all columns are needed, so a column missing from Schema causes an error that matches ErrGuess
+	// All indicates that every column is needed. A column that is missing from Schema then causes
+	// an error that matches ErrGuess.
 	All       bool
 	Where     []Condition      // the reader may omit rows that fail these conditions
 	OneOf     []OneOf          // more conditions, combined with Where
@@ -174,7 +177,7 @@ type Stats struct {
 	Skipped int64 // rows skipped by on_error = 'skip'
 	Nulled  int64 // rows in which on_error = 'null' replaced a value
 	Pruned  int64 // row groups skipped because no row satisfies Scan.Where
-	Packed  int64 // bytes of Split.Packed that have been or are about to be decompressed
+	Packed  int64 // how many of the Split.Packed bytes have been or are about to be decompressed
 }
 
 // ErrEmpty indicates that a file has no rows yet, and therefore no columns.

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestPartsOfColumns checks that a source can omit fields of a column but cannot change its
-// structure.
+// TestPartsOfColumns checks that a scan can read a column with some of its fields omitted, but not
+// with a different structure.
 func TestPartsOfColumns(t *testing.T) {
 	of := func(typ types.Type) types.Type { return types.StructOf(types.Field{Name: "a", Type: typ}) }
 	for _, c := range []struct {
@@ -35,7 +35,8 @@ func TestPseudoColumnsDiffer(t *testing.T) {
 	}
 }
 
-// TestSuggestOfManyNames checks that a list of names ends in an ellipsis only if it is truncated.
+// TestSuggestOfManyNames checks that a list of names ends in an ellipsis only if the list is
+// truncated.
 func TestSuggestOfManyNames(t *testing.T) {
 	var names []string
 	for i := range 30 {

@@ -4,12 +4,12 @@ package connect
 // file.
 type CSVStyle struct {
 	CSVDialect
-	Changes []string // formatting that a rewrite would lose, described for use in a warning
+	Changes []string // descriptions of the formatting that a rewrite would lose, for use in a warning
 }
 
-// CSVDialect is the part of a file's formatting that a rewrite preserves. It excludes anything that
-// the next read could detect differently once the rows change: title lines, a missing header and
-// unusual quote characters.
+// CSVDialect is the part of a file's formatting that is preserved when the file is rewritten. It
+// excludes anything that the next read could detect differently once the rows change: title lines,
+// a missing header and unusual quote characters.
 type CSVDialect struct {
 	Delimiter string // empty for the format's default
 	CRLF, BOM bool

@@ -35,7 +35,8 @@ type Tally = SplitCounts
 // Deprecated: Use TextLayout.
 type Written = TextLayout
 
-// Counting is CountingSource with its former method names. The text sources implement both.
+// Counting is like CountingSource, but has the former method names. The text sources implement both
+// interfaces.
 //
 // Deprecated: Use CountingSource. The engine checks only for that interface.
 type Counting interface {
@@ -43,7 +44,8 @@ type Counting interface {
 	Count(ctx context.Context, s Split, scan Scan, keep bool)
 }
 
-// Figures is Statistics with its former method names. The Parquet source implements both.
+// Figures is like Statistics, but has the former method names. The Parquet source implements both
+// interfaces.
 //
 // Deprecated: Use Statistics. The engine checks only for that interface.
 type Figures interface {
@@ -66,8 +68,8 @@ func (o Options) Divisible() bool {
 	return o.CanBeWrittenInPieces()
 }
 
-// Normalized returns the options with each deprecated field moved to the field that replaces it.
-// If both are set, the replacement wins. Functions that open a source or a sink call it first.
+// Normalized returns the options with each deprecated field moved to the field that replaces it. If
+// both are set, the replacement wins. Functions that open a source or a sink call Normalized first.
 func (o Options) Normalized() Options {
 	o.FixedColumns = o.FixedColumns || o.Fixed
 	o.FormatFromName = o.FormatFromName || o.Named

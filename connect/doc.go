@@ -20,10 +20,10 @@
 // Filter conditions that compare a stored column with a constant are pushed down to the reader
 // (connect.Condition), which may omit the rows that fail them. The conditions are derived at run
 // time (exec/task/reader_conditions.go). The filter is still applied to every row that the reader
-// returns, so a reader may also ignore them. Some constants become known only while the query runs
-// (connect.Bound). A top-k operator requests only rows that sort before the last row it holds, and
-// a join requests only integer keys between the minimum and maximum of its build side. The scan
-// below a top-k operator reads the most promising split first (exec/task/top_k_bound.go).
+// returns, so a reader is free to ignore the conditions. Some constants become known only while the
+// query runs (connect.Bound). A top-k operator requests only rows that sort before the last row it
+// holds, and a join requests only integer keys between the minimum and maximum of its build side.
+// The scan below a top-k operator reads the most promising split first (exec/task/top_k_bound.go).
 //
 // Readers validate every size that a file declares, such as that of a page, a footer or a zstd
 // window, before they allocate memory for it. A panic in a reader is converted to an error at the

@@ -25,8 +25,8 @@ type Program struct {
 // A Process is a running program. It is used by one goroutine at a time. The emit callbacks only
 // borrow the batches that they receive.
 type Process interface {
-	// Push sends rows to the program and emits its output so far. It borrows the columns. The more
-	// result is false once the program has closed its input and accepts no more rows.
+	// Push sends rows to the program and emits its output so far. It borrows the columns. The
+	// result named more is false once the program has closed its input and accepts no more rows.
 	Push(ctx context.Context, cols []arrow.Array, rows int, emit func(*Batch) error) (more bool, err error)
 	// Finish closes the program's input, emits the remaining output and waits for the program to
 	// exit. A nonzero exit status is returned as a *ProgramError.

@@ -17,8 +17,8 @@ const (
 type JointTarget interface {
 	// Task returns the TaskTarget for a task in this process. It is called once per task.
 	Task(task int) (TaskTarget, error)
-	// Commit publishes the target, or passes it to the code that publishes it for all processes. It
-	// is called after every TaskTarget has ended. Abort has no effect afterward.
+	// Commit publishes the target, or passes it to the code that publishes it for all processes.
+	// Commit is called after every TaskTarget has ended. Abort has no effect afterward.
 	Commit() error
 	// Abort discards the target. No TaskTarget may still be in use. Abort is idempotent.
 	Abort() error
@@ -28,7 +28,7 @@ type JointTarget interface {
 // block on disk I/O, but not on other tasks.
 type TaskTarget interface {
 	// Write appends rows. It borrows the columns. With BySplit, the split argument is the source
-	// split that the rows came from, and it never decreases within a task.
+	// split that the rows came from, and its value never decreases within a task.
 	Write(cols []arrow.Array, rows, split int) error
 	// EndSplit signals that a split has no more rows. The split may have had no rows at all.
 	EndSplit(split int) error
@@ -37,7 +37,7 @@ type TaskTarget interface {
 }
 
 // CanBeWrittenInPieces reports whether a file with these options can be assembled by concatenating
-// chunks, each of which contains rows and possibly a header. o.Format must already be set.
+// chunks, each of which contains rows and possibly a header. The Format option must already be set.
 func (o Options) CanBeWrittenInPieces() bool {
 	switch o.Format {
 	case "csv", "tsv", "jsonl", "text":

@@ -72,8 +72,8 @@ func FileName(path string) string {
 var sidecarDirs = []string{"_delta_log", "_spark_metadata", "_temporary"}
 
 // IsSidecar reports whether a file matched by a glob is a metadata file that another tool wrote
-// next to its data, such as _SUCCESS, _metadata or _delta_log/0.json. It returns false if any
-// element of the glob starts with an underscore. A leading underscore alone does not make a
+// next to its data, such as _SUCCESS, _metadata or _delta_log/0.json. It always returns false if an
+// element of the glob itself starts with an underscore. A leading underscore alone does not make a
 // sidecar: _admin.csv is data.
 func IsSidecar(pattern, name string) bool {
 	parts := strings.Split(name, "/")

@@ -19,21 +19,23 @@ import (
 // nil pointer or an empty string means that an option is not set.
 type Options struct {
 	Format    string  `json:"format,omitempty"`    // one of formats.Names; inferred from the path if empty
-	Header    *bool   `json:"header,omitempty"`    // CSV, TSV: the first line contains column names
-	Delimiter *string `json:"delimiter,omitempty"` // CSV, TSV: one byte, or \t
-	Quote     *string `json:"quote,omitempty"`     // CSV, TSV: one byte; empty disables quoting
-	// CSV, TSV: one byte; if empty, quotes are escaped only by doubling
+	Header    *bool   `json:"header,omitempty"`    // for CSV and TSV, whether the first line contains column names
+	Delimiter *string `json:"delimiter,omitempty"` // for CSV and TSV; one byte, or \t
+	Quote     *string `json:"quote,omitempty"`     // for CSV and TSV; one byte, or empty to disable quoting
+	// Escape is the escape character of CSV and TSV, a single byte. If it is empty, quotes are
+	// escaped only by doubling.
 	Escape *string `json:"escape,omitempty"`
-	// CSV, TSV: one byte that starts a comment line; empty disables comments
+	// Comment is the byte that starts a comment line in CSV and TSV. An empty string disables
+	// comments.
 	Comment  *string      `json:"comment,omitempty"`
-	Skip     *int         `json:"skip,omitempty"`     // CSV, TSV: number of lines before the header
-	Encoding string       `json:"encoding,omitempty"` // CSV, TSV: one of Encodings
-	Null     *string      `json:"null,omitempty"`     // CSV, TSV: an additional unquoted string that means NULL
-	Columns  types.Schema `json:"columns,omitempty"`  // types by column name; may be partial
+	Skip     *int         `json:"skip,omitempty"`     // for CSV and TSV, the number of lines before the header
+	Encoding string       `json:"encoding,omitempty"` // for CSV and TSV; one of the names that Encodings returns
+	Null     *string      `json:"null,omitempty"`     // for CSV and TSV, an additional unquoted string that means NULL
+	Columns  types.Schema `json:"columns,omitempty"`  // column types by name; need not list every column
 	OnError  string       `json:"on_error,omitempty"` // fail (default), null or skip
-	Sheet    string       `json:"sheet,omitempty"`    // XLSX: sheet name; defaults to the first visible sheet
+	Sheet    string       `json:"sheet,omitempty"`    // for XLSX, the sheet name; defaults to the first visible sheet
 	Member   string       `json:"member,omitempty"`   // file in a zip archive; defaults to its only data file
-	Mode     string       `json:"mode,omitempty"`     // sinks: replace (default), append or error
+	Mode     string       `json:"mode,omitempty"`     // for sinks: replace (default), append or error
 
 	// EscapeFormulas makes a CSV or TSV sink put an apostrophe before text that a spreadsheet would
 	// evaluate as a formula.
@@ -150,11 +152,12 @@ type PlanningNotes struct {
 // Reading holds the properties of a text source that were detected during planning, excluding its
 // columns. It is plain data.
 type Reading struct {
-	// the fast reader would misread quotes or bytes beyond the sample
+	// Careful indicates that the fast reader would misread quotes or bytes that appear after the
+	// sample.
 	Careful bool     `json:"careful,omitempty"`
 	Values  bool     `json:"values,omitempty"`  // the JSONL file does not have exactly one value per line
 	Folders []string `json:"folders,omitempty"` // trailing columns that are derived from directory names
-	// text.DateSpelling name for each column with non-ISO 8601 dates
+	// Dates maps each column with non-ISO 8601 dates to the name of its text.DateSpelling.
 	Dates   map[string]string `json:"dates,omitempty"`
 	Written *TextLayout       `json:"written,omitempty"` // layout of a CSV file that is read as a stream
 }
@@ -277,7 +280,7 @@ func Unsupported(format string, args ...any) *Error {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
-// WithFile adds the file name to err if err is an *Error that has none.
+// WithFile adds the file name to err if err is an *Error without a file name.
 func WithFile(err error, file string) error {
 	if e, ok := errors.AsType[*Error](err); ok && e.File == "" {
 		named := *e

@@ -8,9 +8,9 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// ReadBatches calls the visit function for each batch of the given splits, in order, until it
-// returns an error. If that error is ErrEnough, ReadBatches stops and returns nil. The visit
-// function only borrows each batch.
+// ReadBatches calls the visit callback for each batch of the given splits, in order, until the
+// callback returns an error. If that error is ErrEnough, ReadBatches stops and returns nil. The
+// callback only borrows each batch.
 func ReadBatches(ctx context.Context, src Source, splits []Split, scan Scan, visit func(*Batch) error) error {
 	for _, split := range splits {
 		r, err := src.Open(ctx, split, scan)

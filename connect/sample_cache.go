@@ -28,8 +28,8 @@ type sampledHead struct {
 // A HeadIdentifier is a file that can compute an identifier for a prefix of its contents.
 type HeadIdentifier interface {
 	Size() int64
-	// IdentifyHead returns a string that uniquely identifies the first n bytes of the file. ok is
-	// false if no identifier can be computed.
+	// IdentifyHead returns a string that uniquely identifies the first n bytes of the file. The ok
+	// result is false if no identifier can be computed.
 	IdentifyHead(n int64) (id string, ok bool)
 }
 
@@ -69,8 +69,8 @@ func (c *SampleCache) Find(in any, display string, o Options) (found any, ok boo
 	return s.found, ok && head == s.head
 }
 
-// Add caches the sample of a file. The bytes argument is the length of a prefix that includes all
-// the sampled data. The caller must not modify the sample afterward.
+// Add caches the sample of a file. The argument named bytes is the length of a file prefix that
+// includes all the sampled data. The caller must not modify the sample afterward.
 func (c *SampleCache) Add(in any, display string, o Options, bytes int64, found any) {
 	file, can := in.(HeadIdentifier)
 	key := c.key(display, o)

@@ -8,7 +8,7 @@ type SplitCounts struct {
 	Lines  int64 // number of newlines
 }
 
-// Add returns the sum of t and o.
+// Add returns the sum of the two counts.
 func (t SplitCounts) Add(o SplitCounts) SplitCounts {
 	return SplitCounts{Quotes: t.Quotes + o.Quotes, Lines: t.Lines + o.Lines}
 }
@@ -24,10 +24,10 @@ type Counts interface {
 	// Withdraw signals that the reader of a split will not count it. It does not block.
 	Withdraw(split int)
 	// Before returns the sum of the counts of the preceding splits of the same file. It waits for
-	// splits that a reader is about to count. Normally the upto result equals the split argument.
-	// If Before reaches a split that no reader will count, it returns that split as upto, together
-	// with the sum of the splits before it. The caller must then count that split and publish the
-	// counts.
+	// splits that a reader is about to count. Normally, the result named upto equals the requested
+	// split. If Before reaches a split that no reader will count, it stops there: upto identifies
+	// that split, and the sum covers only the splits before it. The caller must then count that
+	// split and publish the counts.
 	Before(ctx context.Context, split int) (t SplitCounts, upto int, err error)
 }
 

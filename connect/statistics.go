@@ -4,7 +4,7 @@ package connect
 // without reading its rows.
 type SplitStatistics interface {
 	// SplitRange returns lower and upper bounds for the values of a column in a split. The bounds
-	// of a stored column may be rounded. ok is false if they are unknown.
+	// of a stored column may be rounded. The ok result is false if they are unknown.
 	SplitRange(s Split, c Column) (least, most float64, ok bool)
 }
 
@@ -14,10 +14,10 @@ type Statistics interface {
 	// Rows returns the number of rows.
 	Rows() int64
 	// ValueRange returns the minimum and maximum of a numeric, date or time column. The values may
-	// be approximate. ok is false if they are unknown.
+	// be approximate. The ok result is false if they are unknown.
 	ValueRange(column int) (least, most float64, ok bool)
-	// DistinctTexts estimates the number of distinct values in a low-cardinality string column. ok
-	// is false for all other columns.
+	// DistinctTexts estimates the number of distinct values in a low-cardinality string column. The
+	// ok result is false for all other columns.
 	DistinctTexts(column int) (n float64, ok bool)
 }
 

@@ -2,10 +2,10 @@ package connect
 
 // A TableSplit is a connector's description of a set of rows that one task reads.
 type TableSplit struct {
-	// Partition is the value of _file. Each partition of a stream has its own watermark.
+	// Partition is the value of the _file column. Each partition of a stream has its own watermark.
 	Partition string `json:"partition"`
 	Bytes     int64  `json:"bytes,omitempty"` // estimated size
-	Data      []byte `json:"data,omitempty"`  // opaque to the engine; appears in plans, so must not contain secrets
+	Data      []byte `json:"data,omitempty"`  // opaque to the engine; it appears in plans, so it must not contain secrets
 	Last      bool   `json:"last,omitempty"`  // the partition has ended
 }
 
@@ -24,7 +24,7 @@ func SizeOf(splits []TableSplit) (bytes int64) {
 // A Delivery identifies a set of rows that a stream delivers from its outbox. After a crash, the
 // same rows are delivered again with the same identity. For exactly-once results, a sink commits
 // the Delivery together with the rows, and discards any delivery whose Sequence is not greater than
-// the last one committed for that Stream.
+// the last Sequence that was committed for the same Stream.
 type Delivery struct {
 	Stream   string
 	Sequence int64

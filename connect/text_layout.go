@@ -8,7 +8,7 @@ import (
 // TextLayout is the layout that a CSV file had when a streaming query started reading it. Later
 // rows are read with the same layout.
 type TextLayout struct {
-	Delimiter string `json:"delimiter,omitempty"` // empty if the rows have only one field, so that none was detected
+	Delimiter string `json:"delimiter,omitempty"` // empty if no delimiter was detected because the rows have only one field
 	Quote     string `json:"quote,omitempty"`     // empty if there is no quote character
 	Header    bool   `json:"header,omitempty"`
 	Skip      int    `json:"skip,omitempty"` // lines before the header or the first row
@@ -17,15 +17,16 @@ type TextLayout struct {
 	// Odd indicates nonstandard syntax, which is normalized as the text is read. The following
 	// fields describe the deviations.
 	Odd     bool   `json:"odd,omitempty"`
-	Escape  string `json:"escape,omitempty"`  // makes the following quote a literal character
-	Comment string `json:"comment,omitempty"` // starts a comment line
-	// Comment was auto-detected, so a comment line that could be a row is an error
+	Escape  string `json:"escape,omitempty"`  // character that makes the following quote a literal character
+	Comment string `json:"comment,omitempty"` // character that starts a comment line
+	// CommentGuessed indicates that the comment character was detected automatically, so a comment
+	// line that could also be a row is an error.
 	CommentGuessed bool `json:"comment_guessed,omitempty"`
 	Blanks         bool `json:"blanks,omitempty"` // trim whitespace around fields
 }
 
-// AdaptTo extends w so that it can also read a file with the other layout. The two layouts must be
-// compatible.
+// AdaptTo extends the layout so that it can also read a file with the other layout. The two layouts
+// must be compatible.
 func (w *TextLayout) AdaptTo(other *TextLayout) {
 	w.Delimiter = cmp.Or(w.Delimiter, other.Delimiter)
 	w.Odd, w.Blanks = w.Odd || other.Odd, w.Blanks || other.Blanks
@@ -37,8 +38,8 @@ func (w *TextLayout) AdaptTo(other *TextLayout) {
 // character.
 const noDelimiter = "\x1f"
 
-// CheckSame returns an error if otherLayout differs from w. The reference argument is the phrase
-// that introduces w in the error message, such as "a.csv has".
+// CheckSame returns an error if otherLayout differs from this layout. The reference argument is the
+// phrase that introduces this layout in the error message, such as "a.csv has".
 func (w *TextLayout) CheckSame(reference, otherFile string, otherLayout *TextLayout) error {
 	var is, has, option string
 	switch {

@@ -11,12 +11,12 @@ import (
 // use.
 type Bound struct {
 	Greatest bool
-	Sole     bool // rows beyond the bound are not used, so their other columns may hold any value
+	Sole     bool // rows beyond the bound are never used, so their other columns may hold any value
 	value    atomic.Pointer[any]
 }
 
-// Tighten sets the bound to v if the bound is unset or v is tighter. v has the same representation
-// as Condition.Value.
+// Tighten sets the bound to v if the bound is unset or v is tighter. The value has the same
+// representation as Condition.Value.
 func (b *Bound) Tighten(v any) {
 	for {
 		old := b.value.Load()
@@ -61,8 +61,8 @@ func (b *Bound) isTighter(v, old any) bool {
 	return order < 0
 }
 
-// WithBoundValue returns the condition with its Bound replaced by the current value. ok is false if
-// the Bound has no value yet.
+// WithBoundValue returns the condition with its Bound replaced by the current value. The ok result
+// is false if the Bound has no value yet.
 func (c Condition) WithBoundValue() (now Condition, ok bool) {
 	b, moves := c.Value.(*Bound)
 	if !moves {

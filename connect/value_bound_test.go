@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// TestBound checks that a bound tracks the minimum or maximum of its values and excludes the ranges
-// in which no number satisfies its condition.
+// TestBound checks that a bound tracks the minimum or maximum of its values, and that it excludes a
+// range if no number in the range satisfies the condition.
 func TestBound(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, greatest := range []bool{false, true} {

@@ -93,8 +93,8 @@ func (s surroundings) write(t *testing.T, p *part) {
 	}
 }
 
-// logServers starts three servers. Each server ships the page's files from the directory named
-// after that server. logServers returns the address of one of them.
+// logServers starts three servers. Each server ships the page's log files from the directory named
+// after that server. It returns the address of one of the servers.
 func logServers(t *testing.T, doc *document, home surroundings) string {
 	t.Helper()
 	for _, p := range doc.parts {
@@ -120,8 +120,8 @@ func shell(p *part, home surroundings) *exec.Cmd {
 	return cmd
 }
 
-// stay starts a block in the background, with its standard output redirected to a file. It returns
-// a function that interrupts the block.
+// stay starts a shell block that keeps running in the background, with its standard output
+// redirected to a file. It returns a function that interrupts the block.
 func stay(t *testing.T, cmd *exec.Cmd, output string) (end func()) {
 	t.Helper()
 	out, err := os.Create(output)
@@ -137,7 +137,7 @@ func stay(t *testing.T, cmd *exec.Cmd, output string) (end func()) {
 	}
 	return func() {
 		_ = cmd.Process.Signal(os.Interrupt)
-		_ = cmd.Wait() // returns an error because of the interrupt
+		_ = cmd.Wait() // Wait returns an error because of the interrupt
 	}
 }
 
@@ -146,8 +146,8 @@ func readAll(r io.Reader) string {
 	return string(b)
 }
 
-// commands runs one block and checks its output. If the again flag is set, it retries for up to a
-// minute.
+// commands runs one block and checks its output. If the argument named again is true, it retries
+// for up to a minute.
 func commands(t *testing.T, name string, p, answer *part, home surroundings, again bool) {
 	t.Helper()
 	out, err := shell(p, home).CombinedOutput()

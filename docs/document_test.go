@@ -12,7 +12,7 @@ type document struct{ parts []*part }
 
 // part is a fenced block, a row of the table of unsupported features, or a line of prose.
 type part struct {
-	kind string // the block's language, the refused constant, or "" for prose
+	kind string // the block's language, the constant named refused, or "" for prose
 	arg  string // the word after the language, or the feature's name
 	text string // the block's contents, or the feature's example
 	want string // expected error message for an unsupported feature
@@ -109,7 +109,8 @@ func (d *document) write(path string) error {
 // hole is a wildcard in expected output. It matches any text, including several lines.
 const hole = "…"
 
-// same reports whether got matches want, which may contain holes.
+// same reports whether the actual output matches the expected output, which may contain wildcards
+// (see hole).
 func same(got, want string) bool {
 	if got == want || !strings.Contains(want, hole) {
 		return got == want

@@ -17,20 +17,20 @@ import (
 // source holds the errors and strings found in rainsql's source code.
 type source struct {
 	kinds    map[string]bool   // error types and Err… variables, as package.Name
-	messages map[string]string // position of each message that lacks a hint
+	messages map[string]string // source position of each message that lacks a hint
 	literals []string          // all string literals
 }
 
 // notShown lists the error kinds and messages that never reach a user, because other layers convert
 // them.
 var notShown = []string{
-	"flat.ErrDamaged", "thrift.ErrShort", "encoding.ErrCode", "encoding.ErrEnd", // reported as "is damaged"
+	"flat.ErrDamaged", "thrift.ErrShort", "encoding.ErrCode", "encoding.ErrEnd", // these are reported as "is damaged"
 	"namespace.ErrEntry", "namespace.ErrLeaseEnded", "namespace.ErrStale", // internal to the store's log
-	"connect.ErrEnough", "pager.ErrLeft", // the reader stopped early
+	"connect.ErrEnough", "pager.ErrLeft", // these mean that the reader stopped early
 	// converted to exit statuses
 	"admin.ErrProblems", "admin.ErrNoMatch", "admin.ErrIncomplete", "admin.ErrNoSuchFile", "stdio.ErrBrokenPipe",
 	"disks.ErrStopped", "streamtest.TypeError", "streamtest.ErrInvalid", // used only in tests
-	"aggregate did not resolve to a function call", "cannot add up a column of Arrow", // invalid plans
+	"aggregate did not resolve to a function call", "cannot add up a column of Arrow", // these indicate invalid plans
 	"scan.Fault", "recast.Error", "functions.RowError", "functions.HintError", "functions.ErrStopped", "expr.FuncError",
 	"connect.Error", "manual.NotFoundError",
 }
@@ -42,8 +42,8 @@ var selfEvident = []string{
 	"the values of IN have no common type", "the branches of CASE have no common type",
 }
 
-// inner lists the files in package expr whose errors indicate an invalid plan. No query can cause
-// these errors.
+// inner lists the source files in package expr whose errors all indicate an invalid plan. No query
+// can cause these errors.
 var inner = []string{
 	"marshal_", "unmarshal_", "compile", "eval.go", "kernel.go", "convert_argument.go", "resolve_overload.go",
 }
@@ -206,7 +206,7 @@ func (s *source) read(f *ast.File, files *token.FileSet) {
 	})
 }
 
-// createsError reports whether e calls errors.New or the New method of an error kind.
+// createsError reports whether expression e calls errors.New or the New method of an error kind.
 func createsError(e ast.Expr) bool {
 	name := text(e)
 	return name == "errors.New" || strings.HasPrefix(name, "errkind.") && strings.HasSuffix(name, ".New")

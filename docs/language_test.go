@@ -70,7 +70,7 @@ func examples(t *testing.T, name string, doc *document) int {
 			example(t, name, p, answer)
 			ran++
 		case "sh":
-			answers[doc.answer(i)] = true // checked by TestCommands
+			answers[doc.answer(i)] = true // shell blocks are checked by TestCommands
 		case "rql-later":
 			if _, err := parser.Parse("query.rql", p.text); err != nil {
 				t.Errorf("%s:%d: %v", name, p.line, err)
@@ -91,7 +91,7 @@ func examples(t *testing.T, name string, doc *document) int {
 func example(t *testing.T, name string, p, answer *part) {
 	t.Helper()
 	for i, cfg := range variants {
-		cfg.Store = sdfs.Config{Dir: ".sdfs"} // relative to the test's directory
+		cfg.Store = sdfs.Config{Dir: ".sdfs"} // the path is relative to the test's directory
 		if answer != nil && answer.kind == "text" && cfg.SplitBytes != 0 {
 			continue // the number of tasks in a plan depends on the split size
 		}

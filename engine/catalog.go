@@ -24,7 +24,8 @@ type catalog struct {
 	opener      *places.SessionOpener
 	tables      map[string]*analyze.Table // cache of sources that were already described
 	storedNames map[string][]string       // cached store listings for table names, by glob
-	// tables listed in pg_catalog, keyed by whether their columns are included
+	// userTables caches the tables listed in pg_catalog. The key indicates whether their columns
+	// are included.
 	userTables map[bool][]pgcatalog.UserTable
 	streams    map[string]*plannedPipe // sources that can be read only once, by path
 	sources    *stream.Sources         // streaming (FOLLOW) sources
@@ -38,7 +39,7 @@ type catalog struct {
 	shipped           []sdfs.FileInfo // files of system.logs when the current statement was planned
 	notices           []string        // pending notices about the files seen during planning
 	reportedNotices   []string        // notices already shown to the user
-	planned           []plannedFile   // files that earlier statements would have written if not run with EXPLAIN
+	planned           []plannedFile   // under EXPLAIN, the files that earlier statements would have written
 	wrongGuesses      wrongGuesses
 	forEarlierServers bool // some servers are too old to support all plan features
 }
@@ -51,7 +52,7 @@ type plannedPipe struct {
 	key   string
 }
 
-// newCatalog returns a catalog for one script run by s.
+// newCatalog returns a catalog for one script run by session s.
 func newCatalog(s *Session) *catalog {
 	e := s.engine
 	opener := places.NewSessionOpener(e.store, !e.cfg.NoPrograms)
@@ -70,8 +71,8 @@ func newCatalog(s *Session) *catalog {
 	return cat
 }
 
-// close releases everything that planning opened, except for what a statement has taken ownership
-// of.
+// close releases everything that planning opened, except for the files that a statement has taken
+// ownership of.
 func (cat *catalog) close() {
 	cat.sources.Files.Close()
 	_ = cat.opener.Close() // the files were only read
@@ -123,8 +124,8 @@ func (cat *catalog) Table(ctx context.Context, path string, o connect.Options) (
 	return found, nil
 }
 
-// checkSource rejects standard input as a source if the script itself is read from it, and paths
-// that a job cannot use.
+// checkSource rejects paths that a job cannot use. It also rejects standard input as a source if
+// the script itself is being read from standard input.
 func (cat *catalog) checkSource(path string) error {
 	if path == "/dev/stdin" && cat.session.stdinTaken {
 		return &connect.Error{
@@ -146,7 +147,7 @@ func (cat *catalog) CheckTarget(path string, o connect.Options, columns types.Sc
 		}
 	}
 	o.TimeZone = cat.session.timeZone()
-	w, err := cat.opener.Target(context.Background(), path) // does not open the target
+	w, err := cat.opener.Target(context.Background(), path) // this does not open the target
 	if err != nil {
 		return o, err
 	}
@@ -179,7 +180,7 @@ func (cat *catalog) forgetFiles() error {
 	return cat.opener.CloseKeptSources()
 }
 
-// reportNotices sends the pending notices to h, skipping duplicates.
+// reportNotices sends the pending notices to the handler, skipping duplicates.
 func (cat *catalog) reportNotices(h Handler) {
 	for _, n := range cat.notices {
 		if !slices.Contains(cat.reportedNotices, n) {

@@ -53,9 +53,9 @@ func (cat *catalog) prepareForCluster(ctx context.Context, g *dag.Graph) (*dag.G
 	return g, &localTarget{path: sink.Path, sink: out, show: func() error { return cat.opener.Commit(ctx) }}, nil
 }
 
-// withRowsToCaller returns a copy of g in which the rows of the local sink go to the caller
-// instead. It also returns the replaced sink. checkSingleResult has already verified that the query
-// has no other result.
+// withRowsToCaller returns a copy of graph g in which the rows for the local sink go to the caller
+// instead. It also returns the replaced sink. By this point, checkSingleResult has verified that
+// the query has no other result.
 func withRowsToCaller(g *dag.Graph) (*dag.Graph, *dag.Sink) {
 	c := *g
 	for i, st := range g.Stages {
@@ -88,7 +88,7 @@ func (l *localTarget) commitOrAbort(err error, others []string) error {
 			err = l.show()
 		}
 		if err != nil && len(others) > 0 {
-			// not %w, so that the query is not retried
+			// Don't wrap the error with %w, so that the query is not retried.
 			err = fmt.Errorf("%s was written, but the local file was not: %s", strings.Join(others, ", "), err)
 		}
 	}

@@ -212,7 +212,7 @@ func TestRemoteReadsWhatWasPlanned(t *testing.T) {
 	}
 	for _, tc := range []struct{ query, want string }{
 		{"FROM 'a.csv' AGGREGATE sum(n) AS s, count(*) AS c", "s,c\n6,3\n"},
-		// includes the rows added during the first query
+		// The result includes the rows that were added during the first query.
 		{"FROM 'l/*.csv' AGGREGATE sum(n) AS s, count(*) AS c", "s,c\n103,5\n"},
 	} {
 		h := &recorder{}
@@ -308,7 +308,7 @@ func TestRemoteChangedTooLate(t *testing.T) {
 	e, far := client(t)
 	far.after = func() error { return fmt.Errorf("late: %w", dag.ErrChanged) }
 	h := &recorder{}
-	// no type inference, so no rows are held back
+	// This query needs no type inference, so no rows are held back.
 	err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'a.csv' (format = 'text')", h)
 	if !errors.Is(err, dag.ErrChanged) || len(far.graphs) != 1 {
 		t.Errorf("%d plans: %v", len(far.graphs), err)
@@ -391,7 +391,7 @@ func TestRemoteIntoThisMachine(t *testing.T) {
 	script := `FROM 'a.csv' SORT n DESC TRANSFORM n INTO './x.csv'; FROM 'a.csv' FILTER n = 3 TRANSFORM n INTO './old.csv' (mode = 'append');
 		FROM 'a.csv' TEE INTO './t.jsonl' FILTER n < 3 INTO 'b.csv'; EXPLAIN ANALYZE FROM 'a.csv' INTO './e.csv'`
 	s := e.NewSession(nil)
-	check(t, s.Set("row_limit", "1")) // the limit does not apply to files
+	check(t, s.Set("row_limit", "1")) // the row limit does not apply to files
 	if err := s.Run(t.Context(), "test", script, h); err != nil {
 		t.Fatal(err)
 	}
@@ -601,7 +601,8 @@ func (b unreadable) Read(ctx context.Context, _ namespace.Block, _ int64, _ []by
 	return b.wait(ctx)
 }
 
-// halfReadable is a backend whose files consist of ones. Reads beyond the first megabyte block.
+// halfReadable is a backend whose files contain only rows with the value 1. A read that goes beyond
+// the first 2 MB blocks.
 type halfReadable struct{ hanging }
 
 func (halfReadable) Open(context.Context, string) (sdfs.Content, error) {
@@ -651,7 +652,7 @@ func TestOpenerIsCancelled(t *testing.T) {
 	check(t, errors.Join(r.Close(), late.Close(), src.Close()))
 }
 
-// Both queries and completion stop waiting for the store when their context is canceled.
+// Both queries and tab completion stop waiting for the store when their context is canceled.
 func TestRemoteIsCancelled(t *testing.T) {
 	b := hanging{asked: make(chan struct{}, 1)}
 	s := sdfs.NewStore(b, sdfs.BlockSizes{Block: 1 << 20, Small: 1 << 10})
@@ -732,8 +733,8 @@ func TestOnlyTheLocalFileFails(t *testing.T) {
 	}
 }
 
-// appendingHandler appends the first rows to the source when it is notified that the query is
-// waiting for them.
+// appendingHandler is a result handler that appends the first rows to the source when it is
+// notified that the query is waiting for rows.
 type appendingHandler struct {
 	*recorder
 	add func()

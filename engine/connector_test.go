@@ -19,7 +19,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// newCounter creates a counter that has already ended, so that streams that read it terminate.
+// newCounter creates a test counter that has already ended, so that streams that read it terminate.
 func newCounter(t *testing.T, url string, size int64) *counter {
 	c := &counter{delivered: map[string]int64{}}
 	c.size.Store(size)
@@ -143,8 +143,8 @@ func TestConnectorSinkIsExactlyOnce(t *testing.T) {
 	})
 }
 
-// TestConnectorSinkCommitsLast provokes a write conflict in the store, so that the query runs
-// twice.
+// TestConnectorSinkCommitsLast checks that a connector's sink commits last. It provokes a write
+// conflict in the store, so that the query runs twice.
 func TestConnectorSinkCommitsLast(t *testing.T) {
 	out := newCounter(t, "counter://out", 0)
 	cfg, runs := Store(prepareDisk(t, "FROM range(3) INTO 't.csv'")), 0

@@ -62,7 +62,8 @@ func (cat *catalog) CanFollowTable(path string) bool {
 	return places.HasTableVersions(path) && !cat.sources.FollowsAsStream(path)
 }
 
-// noteTable records that the statement reads a bounded table, whose version is that of file.
+// noteTable records that the statement reads a bounded table. The table's version is taken from the
+// given file.
 func (cat *catalog) noteTable(path, file string) {
 	if cat.read.Files == nil {
 		cat.read.Files = map[string]string{}
@@ -78,8 +79,8 @@ func (cat *catalog) now() time.Time {
 	return cat.epochTime
 }
 
-// epochInterval returns the minimum time between the starts of epochs, each of which has a fixed
-// cost.
+// epochInterval returns the minimum time between the starts of two epochs. A minimum is needed
+// because each epoch has a fixed cost.
 func (s *Session) epochInterval() time.Duration {
 	if d, err := setting.ParseDuration(s.settings["checkpoint_interval"]); err == nil {
 		return d
@@ -202,8 +203,9 @@ func (h streamHost) Table(schema types.Schema) (sink connect.Sink, err error) {
 	return withTimeZone(sink, schema, h.cat.session.timeZone()), err
 }
 
-// canWaitForSources reports whether a script may wait for its FOLLOW sources before anything has
-// run. The script must consist of one query and, optionally, definitions and settings.
+// canWaitForSources reports whether a script may wait for its FOLLOW sources to have rows before
+// any statement runs. The script must consist of one query and, optionally, definitions and
+// settings.
 func (s *Session) canWaitForSources(script *ast.Script, h Handler) bool {
 	queries := 0
 	for _, st := range script.Statements {
@@ -221,7 +223,8 @@ func (s *Session) canWaitForSources(script *ast.Script, h Handler) bool {
 // errNoRowsInTime ends a stream that spent its entire time_limit waiting for rows.
 var errNoRowsInTime = errors.New("the stream had no rows within the time limit")
 
-// waitForFirstRows calls the wait function outside the planning phase, under a separate time limit.
+// waitForFirstRows calls the given wait callback outside the planning phase, under a separate time
+// limit.
 func (s *Session) waitForFirstRows(
 	ctx context.Context, cat *catalog, wait func(context.Context, func(string)) error, h Handler,
 ) error {
@@ -259,7 +262,8 @@ func (s *Session) hasStoppedQuery(
 	return cat.sources.ResumeStatement(ctx, statementText(st, src), s.params, tables)
 }
 
-// isSharedSink reports whether an unbound sink names a target that all nodes can reach.
+// isSharedSink reports whether a sink in the syntax tree, before binding, names a target that all
+// nodes can reach.
 func (s *Session) isSharedSink(sink *ast.Sink) bool {
 	if sink == nil || sink.Path == nil {
 		return false

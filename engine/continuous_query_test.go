@@ -47,7 +47,7 @@ func sorted(csv string) string {
 	return strings.Join(lines, "")
 }
 
-// appended lists append-only queries, for which a stream emits each row once.
+// appended lists append-only queries. A stream of such a query emits each row once.
 var appended = []string{
 	"FILTER n > 3 TRANSFORM ts, k, text, _line, _offset",
 	"LEFT JOIN './t.csv' AS t USING (k) TRANSFORM k, n, name",
@@ -261,7 +261,8 @@ func TestNulledCounts(t *testing.T) {
 	}
 }
 
-// absentTable is a handler that briefly removes a table after it receives the first rows.
+// absentTable is a handler that briefly removes a table once the handler has received the first
+// rows.
 type absentTable struct {
 	*recorder
 	once sync.Once

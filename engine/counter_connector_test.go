@@ -23,9 +23,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// This file implements a complete connector that is not file-based, using only exported APIs.
-// counter://NAME contains the numbers 0, 1, 2, … in two partitions, even and odd, and grows under
-// the test's control. Number n has an event time of n seconds. The connector also records the
+// This file implements a complete connector that is not file-based, using only exported APIs. The
+// table counter://NAME contains the numbers 0, 1, 2, … in two partitions, even and odd, and grows
+// under the test's control. Number n has an event time of n seconds. The connector also records the
 // numbers written to it.
 
 func init() {
@@ -47,7 +47,7 @@ type counter struct {
 	mu        sync.Mutex
 	written   []int64
 	delivered map[string]int64 // the last sequence number of each stream
-	loseReply bool             // makes the next commit succeed but return an error
+	loseReply bool             // makes the next commit take effect but return an error
 }
 
 func findCounter(url string) (*counter, error) {
@@ -135,7 +135,7 @@ type counterFollower struct {
 }
 
 func (f *counterFollower) Next(context.Context) ([]connect.TableSplit, error) {
-	ended := f.polled && f.ended.Load() // never end on the first poll, so that FROM END can checkpoint
+	ended := f.polled && f.ended.Load() // never end on the first poll, so that FOLLOW FROM END can write a checkpoint
 	f.polled = true
 	if f.next = f.size.Load(); f.next == f.at && ended {
 		return nil, io.EOF

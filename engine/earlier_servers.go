@@ -15,8 +15,8 @@ func (cat *catalog) planForEarlierServers(err error) bool {
 	return true
 }
 
-// withTypesAllServersKnow replaces column types that the previous release does not support: JSON
-// becomes STRING.
+// withTypesAllServersKnow replaces the column types that the previous release does not support.
+// Currently, that means replacing JSON with STRING.
 func (cat *catalog) withTypesAllServersKnow(t *analyze.Table) *analyze.Table {
 	if !cat.forEarlierServers || t.HasNoRows {
 		return t

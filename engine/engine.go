@@ -30,8 +30,8 @@ import (
 )
 
 // remoteTaskValues is the number of values that one cluster task reads if the table's row count is
-// known. It amounts to about 50 ms of work. Distributing smaller amounts costs about as much as it
-// saves and takes slots from other queries.
+// known. It amounts to about 50 ms of work. Distributing smaller amounts of work would cost about
+// as much as it saves, and would take slots from other queries.
 const remoteTaskValues = 16 << 20
 
 // Config configures an Engine. The zero value of each field selects its default.
@@ -41,18 +41,18 @@ type Config struct {
 	Now          func() time.Time // default: time.Now
 	Parallelism  int              // tasks per stage; default: the number of cores
 	MaxTasks     int              // cap on tasks per stage, overriding sessions; 0 means no cap
-	MemoryLimit  int64            // bytes per query; default: 80% of RAM, or unlimited if Remote
+	MemoryLimit  int64            // bytes per query; default: 80% of RAM, or unlimited if Remote is set
 	SplitBytes   int64            // scan split size; default: DefaultSplitBytes
 	DisableRules map[string]bool  // optimizer rules to skip, for tests
 	NoPrograms   bool             // reject TRANSFORM USING EXEC, as servers do by default
 	Run          GraphRunner      // runs graphs; default: task.RunGraph, in this process
-	Store        sdfs.Config      // embedded file store, opened on first use; disabled if Dir is empty
-	Files        *sdfs.Store      // file store to use instead of Store; the caller closes it
+	Store        sdfs.Config      // embedded file store, opened on first use; disabled if its Dir is empty
+	Files        *sdfs.Store      // file store to use instead of the Store field; the caller closes it
 	Remote       bool             // the Run function executes on other machines, which cannot read local files
 	Listings     ClusterListing   // cluster listings for SHOW; nil without a cluster
 	Jobs         Jobs             // the server's continuous jobs; nil without a server
 
-	StoreOnly bool // queries come from other users and may write only to Files
+	StoreOnly bool // queries come from other users and may write only to the store in the Files field
 
 	External *places.ExternalClients // remote storage clients; default: all kinds, with secrets from the environment
 
@@ -62,11 +62,11 @@ type Config struct {
 
 	// OnPlanning is called at the start of each phase that parses, binds or optimizes a script. The
 	// text argument is the start of the script, with secrets masked. If the returned context is
-	// canceled, the phase stops with the context's cause. The context's values are not used. The
-	// phase calls the returned function when it finishes. OnPlanning may be nil.
+	// canceled, the phase stops with the context's cause. The values in that context are not used.
+	// The returned function is called when the phase finishes. OnPlanning may be nil.
 	OnPlanning func(ctx context.Context, text string) (context.Context, func())
 
-	// overrides how sources are followed, for tests
+	// The tails field overrides how sources are followed. It is used in tests.
 	tails func(path string, o connect.Options, from tails.Positions) tails.Tail
 }
 
@@ -77,9 +77,9 @@ type ClusterListing func(ctx context.Context, what string) (listing.Table, error
 // A GraphRunner runs a graph to completion, like task.RunGraph.
 //
 // If the engine is Remote, the graph's Inputs field lists the files to read, and the runtime's
-// Validate field lists the files that must be verified as current first. The runner then writes
-// only to the file store and does not use the runtime's Opener. The files are visible once it
-// returns without an error. It reports statistics and memory usage through Stats.Set and
+// Validate field lists the files that the runner must first verify to be current. The runner then
+// writes only to the file store and does not use the runtime's Opener. The files are visible once
+// it returns without an error. It reports statistics and memory usage through Stats.Set and
 // Memory.Report.
 type GraphRunner func(context.Context, *dag.Graph, *task.Runtime, *task.Stats) (*task.Report, error)
 
@@ -167,9 +167,9 @@ type Session struct {
 	params      map[string]string
 	typed       *analyze.TypedParameters // nil if there are no typed parameters
 	settings    map[string]string
-	checkedZone string // time zone from a SET in the script being checked, if any
+	checkedZone string // while a script is being checked, the time zone from its last SET, if any
 	env         analyze.Env
-	seen        completion.FileCache // files inspected for completion
+	seen        completion.FileCache // cache of the files that were inspected for completion
 	text        string               // text of the running statement
 	job         *Job                 // the job that this session runs, or nil
 	out         statementResult      // result of the running statement
@@ -178,7 +178,7 @@ type Session struct {
 	postgres    *pgcatalog.Client // nil unless the client uses the PostgreSQL protocol
 }
 
-// NewSession starts a session. params holds the values of $name parameters.
+// NewSession starts a session. The params map holds the values of $name parameters.
 func (e *Engine) NewSession(params map[string]string) *Session {
 	return &Session{engine: e, params: params, settings: map[string]string{}}
 }
@@ -221,9 +221,9 @@ func (s *Session) OpenStore(ctx context.Context) (*sdfs.Store, error) {
 	return s.engine.store.Open(ctx)
 }
 
-// Complete returns the completions at a byte offset in text, which may contain several statements
-// and may be incomplete or invalid. It does not modify the session. It returns no completions if
-// text is too large for the memory limits.
+// Complete returns the completions at a byte offset in the text, which may contain several
+// statements and may be incomplete or invalid. It does not modify the session. It returns no
+// completions if the text is too large for the memory limits.
 func (s *Session) Complete(ctx context.Context, text string, cursor int) completion.Completion {
 	cfg := s.engine.cfg
 	budget := newPlanningBudget(s)

@@ -100,7 +100,7 @@ type explainingHandler struct {
 	format  string
 }
 
-// isExplaining reports whether h makes the session explain queries instead of running them.
+// isExplaining reports whether handler h makes the session explain queries instead of running them.
 func isExplaining(h Handler) bool { _, ok := h.(*explainingHandler); return ok }
 
 // Watch implements ProgressWatcher.

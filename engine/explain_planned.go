@@ -50,7 +50,7 @@ func (cat *catalog) plannedTable(path string) *analyze.Table {
 	return found
 }
 
-// withColumnsOfBoth returns a table with the union of the columns of a and b.
+// withColumnsOfBoth returns a table with the union of the columns of the two given tables.
 func withColumnsOfBoth(a, b *analyze.Table) *analyze.Table {
 	if a == nil {
 		return b

@@ -67,8 +67,8 @@ func TestExplainedStream(t *testing.T) {
 	check(t, e.Close())
 }
 
-// The DOT output connects the last operator of each stage to its receiver, consistent with the JSON
-// plan.
+// The DOT output connects the last operator of each stage to the operator that receives its rows,
+// in agreement with the JSON plan.
 func TestDotHasEdges(t *testing.T) {
 	const query = "FROM range(9) AS a JOIN range(5) AS b USING (value) UNION ALL (FROM range(4)) AGGREGATE count(*) AS n BY value SORT n"
 	var plan struct {

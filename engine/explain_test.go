@@ -56,7 +56,8 @@ stage 0: 1 task
 	}
 }
 
-// Operators show column names, regardless of intervening operators or where a column comes from.
+// The plan shows column names for each operator, regardless of intervening operators or of where a
+// column comes from.
 func TestExplainAnalyzeNamesColumns(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("a.csv", []byte(explainInput), 0o644); err != nil {

@@ -26,8 +26,8 @@ import (
 	"github.com/rainsql/rainsql/test/objectstore"
 )
 
-// outside starts an HTTP server for the working directory, an object store, and an engine that can
-// reach both.
+// outside starts an HTTP server that serves the working directory, as well as an object store and
+// an engine that can reach both.
 func outside(t *testing.T) (web string, objects *objectstore.Server, e *engine.Engine, log *bytes.Buffer) {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -82,7 +82,7 @@ func TestExternalSources(t *testing.T) {
 	_, err = member.Write([]byte(text))
 	check(t, errors.Join(err, a.Close()))
 	check(t, os.WriteFile("a.zip", archive.Bytes(), 0o600))
-	check(t, os.WriteFile("packed.csv", packed.Bytes(), 0o600)) // compressed despite its extension
+	check(t, os.WriteFile("packed.csv", packed.Bytes(), 0o600)) // this file is compressed despite its extension
 	check(t, os.WriteFile("nameless", []byte(text), 0o600))
 	parquet, err := os.ReadFile("a.parquet")
 	check(t, err)
@@ -264,7 +264,7 @@ func TestFollowedObjects(t *testing.T) {
 			}
 		}
 		var got string
-		for range 100 { // each run ends at its time limit, possibly before it is done
+		for range 100 { // each run ends at its time limit, possibly before it has read everything
 			if _, err := ask(t, e, "SET time_limit = '100ms'; FROM 's3://b/*.csv' FOLLOW INTO 'all.csv'"); err != nil {
 				t.Fatal(err)
 			}

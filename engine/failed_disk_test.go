@@ -43,17 +43,17 @@ func TestFailedCallsOfDisk(t *testing.T) {
 	} {
 		t.Run(text, func(t *testing.T) {
 			tasks := 2
-			// row order or sums would vary with parallelism
+			// With parallelism, the row order or the sums would vary.
 			if strings.Contains(text, "INSERT") || strings.Contains(text, "key") ||
 				strings.Contains(text, "SUMMARIZE") {
 				tasks = 1
 			}
-			// outcome runs the script with one failing operation and returns its output and the
-			// resulting files.
+			// The outcome helper runs the script with one failing operation, and returns its output
+			// and the resulting files.
 			outcome := func(at int) (calls int, out string, files map[string]string, err error) {
 				disk := prepared.Restart(true, 0)
 				cfg := Store(disk).Store
-				cfg.CacheBytes, cfg.MemoryBytes = 1, 1 // so that all reads reach the disk
+				cfg.CacheBytes, cfg.MemoryBytes = 1, 1 // disable the caches, so that all reads reach the disk
 				store, err := sdfs.Open(t.Context(), cfg)
 				if err != nil {
 					t.Fatal(err)
@@ -73,7 +73,7 @@ func TestFailedCallsOfDisk(t *testing.T) {
 				err = errors.Join(e.NewSession(nil).Run(t.Context(), "test.rql", text, h), e.Close())
 				calls = disk.Ops() - from
 				disk.SetHook(nil)
-				_ = store.Close() // may fail after a failed write; the next process recovers
+				_ = store.Close() // Close may fail after a failed write; the next process recovers
 				return calls, h.String(), mergePartFiles(contents(t, disk.Restart(true, 0))), err
 			}
 			calls, wantOut, after, err := outcome(0)

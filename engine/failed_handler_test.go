@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// failingHandler records the calls of a session and fails one of them.
+// failingHandler records the calls that a session makes to it, and makes one of them fail.
 type failingHandler struct {
 	recorder
 	calls  []string

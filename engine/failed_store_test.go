@@ -28,8 +28,8 @@ func (c *storeCalls) add(call string) {
 	*c = append(*c, struct{ call, from string }{call, fmt.Sprint(call, stack[:runtime.Callers(1, stack[:])])})
 }
 
-// worthFailing yields the 1-based indexes of the first and last call from each call site. The calls
-// in between would fail in the same way.
+// worthFailing yields the 1-based indexes of the first and last call from each call site. Failing
+// the calls in between would have the same effect.
 func (c storeCalls) worthFailing(yield func(int, string) bool) {
 	first, last := map[string]int{}, map[string]int{}
 	for i, call := range c {
@@ -70,7 +70,7 @@ func storeUses() (list []storeUse) {
 		spared := ""
 		switch {
 		case strings.Contains(text, "key ="):
-			spared = "Open" // an upsert replans if it missed an existing file
+			spared = "Open" // an upsert is replanned if it failed to see an existing file
 		case strings.Contains(text, "JOB"):
 			spared = "Read" // the error is reported when the job runs
 		}

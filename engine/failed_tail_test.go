@@ -31,7 +31,7 @@ func (t *failingTail) Lag() (int64, int)                                        
 func (t *failingTail) Close() error                                             { return t.close }
 func (t *failingTail) WaitForChange(context.Context) error {
 	if t.waits--; t.waits >= 0 {
-		return context.Canceled // as if another source had new data
+		return context.Canceled // behave as if another source had new data
 	}
 	return t.wait
 }

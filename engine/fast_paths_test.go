@@ -15,8 +15,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// in is a test helper that runs a script on two cores, with % replaced by dir, and returns the rows
-// without the header.
+// in is a test helper that runs a script on two cores and returns the rows without the header. Each
+// % in the script is replaced by dir.
 func in(t *testing.T, dir, text string) string {
 	t.Helper()
 	out, err := enginetest.Run(t, engine.Config{Parallelism: 2}, nil, "test.rql",
@@ -30,10 +30,10 @@ func in(t *testing.T, dir, text string) string {
 
 // row is a row of the table that the sample helper writes.
 type row struct {
-	n, v int64  // v is shuffled and has duplicates
+	n, v int64  // the values of v are shuffled and have duplicates
 	null bool   // v and the columns derived from it are NULL
 	nan  bool   // f is NaN
-	text string // v in decimal, which is also the suffix of column s
+	text string // v as a decimal string, which is also the suffix of column s
 }
 
 func (r row) f() float64 {
@@ -126,8 +126,8 @@ func TestDecimalFilters(t *testing.T) {
 	}
 }
 
-// Top-k matches a full sort even though the scan skips rows. The cases cover NULL, NaN, ties, an
-// offset, and a filter or expression between the scan and the top-k.
+// The result of top-k matches a full sort, even though the scan skips rows. The cases cover NULL,
+// NaN, ties, an offset, and a filter or expression between the scan and the top-k operator.
 func TestFirstRows(t *testing.T) {
 	dir := t.TempDir()
 	rows := sample(t, dir)
@@ -174,8 +174,8 @@ func TestFirstRows(t *testing.T) {
 	}
 }
 
-// Per-group top-k matches a sort by group. Ties keep the first row in the file, or all tied rows
-// for rank.
+// The result of per-group top-k matches a sort within each group. If rows tie, the first one in the
+// file is kept, except that rank keeps all of them.
 func TestFirstRowsOfGroups(t *testing.T) {
 	dir := t.TempDir()
 	rows := sample(t, dir)
@@ -280,8 +280,8 @@ func TestIntegerKeys(t *testing.T) {
 	}
 }
 
-// A scan skips rows whose key is outside the build side's range, unless the join keeps unmatched
-// rows.
+// A scan skips rows whose join key is outside the range of keys on the build side, unless the join
+// keeps unmatched rows.
 func TestKeysBeyondTheBuildSide(t *testing.T) {
 	dir := t.TempDir()
 	sample(t, dir)
@@ -332,7 +332,7 @@ func apart(n int, step int64, ends bool) int {
 // Intermediate sums may exceed 64 bits, with or without grouping.
 func TestLargeSums(t *testing.T) {
 	const from = "FROM range(1000) EXTEND (9223372036854775807 - value)::DECIMAL(38,0) AS d "
-	for query, want := range map[string]string{ // 1000 · (2⁶³ - 1) - 499,500
+	for query, want := range map[string]string{ // the sum is 1000 · (2⁶³ - 1) - 499,500
 		"AGGREGATE sum(d)":           "9223372036854775307500",
 		"AGGREGATE sum(-d)":          "-9223372036854775307500",
 		"AGGREGATE sum(d * 1000000)": "9223372036854775307500000000",

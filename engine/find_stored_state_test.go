@@ -46,7 +46,7 @@ func TestMovedFolder(t *testing.T) {
 				size = info.Size
 			}
 		}
-		time.Sleep(50 * time.Millisecond) // verify that no more rows arrive
+		time.Sleep(50 * time.Millisecond) // wait, to verify that no more rows arrive
 		cancel()
 		<-done
 		f, err := store.OpenFile(t.Context(), out)
@@ -76,6 +76,6 @@ func TestMovedFolder(t *testing.T) {
 	want = ""
 	run("d", "id\n2\n3\n4\n")
 	check(os.Rename("d", "e"))
-	params["least"] = "3" // a different query
+	params["least"] = "3" // changing a parameter makes this a different query
 	run("e", "3\n4\n")
 }

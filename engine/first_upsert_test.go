@@ -19,7 +19,7 @@ func (h *afterFirstStatement) Done(sum engine.Summary) {
 	}
 }
 
-// A script is planned before it runs, so the target file is missing during planning and appears
+// A script is planned before it runs, so its target file can be missing during planning and appear
 // only afterward.
 func TestUpsertOfFileCreatedAfterPlanning(t *testing.T) {
 	_, _, e, _ := outside(t)

@@ -17,7 +17,8 @@ import (
 )
 
 // TestFollowedFormats appends to a file in several steps while a query follows it. In the test
-// data, ~ separates the steps. A LIMIT ends the query at the last row, which exposes duplicates.
+// data, ~ separates the steps. A LIMIT ends the query after the expected number of rows, so any
+// duplicate shows up in the result.
 func TestFollowedFormats(t *testing.T) {
 	folder := t.TempDir()
 	var all sync.WaitGroup // run cases concurrently, because they mostly sleep

@@ -22,7 +22,7 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// serveBoth returns an engine that can reach h both at the returned URL and at s3://b.
+// serveBoth returns an engine that can reach handler h both at the returned URL and at s3://b.
 func serveBoth(t *testing.T, h http.HandlerFunc) (e *engine.Engine, url string) {
 	s := httptest.NewServer(h)
 	t.Cleanup(s.Close)
@@ -166,8 +166,8 @@ func TestContentEncodings(t *testing.T) {
 }
 
 func TestZstdContentEncodingWithHugeWindow(t *testing.T) {
-	// A frame with one raw block. The upper five bits of the sixth byte encode the window size,
-	// 2^(10+n) bytes.
+	// The frame helper builds a zstd frame with one raw block. The upper five bits of the sixth
+	// byte hold a number n, which encodes a window size of 2^(10+n) bytes.
 	frame := func(windowLog byte) string {
 		return "\x28\xb5\x2f\xfd\x00" + string([]byte{(windowLog - 10) << 3}) + "\x21\x00\x00n\n1\n"
 	}

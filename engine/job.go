@@ -41,7 +41,8 @@ type tableJobs interface {
 	Tables(ctx context.Context) (map[string]string, error)
 }
 
-// listedJobs is a Jobs implementation that lists its jobs itself, because there is no cluster.
+// listedJobs is a Jobs implementation that lists its own jobs, for use when there is no cluster to
+// list them.
 type listedJobs interface {
 	// Listing returns the result of SHOW JOBS.
 	Listing(ctx context.Context) (listing.Table, error)
@@ -92,7 +93,7 @@ type Job struct {
 	// NoPrograms, if set, is the reason why the job may not run programs.
 	NoPrograms string
 
-	// Deprecated: Use Report. Tell is only called if Report is nil.
+	// Deprecated: Use Report. Tell is called only if Report is nil.
 	Tell func(JobStatus)
 }
 
@@ -129,7 +130,8 @@ func (j *Job) report(s stream.Status) {
 const ProgressFile = stream.CheckpointFile
 
 // MoveJobProgress rewrites a job's checkpoint after its files were copied to another store. The
-// before and now arguments map names to files in the old and the new store, respectively.
+// arguments named before and now map file names to files in the old and the new store,
+// respectively.
 func MoveJobProgress(text []byte, before, now map[string]sdfs.FileInfo) ([]byte, error) {
 	return stream.MoveCheckpoint(text, before, now)
 }
@@ -253,7 +255,7 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 		create = cat.jobs.Replace
 	}
 	appends := ""
-	if begins { // check before the job appends any rows
+	if begins { // check now, before the job has appended any rows
 		appends = stream.StartNotice(ctx, cat.opener.Store, "job "+m.Name+" ", m.Stream)
 	}
 	params, err := paramsToStore(m.Text, s.params)
@@ -277,8 +279,9 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 	return nil
 }
 
-// paramsToStore returns the parameters to store with a job, where any reader can see them. If a
-// parameter contains a URL with a secret, it is omitted, or causes an error if the job uses it.
+// paramsToStore returns the parameters to store with a job. Any reader can see stored parameters,
+// so a parameter that contains a URL with a secret is omitted. If the job uses such a parameter,
+// paramsToStore returns an error.
 func paramsToStore(text string, params map[string]string) (map[string]string, error) {
 	stored := maps.Clone(params)
 	maps.DeleteFunc(stored, func(_, value string) bool { return secrets.Mask(value) != value })

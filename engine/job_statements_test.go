@@ -49,7 +49,7 @@ const (
 	countsText   = "FROM 'in.csv' FOLLOW AGGREGATE count(*) AS c BY k INTO 'counts.csv'"
 )
 
-// runCounts runs the job of notedJobs over the current rows of in.csv.
+// runCounts runs the job that notedJobs simulates over the current rows of in.csv.
 func runCounts(cfg engine.Config, params, settings map[string]string) error {
 	drain := make(chan struct{})
 	close(drain)

@@ -14,8 +14,8 @@ import (
 // The latest rows of a time-ordered file are found by reading from its end. Ties keep file order,
 // and out-of-order rows are not missed.
 //
-// In rows 0 to 199,999, t is the row number divided by 3, with two exceptions: row 500 has 66,666,
-// like the last two rows, and row 777 has NULL.
+// In rows 0 to 199,999, column t is the row number divided by 3, with two exceptions: row 500 has
+// 66,666, like the last two rows, and row 777 has NULL.
 func TestLastRows(t *testing.T) {
 	t.Chdir(t.TempDir())
 	rows := int64(0)
@@ -87,7 +87,7 @@ func TestLastRows(t *testing.T) {
 		ask("FROM './"+file+"' INTO '"+file+"'", "", 0)
 		ask(last, "n\n500\n199998\n199999\n", 0)
 		ask(last, "n\n500\n199998\n199999\n", 4000)
-		// the splits with the latest rows have no matches
+		// In this query, the splits with the latest rows have no matches.
 		ask("FROM '"+file+"' FILTER n < 100 SORT t DESC LIMIT 2 TRANSFORM n", "n\n99\n96\n", 0)
 		ask("FROM '"+file+"' FILTER n <> 500 SORT t LIMIT 2 TRANSFORM n", "n\n0\n1\n", 4000)
 		ask("FROM '"+file+"' SORT t + 0 DESC LIMIT 1 TRANSFORM n", "n\n500\n", 0)

@@ -102,7 +102,7 @@ func (cat *catalog) SystemTable(ctx context.Context, name string) (*listing.Tabl
 		return nil, names, nil
 	}
 	t, err := cat.session.systemListing(ctx, strings.ToUpper(name))
-	if err != nil && len(t.Schema) > 0 { // partial result, for example if a server is unreachable
+	if err != nil && len(t.Schema) > 0 { // the result is partial, for example because a server is unreachable
 		cat.notices = append(cat.notices, fmt.Sprintf("system.%s is incomplete: %s", name, err))
 		err = nil
 	}

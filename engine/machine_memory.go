@@ -63,7 +63,7 @@ func fileNumber(root fs.FS, name string) int64 {
 	}
 	n, err := strconv.ParseInt(strings.TrimSpace(string(b)), 10, 64)
 	if err != nil {
-		return 0 // the file contains "max"
+		return 0 // the file contains "max", which means no limit
 	}
 	return n
 }

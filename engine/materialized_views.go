@@ -83,7 +83,7 @@ func (s *Session) createMaterializedView(ctx context.Context, cat *catalog, m *a
 		return err
 	}
 	settings := maps.Clone(s.settings)
-	delete(settings, "time_limit") // it limits this statement, and would otherwise keep stopping the job
+	delete(settings, "time_limit") // time_limit is meant for this statement, and would otherwise keep stopping the job
 	if err := cat.jobs.Create(ctx, m.Name, m.Text, params, settings); err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func (s *Session) dropMaterializedView(
 	case len(found) == 0 && m.IfExists:
 		h.Notice("materialized view " + m.Name + " does not exist, skipping")
 		return nil
-	case len(found) == 0: // a job of this name need not belong to a view
+	case len(found) == 0: // a job with this name does not necessarily belong to a view
 		return errkind.NotFound.Errorf("materialized view %q does not exist", m.Name)
 	}
 	if err := cat.removeView(ctx, m.Name, m.Path); err != nil {

@@ -49,9 +49,9 @@ func nameMatcher(name string, anyCase bool) func(string) bool {
 	return func(s string) bool { return s == name || anyCase && strings.EqualFold(s, name) }
 }
 
-// storedTables returns the tables and views in the store with the given name. The store lists by
-// prefix, so the first letter needs one listing in uppercase and one in lowercase. All lookups in a
-// statement share the listings.
+// storedTables returns the tables and views in the store that have the given name. The store lists
+// files by prefix, so it takes two listings to cover the name's first letter in uppercase and in
+// lowercase. All lookups in a statement share the listings.
 func (cat *catalog) storedTables(ctx context.Context, name string, anyCase bool) ([]string, error) {
 	_, size := utf8.DecodeRuneInString(name)
 	var rest strings.Builder
@@ -116,8 +116,9 @@ func (cat *catalog) findTables(ctx context.Context, name string, anyCase bool) (
 	return found, nil
 }
 
-// tablesAmong returns the files whose names match, ignoring the extension. It also returns a glob
-// for each matching directory, provided that all files in the directory have the same format.
+// tablesAmong returns the files whose names, without the extension, match the table name. It also
+// returns a glob for each matching directory, provided that all files in the directory have the
+// same format.
 func tablesAmong(names []string, isName func(string) bool) (found []string) {
 	extensions := map[string][]string{} // keyed by directory
 	for _, file := range names {
@@ -224,7 +225,7 @@ func (s *Session) createView(ctx context.Context, cat *catalog, m *analyze.Creat
 		return err
 	}
 	h.Notice("view " + m.Name + " is saved in the file store as " + m.Path)
-	if len(others) > 0 { // not an error, because earlier releases accepted the statement
+	if len(others) > 0 { // this is not an error, because earlier releases accepted the statement
 		h.Notice(
 			fmt.Sprintf("the table '%s' has the same name, so %s is now ambiguous; 'rainsql fs rm %s' removes the view",
 				others[0], m.Name, m.Path))

@@ -77,7 +77,8 @@ func TestUpsertKeepsPartitionCreatedAfterPlanning(t *testing.T) {
 	}
 }
 
-// Rows 1, 3 and 5 move in a cycle, row 7 moves to a new partition, and the table gains a column.
+// Rows 1, 3 and 5 move between partitions in a cycle, row 7 moves to a new partition, and the table
+// gains a column.
 const (
 	rowsBeforeMoves = "FROM range(1, 9) TRANSFORM value AS id, chr(97 + (value - 1) // 2) AS part, DATE '2026-01-31' AS day"
 	movedRows       = "SELECT *, TIMESTAMP '2026-02-01 10:00:00' AS day, 1 AS v " +
@@ -114,7 +115,7 @@ func TestS3PartitionedUpsertFailsAtEachWrite(t *testing.T) {
 			_, err := ask(t, e, upsert)
 			writesLeft.Store(0)
 			if err == nil {
-				if failing != 8 { // five final versions and two interim ones
+				if failing != 8 { // expect five final versions and two interim ones
 					t.Errorf("%s: %d writes", name, failing-1)
 				}
 				break

@@ -22,7 +22,7 @@ const (
 	// sharedPlanningStep is the granularity of reservations in Config.SharedMemory, which batches
 	// the updates.
 	sharedPlanningStep = 32 << 10
-	// maxPlanningText bounds the text that Config.OnPlanning receives.
+	// maxPlanningText limits the length of the text that Config.OnPlanning receives.
 	maxPlanningText = 4 << 10
 )
 
@@ -35,10 +35,10 @@ type planningBudget struct {
 
 	memoryLimit int64 // 0 means no limit
 	exempt      int64 // bytes that do not count against memoryLimit
-	used        int64 // the sum of the parts below
+	used        int64 // the sum of the per-part fields below
 	shared      *op.Memory
-	sharedBytes int64 // bytes reserved in the shared budget, equal to the used field rounded up
-	exhausted   error // the first failed reservation
+	sharedBytes int64 // bytes reserved in the shared budget, which is the used field rounded up
+	exhausted   error // the error from the first failed reservation
 
 	syntax    int64 // tokens and syntax trees
 	bound     int64 // plans of all statements, bound before the script runs
@@ -46,9 +46,9 @@ type planningBudget struct {
 	graph     int64 // the current optimized plan and its stage graph
 	collected int64 // the latest result of QueryValues or QueryRows
 
-	// ctx is canceled when a phase is interrupted, but not when a phase finishes, because the
-	// analyzer and the files that it opens keep ctx for the whole script. It is nil if phases are
-	// not limited.
+	// The ctx field is canceled when a planning phase is interrupted. It is not canceled when a
+	// phase finishes, because the analyzer and the files that it opens keep the context for the
+	// whole script. It is nil if phases are not limited.
 	ctx       context.Context
 	interrupt context.CancelCauseFunc
 	timeLimit string     // value of the time_limit setting
@@ -63,7 +63,7 @@ func newPlanningBudget(s *Session) *planningBudget {
 	}
 }
 
-// start enables phases for a script and returns the context to plan with.
+// start enables the limits on planning phases for a script and returns the context to plan with.
 func (b *planningBudget) start(ctx context.Context, src string) context.Context {
 	b.src = src
 	b.ctx, b.interrupt = context.WithCancelCause(ctx)
@@ -79,8 +79,8 @@ func (b *planningBudget) close() {
 	}
 }
 
-// phase runs the plan function under time_limit and Config.OnPlanning. A nested phase counts as
-// part of the outer phase.
+// phase runs the given planning callback as one phase, subject to time_limit and Config.OnPlanning.
+// A nested phase counts as part of the outer phase.
 func (b *planningBudget) phase(plan func() error) error {
 	if b.ctx == nil || b.endPhase != nil || b.untimed {
 		return plan()
@@ -127,8 +127,9 @@ func (b *planningBudget) suspend() (resume func()) {
 	return b.beginPhase
 }
 
-// useSessionLimits is called before each statement runs, because earlier statements may have
-// changed the settings. The whole memory_limit is then available for planning the statement.
+// useSessionLimits applies the session's current limits. It is called before each statement runs,
+// because earlier statements may have changed the settings. The whole memory_limit is then
+// available for planning the statement.
 func (b *planningBudget) useSessionLimits() {
 	b.memoryLimit, b.timeLimit = b.session.memoryLimit(), b.session.settings["time_limit"]
 	b.exempt = freePlanningBytes + b.syntax + b.bound
@@ -185,7 +186,8 @@ func (b *planningBudget) release(part *int64) {
 	_ = b.reserve(part, -*part) // releasing cannot fail
 }
 
-// parse parses the script. syntaxErrs are reported later, together with any binding errors.
+// parse parses the script. The syntax errors that it returns are reported later, together with any
+// binding errors.
 func (b *planningBudget) parse(at lexer.Position) (script *ast.Script, syntaxErrs, err error) {
 	if err := b.reserve(&b.syntax, int64(len(b.src))); err != nil {
 		return nil, nil, err
@@ -202,7 +204,8 @@ func planningText(src string) string {
 	if len(src) <= maxPlanningText {
 		return secrets.Mask(src)
 	}
-	// Drop a truncated URL, because a password is only recognized when followed by "@".
+	// Drop a truncated URL, because its password could not be masked: a password is recognized only
+	// if "@" follows it.
 	text := src[:maxPlanningText]
 	if word := strings.LastIndexAny(text, " \t\r\n'\"") + 1; strings.Contains(text[word:], "://") { //nolint:storagekind // only to mask it
 		text = text[:word]

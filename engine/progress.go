@@ -47,7 +47,7 @@ func (p *Progress) Snapshot() Snapshot {
 	}
 }
 
-// startProgress starts progress reporting if h is a ProgressWatcher.
+// startProgress starts progress reporting if the handler is a ProgressWatcher.
 func startProgress(h Handler, p *Progress) (done func()) {
 	if w, ok := h.(ProgressWatcher); ok {
 		return w.Watch(p)

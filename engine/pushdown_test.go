@@ -38,7 +38,7 @@ func TestRowGroupsArePassedOver(t *testing.T) {
 	for _, tt := range []struct{ query, pruned, rows string }{
 		{"FROM '%/a.parquet' FILTER n >= 1499990", "row groups skipped", "10 rows out"},
 		{"FROM '%/a.parquet' FILTER 20 > n AND m = 3 RENAME n AS k FILTER k > 5", "row groups skipped", "1 row out"},
-		{"FROM '%/a.parquet' FILTER small < 7", "row groups skipped", "7 rows out"}, // compared as INT
+		{"FROM '%/a.parquet' FILTER small < 7", "row groups skipped", "7 rows out"}, // the values are compared as INT
 		{"FROM '%/?.parquet' FILTER n < 5", "row groups skipped", "10 rows out"},
 		{"FROM '%/a.parquet' FILTER n > 2000000 OR m = 11", "", "0 rows out"},
 		{"FROM '%/a.parquet' FILTER n IS NULL", "row groups skipped", "0 rows out"},

@@ -67,7 +67,7 @@ func timestampsOf(r *rand.Rand) writtenColumn {
 		at := time.Date(1990+r.IntN(45), time.Month(1+r.IntN(12)), day, r.IntN(24), r.IntN(60), r.IntN(60),
 			r.IntN(1000)*1_000_000, time.UTC)
 		written := at.Format(layout)
-		back, err := time.Parse(layout, written) // drops the fields that the layout omits
+		back, err := time.Parse(layout, written) // parsing drops the fields that the layout omits
 		if err != nil {
 			panic(err)
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// A forbidden URL is rejected wherever it appears in a query, before any request is sent.
+// A forbidden URL is rejected, wherever it appears in a query, before any request is sent.
 func TestRefusedAddresses(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, os.WriteFile("n.csv", []byte("n\n1\n2\n"), 0o600))

@@ -25,7 +25,7 @@ const maxReplans, maxConflicts = 5, 30
 var errReplan = errors.New("the statement must be planned again")
 
 // replan is the only loop that plans a statement or script more than once. Whenever the attempt
-// function returns errReplan, replan drops all cached file information and tries again. Each reason
+// callback returns errReplan, replan drops all cached file information and tries again. Each reason
 // for replanning must either count against a retry limit or change the catalog so that it cannot
 // recur.
 func (cat *catalog) replan(attempt func() error) error {
@@ -39,9 +39,9 @@ func (cat *catalog) replan(attempt func() error) error {
 	}
 }
 
-// bindStable calls the bind function in the replan loop. It also retries in two cases common to all
-// binding: a query run during planning disproved an inferred type, or a file was replaced between
-// two reads.
+// bindStable calls the bind callback in the replan loop. It also retries in two cases that can
+// occur in any binding: a query that ran during planning disproved an inferred type, or a file was
+// replaced between two reads.
 func (cat *catalog) bindStable(ctx context.Context, bind func() error) error {
 	changes := 0
 	return cat.replan(func() error {
@@ -77,7 +77,7 @@ func (s *Session) runWithReplanning(
 		if meaning == nil {
 			switch meaning, err = bind(); {
 			case err != nil && errors.Is(failure, connect.ErrGuess) && !errors.Is(failure, connect.ErrOdd):
-				return failure // the mismatched row is more helpful than an error about the wider type
+				return failure // an error about the mismatched row is more helpful than one about the wider type
 			case err != nil:
 				return err
 			case cat.invalidateGuesses(failure, seen):
@@ -123,8 +123,9 @@ func isWriteConflict(err error) bool {
 	return errors.Is(err, sdfs.ErrConflict) || errors.Is(err, local.ErrOvertaken)
 }
 
-// backOff waits for a random time after repeated conflicts. Without it, the writer that has just
-// committed starts its next statement first, and the others can lose every attempt.
+// backOff waits for a random time after repeated conflicts. Without the wait, the writer that has
+// just committed would always start its next statement first, and the other writers could lose
+// every attempt.
 func backOff(ctx context.Context, conflicts int, attempt time.Duration) {
 	const maxWait = 5 * time.Second
 	select {
@@ -142,10 +143,10 @@ func addsToFile(meaning analyze.Statement) bool {
 	})
 }
 
-// canReplanAfter reports whether a failed statement can be retried. It can be if one of its files
-// changed concurrently, or if an inferred type was wrong. Statements that run programs are never
-// retried, because programs may have side effects. A write conflict is not retried if rows were
-// written to a pipe.
+// canReplanAfter reports whether a failed statement can be retried. A retry is possible if one of
+// the statement's files changed concurrently, or if an inferred type was wrong. Statements that run
+// programs are never retried, because programs may have side effects. A write conflict is not
+// retried if rows were written to a pipe.
 func canReplanAfter(meaning analyze.Statement, err error) bool {
 	conflict := isWriteConflict(err)
 	if !conflict && !errors.Is(err, connector.ErrChanged) && !errors.Is(err, connect.ErrGuess) {

@@ -14,11 +14,12 @@ var ErrRestricted = errkind.Denied.New("not allowed")
 // action is allowed.
 type restrictions struct{ programs, changes string }
 
-// ForbidPrograms makes TRANSFORM USING EXEC an error in this session. reason is shown to the user.
+// ForbidPrograms makes TRANSFORM USING EXEC an error in this session. The reason is shown to the
+// user.
 func (s *Session) ForbidPrograms(reason string) { s.forbidden.programs = reason }
 
 // ForbidChanges makes the session read-only: statements that write files, change tables, views or
-// jobs, or run programs are errors. reason is shown to the user.
+// jobs, or run programs are errors. The reason is shown to the user.
 func (s *Session) ForbidChanges(reason string) {
 	s.forbidden = restrictions{programs: reason, changes: reason}
 }
@@ -31,9 +32,9 @@ func (cat *catalog) checkMayChange() error {
 	return cat.refuseFor(cat.session.forbidden.changes)
 }
 
-// checkMayAdminister guards the statements that change tables, views and jobs directly. A job's
-// script runs with the server's own access to the store, and any writer can submit such a script
-// without CREATE JOB.
+// checkMayAdminister returns an error if the session may not change tables, views or jobs directly.
+// The check is needed because a job's script runs with the server's own access to the store, and
+// any writer can submit such a script without CREATE JOB.
 func (cat *catalog) checkMayAdminister() error {
 	if cat.session.job != nil {
 		return cat.refuseFor("a job can contain only definitions and a query")

@@ -107,8 +107,8 @@ func TestJobGoesOn(t *testing.T) {
 	}
 }
 
-// Verbs after an AGGREGATE affect the output but not the state, so a replacement query sees all
-// groups.
+// Verbs after an AGGREGATE affect the output but not the state, so a query that replaces the job's
+// query sees all groups.
 func TestJobKeepsAllGroups(t *testing.T) {
 	for _, behind := range []string{
 		"FILTER k = 'a'", "JOIN (FROM range(1) TRANSFORM 'a' AS k) USING (k)",

@@ -22,7 +22,7 @@ func TestRolledFiles(t *testing.T) {
 		name, text, input string
 		job               bool // run as a job that is stopped after two epochs
 		want              []string
-		waiting           int  // files in the outbox
+		waiting           int  // expected number of files in the outbox
 		state             bool // resumable state is expected
 		fails             bool
 	}{

@@ -41,7 +41,7 @@ func (s *Session) planQuery(
 // reservation for the previous graph.
 func (s *Session) reserveGraph(b *planningBudget, plan *logical.Sink) error {
 	structure, data := logical.PlanBytes(plan)
-	bytes := 2 * structure // room for a rule's input and output, or for the optimized plan and the graph
+	bytes := 2 * structure // reserve room for a rule's input and output, or for the optimized plan and the graph
 	if s.engine.cfg.Remote {
 		bytes += structure + 2*data // the encoded graph and its decoded copy
 	}
@@ -69,8 +69,8 @@ func (s *Session) optimizeAndBuild(
 	return plan, g, err
 }
 
-// buildGraph builds the stage graph of an optimized plan. If estimate is set, the graph includes
-// the estimated row counts.
+// buildGraph builds the stage graph of an optimized plan. If the argument named estimate is true,
+// the graph includes the estimated row counts.
 func (s *Session) buildGraph(ctx context.Context, plan *logical.Sink, estimate bool) (*dag.Graph, error) {
 	cfg := dag.Config{
 		Parallelism: s.parallelism(), SplitBytes: s.engine.cfg.SplitBytes, Memory: s.memoryLimit(),
@@ -83,7 +83,7 @@ func (s *Session) buildGraph(ctx context.Context, plan *logical.Sink, estimate b
 }
 
 func (s *Session) runQuery(ctx context.Context, cat *catalog, plan *logical.Sink, h Handler) error {
-	own := analyze.OverwrittenSources(plan) // must run before the optimizer removes unneeded scans
+	own := analyze.OverwrittenSources(plan) // this must run before the optimizer removes unneeded scans
 	kept := keptRows(plan)
 	cat.opener.UpsertScan = upsertScanOptions(plan)
 	plan, g, err := s.planQuery(ctx, cat, plan, nil)
@@ -136,7 +136,7 @@ func (o *queryOutcome) notify(h Handler) {
 	}
 }
 
-// runGraph runs a graph and writes its result rows to out.
+// runGraph runs a graph and writes its result rows to the given output.
 func (s *Session) runGraph(
 	ctx context.Context, cat *catalog, g *dag.Graph, out connect.Sink, h Handler, measure bool,
 ) (o queryOutcome, err error) {

@@ -20,13 +20,13 @@ import (
 
 // Run runs a script. Errors that can be detected before execution are returned together as
 // *parser.Diagnostics, and in that case no statement has run. Otherwise Run stops at the first
-// statement that fails. file is the script's name in error messages.
+// statement that fails. The file argument is the script's name in error messages.
 func (s *Session) Run(ctx context.Context, file, src string, h Handler) error {
 	return s.RunPart(ctx, lexer.Position{Filename: file, Line: 1, Column: 1}, src, h)
 }
 
-// RunPart is like Run for a fragment of a script that starts at the given position. Error messages
-// report positions in the whole script.
+// RunPart is like Run, but for a fragment of a script that starts at the given position. Error
+// messages report positions in the whole script.
 func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h Handler) error {
 	cat := newCatalog(s)
 	defer cat.close()
@@ -66,7 +66,7 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 		meaning := ready[i]
 		cat.opener.Seen = planned
 		budget.useSessionLimits()
-		bind := func() (m analyze.Statement, err error) { // rebinds against the current files
+		bind := func() (m analyze.Statement, err error) { // this function binds the statement again, against the current files
 			err = budget.phase(func() error {
 				m, err = cat.bindAgain(planCtx, a, st, src)
 				return err
@@ -121,9 +121,9 @@ func (cat *catalog) bindAgain(
 	return m, err
 }
 
-// bindScript binds the statements that can be bound before any statement has run. The wrong
-// argument holds the syntax errors. h receives notices while bindScript waits for the first rows of
-// a stream.
+// bindScript binds the statements that can be bound before any statement has run. The argument
+// named wrong holds the syntax errors. The handler receives notices while bindScript waits for the
+// first rows of a stream.
 func (s *Session) bindScript(
 	ctx context.Context, cat *catalog, script *ast.Script, src string, wrong error, h Handler,
 ) (a *analyze.Analyzer, ready []analyze.Statement, err error) {
@@ -160,7 +160,7 @@ func (s *Session) bindScript(
 		if err == nil {
 			return nil
 		}
-		// the only errors come from streams that have no rows yet
+		// The only errors come from streams that have no rows yet.
 		if all, ok := errors.AsType[*parser.Diagnostics](err); ok && len(all.List) == awaited {
 			return cmp.Or(s.waitForFirstRows(ctx, cat, wait, h), errReplan)
 		}
@@ -188,8 +188,9 @@ func statementText(st *ast.Statement, src string) string {
 	return secrets.Mask(strings.TrimSpace(src[st.Pos.Offset:st.EndPos.Offset]))
 }
 
-// checkScript binds every statement that can be bound before any statement has run. It also adds a
-// hint to each given syntax error that may be caused by an unquoted column name.
+// checkScript binds every statement that can be bound before any statement has run. It also
+// examines the given syntax errors, and adds a hint to those that an unquoted column name may have
+// caused.
 func (s *Session) checkScript(
 	a *analyze.Analyzer, budget *planningBudget, script *ast.Script, wrong error,
 ) []analyze.Statement {
@@ -225,8 +226,8 @@ func (s *Session) checkScript(
 	return ready
 }
 
-// countFaultsIn returns the number of diagnostics that start within st. faults must be sorted by
-// position.
+// countFaultsIn returns the number of diagnostics that start within statement st. The diagnostics
+// must be sorted by position.
 func countFaultsIn(faults []*parser.Diagnostic, st *ast.Statement) int {
 	if n := slices.IndexFunc(faults, func(d *parser.Diagnostic) bool {
 		return d.Start.Offset > st.EndPos.Offset
@@ -259,7 +260,7 @@ func (cat *catalog) withStoreError(err error) error {
 	return &errorWithCause{err, cat.faults}
 }
 
-// recordFault records a store error for withStoreError and returns it.
+// recordFault records a store error for later use by withStoreError, and returns the error.
 func (cat *catalog) recordFault(err error) error {
 	cat.faults = append(cat.faults, err)
 	return err

@@ -87,8 +87,8 @@ func TestS3MultipartUpsert(t *testing.T) {
 	})
 }
 
-// In each kind of read-modify-write operation, another writer commits just before the final
-// request.
+// This test runs each kind of read-modify-write operation. In each, another writer commits just
+// before the final request.
 func TestS3WriteAfterOtherWriter(t *testing.T) {
 	for _, c := range []struct{ query, before, want string }{
 		{"TRANSFORM 3 AS id INTO 's3://b/t.csv' (key = id)", "id\n1\n", "id\n1\n2\n3\n"},
@@ -115,7 +115,8 @@ func TestS3WriteAfterOtherWriter(t *testing.T) {
 	}
 }
 
-// The object is missing during planning, but appears before the sink lists the directory.
+// In this test, the object is missing during planning, but appears before the sink lists the
+// directory.
 func TestS3UpsertOfObjectCreatedAfterPlanning(t *testing.T) {
 	s := objectstore.Start(t)
 	var once sync.Once

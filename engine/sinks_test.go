@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// several runs a test with parallel writers, both in this process and on a fakeCluster.
+// several is a helper that runs a test with parallel writers, both in this process and on a
+// fakeCluster.
 func several(t *testing.T, splitBytes int64, test func(t *testing.T, e *engine.Engine, s *sdfs.EmbeddedStore)) {
 	t.Helper()
 	for _, name := range []string{"here", "elsewhere"} {

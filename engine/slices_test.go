@@ -20,8 +20,8 @@ import (
 	"github.com/rainsql/rainsql/test/clusters"
 )
 
-// A logFile is a growing file and its expected rows: file name, number, text length, line and
-// offset.
+// A logFile is a growing file together with its expected rows. Each row has the file name, a
+// number, a text length, the line and the offset.
 type logFile struct {
 	name       string
 	text, rows string
@@ -87,7 +87,7 @@ func follow(t *testing.T, s *sdfs.Store, cfg engine.Config, epochs int) {
 			more := r.IntN(2 * len(l.text) / epochs)
 			switch i {
 			case 0:
-				more = 20 // enough for the header
+				more = 20 // grow by enough for the header
 			case epochs - 1:
 				more = len(l.text)
 			}
@@ -105,7 +105,7 @@ func follow(t *testing.T, s *sdfs.Store, cfg engine.Config, epochs int) {
 			complete += strings.Count(got[l.name], "\n")
 			l.from = 0
 		}
-		// counts cached for slices must not be used for the whole file
+		// The counts that were cached for slices must not be used for the whole file.
 		count, err := enginetest.Run(t, cfg, nil, "test", source+"AGGREGATE count(*) AS c")
 		check(t, err)
 		if want := fmt.Sprintf("c\n%d\n", complete); count != want {
@@ -149,7 +149,7 @@ func TestSlices(t *testing.T) {
 	}
 }
 
-// TestSlicesOnCluster is TestSlices on three servers.
+// TestSlicesOnCluster is like TestSlices, but runs on three servers.
 func TestSlicesOnCluster(t *testing.T) {
 	clusters.Queries(t, 3, func(t *testing.T, s *sdfs.Store, cfg engine.Config) {
 		cfg.SplitBytes = 50

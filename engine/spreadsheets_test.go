@@ -211,7 +211,7 @@ func TestSpreadsheetFiles(t *testing.T) {
 	}
 }
 
-// The expected serial numbers are those that openpyxl reads as these dates.
+// The expected serial numbers are the ones that openpyxl converts back to these dates.
 func TestWrittenCells(t *testing.T) {
 	_, _, err := runOnFiles(t, nil, "TRANSFORM '=1+1' AS a, 12 AS b, 1234567890123456 AS c, 1.50 AS d, TRUE AS e, "+
 		"DATE '2026-01-31' AS f, TIMESTAMP '2026-01-31 18:00:00' AS g, NULL AS h INTO './t.xlsx'")

@@ -78,7 +78,7 @@ func TestInsertedRowsAreCounted(t *testing.T) {
 	check(t, e.Close())
 }
 
-// ANALYZE writes files, so later statements see the types inferred from those files.
+// EXPLAIN ANALYZE really writes files, so later statements see the types inferred from those files.
 func TestAnalyzedScriptReadsItsFiles(t *testing.T) {
 	e := engine.New(Store(disks.New()))
 	const text = "FROM range(3) TRANSFORM value::STRING AS s INTO 'x.csv'; FROM 'x.csv' AGGREGATE sum(s) AS total"
@@ -86,7 +86,7 @@ func TestAnalyzedScriptReadsItsFiles(t *testing.T) {
 	check(t, e.Close())
 }
 
-// closedPager is a handler whose reader has exited by the time the last rows arrive.
+// closedPager is a handler that simulates a pager that has exited by the time the last rows arrive.
 type closedPager struct {
 	recorder
 	connect.Sink

@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// ExplainColumn is the name of the column that Schema reports for EXPLAIN, whose output goes to
-// Handler.Text.
+// ExplainColumn is the name of the column that Schema reports for EXPLAIN. The actual output of
+// EXPLAIN goes to Handler.Text.
 const ExplainColumn = "plan"
 
 // Schema returns the columns of the rows that a script would send to Handler.Rows, without running

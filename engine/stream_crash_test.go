@@ -155,7 +155,7 @@ func TestStreamLeavesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		disk = disk.Restart(true, 0)
-		contents(t, disk) // opens and checks the store
+		contents(t, disk) // this opens and checks the store
 		return disk.Used()
 	}
 	few, many := used(10), used(1000)

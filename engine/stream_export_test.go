@@ -13,7 +13,7 @@ import (
 )
 
 // WithCuts simulates growing FOLLOW sources. Each epoch sees a file at the next size returned by
-// the cuts function, and the source ends after the last size.
+// the cuts callback, and the source ends after the last size.
 func WithCuts(cfg Config, cuts func(path string) []int64) Config {
 	cfg.tails = func(path string, o connect.Options, from tails.Positions) tails.Tail {
 		t := &cutTail{path: path, options: o, sizes: cuts(path)}

@@ -68,7 +68,7 @@ func TestStreamIntoObjects(t *testing.T) {
 }
 
 // streamIntoFailingObjects runs a stream to completion and compares the rows in the objects with
-// want.
+// the expected rows.
 func streamIntoFailingObjects(
 	t *testing.T, rnd *rand.Rand, cuts []int64, round int, verbs, into string, want []string,
 ) {

@@ -159,7 +159,7 @@ func TestRowsAddUp(t *testing.T) {
 			engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 2, Ahead: 1}},
 		{"FOLLOW FILTER k <> 'b' EVENT TIME at" + window,
 			engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 1, Ahead: 1}},
-		// as if EVENT TIME came directly after FOLLOW
+		// The counts are the same as if EVENT TIME came directly after FOLLOW.
 		{"FOLLOW FILTER k <> 'b'" + window, engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 2, Ahead: 1}},
 		{"FOLLOW EXTEND [1, 2] AS list UNNEST list AS i FILTER i = 1 EVENT TIME at" + window,
 			engine.StreamCounts{Read: 8, Used: 5, Late: 1, Untimed: 2, Ahead: 1}},

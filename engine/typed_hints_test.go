@@ -16,8 +16,8 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write down the hints that are given now")
 
-// untyped lists the hints that cannot be tested with a simple query, because they need a cluster,
-// an object store, parameter values, or a multiline or very long script.
+// untyped lists the hints that cannot be tested by typing a simple query. They need a cluster, an
+// object store, parameter values, or a multiline or very long script.
 var untyped = []string{
 	"end the pipeline with INTO 'name.csv'", "add FOLLOW after the source: FROM 'events/*.jsonl' FOLLOW …",
 	"write DROP JOB j DRAIN",

@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// upsertScanOptions returns the options with which an upsert reads its target. It returns nil for
-// other queries, and if the target has no rows to read.
+// upsertScanOptions returns the options with which an upsert reads its target. It returns nil if
+// the query is not an upsert or if the target has no rows to read.
 func upsertScanOptions(plan *logical.Sink) (options *connect.Options) {
 	if plan.Target == nil || len(plan.Target.Options.Key) == 0 {
 		return nil

@@ -32,7 +32,7 @@ func (s *Session) UserTables(ctx context.Context, withColumns bool) ([]pgcatalog
 
 // UserTables implements pgcatalog.Source. An unreadable file is listed as a table without columns.
 func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) {
-	// one statement may read several catalogs and resolve OIDs in each
+	// One statement may read several catalogs and resolve OIDs in each, so the list is cached.
 	if found, ok := u.cat.userTables[withColumns]; ok {
 		return slices.Clone(found), nil
 	}
@@ -75,7 +75,7 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 				table.Columns = found.Schema
 			}
 		}
-		// mask here, since a view file can be uploaded without CREATE VIEW
+		// Mask secrets here, since a view file can be uploaded without CREATE VIEW.
 		table.Definition = secrets.Mask(table.Definition)
 		out = append(out, table)
 	}

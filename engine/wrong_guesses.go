@@ -18,14 +18,14 @@ import (
 // unrepresentative.
 type wrongGuesses struct {
 	files map[string]bool // paths as written in the query or matched by its globs
-	now   map[string]bool // the files with wrong guesses that the current statement found
+	now   map[string]bool // the files for which the current statement found wrong guesses
 	odd   bool            // some files change their text layout after the sample
 	all   bool
 
 	planning bool // a query found a wrong guess during planning, so the plan is invalid
 }
 
-// needsAllRows reports whether schema inference must read all rows of path.
+// needsAllRows reports whether schema inference must read all rows of the given path.
 func (d *wrongGuesses) needsAllRows(path string) bool {
 	return d.all || d.files[path] || len(d.files) > 0 && connect.HasPattern(path)
 }
@@ -84,8 +84,8 @@ func (cat *catalog) recordWrongGuess(err error) bool {
 }
 
 // recordWrongGuessOfPlanning is like recordWrongGuess, but for a query that runs during planning. A
-// cluster reports only that some file does not match the plan, so in that case all files are
-// marked.
+// cluster reports only that some file does not match the plan, so in that case all files are marked
+// as having wrong guesses.
 func (cat *catalog) recordWrongGuessOfPlanning(err error) bool {
 	switch {
 	case errors.Is(err, connect.ErrGuess):

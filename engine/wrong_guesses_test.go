@@ -65,7 +65,7 @@ func TestLateRows(t *testing.T) {
 		"FROM './n.csv' INTO './out.csv'; FROM './out.csv' TRANSFORM n PIVOT count(*) FOR n": "0.5,1.0\n1,30000\n",
 		// If the query is invalid for the widened type, the error points to the offending row.
 		"FROM './word.csv' AGGREGATE sum(n) AS s": "./word.csv:30002: column \"n\": value 'many' is not a valid INT; columns = (n STRING)",
-		// the stray quote has been handled by this point
+		// By this point, the stray quote has been handled.
 		"FROM './size.csv' AGGREGATE sum(n) AS s":                  "sum does not accept (STRING)",
 		"FROM './n.csv' (columns = (n INT)) AGGREGATE sum(n) AS s": "./n.csv:30002: column \"n\": value '0.5' is not a valid INT; columns = (n FLOAT) would read it",
 		// The error for a mismatched row suggests these options.

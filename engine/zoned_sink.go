@@ -15,7 +15,7 @@ type zonedSink struct {
 	zone   string
 }
 
-// withTimeZone wraps sink in a zonedSink, unless zone is "" (UTC).
+// withTimeZone wraps a sink in a zonedSink, unless the time zone is "" (UTC).
 func withTimeZone(sink connect.Sink, schema types.Schema, zone string) connect.Sink {
 	if sink == nil || zone == "" {
 		return sink

@@ -147,8 +147,8 @@ func (s *session) close() error { return errors.Join(s.in.Close(), s.cmd.Wait())
 // A load is a set of sessions that keep the cluster busy in the background.
 type load struct{ sessions []*session }
 
-// startLongQueries starts queries that would run for hours. It also starts sessions that read one
-// row of a large result and then stall.
+// startLongQueries starts queries that would run for hours if they were not stopped. It also starts
+// sessions that read one row of a large result and then stall.
 func (c *cluster) startLongQueries(long, stopped int) (*load, error) {
 	l := &load{}
 	for i := range stopped + long {

@@ -23,8 +23,8 @@ type httpAsker struct {
 	client *http.Client
 }
 
-// endpointAddress returns the address on which the given user's server accepts HTTP and PostgreSQL
-// connections.
+// endpointAddress returns the HTTP and PostgreSQL address of the server that the given user
+// connects to.
 func (c *cluster) endpointAddress(user int) string {
 	host, port, _ := net.SplitHostPort(c.addrs[user%len(c.addrs)])
 	n, _ := strconv.Atoi(port)

@@ -22,7 +22,7 @@ type Admin struct {
 	// Addrs are the server addresses that Client was created with.
 	Addrs []string
 	// Wait is the caller's timeout for an operation. If the cluster has no leader, a listing waits
-	// for half of this time and then falls back to one node's local state.
+	// for half of the timeout and then falls back to one node's local state.
 	Wait time.Duration
 	// Out receives results and notices. It may be nil if only the Listing method is called.
 	Out Output
@@ -82,8 +82,8 @@ func (a *Admin) readNodes(ctx context.Context) (resp *api.ReadResponse, stale, e
 	return a.read(ctx, &api.ReadRequest{What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}})
 }
 
-// read reads part of the cluster state for a listing. If the leader cannot be queried, read falls
-// back to one node's local state and returns the original error in the stale result.
+// read fetches part of the cluster state for a listing. If the leader cannot be queried, it falls
+// back to one node's local state and returns the leader's error as the result named stale.
 func (a *Admin) read(ctx context.Context, req *api.ReadRequest) (resp *api.ReadResponse, stale, err error) {
 	brief, cancel := context.WithTimeout(ctx, a.Wait/2)
 	defer cancel()
@@ -103,8 +103,8 @@ func (a *Admin) read(ctx context.Context, req *api.ReadRequest) (resp *api.ReadR
 	return resp, err, nil
 }
 
-// show writes a listing and returns err. A partial listing is still written when err describes the
-// missing part.
+// show writes a listing and returns err. If err only reports that part of the listing is missing,
+// the rest is still written.
 func (a *Admin) show(t listing.Table, err error) error {
 	if len(t.Schema) == 0 {
 		return err

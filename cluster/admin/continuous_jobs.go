@@ -35,7 +35,7 @@ func (a *Admin) controlJob(ctx context.Context, name, action, done string) error
 	return nil
 }
 
-// DropJob deletes a continuous job. With drain, the job first writes its pending results.
+// DropJob deletes a continuous job. If drain is true, the job first writes its pending results.
 func (a *Admin) DropJob(ctx context.Context, name string, drain bool) error {
 	if !drain {
 		return a.controlJob(ctx, name, "DROP", "dropped")
@@ -68,8 +68,8 @@ func (a *Admin) explainMissingJob(ctx context.Context, name string, err error) e
 	return fmt.Errorf("continuous job %q does not exist; run 'rainsql jobs' to list jobs", name)
 }
 
-// addContinuous appends the continuous jobs to t. The returned error names any servers that did not
-// report the progress of their jobs.
+// addContinuous appends the continuous jobs to table t. The returned error names any servers that
+// did not report the progress of their jobs.
 func addContinuous(ctx context.Context, c *client.Client, t *listing.Table) (silent error) {
 	resp, err := queryclient.ContinuousJobs{Client: c}.List(ctx)
 	if err != nil {

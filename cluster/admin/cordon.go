@@ -149,7 +149,7 @@ func workOf(ctx context.Context, c *client.Client, n *api.NodeInfo) (work []stri
 		if j.GetEndedMicros() != 0 {
 			continue
 		}
-		// A query counts as soon as the Raft log assigns it slots, even if its tasks have not
+		// A query counts as soon as the Raft log assigns slots to it, even if its tasks have not
 		// started.
 		full, err := c.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{Id: j.GetId()}}})
 		if err != nil {
@@ -180,7 +180,7 @@ func workOf(ctx context.Context, c *client.Client, n *api.NodeInfo) (work []stri
 	return work, isOnlyVoter, nil
 }
 
-// takesPart reports whether a query has slots on n or uses n as its gateway.
+// takesPart reports whether a query has slots on node n or uses that node as its gateway.
 func takesPart(j *api.JobInfo, n *api.NodeInfo) bool {
 	return bytes.Equal(j.GetGateway(), n.GetId()) ||
 		slices.ContainsFunc(j.GetPlaces(), func(p *api.NodeSlots) bool {

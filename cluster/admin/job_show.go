@@ -238,7 +238,7 @@ func TaskID(job uint64, d *api.TaskProgress) string {
 }
 
 // missingAnswersError returns an error that names the unresponsive nodes, or nil if there are none.
-// The partial listing is still shown, but the command fails.
+// The command still shows the partial listing, and then fails with this error.
 func missingAnswersError(nodes []string) error {
 	if len(nodes) == 0 {
 		return nil

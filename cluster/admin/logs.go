@@ -148,8 +148,9 @@ func (lf logFormat) formatLine(l *api.OwnLine, level, text string) string {
 	return text + "\n"
 }
 
-// receiveAll handles the messages of a server's stream. Once part of the response has arrived, the
-// call must not be retried on another server, so a later error is stored in failed.
+// receiveAll handles each message in a server's response stream. Once part of the response has
+// arrived, the call must not be retried on another server, so any later error is reported through
+// the failed parameter instead of being returned.
 func receiveAll[T any](
 	ctx context.Context, stream grpc.ServerStreamingClient[T], failed *error, handle func(*T) error,
 ) error {

@@ -60,8 +60,8 @@ func (a *Admin) listNodes(ctx context.Context) (listing.Table, error) {
 	return t, stale
 }
 
-// workText returns "yes" or "no" to show whether a node accepts work, or the kind of cordon if the
-// node is active but cordoned.
+// workText returns "yes" or "no" to show whether a node accepts work. For a node that is active but
+// cordoned, it returns the kind of cordon instead.
 func workText(n *api.NodeInfo) string {
 	switch {
 	case n.GetStatus() != state.Active.String():

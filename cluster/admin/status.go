@@ -68,7 +68,8 @@ func (a *Admin) Status(ctx context.Context) error {
 	return ErrProblems
 }
 
-// nodeProblems returns the node problems that are visible in the Raft log and in gossip.
+// nodeProblems returns the problems with nodes that can be detected from the Raft log and from
+// gossip.
 func nodeProblems(nodes []*api.NodeInfo) (found []problem) {
 	if cordonsText(nodes) != "" && !slices.ContainsFunc(nodes, acceptsWork) {
 		found = append(found, problem{
@@ -103,8 +104,9 @@ func removalText(n *api.NodeInfo) string {
 	return "is removed after --evict-after (10 minutes by default)"
 }
 
-// nameForCommand returns the argument that identifies n in a suggested command: its name, or its ID
-// if another node has the same name, as happens after a disk is lost.
+// nameForCommand returns the argument that identifies node n in a suggested command. This is
+// normally the node's name. If another node has the same name, as happens after a disk is lost, it
+// is the node's ID.
 func nameForCommand(nodes []*api.NodeInfo, n *api.NodeInfo) string {
 	if slices.ContainsFunc(nodes, func(o *api.NodeInfo) bool {
 		return o.GetName() == n.GetName() && o.GetStatus() != state.Evicted.String() &&

@@ -159,8 +159,8 @@ func cordonsText(nodes []*api.NodeInfo) string {
 	return "cordoned nodes (no new work until you run 'rainsql uncordon'): " + strings.Join(names, ", ")
 }
 
-// zonesText lists the nodes that have no zone, if other nodes have one. Such a node may be in the
-// same zone as another replica, so one zone failure could take out two replicas of a block.
+// zonesText lists the nodes that have no zone, if other nodes have one. Such a node may physically
+// share a zone with another node, so one zone failure could take out two replicas of a block.
 func zonesText(nodes []*api.NodeInfo) string {
 	var without []string
 	zoned := false
@@ -179,8 +179,8 @@ func zonesText(nodes []*api.NodeInfo) string {
 	return "some nodes have a zone, but these do not: " + strings.Join(without, ", ") + "; restart them with --zone"
 }
 
-// votersText warns if a cluster with several nodes would lose its quorum after one more voter
-// fails.
+// votersText returns a warning if the failure of one more voter would cost a multi-node cluster its
+// quorum.
 func votersText(nodes []*api.NodeInfo) string {
 	var voters []string
 	running, members := 0, 0

@@ -29,7 +29,7 @@ func (c *patternCheck) markMatched(patterns []string) {
 }
 
 // reportUnmatched writes a notice for each pattern that matched no file, and reports whether it
-// wrote any notices. If missing is true, some servers did not list their files.
+// wrote any notices. The missing argument indicates that some servers did not list their files.
 func (c *patternCheck) reportUnmatched(out Output, missing bool) bool {
 	where := "no matching file on any server"
 	if missing {

@@ -7,7 +7,7 @@ import (
 // blockOrigin records the lease or log entry under which a block was stored on this server.
 type blockOrigin struct {
 	lease       uint64 // 0 if a log entry references the block
-	index       uint64 // log index at which the lease or entry exists
+	index       uint64 // a log index at which the lease or entry is known to exist
 	pendingPuts int    // number of puts in progress
 }
 
@@ -63,9 +63,9 @@ func (l *LocalStore) forgetOrigins(ids ...namespace.BlockID) []namespace.BlockID
 	return may
 }
 
-// Origin returns the lease under which a block was written (0 if a log entry references the block)
-// and the log index at which the lease or entry existed. The origin is unknown for blocks written
-// before this server started.
+// Origin returns the lease under which a block was written, or 0 if a log entry references the
+// block. It also returns a log index at which that lease or entry existed. The origin is unknown
+// for blocks written before this server started.
 func (l *LocalStore) Origin(id namespace.BlockID) (lease, index uint64, known bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -194,8 +194,8 @@ func TestPowerLost(t *testing.T) {
 	}
 }
 
-// unnamed stores a block the way a LocalWriter would if it stopped before a large block's directory
-// entry was durable.
+// unnamed stores a large block as if a LocalWriter had stopped before the block's directory entry
+// became durable.
 func unnamed(t *testing.T, l *LocalStore, b namespace.Block, data []byte) {
 	t.Helper()
 	if len(data) <= block.MaxSmall {
@@ -214,8 +214,8 @@ func unnamed(t *testing.T, l *LocalStore, b namespace.Block, data []byte) {
 	}
 }
 
-// TestHave checks that a server reports its intact blocks and its ring epoch, and fails if its log
-// is behind the request.
+// TestHave checks that a server reports its intact blocks and its ring epoch, and that the call
+// fails if the server's log has not reached the index in the request.
 func TestHave(t *testing.T) {
 	disk := disks.New()
 	p := open(t, disk, 1, nil)

@@ -53,7 +53,8 @@ func (d *damageLog) count() int64 {
 	return d.total
 }
 
-// since returns the errors recorded after the first n, and the total count.
+// since returns the errors that were recorded after the first n errors, and the total number of
+// errors.
 func (d *damageLog) since(n int64) ([]*block.CorruptError, int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -70,7 +71,7 @@ func (s *Service) Check(req *api.CheckRequest, stream grpc.ServerStreamingServer
 	resp := &api.CheckResponse{Total: usage.DiskBytes}
 	var whole []namespace.Block
 	lastSent := time.Now()
-	known := l.damages.count() // includes damage that readers find before this check does
+	known := l.damages.count() // the report also covers damage that readers find during this check
 	if req.Bad != nil {
 		known = min(known, req.GetBad())
 	}

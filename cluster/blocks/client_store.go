@@ -94,8 +94,8 @@ func (g *ClientStore) Read(ctx context.Context, b namespace.Block, off int64, ds
 		})
 }
 
-// CacheSmall caches the data of a small block for Read if it matches the block's checksum. The
-// caller must not modify data afterward.
+// CacheSmall caches the data of a small block for later calls to Read, provided that the data
+// matches the block's checksum. The caller must not modify data afterward.
 func (g *ClientStore) CacheSmall(b namespace.Block, data []byte) {
 	if len(data) == int(b.Length) && len(data) <= block.MaxSmall && checksum(data) == b.CRC {
 		g.cache.add(chunkKey{b.ID, 0}, data)
@@ -252,9 +252,9 @@ func (w *clientWriter) run(ctx context.Context) {
 	defer close(w.done)
 	defer w.cancel()
 	w.err = w.store.call(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
-		// Wake waitForPart when this ctx is canceled, since this is the context that it checks.
-		// Using the parent context would not work: the parent is canceled slightly earlier, so
-		// waitForPart would wake too soon and go back to sleep.
+		// Wake waitForPart when ctx is canceled. This must be the same context that waitForPart
+		// checks. The parent context is canceled slightly earlier, so using it would wake
+		// waitForPart too soon, and waitForPart would go back to sleep.
 		stop := context.AfterFunc(ctx, w.wake)
 		defer stop()
 		id := block.NewID() // use a new ID, since an abandoned server may still be writing the previous one

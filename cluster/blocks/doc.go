@@ -19,7 +19,7 @@
 //
 // The ring is a pure function of the committed membership. Its epoch is the index of the last log
 // entry that changed the members or their zones. Every server has the log and can compute which
-// blocks it should store, so no digests are exchanged. That scan takes 0.3 s of CPU time per
+// blocks it should store, so no digests are exchanged. Computing this takes 0.3 s of CPU time per
 // million blocks.
 //
 // # Writing on a cluster
@@ -29,16 +29,16 @@
 //     writer opens a new lease every minute, so that abandoned blocks are collected quickly. The
 //     leases of a failed or restarted server end immediately.
 //  2. The writer sends a block to its first min(3, n) active owners, substituting later servers on
-//     the ring for owners that are down. n counts the active servers with free space, plus the
-//     servers on the ring that are only restarting. Each server writes the block, fsyncs it, and
-//     responds with its ID and incarnation. A server that fails or stalls for two seconds is
-//     replaced by the next server on the ring, which fetches the block from the others. If there is
-//     no next server, the writer waits up to 20 seconds for a membership change.
+//     the ring for owners that are down. Here, n is the number of active servers with free space,
+//     plus the servers on the ring that are only restarting. Each server writes the block, fsyncs
+//     it, and responds with its ID and incarnation. A server that fails or stalls for two seconds
+//     is replaced by the next server on the ring, which fetches the block from the others. If there
+//     is no next server, the writer waits up to 20 seconds for a membership change.
 //  3. The log entry lists the blocks, their leases and the holders of each block. The entry is
 //     rejected unless all leases are open and min(3, n) holders are still active in the same
-//     incarnation, so a server that has since lost its disk does not count. After a rejection, the
-//     writer adds holders and proposes the entry again. From then on, the ring determines where the
-//     replicas are, and the namespace needs only 24 bytes per block.
+//     incarnation. Checking the incarnation excludes a server that has since lost its disk. After a
+//     rejection, the writer adds holders and proposes the entry again. From then on, the ring
+//     determines where the replicas are, and the namespace needs only 24 bytes per block.
 //  4. The write is acknowledged once the leader has committed and applied the entry.
 //
 // If the writer dies before proposing the entry, its blocks are collected when the lease ends:

@@ -11,8 +11,9 @@ import (
 )
 
 // fullServers tracks the servers that recently rejected a block for lack of space. Writers try
-// other servers first, because large blocks are streamed without buffering and are lost if all
-// their target servers reject them. The zero value is an empty set. It is safe for concurrent use.
+// other servers first, because a large block is streamed without buffering and cannot be resent if
+// all of its target servers reject it. The zero value is an empty set. It is safe for concurrent
+// use.
 type fullServers struct {
 	mu        sync.Mutex
 	refusedAt map[state.ID]time.Time
@@ -37,8 +38,9 @@ func (p *ReplicatedStore) writeCandidates(v *Placement, pos uint64) iter.Seq[sta
 	}
 }
 
-// fullWait is how long a writer waits if all servers that lack its block are full. The wait gives
-// the log time to mark those servers as full, which lowers the required number of replicas.
+// fullWait is how long a writer waits when every server that could still take its block is full.
+// The wait allows the Raft log to mark those servers as full, which lowers the required number of
+// replicas.
 const fullWait = 5 * time.Second
 
 // membershipWait returns how long a writer should wait for a membership change after err, given the

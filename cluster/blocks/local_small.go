@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Limits on small blocks waiting to be written, so that neither a slow disk nor many writers can
-// exhaust a server's memory.
+// These limits bound the small blocks that are waiting to be written, so that neither a slow disk
+// nor a large number of writers can exhaust a server's memory.
 const (
 	maxQueuedBytes  = 64 << 20 // total queued bytes; further writes are rejected
 	maxWritingBytes = 16 << 20 // bytes in the store's current and next batch

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// hanging is a disk that blocks fsyncs of small blocks.
+// hanging is a disk on which the fsync of a small block hangs.
 type hanging struct {
 	vfs.FS
 	until chan struct{}

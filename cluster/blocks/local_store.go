@@ -42,11 +42,11 @@ type LocalStore struct {
 	store   *block.Store
 	damages damageLog // damaged replicas found since startup
 
-	// read-locked while confirming replicas to other servers; write-locked while freeing misplaced
-	// replicas
+	// confirmLock is read-locked while this server confirms its replicas to other servers, and
+	// write-locked while it frees misplaced replicas.
 	confirmLock sync.RWMutex
 
-	refusedAt atomic.Int64 // Unix ns of the last out-of-space error; 0 if none
+	refusedAt atomic.Int64 // time of the last out-of-space error, in Unix nanoseconds; 0 if none
 	wasFull   bool         // last result of CheckFull
 
 	queuedBytes atomic.Int64        // bytes of small blocks received but not yet written
@@ -167,9 +167,9 @@ func (l *LocalStore) checkFreeBytes(bytes int64) error {
 // the disk reports free space.
 const fullAfterRefusal = time.Minute
 
-// CheckFull returns an error if the disk cannot accept new blocks. A disk that was full needs 25%
-// more free space to recover, so that the result does not flap with each block. CheckFull must not
-// be called concurrently.
+// CheckFull returns an error if the disk cannot accept new blocks. Once a disk is full, it needs
+// 25% more than the minimum free space to accept blocks again, so that the result does not flap
+// with each block. CheckFull must not be called concurrently.
 func (l *LocalStore) CheckFull() error {
 	need := l.cfg.MinFreeBytes
 	if l.wasFull {
@@ -270,7 +270,7 @@ func (w *LocalWriter) Write(p []byte) (int, error) {
 	return n, w.store.translateDiskError(err)
 }
 
-// Finish verifies that the block matches want and makes it durable.
+// Finish verifies that the block matches the want argument and makes the block durable.
 func (w *LocalWriter) Finish(want namespace.Block) error {
 	defer w.endPut()
 	_, err := w.file.FinishIf(func(got namespace.Block) error {
@@ -294,7 +294,8 @@ func (w *LocalWriter) Abort() error {
 
 // Read fills p with a block's bytes starting at off, verifying their checksums. A replica that does
 // not match the checksums in its disk file is quarantined, and the error is a *block.CorruptError.
-// A replica that is intact but does not match b is kept, because in that case b is wrong.
+// A replica that is intact but does not match b is kept, because in that case the caller's
+// description of the block is wrong.
 func (l *LocalStore) Read(ctx context.Context, b namespace.Block, off int64, p []byte, willReread bool) error {
 	err := l.store.Read(b, off, p, willReread)
 	var corrupt *block.CorruptError
@@ -315,7 +316,7 @@ func (l *LocalStore) ChunkChecksums(ctx context.Context, b namespace.Block) ([]u
 }
 
 // QuarantineIfDifferent reads an entire block from disk and quarantines the replica if it does not
-// match b. The argument b must therefore come from the namespace.
+// match b. Because b is trusted, it must come from the namespace.
 func (l *LocalStore) QuarantineIfDifferent(ctx context.Context, b namespace.Block) error {
 	err := l.store.QuarantineIfDifferent(ctx, b)
 	var corrupt *block.CorruptError
@@ -332,8 +333,9 @@ func (l *LocalStore) recheckDamaged(ctx context.Context, b namespace.Block) erro
 	return nil // the caller already has the error
 }
 
-// LockCopies acquires or releases the lock that keeps FreeIf from removing replicas. Hold it while
-// confirming replicas to another server, which may then delete its own.
+// LockCopies acquires or releases the lock that keeps FreeIf from removing replicas. The caller
+// must hold this lock while confirming replicas to another server, because that server may then
+// delete its own replicas.
 func (l *LocalStore) LockCopies(lock bool) {
 	if lock {
 		l.confirmLock.RLock()
@@ -342,8 +344,8 @@ func (l *LocalStore) LockCopies(lock bool) {
 	}
 }
 
-// FreeIf removes replicas that belong elsewhere if mayFree returns true. It never runs while
-// replicas are being confirmed to another server.
+// FreeIf removes replicas that belong on other servers, provided that the mayFree callback returns
+// true. It never runs while replicas are being confirmed to another server.
 func (l *LocalStore) FreeIf(mayFree func() bool, ids ...namespace.BlockID) (bool, error) {
 	l.confirmLock.Lock()
 	defer l.confirmLock.Unlock()

@@ -31,9 +31,9 @@ func (m *mutableLog) WaitApplied(ctx context.Context, index uint64) (*state.Stat
 	return staticLog{m.State()}.WaitApplied(ctx, index)
 }
 
-// TestMembersChange checks that a writer with too few servers proceeds as soon as the dead server
-// is marked down, during or after the write. Otherwise, the writer retries periodically in case the
-// server has only stalled, and eventually gives up.
+// TestMembersChange checks that a writer that cannot reach enough servers proceeds as soon as the
+// dead server is marked down, whether during or after the write. If the server is not marked down,
+// the writer retries periodically in case the server has only stalled, and eventually gives up.
 func TestMembersChange(t *testing.T) {
 	for name, tc := range map[string]struct {
 		after time.Duration // delay from the failure to MarkDown; negative means never

@@ -110,8 +110,8 @@ type noCopyError struct{ text string }
 
 func (e *noCopyError) Error() string { return e.text }
 
-// isNoCopy reports whether err means that a server has no intact replica, as opposed to not
-// responding.
+// isNoCopy reports whether err means that a server has no intact replica, rather than that it
+// failed to respond.
 func isNoCopy(err error) bool {
 	var loss *noCopyError
 	var corrupt *block.CorruptError

@@ -62,8 +62,8 @@ func (v *Placement) isActive(h state.Holder) bool {
 	return ok && n.Status == state.Active && n.Incarnation == h.Incarnation
 }
 
-// PlacementCache builds placements from states and caches the most recent one. It is safe for
-// concurrent use.
+// PlacementCache builds placements from cluster states and caches the most recent placement. It is
+// safe for concurrent use.
 type PlacementCache struct {
 	mu   sync.Mutex
 	last *Placement

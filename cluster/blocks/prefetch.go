@@ -22,8 +22,10 @@ import (
 // maxPerRequest is the maximum number of blocks in one request.
 const maxPerRequest = 1024
 
-// Prefetch loads the uncached small blocks in list into the cache for Read. It does nothing if the
-// blocks in list[:now] are already cached. It ignores failures, which Read reports later.
+// Prefetch loads the small blocks in list into the cache for later calls to Read, skipping those
+// that are already cached. The now argument is the number of leading blocks that are needed
+// immediately; if all of them are cached, Prefetch does nothing. It ignores failures, which Read
+// reports later.
 func (g *ClientStore) Prefetch(ctx context.Context, list []namespace.Block, now int) {
 	if len(g.readFrom) > 0 || len(g.cache.missing(list[:now])) == 0 {
 		return
@@ -160,7 +162,8 @@ func decodeSmall(more []*api.Block) ([]namespace.Block, error) {
 	return list, nil
 }
 
-// serveMore sends the additional blocks of a GetRequest, stopping at the first unreadable block.
+// serveMore sends the additional blocks that a GetRequest asks for, stopping at the first
+// unreadable block.
 func serveMore(
 	more []*api.Block, stream grpc.ServerStreamingServer[api.BlockData], read func(b namespace.Block, to []byte) error,
 ) error {

@@ -56,7 +56,7 @@ func (p *ReplicatedStore) readFromServers(
 ) (failed []state.ID, err error) {
 	var said []string
 	asked := map[state.ID]bool{}
-	away := false // a server that may have a replica did not respond
+	away := false // set if a server that may have a replica does not respond
 	at, patience, slow := from, p.slowAfter, false
 	try := func(id state.ID) (bool, error) {
 		if asked[id] || at >= to {
@@ -167,7 +167,7 @@ func (p *ReplicatedStore) getWithTimeout(
 	defer cancel(nil)
 	alarm := time.AfterFunc(patience, func() { cancel(slow) })
 	defer alarm.Stop()
-	var got atomic.Bool // data has arrived and may saturate the link, delaying pings
+	var got atomic.Bool // set once data arrives, since the data may saturate the link and delay pings
 	if id != p.self.Node {
 		var stop func()
 		ctx, stop = wire.WithSilenceGuard(ctx, pingAfter, func() bool {
@@ -205,8 +205,8 @@ func isOwner(v *Placement, b namespace.Block, id state.ID) bool {
 	return slices.Contains(v.Owners(position(b)), [16]byte(id))
 }
 
-// ChunkChecksums returns the checksums of a large block's chunks, which combine to the block's
-// checksum.
+// ChunkChecksums returns the checksums of a large block's chunks. Combining them yields the
+// checksum of the whole block.
 func (p *ReplicatedStore) ChunkChecksums(ctx context.Context, b namespace.Block) ([]uint32, error) {
 	if sums, ok := p.checksums.Get(b.ID); ok {
 		return sums, nil

@@ -271,7 +271,7 @@ func (p *ReplicatedStore) getLocal(
 }
 
 // checkPiece verifies data that was received for offset off of a block. The data must be either
-// whole chunks that match sums, or an entire small block.
+// whole chunks that match the checksums in sums, or an entire small block.
 func checkPiece(b namespace.Block, sums []uint32, off, to int64, data []byte) error {
 	end := off + int64(len(data))
 	switch {
@@ -300,7 +300,7 @@ func checkPiece(b namespace.Block, sums []uint32, off, to int64, data []byte) er
 
 // QueryBlocks asks a server which of the blocks in list it has. If the read flag is set, the server
 // counts only the blocks that it can read intact from disk. QueryBlocks returns an error if the
-// server does not respond or has a newer ring than v.
+// server does not respond or has a newer ring than placement v.
 func (p *ReplicatedStore) QueryBlocks(
 	ctx context.Context, v *Placement, id state.ID, list []namespace.Block, read bool,
 ) ([]bool, error) {

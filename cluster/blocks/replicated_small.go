@@ -60,7 +60,7 @@ type smallGroup struct {
 	targets   []state.ID       // servers not tried yet
 	skipped   []state.ID       // servers skipped as slow or unresponsive
 	inFlight  int              // number of requests awaiting a response
-	answers   chan groupAnswer // buffered to hold all responses
+	answers   chan groupAnswer // has room for every response
 }
 
 // groupAnswer is a server's response to the write of a group.
@@ -70,11 +70,13 @@ type groupAnswer struct {
 	err    error
 }
 
-// slowGroupFactor is how long slow servers may keep writing a group that already has enough
-// replicas, as a multiple of ReplicatedConfig.SlowAfter. A slightly late replica is still useful.
+// slowGroupFactor limits how long slow servers may keep writing a group of blocks after the group
+// has enough replicas. It is a multiple of ReplicatedConfig.SlowAfter. A slightly late replica is
+// still useful.
 const slowGroupFactor = 4
 
-// putGroup sends a group to its owners, substituting other servers for those that fail or are slow.
+// putGroup sends a group of small blocks to its owners. If an owner fails or is slow, another
+// server takes its place.
 func (p *ReplicatedStore) putGroup(
 	ctx context.Context, h WriteHeader, pos uint64, small []SmallBlock,
 ) ([]state.Holder, error) {
@@ -108,7 +110,7 @@ func (g *smallGroup) storeReplicas(ctx context.Context) ([]state.Holder, error) 
 	defer slow.Stop()
 	var holders []state.Holder
 	var complaints []string
-	full := true // all failures so far were for lack of space
+	full := true // true as long as every failure is an out-of-space error
 	for len(holders) < needed && g.inFlight > 0 {
 		select {
 		case a := <-g.answers:

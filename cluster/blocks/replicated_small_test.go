@@ -20,7 +20,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// peers is a cluster in which server 1 is real and the test scripts the other servers' responses to
+// peers is a test cluster. Server 1 is real, and the test scripts how the other servers respond to
 // PutSmall.
 type peers struct {
 	*ReplicatedStore
@@ -99,8 +99,8 @@ func (c *peers) count(n byte) (under, most, asked int) {
 	return c.under[n], c.most[n], c.asked[n]
 }
 
-// appends stores groups from four goroutines for the given duration. It returns the total number of
-// groups and the number that waited for a slow server.
+// appends stores groups of small blocks from four goroutines for the given duration. It returns the
+// total number of groups and the number that waited for a slow server.
 func (c *peers) appends(t *testing.T, long time.Duration) (all, waited int) {
 	var mu sync.Mutex
 	var lanes sync.WaitGroup
@@ -245,7 +245,7 @@ func TestLateCopy(t *testing.T) {
 // or an earlier incarnation stored.
 func TestOtherServer(t *testing.T) {
 	for name, tc := range map[string]struct {
-		first, later state.Holder // servers that respond to the first message and to later messages
+		first, later state.Holder // the servers that answer the first message and the later messages, respectively
 		why          string
 	}{
 		"the server":             {holder(2), holder(2), ""},
@@ -265,7 +265,7 @@ func TestOtherServer(t *testing.T) {
 				return h, nil
 			}
 			var group []SmallBlock
-			for range 9 { // three messages
+			for range 9 { // enough blocks for three messages
 				b, data := randomBlock(block.MaxSmall)
 				group = append(group, SmallBlock{Block: b, Data: data})
 			}

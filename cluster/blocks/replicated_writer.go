@@ -30,7 +30,7 @@ type ReplicatedWriter struct {
 	done     chan *replicaWriter // receives each replica writer when it finishes
 }
 
-// sharedPiece is a reference-counted part of a block that is being sent to several servers.
+// sharedPiece is a reference-counted part of a block. The same part is sent to several servers.
 type sharedPiece struct {
 	data  []byte
 	users atomic.Int32
@@ -45,15 +45,15 @@ func (c *sharedPiece) release() {
 	}
 }
 
-// replicaWriter sends a block to one server. Its goroutine sends the queued parts and then finishes
-// the block received from the end channel.
+// replicaWriter sends a block to one server. Its goroutine sends the queued parts, waits for the
+// block's description on the end channel, and then finishes the write.
 type replicaWriter struct {
 	node   state.ID
 	queue  chan *sharedPiece
-	end    chan namespace.Block // capacity 1; closed without a value to abort
+	end    chan namespace.Block // has capacity 1; closing it without sending aborts the write
 	done   chan struct{}
 	cancel context.CancelFunc
-	gaveUp bool // abandoned because it stalled the writer
+	gaveUp bool // set if the server was abandoned for stalling the writer
 
 	holder state.Holder // valid after done is closed
 	err    error
@@ -251,8 +251,8 @@ func (w *ReplicatedWriter) Finish() (namespace.Block, []state.Holder, error) {
 	return w.blk, holders, err
 }
 
-// collectHolders waits for the servers to finish. If at least one has the block, it waits no longer
-// than slowAfter in total, since other servers can fetch the block from that one.
+// collectHolders waits for the servers to finish writing. Once one server has the block, the total
+// wait is limited to slowAfter, since the other servers can fetch the block from that server.
 func (w *ReplicatedWriter) collectHolders() ([]state.Holder, error) {
 	var holders []state.Holder
 	patience := time.NewTimer(w.store.slowAfter)
@@ -313,8 +313,8 @@ func (w *ReplicatedWriter) Abort() {
 	w.endReplicas(false)
 }
 
-// addReplicas asks more servers to fetch a block from its holders until enough active servers store
-// it.
+// addReplicas asks additional servers to fetch a block from its current holders, until enough
+// active servers store the block.
 func (p *ReplicatedStore) addReplicas(
 	ctx context.Context, h WriteHeader, b namespace.Block, holders []state.Holder, tried map[state.ID]bool,
 ) ([]state.Holder, error) {
@@ -360,9 +360,9 @@ func (p *ReplicatedStore) addReplicas(
 	return holders, err
 }
 
-// memberChangeWait is how long a writer keeps trying to replicate an under-replicated block. By
-// then, dead servers have been marked down, which lowers the required number of replicas, and
-// stalled servers have recovered.
+// memberChangeWait is how long a writer keeps trying to replicate an under-replicated block. It is
+// long enough that dead servers have been marked down, which lowers the required number of
+// replicas, and stalled servers have recovered.
 const memberChangeWait = 20 * time.Second
 
 // ensureWithRetry retries EnsureCopies, because giving up would force the writer to write the

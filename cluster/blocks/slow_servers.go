@@ -8,9 +8,9 @@ import (
 )
 
 // slowServers tracks servers that are alive but take seconds to store small blocks. A slow server
-// receives one group at a time until it stores a group in time. Writers skip it in the meantime, so
-// that their latency and memory use do not depend on how slow it is. The zero value is an empty
-// set. It is safe for concurrent use.
+// is sent only one group of blocks at a time until it stores a group quickly enough. Other writers
+// skip the server in the meantime, so that their latency and memory use do not depend on how slow
+// it is. The zero value is an empty set. It is safe for concurrent use.
 type slowServers struct {
 	mu    sync.Mutex
 	peers map[state.ID]*peerState // servers that are slow or have groups in flight
@@ -49,7 +49,7 @@ func (l *slowServers) beginSend(id state.ID, limit time.Duration, evenIfSlow boo
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		one.inFlight--
-		if inTime && err == nil { // an error does not indicate the disk's speed
+		if inTime && err == nil { // a failed write says nothing about the disk's speed
 			one.isSlow = false
 		}
 		if one.inFlight == 0 && !one.isSlow {

@@ -41,7 +41,7 @@ func (c *Client) callUntilAnswered(
 		accepted := false
 		for _, addr := range c.addressOrder() {
 			if accepted && c.pinger.SilentFor(addr) > 0 || c.isLost(addr, answerTimeout) {
-				continue // other nodes respond, so skip a node that may be down
+				continue // skip this node, which may be down, since other nodes respond
 			}
 			conn, err := c.pool.Get(addr)
 			if err != nil {
@@ -63,7 +63,7 @@ func (c *Client) callUntilAnswered(
 				failing = time.Now() // the call made progress until the connection broke
 			}
 			why := errors.New(status.Convert(err).Message())
-			if !reached { // prefer a node's error response to another node's silence
+			if !reached { // report an error response in preference to a lack of response
 				last = fmt.Errorf("%s: %w", addr, why)
 			}
 			switch status.Code(err) {
@@ -73,7 +73,7 @@ func (c *Client) callUntilAnswered(
 				last = fmt.Errorf("%s: %w", addr, why)
 			case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Unknown, codes.Internal:
 				mayHaveTakenEffect = mayHaveTakenEffect || seen.sent.Load() && !isLeaderUnreachable(err)
-				c.pingAll() // a call that fails immediately does not show how long the node has been silent
+				c.pingAll() // a call that fails immediately does not reveal how long the node has been silent, so ping
 			case codes.PermissionDenied, codes.Unauthenticated:
 				denied = why // a lagging node may not know a new token yet
 			default:
@@ -148,9 +148,9 @@ type callProgress struct {
 	got      atomic.Bool // part of a response was received
 	answered atomic.Bool // the node ended the call or started to respond
 
-	last   atomic.Int64 // Unix ns of the last receive; 0 if none
+	last   atomic.Int64 // time of the last response, in Unix nanoseconds; 0 if none
 	stays  atomic.Bool  // see StayWithNode
-	silent bool         // abandoned because the node was silent; set when the call ends
+	silent bool         // set at the end of a call that was abandoned because the node was silent
 }
 
 // progressKey is the context key for a call's *callProgress.

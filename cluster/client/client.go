@@ -31,8 +31,9 @@ var (
 	// ErrUnknown means that a change was sent but its outcome is unknown. It may or may not take
 	// effect.
 	ErrUnknown = errkind.OutcomeUnknown.New("the change may or may not have taken effect")
-	// ErrClock accompanies ErrUnavailable if the leader rejects the time that the client obtained
-	// from its nodes. The request may succeed through other nodes.
+	// ErrClock is returned together with ErrUnavailable if the leader rejects the request's
+	// timestamp. The client obtains the time from its nodes, so the request may succeed through
+	// other nodes.
 	ErrClock = errors.New("try connecting to another node")
 	// ErrDenied means that the client is not authorized to make the request.
 	ErrDenied = errkind.Denied.New("not allowed")
@@ -62,14 +63,14 @@ type Client struct {
 	id   uint64
 	pool *wire.Pool
 
-	pinger *wire.Pinger // pings the nodes
+	pinger *wire.Pinger
 
 	window sequenceWindow
 
 	mu          sync.Mutex
 	addrs       []string      // the node that responded most recently comes first
 	clockOffset time.Duration // how far the cluster's clock is ahead of the local clock
-	clockKnown  bool          // clockOffset is valid
+	clockKnown  bool          // whether clockOffset is valid
 }
 
 // New returns a client. The client connects on first use.

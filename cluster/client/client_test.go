@@ -143,7 +143,8 @@ func TestClosed(t *testing.T) {
 }
 
 // TestWindow checks that a slow change is applied no matter how many others are submitted in the
-// meantime. The other changes wait rather than push it out of the deduplication window.
+// meantime. The other changes must wait, so that they do not push the slow one out of the
+// deduplication window.
 func TestWindow(t *testing.T) {
 	m := &machine{state: state.New()}
 	var slow chan struct{}
@@ -201,7 +202,7 @@ func TestWindow(t *testing.T) {
 func TestClock(t *testing.T) {
 	type calls = [2]int // Propose and Status calls, including the initial proposal
 	for name, test := range map[string]struct {
-		then  answer // if nil, the state machine responds
+		then  answer // if nil, the fake state machine supplies the response
 		ahead time.Duration
 		want  error
 		calls calls
@@ -247,8 +248,7 @@ func TestClock(t *testing.T) {
 	}
 }
 
-// twice returns an answer that gives one response to the second proposal and another response to
-// all the rest.
+// twice returns an answer function that treats the second proposal differently from all the others.
 func twice(one, others answer) answer {
 	return func(ctx context.Context, n int, e state.Entry) (*api.ProposeResponse, error) {
 		if n == 1 {

@@ -143,15 +143,14 @@ func (n *node) calls() [2]int {
 	return [2]int{n.proposed, n.timed}
 }
 
-// does returns an answer that always responds with the given status.
+// does returns an answer function that always responds with the given status.
 func does(code codes.Code, message string) answer {
 	return func(context.Context, int, state.Entry) (*api.ProposeResponse, error) {
 		return &api.ProposeResponse{}, status.Error(code, message)
 	}
 }
 
-// first returns an answer that gives one response to the first proposal and another response to all
-// later ones.
+// first returns an answer function that treats the first proposal differently from all later ones.
 func first(one, others answer) answer {
 	return func(ctx context.Context, n int, e state.Entry) (*api.ProposeResponse, error) {
 		if n == 0 {
@@ -195,7 +194,7 @@ func (m *machine) now() time.Time {
 	return time.Now().Add(m.ahead)
 }
 
-// apply handles a proposal like cluster/coordinator.
+// apply handles a proposal in the same way as package coordinator.
 func (m *machine) apply(_ context.Context, _ int, e state.Entry) (*api.ProposeResponse, error) {
 	if now := m.now(); e.Time > now.Add(time.Minute).UnixMicro() {
 		return nil, status.Error(codes.InvalidArgument, coordinator.ErrClock.Error())

@@ -21,7 +21,7 @@ func TestRefusalsRoundTrip(t *testing.T) {
 	}
 }
 
-// The strings are those that release 993fb5a sends and expects.
+// The strings in this test are the ones that release 993fb5a sends and expects.
 func TestRefusalsOfReleasedServers(t *testing.T) {
 	for text, reason := range map[string]error{
 		"the file exists already":        namespace.ErrExists,

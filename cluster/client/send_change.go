@@ -17,7 +17,7 @@ import (
 type Outcome struct {
 	Index    uint64 // log index at which the change was applied
 	Repeated bool   // an earlier attempt had already been applied
-	Err      error  // the refusal, if any; wraps an error of package state or namespace
+	Err      error  // the reason, if the change was refused; wraps an error from package state or namespace
 	File     *api.File
 }
 
@@ -76,9 +76,9 @@ func checkSize(e state.Entry) error {
 	return nil
 }
 
-// Propose sends an entry, like Client.Propose. If the entry is rejected because of its blocks or
-// its lease, it may be sent again with different ones, because the cluster does not record such
-// refusals.
+// Propose sends an entry, like Client.Propose. The cluster does not record refusals that are caused
+// by an entry's blocks or lease, so after such a refusal the entry may be resent with different
+// blocks or a different lease.
 func (h *Change) Propose(ctx context.Context, e state.Entry) (Outcome, error) {
 	if err := checkSize(e); err != nil {
 		return Outcome{}, err
@@ -97,7 +97,7 @@ func (h *Change) Propose(ctx context.Context, e state.Entry) (Outcome, error) {
 	})
 }
 
-// Send sends the change using call, trying each node in turn.
+// Send sends the change by invoking the call function on each node in turn.
 func (h *Change) Send(
 	ctx context.Context, call func(context.Context, grpc.ClientConnInterface, Stamp) (*api.ProposeResponse, error),
 ) (Outcome, error) {

@@ -9,8 +9,9 @@ import (
 )
 
 // sequenceWindow allocates a client's sequence numbers. The cluster keeps the results of only the
-// last dedup.Window requests, and would reject a slow change as stale if that many others overtook
-// it. The window therefore keeps new numbers within dedup.Window of the oldest change in flight.
+// last dedup.Window requests, so it would reject a slow change as stale if that many later changes
+// overtook it. To prevent this, sequenceWindow keeps new numbers within dedup.Window of the oldest
+// change in flight.
 type sequenceWindow struct {
 	mu       sync.Mutex
 	last     uint64

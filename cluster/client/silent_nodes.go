@@ -11,7 +11,7 @@ import (
 // A call to a silent node is abandoned if another node responds. If no node responds, the call
 // fails after Config.RetryTimeout.
 const (
-	pingAfter     = 500 * time.Millisecond // silence after which the nodes are pinged
+	pingAfter     = 500 * time.Millisecond // how long a node may be silent before all nodes are pinged
 	answerTimeout = time.Second            // time allowed for a response to a ping
 )
 
@@ -40,7 +40,8 @@ func (c *Client) isCutOff() bool {
 
 // withSilenceGuard returns a context for a call that is canceled if the node stops responding. An
 // unbounded call that has already been sent gets a longer timeout, which grows with each attempt.
-// Its data may saturate a slow link and delay pings, and restarting it is expensive.
+// The reason is that the call's data may saturate a slow link and delay pings, and that such a call
+// is expensive to restart.
 func (c *Client) withSilenceGuard(
 	ctx context.Context, addr string, t *callProgress, unbounded bool, silentCalls int,
 ) (context.Context, func()) {

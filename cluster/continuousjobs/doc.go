@@ -13,14 +13,14 @@
 //   - The leader assigns drivers (schedule.NextDriver). It first assigns each job without a driver
 //     to the server with the fewest jobs, and then moves jobs off servers that are leaving. A
 //     server that has been active for ten seconds also takes over jobs, one at a time, from any
-//     server that has at least two more.
+//     server that has at least two more jobs than it does.
 //
 // # Raft entries
 //
-// The server that receives a client's request proposes StreamCreate, StreamWant (run, pause, or
-// drain, which writes the open windows and ends the job), StreamReplace (a new query) or
-// StreamDrop. The leader proposes StreamDrive, which makes a server the driver. The index of that
-// entry is the driver's term. The driver of the current term proposes StreamFail and StreamEnd.
+// The server that receives a client's request proposes StreamCreate, StreamWant (run, pause or
+// drain), StreamReplace (a new query) or StreamDrop. Draining writes the open windows and ends the
+// job. The leader proposes StreamDrive, which makes a server the driver. The index of that entry is
+// the driver's term. The driver of the current term proposes StreamFail and StreamEnd.
 //
 // A job is rejected if it would write to the same file as another job, or follow another job's
 // updating result. Because the state machine cannot parse queries, the server that receives the
@@ -33,9 +33,9 @@
 //
 // The Raft log stores each job's query, parameters, settings, user, driver, term and failures, and
 // whether its creator may run programs. Queries and parameters are part of every snapshot, so they
-// are limited to 256 KB per job and 32 MB in total, for at most 1,000 jobs. Progress is known only
-// to the driver, from which 'rainsql jobs' requests it. A job name has up to 128 letters, digits,
-// underscores, hyphens and periods.
+// are limited to 256 KB per job and 32 MB in total, for at most 1,000 jobs. Only the driver knows a
+// job's progress, so 'rainsql jobs' requests it from the driver. A job name has up to 128 letters,
+// digits, underscores, hyphens and periods.
 //
 // # Failures
 //
@@ -61,9 +61,9 @@
 // can take part. An epoch is ended if its graph does not arrive within ten seconds. An idle job
 // writes no entries.
 //
-// Epochs get their slots in addition to the slots of queries, and are never queued. A small epoch
-// runs on the driver. 'rainsql jobs --epochs NAME' lists the last four epochs of a job; other
-// listings omit epochs.
+// Epochs do not compete with queries for slots, and are never queued. A small epoch runs on the
+// driver. 'rainsql jobs --epochs NAME' lists the last four epochs of a job; other listings omit
+// epochs.
 //
 // # Mixed versions
 //

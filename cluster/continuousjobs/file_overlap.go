@@ -41,8 +41,8 @@ func overlapReason(own JobFiles, other string, theirs JobFiles) string {
 	return ""
 }
 
-// isSameOrInside reports whether two targets are the same file, or one is a directory that contains
-// the other.
+// isSameOrInside reports whether two output paths name the same file, or whether one is a directory
+// that contains the other.
 func isSameOrInside(a, b string) bool {
 	return a == b || strings.HasSuffix(a, "/") && strings.HasPrefix(b, a) ||
 		strings.HasSuffix(b, "/") && strings.HasPrefix(a, b)
@@ -55,7 +55,8 @@ func longerPath(a, b string) string {
 	return b
 }
 
-// isFollowed reports whether a followed path, which may be a glob, includes target.
+// isFollowed reports whether the target path is matched by a path that a job follows. The followed
+// path may be a glob.
 func isFollowed(path, target string) bool {
 	if isSameOrInside(path, target) {
 		return true
@@ -64,9 +65,9 @@ func isFollowed(path, target string) bool {
 	return found && err == nil
 }
 
-// CheckOverlap returns a *state.Refusal if the files of spec conflict with those of another job. If
-// spec replaces an existing job, before is that job's definition, and its conflicts are ignored.
-// Otherwise before is nil.
+// CheckOverlap returns a *state.Refusal if the files of the job spec conflict with those of another
+// job. If spec replaces an existing job, the before argument is the old definition, and any
+// conflicts that the old definition already had are ignored. Otherwise that argument is nil.
 func CheckOverlap(
 	parse func(text string, params map[string]string) JobFiles,
 	spec state.ContinuousJobSpec, before *state.ContinuousJobSpec, others []state.ContinuousJobSpec,
@@ -84,7 +85,7 @@ func CheckOverlap(
 	return nil
 }
 
-// checkOverlap applies CheckOverlap to the jobs of the cluster. before may be nil.
+// checkOverlap applies CheckOverlap to the jobs of the cluster. The before argument may be nil.
 func (s *Supervisor) checkOverlap(now *state.State, spec state.ContinuousJobSpec, before *state.ContinuousJob) error {
 	if s.cfg.ParseFiles == nil {
 		return nil
@@ -96,8 +97,8 @@ func (s *Supervisor) checkOverlap(now *state.State, spec state.ContinuousJobSpec
 	return CheckOverlap(s.cfg.ParseFiles, spec, replaced, now.OtherContinuousJobs(before))
 }
 
-// addOverlaps annotates a list of all jobs with their file conflicts, which earlier versions did
-// not reject.
+// addOverlaps annotates a list of all jobs with their file conflicts. Conflicts can exist because
+// earlier versions did not reject them.
 func (s *Supervisor) addOverlaps(now *state.State, list []*api.StreamInfo) {
 	if s.cfg.ParseFiles == nil {
 		return

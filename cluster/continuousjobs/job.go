@@ -16,7 +16,7 @@ import (
 // shutdown both wait for it.
 type LoopFunc func(ctx context.Context, job Job, report func(Status)) error
 
-// A Job is a continuous job as passed to its loop. Its maps must not be modified.
+// A Job describes a continuous job to the loop that runs it. Its maps must not be modified.
 type Job struct {
 	ID               uint64
 	Name             string
@@ -45,7 +45,7 @@ type Job struct {
 type JobFiles struct {
 	Follows  []string // may include globs
 	Writes   []string // directories end with a slash
-	Replaces []string // subset of Writes that every epoch replaces
+	Replaces []string // the files in Writes that every epoch replaces
 
 	RunsProgram bool // the query uses TRANSFORM USING EXEC
 }
@@ -61,12 +61,12 @@ type Status struct {
 	LagTime    time.Duration
 	Watermark  time.Time // zero if there is no watermark
 	StateBytes int64
-	// Row counts by outcome. Read is the sum of the other counts.
+	// These fields count rows by outcome. The Read field is the sum of the others.
 	Read, Used, Filtered, Late, Untimed, Skipped int64
 
 	FutureRows             int64     // rows too far in the future to advance the watermark
 	LatestFuture           time.Time // latest timestamp among FutureRows
-	RecentRead, RecentLate int64     // counts over the most recent rows
+	RecentRead, RecentLate int64     // like Read and Late, but for the most recent rows only
 	Files                  int
 	WaitReason             string // why the loop is blocked, such as a full sink; "" if it is not
 }

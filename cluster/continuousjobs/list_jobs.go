@@ -47,8 +47,8 @@ func (s *Service) List(ctx context.Context, req *api.ListStreamsRequest) (*api.L
 	return resp, nil
 }
 
-// findJob looks up the job with the ID or name in req. If no job has that name, it tries the name
-// as a numeric ID.
+// findJob looks up the job with the ID or name in req. If no job has that name, it tries to
+// interpret the name as a numeric ID.
 func findJob(s *state.State, req *api.ListStreamsRequest) (*state.ContinuousJob, bool) {
 	if req.GetId() != 0 {
 		return s.ContinuousJob(req.GetId())
@@ -163,7 +163,7 @@ func fullJobInfo(s *state.State, job *state.ContinuousJob) *api.StreamInfo {
 
 // LoopStatus is the latest status of a job's loop on this server.
 type LoopStatus struct {
-	Job        *state.ContinuousJob // the job as of the start of the loop
+	Job        *state.ContinuousJob // the job's definition when the loop started
 	ReportedAt time.Time            // zero if the loop has not reported yet
 	Last       Status
 }

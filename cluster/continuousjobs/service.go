@@ -118,8 +118,8 @@ func (s *Service) admitJob(
 		if why := s.unsupportedReason(ctx, e.Kind); why != "" {
 			return e, before, &state.Refusal{Reason: errOldServers, Name: e.Spec.Name, Detail: why}, nil
 		}
-		// skip the check if the name already exists, possibly from an earlier attempt of this
-		// request
+		// Skip the conflict check if a job with this name already exists. An earlier attempt of
+		// this request may have created it.
 		if !known || e.Stream != 0 {
 			if refused := s.Supervisor.checkOverlap(before, e.Spec, job); refused != nil {
 				return e, before, refused, nil

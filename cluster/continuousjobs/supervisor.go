@@ -65,9 +65,9 @@ func Start(cfg Config) *Supervisor {
 // A leader running version 8c8329c or earlier reassigns them only after the server is down.
 const handOverTimeout = 2 * time.Second
 
-// HandOver waits until the leader has reassigned this server's jobs, unless no other server can
-// take them. The leader starts reassigning them when the server announces its shutdown. The loops
-// keep running in the meantime.
+// HandOver waits until the leader has reassigned this server's jobs. It does not wait if no other
+// server can take them. The leader starts reassigning the jobs when the server announces its
+// shutdown, and the loops keep running in the meantime.
 func (s *Supervisor) HandOver(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
 	defer cancel()
@@ -107,8 +107,8 @@ func (s *Supervisor) hasOtherDrivers(st *state.State) bool {
 // CancelLoops cancels all loops without waiting for them to return.
 func (s *Supervisor) CancelLoops() { s.cancel() }
 
-// closeTimeout limits how long a stopping server waits for its loops. Abandoning them is safe,
-// because their commits are rejected once their jobs are reassigned.
+// closeTimeout limits how long a stopping server waits for its loops. It is safe to abandon a loop,
+// because its commits are rejected once its job is reassigned.
 const closeTimeout = 10 * time.Second
 
 // Close cancels all loops and waits for them to return. The leader reassigns their jobs once this
@@ -206,14 +206,14 @@ func (s *Supervisor) removeEnded(l *loop) {
 // A loop is one run of a job on this server.
 type loop struct {
 	s         *Supervisor
-	job       *state.ContinuousJob // the job as of its assignment to this server
+	job       *state.ContinuousJob // the job's definition when it was assigned to this server
 	ctx       context.Context      // canceled when this server is no longer the driver
 	cancel    context.CancelFunc
 	drain     chan struct{}
 	drainOnce sync.Once
 	done      chan struct{}
 
-	revoked bool // the job is no longer assigned here; s.mu guards this field and the next
+	revoked bool // the job is no longer assigned to this server; s.mu guards this field and the next
 	ended   bool
 
 	mu         sync.Mutex
@@ -256,8 +256,9 @@ func (l *loop) run() {
 	l.proposeEnd(e, log)
 }
 
-// removeLeftovers removes the files that the loop wrote after its job was dropped. Unlike an epoch,
-// a background merge of the job's state can still commit at that point.
+// removeLeftovers removes the files that the loop wrote after its job was dropped. Such files can
+// exist because a background merge of the job's state, unlike an epoch, can still commit after the
+// drop.
 func (l *loop) removeLeftovers(log *zap.Logger) {
 	cfg, ctx := l.s.cfg, l.s.ctx
 	if _, exists := cfg.Log.State().ContinuousJob(l.job.ID); exists || cfg.Store == nil {
@@ -313,8 +314,8 @@ func newFileWatcher(log Log) func(context.Context) error {
 
 const reportRetryDelay = time.Second
 
-// proposeEnd records the end of the loop in the Raft log, retrying as needed. Until it succeeds,
-// the job remains assigned to this server but does not run.
+// proposeEnd records the end of the loop in the Raft log, retrying as needed. Until the entry is
+// committed, the job remains assigned to this server but does not run.
 func (l *loop) proposeEnd(e state.Entry, log *zap.Logger) {
 	for l.ctx.Err() == nil {
 		o, err := l.s.cfg.Client.Propose(l.ctx, e)

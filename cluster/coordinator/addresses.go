@@ -28,8 +28,10 @@ func plainAddress(addr raft.ServerAddress) string {
 }
 
 // ServerAddr returns a node's Raft address. It uses the first of these that is available:
-//  1. The address at which the node was last seen, if that incarnation is newer than the log's.
-//  2. The address in the applied state, once this node has applied the log that it started with.
+//  1. The address at which the node was last seen, if the incarnation seen there is newer than the
+//     one in the log.
+//  2. The address in the applied state, provided that this node has applied all entries that were
+//     in its log at startup.
 //  3. The address in the latest Raft configuration.
 func (c *Coordinator) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	node, err := state.ParseID(string(id))

@@ -34,7 +34,7 @@ func (s checkedLog) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log
 func (s checkedLog) StoreLogs(logs []*raft.Log) error {
 	with := make([]*raft.Log, len(logs))
 	for i, l := range logs {
-		entry := *l // copy, because the caller's entry is read concurrently
+		entry := *l // modify a copy, because the caller's entry is read concurrently
 		entry.Extensions = entryChecksum(l)
 		with[i] = &entry
 	}
@@ -81,8 +81,8 @@ func (e *DamagedEntryError) Error() string {
 
 func (e *DamagedEntryError) Unwrap() error { return e.Cause }
 
-// checksumMark separates a value in the stable store from its checksum. Values written by earlier
-// versions have neither a mark nor a checksum.
+// checksumMark is the marker that separates a value in the stable store from its checksum. Values
+// written by earlier versions have neither a mark nor a checksum.
 const checksumMark = 0
 
 // Set implements raft.StableStore.
@@ -115,7 +115,8 @@ func withoutChecksum(key, stored []byte) ([]byte, error) {
 	return stored[:n], nil
 }
 
-// SetUint64 implements raft.StableStore. Earlier versions read the first 8 bytes.
+// SetUint64 implements raft.StableStore. Earlier versions can still read the value, because they
+// use only its first 8 bytes.
 func (s checkedLog) SetUint64(key []byte, val uint64) error {
 	return s.Set(key, binary.BigEndian.AppendUint64(nil, val))
 }

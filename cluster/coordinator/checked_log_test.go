@@ -74,8 +74,8 @@ func storeSnapshot(t *testing.T, s Stores, index uint64) string {
 	return sink.ID()
 }
 
-// TestChangedEntry checks that the log ends before a corrupt entry, unless a snapshot covers that
-// entry.
+// TestChangedEntry checks that the log is cut off just before a corrupt entry, unless a snapshot
+// covers that entry.
 func TestChangedEntry(t *testing.T) {
 	for _, test := range []struct {
 		snapshot, damaged uint64
@@ -213,8 +213,9 @@ func TestChangedSnapshot(t *testing.T) {
 	}
 }
 
-// TestChangedBytes corrupts a random byte of a log. The log must fail to open, report the damage,
-// or contain all entries that no snapshot covers.
+// TestChangedBytes corrupts a random byte of a log. One of three outcomes is acceptable: the log
+// fails to open, it reports the damage, or it still contains every entry that is not covered by a
+// snapshot.
 func TestChangedBytes(t *testing.T) {
 	dir := t.TempDir()
 	s := openStores(t, dir)
@@ -232,7 +233,7 @@ func TestChangedBytes(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(4, 4))
 	outcomes := map[string]int{}
 	for range 150 {
-		dir := t.TempDir() // bbolt keeps its file lock after a panic
+		dir := t.TempDir() // use a new directory, because bbolt keeps its file lock after a panic
 		if err := os.CopyFS(filepath.Join(dir, "snapshots", id),
 			os.DirFS(filepath.Join(filepath.Dir(s.Snapshots.(checkedSnapshots).dir), "snapshots", id))); err != nil {
 			t.Fatal(err)

@@ -55,7 +55,7 @@ func (s *checkedSink) Close() error {
 	}
 	sum, err := fileChecksum(filepath.Join(s.dir, snapshotMeta))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // the snapshot was already closed and replaced by newer ones
+		return nil // the snapshot was closed earlier, and newer ones have replaced it
 	}
 	if err == nil {
 		err = os.WriteFile(filepath.Join(s.dir, snapshotMetaSum), []byte(sum), 0o600)

@@ -11,17 +11,18 @@ import (
 )
 
 // ClockSlack is the maximum clock skew in microseconds. It limits how far a request's time may be
-// ahead of the leader's, and how far the leader's clock may differ from the majority of voters. Log
-// time never decreases, so a clock that is a year ahead would expire all leases.
+// ahead of the leader's, and how far the leader's clock may differ from the majority of voters. The
+// limit is needed because the log's time never decreases, so a clock that is a year ahead would
+// expire all leases.
 const ClockSlack = 60 * 1e6
 
 // clockCheckInterval is how often the leader compares its clock with those of the other voters.
 const clockCheckInterval = time.Minute
 
 // correctClock compares this node's clock with those of the other voters until a majority agrees
-// with it or all have responded. If this node's clock is far from the time that a majority agrees
-// on, the cluster uses that time instead. If no majority agrees on a time, the clock is left
-// unchanged.
+// with this node or all voters have responded. If this node's clock is far from the time that a
+// majority agrees on, the cluster uses that time instead. If no majority agrees on a time, the
+// clock is left unchanged.
 func (c *Coordinator) correctClock() {
 	ctx, cancel := context.WithTimeout(c.ctx, c.cfg.Timing.Heartbeat)
 	defer cancel()
@@ -59,17 +60,19 @@ func (c *Coordinator) correctClock() {
 	}
 }
 
-// clock provides the timestamps that the leader assigns to entries. Between comparisons, it
-// advances with the monotonic clock and ignores the wall clock. Log time never decreases, so a wall
-// clock jump of an hour would expire all leases.
+// clock provides the timestamps that the leader assigns to entries. Between comparisons with the
+// other voters, it advances with the monotonic clock and ignores the wall clock. Otherwise, a
+// forward jump of the wall clock by an hour would expire all leases, because the log's time never
+// decreases.
 type clock struct {
 	mu         sync.Mutex
 	micros     int64
-	read       time.Time // when micros was set
+	read       time.Time // the time at which the micros field was set
 	correction time.Duration
 }
 
-// set updates the clock to the current time plus correction, and returns the previous correction.
+// set resets the clock to the current time plus the given correction, and returns the previous
+// correction.
 func (c *clock) set(now time.Time, correction time.Duration) (previous time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -100,11 +103,11 @@ func (c *Coordinator) fetchClockOffset(ctx context.Context, addr string, offset 
 }
 
 // medianCorrection returns the time to add to this node's clock: the median of all offsets, or 0 if
-// that is within ClockSlack.
+// the median is within ClockSlack.
 func medianCorrection(offsets []time.Duration) time.Duration {
 	slices.Sort(offsets)
-	// With an even number of offsets, use the middle one that is closer to 0, because only a
-	// majority may overrule the leader's clock.
+	// With an even number of offsets, use whichever of the two middle values is closer to 0,
+	// because only a majority may overrule the leader's clock.
 	low, high := offsets[(len(offsets)-1)/2], offsets[len(offsets)/2]
 	by := low
 	if high.Abs() < low.Abs() {

@@ -19,8 +19,8 @@ type Config struct {
 	Timing Timing
 
 	Voters     int           // maximum number of voters: 1, 3 or 5
-	DownAfter  time.Duration // how long a node must be dead in gossip to be marked down
-	EvictAfter time.Duration // how long a node must be down to be evicted; 0 means never
+	DownAfter  time.Duration // how long gossip must report a node as dead before it is marked down
+	EvictAfter time.Duration // how long a node must be down before it is evicted; 0 means never
 
 	// MetAddress returns a node's address if this node has seen an incarnation of that node that is
 	// newer than the one in the log. Otherwise it returns "". It must be safe for concurrent use.
@@ -49,7 +49,7 @@ type Config struct {
 type NodeStatus struct {
 	LastIndex uint64    // index of the last entry in the node's log
 	Clock     time.Time // the node's own time
-	Ready     bool      // accepts requests; false if its log is out of space
+	Ready     bool      // whether the node accepts requests; false if its log is out of space
 }
 
 // Timing holds the protocol's timeouts and intervals. Zero values select the defaults.
@@ -89,7 +89,7 @@ func (c Config) raft() *raft.Config {
 	rc.HeartbeatTimeout, rc.ElectionTimeout = c.Timing.Heartbeat, c.Timing.Heartbeat
 	rc.LeaderLeaseTimeout = c.Timing.Heartbeat / 2
 	rc.CommitTimeout = min(rc.CommitTimeout, c.Timing.Heartbeat/20)
-	rc.ShutdownOnRemove = false // an evicted node detects and reports its eviction itself
+	rc.ShutdownOnRemove = false // an evicted node detects and reports its own eviction
 	// Use an unbuffered channel, so that no entry is left without a response when Raft shuts down.
 	// Entries that are blocked on the channel are still batched and share an fsync.
 	rc.BatchApplyCh = false

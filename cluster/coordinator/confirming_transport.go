@@ -22,10 +22,11 @@ type confirmingTransport struct {
 	term     uint64
 	accepted map[raft.ServerID]time.Time // start time of each node's latest accepted call in this term
 
-	// reports whether this node is the leader in the given term and replicates to id
+	// leads reports whether this node is the leader in the given term and replicates its log to
+	// node id.
 	leads   func(term uint64, id raft.ServerID) bool
 	done    <-chan struct{}                 // closed when this node is stopping
-	delayed map[raft.ServerID]chan struct{} // closed when the node responds
+	delayed map[raft.ServerID]chan struct{} // for each node, a channel that is closed when the node responds
 }
 
 // AppendEntries implements raft.Transport.
@@ -138,8 +139,9 @@ func (t *confirmingTransport) lastAccepted(id raft.ServerID, term uint64) time.T
 	return t.accepted[id]
 }
 
-// hasMajoritySince reports whether a majority of voters, including self, accepted this node as the
-// leader of term in response to calls that started at or after the given time.
+// hasMajoritySince reports whether a majority of voters, including this node, accepted this node as
+// the leader of the given term. Only responses to calls that started at or after the given time
+// count.
 func (t *confirmingTransport) hasMajoritySince(
 	self raft.ServerID, term uint64, at time.Time, servers []raft.Server,
 ) bool {

@@ -30,13 +30,14 @@ type Coordinator struct {
 	clock      clock
 	diskFull   atomic.Bool // the disk reserve was released to make space for the log
 	canYield   atomic.Bool // another voter can take over as leader
-	started    atomic.Bool // the raft field is set
+	started    atomic.Bool // whether the raft field has been set
 	opened     time.Time
 	lastAtOpen uint64 // last log index at startup
 	inFlight   *semaphore.Weighted
 
-	leadingSince atomic.Int64 // Unix ns at which this node became leader
-	// term in which this node is leader and has applied all entries from earlier terms; otherwise 0
+	leadingSince atomic.Int64 // when this node became leader, in Unix nanoseconds
+	// readyTerm is the current term if this node is the leader and has applied all entries from
+	// earlier terms. Otherwise it is 0.
 	readyTerm     atomic.Uint64
 	reads         *batchqueue.Queue[chan error]
 	wake          chan struct{}
@@ -177,8 +178,8 @@ func encode(e state.Entry) ([]byte, error) {
 }
 
 // checkAdmissible rejects an entry whose time is too far ahead. While the disk is full, it also
-// rejects entries that do not free space. An entry without a client is never retried, so its time
-// is assigned here.
+// rejects entries that do not free space. An entry without a client ID is never retried, so it
+// receives its timestamp here.
 func (c *Coordinator) checkAdmissible(e *state.Entry) error {
 	if c.diskFull.Load() && !freesSpace(*e) {
 		if c.canYield.Load() {
@@ -377,9 +378,9 @@ func (c *Coordinator) Read(ctx context.Context) (*state.State, error) {
 	}
 }
 
-// verifyReads confirms leadership with a majority, once for each batch of waiting reads. That is
-// sufficient because this node applies changes of the current term before acknowledging them, and
-// it applied the changes of earlier terms before it became ready.
+// verifyReads confirms leadership with a majority, once for each batch of waiting reads. No further
+// wait is needed: this node applies changes of the current term before acknowledging them, and it
+// applied the changes of earlier terms before it became ready.
 func (c *Coordinator) verifyReads() {
 	const most = 1 << 16
 	for {
@@ -394,8 +395,8 @@ func (c *Coordinator) verifyReads() {
 	}
 }
 
-// verifyTries limits the attempts to confirm leadership with calls that started after the read. Two
-// attempts suffice unless calls fail.
+// verifyTries limits the number of attempts to confirm leadership for a read. Only calls that
+// started after the read count as confirmation, so two attempts suffice unless calls fail.
 const verifyTries = 5
 
 func (c *Coordinator) verifyLeadership() error {
@@ -502,7 +503,7 @@ func (c *Coordinator) Close() error {
 	c.cancel()
 	c.readyTerm.Store(0)
 	c.reads.Close()
-	// While Raft is running, it completes all pending requests, unless its disk hangs.
+	// As long as Raft is running, it completes all pending requests unless the disk hangs.
 	idle := make(chan struct{})
 	go func() { c.work.Wait(); close(idle) }()
 	select {

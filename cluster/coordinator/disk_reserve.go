@@ -14,11 +14,11 @@ import (
 func (c *Coordinator) releaseReserve() bool {
 	given := c.cfg.Stores.ReleaseReserve != nil && c.cfg.Stores.ReleaseReserve()
 	if given {
-		c.canYield.Store(c.started.Load() && len(c.Info().Voters) > 1) // an estimate until markFullDisks runs
+		c.canYield.Store(c.started.Load() && len(c.Info().Voters) > 1) // this is only an estimate until markFullDisks runs
 		c.diskFull.Store(true)
 		c.cfg.Logger.Error("the disk is full, so the space reserved for the Raft log is now in use; " +
 			"remove files or free up disk space")
-		c.WakeLeader() // hand over leadership
+		c.WakeLeader() // wake the leader loop so that it hands over leadership
 	}
 	return given
 }
@@ -42,7 +42,8 @@ func (c *Coordinator) regainReserve() {
 }
 
 // markFullDisks records which voters have full disks. This matters only if this node's own disk is
-// full, so it does nothing otherwise. A voter that does not report being ready counts as full.
+// full, so it does nothing otherwise. A voter's disk is assumed to be full unless the voter reports
+// that it is ready.
 func (c *Coordinator) markFullDisks(v *supervise.View) {
 	v.Full = map[state.ID]bool{}
 	me, known := c.machine.current().Node(c.cfg.ID)

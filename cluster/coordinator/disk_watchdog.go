@@ -55,10 +55,10 @@ func (w *diskWatchdog) hasFailed() bool {
 // limitSteps is the number of intervals into which the time limit is divided.
 const limitSteps = 8
 
-// startTimer calls the expired function after the time limit, unless the returned stop function is
-// called first. When a paused process resumes, all its timers have expired, which would look like a
-// hung disk. The limit is therefore divided into short intervals, so that a pause consumes only one
-// of them.
+// startTimer calls the expired callback once the time limit has passed, unless the returned stop
+// function is called first. When a paused process resumes, all its timers fire at once, which would
+// look like a hung disk. The limit is therefore divided into short intervals, so that a pause
+// consumes only one of them.
 func (w *diskWatchdog) startTimer(expired func()) (stop func()) {
 	var mu sync.Mutex
 	var timer *time.Timer
@@ -131,8 +131,8 @@ func (s watchedStable) Set(key, val []byte) error {
 func (s watchedStable) SetUint64(key []byte, val uint64) error {
 	err := s.watchdog.write("term", func() error { return s.StableStore.SetUint64(key, val) })
 	if errors.Is(err, errDiskFailed) && string(key) == currentTerm {
-		// Raft would panic on an error. Hiding it is safe because later writes of votes and entries
-		// still fail.
+		// Raft would panic on an error. It is safe to hide this error, because later writes of
+		// votes and entries still fail.
 		return nil
 	}
 	return err

@@ -17,11 +17,11 @@
 //
 // # Voters
 //
-// A cluster has one voter with up to two servers, three voters with three or four servers, and five
-// voters with five or more, up to the limit set by --voters. (With only three voters, a cluster of
-// five could not survive every loss of two servers.) The leader makes one change at a time and
-// waits for it to commit. It promotes a server only when that server's log is within 1,000 entries
-// of its own. The rules, in order of priority, are:
+// The number of voters depends on the number of servers: one voter for up to two servers, three for
+// three or four servers, and five for five or more. The --voters flag sets an upper limit. (With
+// only three voters, a cluster of five could not survive every loss of two servers.) The leader
+// makes one change at a time and waits for it to commit. It promotes a server only when that
+// server's log is within 1,000 entries of its own. The rules, in order of priority, are:
 //
 //  1. Never demote a voter if the remaining live voters would not be a majority.
 //  2. A voter that is down keeps its vote until the oldest active non-voter has replaced it.
@@ -41,8 +41,8 @@
 // # Snapshots
 //
 // Snapshots do not block the log, because the state is immutable. A server keeps the last two
-// snapshots and the log since the older one. It takes a snapshot every 4,096 entries, or less often
-// if it has many files, which bounds the restart time.
+// snapshots and the log entries since the older one. To bound the restart time, it takes a snapshot
+// every 4,096 entries, or less often if there are many files.
 //
 // # Safeguards around Raft
 //
@@ -80,10 +80,10 @@
 // on disk before their entry is proposed. Snapshots, node.json and peers.json are written to a
 // temporary name, fsynced and renamed.
 //
-//   - After a crash before node.json is renamed, the next start generates a new ID. No other server
-//     has seen the first one.
-//   - After a crash following a Join, the restarted server sends Join with a higher incarnation,
-//     which replaces its addresses.
+//   - If a server crashes before node.json is renamed, it generates a new ID at the next start. No
+//     other server has seen the first ID.
+//   - If a server crashes after a Join, it sends another Join with a higher incarnation when it
+//     restarts, which replaces its addresses.
 //   - If the newest snapshot is damaged, the server starts from the previous snapshot and the log.
 //     If the log is incomplete, the server refuses to start and explains what to do.
 //   - If a damaged entry is covered by the newest snapshot, it is dropped along with all earlier
@@ -97,7 +97,7 @@
 //     leader.
 //   - If a majority is permanently lost, one server continues alone under a new ID, in a new
 //     cluster whose first snapshot contains its entire log (State.WithOnlyServer). Lost servers
-//     that come back may elect a leader, but cannot reach the recovered server. The snapshot is the
-//     commit point: after a crash before it, the server starts as before, and after a later crash,
-//     the next start completes the recovery.
+//     that come back may elect a leader, but cannot reach the recovered server. Writing the
+//     snapshot is the commit point. If the server crashes before that point, it restarts unchanged.
+//     If it crashes later, the next start completes the recovery.
 package coordinator

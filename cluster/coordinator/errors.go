@@ -26,7 +26,7 @@ var (
 type NotLeaderError struct {
 	Leader state.ID // zero if no leader is known
 	Addr   string   // the leader's address
-	Why    string   // explanation appended to the message "there is no leader"
+	Why    string   // an explanation to append to the message "there is no leader"
 }
 
 func (e *NotLeaderError) Error() string {

@@ -12,9 +12,9 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// MakeOnlyVoter rewrites a server's stores so that node is the only voter. It must be called before
-// a coordinator is opened on them. The change function receives the state after all log entries,
-// including possibly uncommitted ones, and returns the state to continue from.
+// MakeOnlyVoter rewrites a server's stores so that the given node is the only voter. It must be
+// called before a coordinator is opened on them. The change function receives the state after all
+// log entries, including possibly uncommitted ones, and returns the state to continue from.
 //
 // An error or crash before the new snapshot is complete leaves the stores unchanged. After that
 // point, IsOnlyVoter reports true, and an interrupted MakeOnlyVoter must be called again.
@@ -38,7 +38,8 @@ func MakeOnlyVoter(
 	return errors.Join(m.err, err)
 }
 
-// IsOnlyVoter reports whether node is the only server in the newest snapshot's configuration.
+// IsOnlyVoter reports whether the given node is the only server in the newest snapshot's
+// configuration.
 func IsOnlyVoter(stores Stores, node state.ID) (bool, error) {
 	list, err := stores.Snapshots.List()
 	if err != nil || len(list) == 0 {
@@ -62,9 +63,9 @@ func clearLog(stores Stores) error {
 	return stores.Log.DeleteRange(first, last)
 }
 
-// nextIndexStore assigns a snapshot the index after the last log entry, which is the index of the
-// changed state. This also makes the snapshot newer than any other, even one that covers the entire
-// log.
+// nextIndexStore gives a new snapshot the index that follows the last log entry, since that is the
+// index of the changed state. This also makes the snapshot newer than any other, even one that
+// covers the entire log.
 type nextIndexStore struct{ raft.SnapshotStore }
 
 func (n nextIndexStore) Create(
@@ -78,7 +79,7 @@ func (n nextIndexStore) Create(
 type logReplayer struct {
 	state  *state.State
 	change func(*state.State) (*state.State, error)
-	err    error // first error
+	err    error // the first error that occurred
 }
 
 // Apply implements raft.FSM.

@@ -12,15 +12,15 @@ func (c *Coordinator) NotifyFollowers() {
 }
 
 func (c *Coordinator) runNotifier() {
-	notified := uint64(0) // last change that was followed by an empty entry
+	notified := uint64(0) // index of the last change that the followers were notified of
 	for {
 		select {
 		case <-c.notifyRequest:
 		case <-c.ctx.Done():
 			return
 		}
-		// A later entry in the log is not sufficient, because it may have been sent together with
-		// the change, before either was committed.
+		// It is not enough that the log has a later entry, because that entry may have been sent
+		// together with the change, before either was committed.
 		if changed := c.machine.current().Changed(); c.IsLeader() && changed != notified {
 			c.proposeEmpty("cannot notify followers of a change")
 			notified = changed

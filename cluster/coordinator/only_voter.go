@@ -23,7 +23,7 @@ func (c *Coordinator) Bootstrap() error {
 }
 
 // electSelf makes the only voter start an election immediately, instead of waiting for a heartbeat
-// that cannot arrive. Raft ends that wait when the heartbeat timeout is reduced.
+// that cannot arrive. It does so by reducing the heartbeat timeout, which ends Raft's wait.
 func (c *Coordinator) electSelf() error {
 	usual := c.raft.ReloadableConfig()
 	shorter := usual

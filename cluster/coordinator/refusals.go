@@ -24,8 +24,8 @@ type refusal struct {
 	first, last time.Time
 }
 
-// refusalValidity is how long a refusal remains valid. While heartbeats fail, the node is probed
-// more often than this.
+// refusalValidity is how long a refused connection counts as evidence that a node is dead. While
+// heartbeats to a node fail, the node is probed more often than this.
 const refusalValidity = 1500 * time.Millisecond
 
 // record stores the result of probing a node.
@@ -95,7 +95,7 @@ func (c *Coordinator) watchHeartbeats() {
 						defer func() { <-asking }()
 						c.checkRefusal(n)
 					})
-				default: // probe after the next failed heartbeat instead
+				default: // skip this probe; the next failed heartbeat triggers another
 				}
 			}
 		}

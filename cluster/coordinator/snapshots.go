@@ -25,14 +25,14 @@ type snapshotStore struct {
 	mu      sync.Mutex
 	started bool
 	hidden  bool   // no snapshot was readable, so List returns none
-	tried   uint64 // index of the newest snapshot that was opened
+	tried   uint64 // index of the newest snapshot that Raft tried to open
 	tries   int
 }
 
 // lastDeletable returns the last log index that may be deleted. This is the index of the second
 // newest snapshot, or 0 if there is none.
 func (s *snapshotStore) lastDeletable() uint64 {
-	list, err := s.SnapshotStore.List() // newest first
+	list, err := s.SnapshotStore.List() // the list is sorted newest first
 	if err != nil || len(list) < 2 {
 		return 0
 	}
@@ -83,8 +83,8 @@ func (s *snapshotStore) checkLogReachesSnapshot() error {
 	return err
 }
 
-// markStarted records that Raft has started from the snapshot at index. Any newer snapshots are
-// damaged, and are deleted so that they do not displace readable ones.
+// markStarted records that Raft has started from the snapshot at the given index. Any newer
+// snapshots are damaged, and are deleted so that they do not displace readable ones.
 func (s *snapshotStore) markStarted(index uint64, drop func(id string) error, logger *zap.Logger) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -142,7 +142,7 @@ func newRaftOrError(
 // loadedIndex returns the index of Raft's latest snapshot. Right after startup, this is the
 // snapshot that Raft started from.
 func loadedIndex(r *raft.Raft) (index uint64) {
-	index, _ = strconv.ParseUint(r.Stats()["last_snapshot_index"], 10, 64) // always a number
+	index, _ = strconv.ParseUint(r.Stats()["last_snapshot_index"], 10, 64) // the value is always a number
 	return index
 }
 

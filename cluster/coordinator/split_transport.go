@@ -61,7 +61,8 @@ func (l *dialOnlyLayer) Close() error {
 }
 
 // closeConnectionsToRemovedPeers empties the pool of idle connections after a peer leaves the
-// configuration. It also runs on followers, because they connect to all voters during an election.
+// configuration. It must also run on followers, because they connect to all voters during an
+// election.
 func (c *Coordinator) closeConnectionsToRemovedPeers() {
 	const interval = 5 * time.Second
 	tick := time.NewTicker(interval)

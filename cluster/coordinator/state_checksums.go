@@ -20,8 +20,8 @@ const checksumsKept = 4
 type stateChecksums struct {
 	mu     sync.Mutex
 	recent []StateChecksum
-	next   *state.State  // next state to checksum, or nil
-	wake   chan struct{} // signaled when next is set
+	next   *state.State  // the next state to be checksummed, or nil
+	wake   chan struct{} // signaled when the next field is set
 }
 
 // request schedules a checksum of s, replacing any pending request.
@@ -50,7 +50,7 @@ func (c *stateChecksums) add(sum StateChecksum) {
 	c.recent = c.recent[max(0, len(c.recent)-checksumsKept):]
 }
 
-// forget discards all checksums after the state has been replaced.
+// forget discards all checksums. It is called after the state has been replaced.
 func (c *stateChecksums) forget() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,13 +92,13 @@ func (c *Coordinator) hasUncheckedChanges() bool {
 }
 
 // ReplaceState replaces a damaged state with a copy from another node, and takes a snapshot.
-// Entries that this node has applied since the copy was made are reapplied to it.
+// Entries that this node has applied since the copy was made are reapplied to the copy.
 func (c *Coordinator) ReplaceState(copied *state.State) error {
 	if err := c.machine.replace(copied, c.cfg.Stores.Log); err != nil {
 		return err
 	}
 	c.checksums.forget()
-	if err := c.Snapshot(); err != nil { // a restart from the old snapshot detects the mismatch again
+	if err := c.Snapshot(); err != nil { // if this fails, a restart from the old snapshot detects the mismatch again
 		c.cfg.Logger.Warn("cannot take a snapshot after replacing the cluster state", zap.Error(err))
 	}
 	return nil

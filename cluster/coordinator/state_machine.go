@@ -16,7 +16,7 @@ import (
 // it.
 type stateMachine struct {
 	watchdog *diskWatchdog
-	open     *atomic.Bool       // Raft is running, so any snapshot to restore came from the leader
+	open     *atomic.Bool       // true once Raft is running, after which any snapshot to restore comes from the leader
 	onDue    func(*state.State) // called with each state whose checksum is due
 
 	applying sync.Mutex // held while computing the next state
@@ -84,8 +84,8 @@ func (m *stateMachine) Apply(l *raft.Log) any {
 	return applyResult{index: l.Index, res: res}
 }
 
-// replace installs another copy of the state. If the copy is older, the entries after it are
-// reapplied from the log.
+// replace installs another copy of the state. If the copy is older than the current state, the
+// missing entries are reapplied from the log.
 func (m *stateMachine) replace(copied *state.State, log raft.LogStore) error {
 	m.applying.Lock()
 	defer m.applying.Unlock()
@@ -127,8 +127,8 @@ func (m *stateMachine) Snapshot() (raft.FSMSnapshot, error) { return snapshot{m.
 func (m *stateMachine) Restore(r io.ReadCloser) error {
 	s, err := state.Restore(r)
 	if err != nil {
-		// A running Raft would refetch the snapshot forever. At startup, Raft falls back to the
-		// previous snapshot.
+		// If Raft is already running, it would refetch the snapshot forever. At startup, it falls
+		// back to the previous snapshot instead.
 		if m.open.Load() {
 			m.watchdog.fail(
 				fmt.Errorf("cannot read a coordinator snapshot; run the same rainsql version as the leader: %w", err))
@@ -145,7 +145,7 @@ type snapshot struct{ state *state.State }
 
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
 	if err := s.state.Snapshot(sink); err != nil {
-		_ = sink.Cancel() // return the first error
+		_ = sink.Cancel() // ignore this error in favor of the first one
 		return err
 	}
 	return sink.Close()

@@ -19,7 +19,8 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// Stores is Raft's on-disk storage. Close must be called last.
+// Stores is Raft's on-disk storage. The caller must call Close when it has finished using the
+// stores.
 type Stores struct {
 	Log       raft.LogStore
 	Stable    raft.StableStore
@@ -41,8 +42,8 @@ type Stores struct {
 // of a cluster has a term.
 const currentTerm = "CurrentTerm"
 
-// IsBlank reports whether the log never existed or has been lost. It ignores snapshots, because
-// later acknowledgments and votes are recorded only in the log.
+// IsBlank reports whether the log has never existed or has been lost. It ignores snapshots, because
+// acknowledgments and votes that follow a snapshot are recorded only in the log.
 func (s Stores) IsBlank() (bool, error) {
 	term, err := s.Stable.GetUint64([]byte(currentTerm))
 	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
@@ -73,7 +74,7 @@ func OpenStores(dir string, logger *zap.Logger) (Stores, error) {
 	if err != nil {
 		return Stores{}, fmt.Errorf("opening the coordinator's log: %w", err)
 	}
-	if err := vfs.SyncFolder(dir); err != nil { // log.db may be new
+	if err := vfs.SyncFolder(dir); err != nil { // log.db may have just been created
 		return Stores{}, errors.Join(err, db.Close())
 	}
 	stores := Stores{

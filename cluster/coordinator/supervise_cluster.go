@@ -219,9 +219,9 @@ func (c *Coordinator) executeStep(step supervise.Step, v supervise.View) error {
 }
 
 // waitForPromotion waits until a promotion commits. The new voter may acknowledge the promotion
-// entry before the leader has switched to the new configuration (commitment.setConfiguration runs
-// after dispatchLogs). Raft then ignores the voter until it acknowledges another entry, so
-// waitForPromotion appends one if the promotion stalls.
+// entry before the leader has switched to the new configuration, because Raft calls
+// commitment.setConfiguration after dispatchLogs. Raft then ignores the voter until the voter
+// acknowledges another entry, so waitForPromotion appends an entry if the promotion stalls.
 func (c *Coordinator) waitForPromotion(f raft.Future) error {
 	done, late := c.awaitInBackground(f), time.NewTimer(c.cfg.Timing.Heartbeat)
 	defer late.Stop()
@@ -230,7 +230,7 @@ func (c *Coordinator) waitForPromotion(f raft.Future) error {
 		case err := <-done:
 			return err
 		case <-late.C:
-			// this proposal also blocks on the new voter
+			// Propose in the background, because this proposal also waits for the new voter.
 			c.work.Go(func() { c.proposeEmpty("cannot finish promoting a node to voter") })
 		case <-c.raftEnded:
 			return raft.ErrRaftShutdown

@@ -6,12 +6,12 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// unconfirmed caches the last result of Unconfirmed, because the log may have thousands of entries
-// beyond the applied state.
+// unconfirmed caches the last result of the Unconfirmed method, which may have to replay thousands
+// of log entries on top of the applied state.
 type unconfirmed struct {
 	mu   sync.Mutex
-	from *state.State // applied state from which s was computed
-	last uint64       // last log index included in s
+	from *state.State // the applied state from which field s was computed
+	last uint64       // the last log index included in field s
 	s    *state.State
 }
 

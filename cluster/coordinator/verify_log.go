@@ -50,7 +50,8 @@ func guard(do func() error) (err error) {
 }
 
 // findDamage scans the entries starting at the given index, or at the first entry if the index is
-// 0. It returns the first damaged or missing entry or, if all are intact, the last index.
+// 0. It returns the first entry that is damaged or missing. If all entries are intact, it returns
+// the last index.
 func (f *logFile) findDamage(from uint64) (last uint64, damage *DamagedEntryError) {
 	next := from
 	err := guard(func() error {
@@ -93,7 +94,8 @@ func (f *logFile) findDamage(from uint64) (last uint64, damage *DamagedEntryErro
 	return max(next, 1) - 1, nil
 }
 
-// copyFrom writes a new file that contains the vote and all entries from the given index onward.
+// copyFrom creates a new log file that contains the vote and all entries from the given index
+// onward.
 func (f *logFile) copyFrom(first uint64, path string) (err error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

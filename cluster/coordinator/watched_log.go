@@ -44,8 +44,9 @@ func (l watchedLog) StoreLogs(logs []*raft.Log) error {
 	return nil
 }
 
-// GetLog terminates the process if the entry is damaged. Raft would panic if it had to apply the
-// entry, and would silently continue if another server needed it.
+// GetLog terminates the process if the entry is damaged. If it returned an error instead, Raft
+// would either panic (when applying the entry) or silently continue (when sending it to another
+// server).
 func (l watchedLog) GetLog(index uint64, log *raft.Log) error {
 	err := l.LogStore.GetLog(index, log)
 	var damage *DamagedEntryError
@@ -60,14 +61,14 @@ func (l watchedLog) GetLog(index uint64, log *raft.Log) error {
 // measured speed.
 const firstDeletion = 64
 
-// DeleteRange deletes entries from either end of the log, starting with the outermost entries so
-// that the remaining log never has a gap.
+// DeleteRange deletes entries at the start or the end of the log. It deletes the outermost entries
+// first, so that the remaining log never has a gap.
 func (l watchedLog) DeleteRange(first, last uint64) error {
 	end, err := l.LastIndex()
 	if err != nil {
 		return err
 	}
-	newest := last >= end // truncating entries that are being replaced
+	newest := last >= end // true when deleting the newest entries because they are being replaced
 	if !newest && l.lastDeletable != nil {
 		last = min(last, l.lastDeletable())
 	}

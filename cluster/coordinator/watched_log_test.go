@@ -40,8 +40,8 @@ func (l slowLog) StoreLogs(logs []*raft.Log) error {
 	return l.LogStore.StoreLogs(logs)
 }
 
-// TestPieces checks that operations that would exceed the write limit on a healthy disk are split
-// into batches, starting from the end that is being deleted.
+// TestPieces checks that an operation is split into batches if it would otherwise exceed the write
+// time limit on a healthy disk. A deletion must start with the outermost entries.
 func TestPieces(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dog := newWatchdog(4*time.Second, nil, func(err error) { t.Error(err) })
@@ -73,7 +73,7 @@ func TestPieces(t *testing.T) {
 				t.Errorf("the log has %d to %d, not %d to %d", first, last, step.first, step.last)
 			}
 		}
-		if err := log.DeleteRange(18_500, 20_000); err != nil { // overwritten by a new leader
+		if err := log.DeleteRange(18_500, 20_000); err != nil { // delete entries as if a new leader had overwritten them
 			t.Fatal(err)
 		}
 		if last, _ := log.LastIndex(); last != 18_499 {
@@ -190,7 +190,7 @@ func TestDamagedSnapshot(t *testing.T) {
 		}
 	}
 	expect(each)
-	damage(1) // the only snapshot; the log is still complete
+	damage(1) // damage the only snapshot; the log is still complete
 	expect(0)
 	expect(each)
 	expect(each)

@@ -1,7 +1,7 @@
 // Package exposition writes metrics in the Prometheus text format.
 //
-// The Prometheus client library does work during initialization, which would slow down every run of
-// the binary. The tests check the output with the official Prometheus parser.
+// The Prometheus client library is not used, because its initialization would slow down every run
+// of the binary. The tests check the output with the official Prometheus parser.
 package exposition
 
 import (

@@ -2,7 +2,8 @@ package exposition
 
 import "testing"
 
-// TestStat checks that a command name that resembles the following fields is parsed correctly.
+// TestStat checks that /proc/self/stat is parsed correctly even if the command name looks like the
+// fields that follow it.
 func TestStat(t *testing.T) {
 	var p Page
 	p.writeSelfStat([]byte("1 (a) b 2) S 0 1 1 0 -1 4194560 1 2 3 4 150 50 0 0 20 0 9 0 700 4096000 3 18446744073709551615 1 1\n"))

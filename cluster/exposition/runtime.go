@@ -10,8 +10,8 @@ import (
 // Runtime writes Go runtime and process metrics. It uses the same names as the Prometheus Go
 // client, so that existing dashboards work.
 //
-// Package runtime/metrics would avoid the brief stop-the-world pause of ReadMemStats, but it builds
-// a table during initialization.
+// Package runtime/metrics would avoid the brief stop-the-world pause of ReadMemStats, but importing
+// it builds a table during program initialization.
 func (p *Page) Runtime() {
 	p.writeGCPauses()
 	threads, _ := runtime.ThreadCreateProfile(nil)

@@ -109,7 +109,7 @@ func (s *Service) stageFile(
 	if err != nil {
 		return &localFileError{path, err}
 	}
-	defer func() { _ = f.Close() }() // read-only
+	defer func() { _ = f.Close() }() // the file was only read
 	in := io.NewSectionReader(f, 0, size)
 	for left := size; left > 0; {
 		n := min(left, blocks.MaxBlock)

@@ -29,7 +29,7 @@ type groupAppender struct {
 	blocks  *blocks.ReplicatedStore
 	leases  *leaseManager
 	queue   *batchqueue.Queue[*pendingAppend]
-	ctx     context.Context // shared by all groups, which outlive canceled appends
+	ctx     context.Context // shared by all groups, because a group outlives a canceled append
 	cancel  context.CancelFunc
 	work    sync.WaitGroup
 }
@@ -139,8 +139,8 @@ func (a *groupAppender) storeGroup(batch []*pendingAppend) ([]*pendingAppend, er
 	return a.nameGroup(batch, head, holders)
 }
 
-// nameTries limits the attempts to commit a group when the membership keeps changing after it was
-// stored.
+// nameTries limits the number of attempts to commit a group of appends if the membership keeps
+// changing after the group was stored.
 const nameTries = 4
 
 // nameGroup proposes a group's log entry and responds to its appends. It returns the appends that

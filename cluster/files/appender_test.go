@@ -104,7 +104,7 @@ func TestAppender(t *testing.T) {
 					group[i] = &pendingAppend{ctx: t.Context(), req: req, done: make(chan appendResult, 1)}
 				}
 				a.queue.Put(group...)
-				synctest.Wait() // all responses are now buffered; synctest reports a hung goroutine as a deadlock
+				synctest.Wait() // all responses are buffered after this; synctest reports a hung goroutine as a deadlock
 				a.close()
 				for i, add := range group {
 					select {

@@ -21,7 +21,7 @@ const askTimeout = 3 * time.Second
 
 // latestState returns a state that includes all changes acknowledged before the call.
 func (s *Service) latestState(ctx context.Context) (*state.State, error) {
-	pin, err := s.cluster.Pin(ctx, &api.PinRequest{Session: rand.Uint64(), End: true}) // called only to get the index
+	pin, err := s.cluster.Pin(ctx, &api.PinRequest{Session: rand.Uint64(), End: true}) // Pin is called only to get the log index
 	if err != nil {
 		return nil, err
 	}
@@ -70,8 +70,8 @@ func (s *Service) blocksClient(v *blocks.Placement, id state.ID) (api.BlocksClie
 	return api.NewBlocksClient(conn), nil
 }
 
-// nextPositions returns the first ring position of each of the given servers, searching from the
-// given position. Servers that are not on the ring are omitted.
+// nextPositions returns, for each of the given servers, its first position on the ring starting
+// from the given position. Servers that are not on the ring are omitted.
 func nextPositions(r *ring.Ring, at uint64, of []state.ID) map[state.ID]uint64 {
 	next := map[state.ID]uint64{}
 	for i, first := range r.NodesFrom(at) {

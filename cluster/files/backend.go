@@ -32,7 +32,7 @@ type BlockStore interface {
 		holders []state.Holder) ([]state.Holder, error)
 }
 
-// Backend is one client's access to a cluster's file store. It implements sdfs.Backend.
+// Backend gives one client access to a cluster's file store. It implements sdfs.Backend.
 type Backend struct {
 	cl      *client.Client
 	blocks  BlockStore
@@ -63,8 +63,8 @@ var ClientBlockSizes = sdfs.BlockSizes{Block: ClientBlockBytes, Small: 256 << 10
 // ownership of the client, which must outlive the store.
 func OpenStore(cl *client.Client) *sdfs.Store { return NewClusterStore(cl).Store }
 
-// NewBackend returns a Backend that modifies the namespace through cl. The caller retains ownership
-// of cl.
+// NewBackend returns a Backend that modifies the namespace through the client cl. The caller
+// retains ownership of the client.
 func NewBackend(cl *client.Client, b BlockStore) *Backend {
 	return &Backend{
 		cl: cl, blocks: b, leases: newLeases(cl), pins: newPins(cl), unnamed: map[namespace.BlockID]unnamedBlock{},
@@ -72,7 +72,7 @@ func NewBackend(cl *client.Client, b BlockStore) *Backend {
 }
 
 // NewServerBackend returns a Backend for a server's own use. Its leases end when the server is
-// marked down. The caller retains ownership of cl.
+// marked down. The caller retains ownership of the client.
 func NewServerBackend(cl *client.Client, p *blocks.ReplicatedStore) *Backend {
 	b := NewBackend(cl, serverBlocks{p})
 	b.leases.owner, b.leases.state = p.Self(), p.State
@@ -187,8 +187,8 @@ func (b *Backend) reportCopyTime(at int64) {
 	}
 }
 
-// OpenLastGeneration implements sdfs.Backend. It pins the index of the known version, so that
-// blocks released since then are not deleted.
+// OpenLastGeneration implements sdfs.Backend. It pins the log index of the file version that the
+// caller knows, so that blocks released since then are not deleted.
 func (b *Backend) OpenLastGeneration(ctx context.Context, l sdfs.LastGeneration) (sdfs.Content, error) {
 	pin, request := b.pins.addPin(l.Version)
 	m, err := b.open(ctx, pin, &api.OpenRequest{Name: l.Name, Pin: request, Id: l.ID, Generation: l.Generation})
@@ -205,7 +205,7 @@ func (b *Backend) OpenLastGeneration(ctx context.Context, l sdfs.LastGeneration)
 	return sdfs.Content{File: m.file, Release: func() { b.pins.removePin(pin) }}, nil
 }
 
-// open opens a file, and removes the pin if that fails.
+// open opens a file. If that fails, it removes the file's pin.
 func (b *Backend) open(ctx context.Context, pinID uint64, req *api.OpenRequest) (*manifest, error) {
 	var m *manifest
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
@@ -223,8 +223,8 @@ func (b *Backend) open(ctx context.Context, pinID uint64, req *api.OpenRequest) 
 	return m, err
 }
 
-// openTimeout is the timeout for opening a file. It is half of the period during which a new leader
-// retains all blocks. The leader does so because it may not have seen all pins yet.
+// openTimeout is the timeout for opening a file. A new leader may not have seen all pins yet, so it
+// retains all blocks for an initial period. This timeout is half of that period.
 const openTimeout = PinDuration / 2
 
 // NewBlock implements sdfs.Backend.
@@ -321,7 +321,7 @@ func (b *Backend) Prefetch(ctx context.Context, list []namespace.Block, now int)
 // then delete the blocks.
 func (b *Backend) Free(ids []namespace.BlockID) { b.endLeaseUses(ids, b.leases.releaseUnnamed) }
 
-// ReleaseNamed is like Free for blocks that have been committed.
+// ReleaseNamed is like Free, but for blocks that have been committed.
 func (b *Backend) ReleaseNamed(ids []namespace.BlockID) { b.endLeaseUses(ids, b.leases.release) }
 
 func (b *Backend) endLeaseUses(ids []namespace.BlockID, use func(lease uint64)) {
@@ -342,7 +342,7 @@ func (b *Backend) Propose(ctx context.Context, e namespace.Entry) error {
 	if ids := idsOf(blocksOf(e)); err == nil {
 		b.ReleaseNamed(ids)
 	} else {
-		b.Free(ids) // an entry still in flight is either applied before the lease ends or rejected
+		b.Free(ids) // safe even if the entry is in flight: it is applied before the lease ends, or else rejected
 	}
 	return err
 }
@@ -409,7 +409,7 @@ func (b *Backend) WrittenBlocks(list []namespace.Block) ([]WrittenBlock, error) 
 	return all, nil
 }
 
-// AdoptBlock allows this store to commit, with ProposeWithin, a block that another store wrote. The
+// AdoptBlock allows this store to use ProposeWithin to commit a block that another store wrote. The
 // other store keeps the lease. The caller must call ForgetAdopted.
 func (b *Backend) AdoptBlock(s WrittenBlock) {
 	b.mu.Lock()
@@ -474,8 +474,8 @@ func (b *Backend) holdersOf(list []namespace.Block) (leases []uint64, holders st
 	return leases, holders, nil
 }
 
-// maxProposals limits the attempts to commit blocks when the membership keeps changing after they
-// were stored.
+// maxProposals limits the number of attempts to commit blocks if the membership keeps changing
+// after the blocks were stored.
 const maxProposals = 8
 
 // ensureCopies replicates each block to enough servers, after a backoff that grows with the attempt

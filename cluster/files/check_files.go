@@ -36,7 +36,7 @@ const checkSilenceLimit = time.Minute
 // against the latest state before it is reported.
 func (s *Service) Check(req *api.FilesCheckRequest, stream grpc.ServerStreamingServer[api.FilesCheckResponse]) error {
 	ctx := stream.Context()
-	// a check reads every disk and quarantines replicas
+	// A check is privileged because it reads every disk and quarantines replicas.
 	if err := s.cluster.RequireRole(ctx, identity.Write); err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (s *Service) Check(req *api.FilesCheckRequest, stream grpc.ServerStreamingS
 	}
 	count, _ := st.Files().Size()
 	parts := uint64(1 + count/blocksPerRange)
-	step := math.MaxUint64/parts + 1 // overflows to 0, the whole ring, if parts is 1
+	step := math.MaxUint64/parts + 1 // if parts is 1, this overflows to 0, which denotes the whole ring
 	for i := range parts {
 		from, to := i*step, (i+1)*step
 		if i == parts-1 {
@@ -70,7 +70,7 @@ type filesCheck struct {
 	report *api.FilesCheckReport
 	silent map[state.ID]string // names of the servers that stopped responding
 
-	mu         sync.Mutex // guards the following fields while servers report
+	mu         sync.Mutex // guards the following fields while the servers' reports arrive
 	done       map[state.ID]int64
 	total      map[state.ID]int64
 	reportedAt time.Time
@@ -167,7 +167,7 @@ type ringRangeCheck struct {
 	nodes    []*state.Node
 	from, to uint64
 
-	names  []string // file names
+	names  []string
 	blocks []namedBlock
 	words  int      // number of bitmap words per block
 	whole  []uint64 // per block, a bitmap of the servers with an intact replica
@@ -235,8 +235,8 @@ func (p *ringRangeCheck) fetchKnownDamages(ctx context.Context, n *state.Node) *
 	return &bad
 }
 
-// checkServer asks a server to read its replicas and report any damage, skipping the first
-// knownDamage damaged replicas.
+// checkServer asks a server to read its replicas and report any that are damaged. The first
+// knownDamage damaged replicas are already known and are not reported.
 func (p *ringRangeCheck) checkServer(ctx context.Context, i int, n *state.Node, knownDamage *int64) error {
 	store, err := p.s.blocksClient(p.view, n.ID)
 	if err != nil {
@@ -281,7 +281,7 @@ func (p *ringRangeCheck) recordReport(i int, n *state.Node, intact []namespace.B
 		case !named:
 			p.report.Orphans++
 			continue
-		case p.blocks[k].Block != b: // not corruption, but a different block with the same ID
+		case p.blocks[k].Block != b: // the replica is not corrupt; it is a different block with the same ID
 			p.bad = append(p.bad, damagedCopy{
 				k, n, &api.Fault{Reason: "the block does not match the file's metadata"},
 			})

@@ -25,8 +25,8 @@ type ClusterStore struct {
 	backend *Backend
 }
 
-// NewClusterStore returns a store that uses cl. The caller retains ownership of cl, which must
-// outlive the store.
+// NewClusterStore returns a store that uses the client cl. The caller retains ownership of the
+// client, which must outlive the store.
 func NewClusterStore(cl *client.Client) *ClusterStore {
 	return NewClusterStoreWithCache(cl, blocks.DefaultCacheBytes)
 }
@@ -106,7 +106,7 @@ func (r *ClusterStore) HeldBlocks(ctx context.Context, node state.ID) (list []*a
 }
 
 // Merge asks a server to merge the small blocks of a file, and returns the number of blocks before
-// and after.
+// and after the merge.
 func (r *ClusterStore) Merge(ctx context.Context, name string) (before, after int64, err error) {
 	if err := sdfs.CheckName(name); err != nil {
 		return 0, 0, err
@@ -144,8 +144,8 @@ func (r *ClusterStore) Check(
 	return faults, report, err
 }
 
-// AppendLocal atomically appends a file on a server's disk to a file in the store, and returns the
-// number of bytes appended.
+// AppendLocal atomically appends the contents of a file on a server's disk to a file in the store.
+// It returns the number of bytes appended.
 func (r *ClusterStore) AppendLocal(ctx context.Context, node state.ID, path, name string) (int64, error) {
 	if err := sdfs.CheckName(name); err != nil {
 		return 0, err

@@ -8,8 +8,8 @@
 // group is stored at one random ring position, so three servers write it with one fsync each, and
 // one Batch entry commits all its appends. Each append succeeds or fails independently. Appends
 // stay in order if the writer waits for each one. A slow server receives one group at a time
-// (cluster/blocks/slow_servers.go), and rejects more while 64 MB are waiting for its disk. The
-// first owner of a file's first block merges the file's small blocks.
+// (cluster/blocks/slow_servers.go), and a server rejects further groups while 64 MB are waiting for
+// its disk. The first owner of a file's first block merges the file's small blocks.
 //
 // # Reading
 //
@@ -18,12 +18,12 @@
 // blocks once it has applied that index.
 //
 // A block is read from the local disk if possible. Otherwise, the server tries the active owners,
-// leaving servers, the servers after the owners on the ring, and finally all others
-// (sdfs/placement/readers.go). Unresponsive servers are skipped. A server that finds its replica
-// damaged quarantines it immediately and fetches a new one. If no server has an intact replica, the
-// error names the block and each server's response. If servers that may have a replica do not
-// respond, the error says so and the client keeps retrying. A server that has just started or has
-// no leader waits two seconds for its log before reporting a block as lost.
+// then servers that are leaving, then the servers after the owners on the ring, and finally all
+// others (sdfs/placement/readers.go). Unresponsive servers are skipped. A server that finds its
+// replica damaged quarantines it immediately and fetches a new one. If no server has an intact
+// replica, the error names the block and each server's response. If servers that may have a replica
+// do not respond, the error says so and the client keeps retrying. A server that has just started
+// or has no leader waits two seconds for its log before reporting a block as lost.
 //
 // OpenMany opens up to 4,096 files under one pin, and includes the contents of files of up to 64
 // KB. The last 128 replaced or removed file versions are retained

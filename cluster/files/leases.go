@@ -20,7 +20,7 @@ import (
 const (
 	leaseTime     = 30 * time.Minute // lifetime after opening or renewal
 	leaseRenew    = 10 * time.Minute // renewal interval
-	leaseRotation = time.Minute      // roughly how long a lease is used for new blocks or kept while idle
+	leaseRotation = time.Minute      // roughly how long one lease is used for new blocks, and how long an idle lease is kept
 	leaseWait     = 10 * time.Second // timeout for opening a lease
 )
 
@@ -41,7 +41,7 @@ type leaseManager struct {
 	mu      sync.Mutex
 	current uint64 // lease for new blocks; 0 if none
 	open    map[uint64]*lease
-	renews  bool // renewAll is running
+	renews  bool // whether renewAll is running
 
 	expiredSignal chan struct{} // signaled when a lease should be closed
 }
@@ -152,7 +152,7 @@ func (l *leaseManager) release(id uint64) {
 	}
 }
 
-// releaseUnnamed releases a lease for a user whose blocks will never be committed. It marks the
+// releaseUnnamed is like release, but for a user whose blocks will never be committed. It marks the
 // lease as expired, so that the blocks are collected soon.
 func (l *leaseManager) releaseUnnamed(id uint64) {
 	l.mu.Lock()
@@ -334,8 +334,9 @@ func (l *leaseManager) retireIfIdle(id uint64) bool {
 	return true
 }
 
-// closeTimeout is the timeout for closing the leases, which takes milliseconds if there is a
-// leader. Without a leader, the client should exit promptly, and the leases expire on their own.
+// closeTimeout is the timeout for closing the leases. Closing takes milliseconds if there is a
+// leader. If there is none, the client should still exit promptly, and the leases expire on their
+// own.
 const closeTimeout = time.Second
 
 func (l *leaseManager) closeAll() {

@@ -79,7 +79,7 @@ func (l *blockLocator) locate(ctx context.Context, list []namespace.Block) []*ap
 	if len(list) == 0 {
 		return nil
 	}
-	answers := make([][]bool, len(l.nodes)) // nil if the server did not respond
+	answers := make([][]bool, len(l.nodes)) // an element is nil if its server did not respond
 	forEachServer(l.nodes, func(i int, n *state.Node) {
 		if l.silent[n.ID] {
 			return

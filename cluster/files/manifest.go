@@ -15,11 +15,11 @@ import (
 type manifest struct {
 	index    uint64
 	file     *namespace.File // nil if the file does not exist
-	copyTime int64           // time of the stale log that was read, in microseconds; 0 if up to date
+	copyTime int64           // for a stale read, the time of the log copy in microseconds; otherwise 0
 }
 
-// blocksPerMessage is the maximum number of blocks in one message of a manifest. Each takes 24
-// bytes.
+// blocksPerMessage is the maximum number of blocks in one message of a manifest. Each block takes
+// 24 bytes.
 const blocksPerMessage = 16 << 10
 
 // receiveManifest opens a file on a server and receives its manifest.

@@ -9,17 +9,17 @@ import (
 )
 
 const (
-	// maxCachedBlocks limits the total number of blocks in cached manifests. Each takes about 30
-	// bytes.
+	// maxCachedBlocks limits the total number of blocks in cached manifests. Each block takes about
+	// 30 bytes.
 	maxCachedBlocks = 64 << 10
 	// manifestAge is how long a cached manifest is used before it is fetched again. The blocks of
 	// older manifests are more likely to have been deleted.
 	manifestAge = 30 * time.Second
 )
 
-// manifestCache caches the manifests of recently opened files. It does not return a file that
-// changed between the last two opens, because that version would probably fail validation. It is
-// safe for concurrent use. A nil cache stores nothing.
+// manifestCache caches the manifests of recently opened files. It does not return the manifest of a
+// file that changed between its last two opens, because the cached version is probably out of date
+// again and would fail validation. It is safe for concurrent use. A nil cache stores nothing.
 type manifestCache struct {
 	lru *lru.Cache[string, cachedManifest]
 }
@@ -34,7 +34,8 @@ func newManifestCache() *manifestCache {
 	return &manifestCache{lru.New[string, cachedManifest](maxCachedBlocks)}
 }
 
-// cost returns the size of a manifest in blocks, including a fixed overhead for its metadata.
+// cost returns the size of a manifest, measured in blocks. The size includes a fixed overhead for
+// the metadata.
 func (m cachedManifest) cost() int { return 8 + m.file.Blocks.Len() }
 
 func (c *manifestCache) add(name string, f *namespace.File) {

@@ -107,7 +107,7 @@ func (b *Backend) OpenMany(ctx context.Context, names []string) ([]sdfs.Content,
 		err = receiveAll(stream, err, func(resp *api.OpenManyResponse) {
 			found, index = append(found, resp.GetFiles()...), resp.GetIndex()
 		})
-		if status.Code(err) == codes.Unimplemented { // an older server
+		if status.Code(err) == codes.Unimplemented { // the server is too old to support OpenMany
 			found, err = make([]*api.OpenedFile, len(names)), nil
 		}
 		return err

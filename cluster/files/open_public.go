@@ -37,10 +37,10 @@ func openPublic(path string) (*os.File, error) {
 		if err != nil {
 			return nil, err
 		}
-		path = here + string(filepath.Separator) + path // not cleaned, because ".." depends on preceding symlinks
+		path = here + string(filepath.Separator) + path // do not clean the path, because ".." depends on the symlinks before it
 	}
 	top := filepath.VolumeName(path) + string(filepath.Separator)
-	way, err := openDir(nil, nil, top) // open directories, starting at the root
+	way, err := openDir(nil, nil, top) // the directories opened so far, starting at the root
 	defer func() { closeAll(way) }()
 	if err != nil {
 		return nil, err
@@ -100,8 +100,9 @@ func pathSteps(path string) []string {
 	return list
 }
 
-// openDir opens a subdirectory of the last directory in parents, verifies that it still matches
-// info, and appends it to parents. The first parent is the root.
+// openDir opens a subdirectory of the last directory in parents and appends it to that list. It
+// verifies that the opened directory is the one that info describes. The first element of parents
+// is the root.
 func openDir(parents []*os.Root, info fs.FileInfo, name string) ([]*os.Root, error) {
 	var next *os.Root
 	var err error
@@ -130,8 +131,8 @@ func openDir(parents []*os.Root, info fs.FileInfo, name string) ([]*os.Root, err
 
 var errReplaced = errors.New("the file was replaced while it was being opened")
 
-// openChecked opens the file name in dir and verifies that it is world-readable and still matches
-// info.
+// openChecked opens the named file in dir. It verifies that the file is world-readable and is the
+// one that info describes.
 func openChecked(dir *os.Root, name string, info fs.FileInfo) (*os.File, error) {
 	switch {
 	case info.Mode()&othersRead == 0:

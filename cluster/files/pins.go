@@ -18,7 +18,7 @@ const (
 	pinRenew    = 20 * time.Second
 )
 
-// pinManager tracks open files and reports to the leader the log index at which the oldest one was
+// pinManager tracks open files and sends the leader the log index at which the oldest of them was
 // opened. Blocks released after that index are not deleted while the file is open.
 type pinManager struct {
 	cl      *client.Client
@@ -32,7 +32,7 @@ type pinManager struct {
 	count    uint64 // number of requests so far
 	latest   uint64 // highest known log index
 	open     map[uint64]pinnedFile
-	renewing bool // renewPins is running
+	renewing bool // whether renewPins is running
 }
 
 // pinnedFile is a file that is open or being opened.
@@ -65,7 +65,7 @@ func (p *pinManager) addPin(at uint64) (uint64, *api.PinRequest) {
 	return p.next, p.request()
 }
 
-// request returns the next request for the leader. p.mu must be held.
+// request builds the next pin request to send to the leader. p.mu must be held.
 func (p *pinManager) request() *api.PinRequest {
 	p.count++
 	return &api.PinRequest{Session: p.session, Count: p.count, Index: p.lowestIndex(), End: len(p.open) == 0}

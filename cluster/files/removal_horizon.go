@@ -42,7 +42,8 @@ type sessionPin struct {
 	until time.Time
 }
 
-// NewRemovalHorizon returns a horizon that is active whenever this server is the leader.
+// NewRemovalHorizon returns a RemovalHorizon, which takes effect whenever this server is the
+// leader.
 func NewRemovalHorizon(l Leader) *RemovalHorizon {
 	return &RemovalHorizon{leader: l, pins: map[uint64]sessionPin{}}
 }
@@ -55,7 +56,7 @@ func (h *RemovalHorizon) Pin(ctx context.Context, req *api.PinRequest) (uint64, 
 	if err != nil {
 		return 0, err
 	}
-	return s.Changed(), nil // followers are more likely to have applied this index than the last one
+	return s.Changed(), nil // followers are more likely to have applied this index than the log's last index
 }
 
 func (h *RemovalHorizon) recordPin(req *api.PinRequest) {
@@ -68,9 +69,9 @@ func (h *RemovalHorizon) recordPin(req *api.PinRequest) {
 	p, known := h.pins[req.GetSession()]
 	switch {
 	case known && req.GetCount() <= p.count:
-		return // superseded by a later request
+		return // a later request has superseded this one
 	case req.GetIndex() != 0:
-		p.index = req.GetIndex() // advances when older files are closed
+		p.index = req.GetIndex() // the index advances as the reader closes its older files
 	case !known || p.ended || time.Now().After(p.until):
 		p.index = now
 	}
@@ -90,9 +91,9 @@ func (h *RemovalHorizon) removeExpired() {
 }
 
 // FreeableBlocks reports which of the given blocks may be deleted. The blocks must be unreferenced
-// in the state at index. A block may be deleted if it is also unreferenced in the latest state and
-// no reader has pinned a state before index. The caller must ensure that the blocks' leases have
-// ended; an ended lease never reopens. FreeableBlocks works only on the leader.
+// in the state at the given log index. A block may be deleted if it is also unreferenced in the
+// latest state and no reader has pinned an earlier index. The caller must ensure that the blocks'
+// leases have ended; an ended lease never reopens. FreeableBlocks works only on the leader.
 func (h *RemovalHorizon) FreeableBlocks(ctx context.Context, ids []namespace.BlockID, index uint64) ([]bool, error) {
 	// Read the pins before confirming leadership. In the opposite order, a pause between the two
 	// steps could let the pins expire after this server had lost leadership.
@@ -130,7 +131,8 @@ func (h *RemovalHorizon) checkTerm() bool {
 	return term != 0
 }
 
-// lowestPin returns the log index up to which released blocks may be deleted, or 0 if none may be.
+// lowestPin returns the log index up to which released blocks may be deleted, or 0 if no blocks may
+// be deleted.
 func (h *RemovalHorizon) lowestPin(now uint64) uint64 {
 	h.mu.Lock()
 	defer h.mu.Unlock()

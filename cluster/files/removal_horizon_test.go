@@ -44,7 +44,7 @@ func (l *leader) do(entries ...state.Entry) {
 	}
 }
 
-// names returns an entry that creates a file with one block.
+// names returns a log entry that creates a file with one block.
 func names(file string, b namespace.Block) state.Entry {
 	return state.Entry{
 		Kind: state.Files, Held: state.BlockHolders{Nodes: []state.Holder{self}, Blocks: [][]int{{0}}},
@@ -158,7 +158,7 @@ func TestMayFree(t *testing.T) {
 		}, false},
 		{"it was deposed, and leads again", func(l *leader, pin func(uint64, uint64, bool)) {
 			l.term = 0
-			pin(1, 5, false) // must be ignored
+			pin(1, 5, false) // this request must be ignored
 			l.term = 3
 			pin(1, 6, false)
 			time.Sleep(PinDuration)
@@ -197,8 +197,8 @@ func TestMayFree(t *testing.T) {
 	}
 }
 
-// TestPins checks that the index reported to the leader never exceeds the index of an open file,
-// even if responses are delayed.
+// TestPins checks that the index reported to the leader never exceeds the index at which any open
+// file was opened, even if responses are delayed.
 func TestPins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLeader(t, namespace.Block{ID: namespace.BlockID{7}, Length: 1})
@@ -248,8 +248,9 @@ func TestPins(t *testing.T) {
 	})
 }
 
-// TestPinsEnd checks that the pins of departed readers are removed even if FreeableBlocks is never
-// called, and that requesting only the index stores nothing.
+// TestPinsEnd checks that the pins of readers that have gone away are removed even if
+// FreeableBlocks is never called. It also checks that a request that only asks for the index stores
+// no pin.
 func TestPinsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := NewRemovalHorizon(newLeader(t, namespace.Block{ID: namespace.BlockID{7}, Length: 1}))
@@ -278,7 +279,7 @@ func TestPinsEnd(t *testing.T) {
 		if len(h.pins) != before {
 			t.Error("who asked for the index alone is remembered")
 		}
-		pin(session, 2, true) // this request overtakes the next one
+		pin(session, 2, true) // this request arrives before an older one
 		pin(session, 1, false)
 		if p := h.pins[session]; !p.ended || p.count != 2 {
 			t.Errorf("an opening that was overtaken by the end left %+v", p)

@@ -105,8 +105,8 @@ func (p *ringRangeCheck) weakBlocks() []*weakBlock {
 	return list
 }
 
-// Number of rechecks for a block that appears under-replicated, and the delay between them. The
-// first check can miss a replica that is moving between servers.
+// These constants set how many times a block that appears under-replicated is rechecked, and the
+// delay between the checks. The first check can miss a replica that is moving between servers.
 const (
 	recheckTries = 3
 	recheckPause = time.Second
@@ -180,7 +180,7 @@ func (p *ringRangeCheck) countCopies(ctx context.Context, st *state.State, list 
 				}
 			}
 		}
-		for some := range slices.Chunk(fresh, 16) { // each block may be 64 MB
+		for some := range slices.Chunk(fresh, 16) { // use small batches, because each block may be 64 MB
 			known = append(known, p.heldBy(ctx, view, n.ID, some, true)...)
 		}
 		mu.Lock()
@@ -283,7 +283,7 @@ func (p *ringRangeCheck) hasDownServers() bool {
 // Limits for repairs.
 const (
 	parallelRepairs = 4
-	repairTimeout   = 64 * time.Second // per block: 64 MB at 1 MB/s
+	repairTimeout   = 64 * time.Second // per block; enough for 64 MB at 1 MB/s
 )
 
 // repairBlocks asks servers to fetch the missing replicas, trying the owners first and then their

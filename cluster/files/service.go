@@ -29,15 +29,15 @@ type Cluster interface {
 	// Pin records a pin on the leader, and returns a log index that covers all previously
 	// acknowledged changes.
 	Pin(ctx context.Context, req *api.PinRequest) (*api.PinResponse, error)
-	// StateWithoutLeader returns the state according to this server's own log if it cannot reach a
-	// leader. It returns nil as long as there may be a leader.
+	// StateWithoutLeader returns the state according to this server's own log if the server cannot
+	// reach a leader. It returns nil as long as a leader may exist.
 	StateWithoutLeader() (*state.State, error)
 	// Now returns this server's local time.
 	Now() time.Time
 	// RequireRole returns an error if the caller does not have the required role.
 	RequireRole(ctx context.Context, need identity.Role) error
-	// RequireAccessTo returns an error if the caller may not modify this particular file, even with
-	// the write role.
+	// RequireAccessTo returns an error if the caller may not modify the named file. Some files are
+	// off limits even to the write role.
 	RequireAccessTo(ctx context.Context, name string) error
 	// AuditAppend records the caller's append to a file, if that file is audited.
 	AuditAppend(ctx context.Context, name string)
@@ -55,8 +55,9 @@ type Service struct {
 	appender *groupAppender
 }
 
-// NewService returns a server's file service. store is used to merge files for clients. backend
-// must be the backend of store, and provides the leases for appends. The caller must call Close.
+// NewService returns a server's file service. The service uses the given store to merge files for
+// clients. The backend argument must be that store's backend, and provides the leases for appends.
+// The caller must call Close.
 func NewService(c Cluster, blockStore *blocks.ReplicatedStore, backend *Backend, store *sdfs.Store) *Service {
 	return &Service{
 		cluster: c, blocks: blockStore, ownStore: store, appender: newAppender(c, blockStore, backend.leases),
@@ -111,8 +112,8 @@ func (s *Service) stage(
 	return b, holders, err
 }
 
-// blockReceiver writes a block of unknown size, buffering it for as long as it may be a small
-// block.
+// blockReceiver writes a block of unknown size. It buffers the data until the block is too large to
+// be a small block.
 type blockReceiver struct {
 	s     *Service
 	ctx   context.Context // the RPC's context
@@ -221,7 +222,7 @@ func (s *Service) Open(req *api.OpenRequest, stream grpc.ServerStreamingServer[a
 }
 
 // stateWithoutLeader returns the state according to this server's own log if there is no leader.
-// Otherwise, it returns the given noLeader error.
+// Otherwise, it returns the error passed as the noLeader argument.
 func (s *Service) stateWithoutLeader(noLeader error) (*state.State, error) {
 	st, err := s.cluster.StateWithoutLeader()
 	if st == nil && err == nil {

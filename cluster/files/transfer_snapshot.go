@@ -56,7 +56,7 @@ func (s snapshotSender) Write(p []byte) (int, error) {
 type snapshotReceiver struct {
 	stream grpc.ServerStreamingClient[api.WholeResponse]
 	left   []byte
-	began  func(index uint64) // called with the pin's index on the first message
+	began  func(index uint64) // called with the pin's index when the first message arrives
 }
 
 func (r *snapshotReceiver) Read(p []byte) (int, error) {
@@ -82,7 +82,7 @@ func (b *Backend) Snapshot(ctx context.Context) (sdfs.Snapshot, error) {
 	var whole sdfs.Snapshot
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	late := time.AfterFunc(openTimeout, cancel) // same timeout as Open, until the pin's index is known
+	late := time.AfterFunc(openTimeout, cancel) // apply the same timeout as Open until the pin's index is known
 	defer late.Stop()
 	err := b.cl.Call(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		stream, err := api.NewFilesClient(conn).Whole(ctx, &api.WholeRequest{Pin: request})

@@ -18,7 +18,7 @@ import (
 // A Bundle holds the certificates and secrets of one node or client. It is safe for concurrent use,
 // and only Renew modifies it.
 type Bundle struct {
-	dir    string // empty if created by TrustOnly
+	dir    string // empty if the bundle was created by TrustOnly
 	roots  *x509.CertPool
 	own    atomic.Pointer[tls.Certificate] // nil if the bundle has only CA certificates
 	peer   Peer
@@ -27,8 +27,8 @@ type Bundle struct {
 }
 
 // Load reads the certificate directory of a node or client. It rejects secrets that other users can
-// read and keys that do not match their certificate. It also rejects certificates that are not
-// valid at the given time or were not issued by the CA in the directory.
+// read and keys that do not match their certificate. It also rejects a certificate that is not
+// valid at the given time or was not issued by the directory's CA.
 func Load(dir string, now time.Time) (*Bundle, error) {
 	disk := vfs.OS(dir)
 	name := nodeFile
@@ -179,8 +179,9 @@ func (b *Bundle) ClientTLS() *tls.Config { return b.withCertificate(b.AnonymousC
 func (b *Bundle) AnonymousClientTLS() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"}, Time: b.clock,
-		// Go's default verification includes the host name, so VerifyConnection replaces it. Unlike
-		// VerifyPeerCertificate, VerifyConnection also runs for resumed sessions.
+		// Go's default verification checks the host name, so it is disabled and VerifyConnection is
+		// used instead. Unlike VerifyPeerCertificate, VerifyConnection also runs for resumed
+		// sessions.
 		InsecureSkipVerify: true,
 		VerifyConnection:   b.verifyNode,
 	}

@@ -4,7 +4,7 @@
 // # Security
 //
 // Without certificates, every listener must be on loopback unless --insecure is set. With
-// certificates (ECDSA P-256), all TCP connections use TLS 1.3, which is optional only for a client
+// certificates (ECDSA P-256), all TCP connections use TLS 1.3. TLS is optional only for a client
 // port on loopback. Servers verify each other's certificates, and gossip is encrypted with a key
 // that is generated along with the CA. Host names are not verified, because the CA is private to
 // the cluster.

@@ -45,7 +45,7 @@ func writeNewDir(dir string, files []file) (err error) {
 	if err := disk.Mkdir(""); err != nil {
 		return err
 	}
-	// Check for files of every kind, because a directory belongs to a single identity.
+	// Check for existing files of every kind, because a directory may hold only one identity.
 	for _, name := range []string{
 		caFile, caKeyFile, gossipFile, nodeFile, keyFile(nodeFile), clientFile, keyFile(clientFile),
 	} {
@@ -67,7 +67,7 @@ func writeNewDir(dir string, files []file) (err error) {
 	}
 	if err != nil {
 		for _, f := range files {
-			_ = disk.Remove(f.name) // return the original error
+			_ = disk.Remove(f.name) // ignore this error in favor of the original one
 		}
 	}
 	return err
@@ -109,7 +109,8 @@ func readGossip(disk vfs.FS) ([]byte, error) {
 
 func gossipText(key []byte) []byte { return []byte(base64.StdEncoding.EncodeToString(key) + "\n") }
 
-// readAuthorities reads the CA certificates in a file. There are several during a CA rotation.
+// readAuthorities reads the CA certificates in a file. The file contains several of them during a
+// CA rotation.
 func readAuthorities(disk vfs.FS, name string) ([]*x509.Certificate, error) {
 	data, err := vfs.ReadFile(disk, name, maxFileBytes)
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// CheckHost returns an error unless host is an IP address or DNS name that can appear in a
-// certificate.
+// CheckHost returns an error unless the given host is an IP address or DNS name that can appear in
+// a certificate.
 func CheckHost(host string) error {
 	if net.ParseIP(host) != nil {
 		return nil

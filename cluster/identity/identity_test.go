@@ -88,12 +88,12 @@ func TestHandshakes(t *testing.T) {
 	ours, theirs := newCA(t), newCA(t)
 	node, admin := load(t, ours, "n1"), load(t, ours, "admin")
 
-	// A client certificate that would be valid for a server except for its URI.
+	// Issue a client certificate that would be valid for a server except for its URI.
 	must(t, issue(ours, filepath.Join(ours, "mallory"), Peer{"mallory", Admin},
 		&x509.Certificate{
 			ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 		}, time.Now()))
-	// A node that trusts two CAs, as during a CA rotation.
+	// Set up a node that trusts two CAs, as during a CA rotation.
 	both := newCA(t)
 	theirPEM, err := os.ReadFile(filepath.Join(theirs, "ca.pem"))
 	must(t, err)
@@ -161,7 +161,7 @@ func TestResumption(t *testing.T) {
 	resuming.SessionTicketsDisabled = false
 	cached := func(b *Bundle, cache tls.ClientSessionCache) *tls.Config {
 		conf := b.ClientTLS()
-		conf.ClientSessionCache, conf.ServerName = cache, "n1" // the session cache key
+		conf.ClientSessionCache, conf.ServerName = cache, "n1" // ServerName is the key of the session cache
 		return conf
 	}
 	for _, c := range []struct {
@@ -196,7 +196,7 @@ func TestLoadRefuses(t *testing.T) {
 		data       []byte // nil means the file is deleted
 		mode       os.FileMode
 		now        time.Time
-		want       string // expected in the error, along with the file's path
+		want       string // text expected in the error, along with the file's path
 	}{
 		{name: "expired", file: "node.pem", now: time.Now().Add(2 * validLeaf),
 			want: "create a new one with 'rainsql cert node n1'"},
@@ -299,8 +299,8 @@ func TestIssueNeverReplaces(t *testing.T) {
 		t.Errorf("others can read what was made:\n%s", before)
 	}
 
-	// An incomplete CA is not overwritten either, and its key cannot issue certificates for another
-	// CA.
+	// An incomplete CA directory is not overwritten, and its key cannot issue certificates for
+	// another CA.
 	must(t, os.Rename(filepath.Join(dir, "ca.pem"), filepath.Join(dir, "ca.pem.away")))
 	key, err := os.ReadFile(filepath.Join(dir, "ca.key"))
 	must(t, err)

@@ -54,9 +54,9 @@ func CreateCA(dir string) error {
 	})
 }
 
-// IssueNode creates a directory with the files that a server needs. hosts lists additional names
-// and addresses of the server, for browsers and Prometheus. IssueNode never overwrites existing
-// files.
+// IssueNode creates a directory with the files that a server needs. The hosts argument lists
+// additional names and addresses of the server, for browsers and Prometheus. IssueNode never
+// overwrites existing files.
 func IssueNode(caDir, outDir, name string, hosts []string) error {
 	cert := &x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
 	for _, h := range append([]string{"localhost", "127.0.0.1", "::1"}, hosts...) {
@@ -72,8 +72,8 @@ func IssueNode(caDir, outDir, name string, hosts []string) error {
 	return issue(caDir, outDir, Peer{Name: name, Role: Node}, cert, time.Now())
 }
 
-// IssueClient creates a directory with the files that a client needs. role must be Read, Write or
-// Admin. IssueClient never overwrites existing files.
+// IssueClient creates a directory with the files that a client needs. The role must be Read, Write
+// or Admin. IssueClient never overwrites existing files.
 func IssueClient(caDir, outDir, name string, role Role) error {
 	if _, err := ParseRole(role.String()); err != nil {
 		return err
@@ -117,7 +117,7 @@ func issue(caDir, outDir string, peer Peer, cert *x509.Certificate, now time.Tim
 
 // authority is the contents of the directory that 'rainsql cert ca' creates.
 type authority struct {
-	cert   *x509.Certificate   // the certificate that matches key
+	cert   *x509.Certificate   // the certificate that matches the key field
 	all    []*x509.Certificate // all CA certificates that nodes and clients trust
 	key    *ecdsa.PrivateKey
 	gossip []byte
@@ -180,7 +180,7 @@ func readCAKey(disk vfs.FS) (*ecdsa.PrivateKey, error) {
 	return ec, nil
 }
 
-// sign creates a certificate for key, signed with parentKey.
+// sign creates a certificate for the given key and signs it with parentKey.
 func sign(cert, parent *x509.Certificate, key, parentKey *ecdsa.PrivateKey) (*x509.Certificate, error) {
 	der, err := x509.CreateCertificate(rand.Reader, cert, parent, key.Public(), parentKey)
 	if err != nil {
@@ -192,7 +192,7 @@ func sign(cert, parent *x509.Certificate, key, parentKey *ecdsa.PrivateKey) (*x5
 func newSerialNumber() *big.Int {
 	var bits [16]byte
 	_, _ = rand.Read(bits[:]) // never fails
-	bits[0] &= 0x7f           // keep the number positive within 16 bytes
+	bits[0] &= 0x7f           // keep the serial number positive, so that it fits in 16 bytes
 	return new(big.Int).SetBytes(bits[:])
 }
 

@@ -66,8 +66,8 @@ func (p Peer) command() string {
 
 var errNoOwner = errors.New("the certificate does not identify its owner: use one issued by 'rainsql cert'")
 
-// parsePeer parses the rainsql URI of a certificate. There must be exactly one, because several
-// would be ambiguous.
+// parsePeer parses the rainsql URI of a certificate. The certificate must have exactly one such
+// URI, because several would be ambiguous.
 func parsePeer(uris []*url.URL) (Peer, error) {
 	ours := slices.DeleteFunc(slices.Clone(uris), func(u *url.URL) bool { return u.Scheme != "rainsql" })
 	if len(ours) != 1 {

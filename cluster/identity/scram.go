@@ -11,7 +11,7 @@ import (
 )
 
 // ScramKeys let a server verify a token with SCRAM-SHA-256 (RFC 5802 and 7677) without the client
-// sending it. The token cannot be recovered from the keys.
+// having to send the token. The token cannot be recovered from the keys.
 type ScramKeys struct{ Salt, StoredKey, ServerKey []byte }
 
 // ScramIterations is the PBKDF2 iteration count. Tokens are random, so more iterations would only
@@ -50,7 +50,8 @@ func (k ScramKeys) Encode(token [32]byte) string {
 		k.ServerKey}, nil))
 }
 
-// DecodeScramKeys parses the output of Encode. ok is false if the keys belong to another token.
+// DecodeScramKeys parses the output of Encode. The ok result is false if the keys belong to another
+// token.
 func DecodeScramKeys(text string, token [32]byte) (k ScramKeys, ok bool) {
 	all, err := base64.RawStdEncoding.DecodeString(text)
 	if err != nil || len(all) != 2*saltBytes+2*sha256.Size || !bytes.Equal(all[:saltBytes], token[:saltBytes]) {
@@ -65,9 +66,10 @@ func DecodeScramKeys(text string, token [32]byte) (k ScramKeys, ok bool) {
 
 const ticketPrefix = "rst1_"
 
-// Ticket returns a credential that a server sends in place of a token when it has verified the
-// token without ever receiving it. Only servers can create tickets, because tickets are signed with
-// the gossip key. A ticket is valid for as long as its token.
+// Ticket returns a credential that stands in for a token. A server sends a ticket when it has
+// verified a client's token without ever receiving the token itself. Only servers can create
+// tickets, because tickets are signed with the gossip key. A ticket is valid for as long as its
+// token is.
 func (b *Bundle) Ticket(token [32]byte) string {
 	return ticketPrefix + base64.RawURLEncoding.EncodeToString(append(token[:], b.signTicket(token[:])...))
 }
@@ -96,7 +98,8 @@ func (b *Bundle) SignOrigin(addr string) string {
 	return base64.RawURLEncoding.EncodeToString(sumHMAC(sumHMAC(b.gossip, "rainsql request origin"), addr))
 }
 
-// VerifyOrigin reports whether signature was created for addr by a server of the cluster.
+// VerifyOrigin reports whether the signature was created for the given address by a server of the
+// cluster.
 func (b *Bundle) VerifyOrigin(addr, signature string) bool {
 	return hmac.Equal([]byte(signature), []byte(b.SignOrigin(addr)))
 }

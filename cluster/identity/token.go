@@ -24,7 +24,7 @@ func NewToken() (secret string, hash [32]byte) {
 func HashToken(secret string) ([32]byte, error) {
 	text, ours := strings.CutPrefix(secret, tokenPrefix)
 	bits, err := base64.RawURLEncoding.Strict().DecodeString(text)
-	if !ours || err != nil || len(bits) != 32 || strings.ContainsAny(text, "\r\n") { // base64 ignores newlines
+	if !ours || err != nil || len(bits) != 32 || strings.ContainsAny(text, "\r\n") { // base64 decoding ignores newlines
 		return [32]byte{}, errors.New("invalid token: a token starts with " + tokenPrefix +
 			" and is created by 'rainsql token add'")
 	}

@@ -55,7 +55,8 @@ var (
 	benchSpec  = dag.Edge{Kind: dag.Rebalance}
 )
 
-// child runs consumers until its standard input is closed.
+// child is the main function of the consumer process. It runs consumers until its standard input is
+// closed.
 func child() error {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/exec/exchange/frame"
 )
 
-// creditSender sends Credit and Enough messages back to the producers' end of a link.
+// creditSender sends Credit and Enough messages from the consumers' end of a link back to the
+// producers' end.
 type creditSender struct {
 	pairs []Pair
 	wake  chan struct{} // signaled when there is something to send
@@ -57,7 +58,7 @@ func (b *creditSender) enqueue(i int) {
 	}
 }
 
-// sendOwed sends pending messages to the peer until done is closed or the stream ends.
+// sendOwed sends pending messages to the peer until the done channel is closed or the stream ends.
 func (b *creditSender) sendOwed(stream grpc.ServerStream, done chan struct{}) {
 	for {
 		select {

@@ -1,9 +1,9 @@
 // Package link moves batches between tasks of one job attempt that run in different processes.
 //
-// A link is one gRPC stream of frames for an attempt, an edge and a pair of processes. The
-// producers' process opens it to the consumers' process. Each producer-consumer pair has its own
-// logical channel within the link. A link that breaks, or whose peer violates the protocol, fails
-// with an *Error at both ends, never with a query error. This ends the attempt, because nothing is
+// A link is a gRPC stream of frames. There is one link for each attempt, edge and pair of
+// processes, and the producers' process opens it. Each producer-consumer pair has its own logical
+// channel within the link. A link that breaks, or whose peer violates the protocol, fails with an
+// *Error at both ends, never with a query error. This ends the attempt, because nothing is
 // retransmitted.
 //
 // # Frames
@@ -12,8 +12,8 @@
 // two processes on loopback, it transfers 2.5 to 2.8 GB/s of numbers or 2 GB/s of strings, compared
 // with 1.1 GB/s for Arrow IPC over gRPC. The receiver checks all sizes before allocating and
 // validates all data before use. An invalid frame ends the attempt with an error that names the
-// peer. String data is sent once no matter how many columns refer to it, and if less than half of
-// it is used, only that part is sent.
+// peer. String data is sent once, no matter how many columns refer to it. If less than half of the
+// data is in use, only the used part is sent.
 //
 // # Flow control
 //
@@ -23,7 +23,7 @@
 // Batches from other servers have dedicated capacity that local tasks cannot use. A consumer's
 // Enough message travels back the same way as its credit.
 //
-// If rows are delivered in file order, the error for an invalid row is sent in place of the rest of
-// its split. The consumer fails when it reaches the error, unless a LIMIT is satisfied first.
-// Otherwise, the query fails immediately.
+// If rows are delivered in file order, an invalid row causes an error to be sent in place of the
+// rest of its split. The consumer fails when it reaches that error, unless a LIMIT is satisfied
+// first. If rows are not delivered in file order, the query fails immediately.
 package link

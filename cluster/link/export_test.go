@@ -7,7 +7,8 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 )
 
-// Exported for the external test package, which imports packages that depend on this one.
+// These names are exported for the external test package, which imports packages that depend on
+// this one.
 var (
 	ServerOptions = serverOptions
 	NewListener   = newListener

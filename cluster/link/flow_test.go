@@ -21,7 +21,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// soon waits for done to be closed, and fails the test after a timeout.
+// soon waits for the done channel to be closed, and fails the test after a timeout.
 func soon(t *testing.T, what string, done <-chan struct{}) {
 	t.Helper()
 	select {
@@ -145,7 +145,8 @@ func TestEnough(t *testing.T) {
 	}
 }
 
-// TestEnoughAtOnce checks that a consumer may stop before PairSender is called for its pair.
+// TestEnoughAtOnce checks that it is safe for a consumer to stop before PairSender is called for
+// its pair.
 func TestEnoughAtOnce(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 4, 2, types.INT)
 	p, q := w.processes[0], w.processes[1]
@@ -253,8 +254,8 @@ func TestLarge(t *testing.T) {
 	}
 }
 
-// TestSilent checks that a failing part does not report its producers as done, and keeps its links
-// open until it is closed.
+// TestSilent checks that when a part of a graph fails, it does not report its producers as done,
+// and that its links stay open until the part is closed.
 func TestSilent(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 4, 1, 2, types.INT)
 	p, q := w.processes[1], w.processes[0]
@@ -334,10 +335,10 @@ func TestCancelled(t *testing.T) {
 	}
 }
 
-// TestStalled checks that a peer that never reads cannot keep a producer or its part from
-// finishing.
+// TestStalled checks that a peer that never reads cannot keep a producer, or the producer's part of
+// the graph, from finishing.
 func TestStalled(t *testing.T) {
-	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // created only for its allocator
+	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // the world is created only for its allocator
 	l := newListener()
 	s := grpc.NewServer(append(serverOptions(), grpc.UnknownServiceHandler(func(_ any, st grpc.ServerStream) error {
 		<-st.Context().Done()
@@ -390,8 +391,8 @@ func TestStalled(t *testing.T) {
 	}
 }
 
-// TestAllThere checks that once all messages have arrived, it does not matter how the stream or the
-// part ends.
+// TestAllThere checks that once all messages have arrived, a link succeeds no matter how its stream
+// or its part of the graph ends.
 func TestAllThere(t *testing.T) {
 	for _, end := range []string{"part", "stream"} {
 		w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 2, 2, types.INT)

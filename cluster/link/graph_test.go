@@ -39,7 +39,7 @@ type cut struct {
 	base    []int // for each stage, the part that runs its first task
 	graph   *dag.Graph
 	edges   map[int]dag.Edge
-	from    map[int]*dag.Stage // producing stage of each edge
+	from    map[int]*dag.Stage // the stage that produces each edge
 	types   map[int][]types.Type
 	running []*task.Running
 	ready   chan struct{}
@@ -262,7 +262,8 @@ var queries = []string{
 	"FROM sales FILTER id < 0 AGGREGATE count(*) AS n, max(name) AS m",
 }
 
-// TestFailingQuery checks that a failing part reports the query's error rather than a link error.
+// TestFailingQuery checks that a failing part of a graph reports the query's error rather than a
+// link error.
 func TestFailingQuery(t *testing.T) {
 	var rows strings.Builder
 	rows.WriteString("id\n")

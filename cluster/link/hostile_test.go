@@ -160,7 +160,7 @@ func opened(t *testing.T, w *world, pairs ...string) grpc.ClientStream {
 	return st
 }
 
-// drained reads a stream to the end and returns its final error.
+// drained reads a stream to the end and returns the error that ended it.
 func drained(st grpc.ClientStream) error {
 	for {
 		var b []byte
@@ -170,7 +170,8 @@ func drained(st grpc.ClientStream) error {
 	}
 }
 
-// TestTwice checks that a second link for the same pairs is rejected without affecting the first.
+// TestTwice checks that a second link for the same producer-consumer pairs is rejected without
+// affecting the first link.
 func TestTwice(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 2, 2, types.INT)
 	h := Header{Job: 1, Attempt: 2, Edge: theEdge, From: node(0)}
@@ -310,7 +311,7 @@ func TestHostileConsumers(t *testing.T) {
 			"the receiver closed the link before everything was sent"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // created only for its allocator
+			w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // the world is created only for its allocator
 			sentAll := make(chan struct{})
 			l := newListener()
 			s := grpc.NewServer(append(serverOptions(), grpc.ForceServerCodecV2(raw{}),
@@ -346,7 +347,7 @@ func TestHostileConsumers(t *testing.T) {
 				!strings.Contains(e.Error(), tc.want) {
 				t.Errorf("told %v", got)
 			}
-			for range 5 { // a few sends may still have credit
+			for range 5 { // the first few sends may still have credit
 				_, err = other.Send(t.Context(), exchange.Message{Split: 1})
 			}
 			if err != got { //nolint:errorlint // the same
@@ -388,7 +389,8 @@ func TestBadBatch(t *testing.T) {
 	}
 }
 
-// TestLeft checks the error from closing a link that has unfinished pairs.
+// TestLeft checks the error that is returned when a link is closed before all of its
+// producer-consumer pairs have finished.
 func TestLeft(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 2, 1, 2, types.INT)
 	p := w.processes[1]

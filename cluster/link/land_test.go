@@ -19,7 +19,7 @@ import (
 )
 
 // keeper is a fake single-stream connection that never releases the buffers sent on it. The stream
-// fails with err when its context is canceled.
+// fails with the error in the err field when its context is canceled.
 type keeper struct {
 	grpc.ClientConnInterface
 	grpc.ClientStream

@@ -39,10 +39,11 @@ type Edge struct {
 	Credit    int              // see exchange.Credit; not needed by the consumers' end
 	Allocator memory.Allocator // allocates frames; preferably a recycle.Pool
 	Stats     *Stats           // may be nil
-	// for OpenSender: reports whether an error in a split may be sent to the consumer as a string;
-	// nil means never
+	// SendsError is used by OpenSender. It reports whether an error in a split may be sent to the
+	// consumer as a string. If it is nil, errors are never sent.
 	SendsError func(error) bool
-	// for OpenSender: all pairs, since their messages may arrive before PairSender is called
+	// Pairs lists all pairs of the link. OpenSender needs them in advance, since their messages may
+	// arrive before PairSender is called.
 	Pairs []Pair
 }
 
@@ -106,9 +107,9 @@ func number(md metadata.MD, key string, maxValue uint64) (uint64, error) {
 	return n, nil
 }
 
-// Register registers the link service on s. The handler is called for each incoming link, and must
-// find the link's part and call Serve. The server's interceptors authorize callers, using the
-// method name Carry.
+// Register registers the link service on s. The handler is called for each incoming link. It must
+// find the Part that the link belongs to and call Serve. The server's interceptors authorize
+// callers, using the method name Carry.
 func Register(s grpc.ServiceRegistrar, handler func(Header, grpc.ServerStream) error) {
 	desc := carry
 	desc.Handler = func(_ any, stream grpc.ServerStream) error {

@@ -12,8 +12,8 @@ import (
 // targetFrameBytes is the approximate size of a frame. A larger row is sent in a single frame.
 const targetFrameBytes = 1 << 20
 
-// pairSender sends the messages of one pair. It is used by the producer's goroutine, while the
-// Sender adds credit and closes the enough channel.
+// pairSender sends the messages of one producer-consumer pair. The producer's goroutine calls its
+// methods, while the Sender concurrently adds credit and closes the enough channel.
 type pairSender struct {
 	out    *Sender
 	pair   Pair
@@ -30,7 +30,7 @@ func (w *pairSender) Send(ctx context.Context, m exchange.Message) (op.Flow, err
 		}
 		return w.send(ctx, frame.Message{Kind: frame.Error, Split: m.Split, Text: m.Err.Error()})
 	}
-	if m.Batch == nil { // split boundary, needed by consumers that gather by split
+	if m.Batch == nil { // this marks a split boundary, which consumers that gather by split need
 		return w.send(ctx, frame.Message{Kind: frame.EndSplit, Split: m.Split})
 	}
 	defer m.Batch.Release()

@@ -35,10 +35,10 @@ type inlet struct {
 	ended bool
 }
 
-// Serve runs the consumers' end of a link, passing messages to the inlets of part until all
-// producers are done. The pairs argument lists the edge's pairs from the sending node to this node.
-// Serve returns early if ctx, the part's context, is canceled. It returns an *Error if the stream
-// breaks or the peer violates the protocol.
+// Serve runs the consumers' end of a link. It passes messages to the inlets of the given part until
+// all producers are done. The pairs argument lists the edge's pairs from the sending node to this
+// node. Serve returns early if ctx, the part's context, is canceled. It returns an *Error if the
+// stream breaks or the peer violates the protocol.
 //
 // The stream's handler must return the result of Serve. Until it does, a goroutine may stay blocked
 // on the stream, but that goroutine uses neither the part nor earlier messages.
@@ -80,9 +80,9 @@ type receivedFrame struct {
 	err error
 }
 
-// receive delivers the messages of a stream on a channel until the stream ends or done is closed. A
-// pending RecvMsg is interrupted only when the stream's handler returns, so the goroutine holds no
-// memory other than gRPC's while it waits.
+// receive delivers the messages of a stream on a channel until the stream ends or the done channel
+// is closed. A pending RecvMsg is interrupted only when the stream's handler returns, so the
+// goroutine must not hold any memory other than gRPC's own while it waits.
 func receive(stream grpc.ServerStream, done chan struct{}) <-chan receivedFrame {
 	arrivals := make(chan receivedFrame)
 	go func() {

@@ -23,13 +23,13 @@ type Sender struct {
 	peer       state.ID
 	edge       Edge
 	fail       func(error)
-	outer      context.Context // the part's context
-	ctx        context.Context // the link's context, derived from outer
+	outer      context.Context // the context of the local part of the graph
+	ctx        context.Context // the link's context, derived from the outer field
 	cancelLink context.CancelCauseFunc
 
 	opened      chan struct{} // closed once the stream is open
 	stream      grpc.ClientStream
-	err         error // result of run; nil if everything was delivered
+	err         error // result of the run method; nil if everything was delivered
 	endedByPeer bool  // the peer or the connection ended the stream
 
 	sending chan struct{} // semaphore that keeps frames in encoding order
@@ -41,7 +41,7 @@ type Sender struct {
 	stoppedEarly map[Pair]bool // pairs whose consumers stopped before PairSender was called
 	openPairs    int           // number of pairs that are not done
 	done         []Pair        // finished pairs not yet reported to the peer
-	reporting    bool          // reportDone is running
+	reporting    bool          // whether reportDone is running
 	ended        bool          // all pairs have been or are being reported as done
 	muted        bool
 
@@ -52,9 +52,10 @@ type Sender struct {
 // OpenSender opens a link to a node over conn, without waiting for the stream to be established.
 // The caller must call Close.
 //
-// ctx is the context of the local part. Canceling it aborts the link, which the peer sees as a
-// broken connection, so a failing part must call MuteDone first. The fail function is called at
-// most once, when the link breaks, and must not block. Send returns the same *Error.
+// The ctx argument is the context of the local part of the graph. Canceling it aborts the link,
+// which the peer sees as a broken connection, so a failing part must call MuteDone first. The fail
+// function is called at most once, when the link breaks, and must not block. Send returns the same
+// *Error.
 func OpenSender(
 	ctx context.Context, conn grpc.ClientConnInterface, to state.ID, h Header, e Edge, fail func(error),
 ) (*Sender, error) {
@@ -74,8 +75,8 @@ func OpenSender(
 }
 
 // cancelStream cancels the stream when the link ends. It first waits briefly for any send in
-// progress, because gRPC leaks a buffer when loopyWriter receives data for a closed stream. The
-// timeout keeps a stalled peer from delaying the cancellation.
+// progress, because gRPC leaks a buffer when its internal loopyWriter receives data for a closed
+// stream. The timeout keeps a stalled peer from delaying the cancellation.
 func (o *Sender) cancelStream(cancel func()) {
 	<-o.ctx.Done()
 	defer cancel()
@@ -87,8 +88,8 @@ func (o *Sender) cancelStream(cancel func()) {
 	}
 }
 
-// PairSender returns the output from a local producer to a remote consumer. It must be called for
-// all pairs before any of them is done.
+// PairSender returns the output through which a local producer sends to a remote consumer. It must
+// be called for every pair before any pair finishes.
 func (o *Sender) PairSender(producer, consumer int) exchange.RemoteOutput {
 	w := &pairSender{
 		out: o, pair: Pair{producer, consumer}, credit: make(chan struct{}, o.edge.Credit), enough: make(chan struct{}),
@@ -126,7 +127,7 @@ var (
 
 // endReason returns the reason why the stream ended, given the stream's own error.
 func (o *Sender) endReason(err error) error {
-	if o.ctx.Err() != nil { // canceled locally, or the part has ended
+	if o.ctx.Err() != nil { // the link was canceled locally, or the part has ended
 		return context.Cause(o.ctx)
 	}
 	if !errors.Is(err, io.EOF) {
@@ -177,8 +178,9 @@ func (o *Sender) receiveMessages(ctx context.Context, conn grpc.ClientConnInterf
 }
 
 // isEndedByPeer reports whether the peer or the connection, rather than this end, terminated a
-// stream. err is the error from RecvMsg, which reflects whichever side ended the stream first. The
-// state of the stream's context alone is inconclusive, because it may have been canceled later.
+// stream. The err argument is the error from RecvMsg, which reflects whichever side ended the
+// stream first. The state of the stream's context alone is inconclusive, because it may have been
+// canceled later.
 func isEndedByPeer(ctx context.Context, err error) bool {
 	switch status.Code(err) {
 	case codes.Canceled:
@@ -249,7 +251,7 @@ func (o *Sender) send(m frame.Message) error {
 	if !errors.Is(err, io.EOF) {
 		o.cancelLink(connectionError(o.peer, err))
 	}
-	<-o.ctx.Done() // wait for run to observe the end of the stream
+	<-o.ctx.Done() // wait for the run method to observe the end of the stream
 	return context.Cause(o.ctx)
 }
 
@@ -265,10 +267,10 @@ func (o *Sender) markDone(pair Pair) {
 	}
 }
 
-// MuteDone stops the sender from reporting finished producers, because the peer would not be able
-// to distinguish them from failed ones. A part that fails must call it before any of its tasks
-// close their outputs. The link stays open, so that the cause of the failure is reported before the
-// part's links break.
+// MuteDone stops the sender from reporting producers as finished. Otherwise, the peer could not
+// distinguish finished producers from failed ones. A failing part must call MuteDone before any of
+// its tasks close their outputs. The link stays open, so that the cause of the failure is reported
+// before the part's links break.
 func (o *Sender) MuteDone() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -319,8 +321,9 @@ const (
 )
 
 // Close waits until the peer has received everything that was sent, or until the part's context is
-// canceled. It aborts a link that is muted or has unfinished pairs. It returns the link's error or
-// the reason for the abort. The pair senders must not be used afterward. Close is idempotent.
+// canceled. It aborts the link if MuteDone was called or if any pair is unfinished. It returns the
+// link's error or the reason for the abort. The pair senders must not be used afterward. Close is
+// idempotent.
 func (o *Sender) Close() error {
 	o.close.Do(func() {
 		o.mu.Lock()
@@ -337,9 +340,10 @@ func (o *Sender) Close() error {
 }
 
 // waitForFrames waits for gRPC to release in-flight frames. If the peer or the connection ended the
-// stream, gRPC neither releases nor reads them, so they can be freed. If the stream was canceled
-// locally, the frames may still be queued for the socket. After a timeout, they are left to the
-// garbage collector, because reusing their memory could send unrelated data to the peer.
+// stream, gRPC will neither release nor read the frames, so they can be freed here. If the stream
+// was canceled locally, the frames may still be queued for the socket. After a timeout, they are
+// left to the garbage collector, because reusing their memory could send unrelated data to the
+// peer.
 func (o *Sender) waitForFrames() {
 	if !o.endedByPeer {
 		o.flight.Wait(patience)

@@ -8,7 +8,7 @@ import (
 // Stats counts the traffic at one end of a link. It may be read while the link is in use, and may
 // be shared by several links.
 type Stats struct {
-	Frames atomic.Int64 // frames sent or received: batches, ends of splits, and ends of producers
+	Frames atomic.Int64 // number of frames sent or received, including end-of-split and end-of-producer frames
 	Bytes  atomic.Int64 // total size of the frames
 	Waited atomic.Int64 // total nanoseconds that producers waited for credit
 }

@@ -53,7 +53,7 @@ type process struct {
 	listener *bufconn.Listener
 	server   *grpc.Server
 	conns    map[int]*grpc.ClientConn
-	wires    wires // underlying connections of conns
+	wires    wires // the network connections that underlie the conns field
 	outs     map[int]*Sender
 	sent     Stats
 	received Stats
@@ -204,8 +204,8 @@ func (p *process) handle(h Header, stream grpc.ServerStream) error {
 	return err
 }
 
-// errors waits until the fail callback has received, and Serve has returned, the expected number of
-// errors. It returns both lists.
+// errors waits until the expected numbers of errors have been passed to the fail callback and
+// returned by Serve. It returns both lists of errors.
 func (p *process) errors(told, served int) ([]error, []error) {
 	p.w.t.Helper()
 	for range 1000 {
@@ -251,8 +251,8 @@ func (w *world) close() {
 	freed(w.t, w.mem)
 }
 
-// freed checks that all memory is released, after waiting for goroutines that hold a frame to
-// notice that their stream has ended.
+// freed checks that all memory has been released. It first waits for any goroutines that hold a
+// frame to notice that their stream has ended.
 func freed(t testing.TB, mem *memory.CheckedAllocator) {
 	t.Helper()
 	for wait := 0; mem.CurrentAlloc() > 0 && wait < 200; wait++ {

@@ -44,7 +44,7 @@ func (d *disk) Write(p []byte) (int, error) {
 func missing(lost int) []byte { return fmt.Appendf(nil, "%d missing\n", lost) }
 
 // TestHang checks that logging never blocks on a hung disk. Excess lines are dropped, and a notice
-// reports their number once the disk recovers.
+// reports how many were lost once the disk recovers.
 func TestHang(t *testing.T) {
 	for name, test := range map[string]struct{ length, kept int }{
 		"many lines": {20, maxLines},
@@ -171,7 +171,7 @@ func TestOpen(t *testing.T) {
 	}
 	const lines = 1000
 	for i := range lines {
-		logger.Info(strings.Repeat("x", 200), zap.Int("line", i)) // more than a pipe holds
+		logger.Info(strings.Repeat("x", 200), zap.Int("line", i)) // write more than a pipe can hold
 	}
 	logger.Debug("not this")
 	r.Close()

@@ -15,15 +15,15 @@ import (
 // LimitRepeated returns a core that rate-limits repeated warnings. The first warning is written
 // immediately. After that, the latest warning with the same cause is written once a minute, with
 // the number of occurrences in the field "repeated". Errors and lines with an error field are
-// treated as warnings. The cause consists of the message and its fields, ignoring numbers that
-// vary.
+// treated as warnings. Two warnings have the same cause if their messages and fields are equal,
+// ignoring numbers that vary.
 func LimitRepeated(core zapcore.Core) zapcore.Core {
 	return &repeatLimiter{Core: core, recent: &recentWarnings{list: map[string]*recentWarning{}}}
 }
 
 type repeatLimiter struct {
 	zapcore.Core
-	with   string // the fields added by With, as part of the cause
+	with   string // the fields added by With, which are part of a warning's cause
 	recent *recentWarnings
 }
 
@@ -87,15 +87,15 @@ type recentWarnings struct {
 	list map[string]*recentWarning
 }
 
-// recentWarning is a cause that was logged less than a minute ago.
+// recentWarning tracks a kind of warning that was logged less than a minute ago.
 type recentWarning struct {
-	more int                    // number of warnings suppressed since the cause was logged
+	more int                    // number of such warnings suppressed since the last one was logged
 	last func(...zapcore.Field) // writes the latest suppressed warning
 }
 
 const (
 	minute    = time.Minute
-	maxCauses = 1000 // additional causes are not rate-limited
+	maxCauses = 1000 // warnings beyond this many distinct causes are not rate-limited
 )
 
 func (c *recentWarnings) write(cause string, write func(...zapcore.Field)) {
@@ -115,7 +115,8 @@ func (c *recentWarnings) write(cause string, write func(...zapcore.Field)) {
 	}
 }
 
-// endMinute writes the summary for a cause at the end of its minute.
+// endMinute is called a minute after a warning was logged. It writes a summary of the suppressed
+// warnings with the same cause.
 func (c *recentWarnings) endMinute(cause string) {
 	c.mu.Lock()
 	one := c.list[cause]

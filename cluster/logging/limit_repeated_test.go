@@ -21,7 +21,7 @@ func TestRarely(t *testing.T) {
 		log := zap.New(core, zap.WrapCore(LimitRepeated)).With(zap.String("a", "b"))
 		raft := NewRaftLogger(log)
 		began := time.Now()
-		for i := range 250 { // two per second
+		for i := range 250 { // log two warnings per second
 			for _, peer := range []string{"n2", "n3"} {
 				raft.Error("failed to heartbeat to", "peer", peer, "backoff time", time.Duration(i), "error",
 					fmt.Errorf("read 10.0.0.1:%d->%s: i/o timeout after %dms", 40000+i, peer, i))

@@ -20,11 +20,11 @@ const (
 	filesKept = 8
 )
 
-// OpenLog opens a node's log. It writes JSON lines to a rotating file in dir, and lines of level
-// Info and above to console in a readable format. Logging never blocks, even if an output hangs;
-// lines are dropped when too many are queued. The level may change while the log is open. The audit
-// logger writes to the same file regardless of the level. Closing the returned file flushes the log
-// and returns within a few seconds.
+// OpenLog opens a node's log. It writes JSON lines to a rotating file in dir. Lines of level Info
+// and above are also written to the console in a readable format. Logging never blocks, even if an
+// output hangs; lines are dropped when too many are queued. The level may change while the log is
+// open. The audit logger writes to the same file regardless of the level. Closing the returned file
+// flushes the log and returns within a few seconds.
 func OpenLog(
 	dir string, level zapcore.LevelEnabler, console *os.File,
 ) (logger, audit *zap.Logger, file io.Closer, err error) {

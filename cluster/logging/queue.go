@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// Limits on the queued lines, and timeouts for flushing them. The writer goroutine may hold up to
-// the same number of lines in addition.
+// These constants limit the queued lines and the time spent flushing them. In addition to the
+// queued lines, the writer goroutine may hold the same amount again.
 const (
 	maxLines  = 4096
 	maxBytes  = 4 << 20
@@ -33,7 +33,7 @@ type queue struct {
 	lines    [][]byte
 	size     int           // total size of the queued lines
 	lost     int           // number of lines dropped after the queued ones
-	in, out  uint64        // total lines accepted and processed
+	in, out  uint64        // total number of lines accepted and processed, respectively
 	progress chan struct{} // closed when the out counter increases
 	closed   bool
 
@@ -52,7 +52,7 @@ func newQueue(to io.Writer, notice func(lost int) []byte, end func() error) *que
 	return q
 }
 
-// Write queues a copy of line, or drops it if the queue is full. It never blocks.
+// Write queues a copy of the line, or drops the line if the queue is full. It never blocks.
 func (q *queue) Write(line []byte) (int, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -156,7 +156,8 @@ func (q *queue) progressSince(first uint64) <-chan struct{} {
 	return q.progress
 }
 
-// Close waits until all queued lines are written or ctx is canceled. Later lines are dropped.
+// Close waits until all queued lines are written or ctx is canceled. Lines written after Close are
+// dropped.
 func (q *queue) Close(ctx context.Context) error {
 	q.mu.Lock()
 	q.closed = true

@@ -37,8 +37,8 @@ type rotatedLog struct {
 	in        io.ReadCloser
 	text      *bufio.Reader
 	longLine  []byte
-	skipAfter int64  // bytes to read before skipping is possible again
-	matches   bool   // the last line in the next skipAfter bytes matches the search
+	skipAfter int64  // number of bytes to read before trying to skip lines again
+	matches   bool   // whether the last line in the next skipAfter bytes matches the search
 	buffered  byTime // entries held back in case an older entry follows
 	bytes     int
 	maxBytes  int
@@ -90,8 +90,8 @@ func (s *Service) logFiles(selected []string) (list []logFile) {
 	return list
 }
 
-// matchesAny reports whether any pattern matches the file or the live file of its log. An empty
-// list of patterns matches every file.
+// matchesAny reports whether any pattern matches the file itself or, for a rotated file, the
+// current file of the same log. An empty list of patterns matches every file.
 func matchesAny(patterns []string, path string) bool {
 	return len(patterns) == 0 || slices.ContainsFunc(patterns, func(p string) bool {
 		return MatchesFile(p, path) || MatchesFile(p, follow.UnrotatedName(path))
@@ -222,7 +222,7 @@ func (c *rotatedLog) fillBuffer(ctx context.Context) error {
 			c.text, c.skipAfter = bufio.NewReaderSize(c.in, 256<<10), 0
 		}
 		if c.skipAfter <= 0 {
-			_, _ = c.text.Peek(1) // the next read returns any error again
+			_, _ = c.text.Peek(1) // any error is returned again by the next read
 			ahead, _ := c.text.Peek(c.text.Buffered())
 			if whole := bytes.LastIndexByte(ahead, '\n') + 1; whole > 0 {
 				out, in, matches := c.selector.findSkippable(ahead[:whole])
@@ -263,9 +263,9 @@ func (c *rotatedLog) close() {
 	c.in, c.text = nil, nil
 }
 
-// readLine reads a line and strips its line ending. It uses the long buffer as scratch space for
-// lines that exceed the reader's buffer. It also returns the size of the line in the file and the
-// number of bytes that were truncated.
+// readLine reads a line and strips its line ending. Lines that exceed the reader's buffer are
+// assembled in the scratch buffer named long. It also returns the size of the line in the file and
+// the number of bytes that were truncated.
 func readLine(in *bufio.Reader, long *[]byte) (line []byte, size int64, omitted int, err error) {
 	*long = (*long)[:0]
 	for {

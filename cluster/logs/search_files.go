@@ -41,8 +41,8 @@ func OwnPattern(dir string) string { return filepath.Join(escapePattern(dir), "r
 // CheckPattern returns an error if p is not a valid glob.
 func CheckPattern(p string) error { return checkPatterns([]string{p}) }
 
-// FindFiles returns the sorted paths of the regular files that match patterns. If the selected list
-// is not empty, a file's name or path must also match one of its globs.
+// FindFiles returns the sorted paths of the regular files that match patterns. If the selected
+// argument is not empty, a file's name or path must also match one of the globs in it.
 func FindFiles(patterns, selected []string) []string {
 	var found []string
 	for _, p := range patterns {
@@ -180,7 +180,7 @@ type lineGatherer struct {
 	plain bool // lines need no numbers or context markers
 
 	mu    sync.Mutex
-	text  []byte // plain output, which precedes the entries in the lines field
+	text  []byte // plain output, which is sent before the entries in the lines field
 	lines []*api.LogLine
 	more  bool // the next line continues the previous line
 	bytes int
@@ -222,7 +222,7 @@ func (b *lineGatherer) flush() {
 	}
 }
 
-// flushPeriodically sends pending lines every batchTime until stop is called.
+// flushPeriodically sends pending lines every batchTime until its stop function is called.
 func (b *lineGatherer) flushPeriodically(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var loop sync.WaitGroup

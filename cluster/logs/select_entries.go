@@ -18,7 +18,7 @@ type logFileEntry struct {
 	at         time.Time
 	text       []byte // complete lines, without the final newline
 	lines      int
-	selected   bool // this entry or an earlier part of it was selected
+	selected   bool // whether this entry, or an earlier part of it, matched the filter
 	partlySent bool // text[:sent] has already been sent
 	sent       int
 }
@@ -35,7 +35,7 @@ type entryFilter struct {
 	timeWindow
 	level         int           // minimum level, as an index into levelOrder; 0 matches all
 	pattern       *grep.Matcher // nil matches all entries
-	search        *grep.Matcher // prefilter; every selected entry has a line that matches it; may be nil
+	search        *grep.Matcher // optional prefilter, which matches at least one line of every selected entry
 	job           uint64        // if nonzero, match only server log lines about this job
 	before, after int           // number of context entries around each match
 }
@@ -57,14 +57,14 @@ type entrySelector struct {
 	matched   bool            // the current entry has a matching line
 
 	outsideWindow bool   // the current entry is outside the time window
-	spare         []byte // reusable buffer for the next entry's text
+	spare         []byte // reusable buffer for the text of the next entry
 }
 
 // findSkippable uses the prefilter to find the next entry that might be selected. The input must
-// consist of complete lines. It returns the number of leading bytes that the caller can skip (out),
-// the number of following bytes that must be passed to the add method (in), and whether the last
-// line in those bytes matches. Nothing is skipped while a selected entry or its trailing context is
-// being read.
+// consist of complete lines. The first result is the number of leading bytes that the caller can
+// skip. The second is the number of following bytes that must be passed to the add method, and the
+// third reports whether the last line in those bytes matches. Nothing is skipped while a selected
+// entry or its trailing context is being read.
 func (s *entrySelector) findSkippable(lines []byte) (out, in int, matches bool) {
 	if s.search == nil || s.afterLeft > 0 || s.matched || s.current != nil && s.current.selected {
 		return 0, 0, s.matched
@@ -73,14 +73,14 @@ func (s *entrySelector) findSkippable(lines []byte) (out, in int, matches bool) 
 	if matches = from >= 0; !matches { // keep the last entry, which later lines may continue
 		from, to = bytes.LastIndexByte(lines[:len(lines)-1], '\n')+1, len(lines)-1
 	}
-	for needed := s.before + 1; ; { // the entry found, plus its leading context
+	for needed := s.before + 1; ; { // keep the matching entry and its leading context
 		end := from + bytes.IndexByte(lines[from:], '\n')
 		if t, ok := logline.Time(lines[from:end], s.near); ok {
 			in := s.inWindow(t)
 			if in || s.before == 0 {
 				needed--
 			}
-			// an entry outside the window needs no leading context
+			// An entry outside the time window needs no leading context.
 			if needed == 0 || matches && !in && needed == s.before+1 {
 				break
 			}
@@ -115,7 +115,7 @@ func (s *entrySelector) add(line []byte, cut int) error {
 			s.current = &logFileEntry{at: s.at, selected: true}
 		}
 	}
-	// don't build entries outside the window
+	// Don't build entries that are outside the time window.
 	if s.outsideWindow = ok && !s.inWindow(t) || !ok && s.outsideWindow && s.current == nil; s.outsideWindow {
 		return nil
 	}
@@ -133,8 +133,8 @@ func (s *entrySelector) add(line []byte, cut int) error {
 	return nil
 }
 
-// flush sends the current entry's lines that have been read so far, if the entry belongs in the
-// output. More lines may be added to the entry later.
+// flush sends the lines of the current entry that have been read so far, if the entry belongs in
+// the output. More lines may be added to the entry later.
 func (s *entrySelector) flush() error {
 	switch e := s.current; {
 	case e == nil:

@@ -108,7 +108,7 @@ func (s *Service) Own(req *api.OwnRequest, stream grpc.ServerStreamingServer[api
 	return forwardAll(ctx, answers, stream.Send)
 }
 
-// fetchOwn sends the log lines of one server to a channel, and then closes the channel.
+// fetchOwn sends the lines of one server's own log to a channel, and then closes the channel.
 func (s *Service) fetchOwn(ctx context.Context, req *api.OwnRequest, n *state.Node, to chan<- *api.OwnResponse) {
 	defer close(to)
 	knows := !req.GetWatched()

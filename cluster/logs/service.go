@@ -23,8 +23,8 @@ import (
 // Service searches logs on behalf of clients and other servers. It implements api.LogsServer.
 type Service struct {
 	api.UnimplementedLogsServer
-	// Self and Name identify this server. Patterns match the files that it exposes; requests cannot
-	// read any other files.
+	// Self and Name identify this server. Patterns lists globs for the files that the server
+	// exposes; requests cannot read any other files.
 	Self        state.ID
 	Name        string
 	Patterns    []string
@@ -72,7 +72,7 @@ func (s *Service) Grep(req *api.GrepRequest, stream grpc.ServerStreamingServer[a
 	defer cancel()
 	answers := make([]chan *api.GrepResponse, len(nodes))
 	for i, n := range nodes {
-		answers[i] = make(chan *api.GrepResponse, 8) // limits how far later servers can read ahead
+		answers[i] = make(chan *api.GrepResponse, 8) // the buffer size limits how far each server can read ahead
 		go s.searchNode(ctx, pattern, req, n, answers[i])
 	}
 	for _, of := range answers {
@@ -85,9 +85,9 @@ func (s *Service) Grep(req *api.GrepRequest, stream grpc.ServerStreamingServer[a
 	return ctx.Err()
 }
 
-// selectNodes returns the servers to query, sorted by name. If names is not empty, it returns only
-// those servers. Removed servers are included only if the left argument is true and no other server
-// has taken their name.
+// selectNodes returns the servers to query, sorted by name. If any names are given, it returns only
+// the servers with those names. A removed server is included only if the argument named left is
+// true and no other server has taken its name.
 func (s *Service) selectNodes(names []string, left bool) ([]*state.Node, error) {
 	var list, gone []*state.Node
 	for n := range s.State().Nodes() {
@@ -149,8 +149,8 @@ func (s *Service) searchOneNode(
 	}, func() error { return s.searchFiles(ctx, pattern, req, send) })
 }
 
-// callNode calls the local function if n is this server. Otherwise it calls the remote function
-// with a client for n.
+// callNode calls the local callback if node n is this server. Otherwise it calls the remote
+// callback with a client for that node.
 func (s *Service) callNode(
 	ctx context.Context, n *state.Node, remote func(context.Context, api.LogsClient) error, local func() error,
 ) error {

@@ -41,8 +41,8 @@ func (w timeWindow) containsLine(line []byte) (in, known bool) {
 // writer's clock is wrong or uses another time zone.
 const maxClockSkew = 24 * time.Hour
 
-// isTooOld reports whether a file was last written so long before the window that it need not be
-// read.
+// isTooOld reports whether a file was last written so long before the time window that there is no
+// need to read it.
 func (w timeWindow) isTooOld(info fs.FileInfo) bool {
 	return info.ModTime().Add(maxClockSkew).Before(w.since)
 }

@@ -6,14 +6,14 @@
 //
 // # Failure detection
 //
-// Gossip is labeled with the cluster's ID, so that two clusters on one network do not mix. All
-// servers of a cluster use the same --profile; cluster/members/timing_profile.go explains the
-// timings. A server that has never been seen counts as dead from the time that the leader first
+// Gossip messages are labeled with the cluster's ID, so that two clusters on one network do not
+// mix. All servers of a cluster use the same --profile; cluster/members/timing_profile.go explains
+// the timings. A server that has never been seen counts as dead from the time that the leader first
 // missed it.
 //
 // The table shows the median and worst time in seconds until a dead server is first noticed. It was
-// measured with make detection in November 2026, on two cores with ten servers on loopback, five of
-// which were killed or stopped in turn. "Busy" means one CPU-bound process per core. With
+// measured with 'make detection' in November 2026, on two cores with ten servers on loopback, five
+// of which were killed or stopped in turn. "Busy" means one CPU-bound process per core. With
 // --down-after 5s, the log marks the server down 5.0 to 5.3 s later.
 //
 //	profile  load  killed    stopped

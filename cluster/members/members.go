@@ -22,7 +22,7 @@ type Config struct {
 	Incarnation uint64
 	Cluster     state.ID // nodes of other clusters are ignored
 	Profile     TimingProfile
-	Transport   memberlist.NodeAwareTransport // closed by Close
+	Transport   memberlist.NodeAwareTransport // the Close method closes this transport
 	Advertise   string                        // host:port at which other nodes reach the transport
 	Key         []byte                        // 32-byte encryption key; nil disables encryption
 	// OnChange is called when a member joins, leaves or fails. It must not block.
@@ -55,8 +55,8 @@ type memberState struct {
 	stops bool      // the member has announced that it is stopping
 }
 
-// stopping is the name of the user event with which a node announces its shutdown. Nodes that do
-// not recognize the event still forward it.
+// stopping is the name of the serf user event with which a node announces its shutdown. Nodes that
+// do not recognize the event still forward it.
 const stopping = "stops"
 
 // Start starts gossip without joining any other node.
@@ -82,8 +82,8 @@ func Start(cfg Config) (*Members, error) {
 	sc.EventCh = m.events
 	sc.ReconnectInterval = cfg.Profile.Reconnect
 	// A terminated incarnation never returns, because the next one has a different name. During a
-	// partition, serf keeps trying to reconnect until this timeout. After that, nodes rejoin using
-	// the addresses in the log.
+	// partition, serf keeps trying to reconnect until this timeout expires. After that, nodes
+	// rejoin using the addresses in the Raft log.
 	sc.ReconnectTimeout, sc.TombstoneTimeout = time.Hour, time.Hour
 	sc.LeavePropagateDelay = cfg.Profile.GossipInterval * 3
 	sc.EnableNameConflictResolution = false
@@ -99,8 +99,8 @@ func Start(cfg Config) (*Members, error) {
 // Join contacts the given addresses and returns the number that responded. Concurrent calls are
 // serialized.
 func (m *Members) Join(addrs []string) (int, error) {
-	// serf has its own mutex for this, but blocking on a mutex stops the fake clock of
-	// testing/synctest.
+	// Serf serializes joins with its own mutex, but blocking on a mutex stops the fake clock of
+	// testing/synctest, so a channel is used here.
 	m.joining <- struct{}{}
 	defer func() { <-m.joining }()
 	return m.serf.Join(addrs, true)
@@ -141,8 +141,8 @@ func (m *Members) IsStopping(id state.ID, incarnation uint64) bool {
 	return m.known[member{id, incarnation}].stops
 }
 
-// AnnounceStop announces that this node is shutting down. It will finish its current work, and
-// should not be assigned more.
+// AnnounceStop announces that this node is shutting down. The node will finish its current work,
+// and should not be assigned more.
 func (m *Members) AnnounceStop() error {
 	return m.serf.UserEvent(stopping, []byte(m.serf.LocalMember().Name), false)
 }

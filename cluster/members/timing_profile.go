@@ -18,8 +18,9 @@ import (
 //
 //	SuspicionMult · max(1, log10 of the number of nodes) · ProbeInterval
 //
-// Without confirmation, this takes up to SuspicionMax times as long. A node that detects that it is
-// slow itself, because its probes are late, waits up to eight times as long (Lifeguard).
+// Without confirmation, this takes up to SuspicionMax times as long. If a node's own probes are
+// late, it concludes that it is slow itself and waits up to eight times as long. This is the
+// Lifeguard extension of SWIM.
 type TimingProfile struct {
 	Name string
 
@@ -36,14 +37,14 @@ type TimingProfile struct {
 
 // profiles maps names to timing profiles.
 var profiles = map[string]TimingProfile{
-	// For machines on a network. It tolerates pauses of a few seconds.
+	// This profile is for machines on a network. It tolerates pauses of a few seconds.
 	"lan": {
 		Name: "lan", ProbeInterval: time.Second, ProbeTimeout: 500 * time.Millisecond, SuspicionMult: 4,
 		SuspicionMax:   6,
 		GossipInterval: 200 * time.Millisecond, PushPullInterval: 30 * time.Second, DeadTime: 30 * time.Second,
 		Reconnect: 10 * time.Second,
 	},
-	// For nodes on a single machine.
+	// This profile is for nodes on a single machine.
 	"local": {
 		Name: "local", ProbeInterval: time.Second, ProbeTimeout: 200 * time.Millisecond, SuspicionMult: 3,
 		SuspicionMax:   6,

@@ -11,8 +11,8 @@ import (
 // zoneRetryDelay is the delay between attempts to announce the node's zone.
 const zoneRetryDelay = 5 * time.Second
 
-// announceZone records this node's zone in the Raft log, once the node is a member and all other
-// nodes support the entry.
+// announceZone records this node's zone in the Raft log. It waits until the node is a member and
+// all other nodes support that kind of log entry.
 func (n *Node) announceZone() {
 	lastWarning := ""
 	for {

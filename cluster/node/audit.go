@@ -29,8 +29,8 @@ func (n *Node) auditAs(ctx context.Context, user, action string, fields ...zap.F
 // counted.
 const maxAuditedFiles = 1000
 
-// auditEntry writes the audit records for an applied entry. before is the state before the entry
-// was applied.
+// auditEntry writes the audit records for an applied entry. The before argument is the state just
+// before the entry was applied.
 func (n *Node) auditEntry(ctx context.Context, before *state.State, e state.Entry) {
 	switch e.Kind {
 	case state.Files:
@@ -67,8 +67,9 @@ const (
 	appendFiles  = "append to files"
 )
 
-// auditedAction returns the action under which a change is audited, or "". Changes that destroy
-// data are audited for all files. Other changes are audited only for protected files.
+// auditedAction returns the action name under which a change is audited, or "" if the change is not
+// audited. Changes that destroy data are audited for all files. Other changes are audited only for
+// protected files.
 func auditedAction(before *state.State, change namespace.Entry) string {
 	if file, ok := state.StreamStateFile(change.Name); ok && change.Kind != namespace.Rename {
 		// A continuous query replaces its state and empties its outbox subdirectory in every epoch.

@@ -53,7 +53,7 @@ func (n *Node) authorize(ctx context.Context, call *tap.Info) (context.Context, 
 	}
 	required, known := leastRole(call.FullMethodName)
 	if !known {
-		return nil, status.Error(codes.Unimplemented, "no such method") // later releases probe for new methods
+		return nil, status.Error(codes.Unimplemented, "no such method") // later releases rely on this code to probe for new methods
 	}
 	ctx = context.WithValue(ctx, callerKey{}, who)
 	if err := requireRole(ctx, required); err != nil {
@@ -117,8 +117,8 @@ func (n *Node) identifyCaller(ctx context.Context) (who identity.Peer, token *st
 	return who, token, nil
 }
 
-// findToken looks up a token, or a ticket that represents one. It returns the role None if the
-// token is unknown, and an error if the token is malformed.
+// findToken looks up a token, given either the token itself or a ticket for it. It returns the role
+// None if the token is unknown, and an error if the token is malformed.
 func (n *Node) findToken(text string) (token state.Token, role identity.Role, err error) {
 	hash, isTicket := n.cfg.Certs.ReadTicket(text)
 	if !isTicket {
@@ -127,7 +127,7 @@ func (n *Node) findToken(text string) (token state.Token, role identity.Role, er
 		}
 	}
 	for t := range n.coord.State().Tokens() {
-		if t.Hash != hash { // need not be constant time, because these are hashes
+		if t.Hash != hash { // the comparison need not be constant-time, because these are hashes
 			continue
 		}
 		if has, err := identity.ParseRole(t.Role); err == nil && role < has {

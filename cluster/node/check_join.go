@@ -12,8 +12,9 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// connectionHints maps substrings of connection errors to advice. An entry applies to nodes with
-// certificates if its certs field is set, and to nodes without them otherwise.
+// connectionHints maps substrings of connection errors to advice. An entry whose certs field is set
+// applies only to nodes with certificates. The other entries apply only to nodes without
+// certificates.
 var connectionHints = []struct {
 	certs             bool
 	substring, advice string
@@ -50,12 +51,12 @@ const (
 	foundingTime          = 5 * time.Second  // time allowed for another node to bootstrap a cluster
 )
 
-// checkJoinAddresses polls the nodes listed in --join, and logs an error once for each of two
-// misconfigurations: a listed node belongs to a different cluster than this node, or none of the
-// listed nodes has bootstrapped a cluster. It returns when there is nothing left to check.
+// checkJoinAddresses polls the nodes listed in --join to detect two misconfigurations: a listed
+// node belongs to a different cluster than this node, or none of the listed nodes has bootstrapped
+// a cluster. It logs each error once, and returns when there is nothing left to check.
 func (n *Node) checkJoinAddresses() {
 	ask := slices.DeleteFunc(slices.Clone(n.cfg.Join), func(addr string) bool { return addr == n.addr })
-	var since time.Time // when it was first noticed that no listed node has a cluster
+	var since time.Time // when this node first noticed that no listed node has a cluster
 	for wait := joinCheckInterval; len(ask) > 0; {
 		select {
 		case <-n.ctx.Done():
@@ -102,8 +103,8 @@ func (n *Node) checkJoinAddresses() {
 	}
 }
 
-// fetchClusterID returns the cluster ID of the node at addr, which is zero if the node has none
-// yet. The begun result reports whether the node's Raft log has any entries.
+// fetchClusterID returns the cluster ID of the node at addr, or zero if that node has not joined a
+// cluster yet. The result named begun reports whether the node's Raft log has any entries.
 func (n *Node) fetchClusterID(addr string) (id state.ID, begun, ok bool) {
 	conn, err := n.pool.Get(addr)
 	if err != nil {

@@ -55,8 +55,8 @@ func waitForLog(t *testing.T, logs *observer.ObservedLogs, words string) int {
 	return count()
 }
 
-// TestJoinLater checks that a node with its own cluster ignores a --join address in another
-// cluster, and logs how to join that cluster.
+// TestJoinLater checks that a node that already has its own cluster ignores a --join address that
+// belongs to another cluster, and logs instructions for joining that cluster.
 func TestJoinLater(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()

@@ -56,8 +56,8 @@ func (n *Node) compareStates() {
 	}
 }
 
-// someOtherNodes returns other live nodes, up to the given limit. The leader comes first, followed
-// by the rest in random order.
+// someOtherNodes returns a limited number of other live nodes. The leader comes first, followed by
+// the rest in random order.
 func (n *Node) someOtherNodes(most int) (list []*state.Node) {
 	leader, _ := n.coord.Leader()
 	for other := range n.coord.State().Nodes() {
@@ -74,8 +74,8 @@ func (n *Node) someOtherNodes(most int) (list []*state.Node) {
 	return list[:min(len(list), most)]
 }
 
-// agreesOnState reports whether this node's checksum is consistent with the given nodes, meaning
-// that none has a different checksum for the same entry.
+// agreesOnState reports whether none of the given nodes has a different checksum than this node for
+// the same log entry.
 func (n *Node) agreesOnState(own coordinator.StateChecksum, nodes []*state.Node) bool {
 	for sum := range n.checksumsAt(own.Index, nodes) {
 		if sum != own.Sum {
@@ -191,7 +191,7 @@ func (r *stateReader) Read(p []byte) (int, error) {
 	for len(r.rest) == 0 {
 		part, err := r.stream.Recv()
 		if err != nil {
-			return 0, err // io.EOF at the end of the stream
+			return 0, err // err is io.EOF at the end of the stream
 		}
 		r.rest = part.GetData()
 	}

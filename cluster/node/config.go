@@ -61,9 +61,9 @@ type Config struct {
 	Certs *identity.Bundle
 	// Insecure allows the node to listen on non-loopback addresses without Certs.
 	Insecure bool
-	// PrivateFiles lets any client append any local file that the node can read. It applies only
-	// without Certs, where by default the file must be world-readable. With Certs, only admins can
-	// append local files, and they can append any file that the node can read.
+	// PrivateFiles lets any client append any local file that the node can read. It applies only if
+	// Certs is nil; in that case, the default is to accept only world-readable files. If Certs is
+	// set, only admins can append local files, and they can append any file that the node can read.
 	PrivateFiles bool
 
 	// Voters is the maximum number of voting nodes: 1, 3 or 5. The default is 5.
@@ -98,8 +98,8 @@ type Config struct {
 	// Memory limits the total memory of all queries on this node, in bytes. By default there is no
 	// limit.
 	Memory int64
-	// Governor enforces Memory for the whole process. If it is nil, the limit applies only to
-	// memory that queries account for.
+	// Governor enforces the Memory limit for the whole process. If it is nil, the limit applies
+	// only to memory that queries account for.
 	Governor *governor.Governor
 	// QueryMemory limits the memory of a single query, which may request a lower limit. By default
 	// there is no limit.
@@ -107,8 +107,8 @@ type Config struct {
 	// QueryTime limits the running time of a query. It does not apply to continuous queries. By
 	// default there is no limit.
 	QueryTime time.Duration
-	// Opener returns the opener for a query's inputs and outputs in the file store. If it is nil,
-	// the node does not run queries.
+	// Opener returns the object that opens a query's inputs and outputs in the file store. If the
+	// field is nil, the node does not run queries.
 	Opener func(*sdfs.Store, *dag.Graph) queryjobs.Opener
 	// Streams runs the loops of continuous jobs. If it is nil, the node does not run continuous
 	// jobs.
@@ -118,8 +118,8 @@ type Config struct {
 	StreamFiles func(text string, params map[string]string) continuousjobs.JobFiles
 	// ServeClients takes over the HTTPListen listener once the node can run queries. It returns a
 	// handler for the requests that the node does not serve itself, and a listener that yields the
-	// HTTP connections. The conf argument is nil if the node has no certificates. tlsOptional is
-	// true on loopback addresses, where clients may connect without TLS.
+	// HTTP connections. The conf argument is nil if the node has no certificates. The tlsOptional
+	// argument is true on loopback addresses, where clients may connect without TLS.
 	ServeClients func(n *Node, l net.Listener, conf *tls.Config, tlsOptional bool) (http.Handler, net.Listener)
 	// PublicMetrics serves /metrics without a token.
 	PublicMetrics bool
@@ -155,7 +155,8 @@ type Config struct {
 	// in-flight requests. The default is to panic.
 	OnFatal func(error)
 
-	// Test hooks that replace the batch allocator, the disk, the network and the Raft log storage.
+	// The following fields are test hooks that replace the batch allocator, the disk, the network
+	// and the Raft log storage.
 	Alloc  memory.Allocator
 	FS     vfs.FS
 	Net    Network

@@ -21,16 +21,16 @@ const maxContacts = 10
 // running.
 const contactRotation = 10 * time.Second
 
-// limitContacts shortens the list to maxContacts addresses. It keeps the first address, which may
-// be the leader's, and prefers the addresses from --join. The choice of other addresses changes
-// every contactRotation.
+// limitContacts shortens the list to maxContacts addresses. It always keeps the first address,
+// which may be the leader's, and gives priority to the addresses from --join. The choice of other
+// addresses changes every contactRotation.
 func (n *Node) limitContacts(list []string) []string {
 	if len(list) <= maxContacts {
 		return list
 	}
 	turn := time.Now().Truncate(contactRotation).Unix()
 	rank := func(addr string) uint64 {
-		if slices.Contains(n.cfg.Join, addr) { // all other nodes may have changed their addresses
+		if slices.Contains(n.cfg.Join, addr) { // prefer --join addresses, since all other nodes may have changed their addresses
 			return 0
 		}
 		return xxh3.HashString(fmt.Sprint(turn, n.addr, addr))
@@ -80,7 +80,7 @@ func (n *Node) contactAddresses() []string {
 const contactInterval = 5 * time.Second
 
 // maintainContact reconnects gossip to missing cluster members. It also detects when this node has
-// been evicted but has not received the log entry.
+// been evicted but has not received the log entry that says so.
 func (n *Node) maintainContact() {
 	for {
 		select {
@@ -106,7 +106,7 @@ func (n *Node) maintainContact() {
 		if n.coord.Info().Leader.IsZero() {
 			n.exchangeAddresses()
 			n.checkOwnMembership(n.contactAddresses())
-		} else if len(gone) > 0 { // a missing node may have recovered into a new cluster
+		} else if len(gone) > 0 { // a missing node may have been recovered as a new cluster
 			n.checkOwnMembership(gone[rand.N(len(gone)):][:1])
 		}
 	}

@@ -34,8 +34,8 @@ func (n *Node) watchDiskSpace() {
 			lastWarning = ""
 			continue
 		}
-		// Space can become available again only after an earlier entry reported the disk as full,
-		// so in that case all nodes already support this kind of entry.
+		// A report that space is available always follows an earlier entry that reported the disk
+		// as full. In that case, all nodes already support this kind of entry.
 		err := n.proposeNewKind(s, state.Entry{
 			Kind: state.Room, Node: n.self.id, Incarnation: n.self.incarnation, Full: full != nil,
 		}, full == nil)

@@ -22,12 +22,12 @@
 // # Identity
 //
 // The file node.json in the data directory holds the server's ID (128 random bits, generated once),
-// the cluster ID, the incarnation, whether the server bootstrapped the cluster, and whether its
-// Raft log has ever had entries. The incarnation is incremented and fsynced at every start, before
-// anything is sent. If node.json is damaged, node.copy.json is read instead. A server whose disk
-// was wiped has no ID, so it is a new server regardless of its name. The file peers.json holds the
-// addresses of the last committed members, so that a restarted server can find its cluster without
-// --join.
+// the cluster ID, the incarnation, and two flags: whether the server bootstrapped the cluster, and
+// whether its Raft log has ever had entries. The incarnation is incremented and fsynced at every
+// start, before anything is sent. If node.json is damaged, node.copy.json is read instead. A server
+// whose disk was wiped has no ID, so it is a new server regardless of its name. The file peers.json
+// holds the addresses of the last committed members, so that a restarted server can find its
+// cluster without --join.
 //
 // # Startup and shutdown
 //
@@ -38,8 +38,8 @@
 //
 //  1. The server stops reporting itself as ready and announces the shutdown through gossip. It gets
 //     no new tasks, and its continuous jobs move to other servers.
-//  2. The server rejects new queries and query parts. Those in progress may finish, and any that do
-//     not are retried through other servers, as if this one had failed.
+//  2. The server rejects new queries and query parts. Queries in progress are allowed to finish.
+//     Any that do not finish are retried through other servers, as if this one had failed.
 //  3. The server closes the file store, transfers leadership to another voter, finishes other
 //     requests, and then stops gossip, the services and Raft. Finally it closes its files and
 //     releases the lock.

@@ -31,12 +31,12 @@ type fileStore struct {
 	pins    *files.RemovalHorizon // tracks readers' pins while this node is the leader
 	client  *client.Client        // connects to the cluster through this node
 	files   *sdfs.Store
-	backend *files.Backend // backend of the files field
+	backend *files.Backend // the backend of the store in the files field
 	upkeep  *upkeep.Upkeep
 
 	full atomic.Pointer[error] // why the disk rejects new blocks, as of the last check
 
-	started atomic.Pointer[upkeep.Upkeep] // same as the upkeep field, but safe to read before upkeep has started
+	started atomic.Pointer[upkeep.Upkeep] // same as the upkeep field, but safe to read during startup
 }
 
 // wakeUpkeep triggers an upkeep pass after a replica is found to be damaged or missing. It does
@@ -95,7 +95,7 @@ func (n *Node) startStore(dialer wire.Dialer) {
 		Block: blocks.MaxBlock, Small: files.ClientBlockSizes.Small, MergeRun: files.ClientBlockSizes.MergeRun,
 	})
 	n.stop.push(func() error { s.close(); return nil })
-	n.stop.push(func() error { s.client.Close(); return nil }) // closed first, so that a killed node sends nothing
+	n.stop.push(func() error { s.client.Close(); return nil }) // close the client first, so that a killed node sends nothing
 	service := files.NewService(storeCluster{n}, s.blocks, own, s.files)
 	n.stop.push(func() error { service.Close(); return nil })
 	s.upkeep = upkeep.Start(upkeep.Config{
@@ -168,8 +168,8 @@ func (n *Node) reportDrained(ctx context.Context) error {
 	return err
 }
 
-// mayOwnBlocks reports whether the node may own blocks, either because it is already on the ring or
-// because it has copied all the blocks that it will own.
+// mayOwnBlocks reports whether the node is eligible to own blocks. This is the case if it is
+// already on the ring, or if it has copied all the blocks that it will own.
 func (n *Node) mayOwnBlocks(me *state.Node) bool {
 	if me.OnRing {
 		return true
@@ -262,7 +262,7 @@ func (c storeCluster) Pin(ctx context.Context, req *api.PinRequest) (*api.PinRes
 
 // readState returns a state that includes all changes acknowledged before the call.
 func (n *Node) readState(ctx context.Context) (*state.State, error) {
-	// called only to get the index; without a session, nothing is pinned
+	// Pin is called only to get the log index. Without a session, nothing is pinned.
 	latest, err := storeCluster{n}.Pin(ctx, &api.PinRequest{End: true})
 	if err != nil {
 		return nil, err

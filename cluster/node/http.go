@@ -21,7 +21,7 @@ import (
 // httpRoute is an endpoint that the node itself serves on its HTTP port.
 type httpRoute struct {
 	pattern      string
-	role         identity.Role // None if no token is required
+	role         identity.Role // identity.None if no token is required
 	loopbackOnly bool
 	handler      http.HandlerFunc
 }
@@ -43,7 +43,7 @@ func (n *Node) httpRoutes() []httpRoute {
 	}
 }
 
-// HTTPRoutes returns the patterns that the node serves itself, excluding those of
+// HTTPRoutes returns the URL patterns that the node serves itself, excluding those served by
 // Config.ServeClients.
 func (n *Node) HTTPRoutes() (patterns []string) {
 	for _, route := range n.httpRoutes() {

@@ -24,8 +24,9 @@ type nodeAddress struct {
 const maxAddresses = 10_000
 
 // An addressBook holds the addresses of the nodes that this node has learned about since it
-// started. If all nodes restart with new addresses, the Raft log has only the old ones, and it
-// cannot be updated until enough nodes have found each other. The address book is not persisted.
+// started. It is needed when all nodes restart with new addresses: the Raft log then has only the
+// old addresses, and cannot be updated until enough nodes have found each other. The address book
+// is not persisted.
 type addressBook struct {
 	mu        sync.Mutex
 	addresses map[state.ID]nodeAddress
@@ -125,7 +126,7 @@ func (n *Node) recordAddresses(list []*api.Meeting) {
 // isCredible reports whether a reported address should be recorded. The node must be a member or,
 // if the local state does not know it, part of the Raft configuration. A member's incarnation must
 // also be at most a million ahead of the known one. These checks keep bogus reports from exhausting
-// memory or persisting.
+// memory or staying in the address book indefinitely.
 func (n *Node) isCredible(id state.ID, incarnation uint64) bool {
 	if node, known := n.coord.State().Node(id); known {
 		return node.Status != state.Evicted && incarnation <= node.Incarnation+1_000_000

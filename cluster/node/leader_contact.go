@@ -13,8 +13,8 @@ import (
 // one fails.
 const (
 	contactCheckInterval = 250 * time.Millisecond // how often to check for contact with the leader
-	pingAfter            = 500 * time.Millisecond // silence after which the node pings the voters
-	cutOffAfter          = 3 * time.Second        // silence after which the node considers itself cut off
+	pingAfter            = 500 * time.Millisecond // time without contact after which the node pings the voters
+	cutOffAfter          = 3 * time.Second        // time without contact after which the node considers itself cut off
 )
 
 // errCutOff cancels operations that are waiting for the cluster when this node is cut off.
@@ -28,8 +28,8 @@ type leaderContact struct {
 	mu     sync.Mutex
 	ctx    context.Context // canceled when the node is cut off
 	cancel context.CancelCauseFunc
-	// start of the current period with a leader, ignoring gaps shorter than abandonedAfter; zero if
-	// there is no leader
+	// ledSince is the start of the current period during which the cluster has had a leader,
+	// ignoring gaps shorter than abandonedAfter. It is zero if there is no leader.
 	ledSince time.Time
 }
 
@@ -92,8 +92,8 @@ func (n *Node) hasLeader() bool { return n.coord.TimeWithoutLeader() < pingAfter
 // watchLeader monitors contact with the leader and detects when the node is cut off.
 func (n *Node) watchLeader() {
 	hears := true
-	// Time without two-way contact with the leader. It is counted in check intervals, so that a
-	// paused process does not consider itself cut off when it resumes.
+	// This is the time without two-way contact with the leader. It is counted in check intervals,
+	// so that a paused process does not consider itself cut off when it resumes.
 	var alone time.Duration
 	for {
 		select {
@@ -115,7 +115,7 @@ func (n *Node) watchLeader() {
 		if alone == 0 {
 			continue
 		}
-		voters := n.coord.Info().Voters // non-voters can be numerous and do not elect the leader
+		voters := n.coord.Info().Voters // consider only voters; non-voters can be numerous and do not elect the leader
 		for other := range n.coord.State().Nodes() {
 			if other.ID != n.self.id && other.Status == state.Active && voters[other.ID] {
 				n.pinger.Ping(other.Addr)
@@ -131,8 +131,8 @@ func (n *Node) isReachable(id state.ID, incarnation uint64) bool {
 	return n.isAlive(id, incarnation) && (!ok || n.pinger.SilentFor(other.Addr) < pingAfter)
 }
 
-// canGetWork reports whether a node can be assigned work. It must be alive and, if this node is the
-// leader, responding to heartbeats.
+// canGetWork reports whether a node can be assigned work. The node must be alive and, if this node
+// is the leader, responding to heartbeats.
 func (n *Node) canGetWork(id state.ID, incarnation uint64) bool {
 	return n.isAlive(id, incarnation) && n.coord.AnswersHeartbeats(id)
 }

@@ -22,8 +22,8 @@ func newLogLevel(level *zap.AtomicLevel, log *zap.Logger) *logLevel {
 	return l
 }
 
-// apply sets the log level from the setting in s. It ignores unknown levels, which a later version
-// may have set.
+// apply sets the log level from the setting in state s. It ignores unknown levels, which a later
+// version may have set.
 func (l *logLevel) apply(s *state.State) {
 	if l.level == nil {
 		return

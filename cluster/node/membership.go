@@ -181,7 +181,7 @@ func (n *Node) takeJoinStep() error {
 		s = n.coord.State()
 	}
 	if n.self.founder && s.Cluster().IsZero() {
-		return errWaitingForLog // only the founder can create the cluster ID
+		return errWaitingForLog // only the bootstrapping node can create the cluster ID
 	}
 	if n.self.founder && n.coord.IsLeader() && s.Replicas() != n.cfg.Replicas {
 		if err := n.setReplicas(ctx, s); err != nil {
@@ -214,8 +214,8 @@ func (n *Node) takeJoinStep() error {
 	return nil
 }
 
-// setReplicas applies the founder's configured replica count to a new cluster. After that, the
-// count is changed through the cluster setting.
+// setReplicas applies the replica count from this node's configuration to a cluster that the node
+// has just bootstrapped. After that, the count is changed through the cluster setting.
 func (n *Node) setReplicas(ctx context.Context, s *state.State) error {
 	if _, set := s.Setting(state.ReplicasSetting); set || n.cfg.Replicas == state.DefaultReplicas {
 		return nil
@@ -287,7 +287,7 @@ func (n *Node) acceptJoin(resp *api.JoinResponse) error {
 }
 
 // enterCluster records that the node is a member of the cluster, if it is not one already, and
-// starts gossip. If peers is empty, saveMembers saves the peers later.
+// starts gossip. If the peers argument is empty, saveMembers saves the peers later.
 func (n *Node) enterCluster(cluster state.ID, peers []peer) error {
 	n.mu.Lock()
 	fresh := n.self.cluster.IsZero()
@@ -394,7 +394,7 @@ func (n *Node) updateIdentity(change func(*nodeIdentity)) error {
 	return me.save(n.cfg.FS)
 }
 
-// endAfterLeaving stops the node after it has left the cluster. If it left in an earlier
+// endAfterLeaving stops the node after it has left the cluster. If the node left in an earlier
 // incarnation, it should not have been restarted, so it stops with an error.
 func (n *Node) endAfterLeaving(incarnation uint64) {
 	if incarnation < n.self.incarnation {
@@ -457,7 +457,7 @@ func (n *Node) propose(ctx context.Context, e state.Entry, forwarded bool) (entr
 	defer cancel()
 	resp, err := api.NewCoordinatorClient(conn).Propose(ctx, &api.ProposeRequest{Entry: data, Forwarded: true})
 	if err != nil {
-		return entryOutcome{}, err // a gRPC status with the leader's code
+		return entryOutcome{}, err // err is a gRPC status with the leader's code
 	}
 	return decodeOutcome(resp), nil
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// missingName is the file in the data directory that lists the files left incomplete by a recovery.
+// missingName is the name of a file in the data directory. The file lists the stored files that a
+// recovery left incomplete.
 const missingName = "missing-files.csv"
 
 // writeMissingFiles lists the files for which this server is missing blocks. It runs once after a

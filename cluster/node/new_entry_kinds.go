@@ -12,8 +12,8 @@ import (
 )
 
 // proposeNewKind proposes a kind of entry that earlier versions cannot decode. It first checks that
-// all other nodes support the kind, unless the had argument indicates that the log already contains
-// such entries.
+// all other nodes support that kind. The check is skipped if the argument named had is true, which
+// means that the log already contains such entries.
 func (n *Node) proposeNewKind(s *state.State, e state.Entry, had bool) error {
 	ctx, cancel := context.WithTimeout(n.ctx, 10*time.Second)
 	defer cancel()

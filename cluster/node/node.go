@@ -54,7 +54,7 @@ type Node struct {
 	members   *members.Members              // nil until the cluster is known
 	transport memberlist.NodeAwareTransport // handed over to the members field when gossip starts
 	draining  bool
-	endDrain  context.CancelFunc // stops a drain in progress from waiting any longer
+	endDrain  context.CancelFunc // cuts short a drain that is in progress
 
 	addresses addressBook
 	versions  programVersions
@@ -263,7 +263,7 @@ func resolveHost(addr string) (string, error) {
 	return net.JoinHostPort(ip.String(), port), nil
 }
 
-// withReserve makes the Raft log store release the disk reserve when the disk is full.
+// withReserve configures the Raft log store to release the disk reserve when the disk is full.
 func (n *Node) withReserve(open func() (coordinator.Stores, error)) func() (coordinator.Stores, error) {
 	return func() (coordinator.Stores, error) {
 		s, err := open()
@@ -277,7 +277,7 @@ func (n *Node) withReserve(open func() (coordinator.Stores, error)) func() (coor
 
 func (n *Node) startCoordinator() error {
 	if len(n.cfg.Join) > 0 && n.self.cluster.IsZero() {
-		n.self.founder = false // an earlier start without --join never finished bootstrapping
+		n.self.founder = false // an earlier start without --join never finished bootstrapping a cluster
 	}
 	if !n.self.founder || !n.self.cluster.IsZero() {
 		return nil
@@ -420,7 +420,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	})()
 	n.drain(ctx)
 	if n.shipper != nil {
-		n.shipper.Close() // the shipper uses the store
+		n.shipper.Close() // close the shipper first, because it uses the store
 	}
 	n.store.close()
 	if err := n.coord.HandOver(ctx); err != nil {
@@ -451,7 +451,7 @@ func (n *Node) drain(ctx context.Context) {
 	}
 	q := &n.queries
 	q.streams.HandOver(ctx)
-	q.streams.Close() // the loops use the store and the gateway
+	q.streams.Close() // close the loops first, because they use the store and the gateway
 	q.gateway.StopAccepting()
 	q.worker.Drain(ctx)
 	q.gateway.Drain(ctx)

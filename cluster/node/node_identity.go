@@ -36,7 +36,8 @@ type identityFile struct {
 	Founder     bool   `json:"founder,omitempty"` // the node bootstrapped the cluster
 	Logged      bool   `json:"logged,omitempty"`  // the Raft log has had at least one entry
 
-	// clusters that were recovered from this cluster while it still had quorum
+	// Mistaken lists the clusters that were created by recovering from this cluster while it still
+	// had a quorum.
 	Mistaken []string `json:"mistaken_recoveries,omitempty"`
 
 	Checksum string `json:"checksum,omitempty"` // covers the other fields; empty in files from earlier versions
@@ -116,8 +117,8 @@ func loadIdentity(disk vfs.FS, founder bool) (nodeIdentity, error) {
 	return me, me.save(disk)
 }
 
-// identity returns the identity stored in the file, with the incarnation number from the previous
-// startup.
+// identity returns the identity stored in the file. Its incarnation number is still that of the
+// previous startup.
 func (f identityFile) identity(disk vfs.FS) (nodeIdentity, error) {
 	me := nodeIdentity{incarnation: f.Incarnation, founder: f.Founder, logged: f.Logged}
 	if f.Format > 1 {

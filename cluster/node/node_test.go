@@ -80,8 +80,9 @@ func create(name string) state.Entry {
 	return state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Create, Name: name}}
 }
 
-// TestThreeNodes checks that three nodes form a cluster, that a change made through any node is
-// visible on all, that a restarted node needs no --join, and that a removed node cannot return.
+// TestThreeNodes checks that three nodes form a cluster and that a change made through any node is
+// visible on all of them. It also checks that a restarted node needs no --join, and that a removed
+// node cannot return.
 func TestThreeNodes(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
@@ -126,9 +127,9 @@ func TestThreeNodes(t *testing.T) {
 	}
 
 	stop(t, n3)
-	// Restart at the old address. Raft 1.8 reads the peer without holding its lock
-	// (updateLastAppended) while an address change is applied, which occasionally trips the race
-	// detector. TestMoved covers a changed address.
+	// Restart at the old address. While an address change is being applied, Raft 1.8 reads the peer
+	// without holding its lock (in updateLastAppended), which occasionally trips the race detector.
+	// TestMoved covers a changed address.
 	n3 = bootAt(t, filepath.Join(root, "n3"), n3.Addr(), nil)
 	until(t, "n3 is back", func() bool { ready, _ := n3.Ready(); return ready })
 	if _, ok := n3.Coordinator().State().Files().Get("f2"); !ok || n3.self.incarnation != 2 {

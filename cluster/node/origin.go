@@ -20,8 +20,8 @@ const (
 	housekeepingHeader = "rainsql-server"
 )
 
-// OnBehalfOf returns a context whose calls to the cluster are attributed to the client address addr
-// in the audit log.
+// OnBehalfOf returns a context whose calls to the cluster are attributed in the audit log to the
+// client at addr.
 func (n *Node) OnBehalfOf(ctx context.Context, addr string) context.Context {
 	md, _ := metadata.FromOutgoingContext(ctx)
 	md = metadata.Join(md)

@@ -46,7 +46,7 @@ func (n *Node) readNodes(ctx context.Context, addr string, local bool) (*api.Rea
 }
 
 // checkRecordOfSelf stops this node if resp shows that it was evicted, was superseded by a later
-// incarnation, or was excluded from a recovery.
+// incarnation, or was excluded when the cluster was recovered.
 func (n *Node) checkRecordOfSelf(ctx context.Context, addr string, resp *api.ReadResponse) {
 	if err := n.recoveredWithoutSelf(ctx, addr, resp); err != nil {
 		n.reportEnd(err)
@@ -82,10 +82,10 @@ func (n *Node) endAsOutdated() {
 // abandonedAfter is how long a cluster must be without a leader before it is considered lost.
 const abandonedAfter = time.Minute
 
-// recoveredWithoutSelf returns an error if this node's cluster lost quorum and was recovered as a
-// new cluster, to which the responding node belongs. Any writes on this node would then go to an
-// abandoned cluster. If this node's cluster has had a leader continuously since before the
-// recovery, the recovery was a mistake and this node keeps running.
+// recoveredWithoutSelf returns an error if this node's cluster lost its quorum and was recovered as
+// a new cluster that includes the responding node but not this one. Any writes on this node would
+// then go to an abandoned cluster. However, if this node's cluster has had a leader continuously
+// since before the recovery, the recovery was a mistake and this node keeps running.
 func (n *Node) recoveredWithoutSelf(ctx context.Context, addr string, resp *api.ReadResponse) error {
 	theirs, mine, me := parseID(resp.GetCluster()), n.clusterID(), n.recordOfSelf(resp)
 	if me == nil || mine.IsZero() || theirs.IsZero() || theirs == mine || n.isMistakenRecovery(theirs) {

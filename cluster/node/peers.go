@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// otherMembers returns the members of s other than self, and a hash of the list.
+// otherMembers returns the members in state s other than this node, and a hash of that list.
 func otherMembers(s *state.State, self state.ID) ([]peer, uint64) {
 	h := fnv.New64a()
 	var list []peer

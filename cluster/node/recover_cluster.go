@@ -79,10 +79,10 @@ func (n *Node) recoverCluster() error {
 	return errors.Join(n.recoverFrom(stores, f, r), stores.Close())
 }
 
-// recoverFrom rewrites the Raft log in stores and then the node's identity. r is the record of an
-// interrupted recovery, if any. The new snapshot is the commit point. After a crash before the
-// snapshot is written, the server starts with its old identity; after a later crash, the next start
-// completes the recovery.
+// recoverFrom rewrites the Raft log in the given stores, and then the node's identity. The argument
+// r is the record of an interrupted recovery, if any. The new snapshot is the commit point. After a
+// crash before the snapshot is written, the server starts with its old identity; after a later
+// crash, the next start completes the recovery.
 func (n *Node) recoverFrom(stores coordinator.Stores, f identityFile, r recoveryRecord) error {
 	me, err := f.identity(n.cfg.FS)
 	if err != nil {

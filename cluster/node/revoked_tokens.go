@@ -69,8 +69,9 @@ func (s revocableStream) SendMsg(m any) error {
 // tokenSpreadTime limits how long waitUntilAllApplied waits for unresponsive servers.
 const tokenSpreadTime = 3 * time.Second
 
-// waitUntilAllApplied waits until all live servers have applied the entry at index. This ensures
-// that a new token works immediately on every server, and that a revoked token works on none.
+// waitUntilAllApplied waits until all live servers have applied the entry at the given index. This
+// ensures that a new token works immediately on every server, and that a revoked token works on
+// none.
 func (n *Node) waitUntilAllApplied(ctx context.Context, index uint64) {
 	ctx, cancel := context.WithTimeout(ctx, tokenSpreadTime)
 	defer cancel()

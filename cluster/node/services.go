@@ -44,7 +44,7 @@ func encodeError(err error) error {
 		return nil
 	}
 	if _, ok := status.FromError(err); ok {
-		return err // already a status from the leader
+		return err // err is already a gRPC status from the leader
 	}
 	code := codes.Internal
 	switch {
@@ -172,7 +172,8 @@ func (s *coordinatorService) Read(ctx context.Context, req *api.ReadRequest) (*a
 	if leader, _ := n.coord.Leader(); req.GetLocal() && req.GetWhat() != nil && leader.IsZero() &&
 		!n.coord.IsCaughtUp() {
 		var err error
-		// without a leader, the applied state includes only the last snapshot
+		// Without a leader, the applied state includes only the last snapshot, so use the whole
+		// log.
 		if copied, err = n.coord.Unconfirmed(); err != nil {
 			return nil, encodeError(err)
 		}
@@ -203,7 +204,7 @@ func (s *coordinatorService) Read(ctx context.Context, req *api.ReadRequest) (*a
 	return n.readResponse(ctx, copied, req), nil
 }
 
-// readResponse returns the part of s that req requests.
+// readResponse returns the part of state s that the request asks for.
 func (n *Node) readResponse(ctx context.Context, s *state.State, req *api.ReadRequest) *api.ReadResponse {
 	leader, _ := n.coord.Leader()
 	cluster := s.Cluster()

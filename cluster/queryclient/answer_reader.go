@@ -19,8 +19,8 @@ import (
 )
 
 // A query cannot be retried once rows have been delivered to the caller, so the first rows are
-// buffered until they reach holdBytes or holdTime has passed. Most results are complete by then, so
-// a server failure usually causes a retry instead of an error.
+// buffered until they reach holdBytes or holdTime has passed. Most results are complete before
+// either limit is reached, so a server failure usually causes a retry instead of an error.
 const (
 	holdBytes = 64 << 10
 	holdTime  = 250 * time.Millisecond
@@ -45,8 +45,8 @@ type receivedMessage struct {
 	err error
 }
 
-// receiveMessages forwards the messages of a stream to a channel until the stream ends or its
-// context ctx is canceled. It then closes the channel.
+// receiveMessages forwards the messages of a stream to a channel until the stream ends or ctx, the
+// stream's context, is canceled. It then closes the channel.
 func receiveMessages(
 	ctx context.Context, stream grpc.BidiStreamingClient[api.RunRequest, api.RunResponse], to chan<- receivedMessage,
 ) {
@@ -98,8 +98,8 @@ func (a *answerReader) handleMessages(ctx context.Context) error {
 	}
 }
 
-// handleMessage handles one message. The over result reports whether it was the last one, in which
-// case the query has either finished or must be retried on another server.
+// handleMessage handles one message. The result named over reports whether that was the last
+// message, in which case the query has either finished or must be retried on another server.
 func (a *answerReader) handleMessage(ctx context.Context, m *api.RunResponse) (over bool, err error) {
 	switch what := m.GetWhat().(type) {
 	case *api.RunResponse_Begun:
@@ -135,8 +135,8 @@ var errNotValidated = &jobError{
 	"the server cannot check whether the query's cached file metadata is current", dag.ErrChanged,
 }
 
-// beginAttempt resets the reader for a new attempt. No rows from the previous attempt have been
-// delivered.
+// beginAttempt resets the reader for a new attempt. At this point, no rows from the previous
+// attempt have been delivered to the caller.
 func (a *answerReader) beginAttempt() (err error) {
 	if a.dec != nil {
 		a.dec.Release()

@@ -25,9 +25,9 @@ func TestEarlierServer(t *testing.T) {
 	}
 }
 
-// TestResubmitted checks that a query whose job had no effect is resubmitted at most five times. It
-// also checks that a query that fails because an older server is shutting down is resubmitted until
-// shutdownTimeout.
+// TestResubmitted checks that a query whose job had no effect is resubmitted at most five times. If
+// the failure is caused by an older server shutting down, the query must instead be resubmitted
+// until shutdownTimeout expires.
 func TestResubmitted(t *testing.T) {
 	const stopping = "signs.csv: the file store is closed"
 	for name, tc := range map[string]struct {

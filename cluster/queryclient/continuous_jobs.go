@@ -17,8 +17,8 @@ import (
 )
 
 // ContinuousJobs is a client for managing the continuous jobs of a cluster. The caller retains
-// ownership of Client. If the cluster rejects a request, the error wraps the corresponding error
-// from package state.
+// ownership of the Client field. If the cluster rejects a request, the error wraps the
+// corresponding error from package state.
 type ContinuousJobs struct{ Client *client.Client }
 
 // Create creates a job. It returns an error if a job with that name already exists.
@@ -38,7 +38,7 @@ func (c ContinuousJobs) CreateWithoutAdmin(
 	return err
 }
 
-// Replace changes the query, parameters and settings of the named job, which keeps running. It
+// Replace changes the query, parameters and settings of the named job without stopping it. It
 // creates the job if it does not exist.
 func (c ContinuousJobs) Replace(ctx context.Context, name, text string, params, settings map[string]string) error {
 	_, err := c.create(ctx, &api.CreateStreamRequest{
@@ -74,7 +74,7 @@ func (c ContinuousJobs) create(ctx context.Context, req *api.CreateStreamRequest
 	if err := state.CheckContinuousJob(state.ContinuousJobSpec{
 		Name: req.GetName(), Text: req.GetText(), Params: req.GetParams(), Settings: req.GetSettings(),
 	}); err != nil {
-		return false, err // checked here because the request may be too large to send
+		return false, err // validate on the client, because the request may be too large to send
 	}
 	req.Key = make([]byte, len(state.ID{}))
 	_, _ = rand.Read(req.Key) // cannot fail

@@ -23,13 +23,13 @@ import (
 )
 
 // NewRunner returns a function that runs graphs as jobs on a cluster. It is the distributed
-// equivalent of task.RunGraph. The caller retains ownership of cl.
+// equivalent of task.RunGraph. The caller retains ownership of the client.
 func NewRunner(cl *client.Client) func(context.Context, *dag.Graph, *task.Runtime, *task.Stats) (*task.Report, error) {
 	return NewEpochRunner(cl, 0)
 }
 
-// NewEpochRunner is like NewRunner, but for the epochs of a continuous job. cl must connect only to
-// the server that drives the job.
+// NewEpochRunner is like NewRunner, but for the epochs of a continuous job. The client must connect
+// only to the server that drives the job.
 func NewEpochRunner(
 	cl *client.Client, job uint64,
 ) func(context.Context, *dag.Graph, *task.Runtime, *task.Stats) (*task.Report, error) {
@@ -50,7 +50,7 @@ func NewEpochRunner(
 	}
 }
 
-// query is the client-side state of a job.
+// query is the client-side state of a query that runs as a job.
 type query struct {
 	graph *dag.Graph
 	data  []byte
@@ -120,8 +120,9 @@ func (q *query) runOn(outer context.Context, conn grpc.ClientConnInterface) erro
 	return err
 }
 
-// interruptedError returns the error for a query that the client interrupted. If no server has
-// confirmed the cancellation, the error warns that the query's files may still be written.
+// interruptedError returns the error for a query that was interrupted on the client side. If no
+// server has confirmed the cancellation, the error warns that the query's files may still be
+// written.
 func (q *query) interruptedError(cause error) error {
 	if list := q.graph.Targets(); !q.settled && len(list) > 0 {
 		return fmt.Errorf("%w; no server confirmed the cancellation, so the query may still write %s, or may "+
@@ -226,8 +227,8 @@ func (q *query) mayResubmit(end *api.JobOver) bool {
 	return q.hadNoEffect(end.GetStatus()) && q.resubmissions <= maxResubmissions
 }
 
-// hadNoEffect reports whether a job that ended with the given status is guaranteed to have no
-// effect, other than producing undelivered rows.
+// hadNoEffect reports whether a job that ended with the given status is guaranteed to have had no
+// effect. Rows that were produced but not delivered do not count as an effect.
 func (q *query) hadNoEffect(status string) bool {
 	return status == queryjobs.StatusClientGone || status == queryjobs.StatusCannotRetry ||
 		status == queryjobs.StatusResultLost && len(q.graph.Targets()) == 0

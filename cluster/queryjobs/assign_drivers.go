@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// idleCheck records the time and state at which no continuous job needed a new driver.
+// idleCheck records the time and cluster state of the last check that found no continuous job in
+// need of a new driver.
 type idleCheck struct {
 	at time.Time
 	st *state.State

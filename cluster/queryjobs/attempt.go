@@ -26,7 +26,7 @@ import (
 // tasks. Closing the attempt ends all of its parts.
 type attempt struct {
 	gatewayJob *gatewayJob
-	job        *state.Job // the job as of the start of the attempt
+	job        *state.Job // the job's record when the attempt started
 	placement  *taskPlacement
 
 	ctx        context.Context // parent context of the parts
@@ -35,7 +35,7 @@ type attempt struct {
 	background sync.WaitGroup
 
 	seenAlive    map[state.Holder]bool // servers seen alive in gossip during this attempt; owned by the run method
-	filesChanged bool                  // failed because a file changed after planning; owned by the run method
+	filesChanged bool                  // the attempt failed because a file changed after planning; owned by the run method
 	denied       bool                  // the commit failed with permission denied; owned by the run method
 
 	mu         sync.Mutex
@@ -80,7 +80,7 @@ func (a *attempt) resultRows() *resultSender {
 }
 
 // abandonResult discards the rows that have not been sent to the client. It must be called after
-// close.
+// the close method.
 func (a *attempt) abandonResult() {
 	if w := a.resultRows(); w != nil {
 		w.abandon()
@@ -108,13 +108,13 @@ func (a *attempt) run() *api.PartOver {
 	}
 	tick := time.NewTicker(progressInterval)
 	defer tick.Stop()
-	var first *api.PartOver // first infrastructure failure; the faulty server may report details later
+	var first *api.PartOver // the first infrastructure failure; the faulty server may report details later
 	var by state.ID
 	faultTimeout := make(<-chan time.Time)
 	var outputTimeout <-chan time.Time // timeout for parts whose rows are no longer needed
 	enough := a.gatewayJob.enoughRows
 	if len(a.gatewayJob.graph.Targets()) > 0 {
-		enough = nil // files must be written in full
+		enough = nil // do not stop early, because files must be written in full
 	}
 	for {
 		jobs, changed := a.gatewayJob.log.watchJob(a.job.ID)
@@ -165,8 +165,8 @@ func (a *attempt) run() *api.PartOver {
 	}
 }
 
-// faultReportTime is how long to wait for a server to report its own failure after another server
-// has reported it.
+// faultReportTime is how long to wait for a server to report its own failure, once another server
+// has blamed it.
 const faultReportTime = 300 * time.Millisecond
 
 func (a *attempt) hasPartEnded(id state.ID) bool {
@@ -277,7 +277,7 @@ func (a *attempt) detectLostServer(s *state.State) (state.ID, error) {
 			a.seenAlive[h] = true
 		case a.seenAlive[h] && a.gatewayJob.gateway.cfg.IsStopping(h.Node, h.Incarnation):
 			return h.Node, errors.New("the server was stopped")
-		case a.seenAlive[h]: // a server that was never seen alive may just be unknown to gossip
+		case a.seenAlive[h]: // a server never seen alive does not count, since gossip may not know it yet
 			return h.Node, errors.New("the server is presumed dead")
 		}
 	}
@@ -381,8 +381,8 @@ func (a *attempt) runRemotePart(id state.ID, addr string) {
 	var heard atomic.Int64 // time of the part's last message, in Unix nanoseconds
 	quiet := pingAfter
 	if a.gatewayJob.gateway.cfg.Pinger.SilentFor(addr) >= silenceTimeout {
-		// The server has been unresponsive. If it has recovered, a message from its part will
-		// arrive sooner than the next ping response.
+		// The server has been unresponsive, but it may have recovered. In that case, a message from
+		// its part will arrive sooner than the next ping response.
 		quiet = 2 * progressInterval
 	}
 	ctx, stop := wire.WithSilenceGuard(a.ctx, quiet, func() bool {

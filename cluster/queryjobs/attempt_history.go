@@ -98,9 +98,9 @@ func newDurationHistogram() *exposition.Histogram {
 	return exposition.NewHistogram(0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 1800, 3600)
 }
 
-// QueryDurations returns the durations, in seconds, of the queries that this gateway has completed,
-// measured from arrival until the client is notified. They include time spent waiting for slots and
-// for slow clients. Epochs of continuous jobs are not counted.
+// QueryDurations returns the durations, in seconds, of the queries that this gateway has completed.
+// Each is measured from the query's arrival until the client is notified, so it includes time spent
+// waiting for slots and for a slow client. Epochs of continuous jobs are not counted.
 func (g *Gateway) QueryDurations() *exposition.Histogram { return g.durations }
 
 // FailedAttempts returns the number of attempts that failed because of a server or link failure, as

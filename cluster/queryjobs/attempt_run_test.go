@@ -21,8 +21,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/wire"
 )
 
-// scriptedPart is a fake worker that sends each message after its delay and then returns err. If
-// err is nil, the part keeps running.
+// scriptedPart is a fake worker that sends each of its messages after the message's delay, and then
+// returns the error in its err field. If that field is nil, the part keeps running.
 type scriptedPart struct {
 	grpc.ClientConnInterface
 	grpc.ClientStream
@@ -141,7 +141,7 @@ func TestAttemptRuns(t *testing.T) {
 			time.Sleep(ms)
 			r.record.must(t, state.Entry{Kind: state.Evict, Node: second})
 		}, want: "SURROUNDINGS n2: the server is down", takes: 51 * ms, faulty: []state.Holder{nodeOf(2)}},
-		// files must be written in full
+		// The attempt must continue, because files must be written in full.
 		"enough rows": {act: func(_ *testing.T, r *recordedJob) {
 			close(r.enoughRows)
 		}, n2: scriptedPart{messages: []timedMessage{ends(90*ms, api.PartEnd_QUERY, "no", nil)}}, want: "QUERY no",
@@ -237,8 +237,8 @@ func (silentConn) Invoke(ctx context.Context, _ string, _, _ any, _ ...grpc.Call
 	return status.FromContextError(ctx.Err()).Err()
 }
 
-// TestAttemptOnOtherServersIsReleased checks that a gateway that is cut off releases an attempt
-// whose tasks all run on other servers.
+// TestAttemptOnOtherServersIsReleased checks that when a gateway is cut off from the cluster, it
+// releases an attempt whose tasks all run on other servers.
 func TestAttemptOnOtherServersIsReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := recordJob(t, fileGraph(), 2, 3)

@@ -48,7 +48,7 @@ func (r *gatewayJob) sendToStream(m *api.RunResponse, sent chan<- error) {
 }
 
 // sendEnd sends the job's final message to the client. It blocks until the client reads the
-// message, disconnects or reconnects on another stream, or until the server stops.
+// message, the client disconnects or reconnects on another stream, or the server stops.
 func (r *gatewayJob) sendEnd(m *api.JobOver) error {
 	ctx, cancel := context.WithCancelCause(r.stream.Context())
 	defer cancel(nil)

@@ -59,7 +59,7 @@ func (s leaderService) Propose(ctx context.Context, req *api.ProposeRequest) (*a
 	return resp, err
 }
 
-// connectLeader returns a client for a fake cluster backed by log.
+// connectLeader returns a client for a fake cluster backed by the given log.
 func connectLeader(t *testing.T, log *changingLog) *client.Client {
 	t.Helper()
 	network := memnet.New(1)

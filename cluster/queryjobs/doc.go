@@ -38,8 +38,8 @@
 //     connections, it is considered down within half a second.
 //   - If a worker resumes after being suspended, its parts end, and the blocks that it wrote are
 //     never referenced.
-//   - If the leader fails, running jobs are unaffected unless it was running their tasks or was
-//     their gateway. Jobs wait for the next leader before they can start or finish.
+//   - If the leader fails, running jobs are unaffected unless the leader was running their tasks or
+//     was their gateway. Jobs wait for the next leader before they can start or finish.
 //   - If the gateway fails, the client retries on another server with the same key. The job then
 //     gets another attempt, or is found to be done already. A job that writes nothing restarts from
 //     scratch. If rows have already been delivered, the query fails with an error that says so. To
@@ -61,7 +61,7 @@
 // tasks of the last stage. A single task writes other formats, sorted rows, and results that are
 // estimated to fit in one split (planner/dag/build_sink.go).
 //
-//   - When rows are in file order, each process writes one chunk for each consecutive run of splits
+//   - When rows are in file order, each process writes one chunk for each run of consecutive splits
 //     that it was assigned, and no task waits for another (connect/write/ordered.go). Otherwise
 //     there is one chunk per task, or one per process if the rows take less than 256 KB.
 //   - The gateway concatenates the chunks in order (sdfs.Store.CombineOutputs). The first chunk

@@ -60,7 +60,7 @@ func (r *gatewayJob) finishAttempt(a *attempt, end *api.PartOver) error {
 	}
 	r.failure = errkind.Kind(end.GetErrorKind())
 	a.filesChanged = end.GetEnd() == api.PartEnd_CHANGED
-	a.close() // Close before checking whether rows were sent, because a running attempt could still send some.
+	a.close() // close the attempt before checking for sent rows, because it could still send some
 	a.abandonResult()
 	if end.GetEnd() == api.PartEnd_SURROUNDINGS {
 		if !r.failure.IsServerFault() {
@@ -81,8 +81,8 @@ func (r *gatewayJob) finishAttempt(a *attempt, end *api.PartOver) error {
 	return r.proposeEnd(ctx, e, a)
 }
 
-// retryIfPossible changes e to fail only the attempt instead of the whole job, unless rows have
-// already been sent.
+// retryIfPossible changes log entry e so that it fails only the attempt instead of the whole job.
+// It does nothing if rows have already been sent.
 func (r *gatewayJob) retryIfPossible(e *state.Entry, a *attempt) {
 	if r.sentRows.Load() > 0 {
 		e.Value += rowsSentNote
@@ -108,7 +108,7 @@ func (r *gatewayJob) proposeEnd(ctx context.Context, e state.Entry, a *attempt) 
 	return r.waitThenRetry(ctx, o.Index)
 }
 
-// waitThenRetry waits until the entry at index is applied locally, and returns errRetry.
+// waitThenRetry waits until the entry at the given index is applied locally, and returns errRetry.
 func (r *gatewayJob) waitThenRetry(ctx context.Context, index uint64) error {
 	if _, err := r.log.WaitApplied(ctx, index); err != nil {
 		return status.Error(codes.Aborted, err.Error())
@@ -166,8 +166,8 @@ func (r *gatewayJob) completeJob(ctx context.Context, a *attempt) error {
 	}
 	m, sendErr := r.endMessage(done, a), make(chan error, 1)
 	r.keepResult(a, m)
-	// Send concurrently, so that the client does not wait for the log, and other jobs do not wait
-	// for slots while the client reads.
+	// Send the final message concurrently. This way, the client does not wait for the log, and
+	// other jobs do not wait for slots while the client reads.
 	go func() { sendErr <- r.sendDone(m, a) }()
 	e.Kind, e.Outcome = state.JobEnd, state.Done
 	if _, err := r.log.propose(ctx, e); err != nil {
@@ -178,10 +178,10 @@ func (r *gatewayJob) completeJob(ctx context.Context, a *attempt) error {
 	return <-sendErr
 }
 
-// isOutcomeUnknown reports whether a change has an unknown outcome or failed only temporarily, in
-// which case the client can learn more by retrying with the job's key. If ctx, the context of the
-// change, has not been canceled, ErrUnavailable means that the cluster rejected the change and
-// would do so again, for example because a disk is full.
+// isOutcomeUnknown reports whether a change either has an unknown outcome or failed only
+// temporarily. In both cases, the client can learn more by retrying with the job's key. The ctx
+// argument is the context of the change. If it has not been canceled, ErrUnavailable means that the
+// cluster rejected the change and would do so again, for example because a disk is full.
 func isOutcomeUnknown(ctx context.Context, err error) bool {
 	if errors.Is(err, client.ErrUnavailable) && !errors.Is(err, client.ErrClock) && ctx.Err() == nil {
 		return false
@@ -242,7 +242,7 @@ func (r *gatewayJob) reportEnd(j *state.Job, a *attempt) error {
 	return r.sendEnd(m)
 }
 
-// sendDone sends the final message of a successful job after its remaining result rows.
+// sendDone sends the remaining result rows of a successful job, followed by its final message.
 func (r *gatewayJob) sendDone(m *api.JobOver, a *attempt) error {
 	if w := a.resultRows(); w != nil {
 		if err := w.finish(); err != nil {
@@ -291,16 +291,16 @@ func (r *gatewayJob) endMessage(j *state.Job, a *attempt) *api.JobOver {
 	return m
 }
 
-// Job statuses that a client may receive in addition to those in the log. The first two are sent to
-// clients that retry a job. Every status except the first means that the job has had no effect and
-// never will.
+// A client may receive these job statuses in addition to those in the log. The first two are sent
+// to clients that retry a job. Every status except the first means that the job has had no effect
+// and never will.
 const (
 	StatusResultLost   = "lost"    // the job finished on another gateway, and its rows are lost
 	StatusClientGone   = "unasked" // the job was ended because its client seemed to be gone
 	StatusFilesChanged = "changed" // a file that the job uses changed after planning
 	StatusDenied       = "denied"  // the user may not modify one of the job's output files
-	// A server or link failed after rows were sent, so the job is not retried. A client that has
-	// not delivered any of the rows may resubmit the query.
+	// StatusCannotRetry means that a server or link failed after rows were sent, so the job is not
+	// retried. A client that has not delivered any of the rows may resubmit the query.
 	StatusCannotRetry = "spent"
 )
 

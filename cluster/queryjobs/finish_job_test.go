@@ -136,8 +136,8 @@ func TestFinishAttempt(t *testing.T) {
 	}
 }
 
-// TestStopJob checks that a job ends if its client or a user cancels it, and is left for another
-// server in all other cases.
+// TestStopJob checks that a job ends if its client or a user cancels it. In all other cases, the
+// job must stay open so that another server can continue it.
 func TestStopJob(t *testing.T) {
 	refuse := func(err error) func(t *testing.T, r *recordedJob) {
 		return func(_ *testing.T, r *recordedJob) {
@@ -273,7 +273,7 @@ func TestDetachedContext(t *testing.T) {
 }
 
 // TestChangedFilesOfCancelledJob checks that a client is asked to replan only if its job failed,
-// and not if it was cancelled.
+// and not if the job was canceled.
 func TestChangedFilesOfCancelledJob(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	r.attempt.filesChanged = true

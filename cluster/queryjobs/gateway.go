@@ -73,8 +73,8 @@ type Gateway struct {
 	background sync.WaitGroup // all other goroutines
 }
 
-// NewGateway returns a gateway that runs its local parts on w. The caller must close the gateway
-// before closing w.
+// NewGateway returns a gateway that runs the local parts of its jobs on worker w. The caller must
+// close the gateway before closing the worker.
 func NewGateway(w *Worker, gatewayCfg GatewayConfig) *Gateway {
 	g := &Gateway{
 		cfg: w.cfg, gatewayCfg: gatewayCfg, worker: w, stopping: make(chan struct{}), durations: newDurationHistogram(),
@@ -158,7 +158,7 @@ type gatewayJob struct {
 
 	sendLock    chan struct{} // semaphore held while sending to the client
 	enoughRows  chan struct{} // closed once the client wants no more rows
-	closeEnough sync.Once     // guards closing enoughRows
+	closeEnough sync.Once     // ensures that enoughRows is closed only once
 	sentRows    atomic.Int64
 	localOnly   atomic.Bool // the current attempt runs entirely on this server
 	repeatable  bool        // the result may be cached
@@ -166,7 +166,7 @@ type gatewayJob struct {
 
 	submittedAt time.Time
 	lastAttempt *attempt     // latest attempt on this gateway; nil if none
-	failure     errkind.Kind // error kind of lastAttempt
+	failure     errkind.Kind // the kind of error that ended lastAttempt
 }
 
 // Reasons for ending a job early. The text of errClientGone is part of the protocol; see
@@ -227,7 +227,7 @@ func (g *Gateway) Run(stream grpc.BidiStreamingServer[api.RunRequest, api.RunRes
 		encodedGraph: data, submittedAt: time.Now(), sendLock: make(chan struct{}, 1), enoughRows: make(chan struct{}),
 	}
 	known := r.findResult()
-	if known == nil { // a graph with a cached result was checked earlier and needs only the read role
+	if known == nil { // a graph with a cached result has already been checked, and needs only the read role
 		if r.graph, err = decodeGraph(data); err != nil {
 			return err
 		}
@@ -296,18 +296,20 @@ func (g *Gateway) chooseLog(continuous uint64, graph *dag.Graph) jobLog {
 	return g.unlogged
 }
 
-// endUnlogged ends an unlogged job if it is still open. A client that retries will start a new job.
+// endUnlogged ends a job that is not recorded in the Raft log, if the job is still open. A client
+// that retries will start a new job.
 func (r *gatewayJob) endUnlogged() {
 	if isUnlogged(r.id) {
-		// rejected if the job has already ended
+		// The entry is rejected if the job has already ended.
 		_, _ = r.gateway.unlogged.propose(r.ctx, state.Entry{
 			Kind: state.JobEnd, Job: r.id, Outcome: state.Cancelled, Value: errClientGone.Error(),
 		})
 	}
 }
 
-// releaseOnCutOff releases the job so that it can continue through another server. It does nothing
-// if the attempt is entirely local or has already sent rows.
+// releaseOnCutOff is called when this server is cut off from the cluster. It releases the job so
+// that the job can continue through another server, unless the attempt is entirely local or has
+// already sent rows.
 func (r *gatewayJob) releaseOnCutOff() {
 	if !r.localOnly.Load() && r.sentRows.Load() == 0 {
 		r.cancel(errCutOff)
@@ -435,7 +437,7 @@ func (r *gatewayJob) runAttempts() error {
 	}
 }
 
-// abandonLastResult discards the unsent rows of the last attempt. They must be kept as long as the
+// abandonLastResult discards the unsent rows of the last attempt. It must not be called while the
 // log could still show that the attempt completed the job.
 func (r *gatewayJob) abandonLastResult() {
 	if r.lastAttempt != nil {
@@ -502,7 +504,7 @@ func (r *gatewayJob) waitForSlots() (*state.Job, error) {
 		case r.sentRows.Load() > 0 && !j.Status.HasEnded():
 			return nil, errCannotRetry
 		case j.Status == state.Running && r.gateway.isStopping():
-			// the local worker would reject the new attempt's part
+			// The local worker would reject its part of the new attempt.
 			return nil, errStopping
 		case j.Status != state.Queued:
 			return j, nil

@@ -66,9 +66,9 @@ func (a *invalidKeyClient) Recv() (*api.RunRequest, error) {
 func TestRunRefused(t *testing.T) {
 	wide := graphOf(t, "AGGREGATE count(*) AS c BY n")
 	for _, st := range wide.Stages[:len(wide.Stages)-1] {
-		st.Tasks = 1 << 12 // within the limit for a single stage
+		st.Tasks = 1 << 12 // this is within the limit for a single stage
 	}
-	// the error from the following check, reached only if the graph is accepted
+	// this error comes from the next check, which is reached only if the graph is accepted
 	const key = "the job key must be 16 bytes long"
 	for name, tc := range map[string]struct {
 		g    *dag.Graph

@@ -21,8 +21,8 @@ type registeredJob struct {
 	done chan struct{} // closed when the job has ended
 }
 
-// register adds a job, after canceling and waiting for any earlier job with the same key. If it
-// succeeds, the caller must call the returned leave function.
+// register adds a job to the registry. If an earlier job has the same key, register first cancels
+// that job and waits for it to end. On success, the caller must call the returned leave function.
 func (s *jobRegistry) register(ctx context.Context, key state.ID, r *gatewayJob) (leave func(), err error) {
 	for {
 		s.mu.Lock()

@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// TestJobsElsewhere checks that a query submitted to n1 and running on two servers can also be
-// inspected and cancelled through n2. n3 does not respond.
+// TestJobsElsewhere checks that a query that was submitted to server n1 and runs on two servers can
+// also be inspected and canceled through n2. The third server, n3, does not respond.
 func TestJobsElsewhere(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 3)
 	other := connectServers(t, r)

@@ -14,8 +14,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// Kill implements api.JobsServer. Only the servers in the attempt know where the task runs, so it
-// queries them in turn.
+// Kill implements api.JobsServer. Only the servers in the attempt know where the task runs, so Kill
+// queries each of them in turn.
 func (g *Gateway) Kill(ctx context.Context, req *api.KillRequest) (*api.KillResponse, error) {
 	if err := g.gatewayCfg.RequireRole(ctx, identity.Admin); err != nil {
 		return nil, err

@@ -68,7 +68,7 @@ func (p *part) abortLinks(error) {
 func (p *part) linkConfig(e dag.Edge) link.Edge {
 	return link.Edge{
 		Types: edgeTypes(p.graph.Stages[e.To], e.ID), Credit: exchange.Credit(e.Kind), Allocator: p.worker.framePool,
-		// a retry may fix other errors
+		// Forward only query errors, because a retry may fix the others.
 		SendsError: func(err error) bool { return p.classifyError(err).GetEnd() == api.PartEnd_QUERY },
 	}
 }

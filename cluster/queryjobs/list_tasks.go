@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// Tasks implements api.JobsServer. It requests the tasks from every server in the local copy of the
-// state.
+// Tasks implements api.JobsServer. It requests the tasks from every server that is listed in this
+// server's copy of the cluster state.
 func (g *Gateway) Tasks(ctx context.Context, req *api.TasksRequest) (*api.TasksResponse, error) {
 	if err := g.gatewayCfg.RequireRole(ctx, identity.Read); err != nil {
 		return nil, err

@@ -16,8 +16,8 @@ import (
 // are applied by package state and slots are assigned by package schedule, so a job behaves the
 // same in either log.
 type memoryLog struct {
-	cluster    Log                 // source of the servers and the logged jobs
-	others     func() []*state.Job // returns other gateways' jobs that hold slots
+	cluster    Log                 // the cluster's Raft log, which supplies the servers and the logged jobs
+	others     func() []*state.Job // returns the jobs that hold slots on behalf of other gateways
 	isAlive    func(id state.ID, incarnation uint64) bool
 	isStopping func(id state.ID, incarnation uint64) bool
 	owner      uint64 // the bits of each ID that identify this gateway
@@ -41,14 +41,15 @@ const (
 
 var unloggedIDEpoch = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// nextUnloggedID returns a new ID that is greater than last.
+// nextUnloggedID returns a new ID that is greater than the given last ID.
 func nextUnloggedID(last uint64, now time.Time, owner uint64) uint64 {
 	// the clock may be earlier than unloggedIDEpoch
 	ms := firstUnloggedID>>ownerBits + uint64(max(0, now.Sub(unloggedIDEpoch).Milliseconds()))
 	return max(ms, last>>ownerBits+1)<<ownerBits | owner
 }
 
-// isUnlogged reports whether a job or attempt ID belongs to a memoryLog rather than the Raft log.
+// isUnlogged reports whether a job or attempt ID was issued by a memoryLog rather than by the Raft
+// log.
 func isUnlogged(id uint64) bool { return id >= firstUnloggedID }
 
 // ownerOf returns the bits of a job ID that identify the given gateway. They are not necessarily
@@ -72,7 +73,7 @@ func (l *memoryLog) state() *state.State {
 	return l.current()
 }
 
-// current is like state, but the caller must hold l.mu.
+// current is like the state method, but the caller must hold l.mu.
 func (l *memoryLog) current() *state.State {
 	if s := l.cluster.State(); !l.s.SameMembers(s) {
 		l.s = l.s.WithMembers(s)

@@ -39,8 +39,8 @@ func memoryLogOf(t *testing.T) (*memoryLog, state.Holder) {
 	return newMemoryLog(Config{Self: self, Log: fixedLog{s}, IsAlive: yes, IsStopping: no}), self
 }
 
-// TestMemoryLog checks that a queued job starts when another job ends or blocks on its client, that
-// watchers are notified, and that finished jobs leave no state behind.
+// TestMemoryLog checks that a queued job starts when another job ends or is blocked by a slow
+// client. It also checks that watchers are notified and that finished jobs leave no state behind.
 func TestMemoryLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, self := memoryLogOf(t)

@@ -9,9 +9,9 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// nextEpochs tracks the epochs that were started by the commit of the previous epoch and are
-// waiting for their graphs. The zero value is ready to use. Losing track of an epoch is harmless,
-// because endOrphanedJobs ends it.
+// nextEpochs tracks pre-started epochs. Such an epoch was started by the commit of the previous
+// epoch and is waiting for its graph. The zero value is ready to use. Losing track of an epoch is
+// harmless, because endOrphanedJobs ends it.
 type nextEpochs struct {
 	mu     sync.Mutex
 	chains map[uint64]epochChain // keyed by continuous job ID
@@ -20,7 +20,7 @@ type nextEpochs struct {
 // epochChain tracks the epochs of one continuous job.
 type epochChain struct {
 	waiting uint64   // ID of the epoch that is waiting for its graph; 0 if none
-	lastKey state.ID // client key of the last request that took an epoch; differs from the key in the log
+	lastKey state.ID // key of the last client request that took an epoch; it differs from the key in the log
 	lastID  uint64   // ID of the epoch taken with lastKey
 }
 
@@ -63,8 +63,8 @@ func (n *nextEpochs) dropRemovedJobs(s *state.State) {
 	}
 }
 
-// adoptNextEpoch attaches this job to the epoch that the log has already started for it, if any. If
-// it returns no error, the caller must call the returned leave function.
+// adoptNextEpoch attaches this job to a pre-started epoch, if the log has one for it. If it returns
+// no error, the caller must call the returned leave function.
 func (r *gatewayJob) adoptNextEpoch(key state.ID) (leave func(), ready bool, err error) {
 	leave = func() {}
 	id, again := r.gateway.nextEpochs.takeEpoch(r.continuous, key)

@@ -30,8 +30,9 @@ import (
 
 type scanKey struct{ stage, op int }
 
-// A part is the set of an attempt's tasks that run on this server. It lives as long as its session,
-// because other servers may still request splits or send batches after its own tasks have finished.
+// A part is the set of an attempt's tasks that run on this server. The part lives as long as its
+// session with the gateway, because other servers may still request splits or send batches after
+// the part's own tasks have finished.
 type part struct {
 	worker       *Worker
 	job, attempt uint64
@@ -108,7 +109,7 @@ func (p *part) serve(s partSession, result operators.RowReceiver) error {
 	defer p.worker.removePart(p)
 	opener := p.worker.cfg.Opener(p.worker.cfg.Store, p.graph)
 	var over *api.PartOver
-	var written []namespace.Block // released on return; committed blocks are kept
+	var written []namespace.Block // these blocks are released on return, unless they were committed
 	defer func() { p.releaseBlocks(written) }()
 	defer p.close(opener)
 	done := make(chan error, 1)
@@ -247,8 +248,8 @@ func (p *part) watchAttempt() {
 // checkCurrent returns an error if the part is obsolete in state s. Only watchAttempt calls it.
 //
 // This worker's copy of the log may lag, so a gateway that has just joined or restarted can appear
-// to be missing or down. Only a transition from up to down therefore counts. If the gateway really
-// was down from the start, the part ends when its stream breaks.
+// to be missing or down. The gateway therefore counts as lost only if it was seen up and then goes
+// down. If the gateway really was down from the start, the part ends when its stream breaks.
 func (p *part) checkCurrent(s *state.State) error {
 	if !isUnlogged(p.attempt) {
 		_, err := checkCurrentAttempt(s, p.job, p.attempt)
@@ -274,7 +275,7 @@ func (p *part) close(opener Opener) {
 	for _, s := range p.splitters {
 		s.RememberCounts()
 	}
-	var closed sync.WaitGroup // close concurrently, since each link may wait for its peer
+	var closed sync.WaitGroup // close the links concurrently, since each may wait for its peer
 	for _, o := range links {
 		closed.Go(func() { p.worker.logEndError(o.Close()) })
 	}
@@ -287,8 +288,8 @@ func (p *part) close(opener Opener) {
 	p.turns.Close()
 }
 
-// openSplits returns the splits of a scan. They are assigned by the server that runs the first task
-// of the scan's stage.
+// openSplits returns the splits of a scan. The splits are assigned by the server that runs the
+// first task of the scan's stage.
 func (p *part) openSplits(stage, at int, list []connect.Split, counted bool) task.Splits {
 	host := p.placement.serverOf(stage, 0)
 	if host != p.worker.cfg.Self.Node {

@@ -35,7 +35,7 @@ func (e *peerError) Unwrap() error { return e.err }
 const maxReasonBytes = 64 << 10
 
 // classifyPartError determines whether a part's error fails the whole query or only the current
-// attempt. It fails the whole query if it would recur on any server.
+// attempt. The error fails the whole query if it would recur on any server.
 func classifyPartError(err error) *api.PartOver {
 	if err == nil {
 		return &api.PartOver{}
@@ -63,9 +63,9 @@ func classifyPartError(err error) *api.PartOver {
 	return over
 }
 
-// classifyError is like classifyPartError, but for a running part. Tasks return the cause of a
-// cancellation as their error, and a part is never canceled because of a query error. The
-// cancellation cause therefore fails only the attempt, whatever its type.
+// classifyError is like classifyPartError, but for a running part. When a part is canceled, its
+// tasks return the cancellation cause as their error. Since a part is never canceled because of a
+// query error, such an error fails only the attempt, whatever its type.
 func (p *part) classifyError(err error) *api.PartOver {
 	over := classifyPartError(err)
 	if cause := context.Cause(p.ctx); cause != nil && over.GetEnd() == api.PartEnd_QUERY && errors.Is(err, cause) {

@@ -14,8 +14,8 @@ type taskPlacement struct {
 	graph   *dag.Graph
 	slots   []state.ID
 	gateway state.ID
-	// For each stage, the slot of its first task, or -1 if the stage runs on the gateway. The
-	// remaining tasks are assigned round-robin.
+	// firstSlot holds the slot of each stage's first task, or -1 if the stage runs on the gateway.
+	// The remaining tasks are assigned round-robin.
 	firstSlot []int
 }
 
@@ -78,7 +78,7 @@ func (p *taskPlacement) serverOf(stage, task int) state.ID {
 	return p.slots[(p.firstSlot[stage]+task)%len(p.slots)]
 }
 
-// servers returns the servers with at least one task.
+// servers returns the servers that run at least one task.
 func (p *taskPlacement) servers() []state.ID {
 	var list []state.ID
 	for _, st := range p.graph.Stages {
@@ -91,7 +91,7 @@ func (p *taskPlacement) servers() []state.ID {
 	return list
 }
 
-// serversOf returns the servers with tasks of a stage, in a fixed order.
+// serversOf returns the servers that run tasks of a stage, in a fixed order.
 func (p *taskPlacement) serversOf(st *dag.Stage) []state.ID {
 	var list []state.ID
 	for i := range st.Tasks {

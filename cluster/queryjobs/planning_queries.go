@@ -31,9 +31,9 @@ type planningQuery struct {
 	cancel     context.CancelCauseFunc
 }
 
-// BeginPlanning lists a query as being planned until the returned end function is called. The
-// returned context is canceled if the query is canceled or planning exceeds the server's time
-// limit.
+// BeginPlanning registers a query as being in planning, so that it is listed until the returned end
+// function is called. The returned context is canceled if the query is canceled or if planning
+// exceeds the server's time limit.
 func (g *Gateway) BeginPlanning(ctx context.Context, user, text string) (_ context.Context, end func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stopTimer := func() bool { return true }

@@ -99,7 +99,7 @@ func TestRunQuery(t *testing.T) {
 		want     []string
 	}{
 		"rows": {nil, ask, []string{"client: attempt N in 1 slots", "client: done", "client: rows"}},
-		// served from the result cache
+		// This query is served from the result cache.
 		"the same again": {func(t *testing.T, r *recordedJob) { runQuery(t, r, ask...) }, ask,
 			[]string{"client: attempt 1 in 0 slots", "client: done", "client: rows"}},
 		"again, measured": {func(t *testing.T, r *recordedJob) { runQuery(t, r, ask...) }, measure,
@@ -154,8 +154,8 @@ func TestRunQuery(t *testing.T) {
 	}
 }
 
-// TestRunOnTwoServers runs a join with one input on another server, and checks that an error on
-// that server is reported as a query error.
+// TestRunOnTwoServers runs a join that reads one input on another server. It checks that an error
+// on that server is reported as a query error.
 func TestRunOnTwoServers(t *testing.T) {
 	key := make([]byte, 16)
 	key[0] = 5

@@ -41,7 +41,7 @@ func receiveEncodedGraph(size int64, next func() ([]byte, error)) ([]byte, error
 		return nil, status.Errorf(codes.InvalidArgument, "invalid graph size %d: must be between 1 and %d bytes",
 			size, dag.MaxWireBytes)
 	}
-	var data []byte // not preallocated, because the declared size may be wrong
+	var data []byte // do not preallocate, because the declared size may be wrong
 	for int64(len(data)) < size {
 		piece, err := next()
 		if err != nil {
@@ -77,8 +77,8 @@ const (
 	maxTaskPairs = 1 << 22 // task-to-task connections across all edges
 )
 
-// checkSize rejects a graph that expands to too many tasks, which is possible even if its encoding
-// is small.
+// checkSize rejects a graph that expands to too many tasks, which can happen even if the encoded
+// graph is small.
 func checkSize(g *dag.Graph) error {
 	tasks, connections := 0, 0
 	for _, st := range g.Stages {

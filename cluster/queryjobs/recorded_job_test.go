@@ -147,8 +147,8 @@ func (s *recordedStream) Send(m *api.RunResponse) error {
 	return s.err
 }
 
-// recordedJob is a job on n1 whose attempt runs on two of three servers. It records everything that
-// the job sends to its job log, its client and the server log.
+// recordedJob is a test job whose gateway is n1 and whose attempt runs on two of three servers. It
+// records everything that the job sends to its job log, its client and the server log.
 type recordedJob struct {
 	*gatewayJob
 	record  *changingLog
@@ -167,8 +167,8 @@ func (r *recordedJob) addEvent(what string) {
 	r.events = append(r.events, what)
 }
 
-// outcome returns the recorded events, followed by err. The events are sorted because the log and
-// the client are notified concurrently.
+// outcome returns the recorded events, followed by the given error. The events are sorted because
+// the log and the client are notified concurrently.
 func (r *recordedJob) outcome(err error) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

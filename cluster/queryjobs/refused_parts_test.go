@@ -109,8 +109,8 @@ func TestPartRequests(t *testing.T) {
 	}
 }
 
-// TestWaitForPart checks that a request for a part that has not started waits for as long as the
-// part could still start.
+// TestWaitForPart checks that a request for a part that has not started yet keeps waiting as long
+// as the part could still start.
 func TestWaitForPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := recordJob(t, rowsGraph(), 1, 2)

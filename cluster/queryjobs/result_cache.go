@@ -31,13 +31,14 @@ type resultCache struct {
 	mu     sync.Mutex
 	reused uint64
 
-	inFlight map[resultKey]chan struct{} // closed when the first query with the key finishes
+	inFlight map[resultKey]chan struct{} // for each key, a channel that is closed when the first query with that key finishes
 }
 
 // A resultKey is a hash of everything that determines a result.
 type resultKey [sha256.Size]byte
 
-// A cachedResult is a result in the form in which it was sent. It is immutable.
+// A cachedResult is a query result, in the form in which it was sent to the client. It is
+// immutable.
 type cachedResult struct {
 	frames []resultqueue.Frame
 	end    *api.JobOver
@@ -72,8 +73,8 @@ func (c *resultCache) find(k resultKey) *cachedResult {
 const maxSharedWait = 250 * time.Millisecond
 
 // begin registers a running query with a cacheable result. If a query with the same key is already
-// running, begin instead waits up to maxSharedWait for it to finish. The caller must call the
-// returned end function.
+// running, begin instead waits up to maxSharedWait for that query to finish. The caller must call
+// the returned end function.
 func (c *resultCache) begin(ctx context.Context, k resultKey) (end func()) {
 	c.mu.Lock()
 	first := c.inFlight[k]
@@ -136,8 +137,8 @@ func (r *gatewayJob) shareResult() (known *cachedResult, end func()) {
 	return r.gateway.results.find(key), end
 }
 
-// sendCached sends a cached result. A client that stops reading does not block server shutdown or
-// its own retry on another server.
+// sendCached sends a cached result. If the client stops reading, that blocks neither this server's
+// shutdown nor the client's retry on another server.
 func (r *gatewayJob) sendCached(known *cachedResult) error {
 	messages := []*api.RunResponse{r.begunMessage(&api.JobBegun{Attempt: 1})}
 	for _, f := range known.frames {

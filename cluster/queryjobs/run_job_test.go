@@ -187,8 +187,8 @@ func TestClientMessages(t *testing.T) {
 	}
 }
 
-// TestRunAttempts checks that a job is retried without a failed server, and that its outcome is
-// reported only once.
+// TestRunAttempts checks that a job is retried without the server that failed, and that its outcome
+// is reported only once.
 func TestRunAttempts(t *testing.T) {
 	const begun = "client: attempt %d in 2 slots\n"
 	lostLine := func(attempt int) string {

@@ -46,8 +46,8 @@ func TestFailedStepIsNoProgress(t *testing.T) {
 	}
 }
 
-// TestUnloggedJobsInView checks that the scheduler requests the unlogged jobs only while a query
-// that needs several slots is queued.
+// TestUnloggedJobsInView checks that the scheduler requests the unlogged jobs only while the queue
+// contains a query that needs several slots.
 func TestUnloggedJobsInView(t *testing.T) {
 	for width, want := range map[int]bool{1: false, 2: true} {
 		r := recordJob(t, rowsGraph(), 1)

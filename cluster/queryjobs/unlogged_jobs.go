@@ -44,7 +44,7 @@ func (g *Gateway) UnloggedJobs(ctx context.Context, id uint64) []*api.JobInfo {
 }
 
 // fetchUnloggedJobs returns the unlogged jobs of one server. It returns nil if the server does not
-// respond, since its jobs could not be making progress.
+// respond, since the jobs of such a server cannot be making progress.
 func (g *Gateway) fetchUnloggedJobs(ctx context.Context, n *state.Node, id uint64) []*api.JobInfo {
 	if n.ID == g.cfg.Self.Node {
 		return g.localUnloggedJobs(id)

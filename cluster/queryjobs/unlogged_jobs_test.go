@@ -21,7 +21,7 @@ import (
 )
 
 // aloneGateway returns the gateway of a single-server cluster with two slots. The caller is always
-// the user "ann", who has every role except the denied one.
+// the user "ann", who has every role except the one passed as the denied argument.
 func aloneGateway(t *testing.T, denied identity.Role) *Gateway {
 	l, self := memoryLogOf(t)
 	yes := func(state.ID, uint64) bool { return true }
@@ -118,8 +118,8 @@ func TestKill(t *testing.T) {
 	delete(g.worker.parts, p.attempt)
 }
 
-// TestCancelUnlogged checks that an unlogged job is cancelled only once and records who cancelled
-// it.
+// TestCancelUnlogged checks that an unlogged job is canceled only once, and that the job records
+// who canceled it.
 func TestCancelUnlogged(t *testing.T) {
 	g := aloneGateway(t, identity.Node)
 	job := submitJob(t, g, 1, 1)

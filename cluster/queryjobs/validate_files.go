@@ -10,7 +10,7 @@ import (
 )
 
 // validateTimeout limits how long validation waits for the leader. After a timeout, the client
-// opens the files itself, which also handles the case of no leader.
+// opens the files itself, which also works when there is no leader.
 const validateTimeout = 3 * time.Second
 
 // validateFiles reports whether the cached file versions used for planning are still current. It
@@ -57,8 +57,8 @@ type sharedRead struct {
 	err   error
 }
 
-// join returns the result of a read that starts after the call, because a read that is already in
-// progress could miss the latest changes.
+// join returns the result of a read that starts after join is called. It does not share a read that
+// is already in progress, because that read could miss the latest changes.
 func (s *sharedReads) join(ctx context.Context) (*state.State, error) {
 	s.mu.Lock()
 	if s.next == nil {

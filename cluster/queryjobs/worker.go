@@ -69,7 +69,7 @@ type Config struct {
 	QueryTimeout time.Duration      // time limit per attempt, except for epochs; 0 means no limit
 	QueryMemory  int64              // hard per-query limit on this server, in bytes; 0 means no limit
 	TotalMemory  int64              // limit for all queries, in bytes; 0 means no limit
-	Governor     *governor.Governor // if not nil, its process-wide budget replaces TotalMemory
+	Governor     *governor.Governor // if not nil, its process-wide budget is used instead of TotalMemory
 	Alloc        memory.Allocator   // allocator for batches
 	Logger       *zap.Logger
 }
@@ -141,7 +141,7 @@ type partSession interface {
 const logCatchUpTimeout = 10 * time.Second
 
 // RunPart runs a part until its session ends. If the part includes the result task, the rows for
-// the client are sent to the result argument.
+// the client are passed to the receiver given by the result argument.
 func (w *Worker) RunPart(s partSession, result operators.RowReceiver) error {
 	first, err := s.Recv()
 	if err != nil {
@@ -159,7 +159,7 @@ func (w *Worker) RunPart(s partSession, result operators.RowReceiver) error {
 	if err != nil {
 		return err
 	}
-	go func() { // exits when the session ends
+	go func() { // this goroutine exits when the session ends
 		for {
 			if _, err := s.Recv(); err != nil {
 				p.cancel(errors.New("the attempt has ended"))
@@ -171,7 +171,7 @@ func (w *Worker) RunPart(s partSession, result operators.RowReceiver) error {
 }
 
 // findJob returns a part's job, or an error if the part does not belong to the job's current
-// attempt. For an unlogged job, it trusts the gateway's description.
+// attempt. For an unlogged job, it trusts the gateway's description of the job.
 func (w *Worker) findJob(ctx context.Context, spec *api.Part, gateway state.ID) (*state.Job, error) {
 	if isUnlogged(spec.GetAttempt()) {
 		return unloggedJob(spec, gateway)
@@ -222,7 +222,7 @@ func (w *Worker) newPart(ctx context.Context, spec *api.Part, g *dag.Graph) (*pa
 		placement: newPlacement(g, j.Slots, gateway),
 		ready:     make(chan struct{}), splitters: map[scanKey]*splits.Splitter{}, links: map[linkKey]*link.Sender{},
 	}
-	if j.EpochOf == 0 { // epochs are exempt, since the first epoch may have a huge backlog
+	if j.EpochOf == 0 { // epochs are exempt from the time limit, since the first may have a huge backlog
 		p.timeLimit = w.cfg.QueryTimeout
 	}
 	p.turns = w.turns.NewShare(spec.GetUser(), p.spec.GetLowPriority())
@@ -256,7 +256,7 @@ func (w *Worker) removePart(p *part) {
 	w.running.Done()
 }
 
-// logEndError logs an error from closing a part, which has no caller to return it to.
+// logEndError logs an error from closing a part, because there is no caller to return it to.
 func (w *Worker) logEndError(err error) {
 	if err != nil {
 		w.cfg.Logger.Debug("cannot clean up this server's part of a query", zap.Error(err))

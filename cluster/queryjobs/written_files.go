@@ -91,12 +91,12 @@ func (p *part) isCommitted() bool {
 	}
 }
 
-// maxCommits limits how many times a commit is tried when concurrent writers keep changing its
-// directory. Each retry means that another writer succeeded.
+// maxCommits limits the number of attempts to commit when concurrent writers keep changing the
+// target directory. Each retry means that another writer succeeded.
 const maxCommits = 30
 
 // isDirChanged reports whether a commit was rejected because the files in a target directory
-// changed after it was prepared.
+// changed after the commit was prepared.
 func isDirChanged(list []sdfs.WriterOutput, err error) bool {
 	var refused *namespace.Refusal
 	if !errors.As(err, &refused) || !slices.Contains([]error{

@@ -24,7 +24,7 @@ type DriverView struct {
 // A DriverStep assigns a continuous job to a server.
 type DriverStep struct {
 	Stream  uint64
-	Changed uint64 // the job's Changed index in the view
+	Changed uint64 // the value of the job's Changed field when the view was taken
 	Driver  state.Holder
 }
 
@@ -40,7 +40,7 @@ type driverCandidate struct {
 	load   int
 }
 
-// comesBefore reports whether d should get the next job rather than o.
+// comesBefore reports whether candidate d should get the next job rather than candidate o.
 func (d *driverCandidate) comesBefore(o *driverCandidate) bool {
 	if d.load != o.load {
 		return d.load < o.load

@@ -47,7 +47,7 @@ func loads(v DriverView) string {
 }
 
 // TestDrivers checks that jobs are spread evenly, move immediately off servers that fail or leave,
-// and are rebalanced only to settled servers.
+// and are rebalanced only to servers that have been active for SettledTime.
 func TestDrivers(t *testing.T) {
 	const settled = int64(SettledTime / 1000)
 	node := func(n byte, status state.NodeStatus) *state.Node {

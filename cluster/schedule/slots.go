@@ -30,8 +30,8 @@ type JobView struct {
 	// Cordoned holds the servers that get no tasks, except for the epochs of continuous jobs that
 	// they drive.
 	Cordoned map[state.ID]bool
-	// GatewayLost maps each job that has lost its gateway to the time when the leader first
-	// noticed.
+	// GatewayLost maps each job that has lost its gateway to the time when the leader first noticed
+	// the loss.
 	GatewayLost map[uint64]time.Time
 	// UserSlots returns the maximum number of slots for a user's jobs, or 0 for no limit. If it is
 	// nil, there are no limits.
@@ -105,8 +105,8 @@ func nextAttempt(v JobView) (JobStep, bool) {
 		return JobStep{}, false
 	}
 	free, all := v.freeSlots(next)
-	// Require all the slots that the job can use, or only its fair share if other jobs are running
-	// or queued. Waiting for more would not help any of them.
+	// Require all the slots that the job can use. If other jobs are running or queued, require only
+	// the job's fair share, since waiting for more would not help any job.
 	most := min(next.Width, v.slotsLeft(next.User, slotsOf[next.User]))
 	need := min(most, max(1, all/under))
 	if countFree(free) < need &&
@@ -198,9 +198,9 @@ type serverWithSlots struct {
 	joined uint64
 }
 
-// freeSlots returns the servers that have free slots for a job, and the total number of slots, free
-// or not, that the job could use. Servers that the job avoids are excluded from the total, or the
-// job would wait forever for slots that it cannot get.
+// freeSlots returns the servers that have free slots for a job. It also returns the total number of
+// slots, free or not, that the job could use. The total excludes servers that the job avoids;
+// otherwise, the job would wait forever for slots that it cannot get.
 func (v JobView) freeSlots(j *state.Job) (list []serverWithSlots, all int) {
 	used := map[state.Holder]int{}
 	for _, other := range v.Jobs {
@@ -212,7 +212,7 @@ func (v JobView) freeSlots(j *state.Job) (list []serverWithSlots, all int) {
 	}
 	var avoided []serverWithSlots
 	avoidedAll := 0
-	others := false // whether the job may use any server that it does not avoid, even a full one
+	others := false // whether there is any usable server, even a full one, that the job does not avoid
 	for _, n := range v.Nodes {
 		if n.Status != state.Active || v.Dead[n.ID] || v.Cordoned[n.ID] && !(j.EpochOf != 0 && j.Gateway.Node == n.ID) {
 			continue
@@ -238,7 +238,7 @@ func (v JobView) freeSlots(j *state.Job) (list []serverWithSlots, all int) {
 		}
 	}
 	if !others {
-		list, all = avoided, avoidedAll // no alternative, and the failure may have been transient
+		list, all = avoided, avoidedAll // use the avoided servers, as there is no alternative and the failure may have been transient
 	}
 	slices.SortFunc(list, func(a, b serverWithSlots) int {
 		return cmp.Or(cmp.Compare(a.joined, b.joined), slices.Compare(a.holder.Node[:], b.holder.Node[:]))

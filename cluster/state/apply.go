@@ -16,7 +16,7 @@ const (
 	MaxEntry    = 1 << 20 // maximum size of an encoded entry; checked by the proposer
 	maxTokens   = 10_000
 	maxSettings = 10_000
-	maxTime     = 1 << 61 // microseconds
+	maxTime     = 1 << 61 // in microseconds
 )
 
 // Result is the outcome of applying an entry.
@@ -27,9 +27,9 @@ type Result struct {
 	Batch    []Result // one result per entry of a batch
 }
 
-// Apply returns the state after applying e to s. It is a pure function that accepts any entry. A
-// rejected entry changes only the index and the log time. If index is not greater than the index of
-// s, Apply returns s unchanged.
+// Apply returns the state after applying entry e to state s. It is a pure function that accepts any
+// entry. A rejected entry changes only the index and the log time. If index is not greater than the
+// index of s, Apply returns s unchanged.
 func Apply(s *State, index uint64, e Entry) (*State, Result) {
 	if index <= s.index {
 		return s, Result{
@@ -58,7 +58,7 @@ func Apply(s *State, index uint64, e Entry) (*State, Result) {
 	case Batch:
 		return &next, Result{Batch: next.applyFiles(e.Batch)}
 	}
-	remembered := e.Client != 0 && e.Kind != JobCommit // the job's own status deduplicates a JobCommit
+	remembered := e.Client != 0 && e.Kind != JobCommit // a JobCommit is deduplicated by the job's own status instead
 	if remembered {
 		switch code, verdict := next.retries.Lookup(e.Client, e.Seq, e.Time, next.logTime); verdict {
 		case dedup.Stale:
@@ -100,7 +100,8 @@ func (s *State) applyFiles(entries []Entry) []Result {
 	return results
 }
 
-// apply modifies s in place. s must be a private copy, which the caller discards on error.
+// apply applies an entry by modifying s in place. The receiver must be a private copy, which the
+// caller discards on error.
 func (s *State) apply(e Entry) error {
 	switch e.Kind {
 	case Tick:
@@ -177,8 +178,8 @@ func (s *State) applyNamed(e Entry) error {
 	return nil
 }
 
-// CheckName returns an error unless name is a valid name for a node, token or setting. Valid names
-// never need quoting.
+// CheckName returns an error unless its argument is a valid name for a node, token or setting.
+// Valid names never need quoting.
 func CheckName(name string) error {
 	if !isPlainName(name, MaxName) {
 		return &Refusal{

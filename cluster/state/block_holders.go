@@ -13,8 +13,8 @@ import (
 // does not count.
 type BlockHolders struct {
 	Nodes []Holder
-	// each block's holders, as indexes into Nodes; covers the blocks of the entry and its parts, in
-	// order
+	// Blocks lists the holders of each block, as indexes into Nodes. It covers the blocks of the
+	// entry and of its parts, in order.
 	Blocks [][]int
 }
 
@@ -100,9 +100,9 @@ func (s *State) Replicas() int {
 }
 
 // RequiredCopies returns the number of active nodes that must store a block before an entry may
-// reference it. Restarting nodes are counted, because otherwise the first blocks written after a
-// cluster-wide power loss would have only one or two replicas. Nodes with full disks are not
-// counted, but full disks never reduce the requirement below minCopies.
+// reference it. Restarting nodes count toward the cluster size, because otherwise the first blocks
+// written after a cluster-wide power loss would have only one or two replicas. Nodes with full
+// disks are not counted, but full disks never reduce the requirement below minCopies.
 func (s *State) RequiredCopies() int {
 	count, room := 0, 0
 	for n := range s.Nodes() {
@@ -120,8 +120,8 @@ func (s *State) RequiredCopies() int {
 // are full.
 const minCopies = 2
 
-// HasEnoughCopies reports whether the given number of holders would be enough if the disks of all
-// other nodes were full.
+// HasEnoughCopies reports whether the given number of holders would satisfy the replica requirement
+// if the disks of all other nodes were full.
 func (s *State) HasEnoughCopies(holders int) bool {
 	return holders >= min(s.RequiredCopies(), minCopies)
 }

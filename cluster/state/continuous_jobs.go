@@ -25,7 +25,7 @@ type ContinuousJob struct {
 	Changed uint64 // index of the last entry that changed the job
 
 	Failures int    // consecutive failures of the epoch loop
-	Lost     int    // consecutive drivers that went down soon after assignment
+	Lost     int    // number of consecutive drivers that went down soon after being assigned
 	Failed   int64  // time of the last failure or loss; 0 if none
 	Retry    int64  // earliest time at which to assign a new driver
 	Last     Holder // driver that failed last; other servers are preferred
@@ -38,7 +38,7 @@ type ContinuousJobSpec struct {
 	User             string
 	Text             string // full text of the pipeline
 	Params, Settings map[string]string
-	Programs         bool // has admin rights to run programs and change system files
+	Programs         bool // whether the job may run programs and change system files, as an admin may
 }
 
 // WantedJobState is the desired state of a continuous job. The values are part of the log format.
@@ -62,10 +62,10 @@ const (
 	minRetryDelay = int64(time.Second / time.Microsecond)
 	maxRetryDelay = int64(5 * time.Minute / time.Microsecond)
 	soonLost      = int64(time.Minute / time.Microsecond)
-	// after this long, the leader reassigns slots to reflect membership changes
+	// After this time, the leader reassigns a continuous job's slots to reflect membership changes.
 	leaseTime = int64(time.Minute / time.Microsecond)
-	// number of drivers that may die early before backoff starts; guards against jobs that crash
-	// servers
+	// This many drivers may die soon after being assigned before the job starts to back off. The
+	// backoff guards against jobs that crash servers.
 	toleratedLosses = 2
 )
 
@@ -89,12 +89,12 @@ func (s *State) ContinuousJobByName(name string) (*ContinuousJob, bool) {
 // ContinuousJobs yields the continuous jobs in creation order.
 func (s *State) ContinuousJobs() iter.Seq[*ContinuousJob] { return s.streams.Values() }
 
-// HasSameContinuousJobs reports whether s and other have the same continuous jobs. It may return
+// HasSameContinuousJobs reports whether the two states have the same continuous jobs. It may return
 // false negatives.
 func (s *State) HasSameContinuousJobs(other *State) bool { return s.streams == other.streams }
 
 // HadContinuousJobs reports whether the log has ever contained a continuous job. If so, all servers
-// that follow the log can decode such entries.
+// that follow the log can decode the entries for continuous jobs.
 func (s *State) HadContinuousJobs() bool { return s.streamed }
 
 // NeedsDriver reports whether a continuous job should have a driver.
@@ -212,7 +212,7 @@ func (s *State) resolveAdmission(e Entry) (Entry, error) {
 	return e, nil
 }
 
-// wasCreatedBy reports whether e is the request that created the job.
+// wasCreatedBy reports whether entry e is the request that created the job.
 func (st *ContinuousJob) wasCreatedBy(e Entry) bool {
 	return st.Key == e.Key && st.Spec.Name == e.Spec.Name
 }
@@ -241,7 +241,8 @@ func (s *State) admitSpec(spec ContinuousJobSpec, old *ContinuousJob) error {
 	return AdmitContinuousJob(spec, s.OtherContinuousJobs(old))
 }
 
-// OtherContinuousJobs returns the definitions of all continuous jobs except one, which may be nil.
+// OtherContinuousJobs returns the definitions of all continuous jobs except the given one. If the
+// argument is nil, it returns all of them.
 func (s *State) OtherContinuousJobs(except *ContinuousJob) (specs []ContinuousJobSpec) {
 	for job := range s.ContinuousJobs() {
 		if except == nil || job.ID != except.ID {
@@ -251,8 +252,8 @@ func (s *State) OtherContinuousJobs(except *ContinuousJob) (specs []ContinuousJo
 	return specs
 }
 
-// AdmitContinuousJob returns an error if spec is invalid, has the name of another job, or would
-// exceed the limits on all jobs together.
+// AdmitContinuousJob returns an error if spec is invalid, has the same name as another job, or
+// would exceed the combined limits for all jobs.
 func AdmitContinuousJob(spec ContinuousJobSpec, others []ContinuousJobSpec) error {
 	refuse := func(reason error, detail string) error {
 		return &Refusal{Reason: reason, Name: spec.Name, Detail: detail}
@@ -311,7 +312,7 @@ func CheckContinuousJob(p ContinuousJobSpec) error {
 	return nil
 }
 
-// CheckContinuousJobName returns an error unless name is a valid name for a continuous job.
+// CheckContinuousJobName returns an error unless its argument is a valid name for a continuous job.
 func CheckContinuousJobName(name string) error {
 	if !isPlainName(name, MaxStreamName) {
 		return &Refusal{
@@ -395,7 +396,7 @@ func (s *State) beginNextEpoch(previous *Job, key ID) {
 	s.putJob(j)
 }
 
-// recordEpochEnd records a finished epoch, and drops the job's oldest epochs beyond keptEpochs.
+// recordEpochEnd records a finished epoch, and drops all but the job's last keptEpochs epochs.
 // Ordinary jobs are retained separately.
 func (s *State) recordEpochEnd(j *Job) {
 	key := jobKey(j.EpochOf)

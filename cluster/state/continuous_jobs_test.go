@@ -102,7 +102,7 @@ func TestStream(t *testing.T) {
 	c.do(Entry{Kind: StreamWant, Stream: job, Wanted: Drain})
 	c.drive(job, 3)
 	term = c.stream(job).Term
-	c.do(Entry{Kind: StreamWant, Stream: job, Wanted: Run}) // cancels the drain, so a new loop must start
+	c.do(Entry{Kind: StreamWant, Stream: job, Wanted: Run}) // this cancels the drain, so a new loop must start
 	refused(ErrAttempt, Entry{Kind: StreamEnd, Stream: job, Attempt: term})
 	if c.stream(job).Driver != (Holder{}) {
 		t.Error("the loop that drained goes on")

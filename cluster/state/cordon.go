@@ -6,14 +6,15 @@ import "strings"
 // blocks.
 //
 // For compatibility, it is stored as a setting rather than a field of Node. Older servers preserve
-// unknown settings, but stop at an unknown kind of entry.
+// settings that they do not know, whereas an unknown kind of entry would make them stop.
 type Cordon string
 
-// Cordon values. Later versions may add more, and any unknown value also blocks new work.
+// These are the known Cordon values. Later versions may add more, and an unknown value also blocks
+// new work.
 const (
 	NoCordon  Cordon = ""         // the node accepts work
 	NoNewWork Cordon = "cordoned" // no new tasks or continuous jobs; existing ones keep running
-	NoWork    Cordon = "drained"  // also moves continuous jobs and leadership to other nodes
+	NoWork    Cordon = "drained"  // like NoNewWork, but also moves continuous jobs and leadership to other nodes
 )
 
 // cordonPrefix is the prefix of a cordon setting's name. The node ID follows it.

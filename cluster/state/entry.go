@@ -32,8 +32,8 @@ const (
 	JobEnd      Kind = 18 // ends a job as done, failed or canceled
 	JobCommit   Kind = 19 // commits the attempt's files and marks the job as done
 
-	// Entries for continuous jobs. Each has a field that older servers do not know, so that those
-	// servers stop instead of diverging.
+	// The following entries are for continuous jobs. Each has a field that older servers do not
+	// know, so that those servers stop instead of diverging.
 	StreamCreate Kind = 20
 	StreamWant   Kind = 21 // runs, pauses or drains a job
 	StreamDrop   Kind = 22 // removes a job and its files
@@ -43,12 +43,12 @@ const (
 
 	StreamReplace Kind = 26 // replaces a job's query, parameters and settings
 
-	Room Kind = 27 // reports whether a node's disk is full; uses a new field
-	Zone Kind = 28 // sets a node's zone; uses a new field
+	Room Kind = 27 // reports whether a node's disk is full; has a field that older servers do not know
+	Zone Kind = 28 // sets a node's zone; has a field that older servers do not know
 
 	// StreamAdmit is a conditional StreamReplace or, if it names no job, a conditional
 	// StreamCreate. It is rejected if another job has changed since the proposer checked the jobs'
-	// files for conflicts. It also uses a new field.
+	// files for conflicts. Like the kinds above, it has a field that older servers do not know.
 	StreamAdmit Kind = 29
 
 	// Latest is the highest kind that this version can decode. A server must stop at an unknown
@@ -68,10 +68,10 @@ type Entry struct {
 	Kind   Kind
 	Time   int64  // proposer's clock in Unix microseconds; unchanged on retries
 	Client uint64 // identifies retries, together with Seq; 0 if the entry is never retried
-	Seq    uint64 // starts at 1; stays within dedup.Window of the client's oldest request in flight
+	Seq    uint64 // sequence number, starting at 1; within dedup.Window of the client's oldest pending request
 
-	Cluster     ID     // Found: the new ID; Join: the node's previous cluster, if any
-	Node        ID     // kinds Join through Evict: the node; Files: the server that opens a lease, if any
+	Cluster     ID     // for Found, the new cluster ID; for Join, the node's previous cluster, if any
+	Node        ID     // for Join through Evict, the node; for Files, the server that opens a lease, if any
 	Incarnation uint64 // incarnation of Node, for Join, Ready, MarkDown, MarkUp and Files
 	Name        string // name of the node, setting or token, or the job's user
 	Addr        string // used by Join
@@ -81,31 +81,33 @@ type Entry struct {
 	Value string   // setting value, token role, query text, or reason why a job or attempt ended
 	Hash  [32]byte // hash of the token's secret
 
-	Files namespace.Entry // its Time, Client and Seq override those of this entry, except in JobCommit
-	Held  BlockHolders    // holders of the blocks; in a batch, the default node list for its entries
+	Files namespace.Entry // its Time, Client and Seq fields override those of this entry, except in a JobCommit
+	Held  BlockHolders    // holders of the blocks; in a batch, also the default node list for the batch's entries
 	Batch []Entry         // entries of kind Files
 
-	Key ID     // JobSubmit: the job's key; JobCommit of an epoch: the next epoch's key, if any
+	Key ID     // for JobSubmit, the job's key; for an epoch's JobCommit, the next epoch's key, if any
 	Job uint64 // job ID, for kinds JobAttempt through JobCommit
-	// JobFail through JobCommit: the attempt (0 in JobEnd matches any). StreamDrive: the expected
-	// ContinuousJob.Changed. StreamFail, StreamEnd: ContinuousJob.Term.
+	// For JobFail through JobCommit, Attempt identifies the attempt; in a JobEnd, 0 matches any
+	// attempt. For StreamDrive, it is the expected ContinuousJob.Changed. For StreamFail and
+	// StreamEnd, it is ContinuousJob.Term.
 	Attempt uint64
-	// JobSubmit: the gateway. JobEnd: the only gateway that may end the job. JobAttempt: the slots.
-	// JobFail: the servers that caused the failure.
+	// The meaning of Servers depends on the kind. For JobSubmit, it is the gateway. For JobEnd, it
+	// is the only gateway that may end the job. For JobAttempt, it lists the slots, and for
+	// JobFail, the servers that caused the failure.
 	Servers []Holder
 	Width   int   // used by JobSubmit
 	Rows    int64 // used by JobEnd and JobCommit
 	Outcome JobStatus
-	Slots   int    // Join: the node's number of slots
-	Full    bool   // Room: the disk is full
-	Zone    string // Zone: the node's zone, or "" for none
+	Slots   int    // for Join, the node's number of slots
+	Full    bool   // for Room, whether the disk is full
+	Zone    string // for Zone, the node's zone, or "" for none
 
-	// StreamWant through StreamReplace: the continuous job; JobSubmit of an epoch: its continuous
-	// job
+	// Stream is the ID of a continuous job. It is used by StreamWant through StreamReplace, and by
+	// the JobSubmit of an epoch.
 	Stream uint64
 	Wanted WantedJobState    // used by StreamWant
 	Spec   ContinuousJobSpec // used by StreamCreate (with Key), StreamReplace and StreamAdmit
-	Since  uint64            // StreamAdmit: index of the state that was checked for conflicts
+	Since  uint64            // for StreamAdmit, the index of the state that was checked for conflicts
 }
 
 // version is the first byte of every entry.
@@ -150,7 +152,8 @@ type encodedEntry struct {
 	Since uint64 `cbor:"32,keyasint,omitempty"`
 }
 
-// Values of the Room field. Both are nonzero, so that the field is always encoded in a Room entry.
+// These are the values of the Room field. Both are nonzero, so that the field is always encoded in
+// a Room entry.
 const (
 	roomLeft = 1
 	roomNone = 2

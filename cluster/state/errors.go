@@ -31,8 +31,9 @@ var (
 	ErrStale    = namespace.ErrStale
 )
 
-// reasons lists the reasons by their code in snapshots and on the wire. Code 0 means success.
-// Package namespace records the reasons for its own entries separately.
+// reasons lists the reasons for rejecting an entry, indexed by the code that represents them in
+// snapshots and on the wire. Code 0 means success. Package namespace records the reasons for its
+// own entries separately.
 var reasons = []error{
 	nil, ErrEntry, ErrStale, ErrNoNode, ErrNameUsed, ErrEvicted, ErrOutdated, ErrStatus, ErrCluster, ErrNoToken,
 	ErrToken, ErrNoJob, ErrJobOver, ErrAttempt, ErrJobs, ErrJobName, ErrStreams, ErrJobSpec,

@@ -20,7 +20,7 @@ type Job struct {
 	Width   int    // number of slots that the job can use
 	Gateway Holder // server incarnation that serves the client and runs the attempts
 	EpochOf uint64 // for an epoch, the ID of its continuous job; otherwise 0
-	Leased  int64  // log time at which this run of consecutive epochs got its slots
+	Leased  int64  // log time at which the current series of consecutive epochs got its slots
 
 	Status   JobStatus
 	Attempt  uint64   // index of the entry that started the latest attempt; 0 if none
@@ -64,10 +64,10 @@ const (
 	MaxText           = 4096   // maximum stored length of a query or a reason, in bytes
 	maxOpenJobs       = 1000   // queued and running jobs
 	maxEndedJobs      = 1000   // finished jobs that are retained
-	maxEndedAtPeak    = 10_000 // hard limit on finished jobs retained for endedJobSpan
+	maxEndedAtPeak    = 10_000 // hard limit on finished jobs, including those retained for endedJobSpan
 	maxRecentFailures = 5      // external failures allowed within failedSpan
 	failedSpan        = int64(time.Minute / time.Microsecond)
-	maxAttempts       = 20                                        // total attempts, in case the job crashes its servers
+	maxAttempts       = 20                                        // limit on all attempts, in case the job crashes its servers
 	endedJobSpan      = int64(2 * time.Minute / time.Microsecond) // how long jobs beyond maxEndedJobs are retained
 	maxAvoided        = MaxSlots
 )
@@ -167,9 +167,9 @@ func (s *State) applyJob(e Entry) error {
 }
 
 // serversToAvoid returns the servers that a job's next attempt should avoid. These are the servers
-// that caused this attempt to fail and, if other servers remain, those that caused recent failures.
-// Otherwise, the job could use up its attempts alternating between two dead servers before either
-// is detected.
+// that caused this attempt to fail. As long as other servers remain, the list also includes those
+// that caused recent failures. Without this, the job could use up its attempts alternating between
+// two dead servers before either is detected.
 func (s *State) serversToAvoid(j *Job, suspects []Holder) []Holder {
 	suspects = suspects[:min(len(suspects), maxAvoided)]
 	if n := len(j.Failed); n == 0 || s.logTime-j.Failed[n-1] >= failedSpan {
@@ -226,8 +226,8 @@ func (s *State) submitJob(e Entry) error {
 	return nil
 }
 
-// Truncate shortens text to the length that the log stores. Proposers also call it, to keep entries
-// within the size limit.
+// Truncate shortens a string to the length that the log stores. Proposers also call it, to keep
+// entries within the size limit.
 func Truncate(text string) string {
 	if len(text) <= MaxText {
 		return text
@@ -248,7 +248,7 @@ func (s *State) putJob(j *Job) {
 	}
 }
 
-// endJob ends j and, if too many finished jobs are retained, drops those that ended first. A job
+// endJob ends job j. If too many finished jobs are retained, it drops those that ended first. A job
 // that is dropped too early would run again if its client retried. Jobs are therefore dropped by
 // end time rather than submission order, and are kept long enough for a briefly disconnected
 // client.

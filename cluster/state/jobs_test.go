@@ -229,7 +229,8 @@ func TestJobsForgotten(t *testing.T) {
 			first = j.ID
 		}
 	}
-	// one Found entry, the submission of job 0, and five pairs of entries
+	// The expected index counts one Found entry, the submission of job 0, and five pairs of
+	// entries.
 	if count != maxEndedJobs+1 || first != 2+1+2*5 {
 		t.Errorf("%d jobs, the oldest that ended is %d", count, first)
 	}
@@ -272,7 +273,8 @@ func TestJobsKept(t *testing.T) {
 }
 
 // TestJobsForgottenByEnd checks that a job that was submitted first but ends last is also dropped
-// last. Its client may still ask for the outcome, and must not run the job twice.
+// last. The job's client may still ask for the outcome, and dropping the job would make it run
+// twice.
 func TestJobsForgottenByEnd(t *testing.T) {
 	c := newCluster(t)
 	c.submit(1, 1)

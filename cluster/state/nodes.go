@@ -69,7 +69,7 @@ func (s *State) applyNode(e Entry) error {
 		to = Evicted
 	}
 	if to == Active && leaves {
-		to = Leaving // keep leaving after an outage or restart
+		to = Leaving // a leaving node is still leaving after an outage or restart
 	}
 	if to == old.Status && drained == old.Drained && full == old.DiskFull && zone == old.Zone {
 		return nil
@@ -123,7 +123,7 @@ func (s *State) join(e Entry, old *Node, known bool) error {
 	if known {
 		n = *old
 		if e.Incarnation > old.Incarnation && old.Status != Leaving && old.Status != Pending {
-			n.Status, n.Since = Pending, s.logTime // pending until it catches up; the ring is unchanged
+			n.Status, n.Since = Pending, s.logTime // the node is pending until it catches up; the ring is unchanged
 		}
 	}
 	if e.Incarnation > n.Incarnation {
@@ -135,7 +135,7 @@ func (s *State) join(e Entry, old *Node, known bool) error {
 	return nil
 }
 
-// putNode replaces the old node record, which may be nil, with n.
+// putNode stores node record n in place of the old record, which may be nil.
 func (s *State) putNode(old, n *Node) {
 	if (old != nil && old.OnRing) != n.OnRing || old != nil && old.Zone != n.Zone {
 		s.epoch = s.index

@@ -21,8 +21,8 @@ func RecordBackup(at time.Time) Entry {
 	return Entry{Kind: Set, Name: lastBackupSetting, Value: strconv.FormatInt(at.UnixMicro(), 10)}
 }
 
-// RecordsBackup reports whether e records a backup. Any client that may read all files may propose
-// such an entry.
+// RecordsBackup reports whether entry e records a backup. Any client that may read all files may
+// propose such an entry.
 func (e Entry) RecordsBackup() bool { return e.Kind == Set && e.Name == lastBackupSetting }
 
 // LastBackup returns the time of the last complete backup, or the zero time if none was recorded.
@@ -38,14 +38,14 @@ func (s *State) LastBackup() time.Time {
 const scramPrefix = "scram."
 
 // LoginKeys returns the entry that stores a token's SCRAM keys, or removes them if the keys
-// argument is empty. ok is false if the token's name is too long for the setting. Only servers read
-// this setting.
+// argument is empty. The ok result is false if the token's name is too long for the setting. Only
+// servers read this setting.
 func LoginKeys(token, keys string) (e Entry, ok bool) {
 	e = Entry{Kind: Set, Name: scramPrefix + token, Value: keys}
 	return e, CheckName(e.Name) == nil
 }
 
-// KeepsLoginKeys reports whether e was created by LoginKeys.
+// KeepsLoginKeys reports whether entry e was created by LoginKeys.
 func (e Entry) KeepsLoginKeys() bool { return e.Kind == Set && strings.HasPrefix(e.Name, scramPrefix) }
 
 // LoginKeys returns a token's encoded SCRAM keys, or "" if it has none.

@@ -16,8 +16,8 @@ import (
 // snapshotFormat is the newest snapshot format. Each format adds data to the previous one:
 //   - Format 2 adds jobs and slots.
 //   - Format 3 adds lease owners.
-//   - Format 4 adds continuous jobs, and is required once any has existed.
-//   - Format 5 adds nodes with full disks, and is required while there are any.
+//   - Format 4 adds continuous jobs, and is required once the cluster has ever had such a job.
+//   - Format 5 adds the list of nodes with full disks, and is required while any disk is full.
 //   - Format 6 adds zones, and is required while any node has one.
 //
 // Snapshot writes the lowest sufficient format, starting at 3, so that older servers can read it.
@@ -111,7 +111,7 @@ type (
 	}
 )
 
-// Snapshot writes the entire state to w. s is immutable, so a slow snapshot blocks nothing.
+// Snapshot writes the entire state to w. The state is immutable, so a slow snapshot blocks nothing.
 func (s *State) Snapshot(w io.Writer) error {
 	enc := strictcbor.Enc.NewEncoder(w)
 	var full []ID

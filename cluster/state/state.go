@@ -30,7 +30,7 @@ type State struct {
 	owners   persistent.Map[Holder] // owning server of each lease
 	jobs     persistent.Map[*Job]   // keyed by ID
 	jobsOpen persistent.Map[*Job]   // queued and running jobs
-	jobKeys  persistent.Map[uint64] // job IDs by key
+	jobKeys  persistent.Map[uint64] // job IDs, keyed by the job's client-chosen key
 	jobsOver persistent.Map[*Job]   // finished jobs other than epochs, by end time
 
 	streams  persistent.Map[*ContinuousJob] // keyed by ID
@@ -53,7 +53,7 @@ func (id ID) IsZero() bool { return id == ID{} }
 // ParseID parses an ID in the format of ID.String.
 func ParseID(text string) (ID, error) {
 	var id ID
-	if len(text) != 2*len(id) { // a longer input would overflow id
+	if len(text) != 2*len(id) { // a longer input would overflow the id array
 		return ID{}, fmt.Errorf("invalid ID %.40q: expected 32 hexadecimal digits", text)
 	}
 	if _, err := hex.Decode(id[:], []byte(text)); err != nil {
@@ -68,7 +68,7 @@ type NodeStatus uint8
 // Node statuses. There is no status for a node that gossip suspects, because suspicion is local to
 // each observer.
 const (
-	Pending NodeStatus = 1 // has joined and follows the log, but is not counted yet
+	Pending NodeStatus = 1 // has joined and follows the log, but does not count as active yet
 	Active  NodeStatus = 2
 	Leaving NodeStatus = 3 // gets no new work, and is evicted once its blocks are handed off
 	Down    NodeStatus = 4 // declared dead by the leader; the ring is unchanged
@@ -89,9 +89,9 @@ type Node struct {
 	ID           ID
 	Name         string // user-assigned; unique among nodes that are neither down nor evicted
 	Status       NodeStatus
-	AskedToLeave bool   // stays set regardless of Status
+	AskedToLeave bool   // set once the node is asked to leave, and stays set whatever its Status
 	Drained      bool   // the node is leaving and has handed off its blocks
-	OnRing       bool   // owns ring positions, because it has been active and is not evicted
+	OnRing       bool   // the node owns ring positions, because it was once active and has not been evicted
 	Incarnation  uint64 // incremented at each start
 	Addr         string // host:port of the gRPC endpoint
 	Gossip       string
@@ -162,7 +162,7 @@ func nameKey(name string, id ID) []byte { return append(append([]byte(name), 0),
 // Setting returns the value of a setting, and whether it is set.
 func (s *State) Setting(name string) (string, bool) { return s.settings.Get([]byte(name)) }
 
-// SameMembers reports whether s and other have the same nodes and settings. It may return false
+// SameMembers reports whether the two states have the same nodes and settings. It may return false
 // negatives.
 func (s *State) SameMembers(other *State) bool {
 	return s.nodes == other.nodes && s.settings == other.settings && s.epoch == other.epoch

@@ -335,8 +335,8 @@ func TestNeeded(t *testing.T) {
 	needed(2, "one leaves")
 }
 
-// TestFull checks that a node with a full disk counts as down, except that it never reduces a block
-// to a single replica.
+// TestFull checks that a node with a full disk lowers the required number of replicas just as a
+// down node does, but never to a single replica.
 func TestFull(t *testing.T) {
 	c := newCluster(t)
 	needed := func(want int, when string) {
@@ -392,7 +392,7 @@ func TestFull(t *testing.T) {
 }
 
 // TestZone checks that a node's zone is saved in snapshots, changes block placement, and is cleared
-// on eviction, after which older versions can read the snapshot again.
+// on eviction. After the eviction, older versions must be able to read the snapshot again.
 func TestZone(t *testing.T) {
 	c := newCluster(t)
 	for n := byte(1); n <= 3; n++ {

@@ -10,8 +10,8 @@ import (
 // checkpoints.
 const SystemFolder = "system/"
 
-// streamDir has a subdirectory for each continuous query that a client runs. Clients may write to
-// it.
+// streamDir is a directory that has a subdirectory for each continuous query that a client runs.
+// Clients may write to it.
 const streamDir = SystemFolder + "streams/"
 
 // StreamStateFile reports whether name is in the directory of a client's continuous query, and
@@ -21,7 +21,7 @@ func StreamStateFile(name string) (file string, ok bool) {
 	if !ok {
 		return "", false
 	}
-	query, file, _ := strings.Cut(rest, "/") // fs rm -r also passes the directory itself
+	query, file, _ := strings.Cut(rest, "/") // 'fs rm -r' also passes the name of the directory itself
 	const hashDigits = 16
 	isHash := len(query) == hashDigits && strings.Trim(query, "0123456789abcdef") == ""
 	return file, isHash || strings.HasPrefix(query, "session-")

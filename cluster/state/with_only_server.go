@@ -1,10 +1,11 @@
 package state
 
 // WithOnlyServer returns the state from which one server continues after a majority is permanently
-// lost. The cluster gets a new ID, and so does the server, which is placed on the ring. If the lost
-// servers come back, they can neither reach the server by its old ID nor join. All old IDs are
-// evicted, which ends their leases and unassigns their continuous jobs. The change counts as one
-// additional entry, although no log contains it. The entry has the given time, in microseconds.
+// lost. The cluster and the server both get new IDs, and the server is placed on the ring. If the
+// lost servers come back, they can neither reach the server by its old ID nor join the new cluster.
+// All old IDs are evicted, which ends their leases and unassigns their continuous jobs. The change
+// counts as one additional entry, although no log contains it. The entry has the given time, in
+// microseconds.
 func (s *State) WithOnlyServer(cluster, before, now ID, at int64) *State {
 	next := *s
 	next.index++

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestAlone checks that the third of three servers can continue alone under a new ID, whatever
-// their previous statuses.
+// TestAlone checks that the last of three servers can continue alone under a new ID, regardless of
+// the servers' previous statuses.
 func TestAlone(t *testing.T) {
 	for name, script := range map[string][]Entry{
 		"all are active": nil,

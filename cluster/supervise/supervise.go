@@ -68,7 +68,7 @@ const (
 type Step struct {
 	Kind StepKind
 	Node state.ID
-	Addr string // the node's address
+	Addr string
 }
 
 // Next returns the next step, or false if there is nothing to do. Each step must commit before the
@@ -104,13 +104,14 @@ func nextLiveness(v View) (Step, bool) {
 	return Step{}, false
 }
 
-// isLastActive reports whether no other node is active, in which case none could take over the data
-// of n.
+// isLastActive reports whether n is the only active node, in which case no other node could take
+// over its data.
 func isLastActive(v View, n *state.Node) bool {
 	return !slices.ContainsFunc(v.Nodes, func(o *state.Node) bool { return o.ID != n.ID && o.Status == state.Active })
 }
 
-// nextAdmission adds each node in the log to Raft at its current address.
+// nextAdmission returns a step that adds a node from the log to the Raft configuration, at the
+// node's current address.
 func nextAdmission(v View) (Step, bool) {
 	for _, n := range v.Nodes {
 		if n.Status == state.Evicted || v.Skip[n.ID] {
@@ -120,7 +121,7 @@ func nextAdmission(v View) (Step, bool) {
 		if !known || s.Addr != n.Addr {
 			step := Step{Kind: Admit, Node: n.ID, Addr: n.Addr}
 			if known && s.Voter {
-				step.Kind = Promote // update the address and keep the vote
+				step.Kind = Promote // update the address without taking away the node's vote
 			}
 			return step, true
 		}

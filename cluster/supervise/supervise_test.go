@@ -89,10 +89,10 @@ func TestNext(t *testing.T) {
 		{"1aV* 2aV 3aVR", 5, "mark down 3"},
 		{"1aV* 2aV 3dVR", 5, "-"},
 		{"1aV* 2aV 3dVQ", 5, "-"},             // the node is not evicted either
-		{"1aV* 2aV 3dVR 4an", 5, "-"},         // may be restarting, so it keeps its vote
-		{"1aV* 2aV 3dVQ 4an", 5, "promote 4"}, // too long for a restart
+		{"1aV* 2aV 3dVR 4an", 5, "-"},         // node 3 may be restarting, so it keeps its vote
+		{"1aV* 2aV 3dVQ 4an", 5, "promote 4"}, // node 3 has been refusing connections for too long to be restarting
 		{"1aV* 2aV 3dV", 5, "mark up 3"},
-		{"1aV* 2aV 3dVx", 5, "-"}, // keeps its vote until it is replaced
+		{"1aV* 2aV 3dVx", 5, "-"}, // node 3 keeps its vote until it is replaced
 		{"1aV* 2aV 3dVx 4an", 5, "promote 4"},
 		{"1aV* 2aV 3dVx 4aV", 5, "demote 3"},
 		{"1aV* 2aV 3dV", 5, "mark up 3"},
@@ -107,7 +107,7 @@ func TestNext(t *testing.T) {
 		{"1aV* 2an 3en", 5, "remove 3"},
 		{"1aV* 2aV 3lV", 5, "demote 3"},
 		{"1aV* 2aV 3ln", 5, "demote 2"},
-		{"1aV* 2an 3ln", 5, "-"}, // has not handed off its blocks yet
+		{"1aV* 2an 3ln", 5, "-"}, // node 3 has not handed off its blocks yet
 		{"1aV* 2an 3lnD", 5, "evict 3"},
 		{"1lV* 2aV 3aV", 5, "hand over 2"},
 		{"1lV* 2an", 5, "promote 2"},
@@ -126,8 +126,8 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// TestFullLeader checks that a full or drained leader transfers leadership to the oldest live voter
-// with free space, and keeps it if there is none.
+// TestFullLeader checks that a leader that is drained or has a full disk transfers leadership to
+// the oldest live voter with free space. If there is no such voter, it remains the leader.
 func TestFullLeader(t *testing.T) {
 	v := View{Now: time.Now(), Self: state.ID{1}, Voters: 3, DownAfter: time.Second}
 	for n := byte(1); n <= 3; n++ {

@@ -19,8 +19,8 @@ func votersWanted(servers, maxVoters int) int {
 	return n
 }
 
-// nextVoter promotes or demotes a node. It never demotes a voter if the remaining live voters would
-// not be a majority.
+// nextVoter returns a step that promotes or demotes a node. It never demotes a voter if the
+// remaining live voters would not be a majority.
 func nextVoter(v View) (Step, bool) {
 	var fit, spare []*state.Node // healthy voters and healthy non-voters
 	var unfit []*state.Node      // voters that are down, leaving or evicted
@@ -96,9 +96,9 @@ func nextVoter(v View) (Step, bool) {
 	return Step{}, false
 }
 
-// nextLeader transfers leadership from a leader with a full disk to the oldest voter with free
-// space, because a leader that cannot append to its log accepts no changes. A drained leader also
-// transfers leadership, but not to another drained node.
+// nextLeader returns a step that transfers leadership away from a leader with a full disk, because
+// such a leader cannot append to its log and accepts no changes. The new leader is the oldest voter
+// with free space. A drained leader also transfers leadership, but not to another drained node.
 func nextLeader(v View) (Step, bool) {
 	if !v.Full[v.Self] && !v.Drained[v.Self] {
 		return Step{}, false
@@ -126,7 +126,7 @@ func nextLeader(v View) (Step, bool) {
 	return Step{Kind: Handover, Node: n.ID, Addr: n.Addr}, true
 }
 
-// isRestarting reports whether a node is down only because it recently started refusing
+// isRestarting reports whether a node is marked down only because it recently started refusing
 // connections. Such a node may be restarting, so it keeps its vote.
 func (v View) isRestarting(n *state.Node) bool {
 	gone, refused := v.Refused[n.ID]

@@ -17,8 +17,8 @@ import (
 const parallelFetches = 4
 
 // fetchMissing fetches the missing blocks, subject to the rate limit, and returns the number still
-// missing. It stops early if the membership changes, since other blocks may then be more urgent, or
-// if Wake is called after wakeFrom.
+// missing. It stops early if the membership changes, since other blocks may then be more urgent. It
+// also stops if Wake is called after the time wakeFrom.
 func (u *Upkeep) fetchMissing(f *inventory, wakeFrom time.Time) int {
 	ask := u.lost.withoutLost(f.state, f.missing)
 	f.lost = len(f.missing) - len(ask)
@@ -70,7 +70,7 @@ func (u *Upkeep) fetchMissing(f *inventory, wakeFrom time.Time) int {
 	u.lost.recordLost(gone, time.Since(began))
 	was := u.full
 	if u.full = full; full && was && got == 0 {
-		return len(f.missing) // already logged in the previous round
+		return len(f.missing) // the error was already logged in the previous round
 	}
 	if first != nil && u.ctx.Err() == nil {
 		u.cfg.Logger.Warn("cannot fetch some missing blocks", zap.Int("blocks", len(f.missing)-got),
@@ -82,7 +82,8 @@ func (u *Upkeep) fetchMissing(f *inventory, wakeFrom time.Time) int {
 	return len(f.missing) - got
 }
 
-// isOvertaken reports whether fetching the missing blocks of s should stop for more urgent work.
+// isOvertaken reports whether more urgent work should interrupt the fetching of the blocks that are
+// missing in state s.
 func (u *Upkeep) isOvertaken(s *state.State, wakeFrom time.Time) bool {
 	return u.ctx.Err() != nil || !u.cfg.Log.State().SameMembers(s) || len(u.wake) > 0 && time.Now().After(wakeFrom)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// garbage tracks unreferenced blocks. It is used only by the goroutine that runs the rounds.
+// garbage tracks unreferenced blocks. It is used only by the goroutine that runs the upkeep rounds.
 type garbage struct {
 	// openAtStart holds the leases that were open when this server started. Blocks found at startup
 	// may have been written under any of them.
@@ -60,8 +60,9 @@ func (u *Upkeep) collectGarbage(f *inventory) bool {
 	return !u.askToFree(here) || waiting
 }
 
-// askToFree asks the leader which blocks may be deleted, grouped by the index at which they became
-// garbage, and deletes them. It reports whether all blocks were deleted.
+// askToFree asks the leader which blocks may be deleted, and deletes those blocks. It groups the
+// requests by the log index at which the blocks became garbage. It reports whether all blocks were
+// deleted.
 func (u *Upkeep) askToFree(copies map[namespace.BlockID]uint64) bool {
 	byIndex := map[uint64][]namespace.BlockID{}
 	for id, index := range copies {
@@ -89,7 +90,7 @@ func (u *Upkeep) askToFree(copies map[namespace.BlockID]uint64) bool {
 			}
 			u.freeBlocks("unreferenced blocks", drop)
 			if all = all && len(drop) == len(ids); len(drop) == 0 {
-				return false // a pin that blocks this state also blocks all newer states
+				return false // a pin that prevents deletion at this index also prevents it at all later ones
 			}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs/placement"
 )
 
-// inventory is the result of comparing this server's blocks with a state.
+// inventory is the result of comparing this server's blocks with a cluster state.
 type inventory struct {
 	state   *state.State
 	view    *blocks.Placement

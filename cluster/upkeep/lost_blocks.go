@@ -7,16 +7,17 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// lostBlocks tracks the missing blocks that no server had when all were queried. After a recovery,
-// hundreds of thousands of blocks may be permanently lost, so they are retried only occasionally or
-// after a membership change, rather than in every round. It is not safe for concurrent use.
+// lostBlocks tracks the missing blocks that could not be found on any server. After a recovery,
+// hundreds of thousands of blocks may be permanently lost. Such blocks are therefore retried only
+// occasionally or after a membership change, rather than in every round. It is not safe for
+// concurrent use.
 type lostBlocks struct {
-	state   *state.State // state whose members were queried, or nil
+	state   *state.State // the cluster state whose members were queried, or nil
 	ids     map[namespace.BlockID]bool
 	retryAt time.Time // when to retry even if the membership is unchanged
 }
 
-// withoutLost returns the list without the lost blocks that are not yet due for a retry.
+// withoutLost returns the given list, minus the lost blocks that are not yet due for a retry.
 func (l *lostBlocks) withoutLost(s *state.State, list []namespace.Block) []namespace.Block {
 	if l.state == nil || !l.state.SameMembers(s) || !time.Now().Before(l.retryAt) {
 		*l = lostBlocks{state: s, ids: map[namespace.BlockID]bool{}}
@@ -31,8 +32,8 @@ func (l *lostBlocks) withoutLost(s *state.State, list []namespace.Block) []names
 	return ask
 }
 
-// recordLost records blocks that no server has. They are retried after a delay 20 times as long as
-// the search took.
+// recordLost records blocks that no server has. They are retried after 20 times the duration of the
+// failed search.
 func (l *lostBlocks) recordLost(ids []namespace.BlockID, took time.Duration) {
 	for _, id := range ids {
 		l.ids[id] = true

@@ -35,8 +35,8 @@ func (m mergeResult) isFutile(n int) bool {
 	return m.blocks <= n && n < m.blocks+mergeThreshold
 }
 
-// mergeAll merges the files of each state that it receives. It runs in its own goroutine, because
-// merging can take a long time.
+// mergeAll receives cluster states and merges the small blocks of the files in each. It runs in its
+// own goroutine, because merging can take a long time.
 func (u *Upkeep) mergeAll() {
 	tried := map[uint64]mergeResult{} // keyed by file ID
 	for {
@@ -49,11 +49,11 @@ func (u *Upkeep) mergeAll() {
 	}
 }
 
-// mergeFiles merges the small blocks of the files that this server is responsible for. The
-// responsible server is the first write target of a file's first block.
+// mergeFiles merges the small blocks of the files that this server is responsible for. A server is
+// responsible for a file if it is the first choice for storing the file's first block.
 func (u *Upkeep) mergeFiles(s *state.State, tried map[uint64]mergeResult) {
 	if len(tried) > 10_000 {
-		clear(tried) // drops deleted files; the remaining files are simply checked again
+		clear(tried) // forget deleted files; the remaining files are simply checked again
 	}
 	v := u.cfg.Store.PlacementOf(s)
 	for name, f := range s.Files().Files("") {
@@ -93,7 +93,7 @@ func (u *Upkeep) merge(name string, n int) mergeResult {
 	return mergeResult{blocks: n, failed: time.Now()}
 }
 
-// first returns a sequence of only the first element of seq.
+// first returns a sequence that yields only the first element of seq.
 func first[T any](seq func(func(T) bool)) func(func(T) bool) {
 	return func(yield func(T) bool) {
 		for v := range seq {

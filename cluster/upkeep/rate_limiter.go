@@ -16,7 +16,7 @@ type rateLimiter struct {
 
 func newRateLimiter(rate int64) *rateLimiter { return &rateLimiter{rate: float64(rate)} }
 
-// refund returns n reserved bytes that were not transferred.
+// refund gives back n bytes that were reserved but not transferred.
 func (p *rateLimiter) refund(n int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

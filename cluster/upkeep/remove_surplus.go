@@ -59,8 +59,8 @@ func (u *Upkeep) withoutSelf(list [][16]byte) []state.ID {
 }
 
 // drainIfLeaving does nothing unless this server is leaving. Once the future owners have all of
-// this server's blocks, it reports that to the cluster. It returns true while the handoff is
-// incomplete.
+// this server's blocks, it reports the completed handoff to the cluster. It returns true while the
+// handoff is incomplete.
 func (u *Upkeep) drainIfLeaving(f *inventory) bool {
 	me, known := f.state.Node(u.cfg.Self.Node)
 	if !known || me.Status != state.Leaving || me.Drained {
@@ -97,8 +97,8 @@ func (u *Upkeep) drainIfLeaving(f *inventory) bool {
 	return false
 }
 
-// drainedBlocks records the blocks that a leaving server has confirmed on their future owners. It
-// is valid until the membership changes.
+// drainedBlocks records the blocks that a leaving server has confirmed to be stored on their future
+// owners. It is valid until the membership changes.
 type drainedBlocks struct {
 	state     *state.State
 	confirmed map[namespace.BlockID]bool
@@ -139,7 +139,7 @@ func (u *Upkeep) countHolders(
 			bytes += int64(list[n].Length)
 			n++
 		}
-		if verify && u.repairPace.wait(u.ctx, bytes) != nil { // verification reads as much data as a repair
+		if verify && u.repairPace.wait(u.ctx, bytes) != nil { // rate-limit verification, which reads as much data as a repair
 			return
 		}
 		ctx, cancel := context.WithTimeout(u.ctx, askTimeout)

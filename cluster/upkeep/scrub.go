@@ -43,7 +43,7 @@ func (u *Upkeep) scrubAll() {
 		}
 		rest := u.cfg.ScrubEvery - time.Since(began)
 		if bytes == 0 {
-			rest = min(rest, time.Minute) // there were no blocks yet
+			rest = min(rest, time.Minute) // there are no blocks yet, so look again soon
 		}
 		if !u.sleep(max(rest, time.Second)) {
 			return

@@ -29,8 +29,8 @@ type Config struct {
 	Self  state.Holder
 	Log   Log
 	Store *blocks.ReplicatedStore
-	// MayFree asks the leader which blocks can no longer be needed by any entry or reader. The
-	// blocks must be unreferenced in the state at index.
+	// MayFree asks the leader which blocks no log entry or reader can still need. The blocks must
+	// be unreferenced in the state at the given index.
 	MayFree func(ctx context.Context, ids []namespace.BlockID, index uint64) ([]bool, error)
 	// ReportDrained reports to the cluster that this leaving server has handed off all its blocks.
 	ReportDrained func(ctx context.Context) error
@@ -133,11 +133,11 @@ func (u *Upkeep) Wake() {
 	}
 }
 
-// InitialCopyDone returns a channel that is closed the first time after startup that this server
-// has all the blocks that it owns. Blocks that no server has are ignored.
+// InitialCopyDone returns a channel that is closed once this server, for the first time since
+// startup, has all the blocks that it owns. Blocks that no server has are ignored.
 func (u *Upkeep) InitialCopyDone() <-chan struct{} { return u.initialCopyDone }
 
-// Status is the result of the last round.
+// Status is the result of the last upkeep round.
 type Status struct {
 	Index   uint64 // log index that the round used
 	Held    int    // number of referenced local blocks
@@ -170,7 +170,7 @@ func (u *Upkeep) run() {
 			if s.Index() != last.Index() {
 				changed = nil // the log has already changed, so wait for the interval
 			} else if !again {
-				wait = 12 * wait // idle, but leases, pins and trash still expire
+				wait = 12 * wait // there is no work, but leases, pins and trash still expire
 			}
 			t := time.NewTimer(wait)
 			select {
@@ -203,7 +203,8 @@ func (u *Upkeep) run() {
 }
 
 // ringPause returns the minimum time between two placement computations. It grows with the number
-// of members, because the computation gets more expensive and more members change together.
+// of members, because in a large cluster the computation is more expensive and more members change
+// at the same time.
 func ringPause(s *state.State) time.Duration {
 	return time.Duration(s.NodeCount()) * 100 * time.Microsecond
 }
@@ -239,15 +240,15 @@ func (u *Upkeep) runRound(s *state.State) bool {
 	u.reclaimSpace() // may free space for the blocks that are fetched next
 	left := u.fetchMissing(f, time.Now().Add(u.minPause()))
 	me, known := s.Node(u.cfg.Self.Node)
-	// Ignore states from before this server joined or in which it is down, because it owns nothing
-	// in them. Blocks that no server has do not prevent it from joining.
+	// Ignore states in which this server has not joined yet or is down, because it owns nothing in
+	// them. Blocks that no server has do not prevent this server from joining.
 	if known && me.Incarnation == u.cfg.Self.Incarnation && me.Status != state.Down && left == f.lost {
 		u.markInitialCopyDone()
 	}
 	undone = u.drainIfLeaving(f) || left > 0 || undone
 	select {
 	case u.merges <- s:
-	default: // one merge is running and another is queued
+	default: // skip, since one merge is running and another is already queued
 	}
 	u.recordStatus(f, left)
 	return undone

@@ -25,7 +25,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// copied is a server's copy of the log, which the test advances.
+// copied is a fake of a server's copy of the log. The test advances it.
 type copied struct {
 	s     *state.State
 	looks atomic.Int32
@@ -76,7 +76,7 @@ func create(b namespace.Block, holders ...state.Holder) state.Entry {
 	return e
 }
 
-// disk is a server's block store.
+// disk is the block store of a test server.
 type disk struct {
 	*disks.Disk
 	log    *copied
@@ -134,8 +134,8 @@ func (d *disk) put(t *testing.T, h blocks.WriteHeader, b namespace.Block, data [
 	}
 }
 
-// TestCollect runs garbage collection repeatedly while the log advances. The block was written at
-// index 4, where its lease was opened.
+// TestCollect runs garbage collection repeatedly while the log advances. The block under test was
+// written at index 4, which is also where its lease was opened.
 func TestCollect(t *testing.T) {
 	tick := state.Entry{Kind: state.Set, Name: "x", Value: "y"}
 	ended := inStore(namespace.Entry{Kind: namespace.LeaseClose, Lease: 5})
@@ -222,8 +222,9 @@ func TestCollect(t *testing.T) {
 	}
 }
 
-// TestElsewhere gives server 1 a replica that belongs on servers 2 and 3. Server 1 may delete it or
-// finish leaving only if both owners have just verified their replicas under the same ring.
+// TestElsewhere gives server 1 a replica that belongs on servers 2 and 3. Server 1 may delete the
+// replica, or finish leaving the cluster, only if both owners have just verified their own replicas
+// under the same ring.
 func TestElsewhere(t *testing.T) {
 	type cluster struct {
 		me, two, three *disk
@@ -263,7 +264,7 @@ func TestElsewhere(t *testing.T) {
 				}
 				s.do(t, inStore(namespace.Entry{Kind: namespace.LeaseOpen, Lease: 5, Until: 1000}))
 				c := &cluster{before: s.s}
-				// leaves the ring unchanged
+				// These entries leave the ring unchanged.
 				s.do(t, about(state.Join, 5), about(state.MarkDown, 5), about(state.Leave, 5))
 				if leaves {
 					s.do(t, about(state.Leave, 1))
@@ -342,8 +343,8 @@ func TestNothingGivenUp(t *testing.T) {
 	}
 }
 
-// TestFilled checks that a new server finishes its initial copy only when its state includes the
-// server and it has all the blocks that it owns in that state.
+// TestFilled checks that a new server considers its initial copy done only when the server appears
+// in the cluster state and has all the blocks that it owns in that state.
 func TestFilled(t *testing.T) {
 	log := &copied{s: state.New()}
 	b, data := zeroBlock(1000)
@@ -378,7 +379,7 @@ func TestFilled(t *testing.T) {
 	look("it has its block", true)
 }
 
-// serve serves the block stores on loopback. Each store is looked up at the time of the call.
+// serve serves the block stores on loopback. Each store is looked up when an RPC arrives.
 func serve(t *testing.T, stores map[string]**disk) map[string]grpc.ClientConnInterface {
 	t.Helper()
 	conns := map[string]grpc.ClientConnInterface{}

@@ -28,7 +28,7 @@ type Conn struct {
 	control *grpc.ClientConn
 
 	mu     sync.Mutex
-	data   []*dataConn // the first is permanent; the others are closed when idle
+	data   []*dataConn // the first connection is permanent; the others are closed when idle
 	closed bool
 }
 
@@ -116,7 +116,7 @@ func (c *Conn) releaseDataConn(conn *dataConn) {
 	conn.streams--
 	if i := slices.Index(c.data, conn); conn.streams == 0 && i > 0 {
 		c.data = slices.Delete(c.data, i, i+1)
-		go func() { _ = conn.Close() }() // must not run on gRPC's goroutine; fails only if already closed
+		go func() { _ = conn.Close() }() // Close must not run on gRPC's goroutine; it fails only if already closed
 	}
 }
 

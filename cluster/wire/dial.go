@@ -39,8 +39,8 @@ const (
 	pingWait  = 5 * time.Second
 )
 
-// A Dialer creates connections. Net has the signature of net.Dialer.DialContext. If TLS is nil,
-// connections are unencrypted.
+// A Dialer creates connections. The Net field has the signature of net.Dialer.DialContext. If TLS
+// is nil, connections are unencrypted.
 type Dialer struct {
 	Net func(ctx context.Context, network, addr string) (net.Conn, error)
 	TLS *tls.Config
@@ -83,7 +83,7 @@ func (d Dialer) GRPC(addr string, options ...grpc.DialOption) (*grpc.ClientConn,
 }
 
 // Raft opens a Raft connection to the node with the given ID and address. If a different node is at
-// that address, it closes the connection.
+// that address, that node closes the connection.
 func (d Dialer) Raft(node [16]byte, addr string, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
@@ -115,8 +115,8 @@ type RaftLayer struct {
 	Dialer Dialer
 }
 
-// Dial opens a Raft connection to another node. addr has the form id@host:port, with the ID in
-// hexadecimal.
+// Dial opens a Raft connection to another node. The address has the form id@host:port, with the ID
+// in hexadecimal.
 func (l RaftLayer) Dial(addr raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	id, at, _ := strings.Cut(string(addr), "@")
 	var node [16]byte

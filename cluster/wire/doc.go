@@ -8,11 +8,11 @@
 // separate ports.
 //
 // A request may be sent to any server, which forwards it to the leader at most once and waits up to
-// 2 s for a leader to exist. The response is the result, "not leader" with the leader's address,
-// "unavailable", or "unknown", which means that the entry may have been applied. The client
-// resolves an unknown outcome by retrying with the same client ID and sequence number until its
-// deadline. If it gives up and any attempt may have reached a log, it reports the outcome as
-// unknown.
+// 2 s for a leader to exist. The response is either the result or one of three errors: "not leader"
+// (with the leader's address), "unavailable" or "unknown". The last means that the entry may have
+// been applied. The client resolves an unknown outcome by retrying with the same client ID and
+// sequence number until its deadline. If it gives up and any attempt may have reached a log, it
+// reports the outcome as unknown.
 //
 // Requests are limited to 2 MB, responses to 16 MB, and connections to 250 concurrent calls.
 // Streams use separate connections with up to 100 streams each (see Conn), so they never delay
@@ -28,7 +28,7 @@
 //
 // A server that has had no leader for 3 s considers itself partitioned, and rejects its clients'
 // queries so that they try another server. The leader assigns no tasks to a server that has missed
-// heartbeats for 1.5 s. When the leader and one other of five servers failed simultaneously, writes
-// took at most 3.9 s and queries 4.2 s of simulated time (go test -v -count 12 -run
+// heartbeats for 1.5 s. When two of five servers, including the leader, failed simultaneously,
+// writes took at most 3.9 s and queries 4.2 s of simulated time (go test -v -count 12 -run
 // TestLostServersHoldUpNobody ./test/clusters).
 package wire

@@ -16,9 +16,10 @@ import (
 // ErrSilent is the cause with which a call to an unresponsive server is canceled.
 var ErrSilent = errors.New("it is not responding")
 
-// A Pinger detects unresponsive servers. A machine or its network path can fail silently, which
-// takes gRPC 15 seconds and gossip several seconds to detect. Only servers that a caller is waiting
-// for are pinged. It is safe for concurrent use. A nil Pinger never reports a server as silent.
+// A Pinger detects unresponsive servers. When a machine or its network path fails silently, gRPC
+// takes 15 seconds to notice, and gossip takes several seconds. Only servers that a caller is
+// waiting for are pinged. It is safe for concurrent use. A nil Pinger never reports a server as
+// silent.
 type Pinger struct {
 	conn func(addr string) (grpc.ClientConnInterface, error)
 
@@ -40,12 +41,13 @@ const (
 	pingInterval   = 500 * time.Millisecond // minimum interval between pings of a responsive server
 	pingTimeout    = 5 * time.Second        // timeout for one ping
 	answerValidity = 3 * time.Second        // how long the result of a ping remains valid
-	// silence is counted in short steps, so that a paused process does not blame its peers
+	// Silence is counted in short steps, so that a paused process does not blame its peers.
 	silenceStep   = 100 * time.Millisecond
 	guardInterval = 250 * time.Millisecond // how often a long call is checked
 )
 
-// NewPinger returns a Pinger that uses the connections returned by conn. It does not close them.
+// NewPinger returns a Pinger that gets its connections from the conn function. The Pinger does not
+// close them.
 func NewPinger(conn func(addr string) (grpc.ClientConnInterface, error)) *Pinger {
 	return &Pinger{conn: conn, peers: map[string]*peerState{}}
 }
@@ -134,9 +136,9 @@ func (p *Pinger) HasAnswered(addr string) bool {
 	return one != nil && time.Since(one.answeredAt) < answerValidity
 }
 
-// WithSilenceGuard returns a context for a call to a server. After maxSilence, it polls isLost and
-// cancels the context with ErrSilent if isLost returns true. The caller must call the returned stop
-// function.
+// WithSilenceGuard returns a context for a call to a server. Once maxSilence has passed, it polls
+// the isLost function, and cancels the context with ErrSilent if that function returns true. The
+// caller must call the returned stop function.
 func WithSilenceGuard(
 	ctx context.Context, maxSilence time.Duration, isLost func() bool,
 ) (guarded context.Context, stop func()) {

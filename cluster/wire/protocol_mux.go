@@ -12,7 +12,7 @@ import (
 )
 
 // raftPreface starts every Raft connection, and is followed by the 16-byte ID of the target node. A
-// gRPC connection starts with HTTP/2's "PRI ".
+// gRPC connection instead starts with the HTTP/2 preface "PRI ".
 const raftPreface = "RAFT"
 
 // handshakeTimeout is how long a new connection may take to identify its protocol.
@@ -33,9 +33,10 @@ type Mux struct {
 	work   sync.WaitGroup
 }
 
-// NewMux returns a Mux that serves l until it is closed. Raft connections for any ID other than
-// self are rejected. If conf is not nil, every connection starts with a TLS handshake, and the
-// allow function checks the peer's certificate to decide whether the peer may use Raft.
+// NewMux returns a Mux that serves listener l until the Mux is closed. It rejects Raft connections
+// that are addressed to any node ID other than self. If conf is not nil, every connection starts
+// with a TLS handshake, and the allow function checks the peer's certificate to decide whether the
+// peer may use Raft.
 func NewMux(l net.Listener, self [16]byte, conf *tls.Config, allow func(*tls.Conn) error) *Mux {
 	m := &Mux{l: l, self: self, tls: conf, allow: allow}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
@@ -72,7 +73,7 @@ func (m *Mux) accept() {
 			}
 			return
 		}
-		if err != nil { // may be temporary, such as too many open files
+		if err != nil { // the error may be temporary, such as too many open files
 			select {
 			case <-m.ctx.Done():
 				return

@@ -50,7 +50,7 @@ one year, and 'rainsql cert show DIR' shows the expiration date.`,
 		sub := &cobra.Command{
 			Use: use, Short: short, Args: argumentRange(args, args),
 			RunE:              func(_ *cobra.Command, args []string) error { return run(args) },
-			ValidArgsFunction: cobra.NoFileCompletions, // NAME is not a file in the store here
+			ValidArgsFunction: cobra.NoFileCompletions, // for this command, NAME is not a file in the store
 		}
 		cmd.AddCommand(sub)
 		return sub

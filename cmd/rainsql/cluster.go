@@ -85,7 +85,7 @@ func (f *clusterFlags) admin(cl *client.Client) *admin.Admin {
 	return &admin.Admin{Client: cl, Addrs: f.connect, Wait: f.wait, Out: f.std.printer()}
 }
 
-// with calls the run function with a cluster client. If hasDeadline is set, --wait is the timeout
+// with calls the run callback with a cluster client. If hasDeadline is set, --wait is the timeout
 // for the whole call. Otherwise, --wait limits only how long each RPC is retried.
 func (f *clusterFlags) with(
 	ctx context.Context, hasDeadline bool, run func(context.Context, *client.Client) error,
@@ -222,8 +222,8 @@ func isTLSRequired(err error) bool {
 	return strings.Contains(err.Error(), "error reading server preface: EOF") //nolint:errortext // gRPC's error has no type
 }
 
-// loadCerts loads the certificate directory at path. It loads only the trusted CAs if path is a
-// file, or if trustOnly is set and the directory has no client or node certificate.
+// loadCerts loads the certificate directory at path. In two cases it loads only the trusted CAs: if
+// path is a file, or if trustOnly is set and the directory has no client or node certificate.
 func loadCerts(path string, trustOnly bool) (*identity.Bundle, error) {
 	info, err := os.Stat(path)
 	if err != nil {

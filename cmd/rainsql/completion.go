@@ -48,8 +48,9 @@ current shell, run:
 	}
 }
 
-// bashFallbacks defines the functions from the bash-completion package that cobra's script needs,
-// in case that package is not installed. Words are split as bash splits them, except at : and =.
+// bashFallbacks defines the bash-completion functions that cobra's script needs, in case the
+// bash-completion package is not installed. These functions split words as bash does, except that
+// they do not split at : and =.
 const bashFallbacks = `if ! declare -F _get_comp_words_by_ref >/dev/null; then
 _get_comp_words_by_ref() {
     local i joined=("${COMP_WORDS[0]}") at=0 glue=
@@ -76,8 +77,9 @@ fi
 `
 
 // registerCompletions registers completions for the flags and arguments of root and its
-// subcommands. It looks up flags by name, so all commands must already exist. It is slower than
-// creating the commands, so it is called only for completion requests.
+// subcommands. It looks up flags by name, so all commands must already exist. Registering
+// completions takes longer than creating the commands, so it is called only for completion
+// requests.
 func registerCompletions(root *cobra.Command, c *commonFlags) {
 	flags := map[string]cobra.CompletionFunc{
 		"format":   cobra.FixedCompletions(render.Names(), cobra.ShellCompDirectiveNoFileComp),
@@ -120,8 +122,8 @@ func registerCompletions(root *cobra.Command, c *commonFlags) {
 	visit(root)
 }
 
-// argumentCompletion returns a completion function based on the usage line of cmd. NAME is
-// completed from the file store, and LOCAL and FILE are left to the shell.
+// argumentCompletion returns a completion function based on the usage line of cmd. A NAME argument
+// is completed from the file store, while LOCAL and FILE arguments are left to the shell.
 func argumentCompletion(cmd *cobra.Command, c *commonFlags) cobra.CompletionFunc {
 	words := strings.Fields(cmd.Use)[1:]
 	return func(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {

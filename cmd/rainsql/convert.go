@@ -25,8 +25,8 @@ func newConvert(c *commonFlags) *cobra.Command {
 	}, func(files []string) string { return fmt.Sprintf("FROM %s INTO %s", files[0], files[1]) })
 }
 
-// runStatementOnFiles sets up cmd to run a single statement on the files named by its arguments.
-// The files are local, or in the cluster's store if --connect is set.
+// runStatementOnFiles configures the command to run a single statement on the files named by its
+// arguments. The files are local, or in the cluster's store if --connect is set.
 func runStatementOnFiles(c *commonFlags, cmd *cobra.Command, statement func(files []string) string) *cobra.Command {
 	q := &queryFlags{commonFlags: c}
 	q.cluster.std = q.std

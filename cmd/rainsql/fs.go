@@ -88,7 +88,7 @@ matches across components.`,
 	du := add("du [PATTERN]", "Show the disk usage of the store, files or directories", 0, 1, (*fsops.Ops).DiskUsage)
 	du.Long = duText
 	f.formatFlag(du)
-	for _, sub := range []*cobra.Command{put, get} { // put and get are always recursive
+	for _, sub := range []*cobra.Command{put, get} { // the put and get commands are always recursive
 		sub.Flags().BoolP("recursive", "r", false, "ignored; accepted for compatibility with cp -r")
 		if err := sub.Flags().MarkHidden("recursive"); err != nil {
 			panic(err) // bug: the flag name is misspelled
@@ -147,7 +147,7 @@ func (f *fsFlags) runner(run fsAction) func(*cobra.Command, []string) error {
 
 // prepare validates the flags and fills in f.ops.
 func (f *fsFlags) prepare(cmd *cobra.Command) error {
-	// fail before an operation that may take hours
+	// Fail now, rather than after an operation that may take hours.
 	if err := cmp.Or(f.check(), stdio.CheckFormat(f.ops.Format)); err != nil {
 		return err
 	}
@@ -160,7 +160,8 @@ func (f *fsFlags) prepare(cmd *cobra.Command) error {
 	return err
 }
 
-// names completes a file name in the store. It uses a short timeout when connecting to a cluster.
+// names returns shell completions for a file name in the store. It uses a short timeout when
+// connecting to a cluster.
 func (f *fsFlags) names(cmd *cobra.Command, word string) []string {
 	if f.prepare(cmd) != nil {
 		return nil

@@ -16,7 +16,7 @@ const (
 	usualCollection = 100
 )
 
-// heapWatcher adjusts GOGC after each garbage collection. It is kept unreachable so that every
+// heapWatcher adjusts GOGC after each garbage collection. Nothing keeps a reference to it, so every
 // collection runs its finalizer.
 type heapWatcher struct {
 	percent int

@@ -48,7 +48,7 @@ func TestGrep(t *testing.T) {
 			":an error: x=7\n"},
 		{args: "end long.log", out: at("n1", "long.log") + ":" + long + " end\n" + at("n1", "long.log") + ":an end\n"},
 		{args: "nowhere app.log", code: 1},
-		// not a watched file
+		// This file is not among the watched files.
 		{args: "root /etc/passwd", code: 2, errs: "/etc/passwd: no matching file on any server\n"},
 		{args: "error ap.log", code: 2, errs: "ap.log: no matching file on any server\n"},
 		// same behavior as GNU grep

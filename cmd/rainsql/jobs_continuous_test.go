@@ -19,7 +19,8 @@ import (
 	"github.com/rainsql/rainsql/server"
 )
 
-// idleLoop reports a fixed status and then blocks. It fails immediately for the job named "bad".
+// idleLoop is a fake job loop that reports a fixed status and then blocks. It fails immediately for
+// the job named "bad".
 func idleLoop(ctx context.Context, job continuous.Job, report func(continuous.Status)) error {
 	if job.Name == "bad" {
 		return errors.New("a.csv:7: no number\nin column n")

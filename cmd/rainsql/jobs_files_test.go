@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/server"
 )
 
-// TestJobsOfOneFile checks that when jobs writing the same file are created concurrently through
-// two servers, only one is kept.
+// TestJobsOfOneFile checks that if two jobs that write the same file are created concurrently
+// through different servers, only one of them is kept.
 func TestJobsOfOneFile(t *testing.T) {
 	t.Parallel()
 	addrs := serversWith(t, t.TempDir(), func(c *node.Config) {

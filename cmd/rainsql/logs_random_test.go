@@ -19,7 +19,7 @@ type writtenLine struct {
 	at           time.Time
 }
 
-// loggers format a log line in ten common styles.
+// loggers holds functions that format a log line in ten common styles.
 var loggers = []func(at time.Time, level, text string) string{
 	func(at time.Time, level, text string) string {
 		return at.UTC().Format("2006-01-02T15:04:05.000Z ") + strings.ToUpper(level) + " " + text
@@ -76,7 +76,7 @@ func TestRandomLogs(t *testing.T) {
 		}
 		for kind, logger := range loggers {
 			if (kind+s)%2 == 0 && s > 0 {
-				continue // not every server has every format
+				continue // some servers have no log in this format
 			}
 			var lines []string
 			at := from
@@ -161,7 +161,7 @@ func TestRandomLogs(t *testing.T) {
 	}
 }
 
-// writeLog writes text to path, compressing it if path ends in .gz.
+// writeLog writes a string to the file at path, compressing it if the path ends in .gz.
 func writeLog(t *testing.T, path, text string) {
 	t.Helper()
 	f, err := os.Create(path)

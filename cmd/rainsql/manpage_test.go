@@ -39,7 +39,7 @@ func TestManPage(t *testing.T) {
 	}
 }
 
-// manTail lists the man page sections that follow the commands.
+// manTail lists the man page sections that come after the list of commands.
 var manTail = []struct{ title, text string }{
 	{"THE PROMPT", "Without -f or -c, rainsql opens an interactive prompt on a terminal. Statements end with a semicolon " +
 		"and can span several lines. Press Tab to complete, type \\h NAME for help on a verb or function, \\? for a list " +

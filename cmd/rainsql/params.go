@@ -10,9 +10,10 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// warnUnusedParams reports each --param that no script refers to, since it may be misspelled. It is
-// not an error: callers pass one set of parameters to many scripts. Only regular files are checked,
-// because reading standard input or a pipe here would consume the script.
+// warnUnusedParams reports each --param that no script refers to, since it may be misspelled. An
+// unused parameter is not an error, because users may pass one set of parameters to many scripts.
+// Only regular files are checked, because reading standard input or a pipe here would consume the
+// script.
 func (q *queryFlags) warnUnusedParams(given map[string]string) {
 	if len(given) == 0 || len(q.scripts) == 0 {
 		return
@@ -26,7 +27,7 @@ func (q *queryFlags) warnUnusedParams(given map[string]string) {
 		}
 		_, text, err := q.read(sc)
 		if err != nil {
-			return // reported when the script runs
+			return // the error is reported when the script runs
 		}
 		tokens, _ := lex.Tokens("", text)
 		for _, t := range tokens {

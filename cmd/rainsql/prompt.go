@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
-// prompt runs statements and commands from standard input. It uses the line editor on a terminal,
-// reads plain lines on a dumb terminal, and treats any other input as a script.
+// prompt runs statements and commands from standard input. On a normal terminal it uses the line
+// editor, and on a dumb terminal it reads plain lines. Any other input is treated as a script.
 func (q *queryFlags) prompt(ctx context.Context, s *engine.Session) error {
 	sh := prompt.New(ctx, q.shellConfig(s))
 	if !stdio.IsTerminal(q.std.in) {

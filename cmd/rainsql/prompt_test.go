@@ -83,13 +83,13 @@ func (s *promptSession) types(keys string) {
 	}
 }
 
-// sees waits until text appears on the screen.
+// sees waits until the given text appears on the screen.
 func (s *promptSession) sees(text string) {
 	s.Helper()
 	s.until(fmt.Sprintf("sight of %q", text), func(screen string) bool { return strings.Contains(screen, text) })
 }
 
-// prompted waits until text appears above a new, empty prompt.
+// prompted waits until the given text appears above a new, empty prompt.
 func (s *promptSession) prompted(text string) {
 	s.Helper()
 	s.until(fmt.Sprintf("prompt below %q", text), func(screen string) bool {

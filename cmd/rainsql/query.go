@@ -98,9 +98,9 @@ func parsePairs(list []string, flag string) (map[string]string, error) {
 	return out, nil
 }
 
-// session creates a local or cluster session with the settings from the flags. The caller must pass
-// the outcome of its work to the returned done function, which closes the session and returns the
-// error to show to the user.
+// session creates a local or cluster session with the settings from the flags. When it has
+// finished, the caller must pass its error, or nil, to the returned done function. That function
+// closes the session and returns the error to show to the user.
 func (q *queryFlags) session(cmd *cobra.Command) (s *engine.Session, done func(error) error, err error) {
 	if err := q.commonFlags.check(); err != nil {
 		return nil, nil, err
@@ -210,9 +210,9 @@ func (q *queryFlags) run(cmd *cobra.Command) (err error) {
 	return errors.Join(err, stopped)
 }
 
-// chooseFormat sets the output format. It uses --format if given, then the extension of the output
-// file, and otherwise a table on a terminal and CSV elsewhere. The extension also determines the
-// compression.
+// chooseFormat sets the output format. It uses --format if that is given, and otherwise the
+// extension of the output file. Without either, the format is a table on a terminal and CSV
+// elsewhere. The extension also determines the compression.
 func (q *queryFlags) chooseFormat() error {
 	if q.format != "" {
 		if err := render.Check(q.format); err != nil {

@@ -25,7 +25,7 @@ type resultHandler struct {
 	file      string                // output path from -o, if any
 	screen    bool                  // the output is a terminal
 	outIsFile bool                  // the output is a regular file, so progress cannot overlap it
-	table     func() render.Options // called per result, since the terminal can be resized; may be nil
+	table     func() render.Options // called for each result, since the terminal can be resized; may be nil
 	progress  bool                  // show query progress on standard error
 	width     func() int            // returns the terminal width of standard error; nil if unknown
 	timer     bool                  // print each query's time and row counts on standard error
@@ -34,7 +34,7 @@ type resultHandler struct {
 	rows    int64 // total rows in all results
 	line    *progress.Line
 	started time.Time // start time of the current statement; zero if none
-	drawn   int       // height of the last table, which the next one overwrites
+	drawn   int       // height of the last table, which the next table overwrites
 }
 
 // progressAfter is how long a query runs before its progress is shown.
@@ -99,7 +99,7 @@ func (h *resultHandler) options() render.Options {
 	o := h.table()
 	if h.screen && o.Elapsed == nil {
 		begin := h.started
-		if begin.IsZero() { // Rows is called before the query starts, except for SUMMARIZE
+		if begin.IsZero() { // Rows is normally called before the query starts; SUMMARIZE is the exception
 			begin = time.Now()
 		}
 		o.Elapsed = func() time.Duration { return time.Since(begin) }

@@ -63,7 +63,7 @@ func run(args []string, std streams) int {
 	case errors.Is(err, admin.ErrNoSuchFile):
 		return exitUsage
 	case errors.Is(err, admin.ErrIncomplete), errors.Is(err, admin.ErrNoMatch):
-		return exitFailed // any skipped files were already reported
+		return exitFailed // any skipped files have already been reported
 	case errkind.Of(err) == errkind.Usage:
 		fmt.Fprintf(std.err, "rainsql: %s\nrun 'rainsql --help' for usage\n", std.printer().FitNotice(firstLine(err)))
 		return exitUsage

@@ -84,7 +84,8 @@ func (f *serveFlags) serve(ctx context.Context) (err error) {
 	return server.ServeLocal(ctx, l, at, cfg)
 }
 
-// minTokenLength makes tokens hard to guess, since failed attempts are not rate-limited.
+// minTokenLength is the minimum length of a token. Tokens must be hard to guess, since failed
+// attempts are not rate-limited.
 const minTokenLength = 16
 
 func readOrCreateToken(path string) (string, error) {

@@ -92,7 +92,7 @@ func (s *localServer) fails(query, want string) {
 	}
 }
 
-// await repeats a query until its lines, joined by spaces, equal want.
+// await repeats a query until the lines of its output, joined by spaces, equal the want argument.
 func (s *localServer) await(query, want string) {
 	s.t.Helper()
 	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
@@ -168,7 +168,7 @@ func TestServeJobs(t *testing.T) {
 	s.stop()
 	appendToFile(t, "in.csv", "5\n")
 	s = startLocalServer(t, store)
-	s.await("FROM 'copy.csv'", "n 1 2 3 40 50") // no statement has asked for the jobs
+	s.await("FROM 'copy.csv'", "n 1 2 3 40 50") // the job must resume even though no statement has referred to the jobs
 	s.run("DROP JOB copy DRAIN")
 	s.await(jobStatuses, "name,status")
 	s.await("FROM system.files TRANSFORM name", "name copy.csv")

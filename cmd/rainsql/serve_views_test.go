@@ -157,7 +157,7 @@ func TestServeViewChanges(t *testing.T) {
 	resp := s.post(ctx, query)
 	defer resp.Body.Close()
 	overHTTP := bufio.NewScanner(resp.Body)
-	overHTTP.Scan() // the header
+	overHTTP.Scan() // skip the header line
 
 	pg, copied := s.postgres(), make(chan struct{})
 	fromCopy, toCopy := io.Pipe()
@@ -209,7 +209,8 @@ func TestServeViewChanges(t *testing.T) {
 	expect("delete,1", "insert,3")
 }
 
-// TestServeViewUnderLoad checks that each read sees one epoch while the view's runs are merged.
+// TestServeViewUnderLoad checks that each read of a view sees the result of exactly one epoch, even
+// while the view's sorted runs are being merged.
 func TestServeViewUnderLoad(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := startLocalServer(t, t.TempDir())

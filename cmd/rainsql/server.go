@@ -42,8 +42,8 @@ type serverFlags struct {
 	certsFrom string
 	level     string
 	quiet     bool
-	minFree   int64 // MB
-	repair    int64 // MB/s
+	minFree   int64 // in MB
+	repair    int64 // in MB/s
 	programs  bool
 
 	memory, queryMemory string // sizes, such as "8GB"
@@ -148,8 +148,8 @@ environment, which overrides the file.`,
 	return cmd
 }
 
-// readOptions sets the flags that were not given on the command line from the environment and the
-// configuration file.
+// readOptions reads the environment and the configuration file, and uses them to set the flags that
+// were not given on the command line.
 func (f *serverFlags) readOptions(fl *pflag.FlagSet) error {
 	inFile := map[string]any{}
 	if f.file != "" {
@@ -329,8 +329,8 @@ func parseMemoryFlag(flag, text string, byDefault int64) (int64, error) {
 	return n, nil
 }
 
-// logExit reports a fatal error to the log and to the writer. It waits only briefly, because the
-// log may be on a hung disk and nothing may be reading standard error.
+// logExit reports a fatal error to the log and to the given writer. It waits only briefly, because
+// the log may be on a hung disk and nothing may be reading standard error.
 func logExit(to io.Writer, logger *zap.Logger, cause error) {
 	var writers sync.WaitGroup
 	writers.Go(func() { fmt.Fprintf(to, "rainsql: the node cannot continue: %v\n", cause) })

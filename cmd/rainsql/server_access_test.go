@@ -64,8 +64,8 @@ func TestAuditNamesTheClient(t *testing.T) {
 	}
 }
 
-// TestStoredTextGainsNoRights checks that neither a view, however it was stored, nor a job
-// parameter can be used to escalate privileges.
+// TestStoredTextGainsNoRights checks that views and job parameters cannot be used to escalate
+// privileges, no matter how the view was stored.
 func TestStoredTextGainsNoRights(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)

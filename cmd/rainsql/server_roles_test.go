@@ -27,8 +27,8 @@ import (
 	"github.com/rainsql/rainsql/server/commands"
 )
 
-// Minimum roles for the access rules. The constant nobody marks actions that only servers may
-// perform.
+// These are the minimum roles used in the access rules. The constant named nobody marks actions
+// that only servers may perform.
 const (
 	anyone        = identity.None
 	reader        = identity.Read
@@ -37,9 +37,9 @@ const (
 	nobody        = identity.Node
 )
 
-// An accessRule describes one action on one endpoint. Its try function performs the action and
-// returns the response and whether permission was denied. An allowed action may still fail for
-// other reasons, such as an unknown name.
+// An accessRule describes one action on one endpoint. Its try field is a function that performs the
+// action, returns the response and reports whether permission was denied. An allowed action may
+// still fail for other reasons, such as an unknown name.
 type accessRule struct {
 	endpoint, action string
 	least            identity.Role
@@ -240,7 +240,8 @@ func grpcRule(t *testing.T, endpoint, action string, least identity.Role, call f
 	}}
 }
 
-// callEmpty calls any method with one empty message, and returns the status of the first response.
+// callEmpty calls the given gRPC method with one empty message, and returns the status of the first
+// response.
 func callEmpty(ctx context.Context, conn *grpc.ClientConn, method string) error {
 	stream, err := conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, method)
 	if err != nil {
@@ -250,8 +251,8 @@ func callEmpty(ctx context.Context, conn *grpc.ClientConn, method string) error 
 	return stream.RecvMsg(&emptypb.Empty{})
 }
 
-// flightAccessRules returns the Flight SQL rules and the endpoints that they must cover: the Arrow
-// Flight methods and the actions that the server lists.
+// flightAccessRules returns the access rules for Flight SQL, and the endpoints that those rules
+// must cover. The endpoints are the Arrow Flight methods and the actions that the server lists.
 func flightAccessRules(t *testing.T, s *testServer, adminToken string) (rules []accessRule, endpoints []string) {
 	conn := dialTLS(t, s.HTTP())
 	c := &flightsql.Client{Client: flight.NewClientFromConn(conn, nil)}
@@ -306,7 +307,7 @@ func flightAccessRules(t *testing.T, s *testServer, adminToken string) (rules []
 		if st.least >= writer && !strings.HasPrefix(st.text, "FROM") { // an update returns no rows
 			rules = append(rules, grpcRule(t, service+"DoPut", st.text, st.least, func(ctx context.Context) error {
 				_, err := c.ExecuteUpdate(ctx, st.text)
-				if errors.Is(err, io.EOF) { // rejected before sending; Arrow's client drops the status
+				if errors.Is(err, io.EOF) { // the call was rejected before the send, and Arrow's client drops the status
 					err = emptyPut(ctx, c)
 				}
 				return err

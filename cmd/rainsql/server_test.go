@@ -66,7 +66,7 @@ func (s *testServer) admin(args ...string) string {
 	return strings.TrimSpace(out)
 }
 
-// request sends an HTTP request, authenticated with token if it is not empty.
+// request sends an HTTP request. If the token is not empty, the request is authenticated with it.
 func (s *testServer) request(ctx context.Context, token, method, path, body string) (status int, text string) {
 	s.t.Helper()
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+s.HTTP()+path, strings.NewReader(body))
@@ -93,7 +93,7 @@ func (s *testServer) query(token, text string) (status int, response string) {
 	return s.request(s.t.Context(), token, http.MethodPost, "/query", text)
 }
 
-// waitForLog waits until the server's log has a line that contains all the strings.
+// waitForLog waits until the server's log has a line that contains all of the given strings.
 func (s *testServer) waitForLog(parts ...string) {
 	s.t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {

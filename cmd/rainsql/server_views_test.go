@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// awaitOutput repeats a query as the admin until its CSV output equals want.
+// awaitOutput repeats a query as the admin until its CSV output equals the want argument.
 func (s *testServer) awaitOutput(query, want string) {
 	s.t.Helper()
 	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
@@ -44,7 +44,7 @@ func TestViewsOnServer(t *testing.T) {
 	expect(reader, "FROM v", http.StatusOK)
 	expect(writer, "FROM v FOLLOW EMIT CHANGES LIMIT 1", http.StatusOK)
 	expect(reader, "DROP MATERIALIZED VIEW v", http.StatusForbidden)
-	for range 20 { // enough epochs for a merge
+	for range 20 { // run enough epochs to trigger a merge
 		s.admin("fs", "append", "more.csv", "in.csv")
 		time.Sleep(60 * time.Millisecond)
 	}

@@ -22,14 +22,14 @@ type interrupts struct {
 	mu          sync.Mutex
 	statement   context.CancelCauseFunc // cancels the statement running at the prompt
 	prompt      bool                    // the prompt handles Ctrl-C between statements
-	pressed     int                     // signals since the statement or process started
+	pressed     int                     // number of signals since the statement or the process started
 	last        time.Time               // time of the last counted signal
 	childActive bool                    // a child process has the terminal, so Ctrl-C never exits
 	idle        chan struct{}           // signaled on Ctrl-C between statements
 }
 
-// signalDebounce is the interval within which repeated signals count as one. timeout(1) signals the
-// process and then its process group.
+// signalDebounce is the interval within which repeated signals count as one. This is needed because
+// timeout(1) signals the process and then its process group.
 const signalDebounce = 50 * time.Millisecond
 
 // catchSignals returns a context that is canceled by the first SIGINT, SIGTERM or SIGHUP.
@@ -38,7 +38,7 @@ func catchSignals() (context.Context, *interrupts) {
 	s := &interrupts{ch: make(chan os.Signal, 2), cancel: cancel, idle: make(chan struct{}, 1)}
 	signal.Notify(s.ch, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	// Catch SIGPIPE so that writing to a closed pipe returns an error and cleanup still runs.
-	// Ignoring the signal would also work, but child processes would inherit that.
+	// Ignoring the signal would also work, but child processes would then ignore it too.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	go s.run()
 	return ctx, s
@@ -80,8 +80,8 @@ func (s *interrupts) handleSignal(sig os.Signal) bool {
 	return s.pressed > 1
 }
 
-// giveTerminal records that a child process controls the terminal until the returned done function
-// is called.
+// giveTerminal records that a child process controls the terminal. This lasts until the returned
+// done function is called.
 func (s *interrupts) giveTerminal() (done func()) {
 	set := func(on bool) {
 		s.mu.Lock()
@@ -101,8 +101,8 @@ func (s *interrupts) atPrompt() <-chan struct{} {
 	return s.idle
 }
 
-// withInterrupt returns a context that is canceled by Ctrl-C, until the returned done function is
-// called.
+// withInterrupt returns a context that Ctrl-C cancels. Ctrl-C has this effect until the returned
+// done function is called.
 func (s *interrupts) withInterrupt(ctx context.Context) (_ context.Context, done func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	s.mu.Lock()

@@ -56,7 +56,7 @@ func TestSystemLogs(t *testing.T) {
 	for _, s := range []struct {
 		filter string
 		count  int
-		files  string // files read, out of 16 (one per server, log and day); "" for none
+		files  string // number of files read, out of 16 (one per server, log and day); "" for none
 	}{
 		{"node = 'n1'", 192, "8"},
 		{"node <> 'n1' AND level = 'error'", 96, "8"},

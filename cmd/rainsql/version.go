@@ -109,7 +109,7 @@ func newVersion(std streams) *cobra.Command {
 	}
 }
 
-// printVersion prints the version, followed by the build details if the all flag is set.
+// printVersion prints the version, followed by the build details if the argument named all is true.
 func printVersion(std streams, all bool) error {
 	text := thisBuild().String()
 	if !all {

@@ -13,12 +13,12 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// IsZip reports whether head starts with the zip signature.
+// IsZip reports whether the first bytes of a file, given in head, are the zip signature.
 func IsZip(head []byte) bool { return strings.HasPrefix(string(head), "PK\x03\x04") }
 
 // Open returns the contents and the name of a member of a zip archive. If no member is named, Open
 // selects the only file for which isData returns true, or the only file in the archive. On success,
-// the result takes ownership of in.
+// the result takes ownership of the input.
 func Open(in scan.Input, member, display string, isData func(name string) bool) (scan.Input, string, error) {
 	if in.Size() < 0 {
 		return nil, "", &connect.Error{
@@ -48,7 +48,7 @@ func Open(in scan.Input, member, display string, isData func(name string) bool) 
 		data = files
 	}
 	if exact := slices.IndexFunc(data, func(f *zip.File) bool { return f.Name == member }); exact >= 0 {
-		data = data[exact : exact+1] // the other matches differ only in case
+		data = data[exact : exact+1] // prefer the exact match; the others differ from it only in case
 	}
 	switch {
 	case len(files) == 0:

@@ -28,7 +28,7 @@ type deflate64Reader struct {
 	nbits int
 	err   error // first error; once set, bit reads return zeros
 
-	out  []byte // the window, followed by output not yet returned by Read
+	out  []byte // the sliding window, followed by output that Read has not returned yet
 	from int    // index of the first byte in the out buffer that has not been returned
 
 	inBlock, lastBlock  bool // inBlock is set within a Huffman-coded block
@@ -196,14 +196,14 @@ func (d *deflate64Reader) decodeSymbol() {
 	if start < 0 {
 		d.fail(errDeflate64)
 	}
-	for d.err == nil && length > 0 { // a match may overlap its own output
+	for d.err == nil && length > 0 { // a match may overlap the bytes that it produces
 		n := min(length, len(d.out)-start)
 		d.out = append(d.out, d.out[start:start+n]...)
 		length -= n
 	}
 }
 
-// symbol consumes one code.
+// symbol consumes one Huffman code and returns the symbol that it encodes.
 func (d *deflate64Reader) symbol(h *huffmanCode) int {
 	d.fill()
 	if entry := h.fast[d.bits&(1<<fastBits-1)]; entry != 0 {
@@ -228,7 +228,7 @@ type huffmanCode struct {
 	symbols [maxCodeBits + 1][]uint16 // indexed by code length, sorted by code
 }
 
-// set builds the code from the code length of each symbol. It returns false if the code is
+// set builds the Huffman code from the code length of each symbol. It returns false if the code is
 // oversubscribed.
 func (h *huffmanCode) set(lengths []uint8) bool {
 	clear(h.fast[:])

@@ -19,7 +19,7 @@ const maxExtractedBytes = 4 << 30
 // the archive.
 type Member struct {
 	*scan.BufferedStream
-	Notice string // reports which member was chosen; empty if there was only one
+	Notice string // a message that says which member was chosen; empty if there was only one
 
 	content *memberReader
 	archive scan.Input

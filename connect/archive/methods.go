@@ -28,16 +28,16 @@ const (
 // streamMethods are the zip methods whose data has the same format as a standalone compressed file.
 var streamMethods = map[uint16]string{12: compress.Bzip2, 93: compress.Zstd, 95: compress.Xz}
 
-// OpenFile is like f.Open but supports more compression methods. f must be an entry of z, and
-// OpenFile must not be called concurrently for the same z. The returned reader verifies the size
-// and the checksum.
+// OpenFile is like f.Open but supports more compression methods. The file f must be an entry of
+// archive z, and OpenFile must not be called concurrently for the same archive. The returned reader
+// verifies the size and the checksum.
 func OpenFile(z *zip.Reader, f *zip.File) (io.ReadCloser, error) {
 	if f.Flags&flagEncrypted != 0 {
 		return nil, &connect.Error{
 			Msg: f.Name + " is encrypted", Hint: "extract it with its password first", Err: errors.ErrUnsupported,
 		}
 	}
-	var failed error // a zip.Decompressor cannot return an error
+	var failed error // the error is saved here, because a zip.Decompressor cannot return one
 	register := func(open func(io.Reader) (io.Reader, func(), error)) {
 		z.RegisterDecompressor(f.Method, func(compressed io.Reader) io.ReadCloser {
 			d := &decompressor{}

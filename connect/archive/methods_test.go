@@ -22,7 +22,8 @@ import (
 )
 
 // sample returns the contents of the archives in testdata, which were written by Python's zipfile
-// and inflate64. It repeats a block at a distance beyond Deflate's 32 KB window.
+// and inflate64. The contents repeat a block of bytes at a distance that exceeds Deflate's 32 KB
+// window.
 func sample() []byte {
 	var block strings.Builder
 	for i := range 1500 {

@@ -15,7 +15,7 @@ func (r *fieldData) isNull(i int) bool {
 	return r.valid != nil && !bitutil.BitIsSet(r.valid.Bytes(), i)
 }
 
-// check validates the buffers of a field that does not use views or run-end encoding.
+// check validates the buffers of a field. The field must not use views or run-end encoding.
 func (r *fieldData) check() error {
 	switch r.f.layout {
 	case bits:
@@ -84,9 +84,10 @@ type valueError struct {
 
 func (e *valueError) Error() string { return e.msg }
 
-// checkViews enforces the engine's invariants for views: each view is within its buffer, its prefix
-// matches its data, inline values are zero-padded, and NULLs are empty. A view that is out of
-// bounds is an error. Views that violate only the other invariants are rewritten.
+// checkViews enforces the engine's invariants for Arrow string views. Each view must be within its
+// buffer, its prefix must match its data, inline values must be zero-padded, and NULLs must be
+// empty. A view that is out of bounds is an error. Views that violate only the other invariants are
+// rewritten.
 func (r *fieldData) checkViews(mem memory.Allocator) error {
 	heads := recast.Slice[recast.View](r.b[0].Bytes())
 	if len(heads) < r.n {
@@ -180,7 +181,7 @@ func (r *fieldData) checkCodes() error {
 	return nil
 }
 
-// checkChildren verifies that the list elements that a field refers to exist.
+// checkChildren verifies that every list element that a field refers to exists.
 func (r *fieldData) checkChildren() (err error) {
 	switch r.f.layout {
 	case list32:

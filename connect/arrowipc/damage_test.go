@@ -52,7 +52,7 @@ func TestDamage(t *testing.T) {
 			t.Fatalf("file %s, try %d", name, i)
 		}
 	}
-	if failed < tries/8 { // the format has no checksums
+	if failed < tries/8 { // some damage goes undetected, because the format has no checksums
 		t.Errorf("only %d of %d damaged files were noticed", failed, tries)
 	}
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// dictFields appends the fields, including nested ones, that use the dictionary with the given ID.
+// dictFields appends to a list all fields, including nested ones, that use the dictionary with the
+// given ID.
 func dictFields(fields []*field, id int64, to []*field) []*field {
 	for _, f := range fields {
 		if f.dict != nil && f.dict.id == id {
@@ -20,7 +21,7 @@ func dictFields(fields []*field, id int64, to []*field) []*field {
 	return to
 }
 
-// loadDictionaries reads the dictionaries that the requested columns of a file need.
+// loadDictionaries reads the dictionaries that are needed for the requested columns of a file.
 func (r *reader) loadDictionaries() error {
 	r.dicts = map[int64]arrow.Array{}
 	for _, b := range r.src.dicts {

@@ -39,8 +39,8 @@ func (r fieldRows) markNulls(mem memory.Allocator) vec.Nulls {
 	return n
 }
 
-// shared returns the validity bitmap and the NULL count for an array that shares the field's
-// buffers, starting at row r.from.
+// shared returns the validity bitmap and the NULL count for an array that starts at row r.from and
+// shares its buffers with the field.
 func (r fieldRows) shared() (*memory.Buffer, int) {
 	if r.valid == nil {
 		return nil, 0
@@ -48,7 +48,7 @@ func (r fieldRows) shared() (*memory.Buffer, int) {
 	return r.valid, r.len() - bitutil.CountSetBits(r.valid.Bytes(), r.from, r.len())
 }
 
-// array returns the rows in the engine's layout. Only top-level columns may remain
+// array returns the rows as an array in the engine's layout. Only top-level columns may remain
 // dictionary-encoded. The caller owns the array.
 func (r fieldRows) array(mem memory.Allocator, mayCode bool) (arrow.Array, error) {
 	a, err := r.uncheckedArray(mem, mayCode)
@@ -59,7 +59,7 @@ func (r fieldRows) array(mem memory.Allocator, mayCode bool) (arrow.Array, error
 	return recast.ToJSON(mem, a)
 }
 
-// uncheckedArray is like array but does not validate JSON values.
+// uncheckedArray is like the array method, but does not validate JSON values.
 func (r fieldRows) uncheckedArray(mem memory.Allocator, mayCode bool) (arrow.Array, error) {
 	if r.f.dict != nil {
 		return r.decodeDictionary(mem, mayCode)
@@ -96,7 +96,7 @@ func (r fieldRows) sharedArray(bufs ...*memory.Buffer) arrow.Array {
 	return array.MakeFromData(d)
 }
 
-// newArray returns an array that has the field's NULLs and takes ownership of buf.
+// newArray returns an array with the same NULLs as the field. The array takes ownership of buf.
 func (r fieldRows) newArray(
 	mem memory.Allocator, t types.Type, buf *memory.Buffer, more ...*memory.Buffer,
 ) arrow.Array {

@@ -84,7 +84,7 @@ func TestValuesBeyondTheirType(t *testing.T) {
 	for _, c := range []struct {
 		typ   arrow.DataType
 		value int64
-		want  string // substring of the row; empty if an error is expected
+		want  string // a substring expected in the row; empty if an error is expected
 	}{
 		{clock, 0, "00:00:00"}, {clock, day, "24:00:00"}, {clock, day + 1, ""}, {clock, -1, ""},
 		{duration, -seconds, "-"}, {duration, -seconds - 1, ""}, {duration, seconds + 1, ""},
@@ -147,8 +147,8 @@ func TestColumnBehindUnion(t *testing.T) {
 	}
 }
 
-// TestTypesOfSchemas opens streams without rows and checks that each Arrow type is mapped to a
-// type, is rejected as a column, or causes the whole stream to be rejected.
+// TestTypesOfSchemas opens streams without rows and checks the outcome for each Arrow type: it is
+// mapped to an RQL type, its column is rejected, or the whole stream is rejected.
 func TestTypesOfSchemas(t *testing.T) {
 	nested := func(depth int) (typ arrow.DataType) {
 		for typ = arrow.PrimitiveTypes.Int64; depth > 0; depth-- {
@@ -301,8 +301,8 @@ func TestUUIDs(t *testing.T) {
 	}
 }
 
-// TestNumbersInTypes finds the one byte in which the schemas of two types differ and sets it to a
-// value that arrow-go never writes.
+// TestNumbersInTypes checks invalid type parameters. It finds the one byte in which the schemas of
+// two types differ, and sets that byte to a value that arrow-go never writes.
 func TestNumbersInTypes(t *testing.T) {
 	streamWithoutRows := func(typ arrow.DataType) []byte {
 		var out bytes.Buffer

@@ -58,8 +58,8 @@ func TestForeign(t *testing.T) {
 // errWrite means that arrow-go failed to write a table, as it does for slices of list views.
 var errWrite = errors.New("arrow-go cannot write")
 
-// exchange round-trips one table that is determined entirely by seed. It returns false if there was
-// nothing to read.
+// exchange round-trips one random table, which is determined entirely by the seed. It returns false
+// if there was nothing to read.
 func exchange(t *testing.T, seed uint64) bool {
 	r := rand.New(rand.NewPCG(seed, 78))
 	mem := memory.NewCheckedAllocator(memory.NewGoAllocator())
@@ -176,8 +176,9 @@ func (x *roundTrip) write(rows int) (data []byte, err error) {
 	return out.Bytes(), err
 }
 
-// record returns a slice of the table. With deltas, each dictionary extends the previous one. In a
-// stream without deltas, each record has a separate dictionary.
+// record returns a slice of the table as a record batch. If dictionary deltas are enabled, each
+// dictionary extends the previous one. In a stream without deltas, each record batch has a separate
+// dictionary.
 func (x *roundTrip) record(from, to int, deltas bool) arrow.RecordBatch {
 	rec := foreign.Record(x.cols, from, to)
 	for i, c := range x.cols {
@@ -192,7 +193,7 @@ func (x *roundTrip) record(from, to int, deltas bool) arrow.RecordBatch {
 			}
 		}
 		b := array.NewBuilder(memory.DefaultAllocator, d.DataType().(*arrow.DictionaryType).IndexType)
-		if !deltas { // only the values used in this record
+		if !deltas { // the dictionary holds only the values used in this record batch
 			low = high
 			for k := from; k < to; k++ {
 				if d.IsValid(k) {
@@ -286,8 +287,8 @@ func (x *roundTrip) read(src connect.Source, rows int) error {
 	return err
 }
 
-// back writes the source's rows with this package, batch by batch, and reads the result with
-// arrow-go.
+// back writes the source's rows back out with this package, batch by batch, and reads the result
+// with arrow-go.
 func (x *roundTrip) back(src connect.Source, rows int) error {
 	var out damage.Out
 	stream := x.r.IntN(2) == 0

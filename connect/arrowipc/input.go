@@ -11,8 +11,8 @@ import (
 )
 
 // input reads byte ranges from a file or a pipe. For a file, each range is checked against the file
-// size. A pipe is read incrementally, so that a size declared by a message costs no memory until
-// the data arrives.
+// size. A pipe is read incrementally, so that no memory is allocated for a message's declared size
+// until the data actually arrives.
 type input struct {
 	in   scan.Input
 	read *int64 // counts the bytes read
@@ -21,7 +21,7 @@ type input struct {
 // pieceBytes is the size of a single read from a pipe.
 const pieceBytes = 1 << 20
 
-// errUnexpectedEnd means that the file ends within the requested range, and errEmptyFile that it
+// errUnexpectedEnd means that the file ends within the requested range. errEmptyFile means that it
 // ends exactly at the start of the range.
 var (
 	errUnexpectedEnd = errors.New("unexpected end of file within a message")
@@ -34,7 +34,7 @@ type readError struct{ err error }
 func (e *readError) Error() string { return fmt.Sprintf("read failed: %v", e.err) }
 func (e *readError) Unwrap() error { return e.err }
 
-// isInFile reports whether the range of n bytes at off may be within the file.
+// isInFile reports whether the n bytes at offset off could be within the file.
 func (f input) isInFile(off, n int64) bool {
 	size := f.in.Size()
 	return off >= 0 && n >= 0 && (size < 0 || off <= size && n <= size-off)
@@ -76,7 +76,8 @@ func (f input) buffer(mem memory.Allocator, off, n int64) (*memory.Buffer, error
 			step = min(step, max(at, pieceBytes))
 		}
 		buf.Resize(int(at + step))
-		// Read a pipe in chunks so that its window does not hold a second copy of the body.
+		// Read a pipe in chunks, so that the pipe's buffer does not hold a second copy of the
+		// message body.
 		for from := at; from < at+step; from += pieceBytes {
 			to := min(from+pieceBytes, at+step)
 			if f.in.Size() >= 0 {

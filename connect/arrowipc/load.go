@@ -14,8 +14,8 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// fieldData is a field of a record batch in the file's layout. It has been validated, so every
-// reference in its buffers is in bounds.
+// fieldData holds the data of one field of a record batch, still in the file's layout. It has been
+// validated, so every reference in its buffers is in bounds.
 type fieldData struct {
 	f        *field
 	n        int
@@ -50,7 +50,8 @@ func (r *fieldData) release() {
 // counts.
 type bufferCounts struct{ nodes, buffers, variadic int }
 
-// plainBuffers returns the number of buffers that a field has, excluding the data buffers of views.
+// plainBuffers returns the number of buffers that a field has, excluding the variadic data buffers
+// of view types.
 func (h *batchHead) plainBuffers(f *field) int {
 	if f.dict != nil {
 		return 2
@@ -122,7 +123,7 @@ type loader struct {
 	at    bufferCounts
 
 	expansion *scan.Expansion
-	expanded  int64 // bytes that this loader has charged to the expansion field
+	expanded  int64 // number of bytes that this loader has added to the expansion field
 }
 
 // bodyRange is a byte range of a message body.
@@ -220,8 +221,8 @@ func (l *loader) buffer() (*memory.Buffer, error) {
 	return l.decompress(b.Bytes())
 }
 
-// load reads the next field, which must have at least the given number of rows. If rows is -1, any
-// length is accepted.
+// load reads the next field, which must have at least the given number of rows. If that number is
+// -1, any length is accepted.
 func (l *loader) load(f *field, rows int) (r *fieldData, err error) {
 	if l.at.nodes >= l.nodes.Len() {
 		return nil, errShape

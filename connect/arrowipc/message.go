@@ -102,7 +102,7 @@ type batchHead struct {
 	buffers  flat.Vector
 	variadic flat.Vector
 	codec    int8 // -1 if not compressed
-	old      bool // metadata version 4
+	old      bool // the message uses metadata version 4
 	body     int64
 	bodySize int64
 }

@@ -74,8 +74,8 @@ func TestBytesBelowNull(t *testing.T) {
 	}
 }
 
-// TestAllNullWithoutCounts checks that a column of type null is all NULL even in a stream, and that
-// a column is not reported as all NULL if a record batch is unreadable.
+// TestAllNullWithoutCounts checks that a column of type null is reported as all NULL even in a
+// stream. Other columns must not be reported as all NULL if a record batch is unreadable.
 func TestAllNullWithoutCounts(t *testing.T) {
 	if !open(t, streamOf(t, nil, array.NewNull(2)), connect.Options{}).(*Source).AllNull(0) {
 		t.Error("a column of type null has a value")

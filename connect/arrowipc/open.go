@@ -34,10 +34,11 @@ import (
 
 const magic = "ARROW1"
 
-// Open returns a source that reads from in, and takes ownership of in on success. The display
-// argument is the file name used in messages and in _file. The leading bytes determine whether the
-// input is a file or a stream. ctx applies only to opening. The only option that has an effect is
-// columns, which overrides the types of the named columns.
+// Open returns a source that reads from the given input, and takes ownership of the input on
+// success. The display argument is the file name used in messages and in _file. The leading bytes
+// determine whether the input is in the file format or the stream format. The context applies only
+// to opening. The only option that has an effect is "columns", which overrides the types of the
+// named columns.
 func Open(ctx context.Context, in scan.Input, display string, o connect.Options) (src connect.Source, err error) {
 	defer connect.RecoverPanic(&err, display)
 	head := make([]byte, len(magic))
@@ -62,7 +63,7 @@ func Open(ctx context.Context, in scan.Input, display string, o connect.Options)
 		err = s.openFile()
 	default:
 		if string(head) == magic {
-			s.start = 8 // for a file read from a pipe, parse the stream after the magic
+			s.start = 8 // if the file format arrives through a pipe, parse the stream that follows the magic number
 		}
 		err = s.openStream()
 	}
@@ -89,7 +90,7 @@ func (f input) tooShort(n int, err error) error {
 	return fmt.Errorf("not an Arrow file or stream: it has only %d bytes", n)
 }
 
-// damaged adds the file name to an error about the file's contents.
+// damaged returns an error about the file's contents, with the file name added.
 func (s *Source) damaged(err error) error {
 	if e, ok := errors.AsType[*connect.Error](err); ok {
 		return connect.WithFile(e, s.display)
@@ -128,7 +129,7 @@ func (s *Source) openFile() error {
 	}
 	buf := flat.New(b)
 	footer := buf.Root()
-	// 0 means unset; each message has its own version
+	// A version of 0 means unset, which is acceptable because each message has its own version.
 	if v := footer.Int16(0, 0); buf.Err() == nil && v != 0 && (v < 3 || v > 4) {
 		return connect.Unsupported("metadata version %d is not supported", v+1)
 	}

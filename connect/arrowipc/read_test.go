@@ -161,8 +161,9 @@ func TestCancelledRead(t *testing.T) {
 	}
 }
 
-// TestSplitsAtBounds checks that record batches are merged if their total is exactly the target
-// size, and that a split that ends inside its first batch is rejected.
+// TestSplitsAtBounds checks that record batches are merged into one split if their total size is
+// exactly the target size. It also checks that a split is rejected if it ends inside its first
+// record batch.
 func TestSplitsAtBounds(t *testing.T) {
 	src := open(t, smallFile(t), connect.Options{})
 	whole, err := src.Splits(0)

@@ -30,11 +30,11 @@ type reader struct {
 	cur   []*fieldData // columns of the current record batch; nil if not requested
 	row   int          // next row of the current record batch
 	rows  int          // number of rows in the current record batch
-	first int64        // number of the record batch's first row; -1 if not yet known
+	first int64        // row number of the record batch's first row; -1 if not yet known
 	at    int          // block index of the current record batch
 
 	expansion *scan.Expansion
-	dictBytes map[int64]int64 // bytes that each dictionary has charged to the expansion field
+	dictBytes map[int64]int64 // number of bytes that each dictionary has added to the expansion field
 
 	err   error
 	stats connect.Stats
@@ -143,7 +143,7 @@ func (r *reader) nextRecord() error {
 	}
 }
 
-// nextFirst returns the number of the first row after the current record batch, or -1 if it is
+// nextFirst returns the row number of the first row after the current record batch, or -1 if it is
 // unknown.
 func (r *reader) nextFirst() int64 {
 	if r.first < 0 {
@@ -256,7 +256,7 @@ func (r *reader) column(ordinal int, c connect.Column, n int) (arrow.Array, erro
 	return nil, err
 }
 
-// firstRow returns the 0-based number of the first row of the current record batch.
+// firstRow returns the 0-based row number of the first row in the current record batch.
 func (r *reader) firstRow() (int64, error) {
 	if r.first < 0 {
 		first, err := r.src.firstRow(r.at, &r.stats.Bytes)
@@ -310,7 +310,7 @@ func (r *reader) Close() error {
 // origin locates rows by row number, because Arrow files have no lines.
 type origin struct {
 	src   *Source
-	first int64 // number of the record batch's first row; -1 if unknown
+	first int64 // row number of the record batch's first row; -1 if unknown
 	block int
 	row   int // index of the batch's first row within the record batch
 	rows  int

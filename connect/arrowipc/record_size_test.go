@@ -33,7 +33,7 @@ func (d *smallDisk) Write(p []byte) (int, error) {
 // are bounded in size and that a full disk at any point causes an error.
 func TestRecordBatches(t *testing.T) {
 	for name, c := range map[string]struct {
-		rows, length int // length is the size of each string
+		rows, length int // the length field is the size of each string
 		batches      []int
 	}{
 		"few":  {recordRows, 0, []int{recordRows}},

@@ -22,12 +22,12 @@ const (
 	noValues  layout = iota
 	bits             // one bit per value
 	fixed            // a fixed number of bytes per value
-	offsets32        // bytes with 32-bit offsets
+	offsets32        // byte strings with 32-bit offsets
 	offsets64
 	views
-	list32 // elements with offsets
+	list32 // list elements with offsets
 	list64
-	listView32 // elements with offsets and sizes
+	listView32 // list elements with offsets and sizes
 	listView64
 	fixedList
 	structure

@@ -22,8 +22,8 @@ const (
 	recordBytes = 8 << 20
 )
 
-// Check returns an error if rows of schema cannot be written. The only restriction is that column
-// names must be unique, because readers could not distinguish duplicates.
+// Check returns an error if rows with the given schema cannot be written. The only restriction is
+// that column names must be unique, because readers could not distinguish duplicates.
 func Check(schema types.Schema) error {
 	seen := make(map[string]bool, len(schema))
 	for _, f := range schema {
@@ -51,7 +51,7 @@ type Sink struct {
 		Write(arrow.RecordBatch) error
 		Close() error
 	}
-	held  [][]arrow.Array // buffered plain-layout arrays, by column
+	held  [][]arrow.Array // for each column, the buffered arrays, already converted to the output layout
 	rows  int             // number of buffered rows
 	bytes int64           // size of the buffered data
 	done  bool
@@ -70,8 +70,8 @@ func (c *counter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// NewSink returns a sink that writes an Arrow file, or an Arrow stream if the stream flag is set,
-// to the output. The options are ignored.
+// NewSink returns a sink that writes to the given output. It writes the Arrow stream format if the
+// stream argument is true, and the file format otherwise. The options are ignored.
 func NewSink(out write.Output, schema types.Schema, _ connect.Options, stream bool) (connect.Sink, error) {
 	if err := Check(schema); err != nil {
 		return nil, err
@@ -129,11 +129,12 @@ func plainField(name string, t types.Type) arrow.Field {
 	return f
 }
 
-// recordBudget limits the size of a column during conversion to the plain layout, in which rows can
-// no longer share string data.
+// recordBudget limits the size of a column while it is converted to the plain offset-based layout,
+// in which rows can no longer share string data.
 type recordBudget struct{}
 
-// Hold implements vec.Budget. The error never reaches the user: the caller splits the rows instead.
+// Hold implements vec.Budget. Its error never reaches the user, because the caller responds by
+// splitting the rows.
 func (recordBudget) Hold(_ string, _, all int64) error {
 	if all > recordBytes {
 		return io.ErrShortBuffer

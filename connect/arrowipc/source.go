@@ -38,7 +38,7 @@ type Source struct {
 // Schema returns the columns of the file.
 func (s *Source) Schema() types.Schema { return slices.Clone(s.schema) }
 
-// Size returns the length of the file, or -1.
+// Size returns the length of the file, or -1 if it is unknown.
 func (s *Source) Size() int64 { return s.in.Size() }
 
 // Close closes the file. Batches remain valid afterward.
@@ -46,8 +46,8 @@ func (s *Source) Close() error { return s.in.Close() }
 
 func isEnd(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) }
 
-// Splits groups consecutive record batches into splits of about target bytes, or 8 MB if target is
-// 0. A stream is a single split.
+// Splits groups consecutive record batches into splits of about the target size in bytes, or 8 MB
+// if the target is 0. A stream is a single split.
 func (s *Source) Splits(target int64) ([]connect.Split, error) {
 	if !s.isFile {
 		size := s.in.Size()
@@ -78,7 +78,7 @@ func (s *Source) Open(ctx context.Context, split connect.Split, sc connect.Scan)
 	}
 	if !s.isFile {
 		if in, ok := s.in.(interface{ Interrupt() }); ok && s.in.Size() < 0 {
-			context.AfterFunc(ctx, in.Interrupt) // otherwise an idle pipe would outlive the query
+			context.AfterFunc(ctx, in.Interrupt) // otherwise a read from an idle pipe would outlive the query
 		}
 		r.pos, r.end = s.start, math.MaxInt64
 		return r, nil
@@ -97,7 +97,7 @@ func (s *Source) Open(ctx context.Context, split connect.Split, sc connect.Scan)
 	return r, nil
 }
 
-// firstRow returns the 0-based number of the first row of a block. It reads the headers of the
+// firstRow returns the 0-based row number of the first row in a block. It reads the headers of the
 // preceding blocks and caches the results.
 func (s *Source) firstRow(block int, read *int64) (int64, error) {
 	s.mu.Lock()

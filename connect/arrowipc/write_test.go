@@ -138,7 +138,7 @@ func TestSplits(t *testing.T) {
 	}
 }
 
-// one wraps a source so that it returns a single split.
+// one wraps a source so that the source has only a single split.
 type one struct {
 	connect.Source
 	split connect.Split

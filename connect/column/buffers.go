@@ -25,14 +25,15 @@ type fixedVector[T any] struct {
 	buf    *memory.Buffer
 	bitmap *memory.Buffer
 	nulls  int
-	top    int // no row at or after this index is NULL
+	top    int // rows from this index onward are known not to be NULL
 }
 
 func newVector[T any](alloc memory.Allocator, ordinal int) fixedVector[T] {
 	return fixedVector[T]{alloc: alloc, shift: ordinal % staggerSteps * staggerBytes}
 }
 
-// allocate returns a buffer of n bytes that starts shift bytes into its allocation.
+// allocate returns a buffer of n bytes. The buffer starts at the offset given by shift within the
+// underlying allocation.
 func allocate(alloc memory.Allocator, n, shift int) *memory.Buffer {
 	whole := memory.NewResizableBuffer(alloc)
 	whole.Resize(n + shift)
@@ -51,7 +52,7 @@ func (v *fixedVector[T]) Reserve(rows int) {
 	}
 	var t T
 	size, shift := rows*int(unsafe.Sizeof(t)), v.shift
-	if size < staggerBytes*staggerSteps { // the offset could use more memory than the values
+	if size < staggerBytes*staggerSteps { // for a small buffer, the offset could use more memory than the values
 		shift = 0
 	}
 	buf := allocate(v.alloc, size, shift)
@@ -85,7 +86,7 @@ func (v *fixedVector[T]) Rewind(at int) {
 	v.top = min(v.top, at)
 }
 
-// finish builds the array. The more argument holds the buffers that follow the values buffer.
+// finish builds the array. The argument named more holds the buffers that follow the values buffer.
 func (v *fixedVector[T]) finish(dt arrow.DataType, rows int, more ...*memory.Buffer) arrow.Array {
 	if v.buf == nil {
 		v.Reserve(1)

@@ -17,7 +17,7 @@ import (
 type ChunkText struct {
 	Buffer *memory.Buffer // owns Data; retained by string columns
 	Data   []byte         // followed by at least Padding readable bytes in its buffer
-	High   bool           // Data contains non-ASCII bytes, so strings need UTF-8 validation
+	High   bool           // whether Data contains non-ASCII bytes, so that strings need UTF-8 validation
 	Line   func(at int) int64
 	// RawBytes disables the decoding of \xNN escapes in BYTES values.
 	RawBytes bool
@@ -32,7 +32,8 @@ type ChunkText struct {
 // Padding is the number of bytes past the end of a chunk that must be readable.
 const Padding = 64
 
-// value returns the text of a non-Null span. The result is valid until the next call.
+// value returns the text of a span, which must not be of kind Null. The result is valid until the
+// next call.
 func (t *ChunkText) value(s Span) []byte {
 	if s.Kind() == Escaped {
 		t.scratch = t.Unescape(t.scratch[:0], s.Bytes(t.Data))
@@ -74,18 +75,18 @@ type ColumnSet struct {
 
 // ColumnDetails holds the parsing settings of a column other than its type.
 type ColumnDetails struct {
-	Guessed bool              // the type was inferred, so a value that would change it is invalid
-	Kinds   bool              // the file quotes only strings, so an inferred type also determines the quoting
+	Guessed bool              // the type was inferred, so a value that would have changed the inference is invalid
+	Kinds   bool              // the file quotes only strings, so a quoted value does not fit an inferred non-string type
 	Padded  bool              // whitespace around a value is ignored if the type is not STRING
 	Odd     bool              // on invalid UTF-8, the read can be retried with another encoding
 	Zone    string            // time zone for TIMESTAMP values without one; empty for UTC
 	Dates   text.DateSpelling // date format of the column; 0 for ISO 8601
-	Within  string            // stored column that contains this field; empty at the top level
+	Within  string            // name of the stored column that contains this field; empty for a top-level column
 	Null    []byte            // quoted text that means NULL unless the type is STRING; may be nil
 }
 
-// NewColumnSet returns a set of columns of the given types. The nested function creates the
-// converters for LIST and STRUCT columns, and may be nil.
+// NewColumnSet returns a set of columns of the given types. The argument named nested is a function
+// that creates the converters for LIST and STRUCT columns. It may be nil.
 func NewColumnSet(
 	alloc memory.Allocator, fields types.Schema, details []ColumnDetails, policy connect.OnError,
 	nested func(col int) Converter,
@@ -119,7 +120,7 @@ func (s *ColumnSet) Reserve(rows int) {
 }
 
 // Append adds a block of rows. Invalid values are handled according to the error policy, which may
-// remove rows from spans. After an error, the only valid operation is Release.
+// remove rows from the spans argument. After an error, the only valid operation is Release.
 func (s *ColumnSet) Append(t *ChunkText, spans *Spans) error {
 	if need := s.rows + spans.Rows; need > s.capacity {
 		s.Reserve(max(need, 2*s.capacity))
@@ -169,16 +170,17 @@ func (s *ColumnSet) Append(t *ChunkText, spans *Spans) error {
 	return nil
 }
 
-// withoutPadding returns a trimmed span to retry in place of one that failed to parse. Trimming
-// only after a failure keeps the common case fast. The result is Quoted, so that it is compared
-// with the NULL string.
+// withoutPadding trims the whitespace from a span that failed to parse, so that the caller can
+// retry with the result. Trimming only after a failure keeps the common case fast. The result has
+// kind Quoted, so that it is compared with the NULL string.
 func (s *ColumnSet) withoutPadding(t *ChunkText, column int, span Span) (_ Span, ok bool) {
 	if !s.details[column].Padded || s.fields[column].Type.Kind == types.String || span.Kind() >= Escaped {
 		return span, false
 	}
 	field := span.Bytes(t.Data)
 	trimmed := infer.TrimPadding(field)
-	// inference counts whitespace as text
+	// Type inference treats a whitespace-only field as text, so such a field does not fit an
+	// inferred type.
 	if len(trimmed) == len(field) || len(trimmed) == 0 && s.details[column].Guessed {
 		return span, false
 	}

@@ -48,7 +48,8 @@ func convert(typ types.Type, details ColumnDetails, fields ...string) string {
 	return strings.Join(values, " ")
 }
 
-// TestDetailsOfColumns checks values whose parsing depends on ColumnDetails as well as on the type.
+// TestDetailsOfColumns checks values whose parsing depends on the column's ColumnDetails as well as
+// on its type.
 func TestDetailsOfColumns(t *testing.T) {
 	missing, guessed := ColumnDetails{Null: []byte("NA")}, ColumnDetails{Guessed: true, Kinds: true}
 	dayFirst, _ := text.DateSpellings([]byte("31.01.2026 10:00"))

@@ -11,7 +11,7 @@ type Kind uint32
 // The kinds of span. Plain must be zero.
 const (
 	Plain   Kind = 0       // the bytes are the value
-	Quoted  Kind = 1 << 30 // the bytes are the value and were quoted, so empty is not NULL
+	Quoted  Kind = 1 << 30 // the bytes are the value and were quoted, so an empty value is not NULL
 	Escaped Kind = 2 << 30 // quoted, with escapes that the format must decode
 	Null    Kind = 3 << 30 // no value
 
@@ -56,8 +56,8 @@ type Spans struct {
 // 20 columns stay in the CPU cache between locating and converting.
 const BlockRows = 512
 
-// spanPad staggers the spans of the columns. With a power-of-two stride, they would compete for the
-// same cache lines.
+// spanPad is the padding between the spans of adjacent columns. Without it, the stride would be a
+// power of two, and the columns would compete for the same cache lines.
 const spanPad = 24
 
 // spansPool recycles the backing arrays of Spans between readers.
@@ -66,8 +66,8 @@ var spansPool = sync.Pool{New: func() any { return new([]Span) }}
 // NewSpans allocates a block with the given number of columns.
 func NewSpans(cols int) *Spans { return NewShortSpans(cols, BlockRows) }
 
-// NewShortSpans is like NewSpans but for blocks of fewer than BlockRows rows, which wide tables
-// need.
+// NewShortSpans is like NewSpans, but allocates a block of fewer than BlockRows rows. Wide tables
+// need such short blocks.
 func NewShortSpans(cols, rows int) *Spans {
 	s := &Spans{Starts: make([]uint32, BlockRows), Cols: make([][]Span, cols)}
 	s.all = spansPool.Get().(*[]Span)

@@ -100,7 +100,7 @@ func converterOf(alloc memory.Allocator, t types.Type, details ColumnDetails, or
 }
 
 // timestampParser returns a parser for TIMESTAMP values. Values without an offset are interpreted
-// as local time in zone.
+// as local time in the given zone.
 func timestampParser(zone *text.Zone, guessed bool) func(b []byte) (arrow.Timestamp, bool) {
 	return func(b []byte) (arrow.Timestamp, bool) {
 		switch w, ok := text.ParseWritten(b); {
@@ -124,7 +124,8 @@ func (c *intColumn) Convert(t *ChunkText, spans []Span, at int) int {
 	padded := t.Data[: len(t.Data)+Padding : cap(t.Data)]
 	for i, s := range spans {
 		start, n := int(s.start), int(s.end)-int(s.start)
-		// fast path for plain digits; n is huge unless the kind is Plain
+		// This is the fast path for plain digits. For a span of any kind other than Plain, n is
+		// huge and fails the test.
 		if uint(n-1) < 16 && (padded[start] > '0' || !c.guessed) {
 			if v, ok := text.ParsePadded(padded[start:], n); ok {
 				vals[i] = v
@@ -184,7 +185,8 @@ func (c *floatColumn) Finish(_ *ChunkText, rows int) arrow.Array {
 	return c.finish(arrow.PrimitiveTypes.Float64, rows)
 }
 
-// parsedColumn converts any other fixed-width type with a parse function.
+// parsedColumn converts a fixed-width type that has no specialized converter, using a parse
+// function.
 type parsedColumn[T any] struct {
 	fixedVector[T]
 	dt    arrow.DataType

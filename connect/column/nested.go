@@ -15,8 +15,8 @@ type Nested struct {
 	Fresh bool // the tree holds the rows of the next block to convert
 	Odd   bool // some of those rows do not match the tree's types
 
-	// Again re-records the value of a span in the tree after rows have been discarded. ok is false
-	// if the value does not match the type.
+	// Again records the value of a span in the tree a second time, after rows have been discarded.
+	// It returns false if the value does not match the type.
 	Again func(s Span) (ok bool)
 }
 

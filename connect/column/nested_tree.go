@@ -10,19 +10,20 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// A Tree is a column of lists or structs, or a child of such a column that holds the list elements
-// or one struct field. A format records the values of a block of rows in the tree, node by node.
+// A Tree is a column of lists or structs, or a child of such a column. A child holds the list
+// elements or one struct field. A format records the values of a block of rows in the tree, node by
+// node.
 type Tree struct {
 	Type  types.Type
 	Parts []*Tree // the fields of a STRUCT, or the element of a LIST
 
-	// State of the current block.
+	// The following fields hold the state of the current block.
 	Len   int     // number of values
 	Spans []Span  // the values, for a leaf node
 	ends  []int32 // cumulative element count at the end of each list
 	nulls []int32 // indexes of the NULL lists or structs
 
-	// State of the batch so far.
+	// The following fields hold the state of the batch so far.
 	alloc     memory.Allocator
 	leaf      Converter
 	capacity  int // number of values reserved in the leaf converter
@@ -108,8 +109,8 @@ func (t *Tree) Cut(n int) {
 	t.Len = n
 }
 
-// convert appends the current block to the batch and clears the block. ok is false if any value is
-// invalid for its type, in which case the tree must be rewound.
+// convert appends the current block to the batch and clears the block. It returns false if any
+// value is invalid for its type, in which case the tree must be rewound.
 func (t *Tree) convert(text *ChunkText) (ok bool) {
 	ok = true
 	switch {

@@ -10,9 +10,9 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// view is an arrow.ViewHeader stored as two words. lo holds the length and the first four bytes. hi
-// holds either the next eight bytes or a buffer index and an offset. The layout assumes a
-// little-endian machine, the only kind that rainsql supports.
+// view is an arrow.ViewHeader stored as two words. The lo field holds the length and the first four
+// bytes. The hi field holds either the next eight bytes or a buffer index and an offset. The layout
+// assumes a little-endian machine, the only kind that rainsql supports.
 type view struct{ lo, hi uint64 }
 
 const inlineMax = 12 // the longest string that fits in the header
@@ -37,7 +37,7 @@ type viewColumn struct {
 	fixedVector[view]
 	dt      arrow.DataType
 	utf8    bool
-	json    bool // spans hold raw JSON values; Escaped ones need normalizing
+	json    bool // the spans hold raw JSON values, and Escaped spans need to be normalized
 	quoted  bool // unquoted values are invalid
 	long    bool // at least one value is not inline
 	scratch []byte
@@ -121,7 +121,7 @@ func (c *viewColumn) convertJSON(t *ChunkText, spans []Span, at int) int {
 }
 
 // viewOf returns the view of the n bytes at data[start:]. At least Padding readable bytes must
-// follow them.
+// follow those bytes.
 func viewOf(data []byte, start, n, buffer, offset int) view {
 	head := data[start : start+inlineMax : len(data)]
 	lo := uint64(binary.LittleEndian.Uint32(head))

@@ -17,7 +17,8 @@ func (c *unquotedColumn) Convert(t *ChunkText, spans []Span, at int) int {
 	return c.Converter.Convert(t, spans, at)
 }
 
-// isNotFinite reports whether b is one of the strings that represent non-finite numbers in JSON.
+// isNotFinite reports whether its argument is one of the strings that represent non-finite numbers
+// in JSON.
 func isNotFinite(b []byte) bool {
 	switch string(b) {
 	case "NaN", "inf", "-inf":

@@ -22,7 +22,7 @@ type asyncReader struct {
 type piece struct {
 	buf []byte
 	n   int
-	err error // error to return after the n bytes have been read
+	err error // error to return once the n buffered bytes have been read
 }
 
 func newAsyncReader(r io.Reader) *asyncReader {
@@ -31,7 +31,7 @@ func newAsyncReader(r io.Reader) *asyncReader {
 		ended: make(chan struct{}),
 	}
 	for range aheadPieces {
-		a.free <- nil // allocated on first use
+		a.free <- nil // the buffer is allocated on first use
 	}
 	go a.run(r)
 	return a

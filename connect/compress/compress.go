@@ -46,7 +46,7 @@ func Open(in scan.Input, kind, display string) (scan.Input, error) {
 	} else if n > 0 && Detect(head[:n]) != kind {
 		return nil, damageError(gzip.ErrHeader, kind, display)
 	}
-	if in.Size() >= 0 && (kind == Zstd || kind == Xz) { // on a pipe, waiting for more bytes could delay the first rows
+	if in.Size() >= 0 && (kind == Zstd || kind == Xz) { // skip this for a pipe, where waiting for more bytes could delay the first rows
 		n, err := in.ReadAt(head[:WindowHeadBytes], 0)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil, scan.ReadError(err, display)
@@ -123,7 +123,7 @@ func (i *compressedInput) Close() error {
 	err := i.compressed.Close() // also unblocks a pending read
 	i.ahead.wait()
 	i.stop()
-	i.stop = func() {} // release the decoder and its window; a plan may retain the closed input
+	i.stop = func() {} // release the decoder and its window, since a plan may retain the closed input
 	return err
 }
 
@@ -202,7 +202,7 @@ func Detect(head []byte) string {
 	case bytes.HasPrefix(head, []byte("\xFD7zXZ\x00")):
 		return Xz
 	case len(head) >= 4 && head[0]&0xF0 == 0x50 && string(head[1:4]) == "\x2A\x4D\x18":
-		// a skippable frame, which pzstd writes first
+		// This is a skippable frame, which pzstd writes at the start of a file.
 		return Zstd
 	}
 	return ""
@@ -243,6 +243,6 @@ func (p *compressingWriter) Commit() error {
 // Abort discards the output.
 func (p *compressingWriter) Abort() error {
 	err := p.Output.Abort()
-	_ = p.z.Close() // only to stop its goroutines; the output is already discarded
+	_ = p.z.Close() // close only to stop the compressor's goroutines; the output is already discarded
 	return err
 }

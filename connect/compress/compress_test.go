@@ -105,7 +105,7 @@ func TestDamage(t *testing.T) {
 				t.Errorf("%s with byte %d flipped: no error", kind, at)
 			}
 		}
-		// a zstd file may have zero frames
+		// An empty file is valid zstd, since a file may have no frames.
 		if _, err := unpack(kind, nil); (err == nil) != (kind == compress.Zstd) ||
 			err != nil && !strings.Contains(err.Error(), "is truncated") {
 			t.Errorf("%s without a byte: %v", kind, err)

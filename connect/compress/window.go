@@ -12,8 +12,8 @@ import (
 // WindowHeadBytes is the number of leading bytes that ClaimWindow needs.
 const WindowHeadBytes = 64
 
-// ClaimWindow returns an error if the process does not have enough memory to decompress data that
-// starts with head.
+// ClaimWindow returns an error if the process does not have enough memory to decompress the data
+// whose first bytes are given in head.
 func ClaimWindow(kind string, head []byte) error {
 	return scan.ClaimMemory("decompression window", declaredWindow(kind, head))
 }
@@ -53,6 +53,6 @@ func xzDictionarySize(head []byte) int64 {
 	if len(rest) < 3 || rest[0] != lzma2 {
 		return 0
 	}
-	size, _ := lzma.DecodeDictCap(rest[2]) // 0 for an invalid size, which the reader reports
+	size, _ := lzma.DecodeDictCap(rest[2]) // size is 0 if the byte is invalid; the reader reports that error
 	return size
 }

@@ -5,7 +5,7 @@
 // A connector is a package that provides a [Driver] and is listed in connect/registry. It
 // implements [Connector], and optionally [Followable] and [Writer]. Only the connector interprets
 // its splits and positions; the engine stores them and sends them to workers. Code outside the
-// connectors never checks which system a path belongs to, but uses the driver's [Capabilities]
+// connectors never checks which system a path belongs to. It uses the driver's [Capabilities]
 // instead.
 package connector
 
@@ -41,8 +41,9 @@ type Capabilities struct {
 	Shared bool // paths are valid on every node, so workers and jobs can use them
 	Keyed  bool // sinks implement the key option; otherwise an upsert rewrites the table
 
-	// Files indicates that tables are files, so a plan lists their versions and streams can write
-	// them as rolling files. The capabilities declared after Remote are implemented only for files.
+	// Files indicates that tables are files. A plan then lists the versions of the files, and
+	// streams can write rolling files. The fields that follow Remote in this struct are implemented
+	// only for files.
 	Files        bool
 	Remote       bool // reads transfer data from another system; shown by EXPLAIN
 	Versioned    bool // a file is identified by a version string, not by an ID and a generation
@@ -74,17 +75,19 @@ type Table struct {
 	Figures  connect.Statistics // nil if no statistics are available
 	// HasNoRows indicates that the table is empty, so a statement may refer to any column name.
 	HasNoRows bool
-	// HasUnsampledKey reports whether JSON rows beyond the sample may contain key, at any depth.
+	// HasUnsampledKey reports whether JSON rows beyond the sample may contain the given key, at any
+	// depth.
 	HasUnsampledKey func(key string) bool
-	// Reads returns an expression that parses the numbers or dates in a text column, along with its
-	// type. It returns "" if no such expression exists. The text argument is the column reference
-	// as written in the query.
+	// Reads returns an expression that parses the numbers or dates in a text column, and the type
+	// of that expression. It returns "" if no such expression exists. The text argument is the
+	// column reference as written in the query.
 	Reads     func(column, text string) (string, types.Type)
 	CSVStyles []connect.CSVStyle // CSV styles of the table's files, preserved by an upsert
 }
 
-// OtherDelimiter returns a likely delimiter if t is a CSV table with a single column whose name
-// contains that delimiter. Otherwise it returns "".
+// OtherDelimiter detects a CSV table that was probably read with the wrong delimiter. If the table
+// has a single column whose name contains a likely delimiter, it returns that delimiter. Otherwise
+// it returns "".
 func (t *Table) OtherDelimiter() string {
 	csv := strings.HasPrefix(t.Options.Format, "csv") || strings.HasPrefix(t.Options.Format, "tsv")
 	if !csv || len(t.Schema) != 1 || t.Options.Header != nil && !*t.Options.Header {
@@ -98,8 +101,8 @@ type Writer interface {
 	// CheckTarget validates the options and fills in defaults. The columns argument is nil if the
 	// schema is not known yet.
 	CheckTarget(path string, o connect.Options, columns types.Schema) (connect.Options, error)
-	// NewSink starts a transaction. The engine commits it after all files of the query, and does
-	// not retry a bounded query after that. A stream may repeat a transaction: see
+	// NewSink starts a transaction. The engine commits it after committing all files of the query,
+	// and from then on does not retry a bounded query. A stream may repeat a transaction: see
 	// connect.Delivery.
 	NewSink(ctx context.Context, path string, schema types.Schema, o connect.Options) (connect.Sink, error)
 }

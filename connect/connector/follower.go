@@ -48,7 +48,8 @@ type Follower interface {
 	Close() error
 }
 
-// StreamDescriber is a Followable that describes a stream differently from a bounded table.
+// StreamDescriber is a Followable whose description of a stream differs from its description of a
+// bounded table.
 type StreamDescriber interface {
 	DescribeStream(ctx context.Context, path string, o connect.Options, earlier Resumed) (*Table, error)
 }

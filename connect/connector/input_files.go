@@ -7,7 +7,7 @@ import (
 
 // Input lists the files that planning found for the path of a scan. Workers read exactly these
 // files, each up to its size, so all tasks read the same bytes even if the files change. If several
-// paths match the same file, they all read the same slice of it.
+// paths match the same file, their scans all read the same slice of it.
 type Input struct {
 	Path  string      `json:"path"`  // the path as written in the scan
 	Files []InputFile `json:"files"` // in row order
@@ -17,19 +17,20 @@ type Input struct {
 	Looks []*multi.FileMetadata `json:"looks,omitempty"`
 }
 
-// An InputFile is one version of a file, or the slice of it that starts with the row at offset
-// From. Formats whose rows depend on earlier bytes, such as Parquet, cannot be sliced.
+// An InputFile is one version of a file. If From is set, it is only the slice of the file that
+// starts with the row at that offset. Formats whose rows depend on earlier bytes, such as Parquet,
+// cannot be sliced.
 type InputFile struct {
 	Name       string `json:"name"`
 	ID         uint64 `json:"id"`
 	Generation uint64 `json:"generation"` // a file is append-only within a generation
 	Size       int64  `json:"size"`       // size in bytes, measured from the start of the file
 	From       int64  `json:"from,omitempty"`
-	Lines      int64  `json:"lines,omitempty"`   // number of lines before From; if 0, counted on demand
+	Lines      int64  `json:"lines,omitempty"`   // number of lines before offset From; if 0, they are counted on demand
 	Left       bool   `json:"left,omitempty"`    // the file has since been replaced or removed
 	Version    string `json:"version,omitempty"` // used instead of ID and Generation; see Capabilities.Versioned
 }
 
-// ErrChanged indicates that the rows a query was planned for no longer exist. The engine then
+// ErrChanged indicates that the rows for which a query was planned no longer exist. The engine then
 // replans the query. Test for it with errors.Is.
 var ErrChanged = errkind.Conflict.New("a file was replaced or removed after the query was planned")

@@ -22,8 +22,8 @@ import (
 type ReadFunc func(ctx context.Context, split connect.TableSplit, scan connect.Scan) iter.Seq2[*connect.Batch, error]
 
 // NewSource returns a source for Connector.Open. The source selects the columns that a scan needs
-// and adds the pseudo-columns. _file is the split's partition, and the other pseudo-columns are
-// NULL.
+// and adds the pseudo-columns. The _file column holds the split's partition, and the other
+// pseudo-columns are NULL.
 func NewSource(schema types.Schema, splits []connect.TableSplit, read ReadFunc) connect.Source {
 	return &source{schema, splits, read}
 }

@@ -159,9 +159,9 @@ func TestCounts(t *testing.T) {
 	}
 }
 
-// TestCountAhead checks that the bytes of a split that was counted in advance are not read again,
-// and are released if the split is never opened. A split that cannot be read, or is closed before
-// it is counted, must be withdrawn.
+// TestCountAhead checks that the bytes of a split whose quotes and lines were counted in advance
+// are not read again. The bytes must be released if the split is never opened. A split that cannot
+// be read, or is closed before it is counted, must be withdrawn from counting.
 func TestCountAhead(t *testing.T) {
 	data := "a,b\n" + strings.Repeat("1,\"x\ny\"\n", 1000)
 	var bytes, from atomic.Int64
@@ -178,7 +178,7 @@ func TestCountAhead(t *testing.T) {
 		src.CountSplit(context.Background(), s, scan, true)
 	}
 	before := bytes.Load()
-	for _, s := range splits[1:4] { // the first split is reread because its rows exclude the header
+	for _, s := range splits[1:4] { // skip the first split, which is reread because its rows exclude the header
 		if _, err := rowsOf(src, s, scan); err != nil {
 			t.Fatal(err)
 		}
@@ -230,8 +230,8 @@ func (f failingOnce) ReadAt(p []byte, off int64) (int, error) {
 	return f.File.ReadAt(p, off)
 }
 
-// TestReadFailsOnce makes each read of a file fail in turn, with the splits opened in order or in
-// reverse, and with or without counts from other processes. Either the error must be returned, or
+// TestReadFailsOnce makes each read of a file fail in turn. It opens the splits both in order and
+// in reverse, with and without counts from other processes. Either the error must be returned, or
 // the rows and line numbers must be correct.
 func TestReadFailsOnce(t *testing.T) {
 	data := "a,b\n" + strings.Repeat("1,\"x\ny\"\n\"2\",z\n", 12)

@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// declared is a layout that is fully specified by options.
+// declared is a CSV layout that is fully specified by options.
 type declared struct {
 	delimiter, quote, escape, comment, null, encoding string
 	skip                                              int

@@ -23,13 +23,13 @@ type dialect struct {
 	header  bool
 	null    []byte // unquoted text that means NULL, in addition to an empty field
 	policy  connect.OnError
-	skip    int    // lines before the header or first row, when reusing a detected layout
-	spare   int    // extra fields per row that are not columns of the file
+	skip    int    // number of lines before the header or first row; set when a detected layout is reused
+	spare   int    // number of extra fields in each row that are not columns of the file
 	odd     error  // cause to attach to misplaced-quote errors; nil if there is no fallback reader
 	other   string // likely delimiter if the first row has only one field; used in messages
 }
 
-// newDialect builds a dialect from the options. format is "csv" or "tsv".
+// newDialect builds a dialect from the options. The format is "csv" or "tsv".
 func newDialect(format string, o connect.Options) (dialect, error) {
 	d := dialect{sep: ',', quote: '"', quoting: true, header: o.Header == nil || *o.Header}
 	if format == "tsv" {
@@ -88,9 +88,9 @@ func (d *dialect) setLayout(w *connect.TextLayout) {
 	d.header, d.skip = w.Header, w.Skip
 }
 
-// strayQuoteHint returns the hint for a misplaced quote. Text with a detected layout can be read by
-// the fallback reader. Any escape option selects that reader, even if the escape character equals
-// the quote character.
+// strayQuoteHint returns the hint for a misplaced quote. If the layout was detected, the hint
+// suggests the escape option. That option selects the fallback reader, which accepts such quotes,
+// even if the escape character equals the quote character.
 func (d *dialect) strayQuoteHint() string {
 	if d.odd != nil {
 		return "escape = '" + strings.ReplaceAll(string(rune(d.quote)), "'", "''") +

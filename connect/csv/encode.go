@@ -95,7 +95,7 @@ type encodedColumn struct {
 	ints []int64           // set for INT columns whose values never need quotes
 	bare bool              // values never need quotes
 
-	escape bool // values are user text, in which formulas are escaped
+	escape bool // the values are user text, in which spreadsheet formulas must be escaped
 }
 
 // Row returns a function that appends row i of cols to dst.
@@ -165,8 +165,8 @@ func (e *Encoder) Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte, erro
 }
 
 // needsNoQuotes reports whether values of type t never need quoting. This is true for booleans,
-// numbers, dates and timestamps, unless the dialect has a NULL string or uses one of their
-// characters as the delimiter or quote.
+// numbers, dates and timestamps, unless the dialect has a NULL string or its delimiter or quote
+// character can appear in such values.
 func (e *Encoder) needsNoQuotes(t types.Type) bool {
 	switch t.Kind {
 	case types.Bool, types.Int8, types.Int16, types.Int32, types.Int64, types.Float32, types.Float64, types.Decimal,

@@ -10,8 +10,8 @@ import (
 const maxFieldEnds = 16 << 10
 
 // locateEvenRows is the fast path for rows that have the expected number of fields. It locates the
-// requested fields without validating each row separately. The more result is false if the next row
-// has a different number of fields or is incomplete.
+// requested fields without validating each row separately. The result named more is false if the
+// next row has a different number of fields or is incomplete.
 func (w *walker) locateEvenRows(out *column.Spans, max, limit int) (more bool) {
 	want := min(max-out.Rows, maxFieldEnds/w.width)
 	ends := w.m.findEnds(w.pos, want*w.width)
@@ -51,7 +51,7 @@ func (w *walker) locateColumn(spans []column.Span, starts, ends []uint32, col in
 		if col == w.width-1 && stop > start && data[stop-1] == '\r' {
 			stop--
 		}
-		if plain && start < stop && int(data[start]) != special { // inlined common case of w.field
+		if plain && start < stop && int(data[start]) != special { // this is the common case of w.field, inlined
 			spans[i] = column.NewSpan(start, stop, column.Plain)
 		} else {
 			spans[i] = w.field(start, stop)
@@ -74,8 +74,9 @@ func (m *byteMasks) findEnds(p, want int) []uint32 {
 }
 
 // findEndsInWords is the portable implementation of findEnds. It stores the positions of the set
-// bits of sep and nl in ends. The masks must have at least one word. The from argument selects the
-// bits to use in the first word, and base is the position of that word.
+// bits of the sep and nl masks in the ends slice. The masks must have at least one word. The
+// argument named from selects the bits to use in the first word, and base is the position of that
+// word.
 func findEndsInWords(ends []uint32, want int, sep, nl []uint64, from uint64, base uint32) (n int) {
 	for b := range sep {
 		for found := (sep[b] | nl[b]) & from; found != 0; found &= found - 1 {

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// reference is a simple byte-by-byte CSV parser. ok is false if a quote is misplaced.
+// reference is a simple byte-by-byte CSV parser. The ok result is false if a quote is misplaced.
 func reference(data string) (rows [][]string, ok bool) {
 	data = strings.TrimPrefix(data, "\xEF\xBB\xBF")
 	var row []string

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// TestWholeRowsOfRewrittenText checks that no row is considered complete until the header is.
+// TestWholeRowsOfRewrittenText checks that no row is considered complete until the header is
+// complete.
 func TestWholeRowsOfRewrittenText(t *testing.T) {
 	written := &connect.TextLayout{Delimiter: ",", Quote: `"`, Header: true, Odd: true, Comment: "#"}
 	for text, want := range map[string]string{"": "", "# first\n": "", "# first\na,b\n1,2\n3": "# first\na,b\n1,2\n"} {

@@ -26,8 +26,8 @@ func TestLeadingZeros(t *testing.T) {
 	}
 }
 
-// TestByteEscapesAreText checks that type inference does not treat \x31 as a digit. It is an escape
-// only in a BYTES column.
+// TestByteEscapesAreText checks that type inference does not treat \x31 as a digit. That sequence
+// is an escape only in a BYTES column.
 func TestByteEscapesAreText(t *testing.T) {
 	schema, got, err := read(t, "n,code\n1,\\x31\n2,\\x32\n", 0, connect.Options{})
 	if err != nil || !schema[1].Type.Equal(types.STRING) || fmt.Sprint(got.Rows) != `[[1 \x31] [2 \x32]]` {

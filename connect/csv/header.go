@@ -8,8 +8,8 @@ import (
 )
 
 // firstRow splits the first row of data into fields, using a slow but strict parser. It also
-// returns the offset of the second row. ok is false if data does not contain the whole row and is
-// not the end of the file.
+// returns the offset of the second row. The ok result is false if the data ends before the row does
+// and more of the file follows.
 func (d *dialect) firstRow(data []byte, last bool) (fields []string, next int, ok bool, err error) {
 	line := int64(1)
 	for i := 0; ; {
@@ -82,7 +82,8 @@ func (d *dialect) quotedEnd(b []byte) (n int, closed bool) {
 	return 0, false
 }
 
-// endOfLines returns the offset after the given number of lines, or false if text has fewer lines.
+// endOfLines returns the offset after the given number of lines, or false if the text has fewer
+// lines.
 func endOfLines(text []byte, lines int) (end int, there bool) {
 	for ; lines > 0; lines-- {
 		n := bytes.IndexByte(text[end:], '\n')
@@ -94,8 +95,8 @@ func endOfLines(text []byte, lines int) (end int, there bool) {
 	return end, true
 }
 
-// readFirstRow returns the fields of the first row of a file, its offset, and the offset of the
-// second row.
+// readFirstRow returns the fields of the first row of a file, the offset of that row, and the
+// offset of the second row.
 func (d *dialect) readFirstRow(in scan.Input, display string) (fields []string, from, next int64, err error) {
 	for n := 64 << 10; ; n *= 4 {
 		head, eof, err := scan.ReadHead(in, 0, n)

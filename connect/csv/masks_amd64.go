@@ -2,7 +2,8 @@ package csv
 
 import "golang.org/x/sys/cpu"
 
-// classify fills m, which must have one word per block of data. It uses AVX2 if available.
+// classify fills the masks in m, which must have one word per block of data. It uses AVX2 if
+// available.
 func classify(data []byte, sep, quote byte, m *byteMasks) chunkSummary {
 	if !cpu.X86.HasAVX2 || len(m.sep) == 0 {
 		return classifyWords(data, sep, quote, m)
@@ -28,8 +29,9 @@ func findEnds(ends []uint32, want int, sep, nl []uint64, from uint64, base uint3
 	return findEndsBMI(&ends[0], want, &sep[0], &nl[0], len(sep), from, base)
 }
 
-// findEndsBMI is the assembly version of findEndsInWords. It may write up to eight entries past the
-// last position that it finds, and at most one block's worth of entries more than requested.
+// findEndsBMI is the assembly version of findEndsInWords. It may find up to one block's worth of
+// positions more than requested, and may write up to eight entries past the last position that it
+// finds.
 //
 //go:noescape
 func findEndsBMI(ends *uint32, want int, sep, nl *uint64, blocks int, from uint64, base uint32) int

@@ -2,7 +2,7 @@
 
 package csv
 
-// classify fills m, which must have one word per block of data.
+// classify fills the masks in m, which must have one word per block of data.
 func classify(data []byte, sep, quote byte, m *byteMasks) chunkSummary {
 	return classifyWords(data, sep, quote, m)
 }

@@ -151,7 +151,7 @@ func TestPrograms(t *testing.T) {
 func (p program) table(rnd *rand.Rand) (text string, names []string, rows [][]string) {
 	var b strings.Builder
 	width, height := 1+rnd.IntN(6), 1+rnd.IntN(20)
-	if p.comma && width == 1 { // a lone 447,045 could be two fields and is rejected
+	if p.comma && width == 1 { // skip this case, since a lone 447,045 could be two fields and is rejected
 		width = 2
 	}
 	columns := []func() cell{}
@@ -186,8 +186,8 @@ func (p program) table(rnd *rand.Rand) (text string, names []string, rows [][]st
 	return p.mark + b.String(), names, rows
 }
 
-// compare reads text and describes its first difference from the expected table. It returns "" if
-// they match.
+// compare reads the CSV text and describes the first difference from the expected table. It returns
+// "" if there is none.
 func compare(text string, o connect.Options, names []string, rows [][]string) string {
 	src, err := csv.Open(context.Background(), conntest.File{Data: []byte(text)}, "t.csv", "csv", o)
 	if err != nil {

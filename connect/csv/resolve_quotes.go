@@ -13,7 +13,7 @@ import (
 type quoteResolver struct {
 	*walker
 	start   int  // offset of the first row; -1 until it is known
-	inQuote bool // the state at the start of the chunk, updated to the state at its end
+	inQuote bool // whether the chunk starts inside quotes; updated to whether it ends inside quotes
 }
 
 func (r *quoteResolver) resolveChunk() {
@@ -79,8 +79,8 @@ func (r *quoteResolver) firstNewline(from, to int) {
 	}
 }
 
-// inspect checks each suspicious position in a block. These are bytes that follow a closing quote,
-// and opening quotes in the middle of a field.
+// inspect checks each suspicious position in a block. The suspicious positions are bytes that
+// follow a closing quote, and opening quotes in the middle of a field.
 func (r *quoteResolver) inspect(block int, suspicious uint64) {
 	w := r.walker
 	for ; suspicious != 0; suspicious &= suspicious - 1 {

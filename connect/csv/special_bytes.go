@@ -10,8 +10,8 @@ import (
 // specialBytes searches eight bytes at a time for characters that may require quoting: separators,
 // quotes and control characters.
 type specialBytes struct {
-	sep, quote uint64 // the byte repeated eight times
-	off        bool   // disables the fast path because a NULL string is set
+	sep, quote uint64 // each holds its byte repeated eight times
+	off        bool   // whether the fast path is disabled because a NULL string is set
 }
 
 const (
@@ -70,7 +70,8 @@ func (s specialBytes) appendPlain(dst []byte, texts *vec.StringReader, i int) ([
 	return dst[:len(dst)+n], true
 }
 
-// isInLongText reports whether b contains a special byte. b must be at least eight bytes long.
+// isInLongText reports whether b contains a special byte. The slice must be at least eight bytes
+// long.
 func (s specialBytes) isInLongText(b []byte) bool {
 	for at := 0; at+8 < len(b); at += 8 {
 		if s.hasSpecial(binary.LittleEndian.Uint64(b[at:])) {

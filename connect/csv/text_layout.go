@@ -12,9 +12,9 @@ import (
 )
 
 // layoutToFollow returns the layout for reading text that is appended to a file with layout l, or
-// an error if the file cannot be streamed. The whole argument indicates that all quotes above the
-// table are closed. The foreign argument indicates that some text is not UTF-8 and no encoding was
-// specified, in which case only the columns without such text can be read.
+// an error if the file cannot be streamed. The argument named whole indicates that all quotes above
+// the table are closed. The argument named foreign indicates that some text is not UTF-8 and no
+// encoding was specified. In that case, only the columns without such text can be read.
 func layoutToFollow(l layout.Layout, whole, foreign bool) (*connect.TextLayout, error) {
 	fault := func(msg, hint string) (*connect.TextLayout, error) {
 		return nil, &connect.Error{Msg: msg + ", which FOLLOW does not support", Hint: hint}
@@ -77,7 +77,7 @@ func rewrittenLayout(w *connect.TextLayout, format string) layout.Layout {
 	return l
 }
 
-// findRewrittenTable is like findTable for a streamed file, or a slice of one, whose text must be
+// findRewrittenTable is like findTable, but for a streamed file or file slice whose text must be
 // normalized.
 func (d *dialect) findRewrittenTable(in scan.Input, display, format string, w *connect.TextLayout) (tableInfo, error) {
 	l := rewrittenLayout(w, format)
@@ -120,7 +120,7 @@ func firstRowOfRewritten(
 	}
 }
 
-// WholeRowsEndRewritten is like scan.RowEndFinder.LastRowEnd for text that must be normalized.
+// WholeRowsEndRewritten is like scan.RowEndFinder.LastRowEnd, but for text that must be normalized.
 func WholeRowsEndRewritten(
 	ctx context.Context, in scan.Input, from, maxBytes int64, display, format string, w *connect.TextLayout,
 ) (to int64, err error) {
@@ -140,8 +140,8 @@ func WholeRowsEndRewritten(
 	})
 }
 
-// hasClosedQuotes reports whether text has an even number of quotes. The fast reader requires this
-// because it counts quotes from the start of the file.
+// hasClosedQuotes reports whether the text has an even number of quotes. The fast reader requires
+// this because it counts quotes from the start of the file.
 func hasClosedQuotes(text []byte, quote byte) bool {
 	return quote == 0 || bytes.Count(text, []byte{quote})%2 == 0
 }

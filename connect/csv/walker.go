@@ -16,7 +16,8 @@ type walker struct {
 	dialect
 	width int   // required number of fields per row
 	cols  []int // indexes of the columns to locate, ascending
-	// special is the first byte of fields that are not plain, or 256 if all fields are plain.
+	// special is the quote character, which starts a field that is not plain. It is 256, which
+	// matches no byte, if quoting is disabled.
 	special int
 	m       *byteMasks
 	data    []byte
@@ -76,7 +77,7 @@ func (w *walker) Begin(c scan.Chunk) scan.ChunkSummary {
 }
 
 // findEnd returns the offset of the newline that ends the row at p, and the number of separators in
-// the row. ok is false if the row does not end in this chunk.
+// the row. The ok result is false if the row does not end in this chunk.
 func (w *walker) findEnd(p int) (end, seps int, ok bool) {
 	b := p / blockBytes
 	from := ^uint64(0) << (p % blockBytes)
@@ -96,7 +97,7 @@ func (w *walker) findEnd(p int) (end, seps int, ok bool) {
 // Rows locates the requested fields in at most the given number of rows.
 func (w *walker) Rows(out *column.Spans, max, limit int) (more bool, err error) {
 	out.Rows = 0
-	// in wider tables, finding every field end may be wasteful
+	// Skip the fast path for wider tables, where finding every field end may be wasteful.
 	for even := w.width <= maxFieldEnds/8; even && out.Rows < max; {
 		even = w.locateEvenRows(out, max, limit)
 	}
@@ -137,7 +138,7 @@ func (w *walker) faultOfRow() error {
 	return nil
 }
 
-// Count counts and skips all rows that start before limit.
+// Count counts and skips all rows that start before the given limit offset.
 func (w *walker) Count(out *column.Spans, limit int) (rows int, err error) {
 	p := w.pos
 	for p < limit && p < len(w.data) {
@@ -161,11 +162,11 @@ func (w *walker) Count(out *column.Spans, limit int) (rows int, err error) {
 	return rows, err
 }
 
-// fixRowWidth applies the error policy to a row that has the wrong number of fields. If keep is
-// true, the row must be padded or truncated; otherwise it is skipped.
+// fixRowWidth applies the error policy to a row that has the wrong number of fields. If the keep
+// result is true, the row must be padded or truncated; otherwise it is skipped.
 func (w *walker) fixRowWidth(out *column.Spans, p, end, seps int) (keep bool, err error) {
 	if rest := bytes.TrimLeft(w.data[p:end], " \t"); len(rest) == 0 || len(rest) == 1 && rest[0] == '\r' {
-		return false, nil // a blank line
+		return false, nil // skip a blank line
 	}
 	switch w.policy {
 	case connect.SkipRows:
@@ -198,8 +199,8 @@ func plural(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// locate records the requested fields of the row that starts at p and whose newline is at the end
-// offset. The row must have the expected number of fields.
+// locate records the requested fields of a row. The row starts at offset p, has its newline at the
+// given end offset, and must have the expected number of fields.
 func (w *walker) locate(out *column.Spans, p, end int) {
 	row := out.Rows
 	out.Starts[row] = uint32(p)

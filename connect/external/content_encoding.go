@@ -17,7 +17,8 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// maxEncodings limits the number of decoders, and thus the memory, that one response can require.
+// maxEncodings limits the number of decoders that one response can require, and therefore their
+// memory use.
 const maxEncodings = 2
 
 // encodingsOf returns the compression methods listed in Content-Encoding, in the order they were
@@ -83,7 +84,7 @@ func newDecoder(r *bufio.Reader, encoding string) (io.Reader, error) {
 		return flate.NewReader(r), nil
 	}
 	kind := compress.Detect(head)
-	if kind == "" { // mislabeled, or already decoded by a proxy
+	if kind == "" { // the body is mislabeled, or a proxy has already decoded it
 		return r, nil
 	}
 	if err := compress.ClaimWindow(kind, head); err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// maxDownloadBytes bounds the temporary file, because a small encoded body can expand without
-// limit.
+// maxDownloadBytes limits the size of the temporary file, because a small encoded body can expand
+// without limit.
 const maxDownloadBytes = 64 << 30
 
 // Download implements formats.streamedInput. It downloads the entire file to a temporary file,

@@ -50,8 +50,9 @@ const HeadBytes = 64 << 10
 
 // A Client provides access to the files of a storage system. It is safe for concurrent use.
 type Client interface {
-	// Open opens a file for reading. If version is not empty and the file has a different version,
-	// the error matches ErrChanged. If the file does not exist, the error matches fs.ErrNotExist.
+	// Open opens a file for reading. If the version argument is not empty and the file has a
+	// different version, the error matches ErrChanged. If the file does not exist, the error
+	// matches fs.ErrNotExist.
 	Open(ctx context.Context, address, version string) (*File, error)
 	// List returns the files that match a glob, sorted by URL. Systems that do not support listing
 	// return errors.ErrUnsupported.
@@ -77,8 +78,8 @@ type Output interface {
 
 // VersionedOutput is an Output whose file can be replaced conditionally after Commit.
 type VersionedOutput interface {
-	// CommittedVersion returns the version that Commit wrote, or ErrChanged if it has been
-	// replaced.
+	// CommittedVersion returns the version that Commit wrote, or ErrChanged if the file has since
+	// been replaced.
 	CommittedVersion() (string, error)
 }
 
@@ -112,7 +113,7 @@ type File struct {
 	// file.
 	Ranges bool
 	Head   []byte        // the first bytes of the file, already received
-	Rest   io.ReadCloser // the body after Head if Ranges is false; nil if not yet requested
+	Rest   io.ReadCloser // the part of the body that follows Head, if Ranges is false; nil if not yet requested
 	// Fetch requests the byte range [off, end) of this version of the file. It may return fewer
 	// bytes.
 	Fetch func(ctx context.Context, off, end int64) (io.ReadCloser, error)

@@ -66,7 +66,7 @@ func TransportError(ctx context.Context, err error) error {
 }
 
 // WithoutRetryOfDial marks a dial error as permanent, unless it is a timeout. When a file is first
-// opened, a refused connection may mean that the URL is wrong, so it should be reported
+// opened, a refused connection may mean that the URL is wrong, so the error should be reported
 // immediately.
 func WithoutRetryOfDial(err error) error {
 	if call, ok := errors.AsType[*net.OpError](err); ok && call.Op == "dial" && !call.Timeout() {
@@ -87,7 +87,8 @@ func isCertificateError(err error) bool {
 		errors.As(err, new(tls.RecordHeaderError))
 }
 
-// ExplainTransport returns a user-facing error for a request that got no response from host.
+// ExplainTransport returns a user-facing error for a request that got no response from the given
+// host.
 func ExplainTransport(err error, address, host string) *connect.Error {
 	e := &connect.Error{File: secrets.Mask(address), Msg: fmt.Sprintf("%s: %s", host, err), Err: err}
 	call, ok := errors.AsType[*net.OpError](err)

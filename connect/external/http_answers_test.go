@@ -64,7 +64,7 @@ func TestTransportErrors(t *testing.T) {
 	for name, c := range map[string]struct {
 		err        error
 		passes     bool
-		atOpen     bool // not retried when opening a file
+		atOpen     bool // the error is not retried when a file is being opened
 		told, hint string
 	}{
 		"refused": {refused, true, true, "cannot connect to h: connection refused",

@@ -14,7 +14,7 @@ import (
 )
 
 // HTTPFile reads a file with GET requests. It checks the offset, length and version of every
-// response, because servers ignore conditions and mislabel partial responses.
+// response, because some servers ignore conditional headers and mislabel partial responses.
 type HTTPFile struct {
 	// Get requests the byte range [off, end), or the entire file if end is negative. If version is
 	// not empty, the request is conditional on that version. Get returns an error for any status
@@ -24,8 +24,8 @@ type HTTPFile struct {
 	VersionOf func(http.Header) string
 }
 
-// Open requests the first bytes of the file. If version is not empty and the file has a different
-// version, the error matches ErrChanged.
+// Open requests the first bytes of the file. If the version argument is not empty and the file has
+// a different version, the error matches ErrChanged.
 func (h HTTPFile) Open(ctx context.Context, version string) (f *File, err error) {
 	err = Retry(ctx, func() (bool, error) {
 		f, err = h.open(ctx, version)
@@ -103,14 +103,15 @@ func (h HTTPFile) canContinue(response *http.Response, pinned string) bool {
 	case part.isWhole() && part.size <= HeadBytes:
 		return true
 	}
-	// Ranges can be combined only if a change between two requests is detectable. The age check is
-	// skipped for a pinned version, so that all workers of a query split the file the same way.
+	// Ranges can be combined only if a change to the file between two requests would be detected.
+	// If the version is pinned, the check for a recent modification is skipped, so that all workers
+	// of a query split the file the same way.
 	version := h.VersionOf(response.Header)
 	return connect.IsExactVersion(version) || version != "" && (pinned != "" || !wasJustModified(response.Header))
 }
 
-// wasJustModified reports whether the file could change again without a new Last-Modified, which
-// has a resolution of one second.
+// wasJustModified reports whether the file could change again without getting a new Last-Modified
+// time, since that header has a resolution of one second.
 func wasJustModified(h http.Header) bool {
 	modified, err := http.ParseTime(h.Get("Last-Modified"))
 	now, dateErr := http.ParseTime(h.Get("Date"))
@@ -156,7 +157,7 @@ var errOtherPart = errors.New("the server sent a different byte range than reque
 
 // A filePart describes the byte range contained in a response body.
 type filePart struct {
-	from, end int64 // end is exclusive, or -1 if unknown
+	from, end int64 // the end offset is exclusive, and is -1 if unknown
 	size      int64 // size of the entire file; -1 if unknown
 	ranged    bool  // the response has a Content-Range
 }
@@ -194,13 +195,13 @@ func parseContentRange(h http.Header) (part filePart, ok bool) {
 	}
 	part = filePart{from: int64(from), end: int64(to) + 1, size: -1, ranged: true}
 	if size, err := strconv.ParseUint(strings.TrimSpace(total), 10, 62); err == nil {
-		part.size, part.end = int64(size), min(part.end, int64(size)) // some servers echo the requested end
+		part.size, part.end = int64(size), min(part.end, int64(size)) // some servers echo the requested end, even past the end of the file
 	}
 	return part, part.from < part.end
 }
 
-// ContentRange returns the offset and the file size in a Content-Range header. size is -1 if the
-// server does not know it.
+// ContentRange returns the offset and the file size in a Content-Range header. The size is -1 if
+// the server does not know it.
 func ContentRange(h http.Header) (from, size int64, ok bool) {
 	part, ok := parseContentRange(h)
 	return part.from, part.size, ok

@@ -13,13 +13,13 @@ import (
 // Request sizes and readahead limits for a single file.
 const (
 	chunkBytes  = 2 << 20
-	firstAhead  = 4        // chunks prefetched at first; small in case the query stops early
+	firstAhead  = 4        // number of chunks prefetched at first; small in case the query stops early
 	maxAhead    = 8        // maximum readahead, in chunks
 	maxKept     = 96 << 20 // maximum bytes of chunks in memory or in flight
 	singleBytes = 64 << 10 // minimum request size outside prefetched ranges
 )
 
-// NewInput returns an input that reads f until ctx is done. The cache may be nil. The explain
+// NewInput returns an input that reads file f until ctx is done. The cache may be nil. The explain
 // function converts errors from the storage system to user-facing errors.
 func NewInput(ctx context.Context, f *File, address string, cache *Cache, explain func(error) error) scan.Input {
 	ctx, cancel := context.WithCancel(ctx)
@@ -37,8 +37,9 @@ func NewInput(ctx context.Context, f *File, address string, cache *Cache, explai
 	return newStreamInput(&bodyReader{ctx: ctx, file: f, head: f.Head, body: f.Rest}, f, cancel, explain)
 }
 
-// SliceFrom returns an input that implements scan.Slice, and whose rows start at the given offset.
-// ok is false if the input, which must come from NewInput, can only be read sequentially.
+// SliceFrom returns an input that implements scan.Slice and whose rows start at the given offset.
+// The original input must come from NewInput. The ok result is false if that input can only be read
+// sequentially.
 func SliceFrom(in scan.Input, from int64) (slice scan.Input, ok bool) {
 	ranged, ok := in.(*rangedInput)
 	return slicedInput{ranged, from}, ok
@@ -82,7 +83,7 @@ func (in *streamInput) Interrupt() { in.cancel() }
 // Close closes the response body.
 func (in *streamInput) Close() error {
 	in.cancel()
-	_ = in.body.Close() // read-only, so the error does not matter
+	_ = in.body.Close() // the body was only read, so the error does not matter
 	return nil
 }
 
@@ -119,7 +120,7 @@ type rangedInput struct {
 	singleFrom int64
 }
 
-// A prefetchRange is a range passed to Prefetch. It is expected to be read sequentially.
+// A prefetchRange is a range passed to Prefetch. The range is expected to be read sequentially.
 type prefetchRange struct {
 	from, to int64
 	chunks   []*chunk // an element is nil if it has been evicted or not yet requested
@@ -129,7 +130,7 @@ type prefetchRange struct {
 type chunk struct {
 	size int64
 	data []byte
-	done chan struct{} // closed once data or err is set
+	done chan struct{} // closed once the data field or the err field is set
 	err  error
 	used int64
 }
@@ -221,8 +222,8 @@ func (in *rangedInput) read(b []byte, off int64) (int, error) {
 	return in.readSingle(b, off, next)
 }
 
-// request returns chunk k of p, starting to fetch it if necessary. It returns nil if the chunk is
-// not needed yet and would exceed maxKept. The caller must hold in.mu.
+// request returns chunk k of range p, starting to fetch it if necessary. It returns nil if the
+// chunk is not needed yet and would exceed maxKept. The caller must hold in.mu.
 func (in *rangedInput) request(p *prefetchRange, k int, needed bool) *chunk {
 	in.clock++
 	if have := p.chunks[k]; have != nil {

@@ -98,7 +98,7 @@ func TestBrokenAnswers(t *testing.T) {
 				case faults > 6 || r.IntN(2) == 0:
 				case r.IntN(2) == 0:
 					return nil, &TemporaryError{Err: errors.New("busy")}
-				case f.Size >= 0: // truncation is undetectable if the size is unknown
+				case f.Size >= 0: // a truncated response can be detected only if the size is known
 					end = off + r.Int64N(end-off+1)
 				}
 				return io.NopCloser(&numberedBytes{off, end}), nil
@@ -215,8 +215,8 @@ func TestDownload(t *testing.T) {
 	}
 }
 
-// TestResumedStream reads a file of unknown size. The first response is truncated after the head,
-// and the second is truncated while the reader skips the bytes it already has.
+// TestResumedStream reads a file of unknown size. The first response is truncated after the file's
+// first bytes, and the second is truncated while the reader skips the bytes it already has.
 func TestResumedStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const size = 100

@@ -21,8 +21,8 @@ func AllowOthers(ip netip.Addr) error { return AllowAllBut(nil)(ip) }
 
 // AllowAllBut returns the default IP check for a server's queries. It rejects the server's own
 // machine, link-local addresses and cloud metadata services, because services at those addresses
-// trust local clients. The own function returns the machine's non-loopback addresses, and may be
-// nil.
+// trust local clients. The argument named own is a function that returns the machine's non-loopback
+// addresses. It may be nil.
 func AllowAllBut(own func() ([]netip.Addr, error)) func(netip.Addr) error {
 	return func(ip netip.Addr) error {
 		ip = ip.Unmap().WithZone("")
@@ -52,9 +52,9 @@ func isMetadataService(ip netip.Addr) bool {
 }
 
 // MachineAddresses returns a function that lists this machine's IP addresses. The list contains the
-// interface addresses, which can change while a server runs, and the addresses of the advertised
-// hosts, which can differ behind NAT. Each element of advertised is a host, a host:port pair, or
-// empty.
+// interface addresses, which can change while a server runs. It also contains the addresses of the
+// advertised hosts, which can be different behind NAT. Each advertised host is a host, a host:port
+// pair, or empty.
 func MachineAddresses(advertised ...string) func() ([]netip.Addr, error) {
 	resolved := sync.OnceValue(func() (list []net.IP) {
 		for _, host := range advertised {
@@ -106,7 +106,7 @@ func AllowList(list []string) (func(address string) error, error) {
 
 func allows(entry, address string) bool {
 	e, entryErr := url.Parse(entry)
-	if rest, ok := strings.CutPrefix(address, "s3://"); ok { // %, ? and # are ordinary characters in a key
+	if rest, ok := strings.CutPrefix(address, "s3://"); ok { // %, ? and # are ordinary characters in an S3 key
 		bucket, key, _ := strings.Cut(rest, "/")
 		address = (&url.URL{Scheme: "s3", Host: bucket, Path: "/" + key}).String()
 	}

@@ -11,9 +11,9 @@ import (
 	"testing"
 )
 
-// TestProxy checks that requests go through the operator's proxy, at any address, unless they
-// target a forbidden IP address. The requests run in a subprocess because a process reads its proxy
-// settings only once.
+// TestProxy checks that requests go through the operator's proxy, whatever the proxy's address,
+// unless they target a forbidden IP address. The requests run in a subprocess because a process
+// reads its proxy settings only once.
 func TestProxy(t *testing.T) {
 	if os.Getenv("RAINSQL_TEST_PROXIED") != "" {
 		requestByProxy(t)
@@ -38,7 +38,7 @@ func TestProxy(t *testing.T) {
 func requestByProxy(t *testing.T) {
 	errRefused := errors.New("may not be reached")
 	client := &http.Client{Transport: NewTransport(Access{CheckIP: func(ip netip.Addr) error {
-		if ip.IsLoopback() || ip.IsPrivate() { // includes the proxy's own address
+		if ip.IsLoopback() || ip.IsPrivate() { // this also forbids the proxy's own address
 			return errRefused
 		}
 		return nil

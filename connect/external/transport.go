@@ -60,7 +60,8 @@ func (d *dialer) findProxy(r *http.Request) (*url.URL, error) {
 	if proxy == nil || err != nil || d.access.CheckIP == nil {
 		return proxy, err
 	}
-	// the proxy resolves host names, so it must filter those itself
+	// Only IP addresses can be checked here. The proxy resolves host names, so it must filter those
+	// itself.
 	if ip, err := netip.ParseAddr(r.URL.Hostname()); err == nil {
 		if err := d.access.CheckIP(ip.Unmap()); err != nil {
 			return nil, err
@@ -75,7 +76,7 @@ func (d *dialer) findProxy(r *http.Request) (*url.URL, error) {
 func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	to := &net.Dialer{Timeout: dialTimeout, KeepAlive: 30 * time.Second}
 	if _, isProxy := d.proxies.Load(address); d.access.CheckIP != nil && !isProxy {
-		to.Control = func(_, address string, _ syscall.RawConn) error { // runs after DNS resolution
+		to.Control = func(_, address string, _ syscall.RawConn) error { // the Control function runs after DNS resolution
 			found, err := netip.ParseAddrPort(address)
 			if err != nil {
 				return err
@@ -111,7 +112,7 @@ func (t *limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	if response.StatusCode != http.StatusPartialContent || r.Header.Get("Range") == "" {
-		release() // a streamed file may stay open for the entire query
+		release() // release the slot now, since a streamed file may stay open for the entire query
 	}
 	response.Body = &limitedBody{
 		ReadCloser: response.Body, ctx: ctx, cancel: cancel, timeout: t.timeout, release: release,

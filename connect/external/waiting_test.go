@@ -141,7 +141,7 @@ func TestInvalidAddressIsNotAllowed(t *testing.T) {
 	}
 }
 
-// This test only evaluates the check for each local address. It makes no connections.
+// This test only evaluates the IP check for each local address. It makes no connections.
 func TestOwnAddressesAreRefused(t *testing.T) {
 	check := AllowAllBut(MachineAddresses("", "198.51.100.7:7400"))
 	addresses, err := net.InterfaceAddrs()

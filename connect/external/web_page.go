@@ -12,8 +12,8 @@ var pageTags = []string{
 	"iframe", "span", "main", "table",
 }
 
-// IsWebPage reports whether head is the start of an HTML page, such as the login page of a proxy.
-// The media type alone is not enough: many scripts send data as text/html.
+// IsWebPage reports whether the given first bytes are the start of an HTML page, such as the login
+// page of a proxy. The media type alone is not enough: many scripts send data as text/html.
 func IsWebPage(head []byte, mediaType string) bool {
 	labelled := mediaType == "text/html" || mediaType == "application/xhtml+xml"
 	text := string(bytes.ToLower(bytes.TrimPrefix(head, []byte("\xEF\xBB\xBF"))))
@@ -27,7 +27,7 @@ func IsWebPage(head []byte, mediaType string) bool {
 			tag, isTag := strings.CutPrefix(text, "<")
 			if end := strings.IndexAny(tag, "> \t\r\n/"); end >= 0 {
 				if strings.HasPrefix(tag[end:], ">,") || strings.HasPrefix(tag[end:], ">;") {
-					return false // a CSV header such as <TITLE>,<DATE>
+					return false // this is a CSV header such as <TITLE>,<DATE>
 				}
 				tag = tag[:end]
 			}

@@ -15,7 +15,7 @@ const (
 	watchMask = unix.IN_MODIFY | unix.IN_ATTRIB | unix.IN_CREATE | unix.IN_DELETE | unix.IN_MOVED_FROM |
 		unix.IN_MOVED_TO |
 		unix.IN_DELETE_SELF | unix.IN_MOVE_SELF
-	// a watch was lost or its directory was renamed
+	// These events mean that a watch was lost or that its directory was renamed.
 	watchLostMask = unix.IN_Q_OVERFLOW | unix.IN_IGNORED | unix.IN_MOVE_SELF | unix.IN_UNMOUNT
 )
 
@@ -64,7 +64,8 @@ func (a *changeWatcher) watch(dirs map[string]bool) {
 	})
 }
 
-// wait blocks until the earliest wake-up time that w allows, given the events received.
+// wait blocks until the earliest wake-up time that the argument w allows, taking into account the
+// events that arrive.
 func (a *changeWatcher) wait(ctx context.Context, w waitWindow) error {
 	if a.f == nil {
 		return sleep(ctx, w.latest)

@@ -23,8 +23,8 @@ func isSettled(s fileStat, now time.Time) bool {
 // when a writer continues at its old offset after a copy-and-truncate rotation.
 const minSparseSize = 1 << 20
 
-// hasContent reports whether the file still starts with the content c. It compares bytes, because a
-// truncated file may have grown past the read offset since the last poll.
+// hasContent reports whether the file still starts with the content c. It compares bytes rather
+// than sizes, because a truncated file may have grown past the read offset since the last poll.
 func (f *Follower) hasContent(c *content, s fileStat) bool {
 	if s.size < c.read {
 		return false
@@ -34,7 +34,7 @@ func (f *Follower) hasContent(c *content, s fileStat) bool {
 		return true
 	}
 	if c.whole && c.endReported && !unchanged {
-		return false // rewritten, possibly with the same first and last bytes
+		return false // the file was rewritten, possibly with the same first and last bytes
 	}
 	h, err := f.reopen(c)
 	if err != nil {
@@ -43,8 +43,8 @@ func (f *Follower) hasContent(c *content, s fileStat) bool {
 	return c.isIntact(h.f)
 }
 
-// isIntact reports whether the input matches the fingerprints of c. Bytes after the committed read
-// offset may change, because some writers roll back an unfinished row.
+// isIntact reports whether the input matches the fingerprints of content c. Bytes after the
+// committed read offset may change, because some writers roll back an unfinished row.
 func (c *content) isIntact(in io.ReaderAt) bool {
 	return c.head.matches(in) && c.endFingerprint().matches(in)
 }
@@ -56,7 +56,8 @@ func (c *content) endFingerprint() FileFingerprint {
 	return c.tail
 }
 
-// takeFingerprints updates the fingerprints of c and reports whether c is readable.
+// takeFingerprints updates the fingerprints of content c and reports whether the content is
+// readable.
 func (f *Follower) takeFingerprints(c *content) bool {
 	if c.gone {
 		return true
@@ -88,7 +89,7 @@ func (f *Follower) takeFingerprints(c *content) bool {
 		c.first = c.first[:n]
 	}
 	last, ok := fingerprintAt(h.f, c.size)
-	if !ok || !c.isIntact(h.f) || !head.matches(h.f) { // truncated since the stat, or unreadable
+	if !ok || !c.isIntact(h.f) || !head.matches(h.f) { // the file is unreadable or was truncated since the stat
 		f.noticeUnreadable(c, h.f)
 		c.settled = false
 		f.pacing.pause = 0
@@ -110,8 +111,8 @@ func (f *Follower) noticeUnreadable(c *content, in io.ReaderAt) {
 	}
 }
 
-// advance moves the read offset of c. If the file was truncated during the read, it keeps the old
-// fingerprints so that the next poll detects the truncation.
+// advance moves the read offset of content c. If the file was truncated during the read, it keeps
+// the old fingerprints so that the next poll detects the truncation.
 func (f *Follower) advance(c *content, to int64) {
 	to = min(to, c.listed)
 	if c.gone {

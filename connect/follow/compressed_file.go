@@ -46,7 +46,8 @@ func firstBytes(file *os.File, size int64, path string) []byte {
 	return b[:n]
 }
 
-// isInCompressedFile reports whether the compressed file contains the bytes already read from c.
+// isInCompressedFile reports whether the compressed file contains the bytes that were already read
+// from content c.
 func (c *content) isInCompressedFile(file *os.File, size int64, ending string) bool {
 	in, err := decompress(file, size, ending)
 	if err != nil {
@@ -67,9 +68,9 @@ func (c *content) isInCompressedFile(file *os.File, size int64, ending string) b
 	return end.matches(in)
 }
 
-// decompressUnread decompresses the unread part of c into an unnamed temporary file, preserving
-// offsets. The part already read becomes a hole, except for the start of the file, which may hold a
-// header.
+// decompressUnread decompresses the unread part of content c into an unnamed temporary file,
+// preserving offsets. The part already read becomes a hole, except for the start of the file, which
+// may hold a header.
 func (c *content) decompressUnread(file *os.File, size int64, ending string) (*os.File, int64, error) {
 	in, err := decompress(file, size, ending)
 	if err != nil {

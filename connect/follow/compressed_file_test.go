@@ -159,8 +159,8 @@ func TestCompressedCopy(t *testing.T) {
 	}
 }
 
-// TestNoRoomForUnpackedCopy checks that a failure to decompress the unread rows of a copy is
-// recorded and ends the content.
+// TestNoRoomForUnpackedCopy checks what happens if the unread rows of a compressed copy cannot be
+// decompressed. The failure must be recorded, and the file's content must be treated as ended.
 func TestNoRoomForUnpackedCopy(t *testing.T) {
 	const text = "one\ntwo\n"
 	var packed bytes.Buffer

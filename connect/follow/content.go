@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// A content tracks the data in a file since the file was created or last truncated. Only the
-// follower modifies it, while holding its lock.
+// A content is one generation of a file's data, which lasts from the file's creation or last
+// truncation. Only the follower modifies it, while holding its lock.
 type content struct {
 	id       uint64
-	name     string // name when first seen, in the same form as the glob
+	name     string // the file's name when it was first seen, in the same form as the glob
 	home     string // path at which the glob first matched
-	realHome string // the home path with symlinks resolved; rotation starts from here
+	realHome string // the home path with symlinks resolved; rotated names are derived from it
 	path     string // path at which the glob last matched
 	file     string // the path field with symlinks resolved
 	key      Key
@@ -28,9 +28,9 @@ type content struct {
 	last    FileFingerprint // fingerprint of the final bytes at the time of the last listing
 
 	first       []byte    // the first bytes, if this process has read them
-	predecessor *content  // previous content at this path; this content may turn out to be its continuation
+	predecessor *content  // the previous content at this path, which this content may turn out to continue
 	since       time.Time // time of the poll that first found the file
-	deferredAt  uint64    // last poll that deferred this content because another file may continue it
+	deferredAt  uint64    // the last poll that held this content back because another file may continue it
 
 	round       uint64    // last poll in which the glob matched the file
 	changed     time.Time // time of the last poll that saw a change
@@ -40,14 +40,14 @@ type content struct {
 	retry       bool      // the caller could not read the listed bytes
 	ended       bool      // no more data is expected
 	endReported bool      // the caller has been notified of the end
-	resumed     bool      // restored from a checkpoint and not yet found
+	resumed     bool      // the content was restored from a checkpoint, and its file has not been found yet
 	removed     bool      // the file has been unlinked
 	gone        bool      // the data is no longer accessible
 	lostErr     error     // why the data is inaccessible
 	late        int       // number of times the file grew after it appeared to end
 }
 
-// setPath records the path at which the glob matched c.
+// setPath records the path at which the glob matched the content's file.
 func (c *content) setPath(path string, now time.Time) {
 	if path == c.home {
 		c.away = time.Time{}
@@ -84,7 +84,8 @@ func (c *content) update(s fileStat, now time.Time) bool {
 // markLost records that the unread data is no longer accessible.
 func (c *content) markLost() { c.gone, c.ended, c.size = true, true, c.read }
 
-// hasUpdates reports whether c has data or an end that has not been reported to the caller.
+// hasUpdates reports whether the content has new data, or has ended, without the caller having been
+// notified yet.
 func (c *content) hasUpdates() bool {
 	if c.whole && !c.ended {
 		return false
@@ -93,9 +94,9 @@ func (c *content) hasUpdates() bool {
 		!c.endReported && (c.isReported() || c.size > c.read)
 }
 
-// endsAt returns the time at which c is considered ended unless it changes first. ok is false for a
-// file that may grow indefinitely. The timeout increases each time the file grows after appearing
-// to end.
+// endsAt returns the time at which the content will be considered ended unless it changes first.
+// The ok result is false for a file that may grow indefinitely. The timeout increases each time the
+// file grows after appearing to end.
 func (c *content) endsAt(idleTime time.Duration) (at time.Time, ok bool) {
 	idleTime <<= min(3*c.late, 12)
 	switch {
@@ -109,12 +110,12 @@ func (c *content) endsAt(idleTime time.Duration) (at time.Time, ok bool) {
 	return c.changed.Add(idleTime), true
 }
 
-// isReported reports whether c has ever been returned to the caller.
+// isReported reports whether the content has ever been returned to the caller.
 func (c *content) isReported() bool { return c.listed > 0 || c.read > 0 }
 
-// canBeForgotten reports whether a content that no longer matches the glob can be dropped. It is
-// retained for a while to recognize compressed copies, and because a poll can miss a file that is
-// being renamed.
+// canBeForgotten reports whether a content that no longer matches the glob can be dropped. Such a
+// content is retained for a while, so that compressed copies of it can be recognized, and because a
+// poll can miss a file that is being renamed.
 func (c *content) canBeForgotten(now time.Time) bool {
 	return c.ended && c.read >= c.size && now.Sub(c.changed) > endedFileTime &&
 		now.Sub(cmp.Or(c.missed, c.away)) > endedFileTime

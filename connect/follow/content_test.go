@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// ago returns the tests' fixed reference time minus d.
+// ago returns the time that is d before the fixed reference time of these tests.
 func ago(d time.Duration) time.Time { return time.Unix(1e9, 0).Add(-d) }
 
 // TestHasNews checks that new bytes are reported once, and that the end of a file is reported only
-// if the caller knows the file.
+// if the file itself was reported to the caller earlier.
 func TestHasNews(t *testing.T) {
 	for i, tt := range []struct {
 		c    content
@@ -26,8 +26,8 @@ func TestHasNews(t *testing.T) {
 		{content{size: 5, listed: 5, read: 5, retry: true}, false},
 		{content{size: 5, listed: 5, read: 5, ended: true}, true},
 		{content{size: 5, listed: 5, read: 5, ended: true, endReported: true}, false},
-		{content{size: 5, read: 5, ended: true}, true}, // read by an earlier process
-		{content{ended: true}, false},                  // never reported
+		{content{size: 5, read: 5, ended: true}, true}, // the file was read by an earlier process
+		{content{ended: true}, false},                  // the file was never reported to the caller
 		{content{size: 5, whole: true}, false},
 		{content{size: 5, whole: true, ended: true}, true},
 		{content{size: 5, listed: 5, whole: true, ended: true, endReported: true}, false},
@@ -38,8 +38,9 @@ func TestHasNews(t *testing.T) {
 	}
 }
 
-// TestEndsAt checks that a file at its original path never ends, and that any other file ends some
-// time after its last write or rename. Each late write multiplies the timeout by eight.
+// TestEndsAt checks that a file at its original path is never considered ended, and that any other
+// file is considered ended some time after its last write or rename. Each write after the apparent
+// end multiplies that timeout by eight.
 func TestEndsAt(t *testing.T) {
 	for i, tt := range []struct {
 		c    content
@@ -64,8 +65,8 @@ func TestEndsAt(t *testing.T) {
 	}
 }
 
-// TestCanBeForgotten checks that a content is retained for a while after it has ended, been read,
-// and stopped matching the glob.
+// TestCanBeForgotten checks that a content is retained for a while even though it has ended, has
+// been read, and no longer matches the glob.
 func TestCanBeForgotten(t *testing.T) {
 	old, young := ago(2*endedFileTime), ago(endedFileTime/2)
 	for i, tt := range []struct {
@@ -109,8 +110,8 @@ func TestUpdate(t *testing.T) {
 	}
 }
 
-// TestIsSettled checks that a modification time is settled once it is older than the file system's
-// resolution, which may be two seconds for whole-second timestamps.
+// TestIsSettled checks that a modification time counts as settled once its age exceeds the file
+// system's timestamp resolution. For whole-second timestamps, the resolution may be two seconds.
 func TestIsSettled(t *testing.T) {
 	now := time.Unix(1000, 500_000_000)
 	for mod, want := range map[time.Time]bool{
@@ -123,8 +124,9 @@ func TestIsSettled(t *testing.T) {
 	}
 }
 
-// TestContinuedIn checks that a file is treated as the continuation of a content if it matches the
-// head fingerprint and every later fingerprint within its size.
+// TestContinuedIn checks when a file is treated as the continuation of a known content. The file
+// must match the content's head fingerprint and every later fingerprint that falls within the
+// file's size.
 func TestContinuedIn(t *testing.T) {
 	text := strings.Repeat("a line of a log\n", 200)
 	in := strings.NewReader(text)
@@ -151,7 +153,7 @@ func TestContinuedIn(t *testing.T) {
 			t.Errorf("%s: %t", name, got)
 		}
 	}
-	// a short file may still grow to match
+	// A short file may still grow until it matches.
 	for first, want := range map[string]bool{
 		"": false, "x": true, text[:1024]: true, "x" + text[1:1024]: false, text[:1023]: true,
 	} {

@@ -16,14 +16,14 @@ import (
 	"github.com/rainsql/rainsql/test/syscalls"
 )
 
-// lineReader counts each line that a follower finds.
+// lineReader counts how often a follower finds each line.
 type lineReader struct {
 	got    map[string]int
 	unread []File
 }
 
-// look reads until the follower finds nothing more. A file that could not be read is retried first
-// on the next call, unless it was truncated.
+// look polls and reads until the follower finds nothing more. If a file cannot be read, the next
+// call retries it first, unless it was truncated.
 func (r *lineReader) look(t *testing.T, f *Follower) error {
 	for still := 0; still < 2 || f.holdsBack(); still++ {
 		list, err := f.FindChanges(t.Context())

@@ -16,7 +16,7 @@ type scanState struct {
 	matched   map[Key]bool    // files that match the glob
 	fresh     []matchedFile   // matching files that were not previously known
 	moved     int             // number of files that moved or disappeared
-	realHomes map[string]bool // unrotated names of all previously known files
+	realHomes map[string]bool // original names, before any rotation, of all previously known files
 	cut       []*content      // contents that were truncated, or that vanished while they were not open
 
 	// These caches are filled on demand, so that a directory is not read once per file when many
@@ -31,7 +31,7 @@ type scanState struct {
 func (f *Follower) FindChanges(ctx context.Context) ([]File, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if err := ctx.Err(); err != nil { // checked only here, so that a poll is never left half done
+	if err := ctx.Err(); err != nil { // cancellation is checked only here, so that a poll is never left half done
 		return nil, err
 	}
 	if f.closed {
@@ -151,7 +151,7 @@ func (f *Follower) followContent(p matchedFile) {
 	f.update(c, p.fileStat)
 }
 
-// markEnded records that a content is no longer in its file or is inaccessible.
+// markEnded records that a content has been removed from its file or has become inaccessible.
 func (f *Follower) markEnded(c *content) {
 	c.gone, c.away = true, f.look.began
 	delete(f.current, c.key)

@@ -6,9 +6,10 @@ import (
 	"os"
 )
 
-const maxRotationSet = 2000 // maximum size of a rotation set; larger sets are not compared
+const maxRotationSet = 2000 // maximum number of rotated files of one log; larger sets are not searched for copies
 
-// rotatedSiblings returns the known files that were rotated from the same name as path.
+// rotatedSiblings returns the known files that were rotated from the same original name as the
+// given path.
 func (f *Follower) rotatedSiblings(path string) []*content {
 	if f.look.siblings == nil {
 		f.look.siblings = map[string][]*content{}
@@ -28,14 +29,14 @@ func (f *Follower) rotatedSiblings(path string) []*content {
 	return nil
 }
 
-// isContinuedIn reports whether a file matches all fingerprints of c, and can therefore be assumed
-// to contain the rest of c.
+// isContinuedIn reports whether a file matches all fingerprints of content c, and can therefore be
+// assumed to contain the rest of that content.
 func (c *content) isContinuedIn(in io.ReaderAt, size int64) bool {
 	return c.head.Len+c.endFingerprint().Len > 0 && size >= c.read && c.isIntact(in) &&
 		(size < c.last.End || c.last.matches(in))
 }
 
-// isCopy reports whether p is a copy of a followed file.
+// isCopy reports whether file p is a copy of a followed file.
 func (f *Follower) isCopy(p matchedFile) bool {
 	file, _, err := f.openMoved(p.path, p.key)
 	if err != nil {
@@ -50,8 +51,8 @@ func (f *Follower) isCopy(p matchedFile) bool {
 	return false
 }
 
-// beginsWithFile reports whether the input, up to the given size, is a prefix of c. It compares
-// only the first and last bytes.
+// beginsWithFile reports whether the input, up to the given size, is a prefix of content c. It
+// compares only the first and last bytes.
 func (f *Follower) beginsWithFile(c *content, in io.ReaderAt, size int64) bool {
 	if c.gone || size == 0 || size > c.size || size >= c.head.End && !c.head.matches(in) {
 		return false
@@ -64,9 +65,9 @@ func (f *Follower) beginsWithFile(c *content, in io.ReaderAt, size int64) bool {
 	return ok && last.matches(h.f)
 }
 
-// isHeldBack reports whether c should be skipped, for now or permanently, because it may be a copy
-// of a file that was already read. It counts as a copy if the original is removed at about the same
-// time. Otherwise, identical files are treated as distinct.
+// isHeldBack reports whether content c should be skipped, for now or permanently, because it may be
+// a copy of a file that was already read. A duplicate counts as a copy only if the original is
+// removed at about the same time. Otherwise, identical files are treated as distinct.
 func (f *Follower) isHeldBack(c *content) bool {
 	all := f.rotatedSiblings(c.realHome)
 	if len(all) < 2 {
@@ -86,7 +87,7 @@ func (f *Follower) isHeldBack(c *content) bool {
 		early := !removed && until.After(f.look.before) // give the previous poll time to see the truncation
 		if !f.isCopyOf(h.f, c, other, removed) {
 			if early && !f.isUnchanged(other) {
-				f.pacing.lookBy(f.look.began) // just truncated; the next poll will switch to the copy
+				f.pacing.lookBy(f.look.began) // the file was just truncated; the next poll will switch to the copy
 				return true
 			}
 			continue
@@ -109,8 +110,8 @@ func (f *Follower) isUnchanged(c *content) bool {
 	return err == nil && c.isIntact(h.f)
 }
 
-// canBeginWith reports whether the given leading bytes may be a prefix of c, or c may be a prefix
-// of them.
+// canBeginWith reports whether the given leading bytes are consistent with content c, that is,
+// whether one could be a prefix of the other.
 func (c *content) canBeginWith(first []byte) bool {
 	return len(first) > 0 && (len(first) < c.head.Len || c.head.matches(bytes.NewReader(first)))
 }
@@ -125,7 +126,7 @@ func (f *Follower) isCopyOf(file *os.File, c, other *content, verify bool) bool 
 	return !verify || other.isInCompressedFile(file, c.size, compressionExt(c.path))
 }
 
-// markCopy marks c as a copy that must not be read.
+// markCopy marks content c as a copy that must not be read.
 func (f *Follower) markCopy(c *content) {
 	f.takeFingerprints(c)
 	c.listed, c.read, c.tail, c.ended, c.endReported = c.size, c.size, c.last, true, true

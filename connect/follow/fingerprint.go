@@ -9,7 +9,7 @@ import (
 
 const fingerprintBytes = 1024 // maximum number of bytes that a fingerprint covers
 
-// FileFingerprint identifies a file by the checksum of the Len bytes before End.
+// FileFingerprint identifies a file by the checksum of the Len bytes that precede offset End.
 type FileFingerprint struct {
 	End int64
 	Len int
@@ -17,8 +17,8 @@ type FileFingerprint struct {
 }
 
 // fingerprintAt returns the fingerprint of the bytes just before the end offset. It omits trailing
-// NUL bytes, because a writer may preallocate space and fill it later. ok is false if the file ends
-// before that offset.
+// NUL bytes, because a writer may preallocate space and fill it later. The ok result is false if
+// the file ends before that offset.
 func fingerprintAt(in io.ReaderAt, end int64) (p FileFingerprint, ok bool) {
 	b := make([]byte, min(end, fingerprintBytes))
 	if n, _ := in.ReadAt(b, end-int64(len(b))); n < len(b) {
@@ -29,8 +29,8 @@ func fingerprintAt(in io.ReaderAt, end int64) (p FileFingerprint, ok bool) {
 	return FileFingerprint{End: end - int64(full-len(b)), Len: len(b), Sum: xxh3.Hash(b)}, true
 }
 
-// Fingerprint returns the fingerprint of the bytes just before the end offset. ok is false if the
-// file ends before that offset.
+// Fingerprint returns the fingerprint of the bytes just before the end offset. The ok result is
+// false if the file ends before that offset.
 func Fingerprint(in io.ReaderAt, end int64) (p FileFingerprint, ok bool) {
 	return fingerprintAt(in, end)
 }
@@ -38,7 +38,7 @@ func Fingerprint(in io.ReaderAt, end int64) (p FileFingerprint, ok bool) {
 // Matches reports whether the input contains the fingerprinted bytes at their original offset.
 func (p FileFingerprint) Matches(in io.ReaderAt) bool { return p.Len > 0 && p.matches(in) }
 
-// matches is like Matches, but an empty fingerprint matches any file.
+// matches is like the Matches method, except that an empty fingerprint matches any file.
 func (p FileFingerprint) matches(in io.ReaderAt) bool {
 	if p.Len == 0 {
 		return true

@@ -21,10 +21,10 @@ type Options struct {
 	// Notice is called once for each non-fatal problem, such as an unreadable file or a missing
 	// directory. It is called during FindChanges and must not call the follower.
 	Notice func(error)
-	// Truncated is called for each truncated file with the number of unread bytes that were lost.
-	// The number is 0 if a copy contains those bytes or no unread bytes were seen. It does not
-	// include bytes written since the last poll. Truncated has the same restrictions as Notice, and
-	// may be nil.
+	// Truncated is called for each truncated file, and receives the number of unread bytes that
+	// were lost. The number is 0 if a copy contains those bytes or no unread bytes were seen. It
+	// does not include bytes written since the last poll. Truncated has the same restrictions as
+	// Notice, and may be nil.
 	Truncated func(name string, unread int64)
 	// Quiet is how long a rotated or removed file must go without growing before it is considered
 	// ended, since its writer may not have noticed the rotation yet. A file that duplicates another
@@ -43,7 +43,7 @@ const (
 // A Follower follows the files that match one glob. It is safe for concurrent use.
 type Follower struct {
 	pattern string // the glob, after filepath.Clean
-	base    string // leading directories of pattern that contain no wildcards
+	base    string // leading directories of the pattern that contain no wildcards
 	written string // the base directory as written by the caller
 	o       Options
 	alerts  *changeWatcher
@@ -62,7 +62,7 @@ type Follower struct {
 	look     scanState
 }
 
-// New returns a follower of the files that match pattern now or in the future. The caller must
+// New returns a follower of the files that match the pattern now or in the future. The caller must
 // close it.
 func New(pattern string, o Options) (*Follower, error) {
 	clean := filepath.Clean(pattern)
@@ -84,9 +84,9 @@ func New(pattern string, o Options) (*Follower, error) {
 	return f, nil
 }
 
-// Read records that the caller has consumed a file up to the given offset. The remainder is listed
-// again only after the file grows or ends, so a caller that reads a file in portions must keep
-// using the File it already has.
+// Read records that the caller has consumed a file up to the given offset. FindChanges does not
+// list the remainder again until the file grows or ends. A caller that reads a file in portions
+// must therefore keep using the File that it already has.
 func (f *Follower) Read(id uint64, to int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

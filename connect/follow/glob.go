@@ -58,7 +58,7 @@ func (f *Follower) matchingFiles() ([]matchedFile, error) {
 	return found, nil
 }
 
-// pathAsInPattern rewrites path to use the base directory as written in the caller's glob.
+// pathAsInPattern rewrites a path to use the base directory as written in the caller's glob.
 func (f *Follower) pathAsInPattern(path string) string {
 	rest := filepath.ToSlash(path)
 	if f.base != "." {

@@ -21,7 +21,7 @@ type File struct {
 	Size  int64  // size at the time of the poll
 	Ended bool   // no more data is expected, so the last row needs no newline
 
-	Removed bool // unlinked; uses disk space only because it is being followed
+	Removed bool // the file is unlinked, and uses disk space only because it is being followed
 
 	f *Follower
 	c *content
@@ -66,7 +66,7 @@ func (in *input) ReadAt(p []byte, off int64) (int, error) {
 	defer in.f.release(h)
 	want := p[:min(int64(len(p)), in.File.Size-off)]
 	n, err := scan.ReadAt(h.f, want, off)
-	// checked after the read to detect a concurrent truncation
+	// The fingerprints are checked after the read, in order to detect a concurrent truncation.
 	whole := n == len(want) && known[0].matches(h.f) && known[1].matches(h.f)
 	if (err == nil || errors.Is(err, io.EOF)) && !whole {
 		in.f.listAgain(in.c)
@@ -78,8 +78,8 @@ func (in *input) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// acquire returns the open file for c, which stays open until released. It also returns
-// fingerprints that the file will match unless it has been truncated.
+// acquire returns the open file for content c. The file stays open until it is released. It also
+// returns fingerprints that the file will match unless it has been truncated.
 func (f *Follower) acquire(c *content) (*openFileHandle, [2]FileFingerprint, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -94,7 +94,7 @@ func (f *Follower) acquire(c *content) (*openFileHandle, [2]FileFingerprint, err
 	return h, [2]FileFingerprint{c.head, c.last}, nil
 }
 
-// listAgain makes the next poll list c again.
+// listAgain makes the next poll list content c again.
 func (f *Follower) listAgain(c *content) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -110,8 +110,8 @@ func (f *Follower) release(h *openFileHandle) {
 	f.open.closeOverBudget()
 }
 
-// reopen returns the open file for c, opening it if necessary. If the file was renamed, reopen
-// searches its directory.
+// reopen returns the open file for content c, opening it if necessary. If the file was renamed,
+// reopen searches its directory.
 func (f *Follower) reopen(c *content) (*openFileHandle, error) {
 	if h := f.open.get(c); h != nil {
 		return h, nil
@@ -130,7 +130,7 @@ func (f *Follower) reopen(c *content) (*openFileHandle, error) {
 	}
 	c.file = path
 	h := f.open.put(c, file)
-	h.uses++ // protect h from eviction
+	h.uses++ // protect this handle from eviction
 	f.open.closeOverBudget()
 	h.uses--
 	return h, nil
@@ -151,7 +151,8 @@ func (f *Follower) readFailure(c *content, err error) error {
 	return e
 }
 
-// openAs opens path if the file there has key k. Otherwise it returns fs.ErrNotExist.
+// openAs opens the file at path, provided that the file has key k. Otherwise it returns
+// fs.ErrNotExist.
 func openAs(path string, k Key) (*os.File, error) {
 	f, err := openFile(path)
 	if err != nil {

@@ -41,7 +41,7 @@ func (l *logger) lines(n int) []string {
 	return lines
 }
 
-// write appends data without recording it as expected.
+// write appends data to a file without adding it to the lines that must be read.
 func (l *logger) write(name, data string) {
 	l.t.Helper()
 	l.check(os.MkdirAll(filepath.Dir(l.path(name)), 0o755))

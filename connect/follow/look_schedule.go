@@ -23,7 +23,7 @@ type lookSchedule struct {
 	due   time.Time     // when a file's quiet period ends; zero if none is pending
 }
 
-// setPause sets the delay that follows a poll.
+// setPause sets the delay between this poll and the next.
 func (p *lookSchedule) setPause(began time.Time, news bool) {
 	p.last = time.Now()
 	p.cost = p.last.Sub(began)
@@ -43,9 +43,9 @@ func (p *lookSchedule) lookBy(t time.Time) {
 
 // A waitWindow specifies how long to wait before the next poll.
 type waitWindow struct {
-	least  time.Duration // minimum wait
-	grown  time.Duration // wait if a file in a watched directory has grown
-	latest time.Duration // wait if there are no events
+	least  time.Duration // minimum time to wait
+	grown  time.Duration // time to wait if a file in a watched directory has grown
+	latest time.Duration // time to wait if there are no events
 }
 
 func (p *lookSchedule) window(now time.Time) waitWindow {
@@ -59,7 +59,7 @@ func (p *lookSchedule) window(now time.Time) waitWindow {
 	return w
 }
 
-// within returns w with all durations capped at d.
+// within returns a copy of the window with all durations capped at d.
 func (w waitWindow) within(d time.Duration) waitWindow {
 	return waitWindow{min(w.least, d), min(w.grown, d), min(max(w.latest, w.least), d)}
 }

@@ -72,7 +72,7 @@ func (f *Follower) continueInCopy(c *content, p matchedFile) bool {
 	return false
 }
 
-// continueInCompressed switches c to the decompressed data of its compressed copy.
+// continueInCompressed switches content c to the decompressed data of its compressed copy.
 func (f *Follower) continueInCompressed(c *content, file *os.File, size int64, ending string) bool {
 	if !c.isInCompressedFile(file, size, ending) {
 		return false
@@ -87,7 +87,7 @@ func (f *Follower) continueInCompressed(c *content, file *os.File, size int64, e
 	return true
 }
 
-// switchToFile switches c to p, which is a copy of its file.
+// switchToFile switches content c to file p, which is a copy of the content's original file.
 func (f *Follower) switchToFile(c *content, p matchedFile) {
 	c.key, c.path, c.gone, c.resumed = p.key, "", false, false
 	f.current[c.key] = c

@@ -3,8 +3,8 @@ package follow
 import "path/filepath"
 
 // findMissedFiles finds contents that were created and rotated between two polls, and so were never
-// seen under their original name. They show up as new rotated files after the file with that name
-// has itself been rotated.
+// seen under their original name. Such contents show up as new rotated files once the followed file
+// has been rotated.
 func (f *Follower) findMissedFiles() (added []matchedFile) {
 	changed := map[string]*rotationDir{}
 	for dir, known := range f.dirs {
@@ -35,7 +35,7 @@ func (f *Follower) findMissedFiles() (added []matchedFile) {
 			if known.isIgnored(p.key) || taken || f.current[p.key] != nil {
 				continue
 			}
-			if c := f.copyOfRemoved(p); c != nil { // a copy replaced the file and was rotated before any poll
+			if c := f.copyOfRemoved(p); c != nil { // a copy replaced the file and was rotated before any poll saw it
 				f.replaceFile(c, p)
 				continue
 			}
@@ -62,11 +62,11 @@ type rotatedFileKind int
 const (
 	needless  rotatedFileKind = iota // a copy or an unrelated file
 	undecided                        // deferred to the next poll
-	missed                           // a content of the followed file that earlier polls missed
+	missed                           // data of the followed file that earlier polls missed
 )
 
-// classifyRotated classifies a rotated file, given the current and previous contents at its
-// unrotated name. Either content may be nil.
+// classifyRotated classifies a rotated file. Its arguments include the current and previous
+// contents of the file that has the original, unrotated name. Either content may be nil.
 func (f *Follower) classifyRotated(p matchedFile, current, previous *content) rotatedFileKind {
 	// use the previous poll's time, since this poll may have been delayed
 	if current != nil && (previous == nil || f.look.before.Sub(previous.away) > f.o.Quiet) {
@@ -78,13 +78,13 @@ func (f *Follower) classifyRotated(p matchedFile, current, previous *content) ro
 	case p.size == 0: // may be a copy in progress
 		return undecided
 	case f.isCopy(p):
-		return f.needlessUnlessRotated(current) // the copy may since have replaced the file, with more rows
+		return f.needlessUnlessRotated(current) // since then, the copy may have replaced the file and gained more rows
 	}
 	return missed
 }
 
-// needlessUnlessRotated classifies a file as undecided if the current content has been rotated
-// since this poll started, and as needless otherwise. The current content may be nil.
+// needlessUnlessRotated returns the kind undecided if the current content has been rotated since
+// this poll started, and the kind needless otherwise. The current content may be nil.
 func (f *Follower) needlessUnlessRotated(current *content) rotatedFileKind {
 	if current == nil {
 		return needless
@@ -95,8 +95,8 @@ func (f *Follower) needlessUnlessRotated(current *content) rotatedFileKind {
 	return needless
 }
 
-// noteOlderRotated marks the existing rotated siblings of newly followed names as ignored, because
-// they predate everything being followed.
+// noteOlderRotated marks the existing rotated files of each newly followed log as ignored, because
+// they are older than everything that is being followed.
 func (f *Follower) noteOlderRotated(added []matchedFile) {
 	spots, dirs := map[string]bool{}, map[string]bool{}
 	for _, p := range added {

@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/internal/unprivileged"
 )
 
-// The logger does not create the next file until it has a line to write.
+// In this test, the logger does not create the next file until it has a line to write.
 func TestRotatedWithoutNewFile(t *testing.T) {
 	l := newLogger(t)
 	l.log("app.log", 10)
@@ -45,7 +45,7 @@ func TestManyRotationsInABurst(t *testing.T) {
 	}
 }
 
-// The partial copy matches the glob while the original keeps growing.
+// In this test, a partial copy of the file matches the glob while the original keeps growing.
 func TestCopyOfGrowingFile(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 1000)
@@ -184,7 +184,7 @@ func TestFolderThatComesAndGoes(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// More files are rotated than the follower may keep open.
+// This test rotates more files than the follower may keep open.
 func TestRotatedBeyondTheBudget(t *testing.T) {
 	l := newLogger(t)
 	for i := range 40 {
@@ -267,7 +267,8 @@ func TestHiddenFilesAreNamed(t *testing.T) {
 	l.follow(".*.log", Options{}).exactly(l.must)
 }
 
-// A buffered writer is in the middle of a line when its file is rotated, and writes the rest later.
+// In this test, a buffered writer is in the middle of a line when its file is rotated, and writes
+// the rest later.
 func TestRotatedWithinALine(t *testing.T) {
 	l := newLogger(t)
 	l.log("app.log", 5)
@@ -309,8 +310,9 @@ func TestTruncatedWhileItIsRead(t *testing.T) {
 	}
 }
 
-// TestSameBeginning rewrites a file with the same prefix after it is listed, after it is read, or
-// after it is committed. The next poll must list the new content from its first byte.
+// TestSameBeginning rewrites a file so that it starts with the same bytes as before. It does so
+// after the file is listed, after it is read, or after it is committed. The next poll must list the
+// new content from its first byte.
 func TestSameBeginning(t *testing.T) {
 	header := strings.Repeat("#", 2*fingerprintBytes) + "\n"
 	for _, when := range []string{"found", "read", "taken"} {
@@ -384,7 +386,8 @@ func TestEmptyFileIsRotated(t *testing.T) {
 	look(6, 8)
 }
 
-// The file is truncated after a poll has seen it and its copy, but before they are compared.
+// This test truncates the file after a poll has seen the file and its copy, but before the two are
+// compared.
 func TestTruncatedBeforeItsCopyIsCompared(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 50)
@@ -414,7 +417,7 @@ func TestTruncatedBeforeItsCopyIsCompared(t *testing.T) {
 	}
 }
 
-// The file is truncated after a poll has seen it grow, but before it is listed.
+// This test truncates the file after a poll has seen it grow, but before it is listed.
 func TestTruncatedBeforeItIsListed(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 5)
@@ -493,8 +496,8 @@ func TestRemovedWhileClosed(t *testing.T) {
 	}
 }
 
-// TestRotatedSinceTheLookBegan checks that a rotated file is ignored only if the current content
-// still has its original name. Otherwise the decision is deferred to the next poll.
+// TestRotatedSinceTheLookBegan checks that a rotated file is ignored only if the followed file has
+// not been rotated again since the poll began. Otherwise the decision is deferred to the next poll.
 func TestRotatedSinceTheLookBegan(t *testing.T) {
 	for name, tt := range map[string]struct {
 		change func(l *logger)

@@ -28,7 +28,7 @@ func (h *openFiles) get(c *content) *openFileHandle {
 	return nil
 }
 
-// markUsed records that c grew.
+// markUsed records that the file of content c grew.
 func (h *openFiles) markUsed(c *content) {
 	if e := h.of[c]; e != nil {
 		h.recent.MoveToFront(e)
@@ -56,7 +56,7 @@ func (h *openFiles) closeOverBudget() {
 	}
 }
 
-// drop closes the file for c once no reads are in progress.
+// drop closes the file for content c once no reads are in progress.
 func (h *openFiles) drop(c *content) {
 	if e := h.of[c]; e != nil {
 		delete(h.of, c)
@@ -68,7 +68,7 @@ func (h *openFiles) drop(c *content) {
 
 func (x *openFileHandle) free() {
 	if x.dropped && x.uses == 0 {
-		_ = x.f.Close() // read-only, so the error does not matter
+		_ = x.f.Close() // the file was only read, so the error does not matter
 	}
 }
 

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestImageLayer checks that rows are read exactly once from a file in a container image, whose
-// identity changes on the first write.
+// TestImageLayer checks that rows are read exactly once from a file in a container image. The
+// identity of such a file changes on the first write.
 func TestImageLayer(t *testing.T) {
 	l := newLogger(t)
 	for _, dir := range []string{"image", "own", "work", "root"} {

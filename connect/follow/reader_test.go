@@ -20,7 +20,7 @@ import (
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	if err := flag.Set("test.parallel", "64"); err != nil { // the tests mostly sleep
+	if err := flag.Set("test.parallel", "64"); err != nil { // run many tests in parallel, since they mostly sleep
 		panic(err)
 	}
 	goleak.VerifyTestMain(m)
@@ -143,7 +143,7 @@ func (r *reader) take(x File) error {
 	return in.Close()
 }
 
-// until waits for the ok function to return true.
+// until waits for the ok callback to return true.
 func (r *reader) until(what string, ok func() bool) {
 	r.t.Helper()
 	for end := time.Now().Add(deadline); ; time.Sleep(time.Millisecond) {
@@ -192,7 +192,7 @@ func (r *reader) exactly(lines map[string]int) {
 	}
 }
 
-// holdsBack reports whether any nonempty file has not been reported to the caller.
+// holdsBack reports whether the follower is withholding any nonempty file from the caller.
 func (f *Follower) holdsBack() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -241,7 +241,7 @@ func (r *reader) restart(pattern string, o Options, meanwhile func(*State)) {
 	r.start(func(o Options) (*Follower, error) { return Resume(pattern, s, o) }, o)
 }
 
-// noticesAre waits until the notices match the given substrings one to one.
+// noticesAre waits until each notice matches the corresponding substring in the given list.
 func (r *reader) noticesAre(parts ...string) {
 	r.t.Helper()
 	r.until(fmt.Sprintf("notices %q", parts), func() bool {

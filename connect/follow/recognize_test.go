@@ -45,8 +45,8 @@ func TestUnread(t *testing.T) {
 	}
 }
 
-// TestRecognize checks that files are recognized with certainty in a renamed directory, without
-// certainty in a copied one, and not at all in an unrelated one.
+// TestRecognize checks that Recognize is certain about files in a renamed directory, is uncertain
+// about files in a copied directory, and rejects files in an unrelated one.
 func TestRecognize(t *testing.T) {
 	dir := t.TempDir()
 	write := func(folder string, texts ...string) {

@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	manyOpenFiles = 10_000      // above this many contents, shorter prefixes are cached
+	manyOpenFiles = 10_000      // with more contents than this, shorter prefixes are cached
 	copyTime      = time.Minute // time allowed for a file that starts like its predecessor to become a full copy
 	copyPause     = 10          // how long such a copy may stall, as a multiple of Quiet
 )
 
-// openingBytes returns how many leading bytes of each content are cached verbatim. They distinguish
-// a file being rewritten with the same rows from one with different rows.
+// openingBytes returns how many leading bytes of each content are cached verbatim. These bytes
+// distinguish a file being rewritten with the same rows from one with different rows.
 func (f *Follower) openingBytes() int64 {
 	if len(f.all) > manyOpenFiles {
 		return 64
@@ -24,9 +24,10 @@ func (f *Follower) openingBytes() int64 {
 	return fingerprintBytes
 }
 
-// predecessorOf returns the content that was previously read at the path of c, if that content no
-// longer has a file. Otherwise it returns nil. The file may have been truncated, removed or
-// replaced, or the file system may have changed its identity on the first write.
+// predecessorOf returns the content that was previously read at the same path as c, provided that
+// the earlier content has lost its file. Otherwise it returns nil. A content loses its file if the
+// file is truncated, removed or replaced, or if the file system changes the file's identity on the
+// first write.
 func (f *Follower) predecessorOf(c *content) (last *content) {
 	for _, old := range f.rotatedSiblings(c.path) {
 		if old != c && old.path == c.path && old.isReported() && (last == nil || old.id > last.id) {
@@ -46,7 +47,7 @@ func (f *Follower) predecessorOf(c *content) (last *content) {
 		return last
 	}
 	if h := f.open.get(last); h != nil {
-		if s, err := statFile(h.f); err == nil && s.key == c.key { // happens to files in a container image
+		if s, err := statFile(h.f); err == nil && s.key == c.key { // this happens to files in a container image
 			return last
 		}
 	}
@@ -60,8 +61,9 @@ func isBackup(path string) bool {
 }
 
 // resolvePredecessor reports whether c is a separate content that should be listed. Programs such
-// as rsync and cp rewrite a file with its old rows plus new ones, in which case the predecessor
-// continues in the new file. Neither content is listed while c may still become such a copy.
+// as rsync and cp rewrite a file with its old rows plus new ones. In that case c is not separate,
+// and its predecessor continues in the new file. Neither content is listed while c could still turn
+// out to be such a copy.
 func (f *Follower) resolvePredecessor(c *content) (isSeparate bool) {
 	old := c.predecessor
 	if old == nil {
@@ -100,7 +102,7 @@ func earlier(a, b time.Time) time.Time {
 	return b
 }
 
-// replaceFile switches c to a copy of its file, which may contain additional rows.
+// replaceFile switches content c to a copy of its file, which may contain additional rows.
 func (f *Follower) replaceFile(c *content, p matchedFile) {
 	f.open.drop(c)
 	if f.current[c.key] == c {
@@ -110,8 +112,8 @@ func (f *Follower) replaceFile(c *content, p matchedFile) {
 	f.switchToFile(c, p)
 }
 
-// copyOfRemoved returns the content whose file was removed and whose rows are a prefix of the
-// rotated file p, or nil.
+// copyOfRemoved returns the content that the rotated file p continues, or nil if there is none.
+// Such a content's own file has been removed, and its rows are a prefix of p.
 func (f *Follower) copyOfRemoved(p matchedFile) *content {
 	if compressionExt(p.path) != "" {
 		return nil
@@ -125,7 +127,7 @@ func (f *Follower) copyOfRemoved(p matchedFile) *content {
 			return nil
 		}
 		same := c.isIntact(file)
-		_ = file.Close() // read-only, so the error does not matter
+		_ = file.Close() // the file was only read, so the error does not matter
 		if same {
 			return c
 		}
@@ -133,7 +135,7 @@ func (f *Follower) copyOfRemoved(p matchedFile) *content {
 	return nil
 }
 
-// beginsLike reports whether a file, up to the given size, may be a prefix of c.
+// beginsLike reports whether a file, up to the given size, may be a prefix of content c.
 func (c *content) beginsLike(h *openFileHandle, size int64) bool {
 	head := make([]byte, min(size, c.read, int64(len(c.first))))
 	n, _ := h.f.ReadAt(head, 0)

@@ -94,7 +94,7 @@ func TestRewrittenAtOnce(t *testing.T) {
 func TestSettled(t *testing.T) {
 	written := time.Unix(1_800_000_000, 0)
 	for _, tc := range []struct {
-		mod  time.Duration // offset from a whole second
+		mod  time.Duration // offset of the modification time from a whole second
 		age  time.Duration
 		want bool
 	}{

@@ -28,14 +28,15 @@ func splitRotatedName(path string) (stem, number string) {
 	return path, ""
 }
 
-// UnrotatedName returns the name that a file had before rotation, or path itself if it does not
-// look like a rotated name.
+// UnrotatedName returns the name that a file had before rotation, or the given path itself if it
+// does not look like a rotated name.
 func UnrotatedName(path string) string {
 	live, _ := splitRotatedName(path)
 	return live
 }
 
-// compressionExt returns the extension of path if it indicates compression, or "".
+// compressionExt returns the extension of a path if the extension indicates compression. Otherwise
+// it returns "".
 func compressionExt(path string) string {
 	if ext := filepath.Ext(path); ext == ".gz" || ext == ".zst" {
 		return ext

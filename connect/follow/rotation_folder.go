@@ -19,7 +19,8 @@ type rotationDir struct {
 // ignoreFile records that a rotated file need not be followed.
 func (d *rotationDir) ignoreFile(k Key) { d.old[k.local()] = d.scan }
 
-// isIgnored reports whether k is ignored, and if so marks it as seen by this scan.
+// isIgnored reports whether the file with key k is ignored. If so, it marks the file as seen by
+// this scan.
 func (d *rotationDir) isIgnored(k Key) bool {
 	_, ok := d.old[k.local()]
 	if ok {
@@ -46,9 +47,9 @@ func (d *rotationDir) mayHaveChanged(path string, now time.Time) bool {
 	return !was.settled || was.mod != s.mod
 }
 
-// walk calls the each function for every regular file in dir that passes the wanted filter,
-// stopping when the function returns false. A directory that is changing is read several times,
-// because a single pass can miss a file that is being renamed.
+// walk calls the given callback for every regular file in dir that passes the filter, and stops
+// when the callback returns false. A directory that is changing is read several times, because a
+// single pass can miss a file that is being renamed.
 func walk(dir string, wanted func(path string) bool, each func(path string, s fileStat) bool) {
 	for range 4 {
 		before, _ := statPath(dir)
@@ -82,7 +83,7 @@ func rotatedFilesIn(dir string, names map[string]bool) []matchedFile {
 	return slices.SortedFunc(maps.Values(found), func(a, b matchedFile) int { return ByAge(a.path, b.path) })
 }
 
-// rotatedCopies returns the files that were rotated from the same name as path.
+// rotatedCopies returns the files that were rotated from the same original name as the given path.
 func (l *scanState) rotatedCopies(path string) []matchedFile {
 	dir := filepath.Dir(path)
 	if l.beside[dir] == nil {

@@ -145,7 +145,7 @@ func TestCopyWithMoreRows(t *testing.T) {
 
 // TestReplacedAndRotatedWithinALook replaces a file with a longer copy and rotates it in the middle
 // of a poll, between the stat and the directory listing. The next poll must find the new rows, even
-// if the name was also rotated shortly before.
+// if the same log was also rotated shortly before.
 func TestReplacedAndRotatedWithinALook(t *testing.T) {
 	l := newLogger(t)
 	f, look := l.followByLooks()

@@ -32,7 +32,7 @@ type Position struct {
 	Mod        int64 // modification time
 	Head, Tail FileFingerprint
 	Ended      bool // the caller has been notified of the end
-	Gone       bool // read and removed; kept for a minute to recognize copies
+	Gone       bool // the file was read and removed; its position is kept for a minute to recognize copies
 }
 
 // State returns the follower's current position. Its lists are in a deterministic order.
@@ -47,7 +47,7 @@ func (f *Follower) State() State {
 			old[k] = true
 		}
 	}
-	last := map[string]*content{} // by unrotated name
+	last := map[string]*content{} // keyed by original, unrotated name
 	for _, c := range f.all {
 		if before := last[c.realHome]; before == nil || before.id < c.id {
 			last[c.realHome] = c
@@ -109,17 +109,17 @@ func Resume(pattern string, s State, o Options) (*Follower, error) {
 	return f, nil
 }
 
-// mayBeCompressedCopy reports whether c has a compressed sibling that may still turn out to be its
-// copy.
+// mayBeCompressedCopy reports whether a compressed file of the same log may still turn out to be a
+// copy of content c.
 func (f *Follower) mayBeCompressedCopy(c *content) bool {
 	return slices.ContainsFunc(f.rotatedSiblings(c.realHome), func(other *content) bool {
 		return compressionExt(other.path) != "" && !other.isReported()
 	})
 }
 
-// Recognize reports whether the files that match pattern are the files recorded in s, even if their
-// directory has moved. The certain result is false if the files match only by content, as copies
-// would.
+// Recognize reports whether the files that match the pattern are the files recorded in state s,
+// even if their directory has moved. The result named certain is false if the files match only by
+// content, as copies would.
 func Recognize(ctx context.Context, pattern string, s State) (same, certain bool, err error) {
 	f, err := Resume(pattern, s, Options{})
 	if err != nil {

@@ -60,7 +60,7 @@ func TestCompressedAfterRotation(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// The rotation number comes before the extension.
+// In this test, the rotation number comes before the file extension.
 func TestCompressedWithinName(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 20, header...)
@@ -75,7 +75,7 @@ func TestCompressedWithinName(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// The file is compressed while the follower is not running.
+// In this test, the file is compressed while the follower is not running.
 func TestCompressedBetweenRuns(t *testing.T) {
 	t.Parallel()
 	for _, pattern := range []string{"app.log", "app.log*"} {
@@ -109,7 +109,7 @@ func TestFilesThatAreReadWhole(t *testing.T) {
 	l.write("moved", line())
 	l.rename("moved", "moved.json")
 	r.has(l.must)
-	for range 2 { // same length; first written in place, then renamed into place
+	for range 2 { // keep the same length; first write in place, then rename into place
 		l.check(os.WriteFile(l.path("moved.json"), []byte(line()), 0o644))
 		r.has(l.must)
 		l.write("next", line())

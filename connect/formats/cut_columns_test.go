@@ -69,7 +69,7 @@ func TestColumnsCutAnywhere(t *testing.T) {
 		if err != nil || len(whole) != 6 {
 			t.Fatalf("%s: %q, %v", format, whole, err)
 		}
-		ends := 0 // lengths that are read without an error
+		ends := 0 // number of truncation points that are read without an error
 		for n := range out.Len() {
 			for _, once := range []bool{false, true} {
 				got, err := read(n, once)
@@ -82,7 +82,7 @@ func TestColumnsCutAnywhere(t *testing.T) {
 				}
 			}
 		}
-		if format == "arrows" && ends > out.Len()/10 { // valid ends are in the padding after the schema and each batch
+		if format == "arrows" && ends > out.Len()/10 { // a stream may validly end only in the padding after the schema or a batch
 			t.Errorf("a stream ends well at %d of %d places", ends, out.Len())
 		}
 	}

@@ -49,7 +49,7 @@ func TestFilesCutAnywhere(t *testing.T) {
 				alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
 				defer alloc.AssertSize(t, 0)
 				o := connect.Options{Columns: tt.columns, OnError: onError}
-				if tt.half == 0 { // so that the file has no additional columns
+				if tt.half == 0 { // this keeps the file from having additional columns
 					o = connect.Options{
 						OnError: onError, PlanningNotes: connect.PlanningNotes{KnownColumns: tt.columns},
 					}

@@ -23,8 +23,8 @@ import (
 	"github.com/rainsql/rainsql/connect/write"
 )
 
-// memoryPlace is an in-memory formats.ParallelWritePlace that holds one file or directory. It fails
-// one chosen call.
+// memoryPlace is an in-memory formats.ParallelWritePlace that holds one file or directory. It makes
+// one chosen call fail.
 type memoryPlace struct {
 	old       string
 	mu        sync.Mutex
@@ -99,7 +99,7 @@ type memoryTarget struct {
 	spare         bool // the file is kept only if there is no other file
 }
 
-// failingOld is the existing file that is appended to.
+// failingOld is the existing file to which the test appends.
 type failingOld struct {
 	conntest.File
 	p *memoryPlace

@@ -82,8 +82,9 @@ func linesOf(ctx context.Context, src connect.Source, alloc memory.Allocator) (l
 	return lines, nil
 }
 
-// TestFailedCalls makes each disk call fail in turn, or a sample of them if there are many. A
-// writer must report an incomplete file, and a reader must return either the error or all rows.
+// TestFailedCalls makes each disk call fail in turn. If there are many calls, it tries only a
+// sample. A writer must report an incomplete file, and a reader must return either the error or all
+// rows.
 func TestFailedCalls(t *testing.T) {
 	const maxTried = 16
 	schema := types.Schema{{Name: "line", Type: types.STRING}}
@@ -172,8 +173,8 @@ func TestFailedCalls(t *testing.T) {
 	}
 }
 
-// readWithFailures reads columns of a file while making each disk read fail in turn, or a sample of
-// them if there are many. Each attempt must return either an error or all rows.
+// readWithFailures reads columns of a file while making each disk read fail in turn. If there are
+// many reads, it tries only a sample. Each attempt must return either an error or all rows.
 func readWithFailures(
 	t *testing.T, path string, o connect.Options, columns []connect.Column, want [][]string, alloc memory.Allocator,
 ) {

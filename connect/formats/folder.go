@@ -10,9 +10,9 @@ import (
 )
 
 // dirWriter writes a directory with one file for each task that has rows. Task 0 always writes a
-// file, but an empty file is kept only if there are no other files. This ensures that there is
-// always a file to read, and that an empty file, which has no type information, never precedes the
-// others. It implements connect.JointTarget.
+// file, but an empty file is kept only if there are no other files. As a result, there is always a
+// file to read, and an empty file, which has no type information, never precedes the others.
+// dirWriter implements connect.JointTarget.
 type dirWriter struct {
 	begin func(task int) (connect.Sink, FolderFile, error)
 

@@ -69,7 +69,7 @@ func (k fileKind) canAppend() bool { return k.isText() && k.format != "json" && 
 // isLog reports whether the format is one of the read-only log formats.
 func (k fileKind) isLog() bool { return slices.Contains(logs.Names(), k.format) }
 
-// zipped is the compression value for a file inside a zip archive.
+// zipped is the value that denotes the compression of a file inside a zip archive.
 const zipped = "zip"
 
 // cutCompression splits a compression extension such as .gz off a path or format name.
@@ -85,8 +85,8 @@ func cutCompression(path string) (rest, compression string) {
 	return path, ""
 }
 
-// DetectByName returns the format that a path's extension indicates, such as csv or csv.gz. ok is
-// false if the extension is not recognized.
+// DetectByName returns the format that a path's extension indicates, such as csv or csv.gz. The ok
+// result is false if the extension is not recognized.
 func DetectByName(path string) (format string, ok bool) {
 	k, ok := detect(path)
 	return k.String(), ok
@@ -138,7 +138,7 @@ func chooseKind(path, display string, o connect.Options) (fileKind, error) {
 }
 
 // OpenSource opens a file for reading. The display argument is the file name used in messages and
-// in _file. ctx applies only to opening. The caller must close the source.
+// in _file. The context applies only to opening. The caller must close the source.
 func OpenSource(ctx context.Context, place Place, path, display string, o connect.Options) (connect.Source, error) {
 	in, err := place.Open(path, display)
 	if err != nil {
@@ -157,8 +157,9 @@ func OpenSource(ctx context.Context, place Place, path, display string, o connec
 	return src, nil
 }
 
-// Open is like OpenSource for a file that is already open. The path is used only to determine the
-// format if the options do not specify one. On success, the source takes ownership of the input.
+// Open is like OpenSource, but for a file that is already open. The path is used only to determine
+// the format if the options do not specify one. On success, the source takes ownership of the
+// input.
 func Open(ctx context.Context, in scan.Input, path, display string, o connect.Options) (connect.Source, error) {
 	o = o.Normalized()
 	k, err := chooseKind(path, display, o)
@@ -210,7 +211,7 @@ func open(ctx context.Context, in scan.Input, k fileKind, display string, o conn
 		return nil, err // avoid returning a nil *Source as a non-nil interface
 	}
 	if member, ok := in.(*archive.Member); ok && member.Notice != "" {
-		src.Notices = slices.Insert(src.Notices, 0, member.Notice) // only the first notice is shown for a glob
+		src.Notices = slices.Insert(src.Notices, 0, member.Notice) // insert at the front, because only the first notice is shown for a glob
 	}
 	return src, nil
 }

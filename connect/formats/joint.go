@@ -14,14 +14,15 @@ import (
 // ParallelWritePlace is a Place in which several tasks can write a single output in parallel.
 type ParallelWritePlace interface {
 	Place
-	// Begin is like Create for a file that is written in pieces. It returns the first piece.
+	// Begin is like Create, but for a file that is written in pieces. It returns the first piece.
 	Begin(path, display string, mode connect.WriteMode) (FirstWrittenPiece, error)
 	// Piece starts an additional piece. Additional pieces follow the first piece in order of their
 	// place argument, which starts at 0.
 	Piece(path, display string, place int64) (write.Piece, error)
-	// FolderFile starts a numbered part file in a directory. The ending argument is the file's
-	// extension. The mode applies to the files that are already in the directory. If the mode
-	// requires an empty directory and the directory is not empty, starting part 0 fails.
+	// FolderFile starts a numbered part file in a directory. The argument named ending is the
+	// file's extension. The mode specifies what happens to the files that are already in the
+	// directory. If the mode requires an empty directory and the directory is not empty, starting
+	// part 0 fails.
 	FolderFile(dir, ending, display string, part int, mode connect.WriteMode) (FolderFile, error)
 }
 
@@ -122,7 +123,7 @@ func newDirFile(
 	return sink, out, nil
 }
 
-// fileEnding returns the file extension from which this kind of file is detected.
+// fileEnding returns the file extension that identifies this kind of file.
 func (k fileKind) fileEnding() string {
 	if k.format == "text" {
 		return strings.Replace("."+k.String(), ".text", ".txt", 1)
@@ -143,8 +144,8 @@ func FolderFormat(dir, display string, o connect.Options) (connect.Options, erro
 	return ResolveOptions(dir, display, o)
 }
 
-// CheckParts is like CheckSink for the files of a directory. Every format supports appending, which
-// adds new files.
+// CheckParts is like CheckSink, but for the files of a directory. Every format supports appending,
+// which adds new files.
 func CheckParts(display string, schema types.Schema, o connect.Options) error {
 	if _, err := o.WriteMode(); err != nil {
 		return &connect.Error{File: display, Msg: err.Error()}

@@ -18,8 +18,8 @@ import (
 type Place interface {
 	// Open opens a file for reading. If the file does not exist, the error matches fs.ErrNotExist.
 	Open(path, display string) (scan.Input, error)
-	// Create starts writing a file, which becomes visible at Commit. mode specifies how an existing
-	// file is handled.
+	// Create starts writing a file, which becomes visible at Commit. The mode specifies how an
+	// existing file is handled.
 	Create(path, display string, mode connect.WriteMode) (Target, error)
 }
 
@@ -30,7 +30,7 @@ type Target interface {
 	// or empty. The caller must close the result.
 	Existing() (scan.Input, error)
 	// RequireEmptyTarget declares that the writer assumes there is no existing data to append to.
-	// This must still be true at Commit. It must be called before the first Write.
+	// This must still be true at Commit. The method must be called before the first Write.
 	RequireEmptyTarget()
 	// EndLine declares that the file being appended to is text, so that a missing final newline is
 	// added first. It must be called before the first Write.
@@ -94,8 +94,8 @@ func (t target) Existing() (scan.Input, error) {
 	return f, nil
 }
 
-// streamedInput is implemented by an Input that arrives as a stream but can be downloaded to a
-// file.
+// streamedInput is implemented by an Input whose data arrives as a stream but can be downloaded to
+// a file.
 type streamedInput interface{ Download() (scan.Input, error) }
 
 // openDownloaded downloads a stream and opens it, for formats that need random access.
@@ -159,8 +159,8 @@ func hasData(name string) bool {
 }
 
 // OpenPackedFile opens the contents of a compressed file whose name does not indicate the format
-// inside, such as data.zip. The returned format is derived from the name of the archive member, and
-// is empty if it is unknown.
+// inside, such as data.zip. The returned format is derived from the name of the archive member. It
+// is empty if that name does not indicate a format.
 func OpenPackedFile(
 	in scan.Input, path, display string, o connect.Options,
 ) (content scan.Input, format string, err error) {

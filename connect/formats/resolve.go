@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// ResolveOptions validates the options for path and returns them with the format filled in. The
+// ResolveOptions validates the options for a path and returns them with the format filled in. The
 // display argument is the path to use in errors.
 func ResolveOptions(path, display string, o connect.Options) (connect.Options, error) {
 	o = o.Normalized()
@@ -48,8 +48,8 @@ func optionFormatError(option, format string) error {
 	}
 }
 
-// CheckSink returns an error if rows of schema cannot be written with the options, which must come
-// from ResolveOptions. It does not create anything.
+// CheckSink returns an error if rows with the given schema cannot be written with the options,
+// which must come from ResolveOptions. It does not create anything.
 func CheckSink(display string, schema types.Schema, o connect.Options) error {
 	k, err := chooseKind("", display, o)
 	if err != nil {
@@ -78,8 +78,8 @@ func CheckSink(display string, schema types.Schema, o connect.Options) error {
 	return connect.WithFile(err, display)
 }
 
-// CheckWritableName returns an error if a file's format is writable, but not under the path's
-// extension.
+// CheckWritableName returns an error if the file's format can be written in general, but not to a
+// file with this path's extension.
 func CheckWritableName(path string) error {
 	if strings.HasSuffix(strings.ToLower(connect.FileName(path)), ".xlsm") {
 		return &connect.Error{File: path, Msg: "cannot write a workbook with macros", Hint: "use the extension .xlsx"}
@@ -93,7 +93,8 @@ func HoldsOneResult(format string) bool {
 	return format == "parquet" || format == "arrow" || format == "xlsx"
 }
 
-// checkMode returns an error if files of this kind cannot be written in the mode that o specifies.
+// checkMode returns an error if files of this kind cannot be written in the mode that the options
+// specify.
 func (k fileKind) checkMode(o connect.Options) error {
 	mode, err := o.WriteMode()
 	if err != nil {
@@ -111,7 +112,7 @@ func (k fileKind) checkMode(o connect.Options) error {
 	return nil
 }
 
-// CanWrite reports whether a format from Names supports writing.
+// CanWrite reports whether one of the formats that Names lists supports writing.
 func CanWrite(format string) bool {
 	rest, compression := cutCompression(format)
 	return fileKind{rest, compression}.checkWritable() == nil

@@ -60,7 +60,7 @@ func NewSink(place Place, path, display string, schema types.Schema, o connect.O
 	return sink, nil
 }
 
-// newSink returns a sink that writes the format to out.
+// newSink returns a sink that writes rows in the given format to the output.
 func newSink(
 	out write.Output, enc write.Encoder, k fileKind, display string, schema types.Schema, o connect.Options,
 	isNewFile bool,
@@ -90,9 +90,10 @@ type lineEnder struct{ write.Encoder }
 // Header implements write.Encoder.
 func (lineEnder) Header(dst []byte) []byte { return append(dst, '\n') }
 
-// needsHeader reports whether the new rows start the file. When appending, it checks that their
-// header matches the existing one. The cut result is true if a compressed file lacks a final
-// newline. For uncompressed files, the target adds the newline itself.
+// needsHeader reports whether the new rows are the first in the file, and therefore need a header.
+// When appending, it checks that the header of the new rows matches the existing one. The result
+// named cut is true if a compressed file lacks a final newline. For uncompressed files, the target
+// adds the newline itself.
 func needsHeader(out Target, enc write.Encoder, k fileKind, display string) (fresh, cut bool, err error) {
 	old, err := out.Existing()
 	if old == nil || err != nil {
@@ -147,8 +148,8 @@ func endsWithinLine(in scan.Input, display string) (bool, error) {
 	}
 }
 
-// NewWriter returns a sink that writes rows to w in a format from Names. Commit flushes the buffer
-// but does not close w.
+// NewWriter returns a sink that writes rows to w in one of the formats that Names lists. Commit
+// flushes the buffer but does not close w.
 func NewWriter(w io.Writer, format string, schema types.Schema, o connect.Options) (connect.Sink, error) {
 	o.Format = format
 	k, err := chooseKind("", "", o)

@@ -78,7 +78,7 @@ func (k fileKind) wholeEnd(
 		return 0, scan.ReadError(err, display)
 	}
 	if bytes.IndexByte(head, '\r') >= 0 && bytes.IndexByte(head, '\n') < 0 || bytes.IndexByte(head, 0) >= 0 {
-		return in.Size(), nil // CR line endings or UTF-16, which the reader handles
+		return in.Size(), nil // the file has CR line endings or is UTF-16, and the reader handles those cases
 	}
 	if in.Size() <= maxHeadBytes {
 		header := false // treat the header as a row
@@ -114,7 +114,8 @@ func isRewritten(o connect.Options) bool {
 	return o.Reading != nil && o.Reading.Written != nil && o.Reading.Written.Odd
 }
 
-// canReadSlices reports whether rows can be read without reading the data before them.
+// canReadSlices reports whether a slice of the file can be read without reading the data that
+// precedes the slice.
 func (k fileKind) canReadSlices() bool { return k.isText() && k.compression == "" }
 
 func (k fileKind) sliceError(display string) error {

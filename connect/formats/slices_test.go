@@ -21,7 +21,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// grown is a file that is built row by row, along with the results that a reader should produce.
+// grown is a test file that is built row by row, along with the results that a reader should
+// produce.
 type grown struct {
 	text   strings.Builder
 	rows   [][]string // the fields, followed by _line and _offset
@@ -68,7 +69,7 @@ func (g *grown) cut(from, most, size int64) int64 {
 	return best
 }
 
-// fileKind is a format whose files can be read in slices.
+// fileKind describes a format whose files can be read in slices.
 type fileKind struct {
 	name    string
 	options connect.Options
@@ -192,7 +193,8 @@ func (h *half) Rest(off int64) {
 }
 
 // read reads a slice with several readers, which may share split counts as if they were in separate
-// processes. If rest is not nil, the last row may be incomplete, and *rest is set to its offset.
+// processes. If the rest argument is not nil, the last row may be incomplete, and *rest is set to
+// the offset of that row.
 func (k fileKind) read(r *rand.Rand, text string, from, to int64, rest *int64) (rows [][]string, err error) {
 	in := slice{File: conntest.File{Data: []byte(text[:to])}, from: from}
 	if r.IntN(2) == 0 {
@@ -252,8 +254,8 @@ func (k fileKind) read(r *rand.Rand, text string, from, to int64, rest *int64) (
 	return slices.Concat(parts...), errors.Join(errs...)
 }
 
-// rowsOf reads a split. If the lines flag is false, the line numbers come from Origin.Locate
-// instead of the _line column.
+// rowsOf reads a split. If the argument named lines is false, the line numbers come from
+// Origin.Locate instead of the _line column.
 func rowsOf(src connect.Source, s connect.Split, how connect.Scan, lines bool) (rows [][]string, err error) {
 	r, err := src.Open(context.Background(), s, how)
 	if err != nil {
@@ -358,7 +360,7 @@ func TestSlices(t *testing.T) {
 // deferred to the next slice.
 func TestHalfWritten(t *testing.T) {
 	for _, k := range kinds() {
-		k.options.KnownColumns = k.options.Columns // as for a streaming source
+		k.options.KnownColumns = k.options.Columns // set the known columns, as a streaming source would
 		t.Run(k.name, func(t *testing.T) {
 			for seed := range uint64(300) {
 				r := rand.New(rand.NewPCG(seed, 2))

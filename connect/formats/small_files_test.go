@@ -58,7 +58,7 @@ func packed(t *testing.T, kind string, parts ...string) string {
 
 const (
 	small = "a,b\n1,x\n2,y\n"
-	// The same table compressed by bzip2, as two streams, and by xz.
+	// These constants hold the same table, compressed by bzip2 (as two streams) and by xz.
 	bzip2Table = "BZh91AY&SY\x03C:\xe0\x00\x00\x01Q\x00\x00\x10\x00\x040\x00 \x00!\x9ah3M\x17<]\xc9\x14\xe1B@\r\x0c\xeb\x80BZh91AY&SY,|:R\x00\x00\x02X\x80\x00\x10\x00\x040\x00\x00` \x00!\xa6\x99\xa0\xc0\x02\x95\x0b\x0b\xb9\"\x9c(H\x16>\x1d)\x00"
 	xzTable    = "\xfd7zXZ\x00\x00\x04\xe6\xd6\xb4F\x02\x00!\x01\x16\x00\x00\x00t/\xe5\xa3\x01\x00\x0ba,b\n1,x\n2,y\n\x00L\xe0\xb7n]\x13!s\x00\x01$\x0c\xa6\x18\xd8\xd8\x1f\xb6\xf3}\x01\x00\x00\x00\x00\x04YZ"
 	mark       = "\uFEFF"
@@ -67,8 +67,8 @@ const (
 // smallSchema is the schema of the small test files.
 var smallSchema = types.Schema{{Name: "a", Type: types.INT}, {Name: "b", Type: types.STRING}}
 
-// looks lists the ways to access a file that has the rows (1, x) and (2, y), each with its expected
-// result.
+// looks lists several ways to read a test file, each with its expected result. The file has the
+// rows (1, x) and (2, y).
 var looks = []struct {
 	name    string
 	options connect.Options

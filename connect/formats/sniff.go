@@ -7,7 +7,8 @@ import (
 	"sync"
 )
 
-// DetectBinary returns the binary format whose magic bytes equal head, or "" if there is none.
+// DetectBinary returns the binary format whose magic bytes equal the given first bytes of a file,
+// or "" if there is none.
 func DetectBinary(head []byte) string {
 	switch {
 	case bytes.Equal(head, []byte("PAR1")):
@@ -19,8 +20,8 @@ func DetectBinary(head []byte) string {
 }
 
 // DetectByContent guesses the format of unnamed text from its first lines. It returns jsonl, json,
-// csv or, by default, text. The certain result is false if another line could change the result,
-// for example after a line that may be a CSV header.
+// csv or, by default, text. The result named certain is false if another line could change the
+// guess, for example after a line that may be a CSV header.
 func DetectByContent(head []byte) (format string, certain bool) {
 	head = bytes.TrimLeft(head, " \t\r\n")
 	if bytes.HasPrefix(head, []byte("{")) {

@@ -75,7 +75,7 @@ func describeFile(t *testing.T, name string, data []byte, o readingOptions) stri
 		written, err := src.(interface {
 			Written() (*connect.TextLayout, error)
 		}).Written()
-		if text, _ := json.Marshal(written); err == nil { // the layout is plain data
+		if text, _ := json.Marshal(written); err == nil { // Marshal cannot fail, since the layout is plain data
 			fmt.Fprintf(&out, "followed as %s\n", text)
 		} else {
 			fmt.Fprintf(&out, "not followed: %v\n", err)

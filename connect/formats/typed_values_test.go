@@ -86,7 +86,7 @@ func readTypedValues(t *testing.T, format string) {
 	r := rand.New(rand.NewPCG(41, 42))
 	for name, values := range typedValues {
 		isNested := strings.Contains(name, "<")
-		// either every value is valid or none is
+		// In these cases, either every value is valid or none is.
 		if name == "JSON" && format == "jsonl" || isNested && format == "csv" {
 			continue
 		}

@@ -22,7 +22,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// sample lists a column of each type with its extreme values, in the JSON form that Arrow parses.
+// sample lists one column of each type, with the type's extreme values in the JSON form that Arrow
+// parses.
 var sample = []struct {
 	name   string
 	typ    types.Type

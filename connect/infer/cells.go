@@ -18,8 +18,8 @@ const (
 	exactTextCell           // text such as 1.10 or 3E5, which no other type would preserve
 )
 
-// AddNumberCell records a spreadsheet cell that is stored as a number. A period in it is always a
-// decimal point, regardless of the notation of the text cells.
+// AddNumberCell records a spreadsheet cell that is stored as a number. A period in such a cell is
+// always a decimal point, regardless of the notation of the text cells.
 func (g *ColumnGuess) AddNumberCell(b []byte) {
 	notation := g.notation
 	g.Add(b)
@@ -64,7 +64,8 @@ func (g *ColumnGuess) keepsText() bool {
 		g.typed == wholeTextCell && g.seen&^isInt == isFloat
 }
 
-// storedTextAdvice returns the cast for a column that is STRING only because of keepsText, or nil.
+// storedTextAdvice returns a suggested cast for a column that is STRING only because keepsText is
+// true. It returns nil for any other column.
 func (g *ColumnGuess) storedTextAdvice() *ParsingAdvice {
 	untyped := *g
 	untyped.typed = 0

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// OverrideTypes applies the types in the columns option to schema. Names are matched exactly, or
+// OverrideTypes applies the types in the columns option to a schema. Names are matched exactly, or
 // else case-insensitively. The option need not list every column.
 func OverrideTypes(schema types.Schema, o connect.Options) error {
 	named := map[int]bool{}
@@ -47,7 +47,7 @@ func UsableNames(header []string) []string {
 		taken[n] = true
 	}
 	given := make(map[string]bool, len(out))
-	suffixes := map[string]int{} // last suffix tried for each stem; keeps this loop linear
+	suffixes := map[string]int{} // the last suffix tried for each base name, which keeps this loop linear
 	for i, original := range header {
 		stem := original
 		if stem == "" {

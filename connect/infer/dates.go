@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// Placeholders in a strptime format for a numeric date. The order of its fields is determined later
-// from the whole column.
+// These placeholders stand for a numeric date in a strptime format. The order of the date's fields
+// is determined later, from the whole column.
 const (
 	longDate  = "\x00" // date with a four-digit year
 	shortDate = "\x01" // date with a two-digit year
@@ -229,7 +229,8 @@ var languages = [...]string{
 	"jan feb maa apr mei jun jul aug sep okt nov dec",            // Dutch
 }
 
-// monthLanguages returns a bit mask of the languages in which b is a date such as 3. März 2026.
+// monthLanguages returns a bit mask of the languages in which the text b is a valid date such as 3.
+// März 2026.
 func monthLanguages(b []byte) (fit uint8) {
 	words := strings.FieldsFunc(string(b), func(r rune) bool { return r == ' ' || r == '.' || r == '-' })
 	if len(words) > 2 && words[1] == "de" {
@@ -254,7 +255,7 @@ func monthNamed(names, word string) bool {
 	return slices.Contains(strings.Fields(names), monthPrefix(names, strings.ToLower(word)))
 }
 
-// monthPrefix truncates word to the length of the prefixes in names.
+// monthPrefix truncates a word to the length of the month prefixes in the names argument.
 func monthPrefix(names, word string) string {
 	long := len([]rune(strings.Fields(names)[0]))
 	r := []rune(word)

@@ -31,7 +31,7 @@ type ColumnGuess struct {
 	unit     string   // unit shared by all numbers that have one
 	marks    string   // other characters that appear in the numbers
 	months   uint8    // languages ruled out by at least one month name
-	example  string   // the first of these numbers or dates
+	example  string   // the first such number or date that was seen
 	blank    bool     // the column contains quoted empty strings
 	finer    bool     // some timestamp has sub-microsecond digits
 }
@@ -42,7 +42,7 @@ type valueForms uint32
 const (
 	isBool      valueForms = 1 << iota
 	isInt                  // an integer that FLOAT also represents exactly
-	isWide                 // an INT that FLOAT would round
+	isWide                 // an integer that fits in an INT but that FLOAT would round
 	isBig                  // an integer that needs a DECIMAL
 	isPlus                 // an integer with a plus sign
 	isFloat                // any other number
@@ -155,7 +155,7 @@ func (g *ColumnGuess) AddTemporal(b []byte) {
 	g.AddString()
 }
 
-// LostDigitsNotice returns the notice for a column for which LosesDigits is true.
+// LostDigitsNotice returns the notice to show for a column if LosesDigits is true.
 func LostDigitsNotice(name string) string {
 	return fmt.Sprintf("column %q has timestamps with sub-microsecond digits, which are truncated: "+
 		"use columns = (%[1]q STRING) to keep them", name)
@@ -262,8 +262,8 @@ func (g *ColumnGuess) Type() types.Type {
 	return types.STRING
 }
 
-// TypeWithValue returns a type wider than t that can also represent v, a value that is not valid
-// for t. It returns STRING if no other type can.
+// TypeWithValue is given a value v that is not valid for type t, and returns a wider type that can
+// also represent v. It returns STRING if no other type can.
 func TypeWithValue(t types.Type, v []byte) types.Type {
 	seen := map[types.Kind]valueForms{
 		types.Bool: isBool, types.Int64: isInt, types.Decimal: isBig, types.Float64: isFloat, types.Date: isDate,
@@ -328,7 +328,7 @@ func CommonJSON(a, b types.Type) types.Type {
 	if numeric := func(t types.Type) bool {
 		return t.IsNumeric() || t.Kind == types.Bool
 	}; common.Kind == types.String && (numeric(a) || numeric(b)) {
-		return types.JSON // dates mixed with other strings remain STRING instead
+		return types.JSON // dates that are mixed with other strings stay STRING instead of becoming JSON
 	}
 	return common
 }
@@ -344,7 +344,7 @@ func (g *ColumnGuess) Spelling() text.DateSpelling {
 	return g.possibleSpellings()
 }
 
-// FitsValue reports whether HasType would be true after adding b.
+// FitsValue reports whether HasType would be true after adding value b.
 func (g *ColumnGuess) FitsValue(b []byte) bool {
 	if g.seen&isString != 0 {
 		return false
@@ -360,8 +360,8 @@ func (g *ColumnGuess) HasType() bool {
 	return g.Type().Kind != types.String || g.Spelling() != 0 || g.seen&isString == 0 && comma
 }
 
-// Resembles reports whether b and all values seen so far are formatted numbers, or are all
-// formatted dates.
+// Resembles reports whether value b and the values seen so far are either all formatted numbers or
+// all formatted dates.
 func (g *ColumnGuess) Resembles(b []byte) bool {
 	with := *g
 	with.Add(b)

@@ -17,8 +17,8 @@ type numberNotation uint16
 const (
 	decimalComma numberNotation = 1 << iota // 2,5
 	decimalPoint                            // 2.5
-	commaEither                             // 1,234: decimal or thousands separator
-	pointEither                             // 1.234
+	commaEither                             // 1,234, where the comma may be a decimal or a thousands separator
+	pointEither                             // 1.234, which is ambiguous in the same way
 	commaGroups                             // 1,234,567 or 1,234.5
 	pointGroups                             // 1.234.567 or 1.234,5
 	otherGroups                             // 1'234 or 1 234, including no-break spaces
@@ -188,8 +188,8 @@ func (g *ColumnGuess) isPartlyNumeric() bool {
 	return g.seen&isNumber != 0 && g.seen&^(isNumber|isInt|isWide|isBig|isPlus|isFloat|isString) == 0
 }
 
-// decimalSigns reports whether the columns of a file use a decimal comma or a decimal point. If
-// they use both, it returns false for both.
+// decimalSigns reports whether the columns of a file use a decimal comma, and whether they use a
+// decimal point. If they use both, both results are false.
 func decimalSigns(columns []ColumnGuess) (comma, point bool) {
 	var all numberNotation
 	for _, g := range columns {
@@ -201,8 +201,8 @@ func decimalSigns(columns []ColumnGuess) (comma, point bool) {
 	return comma && !point, point && !comma
 }
 
-// Grouped reports whether the column looks like FLOAT but its periods could be thousands separators
-// in a file with decimal commas.
+// Grouped reports whether the column looks like FLOAT even though its periods could be thousands
+// separators, as in a file with decimal commas.
 func (g *ColumnGuess) Grouped() bool {
 	return g.typed&numberCell == 0 && g.notation&pointEither != 0 && g.notation&points == 0 &&
 		g.seen&^(isInt|isWide|isPlus|isFloat) == 0

@@ -16,8 +16,8 @@ func TestException(t *testing.T) {
 		"2026-01-01,2026-01-02,2026-01-03,Total": "Total DATE",
 		"Ann,Bob,Cid,Dan,1,2,3":                  "",
 		"1,2,3":                                  "",
-		"1,2,3,017":                              "", // a code
-		"1,2,3,−4":                               "", // a number that NULL would lose
+		"1,2,3,017":                              "", // 017 is a code, not a placeholder
+		"1,2,3,−4":                               "", // −4 is a number, which would be lost if it became NULL
 		"1,2,3, ":                                "",
 		"1,2,n/a":                                "", // too few values
 		"31.12.2025,30.12.2025,29.12.2025,Total": "Total DATE",
@@ -59,8 +59,8 @@ func TestNamedMonths(t *testing.T) {
 	}
 }
 
-// TestDateForms checks that the advice for dates that CAST cannot parse includes their format, and
-// that non-dates get no advice.
+// TestDateForms checks the advice for dates that CAST cannot parse, which must include their
+// format. Values that are not dates must get no advice.
 func TestDateForms(t *testing.T) {
 	for value, want := range map[string]string{
 		"Wed, 1 Jan 2025":          "strptime(x, '%a, %d %b %Y')",
@@ -120,7 +120,7 @@ func TestMergeAnything(t *testing.T) {
 		"31.12.2025", "01.02.2025", "12/31/2025", "1/2/2025 9:05", "31.12.25", "3 Jan 2025", "3. März 2025",
 		"3 mars 2025", "10:05 PM", "1,5", "1.234,5", "1,234.5", "5 kg", "7 kg", "8 m", "€9", "12%", "(5)", "7-",
 	}
-	// described formats all the results of a guess.
+	// The described helper formats all the results of a guess.
 	described := func(g *ColumnGuess) string {
 		value, typ, alone, ok := g.Exception()
 		advice := ""

@@ -6,8 +6,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestPairsOfForms checks the inferred type for each form of value, and for each pair of forms in
-// both orders, against docs/FILES.md.
+// TestPairsOfForms checks that the inferred types match docs/FILES.md. It tries each form of value
+// alone, and each pair of forms in both orders.
 func TestPairsOfForms(t *testing.T) {
 	forms := []struct {
 		name   string
@@ -16,7 +16,7 @@ func TestPairsOfForms(t *testing.T) {
 	}{
 		{"BOOL", []string{"true", "false", "TRUE"}, types.BOOL},
 		{"INT", []string{"0", "-17", "123456789"}, types.INT},
-		{"id", []string{"9223372036854775807", "-9007199254740993"}, types.INT}, // would lose digits as a FLOAT
+		{"id", []string{"9223372036854775807", "-9007199254740993"}, types.INT}, // these values would lose digits as FLOAT
 		{"FLOAT", []string{"1.5", "-0.25", "2e10", "1E-3", "12345.678"}, types.FLOAT},
 		{"long", []string{"9223372036854775808", "-99999999999999999999999999999999999999"}, Whole},
 		{"DATE", []string{"2026-01-31", "1999-12-01"}, types.DATE},

@@ -11,7 +11,7 @@ import (
 type ParsingAdvice struct {
 	Holds   string     // description of the values
 	Example string     // an example value
-	Reads   string     // parsing expression, with columnPlaceholder for the column; may be empty
+	Reads   string     // parsing expression, in which columnPlaceholder stands for the column; may be empty
 	Type    types.Type // result type of the expression
 	If      string     // assumption that the expression makes, if any
 	Plain   bool       // a plain CAST is enough
@@ -29,7 +29,8 @@ func (c *ParsingAdvice) Expression(column string) string {
 	return strings.ReplaceAll(c.Reads, columnPlaceholder, column)
 }
 
-// ExpressionWithNotes is like Expression but appends the expression's assumption.
+// ExpressionWithNotes is like Expression but appends a note about the assumption that the
+// expression makes.
 func (c *ParsingAdvice) ExpressionWithNotes(column string) string {
 	if c.If == "" {
 		return c.Expression(column)

@@ -36,7 +36,7 @@ func describeGuess(g ColumnGuess, advice *ParsingAdvice) string {
 }
 
 // TestWholeGuesses checks the complete inference results for sample columns. In files with two
-// columns, each column can determine the decimal separator of the other.
+// columns, the values in one column can determine the decimal separator of the other.
 func TestWholeGuesses(t *testing.T) {
 	for _, tt := range []struct{ file, want string }{
 		{"1 2 -3", `INT`},
@@ -326,8 +326,8 @@ func TestOneMoreValue(t *testing.T) {
 	}
 }
 
-// TestTexts checks that quoted values are either dates, or strings whose type no later value can
-// change.
+// TestTexts checks that quoted values are inferred either as dates or as strings, and that no later
+// value can change a string column's type.
 func TestTexts(t *testing.T) {
 	for values, want := range map[string]string{
 		"2026-01-02": "DATE, text false", "2026-01-02 2026-01-02T03:04:05Z": "TIMESTAMP, text false",

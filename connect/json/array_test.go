@@ -145,8 +145,8 @@ func FuzzJSON(f *testing.F) {
 	})
 }
 
-// isSequence reports whether text is a sequence of JSON values. It accepts the literals that Python
-// writes for non-finite numbers.
+// isSequence reports whether the text is a sequence of JSON values. It accepts the literals that
+// Python writes for non-finite numbers.
 func isSequence(text string) bool {
 	d := stdjson.NewDecoder(strings.NewReader(strings.NewReplacer("-Infinity", "0", "Infinity", "0", "NaN", "0").
 		Replace(text)))

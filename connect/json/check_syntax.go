@@ -23,8 +23,8 @@ func (e *tokenEnds) token(b []byte, p int) token {
 	return token{start: p, end: int(e.at[p]), kind: b[p], ends: e}
 }
 
-// eachMember calls the given function for every key and value of the object t, which must be a
-// validated token of b.
+// eachMember calls the given function for every key and value of an object. The object is given as
+// token t of the text b, and must already be validated.
 func (t token) eachMember(b []byte, each func(key, value token)) {
 	if t.ends == nil {
 		_, _ = scanObject(b, t.start, 0, each)
@@ -38,7 +38,7 @@ func (t token) eachMember(b []byte, each func(key, value token)) {
 	}
 }
 
-// eachElement is like eachMember for an array.
+// eachElement is like eachMember, but for an array.
 func (t token) eachElement(b []byte, each func(value token)) {
 	if t.ends == nil {
 		_, _ = scanArray(b, t.start, 0, each)

@@ -6,7 +6,7 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// chunkPosition tracks a position in a chunk. It is shared by the walkers over JSON values.
+// chunkPosition tracks a position in a chunk. All the walkers over JSON values use it.
 type chunkPosition struct {
 	frames valueFinder
 	data   []byte
@@ -28,8 +28,8 @@ func (w *chunkPosition) At() int { return w.pos }
 // Close does nothing.
 func (w *chunkPosition) Close() {}
 
-// nextValue consumes and returns the next value, which is empty for a blank line. The more result
-// is false if the chunk has no more values.
+// nextValue consumes and returns the next value, which is empty for a blank line. The result named
+// more is false if the chunk has no more values.
 func (w *chunkPosition) nextValue(limit int) (value []byte, more bool, err error) {
 	f, fault := w.frames.next(w.data, w.pos, limit, w.last)
 	w.pos = f.next

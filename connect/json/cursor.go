@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// cursor finds the ends of values. Its text must start outside a string and must be covered by
-// marks.
+// cursor finds the ends of JSON values. Its text must start outside a string, and the bit masks in
+// marks must cover the text.
 type cursor struct {
 	marks  marks
 	padded []byte     // the text, followed by at least blockBytes of padding
@@ -104,8 +104,8 @@ func (c *cursor) skipWhitespace(p int) int {
 	return p
 }
 
-// stringEnd returns the end of the string that starts at p, or -1 if it is invalid, and whether the
-// string contains escapes.
+// stringEnd returns the end of the string that starts at p, or -1 if the string is invalid. It also
+// reports whether the string contains escapes.
 func (c *cursor) stringEnd(p int) (end int, escaped bool) {
 	end, escaped = c.marks.stringEnd(p + 1)
 	if end >= c.end || c.padded[end] != '"' {

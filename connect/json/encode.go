@@ -21,7 +21,8 @@ type Encoder struct {
 }
 
 // NewEncoder returns an encoder for the json or jsonl format. Column names become keys, so they
-// must be unique. For the columns in optional, the key is omitted if the value is NULL.
+// must be unique. For the columns listed in the argument named optional, the key is omitted if the
+// value is NULL.
 func NewEncoder(format string, schema types.Schema, optional []string) (*Encoder, error) {
 	e := &Encoder{array: format == "json"}
 	seen := map[string]bool{}

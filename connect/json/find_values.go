@@ -5,9 +5,9 @@ import "bytes"
 // A valueFinder finds the boundaries of the values in a file without parsing them. It is used by
 // one goroutine at a time and reads sequentially.
 type valueFinder interface {
-	// next finds the first value at or after pos. The value may be only whitespace. The last
-	// argument indicates that the data extends to the end of the file. Values that start at or
-	// after limit belong to another split.
+	// next finds the first value at or after pos. The value may be only whitespace. The argument
+	// named last indicates that the data extends to the end of the file. Values that start at or
+	// after the limit offset belong to another split.
 	next(data []byte, pos, limit int, last bool) (valueRange, *syntaxError)
 }
 
@@ -71,8 +71,8 @@ func (s *lineFilter) next(data []byte, pos, limit int, last bool) (valueRange, *
 			return s.lineFinder.next(data, at, limit, last)
 		}
 	}
-	// Resume at the first line that starts at or after limit, or else at the incomplete last line
-	// of the chunk.
+	// Resume at the first line that starts at or after the limit offset, or else at the incomplete
+	// last line of the chunk.
 	if limit <= len(data) {
 		if n := bytes.IndexByte(data[limit-1:], '\n'); n >= 0 {
 			return valueRange{next: limit + n}, nil
@@ -144,8 +144,8 @@ func (f *documentFinder) next(data []byte, pos, _ int, last bool) (valueRange, *
 	}
 }
 
-// opens reports whether the elements of the array at pos are separate values. ok is false if more
-// data is needed to decide.
+// opens reports whether the elements of the array at pos count as separate values. The ok result is
+// false if more data is needed to decide.
 func (f *documentFinder) opens(data []byte, pos int, last bool) (opens, ok bool) {
 	if !f.lists {
 		return true, true
@@ -167,8 +167,8 @@ func (f *documentFinder) value(data []byte, pos int, last bool) (valueRange, *sy
 	return valueRange{start: pos, end: end, next: end, whole: true}, nil
 }
 
-// valueEnd returns the end of the value that starts at i, using only brackets and quotes. ok is
-// false if the value may continue past the end of data.
+// valueEnd returns the end of the value that starts at i, using only brackets and quotes. The ok
+// result is false if the value may continue past the end of the data.
 func valueEnd(data []byte, i int) (end int, ok bool) {
 	if c := data[i]; c != '{' && c != '[' && c != '"' {
 		n := bytes.IndexAny(data[i+1:], ",]}{[\" \t\r\n")

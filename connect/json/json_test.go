@@ -114,7 +114,7 @@ func TestErrors(t *testing.T) {
 	}{
 		{"late value", long + `{"a":"x"}`,
 			[]string{"t.jsonl:21001:", `column "a"`, "'x' is not a valid INT", "columns = (a STRING)"}},
-		// would otherwise be converted to a number
+		// The quoted value must not be silently converted to a number.
 		{"late text", long + `{"a":"7"}`, []string{"t.jsonl:21001:", "'7' is not a valid INT"}},
 		{"late number", strings.Repeat(`{"a":"x"}`+"\n", 21000) + `{"a":7}`,
 			[]string{"t.jsonl:21001:", "'7' is not a valid STRING"}},

@@ -11,9 +11,9 @@ import (
 // maxTypeDepth is the maximum nesting depth of LIST and STRUCT types. Deeper values have type JSON.
 const maxTypeDepth = 64
 
-// Objects are inferred as JSON rather than STRUCT if they have more than maxFields distinct keys
-// and, on average, each object uses fewer than one in rareFields of them. The keys of such objects
-// are data, such as IDs.
+// Objects are inferred as JSON rather than STRUCT if their keys appear to be data, such as IDs.
+// This is the case if they have more than maxFields distinct keys in total, and the average object
+// uses less than 1/rareFields of those keys.
 const maxFields, rareFields = 100, 10
 
 // valueShape accumulates information about the sampled values of one key.
@@ -40,9 +40,10 @@ type keyShapes struct {
 	truncated bool       // some keys were not recorded
 }
 
-// maxNestedKeys limits the memory of a sample, because a key takes a few bytes in the file but
-// hundreds in memory. A key counts once for each level of nesting, because every enclosing type
-// repeats it. Objects with keys beyond the limit have type JSON.
+// maxNestedKeys limits the number of nested keys in a sample. The limit bounds memory use, because
+// a key takes a few bytes in the file but hundreds in memory. A key counts once for each level of
+// nesting, because every enclosing type repeats it. Objects with keys beyond the limit have type
+// JSON.
 const maxNestedKeys = 200_000
 
 // keyBudget limits the number of keys that a sample records.
@@ -71,7 +72,8 @@ func newFields() *keyShapes {
 	return &keyShapes{index: map[string]int{}, budget: &keyBudget{left: maxNestedKeys}}
 }
 
-// objectShapes returns the shapes of the keys of object values, creating them if necessary.
+// objectShapes returns the keyShapes that describe the values that are objects, creating it if
+// necessary.
 func (s *valueShape) objectShapes(room *keyBudget, depth int) *keyShapes {
 	if s.object == nil {
 		s.object = &keyShapes{index: map[string]int{}, budget: room, depth: depth}
@@ -116,8 +118,8 @@ func (f *keyShapes) schema() types.Schema {
 	return s
 }
 
-// schemaFrom is like schema, but starts with the known columns and keeps their types. The unseen
-// result marks the columns that had no non-null value.
+// schemaFrom is like the schema method, but starts with the known columns and keeps their types.
+// The result named unseen marks the columns that had no non-null value.
 func (f *keyShapes) schemaFrom(known types.Schema) (s types.Schema, unseen []bool) {
 	s = slices.Clone(known)
 	unseen = make([]bool, len(s))
@@ -149,7 +151,8 @@ func (f *keyShapes) notices(given types.Schema) (list []string) {
 
 func (s *valueShape) seen() bool { return s.list != nil || s.object != nil || s.scalar.Seen() }
 
-// add records a value. t must be a validated token of b.
+// add records a value, which is given as token t of the text b. The token must already be
+// validated.
 func (s *valueShape) add(b []byte, t token, depth int, room *keyBudget) {
 	switch t.kind {
 	case 'n':

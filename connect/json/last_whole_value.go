@@ -8,7 +8,7 @@ import (
 
 // LastWholeValueEnd returns the end of the last complete value that starts at or after the given
 // offset in a JSON file. If there is no such value yet, it returns the offset unchanged. The offset
-// must be 0 or the result of an earlier call. maxBytes has the same meaning as for
+// must be 0 or the result of an earlier call. The maxBytes argument has the same meaning as for
 // scan.RowEndFinder.LastRowEnd.
 func LastWholeValueEnd(ctx context.Context, in scan.Input, from, maxBytes int64, display string) (to int64, err error) {
 	f, base, err := documentFinderAt(in, from, display)

@@ -42,8 +42,8 @@ func (l layout) framer(format string, slice bool) valueFinder {
 	return f
 }
 
-// findLayout detects the layout from the first values of a file. The spread argument indicates that
-// later values are already known not to be one per line.
+// findLayout detects the layout from the first values of a file. The argument named spread
+// indicates that later values are already known not to be one per line.
 func findLayout(in scan.Input, start int64, format string, spread bool) (layout, error) {
 	head, eof, err := scan.ReadHead(in, start, maxLayoutBytes)
 	if err == nil && !eof && bytes.IndexByte(head[skipSpace(head, 0):], '\n') < 0 {
@@ -138,8 +138,8 @@ func (l layout) layoutForFollowing(format string) func() (*connect.TextLayout, e
 	return nil
 }
 
-// keys samples the first rows and returns their keys. It updates s.layout if the rows contradict
-// the layout that was detected from the start of the file.
+// keys samples the first rows and returns the object keys that they contain. It updates s.layout if
+// the rows contradict the layout that was detected from the start of the file.
 func (s *sampler) keys(ctx context.Context, format string) (*keyShapes, error) {
 	l := s.layout
 	keys, err := s.sample(ctx)
@@ -154,7 +154,7 @@ func (s *sampler) keys(ctx context.Context, format string) (*keyShapes, error) {
 	switch {
 	case isReadFailure(fault):
 		return nil, fault
-	case fault == nil && (!s.faults || l.lines): // if both layouts have errors, reading by line loses fewer rows
+	case fault == nil && (!s.faults || l.lines): // if both layouts have errors, prefer reading by line, which loses fewer rows
 		return other, nil
 	case fault != nil && l.lines: // reading by line produces the better error message
 		return nil, fault

@@ -147,8 +147,8 @@ func TestBrokenLines(t *testing.T) {
 	}
 }
 
-// TestNamesInFirstArray checks the notice for a first array that looks like a header because it
-// contains strings and the next array does not.
+// TestNamesInFirstArray checks the notice that is issued if the first array looks like a header. An
+// array looks like a header if it contains strings and the next array does not.
 func TestNamesInFirstArray(t *testing.T) {
 	yes, no := true, false
 	for _, tt := range []struct {
@@ -184,8 +184,8 @@ func TestNamesInFirstArray(t *testing.T) {
 	}
 }
 
-// TestLongFirstValue uses a multi-line first value and checks layout detection when the value is
-// truncated at each byte of each kind of token.
+// TestLongFirstValue checks layout detection for a file whose first value spans several lines. It
+// truncates that value at each byte of each kind of token.
 func TestLongFirstValue(t *testing.T) {
 	const head, rest = "{\n \"pad\": \"", "\",\n \"a\": \"\\u00e9\\n\",\n \"b\": [true, null, -Infinity, -1.5e+3]\n}\n"
 	for cut := -3; cut < len(rest); cut++ {

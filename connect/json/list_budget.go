@@ -3,8 +3,8 @@ package json
 import "github.com/rainsql/rainsql/expr/vec"
 
 const (
-	bytesPerValue = 32       // size of a span plus a converted value, in buffers that grow by doubling
-	freeListBytes = 16 << 20 // more than the lists in a typical chunk need
+	bytesPerValue = 32       // memory per element: a span and a converted value, in buffers that grow by doubling
+	freeListBytes = 16 << 20 // not charged to the budget; more than the lists in a typical chunk need
 	listBytesStep = 1 << 20  // bytes requested at a time
 )
 

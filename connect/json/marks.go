@@ -48,7 +48,7 @@ func (m *marks) begin(data []byte) { m.data, m.from, m.to, m.ahead = data, 0, 0,
 func (m *marks) markValue(start, end int) {
 	if start >= m.from && end <= m.to {
 		switch m.data[start] {
-		case '"': // may have been marked as a closing quote
+		case '"': // this quote may have been marked as a closing quote
 			m.ahead = 0
 		case '{', '[':
 			if m.blocks[(start-m.from)/blockBytes].open>>(start%blockBytes)&1 != 0 {
@@ -85,8 +85,8 @@ func (m *marks) nextHigh(i, end int) int {
 	return end
 }
 
-// stringEnd returns the offset of the first quote at or after i, or len(m.data) if there is none,
-// and whether a backslash occurs before that quote.
+// stringEnd returns the offset of the first quote at or after i, or len(m.data) if there is none.
+// It also reports whether a backslash occurs before that quote.
 func (m *marks) stringEnd(i int) (end int, slash bool) {
 	b, at := uint(i-m.from)/blockBytes, uint(i)%blockBytes
 	if b >= uint(len(m.blocks)) {
@@ -117,9 +117,9 @@ func (m *marks) closingBracket(i int) int {
 	return len(m.data)
 }
 
-// findClosingBracket returns the offset within blocks of the bracket that brings the nesting depth
-// to zero, starting from the given depth. If there is none, it returns -1 and the depth at the end
-// of the blocks. The among argument selects the bits to use in the first block.
+// findClosingBracket returns the offset, within the given blocks, of the bracket that brings the
+// nesting depth to zero, starting from the given depth. If there is none, it returns -1 and the
+// depth at the end of the blocks. The among argument selects the bits to use in the first block.
 func findClosingBracket(blocks []blockMarks, among uint64, depth int) (at, left int) {
 	for b := range blocks {
 		open, closed := blocks[b].open&among, blocks[b].close&among
@@ -172,12 +172,12 @@ func markWords(data []byte, first uint64, out []blockMarks, before *blockState) 
 }
 
 // escapedBytes returns the mask of the bytes that are escaped by the backslashes in a block. Its
-// second result is 1 if the block ends with an unescaped backslash. The before argument is that
-// result for the previous block.
+// second result is 1 if the block ends with an unescaped backslash. The argument named before is
+// the corresponding result for the previous block.
 func escapedBytes(slash, before uint64) (escaped, after uint64) {
 	const odd = 0xaaaaaaaaaaaaaaaa
-	// The subtraction propagates a borrow along each run of backslashes, so that every second one
-	// is an escape. The technique comes from simdjson.
+	// The subtraction propagates a borrow along each run of backslashes, so that every second
+	// backslash is an escape. The technique comes from simdjson.
 	free := slash &^ before
 	ends := ((free<<1 | odd) - free) ^ odd
 	return ends ^ (slash | before), ends & slash >> 63

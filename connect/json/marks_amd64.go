@@ -2,8 +2,8 @@ package json
 
 import "golang.org/x/sys/cpu"
 
-// mark fills out, which must have one element for each 64 bytes of data. It uses AVX2 if available.
-// The mask named first selects the bits to use in the first block.
+// mark fills the output slice, which must have one element for each 64 bytes of data. It uses AVX2
+// if available. The mask named first selects the bits to use in the first block.
 func mark(data []byte, first uint64, out []blockMarks, before *blockState) {
 	if !cpu.X86.HasAVX2 || !cpu.X86.HasBMI1 || !cpu.X86.HasPCLMULQDQ || len(out) == 0 {
 		markWords(data, first, out, before)
@@ -14,7 +14,7 @@ func mark(data []byte, first uint64, out []blockMarks, before *blockState) {
 }
 
 // markAVX2 is the AVX2 version of markWords and processes 32 bytes per instruction. For each block,
-// data must hold 64 bytes and out must hold one element.
+// the data slice must hold 64 bytes and the output slice must hold one element.
 //
 //go:noescape
 func markAVX2(data *byte, blocks int, first uint64, out *blockMarks, before *blockState)

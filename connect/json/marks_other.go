@@ -2,8 +2,8 @@
 
 package json
 
-// mark fills out, which must have one element for each 64 bytes of data. The mask named first
-// selects the bits to use in the first block.
+// mark fills the output slice, which must have one element for each 64 bytes of data. The mask
+// named first selects the bits to use in the first block.
 func mark(data []byte, first uint64, out []blockMarks, before *blockState) {
 	markWords(data, first, out, before)
 }

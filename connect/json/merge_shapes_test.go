@@ -31,7 +31,7 @@ func TestMerge(t *testing.T) {
 	}
 	var c checker
 	for range 3000 {
-		var few []string // few rows, so that columns often have a single type
+		var few []string // use few rows, so that columns often have a single type
 		for range 1 + rnd.IntN(3) {
 			few = append(few, fmt.Sprintf(`{"a":%s,"b%d":%s}`, value(3), rnd.IntN(3), value(2)))
 		}

@@ -50,8 +50,8 @@ type headerValue struct {
 	text []byte
 }
 
-// nextList returns the elements of the next row, or nil if there is none, and the offset at which
-// to continue.
+// nextList returns the elements of the next row, or nil if there is no next row. It also returns
+// the offset at which to continue.
 func nextList(f valueFinder, head []byte, pos int, eof bool) (list []headerValue, next int) {
 	for {
 		found, fault := f.next(head, pos, len(head), eof)

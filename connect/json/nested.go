@@ -27,9 +27,9 @@ func (w *walker) Column(at int, alloc memory.Allocator) column.Converter {
 	return n.nested
 }
 
-// parts creates the nodes for the fields or elements of n. The stored argument is the type of the
-// value in the file, as far as it is known. Only a struct whose fields are all read can reject
-// unknown keys.
+// parts creates the nodes for the fields or elements of node n. The argument named stored is the
+// type of the value in the file, as far as it is known. Unknown keys are rejected only if all of a
+// struct's fields are read.
 func (n *valueNode) parts(t *column.Tree, path string, stored types.Type, refuseUnknownKeys bool) {
 	n.kind, n.tree = t.Type.Kind, t
 	switch n.kind { //nolint:exhaustive // other kinds have no children

@@ -17,14 +17,14 @@ type wantedObject struct {
 }
 
 // wantedKey is a key of an object. Objects tend to have the same keys in the same order, so each
-// key records its recent successors, which are tried before the map lookup.
+// key records the keys that recently followed it. Those are tried before the map lookup.
 type wantedKey struct {
 	name        string
 	wanted      *valueNode // nil if the value is skipped
 	novel       bool       // the key is unknown and causes an error
 	next, other *wantedKey // the two most recent successors
 
-	text  string    // raw text including quotes and colon; empty if not predicted
+	text  string    // the key's raw text, including quotes and colon; empty if the key is not predicted
 	words [2]uint64 // the first bytes of the text field
 	masks [2]uint64 // the valid bits of the words field
 }
@@ -46,13 +46,13 @@ func (o *wantedObject) addKey(name string) *wantedKey {
 	return k
 }
 
-// addNode adds n to the nodes that receive the values of a key.
+// addNode adds node n to the list of nodes that receive the values of a key.
 func (o *wantedObject) addNode(name string, n *valueNode) {
 	k := o.addKey(name)
 	n.more, k.wanted = k.wanted, n
 }
 
-// matches reports whether text starts with the key. text must be at least 16 bytes long.
+// matches reports whether the text starts with the key. The text must be at least 16 bytes long.
 func (k *wantedKey) matches(text []byte) bool {
 	head, tail := binary.LittleEndian.Uint64(text), binary.LittleEndian.Uint64(text[8:16])
 	return k != nil && (head^k.words[0])&k.masks[0]|(tail^k.words[1])&k.masks[1] == 0 &&
@@ -113,8 +113,8 @@ func (w *walker) findKey(o *wantedObject, last *wantedKey, p int) (k *wantedKey,
 }
 
 // readObject reads an object, starting after its opening brace. It returns the end offset, or -1 if
-// the syntax is invalid. Inside a nested column, the within argument is the struct that receives
-// the values.
+// the syntax is invalid. Inside a nested column, the argument named within is the struct that
+// receives the values.
 func (w *walker) readObject(o *wantedObject, within *column.Tree, p int) int {
 	data := w.padded
 	last := &o.first

@@ -14,8 +14,8 @@ import (
 
 // Open returns a source that reads from the input, and takes ownership of the input on success. The
 // display argument is the file name as written in the query. The format is "jsonl" for one value
-// per line, or "json" for arrays or sequences of values. A JSONL file that turns out to have the
-// latter layout is read as JSON.
+// per line, or "json" for arrays or sequences of values. If a "jsonl" file turns out not to have
+// one value per line, it is read as "json".
 //
 // The columns are the keys of the sampled rows, in order of first appearance. If a query reads all
 // columns, any other key causes an error that matches connect.ErrGuess; otherwise the key is
@@ -80,8 +80,8 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 		rowless = !s.found
 		notices = append(notices, keys.notices(o.Columns)...)
 	}
-	// A key may be absent from the sample, so unlike for CSV, the columns option can add new
-	// columns.
+	// A key may be absent from the sample, so the columns option can add new columns here, which it
+	// cannot do for CSV.
 	for _, c := range o.Columns {
 		if _, ok, _ := schema.Index(c.Name); !ok {
 			schema = append(schema, c)
@@ -116,8 +116,8 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 	}), nil
 }
 
-// laterFileSampleRows is the number of rows that are sampled for additional keys in each file after
-// the first of a multi-file source.
+// laterFileSampleRows is the number of rows to sample for additional keys in each file of a
+// multi-file source, other than the first file.
 const laterFileSampleRows = 256
 
 // columnDetails returns the details of each column, including whether its type was inferred.

@@ -8,7 +8,7 @@ import (
 // valueColumn is the name of the column for rows that are neither objects nor arrays.
 const valueColumn = "value"
 
-// column returns the column name for element i.
+// column returns the column name for element i of a row that is an array.
 func (l layout) column(i int) string {
 	switch {
 	case l.kind == values:
@@ -19,7 +19,8 @@ func (l layout) column(i int) string {
 	return listColumn(i)
 }
 
-// listColumn returns the default column name for element i, the same as for CSV without a header.
+// listColumn returns the default column name for array element i. The names are the same as for CSV
+// without a header.
 func listColumn(i int) string { return "column" + strconv.Itoa(i) }
 
 // scanPlainRow validates a row that is not an object. It calls the given function for every element

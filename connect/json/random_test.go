@@ -114,7 +114,7 @@ func (d documents) object(fields types.Schema) string {
 	return "{" + d.blank() + strings.Join(list, ",") + "}"
 }
 
-// part returns t with some fields removed or replaced by JSON.
+// part returns type t with some fields removed or replaced by JSON.
 func (d documents) part(t types.Type) types.Type {
 	switch {
 	case d.oneIn(8):
@@ -282,7 +282,8 @@ func find(c connect.Column, schema types.Schema, row map[string]any) (v any, fit
 	return expected(typ, v), true
 }
 
-// isOut reports whether any scanned value of the row does not match its type.
+// isOut reports whether any value that the scan reads from the row does not match its column's
+// type.
 func isOut(scan connect.Scan, schema types.Schema, row map[string]any) bool {
 	return slices.ContainsFunc(scan.Columns, func(c connect.Column) bool {
 		_, fits := find(c, schema, row)
@@ -292,7 +293,7 @@ func isOut(scan connect.Scan, schema types.Schema, row map[string]any) bool {
 
 const nullValue = "the value null"
 
-// fit reports whether v contains strings only where type t allows them.
+// fit reports whether value v has strings only in the positions where type t allows them.
 func fit(t types.Type, v any) bool {
 	switch v := v.(type) {
 	case string:

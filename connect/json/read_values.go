@@ -13,12 +13,12 @@ type valueNode struct {
 	more   *valueNode    // next node that receives the same values
 	object *wantedObject // keys of a Struct, or of an object whose fields are separate columns
 
-	// The following fields apply to the node of a column.
+	// The following fields apply only to a node that represents a column.
 	slot    int
 	fields  []*valueNode // columns nested in this object; nil if the node is itself a column
 	field   types.Field
 	details column.ColumnDetails
-	stored  types.Type // type in the file; the field's own type may be a subset
+	stored  types.Type // the type in the file, of which the type that is read may be a subset
 	written bool       // keep JSON null as a value
 	nested  *column.Nested
 	row     int // last row that had a value at this position
@@ -90,8 +90,8 @@ func (w *walker) clearColumns(list []*valueNode) {
 	}
 }
 
-// replaceNested is like addNested, but first truncates the node to the given number of values. This
-// makes the last of several duplicate keys win.
+// replaceNested is like addNested, but first truncates the node to the given number of values. As a
+// result, if a key occurs several times, its last value wins.
 func (w *walker) replaceNested(n *valueNode, before, p int) (end int) {
 	if n.tree.Len > before {
 		n.tree.Cut(before)

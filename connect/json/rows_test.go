@@ -72,7 +72,7 @@ func FuzzRows(f *testing.F) {
 			}
 			for i, line := range valid {
 				if strings.Contains(string(line), "NaN") || strings.Contains(string(line), "Infinity") {
-					continue // not supported by encoding/json
+					continue // encoding/json does not support this input
 				}
 				var want map[string]stdjson.RawMessage
 				if err := stdjson.Unmarshal(line, &want); err != nil {

@@ -16,7 +16,7 @@ import (
 // order.
 func (s *sampler) readKeys(r connect.Reader) (*keyShapes, error) {
 	keys := newFields()
-	rows, coming, ended := 0, 0, false // rows counts the valid rows; coming counts the rows in pending batches
+	rows, coming, ended := 0, 0, false // rows counts the valid rows; the coming variable counts the rows in pending batches
 	var pending []*sampledKeys
 	for {
 		enough := ended || !s.whole && rows+coming >= s.rows
@@ -44,7 +44,7 @@ func (s *sampler) readKeys(r connect.Reader) (*keyShapes, error) {
 		b, err := r.Next()
 		if err != nil {
 			ended = true
-			if !errors.Is(err, io.EOF) { // report it only if the earlier rows have no error
+			if !errors.Is(err, io.EOF) { // this error is reported only if the earlier rows have none
 				pending = append(pending, &sampledKeys{err: err})
 			}
 			continue
@@ -78,7 +78,7 @@ type sampledKeys struct {
 	parts  bool // some invalid rows look like partial or multiple values
 }
 
-// add records the keys and values of the rows in b.
+// add records the keys and values of the rows in batch b.
 func (k *sampledKeys) add(b *connect.Batch, l layout, policy connect.OnError) {
 	col := b.Columns[0].(*array.BinaryView)
 	var c checker

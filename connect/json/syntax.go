@@ -21,8 +21,8 @@ type syntaxError struct {
 
 const unclosedString = "unterminated string"
 
-// IsSyntaxError reports whether e is about a row that is not valid JSON. Formats that are rewritten
-// to JSON use it to substitute their own messages.
+// IsSyntaxError reports whether error e is about a row that is not valid JSON. Formats that are
+// rewritten to JSON use it to substitute their own messages.
 func IsSyntaxError(e *connect.Error) bool { return e.Malformed }
 
 func (e *syntaxError) Error() string {
@@ -30,13 +30,13 @@ func (e *syntaxError) Error() string {
 }
 
 // mayBeCut reports whether the error could have been caused merely by truncation of the text. For a
-// truncated string, literal or escape, the error points to its start.
+// truncated string, literal or escape, the error points to the start of that token.
 func (e *syntaxError) mayBeCut(text []byte) bool {
-	return e.msg == unclosedString || len(text)-e.at < len("Infinity") // the longest literal
+	return e.msg == unclosedString || len(text)-e.at < len("Infinity") // allow for the longest literal
 }
 
-// A token is the location of a JSON value. Its kind is the value's first byte, one of { [ " t f n,
-// or 0 for a number.
+// A token is the location of a JSON value. Its kind is the value's first byte, which is one of { [
+// " t f n. For a number, the kind is 0.
 type token struct {
 	start, end int
 	kind       byte
@@ -163,8 +163,8 @@ func plainEnd(b []byte, i int) int {
 	for ; i+8 <= len(b); i += 8 {
 		x := binary.LittleEndian.Uint64(b[i:])
 		quote, slash := x^ones*'"', x^ones*'\\'
-		// The top bit of each matching byte is set. Borrows can cause false matches, but only above
-		// the lowest true one.
+		// The top bit of each matching byte is set. Borrows can cause false matches, but only in
+		// bytes above the lowest true match.
 		if found := ((quote-ones)&^quote | (slash-ones)&^slash | (x-ones*' ')&^x) & tops; found != 0 {
 			return i + bits.TrailingZeros64(found)/8
 		}

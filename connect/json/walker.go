@@ -10,9 +10,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// walker finds rows and the values in them that a scan requests. It descends a tree of requested
-// keys and skips everything else using the quote and bracket masks. If a row looks malformed, it is
-// reparsed from the start to produce the error.
+// walker finds the rows and, within them, the values that a scan requests. It descends a tree of
+// requested keys and skips everything else using the quote and bracket masks. If a row looks
+// malformed, it is reparsed from the start to produce the error.
 type walker struct {
 	chunkPosition
 	cursor
@@ -27,7 +27,7 @@ type walker struct {
 	rows  int // completed rows in the current block
 	row   int // total number of rows read
 
-	// State of the current row.
+	// The following fields hold the state of the current row.
 	novel  string       // path of an unknown key, if any
 	odd    int          // number of type mismatches in nested columns
 	strays []*valueNode // nodes that expected an object but got another value
@@ -126,7 +126,7 @@ func (w *walker) Rows(out *column.Spans, max, limit int) (more bool, err error) 
 	return more && err == nil, err
 }
 
-// Count counts and skips all rows that start before limit.
+// Count counts and skips all rows that start before the limit offset.
 func (w *walker) Count(out *column.Spans, limit int) (rows int, err error) {
 	for {
 		found, more, err := w.readNextRow(out, limit)
@@ -139,8 +139,8 @@ func (w *walker) Count(out *column.Spans, limit int) (rows int, err error) {
 	}
 }
 
-// readNextRow reads one row. The found result is false if the line is blank or is skipped because
-// it is invalid.
+// readNextRow reads one row. The result named found is false if the line is blank or is skipped
+// because it is invalid.
 func (w *walker) readNextRow(out *column.Spans, limit int) (found, more bool, err error) {
 	row, more, err := w.nextValue(limit)
 	if !more || len(row) == 0 {
@@ -193,7 +193,7 @@ func (w *walker) readRow(row []byte) *syntaxError {
 	end := -1
 	switch {
 	case w.policy != connect.Fail && w.checkValue(start, 0) < 0:
-		// skipping a row must not depend on which columns are read
+		// Whether a row is skipped must not depend on which columns are read.
 	case w.layout.kind != objects:
 		end = w.readPlainRow(start)
 	case w.data[start] != '{':

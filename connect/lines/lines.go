@@ -65,8 +65,8 @@ func (w *walker) Begin(c scan.Chunk) (b scan.ChunkSummary) {
 func (w *walker) At() int { return w.pos }
 func (w *walker) Close()  {}
 
-// next returns the end of the line that starts at p and the start of the next line. ok is false if
-// the line does not end in this chunk.
+// next returns the end of the line that starts at p and the start of the next line. The ok result
+// is false if the line does not end in this chunk.
 func (w *walker) next(p int) (end, next int, ok bool) {
 	n := bytes.IndexByte(w.data[p:], '\n')
 	if n >= 0 {
@@ -102,8 +102,8 @@ func (w *walker) Count(_ *column.Spans, limit int) (rows int, err error) {
 	if limit = min(limit, len(w.data)); w.pos >= limit {
 		return 0, nil
 	}
-	// Each newline before limit-1 ends one row and starts another, both of which start before
-	// limit. The last of these rows is handled separately.
+	// Each newline before offset limit-1 ends one row and starts another, and both of those rows
+	// start before the limit. The last such row is handled separately.
 	rows = bytes.Count(w.data[w.pos:limit-1], []byte{'\n'})
 	if rows > 0 {
 		w.pos = w.pos + bytes.LastIndexByte(w.data[w.pos:limit-1], '\n') + 1

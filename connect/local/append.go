@@ -16,10 +16,10 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// An append copies a temporary file to the end of its target. The temporary file first gets a
-// trailer that records the target's original size, and is renamed to become the target's *mark*. If
-// the process is killed, readers skip the copied rows while the mark exists, and the next append
-// truncates them. Removing the mark commits the rows.
+// An append copies a temporary file to the end of its target. First, the temporary file gets a
+// trailer that records the target's original size, and is renamed to a well-known name. The renamed
+// file is called the target's *mark*. If the process is killed, readers skip the copied rows while
+// the mark exists, and the next append truncates them. Removing the mark commits the rows.
 
 // markEnd is the format of a mark's fixed-length trailer, which records the size of the target
 // before the append.
@@ -46,7 +46,7 @@ func (w *Writer) appendToTarget() error {
 		return w.overtakenError(nil)
 	}
 	if now, err := t.Stat(); err != nil || w.origInfo != nil && (!os.SameFile(w.origInfo, now) || end < w.origSize) {
-		return cmp.Or(err, w.overtakenError(nil)) // a replacement may have different columns or no header
+		return cmp.Or(err, w.overtakenError(nil)) // the target was replaced, and the new file may have different columns or no header
 	}
 	if _, err := fmt.Fprintf(w.f, markEnd, end); err != nil {
 		return err
@@ -59,7 +59,7 @@ func (w *Writer) appendToTarget() error {
 		return err
 	}
 	w.marked, w.end = true, end
-	// otherwise a power failure could keep the rows but lose the mark
+	// Sync the directory first. Otherwise, a power failure could keep the rows but lose the mark.
 	if err := syncDir(filepath.Dir(w.target)); err != nil {
 		return err
 	}
@@ -75,7 +75,8 @@ func (w *Writer) appendToTarget() error {
 	return err
 }
 
-// openToAppend locks and returns the target, after removing the rows of any killed append.
+// openToAppend opens and locks the target. It also removes any rows left by an append whose process
+// was killed.
 func (w *Writer) openToAppend() (*os.File, error) {
 	if err := w.lockTarget(os.O_RDWR); err != nil {
 		return nil, err
@@ -96,7 +97,8 @@ func endLine(t *os.File, size int64) error {
 	return err
 }
 
-// A killedAppend describes an unfinished append, as recorded in its mark.
+// A killedAppend describes an append whose process was killed before finishing, as recorded in the
+// append's mark file.
 type killedAppend struct {
 	end   int64 // size of the target before the append
 	rows  io.ReaderAt
@@ -107,7 +109,7 @@ type killedAppend struct {
 
 func (k *killedAppend) close() {
 	for _, f := range k.files {
-		_ = f.Close() // read-only, so the error does not matter
+		_ = f.Close() // the file was only read, so the error does not matter
 	}
 }
 
@@ -140,7 +142,7 @@ func readMark(path string) (*killedAppend, error) {
 	return k, nil
 }
 
-// read parses the mark for path. ok is false if the file is not a valid mark.
+// read parses the mark file for path. The ok result is false if the file is not a valid mark.
 func (k *killedAppend) read(path string, mark *os.File) (ok bool, err error) {
 	info, err := mark.Stat()
 	if err != nil {
@@ -196,8 +198,9 @@ func holdsKilledAppend(path, temporary string) bool {
 	return len(k.names) > 1 && k.names[1] == temporary
 }
 
-// endBeforeKilledAppend returns the size of a file before a killed append. ok is false if there was
-// no such append, or if the bytes after that offset differ from what the append would have written.
+// endBeforeKilledAppend returns the size of a file before a killed append. The ok result is false
+// if there was no such append, or if the bytes after that offset differ from what the append would
+// have written.
 func endBeforeKilledAppend(f *os.File, path string) (end int64, ok bool, err error) {
 	k, err := readMark(path)
 	if k == nil {
@@ -279,7 +282,7 @@ func removeKilledAppend(path string) {
 	if free, _ := vfs.TryLock(f, false); !free {
 		return
 	}
-	if finishInterrupted(filepath.Dir(path)) == nil { // a journal may have committed the rows
+	if finishInterrupted(filepath.Dir(path)) == nil { // a journal may show that the rows were committed after all
 		_ = removeKilledRows(f, path)
 	}
 }

@@ -17,7 +17,7 @@ type Writer struct {
 	display     string
 	target      string      // destination path; "" for a device, which is written directly
 	tail        bool        // Commit appends to the target rather than replacing it
-	lines       bool        // the target is text, so terminate its last line before appending
+	lines       bool        // the target is text, so its last line must be terminated before appending
 	mustBeEmpty bool        // the target must still be empty at Commit
 	origInfo    os.FileInfo // the target's metadata when the append started; nil if unknown
 	origSize    int64       // the target's size at that time, excluding any killed append
@@ -28,7 +28,7 @@ type Writer struct {
 
 	txn    *Transaction // transaction that publishes the file; if nil, Commit publishes it
 	locked *os.File     // the locked target, while it is being extended or replaced
-	marked bool         // the rows have been copied to the target, starting at the offset in the end field
+	marked bool         // the rows have been copied to the target, starting at the offset stored in the end field
 	end    int64
 }
 
@@ -36,10 +36,10 @@ type Writer struct {
 // requests, the disk would sit idle and the final sync would have to flush most of a large file.
 const writebackStep = 8 << 20
 
-// Create opens path for writing. Data goes to a temporary file in the same directory, which Commit
-// renames to path or, in append mode, appends to it. Devices, pipes and already open descriptors
-// (/dev/stdout, /dev/fd/3) are written directly. Symbolic links are followed, and a replaced file
-// keeps its permissions.
+// Create opens path for writing. Data goes to a temporary file in the same directory, and Commit
+// renames that file to path. In append mode, Commit appends it to the existing file instead.
+// Devices, pipes and already open descriptors (/dev/stdout, /dev/fd/3) are written directly.
+// Symbolic links are followed, and a replaced file keeps its permissions.
 func Create(path, display string, mode connect.WriteMode) (*Writer, error) {
 	w := &Writer{display: display}
 	if fd, ok := descriptorOf(path); ok {
@@ -119,8 +119,8 @@ func IsDirect(path string) bool {
 }
 
 // resolveLink returns the file that path refers to, following symbolic links even if the file does
-// not exist yet. It returns "" if the links form a loop. The missing argument is the error from
-// Stat.
+// not exist yet. It returns "" if the links form a loop. The argument named missing is the error
+// from Stat.
 func resolveLink(path string, missing error) (string, error) {
 	for range 40 {
 		to, err := os.Readlink(path)

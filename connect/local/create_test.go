@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// write returns an uncommitted writer for path that contains text.
+// write returns a writer for path that has written the given text but has not committed it.
 func write(t *testing.T, path, text string, mode connect.WriteMode) *Writer {
 	t.Helper()
 	w, err := Create(path, path, mode)

@@ -15,9 +15,9 @@ import (
 // exists only during a commit, or after a writer was killed.
 const directoryLockName = ".rainsql-upsert-lock"
 
-// LockDirectory waits until no other upsert is committing in dir, and completes any commit left
-// there by a killed process. It takes no lock if dir is read-only or its file system does not
-// support locking.
+// LockDirectory locks a directory. It waits until no other upsert is committing in dir, and
+// completes any commit left there by a killed process. It takes no lock if dir is read-only or its
+// file system does not support locking.
 func LockDirectory(ctx context.Context, dir string) (unlock func(), err error) {
 	if unlock, err = lockFile(ctx, filepath.Join(dir, directoryLockName)); err != nil {
 		return nil, err
@@ -47,8 +47,8 @@ func lockFile(ctx context.Context, name string) (unlock func(), err error) {
 		if err != nil {
 			return nil, errors.Join(err, f.Close())
 		}
-		// The previous holder removes the file, so the lock is valid only if name still refers to
-		// the locked file.
+		// The previous holder removes the file, so the lock is valid only if the name still refers
+		// to the locked file.
 		if now, err := os.Stat(name); lockErr != nil || free && err == nil && os.SameFile(mine, now) {
 			return func() { _, _ = os.Remove(name), f.Close() }, nil //nolint:nilerr // locking is not supported
 		}

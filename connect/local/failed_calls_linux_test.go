@@ -24,7 +24,8 @@ type fileChange struct {
 	mode                  connect.WriteMode
 }
 
-// commits lists test commits of one or several files, both new and existing.
+// commits lists the commits that the tests perform. Each writes one or several files, new or
+// existing.
 var commits = map[string][]fileChange{
 	"replace": {{"a", "old\n", "new\n", "new\n", connect.Replace}},
 	"create":  {{"a", "", "new\n", "new\n", connect.MustFail}},
@@ -51,7 +52,7 @@ func prepareDir(t *testing.T, list []fileChange) {
 	}
 }
 
-// commit writes files as a query does.
+// commit writes files in the same way as a query.
 func commit(list []fileChange) error {
 	var all Transaction
 	write := func(c fileChange) error {
@@ -87,7 +88,7 @@ func commit(list []fileChange) error {
 	return all.Publish()
 }
 
-// contents reads files as a query does, returning "" for a missing file.
+// contents reads files in the same way as a query. It returns "" for a missing file.
 func contents(list []fileChange) ([]string, error) {
 	var all Transaction
 	texts := make([]string, len(list))
@@ -212,8 +213,8 @@ func TestKilledCommits(t *testing.T) {
 	}
 }
 
-// killedCommit kills a commit at the given system call, counting only calls that may modify the
-// disk. It reports whether that call was reached.
+// killedCommit runs a commit and kills it at the given system call, counting only calls that may
+// modify the disk. It reports whether the commit reached that call.
 func killedCommit(t *testing.T, list []fileChange, at int) (killed bool) {
 	t.Helper()
 	var err error
@@ -236,8 +237,8 @@ func killedCommit(t *testing.T, list []fileChange, at int) (killed bool) {
 	return killed
 }
 
-// TestFailedRepairs fails each system call of the first reader after a killed commit. That reader
-// and the next must see all old files, all new files, or an error.
+// TestFailedRepairs kills a commit, and then makes each system call of the first subsequent reader
+// fail in turn. That reader and the next one must see all old files, all new files, or an error.
 func TestFailedRepairs(t *testing.T) {
 	list := commits["together"]
 	old, want := expected(list)
@@ -311,7 +312,7 @@ func TestLesserDisks(t *testing.T) {
 	}
 }
 
-// TestUnreadableMark checks that opening a file fails if its mark is unreadable, since the
+// TestUnreadableMark checks that opening a file fails if its append mark is unreadable, since the
 // committed size is then unknown.
 func TestUnreadableMark(t *testing.T) {
 	t.Chdir(t.TempDir())

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// keepAttributes copies the permissions of the file at path to f. Where permitted, it also copies
-// the owner and the extended attributes, which hold the access control list.
+// keepAttributes copies the permissions of the file at path to file f. Where permitted, it also
+// copies the owner and the extended attributes, which hold the access control list.
 func keepAttributes(f *os.File, path string, info fs.FileInfo) error {
 	if s, ok := info.Sys().(*syscall.Stat_t); ok {
 		if f.Chown(int(s.Uid), int(s.Gid)) != nil {

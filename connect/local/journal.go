@@ -21,18 +21,18 @@ const journalName = ".rainsql-commit"
 
 // A journalEntry describes one file of a commit. Paths are relative to the journal's directory.
 type journalEntry struct {
-	From  string `json:"from,omitempty"` // temporary file; "" for an append, which only removes the mark of the To file
+	From  string `json:"from,omitempty"` // the temporary file; "" for an append, whose commit only removes the target's mark
 	To    string `json:"to"`
-	Fresh bool   `json:"fresh,omitempty"` // the To file must not exist
+	Fresh bool   `json:"fresh,omitempty"` // the file named by To must not exist yet
 }
 
 // A journal is the open journal file of a commit in progress. It is nil if the commit needs no
 // journal.
 type journal struct{ f *os.File }
 
-// writeJournal writes the journal that precedes publishing. It returns nil for a single file, or if
-// the common directory is not writable. In the latter case, a killed process may leave only some of
-// the files updated.
+// writeJournal writes a commit's journal, before any file is published. It returns nil if the
+// commit has a single file, or if the common directory is not writable. In the latter case, a
+// killed process may leave only some of the files updated.
 func writeJournal(list []*Writer) (*journal, error) {
 	if len(list) < 2 {
 		return nil, nil
@@ -103,7 +103,7 @@ func (j *journal) remove() error {
 
 func (j *journal) name() string { return filepath.Join(filepath.Dir(j.f.Name()), journalName) }
 
-// close leaves the journal in place so that the next process finishes the commit.
+// close closes the journal but leaves it on disk, so that the next process finishes the commit.
 func (j *journal) close() error {
 	if j == nil {
 		return nil
@@ -115,7 +115,7 @@ func (j *journal) close() error {
 const journalWait = 10 * time.Second
 
 // finishInterrupted waits for commits in progress in the given directories or their ancestors, and
-// finishes any whose process was killed.
+// finishes any commit whose process was killed.
 func finishInterrupted(dirs ...string) error {
 	done := map[string]bool{}
 	for _, dir := range dirs {

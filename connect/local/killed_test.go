@@ -26,7 +26,7 @@ func holds(t *testing.T, name, want string) {
 	}
 }
 
-// store writes text to a file as a query does.
+// store writes a string to a file in the same way as a query.
 func store(t *testing.T, name, text string, mode connect.WriteMode) {
 	t.Helper()
 	w, err := Create(name, name, mode)
@@ -157,8 +157,8 @@ func TestRenameFresh(t *testing.T) {
 	holds(t, "free", "1")
 }
 
-// TestFilesLeftLater checks that a long-running process repeats the cleanup, and that orphans from
-// this machine are removed regardless of age.
+// TestFilesLeftLater checks that a long-running process repeats the cleanup of orphaned temporary
+// files, and that files from this machine are removed regardless of their age.
 func TestFilesLeftLater(t *testing.T) {
 	dir := t.TempDir()
 	left := filepath.Join(dir, ".a.rainsql-"+machineDigits()+"abcd.tmp")

@@ -27,8 +27,8 @@ func TestMarksOfOthers(t *testing.T) {
 	}
 }
 
-// TestKilledAppendOfNoRows checks that rows added by another program after a killed empty append
-// are read.
+// TestKilledAppendOfNoRows kills an append that has no rows, and checks that rows that another
+// program adds afterward are read.
 func TestKilledAppendOfNoRows(t *testing.T) {
 	for mark, rows := range map[string]string{fmt.Sprintf(markEnd, 1): "", "1 .a.0123abcd.tmp\n": ".a.0123abcd.tmp"} {
 		t.Chdir(t.TempDir())

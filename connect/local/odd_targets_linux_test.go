@@ -115,7 +115,7 @@ func TestFailedReplay(t *testing.T) {
 	}
 }
 
-// TestReplayOfReplacedJournal checks that a reader that waited for one journal does not replay a
+// TestReplayOfReplacedJournal checks that after waiting for one journal, a reader does not replay a
 // newer journal whose commit is still in progress.
 func TestReplayOfReplacedJournal(t *testing.T) {
 	t.Chdir(t.TempDir())
@@ -183,8 +183,8 @@ func TestMountedTarget(t *testing.T) {
 	}
 }
 
-// TestLinkOnFullDisk checks that ENOSPC from link is reported rather than mistaken for missing hard
-// link support.
+// TestLinkOnFullDisk checks that ENOSPC from link(2) is reported rather than mistaken for missing
+// hard link support.
 func TestLinkOnFullDisk(t *testing.T) {
 	prepareDir(t, commits["create"])
 	var err error

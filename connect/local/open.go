@@ -118,8 +118,8 @@ func (f *File) Interrupt() {
 	}
 }
 
-// Forget declares that nothing before off will be read again. It affects only files of unknown
-// size, which buffer their data until then.
+// Forget declares that nothing before offset off will be read again. It affects only files of
+// unknown size, which buffer their data until Forget is called.
 func (f *File) Forget(off int64) {
 	if f.seq != nil {
 		f.seq.Forget(off)

@@ -15,8 +15,8 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// prepare performs the reversible part of a commit. The read argument is the version of the target
-// that the new content was derived from, or nil if the target was not read.
+// prepare performs the reversible part of a commit. The argument named read is the version of the
+// target that the new content was derived from, or nil if the target was not read.
 func (w *Writer) prepare(read *fileVersion) error {
 	if w.target == "" {
 		return nil
@@ -45,8 +45,8 @@ func (w *Writer) prepare(read *fileVersion) error {
 	return removeKilledRows(w.locked, w.target) // a stale mark must not hide rows of the new content
 }
 
-// lockWait limits the wait for a file's lock when no append is in progress. The holder, such as
-// flock(1), may itself be waiting for this process.
+// lockWait limits the wait for a file's lock when no append is in progress. The limit is needed
+// because the lock's holder, such as flock(1), may itself be waiting for this process.
 const lockWait = 5 * time.Second
 
 // lockTarget locks the file to be extended or replaced, so that concurrent writers check and modify
@@ -177,7 +177,7 @@ func (w *Writer) undoPrepare() error {
 func (w *Writer) close() error {
 	err := w.f.Close()
 	if w.locked != nil {
-		err = errors.Join(err, w.locked.Close()) // also releases the lock
+		err = errors.Join(err, w.locked.Close()) // closing the file also releases the lock
 		w.locked = nil
 	}
 	return err

@@ -35,8 +35,8 @@ func (t *Transaction) Snapshot(list func() ([]string, error)) (*Snapshot, []stri
 		if err != nil {
 			return nil, nil, err
 		}
-		// If only some of the open files reflect a commit, that commit is either still in progress
-		// or has since replaced one of the other files.
+		// If only some of the open files reflect a commit, then that commit is either still in
+		// progress or has since replaced one of the other open files.
 		if err := finishInterrupted(dirsOf(names)...); err != nil {
 			return nil, nil, errors.Join(err, s.Close())
 		}
@@ -88,8 +88,8 @@ func dirsOf(names []string) (list []string) {
 	return list
 }
 
-// isCurrent reports whether the paths still refer to the open files. If the size flag is set, the
-// files' sizes must also be unchanged.
+// isCurrent reports whether the paths still refer to the open files. If the argument named size is
+// true, the files' sizes must also be unchanged.
 func (s *Snapshot) isCurrent(size bool) bool {
 	for path, f := range s.files {
 		mine, err := f.f.Stat()

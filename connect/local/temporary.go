@@ -59,12 +59,12 @@ func createBeside(path string, perm fs.FileMode) (*os.File, error) {
 	return nil, fs.ErrExist
 }
 
-// lockTemporary locks a new temporary file to mark it as in use. The kept result is false if
+// lockTemporary locks a new temporary file to mark it as in use. The result named kept is false if
 // another process has already claimed it as an orphan.
 func lockTemporary(f *os.File) (kept bool, err error) {
 	if free, err := vfs.TryLock(f, true); !free && err == nil {
 		return false, nil
-	} // the file is locked, or locks are unsupported and removeOrphanedFiles removes nothing
+	} // either the file is now locked, or locks are unsupported and no orphans are ever removed
 	removed, err := isRemoved(f)
 	return !removed && err == nil, err
 }
@@ -104,11 +104,12 @@ func removeOrphanedFiles(path string) {
 }
 
 // unknownAge is the minimum age for removing a temporary file whose lock may not be visible. This
-// applies to files from other machines and from earlier releases, some of which do not lock them.
+// applies to files from other machines and from earlier releases, some of which do not lock their
+// temporary files.
 const unknownAge = time.Hour
 
-// earlierTemporary reports whether name is a temporary file name that earlier releases used for the
-// given base name.
+// earlierTemporary reports whether a name is one that earlier releases gave to the temporary files
+// for the given base name.
 func earlierTemporary(name, base string) bool {
 	number, ok := strings.CutPrefix(name, "."+base+".")
 	number, temporary := strings.CutSuffix(number, ".tmp")

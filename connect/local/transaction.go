@@ -13,9 +13,9 @@ import (
 )
 
 // A Transaction collects the local files that one query writes and publishes them together. For
-// rainsql readers, this is atomic even if the process is killed. The commit fails if a file that
-// the query read and replaces has changed since it was read. The zero value is ready to use. A
-// Transaction is safe for concurrent use.
+// rainsql readers, this is atomic even if the process is killed. If the query replaces a file that
+// it also read, the commit fails if that file has changed since the read. The zero value is ready
+// to use. A Transaction is safe for concurrent use.
 type Transaction struct {
 	mu       sync.Mutex
 	read     map[string]fileVersion // by path
@@ -134,7 +134,7 @@ func (t *Transaction) Publish() error {
 			continue
 		}
 		err = w.fail("write failed", err)
-		if i == 0 || list[i-1].fresh { // only new files were published, so roll them back
+		if i == 0 || list[i-1].fresh { // only new files have been published so far, so they can be rolled back
 			for _, before := range list[:i] {
 				err = errors.Join(err, os.Remove(before.target))
 			}
@@ -165,8 +165,8 @@ func (t *Transaction) Abort() error {
 	return abortAll(list)
 }
 
-// IsConsistent reports whether none of the files read has been replaced. If so, the query has not
-// mixed files from before and after a commit.
+// IsConsistent reports whether every file that the query read is still in place, that is, none has
+// been replaced. In that case, the query has not mixed files from before and after a commit.
 func (t *Transaction) IsConsistent() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// replace writes text to the named files in one transaction and prepares it. The caller calls
-// Publish.
+// replace writes the given text to the named files in one transaction, and prepares the
+// transaction. The caller calls Publish.
 func replace(t *testing.T, text string, mode connect.WriteMode, names ...string) *Transaction {
 	t.Helper()
 	all := &Transaction{}
@@ -117,8 +117,8 @@ func TestKilledCommit(t *testing.T) {
 	}
 }
 
-// TestKilledAppends checks that a killed append to several files takes effect in all of them or in
-// none.
+// TestKilledAppends checks that if a process is killed while appending to several files, the append
+// takes effect in all of them or in none.
 func TestKilledAppends(t *testing.T) {
 	for _, visible := range []bool{false, true} {
 		t.Chdir(t.TempDir())

@@ -25,7 +25,7 @@ func accessLine(dst, line []byte) ([]byte, bool) {
 	ident, rest, _ := bytes.Cut(rest, blank)
 	user, rest, _ := bytes.Cut(rest, []byte(" ["))
 	when, rest, ok := bytes.Cut(rest, []byte("] \""))
-	if !ok { // also false if an earlier separator is missing
+	if !ok { // ok is also false if an earlier separator is missing
 		return dst, false
 	}
 	at, err := time.Parse("02/Jan/2006:15:04:05 -0700", string(when))

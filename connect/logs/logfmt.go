@@ -7,7 +7,7 @@ import (
 )
 
 // logfmtLine parses key-value pairs such as level=info msg="all is well" took=12. A key without a
-// value is true.
+// value gets the value true.
 func logfmtLine(dst, line []byte) ([]byte, bool) {
 	dst = append(dst, '{')
 	pairs := 0

@@ -23,8 +23,8 @@ import (
 // logFormat describes how to parse the lines of a log.
 type logFormat struct {
 	columns types.Schema // nil if the columns are inferred from the lines
-	// line appends the JSON object for a line to dst, without a newline. ok is false if the line
-	// does not match the format.
+	// line appends the JSON object for a line to dst, without a newline. The ok result is false if
+	// the line does not match the format.
 	line func(dst, line []byte) (_ []byte, ok bool)
 }
 
@@ -39,14 +39,14 @@ func formats() map[string]logFormat {
 // Names returns the names of the log formats.
 func Names() []string { return []string{"combined", "logfmt", "syslog"} }
 
-// LineAsObject converts a line in the named format to a JSON object. ok is false if the line does
-// not match the format.
+// LineAsObject converts a line in the named format to a JSON object. The ok result is false if the
+// line does not match the format.
 func LineAsObject(name string, line []byte) (_ []byte, ok bool) {
 	return formats()[name].line(nil, line)
 }
 
 // Open returns a source that reads from the input, and takes ownership of the input on success. The
-// format name must be one of Names.
+// format name must be one of those that Names returns.
 func Open(ctx context.Context, in scan.Input, display, name string, o connect.Options) (*scan.Source, error) {
 	o = o.Normalized()
 	f := formats()[name]
@@ -134,7 +134,8 @@ func (o *objectReader) next() {
 	o.out = append(o.out, '\n')
 }
 
-// member appends a key with a string value. It appends nothing if the value is empty or "-".
+// member appends a JSON object member with a string value. It appends nothing if the value is empty
+// or "-".
 func member(dst []byte, key string, value []byte) []byte {
 	if len(value) == 0 || string(value) == "-" {
 		return dst

@@ -20,7 +20,7 @@ func TestLines(t *testing.T) {
 	s := &syslog{now: time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)}
 	for _, tc := range []struct {
 		parse      func(dst, line []byte) ([]byte, bool)
-		line, want string // want is empty if the line should be rejected
+		line, want string // the want field is empty if the line should be rejected
 	}{
 		{accessLine, `::1 - anna [05/Jan/2026:10:00:00 +0100] "GET /a?q=\"x\" HTTP/2.0" 200 12 "-" "curl \x41"`,
 			`{"ip":"::1","user":"anna","time":"2026-01-05T09:00:00Z","method":"GET","path":"/a?q=\"x\"","protocol":"HTTP/2.0","status":200,"bytes":12,"agent":"curl A"}`},
@@ -111,7 +111,8 @@ func TestLineEndsOfWindows(t *testing.T) {
 }
 
 // TestLinesOfOtherForms checks that, with on_error = 'fail', the error for a nonmatching line
-// refers to the log format. It covers lines within and after the sample, both read and counted.
+// refers to the log format. It tries lines both within and after the sample, and queries that read
+// the rows as well as queries that only count them.
 func TestLinesOfOtherForms(t *testing.T) {
 	const access = `::1 - - [05/Jan/2026:10:00:00 +0000] "GET / HTTP/1.1" 200 5`
 	known := connect.PlanningNotes{KnownColumns: types.Schema{{Name: "n", Type: types.INT}}}

@@ -51,7 +51,7 @@ func TestRandomLines(t *testing.T) {
 		number := func() float64 { return float64(r.IntN(100_000)) }
 		var line string
 		var parse func(dst, line []byte) ([]byte, bool)
-		whole := 0 // shorter prefixes must be rejected
+		whole := 0 // prefixes shorter than this must be rejected
 		switch r.IntN(4) {
 		case 0:
 			parse = accessLine

@@ -32,8 +32,8 @@ func (w *walker) Count(out *column.Spans, limit int) (rows int, err error) {
 	return rows, describeMisfit(err, w.format)
 }
 
-// describeMisfit rewrites an error, from a walker or from sampling, about a line that does not
-// match the format. Other errors are returned unchanged.
+// describeMisfit rewrites an error about a line that does not match the format. The error may come
+// from a walker or from sampling. Other errors are returned unchanged.
 func describeMisfit(err error, format string) error {
 	e, ok := errors.AsType[*connect.Error](err)
 	if f, isFault := errors.AsType[*scan.Fault](err); isFault {

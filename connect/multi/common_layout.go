@@ -32,6 +32,6 @@ func (w *commonLayout) add(file string, src connect.Source) {
 	}
 }
 
-// Written returns the text layout shared by the files, which is needed to read appended data. The
-// error explains why there is no such layout.
+// Written returns the text layout shared by the files, which is needed to read appended data. If
+// there is no such layout, the error explains why.
 func (s *Source) Written() (*connect.TextLayout, error) { return s.written.how, s.written.err }

@@ -16,7 +16,8 @@ import (
 
 var errLost = errors.New("lost")
 
-// disk is a fake file system of single-column files with no readable rows. One chosen call fails.
+// disk is a fake file system whose files have a single column and no readable rows. It makes one
+// chosen call fail.
 type disk struct{ calls, at, live int }
 
 func (d *disk) call() error {
@@ -144,8 +145,8 @@ func TestFilesLeftOut(t *testing.T) {
 	}
 }
 
-// TestFindingsAboutFiles checks that notices are limited to the first three files that have any,
-// and that MayContain searches all files.
+// TestFindingsAboutFiles checks that notices are shown for at most three files, and that MayContain
+// searches all files.
 func TestFindingsAboutFiles(t *testing.T) {
 	files, names, live := map[string]string{}, []string{}, 0
 	for i := range 6 {
@@ -227,7 +228,7 @@ func TestCountOfFailedFile(t *testing.T) {
 	}
 	defer src.Close()
 	split, counts := connect.Split{Ordinal: 3, File: "a"}, &withdrawals{}
-	src.CountSplit(t.Context(), split, connect.Scan{}, false) // a no-op without Scan.Counts
+	src.CountSplit(t.Context(), split, connect.Scan{}, false) // this does nothing unless Scan.Counts is set
 	if src.CountSplit(t.Context(), split, connect.Scan{Counts: counts}, false); !slices.Equal(counts.splits, []int{3}) {
 		t.Errorf("withdrawn: %v", counts.splits)
 	}

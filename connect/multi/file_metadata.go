@@ -19,8 +19,8 @@ type FileMetadata struct {
 	HasTableColumns bool  `json:"alike,omitempty"` // the file has the table's columns, in the same order
 }
 
-// metadataOf returns the metadata of a file with at most one split. It returns nil for larger
-// files.
+// metadataOf returns the metadata of a file, provided that the file has at most one split. It
+// returns nil for larger files.
 func metadataOf(src connect.Source) (*FileMetadata, error) {
 	splits, err := src.Splits(0)
 	switch {
@@ -61,8 +61,8 @@ func OpenWithMetadata(
 	o.PartialColumns = o.Header == nil || *o.Header
 	rest := o
 	if o.Header == nil || *o.Header {
-		// the columns option is checked only against the first file, since other files may lack
-		// those columns
+		// The columns option is checked only against the first file, since other files may lack
+		// those columns.
 		rest.Columns = nil
 	}
 	for i, file := range files {

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// maxIdleFiles is the number of files without readers that are kept open for their next split.
-// Reopening a CSV file takes milliseconds, because its first rows are sampled.
+// maxIdleFiles is the number of files that are kept open for their next split even though they have
+// no readers. Reopening a CSV file takes milliseconds, because its first rows are sampled.
 const maxIdleFiles = 64
 
 // A filePool opens files on demand and shares them among the readers of their splits. It is safe
@@ -24,7 +24,7 @@ type filePool struct {
 }
 
 type pooledFile struct {
-	opening chan struct{}  // semaphore held while opening the file; guards source and err
+	opening chan struct{}  // semaphore held while opening the file; guards the source and err fields
 	source  connect.Source // nil if the file is not open
 	err     error          // error from opening the file
 	users   int

@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/connect/multi"
 )
 
-// TestOpenedForOthers checks that canceling a reader that is opening a file, or waiting for it,
-// does not affect other readers of that file.
+// TestOpenedForOthers checks that other readers of a file are unaffected if a reader is canceled
+// while it is opening the file or waiting for it to be opened.
 func TestOpenedForOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		live := 0

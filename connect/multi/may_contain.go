@@ -5,11 +5,11 @@ import (
 	"errors"
 )
 
-// MayContain reports whether text may appear anywhere in the files.
+// MayContain reports whether the given text may appear anywhere in the files.
 func (s *Source) MayContain(ctx context.Context, text string) (found bool, err error) {
 	for at := 0; at < len(s.members) && !found && err == nil; at++ {
 		src, fault := s.open.acquire(ctx, at)
-		if fault != nil { // a skipped file
+		if fault != nil { // the file was skipped
 			continue
 		}
 		if t, ok := src.(interface {

@@ -20,7 +20,7 @@ import (
 
 const null = conntest.Null
 
-// opener opens files from a map and counts the open ones.
+// opener opens files whose contents are held in a map, and counts how many are open.
 func opener(files map[string]string, live *int) multi.Opener {
 	return func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
 		in := &counted{File: conntest.File{Data: []byte(files[name])}, live: live}
@@ -117,8 +117,8 @@ func TestReconcile(t *testing.T) {
 	}
 }
 
-// A text format takes its types from the first file. A mismatched value in a later file is an
-// error, just as it would be late in a single file.
+// For a text format, the column types come from the first file. A mismatched value in a later file
+// is an error, just as it would be late in a single file.
 func TestLateValue(t *testing.T) {
 	live := 0
 	src, err := multi.Open(context.Background(), []string{"1.csv", "2.csv"}, connect.Options{},

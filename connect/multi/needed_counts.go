@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// neededCounts records which counts from earlier splits any file's readers need.
+// neededCounts records which kinds of counts from earlier splits are needed by the readers of any
+// of the files.
 type neededCounts struct{ always, lines bool }
 
 func (c *neededCounts) add(src connect.Source) {

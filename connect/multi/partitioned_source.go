@@ -91,7 +91,8 @@ func (f *PartitionedSource) CompleteReading(r connect.Reading) connect.Reading {
 }
 
 // scanOfFiles returns the scan without its partition columns. If no column would remain, it adds a
-// placeholder column to keep batches at their usual size, and the rows result is true.
+// placeholder column to keep batches at their usual size, and returns true as the result named
+// rows.
 func (f *PartitionedSource) scanOfFiles(scan connect.Scan) (own connect.Scan, rows bool) {
 	stored := len(f.schema)
 	own = scan
@@ -130,7 +131,7 @@ func (f *PartitionedSource) Open(ctx context.Context, split connect.Split, scan 
 	own, rows := f.scanOfFiles(scan)
 	if slices.ContainsFunc(scan.Where, func(c connect.Condition) bool { return f.excludes(c, values) }) {
 		if scan.Counts != nil {
-			// only this file's splits, all skipped, need the counts
+			// Only the splits of this file need the counts, and all of them are skipped.
 			scan.Counts.Withdraw(split.Ordinal)
 		}
 		return emptyReader{}, nil
@@ -142,7 +143,8 @@ func (f *PartitionedSource) Open(ctx context.Context, split connect.Split, scan 
 	return &partitionedReader{Reader: r, of: f, values: values, scan: scan, rows: rows}, nil
 }
 
-// excludes reports whether c is false for every row of a file with the given partition values.
+// excludes reports whether condition c is false for every row of a file with the given partition
+// values.
 func (f *PartitionedSource) excludes(c connect.Condition, values []*string) bool {
 	at := c.Index - len(f.schema)
 	if at < 0 {

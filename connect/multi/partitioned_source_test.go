@@ -70,7 +70,7 @@ func TestFolderColumns(t *testing.T) {
 				}
 				path, values = path+"/"+keys[k]+"="+written, append(values, v)
 			}
-			path += fmt.Sprintf("/x=%d.csv", i) // a file name, so not a partition key
+			path += fmt.Sprintf("/x=%d.csv", i) // this is a file name, so it is not a partition key
 			files[path] = fmt.Sprintf("a,b\n%d,x\n%d,y\n", i, i)
 			names, folders = append(names, path), append(folders, values)
 		}

@@ -52,7 +52,7 @@ func randomFile(r *rand.Rand, csv bool) (text string, rows []map[string]string) 
 	return text, rows
 }
 
-// randomText adds a random condition on column b to scan and returns the equivalent predicate.
+// randomText adds a random condition on column b to the scan, and returns the equivalent predicate.
 func randomText(r *rand.Rand, index int, scan *connect.Scan) func(b string) bool {
 	v := columnValues["b"][r.IntN(len(columnValues["b"]))]
 	switch r.IntN(5) {

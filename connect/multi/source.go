@@ -36,7 +36,7 @@ type Source struct {
 type memberFile struct {
 	file            string
 	options         connect.Options
-	columns         []int         // file column index per table column, or -1; nil if the columns match
+	columns         []int         // for each table column, its index in the file or -1; nil if the columns match
 	hasTableColumns bool          // the file's columns match the table's in order and type
 	metadata        *FileMetadata // nil if the file must be opened to compute its splits
 	hasGuessedTypes bool          // types are inferred unless the query declares them
@@ -84,7 +84,7 @@ func openAll(ctx context.Context, files []string, o connect.Options, table table
 	if err != nil {
 		return nil, err
 	}
-	var first error // error from the first skipped file
+	var first error // the error from the first file that was skipped
 	opened := make([]connect.Source, len(files))
 	for i, file := range files {
 		s.members = append(s.members, memberFile{file: file, options: table.optionsFor(o, i, s.reading)})
@@ -216,7 +216,7 @@ func (t *tableSchema) optionsFor(o connect.Options, at int, reading connect.Read
 // addColumnsOf merges a file's columns into the table.
 func (t *tableSchema) addColumnsOf(src connect.Source) {
 	if t.fixed {
-		return // a type mismatch is reported when the row is read
+		return // a type mismatch is reported later, when the row is read
 	}
 	for i, f := range src.Schema() {
 		seen := hasValues(src, i)
@@ -287,7 +287,7 @@ func (p *memberFile) mapColumns(table types.Schema, src connect.Source) {
 	}
 	p.mustReopen = recast
 	switch keyed := strings.HasPrefix(p.options.Format, "json"); {
-	case p.hasGuessedTypes && (recast || keyed && !same): // the table's types are still only inferred
+	case p.hasGuessedTypes && (recast || keyed && !same): // the table's types are still inferred rather than declared
 		p.options.KnownColumns, p.options.HasOtherColumns, p.options.SampleAllRows, p.mustReopen = table,
 			false, false, true
 		same = same || keyed // the JSON reader adopts KnownColumns as its schema

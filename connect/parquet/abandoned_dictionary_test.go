@@ -26,7 +26,7 @@ func TestAbandonedDictionary(t *testing.T) {
 	dictionary := texts.NewArray()
 	texts.Release()
 	for i := range codes {
-		codes[i] = int32(i % 100) // repeated values, then all new values, then the first ones again
+		codes[i] = int32(i % 100) // the input has repeated values, then all new values, then the first values again
 		if i >= 2000 && i < 2000+values {
 			codes[i] = int32(i - 2000)
 		}

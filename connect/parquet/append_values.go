@@ -41,7 +41,7 @@ func (w *leafWriter) append(a arrow.Array, s valueSlots) error {
 	return w.dropPoorDictionary()
 }
 
-// valueWriter returns a function that writes row i of the array. The row must not be NULL.
+// valueWriter returns a function that writes row i of the array. That row must not be NULL.
 func (w *leafWriter) valueWriter(a arrow.Array) (func(i int32) error, error) {
 	if a.DataType().ID() == arrow.NULL {
 		return func(int32) error { return nil }, nil

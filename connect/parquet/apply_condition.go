@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// applyCondition clears matches[i] for each row that does not satisfy the condition. A condition
-// that it cannot evaluate keeps all rows.
+// applyCondition clears matches[i] for each row that does not satisfy the condition. If it cannot
+// evaluate the condition, it keeps all rows.
 func applyCondition(a arrow.Array, c connect.Condition, matches []bool) {
 	valid := vec.ValidityOf(a)
 	if c.Op == connect.IsNull || c.Op == connect.NotNull {
@@ -66,7 +66,7 @@ func applyToNumbers(a arrow.Array, c connect.Condition, matches []bool) bool {
 }
 
 // compareAll clears matches[i] where the comparison is false. NaN is greater than all numbers, and
-// want must not be NaN.
+// the constant, want, must not be NaN.
 func compareAll[T int8 | int16 | int32 | int64 | float32 | float64, N int64 | float64](
 	vals []T, op connect.Comparison, want N, matches []bool,
 ) {
@@ -143,7 +143,8 @@ func textTest(a arrow.Array, op connect.Comparison, want []byte) func(i int) boo
 	return func(i int) bool { return satisfies(op, bytes.Compare(r.At(i), want)) }
 }
 
-// satisfies reports whether c, a result of cmp.Compare, satisfies op.
+// satisfies reports whether the comparison result c, as returned by cmp.Compare, satisfies the
+// operator op.
 func satisfies(op connect.Comparison, c int) bool {
 	switch op {
 	case connect.Equal:

@@ -28,8 +28,9 @@ type assembledChunk struct {
 	stats  meta.Statistics
 }
 
-// assembleFile builds an uncompressed file. elems excludes the root. The order argument lists the
-// row group indexes in footer order; if it is nil, the footer uses file order.
+// assembleFile builds an uncompressed file. The schema elements in elems exclude the root. The
+// order argument lists the row group indexes in footer order; if it is nil, the footer uses file
+// order.
 func assembleFile(columns int32, elems []meta.Element, order []int, groups ...assembledGroup) []byte {
 	leaves := slices.DeleteFunc(slices.Clone(elems), func(e meta.Element) bool { return !e.IsLeaf })
 	data, rows := []byte(magic), int64(0)
@@ -64,8 +65,8 @@ func pageV1(values int32, enc meta.Encoding, body string) string {
 	return string(meta.AppendPage(nil, header)) + body
 }
 
-// pageV2 returns a version 2 data page with plain values. The unpacked argument is the uncompressed
-// size that its header declares.
+// pageV2 returns a version 2 data page with plain values. The argument named unpacked is the
+// uncompressed size that its header declares.
 func pageV2(values, repBytes, defBytes, unpacked int32, body string) string {
 	w := &thrift.Writer{}
 	w.Begin()
@@ -185,7 +186,7 @@ func TestDamageInSkippedRows(t *testing.T) {
 		}}), connect.Options{})
 		mem := checkedFor(t, src)
 		// The reader skips small batches entirely. In a large batch, it reads individual rows if
-		// the only condition is a bound.
+		// the only condition is a connect.Bound.
 		for _, scan := range []struct{ batch, key int }{{8, 1}, {8, 63}, {rows, 1}, {rows, 20}} {
 			bound := &connect.Bound{Sole: true}
 			bound.Tighten(int64(scan.key))

@@ -19,8 +19,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// readWithinBound pushes a bound down to the reader and returns the rows whose first column does
-// not exceed it.
+// readWithinBound pushes a connect.Bound down to the reader and returns the rows whose first column
+// does not exceed that bound.
 func readWithinBound(t *testing.T, data []byte, most int64, batch int) (rows [][]string, err error) {
 	t.Helper()
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)

@@ -40,7 +40,7 @@ type chunk struct {
 	nested   levels
 
 	expansion *scan.Expansion
-	pageBytes int64 // bytes charged to the expansion field for the current data page
+	pageBytes int64 // number of bytes added to the expansion field for the current data page
 }
 
 func newChunk(l *leaf, mem memory.Allocator, c *meta.Chunk, win chunkWindow, expansion *scan.Expansion) *chunk {
@@ -224,7 +224,7 @@ func (c *chunk) loadDictionary() error {
 	}
 	defer buf.Release()
 	c.pos += int64(c.page.Compressed)
-	c.page.Compressed = 0 // already skipped
+	c.page.Compressed = 0 // the page's bytes have already been skipped
 	return c.col.dictionary(&page{enc: meta.Plain, data: data, buf: buf, values: int(c.page.Values)})
 }
 
@@ -278,8 +278,8 @@ func (c *chunk) loadV2() error {
 	values := int(p.Uncompressed) - n
 	var data []byte
 	var buf *memory.Buffer
-	// Copy the levels, because they are needed until all values are read, and the window may be
-	// reused before then.
+	// Copy the levels, because they are needed until all values are read, and the read buffer may
+	// be reused before then.
 	lv := make([]byte, n, n+encoding.Padding)
 	copy(lv, b)
 	if values > 0 || len(b) > n {

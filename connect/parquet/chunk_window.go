@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// Read sizes. The aheadInAll read-ahead budget is divided among the chunks. Small adjacent chunks
-// are fetched with a single read.
+// These constants set the read sizes. The read-ahead budget, aheadInAll, is divided among the
+// column chunks. Small adjacent chunks are fetched with a single read.
 const (
 	aheadInAll = 16 << 20 // total for all columns of a row group
 	aheadMost  = 1 << 20
@@ -29,7 +29,7 @@ type chunkWindow struct {
 	ahead int
 	off   int64 // file offset of data[0]
 	data  []byte
-	own   []byte // buffer that backs the data field; unset if shared with other chunks
+	own   []byte // buffer that backs the data field; unset if the data is shared with other chunks
 	mem   memory.Allocator
 }
 
@@ -74,7 +74,8 @@ func (w *chunkWindow) at(off int64, n int) ([]byte, error) {
 	return w.data[:n:cap(w.data)], nil
 }
 
-// availableBytes returns the number of bytes in the chunk starting at off, up to n.
+// availableBytes returns the number of bytes in the chunk from offset off onward, or n if there are
+// more than n.
 func (w *chunkWindow) availableBytes(off int64, n int) int {
 	return int(max(0, min(int64(n), w.end-off)))
 }
@@ -97,7 +98,7 @@ func (e *readError) Error() string { return fmt.Sprintf("read failed: %v", e.err
 func (e *readError) Unwrap() error { return e.err }
 
 // prefetch fetches small adjacent chunks with a single read, and starts read-ahead for the other
-// chunks if the input is remote. ws must be in file order.
+// chunks if the input is remote. The windows must be in file order.
 func prefetch(ws []*chunkWindow, starts []int64) error {
 	type run struct{ from, to int } // indexes into ws
 	var runs []run

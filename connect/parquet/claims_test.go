@@ -30,8 +30,8 @@ func claiming(rows int64, columns, bytes int) []byte {
 	return append(binary.LittleEndian.AppendUint32(data, uint32(len(footer))), magic...)
 }
 
-// TestClaimedRows checks that a row count is rejected if that many rows cannot fit in a column's
-// bytes. Any other row count must be returned without reading the data.
+// TestClaimedRows checks that a footer's row count is rejected if that many rows cannot fit in a
+// column's bytes. A plausible row count must be returned without reading the data.
 func TestClaimedRows(t *testing.T) {
 	for _, tc := range []struct {
 		rows           int64

@@ -24,9 +24,9 @@ type columnReader interface {
 	page(p *page) error
 	// reserve sets the expected number of rows in the next batch.
 	reserve(rows int)
-	// read appends the given number of rows. The valid argument is the number of non-NULL rows.
-	// mask holds a 1 for each non-NULL row, or is nil if there are no NULLs. The row in a
-	// *valueError is relative to the first appended row.
+	// read appends the given number of rows. The argument named valid is the number of non-NULL
+	// rows. The mask holds a 1 for each non-NULL row, or is nil if there are no NULLs. The row
+	// number in a *valueError is relative to the first appended row.
 	read(rows int, mask []uint8, valid int) error
 	// skip discards the given number of non-NULL values.
 	skip(valid int) error
@@ -95,7 +95,7 @@ func grow(b *memory.Buffer, n int) {
 	}
 }
 
-// take returns the bitmap and resets v.
+// take returns the bitmap and resets the builder.
 func (v *validity) take() (buf *memory.Buffer, rows, nulls int) {
 	buf, rows, nulls = v.buf, v.rows, v.nulls
 	v.buf, v.rows, v.nulls = nil, 0, 0

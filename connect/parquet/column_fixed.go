@@ -15,11 +15,11 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// fixedColumn reads numbers stored as T into a column of R.
+// fixedColumn reads numbers that are stored as type T into a column of type R.
 type fixedColumn[T encoding.Fixed, R vec.FixedWidth] struct {
 	validity
 	typ      types.Type
-	convert  func(T) (R, bool) // nil if R and T have the same representation, or if widen is set
+	convert  func(T) (R, bool) // nil if R and T have the same representation, or if the widen field is set
 	widen    func([]R, []T)    // bulk conversion that cannot fail; may be nil
 	src      encoding.Numbers[T]
 	buf      *memory.Buffer
@@ -124,7 +124,7 @@ func (c *fixedColumn[T, R]) readOthers(vals []R, mask []uint8) error {
 	return nil
 }
 
-// rowOfValue returns the row of the i-th value.
+// rowOfValue returns the index of the row that holds the i-th non-NULL value.
 func rowOfValue(mask []uint8, i int) int {
 	if mask == nil {
 		return i

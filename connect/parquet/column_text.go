@@ -33,13 +33,13 @@ type textColumn struct {
 	bad       map[int32]bool // dictionary entries that are not valid UTF-8
 	codes     encoding.Hybrid
 
-	// State of the current page.
+	// The following fields hold the state of the current page.
 	isCoded bool
 	ascii   bool
 	data    []byte
 	pageBuf *memory.Buffer
 
-	// State of the current batch.
+	// The following fields hold the state of the current batch.
 	coded bool // the batch is dictionary-encoded so far
 	heads *memory.Buffer
 	bufs  []*memory.Buffer
@@ -104,7 +104,7 @@ func (c *textColumn) dictionary(p *page) error {
 	}
 	p.buf.Retain()
 	c.dictBuf = p.buf
-	p.buf.Retain() // a second reference for the array
+	p.buf.Retain() // the array needs its own reference
 	c.dict = newArray(c.dt, n, 0, []*memory.Buffer{nil, heads, p.buf}, nil)
 	c.dictViews = views
 	return nil
@@ -148,7 +148,7 @@ func (c *textColumn) skip(valid int) error {
 }
 
 // growValues extends the batch by the given number of rows and returns the new elements. If the
-// clean flag is set, the new elements are zeroed.
+// argument named clean is true, the new elements are zeroed.
 func growValues[T any](c *textColumn, rows int, clean bool) []T {
 	var t T
 	size := int(unsafe.Sizeof(t))

@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestEmptyReadFirst checks that an empty first read, as happens when all lists in a block are
-// empty, does not determine the layout of the batch.
+// TestEmptyReadFirst checks that the layout of a batch is not determined by a first read of zero
+// values. Such a read happens when all lists in a block are empty.
 func TestEmptyReadFirst(t *testing.T) {
 	mem := checked(t)
 	col := texts(types.BYTES, 2).column(mem)

@@ -42,7 +42,7 @@ func timestampOf96(b []byte) (arrow.Timestamp, bool) {
 	nanos := int64(binary.LittleEndian.Uint64(b))
 	days := int64(int32(binary.LittleEndian.Uint32(b[8:]))) - julianOf1970
 	us, _ := nanosToMicros(nanos)
-	whole := days * microsPerDay // overflow (beyond about 292,000 years) is checked below
+	whole := days * microsPerDay // this overflows beyond about 292,000 years, which is checked below
 	if days > math.MaxInt64/microsPerDay || days < math.MinInt64/microsPerDay {
 		return 0, false
 	}

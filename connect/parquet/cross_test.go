@@ -39,7 +39,7 @@ func TestDuckDBReads(t *testing.T) {
 	py := python(t)
 	schema := types.Schema{}
 	for _, f := range damage.Every() {
-		if f.Name != "deep" && f.Name != "f32" { // DuckDB prints f32 with different digits
+		if f.Name != "deep" && f.Name != "f32" { // DuckDB prints the f32 column with different digits
 			schema = append(schema, f)
 		}
 	}

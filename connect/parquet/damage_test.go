@@ -79,7 +79,7 @@ func TestChecksums(t *testing.T) {
 			if err != nil {
 				noticed++
 			} else if !reflect.DeepEqual(got, want) {
-				// statistics in page headers are not checksummed, but are never used
+				// Statistics in page headers are not checksummed, but the reader never uses them.
 				t.Fatalf("%s: rows changed without an error", name)
 			}
 		}

@@ -17,7 +17,7 @@ const (
 // over the values in their stored form.
 type dictionary struct {
 	data   []byte  // the values in dictionary page format
-	ends   []int32 // end offset of each value in data; only for byte arrays
+	ends   []int32 // end offset of each value in the data field; only for byte arrays
 	nums   []uint64
 	table  []int32 // code plus 1; 0 marks a free slot
 	count  int
@@ -105,7 +105,7 @@ func (d *dictionary) countValue() int32 {
 	return int32(d.count) - 1
 }
 
-// expand appends the values for codes to dst in plain encoding.
+// expand appends the values for the given codes to dst in plain encoding.
 func (d *dictionary) expand(dst []byte, codes []int32, e meta.Element) []byte {
 	size := int32(8)
 	if e.Physical == meta.Int32 || e.Physical == meta.Float {

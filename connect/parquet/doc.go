@@ -9,11 +9,11 @@
 // Every size that a file declares is validated before memory is allocated. Damage is reported as an
 // error, and is always detected if the file has checksums.
 //
-// The package does not use the Parquet implementation in arrow-go, which does not verify page
-// checksums, allocates whatever a damaged file declares, copies strings, and writes RLE booleans
-// that DuckDB and pyarrow read incorrectly. The tests use it as a reference implementation. This
-// choice is worth revisiting if arrow-go gains checksum verification and allocation limits. (Arrow
-// files are read by connect/arrowipc and written by arrow-go.)
+// The package does not use the Parquet implementation in arrow-go. That implementation does not
+// verify page checksums, allocates whatever a damaged file declares, copies strings, and writes RLE
+// booleans that DuckDB and pyarrow read incorrectly. The tests use it as a reference
+// implementation. This choice is worth revisiting if arrow-go gains checksum verification and
+// allocation limits. (Arrow files are read by connect/arrowipc and written by arrow-go.)
 //
 // Parquet types that RQL lacks are mapped to the closest RQL type:
 //   - Unsigned integers become the next wider signed type, and UINT64 becomes DECIMAL(20,0).

@@ -11,9 +11,9 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 )
 
-// TestBoundsOfOtherWriters checks pruning with the min/max statistics of various writers. A chunk
-// may be skipped only if its statistics prove that no value satisfies a greater-than or equality
-// condition. For some types and writers, the statistics cannot prove this.
+// TestBoundsOfOtherWriters checks pruning with the min/max statistics of various writers, using
+// greater-than and equality conditions. A chunk may be skipped only if its statistics prove that no
+// value satisfies the condition. For some types and writers, the statistics cannot prove this.
 func TestBoundsOfOtherWriters(t *testing.T) {
 	le := binary.LittleEndian
 	int4 := func(v int32) []byte { return le.AppendUint32(nil, uint32(v)) }
@@ -47,9 +47,9 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 		{meta.Int64, meta.None, known, between(int8(-3), int8(5)), whole(5), whole(6), true, true},
 		{meta.Int64, meta.None, known, between(int8(-3), int8(5)), whole(4), whole(5), false, false},
 		{meta.Int64, meta.None, known, between(int8(-3), int8(5)), whole(5), whole(-4), true, true},
-		// min is greater than max
+		// The minimum is greater than the maximum.
 		{meta.Int64, meta.None, known, between(int8(5), int8(-3)), whole(9), whole(9), false, false},
-		{meta.Int64, meta.None, known, between(int8(-3), int4(5)), whole(9), whole(9), false, false}, // wrong size
+		{meta.Int64, meta.None, known, between(int8(-3), int4(5)), whole(9), whole(9), false, false}, // the bound has the wrong size
 		{meta.Int64, meta.None, known, between(int4(-3), int8(5)), whole(9), whole(9), false, false},
 		{meta.Int32, meta.None, known, between(int4(-3), int8(5)), whole(9), whole(9), false, false},
 		{meta.Float, meta.None, known, between(int4(0), double(2)), 2.5, -1.0, false, false},
@@ -69,7 +69,7 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 		{meta.Int32, meta.Date, nil, old(int4(1), int4(9)), whole(9), whole(10), true, true},
 		{meta.Int64, meta.TimestampMillis, known, between(int8(-1), int8(5)), whole(5000), whole(5001), true, true},
 		{meta.Int64, meta.TimestampMillis, known, between(int8(-1), int8(5)), whole(4999), whole(5000), false, false},
-		// overflows TIMESTAMP
+		// The bound overflows a TIMESTAMP.
 		{meta.Int64, meta.TimestampMillis, known, between(int8(-1), int8(math.MaxInt64/10)), whole(5000), whole(-5000),
 			false, false},
 		{meta.Int64, meta.TimestampNanos, known, between(int8(-1), int8(5999)), whole(5), whole(6), true, true},

@@ -58,9 +58,10 @@ func TestForeign(t *testing.T) {
 	t.Logf("%d tables", done)
 }
 
-// exchange round-trips one table that is determined entirely by seed. It returns false if arrow-go
-// failed. The arrow-go writer panics on some tables, and for others writes files that arrow-go
-// itself cannot read (in version 18.8, RLE booleans that span pages and large chunks of v1 pages).
+// exchange round-trips one random table, which is determined entirely by the seed. It returns false
+// if arrow-go failed. The arrow-go writer panics on some tables. For some others, it writes files
+// that arrow-go itself cannot read; in version 18.8, this affects RLE booleans that span pages and
+// large chunks of v1 pages.
 func exchange(t *testing.T, seed uint64) bool {
 	r := rand.New(rand.NewPCG(seed, 77))
 	mem := memory.NewCheckedAllocator(memory.NewGoAllocator())
@@ -324,7 +325,7 @@ func (x *roundTrip) back(src connect.Source, rows int) error {
 	return x.theirs(out.Bytes(), rows)
 }
 
-// theirs reads a file with arrow-go and checks that it contains the table.
+// theirs reads a file with arrow-go's reader and checks that the file contains the table.
 func (x *roundTrip) theirs(data []byte, rows int) (err error) {
 	defer func() {
 		if p := recover(); p != nil {

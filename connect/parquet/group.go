@@ -24,7 +24,7 @@ type groupReader struct {
 	rows   int   // maximum rows per batch
 	cols   []storedColumn
 	filter []int // indexes in cols of the columns with conditions, which are read first
-	sole   bool  // rows that fail the conditions may hold any value in other columns
+	sole   bool  // rows that fail the conditions may hold arbitrary values in the other columns
 }
 
 // storedColumn is a column of the row group.
@@ -90,7 +90,7 @@ func (r *reader) newGroup(g *group) (*groupReader, error) {
 		return !moves || !b.Sole
 	})
 	if len(gr.filter) == len(gr.cols) {
-		gr.filter = nil // no other columns could be skipped
+		gr.filter = nil // filtering is pointless, since there are no other columns to skip
 	}
 	return gr, gr.prefetch(chunks)
 }
@@ -171,7 +171,7 @@ func (gr *groupReader) count() *connect.Batch {
 }
 
 // maxSelectedRows is the selectivity threshold for reading rows individually. Rows are read
-// individually only if at most 1 in maxSelectedRows rows of a batch matches.
+// individually only if the fraction of matching rows in a batch is at most 1/maxSelectedRows.
 const maxSelectedRows = 32
 
 // readFilter reads the columns that have conditions. It returns the rows for which the other

@@ -17,8 +17,8 @@ import (
 type leafReading struct {
 	typ    types.Type
 	column func(memory.Allocator) columnReader
-	// finish converts an array produced by the column field to type typ, and takes ownership of its
-	// input. It is nil if no conversion is needed.
+	// finish converts an array from the leaf's column reader to the final type, typ. It takes
+	// ownership of its input. The field is nil if no conversion is needed.
 	finish func(memory.Allocator, arrow.Array) (arrow.Array, error)
 }
 
@@ -116,11 +116,11 @@ func nanosToMicros(v int64) (int64, bool) {
 	return q, true
 }
 
-// inDay reports whether us is a valid time of day in microseconds. 24:00:00 is valid.
+// inDay reports whether a number of microseconds is a valid time of day. 24:00:00 counts as valid.
 func inDay(us int64) bool { return us >= 0 && us <= 86_400_000_000 }
 
 // readBytes returns the leafReading for byte arrays of the given width, or of variable length if
-// width is 0.
+// the width is 0.
 func readBytes(e meta.Element, width int) (leafReading, error) {
 	switch {
 	case e.Logical == meta.String, e.Logical == meta.Enum:
@@ -175,7 +175,8 @@ func releasingInput(
 	}
 }
 
-// timeOfDay makes r format microseconds since midnight as strings, because RQL has no TIME type.
+// timeOfDay changes a leafReading so that it formats microseconds since midnight as strings,
+// because RQL has no TIME type.
 func timeOfDay(r leafReading) leafReading {
 	r.typ = types.STRING
 	r.finish = releasingInput(func(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {

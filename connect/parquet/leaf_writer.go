@@ -27,13 +27,13 @@ type leafWriter struct {
 	maxDef, maxRep uint8
 	pageBytes      int
 
-	// State of the current page.
+	// The following fields hold the state of the current page.
 	defs, reps []uint8
 	plain      []byte // plain-encoded values, if there is no dictionary
 	bits       int    // number of bits used in the plain buffer, for BOOL columns
 	codes      []int32
 
-	// State of the current chunk.
+	// The following fields hold the state of the current chunk.
 	dict         *dictionary // nil once dictionary encoding is abandoned
 	pages        [][]byte    // compressed pages, including their headers
 	compressed   int         // total size of the compressed pages
@@ -77,7 +77,8 @@ func (w *leafWriter) isPageFull() bool {
 	return len(w.defs) >= maxPageValues || len(w.plain) >= w.pageBytes || w.dict != nil && len(w.dict.data) >= dictBytes
 }
 
-// level appends the levels of a slot. The value flag is false if the slot has no value.
+// level appends the repetition and definition levels of a slot. The argument named value is false
+// if the slot has no value.
 func (w *leafWriter) level(rep, def uint8, value bool) {
 	w.defs = append(w.defs, def)
 	if w.maxRep > 0 {
@@ -223,8 +224,8 @@ func (w *leafWriter) endPage() error {
 	return nil
 }
 
-// finish ends the chunk and returns its metadata and its pages. The at argument is the file offset
-// of the chunk.
+// finish ends the chunk and returns its metadata and its pages. The argument named at is the file
+// offset of the chunk.
 func (w *leafWriter) finish(at int64) (meta.Chunk, [][]byte, error) {
 	if err := w.endPage(); err != nil {
 		return meta.Chunk{}, nil, err

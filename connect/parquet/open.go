@@ -21,8 +21,9 @@ const (
 )
 
 // Open returns a source that reads a Parquet file, and takes ownership of the input on success. The
-// display argument is the file name used in messages and in _file. ctx applies only to opening. The
-// only option that has an effect is columns, which overrides the types of the named columns.
+// display argument is the file name used in messages and in _file. The context applies only to
+// opening. The only option that has an effect is "columns", which overrides the types of the named
+// columns.
 func Open(ctx context.Context, in scan.Input, display string, o connect.Options) (src connect.Source, err error) {
 	defer connect.RecoverPanic(&err, display)
 	if in.Size() < 0 {
@@ -82,7 +83,7 @@ func readFooter(in scan.Input, display string) ([]byte, error) {
 	if size < int64(len(magic)+trailBytes) {
 		var cause error
 		if size == 0 {
-			cause = connect.ErrEmpty // a multi-file source treats it as having no rows
+			cause = connect.ErrEmpty // a multi-file source treats such a file as having no rows
 		}
 		return nil, &connect.Error{
 			File: display, Msg: fmt.Sprintf("not a Parquet file: it has only %d bytes", size),

@@ -205,7 +205,7 @@ func TestTwoLevelList(t *testing.T) {
 	if err := s.put([]byte(magic)); err != nil {
 		t.Fatal(err)
 	}
-	// [10, 20], [], NULL, [30]
+	// The rows are [10, 20], [], NULL and [30].
 	if err := s.leaves[0].append(vals, valueSlots{
 		idx: []int32{0, 1, -1, -1, 2}, rep: []uint8{0, 1, 0, 0, 0}, def: []uint8{2, 2, 1, 0, 2},
 	}); err != nil {
@@ -223,8 +223,8 @@ func TestTwoLevelList(t *testing.T) {
 	compare(t, got.Rows, [][]string{{"[10,20]"}, {"[]"}, {conntest.Null}, {"[30]"}})
 }
 
-// fits reports whether v is valid for a column that has the given logical type and is stored as T
-// and read as R.
+// fits reports whether value v is valid for a column of the given logical type. The column is
+// stored as type T and read as type R.
 func fits[T encoding.Fixed, R vec.FixedWidth](t *testing.T, p meta.Physical, l meta.Logical, v T) bool {
 	t.Helper()
 	r, err := readingOf(value("v", meta.Optional, p, l))

@@ -56,7 +56,8 @@ func (s *Sink) append(cols []arrow.Array, from, n int) error {
 	return nil
 }
 
-// runParallel calls f concurrently for 0 through n-1. A panic in f is propagated to the caller.
+// runParallel calls f concurrently for each index from 0 through n-1. A panic in f is propagated to
+// the caller.
 func runParallel(n int, f func(i int)) {
 	var next atomic.Int64
 	var all sync.WaitGroup

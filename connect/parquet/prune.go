@@ -47,8 +47,8 @@ func (s *Source) excludesChunk(l *leaf, c connect.Condition, m *meta.Chunk) bool
 	if !ok {
 		return false
 	}
-	// The below and above variables hold the results of comparing the minimum and the maximum with
-	// the constant.
+	// The variables named below and above hold the results of comparing the minimum and the
+	// maximum, respectively, with the constant.
 	switch c.Op {
 	case connect.Equal:
 		return below > 0 || above < 0
@@ -114,9 +114,9 @@ func (s *Source) bounds(l *leaf, c connect.Condition, st meta.Statistics) (below
 	return 0, 0, false
 }
 
-// reportsNaN reports whether the file's writer reveals NaNs, either by omitting the bounds or by
-// using NaN as a bound. Other writers ignore NaNs when computing bounds, including the versions of
-// parquet-mr that record a NaN count.
+// reportsNaN reports whether the tool that wrote the file reveals NaNs, either by omitting the
+// bounds or by using NaN as a bound. Other writers ignore NaNs when computing bounds. That includes
+// the versions of parquet-mr that record a NaN count.
 func (s *Source) reportsNaN() bool {
 	minor := 0
 	if n, _ := fmt.Sscanf(s.createdBy, "parquet-mr version 1.%d.", &minor); n == 1 {
@@ -145,7 +145,8 @@ func (l *leaf) physicalInt(b []byte) (int64, bool) {
 	return 0, false
 }
 
-// integer decodes a bound of an integer, date or timestamp column in the column's own units.
+// integer decodes a min or max statistic of an integer, date or timestamp column, in the column's
+// own units.
 func (l *leaf) integer(b []byte) (int64, bool) {
 	v, ok := l.physicalInt(b)
 	switch l.elem.Logical {
@@ -174,8 +175,8 @@ func (l *leaf) float(b []byte) (float64, bool) {
 	return 0, false
 }
 
-// decimal decodes a bound of a DECIMAL column. Variable-length decimals are ignored, because
-// writers disagree about their sort order.
+// decimal decodes a min or max statistic of a DECIMAL column. Variable-length decimals are ignored,
+// because writers disagree about their sort order.
 func (l *leaf) decimal(b []byte) (decimal128.Num, bool) {
 	if l.typ.Kind != types.Decimal || l.elem.Logical != meta.Decimal {
 		return decimal128.Num{}, false

@@ -22,7 +22,7 @@ import (
 )
 
 // selected reads all columns with the conditions pushed down. It returns the rows that satisfy the
-// where argument, according to an independent reference implementation.
+// conditions, as evaluated by an independent reference implementation.
 func selected(
 	t *testing.T, src connect.Source, where, pushed []connect.Condition, batch int,
 ) (rows [][]string, st connect.Stats) {
@@ -237,7 +237,7 @@ func TestPruning(t *testing.T) {
 		sorted.Values[i], float.Values[i], other.Values[i] = int64(i), float64(i), int64(i*7919%rows)
 		text.AppendString(strings.Repeat(string(rune('a'+i/1000)), 20))
 	}
-	float.Values[1500] = math.NaN() // leaves the second row group without bounds
+	float.Values[1500] = math.NaN() // this NaN leaves the second row group without bounds
 	schema := types.Schema{
 		{Name: "i", Type: types.INT}, {Name: "f", Type: types.FLOAT}, {Name: "s", Type: types.STRING},
 		{Name: "o", Type: types.INT},

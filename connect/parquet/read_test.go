@@ -48,8 +48,8 @@ func checked(t testing.TB) *memory.CheckedAllocator {
 	return alloc
 }
 
-// checkedFor is like checked, but closes src before checking for leaks, because an open source
-// pools the memory of its readers.
+// checkedFor is like the checked function, but closes the source before checking for leaks, because
+// an open source pools the memory of its readers.
 func checkedFor(t testing.TB, src connect.Source) *memory.CheckedAllocator {
 	t.Helper()
 	alloc := checked(t)

@@ -21,7 +21,7 @@ type reader struct {
 	ctx   context.Context
 	scan  connect.Scan
 	cols  []int // indexes of the stored columns to read, ascending
-	slots []int // index in cols of each requested column; -1 for a pseudo-column
+	slots []int // for each requested column, its index in the cols field; -1 for a pseudo-column
 	next  int   // the row groups in [next, end) remain to be read
 	end   int
 	cur   *groupReader // nil between row groups
@@ -162,7 +162,7 @@ func (r *reader) finish(stored []arrow.Array, first int64, rows int) *connect.Ba
 	return b
 }
 
-// Stats returns the reader's statistics so far. Bytes includes pages and read-ahead.
+// Stats returns the reader's statistics so far. The byte count includes pages and read-ahead.
 func (r *reader) Stats() connect.Stats { return r.stats }
 
 // Close releases the reader's resources.

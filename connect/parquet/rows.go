@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/encoding"
 )
 
-// readRows reads n rows of a top-level leaf, one that is not inside a LIST or STRUCT.
+// readRows reads n rows of a top-level leaf, that is, a leaf that is not inside a LIST or STRUCT.
 func (c *chunk) readRows(n int) error {
 	done := 0
 	for done < n {
@@ -59,7 +59,7 @@ func (c *chunk) readNulls(n int) error {
 	return c.col.read(n, c.none[:n], 0)
 }
 
-// shiftRow adds an offset to the row of a *valueError.
+// shiftRow adds an offset to the row number in a *valueError.
 func shiftRow(err error, rows int) error {
 	if m, ok := errors.AsType[*valueError](err); ok {
 		m.row += rows
@@ -144,8 +144,8 @@ const (
 	maxSlots = 16 << 20
 )
 
-// readNestedRows reads the levels and values of n rows of a leaf inside a LIST or STRUCT. If skip
-// is set, the values are discarded.
+// readNestedRows reads the levels and values of n rows of a leaf inside a LIST or STRUCT. If the
+// argument named skip is true, the values are discarded.
 func (c *chunk) readNestedRows(n int, skip bool) error {
 	lv := &c.nested
 	lv.defs, lv.reps = lv.defs[:0], lv.reps[:0]

@@ -31,7 +31,7 @@ type leaf struct {
 	index          int // index among all leaves
 	elem           meta.Element
 	maxDef, maxRep uint8
-	slotDef        uint8 // minimum definition level at which there is a value or a NULL
+	slotDef        uint8 // minimum definition level at which the leaf has a slot, holding a value or a NULL
 	nested         bool  // inside a LIST or STRUCT
 	leafReading
 }

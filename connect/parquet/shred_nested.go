@@ -27,8 +27,8 @@ func (w *writtenField) append(a arrow.Array, rows int) error {
 	return w.shredField(a, s, 0)
 }
 
-// shredField splits a field into its leaves and writes them. It may modify s. rep is the number of
-// enclosing lists.
+// shredField splits a field into its leaves and writes them. It may modify the slots in s. The rep
+// argument is the number of enclosing lists.
 func (w *writtenField) shredField(a arrow.Array, s valueSlots, rep uint8) error {
 	valid := vec.ValidityOf(a)
 	for i, at := range s.idx {

@@ -40,13 +40,13 @@ type Sink struct {
 	groups []meta.WrittenGroup
 	rows   int64 // rows in the current row group
 	all    int64 // rows in all finished row groups
-	bytes  int64 // bytes written to out
+	bytes  int64 // number of bytes written to the output
 	done   bool
 	limit  int64 // maximum rows per row group
 	err    error // first error; the sink is unusable once it is set
 }
 
-// NewSink returns a sink that writes a Parquet file to out. The options are ignored.
+// NewSink returns a sink that writes a Parquet file to the given output. The options are ignored.
 func NewSink(out write.Output, schema types.Schema, _ connect.Options) (connect.Sink, error) {
 	if err := Check(schema); err != nil {
 		return nil, err

@@ -31,9 +31,9 @@ type Source struct {
 	orders    []bool
 	createdBy string
 	values    sync.Once
-	hasValues []bool // indexed by leaf; initialized once, guarded by the values field
+	hasValues []bool // indexed by leaf; initialized once, through the values field
 	spread    sync.Once
-	spreads   []valueExtent // indexed by leaf; initialized once, guarded by the spread field
+	spreads   []valueExtent // indexed by leaf; initialized once, through the spread field
 	sifted    filterPayoff
 	pools     recycle.Pools // buffer pools shared by the readers
 	readers   atomic.Int64  // number of open readers
@@ -47,11 +47,11 @@ type filterPayoff struct {
 }
 
 // isWorthwhile reports whether to filter the next batch. If filtering rarely helps, it is still
-// tried occasionally, because a bound may have tightened.
+// tried occasionally, because a connect.Bound in the conditions may have tightened.
 func (s *filterPayoff) isWorthwhile() bool { return s.misses.Load() < 16 || s.left.Add(1)%32 == 0 }
 
-// record updates the statistics after an attempt. The saved flag indicates that the attempt avoided
-// reading a batch.
+// record updates the statistics after an attempt. The argument named saved indicates that filtering
+// avoided reading a batch.
 func (s *filterPayoff) record(saved bool) {
 	switch misses := s.misses.Load(); {
 	case !saved:
@@ -129,9 +129,9 @@ func (s *Source) listGroups(f *meta.File) error {
 	return s.checkOverlap()
 }
 
-// leastPage is the minimum size of a data page in bytes. It follows from the page header, which has
-// seven numbers in two structs. Such a page can declare up to math.MaxInt32 values, which take
-// almost no space if they are all equal or NULL.
+// leastPage is the minimum size of a data page in bytes, which is the size of the smallest page
+// header: seven numbers in two structs. Such a page can declare up to math.MaxInt32 values, because
+// values take almost no space if they are all equal or NULL.
 const leastPage = 16
 
 var errEncrypted = errors.New("encrypted")
@@ -204,7 +204,7 @@ func (s *Source) override(o connect.Options) error {
 func isText(t types.Type) bool { return t.Kind == types.String || t.Kind == types.Bytes }
 
 // Splits returns one split per row group. Adjacent row groups are merged if their total size is at
-// most target bytes.
+// most the target size in bytes.
 func (s *Source) Splits(target int64) ([]connect.Split, error) {
 	splits := make([]connect.Split, 0, len(s.groups))
 	for i, g := range s.groups {

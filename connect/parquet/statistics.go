@@ -119,7 +119,8 @@ func (s *Source) readValueRanges() {
 	}
 }
 
-// number decodes a bound, falling back to the deprecated min/max statistics of old writers.
+// number decodes a min or max statistic as a number, falling back to the deprecated statistics of
+// old writers.
 func (l *leaf) number(b, old []byte) (float64, bool) {
 	if b == nil && l.hasSignedStatistics() {
 		b = old
@@ -139,9 +140,9 @@ func (l *leaf) number(b, old []byte) (float64, bool) {
 	return 0, false
 }
 
-// estimateTexts estimates the number of strings in a chunk's dictionary from its size and the
-// lengths of the minimum and maximum values. It assumes that large dictionaries compress to half
-// their size, which is typical.
+// estimateTexts estimates the number of strings in a chunk's dictionary from the dictionary's size
+// and the lengths of the minimum and maximum values. It assumes that large dictionaries compress to
+// half their size, which is typical.
 func estimateTexts(c *meta.Chunk) float64 {
 	const header, long = 25, 200
 	size := c.DataPage - c.Dictionary - header

@@ -20,8 +20,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// extremes returns the minimum and maximum of a numeric, date or time column. The known result is
-// false if there are no values, or if there is a NaN and overNaN is not set.
+// extremes returns the minimum and maximum of a numeric, date or time column. The result named
+// known is false if there are no values, or if there is a NaN and overNaN is not set.
 func extremes(a arrow.Array, t types.Type, overNaN bool) (least, most float64, known bool) {
 	least, most = math.Inf(1), math.Inf(-1)
 	for i := range a.Len() {
@@ -287,7 +287,8 @@ func TestAllNullByType(t *testing.T) {
 	}
 }
 
-// TestBoundsOfLongTexts checks that string bounds are written only if both are short.
+// TestBoundsOfLongTexts checks that the minimum and maximum of a string column are written only if
+// both are short.
 func TestBoundsOfLongTexts(t *testing.T) {
 	for _, c := range []struct {
 		least, most int // lengths of the bounds

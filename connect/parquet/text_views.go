@@ -59,7 +59,7 @@ func (c *textColumn) lookUp(dst []recast.View, codes []int32) {
 	}
 }
 
-// buffer returns the index of b among the batch's buffers, adding it if necessary.
+// buffer returns the index of buffer b among the batch's buffers, adding it if necessary.
 func (c *textColumn) buffer(b *memory.Buffer) int32 {
 	for i, have := range c.bufs {
 		if have == b {

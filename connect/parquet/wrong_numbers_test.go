@@ -27,8 +27,8 @@ type smallFile struct {
 
 func (f *smallFile) chunk() *meta.Chunk { return &f.group.Chunks[0] }
 
-// smallFileWith calls the change function and returns the encoded file. The change affects the
-// footer if ofFooter is set, and the data before the footer otherwise.
+// smallFileWith applies the change callback to a small file and returns the encoded result. If
+// ofFooter is set, the change affects the footer. Otherwise, it affects the data before the footer.
 func smallFileWith(ofFooter bool, change func(f *smallFile)) []byte {
 	f := &smallFile{
 		elems: []meta.Element{{Name: "a", IsLeaf: true, Physical: meta.Int32}},
@@ -131,7 +131,7 @@ func TestWrongNumbers(t *testing.T) {
 		{false, func(f *smallFile) {
 			f.page.Type, f.pages = meta.DictionaryPage, 2
 		}, "a dictionary page follows a data page"},
-		// the first value is misread as the length of the levels
+		// With this change, the first value is misread as the length of the levels.
 		{false, func(f *smallFile) { f.elems[0].Repetition = meta.Optional }, "the page ends before its last value"},
 
 		{false, withTexts("\x01\x00\x00\x00x\x02\x00\x00\x00yy", 2, meta.Plain, 1, 3, 0b010), "[[x] [yy] [x]]"},

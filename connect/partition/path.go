@@ -34,7 +34,7 @@ func parse(path string, columns []string, schema types.Schema) (pathTemplate, er
 		if !opens || !closes {
 			break
 		}
-		i, _, _ := schema.Index(name) // -1 if not found
+		i, _, _ := schema.Index(name) // the index is -1 if the column is not found
 		if i < 0 {
 			return t, &connect.Error{
 				File: path, Msg: fmt.Sprintf("column %q in the path does not exist", name),

@@ -14,7 +14,7 @@ import (
 // is empty.
 func readAvailable(f *os.File, p []byte) (n int, err error) {
 	raw, rawErr := f.SyscallConn()
-	// clear the expired deadline, which would prevent reading buffered data
+	// Clear the expired deadline, which would prevent reading the buffered data.
 	if rawErr != nil || f.SetReadDeadline(time.Time{}) != nil {
 		return 0, io.EOF
 	}

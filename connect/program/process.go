@@ -40,7 +40,7 @@ type process struct {
 	out         chan connect.Batch
 	inputClosed chan struct{} // closed when the program stops accepting input
 	done        chan struct{} // closed when the output has ended and the program has exited
-	failure     error         // the program's error; valid once done is closed
+	failure     error         // the program's error; valid once the done channel is closed
 	rowsRead    int64         // number of rows read from the program
 
 	stop    func() bool
@@ -49,7 +49,7 @@ type process struct {
 	exited  atomic.Bool
 	late    atomic.Bool                          // killDelay has expired, so only buffered output is read
 	cause   atomic.Pointer[connect.ProgramError] // reason the program was killed
-	alive   *time.Timer                          // fires if there is no progress for Timeout
+	alive   *time.Timer                          // fires if the program makes no progress within its timeout
 	writing sync.WaitGroup
 }
 
@@ -78,7 +78,7 @@ func Start(ctx context.Context, p *connect.Program, mem memory.Allocator) (conne
 	}
 	r.cmd.Args[0] = p.Path
 	r.cmd.Stderr = r.stderr
-	r.cmd.WaitDelay = killDelay // in case children hold standard error open
+	r.cmd.WaitDelay = killDelay // needed in case the program's children hold standard error open
 	ownGroup(r.cmd)
 	started, ready := make(chan error), make(chan struct{})
 	go func() {
@@ -148,7 +148,7 @@ func (r *process) supervise(mem memory.Allocator) {
 		if errors.Is(err, exec.ErrWaitDelay) {
 			leftBehind.Reset(0)
 		} else {
-			leftBehind.Reset(killDelay) // children may keep standard output open
+			leftBehind.Reset(killDelay) // the program's children may keep standard output open
 		}
 		exited <- err
 	}()
@@ -163,12 +163,12 @@ func (r *process) supervise(mem memory.Allocator) {
 		r.alive.Stop()
 	}
 	r.failure = r.exitError(status, readErr)
-	_ = r.stdout.Close() // already fully read
+	_ = r.stdout.Close() // the output has already been fully read
 	close(r.done)
 }
 
-// exitError returns the program's error, if any. In order of priority, the error is the reason the
-// program was killed, its exit status, or an error from reading its output.
+// exitError returns the program's error, if any. The reason why the program was killed has the
+// highest priority, followed by its exit status, and then by any error from reading its output.
 func (r *process) exitError(status, readErr error) error {
 	if why := r.cause.Load(); why != nil {
 		return why
@@ -231,7 +231,7 @@ const maxPipeBytes = 1 << 20
 // data buffered in the pipe but does not wait for more.
 type programOutput struct {
 	r    *process
-	left int // bytes still allowed after killDelay, in case a child keeps writing
+	left int // number of bytes that may still be read after killDelay, in case a child keeps writing
 }
 
 // Read implements io.Reader.

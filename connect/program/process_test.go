@@ -101,7 +101,7 @@ func TestLeftBehind(t *testing.T) {
 // the pipe.
 func TestSlowReader(t *testing.T) {
 	defer program.SetGrace(time.Millisecond)()
-	// try many counts, so that one leaves rows in the 64 KB pipe after a 512 KB read
+	// Try many row counts, so that at least one leaves rows in the 64 KB pipe after a 512 KB read.
 	for count := 60_000; count < 105_000; count += 4_000 {
 		proc, err := program.Start(t.Context(), script("cat"), memory.DefaultAllocator)
 		if err != nil {

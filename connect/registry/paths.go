@@ -23,7 +23,7 @@ func IsRelative(path string) bool {
 	return connect.IsLocal(path) && err == nil && !filepath.IsAbs(name)
 }
 
-// Absolute returns a form of path that depends on neither the working directory nor the home
+// Absolute returns a form of the path that depends on neither the working directory nor the home
 // directory. If the path's connector has no such form, it returns the path unchanged and false.
 func Absolute(path string) (string, bool) {
 	name, err := connect.LocalPath(path)
@@ -34,7 +34,7 @@ func Absolute(path string) (string, bool) {
 	return full, true
 }
 
-// Identity returns a canonical form of path, with symbolic links resolved.
+// Identity returns a canonical form of the path, with symbolic links resolved.
 func Identity(path string) string {
 	if !connect.IsLocal(path) {
 		return path

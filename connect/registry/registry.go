@@ -19,8 +19,8 @@ var drivers = []*connector.Driver{
 	fileSystem(&s3.System),
 }
 
-// Connectors without URL schemes. They are created by engine/places, because they take part in a
-// session's transaction.
+// These connectors have no URL schemes. They are created by engine/places, because they take part
+// in a session's transaction.
 var (
 	// Disk is the local disk, for paths such as ./name.
 	Disk = &connector.Driver{Capabilities: connector.Capabilities{Files: true, Appendable: true}}
@@ -30,8 +30,8 @@ var (
 	}}
 )
 
-// unknown is the driver for URLs with an unrecognized scheme. Planning treats such URLs as remote
-// files, and the error is reported when they are opened.
+// unknown is the placeholder driver for URLs with an unrecognized scheme. Planning treats such URLs
+// as remote files, and the error is reported when they are opened.
 var unknown = fileSystem(&external.System{})
 
 func fileSystem(s *external.System) *connector.Driver {

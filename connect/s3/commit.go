@@ -44,7 +44,7 @@ func (u *upload) Commit() error {
 	default:
 		end.header.Set("If-Match", `"`+u.precondition.Version+`"`)
 	}
-	if u.id != "" && u.client.endpoint != nil { // some stores enforce conditions except on multipart uploads
+	if u.id != "" && u.client.endpoint != nil { // some stores enforce conditions on all writes except multipart uploads
 		if err := u.publishUnderLock(end); !errors.Is(err, fs.ErrPermission) {
 			return err
 		}
@@ -86,7 +86,7 @@ func (u *upload) publish(ctx context.Context, end request) error {
 		u.done = true
 		return nil
 	case u.precondition != nil && (failedCondition || lookErr == nil && !u.holds(now)):
-		if uncertain { // running the query again could apply its changes twice
+		if uncertain { // the outcome is unknown, and running the query again could apply its changes twice
 			return &connect.Error{
 				File: u.address,
 				Msg: "may or may not have been updated: the store did not confirm the write, " +

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// objectLock returns the lock that protects the object on stores that accept but ignore If-Match on
-// writes.
+// objectLock returns a lock for the object. The lock is needed on stores that accept the If-Match
+// header on writes but ignore it.
 func (u *upload) objectLock() lock {
 	directory, name := path.Split(u.key)
 	return lock{u.client, u.address, u.bucket, directory + "." + name + ".rainsql-lock-", u.writer}
@@ -41,8 +41,8 @@ func (u *upload) enforcesConditions() (bool, error) {
 		enforced = false
 	case refused.status != http.StatusNotFound:
 		// Neither probing nor locking is possible, for example because the credentials grant access
-		// only to the target. The store may ignore the condition, so check it here. This leaves
-		// only a short race window.
+		// only to the target. The store may ignore the condition, so check the condition here on
+		// the client. This leaves only a short race window.
 		now, err := u.stat(u.ctx)
 		if err == nil && !u.holds(now) {
 			err = external.ErrChanged

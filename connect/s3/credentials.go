@@ -34,8 +34,9 @@ import (
 // default chain. Unlike that chain, it uses instance metadata only if explicitly enabled.
 type credentialChain struct {
 	*settings
-	// trusted is the client for the endpoints named in the settings. The restricted client applies
-	// the server's access rules and is used for all other requests. Neither follows redirects.
+	// The trusted field is the HTTP client for the endpoints named in the settings. The restricted
+	// field is the client for all other requests, and applies the server's access rules. Neither
+	// client follows redirects.
 	trusted, restricted *http.Client
 }
 

@@ -31,8 +31,8 @@ func signerOf(r *http.Request) string {
 	return parts[0] + " " + parts[2]
 }
 
-// mockAWS serves STS, SSO, instance metadata and container credentials. It also acts as S3 and
-// returns the signer of the request as the content of every object.
+// mockAWS serves STS, SSO, instance metadata and container credentials. It also acts as S3, where
+// the content of every object identifies the credentials that signed the request.
 func mockAWS(w http.ResponseWriter, r *http.Request) {
 	expiry := time.Now().Add(time.Hour).UTC()
 	asJSON := func(key string) {

@@ -14,8 +14,8 @@ import (
 	"github.com/rainsql/rainsql/internal/backoff"
 )
 
-// Locks are leases. The holder stops writing after lockValidity without a renewal. Other writers
-// ignore the lock after lockExpiry, as measured by the store's clock.
+// Locks are leases. The holder stops writing if it has not renewed the lock within lockValidity.
+// Other writers ignore a lock that is older than lockExpiry, as measured by the store's clock.
 const (
 	lockRenewal  = 4 * time.Second
 	lockValidity = 20 * time.Second
@@ -62,7 +62,7 @@ func (l lock) request(method, body string) request {
 }
 
 // acquire waits for the lock and keeps renewing it until the returned release function is called.
-// The held context is canceled if the lock is lost.
+// The returned context is canceled if the lock is lost.
 func (l lock) acquire(ctx context.Context) (held context.Context, release func(), err error) {
 	for retry, began := 0, time.Now(); ; retry++ {
 		claimed := time.Now()
@@ -112,7 +112,7 @@ func (l lock) claim(ctx context.Context) (holder string, err error) {
 	return "", nil
 }
 
-// keep renews the lock in the background. The claimed argument is a time just before the lock
+// keep renews the lock in the background. The argument named claimed is a time just before the lock
 // object was written.
 func (l lock) keep(ctx context.Context, claimed time.Time) (held context.Context, release func()) {
 	held, cancel := context.WithCancelCause(ctx)
@@ -138,7 +138,7 @@ func (l lock) keep(ctx context.Context, claimed time.Time) (held context.Context
 	}()
 	return held, func() {
 		close(stop)
-		<-stopped // an in-flight renewal would recreate the object
+		<-stopped // wait, because an in-flight renewal would recreate the object
 		expiry.Stop()
 		cancel(nil)
 		l.remove(ctx)

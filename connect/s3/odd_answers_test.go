@@ -32,7 +32,7 @@ func (s scriptedStore) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// clientOf returns a client for store, with settings as its environment.
+// clientOf returns a client for the given store. The settings argument is the client's environment.
 func clientOf(store scriptedStore, settings map[string]string) *client {
 	c := newClient(external.Access{Getenv: func(name string) string { return settings[name] }}).(*client)
 	_ = c.prepare() // later calls return the same error
@@ -41,7 +41,7 @@ func clientOf(store scriptedStore, settings map[string]string) *client {
 	return c
 }
 
-// uses lists the client methods that take a URL.
+// uses lists calls of all the client methods that take a URL.
 var uses = map[string]func(ctx context.Context, c *client, address string) error{
 	"open": func(ctx context.Context, c *client, a string) error { _, err := c.Open(ctx, a, ""); return err },
 	"list": func(ctx context.Context, c *client, a string) error { _, err := c.List(ctx, a); return err },
@@ -122,8 +122,8 @@ func TestListThatIsNoXML(t *testing.T) {
 	}
 }
 
-// TestRefusalInOwnRegion checks that a request is not retried if the error names the region that
-// the request already used.
+// TestRefusalInOwnRegion checks that a request is not retried if the error response names the same
+// region that the request used.
 func TestRefusalInOwnRegion(t *testing.T) {
 	calls := 0
 	c := clientOf(func(w http.ResponseWriter, _ *http.Request) bool {

@@ -40,7 +40,7 @@ func (c *client) isStore(u *url.URL) bool {
 	return strings.HasSuffix(u.Host, ".amazonaws.com") || strings.HasSuffix(u.Host, ".amazonaws.com.cn")
 }
 
-// maySign reports whether a request to u may include the signature and session token. This is
+// maySign reports whether a request to URL u may include the signature and session token. This is
 // allowed for other ports and subdomains of the endpoint, since clustered stores redirect to them.
 func (c *client) maySign(u *url.URL) bool {
 	if u.Query().Has("X-Amz-Signature") { // the URL is presigned

@@ -34,8 +34,9 @@ type request struct {
 // 1,000 keys of at most 1 KB each.
 const maxResponseBytes = 16 << 20
 
-// do sends a request. It follows redirects, and retries once if the bucket is in another region. An
-// error response is returned as an *apiError, possibly wrapped in an external.TemporaryError.
+// do sends one request to the store. It follows redirects, and retries once if the bucket is in
+// another region. An error response is returned as an *apiError, possibly wrapped in an
+// external.TemporaryError.
 func (c *client) do(ctx context.Context, r request) (*http.Response, error) {
 	region := c.regionOf(r.bucket)
 	to, moved := c.address(r, region), false
@@ -158,7 +159,8 @@ func (c *client) callOnce(ctx context.Context, r request, into any) (http.Header
 	if err != nil {
 		return nil, &external.TemporaryError{Err: err}
 	}
-	// For a slow operation, the store sends status 200 and whitespace before it knows the outcome.
+	// For a slow operation, the store sends status 200, followed by whitespace, before it knows the
+	// outcome.
 	text = bytes.TrimSpace(text)
 	head := text[:min(len(text), 1024)]
 	if bytes.Contains(head, []byte("<Error>")) {
@@ -212,7 +214,8 @@ func parseAPIError(response *http.Response, text []byte) *apiError {
 	return r
 }
 
-// asError converts r to external.ErrChanged or an external.TemporaryError where appropriate.
+// asError converts the error response to external.ErrChanged or an external.TemporaryError where
+// appropriate.
 func (r *apiError) asError(response *http.Response) error {
 	switch {
 	case r.status == http.StatusPreconditionFailed:

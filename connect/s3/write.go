@@ -26,7 +26,7 @@ const (
 	maxPartsInFlight = 3
 )
 
-// writerHeader is the metadata header that identifies the writer that created an object.
+// writerHeader is the metadata header that identifies the rainsql writer that created an object.
 const writerHeader = "X-Amz-Meta-Rainsql-Writer"
 
 // An upload is an object being written. It implements external.Output.
@@ -79,8 +79,8 @@ func (c *client) Create(ctx context.Context, address string, mode connect.WriteM
 	return u, nil
 }
 
-// explain converts err to a user-facing error. If err is nil and exists is true, it reports that
-// the object already exists.
+// explain converts err to a user-facing error. If err is nil and the argument named exists is true,
+// it reports that the object already exists.
 func (u *upload) explain(err error, exists bool) error {
 	if err == nil && exists {
 		return &connect.Error{

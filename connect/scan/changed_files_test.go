@@ -18,8 +18,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// changingFile is a file that may report a size larger than its data. A read fails if it includes
-// the offset in the unreadable field, unless that field is -1.
+// changingFile is a file that may report a size larger than its data. Any read that covers the
+// offset stored in the unreadable field fails. A value of -1 disables this.
 type changingFile struct {
 	conntest.File
 	size, from, unreadable int64
@@ -34,7 +34,7 @@ func (f *changingFile) ReadAt(p []byte, off int64) (int, error) {
 	case off <= f.unreadable && f.unreadable < f.from:
 		return 0, syscall.EIO
 	case off <= f.unreadable && f.unreadable < end:
-		return n, syscall.EIO // an error despite a full read
+		return n, syscall.EIO // return an error even though the read was complete
 	case end == int64(len(f.Data)):
 		return n, io.EOF // io.ReaderAt may return EOF along with the last byte
 	}

@@ -27,14 +27,14 @@ type chunkReader struct {
 	// budget accounts for memory that can far exceed a normal chunk, namely Format.HeldBytes and
 	// long rows.
 	budget    *vec.MeteredAllocator
-	hasBudget bool // false while the file is being sampled
+	hasBudget bool // false while the file is being sampled, when no memory budget applies
 
 	split     connect.Split
 	from, end int64          // byte range of the split
 	until     int64          // the split's rows start before this offset
 	pos       int64          // offset of the next byte to process
-	mid       bool           // pos may be in the middle of a row
-	inQuote   bool           // pos is inside quotes
+	mid       bool           // the pos offset may be in the middle of a row
+	inQuote   bool           // the pos offset is inside quotes
 	counts    connect.Counts // receives the quote and line counts; if nil, the source's counters are used
 	counted   bool           // the counts have been published
 	oriented  bool           // the split's initial quote state is known
@@ -67,7 +67,7 @@ func newChunks(
 		c.pos, c.mid = max(from, s.DataStart), false
 	}
 	if end < s.in.Size() {
-		c.until++ // also take the row that starts at the split's end, so that the next reader need not look back
+		c.until++ // include a row that starts exactly at the split's end, so the next reader need not look back
 	}
 	if !s.Probe {
 		Prefetch(s.in, from, end+lookahead)
@@ -135,7 +135,7 @@ func (c *chunkReader) load() (Chunk, error) {
 // finish records that the file has ended, so no more rows can start.
 func (c *chunkReader) finish() { c.end, c.until = min(c.end, c.pos), c.pos }
 
-// read fills the chunk starting at pos.
+// read fills the chunk with the data that starts at c.pos.
 func (c *chunkReader) read() error {
 	off := c.pos
 	n := int64(max(ChunkBytes+lookahead, c.want))
@@ -187,7 +187,7 @@ func (c *chunkReader) findQuoteState() error {
 	c.linesAt = max(c.from, c.src.DataStart)
 	var before connect.SplitCounts
 	var err error
-	// for the first split, the preceding data is small and already read
+	// For the first split, the data that precedes it is small and has already been read.
 	if c.counts != nil && c.from > max(c.src.DataStart, c.src.start.from) {
 		before, err = c.sumBefore()
 		if lines && err == nil {
@@ -212,8 +212,8 @@ func (c *chunkReader) findQuoteState() error {
 }
 
 // publish counts the quotes and lines in the split and publishes the counts. It reuses the chunk if
-// the chunk holds the entire split. It must be called before waiting for other splits, so that no
-// split's counts depend on another's.
+// the chunk holds the entire split. It must be called before waiting for other splits, so that
+// publishing one split's counts never waits for another split.
 func (c *chunkReader) publish() error {
 	if c.counted {
 		return nil
@@ -276,7 +276,8 @@ func (c *chunkReader) skipChunk(inQuote bool) {
 	c.release()
 }
 
-// drop discards the chunk and continues from the given index, where the next row starts.
+// drop discards the chunk and continues reading at the given index in it, which is where the next
+// row starts.
 func (c *chunkReader) drop(at int) error {
 	c.pos = c.base + int64(at)
 	if c.wantLines {
@@ -319,7 +320,7 @@ func (c *chunkReader) drop(at int) error {
 	return nil
 }
 
-// advanceLines counts newlines up to off, which must be within the chunk.
+// advanceLines counts newlines up to offset off, which must be within the chunk.
 func (c *chunkReader) advanceLines(off int64) {
 	if off > c.linesAt {
 		c.linesBefore += int64(bytes.Count(c.data[c.linesAt-c.base:off-c.base], newline))

@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// countedChunks caches the chunks of splits that have been counted but not yet opened. It is safe
-// for concurrent use.
+// countedChunks caches the chunks of splits whose quotes and lines have been counted, but that have
+// not been opened yet. It is safe for concurrent use.
 type countedChunks struct {
 	mu     sync.Mutex
 	chunks map[int]countedChunk // by split ordinal
@@ -124,8 +124,8 @@ func (c *chunkReader) countBytes(data []byte) (t connect.SplitCounts) {
 	return t
 }
 
-// sumBefore returns the total counts of the preceding splits. It counts any split that has no other
-// reader.
+// sumBefore returns the total counts of the preceding splits. If no other reader is counting one of
+// those splits, sumBefore counts it.
 func (c *chunkReader) sumBefore() (connect.SplitCounts, error) {
 	for {
 		t, upto, err := c.counts.Before(c.ctx, c.split.Ordinal)

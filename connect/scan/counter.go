@@ -9,10 +9,10 @@ import (
 	"sync"
 )
 
-// A Counter counts the occurrences of a byte between a starting offset, such as the start of a file
-// or slice, and any later offset. Split readers publish their counts so that each range is counted
-// only once. The Counter itself reads any range that was not announced. It is safe for concurrent
-// use.
+// A Counter counts how often a particular byte occurs between a fixed starting offset and any later
+// offset. The starting offset is typically the start of a file or slice. Split readers publish
+// their counts so that each range is counted only once. The Counter itself reads any range that no
+// reader has announced. It is safe for concurrent use.
 type Counter struct {
 	in io.ReaderAt
 	c  byte
@@ -81,8 +81,8 @@ func (k *Counter) Withdraw(from, to int64) {
 	}
 }
 
-// Before returns the number of occurrences before off, which must not precede the starting offset.
-// It waits for announced ranges and reads the others.
+// Before returns the number of occurrences before offset off, which must not precede the starting
+// offset. It waits for announced ranges and reads the others.
 func (k *Counter) Before(ctx context.Context, off int64) (int64, error) {
 	for {
 		st := k.sumKnownRanges(off)
@@ -112,7 +112,8 @@ func (k *Counter) Before(ctx context.Context, off int64) (int64, error) {
 }
 
 // minRememberedDistance is the minimum spacing of cached offsets that are not range boundaries. It
-// bounds the cache, since errors can refer to any number of rows.
+// limits the size of the cache, since line numbers may be requested for any number of rows with
+// errors.
 const minRememberedDistance = 64 << 10
 
 func (k *Counter) remember(off, from, count int64) {
@@ -124,8 +125,8 @@ func (k *Counter) remember(off, from, count int64) {
 	k.recordRowsBefore(off, count)
 }
 
-// A countState holds either the count at an offset, a channel to wait on, or a range that must be
-// read first.
+// A countState is the result of looking up the count at an offset. It holds the count itself, a
+// channel to wait on, or a range that must be read first.
 type countState struct {
 	ok    bool
 	count int64
@@ -173,7 +174,7 @@ func (k *Counter) recordRowsBefore(offset, rowsBefore int64) {
 	}
 }
 
-// Count reads a range and returns the number of occurrences of c in it.
+// Count reads a range and returns the number of occurrences of the byte c in that range.
 func Count(ctx context.Context, in io.ReaderAt, c byte, from, to int64) (int64, error) {
 	n := int64(0)
 	err := eachPiece(ctx, in, from, to, func(part []byte) bool {

@@ -15,9 +15,9 @@ const (
 )
 
 // An Expansion charges decompressed data to the query's memory budget when the data is
-// disproportionately large for the file. Only data that exceeds both usualCompressionRatio and
-// freeExpansionBytes per reader is charged, so ordinary files are never rejected, however small the
-// budget is. It is safe for concurrent use.
+// disproportionately large for the file. A reader is charged only for data beyond both
+// usualCompressionRatio and freeExpansionBytes, so ordinary files are never rejected, however small
+// the budget is. It is safe for concurrent use.
 type Expansion struct {
 	mu      sync.Mutex
 	budget  *vec.MeteredAllocator
@@ -30,7 +30,8 @@ func NewExpansion(mem memory.Allocator) *Expansion {
 	return &Expansion{budget: vec.NewMeteredAllocator(mem, "decompressed data")}
 }
 
-// Add is called before a buffer is decompressed. It returns the byte count to pass to Retire later.
+// Add accounts for a buffer that is about to be decompressed. It returns the byte count to pass to
+// Retire later.
 func (e *Expansion) Add(compressed, decompressed int64) (counted int64, err error) {
 	if counted = decompressed - compressed*usualCompressionRatio; counted <= 0 {
 		return 0, nil
@@ -73,7 +74,7 @@ func (e *Expansion) Release() {
 func (e *Expansion) request() error {
 	if more := e.bytes - freeExpansionBytes - e.budget.Requested(); more > 0 {
 		if err := e.budget.Request(more); err != nil {
-			return &connect.Error{Msg: err.Error(), Err: err} // wrapped so that the file is not reported as damaged
+			return &connect.Error{Msg: err.Error(), Err: err} // wrap the error, so that the file is not reported as damaged
 		}
 	}
 	return nil

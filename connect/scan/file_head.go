@@ -23,12 +23,13 @@ func ReadError(err error, display string) error {
 	return &connect.Error{File: display, Msg: "read failed: " + err.Error(), Err: err}
 }
 
-// ReadHead reads up to n bytes starting at off. eof reports whether it reached the end of the file.
+// ReadHead reads up to n bytes starting at off. The eof result reports whether the read reached the
+// end of the file.
 func ReadHead(in Input, off int64, n int) (head []byte, eof bool, err error) {
 	if size := in.Size(); size >= 0 {
 		n = int(min(int64(n), size-off+1))
 	}
-	if err := ClaimMemory("read buffer", 2*int64(n)); err != nil { // doubled, because callers make a decoded copy
+	if err := ClaimMemory("read buffer", 2*int64(n)); err != nil { // claim twice the size, because callers make a decoded copy
 		return nil, false, err
 	}
 	head = make([]byte, n)
@@ -86,8 +87,8 @@ func CheckHead(head []byte, display string) (bom int, err error) {
 	return bom, checkNUL(head, display)
 }
 
-// CheckText is like CheckHead for a file whose encoding is known. The text argument holds the same
-// bytes as head, converted to UTF-8.
+// CheckText is like CheckHead, but for a file whose encoding is known. The head argument holds the
+// first bytes of the file, and the text argument holds the same bytes converted to UTF-8.
 func CheckText(head, text []byte, display string) error {
 	if err := checkForeign(head, display); err != nil {
 		return err
@@ -125,8 +126,8 @@ func strayNUL(head []byte) int {
 	return -1
 }
 
-// FindFirstLine implements Walker.Begin for formats with one row per line. pos is the start of the
-// first row, or 0 if no row starts in the chunk.
+// FindFirstLine implements Walker.Begin for formats with one row per line. The pos result is the
+// start of the first row, or 0 if no row starts in the chunk.
 func FindFirstLine(c Chunk) (b ChunkSummary, pos int) {
 	b, pos = FindFirstLineOnly(c)
 	b.High = hasNonASCII(c.Data)

@@ -119,8 +119,8 @@ func (w *parallelGuess) read(r connect.Reader, guesses []infer.ColumnGuess) erro
 	}
 }
 
-// addSample adds the first n rows of a batch to guesses. If allRows is set, it returns an error for
-// invalid UTF-8 in a column that could be read another way.
+// addSample adds the first n rows of a batch to the column guesses. If allRows is set, it returns
+// an error for invalid UTF-8 in a column that could be read another way.
 func (f *Format) addSample(guesses []infer.ColumnGuess, b *connect.Batch, n int, allRows bool) error {
 	for i := range guesses {
 		if row := addColumnSample(&guesses[i], b.Columns[i].(*array.BinaryView), n, f.Null, allRows && f.How != nil &&

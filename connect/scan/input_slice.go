@@ -6,8 +6,9 @@ import (
 	"sync"
 )
 
-// A Slice is an Input in which only the rows starting at or after From are to be read. From is a
-// row boundary. Earlier bytes remain readable, for example to get a CSV header.
+// A Slice is an Input in which only the rows that start at or after the offset returned by From are
+// to be read. That offset is a row boundary. Earlier bytes remain readable, for example to get a
+// CSV header.
 type Slice interface{ From() int64 }
 
 // LimitInput returns a view of the input that ends at the given offset.
@@ -39,8 +40,8 @@ func (l *limitedInput) ReadAt(p []byte, off int64) (int, error) {
 type NumberedSlice interface{ LinesBefore() int64 }
 
 // A GrowingInput is an Input whose last row may be partially written. The reader skips such a row
-// and calls the Rest method with the row's offset. The next slice starts at the smallest offset
-// reported. Rest must be safe for concurrent use.
+// and passes its offset to the Rest method. The next slice starts at the smallest offset that was
+// reported this way. Rest must be safe for concurrent use.
 type GrowingInput interface{ Rest(off int64) }
 
 // sourceStart describes where a source's rows start in the file.
@@ -65,7 +66,8 @@ func (s *Source) setStart() {
 	}
 }
 
-// linesBefore returns the number of lines that end before off, which must not precede the slice.
+// linesBefore returns the number of lines that end before offset off, which must not precede the
+// slice.
 func (s *Source) linesBefore(ctx context.Context, off int64) (int64, error) {
 	above, err := s.linesAbove(ctx)
 	if err != nil {

@@ -20,8 +20,8 @@ type outlierColumns struct {
 }
 
 // exceptionsOf finds the columns whose outliers could be turned into NULL by a source option. If
-// there are several distinct outliers, the fix requires declaring the column types, so columns with
-// non-ISO 8601 dates are excluded.
+// there are several distinct outliers, the fix requires declaring the column types, which does not
+// work for non-ISO 8601 dates, so such columns are excluded.
 func exceptionsOf(guesses []infer.ColumnGuess, names []string) *outlierColumns {
 	e := &outlierColumns{one: true}
 	for _, all := range []bool{true, false} {

@@ -63,7 +63,7 @@ func TestAnnouncedRanges(t *testing.T) {
 	for _, tt := range []struct {
 		what string
 		do   func(k *scan.Counter)
-		want int64 // count before byte 200; the true count is 20, but the test publishes false ones
+		want int64 // expected count before byte 200; the true count is 20, but the test publishes false counts
 	}{
 		{"nothing", func(*scan.Counter) {}, 20},
 		{"published", func(k *scan.Counter) { k.Announce(100, 200); k.Publish(100, 200, 7) }, 17},

@@ -21,7 +21,7 @@ type reader struct {
 	src   *Source
 	ctx   context.Context
 	scan  connect.Scan
-	slots []int // index in r.set of each requested column; -1 for a pseudo-column
+	slots []int // for each requested column, its index in r.set; -1 for a pseudo-column
 	chunkReader
 	walker    Walker
 	set       *column.ColumnSet
@@ -133,7 +133,8 @@ func (s *Source) wantedColumns(columns []connect.Column, slots []int) (list []Wa
 	return list, nil
 }
 
-// find returns the index of c in the list, or -1 if c is absent. The list must be in file order.
+// find returns the index of column c in the list, or -1 if it is absent. The list must be in file
+// order.
 func find(list []WantedColumn, c connect.Column) int {
 	at, _ := slices.BinarySearchFunc(list, c.Index, func(w WantedColumn, index int) int { return w.From.Index - index })
 	for ; at < len(list) && list[at].From.Index == c.Index; at++ {

@@ -5,8 +5,8 @@ import (
 	"io"
 )
 
-// Rewrite returns an input that yields the contents of another input, starting at the given offset
-// and transformed by the read function. The result takes ownership of the original input.
+// Rewrite returns an input that yields the contents of another input from the given offset onward,
+// as transformed by the callback named read. The result takes ownership of the original input.
 func Rewrite(in Input, from int64, read func(io.Reader) io.Reader) Input {
 	return &rewrittenInput{
 		BufferedStream: NewBufferedStream(read(&inputReader{in: in, off: from})), under: in, from: from,

@@ -9,12 +9,14 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// WholeRowsEnd returns the end of the last complete row in a growing file, for formats in which
-// quotes and newlines alone do not determine it. If no row is complete, it returns the from offset.
+// WholeRowsEnd returns the end of the last complete row in a growing file. It is for formats in
+// which quotes and newlines alone do not determine where rows end. If no row is complete, it
+// returns the argument named from.
 //
-// The search starts at the begin offset. The next callback receives the unconsumed bytes. It
-// returns the number of bytes it consumed and the end of the last complete row in them, or 0 if
-// there is none. The search stops once the rows reach maxBytes, unless maxBytes is 0.
+// The search starts at the offset named begin. The callback named next receives the unconsumed
+// bytes. It returns the number of bytes that it consumed and the end of the last complete row in
+// them, or 0 if there is no such row. The search stops once the rows reach maxBytes, unless
+// maxBytes is 0.
 func WholeRowsEnd(
 	ctx context.Context, in Input, display string, begin, from, maxBytes int64, next func(data []byte) (pos, end int),
 ) (to int64, err error) {
@@ -57,7 +59,7 @@ type RowEndFinder struct {
 	Inspect func(head []byte) error
 }
 
-// LastRowEnd returns the end of the last complete row that starts at or after the from offset. If
+// LastRowEnd returns the end of the last complete row that starts at or after the given offset. If
 // no row is complete yet, it returns that offset. The rows total at most maxBytes, unless the first
 // row alone is larger or maxBytes is 0. A header does not count as a row, and is included with the
 // first row.
@@ -107,7 +109,8 @@ func (c *RowEndFinder) begin(ctx context.Context, in Input) (int64, error) {
 }
 
 // lastRowEnd returns the last row boundary in the given range, or 0 if none exists. The range must
-// begin at the start of a row. The inside result reports whether the range ends inside quotes.
+// begin at the start of a row. The result named inside reports whether the range ends inside
+// quotes.
 func (c *RowEndFinder) lastRowEnd(ctx context.Context, in Input, from, to int64) (end int64, inside bool, err error) {
 	if c.Quote < 0 {
 		end, err = c.lastLine(ctx, in, from, to)
@@ -141,7 +144,7 @@ func (c *RowEndFinder) lastLine(ctx context.Context, in Input, from, to int64) (
 }
 
 // nextRowEnd returns the end of the row that starts at the given offset, or 0 if the row is
-// incomplete. The row is known not to end before the at offset.
+// incomplete. The argument named at is an offset before which the row is known not to end.
 func (c *RowEndFinder) nextRowEnd(ctx context.Context, in Input, row, at int64, inside bool) (end int64, err error) {
 	size := in.Size()
 	err = eachPiece(ctx, in, at, min(size, row+MaxRow), func(part []byte) bool {
@@ -166,7 +169,7 @@ func (c *RowEndFinder) nextRowEnd(ctx context.Context, in Input, row, at int64, 
 		return 0, c.wrapReadError(ctx, err)
 	}
 	if bytes.IndexByte(head, '\n') < 0 {
-		return 0, nil // too early to diagnose an error
+		return 0, nil // it is too early to diagnose an error
 	}
 	return 0, c.locate(ctx, in, row, c.Inspect(head))
 }
@@ -203,8 +206,8 @@ func tooLong(quote int) *connect.Error {
 	return e
 }
 
-// lastRowEnd returns the length of data up to and including its last unquoted newline, or 0 if it
-// has none. The inside flag specifies whether data ends inside quotes.
+// lastRowEnd returns the length of the data up to and including its last unquoted newline, or 0 if
+// it has none. The argument named inside specifies whether the data ends inside quotes.
 func lastRowEnd(data []byte, quote byte, inside bool) int {
 	for {
 		at := bytes.LastIndexByte(data, '\n')
@@ -218,9 +221,9 @@ func lastRowEnd(data []byte, quote byte, inside bool) int {
 	}
 }
 
-// firstRowEnd returns the length of data up to and including its first unquoted newline, or 0 if it
-// has none. The inside flag specifies whether data starts inside quotes, and the second result
-// reports whether the scan ended inside quotes.
+// firstRowEnd returns the length of the data up to and including its first unquoted newline, or 0
+// if it has none. The argument named inside specifies whether the data starts inside quotes. The
+// second result reports whether the scan ended inside quotes.
 func firstRowEnd(data []byte, quote int, inside bool) (n int, _ bool) {
 	if quote < 0 {
 		return bytes.IndexByte(data, '\n') + 1, false

@@ -48,7 +48,8 @@ func requiredTexts(scan connect.Scan) [][]byte {
 // file.
 const maxRequiredTexts = 8
 
-// longestPlainPart returns the longest substring of text that never needs escaping.
+// longestPlainPart returns the longest substring of the given text that would never be escaped in a
+// file.
 func longestPlainPart(text string) (longest string) {
 	for piece := range strings.FieldsFuncSeq(text, func(r rune) bool {
 		return r == '"' || r == '\\' || r == unicode.ReplacementChar || unicode.IsControl(r)

@@ -23,8 +23,8 @@ import (
 // because a stream can be read only once.
 const maxSampleBytes = 64 << 20
 
-// MaxCachedColumns is the maximum number of columns in a cached sample. It is needed because the
-// cache is bounded by entry count, not by size.
+// MaxCachedColumns is the maximum number of columns in a cached sample. The limit is needed because
+// the cache is bounded by entry count, not by size.
 const MaxCachedColumns = 1000
 
 // Sample returns a reader for the first rows of the file.
@@ -189,9 +189,10 @@ func (f *Format) guess(
 	return guesses, BytesLoaded(r), nil
 }
 
-// addColumnSample adds the first n values of a column to g. Empty values and NULL markers, even if
-// quoted, are NULL for every type except STRING and do not affect the type. If the check flag is
-// set, it returns the index of the first row with invalid UTF-8. Otherwise it returns -1.
+// addColumnSample adds the first n values of a column to the guess g. Empty values and NULL
+// markers, even if quoted, are NULL for every type except STRING and do not affect the type. If the
+// argument named check is true, it returns the index of the first row with invalid UTF-8. Otherwise
+// it returns -1.
 func addColumnSample(g *infer.ColumnGuess, col *array.BinaryView, n int, null []byte, check bool) int {
 	for row := range n {
 		if !col.IsValid(row) {

@@ -42,7 +42,7 @@ type Input interface {
 	// Size returns the length in bytes from the start of the file, or -1 if the file can only be
 	// read once, sequentially.
 	Size() int64
-	// Forget declares that nothing before off will be read again.
+	// Forget declares that nothing before offset off will be read again.
 	Forget(off int64)
 	Close() error
 }
@@ -56,7 +56,8 @@ type Format struct {
 	Notices []string                        // notices about how the file is read
 	Cures   map[string]*infer.ParsingAdvice // parsing advice for text columns that contain numbers or dates
 	Null    []byte                          // NULL marker for every type except STRING; may be nil
-	// returns the layout for appended data; nil if the format has only one
+	// Written returns the layout to use for appended data. The field is nil if the format has only
+	// one layout.
 	Written   func() (*connect.TextLayout, error)
 	Style     *connect.CSVStyle // nil unless the file is CSV with a detected layout
 	DataStart int64             // offset of the first row, after any header
@@ -65,8 +66,9 @@ type Format struct {
 	Values    bool              // same as connect.Reading.Values
 	Policy    connect.OnError
 	Zone      string // time zone for TIMESTAMP values without one; "" means UTC
-	// Walker returns a walker that locates the given schema columns, which are in ascending order.
-	// If the all flag is set, a row with a column that is not in the schema is an error.
+	// Walker returns a walker that locates the given columns of the schema. The columns must be in
+	// ascending order. If the argument named all is true, a row with a column that is not in the
+	// schema is an error.
 	Walker func(cols []int, all bool) Walker
 	// Unescape appends the decoded text of a column.Escaped field to dst.
 	Unescape func(dst, src []byte) []byte
@@ -88,7 +90,8 @@ type Format struct {
 	// Probe marks a source that only samples the start of a file. It shares no state with other
 	// sources, retains a stream's bytes, and does not close the input.
 	Probe bool
-	// Once marks a probe that reads the entire file, and therefore consumes a stream.
+	// Once marks a sampling source (see Probe) that reads the entire file, and therefore consumes a
+	// stream.
 	Once bool
 	// HeldBytes is the memory retained by the input, such as the tables of a workbook. It counts
 	// against the query's budget while the file is read.
@@ -146,9 +149,9 @@ func (s *Source) CSVStyles() []connect.CSVStyle {
 	return []connect.CSVStyle{*s.Style}
 }
 
-// ParsingAdvice returns an expression that parses the numbers or dates in a text column, along with
-// its type. It returns "" if no such expression is known. The text argument is the column reference
-// as written in the query.
+// ParsingAdvice returns an expression that parses the numbers or dates in a text column, and the
+// type of that expression. It returns "" if no such expression is known. The text argument is the
+// column reference as written in the query.
 func (s *Source) ParsingAdvice(column, text string) (string, types.Type) {
 	if c := s.Cures[column]; c != nil {
 		return c.ExpressionWithNotes(text), c.Type
@@ -165,7 +168,7 @@ func (s *Source) Written() (*connect.TextLayout, error) {
 	return s.Format.Written()
 }
 
-// CompleteReading adds the read settings detected in this file to r.
+// CompleteReading adds the read settings detected in this file to the given settings.
 func (s *Source) CompleteReading(r connect.Reading) connect.Reading {
 	r.Values = r.Values || s.Values
 	for i, how := range s.How {
@@ -256,7 +259,8 @@ func (s *Source) Open(ctx context.Context, split connect.Split, scan connect.Sca
 	return newReader(ctx, s, split, end, scan)
 }
 
-// end returns the end offset of a split. ok is false if the split is not within the file.
+// end returns the end offset of a split. The ok result is false if the split is not within the
+// file.
 func (s *Source) end(split connect.Split) (end int64, ok bool) {
 	size := s.in.Size()
 	end = split.Offset + split.Length
@@ -279,7 +283,8 @@ func (s *Source) Close() error {
 	return s.in.Close()
 }
 
-// Line returns the 1-based line number of the byte at off, or 0 if the file cannot be reread.
+// Line returns the 1-based line number of the byte at offset off, or 0 if the file cannot be
+// reread.
 func (s *Source) Line(off int64) int64 {
 	n, err := s.linesBefore(context.Background(), off)
 	if err != nil {
@@ -288,8 +293,8 @@ func (s *Source) Line(off int64) int64 {
 	return n + 1
 }
 
-// ClaimMemory returns an error if the process cannot afford an allocation that no query's budget
-// covers, such as one for sampling a file during planning.
+// ClaimMemory returns an error if the process cannot afford an allocation. It is for allocations
+// that no query's budget covers, such as those for sampling a file during planning.
 func ClaimMemory(purpose string, bytes int64) error {
 	if err := headroom.Claim(purpose, bytes); err != nil {
 		return &connect.Error{Msg: err.Error(), Err: err}

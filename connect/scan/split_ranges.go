@@ -13,12 +13,12 @@ type splitRanges struct {
 	file  string               // cache key: the file's ID and read options
 
 	mu      sync.Mutex
-	last    int // last split in which a row starts
+	last    int // the last split in which a row is known to start
 	pending []learnedRange
 }
 
-// A learnedRange is the value range of a split whose last row may be incomplete, because the file
-// may have grown since.
+// A learnedRange is the value range of a split. The split's last row may be incomplete, because the
+// file may have grown since the range was computed.
 type learnedRange struct {
 	split       connect.Split
 	key         string
@@ -29,7 +29,7 @@ type learnedRange struct {
 // are the input and options that the source was opened with.
 func (s *Source) RememberRanges(in Input, o connect.Options) {
 	ranged, ok := in.(connect.RangedInput)
-	// pruning a split would leave its bad rows uncounted
+	// Pruning a split would leave its bad rows uncounted.
 	if !ok || s.Whole || s.start.from > 0 || s.in.Size() < 0 || s.Policy != connect.Fail {
 		return
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// The last row may get longer as the file grows. The splits that it spans are cached only after a
-// later row has started.
+// The ranges of the splits that the last row spans are cached only after a later row has started,
+// because the last row may get longer as the file grows.
 func TestLastRowMayGrow(t *testing.T) {
 	s := &Source{Format: Format{Schema: types.Schema{{Name: "t", Type: types.INT}}}}
 	s.ranges.known = connect.NewSplitRanges()

@@ -12,7 +12,7 @@ type BufferedStream struct {
 	mu     sync.Mutex
 	r      io.Reader
 	window []byte
-	off    int64 // stream offset of the first byte in window
+	off    int64 // stream offset of the first byte in the window field
 	err    error // error that ended the stream, normally io.EOF
 }
 
@@ -44,7 +44,7 @@ func (s *BufferedStream) ReadAt(p []byte, off int64) (int, error) {
 	return n, nil
 }
 
-// fill performs one read to grow the window toward the needed number of bytes.
+// fill performs one read, to extend the buffered data toward the needed number of bytes.
 func (s *BufferedStream) fill(need int) {
 	n := len(s.window)
 	if cap(s.window) < need {
@@ -61,7 +61,7 @@ func (s *BufferedStream) fill(need int) {
 	s.err = err
 }
 
-// Forget discards the buffered data before off.
+// Forget discards the buffered data before offset off.
 func (s *BufferedStream) Forget(off int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// An unsupportedKind is a kind of file that cannot be read as text. FILE in its hint is replaced
-// with the file's name.
+// An unsupportedKind is a kind of file that cannot be read as text. The word FILE in its hint is
+// replaced with the file's name.
 type unsupportedKind struct {
 	magic string // leading bytes; "" if not distinctive
 	ends  string // usual file extension, or ""
@@ -48,7 +48,7 @@ func (k unsupportedKind) fault(display string) error {
 	return &connect.Error{File: display, Msg: k.what, Hint: strings.ReplaceAll(k.hint, "FILE", shellWord(display))}
 }
 
-// shellWord quotes name if it contains shell metacharacters.
+// shellWord quotes a name if it contains shell metacharacters.
 func shellWord(name string) string {
 	if strings.ContainsAny(name, " \t\n'\"\\$&|;<>()*?[]#~`{}!") {
 		return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"

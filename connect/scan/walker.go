@@ -28,12 +28,12 @@ type ChunkSummary struct {
 type Walker interface {
 	// Begin starts processing a chunk, which stays valid until the next call to Begin or Close.
 	Begin(c Chunk) ChunkSummary
-	// Rows locates up to max complete rows that start before the limit offset. The more result is
-	// false when the chunk has no more rows. If the error is a *Fault, the preceding rows are
-	// valid.
+	// Rows locates up to max complete rows that start before the limit offset. The result named
+	// more is false when the chunk has no more rows. If the error is a *Fault, the preceding rows
+	// are valid.
 	Rows(out *column.Spans, max, limit int) (more bool, err error)
 	// Count counts the complete rows that start before the limit offset. Malformed rows that were
-	// skipped or padded are tallied in the out argument.
+	// skipped or padded are counted in the Spans argument.
 	Count(out *column.Spans, limit int) (rows int, err error)
 	// At returns the start of the first row not yet returned.
 	At() int
@@ -58,7 +58,7 @@ func (f *Fault) Error() string { return f.Err.Error() }
 
 // A MeteredWalker is a Walker whose rows can use far more memory than their text.
 type MeteredWalker interface {
-	// SetBudget is called before the first chunk. Memory requested from mem is charged until the
-	// next chunk is read.
+	// SetBudget is called before the first chunk. Memory requested from the allocator stays charged
+	// to the query until the next chunk is read.
 	SetBudget(mem *vec.MeteredAllocator)
 }

@@ -15,7 +15,7 @@ import (
 // Headers are not query options, so that tokens stay out of plans, logs and stored jobs.
 const headersVariable = "RAINSQL_HTTP_HEADERS"
 
-// A scopedHeader is sent with every request whose URL passes its check function.
+// A scopedHeader is sent with every request whose URL is accepted by the header's check function.
 type scopedHeader struct {
 	check       func(address string) error
 	name, value string
@@ -41,7 +41,7 @@ func readHeaders(file string) (list []scopedHeader, err error) {
 		check, err := external.AllowList(words[:1])
 		name, value, ok := strings.Cut(strings.TrimPrefix(strings.TrimSpace(line), words[0]), ":")
 		name = textproto.CanonicalMIMEHeaderKey(strings.TrimSpace(name))
-		problem := "" // must never quote the line, which may contain a secret
+		problem := "" // the message must never quote the line, which may contain a secret
 		switch {
 		case err != nil, !ok, name == "", strings.ContainsAny(name, " \t"):
 			problem = "expected a line such as: https://api.example.org/ Authorization: Bearer TOKEN"

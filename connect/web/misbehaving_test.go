@@ -32,8 +32,8 @@ var content = func() []byte {
 	return b
 }()
 
-// serve starts a server that serves the test file with http.ServeContent, unless the before hook
-// handles the request first.
+// serve starts a server that serves the test file with http.ServeContent, unless the hook named
+// before handles the request first.
 func serve(t *testing.T, before func(w http.ResponseWriter, r *http.Request, call int) bool) *httptest.Server {
 	t.Helper()
 	var calls atomic.Int64

@@ -10,7 +10,7 @@ import (
 
 // A netrcLogin is an entry in ~/.netrc.
 type netrcLogin struct {
-	machine, login, password string // machine is "" for the default entry
+	machine, login, password string // the machine field is "" for the default entry
 }
 
 func (l netrcLogin) matches(u *url.URL) bool {
@@ -59,7 +59,7 @@ func parseNetrc(text string) []netrcLogin {
 	return append(named, fallback...)
 }
 
-// netrcScanner is the unread part of the file.
+// netrcScanner scans a netrc file. It holds the unread part of the file.
 type netrcScanner string
 
 func (s *netrcScanner) skipPast(end string) {

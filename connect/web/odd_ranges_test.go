@@ -47,8 +47,8 @@ func TestAnswersToLaterRequests(t *testing.T) {
 	}
 }
 
-// TestMissingFileBehindRedirect checks that a redirect target is abandoned only if it rejects the
-// signature.
+// TestMissingFileBehindRedirect checks that the client returns to the original URL only if the
+// redirect target rejects the URL's signature.
 func TestMissingFileBehindRedirect(t *testing.T) {
 	s := serve(t, func(w http.ResponseWriter, r *http.Request, call int) bool {
 		switch call {

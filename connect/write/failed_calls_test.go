@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// oneFails fails one chosen call to the encoder or the output.
+// oneFails makes one chosen call to the encoder or the output fail.
 type oneFails struct {
 	mu        sync.Mutex
 	calls, at int
@@ -149,7 +149,7 @@ func TestFailedCalls(t *testing.T) {
 }
 
 // TestLastRowsOfTask ends a task without calling EndSplit, in a process that does not own the first
-// piece. Its rows must be written, or an error returned.
+// piece of the file. The task's rows must be written, or an error returned.
 func TestLastRowsOfTask(t *testing.T) {
 	b := array.NewInt64Builder(memory.DefaultAllocator)
 	b.Append(7)

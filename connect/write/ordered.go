@@ -14,12 +14,13 @@ import (
 )
 
 // maxWaitingText is the maximum number of output bytes, across all local tasks, that may be
-// buffered while waiting for earlier splits. Beyond that, a waiting split starts a new piece.
+// buffered while waiting for earlier splits. Beyond this limit, a waiting split starts a new piece
+// of the file.
 const maxWaitingText = 16 << 20
 
-// orderedPieces writes the output of this process's tasks in split order, using as few pieces as
-// possible. A piece is extended with the next split, regardless of which task produces it. The
-// piece ends when the next split belongs to another process.
+// orderedPieces writes the output of this process's tasks in split order, using as few pieces of
+// the file as possible. A piece is extended with the next split, regardless of which task produces
+// it. The piece ends when the next split belongs to another process.
 //
 // Tasks never wait for each other. A slow task only increases the number of pieces, and the rows in
 // each piece are always in order.
@@ -29,7 +30,7 @@ type orderedPieces struct {
 
 	mu      sync.Mutex
 	moved   sync.Cond
-	reached map[int]int        // for each running task, the first split it may still write
+	reached map[int]int        // for each running task, the lowest split for which it may still produce output
 	pending map[int]*splitText // unwritten output by split
 	loose   splitTexts         // splits without a piece; may include stale entries
 	growing map[int]*piece     // open pieces, by the next split they expect
@@ -51,7 +52,7 @@ type splitText struct {
 // isReady reports whether the split has data to write or has ended.
 func (r *splitText) isReady() bool { return len(r.texts) > 0 || r.ended }
 
-// A piece is a Piece that is still being extended.
+// A piece tracks a Piece that is still being extended.
 type piece struct {
 	out  Piece // nil until the first write
 	from int   // first split in the piece
@@ -70,8 +71,8 @@ func newOrdered(m *begunPieces, tasks []int) *orderedPieces {
 	return o
 }
 
-// addText queues output for a split and takes ownership of the buffer. splitEnded marks the end of
-// the split.
+// addText queues output for a split and takes ownership of the buffer. The splitEnded argument
+// marks the end of the split.
 func (o *orderedPieces) addText(task, split int, text []byte, splitEnded bool) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -99,7 +100,7 @@ func (o *orderedPieces) addText(task, split int, text []byte, splitEnded bool) e
 		o.reached[task]++
 	}
 	o.writeNext()
-	for o.err == nil && o.held > o.maxHeld && o.busy > 0 { // backpressure from the disk
+	for o.err == nil && o.held > o.maxHeld && o.busy > 0 { // apply backpressure while the disk catches up
 		o.moved.Wait()
 		o.writeNext()
 	}
@@ -148,7 +149,7 @@ func (o *orderedPieces) writeNext() {
 		p.busy = false
 		for _, t := range texts {
 			o.held -= cap(t)
-			// don't keep a buffer that grew for a long row
+			// Don't keep a buffer that was enlarged for a long row.
 			if cap(t) >= bufferBytes && cap(t) <= 4*bufferBytes && len(o.spare) < len(o.reached) {
 				o.spare = append(o.spare, t)
 			}

@@ -22,8 +22,8 @@ type Pieces struct {
 	// First is the first piece of the file, which holds any header. It is nil if another process
 	// owns that piece.
 	First Piece
-	// Begin creates a piece. The pieces come after First in the file, ordered by the place
-	// argument, which starts at 0.
+	// Begin creates a piece. In the file, these pieces come after the First piece, in the order of
+	// their place arguments, which start at 0.
 	Begin func(place int64) (Piece, error)
 }
 
@@ -97,7 +97,8 @@ func (m *begunPieces) rows() (rowEncoder, error) {
 	return rowEncoder{enc: enc}, err
 }
 
-// add encodes rows. Whenever buf fills up, add calls the full callback, which must drain buf.
+// add encodes rows. Whenever the buffer fills up, add calls the callback named full, which must
+// drain the buffer.
 func (r *rowEncoder) add(cols []arrow.Array, n int, full func() error) error {
 	if r.buf == nil {
 		r.buf = newBuffer()

@@ -296,7 +296,7 @@ func TestPiecesBehindSlowTask(t *testing.T) {
 		return n
 	}
 	want := ""
-	for i := range 500 { // every other split belongs to another process
+	for i := range 500 { // every second split belongs to another process
 		text := fmt.Sprint(2*i, strings.Repeat("x", 100), "\n")
 		if want += text; i == 0 {
 			continue

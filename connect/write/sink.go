@@ -44,8 +44,8 @@ type Sink struct {
 	err     error // first error; once set, the sink is unusable
 }
 
-// New returns a sink. The header flag specifies whether to write the encoder's header, and should
-// be false when appending to a file that has one.
+// New returns a sink. The header argument specifies whether to write the encoder's header, and
+// should be false when appending to a file that has one.
 func New(enc Encoder, out Output, header bool) *Sink {
 	s := &Sink{enc: enc, out: out, buf: make([]byte, 0, 4096)} // start small, since many sinks get only a few rows
 	if header {

@@ -13,7 +13,7 @@ import (
 // Output that is too short for a piece goes to a shared piece.
 type unorderedPieces struct {
 	*begunPieces
-	place int64 // position of the shared piece
+	place int64 // position of the shared piece within the file
 
 	mu   sync.Mutex
 	left int    // number of running tasks

@@ -23,7 +23,7 @@ const (
 	errorCell            // such as #N/A; read as NULL
 	pendingCell          // a formula whose result is not stored; read as NULL
 	textCell
-	stringCell // a STRING value written by Sink, which is never converted
+	stringCell // a STRING value written by this package's Sink; never converted to another type
 	headerCell // a column name written by Sink
 	numberCell
 	floatCell // a number stored with a decimal point or an exponent, even if integral
@@ -34,7 +34,7 @@ func (c cell) isText() bool {
 	return c.kind == textCell || c.kind == stringCell || c.kind == headerCell
 }
 
-// cellOf interprets the contents of a cell according to its t and s attributes.
+// cellOf interprets the contents of a cell according to its t (type) and s (style) attributes.
 func (w *workbook) cellOf(cellType string, style int, c content) (cell, error) {
 	textKind := textCell
 	if w.ours && style == textStyle {
@@ -44,7 +44,7 @@ func (w *workbook) cellOf(cellType string, style int, c content) (cell, error) {
 	}
 	switch {
 	case c.inline && (cellType == "inlineStr" || c.value == ""):
-		// some writers also add a <v> element with a different value
+		// Some writers also add a <v> element with a different value.
 		c.value, cellType = c.text, "str"
 	case cellType != "str" && cellType != "inlineStr":
 		c.value = strings.TrimSpace(c.value)
@@ -98,7 +98,7 @@ func (w *workbook) numberOf(stored string, style int) cell {
 		}
 	}
 	switch {
-	case text.IsWhole([]byte(stored)): // may have more digits than a float64 can hold
+	case text.IsWhole([]byte(stored)): // the integer may have more digits than a float64 can hold
 		return cell{stored, numberCell}
 	case v == math.Trunc(v) && math.Abs(v) < 1<<53:
 		return cell{strconv.FormatInt(int64(v), 10), floatCell}

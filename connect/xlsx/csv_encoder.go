@@ -9,8 +9,8 @@ import (
 // quotes make the CSV reader call unescapeField, and the last byte never occurs in UTF-8.
 const escapedNewline = "\"\"\xFF"
 
-// csvEncoder is the second pass over a sheet. It generates CSV text in the form that csv.KnownTable
-// describes, with blank lines in place of the titles, the header and missing rows.
+// csvEncoder performs the second pass over a sheet. It generates CSV text in the form that
+// csv.KnownTable describes, with blank lines in place of the titles, the header and missing rows.
 type csvEncoder struct {
 	rows    *rows
 	table   *table

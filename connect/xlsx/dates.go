@@ -75,15 +75,16 @@ func kindOfCode(code string) dateKind {
 	return noDate
 }
 
-// maxClockDays distinguishes the two uses of a time-only format such as h:mm. A smaller value is a
-// duration, and a larger value is a timestamp whose date is not displayed.
+// maxClockDays is the threshold, in days, that distinguishes the two uses of a time-only format
+// such as h:mm. A cell with a smaller value is a duration. A cell with a larger value is a
+// timestamp whose date is not displayed.
 const maxClockDays = 366
 
-// format converts a number of days to a date, a time or both, rounded to unit. ok is false if the
-// number is out of range. Excel treats 1900 as a leap year, so January and February 1900 are off by
-// one day.
+// format converts a number of days to a date, a time or both, rounded to the given unit. The ok
+// result is false if the number is out of range. Excel treats 1900 as a leap year, so January and
+// February 1900 are off by one day.
 func (k dateKind) format(days float64, since1904 bool, unit time.Duration) (text string, ok bool) {
-	first, end := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC), 2_958_466.0 // the year 10000
+	first, end := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC), 2_958_466.0 // the range ends at the year 10000
 	switch {
 	case since1904:
 		first, end = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC), end-1462

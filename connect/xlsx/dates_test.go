@@ -31,7 +31,7 @@ func TestDays(t *testing.T) {
 		days               float64
 		from1904, from1900 string
 	}{
-		// Excel's nonexistent 1900-02-29
+		// Day 60 is Excel's nonexistent 1900-02-29.
 		{dateOnly, 0, "1904-01-01", "1899-12-31"}, {dateOnly, 1, "1904-01-02", "1900-01-01"},
 		{dateOnly, 59, "1904-02-29", "1900-02-28"}, {dateOnly, 61, "1904-03-02", "1900-03-01"},
 		{dateOnly, 60, "1904-03-01", "1900-02-28"},

@@ -11,8 +11,8 @@ import (
 	"unicode/utf16"
 )
 
-// decoder reads the XML tokens of a part. encoding/xml enforces no limits, so decoder limits the
-// token size and the nesting depth while reading.
+// decoder reads the XML tokens of one part of a workbook. Package encoding/xml enforces no limits,
+// so the decoder limits the token size and the nesting depth while reading.
 type decoder struct {
 	xml        *xml.Decoder
 	in         *tokenLimiter
@@ -204,7 +204,7 @@ func unescapeText(text string) string {
 
 const escapeLength = len("_xHHHH_")
 
-// escapedRune returns the UTF-16 code unit of the escape at the start of text, if there is one.
+// escapedRune returns the UTF-16 code unit of the escape at the start of the text, if there is one.
 func escapedRune(text string) (rune, bool) {
 	if len(text) < escapeLength || text[0] != '_' || text[1] != 'x' || text[6] != '_' {
 		return 0, false

@@ -59,9 +59,9 @@ func (t *table) findHeader(head []row, o connect.Options, ours bool) {
 	}
 }
 
-// isCertainHeader reports whether the cell kinds identify r as the header, even if its names look
-// like numbers. This is the case if all of its cells are text and some column below it has values
-// but no text.
+// isCertainHeader reports whether the cell kinds identify row r as the header, even if its names
+// look like numbers. This is the case if all of its cells are text and some column below it has
+// values but no text.
 func (t *table) isCertainHeader(r row, below []row) bool {
 	certain := false
 	for column := t.columns.from; column < t.columns.to; column++ {

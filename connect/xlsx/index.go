@@ -23,8 +23,8 @@ type relationship struct {
 	Target string `xml:"Target,attr"`
 }
 
-// relationships returns the links of a part, or of the package if part is empty. The targets are
-// resolved to part names.
+// relationships returns the links of the named part of the workbook, or of the whole package if the
+// name is empty. The targets of the links are resolved to part names.
 func (w *workbook) relationships(ctx context.Context, part string) ([]relationship, error) {
 	var links struct {
 		List []relationship `xml:"Relationship"`
@@ -48,9 +48,9 @@ func partName(name string) string {
 	return path.Clean("/" + strings.ReplaceAll(name, `\`, "/"))[1:]
 }
 
-// targetOf returns the first part of the given type, or the fallback if there is none. Only the
-// last segment of the type is compared, because the strict and transitional variants of the format
-// use different prefixes.
+// targetOf returns the first linked part of the given relationship type, or the fallback if there
+// is none. Only the last path segment of the type is compared, because the strict and transitional
+// variants of the format use different prefixes.
 func targetOf(links []relationship, partType, fallback string) string {
 	for _, l := range links {
 		if path.Base(l.Type) == partType {
@@ -160,8 +160,8 @@ func (w *workbook) open(ctx context.Context, part string) (io.ReadCloser, error)
 	return nil, fmt.Errorf("%w: %s", errNoPart, part)
 }
 
-// partReader stops reading when its context is canceled, because a small file can decompress to
-// gigabytes.
+// partReader reads a part of the workbook. It stops reading when its context is canceled, because a
+// small file can decompress to gigabytes.
 type partReader struct {
 	io.ReadCloser
 	ctx context.Context

@@ -99,7 +99,7 @@ func (r *rows) readCells() error {
 			}
 		}
 		cellType := r.d.attribute("t")
-		style, _ := strconv.Atoi(r.d.attribute("s")) // defaults to 0
+		style, _ := strconv.Atoi(r.d.attribute("s")) // the style defaults to 0
 		c, err := r.d.content("c")
 		if err != nil {
 			return err

@@ -22,8 +22,8 @@ type sharedStrings struct {
 	inMemory []string
 	held     int // size of inMemory in bytes
 
-	// texts is a file that holds the remaining strings, concatenated. The offsets file holds the
-	// offset of each string as a uint32. Both are nil until needed.
+	// The texts file holds the strings that are not in memory, concatenated. The offsets file holds
+	// the offset of each of those strings as a uint32. Both are nil until needed.
 	texts, offsets *tempFile
 }
 
@@ -60,7 +60,8 @@ func (s *sharedStrings) addOffset() error {
 	return tempFileError(err)
 }
 
-// finish must be called after the last s.add call and before the first s.at call.
+// finish completes the table. It must be called after the last call to the add method and before
+// the first call to the at method.
 func (s *sharedStrings) finish() error {
 	if s.texts == nil {
 		return nil

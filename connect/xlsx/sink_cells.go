@@ -27,7 +27,7 @@ const (
 )
 
 // cellWriter writes the cells of one column. A value that a number cell cannot represent exactly is
-// written as text instead. It never writes formulas.
+// written as text instead. The writer never produces formulas.
 type cellWriter struct {
 	field   types.Field
 	letters string
@@ -66,7 +66,7 @@ func (w *cellWriter) appendCell(dst, row []byte, i int) ([]byte, error) {
 	case t.Kind == types.Bool:
 		return w.appendValue(dst, row, generalStyle, "b", []byte{'0' + byte(bytes.Count(v, []byte("true")))}), nil
 	case t.IsFloat():
-		if last := v[len(v)-1]; last >= '0' && last <= '9' { // not NaN or infinite
+		if last := v[len(v)-1]; last >= '0' && last <= '9' { // the value is neither NaN nor infinite
 			return w.appendValue(dst, row, generalStyle, "n", v), nil
 		}
 	case t.IsNumeric():
@@ -101,7 +101,7 @@ func significantDigits(v []byte) int {
 }
 
 // serialDate converts a formatted date or timestamp to a number of days. Sheets have no time zones,
-// so the local time is used. ok is false if a number cell cannot represent the value.
+// so the local time is used. The ok result is false if a number cell cannot represent the value.
 func serialDate(v []byte) (days float64, ok bool) {
 	var micros int64
 	if date, ok := text.ParseDate(v); ok {
@@ -169,8 +169,8 @@ func appendEscaped(dst, v []byte) []byte {
 	return dst
 }
 
-// startsEscape reports whether a reader could mistake the start of v for an escape. The closing
-// underscore is not checked, because the escape of the next character may supply it.
+// startsEscape reports whether a reader could mistake the start of v for an escape. It does not
+// check for the closing underscore, because that could come from the escape of the next character.
 func startsEscape(v []byte) bool {
 	if len(v) < escapeLength || v[1] != 'x' {
 		return false

@@ -25,12 +25,12 @@ const (
 	textStyle // the Text format, which stops Excel from reinterpreting edited cells
 	dateStyle
 	timestampStyle
-	decimalStyle // scale 0, followed by the styles for scales up to maxDigits
+	decimalStyle // the style for scale 0; the styles for scales up to maxDigits follow it
 )
 
 type part struct{ name, content string }
 
-// fixedParts returns all parts except the sheet.
+// fixedParts returns all parts of the workbook except the sheet.
 func fixedParts(sheetName string) []part {
 	contentType := func(name, kind string) string {
 		return `<Override PartName="/` + name +
@@ -66,7 +66,7 @@ func fixedParts(sheetName string) []part {
 
 func stylesPart() string {
 	const builtinText, firstCustom = 49, 164
-	// number format codes, in style order starting at dateStyle
+	// These are the number format codes, in the order of their styles, starting at dateStyle.
 	codes := []string{`yyyy\-mm\-dd`, `yyyy\-mm\-dd\ hh:mm:ss`, "0"}
 	for scale := 1; scale <= maxDigits; scale++ {
 		codes = append(codes, "0."+strings.Repeat("0", scale))

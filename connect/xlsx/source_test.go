@@ -13,9 +13,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// grid returns the XML of a sheet with one row for each line. Cells are separated by |. A cell is
-// text if it starts with ', an error if it starts with #, a formula without a value if it starts
-// with =, and otherwise a number.
+// grid returns the XML of a sheet with one row for each line. Cells are separated by |. The first
+// character of a cell selects its kind: ' for text, # for an error, and = for a formula without a
+// value. Any other cell is a number.
 func grid(lines ...string) string {
 	var b strings.Builder
 	for i, line := range lines {

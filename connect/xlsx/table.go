@@ -29,7 +29,7 @@ const (
 // table holds the results of the first pass over a sheet.
 type table struct {
 	columns   columnRange // the columns that have values
-	above     int         // number of the last title or header row
+	above     int         // row number of the last title or header row
 	names     []string    // nil if there is no header
 	guesses   []infer.ColumnGuess
 	notices   []string
@@ -129,8 +129,9 @@ func (t *table) measure(r row) (bytes int) {
 	return bytes
 }
 
-// addHead adds the buffered data rows. The later rows were added first, so their guesses are merged
-// afterward to preserve the order of the sheet.
+// addHead adds the data rows that were buffered for header detection to the type guesses. The later
+// rows of the sheet have already been added, so their guesses are merged in afterward to preserve
+// the row order.
 func (t *table) addHead(head []row) {
 	later := t.guesses
 	t.guesses = make([]infer.ColumnGuess, max(t.columns.to, len(later)))

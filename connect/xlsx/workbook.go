@@ -51,9 +51,9 @@ type workbook struct {
 	dates      []dateKind // indexed by style
 	from1904   bool       // dates count from 1904 instead of 1900
 
-	// ours is set if Sink wrote the file and no other program has saved it since. In that case,
-	// blank rows are rows of NULLs, styles identify the header and STRING values, and timestamps
-	// have microsecond precision.
+	// The ours field is set if this package's Sink wrote the file and no other program has saved it
+	// since. In that case, blank rows are rows of NULLs, styles identify the header and STRING
+	// values, and timestamps have microsecond precision.
 	ours bool
 
 	tableBytes int // estimated memory used by the sheets and dates fields
@@ -65,8 +65,9 @@ type sheet struct {
 	hidden     bool
 }
 
-// OpenSource opens the sheet that o selects, by default the first visible one, and takes ownership
-// of the input on success. Opening reads the whole sheet once, and ctx applies only to that pass.
+// OpenSource opens the sheet that the options select, by default the first visible one. It takes
+// ownership of the input on success. Opening reads the whole sheet once, and ctx applies only to
+// that pass.
 func OpenSource(ctx context.Context, in scan.Input, display string, o connect.Options) (*scan.Source, error) {
 	text, err := openSheet(ctx, in, display, o)
 	if err != nil {
@@ -76,7 +77,7 @@ func OpenSource(ctx context.Context, in scan.Input, display string, o connect.Op
 	if err != nil {
 		return nil, errors.Join(err, text.release())
 	}
-	text.table.guesses = nil // no longer needed, and not charged to the budget
+	text.table.guesses = nil // free the guesses, which are no longer needed and are not charged to the budget
 	src.HeldBytes = int64(text.book.shared.held + text.book.tableBytes)
 	if others := text.otherSheets(); len(others) > 0 && o.Sheet == "" {
 		src.Notices = append(src.Notices, fmt.Sprintf("using the first visible sheet, '%s'; %s",
@@ -117,7 +118,7 @@ func openSheet(ctx context.Context, in scan.Input, display string, o connect.Opt
 		if err == nil {
 			return
 		}
-		_ = w.shared.close() // closes only temporary files
+		_ = w.shared.close() // this closes only temporary files
 		if err = readError(err, display); ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}

@@ -87,10 +87,10 @@ func TestCells(t *testing.T) {
 		}
 	}
 	for changed, tt := range map[string]struct{ to, cells, want string }{
-		// the first style applies to cells that specify none
+		// The first style applies to cells that do not specify one.
 		`<xf numFmtId="0"/>`:    {`<xf numFmtId="14"/>`, `<row><c><v>46023</v></c></row>`, "2026-01-01\n"},
 		"/officeDocument/2006/": {"/officeDocument/", `<row><c><v>1</v></c></row>`, ""},
-		// the namespace of the strict variant
+		// This is the namespace of the format's strict variant.
 		"http://schemas.openxmlformats.org/officeDocument/2006/relationships": {
 			"http://purl.oclc.org/ooxml/officeDocument/relationships", `<row><c><v>1</v></c></row>`, "1\n",
 		},

@@ -110,7 +110,7 @@ func (c *completer) parseWholeVerbs(p complete.Pipeline) *ast.Pipeline {
 	if pipe == nil {
 		return none
 	}
-	if p.Select { // the select list would hide columns
+	if p.Select { // a SELECT list would hide columns
 		pipe.Verbs = slices.DeleteFunc(pipe.Verbs, func(v ast.Verb) bool { _, ok := v.(*ast.Select); return ok })
 	}
 	if p.Join {
@@ -129,8 +129,8 @@ func completeJoin(pipe *ast.Pipeline) {
 	}
 }
 
-// anySelect is the replacement for a SELECT clause that precedes FROM. The original clause is
-// always at least this long.
+// anySelect is the placeholder text that replaces a SELECT clause that precedes FROM. The original
+// clause is always at least this long.
 const anySelect = "SELECT*"
 
 // blankOthers returns a copy of the text in which everything outside the kept ranges of a pipeline
@@ -151,7 +151,7 @@ func (c *completer) blankOthers(p complete.Pipeline, keep func(func(from, to int
 	return string(blank)
 }
 
-// parsePipeline parses a pipeline. It returns nil if text is not a valid pipeline.
+// parsePipeline parses a pipeline. It returns nil if the text is not a valid pipeline.
 func parsePipeline(text string) *ast.Pipeline {
 	script, err := parser.Parse("", text)
 	if err != nil || len(script.Statements) != 1 {

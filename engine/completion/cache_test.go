@@ -112,8 +112,8 @@ func TestCompletionCache(t *testing.T) {
 	}
 }
 
-// Symlinks are treated as their targets, a glob without matches has no columns, and fields are
-// resolved by their full path.
+// Completion treats a symlink as its target, offers no columns for a glob without matches, and
+// resolves fields by their full path.
 func TestCompletionOfFilesAndFields(t *testing.T) {
 	t.Chdir(t.TempDir())
 	err := errors.Join(os.MkdirAll("d/folder", 0o700), os.WriteFile("d/file.csv", []byte("a\n1\n"), 0o600),
@@ -162,7 +162,7 @@ func TestCompletionOfFilesAndFields(t *testing.T) {
 	}
 }
 
-// Completion still works if the file store fails, omitting the stored files.
+// If the file store fails, completion still works but omits the stored files.
 func TestCompletionWithBrokenStore(t *testing.T) {
 	t.Chdir(t.TempDir())
 	cfg := sdfs.Config{FS: disks.New()}

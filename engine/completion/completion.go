@@ -27,8 +27,8 @@ type Completion struct {
 // An Item is one completion candidate.
 type Item struct {
 	Text string // text to insert, including any quotes
-	// "verb", "keyword", "column", "table", "function", "file", "folder", "setting", "option",
-	// "value", "type" or "parameter"
+	// Kind is one of "verb", "keyword", "column", "table", "function", "file", "folder", "setting",
+	// "option", "value", "type" or "parameter".
 	Kind   string
 	Detail string // column type, function signature or file size; may be empty
 	Open   bool   // more text follows directly, so do not append a space
@@ -46,16 +46,16 @@ type Session struct {
 	Env              analyze.Env // names defined in the session
 	Params, Settings map[string]string
 	Store            *places.Store
-	Catalog          func() (analyze.Catalog, *places.SessionOpener) // creates a catalog; completion closes the opener
+	Catalog          func() (analyze.Catalog, *places.SessionOpener) // creates a catalog and its opener; completion closes the opener
 	Cache            *FileCache                                      // shared between completions
 	Reserve          func(bytes int64) error                         // see analyze.Analyzer.Reserve
 	Now              func() time.Time
 	Log              *zap.Logger
 }
 
-// At returns the completions at a byte offset in text, which may contain several statements and may
-// be incomplete or invalid. It returns no items if nothing applies. At opens the statement's input
-// files to read their schemas, but does not create the store or modify the session.
+// At returns the completions at a byte offset in the text, which may contain several statements and
+// may be incomplete or invalid. It returns no items if nothing applies. It opens the statement's
+// input files to read their schemas, but does not create the store or modify the session.
 func At(ctx context.Context, s Session, text string, cursor int) (c Completion) {
 	cursor = min(max(cursor, 0), len(text))
 	defer func() {
@@ -69,7 +69,8 @@ func At(ctx context.Context, s Session, text string, cursor int) (c Completion) 
 	if want.Kinds == 0 && len(want.Words) == 0 {
 		return Completion{From: cursor, To: cursor}
 	}
-	// Binding continues after the file timeout, but stops if the caller's context is canceled.
+	// Binding continues after the timeout for inspecting files, but stops if the caller's context
+	// is canceled.
 	reserve, caller := s.Reserve, ctx
 	s.Reserve = func(bytes int64) error {
 		if caller.Err() != nil || reserve == nil {
@@ -101,10 +102,10 @@ type completer struct {
 	items []Item
 }
 
-// wants reports whether any of the kinds in k is valid at the cursor.
+// wants reports whether any of the kinds of item in the set k is valid at the cursor.
 func (c *completer) wants(k complete.Kind) bool { return c.want.Kinds&k != 0 }
 
-// matchesTyped reports whether name starts with the typed text.
+// matchesTyped reports whether a name starts with the typed text.
 func (c *completer) matchesTyped(name string) bool { return hasPrefixFold(name, c.want.Typed) }
 
 // hasPrefixFold is a case-insensitive strings.HasPrefix.

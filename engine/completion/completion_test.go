@@ -303,7 +303,7 @@ func TestCompletionLeavesNoTrace(t *testing.T) {
 	}
 
 	if err := exec.Command("mkfifo", "pipe.csv").Run(); err == nil {
-		s.Complete(ctx, "FROM './pipe.csv' FILTER ", 25) // would block forever if completion opened the pipe
+		s.Complete(ctx, "FROM './pipe.csv' FILTER ", 25) // this would block forever if completion opened the pipe
 	}
 	s.Complete(ctx, "LET a = (FROM './signs.csv'); FROM a FILTER ", 44)
 	if got := s.Complete(ctx, "FROM ", 5).Items; slices.ContainsFunc(got, func(i completion.Item) bool {

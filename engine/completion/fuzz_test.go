@@ -11,7 +11,7 @@ func FuzzComplete(f *testing.F) {
 		f.Add(c.text, len(c.text)/2)
 		f.Add(c.text, len(c.text))
 	}
-	e := completionEngine(f) // fails the test on a recovered panic
+	e := completionEngine(f) // this engine fails the test on a recovered panic
 	f.Fuzz(func(t *testing.T, text string, cursor int) {
 		s := e.NewSession(nil)
 		c := s.Complete(context.Background(), text, cursor)

@@ -82,7 +82,7 @@ func (c *completer) addQualifiedNames(q []string) {
 	}
 }
 
-// addFields offers the fields of the STRUCT at the given path within t.
+// addFields offers the fields of the STRUCT at the given path within type t.
 func (c *completer) addFields(t types.Type, path []string) {
 	for _, name := range path {
 		if name != complete.Element {
@@ -105,8 +105,8 @@ func (c *completer) addFields(t types.Type, path []string) {
 	}
 }
 
-// innermostElement strips all list levels from t, because l.name refers to a field of the elements
-// of list l.
+// innermostElement strips all list levels from type t. This is needed because l.name refers to a
+// field of the elements of the list l.
 func innermostElement(t types.Type) types.Type {
 	for t.Kind == types.List {
 		t = *t.Elem
@@ -120,7 +120,7 @@ func (c *completer) addField(name string, t types.Type) {
 	}
 }
 
-// typeName returns the name of t, or "" if the type is unknown.
+// typeName returns the name of type t, or "" if the type is unknown.
 func typeName(t types.Type) string {
 	if t.Kind == types.Null {
 		return ""
@@ -161,8 +161,8 @@ func (c *completer) addSources() {
 	}
 }
 
-// addSystemTables offers the system schema once its first letter is typed, and the system tables
-// after "system.".
+// addSystemTables offers the schema name "system" once its first letter is typed, and the system
+// tables after "system.".
 func (c *completer) addSystemTables(ctx context.Context) {
 	const schema = "system"
 	if c.wants(complete.Sources) && c.want.Typed != "" && c.matchesTyped(schema) {
@@ -173,7 +173,7 @@ func (c *completer) addSystemTables(ctx context.Context) {
 	}
 	cat, here := c.Catalog()
 	defer here.Close()                      //nolint:errcheck // nothing was opened
-	_, names, _ := cat.SystemTable(ctx, "") // an empty name only lists the tables
+	_, names, _ := cat.SystemTable(ctx, "") // with an empty name, SystemTable only lists the tables
 	for _, name := range names {
 		if c.matchesTyped(name) {
 			c.add(Item{Text: c.quoteName(name), Kind: "table"})
@@ -236,7 +236,8 @@ func (c *completer) addFunctions() {
 	c.items = append(append(c.items, first...), then...)
 }
 
-// matchingFunctionName returns the name or alias of f that starts with the typed text, or "".
+// matchingFunctionName returns the name or alias of function f that starts with the typed text, or
+// "" if there is none.
 func (c *completer) matchingFunctionName(f expr.Function) string {
 	for _, name := range append([]string{f.Name}, f.Aliases...) {
 		if c.matchesTyped(name) && format.IsPlain(name) {

@@ -31,7 +31,7 @@ func TestCompletionFollowsQueries(t *testing.T) {
 	scripts := map[string]string{}
 	for _, p := range paths {
 		switch filepath.Base(filepath.Dir(p)) {
-		case "nexmark", "tpch", "ops": // these need another script or a cluster for their tables
+		case "nexmark", "tpch", "ops": // these queries need another script or a cluster to provide their tables
 		default:
 			scripts[p] = readFile(t, p)
 		}
@@ -92,7 +92,7 @@ func readFile(t *testing.T, path string) string {
 	return string(b)
 }
 
-// score counts the words in queries and how many of them completion offers.
+// score counts the words in the queries, and how many of those words completion offers.
 type score struct {
 	words, blank, letter int
 	missed               []string
@@ -156,7 +156,7 @@ func completable(toks []lexer.Token, i int) bool {
 	case before(1) == "LET", before(1) == "FUNCTION" && before(2) == "CREATE":
 		return false
 	case toks[i+1].Value == ":", toks[i+1].Value == "=" && before(1) == "(":
-		// a STRUCT field, an option or a named argument
+		// The token is a STRUCT field, an option or a named argument.
 		return toks[i+1].Value == "=" && before(2) != ")" && toks[max(i-2, 0)].Type == lex.String
 	}
 	return true

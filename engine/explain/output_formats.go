@@ -56,8 +56,8 @@ type opJSON struct {
 	Time   int64 `json:"time_us"`
 }
 
-// JSON returns the indented wire form of a graph, together with the statistics of its run. report
-// is nil if the graph has not run.
+// JSON returns the indented wire form of a graph, together with the statistics of its run. The
+// report is nil if the graph has not run.
 func JSON(g *dag.Graph, report *task.Report, sum Totals) (string, error) {
 	b, err := dag.Encode(g)
 	if err != nil {
@@ -97,7 +97,7 @@ func metersJSON(report [][]*task.Meter) [][]opJSON {
 	return out
 }
 
-// Dot renders a graph in Graphviz format, with row counts and times if report is not nil.
+// Dot renders a graph in Graphviz format, with row counts and times if the report is not nil.
 func Dot(g *dag.Graph, report *task.Report) string {
 	var sb strings.Builder
 	sb.WriteString("digraph plan {\n  rankdir=BT;\n  node [shape=box];\n")

@@ -55,7 +55,7 @@ func TestWideRowsComeInShortBatches(t *testing.T) {
 }
 
 func TestLongValuesComeInShortBatches(t *testing.T) {
-	const rows, most = 2000, 1000 // rows average 8,000 bytes, and a batch is about 4 MB
+	const rows, most = 2000, 1000 // rows average 8,000 bytes, and a batch should be about 4 MB
 	for _, query := range []string{
 		"SELECT list(value) OVER (ORDER BY value) FROM range(2000)",
 		"SELECT list(value) OVER (ORDER BY value) FROM range(2000) ORDER BY value DESC",

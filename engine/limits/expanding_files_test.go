@@ -49,7 +49,7 @@ func compressedZeros(t *testing.T, rows int) string {
 // Each file must be readable if there is enough memory. Otherwise the query must fail with an error
 // that names the limit.
 func TestExpandingFilesCountAgainstBudget(t *testing.T) {
-	parquet, err := os.ReadFile("testdata/long_value.parquet") // 24 million x characters, written by pyarrow with zstd
+	parquet, err := os.ReadFile("testdata/long_value.parquet") // this file holds 24 million 'x' characters; pyarrow wrote it with zstd
 	if err != nil {
 		t.Fatal(err)
 	}

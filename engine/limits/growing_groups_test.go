@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// All groups start in the first batch and then grow to several times the memory limit.
+// All groups are created in the first batch, and their state then grows to several times the memory
+// limit.
 const growingRows, growingGroups, growingLimit = 300_000, 61, 4_000_000
 
 var growingInput = fmt.Sprintf("FROM range(%d) EXTEND value %% %d AS g, value * 7919 %% 200003 AS x ",

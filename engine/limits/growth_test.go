@@ -19,8 +19,8 @@ const (
 	givenList = "range(100000)"
 )
 
-// modest lists a call for each function whose string or list result is either tiny or no larger
-// than its input.
+// modest lists one call for each function that returns a string or list that is either tiny or no
+// larger than its input.
 var modest = map[string]string{
 	"arg_max": "list_aggregate(" + givenList + ", 'max')", "arg_min": "list_aggregate(" + givenList + ", 'min')",
 	"array_pop_back": "array_pop_back(" + givenList + ")", "array_pop_front": "array_pop_front(" + givenList + ")",
@@ -58,7 +58,7 @@ var modest = map[string]string{
 	"url_decode": "url_decode(" + givenText + ")", "unhex": "unhex(repeat('41', 100000))",
 }
 
-// grows reports whether f can return a variable-size value.
+// grows reports whether function f can return a variable-size value.
 func grows(f expr.Function) bool {
 	for _, s := range f.Signatures {
 		_, result, _ := strings.Cut(s, "-> ")
@@ -73,7 +73,7 @@ func grows(f expr.Function) bool {
 
 // A function whose result can be larger than its input reserves the memory before allocating it.
 func TestGrowingFunctions(t *testing.T) {
-	const most = 250 << 20 // total bytes allocated, including garbage; bounds peak usage
+	const most = 250 << 20 // limit on the total bytes allocated, including garbage, which bounds the peak usage
 	cfg := engine.Config{Parallelism: 1, MemoryLimit: 100_000_000}
 	for _, f := range expr.Functions() {
 		if !grows(f) {
@@ -183,7 +183,7 @@ func TestSharedTextInArrow(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	if n := r.NumRecords(); n < 8 { // at most 8 MB each
+	if n := r.NumRecords(); n < 8 { // each record batch holds at most 8 MB
 		t.Errorf("64 MB are in %d record batches", n)
 	}
 }

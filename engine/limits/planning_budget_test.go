@@ -26,7 +26,7 @@ func TestPlanningCountsAgainstMemoryLimits(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, limit := range []int64{0, 8 << 20} {
-				shared := op.NewMemory(8<<20 - limit) // one of the two limits applies
+				shared := op.NewMemory(8<<20 - limit) // exactly one of the two limits applies
 				s := newSession(t, engine.Config{MemoryLimit: limit, SharedMemory: shared})
 				_, runErr := runScript(t.Context(), s, text)
 				_, schemaErr := s.Schema(t.Context(), text)
@@ -96,7 +96,7 @@ func TestPlanningReservesWhatItKeeps(t *testing.T) {
 		if _, err := runScript(t.Context(), s, text); !errors.Is(err, stop) {
 			t.Fatalf("%s: %.300v", q.name, err)
 		}
-		const grammar = 1 << 20 // built on first use
+		const grammar = 1 << 20 // allowance for the grammar, which is built on first use
 		if live-before > reserved+grammar {
 			t.Errorf("%s: %d bytes are live, but %d are reserved", q.name, live-before, reserved)
 		}

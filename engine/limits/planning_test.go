@@ -18,7 +18,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// repeated joins n copies of pattern. In copy i, starting at 1, # is replaced by i and @ by i-1.
+// repeated joins n copies of a pattern. In copy i, starting at 1, # is replaced by i and @ by i-1.
 func repeated(n int, pattern, separator string) string {
 	parts := make([]string, n)
 	for i := range parts {

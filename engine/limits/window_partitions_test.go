@@ -15,7 +15,7 @@ func TestWindowPartitionsThatOnlyFitAlone(t *testing.T) {
 		SET memory_limit = 16MB;
 		SELECT sum(r) AS total FROM (SELECT row_number() OVER (PARTITION BY id % 4 ORDER BY s DESC) AS r FROM ` + file + `)`
 	got, err := enginetest.Run(t, engine.Config{Parallelism: 4}, nil, "q", query)
-	if want := "total\n1250050000\n"; err != nil || got != want { // 4 × (1 + … + 25,000)
+	if want := "total\n1250050000\n"; err != nil || got != want { // the sum is 4 × (1 + … + 25,000)
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 }

@@ -66,7 +66,7 @@ func TypeName(oid int64) string {
 
 func settingRows(s *session) (rows []row) {
 	settings := maps.Clone(s.Settings())
-	// for current_database() and current_user
+	// These settings are used by current_database() and current_user.
 	settings["rainsql.database"], settings["rainsql.user"] = s.Database, s.User
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		value := settings[name]

@@ -182,7 +182,7 @@ func newAttributeRow(table int64, i int, f types.Field) row {
 	return r
 }
 
-// innermost strips all list levels from t.
+// innermost strips all list levels from type t.
 func innermost(t types.Type) types.Type {
 	for t.Kind == types.List {
 		t = *t.Elem
@@ -255,7 +255,7 @@ func schemaRows(s *session) (rows []row) {
 func informationTableRows(s *session) (rows []row) {
 	add := func(schema, name, kind, insertable string) {
 		typ := "BASE TABLE"
-		if kind == "v" || kind == "m" { // PostgreSQL omits materialized views, which hides them from many tools
+		if kind == "v" || kind == "m" { // PostgreSQL omits materialized views here, which hides them from many tools
 			typ = "VIEW"
 		}
 		rows = append(rows, row{

@@ -41,7 +41,8 @@ type UserTable struct {
 	Bytes      int64  // -1 if unknown
 	Rows       int64  // -1 if unknown
 	Columns    types.Schema
-	// Materialized is set for a materialized view. Its Definition is empty if it cannot be read.
+	// Materialized is set for a materialized view. The Definition of such a view is empty if the
+	// definition cannot be read.
 	Materialized bool
 
 	oid int64
@@ -65,8 +66,8 @@ type session struct {
 // A row maps column names to values. Missing columns default to 0, false or NULL.
 type row map[string]any
 
-// Table returns a catalog table, such as "pg_catalog.pg_class". ok is false if the table does not
-// exist.
+// Table returns a catalog table, such as "pg_catalog.pg_class". The ok result is false if the table
+// does not exist.
 func Table(name string, from Source) (t listing.Table, ok bool, err error) {
 	schema, short, _ := strings.Cut(name, ".")
 	at := slices.IndexFunc(relations(), func(r Relation) bool { return r.Name == short && r.Schema == schema })

@@ -46,8 +46,8 @@ var functionRows = sync.OnceValue(func() (rows []row) {
 })
 
 // TypeOID returns the OID, value length and type modifier of the PostgreSQL type that corresponds
-// to t. Types without an equivalent map to json. The modifier encodes the precision and scale of a
-// DECIMAL.
+// to type t. Types without an equivalent map to json. The modifier encodes the precision and scale
+// of a DECIMAL.
 func TypeOID(t types.Type) (oid int64, length, modifier int) {
 	if own := catalogTypes()[t.Catalog]; t.Catalog != "" && own.oid != 0 {
 		return own.oid, own.length, -1

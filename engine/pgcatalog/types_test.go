@@ -18,7 +18,7 @@ func TestTypeName(t *testing.T) {
 	}
 }
 
-// typbyval and typispreferred match PostgreSQL's pg_type.
+// The typbyval and typispreferred columns match PostgreSQL's pg_type.
 func TestFlagsOfTypes(t *testing.T) {
 	want := map[any][2]any{"bool": {true, true}, "bytea": {false, false}, "int8": {true, false}, "text": {false, true}}
 	for _, r := range typeRows() {

@@ -42,14 +42,14 @@ const (
 // A NameSearch describes a partial path to complete.
 type NameSearch struct {
 	Prefix            string
-	Targets, Programs bool // what the path is used for; if neither is set, it is a source
+	Targets, Programs bool // what the path is used for; if neither is set, the path names a source
 	Limit             int  // maximum number of entries from a local directory
 }
 
 // Find returns the files and directories that complete the last component of a path. Directories
 // end with a slash. For a bare name, it returns stored files followed by local files.
 func (c *NameCache) Find(ctx context.Context, s *Store, q NameSearch, now time.Time) (list []external.Entry) {
-	// A query on a cluster cannot read this machine's disk. It can write to the disk unless this
+	// A query on a cluster cannot read this machine's disk. It can write to that disk, unless this
 	// machine is a server.
 	here := (!s.Remote || q.Targets) && !s.confined
 	switch d := registry.Lookup(q.Prefix); {
@@ -192,7 +192,7 @@ func (h *SessionOpener) FirstMatch(ctx context.Context, pattern string) (string,
 	if len(names) == 0 {
 		return "", errors.Join(err, fs.ErrNotExist)
 	}
-	if connect.HasPattern(names[0]) { // the name would be interpreted as a glob again
+	if connect.HasPattern(names[0]) { // this name would be interpreted as a glob in turn
 		return "", PatternError(names[0])
 	}
 	return names[0], nil

@@ -17,7 +17,8 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// A labelledFile holds the first bytes of a remote file and the metadata that its server reported.
+// A labelledFile holds the first bytes of a remote file, along with the metadata that the file's
+// server reported.
 type labelledFile struct {
 	external.Labels
 	head []byte
@@ -26,8 +27,8 @@ type labelledFile struct {
 // labelHeadBytes is the number of leading bytes that are checked against a file's metadata.
 const labelHeadBytes = 4096
 
-// checkIsData rejects placeholder responses that servers send with status 200 instead of the
-// requested file.
+// checkIsData returns an error if a server responded with status 200 but sent a placeholder instead
+// of the requested file.
 func (f labelledFile) checkIsData(display string) error {
 	switch {
 	case external.IsWebPage(f.head, f.MediaType):
@@ -53,7 +54,8 @@ var formatsByMediaType = map[string]string{
 	"application/vnd.openxmlformats-officedocument.spreadsheetml.sheet": "xlsx",
 }
 
-// declaredFormat returns the format implied by the server's file name or media type, or "".
+// declaredFormat returns the format implied by the server's file name or media type, or "" if there
+// is none.
 func (f labelledFile) declaredFormat() string {
 	if format, ok := formats.DetectByName(f.Name); ok && formats.WithoutCompression(format) != "text" {
 		return formats.WithoutCompression(format)
@@ -66,8 +68,8 @@ func (f labelledFile) declaredFormat() string {
 
 func (f labelledFile) hasZipHeader() bool { return bytes.HasPrefix(f.head, []byte("PK\x03\x04")) }
 
-// isArchive reports whether the file is a zip archive according to both its metadata and its
-// header.
+// isArchive reports whether the file is a zip archive according to both its metadata and its first
+// bytes.
 func (f labelledFile) isArchive() bool {
 	declared := strings.HasSuffix(strings.ToLower(f.Name), ".zip") || strings.Contains(f.MediaType, "zip")
 	return declared && f.hasZipHeader()
@@ -123,7 +125,7 @@ func (f labelledFile) encoding() string {
 		text = text[:len(text)-1] // the prefix may end in the middle of a character
 	}
 	isASCII := !slices.ContainsFunc(text, func(c byte) bool { return c >= utf8.RuneSelf })
-	// these two encodings are detected anyway
+	// These two encodings are detected anyway.
 	if utf8.Valid(text) && (!isASCII || name == "latin1" || name == "windows-1252") {
 		return ""
 	}

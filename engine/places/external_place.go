@@ -24,7 +24,7 @@ type ExternalPlace struct {
 	seen    *Versions            // the file versions that the query reads
 	ahead   *externalPrefetcher  // opens upcoming files in the background; may be nil
 	batch   *externalTransaction // collects written files; nil if writing is not allowed
-	upsert  bool                 // files are rewritten with their existing rows
+	upsert  bool                 // files are rewritten, keeping their existing rows
 
 	upserted *connect.Options // see SessionOpener.UpsertScan
 }
@@ -55,7 +55,7 @@ func (p ExternalPlace) Glob(pattern string) ([]string, error) {
 	}
 	found, err := listDataFiles(p.ctx, p.client, pattern)
 	if errors.Is(err, fs.ErrPermission) && connect.HasPattern(pattern) && !strings.Contains(pattern, "*") {
-		// A name such as report[1].csv can be read without list permission.
+		// A file with a name such as report[1].csv must be readable without permission to list.
 		if in, openErr := p.Open(pattern, pattern); openErr == nil {
 			return p.seen.recordMatches(pattern, []string{pattern}), in.Close()
 		}
@@ -65,7 +65,7 @@ func (p ExternalPlace) Glob(pattern string) ([]string, error) {
 	}
 	names := make([]string, len(found))
 	for i, f := range found {
-		if _, _, err := p.clients.find(f.Address); err != nil { // brace expansion can escape the allowed prefix
+		if _, _, err := p.clients.find(f.Address); err != nil { // check each match, because brace expansion can escape the allowed prefix
 			return nil, err
 		}
 		if err := p.seen.pin(f.Address, f.Version, f.Size); err != nil {
@@ -162,7 +162,7 @@ func (p ExternalPlace) openLabelled(path string) (_ scan.Input, labels external.
 	return in, f.Labels, nil
 }
 
-// openFile requests the version of a file that the query reads.
+// openFile requests a file from the remote storage, at the version that the query reads.
 func (p ExternalPlace) openFile(ctx context.Context, address string) (*external.File, error) {
 	return p.client.Open(ctx, address, p.seen.versionOf(address))
 }

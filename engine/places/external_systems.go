@@ -30,7 +30,7 @@ type ExternalClients struct {
 }
 
 // NewExternalClients returns clients that can reach only the URLs allowed by the access rules. If
-// access.Getenv is nil, they use the process's environment.
+// access.Getenv is nil, the clients use the process's environment.
 func NewExternalClients(access external.Access) *ExternalClients {
 	if access.Getenv == nil {
 		access.Getenv = os.Getenv
@@ -83,7 +83,8 @@ func (c *ExternalClients) find(url string) (external.System, external.Client, er
 	return *d.FileSystem, c.fileSystems[d], nil
 }
 
-// browse returns one page of the entries that start with prefix, if the storage supports listing.
+// browse returns one page of the entries that start with the given prefix, if the storage supports
+// listing.
 func (c *ExternalClients) browse(ctx context.Context, prefix string) ([]external.Entry, error) {
 	_, client, err := c.find(prefix)
 	if b, ok := client.(external.Browser); ok {
@@ -103,8 +104,8 @@ func (c *ExternalClients) Create(ctx context.Context, address string) (external.
 			File: secrets.Mask(address), Msg: "is read-only", Hint: "write to a local file or to s3://",
 		}
 	}
-	// The new content may be derived from the existing object, so require that version. If the
-	// object is unreadable, the content cannot depend on it.
+	// The new content may be derived from the existing object, so make the write conditional on
+	// that object's version. If the object is unreadable, the content cannot depend on it.
 	old, openErr := client.Open(ctx, address, "")
 	if openErr == nil && old.Rest != nil {
 		openErr = old.Rest.Close()
@@ -135,8 +136,8 @@ func WriteFile(path string, write func(io.Writer) error) error {
 	return f.Commit()
 }
 
-// uploadAtomically does not use a context, because a stream that is stopped with Ctrl-C
-// still writes the rows that it has.
+// uploadAtomically writes a remote object atomically. It does not take a context, because a stream
+// that is stopped with Ctrl-C must still write the rows that it has.
 func uploadAtomically(url string, write func(io.Writer) error) error {
 	out, err := NewExternalClients(external.Access{}).Create(context.Background(), url)
 	if err != nil {

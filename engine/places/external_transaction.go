@@ -60,7 +60,7 @@ func (b *externalTransaction) commit() error {
 			case i < upsertWrites:
 				return upsert.incompleteError(err, written)
 			}
-			// Not %w, so that the query is not retried.
+			// Don't wrap the error with %w, so that the query is not retried.
 			return fmt.Errorf("%s; already written: %s", err, strings.Join(written, ", "))
 		}
 		if f.replaces == nil {
@@ -91,7 +91,7 @@ type externalTarget struct {
 	seen    *Versions
 	upsert  bool
 
-	replaces external.Output // interim version that the query publishes first, or nil
+	replaces external.Output // the interim version that the query publishes before this one, or nil
 }
 
 // publish makes the file visible. If the query has read the file, the write is conditional on that

@@ -36,7 +36,7 @@ type externalUpsert struct {
 	*partition.Sink
 	upsert
 	place   ExternalPlace
-	old     *oldRows // nil if at most one object has rows, in which case it is simply written last
+	old     *oldRows // nil if at most one object has rows, in which case that object is simply written last
 	keys    []int    // positions of the key columns in the schema
 	objects []*upsertedObject
 }
@@ -70,10 +70,10 @@ type upsertedObject struct {
 	table   *externalUpsert
 	address string
 	oldKeys []uint64     // sorted hashes; a collision can cause an unsafe order, but not a wrong result
-	kept    []bool       // for each entry in oldKeys, whether the final version contains it
+	kept    []bool       // for each entry in oldKeys, whether the final version still contains that key
 	gained  connect.Sink // the interim version; nil until the object gains a key
 
-	final, interim externalTransaction // each receives one prepared version
+	final, interim externalTransaction // each of these receives one prepared version of the object
 }
 
 func (s *externalUpsert) newObject(address string) (_ connect.Sink, err error) {
@@ -194,7 +194,7 @@ func (s *externalUpsert) Commit() error {
 		return errors.Join(err, s.Abort())
 	}
 	for _, o := range s.objects {
-		o.final.files, o.interim.files, o.gained = nil, nil, nil // now owned by the query's transaction
+		o.final.files, o.interim.files, o.gained = nil, nil, nil // the files are now owned by the query's transaction
 	}
 	if len(writes) > 0 {
 		s.place.batch.addUpsert(s, writes)
@@ -221,7 +221,7 @@ func (s *externalUpsert) orderWrites() ([]externalTarget, error) {
 			both = append(both, o)
 		}
 	}
-	// The object that gains its keys last needs no interim version, so choose the largest.
+	// The object that gains its keys last needs no interim version, so put the largest object last.
 	slices.SortStableFunc(both, func(a, b *upsertedObject) int { return len(a.oldKeys) - len(b.oldKeys) })
 	for i, o := range both {
 		if i == len(both)-1 {
@@ -239,7 +239,7 @@ func (s *externalUpsert) orderWrites() ([]externalTarget, error) {
 func (s *externalUpsert) Abort() error { return errors.Join(s.Sink.Abort(), s.old.close()) }
 
 // lock excludes other upserts and checks that the table has not changed since the query read it.
-// The held context is canceled if the lock is lost.
+// The returned context is canceled if the lock is lost.
 func (s *externalUpsert) lock() (held context.Context, unlock func(), err error) {
 	p := s.place
 	err = errors.ErrUnsupported

@@ -110,8 +110,9 @@ func SourceNotices(p Place, path string, src connect.Source) (list []string) {
 	return list
 }
 
-// ignoredOptions returns warnings about source options that do not apply to a file. They are not
-// errors because earlier releases accepted them. The format in o must be resolved.
+// ignoredOptions returns warnings about source options that do not apply to a file. Such options
+// are not errors, because earlier releases accepted them. The format in the options must already be
+// resolved.
 func ignoredOptions(path string, o connect.Options) (list []string) {
 	if o.Sheet != "" && formats.WithoutCompression(o.Format) != "xlsx" {
 		list = append(list, path+": the sheet option is ignored because the file is not a workbook")
@@ -124,8 +125,8 @@ func ignoredOptions(path string, o connect.Options) (list []string) {
 	return list
 }
 
-// WithDetectedReading adds the parsing settings detected while opening src to the options, so that
-// readers do not have to detect them again.
+// WithDetectedReading adds the parsing settings detected while opening a source to the options, so
+// that readers do not have to detect them again.
 func WithDetectedReading(o connect.Options, src connect.Source) connect.Options {
 	o.SampleAllRows, o.FormatFromName = false, false
 	if text, ok := src.(interface {

@@ -12,8 +12,9 @@ import (
 	"github.com/rainsql/rainsql/connect/formats"
 )
 
-// maxRemoteLakeChecks limits the number of directory listings per glob that are used to detect data
-// lake tables in the store or an object store. The shallowest directories are checked first.
+// maxRemoteLakeChecks limits how many directories are listed for one glob in order to detect data
+// lake tables. The limit applies in the store and in object stores. The shallowest directories are
+// checked first.
 const maxRemoteLakeChecks = 16
 
 // lakeKind describes how to recognize a table format from the files in its metadata directory.
@@ -93,7 +94,7 @@ func lakeCandidates(files []string) (list []lakeTable) {
 		for len(dirs) > 0 && (strings.Contains(dirs[len(dirs)-1], "=") || dirs[len(dirs)-1] == "_change_data") {
 			dirs = dirs[:len(dirs)-1]
 		}
-		if len(dirs) > 0 && len(dirs[len(dirs)-1]) == 2 { // column mapping uses random two-letter directories
+		if len(dirs) > 0 && len(dirs[len(dirs)-1]) == 2 { // Delta Lake's column mapping uses random two-letter directories
 			add(&deltaLake, dirs[:len(dirs)-1])
 		}
 		add(&deltaLake, dirs)

@@ -25,7 +25,7 @@ func isDerivedColumn(column string) bool { return slices.Contains(derivedColumns
 // A logColumnBuilder computes the derived columns of a scan.
 type logColumnBuilder struct {
 	from   []connect.Column // the message and fields columns
-	wanted []string         // derived column name for each scan column, or ""
+	wanted []string         // for each scan column, the name of the derived column, or "" if it is not derived
 	log    string           // default service name
 	access bool             // some requested column needs access log parsing
 }
@@ -67,8 +67,9 @@ func serviceOf(log string) string {
 	return name
 }
 
-// fill stores the derived columns in the all slice. The last two columns of the have slice are
-// message and fields. fill releases those two and returns the others.
+// fill computes the derived columns and stores them in the slice named all. The slice named have
+// holds the columns that were read, the last two of which are message and fields. It releases those
+// two columns and returns the others.
 func (m *logColumnBuilder) fill(alloc memory.Allocator, rows int, have, all []arrow.Array) []arrow.Array {
 	last := len(have) - len(m.from)
 	message, fields := vec.Strings(have[last]), vec.Strings(have[last+1])

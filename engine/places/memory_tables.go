@@ -19,9 +19,9 @@ import (
 // MemoryPath is the path prefix of the in-memory tables of a continuous query.
 const MemoryPath = "memory:"
 
-// MemoryTables holds the clocks' notes of a continuous query that has no checkpoint. An epoch's
-// output replaces its input only after the whole epoch has succeeded. It is safe for concurrent
-// use.
+// MemoryTables holds the event time statistics (the clocks' notes) of a continuous query that has
+// no checkpoint. An epoch's output replaces its input only after the whole epoch has succeeded. It
+// is safe for concurrent use.
 type MemoryTables struct {
 	alloc    memory.Allocator
 	maxBytes int64 // size limit in bytes; 0 means no limit
@@ -96,7 +96,7 @@ func (m *MemoryTables) releaseTable(t *memoryTable) {
 	t.batches = nil
 }
 
-// reserve accounts for n more bytes, or returns an error if they exceed the limit.
+// reserve accounts for n more bytes, or returns an error if that would exceed the limit.
 func (m *MemoryTables) reserve(n int64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -54,7 +54,7 @@ func (r *oldRows) close() error {
 	return source.Close()
 }
 
-// read passes the rows of a file to the visit function. The columns argument holds positions in the
+// read passes the rows of a file to the visit callback. The columns argument holds positions in the
 // output schema.
 func (r *oldRows) read(file string, columns []int, visit func(cols []arrow.Array, rows int) error) error {
 	if r == nil {
@@ -85,7 +85,7 @@ func (r *oldRows) read(file string, columns []int, visit func(cols []arrow.Array
 		defer casts[i].Close()
 	}
 	convert := func(b *connect.Batch) error {
-		for i, col := range b.Columns { // planning decides between DATETIME and TIMESTAMP
+		for i, col := range b.Columns { // planning decides whether a column is DATETIME or TIMESTAMP
 			b.Columns[i] = vec.WithZone(col, r.from[scan.Columns[i].Index].Type, "UTC")
 			col.Release()
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// Open opens the file at path, or all files that match it if it is a glob. It returns the fully
+// Open opens the file at path, or all matching files if the path is a glob. It returns the fully
 // resolved options.
 func Open(ctx context.Context, p Place, path string, o connect.Options) (connect.Options, connect.Source, error) {
 	o = o.Normalized()
@@ -159,7 +159,7 @@ func openFileRanges(ctx context.Context, p Place, path string, o connect.Options
 			return openFile(ctx, p.WithContext(ctx), there, name, o)
 		})
 	if err != nil {
-		return nil, err // returning src would yield a non-nil interface
+		return nil, err // returning src would wrap a nil pointer in a non-nil interface
 	}
 	return src, nil
 }
@@ -213,7 +213,7 @@ func openPattern(
 		src, err = multi.OpenWithSchema(ctx, schema, names, o, open)
 	}
 	if err != nil {
-		return o, nil, errors.Join(err, end()) // returning src would yield a non-nil interface
+		return o, nil, errors.Join(err, end()) // returning src would wrap a nil pointer in a non-nil interface
 	}
 	src.OnClose(end)
 	o.Columns = declared
@@ -278,7 +278,7 @@ func resolveCommonFormat(
 		if _, named := formats.DetectByName(name); !named && formats.IsPacked(name) {
 			other.Format, err = compressedFormat(p, name, o)
 			if errors.Is(err, connect.ErrEmpty) || err != nil && policy == connect.SkipRows {
-				skipped = err // reported when the file is opened
+				skipped = err // the error is reported when the file is opened
 				continue
 			} else if err != nil {
 				return o, err

@@ -38,8 +38,8 @@ type Place interface {
 	// CreateFolder creates the parent directory of a partition file, whose path depends on the
 	// data.
 	CreateFolder(path string) error
-	// WithContext returns a copy of the Place whose operations are canceled with ctx. ctx must
-	// outlive any files that are being written.
+	// WithContext returns a copy of the Place whose operations are canceled with ctx. The context
+	// must outlive any files that are being written.
 	WithContext(ctx context.Context) Place
 }
 

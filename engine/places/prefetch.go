@@ -16,14 +16,14 @@ type filePrefetcher struct {
 	mu   sync.Mutex
 	at   map[string]int // index in the names slice; nil once the prefetcher is closed
 	open map[string]*sdfs.File
-	read int // files before this index have their first and last blocks prefetched
+	read int // files before this index have had their first and last blocks prefetched
 }
 
 // maxPrefetchedFiles is the number of files opened in one call.
 const maxPrefetchedFiles = 512
 
-// maxReadAhead is the number of files whose first and last blocks are read in one call, at most 8
-// MB in total.
+// maxReadAhead is the number of files whose first and last blocks are read in one call. Together,
+// those blocks take at most 8 MB.
 const maxReadAhead = 16
 
 func newFilePrefetcher(names []string) *filePrefetcher {

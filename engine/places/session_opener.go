@@ -28,15 +28,15 @@ type SessionOpener struct {
 	Seen     *Versions        // file versions that a cluster statement reads; nil to read the latest
 	Followed map[string]Place // the current epoch's view of each followed local source, by path
 
-	// The following hold the state of a continuous query, and may be nil.
+	// The following fields hold the state of a continuous query, and may be nil.
 	Memory     *MemoryTables
 	TempState  *state.TempFiles
 	StateCache *state.Cache
 
-	// Streams implements FOLLOW for files. engine/tails sets it.
+	// Streams implements FOLLOW for files. It is set by package engine/tails.
 	Streams FileStreams
 
-	NoLocalFiles bool // reject local files even if the store is not confined
+	NoLocalFiles bool // reject local files even if queries are not confined to the store
 
 	// UpsertScan holds the options for reading the target if the current statement is an upsert.
 	UpsertScan *connect.Options
@@ -60,7 +60,7 @@ type SessionOpener struct {
 const maxKeptSources = 64
 
 // NewSessionOpener returns an opener for the statements of a script. The caller retains ownership
-// of s.
+// of the store.
 func NewSessionOpener(s *Store, programs bool) *SessionOpener {
 	h := &SessionOpener{
 		Store: s, programs: programs, files: &local.Transaction{}, external: NewVersions(),
@@ -271,7 +271,7 @@ func (h *SessionOpener) Abort() error {
 }
 
 // CloseKeptSources closes the kept sources. It is called when other statements have run and may
-// have modified them.
+// have modified the underlying files.
 func (h *SessionOpener) CloseKeptSources() error {
 	var errs []error
 	for _, s := range h.opened {

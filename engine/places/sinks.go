@@ -20,8 +20,8 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// CheckTarget checks that path can be written with the given options and returns the resolved
-// options. columns is nil if the schema is unknown.
+// CheckTarget checks that a path can be written with the given options, and returns the resolved
+// options. The columns argument is nil if the schema is unknown.
 func CheckTarget(p Place, path string, o connect.Options, columns types.Schema) (connect.Options, error) {
 	if o.Roll != "" && strings.HasSuffix(path, "/") {
 		return checkRolledFolder(p, path, o, columns)
@@ -105,7 +105,7 @@ func newSink(p Place, path string, schema types.Schema, o connect.Options) (conn
 			return newSink(p, path, schema, o)
 		})
 		if err != nil {
-			return nil, err // returning sink would yield a non-nil interface
+			return nil, err // returning sink would wrap a nil pointer in a non-nil interface
 		}
 		return sink, nil
 	}
@@ -124,7 +124,8 @@ func newSink(p Place, path string, schema types.Schema, o connect.Options) (conn
 	return formats.NewSink(p, there, path, schema, o)
 }
 
-// newJoint starts a target that several tasks write in parallel. p must support parallel writes.
+// newJoint starts a target that several tasks write in parallel. The Place must support parallel
+// writes.
 func newJoint(
 	p Place, path string, schema types.Schema, o connect.Options, sharing connect.Sharing, tasks []int,
 ) (connect.JointTarget, error) {
@@ -169,8 +170,8 @@ func (s *Store) SizeIfHasRows(ctx context.Context, path string) int64 {
 	return f.Size()
 }
 
-// HidesLocalFile reports whether writing path would create a stored file that shadows a local file
-// of the same name.
+// HidesLocalFile reports whether writing to a path would create a stored file that shadows a local
+// file of the same name.
 func (s *Store) HidesLocalFile(ctx context.Context, path string) bool {
 	if registry.Lookup(path) != registry.Store || s.Remote {
 		return false
@@ -190,7 +191,7 @@ func DescribeTarget(path string) string {
 	case registry.Lookup(path) != registry.Store:
 		return secrets.Mask(path)
 	case strings.ContainsAny(path, " '\"\\$`*?[]{}()&|;<>!#~") || strings.HasSuffix(path, "/"):
-		// needs quoting, or is a directory
+		// The path needs quoting or is a directory.
 		return path + " in the file store"
 	}
 	return path + " in the file store; run 'rainsql fs get " + path + " .' to download it"

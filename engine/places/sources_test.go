@@ -53,7 +53,7 @@ func TestKeptSourcesAreClosed(t *testing.T) {
 	}
 }
 
-// A logSource delegates errors and NeedsCounts to the underlying file.
+// A logSource passes on the errors and the NeedsCounts result of its underlying file.
 func TestLogSourceAsksItsFile(t *testing.T) {
 	s := &logSource{Source: &countedSource{}, nameColumns: map[string]string{"node": "n1"}}
 	node, _, _ := shippedlogs.Schema.Index("node")
@@ -68,8 +68,8 @@ func TestLogSourceAsksItsFile(t *testing.T) {
 	}
 }
 
-// prefixedPlace is a local Place that resolves paths under a directory. If the directory is empty,
-// Resolve fails.
+// prefixedPlace is a local Place that resolves paths under a directory. If the directory name is
+// empty, Resolve fails.
 type prefixedPlace struct {
 	Local
 	folder string
@@ -85,7 +85,7 @@ func (p prefixedPlace) Resolve(path string) (string, error) {
 	return p.folder + "/" + path, nil
 }
 
-// The files of a glob are opened at their resolved paths, including in an epoch and without a
+// The files of a glob are opened at their resolved paths, even within an epoch or without a
 // transaction.
 func TestMatchesAreResolved(t *testing.T) {
 	dir := t.TempDir()

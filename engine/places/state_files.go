@@ -12,14 +12,16 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// stateFiles implements state.Files for the runs in the store and, under MemoryPath, in temp.
+// stateFiles implements state.Files. It keeps the sorted runs of a query's state in the store,
+// except that paths under MemoryPath refer to the temporary files in the temp field.
 type stateFiles struct {
 	store *Store
 	batch *storeTransaction // commits new files; if nil, each file commits on its own
 	temp  *state.TempFiles  // may be nil
 }
 
-// StateFiles returns the runs in the store. Each new run is committed on its own.
+// StateFiles returns access to the sorted runs of state in the store. Each new run is committed on
+// its own.
 func (s *Store) StateFiles() state.Files { return stateFiles{store: s} }
 
 // States implements task.StateOpener.
@@ -32,7 +34,8 @@ func (o *WorkerOpener) States() *state.Store {
 	return &state.Store{Files: stateFiles{store: o.store, batch: &o.batch}, Cache: o.stateCache}
 }
 
-// CacheState makes the graph keep pages of state in c, which all graphs on a server share.
+// CacheState makes the graph keep pages of state in the given cache, which all graphs on a server
+// share.
 func (o *WorkerOpener) CacheState(c *state.Cache) *WorkerOpener {
 	o.stateCache = c
 	return o
@@ -47,7 +50,7 @@ func (f stateFiles) Open(ctx context.Context, name string) (state.File, error) {
 		return f.temp.Open(ctx, name)
 	}
 	file, err := f.store.Place(ctx).open(name, name)
-	if errors.Is(err, fs.ErrNotExist) { // typically merged away since a reader of a view listed it
+	if errors.Is(err, fs.ErrNotExist) { // typically, the run was merged away after the reader of a view listed it
 		return nil, &connect.Error{
 			File: name, Msg: "this file of a continuous query's state no longer exists", Err: connector.ErrChanged,
 		}

@@ -36,7 +36,7 @@ type Store struct {
 }
 
 // NewStore returns a Store that wraps an existing store. If that store is nil, it uses the embedded
-// store described by cfg. If remote is set, queries run on the store's cluster.
+// store described by cfg. If the argument named remote is true, queries run on the store's cluster.
 func NewStore(cfg sdfs.Config, existing *sdfs.Store, remote bool) *Store {
 	return &Store{
 		cfg: cfg, given: existing, Remote: remote, ranges: connect.NewSplitRanges(),
@@ -44,7 +44,7 @@ func NewStore(cfg sdfs.Config, existing *sdfs.Store, remote bool) *Store {
 	}
 }
 
-// Reach makes queries use the given shared clients for remote storage.
+// Reach configures the store so that queries use the given shared clients for remote storage.
 func (s *Store) Reach(clients *ExternalClients) *Store {
 	if clients != nil {
 		s.clients = clients
@@ -193,7 +193,7 @@ func (s *Store) isCreated() bool {
 	return s.cfg.FS != nil || s.cfg.Dir != "" && sdfs.Exists(s.cfg.Dir)
 }
 
-// HasLogs reports whether path is the glob for the cluster's shipped logs.
+// HasLogs reports whether a path is the glob for the cluster's shipped logs.
 func (s *Store) HasLogs(path string) bool { return path == shippedlogs.Pattern && s.Remote }
 
 // Close closes the store if the engine opened it.

@@ -34,8 +34,8 @@ func (p StorePlace) WithContext(ctx context.Context) Place {
 	return p
 }
 
-// Unversioned returns a copy of p that always reads the latest version of a file, instead of the
-// version that the query first read.
+// Unversioned returns a copy of the Place that always reads the latest version of a file, instead
+// of the version that the query first read.
 func (p StorePlace) Unversioned() Place {
 	p.seen, p.batch = nil, nil
 	return p
@@ -195,7 +195,7 @@ var storeModes = map[connect.WriteMode]sdfs.Mode{
 type storeInput struct {
 	*sdfs.File
 	size        int64
-	from, lines int64       // start offset of the rows, and number of earlier lines if known
+	from, lines int64       // offset at which the rows start, and the number of lines before it, if known
 	stop        func() bool // unregisters the cancellation callback
 	ranges      *connect.SplitRanges
 }

@@ -46,7 +46,7 @@ func TestHeadOfGrowingFile(t *testing.T) {
 	must(t, in.Close())
 }
 
-// A worker does not replace a file that was rewritten since planning, even if its size is
+// A worker does not replace a file that has been rewritten since planning, even if its size is
 // unchanged.
 func TestReplacementOfChangedFile(t *testing.T) {
 	s, open := storeWith(t, map[string]string{"a": "old"})

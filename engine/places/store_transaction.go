@@ -16,7 +16,7 @@ type storeTransaction struct {
 	mu      sync.Mutex
 	writers []*sdfs.Writer    // writers whose sinks have committed
 	names   []string          // distinct display names for error messages
-	read    map[string]uint64 // version of each file read; 0 if several versions were read
+	read    map[string]uint64 // version of each file that was read; 0 if several versions of the file were read
 }
 
 // recordRead records the version of a file that the query reads.
@@ -46,8 +46,8 @@ func (b *storeTransaction) forgetReads() {
 	b.read = nil
 }
 
-// add takes ownership of a completely written file. If it replaces a file that the query has read,
-// the commit fails if that file has changed in the meantime.
+// add takes ownership of a completely written file. If the new file replaces one that the query has
+// read, the commit fails if the old file has changed in the meantime.
 func (b *storeTransaction) add(w *sdfs.Writer, name string, replaces bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

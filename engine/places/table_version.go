@@ -19,7 +19,7 @@ type TableVersion struct {
 	// cheaply.
 	Stamp string
 	// Recent is set if a local file was modified so recently that another change could leave its
-	// modification time as it is.
+	// modification time unchanged.
 	Recent bool
 }
 
@@ -37,29 +37,29 @@ func HasTableVersions(path string) bool {
 	return d == registry.Store || d == registry.Disk && !IsPipeOrTerminal(Local{}, path) || IsSingleObject(path)
 }
 
-// IsSingleObject reports whether path names one object in an object store. Finding its version
-// takes a request.
+// IsSingleObject reports whether a path names a single object in an object store. Finding the
+// version of such an object takes a request.
 func IsSingleObject(path string) bool {
 	system := registry.Lookup(path).FileSystem
 	return system != nil && system.CanList && !connect.HasPattern(path) && !strings.HasSuffix(path, "/")
 }
 
-// objectVersion opens an object instead of listing it, which costs more and needs another
-// permission.
+// objectVersion returns the version of an object by opening it. Listing it would cost more and need
+// another permission.
 func (s *Store) objectVersion(ctx context.Context, path string) (v TableVersion, err error) {
 	_, client, err := s.clients.find(path)
 	if err != nil {
 		return v, err
 	}
 	f, err := client.Open(ctx, path, "")
-	if errors.Is(err, fs.ErrNotExist) { // reading the table reports this, unless the path is a directory
+	if errors.Is(err, fs.ErrNotExist) { // this error is reported when the table is read, unless the path is a directory
 		return v, nil
 	}
 	if err != nil {
 		return v, explainExternalError(err, path)
 	}
 	if f.Rest != nil {
-		_ = f.Rest.Close() // read-only
+		_ = f.Rest.Close() // the body was only read
 	}
 	return TableVersion{Stamp: f.Version}, nil
 }
@@ -93,7 +93,7 @@ func (s *Store) TableVersion(ctx context.Context, path string) (v TableVersion, 
 		if err != nil {
 			return v, err
 		}
-		if info, err := os.Stat(local); err == nil { // reading the table reports a missing file
+		if info, err := os.Stat(local); err == nil { // a missing file is reported when the table is read
 			fmt.Fprintf(&stamp, " %q %d %d", name, info.Size(), info.ModTime().UnixNano())
 			v.Recent = v.Recent || time.Since(info.ModTime()).Abs() < modTimeResolution
 		}

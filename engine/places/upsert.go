@@ -26,7 +26,8 @@ func newUpsertSink(p Place, path string, schema types.Schema, o connect.Options)
 	if err != nil {
 		return nil, err
 	}
-	// The plan read the table through a glob, which must not have matched another table's files.
+	// The plan read the table through a glob. That glob must not have matched the files of another
+	// table.
 	if connect.HasPattern(path) && strings.ContainsAny(path, "*?[") &&
 		(len(o.PartitionBy) > 0 || len(existing) > 0 && !slices.Contains(existing, path) && !p.Exists(path)) {
 		return nil, &connect.Error{
@@ -78,8 +79,8 @@ func (u upsert) newFile(p Place, name string) (connect.Sink, error) {
 	return newSink(p, name, u.schema, o)
 }
 
-// newPartitions returns a sink for all partitions. beforeCommit is called only if at least one file
-// is written.
+// newPartitions returns a sink for all partitions. The beforeCommit callback is called only if at
+// least one file is written.
 func (u upsert) newPartitions(p Place, beforeCommit func() error) (connect.Sink, error) {
 	s := &checkedSink{check: func() error { return nil }}
 	var err error
@@ -142,9 +143,9 @@ func newLocalUpsert(p Local, u upsert) (connect.Sink, error) {
 	})
 }
 
-// newStoreUpsert needs no lock, because store commits are atomic and two upserts conflict on any
-// file that both have read. A new table has no such file, so the first upserts into it use a guard
-// file instead.
+// newStoreUpsert returns the sink for an upsert into the store. It needs no lock, because store
+// commits are atomic and two upserts conflict on any file that both have read. A new table has no
+// such file, so the first upserts into it use a guard file instead.
 func newStoreUpsert(p StorePlace, u upsert) (connect.Sink, error) {
 	onServer := p.seen != nil && p.seen.closed
 	checkFiles := func() error {

@@ -29,7 +29,7 @@ type Versions struct {
 	mu       sync.Mutex
 	paths    map[string][]string // files matched by each glob; in a graph, plain paths are included too
 	files    map[string]connector.InputFile
-	metadata map[string][]*multi.FileMetadata // file metadata by glob, in file order; empty if two scans disagree
+	metadata map[string][]*multi.FileMetadata // for each glob, the metadata of its files in order; empty if two scans disagree
 
 	notices map[string]string // warnings about the responses for remote files
 	opened  map[string]bool   // remote files that were read, not just listed
@@ -97,8 +97,8 @@ func versionsOf(g Graph) *Versions {
 	return v
 }
 
-// Inputs returns the inputs for a graph that scans the given paths: the files that each path refers
-// to.
+// Inputs returns the inputs for a graph that scans the given paths. Each input lists the files that
+// one path refers to.
 func (v *Versions) Inputs(paths []string) ([]connector.Input, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -125,7 +125,7 @@ func (v *Versions) Inputs(paths []string) ([]connector.Input, error) {
 	return list, nil
 }
 
-// SetParts makes path refer to the file ranges that an epoch reads.
+// SetParts makes a path refer to the file ranges that an epoch reads.
 func (v *Versions) SetParts(path string, parts []connector.InputFile) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -152,7 +152,7 @@ func (v *Versions) isMatchedByOther(name, path string) bool {
 	return false
 }
 
-// SetFiles makes path refer to the files of a recent store listing.
+// SetFiles makes a path refer to the files in a recent listing of the store.
 func (v *Versions) SetFiles(path string, list []sdfs.FileInfo) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -185,7 +185,7 @@ func (v *Versions) RecordMetadata(pattern string, looks []*multi.FileMetadata) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if len(v.paths[pattern]) != len(looks) {
-		return // not a glob in the store
+		return // the path is not a glob in the store
 	}
 	same := func(a, b *multi.FileMetadata) bool { return a == b || a != nil && b != nil && *a == *b }
 	if before, ok := v.metadata[pattern]; ok && !slices.EqualFunc(before, looks, same) {
@@ -264,8 +264,8 @@ func (v *Versions) CheckUnchanged(info sdfs.FileInfo) (connector.InputFile, erro
 	return f, nil
 }
 
-// guardReplacement makes the commit of w fail if w replaces one of the graph's input files and that
-// file has changed since planning.
+// guardReplacement makes the commit of writer w fail if the writer replaces one of the graph's
+// input files and that file has changed since planning.
 func (v *Versions) guardReplacement(w *sdfs.Writer, mode connect.WriteMode) error {
 	if v == nil || !v.closed || mode != connect.Replace {
 		return nil
@@ -370,7 +370,7 @@ func (v *Versions) missingFileError(name string, err error) error {
 	return err
 }
 
-// Equal reports whether v and o have the same versions of the same files.
+// Equal reports whether two Versions have the same versions of the same files.
 func (v *Versions) Equal(o *Versions) bool {
 	if v == o {
 		return true

@@ -31,12 +31,13 @@ type WorkerOpener struct {
 type Graph interface{ InputFiles() []connector.Input }
 
 // NewWorkerOpener returns an opener for a graph that has passed Check. The caller retains ownership
-// of files.
+// of the store.
 func NewWorkerOpener(files *sdfs.Store, g Graph, programs bool) *WorkerOpener {
 	return &WorkerOpener{store: &Store{given: files, Remote: true}, seen: versionsOf(g), programs: programs}
 }
 
-// RememberRanges makes sources cache column value ranges in r, which all graphs on a server share.
+// RememberRanges makes sources cache column value ranges in the given cache, which all graphs on a
+// server share.
 func (o *WorkerOpener) RememberRanges(r *connect.SplitRanges) *WorkerOpener {
 	o.store.ranges = r
 	return o

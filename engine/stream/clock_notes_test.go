@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/planner/incremental"
 )
 
-// Clock statistics written by earlier releases may lack columns.
+// Event time statistics that were written by earlier releases may lack some columns.
 func TestClockNotesOfEarlierVersions(t *testing.T) {
 	names := array.NewStringBuilder(memory.DefaultAllocator)
 	names.Append("a.log")

@@ -20,10 +20,10 @@ import (
 
 // newStreamConfig determines where a statement keeps its state between epochs.
 //
-// A statement that writes to the store resumes where it stopped when it is run again. It is
-// identified by its text without file options, because the user may have to change those options
-// before it can continue. A query over a pipe has no checkpoint and always restarts, because the
-// bytes that it read are gone.
+// A statement that writes to the store resumes where it stopped when it is run again. The statement
+// is identified by its text, excluding file options, because the user may have to change those
+// options before it can continue. A query over a pipe has no checkpoint and always restarts,
+// because the bytes that it read are gone.
 func newStreamConfig(env Env, q *analyze.Query, piped bool) streamConfig {
 	if j := env.Job; j != nil {
 		return streamConfig{
@@ -76,7 +76,7 @@ func withoutOptions(text string) string {
 	toks, _ := lex.Tokens("", text)
 	toks = slices.DeleteFunc(toks, func(t lexer.Token) bool { return t.Type == lex.Comment || t.EOF() })
 	var words []string
-	depth := 0 // parenthesis depth within options
+	depth := 0 // nesting depth of parentheses within the options
 	for i, t := range toks {
 		opens := t.Value == "(" && (depth > 0 || i > 0 && (toks[i-1].Type == lex.String || toks[i-1].Type == lex.Param))
 		switch {

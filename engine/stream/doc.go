@@ -10,11 +10,11 @@
 //
 //   - The frontier (frontier.go) records how far the query has read, and describes its states.
 //   - The runs (runs.go) hold the changes to the states of its operators.
-//   - The notes of each clock (event_clock.go) hold the row counts and the latest event time of
-//     each file. The next epoch derives its watermark from them.
+//   - The notes of each event time clock (event_clock.go) hold the row counts and the latest event
+//     time of each file. The next epoch derives its watermark from them.
 //
-// The frontier is written only if it is unchanged since the query read it, so an epoch commits once
-// even if two drivers are running.
+// The frontier is written only if it has not changed since the query read it, so an epoch commits
+// only once even if two drivers are running.
 //
 // The files of a query that writes to the store are under system/streams/, and those of a job under
 // system/jobs/. Other queries cannot resume. They keep the notes in memory and the runs in

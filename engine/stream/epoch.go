@@ -52,7 +52,7 @@ func (st *continuousQuery) planEpoch(ctx context.Context, now time.Time) (*logic
 
 // addCheckpoint makes an epoch's plan write its frontier, and returns that frontier.
 func (st *continuousQuery) addCheckpoint(plan *logical.Sink, e incremental.Epoch, now time.Time) (frontier, error) {
-	st.advanceSources() // the frontier records the new positions; a failed epoch ends the query
+	st.advanceSources() // advance now, so the frontier has the new positions; if the epoch fails, the query ends
 	if st.outbox != nil && plan.Target != nil {
 		plan.Target = st.outbox.fileOfEpoch(st.cfg.dir, e.Number, now)
 	}
@@ -241,8 +241,8 @@ func (st *continuousQuery) recordFailure(err error, now time.Time) bool {
 	return (!st.epoch.First || isPlanError) && now.Sub(st.failingSince) < maxRetryTime
 }
 
-// hasUncommittedRuns reports whether a failed epoch got as far as publishing its runs. Running it
-// again would apply its changes twice.
+// hasUncommittedRuns reports whether a failed epoch got as far as publishing the runs of its state.
+// Running such an epoch again would apply its changes twice.
 func (st *continuousQuery) hasUncommittedRuns() bool {
 	return len(runsOfEpoch(st.state.runFiles(), st.total.Epochs+1)) > 0
 }
@@ -250,7 +250,7 @@ func (st *continuousQuery) hasUncommittedRuns() bool {
 // An epochPlanError is an error that occurred while planning an epoch.
 type epochPlanError struct {
 	error
-	moving bool // a table has changed since the previous attempt, so it may still be being written
+	moving bool // a table has changed since the previous attempt, so a writer may still be working on it
 }
 
 func (u *epochPlanError) Unwrap() error { return u.error }

@@ -71,8 +71,8 @@ func (c *eventClock) untilNextIdle(now time.Time) (d time.Duration, ok bool) {
 	return d, ok
 }
 
-// watermark returns the source's watermark, and reports whether any file is holding it back. Idle
-// and ended files do not hold it back.
+// watermark returns the source's watermark, and reports whether any file is holding it back. Files
+// that are idle or have ended never hold back the watermark.
 func (c *eventClock) watermark(now time.Time) (at int64, waits bool) {
 	least := c.latest
 	for name, f := range c.files {
@@ -95,7 +95,7 @@ func (c *eventClock) watermark(now time.Time) (at int64, waits bool) {
 // clocks and counters.
 func (st *continuousQuery) readClockNotes(ctx context.Context) error {
 	var now clockNote     // totals over all clocks
-	var aheadBefore int64 // future-dated rows seen by superseded clocks, which mostly overlap
+	var aheadBefore int64 // future-dated rows seen by superseded clocks, which mostly saw the same rows
 	before := st.total.Read
 	for _, c := range st.clocks {
 		src, err := st.state.open(ctx, c.Notes)
@@ -187,7 +187,7 @@ type clockNote struct {
 	latest, rows, late, untimed, ahead, furthest int64
 }
 
-// forEachClockNote calls f for each row of a clock's statistics, and closes src.
+// forEachClockNote calls f for each row of a clock's statistics, and then closes the source.
 func forEachClockNote(src connect.Source, f func(clockNote)) (err error) {
 	defer func() { err = errors.Join(err, src.Close()) }()
 	splits, err := src.Splits(0)

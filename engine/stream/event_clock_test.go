@@ -163,8 +163,8 @@ type notices struct {
 
 func (n *notices) Notice(text string) { n.list = append(n.list, text) }
 
-// A query wakes up when the first unfinished file becomes idle. An idle file keeps its event time
-// and holds back the watermark again when it grows.
+// A query wakes up when the first unfinished file becomes idle. An idle file keeps its event time,
+// and if the file grows, it holds back the watermark again.
 func TestIdleFiles(t *testing.T) {
 	now := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
 	c := newClock(incremental.Clock{Event: true, EventTime: logical.EventTime{Idle: time.Minute}})
@@ -174,7 +174,7 @@ func TestIdleFiles(t *testing.T) {
 			now.Add(time.Duration(i)*time.Second))
 		c.advance(name, int64(100+i))
 	}
-	for range 10 { // map iteration order is random
+	for range 10 { // repeat, because map iteration order is random
 		if d, ok := c.untilNextIdle(now.Add(50 * time.Second)); !ok || d != 11*time.Second {
 			t.Fatalf("the next file is idle in %v, %v", d, ok)
 		}

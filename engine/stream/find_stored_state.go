@@ -19,7 +19,7 @@ func streamState(
 	k, err := newStoredState(ctx, h, folder)
 	if err != nil || len(k.infos) > 0 || !slices.ContainsFunc(paths, registry.IsRelative) ||
 		strings.Contains(text, "$") {
-		return k, err // with parameters, the text alone does not identify a query
+		return k, err // if the query has parameters, its text alone does not identify it
 	}
 	states, err := h.Store.List(ctx, places.StreamFolder+"*/"+frontierName)
 	if err != nil {
@@ -32,11 +32,11 @@ func streamState(
 		}
 		frontier, err := moved.readFile(ctx, frontierName)
 		if err != nil {
-			return nil, err // the state may be this query's; restarting would duplicate rows
+			return nil, err // the state may belong to this query, and restarting would duplicate rows
 		}
 		f, err := moved.parseFrontier(frontier)
 		if err != nil || withoutOptions(f.Query) != text {
-			continue // unreadable format or a different query
+			continue // the state has an unreadable format or belongs to a different query
 		}
 		same, err := f.LeadToSameFiles(ctx, f.Dir, paths)
 		if same || err != nil {

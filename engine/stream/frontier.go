@@ -28,13 +28,14 @@ type frontier struct {
 	Watermark int64 // watermark that closed the epoch's windows, in µs
 	Given     int64 // rows emitted before this epoch
 	Total     Counts
-	// each source's columns when the query first started, by path
+	// Columns maps the path of each source to its columns at the time when the query first started.
 	Columns map[string]types.Schema     `json:",omitempty"`
 	Reading map[string]*connect.Reading `json:",omitempty"` // each source's parsing settings, by path
 	Keyed   *keyedState                 `json:",omitempty"` // nil if the query has no stateful operators
 	Time    time.Time                   `json:",omitzero"`  // the value of now() in the epoch
-	Groups  []format1Group              `json:",omitempty"` // only read, from the checkpoints of earlier releases
-	// false only in the checkpoints of release 80ec0ae, which saved raw rows for some aggregates
+	Groups  []format1Group              `json:",omitempty"` // never written; read from the checkpoints of earlier releases
+	// States is false only in the checkpoints of release 80ec0ae, which saved raw rows for some
+	// aggregates.
 	States bool         `json:",omitempty"`
 	Clocks []clockState `json:",omitempty"`
 	Outbox *outboxState `json:",omitempty"` // state of the rows awaiting delivery
@@ -44,7 +45,7 @@ type frontier struct {
 type clockState struct {
 	Name   string `json:",omitempty"` // name of the clock's statistics file
 	Used   bool   `json:",omitempty"`
-	Read   *int   `json:",omitempty"` // incremental.Clock.Read; nil in frontiers from earlier releases
+	Read   *int   `json:",omitempty"` // same as incremental.Clock.Read; nil in frontiers from earlier releases
 	Latest int64
 	Files  map[string]fileState
 }
@@ -59,8 +60,8 @@ const (
 	frontierFormat = 2 // the latest format
 )
 
-// currentFrontier returns the frontier for the current epoch to write. It treats the epoch's input
-// as already read.
+// currentFrontier returns the frontier that the current epoch should write. It treats the epoch's
+// input as already read.
 func (st *continuousQuery) currentFrontier(e incremental.Epoch) (frontier, error) {
 	f := frontier{
 		Format: 1, Query: st.env.Text, Epoch: e.Number, Watermark: e.Watermark, Time: e.Time,
@@ -100,8 +101,8 @@ func (st *continuousQuery) currentFrontier(e incremental.Epoch) (frontier, error
 	return f, nil
 }
 
-// writeJSON returns a plan that writes a file along with the epoch's results. If over is not nil,
-// the write is conditional on that version of the file.
+// writeJSON returns a plan that writes a file along with the epoch's results. If the argument named
+// over is not nil, the write is conditional on that version of the file.
 func writeJSON(path string, value any, over *uint64) (*logical.Sink, error) {
 	text, err := json.Marshal(value)
 	if err != nil {

@@ -22,8 +22,8 @@ type Host interface {
 	Tables() Tables
 	// Build builds the graph of an epoch's plan, which is already optimized.
 	Build(ctx context.Context, plan *logical.Sink) (*dag.Graph, error)
-	// Run runs a graph and commits its files. out receives the result rows, if any, and now is the
-	// value of now().
+	// Run runs a graph and commits its files. The sink receives the result rows, if any. The
+	// argument named now is the value that the query's now() function returns.
 	Run(ctx context.Context, g *dag.Graph, out connect.Sink, now time.Time) (Outcome, error)
 	// Copy copies the rows of the stored files that match a glob to a target.
 	Copy(ctx context.Context, glob string, target logical.Target) error
@@ -45,7 +45,7 @@ type Output interface {
 
 // Env holds the session information that a stream needs.
 type Env struct {
-	Text        string // statement or job script; identifies the checkpoint, along with Params
+	Text        string // text of the statement or job script; with Params, it identifies the checkpoint
 	Params      map[string]string
 	Job         *Job             // nil unless the stream is a job
 	Remote      bool             // the epochs run on a cluster

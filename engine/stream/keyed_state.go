@@ -16,13 +16,14 @@ import (
 // keyedState is the part of a frontier that describes the states of a query's operators.
 type keyedState struct {
 	States []incremental.State
-	IDs    []int // the ID of each state in the runs
-	NextID int   // IDs are not reused, because a dropped state stays in the runs until they are merged
-	Runs   []run // the runs before the frontier's epoch
+	IDs    []int // the ID under which each state is stored in the run files
+	NextID int   // IDs are not reused, because a dropped state stays in the run files until they are merged
+	Runs   []run // the run files from before the frontier's epoch
 
 	Format1  bool   `json:",omitempty"` // see incremental.Options
 	TimeZone string `json:",omitempty"`
-	// Growing lists the targets that hold a whole result but receive only its new rows.
+	// Growing lists the targets that hold a complete result but to which each epoch writes only the
+	// new rows.
 	Growing []string `json:",omitempty"`
 	// Stale is set if an updating result has changed since it was last written.
 	Stale bool                    `json:",omitempty"`
@@ -34,20 +35,21 @@ type keyedState struct {
 type resumption struct {
 	keyed   keyedState
 	replay  bool
-	imports map[int]string // names of format 1 state files, by index of the state
+	imports map[int]string // names of the state files in format 1, keyed by the index of the state
 }
 
-// options returns the planning options for a query that resumes from f, which may be nil.
+// options returns the planning options for a query that resumes from frontier f, which may be nil.
 func (f *frontier) options() incremental.Options {
 	return incremental.Options{Format1: f != nil && (f.Keyed != nil && f.Keyed.Format1 || f.hasFormat1State())}
 }
 
 // hasFormat1State reports whether the checkpoint may have aggregate states from a release before
-// format 2. Release 80ec0ae did not describe them.
+// format 2. Release 80ec0ae did not describe such states in its checkpoints.
 func (f *frontier) hasFormat1State() bool { return f.Keyed == nil && (len(f.Groups) > 0 || !f.States) }
 
-// resumeStates matches the states of a query with those in the frontier, which may be nil. files
-// holds the names in the query's directory. It returns an error if the query cannot resume.
+// resumeStates matches the states of a query with those in the frontier, which may be nil. The
+// files argument lists the names of the files in the query's directory. It returns an error if the
+// query cannot resume.
 func (f *frontier) resumeStates(info *incremental.Description, env Env, files []string) (r resumption, err error) {
 	r.keyed = keyedState{States: info.States, NextID: 1, Format1: f.options().Format1, TimeZone: env.TimeZone}
 	for _, t := range info.Targets {
@@ -144,7 +146,8 @@ func (f *frontier) format1Imports(states []incremental.State, text string, files
 	return imports, nil
 }
 
-// numberedFiles returns the names that consist of one of the kinds and a number, ordered by number.
+// numberedFiles returns the file names that consist of one of the given kinds followed by a number.
+// The result is sorted by that number.
 func numberedFiles(names []string, kinds string) []string {
 	pattern := regexp.MustCompile(`^(?:` + kinds + `)(\d+)$`)
 	numbers := map[string]int{}

@@ -23,7 +23,7 @@ func MoveCheckpoint(text []byte, before, now map[string]sdfs.FileInfo) ([]byte, 
 		return nil, err
 	}
 	if f.Keyed != nil {
-		f.Keyed.Views = nil // the views are in other directories now
+		f.Keyed.Views = nil // the views are now in other directories
 	}
 	return json.Marshal(f)
 }

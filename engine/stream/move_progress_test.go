@@ -22,7 +22,7 @@ func TestMovedProgress(t *testing.T) {
 	position := func(name string, id, generation uint64) tails.StoreFilePosition {
 		return tails.StoreFilePosition{Name: name, ID: id, Generation: generation}
 	}
-	type frontier struct { // the format of released versions
+	type frontier struct { // this is the format that released versions use
 		Format int
 		tails.Positions
 	}

@@ -54,7 +54,7 @@ func TestMovedFiles(t *testing.T) {
 			if !tc.stays {
 				must(os.RemoveAll(first))
 			}
-			// only the last path is relative
+			// Only the last path is relative.
 			paths := []string{"stored.csv", filepath.Join(second, "absolute.csv"), path}
 			if got, err := f.LeadToSameFiles(t.Context(), f.Dir, paths); got != tc.want || err != nil {
 				t.Errorf("%t, %v", got, err)

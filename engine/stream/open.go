@@ -21,7 +21,8 @@ func cacheBytes(memoryLimit int64) int64 {
 	return min(most, memoryLimit/8)
 }
 
-// openState opens the storage of the query's state, and returns its frontier or nil.
+// openState opens the storage of the query's state, and returns the query's frontier, or nil if it
+// has none.
 func (st *continuousQuery) openState(ctx context.Context) (from *frontier, err error) {
 	opener := st.sources.opener
 	if !st.env.Remote {
@@ -39,10 +40,10 @@ func (st *continuousQuery) openState(ctx context.Context) (from *frontier, err e
 		if err := st.stored.removeAll(ctx); err != nil {
 			return nil, err
 		}
-		st.cfg.startOver = false // a restart after an error resumes instead
+		st.cfg.startOver = false // if the query restarts after an error, it must resume instead of starting over again
 	}
-	// Runs without a frontier are left over from an interrupted removal. The listing precedes the
-	// frontier's read, so they cannot belong to another driver.
+	// Run files without a frontier are left over from an interrupted removal. The files were listed
+	// before the frontier was read, so they cannot belong to another driver.
 	if from, err = st.stored.readFrontier(ctx); err == nil && from == nil {
 		var paths []string
 		for name := range st.stored.runFiles() {
@@ -128,7 +129,7 @@ func (st *continuousQuery) open(ctx context.Context) error {
 			return err
 		}
 		fl.follower = follower
-		st.mustRun = st.mustRun || r.FromEnd && st.cfg.isStored // to checkpoint the start position
+		st.mustRun = st.mustRun || r.FromEnd && st.cfg.isStored // force an epoch, so that the start position is checkpointed
 	}
 	return nil
 }

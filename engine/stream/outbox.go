@@ -30,14 +30,14 @@ import (
 type outbox struct {
 	target logical.Target
 	kept   bool          // each epoch produces a full result that replaces the previous one
-	every  time.Duration // roll interval, unless size is set
+	every  time.Duration // roll interval; not used if the size field is set
 	size   int64
 	state  outboxState
 }
 
 // outboxState is the part of an outbox that is saved in the frontier.
 type outboxState struct {
-	ID    string    // included in file names, to distinguish runs of the query
+	ID    string    // included in file names, to distinguish separate executions of the query
 	Group int64     // the group being written; earlier groups are complete
 	Done  int64     `json:",omitempty"` // last delivered group; its files and earlier ones can be removed
 	Began time.Time // when the current group got its first file; zero if it is empty
@@ -76,8 +76,8 @@ func (b *outbox) fileOfEpoch(folder string, epoch int64, now time.Time) *logical
 	}
 }
 
-// untilDue returns the time until the current group must be delivered. ok is false if the group is
-// empty or rolls by size.
+// untilDue returns the time until the current group must be delivered. The ok result is false if
+// the group is empty or rolls by size.
 func (b *outbox) untilDue(now time.Time) (d time.Duration, ok bool) {
 	if b == nil || b.state.Began.IsZero() || b.size > 0 {
 		return 0, false
@@ -85,7 +85,8 @@ func (b *outbox) untilDue(now time.Time) (d time.Duration, ok bool) {
 	return max(0, b.state.Began.Add(b.every).Sub(now)), true
 }
 
-// deliver delivers the complete groups. If the all flag is set, it also delivers the current group.
+// deliver delivers the complete groups. If the argument named all is true, it also delivers the
+// current group.
 func (st *continuousQuery) deliver(ctx context.Context, now time.Time, all bool) error {
 	b := st.outbox
 	if b == nil {
@@ -107,7 +108,7 @@ func (st *continuousQuery) deliver(ctx context.Context, now time.Time, all bool)
 	left, timed := b.untilDue(now)
 	if due := all || timed && left == 0 || b.size > 0 && written >= b.size; due && len(groups[b.state.Group]) > 0 {
 		b.state.Group, b.state.Began = b.state.Group+1, time.Time{}
-		if err := st.storeOutboxState(ctx); err != nil { // seals the group against further writes
+		if err := st.storeOutboxState(ctx); err != nil { // storing the state seals the group against further writes
 			return err
 		}
 	}
@@ -140,7 +141,7 @@ func (st *continuousQuery) deliverGroup(ctx context.Context, group int64, files 
 			return err
 		}
 		st.outbox.state.Done = group
-		// must precede removal, or a partial group could be redelivered
+		// Store the state before removing the files, or a partial group could be redelivered.
 		if err := st.storeOutboxState(ctx); err != nil {
 			return err
 		}

@@ -25,7 +25,7 @@ type continuousQuery struct {
 	sources *Sources
 	host    Host
 	stream  *analyze.Stream
-	info    *incremental.Description // the stream's description for the options in epoch
+	info    *incremental.Description // the stream's description, for the options in the epoch field
 	h       Output
 	cfg     streamConfig
 
@@ -40,7 +40,7 @@ type continuousQuery struct {
 	target       *logical.Target   // the INTO target, or nil
 	outbox       *outbox           // nil if the target commits atomically with each epoch
 	last         frontier          // frontier of the last epoch
-	altered      bool              // the query resumed from the checkpoint of a different query text
+	altered      bool              // the query resumed from a checkpoint that was written for a different query text
 	epoch        incremental.Epoch // the last epoch
 	held         bool              // some groups are waiting for their windows to close
 	mustRun      bool              // an epoch is due even without new rows
@@ -78,7 +78,7 @@ type Counts struct {
 
 // Run runs a query until ctx is canceled, its sources end, or its LIMIT is reached.
 func Run(ctx context.Context, q *analyze.Query, sources *Sources, env Env, host Host, h Output) (Result, error) {
-	if opener := sources.opener; opener.Seen == nil { // each epoch reads stored files at the versions it found
+	if opener := sources.opener; opener.Seen == nil { // each epoch reads stored files at the versions that it found
 		opener.Seen = places.NewVersions()
 		defer func() { opener.Seen = nil }()
 	}
@@ -321,7 +321,7 @@ func (st *continuousQuery) isEpochDue(now time.Time) bool {
 const tickInterval = time.Second
 
 // untilRefresh returns the time until the result must be computed or written again although no rows
-// have arrived. ok is false if that is never necessary.
+// have arrived. The ok result is false if that is never necessary.
 func (st *continuousQuery) untilRefresh(now time.Time) (d time.Duration, ok bool) {
 	d = tickInterval
 	if ok = st.info.Ticks && !st.epoch.First; ok {
@@ -396,7 +396,7 @@ func (st *continuousQuery) waitForChange(outer context.Context, now time.Time) e
 	}
 	for i, path := range st.stream.Paths {
 		work.Go(func() {
-			defer cancel() // one source with new data ends the wait
+			defer cancel() // the wait ends as soon as one source has new data
 			errs[i] = st.sources.follows[path].follower.Wait(ctx)
 		})
 	}

@@ -30,17 +30,18 @@ func (st *continuousQuery) resume(ctx context.Context, f *frontier) error {
 	st.rewrite.stale, st.tables.viewsRead = st.keyed.Stale, st.keyed.Views
 
 	clocks := st.clocks
-	// replay the last epoch's statistics with its own clocks
+	// Replay the statistics of the last epoch, using that epoch's own clocks.
 	st.clocks = f.restoreClocks(clocks, st.stored.names(), st.env.Now())
 	before := st.total
 	st.reported = reportedRowKinds{true, true, true} // these rows were already reported
 	err := st.readClockNotes(ctx)
-	// a job's counts cover its lifetime, a session's only the current run
+	// A job's counts cover its whole lifetime, whereas a session's counts cover only the current
+	// run.
 	if st.reported = (reportedRowKinds{}); st.env.Job == nil {
 		st.total = Counts{Epochs: before.Epochs}
 	}
 	saved := slices.DeleteFunc(st.clocks, func(c *eventClock) bool { return !strings.HasPrefix(c.Notes, "clock") })
-	for _, c := range clocks { // the numbers in the names depend on the counters, but the order does not
+	for _, c := range clocks { // the numbers in the clocks' names depend on the counters, but their order does not
 		if c.Event && len(saved) > 0 {
 			c.latest, c.files, saved = saved[0].latest, saved[0].files, saved[1:]
 		}
@@ -50,7 +51,7 @@ func (st *continuousQuery) resume(ctx context.Context, f *frontier) error {
 }
 
 // useSavedColumns makes the sources keep the columns that they had in the checkpoint. It reports
-// whether that has changed any of them.
+// whether this changed any source's columns.
 func (st *continuousQuery) useSavedColumns(f *frontier) (changed bool) {
 	same := f.isFromQuery(st.env.Text)
 	for path, fl := range st.sources.follows {
@@ -66,13 +67,13 @@ func (st *continuousQuery) useSavedColumns(f *frontier) (changed bool) {
 	return changed
 }
 
-// restoreClocks returns the clocks of the last epoch. The now argument holds the clocks of the
-// current query text.
+// restoreClocks returns the clocks of the last epoch. The argument named now holds the clocks of
+// the current query text.
 func (f *frontier) restoreClocks(now []*eventClock, files []string, at time.Time) (list []*eventClock) {
 	notes := numberedFiles(files, "clock|count")
 	for i, s := range f.Clocks {
 		c := newClock(incremental.Clock{Notes: s.Name, Used: s.Used, Read: 1})
-		if s.Name == "" { // earlier releases saved no names and required the same text
+		if s.Name == "" { // earlier releases saved no names, and required the query text to be unchanged
 			if i >= len(now) || i >= len(notes) {
 				break
 			}
@@ -127,8 +128,9 @@ func cannotResumeError(reason error) error {
 		errCannotResume, reason)
 }
 
-// checkKeptColumns returns an error that explains why an edited query's epoch failed, if the graph
-// reads aggregates that differ from those in the saved state. It returns nil otherwise.
+// checkKeptColumns is called after an epoch of an edited query has failed. If the graph reads
+// aggregates that differ from those in the saved state, it returns an error that explains this.
+// Otherwise it returns nil.
 func (st *continuousQuery) checkKeptColumns(ctx context.Context, g *dag.Graph) error {
 	for _, stage := range g.Stages {
 		for _, op := range stage.Ops {
@@ -150,8 +152,8 @@ func (st *continuousQuery) checkKeptColumns(ctx context.Context, g *dag.Graph) e
 	return nil
 }
 
-// removeReplacedFiles removes the state files and notes of an earlier release or query text, once
-// an epoch has committed without them.
+// removeReplacedFiles removes the state files and clock notes that belong to an earlier release or
+// query text. It does so once an epoch has committed without them.
 func (st *continuousQuery) removeReplacedFiles(ctx context.Context) error {
 	var paths []string
 	for _, name := range numberedFiles(st.stored.names(), "state|clock|count") {

@@ -10,18 +10,21 @@ type rewriteSchedule struct {
 }
 
 const (
-	// cheapRewrite is the duration up to which an epoch that rewrites the result delays nothing.
+	// cheapRewrite is the longest that an epoch may take to rewrite the result without delaying the
+	// next rewrite.
 	cheapRewrite = 100 * time.Millisecond
-	// rewritePause is the factor by which the pause after a rewrite exceeds its duration.
+	// rewritePause is the ratio of the pause after a rewrite to the duration of that rewrite.
 	rewritePause    = 2
 	maxRewritePause = time.Minute
-	// maxPausePerRow keeps an epoch that reads a backlog from delaying a small result.
+	// maxPausePerRow limits the pause according to the size of the result, so that a long epoch
+	// that reads a backlog does not delay a small result.
 	maxPausePerRow = 5 * time.Microsecond
 )
 
 func (r *rewriteSchedule) allows(now time.Time) bool { return !now.Before(r.due) }
 
-// record records an epoch that ran from began until now and wrote the given number of rows.
+// record records an epoch that wrote the given number of rows. The arguments began and now are its
+// start and end times.
 func (r *rewriteSchedule) record(rewrote bool, rows int64, began, now time.Time) {
 	pause := min(rewritePause*now.Sub(began), time.Duration(rows)*maxPausePerRow, maxRewritePause)
 	if r.stale = !rewrote; rewrote && pause > rewritePause*cheapRewrite {

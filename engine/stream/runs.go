@@ -16,14 +16,15 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// The runs of a query (see package state) are in the directory runsDir. The name of a run is
-// EPOCH-KIND-RANDOM.run, where EPOCH is the number of the first epoch that commits after the run
-// was started.
+// A query's state is stored in files called runs (see package state), which are in the directory
+// runsDir. The name of a run is EPOCH-KIND-RANDOM.run, where EPOCH is the number of the first epoch
+// that commits after the run was started.
 //
-// The state after an epoch consists of the runs that its frontier lists and the epoch's own runs,
-// which commit with the frontier. A merged run counts only once a frontier lists it. Any other run
-// whose EPOCH has committed can never be listed again, and is garbage. This holds even if a second
-// driver is running, because that driver starts from the same frontier or a later one.
+// The state after an epoch consists of the runs that the epoch's frontier lists, plus the epoch's
+// own runs, which are committed together with the frontier. A merged run counts only once a
+// frontier lists it. Any other run whose EPOCH has committed can never be listed again, and is
+// garbage. This holds even if a second driver is running, because that driver starts from the same
+// frontier or a later one.
 const (
 	runsDir = "runs/"
 
@@ -31,7 +32,7 @@ const (
 	mergedRun = "m"
 )
 
-// A run is a file of a query's state. Its name is relative to runsDir.
+// A run is one of the files that hold a query's state. Its name is relative to runsDir.
 type run struct {
 	Name string
 	Size int64
@@ -49,7 +50,7 @@ func parseRunName(name string) (epoch int64, kind string, ok bool) {
 	return epoch, parts[1], true
 }
 
-// runsOfEpoch returns the runs among files that an epoch wrote.
+// runsOfEpoch selects, from the given files, the runs that an epoch wrote.
 func runsOfEpoch(files map[string]int64, epoch int64) (runs []run) {
 	prefix := runPrefix(epoch, epochRun)
 	for name, size := range files {
@@ -76,13 +77,13 @@ func totalSize(runs []run) (bytes int64) {
 	return bytes
 }
 
-// A runSet tracks the runs of a running query, merges them in the background and removes the
+// A runSet tracks the run files of an active query, merges them in the background and removes the
 // garbage. Only the query's goroutine calls its methods.
 type runSet struct {
 	store stateStore
 	live  []run
-	// grace is how long garbage is kept for the readers of a materialized view, which may have just
-	// listed it or may still need the changes of its epoch.
+	// grace is how long garbage runs are kept for the readers of a materialized view. A reader may
+	// have just listed such a run, or may still need the changes of the run's epoch.
 	grace   time.Duration
 	garbage map[string]time.Time // when each run became garbage
 
@@ -94,7 +95,7 @@ type runSet struct {
 // A merge is a background merge of some of the live runs.
 type merge struct {
 	inputs []run
-	output run // its size is set before done is closed
+	output run // the merged run; its size is set before the done channel is closed
 	err    error
 	done   chan struct{}
 }
@@ -106,15 +107,15 @@ func newRunSet(ctx context.Context, store stateStore, grace time.Duration) *runS
 }
 
 const (
-	// mergeWidth is the number of runs of similar size that are merged. Each byte of state is
-	// rewritten about log(size) / log(mergeWidth) times.
+	// mergeWidth is the number of runs of similar size that are merged at a time. Each byte of
+	// state is rewritten about log(size) / log(mergeWidth) times.
 	mergeWidth = 8
-	maxMerges  = 3 // so that small merges need not wait for a large one
-	// maxRuns is the number of runs at which an epoch waits for the merges. Lookups get slower with
-	// each run.
+	maxMerges  = 3 // concurrent merges; more than one, so that small merges need not wait for a large one
+	// maxRuns is the number of run files at which an epoch waits for the merges to finish. Each
+	// additional run makes lookups slower.
 	maxRuns = 96
-	// minFullMergeBytes is the size from which the state is merged completely whenever it has
-	// doubled. That bounds the space used by entries that cancel out.
+	// minFullMergeBytes is the state size above which the state is merged completely whenever it
+	// has doubled. This bounds the space used by entries that cancel each other out.
 	minFullMergeBytes = 1 << 20
 )
 
@@ -147,8 +148,8 @@ func (s *runSet) adoptMerges(ctx context.Context) error {
 	return nil
 }
 
-// committed adds the runs of an epoch that has committed, and starts any merges that are due.
-// states holds the IDs of the states in use.
+// committed adds the runs of an epoch that has committed, and starts any merges that are due. The
+// states argument holds the IDs of the states in use.
 func (s *runSet) committed(epoch int64, states []int, now time.Time) {
 	files := s.store.runFiles()
 	s.live = append(slices.Clip(s.live), runsOfEpoch(files, epoch)...)
@@ -194,7 +195,7 @@ func (s *runSet) nextMerge() []run {
 	if len(s.merges) == 0 && largest >= minFullMergeBytes && len(idle) > 2 && totalSize(idle) >= 3*largest {
 		return idle
 	}
-	tier := func(r run) int { return (bits.Len64(uint64(r.Size)>>10) + 2) / 3 } // powers of mergeWidth
+	tier := func(r run) int { return (bits.Len64(uint64(r.Size)>>10) + 2) / 3 } // the size tiers are powers of mergeWidth
 	for from := 0; from < len(idle); {
 		to := from + 1
 		for to < len(idle) && tier(idle[to]) == tier(idle[from]) {
@@ -208,8 +209,8 @@ func (s *runSet) nextMerge() []run {
 	return nil
 }
 
-// untilRemoval returns the time until removeGarbage has something to do. ok is false if there is no
-// garbage. Waiting for twice the grace period lets one removal cover many epochs.
+// untilRemoval returns the time until removeGarbage has something to do. The ok result is false if
+// there is no garbage. Waiting for twice the grace period lets one removal cover many epochs.
 func (s *runSet) untilRemoval(now time.Time) (d time.Duration, ok bool) {
 	if len(s.garbage) == 0 {
 		return 0, false
@@ -218,8 +219,8 @@ func (s *runSet) untilRemoval(now time.Time) (d time.Duration, ok bool) {
 	return max(0, oldest.Add(2*s.grace).Sub(now)), true
 }
 
-// removeGarbage removes the runs that have been garbage for the grace period. If there is one, it
-// removes the runs of an epoch all together, so that a reader finds all of them or none.
+// removeGarbage removes the runs that have been garbage for the grace period. If there is a grace
+// period, it removes all runs of an epoch together, so that a reader finds all of them or none.
 func (s *runSet) removeGarbage(ctx context.Context, now time.Time) error {
 	if d, ok := s.untilRemoval(now); !ok || d > 0 {
 		return nil
@@ -239,9 +240,10 @@ func (s *runSet) removeGarbage(ctx context.Context, now time.Time) error {
 		switch {
 		case now.Sub(s.garbage[name]) < s.grace:
 		case kind == epochRun && needed[epoch]:
-			delete(s.garbage, name) // the next commit finds it again
+			delete(s.garbage, name) // the next commit finds this garbage again
 		default:
-			// One request removes at most MaxRemove files, and must not end in the middle of an epoch.
+			// One request removes at most MaxRemove files, and must not end in the middle of an
+			// epoch.
 			if epoch != lastEpoch && len(paths) >= sdfs.MaxRemove/2 {
 				if err := s.store.remove(ctx, paths); err != nil {
 					return err

@@ -87,8 +87,8 @@ func (s *Sources) newRows(scan *logical.Scan) *logical.Scan {
 	return &rows
 }
 
-// FollowsAsStream reports whether the checkpoint that the statement resumes from follows a
-// path as a stream of new rows.
+// FollowsAsStream reports whether the checkpoint from which the statement resumes treats a path as
+// a stream of new rows.
 func (s *Sources) FollowsAsStream(path string) bool { return s.resumed.Columns[path] != nil }
 
 // Has reports whether a path has been described since the last Forget.
@@ -116,9 +116,9 @@ func (s *Sources) jobFrontier(ctx context.Context, folder string) (*frontier, er
 	return (&storedState{here: s.opener, dir: folder}).readFrontier(ctx)
 }
 
-// ResumeJob makes Describe return the checkpointed columns of the job in the given directory, until
-// the returned done function is called. The text argument is the job's current script, or "" if the
-// script is about to be replaced.
+// ResumeJob makes Describe return the columns from the checkpoint of the job in the given
+// directory. This lasts until the returned done function is called. The text argument is the job's
+// current script, or "" if the script is about to be replaced.
 func (s *Sources) ResumeJob(ctx context.Context, folder, text string) (done func(), err error) {
 	f, err := s.jobFrontier(ctx, folder)
 	if err != nil {
@@ -157,8 +157,8 @@ func (s *Sources) CheckReplacement(
 }
 
 // ResumeStatement looks for the checkpoint of a statement that has just been bound. If it finds
-// one, the statement must be rebound against the source columns in the checkpoint. tables
-// holds the paths of the tables that the statement follows.
+// one, the statement must be rebound against the source columns in the checkpoint. The tables
+// argument holds the paths of the tables that the statement follows.
 func (s *Sources) ResumeStatement(
 	ctx context.Context, statement string, params map[string]string, tables []string,
 ) (found bool, err error) {

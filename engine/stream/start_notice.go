@@ -9,9 +9,9 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// StartNotice returns the warning for a stream that starts from scratch although its targets already
-// have rows, or "" if they have none. The name argument is the subject of the warning's sentence,
-// with a trailing space.
+// StartNotice returns the warning for a stream that starts from scratch although its targets
+// already have rows, or "" if they have none. The name argument is the subject of the warning's
+// sentence, with a trailing space.
 func StartNotice(ctx context.Context, store *places.Store, name string, s *analyze.Stream) string {
 	if s.DeletesFrom != "" && store.SizeIfHasRows(ctx, s.DeletesFrom) > 0 {
 		return name + "starts from the beginning, and does not delete the rows that " + s.DeletesFrom +

@@ -20,7 +20,7 @@ import (
 // A stateStore holds the state of a continuous query between epochs, either in memory or durably in
 // the file store.
 type stateStore interface {
-	// prefix returns the start of the paths of all files.
+	// prefix returns the common prefix of the paths of all state files.
 	prefix() string
 	// open reads the named state that the last epoch wrote.
 	open(ctx context.Context, name string) (connect.Source, error)
@@ -29,11 +29,11 @@ type stateStore interface {
 	abort()
 	// runFiles returns the sizes of the files in runsDir after the last commit, by name.
 	runFiles() map[string]int64
-	// mergeFiles returns the files for merging runs, which are safe for concurrent use.
+	// mergeFiles returns the file access to use for merging runs. It is safe for concurrent use.
 	mergeFiles() state.Files
 	remove(ctx context.Context, paths []string) error
 	close()
-	size() int64 // in bytes
+	size() int64 // size of the state in bytes
 }
 
 // memoryState is a stateStore that keeps its files in this process.
@@ -213,7 +213,7 @@ func (k *storedState) remove(ctx context.Context, paths []string) error {
 	}
 	for some := range slices.Chunk(paths, sdfs.MaxRemove) {
 		err := open.Remove(ctx, some...)
-		if errors.Is(err, sdfs.ErrNotFound) && len(some) > 1 { // another driver has removed some of them
+		if errors.Is(err, sdfs.ErrNotFound) && len(some) > 1 { // another driver has already removed some of the files
 			err = errors.Join(k.remove(ctx, some[:len(some)/2]), k.remove(ctx, some[len(some)/2:]))
 		}
 		if err != nil && !errors.Is(err, sdfs.ErrNotFound) {

@@ -12,12 +12,13 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// A query is bound once, unless it reads bounded tables. Their columns and files are part of the
-// plan, so the query is bound again in the first epoch after one of them has changed.
+// A query is bound once, unless it reads bounded tables. The columns and files of such tables are
+// part of the plan, so the query is bound again in the first epoch after a table has changed.
 
 // Tables describes the bounded tables that were read when a statement was bound.
 type Tables struct {
-	// Files maps the path of each table to the path whose version changes with the table.
+	// Files maps the path of each table to the path of a file whose version changes whenever the
+	// table does.
 	Files map[string]string
 	Views map[string]*View // the materialized views among the tables, by path
 	// Volatile is set if the statement reads something that has no version, such as a system table.
@@ -29,8 +30,8 @@ type tableWatcher struct {
 	Tables
 	store *places.Store
 
-	// The versions are keyed by file. A version is always taken before its table is bound, so that
-	// a change in between is noticed by the next epoch.
+	// The following maps are keyed by file. A version is always recorded before its table is bound,
+	// so that the next epoch notices any change in between.
 	read    map[string]places.TableVersion // versions that the last epoch read
 	bound   map[string]places.TableVersion // versions that the plan refers to
 	current map[string]places.TableVersion
@@ -41,8 +42,8 @@ type tableWatcher struct {
 	objectsPolled time.Time // when haveChanged last found the followed objects unchanged
 }
 
-// poll finds the current versions of the tables with the given paths, or of all tables if paths is
-// nil.
+// poll finds the current versions of the tables with the given paths, or of all tables if the list
+// of paths is nil.
 func (w *tableWatcher) poll(ctx context.Context, paths []string) (map[string]places.TableVersion, error) {
 	versions := map[string]places.TableVersion{}
 	for path, file := range w.Files {
@@ -169,7 +170,7 @@ func (in epochInputs) HasChanged(path string) bool {
 	if file, ok := w.Files[path]; ok {
 		return !w.bound[file].IsSame(w.read[file])
 	}
-	for path := range w.Files { // rows that were computed during binding can depend on any table
+	for path := range w.Files { // rows that were computed during binding may depend on any table
 		if in.HasChanged(path) {
 			return true
 		}

@@ -6,8 +6,8 @@ import (
 	"github.com/rainsql/rainsql/engine/places"
 )
 
-// A view that commits between the poll and the binding has changed, although its polled version
-// has not. Treating it as unchanged would skip that epoch's rows permanently.
+// If a view commits between the poll and the binding, it must count as changed, even though the
+// polled version is the old one. Treating it as unchanged would skip that epoch's rows permanently.
 func TestViewCommitsAfterPoll(t *testing.T) {
 	polled := map[string]places.TableVersion{"frontier": {Stamp: "1"}}
 	w := &tableWatcher{

@@ -17,11 +17,11 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// viewGrace is how long the job of a materialized view keeps the runs that it no longer needs.
+// viewGrace is how long the job of a materialized view keeps run files that it no longer needs.
 const viewGrace = 5 * time.Second
 
-// A viewFile is the contents of a materialized view's file. The view's job writes it in its first
-// epoch after each start, because a restore moves the job to another directory.
+// A viewFile is the contents of a materialized view's file. The view's job rewrites the file in the
+// first epoch after each start, because a restore moves the job to another directory.
 type viewFile struct {
 	Format  int // always 1
 	Query   string
@@ -29,7 +29,8 @@ type viewFile struct {
 	Dir     string // the job's directory
 }
 
-// A savedView describes, in a frontier, the state that holds the rows of a materialized view.
+// A savedView is the part of a frontier that describes the state in which a materialized view's
+// rows are held.
 type savedView struct {
 	State  int
 	Schema types.Schema
@@ -101,8 +102,8 @@ func OpenView(ctx context.Context, opener *places.SessionOpener, path string) (*
 	return v, nil
 }
 
-// changesSince returns the runs of the epochs after an earlier version. ok is false if some of them
-// have been removed.
+// changesSince returns the run files of the epochs that follow an earlier version of the view. The
+// ok result is false if some of those files have been removed.
 func (v *View) changesSince(earlier viewPosition) (paths []string, ok bool) {
 	now := v.position
 	if earlier.Dir != now.Dir || earlier.State != now.State || earlier.Epoch > now.Epoch {
@@ -118,7 +119,8 @@ func (v *View) changesSince(earlier viewPosition) (paths []string, ok bool) {
 	return paths, true
 }
 
-// writeViewFile returns a plan that writes the file of the view that the query maintains.
+// writeViewFile returns a plan that writes the file of the materialized view that this query
+// maintains.
 func (st *continuousQuery) writeViewFile() (*logical.Sink, error) {
 	v := st.stream.View
 	if st.env.Job == nil {

@@ -17,8 +17,9 @@ func sameWindows(a, b string) bool {
 	return known && known2 && slices.Equal(of, others)
 }
 
-// windowWords returns the tokens of the window function calls and EVENT TIME clauses in text. The
-// known result is false if they include a parameter, whose value is not part of the text.
+// windowWords returns the tokens of the window function calls and EVENT TIME clauses in a query.
+// The result named known is false if the tokens include a parameter, whose value is not part of the
+// text.
 func windowWords(text string) (words []string, known bool) {
 	toks, _ := lex.Tokens("", text)
 	toks = slices.DeleteFunc(toks, func(t lexer.Token) bool { return t.Type == lex.Comment || t.EOF() })

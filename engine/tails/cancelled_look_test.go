@@ -201,7 +201,7 @@ func TestLargeReplacedFiles(t *testing.T) {
 			for _, r := range list {
 				got += fmt.Sprintf("%d-%d", r.From, r.To)
 			}
-			if forgets && tc.early { // only the last bytes of an expired generation are known
+			if forgets && tc.early { // for an expired generation, only the last bytes are known
 				tc.want = fmt.Sprintf("%d-%d", size, size+len(row))
 			}
 			if got != tc.want || err != nil {

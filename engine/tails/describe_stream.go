@@ -45,7 +45,7 @@ func (f *Files) DescribeStream(
 	if f.opener.Store.HasLogs(path) {
 		return &connector.Table{Options: o, Schema: connector.ResumeColumns(before, shippedlogs.Schema, nil)}, nil
 	}
-	o.Growing = driver.Appendable // other files appear atomically
+	o.Growing = driver.Appendable // files that are not appendable appear atomically
 	return f.tableFromFirstRows(ctx, p, path, o, before, reading)
 }
 
@@ -80,7 +80,8 @@ func (f *Files) pipeTable(ctx context.Context, path string, o connect.Options) (
 }
 
 // tableFromFirstRows infers the columns and text layout of a followed source from its existing
-// rows. The earlier and reading arguments come from a previous run of the query, and may be nil.
+// rows. The arguments named earlier and reading come from a previous run of the query, and may be
+// nil.
 func (f *Files) tableFromFirstRows(
 	ctx context.Context, p places.Place, path string, o connect.Options, earlier types.Schema, reading *connect.Reading,
 ) (*connector.Table, error) {

@@ -96,8 +96,8 @@ func checkTypesKnown(ctx context.Context, src connect.Source, o connect.Options)
 	return nil // other errors are reported when the rows are read
 }
 
-// TakeAwaited returns the number of sources, since the last call, that could not be described
-// because they had no rows. It also returns a function that blocks until they all have rows.
+// TakeAwaited returns the number of sources that could not be described since the last call because
+// they had no rows. It also returns a function that blocks until they all have rows.
 func (f *Files) TakeAwaited() (count int, wait func(ctx context.Context, notice func(string)) error) {
 	list := f.awaited
 	f.awaited = nil
@@ -124,8 +124,8 @@ func (f *Files) TakeAwaited() (count int, wait func(ctx context.Context, notice 
 // which case all of its rows are new.
 func (f *Files) HasAwaited(path string) bool { return slices.Contains(f.begun, path) }
 
-// hasRows reports whether the first rows have arrived. Truncated compressed data is assumed to be
-// still being written.
+// hasRows reports whether the first rows have arrived. If compressed data is truncated, it is
+// assumed that a writer is still working on it.
 func (a awaitedSource) hasRows(ctx context.Context) bool {
 	o, src, err := places.Open(ctx, a.place, a.path, a.options)
 	if err == nil {

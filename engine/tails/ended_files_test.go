@@ -89,7 +89,7 @@ func TestWholeLocalFile(t *testing.T) {
 		must(t, os.WriteFile("a.txt.gz", []byte("12345"), 0o600))
 		look(t, tail)
 		wantRanges(t, tail, "./a.txt.gz 0-5 last")
-		ctx, cancel := context.WithTimeout(t.Context(), 3*follow.Still) // expires during the second wait
+		ctx, cancel := context.WithTimeout(t.Context(), 3*follow.Still) // this timeout expires during the second wait
 		defer cancel()
 		if err := tail.SkipPresent(ctx); !errors.Is(err, context.DeadlineExceeded) {
 			t.Error(err)

@@ -29,13 +29,13 @@ type ExternalTail struct {
 
 	position ExternalPosition
 	taken    []external.FileInfo
-	contents map[string]*ExternalContents // contents of the taken files that can grow, by URL
+	contents map[string]*ExternalContents // by URL, the contents of the files being read that can still grow
 	unread   []external.FileInfo          // files that were listed but not read yet
 	pause    time.Duration                // delay before the next listing
 }
 
-// An ExternalPosition identifies the files that have been read: all files modified earlier than the
-// Before field, plus those listed in Files.
+// An ExternalPosition identifies the files that have been read: all files that were modified before
+// the time in the Before field, plus those listed in the Files field.
 type ExternalPosition struct {
 	Before time.Time
 	Files  map[string]ExternalFile `json:",omitempty"` // keyed by URL
@@ -66,7 +66,7 @@ const (
 	maxEpochBytes = 1 << 30
 )
 
-// NewExternalTail returns a tail that follows the files that match path, starting at the given
+// NewExternalTail returns a tail that follows the files that match the path, starting at the given
 // position.
 func NewExternalTail(
 	s *places.Store, path string, of connector.Table, from Positions, notice func(string),
@@ -192,8 +192,9 @@ func (t *ExternalTail) inspect(ctx context.Context, r *FileRange, open func(addr
 // comparedObjectBytes is the number of bytes that are compared at each end of a remote file.
 const comparedObjectBytes = 1024
 
-// A window is a copy of part of a file. Fingerprints are computed from it rather than from the
-// file, because a fingerprint cannot distinguish a failed request from different contents.
+// A window is an in-memory copy of part of a file. Fingerprints are computed from the copy rather
+// than from the file, because the fingerprint functions cannot distinguish a failed request from
+// different contents.
 type window struct {
 	from  int64
 	bytes []byte
@@ -213,11 +214,11 @@ func (w window) ReadAt(p []byte, off int64) (int, error) {
 	return bytes.NewReader(w.bytes).ReadAt(p, off-w.from)
 }
 
-// readEnds returns the identity of the first size bytes of a file, and the last of those bytes. The
-// identity is nil unless the file is plain text.
+// readEnds reads both ends of a file, up to the given size. It returns an identity for those
+// contents, and their trailing bytes. The identity is nil unless the file is plain text.
 func readEnds(in io.ReaderAt, size int64) (*ExternalContents, window, error) {
 	head, err := windowBefore(in, min(size, comparedObjectBytes))
-	if err != nil || bytes.IndexByte(head.bytes, 0) >= 0 { // compressed or UTF-16
+	if err != nil || bytes.IndexByte(head.bytes, 0) >= 0 { // the file is compressed or is UTF-16
 		return nil, head, err
 	}
 	tail, err := windowBefore(in, size)
@@ -235,8 +236,8 @@ func identifyContents(in scan.Input) (*ExternalContents, error) {
 	return c, err
 }
 
-// newRowsStart returns the offset of the first row of a file that was not in the earlier version c.
-// It returns 0 if the file does not start with that version.
+// newRowsStart returns the offset of the first row in a file that was not part of the file's
+// earlier version, c. It returns 0 if the file does not start with that version.
 func (c *ExternalContents) newRowsStart(in scan.Input) (int64, error) {
 	// A new version of the same size has changed somewhere, even if its ends have not.
 	if c.Size <= 0 || c.Size > in.Size() || c.Size == in.Size() && c.Size > 2*comparedObjectBytes {
@@ -299,8 +300,8 @@ func (t *ExternalTail) SkipPresent(ctx context.Context) error {
 // are the most likely to grow.
 const maxSkippedFingerprints = 100
 
-// identifySkipped records the contents of files that are not read. A file that cannot be inspected
-// is skipped all the same.
+// identifySkipped records an identity for the contents of each file that is skipped. A file that
+// cannot be inspected is still skipped.
 func (t *ExternalTail) identifySkipped(ctx context.Context, files []external.FileInfo) error {
 	files = slices.DeleteFunc(files, func(f external.FileInfo) bool {
 		o, err := formats.ResolveOptions(f.Address, f.Address, t.options)
@@ -315,7 +316,7 @@ func (t *ExternalTail) identifySkipped(ctx context.Context, files []external.Fil
 			if in.Size() == f.Size {
 				t.contents[f.Address], _ = identifyContents(in)
 			}
-			_ = in.Close() // read-only
+			_ = in.Close() // the file was only read
 		}
 	}
 	return end()

@@ -14,7 +14,7 @@ import (
 // Files implements FOLLOW for the file connectors of one script.
 type Files struct {
 	// CanWait allows DescribeStream to record sources that have no rows yet. TakeAwaited reports
-	// them.
+	// those sources.
 	CanWait bool
 	// SuspendPlanning stops the planning timer while waiting for a pipe.
 	SuspendPlanning func() (resume func())
@@ -79,8 +79,8 @@ func (f *Files) Follow(ctx context.Context, r connector.FollowRequest) (connecto
 	return fl, nil
 }
 
-// A follower adapts a Tail to connector.Follower. Its splits carry no data. Instead, its Pin method
-// records their file ranges in the opener.
+// A follower adapts a Tail to connector.Follower. Its splits carry no data. Instead, the follower's
+// Pin method records the file ranges of the splits in the opener.
 type follower struct {
 	tail   Tail
 	files  *Files

@@ -33,7 +33,7 @@ type LocalTail struct {
 	keys      newKeyWatcher
 	later     newFileChecker
 	unread    []*unreadContent // files that may have complete unread rows, in read order
-	taken     []*unreadContent // files with ranges from the last FindNewRanges
+	taken     []*unreadContent // files for which the last FindNewRanges call returned ranges
 }
 
 // An unreadContent is a file with bytes that no epoch has read yet.
@@ -53,7 +53,7 @@ func (n *unreadContent) Rest(off int64) {
 	n.rest = min(n.rest, off)
 }
 
-// NewLocalTail returns a tail that follows the files that match path, starting at the given
+// NewLocalTail returns a tail that follows the files that match the path, starting at the given
 // position. If exactEnds is set, an epoch's end offsets are determined before it runs.
 func NewLocalTail(
 	path string, of connector.Table, exactEnds bool, from Positions, notice func(string),
@@ -113,7 +113,7 @@ func (t *LocalTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
 			err = context.Cause(ctx)
 			return false
 		case errors.Is(bad, follow.ErrTruncated):
-			return true // the lost rows are picked up from a copy, if one exists
+			return true // any lost rows are picked up from a copy of the file, if one exists
 		case errors.Is(bad, fs.ErrNotExist), errors.Is(bad, fs.ErrPermission):
 			t.notice(bad.Error())
 			return true
@@ -195,8 +195,8 @@ func (t *LocalTail) MarkRead() {
 	t.taken = nil
 }
 
-// SkipPresent implements Tail. Files in formats that must be read whole are listed only after they
-// have been unchanged for a short time.
+// SkipPresent implements Tail. If their format must be read as a whole, files are listed only after
+// they have been unchanged for a short time.
 func (t *LocalTail) SkipPresent(ctx context.Context) error {
 	known := t.exactEnds
 	t.exactEnds = true // the last row of a large file may be incomplete

@@ -32,9 +32,9 @@ type PipeTail struct {
 
 	mu            sync.Mutex
 	head          []byte // the first keptHeadBytes bytes
-	window        []byte // buffered bytes, starting at off
+	window        []byte // buffered bytes, starting at the offset in the off field
 	off           int64  // number of bytes consumed by epochs
-	lines         int64  // number of newlines before off
+	lines         int64  // number of newlines before the offset in the off field
 	err           error  // the read error; io.EOF after a normal end
 	closed        bool
 	more          chan struct{} // closed when more bytes arrive or the pipe ends
@@ -112,10 +112,10 @@ func (p *PipeTail) readError() error {
 	return scan.ReadError(p.err, p.path)
 }
 
-// WaitForFirstRows waits for the rows from which the columns are inferred: the first row and any
-// that arrive shortly after it. To wait for more rows, call it again and pass the previous
-// PipeHead.Seen as the seen argument. The returned options include the detected format if o does
-// not specify one.
+// WaitForFirstRows waits for the rows from which the columns are inferred, namely the first row and
+// any that arrive shortly after it. To wait for more rows, call it again and pass the previous
+// PipeHead.Seen as the argument named seen. If the options do not specify a format, the returned
+// options include the detected one.
 func (p *PipeTail) WaitForFirstRows(ctx context.Context, o connect.Options, seen int64) (PipeHead, error) {
 	if p.closed {
 		return PipeHead{}, places.ReadTwiceError(p.path)
@@ -285,7 +285,7 @@ func (p pipePlace) Exists(string) bool                       { return true }
 func (p pipePlace) Open(string, string) (scan.Input, error)  { return p.input, nil }
 
 // A pipeInput exposes a pipe up to a fixed offset. ReadAt returns whitespace in place of the bytes
-// that epochs have consumed, except for the retained head.
+// that epochs have consumed, except for the first bytes of the pipe, which are retained.
 type pipeInput struct {
 	p    *PipeTail
 	size int64

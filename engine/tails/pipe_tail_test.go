@@ -60,8 +60,8 @@ func TestPipeIsLetGo(t *testing.T) {
 	}
 }
 
-// A row may exceed the buffer limit and is returned only when it is complete. Consumed data is
-// counted.
+// A row may exceed the buffer limit, and it is returned only when it is complete. The tail also
+// counts the data that has been consumed.
 func TestRowsOfPipe(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "p")
 	if err := syscall.Mkfifo(path, 0o600); err != nil {

@@ -12,9 +12,9 @@ import (
 )
 
 // unreadReplaced returns the unread range of a file generation that was replaced or removed. In
-// that case info.Generation is a later generation, or 0 after a removal. Once the old generation is
-// fully read, r advances to the next one. Reading continues after the rows that both generations
-// share, or from the start if they share none.
+// that case, info.Generation is a later generation, or 0 after a removal. Once the old generation
+// has been fully read, the position r advances to the next generation. Reading then continues after
+// the rows that both generations share, or from the start if they share none.
 func (t *StoreTail) unreadReplaced(
 	ctx context.Context, r *StoreFilePosition, info sdfs.FileInfo,
 ) (p FileRange, err error) {
@@ -41,7 +41,7 @@ func (t *StoreTail) unreadReplaced(
 			break // the old generation never existed or has expired
 		}
 		if f != nil {
-			t.held = append(t.held, f) // pins the file's blocks until the epoch has read them
+			t.held = append(t.held, f) // this pins the file's blocks until the epoch has read them
 			if more, err := t.isExtendedBy(ctx, r, f, info); err != nil {
 				return p, err
 			} else if more {
@@ -61,8 +61,8 @@ func (t *StoreTail) unreadReplaced(
 	return p, nil
 }
 
-// isExtendedBy reports whether the generation after f starts with all of f's contents, as when a
-// growing log is uploaded repeatedly.
+// isExtendedBy reports whether the generation that follows f starts with all the contents of f.
+// This happens when a growing log is uploaded repeatedly.
 func (t *StoreTail) isExtendedBy(
 	ctx context.Context, r *StoreFilePosition, f *sdfs.File, now sdfs.FileInfo,
 ) (bool, error) {
@@ -110,8 +110,8 @@ func (t *StoreTail) hasReadRows(ctx context.Context, r *StoreFilePosition, now s
 	return f.Info().Generation == now.Generation && r.Tail.Matches(f), f.Close()
 }
 
-// beginsWith reports whether f is a prefix of the next generation. It compares only the first and
-// last bytes of f.
+// beginsWith reports whether generation f of a file is a prefix of the next generation. It compares
+// only the first and last bytes of f.
 func beginsWith(next, f *sdfs.File) bool {
 	size := f.Size()
 	return next.Size() >= size && equalBytes(f, next, 0, min(comparedBytes, size)) &&

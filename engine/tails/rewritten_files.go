@@ -54,7 +54,7 @@ func (r *replacedFiles) recordRead(name string) string {
 func isInDir(file fs.FileInfo, folder string) bool {
 	entries, err := os.ReadDir(folder)
 	if err != nil {
-		return true // cannot be determined, so assume rotation
+		return true // the answer cannot be determined, so assume that the file was rotated
 	}
 	for _, e := range entries {
 		if info, err := e.Info(); err == nil && os.SameFile(info, file) {

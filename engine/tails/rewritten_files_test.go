@@ -38,7 +38,7 @@ func TestReplacedFiles(t *testing.T) {
 	for range 4 {
 		write("next")
 		rename("next", "stored.csv")
-		read("stored.csv") // refers to the store, not to the local file
+		read("stored.csv") // this name refers to the store, not to the local file
 	}
 	if told != 0 {
 		t.Error("a rotated or stored file counts as replaced")

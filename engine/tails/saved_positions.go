@@ -76,9 +76,9 @@ func decodePosition(path string, p connector.Position) (from Positions, _ error)
 	return from, nil
 }
 
-// MoveToStore rewrites the positions after the files were copied to another store. The before and
-// now arguments map names to files in the old and the new store, respectively. A file from a
-// different generation counts as replaced.
+// MoveToStore rewrites the positions after the files were copied to another store. The arguments
+// named before and now map file names to files in the old and the new store, respectively. A file
+// from a different generation counts as replaced.
 func (s *SavedPositions) MoveToStore(before, now map[string]sdfs.FileInfo) error {
 	for path, p := range s.Store {
 		var list, moved []StoreFilePosition
@@ -90,7 +90,7 @@ func (s *SavedPositions) MoveToStore(before, now map[string]sdfs.FileInfo) error
 			was, there := before[r.Name]
 			is, copied := now[r.Name]
 			if !there || !copied || was.ID != r.ID {
-				continue // removed or renamed before the copy was made
+				continue // the file was removed or renamed before the copy was made
 			}
 			r.ID, r.Version = is.ID, is.Version
 			if r.Generation == was.Generation {
@@ -108,7 +108,7 @@ func (s *SavedPositions) MoveToStore(before, now map[string]sdfs.FileInfo) error
 }
 
 // LeadToSameFiles reports whether the relative paths, resolved in the current working directory,
-// refer to the same files that were followed from dir.
+// refer to the same files that were followed when dir was the working directory.
 func (s *SavedPositions) LeadToSameFiles(ctx context.Context, dir string, paths []string) (bool, error) {
 	for _, path := range paths {
 		if !registry.IsRelative(path) {
@@ -119,7 +119,7 @@ func (s *SavedPositions) LeadToSameFiles(ctx context.Context, dir string, paths 
 		if !ok || err != nil {
 			return false, err
 		}
-		local, _ := connect.LocalPath(path) // already validated by IsRelative
+		local, _ := connect.LocalPath(path) // the path was already validated by IsRelative
 		same, sure, err := follow.Recognize(ctx, local, at.Follow)
 		if err != nil || !same {
 			return false, err

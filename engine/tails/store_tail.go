@@ -17,7 +17,7 @@ import (
 
 // A StoreTail follows stored files. It identifies files by ID rather than by name. When a file is
 // replaced, it reads the old contents to the end and then the new contents from the start. It also
-// finishes reading a file that is removed or renamed so that it no longer matches the path. It
+// finishes reading a file that no longer matches the path because it was removed or renamed. It
 // implements Tail.
 type StoreTail struct {
 	store   *places.Store
@@ -32,28 +32,30 @@ type StoreTail struct {
 	taken []*StoreFilePosition
 	held  []*sdfs.File  // replaced or removed generations that the epoch is reading
 	pause time.Duration // delay before the next poll
-	ends  bool          // the query is draining, so a final row needs no newline
+	ends  bool          // the query is draining, so the last row needs no newline
 }
 
 // A StoreFilePosition is the read position in a stored file.
 type StoreFilePosition struct {
 	ID, Generation uint64
-	Name           string `json:",omitempty"` // Name, Version and size hold the most recently seen values
+	Name           string `json:",omitempty"` // the Name, Version and size fields hold the most recently seen values
 	Version        uint64 `json:",omitempty"`
 	From           int64  // start of the next range
-	Lines          int64  // newlines before From; 0 if not counted
-	// fingerprint of the bytes before From, to compare with a replacement
+	Lines          int64  // number of newlines before offset From; 0 if not counted
+	// Tail is the fingerprint of the bytes before offset From. It is compared with any file that
+	// replaces this one.
 	Tail *follow.FileFingerprint `json:",omitempty"`
-	// fully read and renamed out of the path; kept in case it is renamed back
+	// Away is set if the file was fully read and then renamed so that it no longer matches the
+	// path. The position is kept in case the file is renamed back.
 	Away bool `json:",omitempty"`
 
 	size   int64                   // 0 if not seen yet
-	halted uint64                  // version known to have no more complete rows
+	halted uint64                  // a version of the file that is known to have no more complete rows
 	to     int64                   // end of the range from the last FindNewRanges
 	toTail *follow.FileFingerprint // fingerprint of the bytes before the end of that range
 }
 
-// NewStoreTail returns a tail that follows the files that match path, starting at the given
+// NewStoreTail returns a tail that follows the files that match the path, starting at the given
 // position. The watch argument corresponds to engine.Job.Watch.
 func NewStoreTail(
 	s *places.Store, path string, of connector.Table, from Positions, watch func() func(context.Context) error,
@@ -76,7 +78,7 @@ func NewStoreTail(
 // A storePoll is the result of one poll.
 type storePoll struct {
 	ended, ranges []FileRange
-	names         map[string]bool // names already in the poll; a second file with the same name waits for the next poll
+	names         map[string]bool // names already in this poll; a second file with the same name waits for the next poll
 }
 
 func (t *StoreTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
@@ -122,8 +124,8 @@ func (t *StoreTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
 	return append(l.ended, l.ranges...), nil
 }
 
-// pollFile finds the next readable range of a file and reports whether there is one. If the last
-// flag is set, no more rows are expected in the file.
+// pollFile finds the next readable range of a file and reports whether there is one. If the
+// argument named last is true, no more rows are expected in the file.
 func (t *StoreTail) pollFile(
 	ctx context.Context, l *storePoll, r *StoreFilePosition, info sdfs.FileInfo, last bool,
 ) (more bool, err error) {
@@ -292,7 +294,8 @@ func (t *StoreTail) Lag() (bytes int64, files int) {
 	return bytes, files
 }
 
-// EndFiles treats the current end of each file as final. It reports whether this is the first call.
+// EndFiles treats the current end of each file as final. It returns true only the first time that
+// it is called.
 func (t *StoreTail) EndFiles() (first bool) {
 	first, t.ends = !t.ends, true
 	return first

@@ -18,8 +18,8 @@ import (
 // A Tail finds new data in the files that match a path.
 type Tail interface {
 	// FindNewRanges returns the ranges that the next epoch can read. The ranges contain complete
-	// rows, and there is at most one per file name. They are preceded by an empty range for each
-	// file that has ended. It returns io.EOF when the source has ended.
+	// rows, and there is at most one range per file name. The list starts with an empty range for
+	// each file that has ended. FindNewRanges returns io.EOF when the source has ended.
 	FindNewRanges(ctx context.Context) ([]FileRange, error)
 	// MarkRead advances past the ranges from the last call to FindNewRanges.
 	MarkRead()
@@ -38,7 +38,7 @@ type Tail interface {
 type FileRange struct {
 	Name     string
 	From, To int64
-	Lines    int64 // newlines before From; 0 if unknown
+	Lines    int64 // number of newlines before offset From; 0 if unknown
 	Open     func() (scan.Input, error)
 	Last     bool              // no more data is expected after this range
 	Growing  scan.GrowingInput // non-nil if the last row may be incomplete
@@ -122,7 +122,7 @@ func (in *sliceInput) From() int64        { return in.fileRange.From }
 func (in *sliceInput) LinesBefore() int64 { return in.fileRange.Lines }
 func (in *sliceInput) Size() int64        { return in.fileRange.To }
 
-// skipPresentRows marks all current data of t as read.
+// skipPresentRows marks all current data of a tail as read.
 func skipPresentRows(ctx context.Context, t Tail) error {
 	for {
 		found, err := t.FindNewRanges(ctx)
@@ -133,7 +133,7 @@ func skipPresentRows(ctx context.Context, t Tail) error {
 	}
 }
 
-// Sleep waits for d. If ctx is canceled first, it returns the cause.
+// Sleep waits for duration d. If ctx is canceled first, it returns the cause.
 func Sleep(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()

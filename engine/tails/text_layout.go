@@ -28,7 +28,7 @@ func withLayoutOf(o connect.Options, src connect.Source) (connect.Options, error
 	return o, nil
 }
 
-// withLayout uses a saved text layout to fill in the options that o leaves unset.
+// withLayout uses a saved text layout to fill in the options that the query leaves unset.
 func withLayout(o connect.Options, w *connect.TextLayout) connect.Options {
 	if o.Delimiter == nil && w.Delimiter != "" {
 		o.Delimiter = &w.Delimiter

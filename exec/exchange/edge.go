@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Channel capacities, in batches. When a consumer reads its producers in a specific order, each
-// producer can run ahead by producerQueueBatches.
+// These are channel capacities, in batches. When a consumer reads its producers in a specific
+// order, each producer can run ahead by producerQueueBatches.
 const (
 	sharedQueueBatches   = 4
 	producerQueueBatches = 8
@@ -24,14 +24,14 @@ type Edge struct {
 	consumers int
 	remote    RemoteEdges
 	common    []*pipe  // one per local consumer, shared by all producers
-	spools    []*spool // one per consumer; used instead of the common queues
+	spools    []*spool // one per consumer; used instead of the queues in the common field
 	inlets    returnedInlets
 	separate  [][]*pipe // indexed by consumer, then producer, if producers must be kept separate
 }
 
 // New creates the queues of an edge with the given numbers of producer and consumer tasks. All
-// tasks are local unless the remote argument specifies otherwise. Batches buffered in spools count
-// against the budget.
+// tasks are local unless the RemoteEdges argument specifies otherwise. Batches buffered in spools
+// count against the budget.
 func New(spec dag.Edge, producers, consumers int, remote RemoteEdges, mem memory.Allocator, budget *op.Memory) *Edge {
 	e := &Edge{spec: spec, mem: mem, producers: producers, consumers: consumers, remote: remote}
 	if spec.Spool {

@@ -14,7 +14,7 @@ type Message struct {
 	Batch  *op.Batch
 	Split  int   // split of the batch or marker; -1 if there is no split
 	Begins bool  // marks the start of the split
-	Err    error // error that ends the stream at this split, if the receiver gets that far
+	Err    error // error that ends the stream at this split, if the receiver reaches the split
 
 	taken func() // called when a receiver dequeues the message; may be nil
 }
@@ -29,8 +29,8 @@ type Sender interface {
 	BeginSplit(ctx context.Context, split int) error
 	// EndSplit announces that all rows of a split have been sent.
 	EndSplit(ctx context.Context, split int) error
-	// Fail sends the error that ended a split. A receiver that orders splits fails only if it
-	// reaches that split. Fail returns false if no receiver would see the error.
+	// Fail sends the error that ended a split. A receiver that orders splits reports the error only
+	// if it reaches that split. Fail returns false if no receiver would see the error.
 	Fail(ctx context.Context, split int, cause error) bool
 	// Close signals the end of the stream. It is idempotent.
 	Close()
@@ -145,8 +145,8 @@ func (p *pipe) receive(ctx context.Context) (m Message, ok bool, err error) {
 	}
 }
 
-// orRemote returns m if ok is true. Otherwise all writers are done, and it returns the next
-// remaining remote message, if any.
+// orRemote returns message m if the ok argument is true. Otherwise all writers are done, and it
+// returns the next remaining remote message, if any.
 func (p *pipe) orRemote(m Message, ok bool) (Message, bool) {
 	if ok {
 		return m, true

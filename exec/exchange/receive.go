@@ -30,7 +30,7 @@ func (r *arrivalReceiver) Stop() {
 //
 // Tasks announce each split before they have any rows for it. Otherwise, if a filter dropped all
 // rows of a split, the other tasks' rows would have to wait for the end of that split. That could
-// deadlock, because the task might be waiting for those other tasks in another exchange.
+// deadlock, because the split's task might be waiting for those other tasks in another exchange.
 type splitOrderReceiver struct {
 	from  []*pipe
 	heads []*Message // next message from each producer, or nil if not received yet

@@ -16,7 +16,7 @@ import (
 
 var errRefused = errors.New("there is no more memory")
 
-// nothing is a test budget that rejects every reservation.
+// nothing is a test memory budget that rejects every reservation.
 type nothing struct{}
 
 func (nothing) Hold(string, int64, int64) error { return errRefused }

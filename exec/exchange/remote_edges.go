@@ -55,9 +55,9 @@ type Inlet struct {
 }
 
 // Inlet returns the Inlet for a remote producer and a local consumer. It returns nil if the edge
-// has no such pair or the Inlet was already returned. The consumer's goroutine calls the taken
-// callback for each message that it dequeues, after which the producer may send another. The
-// callback must not block.
+// has no such pair or the Inlet was already returned. The consumer's goroutine calls the callback
+// named taken for each message that it dequeues, after which the producer may send another message.
+// The callback must not block.
 func (e *Edge) Inlet(producer, consumer int, taken func()) *Inlet {
 	switch {
 	case producer < 0 || producer >= e.producers || consumer < 0 || consumer >= e.consumers,
@@ -70,8 +70,8 @@ func (e *Edge) Inlet(producer, consumer int, taken func()) *Inlet {
 	return &Inlet{to: e.common[consumer], taken: taken}
 }
 
-// returnedInlets records which inlets were returned. Two inlets for the same pair would end its
-// queue twice.
+// returnedInlets records which inlets have been returned. Two inlets for the same producer and
+// consumer would end their queue twice.
 type returnedInlets struct {
 	mu   sync.Mutex
 	ways map[[2]int]bool

@@ -15,7 +15,7 @@ import (
 type singleSender struct {
 	to     outlet
 	mem    memory.Allocator
-	splits bool // the receiver needs split markers
+	splits bool // whether the receiver needs split markers
 	closed bool
 }
 
@@ -105,7 +105,7 @@ type hashSender struct {
 	hashes []uint64
 	parts  [][]int32
 
-	byKeyGroup bool // the receivers own key groups of a state
+	byKeyGroup bool // each receiver owns a set of key groups of a query's state
 }
 
 func (h *hashSender) Send(ctx context.Context, b *op.Batch) (op.Flow, error) {
@@ -149,7 +149,7 @@ func (h *hashSender) Send(ctx context.Context, b *op.Batch) (op.Flow, error) {
 		if err != nil {
 			return op.Enough, err
 		}
-		part.Split, part.Origin, part.OriginRows = -1, nil, nil // OriginRows would alias the parts slices
+		part.Split, part.Origin, part.OriginRows = -1, nil, nil // clear the origin, because OriginRows would alias the slices in the parts field
 		if _, err := h.to[i].send(ctx, Message{Batch: part, Split: -1}); err != nil {
 			return op.Enough, err
 		}

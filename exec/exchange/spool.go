@@ -77,7 +77,7 @@ func (s *spool) send(ctx context.Context, m Message) (op.Flow, error) {
 }
 
 // reserveMemory tries to reserve more bytes for the queue. It leaves three quarters of the query's
-// budget to operators, which may be unable to spill.
+// budget to the operators, because they may be unable to spill.
 func (s *spool) reserveMemory(bytes int64) bool {
 	if all := s.budget.Limit(); all > 0 && s.budget.Used()+bytes > all/4 || s.budget.IsUnderPressure() {
 		return false
@@ -147,7 +147,7 @@ func (s *spool) takeNext() (m Message, ok, ended bool, err error) {
 	}
 	if s.file != nil {
 		m, err := s.file.next(s.mem)
-		if err == nil && s.file.empty() { // buffer new messages in memory again
+		if err == nil && s.file.empty() { // the file is drained, so buffer new messages in memory again
 			err = s.file.Close()
 			s.file = nil
 		}
@@ -171,7 +171,7 @@ func (s *spool) drain() {
 	}
 	s.queue, s.bytes = nil, 0
 	if s.file != nil {
-		_ = s.file.Close() // only discarded messages can be lost
+		_ = s.file.Close() // an error can affect only messages that are being discarded
 		s.file = nil
 	}
 	s.account.Close()

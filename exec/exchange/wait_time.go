@@ -14,8 +14,8 @@ type WaitTime struct{ Spent time.Duration }
 
 type waitingKey struct{}
 
-// With returns a context whose waits are added to w. Only one goroutine may use the context at a
-// time.
+// With returns a context whose waits are added to this WaitTime. Only one goroutine may use the
+// context at a time.
 func (w *WaitTime) With(ctx context.Context) context.Context {
 	return context.WithValue(ctx, waitingKey{}, w)
 }
@@ -37,8 +37,8 @@ func (w *TaskWaitTime) Total(now time.Time) time.Duration {
 
 type waitsKey struct{}
 
-// CountWaits returns a context whose waits are added to w as well as to any WaitTime. w may be nil.
-// Only one goroutine that uses the context may wait at a time.
+// CountWaits returns a context whose waits are added to the given counter, as well as to any
+// WaitTime. The counter may be nil. Only one goroutine that uses the context may wait at a time.
 func CountWaits(ctx context.Context, w *TaskWaitTime) context.Context {
 	return context.WithValue(ctx, waitsKey{}, w)
 }

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// claimLifetime is how long a claim counts as usage. By then its memory has been allocated, so
-	// any measurement after a garbage collection includes it.
+	// claimLifetime is how long a claim counts as usage. After that time, the claimed memory has
+	// been allocated, so any measurement that follows a garbage collection includes it.
 	claimLifetime = 200 * time.Millisecond
 	// maxClaimWait is how long a claim waits for earlier claims to expire and for garbage to be
 	// collected.

@@ -7,10 +7,10 @@
 //
 //   - Above 3/4 of the limit, operators spill and idle results move to disk
 //     (op.Memory.IsUnderPressure).
-//   - Above 7/8, new queries wait (Admit).
+//   - Above 7/8 of the limit, new queries wait (Admit).
 //   - At the limit, any account that tries to grow gets an *op.ExhaustedError.
-//   - Above 17/16, if a garbage collection confirms the usage, the largest queries are aborted
-//     (Track). Above 19/16, they are aborted without waiting for a collection.
+//   - Above 17/16 of the limit, the largest queries are aborted (Track) if a garbage collection
+//     confirms the usage. Above 19/16, they are aborted without waiting for a collection.
 //
 // Code without an account requests permission before a large allocation (Claim, through package
 // headroom).
@@ -29,8 +29,8 @@ import (
 	"github.com/rainsql/rainsql/internal/headroom"
 )
 
-// MinProcessBytes is the smallest limit for a whole process. A lower limit applies to the accounts
-// only, since an idle server already uses about a third of this amount.
+// MinProcessBytes is the smallest limit for a whole process. A lower limit applies only to the
+// memory accounts, since an idle server already uses about a third of MinProcessBytes.
 const MinProcessBytes = 192 << 20
 
 // sampleInterval is how often the process is measured.
@@ -47,7 +47,7 @@ type Governor struct {
 	admitted        int
 	queries         map[*query]struct{}
 	claims          []claim                       // oldest first
-	wantsCollection bool                          // a claim is waiting
+	wantsCollection bool                          // a claim is waiting for a garbage collection
 	warmingUp       map[*op.Reservation]time.Time // admission times of recent queries
 	changed         chan struct{}                 // closed and replaced after each measurement, and when a query ends
 

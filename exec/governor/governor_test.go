@@ -125,8 +125,8 @@ func TestClaims(t *testing.T) {
 		if err := g.Claim("first", 150*mb); err != nil || time.Since(began) != 0 {
 			t.Fatalf("%v after %v", err, time.Since(began))
 		}
-		// The second claim must wait until a measurement shows that the first claim's memory has
-		// been freed.
+		// The second claim must wait until a measurement shows that the memory of the first claim
+		// has been freed.
 		if err := g.Claim("second", 150*mb); err != nil || time.Since(began) < claimLifetime {
 			t.Errorf("%v after %v", err, time.Since(began))
 		}
@@ -183,7 +183,7 @@ func TestBurstIsAdmittedGradually(t *testing.T) {
 				}
 			}()
 		}
-		// There are 124 MB free below the 7/8 threshold, and each query counts as 16 MB.
+		// 124 MB are free below the threshold of 7/8 of the limit, and each query counts as 16 MB.
 		if synctest.Wait(); admitted.Load() < 6 || admitted.Load() > 8 {
 			t.Errorf("%d queries were admitted at once", admitted.Load())
 		}

@@ -15,8 +15,8 @@ type process interface {
 	// measure returns the bytes in use, excluding garbage.
 	measure() int64
 	// collect runs a garbage collection and reports whether it did. It skips the collection if the
-	// last one was too recent, or if nothing has changed and isUrgent is false. The accounted
-	// argument is the total of all accounts.
+	// last one was too recent, or if nothing has changed and isUrgent is false. The argument named
+	// accounted is the total of all accounts.
 	collect(accounted int64, isUrgent bool) bool
 }
 
@@ -47,7 +47,7 @@ type goProcess struct {
 	originalLimit int64
 	softLimit     int64
 
-	resident       int64 // last measurement, including garbage and free heap
+	resident       int64 // the last measurement, including garbage and free heap memory
 	nextCollection time.Time
 	lastCollected  [2]int64 // accounted and resident bytes after the last forced collection
 }
@@ -77,8 +77,8 @@ func (p *goProcess) measure() int64 {
 }
 
 // adjustSoftLimit sets the runtime's soft limit to the process limit minus the memory used outside
-// the runtime. It always leaves headroom above the runtime's needs, so that the collector does not
-// run continuously.
+// the runtime. It always leaves some headroom above what the runtime needs, so that the collector
+// does not run continuously.
 func (p *goProcess) adjustSoftLimit(needed, outside int64) {
 	const minRoom = 16 << 20
 	wanted := max(p.limit-outside, needed+max(minRoom, needed/8))

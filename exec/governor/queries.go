@@ -11,8 +11,8 @@ import (
 
 const (
 	// comfortWait is how long a new query waits for usage to fall below 7/8 of the limit. After
-	// that it is admitted if it fits at all, so that large queries near the limit do not block
-	// small ones.
+	// that, the query is admitted as long as it fits within the limit, so that large queries near
+	// the limit do not block small ones.
 	comfortWait = 2 * time.Second
 	// maxAdmissionWait is how long a new query waits for memory before it fails.
 	maxAdmissionWait = 20 * time.Second
@@ -55,9 +55,9 @@ func (g *Governor) Admit(ctx context.Context) (release func(), err error) {
 	}
 }
 
-// tryAdmit admits a query if the process would stay below the ceiling. A query is always admitted
-// if no others are running, because waiting would free nothing. The warm-up estimate is only meant
-// to delay queries, so the last attempt ignores it.
+// tryAdmit admits a query if the process would stay below the given ceiling. A query is always
+// admitted if no others are running, because waiting would free nothing. The warm-up estimate is
+// only meant to delay queries, so the last attempt ignores it.
 func (g *Governor) tryAdmit(
 	buffers *op.Reservation, size, ceiling int64, isLastTry bool,
 ) (ok bool, changed <-chan struct{}) {
@@ -137,7 +137,7 @@ func (g *Governor) abortLargest(excess int64) {
 		if excess <= 0 {
 			return
 		}
-		excess, c.isAborted = excess-c.holds, true // only the governor's goroutine uses isAborted
+		excess, c.isAborted = excess-c.holds, true // isAborted needs no lock, because only the governor's goroutine uses it
 		c.abort(&op.ExhaustedError{Operator: "execution", Holds: c.holds, Limit: g.memory.Limit(), All: true})
 	}
 }

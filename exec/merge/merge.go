@@ -29,8 +29,9 @@ type Merge struct {
 	compare [][]func(i, j int) int // compare[p][q] compares rows in the current batches of streams p and q
 }
 
-// New returns a merge of n streams. The next callback returns the next batch of stream p, or nil at
-// the end of that stream. Batches must be non-empty and have no selection.
+// New returns a merge of n streams. The callback returns the next batch of the stream with the
+// given index, or nil at the end of that stream. Batches must be non-empty and have no selection
+// vector.
 func New(
 	n int, keys []dag.SortKey, mem memory.Allocator, next func(ctx context.Context, p int) (*op.Batch, error),
 ) *Merge {
@@ -146,8 +147,8 @@ func (m *Merge) keysOf(p int) ([]arrow.Array, []vec.SortOrder) {
 	return cols, orders
 }
 
-// gatherRows builds a batch from the chosen rows. Each stream contributes a contiguous range, so it
-// concatenates the ranges and then permutes the rows.
+// gatherRows builds a batch from the chosen rows. Each stream contributes a contiguous range of
+// rows, so gatherRows concatenates the ranges and then permutes the rows.
 func (m *Merge) gatherRows(starts []int, order []int32) (*op.Batch, error) {
 	next := make([]int32, len(m.batches)) // position of each range's next row in the concatenation
 	base := int32(0)

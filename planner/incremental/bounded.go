@@ -10,8 +10,8 @@ import (
 // sources describes the leaves below a node.
 type sources struct {
 	streams bool
-	// outerRefs lists the shared streams from which the node reads only the outer values of a correlated
-	// subquery. See logical.SharedScan.
+	// outerRefs lists the shared streams from which the node reads only the outer values of a
+	// correlated subquery. See logical.SharedScan.
 	outerRefs []int
 	tables    []string
 	unstable  bool // an expression or an external program can return different results in each epoch

@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/internal/shippedlogs"
 )
 
-// batch is a set of lines to be written to the store, with the read positions after them.
+// batch is a set of lines to be written to the store, together with the positions at which reading
+// resumes after those lines.
 type batch struct {
 	files          map[string][]byte // rows by destination file
 	position       []byte            // encoded contents of the position file
@@ -33,8 +34,8 @@ const (
 
 func (b *batch) isFull() bool { return b.read >= batchBytes || len(b.files) >= batchFiles }
 
-// fileBytes is the size at which a stored file is full. Later lines go to a file with a shorter
-// time span, so that searching a few minutes reads little unrelated data.
+// fileBytes is the size at which a stored file is full. Later lines go to a file that covers a
+// shorter time span, so that a search over a few minutes reads little unrelated data.
 const fileBytes = 16 << 20
 
 // targetFile caches the destination of the previous line, since most lines go to the same file.
@@ -48,7 +49,7 @@ func (l *setShipper) nextBatch(ctx context.Context) (*batch, error) {
 	b := &batch{files: map[string][]byte{}}
 	now := time.Now()
 	l.waiting = false
-	logs := map[string]bool{} // logs that have an unfinished file; their later files must wait
+	logs := map[string]bool{} // logs with an unfinished file, whose later files must wait
 	for _, src := range l.sources {
 		if b.isFull() {
 			break
@@ -84,7 +85,7 @@ func (l *setShipper) nextBatch(ctx context.Context) (*batch, error) {
 	return b, l.addPosition(b)
 }
 
-// addLines adds complete lines from src to b, until there are no more or the batch is full.
+// addLines adds complete lines from src to batch b, until there are no more or the batch is full.
 func (l *setShipper) addLines(ctx context.Context, src *source, b *batch, now time.Time) error {
 	at := l.position.Logs[src.file.ID]
 	defer func() { l.position.Logs[src.file.ID] = at }()

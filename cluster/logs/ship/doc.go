@@ -6,16 +6,16 @@
 // files' read positions, from which the loop resumes after a crash.
 //
 // Lines are lost only if they can no longer be read. This happens if a file is truncated or removed
-// while the server is down, or if it is rotated by copy and truncate, which loses the lines written
-// between the two steps.
+// while the server is down, or if it is rotated by copying and then truncating it, which loses the
+// lines written between those two steps.
 //
 // # Storage layout
 //
 // Lines are stored in system/logs/NODE/PATH/, in daily files, or in hourly and ten-minute files for
 // busy logs. Positions are stored in system/shipping/. A server writes at most one batch per
-// second. Servers that ship logs also enforce --keep-logs, including for the logs of lost servers,
-// based on the cluster's time rather than the local clock. If several patterns match a file, the
-// first one applies, and the server's own log always comes first. If a pattern changes, its files
-// are shipped again from the start. Any client with the read role can read the lines, so do not
-// watch files that contain secrets.
+// second. Servers that ship logs also enforce --keep-logs, including for the logs of lost servers.
+// Retention uses the cluster's time rather than the local clock. If several patterns match a file,
+// the first one applies, and the server's own log always comes first. If a pattern changes, its
+// files are shipped again from the start. Any client with the read role can read the lines, so do
+// not watch files that contain secrets.
 package ship

@@ -44,8 +44,9 @@ func (l *setShipper) logPath(f follow.File, at logPosition) string {
 	return own
 }
 
-// Timeout and polling interval used while a new file waits for the older files of its log to be
-// shipped. The wait is needed because compressed files and partial last lines are listed late.
+// A new file waits for the older files of its log to be shipped first, because compressed files and
+// partial last lines are listed late. These constants are the timeout and the polling interval for
+// that wait.
 const (
 	maxNumberWait      = 10 * time.Second
 	numberPollInterval = 100 * time.Millisecond
@@ -78,13 +79,13 @@ func (l *setShipper) prepareNumbering(ctx context.Context, src *source, now time
 }
 
 const (
-	maxScannedBytes = 1 << 30 // largest log that is fully scanned for its highest line number
+	maxScannedBytes = 1 << 30 // size of the largest log that is fully scanned for its highest line number
 	minRowBytes     = 60      // minimum size of a row
 	tailBytes       = 64 << 10
 )
 
-// lastNumber returns the highest line number that the store has for a log, or 0 if it has no lines.
-// The last row of each file normally has the highest number. Earlier releases restarted the
+// lastNumber returns the highest line number that the store has for a log, or 0 if the log has no
+// lines. The last row of each file normally has the highest number. Earlier releases restarted the
 // numbering after each rotation, so all rows are scanned if the restarted flag is set. For a very
 // large log, an upper bound is returned instead.
 func lastNumber(ctx context.Context, store *sdfs.Store, dir string, restarted bool) (last int64, err error) {
@@ -143,7 +144,7 @@ func highestNumber(ctx context.Context, store *sdfs.Store, name string, from int
 
 // lineNumber extracts the line number from a row.
 func lineNumber(row []byte) int64 {
-	_, rest, _ := bytes.Cut(row, []byte(`"line":`)) // this key precedes any content from the line itself
+	_, rest, _ := bytes.Cut(row, []byte(`"line":`)) // in a row, this key comes before any text from the log line
 	digits := len(rest) - len(bytes.TrimLeft(rest, "0123456789"))
 	n, _ := strconv.ParseInt(string(rest[:digits]), 10, 64) // 0 if there is no number
 	return n

@@ -60,7 +60,7 @@ func TestNumbersFromStore(t *testing.T) {
 	sh.Close()
 	s.must(s.store.Remove(s.Context(), (&setShipper{shipper: sh}).positionPath()))
 	s.start()
-	s.until("a.log:1:one", "a.log:2:two", "a.log:3:one", "a.log:4:two") // the file is shipped again
+	s.until("a.log:1:one", "a.log:2:two", "a.log:3:one", "a.log:4:two") // the whole file is shipped a second time
 }
 
 // TestEarlierPosition checks that shipping resumes from a position written by a release that

@@ -14,14 +14,14 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// position holds the read positions of a set's files. It is kept in a stored file that each batch
-// replaces.
+// position holds the read positions of the files in a set. It is kept in a file in the store, which
+// each batch replaces.
 type position struct {
 	Format  int    // always positionFormat
 	Node    string // ID of the server that wrote the position
 	Batch   uint64 // random batch ID, so the writer can recognize its own commit
 	Pattern string
-	Keep    Retention // lets other servers clean up if this server is lost
+	Keep    Retention // retention limits, so that other servers can clean up if this server is lost
 	Follow  follow.State
 	Logs    map[uint64]logPosition // keyed by follow.File.ID
 	// Numbers maps each log path to its last line number. Earlier releases did not record these
@@ -31,9 +31,9 @@ type position struct {
 
 // logPosition is the part of a file's position that package follow does not track.
 type logPosition struct {
-	Log      string `json:",omitempty"` // path in the store of the log that the file belongs to
+	Log      string `json:",omitempty"` // the log that the file belongs to, as a path in the store
 	Lines    int64  // number of the last shipped line
-	Last     int64  `json:",omitempty"` // last line timestamp seen, in microseconds
+	Last     int64  `json:",omitempty"` // timestamp of the last line that had one, in microseconds
 	Unpacked int64  `json:",omitempty"` // decompressed bytes read from an unfinished compressed file
 }
 
@@ -93,7 +93,7 @@ func (l *setShipper) addPosition(b *batch) error {
 	p.Format, p.Node, p.Batch, p.Pattern, p.Keep = positionFormat, l.shipper.cfg.Self, b.number,
 		l.set().Pattern, l.set().Keep
 	p.Follow = l.follower.State()
-	// numbers of dropped logs can be recovered from the store
+	// The line numbers of logs that are dropped here can be recovered from the store.
 	known, numbers := make(map[uint64]logPosition, len(p.Follow.Files)), map[string]int64{}
 	for _, f := range p.Follow.Files {
 		if log, ok := p.Logs[f.ID]; ok {
@@ -110,8 +110,8 @@ func (l *setShipper) addPosition(b *batch) error {
 }
 
 // commit atomically commits the pending batch and its position. After an error, the batch stays
-// pending, and the next call determines whether it was committed. errOtherShipper means that the
-// batch can never be committed.
+// pending, and the next call determines whether it was committed. If the error is errOtherShipper,
+// the batch can never be committed.
 func (l *setShipper) commit(ctx context.Context) error {
 	b, store := l.pending, l.shipper.cfg.Files
 	if b.mayBeCommitted {
@@ -134,7 +134,7 @@ func (l *setShipper) commit(ctx context.Context) error {
 	}
 	if err != nil {
 		for _, w := range writers {
-			_ = w.Abort() // a no-op for writers that Commit consumed
+			_ = w.Abort() // does nothing for writers that were committed
 		}
 		return err
 	}
@@ -187,6 +187,6 @@ func (l *setShipper) writeBatch(ctx context.Context, b *batch) (list []*sdfs.Wri
 	return list, errors.Join(errs...)
 }
 
-// parallelWrites is the number of files of a batch that are written concurrently, to overlap their
-// disk waits.
+// parallelWrites is the number of files in a batch that are written concurrently, so that their
+// waits for the disk overlap.
 const parallelWrites = 16

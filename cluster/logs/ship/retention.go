@@ -35,7 +35,7 @@ func (s *Shipper) runRetention(ctx context.Context) {
 }
 
 // removeExpired removes the expired lines of this server and of servers that are no longer alive.
-// For those servers, the limits come from their last stored position.
+// The retention limits for a dead server come from its last stored position file.
 func (s *Shipper) removeExpired(ctx context.Context, now time.Time) error {
 	sets := map[string][]Set{s.cfg.Node: s.cfg.Sets}
 	positions, err := s.cfg.Files.List(ctx, shippedlogs.Positions+"**")
@@ -103,7 +103,7 @@ func expiredFiles(files []sdfs.FileInfo, sets map[string][]Set, now time.Time) (
 			return cmp.Or(b.End().Compare(a.End()), cmp.Compare(a.FileInfo.Name, b.FileInfo.Name))
 		})
 		var sum int64
-		for i, f := range list { // newest first; the size limit always keeps one file
+		for i, f := range list { // the list is newest first; the size limit never removes the newest file
 			sum += f.Size
 			if keep.Age > 0 && f.End().Before(now.Add(-keep.Age)) || keep.Bytes > 0 && sum > keep.Bytes && i > 0 {
 				names = append(names, f.FileInfo.Name)

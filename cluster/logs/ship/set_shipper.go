@@ -31,7 +31,8 @@ type setShipper struct {
 	position position
 	version  uint64 // version of the position file
 	sources  []*source
-	// sizes of destination files by name; a log's directory is also a key once its sizes are loaded
+	// sizes maps destination files to their sizes. Once the sizes of a log's files have been
+	// loaded, the log's directory is added as a key too.
 	sizes   map[string]int64
 	pending *batch // batch that may not be committed yet
 	waiting bool   // a source is waiting for something other than new lines
@@ -50,7 +51,7 @@ const (
 
 func (l *setShipper) run(ctx context.Context) {
 	if l.shipper.cfg.WaitReady(ctx) != nil {
-		return // shutting down
+		return // the shipper is shutting down
 	}
 	for retry := 0; ctx.Err() == nil; retry++ {
 		begun, err := l.resume(ctx)
@@ -71,12 +72,12 @@ func (l *setShipper) closeSources() {
 		src.close()
 	}
 	if l.follower != nil {
-		_ = l.follower.Close() // read-only
+		_ = l.follower.Close() // the files were only read
 	}
 	l.follower, l.sources, l.pending = nil, nil, nil
 }
 
-// resume resumes shipping from the stored position, and reports whether it succeeded.
+// resume continues shipping from the stored position, and reports whether it succeeded.
 func (l *setShipper) resume(ctx context.Context) (bool, error) {
 	l.closeSources()
 	at, version, err := l.loadPosition(ctx)
@@ -107,8 +108,9 @@ func (l *setShipper) resume(ctx context.Context) (bool, error) {
 // available for queries. The pause never exceeds Config.Interval.
 const pauseFactor = 5
 
-// maxBusyWait is how long a batch yields to running queries, and busyPollInterval is how often it
-// checks for them. At 4 MB per wait, shipping still keeps up with 10,000 lines per second.
+// maxBusyWait is the longest that a batch is delayed for running queries, and busyPollInterval is
+// how often the shipper checks for such queries. With one 4 MB batch per wait, shipping still keeps
+// up with 10,000 lines per second.
 const (
 	maxBusyWait      = 2 * time.Second
 	busyPollInterval = 50 * time.Millisecond
@@ -137,8 +139,8 @@ func (l *setShipper) shipBatches(ctx context.Context) error {
 			_ = l.follower.Wait(ctx, wait) // the loop condition checks ctx
 			continue
 		}
-		// limit position writes to 1 MB/s; each batch rewrites the position, which is large with
-		// thousands of files
+		// Limit writes of the position file to 1 MB/s. Each batch rewrites that file, and it is
+		// large if there are thousands of logs.
 		full, position := l.pending.isFull(), time.Duration(len(l.pending.position))
 		switch err := l.commit(ctx); {
 		case errors.Is(err, errOtherShipper):
@@ -207,8 +209,8 @@ func (l *setShipper) addSource(f follow.File) {
 	l.sources = append(l.sources, &source{file: f, offset: f.From, log: at.Log, foundAt: time.Now()})
 }
 
-// skipRemoved updates the backlog size. If removed files exceed the backlog limit, it skips them,
-// oldest first.
+// skipRemoved updates the size of the backlog. If files that were removed from disk push the
+// backlog over its limit, it skips those files, oldest first.
 func (l *setShipper) skipRemoved() {
 	var all, removed int64
 	if l.pending != nil {

@@ -36,11 +36,11 @@ type Config struct {
 	Now func() time.Time
 
 	// Interval is the minimum delay after a batch that was not full. Each batch is an entry in the
-	// Raft log, so the default is 1s. For Quiet, see follow.Options.
+	// Raft log, so the default is 1s. The Quiet field is described in follow.Options.
 	Interval, Quiet time.Duration
 }
 
-// A Set is the set of files that match one pattern.
+// A Set is a group of log files that match the same pattern.
 type Set struct {
 	Pattern string
 	Keep    Retention

@@ -28,7 +28,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const deadline = time.Minute // generous timeout for busy machines
 
-// scene is a directory of logs and a store to ship them to.
+// scene is a test fixture: a directory of logs and a store to ship them to.
 type scene struct {
 	*testing.T
 	dir   string
@@ -327,7 +327,8 @@ func atoi(t *testing.T, text string) int {
 	return n
 }
 
-// TestTold checks that data lost to copy and truncate, or to the backlog limit, is counted.
+// TestTold checks that lost data is counted, whether it was lost to copy-and-truncate rotation or
+// to the backlog limit.
 func TestTold(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "*.log")

@@ -21,7 +21,7 @@ type source struct {
 	file    follow.File
 	log     string // path of the log that the file belongs to
 	foundAt time.Time
-	offset  int64 // start of the next line; 0 for a compressed file until it is finished
+	offset  int64 // offset of the next line; for a compressed file, 0 until the whole file is read
 
 	in   scan.Input // the open file, or nil
 	text *bufio.Reader
@@ -64,7 +64,7 @@ func (s *source) open(unpacked int64) error {
 // writtenAt estimates when the next lines were written, so that a missing year in their timestamps
 // can be inferred.
 func (s *source) writtenAt(now time.Time) time.Time {
-	// after a rotation, this is a newer file with the same name
+	// After a rotation, the name refers to a newer file.
 	if info, err := os.Stat(s.file.Name); err == nil && info.ModTime().Before(now) {
 		return info.ModTime()
 	}
@@ -77,8 +77,8 @@ type damagedFileError struct{ error }
 func (d *damagedFileError) Unwrap() error { return d.error }
 
 // nextLine returns the next line without its line ending, and the number of bytes consumed. The
-// line is valid until the next call. It returns io.EOF at the end of the file, including at a
-// partial line that may be completed later.
+// line is valid until the next call. At the end of the file, nextLine returns io.EOF. It also does
+// so at a partial last line, which may be completed later.
 func (s *source) nextLine() (line []byte, size int64, err error) {
 	s.long = s.long[:0]
 	for {
@@ -117,7 +117,7 @@ func (s *source) close() {
 		s.stop()
 	}
 	if s.in != nil {
-		_ = s.in.Close() // read-only
+		_ = s.in.Close() // the file was only read
 	}
 	s.in, s.text, s.stop = nil, nil, nil
 }

@@ -3,9 +3,10 @@
 //
 // # Job history
 //
-// A gateway keeps the task details of its last 100 jobs until it stops. After that, the job show
-// command prints fewer details, along with a note. Times come from each server's own clock.
+// A gateway keeps the task details of its last 100 jobs until it stops. Once they are gone,
+// 'rainsql job show' prints fewer details, along with a note. Times come from each server's own
+// clock.
 //
-// Without a leader, the nodes, jobs and job show commands print one server's copy of the state with
-// a warning, and exit with status 1.
+// Without a leader, the commands 'nodes', 'jobs' and 'job show' print one server's copy of the
+// state with a warning, and exit with status 1.
 package report

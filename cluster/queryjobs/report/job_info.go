@@ -79,14 +79,14 @@ func NodeName(s *state.State, id state.ID) string {
 	return id.Short()
 }
 
-// CurrentLogTime returns the time in microseconds to compare with timestamps in s. It is the later
-// of the local clock and the log's time.
+// CurrentLogTime returns the current time in microseconds, for comparison with the timestamps in
+// state s. It is the later of the local clock and the log's time.
 func CurrentLogTime(s *state.State) int64 { return max(time.Now().UnixMicro(), s.Time()) }
 
 // shortBytes is the maximum length of a shortened string.
 const shortBytes = 200
 
-// Shorten collapses text to one line and truncates it.
+// Shorten collapses a string to one line and truncates it.
 func Shorten(text string) string {
 	line := text[:min(len(text), 4*shortBytes)] // anything beyond this would be truncated anyway
 	line = strings.Join(strings.Fields(strings.ToValidUTF8(line, "")), " ")

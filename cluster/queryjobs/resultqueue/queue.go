@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// Limits limits the size of a server's queues.
+// Limits bounds the size of a server's queues.
 type Limits struct {
 	Memory     int64         // bytes in memory per queue; one frame is always allowed
 	Disk       int64         // bytes on disk per queue

@@ -20,8 +20,8 @@ func frameOf(n, size int) Frame {
 	return Frame{Data: bytes.Repeat([]byte{byte(n)}, size), Rows: int64(n)}
 }
 
-// TestStoppedReader checks that unread rows fill memory first and spill after a delay, and that Put
-// then blocks and reports that it is blocked.
+// TestStoppedReader checks that unread rows fill the memory buffer first and are spilled to disk
+// after a delay. Once the disk limit is reached too, Put must block and report that it is blocked.
 func TestStoppedReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		space := NewSpace(limits)
@@ -164,8 +164,8 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// TestFailedDisk checks that the query waits for the client and loses no rows if the temporary file
-// cannot be created or written, and that a read failure is an error.
+// TestFailedDisk checks that if the temporary file cannot be created or written, the query waits
+// for the client and loses no rows. A failure to read the file must be reported as an error.
 func TestFailedDisk(t *testing.T) {
 	for name, fail := range map[string]func(t *testing.T, q *Queue){
 		"made":    func(t *testing.T, _ *Queue) { t.Setenv("TMPDIR", t.TempDir()+"/missing") },

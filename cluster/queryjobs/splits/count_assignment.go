@@ -3,12 +3,12 @@ package splits
 import "math/bits"
 
 // countAssignment assigns each split of a scan to a server, which counts the split's quotes and
-// lines in advance. When splits are assigned out of order, a reader would otherwise wait a long
-// time for the counts of earlier splits that were skipped.
+// lines in advance. Without this, when splits are read out of order, a reader would wait a long
+// time for the counts of earlier splits that nobody has read yet.
 type countAssignment struct {
 	order    *splitOrder
-	server   []int // counting server for each split
-	assigned []int // per server, the end of the splits assigned so far
+	server   []int // for each split, the server that counts it
+	assigned []int // for each server, the end of the range of splits assigned to it so far
 }
 
 // splitsPerCounter is how many consecutive splits one server counts, provided that they are stored
@@ -40,8 +40,8 @@ func leastBusyServer(busy []int, candidates uint64) int {
 	return max(best, 0)
 }
 
-// takeAssigned returns the splits that a server should count now. These are its share of the
-// window, excluding splits that it was already given or that are being read.
+// takeAssigned returns the splits that a server should count now. These are the server's share of
+// the current window of splits, excluding any that it was already given or that are being read.
 func (c *countAssignment) takeAssigned(server int) []int {
 	var list []int
 	end := c.order.windowEnd()

@@ -19,18 +19,18 @@ type CountCache struct {
 	lru *lru.Cache[countKey, []connect.SplitCounts]
 }
 
-// countKey identifies the counts of a file's splits. Appending rows changes only the last split,
-// which is not cached.
+// countKey identifies the counts of a file's splits. Appending rows to the file changes only the
+// last split, whose counts are not cached.
 type countKey struct {
 	file, generation uint64
-	name             string // a renamed file may be read in another format
+	name             string // part of the key, because a renamed file may be read in another format
 	length           int64  // length of each split
 	options          string // scan options, which determine what counts as a quote
-	lines            bool   // lines were counted too
+	lines            bool   // whether lines were counted as well as quotes
 }
 
-// maxCachedSplits limits the number of cached splits. The cache then uses 16 MB and covers a
-// terabyte of data.
+// maxCachedSplits limits the number of cached splits. At this limit, the cache uses 16 MB and
+// covers a terabyte of data.
 const maxCachedSplits = 1 << 20
 
 // NewCountCache returns a cache that holds the counts of about a million splits.

@@ -23,8 +23,8 @@ func TestTallies(t *testing.T) {
 		return list
 	}
 	from := int64(0) // offset at which the scan starts
-	// known runs a scan that publishes the counts of the given number of leading splits. It returns
-	// which splits already had counts.
+	// The known helper runs a scan that publishes the counts of the given number of leading splits.
+	// It returns which splits already had counts.
 	known := func(generation uint64, name string, s dag.Scan, splits []connect.Split, learn int) (list []bool) {
 		g := &dag.Graph{
 			Inputs: []dag.Input{
@@ -80,7 +80,7 @@ func TestTallies(t *testing.T) {
 	}
 	from = 0
 	elsewhere := *scan
-	elsewhere.Path = "of another system.csv" // not an input of the graph
+	elsewhere.Path = "of another system.csv" // this file is not an input of the graph
 	for range 2 {
 		if got := known(1, "t.csv", elsewhere, splitsOf(10, 4), 2); !slices.Equal(got,
 			[]bool{false, false, false, true}) {

@@ -5,7 +5,7 @@
 //
 // Every worker of a scan opens the source and computes the same splits. The splitter, which runs on
 // the server of the stage's first task, assigns them in batches that get smaller toward the end. If
-// several splits fail, it also finds the earliest error by rereading the preceding splits
+// several splits fail, the splitter also finds the earliest error by rereading the preceding splits
 // (exec/task/row_error.go).
 //
 // # Locality
@@ -23,6 +23,6 @@
 // sum for all earlier splits (connect.Counts). The counts of a million splits are cached for later
 // queries (cluster/queryjobs/splits/count_cache.go). If splits are assigned out of order, a server
 // that stores a split counts it in advance (cluster/queryjobs/splits/count_assignment.go). After
-// waiting three seconds for a count, a server reads the split itself. Files without quotes and
-// other formats need no counts.
+// waiting three seconds for a count, a server reads the split itself. No counts are needed for
+// files without quotes or for other formats.
 package splits

@@ -25,9 +25,9 @@ func newScanOrder(of Scan, in *dag.Input) *splitOrder {
 	return newSplitOrder(len(of.Readers), localServers(in, of.Files, of.Splits, bits), windowSize(of.Splits))
 }
 
-// needsPlainOrder reports whether a stage's rows are needed in split order, or are read by an
-// external program that may stop at any time. In these cases splits are assigned in order, so that
-// no task waits for a split that was skipped.
+// needsPlainOrder reports whether a stage's rows are needed in split order or are read by an
+// external program that may stop at any time. In both cases, splits must be assigned in order, so
+// that no task waits for a split that was skipped.
 func needsPlainOrder(g *dag.Graph, st *dag.Stage) bool {
 	for _, o := range st.Ops {
 		if _, ok := o.Spec.(*dag.Exec); ok {
@@ -82,7 +82,7 @@ func fileFinder(in *dag.Input) func(connect.Split) (dag.InputFile, bool) {
 	}
 }
 
-// localServersOfFile is like localServers for the splits of one file.
+// localServersOfFile is like localServers, but for the splits of one file.
 func localServersOfFile(
 	blocks iter.Seq2[int64, namespace.Block], splits []connect.Split, localServers []uint64,
 	bits func(namespace.Block) uint64,

@@ -114,9 +114,9 @@ func TestInTurn(t *testing.T) {
 	}
 }
 
-// TestScanOrder checks that a split is local to the owners of the block at its midpoint, unless the
-// file has changed since planning. Locality is ignored if row order matters or the owners are
-// unknown.
+// TestScanOrder checks that a split counts as local to the servers that own the block at its
+// midpoint, unless the file has changed since planning. Locality is ignored if row order matters or
+// the owners are unknown.
 func TestScanOrder(t *testing.T) {
 	files := namespace.New()
 	do := func(e namespace.Entry) {

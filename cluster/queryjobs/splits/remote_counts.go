@@ -12,15 +12,15 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// The server that assigns the splits of a scan also sums their counts of quotes and lines. See the
-// package documentation.
+// The server that assigns the splits of a scan also adds up the quote and line counts of those
+// splits. See the package documentation.
 
 // countTimeout is how long a request waits for counts. The reader then retries, which confirms that
 // the server is still alive.
 const countTimeout = 10 * time.Second
 
-// HandleCount records the counts from another server. If requested, it responds with the sum of the
-// counts before a split.
+// HandleCount records the counts that another server sends. If requested, it responds with the sum
+// of the counts of all splits before a given split.
 func (s *Splitter) HandleCount(ctx context.Context, req *api.CountRequest) (*api.CountResponse, error) {
 	for _, t := range req.GetTallies() {
 		if t.GetWithdrawn() {
@@ -67,7 +67,7 @@ type remoteCounts struct {
 	sending     bool
 }
 
-// knownSum is the sum of the counts before a split.
+// knownSum is the sum of the counts of all splits before a given split.
 type knownSum struct {
 	connect.SplitCounts
 	counted bool // the splitter also has the counts of the split itself
@@ -104,7 +104,7 @@ func (r *remoteCounts) Withdraw(split int) {
 	r.queueTallies(&api.Tally{Split: int64(split), Withdrawn: true})
 }
 
-// queueTallies queues tallies to be sent to the splitter in the next batch.
+// queueTallies queues split counts to be sent to the splitter in the next batch.
 func (r *remoteCounts) queueTallies(list ...*api.Tally) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -126,7 +126,7 @@ func (r *remoteCounts) sendTallies() {
 			return
 		}
 		if _, err := r.callCount(r.Ctx, &api.CountRequest{Scan: r.name, Tallies: list}); err != nil {
-			r.FailTasks(err) // other servers are waiting for these counts
+			r.FailTasks(err) // fail the tasks, because other servers are waiting for these counts
 			return
 		}
 	}
@@ -148,7 +148,7 @@ func (r *remoteCounts) Before(ctx context.Context, split int) (connect.SplitCoun
 			return sum, split, nil
 		}
 		r.mu.Lock()
-		list := r.unsent // send these now, so the response accounts for local counts
+		list := r.unsent // send the unsent counts now, so that the response accounts for them
 		r.unsent = nil
 		r.mu.Unlock()
 		before := int64(at)

@@ -28,16 +28,16 @@ func (a adder) Invoke(ctx context.Context, _ string, req, resp any, _ ...grpc.Ca
 	return err
 }
 
-// TestCountedHere uses four splits. The second was counted locally, which the splitter may not know
-// yet, and the third was not counted. A reader that needs the sum before the fourth must count the
-// third split without recounting the second.
+// TestCountedHere checks that a split is not counted twice. Of four splits, the second was counted
+// locally, which the splitter may not know yet, and the third was not counted at all. A reader that
+// needs the sum before the fourth split must count the third without recounting the second.
 func TestCountedHere(t *testing.T) {
 	splits := make([]connect.Split, 4)
 	counts := task.NewSplitCoordinator(splits)
 	counts.Publish(0, connect.SplitCounts{Quotes: 3})
 	counts.Withdraw(1)
 	counts.Withdraw(2)
-	// no background work, so counts are sent only with requests
+	// Disable background work, so that counts are sent only along with requests.
 	idle := PartHost{RunInBackground: func(func()) bool { return false }}
 	r := remoteCounts{remoteScan: remoteScan{PartHost: idle, conn: adder{counts: counts}}, splits: splits}
 	r.Publish(1, connect.SplitCounts{Quotes: 4})

@@ -38,8 +38,9 @@ func (f replies) NewStream(context.Context, *grpc.StreamDesc, string, ...grpc.Ca
 	panic("no stream is needed")
 }
 
-// remoteOf returns remote splits whose splitter is simulated by f. Errors that fail the tasks are
-// appended to the failed slice, and the work argument tracks background goroutines.
+// remoteOf returns a remoteSplits whose splitter is simulated by f. Errors that fail the tasks are
+// appended to the slice that the failed argument points to. The work argument tracks background
+// goroutines.
 func remoteOf(t *testing.T, splits []connect.Split, work *sync.WaitGroup, failed *[]string, f replies) *remoteSplits {
 	host := PartHost{
 		Ctx: t.Context(), Self: state.ID{1}, EndedError: func() error { return errors.New("the part has ended") },
@@ -180,8 +181,8 @@ func TestTakeRemote(t *testing.T) {
 	}
 }
 
-// TestBeforeRemote checks that locally known counts are summed locally and the rest are requested
-// from the splitter, whose response must refer to the same file.
+// TestBeforeRemote checks that counts that are known locally are summed locally, and that the rest
+// are requested from the splitter. The splitter's response must refer to the same file.
 func TestBeforeRemote(t *testing.T) {
 	splits := make([]connect.Split, 8)
 	for i := 3; i < len(splits); i++ {

@@ -3,13 +3,13 @@ package splits
 import "slices"
 
 // splitOrder decides which split of a scan each server gets next. A server receives splits in
-// source order, but prefers local ones. As long as all servers keep requesting splits, some server
-// can take the first free split, because no server skips a local split. splitOrder performs no I/O
-// and is not safe for concurrent use.
+// source order, but prefers local ones. No server skips a local split, so as long as all servers
+// keep requesting splits, one of them eventually takes the first free split. splitOrder performs no
+// I/O and is not safe for concurrent use.
 type splitOrder struct {
 	local     []uint64 // per split, a bitmask of the servers that store it
 	window    int
-	next      []int // per server, the split after the last one taken
+	next      []int // for each server, the split that follows the last one that it took
 	taken     []bool
 	firstFree int // index of the first unassigned split
 	free      int // number of unassigned splits
@@ -22,8 +22,8 @@ const (
 	windowBytes  = 16 << 26 // 16 blocks of the maximum size
 )
 
-// newSplitOrder returns an order for up to 64 servers. A split that is not local to any server is
-// treated as local to all.
+// newSplitOrder returns a splitOrder for up to 64 servers. A split that is not local to any server
+// is treated as local to all.
 func newSplitOrder(servers int, localServers []uint64, window int) *splitOrder {
 	o := &splitOrder{
 		local: localServers, window: window, next: make([]int, servers), taken: make([]bool, len(localServers)),

@@ -33,7 +33,7 @@ type scanned struct {
 	slow                  float64 // slowdown factor of the first server
 }
 
-// nearTo returns the bitmask of local servers for each split.
+// nearTo returns, for each split, a bitmask of the servers that store it.
 func (s scanned) nearTo(rnd *rand.Rand) []uint64 {
 	near := make([]uint64, s.splits)
 	for i := range near {
@@ -172,8 +172,8 @@ func TestOrderLeavesNothing(t *testing.T) {
 	}
 }
 
-// TestCounters checks that each split in the window is counted by exactly one local server unless
-// it is already being read, and that the load is balanced.
+// TestCounters checks that each split in the window is counted by exactly one server that stores
+// it, unless the split is already being read. It also checks that the load is balanced.
 func TestCounters(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(5, 6))
 	s := scanned{splits: 5000, block: 64, copies: 3, servers: 10, of: 10}
@@ -204,7 +204,7 @@ func TestCounters(t *testing.T) {
 				if at := o.takeNext(server); at >= 0 {
 					left--
 					if counts[at] == 0 {
-						counts[at]++ // the split's reader counts it
+						counts[at]++ // a split that is being read is counted by the server that reads it
 					}
 				}
 			}
@@ -248,7 +248,8 @@ func TestOrderByHand(t *testing.T) {
 	}
 }
 
-// TestCountAssignment checks that the splits of a block are counted by the least busy local server.
+// TestCountAssignment checks that the splits of a block are counted by the least busy server that
+// stores the block.
 func TestCountAssignment(t *testing.T) {
 	var near []uint64
 	var want []int

@@ -25,12 +25,12 @@ import (
 // so that all servers finish at about the same time.
 const maxPerRequest = 16
 
-// PartHost connects the splits of a scan to the local part of an attempt.
+// PartHost gives the splits of a scan access to the part of an attempt that runs on this server.
 type PartHost struct {
 	Ctx             context.Context   // the part's context
 	Self            state.ID          // this server
 	RunInBackground func(func()) bool // runs a function alongside the tasks; returns false if the part has ended
-	EndedError      func() error      // returns the error for a call after the part has ended
+	EndedError      func() error      // returns the error to report for a call made after the part has ended
 	FailTasks       func(error)       // fails the part's tasks
 }
 
@@ -87,7 +87,7 @@ func NewSplitter(h PartHost, of Scan) *Splitter {
 func (s *Splitter) Len() int { return len(s.splits) }
 
 // readsSlices reports whether a scan reads slices of files. The splits of a slice have different
-// boundaries from those of the whole file, and are read only once.
+// boundaries from the splits of the whole file, and they are read only once.
 func readsSlices(in *dag.Input) bool {
 	return in != nil && slices.ContainsFunc(in.Files, func(f dag.InputFile) bool { return f.From > 0 })
 }
@@ -156,7 +156,7 @@ func (r *remoteScan) translateError(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil && ctx.Err() != context.DeadlineExceeded {
 		return cause
 	}
-	if status.Code(err) == codes.FailedPrecondition { // the sources differ, which is not a server failure
+	if status.Code(err) == codes.FailedPrecondition { // the servers see different sources, which is not a server failure
 		return fmt.Errorf("%s", status.Convert(err).Message())
 	}
 	return r.blame(err)
@@ -173,8 +173,8 @@ type remoteSplits struct {
 	exhausted   bool             // the splitter has no more splits
 }
 
-// NewRemoteSplits returns the splits of a scan whose splitter is on the server at conn. The blame
-// function attributes an error to that server.
+// NewRemoteSplits returns the splits of a scan whose splitter is on another server, reached through
+// conn. The blame function attributes an error to that server.
 func NewRemoteSplits(
 	h PartHost, conn grpc.ClientConnInterface, name *api.ScanName, splits []connect.Split, blame func(error) error,
 ) task.Splits {
@@ -185,8 +185,9 @@ func NewRemoteSplits(
 	}
 }
 
-// Take implements task.Splits. The splitter expects counts for every split that it assigns. The
-// request therefore continues if the task ends, and its splits go to the next task.
+// Take implements task.Splits. The splitter expects counts for every split that it assigns. If the
+// task ends, the request therefore still completes, and the splits that it returns go to the next
+// task.
 func (r *remoteSplits) Take(ctx context.Context, maxSplits int) (task.TakenSplits, error) {
 	select {
 	case r.requestLock <- struct{}{}:
@@ -212,7 +213,7 @@ func (r *remoteSplits) Take(ctx context.Context, maxSplits int) (task.TakenSplit
 		case asked <- answer{got, err}:
 		case <-ctx.Done():
 			if err != nil {
-				r.FailTasks(err) // assigned splits may be lost while other servers wait for their counts
+				r.FailTasks(err) // fail the tasks, since assigned splits may be lost while other servers wait for their counts
 			}
 			r.keepForNextTask(got)
 		}
@@ -227,8 +228,8 @@ func (r *remoteSplits) Take(ctx context.Context, maxSplits int) (task.TakenSplit
 	}
 }
 
-// keepForNextTask saves the splits of an ended task for the next task. It withdraws them from
-// counting, because there may be no next task.
+// keepForNextTask saves the splits of an ended task for the next task. Because there may be no next
+// task, it withdraws the splits, so that no reader waits for their counts.
 func (r *remoteSplits) keepForNextTask(taken task.TakenSplits) {
 	r.mu.Lock()
 	r.leftover.Splits = append(r.leftover.Splits, taken.Splits...)
@@ -243,8 +244,8 @@ func (r *remoteSplits) requestSplits(maxSplits int) (taken task.TakenSplits, err
 	ended := r.unreported
 	r.unreported = nil
 	r.mu.Unlock()
-	// no timeout, since the splitter may have to open thousands of files first; losing its server
-	// ends the attempt
+	// There is no timeout, since the splitter may have to open thousands of files first. If its
+	// server is lost, the attempt ends anyway.
 	ctx := r.Ctx
 	resp, err := api.NewWorkersClient(r.conn).Take(ctx, &api.TakeRequest{
 		Scan: r.name, Ended: ended, Most: int64(maxSplits), Node: r.Self[:],

@@ -19,7 +19,7 @@ import (
 //   - any type to JSON
 //   - between numeric types, except from a float to a non-float type
 //   - between DATE and TIMESTAMP
-//   - LIST and STRUCT to STRING, or to a type with wider elements or more fields
+//   - LIST and STRUCT to STRING, or to a nested type with wider elements or more fields
 func CanCast(from, to types.Type) bool {
 	switch {
 	case from.Equal(to), to.Kind == types.Json:

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// ToJSON converts strings that a file marks as JSON to the JSON type. A string that is not valid
-// JSON becomes a JSON string, and JSON null becomes NULL.
+// ToJSON converts a column of strings that the file marks as JSON to the JSON type. A string that
+// is not valid JSON becomes a JSON string, and JSON null becomes NULL.
 func ToJSON(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	r := vec.Strings(a)
 	out := vec.NewViewBuilder(mem, types.JSON.Arrow(), a.Len())

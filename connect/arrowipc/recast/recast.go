@@ -153,8 +153,8 @@ func FormatUUIDs(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	}), nil
 }
 
-// FormatTimesOfDay formats INT microseconds since midnight as hh:mm:ss, followed by fractional
-// seconds if there are any. The strings sort in time order.
+// FormatTimesOfDay formats an INT column of microseconds since midnight as hh:mm:ss, followed by
+// fractional seconds if there are any. The strings sort in time order.
 func FormatTimesOfDay(mem memory.Allocator, a arrow.Array) arrow.Array {
 	us := vec.Values[int64](a)
 	return texts(mem, a, func(dst []byte, i int) []byte {
@@ -162,7 +162,8 @@ func FormatTimesOfDay(mem memory.Allocator, a arrow.Array) arrow.Array {
 	})
 }
 
-// texts builds a STRING column by calling f to append the value of each non-NULL row of the array.
+// texts builds a STRING column from an array. It calls f to append the string for each non-NULL
+// row.
 func texts(mem memory.Allocator, a arrow.Array, f func(dst []byte, i int) []byte) arrow.Array {
 	out := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, a.Len())
 	valid := vec.ValidityOf(a)

@@ -5,8 +5,9 @@ import (
 	"unsafe"
 )
 
-// A View is an element of an Arrow view array. It holds the value's length, followed either by the
-// value itself, if that is at most 12 bytes, or by a 4-byte prefix, a buffer index and an offset.
+// A View is an element of an Arrow view array. It starts with the value's length. A value of at
+// most 12 bytes follows inline. For a longer value, the view holds a 4-byte prefix, a buffer index
+// and an offset.
 type View struct {
 	Size   int32
 	prefix [4]byte

@@ -90,8 +90,8 @@ func TestLetterFrequency(t *testing.T) {
 		{Windows1252, "K\xF6\xF6ln", (2 - 0.7) / 2},     // two adjacent non-ASCII letters
 		{Windows1252, "5\xB0", 1},                       // no letter at all
 		{Windows1252, "x\xB0y", 0},                      // a symbol within a word; the negative score is clamped
-		{Windows1252, "\xFE \xFD \xF0 \xF6", 0.25},      // þ ý ð ö: real Icelandic would also have accented vowels
-		{Windows1252, "\xFE \xFD \xF0 \xE1", 1},         // with an accented vowel
+		{Windows1252, "\xFE \xFD \xF0 \xF6", 0.25},      // þ ý ð ö; real Icelandic text would also have accented vowels
+		{Windows1252, "\xFE \xFD \xF0 \xE1", 1},         // similar letters, but with an accented vowel
 		{CP850, "\x80a \x80a", 1},                       // Ç
 		{CP850, "\x80a", 0},                             // a single letter is inconclusive
 		{Windows1251, "id \xCC\xEE\xF1\xEA\xE2\xE0", 1}, // Москва
@@ -151,7 +151,7 @@ func TestEncodingOfOddText(t *testing.T) {
 		{"a\x00", false, UTF8},
 		{"a\x00b\x00", false, UTF16LE},
 		{"\x00a\x00b", false, UTF16BE},
-		// NUL padding, although each byte pair is a Chinese character
+		// This is ASCII padded with NULs, although each pair of bytes is also a Chinese character.
 		{"ab\n\x00cd\n\x00", false, UTF8},
 		{"P\x02\n\x00", false, UTF8},                           // not the letter ɐ
 		{"\x1C\x048\x04@\x04 \x005\x00\n\x00", false, UTF16LE}, // Мир 5

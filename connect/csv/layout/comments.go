@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// mark is the default comment character.
+// mark is the character that starts a comment by default.
 const mark = '#'
 
 // mayBeComment reports whether the row starts with an unquoted comment character.
@@ -15,8 +15,8 @@ func (r *numberedRow) mayBeComment() bool {
 	return len(r.fields[0]) > 0 && r.fields[0][0] == mark && !r.quoted[0]
 }
 
-// isComment reports whether the row looks like a handwritten comment, in which no letter or digit
-// directly follows the comment character.
+// isComment reports whether the row looks like a handwritten comment, meaning that no letter or
+// digit directly follows the comment character.
 func (r *row) isComment() bool {
 	f := r.fields[0]
 	if len(f) < 2 {
@@ -33,8 +33,8 @@ func (r *row) couldBeRow(width int) bool {
 }
 
 // findComments counts the comment lines above the table. It also reports whether the table itself
-// contains comments, provided that all of them are distinguishable from rows. In a single-column
-// table they are never distinguishable, so such lines are treated as rows.
+// contains comments. Lines within the table count as comments only if all of them can be
+// distinguished from rows, which is never possible in a single-column table.
 func (l *Layout) findComments(rows []numberedRow) (above int, inTable bool) {
 	width := l.widthBeside(rows)
 	plain := slices.IndexFunc(rows, func(r numberedRow) bool { return !r.mayBeComment() })
@@ -76,8 +76,8 @@ func (l *Layout) widthBeside(rows []numberedRow) (usualWidth int) {
 	return usualWidth
 }
 
-// noticeComments adds a notice that explains how to read the skipped comment lines as rows. Lines
-// that clearly look like comments need no notice.
+// noticeComments adds a notice that comment lines were skipped, and explains how to read them as
+// rows instead. Lines that clearly look like comments need no notice.
 func (l *Layout) noticeComments(rows []numberedRow, above int) {
 	for _, r := range rows {
 		if r.mayBeComment() && !r.isComment() {
@@ -88,8 +88,8 @@ func (l *Layout) noticeComments(rows []numberedRow, above int) {
 	}
 }
 
-// checkCommentLine returns an error if a line starts with the comment character but could be a row,
-// and the comment character was detected rather than specified.
+// checkCommentLine returns an error if a line starts with the comment character but could also be a
+// row. It does so only if the comment character was detected rather than specified by the user.
 func (l *Layout) checkCommentLine(text []byte, line int64) error {
 	var r row
 	if !l.CommentGuessed {

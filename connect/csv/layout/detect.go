@@ -7,8 +7,8 @@ import (
 	"unicode"
 )
 
-// Limits on the input that is examined. mostCompared is the number of bytes used to choose a
-// dialect, and the other limits apply to the rest of the detection.
+// These constants limit how much input is examined. The number of bytes used to choose a dialect is
+// limited by mostCompared, and the other limits apply to the rest of the detection.
 const (
 	mostCompared = 16 << 10
 	mostRows     = 1000
@@ -18,8 +18,8 @@ const (
 // sepLine is the prefix of the optional first line that Excel uses to declare the delimiter.
 var sepLine = []byte("sep=")
 
-// Detect infers the layout of a file from its leading text, which must be UTF-8. ok is false if the
-// first row does not end within the text.
+// Detect infers the layout of a file from its leading text, which must be UTF-8. The ok result is
+// false if the first row does not end within the text.
 func Detect(text []byte, atEOF bool, g GivenLayout) (l Layout, ok bool) {
 	l = Layout{Encoding: UTF8, Delimiter: g.Delimiter, Quote: '"', Padded: g.Padded, Odd: g.Padded}
 	for _, c := range []struct{ to, from *byte }{{&l.Quote, g.Quote}, {&l.Escape, g.Escape}, {&l.Comment, g.Comment}} {
@@ -31,7 +31,7 @@ func Detect(text []byte, atEOF bool, g GivenLayout) (l Layout, ok bool) {
 	if n := max(g.Skip, 0); n > 0 {
 		l.Skip = n
 		if body = skipLines(text, n); len(body) == 0 && !atEOF {
-			return l, false // the skipped lines or the next line extend past the end of text
+			return l, false // the skipped lines, or the line after them, extend past the end of the text
 		}
 	}
 	if n, sep := sepLineOf(body); n > 0 && (g.Delimiter == 0 || g.Delimiter == sep) && g.Skip < 0 {
@@ -53,7 +53,7 @@ func Detect(text []byte, atEOF bool, g GivenLayout) (l Layout, ok bool) {
 	return l, true
 }
 
-// skipLines returns text without its first n lines.
+// skipLines returns the given text without its first n lines.
 func skipLines(text []byte, n int) []byte {
 	for ; n > 0; n-- {
 		i := bytes.IndexByte(text, '\n')
@@ -151,8 +151,8 @@ func (l *Layout) countBrokenFields(text []byte, atEOF bool) (n int) {
 	return n
 }
 
-// eachRow calls f for each row that is neither blank nor a comment, with the offsets of that row
-// and of the next.
+// eachRow calls f for each row that is neither blank nor a comment. It passes the offsets of that
+// row and of the next row.
 func (l *Layout) eachRow(text []byte, atEOF bool, f func(r *row, at, next int) bool) (at int) {
 	var r row
 	for at < len(text) {
@@ -200,7 +200,7 @@ func (l *Layout) score(text []byte, atEOF bool, usual byte, worth float64) float
 		return 0
 	}
 	pattern := 0.0
-	// a fixed order keeps rounding, and therefore ties, deterministic
+	// Iterate in a fixed order, so that rounding errors and ties are deterministic.
 	for _, width := range slices.Sorted(maps.Keys(widths)) {
 		pattern += float64(widths[width]) * float64(width-1) / float64(width)
 	}
@@ -223,7 +223,7 @@ func (l *Layout) cleanness(f []byte, quoted bool) float64 {
 		case ';', '|', '\t':
 		case ',':
 			if i > 0 && i+1 < len(f) && f[i-1]-'0' <= 9 && f[i+1]-'0' <= 9 {
-				continue // a decimal comma
+				continue // this is a decimal comma
 			}
 		default:
 			continue

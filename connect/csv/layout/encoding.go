@@ -77,7 +77,7 @@ var (
 
 // EncodingOf detects the encoding of a file from its first bytes. It also returns the length of the
 // byte order mark. The result is Unknown if Windows-1252 is the only candidate but the text
-// contains bytes that are undefined in it.
+// contains bytes that are undefined in that encoding.
 func EncodingOf(head []byte, atEOF bool) (e Encoding, mark int) {
 	switch {
 	case bytes.HasPrefix(head, markUTF8):
@@ -116,8 +116,8 @@ func (e Encoding) Legacy() string {
 	return ""
 }
 
-// detectUTF16WithoutMark recognizes UTF-16 without a byte order mark by checking whether nearly
-// every other byte is zero.
+// detectUTF16WithoutMark recognizes UTF-16 without a byte order mark by checking whether almost
+// every second byte is zero.
 func detectUTF16WithoutMark(head []byte) Encoding {
 	head = head[:min(len(head), 4096)&^1]
 	var zeros [2]int
@@ -162,16 +162,16 @@ func isStray(r rune) bool {
 	}, r) && (r < 0xFF00 || r > 0xFFEF) && r != 'ー'
 }
 
-// isText reports whether text is valid UTF-8 and contains only graphic, whitespace and format
-// characters.
+// isText reports whether its argument is valid UTF-8 and contains only graphic, whitespace and
+// format characters.
 func isText(text []byte) bool {
 	return !bytes.ContainsFunc(text, func(r rune) bool {
 		return r == utf8.RuneError || !unicode.IsGraphic(r) && !unicode.IsSpace(r) && !unicode.Is(unicode.Cf, r)
 	})
 }
 
-// HasPadding reports whether the fields in text are padded with NUL bytes, as written by tools that
-// use fixed-width fields.
+// HasPadding reports whether the fields in the text are padded with NUL bytes. Tools that use
+// fixed-width fields write such padding.
 func HasPadding(text []byte) bool {
 	for i, c := range text {
 		if c == 0 && i+1 < len(text) && text[i+1] != 0 && text[i+1] != '"' && !isFieldBoundary(text[i+1]) {
@@ -182,7 +182,8 @@ func HasPadding(text []byte) bool {
 }
 
 // decode appends src to dst, converted to UTF-8, and returns the number of bytes of src that it
-// consumed. An incomplete character at the end of src is not consumed unless the last flag is set.
+// consumed. An incomplete character at the end of src is not consumed unless the argument named
+// last is true.
 func (e Encoding) decode(dst, src []byte, last bool) (_ []byte, took int) {
 	if e == UTF16LE || e == UTF16BE {
 		return e.decode16(dst, src, last)

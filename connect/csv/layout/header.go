@@ -9,9 +9,9 @@ import (
 	"github.com/rainsql/rainsql/connect/infer"
 )
 
-// isHeaderOfNamedRows reports whether head is a header for rows that have one more field than it
-// does. The extra field is either an unnamed column of row names or an empty field after a trailing
-// delimiter.
+// isHeaderOfNamedRows reports whether the row named head is a header whose data rows each have one
+// extra field. The extra field is either an unnamed column of row names or an empty field after a
+// trailing delimiter.
 func isHeaderOfNamedRows(head numberedRow, rows []numberedRow) bool {
 	if len(rows) == 0 || len(head.fields) < 2 || len(rows[0].fields) != len(head.fields)+1 {
 		return false
@@ -28,9 +28,9 @@ func isHeaderOfNamedRows(head numberedRow, rows []numberedRow) bool {
 	return !hasTypedColumn(rows[1:]) || !l.isHeader(rows[0], rows[1:], false)
 }
 
-// isHeaderOfPaddedRows reports whether head is the header of rows that have more trailing
-// delimiters than it does. The header must name every column that has values, and the first row
-// must not be a header itself.
+// isHeaderOfPaddedRows reports whether the row named head is a header whose data rows have more
+// trailing delimiters than the header does. The header must name every column that has values, and
+// the first data row must not look like a header itself.
 func isHeaderOfPaddedRows(head numberedRow, rows []numberedRow) bool {
 	named := slices.IndexFunc(head.fields, func(f []byte) bool { return len(f) == 0 })
 	if named < 0 {
@@ -51,9 +51,9 @@ func isHeaderOfPaddedRows(head numberedRow, rows []numberedRow) bool {
 	return rows[0].line == head.nextRow
 }
 
-// hasShapeOfRows reports whether any name in head looks like a value of its column. This is the
-// case if the name and all values have the same length and punctuation, as codes and times do, or
-// if they are all email addresses or URLs.
+// hasShapeOfRows reports whether any name in the candidate header looks like a value of its column.
+// This is the case if the name and all values have the same length and punctuation, as codes and
+// times do, or if they are all email addresses or URLs.
 func hasShapeOfRows(head numberedRow, rows []numberedRow) bool {
 	if len(rows) < 3 {
 		return false
@@ -131,9 +131,9 @@ func hasTypedColumn(rows []numberedRow) bool {
 	return slices.ContainsFunc(guessTypes(rows), func(g infer.ColumnGuess) bool { return g.HasType() })
 }
 
-// isHeader reports whether head contains column names, based on whether its values differ in type
-// from the rows below it. If all columns are strings, head is assumed to be a header unless that is
-// implausible.
+// isHeader reports whether the first row, head, contains column names. It decides by checking
+// whether the row's values differ in type from the values below them. If all columns are strings,
+// the row is assumed to be a header unless that is implausible.
 func (l *Layout) isHeader(head numberedRow, rows []numberedRow, behindTitles bool) bool {
 	columns := guessTypes(rows)
 	text, empty, years := true, false, 0
@@ -191,8 +191,8 @@ func repeatsName(head numberedRow, rows []numberedRow) bool {
 	return some
 }
 
-// looksLikeRows reports whether head contains a number or a date in the same human-readable format
-// as all the values below it.
+// looksLikeRows reports whether the candidate header contains a number or a date in the same
+// human-readable format as all the values below it.
 func looksLikeRows(head numberedRow, rows []numberedRow) bool {
 	for i, g := range guessTypes(rows) {
 		if i < len(head.fields) && g.Resembles(head.fields[i]) {

@@ -11,12 +11,12 @@ import "github.com/rainsql/rainsql/connect"
 // Layout describes the encoding, the syntax and the table position of a CSV file.
 type Layout struct {
 	Encoding       Encoding
-	Likelier       Encoding // a more likely encoding based on letter frequencies, or Unknown
+	Likelier       Encoding // an encoding that letter frequencies suggest is more likely, or Unknown
 	Delimiter      byte
 	Quote          byte // quote character; 0 disables quoting
-	Escape         byte // escapes a quote, in addition to doubling; 0 if none
-	Comment        byte // starts a comment line; 0 if none
-	CommentGuessed bool // Comment was detected rather than specified
+	Escape         byte // character that escapes a quote, as an alternative to doubling it; 0 if none
+	Comment        byte // character that starts a comment line; 0 if none
+	CommentGuessed bool // whether the Comment field was detected rather than specified
 	Blanks         bool // trim whitespace around fields
 	Padded         bool // trim trailing NUL bytes from fields
 	Returns        bool // lines end in CR without LF
@@ -47,5 +47,5 @@ type GivenLayout struct {
 	Header    *bool
 
 	Usual byte // default delimiter of the format
-	Names int  // number of columns that the query names; 0 if it does not name all of them
+	Names int  // number of columns that the query names; 0 unless it names all of them
 }

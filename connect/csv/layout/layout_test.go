@@ -60,7 +60,8 @@ func TestDetect(t *testing.T) {
 }
 
 // Title rows that a spreadsheet has padded with delimiters are skipped if the header below them is
-// unambiguous. Otherwise the first line stays the header, and a notice suggests the other reading.
+// unambiguous. Otherwise the first line stays the header, and a notice suggests the other
+// interpretation.
 func TestPaddedTitles(t *testing.T) {
 	for text, want := range map[string]struct{ skipped, suggested int }{
 		"Report,,\nid,name,kg\n1,Ann,5\n2,Bob,6\n":            {1, 0},
@@ -224,8 +225,8 @@ func TestNamedEncodings(t *testing.T) {
 	}
 }
 
-// rewrite runs the Rewriter and returns the rows as parsed by encoding/csv, along with the number
-// of lines.
+// rewrite runs the Rewriter and parses its output with encoding/csv. It returns the rows and the
+// number of lines.
 func rewrite(t *testing.T, in io.Reader, l Layout) (rows [][]string, lines int) {
 	t.Helper()
 	text, err := io.ReadAll(NewRewriter(in, l))

@@ -35,7 +35,8 @@ func detectLegacy(text []byte) Encoding {
 }
 
 // detectWide returns the multibyte encoding that yields the highest share of common characters. It
-// also returns that share, and its lead over the other multibyte encodings and Windows-1252.
+// also returns that share, and the margin by which it leads the other multibyte encodings and
+// Windows-1252.
 func detectWide(text []byte) (best Encoding, most, lead float64) {
 	next := letterFrequency(text, Windows1252)
 	for _, e := range wide {
@@ -60,8 +61,8 @@ func GuessLegacyEncoding(text []byte) Encoding {
 	return Unknown
 }
 
-// EncodingByLetters returns the single-byte encoding under which the letters of text best match a
-// language. It returns Unknown if no encoding is clearly better than Windows-1252.
+// EncodingByLetters returns the single-byte encoding under which the letters in the text best match
+// some language. It returns Unknown if no encoding is clearly better than Windows-1252.
 func EncodingByLetters(text []byte) Encoding {
 	best, most := Unknown, letterFrequency(text, Windows1252)
 	for _, e := range []Encoding{Windows1250, Windows1251, Windows1253, Windows1254, CP850, Macintosh, CP866, KOI8R} {
@@ -174,14 +175,15 @@ var alphabets = map[Encoding][]string{
 	Windows1253: {"αοιετσνηυρπκμλςωγδχθφβξζψάέήίόύώ"},
 }
 
-// frequent is the number of leading letters in a non-Latin alphabet that count as common.
+// frequent is the number of letters at the start of a non-Latin entry in alphabets that count as
+// common.
 const frequent = 15
 
-// letterFrequency scores how well the non-ASCII letters of text fit the best-matching language for
-// encoding e.
+// letterFrequency scores how well the non-ASCII letters in the text fit the best-matching language
+// for encoding e.
 func letterFrequency(text []byte, e Encoding) (share float64) {
 	var letters []rune
-	crowded := 0.0 // penalizes implausible neighbors and capitals within words
+	crowded := 0.0 // penalty for implausible neighboring letters and for capitals within words
 	own := e == Windows1253 || slices.Contains(alphabets[e], cyrillic)
 	var before rune
 	for _, c := range text {

@@ -39,8 +39,8 @@ func (e *lineEnds) nextIsQuoted(c byte) bool {
 	return e.quoted
 }
 
-// convert replaces each lone CR that ends a line with LF. A CR at the end of text may be part of a
-// CRLF, so it is replaced only if the last flag is set.
+// convert replaces each lone CR that ends a line with LF. A CR at the end of the text may be part
+// of a CRLF, so it is replaced only if the argument named last is true.
 func (e *lineEnds) convert(text []byte, last bool) {
 	for i, c := range text {
 		if !e.nextIsQuoted(c) && c == '\r' && (i+1 == len(text) && last || i+1 < len(text) && text[i+1] != '\n') {
@@ -49,8 +49,8 @@ func (e *lineEnds) convert(text []byte, last bool) {
 	}
 }
 
-// hasReturnLineEnds reports whether lines end in a lone CR. If the text also has LF line endings,
-// all the resulting lines must have the same number of fields.
+// hasReturnLineEnds reports whether lines end in a lone CR. If the text also has LF line endings, a
+// lone CR counts as a line ending only if all the resulting lines have the same number of fields.
 func hasReturnLineEnds(text []byte) bool {
 	if bytes.IndexByte(text, '\r') < 0 {
 		return false
@@ -69,8 +69,8 @@ func hasReturnLineEnds(text []byte) bool {
 	return alone > 0 && (others == 0 || haveEqualWidths(text))
 }
 
-// haveEqualWidths reports whether all lines contain some delimiter the same number of times when CR
-// is also treated as a line ending.
+// haveEqualWidths reports whether some delimiter occurs equally often in every line, when CR is
+// also treated as a line ending.
 func haveEqualWidths(text []byte) bool {
 	for _, d := range []byte(",;\t|") {
 		var e lineEnds

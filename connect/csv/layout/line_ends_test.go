@@ -11,7 +11,7 @@ func TestReturnsAsLineEnds(t *testing.T) {
 		"a,b\r\n1,2\r\n":                   false,
 		"a,b\r1,2\r":                       true,
 		"a,b\r1,2":                         true,
-		"a,b\r":                            false, // may be the start of a CRLF
+		"a,b\r":                            false, // the final CR may be the start of a CRLF
 		"name\rAnna\r":                     true,
 		"a,b\r1,2\n3,4\r\n5,6\n":           true,
 		"a;b\r1;2\n3;4\n":                  true,
@@ -45,7 +45,7 @@ func TestReturnsAsLineEnds(t *testing.T) {
 		}
 	}
 	var e lineEnds
-	// a CRLF split across two chunks
+	// The input has a CRLF that is split across two chunks.
 	for _, piece := range []struct{ text, want string }{{"a\r", "a\r"}, {"\nb\rc", "\nb\nc"}} {
 		got := []byte(piece.text)
 		if e.convert(got, false); string(got) != piece.want {

@@ -63,12 +63,12 @@ func (l *Layout) countTitles(rows []numberedRow, g GivenLayout) int {
 	return first
 }
 
-// checkTitles returns an error if the line above rows[first] could be the header of the table,
-// which would be lost if it were skipped as a title.
+// checkTitles returns an error if the line above rows[first] could be the header of the table.
+// Skipping that line as a title would lose the header.
 func (l *Layout) checkTitles(rows []numberedRow, first int, g GivenLayout) *connect.Error {
 	head, below, above := rows[first], rows[first+1:], rows[first-1]
 	filled, width := above.countFilledFields(), len(head.fields)
-	// 447,045 may be a single number
+	// A line such as 447,045 may be a single number.
 	named := l.isHeader(head, below, true) && !slices.ContainsFunc(head.fields, isNumber)
 	switch {
 	case head.line > above.nextRow: // a blank line separates the title from the table

@@ -13,9 +13,10 @@ import (
 // maxPaddedTitles is the maximum number of titles and empty rows above a header.
 const maxPaddedTitles = 20
 
-// findPaddedTitles returns the number of leading rows that may be titles, padded with delimiters to
-// the width of the table as spreadsheets do. Such rows have fewer values than the header below
-// them. If the certain result is false, the first row could also be a header with missing names.
+// findPaddedTitles returns the number of leading rows that may be titles. Spreadsheets pad such
+// rows with delimiters to the width of the table, so they have fewer values than the header below
+// them. If the result named certain is false, the first row could also be a header with missing
+// names.
 func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool) {
 	width, most := len(rows[0].fields), 0
 	for _, r := range rows {
@@ -46,7 +47,7 @@ func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool)
 		case i > 2 && rows[0].countFilledFields() > 1 && namesTypedColumns(rows[0], rows[1:i]):
 			return i, false // the rows above form a separate table
 		case hasTypedColumn(below):
-			groups := widest > 1 && !separated && !hasDistinctNames(r) // the names are ambiguous without the row above
+			groups := widest > 1 && !separated && !hasDistinctNames(r) // the names would be ambiguous without the row above them
 			partialHeader := i == 1 && !separated && widest > 1 && hasOnlyNames(rows[0]) && !hasGaps(rows[0])
 			return i, namesTypedColumns(r, below) && !groups && !partialHeader && (sparse || widest < n)
 		case widest <= 1 && len(below) > 0 && hasDistinctNames(r) && !repeatsName(r, below):
@@ -60,9 +61,9 @@ func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool)
 	return 0, false
 }
 
-// namesTypedColumns reports whether head is clearly a header. There must be at least one numeric or
-// date column below it, and head must name each such column. A data row with n/a in those columns
-// does not qualify.
+// namesTypedColumns reports whether the row named head is clearly a header. There must be at least
+// one numeric or date column below it, and the row must have a name for each such column. A data
+// row with n/a in those columns does not qualify.
 func namesTypedColumns(head numberedRow, rows []numberedRow) bool {
 	found, index := false, indexColumns(head, rows)
 	for i, g := range guessTypes(rows) {
@@ -90,7 +91,7 @@ func hasOnlyNames(r numberedRow) bool {
 	return !slices.ContainsFunc(r.fields, func(f []byte) bool { return len(f) > 0 && !couldBeName(f) })
 }
 
-// hasGaps reports whether r has empty fields between non-empty ones, which happens when merged
+// hasGaps reports whether row r has empty fields between non-empty ones, which happens when merged
 // cells label groups of columns.
 func hasGaps(r numberedRow) bool {
 	first := slices.IndexFunc(r.fields, func(f []byte) bool { return len(f) > 0 })
@@ -102,9 +103,9 @@ const commonNames = " address author category city code comment company country 
 	"email id key " +
 	"label name note phone product region role state status title type url user value "
 
-// isTitleOfText distinguishes a title from a header that has only one name, in a table without
-// typed columns. "Staff list" and "Full name" look alike, so in such cases the next row must look
-// like a header.
+// isTitleOfText reports whether the first row is a title rather than a header with only one name,
+// in a table without typed columns. A title such as "Staff list" looks like a column name such as
+// "Full name". In such cases, the row counts as a title only if the next row looks like a header.
 func isTitleOfText(first, next numberedRow, below []numberedRow) bool {
 	if !slices.ContainsFunc(first.fields, func(f []byte) bool { return len(bytes.Fields(f)) > 1 }) {
 		return false
@@ -127,7 +128,7 @@ func isTitleOfText(first, next numberedRow, below []numberedRow) bool {
 	return common > 0 || 2*otherCase > len(next.fields)
 }
 
-// hasDistinctNames reports whether the non-empty values of r are unique.
+// hasDistinctNames reports whether the non-empty values of row r are unique.
 func hasDistinctNames(r numberedRow) bool {
 	return distinct(slices.DeleteFunc(slices.Clone(r.fields), func(f []byte) bool { return len(f) == 0 }))
 }

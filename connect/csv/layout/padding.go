@@ -62,10 +62,10 @@ func (w *sameWidth) add(width int) {
 // isAligned reports whether values of different lengths are padded to the same width.
 func (c columnPadding) isAligned() bool { return !c.width.differs && c.trimmedWidth.differs }
 
-// findPadding reports whether to trim the spaces around all fields, and whether they are the
-// conventional spaces after a delimiter. Padded numbers and dates parse anyway, so padding in those
-// columns alone does not justify changing the strings. However, a field that contains only spaces
-// turns its column into strings unless it is trimmed.
+// findPadding reports whether to trim the spaces around all fields, and whether those spaces are
+// just the conventional ones after a delimiter. Padded numbers and dates parse anyway, so padding
+// in those columns alone does not justify changing the strings. However, a field that contains only
+// spaces turns its column into strings unless it is trimmed.
 func (l *Layout) findPadding(rows []numberedRow) (trim, leading bool) {
 	all := countPadding(rows)
 	hasLeading := func(i int) bool { return i > 0 && 2*all[i].leading > all[i].filled }

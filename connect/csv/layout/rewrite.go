@@ -27,11 +27,11 @@ type Rewriter struct {
 
 	raw   []byte // input that is not yet decoded
 	text  []byte // decoded input
-	at    int    // offset of the next row in text
+	at    int    // offset of the next row in the text field
 	ends  lineEnds
 	cr    bool // a trailing CR is held back because it may start a CRLF
 	ended bool
-	err   error // error from src, returned after all earlier output
+	err   error // error from the src reader, returned after all earlier output
 
 	out   []byte
 	from  int // offset of the first unread byte in the output buffer
@@ -78,7 +78,7 @@ func (w *Rewriter) fill() {
 	// grow geometrically to avoid reparsing a long row too often
 	w.raw = append(w.raw, make([]byte, max(pieceBytes, len(w.text)))...)
 	var err error
-	for n := 0; have < len(w.raw) && err == nil; have += n { // io.ReadFull would hide whether src is truncated
+	for n := 0; have < len(w.raw) && err == nil; have += n { // io.ReadFull is not used, because it would hide whether the source is truncated
 		n, err = w.src.Read(w.raw[have:])
 	}
 	w.raw = w.raw[:have]
@@ -155,7 +155,7 @@ func (w *Rewriter) next() bool {
 	return true
 }
 
-// open stops the rewriter with an unterminated-quote error. Its argument is the part of the row
+// open stops the rewriter with an error for an unclosed quote. Its argument is the part of the row
 // that precedes the quote.
 func (w *Rewriter) open(before []byte) {
 	line := w.lines + int64(bytes.Count(before, newline)) + 1
@@ -165,7 +165,8 @@ func (w *Rewriter) open(before []byte) {
 	})
 }
 
-// fail stops the rewriter. err is returned after the rows that have already been written.
+// fail stops the rewriter. Read returns the given error after the rows that have already been
+// written.
 func (w *Rewriter) fail(err error) {
 	w.err, w.at, w.ended = err, len(w.text), true
 }

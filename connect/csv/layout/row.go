@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// row holds the fields of one row. They point into the text or into copies of it.
+// row holds the fields of one row. The fields point into the input text or into copies of it.
 type row struct {
 	fields [][]byte
 	quoted []bool // whether each field was quoted
@@ -16,8 +16,8 @@ type row struct {
 	open   int    // offset of an unclosed quote, or -1
 }
 
-// add appends a field. It keeps at most one field more than the column limit, which is enough to
-// reject the row. That last field is empty only if all the extra fields are empty.
+// add appends a field. Beyond the column limit, it keeps only one extra field, which is enough to
+// reject the row. The kept field is empty only if all the extra fields are empty.
 func (r *row) add(field []byte, quoted bool) {
 	if len(r.fields) > scan.MaxColumns {
 		if len(field) > 0 {
@@ -40,9 +40,9 @@ func (r *row) countFilledFields() (n int) {
 	return n
 }
 
-// parse parses the row that starts at i and returns the offset of the next row. ok is false if the
-// row may continue past the end of text. The last argument indicates that the text extends to the
-// end of the file. Lines end in LF or CRLF.
+// parse parses the row that starts at offset i and returns the offset of the next row. The ok
+// result is false if the row may continue past the end of the text. The argument named last
+// indicates that the text extends to the end of the file. Lines end in LF or CRLF.
 func (l *Layout) parse(r *row, text []byte, i int, last bool) (next int, ok bool) {
 	*r = row{fields: r.fields[:0], quoted: r.quoted[:0], open: -1}
 	for {
@@ -114,8 +114,8 @@ func (l *Layout) fieldEnd(text []byte, i int) int {
 
 // quotedField parses the field whose opening quote is at i. If the field would span lines and its
 // closing quote is not at a valid field end, the opening quote is treated as a literal character
-// and the closed result is false. A stray quote inside a field that closes on the same line is also
-// treated as literal.
+// and the result named closed is false. A stray quote inside a field that closes on the same line
+// is also treated as literal.
 func (l *Layout) quotedField(r *row, text []byte, i int, last bool) (field []byte, end int, closed, ok bool) {
 	start := i + 1
 	lines, copied, before := false, false, r.broken

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// None is the delimiter for text in which every line is a single field, whatever it contains. The
-// byte almost never occurs in real data.
+// None is the delimiter for text in which every line is a single field, whatever it contains. It is
+// a byte that almost never occurs in real data.
 const None = Separator
 
 // isSingleColumn reports whether the text is a single column even though some values contain an
@@ -26,7 +26,7 @@ func (l *Layout) isSingleColumn(rows []numberedRow, g GivenLayout) bool {
 		}
 		alike = alike && len(r.fields) == len(below[0].fields)
 	}
-	if len(rows[0].fields) > 1 { // a comment, which counts as a row in a single-column table
+	if len(rows[0].fields) > 1 { // the first row is a comment, which counts as a row in a single-column table
 		return alone == len(below)
 	}
 	if g.Skip < 0 && l.countTitles(rows, g) > 0 &&

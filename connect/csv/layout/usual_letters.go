@@ -1,7 +1,7 @@
 package layout
 
-// The most frequent characters of each language, including those common in personal names, place
-// names and table headers.
+// These constants list the most frequent characters of each language, including those common in
+// personal names, place names and table headers.
 const (
 	japaneseUsual = "" +
 		"日一国会人年大十二本中長出三同時政事自行社見月分議後前民生連五発間対上部東者党地合市業内相方四定今回" +

@@ -8,7 +8,7 @@ import (
 	"unicode/utf16"
 )
 
-// encode16 encodes text as UTF-16 without a byte order mark.
+// encode16 encodes a string as UTF-16 without a byte order mark.
 func encode16(text string, order binary.AppendByteOrder) (out []byte) {
 	for _, u := range utf16.Encode([]rune(text)) {
 		out = order.AppendUint16(out, u)

@@ -8,9 +8,9 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// CheckCancelledRead reads the first batch of a source, which must have two rows, and checks their
-// locations in the file. It then cancels the read and checks that it fails with the cancellation
-// cause.
+// CheckCancelledRead reads the first batch of a source and checks the locations of its rows in the
+// file. The batch must have two rows. CheckCancelledRead then cancels the read and checks that the
+// read fails with the cancellation cause.
 func CheckCancelledRead(ctx context.Context, src connect.Source, scan connect.Scan) (err error) {
 	splits, err := src.Splits(0)
 	if err != nil {

@@ -45,12 +45,12 @@ func Break(r *rand.Rand, file []byte) []byte {
 		x := bytes.Clone(b[i : i+n])
 		copy(b[i:], b[k:k+n])
 		copy(b[k:], x)
-	case 5: // huge numbers in FlatBuffers encoding
+	case 5: // insert huge numbers in FlatBuffers encoding
 		for range 1 + r.IntN(4) {
 			p := min(at()&^7, len(b)-8)
 			binary.LittleEndian.PutUint64(b[p:], []uint64{1 << 31, 1 << 40, 1<<63 - 1, 1<<64 - 2, 1<<32 - 1}[r.IntN(5)])
 		}
-	default: // huge numbers in Thrift encoding
+	default: // insert huge numbers in Thrift encoding
 		p := min(tail(), len(b)-10)
 		copy(b[p:], binary.AppendUvarint(nil, []uint64{1 << 31, 1<<32 - 2, 1 << 40, 1<<63 - 1, 1<<64 - 2}[r.IntN(5)]))
 	}

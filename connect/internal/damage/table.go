@@ -18,7 +18,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Every returns a schema that has a column of each type, including nested types.
+// Every returns a schema with one column of each type, including nested types.
 func Every() types.Schema {
 	s := types.Schema{}
 	add := func(name string, t types.Type) { s = append(s, types.Field{Name: name, Type: t}) }

@@ -158,7 +158,7 @@ func (c *Column) fresh(r *rand.Rand) func() any {
 	}
 }
 
-// want returns the expected value for a raw one.
+// want returns the value that rainsql should read for a raw value.
 func (c *Column) want(raw any) any {
 	if raw == nil {
 		return nil
@@ -182,7 +182,7 @@ func (c *Column) want(raw any) any {
 	return out
 }
 
-// put appends a raw value.
+// put appends a raw value to an array builder.
 func (c *Column) put(b array.Builder, raw any) {
 	if raw == nil {
 		b.AppendNull()

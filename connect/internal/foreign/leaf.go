@@ -21,7 +21,7 @@ type Leaf struct {
 	Stored arrow.DataType
 	Type   types.Type             // the type that rainsql should read
 	Make   func(r *rand.Rand) any // generates a raw value
-	Want   func(raw any) any      // returns the expected value for a raw value
+	Want   func(raw any) any      // returns the value that rainsql should read for a raw value
 	Put    func(b array.Builder, raw any)
 }
 
@@ -145,7 +145,7 @@ func timestamps(unit arrow.TimeUnit, nanos int64) Leaf {
 		if nanos >= 1000 {
 			return v * arrow.Timestamp(nanos/1000)
 		}
-		return (v - (v%1000+1000)%1000) / 1000 // round down; the generator's range leaves room for this
+		return (v - (v%1000+1000)%1000) / 1000 // round down; the generated values are small enough that this cannot overflow
 	}
 	return leaf(&arrow.TimestampType{Unit: unit, TimeZone: "UTC"}, types.TIMESTAMP, gen, want, add[arrow.Timestamp])
 }
@@ -182,7 +182,7 @@ func Common() []Leaf {
 	}
 }
 
-// Same reports whether got is bit-for-bit equal to want.
+// Same reports whether two values are bit-for-bit equal.
 func Same(got, want any) bool {
 	switch w := want.(type) {
 	case []any:

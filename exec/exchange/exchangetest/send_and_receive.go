@@ -35,13 +35,13 @@ type Sender interface {
 // Receiver mirrors exchange.Receiver without its Message type, because the tests of package
 // exchange import this package.
 type Receiver struct {
-	Next func(ctx context.Context) (b *op.Batch, release func(), err error) // b may be nil
+	Next func(ctx context.Context) (b *op.Batch, release func(), err error) // the returned batch may be nil
 	Stop func()
 }
 
 // SendAndReceive makes each sender send a deterministic sequence of batches, and returns the rows
-// of each receiver in arrival order. The wants argument is the number of rows after which each
-// receiver stops. SendAndReceive returns when all senders and receivers have finished.
+// of each receiver in arrival order. The argument named wants is the number of rows after which
+// each receiver stops. SendAndReceive returns when all senders and receivers have finished.
 func SendAndReceive(t *testing.T, mem memory.Allocator, senders []Sender, receivers []Receiver, wants int) [][]string {
 	t.Helper()
 	var tasks sync.WaitGroup

@@ -89,7 +89,7 @@ func (b *arrayBuilder) build() *array.Data {
 	case b.c.layout == structure:
 		for i, k := range b.children {
 			if k.DataType() != b.c.children[i].dt {
-				// Use the actual layouts of the fields.
+				// Use the fields' actual layouts, which may differ from the declared ones.
 				dt = structType(b.c.typ.Fields, func(i int) arrow.DataType { return b.children[i].DataType() })
 				break
 			}
@@ -159,8 +159,8 @@ func (s *bufferSection) readChild(b *arrayBuilder, c *columnLayout, n int) error
 	return err
 }
 
-// readCodes reads a dictionary-encoded column. If the frame includes the dictionary, it precedes
-// the codes.
+// readCodes reads a dictionary-encoded column. If the frame includes the dictionary, the dictionary
+// precedes the codes.
 func (s *bufferSection) readCodes(b *arrayBuilder, codeBytes int) error {
 	slot, err := s.number(maxDictionaries - 1)
 	if err != nil {
@@ -188,8 +188,8 @@ func (s *bufferSection) readCodes(b *arrayBuilder, codeBytes int) error {
 	return checkCodes(b, uint32(k.values.Len()))
 }
 
-// readDictionary reads a dictionary into a slot. It copies the values, so that they do not retain
-// the frame.
+// readDictionary reads a dictionary into a cache slot. It copies the values, so that they do not
+// retain the frame.
 func (s *bufferSection) readDictionary(c *columnLayout, slot int) error {
 	n, err := s.number(MaxRows)
 	if err != nil {

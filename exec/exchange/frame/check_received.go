@@ -25,7 +25,7 @@ func (s *bufferSection) readViews(b *arrayBuilder) error {
 		return errDescription
 	}
 	refs := make([]*receivedText, named)
-	// placeholder for the views, which are read below
+	// Add a placeholder for the views, which are read below.
 	b.bufs = append(append(make([]*memory.Buffer, 0, 2+named), b.bufs...), nil)
 	for i := range refs {
 		b.bufs = append(b.bufs, nil)

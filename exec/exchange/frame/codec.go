@@ -13,11 +13,11 @@ const CodecName = "rainsql-frame"
 
 func init() { encoding.RegisterCodecV2(Codec{}) }
 
-// Codec is the gRPC codec for *Frame. Other message types are an error. When sending, it passes
-// slices of the arrays' own memory, which gRPC copies once into its write buffer. When receiving,
-// it copies once from gRPC's read buffers into an aligned buffer.
+// Codec is the gRPC codec for *Frame. Other message types are an error. When sending, the codec
+// passes slices of the arrays' own memory, which gRPC copies once into its write buffer. When
+// receiving, it copies once from gRPC's read buffers into an aligned buffer.
 //
-// SendMsg borrows the frame. The caller may release it when SendMsg returns, and its bytes stay
+// SendMsg borrows the frame. The caller may release the frame when SendMsg returns; its bytes stay
 // alive until they are written. RecvMsg fills either a frame created by New or a ReceivedMessage. A
 // frame's previous contents are freed, and a ReceivedMessage's bytes stay in gRPC's buffers.
 type Codec struct{}

@@ -172,7 +172,7 @@ func TestMarshal(t *testing.T) {
 		t.Fatal(err)
 	}
 	data.Free()
-	again, err := Codec{}.Marshal(g) // as a forwarding proxy would
+	again, err := Codec{}.Marshal(g) // marshal the frame again, as a forwarding proxy would
 	if err != nil {
 		t.Fatal(err)
 	}

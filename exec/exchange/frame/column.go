@@ -130,7 +130,7 @@ func (c *columnLayout) errorf(format string, args ...any) error {
 	return &columnError{c: c, err: fmt.Errorf(format, args...)}
 }
 
-// wrapError adds the column's identity to err, unless err already identifies a column.
+// wrapError wraps err in a columnError for this column, unless err already identifies a column.
 func (c *columnLayout) wrapError(err error) error {
 	var named *columnError
 	if errors.As(err, &named) {

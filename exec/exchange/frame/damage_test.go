@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// made builds a raw frame from a description and buffers, adding padding.
+// made builds a raw frame from a description section and buffers, adding padding.
 func made(kind Kind, rows, columns uint32, describe string, buffers ...string) []byte {
 	le := binary.LittleEndian
 	b := append([]byte(magic), byte(kind))
@@ -36,7 +36,7 @@ func decodeBytes(t testing.TB, mem memory.Allocator, d *Decoder, b []byte) (Mess
 	return d.Decode(f)
 }
 
-// long returns a view of n bytes at offset off in buffer buf.
+// long returns a string view of n bytes at offset off in buffer buf.
 func long(n, buf, off uint32, prefix string) string {
 	b := binary.LittleEndian.AppendUint32(nil, n)
 	b = append(b, prefix...)

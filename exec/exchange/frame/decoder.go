@@ -44,10 +44,10 @@ func (d *Decoder) Release() { d.dicts.release() }
 // batch's arrays keep the frame's memory alive, so the frame itself may be released immediately. A
 // caller that keeps only a few rows of a batch for a long time should compact the batch.
 //
-// An error means that the frame is malformed. It identifies the problem, the column (counting from
-// 1) and the row (counting from 0). Decode allocates only array metadata and copies of the
-// dictionaries in the frame. After an error the decoder is unusable, because it may have missed a
-// dictionary.
+// An error means that the frame is malformed. The error identifies the problem, the column
+// (counting from 1) and the row (counting from 0). Decode allocates only array metadata and copies
+// of the dictionaries in the frame. After an error the decoder is unusable, because it may have
+// missed a dictionary.
 func (d *Decoder) Decode(f *Frame) (Message, error) {
 	if d.err != nil {
 		return Message{}, d.err
@@ -178,7 +178,7 @@ type bufferSection struct {
 	*descriptionReader
 	from    *memory.Buffer
 	at, end int
-	isDict  bool // dictionary-encoded columns are not allowed
+	isDict  bool // the section belongs to a dictionary, so dictionary-encoded columns are not allowed
 	texts   []receivedText
 }
 

@@ -27,14 +27,14 @@ type sentDictionary struct {
 	values arrow.Array
 	slot   int // cache slot, the same at both ends
 	sent   bool
-	rows   int // rows that used this dictionary before it was sent
+	rows   int // number of rows that used this dictionary before it was sent
 	bytes  int64
 	frame  int64 // last frame that used this dictionary
 }
 
-// find returns the entry for d's dictionary, or nil if the rows should be sent as views. A
-// dictionary is not sent until the number of rows that have used it reaches its number of values.
-// This costs at most twice as much as the optimal choice.
+// find returns the entry for the dictionary of array d, or nil if the rows should be sent as views.
+// A dictionary is not sent until it has been used by as many rows as it has values. This policy
+// costs at most twice as much as the optimal choice.
 func (t *sentDictionaries) find(p *framePreparation, d *array.Dictionary) *sentDictionary {
 	values := d.Dictionary()
 	if d.Len() == 0 || values.Len() == 0 || countNulls(values) > 0 {
@@ -63,8 +63,8 @@ func (t *sentDictionaries) lookup(values arrow.Array) *sentDictionary {
 	return nil
 }
 
-// add adds a new dictionary, evicting others if necessary. It returns nil if there is not enough
-// space, because the dictionaries of the current frame cannot be evicted.
+// add adds a new dictionary, evicting others if necessary. The dictionaries of the current frame
+// cannot be evicted, so it returns nil if they leave too little space.
 func (t *sentDictionaries) add(p *framePreparation, values arrow.Array) *sentDictionary {
 	// Compute an upper bound on the encoded size.
 	bytes := vec.Bytes(values) + int64(values.Len())*16 + int64(len(values.Data().Buffers()))*8 + 64

@@ -75,8 +75,8 @@ func TestDictionaryOnce(t *testing.T) {
 	}
 }
 
-// Small batches that use a large dictionary are sent as strings until the row count reaches the
-// dictionary's size.
+// Small batches that use a large dictionary are sent as plain strings until their total row count
+// reaches the dictionary's size.
 func TestDictionaryWorth(t *testing.T) {
 	mem := checked(t)
 	l := newLink(t, mem, types.STRING)

@@ -38,14 +38,14 @@ func (e *Encoder) Held() int64 { return e.dicts.bytes }
 // Release frees the retained dictionaries. Encoded frames remain valid.
 func (e *Encoder) Release() { e.dicts.release() }
 
-// Encode encodes m as a frame, which the caller must release after sending it. The batch is
+// Encode encodes message m as a frame, which the caller must release after sending it. The batch is
 // borrowed. The frame holds its own references, so the caller may release the batch immediately but
 // must not modify it. Arrays shared with other goroutines must have been prepared for sharing, as
 // op.Batch.Retain does. The batch's Origin is not sent.
 //
-// Encode returns an error if the batch has a selection, does not have the planned types, or is too
-// large for a frame. After an error the encoder is unusable, because its dictionaries may be out of
-// sync with the decoder's.
+// Encode returns an error if the batch has a selection vector, does not have the planned types, or
+// is too large for a frame. After an error the encoder is unusable, because its dictionaries may be
+// out of sync with the decoder's.
 func (e *Encoder) Encode(m Message) (*Frame, error) {
 	if e.err != nil {
 		return nil, e.err

@@ -42,8 +42,8 @@ type Frame struct {
 	inFlight *SentFrames // notified when the frame is freed; may be nil
 }
 
-// New returns an empty frame to receive into. Its bytes are allocated from mem with Arrow's
-// alignment, and freed when the frame and all arrays decoded from it have been released.
+// New returns an empty frame to receive into. The frame's bytes are allocated from mem with Arrow's
+// alignment, and are freed when the frame and all arrays decoded from it have been released.
 func New(mem memory.Allocator) *Frame {
 	f := &Frame{mem: mem}
 	f.hook.f = f
@@ -51,8 +51,8 @@ func New(mem memory.Allocator) *Frame {
 	return f
 }
 
-// FromBytes returns a received frame backed by b. b must be 8-byte aligned, as a newly allocated
-// slice is, and must not be modified afterward.
+// FromBytes returns a received frame backed by b. The slice must be 8-byte aligned, as a newly
+// allocated slice is, and must not be modified afterward.
 func FromBytes(b []byte) *Frame {
 	f := New(nil)
 	f.body, f.size = memory.NewBufferBytes(b), len(b)
@@ -104,7 +104,7 @@ func (f *Frame) resize(n int) []byte {
 	return f.body.Bytes()
 }
 
-// grow extends a received frame by n bytes. The all argument is the frame's final size. The
+// grow extends a received frame by n bytes. The argument named all is the frame's final size. The
 // capacity never exceeds twice the number of bytes received.
 func (f *Frame) grow(n, all int) []byte {
 	have := f.size

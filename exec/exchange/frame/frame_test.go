@@ -249,7 +249,7 @@ func TestRefused(t *testing.T) {
 		if b != nil && b.Rows > MaxRows {
 			b.Cols = []arrow.Array{array.NewNull(b.Rows)}
 		}
-		for range 2 { // the error is sticky
+		for range 2 { // repeat the call, because the error must be sticky
 			if _, err = e.Encode(Message{Kind: Batch, Batch: b}); err == nil || err.Error() != want {
 				t.Errorf("err = %v, want %s", err, want)
 			}
@@ -339,7 +339,7 @@ func TestArraysOfAColumn(t *testing.T) {
 func TestTooLarge(t *testing.T) {
 	mem := checked(t)
 	typ := types.DecimalOf(38, 0)
-	buf := memory.NewBufferBytes(make([]byte, MaxRows*16)) // never accessed
+	buf := memory.NewBufferBytes(make([]byte, MaxRows*16)) // this buffer is never accessed
 	data := array.NewData(typ.Arrow(), MaxRows, []*memory.Buffer{nil, buf}, nil, 0, 0)
 	defer data.Release()
 	b := &op.Batch{Rows: MaxRows}

@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// A viewHeader is an Arrow string view as two words. It holds either a length, a prefix, a buffer
-// index and an offset, or a length and up to twelve inline bytes.
+// A viewHeader is an Arrow string view as two words. It starts with a length. This is followed
+// either by up to twelve inline bytes, or by a prefix, a buffer index and an offset.
 type viewHeader [2]uint64
 
 func (h *viewHeader) size() uint32   { return uint32(h[0]) }
@@ -29,7 +29,7 @@ func (h *viewHeader) setPosition(buf, off int) { h[1] = uint64(uint32(buf)) | ui
 type textGatherer struct {
 	f     *Frame
 	all   []viewedMemory
-	at    map[*byte]int // index in the all slice, keyed by the buffer's start address
+	at    map[*byte]int // index into the field named all, keyed by the buffer's start address
 	views []viewColumn
 	sent  [][]byte
 }
@@ -38,8 +38,8 @@ type textGatherer struct {
 type viewedMemory struct {
 	bytes  []byte
 	lo, hi int // bounds of the referenced bytes
-	need   int // referenced bytes, counting consecutive repeats once
-	number int // 1-based index in the sent slice; 0 if the used bytes are copied instead
+	need   int // number of referenced bytes, counting consecutive repeats of a view once
+	number int // 1-based index into the field named sent; 0 if the used bytes are copied instead
 }
 
 // viewColumn is a column of views.
@@ -138,7 +138,7 @@ func (t *textGatherer) chooseSentBytes() error {
 		used = t.views[i].rewriteViews(t, gathered, used)
 	}
 	if gather > 0 {
-		t.sent[len(t.sent)-1] = gathered[:used] // do not leak the uninitialized tail
+		t.sent[len(t.sent)-1] = gathered[:used] // do not send the uninitialized tail of the buffer
 	}
 	return nil
 }
@@ -161,7 +161,7 @@ func (v *viewColumn) rewriteViews(t *textGatherer, gathered []byte, used int) in
 	}
 	v.to.values = t.f.scratch(len(v.heads) * recast.ViewSize)
 	heads := recast.Slice[viewHeader](v.to.values)
-	buf := make([]int32, len(t.sent)) // 1-based column buffer index for each sent buffer
+	buf := make([]int32, len(t.sent)) // for each sent buffer, its 1-based index among the column's buffers
 	refer := func(text int) int {
 		if buf[text-1] == 0 {
 			v.to.refs = append(v.to.refs, text)
@@ -170,7 +170,7 @@ func (v *viewColumn) rewriteViews(t *textGatherer, gathered []byte, used int) in
 		return int(buf[text-1]) - 1
 	}
 	null := v.to.nulls > 0
-	var was, became viewHeader // the last copied view; joins often repeat rows
+	var was, became viewHeader // the last copied view, before and after rewriting; joins often repeat rows
 	for i := range v.heads {
 		h := v.heads[i]
 		switch {

@@ -22,8 +22,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec/recycle"
 )
 
-// childEnv, if set, makes the test binary act as the receiver for BenchmarkLoopback. Its value
-// names the types to decode.
+// childEnv is the environment variable that makes the test binary act as the receiver for
+// BenchmarkLoopback. Its value names the types to decode.
 const childEnv = "RAINSQL_FRAME_CHILD"
 
 func TestMain(m *testing.M) {
@@ -37,7 +37,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// child decodes incoming frames like a consumer until its stdin is closed.
+// child is the main function of the receiver process. It decodes incoming frames, as a consumer
+// would, until its standard input is closed.
 func child(kind string) error {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -158,7 +159,7 @@ func BenchmarkLoopback(b *testing.B) {
 			for b.Loop() {
 				send(Message{Kind: Batch, Batch: batch})
 			}
-			send(Message{Kind: Close}) // acknowledged once everything is decoded
+			send(Message{Kind: Close}) // the receiver acknowledges this once everything is decoded
 			f := New(memory.DefaultAllocator)
 			if err := st.RecvMsg(f); err != nil {
 				b.Fatal(err)

@@ -40,7 +40,7 @@ func (k Kind) String() string {
 // Frame limits, which both ends enforce.
 const (
 	MaxBytes = 256 << 20 // size of a frame
-	MaxRows  = 4 << 20   // rows in a batch, or in any zero-width array
+	MaxRows  = 4 << 20   // rows in a batch, or in an array whose values take no space
 	MaxText  = 16 << 10  // bytes of error text; longer text is truncated
 
 	MaxCredit = 1 << 16 // credit granted by one frame
@@ -53,8 +53,8 @@ const (
 type Message struct {
 	Consumer, Producer int // task numbers
 	Kind               Kind
-	Split              int       // the split (or -1) for Batch, EndSplit and Error; the amount for Credit
-	Batch              *op.Batch // set for Batch messages; must not have a selection
+	Split              int       // for Batch, EndSplit and Error, the split or -1; for Credit, the amount
+	Batch              *op.Batch // set for Batch messages; must not have a selection vector
 	Text               string    // set for Error messages
 }
 
@@ -79,7 +79,8 @@ func (k Kind) usesSplit() bool {
 
 func alignToEight(n int) int { return (n + 7) &^ 7 }
 
-// appendHead appends the header of m to b. The caller sets the end offset of the description.
+// appendHead appends the header of message m to b. The caller sets the end offset of the
+// description.
 func appendHead(b []byte, m *Message, rows, columns int) ([]byte, error) {
 	for _, task := range []int{m.Consumer, m.Producer} {
 		if task < 0 || task > math.MaxInt32 {

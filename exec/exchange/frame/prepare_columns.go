@@ -14,13 +14,13 @@ import (
 // A preparedColumn is a column in the form in which it will be sent.
 type preparedColumn struct {
 	n, nulls int
-	valid    []byte // validity bitmap; nil if nulls is 0
+	valid    []byte // validity bitmap; nil if there are no NULLs
 	values   []byte // numbers, bits, offsets, views or codes
 	children []*preparedColumn
 
 	// The remaining fields apply to string columns.
 	as        uint8
-	refs      []int           // for views: 1-based index of the sent buffer for each column buffer, or 0
+	refs      []int           // for views: each column buffer's 1-based index among the sent buffers, or 0
 	slot      int             // for codes: the dictionary's slot
 	dict      *preparedColumn // the dictionary's values, if this frame includes them
 	dictTexts *textGatherer
@@ -77,7 +77,7 @@ func (p *framePreparation) column(c *columnLayout, a arrow.Array) (*preparedColu
 	return s, nil
 }
 
-// values returns the value bytes of d, whose values are width bytes each.
+// values returns the value bytes of array d, given the width of each value in bytes.
 func values(d arrow.ArrayData, width int) []byte {
 	if d.Len() == 0 {
 		return nil
@@ -85,7 +85,7 @@ func values(d arrow.ArrayData, width int) []byte {
 	return d.Buffers()[1].Bytes()[d.Offset()*width : (d.Offset()+d.Len())*width]
 }
 
-// bitmap returns one of d's bitmaps, shifted so that it starts at d's first row.
+// bitmap returns one of the bitmaps of array d, shifted so that it starts at the array's first row.
 func (p *framePreparation) bitmap(d arrow.ArrayData, buffer int) []byte {
 	if d.Len() == 0 {
 		return nil
@@ -100,8 +100,8 @@ func (p *framePreparation) bitmap(d arrow.ArrayData, buffer int) []byte {
 	return out
 }
 
-// validity sets the null count and bitmap of s. It counts the NULLs itself, because Arrow computes
-// a slice's null count lazily, which would write to the array.
+// validity sets the null count and bitmap of a prepared column. It counts the NULLs itself, because
+// Arrow computes a slice's null count lazily, which would write to the array.
 func (p *framePreparation) validity(s *preparedColumn, a arrow.Array) {
 	if s.nulls = countNulls(a); s.nulls > 0 {
 		s.valid = p.bitmap(a.Data(), 0)

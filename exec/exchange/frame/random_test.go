@@ -27,7 +27,7 @@ var scalars = []types.Type{
 	types.INTERVAL,
 }
 
-// randomType returns a type with at most depth levels of nesting.
+// randomType returns a type that is nested at most to the given depth.
 func randomType(r *rand.Rand, depth int) types.Type {
 	switch k := r.IntN(len(scalars) + 4); {
 	case k < len(scalars) || depth == 0:
@@ -137,8 +137,8 @@ func fill[T vec.FixedWidth](
 	return b.Finish()
 }
 
-// randomText returns a column of views, of plain strings, or of dictionary codes whose dictionary
-// has either layout.
+// randomText returns a string column in a random layout: views, plain strings, or dictionary codes.
+// A dictionary may itself use either of the first two layouts.
 func randomText(t testing.TB, r *rand.Rand, mem memory.Allocator, typ types.Type, n int, nulls *vec.Nulls) arrow.Array {
 	t.Helper()
 	word := func() []byte {

@@ -11,9 +11,9 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// SplitBatch splits a batch into smaller batches, each of which has roughly the given size in bytes
-// or less, or has a single row. The input must not have a selection. No data is copied. Each batch
-// is valid only until the next iteration.
+// SplitBatch splits a batch into smaller batches. Each of them is roughly the given size in bytes
+// or less, unless it has only a single row. The input must not have a selection vector. No data is
+// copied. Each batch is valid only until the next iteration.
 func SplitBatch(b *op.Batch, size int) iter.Seq[*op.Batch] {
 	return func(yield func(*op.Batch) bool) { splitBatch(b, size, yield) }
 }
@@ -80,7 +80,7 @@ func estimateBytes(d arrow.ArrayData, from, n int) int {
 func viewedBytes(d arrow.ArrayData, from, n int) int {
 	most := 0
 	for _, b := range d.Buffers()[2:] {
-		if b != nil { // may be nil in an all-NULL column
+		if b != nil { // the buffer may be nil in an all-NULL column
 			most += b.Len()
 		}
 	}

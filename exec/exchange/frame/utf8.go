@@ -14,7 +14,7 @@ const (
 	unseen utf8State = iota
 	ascii
 	valid
-	mixed // has invalid bytes, possibly only between the referenced values
+	mixed // the buffer has invalid bytes, though possibly only between the referenced values
 )
 
 const highBits = 0x8080808080808080

@@ -12,7 +12,7 @@ type frameWriter struct {
 	body  [][]byte
 	size  int    // size of the body
 	small []byte // copies of short buffers, and padding
-	done  int    // bytes of the small buffer that were already added to the body
+	done  int    // number of bytes of the field named small that were already added to the body
 }
 
 // smallPiece is the size up to which buffers are copied rather than referenced. A separate slice
@@ -81,8 +81,8 @@ func (w *frameWriter) text(c *columnLayout, p *preparedColumn) {
 	case asCodesWithDict:
 		w.number(p.slot)
 		w.number(p.dict.n)
-		// The dictionary's size precedes its description, but is known only after the dictionary is
-		// written.
+		// The dictionary's size precedes its description in the frame, but is known only after the
+		// dictionary is written.
 		outer, at := w.meta, w.size
 		w.meta = nil
 		w.texts(p.dictTexts)

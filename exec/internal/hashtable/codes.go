@@ -15,7 +15,7 @@ import (
 // codeGroups caches the group of each combined code.
 type codeGroups struct {
 	values []arrow.Array // the dictionaries, retained so that their addresses are not reused
-	groups []uint32      // group + 1; 0 if the code is new or its key is not in the table
+	groups []uint32      // group number plus 1; 0 if the code is new or its key is not in the table
 }
 
 func (c *codeGroups) reset() {
@@ -47,8 +47,9 @@ func (c *codeGroups) groupsOfCodes(keys []arrow.Array, size int) []uint32 {
 	return c.groups
 }
 
-// maxJoinedCodes limits the number of combined codes per row of a batch, because the next batch may
-// have different dictionaries.
+// maxJoinedCodes limits the number of possible combined codes relative to the number of rows in a
+// batch. The limit is needed because the next batch may have different dictionaries, which discards
+// the cache.
 const maxJoinedCodes = 8
 
 // joinedCodeCount returns the number of possible combined codes for n rows. It returns 0 if some

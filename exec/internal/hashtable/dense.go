@@ -14,18 +14,18 @@ import (
 // key comparison, and is much smaller than a hash table.
 type denseKeyTable struct {
 	on        bool
-	off       bool                    // the values are too far apart
+	off       bool                    // the array is not used, because the values are too far apart
 	isInteger bool                    // the key is a single integer
 	sparse    sparseKeys              // used by a sealed table whose values are too far apart
 	low       int64                   // the smallest value that the array covers
-	groups    vec.ZeroedSlice[uint32] // group + 1, or 0 if absent; the first entry is for NULL
+	groups    vec.ZeroedSlice[uint32] // group number plus 1, or 0 if absent; the first entry is for NULL
 	rows      int                     // rows seen so far
 	from      int64                   // the from and to fields are the minimum and maximum seen so far
 	to        int64
 }
 
 // maxTableSize returns the size limit of the array. A larger array would take longer to clear than
-// hashing the rows, or use more memory than a hash table.
+// hashing the rows, or would use more memory than a hash table.
 func (d *denseKeyTable) maxTableSize(groups int) uint64 {
 	const least, some = 1 << 10, 1 << 18
 	return uint64(max(least, min(8*d.rows, max(some, 16*groups))))
@@ -63,7 +63,7 @@ func (d *denseKeyTable) addKeys(t *Table, keys []arrow.Array, n int) bool {
 	case !d.on && !fits:
 		return false // the array may pay off once there are more rows
 	case !fits:
-		d.on, d.off = false, true // the hash slots are rebuilt from the rows
+		d.on, d.off = false, true // switch to hashing; the hash slots are rebuilt from the rows
 		d.groups.Release(t.mem)
 		return false
 	case !d.on:
@@ -110,7 +110,7 @@ func (d *denseKeyTable) growRange(mem memory.Allocator) {
 }
 
 // IntegerBounds returns the minimum and maximum of an integer column. If all values are NULL, the
-// returned minimum is greater than the maximum. ok is false for other types.
+// returned minimum is greater than the maximum. The ok result is false for other types.
 func IntegerBounds(a arrow.Array) (from, to int64, ok bool) {
 	null := vec.ValidityOf(a)
 	switch a.DataType().ID() {

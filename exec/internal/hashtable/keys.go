@@ -13,12 +13,12 @@ import (
 
 // groupKeys stores the information that is lost when keys are converted to machine words, so that
 // the key columns can be reconstructed. It records which values are NULL. For types in which
-// distinct values have the same words (0.0 and -0.0, or a month and 30 days), it keeps the first
-// value seen.
+// different values map to the same words (0.0 and -0.0, or a month and 30 days), it also keeps the
+// first value seen.
 type groupKeys struct {
 	types []arrow.DataType // nil if the keys need not be reconstructed
 	nulls [][]uint32       // per column, the sorted groups whose value is NULL
-	first [][]arrow.Array  // per column, copies of the values if the words are lossy
+	first [][]arrow.Array  // for each column, copies of the values if the words alone cannot restore them
 	kept  int64            // size in bytes of the copied values
 }
 
@@ -30,8 +30,8 @@ func (k *groupKeys) bytes() int64 {
 	return n
 }
 
-// add records the keys of the rows that created new groups. The next argument is the number of the
-// first new group.
+// add records the keys of the rows that created new groups. The argument named next is the number
+// of the first new group.
 func (k *groupKeys) add(mem memory.Allocator, keys []arrow.Array, newRows []int32, next int) error {
 	if len(newRows) == 0 || k.types == nil {
 		return nil
@@ -77,7 +77,8 @@ func (k *groupKeys) reset() {
 	k.nulls, k.first, k.kept = nil, nil, 0
 }
 
-// PrepareKeys must be called after the last call to Insert and before Keys.
+// PrepareKeys prepares the table for calls to Keys. It must be called after the last call to Insert
+// and before Keys.
 func (t *Table) PrepareKeys() error {
 	k := &t.keys
 	for i, parts := range k.first {

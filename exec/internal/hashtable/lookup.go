@@ -63,8 +63,9 @@ func (t *Table) findHashed(hashes []uint64, out []int32) {
 	}
 }
 
-// View returns a read-only view of t with its own scratch buffers, so that another goroutine can
-// call Find. t must not change while the view is in use, and the view must not be released.
+// View returns a read-only view of the table with its own scratch buffers, so that another
+// goroutine can call Find. The table must not change while the view is in use, and the view must
+// not be released.
 func (t *Table) View() *Table {
 	view := *t
 	view.lookupBuffers, view.codes = lookupBuffers{}, codeGroups{}

@@ -37,8 +37,8 @@ func (r *groupRows) add(hash uint64, key []uint64) []uint64 {
 	return row
 }
 
-// addBlock adds capacity for at least one more row. The first block grows gradually, because most
-// tables are small.
+// addBlock adds capacity for at least one more row. The first block starts small and grows
+// gradually, because most tables are small.
 func (r *groupRows) addBlock() {
 	size := blockRows
 	if r.n < blockRows {

@@ -43,7 +43,7 @@ func (t *Table) Seal() {
 		}
 		from, to = min(from, int64(row[1])), max(to, int64(row[1]))
 	}
-	const some = 1 << 17 // in words; covers eight million consecutive keys
+	const some = 1 << 17 // a bitmap size in words that covers eight million consecutive keys
 	words := (uint64(to)-uint64(from))/64 + 1
 	if words > uint64(max(some, 4*t.Len())) { // the bitmap would be larger than the slots and rows
 		return
@@ -70,7 +70,7 @@ func (t *Table) Seal() {
 	t.rows.n = len(s.groups.V)
 }
 
-// valuesBefore returns the rank of a value that is present.
+// valuesBefore returns the rank of a value in the bitmap. The value must be present.
 func (s *sparseKeys) valuesBefore(at uint64) int {
 	return int(s.before.V[at/64]) + bits.OnesCount64(s.bits.V[at/64]&(1<<(at%64)-1))
 }

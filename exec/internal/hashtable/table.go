@@ -60,7 +60,8 @@ func (s groupSlot) mayHaveHash(hash uint64) bool { return (uint64(s)^hash)>>32 =
 // Rejected is the group that Insert reports for a key that a frozen table does not contain.
 const Rejected = math.MaxUint32
 
-// New returns an empty table. keyTypes is needed only by Keys and may otherwise be nil.
+// New returns an empty table. The keyTypes argument is needed only by the Keys method, and may
+// otherwise be nil.
 func New(mem memory.Allocator, keyTypes []arrow.DataType) *Table {
 	return &Table{mem: mem, rows: groupRows{mem: mem}, keys: groupKeys{types: keyTypes}}
 }
@@ -138,7 +139,7 @@ func (t *Table) reserve(n int) {
 	defer old.Release(t.mem)
 	t.slots = vec.ZeroedSlice[groupSlot]{}
 	t.slots.Resize(t.mem, max(1024, 1<<bits.Len(uint(need))))
-	if len(old.V) == 0 { // for example, after switching from denseKeyTable
+	if len(old.V) == 0 { // there are no old slots, for example after switching from denseKeyTable
 		for g := range t.Len() {
 			t.insertSlot(slotOf(uint32(g), t.rows.row(uint32(g))[0]))
 		}
@@ -192,7 +193,8 @@ func (t *Table) findOrAddHashed(first int, hashes []uint64, out []uint32) error 
 				size := t.addGroup(key, h)
 				t.fresh = append(t.fresh, int32(first+from+i))
 				if asked += size; size > 0 {
-					// the operator's account is updated only after the batch
+					// Request the memory now, since the operator's account is updated only after
+					// the batch.
 					if err := vec.RequestMemory(t.mem, asked); err != nil {
 						return err
 					}
@@ -220,7 +222,7 @@ func (t *Table) prefetchSlots(hashes []uint64, seen *[prefetchedSlots]groupSlot)
 	t.sum = sum // keeps the compiler from eliminating the loads
 }
 
-// isSameKey reports whether key equals the key in a group's row.
+// isSameKey reports whether the given key equals the key in a group's row.
 func (t *Table) isSameKey(row, key []uint64, hash uint64) bool {
 	if row[0] != hash {
 		return false

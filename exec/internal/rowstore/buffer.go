@@ -28,10 +28,11 @@ func (r *Buffer) Len() int { return r.rows }
 // Bytes returns the memory that the rows occupy.
 func (r *Buffer) Bytes() int64 { return r.bytes }
 
-// Chunks returns the columns of each added batch, or one chunk after Merge. The buffer owns them.
+// Chunks returns the columns of each added batch. After Merge, there is only one chunk. The buffer
+// owns the columns.
 func (r *Buffer) Chunks() [][]arrow.Array { return r.chunks }
 
-// Add appends the selected rows of b.
+// Add appends the selected rows of batch b.
 func (r *Buffer) Add(b *op.Batch) error {
 	rows := b.Sel
 	if rows == nil {
@@ -40,7 +41,7 @@ func (r *Buffer) Add(b *op.Batch) error {
 	return r.AddRows(b, rows)
 }
 
-// AddRows appends the given rows of b, ignoring its selection.
+// AddRows appends the given rows of batch b, ignoring the batch's selection vector.
 func (r *Buffer) AddRows(b *op.Batch, rows []int32) error {
 	if r.rows+len(rows) > math.MaxInt32 {
 		return fmt.Errorf("more than %d rows to sort in one task", math.MaxInt32)
@@ -60,8 +61,8 @@ func (r *Buffer) AddRows(b *op.Batch, rows []int32) error {
 	return nil
 }
 
-// Merge concatenates all chunks into one, a column at a time, and returns its columns, or nil if
-// nothing was added. The buffer owns them.
+// Merge concatenates all chunks into one, a column at a time. It returns the merged columns, or nil
+// if nothing was added. The buffer owns the columns.
 func (r *Buffer) Merge() ([]arrow.Array, error) {
 	if len(r.chunks) == 0 {
 		return nil, nil
@@ -94,7 +95,7 @@ func (r *Buffer) Merge() ([]arrow.Array, error) {
 	return r.chunks[0], nil
 }
 
-// Keep replaces the contents with the given rows. Merge must have been called.
+// Keep discards all rows except the given ones. Merge must have been called.
 func (r *Buffer) Keep(rows []int32) error {
 	b := &op.Batch{Cols: r.chunks[0], Rows: r.rows}
 	next := Buffer{mem: r.mem}
@@ -114,9 +115,9 @@ func (r *Buffer) Release() {
 	r.chunks, r.rows, r.bytes = nil, 0, 0
 }
 
-// RowsPerBatch returns how many rows of cols to emit per batch. It keeps batches of long strings
-// and lists near vec.MaxBatchBytes, because downstream operators and exchanges copy them without
-// accounting for the memory.
+// RowsPerBatch returns how many rows of the given columns to emit per batch. It keeps batches of
+// long strings and lists near vec.MaxBatchBytes, because downstream operators and exchanges copy
+// them without accounting for the memory.
 func RowsPerBatch(env *op.Env, cols []arrow.Array) int {
 	var bytes int64
 	for _, c := range cols {

@@ -57,8 +57,9 @@ func partitionsIn(f *spill.File, env *op.Env, account *op.Account, level int) *P
 	return p
 }
 
-// WriteSibling returns partitions for rows of another schema. The fill callback adds the rows. The
-// new partitions share p's file and hold no memory afterward, so they need not be closed.
+// WriteSibling returns a second set of partitions, for rows of another schema. The callback named
+// fill adds the rows. The new partitions share this set's file and hold no memory afterward, so
+// they need not be closed.
 func (p *Partitions) WriteSibling(fill func(*Partitions) error) (*Partitions, error) {
 	s := partitionsIn(p.file, p.env, p.account, p.level)
 	err := fill(s)
@@ -78,8 +79,8 @@ func (p *Partitions) PartitionOf(hash uint64) int {
 	return int(hash>>(28-partitionBits*p.level)) & (PartitionCount - 1)
 }
 
-// Add stores the selected rows of b for which the wanted function returns true. Both the key
-// columns and that function's argument are indexed by selected row.
+// Add stores the selected rows of batch b for which the callback named wanted returns true. The key
+// columns and the callback's argument are both indexed by position among the selected rows.
 func (p *Partitions) Add(b *op.Batch, keys []arrow.Array, wanted func(i int) bool) error {
 	p.hashes = vec.Scratch(p.hashes, b.Len())
 	for i, k := range keys {
@@ -140,8 +141,8 @@ func (p *Partitions) IsEmpty(i int) bool {
 	return len(p.parts[i].offsets) == 0 && p.parts[i].rows.rows == 0
 }
 
-// EachBatch calls f for each batch of partition i, until f returns Enough or an error. f borrows
-// the batch.
+// EachBatch calls f for each batch of partition i, until f returns Enough or an error. The callback
+// only borrows the batch.
 func (p *Partitions) EachBatch(i int, f func(*op.Batch) (op.Flow, error)) error {
 	part := &p.parts[i]
 	if err := p.write(part); err != nil {
@@ -161,7 +162,7 @@ func (p *Partitions) EachBatch(i int, f func(*op.Batch) (op.Flow, error)) error 
 	return nil
 }
 
-// Close frees the buffers and deletes the file. p may be nil.
+// Close frees the buffers and deletes the file. The receiver may be nil.
 func (p *Partitions) Close() error {
 	if p == nil {
 		return nil
@@ -189,7 +190,7 @@ func NewSides(env *op.Env, account *op.Account, level int) (*Sides, error) {
 	return &Sides{build, probe}, nil
 }
 
-// Close closes both sides. r may be nil.
+// Close closes both sides. The receiver may be nil.
 func (r *Sides) Close() error {
 	if r == nil {
 		return nil

@@ -12,8 +12,9 @@ func MinBytesBeforeSpill(env *op.Env) int64 {
 	return max(least, min(most, env.Memory.Limit()/32))
 }
 
-// AccountAndCheckSpill sets an operator's memory usage to bytes and reports whether the operator
-// should spill. Spilling starts below the limit, to leave memory for operators that cannot spill.
+// AccountAndCheckSpill sets an operator's memory usage to the given number of bytes, and reports
+// whether the operator should spill. Spilling starts below the limit, to leave memory for operators
+// that cannot spill.
 func AccountAndCheckSpill(env *op.Env, a *op.Account, bytes int64) bool {
 	err := a.Set(bytes)
 	if env.SpillAt > 0 {

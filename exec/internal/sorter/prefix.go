@@ -10,7 +10,7 @@ import (
 )
 
 // Prefixes returns a function that maps a row to a 64-bit prefix of its value. A row with a smaller
-// prefix sorts first in order o. Rows with equal prefixes must be compared in full.
+// prefix sorts first in the given order. Rows with equal prefixes must be compared in full.
 func Prefixes(a arrow.Array, o vec.SortOrder) func(row int32) uint64 {
 	return sortPrefixesAfter(0, a, o)
 }

@@ -41,8 +41,8 @@ const (
 	maxMergedRuns = 128       // maximum fan-in of a merge
 )
 
-// Add writes the given rows of cols as the next run. The rows must be in sort order, and the bytes
-// argument is their total size.
+// Add writes the given rows of the columns as the next run. The rows must be in sort order, and the
+// argument named bytes is their total size.
 func (r *Runs) Add(cols []arrow.Array, rows []int32, bytes int64) error {
 	return r.Write(func(put func(*op.Batch) error) error {
 		src := &op.Batch{Cols: cols, Split: -1}
@@ -62,7 +62,8 @@ func (r *Runs) Add(cols []arrow.Array, rows []int32, bytes int64) error {
 	})
 }
 
-// Write writes a new run. The fill callback produces the batches, in sort order, by calling put.
+// Write writes a new run. The callback named fill produces the batches in sort order, and passes
+// each to the function that it is given.
 func (r *Runs) Write(fill func(put func(*op.Batch) error) error) (err error) {
 	if r.file == nil {
 		if r.file, err = spill.New(); err != nil {

@@ -56,7 +56,8 @@ func New(ctx context.Context, progress *op.SortProgress, cols []arrow.Array, key
 	}
 }
 
-// Sort sorts rows in place. The indexes must initially be ascending, which makes the sort stable.
+// Sort sorts row indexes in place. The indexes must initially be in ascending order, which makes
+// the sort stable.
 func (s *Sorter) Sort(rows []int32) {
 	s.rank, s.spare = vec.Scratch(s.rank, len(rows)), vec.Scratch(s.spare, len(rows))
 	for i, r := range rows {
@@ -80,9 +81,9 @@ const (
 	MaxInsertionRows = 24
 )
 
-// sortByPrefix radix sorts one part of the rows. The left argument is the number of rows from the
-// start of that part to the end of the whole sort. The spare slice is scratch space of the same
-// length as the part.
+// sortByPrefix sorts one part of the rows with a radix sort. The argument named left is the number
+// of rows from the start of that part to the end of the whole sort. The slice named spare is
+// scratch space of the same length as the part.
 func (s *Sorter) sortByPrefix(part, spare []prefixedRow, left int) {
 	if len(part) <= MaxInsertionRows {
 		s.insertionSort(part)
@@ -150,7 +151,7 @@ func (s *Sorter) insertionSort(part []prefixedRow) {
 	}
 }
 
-// isBefore reports whether a sorts strictly before b.
+// isBefore reports whether row a sorts strictly before row b.
 func (s *Sorter) isBefore(a, b prefixedRow) bool {
 	if a.prefix != b.prefix {
 		return a.prefix < b.prefix

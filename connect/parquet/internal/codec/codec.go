@@ -22,7 +22,7 @@ import (
 
 var names = [...]string{"uncompressed", "snappy", "gzip", "lzo", "brotli", "lz4", "zstd", "lz4_raw"}
 
-// Check returns an error that names the codec if Unpack does not support it.
+// Check returns an error that names the codec if Unpack does not support that codec.
 func Check(c meta.Codec) error {
 	switch c {
 	case meta.Uncompressed, meta.Snappy, meta.Gzip, meta.Brotli, meta.Zstd, meta.LZ4, meta.LZ4Raw:

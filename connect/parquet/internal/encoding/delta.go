@@ -26,9 +26,9 @@ type Delta struct {
 	width  uint
 }
 
-// Reset starts decoding data, whose capacity must include the padding. It returns the declared
-// number of values, which may exceed the actual number. An all-NULL page may not even have a
-// header.
+// Reset starts decoding the given data. The capacity of the slice must include the padding. It
+// returns the declared number of values, which may exceed the actual number. An all-NULL page may
+// not even have a header.
 func (d *Delta) Reset(data []byte) (int, error) {
 	*d = Delta{data: data}
 	if len(data) == 0 {
@@ -87,7 +87,8 @@ func (d *Delta) nextMini() error {
 	return nil
 }
 
-// DecodeDelta fills dst with the next values. int32 values wrap around, as the format requires.
+// DecodeDelta fills dst with the next values. Values of type int32 wrap around, as the format
+// requires.
 func DecodeDelta[T int32 | int64](d *Delta, dst []T) error {
 	if len(dst) > d.left {
 		return ErrEnd

@@ -112,7 +112,7 @@ func TestNoValues(t *testing.T) {
 	header := []byte{0x80, 1, 4, 0, 0} // block size 128, four miniblocks, no values
 	for name, data := range map[string][]byte{
 		"nothing": {}, "header": header, "two headers": append(bytes.Clone(header), header...),
-		// as written by arrow-go
+		// This is the form that arrow-go writes.
 		"header and an empty block": append(bytes.Clone(header), append(make([]byte, 5), header...)...),
 	} {
 		data = append(data, make([]byte, Padding)...)[:len(data)]
@@ -189,7 +189,8 @@ func TestDeltaHeaders(t *testing.T) {
 	}
 }
 
-// TestDeltaAfterEmptyRead starts with an empty read, as an all-NULL batch does.
+// TestDeltaAfterEmptyRead checks decoding after an initial read of zero values, which happens for
+// an all-NULL batch.
 func TestDeltaAfterEmptyRead(t *testing.T) {
 	var d Delta
 	_, err := d.Reset(padded(string(appendDelta(nil, []int64{7, 9}))))
@@ -241,7 +242,7 @@ func TestCutRunHeader(t *testing.T) {
 // TestSkipFrontCoded checks that skipping works for front-coded fixed-width values, which are not
 // at fixed offsets in the page.
 func TestSkipFrontCoded(t *testing.T) {
-	page := append(appendDelta(appendDelta(nil, []int64{0, 1, 0}), []int64{2, 1, 2}), "abcde"...) // ab, ac, de
+	page := append(appendDelta(appendDelta(nil, []int64{0, 1, 0}), []int64{2, 1, 2}), "abcde"...) // the values are ab, ac and de
 	var p Strings
 	p.SetWidth(2)
 	if err := errors.Join(p.Page(meta.DeltaByteArray, padded(string(page)), 3), p.Skip(1)); err != nil {

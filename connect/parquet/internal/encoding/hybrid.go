@@ -29,7 +29,7 @@ type Hybrid struct {
 	bit   int    // bit offset of the next bit-packed value
 }
 
-// Reset starts decoding data, whose capacity must include the padding.
+// Reset starts decoding the given data. The capacity of the slice must include the padding.
 func (h *Hybrid) Reset(data []byte, width int) error {
 	if width < 0 || width > 32 {
 		return errWidth
@@ -79,8 +79,8 @@ func (h *Hybrid) next() error {
 	return nil
 }
 
-// Run returns the value and the remaining length of the current RLE run without consuming it. n is
-// 0 if the next value is bit-packed.
+// Run returns the value and the remaining length of the current RLE run without consuming it. The
+// length is 0 if the next value is bit-packed.
 func (h *Hybrid) Run() (value uint32, n int, err error) {
 	err = h.next()
 	return h.value, h.run, err

@@ -29,8 +29,8 @@ type Numbers[T Fixed] struct {
 	idx   []int32 // scratch space for dictionary codes
 }
 
-// Few is the number of values to decode at a time, so that they are still in the L1 cache for the
-// next step.
+// Few is the number of values to decode at a time. It is small enough that the values are still in
+// the L1 cache for the next step.
 const Few = 512
 
 func size[T any]() int {
@@ -38,8 +38,8 @@ func size[T any]() int {
 	return int(unsafe.Sizeof(t))
 }
 
-// Dictionary sets the dictionary to the n plain values in data. data must be aligned for T and must
-// remain valid until the next call.
+// Dictionary sets the dictionary to the n plain values in data. The slice must be aligned for T and
+// must remain valid until the next call.
 func (p *Numbers[T]) Dictionary(data []byte, n int) error {
 	if n < 0 || n > len(data)/size[T]() {
 		return ErrEnd
@@ -59,7 +59,7 @@ func copyPlain[T any](dst []T, data []byte) {
 	}
 }
 
-// Page starts decoding the values of a page. data must remain valid until the next call.
+// Page starts decoding the values of a page. The data must remain valid until the next call.
 func (p *Numbers[T]) Page(enc meta.Encoding, data []byte) error {
 	p.enc, p.plain = enc, data
 	switch enc {

@@ -30,7 +30,7 @@ type Strings struct {
 // SetWidth sets the length of every value. A width of 0 means that values are length-prefixed.
 func (p *Strings) SetWidth(width int) { p.width = width }
 
-// Page starts decoding a page that has at most n values. data must remain valid until the next
+// Page starts decoding a page that has at most n values. The data must remain valid until the next
 // call. Dictionary encodings are not handled here.
 func (p *Strings) Page(enc meta.Encoding, data []byte, n int) error {
 	p.enc, p.data, p.pos = enc, data, 0
@@ -82,8 +82,8 @@ func lengths(d *Delta, data []byte, n int) (int, error) {
 	return end, err
 }
 
-// Read locates the next values. If the arena result is nil, the spans refer to the page's data.
-// Otherwise they refer to the arena, which was allocated by alloc.
+// Read locates the next values. If the result named arena is nil, the spans refer to the page's
+// data. Otherwise they refer to the arena, a buffer obtained from the alloc argument.
 func (p *Strings) Read(dst []Span, alloc func(n int) []byte) (arena []byte, err error) {
 	switch p.enc {
 	case meta.DeltaLengthByteArray:

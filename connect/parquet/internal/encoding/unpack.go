@@ -7,7 +7,7 @@ import "encoding/binary"
 func unpack[T Number](dst []T, data []byte, bit int, width uint) {
 	mask := uint64(1)<<width - 1
 	for done := false; len(dst) > 0; {
-		if bit&7 == 0 && !done { // eight values take exactly width bytes
+		if bit&7 == 0 && !done { // eight values take exactly as many bytes as one value has bits
 			n := unpackMultiplesOfEight(dst, data[bit>>3:], width)
 			dst, bit, done = dst[n:], bit+n*int(width), true
 			continue
@@ -66,8 +66,8 @@ func unpackMultiplesOfEight[T Number](dst []T, data []byte, width uint) int {
 	return 0
 }
 
-// packed encodes a bit width as an array length, so that the compiler generates a function with
-// constant shifts for each width.
+// packed is a type constraint that encodes a bit width as an array length, so that the compiler
+// generates a function with constant shifts for each width.
 type packed interface {
 	[1]byte | [2]byte | [3]byte | [4]byte | [5]byte | [6]byte | [7]byte | [8]byte | [9]byte | [10]byte |
 		[11]byte | [12]byte | [13]byte | [14]byte | [15]byte | [16]byte | [17]byte | [18]byte | [19]byte | [20]byte

@@ -6,7 +6,7 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/thrift"
 )
 
-// converted maps the numbers of the deprecated converted types to logical types.
+// converted maps each deprecated Parquet "converted type", by its number, to a logical type.
 var converted = [...]Logical{
 	0: String, 1: Map, 2: Map /* MAP_KEY_VALUE: old writers have it on either group of a map */, 3: List, 4: Enum,
 	5: Decimal, 6: Date,

@@ -59,7 +59,7 @@ const (
 	PlainInt64
 	Interval
 	Float16
-	Unknown // always NULL
+	Unknown // values are always NULL
 	Foreign // an unsupported type, named by Element.LogicalName
 )
 
@@ -98,7 +98,7 @@ const (
 type Element struct {
 	Name        string
 	Physical    Physical
-	IsLeaf      bool // has a physical type
+	IsLeaf      bool // the element has a physical type
 	Length      int32
 	Repetition  Repetition
 	Children    int32
@@ -116,7 +116,7 @@ type File struct {
 	Groups    []Group
 	CreatedBy string
 	Encrypted bool
-	Orders    []bool // per leaf, whether min_value and max_value use the type's sort order; nil if unspecified
+	Orders    []bool // for each leaf, whether min_value and max_value use the type's sort order; nil if unspecified
 }
 
 // A Group is a row group. Its column metadata is decoded on demand.

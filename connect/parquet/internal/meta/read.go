@@ -10,7 +10,7 @@ import (
 // MaxElements is the maximum number of nodes in a schema.
 const MaxElements = 100_000
 
-// ReadFile decodes a footer. The resulting Groups share memory with footer.
+// ReadFile decodes a footer. The resulting Groups share memory with the input.
 func ReadFile(footer []byte) (*File, error) {
 	r := thrift.NewReader(footer)
 	f := &File{Rows: -1}

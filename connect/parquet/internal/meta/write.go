@@ -55,7 +55,7 @@ func writeElement(w *thrift.Writer, e Element, root bool) {
 	if !e.IsLeaf {
 		w.I32(5, e.Children)
 	}
-	if old, ok := oldNames[e.Logical]; ok && !e.LocalTime { // the converted type implies UTC
+	if old, ok := oldNames[e.Logical]; ok && !e.LocalTime { // a converted type implies UTC, so omit it for local times
 		w.I32(6, old)
 	}
 	if e.Logical == Decimal {

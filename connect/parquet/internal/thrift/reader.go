@@ -143,7 +143,7 @@ func (r *Reader) Bytes(t Type) []byte {
 	return r.b[r.pos-int(n) : r.pos : r.pos]
 }
 
-// Fields calls f for each field of a struct. f must read or skip the field's value.
+// Fields calls f for each field of a struct. The callback must read or skip the field's value.
 func (r *Reader) Fields(t Type, f func(id int16, t Type)) {
 	if t != Struct {
 		r.mismatch(t, "a struct")
@@ -171,7 +171,7 @@ func (r *Reader) Fields(t Type, f func(id int16, t Type)) {
 	}
 }
 
-// Elements calls f for each element of a list. f must read or skip the element.
+// Elements calls f for each element of a list. The callback must read or skip the element.
 func (r *Reader) Elements(t Type, f func(t Type)) {
 	if t != List && t != Set {
 		r.mismatch(t, "a list")
@@ -190,7 +190,7 @@ func (r *Reader) Elements(t Type, f func(t Type)) {
 	}
 }
 
-// ListHeader reads the header of a list. It guarantees that at least n bytes follow.
+// ListHeader reads the header of a list. It guarantees that at least one byte per element follows.
 func (r *Reader) ListHeader() (elem Type, n int) {
 	h := r.byte()
 	size := uint64(h >> 4)
@@ -236,7 +236,7 @@ func (r *Reader) Skip(t Type) {
 	}
 }
 
-// skipElement is like Skip for a list or map element, where a boolean takes one byte.
+// skipElement is like Skip, but for a list or map element, where a boolean takes one byte.
 func (r *Reader) skipElement(t Type) {
 	if t == True || t == False {
 		r.byte()

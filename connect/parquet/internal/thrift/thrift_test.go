@@ -55,7 +55,7 @@ func writeFields(r *rand.Rand, w *Writer, depth int) string {
 			value = "skipped"
 		case 10:
 			w.field(id, Map)
-			if w.Buf = append(w.Buf, 0); n > 0 { // two string-to-boolean entries
+			if w.Buf = append(w.Buf, 0); n > 0 { // write a map with two string-to-boolean entries
 				w.Buf = append(w.Buf[:len(w.Buf)-1], 2, byte(Binary)<<4|byte(True), 1, 'a', 1, 2, 'b', 'c', 2)
 			}
 			value = "skipped"
