@@ -102,7 +102,7 @@ func (s *Session) runContinuousQuery(ctx context.Context, q *analyze.Query, host
 	cfg := &s.engine.cfg
 	env := stream.Env{
 		Text: s.text, Params: s.params, Remote: cfg.Remote, Interval: s.epochInterval(), Alloc: cfg.Alloc,
-		Now: cfg.Now, MemoryLimit: s.memoryLimit(), TimeZone: s.timeZone(),
+		Now: cfg.Now, PreviewBytes: cfg.previewBytes, MemoryLimit: s.memoryLimit(), TimeZone: s.timeZone(),
 	}
 	if j := s.job; j != nil {
 		env.Text, env.Job = j.Text, &stream.Job{Folder: j.Folder, Drain: j.Drain, Report: j.report}

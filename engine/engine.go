@@ -67,7 +67,8 @@ type Config struct {
 	OnPlanning func(ctx context.Context, text string) (context.Context, func())
 
 	// The tails field overrides how sources are followed. It is used in tests.
-	tails func(path string, o connect.Options, from tails.Positions) tails.Tail
+	tails        func(path string, o connect.Options, from tails.Positions) tails.Tail
+	previewBytes int64 // see stream.Env.PreviewBytes
 }
 
 // A ClusterListing lists the NODES, JOBS or TASKS of a cluster. If it returns both a listing and an

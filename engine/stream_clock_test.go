@@ -1,10 +1,16 @@
 package engine_test
 
 import (
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/internal/enginetest"
+	"github.com/rainsql/rainsql/sdfs"
 )
 
 // A timedStep appends rows to n.csv, and resumes a query at the given time of day on 2026-01-01.
@@ -16,10 +22,8 @@ func runTimedSteps(t *testing.T, query string, steps []timedStep) {
 	t.Chdir(t.TempDir())
 	g := &growing{t: t}
 	for _, s := range steps {
-		now, err := time.Parse(time.DateTime, "2026-01-01 "+s.at)
-		check(t, err)
 		cfg := g.add(s.rows)
-		cfg.Now = func() time.Time { return now }
+		cfg.Now = func() time.Time { return timeOfDay(t, s.at) }
 		if _, err := enginetest.Run(t, cfg, nil, "test", query+" INTO 'out.csv'"); err != nil {
 			t.Fatal(err)
 		}
@@ -66,5 +70,88 @@ func TestArrivalTimeOfKeyedRows(t *testing.T) {
 			{"10:02:00", "3,c\n", "k,v,m\n1,a,1\n2,b,1\n3,c,2\n"},
 			{"10:03:00", "1,d\n", "k,v,m\n1,d,3\n2,b,1\n3,c,2\n"},
 		})
+	}
+}
+
+// EMIT EVERY shows the open windows too, and changes its result only when an interval has ended.
+func TestEmitEvery(t *testing.T) {
+	const from = "'./n.csv' FOLLOW EVENT TIME ts "
+	for _, query := range []string{
+		"FROM " + from + "AGGREGATE count(*) AS n BY tumble(ts, 1m) EMIT EVERY 10s TRANSFORM minute(window_start) AS m, n",
+		"SELECT minute(window_start) AS m, count(*) AS n FROM " + from + "GROUP BY tumble(ts, 1m) EMIT EVERY 10s",
+	} {
+		got := runClockedEpochs(t, query+" EMIT CHANGES", []timedStep{
+			{at: "10:00:01", rows: "ts\n2026-01-01 10:00:01\n"},
+			{at: "10:00:05", rows: "2026-01-01 10:00:05\n"},
+			{at: "10:00:12", rows: "2026-01-01 10:00:12\n"},
+			{at: "10:01:03", rows: "2026-01-01 10:01:03\n"},
+			{at: "10:01:04", rows: "2026-01-01 10:00:59\n"}, // late
+			{at: "10:01:11", rows: "2026-01-01 10:01:11\n"},
+		})
+		want := []string{"", "", "insert,0,2", "delete,0,2 insert,0,3", "", "insert,1,1", "delete,1,1 insert,1,2"}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", query, got, want)
+		}
+	}
+}
+
+// runClockedEpochs runs one epoch for each step, and a last one. It returns the output of each.
+func runClockedEpochs(t *testing.T, query string, steps []timedStep) (outputs []string) {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	var text string
+	var sizes []int64
+	for _, s := range steps {
+		text += s.rows
+		sizes = append(sizes, int64(len(text)))
+	}
+	check(t, os.WriteFile("n.csv", []byte(text), 0o600))
+	var epochs atomic.Int64
+	cfg := engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: "store"}}, func(string) []int64 { return sizes })
+	cfg.Now = func() time.Time { return timeOfDay(t, steps[min(int(epochs.Load()), len(steps)-1)].at) }
+	e := engine.New(cfg)
+	defer func() { check(t, e.Close()) }()
+	seen := 1 // the header
+	check(t, e.RunJob(t.Context(), engine.Job{
+		Text: query + " INTO './out.csv'", Folder: "system/jobs/1/", Settings: map[string]string{"checkpoint_interval": "0s"},
+		Report: func(engine.JobStatus) {
+			out, _ := os.ReadFile("out.csv") // the file does not exist until it has rows
+			lines := strings.Fields(string(out))
+			outputs, seen = append(outputs, strings.Join(lines[min(seen, len(lines)):], " ")), max(seen, len(lines))
+			epochs.Add(1)
+		},
+	}))
+	return outputs
+}
+
+func timeOfDay(t *testing.T, clock string) time.Time {
+	at, err := time.Parse(time.DateTime, "2026-01-01 "+clock)
+	check(t, err)
+	return at
+}
+
+// Operators that rely on the watermark output a row as soon as it is final, and drop late rows.
+func TestWhenRowsBecomeFinal(t *testing.T) {
+	steps := []timedStep{
+		{at: "11:00:00", rows: "id,ts,k\n1,2026-01-01 10:00:00,a\n2,2026-01-01 10:00:08,a\n"},
+		{at: "11:00:00", rows: "3,2026-01-01 10:00:30,b\n"},
+		{at: "11:00:00", rows: "4,2026-01-01 10:00:01,a\n5,,a\n6,2026-01-01 10:00:27,b\n"}, // 4 is late
+		{at: "11:00:00", rows: "7,2026-01-01 10:01:00,a\n"},
+	}
+	const let = "LET s = (FROM './n.csv' FOLLOW EVENT TIME ts WATERMARK 5s); FROM s "
+	for query, want := range map[string][]string{ // the watermarks are none, 3s, 25s, 25s, and the end
+		"TRANSFORM id, lag(id) OVER (PARTITION BY k ORDER BY ts) AS p": {"", "1,", "2,1", "", "6, 3,6 7,2"},
+		"AGGREGATE list(id)::STRING AS ids BY k, session(ts, 10s) TRANSFORM replace(ids, ', ', '+')": {
+			"", "", "[1+2]", "", "[3+6] [7]"},
+		"AS l LEFT JOIN s AS r ON l.k = r.k AND r.ts > l.ts AND r.ts <= l.ts + 10s TRANSFORM l.id, r.id AS next": {
+			"1,2", "", "6,3 2,", "", "3, 7,"},
+	} {
+		got := runClockedEpochs(t, let+query, steps)
+		if last := len(got) - 1; strings.Contains(query, "JOIN") { // unmatched rows have no order
+			got[last] = strings.Join(slices.Sorted(strings.FieldsSeq(got[last])), " ")
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", query, got, want)
+		}
 	}
 }

@@ -23,6 +23,12 @@ func WithCuts(cfg Config, cuts func(path string) []int64) Config {
 	return cfg
 }
 
+// WithPreviews makes even the smallest epochs read their event times in advance.
+func WithPreviews(cfg Config) Config {
+	cfg.previewBytes = 1
+	return cfg
+}
+
 type cutTail struct {
 	path     string
 	options  connect.Options

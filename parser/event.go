@@ -51,6 +51,7 @@ func parseEventTime(l *lexer.PeekingLexer, to *ast.EventTime) error {
 				return missing("Expr")
 			}
 			*duration = c.expr(precOr)
+			to.Advance = to.Advance || word == "IDLE" && c.acceptWord("ADVANCE")
 			continue
 		}
 		if !c.acceptWord("INTO") {

@@ -123,13 +123,14 @@ var (
 	unpivotRule   = bracketed(rule[ast.Unpivot](), func(v *ast.Unpivot) *ast.Span { return &v.Span })
 	sampleRule    = bracketed(rule[ast.Sample](), func(v *ast.Sample) *ast.Span { return &v.Span }, "BERNOULLI",
 		"SYSTEM", "RESERVOIR")
-	starRule   = rule[ast.Star]()
-	unnestRule = verbRule[ast.Unnest]()
-	teeRule    = verbRule[ast.Tee]()
-	asRule     = verbRule[ast.As]()
-	emitRule   = verbRule[ast.EmitChanges]()
-	intoRule   = verbRule[ast.Into]()
-	sinkRule   = rule[ast.Sink]()
+	starRule    = rule[ast.Star]()
+	unnestRule  = verbRule[ast.Unnest]()
+	teeRule     = verbRule[ast.Tee]()
+	asRule      = verbRule[ast.As]()
+	emitRule    = verbRule[ast.Emit]()
+	changesRule = verbRule[ast.EmitChanges]()
+	intoRule    = verbRule[ast.Into]()
+	sinkRule    = rule[ast.Sink]()
 
 	letRule       = bodyRule[ast.Let]()
 	functionRule  = bodyRule[ast.CreateFunction]()
@@ -164,6 +165,8 @@ var softVerbs = map[string]verbParser{
 // after t. The rule is nil if t does not start a verb.
 func verbAt(t, ahead lexer.Token) (string, verbParser) {
 	if word := lex.WordOf(t); word == "EMIT" && ahead.Type == lex.Ident && strings.EqualFold(ahead.Value, "CHANGES") {
+		return word, changesRule
+	} else if word == "EMIT" && (lex.WordOf(ahead) == "ON" || strings.EqualFold(ahead.Value, "EVERY")) {
 		return word, emitRule
 	} else if word != "" {
 		return word, verbs[word]

@@ -372,7 +372,7 @@ func unknownVerb(t, ahead lexer.Token, verb string, piped bool) *Diagnostic {
 		case lex.WordOf(t) == "USING":
 			hint = "USING belongs in a join: JOIN s USING (columns)"
 		case lex.WordOf(t) == "EMIT":
-			hint = "write EMIT CHANGES, or write EMIT ON CLOSE after AGGREGATE … BY …"
+			hint = "write EMIT CHANGES, EMIT ON CLOSE, EMIT ON CHANGE or EMIT EVERY 10s"
 		case t.Value == "(":
 			hint = "write options as (name = value, …)"
 		case lex.WordOf(t) == "FROM":

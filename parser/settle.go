@@ -26,6 +26,10 @@ func normalizeVerb(v ast.Verb) {
 				k.Dir, k.Nulls = strings.ToUpper(k.Dir), strings.ToUpper(k.Nulls)
 			}
 		}
+	case *ast.Emit:
+		if v != nil {
+			v.On = strings.ToUpper(v.On)
+		}
 	case *ast.Aggregate:
 		if v != nil && v.Emit != nil {
 			v.Emit.On = strings.ToUpper(v.Emit.On)

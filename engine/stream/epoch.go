@@ -29,7 +29,12 @@ func (st *continuousQuery) planEpoch(ctx context.Context, now time.Time) (*logic
 		return nil, e, err
 	}
 	e.Number, e.PreviousTime, e.PreviousWatermark = st.total.Epochs+1, e.Time, e.Watermark
-	if e.Watermark = st.watermark(now); now.UnixMicro() > e.Time.UnixMicro() { // time never moves backward
+	ahead, err := st.previewWatermark(ctx, now)
+	if err != nil {
+		return nil, e, err
+	}
+	e.LateBefore = st.watermark(now)
+	if e.Watermark = max(e.LateBefore, ahead); now.UnixMicro() > e.Time.UnixMicro() { // time never moves backward
 		e.Time = now
 	}
 	e.Rewrite = e.Last || st.rewrite.allows(now)
@@ -44,10 +49,13 @@ func (st *continuousQuery) planEpoch(ctx context.Context, now time.Time) (*logic
 		}
 	}
 	plan, info, err := st.stream.Plan.Epoch(e)
-	if err == nil && st.stream.View != nil {
+	if err != nil {
+		return nil, e, err
+	}
+	if st.planned = info; st.stream.View != nil {
 		st.keyed.View = &savedView{State: info.ViewState, Schema: info.ViewSchema}
 	}
-	return plan, e, err
+	return plan, e, nil
 }
 
 // addCheckpoint makes an epoch's plan write its frontier, and returns that frontier.
@@ -97,7 +105,9 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 			return err
 		}
 	}
-	st.runs.committed(e.Number, st.keyed.IDs, st.env.Now())
+	if err := st.runs.committed(e.Number, st.keyed.IDs, st.planned.Expiry, st.env.Now()); err != nil {
+		return err
+	}
 	st.tables.markRead()
 	if st.info.Rewrites {
 		st.rewrite.record(e.Rewrite, done.RowsOut, now, st.env.Now())

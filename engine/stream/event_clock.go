@@ -60,6 +60,12 @@ func (c *eventClock) advance(file string, latest int64) {
 	}
 }
 
+func (c *eventClock) markRead() {
+	for _, f := range c.files {
+		f.unread = false
+	}
+}
+
 // untilNextIdle returns the time until the next file becomes idle and stops holding back the
 // watermark.
 func (c *eventClock) untilNextIdle(now time.Time) (d time.Duration, ok bool) {
@@ -124,9 +130,7 @@ func (st *continuousQuery) readClockNotes(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		for _, f := range c.files {
-			f.unread = false
-		}
+		c.markRead()
 	}
 	now.ahead = max(now.ahead, aheadBefore)
 	st.held = st.info.Closes

@@ -70,6 +70,9 @@ func (st *continuousQuery) currentFrontier(e incremental.Epoch) (frontier, error
 	}
 	if keyed := st.keyed; len(keyed.States) > 0 {
 		keyed.Runs, keyed.Stale, keyed.Views = st.runs.live, st.info.Rewrites && !e.Rewrite, st.tables.viewPositions()
+		if e.Last {
+			keyed.discard(st.planned.Flushed)
+		}
 		f.Format, f.Keyed = frontierFormat, &keyed
 	}
 	if st.env.Job == nil {

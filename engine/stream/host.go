@@ -45,15 +45,18 @@ type Output interface {
 
 // Env holds the session information that a stream needs.
 type Env struct {
-	Text        string // text of the statement or job script; with Params, it identifies the checkpoint
-	Params      map[string]string
-	Job         *Job             // nil unless the stream is a job
-	Remote      bool             // the epochs run on a cluster
-	Interval    time.Duration    // the minimum time between the starts of epochs
-	Now         func() time.Time // the clock for now(), timers and idle sources
-	Alloc       memory.Allocator
-	MemoryLimit int64  // the query's limit in bytes; 0 means no limit
-	TimeZone    string // the session's time zone; "" means UTC
+	Text     string // text of the statement or job script; with Params, it identifies the checkpoint
+	Params   map[string]string
+	Job      *Job             // nil unless the stream is a job
+	Remote   bool             // the epochs run on a cluster
+	Interval time.Duration    // the minimum time between the starts of epochs
+	Now      func() time.Time // the clock for now(), timers and idle sources
+	// PreviewBytes is the input size from which an epoch reads the event times of its rows in
+	// advance. 0 selects the default.
+	PreviewBytes int64
+	Alloc        memory.Allocator
+	MemoryLimit  int64  // the query's limit in bytes; 0 means no limit
+	TimeZone     string // the session's time zone; "" means UTC
 }
 
 // A Job is a stream that is run by a server.
@@ -73,6 +76,13 @@ type Status struct {
 	Files         int
 	LagTime, Took time.Duration
 	Watermark     time.Time
+	Operators     []OperatorState
+}
+
+// OperatorState is the stored size of one state of a job.
+type OperatorState struct {
+	What  string // describes the state; several states can have the same description
+	Bytes int64
 }
 
 // Result summarizes a stream that has ended.

@@ -31,6 +31,16 @@ type keyedState struct {
 	Views map[string]viewPosition `json:",omitempty"` // positions in the followed views, by path
 }
 
+// discard makes the states with the given IDs empty, by giving them new IDs.
+func (k *keyedState) discard(ids []int) {
+	k.IDs = slices.Clone(k.IDs)
+	for i, id := range k.IDs {
+		if slices.Contains(ids, id) {
+			k.IDs[i], k.NextID = k.NextID, k.NextID+1
+		}
+	}
+}
+
 // A resumption specifies how a query continues from a checkpoint.
 type resumption struct {
 	keyed   keyedState

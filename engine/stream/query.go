@@ -26,6 +26,7 @@ type continuousQuery struct {
 	host    Host
 	stream  *analyze.Stream
 	info    *incremental.Description // the stream's description, for the options in the epoch field
+	planned *incremental.Description // the description of the epoch that was planned last
 	h       Output
 	cfg     streamConfig
 
@@ -48,6 +49,7 @@ type continuousQuery struct {
 	total        Counts
 	reported     reportedRowKinds
 	recent       RecentRows
+	lastNewRows  time.Time // when a source last had new rows, or the query started
 	failingSince time.Time // when epochs started failing with transient errors
 	laggingSince time.Time // when the query started lagging; zero if it is caught up
 }
@@ -300,6 +302,9 @@ func (st *continuousQuery) findNewRows(ctx context.Context) (news bool, err erro
 			}
 		}
 	}
+	if news || st.lastNewRows.IsZero() {
+		st.lastNewRows = st.env.Now()
+	}
 	return news, nil
 }
 
@@ -333,25 +338,6 @@ func (st *continuousQuery) untilRefresh(now time.Time) (d time.Duration, ok bool
 	return max(d, 0), ok
 }
 
-// watermark returns the query's watermark in µs.
-func (st *continuousQuery) watermark(now time.Time) int64 {
-	least, latest, any := int64(incremental.NoWatermark), int64(incremental.NoWatermark), false
-	for _, c := range st.clocks {
-		if !c.Event {
-			continue
-		}
-		w, waits := c.watermark(now)
-		latest = max(latest, w)
-		if waits && (!any || w < least) {
-			least, any = w, true
-		}
-	}
-	if !any { // all sources are idle
-		least = latest
-	}
-	return max(least, st.epoch.Watermark) // the watermark never decreases
-}
-
 // waitForChange blocks until a source may have new data, a timer is due, or the query is drained.
 func (st *continuousQuery) waitForChange(outer context.Context, now time.Time) error {
 	ctx, cancel := context.WithCancel(outer)
@@ -366,7 +352,7 @@ func (st *continuousQuery) waitForChange(outer context.Context, now time.Time) e
 		}()
 	}
 	for _, until := range []func(time.Time) (time.Duration, bool){
-		st.outbox.untilDue, st.untilRefresh, st.runs.untilRemoval,
+		st.outbox.untilDue, st.untilRefresh, st.runs.untilRemoval, st.untilIdleWatermarkMoves,
 	} {
 		if d, ok := until(now); ok {
 			defer time.AfterFunc(d, cancel).Stop()
@@ -418,6 +404,10 @@ func (st *continuousQuery) status(now time.Time) Status {
 	for _, path := range st.stream.Paths {
 		bytes, files := st.sources.follows[path].follower.Lag()
 		s.Lag, s.Files = s.Lag+bytes, s.Files+files
+	}
+	sizes := st.runs.stateSizes()
+	for i, id := range st.keyed.IDs {
+		s.Operators = append(s.Operators, OperatorState{st.keyed.States[i].What, sizes[id]})
 	}
 	if s.Lag == 0 {
 		st.laggingSince = time.Time{}

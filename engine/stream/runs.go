@@ -87,6 +87,11 @@ type runSet struct {
 	grace   time.Duration
 	garbage map[string]time.Time // when each run became garbage
 
+	states    []int         // IDs of the states in use
+	expiry    map[int]int64 // expiry bounds after the last epoch, by ID of the state
+	contents  map[run][]state.Summary
+	inspected time.Time // when the contents of small runs were last read
+
 	merges []*merge
 	stop   context.CancelFunc // cancels the merges
 	ctx    context.Context
@@ -101,7 +106,7 @@ type merge struct {
 }
 
 func newRunSet(ctx context.Context, store stateStore, grace time.Duration) *runSet {
-	s := &runSet{store: store, grace: grace, garbage: map[string]time.Time{}}
+	s := &runSet{store: store, grace: grace, garbage: map[string]time.Time{}, contents: map[run][]state.Summary{}}
 	s.ctx, s.stop = context.WithCancel(ctx)
 	return s
 }
@@ -149,8 +154,9 @@ func (s *runSet) adoptMerges(ctx context.Context) error {
 }
 
 // committed adds the runs of an epoch that has committed, and starts any merges that are due. The
-// states argument holds the IDs of the states in use.
-func (s *runSet) committed(epoch int64, states []int, now time.Time) {
+// states and expiry arguments are the new values of the fields with those names.
+func (s *runSet) committed(epoch int64, states []int, expiry map[int]int64, now time.Time) error {
+	s.states, s.expiry = states, expiry
 	files := s.store.runFiles()
 	s.live = append(slices.Clip(s.live), runsOfEpoch(files, epoch)...)
 	for _, r := range s.live {
@@ -163,6 +169,9 @@ func (s *runSet) committed(epoch int64, states []int, now time.Time) {
 		if number, _, ok := parseRunName(name); ok && number <= epoch && s.garbage[name].IsZero() {
 			s.garbage[name] = now
 		}
+	}
+	if err := s.inspect(); err != nil && s.ctx.Err() == nil {
+		return err
 	}
 	for len(s.merges) < maxMerges && s.ctx.Err() == nil {
 		inputs := s.nextMerge()
@@ -177,9 +186,11 @@ func (s *runSet) committed(epoch int64, states []int, now time.Time) {
 		dir, files := s.store.prefix(), s.store.mergeFiles()
 		go func() {
 			defer close(m.done)
-			m.output.Size, m.err = state.Merge(s.ctx, files, runPaths(dir, inputs), dir+runsDir+m.output.Name, states)
+			output := dir + runsDir + m.output.Name
+			m.output.Size, m.err = state.Merge(s.ctx, files, runPaths(dir, inputs), output, states, expiry)
 		}()
 	}
+	return nil
 }
 
 // nextMerge returns the runs to merge next, or nil.
@@ -187,6 +198,9 @@ func (s *runSet) nextMerge() []run {
 	idle := slices.DeleteFunc(slices.Clone(s.live), func(r run) bool {
 		return slices.ContainsFunc(s.merges, func(m *merge) bool { return slices.Contains(m.inputs, r) })
 	})
+	if at := slices.IndexFunc(idle, s.isMostlyObsolete); at >= 0 {
+		return idle[at : at+1]
+	}
 	if len(idle) < 2 {
 		return nil
 	}

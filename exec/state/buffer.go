@@ -71,7 +71,7 @@ func (b *Buffer) mergeSmallRuns(ctx context.Context) error {
 	sizes := b.temp.Sizes()
 	slices.SortFunc(b.spilled, func(x, y string) int { return cmp.Compare(sizes[y], sizes[x]) })
 	half, name := len(b.spilled)/2, NewRunName("")
-	size, err := Merge(ctx, &b.temp, b.spilled[half:], name, []int{0})
+	size, err := Merge(ctx, &b.temp, b.spilled[half:], name, []int{0}, nil)
 	if err != nil {
 		return err
 	}

@@ -18,12 +18,13 @@ type Cursor struct {
 	key    []byte           // key that the cursor is limited to, or nil
 	starts []sectionCursor  // positions of the active sections after SeekKey
 	owners []*sectionCursor // the section for each element of starts
+	expiry expiry
 	err    error
 }
 
 // Plus returns a new cursor over the sum of two states.
 func (c *Cursor) Plus(other *Cursor) *Cursor {
-	sum := &Cursor{}
+	sum := &Cursor{expiry: c.expiry}
 	for _, s := range slices.Concat(c.all, other.all) {
 		sum.all = append(sum.all, &sectionCursor{run: s.run, section: s.section, memory: s.memory})
 	}
@@ -98,7 +99,7 @@ func (c *Cursor) Next() bool {
 			c.active = c.active[:len(c.active)-1]
 			c.activate(s, s.next())
 		}
-		if c.Entry.Weight != 0 {
+		if c.Entry.Weight != 0 && !c.expiry.covers(&c.Entry) {
 			return c.err == nil
 		}
 	}

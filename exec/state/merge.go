@@ -5,10 +5,12 @@ import (
 	"errors"
 )
 
-// Merge writes the sum of the input runs as one run. It keeps only the states with the given IDs,
-// and omits the entries that cancel out. It does not create the output if no entries remain. It
-// returns the size of the output.
-func Merge(ctx context.Context, files Files, inputs []string, output string, states []int) (size int64, err error) {
+// Merge writes the sum of the input runs as one run, and returns its size. It keeps only the states
+// with the given IDs, and omits the entries that cancel out or have expired. bounds holds the expiry
+// bound of each state that has one. Merge does not create the output if no entries remain.
+func Merge(
+	ctx context.Context, files Files, inputs []string, output string, states []int, bounds map[int]int64,
+) (size int64, err error) {
 	store := &Store{Files: files} // a merge reads each page once, so caching would only evict useful pages
 	r, w := store.NewReader(ctx, inputs), store.NewRunWriter(ctx, output)
 	defer func() { err = errors.Join(err, r.Close(), w.Abort()) }()
@@ -17,7 +19,12 @@ func Merge(ctx context.Context, files Files, inputs []string, output string, sta
 		if err != nil {
 			return 0, err
 		}
-		if err := CopyEntries(ctx, c, w.Section(id)); err != nil {
+		section := w.Section(id)
+		if bound, ok := bounds[id]; ok {
+			c.SkipExpired(bound)
+			section.DropExpired(bound)
+		}
+		if err := CopyEntries(ctx, c, section); err != nil {
 			return 0, err
 		}
 	}

@@ -84,6 +84,8 @@ type section struct {
 	state    int
 	firstKey []byte
 	chunks   []pageRef
+	bytes    int64
+	latest   []byte // greatest sort keys; empty unless the entries expire
 }
 
 type chunkIndex struct {
@@ -175,34 +177,38 @@ func cached[T any](r *run, offset int64, load func() (page T, bytes int64, err e
 
 func (r *run) sections() ([]section, error) {
 	return cached(r, directoryPage, func() (list []section, bytes int64, err error) {
-		data, err := r.readDirectory()
+		data, magic, err := r.readDirectory()
 		if err != nil {
 			return nil, 0, err
 		}
 		p := parser{data: data}
 		for len(p.data) > 0 {
 			s := section{state: p.size(), firstKey: p.bytes(), chunks: p.refs()}
+			if magic != format1Magic {
+				s.bytes, s.latest = p.number(math.MaxInt64), p.bytes()
+			}
 			list, bytes = append(list, s), bytes+int64(len(s.chunks)+1)*pageRefBytes
 		}
 		return list, bytes + int64(len(data)), p.end()
 	})
 }
 
-func (r *run) readDirectory() ([]byte, error) {
+func (r *run) readDirectory() (data []byte, magic string, err error) {
 	total, err := r.open()
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	end := total - int64(trailerSize)
 	trailer, err := r.read(end, trailerSize)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	if string(trailer[4:]) != runMagic {
-		return nil, errDamaged
+	if magic = string(trailer[4:]); magic != runMagic && magic != format1Magic {
+		return nil, "", errDamaged
 	}
 	size := int64(binary.LittleEndian.Uint32(trailer))
-	return r.readPage(pageRef{offset: end - size, size: int(size)})
+	data, err = r.readPage(pageRef{offset: end - size, size: int(size)})
+	return data, magic, err
 }
 
 func (r *run) chunkIndex(ref pageRef) (*chunkIndex, error) {

@@ -18,15 +18,17 @@ import (
 //   - A block holds about blockBytes of entries (see appendEntry).
 //   - A chunk index holds the key filter of up to chunkBlocks blocks, and a pageRef for each block.
 //   - The directory, which is the last page, lists the sections. For each section it holds the ID
-//     of the state, the first key, and a pageRef for each chunk index.
+//     of the state, the first key, a pageRef for each chunk index, the size of its pages, and the
+//     greatest sort keys if its entries expire. Format 1 lacks the last two.
 //
 // The trailer consists of the directory's size as four bytes, and runMagic. Sections are written
 // concurrently, so their pages may be interleaved.
 const (
-	blockBytes  = 8 << 10
-	chunkBlocks = 64
-	runMagic    = "RSR1"
-	trailerSize = 4 + len(runMagic)
+	blockBytes   = 8 << 10
+	chunkBlocks  = 64
+	runMagic     = "RSR2"
+	format1Magic = "RSR1"
+	trailerSize  = 4 + len(runMagic)
 )
 
 // A pageRef locates a block or a chunk index.
@@ -146,6 +148,9 @@ type SectionWriter struct {
 	hashes   []uint64 // hashes of the keys in the current chunk
 	blocks   []pageRef
 	chunks   []pageRef
+	bytes    int
+	expiry   expiry
+	latest   []byte // greatest sort keys so far, if the entries expire
 }
 
 // Section starts a section for the state with the given ID.
@@ -153,8 +158,11 @@ func (w *RunWriter) Section(state int) *SectionWriter { return &SectionWriter{ru
 
 // Add appends an entry, which must sort after the earlier ones. It skips an entry with weight 0.
 func (s *SectionWriter) Add(e Entry) error {
-	if e.Weight == 0 {
+	if e.Weight == 0 || s.expiry.covers(&e) {
 		return nil
+	}
+	if sortKeys := e.Data[e.KeyEnd:e.RowAt]; s.expiry != nil && bytes.Compare(sortKeys, s.latest) > 0 {
+		s.latest = append(s.latest[:0], sortKeys...)
 	}
 	order := bytes.Compare(e.Key(), s.lastKey)
 	switch {
@@ -183,6 +191,7 @@ func (s *SectionWriter) endBlock() error {
 		return nil
 	}
 	ref, err := s.run.writePage(s.block)
+	s.bytes += ref.size
 	ref.count, ref.lastKey = s.entries, bytes.Clone(s.lastKey)
 	s.blocks, s.block, s.entries = append(s.blocks, ref), s.block[:0], 0
 	return err
@@ -193,6 +202,7 @@ func (s *SectionWriter) endChunk() error {
 		return nil
 	}
 	ref, err := s.run.writePage(appendRefs(appendBytes(nil, newKeyFilter(s.hashes)), s.blocks))
+	s.bytes += ref.size
 	ref.count, ref.lastKey = len(s.blocks), s.blocks[len(s.blocks)-1].lastKey
 	s.chunks, s.blocks, s.hashes = append(s.chunks, ref), s.blocks[:0], s.hashes[:0]
 	return err
@@ -210,5 +220,6 @@ func (s *SectionWriter) Close() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.directory = appendRefs(appendBytes(binary.AppendUvarint(w.directory, uint64(s.state)), s.firstKey), s.chunks)
+	w.directory = appendBytes(binary.AppendUvarint(w.directory, uint64(s.bytes)), s.latest)
 	return nil
 }

@@ -92,7 +92,7 @@ func TestRunsMatchModel(t *testing.T) {
 		if runs = append(runs, writeRun(t, store, &b)); round%3 == 2 {
 			random.Shuffle(len(runs), func(i, j int) { runs[i], runs[j] = runs[j], runs[i] })
 			merged := state.NewRunName("")
-			_, err := state.Merge(ctx, files, runs[1:], merged, []int{1, 2})
+			_, err := state.Merge(ctx, files, runs[1:], merged, []int{1, 2}, nil)
 			check(t, err)
 			runs = []string{merged, runs[0]}
 		}
@@ -127,7 +127,7 @@ func TestMergeDropsUnusedStatesAndCanceledEntries(t *testing.T) {
 		check(t, b.Add(entry("00000001row", weight)))
 		runs = append(runs, writeRun(t, &state.Store{Files: files}, &b))
 	}
-	size, err := state.Merge(t.Context(), files, runs, "merged", []int{1})
+	size, err := state.Merge(t.Context(), files, runs, "merged", []int{1}, nil)
 	if _, exists := files.Sizes()["merged"]; size != 0 || exists || err != nil {
 		t.Errorf("the merge wrote %d bytes: %v", size, err)
 	}
@@ -159,7 +159,7 @@ func mergeBytes(t *testing.T, data []byte) error {
 	_, err = out.Write(data)
 	check(t, err)
 	check(t, out.Commit())
-	_, err = state.Merge(t.Context(), files, []string{"a.run"}, "b.run", []int{1, 2})
+	_, err = state.Merge(t.Context(), files, []string{"a.run"}, "b.run", []int{1, 2}, nil)
 	return err
 }
 

@@ -51,12 +51,13 @@ type Argument struct {
 	Value Expr  `parser:"@@"`
 }
 
-// EventTime is EVENT TIME c [WATERMARK d] [IDLE d] [AHEAD d] [LATE INTO sink], written after a
+// EventTime is EVENT TIME c [WATERMARK d] [IDLE d [ADVANCE]] [AHEAD d] [LATE INTO sink], written after a
 // source or as a verb. The clauses may appear in any order.
 type EventTime struct {
 	Span
 	Column                 *Name
 	Watermark, Idle, Ahead Expr
+	Advance                bool
 	Late                   *Sink
 }
 
@@ -194,6 +195,14 @@ type Emit struct {
 	Span
 	On    string `parser:"EMIT ( ON @( 'CLOSE' | 'CHANGE' )"`
 	Every Expr   `parser:"| 'EVERY' @@ )"`
+}
+
+// Parts implements SimpleVerb.
+func (e *Emit) Parts() []any {
+	if e.Every != nil {
+		return []any{"EMIT EVERY ", e.Every}
+	}
+	return []any{"EMIT ON " + e.On}
 }
 
 // EmitChanges is EMIT CHANGES, which turns the changes of a result into rows.
@@ -374,4 +383,5 @@ func (*As) verb()        {}
 func (*Into) verb()      {}
 func (*EventTime) verb() {}
 
+func (*Emit) verb()        {}
 func (*EmitChanges) verb() {}

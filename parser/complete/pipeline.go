@@ -274,7 +274,9 @@ func (w *walker) eventTime(own *Pipeline) {
 			w.sink()
 			continue
 		}
-		w.literal()
+		if w.literal(); word == "IDLE" {
+			w.offerAndAccept("ADVANCE")
+		}
 	}
 }
 

@@ -116,7 +116,7 @@ func (w *walker) verb(p *Pipeline) {
 		w.within(ofWindows, w.expr)
 		w.alias()
 	case "EMIT":
-		w.expectWord("CHANGES")
+		w.emitMode()
 	case "EVENT":
 		w.eventTime(p)
 	case "ASSERT":
@@ -242,9 +242,12 @@ func (w *walker) aggregate() {
 
 func (w *walker) emit() {
 	w.offerRarely("EMIT ON CLOSE", "EMIT ON CHANGE", "EMIT EVERY")
-	if w.acceptWord("EMIT") == "" {
-		return
+	if w.acceptWord("EMIT") != "" {
+		w.emitMode()
 	}
+}
+
+func (w *walker) emitMode() {
 	if w.offerAndAccept("CHANGES") != "" {
 		return
 	}

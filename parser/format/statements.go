@@ -258,7 +258,7 @@ func (b *builder) eventTime(e *ast.EventTime) *doc {
 		of   ast.Expr
 	}{{" WATERMARK ", e.Watermark}, {" IDLE ", e.Idle}, {" AHEAD ", e.Ahead}} {
 		if d.of != nil {
-			kids = append(kids, text(d.word), b.expr(d.of))
+			kids = append(kids, text(d.word), b.expr(d.of), text(optional(e.Advance && d.word == " IDLE ", " ADVANCE")))
 		}
 	}
 	if e.Late != nil {

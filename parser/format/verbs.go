@@ -164,12 +164,7 @@ func (b *builder) aggregate(v *ast.Aggregate) *doc {
 		kids = append(kids, gap, b.clause("BY", by, b.items(keys), starts(keys)))
 	}
 	if e := v.Emit; e != nil {
-		kids = append(kids, lineBreak(e.Pos.Offset))
-		if e.Every != nil {
-			kids = append(kids, text("EMIT EVERY "), b.expr(e.Every))
-		} else {
-			kids = append(kids, text("EMIT ON "+e.On))
-		}
+		kids = append(kids, lineBreak(e.Pos.Offset), b.verb(e))
 	}
 	return group(kids...)
 }

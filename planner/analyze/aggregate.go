@@ -59,17 +59,14 @@ func (a *Analyzer) bindAggregateVerb(t *boundTable, v *ast.Aggregate) {
 	if len(v.Alone) > 0 {
 		keys = v.Alone
 	}
-	if v.Emit != nil && t.flow.kind == bounded && !strings.EqualFold(v.Emit.On, "CLOSE") {
-		a.errorf(v.Emit, "remove EMIT; a bounded query returns each group once, at the end", "EMIT requires a stream")
-	}
 	if len(v.Items) == 0 && len(keys) == 0 {
 		a.errorf(v, "for example, write AGGREGATE count(*) AS n BY column",
 			"AGGREGATE requires at least one aggregate or grouping key")
 		return
 	}
 	if block := selectOfGroupingSets(v, keys); block != nil {
-		a.checkEmit(t, v.Emit, nil)
 		a.bindSelect(t, block)
+		a.bindEmit(t, v.Emit)
 		return
 	}
 	g := &aggregateContext{}
@@ -108,9 +105,12 @@ func (a *Analyzer) bindAggregateVerb(t *boundTable, v *ast.Aggregate) {
 			agg.Keys = append(agg.Keys, k.item)
 		}
 	}
-	a.checkEmit(t, v.Emit, g.closes)
-	noteGroups(t, agg, g.closes)
+	if v.Emit != nil && g.closes != nil {
+		g.closes.MustClose = v.Emit.On == "CLOSE"
+	}
+	noteGroups(t, agg, g)
 	t.node = agg
+	a.bindEmit(t, v.Emit)
 	for _, join := range g.after {
 		if !join(t) {
 			out.poison = true

@@ -268,7 +268,7 @@ func (a *Analyzer) convertToTimestamp(t *boundTable, ev *ast.EventTime, e scopeE
 // named read is the time column before conversion. LATE INTO receives that column, so that the user
 // can see a string that failed to parse.
 func (a *Analyzer) addClock(t *boundTable, ev *ast.EventTime, e scopeEntry, read logical.Column) {
-	c := &logical.EventTime{Path: t.flow.path, Idle: DefaultIdle, Ahead: DefaultAhead}
+	c := &logical.EventTime{Path: t.flow.path, Idle: DefaultIdle, Ahead: DefaultAhead, Advance: ev.Advance}
 	n := &logical.Clock{Input: t.node, Time: &e.col, Settings: c}
 	if file := t.flow.file; t.hasColumn(file) {
 		n.File = &file

@@ -285,9 +285,10 @@ func (a *Analyzer) numberSessions(t *boundTable, g *aggregateContext) {
 	t.node = extendNode(t.node, p.added.items)
 	order := []logical.SortKey{{Column: ts}}
 	before := a.newColumn("before", ts.Type)
-	t.node = &logical.Window{Input: t.node, Partition: by, Order: order, Items: []logical.WindowItem{
-		{Column: before, Fn: "lag", Args: []expr.Expr{ts.Ref()}},
-	}}
+	t.node = &logical.Window{
+		Input: t.node, Partition: by, Order: order, StartsSessions: true,
+		Items: []logical.WindowItem{{Column: before, Fn: "lag", Args: []expr.Expr{ts.Ref()}}},
+	}
 	apart := expr.MustCall(">", expr.MustCall("-", expr.MustCall("epoch_us", ts.Ref()),
 		expr.MustCall("epoch_us", before.Ref())), expr.Constant(s.gap))
 	begins := expr.MustBuild(expr.NewCase([]expr.When{{If: apart, Then: expr.Constant(int64(1))}},

@@ -134,6 +134,8 @@ func (a *Analyzer) bindVerb(t *boundTable, v ast.Verb) {
 		*t = *t.setAlias(v.Name.Text)
 	case *ast.EventTime:
 		a.bindEventTime(v, t)
+	case *ast.Emit:
+		a.bindEmit(t, v)
 	case *ast.EmitChanges:
 		a.bindEmitChanges(t, v)
 	case *ast.Assert:

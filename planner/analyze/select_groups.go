@@ -119,11 +119,11 @@ func (a *Analyzer) bindGroups(t *boundTable, v *ast.Select) bool {
 		items = a.repeatForSets(t, g, items)
 	}
 	agg := &logical.Aggregate{Input: t.node, Keys: items, Aggs: aggs.items}
-	var window *logical.TimeWindow
+	windows := &aggregateContext{}
 	if g.window != nil && len(g.sets) == 1 {
-		window = g.window.of.closes
+		windows = g.window.of
 	}
-	noteGroups(t, agg, window)
+	noteGroups(t, agg, windows)
 	t.node = agg
 	if g.set != nil {
 		t.node = a.addGrandTotals(agg, g)

@@ -150,9 +150,14 @@ func (a *Analyzer) bindDuration(e ast.Expr) time.Duration {
 }
 
 // noteGroups marks an aggregate over t as a streaming aggregate, unless t is bounded.
-func noteGroups(t *boundTable, agg *logical.Aggregate, window *logical.TimeWindow) {
+func noteGroups(t *boundTable, agg *logical.Aggregate, windows *aggregateContext) {
 	if t.flow.kind != bounded {
-		agg.Stream = logical.NewStreamGroups(agg, window)
+		agg.Stream = logical.NewStreamGroups(agg, windows.closes)
+		if s := windows.session; s != nil {
+			agg.Stream.Session = &logical.SessionWindow{
+				Text: "session(" + expr.String(s.time) + ", " + shortDuration(s.gap) + ")", Start: s.start.ID, End: s.end.ID,
+			}
+		}
 	}
 	t.flow = t.flow.grouped()
 }

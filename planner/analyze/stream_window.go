@@ -6,7 +6,6 @@ import (
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -66,7 +65,7 @@ func (a *Analyzer) noteTimeWindow(
 	math *windowMath,
 ) bool {
 	byArrival := isArrivalTime(c.Args[0])
-	if t.flow.kind != sourceRows && !byArrival {
+	if t.flow.kind == bounded {
 		return true
 	}
 	w := &logical.TimeWindow{
@@ -74,6 +73,8 @@ func (a *Analyzer) noteTimeWindow(
 	}
 	if g.closes = w; byArrival {
 		w.Text = name + "(proc_time()"
+	} else if t.flow.kind == derivedRows {
+		w.Text = name + "(" + a.nodeText(c.Args[0])
 	}
 	for _, us := range d[:len(c.Args)-1] {
 		w.Text += ", " + shortDuration(us)
@@ -86,7 +87,7 @@ func (a *Analyzer) noteTimeWindow(
 		w.Step = d[0]
 	case byArrival:
 		w.Step = d[1]
-	default:
+	case t.flow.kind == sourceRows:
 		last := d[0] // a row's last window starts at a multiple of this duration
 		if name == "hop" {
 			last = d[1]
@@ -100,20 +101,20 @@ func (a *Analyzer) noteTimeWindow(
 	return true
 }
 
-// checkEmit checks the EMIT clause of an aggregate over a stream. window is nil if the aggregate
-// has no window that can close.
-func (a *Analyzer) checkEmit(t *boundTable, emit *ast.Emit, window *logical.TimeWindow) {
-	switch {
-	case emit == nil || t.flow.kind == bounded:
-	case !strings.EqualFold(emit.On, "CLOSE"):
-		a.report(errkind.Unsupported, emit, "", "only EMIT ON CLOSE is supported")
-	case window == nil && t.flow.kind == derivedRows:
-		a.errorf(emit, "remove EMIT to get an updating result",
-			"EMIT ON CLOSE is not supported after an aggregate or a join of two streams")
-	case window == nil:
-		a.errorf(emit, "group by tumble(), hop() or cumulate(), or remove EMIT to get an updating result",
-			"EMIT ON CLOSE requires a window")
-	default:
-		window.MustClose = true
+// bindEmit binds an EMIT clause, which may be nil. It has no effect on a bounded query, whose rows
+// are all final.
+func (a *Analyzer) bindEmit(t *boundTable, emit *ast.Emit) {
+	if emit == nil {
+		return
+	}
+	n := &logical.Emit{Input: t.node, OnClose: emit.On == "CLOSE"}
+	if emit.Every != nil {
+		before := len(a.diags.List)
+		if n.Every = a.bindDuration(emit.Every).Microseconds(); n.Every < 1000 && len(a.diags.List) == before {
+			a.errorf(emit.Every, "write EMIT ON CHANGE to get every change", "EMIT EVERY requires at least 1ms")
+		}
+	}
+	if t.flow.kind != bounded && !t.scope.poison {
+		t.node = n
 	}
 }

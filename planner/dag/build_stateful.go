@@ -16,6 +16,13 @@ func (b *builder) buildStateful(n *logical.Stateful) *stageOutput {
 		OutputKeys: b.positions(&stageOutput{cols: n.Out}, n.OutputKeys), Total: n.Total,
 		Closing:   (*Closing)(n.Closing),
 		Inclusive: n.Inclusive, Retract: n.Retract, ByExistence: n.ByExistence, Replay: n.Replay,
+		Positive: n.Positive, TimerState: n.TimerState,
+	}
+	if n.Timer != nil {
+		spec.Timer = &b.positions(&stageOutput{cols: n.From[0].Cols}, []logical.Column{*n.Timer})[0]
+	}
+	if n.Prepare != nil {
+		spec.Prepare = b.buildBody(n.Prepare, n.Prepare.Columns())
 	}
 	if n.Bound != nil {
 		spec.Bound = &Expr{n.Bound}
@@ -42,6 +49,7 @@ func (b *builder) buildStateful(n *logical.Stateful) *stageOutput {
 		spec.Inputs = append(spec.Inputs, StateInput{
 			State: in.State, Types: typesOf(in.Cols), Weighted: in.Weight != nil, Keys: b.positions(s, in.Keys),
 			NullSafe: in.NullSafe, Order: b.sortKeys(s, in.Order), Limit: in.Limit, Ties: in.Ties,
+			Expiry: (*Expiry)(in.Expiry),
 		})
 	}
 	next, op := b.newStage(tasks), Op{Spec: spec}

@@ -44,6 +44,14 @@ const (
 	// that key. The row is then output. If Retract is set, the row is instead output on arrival,
 	// and deleted once Bound exceeds its key.
 	Hold Rule = "hold"
+	// Release stores each row until its only key, an integer or a timestamp, is in the Closing range.
+	// It then outputs the row, or the sum of its changes. A row with a NULL key is output at once.
+	// The input must expire by its key. If Positive is set, negative sums are not output.
+	Release Rule = "release"
+	// Carry runs Prepare over the stored and the new rows of each key that has new rows. From the
+	// result, Body computes rows to insert, and Merge the rows to store instead of the old ones. If
+	// Timer is set, a key is also processed when that column of a stored row is in the Closing range.
+	Carry Rule = "carry"
 	// DeltaJoin stores both inputs. Body computes the inner join. PerLeft and PerRight compute
 	// output that depends on all matches of a row, such as the unmatched rows of an outer join. Any
 	// of these three bodies may be absent. Their inputs have two extra INT columns, a tag and a
@@ -69,6 +77,7 @@ type Stateful struct {
 	Out    []types.Type `json:"out"`
 	Names  []string     `json:"names"`
 
+	Prepare  Body `json:"prepare,omitempty"`
 	Body     Body `json:"body,omitempty"`
 	Merge    Body `json:"merge,omitempty"`
 	PerLeft  Body `json:"per_left,omitempty"`
@@ -82,6 +91,10 @@ type Stateful struct {
 	Bound     *Expr    `json:"bound,omitempty"`
 	Inclusive bool     `json:"inclusive,omitempty"` // a key that equals Bound is treated as if Bound had exceeded it
 	Retract   bool     `json:"retract,omitempty"`
+	Positive  bool     `json:"positive,omitempty"`
+
+	Timer      *int `json:"timer,omitempty"`       // position of a column
+	TimerState int  `json:"timer_state,omitempty"` // ID of the state that holds the timers
 
 	// ByExistence is set if PerLeft and PerRight depend only on whether the other input has a row
 	// with the same key.
@@ -105,6 +118,21 @@ type StateInput struct {
 	// weighted, the remaining rows are not stored.
 	Limit int64 `json:"limit,omitempty"`
 	Ties  bool  `json:"ties,omitempty"`
+
+	Expiry *Expiry `json:"expiry,omitempty"`
+}
+
+// Expiry removes the stored rows whose first sort key, an integer or a timestamp in ascending order,
+// is below a bound. Current applies to the rows that the epoch reads, and Later to those it writes.
+type Expiry struct {
+	Current int64 `json:"current"`
+	Later   int64 `json:"later"`
+}
+
+// isTime reports whether the column at a position can be compared with the bounds of Closing and
+// Expiry.
+func (in *StateInput) isTime(at int) bool {
+	return at >= 0 && at < len(in.Types) && (in.Types[at].HasClock() || in.Types[at].Equal(types.INT))
 }
 
 // A Body is a chain of bounded operators that a Stateful operator runs on the rows of a subset of
@@ -136,7 +164,8 @@ func (in *StateInput) check(columns []types.Type) error {
 	if in.Weighted {
 		want = append(slices.Clip(want), types.INT)
 	}
-	if in.State < 0 || in.Limit < 0 || len(in.NullSafe) > len(in.Keys) {
+	if in.State < 0 || in.Limit < 0 || len(in.NullSafe) > len(in.Keys) ||
+		in.Expiry != nil && (len(in.Order) == 0 || in.Order[0].Desc || !in.isTime(in.Order[0].Column)) {
 		return errors.New("invalid state input")
 	}
 	return errors.Join(checkSameTypes(want, columns), checkPositions(in.Keys, len(in.Types)),
@@ -152,7 +181,7 @@ func (s *Stateful) checkRule(c *graphChecker, weighted []types.Type) error {
 		}
 		return errors.Join(checkPositions(s.OutputKeys, len(s.Out)), s.Body.check(c, s.Out, in.Types))
 	case Fold:
-		if s.Closing != nil && (len(in.Keys) == 0 || !in.Types[in.Keys[0]].HasClock()) {
+		if s.Closing != nil && (len(in.Keys) == 0 || !in.isTime(in.Keys[0])) {
 			return errors.New("the first key of a closing aggregate must be a timestamp")
 		}
 		return errors.Join(s.Merge.check(c, in.Types, in.Types), s.Body.check(c, s.Out, in.Types))
@@ -166,6 +195,20 @@ func (s *Stateful) checkRule(c *graphChecker, weighted []types.Type) error {
 			return errors.New("hold needs one key and a bound of the same type")
 		}
 		return errors.Join(checkExpr(s.Bound.Expr, nil), checkSameTypes(in.Types, s.Out))
+	case Release:
+		if s.Closing == nil || in.Expiry == nil || len(in.Keys) != 1 || in.Keys[0] != in.Order[0].Column {
+			return errors.New("release needs a closing range and one key that expires")
+		}
+		return checkSameTypes(in.Types, s.Out)
+	case Carry:
+		if in.Weighted || s.Timer != nil && (s.Closing == nil || s.TimerState <= 0 || !in.isTime(*s.Timer)) {
+			return errors.New("carry needs an input without weights and a valid timer")
+		}
+		prepared, err := s.Prepare.outputTypes(c, in.Types)
+		if err != nil {
+			return err
+		}
+		return errors.Join(s.Body.check(c, s.Out, prepared), s.Merge.check(c, in.Types, prepared))
 	case FirstRow, Update, Snapshot, Diff:
 		return checkSameTypes(in.Types, s.Out)
 	}
@@ -178,22 +221,30 @@ func (b Body) check(c *graphChecker, out []types.Type, inputs ...[]types.Type) e
 	if len(b) == 0 && len(inputs) == 2 {
 		return nil
 	}
+	columns, err := b.outputTypes(c, inputs...)
+	if err != nil {
+		return err
+	}
+	return checkSameTypes(out, columns)
+}
+
+func (b Body) outputTypes(c *graphChecker, inputs ...[]types.Type) ([]types.Type, error) {
 	for _, o := range b {
 		switch o.Spec.(type) {
 		case *Filter, *Project, *Assert, *Aggregate, *Distinct, *Limit, *Window, *Join:
 		default:
-			return fmt.Errorf("cannot run %s in a stateful operator", Name(o.Spec))
+			return nil, fmt.Errorf("cannot run %s in a stateful operator", Name(o.Spec))
 		}
 		columns, err := c.checkOperator(c.stage, o.Spec, inputs)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if c.columns += len(columns); c.columns > maxColumns {
-			return fmt.Errorf("operators have more than %d columns in total", maxColumns)
+			return nil, fmt.Errorf("operators have more than %d columns in total", maxColumns)
 		}
 		inputs = [][]types.Type{columns}
 	}
-	return checkSameTypes(out, inputs[0])
+	return inputs[0], nil
 }
 
 func (s *Stateful) describe(in inputNames) string {

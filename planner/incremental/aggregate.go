@@ -17,6 +17,9 @@ func isOrdered(n *logical.Aggregate) bool {
 func keyColumns(n *logical.Aggregate) []logical.Column { return n.Columns()[:len(n.Keys):len(n.Keys)] }
 
 func (c *converter) convertAggregate(n *logical.Aggregate, d demand) relation {
+	if r, ok := c.closingSessions(n, d); ok {
+		return r
+	}
 	groups := n.Stream
 	if groups == nil { // the aggregate is part of a correlated subquery, or was added by the optimizer
 		groups = logical.NewStreamGroups(n, nil)
@@ -29,30 +32,47 @@ func (c *converter) convertAggregate(n *logical.Aggregate, d demand) relation {
 	if r = c.repeatable(r, n, below); !below.order {
 		r.order = nil
 	}
-	if keys := r.project(n.Keys); !r.stream || keys.isClosedBy(keys.cols) {
+	keys := r.project(n.Keys)
+	if !r.stream || keys.isClosedBy(keys.cols) {
 		out := c.perEpoch(r, n)
-		out.timeline, out.origin = timeline{closed: keys.closed, counted: true}, 0
+		out.timeline, out.origin = timeline{closed: keys.closed, marks: keys.marks, counted: true}, 0
 		return out
 	}
 	s := State{
 		What: groups.What, Types: groups.Types, Importable: !r.updating,
 		Columns: join(n.Aggs, func(a logical.AggItem) string { return expr.AggString(a.Call) }),
 	}
-	switch {
+	time, m, hasMark := keys.markedColumn(windowEndFirst(keys.cols, window))
+	switch isDistinct := len(n.Aggs) == 0 && len(n.Keys) > 0; {
 	case canClose(window, r):
 		s.Window = window.Text
-		return c.closingAggregate(r, n, window, s, d)
-	case window != nil && window.MustClose:
-		c.err = &Error{
-			Msg:  "EMIT ON CLOSE cannot be used here, because the rows in a window can still change",
-			Hint: "remove EMIT to get an updating result",
+		at := slices.IndexFunc(n.Keys, func(k logical.Item) bool { return k.ID == window.End })
+		closing := c.closeWindows(&r, window, n.Keys[at].Expr)
+		out := c.closingAggregate(r, n, keys.cols[at], closing, s, d)
+		if out.weight == nil {
+			if out.closed, out.marks = windowColumns(window, keys.marks); window.Step == 0 {
+				out.marks = append(out.marks, guaranteedMark(window.End, afterWatermark()))
+			}
 		}
+		return out
+	case hasMark && m.isGuaranteed() && (!isDistinct || window != nil):
+		s.Window, s.Importable = expr.String(m.of), false
+		out := c.closingAggregate(r, n, time, c.closing(m.of), s, d)
+		if out.weight == nil {
+			out.closed, out.marks = []int{m.id}, m.withDependents(keys.marks)
+			if window != nil && m.id == window.End {
+				out.closed, out.marks = windowColumns(window, keys.marks)
+			}
+		}
+		return out
+	case window != nil && window.MustClose:
+		c.err = errCannotClose
 	case window != nil:
 		s.Window = window.Text
 		c.addNotice("the windows of " + window.Text +
-			" never close, because their rows can be updated or deleted; the result includes the open windows")
-	case len(n.Aggs) == 0 && len(n.Keys) > 0:
-		return c.distinct(r.project(n.Keys), keyColumns(n), d, s)
+			" never close, because their rows can change or have no watermark; the result includes the open windows")
+	case isDistinct:
+		return c.distinct(keys, keys.cols, d, s)
 	}
 	if !c.epoch.Format1 && canSplitDistinct(n) {
 		r, n = c.splitDistinct(r, n)
@@ -133,27 +153,6 @@ func (c *converter) withImported(n logical.Node, cols []logical.Column, from Imp
 		Kind: logical.UnionAll, Parts: []logical.Node{scan, n},
 		Cols: [][]logical.Column{scan.Columns(), cols}, Out: cols,
 	}
-}
-
-// closingAggregate aggregates an append-only stream by window, and outputs each group once.
-func (c *converter) closingAggregate(
-	r relation, n *logical.Aggregate, w *logical.TimeWindow, s State, d demand,
-) relation {
-	at := slices.IndexFunc(n.Keys, func(k logical.Item) bool { return k.ID == w.End })
-	closing := c.closeWindows(&r, w, n.Keys[at].Expr)
-	node := c.fold(r, n, s)
-	keys := keyColumns(n)
-	keys = slices.Concat(keys[at:at+1], keys[:at], keys[at+1:])
-	node.From[0].Keys, node.Closing = keys, closing
-	node.Keeps += ", until its window closes"
-	out := c.output(node, false)
-	if out.closed = []int{w.End}; !w.SharedStart {
-		out.closed = append(out.closed, w.Start)
-	}
-	for _, k := range keys {
-		out.order = append(out.order, logical.SortKey{Column: k})
-	}
-	return sortedPerEpoch(out, d.order)
 }
 
 // isInvertible reports whether the state of a call consists of exact sums, so that a deletion can

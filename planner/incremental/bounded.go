@@ -30,7 +30,7 @@ func (c *converter) sources(n logical.Node) sources {
 		s.tables = []string{n.Path}
 	case *logical.Listing:
 		s.tables = []string{""}
-	case *logical.FollowTable, *logical.Changes: // EMIT CHANGES remains even if the optimizer removes its sources
+	case *logical.FollowTable, *logical.Emit, *logical.Changes: // EMIT CHANGES remains even if the optimizer removes its sources
 		s.streams = true
 	case *logical.Exec:
 		s.unstable = true
@@ -73,6 +73,9 @@ func (c *converter) bounded(n logical.Node, s sources) relation {
 func (c *converter) whole(r relation, reason string) relation {
 	if !r.stream {
 		return r
+	}
+	if r.weight == nil {
+		c.addNotice("the query keeps all rows of a stream, because " + reason)
 	}
 	n := c.table(c.inArrivalOrder(c.countUsed(r)), logical.Snapshot)
 	n.What, n.Keeps = "all rows so far", "all rows; "+reason

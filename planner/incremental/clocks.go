@@ -58,7 +58,7 @@ func (c *converter) countUsed(r relation) relation {
 func (c *converter) convertClock(n *logical.Clock, d demand) relation {
 	d.counted = true
 	r := c.asStream(c.convert(n.Input, d), false)
-	info, node := Clock{EventTime: *n.Settings, Event: true, KeepsLate: n.Into != nil}, *n
+	info, node := Clock{EventTime: *n.Settings, Event: true, KeepsLate: n.Into != nil, source: n}, *n
 	if r.uncounted || r.counted { // rows may have multiplied since the scan, so count them here
 		info.Read = 1
 	}
@@ -74,6 +74,7 @@ func (c *converter) convertClock(n *logical.Clock, d demand) relation {
 	}
 	added := c.addClock(&r, node, info)
 	r.timeline = timeline{event: n.Time.ID, clocks: []*clock{added}}
+	r.marks = []mark{{id: r.event, of: watermarkRef, clocks: r.clocks, exact: true, lineage: []int{r.event}}}
 	return r
 }
 
@@ -87,56 +88,47 @@ func latestPossibleNow(now time.Time) time.Time {
 
 // canClose reports whether the groups of a window over r become final as time passes.
 func canClose(w *logical.TimeWindow, r relation) bool {
-	return w != nil && r.stream && r.weight == nil && r.order == nil && (w.Step > 0 || len(r.clocks) > 0)
+	return w != nil && r.stream && r.weight == nil && r.order == nil && (w.Step > 0 || w.LastEnd != nil && len(r.clocks) > 0)
 }
 
 // closeWindows returns the windows that close in this epoch. It removes from r the rows whose
 // window has already closed. It also makes r's clocks report a row as late if all of its windows
 // have closed.
 func (c *converter) closeWindows(r *relation, w *logical.TimeWindow, end expr.Expr) *logical.Closing {
-	c.info.Closes = true
-	closing := &logical.Closing{After: c.epoch.PreviousWatermark, Until: c.epoch.Watermark}
 	if w.Step > 0 {
-		closing = &logical.Closing{After: NoWatermark, Until: c.epoch.Time.UnixMicro()}
-		if !c.epoch.PreviousTime.IsZero() {
-			closing.After = c.epoch.PreviousTime.UnixMicro()
-		}
-		if c.info.Step == 0 || w.Step < c.info.Step {
-			c.info.Step = w.Step
-		}
-	} else {
-		c.separateLateRows(r, w, end)
+		return c.closingByClock(w.Step)
 	}
+	c.info.Closes = true
+	watermark := c.epoch.LateBefore
+	if watermark != NoWatermark {
+		r.node = &logical.Filter{Input: r.node, Cond: expr.MustCall(">", end, expr.Constant(arrow.Timestamp(watermark)))}
+	}
+	c.reportLateRows(r.clocks, r.counters, func(eventTime expr.Expr) expr.Expr {
+		return expr.MustCall("<=", replaceColumn(w.LastEnd, eventTime), integer(watermark))
+	})
+	closing := &logical.Closing{After: c.epoch.PreviousWatermark, Until: c.epoch.Watermark}
 	if c.epoch.Last {
 		closing.Until = math.MaxInt64
 	}
 	return closing
 }
 
-func (c *converter) separateLateRows(r *relation, w *logical.TimeWindow, end expr.Expr) {
-	for _, k := range slices.Concat(r.clocks, r.counters) {
+// reportLateRows makes clocks separate and count the rows that an operator cannot use. isLate
+// returns the condition for a late row.
+func (c *converter) reportLateRows(clocks, counters []*clock, isLate func(eventTime expr.Expr) expr.Expr) {
+	for _, k := range slices.Concat(clocks, counters) {
 		k.node.Windowed = true
 	}
-	for _, k := range r.clocks {
+	for _, k := range clocks {
 		if notice := k.node.Settings.Notice; notice != "" {
 			c.addNotice(notice)
 		}
-	}
-	watermark := c.epoch.Watermark
-	if watermark == NoWatermark {
-		return
-	}
-	r.node = &logical.Filter{Input: r.node, Cond: expr.MustCall(">", end, expr.Constant(arrow.Timestamp(watermark)))}
-	for _, k := range r.clocks {
+		if c.epoch.LateBefore == NoWatermark {
+			continue
+		}
 		at := k.node.Time.Ref()
-		lastEnd := expr.Rewrite(w.LastEnd, func(e expr.Expr) expr.Expr {
-			if _, ok := e.(*expr.Column); ok {
-				return at
-			}
-			return e
-		})
-		late := []expr.Expr{isNotNull(at), expr.MustCall("<=", lastEnd, integer(watermark))}
-		if k.node.Late != nil { // a row is late only if it is late for every window
+		late := []expr.Expr{isNotNull(at), isLate(at)}
+		if k.node.Late != nil { // a row is late only if it is late for every operator
 			late = append(late, k.node.Late)
 		}
 		k.node.Late = &expr.Logic{Args: late}

@@ -15,6 +15,7 @@ type converter struct {
 	err   error
 
 	emitsChanges bool // the output includes deletions, so the query cannot restart with a different result
+	emitsEarly   bool // the node being converted is below EMIT EVERY or EMIT ON CHANGE
 
 	lastID, lastShared int
 	newShared          []*logical.Shared
@@ -22,6 +23,7 @@ type converter struct {
 	converted          map[int]*sharedRelation // by ID of the original shared table
 	lookupCopies       map[int]int             // see lookupRows
 	sourcesOf          map[logical.Node]sources
+	alreadyConverted   map[logical.Node]relation // nodes whose relation had to be inspected in advance
 }
 
 // A demand describes how the consumers of a relation use it.
@@ -29,10 +31,11 @@ type demand struct {
 	order bool // the order of the rows matters
 	// updating is set if the rows feed state that holds a current result. A condition on now() then
 	// applies continuously rather than when a row arrives.
-	updating bool
-	appends  bool // deletions cannot be passed on, so a followed table provides only its insertions
-	last     bool // only projections and sinks follow, so a LIMIT can end the query
-	counted  bool // an EVENT TIME clause follows directly, and counts the rows
+	updating    bool
+	appends     bool // deletions cannot be passed on, so a followed table provides only its insertions
+	last        bool // only projections and sinks follow, so a LIMIT can end the query
+	outerValues bool // the rows are the distinct outer values of a correlated subquery
+	counted     bool // an EVENT TIME clause follows directly, and counts the rows
 }
 
 // passedOn returns the demand on the input of a node that can drop or multiply rows.
@@ -43,6 +46,10 @@ func (d demand) passedOn() demand {
 
 // convert returns the relation for a node of the optimized plan.
 func (c *converter) convert(n logical.Node, d demand) relation {
+	if r, ok := c.alreadyConverted[n]; ok {
+		delete(c.alreadyConverted, n)
+		return r
+	}
 	if s := c.sources(n); !s.streams && len(s.outerRefs) == 0 {
 		return c.bounded(n, s)
 	}
@@ -72,6 +79,8 @@ func (c *converter) convert(n logical.Node, d demand) relation {
 		return c.convertTee(n, d)
 	case *logical.Changes:
 		return c.convertChanges(n)
+	case *logical.Emit:
+		return c.convertEmit(n, d)
 	case *logical.Number:
 		return c.convertNumber(n, d)
 	case *logical.Sort:
@@ -136,7 +145,7 @@ func (c *converter) convertUnnest(n *logical.Unnest, d demand) relation {
 	out := *n
 	out.Input, out.Out = in.node, n.KeptColumns()
 	out.Out = append(out.Out, in.hidden(out.Out)...)
-	in.node, in.cols = &out, n.Columns()
+	in.node, in.cols, in.marks = &out, n.Columns(), in.marksAfterUnnest(n)
 	return in
 }
 

@@ -25,6 +25,10 @@ type Description struct {
 	Limit          int64        // number of rows after which the query ends; negative if unlimited
 	ViewState      int          // ID of the state that holds the rows of a materialized view
 	ViewSchema     types.Schema // the columns in that state
+	// Expiry holds the bound below which rows have expired after this epoch, by ID of the state.
+	Expiry map[int]int64
+	// Flushed lists the IDs of the states that are not valid after the last epoch.
+	Flushed []int
 	// EmitsChanges is set if the output has deletions, which must match the rows written earlier.
 	EmitsChanges bool
 	// DeletesFrom is the path of the target of an upsert that can delete rows, or "".
@@ -40,6 +44,7 @@ type State struct {
 	Window string `json:",omitempty"` // the definition of the operator's window, if it has one
 	// Columns lists the stored columns. They depend on which columns the rest of the query uses.
 	Columns string `json:",omitempty"`
+	Expires string `json:",omitempty"` // the column that rows expire by
 	Derived bool   `json:",omitempty"` // the state can be rebuilt from the upstream states
 	// Importable is set for the states that a format 1 checkpoint holds.
 	Importable bool `json:"-"`
@@ -59,6 +64,8 @@ type Clock struct {
 	// Read is how much each row adds to the total number of rows read. It is normally 1. It is 0 if
 	// the row was already counted, and -1 if a later clock counts the row again.
 	Read int
+
+	source *logical.Clock // the node in the optimized plan, for Preview; nil unless Event is set
 }
 
 // A Target is a file that the query writes from a stream.
@@ -131,6 +138,9 @@ func stateDifference(saved, now State) error {
 	case saved.Window != now.Window:
 		return fmt.Errorf("the checkpoint has %s with windows of %s, but the query has %s",
 			saved.What, orNone(saved.Window), orNone(now.Window))
+	case saved.Expires != now.Expires:
+		return fmt.Errorf("the rows of %s expire by %s in the checkpoint, but by %s in the query",
+			saved.What, orNone(saved.Expires), orNone(now.Expires))
 	case saved.Types != now.Types:
 		return fmt.Errorf("the checkpoint has %s with types %s, but the query has %s",
 			saved.What, saved.Types, now.Types)

@@ -20,12 +20,15 @@ func (c *converter) convertJoin(n *logical.Join, d demand) relation {
 	case !slices.ContainsFunc(logical.Exprs(n), expr.ChangesBetweenQueries):
 		ordered := d.order && (n.Ordered || c.isOuterValues(n.Right))
 		left, right = c.asStream(left, ordered || d.order && left.updating), c.asStream(right, false)
+		if e := expiryOf(n, [2]relation{left, right}); e != (joinExpiry{}) {
+			return c.joinStreams(n, c.enforceFor(e, [2]relation{left, right}), e)
+		}
 		// A subquery must preserve the order of the outer rows, unless those rows are output as
 		// soon as they match.
 		if ordered && (d.updating || !grows(n) || right.weight != nil) {
 			left = c.inArrivalOrder(left)
 		}
-		return c.joinStreams(n, left, right)
+		return c.joinStreams(n, [2]relation{left, right}, joinExpiry{})
 	case n.Kind == logical.InnerJoin && !slices.ContainsFunc(keyExprs(n), expr.ChangesBetweenQueries):
 		pairs := *n
 		pairs.Residual, pairs.Out = nil, nil
@@ -33,7 +36,7 @@ func (c *converter) convertJoin(n *logical.Join, d demand) relation {
 		if c.isLookup(&pairs, left, right, d, true) {
 			r = c.lookup(&pairs, left, []logical.Node{left.node, right.node})
 		} else {
-			r = c.joinStreams(&pairs, c.asStream(left, false), c.asStream(right, false))
+			r = c.joinStreams(&pairs, [2]relation{c.asStream(left, false), c.asStream(right, false)}, joinExpiry{})
 		}
 		return c.filter(r, n.Residual, d).project(passed(n.Columns()))
 	}
@@ -118,28 +121,45 @@ type joinSide struct {
 	logical.StateInput
 	tag, weight logical.Column // see dag.DeltaJoin
 	in          expr.Expr      // this side's operand of an IN comparison, or nil
+	expiry      logical.Column // the value that the rows expire by, if they do
 }
 
 func (s *joinSide) feed() logical.Node {
 	return &logical.Feed{Out: append(slices.Clip(s.Cols), s.tag, s.weight)}
 }
 
-// joinStreams stores both inputs of a join.
-func (c *converter) joinStreams(n *logical.Join, left, right relation) relation {
+// joinStreams stores both inputs of a join, until their rows expire.
+func (c *converter) joinStreams(n *logical.Join, sides [2]relation, e joinExpiry) relation {
+	left, right := sides[0], sides[1]
 	cols := n.Columns()
 	out := relation{order: left.order}
 	outCols := append(slices.Clip(cols), out.hidden(cols)...)
-	l, r := c.newJoinSide(n, left, outCols, true), c.newJoinSide(n, right, outCols, false)
+	l, r := c.newJoinSide(n, left, outCols, true, e[0]), c.newJoinSide(n, right, outCols, false, e[1])
+	var due [2]*logical.Column // see releaseUnmatched
+	for i, s := range [2]*joinSide{l, r} {
+		if e[i] != nil && outerSides(n)[i] {
+			due[i] = new(c.newColumn(s.expiry.Name, s.expiry.Type))
+			outCols = append(distinctColumns(slices.Concat(outCols, s.Cols)), *due[i])
+		}
+	}
 	node := &logical.Stateful{
 		Rule: logical.DeltaJoin, From: []logical.StateInput{l.StateInput, r.StateInput}, Out: outCols,
 		ByExistence: n.Residual == nil && !n.In && n.Kind != logical.SingleJoin, What: logical.Describe(n),
-		Keeps: "all rows of both inputs",
+		Keeps: e.describe([2]*joinSide{l, r}),
 	}
 	if len(l.Keys) == 0 {
 		node.Keeps += "; a change reads the whole other input, because there is no key"
 	}
+	if left.weight == nil && e[0] == nil && c.sources(n.Left).streams ||
+		right.weight == nil && e[1] == nil && c.sources(n.Right).streams {
+		c.warnOfGrowth("the "+string(n.Kind)+" join", "declare EVENT TIME on both sides, and add a condition "+
+			"such as b.ts BETWEEN a.ts AND a.ts + INTERVAL '1 hour'")
+	}
 	out = c.output(node, !grows(n) || left.weight != nil || right.weight != nil)
-	out.cols, out.order, out.updating = cols, left.order, out.updating || left.updating || right.updating
+	if out.order = left.order; due != [2]*logical.Column{} {
+		node.Replay, out = false, c.releaseUnmatched(out, e, due)
+	}
+	out.cols, out.marks, out.updating = cols, e.marks(n, sides), out.updating || left.updating || right.updating
 
 	body := func(kind logical.JoinKind, probe, build *joinSide, weight expr.Expr) logical.Node {
 		j := &logical.Join{
@@ -153,6 +173,10 @@ func (c *converter) joinStreams(n *logical.Join, left, right relation) relation 
 		for i, col := range outCols {
 			if !hasColumn(available, col) {
 				items[i].Expr = expr.Null(col.Type)
+			}
+			if unmatched := due[map[*joinSide]int{l: 0, r: 1}[probe]]; kind == logical.AntiJoin && unmatched != nil &&
+				col.ID == unmatched.ID {
+				items[i].Expr = probe.expiry.Ref()
 			}
 		}
 		return &logical.Project{Input: j, Items: append(items, logical.Item{Column: node.Weight, Expr: weight})}
@@ -174,7 +198,9 @@ func (c *converter) joinStreams(n *logical.Join, left, right relation) relation 
 
 // newJoinSide computes the keys of one input and registers its state. The outCols argument lists
 // the columns that the join outputs.
-func (c *converter) newJoinSide(n *logical.Join, r relation, outCols []logical.Column, isLeft bool) *joinSide {
+func (c *converter) newJoinSide(
+	n *logical.Join, r relation, outCols []logical.Column, isLeft bool, x *rowExpiry,
+) *joinSide {
 	var exprs []expr.Expr
 	var nullSafe []bool
 	name := "right"
@@ -187,17 +213,31 @@ func (c *converter) newJoinSide(n *logical.Join, r relation, outCols []logical.C
 		}
 	}
 	r, keys := c.compute(r, exprs)
+	var expiry []logical.Column
+	if x != nil {
+		if at := slices.IndexFunc(exprs, func(key expr.Expr) bool { return key == x.value }); at >= 0 {
+			expiry = keys[at : at+1]
+		} else {
+			r, expiry = c.compute(r, []expr.Expr{x.value})
+		}
+	}
 	s := &joinSide{StateInput: r.input(keys), tag: c.newColumn("tag", types.INT), weight: c.newWeight()}
 	var inResidual []int
 	if n.Residual != nil {
 		inResidual = expr.Columns(n.Residual)
 	}
 	s.Cols = slices.DeleteFunc(s.Cols, func(col logical.Column) bool {
-		return !hasColumn(outCols, col) && !hasColumn(keys, col) && !slices.Contains(inResidual, col.ID)
+		return !hasColumn(outCols, col) && !hasColumn(keys, col) && !hasColumn(expiry, col) &&
+			!slices.Contains(inResidual, col.ID)
 	})
 	if s.Order, s.NullSafe = nil, nullSafe; n.In { // with IN, a NULL on the other side affects all rows, whatever their value
 		s.in, s.Keys, s.NullSafe = keys[0].Ref(), keys[1:], nullSafe[1:]
 	}
 	c.storeInput(&s.StateInput, "the "+name+" input of "+logical.Describe(n))
+	if x != nil {
+		s.expiry = expiry[0]
+		current, later := c.bounds(x.bound)
+		c.expire(&s.StateInput, s.expiry, current, later)
+	}
 	return s
 }

@@ -58,6 +58,11 @@ func (c *converter) convertSort(n *logical.Sort, d demand) relation {
 	if !r.stream || !first.Desc && r.isClosedBy([]logical.Column{first.Column}) { // windows close in ascending order
 		return c.perEpoch(r, n)
 	}
+	if m, ok := r.usableMark(first.Column.Ref()); ok && !first.Desc {
+		r = c.release(r, first.Column, m, true)
+		r.order = slices.Concat(n.Keys, r.order[1:])
+		return sortedPerEpoch(r, true)
+	}
 	if !isTotalOrder(n) {
 		r = c.inArrivalOrder(r)
 	}
@@ -106,6 +111,7 @@ type firstRows struct {
 func (c *converter) firstRows(r relation, d demand, f firstRows) relation {
 	// In arrival order, a row that is among the first rows of its key can never be displaced.
 	appendOnly := r.weight == nil && r.order == nil
+	r, expiry := c.expiringKeys(r, f.keys, true)
 	in := c.inArrivalOrder(r)
 	input := in.input(f.keys)
 	if input.Limit = f.limit; r.weight == nil && f.limit > 0 {
@@ -116,6 +122,7 @@ func (c *converter) firstRows(r relation, d demand, f firstRows) relation {
 		Rule: logical.Recompute, From: []logical.StateInput{input}, Out: input.Cols,
 		Body: f.body(&logical.Feed{Out: input.Cols}), What: f.what, Keeps: keptRows(input),
 	}
+	c.expireKeys(n, expiry)
 	out := c.output(n, !appendOnly)
 	if out.cols, out.order = r.cols, in.order; appendOnly {
 		out.timeline, out.updating = r.timeline, r.updating
@@ -141,10 +148,7 @@ func bestRowsOfEpoch(r relation, keys []logical.Column, limit int64, sorted bool
 
 // keptRows describes the state of a Recompute node for EXPLAIN.
 func keptRows(in logical.StateInput) string {
-	per := ""
-	if len(in.Keys) > 0 {
-		per = " per " + nameList(in.Keys)
-	}
+	per := perText(in.Keys)
 	switch {
 	case in.Limit > 0 && in.Weight == nil:
 		return fmt.Sprintf("the first %d of the rows%s", in.Limit, per)
@@ -162,9 +166,14 @@ func (c *converter) convertDistinct(n *logical.Distinct, d demand) relation {
 	case !r.stream || r.isClosedBy(n.On):
 		return c.perEpoch(r, n)
 	case !n.Ordered:
+		d.outerValues = c.isOuterValues(n)
 		return c.distinct(r, n.On, d, State{What: "BY " + nameList(n.On), Types: typeList(n.On), Importable: true})
 	case r.weight == nil && r.order == nil && n.Most <= 1 && n.Skip == 0:
-		out := c.firstRow(c.perEpoch(r, n), n.On, d, State{What: logical.Describe(n), Types: typeList(n.On)})
+		r, expiry := c.expiringKeys(r, n.On, true)
+		out := c.firstRow(c.perEpoch(r, n), n.On, expiry, d, State{What: logical.Describe(n), Types: typeList(n.On)})
+		if expiry.of == nil {
+			c.warnOfGrowth("the deduplication by "+nameList(n.On), "declare EVENT TIME, and add a time_bucket of that column to the keys")
+		}
 		out.timeline, out.updating = r.timeline, r.updating
 		return out
 	}
@@ -180,27 +189,31 @@ func (c *converter) distinct(r relation, on []logical.Column, d demand, s State)
 		return c.sumChanges(r, &logical.Aggregate{Keys: passed(on)}, s, false)
 	}
 	s.Importable = s.Importable && !r.updating
+	// DISTINCT must keep late rows, as it always has, unless they are the outer values of a subquery.
+	r, expiry := c.expiringKeys(r, on, d.outerValues)
 	r.node, r.cols = &logical.Distinct{Input: r.node, On: on}, on
 	if from, ok := c.epoch.Imports[len(c.info.States)]; ok {
 		r.node = c.withImported(r.node, on, from)
 	}
-	out := c.firstRow(r, on, d, s)
-	out.updating = true
+	out := c.firstRow(r, on, expiry, d, s)
+	out.updating = r.updating || expiry.of == nil
 	return out
 }
 
 // firstRow returns the rows of an append-only stream whose key is new. Each epoch of r must have at
 // most one row per key.
-func (c *converter) firstRow(r relation, keys []logical.Column, d demand, s State) relation {
+func (c *converter) firstRow(r relation, keys []logical.Column, expiry keyExpiry, d demand, s State) relation {
 	if d.order {
 		r = c.inArrivalOrder(r)
 	}
 	in := r.input(keys)
 	in.State, in.Order = c.newState(s), nil
-	out := c.output(&logical.Stateful{
+	n := &logical.Stateful{
 		Rule: logical.FirstRow, From: []logical.StateInput{in}, Out: in.Cols,
 		What: "first row of each " + nameList(keys), Keeps: "each key",
-	}, false)
-	out.cols, out.order = r.cols, r.order
+	}
+	c.expireKeys(n, expiry)
+	out := c.output(n, false)
+	out.cols, out.order, out.marks = r.cols, r.order, r.marks
 	return sortedPerEpoch(out, true)
 }

@@ -97,6 +97,9 @@ type Epoch struct {
 	// the Unix epoch.
 	Time, PreviousTime           time.Time
 	Watermark, PreviousWatermark int64
+	// LateBefore is the watermark that decides which of the epoch's own rows are late. It is less
+	// than Watermark if that already takes those rows into account.
+	LateBefore int64
 
 	First   bool  // no output has been written yet
 	Last    bool  // the final epoch, which closes all windows
@@ -143,6 +146,7 @@ func (p *Plan) Epoch(e Epoch) (*logical.Sink, *Description, error) {
 	c := &converter{
 		Plan: p, epoch: e, lastID: p.lastID, info: &Description{Limit: -1},
 		converted: map[int]*sharedRelation{}, lookupCopies: map[int]int{}, sourcesOf: map[logical.Node]sources{},
+		alreadyConverted: map[logical.Node]relation{},
 	}
 	for id := range p.shared {
 		c.lastShared = max(c.lastShared, id)
@@ -162,5 +166,8 @@ func (p *Plan) Describe(o Options) (*Description, error) {
 
 // Explained returns the epoch that EXPLAIN shows.
 func Explained(o Options) Epoch {
-	return Epoch{Options: o, Watermark: NoWatermark, PreviousWatermark: NoWatermark, First: true, Rewrite: true}
+	return Epoch{
+		Options: o, Watermark: NoWatermark, PreviousWatermark: NoWatermark, LateBefore: NoWatermark,
+		First: true, Rewrite: true,
+	}
 }

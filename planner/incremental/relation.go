@@ -38,6 +38,7 @@ type timeline struct {
 	event     int      // ID of the event time column, or 0
 	clocks    []*clock // the clocks whose watermark applies to the event time column
 	closed    []int    // IDs of columns in which all rows with the same value arrive in the same epoch
+	marks     []mark   // the watermarks of the columns
 	uncounted bool     // the source has not counted its rows
 	counted   bool     // the rows that pass the filters have been counted
 	counters  []*clock // the clocks that counted those rows
@@ -52,6 +53,13 @@ func (t timeline) renamed(ids map[int][]int) timeline {
 	event, closed := ids[t.event], t.closed
 	if t.event, t.closed = 0, nil; len(event) > 0 {
 		t.event = event[0]
+	}
+	marks := t.marks
+	t.marks = nil
+	for _, m := range marks {
+		for _, m.id = range ids[m.id] {
+			t.marks = append(t.marks, m)
+		}
 	}
 	for _, id := range closed {
 		t.closed = append(t.closed, ids[id]...)
@@ -114,7 +122,9 @@ func (r relation) project(items []logical.Item) relation {
 		}
 	}
 	r.node = &logical.Project{Input: r.node, Items: slices.Concat(items, passed(r.hidden(cols)))}
-	r.cols, r.timeline = cols, r.timeline.renamed(ids)
+	marks := r.marksOf(items)
+	r.cols, r.timeline = cols, r.renamed(ids)
+	r.marks = marks
 	return r
 }
 
@@ -216,6 +226,13 @@ func orderText(keys []logical.SortKey) string {
 		}
 		return text
 	})
+}
+
+func perText(keys []logical.Column) string {
+	if len(keys) == 0 {
+		return ""
+	}
+	return " per " + nameList(keys)
 }
 
 func byText(keys []logical.Column) string {

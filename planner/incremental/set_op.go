@@ -79,6 +79,7 @@ func (c *converter) unionAll(parts []relation, cols []logical.Column) relation {
 			out.weight = new(c.newWeight())
 		}
 	}
+	out.marks = parts[0].marks
 	n := &logical.SetOp{Kind: logical.UnionAll, Out: append(slices.Clip(cols), out.hidden(cols)...)}
 	for _, part := range parts {
 		if out.counted {
@@ -93,7 +94,7 @@ func (c *converter) unionAll(parts []relation, cols []logical.Column) relation {
 		n.Parts, n.Cols = append(n.Parts, part.node), append(n.Cols, append(slices.Clip(cols), part.hidden(cols)...))
 		out.updating = out.updating || part.updating
 		out.clocks, out.counters = union(out.clocks, part.clocks), union(out.counters, part.counters)
-		if part.event != out.event {
+		if out.marks = unionMarks(out.marks, part.marks); part.event != out.event {
 			out.event = 0
 		}
 	}

@@ -17,7 +17,14 @@ func (c *converter) convertWindow(n *logical.Window, d demand, cond expr.Expr) r
 	if r = c.repeatable(r, n, below); !r.stream || n.Asof && r.asof || r.isClosedBy(n.Partition) {
 		return c.perEpoch(r, n)
 	}
+	if out, ok := c.windowByTime(r, n, d, cond); ok {
+		return out
+	}
 	limit, ties := rankLimit(n, cond)
+	if limit == 0 && r.weight == nil {
+		c.warnOfGrowth("the window function "+n.Items[0].Text(),
+			"declare EVENT TIME, and use that column in ascending ORDER BY with a frame that ends at the current row")
+	}
 	// When rows are numbered in arrival order, a row's number never changes.
 	appendOnly := r.weight == nil && r.order == nil && len(n.Order) == 0 &&
 		!slices.ContainsFunc(n.Items, func(it logical.WindowItem) bool { return it.Fn != "row_number" })

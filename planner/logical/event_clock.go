@@ -38,6 +38,8 @@ type EventTime struct {
 	Delay time.Duration // how far the watermark trails the latest event time
 	Idle  time.Duration // how long an idle file holds back the watermark
 	Ahead time.Duration // how far in the future an event time may be and still advance the watermark
+	// Advance makes the watermark follow the system clock once all sources have been idle.
+	Advance bool
 	// Notice is a message that is shown to the user if this clock closes windows. It is set if the
 	// query has no EVENT TIME clause and the event time was inferred from a window.
 	Notice string

@@ -19,6 +19,8 @@ const (
 	Fold      Rule = "fold"
 	FirstRow  Rule = "first row"
 	Hold      Rule = "hold"
+	Release   Rule = "release"
+	Carry     Rule = "carry"
 	DeltaJoin Rule = "join"
 	Update    Rule = "update"
 	Snapshot  Rule = "snapshot"
@@ -34,7 +36,7 @@ type Stateful struct {
 	Weight Column
 
 	// The bodies are bounded plans over Feed nodes.
-	Body, Merge, PerLeft, PerRight Node
+	Prepare, Body, Merge, PerLeft, PerRight Node
 
 	OutputState int
 	OutputKeys  []Column
@@ -43,6 +45,9 @@ type Stateful struct {
 	Bound       expr.Expr
 	Inclusive   bool
 	Retract     bool
+	Positive    bool
+	Timer       *Column
+	TimerState  int
 	ByExistence bool
 	Replay      bool
 
@@ -61,6 +66,13 @@ type StateInput struct {
 	Order    []SortKey
 	Limit    int64
 	Ties     bool
+	Expiry   *Expiry
+}
+
+// Expiry holds the bounds below which the rows of a state have expired. See dag.Expiry.
+type Expiry struct {
+	Current int64
+	Later   int64
 }
 
 // Closing specifies the windows that close in an epoch, namely those whose end is in the range

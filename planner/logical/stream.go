@@ -61,6 +61,29 @@ func (n *Changes) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
 
 func (n *Changes) describe() string { return "changes [" + columnNames(n.Cols) + "]" }
 
+// Emit specifies when the windows in its input produce rows. If OnClose is set, the rows must be
+// final. Otherwise open windows are included, and the result changes at most once per Every
+// microseconds.
+type Emit struct {
+	Input   Node
+	OnClose bool
+	Every   int64
+}
+
+// Columns implements Node.
+func (n *Emit) Columns() []Column { return n.Input.Columns() }
+
+// Inputs implements Node.
+func (n *Emit) Inputs() []Node { return []Node{n.Input} }
+
+// With implements Node.
+func (n *Emit) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
+
+// Reads implements PassThrough.
+func (n *Emit) Reads() []Column { return nil }
+
+func (n *Emit) describe() string { return "emit" }
+
 // Number appends two INT columns: the epoch number and the row number within the epoch. Sorting by
 // both columns yields the arrival order of the rows. A bounded query has one epoch.
 type Number struct {
@@ -89,9 +112,16 @@ func (n *Number) describe() string { return "number rows in order of arrival" }
 // StreamGroups describes an aggregate whose input is a stream. The optimizer does not change the
 // groups of such an aggregate, because an edited query may resume with its state.
 type StreamGroups struct {
-	What   string      // the aggregate calls and keys as written
-	Types  string      // the types of the calls, their arguments and the keys
-	Window *TimeWindow // nil unless the keys include a window that can close
+	What    string         // the aggregate calls and keys as written
+	Types   string         // the types of the calls, their arguments and the keys
+	Window  *TimeWindow    // nil unless the keys include a window that can close
+	Session *SessionWindow // nil unless the keys include a session window
+}
+
+// A SessionWindow is a session window among the keys of an aggregate.
+type SessionWindow struct {
+	Text       string // the call in normalized form
+	Start, End int    // IDs of the key columns
 }
 
 // NewStreamGroups describes an aggregate. The descriptions are saved in checkpoints.
@@ -124,7 +154,7 @@ type TimeWindow struct {
 	Step int64
 	// LastEnd is an expression for the end of a row's last window, in microseconds. It reads a
 	// single column, which has the ID EventTimeID and represents the row's event time. LastEnd is
-	// nil for processing-time windows.
+	// nil unless the window is over the event time of source rows.
 	LastEnd expr.Expr
 	// MustClose is set for EMIT ON CLOSE.
 	MustClose bool

@@ -16,6 +16,8 @@ type Window struct {
 	Order     []SortKey // order within a partition; ties keep their input order
 	Items     []WindowItem
 	Asof      bool // the window finds the matches of an ASOF JOIN
+	// StartsSessions marks the first of the nodes that assign rows to session windows.
+	StartsSessions bool
 }
 
 // A WindowItem is a window function and its output column. The function is either Agg or Fn applied

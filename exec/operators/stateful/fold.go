@@ -1,7 +1,6 @@
 package stateful
 
 import (
-	"bytes"
 	"context"
 
 	"github.com/rainsql/rainsql/exec/state"
@@ -12,8 +11,8 @@ type folding struct {
 	*Operator
 	in            *input
 	merge         *feed
-	before, after *feed  // these feeds compute the old and the new results
-	closedUntil   []byte // encoded end of the latest closed window; nil if there are no windows
+	before, after *feed                 // these feeds compute the old and the new results
+	isClosed      func(key []byte) bool // see closingKeys
 	mergedBytes   int
 
 	// The sorters hold the keys of the current chunk.
@@ -39,11 +38,10 @@ func (o *Operator) fold(ctx context.Context) error {
 	f.before = o.newFeed(o.spec.Body, in.spec.Types, f.changes.signed(ctx, -1))
 	f.after = o.newFeed(o.spec.Body, in.spec.Types, f.changes.signed(ctx, 1))
 	sources := o.keysToVisit()
-	if c := o.spec.Closing; c != nil {
-		f.closedUntil = state.AppendInt(nil, c.Until)
-		if c.After < c.Until {
-			sources = append(sources, o.storedKeys(in.stored, state.AppendInt(nil, c.After+1), f.isClosed))
-		}
+	if f.isClosed = func([]byte) bool { return false }; o.spec.Closing != nil {
+		var closing []*keySource
+		closing, f.isClosed = o.closingKeys(in.stored)
+		sources = append(sources, closing...)
 	}
 	if err := o.eachKey(ctx, sources, func(key []byte) error { return f.visit(ctx, key) }); err != nil {
 		return err
@@ -53,12 +51,6 @@ func (o *Operator) fold(ctx context.Context) error {
 
 // followsUpdates reports whether the output changes when, and only when, the stored rows change.
 func (f *folding) followsUpdates() bool { return f.spec.Closing == nil && !f.spec.Replay }
-
-// isClosed reports whether the window of a key has closed. The key must not include its key group
-// prefix.
-func (f *folding) isClosed(key []byte) bool {
-	return f.closedUntil != nil && bytes.Compare(key[:min(len(key), len(f.closedUntil))], f.closedUntil) <= 0
-}
 
 // visit passes a key's stored row to the merge body, followed by the key's input rows.
 func (f *folding) visit(ctx context.Context, key []byte) error {

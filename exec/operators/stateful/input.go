@@ -29,6 +29,10 @@ func (in *input) open(ctx context.Context, task Task) (err error) {
 	if in.spec.State != 0 {
 		in.stored, err = task.Stored.Cursor(in.spec.State)
 	}
+	if x := in.spec.Expiry; x != nil && err == nil {
+		in.stored.SkipExpired(x.Current)
+		in.section.DropExpired(x.Later)
+	}
 	return err
 }
 
@@ -97,8 +101,10 @@ type keySource struct {
 }
 
 // changedKeys returns the keys that the epoch has changed.
-func (in *input) changedKeys() *keySource {
-	s := &keySource{cursor: in.delta.Clone()}
+func (in *input) changedKeys() *keySource { return keysOf(in.delta) }
+
+func keysOf(c *state.Cursor) *keySource {
+	s := &keySource{cursor: c.Clone()}
 	s.cursor.Seek(nil)
 	s.next()
 	return s

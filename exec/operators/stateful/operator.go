@@ -67,7 +67,10 @@ func (o *Operator) Open(_ context.Context, env *op.Env) error {
 
 // Push implements op.Operator. It always asks for more, because the state must be complete even if
 // the output is not needed.
-func (o *Operator) Push(ctx context.Context, input int, b *op.Batch, _ op.Output) (op.Flow, error) {
+func (o *Operator) Push(ctx context.Context, input int, b *op.Batch, out op.Output) (op.Flow, error) {
+	if o.spec.Rule == dag.Release {
+		return op.More, o.passOrHold(ctx, b, out)
+	}
 	return op.More, o.inputs[input].sorter.addBatch(ctx, b, 1)
 }
 
@@ -107,6 +110,10 @@ func (o *Operator) apply(ctx context.Context) error {
 		return o.firstRows(ctx)
 	case dag.Hold:
 		return o.hold(ctx)
+	case dag.Release:
+		return o.release(ctx)
+	case dag.Carry:
+		return o.carry(ctx)
 	case dag.DeltaJoin:
 		return o.join(ctx)
 	case dag.Update:

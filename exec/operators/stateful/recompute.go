@@ -181,7 +181,9 @@ func (o *Operator) firstRows(ctx context.Context) error {
 		if in.delta.SeekKey(key); !in.delta.Next() {
 			return in.delta.Err()
 		}
-		if err := in.section.Add(state.Entry{Data: key, KeyEnd: len(key), RowAt: len(key), Weight: 1}); err != nil {
+		stored := withWeight(in.delta.Entry, 1)
+		stored.Data = stored.Data[:stored.RowAt]
+		if err := in.section.Add(stored); err != nil {
 			return err
 		}
 		return o.out.add(ctx, in.delta.Entry.Row(), 1)

@@ -1,0 +1,134 @@
+package incremental
+
+import (
+	"slices"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+// closingSessions converts an aggregate over session windows. Each epoch aggregates the sessions of
+// its own rows, and merges them with the open sessions that they overlap. ok is false if the
+// sessions cannot close, and the caller must then convert the aggregate like any other.
+func (c *converter) closingSessions(n *logical.Aggregate, d demand) (_ relation, ok bool) {
+	steps := sessionSteps(n)
+	if steps == nil || c.emitsEarly {
+		return relation{}, false
+	}
+	first := steps[0].(*logical.Window)
+	r := c.countUsed(c.convert(first.Input, demand{order: true, updating: true}))
+	m, ok := r.usableMark(first.Order[0].Column.Ref())
+	if !ok {
+		c.alreadyConverted[first.Input] = r
+		return r, false
+	}
+	if r = c.enforce(r, m); isOrdered(n) {
+		r = c.inArrivalOrder(r)
+		n = withOrder(n, r.order)
+	}
+	for _, step := range steps {
+		if p, ok := step.(*logical.Project); ok {
+			r = r.project(p.Items)
+		} else {
+			r = c.perEpoch(r, step)
+		}
+	}
+	p, s := c.partial(r.node, n), n.Stream.Session
+	var start, end logical.Column
+	keys := slices.DeleteFunc(keyColumns(n), func(k logical.Column) bool {
+		if k.ID == s.Start {
+			start = k
+		} else if k.ID == s.End {
+			end = k
+		}
+		return k.ID == s.Start || k.ID == s.End
+	})
+	closing := c.closing(m.of) // a row at the very end of a session still extends it
+	open := isOpen(end.Ref(), closing)
+	sessions := relation{node: p, cols: p.Columns(), stream: true, order: []logical.SortKey{{Column: start}}}
+	out := c.output(c.carry(sessions, carrier{
+		state: State{What: "aggregate " + n.Stream.What, Types: n.Stream.Types, Window: s.Text},
+		keeps: "one row per session, until it closes", keys: keys, timer: &end, closing: closing,
+		prepare: func(feed logical.Node) logical.Node {
+			return inPhase(p, logical.Combine, c.mergeOverlapping(feed, keys, start, end))
+		},
+		output: func(merged logical.Node) logical.Node {
+			return inPhase(p, logical.Final, &logical.Filter{Input: merged, Cond: expr.MustCall("not", open)})
+		},
+		keep: func(merged logical.Node) logical.Node { return &logical.Filter{Input: merged, Cond: open} },
+	}), false)
+	out.marks, out.closed = []mark{guaranteedMark(end.ID, m.of)}, []int{end.ID}
+	for _, k := range slices.Concat([]logical.Column{end}, keys) {
+		out.order = append(out.order, logical.SortKey{Column: k})
+	}
+	return sortedPerEpoch(out, d.order), true
+}
+
+// sessionSteps returns the nodes that assign the rows of n to sessions, from the bottom up. It
+// returns nil if n has no session window, or if there are other operators in between.
+func sessionSteps(n *logical.Aggregate) (steps []logical.Node) {
+	if n.Stream == nil || n.Stream.Session == nil {
+		return nil
+	}
+	for node := n.Input; ; node = node.Inputs()[0] {
+		if extend, ok := node.(*logical.Extend); ok {
+			node = extend.Project()
+		}
+		w, isWindow := node.(*logical.Window)
+		if _, isProject := node.(*logical.Project); !isProject && !isWindow {
+			return nil
+		}
+		if steps = slices.Insert(steps, 0, node); isWindow && w.StartsSessions {
+			return steps
+		}
+	}
+}
+
+// withOrder gives an explicit ORDER BY to the calls that depend on the order of their input, so
+// that their states can be merged in any order.
+func withOrder(n *logical.Aggregate, order []logical.SortKey) *logical.Aggregate {
+	out := *n
+	out.Aggs = slices.Clone(n.Aggs)
+	for i, a := range n.Aggs {
+		if a.Call.Ordered() {
+			call := *a.Call
+			for _, k := range order {
+				call.OrderBy = append(slices.Clip(call.OrderBy), expr.SortKey{Expr: k.Column.Ref()})
+			}
+			out.Aggs[i].Call = &call
+		}
+	}
+	return &out
+}
+
+// mergeOverlapping gives the same start and end to the sessions of a key that overlap or touch.
+func (c *converter) mergeOverlapping(sessions logical.Node, keys []logical.Column, start, end logical.Column) logical.Node {
+	cols, order := sessions.Columns(), []logical.SortKey{{Column: start}}
+	node := sessions
+	maximum := func(col logical.Column, partition []logical.Column, last logical.Bound) logical.Column {
+		it := logical.WindowItem{
+			Column: c.newColumn(col.Name, col.Type), Agg: expr.MustAggregate("max", nil, col.Ref()),
+			Frame: logical.Frame{Unit: "rows", Start: logical.Bound{Kind: logical.UnboundedPreceding}, End: last},
+		}
+		node = &logical.Window{Input: node, Partition: partition, Order: order, Items: []logical.WindowItem{it}}
+		return it.Column
+	}
+	earlierEnd := maximum(end, keys, logical.Bound{Kind: logical.Preceding, Offset: 1})
+	overlaps := []expr.When{{If: expr.MustCall("<=", start.Ref(), earlierEnd.Ref()), Then: expr.Null(start.Type)}}
+	newStart := logical.Item{
+		Column: c.newColumn(start.Name, start.Type), Expr: expr.MustBuild(expr.NewCase(overlaps, start.Ref())),
+	}
+	node = &logical.Project{Input: node, Items: append(passed(cols), newStart)}
+	mergedStart := maximum(newStart.Column, keys, logical.Bound{Kind: logical.CurrentRow})
+	mergedEnd := maximum(end, append(slices.Clip(keys), mergedStart), logical.Bound{Kind: logical.UnboundedFollowing})
+	items := passed(cols)
+	for i, it := range items {
+		switch it.ID {
+		case start.ID:
+			items[i].Expr = mergedStart.Ref()
+		case end.ID:
+			items[i].Expr = mergedEnd.Ref()
+		}
+	}
+	return &logical.Project{Input: node, Items: items}
+}
