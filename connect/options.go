@@ -269,7 +269,7 @@ func (e *Error) ErrorKind() errkind.Kind {
 func Unsupported(format string, args ...any) *Error {
 	return &Error{
 		Msg:  fmt.Sprintf(format, args...),
-		Hint: "the file is not damaged: export it again from its original tool with different settings",
+		Hint: "the file is not damaged; export it again with different settings in the tool that created it",
 		Err:  errors.ErrUnsupported,
 	}
 }

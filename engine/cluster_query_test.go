@@ -338,7 +338,7 @@ func TestRemoteScript(t *testing.T) {
 	if want := []string{
 		"wrote 3 rows to b.csv in the file store; run 'rainsql fs get b.csv .' to download it",
 		"wrote 1 row to a.csv in the file store; run 'rainsql fs get a.csv .' to download it",
-		"a.csv was also an input of the query; its rows have been replaced",
+		"a.csv was also an input of the query, and has been overwritten with the result",
 	}; !slices.Equal(h.notices, want) {
 		t.Errorf("told %q", h.notices)
 	}

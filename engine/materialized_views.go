@@ -98,7 +98,7 @@ func (s *Session) createMaterializedView(ctx context.Context, cat *catalog, m *a
 	for _, n := range m.Stream.Notices {
 		h.Notice(n)
 	}
-	h.Notice("materialized view " + m.Name + " is created; the job of the same name keeps it up to date")
+	h.Notice("materialized view " + m.Name + " was created; a job with the same name keeps it up to date")
 	return nil
 }
 

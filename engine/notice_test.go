@@ -35,7 +35,7 @@ func TestNotices(t *testing.T) {
 		{"written and read", "FROM range(1) TRANSFORM value AS \"x|y\" INTO './new.csv'; FROM './new.csv';",
 			[]string{"wrote 1 row to ./new.csv", `./new.csv has only one column, "x|y"; if its fields are separated by |, add (delimiter = '|') after the file name`}},
 		{"replaced by what is read of it", "FROM './one.csv' INTO 'file://./one.csv';",
-			[]string{"wrote 1 row to file://./one.csv", "file://./one.csv was also an input of the query; its rows have been replaced"}},
+			[]string{"wrote 1 row to file://./one.csv", "file://./one.csv was also an input of the query, and has been overwritten with the result"}},
 		{"appended to what is read", "FROM './one.csv' INTO './one.csv' (mode = 'append');",
 			[]string{"wrote 1 row to ./one.csv"}},
 		{"files of partition_by beside what is read", "FROM './one.csv' INTO './{n}.csv' (partition_by = (n));",

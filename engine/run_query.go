@@ -108,7 +108,7 @@ func (s *Session) runQuery(ctx context.Context, cat *catalog, plan *logical.Sink
 		}
 	}
 	for _, path := range own {
-		h.Notice(path + " was also an input of the query; its rows have been replaced")
+		h.Notice(path + " was also an input of the query, and has been overwritten with the result")
 	}
 	done.RowsOut -= kept
 	h.Done(done.Summary)

@@ -200,7 +200,7 @@ func TestUnusedRowsAreTold(t *testing.T) {
 	}{
 		{"2026-01-01 10:00:00\n2026-01-01 10:02:00\n", []string{"read 2 rows"}},
 		{"2026-01-01 10:00:00\n\n2026-01-01 10:02:00\n", []string{
-			"1 row had no event time and went into no window; use LATE INTO to keep such rows", "read 3 rows, 1 without an event time",
+			"1 row had no event time and could not be assigned to a window; use LATE INTO to keep such rows", "read 3 rows, 1 without an event time",
 		}},
 	} {
 		text := "at,n\n" + strings.ReplaceAll(c.rows, "\n", ",1\n")

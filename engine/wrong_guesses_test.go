@@ -67,7 +67,7 @@ func TestLateRows(t *testing.T) {
 		"FROM './word.csv' AGGREGATE sum(n) AS s": "./word.csv:30002: column \"n\": value 'many' is not a valid INT; columns = (n STRING)",
 		// the stray quote has been handled by this point
 		"FROM './size.csv' AGGREGATE sum(n) AS s":                  "sum does not accept (STRING)",
-		"FROM './n.csv' (columns = (n INT)) AGGREGATE sum(n) AS s": "./n.csv:30002: column \"n\": value '0.5' is not a valid INT; columns = (n FLOAT) would read it",
+		"FROM './n.csv' (columns = (n INT)) AGGREGATE sum(n) AS s": "./n.csv:30002: column \"n\": value '0.5' is not a valid INT; columns = (n FLOAT) would accept this value",
 		// The error for a mismatched row suggests these options.
 		`FROM './inch.csv' (escape = '"') FILTER id > 29998`:          "id,what\n29999,pipe\n30000,\"5\"\" pipe\"\n",
 		"FROM './inch.csv' (columns = (id INT, what STRING)) LIMIT 1": "id,what\n0,pipe\n",

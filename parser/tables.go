@@ -150,7 +150,7 @@ func (c *cursor) createView() ast.Body {
 	materialized := c.acceptWord("MATERIALIZED")
 	c.expectWord("VIEW", "after CREATE")
 	if materialized && (temp || replace) {
-		panic(syntaxPanic{diagAt(start, c.end, "a materialized view cannot be temporary or replaced",
+		panic(syntaxPanic{diagAt(start, c.end, "CREATE MATERIALIZED VIEW does not support TEMP or OR REPLACE",
 			"use DROP MATERIALIZED VIEW, and then CREATE MATERIALIZED VIEW")})
 	}
 	ifNotExists := c.acceptIfNotExists(replace)

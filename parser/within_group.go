@@ -53,7 +53,8 @@ func descendingFraction(function string, p ast.Expr, key *ast.SortKey) ast.Expr 
 	}
 	if !ok {
 		panic(syntaxPanic{
-			At(key, "remove DESC and use 1 minus the fraction", "with DESC, the fraction must be a numeric literal"),
+			At(key, "remove DESC, and replace the fraction f with 1 - f",
+				"with DESC, the fraction must be a numeric literal"),
 		})
 	}
 	if isDiscrete := function == "quantile" || strings.HasSuffix(function, "_disc"); isDiscrete && fraction.Sign() > 0 {

@@ -156,7 +156,7 @@ func cordonsText(nodes []*api.NodeInfo) string {
 		return ""
 	}
 	slices.Sort(names)
-	return "cordoned nodes (no new work until you run 'rainsql uncordon'): " + strings.Join(names, ", ")
+	return "cordoned nodes (they get no new work until you run 'rainsql uncordon'): " + strings.Join(names, ", ")
 }
 
 // zonesText lists the nodes that have no zone, if other nodes have one. Such a node may be in the

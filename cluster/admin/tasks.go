@@ -114,7 +114,7 @@ func (a *Admin) KillTask(ctx context.Context, task string) error {
 	case resp.GetRefusal() != "":
 		return fmt.Errorf("cannot kill the task: %s", resp.GetRefusal())
 	}
-	a.Out.Noticef("killed task %s on %s, which aborts attempt %d of job %d",
+	a.Out.Noticef("killed task %s on %s; this aborts attempt %d of job %d",
 		task, resp.GetNode(), resp.GetAttempt(), req.GetJob())
 	return a.reportReaction(ctx, req.GetJob(), resp.GetAttempt())
 }

@@ -17,7 +17,7 @@ const (
 )
 
 // errBusy is returned when too many blocks are already waiting for the disk.
-var errBusy = errors.New("the disk cannot keep up")
+var errBusy = errors.New("the disk cannot keep up with incoming writes")
 
 // SmallBlock is a small block and its data.
 type SmallBlock struct {

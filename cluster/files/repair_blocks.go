@@ -346,7 +346,7 @@ func (p *ringRangeCheck) verifyCopy(ctx context.Context, v *blocks.Placement, id
 	defer cancel()
 	has, err := p.s.blocks.QueryBlocks(ctx, v, id, []namespace.Block{b}, true)
 	if err == nil && !has[0] {
-		err = errors.New("the server cannot read its new replica")
+		err = errors.New("the server cannot read the replica that it has just stored")
 	}
 	return err
 }

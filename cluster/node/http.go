@@ -72,7 +72,7 @@ func (n *Node) guard(route httpRoute) http.HandlerFunc {
 		who, _ := n.Caller(token)
 		switch {
 		case route.loopbackOnly && !isLoopback(r.RemoteAddr):
-			http.Error(w, "profiles are available only from localhost", http.StatusForbidden)
+			http.Error(w, "pprof profiles are available only from localhost", http.StatusForbidden)
 		case who.Role.Allows(route.role):
 			if who.Role != identity.None && token != "" {
 				// monitoring must work even at the connection limit

@@ -96,7 +96,7 @@ silent: n3`
 1: range 0 to 1000000000000 step 1 n2
 2: receive from stage 0 · receive from stage 1 · inner join on probe value = build value n2 n2
 3: receive from stage 2 · result value, value n1`,
-			job + 1:   ` by , note "read-only queries are recorded only on the server that ran them, and are forgotten when it stops", old false`,
+			job + 1:   ` by , note "read-only queries are recorded only on the server that ran them, and only until that server stops", old false`,
 			99:        ` by , note "", old false`,
 			logged[0]: `running by n2, note "task details are no longer available: node n2 keeps them only for its last 100 jobs and loses them on restart", old false`,
 			logged[1]: `running by n3, note "task details are unavailable: they are kept only on node n3, which is not responding: no answer", old false`,

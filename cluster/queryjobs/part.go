@@ -164,7 +164,7 @@ func (p *part) holdTasks() error {
 		return nil
 	}
 	if err := p.memory.Account("exchange").Set(tasks*taskBytes + connections*connectionBytes); err != nil {
-		return fmt.Errorf("%w; the memory is needed to run %d tasks, so use SET parallelism = %d, which is just "+
+		return fmt.Errorf("%w; running %d tasks takes too much memory, so use SET parallelism = %d, which is just "+
 			"as fast",
 			err, tasks, state.MaxSlots)
 	}

@@ -32,7 +32,7 @@ func (g *Gateway) Show(ctx context.Context, req *api.ShowRequest) (*api.ShowResp
 		list, old = g.UnloggedJobs(ctx, req.GetJob()), ""
 	}
 	if len(list) == 0 && isUnlogged(req.GetJob()) {
-		old = "read-only queries are recorded only on the server that ran them, and are forgotten when it stops"
+		old = "read-only queries are recorded only on the server that ran them, and only until that server stops"
 	}
 	if job, ok := s.ContinuousJob(req.GetJob()); ok && len(list) == 0 && job.Driver != (state.Holder{}) {
 		driver := &api.JobInfo{

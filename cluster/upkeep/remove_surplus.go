@@ -39,7 +39,8 @@ func (u *Upkeep) removeSurplus(f *inventory) bool {
 		if !done {
 			return true // the membership changed, so the confirmed holders may be leaving
 		}
-		u.cfg.Logger.Info("removed blocks that belong on other servers", zap.Int("blocks", len(drop)), zap.Error(err))
+		u.cfg.Logger.Info("removed local replicas of blocks that belong on other servers", zap.Int("blocks", len(drop)),
+			zap.Error(err))
 		for _, id := range drop {
 			delete(f.held, id)
 		}

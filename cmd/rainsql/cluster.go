@@ -38,7 +38,7 @@ func (f *clusterFlags) registerConnection(fl *pflag.FlagSet, connect string) {
 	fl.StringVar(&f.certs, "certs", "",
 		"client certificate directory, or the CA's ca.pem if you use a token (default $RAINSQL_CERTS)")
 	fl.StringVar(&f.token, "token", "",
-		"authentication token (default $RAINSQL_TOKEN; use the variable to hide the token from ps)")
+		"authentication token (default $RAINSQL_TOKEN; the variable is safer, because ps shows flags)")
 	fl.DurationVar(&f.wait, "wait", cmp.Or(f.wait, commands.DefaultWait), "how long to keep retrying")
 }
 

@@ -43,7 +43,7 @@ func TestCordonCommands(t *testing.T) {
 	step("cordon n1", 1, "cannot cordon n1: no other node can take over its work")
 	step("drain n1", 1, "cannot cordon n1")
 	work("n1,yes\nn2,cordoned\nn3,cordoned\n")
-	step("status", 0, "cordoned nodes (no new work until you run 'rainsql uncordon'): n2, n3\n")
+	step("status", 0, "cordoned nodes (they get no new work until you run 'rainsql uncordon'): n2, n3\n")
 	step("uncordon n3", 0, "n3 is accepting work\n")
 
 	query := make(chan string, 1)

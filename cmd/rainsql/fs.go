@@ -65,7 +65,7 @@ matches across components.`,
 	ls := add("ls [PATTERN]", "List files", 0, 1, (*fsops.Ops).List)
 	ls.Flags().BoolVarP(&f.ops.Long, "long", "l", false, "show size, block count and modification time")
 	ls.Flags().StringVar(&f.ops.From, "from", "",
-		"list the files that are readable from this node alone; works without a quorum")
+		"list the files that can be read using only this node's replicas; works without a quorum")
 	f.formatFlag(ls)
 	f.formatFlag(add("stat NAME", "Show a file's metadata", 1, 1, (*fsops.Ops).Stat))
 	locate := add("locate NAME", "List a file's blocks and the locations of their replicas", 1, 1, (*fsops.Ops).Locate)

@@ -33,7 +33,7 @@ func TestWrongFiles(t *testing.T) {
 		{"FROM './empty.csv'", "command:1:6: ./empty.csv: the file is empty, so it has no header with column names\n  1 | FROM './empty.csv'\n    |      ^^^^^^^^^^^^^ use header = false with columns = (name TYPE, …) to read it as an empty table\n"},
 		{"FROM './torn.csv' (columns = (a INT, b INT))", "./torn.csv:3: row has 1 field, expected 2; use on_error = 'skip' to skip such rows or on_error = 'null' to pad them\n"},
 		{"FROM './noise.csv'", "command:1:6: ./noise.csv:2: contains NUL bytes, so it is not a text file\n  1 | FROM './noise.csv'\n    |      ^^^^^^^^^^^^^ specify its actual format: (format = '…')\n"},
-		{"FROM './late.csv' (columns = (m INT))", "./late.csv:20482: column \"m\": value 'two' is not a valid INT; columns = (m STRING) would read it as text, and on_error = 'null' or 'skip' would ignore it\n"},
+		{"FROM './late.csv' (columns = (m INT))", "./late.csv:20482: column \"m\": value 'two' is not a valid INT; columns = (m STRING) would read this value as text, and on_error = 'null' or 'skip' would ignore it\n"},
 		{"FROM './huge.csv' (columns = (a INT, b STRING))",
 			"./huge.csv:2: row is longer than 64 MB; check for an unclosed quote, or use quote = '' to disable quoting\n"},
 		{"FROM './open.csv' (columns = (a INT, b STRING))",

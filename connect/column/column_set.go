@@ -242,20 +242,20 @@ func MisfitError(f types.Field, details ColumnDetails, v []byte, plain bool) con
 	e.Msg = "value " + Excerpt(v) + " is not a valid " + f.Type.String()
 	if details.Within != "" {
 		e.Hint = "columns = (" + QuoteName(details.Within) +
-			" JSON) would read it, and on_error = 'null' or 'skip' would ignore it"
+			" JSON) would accept this value, and on_error = 'null' or 'skip' would ignore it"
 		return e
 	}
 	if plain && text.IsNullWord(v) { // an unquoted null in JSON never reaches this point
-		e.Hint = "null = " + quoteText(v) + " would read it as NULL, and columns = (" + QuoteName(f.Name) +
+		e.Hint = "null = " + quoteText(v) + " would read this value as NULL, and columns = (" + QuoteName(f.Name) +
 			" STRING) would read it as text"
 		return e
 	}
 	if wider := infer.TypeWithValue(f.Type, v); wider.Kind != types.String {
-		e.Hint = "columns = (" + QuoteName(f.Name) + " " + wider.String() + ") would read it"
+		e.Hint = "columns = (" + QuoteName(f.Name) + " " + wider.String() + ") would accept this value"
 		return e
 	}
 	e.Hint = "columns = (" + QuoteName(f.Name) +
-		" STRING) would read it as text, and on_error = 'null' or 'skip' would ignore it"
+		" STRING) would read this value as text, and on_error = 'null' or 'skip' would ignore it"
 	return e
 }
 

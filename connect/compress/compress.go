@@ -179,7 +179,7 @@ func damageError(err error, kind, display string) error {
 	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded),
 		errors.As(err, new(*lzma.ErrDictSize)):
 		e.Msg, e.Hint = fmt.Sprintf("decompressing the file would need more than %d MB of memory",
-			MaxWindow>>20), "compress it without --ultra --long"
+			MaxWindow>>20), "compress the file again without the zstd options --ultra and --long"
 	default:
 		e.Msg = "the " + name + " data is damaged: " + err.Error()
 	}

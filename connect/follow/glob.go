@@ -34,7 +34,8 @@ func (f *Follower) matchingFiles() ([]matchedFile, error) {
 		paths, err = doublestar.FilepathGlob(f.pattern, doublestar.WithFilesOnly(), doublestar.WithNoHidden())
 	} else if _, gone := os.Stat(f.base); errors.Is(gone, fs.ErrNotExist) {
 		f.notice(f.base, &connect.Error{
-			File: f.written, Msg: "does not exist", Hint: "its files will be read once it is created", Err: gone,
+			File: f.written, Msg: "does not exist",
+			Hint: "the query will read the directory's files once the directory exists", Err: gone,
 		})
 	} else {
 		delete(f.notified, f.base)

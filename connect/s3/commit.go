@@ -91,7 +91,7 @@ func (u *upload) publish(ctx context.Context, end request) error {
 				File: u.address,
 				Msg: "may or may not have been updated: the store did not confirm the write, " +
 					"and another writer has since changed the object",
-				Hint: "check its rows before you run the query again",
+				Hint: "check the object's rows before you run the query again",
 			}
 		}
 		return external.ErrChanged

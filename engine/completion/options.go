@@ -74,7 +74,7 @@ var optionDetails = map[string]string{
 	"escape_formulas": "prefix CSV values that look like spreadsheet formulas with an apostrophe",
 	"roll":            "start a new output file after this duration or size, such as 10s, 1h, 128MB",
 	"partition_by":    "write one file per value of these columns, as in 'out/{country}.csv'",
-	"timeout":         "time limit per batch, such as 30s",
+	"timeout":         "how long the program may go without reading or writing, such as 30s",
 }
 
 func (c *completer) addOptionValues() {

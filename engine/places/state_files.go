@@ -49,7 +49,7 @@ func (f stateFiles) Open(ctx context.Context, name string) (state.File, error) {
 	file, err := f.store.Place(ctx).open(name, name)
 	if errors.Is(err, fs.ErrNotExist) { // typically merged away since a reader of a view listed it
 		return nil, &connect.Error{
-			File: name, Msg: "this file of a continuous query's state no longer exists", Err: connector.ErrChanged,
+			File: name, Msg: "this state file of a continuous query no longer exists", Err: connector.ErrChanged,
 		}
 	}
 	if err != nil {

@@ -172,7 +172,7 @@ func (st *continuousQuery) reportUnusedRows(n clockNote) {
 		late = untimed + "; use a longer WATERMARK to wait for them"
 	}
 	notify(n.late, &st.reported.late, "arrived after the window closed; %s", late)
-	notify(n.untimed, &st.reported.untimed, "had no event time and went into no window; %s", untimed)
+	notify(n.untimed, &st.reported.untimed, "had no event time and could not be assigned to a window; %s", untimed)
 	ahead := time.UnixMicro(n.furthest).Sub(st.epoch.Time)
 	notify(n.ahead, &st.reported.ahead,
 		"had a timestamp in the future, up to %s, and did not advance the watermark; "+

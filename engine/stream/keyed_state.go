@@ -77,7 +77,8 @@ func (f *frontier) resumeStates(info *incremental.Description, env Env, files []
 			err = errors.New("the query or the columns of its tables have changed, " +
 				"so new deletions would not match the rows that were already written")
 		case f.Keyed != nil && !slices.Equal(saved.Growing, r.keyed.Growing) && len(r.keyed.Growing) > 0:
-			err = fmt.Errorf("'%s' would miss the rows that were already written", r.keyed.Growing[0])
+			err = fmt.Errorf("the output '%s' would lack the rows that were written before the change",
+				r.keyed.Growing[0])
 		}
 		if !r.replay {
 			r.keyed.Views = saved.Views
@@ -122,7 +123,7 @@ func (f *frontier) format1Imports(states []incremental.State, text string, files
 			return nil, errors.New("the checkpoint is from an earlier version of rainsql and does not describe its " +
 				"aggregates; run the original query once first")
 		case !s.Importable || len(imports) == len(groups):
-			return nil, fmt.Errorf("%s is new and would miss the rows that were already read", s.What)
+			return nil, fmt.Errorf("%s is new, so it would not include the rows that were already read", s.What)
 		}
 		g := groups[len(imports)]
 		if imports[i] = g.Name; same {

@@ -88,7 +88,8 @@ func (o *streamOutput) startRedrawing(schema types.Schema) (bool, error) {
 func (o *streamOutput) nextSink(schema types.Schema) (_ connect.Sink, err error) {
 	if o.schema != nil && !o.schema.Equal(schema) {
 		return nil,
-			errors.New("the columns of the result changed because the columns of a table that the query reads changed")
+			errors.New("a table that the query reads now has different columns, which would change the columns " +
+				"of the result")
 	}
 	if o.schema = schema; o.redraws && o.used { // the previous attempt failed
 		if err := o.abort(); err != nil {

@@ -143,7 +143,8 @@ func (st *continuousQuery) checkKeptColumns(ctx context.Context, g *dag.Graph) e
 			same := src.Schema().WithTimestamps().Equal(scan.Stored.WithTimestamps())
 			if _ = src.Close(); !same {
 				return cannotResumeError(
-					errors.New("it uses different aggregates, and only those in the earlier result were saved"))
+					errors.New("the query uses different aggregates, and the checkpoint has only the aggregates of " +
+						"the earlier result"))
 			}
 		}
 	}

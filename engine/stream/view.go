@@ -66,7 +66,9 @@ func OpenView(ctx context.Context, opener *places.SessionOpener, path string) (*
 	}
 	var file viewFile
 	if err := json.Unmarshal(text, &file); err != nil || file.Format != 1 || !strings.HasSuffix(file.Dir, "/") {
-		return nil, &connect.Error{File: path, Msg: "is not a materialized view, or was created by a newer version of rainsql"}
+		return nil, &connect.Error{
+			File: path, Msg: "is not a materialized view, or was created by a newer version of rainsql",
+		}
 	}
 	dir := &storedState{here: opener, dir: file.Dir}
 	f, err := dir.readFrontier(ctx)
@@ -78,7 +80,8 @@ func OpenView(ctx context.Context, opener *places.SessionOpener, path string) (*
 		!strings.Contains(f.Query, file.Query) {
 		name := strings.TrimSuffix(path, analyze.MaterializedViewExtension)
 		return nil, &connect.Error{
-			Msg:  fmt.Sprintf("the job of materialized view %s has been dropped, or has not run since a restore", name),
+			Msg: fmt.Sprintf("the job that maintains materialized view %s has been dropped, "+
+				"or has not run since a restore", name),
 			Hint: "check SHOW JOBS, or use DROP MATERIALIZED VIEW " + name,
 		}
 	}

@@ -58,7 +58,7 @@ func TestKeptGroups(t *testing.T) {
 			[]format1Group{count, minutes}, text, ""},
 		"no groups": {&frontier{Query: text, Clocks: unnamed}, nil, text, ""},
 		"one more": {&frontier{Query: text, Groups: []format1Group{count}},
-			[]format1Group{count, sum}, text, "sum(n) BY k is new and would miss the rows that were already read"},
+			[]format1Group{count, sum}, text, "sum(n) BY k is new, so it would not include the rows that were already read"},
 		"one less": {&frontier{Query: text, Groups: []format1Group{count, sum}},
 			[]format1Group{count}, text, "the checkpoint has sum(n) BY k, but the query does not"},
 		"another function": {&frontier{Query: text, Groups: []format1Group{count}}, []format1Group{sum}, text,
@@ -78,9 +78,9 @@ func TestKeptGroups(t *testing.T) {
 		"no note of groups": {&frontier{Query: text, Clocks: unnamed}, []format1Group{count}, text,
 			"the checkpoint is from an earlier version of rainsql and does not describe its aggregates; run the original query once first"},
 		"no clocks": {&frontier{Query: text}, []format1Group{count}, text,
-			"count(*) BY k is new and would miss the rows that were already read"},
+			"count(*) BY k is new, so it would not include the rows that were already read"},
 		"no groups before": {&frontier{Query: text, Clocks: []clockState{{Name: "c"}}}, []format1Group{count},
-			text, "count(*) BY k is new and would miss the rows that were already read"},
+			text, "count(*) BY k is new, so it would not include the rows that were already read"},
 	} {
 		got := ""
 		var info incremental.Description

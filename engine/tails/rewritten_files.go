@@ -47,7 +47,7 @@ func (r *replacedFiles) recordRead(name string) string {
 	}
 	r.reported = true
 	return fmt.Sprintf("%s keeps being replaced, so FOLLOW reads all of its rows again each time; "+
-		"read it without FOLLOW, or JOIN it", name)
+		"read the file without FOLLOW, or use it as a lookup table in a JOIN", name)
 }
 
 // isInDir reports whether a directory contains the file under any name.

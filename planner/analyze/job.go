@@ -122,7 +122,7 @@ func (a *Analyzer) hasJobs() bool {
 func (a *Analyzer) checkJobsAvailable(n ast.Node, what string) bool {
 	if !a.hasJobs() {
 		a.errorf(n, "send the statement to 'rainsql serve', or to a cluster with --connect; "+
-			"a query with FOLLOW also runs here, until you press Ctrl-C", "%s require a server", what)
+			"without a server, you can run the query with FOLLOW until you press Ctrl-C", "%s require a server", what)
 		return false
 	}
 	return true

@@ -136,6 +136,6 @@ func (b *exprBinder) bindOuterAggregate(c *ast.Call) expr.Expr {
 		}
 	}
 	// This error is discarded when the owning SELECT is bound again.
-	b.a.errorf(c, "", "%s aggregates over the outer query, which is not allowed here", b.a.nodeText(c))
+	b.a.errorf(c, "", "%s is not allowed here, because it aggregates over the outer query", b.a.nodeText(c))
 	return nil
 }

@@ -139,7 +139,7 @@ func TestRefusedStatements(t *testing.T) {
 		"FROM itself":             "itself: in view itself: view itself refers to itself",
 		"FROM setting":            "setting: view setting does not contain a valid query / recreate it with CREATE OR REPLACE VIEW",
 		"FROM wrong":              "wrong: in view wrong: column \"m\" does not exist in t.csv / available columns: k, n, at, l",
-		"CREATE VIEW v AS FROM 't.csv' INTO 'u.csv'":                                   "'u.csv': a view cannot write files with INTO / do this in the query that reads the view",
+		"CREATE VIEW v AS FROM 't.csv' INTO 'u.csv'":                                   "'u.csv': a view cannot write files with INTO / move this step to the query that reads the view",
 		"CREATE VIEW v AS FROM 't.csv' FOLLOW":                                         "FROM 't.csv' FOLLOW: a view cannot run on an unbounded stream / use CREATE MATERIALIZED VIEW, or a temporary view",
 		"INSERT INTO few SELECT 1":                                                     "INSERT INTO few: cannot insert into a view / insert into one of its underlying tables",
 		"INSERT INTO folder SELECT 1":                                                  "INSERT INTO folder: cannot insert into a table that is a directory of files / end the query with INTO 'folder/NAME.csv'",

@@ -121,7 +121,7 @@ func (a *Analyzer) parseView(file, text string) (*ast.Script, error) {
 // rejectInView reports an error and returns true if the pipeline being bound is part of a view.
 func (a *Analyzer) rejectInView(at ast.Node, action string) bool {
 	if a.viewDepth > 0 {
-		a.errorf(at, "do this in the query that reads the view", "a view cannot %s", action)
+		a.errorf(at, "move this step to the query that reads the view", "a view cannot %s", action)
 	}
 	return a.viewDepth > 0
 }

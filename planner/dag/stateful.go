@@ -163,7 +163,7 @@ func (s *Stateful) checkRule(c *graphChecker, weighted []types.Type) error {
 			s.PerRight.check(c, weighted, right, left))
 	case Hold:
 		if s.Bound == nil || s.Bound.Expr == nil || len(in.Keys) != 1 || !s.Bound.Type().Equal(in.Types[in.Keys[0]]) {
-			return errors.New("hold needs one key and a bound of the same type")
+			return errors.New("a hold operator requires one key and a bound of the same type")
 		}
 		return errors.Join(checkExpr(s.Bound.Expr, nil), checkSameTypes(in.Types, s.Out))
 	case FirstRow, Update, Snapshot, Diff:

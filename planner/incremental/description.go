@@ -115,7 +115,8 @@ func MatchStates(saved, states []State, rebuild bool) (matches []int, err error)
 		}
 	}
 	if unmatched >= 0 {
-		return nil, fmt.Errorf("%s is new and would miss the rows that were already read", states[unmatched].What)
+		return nil, fmt.Errorf("%s is new, so it would not include the rows that were already read",
+			states[unmatched].What)
 	}
 	// A rebuild replays every state, so if one derived state must be rebuilt, all of them must.
 	if !rebuild && slices.Contains(matches, -1) {

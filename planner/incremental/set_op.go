@@ -88,7 +88,7 @@ func (c *converter) unionAll(parts []relation, cols []logical.Column) relation {
 			weight := logical.Item{Column: c.newWeight(), Expr: integer(1)}
 			part.node = &logical.Project{Input: part.node, Items: append(passed(cols), weight)}
 			part.weight = &weight.Column
-			c.info.CannotRebuild = "it combines rows that are not stored with an updating result"
+			c.info.CannotRebuild = "the query combines an updating result with rows that are not saved in its state"
 		}
 		n.Parts, n.Cols = append(n.Parts, part.node), append(n.Cols, append(slices.Clip(cols), part.hidden(cols)...))
 		out.updating = out.updating || part.updating

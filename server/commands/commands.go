@@ -94,7 +94,7 @@ func nodeCommands() []Command {
 		},
 		{
 			Name: "suspects", Role: identity.Read, HasFormat: true, run: noArgs((*admin.Admin).Suspects),
-			Short: "List nodes that are dead in gossip but not yet marked down",
+			Short: "List unreachable nodes that are not yet marked down",
 		},
 		{
 			Name: "ring", Role: identity.Read, HasFormat: true, run: noArgs((*admin.Admin).Ring),

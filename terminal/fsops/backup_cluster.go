@@ -149,7 +149,7 @@ func warnAboutExistingJobs(ctx context.Context, c *client.Client, w io.Writer) e
 	}
 	fmt.Fprintf(w,
 		"warning: existing jobs keep their progress (%s). If a job's output was replaced, it now lacks the rows "+
-			"written since the backup; drop the job and run restore --cluster -f to rewind it\n",
+			"written since the backup; to rewind the job, drop it and run restore --cluster -f\n",
 		strings.Join(names, ", "))
 	return nil
 }

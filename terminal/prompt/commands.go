@@ -30,7 +30,7 @@ func commands() []promptCommand {
 		{`\set`, "[NAME VALUE]", "change or list settings and parameters ($NAME)", (*Shell).set},
 		{`\format`, "[FORMAT]", "set the output format, such as table, csv or json", (*Shell).format},
 		{`\x`, "[on|off]", "toggle expanded display (one line per column)", (*Shell).expanded},
-		{`\pager`, "[auto|on|off]", "use a pager for long results ('on' includes truncated ones)", (*Shell).setPager},
+		{`\pager`, "[auto|on|off]", "use a pager for long results ('on' includes wide results)", (*Shell).setPager},
 		{`\timing`, "[on|off]", "show elapsed time and rows read for each statement", (*Shell).timing},
 		{`\o`, "[FILE]", "send results to a file, or back to the screen", (*Shell).output},
 		{`\e`, "", "edit the current or last statement in an editor", (*Shell).edit},

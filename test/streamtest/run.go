@@ -197,7 +197,7 @@ func (r *run) run() error {
 // cannot be rebuilt.
 func isRefusedEdit(err error) bool {
 	return strings.Contains(err.Error(), "would not match the rows") ||
-		strings.Contains(err.Error(), "rows that are not stored")
+		strings.Contains(err.Error(), "rows that are not saved")
 }
 
 // classify returns the outcome of a case whose stream has failed.

@@ -237,7 +237,7 @@ func (l *Layout) noticeHeader(rows []numberedRow) {
 		skip := l.Skip + rows[titles].line - head.line
 		l.notice("the column names may be on line %d; use skip = %d to skip the lines above it", skip+1, skip)
 	case l.Header && head.countFilledFields() == 1 && len(head.fields) > 2:
-		l.notice("the first line names only one of %d columns; if it is a title, use skip = %d to skip it",
+		l.notice("the first line has a name for only one of the %d columns; if it is a title, use skip = %d to skip it",
 			len(head.fields), l.Skip+1)
 	case l.Header && head.mayBeComment() && len(below) > 0 && (head.isComment() || len(head.fields) == 1):
 		l.notice("the first line was used as the header; use skip = %d to skip it, "+

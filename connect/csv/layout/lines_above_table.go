@@ -76,7 +76,8 @@ func (l *Layout) checkTitles(rows []numberedRow, first int, g GivenLayout) *conn
 	case filled < 2 && (width > 2 || g.Delimiter != 0):
 	case filled < 2:
 		return &connect.Error{
-			Line: int64(l.Skip), Msg: "a one-field line comes before rows with two fields; it could be a title or " +
+			Line: int64(l.Skip),
+			Msg: "a line with one field comes before rows with two fields, so it could be a title or " +
 				"the header of a single column",
 			Hint: fmt.Sprintf("use skip = %d to skip it, or delimiter = '' to read one column", l.Skip),
 		}

@@ -89,7 +89,7 @@ func (m *Manager) Start(e *engine.Engine) {
 				return
 			}
 			if try == 0 {
-				m.warn("cannot resume the jobs yet, retrying: %v", err)
+				m.warn("cannot resume the jobs yet; retrying: %v", err)
 			}
 			if !sleep(m.ctx, backoff.Exponential(try, 100*time.Millisecond, 5*time.Second)) {
 				return
