@@ -141,8 +141,7 @@ func TestWhenRowsBecomeFinal(t *testing.T) {
 	const let = "LET s = (FROM './n.csv' FOLLOW EVENT TIME ts WATERMARK 5s); FROM s "
 	for query, want := range map[string][]string{ // the watermarks are none, 3s, 25s, 25s, and the end
 		"TRANSFORM id, lag(id) OVER (PARTITION BY k ORDER BY ts) AS p": {"", "1,", "2,1", "", "6, 3,6 7,2"},
-		"AGGREGATE list(id)::STRING AS ids BY k, session(ts, 10s) TRANSFORM replace(ids, ', ', '+')": {
-			"", "", "[1+2]", "", "[3+6] [7]"},
+		"AGGREGATE string_agg(id::STRING, '+') AS ids BY k, session(ts, 10s) TRANSFORM ids": {"", "", "1+2", "", "3+6 7"},
 		"AS l LEFT JOIN s AS r ON l.k = r.k AND r.ts > l.ts AND r.ts <= l.ts + 10s TRANSFORM l.id, r.id AS next": {
 			"1,2", "", "6,3 2,", "", "3, 7,"},
 	} {
