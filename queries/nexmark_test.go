@@ -2,6 +2,7 @@ package queries
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -115,21 +116,38 @@ func TestNexmarkOnCluster(t *testing.T) {
 	})
 }
 
-// TestNexmarkFollowed checks that all NEXMark queries can be planned as continuous queries.
+// TestNexmarkFollowed runs each query as a job that is drained, and compares its final result with
+// the recorded one.
 func TestNexmarkFollowed(t *testing.T) {
 	queries, texts := nexmark(t)
-	t.Chdir(t.TempDir())
-	if _, err := enginetest.Run(t, engine.Config{}, map[string]string{"events": "100"}, "data",
-		texts["data"]); err != nil {
+	want, err := os.ReadFile("nexmark/answers.csv")
+	if err != nil {
 		t.Fatal(err)
 	}
-	var run []string
-	for _, q := range queries {
-		if _, err := enginetest.Run(t, engine.Config{}, nil, q, texts["follow"]+"EXPLAIN "+texts[q]); err == nil {
-			run = append(run, q)
-		}
+	t.Chdir(t.TempDir())
+	if _, err := enginetest.Run(t, engine.Config{}, nexmarkEvents, "data", texts["data"]); err != nil {
+		t.Fatal(err)
 	}
-	if got, want := strings.Join(run, " "), strings.Join(queries, " "); got != want {
-		t.Errorf("%s run, want %s", got, want)
+	drain := make(chan struct{})
+	close(drain)
+	got := "query,rows,sha256\n"
+	for _, q := range queries {
+		cfg := engine.Config{Store: sdfs.Config{Dir: q}}
+		e := engine.New(cfg)
+		err := e.RunJob(t.Context(), engine.Job{
+			Text:   texts["follow"] + "CREATE MATERIALIZED VIEW result AS " + texts[q],
+			Folder: "system/jobs/1/", Drain: drain, Report: func(engine.JobStatus) {},
+		})
+		if err := errors.Join(err, e.Close()); err != nil {
+			t.Fatal(q, err)
+		}
+		result, err := enginetest.Run(t, cfg, nil, q, "FROM result")
+		if err != nil {
+			t.Fatal(q, err)
+		}
+		got += digest(q, result)
+	}
+	if got != string(want) {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }

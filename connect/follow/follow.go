@@ -108,6 +108,19 @@ func (f *Follower) Unread() (list []File) {
 	return list
 }
 
+// IsHoldingBack reports whether a file has bytes that FindChanges has not listed yet, because the
+// file may still change or may be a copy.
+func (f *Follower) IsHoldingBack() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, c := range f.all {
+		if !c.gone && c.size > max(c.read, c.listed) {
+			return true
+		}
+	}
+	return false
+}
+
 // Wait blocks until it is worth polling again, the atMost duration elapses, or ctx is done. If ctx
 // is done, it returns ctx.Err().
 func (f *Follower) Wait(ctx context.Context, atMost time.Duration) error {

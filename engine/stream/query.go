@@ -179,6 +179,9 @@ const forgetTimeout = 5 * time.Second
 // retryPause is the delay before a failed epoch is retried.
 const retryPause = 50 * time.Millisecond
 
+// drainPause is the delay between the polls of a draining query.
+const drainPause = 10 * time.Millisecond
+
 // runEpochs runs an epoch whenever there are new rows or windows to close.
 func (st *continuousQuery) runEpochs(ctx context.Context) error {
 	for {
@@ -195,10 +198,13 @@ func (st *continuousQuery) runEpochs(ctx context.Context) error {
 			return err
 		}
 		if !news && draining {
-			if st.drainSources() {
-				continue
+			if !st.drainSources() {
+				return st.runLastEpoch(ctx, began)
 			}
-			return st.runLastEpoch(ctx, began)
+			if err := tails.Sleep(ctx, drainPause); err != nil {
+				return err
+			}
+			continue
 		}
 		if !news && !st.isEpochDue(began) {
 			if err := st.waitForChange(ctx, began); err != nil {

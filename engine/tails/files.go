@@ -122,8 +122,13 @@ func (f *follower) Advance() {
 }
 
 func (f *follower) Drain() bool {
-	t, ok := f.tail.(*StoreTail)
-	return ok && t.EndFiles()
+	switch t := f.tail.(type) {
+	case *StoreTail:
+		return t.EndFiles()
+	case *LocalTail:
+		return t.Drain()
+	}
+	return false
 }
 
 func (f *follower) Position() (connector.Position, error) { return encodePosition(f.path, f.tail) }

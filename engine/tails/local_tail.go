@@ -1,6 +1,7 @@
 package tails
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -34,6 +35,8 @@ type LocalTail struct {
 	later     newFileChecker
 	unread    []*unreadContent // files that may have complete unread rows, in read order
 	taken     []*unreadContent // files for which the last FindNewRanges call returned ranges
+
+	drainStart time.Time // when Drain was first called
 }
 
 // An unreadContent is a file with bytes that no epoch has read yet.
@@ -221,6 +224,15 @@ func (t *LocalTail) Lag() (bytes int64, files int) {
 		bytes += n.file.Size - n.at
 	}
 	return bytes, len(t.follower.State().Files)
+}
+
+// maxDrainWait limits how long a draining query waits for the files that are held back.
+const maxDrainWait = 5 * time.Second
+
+// Drain reports whether the query should poll again before it ends.
+func (t *LocalTail) Drain() bool {
+	t.drainStart = cmp.Or(t.drainStart, time.Now())
+	return t.follower.IsHoldingBack() && time.Since(t.drainStart) < maxDrainWait
 }
 
 // pollInterval is the maximum time between polls when no change is reported.

@@ -8,15 +8,20 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Number appends two INT columns: a constant epoch, and a number that increases with each row.
+// Number appends two INT columns: a constant epoch, and a number that increases with each row. The
+// upper bits of that number are the row's split or the task, so tasks never produce the same number.
 type Number struct {
 	op.Base
 	env        *op.Env
 	epoch, row int64
+	bySplit    bool
 }
 
-// NewNumber returns a Number operator for the given epoch.
-func NewNumber(epoch int64) *Number { return &Number{epoch: epoch} }
+// NewNumber returns a Number operator for one task of an epoch. If bySplit is set, the numbers
+// follow the order of the source, as those of Position do.
+func NewNumber(epoch int64, task int, bySplit bool) *Number {
+	return &Number{epoch: epoch, row: int64(task) << rowBits, bySplit: bySplit}
+}
 
 // Open implements op.Operator.
 func (n *Number) Open(_ context.Context, env *op.Env) error {
@@ -31,6 +36,9 @@ func (n *Number) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (o
 		return op.Enough, err
 	}
 	defer epochs.Release()
+	if split := int64(b.Split); n.bySplit && split != n.row>>rowBits {
+		n.row = split << rowBits
+	}
 	rows := vec.Sequence(n.env.Alloc, n.row, b.Rows)
 	defer rows.Release()
 	n.row += int64(b.Rows)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"slices"
 )
@@ -12,14 +11,21 @@ import (
 // A Buffer sorts entries that arrive in any order, spilling them to temporary runs on request. The
 // zero value is ready to use. It is not safe for concurrent use.
 type Buffer struct {
-	block   block
-	temp    TempFiles
-	spilled []string
-	reader  *Reader
+	// Limit, if positive, allows the buffer to drop all but that many entries of each key, which must
+	// have positive weights. The entries that tie with the last of them are kept if Ties is set.
+	Limit int64
+	Ties  bool
+
+	block     block
+	pageBytes int64
+	temp      TempFiles
+	spilled   []string
+	reader    *Reader
 }
 
-// maxBufferBytes is the size at which a Buffer must be spilled, because its offsets have 32 bits.
-const maxBufferBytes = 1 << 30
+// maxBufferPages is the number of pages at which a Buffer must be spilled, because its offsets have
+// 32 bits.
+const maxBufferPages = 1 << (32 - pageBits)
 
 // maxSpilledRuns is the number of spilled runs that triggers a merge. It bounds the number of open
 // files and the cost of advancing a cursor.
@@ -30,10 +36,19 @@ func (b *Buffer) Add(e Entry) error {
 	if len(e.Data) > maxEntryBytes {
 		return errEntryTooLarge
 	}
+	last := len(b.block.pages) - 1
+	if last < 0 || len(e.Data) > cap(b.block.pages[last])-len(b.block.pages[last]) {
+		// The first pages are small, because most epochs are.
+		size := max(len(e.Data), min(1<<pageBits, 1024+int(b.pageBytes)))
+		b.block.pages, b.pageBytes, last = append(b.block.pages, make([]byte, 0, size)), b.pageBytes+int64(size), last+1
+	}
+	if len(b.block.slots) == cap(b.block.slots) { // append would grow a large slice by only a quarter
+		b.block.slots = slices.Grow(b.block.slots, len(b.block.slots))
+	}
+	page := &b.block.pages[last]
 	b.block.slots = append(b.block.slots,
-		slot{uint32(len(b.block.data)), uint32(len(e.Data)), uint32(e.KeyEnd), uint32(e.RowAt), e.Weight})
-	b.block.data = append(b.block.data, e.Data...)
-	if len(b.block.data) > maxBufferBytes {
+		slot{uint32(last<<pageBits | len(*page)), uint32(len(e.Data)), uint32(e.KeyEnd), uint32(e.RowAt), e.Weight})
+	if *page = append(*page, e.Data...); last == maxBufferPages-1 {
 		_, err := b.Spill(context.Background())
 		return err
 	}
@@ -42,7 +57,7 @@ func (b *Buffer) Add(e Entry) error {
 
 // Bytes returns the memory that the buffer holds, including the memory needed to sort it.
 func (b *Buffer) Bytes() int64 {
-	return b.block.bytes() + int64(len(b.block.slots))*(slotBytes+sortItemBytes)
+	return b.pageBytes + b.block.bytes() + int64(len(b.block.slots))*(slotBytes+sortItemBytes)
 }
 
 // IsEmpty reports whether no entries were added.
@@ -52,6 +67,7 @@ func (b *Buffer) IsEmpty() bool { return len(b.block.slots)+len(b.spilled) == 0 
 func (b *Buffer) Spill(ctx context.Context) (int64, error) {
 	name := NewRunName("")
 	w := (&Store{Files: &b.temp}).NewRunWriter(ctx, name)
+	w.isTemporary = true
 	err := CopyEntries(ctx, b.sortInMemory(), w.Section(0))
 	if err == nil {
 		err = w.Commit(true)
@@ -59,7 +75,7 @@ func (b *Buffer) Spill(ctx context.Context) (int64, error) {
 	if err != nil {
 		return 0, errors.Join(err, w.Abort())
 	}
-	b.block, b.spilled = block{}, append(b.spilled, name)
+	b.block, b.pageBytes, b.spilled = block{}, 0, append(b.spilled, name)
 	if len(b.spilled) == maxSpilledRuns {
 		err = b.mergeSmallRuns(ctx)
 	}
@@ -95,37 +111,32 @@ func (b *Buffer) Sort(ctx context.Context) (*Cursor, error) {
 	return spilled.Plus(b.sortInMemory()), nil
 }
 
-// A sortItem holds the first bytes of an entry, which decide most comparisons without a cache miss.
-type sortItem struct {
-	prefix uint64
-	slot   int
-}
-
-const sortItemBytes = 16
-
 func (b *Buffer) sortInMemory() *Cursor {
 	if len(b.block.slots) == 0 {
 		return &Cursor{}
 	}
-	unsorted := b.block.slots
-	items := make([]sortItem, len(unsorted))
-	for i, s := range unsorted {
-		var prefix [8]byte
-		copy(prefix[:], b.block.dataOf(s))
-		items[i] = sortItem{binary.BigEndian.Uint64(prefix[:]), i}
-	}
-	slices.SortFunc(items, func(x, y sortItem) int {
-		if x.prefix != y.prefix {
-			return cmp.Compare(x.prefix, y.prefix)
-		}
-		return bytes.Compare(b.block.dataOf(unsorted[x.slot]), b.block.dataOf(unsorted[y.slot]))
-	})
-	b.block.slots = make([]slot, len(items))
-	for i, it := range items {
-		b.block.slots[i] = unsorted[it.slot]
+	if b.block.slots = sortSlots(&b.block); b.Limit > 0 {
+		b.trim()
 	}
 	sorted := b.block
 	return &Cursor{all: []*sectionCursor{{memory: &sorted}}}
+}
+
+// trim drops the sorted entries that are beyond the limit.
+func (b *Buffer) trim() {
+	kept := b.block.slots[:0]
+	var last Entry
+	var count int64
+	for i, s := range b.block.slots {
+		e := b.block.entry(i)
+		if i == 0 || !bytes.Equal(e.Key(), last.Key()) {
+			count = 0
+		}
+		if count < b.Limit || b.Ties && bytes.Equal(e.Data[:e.RowAt], last.Data[:last.RowAt]) {
+			kept, last, count = append(kept, s), e, count+e.Weight
+		}
+	}
+	b.block.slots = kept
 }
 
 // Reset empties the buffer and frees its files. Entries already returned by its cursors remain
@@ -134,6 +145,6 @@ func (b *Buffer) Reset() (err error) {
 	if b.reader != nil {
 		err = b.reader.Close()
 	}
-	b.block, b.spilled, b.reader = block{}, nil, nil
+	b.block, b.pageBytes, b.spilled, b.reader = block{}, 0, nil, nil
 	return errors.Join(err, b.temp.Close())
 }

@@ -42,9 +42,14 @@ var (
 // A block is a sorted list of entries in memory. It is immutable once a cursor reads it, so the
 // entries that cursors return stay valid.
 type block struct {
-	data  []byte
+	data []byte
+	// pages is used instead of data by a Buffer, which can then grow without copying. The upper bits
+	// of a slot's start select the page.
+	pages [][]byte
 	slots []slot
 }
+
+const pageBits = 20
 
 // A slot locates an entry in a block.
 type slot struct {
@@ -54,7 +59,12 @@ type slot struct {
 
 const slotBytes = 24
 
-func (b *block) dataOf(s slot) []byte { return b.data[s.start : s.start+s.size] }
+func (b *block) dataOf(s slot) []byte {
+	if b.pages != nil {
+		return b.pages[s.start>>pageBits][s.start&(1<<pageBits-1):][:s.size]
+	}
+	return b.data[s.start : s.start+s.size]
+}
 
 func (b *block) entry(i int) Entry {
 	s := b.slots[i]

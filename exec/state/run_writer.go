@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"hash/crc32"
+	"slices"
 	"sync"
 
 	"github.com/klauspost/compress/s2"
@@ -58,6 +59,8 @@ type RunWriter struct {
 	name  string
 	ctx   context.Context // must outlive the tasks, because Commit runs after they have ended
 
+	isTemporary bool // the run is read back at once, so compressing it would take longer than it saves
+
 	mu        sync.Mutex
 	file      Output
 	size      int64
@@ -78,11 +81,26 @@ func (w *RunWriter) Size() int64 {
 	return w.size
 }
 
-func (w *RunWriter) writePage(data []byte) (pageRef, error) {
-	page := s2.Encode(make([]byte, s2.MaxEncodedLen(len(data))+4), data)
+// writePage compresses data into the scratch buffer, which it may replace, and writes it.
+func (w *RunWriter) writePage(data []byte, scratch *[]byte) (pageRef, error) {
+	page := slices.Grow((*scratch)[:0], s2.MaxEncodedLen(len(data))+maxLiteralHeader+4)
+	if *scratch = page; w.isTemporary && len(data) > 0 {
+		page = appendUncompressed(page, data)
+	} else {
+		page = s2.Encode(page[:cap(page)], data)
+	}
 	page = binary.LittleEndian.AppendUint32(page, checksum(page))
 	offset, err := w.write(page)
 	return pageRef{offset: offset, size: len(page)}, err
+}
+
+const maxLiteralHeader = binary.MaxVarintLen32 + 5
+
+// appendUncompressed appends an S2 block that consists of one literal with a four-byte length.
+func appendUncompressed(dst, data []byte) []byte {
+	const longLiteralTag = 63 << 2
+	dst = append(binary.AppendUvarint(dst, uint64(len(data))), longLiteralTag)
+	return append(binary.LittleEndian.AppendUint32(dst, uint32(len(data)-1)), data...)
 }
 
 func (w *RunWriter) write(data []byte) (offset int64, err error) {
@@ -110,7 +128,7 @@ func (w *RunWriter) Commit(evenIfEmpty bool) error {
 	if w.size == 0 && !evenIfEmpty {
 		return nil
 	}
-	ref, err := w.writePage(w.directory)
+	ref, err := w.writePage(w.directory, new([]byte))
 	if err != nil {
 		return err
 	}
@@ -144,6 +162,7 @@ type SectionWriter struct {
 	firstKey []byte
 	lastKey  []byte
 	block    []byte
+	page     []byte   // scratch buffer
 	entries  int      // number of entries in block
 	hashes   []uint64 // hashes of the keys in the current chunk
 	blocks   []pageRef
@@ -190,7 +209,7 @@ func (s *SectionWriter) endBlock() error {
 	if s.entries == 0 {
 		return nil
 	}
-	ref, err := s.run.writePage(s.block)
+	ref, err := s.run.writePage(s.block, &s.page)
 	s.bytes += ref.size
 	ref.count, ref.lastKey = s.entries, bytes.Clone(s.lastKey)
 	s.blocks, s.block, s.entries = append(s.blocks, ref), s.block[:0], 0
@@ -201,7 +220,7 @@ func (s *SectionWriter) endChunk() error {
 	if len(s.blocks) == 0 {
 		return nil
 	}
-	ref, err := s.run.writePage(appendRefs(appendBytes(nil, newKeyFilter(s.hashes)), s.blocks))
+	ref, err := s.run.writePage(appendRefs(appendBytes(nil, newKeyFilter(s.hashes)), s.blocks), &s.page)
 	s.bytes += ref.size
 	ref.count, ref.lastKey = len(s.blocks), s.blocks[len(s.blocks)-1].lastKey
 	s.chunks, s.blocks, s.hashes = append(s.chunks, ref), s.blocks[:0], s.hashes[:0]

@@ -194,6 +194,8 @@ func (r *execution) buildOperator(ctx context.Context, n *opNode, st *dag.Stage,
 		n.op, err = r.newStateful(ctx, st, s, index)
 		n.stateful = true
 		return err
+	case *dag.Number:
+		n.op = operators.NewNumber(s.Epoch, index, s.BySplit)
 	case *dag.Sort:
 		n.op = r.newSort(st, at, s)
 	case *dag.TopK:
@@ -236,8 +238,6 @@ func newPlainOperator(spec dag.Spec) op.Operator {
 		return operators.NewLimitBy(s.Keys, max(1, s.Most), s.Skip) // s.Most is 0 for DISTINCT ON
 	case *dag.Position:
 		return operators.NewPosition()
-	case *dag.Number:
-		return operators.NewNumber(s.Epoch)
 	case *dag.Window:
 		return window.New(s)
 	case *dag.Limit:

@@ -118,7 +118,11 @@ func withoutColumnIDs(e expr.Expr) expr.Expr {
 }
 
 func (b *builder) buildNumber(n *logical.Number) *stageOutput {
-	s := b.gatherInOneTask(b.buildWithPosition(n.Input)).addOperator(&Number{Epoch: n.EpochValue})
+	s := b.buildWithPosition(n.Input)
+	if s.hasPosition {
+		s = b.gatherInOneTask(s)
+	}
+	s.addOperator(&Number{Epoch: n.EpochValue, BySplit: s.inFile && s.stage.Tasks > 1})
 	s.cols = append(slices.Clip(s.cols), n.Epoch, n.Row)
 	return s
 }

@@ -300,7 +300,8 @@ func (s *ViewScan) columnNames(inputNames) (names []string) {
 // Number appends two INT columns: the value of Epoch, and each row's sequence number within its
 // task.
 type Number struct {
-	Epoch int64 `json:"epoch"`
+	Epoch   int64 `json:"epoch"`
+	BySplit bool  `json:"by_split,omitempty"` // the numbers of all tasks follow the order of the splits
 }
 
 func (s *Number) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {

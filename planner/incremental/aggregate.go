@@ -299,7 +299,7 @@ func (c *converter) aggregateInBuckets(r relation, n *logical.Aggregate, s State
 
 // canSplitDistinct reports whether splitDistinct applies to n.
 func canSplitDistinct(n *logical.Aggregate) bool {
-	const maxBranches = 8
+	const maxBranches = 16
 	branches := n.FirstDistinctBranches(maxBranches + 1)
 	return len(branches) <= maxBranches && !isOrdered(n) && !isOrdered(n.WithoutDistinct()) &&
 		!slices.ContainsFunc(n.Aggs, func(a logical.AggItem) bool {

@@ -138,10 +138,8 @@ func bestRowsOfEpoch(r relation, keys []logical.Column, limit int64, sorted bool
 	switch {
 	case len(keys) == 0 && limit <= maxTopK:
 		return &logical.TopK{Input: r.node, Keys: r.order, Count: limit}
-	case len(keys) == 0:
+	case len(keys) == 0 || !sorted: // sorting the whole epoch would take more memory than the stateful node
 		return r.node
-	case !sorted:
-		r.node = &logical.Sort{Input: r.node, Keys: r.order}
 	}
 	return &logical.Distinct{Input: r.node, On: keys, Ordered: true, Most: limit}
 }
@@ -191,7 +189,8 @@ func (c *converter) distinct(r relation, on []logical.Column, d demand, s State)
 	s.Importable = s.Importable && !r.updating
 	// DISTINCT must keep late rows, as it always has, unless they are the outer values of a subquery.
 	r, expiry := c.expiringKeys(r, on, d.outerValues)
-	r.node, r.cols = &logical.Distinct{Input: r.node, On: on}, on
+	// A partial aggregate removes most duplicates without holding all keys of the epoch in memory.
+	r.node, r.cols = c.partial(r.node, &logical.Aggregate{Keys: passed(on)}), on
 	if from, ok := c.epoch.Imports[len(c.info.States)]; ok {
 		r.node = c.withImported(r.node, on, from)
 	}
@@ -200,8 +199,8 @@ func (c *converter) distinct(r relation, on []logical.Column, d demand, s State)
 	return out
 }
 
-// firstRow returns the rows of an append-only stream whose key is new. Each epoch of r must have at
-// most one row per key.
+// firstRow returns the rows of an append-only stream whose key is new. If an epoch has several
+// rows with that key, it returns any one of them.
 func (c *converter) firstRow(r relation, keys []logical.Column, expiry keyExpiry, d demand, s State) relation {
 	if d.order {
 		r = c.inArrivalOrder(r)

@@ -184,8 +184,10 @@ func (c *converter) convertChanges(n *logical.Changes) relation {
 		if c.emitsChanges = true; n.Key != nil {
 			r = c.withUniqueKeys(r, n.Key)
 		}
-		r = c.consolidated(r)
-		r.node = &logical.Sort{Input: r.node, Keys: []logical.SortKey{{Column: *r.weight}}}
+		if !c.epoch.First || c.epoch.Inputs == nil { // the first epoch has nothing to delete
+			r = c.consolidated(r)
+			r.node = &logical.Sort{Input: r.node, Keys: []logical.SortKey{{Column: *r.weight}}}
+		}
 		op = expr.MustBuild(expr.NewCase([]expr.When{{If: isInsertion(*r.weight), Then: op}},
 			expr.Constant(logical.DeleteOp)))
 	}

@@ -12,7 +12,7 @@ import (
 // nil. If that filter keeps only the first rows of each partition, the result may omit the other
 // rows.
 func (c *converter) convertWindow(n *logical.Window, d demand, cond expr.Expr) relation {
-	below := demand{order: true, updating: d.updating || !n.Asof, appends: d.appends && n.Asof}
+	below := demand{order: d.order || dependsOnTies(n), updating: d.updating || !n.Asof, appends: d.appends && n.Asof}
 	r := c.countUsed(c.convert(n.Input, below))
 	if r = c.repeatable(r, n, below); !r.stream || n.Asof && r.asof || r.isClosedBy(n.Partition) {
 		return c.perEpoch(r, n)

@@ -82,7 +82,7 @@ func (c *carrier) dueKeys(ctx context.Context) (*keySource, error) {
 	if err != nil {
 		return nil, err
 	}
-	return keysOf(sorted), nil
+	return keysOf(sorted, nil), nil
 }
 
 func (c *carrier) visit(ctx context.Context, key []byte) error {

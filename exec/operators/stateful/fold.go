@@ -13,7 +13,10 @@ type folding struct {
 	merge         *feed
 	before, after *feed                 // these feeds compute the old and the new results
 	isClosed      func(key []byte) bool // see closingKeys
-	mergedBytes   int
+	// fresh replaces the after feed if no result of the chunk replaces an earlier one.
+	fresh       *feed
+	replaces    bool
+	mergedBytes int
 
 	// The sorters hold the keys of the current chunk.
 	merged  *sorter // new stored rows
@@ -37,6 +40,7 @@ func (o *Operator) fold(ctx context.Context) error {
 	f.merge = o.newFeed(o.spec.Merge, in.spec.Types, f.merged.signed(ctx, 1))
 	f.before = o.newFeed(o.spec.Body, in.spec.Types, f.changes.signed(ctx, -1))
 	f.after = o.newFeed(o.spec.Body, in.spec.Types, f.changes.signed(ctx, 1))
+	f.fresh = o.newFeed(o.spec.Body, in.spec.Types, o.out.withWeight(ctx, 1))
 	sources := o.keysToVisit()
 	if f.isClosed = func([]byte) bool { return false }; o.spec.Closing != nil {
 		var closing []*keySource
@@ -59,6 +63,7 @@ func (f *folding) visit(ctx context.Context, key []byte) error {
 		if e.Weight != 1 {
 			return errMissingRow
 		}
+		f.replaces = f.followsUpdates()
 		if err := f.updates.add(ctx, withWeight(e, -1)); err != nil {
 			return err
 		}
@@ -97,10 +102,21 @@ func (f *folding) endChunk(ctx context.Context) error {
 	if err == nil {
 		err = f.after.finish(ctx)
 	}
+	if f.replaces = false; err == nil {
+		err = f.fresh.finish(ctx)
+	}
 	if err != nil {
 		return err
 	}
 	return f.changes.drain(ctx, f.out.addEntry(ctx))
+}
+
+// addResult outputs the result for a merged row.
+func (f *folding) addResult(ctx context.Context, row []byte) error {
+	if f.replaces {
+		return f.after.add(ctx, row, 1)
+	}
+	return f.fresh.add(ctx, row, 1)
 }
 
 // closeOrReplay outputs the result for a merged row if its window has closed or the operator is
@@ -108,7 +124,7 @@ func (f *folding) endChunk(ctx context.Context) error {
 func (f *folding) closeOrReplay(ctx context.Context, e state.Entry) error {
 	closed := f.isClosed(e.Key()[1:])
 	if closed || f.spec.Closing == nil {
-		if err := f.after.add(ctx, e.Row(), 1); err != nil || closed {
+		if err := f.addResult(ctx, e.Row()); err != nil || closed {
 			return err
 		}
 	}
@@ -122,5 +138,5 @@ func (f *folding) store(ctx context.Context, e state.Entry) error {
 	case e.Weight < 0:
 		return f.before.add(ctx, e.Row(), 1)
 	}
-	return f.after.add(ctx, e.Row(), 1)
+	return f.addResult(ctx, e.Row())
 }

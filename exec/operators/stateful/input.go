@@ -19,6 +19,9 @@ type input struct {
 	delta   *state.Cursor // the epoch's changes
 	stored  *state.Cursor // the state before the epoch
 	section *state.SectionWriter
+
+	changed       *keySource // set by changedKeys
+	storesChanges bool       // iterating over the changed keys also adds the changes to the state
 }
 
 func (in *input) open(ctx context.Context, task Task) (err error) {
@@ -90,7 +93,10 @@ func withWeight(e state.Entry, weight int64) state.Entry {
 // A keySource yields distinct keys in ascending order.
 type keySource struct {
 	cursor *state.Cursor
-	key    []byte // the current key; nil at the end
+	key    []byte               // the current key; nil at the end
+	last   []byte               // the key before the current one
+	copyTo *state.SectionWriter // receives the entries that the cursor passes; may be nil
+	err    error
 
 	// When iterating over stored keys, the source scans the same key range in each key group from
 	// group to lastGroup. The range starts at the from key and continues as long as the within
@@ -101,14 +107,24 @@ type keySource struct {
 }
 
 // changedKeys returns the keys that the epoch has changed.
-func (in *input) changedKeys() *keySource { return keysOf(in.delta) }
+func (in *input) changedKeys() *keySource {
+	var copyTo *state.SectionWriter
+	if in.storesChanges {
+		copyTo = in.section
+	}
+	in.changed = keysOf(in.delta, copyTo)
+	return in.changed
+}
 
-func keysOf(c *state.Cursor) *keySource {
-	s := &keySource{cursor: c.Clone()}
+func keysOf(c *state.Cursor, copyTo *state.SectionWriter) *keySource {
+	s := &keySource{cursor: c.Clone(), copyTo: copyTo}
 	s.cursor.Seek(nil)
 	s.next()
 	return s
 }
+
+// includes reports whether the key that eachKey is visiting came from this source.
+func (s *keySource) includes(key []byte) bool { return bytes.Equal(s.last, key) }
 
 // storedKeys returns the task's stored keys that are not less than the from key and that the within
 // function accepts.
@@ -136,11 +152,13 @@ func allKeys([]byte) bool { return true }
 func (s *keySource) seekGroup() { s.cursor.Seek(append([]byte{byte(s.group)}, s.from...)) }
 
 func (s *keySource) next() {
-	last := s.key
-	for s.key = nil; s.cursor.Next(); {
+	for s.last, s.key = s.key, nil; s.err == nil && s.cursor.Next(); {
+		if s.copyTo != nil {
+			s.err = s.copyTo.Add(s.cursor.Entry)
+		}
 		key := s.cursor.Entry.Key()
 		switch {
-		case bytes.Equal(key, last):
+		case bytes.Equal(key, s.last):
 		case s.within == nil || int(key[0]) == s.group && s.within(key[1:]):
 			s.key = key
 			return
@@ -175,7 +193,7 @@ func (o *Operator) eachKey(ctx context.Context, sources []*keySource, f func(key
 		}
 	}
 	for _, s := range sources {
-		err = errors.Join(err, s.cursor.Err())
+		err = errors.Join(err, s.err, s.cursor.Err())
 	}
 	return err
 }

@@ -58,6 +58,15 @@ func (s *joinSide) before() rowSet { return s.rows(func(before, _ int64) int64 {
 func (s *joinSide) after() rowSet  { return s.rows(func(_, after int64) int64 { return after }) }
 
 func (s *joinSide) unchanged() rowSet {
+	if !s.spec.Weighted && !s.replay { // no stored row is deleted, so the changes need not be read
+		return func(yield func(weightedRow) bool) {
+			for s.stored.SeekKey(s.key); s.stored.Next(); {
+				if e := &s.stored.Entry; !yield(weightedRow{e.Row(), e.Weight}) {
+					return
+				}
+			}
+		}
+	}
 	return s.rows(func(before, after int64) int64 { return min(before, after) })
 }
 
@@ -102,6 +111,7 @@ func (o *Operator) join(ctx context.Context) error {
 	pairs := o.newTerms(ctx, o.spec.Body, left, right, o.out, nil)
 	perLeft := o.newTerms(ctx, o.spec.PerLeft, left, right, changes.signed(ctx, 1), changes)
 	perRight := o.newTerms(ctx, o.spec.PerRight, right, left, changes.signed(ctx, 1), changes)
+	left.storesChanges, right.storesChanges = true, true
 	err := o.eachKey(ctx, o.keysToVisit(), func(key []byte) error {
 		left.key, right.key = key, key
 		return errors.Join(pairs.addPairTerms(ctx), perLeft.addRowTerms(ctx), perRight.addRowTerms(ctx),
@@ -112,10 +122,7 @@ func (o *Operator) join(ctx context.Context) error {
 			err = t.run(ctx)
 		}
 	}
-	if err != nil {
-		return err
-	}
-	return errors.Join(left.storeDelta(ctx, o), right.storeDelta(ctx, o))
+	return err
 }
 
 // terms collects the join terms of many keys, so that one run of a body can compute all of them.
@@ -157,13 +164,18 @@ func (t *terms) addPairTerms(ctx context.Context) error {
 		return nil
 	}
 	left, right := t.left, t.right
-	if err := t.addProduct(ctx, left.changes(1), right.after(), false); err != nil {
-		return err
+	if left.changed.includes(left.key) || left.replay {
+		if err := t.addProduct(ctx, left.changes(1), right.after(), false); err != nil {
+			return err
+		}
 	}
-	if left.spec.Weighted {
+	if left.spec.Weighted && left.changed.includes(left.key) {
 		if err := t.addProduct(ctx, left.changes(-1), right.before(), false); err != nil {
 			return err
 		}
+	}
+	if !right.changed.includes(right.key) && !right.replay {
+		return nil
 	}
 	return t.addProduct(ctx, right.changes(0), left.unchanged(), true)
 }
@@ -175,6 +187,9 @@ func (t *terms) addProduct(ctx context.Context, changed, other rowSet, swapped b
 	addChanged, addOther := t.addLeft, t.addRight
 	if swapped {
 		addChanged, addOther = addOther, addChanged
+	}
+	if isEmpty(other) {
+		return nil
 	}
 	return t.eachPiece(changed, func(piece []weightedRow) error {
 		started := false

@@ -60,7 +60,10 @@ func (o *Operator) Open(_ context.Context, env *op.Env) error {
 		case dag.DeltaJoin:
 			layout.joinSide = byte(i + 1)
 		}
-		o.inputs = append(o.inputs, &input{spec: spec, sorter: o.newSorter(layout)})
+		in := &input{spec: spec, sorter: o.newSorter(layout)}
+		if o.inputs = append(o.inputs, in); spec.Limit > 0 && !spec.Weighted {
+			in.sorter.keepFirst(spec)
+		}
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ type recomputer struct {
 	*Operator
 	in            *input
 	before, after *feed
+	fresh         *feed   // for keys without stored rows, whose output needs no comparison; may be nil
 	changes       *sorter // new output minus old output, for the keys of the current chunk
 	trims         bool    // rows beyond the limit are dropped from the state
 
@@ -37,6 +38,8 @@ func (o *Operator) recompute(ctx context.Context) (err error) {
 			return err
 		}
 		r.outputSection = o.task.Changes.Section(id)
+	} else if !o.spec.Total && !o.spec.Replay {
+		r.fresh = o.newFeed(o.spec.Body, in.spec.Types, o.out.withWeight(ctx, 1))
 	}
 	if err := r.visitKeys(ctx); err != nil {
 		return err
@@ -90,7 +93,10 @@ func (r *recomputer) hasStoredOutput(key []byte) bool {
 
 func (r *recomputer) visit(ctx context.Context, key []byte) error {
 	oldRows := rowLimit{left: r.in.spec.Limit, unlimited: r.in.spec.Limit == 0, ties: r.in.spec.Ties}
-	newRows := oldRows
+	newRows, next := oldRows, r.after
+	if r.in.stored.SeekKey(key); r.fresh != nil && !r.in.stored.Next() {
+		next = r.fresh
+	}
 	for v := range r.in.versions(key) {
 		if v.after < 0 {
 			return errMissingRow
@@ -99,7 +105,7 @@ func (r *recomputer) visit(ctx context.Context, key []byte) error {
 		if oldRows.reached && newRows.reached {
 			break
 		}
-		err := r.after.add(ctx, v.Row(), after)
+		err := next.add(ctx, v.Row(), after)
 		if err == nil && r.storedOutput == nil && !r.spec.Replay {
 			err = r.before.add(ctx, v.Row(), before)
 		}
@@ -118,7 +124,7 @@ func (r *recomputer) visit(ctx context.Context, key []byte) error {
 			}
 		}
 	}
-	if r.before.total+r.after.total < chunkRows {
+	if r.before.total+next.total < chunkRows {
 		return nil
 	}
 	return r.endChunk(ctx)
@@ -130,6 +136,11 @@ func (r *recomputer) endChunk(ctx context.Context) error {
 	}
 	if err := r.after.finish(ctx); err != nil {
 		return err
+	}
+	if r.fresh != nil {
+		if err := r.fresh.finish(ctx); err != nil {
+			return err
+		}
 	}
 	return r.changes.drain(ctx, func(e state.Entry) error {
 		if r.outputSection != nil {

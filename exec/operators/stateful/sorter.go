@@ -1,6 +1,7 @@
 package stateful
 
 import (
+	"bytes"
 	"context"
 	"slices"
 
@@ -41,11 +42,40 @@ type sorter struct {
 	rows    int64
 	data    []byte
 	hashes  []uint64
+
+	// best holds the key and the sort keys of the first row so far for some recent keys. It is nil
+	// unless only the first row of each key is needed.
+	best *[bestRowSlots][]byte
 }
+
+const bestRowSlots = 1024
+
+// keepFirst allows the sorter to drop the rows that a dag.StateInput with a Limit does not need.
+func (s *sorter) keepFirst(in *dag.StateInput) {
+	if s.buffer.Limit, s.buffer.Ties = in.Limit, in.Ties; in.Limit == 1 && len(in.Keys) > 0 {
+		s.best = new([bestRowSlots][]byte)
+	}
+}
+
+// isOutranked reports whether an earlier row with the same key sorts before a row. prefix holds the
+// row's key and sort keys.
+func (s *sorter) isOutranked(prefix []byte, keyEnd int, hash uint64) bool {
+	best := &s.best[hash%bestRowSlots]
+	if bytes.HasPrefix(*best, prefix[:keyEnd]) && bytes.Compare(*best, prefix) < 0 {
+		return true
+	}
+	if len(prefix) <= maxBestRowBytes {
+		*best = append((*best)[:0], prefix...)
+	}
+	return false
+}
+
+// maxBestRowBytes bounds the memory of sorter.best, which is not accounted for.
+const maxBestRowBytes = 512
 
 // maxSorterBytes limits the size of a sorter even if memory is plentiful, because one larger sort
 // is no faster than merging several smaller ones.
-const maxSorterBytes = 256 << 20
+const maxSorterBytes = 64 << 20
 
 func (o *Operator) newSorter(l layout) *sorter {
 	s := &sorter{layout: l, env: o.env, account: o.env.Memory.Account("stream state")}
@@ -96,7 +126,9 @@ func (s *sorter) addBatch(ctx context.Context, b *op.Batch, sign int64) error {
 		if data = appendValues(data, order, row); s.inArrivalOrder {
 			data = state.AppendInt(data, s.rows)
 		}
-		e.RowAt = len(data)
+		if e.RowAt, s.data = len(data), data; s.best != nil && s.isOutranked(data, e.KeyEnd, s.hashes[row]) {
+			continue
+		}
 		s.data = appendValues(data, columns, row)
 		if e.Data = s.data; weights != nil {
 			e.Weight *= weights[row]
