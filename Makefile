@@ -374,8 +374,9 @@ bench-follow: ## Measure the latency of continuous queries, in one process and o
 	$(GO) test -run '^$$' -bench Follow -benchtime 400x ./bench ./test/clusters/process
 
 .PHONY: bench-state
-bench-state: ## Measure the cost of one new row next to a large state, and recovery with 10 million keys
+bench-state: ## Measure the cost of one new row next to a large state, state over a day of events, and recovery with 10 million keys
 	$(GO) test -run '^$$' -bench 'LargeState' -benchtime 400x ./bench
+	$(GO) test -run '^$$' -bench 'FlatState' -benchtime 1x ./bench
 	$(GO) test -run '^$$' -bench 'Recovery' -benchtime 3x ./test/clusters/process
 
 .PHONY: bench-logs

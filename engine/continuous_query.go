@@ -106,6 +106,7 @@ func (s *Session) runContinuousQuery(ctx context.Context, q *analyze.Query, host
 	}
 	if j := s.job; j != nil {
 		env.Text, env.Job = j.Text, &stream.Job{Folder: j.Folder, Drain: j.Drain, Report: j.report}
+		env.AllowStateLoss = j.Settings[stateLossSetting] != ""
 		if j.Watch != nil {
 			env.Job.Watch = j.Watch()
 		}

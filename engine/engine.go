@@ -262,6 +262,9 @@ func (s *Session) parallelism() int {
 	if n, err := strconv.Atoi(s.settings["parallelism"]); err == nil {
 		return min(n, most)
 	}
+	if s.job != nil && s.job.Parallelism != nil {
+		return min(s.job.Parallelism(), most)
+	}
 	return min(s.engine.cfg.Parallelism, most)
 }
 

@@ -92,6 +92,9 @@ type Job struct {
 	WorkingDir string
 	// NoPrograms, if set, is the reason why the job may not run programs.
 	NoPrograms string
+	// Parallelism returns the default number of tasks for the next epoch. If it is nil, the
+	// engine's parallelism applies.
+	Parallelism func() int
 
 	// Deprecated: Use Report. Tell is called only if Report is nil.
 	Tell func(JobStatus)
@@ -110,8 +113,21 @@ type JobStatus struct {
 	Took      time.Duration // duration of the last epoch
 	Watermark time.Time     // zero if there is no watermark
 
+	operators *[]OperatorState // a pointer, so that JobStatus stays comparable
+
 	// Deprecated: Use StreamCounts, which has the same value.
 	Streamed StreamCounts
+}
+
+// OperatorState is the stored size of one state of a job.
+type OperatorState = stream.OperatorState
+
+// Operators returns the size of each of the job's states, in the order in which rows pass them.
+func (s JobStatus) Operators() []OperatorState {
+	if s.operators == nil {
+		return nil
+	}
+	return *s.operators
 }
 
 type recentRows stream.RecentRows
@@ -120,8 +136,8 @@ func (j *Job) report(s stream.Status) {
 	counts := StreamCounts(s.Counts)
 	j.Report(JobStatus{
 		StreamCounts: counts, Streamed: counts, Filtered: s.Read - s.Used - s.Late - s.Untimed - s.Skipped,
-		Recent: recentRows(s.Recent),
-		Lag:    s.Lag, LagTime: s.LagTime, Files: s.Files, State: s.State, Took: s.Took, Watermark: s.Watermark,
+		Recent: recentRows(s.Recent), operators: &s.Operators,
+		Lag: s.Lag, LagTime: s.LagTime, Files: s.Files, State: s.State, Took: s.Took, Watermark: s.Watermark,
 	})
 }
 
@@ -144,9 +160,15 @@ func (e *Engine) RunJob(ctx context.Context, job Job) error {
 	}
 	s := e.NewSession(job.Params)
 	for name, value := range job.Settings {
+		if name == savepointSetting || name == stateLossSetting {
+			continue
+		}
 		if err := s.Set(name, value); err != nil {
 			return err
 		}
+	}
+	if err := e.restoreSavepoint(ctx, &job); err != nil {
+		return err
 	}
 	s.job = &job
 	s.ForbidPrograms(job.NoPrograms)
@@ -207,6 +229,21 @@ func (cat *catalog) BeginJobReplacement(ctx context.Context, job string) (done f
 	return done, nil
 }
 
+// BeginRestore implements analyze.SavepointCatalog.
+func (cat *catalog) BeginRestore(ctx context.Context, dir string) (done func(), err error) {
+	found, err := cat.opener.Store.List(ctx, dir+ProgressFile)
+	if err == nil && len(found) == 0 {
+		err = errkind.NotFound.Errorf("savepoint '%s' does not exist; create it with CREATE SAVEPOINT", dir)
+	}
+	if err == nil {
+		done, err = cat.sources.ResumeJob(ctx, dir, "")
+	}
+	if err != nil {
+		return nil, cat.recordFault(err)
+	}
+	return done, nil
+}
+
 // jobActionNotices maps each job action to the notice that confirms it.
 var jobActionNotices = map[string]string{
 	"PAUSE": "is paused; use RESUME JOB to continue", "RESUME": "is resumed", "DROP": "is dropped",
@@ -238,32 +275,42 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 	if m.Stream.View != nil {
 		return s.createMaterializedView(ctx, cat, m, h)
 	}
-	does, create, begins := "is running", cat.jobs.Create, true
+	does, create, checkpoint := "is running", cat.jobs.Create, m.Savepoint
 	if m.Replace {
-		if err := cat.checkNotViewJob(ctx, m.Name); err != nil {
-			return err
+		err := cat.checkNotViewJob(ctx, m.Name)
+		if err == nil {
+			checkpoint, err = cat.jobs.Folder(ctx, m.Name)
 		}
-		folder, err := cat.jobs.Folder(ctx, m.Name)
 		if err != nil {
 			return err
 		}
-		if resumes, err := cat.sources.CheckReplacement(ctx, folder, m, s.timeZone()); err != nil {
-			return err
-		} else if resumes {
-			does, begins = "is updated", false
-		}
 		create = cat.jobs.Replace
 	}
+	resumes, losses, err := cat.sources.CheckReplacement(ctx, checkpoint, m, s.timeZone())
+	if err != nil {
+		return err
+	}
 	appends := ""
-	if begins { // check now, before the job has appended any rows
+	if resumes && m.Replace {
+		does = "is updated"
+	} else if !resumes { // check now, before the job has appended any rows
 		appends = stream.StartNotice(ctx, cat.opener.Store, "job "+m.Name+" ", m.Stream)
 	}
 	params, err := paramsToStore(m.Text, s.params)
 	if err != nil {
 		return err
 	}
-	if err := create(ctx, m.Name, m.Text, params, s.settings); err != nil {
+	if err := create(ctx, m.Name, m.Text, params, s.jobSettings(m)); err != nil {
 		return err
+	}
+	if m.Savepoint != "" {
+		if err := s.waitForRestore(ctx, cat, m.Name); err != nil {
+			return err
+		}
+		does = "is restored, and processes all rows after the savepoint, including those that the original job wrote"
+	}
+	for _, loss := range losses {
+		h.Notice(loss)
 	}
 	if appends != "" {
 		h.Notice(appends)

@@ -89,7 +89,8 @@ func (s *Session) createMaterializedView(ctx context.Context, cat *catalog, m *a
 	}
 	limited, _, cancel := s.withTimeLimit(ctx)
 	defer cancel()
-	if err := cat.waitForView(limited, m); err != nil {
+	if err := cat.waitForJobFile(limited, m.Name, m.Stream.View.Path,
+		"materialized view "+m.Name+" could not be computed"); err != nil {
 		// The statement has failed, so it must not leave a job behind.
 		cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 		defer cancel()
@@ -102,17 +103,18 @@ func (s *Session) createMaterializedView(ctx context.Context, cat *catalog, m *a
 	return nil
 }
 
-// waitForView blocks until the first epoch of a view's job has committed or failed.
-func (cat *catalog) waitForView(ctx context.Context, m *analyze.CreateJob) error {
+// waitForJobFile blocks until a job has written a file. If the job fails first, the error starts
+// with the given text.
+func (cat *catalog) waitForJobFile(ctx context.Context, job, path, failure string) error {
 	for try := 0; ; try++ {
-		if found, err := cat.opener.Store.List(ctx, m.Stream.View.Path); err != nil || len(found) > 0 {
+		if found, err := cat.opener.Store.List(ctx, path); err != nil || len(found) > 0 {
 			return err
 		}
 		if jobs, ok := cat.jobs.(jobStatuses); ok {
-			if _, reason, err := jobs.Status(ctx, m.Name); err != nil {
+			if _, reason, err := jobs.Status(ctx, job); err != nil {
 				return err
 			} else if reason != "" {
-				return fmt.Errorf("materialized view %s could not be computed: %s", m.Name, reason)
+				return fmt.Errorf("%s: %s", failure, reason)
 			}
 		}
 		if err := tails.Sleep(ctx, backoff.Exponential(try, 5*time.Millisecond, 200*time.Millisecond)); err != nil {

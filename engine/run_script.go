@@ -332,6 +332,8 @@ func (s *Session) runStatement(ctx context.Context, cat *catalog, meaning analyz
 		return s.dropMaterializedView(ctx, cat, m, h)
 	case *analyze.CreateJob:
 		return s.createJob(ctx, cat, m, h)
+	case *analyze.CreateSavepoint:
+		return s.createSavepoint(ctx, cat, m, h)
 	case *analyze.ControlJob:
 		return s.controlJob(ctx, cat, m, h)
 	}

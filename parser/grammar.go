@@ -136,6 +136,7 @@ var (
 	functionRule  = bodyRule[ast.CreateFunction]()
 	srcRule       = bodyRule[ast.CreateSource]()
 	jobRule       = bodyRule[ast.CreateJob]()
+	savepointRule = bodyRule[ast.CreateSavepoint]()
 	controlRule   = bodyRule[ast.Control]()
 	explainRule   = bodyRule[ast.Explain]()
 	describeRule  = bodyRule[ast.Describe]()

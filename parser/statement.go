@@ -128,6 +128,8 @@ func bodyFor(c *cursor) (string, func(*lexer.PeekingLexer) (ast.Body, error)) {
 			return "CREATE SOURCE", srcRule
 		case "JOB":
 			return "CREATE JOB", jobRule
+		case "SAVEPOINT":
+			return "CREATE SAVEPOINT", savepointRule
 		case "OR":
 			return "CREATE OR REPLACE JOB", jobRule
 		}

@@ -22,9 +22,11 @@ const SlotsPerCore = 4
 // with the run function. The slots argument is the total number of slots in the cluster.
 func newClusterEngine(cfg engine.Config, store *sdfs.Store, run engine.GraphRunner, slots int) *engine.Engine {
 	cfg.Files, cfg.Remote, cfg.Run = store, true, run
-	cfg.MaxTasks, cfg.Parallelism = state.MaxSlots, max(1, min(state.MaxSlots, slots/SlotsPerCore))
+	cfg.MaxTasks, cfg.Parallelism = state.MaxSlots, parallelismOf(slots)
 	return engine.New(cfg)
 }
+
+func parallelismOf(slots int) int { return max(1, min(state.MaxSlots, slots/SlotsPerCore)) }
 
 // A Connection is an engine that runs queries on a cluster with the privileges of one client.
 type Connection struct {

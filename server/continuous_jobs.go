@@ -21,14 +21,18 @@ func (cfg Config) runContinuousJob(ctx context.Context, job continuous.Job, repo
 	e := newClusterEngine(base, job.Store, job.RunQuery, job.CountSlots())
 	err := e.RunJob(ctx, engine.Job{
 		Text: job.Text, Params: job.Params, Settings: job.Settings, Folder: job.Folder, Drain: job.Drain,
-		Watch: job.NewFileWatcher,
+		Watch: job.NewFileWatcher, Parallelism: func() int { return parallelismOf(job.CountSlots()) },
 		Report: func(s engine.JobStatus) {
+			var operators []continuous.OperatorState
+			for _, o := range s.Operators() {
+				operators = append(operators, continuous.OperatorState(o))
+			}
 			report(continuous.Status{
 				Epoch: uint64(s.Epochs), LagBytes: s.Lag, LagTime: s.LagTime, Watermark: s.Watermark,
 				StateBytes: s.State, Files: s.Files,
 				Read: s.Read, Used: s.Used, Filtered: s.Filtered, Late: s.Late, Untimed: s.Untimed, Skipped: s.Skipped,
 				FutureRows: s.Ahead, LatestFuture: time.UnixMicro(s.Furthest), RecentRead: s.Recent.Read,
-				RecentLate: s.Recent.Late,
+				RecentLate: s.Recent.Late, Operators: operators,
 			})
 		},
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -146,12 +147,16 @@ func (a *Admin) showContinuous(j *api.StreamInfo, resp *api.ListStreamsResponse)
 	}
 	if p := j.GetProgress(); p != nil {
 		line("epoch", "%d", p.GetEpoch())
+		line("rate", "%s rows per second", human.Thousands(int64(math.Round(p.GetRowsPerSecond()))))
 		line("lag", "%s, %s",
 			human.Bytes(p.GetLagBytes()), human.Duration(time.Duration(p.GetLagMicros())*time.Microsecond))
 		if p.WatermarkMicros != nil {
 			line("watermark", "%s", formatMicros(p.GetWatermarkMicros()))
 		}
 		line("state", "%s", human.Bytes(p.GetStateBytes()))
+		for _, o := range p.GetOperators() {
+			line("", "%s in operator %s", human.Bytes(o.GetBytes()), o.GetWhat())
+		}
 		line("files", "%d", p.GetFiles())
 		untimed := ""
 		if p.GetUntimed() > 0 {
@@ -207,6 +212,7 @@ func continuousTable(j *api.StreamInfo) listing.Table {
 	t.Column("next_try", types.TIMESTAMP)
 	t.Column("rows_untimed", types.INT)
 	t.Column("rows_ahead", types.INT)
+	t.Column("rows_per_second", types.FLOAT)
 	at := func(micros int64) any {
 		if micros == 0 {
 			return nil
@@ -228,9 +234,9 @@ func continuousTable(j *api.StreamInfo) listing.Table {
 	}
 	row = append(row, j.GetFailures(), at(j.GetFailedMicros()), nullIfEmpty(j.GetReason()), at(j.GetRetryMicros()))
 	if p := j.GetProgress(); p != nil {
-		row = append(row, p.GetUntimed(), p.GetAhead())
+		row = append(row, p.GetUntimed(), p.GetAhead(), p.GetRowsPerSecond())
 	} else {
-		row = append(row, nil, nil)
+		row = append(row, nil, nil, nil)
 	}
 	t.Add(row...)
 	return t

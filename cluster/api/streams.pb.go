@@ -10,11 +10,12 @@
 package api
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -698,6 +699,8 @@ type StreamProgress struct {
 	FurthestMicros  int64                  `protobuf:"varint,16,opt,name=furthest_micros,json=furthestMicros,proto3" json:"furthest_micros,omitempty"` // latest timestamp among those rows
 	RecentRead      int64                  `protobuf:"varint,17,opt,name=recent_read,json=recentRead,proto3" json:"recent_read,omitempty"`             // size of a sample of recent rows
 	RecentLate      int64                  `protobuf:"varint,18,opt,name=recent_late,json=recentLate,proto3" json:"recent_late,omitempty"`             // number of late rows in that sample
+	RowsPerSecond   float64                `protobuf:"fixed64,19,opt,name=rows_per_second,json=rowsPerSecond,proto3" json:"rows_per_second,omitempty"` // rows read, averaged over about ten seconds
+	Operators       []*OperatorState       `protobuf:"bytes,20,rep,name=operators,proto3" json:"operators,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -858,6 +861,73 @@ func (x *StreamProgress) GetRecentLate() int64 {
 	return 0
 }
 
+func (x *StreamProgress) GetRowsPerSecond() float64 {
+	if x != nil {
+		return x.RowsPerSecond
+	}
+	return 0
+}
+
+func (x *StreamProgress) GetOperators() []*OperatorState {
+	if x != nil {
+		return x.Operators
+	}
+	return nil
+}
+
+// OperatorState is the stored size of one state of a continuous job.
+type OperatorState struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	What          string                 `protobuf:"bytes,1,opt,name=what,proto3" json:"what,omitempty"`
+	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OperatorState) Reset() {
+	*x = OperatorState{}
+	mi := &file_streams_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OperatorState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OperatorState) ProtoMessage() {}
+
+func (x *OperatorState) ProtoReflect() protoreflect.Message {
+	mi := &file_streams_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OperatorState.ProtoReflect.Descriptor instead.
+func (*OperatorState) Descriptor() ([]byte, []int) {
+	return file_streams_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *OperatorState) GetWhat() string {
+	if x != nil {
+		return x.What
+	}
+	return ""
+}
+
+func (x *OperatorState) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 var File_streams_proto protoreflect.FileDescriptor
 
 const file_streams_proto_rawDesc = "" +
@@ -927,7 +997,7 @@ const file_streams_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa0\x04\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x89\x05\n" +
 	"\x0eStreamProgress\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x1b\n" +
 	"\tlag_bytes\x18\x02 \x01(\x03R\blagBytes\x12\x1d\n" +
@@ -952,8 +1022,13 @@ const file_streams_proto_rawDesc = "" +
 	"\vrecent_read\x18\x11 \x01(\x03R\n" +
 	"recentRead\x12\x1f\n" +
 	"\vrecent_late\x18\x12 \x01(\x03R\n" +
-	"recentLateB\x13\n" +
-	"\x11_watermark_micros*:\n" +
+	"recentLate\x12&\n" +
+	"\x0frows_per_second\x18\x13 \x01(\x01R\rrowsPerSecond\x12?\n" +
+	"\toperators\x18\x14 \x03(\v2!.rainsql.cluster.v1.OperatorStateR\toperatorsB\x13\n" +
+	"\x11_watermark_micros\"9\n" +
+	"\rOperatorState\x12\x12\n" +
+	"\x04what\x18\x01 \x01(\tR\x04what\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x03R\x05bytes*:\n" +
 	"\fStreamAction\x12\n" +
 	"\n" +
 	"\x06RESUME\x10\x00\x12\t\n" +
@@ -978,7 +1053,7 @@ func file_streams_proto_rawDescGZIP() []byte {
 }
 
 var file_streams_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_streams_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_streams_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_streams_proto_goTypes = []any{
 	(StreamAction)(0),             // 0: rainsql.cluster.v1.StreamAction
 	(*CreateStreamRequest)(nil),   // 1: rainsql.cluster.v1.CreateStreamRequest
@@ -989,35 +1064,37 @@ var file_streams_proto_goTypes = []any{
 	(*ListStreamsResponse)(nil),   // 6: rainsql.cluster.v1.ListStreamsResponse
 	(*StreamInfo)(nil),            // 7: rainsql.cluster.v1.StreamInfo
 	(*StreamProgress)(nil),        // 8: rainsql.cluster.v1.StreamProgress
-	nil,                           // 9: rainsql.cluster.v1.CreateStreamRequest.ParamsEntry
-	nil,                           // 10: rainsql.cluster.v1.CreateStreamRequest.SettingsEntry
-	nil,                           // 11: rainsql.cluster.v1.StreamInfo.ParamsEntry
-	nil,                           // 12: rainsql.cluster.v1.StreamInfo.SettingsEntry
-	(*Refusal)(nil),               // 13: rainsql.cluster.v1.Refusal
+	(*OperatorState)(nil),         // 9: rainsql.cluster.v1.OperatorState
+	nil,                           // 10: rainsql.cluster.v1.CreateStreamRequest.ParamsEntry
+	nil,                           // 11: rainsql.cluster.v1.CreateStreamRequest.SettingsEntry
+	nil,                           // 12: rainsql.cluster.v1.StreamInfo.ParamsEntry
+	nil,                           // 13: rainsql.cluster.v1.StreamInfo.SettingsEntry
+	(*Refusal)(nil),               // 14: rainsql.cluster.v1.Refusal
 }
 var file_streams_proto_depIdxs = []int32{
-	9,  // 0: rainsql.cluster.v1.CreateStreamRequest.params:type_name -> rainsql.cluster.v1.CreateStreamRequest.ParamsEntry
-	10, // 1: rainsql.cluster.v1.CreateStreamRequest.settings:type_name -> rainsql.cluster.v1.CreateStreamRequest.SettingsEntry
-	13, // 2: rainsql.cluster.v1.CreateStreamResponse.refusal:type_name -> rainsql.cluster.v1.Refusal
+	10, // 0: rainsql.cluster.v1.CreateStreamRequest.params:type_name -> rainsql.cluster.v1.CreateStreamRequest.ParamsEntry
+	11, // 1: rainsql.cluster.v1.CreateStreamRequest.settings:type_name -> rainsql.cluster.v1.CreateStreamRequest.SettingsEntry
+	14, // 2: rainsql.cluster.v1.CreateStreamResponse.refusal:type_name -> rainsql.cluster.v1.Refusal
 	7,  // 3: rainsql.cluster.v1.CreateStreamResponse.job:type_name -> rainsql.cluster.v1.StreamInfo
 	0,  // 4: rainsql.cluster.v1.ControlStreamRequest.action:type_name -> rainsql.cluster.v1.StreamAction
-	13, // 5: rainsql.cluster.v1.ControlStreamResponse.refusal:type_name -> rainsql.cluster.v1.Refusal
+	14, // 5: rainsql.cluster.v1.ControlStreamResponse.refusal:type_name -> rainsql.cluster.v1.Refusal
 	7,  // 6: rainsql.cluster.v1.ControlStreamResponse.job:type_name -> rainsql.cluster.v1.StreamInfo
 	7,  // 7: rainsql.cluster.v1.ListStreamsResponse.jobs:type_name -> rainsql.cluster.v1.StreamInfo
-	11, // 8: rainsql.cluster.v1.StreamInfo.params:type_name -> rainsql.cluster.v1.StreamInfo.ParamsEntry
-	12, // 9: rainsql.cluster.v1.StreamInfo.settings:type_name -> rainsql.cluster.v1.StreamInfo.SettingsEntry
+	12, // 8: rainsql.cluster.v1.StreamInfo.params:type_name -> rainsql.cluster.v1.StreamInfo.ParamsEntry
+	13, // 9: rainsql.cluster.v1.StreamInfo.settings:type_name -> rainsql.cluster.v1.StreamInfo.SettingsEntry
 	8,  // 10: rainsql.cluster.v1.StreamInfo.progress:type_name -> rainsql.cluster.v1.StreamProgress
-	1,  // 11: rainsql.cluster.v1.Streams.Create:input_type -> rainsql.cluster.v1.CreateStreamRequest
-	3,  // 12: rainsql.cluster.v1.Streams.Control:input_type -> rainsql.cluster.v1.ControlStreamRequest
-	5,  // 13: rainsql.cluster.v1.Streams.List:input_type -> rainsql.cluster.v1.ListStreamsRequest
-	2,  // 14: rainsql.cluster.v1.Streams.Create:output_type -> rainsql.cluster.v1.CreateStreamResponse
-	4,  // 15: rainsql.cluster.v1.Streams.Control:output_type -> rainsql.cluster.v1.ControlStreamResponse
-	6,  // 16: rainsql.cluster.v1.Streams.List:output_type -> rainsql.cluster.v1.ListStreamsResponse
-	14, // [14:17] is the sub-list for method output_type
-	11, // [11:14] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	9,  // 11: rainsql.cluster.v1.StreamProgress.operators:type_name -> rainsql.cluster.v1.OperatorState
+	1,  // 12: rainsql.cluster.v1.Streams.Create:input_type -> rainsql.cluster.v1.CreateStreamRequest
+	3,  // 13: rainsql.cluster.v1.Streams.Control:input_type -> rainsql.cluster.v1.ControlStreamRequest
+	5,  // 14: rainsql.cluster.v1.Streams.List:input_type -> rainsql.cluster.v1.ListStreamsRequest
+	2,  // 15: rainsql.cluster.v1.Streams.Create:output_type -> rainsql.cluster.v1.CreateStreamResponse
+	4,  // 16: rainsql.cluster.v1.Streams.Control:output_type -> rainsql.cluster.v1.ControlStreamResponse
+	6,  // 17: rainsql.cluster.v1.Streams.List:output_type -> rainsql.cluster.v1.ListStreamsResponse
+	15, // [15:18] is the sub-list for method output_type
+	12, // [12:15] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_streams_proto_init() }
@@ -1033,7 +1110,7 @@ func file_streams_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_streams_proto_rawDesc), len(file_streams_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,7 +1,10 @@
 package continuousjobs
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/rainsql/rainsql/exec/task"
@@ -69,4 +72,28 @@ type Status struct {
 	RecentRead, RecentLate int64     // like Read and Late, but for the most recent rows only
 	Files                  int
 	WaitReason             string // why the loop is blocked, such as a full sink; "" if it is not
+	Operators              []OperatorState
+}
+
+// OperatorState is the stored size of one state of a job.
+type OperatorState struct {
+	What  string
+	Bytes int64
+}
+
+// maxReportedOperators bounds the size of a job listing and the number of metric samples.
+const maxReportedOperators = 32
+
+// reportedOperators returns the largest states, in their original order. Each description is short
+// and starts with the state's number, which makes it unique.
+func (s Status) reportedOperators() []OperatorState {
+	list := make([]OperatorState, len(s.Operators))
+	for i, o := range s.Operators {
+		list[i] = OperatorState{fmt.Sprintf("%d: %.100s", i+1, o.What), o.Bytes}
+	}
+	for len(list) > maxReportedOperators {
+		smallest := slices.MinFunc(list, func(a, b OperatorState) int { return cmp.Compare(a.Bytes, b.Bytes) })
+		list = slices.DeleteFunc(list, func(o OperatorState) bool { return o == smallest })
+	}
+	return list
 }

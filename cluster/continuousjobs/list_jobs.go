@@ -163,9 +163,10 @@ func fullJobInfo(s *state.State, job *state.ContinuousJob) *api.StreamInfo {
 
 // LoopStatus is the latest status of a job's loop on this server.
 type LoopStatus struct {
-	Job        *state.ContinuousJob // the job's definition when the loop started
-	ReportedAt time.Time            // zero if the loop has not reported yet
-	Last       Status
+	Job           *state.ContinuousJob // the job's definition when the loop started
+	ReportedAt    time.Time            // zero if the loop has not reported yet
+	Last          Status
+	RowsPerSecond float64
 }
 
 // LoopStatuses returns the status of each loop on this server, sorted by job ID.
@@ -178,7 +179,9 @@ func (s *Supervisor) LoopStatuses() []LoopStatus {
 			continue
 		}
 		l.mu.Lock()
-		list = append(list, LoopStatus{Job: l.job, ReportedAt: l.reportedAt, Last: l.status})
+		list = append(list, LoopStatus{
+			Job: l.job, ReportedAt: l.reportedAt, Last: l.status, RowsPerSecond: l.rate.current(time.Now()),
+		})
 		l.mu.Unlock()
 	}
 	slices.SortFunc(list, func(a, b LoopStatus) int { return cmp.Compare(a.Job.ID, b.Job.ID) })
@@ -197,7 +200,10 @@ func (s *Supervisor) localProgress() []*api.StreamInfo {
 			Filtered: t.Last.Filtered, Late: t.Last.Late, Skipped: t.Last.Skipped, Files: int64(t.Last.Files),
 			Wait: report.Shorten(t.Last.WaitReason), ToldMicros: t.ReportedAt.UnixMicro(),
 			Untimed: t.Last.Untimed, Ahead: t.Last.FutureRows, RecentRead: t.Last.RecentRead,
-			RecentLate: t.Last.RecentLate,
+			RecentLate: t.Last.RecentLate, RowsPerSecond: t.RowsPerSecond,
+		}
+		for _, o := range t.Last.reportedOperators() {
+			p.Operators = append(p.Operators, &api.OperatorState{What: o.What, Bytes: o.Bytes})
 		}
 		if t.Last.FutureRows > 0 {
 			p.FurthestMicros = t.Last.LatestFuture.UnixMicro()

@@ -86,6 +86,19 @@ func (s *Supervisor) WriteMetrics(p *exposition.Page) {
 			return float64(s.Watermark.UnixMicro()) / 1e6
 		}, func(s Status) bool { return !s.Watermark.IsZero() }),
 	)
+	var rates []exposition.Sample
+	var operators []exposition.PairSample
+	for _, t := range statuses {
+		rates = append(rates, exposition.Sample{Label: t.Job.Spec.Name, Value: t.RowsPerSecond})
+		for _, o := range t.Last.reportedOperators() {
+			operators = append(operators,
+				exposition.PairSample{Labels: [2]string{t.Job.Spec.Name, o.What}, Value: float64(o.Bytes)})
+		}
+	}
+	p.Gauges("rainsql_stream_rows_per_second",
+		"Rows read per second by a continuous job on this node, averaged over about ten seconds.", "job", rates)
+	p.PairGauges("rainsql_stream_operator_state_bytes", "Size of the state of one operator of a continuous job on this node.",
+		[2]string{"job", "operator"}, operators)
 	for _, c := range loopCounters {
 		p.Counters("rainsql_stream_rows_"+c.name+"_total", c.help, "job",
 			samples(func(s Status) float64 { return float64(c.of(s)) }, always))

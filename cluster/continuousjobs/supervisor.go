@@ -219,12 +219,14 @@ type loop struct {
 	mu         sync.Mutex
 	status     Status
 	reportedAt time.Time // time of the last status report; zero if none
+	rate       rowRate
 }
 
 func (l *loop) setStatus(st Status) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.status, l.reportedAt = st, time.Now()
+	l.rate.record(st.Read, l.reportedAt)
 }
 
 // run runs the loop and records its outcome in the Raft log.

@@ -37,6 +37,22 @@ func (p *Page) Gauges(name, help, label string, samples []Sample) {
 	p.writeLines(name, label, samples)
 }
 
+// A PairSample is one value of a metric with two labels.
+type PairSample struct {
+	Labels [2]string // the labels' values
+	Value  float64
+}
+
+// PairGauges writes a gauge metric with two labels.
+func (p *Page) PairGauges(name, help string, labels [2]string, samples []PairSample) {
+	p.writeHeader(name, "gauge", help)
+	for _, s := range samples {
+		p.writeLine(name+"{"+labelPair(labels[0], s.Labels[0])+","+labelPair(labels[1], s.Labels[1])+"}", "", "", s.Value)
+	}
+}
+
+func labelPair(label, value string) string { return label + `="` + labelText.Replace(value) + `"` }
+
 // Counter writes a counter metric.
 func (p *Page) Counter(name, help string, value float64) {
 	p.writeHeader(name, "counter", help)
@@ -70,7 +86,7 @@ func (p *Page) writeLines(name, label string, samples []Sample) {
 func (p *Page) writeLine(name, label, of string, value float64) {
 	p.buf.WriteString(name)
 	if label != "" {
-		p.buf.WriteString("{" + label + `="` + labelText.Replace(of) + `"}`)
+		p.buf.WriteString("{" + labelPair(label, of) + "}")
 	}
 	p.buf.WriteByte(' ')
 	// Go formats +Inf and NaN as Prometheus expects

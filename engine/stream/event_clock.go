@@ -21,6 +21,9 @@ type eventClock struct {
 	incremental.Clock
 	files  map[string]*fileEventClock
 	latest int64 // latest event time across all files, in µs
+	// active is when the source last had rows. Until it is idle, the source holds back the watermark
+	// even if all of its files have ended, because its next file can arrive after those of others.
+	active time.Time
 }
 
 type fileEventClock struct {
@@ -66,9 +69,16 @@ func (c *eventClock) markRead() {
 	}
 }
 
+func (c *eventClock) isActive(now time.Time) bool {
+	return !c.active.IsZero() && now.Sub(c.active) < c.Idle
+}
+
 // untilNextIdle returns the time until the next file becomes idle and stops holding back the
 // watermark.
 func (c *eventClock) untilNextIdle(now time.Time) (d time.Duration, ok bool) {
+	if c.isActive(now) {
+		d, ok = c.Idle-now.Sub(c.active), true
+	}
 	for _, f := range c.files {
 		if left := c.Idle - now.Sub(f.active); left > 0 && !f.ended && (!ok || left < d) {
 			d, ok = left, true
@@ -91,7 +101,7 @@ func (c *eventClock) watermark(now time.Time) (at int64, waits bool) {
 			least, waits = f.latest, true
 		}
 	}
-	if least == incremental.NoWatermark {
+	if waits = waits || c.isActive(now); least == incremental.NoWatermark {
 		return least, waits
 	}
 	return least - c.Delay.Microseconds(), waits
@@ -113,7 +123,9 @@ func (st *continuousQuery) readClockNotes(ctx context.Context) error {
 				st.total.Used += n.rows - n.untimed
 				return
 			}
-			c.advance(n.file, n.latest)
+			if c.advance(n.file, n.latest); n.latest != incremental.NoWatermark {
+				c.active = st.env.Now()
+			}
 			now.late, now.untimed = now.late+n.late, now.untimed+n.untimed
 			if c.Event {
 				now.furthest = max(now.furthest, n.furthest)

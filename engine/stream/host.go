@@ -51,6 +51,8 @@ type Env struct {
 	Remote   bool             // the epochs run on a cluster
 	Interval time.Duration    // the minimum time between the starts of epochs
 	Now      func() time.Time // the clock for now(), timers and idle sources
+	// AllowStateLoss lets an edited job resume without the states that it cannot keep.
+	AllowStateLoss bool
 	// PreviewBytes is the input size from which an epoch reads the event times of its rows in
 	// advance. 0 selects the default.
 	PreviewBytes int64

@@ -46,6 +46,7 @@ type resumption struct {
 	keyed   keyedState
 	replay  bool
 	imports map[int]string // names of the state files in format 1, keyed by the index of the state
+	losses  []string       // descriptions of the states that are dropped or start empty
 }
 
 // options returns the planning options for a query that resumes from frontier f, which may be nil.
@@ -80,7 +81,11 @@ func (f *frontier) resumeStates(info *incremental.Description, env Env, files []
 		r.keyed.Runs, r.keyed.NextID, r.keyed.Stale = saved.Runs, max(1, saved.NextID), saved.Stale
 		edited := withoutOptions(f.Query) != withoutOptions(env.Text) || saved.TimeZone != env.TimeZone
 		matches, err = incremental.MatchStates(saved.States, info.States, edited)
-		r.replay = err == nil && (slices.Contains(matches, -1) || edited && slices.ContainsFunc(info.States, isDerived))
+		if err != nil && edited && env.AllowStateLoss {
+			matches, r.losses = incremental.MatchSomeStates(saved.States, info.States)
+			err = nil
+		}
+		r.replay = err == nil && (slices.Contains(matches, -1) || edited) && slices.ContainsFunc(info.States, isDerived)
 		switch {
 		case err != nil:
 		case r.replay && info.CannotRebuild != "":

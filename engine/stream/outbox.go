@@ -47,12 +47,14 @@ type outboxState struct {
 // outbox/GROUP/EPOCH.arrow.
 const outboxDir = "outbox/"
 
+func newOutboxID() string { return strings.ToLower(rand.Text()[:8]) }
+
 // newOutbox returns the outbox for a target, or nil if the target does not need one.
 func newOutbox(target *logical.Target, kept bool, from *frontier) (*outbox, error) {
 	if target == nil || target.Options.Roll == "" {
 		return nil, nil //nolint:nilnil // most targets need no outbox
 	}
-	b := &outbox{target: *target, kept: kept, state: outboxState{ID: strings.ToLower(rand.Text()[:8]), Group: 1}}
+	b := &outbox{target: *target, kept: kept, state: outboxState{ID: newOutboxID(), Group: 1}}
 	if from != nil && from.Outbox != nil {
 		b.state = *from.Outbox
 	}

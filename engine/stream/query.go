@@ -293,6 +293,11 @@ func (st *continuousQuery) findNewRows(ctx context.Context) (news bool, err erro
 		found, err := fl.follower.Next(ctx)
 		fl.splits = slices.DeleteFunc(slices.Clone(found), connect.TableSplit.IsEmpty)
 		if errors.Is(err, io.EOF) && len(fl.splits) == 0 {
+			for _, c := range st.clocks {
+				if c.Path == path {
+					c.active = time.Time{}
+				}
+			}
 			if ended++; ended == len(st.stream.Paths) && len(st.stream.Tables) == 0 {
 				return false, err
 			}

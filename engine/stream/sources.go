@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/connector"
@@ -132,28 +133,37 @@ func (s *Sources) ResumeJob(ctx context.Context, folder, text string) (done func
 	return func() { s.resumed, s.edited, s.follows = resumed, edited, follows }, nil
 }
 
-// CheckReplacement checks that the job in the given directory can resume with a new script. It
-// reports whether the job has a checkpoint.
+// CheckReplacement checks that a job can resume from the checkpoint in a directory, which may be "".
+// It reports whether there is a checkpoint, and describes the states that ALLOW STATE LOSS gives up.
 func (s *Sources) CheckReplacement(
-	ctx context.Context, folder string, m *analyze.CreateJob, timeZone string,
-) (resumes bool, err error) {
-	f, err := s.jobFrontier(ctx, folder)
+	ctx context.Context, dir string, m *analyze.CreateJob, timeZone string,
+) (resumes bool, losses []string, err error) {
+	f, err := s.jobFrontier(ctx, dir)
+	if err != nil || f == nil {
+		return false, nil, err
+	}
+	stored, err := newStoredState(ctx, s.opener, dir)
 	if err != nil {
-		return false, err
+		return false, nil, err
 	}
 	info, err := m.Stream.Plan.Describe(f.options())
-	if err == nil && f != nil {
-		dir := &storedState{here: s.opener, dir: folder}
-		if err = dir.listFiles(ctx); err != nil {
-			return false, err
-		}
-		_, err = f.resumeStates(info, Env{Text: m.Text, TimeZone: timeZone}, dir.names())
-	}
 	if err != nil {
-		return false, fmt.Errorf("job %s cannot resume with the new query: %w; to start over, "+
-			"run DROP JOB %[1]s and then CREATE JOB", m.Name, err)
+		return false, nil, err
 	}
-	return f != nil, nil
+	env := Env{Text: m.Text, TimeZone: timeZone, AllowStateLoss: m.AllowStateLoss}
+	r, err := f.resumeStates(info, env, stored.names())
+	if err == nil {
+		return true, r.losses, nil
+	}
+	remedy := "run DROP JOB " + m.Name + " and then CREATE JOB"
+	if m.Savepoint != "" {
+		remedy = "remove FROM SAVEPOINT"
+	}
+	env.AllowStateLoss = true
+	if r, lenient := f.resumeStates(info, env, stored.names()); lenient == nil {
+		remedy += "; or write ALLOW STATE LOSS before AS, in which case " + strings.Join(r.losses, ", and ")
+	}
+	return false, nil, fmt.Errorf("job %s cannot resume with the new query: %w; to start over, %s", m.Name, err, remedy)
 }
 
 // ResumeStatement looks for the checkpoint of a statement that has just been bound. If it finds

@@ -77,6 +77,7 @@ func (st *continuousQuery) previewWatermark(ctx context.Context, now time.Time) 
 			return 0, err
 		}
 		clocks[i].markRead()
+		clocks[i].active = now
 	}
 	return st.watermarkOf(clocks, now), nil
 }

@@ -33,13 +33,22 @@ type CreateSource struct {
 	Source *Source `parser:"FROM @@"`
 }
 
-// CreateJob is CREATE [OR REPLACE] JOB name [FROM SAVEPOINT 's'] AS pipeline.
+// CreateJob is CREATE [OR REPLACE] JOB name [FROM SAVEPOINT 's'] [ALLOW STATE LOSS] AS
+// pipeline.
 type CreateJob struct {
 	Span
-	Replace   bool      `parser:"CREATE @( OR 'REPLACE' )?"`
-	Name      *Name     `parser:"'JOB' @@"`
-	Savepoint *Text     `parser:"( FROM 'SAVEPOINT' @@ )?"`
-	Value     *Pipeline `parser:"AS @@"`
+	Replace        bool      `parser:"CREATE @( OR 'REPLACE' )?"`
+	Name           *Name     `parser:"'JOB' @@"`
+	Savepoint      *Text     `parser:"( FROM 'SAVEPOINT' @@ )?"`
+	AllowStateLoss bool      `parser:"@( 'ALLOW' 'STATE' 'LOSS' )?"`
+	Value          *Pipeline `parser:"AS @@"`
+}
+
+// CreateSavepoint is CREATE SAVEPOINT 'directory' FOR JOB name.
+type CreateSavepoint struct {
+	Span
+	Dir *Text `parser:"CREATE 'SAVEPOINT' @@"`
+	Job *Name `parser:"'FOR' 'JOB' @@"`
 }
 
 // Control is DROP JOB | SOURCE | FUNCTION | TABLE | [MATERIALIZED] VIEW [IF EXISTS] name [DRAIN]
@@ -88,14 +97,15 @@ type Setting struct {
 	Value Expr  `parser:"@@"`
 }
 
-func (*Let) body()            {}
-func (*CreateView) body()     {}
-func (*CreateFunction) body() {}
-func (*CreateSource) body()   {}
-func (*CreateJob) body()      {}
-func (*Control) body()        {}
-func (*Explain) body()        {}
-func (*Describe) body()       {}
-func (*Summarize) body()      {}
-func (*Show) body()           {}
-func (*Setting) body()        {}
+func (*Let) body()             {}
+func (*CreateView) body()      {}
+func (*CreateFunction) body()  {}
+func (*CreateSource) body()    {}
+func (*CreateJob) body()       {}
+func (*CreateSavepoint) body() {}
+func (*Control) body()         {}
+func (*Explain) body()         {}
+func (*Describe) body()        {}
+func (*Summarize) body()       {}
+func (*Show) body()            {}
+func (*Setting) body()         {}

@@ -63,7 +63,7 @@ func (w *walker) create() {
 		w.job()
 		return
 	}
-	switch w.acceptWord("FUNCTION", "SOURCE", "JOB") {
+	switch w.acceptWord("FUNCTION", "SOURCE", "JOB", "SAVEPOINT") {
 	case "FUNCTION":
 		w.name(0)
 		w.needOp("(")
@@ -82,6 +82,11 @@ func (w *walker) create() {
 		w.source(nil)
 	case "JOB":
 		w.job()
+	case "SAVEPOINT":
+		w.path(0)
+		w.expectWord("FOR")
+		w.expectWord("JOB")
+		w.name(0)
 	default:
 		w.fail()
 	}
@@ -93,6 +98,10 @@ func (w *walker) job() {
 	if w.acceptWord("FROM") != "" {
 		w.expectWord("SAVEPOINT")
 		w.path(0)
+	}
+	if w.acceptWord("ALLOW") != "" {
+		w.expectWord("STATE")
+		w.expectWord("LOSS")
 	}
 	w.expectWord("AS")
 	w.pipeline(pipelineUse{top: true})

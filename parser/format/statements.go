@@ -86,11 +86,14 @@ func (b *builder) body(body ast.Body) *doc {
 		if s.Replace {
 			create = "CREATE OR REPLACE JOB "
 		}
-		head := text(create + name(s.Name) + " AS")
+		head := text(create + name(s.Name))
 		if s.Savepoint != nil {
-			head = cat(text(create+name(s.Name)+" FROM SAVEPOINT "), b.expr(s.Savepoint.Value), text(" AS"))
+			head = cat(head, text(" FROM SAVEPOINT "), b.expr(s.Savepoint.Value))
 		}
-		return cat(head, hardBreak(s.Value.Pos.Offset), b.pipeline(s.Value))
+		return cat(head, text(optional(s.AllowStateLoss, " ALLOW STATE LOSS")+" AS"), hardBreak(s.Value.Pos.Offset),
+			b.pipeline(s.Value))
+	case *ast.CreateSavepoint:
+		return cat(text("CREATE SAVEPOINT "), b.expr(s.Dir.Value), text(" FOR JOB "+name(s.Job)))
 	case *ast.Control:
 		head := strings.ToUpper(s.Action+" "+optional(s.Materialized, "MATERIALIZED ")+s.Object) +
 			optional(s.IfExists, " IF EXISTS")

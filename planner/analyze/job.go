@@ -1,8 +1,10 @@
 package analyze
 
 import (
+	"context"
 	"strings"
 
+	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser/ast"
@@ -15,6 +17,70 @@ type CreateJob struct {
 	Name, Text string
 	Replace    bool // an existing job of this name resumes with the new text
 	Stream     *Stream
+
+	Savepoint      string // directory of the savepoint to start from, or ""
+	AllowStateLoss bool   // the job may resume although some of its states do not match the checkpoint
+}
+
+// CreateSavepoint is a bound CREATE SAVEPOINT statement. Dir ends with a slash.
+type CreateSavepoint struct{ Dir, Job string }
+
+// A SavepointCatalog is a Catalog that can start jobs from savepoints.
+type SavepointCatalog interface {
+	// BeginRestore is like Catalog.BeginJobReplacement, but for the savepoint in a directory.
+	BeginRestore(ctx context.Context, dir string) (done func(), err error)
+}
+
+func (a *Analyzer) bindCreateSavepoint(b *ast.CreateSavepoint) *CreateSavepoint {
+	if !a.checkJobsAvailable(b, "savepoints") {
+		return nil
+	}
+	dir, ok := a.bindSavepointDir(b.Dir)
+	if !ok {
+		return nil
+	}
+	a.written[dir] = true
+	return &CreateSavepoint{Dir: dir, Job: b.Job.Text}
+}
+
+func (a *Analyzer) bindSavepointDir(t *ast.Text) (string, bool) {
+	dir, ok := a.bindPath(t)
+	if ok && (!registry.Lookup(dir).Managed || connect.HasPattern(dir) || strings.HasPrefix(dir, "system/")) {
+		a.errorf(t, "write a path such as 'savepoints/before-upgrade/'",
+			"a savepoint must be a directory in the file store, outside system/")
+		return "", false
+	}
+	return strings.TrimSuffix(dir, "/") + "/", ok
+}
+
+// beginResuming makes the sources of a job use the columns of the checkpoint that it resumes from,
+// until done is called. It returns the directory of the job's savepoint, or "" if it has none. done
+// is nil after an error.
+func (a *Analyzer) beginResuming(b *ast.CreateJob) (savepoint string, done func()) {
+	var err error
+	catalog, supported := a.catalog.(SavepointCatalog)
+	switch {
+	case b.Savepoint == nil && !b.Replace:
+		return "", func() {}
+	case b.Savepoint == nil:
+		done, err = a.catalog.BeginJobReplacement(a.ctx, b.Name.Text)
+	case b.Replace:
+		a.errorf(b.Savepoint, "drop the job first, and then use CREATE JOB", "an existing job cannot return to a savepoint")
+	case !supported:
+		a.reportUnsupported(b, "CREATE JOB … FROM SAVEPOINT")
+	default:
+		var ok bool
+		if savepoint, ok = a.bindSavepointDir(b.Savepoint); ok && a.written[savepoint] && !a.Running {
+			a.defers = true // an earlier statement of the script creates the savepoint
+		} else if ok {
+			done, err = catalog.BeginRestore(a.ctx, savepoint)
+		}
+	}
+	if err != nil {
+		a.errorf(b.Name, "", "%s", err)
+		return "", nil
+	}
+	return savepoint, done
 }
 
 // ControlJob is a bound statement that controls a job. Action is PAUSE, RESUME, DROP or DRAIN.
@@ -27,22 +93,15 @@ type definitionText struct {
 }
 
 func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
-	if b.Savepoint != nil {
-		a.reportUnsupported(b, "CREATE JOB … FROM SAVEPOINT")
-		return nil
-	}
 	if !a.checkJobsAvailable(b, "jobs") {
 		return nil
 	}
 	before := len(a.diags.List)
-	if b.Replace {
-		done, err := a.catalog.BeginJobReplacement(a.ctx, b.Name.Text)
-		if err != nil {
-			a.errorf(b.Name, "", "%s", err)
-			return nil
-		}
-		defer done()
+	savepoint, done := a.beginResuming(b)
+	if done == nil {
+		return nil
 	}
+	defer done()
 	plan := a.bindQuery(b.Value)
 	if plan == nil || len(a.diags.List) > before {
 		return nil
@@ -69,7 +128,10 @@ func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
 	if !ok {
 		return nil
 	}
-	return &CreateJob{Name: b.Name.Text, Text: text, Replace: b.Replace, Stream: a.stream}
+	return &CreateJob{
+		Name: b.Name.Text, Text: text, Replace: b.Replace, Stream: a.stream,
+		Savepoint: savepoint, AllowStateLoss: b.AllowStateLoss,
+	}
 }
 
 // jobText returns a self-contained script that ends with the given statement. ok is false after an

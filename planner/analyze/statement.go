@@ -53,6 +53,10 @@ func (a *Analyzer) bindStatement(body ast.Body) Statement {
 		if m := a.bindCreateJob(b); m != nil {
 			return m
 		}
+	case *ast.CreateSavepoint:
+		if m := a.bindCreateSavepoint(b); m != nil {
+			return m
+		}
 	case *ast.Control:
 		return a.bindControl(b)
 	}

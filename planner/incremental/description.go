@@ -98,17 +98,10 @@ func (c *converter) newState(s State) int {
 // rebuild flag is set, all derived states are rebuilt. It returns an error if the query cannot
 // resume.
 func MatchStates(saved, states []State, rebuild bool) (matches []int, err error) {
-	used := make([]bool, len(saved))
+	matches, used := pairStates(saved, states, rebuild)
 	unmatched := -1
 	for i, s := range states {
-		s.Importable = false
-		at := -1
-		for k, have := range saved {
-			if have.Importable = false; at < 0 && !used[k] && have == s && !(rebuild && s.Derived) {
-				at, used[k] = k, true
-			}
-		}
-		if matches = append(matches, at); at < 0 && !s.Derived && unmatched < 0 {
+		if matches[i] < 0 && !s.Derived && unmatched < 0 {
 			unmatched = i
 		}
 	}
@@ -130,6 +123,40 @@ func MatchStates(saved, states []State, rebuild bool) (matches []int, err error)
 		return MatchStates(saved, states, true)
 	}
 	return matches, nil
+}
+
+// MatchSomeStates is like MatchStates with rebuild set, but it lets the states without a match start
+// empty. It also returns a description of each state that is lost.
+func MatchSomeStates(saved, states []State) (matches []int, losses []string) {
+	matches, used := pairStates(saved, states, true)
+	for k, have := range saved {
+		if !used[k] && !have.Derived {
+			losses = append(losses, "the saved state of "+have.What+" is discarded")
+		}
+	}
+	for i, s := range states {
+		if matches[i] < 0 && !s.Derived {
+			losses = append(losses, "the state of "+s.What+" starts empty")
+		}
+	}
+	return matches, losses
+}
+
+// pairStates pairs equal states. It returns the index in saved, or -1, for each element of states,
+// and which of the saved states were paired.
+func pairStates(saved, states []State, rebuild bool) (matches []int, used []bool) {
+	used = make([]bool, len(saved))
+	for _, s := range states {
+		s.Importable = false
+		at := -1
+		for k, have := range saved {
+			if have.Importable = false; at < 0 && !used[k] && have == s && !(rebuild && s.Derived) {
+				at, used[k] = k, true
+			}
+		}
+		matches = append(matches, at)
+	}
+	return matches, used
 }
 
 func stateDifference(saved, now State) error {

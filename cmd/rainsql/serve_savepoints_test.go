@@ -1,0 +1,53 @@
+package main
+
+import "testing"
+
+// A job that is restored from a savepoint has the state and the read positions of that moment.
+func TestServeSavepoints(t *testing.T) {
+	t.Chdir(t.TempDir())
+	s := startLocalServer(t, t.TempDir())
+	const sums = " AS FROM './in.csv' FOLLOW AGGREGATE sum(n) AS total BY k SORT k INTO "
+	appendToFile(t, "in.csv", "k,n\na,1\nb,2\n")
+	s.run("CREATE JOB j" + sums + "'j.csv'")
+	s.await("FROM 'j.csv'", "k,total a,1 b,2")
+	s.run("CREATE SAVEPOINT 'saved' FOR JOB j")
+	s.fails("CREATE SAVEPOINT 'saved/' FOR JOB j", "is not empty")
+	s.fails("CREATE SAVEPOINT 'other/' FOR JOB missing", "does not exist")
+	s.fails("CREATE SAVEPOINT './local/' FOR JOB j", "in the file store")
+	s.fails("CREATE JOB k FROM SAVEPOINT 'missing/'"+sums+"'k.csv'", "savepoint 'missing/' does not exist")
+	s.fails("CREATE OR REPLACE JOB j FROM SAVEPOINT 'saved/'"+sums+"'j.csv'", "drop the job first")
+	appendToFile(t, "in.csv", "a,10\n")
+	s.await("FROM 'j.csv'", "k,total a,11 b,2")
+	s.run("DROP JOB j")
+
+	// The filter shows which rows the restored job reads: it applies only to those after the savepoint.
+	s.run("CREATE JOB k FROM SAVEPOINT 'saved/' AS FROM './in.csv' FOLLOW FILTER n > 5 " +
+		"AGGREGATE sum(n) AS total BY k SORT k INTO 'k.csv'")
+	s.await("FROM 'k.csv'", "k,total a,11 b,2")
+
+	const counts = " AS FROM './in.csv' FOLLOW AGGREGATE count(*) AS c BY k INTO 'm.csv'"
+	s.fails("CREATE JOB m FROM SAVEPOINT 'saved/'"+counts, "the saved state of sum(n) BY k is discarded")
+	s.run("CREATE JOB m FROM SAVEPOINT 'saved/' ALLOW STATE LOSS" + counts)
+	s.await("FROM 'm.csv'", "k,c a,1")
+
+	s.run("CREATE SAVEPOINT 'later/' FOR JOB k; DROP JOB k; CREATE JOB k FROM SAVEPOINT 'later/'" + sums + "'k.csv'")
+	appendToFile(t, "in.csv", "b,3\n")
+	s.await("FROM 'k.csv'", "k,total a,11 b,5")
+}
+
+// With ALLOW STATE LOSS, an edited job keeps the states that still match.
+func TestServeEditLosesOneState(t *testing.T) {
+	t.Chdir(t.TempDir())
+	s := startLocalServer(t, t.TempDir())
+	query := func(second string) string {
+		return " AS FROM (FROM './in.csv' FOLLOW AGGREGATE sum(n) AS total BY k) AS l " +
+			"LEFT JOIN (FROM './in.csv' FOLLOW AGGREGATE " + second + " AS other BY k) AS r USING (k) SORT k INTO 'j.csv'"
+	}
+	appendToFile(t, "in.csv", "k,n\na,1\nb,2\n")
+	s.run("CREATE JOB j" + query("max(n)"))
+	s.await("FROM 'j.csv'", "k,total,other a,1,1 b,2,2")
+	s.fails("CREATE OR REPLACE JOB j"+query("min(n)"), "the state of min(n) BY k starts empty")
+	s.run("CREATE OR REPLACE JOB j ALLOW STATE LOSS" + query("min(n)"))
+	appendToFile(t, "in.csv", "a,10\n")
+	s.await("FROM 'j.csv'", "k,total,other a,11,10 b,2,")
+}

@@ -1,0 +1,105 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"time"
+
+	"github.com/rainsql/rainsql/engine/stream"
+	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/sdfs"
+)
+
+// Two options of CREATE JOB are stored among the job's settings. A server that does not know them
+// fails the job, rather than running it from the beginning.
+const (
+	savepointSetting = "savepoint"
+	stateLossSetting = "allow_state_loss"
+)
+
+// jobSettings returns the settings to store with a job.
+func (s *Session) jobSettings(m *analyze.CreateJob) map[string]string {
+	settings := map[string]string{}
+	if maps.Copy(settings, s.settings); m.Savepoint != "" {
+		settings[savepointSetting] = m.Savepoint
+	}
+	if m.AllowStateLoss {
+		settings[stateLossSetting] = "true"
+	}
+	return settings
+}
+
+func (s *Session) createSavepoint(ctx context.Context, cat *catalog, m *analyze.CreateSavepoint, h Handler) error {
+	if err := cat.checkMayAdminister(); err != nil {
+		return err
+	}
+	if found, err := cat.opener.Store.List(ctx, m.Job+analyze.MaterializedViewExtension); err != nil {
+		return err
+	} else if len(found) > 0 {
+		return fmt.Errorf("job %s maintains a materialized view, which cannot be restored from a savepoint; "+
+			"use 'rainsql backup' instead", m.Job)
+	}
+	dir, err := cat.jobs.Folder(ctx, m.Job)
+	if err != nil {
+		return err
+	}
+	if dir == "" {
+		return errkind.NotFound.Errorf("job %q does not exist; use SHOW JOBS to list the jobs", m.Job)
+	}
+	store, err := cat.opener.Store.Open(ctx)
+	if err != nil {
+		return err
+	}
+	if found, err := store.List(ctx, m.Dir+"**"); err != nil {
+		return err
+	} else if len(found) > 0 {
+		return errkind.AlreadyExists.Errorf("'%s' is not empty; choose another directory for the savepoint", m.Dir)
+	}
+	epoch, err := stream.CopyCheckpoint(ctx, store, dir, m.Dir)
+	if errors.Is(err, stream.ErrNoCheckpoint) {
+		return fmt.Errorf("job %s has no checkpoint yet; wait until it has read some rows", m.Job)
+	}
+	if err == nil {
+		h.Notice(fmt.Sprintf("savepoint '%s' holds job %s as of epoch %d", m.Dir, m.Job, epoch))
+	}
+	return err
+}
+
+// restoreSavepoint copies a job's savepoint to its directory, unless the job has a checkpoint.
+func (e *Engine) restoreSavepoint(ctx context.Context, job *Job) error {
+	from := job.Settings[savepointSetting]
+	if from == "" {
+		return nil
+	}
+	store, err := e.Store(ctx)
+	if err != nil {
+		return err
+	}
+	if _, err := store.Stat(ctx, job.Folder+ProgressFile); !errors.Is(err, sdfs.ErrNotFound) {
+		return err
+	}
+	if _, err := stream.CopyCheckpoint(ctx, store.Store, from, job.Folder); err != nil {
+		return fmt.Errorf("cannot restore savepoint '%s': %w", from, err)
+	}
+	return nil
+}
+
+// waitForRestore blocks until a new job has its own copy of its savepoint. If that fails, it drops
+// the job.
+func (s *Session) waitForRestore(ctx context.Context, cat *catalog, name string) error {
+	dir, err := cat.jobs.Folder(ctx, name)
+	if err != nil {
+		return err
+	}
+	limited, _, cancel := s.withTimeLimit(ctx)
+	defer cancel()
+	if err = cat.waitForJobFile(limited, name, dir+ProgressFile, "job "+name+" could not start"); err == nil {
+		return nil
+	}
+	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer cancel()
+	return errors.Join(err, cat.jobs.Control(cleanup, "DROP", name))
+}

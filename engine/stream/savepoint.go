@@ -1,0 +1,140 @@
+package stream
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/rainsql/rainsql/engine/tails"
+	"github.com/rainsql/rainsql/sdfs"
+)
+
+// A savepoint is a copy of a job's checkpoint and state in another directory of the store. It has
+// the layout of a job's directory, and is complete once its frontier exists.
+
+// ErrNoCheckpoint indicates that a directory has no complete checkpoint.
+var ErrNoCheckpoint = errors.New("no checkpoint")
+
+// maxSnapshotAttempts limits how often CopyCheckpoint starts over because an epoch has committed.
+const maxSnapshotAttempts = 200
+
+// CopyCheckpoint copies the latest checkpoint in one directory to another, and returns its epoch.
+// The job that owns the source directory may be running.
+func CopyCheckpoint(ctx context.Context, store *sdfs.Store, from, to string) (epoch int64, err error) {
+	f, files, err := openCheckpoint(ctx, store, from)
+	for try := 1; errors.Is(err, sdfs.ErrConflict) && try < maxSnapshotAttempts; try++ {
+		if err = tails.Sleep(ctx, drainPause); err == nil {
+			f, files, err = openCheckpoint(ctx, store, from)
+		}
+	}
+	if err != nil {
+		return 0, err
+	}
+	defer closeFiles(files)
+	var copies []sdfs.InputFile
+	for name, file := range files {
+		copies = append(copies, sdfs.InputFile{
+			Name: to + name, Size: file.Size(), Replace: true, // an interrupted copy may have left the file behind
+			Copy: func(_ context.Context, w io.Writer) error {
+				_, err := io.Copy(w, io.NewSectionReader(file, 0, file.Size()))
+				return err
+			},
+		})
+	}
+	slices.SortFunc(copies, func(a, b sdfs.InputFile) int { return strings.Compare(a.Name, b.Name) })
+	if _, err := store.WriteAll(ctx, copies, sdfs.WriteOptions{}); err != nil {
+		return 0, err
+	}
+	if f.Outbox != nil { // a restored job must not overwrite the files that the original has delivered
+		f.Outbox.ID = newOutboxID()
+	}
+	text, err := json.Marshal(f)
+	if err != nil {
+		return 0, err
+	}
+	_, err = store.WriteAll(ctx, []sdfs.InputFile{{
+		Name: to + frontierName, Size: int64(len(text)),
+		Copy: func(_ context.Context, w io.Writer) error {
+			_, err := w.Write(text)
+			return err
+		},
+	}}, sdfs.WriteOptions{})
+	return f.Epoch, err
+}
+
+// openCheckpoint reads a frontier and opens the other files of its checkpoint, which stay readable
+// if the job removes them. It returns sdfs.ErrConflict if the files changed in the meantime.
+func openCheckpoint(ctx context.Context, store *sdfs.Store, dir string) (*frontier, map[string]*sdfs.File, error) {
+	infos, err := store.List(ctx, dir+"**")
+	if err != nil {
+		return nil, nil, err
+	}
+	names := make([]string, len(infos))
+	for i, info := range infos {
+		names[i] = info.Name
+	}
+	opened, err := store.OpenFiles(ctx, names)
+	if err != nil {
+		return nil, nil, err
+	}
+	files := map[string]*sdfs.File{}
+	for i, file := range opened {
+		if file != nil {
+			files[strings.TrimPrefix(names[i], dir)] = file
+		}
+		if file == nil || file.Info().Version != infos[i].Version {
+			err = fmt.Errorf("%s: %w", names[i], sdfs.ErrConflict)
+		}
+	}
+	var f *frontier
+	if err == nil {
+		f, err = selectCheckpointFiles(dir, files)
+	}
+	if err != nil {
+		closeFiles(files)
+	}
+	return f, files, err
+}
+
+// selectCheckpointFiles parses the frontier among a directory's files. It closes and removes the
+// frontier and the runs that the checkpoint does not use.
+func selectCheckpointFiles(dir string, files map[string]*sdfs.File) (*frontier, error) {
+	file := files[frontierName]
+	if file == nil {
+		return nil, ErrNoCheckpoint
+	}
+	text, err := io.ReadAll(io.NewSectionReader(file, 0, file.Size()))
+	if err != nil {
+		return nil, err
+	}
+	f, err := (&storedState{dir: dir}).parseFrontier(text)
+	if err != nil {
+		return nil, err
+	}
+	var listed []run
+	if f.Keyed != nil {
+		listed = f.Keyed.Runs
+	}
+	sizes := map[string]int64{}
+	for name, file := range files {
+		runName, isRun := strings.CutPrefix(name, runsDir)
+		if isRun && (strings.HasPrefix(runName, runPrefix(f.Epoch, epochRun)) ||
+			slices.ContainsFunc(listed, func(r run) bool { return r.Name == runName })) {
+			sizes[runName] = file.Size()
+		} else if isRun || name == frontierName {
+			_ = file.Close() // read-only
+			delete(files, name)
+		}
+	}
+	return f, checkPresent(dir, listed, sizes)
+}
+
+func closeFiles(files map[string]*sdfs.File) {
+	for _, file := range files {
+		_ = file.Close() // read-only
+	}
+}
