@@ -42,7 +42,7 @@ var finalQueries = []string{
 	"FROM a JOIN b ON a.k = b.k AND b.ts BETWEEN a.ts AND a.ts + 9s JOIN a AS c ON c.k = b.x AND " +
 		"c.ts BETWEEN b.ts AND b.ts + 9s TRANSFORM a.id, c.id AS last",
 	"FROM a JOIN b ON a.k = b.k AND time_bucket(30s, a.ts) = time_bucket(30s, b.ts) " +
-		"TRANSFORM a.k, time_bucket(30s, a.ts) AS at DISTINCT",
+		"TRANSFORM a.k, time_bucket(30s, a.ts) AS at DISTINCT ON (k, at)",
 
 	// joins of windows, and windows of windows
 	"FROM (FROM a AGGREGATE sum(x) AS s BY k, tumble(ts, 30s)) AS l LEFT JOIN " +

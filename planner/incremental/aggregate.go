@@ -42,36 +42,26 @@ func (c *converter) convertAggregate(n *logical.Aggregate, d demand) relation {
 		What: groups.What, Types: groups.Types, Importable: !r.updating,
 		Columns: join(n.Aggs, func(a logical.AggItem) string { return expr.AggString(a.Call) }),
 	}
-	time, m, hasMark := keys.markedColumn(windowEndFirst(keys.cols, window))
-	switch isDistinct := len(n.Aggs) == 0 && len(n.Keys) > 0; {
+	end := slices.IndexFunc(n.Keys, func(k logical.Item) bool { return window != nil && k.ID == window.End })
+	m, hasMark := mark{}, end >= 0
+	if hasMark {
+		m, hasMark = keys.usableMark(keys.cols[end].Ref())
+	}
+	switch {
 	case canClose(window, r):
 		s.Window = window.Text
-		at := slices.IndexFunc(n.Keys, func(k logical.Item) bool { return k.ID == window.End })
-		closing := c.closeWindows(&r, window, n.Keys[at].Expr)
-		out := c.closingAggregate(r, n, keys.cols[at], closing, s, d)
-		if out.weight == nil {
-			if out.closed, out.marks = windowColumns(window, keys.marks); window.Step == 0 {
-				out.marks = append(out.marks, guaranteedMark(window.End, afterWatermark()))
-			}
-		}
-		return out
-	case hasMark && m.isGuaranteed() && (!isDistinct || window != nil):
-		s.Window, s.Importable = expr.String(m.of), false
-		out := c.closingAggregate(r, n, time, c.closing(m.of), s, d)
-		if out.weight == nil {
-			out.closed, out.marks = []int{m.id}, m.withDependents(keys.marks)
-			if window != nil && m.id == window.End {
-				out.closed, out.marks = windowColumns(window, keys.marks)
-			}
-		}
-		return out
+		closing := c.closeWindows(&r, window, n.Keys[end].Expr)
+		return c.closingAggregate(r, n, window, closing, s, d)
+	case hasMark && m.isGuaranteed(): // the window is over the output of another window or of a join
+		s.Window, s.Importable = window.Text, false
+		return c.closingAggregate(r, n, window, c.closing(m.of), s, d)
 	case window != nil && window.MustClose:
 		c.err = errCannotClose
 	case window != nil:
 		s.Window = window.Text
 		c.addNotice("the windows of " + window.Text +
 			" never close, because their rows can change or have no watermark; the result includes the open windows")
-	case isDistinct:
+	case len(n.Aggs) == 0 && len(n.Keys) > 0:
 		return c.distinct(keys, keys.cols, d, s)
 	}
 	if !c.epoch.Format1 && canSplitDistinct(n) {

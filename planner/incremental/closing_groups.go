@@ -9,56 +9,47 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// closingAggregate aggregates an append-only stream whose groups are complete once their time key
-// is in the closing range. It outputs each group once, unless the query asks for early results.
+// closingAggregate aggregates an append-only stream by a window, which is complete once its end is
+// in the closing range. It outputs each group once, unless the query asks for early results.
 func (c *converter) closingAggregate(
-	r relation, n *logical.Aggregate, time logical.Column, closing *logical.Closing, s State, d demand,
+	r relation, n *logical.Aggregate, w *logical.TimeWindow, closing *logical.Closing, s State, d demand,
 ) relation {
+	keys := keyColumns(n)
+	at := slices.IndexFunc(keys, func(k logical.Column) bool { return k.ID == w.End })
 	node := c.fold(r, n, s)
 	node.Keeps += ", until its window closes"
 	if c.emitsEarly {
-		c.expireClosed(&node.From[0], time, closing)
+		c.expireClosed(&node.From[0], keys[at], closing)
 		c.info.CannotRebuild = "it does not store the results of closed windows"
 		return c.output(node, true)
 	}
-	others := slices.DeleteFunc(keyColumns(n), func(k logical.Column) bool { return k.ID == time.ID })
-	keys := append([]logical.Column{time}, others...)
+	keys = slices.Concat(keys[at:at+1], keys[:at], keys[at+1:])
 	node.From[0].Keys, node.Closing = keys, closing
 	out := c.output(node, false)
+	if out.closed = []int{w.End}; !w.SharedStart {
+		out.closed = append(out.closed, w.Start)
+	}
 	for _, k := range keys {
 		out.order = append(out.order, logical.SortKey{Column: k})
 	}
+	out.marks = windowMarks(w, r.marksOf(n.Keys))
 	return sortedPerEpoch(out, d.order)
 }
 
-// windowColumns returns the closed columns and the marks of an aggregate whose windows close. keys
-// holds the marks of its keys.
-func windowColumns(w *logical.TimeWindow, keys []mark) (closed []int, marks []mark) {
-	if closed = []int{w.End}; !w.SharedStart {
-		closed = append(closed, w.Start)
-	}
+// windowMarks returns the marks of an aggregate whose windows close, given the marks of its keys.
+func windowMarks(w *logical.TimeWindow, keys []mark) (marks []mark) {
 	if w.Step > 0 {
-		return closed, nil
+		return nil
 	}
-	// An open window contains a time that is not before the watermark.
+	// An open window contains a time that is not before the input's bound.
 	for _, m := range keys {
 		if m.id == w.Start || m.id == w.End {
 			marks = append(marks, guaranteedMark(m.id, m.of))
 		}
 	}
-	return closed, marks
-}
-
-// afterWatermark is a bound for the ends of open windows that holds in any time zone.
-func afterWatermark() expr.Expr {
-	return expr.MustCall("+", watermarkRef, expr.Constant(arrow.MonthDayNanoInterval{Nanoseconds: 1000}))
-}
-
-// windowEndFirst moves the end of a window, which may be nil, to the front of the keys.
-func windowEndFirst(keys []logical.Column, w *logical.TimeWindow) []logical.Column {
-	at := slices.IndexFunc(keys, func(k logical.Column) bool { return w != nil && k.ID == w.End })
-	if at < 0 {
-		return keys
+	if w.LastEnd != nil { // this weaker bound also holds for windows that follow a time zone's calendar
+		oneMicrosecond := expr.Constant(arrow.MonthDayNanoInterval{Nanoseconds: 1000})
+		marks = append(marks, guaranteedMark(w.End, expr.MustCall("+", watermarkRef, oneMicrosecond)))
 	}
-	return slices.Concat(keys[at:at+1], keys[:at], keys[at+1:])
+	return marks
 }

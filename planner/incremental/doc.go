@@ -30,6 +30,17 @@
 // The rows of a keyed source are ordered by the arrival of their latest versions. The rows of a
 // followed table have no order, because deleting one row would otherwise move all later rows.
 //
+// # Time
+//
+// A column of an append-only stream can have a mark, which bounds its future values by a function
+// of the watermark (watermarks.go). Marks pass through nondecreasing expressions, windows and joins.
+// Operators use them in three ways:
+//
+//   - State expires once the bound passes one of its columns (expiry.go, interval_join.go).
+//   - Rows are held back until the bound passes them, and are then complete and in time order.
+//   - Rows in time order are processed with a few rows that are carried over from earlier epochs
+//     (carry.go, over.go, sessions.go).
+//
 // # State and edited queries
 //
 // A checkpoint identifies each state by its description (see [State]), so descriptions are part of

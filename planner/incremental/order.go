@@ -195,7 +195,7 @@ func (c *converter) distinct(r relation, on []logical.Column, d demand, s State)
 		r.node = c.withImported(r.node, on, from)
 	}
 	out := c.firstRow(r, on, expiry, d, s)
-	out.updating = r.updating || expiry.of == nil
+	out.updating = r.updating || !d.outerValues || expiry.of == nil
 	return out
 }
 
