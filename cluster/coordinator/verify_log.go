@@ -117,7 +117,7 @@ func (f *logFile) copyFrom(first uint64, path string) (err error) {
 			return db.Update(func(to *bbolt.Tx) error {
 				votes := from.Bucket(voteBucket)
 				if votes == nil {
-					return errors.New("the vote is damaged")
+					return errors.New("the stored Raft vote record is damaged")
 				}
 				err := votes.ForEach(func(key, value []byte) error { return to.Bucket(voteBucket).Put(key, value) })
 				c := from.Bucket(logBucket).Cursor()

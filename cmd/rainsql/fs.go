@@ -80,7 +80,7 @@ matches across components.`,
 	rm.Long = rmText
 	rm.Flags().BoolVarP(&f.ops.Recursive, "recursive", "r", false, "remove directories and their contents")
 	rm.Flags().BoolVarP(&f.ops.Force, "force", "f", false, "ignore files that do not exist")
-	add("merge NAME", "Merge the small blocks created by appending to a file in a file", 1, 1, (*fsops.Ops).Merge)
+	add("merge NAME", "Merge the small blocks created by appending to a file", 1, 1, (*fsops.Ops).Merge)
 	check := add("check", "Verify all stored data and report damage", 0, 0, (*fsops.Ops).Check)
 	check.Long = checkText
 	check.Flags().BoolVar(&f.ops.Repair, "repair", false, "restore missing replicas immediately (requires --connect)")

@@ -131,10 +131,29 @@ func (f *Follower) update(c *content, s fileStat) {
 		f.open.markUsed(c)
 	}
 	if at, ends := c.endsAt(f.o.Quiet); ends && !c.ended {
-		if c.ended = !at.After(f.look.began); !c.ended {
+		if c.ended = !at.After(f.look.began) || c.whole && f.hasTrailer(c); !c.ended {
 			f.pacing.lookBy(at)
 		}
 	}
+}
+
+// hasTrailer reports whether a file ends with the trailer of its format. A file that is no longer
+// than two trailers does not count, because formats also start with those bytes.
+func (f *Follower) hasTrailer(c *content) bool {
+	if f.o.Trailer == nil {
+		return false
+	}
+	want := f.o.Trailer(c.name)
+	if want == "" || c.size <= 2*int64(len(want)) {
+		return false
+	}
+	h, err := f.reopen(c)
+	if err != nil {
+		return false
+	}
+	got := make([]byte, len(want))
+	_, err = h.f.ReadAt(got, c.size-int64(len(want)))
+	return err == nil && string(got) == want
 }
 
 // followContent starts following a new content.

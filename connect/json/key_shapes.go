@@ -72,8 +72,7 @@ func newFields() *keyShapes {
 	return &keyShapes{index: map[string]int{}, budget: &keyBudget{left: maxNestedKeys}}
 }
 
-// objectShapes returns the keyShapes that describe the values that are objects, creating it if
-// necessary.
+// objectShapes returns the keyShapes for the object values in s. It creates one if necessary.
 func (s *valueShape) objectShapes(room *keyBudget, depth int) *keyShapes {
 	if s.object == nil {
 		s.object = &keyShapes{index: map[string]int{}, budget: room, depth: depth}

@@ -56,6 +56,9 @@ func (n *unreadContent) Rest(off int64) {
 	n.rest = min(n.rest, off)
 }
 
+// trailers holds the bytes that a writer adds last to a file, by format.
+var trailers = map[string]string{"parquet": "PAR1", "arrow": "ARROW1"}
+
 // NewLocalTail returns a tail that follows the files that match the path, starting at the given
 // position. If exactEnds is set, an epoch's end offsets are determined before it runs.
 func NewLocalTail(
@@ -71,8 +74,9 @@ func NewLocalTail(
 		later: newFileChecker{columns: of.Schema, notice: notice},
 	}
 	options := follow.Options{
-		Whole:  func(name string) bool { return !formats.CanFollow(name, t.optionsOf(name)) },
-		Notice: func(err error) { notice(err.Error()) },
+		Whole:   func(name string) bool { return !formats.CanFollow(name, t.optionsOf(name)) },
+		Trailer: func(name string) string { return trailers[t.optionsOf(name).Format] },
+		Notice:  func(err error) { notice(err.Error()) },
 	}
 	if at, ok := from.Local[path]; ok {
 		t.follower, err = follow.Resume(local, at.Follow, options)

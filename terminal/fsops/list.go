@@ -62,7 +62,7 @@ func (f *Ops) Stat(ctx context.Context, args []string) error {
 	})
 }
 
-// Merge merges the small blocks that appends create in a file.
+// Merge merges the small blocks created by appending to a file.
 func (f *Ops) Merge(ctx context.Context, args []string) error {
 	return f.with(ctx, func(ctx context.Context, s *fileStore) error {
 		before, after, err := s.merge(ctx, args[0])
