@@ -293,6 +293,8 @@ damage: ## Corrupt a byte in a server's data directory CHANGES times (default 50
 	$(GO) test -count=1 -v -timeout 24h ./test/clusters/process -run ChangedBytes -changes $(or $(CHANGES),500) -change-seed $(or $(SEED),1)
 
 PYTHON_ENV = $(abspath $(BIN))/python
+# The benchmark scripts that are linted too, relative to bench/flink.
+TYPED_BENCH = --config pyproject.toml *.py ../spark/nexmark_streams.py
 .PHONY: python
 python: build ## Build the Python wheel into dist, then lint and test it (needs Python 3.10)
 	@test -x $(PYTHON_ENV)/bin/pip || python3 -m venv $(PYTHON_ENV)
@@ -301,6 +303,7 @@ python: build ## Build the Python wheel into dist, then lint and test it (needs 
 	$(PYTHON_ENV)/bin/pip install --quiet --disable-pip-version-check --force-reinstall --no-deps dist/rainsql-*.whl
 	$(PYTHON_ENV)/bin/pip install --quiet --disable-pip-version-check "rainsql[dev] @ file://$$(ls $(CURDIR)/dist/rainsql-*.whl)" hatchling
 	cd python && $(PYTHON_ENV)/bin/ruff check . && $(PYTHON_ENV)/bin/ruff format --check . && $(PYTHON_ENV)/bin/mypy && $(PYTHON_ENV)/bin/pytest -q
+	cd bench/flink && $(PYTHON_ENV)/bin/ruff check $(TYPED_BENCH) && $(PYTHON_ENV)/bin/ruff format --check $(TYPED_BENCH) && $(PYTHON_ENV)/bin/mypy
 
 .PHONY: clients
 CLIENTS = $(abspath $(BIN))/clients
@@ -386,6 +389,11 @@ bench-logs: ## Compare log search over 1 GB with grep and ripgrep
 bench-spark: build ## Compare with Spark and write bench/RESULTS.md (45 minutes, or 5 with QUICK=1; needs Python 3 and Java 17)
 	sh bench/spark/install.sh
 	bench/spark/.venv/bin/python bench/spark/run.py $(BIN)/rainsql $(if $(QUICK),--quick)
+
+.PHONY: bench-flink
+bench-flink: build ## Compare NEXMark streams with Flink, and write bench/flink/RESULTS.md; takes QUICK=1 and ARGS (needs Python 3.10, JDK 17 and Maven)
+	sh bench/flink/install.sh
+	python3 bench/flink/run.py $(BIN)/rainsql $(if $(QUICK),--quick) $(ARGS)
 
 .PHONY: tpch
 SF ?= 1

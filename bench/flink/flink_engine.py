@@ -50,11 +50,11 @@ def table_definitions(inputs: Path, unbounded: bool) -> list[str]:
 class Driver:
     """A JVM that runs one query, possibly several times. Its plans and errors go to the log."""
 
-    def __init__(self, name: str, heap_mb: int, state_backend: str, scratch: Path, timeout: float) -> None:
+    def __init__(self, name: str, heap_mb: int, settings: dict[str, str], scratch: Path, timeout: float) -> None:
         self.name = name
         self.scratch = scratch
         self.timeout = timeout
-        self.settings = flink_settings.common(scratch, state_backend)
+        self.settings = settings
         self.log = WORK / "logs" / f"flink-{name}.log"
         self.log.parent.mkdir(exist_ok=True)
         self.events: queue.Queue[tuple[float, list[str]]] = queue.Queue()
@@ -100,7 +100,7 @@ class Driver:
 
     def start_job(self, inputs: Path, sink: dict[str, str], unbounded: bool = False) -> None:
         tuning = flink_settings.FOR_LATENCY if unbounded else flink_settings.for_throughput(self.name)
-        header = [f"SET {key}={value}" for key, value in (self.settings | tuning).items()]
+        header = [f"SET {key}={value}" for key, value in (tuning | self.settings).items()]
         header += [f"SINK {key}={value}" for key, value in sink.items()]
         statements = [*table_definitions(inputs, unbounded), load_queries()[self.name]]
         script = self.scratch / "job.sql"
@@ -134,13 +134,15 @@ class Flink:
     warm_up_inputs: Path
     state_backend: str
     heap_mb: int | None
+    overrides: dict[str, str]
     timeout: float
 
     @contextmanager
     def driver(self, name: str) -> Iterator[Driver]:
         heap_mb = self.heap_mb or flink_settings.heap_mb(name, self.events)
         with tempfile.TemporaryDirectory(dir=WORK, prefix="flink-") as scratch:
-            driver = Driver(name, heap_mb, self.state_backend, Path(scratch), self.timeout)
+            settings = flink_settings.common(Path(scratch), self.state_backend) | self.overrides
+            driver = Driver(name, heap_mb, settings, Path(scratch), self.timeout)
             try:
                 yield driver
             finally:

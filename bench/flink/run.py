@@ -31,6 +31,11 @@ def positive(text: str) -> int:
     return int(text)
 
 
+def setting(text: str) -> tuple[str, str]:
+    key, value = text.split("=", 1)
+    return key, value
+
+
 def parse_arguments() -> argparse.Namespace:
     names, engines, parts = list(load_queries()), list(report.ENGINES), ["backlog", "steady"]
     parser = argparse.ArgumentParser(description=__doc__)
@@ -48,6 +53,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--timeout", type=positive, default=300, help="seconds for each job (default 300)")
     add("--state-backend", choices=["hashmap", "rocksdb"], default="hashmap", help="for Flink (default hashmap)")
     add("--heap-mb", type=positive, help="Flink's heap (default: depends on the query and the number of events)")
+    add("--flink-set", nargs="+", type=setting, default=[], metavar="KEY=VALUE", help="override Flink settings")
     add("--output", type=Path, help="directory for the results (default bench/flink, or its work/quick with --quick)")
     args = parser.parse_args()
     if not os.access(args.rainsql, os.X_OK):
@@ -72,11 +78,13 @@ def describe_engines(args: argparse.Namespace) -> dict[str, str]:
         return subprocess.check_output(command, text=True, timeout=60).splitlines()[0]
 
     flink = next((WORK / "lib").glob("flink-dist-*.jar")).stem.removeprefix("flink-dist-")
-    heap = f", {args.heap_mb} MB heap" if args.heap_mb else ""
+    options = [f"{args.state_backend} state", *map("=".join, args.flink_set)]
+    if args.heap_mb:
+        options.append(f"{args.heap_mb} MB heap")
     measured = f"measured on {datetime.date.today()}"
     return {
         "rainsql": f"{first_line(str(args.rainsql), '--version')}, {measured}",
-        "flink": f"Flink {flink} ({args.state_backend} state{heap}) on {first_line('java', '--version')}, {measured}",
+        "flink": f"Flink {flink} ({', '.join(options)}) on {first_line('java', '--version')}, {measured}",
     }
 
 
@@ -108,7 +116,9 @@ class Benchmark:
         self.versions = describe_engines(args)
         self.check_inputs = events.backlog(args.rainsql, WORK, args.check_events)
         self.rainsql = Rainsql(args.rainsql, args.timeout)
-        self.flink = Flink(args.events, self.check_inputs, args.state_backend, args.heap_mb, args.timeout)
+        self.flink = Flink(
+            args.events, self.check_inputs, args.state_backend, args.heap_mb, dict(args.flink_set), args.timeout
+        )
 
     def save(self) -> None:
         self.args.output.mkdir(parents=True, exist_ok=True)
