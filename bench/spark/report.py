@@ -99,7 +99,7 @@ def page(results, command):
     ]
     titles = {
         "start": "Start-up included", "batch": "A file, Spark warm", "stream": "A directory as a stream, Spark warm", "servers": "Three servers each, on this machine",
-        "nexmark": "NEXMark, Spark warm",
+        "nexmark": "NEXMark, Spark warm", "nexmark-streams": "NEXMark as streams, Spark warm",
     }
     for part, title in titles.items():
         if part in parts:

@@ -11,6 +11,7 @@ import sys
 import batch
 import clusters
 import nexmark
+import nexmark_streams
 import recovery
 import report
 import stream
@@ -81,6 +82,9 @@ def alone(bench, parts, wanted, keep, quick):
             if wanted("nexmark"):
                 for name, found in nexmark.both(bench, spark, 100_000 if quick else 1_000_000, times):
                     keep("nexmark", name, found)
+            if wanted("nexmark-streams"):
+                for name, found in nexmark_streams.compare(bench.rainsql, bench.work, spark, 100_000 if quick else 1_000_000, times):
+                    keep("nexmark-streams", name, found)
 
 
 def shares(parts, rows, quick):
@@ -112,7 +116,7 @@ def measure(bench, quick, only):
 
     if wanted("start"):
         keep("start", "count, 1 thousand rows", batch.cold(bench, 1000, 3 if quick else 5))
-    if wanted("batch", "stream", "latency", "nexmark"):
+    if wanted("batch", "stream", "latency", "nexmark", "nexmark-streams"):
         alone(bench, parts, wanted, keep, quick)
     if quick and not only:  # three servers each take four minutes
         return results

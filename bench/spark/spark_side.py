@@ -39,6 +39,10 @@ class Side:
     def sql(self, text, out):
         self.spark.sql(text).write.parquet(out)
 
+    def nexmark_stream(self, **arguments):
+        import nexmark_streams  # imported late, so that DuckDB does not count toward Spark's startup time and memory
+        nexmark_streams.run_in_spark(self.spark, **arguments)
+
     def view(self, name, path):
         self.spark.read.parquet(path).createOrReplaceTempView(name)
 
