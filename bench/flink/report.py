@@ -105,7 +105,8 @@ def steady_section(results: Results) -> list[str]:
                         f"{label}, {visibility}",
                         f"{median(latency['p50_ms'] for latency in latencies):,.0f}",
                         f"{median(latency['p99_ms'] for latency in latencies):,.0f}",
-                        f"{len(runs)} of {latencies[0]['samples']} samples",
+                        str(latencies[0]["samples"]),
+                        str(len(runs)),
                     ]
                 )
     parameters = results["parameters"]
@@ -116,7 +117,7 @@ def steady_section(results: Results) -> list[str]:
             read it from rainsql's store, or Flink's sink has committed it after a checkpoint. A *written* result has
             only reached Flink's sink and may be repeated after a failure, so that figure favors Flink. With fewer than
             100 samples, p99 is the maximum."""),
-        table(["query", "visible as", "p50, ms", "p99, ms", "runs"], rows),
+        table(["query", "visible as", "p50, ms", "p99, ms", "samples", "runs"], rows),
     ]
 
 
