@@ -18,7 +18,7 @@ func (c *cursor) call(name ast.Name) ast.Expr {
 		c.next()
 		f.Star = true
 	case c.isOp(")"):
-	case c.sqlArguments(f):
+	case c.variableStar(f), c.sqlArguments(f):
 	default:
 		if startsPipeline(*c.peek()) {
 			c.rejectSQLClause(name.Text)

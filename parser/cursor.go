@@ -23,6 +23,7 @@ type cursor struct {
 
 	selected    []*ast.Item    // select list of the query whose FROM is being parsed
 	unitlessEnd lexer.Position // end of the last INTERVAL literal that had no unit
+	inMatch     bool           // inside MATCH_RECOGNIZE, which allows RUNNING, FINAL and count(v.*)
 }
 
 // syntaxPanic unwinds the parser to runGrammar with a syntax error. If the error were returned

@@ -144,6 +144,10 @@ func (c *cursor) source() *ast.Source {
 		s = c.asSubquery(start, s, pivot)
 		c.sourceAlias(s)
 	}
+	for c.atMatch() {
+		s = c.asSubquery(start, s, c.match())
+		c.sourceAlias(s)
+	}
 	if strings.EqualFold(c.peek().Value, "TABLESAMPLE") {
 		sample, err := sampleRule(c.lex)
 		if err != nil {
@@ -157,7 +161,7 @@ func (c *cursor) source() *ast.Source {
 
 // sourceAlias parses an optional alias and column list for s, unless s already has an alias.
 func (c *cursor) sourceAlias(s *ast.Source) {
-	if s.Alias == nil && !(c.isWord("OUTER") && lex.WordOf(c.peek2()) == "JOIN") {
+	if s.Alias == nil && !c.atMatch() && !(c.isWord("OUTER") && lex.WordOf(c.peek2()) == "JOIN") {
 		if s.Alias = c.alias(false); s.Alias != nil && c.isOp("(") {
 			s.Columns = c.columnNames()
 		}

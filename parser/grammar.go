@@ -43,6 +43,7 @@ func init() {
 		verbs[word] = setOpRule
 	}
 	verbs["OFFSET"], softVerbs["FETCH"], softVerbs["NATURAL"] = offsetRule, fetchRule, naturalRule
+	softVerbs["MATCH_RECOGNIZE"] = matchRule
 	for _, v := range ast.SoftVerbs {
 		if v.Grammar != nil {
 			build := sync.OnceValue(func() verbParser { return v.Grammar(grammarOptions()...) })
@@ -178,6 +179,8 @@ func verbAt(t, ahead lexer.Token) (string, verbParser) {
 		follows = next == "JOIN" || next == "LEFT" || next == "INNER"
 	case "EVENT":
 		follows = strings.EqualFold(ahead.Value, "TIME")
+	case "MATCH_RECOGNIZE":
+		follows = ahead.Value == "("
 	case "NATURAL":
 		follows = next == "JOIN" || verbs[next] != nil
 	case "FETCH":

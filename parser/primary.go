@@ -80,6 +80,9 @@ func (c *cursor) word(t lexer.Token) ast.Expr {
 		if strings.EqualFold(t.Value, "E") && ahead.Type == lex.String && after(t) == ahead.Pos {
 			return c.escapedString(t)
 		}
+		if f := c.callWithSemantics(); f != nil {
+			return f
+		}
 		if d := sqlValueError(t, ahead); d != nil {
 			panic(syntaxPanic{d})
 		}

@@ -45,7 +45,6 @@ var sqlVerbs = map[string]sqlConstruct{
 		"write INSERT INTO t FROM …, or end the pipeline with INTO 'name.csv' (mode = 'append')"},
 	"DESCRIBE":        {"DESCRIBE as a verb", "write DESCRIBE (FROM …)"},
 	"STATIC_DESCRIBE": {"STATIC_DESCRIBE", "write DESCRIBE (FROM …)"},
-	"MATCH_RECOGNIZE": {"MATCH_RECOGNIZE", "use lag(x) and lead(x) OVER (…) to compare a row with its neighbors"},
 	"MINUS":           {"MINUS", "write EXCEPT"},
 	"CLUSTER":         {"CLUSTER BY", "rows are distributed automatically; use SORT to order them"},
 	"DISTRIBUTE":      {"DISTRIBUTE BY", "rows are distributed automatically; use SORT to order them"},

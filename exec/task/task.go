@@ -10,6 +10,7 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/exec/operators"
 	"github.com/rainsql/rainsql/exec/operators/join"
+	"github.com/rainsql/rainsql/exec/operators/match"
 	"github.com/rainsql/rainsql/exec/operators/window"
 	"github.com/rainsql/rainsql/exec/turns"
 	"github.com/rainsql/rainsql/expr"
@@ -240,6 +241,8 @@ func newPlainOperator(spec dag.Spec) op.Operator {
 		return operators.NewNumber(s.Epoch)
 	case *dag.Window:
 		return window.New(s)
+	case *dag.Match:
+		return match.New(s)
 	case *dag.Limit:
 		return operators.NewLimit(s.Count, s.Offset)
 	case *dag.Union:

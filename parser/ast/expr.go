@@ -158,6 +158,10 @@ type Call struct {
 	Brackets Span // extent of the parenthesized argument list
 	Filter   Expr
 	Over     *Over
+
+	// These fields are set only inside MATCH_RECOGNIZE.
+	Semantics string // RUNNING, FINAL or ""
+	StarOf    *Name  // pattern variable of count(v.*)
 }
 
 // Lambda is x -> body or (x, i) -> body, used as an argument of a list function.

@@ -8,6 +8,7 @@ var SoftVerbs = []SoftVerb{
 	{"UNPIVOT", "turns columns into rows", nil},
 	{"SAMPLE", "takes a random sample of rows", nil},
 	{"ASSERT", "fails the query unless a condition is true", grammar[Assert]},
+	{"MATCH_RECOGNIZE", "finds sequences of rows that match a pattern", nil},
 }
 
 // A Source is the input of FROM, JOIN or CREATE SOURCE. Exactly one of Path, Stdin, Sub and Name is

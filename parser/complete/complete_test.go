@@ -81,6 +81,8 @@ func FuzzAt(f *testing.F) {
 		"LET a = (FROM range(10) EXTEND sum(value) OVER (PARTITION BY 1 ROWS BETWEEN 1 PRECEDING AND CURRENT ROW) AS s);",
 		"CREATE FUNCTION f(x LIST<STRUCT<a INT>>) = CASE WHEN x[1].a IS NOT NULL THEN 1 ELSE {a: 1} END;",
 		"FROM 'x' (columns = (a INT)) EVENT TIME ts AS t JOIN (FROM y) ON t.a = $p UNION ALL (FROM z) INTO 'o.csv' (mode = ",
+		"SELECT * FROM t MATCH_RECOGNIZE (ORDER BY a MEASURES FINAL sum(x.b) AS s ALL ROWS PER MATCH PATTERN (x+? | y $))",
+		"FROM t MATCH_RECOGNIZE (AFTER MATCH SKIP TO LAST x PATTERN (x) WITHIN 1m SUBSET u = (x) DEFINE x AS a > 1)",
 		"SET a = 1; EXPLAIN (format = 'x') TRANSFORM * EXCEPT (a) REPLACE (b AS c), \"odd\" -- c",
 	} {
 		for at := 0; at <= len(text); at += 7 {

@@ -34,7 +34,10 @@ func (w *walker) selectQuery(p *Pipeline) {
 	p.From = w.peek(0).Pos.Offset
 	p.To, p.Starts = p.From, []int{p.From}
 	w.at++
-	w.list(func() { w.source(p) })
+	w.list(func() {
+		w.source(p)
+		w.matchOfSource(p)
+	})
 	for w.joinOfQuery(p) || w.op(",") {
 		if isOp(w.peek(-1), ",") {
 			w.source(nil)
@@ -85,7 +88,7 @@ func (w *walker) joinOfQuery(p *Pipeline) bool {
 
 // bareAlias reads an alias without AS, which SQL allows.
 func (w *walker) bareAlias() {
-	if t := w.peek(0); w.sql && !w.end() &&
+	if t := w.peek(0); w.sql && !w.end() && !w.atMatch() &&
 		(t.Type == lex.Quoted ||
 			t.Type == lex.Ident && !slices.Contains([]string{"HAVING", "QUALIFY", "WINDOW", "NATURAL"}, wordOf(t))) {
 		w.at++

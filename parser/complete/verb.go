@@ -115,6 +115,8 @@ func (w *walker) verb(p *Pipeline) {
 	case "UNNEST":
 		w.within(ofWindows, w.expr)
 		w.alias()
+	case "MATCH_RECOGNIZE":
+		w.match()
 	case "EMIT":
 		w.expectWord("CHANGES")
 	case "EVENT":

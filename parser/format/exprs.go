@@ -151,6 +151,9 @@ func (b *builder) unary(e *ast.Unary) *doc {
 }
 
 func (b *builder) call(e *ast.Call) *doc {
+	if e.StarOf != nil {
+		return cat(text(functionName(e)+"("+name(e.StarOf)+".*)"), b.callTail(e))
+	}
 	if e.Star {
 		return cat(text(functionName(e)+"(*)"), b.callTail(e))
 	}
@@ -169,8 +172,11 @@ func (b *builder) call(e *ast.Call) *doc {
 	return cat(text(functionName(e)), b.bracketed("(", args, at, e.Brackets.EndPos.Offset-1, ")"), b.callTail(e))
 }
 
-// functionName returns the name of the called function, including any schema.
+// functionName returns the name of the called function, including any schema, RUNNING or FINAL.
 func functionName(e *ast.Call) string {
+	if e.Semantics != "" {
+		return e.Semantics + " " + callName(e.Name)
+	}
 	if e.Schema != nil {
 		return name(e.Schema) + "." + callName(e.Name)
 	}

@@ -84,6 +84,8 @@ func (b *builder) verb(v ast.Verb) *doc {
 			kids = append(kids, text(" SEED "), b.expr(v.Seed))
 		}
 		return cat(kids...)
+	case *ast.Match:
+		return b.match(v)
 	case *ast.Values:
 		return b.values(v)
 	case *ast.SetOp:

@@ -142,6 +142,7 @@ func (s *Scanner) Scan() (lexer.Token, *Error) {
 	if err != nil {
 		t = lexer.Token{Type: err.Stands, Value: placeholder[err.Stands], Pos: err.Start}
 	}
+	s.pattern.observe(t)
 	return t, err
 }
 

@@ -11,6 +11,8 @@ import (
 
 // A Scanner tokenizes RQL text.
 type Scanner struct {
+	pattern patternTracker
+
 	file  string
 	src   string
 	off   int
@@ -105,6 +107,8 @@ func (s *Scanner) scan() (lexer.Token, *Error) {
 		return s.quoted(rest, String, "string")
 	case c == '"', c == '`':
 		return s.quoted(rest, Quoted, "quoted name")
+	case s.pattern.isOperator(c):
+		return s.token(Op, 1), nil
 	case c == '$':
 		if n := max(wordLen(rest[1:]), digitsLen(rest[1:])); n > 0 {
 			return s.token(Param, n+1), nil

@@ -21,6 +21,7 @@ type exprBinder struct {
 	whole       ast.Expr          // top-level expression being bound, or nil
 	sides       *joinSides        // set when binding a join's ON condition
 	group       *aggregateContext // set when binding the items of AGGREGATE
+	match       *matchBinder      // set when binding MEASURES or DEFINE
 	inAggregate bool
 	inOver      bool               // inside OVER or a window function's arguments
 	lambdas     []lambdaParameters // parameters of enclosing lambdas, innermost last
@@ -66,6 +67,11 @@ func (b *exprBinder) bindNode(e ast.Expr) expr.Expr {
 	}
 	if n := b.scope.names; n != nil && n.groups != nil {
 		if x, ok := b.findGrouped(e); ok {
+			return x
+		}
+	}
+	if b.match != nil {
+		if x, ok := b.match.bindNode(b, e); ok {
 			return x
 		}
 	}

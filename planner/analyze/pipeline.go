@@ -126,6 +126,8 @@ func (a *Analyzer) bindVerb(t *boundTable, v ast.Verb) {
 		a.bindPivot(t, v)
 	case *ast.Unpivot:
 		a.bindUnpivot(t, v)
+	case *ast.Match:
+		a.bindMatch(t, v)
 	case *ast.Sample:
 		a.bindSample(t, v)
 	case *ast.SetOp:

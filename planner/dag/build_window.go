@@ -34,16 +34,17 @@ func (b *builder) buildInFileOrder(n logical.Node) *stageOutput {
 	return b.buildNode(n)
 }
 
-// buildWindow builds the operator for window functions. It stays in the current stage if that has
-// one task or is already suitably partitioned. Otherwise it adds an exchange first.
-func (b *builder) buildWindow(n *logical.Window) *stageOutput {
-	s := b.buildWithPosition(n.Input)
-	at := b.positions(s, n.Partition)
+// buildPartitioned builds n so that rows with equal keys are in the same task, and returns the
+// positions of the keys. It stays in the current stage if that has one task or is already suitably
+// partitioned. Otherwise it adds an exchange.
+func (b *builder) buildPartitioned(n logical.Node, keys []logical.Column) (*stageOutput, []int) {
+	s := b.buildWithPosition(n)
+	at := b.positions(s, keys)
 	switch {
 	case s.stage.Tasks == 1:
 	case len(at) == 0:
 		s = b.gatherInOneTask(s)
-	case !s.hasGroupsInOneTask(n.Partition):
+	case !s.hasGroupsInOneTask(keys):
 		if s.inFile && !s.hasPosition {
 			s.addOperator(&Position{})
 			s.cols = append(slices.Clone(s.cols), positionColumn)
@@ -52,10 +53,15 @@ func (b *builder) buildWindow(n *logical.Window) *stageOutput {
 		placed := s.hasPosition
 		s = b.addExchange(s, b.cfg.Parallelism, Edge{Kind: Hash, Keys: at})
 		s.hasPosition = placed
-		for _, c := range n.Partition {
+		for _, c := range keys {
 			s.partitionedBy = append(s.partitionedBy, c.ID)
 		}
 	}
+	return s, at
+}
+
+func (b *builder) buildWindow(n *logical.Window) *stageOutput {
+	s, at := b.buildPartitioned(n.Input, n.Partition)
 	s.inFile = s.inFile && s.stage.Tasks == 1
 	spec := &Window{Partition: at, Order: b.sortKeys(s, n.Order), Items: []WindowItem{}}
 	for _, it := range n.Items {

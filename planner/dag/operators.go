@@ -35,6 +35,7 @@ var operatorTypes = []operatorType{
 	{"assert", 1, (*Assert)(nil)},
 	{"exec", 1, (*Exec)(nil)},
 	{"window", 1, (*Window)(nil)},
+	{"match", 1, (*Match)(nil)},
 	{"number", 1, (*Number)(nil)},
 	{"stateful", oneOrMore, (*Stateful)(nil)},
 	{"discard", 1, (*Discard)(nil)},
@@ -104,6 +105,8 @@ func (b *builder) buildOperator(n logical.Node) *stageOutput {
 		return b.dropPosition(b.buildJoin(n))
 	case *logical.Window:
 		return b.dropPosition(b.buildWindow(n))
+	case *logical.Match:
+		return b.buildMatch(n)
 	case *logical.Unnest:
 		s := b.buildNode(n.Input)
 		s.addOperator(&Unnest{

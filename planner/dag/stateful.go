@@ -180,7 +180,7 @@ func (b Body) check(c *graphChecker, out []types.Type, inputs ...[]types.Type) e
 	}
 	for _, o := range b {
 		switch o.Spec.(type) {
-		case *Filter, *Project, *Assert, *Aggregate, *Distinct, *Limit, *Window, *Join:
+		case *Filter, *Project, *Assert, *Aggregate, *Distinct, *Limit, *Window, *Match, *Join:
 		default:
 			return fmt.Errorf("cannot run %s in a stateful operator", Name(o.Spec))
 		}

@@ -38,6 +38,8 @@ func NodeBytes(n Node) int64 {
 		columns = len(n.Out)
 	case *Window:
 		columns = len(n.Items)
+	case *Match:
+		columns = len(n.Passed) + len(n.Terms) + len(n.Measures) + len(n.Search.Program)/8
 	case *Distinct:
 		columns = len(n.On)
 	case PassThrough:

@@ -64,7 +64,8 @@ func (w writtenTables) hasWriter(n logical.Node) bool {
 	logical.Walk(n, func(n logical.Node) {
 		switch n := n.(type) {
 		case *logical.Filter, *logical.Project, *logical.Extend, *logical.Distinct, *logical.Sort, *logical.TopK,
-			*logical.Limit, *logical.SetOp, *logical.Join, *logical.Window, *logical.Unnest, *logical.Exec:
+			*logical.Limit, *logical.SetOp, *logical.Join, *logical.Window, *logical.Unnest, *logical.Exec,
+			*logical.Match:
 		case *logical.Aggregate:
 			found = found || n.Stream != nil
 		case *logical.SharedScan:

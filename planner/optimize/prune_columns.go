@@ -139,6 +139,8 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 		return p.pruneJoin(n, needed)
 	case *logical.Window:
 		return p.pruneWindow(n, needed)
+	case *logical.Match:
+		return p.pruneMatch(n, needed)
 	case *logical.Unnest:
 		below := needed.with(func(s columnSet) { s.addColumnsOf(n.List) })
 		out := *n

@@ -105,6 +105,8 @@ func (d *decorrelator) pushOuterValues(n logical.Node) (logical.Node, map[int]lo
 		return d.pushIntoLimit(n)
 	case *logical.Tee:
 		return nil, nil, "TEE"
+	case *logical.Match:
+		return nil, nil, "MATCH_RECOGNIZE"
 	case *logical.Exec:
 		return nil, nil, "USING EXEC"
 	case *logical.Filter, *logical.Project, *logical.Extend, *logical.Sort, *logical.Unnest, *logical.Assert,
