@@ -60,6 +60,12 @@ func (c *eventClock) advance(file string, latest int64) {
 	}
 }
 
+func (c *eventClock) markRead() {
+	for _, f := range c.files {
+		f.unread = false
+	}
+}
+
 // untilNextIdle returns the time until the next file becomes idle and stops holding back the
 // watermark.
 func (c *eventClock) untilNextIdle(now time.Time) (d time.Duration, ok bool) {
@@ -124,9 +130,7 @@ func (st *continuousQuery) readClockNotes(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		for _, f := range c.files {
-			f.unread = false
-		}
+		c.markRead()
 	}
 	now.ahead = max(now.ahead, aheadBefore)
 	st.held = st.info.Closes
@@ -172,7 +176,7 @@ func (st *continuousQuery) reportUnusedRows(n clockNote) {
 		late = untimed + "; use a longer WATERMARK to wait for them"
 	}
 	notify(n.late, &st.reported.late, "arrived after the window closed; %s", late)
-	notify(n.untimed, &st.reported.untimed, "had no event time and went into no window; %s", untimed)
+	notify(n.untimed, &st.reported.untimed, "had no event time and could not be assigned to a window; %s", untimed)
 	ahead := time.UnixMicro(n.furthest).Sub(st.epoch.Time)
 	notify(n.ahead, &st.reported.ahead,
 		"had a timestamp in the future, up to %s, and did not advance the watermark; "+

@@ -118,7 +118,7 @@ func (w *walker) verb(p *Pipeline) {
 	case "MATCH_RECOGNIZE":
 		w.match()
 	case "EMIT":
-		w.expectWord("CHANGES")
+		w.emitMode()
 	case "EVENT":
 		w.eventTime(p)
 	case "ASSERT":
@@ -244,9 +244,12 @@ func (w *walker) aggregate() {
 
 func (w *walker) emit() {
 	w.offerRarely("EMIT ON CLOSE", "EMIT ON CHANGE", "EMIT EVERY")
-	if w.acceptWord("EMIT") == "" {
-		return
+	if w.acceptWord("EMIT") != "" {
+		w.emitMode()
 	}
+}
+
+func (w *walker) emitMode() {
 	if w.offerAndAccept("CHANGES") != "" {
 		return
 	}
