@@ -95,6 +95,8 @@ func (c *converter) convert(n logical.Node, d demand) relation {
 		return c.convertDistinct(n, d)
 	case *logical.Window:
 		return c.convertWindow(n, d, nil)
+	case *logical.Match:
+		return c.convertMatch(n)
 	case *logical.Aggregate:
 		return c.convertAggregate(n, d)
 	case *logical.Join:

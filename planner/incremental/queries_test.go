@@ -100,6 +100,12 @@ var unorderedQueries = []string{
 	"FROM a SORT x DESC, id DISTINCT ON (k)",
 	"FROM a SORT x, id LIMIT 2 BY k",
 
+	// row patterns
+	"FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY id MEASURES match_number() AS n, sum(f) AS t PATTERN (p q+) " +
+		"DEFINE q AS x > PREV(x))",
+	"FROM a MATCH_RECOGNIZE (ORDER BY x, id MEASURES p.id AS first ALL ROWS PER MATCH PATTERN (p q{2}) " +
+		"DEFINE q AS k <> p.k) TRANSFORM id, first",
+
 	// window functions
 	"FROM a EXTEND row_number() OVER (PARTITION BY k ORDER BY x, id) AS n FILTER n <= 2",
 	"FROM a EXTEND rank() OVER (PARTITION BY k ORDER BY x) AS n FILTER n < 3",
@@ -149,6 +155,7 @@ var unorderedQueries = []string{
 
 // arrivalQueries depend on the order of their sources, so they do not run over followed tables.
 var arrivalQueries = []string{
+	"FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY s MEASURES list(id) AS ids PATTERN (p q)) SORT ids",
 	"FROM a", // regression: a materialized view lost the arrival order
 	"FROM a SORT x LIMIT 6 OFFSET 3",
 	"FROM a LIMIT 5 OFFSET 3",
