@@ -50,6 +50,8 @@ func (w *walker) call(function string) {
 	grouping := w.exprs&(Aggregates|Windows) != 0
 	switch {
 	case w.op("*"), isOp(w.peek(0), ")"):
+	case isOp(w.peek(1), ".") && isOp(w.peek(2), "*"): // count(v.*) in MATCH_RECOGNIZE
+		w.at += 3
 	default:
 		if grouping {
 			w.offer("DISTINCT")

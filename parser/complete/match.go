@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/parser/lex"
 )
 
 // matchOfSource reads a MATCH_RECOGNIZE clause after a source in SQL, if there is one.
@@ -26,7 +27,7 @@ func (w *walker) atMatch() bool {
 // match reads the parenthesized part of MATCH_RECOGNIZE.
 func (w *walker) match() {
 	before := w.sql
-	w.sql = false // the word after a measure starts the next clause
+	w.sql = false // a word after a measure is an alias only if it does not start a clause
 	defer func() { w.sql = before }()
 	w.needOp("(")
 	if w.anyPhrase("PARTITION BY") != "" {
@@ -38,23 +39,23 @@ func (w *walker) match() {
 	if w.anyPhrase("MEASURES") != "" {
 		w.within(ofGroups, func() {
 			w.list(func() {
-				if word := wordOf(w.peek(0)); (word == "RUNNING" || word == "FINAL") && isOp(w.peek(2), "(") {
+				if word := wordOf(w.peek(0)); (word == "RUNNING" || word == "FINAL") && w.peek(1).Type == lex.Ident &&
+					(isOp(w.peek(2), "(") || w.peek(2).EOF()) && wordOf(w.peek(1)) != "PATTERN" {
 					w.at++
 				}
+				w.sql = false
 				w.item()
+				w.sql = !slices.Contains([]string{"ONE", "ALL", "AFTER", "PATTERN"}, wordOf(w.peek(0)))
+				w.bareAlias()
 			})
 		})
 	}
 	if w.anyPhrase(ast.OneRow, ast.AllRows) == ast.AllRows {
 		w.anyPhrase("SHOW EMPTY MATCHES", "OMIT EMPTY MATCHES", "WITH UNMATCHED ROWS")
 	}
-	if w.anyPhrase("AFTER MATCH SKIP") != "" {
-		switch w.anyPhrase("PAST LAST ROW", "TO NEXT ROW", "TO FIRST", "TO LAST", "TO") {
-		case "":
-			w.fail()
-		case "TO FIRST", "TO LAST", "TO":
-			w.name(0)
-		}
+	switch w.anyPhrase(ast.SkipPastLastRow, ast.SkipToNextRow, ast.SkipToFirst, ast.SkipToLast, ast.SkipTo) {
+	case ast.SkipToFirst, ast.SkipToLast, ast.SkipTo:
+		w.name(0)
 	}
 	w.expectWord("PATTERN")
 	w.needOp("(")
@@ -105,10 +106,7 @@ func (w *walker) anyPhrase(phrases ...string) string {
 		}
 	}
 	if inside {
-		w.at = begin
-		for !w.end() {
-			w.at++
-		}
+		w.at = len(w.toks)
 		w.fail()
 	}
 	w.at = begin

@@ -54,6 +54,10 @@ func (c *converter) matchPerEpoch(r relation, n *logical.Match) relation {
 // matchByTime searches rows once the watermark m of the first sort key has passed them. Each
 // partition keeps its rows from the first undecided match attempt onward.
 func (c *converter) matchByTime(r relation, n *logical.Match, m mark) relation {
+	reads := n.InputIDs()
+	r = c.enforce(r, m)
+	r = r.project(slices.DeleteFunc(passed(r.cols), func(it logical.Item) bool { return !slices.Contains(reads, it.ID) }))
+	m, _ = r.usableMark(n.Order[0].Column.Ref())
 	r = c.release(r, n.Order[0].Column, m, true)
 	rows := r.stored()
 	_, bound := c.bounds(m.of)

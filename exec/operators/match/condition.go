@@ -12,7 +12,7 @@ import (
 )
 
 // A condition is the definition of a variable, split into conjuncts by how cheaply they can be
-// tested. Evaluating an expression for a single row is about a hundred times slower than looking up
+// tested. Evaluating an expression for a single row is much slower than looking up
 // a value that was computed for a chunk of rows.
 type condition struct {
 	filters     []operand // BOOL values
@@ -34,6 +34,20 @@ type operand struct {
 type comparison struct {
 	left, right operand
 	accepts     [3]bool // whether it is true if the left operand is less, equal or greater
+
+	// The comparer is reused while both operands stay in the same chunks.
+	chunks  [2]arrow.Array
+	compare func(i, j int) int
+}
+
+func (c *comparison) holds(left arrow.Array, i int, right arrow.Array, j int) bool {
+	if isNull(left, i) || isNull(right, j) {
+		return false
+	}
+	if chunks := [2]arrow.Array{left, right}; chunks != c.chunks {
+		c.chunks, c.compare = chunks, vec.Comparer(left, right)
+	}
+	return c.accepts[1+max(-1, min(1, c.compare(i, j)))]
 }
 
 var comparisonOperators = map[string][3]bool{
@@ -165,7 +179,7 @@ func (s *search) test(c *condition) (bool, error) {
 		if left == nil || right == nil {
 			return s.evaluate(c.whole)
 		}
-		if isNull(left, i) || isNull(right, j) || !cmp.accepts[1+max(-1, min(1, vec.Compare(left, i, right, j)))] {
+		if !cmp.holds(left, i, right, j) {
 			return false, nil
 		}
 	}

@@ -22,6 +22,8 @@ type memo struct {
 	states   map[string]struct{}
 	key      []byte
 	bytes    int64
+	// freeSteps is the number of steps that an attempt takes before it uses the states field.
+	freeSteps int64
 
 	furthest int32 // the last row that has a state
 }
@@ -41,6 +43,11 @@ func (m *memo) init(program rowpattern.Program) {
 		}
 	}
 	m.words = (splits + 63) / 64
+	// Most attempts end after a few steps, which cost less than hashing their states. An empty loop
+	// needs every state to terminate.
+	if !program.HasEmptyLoop() {
+		m.freeSteps = 48
+	}
 }
 
 // reset forgets all states. Later states must not be before the given row.
@@ -77,6 +84,9 @@ func (s *search) visit(pc int) (isNew bool, err error) {
 		isNew = *word&bit == 0
 		*word |= bit
 		return isNew, nil
+	}
+	if s.steps-s.firstStep < m.freeSteps {
+		return true, nil
 	}
 	m.key = appendInt(appendInt(m.key[:0], int32(pc)), row)
 	for _, i := range m.observed {

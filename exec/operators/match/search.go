@@ -39,12 +39,13 @@ type search struct {
 	matches  int64 // number of matches found in the partition
 
 	// These fields describe the current attempt.
-	start    int32
-	path     []int32   // the instruction that consumed each row
-	members  [][]int32 // the rows of each set
-	choices  []choice
-	deadline int64 // the latest time that WITHIN allows
-	timedOut bool  // the memo has states that failed because of the deadline
+	firstStep int64
+	start     int32
+	path      []int32   // the instruction that consumed each row
+	members   [][]int32 // the rows of each set
+	choices   []choice
+	deadline  int64 // the latest time that WITHIN allows
+	timedOut  bool  // the memo has states that failed because of the deadline
 
 	steps, nextCheck int64
 	outputBytes      int64
@@ -190,10 +191,11 @@ func (s *search) attempt(start int32) (outcome, error) {
 			s.deadline = min(t, math.MaxInt64-s.spec.Search.Within) + s.spec.Search.Within
 		}
 	}
-	program, firstStep := s.spec.Search.Program, s.steps
+	program := s.spec.Search.Program
+	s.firstStep = s.steps
 	for pc := 0; ; {
 		if s.steps++; s.steps >= s.nextCheck {
-			if err := s.checkLimits(s.steps - firstStep); err != nil {
+			if err := s.checkLimits(s.steps - s.firstStep); err != nil {
 				return failed, err
 			}
 		}

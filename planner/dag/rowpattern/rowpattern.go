@@ -48,6 +48,34 @@ func (p Program) Has(op Op) bool {
 	return slices.ContainsFunc(p, func(in Instruction) bool { return in.Op == op })
 }
 
+// HasEmptyLoop reports whether a loop of the program can repeat without consuming a row.
+func (p Program) HasEmptyLoop() bool {
+	const onPath, done = 1, 2
+	state := make([]uint8, len(p))
+	var loops func(pc int) bool
+	loops = func(pc int) (found bool) {
+		if pc == len(p) || state[pc] != 0 {
+			return pc < len(p) && state[pc] == onPath
+		}
+		switch state[pc] = onPath; p[pc].Op {
+		case Split:
+			found = loops(p[pc].Arg) || loops(p[pc].Else)
+		case Jump:
+			found = loops(p[pc].Arg)
+		case AtStart, AtEnd:
+			found = loops(pc + 1)
+		}
+		state[pc] = done
+		return found
+	}
+	for pc := range p {
+		if loops(pc) {
+			return true
+		}
+	}
+	return false
+}
+
 // Output specifies the rows that are output for each match.
 type Output string
 
