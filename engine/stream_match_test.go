@@ -25,7 +25,8 @@ func randomMatch(rng *rand.Rand) string {
 		oneOf("match_number()", "PREV(FIRST(id), 2)", "NEXT(id, 2)", "list(classifier())", "FINAL LAST(r.ts)", "1"),
 		oneOf("", "", "ALL ROWS PER MATCH", "ALL ROWS PER MATCH WITH UNMATCHED ROWS"),
 		oneOf("PAST LAST ROW", "TO NEXT ROW"),
-		oneOf("p q+ r", "p q* r?", "p q*? r", "(p | q){2,} r*", "p* q? r?", "^ p | q r+", "p (q $ | r)", "PERMUTE(p, q, r)"),
+		oneOf("p q+ r", "p q* r?", "p q*? r", "(p | q){2,} r*", "p* q? r?", "^ p | q r+",
+			"p (q $ | r)", "PERMUTE(p, q, r)"),
 		oneOf("", "WITHIN 4s", "WITHIN INTERVAL '15' SECOND"), condition(), condition(), condition())
 }
 
@@ -35,7 +36,8 @@ func TestMatchOnStreams(t *testing.T) {
 	queries := []string{
 		"FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES list(id) AS ids AFTER MATCH SKIP TO LAST q " +
 			"PATTERN (p q+ r) DEFINE q AS x > 1)",
-		"FROM a MATCH_RECOGNIZE (PARTITION BY k, time_bucket(30s, ts) ORDER BY x MEASURES list(id) AS ids PATTERN (p{2}))",
+		"FROM a MATCH_RECOGNIZE (PARTITION BY k, time_bucket(30s, ts) ORDER BY x " +
+			"MEASURES list(id) AS ids PATTERN (p{2}))",
 		"FROM a AGGREGATE count(*) AS n BY k, tumble(ts, 10s) MATCH_RECOGNIZE (PARTITION BY k ORDER BY window_start " +
 			"MEASURES list(n) AS counts PATTERN (p q+) WITHIN 30s DEFINE q AS n >= PREV(n))",
 		"FROM a AGGREGATE count(*) AS n BY k, tumble(ts, 20s) MATCH_RECOGNIZE (PARTITION BY window_start ORDER BY k " +
@@ -53,7 +55,8 @@ func TestMatchOnStreams(t *testing.T) {
 			t.Chdir(t.TempDir())
 			rng := rand.New(rand.NewPCG(uint64(i), *watermarkSeed))
 			cuts := evenCuts(rng, writeTimedRows(t, rng, 200), 4+rng.Int64N(25))
-			want, err := enginetest.Run(t, engine.Config{}, nil, "test", strings.ReplaceAll(timedSources, " FOLLOW", "")+
+			bounded := strings.ReplaceAll(timedSources, " FOLLOW", "")
+			want, err := enginetest.Run(t, engine.Config{}, nil, "test", bounded+
 				query+" INTO './want.jsonl'; FROM './want.jsonl' (format = 'text')")
 			check(t, err)
 			runCrashingJob(t, rng, cuts, i%4 == 0, timedSources+query+" INTO 'out.jsonl' (mode = 'append')")
@@ -74,10 +77,10 @@ func TestMatchIsOutputWhenDecided(t *testing.T) {
 	}
 	steps[0].rows = "ts,k,x\n" + steps[0].rows
 	for clauses, epoch := range map[string]int{
-		// The second row is complete once the third has advanced the watermark, which takes effect
-		// in the next epoch.
+		// The second row is complete once the third has advanced the watermark, which takes
+		// effect in the next epoch.
 		"PATTERN (p{2})": 3,
-		// A greedy quantifier waits for a row that ends it, or for rows of other keys to pass WITHIN.
+		// A greedy quantifier waits for a row that ends it, or for the watermark to pass WITHIN.
 		"PATTERN (p{2,})":            6,
 		"PATTERN (p{2,}) WITHIN 10s": 4,
 		"PATTERN (p{2,}) WITHIN 11s": 5,

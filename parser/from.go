@@ -146,7 +146,9 @@ func (c *cursor) source() *ast.Source {
 	}
 	for c.atMatch() {
 		s = c.asSubquery(start, s, c.match())
-		c.sourceAlias(s)
+		if !c.isWord("EVENT") || !c.atVerb() {
+			c.sourceAlias(s)
+		}
 	}
 	if strings.EqualFold(c.peek().Value, "TABLESAMPLE") {
 		sample, err := sampleRule(c.lex)

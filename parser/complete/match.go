@@ -89,8 +89,8 @@ func (w *walker) match() {
 	w.needOp(")")
 }
 
-// anyPhrase reads the first of the phrases that matches the next words and returns it, or "" if none
-// matches. If the text ends inside some of the phrases, it offers their remaining words.
+// anyPhrase reads the first of the phrases that matches the next words and returns it, or "" if
+// none matches. If the text ends inside some of the phrases, it offers their remaining words.
 func (w *walker) anyPhrase(phrases ...string) string {
 	begin, inside := w.at, false
 	for _, phrase := range phrases {

@@ -6,8 +6,8 @@ import (
 	"github.com/alecthomas/participle/v2/lexer"
 )
 
-// A patternTracker detects the PATTERN (…) clause of MATCH_RECOGNIZE. The characters ?, ^ and $ are
-// operators only there. Elsewhere they remain errors with specific hints, or start a parameter.
+// A patternTracker detects the PATTERN clause of MATCH_RECOGNIZE. The characters ?, ^ and $ are
+// operators only there. Elsewhere they are errors with specific hints, or start a parameter.
 type patternTracker struct {
 	inMatch      bool // MATCH_RECOGNIZE has appeared in this statement
 	afterKeyword bool // the previous token was PATTERN

@@ -230,7 +230,8 @@ func (m *matchBinder) declareVariables(p *ast.Pattern, variables map[string]int)
 	if _, known := variables[label]; !known {
 		v := len(s.Variables)
 		variables[label], m.sets[label] = v, len(s.Sets)
-		s.Variables, s.Sets = append(s.Variables, label), append(s.Sets, rowpattern.Set{Name: label, Variables: []int{v}})
+		s.Variables = append(s.Variables, label)
+		s.Sets = append(s.Sets, rowpattern.Set{Name: label, Variables: []int{v}})
 		s.Sets[rowpattern.Universal].Variables = append(s.Sets[rowpattern.Universal].Variables, v)
 	}
 }
@@ -241,7 +242,8 @@ func (m *matchBinder) lookupSet(n *ast.Name) (int, bool) {
 	if set, ok := m.sets[patternLabel(n)]; ok {
 		return set, true
 	}
-	set := slices.IndexFunc(m.node.Search.Sets, func(s rowpattern.Set) bool { return strings.EqualFold(s.Name, n.Text) })
+	sets := m.node.Search.Sets
+	set := slices.IndexFunc(sets, func(s rowpattern.Set) bool { return strings.EqualFold(s.Name, n.Text) })
 	return max(set, 0), set > 0
 }
 

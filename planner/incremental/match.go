@@ -26,7 +26,7 @@ func (c *converter) convertMatch(n *logical.Match) relation {
 		return c.matchPerEpoch(sortedPerEpoch(c.release(r, col, m, true), true), n)
 	}
 	if r.weight == nil {
-		c.warnOfGrowth("MATCH_RECOGNIZE", "declare EVENT TIME, and use that column as the first, ascending ORDER BY key")
+		c.warnOfGrowth("MATCH_RECOGNIZE", "declare EVENT TIME, and start ORDER BY with that column, ascending")
 	}
 	ordered := c.inArrivalOrder(r)
 	in, what := ordered.input(n.Partition), logical.Describe(n)
@@ -46,7 +46,7 @@ func (c *converter) convertMatch(n *logical.Match) relation {
 // matchPerEpoch searches partitions whose rows all arrive in the same epoch.
 func (c *converter) matchPerEpoch(r relation, n *logical.Match) relation {
 	r = c.perEpoch(r, n)
-	// A clock cannot drop late rows from the output, because other rows have been matched with them.
+	// A clock cannot drop late rows from the output, because they have affected other matches.
 	r.marks = slices.DeleteFunc(slices.Clone(r.marks), func(m mark) bool { return !m.isGuaranteed() })
 	return r
 }
@@ -56,7 +56,8 @@ func (c *converter) matchPerEpoch(r relation, n *logical.Match) relation {
 func (c *converter) matchByTime(r relation, n *logical.Match, m mark) relation {
 	reads := n.InputIDs()
 	r = c.enforce(r, m)
-	r = r.project(slices.DeleteFunc(passed(r.cols), func(it logical.Item) bool { return !slices.Contains(reads, it.ID) }))
+	isUnused := func(it logical.Item) bool { return !slices.Contains(reads, it.ID) }
+	r = r.project(slices.DeleteFunc(passed(r.cols), isUnused))
 	m, _ = r.usableMark(n.Order[0].Column.Ref())
 	r = c.release(r, n.Order[0].Column, m, true)
 	rows := r.stored()

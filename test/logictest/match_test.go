@@ -178,7 +178,10 @@ var matchConditions = []struct {
 	{"x >= PREV(x)", func(m matchSoFar) bool { return m.row() > 0 && m.x() >= m.values[m.row()-1] }},
 	{"x <> NEXT(x, 2)", func(m matchSoFar) bool { return m.row()+2 < len(m.values) && m.x() != m.values[m.row()+2] }},
 	{"x <= A.x + 1", func(m matchSoFar) bool { a := m.of("A"); return len(a) > 0 && m.x() <= a[len(a)-1]+1 }},
-	{"x > 0 AND FIRST(B.x) < 3", func(m matchSoFar) bool { b := m.of("B"); return m.x() > 0 && len(b) > 0 && b[0] < 3 }},
+	{"x > 0 AND FIRST(B.x) < 3", func(m matchSoFar) bool {
+		b := m.of("B")
+		return m.x() > 0 && len(b) > 0 && b[0] < 3
+	}},
 	{"x <> FIRST(x, 1)", func(m matchSoFar) bool { return len(m.labels) > 1 && m.x() != m.values[m.start+1] }},
 	{"LAST(U.x, 1) IS NULL OR x > LAST(U.x, 1)", func(m matchSoFar) bool {
 		u := m.of("AC")

@@ -168,7 +168,8 @@ func (m *Match) finishSpilled(ctx context.Context, i int, out op.Output) (err er
 	if err := part.Open(ctx, m.env); err != nil {
 		return err
 	}
-	if err := m.spilled.EachBatch(i, func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, 0, b, nil) }); err != nil {
+	push := func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, 0, b, nil) }
+	if err := m.spilled.EachBatch(i, push); err != nil {
 		return err
 	}
 	// The reload ends before any output, because a consumer may have to reload its own rows.

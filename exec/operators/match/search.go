@@ -168,8 +168,8 @@ func (s *search) resumeRow() (int32, error) {
 	row := s.navigate(&rowpattern.Term{Set: search.SkipSet, First: search.Skip == rowpattern.ToFirst}, s.next())
 	switch row {
 	case none:
-		return 0, errkind.InvalidArgument.Errorf("AFTER MATCH SKIP cannot skip to %s, because a match has no such row; "+
-			"choose a variable that every match contains", name)
+		return 0, errkind.InvalidArgument.Errorf("AFTER MATCH SKIP cannot skip to %s, because a match has no such "+
+			"row; choose a variable that every match contains", name)
 	case s.start:
 		return 0, errkind.InvalidArgument.Errorf("AFTER MATCH SKIP cannot skip to %s, because it is the first row of "+
 			"the match and the search would not advance; use SKIP TO NEXT ROW", name)
