@@ -34,6 +34,14 @@ func randomMatch(rng *rand.Rand) string {
 // appended output must equal the bounded result.
 func TestMatchOnStreams(t *testing.T) {
 	queries := []string{
+		// The time of a match has a watermark, so these windows close and their results can be appended.
+		"FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES match_rowtime() AS at PATTERN (p (q+ r)?) " +
+			"WITHIN 20s DEFINE r AS x = 0) AGGREGATE count(*) AS n BY tumble(at, 5s) EMIT ON CLOSE",
+		"FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES FIRST(ts) AS at PATTERN (p+) WITHIN 20s) " +
+			"AGGREGATE count(*) AS n BY tumble(at, 1s) EMIT ON CLOSE",
+		"FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts ALL ROWS PER MATCH PATTERN (p q+) WITHIN 9s " +
+			"DEFINE p AS x > 1) AGGREGATE sum(x) AS t BY tumble(ts, 2s) EMIT ON CLOSE",
+
 		"FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES list(id) AS ids AFTER MATCH SKIP TO LAST q " +
 			"PATTERN (p q+ r) DEFINE q AS x > 1)",
 		"FROM a MATCH_RECOGNIZE (PARTITION BY k, time_bucket(30s, ts) ORDER BY x " +

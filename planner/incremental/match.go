@@ -1,10 +1,14 @@
 package incremental
 
 import (
+	"math"
 	"slices"
+
+	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/planner/dag/rowpattern"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -88,6 +92,37 @@ func (c *converter) matchByTime(r relation, n *logical.Match, m mark) relation {
 		keep:   func(feed logical.Node) logical.Node { return search(feed, true) },
 		timer:  &stream.Wake, closing: c.closing(m.of),
 	}), false)
-	out.updating = r.updating
+	out.updating, out.marks = r.updating, marksOfMatches(n, m)
 	return out
+}
+
+// marksOfMatches returns the marks of the output columns that hold the time of a row of the match,
+// such as MATCH_ROWTIME(). m is the mark of the input. With WITHIN, an attempt that is still
+// undecided started at most that long before the bound, unless it waits for NEXT or for $.
+func marksOfMatches(n *logical.Match, m mark) (marks []mark) {
+	search, time := &n.Search, n.Order[0].Column
+	if n.Time == nil || search.Within > math.MaxInt64/1000 || search.Program.Has(rowpattern.AtEnd) ||
+		slices.ContainsFunc(n.Terms, func(t logical.MatchTerm) bool { return t.Term.Shift > 0 }) {
+		return nil
+	}
+	of := expr.MustCall("-", m.of, expr.Constant(arrow.MonthDayNanoInterval{Nanoseconds: search.Within * 1000}))
+	if hasColumn(n.Passed, time) {
+		marks = append(marks, guaranteedMark(time.ID, of))
+	}
+	if search.Program.CanBeEmpty() || search.Output == rowpattern.WithUnmatched { // measures can be NULL
+		return marks
+	}
+	for _, t := range n.Terms {
+		nav := t.Term
+		nav.First, nav.Final = false, false
+		if nav != (rowpattern.Term{Kind: rowpattern.Value}) || t.Arg.ID != time.ID {
+			continue
+		}
+		for _, measure := range n.Measures {
+			if expr.Equal(measure.Expr, t.Ref()) {
+				marks = append(marks, guaranteedMark(measure.ID, of))
+			}
+		}
+	}
+	return marks
 }

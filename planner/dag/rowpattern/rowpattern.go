@@ -48,6 +48,27 @@ func (p Program) Has(op Op) bool {
 	return slices.ContainsFunc(p, func(in Instruction) bool { return in.Op == op })
 }
 
+// CanBeEmpty reports whether the program may succeed without consuming a row.
+func (p Program) CanBeEmpty() bool {
+	seen := make([]bool, len(p))
+	var ends func(pc int) bool
+	ends = func(pc int) bool {
+		if pc == len(p) || seen[pc] {
+			return pc == len(p)
+		}
+		switch seen[pc] = true; p[pc].Op {
+		case Split:
+			return ends(p[pc].Arg) || ends(p[pc].Else)
+		case Jump:
+			return ends(p[pc].Arg)
+		case AtStart, AtEnd:
+			return ends(pc + 1)
+		}
+		return false
+	}
+	return ends(0)
+}
+
 // HasEmptyLoop reports whether a loop of the program can repeat without consuming a row.
 func (p Program) HasEmptyLoop() bool {
 	const onPath, done = 1, 2
