@@ -231,7 +231,7 @@ func (b Body) check(c *graphChecker, out []types.Type, inputs ...[]types.Type) e
 func (b Body) outputTypes(c *graphChecker, inputs ...[]types.Type) ([]types.Type, error) {
 	for _, o := range b {
 		switch o.Spec.(type) {
-		case *Filter, *Project, *Assert, *Aggregate, *Distinct, *Limit, *Window, *Join:
+		case *Filter, *Project, *Assert, *Aggregate, *Distinct, *Limit, *Window, *Match, *Join:
 		default:
 			return nil, fmt.Errorf("cannot run %s in a stateful operator", Name(o.Spec))
 		}
