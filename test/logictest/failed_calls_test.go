@@ -271,7 +271,9 @@ func TestFailedCalls(t *testing.T) {
 	defer func(bytes int64) { vec.UnmeteredBytes = bytes }(vec.UnmeteredBytes)
 	for kind, runner := range failures {
 		t.Run(kind, func(t *testing.T) {
-			files := []string{"distinct", "joins", "lists", "nested", "over", "sets", "subqueries", "verbs", "windows"}
+			files := []string{
+				"distinct", "joins", "lists", "match", "nested", "over", "sets", "subqueries", "verbs", "windows",
+			}
 			if kind == "sources and sinks" {
 				files = append(files, "exec", "formats", "sinks")
 			}
