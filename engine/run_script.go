@@ -66,7 +66,8 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 		meaning := ready[i]
 		cat.opener.Seen = planned
 		budget.useSessionLimits()
-		bind := func() (m analyze.Statement, err error) { // this function binds the statement again, against the current files
+		// this function binds the statement again, against the current files
+		bind := func() (m analyze.Statement, err error) {
 			err = budget.phase(func() error {
 				m, err = cat.bindAgain(planCtx, a, st, src)
 				return err

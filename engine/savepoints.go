@@ -62,10 +62,11 @@ func (s *Session) createSavepoint(ctx context.Context, cat *catalog, m *analyze.
 	if errors.Is(err, stream.ErrNoCheckpoint) {
 		return fmt.Errorf("job %s has no checkpoint yet; wait until it has read some rows", m.Job)
 	}
-	if err == nil {
-		h.Notice(fmt.Sprintf("savepoint '%s' holds job %s as of epoch %d", m.Dir, m.Job, epoch))
+	if err != nil {
+		return fmt.Errorf("cannot write the savepoint; remove any files in '%s' before you try again: %w", m.Dir, err)
 	}
-	return err
+	h.Notice(fmt.Sprintf("savepoint '%s' holds job %s as of epoch %d", m.Dir, m.Job, epoch))
+	return nil
 }
 
 // restoreSavepoint copies a job's savepoint to its directory, unless the job has a checkpoint.

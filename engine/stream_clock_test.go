@@ -1,6 +1,8 @@
 package engine_test
 
 import (
+	"context"
+	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -113,7 +115,8 @@ func runClockedEpochs(t *testing.T, query string, steps []timedStep) (outputs []
 	defer func() { check(t, e.Close()) }()
 	seen := 1 // the header
 	check(t, e.RunJob(t.Context(), engine.Job{
-		Text: query + " INTO './out.csv'", Folder: "system/jobs/1/", Settings: map[string]string{"checkpoint_interval": "0s"},
+		Text: query + " INTO './out.csv'", Folder: "system/jobs/1/",
+		Settings: map[string]string{"checkpoint_interval": "0s"},
 		Report: func(engine.JobStatus) {
 			out, _ := os.ReadFile("out.csv") // the file does not exist until it has rows
 			lines := strings.Fields(string(out))
@@ -140,7 +143,8 @@ func TestWhenRowsBecomeFinal(t *testing.T) {
 	}
 	const let = "LET s = (FROM './n.csv' FOLLOW EVENT TIME ts WATERMARK 5s); FROM s "
 	for query, want := range map[string][]string{ // the watermarks are none, 3s, 25s, 25s, and the end
-		"TRANSFORM id, lag(id) OVER (PARTITION BY k ORDER BY ts) AS p": {"", "1,", "2,1", "", "6, 3,6 7,2"},
+		"TRANSFORM id, lag(id) OVER (PARTITION BY k ORDER BY ts) AS p": {"", "1,", "2,1", "",
+			"6, 3,6 7,2"},
 		"AGGREGATE string_agg(id::STRING, '+') AS ids BY k, session(ts, 10s) TRANSFORM ids": {"", "", "1+2", "", "3+6 7"},
 		"AS l LEFT JOIN s AS r ON l.k = r.k AND r.ts > l.ts AND r.ts <= l.ts + 10s TRANSFORM l.id, r.id AS next": {
 			"1,2", "", "6,3 2,", "", "3, 7,"},
@@ -152,5 +156,84 @@ func TestWhenRowsBecomeFinal(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", query, got, want)
 		}
+	}
+}
+
+// A row that one operator drops as late is reported, even if another operator could have used it.
+func TestLateForOneOperator(t *testing.T) {
+	steps := []timedStep{
+		{at: "11:00:00", rows: "ts,v\n2026-01-01 10:00:10,1\n2026-01-01 10:03:10,2\n"},
+		{at: "11:00:00", rows: "2026-01-01 10:01:10,100\n"},
+	}
+	const rest = " LIMIT 1 BY v, ts AGGREGATE sum(v) AS s BY tumble(ts, 5m) TRANSFORM s"
+	if got := runClockedEpochs(t, "FROM './n.csv' FOLLOW"+rest, steps); !slices.Equal(got, []string{"", "", "103"}) {
+		t.Errorf("an inferred event time applies only to the window: got %q", got)
+	}
+	got := runClockedEpochs(t, "FROM './n.csv' FOLLOW EVENT TIME ts LATE INTO './late.csv'"+rest, steps)
+	late, err := os.ReadFile("late.csv")
+	if !slices.Equal(got, []string{"", "", "3"}) || !strings.HasSuffix(string(late), ",100\n") {
+		t.Errorf("got %q and late rows %q: %v", got, late, err)
+	}
+}
+
+// A subquery that is not bounded by time keeps the outer rows that have no time.
+func TestSubqueryKeepsUntimedRows(t *testing.T) {
+	runTimedSteps(t, "LET s = (FROM './n.csv' FOLLOW EVENT TIME ts); SELECT v, "+
+		"(SELECT count(*) FROM s AS b WHERE b.ts < a.ts OR a.ts IS NULL) AS n FROM s AS a ORDER BY v", []timedStep{
+		{"11:00:00", "ts,v\n2026-01-01 10:00:10,1\n,2\n", "v,n\n1,0\n2,2\n"},
+	})
+}
+
+// A source that has had no rows yet holds back the watermark until it is idle. IDLE … ADVANCE then
+// moves the watermark to the system clock.
+func TestIdleSources(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const orders = "ts,id\n2026-01-01 10:00:00,1\n2026-01-01 10:00:30,2\n"
+	check(t, os.WriteFile("orders.csv", []byte(orders), 0o600))
+	check(t, os.WriteFile("shipments.csv", []byte("ts,id\n"), 0o600))
+	for advance, want := range map[string]string{"": "1", "ADVANCE": "1 2"} {
+		var seconds atomic.Int64
+		e := engine.New(engine.Config{
+			Store: sdfs.Config{Dir: t.TempDir()},
+			Now: func() time.Time {
+				return timeOfDay(t, "10:00:31").Add(time.Duration(seconds.Load()) * time.Second)
+			},
+		})
+		ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+		source := " (columns = (ts TIMESTAMP, id INT)) FOLLOW EVENT TIME ts IDLE 1s " + advance
+		var got string
+		err := e.RunJob(ctx, engine.Job{
+			Text: "FROM './orders.csv'" + source + " AS o ANTI JOIN './shipments.csv'" + source + " AS s " +
+				"ON s.id = o.id AND s.ts BETWEEN o.ts AND o.ts + 10s TRANSFORM id SORT id INTO './out.csv'",
+			Folder: "system/jobs/1/",
+			Report: func(s engine.JobStatus) {
+				if seconds.Swap(60) == 0 && !s.Watermark.IsZero() {
+					t.Errorf("the watermark is %v although a source is not idle yet", s.Watermark)
+				}
+				out, _ := os.ReadFile("out.csv")
+				if got = strings.TrimPrefix(strings.Join(strings.Fields(string(out)), " "), "id "); got == want {
+					stop()
+				}
+			},
+		})
+		if stop(); got != want {
+			t.Errorf("IDLE 1s %s: got %q, want %q: %v", advance, got, want, err)
+		}
+		check(t, errors.Join(e.Close(), os.Remove("out.csv")))
+	}
+}
+
+func TestEarlyAndFinalReaders(t *testing.T) {
+	t.Chdir(t.TempDir())
+	check(t, os.WriteFile("n.csv", []byte("ts\n2026-01-01 10:00:00\n"), 0o600))
+	const windows = "LET w = (FROM './n.csv' FOLLOW EVENT TIME ts AGGREGATE count(*) AS n BY tumble(ts, 1m)); EXPLAIN "
+	_, err := enginetest.Run(t, engine.Config{}, nil, "test", windows+"FROM w EMIT ON CHANGE UNION ALL (FROM w)")
+	if err == nil || !strings.Contains(err.Error(), "both with and without early results") {
+		t.Errorf("got %v", err)
+	}
+	plan, err := enginetest.Run(t, engine.Config{}, nil, "test",
+		windows+"FROM w AGGREGATE max(n) BY tumble(window_end, 1h) EMIT EVERY 10s")
+	if err != nil || strings.Count(plan, "until its window closes") != 2 {
+		t.Errorf("both windows must close: %v\n%s", err, plan)
 	}
 }

@@ -34,7 +34,8 @@ func randomMatch(rng *rand.Rand) string {
 // appended output must equal the bounded result.
 func TestMatchOnStreams(t *testing.T) {
 	queries := []string{
-		// The time of a match has a watermark, so these windows close and their results can be appended.
+		// The time of a match has a watermark, so these windows close and their results can be
+		// appended.
 		"FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES match_rowtime() AS at PATTERN (p (q+ r)?) " +
 			"WITHIN 20s DEFINE r AS x = 0) AGGREGATE count(*) AS n BY tumble(at, 5s) EMIT ON CLOSE",
 		"FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES FIRST(ts) AS at PATTERN (p+) WITHIN 20s) " +

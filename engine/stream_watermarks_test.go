@@ -139,14 +139,17 @@ func TestWatermarks(t *testing.T) {
 				rng := rand.New(rand.NewPCG(uint64(i), *watermarkSeed))
 				cuts := evenCuts(rng, writeTimedRows(t, rng, 300), 12)
 				want, err := enginetest.Run(t, engine.Config{}, nil, "test",
-					strings.ReplaceAll(timedSources, " FOLLOW", "")+query+" INTO './want.jsonl'; FROM './want.jsonl' (format = 'text')")
+					strings.ReplaceAll(timedSources, " FOLLOW", "")+query+
+						" INTO './want.jsonl'; FROM './want.jsonl' (format = 'text')")
 				check(t, err)
-				status := runCrashingJob(t, rng, cuts, previews, timedSources+query+" INTO 'out.jsonl' (mode = 'append')")
+				status := runCrashingJob(t, rng, cuts, previews,
+					timedSources+query+" INTO 'out.jsonl' (mode = 'append')")
 				got, err := enginetest.Run(t, engine.Config{Store: sdfs.Config{Dir: "store"}}, nil, "test",
 					"FROM 'out.jsonl' (format = 'text')")
 				check(t, err)
 				if sorted(got) != sorted(want) || strings.Count(want, "\n") < 4 || status.Late > 0 {
-					t.Fatalf("previews: %t, late rows: %d\ngot:\n%.1500s\nwant:\n%.1500s", previews, status.Late, sorted(got), sorted(want))
+					t.Fatalf("previews: %t, late rows: %d\ngot:\n%.1500s\nwant:\n%.1500s",
+						previews, status.Late, sorted(got), sorted(want))
 				}
 			}
 		})

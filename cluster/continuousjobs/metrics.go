@@ -97,7 +97,8 @@ func (s *Supervisor) WriteMetrics(p *exposition.Page) {
 	}
 	p.Gauges("rainsql_stream_rows_per_second",
 		"Rows read per second by a continuous job on this node, averaged over about ten seconds.", "job", rates)
-	p.PairGauges("rainsql_stream_operator_state_bytes", "Size of the state of one operator of a continuous job on this node.",
+	p.PairGauges("rainsql_stream_operator_state_bytes",
+		"Size of the state of one operator of a continuous job on this node.",
 		[2]string{"job", "operator"}, operators)
 	for _, c := range loopCounters {
 		p.Counters("rainsql_stream_rows_"+c.name+"_total", c.help, "job",

@@ -8,8 +8,8 @@ import (
 // rateWindow is the time constant of a job's rate.
 const rateWindow = 10 * time.Second
 
-// A rowRate is an exponentially weighted average of the rows that a loop reads per second. It decays
-// while the loop is idle and does not report.
+// A rowRate is an exponentially weighted average of the rows that a loop reads per second. It
+// decays while the loop is idle and does not report.
 type rowRate struct {
 	perSecond float64
 	total     int64

@@ -47,7 +47,8 @@ type PairSample struct {
 func (p *Page) PairGauges(name, help string, labels [2]string, samples []PairSample) {
 	p.writeHeader(name, "gauge", help)
 	for _, s := range samples {
-		p.writeLine(name+"{"+labelPair(labels[0], s.Labels[0])+","+labelPair(labels[1], s.Labels[1])+"}", "", "", s.Value)
+		p.writeLine(name+"{"+labelPair(labels[0], s.Labels[0])+","+labelPair(labels[1], s.Labels[1])+"}",
+			"", "", s.Value)
 	}
 }
 

@@ -254,7 +254,8 @@ func TestServeDrainsNewFiles(t *testing.T) {
 	s := startLocalServer(t, t.TempDir())
 	for _, extension := range []string{"csv.gz", "parquet"} {
 		s.run("FROM range(3) INTO './in1." + extension + "'")
-		s.run("CREATE JOB j AS FROM './in*." + extension + "' FOLLOW AGGREGATE count(*) AS n INTO '" + extension + ".csv'")
+		s.run("CREATE JOB j AS FROM './in*." + extension + "' FOLLOW AGGREGATE count(*) AS n INTO '" +
+			extension + ".csv'")
 		s.run("FROM range(4) INTO './in2." + extension + "'; DROP JOB j DRAIN")
 		s.await("FROM system.jobs AGGREGATE count(*) AS jobs", "jobs 0")
 		s.await("FROM '"+extension+".csv'", "n 7")

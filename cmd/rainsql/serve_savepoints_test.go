@@ -20,7 +20,8 @@ func TestServeSavepoints(t *testing.T) {
 	s.await("FROM 'j.csv'", "k,total a,11 b,2")
 	s.run("DROP JOB j")
 
-	// The filter shows which rows the restored job reads: it applies only to those after the savepoint.
+	// The filter shows which rows the restored job reads: it applies only to those after the
+	// savepoint.
 	s.run("CREATE JOB k FROM SAVEPOINT 'saved/' AS FROM './in.csv' FOLLOW FILTER n > 5 " +
 		"AGGREGATE sum(n) AS total BY k SORT k INTO 'k.csv'")
 	s.await("FROM 'k.csv'", "k,total a,11 b,2")
@@ -41,7 +42,8 @@ func TestServeEditLosesOneState(t *testing.T) {
 	s := startLocalServer(t, t.TempDir())
 	query := func(second string) string {
 		return " AS FROM (FROM './in.csv' FOLLOW AGGREGATE sum(n) AS total BY k) AS l " +
-			"LEFT JOIN (FROM './in.csv' FOLLOW AGGREGATE " + second + " AS other BY k) AS r USING (k) SORT k INTO 'j.csv'"
+			"LEFT JOIN (FROM './in.csv' FOLLOW AGGREGATE " + second +
+			" AS other BY k) AS r USING (k) SORT k INTO 'j.csv'"
 	}
 	appendToFile(t, "in.csv", "k,n\na,1\nb,2\n")
 	s.run("CREATE JOB j" + query("max(n)"))

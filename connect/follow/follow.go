@@ -18,8 +18,8 @@ type Options struct {
 	// Whole reports whether the named file can be read only in its entirety. Such a file is listed
 	// once, after it has stopped changing. If Whole is nil, all files are read incrementally.
 	Whole func(name string) bool
-	// Trailer returns the bytes that end a complete file of that kind, or "" if there are none. A file
-	// with its trailer is listed without waiting for it to stay unchanged. Trailer may be nil.
+	// Trailer returns the bytes that end a complete file of that kind, or "" if there are none. A
+	// file with its trailer is listed without waiting for it to stay unchanged. Trailer may be nil.
 	Trailer func(name string) string
 	// Notice is called once for each non-fatal problem, such as an unreadable file or a missing
 	// directory. It is called during FindChanges and must not call the follower.

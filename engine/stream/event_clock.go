@@ -21,8 +21,9 @@ type eventClock struct {
 	incremental.Clock
 	files  map[string]*fileEventClock
 	latest int64 // latest event time across all files, in µs
-	// active is when the source last had rows. Until it is idle, the source holds back the watermark
-	// even if all of its files have ended, because its next file can arrive after those of others.
+	// active is when the source last had rows, or when the query started. Until it is idle, the
+	// source holds back the watermark even if all of its files have ended, because its next file
+	// can arrive after those of others.
 	active time.Time
 }
 
@@ -187,8 +188,13 @@ func (st *continuousQuery) reportUnusedRows(n clockNote) {
 		untimed = "such rows go to the LATE INTO target"
 		late = untimed + "; use a longer WATERMARK to wait for them"
 	}
-	notify(n.late, &st.reported.late, "arrived after the window closed; %s", late)
-	notify(n.untimed, &st.reported.untimed, "had no event time and could not be assigned to a window; %s", untimed)
+	lateReason, untimedReason := "arrived after the window closed",
+		"had no event time and could not be assigned to a window"
+	if st.info != nil && st.info.BoundsOthers {
+		lateReason, untimedReason = "arrived too late for the watermark", "could not be used without an event time"
+	}
+	notify(n.late, &st.reported.late, "%s; %s", lateReason, late)
+	notify(n.untimed, &st.reported.untimed, "%s; %s", untimedReason, untimed)
 	ahead := time.UnixMicro(n.furthest).Sub(st.epoch.Time)
 	notify(n.ahead, &st.reported.ahead,
 		"had a timestamp in the future, up to %s, and did not advance the watermark; "+

@@ -33,7 +33,8 @@ type frontier struct {
 	Reading map[string]*connect.Reading `json:",omitempty"` // each source's parsing settings, by path
 	Keyed   *keyedState                 `json:",omitempty"` // nil if the query has no stateful operators
 	Time    time.Time                   `json:",omitzero"`  // the value of now() in the epoch
-	Groups  []format1Group              `json:",omitempty"` // never written; read from the checkpoints of earlier releases
+	// never written; read from the checkpoints of earlier releases
+	Groups []format1Group `json:",omitempty"`
 	// States is false only in the checkpoints of release 80ec0ae, which saved raw rows for some
 	// aggregates.
 	States bool         `json:",omitempty"`

@@ -88,7 +88,9 @@ func (st *continuousQuery) describe(from *frontier) (err error) {
 		st.epoch.Imports[i] = incremental.Import{Path: st.cfg.dir + name, Rows: !from.States}
 	}
 	for _, c := range st.info.Clocks {
-		st.clocks = append(st.clocks, newClock(c))
+		clock := newClock(c)
+		clock.active = st.env.Now() // a source without rows is not idle yet
+		st.clocks = append(st.clocks, clock)
 	}
 	st.mustRun = r.replay || len(r.imports) > 0 || st.stream.View != nil || from == nil && st.info.HasInitialRows
 	return nil
@@ -129,7 +131,8 @@ func (st *continuousQuery) open(ctx context.Context) error {
 			return err
 		}
 		fl.follower = follower
-		st.mustRun = st.mustRun || r.FromEnd && st.cfg.isStored // force an epoch, so that the start position is checkpointed
+		// force an epoch, so that the start position is checkpointed
+		st.mustRun = st.mustRun || r.FromEnd && st.cfg.isStored
 	}
 	return nil
 }

@@ -44,9 +44,6 @@ func (st *continuousQuery) resume(ctx context.Context, f *frontier) error {
 	for _, c := range clocks { // the numbers in the clocks' names depend on the counters, but their order does not
 		if c.Event && len(saved) > 0 {
 			c.latest, c.files, saved = saved[0].latest, saved[0].files, saved[1:]
-			if c.latest != incremental.NoWatermark {
-				c.active = st.env.Now()
-			}
 		}
 	}
 	st.clocks = clocks

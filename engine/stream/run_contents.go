@@ -54,7 +54,8 @@ func (s *runSet) isMostlyObsolete(r run) bool {
 	return r.Size >= minInspectedBytes && 2*bytes >= r.Size
 }
 
-// stateSizes returns the stored bytes of each state, by ID. It omits the small runs of the last second.
+// stateSizes returns the stored bytes of each state, by ID. It omits the small runs of the last
+// second.
 func (s *runSet) stateSizes() map[int]int64 {
 	sizes := map[int]int64{}
 	for _, r := range s.live {

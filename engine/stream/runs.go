@@ -209,7 +209,8 @@ func (s *runSet) nextMerge() []run {
 	if len(s.merges) == 0 && largest >= minFullMergeBytes && len(idle) > 2 && totalSize(idle) >= 3*largest {
 		return idle
 	}
-	tier := func(r run) int { return (bits.Len64(uint64(r.Size)>>10) + 2) / 3 } // the size tiers are powers of mergeWidth
+	// the size tiers are powers of mergeWidth
+	tier := func(r run) int { return (bits.Len64(uint64(r.Size)>>10) + 2) / 3 }
 	for from := 0; from < len(idle); {
 		to := from + 1
 		for to < len(idle) && tier(idle[to]) == tier(idle[from]) {

@@ -17,7 +17,7 @@ import (
 // the layout of a job's directory, and is complete once its frontier exists.
 
 // ErrNoCheckpoint indicates that a directory has no complete checkpoint.
-var ErrNoCheckpoint = errors.New("no checkpoint")
+var ErrNoCheckpoint = errors.New("the directory has no checkpoint; use one that CREATE SAVEPOINT has written")
 
 // maxSnapshotAttempts limits how often CopyCheckpoint starts over because an epoch has committed.
 const maxSnapshotAttempts = 200
@@ -101,7 +101,7 @@ func openCheckpoint(ctx context.Context, store *sdfs.Store, dir string) (*fronti
 }
 
 // selectCheckpointFiles parses the frontier among a directory's files. It closes and removes the
-// frontier and the runs that the checkpoint does not use.
+// frontier, and all files that are not part of the checkpoint.
 func selectCheckpointFiles(dir string, files map[string]*sdfs.File) (*frontier, error) {
 	file := files[frontierName]
 	if file == nil {
@@ -125,7 +125,7 @@ func selectCheckpointFiles(dir string, files map[string]*sdfs.File) (*frontier, 
 		if isRun && (strings.HasPrefix(runName, runPrefix(f.Epoch, epochRun)) ||
 			slices.ContainsFunc(listed, func(r run) bool { return r.Name == runName })) {
 			sizes[runName] = file.Size()
-		} else if isRun || name == frontierName {
+		} else if !strings.HasPrefix(name, outboxDir) && numberedFiles([]string{name}, "state|clock|count") == nil {
 			_ = file.Close() // read-only
 			delete(files, name)
 		}

@@ -133,8 +133,9 @@ func (s *Sources) ResumeJob(ctx context.Context, folder, text string) (done func
 	return func() { s.resumed, s.edited, s.follows = resumed, edited, follows }, nil
 }
 
-// CheckReplacement checks that a job can resume from the checkpoint in a directory, which may be "".
-// It reports whether there is a checkpoint, and describes the states that ALLOW STATE LOSS gives up.
+// CheckReplacement checks that a job can resume from the checkpoint in a directory, which may be
+// "". It reports whether there is a checkpoint, and describes the states that ALLOW STATE LOSS
+// gives up.
 func (s *Sources) CheckReplacement(
 	ctx context.Context, dir string, m *analyze.CreateJob, timeZone string,
 ) (resumes bool, losses []string, err error) {

@@ -58,7 +58,7 @@ const defaultPreviewBytes = 4 << 20
 // NoWatermark if it is not worth finding out. An epoch that knows it need not store the rows that
 // would expire right after it, which are most of the rows of a backlog.
 func (st *continuousQuery) previewWatermark(ctx context.Context, now time.Time) (int64, error) {
-	if len(st.info.Expiry) == 0 || st.sources.readOnce ||
+	if !st.gainsFromPreview() || st.sources.readOnce ||
 		st.bytesToRead() < cmp.Or(st.env.PreviewBytes, defaultPreviewBytes) || st.hasUnseenFiles() {
 		return incremental.NoWatermark, nil
 	}
@@ -80,6 +80,16 @@ func (st *continuousQuery) previewWatermark(ctx context.Context, now time.Time) 
 		clocks[i].active = now
 	}
 	return st.watermarkOf(clocks, now), nil
+}
+
+// gainsFromPreview reports whether a preview is likely to save more than it costs. Windows store
+// only their groups, which does not justify parsing a text file twice.
+func (st *continuousQuery) gainsFromPreview() bool {
+	isText := func(path string) bool {
+		format := st.sources.follows[path].table.Options.Format
+		return format != "parquet" && format != "arrow"
+	}
+	return len(st.info.Expiry) > 0 || st.info.Closes && !slices.ContainsFunc(st.stream.Paths, isText)
 }
 
 // hasUnseenFiles reports whether a source may have files that the next epoch does not reach. They

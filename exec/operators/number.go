@@ -9,7 +9,8 @@ import (
 )
 
 // Number appends two INT columns: a constant epoch, and a number that increases with each row. The
-// upper bits of that number are the row's split or the task, so tasks never produce the same number.
+// upper bits of that number are the row's split or the task, so tasks never produce the same
+// number.
 type Number struct {
 	op.Base
 	env        *op.Env

@@ -11,8 +11,9 @@ import (
 // A Buffer sorts entries that arrive in any order, spilling them to temporary runs on request. The
 // zero value is ready to use. It is not safe for concurrent use.
 type Buffer struct {
-	// Limit, if positive, allows the buffer to drop all but that many entries of each key, which must
-	// have positive weights. The entries that tie with the last of them are kept if Ties is set.
+	// Limit, if positive, allows the buffer to drop all but that many entries of each key, which
+	// must have positive weights. The entries that tie with the last of them are kept if Ties is
+	// set.
 	Limit int64
 	Ties  bool
 

@@ -43,8 +43,8 @@ var (
 // entries that cursors return stay valid.
 type block struct {
 	data []byte
-	// pages is used instead of data by a Buffer, which can then grow without copying. The upper bits
-	// of a slot's start select the page.
+	// pages is used instead of data by a Buffer, which can then grow without copying. The upper
+	// bits of a slot's start select the page.
 	pages [][]byte
 	slots []slot
 }

@@ -1,6 +1,9 @@
 package state
 
-import "bytes"
+import (
+	"bytes"
+	"math"
+)
 
 // The entries of a state can expire. Their first sort key is then an integer or a timestamp, and an
 // entry has expired once that value is below the state's bound. Bounds never decrease. An expired
@@ -11,8 +14,8 @@ type expiry []byte
 
 func (x expiry) covers(e *Entry) bool { return x != nil && bytes.Compare(e.Data[e.KeyEnd:], x) < 0 }
 
-// SkipExpired makes the cursor and its clones skip the entries that have expired at a bound. It must
-// be called before the first seek.
+// SkipExpired makes the cursor and its clones skip the entries that have expired at a bound. It
+// must be called before the first seek.
 func (c *Cursor) SkipExpired(bound int64) {
 	c.expiry = AppendInt(nil, bound)
 	live := c.all[:0]
@@ -55,4 +58,19 @@ func (r *Reader) Summaries() (list []Summary, err error) {
 		}
 	}
 	return list, nil
+}
+
+// LatestExpiry returns an upper bound for the expiry of the cursor's entries. It is the minimum
+// integer if there are no entries, and the maximum if they do not expire.
+func (c *Cursor) LatestExpiry() int64 {
+	latest := int64(math.MinInt64)
+	for _, s := range c.all {
+		if s.section == nil || len(s.section.latest) == 0 ||
+			len(s.section.latest) <= integerSize(s.section.latest[0]) {
+			return math.MaxInt64
+		}
+		at, _ := readInt(s.section.latest)
+		latest = max(latest, at)
+	}
+	return latest
 }

@@ -6,8 +6,8 @@ import (
 )
 
 // Merge writes the sum of the input runs as one run, and returns its size. It keeps only the states
-// with the given IDs, and omits the entries that cancel out or have expired. bounds holds the expiry
-// bound of each state that has one. Merge does not create the output if no entries remain.
+// with the given IDs, and omits the entries that cancel out or have expired. bounds holds the
+// expiry bound of each state that has one. Merge does not create the output if no entries remain.
 func Merge(
 	ctx context.Context, files Files, inputs []string, output string, states []int, bounds map[int]int64,
 ) (size int64, err error) {

@@ -11,6 +11,7 @@ import (
 	"github.com/rainsql/rainsql/exec/operators"
 	"github.com/rainsql/rainsql/exec/operators/join"
 	"github.com/rainsql/rainsql/exec/operators/match"
+	"github.com/rainsql/rainsql/exec/operators/stateful"
 	"github.com/rainsql/rainsql/exec/operators/window"
 	"github.com/rainsql/rainsql/exec/turns"
 	"github.com/rainsql/rainsql/expr"
@@ -195,6 +196,8 @@ func (r *execution) buildOperator(ctx context.Context, n *opNode, st *dag.Stage,
 		n.op, err = r.newStateful(ctx, st, s, index)
 		n.stateful = true
 		return err
+	case *dag.Chunked:
+		n.op = stateful.NewChunked(s, newPlainOperator)
 	case *dag.Number:
 		n.op = operators.NewNumber(s.Epoch, index, s.BySplit)
 	case *dag.Sort:

@@ -52,8 +52,8 @@ type Argument struct {
 	Value Expr  `parser:"@@"`
 }
 
-// EventTime is EVENT TIME c [WATERMARK d] [IDLE d [ADVANCE]] [AHEAD d] [LATE INTO sink], written after a
-// source or as a verb. The clauses may appear in any order.
+// EventTime is EVENT TIME c [WATERMARK d] [IDLE d [ADVANCE]] [AHEAD d] [LATE INTO sink], written
+// after a source or as a verb. The clauses may appear in any order.
 type EventTime struct {
 	Span
 	Column                 *Name

@@ -217,7 +217,8 @@ func (a *Analyzer) bindAggregate(t *boundTable, e ast.Expr, g *aggregateContext)
 func (b *exprBinder) bindAggregateCall(c *ast.Call) expr.Expr {
 	if b.group == nil {
 		text := b.a.nodeText(c)
-		if b.scope.hasColumn(text) && !b.scope.poison { // the call refers to the unaliased result of an earlier AGGREGATE
+		// the call refers to the unaliased result of an earlier AGGREGATE
+		if b.scope.hasColumn(text) && !b.scope.poison {
 			return b.bindColumn(c, "", ast.Name{Span: c.Name.Span, Text: text, Quoted: true})
 		}
 		switch {

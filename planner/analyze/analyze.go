@@ -143,7 +143,8 @@ type Analyzer struct {
 	reads      map[int]textParsing        // suggested conversions for string columns, by column ID
 	broken     bool                       // an earlier statement has a syntax error
 	assumed    map[string]types.Schema    // columns inferred from usage for empty sources, by path
-	mustRebind bool                       // a column was added to the map of assumed columns, so binding must be repeated
+	// a column was added to the map of assumed columns, so binding must be repeated
+	mustRebind bool
 
 	// unsampledKeys has one function per source. Each reports whether a key occurs in rows beyond
 	// the sample.

@@ -89,7 +89,8 @@ func impliedEventTime(verbs []ast.Verb) *ast.EventTime {
 		case *ast.Aggregate:
 			for _, k := range slices.Concat(v.Keys, v.Alone) {
 				c, ok := k.Expr.(*ast.Call)
-				// A session would drop every row that is out of order, so it needs an explicit clause.
+				// A session would drop every row that is out of order, so it needs an explicit
+				// clause.
 				if !ok || eventWindows[strings.ToLower(c.Name.Text)] == "" || len(c.Args) == 0 ||
 					strings.EqualFold(c.Name.Text, "session") {
 					continue

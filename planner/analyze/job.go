@@ -65,7 +65,8 @@ func (a *Analyzer) beginResuming(b *ast.CreateJob) (savepoint string, done func(
 	case b.Savepoint == nil:
 		done, err = a.catalog.BeginJobReplacement(a.ctx, b.Name.Text)
 	case b.Replace:
-		a.errorf(b.Savepoint, "drop the job first, and then use CREATE JOB", "an existing job cannot return to a savepoint")
+		a.errorf(b.Savepoint, "drop the job first, and then use CREATE JOB",
+			"an existing job cannot return to a savepoint")
 	case !supported:
 		a.reportUnsupported(b, "CREATE JOB … FROM SAVEPOINT")
 	default:

@@ -137,8 +137,8 @@ func (a *Analyzer) joinNaturally(t, right *boundTable, v *ast.Join) *ast.Join {
 
 // bindJoinCondition splits a join condition into keys, which are equalities between the two sides,
 // and a residual that is checked for each pair. An equality that can raise an error becomes a key
-// only if it comes first, because an earlier condition might be there to prevent that error. The sides argument is nil if the
-// condition cannot contain subqueries.
+// only if it comes first, because an earlier condition might be there to prevent that error. The
+// sides argument is nil if the condition cannot contain subqueries.
 func (a *Analyzer) bindJoinCondition(j *logical.Join, both *scope, sides *joinSides, e ast.Expr) bool {
 	b := &exprBinder{a: a, scope: both, where: "ON", sides: sides}
 	cond := b.bindCondition(e, "ON")

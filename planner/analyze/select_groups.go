@@ -13,16 +13,17 @@ import (
 // selectGroups describes the grouping of a SELECT. The clauses evaluated after GROUP BY are bound
 // against it, with each key and aggregate as a column.
 type selectGroups struct {
-	input     *scope // scope before grouping
-	keys      []selectKey
-	index     expr.Index // index over the values of the keys that have been indexed so far
-	indexed   int
-	computed  bool                         // at least one indexed key is not a plain column
-	calls     map[*ast.Call]logical.Column // result column of each aggregate call
-	constants map[ast.Expr]int             // maps each constant item that GROUP BY refers to by number to its key position
-	sets      [][]int                      // grouping sets, as indexes into keys; a plain GROUP BY has a single set
-	setsOfKey [][]expr.Expr                // built by setsWith
-	window    *groupWindow                 // event-time window, or nil
+	input    *scope // scope before grouping
+	keys     []selectKey
+	index    expr.Index // index over the values of the keys that have been indexed so far
+	indexed  int
+	computed bool                         // at least one indexed key is not a plain column
+	calls    map[*ast.Call]logical.Column // result column of each aggregate call
+	// maps each constant item that GROUP BY refers to by number to its key position
+	constants map[ast.Expr]int
+	sets      [][]int       // grouping sets, as indexes into keys; a plain GROUP BY has a single set
+	setsOfKey [][]expr.Expr // built by setsWith
+	window    *groupWindow  // event-time window, or nil
 	// set is the column that holds each row's grouping set number. It is nil if there is only one
 	// set.
 	set *logical.Column

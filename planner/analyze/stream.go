@@ -155,7 +155,8 @@ func noteGroups(t *boundTable, agg *logical.Aggregate, windows *aggregateContext
 		agg.Stream = logical.NewStreamGroups(agg, windows.closes)
 		if s := windows.session; s != nil {
 			agg.Stream.Session = &logical.SessionWindow{
-				Text: "session(" + expr.String(s.time) + ", " + shortDuration(s.gap) + ")", Start: s.start.ID, End: s.end.ID,
+				Text: "session(" + expr.String(s.time) + ", " + shortDuration(s.gap) + ")", Start: s.start.ID,
+				End: s.end.ID,
 			}
 		}
 	}

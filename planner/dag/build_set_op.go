@@ -27,7 +27,7 @@ func (b *builder) buildSetOp(n *logical.SetOp) *stageOutput {
 
 func (b *builder) buildUnion(n *logical.SetOp, parts []*stageOutput, tasks int) *stageOutput {
 	next := b.newStage(tasks)
-	op := Op{Spec: &Union{InOrder: tasks == 1}}
+	op := Op{Spec: &Union{InOrder: tasks == 1 && !n.Concurrent}}
 	for _, p := range parts {
 		e := Edge{Kind: Rebalance}
 		if p.stage.Tasks == tasks {

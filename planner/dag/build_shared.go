@@ -15,7 +15,7 @@ func (b *builder) buildSharedScan(n *logical.SharedScan) *stageOutput {
 		from = b.buildSharedTable(n)
 		b.shared[n.ID] = from
 	}
-	s := b.addExchange(from, from.stage.Tasks, Edge{Kind: Forward, Spool: true})
+	s := b.addExchange(from, from.stage.Tasks, Edge{Kind: Forward, Spool: !n.Concurrent})
 	p := &Project{Exprs: []Expr{}, Names: []string{}}
 	for _, c := range n.Out {
 		at := s.position(c.From)

@@ -52,6 +52,9 @@ func (b *builder) buildStateful(n *logical.Stateful) *stageOutput {
 			Expiry: (*Expiry)(in.Expiry),
 		})
 	}
+	if tasks > 1 {
+		spec.Direct = b.buildDirectJoin(n)
+	}
 	next, op := b.newStage(tasks), Op{Spec: spec}
 	for i, s := range inputs {
 		edge := Edge{Kind: Gather}
@@ -62,6 +65,28 @@ func (b *builder) buildStateful(n *logical.Stateful) *stageOutput {
 	}
 	next.Ops = append(next.Ops, op)
 	return &stageOutput{stage: next, op: len(next.Ops) - 1, cols: n.Columns()}
+}
+
+// buildDirectJoin returns nil if n has no direct join, or if its larger input must be stored
+// anyway.
+func (b *builder) buildDirectJoin(n *logical.Stateful) *DirectJoin {
+	if n.Direct == nil {
+		return nil
+	}
+	d := &DirectJoin{Build: 1, Earliest: [2]int{-1, -1}}
+	if b.sizes.Rows(n.From[0].Node) < b.sizes.Rows(n.From[1].Node) {
+		d.Build = 0
+	}
+	if n.From[1-d.Build].Expiry == nil {
+		return nil
+	}
+	for i, col := range n.Direct.Earliest {
+		d.Earliest[i] = slices.IndexFunc(n.From[i].Cols, func(c logical.Column) bool {
+			return col != nil && c.ID == col.ID
+		})
+	}
+	d.Body = b.buildBody(n.Direct.Bodies[d.Build], n.Columns())
+	return d
 }
 
 // buildBody builds a plan over Feed nodes as a chain of operators that outputs cols.
@@ -125,6 +150,12 @@ func (b *builder) buildNumber(n *logical.Number) *stageOutput {
 	s.addOperator(&Number{Epoch: n.EpochValue, BySplit: s.inFile && s.stage.Tasks > 1})
 	s.cols = append(slices.Clip(s.cols), n.Epoch, n.Row)
 	return s
+}
+
+func (b *builder) buildChunked(n *logical.Chunked) *stageOutput {
+	s, cols := b.keepColumns(b.buildNode(n.Input), n.Feed.Out), n.Columns()
+	s.addOperator(&Chunked{Body: b.buildBody(n.Body, cols), Out: typesOf(cols), Names: namesOf(cols)})
+	return &stageOutput{stage: s.stage, op: s.op, cols: cols}
 }
 
 func (b *builder) buildViewScan(n *logical.ViewScan) *stageOutput {

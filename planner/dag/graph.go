@@ -42,6 +42,12 @@ func (o Op) InputOrder() []int {
 	switch s := o.Spec.(type) {
 	case *Join, *SetOp:
 		return []int{1, 0}
+	case *Stateful:
+		if s.Direct != nil && s.Direct.Build == 1 {
+			return []int{1, 0}
+		} else if s.Direct != nil {
+			return []int{0, 1}
+		}
 	case *Union:
 		if s.InOrder {
 			return firstIntegers(len(o.Inputs))

@@ -38,6 +38,7 @@ var operatorTypes = []operatorType{
 	{"match", 1, (*Match)(nil)},
 	{"number", 1, (*Number)(nil)},
 	{"stateful", oneOrMore, (*Stateful)(nil)},
+	{"chunked", 1, (*Chunked)(nil)},
 	{"discard", 1, (*Discard)(nil)},
 	{"sink", 1, (*Sink)(nil)},
 	{"result", 1, (*Result)(nil)},
@@ -93,6 +94,8 @@ func (b *builder) buildOperator(n logical.Node) *stageOutput {
 		return b.buildClock(n)
 	case *logical.Stateful:
 		return b.buildStateful(n)
+	case *logical.Chunked:
+		return b.buildChunked(n)
 	case *logical.Feed:
 		return b.buildLeaf(&Values{Types: typesOf(n.Out)}, n.Out) // a placeholder that buildBody removes
 	case *logical.AggregatePhase:

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
@@ -44,13 +43,14 @@ const (
 	// that key. The row is then output. If Retract is set, the row is instead output on arrival,
 	// and deleted once Bound exceeds its key.
 	Hold Rule = "hold"
-	// Release stores each row until its only key, an integer or a timestamp, is in the Closing range.
-	// It then outputs the row, or the sum of its changes. A row with a NULL key is output at once.
-	// The input must expire by its key. If Positive is set, negative sums are not output.
+	// Release stores each row until its only key, an integer or a timestamp, is in the Closing
+	// range. It then outputs the row, or the sum of its changes. A row with a NULL key is output at
+	// once. The input must expire by its key. If Positive is set, negative sums are not output.
 	Release Rule = "release"
 	// Carry runs Prepare over the stored and the new rows of each key that has new rows. From the
 	// result, Body computes rows to insert, and Merge the rows to store instead of the old ones. If
-	// Timer is set, a key is also processed when that column of a stored row is in the Closing range.
+	// Timer is set, a key is also processed when that column of a stored row is in the Closing
+	// range.
 	Carry Rule = "carry"
 	// DeltaJoin stores both inputs. Body computes the inner join. PerLeft and PerRight compute
 	// output that depends on all matches of a row, such as the unmatched rows of an outer join. Any
@@ -98,10 +98,36 @@ type Stateful struct {
 
 	// ByExistence is set if PerLeft and PerRight depend only on whether the other input has a row
 	// with the same key.
-	ByExistence bool `json:"by_existence,omitempty"`
+	ByExistence bool        `json:"by_existence,omitempty"`
+	Direct      *DirectJoin `json:"direct,omitempty"`
 	// Replay makes the operator output its whole result as insertions, so that downstream states
 	// can be rebuilt.
 	Replay bool `json:"replay,omitempty"`
+}
+
+// A DirectJoin speeds up the DeltaJoin of two append-only inputs in a large epoch, for an inner
+// join. Body joins the new rows of both inputs as they arrive, with the input at index Build as its
+// build side. A row that expires in this epoch is then sorted only if it can match a stored row.
+type DirectJoin struct {
+	Body  Body `json:"body"`
+	Build int  `json:"build"`
+	// Earliest holds, for each input, the position of a column or -1. A row can match only those
+	// rows of the other input whose expiry is at least the value of that column.
+	Earliest [2]int `json:"earliest"`
+}
+
+func (s *Stateful) checkDirectJoin(c *graphChecker, weighted []types.Type) error {
+	d := s.Direct
+	if d == nil {
+		return nil
+	}
+	for i, in := range s.Inputs {
+		if d.Build&^1 != 0 || len(d.Body) == 0 || s.Replay || in.Weighted ||
+			d.Earliest[i] >= 0 && !in.isTime(d.Earliest[i]) {
+			return errors.New("invalid direct join")
+		}
+	}
+	return d.Body.check(c, weighted, s.Inputs[1-d.Build].Types, s.Inputs[d.Build].Types)
 }
 
 // A StateInput describes an input of a Stateful operator. The input's columns are Types, followed
@@ -122,8 +148,9 @@ type StateInput struct {
 	Expiry *Expiry `json:"expiry,omitempty"`
 }
 
-// Expiry removes the stored rows whose first sort key, an integer or a timestamp in ascending order,
-// is below a bound. Current applies to the rows that the epoch reads, and Later to those it writes.
+// Expiry removes the stored rows whose first sort key, an integer or a timestamp in ascending
+// order, is below a bound. Current applies to the rows that the epoch reads, and Later to those it
+// writes.
 type Expiry struct {
 	Current int64 `json:"current"`
 	Later   int64 `json:"later"`
@@ -144,7 +171,8 @@ func (s *Stateful) check(c *graphChecker, _ []types.Type) ([]types.Type, error) 
 	if s.Rule == DeltaJoin {
 		wanted = 2
 	}
-	if c.g.State == nil || len(inputs) != wanted || len(s.Inputs) != wanted || len(s.Names) != len(s.Out) {
+	if c.g.State == nil || len(inputs) != wanted || len(s.Inputs) != wanted || len(s.Names) != len(s.Out) ||
+		s.Direct != nil && s.Rule != DeltaJoin {
 		return nil, fmt.Errorf("invalid stateful operator with %d inputs", len(inputs))
 	}
 	for i, in := range s.Inputs {
@@ -189,7 +217,7 @@ func (s *Stateful) checkRule(c *graphChecker, weighted []types.Type) error {
 		left := append(slices.Clip(in.Types), types.INT, types.INT)
 		right := append(slices.Clip(s.Inputs[1].Types), types.INT, types.INT)
 		return errors.Join(s.Body.check(c, weighted, left, right), s.PerLeft.check(c, weighted, left, right),
-			s.PerRight.check(c, weighted, right, left))
+			s.PerRight.check(c, weighted, right, left), s.checkDirectJoin(c, weighted))
 	case Hold:
 		if s.Bound == nil || s.Bound.Expr == nil || len(in.Keys) != 1 || !s.Bound.Type().Equal(in.Types[in.Keys[0]]) {
 			return errors.New("a hold operator requires one key and a bound of the same type")
@@ -259,64 +287,3 @@ func (s *Stateful) describe(in inputNames) string {
 }
 
 func (s *Stateful) columnNames(inputNames) []string { return append(slices.Clip(s.Names), "weight") }
-
-// ViewScan outputs the Chosen columns of the rows in a state. If Weighted is set, Runs hold
-// changes, and the output has an additional last column with their weights.
-type ViewScan struct {
-	Runs     []string     `json:"runs"`
-	State    int          `json:"state"`
-	Schema   types.Schema `json:"schema"`
-	Chosen   []int        `json:"chosen"`
-	Weighted bool         `json:"weighted,omitempty"`
-}
-
-func (s *ViewScan) check(c *graphChecker, _ []types.Type) (out []types.Type, err error) {
-	if c.stage.Tasks != 1 {
-		return nil, fmt.Errorf("cannot scan a materialized view in %d tasks", c.stage.Tasks)
-	}
-	if err := checkPositions(s.Chosen, len(s.Schema)); err != nil {
-		return nil, err
-	}
-	for _, at := range s.Chosen {
-		out = append(out, s.Schema[at].Type)
-	}
-	if s.Weighted {
-		out = append(out, types.INT)
-	}
-	return out, nil
-}
-
-func (s *ViewScan) describe(inputNames) string {
-	return "scan materialized view [" + strings.Join(s.columnNames(inputNames{}), ", ") + "]"
-}
-
-func (s *ViewScan) columnNames(inputNames) (names []string) {
-	for _, at := range s.Chosen {
-		names = append(names, s.Schema[at].Name)
-	}
-	return names
-}
-
-// Number appends two INT columns: the value of Epoch, and each row's sequence number within its
-// task.
-type Number struct {
-	Epoch   int64 `json:"epoch"`
-	BySplit bool  `json:"by_split,omitempty"` // the numbers of all tasks follow the order of the splits
-}
-
-func (s *Number) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
-	return append(slices.Clip(in), types.INT, types.INT), nil
-}
-
-func (s *Number) describe(inputNames) string { return "number rows" }
-
-func (s *Number) columnNames(in inputNames) []string {
-	return append(slices.Clip(in.first), "epoch", "row")
-}
-
-// Discard ends a stage whose only purpose is to update state.
-type Discard struct{}
-
-func (s *Discard) check(*graphChecker, []types.Type) ([]types.Type, error) { return nil, nil }
-
-func (s *Discard) describe(inputNames) string { return "discard" }

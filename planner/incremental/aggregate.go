@@ -28,7 +28,11 @@ func (c *converter) convertAggregate(n *logical.Aggregate, d demand) relation {
 	below := demand{
 		order: isOrdered(n), updating: window == nil, appends: window != nil && (d.appends || window.MustClose),
 	}
-	r, n := withArrivalTime(c, c.countUsed(c.convert(n.Input, below)), n)
+	convert := c.convert
+	if window != nil {
+		convert = c.convertWindowInput
+	}
+	r, n := withArrivalTime(c, c.countUsed(convert(n.Input, below)), n)
 	if r = c.repeatable(r, n, below); !below.order {
 		r.order = nil
 	}
@@ -218,7 +222,8 @@ func (c *converter) withPlainColumns(r relation, n *logical.Aggregate) (relation
 			if _, constant := e.(*expr.Literal); constant {
 				return e
 			}
-			if guard != nil && e != guard && expr.CanFail(e) { // the FILTER clause may guard against errors in the argument
+			// the FILTER clause may guard against errors in the argument
+			if guard != nil && e != guard && expr.CanFail(e) {
 				e = expr.MustBuild(expr.NewCase([]expr.When{{If: guard, Then: e}}, nil))
 			}
 			at := slices.IndexFunc(items, func(it logical.Item) bool {
@@ -274,7 +279,8 @@ func (c *converter) aggregateInBuckets(r relation, n *logical.Aggregate, s State
 	inBucket.Keys = passed(append(keyColumns(n), bucket))
 	p := c.partial(nil, &inBucket)
 	buckets := c.recomputeGroups(r, keyColumns(&inBucket), s, func(feed logical.Node) logical.Node {
-		return inPhase(p, logical.Combine, inPhase(p, logical.Partial, feed)) // the Partial phase may emit several states for one group
+		// the Partial phase may emit several states for one group
+		return inPhase(p, logical.Combine, inPhase(p, logical.Partial, feed))
 	})
 	buckets.node.(*logical.Stateful).Keeps = fmt.Sprintf("all rows; a change recomputes 1/%d of its group",
 		groupBuckets)
@@ -305,6 +311,7 @@ func canSplitDistinct(n *logical.Aggregate) bool {
 func (c *converter) splitDistinct(r relation, n *logical.Aggregate) (relation, *logical.Aggregate) {
 	r, n = c.withPlainColumns(r, n)
 	source, branch := c.share(r, "the rows of a DISTINCT aggregate"), c.newColumn("branch", types.INT)
+	source.concurrent = true
 	branches := slices.DeleteFunc(n.DistinctBranches(), func(call *expr.AggCall) bool { return !call.Distinct })
 	tagged := func(part relation, number int) relation {
 		items := []logical.Item{{Column: branch, Expr: integer(int64(number))}}
@@ -315,7 +322,8 @@ func (c *converter) splitDistinct(r relation, n *logical.Aggregate) (relation, *
 		}
 		return part.project(items)
 	}
-	parts := []relation{tagged(c.readAll(source), 0)} // this branch also creates the groups in which no call selects any row
+	// this branch also creates the groups in which no call selects any row
+	parts := []relation{tagged(c.readAll(source), 0)}
 	for i, call := range branches {
 		part, on := c.readAll(source), keyColumns(n)
 		if call.Filter != nil {
@@ -342,5 +350,7 @@ func (c *converter) splitDistinct(r relation, n *logical.Aggregate) (relation, *
 		}
 		out.Aggs[i].Call.Filter = filter
 	}
-	return c.unionAll(parts, parts[0].cols), out
+	all := c.unionAll(parts, parts[0].cols)
+	all.node.(*logical.SetOp).Concurrent = true
+	return all, out
 }

@@ -30,7 +30,8 @@ func (c *converter) sources(n logical.Node) sources {
 		s.tables = []string{n.Path}
 	case *logical.Listing:
 		s.tables = []string{""}
-	case *logical.FollowTable, *logical.Emit, *logical.Changes: // EMIT CHANGES remains even if the optimizer removes its sources
+	case *logical.FollowTable, *logical.Emit, *logical.Changes:
+		// EMIT CHANGES remains even if the optimizer removes its sources
 		s.streams = true
 	case *logical.Exec:
 		s.unstable = true

@@ -17,6 +17,10 @@ import (
 type clock struct {
 	node  *logical.Clock
 	index int // position in Description.Clocks
+
+	// A row is late if it is late for all windows, or for any other operator. Each of those
+	// operators would otherwise drop rows that nothing reports.
+	lateForWindows, lateForOthers []expr.Expr
 }
 
 // addClock adds a node that records statistics about the rows of a stream.
@@ -28,7 +32,7 @@ func (c *converter) addClock(r *relation, n logical.Clock, info Clock) *clock {
 	info.Notes = fmt.Sprint(kind, len(c.info.Clocks)+1)
 	n.Input, n.Notes.Path, n.Notes.Options.Format = r.node, c.epoch.NotesPrefix+info.Notes, "arrow"
 	r.node, c.info.Clocks = &n, append(c.info.Clocks, info)
-	return &clock{&n, len(c.info.Clocks) - 1}
+	return &clock{node: &n, index: len(c.info.Clocks) - 1}
 }
 
 // countRead adds a node that counts the rows read from a source, unless an EVENT TIME clause will
@@ -74,7 +78,10 @@ func (c *converter) convertClock(n *logical.Clock, d demand) relation {
 	}
 	added := c.addClock(&r, node, info)
 	r.timeline = timeline{event: n.Time.ID, clocks: []*clock{added}}
-	r.marks = []mark{{id: r.event, of: watermarkRef, clocks: r.clocks, exact: true, lineage: []int{r.event}}}
+	// If the event time was inferred from a window, only that window may drop late rows.
+	r.marks = []mark{
+		{id: r.event, of: watermarkRef, clocks: r.clocks, exact: n.Settings.Notice == "", lineage: []int{r.event}},
+	}
 	return r
 }
 
@@ -88,7 +95,8 @@ func latestPossibleNow(now time.Time) time.Time {
 
 // canClose reports whether the groups of a window over r become final as time passes.
 func canClose(w *logical.TimeWindow, r relation) bool {
-	return w != nil && r.stream && r.weight == nil && r.order == nil && (w.Step > 0 || w.LastEnd != nil && len(r.clocks) > 0)
+	return w != nil && r.stream && r.weight == nil && r.order == nil &&
+		(w.Step > 0 || w.LastEnd != nil && len(r.clocks) > 0)
 }
 
 // closeWindows returns the windows that close in this epoch. It removes from r the rows whose
@@ -101,9 +109,11 @@ func (c *converter) closeWindows(r *relation, w *logical.TimeWindow, end expr.Ex
 	c.info.Closes = true
 	watermark := c.epoch.LateBefore
 	if watermark != NoWatermark {
-		r.node = &logical.Filter{Input: r.node, Cond: expr.MustCall(">", end, expr.Constant(arrow.Timestamp(watermark)))}
+		r.node = &logical.Filter{
+			Input: r.node, Cond: expr.MustCall(">", end, expr.Constant(arrow.Timestamp(watermark))),
+		}
 	}
-	c.reportLateRows(r.clocks, r.counters, func(eventTime expr.Expr) expr.Expr {
+	c.reportLateRows(r.clocks, r.counters, true, func(eventTime expr.Expr) expr.Expr {
 		return expr.MustCall("<=", replaceColumn(w.LastEnd, eventTime), integer(watermark))
 	})
 	closing := &logical.Closing{After: c.epoch.PreviousWatermark, Until: c.epoch.Watermark}
@@ -115,7 +125,10 @@ func (c *converter) closeWindows(r *relation, w *logical.TimeWindow, end expr.Ex
 
 // reportLateRows makes clocks separate and count the rows that an operator cannot use. isLate
 // returns the condition for a late row.
-func (c *converter) reportLateRows(clocks, counters []*clock, isLate func(eventTime expr.Expr) expr.Expr) {
+func (c *converter) reportLateRows(
+	clocks, counters []*clock, isWindow bool, isLate func(eventTime expr.Expr) expr.Expr,
+) {
+	c.info.BoundsOthers = c.info.BoundsOthers || !isWindow
 	for _, k := range slices.Concat(clocks, counters) {
 		k.node.Windowed = true
 	}
@@ -127,12 +140,25 @@ func (c *converter) reportLateRows(clocks, counters []*clock, isLate func(eventT
 			continue
 		}
 		at := k.node.Time.Ref()
-		late := []expr.Expr{isNotNull(at), isLate(at)}
-		if k.node.Late != nil { // a row is late only if it is late for every operator
-			late = append(late, k.node.Late)
+		if isWindow {
+			k.lateForWindows = append(k.lateForWindows, isLate(at))
+		} else {
+			k.lateForOthers = append(k.lateForOthers, isLate(at))
 		}
-		k.node.Late = &expr.Logic{Args: late}
+		reasons := slices.Clip(k.lateForOthers)
+		if len(k.lateForWindows) > 0 {
+			reasons = append(reasons, combine(k.lateForWindows, false))
+		}
+		k.node.Late = &expr.Logic{Args: []expr.Expr{isNotNull(at), combine(reasons, true)}}
 	}
+}
+
+// combine joins one or more conditions with AND or OR.
+func combine(conds []expr.Expr, or bool) expr.Expr {
+	if len(conds) == 1 {
+		return conds[0]
+	}
+	return &expr.Logic{Or: or, Args: slices.Clone(conds)}
 }
 
 func isNotNull(e expr.Expr) expr.Expr { return expr.MustCall("not", expr.MustCall("is_null", e)) }

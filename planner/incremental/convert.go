@@ -31,16 +31,18 @@ type demand struct {
 	order bool // the order of the rows matters
 	// updating is set if the rows feed state that holds a current result. A condition on now() then
 	// applies continuously rather than when a row arrives.
-	updating    bool
-	appends     bool // deletions cannot be passed on, so a followed table provides only its insertions
-	last        bool // only projections and sinks follow, so a LIMIT can end the query
-	outerValues bool // the rows are the distinct outer values of a correlated subquery
-	counted     bool // an EVENT TIME clause follows directly, and counts the rows
+	updating bool
+	appends  bool // deletions cannot be passed on, so a followed table provides only its insertions
+	last     bool // only projections and sinks follow, so a LIMIT can end the query
+	// timeBound is the ID of a column of a subquery's outer values that a join compares with the
+	// time of another stream, or 0. Rows that are late or NULL in that column are not needed.
+	timeBound int
+	counted   bool // an EVENT TIME clause follows directly, and counts the rows
 }
 
 // passedOn returns the demand on the input of a node that can drop or multiply rows.
 func (d demand) passedOn() demand {
-	d.last, d.counted = false, false
+	d.last, d.counted, d.timeBound = false, false, 0
 	return d
 }
 
@@ -119,6 +121,14 @@ func (c *converter) perEpoch(r relation, n logical.Node) relation {
 	})
 	c.noteUnrepeatable(&r, logical.Exprs(n))
 	return r
+}
+
+// inChunks returns a node that applies bounded operators to arbitrary chunks of the rows of r. The
+// relation that is passed to body stands for one chunk.
+func inChunks(r relation, what string, body func(chunk relation) logical.Node) logical.Node {
+	n := &logical.Chunked{Input: r.node, Feed: &logical.Feed{Out: r.stored()}, What: what}
+	n.Body = body(r.with(n.Feed))
+	return n
 }
 
 func (c *converter) convertScan(n *logical.Scan, d demand) relation {

@@ -25,6 +25,8 @@ type Description struct {
 	Limit          int64        // number of rows after which the query ends; negative if unlimited
 	ViewState      int          // ID of the state that holds the rows of a materialized view
 	ViewSchema     types.Schema // the columns in that state
+	// BoundsOthers is set if operators other than time windows drop late rows.
+	BoundsOthers bool
 	// Expiry holds the bound below which rows have expired after this epoch, by ID of the state.
 	Expiry map[int]int64
 	// Flushed lists the IDs of the states that are not valid after the last epoch.
@@ -125,8 +127,8 @@ func MatchStates(saved, states []State, rebuild bool) (matches []int, err error)
 	return matches, nil
 }
 
-// MatchSomeStates is like MatchStates with rebuild set, but it lets the states without a match start
-// empty. It also returns a description of each state that is lost.
+// MatchSomeStates is like MatchStates with rebuild set, but it lets the states without a match
+// start empty. It also returns a description of each state that is lost.
 func MatchSomeStates(saved, states []State) (matches []int, losses []string) {
 	matches, used := pairStates(saved, states, true)
 	for k, have := range saved {

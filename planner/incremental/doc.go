@@ -33,8 +33,8 @@
 // # Time
 //
 // A column of an append-only stream can have a mark, which bounds its future values by a function
-// of the watermark (watermarks.go). Marks pass through nondecreasing expressions, windows and joins.
-// Operators use them in three ways:
+// of the watermark (watermarks.go). Marks pass through nondecreasing expressions, windows and
+// joins. Operators use them in three ways:
 //
 //   - State expires once the bound passes one of its columns (expiry.go, interval_join.go).
 //   - Rows are held back until the bound passes them, and are then complete and in time order.

@@ -2,6 +2,7 @@ package incremental
 
 import (
 	"math"
+	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
@@ -22,6 +23,29 @@ func (c *converter) convertEmit(n *logical.Emit, d demand) relation {
 		return c.throttle(r, n.Every)
 	}
 	return r
+}
+
+// hasWindows reports whether an EMIT clause above n would affect a window in n.
+func (c *converter) hasWindows(n logical.Node) bool {
+	switch n := n.(type) {
+	case *logical.Emit:
+		return false
+	case *logical.SharedScan:
+		return c.hasWindows(c.shared[n.ID].Input)
+	case *logical.Aggregate:
+		if n.Stream != nil && (n.Stream.Window != nil || n.Stream.Session != nil) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(n.Inputs(), c.hasWindows)
+}
+
+// convertWindowInput converts the input of a window. Early results apply only to the last window of
+// a query, because it needs final input to bound its state.
+func (c *converter) convertWindowInput(n logical.Node, d demand) relation {
+	defer func(outer bool) { c.emitsEarly = outer }(c.emitsEarly)
+	c.emitsEarly = false
+	return c.convert(n, d)
 }
 
 var errCannotClose = &Error{
@@ -45,8 +69,8 @@ func (c *converter) throttle(r relation, interval int64) relation {
 	return c.consolidated(out)
 }
 
-// closingByClock returns the range of processing times that end in this epoch. It makes an epoch run
-// at each multiple of the step.
+// closingByClock returns the range of processing times that end in this epoch. It makes an epoch
+// run at each multiple of the step.
 func (c *converter) closingByClock(step int64) *logical.Closing {
 	c.info.Closes = true
 	for other := c.info.Step; other != 0; { // the greatest common divisor

@@ -77,7 +77,9 @@ func (c *converter) release(r relation, col logical.Column, m mark, ordered bool
 }
 
 // releaseNode returns a node that outputs the rows of r whose value of col is in the closing range.
-func (c *converter) releaseNode(r relation, col logical.Column, closing *logical.Closing, until string) *logical.Stateful {
+func (c *converter) releaseNode(
+	r relation, col logical.Column, closing *logical.Closing, until string,
+) *logical.Stateful {
 	in := r.input([]logical.Column{col})
 	in.Order = nil
 	in.State = c.newState(State{What: "the rows that wait for " + col.Name, Columns: columnList(in.Cols)})

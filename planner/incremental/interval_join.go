@@ -14,9 +14,10 @@ import (
 // A rowExpiry specifies that a row can match later rows of the other input only as long as its
 // value is at least the bound.
 type rowExpiry struct {
-	value expr.Expr
-	bound expr.Expr // a function of the watermark, like mark.of
-	other mark      // the mark of the other input that the bound relies on
+	value    expr.Expr
+	bound    expr.Expr // a function of the watermark, like mark.of
+	earliest expr.Expr // over the other input; a matching row's value is at least this
+	other    mark      // the mark of the other input that the bound relies on
 }
 
 // joinExpiry holds the expiry of the left and of the right rows. An element is nil if the rows of
@@ -34,7 +35,7 @@ func expiryOf(n *logical.Join, sides [2]relation) (e joinExpiry) {
 			m, ok := sides[1-i].usableMark(c.lower)
 			if ok && e[i] == nil && logical.ReadsOnly(c.upper, inputs[i]) && c.upper.Type().Equal(c.lower.Type()) &&
 				logical.ReadsOnly(c.lower, inputs[1-i]) {
-				e[i] = &rowExpiry{c.upper, replaceColumn(c.lower, m.of), m}
+				e[i] = &rowExpiry{c.upper, replaceColumn(c.lower, m.of), c.lower, m}
 			}
 		}
 	}
@@ -91,6 +92,17 @@ func inequalities(n *logical.Join) (list []inequality) {
 		list = append(list, inequality{lower, upper})
 	}
 	return list
+}
+
+// boundedColumn returns the ID of a column of one input that the join's residual condition bounds
+// from above, or 0.
+func boundedColumn(n *logical.Join, input logical.Node) int {
+	for _, c := range inequalities(&logical.Join{Residual: n.Residual}) {
+		if col := monotonicInput(c.lower); col != nil && col.T.HasClock() && logical.HasColumn(input, col.ID) {
+			return col.ID
+		}
+	}
+	return 0
 }
 
 func differenceOfTimes(e expr.Expr) (a, b expr.Expr, ok bool) {
@@ -153,8 +165,8 @@ func invert(value, bound expr.Expr) (argument, argumentBound expr.Expr) {
 // row until it expires. due holds the columns with the expiry of unmatched rows.
 //
 // The join can delete an unmatched row more than once, because it no longer sees expired matches.
-// The rows therefore have all stored columns of their input, so that an extra deletion cannot cancel
-// a different row, and only positive sums are released.
+// The rows therefore have all stored columns of their input, so that an extra deletion cannot
+// cancel a different row, and only positive sums are released.
 func (c *converter) releaseUnmatched(r relation, e joinExpiry, due [2]*logical.Column) relation {
 	for i, col := range due {
 		if col == nil {
@@ -166,6 +178,33 @@ func (c *converter) releaseUnmatched(r relation, e joinExpiry, due [2]*logical.C
 	}
 	r.weight, r.updating = nil, false
 	return r
+}
+
+// directJoin returns the ways to compute an inner join without the stateful node's sorting. outCols
+// and weight are the columns of that node.
+func (e joinExpiry) directJoin(
+	n *logical.Join, sides [2]*joinSide, outCols []logical.Column, weight logical.Column,
+) *logical.DirectJoin {
+	if n.Kind != logical.InnerJoin || e == (joinExpiry{}) {
+		return nil
+	}
+	d := &logical.DirectJoin{}
+	for i, build := range sides {
+		probe := sides[1-i]
+		j := &logical.Join{
+			Kind: n.Kind, Left: &logical.Feed{Out: probe.Cols}, Right: &logical.Feed{Out: build.Cols},
+			Residual: n.Residual, Out: outCols,
+		}
+		for k, key := range probe.Keys {
+			j.Keys = append(j.Keys,
+				logical.JoinKey{Left: key.Ref(), Right: build.Keys[k].Ref(), NullSafe: probe.NullSafe[k]})
+		}
+		items := append(passed(outCols), logical.Item{Column: weight, Expr: integer(1)})
+		if d.Bodies[i] = (&logical.Project{Input: j, Items: items}); e[i] != nil {
+			d.Earliest[1-i], _ = e[i].earliest.(*expr.Column)
+		}
+	}
+	return d
 }
 
 func (e joinExpiry) describe(sides [2]*joinSide) string {

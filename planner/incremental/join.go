@@ -74,7 +74,9 @@ func (c *converter) convertSides(n *logical.Join, d demand) (left, right relatio
 			return c.lookupRows(side)
 		}
 		d := below
-		d.order = keepOrder
+		if d.order = keepOrder; n.Kind == logical.InnerJoin && c.isOuterValues(side) {
+			d.timeBound = boundedColumn(n, side)
+		}
 		r := c.countUsed(c.convert(side, d))
 		if !keepOrder {
 			r.order = nil
@@ -156,6 +158,7 @@ func (c *converter) joinStreams(n *logical.Join, sides [2]relation, e joinExpiry
 			"such as b.ts BETWEEN a.ts AND a.ts + INTERVAL '1 hour'")
 	}
 	out = c.output(node, !grows(n) || left.weight != nil || right.weight != nil)
+	node.Direct = e.directJoin(n, [2]*joinSide{l, r}, outCols, node.Weight)
 	if out.order = left.order; due != [2]*logical.Column{} {
 		node.Replay, out = false, c.releaseUnmatched(out, e, due)
 	}
@@ -230,7 +233,8 @@ func (c *converter) newJoinSide(
 		return !hasColumn(outCols, col) && !hasColumn(keys, col) && !hasColumn(expiry, col) &&
 			!slices.Contains(inResidual, col.ID)
 	})
-	if s.Order, s.NullSafe = nil, nullSafe; n.In { // with IN, a NULL on the other side affects all rows, whatever their value
+	// with IN, a NULL on the other side affects all rows, whatever their value
+	if s.Order, s.NullSafe = nil, nullSafe; n.In {
 		s.in, s.Keys, s.NullSafe = keys[0].Ref(), keys[1:], nullSafe[1:]
 	}
 	c.storeInput(&s.StateInput, "the "+name+" input of "+logical.Describe(n))

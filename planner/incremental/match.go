@@ -85,6 +85,7 @@ func (c *converter) matchByTime(r relation, n *logical.Match, m mark) relation {
 	if n.Time != nil {
 		keeps += ", until WITHIN has passed"
 	}
+	keeps += "; with PREV, ^ or MATCH_NUMBER(), also the last rows of each partition"
 	// The timer is needed even without WITHIN, because the last epoch must visit every partition.
 	out := c.output(c.carry(r.project(items), carrier{
 		state: State{What: logical.Describe(n), Types: typeList(n.Partition)}, keeps: keeps, keys: n.Partition,

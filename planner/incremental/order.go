@@ -164,13 +164,13 @@ func (c *converter) convertDistinct(n *logical.Distinct, d demand) relation {
 	case !r.stream || r.isClosedBy(n.On):
 		return c.perEpoch(r, n)
 	case !n.Ordered:
-		d.outerValues = c.isOuterValues(n)
 		return c.distinct(r, n.On, d, State{What: "BY " + nameList(n.On), Types: typeList(n.On), Importable: true})
 	case r.weight == nil && r.order == nil && n.Most <= 1 && n.Skip == 0:
 		r, expiry := c.expiringKeys(r, n.On, true)
 		out := c.firstRow(c.perEpoch(r, n), n.On, expiry, d, State{What: logical.Describe(n), Types: typeList(n.On)})
 		if expiry.of == nil {
-			c.warnOfGrowth("the deduplication by "+nameList(n.On), "declare EVENT TIME, and add a time_bucket of that column to the keys")
+			c.warnOfGrowth("the deduplication by "+nameList(n.On),
+				"declare EVENT TIME, and add a time_bucket of that column to the keys")
 		}
 		out.timeline, out.updating = r.timeline, r.updating
 		return out
@@ -187,15 +187,17 @@ func (c *converter) distinct(r relation, on []logical.Column, d demand, s State)
 		return c.sumChanges(r, &logical.Aggregate{Keys: passed(on)}, s, false)
 	}
 	s.Importable = s.Importable && !r.updating
-	// DISTINCT must keep late rows, as it always has, unless they are the outer values of a subquery.
-	r, expiry := c.expiringKeys(r, on, d.outerValues)
+	r, expiry := c.expiringKeys(r, on, false) // DISTINCT must keep late rows, as it always has
+	if at := slices.IndexFunc(on, func(col logical.Column) bool { return col.ID == d.timeBound }); at >= 0 {
+		r, expiry = c.expiringKeys(r, on[at:at+1], true)
+	}
 	// A partial aggregate removes most duplicates without holding all keys of the epoch in memory.
 	r.node, r.cols = c.partial(r.node, &logical.Aggregate{Keys: passed(on)}), on
 	if from, ok := c.epoch.Imports[len(c.info.States)]; ok {
 		r.node = c.withImported(r.node, on, from)
 	}
 	out := c.firstRow(r, on, expiry, d, s)
-	out.updating = r.updating || !d.outerValues || expiry.of == nil
+	out.updating = r.updating || d.timeBound == 0 || expiry.of == nil
 	return out
 }
 

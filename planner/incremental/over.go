@@ -12,9 +12,11 @@ import (
 // is false if they do not. cond is as for convertWindow.
 func (c *converter) windowByTime(r relation, n *logical.Window, d demand, cond expr.Expr) (_ relation, ok bool) {
 	if col, m, ok := r.markedColumn(n.Partition); ok {
-		r = withoutOutranked(c.enforce(r, m), n, cond)
-		m, _ = r.usableMark(col.Ref())
-		return c.perEpoch(sortedPerEpoch(c.release(r, col, m, d.order || dependsOnTies(n)), true), n), true
+		ordered := d.order || dependsOnTies(n)
+		if r, m.clocks = c.enforce(r, m), nil; ordered {
+			r = c.inArrivalOrder(r)
+		}
+		return c.perEpoch(sortedPerEpoch(c.release(withoutOutranked(r, n, cond), col, m, ordered), true), n), true
 	}
 	if len(n.Order) == 0 || n.Order[0].Desc || slices.ContainsFunc(n.Items, looksAhead) {
 		return r, false
@@ -28,22 +30,31 @@ func (c *converter) windowByTime(r relation, n *logical.Window, d demand, cond e
 	r = c.release(r, time, m, d.order || w.rows > 0 || dependsOnTies(n))
 	out := c.output(w.node(r, m), false)
 	if limit, _ := rankLimit(n, cond); w.keepsAll {
-		c.warnOfGrowth("the window function "+n.Items[0].Text(), "use a frame such as RANGE INTERVAL '1 hour' PRECEDING")
+		c.warnOfGrowth("the window function "+n.Items[0].Text(),
+			"use a frame such as RANGE INTERVAL '1 hour' PRECEDING")
 	} else if limit > 0 && len(n.Partition) > 0 {
-		c.warnOfGrowth("the deduplication by "+nameList(n.Partition), "add time_bucket(1h, "+time.Name+") to PARTITION BY")
+		c.warnOfGrowth("the deduplication by "+nameList(n.Partition),
+			"add time_bucket(1h, "+time.Name+") to PARTITION BY")
 	}
 	out.cols, out.order, out.updating = n.Columns(), r.order, r.updating
 	out.marks, out.closed = m.withDependents(r.marks), []int{time.ID}
 	return sortedPerEpoch(out, d.order), true
 }
 
-// withoutOutranked drops the rows that fail cond even among the rows of their own epoch, if cond
+// withoutOutranked drops the rows that fail cond even among a few rows of their own epoch, if cond
 // selects the best rows of each partition.
 func withoutOutranked(r relation, n *logical.Window, cond expr.Expr) relation {
-	if best := bestRowsCondition(n, cond); best != nil {
-		r.node = &logical.Project{Input: &logical.Filter{Input: withInput(n, r.node), Cond: best}, Items: passed(r.cols)}
+	best := bestRowsCondition(n, cond)
+	if best == nil {
+		return r
 	}
-	return r
+	return r.with(inChunks(r, "keep the rows with "+expr.String(best), func(chunk relation) logical.Node {
+		ranks := *n
+		if ranks.Input = chunk.node; dependsOnTies(n) {
+			ranks.Order = slices.Concat(n.Order, r.order)
+		}
+		return &logical.Project{Input: &logical.Filter{Input: &ranks, Cond: best}, Items: passed(r.stored())}
+	}))
 }
 
 // bestRowsCondition returns a part of cond that keeps the rows with the lowest ranks or with the
@@ -137,7 +148,8 @@ func (c *converter) newRunningWindow(r relation, n *logical.Window) *runningWind
 		case it.Frame.Unit == "" || it.Frame.Start.Kind == logical.UnboundedPreceding:
 			w.rows, result = max(w.rows, 1), w.running(it, result)
 		}
-		w.results, w.keepsAll = append(w.results, logical.Item{Column: it.Column, Expr: result}), w.keepsAll || result == nil
+		w.results, w.keepsAll = append(w.results, logical.Item{Column: it.Column, Expr: result}),
+			w.keepsAll || result == nil
 	}
 	if w.keepsAll {
 		return &runningWindow{converter: c, of: n, keepsAll: true, rows: 1, items: n.Items,
@@ -205,7 +217,8 @@ func (w *runningWindow) running(it logical.WindowItem, partial expr.Expr) expr.E
 			value = castTo(value, types.AsDecimal(value.Type()))
 		}
 		if it.Type.Equal(types.FLOAT) && value.Type().IsNumeric() {
-			return expr.MustCall("/", castTo(total("sum", addTotals, value), types.FLOAT), total("count", addTotals, args[0]))
+			return expr.MustCall("/", castTo(total("sum", addTotals, value), types.FLOAT),
+				total("count", addTotals, args[0]))
 		}
 	case "first", "first_value", "last", "last_value":
 		// The struct distinguishes a NULL value from the absence of rows.
@@ -223,9 +236,12 @@ func (w *runningWindow) running(it logical.WindowItem, partial expr.Expr) expr.E
 func (w *runningWindow) carried(call *expr.AggCall, combine func(before, after expr.Expr) expr.Expr) expr.Expr {
 	stored := w.newColumn("earlier "+expr.AggString(call), call.T)
 	frame := logical.Frame{
-		Unit: "rows", Start: logical.Bound{Kind: logical.UnboundedPreceding}, End: logical.Bound{Kind: logical.CurrentRow},
+		Unit: "rows", Start: logical.Bound{Kind: logical.UnboundedPreceding},
+		End: logical.Bound{Kind: logical.CurrentRow},
 	}
-	dropped := w.add(logical.WindowItem{Column: stored, Fn: "first_value", Args: []expr.Expr{stored.Ref()}, Frame: frame})
+	dropped := w.add(logical.WindowItem{
+		Column: stored, Fn: "first_value", Args: []expr.Expr{stored.Ref()}, Frame: frame,
+	})
 	frame.End = logical.Bound{Kind: logical.Preceding, Offset: 1}
 	preceding := w.add(logical.WindowItem{Column: stored, Agg: call, Frame: frame})
 	w.totals = append(w.totals, logical.Item{Column: stored, Expr: combine(dropped, preceding)})
@@ -282,7 +298,9 @@ func (w *runningWindow) node(r relation, m mark) *logical.Stateful {
 			return &logical.Window{Input: arguments, Partition: n.Partition, Order: n.Order, Items: w.items}
 		},
 		output: func(rows logical.Node) logical.Node { // the kept rows precede the rows of this epoch
-			return &logical.Project{Input: &logical.Filter{Input: rows, Cond: atLeast(time.Ref(), current)}, Items: outputs}
+			return &logical.Project{
+				Input: &logical.Filter{Input: rows, Cond: atLeast(time.Ref(), current)}, Items: outputs,
+			}
 		},
 		keep: func(rows logical.Node) logical.Node {
 			return &logical.Project{Input: &logical.Filter{Input: rows, Cond: keep}, Items: w.keptColumns(r)}

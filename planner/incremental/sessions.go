@@ -7,9 +7,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// closingSessions converts an aggregate over session windows. Each epoch aggregates the sessions of
-// its own rows, and merges them with the open sessions that they overlap. ok is false if the
-// sessions cannot close, and the caller must then convert the aggregate like any other.
+// closingSessions converts an aggregate over session windows. Each epoch aggregates the sessions in
+// chunks of its own rows, and merges them with the open sessions that they overlap. ok is false if
+// the sessions cannot close, and the caller must then convert the aggregate like any other.
 func (c *converter) closingSessions(n *logical.Aggregate, d demand) (_ relation, ok bool) {
 	steps := sessionSteps(n)
 	if steps == nil || c.emitsEarly {
@@ -26,14 +26,19 @@ func (c *converter) closingSessions(n *logical.Aggregate, d demand) (_ relation,
 		r = c.inArrivalOrder(r)
 		n = withOrder(n, r.order)
 	}
-	for _, step := range steps {
-		if p, ok := step.(*logical.Project); ok {
-			r = r.project(p.Items)
-		} else {
-			r = c.perEpoch(r, step)
+	var p *logical.AggregatePhase
+	partial := inChunks(r, "aggregate "+n.Stream.What, func(chunk relation) logical.Node {
+		for _, step := range steps {
+			if project, ok := step.(*logical.Project); ok {
+				chunk = chunk.project(project.Items)
+			} else {
+				chunk = c.perEpoch(chunk, step)
+			}
 		}
-	}
-	p, s := c.partial(r.node, n), n.Stream.Session
+		p = c.partial(chunk.node, n)
+		return p
+	})
+	s := n.Stream.Session
 	var start, end logical.Column
 	keys := slices.DeleteFunc(keyColumns(n), func(k logical.Column) bool {
 		if k.ID == s.Start {
@@ -45,7 +50,7 @@ func (c *converter) closingSessions(n *logical.Aggregate, d demand) (_ relation,
 	})
 	closing := c.closing(m.of) // a row at the very end of a session still extends it
 	open := isOpen(end.Ref(), closing)
-	sessions := relation{node: p, cols: p.Columns(), stream: true, order: []logical.SortKey{{Column: start}}}
+	sessions := relation{node: partial, cols: p.Columns(), stream: true, order: []logical.SortKey{{Column: start}}}
 	out := c.output(c.carry(sessions, carrier{
 		state: State{What: "aggregate " + n.Stream.What, Types: n.Stream.Types, Window: s.Text},
 		keeps: "one row per session, until it closes", keys: keys, timer: &end, closing: closing,
@@ -102,7 +107,9 @@ func withOrder(n *logical.Aggregate, order []logical.SortKey) *logical.Aggregate
 }
 
 // mergeOverlapping gives the same start and end to the sessions of a key that overlap or touch.
-func (c *converter) mergeOverlapping(sessions logical.Node, keys []logical.Column, start, end logical.Column) logical.Node {
+func (c *converter) mergeOverlapping(
+	sessions logical.Node, keys []logical.Column, start, end logical.Column,
+) logical.Node {
 	cols, order := sessions.Columns(), []logical.SortKey{{Column: start}}
 	node := sessions
 	maximum := func(col logical.Column, partition []logical.Column, last logical.Bound) logical.Column {

@@ -9,19 +9,23 @@ import (
 // A sharedRelation is a relation that an epoch computes once and reads in several places.
 type sharedRelation struct {
 	relation
-	id   int
-	name string
+	id         int
+	name       string
+	emitsEarly bool // the value of converter.emitsEarly for its readers
+	concurrent bool // see logical.SharedScan
 }
 
 func (c *converter) share(r relation, name string) *sharedRelation {
 	c.lastShared++
 	c.newShared = append(c.newShared, &logical.Shared{ID: c.lastShared, Name: name, Input: r.node})
-	return &sharedRelation{r, c.lastShared, name}
+	return &sharedRelation{relation: r, id: c.lastShared, name: name}
 }
 
 // read returns a new reader of the relation with the given columns.
 func (c *converter) read(s *sharedRelation, cols []logical.SharedColumn, keepOrder bool) relation {
-	r, scan := s.relation, &logical.SharedScan{ID: s.id, Name: s.name, Out: slices.Clone(cols)}
+	r, scan := s.relation, &logical.SharedScan{
+		ID: s.id, Name: s.name, Out: slices.Clone(cols), Concurrent: s.concurrent,
+	}
 	r.node, r.cols, r.order = scan, scan.Columns(), nil
 	add := func(from logical.Column) logical.Column {
 		col := c.newColumn(from.Name, from.Type)
@@ -59,6 +63,13 @@ func (c *converter) convertShared(id int, d demand) *sharedRelation {
 		sh := c.shared[id]
 		r := c.convert(sh.Input, demand{order: true, updating: d.updating, appends: d.appends})
 		c.converted[id] = c.share(c.countUsed(r), sh.Name)
+		c.converted[id].emitsEarly = c.emitsEarly
+	}
+	if c.converted[id].emitsEarly != c.emitsEarly && c.hasWindows(c.shared[id].Input) {
+		c.err = &Error{
+			Msg:  "the windows of " + c.shared[id].Name + " are read both with and without early results",
+			Hint: "write EMIT inside its definition, or define it twice",
+		}
 	}
 	return c.converted[id]
 }

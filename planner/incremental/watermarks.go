@@ -27,7 +27,8 @@ type mark struct {
 	// exact is set if the column equals the "of" expression applied to the row's event time. Only
 	// then can a clock determine which rows violate the bound.
 	exact bool
-	// lineage identifies the values that the column is a function of. It ends with the column's own.
+	// lineage identifies the values that the column is a function of. It ends with the column's
+	// own.
 	lineage []int
 }
 
@@ -190,7 +191,8 @@ func (r *relation) usableMark(e expr.Expr) (mark, bool) {
 // markedColumn returns one of cols that has a usable mark, preferring a guaranteed mark.
 func (r *relation) markedColumn(cols []logical.Column) (col logical.Column, m mark, ok bool) {
 	for _, candidate := range cols {
-		if found, usable := r.usableMark(candidate.Ref()); usable && (!ok || found.isGuaranteed() && !m.isGuaranteed()) {
+		if found, usable := r.usableMark(candidate.Ref()); usable &&
+			(!ok || found.isGuaranteed() && !m.isGuaranteed()) {
 			col, m, ok = candidate, found, true
 		}
 	}
@@ -205,7 +207,7 @@ func (c *converter) enforce(r relation, m mark) relation {
 	col := r.cols[slices.IndexFunc(r.cols, func(col logical.Column) bool { return col.ID == m.id })]
 	bound := boundAt(m.of, c.epoch.LateBefore)
 	r.node = &logical.Filter{Input: r.node, Cond: atLeast(col.Ref(), bound)}
-	c.reportLateRows(m.clocks, r.counters, func(eventTime expr.Expr) expr.Expr {
+	c.reportLateRows(m.clocks, r.counters, false, func(eventTime expr.Expr) expr.Expr {
 		return expr.MustCall("not", atLeast(replaceColumn(m.of, eventTime), bound))
 	})
 	r.marks = append(m.withDependents(r.marks), r.marks...) // the first mark of a column applies

@@ -82,6 +82,7 @@ const maxLetDepth = 200
 type rowFlow struct {
 	follows bool
 	kept    bool     // each epoch yields the full result
+	times   []string // lowercase names of the EVENT TIME columns
 	windows []string // lowercase names of the columns that identify a window; empty if there is no window
 }
 
@@ -124,15 +125,18 @@ func (r *fileCollector) source(s *ast.Source) rowFlow {
 			of = r.pipeline(let)
 		}
 	}
-	if s.Event != nil && s.Event.Late != nil {
-		r.addSink(s.Event.Late, false)
+	if s.Event != nil {
+		return r.verb(s.Event, of)
 	}
 	return of
 }
 
 func (r *fileCollector) verb(v ast.Verb, now rowFlow) rowFlow {
 	switch v := v.(type) {
+	case *ast.Emit:
+		now.kept = now.kept || now.follows && v.On != "CLOSE"
 	case *ast.EventTime:
+		now.times = []string{strings.ToLower(v.Column.Text)}
 		if v.Late != nil {
 			r.addSink(v.Late, false)
 		}
@@ -143,20 +147,25 @@ func (r *fileCollector) verb(v ast.Verb, now rowFlow) rowFlow {
 	case *ast.Join:
 		other, kind := r.source(v.Source), strings.ToUpper(v.Kind)
 		onlyGrows := !v.Asof && (kind == "" || kind == "INNER" || kind == "CROSS" || kind == "SEMI")
-		now.kept = now.kept || other.kept || other.follows && !onlyGrows ||
-			now.follows && (kind == "RIGHT" || kind == "FULL")
+		isBounded := now.hasTimeIn(v.On) && other.hasTimeIn(v.On)
+		now.kept = now.kept || other.kept ||
+			!isBounded && (other.follows && !onlyGrows || now.follows && (kind == "RIGHT" || kind == "FULL"))
+		now.times = slices.Concat(now.times, other.times)
 		now.follows = now.follows || other.follows
 	case *ast.EmitChanges:
 		now.kept = false
 	case *ast.Sort:
-		now.kept = now.kept || now.follows && len(now.windows) == 0
+		now.kept = now.kept || now.follows && len(now.windows) == 0 &&
+			(v.Keys[0].Dir == "DESC" || !now.hasTimeIn(v.Keys[0].Expr))
 	case *ast.SetOp:
 		for _, in := range v.Inputs {
 			other := r.pipeline(in)
 			now.follows, now.kept = now.follows || other.follows, now.kept || other.kept
 		}
 	case *ast.Aggregate:
-		return now.afterAggregate(append(slices.Clone(v.Keys), v.Alone...))
+		if now = now.afterAggregate(append(slices.Clone(v.Keys), v.Alone...)); v.Emit != nil {
+			return r.verb(v.Emit, now)
+		}
 	case *ast.Pivot:
 		if now.follows && len(now.windows) == 0 {
 			now.kept = true
@@ -191,15 +200,34 @@ func (r *fileCollector) verb(v ast.Verb, now rowFlow) rowFlow {
 	return now
 }
 
+// hasTimeIn reports whether an expression, which may be nil, refers to a column with a watermark.
+func (now rowFlow) hasTimeIn(e ast.Expr) (found bool) {
+	if e == nil {
+		return false
+	}
+	ast.Walk(e, func(x ast.Expr) bool {
+		var name string
+		switch x := x.(type) {
+		case *ast.Ref:
+			name = strings.ToLower(x.Name.Text)
+		case *ast.Field:
+			name = strings.ToLower(x.Name.Text)
+		}
+		found = found || slices.Contains(now.times, name) || slices.Contains(now.windows, name)
+		return !found
+	})
+	return found
+}
+
 // afterAggregate returns the flow after an AGGREGATE with the given keys.
 func (now rowFlow) afterAggregate(keys []*ast.Item) rowFlow {
 	if !now.follows || now.kept {
 		return now
 	}
-	if len(now.windows) > 0 {
-		now.windows = now.windowColumnsKept(keys)
-	} else if slices.ContainsFunc(keys, isWindowKey) {
+	if slices.ContainsFunc(keys, now.isWindowKey) {
 		now.windows = []string{"window_start", "window_end"}
+	} else if len(now.windows) > 0 {
+		now.windows = now.windowColumnsKept(keys)
 	}
 	now.kept = len(now.windows) == 0
 	return now
@@ -224,13 +252,14 @@ func keysOfSelect(v *ast.Select) (keys []*ast.Item, grouped bool) {
 }
 
 // isWindowKey reports whether k is a call of tumble, hop or cumulate.
-func isWindowKey(k *ast.Item) bool {
+// isWindowKey reports whether a key is a window that closes.
+func (now rowFlow) isWindowKey(k *ast.Item) bool {
 	c, ok := k.Expr.(*ast.Call)
 	if !ok {
 		return false
 	}
 	name := strings.ToLower(c.Name.Text)
-	return name == "tumble" || name == "hop" || name == "cumulate"
+	return name == "tumble" || name == "hop" || name == "cumulate" || name == "session" && len(now.times) > 0
 }
 
 // windowColumnsKept returns the output names of the items that pass through a window column.

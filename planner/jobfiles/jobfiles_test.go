@@ -21,6 +21,15 @@ func TestOf(t *testing.T) {
 		"SELECT k, count(*) FROM 'a' FOLLOW GROUP BY k INTO 'b'": {
 			Follows: []string{"a"}, Writes: []string{"b"}, Replaces: []string{"b"},
 		},
+		"FROM 'a' FOLLOW EVENT TIME t AS a LEFT JOIN 'c' FOLLOW EVENT TIME u AS c ON c.u BETWEEN a.t AND a.t + 1m INTO 'b'": {
+			Follows: []string{"a", "c"}, Writes: []string{"b"},
+		},
+		"FROM 'a' FOLLOW EVENT TIME t SORT t AGGREGATE count(*) BY session(t, 1m) INTO 'b'": {
+			Follows: []string{"a"}, Writes: []string{"b"},
+		},
+		"SELECT count(*) FROM 'a' FOLLOW EVENT TIME t GROUP BY tumble(t, 1m) EMIT EVERY 1s INTO 'b'": {
+			Follows: []string{"a"}, Writes: []string{"b"}, Replaces: []string{"b"},
+		},
 		"SELECT max(x) FROM 'a' FOLLOW INTO 'b'": {
 			Follows: []string{"a"}, Writes: []string{"b"}, Replaces: []string{"b"},
 		},

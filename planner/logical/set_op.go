@@ -20,6 +20,8 @@ type SetOp struct {
 	Cols  [][]Column
 	Out   []Column
 	Asof  bool // the union merges the inputs of an ASOF JOIN
+	// Concurrent makes UNION ALL read its inputs at the same time, even in a single task.
+	Concurrent bool
 }
 
 // Columns implements Node.

@@ -25,6 +25,9 @@ type SharedScan struct {
 	Name string
 	Out  []SharedColumn
 	Asks bool
+	// Concurrent is set if all scans of the table are read at the same time, so that none of them
+	// needs to buffer rows.
+	Concurrent bool
 }
 
 // Columns implements Node.

@@ -49,10 +49,17 @@ type Stateful struct {
 	Timer       *Column
 	TimerState  int
 	ByExistence bool
+	Direct      *DirectJoin
 	Replay      bool
 
 	What  string // the operator that the node implements, for EXPLAIN
 	Keeps string // describes the state and what limits its size, for EXPLAIN
+}
+
+// A DirectJoin holds the choices for a dag.DirectJoin.
+type DirectJoin struct {
+	Bodies   [2]Node // by index of the input that is the build side
+	Earliest [2]*expr.Column
 }
 
 // A StateInput is an input of a Stateful node. dag.StateInput describes the fields.
@@ -124,6 +131,24 @@ func (n *Feed) Inputs() []Node { return nil }
 func (n *Feed) With([]Node) Node { return n }
 
 func (n *Feed) describe() string { return "feed [" + columnNames(n.Out) + "]" }
+
+// Chunked runs Body over arbitrary chunks of its input. Feed is the leaf of Body.
+type Chunked struct {
+	Input, Body Node
+	Feed        *Feed
+	What        string // describes Body for EXPLAIN
+}
+
+// Columns implements Node.
+func (n *Chunked) Columns() []Column { return n.Body.Columns() }
+
+// Inputs implements Node.
+func (n *Chunked) Inputs() []Node { return []Node{n.Input} }
+
+// With implements Node.
+func (n *Chunked) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
+
+func (n *Chunked) describe() string { return "in chunks: " + n.What }
 
 // A Phase is one step of an aggregation that is computed from intermediate states.
 type Phase string

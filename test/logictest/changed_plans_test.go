@@ -81,7 +81,9 @@ func TestChangedPlans(t *testing.T) {
 		accepted++
 		return task.RunGraph(ctx, changed, rt, stats)
 	}
-	for _, name := range []string{"distinct", "joins", "lists", "match", "over", "sets", "subqueries", "verbs", "windows"} {
+	for _, name := range []string{
+		"distinct", "joins", "lists", "match", "over", "sets", "subqueries", "verbs", "windows",
+	} {
 		blocks, err := read(filepath.Join("testdata", name+".test"))
 		if err != nil {
 			t.Fatal(err)

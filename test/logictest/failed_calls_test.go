@@ -318,7 +318,9 @@ func TestFailedCalls(t *testing.T) {
 							case b.kind == "ordered" && out != b.want:
 								t.Errorf("line %d: a call fails, and the script gives\n%s", b.line, out)
 							}
-							again = call.failed // the last run, in which no call fails, creates files that later scripts need
+							// the last run, in which no call fails, creates files that later
+							// scripts need
+							again = call.failed
 							if kind == "accounts" {
 								call.limit, again = max(1, call.peak/5), try < 2
 							}

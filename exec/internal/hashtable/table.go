@@ -13,6 +13,7 @@ import (
 	"math/bits"
 
 	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/expr/vec"
@@ -91,7 +92,32 @@ func (t *Table) Insert(keys []arrow.Array, n int, out []uint32) error {
 	if size := joinedCodeCount(keys, n); size > 0 {
 		return t.groupCodes(keys, size, out)
 	}
-	return t.groupRows(keys, n, out)
+	if len(keys) > 1 || !isRepeatedString(keys[0], n) {
+		return t.groupRows(keys, n, out)
+	}
+	first := array.NewSlice(keys[0], 0, 1)
+	defer first.Release()
+	err := t.groupRows([]arrow.Array{first}, 1, out[:1])
+	for i := range n {
+		out[i] = out[0]
+	}
+	return err
+}
+
+// isRepeatedString reports whether all n rows refer to the same string, as they do for a file name,
+// a partition value or a constant.
+func isRepeatedString(a arrow.Array, n int) bool {
+	views, ok := a.(*array.StringView)
+	if !ok || n < 2 || views.NullN() > 0 {
+		return false
+	}
+	first := *views.ValueHeader(0)
+	for i := 1; i < n; i++ {
+		if *views.ValueHeader(i) != first {
+			return false
+		}
+	}
+	return true
 }
 
 func (t *Table) groupRows(keys []arrow.Array, n int, out []uint32) error {

@@ -165,7 +165,11 @@ func (t *terms) addPairTerms(ctx context.Context) error {
 	}
 	left, right := t.left, t.right
 	if left.changed.includes(left.key) || left.replay {
-		if err := t.addProduct(ctx, left.changes(1), right.after(), false); err != nil {
+		matches := right.after()
+		if t.owner.direct != nil { // the new rows of both inputs have already been joined
+			matches = right.unchanged()
+		}
+		if err := t.addProduct(ctx, left.changes(1), matches, false); err != nil {
 			return err
 		}
 	}

@@ -37,6 +37,7 @@ type Operator struct {
 	env  *op.Env
 
 	inputs   []*input
+	direct   *directJoin // nil unless the spec has one
 	finished int
 	out      *emitter
 	steps    int
@@ -47,7 +48,7 @@ type Operator struct {
 func New(spec *dag.Stateful, task Task) *Operator { return &Operator{spec: spec, task: task} }
 
 // Open implements op.Operator.
-func (o *Operator) Open(_ context.Context, env *op.Env) error {
+func (o *Operator) Open(_ context.Context, env *op.Env) (err error) {
 	o.env = env
 	for i := range o.spec.Inputs {
 		spec := &o.spec.Inputs[i]
@@ -65,12 +66,18 @@ func (o *Operator) Open(_ context.Context, env *op.Env) error {
 			in.sorter.keepFirst(spec)
 		}
 	}
-	return nil
+	if o.spec.Direct != nil {
+		o.direct, err = o.newDirectJoin()
+	}
+	return err
 }
 
 // Push implements op.Operator. It always asks for more, because the state must be complete even if
 // the output is not needed.
 func (o *Operator) Push(ctx context.Context, input int, b *op.Batch, out op.Output) (op.Flow, error) {
+	if o.direct != nil {
+		return op.More, o.direct.push(ctx, input, b, out)
+	}
 	if o.spec.Rule == dag.Release {
 		return op.More, o.passOrHold(ctx, b, out)
 	}
@@ -78,7 +85,12 @@ func (o *Operator) Push(ctx context.Context, input int, b *op.Batch, out op.Outp
 }
 
 // Finish implements op.Operator.
-func (o *Operator) Finish(ctx context.Context, _ int, out op.Output) error {
+func (o *Operator) Finish(ctx context.Context, input int, out op.Output) error {
+	if o.direct != nil {
+		if err := o.direct.finish(ctx, input, out); err != nil {
+			return err
+		}
+	}
 	if o.finished++; o.finished < len(o.inputs) {
 		return nil
 	}

@@ -20,7 +20,8 @@ import (
 // queries.
 func TestNexmarkKilled(t *testing.T) {
 	long(t)
-	const events, slicesOfTime, killInterval, kills = 300_000, 30, 20 * time.Second, 4 // a slice is one second of events
+	// a slice is one second of events
+	const events, slicesOfTime, killInterval, kills = 300_000, 30, 20 * time.Second, 4
 	c := New(t, program(t), Options{Servers: 3})
 	cl := c.Client()
 	store := files.OpenStore(cl)
@@ -82,7 +83,8 @@ func TestNexmarkKilled(t *testing.T) {
 		c.must(err, name)
 		c.must(jobs.WaitDrained(t.Context(), info.GetId()), name)
 		if got, want := run("FROM '"+name+".arrows'"), run(read("files")+";\n"+read(name)); !slices.Equal(got, want) {
-			t.Errorf("%s: the job's %d rows differ from the %d rows of the bounded query", name, len(got)-1, len(want)-1)
+			t.Errorf("%s: the job's %d rows differ from the %d rows of the bounded query",
+				name, len(got)-1, len(want)-1)
 		}
 	}
 }
