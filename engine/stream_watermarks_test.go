@@ -44,6 +44,11 @@ var finalQueries = []string{
 	"FROM a JOIN b ON a.k = b.k AND time_bucket(30s, a.ts) = time_bucket(30s, b.ts) " +
 		"TRANSFORM a.k, time_bucket(30s, a.ts) AS at DISTINCT ON (k, at)",
 
+	// overlapping windows, and windows with gaps
+	"FROM a AGGREGATE count(*) AS n, sum(x * 2) FILTER (WHERE s = 'p') AS t, min(s) AS m BY k % 2, hop(ts, 50s, 20s)",
+	"FROM a AGGREGATE count(*) AS n, avg(x) AS m BY hop(ts, 7s, 20s)",
+	"FROM a AGGREGATE max(x) AS m BY k, cumulate(ts, 1m, 15s)",
+
 	// joins of windows, and windows of windows
 	"FROM (FROM a AGGREGATE sum(x) AS s BY k, tumble(ts, 30s)) AS l LEFT JOIN " +
 		"(FROM b AGGREGATE count(*) AS n BY k, tumble(ts, 30s)) AS r USING (k, window_start) TRANSFORM k, s, n",

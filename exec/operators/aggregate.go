@@ -45,6 +45,10 @@ type aggregateState struct {
 	filter *expr.Evaluator
 	inputs evaluators // arguments that are evaluated after the filter; not shared
 	acc    expr.Accumulator
+
+	// buffers for the rows that pass the filter, and for their groups
+	selected       []int32
+	selectedGroups []uint32
 }
 
 // NewAggregate returns the operator that spec describes.
@@ -227,9 +231,16 @@ func (c *aggregateState) update(b *op.Batch, groups []uint32, inputs *sharedInpu
 		}
 		return c.acc.Update(groups, args)
 	}
-	sel, err := c.filter.Filter(b.Input(), b.Sel, make([]int32, 0, b.Len()))
+	c.selected = vec.Scratch(c.selected, b.Len())
+	sel, err := c.filter.Filter(b.Input(), b.Sel, c.selected[:0])
 	if err != nil || len(sel) == 0 {
 		return err
+	}
+	if len(sel) == b.Len() {
+		sel = b.Sel
+	} else {
+		c.selectedGroups = groupsOfRows(vec.Scratch(c.selectedGroups, len(sel))[:len(sel)], groups, b.Sel, sel)
+		groups = c.selectedGroups
 	}
 	args := make([]arrow.Array, 0, len(c.inputs))
 	defer func() { vec.ReleaseAll(args) }()
@@ -240,13 +251,12 @@ func (c *aggregateState) update(b *op.Batch, groups []uint32, inputs *sharedInpu
 		}
 		args = append(args, col)
 	}
-	return c.acc.Update(groupsOfRows(groups, b.Sel, sel), args)
+	return c.acc.Update(groups, args)
 }
 
-// groupsOfRows returns the group of each row in sel. The all argument lists a superset of those
+// groupsOfRows sets out to the group of each row in sel. The all argument lists a superset of those
 // rows, and groups[i] is the group of row all[i]. A nil all argument means every row.
-func groupsOfRows(groups []uint32, all, sel []int32) []uint32 {
-	out := make([]uint32, len(sel))
+func groupsOfRows(out, groups []uint32, all, sel []int32) []uint32 {
 	if all == nil {
 		for i, r := range sel {
 			out[i] = groups[r]

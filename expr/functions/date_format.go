@@ -3,6 +3,7 @@ package functions
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -41,13 +42,28 @@ func printTimes(c *kernelCall) (arrow.Array, error) {
 	if dt, ok := c.args[0].Arr.DataType().(*arrow.TimestampType); ok && dt.TimeZone == "" {
 		zone = noZone
 	}
-	var buf []byte
-	return mapRows(c, bytesOut(c), func(i int) ([]byte, error) {
-		f, err := c.format(form(i))
-		if err != nil {
-			return nil, err
+	// Consecutive rows usually have the same format, and in logs often the same second.
+	var (
+		buf          []byte
+		f            *timeFormat
+		format       string
+		hasFractions bool
+		second       int64
+	)
+	return mapRows(c, bytesOut(c), func(i int) (_ []byte, err error) {
+		at := time.UnixMicro(int64(t(i)))
+		if next := form(i); f == nil || next != format {
+			if f, err = c.format(next); err != nil {
+				return nil, err
+			}
+			format = next
+			hasFractions = slices.ContainsFunc(f.parts, func(p formatPart) bool {
+				return p.spec == 'f' || p.spec == 'g' || p.spec == 'n'
+			})
+		} else if !hasFractions && at.Unix() == second {
+			return buf, nil
 		}
-		buf = appendTime(buf[:0], time.UnixMicro(int64(t(i))).In(zone), f.parts)
+		buf, second = appendTime(buf[:0], at.In(zone), f.parts), at.Unix()
 		return buf, nil
 	})
 }

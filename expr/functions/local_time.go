@@ -149,19 +149,29 @@ func dateDifferenceKernel(count func(p datePart, a, b arrow.Timestamp) (int64, e
 
 // partsOf builds the date_part kernel for TIMESTAMPs.
 func partsOf(z *text.Zone) kernel {
-	return tryBinaryKernel(textIn, stampIn, intOut, func(name string, t arrow.Timestamp) (int64, error) {
+	return func(c *kernelCall) (arrow.Array, error) {
+		names, times := textIn(c.args[0]), stampIn(c.args[1])
+		name := ""
 		p, err := parsePart(name)
-		if err == nil && isInfinite(t) {
-			return 0, errNull
-		}
-		switch p {
-		case partEpoch:
-			return p.extract(t), err
-		case partTimezone:
-			return z.Offset(t) / usSecond, err
-		}
-		return p.extract(wallOf(z, t)), err
-	})
+		return mapRows(c, intOut(c), func(i int) (int64, error) {
+			if next := names(i); next != name { // the name is usually a constant
+				name = next
+				p, err = parsePart(name)
+			}
+			switch t := times(i); {
+			case err != nil:
+				return 0, err
+			case isInfinite(t):
+				return 0, errNull
+			case p == partEpoch:
+				return p.extract(t), nil
+			case p == partTimezone:
+				return z.Offset(t) / usSecond, nil
+			default:
+				return p.extract(wallOf(z, t)), nil
+			}
+		})
+	}
 }
 
 // bucketIn implements time_bucket in zone z. The start function returns the start of the bucket for

@@ -20,7 +20,7 @@ const maxText = 64 << 20
 var errTooLong = fmt.Errorf("the string would be longer than %d MB", maxText>>20)
 
 func textFunctions() []*Entry {
-	count := unaryKernel(bytesIn, intOut, func(s []byte) int64 { return int64(utf8.RuneCount(s)) })
+	count := unaryKernel(textIn, intOut, countRunes)
 	size := unaryKernel(bytesIn, intOut, func(s []byte) int64 { return int64(len(s)) })
 	sub2 := binaryKernel(textIn, intIn, textOut, func(s string, from int64) string { return substr(s, from, 1<<62) })
 	sub3 := ternaryKernel(textIn, intIn, intIn, textOut, substr)
@@ -204,21 +204,6 @@ func byteOfCharacter(s string, n int64) int {
 		n--
 	}
 	return len(s)
-}
-
-func isASCII[T string | []byte](s T) bool {
-	var all byte
-	for i := range len(s) {
-		all |= s[i]
-	}
-	return all < utf8.RuneSelf
-}
-
-func countRunes(s string) int64 {
-	if isASCII(s) {
-		return int64(len(s))
-	}
-	return int64(utf8.RuneCountInString(s))
 }
 
 // substr follows DuckDB's rules. Positions are 1-based, position 0 is just before the first
@@ -423,6 +408,22 @@ func splitPart(s, sep string, n int64) string {
 	}
 	found := ""
 	if n < 1 {
+		return found
+	}
+	if len(sep) == 1 { // parts are short, so a plain loop beats a search for each of them
+		start := 0
+		for i := range len(s) {
+			if s[i] != sep[0] {
+				continue
+			}
+			if n--; n == 0 {
+				return s[start:i]
+			}
+			start = i + 1
+		}
+		if n == 1 {
+			return s[start:]
+		}
 		return found
 	}
 	eachPart(s, sep, func(part string) bool {

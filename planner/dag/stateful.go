@@ -35,7 +35,8 @@ const (
 	Recompute Rule = "recompute"
 	// Fold stores one row per key. Merge combines that row with the key's input rows into at most
 	// one new row, and Body converts a stored row to a result. If Closing is set, the first key is
-	// the end of a window. A result is then output only once, when its window closes.
+	// the end of a window. A result is then output only once, when its window closes, and Body
+	// must accept the rows of a key without Merge.
 	Fold Rule = "fold"
 	// FirstRow stores only keys, and outputs the first row of each new key.
 	FirstRow Rule = "first row"

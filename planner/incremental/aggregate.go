@@ -54,11 +54,12 @@ func (c *converter) convertAggregate(n *logical.Aggregate, d demand) relation {
 	switch {
 	case canClose(window, r):
 		s.Window = window.Text
-		closing := c.closeWindows(&r, window, n.Keys[end].Expr)
-		return c.closingAggregate(r, n, window, closing, s, d)
+		return c.closingAggregate(r, n, window, c.closeWindows(r, window), s, d)
 	case hasMark && m.isGuaranteed(): // the window is over the output of another window or of a join
 		s.Window, s.Importable = window.Text, false
-		return c.closingAggregate(r, n, window, c.closing(m.of), s, d)
+		overDerived := *window
+		overDerived.LastEnd = nil // the input can lag behind the watermark of the source rows
+		return c.closingAggregate(r, n, &overDerived, c.closing(m.of), s, d)
 	case window != nil && window.MustClose:
 		c.err = errCannotClose
 	case window != nil:

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/apache/arrow-go/v18/arrow"
-
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -99,20 +97,14 @@ func canClose(w *logical.TimeWindow, r relation) bool {
 		(w.Step > 0 || w.LastEnd != nil && len(r.clocks) > 0)
 }
 
-// closeWindows returns the windows that close in this epoch. It removes from r the rows whose
-// window has already closed. It also makes r's clocks report a row as late if all of its windows
-// have closed.
-func (c *converter) closeWindows(r *relation, w *logical.TimeWindow, end expr.Expr) *logical.Closing {
+// closeWindows returns the windows that close in this epoch. It makes the clocks of r report the
+// rows whose windows have all closed.
+func (c *converter) closeWindows(r relation, w *logical.TimeWindow) *logical.Closing {
 	if w.Step > 0 {
 		return c.closingByClock(w.Step)
 	}
 	c.info.Closes = true
 	watermark := c.epoch.LateBefore
-	if watermark != NoWatermark {
-		r.node = &logical.Filter{
-			Input: r.node, Cond: expr.MustCall(">", end, expr.Constant(arrow.Timestamp(watermark))),
-		}
-	}
 	c.reportLateRows(r.clocks, r.counters, true, func(eventTime expr.Expr) expr.Expr {
 		return expr.MustCall("<=", replaceColumn(w.LastEnd, eventTime), integer(watermark))
 	})

@@ -16,7 +16,13 @@ func (c *converter) closingAggregate(
 ) relation {
 	keys := keyColumns(n)
 	at := slices.IndexFunc(keys, func(k logical.Column) bool { return k.ID == w.End })
-	node := c.fold(r, n, s)
+	var node *logical.Stateful
+	p := c.partial(r.node, n)
+	if states := c.aggregatePanes(r.node, n, p); states != nil {
+		node = c.foldStates(c.withoutClosedWindows(states, w, keys[at].Ref()), p, s)
+	} else {
+		node = c.fold(r.with(c.withoutClosedWindows(r.node, w, n.Keys[at].Expr)), n, s)
+	}
 	node.Keeps += ", until its window closes"
 	if c.emitsEarly {
 		c.expireClosed(&node.From[0], keys[at], closing)
@@ -34,6 +40,15 @@ func (c *converter) closingAggregate(
 	}
 	out.marks = windowMarks(w, r.marksOf(n.Keys))
 	return sortedPerEpoch(out, d.order)
+}
+
+// withoutClosedWindows removes the rows of a source whose window, which has the given end, closed
+// before this epoch. Other inputs have no such rows.
+func (c *converter) withoutClosedWindows(rows logical.Node, w *logical.TimeWindow, end expr.Expr) logical.Node {
+	if w.LastEnd == nil || c.epoch.LateBefore == NoWatermark {
+		return rows
+	}
+	return &logical.Filter{Input: rows, Cond: atLeast(end, c.epoch.LateBefore+1)}
 }
 
 // windowMarks returns the marks of an aggregate whose windows close, given the marks of its keys.

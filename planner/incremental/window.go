@@ -87,14 +87,7 @@ func (c *converter) convertFiltered(n logical.Node, d demand, cond expr.Expr) re
 	case *logical.Window:
 		return c.convertWindow(n, d, cond)
 	case *logical.Project:
-		below := expr.Rewrite(cond, func(e expr.Expr) expr.Expr {
-			if col, ok := e.(*expr.Column); ok {
-				if at := slices.IndexFunc(n.Items, func(it logical.Item) bool { return it.ID == col.ID }); at >= 0 {
-					return n.Items[at].Expr
-				}
-			}
-			return e
-		})
+		below := inlined(cond, n)
 		if _, ok := n.Input.(*logical.Window); ok {
 			return c.project(c.convertFiltered(n.Input, d, below), n, d)
 		}

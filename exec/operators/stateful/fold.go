@@ -58,6 +58,10 @@ func (f *folding) followsUpdates() bool { return f.spec.Closing == nil && !f.spe
 
 // visit passes a key's stored row to the merge body, followed by the key's input rows.
 func (f *folding) visit(ctx context.Context, key []byte) error {
+	rows := f.merge
+	if f.isClosed(key[1:]) { // nothing is stored, and the result's body merges the rows itself
+		rows = f.fresh
+	}
 	for f.in.stored.SeekKey(key); f.in.stored.Next(); {
 		e := f.in.stored.Entry
 		if e.Weight != 1 {
@@ -67,31 +71,31 @@ func (f *folding) visit(ctx context.Context, key []byte) error {
 		if err := f.updates.add(ctx, withWeight(e, -1)); err != nil {
 			return err
 		}
-		if err := f.addToMerge(ctx, e.Row()); err != nil {
+		if err := f.addRow(ctx, rows, e.Row()); err != nil {
 			return err
 		}
 	}
 	for f.in.delta.SeekKey(key); f.in.delta.Next(); {
-		if err := f.addToMerge(ctx, f.in.delta.Entry.Row()); err != nil {
+		if err := f.addRow(ctx, rows, f.in.delta.Entry.Row()); err != nil {
 			return err
 		}
 	}
-	if f.merge.total < chunkRows && f.mergedBytes < maxMergedBytes {
+	if rows.total < chunkRows && f.mergedBytes < maxMergedBytes {
 		return nil
 	}
 	return f.endChunk(ctx)
 }
 
-func (f *folding) addToMerge(ctx context.Context, row []byte) error {
+func (f *folding) addRow(ctx context.Context, to *feed, row []byte) error {
 	f.mergedBytes += len(row)
-	return f.merge.add(ctx, row, 1)
+	return to.add(ctx, row, 1)
 }
 
 func (f *folding) endChunk(ctx context.Context) error {
 	f.mergedBytes = 0
 	err := f.merge.finish(ctx)
 	if err == nil && !f.followsUpdates() {
-		err = f.merged.drain(ctx, func(e state.Entry) error { return f.closeOrReplay(ctx, e) })
+		err = f.merged.drain(ctx, func(e state.Entry) error { return f.keep(ctx, e) })
 	}
 	if err == nil {
 		err = f.updates.drain(ctx, func(e state.Entry) error { return f.store(ctx, e) })
@@ -119,12 +123,10 @@ func (f *folding) addResult(ctx context.Context, row []byte) error {
 	return f.fresh.add(ctx, row, 1)
 }
 
-// closeOrReplay outputs the result for a merged row if its window has closed or the operator is
-// replaying its state. The row stays in the state unless the window has closed.
-func (f *folding) closeOrReplay(ctx context.Context, e state.Entry) error {
-	closed := f.isClosed(e.Key()[1:])
-	if closed || f.spec.Closing == nil {
-		if err := f.addResult(ctx, e.Row()); err != nil || closed {
+// keep stores a merged row of an open window, or of an operator that replays its results.
+func (f *folding) keep(ctx context.Context, e state.Entry) error {
+	if f.spec.Closing == nil {
+		if err := f.addResult(ctx, e.Row()); err != nil {
 			return err
 		}
 	}
