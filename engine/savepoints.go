@@ -58,10 +58,10 @@ func (s *Session) createSavepoint(ctx context.Context, cat *catalog, m *analyze.
 	} else if len(found) > 0 {
 		return errkind.AlreadyExists.Errorf("'%s' is not empty; choose another directory for the savepoint", m.Dir)
 	}
-	epoch, err := stream.CopyCheckpoint(ctx, store, dir, m.Dir)
-	if errors.Is(err, stream.ErrNoCheckpoint) {
+	if _, err := store.Stat(ctx, dir+ProgressFile); errors.Is(err, sdfs.ErrNotFound) {
 		return fmt.Errorf("job %s has no checkpoint yet; wait until it has read some rows", m.Job)
 	}
+	epoch, err := stream.CopyCheckpoint(ctx, store, dir, m.Dir)
 	if err != nil {
 		return fmt.Errorf("cannot write the savepoint; remove any files in '%s' before you try again: %w", m.Dir, err)
 	}

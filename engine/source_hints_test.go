@@ -51,10 +51,6 @@ func hintOf(n ast.Node) ast.Expr {
 		if at > 0 && len(n.Args) > at {
 			return n.Args[at]
 		}
-	case *ast.CompositeLit: // a notRQL literal
-		if id, ok := n.Type.(*ast.Ident); ok && id.Name == "notRQL" && len(n.Elts) == 2 {
-			return n.Elts[1]
-		}
 	case *ast.KeyValueExpr: // an entry of sqlVerbs
 		if lit, ok := n.Value.(*ast.CompositeLit); ok && lit.Type == nil && len(lit.Elts) == 2 {
 			return lit.Elts[1]

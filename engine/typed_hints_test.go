@@ -21,6 +21,7 @@ var rewrite = flag.Bool("rewrite", false, "write down the hints that are given n
 var untyped = []string{
 	"end the pipeline with INTO 'name.csv'", "add FOLLOW after the source: FROM 'events/*.jsonl' FOLLOW …",
 	"write DROP JOB j DRAIN",
+	"write a path such as 'savepoints/before-upgrade/'", "drop the job first, and then use CREATE JOB",
 	"remove LIMIT, and use DROP JOB to stop the job",
 	"connect to a cluster with --connect or RAINSQL_CONNECT, or send the statement to 'rainsql serve'",
 	"write to the file store, and download the file with 'rainsql fs get'",

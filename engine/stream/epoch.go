@@ -124,7 +124,7 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 		}
 	}
 	st.last = at
-	if err := st.readClockNotes(ctx); err != nil {
+	if err := st.readClockNotes(ctx, st.env.Now()); err != nil {
 		return err
 	}
 	if st.cfg.report != nil {

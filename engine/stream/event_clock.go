@@ -110,7 +110,7 @@ func (c *eventClock) watermark(now time.Time) (at int64, waits bool) {
 
 // readClockNotes reads the per-file event time statistics that the epoch wrote, and updates the
 // clocks and counters.
-func (st *continuousQuery) readClockNotes(ctx context.Context) error {
+func (st *continuousQuery) readClockNotes(ctx context.Context, readAt time.Time) error {
 	var now clockNote     // totals over all clocks
 	var aheadBefore int64 // future-dated rows seen by superseded clocks, which mostly saw the same rows
 	before := st.total.Read
@@ -125,7 +125,7 @@ func (st *continuousQuery) readClockNotes(ctx context.Context) error {
 				return
 			}
 			if c.advance(n.file, n.latest); n.latest != incremental.NoWatermark {
-				c.active = st.env.Now()
+				c.active = readAt
 			}
 			now.late, now.untimed = now.late+n.late, now.untimed+n.untimed
 			if c.Event {

@@ -132,7 +132,7 @@ func TestClockNotes(t *testing.T) {
 			st.clocks = append(st.clocks, newClock(c))
 		}
 		st.clocks[0].markActiveFiles([]connect.TableSplit{{Partition: "a", Bytes: 1}}, time.Now())
-		if err := st.readClockNotes(t.Context()); err != nil {
+		if err := st.readClockNotes(t.Context(), time.Time{}); err != nil {
 			t.Fatal(err)
 		}
 		want := Counts{Read: 3, Late: 3 + 1111, Untimed: 3 + 222, Ahead: 3 + 44, Used: 3 + 54, Furthest: 1000}

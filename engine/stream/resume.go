@@ -34,7 +34,7 @@ func (st *continuousQuery) resume(ctx context.Context, f *frontier) error {
 	st.clocks = f.restoreClocks(clocks, st.stored.names(), st.env.Now())
 	before := st.total
 	st.reported = reportedRowKinds{true, true, true} // these rows were already reported
-	err := st.readClockNotes(ctx)
+	err := st.readClockNotes(ctx, st.env.Now())
 	// A job's counts cover its whole lifetime, whereas a session's counts cover only the current
 	// run.
 	if st.reported = (reportedRowKinds{}); st.env.Job == nil {

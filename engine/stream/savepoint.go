@@ -10,14 +10,14 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/engine/tails"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/sdfs"
 )
 
 // A savepoint is a copy of a job's checkpoint and state in another directory of the store. It has
 // the layout of a job's directory, and is complete once its frontier exists.
 
-// ErrNoCheckpoint indicates that a directory has no complete checkpoint.
-var ErrNoCheckpoint = errors.New("the directory has no checkpoint; use one that CREATE SAVEPOINT has written")
+var errNoCheckpoint = errkind.NotFound.New("the directory has no checkpoint; use one that CREATE SAVEPOINT has written")
 
 // maxSnapshotAttempts limits how often CopyCheckpoint starts over because an epoch has committed.
 const maxSnapshotAttempts = 200
@@ -105,7 +105,7 @@ func openCheckpoint(ctx context.Context, store *sdfs.Store, dir string) (*fronti
 func selectCheckpointFiles(dir string, files map[string]*sdfs.File) (*frontier, error) {
 	file := files[frontierName]
 	if file == nil {
-		return nil, ErrNoCheckpoint
+		return nil, errNoCheckpoint
 	}
 	text, err := io.ReadAll(io.NewSectionReader(file, 0, file.Size()))
 	if err != nil {

@@ -197,6 +197,7 @@ func setUp(t *testing.T, a *Analyzer, words string) (selected *incremental.Epoch
 		case "later": // state exists, and windows up to 11:00 are closed
 			e.First, e.Given, selected = false, 3, &e
 			e.Watermark, e.PreviousWatermark = hour(11).UnixMicro(), hour(10).UnixMicro()
+			e.LateBefore = e.Watermark
 		case "rows": // state written by release 80ec0ae
 			e.Format1, e.Imports, selected = true, map[int]incremental.Import{0: {Path: "kept/state1", Rows: true}}, &e
 		case "last":

@@ -94,6 +94,11 @@ func (a *Analyzer) noteTimeWindow(
 		}
 		at := math.windowedTime(&expr.Column{ID: logical.EventTimeID, Name: t.flow.time, T: types.TIMESTAMP})
 		w.LastEnd = expr.MustCall("+", floorToMultiple(expr.MustCall("epoch_us", at), last), expr.Constant(d[0]))
+		if last > d[0] { // a row between two windows is never late
+			inWindow := expr.MustCall("<", expr.MustCall("epoch_us", at), w.LastEnd)
+			w.LastEnd = expr.MustBuild(expr.NewCase([]expr.When{{If: inWindow, Then: w.LastEnd}},
+				expr.Constant(maxWindowMicros)))
+		}
 		if math.onCalendar {
 			w.LastEnd = expr.MustCall("epoch_us", math.timeFromMicros(w.LastEnd))
 		}

@@ -71,7 +71,7 @@ func TestStages(t *testing.T) {
 			case "expect":
 				cfg.Expect = true
 			case "kept", "rows":
-				if epoch.First, epoch.Watermark = false, 1e15; name == "rows" {
+				if epoch.First, epoch.Watermark, epoch.LateBefore = false, 1e15, 1e15; name == "rows" {
 					epoch.Format1, epoch.Imports = true, map[int]incremental.Import{0: {Path: "state1", Rows: true}}
 				}
 			default:
