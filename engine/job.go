@@ -167,9 +167,6 @@ func (e *Engine) RunJob(ctx context.Context, job Job) error {
 			return err
 		}
 	}
-	if err := e.restoreSavepoint(ctx, &job); err != nil {
-		return err
-	}
 	s.job = &job
 	s.ForbidPrograms(job.NoPrograms)
 	return s.Run(ctx, "job", job.Text, &jobHandler{log: e.cfg.Log})

@@ -30,6 +30,11 @@ func (s *Session) Run(ctx context.Context, file, src string, h Handler) error {
 func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h Handler) error {
 	cat := newCatalog(s)
 	defer cat.close()
+	if s.job != nil { // copying a large state must not count as planning time
+		if err := cat.restoreSavepoint(ctx, s.job); err != nil {
+			return err
+		}
+	}
 	budget := cat.budget
 	planCtx := budget.start(ctx, src)
 	var (

@@ -70,19 +70,19 @@ func (s *Session) createSavepoint(ctx context.Context, cat *catalog, m *analyze.
 }
 
 // restoreSavepoint copies a job's savepoint to its directory, unless the job has a checkpoint.
-func (e *Engine) restoreSavepoint(ctx context.Context, job *Job) error {
+func (cat *catalog) restoreSavepoint(ctx context.Context, job *Job) error {
 	from := job.Settings[savepointSetting]
 	if from == "" {
 		return nil
 	}
-	store, err := e.Store(ctx)
+	store, err := cat.opener.Store.Open(ctx)
 	if err != nil {
 		return err
 	}
 	if _, err := store.Stat(ctx, job.Folder+ProgressFile); !errors.Is(err, sdfs.ErrNotFound) {
 		return err
 	}
-	if _, err := stream.CopyCheckpoint(ctx, store.Store, from, job.Folder); err != nil {
+	if _, err := stream.CopyCheckpoint(ctx, store, from, job.Folder); err != nil {
 		return fmt.Errorf("cannot restore savepoint '%s': %w", from, err)
 	}
 	return nil

@@ -382,7 +382,9 @@ func unknownVerb(t, ahead lexer.Token, verb string, piped bool) *Diagnostic {
 	}
 	hint := ""
 	words := append(Verbs(), "ORDER", "GROUP")
-	if s := suggest.Nearest(strings.ToUpper(t.Value), words); s != "" {
+	if strings.EqualFold(t.Value, "SYSTEM_TIME") {
+		hint = "instead of FOR SYSTEM_TIME AS OF, write ASOF JOIN … ON a.k = b.k AND a.ts >= b.ts"
+	} else if s := suggest.Nearest(strings.ToUpper(t.Value), words); s != "" {
 		hint = fmt.Sprintf("did you mean %s?", s)
 	} else if !piped && (ahead.Type != lex.Op || isPipe(ahead)) {
 		hint = strayHint(verb)

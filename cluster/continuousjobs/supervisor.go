@@ -327,6 +327,9 @@ func (l *loop) proposeEnd(e state.Entry, log *zap.Logger) {
 			}
 			return
 		}
+		if l.ctx.Err() != nil { // applying the entry can stop the loop before the reply arrives
+			return
+		}
 		log.Warn("cannot record in the Raft log that a continuous job has ended; retrying", zap.Error(err))
 		select {
 		case <-time.After(reportRetryDelay):

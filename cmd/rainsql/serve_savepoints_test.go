@@ -53,3 +53,28 @@ func TestServeEditLosesOneState(t *testing.T) {
 	appendToFile(t, "in.csv", "a,10\n")
 	s.await("FROM 'j.csv'", "k,total,other a,11,10 b,2,")
 }
+
+// Open windows of whole days cannot move to another time zone.
+func TestServeEditKeepsTimeZone(t *testing.T) {
+	t.Chdir(t.TempDir())
+	s := startLocalServer(t, t.TempDir())
+	const days = "JOB j AS FROM './in.csv' FOLLOW EVENT TIME ts AGGREGATE sum(n) AS n BY tumble(ts, 1d) " +
+		"TRANSFORM n INTO 'j.csv'"
+	appendToFile(t, "in.csv", "ts,n\n2026-09-01T10:00:00Z,5\n2026-10-01T10:00:00Z,1\n")
+	s.run("SET timezone = 'Europe/Berlin'; CREATE " + days)
+	s.await("FROM 'j.csv'", "n 5")
+	s.fails("SET timezone = 'UTC'; CREATE OR REPLACE "+days, "in time zone Europe/Berlin")
+	s.run("SET timezone = 'Europe/Berlin'; CREATE OR REPLACE " + days)
+	appendToFile(t, "in.csv", "2026-10-01T11:00:00Z,2\n2026-10-03T11:00:00Z,9\n")
+	s.await("FROM 'j.csv'", "n 5 3")
+}
+
+// Early results include the rows of open sessions that the watermark has not passed.
+func TestServeEarlySessions(t *testing.T) {
+	t.Chdir(t.TempDir())
+	s := startLocalServer(t, t.TempDir())
+	appendToFile(t, "in.csv", "ts,n\n2026-10-01T10:00:10Z,1\n2026-10-01T10:05:10Z,2\n2026-10-01T10:05:40Z,4\n")
+	s.run("CREATE JOB j AS SELECT sum(n) AS n FROM './in.csv' FOLLOW EVENT TIME ts WATERMARK 1h " +
+		"GROUP BY session(ts, 2m) EMIT ON CHANGE INTO 'j.csv'")
+	s.await("FROM 'j.csv' SORT n", "n 1 6")
+}

@@ -80,10 +80,16 @@ func (f *frontier) resumeStates(info *incremental.Description, env Env, files []
 		}
 		r.keyed.Runs, r.keyed.NextID, r.keyed.Stale = saved.Runs, max(1, saved.NextID), saved.Stale
 		edited := withoutOptions(f.Query) != withoutOptions(env.Text) || saved.TimeZone != env.TimeZone
-		matches, err = incremental.MatchStates(saved.States, info.States, edited)
+		before := withTimeZone(saved.States, info.DailyWindows, saved.TimeZone)
+		now := withTimeZone(info.States, info.DailyWindows, env.TimeZone)
+		matches, err = incremental.MatchStates(before, now, edited)
 		if err != nil && edited && env.AllowStateLoss {
-			matches, r.losses = incremental.MatchSomeStates(saved.States, info.States)
+			matches, r.losses = incremental.MatchSomeStates(before, now)
 			err = nil
+		}
+		if f.Keyed != nil && saved.TimeZone != env.TimeZone {
+			r.losses = append(r.losses, "the time zone changes from "+zoneName(saved.TimeZone)+" to "+
+				zoneName(env.TimeZone)+", but dates that are already in the state are not converted")
 		}
 		r.replay = err == nil && (slices.Contains(matches, -1) || edited) && slices.ContainsFunc(info.States, isDerived)
 		switch {
@@ -113,6 +119,20 @@ func (f *frontier) resumeStates(info *incremental.Description, env Env, files []
 	}
 	return r, nil
 }
+
+// withTimeZone adds a time zone to the definitions of the given windows, so that their states do
+// not match those of another zone.
+func withTimeZone(states []incremental.State, windows []string, zone string) []incremental.State {
+	states = slices.Clone(states)
+	for i, s := range states {
+		if slices.Contains(windows, s.Window) {
+			states[i].Window += " in time zone " + zoneName(zone)
+		}
+	}
+	return states
+}
+
+func zoneName(zone string) string { return cmp.Or(zone, "UTC") }
 
 func isDerived(s incremental.State) bool { return s.Derived }
 

@@ -162,7 +162,8 @@ func (s *Sources) CheckReplacement(
 	}
 	env.AllowStateLoss = true
 	if r, lenient := f.resumeStates(info, env, stored.names()); lenient == nil {
-		remedy += "; or write ALLOW STATE LOSS before AS, in which case " + strings.Join(r.losses, ", and ")
+		remedy += "\nAlternatively, write ALLOW STATE LOSS before AS, which has these effects:\n  " +
+			strings.Join(r.losses, "\n  ")
 	}
 	return false, nil, fmt.Errorf("job %s cannot resume with the new query: %w; to start over, %s", m.Name, err, remedy)
 }

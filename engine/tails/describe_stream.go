@@ -92,9 +92,10 @@ func (f *Files) tableFromFirstRows(
 			err = errors.Join(connect.WithFile(err, path), src.Close())
 		}
 	}
-	if err == nil && f.CanWait && earlier == nil {
-		if err := checkTypesKnown(ctx, src, resolved); err != nil { // the options do not declare all columns
-			return nil, f.awaitSource(ctx, p, path, o, errors.Join(connect.WithFile(err, path), src.Close()))
+	var untyped error
+	if err == nil && earlier == nil {
+		if untyped = checkTypesKnown(ctx, src, resolved); untyped != nil && f.CanWait {
+			return nil, f.awaitSource(ctx, p, path, o, errors.Join(connect.WithFile(untyped, path), src.Close()))
 		}
 	}
 	if err == nil {
@@ -105,6 +106,10 @@ func (f *Files) tableFromFirstRows(
 			}
 		} else {
 			t.Notices = places.SourceNotices(p, path, src)
+		}
+		if untyped != nil {
+			t.Notices = append(t.Notices, path+" has no rows yet, so its columns are read as STRING and compared "+
+				"as text; declare their types with (columns = (name TYPE, …))")
 		}
 		return t, src.Close()
 	}

@@ -70,6 +70,7 @@ func (a *Analyzer) noteTimeWindow(
 	}
 	w := &logical.TimeWindow{
 		Start: start.ID, End: end.ID, SharedStart: name == "cumulate", Text: name + "(" + t.flow.time,
+		WholeDays: d[0]%microsPerDay == 0,
 	}
 	if g.closes = w; byArrival {
 		w.Text = name + "(proc_time()"

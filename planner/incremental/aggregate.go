@@ -30,7 +30,9 @@ func (c *converter) convertAggregate(n *logical.Aggregate, d demand) relation {
 	}
 	convert := c.convert
 	if window != nil {
-		convert = c.convertWindowInput
+		if convert = c.convertWindowInput; window.WholeDays {
+			c.info.DailyWindows = append(c.info.DailyWindows, window.Text)
+		}
 	}
 	r, n := withArrivalTime(c, c.countUsed(convert(n.Input, below)), n)
 	if r = c.repeatable(r, n, below); !below.order {
@@ -64,8 +66,8 @@ func (c *converter) convertAggregate(n *logical.Aggregate, d demand) relation {
 		c.err = errCannotClose
 	case window != nil:
 		s.Window = window.Text
-		c.addNotice("the windows of " + window.Text +
-			" never close, because their rows can change or have no watermark; the result includes the open windows")
+		c.addNotice("the windows of " + window.Text + " never close, because " + c.whyWindowsStayOpen(window, r) +
+			"; the result includes the open windows")
 	case len(n.Aggs) == 0 && len(n.Keys) > 0:
 		return c.distinct(keys, keys.cols, d, s)
 	}
@@ -73,6 +75,13 @@ func (c *converter) convertAggregate(n *logical.Aggregate, d demand) relation {
 		r, n = c.splitDistinct(r, n)
 	}
 	return c.aggregate(r, n, s)
+}
+
+func (c *converter) whyWindowsStayOpen(w *logical.TimeWindow, r relation) string {
+	if w.WholeDays && c.cfg.TimeZone != "" && r.weight == nil && len(r.marks) > 0 {
+		return "windows of local days close only if they read the source's EVENT TIME column directly"
+	}
+	return "their rows can change or have no watermark"
 }
 
 // aggregate returns the updating result of n over r. It ignores the input of n.

@@ -31,6 +31,8 @@ type Description struct {
 	Expiry map[int]int64
 	// Flushed lists the IDs of the states that are not valid after the last epoch.
 	Flushed []int
+	// DailyWindows lists the values of State.Window whose boundaries depend on the time zone.
+	DailyWindows []string `json:"-"`
 	// EmitsChanges is set if the output has deletions, which must match the rows written earlier.
 	EmitsChanges bool
 	// DeletesFrom is the path of the target of an upsert that can delete rows, or "".

@@ -12,13 +12,14 @@ import (
 // the sessions cannot close, and the caller must then convert the aggregate like any other.
 func (c *converter) closingSessions(n *logical.Aggregate, d demand) (_ relation, ok bool) {
 	steps := sessionSteps(n)
-	if steps == nil || c.emitsEarly {
+	if steps == nil {
 		return relation{}, false
 	}
 	first := steps[0].(*logical.Window)
-	r := c.countUsed(c.convert(first.Input, demand{order: true, updating: true}))
+	r := c.countUsed(c.convertWindowInput(first.Input, demand{order: true, updating: true}))
 	m, ok := r.usableMark(first.Order[0].Column.Ref())
-	if !ok {
+	if !ok || c.emitsEarly {
+		r.marks = nil // the steps must not wait for the watermark, because the result includes the open sessions
 		c.alreadyConverted[first.Input] = r
 		return r, false
 	}

@@ -21,7 +21,11 @@ func (c *converter) convertWindow(n *logical.Window, d demand, cond expr.Expr) r
 		return out
 	}
 	limit, ties := rankLimit(n, cond)
-	if limit == 0 && r.weight == nil {
+	switch {
+	case limit > 0 || r.weight != nil:
+	case n.StartsSessions:
+		c.warnOfGrowth("the session window", "declare EVENT TIME, and do not use EMIT ON CHANGE or EMIT EVERY")
+	default:
 		c.warnOfGrowth("the window function "+n.Items[0].Text(),
 			"declare EVENT TIME, and use that column in ascending ORDER BY with a frame that ends at the current row")
 	}
