@@ -105,7 +105,7 @@ filter NOT mark
 stage 3: 1 task
 result x, r
 └─ project x, r
-   └─ distinct: the first of each x
+   └─ distinct: the first row for each x
       └─ receive from stage 2`,
 	} {
 		out := &texts{}

@@ -105,7 +105,7 @@ func (o *grepOutput) add(resp *api.GrepResponse) error {
 	return nil
 }
 
-// plain writes the lines of a response that have no line numbers or context.
+// plain writes the matching lines in resp, without line numbers or context lines.
 func (o *grepOutput) plain(resp *api.GrepResponse) error {
 	before := o.text(resp.GetNode() + ":" + resp.GetFile() + ":")
 	for text := resp.GetPlain(); len(text) > 0; {

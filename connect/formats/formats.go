@@ -52,8 +52,8 @@ func (k fileKind) String() string {
 }
 
 func (k fileKind) withArticle() string {
-	if k.format == "xlsx" {
-		return "an xlsx"
+	if k.format == "xlsx" || strings.HasPrefix(k.format, "arrow") {
+		return "an " + k.format
 	}
 	return "a " + k.format
 }

@@ -13,8 +13,8 @@ import (
 
 // Files implements FOLLOW for the file connectors of one script.
 type Files struct {
-	// CanWait allows DescribeStream to record sources that have no rows yet. TakeAwaited reports
-	// those sources.
+	// CanWait indicates that the caller can wait for an empty source to receive rows. If it is set,
+	// DescribeStream records each such source, and TakeAwaited returns them.
 	CanWait bool
 	// SuspendPlanning stops the planning timer while waiting for a pipe.
 	SuspendPlanning func() (resume func())

@@ -65,7 +65,7 @@ func TestDescribedOperators(t *testing.T) {
 		{&dag.Project{Exprs: []dag.Expr{of(1), of(0)}, Names: []string{"s", "m"}}, "project s, n AS m", "s, m, #2"},
 		{aggregate(dag.Whole), "aggregate (whole) sum(n), sum(n) AS all by s, n AS k", "s, k, sum(n)"},
 		{aggregate(dag.Partial), "aggregate (partial) sum(n), sum(n) AS all by s, n AS k", "s, k, #2"},
-		{&dag.Distinct{Keys: []int{1}}, "distinct: the first of each s", "n, s, #2"},
+		{&dag.Distinct{Keys: []int{1}}, "distinct: the first row for each s", "n, s, #2"},
 		{&dag.Distinct{Keys: []int{1, 0}, Most: 2, Skip: 1}, "limit: 2 of each s, n after 1", "n, s, #2"},
 		{&dag.Position{}, "position", "n, s, position"},
 		{&dag.Sort{

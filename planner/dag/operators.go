@@ -180,7 +180,7 @@ func (s *Distinct) describe(in inputNames) string {
 	if s.Most > 0 {
 		return fmt.Sprintf("limit: %d of each %s after %d", s.Most, positions(s.Keys, in.first), s.Skip)
 	}
-	return "distinct: the first of each " + positions(s.Keys, in.first)
+	return "distinct: the first row for each " + positions(s.Keys, in.first)
 }
 
 // Position appends an INT column that encodes the source order: first the split, then the row

@@ -164,9 +164,9 @@ func invert(value, bound expr.Expr) (argument, argumentBound expr.Expr) {
 // releaseUnmatched makes the output r of an outer join append-only, by holding back each unmatched
 // row until it expires. due holds the columns with the expiry of unmatched rows.
 //
-// The join can delete an unmatched row more than once, because it no longer sees expired matches.
-// The rows therefore have all stored columns of their input, so that an extra deletion cannot
-// cancel a different row, and only positive sums are released.
+// The join can emit more than one deletion for an unmatched row, because it forgets matches that
+// have expired. Each row therefore keeps all stored columns of its input, so that an extra deletion
+// cannot cancel a different row. A row is emitted only if its insertions outnumber its deletions.
 func (c *converter) releaseUnmatched(r relation, e joinExpiry, due [2]*logical.Column) relation {
 	for i, col := range due {
 		if col == nil {

@@ -31,7 +31,7 @@ func (n *Distinct) describe() string {
 		return fmt.Sprintf("limit %d%s of each %s", n.Most, offsetText(n.Skip), columnNames(n.On))
 	}
 	if n.Ordered {
-		return "distinct: the first of each " + columnNames(n.On)
+		return "distinct: the first row for each " + columnNames(n.On)
 	}
 	return "distinct " + columnNames(n.On)
 }

@@ -110,8 +110,8 @@ func (s *Store) sealOrRetire(seg *segment) error {
 	return nil
 }
 
-// PrepareCompaction reports whether compacting the segments with at most maxWanted live bytes would
-// free space. If the open segment qualifies, it is retired.
+// PrepareCompaction reports whether any segment is worth compacting and has at most maxWanted live
+// bytes. If the open segment meets both conditions, it is closed so that it can be compacted.
 func (s *Store) PrepareCompaction(maxWanted int64) bool {
 	s.writeLock.Lock()
 	defer s.writeLock.Unlock()

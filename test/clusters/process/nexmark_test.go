@@ -63,7 +63,7 @@ func TestNexmarkKilled(t *testing.T) {
 	for q := range 23 {
 		name := fmt.Sprintf("q%02d", q)
 		queries = append(queries, name)
-		c.must(jobs.Create(t.Context(), name, sources+read(name)+" INTO '"+name+".arrows'", nil, nil), name)
+		c.must(jobs.Create(t.Context(), name, sources+read(name)+" INTO '"+name+".jsonl'", nil, nil), name)
 	}
 	nextKill := time.Now().Add(killInterval / 2)
 	for i := 1; i < slicesOfTime; i++ {
@@ -82,7 +82,9 @@ func TestNexmarkKilled(t *testing.T) {
 		info, err := jobs.ChangeState(t.Context(), "DRAIN", name)
 		c.must(err, name)
 		c.must(jobs.WaitDrained(t.Context(), info.GetId()), name)
-		if got, want := run("FROM '"+name+".arrows'"), run(read("files")+";\n"+read(name)); !slices.Equal(got, want) {
+		run(read("files") + ";\n" + read(name) + " INTO 'want.jsonl'")
+		got, want := run("FROM '"+name+".jsonl' (format = 'text')"), run("FROM 'want.jsonl' (format = 'text')")
+		if !slices.Equal(got, want) || len(want) < 2 {
 			t.Errorf("%s: the job's %d rows differ from the %d rows of the bounded query",
 				name, len(got)-1, len(want)-1)
 		}
