@@ -10,8 +10,6 @@ LARGE_STATE = {"q18", "q19", "q20"}
 # The tuning guide advises mini-batches for group aggregation and top-n. Elsewhere, they would only
 # delay watermarks. Window aggregates are buffered and run in two phases without them.
 MINI_BATCHED = {"q04", "q06", "q09", "q15", "q16", "q17", "q18", "q19"}
-# It advises splitting count(DISTINCT) if the group keys are few or skewed.
-SKEWED_DISTINCT = {"q15", "q16"}
 
 
 def heap_mb(name: str, events: int) -> int:
@@ -54,8 +52,6 @@ def for_throughput(name: str) -> dict[str, str]:
             "table.exec.mini-batch.size": "50000",
             "table.optimizer.agg-phase-strategy": "TWO_PHASE",
         }
-    if name in SKEWED_DISTINCT:
-        settings["table.optimizer.distinct-agg.split.enabled"] = "true"
     return settings
 
 

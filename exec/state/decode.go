@@ -57,7 +57,7 @@ func decodeColumn(mem memory.Allocator, t types.Type, rows [][]byte) arrow.Array
 	case types.Int32, types.Date:
 		return decodeFixed(mem, t, rows, readNarrowInt[int32])
 	case types.Int64, types.Timestamp, types.Datetime:
-		return decodeFixed(mem, t, rows, readInt)
+		return decodeFixed(mem, t, rows, ReadInt)
 	case types.Float32:
 		return decodeFixed(mem, t, rows, readFloat[float32])
 	case types.Float64:
@@ -112,7 +112,8 @@ func integerSize(tag byte) int {
 	return int(tag) - tagInteger
 }
 
-func readInt(data []byte) (v int64, rest []byte) {
+// ReadInt is the inverse of AppendInt. It also returns the data that follows the integer.
+func ReadInt(data []byte) (v int64, rest []byte) {
 	if data[0] < tagInteger {
 		v = -1
 	}
@@ -124,13 +125,13 @@ func readInt(data []byte) (v int64, rest []byte) {
 }
 
 func readNarrowInt[T int8 | int16 | int32](data []byte) (T, []byte) {
-	v, rest := readInt(data)
+	v, rest := ReadInt(data)
 	return T(v), rest
 }
 
 func readDecimal(data []byte) (decimal128.Num, []byte) {
 	if integerSize(data[0]) <= 8 {
-		v, rest := readInt(data)
+		v, rest := ReadInt(data)
 		return decimal128.FromI64(v), rest
 	}
 	return decimal128.New(int64(binary.BigEndian.Uint64(data[1:])), binary.BigEndian.Uint64(data[9:])), data[17:]
@@ -144,7 +145,7 @@ func readFloat[T float32 | float64](data []byte) (T, []byte) {
 func readInterval(data []byte) (v arrow.MonthDayNanoInterval, rest []byte) {
 	v.Months, rest = readNarrowInt[int32](data)
 	v.Days, rest = readNarrowInt[int32](rest)
-	v.Nanoseconds, rest = readInt(rest)
+	v.Nanoseconds, rest = ReadInt(rest)
 	return v, rest
 }
 

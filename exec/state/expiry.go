@@ -69,7 +69,7 @@ func (c *Cursor) LatestExpiry() int64 {
 			len(s.section.latest) <= integerSize(s.section.latest[0]) {
 			return math.MaxInt64
 		}
-		at, _ := readInt(s.section.latest)
+		at, _ := ReadInt(s.section.latest)
 		latest = max(latest, at)
 	}
 	return latest

@@ -80,6 +80,22 @@ func addFast(z []int64, x, y *column[int64]) bool {
 	return over < 0
 }
 
+// andFast never overflows, so its kernel needs no exact function.
+func andFast(z []int64, x, y *column[int64]) bool {
+	if x.mask == y.mask {
+		xv, yv := x.v[:len(z)], y.v[:len(z)]
+		for i := range z {
+			z[i] = xv[i] & yv[i]
+		}
+		return false
+	}
+	v, k := columnAndConstant(x, y)
+	for i, p := range v[:len(z)] {
+		z[i] = p & k
+	}
+	return false
+}
+
 // columnAndConstant returns the column operand and the constant operand, regardless of their order.
 func columnAndConstant[T vec.FixedWidth](x, y *column[T]) (v []T, k T) {
 	if x.mask == 0 {

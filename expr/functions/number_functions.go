@@ -185,12 +185,11 @@ func randomEntry() *Entry {
 }
 
 func bitFunctions() []*Entry {
-	pairwise := func(f func(x, y int64) int64) kernel { return binaryKernel(intIn, intIn, intOut, f) }
 	return []*Entry{
 		newEntry("&", "bitwise AND", "6 & 3", "2").addOverload("INT, INT -> INT",
-			pairwise(func(x, y int64) int64 { return x & y })),
+			intKernel("&", andFast, nil)),
 		newEntry("xor", "bitwise exclusive OR (XOR)", "xor(6, 3)", "5").addOverload("INT, INT -> INT",
-			pairwise(func(x, y int64) int64 { return x ^ y })),
+			binaryKernel(intIn, intIn, intOut, func(x, y int64) int64 { return x ^ y })),
 		newEntry("bit_count", "number of bits that are set (population count)", "bit_count(7)", "3").
 			addOverload("INT -> INT",
 				unaryKernel(intIn, intOut, func(x int64) int64 { return int64(bits.OnesCount64(uint64(x))) })),

@@ -50,7 +50,7 @@ func appendWithMemory[S string | []byte](c *kernelCall, dst []byte, s S) ([]byte
 }
 
 // buildTexts builds a string column in place. The size function returns the length of a row's
-// string, and the write function writes the string to dst.
+// string, and the write function, which is called next for the same row, writes the string to dst.
 func buildTexts(c *kernelCall, size func(i int) (int, error), write func(dst []byte, i int)) (arrow.Array, error) {
 	b := vec.NewViewBuilder(c.mem, c.t.Arrow(), c.n)
 	out := rowSink[int]{

@@ -308,19 +308,16 @@ func repeat(c *kernelCall) (arrow.Array, error) {
 
 func replaceText(c *kernelCall) (arrow.Array, error) {
 	text, olds, withs := textIn(c.args[0]), textIn(c.args[1]), textIn(c.args[2])
+	var s, old, with string // the arguments of the current row
+	var count int
 	return buildTexts(c, func(i int) (int, error) {
-		s, old := text(i), olds(i)
-		if old == "" {
-			return len(s), nil
+		if s, old, with, count = text(i), olds(i), withs(i), 0; old != "" {
+			count = strings.Count(s, old)
 		}
-		return len(s) + strings.Count(s, old)*(len(withs(i))-len(old)), nil
-	}, func(dst []byte, i int) {
-		s, old, with := text(i), olds(i), withs(i)
-		for old != "" {
+		return len(s) + count*(len(with)-len(old)), nil
+	}, func(dst []byte, _ int) {
+		for range count {
 			at := strings.Index(s, old)
-			if at < 0 {
-				break
-			}
 			dst = dst[copy(dst, s[:at]):]
 			dst = dst[copy(dst, with):]
 			s = s[at+len(old):]

@@ -40,6 +40,9 @@ const (
 	Fold Rule = "fold"
 	// FirstRow stores only keys, and outputs the first row of each new key.
 	FirstRow Rule = "first row"
+	// NewBits is like one FirstRow for each bit of the first column, an integer that is never NULL.
+	// For each key, it outputs a row with the bits that no row of an earlier epoch had set.
+	NewBits Rule = "new bits"
 	// Hold delays rows. Each row has a single key, and is stored until the value of Bound exceeds
 	// that key. The row is then output. If Retract is set, the row is instead output on arrival,
 	// and deleted once Bound exceeds its key.
@@ -238,6 +241,11 @@ func (s *Stateful) checkRule(c *graphChecker, weighted []types.Type) error {
 			return err
 		}
 		return errors.Join(s.Body.check(c, s.Out, prepared), s.Merge.check(c, in.Types, prepared))
+	case NewBits:
+		if len(in.Types) == 0 || !in.Types[0].Equal(types.INT) {
+			return errors.New("the first column of a bit mask operator must be an integer")
+		}
+		return checkSameTypes(in.Types, s.Out)
 	case FirstRow, Update, Snapshot, Diff:
 		return checkSameTypes(in.Types, s.Out)
 	}

@@ -95,6 +95,10 @@ var unorderedQueries = []string{
 	"FROM a AGGREGATE count(*) AS n, sum(x) AS t BY k TRANSFORM k, t // n AS m",
 	"SELECT k, s, count(*) AS n, min(x) AS m FROM a GROUP BY ROLLUP (k, s)",
 	"SELECT k, s, count(DISTINCT x) AS n FROM a GROUP BY CUBE (k, s)",
+	"FROM a AGGREGATE count(DISTINCT x) FILTER (WHERE id % 2 = 0) AS even, sum(DISTINCT x) FILTER (WHERE id % 3 = 0) AS t, " +
+		"count(DISTINCT x) FILTER (WHERE f > 0) AS n, count(DISTINCT s) AS c, count(DISTINCT s) FILTER (WHERE x > 2) AS d",
+	"FROM a AGGREGATE count(DISTINCT k) AS one, count(DISTINCT 1) FILTER (WHERE x > 3) AS some, count(DISTINCT f) AS fs, " +
+		"count(DISTINCT f) FILTER (WHERE id % 5 = 0) AS fifth BY k",
 	"SELECT k, s, sum(f) AS t FROM a WHERE id < 2 GROUP BY GROUPING SETS ((k), (k), (s), ())",
 	"FROM a TRANSFORM k, s DISTINCT",
 	"FROM a SORT x DESC, id DISTINCT ON (k)",

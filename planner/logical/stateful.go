@@ -18,6 +18,7 @@ const (
 	Recompute Rule = "recompute"
 	Fold      Rule = "fold"
 	FirstRow  Rule = "first row"
+	NewBits   Rule = "new bits"
 	Hold      Rule = "hold"
 	Release   Rule = "release"
 	Carry     Rule = "carry"

@@ -123,6 +123,8 @@ func (o *Operator) apply(ctx context.Context) error {
 		return o.fold(ctx)
 	case dag.FirstRow:
 		return o.firstRows(ctx)
+	case dag.NewBits:
+		return o.newBits(ctx)
 	case dag.Hold:
 		return o.hold(ctx)
 	case dag.Release:
