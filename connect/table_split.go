@@ -5,8 +5,9 @@ type TableSplit struct {
 	// Partition is the value of the _file column. Each partition of a stream has its own watermark.
 	Partition string `json:"partition"`
 	Bytes     int64  `json:"bytes,omitempty"` // estimated size
-	Data      []byte `json:"data,omitempty"`  // opaque to the engine; it appears in plans, so it must not contain secrets
-	Last      bool   `json:"last,omitempty"`  // the partition has ended
+	// Opaque to the engine; it appears in plans, so it must not contain secrets.
+	Data []byte `json:"data,omitempty"`
+	Last bool   `json:"last,omitempty"` // the partition has ended
 }
 
 // IsEmpty reports whether the split has no rows and only marks the end of its partition.

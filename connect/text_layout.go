@@ -8,8 +8,9 @@ import (
 // TextLayout is the layout that a CSV file had when a streaming query started reading it. Later
 // rows are read with the same layout.
 type TextLayout struct {
-	Delimiter string `json:"delimiter,omitempty"` // empty if no delimiter was detected because the rows have only one field
-	Quote     string `json:"quote,omitempty"`     // empty if there is no quote character
+	// Empty if no delimiter was detected because the rows have only one field.
+	Delimiter string `json:"delimiter,omitempty"`
+	Quote     string `json:"quote,omitempty"` // empty if there is no quote character
 	Header    bool   `json:"header,omitempty"`
 	Skip      int    `json:"skip,omitempty"` // lines before the header or the first row
 	Foreign   bool   `json:"-"`              // some of the text is not UTF-8

@@ -167,7 +167,8 @@ func ValueRows(v *ast.Values) iter.Seq2[[]ast.Expr, bool] {
 			for ; len(packed) > 0 && packed[0].After == i; packed = packed[1:] {
 				toks = toks[:0]
 				s := lex.NewScanner(packed[0].Pos, packed[0].Text)
-				for t, _ := s.Scan(); !t.EOF(); t, _ = s.Scan() { // ignore errors: readRun has already checked this text
+				// Ignore errors: readRun has already checked this text.
+				for t, _ := s.Scan(); !t.EOF(); t, _ = s.Scan() {
 					t.Pos.Offset += packed[0].Pos.Offset
 					toks = append(toks, t)
 				}

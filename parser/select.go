@@ -81,7 +81,8 @@ func (c *cursor) isSQLSelect() bool {
 		case depth > 0:
 		case isPipe(t):
 			return false
-		case before.Value == ".", lex.WordOf(before) == "AS": // in "t.from" and "AS select", the keyword is used as a name
+		case before.Value == ".", lex.WordOf(before) == "AS":
+			// In "t.from" and "AS select", the keyword is used as a name.
 		case strings.EqualFold(before.Value, "WITHIN"): // WITHIN GROUP is part of an aggregate call
 		case word == "FROM" && lex.WordOf(before) != "DISTINCT": // ignore the FROM in IS DISTINCT FROM
 			return true

@@ -98,7 +98,8 @@ func (l *diskBackend) compactWithReserve() bool {
 	if !l.blocks.PrepareCompaction(most) {
 		return !l.isReserveSpent() // another goroutine may have restored the reserve
 	}
-	_ = l.withoutReserve(func() error { return l.compact(most) }) // ignore the error; ensureReserve shows whether enough space was freed
+	// Ignore the error; ensureReserve shows whether enough space was freed.
+	_ = l.withoutReserve(func() error { return l.compact(most) })
 	return l.ensureReserve()
 }
 

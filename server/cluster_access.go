@@ -126,7 +126,8 @@ func (a *clusterAccess) acquire(ctx context.Context, token string) (*sharedConne
 	if before := a.connections[token]; before != nil && before.users == 0 {
 		err = before.Close()
 	}
-	if a.connections[token] != nil || len(a.connections) < maxConnections { // in these cases the connection is not shared
+	if a.connections[token] != nil || len(a.connections) < maxConnections {
+		// In these cases the connection is not shared.
 		a.connections[token] = c
 	}
 	return c, err
@@ -160,7 +161,8 @@ func (a *clusterAccess) newAdmin(token string) *admin.Admin {
 		Addrs: []string{a.node.Addr()}, RetryTimeout: clusterWait, Token: token, StreamWindow: ownStreamWindow,
 	}
 	if certs := a.cfg.Node.Certs; certs != nil {
-		cfg.Dialer.TLS = certs.AnonymousClientTLS() // do not send the node certificate, which would give the caller the privileges of a node
+		// Do not send the node certificate, which would give the caller the privileges of a node.
+		cfg.Dialer.TLS = certs.AnonymousClientTLS()
 	}
 	return &admin.Admin{Client: client.New(cfg), Addrs: cfg.Addrs, Wait: clusterWait}
 }

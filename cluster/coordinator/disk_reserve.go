@@ -14,7 +14,8 @@ import (
 func (c *Coordinator) releaseReserve() bool {
 	given := c.cfg.Stores.ReleaseReserve != nil && c.cfg.Stores.ReleaseReserve()
 	if given {
-		c.canYield.Store(c.started.Load() && len(c.Info().Voters) > 1) // this is only an estimate until markFullDisks runs
+		// This is only an estimate until markFullDisks runs.
+		c.canYield.Store(c.started.Load() && len(c.Info().Voters) > 1)
 		c.diskFull.Store(true)
 		c.cfg.Logger.Error("the disk is full, so the space reserved for the Raft log is now in use; " +
 			"remove files or free up disk space")

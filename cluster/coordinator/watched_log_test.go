@@ -73,7 +73,8 @@ func TestPieces(t *testing.T) {
 				t.Errorf("the log has %d to %d, not %d to %d", first, last, step.first, step.last)
 			}
 		}
-		if err := log.DeleteRange(18_500, 20_000); err != nil { // delete entries as if a new leader had overwritten them
+		// Delete entries as if a new leader had overwritten them.
+		if err := log.DeleteRange(18_500, 20_000); err != nil {
 			t.Fatal(err)
 		}
 		if last, _ := log.LastIndex(); last != 18_499 {

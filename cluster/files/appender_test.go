@@ -104,7 +104,9 @@ func TestAppender(t *testing.T) {
 					group[i] = &pendingAppend{ctx: t.Context(), req: req, done: make(chan appendResult, 1)}
 				}
 				a.queue.Put(group...)
-				synctest.Wait() // all responses are buffered after this; synctest reports a hung goroutine as a deadlock
+				// All responses are buffered after this; synctest reports a hung goroutine as a
+				// deadlock.
+				synctest.Wait()
 				a.close()
 				for i, add := range group {
 					select {

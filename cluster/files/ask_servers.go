@@ -21,7 +21,8 @@ const askTimeout = 3 * time.Second
 
 // latestState returns a state that includes all changes acknowledged before the call.
 func (s *Service) latestState(ctx context.Context) (*state.State, error) {
-	pin, err := s.cluster.Pin(ctx, &api.PinRequest{Session: rand.Uint64(), End: true}) // Pin is called only to get the log index
+	// Pin is called only to get the log index.
+	pin, err := s.cluster.Pin(ctx, &api.PinRequest{Session: rand.Uint64(), End: true})
 	if err != nil {
 		return nil, err
 	}

@@ -36,7 +36,9 @@ func (s *Service) Held(req *api.HeldRequest, stream grpc.ServerStreamingServer[a
 	if err != nil {
 		return status.Errorf(codes.Aborted, "%s: %s", s.blocks.Placement().Name(id), status.Convert(err).Message())
 	}
-	st, err := s.latestState(ctx) // read the state after listing the blocks, so that it includes blocks committed in the meantime
+	// Read the state after listing the blocks, so that it includes blocks committed in the
+	// meantime.
+	st, err := s.latestState(ctx)
 	if err != nil {
 		return err
 	}

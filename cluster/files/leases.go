@@ -18,9 +18,10 @@ import (
 
 // Lease durations.
 const (
-	leaseTime     = 30 * time.Minute // lifetime after opening or renewal
-	leaseRenew    = 10 * time.Minute // renewal interval
-	leaseRotation = time.Minute      // roughly how long one lease is used for new blocks, and how long an idle lease is kept
+	leaseTime  = 30 * time.Minute // lifetime after opening or renewal
+	leaseRenew = 10 * time.Minute // renewal interval
+	// Roughly how long one lease is used for new blocks, and how long an idle lease is kept.
+	leaseRotation = time.Minute
 	leaseWait     = 10 * time.Second // timeout for opening a lease
 )
 

@@ -37,7 +37,8 @@ func openPublic(path string) (*os.File, error) {
 		if err != nil {
 			return nil, err
 		}
-		path = here + string(filepath.Separator) + path // do not clean the path, because ".." depends on the symlinks before it
+		// Do not clean the path, because ".." depends on the symlinks before it.
+		path = here + string(filepath.Separator) + path
 	}
 	top := filepath.VolumeName(path) + string(filepath.Separator)
 	way, err := openDir(nil, nil, top) // the directories opened so far, starting at the root

@@ -66,7 +66,7 @@ func DecodeScramKeys(text string, token [32]byte) (k ScramKeys, ok bool) {
 
 const ticketPrefix = "rst1_"
 
-// Ticket returns a credential that stands in for a token. A server sends a ticket when it has
+// Ticket returns a credential that is used instead of a token. A server sends a ticket when it has
 // verified a client's token without ever receiving the token itself. Only servers can create
 // tickets, because tickets are signed with the gossip key. A ticket is valid for as long as its
 // token is.

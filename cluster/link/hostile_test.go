@@ -311,7 +311,8 @@ func TestHostileConsumers(t *testing.T) {
 			"the receiver closed the link before everything was sent"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // the world is created only for its allocator
+			// The world is created only for its allocator.
+			w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT)
 			sentAll := make(chan struct{})
 			l := newListener()
 			s := grpc.NewServer(append(serverOptions(), grpc.ForceServerCodecV2(raw{}),

@@ -53,7 +53,8 @@ func (n *Node) authorize(ctx context.Context, call *tap.Info) (context.Context, 
 	}
 	required, known := leastRole(call.FullMethodName)
 	if !known {
-		return nil, status.Error(codes.Unimplemented, "no such method") // later releases rely on this code to probe for new methods
+		// Later releases rely on this code to probe for new methods.
+		return nil, status.Error(codes.Unimplemented, "no such method")
 	}
 	ctx = context.WithValue(ctx, callerKey{}, who)
 	if err := requireRole(ctx, required); err != nil {

@@ -30,7 +30,8 @@ func (n *Node) limitContacts(list []string) []string {
 	}
 	turn := time.Now().Truncate(contactRotation).Unix()
 	rank := func(addr string) uint64 {
-		if slices.Contains(n.cfg.Join, addr) { // prefer --join addresses, since all other nodes may have changed their addresses
+		// Prefer --join addresses, since all other nodes may have changed their addresses.
+		if slices.Contains(n.cfg.Join, addr) {
 			return 0
 		}
 		return xxh3.HashString(fmt.Sprint(turn, n.addr, addr))

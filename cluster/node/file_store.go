@@ -95,7 +95,8 @@ func (n *Node) startStore(dialer wire.Dialer) {
 		Block: blocks.MaxBlock, Small: files.ClientBlockSizes.Small, MergeRun: files.ClientBlockSizes.MergeRun,
 	})
 	n.stop.push(func() error { s.close(); return nil })
-	n.stop.push(func() error { s.client.Close(); return nil }) // close the client first, so that a killed node sends nothing
+	// Close the client first, so that a killed node sends nothing.
+	n.stop.push(func() error { s.client.Close(); return nil })
 	service := files.NewService(storeCluster{n}, s.blocks, own, s.files)
 	n.stop.push(func() error { service.Close(); return nil })
 	s.upkeep = upkeep.Start(upkeep.Config{

@@ -34,9 +34,10 @@ type attempt struct {
 	events     chan partEvent
 	background sync.WaitGroup
 
-	seenAlive    map[state.Holder]bool // servers seen alive in gossip during this attempt; owned by the run method
-	filesChanged bool                  // the attempt failed because a file changed after planning; owned by the run method
-	denied       bool                  // the commit failed with permission denied; owned by the run method
+	seenAlive map[state.Holder]bool // servers seen alive in gossip during this attempt; owned by the run method
+	// The attempt failed because a file changed after planning; owned by the run method.
+	filesChanged bool
+	denied       bool // the commit failed with permission denied; owned by the run method
 
 	mu         sync.Mutex
 	parts      map[state.ID]*partProgress

@@ -31,7 +31,8 @@ type resultCache struct {
 	mu     sync.Mutex
 	reused uint64
 
-	inFlight map[resultKey]chan struct{} // for each key, a channel that is closed when the first query with that key finishes
+	// For each key, a channel that is closed when the first query with that key finishes.
+	inFlight map[resultKey]chan struct{}
 }
 
 // A resultKey is a hash of everything that determines a result.

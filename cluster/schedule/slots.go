@@ -238,7 +238,9 @@ func (v JobView) freeSlots(j *state.Job) (list []serverWithSlots, all int) {
 		}
 	}
 	if !others {
-		list, all = avoided, avoidedAll // use the avoided servers, as there is no alternative and the failure may have been transient
+		// Use the avoided servers, as there is no alternative and the failure may have been
+		// transient.
+		list, all = avoided, avoidedAll
 	}
 	slices.SortFunc(list, func(a, b serverWithSlots) int {
 		return cmp.Or(cmp.Compare(a.joined, b.joined), slices.Compare(a.holder.Node[:], b.holder.Node[:]))

@@ -67,9 +67,10 @@ const (
 	maxEndedAtPeak    = 10_000 // hard limit on finished jobs, including those retained for endedJobSpan
 	maxRecentFailures = 5      // external failures allowed within failedSpan
 	failedSpan        = int64(time.Minute / time.Microsecond)
-	maxAttempts       = 20                                        // limit on all attempts, in case the job crashes its servers
-	endedJobSpan      = int64(2 * time.Minute / time.Microsecond) // how long jobs beyond maxEndedJobs are retained
-	maxAvoided        = MaxSlots
+	// Limit on all attempts, in case the job crashes its servers.
+	maxAttempts  = 20
+	endedJobSpan = int64(2 * time.Minute / time.Microsecond) // how long jobs beyond maxEndedJobs are retained
+	maxAvoided   = MaxSlots
 )
 
 // Job returns the job with the given ID.

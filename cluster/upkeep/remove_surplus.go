@@ -140,7 +140,8 @@ func (u *Upkeep) countHolders(
 			bytes += int64(list[n].Length)
 			n++
 		}
-		if verify && u.repairPace.wait(u.ctx, bytes) != nil { // rate-limit verification, which reads as much data as a repair
+		// Rate-limit verification, which reads as much data as a repair.
+		if verify && u.repairPace.wait(u.ctx, bytes) != nil {
 			return
 		}
 		ctx, cancel := context.WithTimeout(u.ctx, askTimeout)

@@ -307,7 +307,8 @@ func flightAccessRules(t *testing.T, s *testServer, adminToken string) (rules []
 		if st.least >= writer && !strings.HasPrefix(st.text, "FROM") { // an update returns no rows
 			rules = append(rules, grpcRule(t, service+"DoPut", st.text, st.least, func(ctx context.Context) error {
 				_, err := c.ExecuteUpdate(ctx, st.text)
-				if errors.Is(err, io.EOF) { // the call was rejected before the send, and Arrow's client drops the status
+				if errors.Is(err, io.EOF) {
+					// The call was rejected before the send, and Arrow's client drops the status.
 					err = emptyPut(ctx, c)
 				}
 				return err

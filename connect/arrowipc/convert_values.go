@@ -112,7 +112,8 @@ func timesOfDay[T int32 | int64](unit int16) converter {
 			us, ok := toMicros(unit, int64(v))
 			return us, ok && us >= 0 && us <= 86_400_000_000
 		})
-		if bad := (*valueError)(nil); errors.As(err, &bad) { // INT is only an intermediate type, so do not name it in the error
+		if bad := (*valueError)(nil); errors.As(err, &bad) {
+			// INT is only an intermediate type, so do not name it in the error.
 			bad.msg = fmt.Sprintf("value %v is out of range for a time of day",
 				recast.Slice[T](r.b[0].Bytes())[r.from+bad.row])
 		}

@@ -75,14 +75,15 @@ type ColumnSet struct {
 
 // ColumnDetails holds the parsing settings of a column other than its type.
 type ColumnDetails struct {
-	Guessed bool              // the type was inferred, so a value that would have changed the inference is invalid
-	Kinds   bool              // the file quotes only strings, so a quoted value does not fit an inferred non-string type
-	Padded  bool              // whitespace around a value is ignored if the type is not STRING
-	Odd     bool              // on invalid UTF-8, the read can be retried with another encoding
-	Zone    string            // time zone for TIMESTAMP values without one; empty for UTC
-	Dates   text.DateSpelling // date format of the column; 0 for ISO 8601
-	Within  string            // name of the stored column that contains this field; empty for a top-level column
-	Null    []byte            // quoted text that means NULL unless the type is STRING; may be nil
+	Guessed bool // the type was inferred, so a value that would have changed the inference is invalid
+	// The file quotes only strings, so a quoted value does not fit an inferred non-string type.
+	Kinds  bool
+	Padded bool              // whitespace around a value is ignored if the type is not STRING
+	Odd    bool              // on invalid UTF-8, the read can be retried with another encoding
+	Zone   string            // time zone for TIMESTAMP values without one; empty for UTC
+	Dates  text.DateSpelling // date format of the column; 0 for ISO 8601
+	Within string            // name of the stored column that contains this field; empty for a top-level column
+	Null   []byte            // quoted text that means NULL unless the type is STRING; may be nil
 }
 
 // NewColumnSet returns a set of columns of the given types. The argument named nested is a function

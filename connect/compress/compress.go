@@ -46,7 +46,8 @@ func Open(in scan.Input, kind, display string) (scan.Input, error) {
 	} else if n > 0 && Detect(head[:n]) != kind {
 		return nil, damageError(gzip.ErrHeader, kind, display)
 	}
-	if in.Size() >= 0 && (kind == Zstd || kind == Xz) { // skip this for a pipe, where waiting for more bytes could delay the first rows
+	// Skip this for a pipe, where waiting for more bytes could delay the first rows.
+	if in.Size() >= 0 && (kind == Zstd || kind == Xz) {
 		n, err := in.ReadAt(head[:WindowHeadBytes], 0)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil, scan.ReadError(err, display)

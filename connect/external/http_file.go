@@ -195,7 +195,8 @@ func parseContentRange(h http.Header) (part filePart, ok bool) {
 	}
 	part = filePart{from: int64(from), end: int64(to) + 1, size: -1, ranged: true}
 	if size, err := strconv.ParseUint(strings.TrimSpace(total), 10, 62); err == nil {
-		part.size, part.end = int64(size), min(part.end, int64(size)) // some servers echo the requested end, even past the end of the file
+		// Some servers echo the requested end, even past the end of the file.
+		part.size, part.end = int64(size), min(part.end, int64(size))
 	}
 	return part, part.from < part.end
 }

@@ -76,7 +76,8 @@ func (d *dialer) findProxy(r *http.Request) (*url.URL, error) {
 func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	to := &net.Dialer{Timeout: dialTimeout, KeepAlive: 30 * time.Second}
 	if _, isProxy := d.proxies.Load(address); d.access.CheckIP != nil && !isProxy {
-		to.Control = func(_, address string, _ syscall.RawConn) error { // the Control function runs after DNS resolution
+		// The Control function runs after DNS resolution.
+		to.Control = func(_, address string, _ syscall.RawConn) error {
 			found, err := netip.ParseAddrPort(address)
 			if err != nil {
 				return err

@@ -23,7 +23,8 @@ func openBinary(
 		}
 	}
 	member, inArchive := in.(*archive.Member)
-	if inArchive && member.Notice != "" && k.format != "xlsx" { // the sources for these formats cannot report which member was chosen
+	if inArchive && member.Notice != "" && k.format != "xlsx" {
+		// The sources for these formats cannot report which member was chosen.
 		return nil, &connect.Error{
 			File: display, Msg: "the archive contains multiple files",
 			Hint: "select the " + k.format + " file with (member = '…')",

@@ -82,7 +82,8 @@ func TestColumnsCutAnywhere(t *testing.T) {
 				}
 			}
 		}
-		if format == "arrows" && ends > out.Len()/10 { // a stream may validly end only in the padding after the schema or a batch
+		// A stream may validly end only in the padding after the schema or a batch.
+		if format == "arrows" && ends > out.Len()/10 {
 			t.Errorf("a stream ends well at %d of %d places", ends, out.Len())
 		}
 	}

@@ -211,7 +211,8 @@ func open(ctx context.Context, in scan.Input, k fileKind, display string, o conn
 		return nil, err // avoid returning a nil *Source as a non-nil interface
 	}
 	if member, ok := in.(*archive.Member); ok && member.Notice != "" {
-		src.Notices = slices.Insert(src.Notices, 0, member.Notice) // insert at the front, because only the first notice is shown for a glob
+		// Insert at the front, because only the first notice is shown for a glob.
+		src.Notices = slices.Insert(src.Notices, 0, member.Notice)
 	}
 	return src, nil
 }

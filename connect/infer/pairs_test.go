@@ -16,7 +16,8 @@ func TestPairsOfForms(t *testing.T) {
 	}{
 		{"BOOL", []string{"true", "false", "TRUE"}, types.BOOL},
 		{"INT", []string{"0", "-17", "123456789"}, types.INT},
-		{"id", []string{"9223372036854775807", "-9007199254740993"}, types.INT}, // these values would lose digits as FLOAT
+		// These values would lose digits as FLOAT.
+		{"id", []string{"9223372036854775807", "-9007199254740993"}, types.INT},
 		{"FLOAT", []string{"1.5", "-0.25", "2e10", "1E-3", "12345.678"}, types.FLOAT},
 		{"long", []string{"9223372036854775808", "-99999999999999999999999999999999999999"}, Whole},
 		{"DATE", []string{"2026-01-31", "1999-12-01"}, types.DATE},

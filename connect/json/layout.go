@@ -154,7 +154,8 @@ func (s *sampler) keys(ctx context.Context, format string) (*keyShapes, error) {
 	switch {
 	case isReadFailure(fault):
 		return nil, fault
-	case fault == nil && (!s.faults || l.lines): // if both layouts have errors, prefer reading by line, which loses fewer rows
+	case fault == nil && (!s.faults || l.lines):
+		// If both layouts have errors, prefer reading by line, which loses fewer rows.
 		return other, nil
 	case fault != nil && l.lines: // reading by line produces the better error message
 		return nil, fault

@@ -16,7 +16,8 @@ import (
 // order.
 func (s *sampler) readKeys(r connect.Reader) (*keyShapes, error) {
 	keys := newFields()
-	rows, coming, ended := 0, 0, false // rows counts the valid rows; the coming variable counts the rows in pending batches
+	// rows counts the valid rows; the coming variable counts the rows in pending batches.
+	rows, coming, ended := 0, 0, false
 	var pending []*sampledKeys
 	for {
 		enough := ended || !s.whole && rows+coming >= s.rows

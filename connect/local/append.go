@@ -46,7 +46,8 @@ func (w *Writer) appendToTarget() error {
 		return w.overtakenError(nil)
 	}
 	if now, err := t.Stat(); err != nil || w.origInfo != nil && (!os.SameFile(w.origInfo, now) || end < w.origSize) {
-		return cmp.Or(err, w.overtakenError(nil)) // the target was replaced, and the new file may have different columns or no header
+		// The target was replaced, and the new file may have different columns or no header.
+		return cmp.Or(err, w.overtakenError(nil))
 	}
 	if _, err := fmt.Fprintf(w.f, markEnd, end); err != nil {
 		return err

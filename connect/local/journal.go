@@ -21,7 +21,8 @@ const journalName = ".rainsql-commit"
 
 // A journalEntry describes one file of a commit. Paths are relative to the journal's directory.
 type journalEntry struct {
-	From  string `json:"from,omitempty"` // the temporary file; "" for an append, whose commit only removes the target's mark
+	// The temporary file; "" for an append, whose commit only removes the target's mark.
+	From  string `json:"from,omitempty"`
 	To    string `json:"to"`
 	Fresh bool   `json:"fresh,omitempty"` // the file named by To must not exist yet
 }

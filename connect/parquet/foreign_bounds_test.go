@@ -49,7 +49,8 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 		{meta.Int64, meta.None, known, between(int8(-3), int8(5)), whole(5), whole(-4), true, true},
 		// The minimum is greater than the maximum.
 		{meta.Int64, meta.None, known, between(int8(5), int8(-3)), whole(9), whole(9), false, false},
-		{meta.Int64, meta.None, known, between(int8(-3), int4(5)), whole(9), whole(9), false, false}, // the bound has the wrong size
+		// The bound has the wrong size.
+		{meta.Int64, meta.None, known, between(int8(-3), int4(5)), whole(9), whole(9), false, false},
 		{meta.Int64, meta.None, known, between(int4(-3), int8(5)), whole(9), whole(9), false, false},
 		{meta.Int32, meta.None, known, between(int4(-3), int8(5)), whole(9), whole(9), false, false},
 		{meta.Float, meta.None, known, between(int4(0), double(2)), 2.5, -1.0, false, false},

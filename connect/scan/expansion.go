@@ -74,7 +74,8 @@ func (e *Expansion) Release() {
 func (e *Expansion) request() error {
 	if more := e.bytes - freeExpansionBytes - e.budget.Requested(); more > 0 {
 		if err := e.budget.Request(more); err != nil {
-			return &connect.Error{Msg: err.Error(), Err: err} // wrap the error, so that the file is not reported as damaged
+			// Wrap the error, so that the file is not reported as damaged.
+			return &connect.Error{Msg: err.Error(), Err: err}
 		}
 	}
 	return nil

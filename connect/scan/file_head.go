@@ -29,7 +29,8 @@ func ReadHead(in Input, off int64, n int) (head []byte, eof bool, err error) {
 	if size := in.Size(); size >= 0 {
 		n = int(min(int64(n), size-off+1))
 	}
-	if err := ClaimMemory("read buffer", 2*int64(n)); err != nil { // claim twice the size, because callers make a decoded copy
+	// Claim twice the size, because callers make a decoded copy.
+	if err := ClaimMemory("read buffer", 2*int64(n)); err != nil {
 		return nil, false, err
 	}
 	head = make([]byte, n)

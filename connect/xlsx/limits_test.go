@@ -59,7 +59,8 @@ func TestTextMayBeLongerThanATag(t *testing.T) {
 
 func TestSharedStringsOnDisk(t *testing.T) {
 	const count = 1000
-	text := func(i int) string { return strings.Repeat(fmt.Sprint(i, " "), i%3*3000) } // some of these strings are empty
+	// Some of these strings are empty.
+	text := func(i int) string { return strings.Repeat(fmt.Sprint(i, " "), i%3*3000) }
 	var shared, cells, want strings.Builder
 	for i := range count {
 		fmt.Fprintf(&shared, "<si><t>%s</t></si>", text(i))

@@ -46,11 +46,12 @@ type Session struct {
 	Env              analyze.Env // names defined in the session
 	Params, Settings map[string]string
 	Store            *places.Store
-	Catalog          func() (analyze.Catalog, *places.SessionOpener) // creates a catalog and its opener; completion closes the opener
-	Cache            *FileCache                                      // shared between completions
-	Reserve          func(bytes int64) error                         // see analyze.Analyzer.Reserve
-	Now              func() time.Time
-	Log              *zap.Logger
+	// Creates a catalog and its opener; completion closes the opener.
+	Catalog func() (analyze.Catalog, *places.SessionOpener)
+	Cache   *FileCache              // shared between completions
+	Reserve func(bytes int64) error // see analyze.Analyzer.Reserve
+	Now     func() time.Time
+	Log     *zap.Logger
 }
 
 // At returns the completions at a byte offset in the text, which may contain several statements and

@@ -49,7 +49,8 @@ func compressedZeros(t *testing.T, rows int) string {
 // Each file must be readable if there is enough memory. Otherwise the query must fail with an error
 // that names the limit.
 func TestExpandingFilesCountAgainstBudget(t *testing.T) {
-	parquet, err := os.ReadFile("testdata/long_value.parquet") // this file holds 24 million 'x' characters; pyarrow wrote it with zstd
+	// This file holds 24 million 'x' characters; pyarrow wrote it with zstd.
+	parquet, err := os.ReadFile("testdata/long_value.parquet")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -65,7 +65,8 @@ func (p ExternalPlace) Glob(pattern string) ([]string, error) {
 	}
 	names := make([]string, len(found))
 	for i, f := range found {
-		if _, _, err := p.clients.find(f.Address); err != nil { // check each match, because brace expansion can escape the allowed prefix
+		// Check each match, because brace expansion can escape the allowed prefix.
+		if _, _, err := p.clients.find(f.Address); err != nil {
 			return nil, err
 		}
 		if err := p.seen.pin(f.Address, f.Version, f.Size); err != nil {

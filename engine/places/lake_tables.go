@@ -94,7 +94,8 @@ func lakeCandidates(files []string) (list []lakeTable) {
 		for len(dirs) > 0 && (strings.Contains(dirs[len(dirs)-1], "=") || dirs[len(dirs)-1] == "_change_data") {
 			dirs = dirs[:len(dirs)-1]
 		}
-		if len(dirs) > 0 && len(dirs[len(dirs)-1]) == 2 { // Delta Lake's column mapping uses random two-letter directories
+		if len(dirs) > 0 && len(dirs[len(dirs)-1]) == 2 {
+			// Delta Lake's column mapping uses random two-letter directories.
 			add(&deltaLake, dirs[:len(dirs)-1])
 		}
 		add(&deltaLake, dirs)

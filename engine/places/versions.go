@@ -26,10 +26,11 @@ type Versions struct {
 	closed bool // no more files can be added
 	cached bool // files may be opened from the cache; the cluster validates them later
 
-	mu       sync.Mutex
-	paths    map[string][]string // files matched by each glob; in a graph, plain paths are included too
-	files    map[string]connector.InputFile
-	metadata map[string][]*multi.FileMetadata // for each glob, the metadata of its files in order; empty if two scans disagree
+	mu    sync.Mutex
+	paths map[string][]string // files matched by each glob; in a graph, plain paths are included too
+	files map[string]connector.InputFile
+	// For each glob, the metadata of its files in order; empty if two scans disagree.
+	metadata map[string][]*multi.FileMetadata
 
 	notices map[string]string // warnings about the responses for remote files
 	opened  map[string]bool   // remote files that were read, not just listed

@@ -78,7 +78,8 @@ func NewStoreTail(
 // A storePoll is the result of one poll.
 type storePoll struct {
 	ended, ranges []FileRange
-	names         map[string]bool // names already in this poll; a second file with the same name waits for the next poll
+	// Names already in this poll; a second file with the same name waits for the next poll.
+	names map[string]bool
 }
 
 func (t *StoreTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {

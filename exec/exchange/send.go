@@ -149,7 +149,8 @@ func (h *hashSender) Send(ctx context.Context, b *op.Batch) (op.Flow, error) {
 		if err != nil {
 			return op.Enough, err
 		}
-		part.Split, part.Origin, part.OriginRows = -1, nil, nil // clear the origin, because OriginRows would alias the slices in the parts field
+		// Clear the origin, because OriginRows would alias the slices in the parts field.
+		part.Split, part.Origin, part.OriginRows = -1, nil, nil
 		if _, err := h.to[i].send(ctx, Message{Batch: part, Split: -1}); err != nil {
 			return op.Enough, err
 		}

@@ -137,7 +137,8 @@ func (g *Governor) abortLargest(excess int64) {
 		if excess <= 0 {
 			return
 		}
-		excess, c.isAborted = excess-c.holds, true // isAborted needs no lock, because only the governor's goroutine uses it
+		// isAborted needs no lock, because only the governor's goroutine uses it.
+		excess, c.isAborted = excess-c.holds, true
 		c.abort(&op.ExhaustedError{Operator: "execution", Holds: c.holds, Limit: g.memory.Limit(), All: true})
 	}
 }

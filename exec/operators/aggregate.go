@@ -35,7 +35,8 @@ type Aggregate struct {
 	level   int                  // recursion depth of spilling
 	rows    int                  // partial step: rows seen since the last flush
 	passes  bool                 // partial step: keys are mostly unique, so skip grouping
-	counts  bool                 // the operator only counts rows, so a batch's row count may exceed what would fit in memory
+	// The operator only counts rows, so a batch's row count may exceed what would fit in memory.
+	counts bool
 }
 
 // An aggregateState holds the accumulator and input evaluators of one aggregate call.

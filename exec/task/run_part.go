@@ -267,7 +267,8 @@ func (r *execution) prepare(ctx context.Context) error {
 				}
 				q.scan.Count = len(s.Columns) == 0 && s.Filter == nil && isOnlyCounted(st, i)
 				queues[i] = q
-				if r.part.isLocal(st.ID, 0) { // all parts find the same splits, so only one part adds them to the statistics
+				// All parts find the same splits, so only one part adds them to the statistics.
+				if r.part.isLocal(st.ID, 0) {
 					r.stats.addExpectedBytes(q.splits)
 				}
 			}

@@ -101,7 +101,8 @@ type valueRun struct {
 func (v *valueCollector) runs(
 	c *groupedRows, rows []int32, compare func(i, j int) int, valid vec.Validity,
 ) (list []valueRun) {
-	for _, row := range c.values(rows, compare, valid) { // the sort is stable, so a value's first occurrence precedes its duplicates
+	// The sort is stable, so a value's first occurrence precedes its duplicates.
+	for _, row := range c.values(rows, compare, valid) {
 		if n := len(list); n > 0 && compare(int(list[n-1].row), int(row)) == 0 {
 			list[n-1].times += v.rowCountOf(row)
 			continue

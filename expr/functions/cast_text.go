@@ -252,7 +252,8 @@ func spelledHint(s []byte, cast string) string {
 				continue
 			}
 			at, ok := parseTime(string(s), f.parts, nil, text.ZoneOf(""))
-			if ok && len(fit) < 2 && timeOf(at).Year() >= 1000 { // %Y would also accept "26" and read it as the year 26 AD
+			// %Y would also accept "26" and read it as the year 26 AD.
+			if ok && len(fit) < 2 && timeOf(at).Year() >= 1000 {
 				fit = append(fit, fmt.Sprintf("strptime(x, '%s')%s", date+clock, cast))
 			}
 		}

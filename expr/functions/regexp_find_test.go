@@ -112,7 +112,8 @@ func TestStoppablePattern(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := fmt.Sprint(p.re.FindAllStringSubmatchIndex(s, -1))
-		for _, size := range []int{1 << 40, quickWork / 20} { // cover both the io.RuneReader path and the path that finds one match at a time
+		// Cover both the io.RuneReader path and the path that finds one match at a time.
+		for _, size := range []int{1 << 40, quickWork / 20} {
 			p.size = size
 			var got [][]int
 			if err := p.each(nil, []byte(s), func(at []int) error {

@@ -161,7 +161,8 @@ func TestIntervalUnits(t *testing.T) {
 	held := 0
 	for range 20_000 {
 		var sum [3]big.Int
-		text, between := "", false // the variable named between records an intermediate overflow, which is also rejected
+		// The variable named between records an intermediate overflow, which is also rejected.
+		text, between := "", false
 		for range 1 + r.IntN(3) {
 			u := units[r.IntN(len(units))]
 			names := strings.Fields(u.names)

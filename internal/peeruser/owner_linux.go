@@ -80,7 +80,8 @@ func ownerByNetlink(local, remote netip.AddrPort) (uint32, error) {
 		return 0, err
 	}
 	var buffer [1024]byte
-	n, _, err := unix.Recvfrom(fd, buffer[:], unix.MSG_DONTWAIT) // the kernel has already responded by the time Sendto returns
+	// The kernel has already responded by the time Sendto returns.
+	n, _, err := unix.Recvfrom(fd, buffer[:], unix.MSG_DONTWAIT)
 	if err != nil {
 		return 0, err
 	}

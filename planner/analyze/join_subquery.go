@@ -12,10 +12,11 @@ import (
 // side is computed on that side before the join, so its value can be a join key. A subquery that
 // reads both sides is computed on the joined rows, which is correct only for an inner join.
 type joinSides struct {
-	join       *logical.Join
-	after      []func(*boundTable) bool // deferred functions that attach subqueries; used when a subquery reads both sides
-	results    map[int]bool             // IDs of the result columns of the deferred subqueries
-	conditions []expr.Expr              // conditions that read the results of the deferred subqueries
+	join *logical.Join
+	// Deferred functions that attach subqueries; used when a subquery reads both sides.
+	after      []func(*boundTable) bool
+	results    map[int]bool // IDs of the result columns of the deferred subqueries
+	conditions []expr.Expr  // conditions that read the results of the deferred subqueries
 }
 
 // allPairs returns a relation with the columns of both sides, which a subquery can read.

@@ -42,7 +42,8 @@ func (a *Analyzer) findOuterAggregates(rows *scope, v *ast.Select) {
 			}
 			if names != nil && slices.Contains(clausesOverGroups, f.clause) {
 				a.outerAggregates.add(c, names.block)
-			} else if names != nil && f.clause == "WHERE" { // the column was probably meant to come from the subquery's own table
+			} else if names != nil && f.clause == "WHERE" {
+				// The column was probably meant to come from the subquery's own table.
 				a.errorf(c, "", "%s aggregates over the outer query, so it is not allowed in that query's "+
 					"WHERE clause", a.nodeText(c))
 			}

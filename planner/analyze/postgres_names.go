@@ -54,7 +54,8 @@ func postgresNameOf(e ast.Expr) (name string, sure bool) {
 	case *ast.Paren:
 		return postgresNameOf(e.X)
 	case *ast.Index:
-		if r, ok := e.X.(*ast.Ref); ok && !r.Name.Quoted && strings.EqualFold(r.Name.Text, "array") { // this may be the array literal ARRAY[x]
+		if r, ok := e.X.(*ast.Ref); ok && !r.Name.Quoted && strings.EqualFold(r.Name.Text, "array") {
+			// This may be the array literal ARRAY[x].
 			return "array", true
 		}
 		return postgresNameOf(e.X)

@@ -38,7 +38,8 @@ type Join struct {
 	In         bool         `json:"in,omitempty"`
 	ProbeTypes []types.Type `json:"probe_types"` // types of all probe columns
 	BuildTypes []types.Type `json:"build_types"`
-	Out        []int        `json:"out"` // output columns, as indexes into the probe columns followed by the build columns or the mark
+	// Output columns, as indexes into the probe columns followed by the build columns or the mark.
+	Out []int `json:"out"`
 }
 
 // Pairs reports whether the join outputs columns from both sides.

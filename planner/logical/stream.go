@@ -149,7 +149,8 @@ type TimeWindow struct {
 	Start, End int    // IDs of the key columns
 	// SharedStart is set if windows with different ends have the same start, as for cumulate.
 	SharedStart bool
-	// WholeDays is set if the size is a number of days, so that the boundaries depend on the time zone.
+	// WholeDays is set if the size is a number of days. The boundaries then depend on the time
+	// zone.
 	WholeDays bool
 	// Step is the interval between the ends of processing-time windows, in microseconds. It is 0
 	// for event-time windows.

@@ -245,7 +245,9 @@ func TestFailedOperation(t *testing.T) {
 				continue
 			}
 			p, err := play(s)
-			disk.SetHook(nil) // remove the hook: this run may not have reached the fault, and verification must not hit it
+			// Remove the hook: this run may not have reached the fault, and verification must not
+			// hit it.
+			disk.SetHook(nil)
 			if verr := p.verify(s); verr != nil {
 				t.Fatalf("operation %d failed: %v", n, verr)
 			}

@@ -37,7 +37,8 @@ type player struct {
 	now   time.Time
 	put   map[int]namespace.Block
 
-	size, trash, compactable int64 // disk capacity, and the bytes that emptying the trash and compacting would each free
+	// Disk capacity, and the bytes that emptying the trash and compacting would each free.
+	size, trash, compactable int64
 }
 
 // id returns the ID of block n, which the store may have chosen.

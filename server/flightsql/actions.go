@@ -32,7 +32,8 @@ func (s *server) act(ctx context.Context, c caller, a *messages.Action) (*messag
 		body, err = s.prepare(ctx, c, a.Body)
 	case "BeginTransaction": // a no-op, accepted because many clients start a transaction for each query
 		body = pack("ActionBeginTransactionResult", &messages.Handle{Handle: []byte(rand.Text())})
-	case "EndTransaction", "ClosePreparedStatement": // the server keeps no state for transactions or prepared statements
+	case "EndTransaction", "ClosePreparedStatement":
+		// The server keeps no state for transactions or prepared statements.
 	case "CancelFlightInfo":
 		body, err = s.cancel(c, a.Body)
 	case "CancelQuery":

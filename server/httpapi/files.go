@@ -49,7 +49,8 @@ func (a *API) getFile(w http.ResponseWriter, r *http.Request) error {
 		return done(explainMissing(err))
 	}
 	header := w.Header()
-	header.Set("Content-Type", "application/octet-stream") // never serve HTML, because its scripts would run with this server's origin
+	// Never serve HTML, because its scripts would run with this server's origin.
+	header.Set("Content-Type", "application/octet-stream")
 	header.Set("Content-Disposition",
 		mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)}))
 	header.Set("Content-Length", strconv.FormatInt(f.Size(), 10))
@@ -73,7 +74,9 @@ func (a *API) putFile(w http.ResponseWriter, r *http.Request) error {
 	}
 	release, err := a.access.Memory().ReserveQueued(r.Context(), "upload", session.UploadMemory(r.ContentLength))
 	if err != nil {
-		if r.Header.Get("Expect") == "" { // without an Expect header, the client sends the whole body before it reads the response
+		if r.Header.Get("Expect") == "" {
+			// Without an Expect header, the client sends the whole body before it reads the
+			// response.
 			_, _ = io.CopyN(io.Discard, r.Body, maxDrainedBytes)
 		}
 		return done(err)

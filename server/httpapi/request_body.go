@@ -24,7 +24,8 @@ func readText(w http.ResponseWriter, r *http.Request, memory *op.Reservation) (s
 	if errors.As(err, new(*op.ExhaustedError)) {
 		text.Reset()
 		memory.Release()
-		_, _ = io.Copy(io.Discard, body) // drain the body, because most clients send all of it before they read the response
+		// Drain the body, because most clients send all of it before they read the response.
+		_, _ = io.Copy(io.Discard, body)
 	}
 	if errors.As(err, new(*http.MaxBytesError)) {
 		return "", errLongQuery

@@ -35,7 +35,8 @@ type client struct {
 	multiStatement bool // running a multi-statement query, which is an implicit transaction
 	statements     map[string]*prepared
 	portals        map[string]*portal
-	actualColumns  map[string]types.Schema // the actual result columns of queries whose columns differed from the plan, keyed by query
+	// The actual result columns of queries whose columns differed from the plan, keyed by query.
+	actualColumns map[string]types.Schema
 
 	budget      *op.Memory      // process-wide memory budget; may be nil
 	retained    *op.Reservation // memory for prepared statements and portals

@@ -42,7 +42,8 @@ func DefinitionMemory(script string) int64 {
 			words = words[:0]
 		case len(words) < maxDefinitionWords:
 			if words = append(words, word); isDefinition(words) {
-				return parser.MemoryEstimate(script) / 2 // halve the estimate, because it also covers tokens and formatting
+				// Halve the estimate, because it also covers tokens and formatting.
+				return parser.MemoryEstimate(script) / 2
 			}
 		}
 	}

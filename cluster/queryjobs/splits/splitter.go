@@ -156,7 +156,8 @@ func (r *remoteScan) translateError(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil && ctx.Err() != context.DeadlineExceeded {
 		return cause
 	}
-	if status.Code(err) == codes.FailedPrecondition { // the servers see different sources, which is not a server failure
+	if status.Code(err) == codes.FailedPrecondition {
+		// The servers see different sources, which is not a server failure.
 		return fmt.Errorf("%s", status.Convert(err).Message())
 	}
 	return r.blame(err)
@@ -213,7 +214,9 @@ func (r *remoteSplits) Take(ctx context.Context, maxSplits int) (task.TakenSplit
 		case asked <- answer{got, err}:
 		case <-ctx.Done():
 			if err != nil {
-				r.FailTasks(err) // fail the tasks, since assigned splits may be lost while other servers wait for their counts
+				// Fail the tasks, since assigned splits may be lost while other servers wait for
+				// their counts.
+				r.FailTasks(err)
 			}
 			r.keepForNextTask(got)
 		}

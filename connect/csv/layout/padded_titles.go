@@ -47,7 +47,8 @@ func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool)
 		case i > 2 && rows[0].countFilledFields() > 1 && namesTypedColumns(rows[0], rows[1:i]):
 			return i, false // the rows above form a separate table
 		case hasTypedColumn(below):
-			groups := widest > 1 && !separated && !hasDistinctNames(r) // the names would be ambiguous without the row above them
+			// The names would be ambiguous without the row above them.
+			groups := widest > 1 && !separated && !hasDistinctNames(r)
 			partialHeader := i == 1 && !separated && widest > 1 && hasOnlyNames(rows[0]) && !hasGaps(rows[0])
 			return i, namesTypedColumns(r, below) && !groups && !partialHeader && (sparse || widest < n)
 		case widest <= 1 && len(below) > 0 && hasDistinctNames(r) && !repeatsName(r, below):

@@ -78,7 +78,8 @@ func (w *Rewriter) fill() {
 	// grow geometrically to avoid reparsing a long row too often
 	w.raw = append(w.raw, make([]byte, max(pieceBytes, len(w.text)))...)
 	var err error
-	for n := 0; have < len(w.raw) && err == nil; have += n { // io.ReadFull is not used, because it would hide whether the source is truncated
+	// io.ReadFull is not used, because it would hide whether the source is truncated.
+	for n := 0; have < len(w.raw) && err == nil; have += n {
 		n, err = w.src.Read(w.raw[have:])
 	}
 	w.raw = w.raw[:have]

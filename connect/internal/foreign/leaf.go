@@ -145,7 +145,8 @@ func timestamps(unit arrow.TimeUnit, nanos int64) Leaf {
 		if nanos >= 1000 {
 			return v * arrow.Timestamp(nanos/1000)
 		}
-		return (v - (v%1000+1000)%1000) / 1000 // round down; the generated values are small enough that this cannot overflow
+		// Round down; the generated values are small enough that this cannot overflow.
+		return (v - (v%1000+1000)%1000) / 1000
 	}
 	return leaf(&arrow.TimestampType{Unit: unit, TimeZone: "UTC"}, types.TIMESTAMP, gen, want, add[arrow.Timestamp])
 }

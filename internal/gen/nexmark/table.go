@@ -9,10 +9,11 @@ import (
 
 // A Table describes a table of generated events in a query plan.
 type Table struct {
-	Events int64  `json:"events"`         // total number of events of all kinds
-	Rate   int64  `json:"rate"`           // events per second
-	Seed   uint64 `json:"seed"`           // see New
-	Kind   string `json:"kind,omitempty"` // one of Kinds; if empty, the table has events of all kinds, in the format that Lines writes
+	Events int64  `json:"events"` // total number of events of all kinds
+	Rate   int64  `json:"rate"`   // events per second
+	Seed   uint64 `json:"seed"`   // see New
+	// One of Kinds; if empty, the table has events of all kinds, in the format that Lines writes.
+	Kind string `json:"kind,omitempty"`
 }
 
 // Kinds holds the name of each Kind, indexed by its value.

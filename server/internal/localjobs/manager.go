@@ -177,7 +177,8 @@ func (m *Manager) Replace(ctx context.Context, name, text string, params, settin
 }
 
 func (m *Manager) define(ctx context.Context, spec state.ContinuousJobSpec, replace bool) error {
-	spec.Params, spec.Settings = maps.Clone(spec.Params), maps.Clone(spec.Settings) // clone the maps, because the session may modify them
+	// Clone the maps, because the session may modify them.
+	spec.Params, spec.Settings = maps.Clone(spec.Params), maps.Clone(spec.Settings)
 	spec.User, spec.Programs = m.cfg.Creator(ctx)
 	dir, err := os.Getwd()
 	if err != nil {

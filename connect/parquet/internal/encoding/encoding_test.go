@@ -242,7 +242,8 @@ func TestCutRunHeader(t *testing.T) {
 // TestSkipFrontCoded checks that skipping works for front-coded fixed-width values, which are not
 // at fixed offsets in the page.
 func TestSkipFrontCoded(t *testing.T) {
-	page := append(appendDelta(appendDelta(nil, []int64{0, 1, 0}), []int64{2, 1, 2}), "abcde"...) // the values are ab, ac and de
+	// The values are ab, ac and de.
+	page := append(appendDelta(appendDelta(nil, []int64{0, 1, 0}), []int64{2, 1, 2}), "abcde"...)
 	var p Strings
 	p.SetWidth(2)
 	if err := errors.Join(p.Page(meta.DeltaByteArray, padded(string(page)), 3), p.Skip(1)); err != nil {

@@ -116,7 +116,8 @@ func readCutPage(t *testing.T, name string, open func() pageReader, enc meta.Enc
 		if err != nil {
 			break
 		}
-		if got[0] != want[read] && enc != meta.ByteStreamSplit { // for BYTE_STREAM_SPLIT, truncation shifts the byte streams
+		// For BYTE_STREAM_SPLIT, truncation shifts the byte streams.
+		if got[0] != want[read] && enc != meta.ByteStreamSplit {
 			t.Errorf("%s, %d bytes: value %d is %s, not %s", name, len(data), read, got[0], want[read])
 			return
 		}
