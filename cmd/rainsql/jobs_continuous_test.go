@@ -28,6 +28,7 @@ func idleLoop(ctx context.Context, job continuous.Job, report func(continuous.St
 	report(continuous.Status{
 		Epoch: 12, LagBytes: 2048, LagTime: 1500 * time.Millisecond, Watermark: time.Unix(1e9, 0), StateBytes: 3 << 20,
 		Read: 10, Used: 4, Filtered: 3, Late: 2, Skipped: 1, Files: 2,
+		Operators: []continuous.OperatorState{{What: "count(*) BY k", Bytes: 1 << 20}},
 	})
 	select {
 	case <-job.Drain:
@@ -81,10 +82,10 @@ func TestContinuousCommands(t *testing.T) {
 		errs string // expected prefix of standard error
 	}{
 		{args: "jobs", out: "N,hot,running,anyone,TIME,X,,,n1,4,12,X,,FROM 'a.csv' FOLLOW INTO 'b.csv'\n"},
-		{args: "job show hot", out: "job        hot N\nstatus     running\nuser       anyone\ncreated    TIME\ndriver     n1, since TIME\nepoch      12\nlag        2.0KB, 1.50 s\nwatermark  TIME\nstate      3.1MB\nfiles      2\n" +
+		{args: "job show hot", out: "job        hot N\nstatus     running\nuser       anyone\ncreated    TIME\ndriver     n1, since TIME\nepoch      12\nrate       0 rows per second\nlag        2.0KB, 1.50 s\nwatermark  TIME\nstate      3.1MB\n           1.0MB in operator 1: count(*) BY k\nfiles      2\n" +
 			"rows       10 read = 4 used + 3 filtered + 2 late + 1 skipped\nquery      FROM 'a.csv' FOLLOW\n           INTO 'b.csv'\n"},
 		{args: "job show bad", out: "failed     TIME on n1: a.csv:7: no number\n           in column n\n"},
-		{args: "job show --format csv hot", out: "\nhot,running,n1,,12,2048,X,TIME,3145728,2,10,4,3,2,1,0,,,,0,0\n"},
+		{args: "job show --format csv hot", out: "\nhot,running,n1,,12,2048,X,TIME,3145728,2,10,4,3,2,1,0,,,,0,0,X\n"},
 		{args: "job cancel hot", code: 1, errs: "cannot cancel continuous job hot; use 'rainsql job drop hot' to delete it"},
 		{args: "job pause hot", errs: "job hot paused\n"},
 		{args: "jobs", out: "N,hot,paused,anyone,TIME,X,,,,,,,,FROM"},

@@ -42,12 +42,15 @@ func (c *converter) closingSessions(n *logical.Aggregate, d demand) (_ relation,
 	s := n.Stream.Session
 	var start, end logical.Column
 	keys := slices.DeleteFunc(keyColumns(n), func(k logical.Column) bool {
-		if k.ID == s.Start {
+		switch k.ID {
+		case s.Start:
 			start = k
-		} else if k.ID == s.End {
+		case s.End:
 			end = k
+		default:
+			return false
 		}
-		return k.ID == s.Start || k.ID == s.End
+		return true
 	})
 	closing := c.closing(m.of) // a row at the very end of a session still extends it
 	open := isOpen(end.Ref(), closing)

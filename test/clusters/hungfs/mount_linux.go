@@ -130,9 +130,9 @@ func (f *FS) endPolls() error {
 // Path returns the mount point.
 func (f *FS) Path() string { return f.at }
 
-// Hang, when called with true, blocks all operations that modify files or make them durable:
-// writes, fsyncs, creations, renames and removals. Reads are unaffected. Hang(false) resumes the
-// blocked operations.
+// Hang controls whether the operations that modify files or make them durable block: writes,
+// fsyncs, creations, renames and removals. Reads are unaffected. Hang(false) resumes the blocked
+// operations.
 //
 // As with a real disk, a blocked thread cannot be interrupted. However, the thread ends promptly if
 // its process exits or is killed, and its operation is not performed.

@@ -56,7 +56,7 @@ var bugs = []bug{
 		"return int32(min(max(at+k+after, from), to))", "return int32(min(max(at+k+after, 0), to))", "over"},
 	{"percent_rank divides by all rows", "exec/operators/window/rank.go",
 		"float64(r.rank(at, from)-1) / float64(to-from-1)", "float64(r.rank(at, from)-1) / float64(to-from)", "over"},
-	{"substring counts bytes of what is no ASCII", "expr/functions/text_functions.go",
+	{"substring counts bytes of what is no ASCII", "expr/functions/ascii.go",
 		"func isASCII[T string | []byte](s T) bool {",
 		"func isASCII[T string | []byte](s T) bool {\n\tif len(s) < 8 {\n\t\treturn true\n\t}", ""},
 }
