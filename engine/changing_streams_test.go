@@ -85,8 +85,8 @@ func TestReplaceRestartsUpdatingResult(t *testing.T) {
 	g.has("out.csv", "k,s\na,1.5\n")
 }
 
-// A job rejects an edit to its query if the new output would contradict the rows already written,
-// or would lack them.
+// A job rejects an edit to its query if the new output would conflict with, or omit, rows that were
+// already written.
 func TestEditsThatBreakOutput(t *testing.T) {
 	const sums = "FROM './n.csv' FOLLOW AGGREGATE sum(n) AS s BY k "
 	for _, tc := range []struct{ before, after, want string }{

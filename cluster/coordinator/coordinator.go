@@ -330,7 +330,7 @@ func (c *Coordinator) Term() uint64 { return c.readyTerm.Load() }
 func (c *Coordinator) notLeaderError() error {
 	id, addr := c.Leader()
 	if id == c.cfg.ID { // elected, but not ready yet
-		return &NotLeaderError{Why: " that is ready yet"}
+		return &NotLeaderError{Why: " yet: this node was elected, but is not ready"}
 	}
 	if !id.IsZero() {
 		return &NotLeaderError{Leader: id, Addr: addr}

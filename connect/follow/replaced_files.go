@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	manyOpenFiles = 10_000      // with more contents than this, shorter prefixes are cached
+	manyOpenFiles = 10_000      // above this many tracked files, fewer leading bytes of each file are cached
 	copyTime      = time.Minute // time allowed for a file that starts like its predecessor to become a full copy
 	copyPause     = 10          // how long such a copy may stall, as a multiple of Quiet
 )

@@ -82,8 +82,9 @@ func (st *continuousQuery) previewWatermark(ctx context.Context, now time.Time) 
 	return st.watermarkOf(clocks, now), nil
 }
 
-// gainsFromPreview reports whether a preview is likely to save more than it costs. Windows store
-// only their groups, which does not justify parsing a text file twice.
+// gainsFromPreview reports whether a preview is likely to save more than it costs. A windowed
+// aggregate stores only its groups, so a preview saves too little to justify parsing a text file
+// twice.
 func (st *continuousQuery) gainsFromPreview() bool {
 	isText := func(path string) bool {
 		format := st.sources.follows[path].table.Options.Format

@@ -214,8 +214,8 @@ func (w window) ReadAt(p []byte, off int64) (int, error) {
 	return bytes.NewReader(w.bytes).ReadAt(p, off-w.from)
 }
 
-// readEnds reads both ends of a file, up to the given size. It returns an identity for those
-// contents, and their trailing bytes. The identity is nil unless the file is plain text.
+// readEnds reads the start and the end of a file's first size bytes. It returns their fingerprints
+// and the trailing bytes. The fingerprints are nil unless the file is plain text.
 func readEnds(in io.ReaderAt, size int64) (*ExternalContents, window, error) {
 	head, err := windowBefore(in, min(size, comparedObjectBytes))
 	if err != nil || bytes.IndexByte(head.bytes, 0) >= 0 { // the file is compressed or is UTF-16

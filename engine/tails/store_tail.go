@@ -38,10 +38,11 @@ type StoreTail struct {
 // A StoreFilePosition is the read position in a stored file.
 type StoreFilePosition struct {
 	ID, Generation uint64
-	Name           string `json:",omitempty"` // the Name, Version and size fields hold the most recently seen values
-	Version        uint64 `json:",omitempty"`
-	From           int64  // start of the next range
-	Lines          int64  // number of newlines before offset From; 0 if not counted
+	// Name, Version and size describe the file as it was last seen.
+	Name    string `json:",omitempty"`
+	Version uint64 `json:",omitempty"`
+	From    int64  // start of the next range
+	Lines   int64  // number of newlines before offset From; 0 if not counted
 	// Tail is the fingerprint of the bytes before offset From. It is compared with any file that
 	// replaces this one.
 	Tail *follow.FileFingerprint `json:",omitempty"`

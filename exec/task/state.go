@@ -26,7 +26,7 @@ type epochState struct {
 func (r *execution) stateStore() (*state.Store, error) {
 	opener, ok := r.rt.Opener.(StateOpener)
 	if !ok {
-		return nil, errors.New("this program's file opener does not support continuous queries or materialized views")
+		return nil, errors.New("continuous queries and materialized views require a state store, and there is none")
 	}
 	return opener.States(), nil
 }

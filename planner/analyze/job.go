@@ -66,7 +66,7 @@ func (a *Analyzer) beginResuming(b *ast.CreateJob) (savepoint string, done func(
 		done, err = a.catalog.BeginJobReplacement(a.ctx, b.Name.Text)
 	case b.Replace:
 		a.errorf(b.Savepoint, "drop the job first, and then use CREATE JOB",
-			"an existing job cannot return to a savepoint")
+			"an existing job cannot be restored from a savepoint")
 	case !supported:
 		a.reportUnsupported(b, "CREATE JOB … FROM SAVEPOINT")
 	default:

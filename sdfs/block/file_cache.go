@@ -69,7 +69,8 @@ func (h *fileCache) acquire(name string, largeBlock *namespace.Block) (*cachedFi
 		found.refs++
 		return found, nil
 	}
-	if h.drops != drops { // don't cache a file that may have been removed and its name reused
+	if h.drops != drops {
+		// Do not cache the file: it may have been removed, and another file may now have its name.
 		opened.closed = true
 		return opened, nil
 	}

@@ -181,7 +181,7 @@ func (f *Ops) localCopies(list []sdfs.FileInfo, prefix, dir string) ([]localCopy
 		for parent := path.Dir(info.Name); len(parent) > len(prefix); parent = path.Dir(parent) {
 			if names[parent] {
 				return nil, fmt.Errorf("%q is both a file and a directory, which a local file system does not allow; "+
-					"nothing was copied; copy the file first, then rename it in the store", parent)
+					"nothing was copied; copy that file separately, rename it in the store, and retry", parent)
 			}
 		}
 		below := filepath.FromSlash(strings.TrimPrefix(info.Name, prefix))

@@ -20,7 +20,7 @@ type preparedColumn struct {
 
 	// The remaining fields apply to string columns.
 	as        uint8
-	refs      []int           // for views: each column buffer's 1-based index among the sent buffers, or 0
+	refs      []int           // for string views: each buffer's 1-based position in the frame; 0 if it is not sent
 	slot      int             // for codes: the dictionary's slot
 	dict      *preparedColumn // the dictionary's values, if this frame includes them
 	dictTexts *textGatherer
