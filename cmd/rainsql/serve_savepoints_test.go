@@ -1,6 +1,10 @@
 package main
 
-import "testing"
+import (
+	"net/http"
+	"regexp"
+	"testing"
+)
 
 // A job that is restored from a savepoint has the state and the read positions of that moment.
 func TestServeSavepoints(t *testing.T) {
@@ -77,4 +81,28 @@ func TestServeEarlySessions(t *testing.T) {
 	s.run("CREATE JOB j AS SELECT sum(n) AS n FROM './in.csv' FOLLOW EVENT TIME ts WATERMARK 1h " +
 		"GROUP BY session(ts, 2m) EMIT ON CHANGE INTO 'j.csv'")
 	s.await("FROM 'j.csv' SORT n", "n 1 6")
+}
+
+// A savepoint that has lost a file must not be restored with part of its state.
+func TestServeIncompleteSavepoint(t *testing.T) {
+	t.Chdir(t.TempDir())
+	s := startLocalServer(t, t.TempDir())
+	const sums = " AS FROM './in.csv' FOLLOW AGGREGATE sum(n) AS total BY k INTO "
+	appendToFile(t, "in.csv", "k,n\na,1\n")
+	s.run("CREATE JOB j" + sums + "'j.csv'")
+	s.await("FROM 'j.csv'", "k,total a,1")
+	s.run("CREATE SAVEPOINT 'saved/' FOR JOB j")
+
+	run := regexp.MustCompile(`saved/runs/[^,]+`).FindString(s.run("SHOW FILES"))
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodDelete, "http://"+s.addr+"/files/"+run, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	resp, err := http.DefaultClient.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	s.fails("CREATE JOB k FROM SAVEPOINT 'saved/'"+sums+"'k.csv'", "'"+run+"' is missing")
+	s.await("FROM system.jobs FILTER name = 'k' AGGREGATE count(*) AS n", "n 0")
 }

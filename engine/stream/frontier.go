@@ -40,6 +40,9 @@ type frontier struct {
 	States bool         `json:",omitempty"`
 	Clocks []clockState `json:",omitempty"`
 	Outbox *outboxState `json:",omitempty"` // state of the rows awaiting delivery
+	// SavepointFiles lists the other files of a savepoint, so that a missing file is detected. It
+	// is nil in a job's directory.
+	SavepointFiles []string `json:",omitempty"`
 	tails.SavedPositions
 }
 

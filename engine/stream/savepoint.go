@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -48,6 +49,11 @@ func CopyCheckpoint(ctx context.Context, store *sdfs.Store, from, to string) (ep
 	slices.SortFunc(copies, func(a, b sdfs.InputFile) int { return strings.Compare(a.Name, b.Name) })
 	if _, err := store.WriteAll(ctx, copies, sdfs.WriteOptions{}); err != nil {
 		return 0, err
+	}
+	if isRestore := f.SavepointFiles != nil; isRestore {
+		f.SavepointFiles = nil
+	} else {
+		f.SavepointFiles = slices.Sorted(maps.Keys(files))
 	}
 	if f.Outbox != nil { // a restored job must not overwrite the files that the original has delivered
 		f.Outbox.ID = newOutboxID()
@@ -114,6 +120,11 @@ func selectCheckpointFiles(dir string, files map[string]*sdfs.File) (*frontier, 
 	f, err := (&storedState{dir: dir}).parseFrontier(text)
 	if err != nil {
 		return nil, err
+	}
+	for _, name := range f.SavepointFiles {
+		if files[name] == nil {
+			return nil, fmt.Errorf("the savepoint is incomplete, because '%s' is missing", dir+name)
+		}
 	}
 	var listed []run
 	if f.Keyed != nil {
