@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// These placeholders stand for a numeric date in a strptime format. The order of the date's fields
+// These placeholders represent a numeric date in a strptime format. The order of the date's fields
 // is determined later, from the whole column.
 const (
 	longDate  = "\x00" // date with a four-digit year

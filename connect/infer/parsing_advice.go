@@ -11,7 +11,7 @@ import (
 type ParsingAdvice struct {
 	Holds   string     // description of the values
 	Example string     // an example value
-	Reads   string     // parsing expression, in which columnPlaceholder stands for the column; may be empty
+	Reads   string     // parsing expression, in which columnPlaceholder represents the column; may be empty
 	Type    types.Type // result type of the expression
 	If      string     // assumption that the expression makes, if any
 	Plain   bool       // a plain CAST is enough

@@ -124,7 +124,7 @@ func (c *converter) perEpoch(r relation, n logical.Node) relation {
 }
 
 // inChunks returns a node that applies bounded operators to arbitrary chunks of the rows of r. The
-// relation that is passed to body stands for one chunk.
+// relation that is passed to body represents one chunk.
 func inChunks(r relation, what string, body func(chunk relation) logical.Node) logical.Node {
 	n := &logical.Chunked{Input: r.node, Feed: &logical.Feed{Out: r.stored()}, What: what}
 	n.Body = body(r.with(n.Feed))

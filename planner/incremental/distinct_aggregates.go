@@ -29,7 +29,7 @@ type distinctBranch struct {
 // splitDistinct moves the deduplication for the DISTINCT calls of n into separate operators, so
 // that a new value does not rewrite all values of its group. It returns a union and an aggregate
 // without DISTINCT over that union. Each row of the union has a bit mask of the calls that it
-// belongs to. The lowest bit stands for the calls without DISTINCT.
+// belongs to. The lowest bit represents the calls without DISTINCT.
 func (c *converter) splitDistinct(r relation, n *logical.Aggregate) (relation, *logical.Aggregate) {
 	r, n = c.withPlainColumns(r, n)
 	source, mask := c.share(r, "the rows of a DISTINCT aggregate"), c.newColumn("branch", types.INT)

@@ -26,7 +26,7 @@ func (c *converter) noteExpiry(id int, col logical.Column, bound int64) {
 }
 
 // A keyExpiry specifies that a key is never seen again once the watermark has passed one of its
-// columns. The zero value stands for keys that do not expire.
+// columns. The zero value means that keys do not expire.
 type keyExpiry struct {
 	col logical.Column
 	of  expr.Expr

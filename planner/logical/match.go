@@ -22,7 +22,7 @@ type Match struct {
 	Conditions []expr.Expr
 	Measures   []Item
 	Passed     []Column
-	// Classifier stands for the variable of each row in the arguments of an aggregate.
+	// Classifier represents the variable of each row in the arguments of an aggregate.
 	Classifier Column
 
 	Stream *MatchStream // set only in the plan of an epoch

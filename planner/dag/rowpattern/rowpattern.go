@@ -119,7 +119,7 @@ const (
 	ToLast      Skip = "to last"
 )
 
-// A Set is a name that stands for the rows mapped to any of its variables.
+// A Set is a name for the rows mapped to any of its variables.
 type Set struct {
 	Name      string `json:"name"`
 	Variables []int  `json:"variables"`

@@ -12,7 +12,7 @@ const anyText = "substring({0} || '', {1}, {2})"
 //
 // The args field has one word per argument. A word is either a set of literals to choose from or a
 // type code. A type code can be followed by a bound on the value's size (see Expr.Max) and by
-// "tame". The code T stands for any type that is the same throughout a call, and X stands for any
+// "tame". The code T means any type that is the same throughout a call, and X means any
 // type.
 //
 //	B BOOL  I INT  F FLOAT  D DECIMAL  S STRING  Y BYTES  A DATE  M TIMESTAMP  V INTERVAL
