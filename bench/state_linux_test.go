@@ -32,6 +32,8 @@ func BenchmarkLargeState(b *testing.B) {
 			b.ReportMetric(median(small.ms), "1k-p50-ms")
 			b.ReportMetric(median(large.ms), "1M-p50-ms")
 			b.ReportMetric(median(large.ms)/median(small.ms), "1M/1k")
+			b.ReportMetric(median(large.epochMs), "1M-epoch-p50-ms")
+			b.ReportMetric(median(large.epochMs)/median(small.epochMs), "epoch-1M/1k")
 			total := 0.0
 			for _, bytes := range large.written {
 				total += bytes
@@ -49,6 +51,7 @@ type keyedJob struct {
 	store       *sdfs.Store
 	reports     chan engine.JobStatus
 	ms, written []float64 // one sample per added row
+	epochMs     []float64 // like ms, but without the time until the job notices the row
 }
 
 func startKeyedJob(b *testing.B, query string, keys int) *keyedJob {
@@ -83,13 +86,14 @@ func startKeyedJob(b *testing.B, query string, keys int) *keyedJob {
 	return j
 }
 
-func (j *keyedJob) awaitCaughtUp(b *testing.B) {
+func (j *keyedJob) awaitCaughtUp(b *testing.B) (lastEpoch time.Duration) {
 	for s := range j.reports {
 		if s.Lag == 0 {
-			return
+			return s.Took
 		}
 	}
 	b.Fatal("the job has ended")
+	return 0
 }
 
 func (j *keyedJob) addRow(b *testing.B, i int) {
@@ -97,7 +101,7 @@ func (j *keyedJob) addRow(b *testing.B, i int) {
 	if err := j.store.Append(b.Context(), "a.csv", fmt.Appendf(nil, "user-%d,1\n", i*7919%j.keys)); err != nil {
 		b.Fatal(err)
 	}
-	j.awaitCaughtUp(b)
+	j.epochMs = append(j.epochMs, j.awaitCaughtUp(b).Seconds()*1e3)
 	j.ms = append(j.ms, time.Since(began).Seconds()*1e3)
 	time.Sleep(25 * time.Millisecond) // wait for the job's minimum epoch interval and its background merge
 	j.written = append(j.written, bytesWritten(b)-before)
