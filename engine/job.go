@@ -304,7 +304,8 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 		if err := s.waitForRestore(ctx, cat, m.Name); err != nil {
 			return err
 		}
-		does = "is restored, and processes all rows after the savepoint, including those that the original job wrote"
+		does = "is restored and will process all rows after the savepoint, including those that the original job " +
+			"already wrote"
 	}
 	for _, loss := range losses {
 		h.Notice(loss)

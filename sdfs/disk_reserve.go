@@ -68,7 +68,7 @@ func (l *diskBackend) withoutReserve(do func() error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
-	l.cfg.OnEvent(Event{What: "reserve given up", Err: err})
+	l.cfg.OnEvent(Event{What: "disk reserve released", Err: err})
 	return do()
 }
 

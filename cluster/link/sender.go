@@ -121,7 +121,7 @@ func (o *Sender) run(ctx context.Context, conn grpc.ClientConnInterface) {
 }
 
 var (
-	errEnded = errors.New("the link has ended")
+	errEnded = errors.New("the link is closed")
 	errLeft  = errors.New("the link was closed before its producers had sent everything")
 )
 

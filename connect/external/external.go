@@ -141,7 +141,7 @@ func (e *TemporaryError) Unwrap() error { return e.Err }
 
 // ErrNotAllowed indicates that the server's operator does not allow queries to access an address.
 // Test for it with errors.Is.
-var ErrNotAllowed = errkind.Denied.New("queries on this cluster are not allowed to access this address")
+var ErrNotAllowed = errkind.Denied.New("queries on this cluster are not allowed to access this network address")
 
 // A Browser is a Client that supports URL completion.
 type Browser interface {

@@ -143,7 +143,7 @@ func (w *workbook) readStyles(ctx context.Context, part string) error {
 	return nil
 }
 
-var errNoPart = errors.New("a part is missing")
+var errNoPart = errors.New("a required part is missing")
 
 func (w *workbook) open(ctx context.Context, part string) (io.ReadCloser, error) {
 	decoded, _ := url.PathUnescape(part) // writers disagree on whether entry names are percent-encoded

@@ -38,7 +38,7 @@ func (t *task) asRowError(ctx context.Context, n *opNode, split int, err error) 
 }
 
 // errSentToReceivers ends a task that has forwarded its error to the receivers of its rows.
-var errSentToReceivers = errors.New("the error was forwarded")
+var errSentToReceivers = errors.New("the error was forwarded to the downstream tasks")
 
 // sendError forwards a row error to the receivers, which fail only if they need the bad row. They
 // may not need it, because tasks read ahead and earlier splits may satisfy a LIMIT.

@@ -22,8 +22,8 @@ var descriptions = map[string]string{
 	"SET": "replaces columns, or changes a setting", "DROP": "removes columns", "RENAME": "renames columns",
 	"AGGREGATE": "computes one row per group", "GROUP BY": "computes one row per group",
 	"JOIN": "combines matching rows", "INNER JOIN": "combines matching rows",
-	"LEFT JOIN":  "also keeps unmatched left rows",
-	"RIGHT JOIN": "also keeps unmatched right rows", "FULL JOIN": "keeps unmatched rows of both sides",
+	"LEFT JOIN":  "joins, keeping unmatched left rows",
+	"RIGHT JOIN": "joins, keeping unmatched right rows", "FULL JOIN": "joins, keeping unmatched rows of both sides",
 	"SEMI JOIN": "keeps left rows that have a match", "ANTI JOIN": "keeps left rows that have no match",
 	"CROSS JOIN": "combines every pair of rows",
 	"DISTINCT":   "removes duplicate rows", "SORT": "sorts the rows", "ORDER BY": "sorts the rows",
@@ -32,6 +32,6 @@ var descriptions = map[string]string{
 	"EXCEPT":    "removes rows found in another input",
 	"ASOF JOIN": "joins the latest row of another source",
 	"UNNEST":    "expands a list into rows", "TEE INTO": "writes the rows and passes them through",
-	"EVENT TIME": "sets the timestamp column that closes windows",
+	"EVENT TIME": "sets the event time column, which drives the watermark",
 	"AS":         "sets a table alias", "INTO": "writes the rows",
 }

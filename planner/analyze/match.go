@@ -260,7 +260,7 @@ func (m *matchBinder) findSet(n *ast.Name) (int, bool) {
 func (m *matchBinder) findVariable(n *ast.Name) (int, bool) {
 	set, ok := m.findSet(n)
 	if ok && set > len(m.node.Search.Variables) {
-		m.a.errorf(n, "", "%s is a subset, but a variable of PATTERN is required here", n.Text)
+		m.a.errorf(n, "", "%s is a subset, but a variable from PATTERN is required here", n.Text)
 		return 0, false
 	}
 	return set - 1, ok

@@ -295,7 +295,7 @@ func (a *Analyzer) keySets(t *boundTable, v *ast.Select, k *ast.GroupingKey, g *
 	parts, count := make([][][]int, len(k.Parts)), 0
 	for i, p := range k.Parts {
 		if k.Kind != "GROUPING SETS" && p.Kind != "" && p.Kind != "SET" {
-			a.errorf(p, "list both in GROUPING SETS", "%s is not allowed inside %s", p.Kind, k.Kind)
+			a.errorf(p, "make them separate elements of GROUPING SETS", "%s is not allowed inside %s", p.Kind, k.Kind)
 			return nil, false
 		}
 		if parts[i], ok = a.keySets(t, v, p, g); !ok {

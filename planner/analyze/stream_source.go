@@ -39,7 +39,7 @@ func (a *Analyzer) followsTable(s *ast.Source, p string, o connect.Options) bool
 	if !ok || !catalog.CanFollowTable(p) {
 		if explicit != nil {
 			a.errorf(explicit, "remove the option, or follow a file on disk or in the file store",
-				"'%s' cannot be followed as a table", secrets.Mask(p))
+				"'%s' cannot be followed with snapshot = true", secrets.Mask(p))
 		}
 		return false
 	}
@@ -137,7 +137,7 @@ func (a *Analyzer) keepLastRows(t *boundTable, key []logical.Column) {
 // false after an error.
 func (a *Analyzer) dropRowsWhere(t *boundTable, opt *ast.Option) bool {
 	if opt.Value == nil {
-		a.errorf(opt, "write delete = gone", "the delete option requires a condition")
+		a.errorf(opt, "write delete = gone, where gone is a BOOL column", "the delete option requires a condition")
 		return false
 	}
 	cond := a.bindCondition(t, opt.Value, "delete")

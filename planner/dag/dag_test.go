@@ -244,7 +244,7 @@ func TestInputs(t *testing.T) {
 		spoil func(in *dag.Input)
 		want  string
 	}{
-		"another path": {func(in *dag.Input) { in.Path = "./u" }, `input "./u" is not read`},
+		"another path": {func(in *dag.Input) { in.Path = "./u" }, `input "./u" is unused`},
 		"no files":     {func(in *dag.Input) { in.Files = nil }, "has no files"},
 		"no name":      {func(in *dag.Input) { in.Files[0].Name = "" }, `file ""`},
 		"no id":        {func(in *dag.Input) { in.Files[0].ID = 0 }, "with id 0"},

@@ -17,7 +17,7 @@ type Exec struct {
 
 func (s *Exec) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 	if s.Path == "" || len(s.Out) == 0 || s.Timeout < 0 {
-		return nil, fmt.Errorf("invalid exec of %q for %d columns", s.Path, len(s.Out))
+		return nil, fmt.Errorf("invalid exec operator: program %q with %d columns", s.Path, len(s.Out))
 	}
 	out := make([]types.Type, len(s.Out))
 	for i, f := range s.Out {

@@ -58,7 +58,7 @@ func (g *Graph) checkInputs() error {
 	known := map[string]InputFile{}
 	for _, in := range g.Inputs {
 		if !scanned[in.Path] {
-			return fmt.Errorf("input %q is not read or is listed twice", in.Path)
+			return fmt.Errorf("input %q is unused or is listed twice", in.Path)
 		}
 		delete(scanned, in.Path)
 		if len(in.Files) == 0 {

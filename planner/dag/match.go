@@ -90,7 +90,7 @@ func (s *Match) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 		return nil, fmt.Errorf("got %d conditions for %d variables", len(s.Conditions), len(s.Search.Variables))
 	case s.Stream != nil && (len(s.Stream.Progress) != MatchProgressColumns ||
 		slices.ContainsFunc(s.Stream.Progress, func(at int) bool { return !isInt(at) })):
-		return nil, fmt.Errorf("progress requires %d INT columns", MatchProgressColumns)
+		return nil, fmt.Errorf("the match progress must consist of %d INT columns", MatchProgressColumns)
 	}
 	terms := make([]types.Type, len(s.Terms))
 	for i, t := range s.Terms {

@@ -29,7 +29,7 @@ func TestCheckedMatch(t *testing.T) {
 		"unexpected aggregate":          func(m *dag.Match) { m.Terms[0].Agg = median },
 		"column 0 is BOOL, not INT":     func(m *dag.Match) { m.Measures[0] = column(0, types.INT) },
 		"0 names for 2 columns":         func(m *dag.Match) { m.Names = nil },
-		"progress requires 3":           func(m *dag.Match) { m.Stream = &dag.MatchStream{Progress: []int{0, 0, 1}} },
+		"progress must consist of 3":    func(m *dag.Match) { m.Stream = &dag.MatchStream{Progress: []int{0, 0, 1}} },
 	} {
 		m := &dag.Match{
 			Search: rowpattern.Search{

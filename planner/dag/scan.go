@@ -38,7 +38,7 @@ func (s *Scan) check(_ *graphChecker, _ []types.Type) ([]types.Type, error) {
 		case col.Pseudo == "" && stored:
 			out = append(out, t)
 		default:
-			return nil, fmt.Errorf("invalid scan of column %d %q", col.Index, col.Pseudo)
+			return nil, fmt.Errorf("invalid scan of column %d (%q)", col.Index, col.Pseudo)
 		}
 	}
 	if s.Filter != nil {

@@ -28,7 +28,7 @@ type TopK struct {
 
 func (s *TopK) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 	if s.Count < 0 || len(s.Keys) == 0 {
-		return nil, fmt.Errorf("invalid top %d by %d keys", s.Count, len(s.Keys))
+		return nil, fmt.Errorf("invalid top-k of %d rows with %d sort keys", s.Count, len(s.Keys))
 	}
 	return in, checkSortKeys(s.Keys, in)
 }

@@ -56,7 +56,7 @@ type Receive struct {
 func (s *Receive) check(c *graphChecker, _ []types.Type) ([]types.Type, error) {
 	e, ok := c.edges[s.Edge]
 	if !ok || e.to != c.stage.ID || e.received {
-		return nil, fmt.Errorf("edge %d does not lead to this stage or is already received", s.Edge)
+		return nil, fmt.Errorf("edge %d does not lead to this stage or already has a receiver", s.Edge)
 	}
 	e.received = true
 	c.edges[s.Edge] = e

@@ -229,12 +229,12 @@ func (s *Stateful) checkRule(c *graphChecker, weighted []types.Type) error {
 		return errors.Join(checkExpr(s.Bound.Expr, nil), checkSameTypes(in.Types, s.Out))
 	case Release:
 		if s.Closing == nil || in.Expiry == nil || len(in.Keys) != 1 || in.Keys[0] != in.Order[0].Column {
-			return errors.New("release needs a closing range and one key that expires")
+			return errors.New("a release operator requires a closing range and exactly one expiring key")
 		}
 		return checkSameTypes(in.Types, s.Out)
 	case Carry:
 		if in.Weighted || s.Timer != nil && (s.Closing == nil || s.TimerState <= 0 || !in.isTime(*s.Timer)) {
-			return errors.New("carry needs an input without weights and a valid timer")
+			return errors.New("a carry operator requires an unweighted input and a valid timer column")
 		}
 		prepared, err := s.Prepare.outputTypes(c, in.Types)
 		if err != nil {

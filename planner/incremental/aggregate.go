@@ -79,9 +79,9 @@ func (c *converter) convertAggregate(n *logical.Aggregate, d demand) relation {
 
 func (c *converter) whyWindowsStayOpen(w *logical.TimeWindow, r relation) string {
 	if w.WholeDays && c.cfg.TimeZone != "" && r.weight == nil && len(r.marks) > 0 {
-		return "windows of local days close only if they read the source's EVENT TIME column directly"
+		return "whole-day windows in a time zone close only if they use the source's EVENT TIME column directly"
 	}
-	return "their rows can change or have no watermark"
+	return "their input rows can be updated or have no watermark"
 }
 
 // aggregate returns the updating result of n over r. It ignores the input of n.

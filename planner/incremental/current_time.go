@@ -51,7 +51,7 @@ func (c *converter) repeatable(r relation, n logical.Node, d demand) relation {
 		r = c.whole(r, "the condition on now() is evaluated for all rows in every epoch")
 	case slices.ContainsFunc(exprs, usesClock):
 		// Queries such as max(now()) BY host have always used now() for the time of arrival.
-		c.addNotice("outside a condition, now() is the time at which a row arrived and does not advance; " +
+		c.addNotice("outside a condition, now() returns each row's arrival time and is not updated later; " +
 			"write proc_time() to make that explicit")
 	}
 	c.noteUnrepeatable(&r, exprs)
@@ -92,7 +92,7 @@ func withArrivalTime[N logical.Node](c *converter, r relation, n N) (relation, N
 	body := &logical.Project{Input: &logical.Feed{Out: in.Cols}, Items: append(passed(in.Cols), arrival)}
 	node := &logical.Stateful{
 		Rule: logical.Recompute, From: []logical.StateInput{in}, Body: body, Out: body.Columns(),
-		What: "proc_time()", Keeps: "all rows, with their time of arrival",
+		What: "proc_time()", Keeps: "all rows, with their arrival times",
 	}
 	c.storeOutput(node, in.Keys)
 	out := c.output(node, true)

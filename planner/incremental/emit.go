@@ -62,7 +62,7 @@ func (c *converter) throttle(r relation, interval int64) relation {
 		Expr:   expr.Constant(arrow.Timestamp(max(0, now-now%interval+interval))),
 	}
 	n := c.releaseNode(r.project(append(passed(r.cols), due)), due.Column, c.closingByClock(interval),
-		"as changes that wait for the next update")
+		"changes, until the next update is due")
 	out := c.output(n, true)
 	n.Replay, out.cols, out.order = false, r.cols, r.order
 	c.info.CannotRebuild = "it uses EMIT EVERY, which does not store the result"

@@ -173,7 +173,7 @@ func (c *converter) releaseUnmatched(r relation, e joinExpiry, due [2]*logical.C
 			continue
 		}
 		n := c.releaseNode(r, *col, c.closing(e[i].bound), "as long as they can still find a match")
-		n.What, n.Positive, n.Weight = "wait for a match", true, c.newWeight()
+		n.What, n.Positive, n.Weight = "hold rows that may still find a match", true, c.newWeight()
 		r.node, r.weight = n, &n.Weight
 	}
 	r.weight, r.updating = nil, false

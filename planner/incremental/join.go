@@ -150,7 +150,7 @@ func (c *converter) joinStreams(n *logical.Join, sides [2]relation, e joinExpiry
 		Keeps: e.describe([2]*joinSide{l, r}),
 	}
 	if len(l.Keys) == 0 {
-		node.Keeps += "; a change reads the whole other input, because there is no key"
+		node.Keeps += "; each change scans the entire other input, because there is no join key"
 	}
 	if left.weight == nil && e[0] == nil && c.sources(n.Left).streams ||
 		right.weight == nil && e[1] == nil && c.sources(n.Right).streams {

@@ -81,7 +81,7 @@ func (c *converter) matchByTime(r relation, n *logical.Match, m mark) relation {
 		}
 		return &node
 	}
-	keeps := "the rows of undecided matches" + perText(n.Partition)
+	keeps := "the rows of incomplete matches" + perText(n.Partition)
 	if n.Time != nil {
 		keeps += ", until WITHIN has passed"
 	}

@@ -40,7 +40,7 @@ func sortedPerEpoch(r relation, wanted bool) relation {
 func (c *converter) convertNumber(n *logical.Number, d demand) relation {
 	r := c.convert(n.Input, demand{order: true, updating: d.updating, appends: true})
 	if r.weight != nil || r.order != nil {
-		r = c.whole(r, "the rows are numbered again in every epoch")
+		r = c.whole(r, "all rows are renumbered in every epoch")
 	}
 	number := *n
 	if r.stream {
@@ -149,13 +149,13 @@ func keptRows(in logical.StateInput) string {
 	per := perText(in.Keys)
 	switch {
 	case in.Limit > 0 && in.Weight == nil:
-		return fmt.Sprintf("the first %d of the rows%s", in.Limit, per)
+		return fmt.Sprintf("the first %d row(s)%s", in.Limit, per)
 	case in.Limit > 0:
 		return fmt.Sprintf("all rows; a change reads the first %d%s", in.Limit, per)
 	case per != "":
 		return "all rows; a change recomputes the rows with the same " + nameList(in.Keys)
 	}
-	return "all rows; a change recomputes everything, because there is no key"
+	return "all rows; each change recomputes the entire result, because there is no key"
 }
 
 func (c *converter) convertDistinct(n *logical.Distinct, d demand) relation {

@@ -68,7 +68,7 @@ func (c *converter) convertShared(id int, d demand) *sharedRelation {
 	if c.converted[id].emitsEarly != c.emitsEarly && c.hasWindows(c.shared[id].Input) {
 		c.err = &Error{
 			Msg:  "the windows of " + c.shared[id].Name + " are read both with and without early results",
-			Hint: "write EMIT inside its definition, or define it twice",
+			Hint: "move the EMIT clause into the named query, or define a separate named query for each use",
 		}
 	}
 	return c.converted[id]

@@ -82,7 +82,8 @@ func (f *Ops) checkCluster(ctx context.Context, s *fileStore) error {
 			"add a node", strings.Join(full, ", "))
 	}
 	if n := report.GetSurplus(); n > 0 {
-		f.Out.Noticef("%s temporarily stored on other nodes until copied to the owner nodes", human.Count(n, "replica"))
+		f.Out.Noticef("%s stored on substitute nodes, waiting to be copied to the owner nodes",
+			human.Count(n, "replica"))
 	}
 	if n := report.GetOrphans(); n > 0 {
 		f.Out.Noticef("%s not referenced by any file when the check started; unreferenced replicas are removed "+

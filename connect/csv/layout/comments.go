@@ -101,6 +101,6 @@ func (l *Layout) checkCommentLine(text []byte, line int64) error {
 	return &connect.Error{
 		Line: line, Msg: fmt.Sprintf("this row starts with %c, like the comments above it", l.Comment),
 		Hint: fmt.Sprintf("use comment = '%c' to skip it too, or (comment = '', on_error = 'skip') to read it and "+
-			"skip the others", l.Comment),
+			"skip the comments", l.Comment),
 	}
 }

@@ -94,7 +94,7 @@ func (d *Decoder) batch(body *memory.Buffer, h head) (*op.Batch, error) {
 	r := &descriptionReader{d: d, describe: b[headSize:h.describe]}
 	start := alignToEight(h.describe)
 	if start > len(b) || !isZero(b[h.describe:start]) {
-		return nil, errors.New("description is not padded")
+		return nil, errors.New("frame description has invalid padding")
 	}
 	if err := r.forgetDictionaries(); err != nil {
 		return nil, err
@@ -196,7 +196,7 @@ func (s *bufferSection) nextBuffer(n int) (*memory.Buffer, error) {
 		return nil, fmt.Errorf("buffer needs %d bytes, but only %d remain", n, s.end-s.at)
 	}
 	if !isZero(s.from.Bytes()[s.at+n : s.at+alignToEight(n)]) {
-		return nil, errors.New("buffer is not padded")
+		return nil, errors.New("buffer has invalid padding")
 	}
 	b := memory.SliceBuffer(s.from, s.at, n)
 	s.at += alignToEight(n)

@@ -103,7 +103,7 @@ func (m *Match) spill(b *op.Batch) error {
 }
 
 // errEnough stops the search when the output needs no more rows.
-var errEnough = errors.New("enough rows")
+var errEnough = errors.New("no more rows are needed")
 
 // Finish implements op.Operator.
 func (m *Match) Finish(ctx context.Context, _ int, out op.Output) error {

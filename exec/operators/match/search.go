@@ -168,8 +168,8 @@ func (s *search) resumeRow() (int32, error) {
 	row := s.navigate(&rowpattern.Term{Set: search.SkipSet, First: search.Skip == rowpattern.ToFirst}, s.next())
 	switch row {
 	case none:
-		return 0, errkind.InvalidArgument.Errorf("AFTER MATCH SKIP cannot skip to %s, because a match has no such "+
-			"row; choose a variable that every match contains", name)
+		return 0, errkind.InvalidArgument.Errorf("AFTER MATCH SKIP cannot skip to %s, because one of the matches "+
+			"has no row for that variable; choose a variable that every match contains", name)
 	case s.start:
 		return 0, errkind.InvalidArgument.Errorf("AFTER MATCH SKIP cannot skip to %s, because it is the first row of "+
 			"the match and the search would not advance; use SKIP TO NEXT ROW", name)
@@ -352,7 +352,7 @@ func (s *search) checkLimits(steps int64) error {
 	reached := int64(max(s.memo.furthest, s.next()) - s.start)
 	if len(s.memo.observed) > 0 && steps > maxSteps+maxStepsPerRow*reached {
 		return errkind.Unsupported.Errorf("MATCH_RECOGNIZE exceeded the limit of %d steps for a match that starts at "+
-			"one row; make the conditions in DEFINE exclude each other, or bound the pattern with {n,m} or WITHIN",
+			"one row; make the conditions in DEFINE mutually exclusive, or bound the pattern with {n,m} or WITHIN",
 			maxSteps)
 	}
 	bytes := s.ownedBytes + s.outputBytes + s.memo.bytes + int64(8*cap(s.memo.bits)+4*cap(s.path)+8*cap(s.choices))

@@ -72,7 +72,7 @@ func (m *Manager) runWithRetries(ctx context.Context, j *job, def definition) (d
 		case err == nil && def.Wanted == state.Drain:
 			return true
 		case err == nil:
-			err = errors.New("the job has reached the end of its sources or its time_limit")
+			err = errors.New("the job has reached the end of its sources or has reached its time_limit")
 		}
 		if time.Since(began) >= state.RetryDelay(failures) {
 			failures = 0

@@ -42,7 +42,7 @@ func Restore(ctx context.Context, from, to *sdfs.Store, dir string, report func(
 			return fmt.Errorf("%s: %w", path, err)
 		}
 		if existing[def.Spec.Name] {
-			report("job %s already exists and keeps its progress", def.Spec.Name)
+			report("job %s already exists, so its progress was not restored", def.Spec.Name)
 			continue
 		}
 		if err := setMarker(dir, true); err != nil {
