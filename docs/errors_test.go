@@ -27,7 +27,7 @@ var notShown = []string{
 	"flat.ErrDamaged", "thrift.ErrShort", "encoding.ErrCode", "encoding.ErrEnd", // these are reported as "is damaged"
 	"namespace.ErrEntry", "namespace.ErrLeaseEnded", "namespace.ErrStale", // internal to the store's log
 	"connect.ErrEnough", "pager.ErrLeft", // these mean that the reader stopped early
-	// converted to exit statuses
+	// These errors are converted to exit statuses.
 	"admin.ErrProblems", "admin.ErrNoMatch", "admin.ErrIncomplete", "admin.ErrNoSuchFile", "stdio.ErrBrokenPipe",
 	"disks.ErrStopped", "streamtest.TypeError", "streamtest.ErrInvalid", // used only in tests
 	"aggregate did not resolve to a function call", "cannot add up a column of Arrow", // these indicate invalid plans

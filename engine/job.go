@@ -119,7 +119,7 @@ type JobStatus struct {
 	Streamed StreamCounts
 }
 
-// OperatorState is the stored size of one state of a job.
+// OperatorState holds the stored size of one operator state in a job.
 type OperatorState = stream.OperatorState
 
 // Operators returns the size of each of the job's states, in the order in which rows pass them.

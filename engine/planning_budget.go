@@ -37,7 +37,7 @@ type planningBudget struct {
 	exempt      int64 // bytes that do not count against memoryLimit
 	used        int64 // the sum of the per-part fields below
 	shared      *op.Memory
-	sharedBytes int64 // bytes reserved in the shared budget, which is the used field rounded up
+	sharedBytes int64 // bytes reserved in the shared budget: the value of used, rounded up
 	exhausted   error // the error from the first failed reservation
 
 	syntax    int64 // tokens and syntax trees

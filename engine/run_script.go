@@ -81,7 +81,7 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 		}
 		if q, ok := meaning.(*analyze.Query); ok && q.Stream != nil &&
 			slices.ContainsFunc(q.Stream.Paths, isForgotten) {
-			meaning = nil // an earlier statement followed the same sources
+			meaning = nil // rebind, because an earlier statement followed the same sources
 		}
 		if meaning == nil {
 			if meaning, err = bind(); err != nil {

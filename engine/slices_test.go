@@ -65,7 +65,7 @@ func slicing(run engine.GraphRunner, logs []*logFile) engine.GraphRunner {
 			for i := range in.Files {
 				f, l := &in.Files[i], logs[i]
 				f.From, f.Size = l.from, l.to
-				if l.there%2 == 0 { // otherwise the reader counts the lines
+				if l.there%2 == 0 { // in the other cases, the reader must count the lines itself
 					f.Lines = int64(strings.Count(l.text[:l.from], "\n"))
 				}
 			}

@@ -18,11 +18,11 @@ import (
 // unrepresentative.
 type wrongGuesses struct {
 	files map[string]bool // paths as written in the query or matched by its globs
-	now   map[string]bool // the files for which the current statement found wrong guesses
+	now   map[string]bool // files whose inferred types the current statement found to be wrong
 	odd   bool            // some files change their text layout after the sample
 	all   bool
 
-	planning bool // a query found a wrong guess during planning, so the plan is invalid
+	planning bool // an inferred type proved wrong during planning, so the plan is invalid
 }
 
 // needsAllRows reports whether schema inference must read all rows of the given path.

@@ -128,7 +128,7 @@ func (c *cursor) afterMatchSkip() *ast.MatchOption {
 	if o == nil {
 		c.fail("expected AFTER MATCH SKIP with PAST LAST ROW, TO NEXT ROW, TO FIRST variable or TO LAST variable")
 	}
-	// In SKIP TO last PATTERN (…), last is the variable.
+	// In "SKIP TO last PATTERN (…)", "last" is a variable name rather than a keyword.
 	if (c.isWord("FIRST") || c.isWord("LAST")) && !strings.EqualFold(c.peek2().Value, "PATTERN") {
 		o.Words += " " + strings.ToUpper(c.next().Value)
 	}

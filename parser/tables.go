@@ -113,7 +113,7 @@ func (c *cursor) emptyTable() *ast.Pipeline {
 	for first := true; first || c.acceptOp(","); first = false {
 		column := c.name(true, "a column")
 		typ := c.typeName()
-		// constraints are ignored
+		// Constraints are ignored.
 		for c.isWord("NOT") || c.isWord("NULL") || c.isWord("PRIMARY") || c.isWord("KEY") || c.isWord("UNIQUE") {
 			c.next()
 		}

@@ -30,7 +30,7 @@ func TestRefusedForSpaceStaysRefused(t *testing.T) {
 		disk.SetHook(func(op disks.Op) disks.Fault {
 			if op.Kind == "write" && strings.HasPrefix(op.Path, "log/") && op.Len > 0 && op.Len < 4096 &&
 				!strings.HasSuffix(op.Path, "committed") {
-				// write all bytes, or all but the last
+				// Write all bytes, or all but the last.
 				return disks.Fault{Err: syscall.ENOSPC, Tear: op.Len - 1 + int(seed%2)}
 			}
 			return disks.Fault{}

@@ -206,7 +206,7 @@ func TestClock(t *testing.T) {
 		ahead time.Duration
 		want  error
 		calls calls
-		after calls // call counts after one more proposal
+		after calls // expected call counts after one more proposal
 	}{
 		"set back":                 {ahead: -5 * time.Minute, calls: calls{3, 2}, after: calls{4, 2}},
 		"set forward":              {ahead: 11 * time.Minute, calls: calls{3, 2}, after: calls{4, 2}},

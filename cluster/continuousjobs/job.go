@@ -75,7 +75,7 @@ type Status struct {
 	Operators              []OperatorState
 }
 
-// OperatorState is the stored size of one state of a job.
+// OperatorState holds the stored size of one operator state in a job.
 type OperatorState struct {
 	What  string
 	Bytes int64

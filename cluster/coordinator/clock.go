@@ -67,7 +67,7 @@ func (c *Coordinator) correctClock() {
 type clock struct {
 	mu         sync.Mutex
 	micros     int64
-	read       time.Time // the time at which the micros field was set
+	read       time.Time // local time at which micros was last set
 	correction time.Duration
 }
 

@@ -14,7 +14,7 @@ import (
 func (c *Coordinator) releaseReserve() bool {
 	given := c.cfg.Stores.ReleaseReserve != nil && c.cfg.Stores.ReleaseReserve()
 	if given {
-		// This is only an estimate until markFullDisks runs.
+		// canYield is only an estimate until markFullDisks runs.
 		c.canYield.Store(c.started.Load() && len(c.Info().Voters) > 1)
 		c.diskFull.Store(true)
 		c.cfg.Logger.Error("the disk is full, so the space reserved for the Raft log is now in use; " +

@@ -10,8 +10,8 @@ import (
 // of log entries on top of the applied state.
 type unconfirmed struct {
 	mu   sync.Mutex
-	from *state.State // the applied state from which field s was computed
-	last uint64       // the last log index included in field s
+	from *state.State // the applied state from which s was computed
+	last uint64       // the last log index that s includes
 	s    *state.State
 }
 

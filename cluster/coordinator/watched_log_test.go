@@ -61,7 +61,7 @@ func TestPieces(t *testing.T) {
 		}{
 			{func() error { return log.StoreLogs(all) }, 1, 20_000},
 			{func() error { return log.DeleteRange(1, 9_000) }, 9_001, 20_000},
-			// the older snapshot needs the remaining entries
+			// The entries that the older snapshot needs are not deleted.
 			{func() error { return log.DeleteRange(9_001, 19_000) }, 18_001, 20_000},
 		} {
 			if err := step.what(); err != nil {

@@ -166,7 +166,7 @@ func (a *groupAppender) nameGroup(
 			}
 			if errors.Is(refusal, namespace.ErrLeaseEnded) {
 				a.leases.removeLease(head.Lease)
-				// safe to retry
+				// The request is safe to retry.
 				batch[i].done <- appendResult{err: status.Error(codes.Aborted, "the server's lease has ended")}
 				continue
 			}

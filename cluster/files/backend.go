@@ -123,7 +123,7 @@ func (b *Backend) List(ctx context.Context, prefix, pattern string) (list []sdfs
 		b.reportCopyTime(copied)
 		return list, err
 	}
-	// fallback for older servers
+	// Fall back for older servers.
 	resp, err := b.cl.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Files{Files: prefix}})
 	if err != nil {
 		return nil, err

@@ -123,7 +123,7 @@ func (p *pinManager) renewPins() {
 func (p *pinManager) sendRequest(ctx context.Context, request *api.PinRequest) {
 	ctx, cancel := context.WithTimeout(ctx, pinRenew/2)
 	defer cancel()
-	// on failure, the next renewal retries
+	// On failure, the next renewal retries.
 	_ = p.cl.Call(ctx, false, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		_, err := api.NewFilesClient(conn).Pin(ctx, request)
 		return err

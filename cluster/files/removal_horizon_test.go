@@ -209,7 +209,7 @@ func TestPins(t *testing.T) {
 		p.renewing = true // the test sends the renewals itself
 		step := func(what string, req *api.PinRequest, tells, pinned uint64) uint64 {
 			t.Helper()
-			// the log advances concurrently
+			// The log advances concurrently.
 			l.confirmed = func() { l.do(state.Entry{Kind: state.Set, Name: "x", Value: what}) }
 			at, err := h.Pin(t.Context(), req)
 			if err != nil || req.GetIndex() != tells || h.lowestPin(l.s.Index()) != pinned {
@@ -265,7 +265,7 @@ func TestPinsEnd(t *testing.T) {
 		most := 0
 		for began := time.Now(); time.Since(began) < time.Hour; time.Sleep(time.Second) {
 			pin(session, 1, false)
-			if session%2 == 0 { // the other readers die without releasing their pins
+			if session%2 == 0 { // odd-numbered readers exit without releasing their pins
 				pin(session, 2, true)
 			}
 			session++

@@ -117,7 +117,7 @@ func issue(caDir, outDir string, peer Peer, cert *x509.Certificate, now time.Tim
 
 // authority is the contents of the directory that 'rainsql cert ca' creates.
 type authority struct {
-	cert   *x509.Certificate   // the certificate that matches the key field
+	cert   *x509.Certificate   // the certificate that matches key
 	all    []*x509.Certificate // all CA certificates that nodes and clients trust
 	key    *ecdsa.PrivateKey
 	gossip []byte

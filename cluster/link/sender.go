@@ -24,7 +24,7 @@ type Sender struct {
 	edge       Edge
 	fail       func(error)
 	outer      context.Context // the context of the local part of the graph
-	ctx        context.Context // the link's context, derived from the outer field
+	ctx        context.Context // the link's context, derived from outer
 	cancelLink context.CancelCauseFunc
 
 	opened      chan struct{} // closed once the stream is open

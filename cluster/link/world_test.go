@@ -53,7 +53,7 @@ type process struct {
 	listener *bufconn.Listener
 	server   *grpc.Server
 	conns    map[int]*grpc.ClientConn
-	wires    wires // the network connections that underlie the conns field
+	wires    wires // the network connections that underlie conns
 	outs     map[int]*Sender
 	sent     Stats
 	received Stats

@@ -46,7 +46,7 @@ func CheckPattern(p string) error { return checkPatterns([]string{p}) }
 func FindFiles(patterns, selected []string) []string {
 	var found []string
 	for _, p := range patterns {
-		// patterns were validated at startup
+		// The patterns were validated at startup.
 		paths, _ := doublestar.FilepathGlob(p, doublestar.WithFilesOnly(), doublestar.WithNoHidden())
 		found = append(found, paths...)
 	}

@@ -152,7 +152,7 @@ func (s *Service) fetchOwn(ctx context.Context, req *api.OwnRequest, n *state.No
 				return
 			}
 		}
-		// fails only if the client has disconnected
+		// The send fails only if the client has disconnected.
 		_ = send(&api.OwnResponse{Node: n.Name, Error: status.Convert(err).Message()})
 	}
 }

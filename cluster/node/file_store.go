@@ -31,12 +31,12 @@ type fileStore struct {
 	pins    *files.RemovalHorizon // tracks readers' pins while this node is the leader
 	client  *client.Client        // connects to the cluster through this node
 	files   *sdfs.Store
-	backend *files.Backend // the backend of the store in the files field
+	backend *files.Backend // the backend that underlies files
 	upkeep  *upkeep.Upkeep
 
 	full atomic.Pointer[error] // why the disk rejects new blocks, as of the last check
 
-	started atomic.Pointer[upkeep.Upkeep] // same as the upkeep field, but safe to read during startup
+	started atomic.Pointer[upkeep.Upkeep] // same as upkeep, but safe to read during startup
 }
 
 // wakeUpkeep triggers an upkeep pass after a replica is found to be damaged or missing. It does

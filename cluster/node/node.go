@@ -52,7 +52,7 @@ type Node struct {
 	mu        sync.Mutex
 	self      nodeIdentity
 	members   *members.Members              // nil until the cluster is known
-	transport memberlist.NodeAwareTransport // handed over to the members field when gossip starts
+	transport memberlist.NodeAwareTransport // owned by members once gossip starts
 	draining  bool
 	endDrain  context.CancelFunc // cuts short a drain that is in progress
 

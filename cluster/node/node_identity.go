@@ -227,7 +227,7 @@ func ensureReserve(disk vfs.FS, size int64) error {
 	if err == nil && e.Size == size {
 		return nil
 	}
-	// random data, so that the file system cannot compress it
+	// Write random data, so that the file system cannot compress it.
 	text := mathrand.NewChaCha8([32]byte([]byte("rainsql server's reserve of disk")))
 	return vfs.WriteFrom(disk, reserveName, text, size)
 }

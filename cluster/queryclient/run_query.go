@@ -109,7 +109,7 @@ func (q *query) runOn(outer context.Context, conn grpc.ClientConnInterface) erro
 	receiving.Go(func() { receiveMessages(ctx, stream, received) })
 	a := &answerReader{q: q, requests: sender, messages: received}
 	err = a.handleMessages(ctx)
-	// interrupted before the query succeeded
+	// The query was interrupted before it succeeded.
 	if !stop() && outer.Err() != nil && !client.IsSilenced(outer) && (!q.settled || q.err != nil) {
 		return q.setResult(q.interruptedError(context.Cause(outer)))
 	}

@@ -30,7 +30,7 @@ func TestAttemptTakes(t *testing.T) {
 		"two of three": {[]partEvent{over(a, done), over(b, done)}, runs},
 		"all":          {[]partEvent{over(a, done), over(b, done), over(c, done)}, done},
 		"one fails":    {[]partEvent{over(a, done), over(b, bad)}, bad},
-		// The attempt is still waiting to learn which server is at fault.
+		// The attempt is still waiting to learn which server caused the failure.
 		"one fails, and the others end": {[]partEvent{over(b, lost), over(a, done), over(c, done)}, runs},
 		"one is lost that had done its": {[]partEvent{over(a, done), {server: a, err: errors.New("broken")}}, lost},
 		"one tells twice":               {[]partEvent{over(a, done), over(a, done), over(b, done)}, runs},

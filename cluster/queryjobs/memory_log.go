@@ -43,7 +43,7 @@ var unloggedIDEpoch = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // nextUnloggedID returns a new ID that is greater than the given last ID.
 func nextUnloggedID(last uint64, now time.Time, owner uint64) uint64 {
-	// the clock may be earlier than unloggedIDEpoch
+	// The clock may be set to a time before unloggedIDEpoch.
 	ms := firstUnloggedID>>ownerBits + uint64(max(0, now.Sub(unloggedIDEpoch).Milliseconds()))
 	return max(ms, last>>ownerBits+1)<<ownerBits | owner
 }

@@ -53,7 +53,7 @@ func (w *resultSender) sendQueued() error {
 	defer w.closeQueue()
 	for {
 		f, err := w.queue.Take(w.ctx)
-		// spilled rows could not be read back from disk
+		// The spilled rows could not be read back from disk.
 		if err != nil && !errors.Is(err, io.EOF) && w.ctx.Err() == nil {
 			w.job.cancel(&cancelError{err.Error()})
 		}

@@ -286,7 +286,7 @@ func TestJobsForgottenByEnd(t *testing.T) {
 	for n := range maxEndedJobs {
 		end(n + 1)
 	}
-	// same log time as the previous job
+	// This job has the same log time as the previous job.
 	c.do(Entry{Kind: JobEnd, Job: c.job(1).ID, Outcome: Cancelled, Value: "not wanted"})
 	c.want(1, Cancelled, 0, "not wanted")
 	c.submit(1, 2)

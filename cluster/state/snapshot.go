@@ -82,7 +82,7 @@ type (
 		Node ID
 		Zone string
 	}
-	jobsItem struct { // the second header
+	jobsItem struct { // the snapshot's second header
 		_     struct{} `cbor:",toarray"`
 		Slots int
 		Jobs  int

@@ -147,7 +147,7 @@ func TestCollect(t *testing.T) {
 	for _, tc := range []struct {
 		name      string
 		lease     uint64 // 0 if the block was fetched for a committed entry
-		late      int    // how far the block's index is ahead of the initial state
+		late      int    // how many log entries the block's index is ahead of the initial state
 		restarted bool   // the server has restarted since the write
 		deny      int    // number of times that the leader denies the deletion
 		looks     looks

@@ -106,7 +106,7 @@ func (p *Pinger) isAnswering(addr string) bool {
 	}
 	_, err = api.NewCoordinatorClient(conn).Read(ctx, &api.ReadRequest{Local: true}, grpc.WaitForReady(true))
 	code := status.Code(err)
-	// Unavailable means that the connection broke
+	// The Unavailable code means that the connection broke.
 	return code != codes.DeadlineExceeded && code != codes.Canceled && code != codes.Unavailable
 }
 

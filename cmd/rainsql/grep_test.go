@@ -51,7 +51,7 @@ func TestGrep(t *testing.T) {
 		// This file is not among the watched files.
 		{args: "root /etc/passwd", code: 2, errs: "/etc/passwd: no matching file on any server\n"},
 		{args: "error ap.log", code: 2, errs: "ap.log: no matching file on any server\n"},
-		// same behavior as GNU grep
+		// This matches the behavior of GNU grep.
 		{args: "two ap.log app.log", code: 2, out: n1 + ":Error two\n",
 			errs: "ap.log: no matching file on any server\n"},
 		{args: "end long.log --node n2", code: 2, errs: "long.log: no matching file on any server"},

@@ -41,7 +41,7 @@ func TestLeadCommand(t *testing.T) {
 		errs       string
 	}{
 		{addrs[1], "n1", 0, "n1 is already the leader\n"},
-		// only one of two nodes is a voter
+		// In a two-node cluster, only one node is a voter.
 		{addrs[1], "n2", 1, "cannot transfer leadership to n2: it is not a voter\n"},
 		{addrs[0], "n3", 1, `node "n3" does not exist`},
 		{old.Addr().String(), "n1", 1, "the server runs an older version of rainsql"},

@@ -43,7 +43,7 @@ func TestSessionThroughPipe(t *testing.T) {
 				t.Fatalf("%q gives %q, %v", c[0], got, err)
 			}
 		}
-		// no final semicolon
+		// The script has no final semicolon.
 		if _, err := io.WriteString(write, "TRANSFORM 1 AS one;\nFROM t\n  FILTER vlue = 1"); err != nil {
 			t.Fatal(err)
 		}

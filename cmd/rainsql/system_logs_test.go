@@ -87,7 +87,7 @@ func TestSystemLogs(t *testing.T) {
 		if got := ask("FROM system.logs FILTER " + s.filter + " AGGREGATE count(*) AS n"); got != want {
 			t.Errorf("%s: %q, not %q", s.filter, got, want)
 		}
-		// LIMIT prevents pruning
+		// LIMIT prevents file pruning.
 		if got := ask("FROM system.logs LIMIT 1000 FILTER " + s.filter + " AGGREGATE count(*) AS n"); got != want {
 			t.Errorf("%s behind a LIMIT: %q, not %q", s.filter, got, want)
 		}

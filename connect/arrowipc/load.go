@@ -123,7 +123,7 @@ type loader struct {
 	at    bufferCounts
 
 	expansion *scan.Expansion
-	expanded  int64 // number of bytes that this loader has added to the expansion field
+	expanded  int64 // bytes that this loader has charged to expansion
 }
 
 // bodyRange is a byte range of a message body.

@@ -34,7 +34,7 @@ type reader struct {
 	at    int          // block index of the current record batch
 
 	expansion *scan.Expansion
-	dictBytes map[int64]int64 // number of bytes that each dictionary has added to the expansion field
+	dictBytes map[int64]int64 // bytes that each dictionary has charged to expansion
 
 	err   error
 	stats connect.Stats

@@ -24,7 +24,7 @@ type dialect struct {
 	null    []byte // unquoted text that means NULL, in addition to an empty field
 	policy  connect.OnError
 	skip    int    // number of lines before the header or first row; set when a detected layout is reused
-	spare   int    // number of extra fields in each row that are not columns of the file
+	spare   int    // number of surplus fields in each row, which do not map to columns
 	odd     error  // cause to attach to misplaced-quote errors; nil if there is no fallback reader
 	other   string // likely delimiter if the first row has only one field; used in messages
 }

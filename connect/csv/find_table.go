@@ -15,7 +15,7 @@ import (
 // tableInfo describes where the rows of a file are and how to read them.
 type tableInfo struct {
 	names   []string // names from the header; nil if there is no header
-	width   int      // number of fields per row that the row walker sees; 0 if there is no header or row
+	width   int      // number of fields that the walker finds in each row; 0 if there is no header or row
 	start   int64    // offset of the first row
 	in      scan.Input
 	notices []string

@@ -101,7 +101,7 @@ func TestLineEnds(t *testing.T) {
 func TestBytesOfText(t *testing.T) {
 	many := "id,city\n" + strings.Repeat("1,Ulm\n", 30000)
 	for _, tc := range []struct{ data, want string }{
-		// UTF-16 without a BOM
+		// The file is UTF-16 without a BOM.
 		{"\rTMR,\x00OO@b\n\x00q\\0u*Y\xce\x90,\x00qg\xacN\xfd\x90\n\x00", "名前|住所\n山田太郎|東京都"},
 		{"\x8f\x88\x97\x9d\x8b\xe6\x95\xaa,\x8c\x8f\x90\x94\n\x93_\x8c\x9f,1\n", "処理区分|件数\n点検|1"}, // Shift-JIS
 		{"M\x81ller,K\x94ln\nx,1\n", "Müller|Köln\nx|1"},                                          // code page 850

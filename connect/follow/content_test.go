@@ -53,7 +53,7 @@ func TestEndsAt(t *testing.T) {
 		{content{changed: ago(time.Hour), away: ago(time.Hour), late: 1}, time.Hour - 80*time.Second, true},
 		{content{changed: ago(24 * time.Hour), away: ago(48 * time.Hour), late: 4},
 			24*time.Hour - 40960*time.Second, true},
-		// the timeout is capped
+		// The timeout is capped.
 		{content{changed: ago(24 * time.Hour), away: ago(48 * time.Hour), late: 9},
 			24*time.Hour - 40960*time.Second, true},
 		{content{changed: ago(time.Hour), whole: true, late: 3}, time.Hour - Still, true},
@@ -153,7 +153,7 @@ func TestContinuedIn(t *testing.T) {
 			t.Errorf("%s: %t", name, got)
 		}
 	}
-	// A short file may still grow until it matches.
+	// A file that is shorter than the known prefix may still grow to match it.
 	for first, want := range map[string]bool{
 		"": false, "x": true, text[:1024]: true, "x" + text[1:1024]: false, text[:1023]: true,
 	} {

@@ -48,7 +48,7 @@ type reader struct {
 	got    map[string]int
 	order  []string
 	asleep time.Time // time of the last poll that found changes
-	looks  int       // number of polls since the time in the asleep field
+	looks  int       // number of polls since the time stored in asleep
 	total  int
 }
 

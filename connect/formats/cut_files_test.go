@@ -49,7 +49,7 @@ func TestFilesCutAnywhere(t *testing.T) {
 				alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
 				defer alloc.AssertSize(t, 0)
 				o := connect.Options{Columns: tt.columns, OnError: onError}
-				if tt.half == 0 { // this keeps the file from having additional columns
+				if tt.half == 0 { // fix the columns, so that no others are inferred from the file
 					o = connect.Options{
 						OnError: onError, PlanningNotes: connect.PlanningNotes{KnownColumns: tt.columns},
 					}

@@ -138,7 +138,7 @@ func decompressByContent(in scan.Input, display string) (scan.Input, error) {
 // decompress returns the uncompressed contents of a file. It takes ownership of the input on
 // success.
 func decompress(in scan.Input, k fileKind, display string, o connect.Options) (scan.Input, error) {
-	// a server may have compressed or decompressed the file
+	// A server may have compressed or decompressed the file.
 	if packed, ok := in.(compressionDetector); ok && k.compression != zipped {
 		k.compression = packed.Compression()
 	}

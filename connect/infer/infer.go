@@ -31,7 +31,7 @@ type ColumnGuess struct {
 	unit     string   // unit shared by all numbers that have one
 	marks    string   // other characters that appear in the numbers
 	months   uint8    // languages ruled out by at least one month name
-	example  string   // the first such number or date that was seen
+	example  string   // the first formatted number or date seen
 	blank    bool     // the column contains quoted empty strings
 	finer    bool     // some timestamp has sub-microsecond digits
 }
@@ -328,7 +328,7 @@ func CommonJSON(a, b types.Type) types.Type {
 	if numeric := func(t types.Type) bool {
 		return t.IsNumeric() || t.Kind == types.Bool
 	}; common.Kind == types.String && (numeric(a) || numeric(b)) {
-		return types.JSON // dates that are mixed with other strings stay STRING instead of becoming JSON
+		return types.JSON // only numbers and booleans widen to JSON; dates mixed with strings stay STRING
 	}
 	return common
 }

@@ -22,7 +22,7 @@ type wantedKey struct {
 	name        string
 	wanted      *valueNode // nil if the value is skipped
 	novel       bool       // the key is unknown and causes an error
-	next, other *wantedKey // the two most recent successors
+	next, other *wantedKey // the two keys that most recently followed this key
 
 	text  string    // the key's raw text, including quotes and colon; empty if the key is not predicted
 	words [2]uint64 // the first bytes of the text field

@@ -21,7 +21,7 @@ type valueNode struct {
 	stored  types.Type // the type in the file, of which the type that is read may be a subset
 	written bool       // keep JSON null as a value
 	nested  *column.Nested
-	row     int // last row that had a value at this position
+	row     int // last row that had a value for this node
 	stray   int // offset of a non-object value where an object was expected
 
 	// The following fields apply to every node of a nested column, including its root.

@@ -40,7 +40,7 @@ type chunk struct {
 	nested   levels
 
 	expansion *scan.Expansion
-	pageBytes int64 // number of bytes added to the expansion field for the current data page
+	pageBytes int64 // bytes charged to expansion for the current data page
 }
 
 func newChunk(l *leaf, mem memory.Allocator, c *meta.Chunk, win chunkWindow, expansion *scan.Expansion) *chunk {

@@ -31,9 +31,9 @@ type Source struct {
 	orders    []bool
 	createdBy string
 	values    sync.Once
-	hasValues []bool // indexed by leaf; initialized once, through the values field
+	hasValues []bool // indexed by leaf; initialized by values.Do
 	spread    sync.Once
-	spreads   []valueExtent // indexed by leaf; initialized once, through the spread field
+	spreads   []valueExtent // indexed by leaf; initialized by spread.Do
 	sifted    filterPayoff
 	pools     recycle.Pools // buffer pools shared by the readers
 	readers   atomic.Int64  // number of open readers

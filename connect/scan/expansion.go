@@ -22,7 +22,7 @@ type Expansion struct {
 	mu      sync.Mutex
 	budget  *vec.MeteredAllocator
 	bytes   int64
-	retired int64 // the part of the bytes field that DropRetired frees
+	retired int64 // how much of the total in bytes DropRetired frees
 }
 
 // NewExpansion returns an Expansion for one reader of a file. The caller must call Release.

@@ -42,7 +42,7 @@ const (
 // A NameSearch describes a partial path to complete.
 type NameSearch struct {
 	Prefix            string
-	Targets, Programs bool // what the path is used for; if neither is set, the path names a source
+	Targets, Programs bool // set if the path is a write target or a program; if neither is set, it is a source
 	Limit             int  // maximum number of entries from a local directory
 }
 

@@ -190,7 +190,7 @@ func (v *Versions) RecordMetadata(pattern string, looks []*multi.FileMetadata) {
 	}
 	same := func(a, b *multi.FileMetadata) bool { return a == b || a != nil && b != nil && *a == *b }
 	if before, ok := v.metadata[pattern]; ok && !slices.EqualFunc(before, looks, same) {
-		looks = nil // another scan used different options
+		looks = nil // discard the metadata, because another scan used different options
 	}
 	v.metadata[pattern] = looks
 }

@@ -34,7 +34,7 @@ type Aggregate struct {
 	frozen  int64                // bytes held when the table stopped accepting new groups
 	level   int                  // recursion depth of spilling
 	rows    int                  // partial step: rows seen since the last flush
-	passes  bool                 // partial step: keys are mostly unique, so skip grouping
+	passes  bool                 // partial step: pass rows through ungrouped, because most keys are unique
 	// The operator only counts rows, so a batch's row count may exceed what would fit in memory.
 	counts bool
 }

@@ -22,7 +22,7 @@ func (s *SetOp) spillIfShort(grown bool, columns int) (err error) {
 		if err := s.account.Set(bytes); bytes > rowstore.MinBytesBeforeSpill(s.env) {
 			return err
 		}
-		return nil // other operators are using the memory
+		return nil // spilling would not help, because other operators are using the memory
 	}
 	if rowstore.AccountAndCheckSpill(s.env, s.account, bytes) {
 		s.spilled, err = rowstore.NewSides(s.env, s.account, s.level)

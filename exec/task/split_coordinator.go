@@ -165,7 +165,7 @@ func (s *SplitCoordinator) countsOrChange(
 	s.counting.Lock()
 	defer s.counting.Unlock()
 	at := min(max(split, 0), len(s.splits)-1)
-	for !s.splits[at].summed { // the loop ends at the file's first split at the latest
+	for !s.splits[at].summed { // stops at the file's first split, if not earlier
 		at--
 	}
 	one := &s.splits[at]

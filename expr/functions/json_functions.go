@@ -31,7 +31,7 @@ func jsonFunctions() []*Entry {
 		newEntry("json_value", "like json_extract, but returns only scalar values; NULL for an object or array",
 			`json_value('{"a": [1]}', '$.a[0]')`, "1").
 			addFailingOverload("STRING, STRING -> STRING", jsonAt(textOut, func(v []byte) (string, error) {
-				if v == nil || v[0] == '{' || v[0] == '[' || v[0] == 'n' { // a leading 'n' means null
+				if v == nil || v[0] == '{' || v[0] == '[' || v[0] == 'n' { // only the JSON literal null starts with 'n'
 					return "", errNull
 				}
 				return string(v), nil

@@ -36,7 +36,7 @@ func ParseArray(s string) (list []*string, ok bool) {
 func cutElement(s string) (item string, quoted bool, rest string, ok bool) {
 	s = strings.TrimLeft(s, " \t\r\n")
 	var b strings.Builder
-	inQuotes, literal := false, 0 // the literal variable is the length of b up to its last quoted or escaped byte
+	inQuotes, literal := false, 0 // literal is the length of b up to its last quoted or escaped byte
 	for i := 0; i < len(s); i++ {
 		switch c := s[i]; {
 		case c == '\\':

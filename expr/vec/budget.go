@@ -58,7 +58,7 @@ const minRequest = 256 << 10
 func NewMeteredAllocator(mem memory.Allocator, function string) *MeteredAllocator {
 	switch m := mem.(type) {
 	case *MeteredAllocator:
-		// keep the outer function's name
+		// Keep the outer function's name.
 		return &MeteredAllocator{Allocator: m.Allocator, Function: m.Function, budget: m.budget}
 	case *Limited:
 		return &MeteredAllocator{Allocator: m.Allocator, Function: function, budget: m.Budget}
@@ -112,7 +112,7 @@ func (p *MeteredAllocator) ReturnAll() {
 func ReserveMemory(mem memory.Allocator, bytes int64) (release func(), err error) {
 	switch m := mem.(type) {
 	case *MeteredAllocator:
-		return releaseNothing, m.Request(bytes) // held until ReturnAll
+		return releaseNothing, m.Request(bytes) // the memory stays reserved until ReturnAll
 	case *Limited:
 		if bytes <= UnmeteredBytes {
 			break

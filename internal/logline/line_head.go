@@ -353,7 +353,8 @@ func headerPartLength(text []byte) int {
 		// A name followed by a colon, as in "com.example.App: message" or nginx's "7#7: message".
 		return end + 1
 	case parseNumber(name) >= 0 && (bytes.HasPrefix(rest, []byte("--- ")) || rest[0] == '[' || isSourceLocation(rest)):
-		// a number, as in "1 --- [main]", "0 [ERROR]" or "12 reflector.go:138]"
+		// The prefix includes a number, as in "1 --- [main]", "0 [ERROR]" or "12
+		// reflector.go:138]".
 		return end + 1
 	}
 	return 0

@@ -104,7 +104,7 @@ func namedZone(text []byte) (*time.Location, int) {
 	if !ok {
 		return nil, 0
 	}
-	// a name with an offset, such as GMT+02:00
+	// The zone is a name with an offset, such as GMT+02:00.
 	if hours == 0 && size < len(text) && (text[size] == '+' || text[size] == '-') {
 		if loc, more := numericZone(text[size:]); loc != nil {
 			return loc, size + more

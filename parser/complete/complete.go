@@ -34,7 +34,7 @@ const (
 	Options   // option names for Expected.Use
 	Values    // values for Expected.Option
 	Params    // $name
-	Common    // restricts Columns to those on both sides of a JOIN
+	Common    // restricts Columns to the columns that both sides of a JOIN have
 	DateParts // date parts in extract
 	System    // system tables, after "system."
 )

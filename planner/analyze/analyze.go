@@ -163,7 +163,7 @@ type Analyzer struct {
 
 	statement ast.Node // statement being bound
 	used      usage
-	widths    map[logical.Node]int // column counts of the plan nodes that the used field already includes
+	widths    map[logical.Node]int // column counts of the plan nodes that are already counted in used
 	window    *windowBuilder       // builder for the most recent window function
 	exprDepth int                  // depth of exprBinder.bind calls in the current pipeline
 	stopped   error

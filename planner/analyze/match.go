@@ -172,7 +172,7 @@ func (m *matchBinder) bindMicroseconds(e ast.Expr) int64 {
 	const microsPerDay = int64(24 * time.Hour / time.Microsecond)
 	if l, ok := m.a.bind(unknownTable(), e, "WITHIN").(*expr.Literal); ok {
 		if v, ok := l.Value.(arrow.MonthDayNanoInterval); ok && v.Months == 0 {
-			return max(-1e7, min(int64(v.Days), 1e7))*microsPerDay + v.Nanoseconds/1000 // clamped against overflow
+			return max(-1e7, min(int64(v.Days), 1e7))*microsPerDay + v.Nanoseconds/1000 // clamp to avoid overflow
 		}
 	}
 	return 0

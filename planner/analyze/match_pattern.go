@@ -9,7 +9,7 @@ import (
 
 // A patternCompiler converts a row pattern to a program.
 type patternCompiler struct {
-	variables map[string]int // by label
+	variables map[string]int // variable indexes, keyed by label
 	program   rowpattern.Program
 	visits    int // bounds the work for patterns that emit nothing, such as (){1000000}
 }

@@ -236,7 +236,7 @@ func (r *rowArgument) unqualify(x expr.Expr) expr.Expr {
 	})
 }
 
-// set returns the one set that the arguments of c refer to.
+// set returns the single variable set that the arguments of c refer to.
 func (r *rowArgument) set(c *ast.Call) (int, bool) {
 	switch sets := slices.Compact(r.sets); len(sets) {
 	case 0:
@@ -302,7 +302,7 @@ func (m *matchBinder) bindNavigation(b *exprBinder, c *ast.Call) expr.Expr {
 	})
 }
 
-// bindAtRow binds the first argument of c for the row that nav leads to.
+// bindAtRow binds the first argument of c, evaluated at the row that nav selects.
 func (m *matchBinder) bindAtRow(b *exprBinder, c *ast.Call, nav rowpattern.Term) expr.Expr {
 	m.inside = strings.ToLower(c.Name.Text)
 	x := b.bind(c.Args[0])

@@ -136,7 +136,7 @@ func (b *exprBinder) bindOuterAggregate(c *ast.Call) expr.Expr {
 			return col.Ref()
 		}
 	}
-	// This error is discarded when the owning SELECT is bound again.
+	// This error is discarded when the SELECT that owns the aggregate is bound again.
 	b.a.errorf(c, "", "%s is not allowed here, because it aggregates over the outer query", b.a.nodeText(c))
 	return nil
 }

@@ -25,7 +25,7 @@ type Match struct {
 	Conditions []Expr      `json:"conditions"`
 	Measures   []Expr      `json:"measures"`
 	Passed     []int       `json:"passed"`
-	Names      []string    `json:"names"` // of the output columns
+	Names      []string    `json:"names"` // names of the output columns
 
 	Stream *MatchStream `json:"stream,omitempty"`
 }

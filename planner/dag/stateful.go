@@ -93,11 +93,11 @@ type Stateful struct {
 
 	Closing   *Closing `json:"closing,omitempty"`
 	Bound     *Expr    `json:"bound,omitempty"`
-	Inclusive bool     `json:"inclusive,omitempty"` // a key that equals Bound is treated as if Bound had exceeded it
+	Inclusive bool     `json:"inclusive,omitempty"` // Bound is inclusive: a key equal to it counts as passed
 	Retract   bool     `json:"retract,omitempty"`
 	Positive  bool     `json:"positive,omitempty"`
 
-	Timer      *int `json:"timer,omitempty"`       // position of a column
+	Timer      *int `json:"timer,omitempty"`       // position of the timer column
 	TimerState int  `json:"timer_state,omitempty"` // ID of the state that holds the timers
 
 	// ByExistence is set if PerLeft and PerRight depend only on whether the other input has a row

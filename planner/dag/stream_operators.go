@@ -52,7 +52,7 @@ func (s *ViewScan) columnNames(inputNames) (names []string) {
 // task.
 type Number struct {
 	Epoch   int64 `json:"epoch"`
-	BySplit bool  `json:"by_split,omitempty"` // the numbers of all tasks follow the order of the splits
+	BySplit bool  `json:"by_split,omitempty"` // rows are numbered in split order across all tasks
 }
 
 func (s *Number) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {

@@ -31,7 +31,7 @@ func (c *converter) sources(n logical.Node) sources {
 	case *logical.Listing:
 		s.tables = []string{""}
 	case *logical.FollowTable, *logical.Emit, *logical.Changes:
-		// EMIT CHANGES remains even if the optimizer removes its sources
+		// The plan still has EMIT CHANGES even if the optimizer has removed its sources.
 		s.streams = true
 	case *logical.Exec:
 		s.unstable = true

@@ -56,7 +56,7 @@ func windowMarks(w *logical.TimeWindow, keys []mark) (marks []mark) {
 	if w.Step > 0 {
 		return nil
 	}
-	// An open window contains a time that is not before the input's bound.
+	// Every open window contains a time at or after the input's bound.
 	for _, m := range keys {
 		if m.id == w.Start || m.id == w.End {
 			marks = append(marks, guaranteedMark(m.id, m.of))

@@ -37,7 +37,7 @@ type demand struct {
 	// timeBound is the ID of a column of a subquery's outer values that a join compares with the
 	// time of another stream, or 0. Rows that are late or NULL in that column are not needed.
 	timeBound int
-	counted   bool // an EVENT TIME clause follows directly, and counts the rows
+	counted   bool // the consumer is an EVENT TIME clause, which counts the rows
 }
 
 // passedOn returns the demand on the input of a node that can drop or multiply rows.

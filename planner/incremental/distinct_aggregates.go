@@ -22,8 +22,8 @@ func canSplitDistinct(n *logical.Aggregate) bool {
 // A distinctBranch is a set of DISTINCT calls that are deduplicated by one operator.
 type distinctBranch struct {
 	on    []logical.Column // the group keys and the arguments
-	calls []*expr.AggCall  // they differ in their filters
-	bits  []int64          // the bit of each call
+	calls []*expr.AggCall  // the aggregate calls, which differ in their FILTER clauses
+	bits  []int64          // the mask bit assigned to each call
 }
 
 // splitDistinct moves the deduplication for the DISTINCT calls of n into separate operators, so

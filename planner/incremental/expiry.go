@@ -93,5 +93,5 @@ func (c *converter) releaseNode(
 
 // expireClosed is like expire, but for the bounds of a closing range.
 func (c *converter) expireClosed(in *logical.StateInput, col logical.Column, closing *logical.Closing) {
-	c.expire(in, col, closing.After+1, max(closing.Until, closing.Until+1)) // the maximum guards against overflow
+	c.expire(in, col, closing.After+1, max(closing.Until, closing.Until+1)) // max guards against overflow
 }

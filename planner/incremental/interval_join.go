@@ -16,8 +16,8 @@ import (
 type rowExpiry struct {
 	value    expr.Expr
 	bound    expr.Expr // a function of the watermark, like mark.of
-	earliest expr.Expr // over the other input; a matching row's value is at least this
-	other    mark      // the mark of the other input that the bound relies on
+	earliest expr.Expr // expression over the other input; a lower bound on the value of a matching row
+	other    mark      // the other input's watermark, on which the bound relies
 }
 
 // joinExpiry holds the expiry of the left and of the right rows. An element is nil if the rows of
@@ -114,7 +114,7 @@ func differenceOfTimes(e expr.Expr) (a, b expr.Expr, ok bool) {
 	return call.Args[0], call.Args[1], true
 }
 
-// enforceFor drops the late rows of the inputs whose marks e relies on.
+// enforceFor drops the late rows of each input whose watermark e relies on.
 func (c *converter) enforceFor(e joinExpiry, sides [2]relation) [2]relation {
 	for i, x := range e {
 		if x != nil {

@@ -123,7 +123,7 @@ type joinSide struct {
 	logical.StateInput
 	tag, weight logical.Column // see dag.DeltaJoin
 	in          expr.Expr      // this side's operand of an IN comparison, or nil
-	expiry      logical.Column // the value that the rows expire by, if they do
+	expiry      logical.Column // the column that determines when rows expire, if they expire at all
 }
 
 func (s *joinSide) feed() logical.Node {

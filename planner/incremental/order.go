@@ -187,7 +187,7 @@ func (c *converter) distinct(r relation, on []logical.Column, d demand, s State)
 		return c.sumChanges(r, &logical.Aggregate{Keys: passed(on)}, s, false)
 	}
 	s.Importable = s.Importable && !r.updating
-	r, expiry := c.expiringKeys(r, on, false) // DISTINCT must keep late rows, as it always has
+	r, expiry := c.expiringKeys(r, on, false) // DISTINCT keeps late rows, for backward compatibility
 	if at := slices.IndexFunc(on, func(col logical.Column) bool { return col.ID == d.timeBound }); at >= 0 {
 		r, expiry = c.expiringKeys(r, on[at:at+1], true)
 	}

@@ -306,7 +306,7 @@ func (w *runningWindow) node(r relation, m mark) *logical.Stateful {
 			return &logical.Project{Input: &logical.Filter{Input: rows, Cond: keep}, Items: w.keptColumns(r)}
 		},
 	})
-	if w.rows == 0 && w.reach != nil { // an idle partition needs no rows at all
+	if w.rows == 0 && w.reach != nil { // no rows of an idle partition need to be retained
 		current, later := w.bounds(w.reach)
 		w.expire(&node.From[0], time, current, later)
 	}

@@ -143,7 +143,7 @@ var unorderedQueries = []string{
 	// A large value leaves no rounding error behind when it is deleted.
 	"FROM odd FILTER id < 2 AGGREGATE sum(big) AS t",
 
-	// the clock and volatile functions
+	// queries that use the clock or volatile functions
 	"FROM a FILTER now() > TIMESTAMP '2000-01-01' + x * INTERVAL '20 years' AGGREGATE count(*) AS n BY k",
 	"FROM a FILTER now() < TIMESTAMP '2000-01-01' + x * INTERVAL '90 years' - INTERVAL '100 years' " +
 		"AGGREGATE count(*) AS n BY k",

@@ -22,7 +22,7 @@ type relation struct {
 	order    []logical.SortKey // order of a stream's rows, if it is not their order of arrival
 
 	timeline
-	origin int  // ID of the shared table from whose rows in this epoch the relation is derived, or 0
+	origin int  // ID of the shared table from whose current-epoch rows the relation derives, or 0
 	asof   bool // the relation is the merged input of an ASOF JOIN with a bounded table
 
 	// The remaining fields apply to bounded relations.

@@ -19,7 +19,7 @@ func (c *converter) closingSessions(n *logical.Aggregate, d demand) (_ relation,
 	r := c.countUsed(c.convertWindowInput(first.Input, demand{order: true, updating: true}))
 	m, ok := r.usableMark(first.Order[0].Column.Ref())
 	if !ok || c.emitsEarly {
-		r.marks = nil // the steps must not wait for the watermark, because the result includes the open sessions
+		r.marks = nil // do not wait for the watermark, because the result includes the open sessions
 		c.alreadyConverted[first.Input] = r
 		return r, false
 	}

@@ -18,7 +18,7 @@ import (
 // The mark of a source column holds only if the late rows are dropped. That happens once an
 // operator relies on the mark (see enforce), so a query that has no such operator keeps all rows.
 type mark struct {
-	id int       // the column
+	id int       // ID of the column
 	of expr.Expr // the bound; its only column is watermarkRef
 
 	// clocks holds the clocks that must drop late rows. It is empty if the bound is guaranteed, in
@@ -70,7 +70,7 @@ func (t timeline) markBelow(e expr.Expr) (mark, bool) {
 	return mark{}, false
 }
 
-// marksOf returns the marks of the columns that a projection computes.
+// marksOf returns the watermarks of the columns that a projection computes.
 func (t timeline) marksOf(items []logical.Item) (marks []mark) {
 	if len(t.marks) == 0 {
 		return nil
@@ -210,7 +210,7 @@ func (c *converter) enforce(r relation, m mark) relation {
 	c.reportLateRows(m.clocks, r.counters, false, func(eventTime expr.Expr) expr.Expr {
 		return expr.MustCall("not", atLeast(replaceColumn(m.of, eventTime), bound))
 	})
-	r.marks = append(m.withDependents(r.marks), r.marks...) // the first mark of a column applies
+	r.marks = append(m.withDependents(r.marks), r.marks...) // a column's first watermark takes precedence
 	return r
 }
 

@@ -57,9 +57,9 @@ type Stateful struct {
 	Keeps string // describes the state and what limits its size, for EXPLAIN
 }
 
-// A DirectJoin holds the choices for a dag.DirectJoin.
+// A DirectJoin holds the plans and parameters for a dag.DirectJoin.
 type DirectJoin struct {
-	Bodies   [2]Node // by index of the input that is the build side
+	Bodies   [2]Node // indexed by which input is the build side
 	Earliest [2]*expr.Column
 }
 

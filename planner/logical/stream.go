@@ -120,7 +120,7 @@ type StreamGroups struct {
 
 // A SessionWindow is a session window among the keys of an aggregate.
 type SessionWindow struct {
-	Text       string // the call in normalized form
+	Text       string // the window call in normalized form
 	Start, End int    // IDs of the key columns
 }
 
@@ -145,7 +145,7 @@ func NewStreamGroups(n *Aggregate, window *TimeWindow) *StreamGroups {
 
 // A TimeWindow is a tumble, hop or cumulate window among the keys of an aggregate.
 type TimeWindow struct {
-	Text       string // the call in normalized form
+	Text       string // the window call in normalized form
 	Start, End int    // IDs of the key columns
 	// SharedStart is set if windows with different ends have the same start, as for cumulate.
 	SharedStart bool

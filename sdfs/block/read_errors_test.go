@@ -544,7 +544,7 @@ func TestOpenUnreadableAlone(t *testing.T) {
 					bad = append(bad, n)
 				}
 			}
-			// the header of block 3 is in the last page of block 2
+			// The header of block 3 is in the last page of block 2.
 			want := map[string][]int{"content": {0}, "head": {2, 3}}[what]
 			sameList(t, what, bad, want)
 			if len(s.Faults()) != 1 || !errors.Is(s.Faults()[0], syscall.EIO) || s.Faults()[0].Path != openFile {

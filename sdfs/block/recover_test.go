@@ -322,7 +322,7 @@ func TestFileAndRecord(t *testing.T) {
 	must(t, outOfUse(s, blockOf(idOf(0), data)))
 	putSmall(t, s, 1000, 0)
 	bad := disk.Files()[0]
-	// undo the quarantine, as if it had not been durable
+	// Undo the quarantine, as if it had not been made durable.
 	must(t, disk.Rename(bad, blockName(idOf(0))), disk.SyncDir(DamagedDir), disk.SyncDir(blockDir))
 	must(t, s.Close())
 	s = openAll(t, tiny(disk.Restart(true, 0)))
@@ -353,7 +353,7 @@ func TestLeftOverIsClaimed(t *testing.T) {
 			got = append(got, idOf(n))
 		}
 	}
-	// a freed small block lasts as long as its segment
+	// A freed small block reappears as long as its segment exists.
 	if !slices.Equal(got, []namespace.BlockID{idOf(0), idOf(1), idOf(9)}) {
 		t.Errorf("there are %v", got)
 	}

@@ -163,7 +163,7 @@ func TestEnds(t *testing.T) {
 			t.Errorf("from 101 on node %d comes at %x first, not %x", node, at, want)
 		}
 	}
-	// nodes 0 and 1 share a position, and node 0 comes first
+	// Nodes 0 and 1 share a position, and node 0 comes first.
 	if s := r.Shares(); s[all[1]] != 0 || math.Abs(s[all[0]]+s[all[2]]-1) > 1e-9 {
 		t.Errorf("the shares are %v", s)
 	}

@@ -75,7 +75,7 @@ func TestScram(t *testing.T) {
 		t.Error(err)
 	}
 	for _, token := range access.opened[:len(access.opened)-1] {
-		if token != "ticket" { // the last client is excluded because it could not use SCRAM
+		if token != "ticket" { // the loop skips the last client, which could not use SCRAM
 			t.Errorf("a token was sent: %s", token)
 		}
 	}

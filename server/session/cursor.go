@@ -39,7 +39,7 @@ type Cursor struct {
 	schema  types.Schema
 	hasRows bool
 
-	batches  chan connect.Batch // closed after the channel named ended is closed
+	batches  chan connect.Batch // closed after the "ended" channel is closed
 	consumed chan struct{}      // signals that the last batch is no longer needed
 	ended    chan struct{}      // closed once the fields below are set
 	err      error

@@ -92,7 +92,7 @@ func tableTopics(kind Kind, page string) []Topic {
 // commands returns a topic for each prompt command. A topic consists of the command's row in the
 // table of commands and the paragraphs that mention it.
 func commands(page string) []Topic {
-	// matches a table row such as | `\d [FILE]` | … |
+	// This pattern matches a table row such as | `\d [FILE]` | … |
 	table := regexp.MustCompile("(?m)^\\| `(\\\\[^` ]+)([^`]*)` \\| (.*) \\|$")
 	var list []Topic
 	for _, row := range table.FindAllStringSubmatch(page, -1) {

@@ -13,7 +13,7 @@ import (
 // A script split into two writes at any point must produce the same inputs and positions as a
 // single write.
 func TestPartsOfPipedScript(t *testing.T) {
-	// The field named finished holds the prefix that is complete before EOF.
+	// The "finished" field holds the prefix that is complete before EOF.
 	for _, c := range []struct{ text, finished string }{
 		{"FROM a;", "FROM a;"},
 		{"FROM a;\n\nFROM b", "FROM a;\n"},

@@ -88,7 +88,7 @@ func TestRecoveryCrash(t *testing.T) {
 				stopped.Store(true)
 				return disks.Fault{Stop: true, Done: n%2 == 0}
 			})
-			left.cutsDeletions.Store(n == 1) // interrupt the Raft log instead of the disk
+			left.cutsDeletions.Store(n == 1) // inject the crash into the Raft log instead of the disk
 			left.recovers = true
 			err := left.TryStart()
 			if err == nil && !stopped.Load() {

@@ -144,7 +144,7 @@ func TestMatchAgreesWithRegexp(t *testing.T) {
 
 // A matchSoFar is the input of a condition. The last label belongs to the row being tested.
 type matchSoFar struct {
-	values []int // of the partition
+	values []int // the values of the partition's rows
 	start  int
 	labels string
 }

@@ -13,10 +13,10 @@ type Mode int
 
 // These are the ways to read a table.
 const (
-	Static   Mode = iota // without FOLLOW; the table never changes
-	Appended             // as a stream of new files
-	Keyed                // as a stream whose rows replace or delete earlier rows
-	Followed             // as a single file that is rewritten; its rows have no order
+	Static   Mode = iota // read without FOLLOW; the table never changes
+	Appended             // read as a stream of new files
+	Keyed                // read as a stream whose rows replace or delete earlier rows
+	Followed             // read as a single file that is rewritten; its rows have no order
 )
 
 func (m Mode) String() string { return []string{"static", "appended", "keyed", "followed"}[m] }
@@ -47,9 +47,9 @@ type history struct {
 	contents [][]byte // the table after the step
 }
 
-// An event sets or deletes a row.
+// An event upserts or deletes a row.
 type event struct {
-	row, donor int // the row takes some of its values from the donor row
+	row, donor int // the row copies some of its values from the donor row
 	gone       bool
 }
 

@@ -64,7 +64,7 @@ func (s *source) open(unpacked int64) error {
 // writtenAt estimates when the next lines were written, so that a missing year in their timestamps
 // can be inferred.
 func (s *source) writtenAt(now time.Time) time.Time {
-	// After a rotation, the name refers to a newer file.
+	// After a rotation, the file name refers to a newer file.
 	if info, err := os.Stat(s.file.Name); err == nil && info.ModTime().Before(now) {
 		return info.ModTime()
 	}

@@ -70,7 +70,7 @@ func TestFailedCalls(t *testing.T) {
 		want string
 	}{
 		{t.Context(), broken, "n2: broken"},
-		// the error is not attributed to the server
+		// The error must not be attributed to the server.
 		{t.Context(), status.Error(codes.FailedPrecondition, "the file has changed"), "the file has changed"},
 		{ended, broken, "killed"},
 		{late, broken, "n2: broken"},
@@ -205,7 +205,7 @@ func TestBeforeRemote(t *testing.T) {
 			"n2: received the running total for split 2, expected split 5", "[5]"},
 		"beyond what it is asked for": {nil, 5, []answer{{2, 6}},
 			"n2: received the running total for split 6, expected split 5", "[5]"},
-		// the splitter does not know the sum at first
+		// The splitter does not know the sum on the first request.
 		"asked again": {nil, 5, []answer{{-1, 0}, {2, 5}}, "{2 4} before 5", "[5 5]"},
 	} {
 		var failed []string

@@ -196,7 +196,7 @@ func letterFrequency(text []byte, e Encoding) (share float64) {
 			switch inWord := unicode.IsLetter(before); {
 			case before < utf8.RuneSelf && !unicode.IsLetter(r) &&
 				(!inWord || unicode.IsPunct(r) || unicode.IsSpace(r)):
-				// a symbol, as in 5 €
+				// The character is a symbol, as in "5 €".
 			case !unicode.IsLetter(r), unicode.IsUpper(r) && unicode.IsLower(before), !own && before >= utf8.RuneSelf &&
 				inWord, own && before < utf8.RuneSelf && inWord:
 				crowded++

@@ -29,7 +29,7 @@ func (h *viewHeader) setPosition(buf, off int) { h[1] = uint64(uint32(buf)) | ui
 type textGatherer struct {
 	f     *Frame
 	all   []viewedMemory
-	at    map[*byte]int // index into the field named all, keyed by the buffer's start address
+	at    map[*byte]int // index into all, keyed by the buffer's start address
 	views []viewColumn
 	sent  [][]byte
 }
@@ -39,7 +39,7 @@ type viewedMemory struct {
 	bytes  []byte
 	lo, hi int // bounds of the referenced bytes
 	need   int // number of referenced bytes, counting consecutive repeats of a view once
-	number int // 1-based index into the field named sent; 0 if the used bytes are copied instead
+	number int // 1-based index into sent; 0 if the used bytes are copied instead
 }
 
 // viewColumn is a column of views.

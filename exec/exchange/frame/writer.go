@@ -12,7 +12,7 @@ type frameWriter struct {
 	body  [][]byte
 	size  int    // size of the body
 	small []byte // copies of short buffers, and padding
-	done  int    // number of bytes of the field named small that were already added to the body
+	done  int    // number of leading bytes of "small" that were already added to the body
 }
 
 // smallPiece is the size up to which buffers are copied rather than referenced. A separate slice

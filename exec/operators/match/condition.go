@@ -26,7 +26,7 @@ type condition struct {
 
 // An operand is an expression that reads only one row of the match, and that row's neighbors.
 type operand struct {
-	anchor rowpattern.Term // navigates to the row
+	anchor rowpattern.Term // the navigation term that locates the row
 	values *rowColumn
 }
 
@@ -157,7 +157,7 @@ func (s *search) valueOf(o *operand) (arrow.Array, int) {
 	if row == none {
 		return nil, 0
 	}
-	values, i, _ := o.values.at(row) // the whole condition reports the error if it matters
+	values, i, _ := o.values.at(row) // errors are ignored here; evaluating the whole condition reports them
 	return values, i
 }
 

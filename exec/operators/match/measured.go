@@ -23,7 +23,7 @@ type measuredAggregate struct {
 	filter *expr.Evaluator // may be nil
 	reads  []int           // the columns that the inputs and the filter read
 	acc    expr.Accumulator
-	bytes  int64 // memory that the next call of column frees
+	bytes  int64 // memory that the next call to the column method frees
 
 	// These rows have not been passed to the accumulator yet.
 	rows, variables []int32
@@ -31,7 +31,7 @@ type measuredAggregate struct {
 
 	outputs int           // with ONE ROW PER MATCH, the number of groups
 	added   int           // with ALL ROWS PER MATCH, the number of rows of this match added so far
-	results []arrow.Array // with ALL ROWS PER MATCH, the values of one row each
+	results []arrow.Array // with ALL ROWS PER MATCH, a single-row array for each result
 	indexes []int32       // index in results for each output row
 }
 
@@ -93,7 +93,7 @@ func (a *measuredAggregate) addRow(end int32, startsMatch bool) error {
 	return nil
 }
 
-// add adds rows to the last of the given number of groups.
+// add adds rows to the last group, whose index is groups-1.
 func (a *measuredAggregate) add(rows []int32, groups int) error {
 	for _, row := range rows {
 		a.rows, a.variables = append(a.rows, row), append(a.variables, a.s.variableAt(row))

@@ -24,11 +24,11 @@ type writer struct {
 	measured  []*measuredAggregate // by term; nil unless the term is an aggregate
 
 	passed  []int32   // the input row of each output row
-	inMatch []int32   // for each output row, its index among those of matches, or none
-	indexes [][]int32 // for each term that navigates, its index in each row of a match
-	numbers []int64   // the match number of each row of a match
+	inMatch []int32   // for each output row, its index among the matched output rows, or none
+	indexes [][]int32 // for each navigation term, the index that it resolves to in each matched output row
+	numbers []int64   // the match number of each matched output row
 
-	keeps    bool // the operator outputs the rows to keep instead of the matches
+	keeps    bool // output the rows to retain as state, instead of the matches
 	context  int32
 	progress [dag.MatchProgressColumns + 1][]int64 // the last column is the timer
 }

@@ -30,12 +30,12 @@ type search struct {
 	running    []*runningAggregate // by term; nil unless the term is an aggregate in a condition
 	setsOf     [][]int             // the sets that contain each variable
 	setUsers   [][]*runningAggregate
-	ahead      []int // the terms of the measures that use NEXT
+	ahead      []int // the terms in MEASURES that use NEXT
 	scratch    []arrow.Array
 	memo       memo
 
 	from, to int32 // the current partition
-	isOpen   bool  // more rows may follow the partition
+	isOpen   bool  // the partition may receive more rows
 	matches  int64 // number of matches found in the partition
 
 	// These fields describe the current attempt.
@@ -126,7 +126,7 @@ func (s *search) termsAhead(terms []int) []int {
 func (s *search) searchPartition(from, to int32, w *writer) error {
 	stream := s.spec.Stream
 	s.from, s.to, s.isOpen = from, to, stream != nil && !stream.Last
-	row, covered := s.restoreProgress() // rows before covered are part of a match or were output
+	row, covered := s.restoreProgress() // rows before index covered were already matched or output
 	s.memo.reset(row)
 	for row < to {
 		result, err := s.attempt(row)
@@ -281,7 +281,7 @@ func (s *search) consume(pc, variable int) (outcome, error) {
 	return outcomeOf(ok), err
 }
 
-// next returns the row after the match so far.
+// next returns the index of the first row after the current partial match.
 func (s *search) next() int32 { return s.start + int32(len(s.path)) }
 
 // truncate undoes the mapping of all but the first rows of the match so far.
@@ -328,7 +328,7 @@ func (s *search) navigate(t *rowpattern.Term, end int32) int32 {
 	return rows[len(rows)-1-t.Offset]
 }
 
-// resolve returns the index that termColumn needs for a term.
+// resolve returns the index to pass to termColumn for a term.
 func (s *search) resolve(t *rowpattern.Term, end int32) int32 {
 	row := shift(s.navigate(t, end), t.Shift, s.from, s.to)
 	if t.Kind == rowpattern.Classifier {

@@ -22,11 +22,11 @@ func (s *search) restoreProgress() (row, covered int32) {
 // contextRows returns the number of rows before an attempt that a later epoch needs.
 func contextRows(spec *dag.Match) int32 {
 	rows := 0
-	if spec.Search.Program.Has(rowpattern.AtStart) { // a kept row shows that the partition has begun
+	if spec.Search.Program.Has(rowpattern.AtStart) { // retain one row, so that ^ cannot match again in a later epoch
 		rows = 1
 	}
 	for _, t := range spec.Terms {
-		if rows = max(rows, -t.Shift); t.Kind == rowpattern.MatchNumber { // a kept row stores the count
+		if rows = max(rows, -t.Shift); t.Kind == rowpattern.MatchNumber { // retain one row to carry the match count
 			rows = max(rows, 1)
 		}
 	}

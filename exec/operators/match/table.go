@@ -127,7 +127,7 @@ type rowColumn struct {
 	input  func(from, to int32) ([]arrow.Array, error)
 	chunks []arrow.Array
 	failed []bool
-	single map[int32]arrow.Array // the requested rows of failed chunks
+	single map[int32]arrow.Array // rows evaluated individually because their chunk failed to evaluate
 }
 
 func (t *table) newRowColumn(e expr.Expr, input func(from, to int32) ([]arrow.Array, error)) (*rowColumn, error) {

@@ -162,7 +162,7 @@ type partLink struct {
 	types  []types.Type
 	way    chan exchange.Message // closed when the producer is done
 	credit chan struct{}
-	inlet  *exchange.Inlet // valid once the channel named there has been closed
+	inlet  *exchange.Inlet // valid once the "there" channel is closed
 	there  chan struct{}
 }
 

@@ -25,12 +25,12 @@ type Op string
 
 // These are the operations. A program succeeds when it runs past its last instruction.
 const (
-	Row      Op = "row"      // maps the next row to variable Arg, if the row satisfies its condition
+	Row      Op = "row"      // maps the next row to variable Arg, if the row satisfies the variable's condition
 	Excluded Op = "excluded" // like Row, but ALL ROWS PER MATCH does not output the row
 	Split    Op = "split"    // continues at Arg, and at Else if that fails
 	Jump     Op = "jump"     // continues at Arg, which is a later instruction
-	AtStart  Op = "start"    // fails unless no row of the partition precedes
-	AtEnd    Op = "end"      // fails unless no row of the partition follows
+	AtStart  Op = "start"    // matches only at the start of the partition
+	AtEnd    Op = "end"      // matches only at the end of the partition
 )
 
 // An Instruction is one step of a Program.
@@ -119,7 +119,7 @@ const (
 	ToLast      Skip = "to last"
 )
 
-// A Set is a name for the rows mapped to any of its variables.
+// A Set names the rows that are mapped to any of the set's variables.
 type Set struct {
 	Name      string `json:"name"`
 	Variables []int  `json:"variables"`
@@ -146,7 +146,7 @@ type TermKind string
 // These are the kinds of terms. The first three navigate to a row, and are NULL if there is none.
 const (
 	Value       TermKind = "value"      // a column of the row
-	Exists      TermKind = "exists"     // TRUE
+	Exists      TermKind = "exists"     // TRUE if the row exists
 	Classifier  TermKind = "classifier" // the variable that the row is mapped to
 	MatchNumber TermKind = "match number"
 	Aggregate   TermKind = "aggregate" // an aggregate over the rows of the set

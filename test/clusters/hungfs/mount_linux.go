@@ -25,7 +25,7 @@ type FS struct {
 	errno   syscall.Errno
 	gone    bool
 	held    int
-	changed chan struct{} // closed and replaced whenever the field hang, errno or gone changes
+	changed chan struct{} // closed and replaced whenever hang, errno or gone changes
 }
 
 // Available returns nil if Mount can work on this machine, or an error that explains why it cannot.

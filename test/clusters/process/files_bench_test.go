@@ -104,7 +104,7 @@ func BenchmarkRefill(b *testing.B) {
 		}
 		b.StartTimer()
 		one.Start()
-		// the server is ready only once it has all of its blocks
+		// The server is ready only once it has all of its blocks.
 		c.WaitUntil("it has what belongs to it", time.Minute, func() string {
 			if st, err := one.Status(); err != nil || !st.GetReady() {
 				return "not yet"

@@ -301,7 +301,7 @@ func (k *keeper) churn(t *testing.T, c *Cluster, _ *keeper) {
 		c.WaitReady()
 		k.reads(t, s)
 		k.put(t, s)
-		// the oldest running server apart from the first
+		// Pick the oldest running server other than the first.
 		gone := c.Servers[1+slices.IndexFunc(c.Servers[1:], (*Server).Running)]
 		gone.Leave()
 		gone.left = true

@@ -14,7 +14,7 @@ import (
 func TestJobsFullDisk(t *testing.T) {
 	long(t)
 	t.Parallel()
-	// 256 MB of each disk is reserved for the Raft log
+	// Each disk reserves 256 MB for the Raft log.
 	c := New(t, program(t), Options{Servers: 3, DiskBytes: 600 << 20})
 	q := newQuerying(t, c, 100_000)
 	run := func() error {

@@ -20,7 +20,7 @@ import (
 // queries.
 func TestNexmarkKilled(t *testing.T) {
 	long(t)
-	// a slice is one second of events
+	// Each time slice holds one second of events.
 	const events, slicesOfTime, killInterval, kills = 300_000, 30, 20 * time.Second, 4
 	c := New(t, program(t), Options{Servers: 3})
 	cl := c.Client()

@@ -84,7 +84,7 @@ func (d *Duck) Load(t *gen.Table, write bool) error {
 	names := make([]string, len(t.Cols))
 	for i, c := range t.Cols {
 		names[i] = val.Name(c.Name)
-		// DuckDB's TIMESTAMP would be read as DATETIME
+		// DuckDB's TIMESTAMP would be read as DATETIME.
 		if c.T.Kind == types.Timestamp && (t.File == "parquet" || t.File == "arrow") {
 			names[i] = fmt.Sprintf("CAST(%[1]s AS TIMESTAMPTZ) AS %[1]s", names[i])
 		}

@@ -146,7 +146,7 @@ func TestWrongValues(t *testing.T) {
 		{strings.Repeat("\xff", 11), func(r *Reader) { r.Int(I64) }, "metadata contains a number larger than 64 bits"},
 		{deep(maxDepth + 1), func(r *Reader) { r.Skip(Struct) }, "metadata is nested more than 32 levels deep"},
 		{deep(maxDepth), func(r *Reader) { r.Skip(Struct) }, ""},
-		// deeply nested maps
+		// The input consists of deeply nested maps.
 		{strings.Repeat("\x01\x3b\x00", maxDepth+1) + "\x00", func(r *Reader) { r.Skip(Map) },
 			"metadata is nested more than 32 levels deep"},
 	} {
